@@ -253,3 +253,13 @@ func (w *Worker) hasRoom(cores, memoryMB int, res map[string][]string) bool {
 	}
 	return true
 }
+
+// FindEndedRun returns the run of EndedRuns with this id.
+func (d *Driver) FindEndedRun(id string) (DriverRun, bool) {
+	for _, run := range d.EndedRuns {
+		if run.ID == id {
+			return run, true
+		}
+	}
+	return DriverRun{}, false
+}

@@ -31,6 +31,8 @@ func logsCommand() *cli.Command {
 				Usage: "`LOG`: stdout or stderr; Spark's own log is on stderr"},
 			&cli.BoolFlag{Name: "stderr", Usage: "the same as --type stderr"},
 			&cli.BoolFlag{Name: "follow", Aliases: []string{"f"}, Usage: "keep printing until it has ended"},
+			&cli.BoolFlag{Name: "exact-run",
+				Usage: "a driver's ID means its first run, which has that ID too, instead of its newest one"},
 			&cli.Int64Flag{Name: "tail", Value: -1, Usage: "only the last `N` bytes (default: all)"},
 		},
 		Action: runLogs,
@@ -69,7 +71,7 @@ func logRequest(c *cli.Context) (*clusterpb.ReadLogRequest, error) {
 			return nil, usage.Errorf(c, "%s is an application: name one of its executors, %s/0; app show lists them",
 				subject, subject)
 		}
-		r.DriverId = subject
+		r.DriverId, r.ExactRun = subject, c.Bool("exact-run")
 		return r, nil
 	}
 	n, err := strconv.ParseInt(executor, 10, 32)

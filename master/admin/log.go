@@ -103,20 +103,26 @@ func pieceLength(r *clusterpb.ReadLogRequest) int {
 func findLogSource(s *fsm.State, r *clusterpb.ReadLogRequest) (*logSource, error) {
 	switch {
 	case r.GetDriverId() != "" && r.GetAppId() == "":
-		return driverLogSource(s, r.GetDriverId())
+		return driverLogSource(s, r.GetDriverId(), r.GetExactRun())
 	case r.GetDriverId() == "" && r.GetAppId() != "":
 		return executorLogSource(s, r.GetAppId(), int(r.GetExecutorId()))
 	}
 	return nil, status.Error(codes.InvalidArgument, "name either a driver, or an application and one of its executors")
 }
 
-func driverLogSource(s *fsm.State, id string) (*logSource, error) {
+// driverLogSource returns a run of a driver. The driver's own id means its newest run, or with
+// exactRun its first one.
+func driverLogSource(s *fsm.State, id string, exactRun bool) (*logSource, error) {
 	d, err := findDriver(s, id)
 	if err != nil {
 		return nil, err
 	}
 	run := runOf(d)
-	if id != d.ID && id != run {
+	if id != run && (exactRun || id != d.ID) {
+		if earlier, ok := d.FindEndedRun(id); ok {
+			return &logSource{name: id, query: url.Values{"driverId": {id}}, workerID: earlier.WorkerID, ended: true},
+				nil
+		}
 		return &logSource{name: id, ended: true}, status.Errorf(codes.NotFound,
 			"%s is an earlier run of %s: which worker has its logs is no longer known; the last run is %s",
 			id, d.ID, run)

@@ -53,7 +53,7 @@ func New(d Deps) *logpage.Pages {
 func (d Deps) read(ctx context.Context, r logpage.Request) (logpage.Piece, error) {
 	out := logpage.Piece{File: cmp.Or(r.DriverID, r.AppID+"/"+r.ExecutorID) + "/" + r.Type}
 	ask := &clusterpb.ReadLogRequest{DriverId: r.DriverID, AppId: r.AppID, LogType: r.Type, Offset: r.Offset,
-		Length: int32(min(r.Length, 1<<30))}
+		Length: int32(min(r.Length, 1<<30)), ExactRun: true} // as on the pages of workers, driverId names a run
 	if r.DriverID == "" {
 		id, err := strconv.ParseInt(r.ExecutorID, 10, 32)
 		if err != nil {
@@ -105,8 +105,13 @@ func describeDriver(s *fsm.State, id string) logpage.Subject {
 		}
 	}
 	out.Of, out.OfURL = cmp.Or(d.AppName, d.Program, d.MainClass), link("driver/", "driverId", d.ID)
-	out.State, out.Message = d.State.String(), d.Exception
-	if w, ok := s.Worker(d.WorkerID); ok {
+	workerID := ""
+	if earlier, ok := d.FindEndedRun(id); ok {
+		out.State, out.Message, workerID = "LOST", earlier.Reason, earlier.WorkerID
+	} else if id == d.RunID {
+		out.State, out.Message, workerID = d.State.String(), d.Exception, d.WorkerID
+	}
+	if w, ok := s.Worker(workerID); ok {
 		out.On, out.OnURL = w.Host, workerLink(s, w.ID)
 	}
 	return out

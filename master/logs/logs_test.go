@@ -2,6 +2,7 @@ package logs
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/fsmtest"
+	"github.com/firesteel/firesteel/master/admin"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/web/layout"
 	"google.golang.org/grpc/codes"
@@ -66,6 +68,49 @@ func TestLogPages(t *testing.T) {
 		}
 		if strings.HasPrefix(path, "/log/") && (asked.GetExecutorId() != 3 || asked.GetOffset() != 2) {
 			t.Errorf("asked for %v", asked)
+		}
+	}
+}
+
+// The page of each run of a driver has the log, the worker and the end of that run.
+func TestLogsOfEarlierRuns(t *testing.T) {
+	t.Parallel()
+	m := fsmtest.New(t)
+	var submitted fsm.DriverSubmittedResult
+	m.Do(&fsm.SubmitDriver{Driver: fsm.Driver{Cores: 1, MemoryMB: 1, Build: fsmtest.Build, Supervise: true},
+		ID: fsm.IDPattern{Prefix: "driver-", Width: 4}}, &submitted)
+	want := map[string][]string{}
+	for i, worker := range []string{"w1", "w2", "w3"} {
+		pages := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			text := r.FormValue("driverId") + " on " + worker
+			fmt.Fprintf(w, "==== Bytes 0-%d of %[1]d of x ====\n%s", len(text), text)
+		}))
+		t.Cleanup(pages.Close)
+		m.Do(&fsm.RegisterWorker{Worker: fsm.Worker{ID: worker, Host: "127.0.0.1", Port: i + 1, Cores: 1, MemoryMB: 1,
+			Kind: fsm.WorkerGo, Builds: []string{fsmtest.Build}, Incarnation: "1", WebUIURL: pages.URL}}, nil)
+		m.Do(&fsm.ApplyPlan{Drivers: []fsm.DriverPlacement{{DriverID: submitted.DriverID, WorkerID: worker}}}, nil)
+		d, _ := m.State().Driver(submitted.DriverID)
+		want[d.RunID] = []string{d.RunID + " on " + worker, "=" + worker + `"`}
+		if worker != "w3" {
+			m.Do(&fsm.DriverLost{ID: d.RunID, WorkerID: worker, Reason: "cut off from " + worker}, nil)
+			want[d.RunID] = append(want[d.RunID], "cut off from "+worker)
+		}
+	}
+	if len(want) != 3 {
+		t.Fatalf("the runs are %v", want)
+	}
+	mux := http.NewServeMux()
+	New(Deps{State: m.State, Read: admin.New(admin.Deps{State: m.State}).ReadLogHere,
+		Write: func(w http.ResponseWriter, _ *http.Request, status int, _ string, f layout.Frame) {
+			layout.Write(w, status, f)
+		}}).Add(mux)
+	for run, texts := range want {
+		w := httptest.NewRecorder()
+		mux.ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/logPage/?logType=stderr&driverId="+run, nil))
+		for _, text := range texts {
+			if !strings.Contains(w.Body.String(), text) {
+				t.Errorf("%s: %q is missing in %s", run, text, w.Body)
+			}
 		}
 	}
 }

@@ -299,7 +299,7 @@ func (x *ClusterStatusRequest) GetStale() bool {
 type ClusterStatusReply struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	ClusterId string                 `protobuf:"bytes,1,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
-	// Empty: nobody leads, as far as the answering master knows.
+	// Empty: no master leads, as far as the answering master knows.
 	LeaderId string `protobuf:"bytes,2,opt,name=leader_id,json=leaderId,proto3" json:"leader_id,omitempty"`
 	Term     uint64 `protobuf:"varint,3,opt,name=term,proto3" json:"term,omitempty"`
 	// The master that answers, and the log index of what it tells.
@@ -327,7 +327,7 @@ type ClusterStatusReply struct {
 	WorkerVersions []*WorkerVersion `protobuf:"bytes,19,rep,name=worker_versions,json=workerVersions,proto3" json:"worker_versions,omitempty"`
 	// They are in no other field.
 	RefusedWorkers []*RefusedWorkers `protobuf:"bytes,20,rep,name=refused_workers,json=refusedWorkers,proto3" json:"refused_workers,omitempty"`
-	// Why nobody leads, or what the masters lost when they were set back; else empty.
+	// Why no master leads, or what the masters lost when they were set back; else empty.
 	Problem string `protobuf:"bytes,21,opt,name=problem,proto3" json:"problem,omitempty"`
 	// Whoever reaches the ports of the master that answers can run programs: it was started with --insecure.
 	Insecure      bool `protobuf:"varint,22,opt,name=insecure,proto3" json:"insecure,omitempty"`
@@ -2963,7 +2963,7 @@ func (x *KillDriverRequest) GetId() string {
 
 type KillDriverReply struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// It is over now: it had not begun, or was killed before.
+	// It has ended: it had not begun, or was killed before.
 	WasWaiting    bool `protobuf:"varint,1,opt,name=was_waiting,json=wasWaiting,proto3" json:"was_waiting,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3105,7 +3105,9 @@ type ReadLogRequest struct {
 	// From the start of all that was written, rolled files too; below 0: the last length bytes.
 	Offset int64 `protobuf:"zigzag64,5,opt,name=offset,proto3" json:"offset,omitempty"`
 	// At most so many bytes, up to 1 MiB; 0: 100 KiB.
-	Length        int32 `protobuf:"varint,6,opt,name=length,proto3" json:"length,omitempty"`
+	Length int32 `protobuf:"varint,6,opt,name=length,proto3" json:"length,omitempty"`
+	// A driver and its first run have the same id. If set, that id means the first run; otherwise the newest one.
+	ExactRun      bool `protobuf:"varint,7,opt,name=exact_run,json=exactRun,proto3" json:"exact_run,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3180,6 +3182,13 @@ func (x *ReadLogRequest) GetLength() int32 {
 		return x.Length
 	}
 	return 0
+}
+
+func (x *ReadLogRequest) GetExactRun() bool {
+	if x != nil {
+		return x.ExactRun
+	}
+	return false
 }
 
 type ReadLogReply struct {
@@ -5411,7 +5420,7 @@ const file_rpc_clusterpb_admin_proto_rawDesc = "" +
 	"\x12WatchDriverRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\"L\n" +
 	"\x10WatchDriverReply\x128\n" +
-	"\x06driver\x18\x01 \x01(\v2 .firesteel.cluster.v1.DriverViewR\x06driver\"\xb0\x01\n" +
+	"\x06driver\x18\x01 \x01(\v2 .firesteel.cluster.v1.DriverViewR\x06driver\"\xcd\x01\n" +
 	"\x0eReadLogRequest\x12\x1b\n" +
 	"\tdriver_id\x18\x01 \x01(\tR\bdriverId\x12\x15\n" +
 	"\x06app_id\x18\x02 \x01(\tR\x05appId\x12\x1f\n" +
@@ -5419,7 +5428,8 @@ const file_rpc_clusterpb_admin_proto_rawDesc = "" +
 	"executorId\x12\x19\n" +
 	"\blog_type\x18\x04 \x01(\tR\alogType\x12\x16\n" +
 	"\x06offset\x18\x05 \x01(\x12R\x06offset\x12\x16\n" +
-	"\x06length\x18\x06 \x01(\x05R\x06length\"\x86\x02\n" +
+	"\x06length\x18\x06 \x01(\x05R\x06length\x12\x1b\n" +
+	"\texact_run\x18\a \x01(\bR\bexactRun\"\x86\x02\n" +
 	"\fReadLogReply\x12\x14\n" +
 	"\x05start\x18\x01 \x01(\x03R\x05start\x12\x10\n" +
 	"\x03end\x18\x02 \x01(\x03R\x03end\x12\x14\n" +

@@ -64,12 +64,12 @@ type AdminClient interface {
 	DrainWorkers(ctx context.Context, in *DrainWorkersRequest, opts ...grpc.CallOption) (*DrainWorkersReply, error)
 	EvictWorkers(ctx context.Context, in *EvictWorkersRequest, opts ...grpc.CallOption) (*EvictWorkersReply, error)
 	UndrainWorker(ctx context.Context, in *UndrainWorkerRequest, opts ...grpc.CallOption) (*UndrainWorkerReply, error)
-	// ListApps gives live applications, then those that are over, both in their order.
+	// ListApps returns live applications, then those that have ended, both in their order.
 	ListApps(ctx context.Context, in *ListAppsRequest, opts ...grpc.CallOption) (*ListAppsReply, error)
 	ShowApp(ctx context.Context, in *ShowAppRequest, opts ...grpc.CallOption) (*ShowAppReply, error)
 	// KillApp ends an application as KILLED; its driver is told. FAILED_PRECONDITION where it has ended otherwise.
 	KillApp(ctx context.Context, in *KillAppRequest, opts ...grpc.CallOption) (*KillAppReply, error)
-	// SubmitDriver queues a driver in cluster mode. The same key gives the same driver for a day.
+	// SubmitDriver queues a driver in cluster mode. The same key returns the same driver for a day.
 	SubmitDriver(ctx context.Context, in *SubmitDriverRequest, opts ...grpc.CallOption) (*SubmitDriverReply, error)
 	ListDrivers(ctx context.Context, in *ListDriversRequest, opts ...grpc.CallOption) (*ListDriversReply, error)
 	// ShowDriver finds a driver by its id or that of any of its runs.
@@ -79,7 +79,7 @@ type AdminClient interface {
 	// WatchDriver sends where a driver stands: now, at every change, and at least every second; the stream ends when the
 	// driver has. A stream that is silent for longer comes from a master that should be left.
 	WatchDriver(ctx context.Context, in *WatchDriverRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[WatchDriverReply], error)
-	// ReadLog gives a piece of the output of an executor or a driver, from the worker that has it. FAILED_PRECONDITION for a
+	// ReadLog returns a piece of the output of an executor or a driver, from the worker that has it. FAILED_PRECONDITION for a
 	// driver that is on no worker now: it may be later.
 	ReadLog(ctx context.Context, in *ReadLogRequest, opts ...grpc.CallOption) (*ReadLogReply, error)
 	// ListEvents returns what has happened lately; WatchEvents sends the same, then everything new. It also sends an empty
@@ -386,12 +386,12 @@ type AdminServer interface {
 	DrainWorkers(context.Context, *DrainWorkersRequest) (*DrainWorkersReply, error)
 	EvictWorkers(context.Context, *EvictWorkersRequest) (*EvictWorkersReply, error)
 	UndrainWorker(context.Context, *UndrainWorkerRequest) (*UndrainWorkerReply, error)
-	// ListApps gives live applications, then those that are over, both in their order.
+	// ListApps returns live applications, then those that have ended, both in their order.
 	ListApps(context.Context, *ListAppsRequest) (*ListAppsReply, error)
 	ShowApp(context.Context, *ShowAppRequest) (*ShowAppReply, error)
 	// KillApp ends an application as KILLED; its driver is told. FAILED_PRECONDITION where it has ended otherwise.
 	KillApp(context.Context, *KillAppRequest) (*KillAppReply, error)
-	// SubmitDriver queues a driver in cluster mode. The same key gives the same driver for a day.
+	// SubmitDriver queues a driver in cluster mode. The same key returns the same driver for a day.
 	SubmitDriver(context.Context, *SubmitDriverRequest) (*SubmitDriverReply, error)
 	ListDrivers(context.Context, *ListDriversRequest) (*ListDriversReply, error)
 	// ShowDriver finds a driver by its id or that of any of its runs.
@@ -401,7 +401,7 @@ type AdminServer interface {
 	// WatchDriver sends where a driver stands: now, at every change, and at least every second; the stream ends when the
 	// driver has. A stream that is silent for longer comes from a master that should be left.
 	WatchDriver(*WatchDriverRequest, grpc.ServerStreamingServer[WatchDriverReply]) error
-	// ReadLog gives a piece of the output of an executor or a driver, from the worker that has it. FAILED_PRECONDITION for a
+	// ReadLog returns a piece of the output of an executor or a driver, from the worker that has it. FAILED_PRECONDITION for a
 	// driver that is on no worker now: it may be later.
 	ReadLog(context.Context, *ReadLogRequest) (*ReadLogReply, error)
 	// ListEvents returns what has happened lately; WatchEvents sends the same, then everything new. It also sends an empty
