@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/delay"
 	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/security/authority"
@@ -63,13 +62,10 @@ func TestMastersWithCredentials(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for {
+		eventually(t, first, "the leader has checked the masters", func(*fsm.State) bool {
 			_, err = clusterpb.NewQuorumClient(conn).ListMasters(t.Context(), &clusterpb.ListMastersRequest{})
-			if err == nil || !strings.Contains(err.Error(), "has only begun") {
-				break
-			}
-			delay.For(t.Context(), 20*time.Millisecond)
-		}
+			return err == nil || !strings.Contains(err.Error(), "has only begun")
+		})
 		if status.Code(err) != c.code || err != nil && !strings.Contains(err.Error(), c.text) {
 			t.Errorf("%s: %v (%s)", c.who, err, status.Code(err))
 		}

@@ -145,13 +145,9 @@ func TestOnlyTheWatchedLeaderIsReplaced(t *testing.T) {
 	if follower.Stats().CalledElections+leader.Stats().CalledElections != 0 || follower.Term() != term {
 		t.Fatal("an election was called")
 	}
-	rank, voter := follower.rank(leader.ID())
-	for !voter { // it has not received the configuration yet in which it votes
-		time.Sleep(5 * time.Millisecond)
-		rank, voter = follower.rank(leader.ID())
-	}
-	if rank > 1 {
-		t.Fatalf("rank %d", rank)
+	g.read(follower) // it has the configuration then in which it votes
+	if rank, voter := follower.rank(leader.ID()); !voter || rank > 1 {
+		t.Fatalf("rank %d, voter %t", rank, voter)
 	}
 }
 

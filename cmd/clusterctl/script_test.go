@@ -46,7 +46,7 @@ func TestScripts(t *testing.T) {
 		Deadline: time.Now().Add(8 * patience),
 		Dir:      filepath.Join("testdata", "script"),
 		Setup: func(env *testscript.Env) error {
-			env.Values[clusterKey{}] = &testCluster{dir: env.WorkDir, ctx: t.Context()}
+			env.Values[clusterKey{}] = &testCluster{dir: env.WorkDir, ctx: t.Context(), logged: make(logSignal, 1)}
 			env.Defer(func() { env.Values[clusterKey{}].(*testCluster).close() })
 			return nil
 		},
@@ -70,8 +70,20 @@ type testCluster struct {
 	masters []*server.Master // nil: stopped
 	workers map[string]*simWorker
 	apps    map[string]*testApp
+	logged  logSignal // of all masters
 
 	followers []*exec.Cmd
+}
+
+// logSignal is a log that drops its lines, and signals that there were some.
+type logSignal chan struct{}
+
+func (s logSignal) Write(line []byte) (int, error) {
+	select {
+	case s <- struct{}{}:
+	default:
+	}
+	return len(line), nil
 }
 
 type testApp struct {
@@ -122,7 +134,7 @@ func startCluster(ts *testscript.TestScript, _ bool, args []string) {
 		c.configs = append(c.configs, server.Config{
 			ID: id, DataDir: filepath.Join(c.dir, name, id), Spark: spark, RPCPort: ports[3+i], GossipPort: p,
 			BootstrapExpect: 3, Join: join, Profile: "fast", DiskReserve: -1,
-			Logger: slog.New(slog.DiscardHandler), Exit: func(int) {},
+			Logger: slog.New(slog.NewTextHandler(c.logged, nil)), Exit: func(int) {},
 		})
 		c.configs[i].Credentials = secure.credentials(ts, id, c.configs[i].DataDir)
 		c.masters = append(c.masters, nil)
@@ -141,17 +153,19 @@ func (c *testCluster) start(ts *testscript.TestScript, i int) {
 }
 
 // leader waits until one of the masters leads.
-func (c *testCluster) leader(ts *testscript.TestScript) int {
+func (c *testCluster) leader(ts *testscript.TestScript) int { return c.awaitLeading(ts, true) }
+
+// awaitLeading waits until a master leads, or until none does, and returns its index or -1.
+func (c *testCluster) awaitLeading(ts *testscript.TestScript, want bool) int {
 	for late := time.After(patience); ; {
-		for i, m := range c.masters {
-			if m != nil && m.Leading() {
-				return i
-			}
+		i := slices.IndexFunc(c.masters, func(m *server.Master) bool { return m != nil && m.Leading() })
+		if (i >= 0) == want {
+			return i
 		}
 		select {
-		case <-time.After(5 * time.Millisecond): // leading is no event that a test could wait for
+		case <-c.logged: // a master logs when it has begun or ceased to lead
 		case <-late:
-			ts.Fatalf("there is no leader")
+			ts.Fatalf("a master leads: %t, want %t", !want, want)
 		}
 	}
 }
@@ -357,17 +371,7 @@ func damage(ts *testscript.TestScript, _ bool, args []string) {
 }
 
 // noleader waits until the remaining masters have no leader.
-func noLeader(ts *testscript.TestScript, _ bool, _ []string) {
-	c := of(ts)
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
-	defer cancel()
-	ts.Check(chaosclient.Poll(ctx, "the end of every lead", func(context.Context) error { // no event tells it
-		if slices.ContainsFunc(c.masters, func(m *server.Master) bool { return m != nil && m.Leading() }) {
-			return errNotYet
-		}
-		return nil
-	}))
-}
+func noLeader(ts *testscript.TestScript, _ bool, _ []string) { of(ts).awaitLeading(ts, false) }
 
 // lines N TEXT: so many lines of stdout begin with the text.
 func countLines(ts *testscript.TestScript, _ bool, args []string) {
