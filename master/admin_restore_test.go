@@ -82,7 +82,7 @@ func TestWorkersOfARestoredStateComeBack(t *testing.T) {
 	masters := openThree(t)
 	l := leaderOf(t, masters)
 	if err := session(t, l, side, hello).ended(); status.Code(err) != codes.FailedPrecondition || l.node.Term() > seen {
-		t.Fatalf("a worker that nobody knows: %v; the term is %d", err, l.node.Term())
+		t.Fatalf("a worker that no master knows: %v; the term is %d", err, l.node.Term())
 	}
 	refused := func(m *Master) []*clusterpb.RefusedWorkers {
 		t.Helper()

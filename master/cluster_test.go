@@ -121,9 +121,9 @@ func TestFollowerTakesARegistrationAndTheLeaderAnswers(t *testing.T) {
 func TestRelayToADriverThatCannotBeDialled(t *testing.T) {
 	t.Parallel()
 	masters := openThree(t)
-	nobody := wire.Address{Host: "127.0.0.1", Port: freePorts(t, 1)[0]} // refuses
+	closedPort := wire.Address{Host: "127.0.0.1", Port: freePorts(t, 1)[0]} // refuses
 	f := follower(t, masters)
-	driver := newSparkSide(t, newestTable(), peers.Driver, nobody)
+	driver := newSparkSide(t, newestTable(), peers.Driver, closedPort)
 	d := driver.dial(f)
 	sendOn(t, d, driver.application("job", 1))
 	reg, from := next[*messages.RegisteredApplication](driver)

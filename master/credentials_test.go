@@ -6,7 +6,6 @@ import (
 	"io"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/rpc"
@@ -184,14 +183,14 @@ func TestMachineCannotTakeAWorkersPlace(t *testing.T) {
 		_, err = stream.Recv()
 		return stream, err
 	}
-	if _, err := open("a.example", "life-1"); err != nil {
+	if _, err := open("a.example", "inc-1"); err != nil {
 		t.Fatal(err)
 	}
 	eventually(t, g.Master, "the first machine has a session", attached(g.Master, "w1"))
-	if _, err := open("b.example", "life-2"); status.Code(err) != codes.AlreadyExists {
+	if _, err := open("b.example", "inc-2"); status.Code(err) != codes.AlreadyExists {
 		t.Errorf("another machine takes the place: %v", err)
 	}
-	if _, err := open("a.example", "life-2"); err != nil {
+	if _, err := open("a.example", "inc-2"); err != nil {
 		t.Errorf("the machine itself, whose worker has restarted: %v", err)
 	}
 }

@@ -354,10 +354,10 @@ func TestRestartedMasterCallsEverybody(t *testing.T) {
 			worker.nothing()
 			running := messages.WorkerExecutorState{Executor: messages.ExecutorDescription{AppID: reg.AppID,
 				ExecID: 0, Cores: 1, MemoryMB: 256, State: messages.ExecutorRunning}}
-			stray := running
-			stray.Executor.ExecID = 9
+			unknown := running
+			unknown.Executor.ExecID = 9
 			sendOn(t, line, &messages.WorkerSchedulerStateResponse{ID: "worker-1",
-				Executors: []messages.WorkerExecutorState{running, stray}})
+				Executors: []messages.WorkerExecutorState{running, unknown}})
 			if k, _ := next[*messages.KillExecutor](worker); k.ExecID != 9 || k.MasterURL != m.URL() {
 				t.Errorf("%+v: want the unknown one", k)
 			}

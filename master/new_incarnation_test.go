@@ -23,7 +23,7 @@ func TestNewIncarnationAtAnotherAddress(t *testing.T) {
 				_ = listener.Close() // connections are refused
 			}
 			m := openOne(t)
-			elsewhere := workerSideAt(t, "127.0.0.1:0", "life-2")
+			elsewhere := workerSideAt(t, "127.0.0.1:0", "inc-2")
 			old := helloOf(elsewhere, "w1")
 			old.Port, old.DriverLeaseMs = int32(listener.Addr().(*net.TCPAddr).Port), 3_600_000
 			w := session(t, m, elsewhere, old)
@@ -34,7 +34,7 @@ func TestNewIncarnationAtAnotherAddress(t *testing.T) {
 				t.Fatalf("launched: %v", l)
 			}
 			next := helloOf(elsewhere, "w1")
-			next.Incarnation = "life-2"
+			next.Incarnation = "inc-2"
 			w2 := session(t, m, elsewhere, next)
 			w2.welcome()
 			if held {

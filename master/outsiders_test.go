@@ -82,7 +82,7 @@ func TestMasterOfAnotherClusterIsNotAdded(t *testing.T) {
 	eventually(t, m2, "it is added", func(*fsm.State) bool {
 		return len(m2.node.Servers()) == 2 && m2.node.ClusterID() == m1.node.ClusterID()
 	})
-	eventually(t, m2, "nobody has a problem", func(*fsm.State) bool {
+	eventually(t, m2, "no master has a problem", func(*fsm.State) bool {
 		return !slices.ContainsFunc(m2.quorum.Cluster().Masters,
 			func(m web.MasterInfo) bool { return m.Problem != "" || !m.Member })
 	})

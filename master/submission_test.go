@@ -149,7 +149,7 @@ func TestDriversAreSeenOnAllMastersAtOnce(t *testing.T) {
 			t.Errorf("%+v", got)
 		}
 	}
-	// An id of another cluster is one that nobody knows.
+	// An id of another cluster is one that no master knows.
 	if got := restOf(t, masters[0]).ask("GET", "status/driver-20200101000000-0000", ""); got.status != 200 ||
 		got.Success || got.DriverState != "" {
 		t.Errorf("%+v", got)
@@ -270,7 +270,7 @@ func TestSubmissionByRPCOnAllMasters(t *testing.T) {
 						t.Errorf("%+v", r)
 					}
 				}
-				// Another client is told that it is over.
+				// Another client is told that it has ended.
 				late := newRPCClient(t, table, masters[:n]...)
 				for _, r := range askAll[*messages.KillDriverResponse](late,
 					&messages.RequestKillDriver{DriverID: id}) {
@@ -309,7 +309,7 @@ func TestKillIsAnsweredInTheClientsRelease(t *testing.T) {
 }
 
 // What is kept of a driver: the masters of this cluster, all of them, whichever took it by
-// whichever door, the release of its client, and what it needs.
+// whichever endpoint, the release of its client, and what it needs.
 func TestWhatIsKeptOfADriver(t *testing.T) {
 	t.Parallel()
 	masters := openThree(t)

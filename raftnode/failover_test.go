@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// A leader knows who led before it, why that ended, and how long nobody led.
+// A leader knows who led before it, why that ended, and how long no master led.
 func TestLeaderChange(t *testing.T) {
 	t.Parallel()
 	g := newGroup(t, 3, nil)

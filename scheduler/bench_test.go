@@ -60,7 +60,7 @@ func BenchmarkPass(b *testing.B) {
 		{"AppEndsAllOthersWantMore", 0, true, func(c *cluster) {
 			c.apply(&fsm.FinishApplication{AppID: "app-9000", State: fsm.AppFinished}, nil)
 		}, 1},
-		// There is room, and nobody can use it.
+		// There is room, and no application can use it.
 		{"WorkersOfAnotherBuildJoinAllWantMore", 0, true, func(c *cluster) {
 			for i := range 50 {
 				c.worker(fmt.Sprintf("other-%05d", i), 16, 64<<10, func(w *fsm.Worker) {

@@ -37,8 +37,8 @@ func (f *Fault) Reason() string {
 const (
 	// maxFaults bounds how often a pass begins again.
 	maxFaults = 64
-	// panicsPerWorker is over how many records a worker must be looked at in a panic before it is
-	// itself at fault.
+	// panicsPerWorker is the number of records that may cause a panic together with one worker
+	// before the worker itself counts as the cause.
 	panicsPerWorker = 3
 )
 

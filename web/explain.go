@@ -36,7 +36,7 @@ type Explanation struct {
 type Explainer struct {
 	Settings scheduler.Settings
 	// DriverReach has workers connect to the driver of an application. It returns what is known when
-	// the context ends. If it is nil, nobody tries.
+	// the context ends. If it is nil, no worker is asked.
 	DriverReach func(ctx context.Context, a *fsm.App) *DriverReach
 }
 

@@ -78,7 +78,7 @@ func TestSearchDoesNotSpin(t *testing.T) {
 		"one that points at itself":        func(addr string) (bool, error) { return false, pointingAt(addr) },
 		"all are down":                     func(string) (bool, error) { return false, errDown },
 		"all know of no leader":            func(string) (bool, error) { return false, pointingAt("") },
-		"one that points at nobody's port": func(string) (bool, error) { return false, pointingAt("gone") },
+		"one that points at a closed port": func(string) (bool, error) { return false, pointingAt("gone") },
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -134,7 +134,7 @@ func TestSearchPausesAndStartsAnewAfterASession(t *testing.T) {
 func TestSearchKeepsLastList(t *testing.T) {
 	t.Parallel()
 	for name, later := range map[string]func() ([]string, error){
-		"nobody answers":         func() ([]string, error) { return nil, errDown },
+		"no master answers":      func() ([]string, error) { return nil, errDown },
 		"a list without masters": func() ([]string, error) { return nil, nil },
 	} {
 		t.Run(name, func(t *testing.T) {

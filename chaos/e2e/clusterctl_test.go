@@ -167,10 +167,10 @@ func TestClusterctl(t *testing.T) {
 	o.until("FINISHED", "app", "show", app)
 
 	victim := df.submit(0, df.scripted("victim"))
-	life := df.process("victim", 1)
+	process := df.process("victim", 1)
 	o.do(0, "driver", "kill", victim)
 	o.do(11, "driver", "wait", victim)
-	f.must(life.WaitEnded(f.ctx))
+	f.must(process.WaitEnded(f.ctx))
 
 	o.do(0, "worker", "drain", f.Workers[0].ID)
 	o.until("DECOMMISSIONED", "worker", "list")

@@ -143,7 +143,7 @@ func (b *bundle) collect(ctx context.Context, cl *client, say func(string, ...an
 	best, failed := cl.overview(ctx, false)
 	if best == nil {
 		b.addJSON("status.json", nil, noMaster(failed, false, cl.timeout))
-		return // nobody answers: only logs are left
+		return // no master answers: only logs are left
 	}
 	b.addJSON("status.json", statusOf(best), nil)
 	stale := best.GetLeaderId() == "" || best.GetStale()

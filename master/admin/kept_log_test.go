@@ -81,6 +81,6 @@ func TestKeptLog(t *testing.T) {
 		t.Errorf("got %v", got)
 	}
 	if _, err := read("app-old", 8, 0, 0); status.Code(err) != codes.NotFound {
-		t.Errorf("a log that nobody has: %v", err)
+		t.Errorf("a log that no master has: %v", err)
 	}
 }

@@ -75,7 +75,7 @@ func run(d HistoryDeps, times ...func()) *History {
 
 func minutes(n int) func() { return func() { time.Sleep(time.Duration(n) * time.Minute) } }
 
-// A sample a minute, none while nobody leads, and all of it again after a restart. Samples that this
+// A sample a minute, none while no master leads, and all of it again after a restart. Samples that this
 // master has missed come from another one.
 func TestHistory(t *testing.T) {
 	t.Parallel()

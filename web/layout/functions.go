@@ -104,7 +104,7 @@ const (
 	day    = 24 * hour
 )
 
-// Lasted writes a duration that is over, with two units at most: 58 ms, 1.4 s, 1 min 12 s, 3 h 2 min.
+// Lasted writes the duration of something that has ended, with two units at most: 58 ms, 1.4 s, 1 min 12 s, 3 h 2 min.
 func Lasted(ms int64) string {
 	ms = max(ms, 0)
 	switch {

@@ -300,7 +300,7 @@ func (v *view) stamps() (out []stamp) {
 	return out
 }
 
-// leads says who leads, and for how long nobody did.
+// leads says who leads, and for how long no master did.
 func leads(e *history.Event, failovers []history.Failover) string {
 	for _, f := range failovers {
 		if f.To != e.Master || f.Ready != e.At {

@@ -202,7 +202,7 @@ type head struct {
 	Root, Leader, This, Role string
 	Term                     uint64
 	Quorum                   string // how many masters may fail
-	Since                    string // since when nobody leads; empty if this master does not know
+	Since                    string // since when no master leads; empty if this master does not know
 	Bad                      bool
 	Insecure                 bool
 	Others                   []Link

@@ -33,14 +33,14 @@ def wait_for(n):
     with changed:
         if not changed.wait_for(lambda: seen and seen[-1] == n, timeout=90):
             say(f"TIMEOUT waiting for {n} executors, saw {seen}")
-            os._exit(3)  # the tasks at the gate would hold an orderly end up
+            os._exit(3)  # the waiting tasks would delay an orderly end
 
 
-def hold(gate):
-    """A task that ends when the gate opens. Driver and executors are on one machine, so a file can be the gate."""
+def hold(go_file):
+    """A task that ends when the file exists. Driver and executors are on one machine."""
 
     def task(i):
-        while not os.path.exists(gate):
+        while not os.path.exists(go_file):
             time.sleep(0.05)
         return i
 
@@ -48,15 +48,15 @@ def hold(gate):
 
 
 def phase(name):
-    """As many tasks as executors may be wait at a gate, which opens when all of these are there."""
-    gate = os.path.join(tempfile.mkdtemp(), "open")
+    """Runs one task for each possible executor. The tasks wait until all executors are there."""
+    go_file = os.path.join(tempfile.mkdtemp(), "open")
     sums = []
-    task = hold(gate)
+    task = hold(go_file)
     job = threading.Thread(target=lambda: sums.append(sc.parallelize(range(most), most).map(task).sum()))
     job.start()
     wait_for(most)
     say(f"PHASE {name} up")
-    open(gate, "w").close()
+    open(go_file, "w").close()
     job.join()
     if sums != [sum(range(most))]:
         result(False, f"sums={sums}")

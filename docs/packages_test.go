@@ -1,0 +1,26 @@
+package docs_test
+
+import (
+	"path"
+	"strings"
+	"testing"
+)
+
+// TestDesignNamesAllPackages checks the list of packages in DESIGN.md. Those below chaos are listed
+// in its doc comment.
+func TestDesignNamesAllPackages(t *testing.T) {
+	t.Parallel()
+	design, seen := read(t, "DESIGN.md"), map[string]bool{}
+	for _, file := range textFiles(t) {
+		dir := path.Dir(file)
+		if seen[dir] || path.Ext(file) != ".go" || strings.HasSuffix(file, "_test.go") ||
+			strings.HasPrefix(dir, "chaos/") {
+			continue
+		}
+		seen[dir] = true
+		if !strings.Contains(design, "`"+dir+"`") &&
+			!strings.Contains(design, "`"+strings.TrimPrefix(dir, "internal/")+"`") {
+			t.Errorf("DESIGN.md does not say what the package %s does", dir)
+		}
+	}
+}
