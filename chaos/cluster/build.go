@@ -48,7 +48,8 @@ func build(ctx context.Context, dir, name string, flags ...string) (string, erro
 			mod, err)
 	}
 	path := filepath.Join(dir, name)
-	build := exec.CommandContext(ctx, "go", append(append([]string{"build"}, flags...), "-o", path, "./cmd/"+name)...)
+	args := append([]string{"build", "-ldflags=-w", "-o", path}, flags...) // without DWARF it links faster
+	build := exec.CommandContext(ctx, "go", append(args, "./cmd/"+name)...)
 	build.Dir = root
 	if out, err := build.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("build %s: %w\n%s", name, err, out)

@@ -11,7 +11,7 @@ import (
 	"github.com/firesteel/firesteel/chaos/fault"
 )
 
-// TestChaos is a short run of scripts/chaos: random faults under load and two real jobs, on a
+// TestChaos is a short run of scripts/chaos: random faults under load and real jobs, on a
 // cluster of its own; as root also faults of the network. FIRESTEEL_SEED selects other faults.
 func TestChaos(t *testing.T) {
 	const seedVariable = "FIRESTEEL_SEED"
@@ -28,7 +28,7 @@ func TestChaos(t *testing.T) {
 	}
 	_, err := fault.Run(t.Context(), fault.Config{
 		Out: t.Output(), Seed: seed, For: duration, Faults: fault.Kinds(), Network: fault.Auto,
-		Releases: suite.releases, Jobs: true, Binary: suite.binary,
+		Releases: oneRelease(1), Jobs: true, Binary: suite.binary,
 	})
 	if err != nil {
 		t.Error(err)

@@ -177,7 +177,7 @@ func (f *draining) jvmID() string {
 // startJobs starts a job of each release with cached blocks and shuffle files on both workers.
 func (f *draining) startJobs() {
 	f.Helper()
-	f.jobs = f.launchAll(spark.JobConfig{Program: "moved", Conf: map[string]string{
+	f.jobs = f.launchEach(oneRelease(1), spark.JobConfig{Program: "moved", Conf: map[string]string{
 		"spark.cores.max": "2", "spark.executor.cores": "1",
 		"spark.decommission.enabled": "true", "spark.storage.decommission.enabled": "true",
 		"spark.storage.decommission.replicationReattemptInterval": "1s",

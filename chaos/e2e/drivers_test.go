@@ -27,7 +27,8 @@ func TestSparkDrivers(t *testing.T) {
 		app      string
 	}
 	var drivers []*sparkDriver
-	for i, r := range suite.releases[max(0, len(suite.releases)-2):] {
+	releases := oneRelease(0)
+	for i, r := range releases[max(0, len(releases)-2):] {
 		a := &sparkDriver{release: r, name: "driver-" + r.Version}
 		a.id = df.submit(i, df.spark(r, a.name).Supervised())
 		drivers = append(drivers, a)

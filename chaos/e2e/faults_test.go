@@ -25,7 +25,7 @@ var (
 // TestExecutorAlwaysFails: an application is FAILED after ten executors in a row did not start.
 func TestExecutorAlwaysFails(t *testing.T) {
 	f := begin(t)
-	for _, j := range f.launchAll(spark.Doomed()) {
+	for _, j := range f.launchEach(oneRelease(0), spark.Doomed()) {
 		if line := f.await(j, spark.Removed); line.Match[1] != "FAILED" {
 			t.Errorf("%s was removed as %s", j.Name, line.Match[1])
 		}
@@ -85,7 +85,7 @@ func TestWorkerStops(t *testing.T) {
 	f := begin(t)
 	job := rounds()
 	job.Conf["spark.task.maxFailures"] = "1"
-	jobs := f.launchAll(job)
+	jobs := f.launchEach(oneRelease(0), job)
 	for range 2 {
 		for _, j := range jobs {
 			id, err := j.AppID(f.ctx)
@@ -133,7 +133,8 @@ func (f *fixture) waitExecutors(app string, want int) {
 // TestDriverKilled kills a driver by SIGKILL. Its application and its executors end.
 func TestDriverKilled(t *testing.T) {
 	f := begin(t)
-	for _, j := range f.launchAll(spark.JobConfig{Program: "idle", Conf: map[string]string{"spark.cores.max": "2"}}) {
+	job := spark.JobConfig{Program: "idle", Conf: map[string]string{"spark.cores.max": "2"}}
+	for _, j := range f.launchEach(oneRelease(1), job) {
 		f.await(j, idle)
 		at := time.Now()
 		f.must(j.KillHard())

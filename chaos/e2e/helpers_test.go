@@ -111,8 +111,14 @@ func (f *fixture) launch(release spark.Release, job spark.JobConfig) *spark.Job 
 // launchAll starts a job of each release at the same time.
 func (f *fixture) launchAll(job spark.JobConfig) []*spark.Job {
 	f.Helper()
+	return f.launchEach(suite.releases, job)
+}
+
+// launchEach starts a job of each of these releases at the same time.
+func (f *fixture) launchEach(releases []spark.Release, job spark.JobConfig) []*spark.Job {
+	f.Helper()
 	var jobs []*spark.Job
-	for _, r := range suite.releases {
+	for _, r := range releases {
 		jobs = append(jobs, f.launch(r, job))
 	}
 	return jobs

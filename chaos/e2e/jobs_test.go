@@ -69,7 +69,8 @@ func TestSameIDAgain(t *testing.T) {
 	s.must(s.Start())
 	_, err := s.WaitWhole(s.ctx)
 	s.must(err)
-	jobs := s.launchAll(spark.JobConfig{Program: "again", Conf: map[string]string{"spark.cores.max": "2"}})
+	jobs := s.launchEach(oneRelease(0),
+		spark.JobConfig{Program: "again", Conf: map[string]string{"spark.cores.max": "2"}})
 	first := map[*spark.Job]string{}
 	for _, j := range jobs {
 		first[j] = s.await(j, run).Match[1]

@@ -10,9 +10,9 @@ import (
 	"github.com/firesteel/firesteel/chaos/month"
 )
 
-// TestOrdinaryMonth is a short run of scripts/chaos --month. With -short it leaves out the steps that other tests here
-// take too.
+// TestOrdinaryMonth is a short run of scripts/chaos --month.
 func TestOrdinaryMonth(t *testing.T) {
+	long(t, "TestQuorumChanges, with TestAllDisksLost and TestFullDisk,")
 	t.Parallel()
 	control, err := cluster.BuildControl(t.Context(), t.TempDir())
 	if err != nil {
@@ -24,9 +24,6 @@ func TestOrdinaryMonth(t *testing.T) {
 	}
 	c := month.Config{Out: t.Output(), Clusterd: suite.binary, Next: next, Clusterctl: control,
 		Releases: suite.releases, Short: true}
-	if testing.Short() {
-		c.Only = []string{"move-a-worker", "fill-a-disk", "snapshot-and-restore", "move-all-masters"}
-	}
 	if only := os.Getenv("FIRESTEEL_MONTH"); only != "" {
 		c.Only = []string{only}
 	}

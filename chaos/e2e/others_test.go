@@ -14,6 +14,7 @@ import (
 // TestDev: clusterd dev starts a cluster without configuration and prints its URL, and a job runs
 // on it.
 func TestDev(t *testing.T) {
+	long(t, "TestCommands")
 	f := begin(t)
 	r := suite.releases[len(suite.releases)-1]
 	env, err := spark.Environment(f.Cluster.Run.Dir)

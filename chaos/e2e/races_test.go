@@ -66,7 +66,7 @@ func TestBackToBackKills(t *testing.T) {
 // its executors, twice.
 func TestLeaderKilledWhileAllocationScales(t *testing.T) {
 	f := begin(t)
-	jobs := f.launchAll(spark.Dynamic(workers))
+	jobs := f.launchEach(oneRelease(0), spark.Dynamic(workers))
 	f.await(jobs[0], spark.ExecutorAdded)
 	f.killAndRestart("while the first executors are added")
 	up := f.await(jobs[0], firstPhaseUp)

@@ -55,7 +55,7 @@ func TestShuffleService(t *testing.T) {
 	_, err = s.WaitWhole(s.ctx)
 	s.must(err)
 	var jobs []*spark.Job
-	for _, r := range suite.releases {
+	for _, r := range oneRelease(0) {
 		dir := filepath.Join(s.Cluster.Run.Dir, "maps-"+r.Version)
 		jobs = append(jobs, s.launch(r, spark.JobConfig{Program: "served", Args: []string{dir}, Conf: map[string]string{
 			"spark.shuffle.service.enabled": "true", "spark.shuffle.service.port": port, "spark.executor.cores": "1",

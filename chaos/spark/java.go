@@ -1,6 +1,7 @@
 package spark
 
 import (
+	_ "embed"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -21,9 +22,22 @@ const archiveFile = "classes.jsa"
 // emptyConf is a directory in the cache that stands for the one with Spark's settings.
 const emptyConf = "empty-conf"
 
-// quickFlags are options for JVMs that live for seconds: no optimizing compiler, and a garbage
-// collector with one thread.
-const quickFlags = "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC"
+// quickFlags returns options for JVMs that live for seconds: no optimizing compiler, a garbage
+// collector with one thread, and fewer page faults.
+func quickFlags() string {
+	flags := "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC"
+	// Where huge pages are switched off, the JVM would warn on its stdout.
+	if mode, _ := os.ReadFile("/sys/kernel/mm/transparent_hugepage/enabled"); strings.Contains(string(mode),
+		"[madvise]") {
+		flags += " -XX:+UseTransparentHugePages"
+	}
+	return flags
+}
+
+// quickPython is run at the start of every Python process that such a JVM starts.
+//
+//go:embed sitecustomize.py
+var quickPython string
 
 // quickJava makes a JAVA_HOME under dir whose java adds options for a quick start, and returns the
 // variables that select it. Options on the command line would be visible in applications, and
@@ -51,10 +65,13 @@ func quickJava(dir, java, logSettings string) ([]string, error) {
 	for _, a := range archives {
 		fmt.Fprintf(&script, "*%s/*) archive=-XX:SharedArchiveFile=%s ;;\n", shellQuote(filepath.Dir(a)), shellQuote(a))
 	}
-	fmt.Fprintf(&script, "esac\nexec %s %s %s ${archive:+\"$archive\"} \"$@\"\n", shellQuote(filepath.Join(java, "bin",
-		"java")), quickFlags, shellQuote("-Dlog4j2.configurationFile="+logSettings))
 	home := filepath.Join(dir, "quick-java")
-	if err := writeProgram(filepath.Join(home, "bin", "java"), script.String()); err != nil {
+	python := filepath.Join(home, "python")
+	fmt.Fprintf(&script, "esac\nexport PYTHONPATH=\"${PYTHONPATH:+$PYTHONPATH:}\"%s\n", shellQuote(python))
+	fmt.Fprintf(&script, "exec %s %s %s ${archive:+\"$archive\"} \"$@\"\n", shellQuote(filepath.Join(java, "bin",
+		"java")), quickFlags(), shellQuote("-Dlog4j2.configurationFile="+logSettings))
+	if err := errors.Join(writeProgram(filepath.Join(python, "sitecustomize.py"), quickPython),
+		writeProgram(filepath.Join(home, "bin", "java"), script.String())); err != nil {
 		return nil, fmt.Errorf("make a Java home that starts quickly: %w", err)
 	}
 	return []string{"JAVA_HOME=" + home, "SPARK_CONF_DIR=" + conf}, nil
