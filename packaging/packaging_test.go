@@ -81,7 +81,11 @@ func (r root) command(name string, args ...string) string {
 func TestPackage(t *testing.T) {
 	r := newRoot(t)
 	const install = "../scripts/install"
-	out := strings.Fields(r.command("../scripts/package", "0~test"))
+	args := []string{"0~test"}
+	if testing.Short() {
+		args = []string{"--quick", "0~test"}
+	}
+	out := strings.Fields(r.command("../scripts/package", args...))
 	deb := filepath.Join("..", out[len(out)-1])
 	t.Cleanup(func() { os.Remove(deb) })
 
