@@ -28,5 +28,6 @@ contents:
   - {src: packaging/worker.conf, dst: /etc/firesteel/worker.conf, type: config|noreplace, file_info: {mode: 0644}}
   - {src: LICENSE, dst: /usr/share/doc/firesteel/copyright, file_info: {mode: 0644}}
   - {src: docs/*.md, dst: /usr/share/doc/firesteel/, file_info: {mode: 0644}}
+  - {src: docs/reference/*.md, dst: /usr/share/doc/firesteel/reference/, file_info: {mode: 0644}}
   - {src: monitoring/*.yml, dst: /usr/share/doc/firesteel/monitoring/, file_info: {mode: 0644}}
   - {src: monitoring/dashboard.json, dst: /usr/share/doc/firesteel/monitoring/dashboard.json, file_info: {mode: 0644}}

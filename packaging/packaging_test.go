@@ -4,6 +4,7 @@ package packaging
 
 import (
 	"bufio"
+	"fmt"
 	"io"
 	"os"
 	"os/exec"
@@ -96,6 +97,10 @@ func TestPackage(t *testing.T) {
 			t.Errorf("there is no user %s: %s", user, users)
 		}
 	}
+	r.checkDataDirectory()
+	if !strings.Contains(r.command("dpkg", "--contents", deb), "doc/firesteel/reference/settings.md") {
+		t.Error("the reference, which the other pages link to, is not in the package")
+	}
 
 	const conf = "etc/firesteel/master.conf"
 	own := strings.ReplaceAll(r.read(conf), "=m1\n", "=mine\n")
@@ -113,6 +118,19 @@ func TestPackage(t *testing.T) {
 	r.command(install, "--root", r.dir, "--purge")
 	if r.exists(conf) || !r.exists("var/lib/firesteel/master") {
 		t.Error("--purge has to remove the configuration, and to keep the data")
+	}
+}
+
+// checkDataDirectory checks that the user firesteel can run clusterd init before the first start.
+func (r root) checkDataDirectory() {
+	r.Helper()
+	info, err := os.Stat(r.path("var/lib/firesteel/master"))
+	if err != nil {
+		r.Fatal(err)
+	}
+	uid := info.Sys().(*syscall.Stat_t).Uid
+	if !strings.Contains(r.read("etc/passwd"), fmt.Sprintf("firesteel:x:%d:", uid)) || info.Mode().Perm() != 0o700 {
+		r.Errorf("the master's data directory has the owner %d and the mode %v", uid, info.Mode())
 	}
 }
 
