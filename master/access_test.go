@@ -205,6 +205,7 @@ func TestPagesNeedAToken(t *testing.T) {
 	}{
 		{"a stranger", "GET", g.WebURL() + "/", "", "", 401, "no token"},
 		{"a stranger's probe", "GET", g.WebURL() + "/healthz", "", "", 200, "ok"},
+		{"a worker fetches the job of doctor", "GET", g.WebURL() + "/v1/canary.jar", "", "", 200, ".class"},
 		{"a viewer", "GET", g.WebURL() + "/json/", viewer, "", 200, "aliveworkers"},
 		{"a viewer drains", "POST", g.WebURL() + "/worker/drain/?id=w", viewer, "", 403, "needs the role operator"},
 		{"a viewer reads settings", "GET", g.WebURL() + "/environment%2f", viewer, "", 403, "needs the role operator"},

@@ -64,6 +64,8 @@ var masterPages = map[string]rule{
 	"GET /healthz": anybody,
 	"GET /readyz":  anybody,
 	"GET /static/": anybody,
+	// The job of clusterctl doctor, which workers fetch without a token. It is the same in all clusters.
+	"GET /v1/canary.jar": anybody,
 	// The login, with its forms and the way back from a provider of identities.
 	"GET /login/":   anybody,
 	"POST /login/":  anybody,
