@@ -51,7 +51,10 @@ func (r *reader) authentication(env Env) auth.Settings {
 		r.fail(err)
 	}
 	secret := r.authSecret(env)
-	if secret == "" && s.Users == nil {
+	if secret == "" {
+		s.Keyring = r.conf.keyring
+	}
+	if secret == "" && !s.Enabled() {
 		r.fail(fmt.Errorf("%s is set, but there is no secret: give one of at least 16 random characters as %s, or as "+
 			"%s in the environment, which other users of this machine cannot read: %w", keyAuthenticate, keyAuthSecret,
 			auth.SecretVariable, ErrInvalid))

@@ -18,10 +18,11 @@ var ErrInvalid = errors.New("invalid setting")
 // SparkConf with its ConfigReader: values may refer to ${spark.other.key},
 // ${env:NAME} and ${system:name}. It is immutable and may be shared.
 type Conf struct {
-	values map[string]string
-	system map[string]string
-	env    Env
-	read   *readNames
+	values  map[string]string
+	system  map[string]string
+	env     Env
+	read    *readNames
+	keyring func() []string // see MasterFlags
 }
 
 // NewConf makes a Conf of values and keeps only keys that start with "spark.".
@@ -58,20 +59,16 @@ func load(env Env, path string, optsVariables ...string) (*Conf, error) {
 	return c, nil
 }
 
-// useClusterSecret switches authentication on with the secret that masters and workers have got with
-// their certificates, unless the settings say otherwise.
-func (c *Conf) useClusterSecret(secret string) {
-	if secret == "" {
+// useKeyring switches authentication on with the secrets that masters and workers get with their
+// certificates, unless the settings say otherwise.
+func (c *Conf) useKeyring(keyring func() []string) {
+	c.keyring = keyring
+	if _, set := c.values[keyAuthenticate]; set || keyring == nil {
 		return
 	}
-	if _, set := c.values[keyAuthenticate]; !set {
-		c.values[keyAuthenticate] = "true"
-		if _, set := c.values[keyCrypto]; !set {
-			c.values[keyCrypto] = "true"
-		}
-	}
-	if _, set := c.values[keyAuthSecret]; !set {
-		c.values[keyAuthSecret] = secret
+	c.values[keyAuthenticate] = "true"
+	if _, set := c.values[keyCrypto]; !set && !(&reader{conf: c}).boolean(false, keyRPCTLS) { // never both
+		c.values[keyCrypto] = "true"
 	}
 }
 

@@ -256,24 +256,27 @@ func TestDefaultCapacity(t *testing.T) {
 // has decided otherwise.
 func TestClusterSecret(t *testing.T) {
 	t.Parallel()
+	keyring := func() []string { return []string{"cluster", "older"} }
 	for _, c := range []struct {
-		settings string
-		secrets  []string
+		settings, secret string
+		exchangesKeys    bool
 	}{
-		{"", []string{"cluster"}},
-		{"spark.authenticate true\n", []string{"cluster"}},
-		{"spark.authenticate false\n", nil},
-		{"spark.authenticate true\nspark.authenticate.secret own\n", []string{"own"}},
+		{"", "cluster", true},
+		{"spark.authenticate true\n", "cluster", false},
+		{"spark.authenticate false\n", "", false},
+		{"spark.authenticate.secret own\n", "own", true},
+		{"spark.ssl.rpc.enabled true\nspark.ssl.certChain testdata/tls.pem\nspark.ssl.privateKey testdata/tls.pem\n",
+			"cluster", false},
 	} {
 		file := write(t, t.TempDir()+"/x.conf", c.settings)
 		env := Env{"SPARK_LOCAL_IP": "127.0.0.1"}
-		m, err := LoadMaster(MasterFlags{PropertiesFile: file, ClusterSecret: "cluster"}, env)
-		if err != nil || !slices.Equal(m.Auth.Secrets, c.secrets) {
-			t.Errorf("a master with %q: %q, %v", c.settings, m.Auth.Secrets, err)
+		m, err := LoadMaster(MasterFlags{PropertiesFile: file, Keyring: keyring}, env)
+		if err != nil || m.Auth.Newest("") != c.secret || m.Auth.Method.ExchangesKeys() != c.exchangesKeys {
+			t.Errorf("a master with %q: %q by %s, %v", c.settings, m.Auth.Newest(""), m.Auth.Method, err)
 		}
-		w, err := LoadWorker(WorkerFlags{PropertiesFile: file, ClusterSecret: "cluster"}, env)
-		if err != nil || !slices.Equal(w.Auth.Secrets, c.secrets) {
-			t.Errorf("a worker with %q: %q, %v", c.settings, w.Auth.Secrets, err)
+		w, err := LoadWorker(WorkerFlags{PropertiesFile: file, Keyring: keyring}, env)
+		if err != nil || w.Auth.Newest("") != c.secret || w.Auth.Several() != (c.secret == "cluster") {
+			t.Errorf("a worker with %q: %q, %v", c.settings, w.Auth.Newest(""), err)
 		}
 	}
 }

@@ -24,9 +24,9 @@ type MasterFlags struct {
 	WebUIPort      *int
 	RESTPort       *int
 	PropertiesFile string
-	// ClusterSecret is spark.authenticate.secret, and switches authentication on, unless the settings say
-	// otherwise; empty: there is none.
-	ClusterSecret string
+	// Keyring returns the secrets of Spark's programs, the newest first. It switches authentication on,
+	// unless the settings say otherwise; nil: there is none.
+	Keyring func() []string
 }
 
 // Master holds Spark's settings of a Master. Defaults are those of Spark 4.1.
@@ -89,7 +89,7 @@ func LoadMaster(flags MasterFlags, env Env) (Master, error) {
 	if err != nil {
 		return Master{}, err
 	}
-	conf.useClusterSecret(flags.ClusterSecret)
+	conf.useKeyring(flags.Keyring)
 	r := &reader{conf: conf}
 	m := Master{Conf: conf, PortMaxRetries: r.portRetries(), Redaction: r.redaction()}
 	m.addresses(r, flags, env)

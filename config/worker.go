@@ -27,9 +27,9 @@ type WorkerFlags struct {
 	Memory         *string // "8g"; a bare number counts bytes, as with Spark's -m
 	WorkDir        *string
 	PropertiesFile string
-	// ClusterSecret is spark.authenticate.secret, and switches authentication on, unless the settings say
-	// otherwise; empty: there is none.
-	ClusterSecret string
+	// Keyring returns the secrets of Spark's programs, the newest first. It switches authentication on,
+	// unless the settings say otherwise; nil: there is none.
+	Keyring func() []string
 }
 
 // Worker holds Spark's settings of a Worker. Defaults are those of Spark 4.1.
@@ -134,7 +134,7 @@ func LoadWorker(flags WorkerFlags, env Env) (Worker, error) {
 	if err != nil {
 		return Worker{}, err
 	}
-	conf.useClusterSecret(flags.ClusterSecret)
+	conf.useKeyring(flags.Keyring)
 	r := &reader{conf: conf}
 	w := Worker{Conf: conf, PortMaxRetries: r.portRetries(), Redaction: r.redaction()}
 	w.addresses(r, flags, env)

@@ -5,6 +5,7 @@ import (
 	"crypto/subtle"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
@@ -27,7 +28,8 @@ func (m *Master) certificates() *join.Server {
 			_, err = m.quorum.ProposeOnce(ctx, request, c, &used)
 			return used, err
 		},
-		State: m.fsm.State, Leading: m.Leading,
+		State: m.fsm.State, Leading: m.Leading, Record: m.record, Distribute: m.distributeKeys,
+		CheckSparkSecret: m.checkSparkSecret, Refused: func() { m.metrics.Refused("grpc") },
 		Propose:   func(ctx context.Context, c fsm.Command) error { return m.quorum.Propose(ctx, c, nil) },
 		NotLeader: func() error { return m.quorum.NotLeader().GRPCStatus().Err() },
 		Ready: func() error {
@@ -49,6 +51,76 @@ func (m *Master) certificates() *join.Server {
 			return all
 		},
 	}
+}
+
+// record adds an action that has taken place to the audit trail.
+func (m *Master) record(ctx context.Context, request, action, subject string) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), keysTimeout)
+	defer cancel()
+	if _, err := m.proposeOnce(ctx, request, &fsm.RecordAction{Action: action, Subject: subject}, nil); err != nil {
+		m.log.Warn("action not recorded in the audit trail", "action", action, "error", err)
+	}
+}
+
+// keysTimeout bounds the wait for other masters when keys are handed out or changed.
+const keysTimeout = 2 * time.Second
+
+// distributeKeys implements join.Server.Distribute.
+func (m *Master) distributeKeys(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, keysTimeout)
+	defer cancel()
+	servers := m.node.Servers()
+	errs := make([]error, len(servers))
+	var wg sync.WaitGroup
+	for i, s := range servers {
+		if s.ID != m.cfg.ID {
+			wg.Go(func() { errs[i] = m.keeper(m.renewAt(s.ID)).Exchange(ctx, 0) })
+		}
+	}
+	wg.Wait()
+	voters, reached := 0, 0
+	for i, s := range servers {
+		if s.Voter {
+			voters++
+			if errs[i] == nil {
+				reached++
+			}
+		}
+	}
+	if 2*reached <= voters {
+		return fmt.Errorf("only %d of %d masters have the cluster's keys: %w", reached, voters, errors.Join(errs...))
+	}
+	return nil
+}
+
+func (m *Master) keeper(renew join.Renew) *join.Keeper {
+	return &join.Keeper{Log: m.log, Credentials: m.cfg.Credentials, Renew: renew}
+}
+
+// renewAt returns what asks another master for keys and certificates.
+func (m *Master) renewAt(id string) join.Renew {
+	return func(ctx context.Context, r *clusterpb.RenewRequest) (*clusterpb.CertificateReply, error) {
+		conn, err := m.pool.Conn(id)
+		if err != nil {
+			return nil, err
+		}
+		return clusterpb.NewCertificatesClient(conn).Renew(ctx, r)
+	}
+}
+
+// checkSparkSecret implements join.Server.CheckSparkSecret.
+func (m *Master) checkSparkSecret() error {
+	if m.cfg.Spark.Auth.Keyring == nil {
+		return errors.New("the masters' settings have their own spark.authenticate.secret, or switch authentication " +
+			"off: change it there")
+	}
+	for w := range m.fsm.State().Workers() {
+		if w.Kind != fsm.WorkerGo && w.State != fsm.WorkerDead {
+			return fmt.Errorf("%s is Spark's own Worker, which gives one secret to all executors: stop such workers "+
+				"first, and start them with the new secret when the old one is revoked", w.ID)
+		}
+	}
+	return nil
 }
 
 // checkJoin refuses a token that is false or was revoked before anything of it is written through Raft:
@@ -73,18 +145,13 @@ func (m *Master) checkJoin(ctx context.Context, c *fsm.UseToken) error {
 // keepCredentials keeps this master's certificate and the cluster's keys up to date, and refuses
 // revoked certificates.
 func (m *Master) keepCredentials(server *join.Server) {
-	keeper := &join.Keeper{Log: m.log, Credentials: m.cfg.Credentials,
-		Renew: func(ctx context.Context, r *clusterpb.RenewRequest) (*clusterpb.CertificateReply, error) {
-			leader := m.node.LeaderID()
-			if leader == m.cfg.ID {
-				return server.Own(ctx, r)
-			}
-			conn, err := m.pool.Conn(leader)
-			if err != nil {
-				return nil, err
-			}
-			return clusterpb.NewCertificatesClient(conn).Renew(ctx, r)
-		}}
+	keeper := m.keeper(func(ctx context.Context, r *clusterpb.RenewRequest) (*clusterpb.CertificateReply, error) {
+		if leader := m.node.LeaderID(); leader != m.cfg.ID {
+			return m.renewAt(leader)(ctx, r)
+		}
+		return server.Own(ctx, r)
+	})
+	server.ApplyRevocations() // before the first connection
 	m.tasks.Go(func() { keeper.Run(m.ctx) })
 	m.tasks.Go(func() { m.followKeys(server) })
 	if keys := m.cfg.Credentials.Bundle().GossipKeys; m.cfg.GossipKeyShared && len(keys) > 0 {
@@ -102,7 +169,7 @@ func (m *Master) followKeys(server *join.Server) {
 		if !m.Leading() {
 			continue
 		}
-		if err := server.Advance(); err != nil {
+		if err := server.Advance(m.ctx); err != nil {
 			m.log.Error("key of the cluster not replaced", "error", err)
 		}
 	}

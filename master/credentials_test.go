@@ -141,6 +141,14 @@ func TestJoinTokenAdmitsOneMachine(t *testing.T) {
 	if err := join(made.GetText(), "w2"); status.Code(err) != codes.PermissionDenied {
 		t.Errorf("a second machine with the same token: %v", err)
 	}
+	written := g.fsm.State().RequestCount()
+	if err := join(made.GetText(), "w4"); err == nil || g.fsm.State().RequestCount() != written {
+		t.Errorf("a token that is used up fills the log: %v", err)
+	}
+	_, err = stranger.Join(t.Context(), &clusterpb.JoinRequest{Token: made.GetText(), Id: strings.Repeat("x", 1<<20)})
+	if status.Code(err) != codes.InvalidArgument {
+		t.Errorf("a name that is not checked, and would be logged: %v", err)
+	}
 	revoke := &clusterpb.RevokeTokenRequest{Id: made.GetToken().GetId()}
 	if _, err := admin.RevokeToken(t.Context(), revoke); err != nil {
 		t.Fatal(err)
@@ -163,9 +171,11 @@ func TestMachineCannotTakeAWorkersPlace(t *testing.T) {
 	t.Parallel()
 	g := openGuarded(t)
 	hello := helloOf(workerSide(t), "w1")
-	open := func(machine, incarnation string) (grpc.BidiStreamingClient[clusterpb.WorkerMessage,
+	join := func(name string) rpc.Dial { return credentialsOf(t, g.authority, authority.Worker, name).Dial }
+	holder := join("a.example")
+	open := func(machine rpc.Dial, incarnation string) (grpc.BidiStreamingClient[clusterpb.WorkerMessage,
 		clusterpb.MasterMessage], error) {
-		conn, err := rpc.NewConnTo(credentialsOf(t, g.authority, authority.Worker, machine).Dial, g.RPCAddr())
+		conn, err := rpc.NewConnTo(machine, g.RPCAddr())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -183,14 +193,16 @@ func TestMachineCannotTakeAWorkersPlace(t *testing.T) {
 		_, err = stream.Recv()
 		return stream, err
 	}
-	if _, err := open("a.example", "inc-1"); err != nil {
+	if _, err := open(holder, "inc-1"); err != nil {
 		t.Fatal(err)
 	}
 	eventually(t, g.Master, "the first machine has a session", attached(g.Master, "w1"))
-	if _, err := open("b.example", "inc-2"); status.Code(err) != codes.AlreadyExists {
-		t.Errorf("another machine takes the place: %v", err)
+	for _, name := range []string{"b.example", "a.example"} {
+		if _, err := open(join(name), "inc-2"); status.Code(err) != codes.AlreadyExists {
+			t.Errorf("another machine that has joined as %s takes the place: %v", name, err)
+		}
 	}
-	if _, err := open("a.example", "inc-2"); err != nil {
+	if _, err := open(holder, "inc-2"); err != nil {
 		t.Errorf("the machine itself, whose worker has restarted: %v", err)
 	}
 }

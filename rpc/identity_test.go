@@ -61,7 +61,7 @@ func TestPeerIdentity(t *testing.T) {
 	if err := call(newCredentials(t, own, authority.Master, "m2").Dial); err != nil {
 		t.Fatal(err)
 	}
-	if c := <-callers; c != (authority.Identity{Cluster: own.Cluster(), Role: authority.Master, ID: "m2"}) {
+	if c := <-callers; c.Cluster != own.Cluster() || c.String() != "master m2" {
 		t.Errorf("the caller is %+v", c)
 	}
 	// One that trusts the master, and whose own certificate is of another cluster.

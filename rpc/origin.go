@@ -78,7 +78,8 @@ func withOriginOfCall(ctx context.Context, method string) context.Context {
 	service, _, _ := strings.Cut(strings.TrimPrefix(method, "/"), "/")
 	switch service {
 	case clusterpb.Admin_ServiceDesc.ServiceName, clusterpb.Quorum_ServiceDesc.ServiceName,
-		clusterpb.Access_ServiceDesc.ServiceName, clusterpb.Applications_ServiceDesc.ServiceName:
+		clusterpb.Access_ServiceDesc.ServiceName, clusterpb.Applications_ServiceDesc.ServiceName,
+		clusterpb.Certificates_ServiceDesc.ServiceName:
 	default:
 		return ctx
 	}

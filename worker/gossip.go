@@ -2,6 +2,7 @@ package worker
 
 import (
 	"context"
+	"math/rand/v2"
 
 	"github.com/firesteel/firesteel/membership"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
@@ -11,7 +12,10 @@ import (
 // askForKeys asks any master for the cluster's keys, or for a new certificate.
 func (w *Worker) askForKeys(ctx context.Context, r *clusterpb.RenewRequest) (*clusterpb.CertificateReply, error) {
 	failed := errNoMasterKnown
-	for _, m := range w.masters.all() {
+	// In any order: a master that is cut off from the others answers with old keys.
+	masters := w.masters.all()
+	for _, i := range rand.Perm(len(masters)) {
+		m := masters[i]
 		if m.GetRpc() == "" {
 			continue
 		}

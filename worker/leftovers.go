@@ -174,8 +174,9 @@ func (w *Worker) startShuffleRelay(port int) (inner int, secret string, err erro
 }
 
 // ownerOf returns whose an application is that has had executors here since this worker started.
+// Where there are no users, those from before belong to nobody as well.
 func (w *Worker) ownerOf(appID string) (owner string, known bool) {
 	v, known := w.owners.Load(appID)
 	owner, _ = v.(string)
-	return owner, known
+	return owner, known || !w.cfg.Spark.Auth.HasUsers()
 }

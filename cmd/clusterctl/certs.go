@@ -21,20 +21,16 @@ func certsCommand() *cli.Command {
 				Description: "All machines trust the new one for a day before it is used, and the old one for 30\n" +
 					"days more. A machine that is off for the whole first day has to join again.",
 				Flags: []cli.Flag{&cli.BoolFlag{Name: "quick",
-					Usage: "the old key may be known to others: both steps follow within half an hour"}},
+					Usage: "the old key may be known to others: both steps follow within half an hour"}, stepFlag()},
 				Action: replaceKey(clusterpb.ReplaceKeyRequest_KEY_AUTHORITY)},
 		},
 	}
 }
 
-func keyringCommand() *cli.Command {
-	return &cli.Command{
-		Name: "keyring", Usage: "the key that encrypts gossip",
-		Subcommands: []*cli.Command{
-			{Name: "rotate", Usage: "replace it without a stop, within half an hour",
-				Action: replaceKey(clusterpb.ReplaceKeyRequest_KEY_GOSSIP)},
-		},
-	}
+func stepFlag() cli.Flag {
+	return &cli.DurationFlag{Name: "step",
+		Usage: "`TIME` until the new key is used, and again until the old one is dropped; a machine that reaches\n" +
+			"no master for so long may have to join again"}
 }
 
 // certsJSON is the result of certs list.
@@ -83,11 +79,13 @@ func (c *certsJSON) table(t *table) {
 	}
 }
 
+func listCertificates(ctx context.Context, m master) (*clusterpb.ListCertificatesReply, error) {
+	return clusterpb.NewCertificatesClient(m.conn).ListCertificates(ctx, &clusterpb.ListCertificatesRequest{})
+}
+
 func runCertsList(c *cli.Context) error {
 	return with(c, 0, 0, "", func(ctx context.Context, cl *client) error {
-		r, err := ask(ctx, cl, func(ctx context.Context, m master) (*clusterpb.ListCertificatesReply, error) {
-			return clusterpb.NewCertificatesClient(m.conn).ListCertificates(ctx, &clusterpb.ListCertificatesRequest{})
-		})
+		r, err := ask(ctx, cl, listCertificates)
 		if err != nil {
 			return err
 		}
@@ -119,7 +117,8 @@ func runCertsRevoke(c *cli.Context) error {
 			return err
 		}
 		return show(c, &done{ID: identity, Done: "revoked", Note: "Its connections end. The machine still has the " +
-			"cluster's keys: if others may know them, run clusterctl certs rotate --quick and keyring rotate."})
+			"cluster's keys: if others may know them, run clusterctl keyring rotate, also with --spark, and for a " +
+			"master certs rotate --quick."})
 	})
 }
 
@@ -129,10 +128,14 @@ func replaceKey(key clusterpb.ReplaceKeyRequest_Key) cli.ActionFunc {
 		return with(c, 0, 0, "", func(ctx context.Context, cl *client) error {
 			r, err := askOnce(ctx, cl, func(ctx context.Context, m master) (*clusterpb.ReplaceKeyReply, error) {
 				return clusterpb.NewCertificatesClient(m.conn).ReplaceKey(ctx,
-					&clusterpb.ReplaceKeyRequest{Key: key, Quick: c.Bool("quick")})
+					&clusterpb.ReplaceKeyRequest{Key: key, Quick: c.Bool("quick"),
+						StepMs: c.Duration("step").Milliseconds()})
 			})
 			if err != nil {
 				return err
+			}
+			if secret := r.GetSparkSecret(); secret != "" {
+				return show(c, &secretJSON{secret})
 			}
 			when := func(ms int64) string { return time.UnixMilli(ms).Format("2006-01-02 15:04") }
 			return show(c, &done{ID: "new key", Done: "made, and sent to all machines", Note: "It is used from " +

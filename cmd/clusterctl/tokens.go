@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -41,6 +42,8 @@ func tokensCommand() *cli.Command {
 			{Name: "list", Aliases: []string{"ls"}, Usage: "whose tokens are valid",
 				Flags: []cli.Flag{&cli.BoolFlag{Name: "all",
 					Usage: "also those that have expired, were used up or revoked"}}, Action: runTokensList},
+			{Name: "rotate", Usage: "print a new token that permits the same, for as long, and revoke the old one",
+				ArgsUsage: "ID", Action: runTokensRotate},
 			{Name: "revoke", Usage: "end a token, and the sessions that were opened with it", ArgsUsage: "ID",
 				Action: runTokensRevoke},
 		},
@@ -93,17 +96,20 @@ func runTokensCreate(c *cli.Context) error {
 	if c.IsSet("uses") {
 		r.Uses = int32(min(c.Int("uses"), 1<<20))
 	}
-	return with(c, 0, 0, "", func(ctx context.Context, cl *client) error {
-		reply, err := askOnce(ctx, cl, func(ctx context.Context, m master) (*clusterpb.CreateTokenReply, error) {
-			return clusterpb.NewAccessClient(m.conn).CreateToken(ctx, r)
-		})
-		if err != nil {
-			return err
-		}
-		out := tokenOf(reply.GetToken())
-		out.Text = reply.GetText()
-		return show(c, &out)
+	return with(c, 0, 0, "", func(ctx context.Context, cl *client) error { return createToken(ctx, c, cl, r) })
+}
+
+// createToken makes a token and prints it.
+func createToken(ctx context.Context, c *cli.Context, cl *client, r *clusterpb.CreateTokenRequest) error {
+	reply, err := askOnce(ctx, cl, func(ctx context.Context, m master) (*clusterpb.CreateTokenReply, error) {
+		return clusterpb.NewAccessClient(m.conn).CreateToken(ctx, r)
 	})
+	if err != nil {
+		return err
+	}
+	out := tokenOf(reply.GetToken())
+	out.Text = reply.GetText()
+	return show(c, &out)
 }
 
 type tokensJSON struct {
@@ -147,12 +153,39 @@ func runTokensList(c *cli.Context) error {
 	})
 }
 
+func runTokensRotate(c *cli.Context) error {
+	return with(c, 1, 1, "the ID of a token", func(ctx context.Context, cl *client) error {
+		reply, err := ask(ctx, cl, func(ctx context.Context, m master) (*clusterpb.ListTokensReply, error) {
+			return clusterpb.NewAccessClient(m.conn).ListTokens(ctx, &clusterpb.ListTokensRequest{})
+		})
+		if err != nil {
+			return err
+		}
+		id := c.Args().First()
+		i := slices.IndexFunc(reply.GetTokens(), func(v *clusterpb.TokenView) bool { return v.GetId() == id })
+		if i < 0 {
+			return fmt.Errorf("there is no valid token %q: clusterctl tokens list has all", id)
+		}
+		old := reply.GetTokens()[i]
+		err = createToken(ctx, c, cl, &clusterpb.CreateTokenRequest{Role: old.GetRole(), User: old.GetUser(),
+			Groups: old.GetGroups(), Note: old.GetNote(), TtlMs: max(old.GetExpiresMs()-old.GetCreatedMs(), 0),
+			Uses: old.GetUses() - old.GetUsed()})
+		if err != nil {
+			return err
+		}
+		return revokeToken(ctx, cl, id)
+	})
+}
+
 func runTokensRevoke(c *cli.Context) error {
 	return with(c, 1, 1, "the ID of a token", func(ctx context.Context, cl *client) error {
-		_, err := ask(ctx, cl, func(ctx context.Context, m master) (*clusterpb.RevokeTokenReply, error) {
-			r := &clusterpb.RevokeTokenRequest{Id: c.Args().First()}
-			return clusterpb.NewAccessClient(m.conn).RevokeToken(ctx, r)
-		})
-		return err
+		return revokeToken(ctx, cl, c.Args().First())
 	})
+}
+
+func revokeToken(ctx context.Context, cl *client, id string) error {
+	_, err := ask(ctx, cl, func(ctx context.Context, m master) (*clusterpb.RevokeTokenReply, error) {
+		return clusterpb.NewAccessClient(m.conn).RevokeToken(ctx, &clusterpb.RevokeTokenRequest{Id: id})
+	})
+	return err
 }

@@ -89,11 +89,11 @@ func gossipKeyOf(c *cli.Context, credentials *authority.Credentials) ([]byte, er
 	return membership.ParseKey([]byte(keys[0]))
 }
 
-// sparkSecretOf returns the secret for Spark's programs that came with the credentials, which may be
-// nil.
-func sparkSecretOf(credentials *authority.Credentials) string {
-	if credentials == nil {
-		return ""
+// keyringOf returns what reads the secrets of Spark's programs from the credentials; nil without
+// credentials or secrets.
+func keyringOf(credentials *authority.Credentials) func() []string {
+	if credentials == nil || credentials.Bundle().SparkSecret == "" {
+		return nil
 	}
-	return credentials.Bundle().SparkSecret
+	return func() []string { return credentials.Bundle().SparkSecrets() }
 }

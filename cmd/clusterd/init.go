@@ -1,7 +1,6 @@
 package main
 
 import (
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -96,7 +95,7 @@ func (n *newCluster) make() error {
 		return err
 	}
 	bundle.GossipKeys = []string{membership.GenerateKey()}
-	bundle.SparkSecret = strings.ToLower(rand.Text() + rand.Text())
+	bundle.SparkSecret = authority.NewSparkSecret()
 	bundle.Masters = len(n.hosts)
 	credentials, err := issuer.CredentialsWith(bundle, authority.Master, n.id)
 	if err != nil {

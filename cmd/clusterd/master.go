@@ -133,7 +133,7 @@ func masterConfig(c *cli.Context) (master.Config, error) {
 	spark, err := config.LoadMaster(config.MasterFlags{
 		Host: given(c, "host", c.String), Port: given(c, "port", c.Int), WebUIPort: given(c, "webui-port", c.Int),
 		RESTPort: given(c, "rest-port", c.Int), PropertiesFile: c.String("properties-file"),
-		ClusterSecret: sparkSecretOf(credentials),
+		Keyring: keyringOf(credentials),
 	}, env)
 	if err != nil {
 		return master.Config{}, err

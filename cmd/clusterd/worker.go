@@ -104,7 +104,7 @@ func workerConfig(c *cli.Context) (worker.Config, error) {
 		Host: given(c, "host", c.String), Port: given(c, "port", c.Int), WebUIPort: given(c, "webui-port", c.Int),
 		Cores: given(c, "cores", c.Int), Memory: given(c, "memory", c.String), WorkDir: given(c, "work-dir", c.String),
 		PropertiesFile: propertiesFile(c, env, homes),
-		ClusterSecret:  sparkSecretOf(credentials),
+		Keyring:        keyringOf(credentials),
 	}, env)
 	if err != nil {
 		return worker.Config{}, err

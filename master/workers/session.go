@@ -119,7 +119,7 @@ func (m *Manager) checkMachine(id string, machine authority.Identity) error {
 		return nil
 	}
 	return status.Errorf(codes.AlreadyExists, "worker id %s is held by a live worker with the certificate of %s, and "+
-		"this one has that of %s: give this one another --id", id, held.machine, machine)
+		"this one has joined separately, as %s: give this one another --id", id, held.machine, machine)
 }
 
 // register commits the worker's registration. It turns a refusal into a status that the worker's

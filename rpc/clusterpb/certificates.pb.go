@@ -31,6 +31,7 @@ const (
 	ReplaceKeyRequest_KEY_UNSPECIFIED ReplaceKeyRequest_Key = 0
 	ReplaceKeyRequest_KEY_AUTHORITY   ReplaceKeyRequest_Key = 1
 	ReplaceKeyRequest_KEY_GOSSIP      ReplaceKeyRequest_Key = 2
+	ReplaceKeyRequest_KEY_SPARK       ReplaceKeyRequest_Key = 3
 )
 
 // Enum value maps for ReplaceKeyRequest_Key.
@@ -39,11 +40,13 @@ var (
 		0: "KEY_UNSPECIFIED",
 		1: "KEY_AUTHORITY",
 		2: "KEY_GOSSIP",
+		3: "KEY_SPARK",
 	}
 	ReplaceKeyRequest_Key_value = map[string]int32{
 		"KEY_UNSPECIFIED": 0,
 		"KEY_AUTHORITY":   1,
 		"KEY_GOSSIP":      2,
+		"KEY_SPARK":       3,
 	}
 )
 
@@ -111,12 +114,14 @@ func (*ListCertificatesRequest) Descriptor() ([]byte, []int) {
 }
 
 type ListCertificatesReply struct {
-	state         protoimpl.MessageState             `protogen:"open.v1"`
-	Authorities   []*ListCertificatesReply_Authority `protobuf:"bytes,1,rep,name=authorities,proto3" json:"authorities,omitempty"`
-	Machines      []*ListCertificatesReply_Machine   `protobuf:"bytes,2,rep,name=machines,proto3" json:"machines,omitempty"`
-	Revoked       []*ListCertificatesReply_Revoked   `protobuf:"bytes,3,rep,name=revoked,proto3" json:"revoked,omitempty"`
-	MasterId      string                             `protobuf:"bytes,4,opt,name=master_id,json=masterId,proto3" json:"master_id,omitempty"`
-	GossipKeys    int32                              `protobuf:"varint,5,opt,name=gossip_keys,json=gossipKeys,proto3" json:"gossip_keys,omitempty"`
+	state       protoimpl.MessageState             `protogen:"open.v1"`
+	Authorities []*ListCertificatesReply_Authority `protobuf:"bytes,1,rep,name=authorities,proto3" json:"authorities,omitempty"`
+	Machines    []*ListCertificatesReply_Machine   `protobuf:"bytes,2,rep,name=machines,proto3" json:"machines,omitempty"`
+	Revoked     []*ListCertificatesReply_Revoked   `protobuf:"bytes,3,rep,name=revoked,proto3" json:"revoked,omitempty"`
+	MasterId    string                             `protobuf:"bytes,4,opt,name=master_id,json=masterId,proto3" json:"master_id,omitempty"`
+	GossipKeys  int32                              `protobuf:"varint,5,opt,name=gossip_keys,json=gossipKeys,proto3" json:"gossip_keys,omitempty"`
+	// How many secrets of Spark's programs the cluster's keys have.
+	SparkSecrets  int32 `protobuf:"varint,6,opt,name=spark_secrets,json=sparkSecrets,proto3" json:"spark_secrets,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -182,6 +187,13 @@ func (x *ListCertificatesReply) GetMasterId() string {
 func (x *ListCertificatesReply) GetGossipKeys() int32 {
 	if x != nil {
 		return x.GossipKeys
+	}
+	return 0
+}
+
+func (x *ListCertificatesReply) GetSparkSecrets() int32 {
+	if x != nil {
+		return x.SparkSecrets
 	}
 	return 0
 }
@@ -271,7 +283,9 @@ type ReplaceKeyRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Key   ReplaceKeyRequest_Key  `protobuf:"varint,1,opt,name=key,proto3,enum=firesteel.cluster.v1.ReplaceKeyRequest_Key" json:"key,omitempty"`
 	// The old key may be known to others: the new one is used after minutes, and the old one is dropped as soon.
-	Quick         bool `protobuf:"varint,2,opt,name=quick,proto3" json:"quick,omitempty"`
+	Quick bool `protobuf:"varint,2,opt,name=quick,proto3" json:"quick,omitempty"`
+	// The time until the new key is used, and again until the old one is dropped; 0: the default.
+	StepMs        int64 `protobuf:"varint,3,opt,name=step_ms,json=stepMs,proto3" json:"step_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -320,11 +334,20 @@ func (x *ReplaceKeyRequest) GetQuick() bool {
 	return false
 }
 
+func (x *ReplaceKeyRequest) GetStepMs() int64 {
+	if x != nil {
+		return x.StepMs
+	}
+	return 0
+}
+
 type ReplaceKeyReply struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// When the new key will be used, and the old one dropped.
-	UsedMs        int64 `protobuf:"varint,1,opt,name=used_ms,json=usedMs,proto3" json:"used_ms,omitempty"`
-	DroppedMs     int64 `protobuf:"varint,2,opt,name=dropped_ms,json=droppedMs,proto3" json:"dropped_ms,omitempty"`
+	UsedMs    int64 `protobuf:"varint,1,opt,name=used_ms,json=usedMs,proto3" json:"used_ms,omitempty"`
+	DroppedMs int64 `protobuf:"varint,2,opt,name=dropped_ms,json=droppedMs,proto3" json:"dropped_ms,omitempty"`
+	// The new secret, for KEY_SPARK.
+	SparkSecret   string `protobuf:"bytes,3,opt,name=spark_secret,json=sparkSecret,proto3" json:"spark_secret,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -373,6 +396,85 @@ func (x *ReplaceKeyReply) GetDroppedMs() int64 {
 	return 0
 }
 
+func (x *ReplaceKeyReply) GetSparkSecret() string {
+	if x != nil {
+		return x.SparkSecret
+	}
+	return ""
+}
+
+type RevokeSecretsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RevokeSecretsRequest) Reset() {
+	*x = RevokeSecretsRequest{}
+	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RevokeSecretsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RevokeSecretsRequest) ProtoMessage() {}
+
+func (x *RevokeSecretsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RevokeSecretsRequest.ProtoReflect.Descriptor instead.
+func (*RevokeSecretsRequest) Descriptor() ([]byte, []int) {
+	return file_rpc_clusterpb_certificates_proto_rawDescGZIP(), []int{6}
+}
+
+type RevokeSecretsReply struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RevokeSecretsReply) Reset() {
+	*x = RevokeSecretsReply{}
+	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RevokeSecretsReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RevokeSecretsReply) ProtoMessage() {}
+
+func (x *RevokeSecretsReply) ProtoReflect() protoreflect.Message {
+	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RevokeSecretsReply.ProtoReflect.Descriptor instead.
+func (*RevokeSecretsReply) Descriptor() ([]byte, []int) {
+	return file_rpc_clusterpb_certificates_proto_rawDescGZIP(), []int{7}
+}
+
 type JoinRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The text of a token for machines.
@@ -387,7 +489,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[6]
+	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -399,7 +501,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[6]
+	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -412,7 +514,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_certificates_proto_rawDescGZIP(), []int{6}
+	return file_rpc_clusterpb_certificates_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *JoinRequest) GetToken() string {
@@ -441,14 +543,16 @@ type RenewRequest struct {
 	// Empty: only the cluster's keys are wanted.
 	CertificateRequest []byte `protobuf:"bytes,1,opt,name=certificate_request,json=certificateRequest,proto3" json:"certificate_request,omitempty"`
 	// What a master has, in case it is newer: authority.Bundle in JSON.
-	Bundle        []byte `protobuf:"bytes,2,opt,name=bundle,proto3" json:"bundle,omitempty"`
+	Bundle []byte `protobuf:"bytes,2,opt,name=bundle,proto3" json:"bundle,omitempty"`
+	// If not 0, the answer waits for keys that are newer than this revision, for some minutes at most.
+	AfterRevision int64 `protobuf:"varint,3,opt,name=after_revision,json=afterRevision,proto3" json:"after_revision,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RenewRequest) Reset() {
 	*x = RenewRequest{}
-	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[7]
+	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -460,7 +564,7 @@ func (x *RenewRequest) String() string {
 func (*RenewRequest) ProtoMessage() {}
 
 func (x *RenewRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[7]
+	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -473,7 +577,7 @@ func (x *RenewRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewRequest.ProtoReflect.Descriptor instead.
 func (*RenewRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_certificates_proto_rawDescGZIP(), []int{7}
+	return file_rpc_clusterpb_certificates_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *RenewRequest) GetCertificateRequest() []byte {
@@ -490,6 +594,13 @@ func (x *RenewRequest) GetBundle() []byte {
 	return nil
 }
 
+func (x *RenewRequest) GetAfterRevision() int64 {
+	if x != nil {
+		return x.AfterRevision
+	}
+	return 0
+}
+
 type CertificateReply struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// X.509, in DER; empty if none was asked for.
@@ -502,7 +613,7 @@ type CertificateReply struct {
 
 func (x *CertificateReply) Reset() {
 	*x = CertificateReply{}
-	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[8]
+	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -514,7 +625,7 @@ func (x *CertificateReply) String() string {
 func (*CertificateReply) ProtoMessage() {}
 
 func (x *CertificateReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[8]
+	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -527,7 +638,7 @@ func (x *CertificateReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CertificateReply.ProtoReflect.Descriptor instead.
 func (*CertificateReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_certificates_proto_rawDescGZIP(), []int{8}
+	return file_rpc_clusterpb_certificates_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *CertificateReply) GetCertificate() []byte {
@@ -557,7 +668,7 @@ type ListCertificatesReply_Authority struct {
 
 func (x *ListCertificatesReply_Authority) Reset() {
 	*x = ListCertificatesReply_Authority{}
-	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[9]
+	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -569,7 +680,7 @@ func (x *ListCertificatesReply_Authority) String() string {
 func (*ListCertificatesReply_Authority) ProtoMessage() {}
 
 func (x *ListCertificatesReply_Authority) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[9]
+	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -618,7 +729,7 @@ type ListCertificatesReply_Machine struct {
 
 func (x *ListCertificatesReply_Machine) Reset() {
 	*x = ListCertificatesReply_Machine{}
-	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[10]
+	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -630,7 +741,7 @@ func (x *ListCertificatesReply_Machine) String() string {
 func (*ListCertificatesReply_Machine) ProtoMessage() {}
 
 func (x *ListCertificatesReply_Machine) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[10]
+	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -677,7 +788,7 @@ type ListCertificatesReply_Revoked struct {
 
 func (x *ListCertificatesReply_Revoked) Reset() {
 	*x = ListCertificatesReply_Revoked{}
-	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[11]
+	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -689,7 +800,7 @@ func (x *ListCertificatesReply_Revoked) String() string {
 func (*ListCertificatesReply_Revoked) ProtoMessage() {}
 
 func (x *ListCertificatesReply_Revoked) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[11]
+	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -724,14 +835,15 @@ var File_rpc_clusterpb_certificates_proto protoreflect.FileDescriptor
 const file_rpc_clusterpb_certificates_proto_rawDesc = "" +
 	"\n" +
 	" rpc/clusterpb/certificates.proto\x12\x14firesteel.cluster.v1\"\x19\n" +
-	"\x17ListCertificatesRequest\"\xd0\x04\n" +
+	"\x17ListCertificatesRequest\"\xf5\x04\n" +
 	"\x15ListCertificatesReply\x12W\n" +
 	"\vauthorities\x18\x01 \x03(\v25.firesteel.cluster.v1.ListCertificatesReply.AuthorityR\vauthorities\x12O\n" +
 	"\bmachines\x18\x02 \x03(\v23.firesteel.cluster.v1.ListCertificatesReply.MachineR\bmachines\x12M\n" +
 	"\arevoked\x18\x03 \x03(\v23.firesteel.cluster.v1.ListCertificatesReply.RevokedR\arevoked\x12\x1b\n" +
 	"\tmaster_id\x18\x04 \x01(\tR\bmasterId\x12\x1f\n" +
 	"\vgossip_keys\x18\x05 \x01(\x05R\n" +
-	"gossipKeys\x1ad\n" +
+	"gossipKeys\x12#\n" +
+	"\rspark_secrets\x18\x06 \x01(\x05R\fsparkSecrets\x1ad\n" +
 	"\tAuthority\x12 \n" +
 	"\vfingerprint\x18\x01 \x01(\tR\vfingerprint\x12\x1d\n" +
 	"\n" +
@@ -747,36 +859,43 @@ const file_rpc_clusterpb_certificates_proto_rawDesc = "" +
 	"\x05at_ms\x18\x02 \x01(\x03R\x04atMs\"7\n" +
 	"\x19RevokeCertificatesRequest\x12\x1a\n" +
 	"\bidentity\x18\x01 \x01(\tR\bidentity\"\x19\n" +
-	"\x17RevokeCertificatesReply\"\xa7\x01\n" +
+	"\x17RevokeCertificatesReply\"\xcf\x01\n" +
 	"\x11ReplaceKeyRequest\x12=\n" +
 	"\x03key\x18\x01 \x01(\x0e2+.firesteel.cluster.v1.ReplaceKeyRequest.KeyR\x03key\x12\x14\n" +
-	"\x05quick\x18\x02 \x01(\bR\x05quick\"=\n" +
+	"\x05quick\x18\x02 \x01(\bR\x05quick\x12\x17\n" +
+	"\astep_ms\x18\x03 \x01(\x03R\x06stepMs\"L\n" +
 	"\x03Key\x12\x13\n" +
 	"\x0fKEY_UNSPECIFIED\x10\x00\x12\x11\n" +
 	"\rKEY_AUTHORITY\x10\x01\x12\x0e\n" +
 	"\n" +
-	"KEY_GOSSIP\x10\x02\"I\n" +
+	"KEY_GOSSIP\x10\x02\x12\r\n" +
+	"\tKEY_SPARK\x10\x03\"l\n" +
 	"\x0fReplaceKeyReply\x12\x17\n" +
 	"\aused_ms\x18\x01 \x01(\x03R\x06usedMs\x12\x1d\n" +
 	"\n" +
-	"dropped_ms\x18\x02 \x01(\x03R\tdroppedMs\"d\n" +
+	"dropped_ms\x18\x02 \x01(\x03R\tdroppedMs\x12!\n" +
+	"\fspark_secret\x18\x03 \x01(\tR\vsparkSecret\"\x16\n" +
+	"\x14RevokeSecretsRequest\"\x14\n" +
+	"\x12RevokeSecretsReply\"d\n" +
 	"\vJoinRequest\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\tR\x05token\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12/\n" +
-	"\x13certificate_request\x18\x03 \x01(\fR\x12certificateRequest\"W\n" +
+	"\x13certificate_request\x18\x03 \x01(\fR\x12certificateRequest\"~\n" +
 	"\fRenewRequest\x12/\n" +
 	"\x13certificate_request\x18\x01 \x01(\fR\x12certificateRequest\x12\x16\n" +
-	"\x06bundle\x18\x02 \x01(\fR\x06bundle\"L\n" +
+	"\x06bundle\x18\x02 \x01(\fR\x06bundle\x12%\n" +
+	"\x0eafter_revision\x18\x03 \x01(\x03R\rafterRevision\"L\n" +
 	"\x10CertificateReply\x12 \n" +
 	"\vcertificate\x18\x01 \x01(\fR\vcertificate\x12\x16\n" +
-	"\x06bundle\x18\x02 \x01(\fR\x06bundle2\xfa\x03\n" +
+	"\x06bundle\x18\x02 \x01(\fR\x06bundle2\xe1\x04\n" +
 	"\fCertificates\x12Q\n" +
 	"\x04Join\x12!.firesteel.cluster.v1.JoinRequest\x1a&.firesteel.cluster.v1.CertificateReply\x12S\n" +
 	"\x05Renew\x12\".firesteel.cluster.v1.RenewRequest\x1a&.firesteel.cluster.v1.CertificateReply\x12n\n" +
 	"\x10ListCertificates\x12-.firesteel.cluster.v1.ListCertificatesRequest\x1a+.firesteel.cluster.v1.ListCertificatesReply\x12t\n" +
 	"\x12RevokeCertificates\x12/.firesteel.cluster.v1.RevokeCertificatesRequest\x1a-.firesteel.cluster.v1.RevokeCertificatesReply\x12\\\n" +
 	"\n" +
-	"ReplaceKey\x12'.firesteel.cluster.v1.ReplaceKeyRequest\x1a%.firesteel.cluster.v1.ReplaceKeyReplyB.Z,github.com/firesteel/firesteel/rpc/clusterpbb\x06proto3"
+	"ReplaceKey\x12'.firesteel.cluster.v1.ReplaceKeyRequest\x1a%.firesteel.cluster.v1.ReplaceKeyReply\x12e\n" +
+	"\rRevokeSecrets\x12*.firesteel.cluster.v1.RevokeSecretsRequest\x1a(.firesteel.cluster.v1.RevokeSecretsReplyB.Z,github.com/firesteel/firesteel/rpc/clusterpbb\x06proto3"
 
 var (
 	file_rpc_clusterpb_certificates_proto_rawDescOnce sync.Once
@@ -791,7 +910,7 @@ func file_rpc_clusterpb_certificates_proto_rawDescGZIP() []byte {
 }
 
 var file_rpc_clusterpb_certificates_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_rpc_clusterpb_certificates_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
+var file_rpc_clusterpb_certificates_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
 var file_rpc_clusterpb_certificates_proto_goTypes = []any{
 	(ReplaceKeyRequest_Key)(0),              // 0: firesteel.cluster.v1.ReplaceKeyRequest.Key
 	(*ListCertificatesRequest)(nil),         // 1: firesteel.cluster.v1.ListCertificatesRequest
@@ -800,30 +919,34 @@ var file_rpc_clusterpb_certificates_proto_goTypes = []any{
 	(*RevokeCertificatesReply)(nil),         // 4: firesteel.cluster.v1.RevokeCertificatesReply
 	(*ReplaceKeyRequest)(nil),               // 5: firesteel.cluster.v1.ReplaceKeyRequest
 	(*ReplaceKeyReply)(nil),                 // 6: firesteel.cluster.v1.ReplaceKeyReply
-	(*JoinRequest)(nil),                     // 7: firesteel.cluster.v1.JoinRequest
-	(*RenewRequest)(nil),                    // 8: firesteel.cluster.v1.RenewRequest
-	(*CertificateReply)(nil),                // 9: firesteel.cluster.v1.CertificateReply
-	(*ListCertificatesReply_Authority)(nil), // 10: firesteel.cluster.v1.ListCertificatesReply.Authority
-	(*ListCertificatesReply_Machine)(nil),   // 11: firesteel.cluster.v1.ListCertificatesReply.Machine
-	(*ListCertificatesReply_Revoked)(nil),   // 12: firesteel.cluster.v1.ListCertificatesReply.Revoked
+	(*RevokeSecretsRequest)(nil),            // 7: firesteel.cluster.v1.RevokeSecretsRequest
+	(*RevokeSecretsReply)(nil),              // 8: firesteel.cluster.v1.RevokeSecretsReply
+	(*JoinRequest)(nil),                     // 9: firesteel.cluster.v1.JoinRequest
+	(*RenewRequest)(nil),                    // 10: firesteel.cluster.v1.RenewRequest
+	(*CertificateReply)(nil),                // 11: firesteel.cluster.v1.CertificateReply
+	(*ListCertificatesReply_Authority)(nil), // 12: firesteel.cluster.v1.ListCertificatesReply.Authority
+	(*ListCertificatesReply_Machine)(nil),   // 13: firesteel.cluster.v1.ListCertificatesReply.Machine
+	(*ListCertificatesReply_Revoked)(nil),   // 14: firesteel.cluster.v1.ListCertificatesReply.Revoked
 }
 var file_rpc_clusterpb_certificates_proto_depIdxs = []int32{
-	10, // 0: firesteel.cluster.v1.ListCertificatesReply.authorities:type_name -> firesteel.cluster.v1.ListCertificatesReply.Authority
-	11, // 1: firesteel.cluster.v1.ListCertificatesReply.machines:type_name -> firesteel.cluster.v1.ListCertificatesReply.Machine
-	12, // 2: firesteel.cluster.v1.ListCertificatesReply.revoked:type_name -> firesteel.cluster.v1.ListCertificatesReply.Revoked
+	12, // 0: firesteel.cluster.v1.ListCertificatesReply.authorities:type_name -> firesteel.cluster.v1.ListCertificatesReply.Authority
+	13, // 1: firesteel.cluster.v1.ListCertificatesReply.machines:type_name -> firesteel.cluster.v1.ListCertificatesReply.Machine
+	14, // 2: firesteel.cluster.v1.ListCertificatesReply.revoked:type_name -> firesteel.cluster.v1.ListCertificatesReply.Revoked
 	0,  // 3: firesteel.cluster.v1.ReplaceKeyRequest.key:type_name -> firesteel.cluster.v1.ReplaceKeyRequest.Key
-	7,  // 4: firesteel.cluster.v1.Certificates.Join:input_type -> firesteel.cluster.v1.JoinRequest
-	8,  // 5: firesteel.cluster.v1.Certificates.Renew:input_type -> firesteel.cluster.v1.RenewRequest
+	9,  // 4: firesteel.cluster.v1.Certificates.Join:input_type -> firesteel.cluster.v1.JoinRequest
+	10, // 5: firesteel.cluster.v1.Certificates.Renew:input_type -> firesteel.cluster.v1.RenewRequest
 	1,  // 6: firesteel.cluster.v1.Certificates.ListCertificates:input_type -> firesteel.cluster.v1.ListCertificatesRequest
 	3,  // 7: firesteel.cluster.v1.Certificates.RevokeCertificates:input_type -> firesteel.cluster.v1.RevokeCertificatesRequest
 	5,  // 8: firesteel.cluster.v1.Certificates.ReplaceKey:input_type -> firesteel.cluster.v1.ReplaceKeyRequest
-	9,  // 9: firesteel.cluster.v1.Certificates.Join:output_type -> firesteel.cluster.v1.CertificateReply
-	9,  // 10: firesteel.cluster.v1.Certificates.Renew:output_type -> firesteel.cluster.v1.CertificateReply
-	2,  // 11: firesteel.cluster.v1.Certificates.ListCertificates:output_type -> firesteel.cluster.v1.ListCertificatesReply
-	4,  // 12: firesteel.cluster.v1.Certificates.RevokeCertificates:output_type -> firesteel.cluster.v1.RevokeCertificatesReply
-	6,  // 13: firesteel.cluster.v1.Certificates.ReplaceKey:output_type -> firesteel.cluster.v1.ReplaceKeyReply
-	9,  // [9:14] is the sub-list for method output_type
-	4,  // [4:9] is the sub-list for method input_type
+	7,  // 9: firesteel.cluster.v1.Certificates.RevokeSecrets:input_type -> firesteel.cluster.v1.RevokeSecretsRequest
+	11, // 10: firesteel.cluster.v1.Certificates.Join:output_type -> firesteel.cluster.v1.CertificateReply
+	11, // 11: firesteel.cluster.v1.Certificates.Renew:output_type -> firesteel.cluster.v1.CertificateReply
+	2,  // 12: firesteel.cluster.v1.Certificates.ListCertificates:output_type -> firesteel.cluster.v1.ListCertificatesReply
+	4,  // 13: firesteel.cluster.v1.Certificates.RevokeCertificates:output_type -> firesteel.cluster.v1.RevokeCertificatesReply
+	6,  // 14: firesteel.cluster.v1.Certificates.ReplaceKey:output_type -> firesteel.cluster.v1.ReplaceKeyReply
+	8,  // 15: firesteel.cluster.v1.Certificates.RevokeSecrets:output_type -> firesteel.cluster.v1.RevokeSecretsReply
+	10, // [10:16] is the sub-list for method output_type
+	4,  // [4:10] is the sub-list for method input_type
 	4,  // [4:4] is the sub-list for extension type_name
 	4,  // [4:4] is the sub-list for extension extendee
 	0,  // [0:4] is the sub-list for field type_name
@@ -840,7 +963,7 @@ func file_rpc_clusterpb_certificates_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_rpc_clusterpb_certificates_proto_rawDesc), len(file_rpc_clusterpb_certificates_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   12,
+			NumMessages:   14,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

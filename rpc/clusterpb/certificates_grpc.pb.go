@@ -28,6 +28,7 @@ const (
 	Certificates_ListCertificates_FullMethodName   = "/firesteel.cluster.v1.Certificates/ListCertificates"
 	Certificates_RevokeCertificates_FullMethodName = "/firesteel.cluster.v1.Certificates/RevokeCertificates"
 	Certificates_ReplaceKey_FullMethodName         = "/firesteel.cluster.v1.Certificates/ReplaceKey"
+	Certificates_RevokeSecrets_FullMethodName      = "/firesteel.cluster.v1.Certificates/RevokeSecrets"
 )
 
 // CertificatesClient is the client API for Certificates service.
@@ -46,8 +47,11 @@ type CertificatesClient interface {
 	// RevokeCertificates ends the certificates that a machine has now, and its connections. It can join again with a new
 	// token.
 	RevokeCertificates(ctx context.Context, in *RevokeCertificatesRequest, opts ...grpc.CallOption) (*RevokeCertificatesReply, error)
-	// ReplaceKey begins to replace the cluster's authority, or the key of its gossip. Leader only.
+	// ReplaceKey begins to replace the cluster's authority, the key of its gossip, or the secret of Spark's programs.
+	// Leader only.
 	ReplaceKey(ctx context.Context, in *ReplaceKeyRequest, opts ...grpc.CallOption) (*ReplaceKeyReply, error)
+	// RevokeSecrets ends the secrets of Spark's programs that were replaced. Leader only.
+	RevokeSecrets(ctx context.Context, in *RevokeSecretsRequest, opts ...grpc.CallOption) (*RevokeSecretsReply, error)
 }
 
 type certificatesClient struct {
@@ -108,6 +112,16 @@ func (c *certificatesClient) ReplaceKey(ctx context.Context, in *ReplaceKeyReque
 	return out, nil
 }
 
+func (c *certificatesClient) RevokeSecrets(ctx context.Context, in *RevokeSecretsRequest, opts ...grpc.CallOption) (*RevokeSecretsReply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(RevokeSecretsReply)
+	err := c.cc.Invoke(ctx, Certificates_RevokeSecrets_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // CertificatesServer is the server API for Certificates service.
 // All implementations must embed UnimplementedCertificatesServer
 // for forward compatibility.
@@ -124,8 +138,11 @@ type CertificatesServer interface {
 	// RevokeCertificates ends the certificates that a machine has now, and its connections. It can join again with a new
 	// token.
 	RevokeCertificates(context.Context, *RevokeCertificatesRequest) (*RevokeCertificatesReply, error)
-	// ReplaceKey begins to replace the cluster's authority, or the key of its gossip. Leader only.
+	// ReplaceKey begins to replace the cluster's authority, the key of its gossip, or the secret of Spark's programs.
+	// Leader only.
 	ReplaceKey(context.Context, *ReplaceKeyRequest) (*ReplaceKeyReply, error)
+	// RevokeSecrets ends the secrets of Spark's programs that were replaced. Leader only.
+	RevokeSecrets(context.Context, *RevokeSecretsRequest) (*RevokeSecretsReply, error)
 	mustEmbedUnimplementedCertificatesServer()
 }
 
@@ -150,6 +167,9 @@ func (UnimplementedCertificatesServer) RevokeCertificates(context.Context, *Revo
 }
 func (UnimplementedCertificatesServer) ReplaceKey(context.Context, *ReplaceKeyRequest) (*ReplaceKeyReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method ReplaceKey not implemented")
+}
+func (UnimplementedCertificatesServer) RevokeSecrets(context.Context, *RevokeSecretsRequest) (*RevokeSecretsReply, error) {
+	return nil, status.Error(codes.Unimplemented, "method RevokeSecrets not implemented")
 }
 func (UnimplementedCertificatesServer) mustEmbedUnimplementedCertificatesServer() {}
 func (UnimplementedCertificatesServer) testEmbeddedByValue()                      {}
@@ -262,6 +282,24 @@ func _Certificates_ReplaceKey_Handler(srv interface{}, ctx context.Context, dec 
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Certificates_RevokeSecrets_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(RevokeSecretsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(CertificatesServer).RevokeSecrets(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Certificates_RevokeSecrets_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(CertificatesServer).RevokeSecrets(ctx, req.(*RevokeSecretsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // Certificates_ServiceDesc is the grpc.ServiceDesc for Certificates service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -288,6 +326,10 @@ var Certificates_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "ReplaceKey",
 			Handler:    _Certificates_ReplaceKey_Handler,
+		},
+		{
+			MethodName: "RevokeSecrets",
+			Handler:    _Certificates_RevokeSecrets_Handler,
 		},
 	},
 	Streams:  []grpc.StreamDesc{},

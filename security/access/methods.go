@@ -98,6 +98,7 @@ var methods = map[string]rule{
 	"Certificates/Renew":              workers,
 	"Certificates/ListCertificates":   viewers,
 	"Certificates/RevokeCertificates": administrators,
+	"Certificates/RevokeSecrets":      administrators,
 	"Certificates/ReplaceKey":         administrators,
 }
 

@@ -1,6 +1,7 @@
 package authority
 
 import (
+	"cmp"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
@@ -12,6 +13,7 @@ import (
 	"fmt"
 	"math/big"
 	"net/url"
+	"strconv"
 	"strings"
 	"time"
 )
@@ -22,6 +24,8 @@ const (
 	MachineLife = 30 * 24 * time.Hour
 	// clockSkew is by how much the clocks of two machines may differ.
 	clockSkew = time.Hour
+	// RevocationLife is how long after its revocation a certificate could still be valid.
+	RevocationLife = MachineLife + clockSkew
 )
 
 // Authority issues the certificates of a cluster's machines.
@@ -31,9 +35,11 @@ type Authority struct {
 }
 
 // New makes the authority of a new cluster, with a random name.
-func New() (*Authority, error) { return newAuthority(strings.ToLower(rand.Text())) }
+func New() (*Authority, error) { return newAuthority(strings.ToLower(rand.Text()), nil) }
 
-func newAuthority(cluster string) (*Authority, error) {
+// newAuthority makes an authority. Its certificate is signed by the one that it replaces, if there is
+// one, so that it is accepted by those who know the fingerprint of that.
+func newAuthority(cluster string, replaced *Authority) (*Authority, error) {
 	key, err := newKey()
 	if err != nil {
 		return nil, err
@@ -44,7 +50,8 @@ func newAuthority(cluster string) (*Authority, error) {
 		NotBefore: now.Add(-clockSkew), NotAfter: now.Add(authorityLife),
 		IsCA: true, BasicConstraintsValid: true, MaxPathLenZero: true, KeyUsage: x509.KeyUsageCertSign,
 	}
-	cert, err := sign(template, template, key, &key.PublicKey)
+	signer := cmp.Or(replaced, &Authority{template, key})
+	cert, err := sign(template, signer.cert, signer.key, &key.PublicKey)
 	if err != nil {
 		return nil, err
 	}
@@ -88,9 +95,14 @@ func fingerprint(c *x509.Certificate) string {
 
 var errRequest = errors.New("bad request for a certificate")
 
-// Issue returns a certificate for a machine, which has made a request (see NewRequest) with its own
-// key. The caller has decided that the machine may have this role and id.
+// Issue returns the first certificate of a machine, which has made a request (see NewRequest) with
+// its own key. The caller has decided that the machine may have this role and id.
 func (a *Authority) Issue(request []byte, role Role, id string) (certificate []byte, err error) {
+	return a.Reissue(request, Identity{Cluster: a.Cluster(), Role: role, ID: id, Joined: time.Now().UnixNano()})
+}
+
+// Reissue is Issue for a machine that has shown a certificate with this identity.
+func (a *Authority) Reissue(request []byte, identity Identity) (certificate []byte, err error) {
 	r, err := x509.ParseCertificateRequest(request)
 	if err == nil {
 		err = r.CheckSignature()
@@ -101,13 +113,13 @@ func (a *Authority) Issue(request []byte, role Role, id string) (certificate []b
 	if key, ok := r.PublicKey.(*ecdsa.PublicKey); !ok || key.Curve != elliptic.P256() {
 		return nil, fmt.Errorf("%w: its key is not of the curve P-256", errRequest)
 	}
-	identity := Identity{Cluster: a.Cluster(), Role: role, ID: id}
 	if err := identity.check(); err != nil {
 		return nil, fmt.Errorf("%w: %w", errRequest, err)
 	}
 	now := time.Now()
 	cert, err := sign(&x509.Certificate{
-		SerialNumber: newSerial(), Subject: pkix.Name{CommonName: identity.String()}, URIs: []*url.URL{identity.uri()},
+		SerialNumber: newSerial(), URIs: []*url.URL{identity.uri()},
+		Subject:   pkix.Name{CommonName: identity.String(), SerialNumber: strconv.FormatInt(identity.Joined, 10)},
 		NotBefore: now.Add(-clockSkew), NotAfter: now.Add(MachineLife), KeyUsage: x509.KeyUsageDigitalSignature,
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth, x509.ExtKeyUsageServerAuth},
 	}, a.cert, a.key, r.PublicKey)

@@ -3,7 +3,6 @@ package authority
 import (
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"net"
@@ -50,23 +49,22 @@ func (c *Credentials) track(conn *Conn) {
 	if _, err := conn.peer(); err != nil {
 		return
 	}
-	conn.leaf = conn.ConnectionState().PeerCertificates[0]
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if conn.closed {
 		return
 	}
-	if c.clients == nil {
-		c.clients = map[*Conn]struct{}{}
+	if c.conns == nil {
+		c.conns = map[*Conn]struct{}{}
 	}
-	c.clients[conn] = struct{}{}
+	c.conns[conn] = struct{}{}
 }
 
 func (c *Credentials) forget(conn *Conn) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	conn.closed = true
-	delete(c.clients, conn)
+	delete(c.conns, conn)
 }
 
 // Client encrypts a connection that this machine has opened to a master. Any other process at the
@@ -84,6 +82,9 @@ func (c *Credentials) Client(ctx context.Context, conn net.Conn) (net.Conn, erro
 	if err := encrypted.HandshakeContext(ctx); err != nil {
 		conn.Close()
 		return nil, fmt.Errorf("encrypt the connection to %s: %w", conn.RemoteAddr(), explain(err))
+	}
+	if c.Identity().Role != "" { // only machines learn of revocations and of other authorities
+		c.track(encrypted)
 	}
 	return encrypted, nil
 }
@@ -128,13 +129,12 @@ func explain(err error) error {
 // Conn is an encrypted connection.
 type Conn struct {
 	*tls.Conn
-	peer        func() (Identity, error)
+	peer        func() (verified, error)
 	refusePlain func(conn net.Conn, begin []byte) // nil on the side of the client
 	credentials *Credentials
-	accepted    bool              // by a listener
-	handshake   sync.Once         // is over with the first Read
-	leaf        *x509.Certificate // of the machine at the other end; set by track
-	closed      bool              // guarded by the mutex of credentials
+	accepted    bool      // by a listener
+	handshake   sync.Once // is over with the first Read
+	closed      bool      // guarded by the mutex of credentials
 }
 
 // Close implements net.Conn.
@@ -144,7 +144,7 @@ func (c *Conn) Close() error {
 }
 
 func newConn(c *Credentials, conn *tls.Conn) *Conn {
-	return &Conn{Conn: conn, credentials: c, peer: sync.OnceValues(func() (Identity, error) {
+	return &Conn{Conn: conn, credentials: c, peer: sync.OnceValues(func() (verified, error) {
 		return c.verify(conn.ConnectionState().PeerCertificates)
 	})}
 }
@@ -172,7 +172,8 @@ func Peer(conn net.Conn) (Identity, error) {
 	for {
 		switch c := conn.(type) {
 		case *Conn:
-			return c.peer()
+			peer, err := c.peer()
+			return peer.Identity, err
 		case interface{ NetConn() net.Conn }:
 			conn = c.NetConn()
 		default:

@@ -1,11 +1,13 @@
 package authority
 
 import (
+	"bytes"
 	"crypto/ecdsa"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -23,7 +25,7 @@ type Credentials struct {
 	mu      sync.Mutex
 	changed chan struct{}        // closed when current is replaced; nil if nobody watches
 	revoked map[string]time.Time // see Revoke
-	clients map[*Conn]struct{}   // open connections of machines that were accepted
+	conns   map[*Conn]struct{}   // open connections with other machines
 }
 
 // material is one state of the credentials. It is not changed.
@@ -70,6 +72,13 @@ func (c *Credentials) set(key *ecdsa.PrivateKey, certificate []byte, b Bundle) e
 		// Those who know no more than a fingerprint get the certificate here.
 		m.own.Certificate = append(m.own.Certificate, der)
 	}
+	for _, text := range b.Retired {
+		retired, err := parseCertificate(text)
+		if err != nil {
+			return err
+		}
+		m.own.Certificate = append(m.own.Certificate, retired.Raw)
+	}
 	if m.own.Leaf, err = x509.ParseCertificate(certificate); err != nil {
 		return fmt.Errorf("read this machine's certificate: %w", err)
 	}
@@ -87,6 +96,7 @@ func (c *Credentials) set(key *ecdsa.PrivateKey, certificate []byte, b Bundle) e
 		}
 	}
 	c.current.Store(m)
+	c.closeUntrusted()
 	if c.changed != nil {
 		close(c.changed)
 		c.changed = nil
@@ -122,6 +132,9 @@ func (c *Credentials) Adopt(b Bundle) error {
 		if b.Revision <= own.Revision {
 			return own, nil
 		}
+		if len(b.Seeds) == 0 { // the first master has none
+			b.Seeds = own.Seeds
+		}
 		return b, nil
 	})
 }
@@ -145,31 +158,35 @@ func (c *Credentials) Outdated() bool {
 	m := c.current.Load()
 	leaf := m.own.Leaf
 	life := leaf.NotAfter.Sub(leaf.NotBefore)
-	return time.Now().After(leaf.NotBefore.Add(life*2/3)) || leaf.CheckSignatureFrom(m.trusted[0]) != nil
+	return time.Now().After(leaf.NotBefore.Add(life*2/3)) ||
+		!bytes.Equal(leaf.AuthorityKeyId, m.trusted[0].SubjectKeyId)
 }
 
-// Revoke ends the certificates of machines that were issued until a time, by the text of their
-// identity, and closes their connections. It replaces what was revoked before.
+// Revoke ends the certificates of machines that joined until a time, by the text of their identity,
+// and closes their connections. It replaces what was revoked before.
 func (c *Credentials) Revoke(until map[string]time.Time) {
 	c.mu.Lock()
+	defer c.mu.Unlock()
 	c.revoked = until
-	var ended []*Conn
-	for conn := range c.clients {
-		if c.isRevoked(conn.leaf) {
-			ended = append(ended, conn)
+	c.closeUntrusted()
+}
+
+// closeUntrusted closes the connections whose certificate was revoked, or is of an authority that is
+// no longer trusted. The caller holds mu.
+func (c *Credentials) closeUntrusted() {
+	trusted := c.current.Load().trusted
+	for conn := range c.conns {
+		if peer, _ := conn.peer(); c.isRevoked(peer.Identity) || !slices.ContainsFunc(trusted, peer.issuer.Equal) {
+			conn.NetConn().Close() // the reader notices, and closes the rest
+			delete(c.conns, conn)
 		}
-	}
-	c.mu.Unlock()
-	for _, conn := range ended {
-		conn.NetConn().Close() // the reader notices, and closes the rest
 	}
 }
 
-// isRevoked reports whether a certificate was revoked. The caller holds mu.
-func (c *Credentials) isRevoked(cert *x509.Certificate) bool {
-	i, err := identityOf(cert)
+// isRevoked reports whether the certificates of a machine were revoked. The caller holds mu.
+func (c *Credentials) isRevoked(i Identity) bool {
 	until, ok := c.revoked[i.String()]
-	return err == nil && ok && !cert.NotBefore.Add(clockSkew).After(until)
+	return ok && i.JoinedUntil(until)
 }
 
 // Connected is a machine that is connected to this one.
@@ -184,10 +201,10 @@ func (c *Credentials) Connected() (all []Connected) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	seen := map[Identity]bool{c.Identity(): true}
-	for conn := range c.clients {
-		if i, err := identityOf(conn.leaf); err == nil && !seen[i] {
-			seen[i] = true
-			all = append(all, Connected{i, conn.RemoteAddr().String(), conn.leaf.NotAfter})
+	for conn := range c.conns {
+		if peer, _ := conn.peer(); !seen[peer.Identity] {
+			seen[peer.Identity] = true
+			all = append(all, Connected{peer.Identity, conn.RemoteAddr().String(), peer.expires})
 		}
 	}
 	return all
@@ -228,32 +245,39 @@ var (
 	ErrUntrusted = errors.New("the certificate is not accepted")
 )
 
-// verify returns the identity of the other end.
-func (c *Credentials) verify(chain []*x509.Certificate) (Identity, error) {
+// verified is what an accepted certificate says.
+type verified struct {
+	Identity
+	issuer  *x509.Certificate
+	expires time.Time
+}
+
+// verify checks the certificates that the other end has shown.
+func (c *Credentials) verify(chain []*x509.Certificate) (verified, error) {
 	if len(chain) == 0 {
-		return Identity{}, ErrNoCertificate
+		return verified{}, ErrNoCertificate
 	}
 	m := c.current.Load()
 	roots, err := m.rootsFor(chain)
 	if err != nil {
-		return Identity{}, fmt.Errorf("%w: %w", ErrUntrusted, err)
+		return verified{}, fmt.Errorf("%w: %w", ErrUntrusted, err)
 	}
-	_, err = chain[0].Verify(x509.VerifyOptions{Roots: roots,
+	paths, err := chain[0].Verify(x509.VerifyOptions{Roots: roots,
 		KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}})
 	if err != nil {
-		return Identity{}, fmt.Errorf("%w: %s", ErrUntrusted, m.reason(chain[0], err))
+		return verified{}, fmt.Errorf("%w: %s", ErrUntrusted, m.reason(chain[0], err))
 	}
 	i, err := identityOf(chain[0])
 	if err != nil {
-		return Identity{}, fmt.Errorf("%w: %w", ErrUntrusted, err)
+		return verified{}, fmt.Errorf("%w: %w", ErrUntrusted, err)
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.isRevoked(chain[0]) {
-		return Identity{}, fmt.Errorf("%w: that of %s was revoked, it has to join again with a new token",
+	if c.isRevoked(i) {
+		return verified{}, fmt.Errorf("%w: that of %s was revoked, it has to join again with a new token",
 			ErrUntrusted, i)
 	}
-	return i, nil
+	return verified{i, paths[0][len(paths[0])-1], chain[0].NotAfter}, nil
 }
 
 // rootsFor returns the authorities that are trusted, of those that a chain shows if only a
@@ -264,13 +288,28 @@ func (m *material) rootsFor(chain []*x509.Certificate) (*x509.CertPool, error) {
 	}
 	for _, cert := range chain[1:] {
 		if fingerprint(cert) == m.fingerprint {
-			roots := x509.NewCertPool()
-			roots.AddCert(cert)
-			return roots, nil
+			return withSuccessors(cert, chain[1:]), nil
 		}
 	}
 	return nil, fmt.Errorf("the cluster there has another authority than the one with the fingerprint %.16s…: it is "+
-		"another cluster, or the authority was replaced and a new token or login is needed", m.fingerprint)
+		"another cluster, or the token is too old", m.fingerprint)
+}
+
+// withSuccessors returns an authority, the one that has replaced it, and so on, as far as they are
+// among those shown.
+func withSuccessors(authority *x509.Certificate, shown []*x509.Certificate) *x509.CertPool {
+	roots := x509.NewCertPool()
+	for range maxRetired + 2 { // two are trusted during a replacement
+		roots.AddCert(authority)
+		next := slices.IndexFunc(shown, func(c *x509.Certificate) bool {
+			return c.IsCA && !c.Equal(authority) && c.CheckSignatureFrom(authority) == nil
+		})
+		if next < 0 {
+			break
+		}
+		authority = shown[next]
+	}
+	return roots
 }
 
 // reason returns why a certificate failed, in words that say what to do.
@@ -291,6 +330,9 @@ func (m *material) reason(cert *x509.Certificate, err error) string {
 // Accepts returns why a machine would not accept the certificate of another one; nil if it does.
 func (c *Credentials) Accepts(other *Credentials) error {
 	m := other.current.Load()
-	_, err := c.verify(append([]*x509.Certificate{m.own.Leaf}, m.trusted...))
+	chain, err := x509.ParseCertificates(slices.Concat(m.own.Certificate...))
+	if err == nil {
+		_, err = c.verify(chain)
+	}
 	return err
 }

@@ -128,7 +128,7 @@ func TestStoredCredentials(t *testing.T) {
 	if err := c.Store(dir); err != nil {
 		t.Fatal(err)
 	}
-	err := c.Change(func(b Bundle) (Bundle, error) { return b.ReplaceGossipKey(time.Now(), "k") })
+	err := c.Change(func(b Bundle) (Bundle, error) { return b.ReplaceGossipKey(time.Now(), "k", QuickStep) })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -136,7 +136,7 @@ func TestStoredCredentials(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if again.Identity() != c.Identity() || again.Bundle().Revision != 2 || again.Dir() != dir {
+	if again.Identity() != c.Identity() || again.Bundle().Revision != c.Bundle().Revision || again.Dir() != dir {
 		t.Errorf("%+v, %+v", again.Identity(), again.Bundle())
 	}
 	if _, err := again.Bundle().ForWorker().Authority(); err == nil {

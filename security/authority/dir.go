@@ -32,6 +32,9 @@ type Bundle struct {
 	// Trusted are the certificates of the authorities that are trusted, in PEM. Certificates are
 	// issued by the first one.
 	Trusted []string `json:"trusted"`
+	// Retired are the certificates of former authorities, the oldest first. No machine trusts them.
+	// Masters show them to programs whose token has the fingerprint of one.
+	Retired []string `json:"retired,omitempty"`
 	// Keys are the keys of these authorities, in PEM; none on workers.
 	Keys []string `json:"keys,omitempty"`
 	// GossipKeys are in the form of a key file (membership.ParseKey). The first one encrypts, and all
@@ -39,6 +42,8 @@ type Bundle struct {
 	GossipKeys []string `json:"gossip_keys"`
 	// SparkSecret is spark.authenticate.secret of all Spark programs that have no other one.
 	SparkSecret string `json:"spark_secret"`
+	// OldSparkSecrets were replaced, and are accepted until they are revoked; the newest first.
+	OldSparkSecrets []string `json:"old_spark_secrets,omitempty"`
 	// Masters is how many masters clusterd init was told of: as many get a vote.
 	Masters int `json:"masters"`
 	// Seeds are the gossip addresses of masters when this machine got the bundle; empty on the first
@@ -49,9 +54,12 @@ type Bundle struct {
 	GossipReplacement    Replacement `json:"gossip_replacement,omitzero"`
 }
 
+// SparkSecrets returns the secrets that are accepted of Spark's programs, the newest first.
+func (b Bundle) SparkSecrets() []string { return append([]string{b.SparkSecret}, b.OldSparkSecrets...) }
+
 // ForWorker returns the part of a bundle that workers get.
 func (b Bundle) ForWorker() Bundle {
-	b.Keys = nil
+	b.Keys, b.Retired = nil, nil
 	return b
 }
 

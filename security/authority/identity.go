@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"strconv"
 	"strings"
+	"time"
 )
 
 // Role is what a machine is in its cluster.
@@ -22,10 +24,19 @@ type Identity struct {
 	Cluster string // the name of the cluster's authority
 	Role    Role
 	ID      string // of the master or worker
+	// Joined is when the machine got its first certificate, in nanoseconds since the epoch. The
+	// authority sets it, and renewals keep it. A machine chooses its ID, so this is what tells two
+	// machines with one ID apart, and what revocations are compared with.
+	Joined int64
 }
 
 // String returns the identity for messages, such as "master m1".
 func (i Identity) String() string { return string(i.Role) + " " + i.ID }
+
+// JoinedUntil reports whether the machine joined before a time, or in the same millisecond.
+func (i Identity) JoinedUntil(t time.Time) bool {
+	return time.Unix(0, i.Joined).UnixMilli() <= t.UnixMilli()
+}
 
 // scheme of the URI that holds an identity in a certificate, as https://spiffe.io defines it.
 const scheme = "spiffe"
@@ -55,6 +66,10 @@ func identityOf(c *x509.Certificate) (Identity, error) {
 	i := Identity{Cluster: c.URIs[0].Host, Role: Role(role), ID: id}
 	if i.Cluster == "" || i.check() != nil {
 		return Identity{}, errNoIdentity
+	}
+	var err error
+	if i.Joined, err = strconv.ParseInt(c.Subject.SerialNumber, 10, 64); err != nil { // of an older release
+		i.Joined = c.NotBefore.Add(clockSkew).UnixNano()
 	}
 	return i, nil
 }

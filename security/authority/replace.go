@@ -1,8 +1,11 @@
 package authority
 
 import (
+	"crypto/rand"
 	"errors"
+	"fmt"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -19,9 +22,15 @@ type Replacement struct {
 }
 
 const (
-	// PollInterval is how often a machine asks for the cluster's keys.
+	// PollInterval is how long a machine waits at one master for a change of the cluster's keys.
 	PollInterval = 5 * time.Minute
-	quickStep    = 3 * PollInterval
+	// QuickStep is a time between two steps in which a machine asks several masters.
+	QuickStep = 3 * PollInterval
+	// MinStep is the shortest time between two steps.
+	MinStep = 5 * time.Second
+
+	maxRetired    = 8 // authorities whose tokens can still be used
+	maxOldSecrets = 3 // each may cost a handshake with a driver
 )
 
 // ErrReplacing means that a key is being replaced already.
@@ -31,9 +40,10 @@ func newReplacement(now time.Time, use, drop time.Duration) Replacement {
 	return Replacement{Step: 1, Use: now.Add(use).UnixMilli(), Drop: now.Add(use + drop).UnixMilli()}
 }
 
-// ReplaceAuthority begins to replace the authority. Machines that are off for longer than the first
-// day have to join again, unless quick is set: then it is minutes.
-func (b Bundle) ReplaceAuthority(now time.Time, quick bool) (Bundle, error) {
+// ReplaceAuthority begins to replace the authority. step is the time before each of the further
+// steps; 0 is a day, and then MachineLife. A machine that is off during all of the first time has to
+// join again.
+func (b Bundle) ReplaceAuthority(now time.Time, step time.Duration) (Bundle, error) {
 	old, err := b.Authority()
 	if err != nil {
 		return b, err
@@ -41,7 +51,7 @@ func (b Bundle) ReplaceAuthority(now time.Time, quick bool) (Bundle, error) {
 	if b.AuthorityReplacement.Step != 0 {
 		return b, ErrReplacing
 	}
-	next, err := newAuthority(old.Cluster())
+	next, err := newAuthority(old.Cluster(), old)
 	if err != nil {
 		return b, err
 	}
@@ -52,34 +62,64 @@ func (b Bundle) ReplaceAuthority(now time.Time, quick bool) (Bundle, error) {
 	b.Trusted = append(slices.Clone(b.Trusted), certificateText(next.cert.Raw))
 	b.Keys = append(slices.Clone(b.Keys), key)
 	b.AuthorityReplacement = newReplacement(now, 24*time.Hour, MachineLife)
-	if quick {
-		b.AuthorityReplacement = newReplacement(now, quickStep, quickStep)
+	if step > 0 {
+		b.AuthorityReplacement = newReplacement(now, step, step)
 	}
-	b.Revision++
+	b.Revision = b.nextRevision(now)
 	return b, nil
 }
 
 // ReplaceGossipKey begins to replace the key of gossip by another one.
-func (b Bundle) ReplaceGossipKey(now time.Time, key string) (Bundle, error) {
+func (b Bundle) ReplaceGossipKey(now time.Time, key string, step time.Duration) (Bundle, error) {
 	if b.GossipReplacement.Step != 0 {
 		return b, ErrReplacing
 	}
 	b.GossipKeys = append(slices.Clone(b.GossipKeys), key)
-	b.GossipReplacement = newReplacement(now, quickStep, quickStep)
-	b.Revision++
+	b.GossipReplacement = newReplacement(now, step, step)
+	b.Revision = b.nextRevision(now)
 	return b, nil
 }
+
+// NewSparkSecret returns a random secret for Spark's programs.
+func NewSparkSecret() string { return strings.ToLower(rand.Text() + rand.Text()) }
+
+// ReplaceSparkSecret makes a new secret for Spark's programs. A running program cannot change its
+// secret, so the old one stays valid until RevokeSparkSecrets.
+func (b Bundle) ReplaceSparkSecret(now time.Time) (Bundle, error) {
+	if len(b.OldSparkSecrets) >= maxOldSecrets {
+		return b, fmt.Errorf("%d old secrets are still valid: run clusterctl keyring revoke first", maxOldSecrets)
+	}
+	b.OldSparkSecrets = b.SparkSecrets()
+	b.SparkSecret = NewSparkSecret()
+	b.Revision = b.nextRevision(now)
+	return b, nil
+}
+
+// RevokeSparkSecrets ends all secrets of Spark's programs but the newest.
+func (b Bundle) RevokeSparkSecrets(now time.Time) Bundle {
+	b.OldSparkSecrets = nil
+	b.Revision = b.nextRevision(now)
+	return b
+}
+
+// nextRevision returns the revision of a change. It has the time in it, since two leaders that change
+// the same bundle must not make the same revision: machines would keep different keys permanently.
+func (b Bundle) nextRevision(now time.Time) int64 { return max(b.Revision+1, now.UnixMilli()) }
 
 // Advance carries out the steps whose time has come, and reports whether there were any.
 func (b Bundle) Advance(now time.Time) (Bundle, bool) {
 	before := b.Revision
 	if step := b.AuthorityReplacement.advance(now); step != 0 {
+		if step == 3 {
+			b.Retired = slices.Concat(b.Retired, b.Trusted[1:])
+			b.Retired = b.Retired[max(len(b.Retired)-maxRetired, 0):]
+		}
 		b.Trusted, b.Keys = move(b.Trusted, step), move(b.Keys, step)
-		b.Revision++
+		b.Revision = b.nextRevision(now)
 	}
 	if step := b.GossipReplacement.advance(now); step != 0 {
 		b.GossipKeys = move(b.GossipKeys, step)
-		b.Revision++
+		b.Revision = b.nextRevision(now)
 	}
 	return b, b.Revision != before
 }
@@ -88,7 +128,7 @@ func (b Bundle) Advance(now time.Time) (Bundle, bool) {
 func (r *Replacement) advance(now time.Time) int {
 	switch at := now.UnixMilli(); {
 	case r.Step == 1 && at >= r.Use:
-		r.Step = 2
+		r.Step, r.Drop = 2, r.Drop+at-r.Use // a step that is late does not shorten the time until the next
 		return 2
 	case r.Step == 2 && at >= r.Drop:
 		*r = Replacement{}

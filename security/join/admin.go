@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/membership"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/security/authority"
 	"google.golang.org/grpc/codes"
@@ -27,7 +26,8 @@ func (s *Server) ListCertificates(
 		return nil, s.NotLeader()
 	}
 	out := &clusterpb.ListCertificatesReply{MasterId: s.Credentials.Identity().ID,
-		GossipKeys: int32(len(s.Credentials.Bundle().GossipKeys))}
+		GossipKeys:   int32(len(s.Credentials.Bundle().GossipKeys)),
+		SparkSecrets: int32(len(s.Credentials.Bundle().SparkSecrets()))}
 	for i, a := range s.Credentials.Authorities() {
 		out.Authorities = append(out.Authorities, &clusterpb.ListCertificatesReply_Authority{
 			Fingerprint: a.Fingerprint, ExpiresMs: a.Expires.UnixMilli(), Issues: i == 0})
@@ -61,7 +61,7 @@ func (s *Server) RevokeCertificates(
 	now := time.Now()
 	err := s.Propose(ctx, &fsm.RevokeCertificate{Certificate: fsm.RevokedCertificate{
 		Serial: hex.EncodeToString(serial), Subject: r.GetIdentity(), At: now.UnixMilli(),
-		Expires: now.Add(authority.MachineLife).UnixMilli(),
+		Expires: now.Add(authority.RevocationLife).UnixMilli(),
 	}})
 	if fsm.RefusalCode(err) != fsm.CodeOK {
 		return nil, status.Error(codes.FailedPrecondition, err.Error())
@@ -72,54 +72,19 @@ func (s *Server) RevokeCertificates(
 	return &clusterpb.RevokeCertificatesReply{}, nil
 }
 
-// ReplaceKey implements clusterpb.CertificatesServer.
-func (s *Server) ReplaceKey(_ context.Context, r *clusterpb.ReplaceKeyRequest) (*clusterpb.ReplaceKeyReply, error) {
-	if s.Credentials == nil {
-		return nil, errNoAuthority
-	}
-	if !s.Leading() {
-		return nil, s.NotLeader()
-	}
-	var started authority.Replacement
-	err := s.Credentials.Change(func(b authority.Bundle) (next authority.Bundle, err error) {
-		switch r.GetKey() {
-		case clusterpb.ReplaceKeyRequest_KEY_AUTHORITY:
-			next, err = b.ReplaceAuthority(time.Now(), r.GetQuick())
-			started = next.AuthorityReplacement
-		case clusterpb.ReplaceKeyRequest_KEY_GOSSIP:
-			next, err = b.ReplaceGossipKey(time.Now(), membership.GenerateKey())
-			started = next.GossipReplacement
-		default:
-			err = status.Error(codes.InvalidArgument, "no key is named")
-		}
-		return next, err
-	})
-	if err != nil {
-		return nil, status.Error(codes.FailedPrecondition, err.Error())
-	}
-	s.Log.Warn("key of the cluster is being replaced", "key", r.GetKey().String())
-	return &clusterpb.ReplaceKeyReply{UsedMs: started.Use, DroppedMs: started.Drop}, nil
-}
-
-// Advance carries out the steps of replacements whose time has come. The leader calls it from time to
-// time.
-func (s *Server) Advance() error {
-	return s.Credentials.Change(func(b authority.Bundle) (authority.Bundle, error) {
-		next, _ := b.Advance(time.Now())
-		return next, nil
-	})
-}
-
 // ApplyRevocations refuses the certificates that the state says were revoked, and closes the
 // connections of their machines.
-func (s *Server) ApplyRevocations() {
+func (s *Server) ApplyRevocations() { s.Credentials.Revoke(s.revocations()) }
+
+// revocations returns the time of the last revocation by the text of an identity.
+func (s *Server) revocations() map[string]time.Time {
 	until := map[string]time.Time{}
 	for r := range s.State().RevokedCertificates() {
 		if at := time.UnixMilli(r.At); at.After(until[r.Subject]) {
 			until[r.Subject] = at
 		}
 	}
-	s.Credentials.Revoke(until)
+	return until
 }
 
 var errNoAuthority = status.Error(codes.FailedPrecondition, "this cluster has no authority: it runs without "+

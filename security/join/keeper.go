@@ -22,34 +22,51 @@ type Keeper struct {
 	Log         *slog.Logger
 	Credentials *authority.Credentials
 	// Renew asks a master: another one, or this machine itself if it leads.
-	Renew func(ctx context.Context, r *clusterpb.RenewRequest) (*clusterpb.CertificateReply, error)
+	Renew Renew
 }
+
+// Renew calls that method of a master's service Certificates.
+type Renew func(ctx context.Context, r *clusterpb.RenewRequest) (*clusterpb.CertificateReply, error)
 
 // Run returns when ctx ends.
 func (k *Keeper) Run(ctx context.Context) {
-	for {
-		// Not all machines at the same moment.
-		pause := authority.PollInterval*9/10 + mathrand.N(authority.PollInterval/5)
-		if err := k.update(ctx); err != nil && ctx.Err() == nil {
-			pause /= 10
-			left := time.Until(k.Credentials.Expires())
-			if left < expiresSoon {
-				k.Log.Error("certificate not renewed", "error", err, "expires_in", left.Round(time.Minute).String())
-			} else {
-				k.Log.Debug("keys of the cluster not asked for", "error", err)
-			}
+	for pause := firstPause; ; {
+		before := k.Credentials.Bundle().Revision
+		began := time.Now()
+		err := k.update(ctx)
+		if err != nil && ctx.Err() == nil {
+			k.logFailure(err)
 		}
-		if !delay.For(ctx, pause) {
+		if k.Credentials.Bundle().Revision != before || time.Since(began) > minWait {
+			pause = firstPause
+		}
+		// Not all machines at the same moment.
+		if !delay.For(ctx, pause/2+mathrand.N(pause/2)) {
 			return
 		}
+		pause = min(2*pause, maxKeeperPause)
 	}
 }
 
-// update asks for the cluster's keys, and for a certificate if it is time.
-func (k *Keeper) update(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
-	defer cancel()
-	request := &clusterpb.RenewRequest{}
+const (
+	// Requests that end within minWait without new keys are repeated less and less often, at least
+	// after maxKeeperPause.
+	minWait        = time.Second
+	maxKeeperPause = 30 * time.Second
+)
+
+func (k *Keeper) logFailure(err error) {
+	if left := time.Until(k.Credentials.Expires()); left < expiresSoon {
+		k.Log.Error("certificate not renewed", "error", err, "expires_in", left.Round(time.Minute).String())
+	} else {
+		k.Log.Debug("keys of the cluster not asked for", "error", err)
+	}
+}
+
+// Exchange adopts the keys of a master if they are newer. A master sends its own, too. If after is not
+// 0, it waits some minutes for keys that are newer than that revision.
+func (k *Keeper) Exchange(ctx context.Context, after int64) error {
+	request := &clusterpb.RenewRequest{AfterRevision: after}
 	if k.Credentials.Identity().Role == authority.Master {
 		text, err := json.Marshal(k.Credentials.Bundle())
 		if err != nil {
@@ -64,8 +81,17 @@ func (k *Keeper) update(ctx context.Context) error {
 	if err := k.Credentials.Adopt(bundle); err != nil {
 		return fmt.Errorf("adopt the cluster's keys: %w", err)
 	}
-	if !k.Credentials.Outdated() {
-		return nil
+	return nil
+}
+
+// update waits for newer keys of the cluster, and asks for a certificate if it is time.
+func (k *Keeper) update(ctx context.Context) error {
+	after := k.Credentials.Bundle().Revision
+	if k.Credentials.Outdated() {
+		after = 0
+	}
+	if err := k.Exchange(ctx, after); err != nil || !k.Credentials.Outdated() {
+		return err
 	}
 	key, der, err := authority.NewRequest()
 	if err != nil {
@@ -85,6 +111,12 @@ func (k *Keeper) update(ctx context.Context) error {
 func (k *Keeper) ask(
 	ctx context.Context, r *clusterpb.RenewRequest,
 ) (b authority.Bundle, certificate []byte, err error) {
+	timeout := callTimeout
+	if r.GetAfterRevision() != 0 {
+		timeout += authority.PollInterval
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
 	reply, err := k.Renew(ctx, r)
 	if err != nil {
 		return b, nil, err

@@ -46,11 +46,12 @@ var errDown = errors.New("no master answers")
 func (c *testCluster) renew(own *authority.Credentials) func(context.Context, *clusterpb.RenewRequest) (
 	*clusterpb.CertificateReply, error) {
 	s := &Server{Log: slog.New(slog.DiscardHandler), Credentials: c.master, Gossip: func() []string { return nil }}
-	return func(_ context.Context, r *clusterpb.RenewRequest) (*clusterpb.CertificateReply, error) {
+	return func(ctx context.Context, r *clusterpb.RenewRequest) (*clusterpb.CertificateReply, error) {
 		if c.down {
 			return nil, errDown
 		}
-		return s.issue(r.GetCertificateRequest(), own.Identity().Role, own.Identity().ID)
+		s.awaitKeys(ctx, r.GetAfterRevision())
+		return s.issue(r.GetCertificateRequest(), own.Identity())
 	}
 }
 
@@ -58,14 +59,14 @@ func (c *testCluster) renew(own *authority.Credentials) func(context.Context, *c
 func (c *testCluster) run(d time.Duration) {
 	ctx, cancel := context.WithTimeout(c.t.Context(), d)
 	defer cancel()
-	server := &Server{Credentials: c.master}
+	server := &Server{Credentials: c.master, Distribute: func(context.Context) error { return nil }}
 	for _, own := range []*authority.Credentials{c.master, c.worker} {
 		k := &Keeper{Log: slog.New(slog.DiscardHandler), Credentials: own, Renew: c.renew(own)}
 		go k.Run(ctx)
 	}
 	for ctx.Err() == nil {
 		time.Sleep(authority.PollInterval / 5) // virtual
-		if err := server.Advance(); err != nil {
+		if err := server.Advance(ctx); err != nil {
 			c.t.Error(err)
 		}
 	}
@@ -103,27 +104,30 @@ func TestRenewal(t *testing.T) {
 // All keys can be replaced under running machines, which accept each other at every moment.
 func TestReplacedKeys(t *testing.T) {
 	t.Parallel()
-	for _, quick := range []bool{true, false} {
+	for _, between := range []time.Duration{authority.QuickStep, 0} {
 		synctest.Test(t, func(t *testing.T) {
 			c := newTestCluster(t)
 			old, oldGossip := c.master.Authorities()[0].Fingerprint, c.master.Bundle().GossipKeys[0]
 			err := c.master.Change(func(b authority.Bundle) (authority.Bundle, error) {
-				b, err := b.ReplaceAuthority(time.Now(), quick)
+				b, err := b.ReplaceAuthority(time.Now(), between)
 				if err != nil {
 					return b, err
 				}
-				return b.ReplaceGossipKey(time.Now(), membership.GenerateKey())
+				return b.ReplaceGossipKey(time.Now(), membership.GenerateKey(), authority.QuickStep)
 			})
 			if err != nil {
 				t.Fatal(err)
 			}
 			step := 24 * time.Hour
-			if quick {
+			if between > 0 {
 				step = time.Minute
 			}
 			for range 36 {
 				c.run(step)
 				c.valid()
+				if err := authority.WithoutCertificate(old).Accepts(c.master); err != nil {
+					t.Errorf("a token from before cannot be used: %v", err)
+				}
 				ours, theirs := c.master.Bundle().GossipKeys, c.worker.Bundle().GossipKeys
 				if ours[0] != theirs[0] && (len(theirs) < 2 || len(ours) < 2) {
 					t.Error("the worker cannot read the master's gossip")

@@ -6,9 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"sync"
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/fsm/history"
 	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/security/authority"
@@ -35,6 +37,19 @@ type Server struct {
 	NotLeader func() error // names the leader
 	// Status returns the status of an error of UseToken or Propose.
 	Status func(error) error
+	// Record adds an action of the caller of ctx to the audit trail, once for each request.
+	Record func(ctx context.Context, request, action, subject string)
+	// Refused counts a machine that was refused.
+	Refused func()
+	// Distribute exchanges keys with the other masters: both sides keep the newer ones. It fails
+	// unless a majority has taken part.
+	Distribute func(ctx context.Context) error
+	// CheckSparkSecret returns why the secret of Spark's programs cannot be replaced; nil if it can.
+	CheckSparkSecret func() error
+
+	// refusals has the last refusal of each token that is used up, by its id. The state tells a repetition
+	// of the last use from a further one, but each question is an entry of Raft's log.
+	refusals sync.Map
 }
 
 // Join implements clusterpb.CertificatesServer.
@@ -44,13 +59,20 @@ func (s *Server) Join(ctx context.Context, r *clusterpb.JoinRequest) (*clusterpb
 		err = errors.New("this is a token for a person: machines join with one that clusterctl tokens create makes " +
 			"with --role worker or --role master")
 	}
+	if err == nil && len(r.GetCertificateRequest()) == 0 {
+		err = errors.New("no certificate is asked for")
+	}
 	if err != nil {
 		return nil, status.Error(codes.InvalidArgument, err.Error())
 	}
+	if s.Credentials == nil {
+		return nil, errNoAuthority
+	}
 	// The certificate is made first: a request that cannot be used costs no use of the token. Nobody sees
 	// it if the token is not valid.
-	role := authority.Role(t.Role.String())
-	reply, err := s.issue(r.GetCertificateRequest(), role, r.GetId())
+	machine := authority.Identity{Cluster: s.Credentials.Identity().Cluster, Role: authority.Role(t.Role.String()),
+		ID: r.GetId(), Joined: time.Now().UnixNano()}
+	reply, err := s.issue(r.GetCertificateRequest(), machine)
 	if err != nil {
 		return nil, err
 	}
@@ -59,21 +81,45 @@ func (s *Server) Join(ctx context.Context, r *clusterpb.JoinRequest) (*clusterpb
 	}
 	// A client that has got no answer repeats its request: that is the same use. Another id is not.
 	request := fmt.Sprintf("join %s %x", t.ID, token.Hash(r.GetId()+" "+string(r.GetCertificateRequest())))
-	used, err := s.UseToken(ctx, request, &fsm.UseToken{ID: t.ID, Hash: token.Hash(r.GetToken()),
-		At: time.Now().UnixMilli()})
-	var refused *fsm.Refusal
-	if errors.As(err, &refused) {
-		s.Log.Warn("machine refused", "role", string(role), "id", r.GetId(), "token", t.ID, "error", err)
+	origin := history.Origin{User: "token " + t.ID, Via: history.ViaGRPC, Checked: true}
+	if o := history.OriginOf(ctx); o != nil {
+		origin.Address = o.Address
+	}
+	log := s.Log.With("role", string(machine.Role), "id", machine.ID, "token", t.ID, "from", origin.Address)
+	err = s.use(ctx, request, t, r.GetToken(), machine)
+	if fsm.RefusalCode(err) != fsm.CodeOK {
+		s.Refused()
+		log.Warn("machine refused", "error", err)
 		return nil, status.Errorf(codes.PermissionDenied, "%v: make a new one with clusterctl tokens create", err)
 	}
 	if err != nil {
 		return nil, s.Status(err)
 	}
-	if used.Role != t.Role {
-		return nil, status.Errorf(codes.PermissionDenied, "the token is for a %s", used.Role)
-	}
-	s.Log.Info("machine joined", "role", string(role), "id", r.GetId(), "token", t.ID)
+	s.Record(history.WithOrigin(ctx, &origin), "audit "+request, "join", machine.String())
+	log.Info("machine joined")
 	return reply, nil
+}
+
+// use counts the use of a token by a machine. A refusal is a *fsm.Refusal.
+func (s *Server) use(
+	ctx context.Context, request string, t token.Token, text string, machine authority.Identity,
+) error {
+	record, known := s.State().Token(t.ID)
+	if known = known && token.Matches(record, text); known {
+		if s.revocations()[machine.String()].UnixMilli() > record.Created {
+			return &fsm.Refusal{Code: fsm.CodeNotAllowed,
+				Message: "the token is older than the revocation of " + machine.String()}
+		}
+		if refusal, ok := s.refusals.Load(t.ID); ok {
+			return refusal.(error)
+		}
+	}
+	// The hash covers the role in the text, so that is the token's.
+	_, err := s.UseToken(ctx, request, &fsm.UseToken{ID: t.ID, Hash: token.Hash(text), At: time.Now().UnixMilli()})
+	if known && record.Uses > 0 && record.Used >= record.Uses && fsm.RefusalCode(err) == fsm.CodeNotAllowed {
+		s.refusals.Store(t.ID, err)
+	}
+	return err
 }
 
 // Renew implements clusterpb.CertificatesServer.
@@ -91,19 +137,40 @@ func (s *Server) Renew(ctx context.Context, r *clusterpb.RenewRequest) (*cluster
 			return nil, status.Errorf(codes.Internal, "adopt the keys of %s: %v", caller, err)
 		}
 	}
-	return s.issue(r.GetCertificateRequest(), caller.Role, caller.ID)
+	s.awaitKeys(ctx, r.GetAfterRevision())
+	// Keys are often replaced right after a revocation, which may not have closed the connection yet.
+	if until, ok := s.revocations()[caller.String()]; ok && caller.JoinedUntil(until) {
+		return nil, status.Errorf(codes.Unauthenticated, "the certificate of %s was revoked", caller)
+	}
+	return s.issue(r.GetCertificateRequest(), caller)
 }
 
 // Own is Renew for this master itself, while it leads.
-func (s *Server) Own(_ context.Context, r *clusterpb.RenewRequest) (*clusterpb.CertificateReply, error) {
-	own := s.Credentials.Identity()
-	return s.issue(r.GetCertificateRequest(), own.Role, own.ID)
+func (s *Server) Own(ctx context.Context, r *clusterpb.RenewRequest) (*clusterpb.CertificateReply, error) {
+	s.awaitKeys(ctx, r.GetAfterRevision())
+	return s.issue(r.GetCertificateRequest(), s.Credentials.Identity())
 }
 
-func (s *Server) issue(request []byte, role authority.Role, id string) (*clusterpb.CertificateReply, error) {
-	if s.Credentials == nil {
-		return nil, errNoAuthority
+// awaitKeys returns when this master's keys are newer than a revision, or after
+// authority.PollInterval.
+func (s *Server) awaitKeys(ctx context.Context, after int64) {
+	ctx, cancel := context.WithTimeout(ctx, authority.PollInterval)
+	defer cancel()
+	for {
+		changed := s.Credentials.Watch()
+		if s.Credentials.Bundle().Revision > after {
+			return
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return
+		}
 	}
+}
+
+// issue returns the keys for a machine, and a certificate if there is a request.
+func (s *Server) issue(request []byte, machine authority.Identity) (*clusterpb.CertificateReply, error) {
 	bundle := s.Credentials.Bundle()
 	var certificate []byte
 	if len(request) > 0 {
@@ -111,11 +178,11 @@ func (s *Server) issue(request []byte, role authority.Role, id string) (*cluster
 		if err != nil {
 			return nil, status.Error(codes.Internal, err.Error())
 		}
-		if certificate, err = issuer.Issue(request, role, id); err != nil {
+		if certificate, err = issuer.Reissue(request, machine); err != nil {
 			return nil, status.Error(codes.InvalidArgument, err.Error())
 		}
 	}
-	if role != authority.Master {
+	if machine.Role != authority.Master {
 		bundle = bundle.ForWorker()
 	}
 	bundle.Seeds = s.Gossip()

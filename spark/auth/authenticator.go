@@ -20,6 +20,9 @@ type Settings struct {
 	// Secrets are the cluster's own, which masters, workers and all programs without a user share.
 	// The first is the newest; the others are for a change of the secret without a stop.
 	Secrets []string
+	// Keyring returns further secrets of the cluster, which come with the machine's certificate and may
+	// change; the newest first. nil: there are none.
+	Keyring func() []string
 	// Users has the secrets of users, and newer ones of the cluster; nil: none.
 	Users *SecretsFile
 	// Method is tried first with a peer that has not connected to us before.
@@ -36,7 +39,7 @@ type Settings struct {
 }
 
 // Enabled reports whether peers are authenticated.
-func (s Settings) Enabled() bool { return len(s.Secrets) > 0 || s.Users != nil }
+func (s Settings) Enabled() bool { return len(s.Secrets) > 0 || s.Users != nil || s.Keyring != nil }
 
 // Authenticator authenticates the peers of this process. A nil one passes all connections on as
 // they are.

@@ -71,10 +71,15 @@ func (a *Authenticator) EncryptionOptions() []string {
 		return nil
 	}
 	switch m := a.settings.Method; {
-	case m >= GCM1:
-		return []string{"-Dspark.network.crypto.enabled=true", "-Dspark.network.crypto.cipher=AES/GCM/NoPadding"}
 	case m.ExchangesKeys():
-		return []string{"-Dspark.network.crypto.enabled=true"}
+		options := []string{"-Dspark.network.crypto.enabled=true"}
+		if m >= GCM1 {
+			options = append(options, "-Dspark.network.crypto.cipher=AES/GCM/NoPadding")
+		}
+		if m.version() == 2 {
+			options = append(options, "-Dspark.network.crypto.authEngineVersion=2")
+		}
+		return options
 	case m == DigestSealed:
 		return []string{"-Dspark.authenticate.enableSaslEncryption=true"}
 	}

@@ -34,7 +34,11 @@ func (s Settings) secrets() []Secret {
 	if s.Users != nil {
 		all = s.Users.secrets.Current()
 	}
-	for _, value := range s.Secrets {
+	values := s.Secrets
+	if s.Keyring != nil {
+		values = slices.Concat(s.Keyring(), values)
+	}
+	for _, value := range values {
 		if own := (Secret{Value: value}); !slices.Contains(all, own) {
 			all = append(slices.Clip(all), own)
 		}
@@ -69,7 +73,7 @@ func (s Settings) HasUsers() bool {
 }
 
 // Several reports whether there are several secrets, or may be later.
-func (s Settings) Several() bool { return s.Users != nil || len(s.Secrets) > 1 }
+func (s Settings) Several() bool { return s.Users != nil || s.Keyring != nil || len(s.Secrets) > 1 }
 
 type userKey struct{}
 

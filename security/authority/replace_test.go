@@ -1,0 +1,121 @@
+package authority
+
+import (
+	"errors"
+	"io"
+	"net"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// valueOf returns a value that cannot fail to be made.
+func valueOf[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
+
+// replaced returns a bundle after all steps of a replacement of its authority.
+func replaced(b Bundle) Bundle {
+	b = valueOf(b.ReplaceAuthority(time.Now(), time.Hour))
+	b, _ = b.Advance(time.Now().Add(time.Hour))
+	b, _ = b.Advance(time.Now().Add(3 * time.Hour))
+	return b
+}
+
+// A token has the fingerprint of the authority of its time. It leads to later ones, not to earlier ones.
+func TestFingerprintOutlivesItsAuthority(t *testing.T) {
+	t.Parallel()
+	first := valueOf(New())
+	former := valueOf(first.Credentials(Master, "m1"))
+	b := former.Bundle()
+	for range maxRetired {
+		b = replaced(b)
+		now := valueOf(b.Authority())
+		master := valueOf(now.CredentialsWith(b, Master, "m1"))
+		if err := WithoutCertificate(first.Fingerprint()).Accepts(master); err != nil {
+			t.Fatal(err)
+		}
+		forged := valueOf(first.CredentialsWith(b, Master, "m2"))
+		if master.Accepts(forged) == nil || WithoutCertificate(now.Fingerprint()).Accepts(forged) == nil {
+			t.Error("a certificate of a retired authority is accepted")
+		}
+	}
+	other := valueOf(newAuthority(first.Cluster(), nil))
+	shown := valueOf(other.Bundle())
+	shown.Retired = b.Retired
+	if WithoutCertificate(first.Fingerprint()).Accepts(valueOf(other.CredentialsWith(shown, Master, "m1"))) == nil {
+		t.Error("an authority is accepted that only shows the certificates of ours")
+	}
+}
+
+// Masters that were off for a while do not take two steps at once, which would shut all machines out.
+func TestLateStepLeavesTime(t *testing.T) {
+	t.Parallel()
+	late := time.Now().Add(24 * time.Hour)
+	b, _ := valueOf(valueOf(valueOf(New()).Bundle()).ReplaceAuthority(time.Now(), QuickStep)).Advance(late)
+	if _, dropped := b.Advance(late.Add(QuickStep / 2)); dropped {
+		t.Error("the old authority is dropped at once")
+	}
+}
+
+func TestChangesOfTwoLeadersAreOrdered(t *testing.T) {
+	t.Parallel()
+	b := valueOf(valueOf(New()).Bundle())
+	first := valueOf(b.ReplaceGossipKey(time.Now(), "a", QuickStep))
+	if second := valueOf(b.ReplaceGossipKey(time.Now().Add(time.Second), "b", QuickStep)); second.Revision <=
+		first.Revision {
+		t.Error("machines with the first change would not adopt the second")
+	}
+}
+
+// A master that has not learned of a revocation yet may renew the certificate.
+func TestRenewalDoesNotEndARevocation(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		a := valueOf(New())
+		master, worker := valueOf(a.Credentials(Master, "m1")), valueOf(a.Credentials(Worker, "w1"))
+		master.Revoke(map[string]time.Time{"worker w1": time.Now()})
+		time.Sleep(time.Minute) // virtual
+		key, request, err := NewRequest()
+		if err = errors.Join(err, worker.Renew(key, valueOf(a.Reissue(request, worker.Identity())), Bundle{})); err != nil {
+			t.Fatal(err)
+		}
+		if master.Accepts(worker) == nil {
+			t.Error("the renewed certificate is accepted")
+		}
+	})
+}
+
+// Connections end with the trust in their other end, also those that this machine has opened.
+func TestConnectionsEndWithTrust(t *testing.T) {
+	t.Parallel()
+	for name, end := range map[string]func(client, server *Credentials) error{
+		"the master that was dialled is revoked": func(client, _ *Credentials) error {
+			client.Revoke(map[string]time.Time{"master m2": time.Now()})
+			return nil
+		},
+		"the authority is dropped": func(_, server *Credentials) error { return server.Adopt(replaced(server.Bundle())) },
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			a := valueOf(New())
+			client, server := valueOf(a.Credentials(Master, "m1")), valueOf(a.Credentials(Master, "m2"))
+			near, far := net.Pipe()
+			defer near.Close()
+			accepted := server.server(far)
+			accepted.accepted = true
+			go func() { _, _ = io.Copy(io.Discard, accepted) }()
+			conn := valueOf(client.Client(t.Context(), near))
+			valueOf(conn.Write([]byte("x")))
+			synctest.Wait()
+			if err := end(client, server); err != nil {
+				t.Fatal(err)
+			}
+			if _, err := conn.Write([]byte("x")); err == nil {
+				t.Errorf("%s, and the connection stays open", name)
+			}
+		})
+	}
+}
