@@ -57,7 +57,14 @@ func (m *Master) Settings() []Setting {
 	return out
 }
 
+// ownSecrets matches the settings with secrets of masters, which are hidden whatever
+// spark.redaction.regex is.
+var ownSecrets = regexp.MustCompile(`(?i)^spark\..*(secret|secretKey|password|token)$`)
+
 func redactSetting(secret *regexp.Regexp, s Setting) string {
+	if s.Value != "" && ownSecrets.MatchString(s.Name) {
+		return Redacted
+	}
 	if s.Value != "" && (secret.MatchString(s.Name) || secret.MatchString(s.Value)) && s.Name != keyRedaction {
 		return Redacted
 	}

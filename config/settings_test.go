@@ -41,3 +41,14 @@ func TestSettingsInForce(t *testing.T) {
 		}
 	}
 }
+
+func TestSecretsAreHiddenWithAnyRedaction(t *testing.T) {
+	t.Parallel()
+	m := Master{Conf: NewConf(map[string]string{keyRedaction: "pin", keyAuthSecret: "hunter2",
+		keyPreviousSecret: "hunter2", "spark.ssl.keyStorePassword": "hunter2"}, nil)}
+	for _, s := range m.Settings() {
+		if s.Value == "hunter2" {
+			t.Errorf("%s is shown", s.Name)
+		}
+	}
+}

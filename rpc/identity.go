@@ -41,7 +41,24 @@ func (a admitter) stream(server any, stream grpc.ServerStream, info *grpc.Stream
 	if err != nil {
 		return err
 	}
+	if !info.IsClientStream { // applications that run are not ended with their token
+		stream = readmitted{stream, a, info.FullMethod}
+	}
 	return next(server, streamWithContext{stream, ctx})
+}
+
+// readmitted is a stream of answers that ends when its caller's token does.
+type readmitted struct {
+	grpc.ServerStream
+	admitter admitter
+	method   string
+}
+
+func (s readmitted) SendMsg(m any) error {
+	if _, err := s.admitter.admit(s.Context(), s.method); err != nil {
+		return err
+	}
+	return s.ServerStream.SendMsg(m)
 }
 
 func (a admitter) admit(ctx context.Context, method string) (context.Context, error) {

@@ -8,6 +8,7 @@ import (
 	"net"
 	"regexp"
 	"runtime"
+	"slices"
 	"time"
 
 	"github.com/firesteel/firesteel/cmd/internal/usage"
@@ -167,7 +168,6 @@ func masterConfig(c *cli.Context) (master.Config, error) {
 			return master.Config{}, err
 		}
 		joinByCredentials(&cfg, credentials.Bundle(), len(first) > 0)
-		return cfg, nil
 	}
 	return cfg, checkExposure(&cfg, c.Bool("insecure"))
 }
@@ -175,14 +175,23 @@ func masterConfig(c *cli.Context) (master.Config, error) {
 // checkExposure returns an error if a master without authentication would serve other machines and
 // the operator has not accepted that.
 func checkExposure(cfg *master.Config, accepted bool) error {
-	bind := cmp.Or(cfg.Bind, cfg.Spark.Host)
-	if master.IsLoopback(config.Unbracket(bind)) {
+	hosts := []string{cmp.Or(cfg.Bind, cfg.Spark.Host)}
+	advice := "make a cluster with `clusterd init`, join one with --token"
+	switch spark := &cfg.Spark; {
+	case cfg.Credentials != nil && spark.Auth.Enabled() && !spark.Auth.AllowPlain:
+		return nil
+	case cfg.Credentials != nil:
+		advice = "remove spark.authenticate=false and spark.firesteel.authenticate.required=false from its settings"
+	case spark.REST.Enabled && spark.REST.Host != "" && len(spark.REST.Filters) == 0:
+		hosts = append(hosts, spark.REST.Host)
+	}
+	exposed := slices.IndexFunc(hosts, func(host string) bool { return !master.IsLoopback(config.Unbracket(host)) })
+	if exposed < 0 {
 		return nil
 	}
 	if !accepted {
 		return fmt.Errorf("this master would listen on %s without authentication, and whoever reaches it could run "+
-			"programs: make a cluster with `clusterd init`, join one with --token, or accept that with --insecure",
-			bind)
+			"programs: %s, or accept that with --insecure", hosts[exposed], advice)
 	}
 	cfg.Insecure = true
 	return nil

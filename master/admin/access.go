@@ -42,7 +42,7 @@ func (a Access) Identify(ctx context.Context, r *clusterpb.IdentifyRequest) (*cl
 	if a.People == nil {
 		return nil, errOpen
 	}
-	c, err := a.People.Identify(ctx, r.GetCredential())
+	c, err := a.People.IdentifyForWorker(ctx, r.GetCredential())
 	if err != nil {
 		return nil, status.Error(codes.Unauthenticated, err.Error())
 	}
@@ -57,6 +57,10 @@ func (a Access) CreateToken(ctx context.Context, r *clusterpb.CreateTokenRequest
 	role, err := fsm.ParseRole(r.GetRole())
 	if err != nil {
 		return nil, status.Error(codes.InvalidArgument, err.Error())
+	}
+	if role.Person() && r.GetUses() != 0 {
+		return nil, status.Error(codes.InvalidArgument, "only machines that join are counted: limit a person's token "+
+			"by --ttl")
 	}
 	fingerprint, err := a.Fingerprint()
 	if err != nil {

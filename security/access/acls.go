@@ -31,3 +31,8 @@ func (a ACLs) apply(c *Caller) {
 	c.endsAll = a.Admin.has(c) || a.Modify.has(c)
 	c.hidden = c.Role < fsm.RoleOperator && !a.Admin.has(c) && !a.View.has(c)
 }
+
+// names reports whether a group is in one of the lists.
+func (a ACLs) names(group string) bool {
+	return slices.Contains(slices.Concat(a.Admin.Groups, a.Modify.Groups, a.View.Groups), group)
+}

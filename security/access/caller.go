@@ -18,8 +18,9 @@ type Caller struct {
 	// and User is empty.
 	Everybody bool
 
-	hidden  bool // spark.ui.view.acls: the caller may not look at the cluster
-	endsAll bool // spark.modify.acls: the caller may end what belongs to others
+	hidden      bool // spark.ui.view.acls: the caller may not look at the cluster
+	endsAll     bool // spark.modify.acls: the caller may end what belongs to others
+	workersOnly bool // see Session.WorkersOnly
 }
 
 // everybody is the caller on a cluster without authentication.

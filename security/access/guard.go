@@ -137,6 +137,15 @@ func NewPeople(p People) *People {
 
 // Identify implements Deps.Identify.
 func (p *People) Identify(ctx context.Context, credential string) (*Caller, error) {
+	c, err := p.IdentifyForWorker(ctx, credential)
+	if err == nil && c.workersOnly {
+		return nil, ErrSession
+	}
+	return c, err
+}
+
+// IdentifyForWorker is Identify for a credential that was shown to a worker.
+func (p *People) IdentifyForWorker(ctx context.Context, credential string) (*Caller, error) {
 	c, err := p.identify(credential)
 	if errors.Is(err, token.ErrUnknown) && p.catchUp(ctx) {
 		c, err = p.identify(credential)
@@ -144,7 +153,9 @@ func (p *People) Identify(ctx context.Context, credential string) (*Caller, erro
 	if err != nil {
 		return nil, err
 	}
-	p.ACLs.apply(c)
+	if !c.workersOnly { // the master has applied them to the person for whom it asks
+		p.ACLs.apply(c)
+	}
 	return c, nil
 }
 

@@ -129,5 +129,11 @@ func CheckSubmit(ctx context.Context) error {
 	return submitters.status(c)
 }
 
+// MayView reports whether the caller of a context may look at the cluster.
+func MayView(ctx context.Context) bool {
+	c := CallerOf(ctx)
+	return c == nil || viewers.allows(c)
+}
+
 // MayCall reports whether the gRPC method "SERVICE/NAME" is open to a role, RoleNone being strangers.
 func MayCall(method string, role fsm.Role) bool { return methods[method].allows(&Caller{Role: role}) }

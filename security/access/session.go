@@ -6,6 +6,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"errors"
+	"slices"
 	"strings"
 	"time"
 
@@ -22,6 +23,9 @@ type Session struct {
 	Role    string   `json:"role,omitempty"`
 	Groups  []string `json:"groups,omitempty"`
 	Expires int64    `json:"expires"` // ms since the epoch
+	// WorkersOnly marks a master's session for the pages of workers. Masters do not accept it, since
+	// every worker is sent one.
+	WorkersOnly bool `json:"workers_only,omitempty"`
 }
 
 const sessionPrefix = "fs-session-"
@@ -31,8 +35,15 @@ func isSession(credential string) bool { return strings.HasPrefix(credential, se
 // ErrSession is returned for a session that is not valid.
 var ErrSession = errors.New("the session has ended: log in again")
 
+// maxGroupsText is the size in bytes above which a session has only the groups that matter: browsers
+// drop a cookie of more than 4 KiB.
+const maxGroupsText = 2000
+
 // Sign returns the text of a session.
 func (p *People) Sign(s Session) (string, error) {
+	if len(strings.Join(s.Groups, `","`)) > maxGroupsText {
+		s.Groups = slices.DeleteFunc(slices.Clone(s.Groups), func(group string) bool { return !p.ACLs.names(group) })
+	}
 	body, err := json.Marshal(s)
 	if err != nil {
 		return "", err
@@ -77,7 +88,7 @@ func (p *People) callerOfSession(credential string, now time.Time) (*Caller, err
 	if err != nil || !role.Person() {
 		return nil, ErrSession
 	}
-	return &Caller{Role: role, User: s.User, Groups: s.Groups}, nil
+	return &Caller{Role: role, User: s.User, Groups: s.Groups, workersOnly: s.WorkersOnly}, nil
 }
 
 // pageSession bounds how long a master's request to the pages of a worker could be repeated by
@@ -86,6 +97,6 @@ const pageSession = time.Minute
 
 // ForWorkers returns a session by which a master reads the pages of workers.
 func (p *People) ForWorkers(master string) (string, error) {
-	return p.Sign(Session{User: "master " + master, Role: fsm.RoleViewer.String(),
+	return p.Sign(Session{User: "master " + master, Role: fsm.RoleViewer.String(), WorkersOnly: true,
 		Expires: time.Now().Add(pageSession).UnixMilli()})
 }

@@ -32,6 +32,7 @@ type Deps struct {
 	Identify func(ctx context.Context, token string) (*access.Caller, error)
 	Sign     func(access.Session) (string, error)
 	Log      *slog.Logger
+	Refused  func() // counts a login that was refused; may be nil
 }
 
 // Server serves /login/ and /logout/.
@@ -95,11 +96,19 @@ func (s *Server) takeToken(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	if err != nil {
-		s.deps.Log.Warn("login refused", "from", r.RemoteAddr, "reason", err)
+		s.refused(r, err)
 		s.show(w, r, http.StatusUnauthorized, "This token is not accepted: "+err.Error())
 		return
 	}
 	s.begin(w, r, access.Session{TokenID: parsed.ID}, r.URL.Query().Get("next"))
+}
+
+// refused counts and logs a refusal.
+func (s *Server) refused(r *http.Request, reason error) {
+	if s.deps.Refused != nil {
+		s.deps.Refused()
+	}
+	s.deps.Log.Warn("login refused", "from", r.RemoteAddr, "reason", reason)
 }
 
 // begin sets the cookie of a session, and goes to the page that was asked for.
@@ -145,7 +154,8 @@ func redirect(w http.ResponseWriter, to string) {
 func nextOf(next string) string {
 	u, err := url.Parse(next)
 	if err != nil || u.Scheme != "" || u.Host != "" || u.Opaque != "" || strings.ContainsAny(next, "\\\r\n\t") ||
-		strings.HasPrefix(u.Path, "/") || strings.Contains(u.Path, "..") || strings.HasPrefix(u.Path, "log") {
+		strings.HasPrefix(u.Path, "/") || strings.Contains(u.Path, "..") ||
+		strings.HasPrefix(u.Path, "login") || strings.HasPrefix(u.Path, "logout") {
 		return ""
 	}
 	return u.String()

@@ -118,7 +118,7 @@ func TestNextPage(t *testing.T) {
 		"app/?appId=1": "app/?appId=1", "": "", "https://evil.example/": "", "//evil.example/": "",
 		"/\\evil.example":     "",
 		"javascript:alert(1)": "", "../x": "", "login/": "", "\thttps://evil.example": "", "a\\b": "",
-		"workers/": "workers/",
+		"workers/": "workers/", "logPage/?driverId=1": "logPage/?driverId=1", "logout/": "",
 	} {
 		if got := nextOf(next); got != want {
 			t.Errorf("%q becomes %q", next, got)

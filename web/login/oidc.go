@@ -145,7 +145,7 @@ func (s *Server) comesBack(w http.ResponseWriter, r *http.Request) {
 }
 
 func (s *Server) refuse(w http.ResponseWriter, r *http.Request, status int, err error) {
-	s.deps.Log.Warn("login refused", "from", r.RemoteAddr, "reason", err)
+	s.refused(r, err)
 	s.show(w, r, status, "The login has failed: "+err.Error())
 }
 

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/security/access"
 	"github.com/firesteel/firesteel/web/layout"
 )
 
@@ -117,13 +118,19 @@ func split(path string) (ticket, id, rest string, ok bool) {
 }
 
 func (p *Proxy) serve(w http.ResponseWriter, r *http.Request, presented, id, rest string) {
+	admitted := rest != "" && valid(p.deps.State().TicketKey(), id, presented, p.deps.Now())
+	if !admitted && !access.MayView(r.Context()) {
+		// Everybody may ask for /t/. The path without a ticket leads to the login.
+		redirectBelow(w, r, "", id, rest)
+		return
+	}
 	t, err := find(p.deps.State(), id)
 	if err != nil {
 		p.fail(w, r, http.StatusNotFound, err)
 		return
 	}
-	if rest == "" || !valid(p.deps.State().TicketKey(), id, presented, p.deps.Now()) {
-		p.redirect(w, r, presented, t, rest)
+	if !admitted {
+		p.redirect(w, r, t, rest)
 		return
 	}
 	allowOtherOrigins(w.Header())
@@ -147,7 +154,7 @@ func (p *Proxy) serve(w http.ResponseWriter, r *http.Request, presented, id, res
 
 // redirect sends the browser to the same page with a ticket. A script of another site cannot follow,
 // and so never sees one: this answer does not allow other origins.
-func (p *Proxy) redirect(w http.ResponseWriter, r *http.Request, presented string, t *target, rest string) {
+func (p *Proxy) redirect(w http.ResponseWriter, r *http.Request, t *target, rest string) {
 	key, err := p.deps.TicketKey(r.Context())
 	if err != nil {
 		w.Header().Set("Retry-After", "1")
@@ -155,7 +162,12 @@ func (p *Proxy) redirect(w http.ResponseWriter, r *http.Request, presented strin
 			fmt.Sprintf("This master could not prepare the way to the pages of %s: %v", t.id, err)})
 		return
 	}
-	to := up(r.URL.Path) + "/t/" + ticket(key, t.id, p.deps.Now()) + "/proxy/" + url.PathEscape(t.id) +
+	redirectBelow(w, r, "/t/"+ticket(key, t.id, p.deps.Now()), t.id, rest)
+}
+
+// redirectBelow sends the browser to PREFIX/proxy/ID/REST.
+func redirectBelow(w http.ResponseWriter, r *http.Request, prefix, id, rest string) {
+	to := up(r.URL.Path) + prefix + "/proxy/" + url.PathEscape(id) +
 		(&url.URL{Path: "/" + strings.TrimPrefix(rest, "/")}).EscapedPath()
 	if r.URL.RawQuery != "" {
 		to += "?" + r.URL.RawQuery
