@@ -109,7 +109,20 @@ spark.ssl.rpc.privateKeyPassword: its password
 spark.ssl.rpc.protocol: TLSv1.2 or TLSv1.3; default: both
 spark.ssl.rpc.trustStore: key store with the certificates that programs must have, or their issuers; default: our own
 spark.ssl.rpc.trustStorePassword: its password
-spark.ssl.standalone.enabled: refused if true: pages are served without TLS; put a proxy in front
+spark.ssl.standalone.enabled: TLS for the pages and REST; default: spark.ssl.enabled
+spark.ssl.standalone.certChain: as spark.ssl.rpc.certChain, for the pages
+spark.ssl.standalone.enabledAlgorithms: as spark.ssl.rpc.enabledAlgorithms, for the pages
+spark.ssl.standalone.keyPassword: as spark.ssl.rpc.keyPassword, for the pages
+spark.ssl.standalone.keyStore: as spark.ssl.rpc.keyStore, for the pages
+spark.ssl.standalone.keyStorePassword: as spark.ssl.rpc.keyStorePassword, for the pages
+spark.ssl.standalone.privateKey: as spark.ssl.rpc.privateKey, for the pages
+spark.ssl.standalone.privateKeyPassword: as spark.ssl.rpc.privateKeyPassword, for the pages
+spark.ssl.standalone.protocol: as spark.ssl.rpc.protocol, for the pages
+spark.ssl.standalone.needClientAuth: refused if true: people log in instead
+spark.ssl.standalone.port: refused: TLS is served on the port of the pages
+spark.ssl.standalone.trustStore: key store with the certificates of workers' pages, or their issuers; default: our own
+spark.ssl.standalone.trustStorePassword: its password
+spark.firesteel.ssl.rest.required: true refuses REST without TLS, and so that of spark-submit
 spark.storage.cleanupFilesAfterExecutorExit: delete what ended executors left and the shuffle service does not serve
 spark.ui.filters: refused if set: Java classes; put a proxy in front
 spark.ui.killEnabled: applications and drivers can be killed by web page
@@ -215,7 +228,9 @@ func read(t *testing.T) (masters, workers map[string]string) {
 	file := filepath.Join(t.TempDir(), "properties")
 	text := "spark.executor.logs.rolling.strategy time\nspark.worker.resource.<name>.amount 1\n" +
 		"spark.authenticate true\nspark.authenticate.secret s\nspark.network.crypto.enabled true\n" +
-		"spark.ssl.rpc.enabled true\nspark.ssl.rpc.certChain testdata/tls.pem\nspark.ssl.rpc.privateKey testdata/tls.pem\n"
+		"spark.ssl.rpc.enabled true\nspark.ssl.standalone.enabled true\n" +
+		"spark.ssl.rpc.certChain testdata/tls.pem\nspark.ssl.rpc.privateKey testdata/tls.pem\n" +
+		"spark.ssl.standalone.certChain testdata/tls.pem\nspark.ssl.standalone.privateKey testdata/tls.pem\n"
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}

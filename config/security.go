@@ -14,12 +14,6 @@ var ErrUnprotected = errors.New("not supported by Firesteel yet")
 // error names every such setting, one line each.
 func (c *Conf) checkSecurity() error {
 	r := &reader{conf: c}
-	// As in Spark, the pages of masters and workers follow spark.ssl.enabled unless they have a
-	// setting of their own.
-	const pages, all = "spark.ssl.standalone.enabled", "spark.ssl.enabled"
-	if r.boolean(false, pages, all) {
-		r.unprotected(pages, "the web pages would be served without TLS ("+all+" sets it, too)", "false")
-	}
 	if filters := r.str("", "spark.ui.filters"); strings.TrimSpace(filters) != "" {
 		r.unprotected("spark.ui.filters", "the web pages would be served without them, since they are Java classes", "")
 	}

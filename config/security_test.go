@@ -11,16 +11,11 @@ import (
 func TestCheckSecurity(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string][]string{
-		"spark.ssl.standalone.enabled=true":                         {"spark.ssl.standalone.enabled is set"},
-		"spark.ssl.enabled=true":                                    {"spark.ssl.standalone.enabled is set"},
-		"spark.ui.filters=org.acme.Login":                           {"spark.ui.filters is set"},
-		"spark.ssl.standalone.enabled=maybe":                        {"should be boolean"},
-		"spark.ssl.enabled=true spark.ssl.standalone.enabled=false": nil,
-		"spark.ui.filters=":                                         nil,
-		"spark.ssl.trustStore=/x spark.ssl.rpc.enabled=false":       nil,
-		"spark.io.encryption.enabled=true spark.acls.enable=true":   nil,
-		"spark.ssl.enabled=${spark.x} spark.x=true":                 {"spark.ssl.standalone.enabled is set"},
-		"spark.ssl.ui.enabled=true ":                                nil,
+		"spark.ui.filters=org.acme.Login":                         {"spark.ui.filters is set"},
+		"spark.ui.filters=":                                       nil,
+		"spark.ssl.trustStore=/x spark.ssl.rpc.enabled=false":     nil,
+		"spark.io.encryption.enabled=true spark.acls.enable=true": nil,
+		"spark.ssl.ui.enabled=true ":                              nil,
 	} {
 		values := map[string]string{}
 		for _, pair := range strings.Fields(text) {

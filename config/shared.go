@@ -29,6 +29,7 @@ type UI struct {
 	ReverseProxyURL string // spark.ui.reverseProxyUrl, without a slash at its end
 	KillEnabled     bool   // spark.ui.killEnabled
 	Hosts           string // spark.firesteel.ui.hosts: further names of this machine, separated by commas
+	TLS             PagesTLS
 }
 
 func (r *reader) ui(port int) UI {
@@ -38,6 +39,7 @@ func (r *reader) ui(port int) UI {
 		ReverseProxyURL: strings.TrimRight(r.str("", keyReverseProxyURL), "/"),
 		KillEnabled:     r.boolean(true, keyKillEnabled),
 		Hosts:           r.str("", keyHosts),
+		TLS:             r.pagesTLS(),
 	}
 }
 

@@ -12,8 +12,9 @@ import (
 )
 
 const (
-	keyRPCTLS      = "spark.ssl.rpc.enabled"
-	keyTLSRequired = "spark.firesteel.ssl.rpc.required"
+	keyRPCTLS          = "spark.ssl.rpc.enabled"
+	keyTLSRequired     = "spark.firesteel.ssl.rpc.required"
+	keyRESTTLSRequired = "spark.firesteel.ssl.rest.required"
 )
 
 // rpcPasswords are the passwords of spark.ssl.rpc.* with the variables in which Spark's programs take
@@ -57,17 +58,65 @@ func (r *reader) rpcTLS(env Env) *auth.TLS {
 	}
 	t := &auth.TLS{Server: store.Server(), Client: store.Client(), Optional: !r.boolean(true, keyTLSRequired),
 		Passwords: passwords}
-	r.tlsVersions(t, get("protocol"), SplitList(get("enabledAlgorithms")))
+	r.tlsVersions("spark.ssl.rpc.", get, t.Server, t.Client)
+	return t
+}
+
+// PagesTLS is how pages and REST are encrypted. In the zero value they are not.
+type PagesTLS struct {
+	Server *tls.Config
+	Client *tls.Config // by which masters read the pages of workers
+	// RESTRequired refuses REST without TLS, and so that of spark-submit, which has none.
+	RESTRequired bool
+}
+
+// Scheme returns that of the pages' URLs.
+func (t PagesTLS) Scheme() string {
+	if t.Server != nil {
+		return "https"
+	}
+	return "http"
+}
+
+// pagesTLS reads spark.ssl.standalone.*, which follow spark.ssl.* (Spark: SSLOptions.parse).
+func (r *reader) pagesTLS() PagesTLS {
+	const prefix = "spark.ssl.standalone."
+	required := r.boolean(false, keyRESTTLSRequired)
+	if !r.boolean(false, prefix+"enabled", "spark.ssl.enabled") {
+		if required {
+			r.fail(fmt.Errorf("%s needs %senabled=true: %w", keyRESTTLSRequired, prefix, ErrInvalid))
+		}
+		return PagesTLS{}
+	}
+	get := func(name string) string { return r.str("", prefix+name, "spark.ssl."+name) }
+	if r.boolean(false, prefix+"needClientAuth", "spark.ssl.needClientAuth") {
+		r.unprotected(prefix+"needClientAuth", "browsers would not be asked for certificates", "false")
+	}
+	if port := r.str("", prefix+"port"); port != "" {
+		r.refuse(prefix+"port", port, "TLS is served on the port of the pages: set --webui-port instead.")
+	}
+	store, err := keystore.Open(keystore.Files{
+		KeyStore: get("keyStore"), KeyStorePassword: get("keyStorePassword"), KeyPassword: get("keyPassword"),
+		PrivateKey: get("privateKey"), PrivateKeyPassword: get("privateKeyPassword"), CertChain: get("certChain"),
+		TrustStore: get("trustStore"), TrustStorePassword: get("trustStorePassword"),
+	})
+	if err != nil {
+		r.fail(fmt.Errorf("%senabled is set (spark.ssl.enabled sets it, too): %w", prefix, err))
+		return PagesTLS{}
+	}
+	t := PagesTLS{Server: store.Server(), Client: store.Client(), RESTRequired: required}
+	r.tlsVersions(prefix, get, t.Server, t.Client)
 	return t
 }
 
 // tlsVersions restricts versions and ciphers. TLS 1.3 has no choice of ciphers here.
-func (r *reader) tlsVersions(t *auth.TLS, protocol string, names []string) {
+func (r *reader) tlsVersions(prefix string, get func(name string) string, configs ...*tls.Config) {
+	protocol, names := get("protocol"), SplitList(get("enabledAlgorithms"))
 	versions, ok := map[string][2]uint16{"": {tls.VersionTLS12, tls.VersionTLS13}, "TLS": {tls.VersionTLS12,
 		tls.VersionTLS13}, "TLSv1.2": {tls.VersionTLS12, tls.VersionTLS12}, "TLSv1.3": {tls.VersionTLS13,
 		tls.VersionTLS13}}[protocol]
 	if !ok {
-		r.refuse("spark.ssl.rpc.protocol", protocol, "The value should be TLSv1.3 or TLSv1.2.")
+		r.refuse(prefix+"protocol", protocol, "The value should be TLSv1.3 or TLSv1.2.")
 		return
 	}
 	var suites []uint16
@@ -79,16 +128,16 @@ func (r *reader) tlsVersions(t *auth.TLS, protocol string, names []string) {
 		suites = append(suites, s.ID)
 		left = slices.DeleteFunc(slices.Clone(left), func(name string) bool { return name == s.Name })
 		if slices.Contains(s.SupportedVersions, tls.VersionTLS13) {
-			r.refuse("spark.ssl.rpc.enabledAlgorithms", s.Name, "The ciphers of TLS 1.3 cannot be chosen.")
+			r.refuse(prefix+"enabledAlgorithms", s.Name, "The ciphers of TLS 1.3 cannot be chosen.")
 		}
 	}
 	if len(left) > 0 {
-		r.refuse("spark.ssl.rpc.enabledAlgorithms", strings.Join(left, ","), "Firesteel does not have these ciphers.")
+		r.refuse(prefix+"enabledAlgorithms", strings.Join(left, ","), "Firesteel does not have these ciphers.")
 	}
 	if len(names) > 0 {
 		versions[1] = tls.VersionTLS12
 	}
-	for _, c := range []*tls.Config{t.Server, t.Client} {
+	for _, c := range configs {
 		c.MinVersion, c.MaxVersion, c.CipherSuites = versions[0], versions[1], suites
 	}
 }

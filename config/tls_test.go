@@ -63,3 +63,33 @@ func TestRPCTLS(t *testing.T) {
 		}
 	}
 }
+
+func TestPagesTLS(t *testing.T) {
+	t.Parallel()
+	const enabled = "spark.ssl.enabled=true spark.ssl.standalone.certChain=testdata/tls.pem " +
+		"spark.ssl.privateKey=testdata/tls.pem "
+	for _, c := range []struct{ settings, want string }{
+		{"", "http:"},
+		{enabled, "https:"},
+		{enabled + "spark.ssl.standalone.enabled=false", "http:"},
+		{enabled + "spark.ssl.standalone.port=8480", "--webui-port"},
+		{enabled + "spark.ssl.needClientAuth=true", "needClientAuth is set"},
+		{enabled + "spark.ssl.protocol=SSLv3", "spark.ssl.standalone.protocol"},
+		{"spark.ssl.enabled=true", "there is no certificate"},
+		{"spark.firesteel.ssl.rest.required=true", "needs spark.ssl.standalone.enabled"},
+	} {
+		values := map[string]string{}
+		for pair := range strings.FieldsSeq(c.settings) {
+			key, value, _ := strings.Cut(pair, "=")
+			values[key] = value
+		}
+		r := &reader{conf: NewConf(values, nil)}
+		got := r.pagesTLS().Scheme() + ":"
+		if err := r.err(); err != nil {
+			got = err.Error()
+		}
+		if !strings.Contains(got, c.want) {
+			t.Errorf("%s: %s", c.settings, got)
+		}
+	}
+}

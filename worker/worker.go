@@ -202,7 +202,7 @@ func (w *Worker) open(ctx context.Context) error {
 	w.pool = rpc.NewPoolTo(w.cfg.Credentials.Dialer())
 	w.ui, err = ui.New(ui.Config{
 		Listener: pages, Hosts: []string{spark.Host, spark.PublicHost, spark.UI.Hosts}, WorkDir: spark.WorkDir,
-		Status: w.Status, Wrap: w.protectPages,
+		Status: w.Status, Wrap: w.protectPages, TLS: spark.UI.TLS.Server,
 		Redaction: spark.Redaction, Logger: w.log, OwnLog: w.cfg.OwnLog,
 	})
 	if err != nil {

@@ -3,6 +3,7 @@ package admin
 import (
 	"bytes"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -83,7 +84,7 @@ func (a *Server) readFromWorker(ctx context.Context, s *fsm.State, subject *logS
 	if r.GetOffset() >= 0 {
 		q.Set("offset", strconv.FormatInt(r.GetOffset(), 10))
 	}
-	out, err := fetchLog(ctx, w, q, a.deps.PageSession)
+	out, err := fetchLog(ctx, w, q, pageAccess{a.deps.PageSession, a.deps.Settings.UI.TLS.Client})
 	if err != nil {
 		return nil, err
 	}
@@ -159,23 +160,31 @@ func executorLogSource(s *fsm.State, appID string, id int) (*logSource, error) {
 	}, nil
 }
 
-// logClient keeps no connections: logs are read seldom, and workers come and go.
-var logClient = &http.Client{
-	Transport: &http.Transport{DisableKeepAlives: true,
-		DialContext: (&net.Dialer{Timeout: time.Second}).DialContext},
-	CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+// pageAccess is what a master needs to read the pages of workers. Both may be nil.
+type pageAccess struct {
+	session func() string
+	tls     *tls.Config
+}
+
+// client keeps no connections: logs are read seldom, and workers come and go.
+func (p pageAccess) client() *http.Client {
+	return &http.Client{
+		Transport: &http.Transport{DisableKeepAlives: true, TLSClientConfig: p.tls,
+			DialContext: (&net.Dialer{Timeout: time.Second}).DialContext},
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+	}
 }
 
 // fetchLog asks the worker at its own address first. The address of its pages may be meant for
 // browsers outside.
 func fetchLog(
-	ctx context.Context, w *fsm.Worker, q url.Values, session func() string,
+	ctx context.Context, w *fsm.Worker, q url.Values, pages pageAccess,
 ) (*clusterpb.ReadLogReply, error) {
 	ctx, cancel := context.WithTimeout(ctx, logTimeout)
 	defer cancel()
 	var failed []error
 	for _, base := range logBases(w) {
-		out, err := fetchLogAt(ctx, base, q, session)
+		out, err := fetchLogAt(ctx, base, q, pages)
 		if err == nil {
 			return out, nil
 		}
@@ -205,16 +214,16 @@ func logBases(w *fsm.Worker) []string {
 }
 
 func fetchLogAt(
-	ctx context.Context, base string, q url.Values, session func() string,
+	ctx context.Context, base string, q url.Values, pages pageAccess,
 ) (*clusterpb.ReadLogReply, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, strings.TrimSuffix(base, "/")+"/log/?"+q.Encode(), nil)
 	if err != nil {
 		return nil, fmt.Errorf("ask for a log: %w", err)
 	}
-	if session != nil {
-		req.Header.Set("Authorization", "Bearer "+session())
+	if pages.session != nil {
+		req.Header.Set("Authorization", "Bearer "+pages.session())
 	}
-	resp, err := logClient.Do(req)
+	resp, err := pages.client().Do(req)
 	if err != nil {
 		return nil, err
 	}

@@ -63,7 +63,7 @@ func TestLogsAreFetchedFromTheWorker(t *testing.T) {
 		{Host: "host.invalid", WebUIURL: s.URL + "/"},
 		{Host: "127.0.0.1", WebUIURL: s.URL},
 	} {
-		out, err := fetchLog(t.Context(), &w, q, nil)
+		out, err := fetchLog(t.Context(), &w, q, pageAccess{})
 		if err != nil || string(out.GetText()) != "ok" || asked.Get("appId") != "app-1" ||
 			asked.Get("logType") != "stdout" {
 			t.Errorf("%+v: %v, %v", w.WebUIURL, out, err)
@@ -74,7 +74,7 @@ func TestLogsAreFetchedFromTheWorker(t *testing.T) {
 		code codes.Code
 	}{{"", codes.FailedPrecondition}, {"http://127.0.0.1:1", codes.Unavailable}} {
 		if _, err := fetchLog(context.Background(), &fsm.Worker{ID: "w1", Host: "127.0.0.1", WebUIURL: c.url},
-			q, nil); status.Code(err) != c.code || !strings.Contains(err.Error(), "w1") {
+			q, pageAccess{}); status.Code(err) != c.code || !strings.Contains(err.Error(), "w1") {
 			t.Errorf("%q: %v", c.url, err)
 		}
 	}

@@ -52,7 +52,8 @@ func (m *Member) Cluster() web.Cluster {
 		}
 		out.Masters = append(out.Masters, web.MasterInfo{
 			ID: g.ID, Spark: hostPort(g.Host, g.SparkPort), REST: rest,
-			Web: "http://" + hostPort(g.Host, g.WebUIPort), RPC: hostPort(g.Host, g.RPCPort),
+			Web:    cmp.Or(m.cfg.WebScheme, "http") + "://" + hostPort(g.Host, g.WebUIPort),
+			RPC:    hostPort(g.Host, g.RPCPort),
 			Gossip: g.Addr, Raft: g.RaftAddr, Leader: g.ID == leader, Alive: true, Member: member, Voter: s.Voter,
 			Version: g.Version, NewestFormat: int(g.Format), Started: int64(g.Incarnation / 1e6),
 		})

@@ -36,7 +36,8 @@ type Config struct {
 	Host     string       // where the other masters and Spark reach this one
 	// Ports that this master serves. RESTPort is 0 if it serves no REST.
 	SparkPort, WebPort, RPCPort, RESTPort int
-	GossipPort                            int // 0 = any
+	WebScheme                             string // of the pages of all masters; "": http
+	GossipPort                            int    // 0 = any
 
 	BootstrapExpect int      // how many masters make the first configuration; 0 = wait to be added to a quorum
 	Voters          int      // how many masters shall vote; 0 = BootstrapExpect

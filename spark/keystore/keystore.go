@@ -1,4 +1,4 @@
-// Package keystore has the certificates and keys that Spark's settings of TLS name (spark.ssl.rpc.*):
+// Package keystore has the certificates and keys that Spark's settings of TLS name (spark.ssl.*):
 // in key stores of Java (JKS, PKCS #12) or in PEM files. It reads them again when they have changed.
 package keystore
 
@@ -20,7 +20,7 @@ import (
 	"github.com/firesteel/firesteel/internal/reread"
 )
 
-// Files are the settings of spark.ssl.rpc.*. There is a key store, or a private key with its chain.
+// Files are the settings of spark.ssl.*. There is a key store, or a private key with its chain.
 type Files struct {
 	KeyStore, KeyStorePassword     string
 	KeyPassword                    string // of the key in a JKS key store; "": that of the store
@@ -42,7 +42,7 @@ type Store struct{ keys *reread.Value[Keys] }
 
 // Open reads all files.
 func Open(f Files) (*Store, error) {
-	keys, err := reread.Open("certificates of Spark's RPC", f.read, f.KeyStore, f.PrivateKey, f.CertChain, f.TrustStore)
+	keys, err := reread.Open("certificates of spark.ssl.*", f.read, f.KeyStore, f.PrivateKey, f.CertChain, f.TrustStore)
 	if err != nil {
 		return nil, err
 	}
@@ -72,7 +72,8 @@ func (s *Store) Client() *tls.Config {
 			_, err := c.PeerCertificates[0].Verify(x509.VerifyOptions{Roots: s.keys.Current().roots,
 				Intermediates: between, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}})
 			if err != nil {
-				return fmt.Errorf("the peer's certificate is not trusted, see spark.ssl.rpc.trustStore: %w", err)
+				return fmt.Errorf("the peer's certificate is not trusted, see spark.ssl.rpc.trustStore, or for "+
+					"pages spark.ssl.standalone.trustStore: %w", err)
 			}
 			return nil
 		}}
@@ -85,8 +86,8 @@ func (f Files) read() (k Keys, err error) {
 	case f.PrivateKey != "" && f.CertChain != "":
 		k.own, err = readPEM(f.CertChain, f.PrivateKey, f.PrivateKeyPassword)
 	default:
-		err = errors.New("there is no certificate: set spark.ssl.rpc.keyStore, or spark.ssl.rpc.privateKey and " +
-			"spark.ssl.rpc.certChain")
+		err = errors.New("there is no certificate: set spark.ssl.keyStore, or spark.ssl.privateKey and " +
+			"spark.ssl.certChain")
 	}
 	if err != nil {
 		return Keys{}, err

@@ -29,7 +29,9 @@ type Deps struct {
 	// WorkerSession returns a session by which the pages of workers can be read; nil on a cluster
 	// without authentication.
 	WorkerSession func() string
-	Now           func() time.Time // default time.Now
+	// WorkerTLS verifies the certificates of workers, which are sent the session; nil: none is verified.
+	WorkerTLS *tls.Config
+	Now       func() time.Time // default time.Now
 }
 
 // Limits of what a program may keep a master busy with.
@@ -47,7 +49,8 @@ const (
 type Proxy struct {
 	deps      Deps
 	transport *http.Transport
-	requests  chan struct{} // has room for maxRequests
+	workers   *http.Transport // with Deps.WorkerTLS
+	requests  chan struct{}   // has room for maxRequests
 }
 
 // New returns a Proxy. Close it.
@@ -55,7 +58,7 @@ func New(d Deps) *Proxy {
 	if d.Now == nil {
 		d.Now = time.Now
 	}
-	return &Proxy{deps: d, requests: make(chan struct{}, maxRequests), transport: &http.Transport{
+	p := &Proxy{deps: d, requests: make(chan struct{}, maxRequests), transport: &http.Transport{
 		DialContext:           (&net.Dialer{Timeout: dialTimeout}).DialContext,
 		ResponseHeaderTimeout: headerTimeout, TLSHandshakeTimeout: dialTimeout, IdleConnTimeout: 30 * time.Second,
 		MaxConnsPerHost: maxConnections, MaxIdleConnsPerHost: 4, MaxResponseHeaderBytes: maxHeader,
@@ -64,10 +67,18 @@ func New(d Deps) *Proxy {
 		// trusted, as for everything else.
 		TLSClientConfig: &tls.Config{InsecureSkipVerify: true},
 	}}
+	p.workers = p.transport.Clone()
+	if d.WorkerTLS != nil {
+		p.workers.TLSClientConfig = d.WorkerTLS
+	}
+	return p
 }
 
 // Close closes idle connections.
-func (p *Proxy) Close() { p.transport.CloseIdleConnections() }
+func (p *Proxy) Close() {
+	p.transport.CloseIdleConnections()
+	p.workers.CloseIdleConnections()
+}
 
 //go:embed page.js
 var pageScript []byte
@@ -198,8 +209,12 @@ func allowOtherOrigins(h http.Header) {
 
 // pass asks the program and sends its answer.
 func (p *Proxy) pass(w http.ResponseWriter, r *http.Request, t *target, rest string) {
+	via := p.transport
+	if t.what == "worker" {
+		via = p.workers
+	}
 	proxy := httputil.ReverseProxy{
-		Transport: &transport{p.transport, t, rest},
+		Transport: &transport{via, t, rest},
 		ErrorLog:  slog.NewLogLogger(p.deps.Log.Handler(), slog.LevelDebug),
 		Rewrite: func(pr *httputil.ProxyRequest) {
 			rewriteRequest(pr, t, rest)

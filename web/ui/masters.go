@@ -164,7 +164,8 @@ func (v *view) clusterFacts() []fact {
 		{Name: "Format of the state", Text: layout.Count(v.Cluster.Format)}}
 	for _, m := range v.Cluster.Masters {
 		if m.ID == v.server.cfg.MasterID && m.REST != "" {
-			facts = append(facts, fact{Name: "Submissions by REST", Text: "http://" + m.REST, Class: "id"})
+			facts = append(facts, fact{Name: "Submissions by REST", Class: "id",
+				Text: v.server.cfg.Settings.UI.TLS.Scheme() + "://" + m.REST})
 		}
 	}
 	saved := fact{Name: "Last snapshot kept elsewhere", Text: "none is known of: clusterctl snapshot save FILE"}

@@ -15,6 +15,7 @@ type Identity struct {
 	Host       string // advertised; replaces {{HOSTNAME}}
 	PublicHost string // in log links
 	WebUIPort  int    // the actual one, never 0
+	Scheme     string // of the pages; "": http
 	// ProxyURL is where browsers find the worker's pages behind the masters, if spark.ui.reverseProxy
 	// is set. Without spark.ui.reverseProxyUrl it is only a path.
 	ProxyURL string
@@ -24,6 +25,7 @@ type Identity struct {
 func NewIdentity(w config.Worker, id string, port, webUIPort int) Identity {
 	out := Identity{
 		WorkerURL: WorkerURL(w.Host, port), Host: w.Host, PublicHost: w.PublicHost, WebUIPort: webUIPort,
+		Scheme: w.UI.TLS.Scheme(),
 	}
 	if w.UI.ReverseProxy {
 		out.ProxyURL = w.UI.ReverseProxyURL + "/proxy/" + id
@@ -38,7 +40,7 @@ func WorkerURL(host string, port int) string {
 
 // WebUIURL returns the address of the worker's pages.
 func (id Identity) WebUIURL() string {
-	return "http://" + config.HostPort(id.PublicHost, id.WebUIPort)
+	return cmp.Or(id.Scheme, "http") + "://" + config.HostPort(id.PublicHost, id.WebUIPort)
 }
 
 // pages returns what links to the worker's pages begin with.

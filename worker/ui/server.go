@@ -2,6 +2,7 @@ package ui
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -25,6 +26,7 @@ import (
 // Config configures a Server.
 type Config struct {
 	Listener  net.Listener // closed by the Server
+	TLS       *tls.Config  // nil: the pages are not encrypted
 	Hosts     []string     // names of this machine, see httpserver.Config
 	WorkDir   string       // must exist
 	Status    func() Status
@@ -56,6 +58,9 @@ func New(cfg Config) (*Server, error) {
 	if cfg.Wrap != nil {
 		pages = cfg.Wrap(pages)
 	}
+	if cfg.TLS != nil {
+		pages = httpserver.RequireTLS(pages)
+	}
 	u.server = httpserver.New(httpserver.Config{Handler: pages, Hosts: cfg.Hosts, Logger: cfg.Logger})
 	go u.serve()
 	return u, nil
@@ -63,7 +68,7 @@ func New(cfg Config) (*Server, error) {
 
 func (u *Server) serve() {
 	defer close(u.done)
-	if err := u.server.Serve(u.cfg.Listener); !errors.Is(err, http.ErrServerClosed) {
+	if err := httpserver.Serve(u.server, u.cfg.Listener, u.cfg.TLS); !errors.Is(err, http.ErrServerClosed) {
 		u.cfg.Logger.Error("web pages stopped", "error", err)
 	}
 }

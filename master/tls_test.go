@@ -1,0 +1,81 @@
+package master
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"strings"
+	"testing"
+
+	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/spark/keystore"
+)
+
+// openEncrypted returns a master whose pages have TLS, and a client that trusts it.
+func openEncrypted(t *testing.T, restRequired bool) (*guarded, *http.Client) {
+	t.Helper()
+	const file = "../config/testdata/tls.pem"
+	store, err := keystore.Open(keystore.Files{PrivateKey: file, CertChain: file})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return openGuarded(t, func(cfg *Config) {
+		cfg.Spark.UI.TLS = config.PagesTLS{Server: store.Server(), Client: store.Client(), RESTRequired: restRequired}
+	}), &http.Client{Transport: &http.Transport{TLSClientConfig: store.Client(), DisableKeepAlives: true}}
+}
+
+func TestPagesAndRESTWithTLS(t *testing.T) {
+	t.Parallel()
+	for required, plainREST := range map[bool]int{false: http.StatusOK, true: http.StatusForbidden} {
+		g, client := openEncrypted(t, required)
+		viewer := g.token("ana", fsm.RoleViewer)
+		untrusted := httptest.NewTLSServer(privatePage)
+		defer untrusted.Close()
+		g.addWorker("w1", untrusted.URL)
+		const status = "/v1/submissions/status/driver-1"
+		for _, c := range []struct {
+			scheme string
+			port   int
+			path   string
+			want   int
+		}{
+			{"https", g.webPort, "/proxy/w1/", http.StatusBadGateway},
+			{"https", g.webPort, "/json/", http.StatusOK},
+			{"http", g.webPort, "/json/", http.StatusForbidden},
+			{"http", g.webPort, "/healthz", http.StatusOK},
+			{"https", g.restPort, status, http.StatusOK},
+			{"http", g.restPort, status, plainREST},
+			{"http", g.sparkPort, status, plainREST},
+			{"http", g.sparkPort, "/v1/cluster", http.StatusOK},
+		} {
+			address := fmt.Sprintf("%s://127.0.0.1:%d%s", c.scheme, c.port, c.path)
+			if code, text := g.read(client, address, viewer); code != c.want {
+				t.Errorf("required %t, %+v: %d %.100q", required, c, code, text)
+			}
+		}
+	}
+}
+
+func TestBrowserIsSentToTLS(t *testing.T) {
+	t.Parallel()
+	g, client := openEncrypted(t, false)
+	client.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+	page := g.WebURL() + "/workers/?sort=id"
+	r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, strings.Replace(page, "https", "http", 1), nil)
+	g.must(nil, err)
+	r.Header.Set("Accept", "text/html,application/xhtml+xml")
+	resp, err := client.Do(r)
+	g.must(nil, err)
+	resp.Body.Close()
+	if to := resp.Header.Get("Location"); to != page {
+		t.Errorf("it is sent to %q", to)
+	}
+	resp, err = client.PostForm(g.WebURL()+"/login/", url.Values{"token": {g.token("ana", fsm.RoleViewer)}})
+	g.must(nil, err)
+	resp.Body.Close()
+	if cookies := resp.Cookies(); len(cookies) != 1 || !cookies[0].Secure {
+		t.Errorf("cookies: %v", cookies)
+	}
+}
