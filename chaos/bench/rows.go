@@ -78,6 +78,10 @@ func All() []Row {
 			Goal:  ">= 10x the original without persistence", Limit: 20 * time.Minute, Run: churnHeld.row,
 		},
 		{
+			Name: "security", Title: "a cluster of clusterd init beside a plain one: churn, and SIGKILL of the leader",
+			Goal: "churn >= 0.75x; failover within the same bounds", Limit: 15 * time.Minute, Run: securityRow,
+		},
+		{
 			Name:  "submit-rest",
 			Title: "drivers submitted by REST, which wait: create -> answered with an id; through all masters",
 			Goal:  ">= the original without persistence", Limit: 15 * time.Minute, Run: submitRow(submitREST),

@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/firesteel/firesteel/spark/auth"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/spark/releases"
 	"github.com/firesteel/firesteel/spark/rpcenv"
@@ -56,6 +57,8 @@ type AppConfig struct {
 	Host, Announce string
 	// Port is where to listen; 0 is any free port.
 	Port int
+	// Auth is how it authenticates; the zero value: not at all.
+	Auth auth.Settings
 	// Observe, if set, is called with every message of a master, in order, before the App handles
 	// it. It must not block, and must not call the App.
 	Observe func(from *rpcenv.Peer, m messages.Message)
@@ -86,7 +89,7 @@ func NewApp(c AppConfig) (*App, error) {
 	}
 	a.env = rpcenv.New(rpcenv.Config{
 		Address: a.addr, Endpoints: map[string]rpcenv.Endpoint{"AppClient": endpoint{a}},
-		ProbeSUID: c.Table.Newest().ProbeSUID, Logger: DiscardLog,
+		ProbeSUID: c.Table.Newest().ProbeSUID, Logger: DiscardLog, Auth: auth.New(c.Auth),
 	})
 	a.env.Serve(ln)
 	return a, nil

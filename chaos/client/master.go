@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -148,8 +149,9 @@ func ReadMaster(ctx context.Context, web string) (MasterState, error) {
 }
 
 // readClient opens a connection for each request: tests freeze, kill and restart masters, and a
-// connection to the previous process must not be used again.
-var readClient = &http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: 2 * time.Second}
+// connection to the previous process must not be used again. Certificates are of the tests' own making.
+var readClient = &http.Client{Timeout: 2 * time.Second,
+	Transport: &http.Transport{DisableKeepAlives: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}}
 
 // get reads a JSON document.
 func get[T any](ctx context.Context, url string) (doc T, err error) {

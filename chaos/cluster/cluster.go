@@ -45,6 +45,8 @@ type Config struct {
 	// loopback. Drivers must then run where they reach all hosts, such as on Net.Outside, and
 	// announce that address.
 	Net *netns.Net
+	// Secure makes the cluster by clusterd init, and has all other machines join by its tokens.
+	Secure bool
 	// Outlive keeps the cluster running after the end of this process.
 	Outlive bool
 }
@@ -54,6 +56,8 @@ type Cluster struct {
 	Run     *proc.Run
 	Masters []*Master
 	Workers []*Worker
+	// Secrets are what clusterd init has made; empty without Config.Secure.
+	Secrets Secrets
 
 	newMaster func(m *Master) *proc.Member
 	newWorker func(w *Worker) *proc.Member
@@ -66,6 +70,7 @@ type Master struct {
 	ID                           string
 	host                         host
 	port, rest, web, rpc, gossip int
+	pages                        string // what the URL of its pages has before the host
 }
 
 // Spark returns host:port for drivers.
@@ -77,8 +82,8 @@ func (m *Master) Host() *netns.Host { return m.host.host }
 // URL returns the spark:// URL of this master alone.
 func (m *Master) URL() string { return "spark://" + m.Spark() }
 
-// Web returns http://host:port of its web UI.
-func (m *Master) Web() string { return "http://" + m.host.addr(m.web) }
+// Web returns http://host:port of its web UI. On a secure cluster it has a token as its password.
+func (m *Master) Web() string { return m.pages + m.host.addr(m.web) }
 
 // REST returns http://host:port of its REST server.
 func (m *Master) REST() string { return "http://" + m.host.addr(m.rest) }
@@ -135,6 +140,7 @@ func New(c Config) (*Cluster, error) {
 	}
 	cl := &Cluster{Run: c.Run, net: c.Net}
 	cl.newMaster = func(m *Master) *proc.Member {
+		m.pages = cl.pagesPrefix(c)
 		args := append(slices.Insert(cl.masterArgs(m, c.Masters, properties), 1, gossip...), c.MasterArgs...)
 		return c.Run.NewMember(m.host.place(proc.Config{Name: m.ID, Path: c.Binary, Args: args, Env: env,
 			Outlive: c.Outlive}))
@@ -146,6 +152,11 @@ func New(c Config) (*Cluster, error) {
 			return nil, err
 		}
 		cl.Masters = append(cl.Masters, m)
+	}
+	if c.Secure {
+		if cl.Secrets, err = cl.runInit(c.Binary); err != nil {
+			return nil, err
+		}
 	}
 	for _, m := range cl.Masters {
 		m.Member = cl.newMaster(m)
@@ -163,6 +174,7 @@ func New(c Config) (*Cluster, error) {
 	}
 	cl.newWorker = func(w *Worker) *proc.Member {
 		args := slices.Insert(cl.workerArgs(w, c, properties), 1, gossip...)
+		args = slices.Insert(args, 1, cl.joinArgs(cl.Secrets.worker)...)
 		return c.Run.NewMember(w.host.place(proc.Config{Name: w.ID, Path: c.Binary, Args: args, Env: env,
 			Outlive: c.Outlive}))
 	}
@@ -200,7 +212,11 @@ func (c *Cluster) masterArgs(m *Master, expect int, properties string) []string 
 	args := []string{"master", "--id", m.ID, "--data-dir", c.DataDir(m), "--host", m.host.ip(), "--bind", m.host.ip(),
 		"--port", strconv.Itoa(m.port), "--rest-port", strconv.Itoa(m.rest), "--webui-port", strconv.Itoa(m.web),
 		"--rpc-port", strconv.Itoa(m.rpc), "--gossip-port", strconv.Itoa(m.gossip),
-		"--bootstrap-expect", strconv.Itoa(expect), "--properties-file", properties}
+		"--properties-file", properties}
+	if c.Secrets.Admin != "" {
+		return append(args, c.joinArgs(c.Secrets.master)...)
+	}
+	args = append(args, "--bootstrap-expect", strconv.Itoa(expect))
 	if c.net != nil { // other machines could reach it
 		args = append(args, "--insecure")
 	}

@@ -11,7 +11,7 @@ import (
 // gossipArgs returns arguments that give all members of a cluster on a Net one new key. Without a
 // key gossip is limited to loopback.
 func gossipArgs(c Config) ([]string, error) {
-	if c.Net == nil {
+	if c.Net == nil || c.Secure {
 		return nil, nil
 	}
 	path := filepath.Join(c.Run.Dir, "gossip.key")

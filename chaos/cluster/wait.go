@@ -94,6 +94,10 @@ func (c *Cluster) WaitCluster(ctx context.Context, masters, aliveWorkers int) (V
 			if leader, err = agreement(c.Views(ctx), masters); err != nil {
 				return err
 			}
+			// Masters that have joined by a token get their votes later.
+			if c.Secrets.Admin != "" && masters == len(c.Masters) && leader.FailureTolerance < masters/2 {
+				return fmt.Errorf("not all masters vote: %v", leader.Cluster)
+			}
 			b, err := client.ReadMaster(ctx, leader.Master.Web())
 			if err != nil {
 				return err

@@ -192,19 +192,14 @@ func TestTLS(t *testing.T) {
 		t.Skip("Spark 3 has no TLS for its RPC")
 	}
 	const password = "only-for-tls-5c2e"
-	store := filepath.Join(t.TempDir(), "store.p12")
-	out, err := exec.Command(testtool.Path(t, "keytool"), "-genkeypair", "-alias", "spark", "-keyalg", "EC", "-dname",
-		"CN=spark", "-storetype", "PKCS12", "-keystore", store, "-storepass", password).CombinedOutput()
-	if err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	store := newKeyStore(t, password)
 	conf := authenticated("spark.ssl.rpc.enabled", "true", "spark.ssl.rpc.keyStore", store,
 		"spark.ssl.rpc.keyStorePassword", password, "spark.ssl.rpc.trustStore", store,
 		"spark.ssl.rpc.trustStorePassword", password)
 	s := newMasters(t, cluster.Config{Masters: 1, Workers: 1, Cores: 4, Memory: 4096, Homes: suite.releases,
 		Properties: conf})
 	s.must(s.Start())
-	_, err = s.WaitWhole(s.ctx)
+	_, err := s.WaitWhole(s.ctx)
 	s.must(err)
 
 	ofJob := maps.Clone(conf)
@@ -239,4 +234,16 @@ func (s *masterSet) isNotKept(text string) {
 			return err
 		}))
 	}
+}
+
+// newKeyStore returns the path of a key store with a new certificate.
+func newKeyStore(t *testing.T, password string) string {
+	t.Helper()
+	store := filepath.Join(t.TempDir(), "store.p12")
+	out, err := exec.Command(testtool.Path(t, "keytool"), "-genkeypair", "-alias", "spark", "-keyalg", "EC", "-dname",
+		"CN=spark", "-storetype", "PKCS12", "-keystore", store, "-storepass", password).CombinedOutput()
+	if err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	return store
 }

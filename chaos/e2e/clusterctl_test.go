@@ -37,7 +37,7 @@ func (f *fixture) operator() *operator {
 
 func (o *operator) command(args ...string) *exec.Cmd {
 	c := exec.CommandContext(o.ctx, o.path, args...)
-	c.Env = append(os.Environ(), "CLUSTERCTL_ADDRESS="+o.masters)
+	c.Env = append(os.Environ(), "CLUSTERCTL_ADDRESS="+o.masters, "FIRESTEEL_TOKEN="+o.Secrets.Admin)
 	return c
 }
 

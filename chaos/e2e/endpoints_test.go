@@ -40,8 +40,8 @@ func (f *fixture) program(r spark.Release, name string, args ...string) *proc.Pr
 	env, err := spark.Environment(f.Cluster.Run.Dir)
 	f.must(err)
 	p, err := f.Cluster.Run.Start(proc.Config{
-		Name: strings.Join([]string{f.Name(), name, r.Version}, "-"), Path: filepath.Join(r.Home, "bin", name),
-		Args: args, Env: append(env, r.Env()...),
+		Name: strings.Join([]string{strings.ReplaceAll(f.Name(), "/", "-"), name, r.Version}, "-"),
+		Path: filepath.Join(r.Home, "bin", name), Args: args, Env: append(env, r.Env()...),
 	})
 	f.must(err)
 	f.Cleanup(func() {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/firesteel/firesteel/chaos/client"
 	"github.com/firesteel/firesteel/internal/delay"
-	"github.com/firesteel/firesteel/spark/releases"
+	"github.com/firesteel/firesteel/spark/auth"
 	"golang.org/x/sys/unix"
 )
 
@@ -21,6 +21,7 @@ type ChurnConfig struct {
 	Held     int           // further applications that stay, with one executor each
 	Warm     time.Duration // before the measurement
 	Measure  time.Duration
+	Auth     auth.Settings // of workers and applications
 	// Began and Ended, if set, are called at the begin and the end of the measurement.
 	Began, Ended func()
 }
@@ -39,7 +40,7 @@ func (r ChurnResult) Rate() float64 { return float64(r.Apps) / r.Took.Seconds() 
 // Churn measures applications that come and go on simulated workers. Each registers, waits until
 // its one executor is RUNNING, and unregisters.
 func Churn(ctx context.Context, c ChurnConfig) (ChurnResult, error) {
-	held, err := NewPopulation(ctx, c.Masters, c.Scala, c.Workers)
+	held, err := newPopulation(ctx, c.Masters, c.Scala, c.Workers, c.Auth)
 	if err != nil {
 		return ChurnResult{}, err
 	}
@@ -54,7 +55,7 @@ func Churn(ctx context.Context, c ChurnConfig) (ChurnResult, error) {
 	for range c.InFlight {
 		wg.Go(func() {
 			for run.Err() == nil {
-				switch err := runApp(run, held.table, c.Masters); {
+				switch err := held.runApp(run); {
 				case err == nil:
 					done.Add(1)
 				case run.Err() == nil:
@@ -86,15 +87,15 @@ func call(f func()) {
 // appTimeout is the time for one application.
 const appTimeout = 60 * time.Second
 
-func runApp(ctx context.Context, table *releases.Table, masters []string) error {
+func (p *Population) runApp(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, appTimeout)
 	defer cancel()
-	a, err := client.NewApp(client.AppConfig{Table: table, Cores: 1})
+	a, err := client.NewApp(client.AppConfig{Table: p.table, Cores: 1, Auth: p.auth})
 	if err != nil {
 		return err
 	}
 	defer a.Close()
-	if _, _, err := a.Register(ctx, "churn", masters, 20*time.Second); err != nil {
+	if _, _, err := a.Register(ctx, "churn", p.masters, 20*time.Second); err != nil {
 		return err
 	}
 	if err := a.WaitRunning(ctx); err != nil {

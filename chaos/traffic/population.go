@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/chaos/client"
+	"github.com/firesteel/firesteel/spark/auth"
 	"github.com/firesteel/firesteel/spark/releases"
 )
 
@@ -16,6 +17,7 @@ import (
 type Population struct {
 	masters []string
 	table   *releases.Table
+	auth    auth.Settings
 	workers []*Worker
 
 	mu   sync.Mutex
@@ -25,12 +27,18 @@ type Population struct {
 // NewPopulation registers simulated workers with masters, host:port of their Spark ports. scala is
 // the Scala version of the Spark build that they speak as.
 func NewPopulation(ctx context.Context, masters []string, scala string, workers int) (*Population, error) {
+	return newPopulation(ctx, masters, scala, workers, auth.Settings{})
+}
+
+func newPopulation(
+	ctx context.Context, masters []string, scala string, workers int, by auth.Settings,
+) (*Population, error) {
 	table, err := TableOf(scala)
 	if err != nil {
 		return nil, err
 	}
-	p := &Population{masters: masters, table: table}
-	if p.workers, err = StartWorkers(ctx, workers, WorkerConfig{Masters: masters, Table: table}); err != nil {
+	p := &Population{masters: masters, table: table, auth: by}
+	if p.workers, err = StartWorkers(ctx, workers, WorkerConfig{Masters: masters, Table: table, Auth: by}); err != nil {
 		return nil, err
 	}
 	return p, nil
@@ -65,7 +73,7 @@ func (p *Population) AddApps(ctx context.Context, apps, executors int) error {
 func (p *Population) addApp(ctx context.Context, executors int) error {
 	ctx, cancel := context.WithTimeout(ctx, registerTimeout)
 	defer cancel()
-	a, err := client.NewApp(client.AppConfig{Table: p.table, Cores: executors})
+	a, err := client.NewApp(client.AppConfig{Table: p.table, Cores: executors, Auth: p.auth})
 	if err != nil {
 		return err
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/firesteel/firesteel/chaos/client"
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/delay"
+	"github.com/firesteel/firesteel/spark/auth"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/spark/releases"
 	"github.com/firesteel/firesteel/spark/rpcenv"
@@ -56,6 +57,8 @@ type WorkerConfig struct {
 	Masters []string
 	// Table is of the Spark build that the worker speaks as.
 	Table *releases.Table
+	// Auth is how it authenticates; the zero value: not at all.
+	Auth auth.Settings
 	// Cores is how many it offers; 0 is 64.
 	Cores int
 	// Heartbeat is the time between two heartbeats; 0 is 15 s, as in Spark.
@@ -116,7 +119,7 @@ func StartWorker(ctx context.Context, c WorkerConfig) (*Worker, error) {
 	w.ctx, w.stop = context.WithCancel(context.WithoutCancel(ctx))
 	w.env = rpcenv.New(rpcenv.Config{
 		Address: w.addr, Endpoints: map[string]rpcenv.Endpoint{"Worker": workerEndpoint{w}},
-		ProbeSUID: c.Table.Newest().ProbeSUID, Logger: client.DiscardLog,
+		ProbeSUID: c.Table.Newest().ProbeSUID, Logger: client.DiscardLog, Auth: auth.New(c.Auth),
 	})
 	w.env.Serve(ln)
 	w.needMaster()
