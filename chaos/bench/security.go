@@ -57,7 +57,7 @@ func (b *Bench) measureMode(ctx context.Context, mode securityMode) (churn Churn
 		load.Scala, load.InFlight, load.Warm, load.Measure = b.scala(), inFlight, b.Measure, b.Measure
 		load.Masters = survivors(c, nil)
 		if secure {
-			load.Auth = auth.Settings{Secrets: []string{c.Secrets.Spark}, Method: mode.method}
+			load.Auth = auth.Settings{Secrets: []string{c.Secrets.Spark}, Method: mode.method, SkipProbe: true}
 		}
 		for mode.failovers && len(kills) < b.Kills {
 			took, err := failoverOnce(ctx, c, client.AppConfig{Auth: load.Auth}, killed)

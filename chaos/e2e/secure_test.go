@@ -183,8 +183,10 @@ func TestSecureRotation(t *testing.T) {
 	var jobs []*spark.Job
 	var drivers []string
 	for i, r := range suite.releases {
-		drivers = append(drivers, s.said(s.submit(r, merged(shuffle,
-			map[string]string{"spark.master.rest.enabled": "true", "spark.firesteel.token": token})), created))
+		submission := s.submit(r, merged(shuffle,
+			map[string]string{"spark.master.rest.enabled": "true", "spark.firesteel.token": token}))
+		drivers = append(drivers, s.said(submission, created))
+		s.exits(submission, 0)
 		s.work(r, "before")
 		jobs = append(jobs, s.launch(r, spark.JobConfig{Program: "rounds", Args: []string{"until"},
 			Conf: merged(shuffle, cipherFor(r, 2*i), withSecret(s.Secrets.Spark))}))
@@ -250,9 +252,11 @@ func (s *secureCluster) killByToken(r spark.Release, id, token string) {
 	s.Helper()
 	env, err := spark.Environment(s.Cluster.Run.Dir)
 	s.must(err)
+	options := filepath.Join(s.TempDir(), "options")
+	s.must(os.WriteFile(options, []byte("-Dhttp.agent="+token+"\n"), 0o600))
 	p, err := s.Cluster.Run.Start(proc.Config{Name: "kill-" + r.Version, Path: filepath.Join(r.Home, "bin", sparkSubmit),
 		Args: []string{"--master", strings.Replace(s.Masters[0].REST(), "http", "spark", 1), "--kill", id},
-		Env:  append(append(env, r.Env()...), "SPARK_SUBMIT_OPTS=-Dhttp.agent="+token)})
+		Env:  append(append(env, r.Env()...), "SPARK_SUBMIT_OPTS=@"+options)})
 	s.must(err)
 	s.said(p, regexp.MustCompile(`Kill request for `+id+` submitted`))
 }

@@ -27,6 +27,9 @@ type Settings struct {
 	Users *SecretsFile
 	// Method is tried first with a peer that has not connected to us before.
 	Method Method
+	// SkipProbe dials as Spark's programs do, without a check that the peer understands Method. It is
+	// for those who dial only masters, which understand all.
+	SkipProbe bool
 	// AllowPlain admits peers without authentication too, while a running cluster is changed over.
 	AllowPlain bool
 	// NoDigest refuses DIGEST-MD5 without TLS.
@@ -313,8 +316,8 @@ func (a *Authenticator) dial(ctx context.Context, conn net.Conn, c Credential) (
 		return dialDigest(p, c)
 	}
 	safe, err := dialExchange(p, c)
-	if err != nil {
-		return nil, err
+	if err != nil || a.settings.SkipProbe {
+		return safe, err
 	}
 	// One that uses another cipher can take the probe for the beginning of something longer, and wait.
 	timer := time.AfterFunc(probeTimeout, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })
