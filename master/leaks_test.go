@@ -100,7 +100,8 @@ func TestWatchEndsWithItsToken(t *testing.T) {
 	g.must(nil, err)
 	root := g.conn(g.token("root", fsm.RoleAdministrator))
 	g.must(clusterpb.NewAccessClient(root).RevokeToken(t.Context(), &clusterpb.RevokeTokenRequest{Id: parsed.ID}))
-	g.must(clusterpb.NewAdminClient(root).KillDriver(t.Context(), &clusterpb.KillDriverRequest{Id: driver.GetDriverId()}))
+	g.must(clusterpb.NewAdminClient(root).KillDriver(t.Context(),
+		&clusterpb.KillDriverRequest{Id: driver.GetDriverId()}))
 	if _, err := watch.Recv(); status.Code(err) != codes.Unauthenticated {
 		t.Errorf("after the revocation: %v", err)
 	}

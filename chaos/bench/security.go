@@ -38,7 +38,8 @@ func securityRow(ctx context.Context, b *Bench) (lines []Line, err error) {
 		if mode.method == auth.None {
 			plain = churn
 		} else if plain.Apps > 0 {
-			share := Least(mode.name+", beside plain", "share", "x", churn.Rate()/plain.Rate(), secureChurnShare, churn.Apps)
+			share := Least(mode.name+", beside plain", "share", "x", churn.Rate()/plain.Rate(), secureChurnShare,
+				churn.Apps)
 			share.Verdict = verdict(share.Verdict == Reached && churn.Failed == 0)
 			lines = append(lines, share)
 		}

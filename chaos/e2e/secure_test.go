@@ -40,7 +40,8 @@ func newSecureCluster(t *testing.T, control string, cores int, properties map[st
 	for _, m := range f.Masters {
 		masters = append(masters, m.RPC())
 	}
-	return &secureCluster{f.driverFixture(), &operator{fixture: f, path: control, masters: strings.Join(masters, ",")}, 1}
+	return &secureCluster{driverFixture: f.driverFixture(), workers: 1,
+		admin: &operator{fixture: f, path: control, masters: strings.Join(masters, ",")}}
 }
 
 func controlProgram(t *testing.T) string {
@@ -254,7 +255,8 @@ func (s *secureCluster) killByToken(r spark.Release, id, token string) {
 	s.must(err)
 	options := filepath.Join(s.TempDir(), "options")
 	s.must(os.WriteFile(options, []byte("-Dhttp.agent="+token+"\n"), 0o600))
-	p, err := s.Cluster.Run.Start(proc.Config{Name: "kill-" + r.Version, Path: filepath.Join(r.Home, "bin", sparkSubmit),
+	p, err := s.Cluster.Run.Start(proc.Config{Name: "kill-" + r.Version,
+		Path: filepath.Join(r.Home, "bin", sparkSubmit),
 		Args: []string{"--master", strings.Replace(s.Masters[0].REST(), "http", "spark", 1), "--kill", id},
 		Env:  append(append(env, r.Env()...), "SPARK_SUBMIT_OPTS=@"+options)})
 	s.must(err)

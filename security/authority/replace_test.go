@@ -80,7 +80,8 @@ func TestRenewalDoesNotEndARevocation(t *testing.T) {
 		master.Revoke(map[string]time.Time{"worker w1": time.Now()})
 		time.Sleep(time.Minute) // virtual
 		key, request, err := NewRequest()
-		if err = errors.Join(err, worker.Renew(key, valueOf(a.Reissue(request, worker.Identity())), Bundle{})); err != nil {
+		renewed := valueOf(a.Reissue(request, worker.Identity()))
+		if err = errors.Join(err, worker.Renew(key, renewed, Bundle{})); err != nil {
 			t.Fatal(err)
 		}
 		if master.Accepts(worker) == nil {
@@ -97,7 +98,9 @@ func TestConnectionsEndWithTrust(t *testing.T) {
 			client.Revoke(map[string]time.Time{"master m2": time.Now()})
 			return nil
 		},
-		"the authority is dropped": func(_, server *Credentials) error { return server.Adopt(replaced(server.Bundle())) },
+		"the authority is dropped": func(_, server *Credentials) error {
+			return server.Adopt(replaced(server.Bundle()))
+		},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			a := valueOf(New())

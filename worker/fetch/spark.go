@@ -45,8 +45,8 @@ func openSpark(ctx context.Context, r *request) (source, error) {
 		err = fmt.Errorf("%w from the driver, check that it is the port of its file server (spark.driver.port): %w",
 			ErrProtocol, err)
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
-		err = fmt.Errorf("the driver closed the connection, check that it is running and does not use TLS "+
-			"(spark.ssl.rpc.enabled): %w", io.ErrUnexpectedEOF)
+		err = fmt.Errorf("the driver closed the connection, check that it is running and has the same "+
+			"spark.ssl.rpc.enabled as this worker: %w", io.ErrUnexpectedEOF)
 	}
 	return source{}, err
 }

@@ -7,6 +7,9 @@ import (
 	"io/fs"
 	"net"
 	"testing"
+
+	"github.com/firesteel/firesteel/spark/auth"
+	"github.com/firesteel/firesteel/spark/keystore"
 )
 
 // answers sends the same answer to each connection, after the first bytes of the request, and
@@ -89,4 +92,33 @@ func TestSparkFetchIsCancelled(t *testing.T) {
 	t.Parallel()
 	silent, asked := endless(t, string(append(frame(7, "/jars/x.jar", counts(1000)...), "half"...)))
 	cancelled(t, New(Config{}), "spark://"+silent+"/jars/x.jar", nil, asked)
+}
+
+func TestSparkWithSecretAndTLS(t *testing.T) {
+	t.Parallel()
+	const file = "../../config/testdata/tls.pem"
+	store, err := keystore.Open(keystore.Files{PrivateKey: file, CertChain: file})
+	if err != nil {
+		t.Fatal(err)
+	}
+	a := auth.New(auth.Settings{Secrets: []string{"s"}, TLS: &auth.TLS{Server: store.Server(), Client: store.Client()}})
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	go func() {
+		raw, err := a.Listen(l).Accept()
+		if err != nil {
+			return
+		}
+		defer raw.Close()
+		if c, _, err := a.Accept(raw); err == nil {
+			_, _ = c.Read(make([]byte, 1000))
+			_, _ = c.Write(append(frame(7, "/jars/a.jar", counts(4)...), "good"...))
+		}
+	}()
+	if _, text := fetched(t, New(Config{Auth: a}), "spark://"+l.Addr().String()+"/jars/a.jar", nil); text != "good" {
+		t.Errorf("got %q", text)
+	}
 }
