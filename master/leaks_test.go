@@ -3,8 +3,11 @@ package master
 import (
 	"fmt"
 	"io"
+	"log/slog"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -127,5 +130,18 @@ func TestRefusedLoginIsCounted(t *testing.T) {
 	_, text := g.read(http.DefaultClient, g.WebURL()+"/metrics", g.token("ana", fsm.RoleViewer))
 	if !strings.Contains(text, `firesteel_access_refused_total{port="web"} 1`) {
 		t.Error("it is not in the metrics")
+	}
+}
+
+func TestInsecureMasterLogsIt(t *testing.T) {
+	t.Parallel()
+	file, err := os.Create(filepath.Join(t.TempDir(), "log"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { file.Close() })
+	openOne(t, func(cfg *Config) { cfg.Insecure, cfg.Logger = true, slog.New(slog.NewTextHandler(file, nil)) })
+	if text, err := os.ReadFile(file.Name()); !strings.Contains(string(text), "no authentication, whoever reaches") {
+		t.Errorf("%s, %v", text, err)
 	}
 }
