@@ -142,7 +142,7 @@ func commands() []Command {
 		&RecordAction{"masters transfer-leadership", "m2", "why"},
 		&CreateToken{testToken("t1"), true, true}, &UseToken{"t1", testToken("t1").Hash, 3}, &RevokeToken{"t1", 4},
 		&RevokeCertificate{RevokedCertificate{Serial: "1f", Subject: "worker w", At: 4, Expires: 5}},
-		&RegisterNative{testNative("s"), appIDs},
+		&RegisterNative{testNative("s"), appIDs}, &CommitJournal{"driver-0000", JournalPart{7, 2, 1}},
 	}
 }
 
@@ -180,7 +180,7 @@ func TestCommandsRoundTrip(t *testing.T) {
 func TestCommandNumbersNeverChange(t *testing.T) {
 	t.Parallel()
 	want := []uint16{1, 2, 3, 4, 5, 6, 7, 8, 9, 15, 10, 11, 12, 13, 14, 20, 30, 31, 32, 33, 34, 35, 40, 48, 41, 42, 43,
-		47, 44, 45, 46, 49, 50, 51, 52, 53, 54, 16}
+		47, 44, 45, 46, 49, 50, 51, 52, 53, 54, 16, 17}
 	for i, c := range commands() {
 		if numberOf(c) != want[i] {
 			t.Errorf("%T has number %d, want %d", c, numberOf(c), want[i])

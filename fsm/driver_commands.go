@@ -33,7 +33,7 @@ func (c *SubmitDriver) apply(t *txn) (any, *Refusal) {
 		return nil, refuse(CodeInvalid, "an idempotency key of %d bytes, of which at most %d are taken", len(c.Key),
 			MaxDriverKey)
 	}
-	if in.Cores <= 0 || in.MemoryMB <= 0 {
+	if in.Cores < 0 || in.Cores == 0 && in.Job == nil || in.MemoryMB <= 0 {
 		return nil, refuse(CodeInvalid, "a driver with %d cores and %d MiB: both must be positive", in.Cores,
 			in.MemoryMB)
 	}
@@ -51,7 +51,7 @@ func (c *SubmitDriver) apply(t *txn) (any, *Refusal) {
 		MainClass:   in.MainClass,
 		Description: in.Description, Build: intern(in.Build), Submitted: in.Submitted, State: DriverSubmitted,
 		Program: clip(in.Program), AppName: clip(in.AppName), User: clip(in.User), SubmittedBy: t.origin,
-		Owner: in.Owner,
+		Owner: in.Owner, Job: in.Job,
 	}
 	d.ID = t.nextDriverID(c.ID)
 	d.RunID = d.ID

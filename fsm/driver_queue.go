@@ -8,7 +8,11 @@ import iradix "github.com/hashicorp/go-immutable-radix/v2"
 
 // Shape returns what the driver needs from a worker.
 func (d *Driver) Shape() Shape {
-	return Shape{Build: d.Build, Cores: max(d.Cores, 1), MemoryMB: d.MemoryMB, Resources: d.Needs}
+	s := Shape{Build: d.Build, Cores: max(d.Cores, 1), MemoryMB: d.MemoryMB, Resources: d.Needs}
+	if d.Job != nil {
+		s.MemoryMB += d.Job.TaskMemoryMB
+	}
+	return s
 }
 
 func queueKey(d *Driver) []byte { return append(d.Shape().key(), seqKey(d.Seq)...) }

@@ -257,6 +257,8 @@ type Driver struct {
 	// Owner is the account that has submitted it, by the credential; empty if none was asked for.
 	// Its applications belong to the same account.
 	Owner string `cbor:"34,keyasint,omitempty"`
+	// Job is nil for the drivers of Spark.
+	Job *Job `cbor:"35,keyasint,omitempty"`
 }
 
 // DriverRun is an earlier run of a driver.

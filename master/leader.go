@@ -124,7 +124,7 @@ func (m *Master) newLeader(ctx context.Context, term uint64) *leader {
 	})
 	d.native = native.New(ctx, native.Deps{
 		Log: d.log, Settings: m.cfg.Spark, Health: m.health, State: state, Propose: m.quorum.ProposeLocal,
-		AppIDs: m.appIDs, Masters: m.quorum.MasterAddresses, WebUIURL: m.browserURL(),
+		AppIDs: m.appIDs, Masters: m.quorum.MasterAddresses,
 		NotLeader: func() error { return m.quorum.NotLeader().GRPCStatus().Err() },
 	})
 	d.waiting = apps.NewWaitReporter(d.log, state, d.health.HasSession, d.apps.Waits)

@@ -1,14 +1,22 @@
 package master
 
 import (
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/master/jobs"
 	"github.com/firesteel/firesteel/master/native"
+	"github.com/firesteel/firesteel/raftnode"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"github.com/firesteel/firesteel/web"
 )
 
 // applications returns what serves the drivers of native applications.
 func (m *Master) applications() *native.Server {
 	return &native.Server{
-		State: m.fsm.State,
+		MasterID: m.cfg.ID, State: m.fsm.State,
 		Leader: func() *native.Leader {
 			if d := m.leader.Load(); d != nil {
 				return d.native
@@ -27,4 +35,23 @@ func (m *Master) applications() *native.Server {
 			return clusterpb.NewApplicationsClient(c), nil
 		},
 	}
+}
+
+// jobs starts what keeps the detached jobs of clusterctl run.
+func (m *Master) jobs() *jobs.Server {
+	s := jobs.New(jobs.Deps{
+		Log: m.log, Dir: filepath.Join(m.cfg.DataDir, "jobs"), MinFree: 4 * m.cfg.DiskReserve,
+		State: m.fsm.State, Subscribe: m.fsm.Subscribe, ReadBarrier: m.quorum.ReadBarrier, Propose: m.quorum.Propose,
+		NextDriverID: func() (fsm.IDPattern, error) { return m.driverIDs.At(time.Now()) },
+		WaitsFor: func(d *fsm.Driver) string {
+			reason, _ := web.DriverWaits(m.fsm.State(), m.scheduling, d)
+			return reason
+		},
+		Masters: m.quorum.MasterAddresses, OtherMasters: m.quorum.OtherMasters, Conn: m.pool.Conn,
+		Majority: func() int {
+			return len(slices.DeleteFunc(m.node.Servers(), func(s raftnode.Server) bool { return !s.Voter }))/2 + 1
+		},
+	})
+	m.tasks.Go(func() { s.Run(m.ctx) })
+	return s
 }

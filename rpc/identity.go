@@ -32,7 +32,9 @@ func (a admitter) call(ctx context.Context, r any, info *grpc.UnaryServerInfo, n
 	if err != nil {
 		return nil, err
 	}
-	return next(ctx, r)
+	reply, err := next(ctx, r)
+	a.guard.Returned(ctx, info.FullMethod, callerAddress(ctx), err)
+	return reply, err
 }
 
 func (a admitter) stream(server any, stream grpc.ServerStream, info *grpc.StreamServerInfo,
@@ -44,7 +46,9 @@ func (a admitter) stream(server any, stream grpc.ServerStream, info *grpc.Stream
 	if !info.IsClientStream { // applications that run are not ended with their token
 		stream = readmitted{stream, a, info.FullMethod}
 	}
-	return next(server, streamWithContext{stream, ctx})
+	err = next(server, streamWithContext{stream, ctx})
+	a.guard.Returned(ctx, info.FullMethod, callerAddress(ctx), err)
+	return err
 }
 
 // readmitted is a stream of answers that ends when its caller's token does.

@@ -28,6 +28,7 @@ type ServerConfig struct {
 	Certificates clusterpb.CertificatesServer
 	Access       clusterpb.AccessServer
 	Applications clusterpb.ApplicationsServer
+	Jobs         clusterpb.JobsServer
 
 	// Guard decides who may call what. nil: only machines may call, and everybody where connections are
 	// not encrypted.
@@ -111,6 +112,9 @@ func NewServer(cfg ServerConfig) *Server {
 	}
 	if cfg.Applications != nil {
 		clusterpb.RegisterApplicationsServer(s.grpc, cfg.Applications)
+	}
+	if cfg.Jobs != nil {
+		clusterpb.RegisterJobsServer(s.grpc, cfg.Jobs)
 	}
 	return s
 }

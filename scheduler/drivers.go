@@ -113,7 +113,7 @@ func (p *pass) placeDriver(d *fsm.Driver) bool {
 		p.explainDriver(d, &n)
 		return false
 	}
-	v.take(i, n.Cores, n.MemoryMB, n.Resources, 1)
+	v.take(i, d.Cores, d.MemoryMB, n.Resources, 1) // less than its shape for a job, see fsm.Job
 	p.out.Plan.Drivers = append(p.out.Plan.Drivers, fsm.DriverPlacement{DriverID: d.ID, WorkerID: v.slots[i].w.ID})
 	return true
 }

@@ -1,10 +1,13 @@
 package task
 
 import (
+	"errors"
 	"fmt"
+	"reflect"
 
 	"github.com/firesteel/firesteel/task/driver"
 	"github.com/firesteel/firesteel/task/executor"
+	"github.com/firesteel/firesteel/task/internal/codec"
 	"github.com/firesteel/firesteel/task/taskpb"
 )
 
@@ -99,4 +102,44 @@ func errorOf(e driver.Event) *Error {
 		out.Message = failure.Message
 	}
 	return out
+}
+
+// ErrorValue makes a sentinel error known, so that errors.Is finds it in the [Error] of a task whose
+// function has returned it, wrapped or not. It is called for package variables:
+//
+//	var ErrNoAudio = task.ErrorValue(errors.New("no audio"))
+//
+// The texts of such errors differ.
+func ErrorValue(sentinel error) error {
+	executor.RegisterError("value "+sentinel.Error(), executor.ErrorCodec{
+		Encode: func(err error) ([]byte, bool) { return nil, errors.Is(err, sentinel) },
+		Decode: func([]byte) error { return sentinel },
+	})
+	return sentinel
+}
+
+// ErrorType makes a type of errors known, so that errors.As finds it in the [Error] of a task. Its
+// exported fields are passed on. It is called for a package variable:
+//
+//	var _ = task.ErrorType[*ParseError]()
+func ErrorType[E error]() struct{} {
+	t := reflect.TypeFor[E]()
+	executor.RegisterError("type "+t.String(), executor.ErrorCodec{
+		Encode: func(err error) ([]byte, bool) {
+			var e E
+			if !errors.As(err, &e) {
+				return nil, false
+			}
+			data, err := codec.Encode(e)
+			return data, err == nil
+		},
+		Decode: func(data []byte) error {
+			e, err := codec.Decode[E](data)
+			if err != nil {
+				return fmt.Errorf("decode an error of type %v: %w", t, err)
+			}
+			return e
+		},
+	})
+	return struct{}{}
 }

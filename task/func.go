@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/firesteel/firesteel/task/executor"
+	"github.com/firesteel/firesteel/task/internal/codec"
 )
 
 // Function is a function that executors can run. [Func] makes it.
@@ -18,7 +19,7 @@ type Function[In, Out any] struct{ name string }
 // size is limited by memory alone. A panic of the function is the failure of the task.
 func Func[In, Out any](name string, f func(context.Context, In) (Out, error)) *Function[In, Out] {
 	executor.Register(name, func(ctx context.Context, input []byte) ([]byte, error) {
-		in, err := decode[In](input)
+		in, err := codec.Decode[In](input)
 		if err != nil {
 			return nil, permanent("decode the input of %s: %v", name, err)
 		}
@@ -26,7 +27,7 @@ func Func[In, Out any](name string, f func(context.Context, In) (Out, error)) *F
 		if err != nil {
 			return nil, err
 		}
-		data, err := encode(out)
+		data, err := codec.Encode(out)
 		if err != nil {
 			return nil, permanent("encode the result of %s: %v", name, err)
 		}
@@ -38,7 +39,3 @@ func Func[In, Out any](name string, f func(context.Context, In) (Out, error)) *F
 func permanent(format string, a ...any) error {
 	return &executor.Failure{Message: fmt.Sprintf(format, a...), Permanent: true}
 }
-
-// Named returns a function that this program does not have, but its executors: see
-// [Config.Executable]. Inputs and results of the type []byte are passed as they are.
-func Named[In, Out any](name string) *Function[In, Out] { return &Function[In, Out]{name: name} }

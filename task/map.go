@@ -2,13 +2,13 @@ package task
 
 import (
 	"context"
-	"errors"
 	"iter"
 	"slices"
 	"time"
 
 	"github.com/firesteel/firesteel/task/driver"
 	"github.com/firesteel/firesteel/task/executor"
+	"github.com/firesteel/firesteel/task/internal/codec"
 )
 
 // Result is what became of one task.
@@ -54,8 +54,6 @@ func Map[In, Out any](ctx context.Context, c *Cluster, f *Function[In, Out], inp
 	}
 }
 
-var errLeft = errors.New("the results are not wanted any more")
-
 // Each runs a function on each input and returns the results as they come, each once. Inputs are
 // taken while the tasks run, by another goroutine, so there may be any number. Leaving the loop ends
 // the tasks.
@@ -69,7 +67,7 @@ func Each[In, Out any](ctx context.Context, c *Cluster, f *Function[In, Out], in
 			yield(Result[Out]{Index: -1, Err: err})
 			return
 		}
-		defer set.Cancel(errLeft)
+		defer set.Close()
 		stop := context.AfterFunc(ctx, func() { set.Cancel(context.Cause(ctx)) })
 		defer stop()
 		go feed(set, inputs, o)
@@ -96,7 +94,7 @@ func Each[In, Out any](ctx context.Context, c *Cluster, f *Function[In, Out], in
 func feed[In any](set *driver.TaskSet, inputs iter.Seq[In], o Options) {
 	i := 0
 	for in := range inputs {
-		data, err := encode(in)
+		data, err := codec.Encode(in)
 		if err != nil {
 			set.Cancel(&Error{Index: i, State: Failed, Message: "encode the input: " + err.Error()})
 			return
@@ -122,7 +120,7 @@ func resultOf[Out any](e driver.Event) Result[Out] {
 		return r
 	}
 	var err error
-	if r.Value, err = decode[Out](e.Data); err != nil {
+	if r.Value, err = codec.Decode[Out](e.Data); err != nil {
 		r.Err = &Error{Index: r.Index, Host: r.Host, State: Failed, Message: "decode the result: " + err.Error()}
 	}
 	return r

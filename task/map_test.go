@@ -52,7 +52,7 @@ func TestBytesArePassedAsTheyAre(t *testing.T) {
 	c := open(t)
 	large := []byte(strings.Repeat("0123456789", 1_000_000))
 	for _, input := range [][]byte{nil, []byte("x"), large} {
-		for r, err := range task.Map(t.Context(), c, task.Named[[]byte, []byte]("echo"), [][]byte{input}) {
+		for r, err := range task.Map(t.Context(), c, echo, [][]byte{input}) {
 			if err != nil || string(r) != string(input) {
 				t.Errorf("%d bytes came back as %d, %v", len(input), len(r), err)
 			}

@@ -14,8 +14,8 @@ import (
 type Config struct {
 	// Name of the application; empty: the program's.
 	Name string
-	// Source provides the executors; nil: the cluster that the environment names, or else child
-	// processes.
+	// Source provides the executors; nil: the cluster that clusterctl uses. In tests, and with
+	// CLUSTERCTL_ADDRESS=local, they are child processes.
 	Source cluster.Source
 	// Executable is what executors run; nil: this program. [Clusterd] is the program of the
 	// workers, which has only the functions of package task/command.
@@ -29,8 +29,9 @@ type Config struct {
 	Resources map[string]int
 	// Executors limits their number. 0: no limit.
 	Executors int
-	// DriverID names the cluster-mode driver that runs this program; empty: none.
-	DriverID string
+	// IdleTimeout lets the number of executors follow that of the tasks: those that have had none for
+	// so long are given back, and Executors is how many there are at first. 0: they stay until Close.
+	IdleTimeout time.Duration
 	// OnEvent hears of executors that come and go, and of why there are none. It must return soon.
 	OnEvent func(cluster.Event)
 	// Log is for what is unusual; nil: warnings go to the standard error.
@@ -42,10 +43,11 @@ var Clusterd = &cluster.Executable{}
 
 // Options of one set of tasks. The zero value has Spark's defaults.
 type Options struct {
-	// Attempts is how often a task may fail before it has failed for good; 0: 4. Killed tasks, and
-	// those lost through no fault of the application, do not count.
+	// Attempts is how often a task may fail before it has failed permanently; 0: 4. Killed tasks, and
+	// those lost through no fault of the application, do not count. A task whose executor crashes has at
+	// least 4 attempts.
 	Attempts int
-	// KeepGoing goes on with the other tasks when one has failed for good. Otherwise the set ends.
+	// KeepGoing goes on with the other tasks when one has failed permanently. Otherwise the set ends.
 	KeepGoing bool
 	// Timeout limits the time of each attempt, which fails then; 0: no limit.
 	Timeout time.Duration

@@ -160,6 +160,9 @@ func (w commands) LaunchDriver(l *clusterpb.LaunchDriver) {
 }
 
 func (w *Worker) driverSpec(l *clusterpb.LaunchDriver) (launch.DriverSpec, error) {
+	if releases.IsNative(l.GetBuild()) {
+		return w.jobSpec(l), nil
+	}
 	d, err := messages.DecodeDriverDescription(l.GetDriverDescription(), javaser.DefaultLimits())
 	if err != nil {
 		return launch.DriverSpec{}, fmt.Errorf("read the driver's description: %w", err)

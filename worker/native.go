@@ -3,10 +3,11 @@ package worker
 import (
 	"errors"
 	"fmt"
-	"strings"
 
 	"github.com/firesteel/firesteel/internal/convert"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"github.com/firesteel/firesteel/task/command/detached"
+	"github.com/firesteel/firesteel/task/dial"
 	"github.com/firesteel/firesteel/task/executor"
 	"github.com/firesteel/firesteel/worker/launch"
 	"github.com/firesteel/firesteel/worker/programs"
@@ -27,10 +28,9 @@ func (w *Worker) nativeSpec(l *clusterpb.LaunchExecutor) (launch.ExecutorSpec, e
 	}
 	addresses := convert.FromProtoResources(l.GetResources())
 	native := &launch.Native{Identity: executor.Identity{
-		App: l.GetAppId(), Executor: int(l.GetExecutorId()),
-		Driver: d.GetDriver(), Certificate: d.GetCertificateSha256(), Secret: l.GetSecret(),
-		Masters: w.masterAddresses(), Authority: w.authorities(),
-		Host: w.cfg.Spark.Host, Cores: int(l.GetCores()), Resources: addresses,
+		Driver: dial.Driver{App: l.GetAppId(), Addresses: d.GetDriver(), Certificate: d.GetCertificateSha256(),
+			Secret: l.GetSecret(), Masters: w.describeMasters()},
+		Executor: int(l.GetExecutorId()), Host: w.cfg.Spark.Host, Cores: int(l.GetCores()), Resources: addresses,
 	}}
 	if e := d.GetExecutable(); e != nil {
 		native.Program = &programs.Program{SHA256: e.GetSha256(), Size: e.GetSize(), Platform: e.GetPlatform()}
@@ -42,21 +42,28 @@ func (w *Worker) nativeSpec(l *clusterpb.LaunchExecutor) (launch.ExecutorSpec, e
 	}, nil
 }
 
-// masterAddresses returns where the masters serve gRPC.
-func (w *Worker) masterAddresses() (all []string) {
-	for _, m := range w.masters.all() {
-		if m.GetRpc() != "" {
-			all = append(all, m.GetRpc())
-		}
+// jobSpec returns how to start the driver of a detached job.
+func (w *Worker) jobSpec(l *clusterpb.LaunchDriver) launch.DriverSpec {
+	return launch.DriverSpec{
+		ID: l.GetDriverId(), RunID: l.GetRunId(), Attempt: int(l.GetAttempt()), MemoryMiB: int(l.GetMemoryMb()),
+		Program: l.GetProgram(), AppName: l.GetAppName(), User: l.GetUser(), Owner: l.GetOwner(), Supervise: true,
+		Job: func() detached.Identity {
+			return detached.Identity{RunID: l.GetRunId(), Secret: l.GetSecret(), Masters: w.describeMasters()}
+		},
 	}
-	return all
 }
 
-// authorities returns the certificates that those of the masters are issued by, as PEM; nil if they do
-// not use TLS.
-func (w *Worker) authorities() []byte {
-	if w.cfg.Credentials == nil {
-		return nil
+// describeMasters returns how native programs reach the masters.
+func (w *Worker) describeMasters() (masters dial.Masters) {
+	for _, m := range w.masters.all() {
+		if m.GetRpc() != "" {
+			masters.Addresses = append(masters.Addresses, m.GetRpc())
+		}
 	}
-	return []byte(strings.Join(w.cfg.Credentials.Bundle().Trusted, ""))
+	if w.cfg.Credentials != nil {
+		for _, a := range w.cfg.Credentials.Authorities() {
+			masters.Authorities = append(masters.Authorities, a.Fingerprint)
+		}
+	}
+	return masters
 }

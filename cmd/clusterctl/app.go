@@ -7,23 +7,21 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/cmd/internal/usage"
+	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/userlogin"
 	"github.com/firesteel/firesteel/internal/version"
 	"github.com/urfave/cli/v2"
 )
 
-const (
-	defaultAddress = "127.0.0.1:7078"
-	defaultPort    = "7078"
-	defaultTimeout = 15 * time.Second
-)
+const defaultTimeout = 15 * time.Second
 
 // common returns the flags that every command takes, before or after its name. Only the former read
 // the environment.
 func common(env ...string) []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: "address", Aliases: []string{"a"}, Value: defaultAddress, EnvVars: env,
+		&cli.StringFlag{Name: "address", Aliases: []string{"a"}, Value: userlogin.DefaultAddress, EnvVars: env,
 			Usage: "`H:PORT[,H:PORT...]` where masters serve gRPC; some of them are enough, without a port it is " +
-				defaultPort},
+				userlogin.DefaultPort},
 		&cli.StringFlag{Name: "output", Aliases: []string{"o"}, Value: "table",
 			Usage: "`FORMAT`: table, wide, json or yaml"},
 		&cli.DurationFlag{Name: "timeout", Value: defaultTimeout,
@@ -56,10 +54,12 @@ func newApp() *cli.App {
 			"13 not known any more.",
 		HideHelpCommand:      true,
 		EnableBashCompletion: true,
-		Flags:                append(common("CLUSTERCTL_ADDRESS"), credentialsFlag()),
+		// A comma is part of a value, as in --conf spark.jars=a.jar,b.jar.
+		DisableSliceFlagSeparator: true,
+		Flags:                     append(common(userlogin.AddressVariable), credentialsFlag()),
 		Commands: []*cli.Command{
 			statusCommand(), mastersCommand(), workerCommand(), appCommand(), driverCommand(), logsCommand(),
-			waitCommand(), explainCommand(), eventsCommand(), auditCommand(), topCommand(),
+			runCommand(), waitCommand(), explainCommand(), eventsCommand(), auditCommand(), topCommand(),
 			settingsCommand(), doctorCommand(), debugCommand(), raftCommand(),
 			certsCommand(), keyringCommand(), snapshotCommand(), loginCommand(), logoutCommand(), whoamiCommand(),
 			tokensCommand(), versionCommand(), completionCommand(),
@@ -77,18 +77,24 @@ func newApp() *cli.App {
 // all commands of a kind have. parent is the name of their command, followed by a space.
 func prepare(parent string, commands []*cli.Command) {
 	for _, cmd := range commands {
-		cmd.OnUsageError = usage.BadFlag
+		if cmd.OnUsageError == nil {
+			cmd.OnUsageError = usage.BadFlag
+		}
 		cmd.HideHelpCommand = true
-		if len(cmd.Subcommands) > 0 {
+		prepare(cmd.Name+" ", cmd.Subcommands)
+		if cmd.Action == nil {
 			cmd.Action = noCommand
-			prepare(cmd.Name+" ", cmd.Subcommands)
 			continue
 		}
 		if findFlag(cmd.Flags, "stale") != nil && parent+cmd.Name != "snapshot save" {
 			cmd.Flags, cmd.Action = append(cmd.Flags, watchFlags()...), watched(cmd.Action)
 		}
 		cmd.BashComplete = completeIDs(parent + cmd.Name)
-		cmd.Flags = append(cmd.Flags, common()...)
+		for _, f := range common() {
+			if findFlag(cmd.Flags, f.Names()[0]) == nil {
+				cmd.Flags = append(cmd.Flags, f)
+			}
+		}
 	}
 }
 
@@ -137,6 +143,9 @@ func flagsFirst(app *cli.App, args []string) []string {
 			return args
 		}
 		cmd := commands[at]
+		if cmd.Name == "run" {
+			return slices.Concat(args[:i+1], runArguments(cmd, args[i+1:]))
+		}
 		flags, commands = cmd.Flags, cmd.Subcommands
 		if len(commands) == 0 {
 			return append(slices.Clone(args[:i+1]),
@@ -204,4 +213,9 @@ func takesValue(flags []cli.Flag, name string) bool {
 func staleFlag() cli.Flag {
 	return &cli.BoolFlag{Name: "stale",
 		Usage: "the state that one master has, which may be behind: for a cluster without a quorum"}
+}
+
+// commaList returns the values of a flag that may be repeated, and may have several with commas.
+func commaList(c *cli.Context, name string) []string {
+	return config.SplitList(strings.Join(c.StringSlice(name), ","))
 }

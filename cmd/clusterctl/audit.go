@@ -58,7 +58,7 @@ func runAudit(c *cli.Context) error {
 			return err
 		}
 		out, err := cl.audit(ctx, &clusterpb.ListAuditRequest{Object: c.Args().First(), User: c.String("user"),
-			Actions: c.StringSlice("action"), FromMs: from, Limit: limit, Stale: c.Bool("stale")})
+			Actions: commaList(c, "action"), FromMs: from, Limit: limit, Stale: c.Bool("stale")})
 		if err != nil {
 			return err
 		}

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"slices"
 	"strings"
 	"sync"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/firesteel/firesteel/cmd/internal/usage"
 	"github.com/firesteel/firesteel/internal/delay"
+	"github.com/firesteel/firesteel/internal/userlogin"
 	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/security/authority"
@@ -47,11 +47,15 @@ type client struct {
 
 // connect returns a client for a command's flags. It dials with the first request.
 func connect(c *cli.Context) (*client, error) {
-	timeout := usage.GivenIn(c, "timeout").Duration("timeout")
+	return connectWithin(c, usage.GivenIn(c, "timeout").Duration("timeout"))
+}
+
+// connectWithin is connect with another timeout than that of the flags.
+func connectWithin(c *cli.Context, timeout time.Duration) (*client, error) {
 	if timeout <= 0 {
 		return nil, usage.Errorf(c, "--timeout %s: give a time above 0, such as 15s", timeout)
 	}
-	masters, err := parseAddresses(usage.GivenIn(c, "address").String("address"))
+	masters, err := userlogin.ParseAddresses(usage.GivenIn(c, "address").String("address"))
 	if err != nil {
 		return nil, usage.Errorf(c, "--address: %v", err)
 	}
@@ -96,27 +100,6 @@ func (c *client) findLeader(ctx context.Context) error {
 		return s, err
 	})
 	return err
-}
-
-func parseAddresses(list string) ([]string, error) {
-	var out []string
-	for part := range strings.SplitSeq(list, ",") {
-		part = strings.TrimSpace(part)
-		if strings.Contains(part, "://") {
-			return nil, fmt.Errorf("%q: give host:port of a master's gRPC (%s), not a URL", part, defaultPort)
-		}
-		host, port, err := net.SplitHostPort(part)
-		if err != nil {
-			host, port = strings.Trim(part, "[]"), defaultPort
-		}
-		if host == "" || port == "" {
-			return nil, fmt.Errorf("%q is no host:port", part)
-		}
-		if addr := net.JoinHostPort(host, port); !slices.Contains(out, addr) {
-			out = append(out, addr)
-		}
-	}
-	return out, nil
 }
 
 func (c *client) close() {

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/firesteel/firesteel/internal/userlogin"
 	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/grpc"
@@ -266,12 +267,12 @@ func TestAddresses(t *testing.T) {
 		"h": "h:7078", "h:1": "h:1", "a, b:2 ,a": "a:7078 b:2", "[::1]": "[::1]:7078", "[::1]:5": "[::1]:5",
 		"::1": "[::1]:7078",
 	} {
-		if got, err := parseAddresses(in); err != nil || strings.Join(got, " ") != want {
+		if got, err := userlogin.ParseAddresses(in); err != nil || strings.Join(got, " ") != want {
 			t.Errorf("%q: %v, %v; want %s", in, got, err, want)
 		}
 	}
 	for _, bad := range []string{"", ",", "h:", ":7078", "http://h:1", "a,,b"} {
-		if got, err := parseAddresses(bad); err == nil {
+		if got, err := userlogin.ParseAddresses(bad); err == nil {
 			t.Errorf("%q is taken as %v", bad, got)
 		}
 	}

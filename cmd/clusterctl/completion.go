@@ -81,9 +81,11 @@ var idSources = map[string][]idSource{
 	"worker drain": {workerIDs("ALIVE")}, "worker undrain": {workerIDs("DECOMMISSIONED")},
 	"masters remove": {masterIDs}, "masters transfer-leadership": {masterIDs},
 	"logs": {driverIDs(true), executorIDs}, "wait": {appIDs(false), driverIDs(false)},
-	"explain": {appIDs(false), driverIDs(false)},
-	"events":  {appIDs(true), driverIDs(true), workerIDs(""), masterIDs},
-	"audit":   {appIDs(true), driverIDs(true), workerIDs(""), masterIDs},
+	"run attach": {driverIDs(true)}, "run logs": {driverIDs(true)}, "run results": {driverIDs(true)},
+	"run remove": {driverIDs(true)},
+	"explain":    {appIDs(false), driverIDs(false)},
+	"events":     {appIDs(true), driverIDs(true), workerIDs(""), masterIDs},
+	"audit":      {appIDs(true), driverIDs(true), workerIDs(""), masterIDs},
 }
 
 // completeIDs returns the function that completes the arguments of a command, nil if they are no

@@ -65,11 +65,11 @@ func runDebug(c *cli.Context) error {
 		}
 		b := &bundle{out: debugJSON{File: path, Files: []string{}, Failed: []string{}}}
 		b.collect(ctx, cl, progress(c))
-		for _, name := range c.StringSlice("log") {
+		for _, name := range commaList(c, "log") {
 			text, err := endOf(name)
 			b.add("logs/"+filepath.Base(name), text, err)
 		}
-		for _, id := range c.StringSlice("logs-of") {
+		for _, id := range commaList(c, "logs-of") {
 			b.logsOf(ctx, cl, id)
 		}
 		if ctx.Err() != nil {

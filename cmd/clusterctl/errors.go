@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/cmd/internal/usage"
+	"github.com/firesteel/firesteel/task/cluster"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 )
@@ -26,6 +27,7 @@ const (
 	exitDriverUnknown = 13 // it has ended, and its result is not retained any more
 
 	exitInterrupted = 130 // interrupted, which is also how --watch ends
+	exitJobError    = 255 // run and run attach: any error of their own, since 1 to 101 count failed tasks
 )
 
 // exitError is an error with an exit code. Without a text nothing more is printed.
@@ -47,7 +49,7 @@ func exitCode(err error) int {
 		return own.code
 	case errors.Is(err, usage.Err):
 		return exitUsage
-	case errors.Is(err, errNoMaster):
+	case errors.Is(err, errNoMaster), errors.Is(err, cluster.ErrUnavailable):
 		return exitUnavailable
 	case errors.Is(err, context.Canceled):
 		return exitInterrupted

@@ -195,7 +195,7 @@ func runEvents(c *cli.Context) error {
 		if err != nil {
 			return err
 		}
-		r := &clusterpb.ListEventsRequest{Objects: c.Args().Slice(), Kinds: c.StringSlice("kind"), FromMs: from,
+		r := &clusterpb.ListEventsRequest{Objects: c.Args().Slice(), Kinds: commaList(c, "kind"), FromMs: from,
 			Limit: limit, Stale: c.Bool("stale")}
 		if c.Bool("follow") {
 			return followEvents(c, ctx, cl, r)

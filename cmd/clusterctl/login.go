@@ -11,6 +11,7 @@ import (
 	"os"
 	"strings"
 
+	"github.com/firesteel/firesteel/internal/userlogin"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/urfave/cli/v2"
 	"golang.org/x/term"
@@ -82,7 +83,7 @@ func runLogin(c *cli.Context) error {
 	}
 	text, err := c.Args().First(), error(nil)
 	if text == "" {
-		text, err = givenToken(c)
+		text, err = userlogin.Token(tokenFile(c))
 	}
 	if err == nil && text == "" {
 		text, err = enterToken(c)
@@ -95,7 +96,7 @@ func runLogin(c *cli.Context) error {
 		return err
 	}
 	defer cl.close()
-	if cl.open, err = withToken(text); err != nil {
+	if cl.open, err = userlogin.WithToken(text); err != nil {
 		return err
 	}
 	p, err := cl.whoami(c.Context)
@@ -103,7 +104,7 @@ func runLogin(c *cli.Context) error {
 		return err
 	}
 	cl.learn(c.Context)
-	path, err := writeLogin(login{Masters: cl.list(), Token: text})
+	path, err := userlogin.Write(userlogin.Login{Masters: cl.list(), Token: text})
 	if err != nil {
 		return err
 	}
@@ -142,7 +143,7 @@ func runLogout(c *cli.Context) error {
 	if err := arguments(c, 0, 0, ""); err != nil {
 		return err
 	}
-	path, err := loginPath()
+	path, err := userlogin.Path()
 	if err != nil {
 		return err
 	}

@@ -19,17 +19,14 @@ func isTerminal(w io.Writer) bool {
 	return err == nil
 }
 
-// terminalHeight returns the number of lines of a terminal, 0 if it is not known.
-func terminalHeight(w io.Writer) int {
-	f, ok := w.(*os.File)
-	if !ok {
-		return 0
+// terminalSize returns the lines and columns of a terminal, 0 if they are not known.
+func terminalSize(w io.Writer) unix.Winsize {
+	if f, ok := w.(*os.File); ok {
+		if size, err := unix.IoctlGetWinsize(int(f.Fd()), unix.TIOCGWINSZ); err == nil {
+			return *size
+		}
 	}
-	size, err := unix.IoctlGetWinsize(int(f.Fd()), unix.TIOCGWINSZ)
-	if err != nil {
-		return 0
-	}
-	return int(size.Row)
+	return unix.Winsize{}
 }
 
 // keysOf returns the keys that a person presses at a terminal, without waiting for the end of a line.

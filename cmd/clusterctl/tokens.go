@@ -85,7 +85,7 @@ func runTokensCreate(c *cli.Context) error {
 	case c.Duration("ttl") < 0 || c.Int("uses") < 0:
 		return usage.Errorf(c, "--ttl and --uses must not be negative")
 	}
-	r := &clusterpb.CreateTokenRequest{Role: role, User: c.String("user"), Groups: c.StringSlice("group"),
+	r := &clusterpb.CreateTokenRequest{Role: role, User: c.String("user"), Groups: commaList(c, "group"),
 		Note: c.String("note"), TtlMs: personTTL.Milliseconds()}
 	if machine {
 		r.TtlMs, r.Uses = machineTTL.Milliseconds(), 1

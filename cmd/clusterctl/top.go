@@ -365,7 +365,7 @@ func runTop(c *cli.Context) error {
 			}
 			t.order(by)
 			if live {
-				t.rows, t.keys = terminalHeight(out), "By "+by+"; sort by c: cores, m: memory, n: name; q: end"
+				t.rows, t.keys = int(terminalSize(out).Row), "By "+by+"; sort by c: cores, m: memory, n: name; q: end"
 			}
 			return show(c, t)
 		}

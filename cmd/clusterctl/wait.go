@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -42,17 +41,24 @@ func waitCommand() *cli.Command {
 
 func runWait(c *cli.Context) error {
 	return with(c, 1, 1, "the ID of an application or a driver", func(ctx context.Context, cl *client) error {
-		id := c.Args().First()
-		_, err := findApp(ctx, cl, id, false)
-		if codeOf(err) != codes.NotFound {
-			return cmp.Or(err, waitForApp(c, ctx, cl, id))
-		}
-		if err = waitFor(c, ctx, cl, id, false); codeOf(err) == codes.NotFound {
-			return exit(exitNotFound,
-				"there is no application or driver %s; ended ones are remembered only for a while", id)
-		}
-		return err
+		return waitForEither(c, ctx, cl, c.Args().First())
 	})
+}
+
+// waitForEither waits for the application or the driver with an id.
+func waitForEither(c *cli.Context, ctx context.Context, cl *client, id string) error {
+	_, err := findApp(ctx, cl, id, false)
+	if err == nil {
+		return waitForApp(c, ctx, cl, id)
+	}
+	if codeOf(err) != codes.NotFound {
+		return err
+	}
+	if err = waitFor(c, ctx, cl, id, false); codeOf(err) == codes.NotFound {
+		return exit(exitNotFound,
+			"there is no application or driver %s; ended ones are remembered only for a while", id)
+	}
+	return err
 }
 
 func runDriverWait(c *cli.Context) error {

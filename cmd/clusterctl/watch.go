@@ -103,7 +103,7 @@ func (s *screen) draw(text string) error {
 		s.drawn = true
 	}
 	b.WriteString(home)
-	for _, line := range cropped(strings.Split(strings.TrimSuffix(text, "\n"), "\n"), terminalHeight(s.out)) {
+	for _, line := range cropped(strings.Split(strings.TrimSuffix(text, "\n"), "\n"), int(terminalSize(s.out).Row)) {
 		b.WriteString(line + clearLine + "\r\n")
 	}
 	b.WriteString(clearBelow + wrapLines)

@@ -1,43 +1,32 @@
 package native
 
 import (
+	"cmp"
 	"context"
-	"crypto/hmac"
 
-	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/history"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/security/access"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 )
 
 // admit returns the context of a registration, whose origin says to whom the application belongs. It
-// refuses callers that may not submit anything, unless they run as a driver of cluster mode: that
-// shows the secret which its worker has got.
+// refuses callers that may not submit anything, unless they run as a driver of cluster mode.
 func (s *Server) admit(ctx context.Context, r *clusterpb.RegisterApplication) (context.Context, error) {
-	if secret := r.GetDriverSecret(); len(secret) > 0 {
-		state := s.State()
-		d, ok := state.Driver(r.GetDriverId())
-		if !ok || !hmac.Equal(secret, state.DriverSecret(d)) {
-			// This master may be behind, or the driver may run a second time elsewhere.
-			return nil, status.Errorf(codes.Unavailable, "driver %s is not one that runs, or its secret is that of an "+
-				"earlier run", r.GetDriverId())
-		}
-		return history.WithOrigin(ctx, originOfDriver(d)), nil
+	var origin history.Origin
+	if o := history.OriginOf(ctx); o != nil {
+		origin = *o
 	}
-	if err := access.CheckSubmit(ctx); err != nil {
+	origin.Master = cmp.Or(origin.Master, s.MasterID) // so that the leader believes it
+	if run := r.GetRun(); run != nil {
+		d, err := access.DriverOfRun(s.State(), run.GetRunId(), run.GetSecret())
+		if err != nil {
+			return nil, err
+		}
+		origin.User, origin.Checked, r.User = d.Owner, d.Owner != "", d.User
+	} else if err := access.CheckSubmit(ctx); err != nil {
 		return nil, err
 	}
-	return ctx, nil
-}
-
-// originOfDriver returns whom a driver of cluster mode acts for.
-func originOfDriver(d *fsm.Driver) *history.Origin {
-	if by := d.SubmittedBy; by != nil && by.Checked {
-		return &history.Origin{User: by.User, Checked: true}
-	}
-	return &history.Origin{User: d.Owner, Checked: d.Owner != ""}
+	return history.WithOrigin(ctx, &origin), nil
 }
 
 // ownerOf returns the account to which an application belongs whose registration has a context. It is

@@ -17,6 +17,7 @@ type conn struct {
 	app      uint64 // App.Seq
 	notices  *mailbox.Box[notice]
 	replaced chan struct{} // closed when the driver has another connection
+	waitsFor string        // the cause that the driver was told last; only Leader.Run uses it
 	synced   uint64        // the driver has been told everything up to this index
 }
 
@@ -63,7 +64,7 @@ func (l *Leader) tell(ctx context.Context, c *conn, appID string, stream driverS
 		return l.tellEnd(s, c.app, appID, stream)
 	}
 	c.synced = s.Index()
-	if err := stream.Send(l.picture(s, a)); err != nil {
+	if err := stream.Send(l.registeredNotice(s, a)); err != nil {
 		return err
 	}
 	for {
@@ -95,7 +96,8 @@ func (l *Leader) tell(ctx context.Context, c *conn, appID string, stream driverS
 // tellEnd tells a driver of an application that has ended since it registered, or while the driver was
 // away.
 func (l *Leader) tellEnd(s *fsm.State, seq uint64, appID string, stream driverStream) error {
-	end := &fsm.App{ID: appID, State: fsm.AppFailed, Message: "it has ended, and nothing more is known of it"}
+	end := &fsm.App{ID: appID, State: fsm.AppFailed, DriverGone: true,
+		Message: "it has ended, and nothing more is known of it"}
 	for c := range s.CompletedApps() {
 		if c.App.Seq == seq {
 			end = c.App

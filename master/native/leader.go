@@ -31,9 +31,8 @@ type Deps struct {
 	State    func() *fsm.State
 	Propose  func(ctx context.Context, c fsm.Command, result any) error // as the leader; fails when the term has ended
 	AppIDs   *ids.Pattern
-	// Masters returns where all masters serve, WebUIURL this master's pages.
-	Masters  func() *clusterpb.MasterList
-	WebUIURL string
+	// Masters returns where all masters serve.
+	Masters func() *clusterpb.MasterList
 	// NotLeader returns the status that names the leader.
 	NotLeader func() error
 }
@@ -51,7 +50,8 @@ type Leader struct {
 type driver struct {
 	conn *conn // nil while it has none
 	// goneAt is when the application fails unless the driver connects before.
-	goneAt time.Time
+	goneAt  time.Time
+	tunnels map[string]*tunnel // by id
 }
 
 // New returns the Leader of the term that ctx stands for.
@@ -129,13 +129,14 @@ func (l *Leader) disconnected(c *conn) {
 	}
 }
 
-// Run ends the applications of drivers that are gone, until the term ends.
+// Run ends the applications of drivers that are gone and tells others why they wait, until the term ends.
 func (l *Leader) Run() {
 	for delay.For(l.ctx, lookEvery) {
 		s := l.deps.State() // before the look: a driver that connects later has a later index
 		for _, seq := range l.gone() {
 			l.endAbandoned(s, seq)
 		}
+		l.tellWaiting(s)
 	}
 }
 

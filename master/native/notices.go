@@ -8,10 +8,9 @@ import (
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 
-// picture returns everything that a driver needs to know when it has connected.
-func (l *Leader) picture(s *fsm.State, a *fsm.App) *clusterpb.DriverNotice {
-	r := &clusterpb.RegisteredApplication{AppId: a.ID, Secret: s.ExecutorSecret(a), Masters: l.deps.Masters(),
-		WebUiUrl: l.deps.WebUIURL}
+// registeredNotice returns everything that a driver needs to know when it has connected.
+func (l *Leader) registeredNotice(s *fsm.State, a *fsm.App) *clusterpb.DriverNotice {
+	r := &clusterpb.RegisteredApplication{AppId: a.ID, Secret: s.ExecutorSecret(a), Masters: l.deps.Masters()}
 	for e := range s.Executors(a) {
 		if !e.State.Finished() {
 			r.Executors = append(r.Executors, executorAdded(s, e))
@@ -63,5 +62,5 @@ func removed(a *fsm.App) *clusterpb.DriverNotice {
 		text = "killed by " + by.Who()
 	}
 	return &clusterpb.DriverNotice{Message: &clusterpb.DriverNotice_Removed{
-		Removed: &clusterpb.ApplicationRemoved{Message: text}}}
+		Removed: &clusterpb.ApplicationRemoved{Message: text, DriverGone: a.DriverGone}}}
 }

@@ -1,8 +1,10 @@
 package native
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"net"
 	"slices"
@@ -59,6 +61,9 @@ func (l *Leader) registration(ctx context.Context, r *clusterpb.RegisterApplicat
 	if err != nil {
 		return nil, err
 	}
+	if len(description) > maxDescription {
+		return nil, fmt.Errorf("the application's name and addresses have more than %d bytes", maxDescription)
+	}
 	id, err := l.deps.AppIDs.At(time.Now())
 	if err != nil {
 		return nil, err
@@ -66,9 +71,10 @@ func (l *Leader) registration(ctx context.Context, r *clusterpb.RegisterApplicat
 	id.Modulo = uint64(l.deps.Settings.AppNumberModulo)
 	a := fsm.App{
 		Name: r.GetName(), User: r.GetUser(), Build: buildOf(r.GetDescription()),
-		Session: fsm.SessionHash(r.GetSession()), Description: description, DriverID: r.GetDriverId(),
+		Session: fsm.SessionHash(r.GetSession()), Description: description, DriverID: r.GetRun().GetRunId(),
 		Owner: ownerOf(ctx), Submitted: now(), MaxCores: int(r.GetMaxCores()), Profiles: []fsm.Profile{profileOf(r)},
 	}
+	a.User = cmp.Or(a.Owner, a.User)
 	if a.MaxCores == 0 {
 		a.MaxCores = l.deps.Settings.DefaultCores
 	}
@@ -88,7 +94,11 @@ func (l *Leader) registration(ctx context.Context, r *clusterpb.RegisterApplicat
 	return &fsm.RegisterNative{App: a, ID: id}, nil
 }
 
-const minSession = 16
+// Bounds of a registration, in bytes.
+const (
+	minSession     = 16
+	maxDescription = 4 << 10
+)
 
 // buildOf returns the label of the workers that can run the executors.
 func buildOf(d *clusterpb.NativeDescription) string {

@@ -2,6 +2,7 @@ package native
 
 import (
 	"context"
+	"crypto/hmac"
 	"errors"
 	"io"
 
@@ -20,8 +21,9 @@ type (
 // Server implements clusterpb.ApplicationsServer on every master.
 type Server struct {
 	clusterpb.UnimplementedApplicationsServer
-	State  func() *fsm.State
-	Leader func() *Leader // nil while this master does not lead
+	MasterID string
+	State    func() *fsm.State
+	Leader   func() *Leader // nil while this master does not lead
 	// OtherLeader returns a client of the master that leads, or an error if none does.
 	OtherLeader func() (clusterpb.ApplicationsClient, error)
 }
@@ -52,6 +54,30 @@ func (s *Server) Drive(stream driverStream) error {
 	return passOn(ctx, stream, first, leader.Drive)
 }
 
+// Tunnel implements clusterpb.ApplicationsServer.
+func (s *Server) Tunnel(stream tunnelStream) error {
+	first, err := stream.Recv()
+	if err != nil {
+		return err
+	}
+	state := s.State()
+	a, ok := state.App(first.GetAppId())
+	if !ok || !a.Native() || len(first.GetSecret()) == 0 || !hmac.Equal(first.GetSecret(), state.ExecutorSecret(a)) {
+		return status.Error(codes.Unauthenticated, "this is not the secret of an application that runs")
+	}
+	if l := s.Leader(); l != nil {
+		if id := first.GetTunnelId(); id != "" {
+			return l.acceptTunnel(a, id, stream)
+		}
+		return l.openTunnel(a, stream)
+	}
+	leader, err := s.OtherLeader()
+	if err != nil {
+		return err
+	}
+	return passOn(stream.Context(), stream, first, leader.Tunnel)
+}
+
 // passOn joins the stream of a call with one to another master. first was read from it already.
 func passOn[In, Out any](
 	ctx context.Context, caller grpc.BidiStreamingServer[In, Out], first *In,
@@ -74,9 +100,12 @@ func passOn[In, Out any](
 				_ = leader.CloseSend() // never fails
 				return
 			}
-			if err != nil || leader.Send(m) != nil {
+			if err != nil {
 				cancel()
 				return
+			}
+			if leader.Send(m) != nil {
+				return // Recv has the reason
 			}
 		}
 	}()

@@ -97,7 +97,7 @@ func (c *goWorkerConn) LaunchDriver(d *fsm.Driver) {
 		Program:   d.Program, AppName: d.AppName, User: d.User, Owner: d.Owner,
 	}
 	if native {
-		l.Secret = c.state().DriverSecret(d)
+		l.Secret, l.MemoryMb = c.state().DriverSecret(d), int32(d.MemoryMB)
 	}
 	c.send(&clusterpb.MasterMessage{Message: &clusterpb.MasterMessage_LaunchDriver{LaunchDriver: l}})
 }

@@ -156,10 +156,8 @@ type RegisterApplication struct {
 	// Executors wanted in total; -1: no limit.
 	Executors   int32              `protobuf:"varint,8,opt,name=executors,proto3" json:"executors,omitempty"`
 	Description *NativeDescription `protobuf:"bytes,9,opt,name=description,proto3" json:"description,omitempty"`
-	// The cluster-mode driver that runs this program; empty: none.
-	DriverId string `protobuf:"bytes,10,opt,name=driver_id,json=driverId,proto3" json:"driver_id,omitempty"`
-	// LaunchDriver.secret of that driver: who shows it needs no token.
-	DriverSecret  []byte `protobuf:"bytes,11,opt,name=driver_secret,json=driverSecret,proto3" json:"driver_secret,omitempty"`
+	// Set if this program is a driver in cluster mode.
+	Run           *RunCredential `protobuf:"bytes,10,opt,name=run,proto3" json:"run,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -257,16 +255,63 @@ func (x *RegisterApplication) GetDescription() *NativeDescription {
 	return nil
 }
 
-func (x *RegisterApplication) GetDriverId() string {
+func (x *RegisterApplication) GetRun() *RunCredential {
 	if x != nil {
-		return x.DriverId
+		return x.Run
+	}
+	return nil
+}
+
+// RunCredential proves that a caller is the present run of a driver in cluster mode. It needs no token then.
+type RunCredential struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	RunId string                 `protobuf:"bytes,1,opt,name=run_id,json=runId,proto3" json:"run_id,omitempty"`
+	// LaunchDriver.secret.
+	Secret        []byte `protobuf:"bytes,2,opt,name=secret,proto3" json:"secret,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RunCredential) Reset() {
+	*x = RunCredential{}
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RunCredential) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RunCredential) ProtoMessage() {}
+
+func (x *RunCredential) ProtoReflect() protoreflect.Message {
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RunCredential.ProtoReflect.Descriptor instead.
+func (*RunCredential) Descriptor() ([]byte, []int) {
+	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *RunCredential) GetRunId() string {
+	if x != nil {
+		return x.RunId
 	}
 	return ""
 }
 
-func (x *RegisterApplication) GetDriverSecret() []byte {
+func (x *RunCredential) GetSecret() []byte {
 	if x != nil {
-		return x.DriverSecret
+		return x.Secret
 	}
 	return nil
 }
@@ -288,7 +333,7 @@ type NativeDescription struct {
 
 func (x *NativeDescription) Reset() {
 	*x = NativeDescription{}
-	mi := &file_rpc_clusterpb_applications_proto_msgTypes[2]
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -300,7 +345,7 @@ func (x *NativeDescription) String() string {
 func (*NativeDescription) ProtoMessage() {}
 
 func (x *NativeDescription) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_applications_proto_msgTypes[2]
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -313,7 +358,7 @@ func (x *NativeDescription) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NativeDescription.ProtoReflect.Descriptor instead.
 func (*NativeDescription) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{2}
+	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *NativeDescription) GetName() string {
@@ -364,7 +409,7 @@ type Executable struct {
 
 func (x *Executable) Reset() {
 	*x = Executable{}
-	mi := &file_rpc_clusterpb_applications_proto_msgTypes[3]
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -376,7 +421,7 @@ func (x *Executable) String() string {
 func (*Executable) ProtoMessage() {}
 
 func (x *Executable) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_applications_proto_msgTypes[3]
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -389,7 +434,7 @@ func (x *Executable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Executable.ProtoReflect.Descriptor instead.
 func (*Executable) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{3}
+	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Executable) GetSha256() []byte {
@@ -422,7 +467,7 @@ type RequestExecutors struct {
 
 func (x *RequestExecutors) Reset() {
 	*x = RequestExecutors{}
-	mi := &file_rpc_clusterpb_applications_proto_msgTypes[4]
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -434,7 +479,7 @@ func (x *RequestExecutors) String() string {
 func (*RequestExecutors) ProtoMessage() {}
 
 func (x *RequestExecutors) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_applications_proto_msgTypes[4]
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -447,7 +492,7 @@ func (x *RequestExecutors) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestExecutors.ProtoReflect.Descriptor instead.
 func (*RequestExecutors) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{4}
+	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *RequestExecutors) GetTotal() int32 {
@@ -466,7 +511,7 @@ type KillExecutors struct {
 
 func (x *KillExecutors) Reset() {
 	*x = KillExecutors{}
-	mi := &file_rpc_clusterpb_applications_proto_msgTypes[5]
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -478,7 +523,7 @@ func (x *KillExecutors) String() string {
 func (*KillExecutors) ProtoMessage() {}
 
 func (x *KillExecutors) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_applications_proto_msgTypes[5]
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -491,7 +536,7 @@ func (x *KillExecutors) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KillExecutors.ProtoReflect.Descriptor instead.
 func (*KillExecutors) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{5}
+	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *KillExecutors) GetExecutorIds() []int32 {
@@ -512,7 +557,7 @@ type UnregisterApplication struct {
 
 func (x *UnregisterApplication) Reset() {
 	*x = UnregisterApplication{}
-	mi := &file_rpc_clusterpb_applications_proto_msgTypes[6]
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -524,7 +569,7 @@ func (x *UnregisterApplication) String() string {
 func (*UnregisterApplication) ProtoMessage() {}
 
 func (x *UnregisterApplication) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_applications_proto_msgTypes[6]
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -537,7 +582,7 @@ func (x *UnregisterApplication) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnregisterApplication.ProtoReflect.Descriptor instead.
 func (*UnregisterApplication) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{6}
+	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *UnregisterApplication) GetFailed() bool {
@@ -571,7 +616,7 @@ type DriverNotice struct {
 
 func (x *DriverNotice) Reset() {
 	*x = DriverNotice{}
-	mi := &file_rpc_clusterpb_applications_proto_msgTypes[7]
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -583,7 +628,7 @@ func (x *DriverNotice) String() string {
 func (*DriverNotice) ProtoMessage() {}
 
 func (x *DriverNotice) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_applications_proto_msgTypes[7]
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -596,7 +641,7 @@ func (x *DriverNotice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DriverNotice.ProtoReflect.Descriptor instead.
 func (*DriverNotice) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{7}
+	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *DriverNotice) GetMessage() isDriverNotice_Message {
@@ -704,9 +749,8 @@ type RegisteredApplication struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	AppId string                 `protobuf:"bytes,1,opt,name=app_id,json=appId,proto3" json:"app_id,omitempty"`
 	// Executors prove with it that they belong to the application. The leader computes it, so that it is in no log.
-	Secret   []byte      `protobuf:"bytes,2,opt,name=secret,proto3" json:"secret,omitempty"`
-	Masters  *MasterList `protobuf:"bytes,3,opt,name=masters,proto3" json:"masters,omitempty"`
-	WebUiUrl string      `protobuf:"bytes,4,opt,name=web_ui_url,json=webUiUrl,proto3" json:"web_ui_url,omitempty"`
+	Secret  []byte      `protobuf:"bytes,2,opt,name=secret,proto3" json:"secret,omitempty"`
+	Masters *MasterList `protobuf:"bytes,3,opt,name=masters,proto3" json:"masters,omitempty"`
 	// All live executors, and those that have ended lately. Others that the driver knows have ended too.
 	Executors     []*ExecutorAdded   `protobuf:"bytes,5,rep,name=executors,proto3" json:"executors,omitempty"`
 	Ended         []*ExecutorUpdated `protobuf:"bytes,6,rep,name=ended,proto3" json:"ended,omitempty"`
@@ -716,7 +760,7 @@ type RegisteredApplication struct {
 
 func (x *RegisteredApplication) Reset() {
 	*x = RegisteredApplication{}
-	mi := &file_rpc_clusterpb_applications_proto_msgTypes[8]
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -728,7 +772,7 @@ func (x *RegisteredApplication) String() string {
 func (*RegisteredApplication) ProtoMessage() {}
 
 func (x *RegisteredApplication) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_applications_proto_msgTypes[8]
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -741,7 +785,7 @@ func (x *RegisteredApplication) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisteredApplication.ProtoReflect.Descriptor instead.
 func (*RegisteredApplication) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{8}
+	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *RegisteredApplication) GetAppId() string {
@@ -763,13 +807,6 @@ func (x *RegisteredApplication) GetMasters() *MasterList {
 		return x.Masters
 	}
 	return nil
-}
-
-func (x *RegisteredApplication) GetWebUiUrl() string {
-	if x != nil {
-		return x.WebUiUrl
-	}
-	return ""
 }
 
 func (x *RegisteredApplication) GetExecutors() []*ExecutorAdded {
@@ -800,7 +837,7 @@ type ExecutorAdded struct {
 
 func (x *ExecutorAdded) Reset() {
 	*x = ExecutorAdded{}
-	mi := &file_rpc_clusterpb_applications_proto_msgTypes[9]
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -812,7 +849,7 @@ func (x *ExecutorAdded) String() string {
 func (*ExecutorAdded) ProtoMessage() {}
 
 func (x *ExecutorAdded) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_applications_proto_msgTypes[9]
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -825,7 +862,7 @@ func (x *ExecutorAdded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecutorAdded.ProtoReflect.Descriptor instead.
 func (*ExecutorAdded) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{9}
+	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ExecutorAdded) GetExecutorId() int32 {
@@ -884,7 +921,7 @@ type ExecutorUpdated struct {
 
 func (x *ExecutorUpdated) Reset() {
 	*x = ExecutorUpdated{}
-	mi := &file_rpc_clusterpb_applications_proto_msgTypes[10]
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -896,7 +933,7 @@ func (x *ExecutorUpdated) String() string {
 func (*ExecutorUpdated) ProtoMessage() {}
 
 func (x *ExecutorUpdated) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_applications_proto_msgTypes[10]
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -909,7 +946,7 @@ func (x *ExecutorUpdated) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecutorUpdated.ProtoReflect.Descriptor instead.
 func (*ExecutorUpdated) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{10}
+	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ExecutorUpdated) GetExecutorId() int32 {
@@ -949,15 +986,17 @@ func (x *ExecutorUpdated) GetWorkerFault() bool {
 
 // ApplicationRemoved ends an application that somebody killed, or that cannot run.
 type ApplicationRemoved struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Message       string                 `protobuf:"bytes,1,opt,name=message,proto3" json:"message,omitempty"`
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Message string                 `protobuf:"bytes,1,opt,name=message,proto3" json:"message,omitempty"`
+	// It ended because its driver was taken for gone.
+	DriverGone    bool `protobuf:"varint,2,opt,name=driver_gone,json=driverGone,proto3" json:"driver_gone,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ApplicationRemoved) Reset() {
 	*x = ApplicationRemoved{}
-	mi := &file_rpc_clusterpb_applications_proto_msgTypes[11]
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -969,7 +1008,7 @@ func (x *ApplicationRemoved) String() string {
 func (*ApplicationRemoved) ProtoMessage() {}
 
 func (x *ApplicationRemoved) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_applications_proto_msgTypes[11]
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -982,7 +1021,7 @@ func (x *ApplicationRemoved) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplicationRemoved.ProtoReflect.Descriptor instead.
 func (*ApplicationRemoved) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{11}
+	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ApplicationRemoved) GetMessage() string {
@@ -992,12 +1031,19 @@ func (x *ApplicationRemoved) GetMessage() string {
 	return ""
 }
 
-// WaitingForExecutors says why the application gets no executor; empty: it waits no longer.
+func (x *ApplicationRemoved) GetDriverGone() bool {
+	if x != nil {
+		return x.DriverGone
+	}
+	return false
+}
+
+// WaitingForExecutors says why the application gets no executor.
 type WaitingForExecutors struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Reason string                 `protobuf:"bytes,1,opt,name=reason,proto3" json:"reason,omitempty"`
-	// What a person can do about it.
-	Advice string `protobuf:"bytes,2,opt,name=advice,proto3" json:"advice,omitempty"`
+	// Of the workers, such as linux/amd64.
+	Platforms []string `protobuf:"bytes,2,rep,name=platforms,proto3" json:"platforms,omitempty"`
 	// No worker of the cluster could run it, not even an empty one.
 	Nowhere       bool `protobuf:"varint,3,opt,name=nowhere,proto3" json:"nowhere,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1006,7 +1052,7 @@ type WaitingForExecutors struct {
 
 func (x *WaitingForExecutors) Reset() {
 	*x = WaitingForExecutors{}
-	mi := &file_rpc_clusterpb_applications_proto_msgTypes[12]
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1018,7 +1064,7 @@ func (x *WaitingForExecutors) String() string {
 func (*WaitingForExecutors) ProtoMessage() {}
 
 func (x *WaitingForExecutors) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_applications_proto_msgTypes[12]
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1031,7 +1077,7 @@ func (x *WaitingForExecutors) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitingForExecutors.ProtoReflect.Descriptor instead.
 func (*WaitingForExecutors) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{12}
+	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *WaitingForExecutors) GetReason() string {
@@ -1041,11 +1087,11 @@ func (x *WaitingForExecutors) GetReason() string {
 	return ""
 }
 
-func (x *WaitingForExecutors) GetAdvice() string {
+func (x *WaitingForExecutors) GetPlatforms() []string {
 	if x != nil {
-		return x.Advice
+		return x.Platforms
 	}
-	return ""
+	return nil
 }
 
 func (x *WaitingForExecutors) GetNowhere() bool {
@@ -1064,7 +1110,7 @@ type TunnelRequested struct {
 
 func (x *TunnelRequested) Reset() {
 	*x = TunnelRequested{}
-	mi := &file_rpc_clusterpb_applications_proto_msgTypes[13]
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1076,7 +1122,7 @@ func (x *TunnelRequested) String() string {
 func (*TunnelRequested) ProtoMessage() {}
 
 func (x *TunnelRequested) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_applications_proto_msgTypes[13]
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1089,7 +1135,7 @@ func (x *TunnelRequested) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TunnelRequested.ProtoReflect.Descriptor instead.
 func (*TunnelRequested) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{13}
+	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *TunnelRequested) GetTunnelId() string {
@@ -1099,8 +1145,8 @@ func (x *TunnelRequested) GetTunnelId() string {
 	return ""
 }
 
-// TunnelData carries bytes. The first message of a stream names the application and its secret, or the tunnel that the
-// driver accepts.
+// TunnelData carries bytes. The first message of a stream names the application and its secret; that of the driver also
+// the tunnel that it accepts.
 type TunnelData struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	AppId         string                 `protobuf:"bytes,1,opt,name=app_id,json=appId,proto3" json:"app_id,omitempty"`
@@ -1113,7 +1159,7 @@ type TunnelData struct {
 
 func (x *TunnelData) Reset() {
 	*x = TunnelData{}
-	mi := &file_rpc_clusterpb_applications_proto_msgTypes[14]
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1125,7 +1171,7 @@ func (x *TunnelData) String() string {
 func (*TunnelData) ProtoMessage() {}
 
 func (x *TunnelData) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_applications_proto_msgTypes[14]
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1138,7 +1184,7 @@ func (x *TunnelData) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TunnelData.ProtoReflect.Descriptor instead.
 func (*TunnelData) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{14}
+	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *TunnelData) GetAppId() string {
@@ -1181,7 +1227,7 @@ const file_rpc_clusterpb_applications_proto_rawDesc = "" +
 	"\n" +
 	"unregister\x18\x04 \x01(\v2+.firesteel.cluster.v1.UnregisterApplicationH\x00R\n" +
 	"unregisterB\t\n" +
-	"\amessage\"\xe8\x03\n" +
+	"\amessage\"\xdd\x03\n" +
 	"\x13RegisterApplication\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
@@ -1191,13 +1237,15 @@ const file_rpc_clusterpb_applications_proto_rawDesc = "" +
 	"\tmemory_mb\x18\x06 \x01(\x05R\bmemoryMb\x12V\n" +
 	"\tresources\x18\a \x03(\v28.firesteel.cluster.v1.RegisterApplication.ResourcesEntryR\tresources\x12\x1c\n" +
 	"\texecutors\x18\b \x01(\x05R\texecutors\x12I\n" +
-	"\vdescription\x18\t \x01(\v2'.firesteel.cluster.v1.NativeDescriptionR\vdescription\x12\x1b\n" +
-	"\tdriver_id\x18\n" +
-	" \x01(\tR\bdriverId\x12#\n" +
-	"\rdriver_secret\x18\v \x01(\fR\fdriverSecret\x1a<\n" +
+	"\vdescription\x18\t \x01(\v2'.firesteel.cluster.v1.NativeDescriptionR\vdescription\x125\n" +
+	"\x03run\x18\n" +
+	" \x01(\v2#.firesteel.cluster.v1.RunCredentialR\x03run\x1a<\n" +
 	"\x0eResourcesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x05R\x05value:\x028\x01\"\xc4\x01\n" +
+	"\x05value\x18\x02 \x01(\x05R\x05value:\x028\x01\">\n" +
+	"\rRunCredential\x12\x15\n" +
+	"\x06run_id\x18\x01 \x01(\tR\x05runId\x12\x16\n" +
+	"\x06secret\x18\x02 \x01(\fR\x06secret\"\xc4\x01\n" +
 	"\x11NativeDescription\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04user\x12@\n" +
@@ -1227,13 +1275,11 @@ const file_rpc_clusterpb_applications_proto_rawDesc = "" +
 	"\aremoved\x18\x04 \x01(\v2(.firesteel.cluster.v1.ApplicationRemovedH\x00R\aremoved\x12E\n" +
 	"\awaiting\x18\x05 \x01(\v2).firesteel.cluster.v1.WaitingForExecutorsH\x00R\awaiting\x12?\n" +
 	"\x06tunnel\x18\x06 \x01(\v2%.firesteel.cluster.v1.TunnelRequestedH\x00R\x06tunnelB\t\n" +
-	"\amessage\"\xa0\x02\n" +
+	"\amessage\"\x82\x02\n" +
 	"\x15RegisteredApplication\x12\x15\n" +
 	"\x06app_id\x18\x01 \x01(\tR\x05appId\x12\x16\n" +
 	"\x06secret\x18\x02 \x01(\fR\x06secret\x12:\n" +
-	"\amasters\x18\x03 \x01(\v2 .firesteel.cluster.v1.MasterListR\amasters\x12\x1c\n" +
-	"\n" +
-	"web_ui_url\x18\x04 \x01(\tR\bwebUiUrl\x12A\n" +
+	"\amasters\x18\x03 \x01(\v2 .firesteel.cluster.v1.MasterListR\amasters\x12A\n" +
 	"\texecutors\x18\x05 \x03(\v2#.firesteel.cluster.v1.ExecutorAddedR\texecutors\x12;\n" +
 	"\x05ended\x18\x06 \x03(\v2%.firesteel.cluster.v1.ExecutorUpdatedR\x05ended\"\xc5\x02\n" +
 	"\rExecutorAdded\x12\x1f\n" +
@@ -1255,12 +1301,14 @@ const file_rpc_clusterpb_applications_proto_rawDesc = "" +
 	"\vexit_status\x18\x04 \x01(\x05H\x00R\n" +
 	"exitStatus\x88\x01\x01\x12!\n" +
 	"\fworker_fault\x18\x05 \x01(\bR\vworkerFaultB\x0e\n" +
-	"\f_exit_status\".\n" +
+	"\f_exit_status\"O\n" +
 	"\x12ApplicationRemoved\x12\x18\n" +
-	"\amessage\x18\x01 \x01(\tR\amessage\"_\n" +
+	"\amessage\x18\x01 \x01(\tR\amessage\x12\x1f\n" +
+	"\vdriver_gone\x18\x02 \x01(\bR\n" +
+	"driverGone\"e\n" +
 	"\x13WaitingForExecutors\x12\x16\n" +
-	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x16\n" +
-	"\x06advice\x18\x02 \x01(\tR\x06advice\x12\x18\n" +
+	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x1c\n" +
+	"\tplatforms\x18\x02 \x03(\tR\tplatforms\x12\x18\n" +
 	"\anowhere\x18\x03 \x01(\bR\anowhere\".\n" +
 	"\x0fTunnelRequested\x12\x1b\n" +
 	"\ttunnel_id\x18\x01 \x01(\tR\btunnelId\"l\n" +
@@ -1286,58 +1334,60 @@ func file_rpc_clusterpb_applications_proto_rawDescGZIP() []byte {
 	return file_rpc_clusterpb_applications_proto_rawDescData
 }
 
-var file_rpc_clusterpb_applications_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
+var file_rpc_clusterpb_applications_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
 var file_rpc_clusterpb_applications_proto_goTypes = []any{
 	(*DriverMessage)(nil),         // 0: firesteel.cluster.v1.DriverMessage
 	(*RegisterApplication)(nil),   // 1: firesteel.cluster.v1.RegisterApplication
-	(*NativeDescription)(nil),     // 2: firesteel.cluster.v1.NativeDescription
-	(*Executable)(nil),            // 3: firesteel.cluster.v1.Executable
-	(*RequestExecutors)(nil),      // 4: firesteel.cluster.v1.RequestExecutors
-	(*KillExecutors)(nil),         // 5: firesteel.cluster.v1.KillExecutors
-	(*UnregisterApplication)(nil), // 6: firesteel.cluster.v1.UnregisterApplication
-	(*DriverNotice)(nil),          // 7: firesteel.cluster.v1.DriverNotice
-	(*RegisteredApplication)(nil), // 8: firesteel.cluster.v1.RegisteredApplication
-	(*ExecutorAdded)(nil),         // 9: firesteel.cluster.v1.ExecutorAdded
-	(*ExecutorUpdated)(nil),       // 10: firesteel.cluster.v1.ExecutorUpdated
-	(*ApplicationRemoved)(nil),    // 11: firesteel.cluster.v1.ApplicationRemoved
-	(*WaitingForExecutors)(nil),   // 12: firesteel.cluster.v1.WaitingForExecutors
-	(*TunnelRequested)(nil),       // 13: firesteel.cluster.v1.TunnelRequested
-	(*TunnelData)(nil),            // 14: firesteel.cluster.v1.TunnelData
-	nil,                           // 15: firesteel.cluster.v1.RegisterApplication.ResourcesEntry
-	nil,                           // 16: firesteel.cluster.v1.ExecutorAdded.ResourcesEntry
-	(*MasterList)(nil),            // 17: firesteel.cluster.v1.MasterList
-	(ExecutorState)(0),            // 18: firesteel.cluster.v1.ExecutorState
-	(*Addresses)(nil),             // 19: firesteel.cluster.v1.Addresses
+	(*RunCredential)(nil),         // 2: firesteel.cluster.v1.RunCredential
+	(*NativeDescription)(nil),     // 3: firesteel.cluster.v1.NativeDescription
+	(*Executable)(nil),            // 4: firesteel.cluster.v1.Executable
+	(*RequestExecutors)(nil),      // 5: firesteel.cluster.v1.RequestExecutors
+	(*KillExecutors)(nil),         // 6: firesteel.cluster.v1.KillExecutors
+	(*UnregisterApplication)(nil), // 7: firesteel.cluster.v1.UnregisterApplication
+	(*DriverNotice)(nil),          // 8: firesteel.cluster.v1.DriverNotice
+	(*RegisteredApplication)(nil), // 9: firesteel.cluster.v1.RegisteredApplication
+	(*ExecutorAdded)(nil),         // 10: firesteel.cluster.v1.ExecutorAdded
+	(*ExecutorUpdated)(nil),       // 11: firesteel.cluster.v1.ExecutorUpdated
+	(*ApplicationRemoved)(nil),    // 12: firesteel.cluster.v1.ApplicationRemoved
+	(*WaitingForExecutors)(nil),   // 13: firesteel.cluster.v1.WaitingForExecutors
+	(*TunnelRequested)(nil),       // 14: firesteel.cluster.v1.TunnelRequested
+	(*TunnelData)(nil),            // 15: firesteel.cluster.v1.TunnelData
+	nil,                           // 16: firesteel.cluster.v1.RegisterApplication.ResourcesEntry
+	nil,                           // 17: firesteel.cluster.v1.ExecutorAdded.ResourcesEntry
+	(*MasterList)(nil),            // 18: firesteel.cluster.v1.MasterList
+	(ExecutorState)(0),            // 19: firesteel.cluster.v1.ExecutorState
+	(*Addresses)(nil),             // 20: firesteel.cluster.v1.Addresses
 }
 var file_rpc_clusterpb_applications_proto_depIdxs = []int32{
 	1,  // 0: firesteel.cluster.v1.DriverMessage.register:type_name -> firesteel.cluster.v1.RegisterApplication
-	4,  // 1: firesteel.cluster.v1.DriverMessage.request_executors:type_name -> firesteel.cluster.v1.RequestExecutors
-	5,  // 2: firesteel.cluster.v1.DriverMessage.kill_executors:type_name -> firesteel.cluster.v1.KillExecutors
-	6,  // 3: firesteel.cluster.v1.DriverMessage.unregister:type_name -> firesteel.cluster.v1.UnregisterApplication
-	15, // 4: firesteel.cluster.v1.RegisterApplication.resources:type_name -> firesteel.cluster.v1.RegisterApplication.ResourcesEntry
-	2,  // 5: firesteel.cluster.v1.RegisterApplication.description:type_name -> firesteel.cluster.v1.NativeDescription
-	3,  // 6: firesteel.cluster.v1.NativeDescription.executable:type_name -> firesteel.cluster.v1.Executable
-	8,  // 7: firesteel.cluster.v1.DriverNotice.registered:type_name -> firesteel.cluster.v1.RegisteredApplication
-	9,  // 8: firesteel.cluster.v1.DriverNotice.executor_added:type_name -> firesteel.cluster.v1.ExecutorAdded
-	10, // 9: firesteel.cluster.v1.DriverNotice.executor_updated:type_name -> firesteel.cluster.v1.ExecutorUpdated
-	11, // 10: firesteel.cluster.v1.DriverNotice.removed:type_name -> firesteel.cluster.v1.ApplicationRemoved
-	12, // 11: firesteel.cluster.v1.DriverNotice.waiting:type_name -> firesteel.cluster.v1.WaitingForExecutors
-	13, // 12: firesteel.cluster.v1.DriverNotice.tunnel:type_name -> firesteel.cluster.v1.TunnelRequested
-	17, // 13: firesteel.cluster.v1.RegisteredApplication.masters:type_name -> firesteel.cluster.v1.MasterList
-	9,  // 14: firesteel.cluster.v1.RegisteredApplication.executors:type_name -> firesteel.cluster.v1.ExecutorAdded
-	10, // 15: firesteel.cluster.v1.RegisteredApplication.ended:type_name -> firesteel.cluster.v1.ExecutorUpdated
-	16, // 16: firesteel.cluster.v1.ExecutorAdded.resources:type_name -> firesteel.cluster.v1.ExecutorAdded.ResourcesEntry
-	18, // 17: firesteel.cluster.v1.ExecutorUpdated.state:type_name -> firesteel.cluster.v1.ExecutorState
-	19, // 18: firesteel.cluster.v1.ExecutorAdded.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
-	0,  // 19: firesteel.cluster.v1.Applications.Drive:input_type -> firesteel.cluster.v1.DriverMessage
-	14, // 20: firesteel.cluster.v1.Applications.Tunnel:input_type -> firesteel.cluster.v1.TunnelData
-	7,  // 21: firesteel.cluster.v1.Applications.Drive:output_type -> firesteel.cluster.v1.DriverNotice
-	14, // 22: firesteel.cluster.v1.Applications.Tunnel:output_type -> firesteel.cluster.v1.TunnelData
-	21, // [21:23] is the sub-list for method output_type
-	19, // [19:21] is the sub-list for method input_type
-	19, // [19:19] is the sub-list for extension type_name
-	19, // [19:19] is the sub-list for extension extendee
-	0,  // [0:19] is the sub-list for field type_name
+	5,  // 1: firesteel.cluster.v1.DriverMessage.request_executors:type_name -> firesteel.cluster.v1.RequestExecutors
+	6,  // 2: firesteel.cluster.v1.DriverMessage.kill_executors:type_name -> firesteel.cluster.v1.KillExecutors
+	7,  // 3: firesteel.cluster.v1.DriverMessage.unregister:type_name -> firesteel.cluster.v1.UnregisterApplication
+	16, // 4: firesteel.cluster.v1.RegisterApplication.resources:type_name -> firesteel.cluster.v1.RegisterApplication.ResourcesEntry
+	3,  // 5: firesteel.cluster.v1.RegisterApplication.description:type_name -> firesteel.cluster.v1.NativeDescription
+	2,  // 6: firesteel.cluster.v1.RegisterApplication.run:type_name -> firesteel.cluster.v1.RunCredential
+	4,  // 7: firesteel.cluster.v1.NativeDescription.executable:type_name -> firesteel.cluster.v1.Executable
+	9,  // 8: firesteel.cluster.v1.DriverNotice.registered:type_name -> firesteel.cluster.v1.RegisteredApplication
+	10, // 9: firesteel.cluster.v1.DriverNotice.executor_added:type_name -> firesteel.cluster.v1.ExecutorAdded
+	11, // 10: firesteel.cluster.v1.DriverNotice.executor_updated:type_name -> firesteel.cluster.v1.ExecutorUpdated
+	12, // 11: firesteel.cluster.v1.DriverNotice.removed:type_name -> firesteel.cluster.v1.ApplicationRemoved
+	13, // 12: firesteel.cluster.v1.DriverNotice.waiting:type_name -> firesteel.cluster.v1.WaitingForExecutors
+	14, // 13: firesteel.cluster.v1.DriverNotice.tunnel:type_name -> firesteel.cluster.v1.TunnelRequested
+	18, // 14: firesteel.cluster.v1.RegisteredApplication.masters:type_name -> firesteel.cluster.v1.MasterList
+	10, // 15: firesteel.cluster.v1.RegisteredApplication.executors:type_name -> firesteel.cluster.v1.ExecutorAdded
+	11, // 16: firesteel.cluster.v1.RegisteredApplication.ended:type_name -> firesteel.cluster.v1.ExecutorUpdated
+	17, // 17: firesteel.cluster.v1.ExecutorAdded.resources:type_name -> firesteel.cluster.v1.ExecutorAdded.ResourcesEntry
+	19, // 18: firesteel.cluster.v1.ExecutorUpdated.state:type_name -> firesteel.cluster.v1.ExecutorState
+	20, // 19: firesteel.cluster.v1.ExecutorAdded.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
+	0,  // 20: firesteel.cluster.v1.Applications.Drive:input_type -> firesteel.cluster.v1.DriverMessage
+	15, // 21: firesteel.cluster.v1.Applications.Tunnel:input_type -> firesteel.cluster.v1.TunnelData
+	8,  // 22: firesteel.cluster.v1.Applications.Drive:output_type -> firesteel.cluster.v1.DriverNotice
+	15, // 23: firesteel.cluster.v1.Applications.Tunnel:output_type -> firesteel.cluster.v1.TunnelData
+	22, // [22:24] is the sub-list for method output_type
+	20, // [20:22] is the sub-list for method input_type
+	20, // [20:20] is the sub-list for extension type_name
+	20, // [20:20] is the sub-list for extension extendee
+	0,  // [0:20] is the sub-list for field type_name
 }
 
 func init() { file_rpc_clusterpb_applications_proto_init() }
@@ -1352,7 +1402,7 @@ func file_rpc_clusterpb_applications_proto_init() {
 		(*DriverMessage_KillExecutors)(nil),
 		(*DriverMessage_Unregister)(nil),
 	}
-	file_rpc_clusterpb_applications_proto_msgTypes[7].OneofWrappers = []any{
+	file_rpc_clusterpb_applications_proto_msgTypes[8].OneofWrappers = []any{
 		(*DriverNotice_Registered)(nil),
 		(*DriverNotice_ExecutorAdded)(nil),
 		(*DriverNotice_ExecutorUpdated)(nil),
@@ -1360,14 +1410,14 @@ func file_rpc_clusterpb_applications_proto_init() {
 		(*DriverNotice_Waiting)(nil),
 		(*DriverNotice_Tunnel)(nil),
 	}
-	file_rpc_clusterpb_applications_proto_msgTypes[10].OneofWrappers = []any{}
+	file_rpc_clusterpb_applications_proto_msgTypes[11].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_rpc_clusterpb_applications_proto_rawDesc), len(file_rpc_clusterpb_applications_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   17,
+			NumMessages:   18,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -4492,7 +4492,9 @@ type LaunchDriver struct {
 	// As in LaunchExecutor.
 	Owner string `protobuf:"bytes,10,opt,name=owner,proto3" json:"owner,omitempty"`
 	// Of a native driver: RegisterApplication.driver_secret.
-	Secret        []byte `protobuf:"bytes,11,opt,name=secret,proto3" json:"secret,omitempty"`
+	Secret []byte `protobuf:"bytes,11,opt,name=secret,proto3" json:"secret,omitempty"`
+	// Of a native driver, which has no description.
+	MemoryMb      int32 `protobuf:"varint,12,opt,name=memory_mb,json=memoryMb,proto3" json:"memory_mb,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4602,6 +4604,13 @@ func (x *LaunchDriver) GetSecret() []byte {
 		return x.Secret
 	}
 	return nil
+}
+
+func (x *LaunchDriver) GetMemoryMb() int32 {
+	if x != nil {
+		return x.MemoryMb
+	}
+	return 0
 }
 
 type KillDriver struct {
@@ -5559,7 +5568,7 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"executorId\x129\n" +
 	"\x05state\x18\x03 \x01(\x0e2#.firesteel.cluster.v1.ExecutorStateR\x05state\"\x14\n" +
 	"\x12DecommissionWorker\"\x14\n" +
-	"\x12RecommissionWorker\"\xc8\x03\n" +
+	"\x12RecommissionWorker\"\xe5\x03\n" +
 	"\fLaunchDriver\x12\x1b\n" +
 	"\tdriver_id\x18\x01 \x01(\tR\bdriverId\x12\x15\n" +
 	"\x06run_id\x18\x02 \x01(\tR\x05runId\x12\x18\n" +
@@ -5572,7 +5581,8 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\x04user\x18\t \x01(\tR\x04user\x12\x14\n" +
 	"\x05owner\x18\n" +
 	" \x01(\tR\x05owner\x12\x16\n" +
-	"\x06secret\x18\v \x01(\fR\x06secret\x1a]\n" +
+	"\x06secret\x18\v \x01(\fR\x06secret\x12\x1b\n" +
+	"\tmemory_mb\x18\f \x01(\x05R\bmemoryMb\x1a]\n" +
 	"\x0eResourcesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x125\n" +
 	"\x05value\x18\x02 \x01(\v2\x1f.firesteel.cluster.v1.AddressesR\x05value:\x028\x01\"#\n" +

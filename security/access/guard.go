@@ -54,6 +54,15 @@ func (g *Guard) Call(
 	return nil, need.status(caller)
 }
 
+// Returned takes the outcome of a call with a context from Call. Methods whose credential is in the
+// request refuse callers by themselves, and these refusals are counted too.
+func (g *Guard) Returned(ctx context.Context, method, from string, err error) {
+	if code := status.Code(err); ruleOf(method).bySecret &&
+		(code == codes.Unauthenticated || code == codes.PermissionDenied) {
+		g.refused("grpc", method, from, CallerOf(ctx), err)
+	}
+}
+
 // status returns the status with which a caller is refused.
 func (r rule) status(c *Caller) error {
 	code := codes.PermissionDenied

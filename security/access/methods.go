@@ -9,9 +9,10 @@ import (
 
 // rule says who may do something. Masters may do everything: they pass on what they have checked.
 type rule struct {
-	least   fsm.Role // of people; RoleNone: no person
-	workers bool
-	anybody bool // without a credential, too
+	least    fsm.Role // of people; RoleNone: no person
+	workers  bool
+	anybody  bool // without a credential, too
+	bySecret bool // the method checks its caller, who may show the secret of a program
 }
 
 var (
@@ -22,6 +23,7 @@ var (
 	operators      = rule{least: fsm.RoleOperator}
 	administrators = rule{least: fsm.RoleAdministrator}
 	anybody        = rule{anybody: true}
+	bySecret       = rule{anybody: true, bySecret: true}
 )
 
 // packageName is that of all services.
@@ -80,9 +82,22 @@ var methods = map[string]rule{
 	"Quorum/Version":            masters,
 
 	// For submitters (see CheckSubmit), and for drivers of cluster mode with the secret of their run.
-	"Applications/Drive": anybody,
+	"Applications/Drive": bySecret,
 	// The application's secret is in the first message.
-	"Applications/Tunnel": anybody,
+	"Applications/Tunnel": bySecret,
+
+	"Jobs/UploadRequest": submitters,
+	"Jobs/SubmitJob":     submitters,
+	"Jobs/RemoveJob":     submitters,
+	// For those who may end the job (see CheckEnd), and for its driver with the secret of its run.
+	"Jobs/ShowJob":   bySecret,
+	"Jobs/ReadChunk": bySecret,
+	// For its driver alone.
+	"Jobs/WriteChunk":    bySecret,
+	"Jobs/CommitJournal": bySecret,
+	"Jobs/PutCopy":       masters,
+	"Jobs/GetCopy":       masters,
+	"Jobs/RemoveCopies":  masters,
 
 	"Usage/GetUsage":     viewers,
 	"Usage/GetHistory":   masters,

@@ -63,7 +63,8 @@ func TestViewersChangeNothing(t *testing.T) {
 	reads := regexp.MustCompile(`^(Admin/(Status|List\w+|Show\w+|Watch\w+|ReadLog|Explain)|Access/WhoAmI|` +
 		`Quorum/(ListMasters|GetAutopilot)|Usage/GetUsage|Certificates/\w+)$`)
 	// The credential is in the request.
-	byRequest := []string{"Certificates/Join", "Applications/Drive", "Applications/Tunnel"}
+	byRequest := []string{"Certificates/Join", "Applications/Drive", "Applications/Tunnel",
+		"Jobs/ShowJob", "Jobs/ReadChunk", "Jobs/WriteChunk", "Jobs/CommitJournal"}
 	for m := range methods {
 		if MayCall(m, fsm.RoleViewer) && !slices.Contains(byRequest, m) && !reads.MatchString(m) {
 			t.Errorf("a viewer may call %s", m)

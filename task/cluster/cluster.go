@@ -25,8 +25,6 @@ type Application struct {
 	Addresses []string
 	// Certificate is the SHA-256 of the certificate by which executors recognise the driver.
 	Certificate []byte
-	// DriverID names the cluster-mode driver that runs this program; empty: none.
-	DriverID string
 }
 
 // Source provides applications with executors.
@@ -46,7 +44,7 @@ type Session interface {
 	// Secret returns what executors prove with that they belong to the application.
 	Secret() []byte
 	// Next waits for the next event. An error other than that of ctx means that the session is lost
-	// for good.
+	// permanently.
 	Next(ctx context.Context) (Event, error)
 	// SetExecutors changes how many executors are wanted in total; -1: no limit.
 	SetExecutors(total int)

@@ -30,11 +30,15 @@ type ExecutorEnded struct {
 	WorkerFault bool
 }
 
-// Waiting says why the application gets no executors. An empty reason: it waits no longer.
+// Waiting says why the application gets no executors.
 type Waiting struct{ Reason string }
 
 // Removed says that somebody ended the application, or that it cannot run.
-type Removed struct{ Message string }
+type Removed struct {
+	Message string
+	// Disconnected is set if it ended because its driver was away, so that a new one may succeed.
+	Disconnected bool
+}
 
 func (ExecutorAdded) event() {}
 func (ExecutorEnded) event() {}

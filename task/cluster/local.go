@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -18,10 +19,11 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"github.com/firesteel/firesteel/task/dial"
 	"github.com/firesteel/firesteel/task/executor"
 )
 
-// Local runs executors as child processes on this machine. It needs no cluster; the memory of
+// Local runs executors as child processes of this program. It needs no cluster; the memory of
 // executors is not limited. They end with this process.
 type Local struct {
 	// Cores of all executors together; 0: those of the machine.
@@ -31,8 +33,6 @@ type Local struct {
 	// Dir gets a directory for each executor, where it starts; empty: all start where this process
 	// did.
 	Dir string
-	// Clusterd is the program for applications without one of their own; empty: "clusterd" in PATH.
-	Clusterd string
 	// Output gets what executors print; nil: the standard error of this process.
 	Output io.Writer
 }
@@ -56,17 +56,13 @@ func (l *Local) Register(_ context.Context, a Application) (Session, error) {
 		s.Cores = runtime.NumCPU()
 	}
 	if s.app.Cores <= 0 {
-		s.app.Cores = s.Cores
+		s.app.Cores = min(s.Cores, cmp.Or(a.MaxCores, s.Cores))
 	}
 	if s.Output == nil {
 		s.Output = os.Stderr
 	}
 	for name, addresses := range l.Resources {
 		s.free[name] = append([]string(nil), addresses...)
-	}
-	var err error
-	if s.program, err = s.path(); err != nil {
-		return nil, err
 	}
 	if reason := s.tooLarge(); reason != "" {
 		return nil, errors.New(reason)
@@ -81,14 +77,13 @@ func (l *Local) Register(_ context.Context, a Application) (Session, error) {
 // localSession is an application on child processes.
 type localSession struct {
 	Local
-	app     Application
-	id      string
-	secret  []byte
-	program string
-	ctx     context.Context
-	cancel  context.CancelFunc
-	waits   sync.WaitGroup
-	events  chan Event
+	app    Application
+	id     string
+	secret []byte
+	ctx    context.Context
+	cancel context.CancelFunc
+	waits  sync.WaitGroup
+	events chan Event
 
 	mu      sync.Mutex
 	queued  []Event
@@ -103,21 +98,6 @@ type localExecutor struct {
 	ExecutorAdded
 	process *os.Process
 	killed  bool
-}
-
-func (s *localSession) path() (string, error) {
-	if s.app.Executable != nil {
-		return s.app.Executable.Path, nil
-	}
-	path := s.Clusterd
-	if path == "" {
-		path = "clusterd"
-	}
-	path, err := exec.LookPath(path)
-	if err != nil {
-		return "", fmt.Errorf("find the program for executors on this machine: %w", err)
-	}
-	return filepath.Abs(path)
 }
 
 // tooLarge says why not even one executor fits on this machine.
@@ -167,7 +147,11 @@ func (s *localSession) startOne() error {
 	x := &localExecutor{ExecutorAdded: ExecutorAdded{
 		ID: s.last, Host: "localhost", Cores: s.app.Cores, MemoryMiB: s.app.MemoryMiB, Resources: map[string][]string{},
 	}}
-	command := exec.Command(s.program, programArguments(s.app.Executable)...)
+	command := exec.Command("/proc/self/exe")
+	command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // Ctrl-C is for the driver
+	if InTest() {
+		command.Args = append(command.Args, executor.TestArgument)
+	}
 	if s.Dir != "" {
 		command.Dir = filepath.Join(s.Dir, "executor-"+strconv.Itoa(x.ID))
 		if err := os.MkdirAll(command.Dir, 0o700); err != nil {
@@ -178,8 +162,8 @@ func (s *localSession) startOne() error {
 		x.Resources[name], s.free[name] = s.free[name][:n:n], s.free[name][n:]
 	}
 	identity := executor.Identity{
-		App: s.id, Executor: x.ID, Driver: s.app.Addresses, Certificate: s.app.Certificate, Secret: s.secret,
-		Host: x.Host, Cores: x.Cores, Resources: x.Resources, EndWithStdin: true,
+		Driver:   dial.Driver{App: s.id, Addresses: s.app.Addresses, Certificate: s.app.Certificate, Secret: s.secret},
+		Executor: x.ID, Host: x.Host, Cores: x.Cores, Resources: x.Resources, EndWithStdin: true,
 	}
 	command.Env = append(os.Environ(), identity.Env())
 	command.Stdout, command.Stderr = s.Output, s.Output
@@ -202,17 +186,8 @@ func (s *localSession) startOne() error {
 	return nil
 }
 
-// programArguments returns the arguments that make a program an executor. Others than clusterd and the
-// binaries of tests need none.
-func programArguments(program *Executable) []string {
-	switch {
-	case program == nil:
-		return []string{"executor"}
-	case flag.Lookup("test.run") != nil:
-		return []string{executor.TestArgument}
-	}
-	return nil
-}
+// InTest reports whether this process runs the tests of a Go package.
+func InTest() bool { return flag.Lookup("test.run") != nil }
 
 const (
 	// shortLife is how long an executor has to run so that it counts as started.

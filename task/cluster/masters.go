@@ -8,14 +8,18 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"os"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
+	"github.com/firesteel/firesteel/internal/delay"
+	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/credentials/insecure"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/connectivity"
 	"google.golang.org/grpc/status"
 )
 
@@ -25,11 +29,8 @@ type MastersConfig struct {
 	Addresses []string
 	// Open opens a connection to a master; nil: one without encryption and token.
 	Open func(address string) (*grpc.ClientConn, error)
-	// Host is the name or address by which workers reach this machine; empty: the address from which
-	// it reaches the masters.
-	Host string
-	// DriverSecret is that of LaunchDriver, with which a driver of cluster mode needs no token.
-	DriverSecret []byte
+	// Run is the credential of a driver in cluster mode, which needs no token; nil for other programs.
+	Run *clusterpb.RunCredential
 	// Timeout limits a registration; 0: 15 s.
 	Timeout time.Duration
 	// Log hears of connections that are lost; nil: [slog.Default].
@@ -51,16 +52,11 @@ var _ Source = (*Masters)(nil)
 // NewMasters returns the source of a cluster. It connects with the first registration.
 func NewMasters(c MastersConfig) *Masters {
 	if c.Open == nil {
-		c.Open = openPlain
+		c.Open = func(address string) (*grpc.ClientConn, error) { return rpc.NewConn(address) }
 	}
 	c.Timeout = cmp.Or(c.Timeout, 15*time.Second)
 	c.Log = cmp.Or(c.Log, slog.Default())
 	return &Masters{config: c, addresses: slices.Clone(c.Addresses), conns: map[string]*grpc.ClientConn{}}
-}
-
-func openPlain(address string) (*grpc.ClientConn, error) {
-	return grpc.NewClient("passthrough:///"+address, grpc.WithTransportCredentials(insecure.NewCredentials()),
-		grpc.WithNoProxy())
 }
 
 // Close ends all connections, and so the sessions that are still open.
@@ -75,8 +71,8 @@ func (m *Masters) Close() {
 
 var errClosed = errors.New("the connections to the masters are closed")
 
-// client returns a client of the master at an address.
-func (m *Masters) client(address string) (clusterpb.ApplicationsClient, error) {
+// conn returns the connection to the master at an address.
+func (m *Masters) conn(address string) (*grpc.ClientConn, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.conns == nil {
@@ -90,7 +86,7 @@ func (m *Masters) client(address string) (clusterpb.ApplicationsClient, error) {
 		}
 		m.conns[address] = c
 	}
-	return clusterpb.NewApplicationsClient(c), nil
+	return c, nil
 }
 
 // list returns the addresses of the masters in the order in which they are tried.
@@ -104,30 +100,78 @@ func (m *Masters) list() []string {
 func (m *Masters) learn(answered string, all *clusterpb.MasterList) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	next := []string{answered}
+	others := slices.DeleteFunc(m.addresses, func(a string) bool { return a == answered })
+	m.addresses = append([]string{answered}, others...)
 	for _, a := range all.GetMasters() {
-		next = append(next, a.GetRpc())
-	}
-	for _, address := range append(next, m.addresses...) {
-		if address != "" && !slices.Contains(next, address) {
-			next = append(next, address)
+		if a.GetRpc() != "" && !slices.Contains(m.addresses, a.GetRpc()) {
+			m.addresses = append(m.addresses, a.GetRpc())
 		}
 	}
-	m.addresses = slices.DeleteFunc(next, func(a string) bool { return a == "" })
 }
+
+// Learn adds the masters that one of them has named.
+func (m *Masters) Learn(all *clusterpb.MasterList) { m.learn(m.list()[0], all) }
+
+// ErrUnavailable means that no master has answered, or that none leads.
+var ErrUnavailable = errors.New("no master could answer")
+
+// Call calls f for one master after the other until one answers, or until patience has passed. The
+// request must be idempotent.
+func (m *Masters) Call(ctx context.Context, patience time.Duration, f func(*grpc.ClientConn) error) error {
+	for begin, failed := time.Now(), (problems{}); ; {
+		for _, address := range m.list() {
+			conn, err := m.conn(address)
+			if err != nil {
+				return err
+			}
+			if err = f(conn); !m.temporary(err) {
+				m.learn(address, nil)
+				return err
+			}
+			failed[address] = err
+		}
+		if !delay.For(ctx, 100*time.Millisecond) {
+			return ctx.Err()
+		}
+		if time.Since(begin) > patience {
+			return fmt.Errorf("%w within %s: %w", ErrUnavailable, patience, failed)
+		}
+	}
+}
+
+// temporary reports whether another master, or the same one later, may answer otherwise.
+func (m *Masters) temporary(err error) bool {
+	switch status.Code(err) {
+	case codes.Unavailable, codes.DeadlineExceeded, codes.Canceled, codes.Aborted, codes.Internal, codes.Unknown:
+		return !errors.Is(err, errClosed)
+	case codes.Unauthenticated:
+		return m.config.Run != nil // a master that is behind does not know the run yet
+	}
+	_, notLeader := rpc.NotLeader(err)
+	return notLeader
+}
+
+// unreachable reports whether connecting to each master has failed.
+func (m *Masters) unreachable() bool {
+	return !slices.ContainsFunc(m.list(), func(address string) bool {
+		conn, err := m.conn(address)
+		return err == nil && conn.GetState() != connectivity.TransientFailure
+	})
+}
+
+// hostVariable names this machine to workers, in place of the address from which it reaches the masters.
+const hostVariable = "FIRESTEEL_DRIVER_HOST"
 
 // Listen implements [Source].
 func (m *Masters) Listen(ctx context.Context) (net.Listener, []string, error) {
-	host := m.config.Host
-	if host == "" {
-		var err error
-		if host, err = m.ownHost(ctx); err != nil {
-			return nil, nil, err
-		}
+	own, err := m.ownHost(ctx)
+	if err != nil {
+		return nil, nil, err
 	}
+	host := cmp.Or(os.Getenv(hostVariable), own)
 	bind := ""
-	if ip := net.ParseIP(host); ip != nil && ip.IsLoopback() {
-		bind = host // the whole cluster is on this machine
+	if net.ParseIP(own).IsLoopback() && net.ParseIP(host).IsLoopback() {
+		bind = own // the whole cluster is on this machine
 	}
 	ln, err := new(net.ListenConfig).Listen(ctx, "tcp", net.JoinHostPort(bind, "0"))
 	if err != nil {
@@ -154,7 +198,7 @@ func (m *Masters) ownHost(ctx context.Context) (string, error) {
 		host, _, err := net.SplitHostPort(conn.LocalAddr().String())
 		return host, err
 	}
-	return "", fmt.Errorf("find the address of this machine: %w", errors.Join(errs...))
+	return "", fmt.Errorf("%w: %w", ErrUnavailable, errors.Join(errs...))
 }
 
 // Register implements [Source].
@@ -163,7 +207,7 @@ func (m *Masters) Register(ctx context.Context, a Application) (Session, error) 
 	if err != nil {
 		return nil, err
 	}
-	s := newMastersSession(m, r)
+	s := newMastersSession(m, r, a.Executable)
 	go s.run()
 	timeout := time.NewTimer(m.config.Timeout)
 	defer timeout.Stop()
@@ -171,15 +215,15 @@ func (m *Masters) Register(ctx context.Context, a Application) (Session, error) 
 	case <-s.registered:
 		return s, nil
 	case <-s.ended:
-		return nil, fmt.Errorf("register application %s: %w", a.Name, s.err)
+		return nil, s.err
 	case <-ctx.Done():
 		err = ctx.Err()
 	case <-timeout.C:
-		err = fmt.Errorf("no master has taken it within %s", m.config.Timeout)
+		err = fmt.Errorf("%w within %s", ErrUnavailable, m.config.Timeout)
 	}
 	s.cancel()
 	<-s.ended
-	return nil, errors.Join(fmt.Errorf("register application %s: %w", a.Name, err), s.problem)
+	return nil, fmt.Errorf("%w: %w", err, s.problem)
 }
 
 // registration returns the message for an application. Its session is new.
@@ -187,7 +231,7 @@ func (m *Masters) registration(a Application) (*clusterpb.RegisterApplication, e
 	r := &clusterpb.RegisterApplication{
 		Session: rand.Text(), Name: a.Name, User: a.User, MaxCores: int32(a.MaxCores), Cores: int32(a.Cores),
 		MemoryMb: int32(a.MemoryMiB), Resources: map[string]int32{}, Executors: int32(a.Executors),
-		DriverId: a.DriverID, DriverSecret: m.config.DriverSecret,
+		Run: m.config.Run,
 		Description: &clusterpb.NativeDescription{Name: a.Name, User: a.User, Driver: a.Addresses,
 			CertificateSha256: a.Certificate},
 	}
@@ -210,7 +254,7 @@ type problems map[string]error
 func (p problems) Error() string {
 	var texts []string
 	for address, err := range p {
-		texts = append(texts, address+": "+status.Convert(err).Message())
+		texts = append(texts, address+": "+err.Error())
 	}
 	slices.Sort(texts)
 	return strings.Join(texts, "; ")

@@ -13,11 +13,11 @@ import (
 
 	"github.com/firesteel/firesteel/internal/delay"
 	"github.com/firesteel/firesteel/internal/mailbox"
+	"github.com/firesteel/firesteel/internal/userlogin"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/task/tunnel"
+	"github.com/firesteel/firesteel/task/dial"
+	"github.com/firesteel/firesteel/task/taskpb"
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 )
 
 const (
@@ -25,7 +25,7 @@ const (
 	// tried. The registration is the same for all.
 	answerTimeout = 3 * time.Second
 	// closeTimeout is how long Close waits for a leader.
-	closeTimeout = 10 * time.Second
+	closeTimeout = 3 * time.Second
 	// tunnelTimeout limits the opening of a tunnel.
 	tunnelTimeout = 10 * time.Second
 )
@@ -41,6 +41,7 @@ type driveStream = grpc.BidiStreamingClient[clusterpb.DriverMessage, clusterpb.D
 // mastersSession is an application on a cluster. One goroutine, run, keeps a stream to a master open.
 type mastersSession struct {
 	masters *Masters
+	program *Executable
 	events  *mailbox.Box[Event]
 	taken   []Event // by Next, and not returned yet
 	tunnels chan net.Conn
@@ -58,15 +59,17 @@ type mastersSession struct {
 	id         string
 	secret     []byte
 	live       map[int32]bool // executors whose end was not reported; true if it was asked for
+	hasRun     bool           // it has had an executor
 	unregister *clusterpb.UnregisterApplication
 }
 
 var _ Session = (*mastersSession)(nil)
 
-func newMastersSession(m *Masters, r *clusterpb.RegisterApplication) *mastersSession {
+func newMastersSession(m *Masters, r *clusterpb.RegisterApplication, program *Executable) *mastersSession {
 	s := &mastersSession{
 		masters: m, events: mailbox.New[Event](), tunnels: make(chan net.Conn), register: r,
 		registered: make(chan struct{}), ended: make(chan struct{}), live: map[int32]bool{},
+		program: program, problem: problems{},
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	return s
@@ -113,8 +116,13 @@ func (s *mastersSession) SetExecutors(total int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.register.Executors = int32(total) // for the next connection
+	s.requestExecutors()
+}
+
+// requestExecutors says how many are wanted. The caller holds mu.
+func (s *mastersSession) requestExecutors() {
 	s.send(&clusterpb.DriverMessage{Message: &clusterpb.DriverMessage_RequestExecutors{
-		RequestExecutors: &clusterpb.RequestExecutors{Total: int32(total)}}})
+		RequestExecutors: &clusterpb.RequestExecutors{Total: s.register.GetExecutors()}}})
 }
 
 // Kill implements [Session].
@@ -163,7 +171,7 @@ func (s *mastersSession) Accept(ctx context.Context) (net.Conn, error) {
 // Close implements [Session].
 func (s *mastersSession) Close(failed bool, message string) error {
 	s.mu.Lock()
-	s.unregister = &clusterpb.UnregisterApplication{Failed: failed, Message: message}
+	s.unregister = &clusterpb.UnregisterApplication{Failed: failed, Message: taskpb.Text(message)}
 	s.sendUnregister()
 	s.mu.Unlock()
 	timeout := time.NewTimer(closeTimeout)
@@ -196,7 +204,7 @@ func (s *mastersSession) run() {
 			opened, err := s.drive(address)
 			if s.ctx.Err() != nil {
 				err = s.ctx.Err()
-			} else if !final(err) {
+			} else if s.masters.temporary(err) {
 				if opened {
 					s.masters.config.Log.Debug("connection to the leader lost, registering again", "master", address,
 						"error", err)
@@ -208,13 +216,17 @@ func (s *mastersSession) run() {
 			}
 			s.err = errEnded
 			if err != nil {
-				s.err = errors.New(status.Convert(err).Message())
+				s.err = err
 			}
 			s.events.Put(lost{s.err})
 			return
 		}
 		if len(failed) > 0 {
 			s.problem = failed
+		}
+		if s.ID() == "" && s.masters.unreachable() {
+			s.err = fmt.Errorf("%w: %w; check %s", ErrUnavailable, failed, userlogin.AddressVariable)
+			return
 		}
 		if !delay.For(s.ctx, pause) {
 			s.err = s.ctx.Err()
@@ -225,22 +237,14 @@ func (s *mastersSession) run() {
 
 var errEnded = errors.New("the application has ended")
 
-// final reports whether the end of a stream is the end of the application, or no master will take it.
-func final(err error) bool {
-	switch status.Code(err) {
-	case codes.OK, codes.InvalidArgument, codes.PermissionDenied, codes.Unauthenticated, codes.Unimplemented:
-		return true
-	}
-	return errors.Is(err, errClosed)
-}
-
 // drive registers with a master and takes its notices until the stream ends. err is nil if the
 // application has ended. opened reports whether the master had taken the registration.
 func (s *mastersSession) drive(address string) (opened bool, err error) {
-	master, err := s.masters.client(address)
+	conn, err := s.masters.conn(address)
 	if err != nil {
 		return false, err
 	}
+	master := clusterpb.NewApplicationsClient(conn)
 	ctx, cancel := context.WithCancel(s.ctx)
 	defer cancel()
 	late := time.AfterFunc(answerTimeout, cancel)
@@ -299,11 +303,13 @@ func (s *mastersSession) connected(stream driveStream, r *clusterpb.RegisteredAp
 				State: clusterpb.ExecutorState_EXECUTOR_STATE_LOST, Message: "it ended while no master led"})
 		}
 	}
-	s.kill()
-	s.sendUnregister()
 	if first {
 		close(s.registered)
+		return
 	}
+	s.requestExecutors()
+	s.kill()
+	s.sendUnregister()
 }
 
 func (s *mastersSession) disconnected() {
@@ -322,12 +328,24 @@ func (s *mastersSession) take(master clusterpb.ApplicationsClient, m *clusterpb.
 	case *clusterpb.DriverNotice_ExecutorUpdated:
 		s.updated(m.ExecutorUpdated)
 	case *clusterpb.DriverNotice_Waiting:
-		s.events.Put(Waiting{Reason: m.Waiting.GetReason()})
+		s.events.Put(s.waiting(m.Waiting))
 	case *clusterpb.DriverNotice_Removed:
-		s.events.Put(Removed{Message: m.Removed.GetMessage()})
+		s.events.Put(Removed{Message: m.Removed.GetMessage(), Disconnected: m.Removed.GetDriverGone()})
 	case *clusterpb.DriverNotice_Tunnel:
 		go s.acceptTunnel(master, m.Tunnel.GetTunnelId())
 	}
+}
+
+// waiting returns what it means that the application has no executor. One that no worker can run is
+// given up while its user still looks at it. The caller holds mu.
+func (s *mastersSession) waiting(w *clusterpb.WaitingForExecutors) Event {
+	switch {
+	case !w.GetNowhere() || s.hasRun || s.register.GetRun() != nil:
+		return Waiting{Reason: w.GetReason()}
+	case s.program != nil && len(w.GetPlatforms()) > 0 && !slices.Contains(w.GetPlatforms(), s.program.Platform):
+		return Removed{Message: s.program.adviseBuild(w.GetPlatforms()[0])}
+	}
+	return Removed{Message: w.GetReason()}
 }
 
 // added reports a new executor. The caller holds mu.
@@ -335,7 +353,7 @@ func (s *mastersSession) added(e *clusterpb.ExecutorAdded) {
 	if _, known := s.live[e.GetExecutorId()]; known {
 		return
 	}
-	s.live[e.GetExecutorId()] = false
+	s.live[e.GetExecutorId()], s.hasRun = false, true
 	added := ExecutorAdded{ID: int(e.GetExecutorId()), Worker: e.GetWorkerId(), Host: e.GetHost(),
 		Cores: int(e.GetCores()), MemoryMiB: int(e.GetMemoryMb()), Resources: map[string][]string{}}
 	for name, a := range e.GetResources() {
@@ -364,7 +382,7 @@ func (s *mastersSession) updated(e *clusterpb.ExecutorUpdated) {
 func (s *mastersSession) acceptTunnel(master clusterpb.ApplicationsClient, id string) {
 	ctx, cancel := context.WithTimeout(s.ctx, tunnelTimeout)
 	defer cancel()
-	conn, err := tunnel.Open(ctx, master, &clusterpb.TunnelData{TunnelId: id})
+	conn, err := dial.Tunnel(ctx, master, &clusterpb.TunnelData{AppId: s.ID(), Secret: s.Secret(), TunnelId: id})
 	if err != nil {
 		s.masters.config.Log.Debug("executor not connected", "error", err)
 		return

@@ -1,16 +1,19 @@
 package command
 
 import (
+	"cmp"
 	"context"
-	"encoding/json"
+	"errors"
 	"fmt"
 	"time"
 
+	"github.com/firesteel/firesteel/task"
 	"github.com/firesteel/firesteel/task/executor"
+	"github.com/firesteel/firesteel/task/internal/codec"
 )
 
-// Function is the name under which executors know the function that runs a [Command].
-const Function = "command"
+// Function runs a [Command]. An executor runs one at a time, so that all of its descendants belong to it.
+var Function = task.Func("command", function)
 
 // Names of the streams between a task and its driver.
 const (
@@ -18,47 +21,49 @@ const (
 	SharedFiles, OwnFiles = "shared", "own"
 	// Stdin is what the program reads.
 	Stdin = "stdin"
-	// Output is what it has printed, as frames (see [ReadFrames]); Results is an archive of files
+	// Output is what it has printed, as frames (see [FrameReader]); Results is an archive of files
 	// that it has made.
 	Output, Results = "output", "results"
 )
 
-// Command is a program to run, as JSON the input of the task.
+// Command is a program to run: the input of the task.
 type Command struct {
 	// Seq counts the inputs of a job, from 1.
-	Seq int `json:"seq"`
+	Seq int
 	// Args are the program and its arguments. No shell reads them.
-	Args []string `json:"args"`
+	Args []string
 	// Env has NAME=VALUE, in addition to the environment of the executor.
-	Env []string `json:"env,omitempty"`
+	Env []string
 	// Dir is where the program starts: a path on the worker, or below the task's own directory.
-	Dir string `json:"dir,omitempty"`
+	Dir string
 	// Shared, Own and Stdin report whether the driver offers these streams.
-	Shared bool `json:"shared,omitempty"`
-	Own    bool `json:"own,omitempty"`
-	Stdin  bool `json:"stdin,omitempty"`
+	Shared bool
+	Own    bool
+	Stdin  bool
 	// Collect has patterns of files in the task's directory that the driver gets, see [Glob].
-	Collect []string `json:"collect,omitempty"`
+	Collect []string
 	// Timeout ends the program; 0: it has all time.
-	Timeout time.Duration `json:"timeout,omitempty"`
+	Timeout time.Duration
+	// MaxProcesses ends a program that has more processes at a time; 0: no limit.
+	MaxProcesses int
 	// Live sends output as it comes, not in large pieces.
-	Live bool `json:"live,omitempty"`
+	Live bool
 }
 
-// Outcome is how a program has ended, as JSON the result of the task, or the data of its failure.
+// Outcome is how a program has ended: the result of the task, or the data of its failure.
 type Outcome struct {
 	// ExitCode is 128+n after signal n, and 126 or 127 if the program could not be started.
-	ExitCode int `json:"exitCode"`
+	ExitCode int
 	// Signal that has ended the program; 0: none.
-	Signal int `json:"signal,omitempty"`
+	Signal int
 	// TimedOut: it was ended after the timeout.
-	TimedOut bool `json:"timedOut,omitempty"`
+	TimedOut bool
 	// Problem says in one line what went wrong, unless it is the exit code alone.
-	Problem string `json:"problem,omitempty"`
+	Problem string
 	// Output has frames that were not sent before.
-	Output []byte `json:"output,omitempty"`
+	Output []byte
 	// Sent is the size of the files that the task got.
-	Sent int64 `json:"sent,omitempty"`
+	Sent int64
 }
 
 // Failed reports whether the task has failed.
@@ -74,23 +79,32 @@ func (o *Outcome) String() string {
 	return fmt.Sprintf("exit code %d", o.ExitCode)
 }
 
-func init() { executor.Register(Function, function) }
-
-func function(ctx context.Context, input []byte) ([]byte, error) {
-	var c Command
-	if err := json.Unmarshal(input, &c); err != nil || len(c.Args) == 0 {
-		return nil, &executor.Failure{Message: fmt.Sprintf("the task is no command: %v", err), Permanent: true}
+func function(ctx context.Context, c Command) (*Outcome, error) {
+	if len(c.Args) == 0 {
+		return nil, &executor.Failure{Message: "the command names no program", Permanent: true}
 	}
 	o := run(ctx, executor.Current(ctx), &c)
-	if ctx.Err() != nil { // it was killed, which is no result
+	switch {
+	case ctx.Err() != nil: // it was killed, which is no result
 		return nil, context.Cause(ctx)
+	case !o.Failed():
+		return o, nil
 	}
-	data, err := json.Marshal(o)
+	data, err := codec.Encode(o)
 	if err != nil {
 		return nil, fmt.Errorf("encode the outcome: %w", err)
 	}
-	if o.Failed() {
-		return nil, &executor.Failure{Message: o.String(), ExitCode: o.ExitCode, Data: data}
+	return nil, &executor.Failure{Message: o.String(), ExitCode: o.ExitCode, Data: data}
+}
+
+// OutcomeOf returns how the program of a task has ended, also if the task has failed.
+func OutcomeOf(r task.Result[*Outcome]) *Outcome {
+	failure, failed := errors.AsType[*task.Error](r.Err)
+	if !failed {
+		return cmp.Or(r.Value, &Outcome{})
 	}
-	return data, nil
+	if o, err := codec.Decode[Outcome](failure.Data); err == nil {
+		return &o
+	}
+	return &Outcome{ExitCode: exitFailed, Problem: failure.Message} // its executor has ended
 }

@@ -1,9 +1,7 @@
 package command
 
 import (
-	"bytes"
 	"os"
-	"os/exec"
 	"slices"
 	"strconv"
 	"strings"
@@ -23,12 +21,12 @@ var private = []string{"FIRESTEEL_EXECUTOR", "FIRESTEEL_TOKEN", "NOTIFY_SOCKET"}
 
 // environment returns that of a program: the executor's, what the attempt has, and what the user
 // wants.
-func environment(a *executor.Attempt, c *Command) []string {
+func environment(a *executor.Attempt, c *Command, dir string) []string {
 	env := slices.DeleteFunc(os.Environ(), func(variable string) bool {
 		name, _, _ := strings.Cut(variable, "=")
 		return slices.Contains(private, name)
 	})
-	env = append(env, seqVariable+"="+strconv.Itoa(c.Seq))
+	env = append(env, seqVariable+"="+strconv.Itoa(c.Seq), "PWD="+dir)
 	for kind, addresses := range a.Resources {
 		list := strings.Join(addresses, ",")
 		env = append(env, "FIRESTEEL_RESOURCE_"+strings.ToUpper(kind)+"="+list)
@@ -39,14 +37,6 @@ func environment(a *executor.Attempt, c *Command) []string {
 	env = append(env, c.Env...)
 	id := a.App + "/" + strconv.Itoa(a.Index) + "/" + strconv.Itoa(a.Number)
 	return append(env, attemptVariable+"="+id) // the last one counts
-}
-
-// startedFor reports whether a process has the environment of an attempt's program.
-func startedFor(pid int, cmd *exec.Cmd) bool {
-	env, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/environ") // it may have ended
-	return slices.ContainsFunc(bytes.Split(env, []byte{0}), func(variable []byte) bool {
-		return string(variable) == cmd.Env[len(cmd.Env)-1]
-	})
 }
 
 // variable returns the value of a variable; the last one counts.

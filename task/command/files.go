@@ -2,11 +2,12 @@ package command
 
 import (
 	"archive/tar"
-	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 
 	"github.com/firesteel/firesteel/task/executor"
@@ -60,11 +61,7 @@ func (s *sharedFiles) get(a *executor.Attempt) (dir string, size int64, err erro
 	if s.dir != "" {
 		return s.dir, 0, nil
 	}
-	base, err := os.Getwd()
-	if err != nil {
-		return "", 0, err
-	}
-	if dir, err = os.MkdirTemp(base, "shared-"); err != nil {
+	if dir, err = makeDirectory(a, "shared-"); err != nil {
 		return "", 0, err
 	}
 	if size, err = fetchArchive(a, SharedFiles, dir); err == nil {
@@ -117,32 +114,29 @@ func linkTree(from, to string) error {
 	})
 }
 
-// errNothing: a program that has succeeded has made none of the files that were asked for.
-var errNothing = errors.New("the program has made no file that matches --collect")
-
-// collect sends the files that match the patterns to the driver. If they are all wanted, a pattern
-// without a file is an error.
-func collect(a *executor.Attempt, patterns []string, dir string, all bool) error {
-	var names []string
+// collect sends the files that match the patterns to the driver.
+func collect(a *executor.Attempt, patterns []string, dir string) error {
 	seen := map[string]bool{}
 	for _, pattern := range patterns {
 		found, err := Glob(dir, pattern)
 		if err != nil {
 			return err
 		}
-		if len(found) == 0 && all {
-			return fmt.Errorf("%w %s", errNothing, pattern)
-		}
 		for _, name := range found {
 			if name = filepath.Clean(name); !filepath.IsLocal(name) {
 				return fmt.Errorf("--collect %s: give a path in the task's own directory", pattern)
 			}
-			if !seen[name] {
-				seen[name] = true
-				names = append(names, name)
-			}
+			seen[name] = true
 		}
 	}
+	names := slices.DeleteFunc(slices.Sorted(maps.Keys(seen)), func(name string) bool {
+		for name != "." {
+			if name = filepath.Dir(name); seen[name] {
+				return true // it is sent with its directory
+			}
+		}
+		return false
+	})
 	if len(names) == 0 {
 		return nil
 	}

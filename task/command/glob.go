@@ -32,6 +32,26 @@ func Glob(dir, pattern string) ([]string, error) {
 // IsPattern reports whether a text has characters that are special in patterns.
 func IsPattern(text string) bool { return strings.ContainsAny(text, "*?[") }
 
+// Covers reports whether a relative pattern matches a clean path, or a directory that it is in.
+func Covers(pattern, path string) bool {
+	if pattern = filepath.Clean(pattern); pattern == "." {
+		return true
+	}
+	element, rest, _ := strings.Cut(pattern, "/")
+	name, below, _ := strings.Cut(path, "/")
+	if element == "**" && rest != "" {
+		return Covers(rest, path) || matches("*", name) && Covers(pattern, below)
+	}
+	return matches(element, name) && Covers(rest, below)
+}
+
+// matches reports whether one element of a pattern matches a name.
+func matches(element, name string) bool {
+	matched, _ := filepath.Match(element, name) // a malformed pattern matches nothing
+	hidden := strings.HasPrefix(name, ".") && !strings.HasPrefix(element, ".")
+	return name != "" && (name == element || matched && !hidden)
+}
+
 type globber struct {
 	dir   string
 	found []string
@@ -62,9 +82,7 @@ func (g *globber) walk(at string, elements []string) {
 		}
 	default:
 		for _, e := range g.entries(at) {
-			matched, _ := filepath.Match(element, e.Name()) // the pattern was checked
-			hidden := strings.HasPrefix(e.Name(), ".") && !strings.HasPrefix(element, ".")
-			if path := join(at, e.Name()); matched && !hidden && (len(rest) == 0 || g.isDir(path)) {
+			if path := join(at, e.Name()); matches(element, e.Name()) && (len(rest) == 0 || g.isDir(path)) {
 				g.walk(path, rest)
 			}
 		}

@@ -12,6 +12,8 @@ import (
 const (
 	// outputLimit is how much output waits for the end of the program.
 	outputLimit = 64 << 10
+	// inlineLimit is how much of it may be part of the outcome, of which a driver holds thousands.
+	inlineLimit = 8 << 10
 	// liveDelay is how long live output waits for more.
 	liveDelay = 5 * time.Millisecond
 	// frameHeader is the size of what precedes each piece of output: the stream and the length.
@@ -101,7 +103,7 @@ func (o *output) finish() ([]byte, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.stopTimer()
-	if o.stream == nil {
+	if o.stream == nil && len(o.frames) <= inlineLimit {
 		return o.frames, o.err
 	}
 	o.send()

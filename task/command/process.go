@@ -19,38 +19,24 @@ const (
 	orphanLimit = 5 * time.Second
 )
 
-// processes are the programs that the tasks of this executor run. Whatever a program has started
-// ends with it: its process group, and, since orphans become children of this process, those that
-// have left it.
-type processes struct {
-	once   sync.Once
-	starts chan startRequest
-
-	mu      sync.Mutex
-	running map[int]bool // by pid
-}
-
 type startRequest struct {
 	cmd   *exec.Cmd
 	reply chan error
 }
 
-var programs = processes{starts: make(chan startRequest), running: map[int]bool{}}
-
-// loop starts programs from one thread that never ends: the kernel kills them when the thread that
-// forked them does.
-func (p *processes) loop() {
-	runtime.LockOSThread()
-	for s := range p.starts {
-		p.mu.Lock() // or else killOrphans could find the new process before it is known
-		err := s.cmd.Start()
-		if err == nil {
-			p.running[s.cmd.Process.Pid] = true
+// starter starts programs from one thread that never ends: the kernel kills them when the thread that
+// forked them does. Their orphans become children of this process, so that they can be found.
+var starter = sync.OnceValue(func() chan<- startRequest {
+	_ = unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) // known to every kernel since 3.4
+	requests := make(chan startRequest)
+	go func() {
+		runtime.LockOSThread()
+		for s := range requests {
+			s.reply <- s.cmd.Start()
 		}
-		p.mu.Unlock()
-		s.reply <- err
-	}
-}
+	}()
+	return requests
+})
 
 // program is a running process that leads a session of its own.
 type program struct {
@@ -61,14 +47,10 @@ type program struct {
 	ended bool // and reaped: the pid may be another one's
 }
 
-func (p *processes) start(cmd *exec.Cmd) (*program, error) {
-	p.once.Do(func() {
-		_ = unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) // known to every kernel since 3.4
-		go p.loop()
-	})
+func startProgram(cmd *exec.Cmd) (*program, error) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Pdeathsig: syscall.SIGKILL}
 	s := startRequest{cmd, make(chan error, 1)}
-	p.starts <- s
+	starter() <- s
 	if err := <-s.reply; err != nil {
 		return nil, err
 	}
@@ -91,22 +73,20 @@ func (p *program) terminate() {
 }
 
 // wait returns how the program has ended, after everything that it had started has ended too.
-func (p *processes) wait(of *program) syscall.WaitStatus {
+func (p *program) wait() syscall.WaitStatus {
 	for {
 		var info unix.Siginfo
-		if err := unix.Waitid(unix.P_PID, of.pid, &info, unix.WEXITED|unix.WNOWAIT, nil); err != unix.EINTR {
+		if err := unix.Waitid(unix.P_PID, p.pid, &info, unix.WEXITED|unix.WNOWAIT, nil); err != unix.EINTR {
 			break
 		}
 	}
-	of.signal(syscall.SIGKILL) // before the process is reaped, since its group has its number
-	of.mu.Lock()
-	state, err := of.cmd.Process.Wait() // cmd.Wait would close the pipes, which may be full
-	of.ended = true
-	of.mu.Unlock()
+	p.signal(syscall.SIGKILL) // before the process is reaped, since its group has its number
 	p.mu.Lock()
-	delete(p.running, of.pid)
+	state, err := p.cmd.Process.Wait() // cmd.Wait would close the pipes, which may be full
+	p.ended = true
 	p.mu.Unlock()
-	for begin := time.Now(); p.killOrphans(of) && time.Since(begin) < orphanLimit; {
+	for begin := time.Now(); !childless() && time.Since(begin) < orphanLimit; {
+		killOrphans()
 		time.Sleep(time.Millisecond) // for the kernel to end them
 	}
 	if err != nil { // somebody else has waited for it
@@ -115,28 +95,28 @@ func (p *processes) wait(of *program) syscall.WaitStatus {
 	return state.Sys().(syscall.WaitStatus)
 }
 
-// killOrphans kills what a program has left, and reports whether there was something.
-func (p *processes) killOrphans(of *program) bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if len(p.running) == 0 && childless() {
-		return false
+// killOrphans kills what a program has left, and reaps what has ended.
+func killOrphans() {
+	for _, s := range descendants() {
+		_ = syscall.Kill(-s.PID, syscall.SIGKILL) // if it leads a group, that cannot fork faster than it is killed
+		_ = syscall.Kill(s.PID, syscall.SIGKILL)  // a zombie ignores it
 	}
-	found, self := false, os.Getpid()
+	for pid := 1; pid > 0; {
+		pid, _ = syscall.Wait4(-1, nil, syscall.WNOHANG, nil)
+	}
+}
+
+// descendants returns all processes below this one.
+func descendants() []procstat.Stat {
+	children := map[int][]procstat.Stat{}
 	for _, s := range procstat.All() {
-		if s.Parent != self || p.running[s.PID] {
-			continue
-		}
-		// While other programs run, it may be theirs: only its session or its environment say whose
-		// it is.
-		if s.Alive() && len(p.running) > 0 && s.Session != of.pid && !startedFor(s.PID, of.cmd) {
-			continue
-		}
-		found = true
-		_ = syscall.Kill(s.PID, syscall.SIGKILL) // a zombie ignores it
-		_, _ = syscall.Wait4(s.PID, nil, syscall.WNOHANG, nil)
+		children[s.Parent] = append(children[s.Parent], s)
 	}
-	return found
+	all := children[os.Getpid()]
+	for i := 0; i < len(all); i++ {
+		all = append(all, children[all[i].PID]...)
+	}
+	return all
 }
 
 // childless reports whether this process has no children at all, which is much faster than to look

@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -20,21 +21,21 @@ import (
 // outputGrace bounds the wait for the end of the output when everything that could write has ended.
 const outputGrace = 2 * time.Second
 
+// turn is held by the command that runs.
+var turn sync.Mutex
+
 // run runs a command from the beginning to the end.
 func run(ctx context.Context, a *executor.Attempt, c *Command) *Outcome {
+	turn.Lock()
+	defer turn.Unlock()
 	o := &Outcome{}
-	dir, err := newDirectory(a)
+	dir, err := makeDirectory(a, "task-"+strconv.Itoa(a.Index)+"-")
 	if err != nil {
 		return o.problem(exitFailed, fmt.Errorf("make a directory for the task on %s: %w", a.Host, err))
 	}
 	defer os.RemoveAll(dir) // the worker removes what cannot be removed here
 	if o.Sent, err = fetch(a, c, dir); err != nil {
 		return o.problem(exitFailed, err)
-	}
-	for _, pattern := range c.Collect { // programs expect that they can write there
-		if parent := fixedPart(pattern); parent != "" {
-			_ = os.MkdirAll(filepath.Join(dir, parent), 0o777) // the program will say what is wrong
-		}
 	}
 	work := workingDirectory(dir, c.Dir)
 	if work != c.Dir {
@@ -44,8 +45,14 @@ func run(ctx context.Context, a *executor.Attempt, c *Command) *Outcome {
 	} else if info, err := os.Stat(work); err != nil || !info.IsDir() {
 		return o.problem(exitCannotRun, fmt.Errorf("--workdir %s is no directory on worker %s", c.Dir, a.Host))
 	}
+	for _, pattern := range c.Collect { // programs expect that they can write there
+		if parent := fixedPart(pattern); parent != "" {
+			_ = os.MkdirAll(filepath.Join(work, parent), 0o777) // the program will say what is wrong
+		}
+	}
 	out := newOutput(a, c.Live)
-	execute(ctx, a, c, o, work, out)
+	limits := newWatchdog(c, dir)
+	execute(ctx, a, c, o, work, out, limits)
 	if ctx.Err() != nil {
 		out.abort(context.Cause(ctx))
 		return o
@@ -53,8 +60,8 @@ func run(ctx context.Context, a *executor.Attempt, c *Command) *Outcome {
 	if o.Output, err = out.finish(); err != nil && o.Problem == "" {
 		o.problem(exitFailed, fmt.Errorf("send the output: %w", err))
 	}
-	if len(c.Collect) > 0 {
-		if err := collect(a, c.Collect, dir, !o.Failed()); err != nil && o.Problem == "" {
+	if len(c.Collect) > 0 && limits.problem == nil {
+		if err := collect(a, c.Collect, work); err != nil && o.Problem == "" {
 			o.problem(exitFailed, err)
 		}
 	}
@@ -70,14 +77,15 @@ func (o *Outcome) problem(code int, err error) *Outcome {
 	return o
 }
 
-// newDirectory makes the directory of an attempt below that of the executor.
-func newDirectory(a *executor.Attempt) (string, error) {
-	base, err := os.Getwd()
+// makeDirectory makes a new one in a scratch directory of the application, which the worker removes with
+// all that is left in it; without one, where the executor runs.
+func makeDirectory(a *executor.Attempt, prefix string) (string, error) {
+	scratch := strings.Split(os.Getenv("SPARK_EXECUTOR_DIRS"), ":")
+	base, err := filepath.Abs(scratch[a.Executor%len(scratch)])
 	if err != nil {
 		return "", err
 	}
-	dir := filepath.Join(base, "task-"+strconv.Itoa(a.Index)+"-"+strconv.Itoa(a.Number))
-	return dir, os.Mkdir(dir, 0o700)
+	return os.MkdirTemp(base, prefix)
 }
 
 // workingDirectory returns where a program starts. A relative path stays below the task's
@@ -98,7 +106,9 @@ func fixedPart(pattern string) string {
 }
 
 // execute runs the program until it and all that it has started have ended.
-func execute(ctx context.Context, a *executor.Attempt, c *Command, o *Outcome, dir string, out *output) {
+func execute(
+	ctx context.Context, a *executor.Attempt, c *Command, o *Outcome, dir string, out *output, limits *watchdog,
+) {
 	r, err := start(a, c, dir)
 	if err != nil {
 		o.problem(exitCodeOf(err), fmt.Errorf("%w (worker %s)", err, a.Host))
@@ -106,6 +116,7 @@ func execute(ctx context.Context, a *executor.Attempt, c *Command, o *Outcome, d
 	}
 	defer context.AfterFunc(ctx, r.terminate)()
 	out.onError(r.terminate)
+	stop := limits.watch(r.program)
 	late := make(chan struct{})
 	if c.Timeout > 0 {
 		defer time.AfterFunc(c.Timeout, func() { close(late); r.terminate() }).Stop()
@@ -117,20 +128,28 @@ func execute(ctx context.Context, a *executor.Attempt, c *Command, o *Outcome, d
 		in, err := a.Open(Stdin)
 		if err != nil {
 			r.terminate()
+			r.stdin.Close()
 			o.problem(exitFailed, fmt.Errorf("read the standard input: %w", err))
 		} else {
 			defer in.Close()
 			go r.feed(in)
 		}
 	}
-	status := programs.wait(r.program)
-	grace := time.AfterFunc(outputGrace, r.closeOutput)
+	status := r.wait()
+	stop()
+	r.stdout.expectEnd()
+	r.stderr.expectEnd()
 	copies.Wait()
-	grace.Stop()
 	r.closeOutput()
 	if o.ExitCode = status.ExitStatus(); status.Signaled() {
 		o.Signal = int(status.Signal())
 		o.ExitCode = 128 + o.Signal
+	}
+	if o.ExitCode != 0 && limits.problem == nil {
+		limits.problem = limits.checkDisk() // it may have been faster than the watchdog
+	}
+	if limits.problem != nil {
+		o.problem(exitFailed, fmt.Errorf("%w (worker %s)", limits.problem, a.Host))
 	}
 	select {
 	case <-late:
@@ -144,11 +163,11 @@ func execute(ctx context.Context, a *executor.Attempt, c *Command, o *Outcome, d
 type running struct {
 	*program
 	stdin          io.WriteCloser // nil without Command.Stdin
-	stdout, stderr io.ReadCloser
+	stdout, stderr *pipe
 }
 
 func start(a *executor.Attempt, c *Command, dir string) (*running, error) {
-	env := environment(a, c)
+	env := environment(a, c, dir)
 	path, err := find(c.Args[0], env, dir)
 	if err != nil {
 		return nil, err
@@ -165,10 +184,10 @@ func start(a *executor.Attempt, c *Command, dir string) (*running, error) {
 
 func startFile(path string, args, env []string, dir string, stdin bool) (_ *running, err error) {
 	r, cmd := &running{}, &exec.Cmd{Path: path, Args: args, Env: env, Dir: dir}
-	if r.stdout, err = cmd.StdoutPipe(); err != nil {
+	if r.stdout, err = asPipe(cmd.StdoutPipe()); err != nil {
 		return nil, err
 	}
-	if r.stderr, err = cmd.StderrPipe(); err != nil {
+	if r.stderr, err = asPipe(cmd.StderrPipe()); err != nil {
 		r.stdout.Close()
 		return nil, err
 	}
@@ -178,7 +197,7 @@ func startFile(path string, args, env []string, dir string, stdin bool) (_ *runn
 			return nil, err
 		}
 	}
-	r.program, err = programs.start(cmd) // closes the pipes if it fails
+	r.program, err = startProgram(cmd) // closes the pipes if it fails
 	return r, err
 }
 
@@ -191,4 +210,31 @@ func (r *running) feed(in io.Reader) {
 func (r *running) closeOutput() {
 	r.stdout.Close()
 	r.stderr.Close()
+}
+
+// pipe is the reading end of a program's output.
+type pipe struct {
+	*os.File
+	ending atomic.Bool
+}
+
+func asPipe(r io.ReadCloser, err error) (*pipe, error) {
+	if err != nil {
+		return nil, err
+	}
+	return &pipe{File: r.(*os.File)}, nil
+}
+
+// expectEnd bounds each wait for more output from now on. The time that the driver needs to take it
+// does not count.
+func (p *pipe) expectEnd() {
+	p.ending.Store(true)
+	_ = p.SetReadDeadline(time.Now().Add(outputGrace)) // pipes have deadlines
+}
+
+func (p *pipe) Read(b []byte) (int, error) {
+	if p.ending.Load() {
+		p.expectEnd()
+	}
+	return p.File.Read(b)
 }

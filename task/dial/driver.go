@@ -9,9 +9,14 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
+	"strings"
+	"sync/atomic"
 	"syscall"
 	"time"
 
+	"github.com/firesteel/firesteel/rpc"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
 	"google.golang.org/grpc/credentials/insecure"
@@ -28,11 +33,8 @@ type Driver struct {
 	Certificate []byte
 	// Secret proves that the caller belongs to the application.
 	Secret []byte
-	// Masters are gRPC addresses through which a driver is reached that cannot be dialed; empty: there
-	// is no such way. Authority has the certificates that theirs are issued by, as PEM; empty: they
-	// do not use TLS.
-	Masters   []string
-	Authority []byte
+	// Masters are the way to a driver that cannot be dialed.
+	Masters Masters
 }
 
 const (
@@ -40,83 +42,121 @@ const (
 	MaxMessage = 8 << 20
 	// timeout limits one attempt to connect.
 	timeout = 5 * time.Second
+	// headStart is how long one way to the driver may take before the next one is tried too.
+	headStart = 500 * time.Millisecond
 )
+
+// Conn is a connection to a driver.
+type Conn struct {
+	*grpc.ClientConn
+	driver  Driver
+	masters *rpc.Pool
+	direct  atomic.Pointer[string] // the address at which the driver was reached; nil if never
+}
+
+// Close ends the connection.
+func (c *Conn) Close() error {
+	defer c.masters.Close()
+	return c.ClientConn.Close()
+}
 
 // Connect returns a connection for the service taskpb.Driver. It is made when it is first used, and
 // again when it breaks.
-func (d Driver) Connect() (*grpc.ClientConn, error) {
+func (d Driver) Connect() (c *Conn, err error) {
+	c = &Conn{driver: d, masters: rpc.NewPoolTo(d.Masters.Dial())}
 	retry := backoff.Config{BaseDelay: 50 * time.Millisecond, Multiplier: 1.5, Jitter: 0.2, MaxDelay: time.Second}
-	return grpc.NewClient("passthrough:///driver",
-		grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) { return d.dial(ctx) }),
+	c.ClientConn, err = grpc.NewClient("passthrough:///driver",
+		grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) { return c.dial(ctx) }),
 		grpc.WithTransportCredentials(insecure.NewCredentials()), // dial encrypts
 		grpc.WithPerRPCCredentials(secret(d.Secret)),
 		grpc.WithConnectParams(grpc.ConnectParams{Backoff: retry, MinConnectTimeout: timeout}),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(MaxMessage)),
-		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 10 * time.Second, Timeout: 10 * time.Second}),
+		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 10 * time.Second, Timeout: 5 * time.Second}),
 	)
+	return c, err
 }
 
-// Gone reports whether the driver's process has ended, as far as that can be seen from here: its
-// machine refuses connections.
-func (d Driver) Gone(ctx context.Context) bool {
-	if len(d.Masters) > 0 {
-		return false // the master ends the executors
+// Gone reports whether the driver's process has ended, as far as that can be seen from here: the
+// address at which it was reached refuses connections.
+func (c *Conn) Gone(ctx context.Context) bool {
+	address := c.direct.Load()
+	if address == nil {
+		return false
 	}
-	for _, address := range d.Addresses {
-		conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
-		if err == nil {
-			conn.Close()
-		}
-		if !errors.Is(err, syscall.ECONNREFUSED) {
-			return false
-		}
+	conn, err := (&net.Dialer{Timeout: time.Second}).DialContext(ctx, "tcp", *address)
+	if err == nil {
+		conn.Close()
 	}
-	return true
+	return errors.Is(err, syscall.ECONNREFUSED)
 }
 
-// dial tries all addresses at the same time, and takes the first that shows the certificate: an
-// address may mean something else on this machine.
-func (d Driver) dial(ctx context.Context) (net.Conn, error) {
+// dial tries the driver's addresses, then each master, and takes the first connection that shows the
+// certificate: an address may mean something else on this machine.
+func (c *Conn) dial(ctx context.Context) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	type outcome struct {
-		conn net.Conn
-		err  error
-	}
-	outcomes := make(chan outcome, len(d.Addresses))
-	for _, address := range d.Addresses {
-		go func() {
-			conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
-			if err == nil {
-				conn, err = d.encrypt(ctx, conn)
-			}
-			outcomes <- outcome{conn, err}
-		}()
-	}
-	var problems []error
-	for n := range d.Addresses {
-		o := <-outcomes
-		if o.err != nil {
-			problems = append(problems, o.err)
-			continue
+	addresses := slices.Concat(c.driver.Addresses, c.driver.Masters.Addresses)
+	connected, failed := make(chan net.Conn), make(chan error, len(addresses))
+	try := func(open func(context.Context, string) (net.Conn, error), address string) {
+		conn, err := open(ctx, address)
+		if err != nil {
+			failed <- err
+			return
 		}
-		go func() { // those that are too late
-			for range len(d.Addresses) - n - 1 {
-				if late := <-outcomes; late.conn != nil {
-					late.conn.Close()
-				}
-			}
-		}()
-		return o.conn, nil
+		select {
+		case connected <- conn:
+		case <-ctx.Done():
+			conn.Close()
+			failed <- ctx.Err()
+		}
 	}
-	return nil, fmt.Errorf("connect to the driver of application %s: %w", d.App, errors.Join(problems...))
+	var problems []string
+	for next := 0; len(problems) < len(addresses); next++ {
+		if next < len(c.driver.Addresses) {
+			go try(c.dialDirectly, addresses[next])
+		} else if next < len(addresses) {
+			go try(c.dialThrough, addresses[next])
+		}
+		select {
+		case conn := <-connected:
+			return conn, nil
+		case err := <-failed:
+			problems = append(problems, err.Error())
+		case <-time.After(headStart):
+		}
+	}
+	return nil, fmt.Errorf("connect to the driver of application %s: %s", c.driver.App, strings.Join(problems, "; "))
+}
+
+func (c *Conn) dialDirectly(ctx context.Context, address string) (net.Conn, error) {
+	conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+	if err != nil {
+		return nil, err
+	}
+	if conn, err = c.driver.encrypt(ctx, conn); err == nil {
+		c.direct.Store(&address)
+	}
+	return conn, err
+}
+
+func (c *Conn) dialThrough(ctx context.Context, master string) (net.Conn, error) {
+	client, err := c.masters.Conn(master)
+	if err != nil {
+		return nil, err
+	}
+	conn, err := Tunnel(ctx, clusterpb.NewApplicationsClient(client),
+		&clusterpb.TunnelData{AppId: c.driver.App, Secret: c.driver.Secret})
+	if err != nil {
+		return nil, err
+	}
+	return c.driver.encrypt(ctx, conn)
 }
 
 // encrypt begins TLS and checks the driver's certificate.
 func (d Driver) encrypt(ctx context.Context, conn net.Conn) (net.Conn, error) {
 	encrypted := tls.Client(conn, &tls.Config{
 		MinVersion: tls.VersionTLS13, NextProtos: []string{"h2"},
-		InsecureSkipVerify: true, // nobody has signed the certificate, so it is compared
+		InsecureSkipVerify: true, // the certificate is self-signed, so it is compared
 		VerifyPeerCertificate: func(certificates [][]byte, _ [][]*x509.Certificate) error {
 			if len(certificates) > 0 {
 				sum := sha256.Sum256(certificates[0])

@@ -23,7 +23,7 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// newCertificate makes the certificate of one driver, which nobody signs: executors know its
+// newCertificate makes the certificate of one driver, which is self-signed: executors know its
 // SHA-256.
 func newCertificate() (c tls.Certificate, digest []byte, err error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/firesteel/firesteel/internal/limits"
 	"github.com/firesteel/firesteel/task/cluster"
 	"github.com/firesteel/firesteel/task/schedule"
 	"google.golang.org/grpc"
@@ -18,14 +19,14 @@ type Config struct {
 	// Application without addresses and certificate.
 	Application cluster.Application
 	Source      cluster.Source
-	// OnEvent hears of executors that come and go; nil: nobody does. It must return soon.
+	// OnEvent hears of executors that come and go; may be nil. It must return soon.
 	OnEvent func(cluster.Event)
 	// Log is for what is unusual; nil: nowhere.
 	Log *slog.Logger
-	// Schedule has the settings of the scheduler; zero: schedule.Defaults.
-	Schedule schedule.Settings
+	// IdleTimeout is described at task.Config.
+	IdleTimeout time.Duration
 	// Heartbeat is how often executors report. One that is silent for Timeout is lost. Zero: 1 s
-	// and 10 s.
+	// and 30 s.
 	Heartbeat, Timeout time.Duration
 }
 
@@ -46,7 +47,8 @@ type Driver struct {
 	executors map[int]*executor
 	gone      map[int]string // why executors were given up
 	failure   error          // of the application
-	attached  *sync.Cond     // a connection of an executor has begun or ended
+	requested int            // executors, see allocate
+	allocated time.Time      // when that has changed
 }
 
 // ErrClosed is the error of task sets after Close.
@@ -57,17 +59,14 @@ func Open(ctx context.Context, cfg Config) (*Driver, error) {
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
-	if cfg.Schedule == (schedule.Settings{}) {
-		cfg.Schedule = schedule.Defaults
-	}
 	if cfg.Heartbeat == 0 {
-		cfg.Heartbeat, cfg.Timeout = time.Second, 10*time.Second
+		cfg.Heartbeat, cfg.Timeout = time.Second, 30*time.Second
 	}
 	d := &Driver{
-		cfg: cfg, log: cfg.Log, registered: make(chan struct{}), scheduler: schedule.New(cfg.Schedule),
+		cfg: cfg, log: cfg.Log, registered: make(chan struct{}), scheduler: schedule.New(schedule.Defaults),
 		executors: map[int]*executor{}, gone: map[int]string{},
+		requested: cfg.Application.Executors, allocated: time.Now(),
 	}
-	d.attached = sync.NewCond(&d.mu)
 	certificate, digest, err := newCertificate()
 	if err != nil {
 		return nil, fmt.Errorf("make a certificate for the driver: %w", err)
@@ -78,6 +77,7 @@ func Open(ctx context.Context, cfg Config) (*Driver, error) {
 	}
 	d.ctx, d.cancel = context.WithCancel(context.Background())
 	d.server = newServer(d, certificate)
+	ln = limits.ListenAuthenticated(ln, limits.Connections(0.5, maxConnections), "driver", d.log)
 	d.background.Go(func() { d.serve(ln) })
 	app := cfg.Application
 	app.Addresses, app.Certificate = addresses, digest
@@ -90,18 +90,12 @@ func Open(ctx context.Context, cfg Config) (*Driver, error) {
 	close(d.registered)
 	d.background.Go(d.watchSession)
 	d.background.Go(d.watchExecutors)
-	d.background.Go(func() { d.serve(tunnels{d}) })
+	d.background.Go(func() { d.serve(&tunnels{Driver: d, address: addresses[0]}) })
 	return d, nil
 }
 
 // ID returns the id of the application.
 func (d *Driver) ID() string { return d.session.ID() }
-
-// SetExecutors changes how many executors are wanted in total; -1: no limit.
-func (d *Driver) SetExecutors(total int) { d.session.SetExecutors(total) }
-
-// closeTimeout is how long Close waits for executors that were told to end.
-const closeTimeout = 250 * time.Millisecond
 
 // Close ends the application and its executors. A failure other than nil is why it failed.
 func (d *Driver) Close(failure error) error {
@@ -109,33 +103,17 @@ func (d *Driver) Close(failure error) error {
 	if d.failure == nil {
 		d.fail(ErrClosed)
 	}
-	for _, x := range d.executors {
-		x.stop("the application has ended")
-	}
-	late := time.AfterFunc(closeTimeout, d.cancel)
-	for d.ctx.Err() == nil && d.connections() > 0 {
-		d.attached.Wait()
-	}
 	d.mu.Unlock()
-	late.Stop()
 	var message string
 	if failure != nil {
 		message = failure.Error()
 	}
+	// Executors stay connected until then: the masters would replace one that ends.
 	err := d.session.Close(failure != nil, message)
 	d.cancel()
 	d.server.Stop()
 	d.background.Wait()
 	return err
-}
-
-func (d *Driver) connections() (n int) {
-	for _, x := range d.executors {
-		if x.connection != nil {
-			n++
-		}
-	}
-	return n
 }
 
 // fail ends all task sets, now and later. The caller holds mu.
@@ -148,6 +126,16 @@ func (d *Driver) fail(err error) {
 	d.carryOut()
 }
 
+// ErrRemoved is the error of task sets whose application was killed, or cannot run.
+var ErrRemoved = errors.New("the application was ended")
+
+func removal(e cluster.Removed) error {
+	if e.Disconnected {
+		return fmt.Errorf("the masters have given the application up: %s", e.Message)
+	}
+	return fmt.Errorf("%w: %s", ErrRemoved, e.Message)
+}
+
 // watchSession follows what the source says of the executors.
 func (d *Driver) watchSession() {
 	for {
@@ -156,15 +144,17 @@ func (d *Driver) watchSession() {
 			return
 		}
 		if err != nil {
-			event = cluster.Removed{Message: err.Error()}
+			event = cluster.Removed{Message: err.Error(), Disconnected: true}
 		}
 		switch e := event.(type) {
 		case cluster.ExecutorEnded:
 			d.executorEnded(e)
+		case cluster.Waiting:
+			d.log.Warn("waiting for executors", "reason", e.Reason)
 		case cluster.Removed:
 			d.mu.Lock()
 			if d.failure == nil {
-				d.fail(fmt.Errorf("the application was ended: %s", e.Message))
+				d.fail(removal(e))
 			}
 			d.mu.Unlock()
 		}

@@ -12,7 +12,11 @@ import (
 func (d *Driver) carryOut() {
 	effects := d.scheduler.Take()
 	for _, n := range effects.Notes {
-		d.log.Log(d.ctx, n.Level, n.Message, "executor", n.Executor, "task", n.Task)
+		log := d.log.With("executor", n.Executor)
+		if n.Task != 0 {
+			log = log.With("task", n.Task)
+		}
+		log.Log(d.ctx, n.Level, n.Message)
 	}
 	for _, e := range effects.Ended {
 		setOf(e.Attempt).attemptEnded(e)
@@ -24,7 +28,8 @@ func (d *Driver) carryOut() {
 	}
 	for _, k := range effects.Kill {
 		if x := d.executors[k.Attempt.Executor]; x != nil {
-			x.commands.Append(&taskpb.Command{Kill: &taskpb.KillTask{TaskId: k.Attempt.ID, Reason: k.Reason}})
+			reason := taskpb.Text(k.Reason)
+			x.commands.Append(&taskpb.Command{Kill: &taskpb.KillTask{TaskId: k.Attempt.ID, Reason: reason}})
 		}
 	}
 	for _, set := range effects.SetsEnded {

@@ -1,6 +1,7 @@
 package driver
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,20 +23,20 @@ type executor struct {
 	commands *delivery.Log[*taskpb.Command]
 	received uint64 // updates
 	heard    time.Time
+	answered time.Time
 	// connection ends the present connection; nil: it is broken.
 	connection context.CancelCauseFunc
+	serving    context.Context // of the present or last connection
 	// ended is why its process has ended, while what it sent is still being read.
 	ended *cluster.ExecutorEnded
 }
 
 func commandSize(c *taskpb.Command) int { return 64 + len(c.Launch.GetInput()) }
 
-func (x *executor) stop(reason string) {
-	x.commands.Append(&taskpb.Command{Stop: &taskpb.StopExecutor{Reason: reason}})
-}
-
 // register takes a new executor, or another connection of a known one.
-func (d *Driver) register(m *taskpb.ExecutorMessage, connection context.CancelCauseFunc) (*executor, uint64, error) {
+func (d *Driver) register(
+	ctx context.Context, m *taskpb.ExecutorMessage, connection context.CancelCauseFunc,
+) (*executor, uint64, error) {
 	r := m.Register
 	if r == nil {
 		return nil, 0, status.Error(codes.InvalidArgument, "the first message of an executor is RegisterExecutor")
@@ -44,10 +45,7 @@ func (d *Driver) register(m *taskpb.ExecutorMessage, connection context.CancelCa
 	defer d.mu.Unlock()
 	id := int(r.ExecutorId)
 	x := d.executors[id]
-	if reason, gone := d.gone[id]; gone || x == nil && r.Again || d.failure != nil {
-		if d.failure != nil {
-			reason = d.failure.Error()
-		}
+	if reason, gone := d.gone[id]; gone || x == nil && r.Again {
 		return nil, 0, status.Errorf(codes.NotFound, "the driver has given this executor up: %s", reason)
 	}
 	if x == nil {
@@ -66,7 +64,7 @@ func (d *Driver) register(m *taskpb.ExecutorMessage, connection context.CancelCa
 	if x.connection != nil {
 		x.connection(errReplaced)
 	}
-	x.connection, x.heard = connection, time.Now()
+	x.serving, x.connection, x.heard = ctx, connection, time.Now()
 	x.commands.Resume(m.Received)
 	return x, x.received, nil
 }
@@ -74,16 +72,15 @@ func (d *Driver) register(m *taskpb.ExecutorMessage, connection context.CancelCa
 var errReplaced = errors.New("the executor has connected again")
 
 // disconnected ends one connection of an executor.
-func (d *Driver) disconnected(x *executor, replaced bool) {
+func (d *Driver) disconnected(connection context.Context, x *executor) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if !replaced {
+	if x.serving == connection {
 		x.connection = nil
 		if x.ended != nil {
 			d.lose(x, endReason(*x.ended), atFault(*x.ended))
 		}
 	}
-	d.attached.Broadcast()
 }
 
 // receive takes a message of an executor.
@@ -104,8 +101,9 @@ func (d *Driver) receive(x *executor, m *taskpb.ExecutorMessage) error {
 		d.progress(p)
 	}
 	d.carryOut()
-	if len(m.Updates) == 0 || !d.scheduler.Busy(x.id) {
-		x.commands.Nudge() // nothing else carries the acknowledgement soon
+	if x.heard.Sub(x.answered) >= d.cfg.Heartbeat/2 { // an executor gives a silent driver up
+		x.answered = x.heard
+		x.commands.Flush()
 	}
 	return nil
 }
@@ -129,7 +127,7 @@ func (d *Driver) lose(x *executor, reason string, fault bool) {
 	if d.executors[x.id] != x {
 		return
 	}
-	if d.failure == nil {
+	if d.failure == nil && d.scheduler.Busy(x.id) {
 		d.log.Warn("executor lost", "executor", x.id, "host", x.host, "reason", reason)
 	}
 	delete(d.executors, x.id)
@@ -150,7 +148,12 @@ func (d *Driver) executorEnded(e cluster.ExecutorEnded) {
 	switch {
 	case e.State == clusterpb.ExecutorState_EXECUTOR_STATE_DECOMMISSIONED:
 		d.scheduler.Decommission(e.ID) // its end follows
+		d.scheduler.Revive(time.Now())
+		d.carryOut()
 	case x == nil:
+		if e.State != clusterpb.ExecutorState_EXECUTOR_STATE_KILLED && d.gone[e.ID] == "" && d.failure == nil {
+			d.log.Warn("executor not started", "reason", cmp.Or(e.Message, endReason(e)))
+		}
 		d.gone[e.ID] = endReason(e)
 	case x.connection == nil:
 		d.lose(x, endReason(e), atFault(e))
@@ -172,7 +175,7 @@ func atFault(e cluster.ExecutorEnded) bool {
 
 func endReason(e cluster.ExecutorEnded) string {
 	text := fmt.Sprintf("executor %d has ended", e.ID)
-	if e.ExitCode != nil {
+	if e.ExitCode != nil && e.Message == "" {
 		text += fmt.Sprintf(" with exit code %d", *e.ExitCode)
 	}
 	if e.Message != "" {
@@ -203,6 +206,8 @@ func (d *Driver) watchExecutors() {
 			d.scheduler.Revive(now)
 			d.carryOut()
 		}
+		request := d.allocate(now)
 		d.mu.Unlock()
+		request()
 	}
 }

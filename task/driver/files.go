@@ -1,12 +1,12 @@
 package driver
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"os"
-	"sync"
 
 	"github.com/firesteel/firesteel/task/schedule"
 	"github.com/firesteel/firesteel/task/taskpb"
@@ -188,23 +188,11 @@ func (s *service) open(r *taskpb.DownloadRequest) (io.ReadCloser, error) {
 	input := a.Task.Input
 	s.mu.Unlock()
 	if r.GetInput() {
-		return newReader(input), nil
+		return io.NopCloser(bytes.NewReader(input)), nil
 	}
 	open := setOf(a).spec.Open
 	if open == nil {
 		return nil, fmt.Errorf("the driver offers no file %q: %w", r.GetName(), fs.ErrNotExist)
 	}
 	return open(a.Task.Index, a.Number, r.GetName())
-}
-
-// upload is a file that comes in pieces, through one connection after the other.
-type upload struct {
-	create   func() (io.WriteCloser, error)
-	complete flag
-
-	mu       sync.Mutex
-	owner    *int
-	file     io.WriteCloser
-	received int64
-	err      error
 }

@@ -5,9 +5,9 @@ import (
 	"crypto/tls"
 	"errors"
 	"net"
+	"sync"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/limits"
 	"github.com/firesteel/firesteel/task/dial"
 	"github.com/firesteel/firesteel/task/taskpb"
 	"google.golang.org/grpc"
@@ -42,25 +42,31 @@ func newServer(d *Driver, certificate tls.Certificate) *grpc.Server {
 const maxConnections = 20_000
 
 func (d *Driver) serve(ln net.Listener) {
-	ln = limits.ListenAuthenticated(ln, limits.Connections(0.5, maxConnections), "driver", d.log)
 	if err := d.server.Serve(ln); err != nil && !errors.Is(err, grpc.ErrServerStopped) && d.ctx.Err() == nil {
 		d.log.Error("port for executors failed", "error", err)
 	}
 }
 
 // tunnels is a listener for the connections that come through the source.
-type tunnels struct{ *Driver }
+type tunnels struct {
+	*Driver
+	address string // that executors have tried
+	used    sync.Once
+}
 
-func (t tunnels) Accept() (net.Conn, error) {
+func (t *tunnels) Accept() (net.Conn, error) {
 	conn, err := t.session.Accept(t.ctx)
 	if t.ctx.Err() != nil {
 		return nil, grpc.ErrServerStopped
 	}
+	t.used.Do(func() {
+		t.log.Warn("workers cannot reach this machine, connecting through a master", "address", t.address)
+	})
 	return conn, err
 }
 
-func (t tunnels) Close() error   { return nil }
-func (t tunnels) Addr() net.Addr { return &net.TCPAddr{} }
+func (t *tunnels) Close() error   { return nil }
+func (t *tunnels) Addr() net.Addr { return &net.TCPAddr{} }
 
 // Connect serves one connection of an executor.
 func (s *service) Connect(stream taskpb.Driver_ConnectServer) error {
@@ -70,11 +76,11 @@ func (s *service) Connect(stream taskpb.Driver_ConnectServer) error {
 	}
 	ctx, cancel := context.WithCancelCause(stream.Context())
 	defer cancel(nil)
-	x, received, err := s.register(first, cancel)
+	x, received, err := s.register(ctx, first, cancel)
 	if err != nil {
 		return err
 	}
-	defer func() { s.disconnected(x, errors.Is(context.Cause(ctx), errReplaced)) }()
+	defer s.disconnected(ctx, x)
 	err = stream.Send(&taskpb.SchedulerMessage{
 		Registered: &taskpb.RegisteredExecutor{
 			HeartbeatMs: s.cfg.Heartbeat.Milliseconds(), TimeoutMs: s.cfg.Timeout.Milliseconds(),

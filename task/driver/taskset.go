@@ -1,6 +1,9 @@
 package driver
 
 import (
+	"cmp"
+	"errors"
+	"fmt"
 	"io"
 	"sync"
 	"time"
@@ -73,11 +76,29 @@ func (d *Driver) Submit(spec Spec) (*TaskSet, error) {
 	if d.failure != nil {
 		return nil, d.failure
 	}
+	if err := d.checkFits(spec); err != nil {
+		return nil, err
+	}
 	s := &TaskSet{driver: d, spec: spec, ready: make(chan struct{}, 1)}
 	s.room = sync.NewCond(&d.mu)
 	s.set = d.scheduler.Submit(spec.SetOptions)
 	s.set.Data = s
 	return s, nil
+}
+
+// checkFits returns an error for tasks that would wait permanently.
+func (d *Driver) checkFits(spec Spec) error {
+	app := d.cfg.Application
+	if most := cmp.Or(app.Cores, app.MaxCores); most > 0 && spec.Cores > most {
+		return fmt.Errorf("a task needs %d cores, and an executor has %d: raise Config.Cores", spec.Cores, most)
+	}
+	for name, n := range spec.Resources {
+		if n < 0 || n > app.Resources[name] {
+			return fmt.Errorf("a task needs %d of %s, and an executor has %d: see Config.Resources", n, name,
+				app.Resources[name])
+		}
+	}
+	return nil
 }
 
 // Add adds a task. It waits while too many tasks wait, and returns false if the set has ended.
@@ -114,6 +135,16 @@ func (s *TaskSet) Cancel(reason error) {
 		s.failure = reason
 		s.driver.scheduler.Cancel(time.Now(), s.set, reason.Error())
 		s.driver.carryOut()
+	}
+}
+
+// Close ends the set, and closes the files of attempts whose ends were not read.
+func (s *TaskSet) Close() {
+	s.Cancel(errors.New("the results are not wanted any more"))
+	for {
+		if events, _ := s.Next(); len(events) == 0 {
+			return
+		}
 	}
 }
 

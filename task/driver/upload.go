@@ -1,9 +1,9 @@
 package driver
 
 import (
-	"bytes"
 	"errors"
 	"io"
+	"sync"
 	"sync/atomic"
 
 	"github.com/firesteel/firesteel/task/taskpb"
@@ -11,13 +11,16 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-type flag = atomic.Bool
+// upload is a file that comes in pieces, through one connection after the other.
+type upload struct {
+	create   func() (io.WriteCloser, error)
+	complete atomic.Bool
 
-func newReader(b []byte) io.ReadCloser {
-	return struct {
-		*bytes.Reader
-		io.Closer
-	}{bytes.NewReader(b), io.NopCloser(nil)}
+	mu       sync.Mutex
+	owner    *int
+	file     io.WriteCloser
+	received int64
+	err      error
 }
 
 // resume makes owner the one that writes, and returns what was received from others.

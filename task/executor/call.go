@@ -63,22 +63,17 @@ func (p *process) callFunction(ctx context.Context, t *task) (result []byte, fai
 			return nil, failureOf(fmt.Errorf("fetch the input from the driver: %w", err))
 		}
 	}
-	returned := false
 	defer func() {
-		if returned {
+		r := recover()
+		if r == nil {
 			return
 		}
-		r := recover()
 		failure = &taskpb.TaskFailure{Message: fmt.Sprintf("panic: %v", r), Stack: string(debug.Stack())}
 		if err, ok := r.(error); ok {
 			failure.Errors = errorValues(err)
 		}
-		if r == nil {
-			failure.Message = "the task's function called runtime.Goexit"
-		}
 	}()
 	result, err := f(ctx, input)
-	returned = true
 	if err == nil {
 		return result, nil
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"sync"
 	"time"
 
 	"github.com/firesteel/firesteel/task/internal/delivery"
@@ -16,9 +17,6 @@ import (
 // firstTimeout is how long an executor tries to reach its driver for the first time.
 const firstTimeout = 30 * time.Second
 
-// errStopped ends an executor whose driver has told it to end.
-var errStopped = errors.New("stopped by the driver")
-
 // serve keeps the process connected until it has to end, and returns why.
 func (p *process) serve(gone func(context.Context) bool) error {
 	silence := firstTimeout
@@ -28,11 +26,8 @@ func (p *process) serve(gone func(context.Context) bool) error {
 		if timeout > 0 {
 			silence = timeout
 		}
-		switch {
-		case context.Cause(p.ctx) != nil:
+		if p.ctx.Err() != nil {
 			return context.Cause(p.ctx)
-		case errors.Is(err, errStopped):
-			return err
 		}
 		switch status.Code(err) {
 		case codes.NotFound, codes.PermissionDenied, codes.InvalidArgument, codes.Unimplemented:
@@ -94,12 +89,12 @@ func (p *process) connection(heard *time.Time) (timeout time.Duration, err error
 	p.updates.Resume(m.Received)
 	watchdog := time.AfterFunc(timeout, func() { cancel(errors.New("the driver is silent")) })
 	defer watchdog.Stop()
-	go func() { cancel(p.send(ctx, stream, heartbeat)) }()
+	var sending sync.WaitGroup
+	sending.Go(func() { cancel(p.send(ctx, stream, heartbeat)) })
+	defer sending.Wait() // or it could take updates that are for the next connection
+	defer cancel(nil)
 	for {
-		if stop, err := p.receive(m); err != nil || stop != nil {
-			if stop != nil {
-				err = fmt.Errorf("%w: %s", errStopped, stop.Reason)
-			}
+		if err := p.receive(m); err != nil {
 			return timeout, err
 		}
 		if m, err = stream.Recv(); err != nil {
@@ -111,16 +106,14 @@ func (p *process) connection(heard *time.Time) (timeout time.Duration, err error
 }
 
 // receive takes a message of the driver.
-func (p *process) receive(m *taskpb.SchedulerMessage) (*taskpb.StopExecutor, error) {
+func (p *process) receive(m *taskpb.SchedulerMessage) error {
 	p.updates.Acknowledge(m.Received)
 	p.mu.Lock()
 	commands, received, err := delivery.Fresh(p.received, m.First, m.Commands)
 	p.received = received
 	p.mu.Unlock()
-	if err != nil || len(commands) == 0 {
-		return nil, err
-	}
-	return p.execute(commands), nil
+	p.execute(commands)
+	return err
 }
 
 // send sends updates as soon as there are any, and heartbeats.
@@ -134,7 +127,7 @@ func (p *process) send(ctx context.Context, stream taskpb.Driver_ConnectClient, 
 			return nil
 		case <-tick.C:
 			progress = p.takeProgress()
-			p.updates.Nudge()
+			p.updates.Flush()
 		case <-p.updates.Ready():
 		}
 		for {

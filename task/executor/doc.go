@@ -2,6 +2,6 @@
 // CoarseGrainedExecutorBackend.
 //
 // It is started with an [Identity] in its environment, dials the driver, and runs tasks until the
-// driver stops it. Which functions it can run is up to the program: package task has those of Go
+// application ends. Which functions it can run is up to the program: package task has those of Go
 // programs.
 package executor

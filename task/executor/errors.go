@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/firesteel/firesteel/task/internal/delivery"
 	"github.com/firesteel/firesteel/task/taskpb"
 )
 
@@ -41,7 +42,7 @@ func errorValues(err error) (values []*taskpb.ErrorValue) {
 	errorCodecs.RLock()
 	defer errorCodecs.RUnlock()
 	for name, c := range errorCodecs.byName {
-		if data, ok := c.Encode(err); ok {
+		if data, ok := c.Encode(err); ok && len(data) <= delivery.Large {
 			values = append(values, &taskpb.ErrorValue{Name: name, Data: data})
 		}
 	}

@@ -23,7 +23,7 @@ type taskLink struct {
 func (l *taskLink) progress(done float64, text string) {
 	l.process.mu.Lock()
 	defer l.process.mu.Unlock()
-	l.task.progress = &taskpb.TaskProgress{TaskId: l.task.TaskId, Done: done, Text: text}
+	l.task.progress = &taskpb.TaskProgress{TaskId: l.task.TaskId, Done: done, Text: taskpb.Text(text)}
 }
 
 func (l *taskLink) open(name string) (io.ReadCloser, error) {
@@ -82,12 +82,7 @@ func (p *process) download(ctx context.Context, r *taskpb.DownloadRequest) *down
 // next receives the next piece. After a break it goes on where it was.
 func (d *download) next() error {
 	for d.err == nil {
-		if d.stream == nil {
-			if d.stream, d.err = d.process.driver.Download(d.ctx, d.request); d.err != nil {
-				break
-			}
-		}
-		piece, err := d.stream.Recv()
+		piece, err := d.receive()
 		switch {
 		case err == nil:
 			d.rest = piece.Data
@@ -105,6 +100,15 @@ func (d *download) next() error {
 		}
 	}
 	return d.err
+}
+
+func (d *download) receive() (_ *taskpb.Piece, err error) {
+	if d.stream == nil {
+		if d.stream, err = d.process.driver.Download(d.ctx, d.request); err != nil {
+			return nil, err
+		}
+	}
+	return d.stream.Recv()
 }
 
 func (d *download) Read(b []byte) (int, error) {
@@ -167,7 +171,7 @@ func (u *upload) Close() error { return u.finish(&taskpb.UploadPiece{Last: true}
 
 // CloseWithError says that the file will not be whole.
 func (u *upload) CloseWithError(reason error) error {
-	return u.finish(&taskpb.UploadPiece{Aborted: reason.Error()})
+	return u.finish(&taskpb.UploadPiece{Aborted: taskpb.Text(reason.Error())})
 }
 
 func (u *upload) finish(last *taskpb.UploadPiece) error {

@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+
+	"github.com/firesteel/firesteel/task/dial"
 )
 
 // EnvVar is the environment variable with the [Identity] of an executor, as JSON. A process that
@@ -13,20 +15,8 @@ const EnvVar = "FIRESTEEL_EXECUTOR"
 // Identity is what an executor's process is told by whoever starts it. It contains a secret, so it
 // is never on a command line or in a log.
 type Identity struct {
-	App      string `json:"app"`
-	Executor int    `json:"executor"`
-	// Driver has the addresses of the driver, host:port, each to be tried.
-	Driver []string `json:"driver"`
-	// Certificate is the SHA-256 of the driver's certificate.
-	Certificate []byte `json:"certificate"`
-	// Secret proves that the executor belongs to the application.
-	Secret []byte `json:"secret"`
-	// Masters are the gRPC addresses through which it reaches a driver that it cannot dial; empty:
-	// there is no such way.
-	Masters []string `json:"masters,omitempty"`
-	// Authority has the certificates that the masters' are issued by, as PEM; empty: they do not
-	// use TLS.
-	Authority []byte `json:"authority,omitempty"`
+	dial.Driver
+	Executor int `json:"executor"`
 	// Host is the name of the machine as tasks name the hosts that they prefer.
 	Host  string `json:"host"`
 	Cores int    `json:"cores"`

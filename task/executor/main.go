@@ -1,13 +1,15 @@
 package executor
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
 	"log/slog"
 	"os"
+	"os/signal"
+	"syscall"
 
-	"github.com/firesteel/firesteel/task/dial"
 	"github.com/firesteel/firesteel/task/taskpb"
 )
 
@@ -28,27 +30,29 @@ func Main() {
 	os.Exit(0)
 }
 
-// Run runs an executor until its driver ends it, or until its driver or whoever has started it is
-// gone, which is an error.
+// errTerminated ends an executor after SIGTERM.
+var errTerminated = errors.New("the executor was told to end")
+
+// Run runs an executor until it gets SIGTERM, or until its driver or whoever has started it is gone,
+// which is an error.
 func Run(id Identity) error {
-	target := dial.Driver{
-		App: id.App, Addresses: id.Driver, Certificate: id.Certificate, Secret: id.Secret, Masters: id.Masters,
-		Authority: id.Authority,
-	}
-	conn, err := target.Connect()
+	conn, err := id.Connect()
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
 	p := newProcess(id, taskpb.NewDriverClient(conn), slog.New(slog.NewTextHandler(os.Stderr, nil)))
-	defer p.end(nil)
+	defer p.close()
+	terminated, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
+	defer stop()
+	context.AfterFunc(terminated, func() { p.end(errTerminated) })
 	if id.EndWithStdin {
 		go func() {
 			_, _ = io.Copy(io.Discard, os.Stdin) // its end is all that matters
 			p.end(errors.New("the process that has started the executor is gone"))
 		}()
 	}
-	if err := p.serve(target.Gone); !errors.Is(err, errStopped) {
+	if err := p.serve(conn.Gone); !errors.Is(err, errTerminated) {
 		return err
 	}
 	return nil

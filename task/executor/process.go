@@ -4,11 +4,13 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"runtime/debug"
 	"sync"
 	"time"
 
 	"github.com/firesteel/firesteel/task/internal/delivery"
 	"github.com/firesteel/firesteel/task/taskpb"
+	"google.golang.org/protobuf/proto"
 )
 
 // process runs the tasks that the driver sends.
@@ -19,6 +21,7 @@ type process struct {
 	updates *delivery.Log[*taskpb.StatusUpdate]
 	ctx     context.Context // of all tasks
 	end     context.CancelCauseFunc
+	running sync.WaitGroup // functions of tasks
 
 	mu         sync.Mutex
 	registered bool   // with the driver, at least once
@@ -50,31 +53,28 @@ func newProcess(id Identity, driver taskpb.DriverClient, log *slog.Logger) *proc
 	return p
 }
 
-func updateSize(u *taskpb.StatusUpdate) int { return 64 + len(u.Data) + len(u.Failure.GetData()) }
+func updateSize(u *taskpb.StatusUpdate) int { return 64 + len(u.Data) + proto.Size(u.Failure) }
 
 // killed is why the context of a killed task has ended.
 type killed struct{ reason string }
 
 func (k *killed) Error() string { return "the task was killed: " + k.reason }
 
-// report sends a status update.
+// report sends a status update. The caller holds mu.
 func (p *process) report(u *taskpb.StatusUpdate) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.reportLocked(u)
-}
-
-func (p *process) reportLocked(u *taskpb.StatusUpdate) {
 	if !p.registered {
 		p.log.Warn("status update dropped, the executor is not connected to its driver yet",
 			"task", u.TaskId, "state", u.State.String())
 		return
 	}
+	if f := u.Failure; f != nil {
+		f.Message, f.Stack = taskpb.Text(f.Message), taskpb.Text(f.Stack)
+	}
 	p.updates.Append(u)
 }
 
-// execute does what the driver has sent. It returns the reason if the executor has to end.
-func (p *process) execute(commands []*taskpb.Command) (stop *taskpb.StopExecutor) {
+// execute does what the driver has sent.
+func (p *process) execute(commands []*taskpb.Command) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, c := range commands {
@@ -83,12 +83,9 @@ func (p *process) execute(commands []*taskpb.Command) (stop *taskpb.StopExecutor
 			p.add(c.Launch)
 		case c.Kill != nil:
 			p.killTask(c.Kill)
-		case c.Stop != nil:
-			return c.Stop
 		}
 	}
 	p.startWaiting()
-	return nil
 }
 
 func (p *process) add(d *taskpb.TaskDescription) {
@@ -109,15 +106,15 @@ func (p *process) add(d *taskpb.TaskDescription) {
 
 // startWaiting starts tasks while there are free cores.
 func (p *process) startWaiting() {
-	for len(p.waiting) > 0 && p.waiting[0].Attempt.Cores <= p.free {
+	for p.ctx.Err() == nil && len(p.waiting) > 0 && p.waiting[0].Attempt.Cores <= p.free {
 		t := p.waiting[0]
 		p.waiting[0] = nil
 		p.waiting = p.waiting[1:]
 		p.free -= t.Attempt.Cores
 		t.started = true
 		t.ctx, t.kill = context.WithCancelCause(p.ctx)
-		p.reportLocked(&taskpb.StatusUpdate{TaskId: t.TaskId, State: taskpb.TaskState_TASK_STATE_RUNNING})
-		go p.run(t)
+		p.report(&taskpb.StatusUpdate{TaskId: t.TaskId, State: taskpb.TaskState_TASK_STATE_RUNNING})
+		p.running.Go(func() { p.run(t) })
 	}
 	if len(p.waiting) > 0 && !p.returning {
 		p.returning = true
@@ -149,7 +146,7 @@ func (p *process) returnTask(t *task, reason string) {
 		}
 	}
 	delete(p.tasks, t.TaskId)
-	p.reportLocked(&taskpb.StatusUpdate{
+	p.report(&taskpb.StatusUpdate{
 		TaskId: t.TaskId, State: taskpb.TaskState_TASK_STATE_KILLED, Failure: &taskpb.TaskFailure{Message: reason},
 	})
 }
@@ -169,17 +166,29 @@ func (p *process) killTask(k *taskpb.KillTask) {
 // run runs a task that has got its cores.
 func (p *process) run(t *task) {
 	started := time.Now()
-	u := p.call(t)
-	u.TaskId, u.DurationNs = t.TaskId, int64(time.Since(started))
+	var u *taskpb.StatusUpdate
+	defer func() { // also after runtime.Goexit
+		if u == nil {
+			u = &taskpb.StatusUpdate{State: taskpb.TaskState_TASK_STATE_FAILED, Failure: &taskpb.TaskFailure{
+				Message: "the task's function called runtime.Goexit", Stack: string(debug.Stack())}}
+		}
+		u.TaskId, u.DurationNs = t.TaskId, int64(time.Since(started))
+		p.finish(t, u)
+	}()
+	u = p.call(t)
+}
+
+// finish reports the end of a task and gives its cores to the next one.
+func (p *process) finish(t *task, u *taskpb.StatusUpdate) {
 	t.kill(nil)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.tasks[t.TaskId] != t {
-		return // ensureEnd has reported it
+	if p.tasks[t.TaskId] != t || p.ctx.Err() != nil {
+		return // ensureEnd has reported it, or it is lost with the executor
 	}
 	delete(p.tasks, t.TaskId)
 	p.free += t.Attempt.Cores
-	p.reportLocked(u)
+	p.report(u)
 	p.startWaiting()
 }
 
@@ -187,7 +196,7 @@ func (p *process) run(t *task) {
 const endGrace = 10 * time.Second
 
 // ensureEnd ends the executor if a task ignores the end of its context, since Go cannot end a
-// goroutine. The driver runs its other tasks elsewhere, and nobody is to blame for them.
+// goroutine. The driver runs its other tasks elsewhere, which does not count as their failure.
 func (p *process) ensureEnd(t *task, why string) {
 	time.AfterFunc(endGrace, func() {
 		p.mu.Lock()
@@ -198,15 +207,31 @@ func (p *process) ensureEnd(t *task, why string) {
 		delete(p.tasks, t.TaskId)
 		p.log.Error("task ignores the end of its context, so the executor ends",
 			"task", t.TaskId, "index", t.Attempt.Index, "reason", why)
-		p.reportLocked(&taskpb.StatusUpdate{
+		p.report(&taskpb.StatusUpdate{
 			TaskId: t.TaskId, State: taskpb.TaskState_TASK_STATE_FAILED, DurationNs: int64(time.Since(t.arrived)),
 			Failure: &taskpb.TaskFailure{Message: fmt.Sprintf("%s; the function ran on for %v although its context "+
 				"had ended, so the executor was ended", why, endGrace)},
 		})
 		for id := range p.tasks { // one is enough: the driver gives the whole executor up
-			p.reportLocked(&taskpb.StatusUpdate{TaskId: id, State: taskpb.TaskState_TASK_STATE_LOST})
+			p.report(&taskpb.StatusUpdate{TaskId: id, State: taskpb.TaskState_TASK_STATE_LOST})
 			break
 		}
 		time.AfterFunc(time.Second, func() { p.end(fmt.Errorf("task %d ignores the end of its context", t.TaskId)) })
 	})
+}
+
+// closeGrace is how long tasks may clean up when the executor ends.
+const closeGrace = 700 * time.Millisecond
+
+// close ends all tasks and waits a moment for them.
+func (p *process) close() {
+	p.mu.Lock() // no task starts after this
+	p.end(nil)
+	p.mu.Unlock()
+	ended := make(chan struct{})
+	go func() { p.running.Wait(); close(ended) }()
+	select {
+	case <-ended:
+	case <-time.After(closeGrace):
+	}
 }

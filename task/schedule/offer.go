@@ -48,7 +48,7 @@ func (s *Scheduler) offer(now time.Time, e *Executor) bool {
 			continue
 		}
 		if t := set.choose(s, now, e); t != nil {
-			s.launch(now, t, e)
+			s.launch(t, e)
 			return true
 		}
 	}
@@ -106,18 +106,26 @@ func (set *Set) choose(s *Scheduler, now time.Time, e *Executor) *Task {
 	return set.preferring.take()
 }
 
-// avoids reports whether a task that has failed on the executor waits for another one.
+// avoids reports whether a task waits for another executor, which is further from where it has failed.
 func (s *Scheduler) avoids(now time.Time, t *Task, e *Executor) bool {
-	if !slices.Contains(t.failedOn, e.ID) {
-		return false
-	}
-	others := s.usable(now)
-	for _, id := range t.failedOn {
-		if o := s.executors[id]; o != nil && !o.leaving && !o.isExcluded(now) {
-			others--
+	here := t.suspicion(e)
+	return here > 0 && slices.ContainsFunc(s.order, func(o *Executor) bool {
+		return !o.leaving && !o.isExcluded(now) && o.Cores >= t.Set.Cores && t.suspicion(o) < here
+	})
+}
+
+// suspicion returns 2 for an executor on which the task has failed, 1 for others on such a host, and 0
+// for the rest.
+func (t *Task) suspicion(e *Executor) (level int) {
+	for _, at := range t.failedOn {
+		if at.executor == e.ID {
+			return 2
+		}
+		if at.host == e.Host {
+			level = 1
 		}
 	}
-	return others > 0
+	return level
 }
 
 func (e *Executor) isExcluded(now time.Time) bool { return now.Before(e.excluded) }
@@ -133,12 +141,9 @@ func (s *Scheduler) usable(now time.Time) int {
 	return n
 }
 
-func (s *Scheduler) launch(now time.Time, t *Task, e *Executor) {
+func (s *Scheduler) launch(t *Task, e *Executor) {
 	s.lastID++
-	a := &Attempt{
-		ID: s.lastID, Task: t, Number: t.attempts, Executor: e.ID, Host: e.Host, Launched: now,
-		Last: t.failures+1 >= t.Set.Attempts,
-	}
+	a := &Attempt{ID: s.lastID, Task: t, Number: t.attempts, Executor: e.ID, Host: e.Host}
 	t.state = running
 	t.attempts++
 	t.Set.running++

@@ -1,7 +1,9 @@
 package schedule
 
 import (
+	"cmp"
 	"log/slog"
+	"maps"
 	"slices"
 	"time"
 
@@ -14,7 +16,7 @@ type Settings struct {
 	// Spark: spark.locality.wait.
 	LocalityWait time.Duration
 	// ExcludeAfter is how many tasks must have failed on an executor, and succeeded elsewhere,
-	// before it gets no more; it is excluded for ExcludeFor. Spark:
+	// before it gets no more; it is excluded for ExcludeFor at most. Spark:
 	// spark.excludeOnFailure.application.maxFailedTasksPerExecutor, spark.excludeOnFailure.timeout.
 	ExcludeAfter int
 	ExcludeFor   time.Duration
@@ -63,6 +65,8 @@ type Executor struct {
 	running   map[int64]*Attempt  // all that hold cores, also of sets that are gone
 	blamed    int                 // tasks that failed here and succeeded elsewhere
 	excluded  time.Time           // until when
+	exclusion time.Duration       // how long the last one was
+	idleSince time.Time           // valid while nothing runs
 	leaving   bool                // it gets no more tasks
 }
 
@@ -128,6 +132,7 @@ func (s *Scheduler) AddExecutor(now time.Time, id int, host string, cores int, r
 	}
 	e := &Executor{
 		ID: id, Host: host, Cores: cores, free: cores, resources: map[string][]string{}, running: map[int64]*Attempt{},
+		idleSince: now,
 	}
 	for name, addresses := range resources {
 		e.resources[name] = slices.Clone(addresses)
@@ -138,12 +143,23 @@ func (s *Scheduler) AddExecutor(now time.Time, id int, host string, cores int, r
 	s.fill(now, e)
 }
 
-// Executors returns how many there are, and their cores.
-func (s *Scheduler) Executors() (executors, cores int) {
-	for _, e := range s.order {
-		cores += e.Cores
+// Demand returns how many executors could be used if each ran one task, with those that get none.
+func (s *Scheduler) Demand(now time.Time) int {
+	tasks := 0
+	for _, set := range s.sets {
+		tasks += min(set.unfinished, cmp.Or(set.MaxParallel, set.unfinished))
 	}
-	return len(s.order), cores
+	return tasks + min(tasks, len(s.order)-s.usable(now))
+}
+
+// IdleSince returns the executors that have had no task since a time.
+func (s *Scheduler) IdleSince(t time.Time) (ids []int) {
+	for _, e := range s.order {
+		if len(e.running) == 0 && !e.idleSince.After(t) {
+			ids = append(ids, e.ID)
+		}
+	}
+	return ids
 }
 
 // Decommission gives an executor no more tasks.
@@ -178,14 +194,7 @@ func (s *Scheduler) forget(e *Executor) {
 	}
 }
 
-func sortedKeys(m map[int64]*Attempt) []int64 {
-	keys := make([]int64, 0, len(m))
-	for k := range m {
-		keys = append(keys, k)
-	}
-	slices.Sort(keys)
-	return keys
-}
+func sortedKeys(m map[int64]*Attempt) []int64 { return slices.Sorted(maps.Keys(m)) }
 
 // Wake returns when Revive has to be called although nothing happens; zero: never.
 func (s *Scheduler) Wake() time.Time { return s.wake }

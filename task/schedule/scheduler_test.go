@@ -322,7 +322,7 @@ func TestFailingExecutorIsExcluded(t *testing.T) {
 			s.StatusUpdate(now, a.Executor, u)
 		}
 	}
-	if !set.Over() || set.unfinished > 0 || failures > 5 {
+	if !set.Over() || set.unfinished > 0 || failures > 9 { // three before each of three exclusions
 		t.Errorf("over %v, %d tasks unfinished, %d failures", set.Over(), set.unfinished, failures)
 	}
 	submit(s, SetOptions{}, 2)

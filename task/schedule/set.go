@@ -56,8 +56,24 @@ type Task struct {
 
 	state    state
 	attempts int
-	failures int
-	failedOn []int // executors
+	failures int // attempts that count
+	losses   int // those of them whose executor ended
+	failedOn []place
+}
+
+// place is where an attempt ran.
+type place struct {
+	executor int
+	host     string
+}
+
+// defaultAttempts is Spark's spark.task.maxFailures.
+const defaultAttempts = 4
+
+// mayRetry reports whether a task has attempts left. A set with fewer attempts than the default still
+// gets these for executors that end: it cannot be known whether the task was the cause.
+func (t *Task) mayRetry() bool {
+	return t.failures-t.losses < t.Set.Attempts && t.failures < max(t.Set.Attempts, defaultAttempts)
 }
 
 // Attempt is one run of a task.
@@ -71,10 +87,6 @@ type Attempt struct {
 	Host     string
 	// Resources are the addresses that it alone may use.
 	Resources map[string][]string
-	// Launched is when it was assigned.
-	Launched time.Time
-	// Last: if it fails, so does the task.
-	Last bool
 	// Data is the driver's.
 	Data any
 
@@ -85,7 +97,7 @@ type Attempt struct {
 func (s *Scheduler) Submit(o SetOptions) *Set {
 	set := &Set{SetOptions: o, byHost: map[string]*queue{}}
 	if set.Attempts <= 0 {
-		set.Attempts = 4 // Spark: spark.task.maxFailures
+		set.Attempts = defaultAttempts
 	}
 	set.Cores = max(set.Cores, 1)
 	s.sets = append(s.sets, set)
@@ -158,7 +170,7 @@ func (s *Scheduler) endIfDone(set *Set) {
 
 // ahead returns how many tasks an executor may get before it has free cores.
 func (set *Set) ahead(s *Scheduler) int {
-	if set.pace == 0 || set.Resources != nil || set.MaxParallel > 0 {
+	if set.pace == 0 || len(set.Resources) > 0 || set.MaxParallel > 0 {
 		return 0
 	}
 	return int(min(s.settings.Ahead/set.pace, maxAhead))

@@ -33,7 +33,14 @@ func (s *Scheduler) StatusUpdate(now time.Time, executor int, u *taskpb.StatusUp
 			e.resources[name] = append(e.resources[name], addresses...)
 		}
 	}
+	if u.State != taskpb.TaskState_TASK_STATE_FINISHED {
+		s.Revive(now) // the task runs again, and may have to avoid this executor
+	}
 	s.fill(now, e)
+	if len(e.running) == 0 {
+		e.idleSince = now
+		s.Revive(now) // it may be excluded, while a task waits because of MaxParallel
+	}
 }
 
 func ended(state taskpb.TaskState) bool {
@@ -74,7 +81,7 @@ func (s *Scheduler) updateTask(now time.Time, executor int, u *taskpb.StatusUpda
 	}
 }
 
-// end takes an attempt out of the books, and decides whether its task runs again. Spark:
+// end forgets an attempt, and decides whether its task runs again. Spark:
 // TaskSetManager.handleSuccessfulTask and handleFailedTask.
 func (s *Scheduler) end(now time.Time, a *Attempt, end Ended, counts bool) {
 	t, set := a.Task, a.Task.Set
@@ -88,12 +95,15 @@ func (s *Scheduler) end(now time.Time, a *Attempt, end Ended, counts bool) {
 	permanent := end.Update != nil && end.Update.Failure.GetPermanent()
 	if counts {
 		t.failures++
-		if !slices.Contains(t.failedOn, a.Executor) {
-			t.failedOn = append(t.failedOn, a.Executor)
+		if end.State == taskpb.TaskState_TASK_STATE_LOST {
+			t.losses++
+		}
+		if at := (place{a.Executor, a.Host}); !slices.Contains(t.failedOn, at) {
+			t.failedOn = append(t.failedOn, at)
 		}
 	}
 	end.Failures = t.failures
-	if t.failures < set.Attempts && !permanent {
+	if t.mayRetry() && !permanent {
 		t.state = retrying
 		set.again = append(set.again, t)
 		s.effects.Ended = append(s.effects.Ended, end)
@@ -105,7 +115,7 @@ func (s *Scheduler) end(now time.Time, a *Attempt, end Ended, counts bool) {
 	}
 }
 
-// finish ends a task for good.
+// finish ends a task permanently.
 func (s *Scheduler) finish(t *Task, end Ended) {
 	t.state = over
 	t.Input = nil
@@ -115,16 +125,25 @@ func (s *Scheduler) finish(t *Task, end Ended) {
 	s.endIfDone(t.Set)
 }
 
-// blame excludes executors on which tasks failed that succeed on others.
+// blame excludes executors on which tasks failed that succeed on others, unless tasks succeed there
+// too.
 func (s *Scheduler) blame(now time.Time, t *Task, succeededOn int) {
-	for _, id := range t.failedOn {
-		e := s.executors[id]
-		if e == nil || id == succeededOn || e.isExcluded(now) {
+	if e := s.executors[succeededOn]; e != nil {
+		e.blamed, e.exclusion = 0, 0
+	}
+	for _, at := range t.failedOn {
+		e := s.executors[at.executor]
+		if e == nil || e.ID == succeededOn || e.isExcluded(now) {
 			continue
 		}
 		if e.blamed++; e.blamed >= s.settings.ExcludeAfter {
-			e.blamed, e.excluded = 0, now.Add(s.settings.ExcludeFor)
-			s.note(slog.LevelWarn, "executor excluded, tasks that failed on it succeeded on others", id, 0)
+			e.exclusion = min(max(10*e.exclusion, firstExclusion), s.settings.ExcludeFor)
+			e.excluded = now.Add(e.exclusion)
+			s.note(slog.LevelWarn, "executor excluded, tasks that failed on it succeeded on others", e.ID, 0)
 		}
 	}
 }
+
+// firstExclusion is short, since tasks that fail at random exclude sound executors too. Each further
+// one without a success between is ten times as long.
+const firstExclusion = 5 * time.Second

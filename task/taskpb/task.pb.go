@@ -671,7 +671,6 @@ type Command struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Launch        *TaskDescription       `protobuf:"bytes,1,opt,name=launch,proto3" json:"launch,omitempty"`
 	Kill          *KillTask              `protobuf:"bytes,2,opt,name=kill,proto3" json:"kill,omitempty"`
-	Stop          *StopExecutor          `protobuf:"bytes,3,opt,name=stop,proto3" json:"stop,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -716,13 +715,6 @@ func (x *Command) GetLaunch() *TaskDescription {
 func (x *Command) GetKill() *KillTask {
 	if x != nil {
 		return x.Kill
-	}
-	return nil
-}
-
-func (x *Command) GetStop() *StopExecutor {
-	if x != nil {
-		return x.Stop
 	}
 	return nil
 }
@@ -934,50 +926,6 @@ func (x *KillTask) GetReason() string {
 	return ""
 }
 
-type StopExecutor struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Reason        string                 `protobuf:"bytes,1,opt,name=reason,proto3" json:"reason,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *StopExecutor) Reset() {
-	*x = StopExecutor{}
-	mi := &file_task_taskpb_task_proto_msgTypes[12]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *StopExecutor) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*StopExecutor) ProtoMessage() {}
-
-func (x *StopExecutor) ProtoReflect() protoreflect.Message {
-	mi := &file_task_taskpb_task_proto_msgTypes[12]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use StopExecutor.ProtoReflect.Descriptor instead.
-func (*StopExecutor) Descriptor() ([]byte, []int) {
-	return file_task_taskpb_task_proto_rawDescGZIP(), []int{12}
-}
-
-func (x *StopExecutor) GetReason() string {
-	if x != nil {
-		return x.Reason
-	}
-	return ""
-}
-
 type DownloadRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Types that are valid to be assigned to What:
@@ -994,7 +942,7 @@ type DownloadRequest struct {
 
 func (x *DownloadRequest) Reset() {
 	*x = DownloadRequest{}
-	mi := &file_task_taskpb_task_proto_msgTypes[13]
+	mi := &file_task_taskpb_task_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1006,7 +954,7 @@ func (x *DownloadRequest) String() string {
 func (*DownloadRequest) ProtoMessage() {}
 
 func (x *DownloadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_task_taskpb_task_proto_msgTypes[13]
+	mi := &file_task_taskpb_task_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1019,7 +967,7 @@ func (x *DownloadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DownloadRequest.ProtoReflect.Descriptor instead.
 func (*DownloadRequest) Descriptor() ([]byte, []int) {
-	return file_task_taskpb_task_proto_rawDescGZIP(), []int{13}
+	return file_task_taskpb_task_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *DownloadRequest) GetWhat() isDownloadRequest_What {
@@ -1104,7 +1052,7 @@ type Piece struct {
 
 func (x *Piece) Reset() {
 	*x = Piece{}
-	mi := &file_task_taskpb_task_proto_msgTypes[14]
+	mi := &file_task_taskpb_task_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1116,7 +1064,7 @@ func (x *Piece) String() string {
 func (*Piece) ProtoMessage() {}
 
 func (x *Piece) ProtoReflect() protoreflect.Message {
-	mi := &file_task_taskpb_task_proto_msgTypes[14]
+	mi := &file_task_taskpb_task_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1129,7 +1077,7 @@ func (x *Piece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Piece.ProtoReflect.Descriptor instead.
 func (*Piece) Descriptor() ([]byte, []int) {
-	return file_task_taskpb_task_proto_rawDescGZIP(), []int{14}
+	return file_task_taskpb_task_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Piece) GetData() []byte {
@@ -1159,7 +1107,7 @@ type UploadPiece struct {
 
 func (x *UploadPiece) Reset() {
 	*x = UploadPiece{}
-	mi := &file_task_taskpb_task_proto_msgTypes[15]
+	mi := &file_task_taskpb_task_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1171,7 +1119,7 @@ func (x *UploadPiece) String() string {
 func (*UploadPiece) ProtoMessage() {}
 
 func (x *UploadPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_task_taskpb_task_proto_msgTypes[15]
+	mi := &file_task_taskpb_task_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1184,7 +1132,7 @@ func (x *UploadPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UploadPiece.ProtoReflect.Descriptor instead.
 func (*UploadPiece) Descriptor() ([]byte, []int) {
-	return file_task_taskpb_task_proto_rawDescGZIP(), []int{15}
+	return file_task_taskpb_task_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *UploadPiece) GetTaskId() int64 {
@@ -1268,7 +1216,7 @@ type UploadProgress struct {
 
 func (x *UploadProgress) Reset() {
 	*x = UploadProgress{}
-	mi := &file_task_taskpb_task_proto_msgTypes[16]
+	mi := &file_task_taskpb_task_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1280,7 +1228,7 @@ func (x *UploadProgress) String() string {
 func (*UploadProgress) ProtoMessage() {}
 
 func (x *UploadProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_task_taskpb_task_proto_msgTypes[16]
+	mi := &file_task_taskpb_task_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1293,7 +1241,7 @@ func (x *UploadProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UploadProgress.ProtoReflect.Descriptor instead.
 func (*UploadProgress) Descriptor() ([]byte, []int) {
-	return file_task_taskpb_task_proto_rawDescGZIP(), []int{16}
+	return file_task_taskpb_task_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *UploadProgress) GetReceived() int64 {
@@ -1365,11 +1313,10 @@ const file_task_taskpb_task_proto_rawDesc = "" +
 	"\x12RegisteredExecutor\x12!\n" +
 	"\fheartbeat_ms\x18\x01 \x01(\x03R\vheartbeatMs\x12\x1d\n" +
 	"\n" +
-	"timeout_ms\x18\x02 \x01(\x03R\ttimeoutMs\"\xab\x01\n" +
+	"timeout_ms\x18\x02 \x01(\x03R\ttimeoutMs\"v\n" +
 	"\aCommand\x12:\n" +
 	"\x06launch\x18\x01 \x01(\v2\".firesteel.task.v1.TaskDescriptionR\x06launch\x12/\n" +
-	"\x04kill\x18\x02 \x01(\v2\x1b.firesteel.task.v1.KillTaskR\x04kill\x123\n" +
-	"\x04stop\x18\x03 \x01(\v2\x1f.firesteel.task.v1.StopExecutorR\x04stop\"\x8a\x03\n" +
+	"\x04kill\x18\x02 \x01(\v2\x1b.firesteel.task.v1.KillTaskR\x04kill\"\x8a\x03\n" +
 	"\x0fTaskDescription\x12\x17\n" +
 	"\atask_id\x18\x01 \x01(\x03R\x06taskId\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x03R\x05index\x12\x18\n" +
@@ -1388,9 +1335,7 @@ const file_task_taskpb_task_proto_rawDesc = "" +
 	"\taddresses\x18\x01 \x03(\tR\taddresses\";\n" +
 	"\bKillTask\x12\x17\n" +
 	"\atask_id\x18\x01 \x01(\x03R\x06taskId\x12\x16\n" +
-	"\x06reason\x18\x02 \x01(\tR\x06reason\"&\n" +
-	"\fStopExecutor\x12\x16\n" +
-	"\x06reason\x18\x01 \x01(\tR\x06reason\"\x9a\x01\n" +
+	"\x06reason\x18\x02 \x01(\tR\x06reason\"\x9a\x01\n" +
 	"\x0fDownloadRequest\x12 \n" +
 	"\n" +
 	"executable\x18\x01 \x01(\bH\x00R\n" +
@@ -1438,7 +1383,7 @@ func file_task_taskpb_task_proto_rawDescGZIP() []byte {
 }
 
 var file_task_taskpb_task_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_task_taskpb_task_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
+var file_task_taskpb_task_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
 var file_task_taskpb_task_proto_goTypes = []any{
 	(TaskState)(0),             // 0: firesteel.task.v1.TaskState
 	(*ExecutorMessage)(nil),    // 1: firesteel.task.v1.ExecutorMessage
@@ -1453,19 +1398,18 @@ var file_task_taskpb_task_proto_goTypes = []any{
 	(*TaskDescription)(nil),    // 10: firesteel.task.v1.TaskDescription
 	(*Addresses)(nil),          // 11: firesteel.task.v1.Addresses
 	(*KillTask)(nil),           // 12: firesteel.task.v1.KillTask
-	(*StopExecutor)(nil),       // 13: firesteel.task.v1.StopExecutor
-	(*DownloadRequest)(nil),    // 14: firesteel.task.v1.DownloadRequest
-	(*Piece)(nil),              // 15: firesteel.task.v1.Piece
-	(*UploadPiece)(nil),        // 16: firesteel.task.v1.UploadPiece
-	(*UploadProgress)(nil),     // 17: firesteel.task.v1.UploadProgress
-	nil,                        // 18: firesteel.task.v1.RegisterExecutor.ResourcesEntry
-	nil,                        // 19: firesteel.task.v1.TaskDescription.ResourcesEntry
+	(*DownloadRequest)(nil),    // 13: firesteel.task.v1.DownloadRequest
+	(*Piece)(nil),              // 14: firesteel.task.v1.Piece
+	(*UploadPiece)(nil),        // 15: firesteel.task.v1.UploadPiece
+	(*UploadProgress)(nil),     // 16: firesteel.task.v1.UploadProgress
+	nil,                        // 17: firesteel.task.v1.RegisterExecutor.ResourcesEntry
+	nil,                        // 18: firesteel.task.v1.TaskDescription.ResourcesEntry
 }
 var file_task_taskpb_task_proto_depIdxs = []int32{
 	2,  // 0: firesteel.task.v1.ExecutorMessage.register:type_name -> firesteel.task.v1.RegisterExecutor
 	3,  // 1: firesteel.task.v1.ExecutorMessage.updates:type_name -> firesteel.task.v1.StatusUpdate
 	6,  // 2: firesteel.task.v1.ExecutorMessage.progress:type_name -> firesteel.task.v1.TaskProgress
-	18, // 3: firesteel.task.v1.RegisterExecutor.resources:type_name -> firesteel.task.v1.RegisterExecutor.ResourcesEntry
+	17, // 3: firesteel.task.v1.RegisterExecutor.resources:type_name -> firesteel.task.v1.RegisterExecutor.ResourcesEntry
 	0,  // 4: firesteel.task.v1.StatusUpdate.state:type_name -> firesteel.task.v1.TaskState
 	4,  // 5: firesteel.task.v1.StatusUpdate.failure:type_name -> firesteel.task.v1.TaskFailure
 	5,  // 6: firesteel.task.v1.TaskFailure.errors:type_name -> firesteel.task.v1.ErrorValue
@@ -1473,21 +1417,20 @@ var file_task_taskpb_task_proto_depIdxs = []int32{
 	9,  // 8: firesteel.task.v1.SchedulerMessage.commands:type_name -> firesteel.task.v1.Command
 	10, // 9: firesteel.task.v1.Command.launch:type_name -> firesteel.task.v1.TaskDescription
 	12, // 10: firesteel.task.v1.Command.kill:type_name -> firesteel.task.v1.KillTask
-	13, // 11: firesteel.task.v1.Command.stop:type_name -> firesteel.task.v1.StopExecutor
-	19, // 12: firesteel.task.v1.TaskDescription.resources:type_name -> firesteel.task.v1.TaskDescription.ResourcesEntry
-	11, // 13: firesteel.task.v1.RegisterExecutor.ResourcesEntry.value:type_name -> firesteel.task.v1.Addresses
-	11, // 14: firesteel.task.v1.TaskDescription.ResourcesEntry.value:type_name -> firesteel.task.v1.Addresses
-	1,  // 15: firesteel.task.v1.Driver.Connect:input_type -> firesteel.task.v1.ExecutorMessage
-	14, // 16: firesteel.task.v1.Driver.Download:input_type -> firesteel.task.v1.DownloadRequest
-	16, // 17: firesteel.task.v1.Driver.Upload:input_type -> firesteel.task.v1.UploadPiece
-	7,  // 18: firesteel.task.v1.Driver.Connect:output_type -> firesteel.task.v1.SchedulerMessage
-	15, // 19: firesteel.task.v1.Driver.Download:output_type -> firesteel.task.v1.Piece
-	17, // 20: firesteel.task.v1.Driver.Upload:output_type -> firesteel.task.v1.UploadProgress
-	18, // [18:21] is the sub-list for method output_type
-	15, // [15:18] is the sub-list for method input_type
-	15, // [15:15] is the sub-list for extension type_name
-	15, // [15:15] is the sub-list for extension extendee
-	0,  // [0:15] is the sub-list for field type_name
+	18, // 11: firesteel.task.v1.TaskDescription.resources:type_name -> firesteel.task.v1.TaskDescription.ResourcesEntry
+	11, // 12: firesteel.task.v1.RegisterExecutor.ResourcesEntry.value:type_name -> firesteel.task.v1.Addresses
+	11, // 13: firesteel.task.v1.TaskDescription.ResourcesEntry.value:type_name -> firesteel.task.v1.Addresses
+	1,  // 14: firesteel.task.v1.Driver.Connect:input_type -> firesteel.task.v1.ExecutorMessage
+	13, // 15: firesteel.task.v1.Driver.Download:input_type -> firesteel.task.v1.DownloadRequest
+	15, // 16: firesteel.task.v1.Driver.Upload:input_type -> firesteel.task.v1.UploadPiece
+	7,  // 17: firesteel.task.v1.Driver.Connect:output_type -> firesteel.task.v1.SchedulerMessage
+	14, // 18: firesteel.task.v1.Driver.Download:output_type -> firesteel.task.v1.Piece
+	16, // 19: firesteel.task.v1.Driver.Upload:output_type -> firesteel.task.v1.UploadProgress
+	17, // [17:20] is the sub-list for method output_type
+	14, // [14:17] is the sub-list for method input_type
+	14, // [14:14] is the sub-list for extension type_name
+	14, // [14:14] is the sub-list for extension extendee
+	0,  // [0:14] is the sub-list for field type_name
 }
 
 func init() { file_task_taskpb_task_proto_init() }
@@ -1495,12 +1438,12 @@ func file_task_taskpb_task_proto_init() {
 	if File_task_taskpb_task_proto != nil {
 		return
 	}
-	file_task_taskpb_task_proto_msgTypes[13].OneofWrappers = []any{
+	file_task_taskpb_task_proto_msgTypes[12].OneofWrappers = []any{
 		(*DownloadRequest_Executable)(nil),
 		(*DownloadRequest_Input)(nil),
 		(*DownloadRequest_Name)(nil),
 	}
-	file_task_taskpb_task_proto_msgTypes[15].OneofWrappers = []any{
+	file_task_taskpb_task_proto_msgTypes[14].OneofWrappers = []any{
 		(*UploadPiece_Result)(nil),
 		(*UploadPiece_Name)(nil),
 	}
@@ -1510,7 +1453,7 @@ func file_task_taskpb_task_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_task_taskpb_task_proto_rawDesc), len(file_task_taskpb_task_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   19,
+			NumMessages:   18,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

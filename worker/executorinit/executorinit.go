@@ -1,5 +1,5 @@
 // Package executorinit lets every program that contains a worker be the executor of native
-// applications, as package worker/guard does for the reaper.
+// applications and the driver of detached jobs, as package worker/guard does for the reaper.
 //
 // A process that was started as an executor becomes one while packages are being initialised: what only
 // a worker or master needs is not set up then, so the executor takes its first task sooner. The tasks are
@@ -8,7 +8,11 @@ package executorinit
 
 import (
 	_ "github.com/firesteel/firesteel/task/command" // the function of the tasks
+	"github.com/firesteel/firesteel/task/command/detached"
 	"github.com/firesteel/firesteel/task/executor"
 )
 
-func init() { executor.Main() }
+func init() {
+	executor.Main()
+	detached.Main()
+}

@@ -8,6 +8,7 @@ import (
 	"github.com/firesteel/firesteel/internal/convert"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/spark/messages"
+	"github.com/firesteel/firesteel/task/command/detached"
 	"github.com/firesteel/firesteel/worker/workdir"
 )
 
@@ -30,6 +31,9 @@ type DriverSpec struct {
 	ModuleOptions []string
 	// Owner is the user who has submitted it; "" if all programs have one secret.
 	Owner string
+	// Job is set for the driver of a detached job, in place of a command and a Spark home. It is called
+	// at each start of the process, since the masters may have changed.
+	Job func() detached.Identity
 }
 
 // MainClass returns the user's main class: the third argument of Spark's DriverWrapper.
@@ -47,6 +51,7 @@ func (s DriverSpec) validate() error {
 		return fmt.Errorf("driver id %q cannot name a directory", s.RunID)
 	case s.MemoryMiB < 1:
 		return fmt.Errorf("driver %s asks for %d MiB, at least 1 is needed", s.RunID, s.MemoryMiB)
+	case s.Job != nil:
 	case s.Command.MainClass == "":
 		return fmt.Errorf("driver %s has no main class to run", s.RunID)
 	case s.SparkHome == "":

@@ -63,6 +63,9 @@ func (r *driverRun) run() DriverReport {
 		return DriverReport{State: fsm.DriverKilled, Message: cause.Error()}
 	}
 	message := fmt.Sprintf("exit code %d", code)
+	if r.jobFailed(code) {
+		message = "the job has failed: see clusterctl run logs " + r.spec.ID
+	}
 	if r.memoryProblem != "" {
 		message += ": " + r.memoryProblem
 	}
@@ -95,6 +98,9 @@ func (r *driverRun) prepare(context.Context, DriverSpec) (runOnce func() (code i
 	if err != nil {
 		dir = filepath.Join(r.cfg.WorkDir, r.spec.RunID)
 		return nil, fmt.Errorf("Failed to create directory %s: %w", dir, err) //nolint:staticcheck // Spark's text
+	}
+	if r.spec.Job != nil {
+		return func() (int, error) { return r.runProcess(r.jobCommand(dir, runAs), dir, runAs) }, runAs.Give(dir)
 	}
 	secret, err := r.cfg.Auth.SecretOf(r.ctx, r.spec.Owner, "", nil)
 	if err != nil {
@@ -149,6 +155,9 @@ func (r *driverRun) supervise(runOnce func() (code int, err error)) (code int, e
 		started := time.Now()
 		if code, err = runOnce(); err != nil || code == 0 || !r.spec.Supervise || r.ctx.Err() != nil {
 			return code, err
+		}
+		if r.jobFailed(code) {
+			return code, nil
 		}
 		if time.Since(started) > goodRun {
 			wait = firstBackOff

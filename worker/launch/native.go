@@ -12,9 +12,10 @@ import (
 	"github.com/firesteel/firesteel/internal/processtag"
 	"github.com/firesteel/firesteel/security/token"
 	"github.com/firesteel/firesteel/spark/auth"
-	"github.com/firesteel/firesteel/task/dial"
+	"github.com/firesteel/firesteel/task/command/detached"
 	"github.com/firesteel/firesteel/task/executor"
 	"github.com/firesteel/firesteel/task/taskpb"
+	"github.com/firesteel/firesteel/worker/account"
 	_ "github.com/firesteel/firesteel/worker/executorinit" // what nativeCommand starts
 	"github.com/firesteel/firesteel/worker/programs"
 )
@@ -31,7 +32,8 @@ type Native struct {
 // release is called.
 func (n *Native) command(ctx context.Context, store *programs.Store, cfg CommandConfig) (
 	line CommandLine, release func(), err error) {
-	line = CommandLine{Path: "/proc/self/exe", Args: []string{"clusterd", "executor"}, Env: n.environment(cfg)}
+	line = CommandLine{Path: "/proc/self/exe", Args: []string{"clusterd", "executor"},
+		Env: nativeEnvironment(cfg, n.Identity.Env())}
 	if n.Program == nil {
 		return line, func() {}, nil
 	}
@@ -40,9 +42,18 @@ func (n *Native) command(ctx context.Context, store *programs.Store, cfg Command
 	return line, release, err
 }
 
-// environment returns the worker's environment without its secrets, with the account's variables and
-// those of the executor. Temporary files belong into the application's scratch directory.
-func (n *Native) environment(cfg CommandConfig) []string {
+// jobCommand returns the command line and environment of a job's driver, which starts in dir.
+func (r *driverRun) jobCommand(dir string, runAs *account.Account) CommandLine {
+	env := nativeEnvironment(r.cfg.commandConfig("", "", runAs), r.spec.Job().Env())
+	return CommandLine{Path: "/proc/self/exe", Args: []string{"clusterd", "driver"}, Env: append(env, "TMPDIR="+dir)}
+}
+
+// jobFailed reports whether an exit code is that of a job that has ended and must not be started again.
+func (r *driverRun) jobFailed(code int) bool { return r.spec.Job != nil && code == detached.ExitFailed }
+
+// nativeEnvironment returns the worker's environment without its secrets, with the account's variables
+// and the one with the identity of the process.
+func nativeEnvironment(cfg CommandConfig, identity string) []string {
 	env := maps.Clone(cfg.Env)
 	if env == nil {
 		env = config.Env{}
@@ -51,22 +62,18 @@ func (n *Native) environment(cfg CommandConfig) []string {
 	for _, name := range []string{processtag.Variable, token.Variable, auth.SecretVariable} {
 		delete(env, name)
 	}
+	maps.DeleteFunc(env, func(name, _ string) bool { return strings.HasPrefix(name, "_SPARK_SSL_") })
 	if len(cfg.LocalDirs) > 0 {
-		env["TMPDIR"] = cfg.LocalDirs[0]
 		env["SPARK_EXECUTOR_DIRS"] = strings.Join(cfg.LocalDirs, ":") // as Spark's executors have it
 	}
-	list := append(env.List(), n.Identity.Env())
+	list := append(env.List(), identity)
 	slices.Sort(list)
 	return list
 }
 
 // fetchProgram copies the program from the driver.
 func (n *Native) fetchProgram(ctx context.Context, w io.Writer) error {
-	id := n.Identity
-	conn, err := dial.Driver{
-		App: id.App, Addresses: id.Driver, Certificate: id.Certificate, Secret: id.Secret, Masters: id.Masters,
-		Authority: id.Authority,
-	}.Connect()
+	conn, err := n.Identity.Connect()
 	if err != nil {
 		return err
 	}

@@ -3,8 +3,6 @@ package launch
 import (
 	"bytes"
 	"context"
-	"encoding/json"
-	"errors"
 	"net"
 	"path/filepath"
 	"runtime"
@@ -15,6 +13,7 @@ import (
 	"github.com/firesteel/firesteel/task"
 	"github.com/firesteel/firesteel/task/cluster"
 	"github.com/firesteel/firesteel/task/command"
+	"github.com/firesteel/firesteel/task/dial"
 	"github.com/firesteel/firesteel/task/executor"
 	"github.com/firesteel/firesteel/worker/internal/workertest"
 	"github.com/firesteel/firesteel/worker/programs"
@@ -36,8 +35,9 @@ func (s *nativeSource) Register(_ context.Context, a cluster.Application) (clust
 func (s *nativeSource) launch(t *testing.T, id int) {
 	t.Helper()
 	native := &Native{Identity: executor.Identity{
-		App: "app-1", Executor: id, Driver: s.app.Addresses, Certificate: s.app.Certificate, Secret: s.Secret(),
-		Host: "w1", Cores: 1,
+		Driver: dial.Driver{App: "app-1", Addresses: s.app.Addresses, Certificate: s.app.Certificate,
+			Secret: s.Secret()},
+		Executor: id, Host: "w1", Cores: 1,
 	}}
 	if e := s.app.Executable; e != nil {
 		digest, size, err := e.Digest()
@@ -85,14 +85,10 @@ func openNative(t *testing.T, program *cluster.Executable) (*task.Cluster, *nati
 // sh runs a script as a task, and returns what it prints.
 func sh(t *testing.T, c *task.Cluster, script string) string {
 	t.Helper()
-	input, err := json.Marshal(command.Command{Args: []string{"sh", "-c", script}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	input := []command.Command{{Args: []string{"sh", "-c", script}}}
 	var out bytes.Buffer
-	for result, err := range task.Map(t.Context(), c, task.Named[[]byte, []byte](command.Function), [][]byte{input}) {
-		var o command.Outcome
-		if err = errors.Join(err, json.Unmarshal(result, &o)); err != nil {
+	for o, err := range task.Map(t.Context(), c, command.Function, input) {
+		if err != nil {
 			t.Fatal(err)
 		}
 		new(command.FrameReader).Read(o.Output, func(_ bool, data []byte) { out.Write(data) })
@@ -106,17 +102,16 @@ func TestNativeExecutor(t *testing.T) {
 	s.cfg.Env["_SPARK_AUTH_SECRET"], s.cfg.Env["FIRESTEEL_TOKEN"] = "abc", "abc"
 	s.launch(t, 0)
 	s.expect(t, fsm.ExecutorRunning)
-	out := sh(t, c, "pwd; echo $TMPDIR; env")
+	out := sh(t, c, "pwd; env")
 	dir := filepath.Join(s.work, "app-1", "0")
-	if !strings.HasPrefix(out, dir+"/") || !strings.Contains(out, "\n"+s.local+"/spark-") ||
-		strings.Contains(out, "abc") {
+	if !strings.HasPrefix(out, s.local+"/spark-") || strings.Contains(out, "=abc\n") {
 		t.Errorf("the task sees %q", out)
 	}
 	if err := c.Close(nil); err != nil {
 		t.Error(err)
 	}
-	if end := s.expect(t, fsm.ExecutorExited); *end.ExitCode != 0 {
-		t.Errorf("the driver has stopped it: %+v", end)
+	if end := s.expect(t, fsm.ExecutorExited); *end.ExitCode != 1 {
+		t.Errorf("its driver is gone: %+v", end)
 	}
 	s.wait()
 	if log := workertest.ReadFile(t, filepath.Join(dir, "stderr")); !strings.HasPrefix(log,
@@ -128,7 +123,11 @@ func TestNativeExecutor(t *testing.T) {
 // A driver sends its program once, and executors of it run like others.
 func TestProgramOfDriver(t *testing.T) {
 	t.Parallel()
-	c, s := openNative(t, cluster.ThisProgram())
+	program, err := cluster.ThisProgram()
+	if err != nil {
+		t.Fatal(err)
+	}
+	c, s := openNative(t, program)
 	for id := range 2 {
 		s.launch(t, id)
 	}

@@ -23,8 +23,6 @@ const maxInput = 128<<10 - 1
 type Inputs struct {
 	// Total is their number, -1 if it is not known before the last one.
 	Total int
-	// Files reports whether they are the names of files on this machine.
-	Files bool
 
 	parts []part
 }
@@ -74,7 +72,6 @@ func OpenInputs(words []string, stdin io.Reader) (*Inputs, error) {
 		case command.IsPattern(word) && missing != nil:
 			err = in.pattern(word)
 		default:
-			in.Files = in.Files || missing == nil
 			in.add(1, func(yield func(string) bool) error { return once(yield(word)) })
 		}
 		if err != nil {
@@ -108,7 +105,6 @@ func (in *Inputs) pattern(word string) error {
 	if len(found) == 0 {
 		return fmt.Errorf("no file matches %s", word)
 	}
-	in.Files = true
 	in.add(len(found), func(yield func(string) bool) error {
 		for _, name := range found {
 			if !yield(name) {
@@ -145,7 +141,7 @@ func (in *Inputs) span(word string) error {
 		distance = uint64(first) - uint64(last)
 	}
 	n := distance/uint64(step) + 1
-	if n > math.MaxInt32 {
+	if n == 0 || n > math.MaxInt32 {
 		return fmt.Errorf("%s: these are more than 2147483647 inputs", word)
 	}
 	in.add(int(n), func(yield func(string) bool) error {

@@ -6,7 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math/bits"
+	"io/fs"
+	"math"
 	"os"
 	"strconv"
 	"strings"
@@ -47,43 +48,41 @@ const (
 	ResumeFailed
 )
 
-// seqSet is a set of the numbers of tasks. A million of them take 125 kB.
-type seqSet struct {
+// SeqSet is a set of the numbers of tasks. A million of them take 125 kB.
+type SeqSet struct {
 	words []uint64
 	size  int
 }
 
-func (s *seqSet) add(seq int) {
+// Add adds a number of 0 or more.
+func (s *SeqSet) Add(seq int) {
 	for seq/64 >= len(s.words) {
 		s.words = append(s.words, make([]uint64, max(1, len(s.words)))...)
 	}
+	if !s.Has(seq) {
+		s.size++
+	}
 	s.words[seq/64] |= 1 << (seq % 64)
-	s.size = 0
 }
 
-func (s *seqSet) has(seq int) bool {
+// Has reports whether a number is in the set, which may be nil.
+func (s *SeqSet) Has(seq int) bool {
 	return s != nil && seq/64 < len(s.words) && s.words[seq/64]&(1<<(seq%64)) != 0
 }
 
-func (s *seqSet) len() int {
-	if s == nil {
-		return 0
-	}
-	if s.size == 0 {
-		for _, w := range s.words {
-			s.size += bits.OnesCount64(w)
-		}
-	}
-	return s.size
-}
+// Len returns how many numbers the set has.
+func (s *SeqSet) Len() int { return s.size }
 
 // readLog adds the tasks that a log has to a set, and returns the length of its whole lines: a disk
 // may have been full.
-func readLog(r io.Reader, mode Resume, done *seqSet) (size int64, err error) {
+func readLog(r io.Reader, mode Resume, done *SeqSet) (size int64, err error) {
 	b := bufio.NewReader(r)
 	for n := 1; ; n++ {
 		line, err := b.ReadBytes('\n')
 		if errors.Is(err, io.EOF) {
+			if n == 1 && !strings.HasPrefix(logHeading, string(line)) {
+				return 0, fmt.Errorf("line 1 is none of a job log: %.80q", line)
+			}
 			return size, nil
 		}
 		if err != nil {
@@ -95,11 +94,11 @@ func readLog(r io.Reader, mode Resume, done *seqSet) (size int64, err error) {
 		}
 		fields := bytes.SplitN(line, []byte("\t"), 9)
 		seq, err := strconv.Atoi(string(fields[0]))
-		if err != nil || seq <= 0 || seq > 1<<40 || len(fields) < 9 {
+		if err != nil || seq <= 0 || seq > math.MaxInt32 || len(fields) < 9 {
 			return size, fmt.Errorf("line %d is none of a job log: %.80q", n, line)
 		}
 		if mode == ResumeEnded || string(fields[6]) == "0" && string(fields[7]) == "0" {
-			done.add(seq)
+			done.Add(seq)
 		}
 	}
 }
@@ -107,14 +106,13 @@ func readLog(r io.Reader, mode Resume, done *seqSet) (size int64, err error) {
 // FileLog is a job log in a file.
 type FileLog struct {
 	file *os.File
-	done *seqSet
 }
 
 // OpenLog opens a job log for more lines. Without a mode a file that is there is replaced.
 func OpenLog(path string, mode Resume) (*FileLog, error) {
 	flags := os.O_RDWR | os.O_CREATE
 	if mode == ResumeNothing {
-		flags |= os.O_TRUNC
+		flags = os.O_WRONLY | os.O_CREATE | os.O_TRUNC
 	}
 	f, err := os.OpenFile(path, flags, 0o666)
 	if err != nil {
@@ -122,8 +120,7 @@ func OpenLog(path string, mode Resume) (*FileLog, error) {
 	}
 	l := &FileLog{file: f}
 	if mode != ResumeNothing {
-		l.done = &seqSet{}
-		size, err := readLog(f, mode, l.done)
+		size, err := readLog(f, mode, &SeqSet{})
 		if err == nil {
 			_, err = f.Seek(size, io.SeekStart)
 		}
@@ -141,6 +138,26 @@ func OpenLog(path string, mode Resume) (*FileLog, error) {
 		return nil, err
 	}
 	return l, nil
+}
+
+// ReadLog returns the tasks of a job log that are not run again. A missing file has none.
+func ReadLog(path string, mode Resume) (*SeqSet, error) {
+	done := &SeqSet{}
+	if mode == ResumeNothing {
+		return done, nil
+	}
+	f, err := os.Open(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return done, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	if _, err := readLog(f, mode, done); err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	return done, nil
 }
 
 // Add writes a line.

@@ -47,13 +47,17 @@ func TestJobLog(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		read, err := ReadLog(path, mode)
+		if err != nil {
+			t.Fatal(err)
+		}
 		for _, seq := range []int{1, 2, 3, 4, 63, 64, 200, 1 << 30} {
-			if l.done.has(seq) != strings.Contains(" "+join(done), " "+join([]int{seq})) {
-				t.Errorf("mode %d: task %d: %t", mode, seq, l.done.has(seq))
+			if read.Has(seq) != strings.Contains(" "+join(done), " "+join([]int{seq})) {
+				t.Errorf("mode %d: task %d: %t", mode, seq, read.Has(seq))
 			}
 		}
-		if l.done.len() != len(done) {
-			t.Errorf("mode %d: %d tasks", mode, l.done.len())
+		if read.Len() != len(done) {
+			t.Errorf("mode %d: %d tasks", mode, read.Len())
 		}
 		l.Close()
 	}
@@ -89,13 +93,13 @@ func TestJobLogOfParallel(t *testing.T) {
 	}
 	theirs := filepath.Join(dir, "theirs")
 	run(theirs, "exit {}", ":::", "0", "1", "0")
-	l, err := OpenLog(theirs, ResumeFailed)
-	if err != nil || !l.done.has(1) || l.done.has(2) || !l.done.has(3) {
-		t.Fatalf("their log: %+v, %v", l, err)
+	read, err := ReadLog(theirs, ResumeFailed)
+	if err != nil || !read.Has(1) || read.Has(2) || !read.Has(3) {
+		t.Fatalf("their log: %+v, %v", read, err)
 	}
-	l.Close()
 	ours := filepath.Join(dir, "ours")
-	if l, err = OpenLog(ours, ResumeNothing); err != nil {
+	l, err := OpenLog(ours, ResumeNothing)
+	if err != nil {
 		t.Fatal(err)
 	}
 	for _, e := range sampleLog {

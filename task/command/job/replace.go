@@ -22,6 +22,11 @@ var replacements = []struct {
 // replace returns a text with the replacement strings replaced for one input. seq counts inputs
 // from 1.
 func replace(text, input string, seq int) string {
+	return replaceWith(text, input, seq, func(value string) string { return value })
+}
+
+// replaceWith is replace for a text in which the values have to be quoted.
+func replaceWith(text, input string, seq int, quote func(string) string) string {
 	if !strings.Contains(text, "{") {
 		return text
 	}
@@ -36,7 +41,7 @@ next:
 		text = text[at:]
 		for _, r := range replacements {
 			if rest, ok := strings.CutPrefix(text, r.text); ok {
-				out.WriteString(r.value(input, seq))
+				out.WriteString(quote(r.value(input, seq)))
 				text = rest
 				continue next
 			}

@@ -31,8 +31,8 @@ func (l *Log[T]) Append(items ...T) {
 	l.signal()
 }
 
-// Nudge makes Take report true once although there may be no items: an acknowledgement is due.
-func (l *Log[T]) Nudge() {
+// Flush makes Take report true once although there may be no items: an acknowledgement is due.
+func (l *Log[T]) Flush() {
 	l.mu.Lock()
 	l.now = true
 	l.mu.Unlock()

@@ -1,6 +1,4 @@
-// Package tunnel has the connections between executors and drivers that go through a master, where an
-// executor cannot dial its driver.
-package tunnel
+package dial
 
 import (
 	"context"
@@ -17,10 +15,10 @@ const maxPiece = 32 << 10
 
 type stream = grpc.BidiStreamingClient[clusterpb.TunnelData, clusterpb.TunnelData]
 
-// Open returns one end of a tunnel as soon as the other end is there. first says which tunnel it is:
+// Tunnel returns one end of a tunnel as soon as the other end is there. first says which tunnel it is:
 // that to the driver of an application, or the one that a driver accepts. The context is that of
 // opening alone.
-func Open(ctx context.Context, master clusterpb.ApplicationsClient, first *clusterpb.TunnelData) (net.Conn, error) {
+func Tunnel(ctx context.Context, master clusterpb.ApplicationsClient, first *clusterpb.TunnelData) (net.Conn, error) {
 	open, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	stop := context.AfterFunc(ctx, cancel)
 	s, err := master.Tunnel(open)

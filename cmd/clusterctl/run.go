@@ -1,0 +1,207 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/signal"
+	"syscall"
+	"time"
+
+	"github.com/firesteel/firesteel/cmd/internal/usage"
+	"github.com/firesteel/firesteel/task/cluster"
+	"github.com/firesteel/firesteel/task/command/detached"
+	"github.com/firesteel/firesteel/task/command/job"
+	"github.com/urfave/cli/v2"
+)
+
+func runCommand() *cli.Command {
+	return &cli.Command{
+		Name: "run", Usage: "run a program on the cluster, once or for each of many inputs",
+		UsageText: "clusterctl run [options] -- PROGRAM [ARGUMENT...]\nclusterctl run attach|logs|results|remove ID",
+		Description: "With --each, {} stands for the input, {.} for it without extension, {/} for its file name,\n" +
+			"{//} for its directory, {/.} for the name without extension, {#} for its number. A task that is\n" +
+			"lost with its worker runs again. Exit codes: that of a single command; with --each the number\n" +
+			"of failed tasks, 101 for more than 100; 130 interrupted; 255 for any other error.",
+		Flags: runFlags(), Action: withJobExitCodes(runJob),
+		OnUsageError: func(c *cli.Context, err error, sub bool) error {
+			return exit(exitJobError, "%v", usage.BadFlag(c, err, sub))
+		},
+		Subcommands: []*cli.Command{
+			{Name: "attach", ArgsUsage: "ID", Flags: append(reportFlags(), intoFlag()),
+				Usage: "follow a detached job from its first task to its end; Ctrl-C leaves it running",
+				Action: withJobExitCodes(func(c *cli.Context) error {
+					return showJob(c, &job.Report{Into: c.String("into")}, true)
+				})},
+			{Name: "logs", ArgsUsage: "ID", Flags: reportFlags(),
+				Usage:  "print the output of the tasks of a detached job that have ended",
+				Action: func(c *cli.Context) error { return showJob(c, &job.Report{}, false) }},
+			{Name: "results", ArgsUsage: "ID", Flags: append(reportFlags(), intoFlag()),
+				Usage: "fetch the files that these tasks have made",
+				Action: func(c *cli.Context) error {
+					return showJob(c, &job.Report{Into: c.String("into"), Silent: true}, false)
+				}},
+			{Name: "remove", ArgsUsage: "ID", Action: removeJob,
+				Usage: "remove the output and files of a job that has ended; the masters do so after a week"},
+		},
+	}
+}
+
+// interruptGrace is how long a job may take to end after Ctrl-C, such as while it waits for its input.
+const interruptGrace = 900 * time.Millisecond
+
+// withJobExitCodes gives all errors of clusterctl itself one exit code, since the others are the job's.
+func withJobExitCodes(action cli.ActionFunc) cli.ActionFunc {
+	return func(c *cli.Context) error {
+		signal.Ignore(syscall.SIGPIPE) // the job is ended in order when its reader has left
+		ended := make(chan error, 1)
+		go func() { ended <- action(c) }()
+		var err error
+		select {
+		case err = <-ended:
+		case <-c.Context.Done():
+			select {
+			case <-ended:
+			case <-time.After(interruptGrace):
+			}
+		}
+		switch {
+		case c.Context.Err() != nil:
+			return c.Context.Err()
+		case errors.Is(err, syscall.EPIPE):
+			return exit(128+int(syscall.SIGPIPE), "")
+		case err == nil || err.Error() == "": // the job's own exit code
+			return err
+		}
+		return exit(exitJobError, "%v", err)
+	}
+}
+
+func runJob(c *cli.Context) error {
+	spec, err := jobSpec(c)
+	if err != nil {
+		return err
+	}
+	done, err := job.ReadLog(c.String("joblog"), resumeMode(c))
+	if err != nil {
+		return fmt.Errorf("--joblog: %w", err)
+	}
+	source, err := job.OpenSource(spec, c.StringSlice("each"), c.App.Reader, done)
+	if err != nil {
+		return err
+	}
+	if c.Bool("dry-run") {
+		return printCommands(c.App.Writer, spec, source)
+	}
+	cl, err := connectWithin(c, c.Lineage()[1].Duration("timeout")) // that of run is for tasks
+	if err != nil {
+		return err
+	}
+	defer cl.close()
+	jobs := cl.jobs()
+	defer jobs.Masters.Close()
+	if c.Bool("detach") {
+		id, err := jobs.Submit(c.Context, spec, source, c.String("after"), userName())
+		if err != nil {
+			return err
+		}
+		_, err = fmt.Fprintln(c.App.Writer, id)
+		return err
+	}
+	if err := awaitFinished(c, cl, c.String("after")); err != nil {
+		return err
+	}
+	report := &job.Report{Spec: spec, Into: c.String("into")}
+	return cmp.Or(withReport(c, report, func() error {
+		j := job.Job{Spec: spec, Source: source, Sink: report, Executors: jobs.Masters, Log: report.Console.Logger()}
+		if c.Bool("ungroup") || spec.Single && isTerminal(c.App.Writer) {
+			j.Live = report.Writer
+		}
+		return j.Run(c.Context)
+	}), exit(report.ExitCode(), ""))
+}
+
+// jobs returns a client with connections of its own to the same masters.
+func (c *client) jobs() detached.Client {
+	return detached.Client{Patience: c.timeout,
+		Masters: cluster.NewMasters(cluster.MastersConfig{Addresses: c.list(), Open: c.open, Timeout: c.timeout})}
+}
+
+func printCommands(w io.Writer, spec *job.Spec, source job.Source) error {
+	for item, err := range source.Items() {
+		if err == nil {
+			_, err = fmt.Fprintln(w, spec.Line(item))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// awaitFinished waits as clusterctl wait does, and leaves the standard output to the job.
+func awaitFinished(c *cli.Context, cl *client, id string) error {
+	if id == "" {
+		return nil
+	}
+	defer func(w io.Writer) { c.App.Writer = w }(c.App.Writer)
+	c.App.Writer = io.Discard
+	if err := waitForEither(c, c.Context, cl, id); err != nil {
+		return fmt.Errorf("--after %s: nothing is run: %w", id, err)
+	}
+	return nil
+}
+
+// withReport gives a report its console and job log while f runs.
+func withReport(c *cli.Context, report *job.Report, f func() error) (err error) {
+	if report.Into != "" && len(report.Spec.Collect) > 0 {
+		if err := os.MkdirAll(report.Into, 0o777); err != nil {
+			return fmt.Errorf("--into: %w", err)
+		}
+	}
+	if path := c.String("joblog"); path != "" {
+		if report.Log, err = job.OpenLog(path, resumeMode(c)); err != nil {
+			return fmt.Errorf("--joblog: %w", err)
+		}
+		defer func() { err = cmp.Or(err, report.Log.Close()) }()
+	}
+	console := job.ConsoleConfig{
+		Stdout: c.App.Writer, Stderr: c.App.ErrWriter, SameTerminal: isTerminal(c.App.Writer),
+		Columns: int(terminalSize(c.App.ErrWriter).Col),
+		Format:  func(message string) string { return "clusterctl: " + oneLineOf(message) },
+	}
+	report.Console = job.NewConsole(console)
+	if !report.Spec.Single && !c.Bool("quiet") {
+		defer report.Console.ShowProgress()()
+	}
+	return cmp.Or(f(), report.Close())
+}
+
+// showJob gives a report the tasks of a detached job; with wait until it has ended.
+func showJob(c *cli.Context, report *job.Report, wait bool) error {
+	return with(c, 1, 1, "the ID of a detached job", func(ctx context.Context, cl *client) (err error) {
+		jobs, id := cl.jobs(), c.Args().First()
+		defer jobs.Masters.Close()
+		if report.Spec, err = jobs.Spec(ctx, id); err != nil {
+			return err
+		}
+		report.Spec.Tag = report.Spec.Tag || c.Bool("tag")
+		report.Spec.KeepOrder = report.Spec.KeepOrder || c.Bool("keep-order")
+		jobs.Patience = blindFor
+		if err = withReport(c, report, func() error { return jobs.Follow(ctx, id, report, wait) }); err != nil || !wait {
+			return err
+		}
+		return exit(report.ExitCode(), "")
+	})
+}
+
+func removeJob(c *cli.Context) error {
+	return with(c, 1, 1, "the ID of a detached job", func(ctx context.Context, cl *client) error {
+		jobs := cl.jobs()
+		defer jobs.Masters.Close()
+		return jobs.Remove(ctx, c.Args().First())
+	})
+}

@@ -1,0 +1,63 @@
+package fsm
+
+import "slices"
+
+// Job makes a driver that of a detached job of "clusterctl run". The job's files are on the masters'
+// disks (package master/jobs); the state says which of them count. States share a Job, so it is replaced.
+//
+// Such a driver holds no core, and starts only where one of its tasks has room too. Otherwise the
+// drivers of waiting jobs could take the whole cluster.
+type Job struct {
+	Folder        string `cbor:"1,keyasint"` // name of the folder with its files
+	RequestChunks uint32 `cbor:"2,keyasint"`
+	TaskMemoryMB  int    `cbor:"3,keyasint,omitempty"`
+	// After is the id of the application or driver that has to finish first; empty for none.
+	After   string        `cbor:"4,keyasint,omitempty"`
+	Journal []JournalPart `cbor:"5,keyasint,omitempty"`
+}
+
+// JournalPart is what one process of a job's driver has written: the numbers of chunks of two files.
+type JournalPart struct {
+	Writer  uint64 `cbor:"1,keyasint"`
+	Entries uint32 `cbor:"2,keyasint,omitempty"`
+	Results uint32 `cbor:"3,keyasint,omitempty"`
+}
+
+// maxJournalParts bounds how often a job's driver may start and make progress.
+const maxJournalParts = 10_000
+
+// CommitJournal makes chunks that are stored a part of a job's journal. A part without entries begins
+// a new one. Only the last part grows, so a process that was replaced cannot change what its successor
+// has read.
+type CommitJournal struct {
+	RunID string      `cbor:"1,keyasint"`
+	Part  JournalPart `cbor:"2,keyasint"`
+}
+
+func (c *CommitJournal) apply(t *txn) (any, *Refusal) {
+	d, ok := t.driver(c.RunID)
+	if !ok || d.Job == nil || d.RunID != c.RunID || d.State != DriverRunning {
+		return nil, refuse(CodeUnknownDriver, "%s is not the present run of a job", c.RunID)
+	}
+	parts := slices.Clone(d.Job.Journal)
+	at := slices.IndexFunc(parts, func(p JournalPart) bool { return p.Writer == c.Part.Writer })
+	switch {
+	case at >= 0 && at == len(parts)-1:
+		if c.Part.Entries > parts[at].Entries { // otherwise it is a repetition
+			parts[at] = c.Part
+		}
+	case at >= 0 || c.Part.Entries > 0:
+		return nil, refuse(CodeInvalid, "another process writes the journal of job %s now", d.ID)
+	case len(parts) >= maxJournalParts:
+		return nil, refuse(CodeInvalid, "the driver of job %s has started %d times", d.ID, len(parts))
+	default:
+		parts = append(slices.DeleteFunc(parts, func(p JournalPart) bool { return p.Entries == 0 }), c.Part)
+	}
+	job := *d.Job
+	job.Journal = parts
+	d = copyDriver(d)
+	d.Job = &job
+	t.drivers.Insert([]byte(d.ID), d)
+	t.driversOn.Insert(driverOnKey(d), d)
+	return nil, nil
+}

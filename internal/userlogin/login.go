@@ -1,0 +1,175 @@
+// Package userlogin finds the masters and the token of the person who runs a program: clusterctl, or
+// one that uses package task. They come from the environment, or from the file of clusterctl login.
+package userlogin
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/firesteel/firesteel/rpc"
+	"github.com/firesteel/firesteel/security/authority"
+	"github.com/firesteel/firesteel/security/token"
+	"google.golang.org/grpc"
+)
+
+const (
+	// AddressVariable is the environment variable with the addresses of masters.
+	AddressVariable = "CLUSTERCTL_ADDRESS"
+	// DefaultPort is that of a master's gRPC, DefaultAddress where clusterd dev serves it.
+	DefaultPort    = "7078"
+	DefaultAddress = "127.0.0.1:" + DefaultPort
+)
+
+// Open opens a connection to a master.
+type Open = func(addr string) (*grpc.ClientConn, error)
+
+// Find returns the masters and how to connect to them. Without given ones they are those of the stored
+// login, whose token is shown to no other cluster. tokenFile may be empty.
+func Find(given []string, tokenFile string) (open Open, masters []string, err error) {
+	text, err := Token(tokenFile)
+	if err != nil {
+		return nil, nil, err
+	}
+	l, err := Read()
+	if err != nil {
+		return nil, nil, err
+	}
+	switch {
+	case len(given) > 0:
+		masters = given
+	case len(l.Masters) > 0:
+		masters = l.Masters
+	default:
+		masters = []string{DefaultAddress}
+	}
+	if text == "" && slices.ContainsFunc(masters, func(m string) bool { return slices.Contains(l.Masters, m) }) {
+		text = l.Token
+	}
+	open, err = WithToken(text)
+	return open, masters, err
+}
+
+// Token returns the token of a file or, without a path, of FIRESTEEL_TOKEN; empty if there is none.
+func Token(path string) (string, error) {
+	text := os.Getenv(token.Variable)
+	from := token.Variable
+	if path != "" {
+		b, err := os.ReadFile(path)
+		if err != nil {
+			return "", fmt.Errorf("--token-file: %w", err)
+		}
+		text, from = string(b), path
+	}
+	text = strings.TrimSpace(text)
+	if text == "" {
+		return "", nil
+	}
+	t, err := token.Parse(text)
+	switch {
+	case err != nil:
+		return "", fmt.Errorf("%s: %w", from, err)
+	case t.Role.Machine() && from == token.Variable:
+		return "", nil // clusterd reads the same variable
+	case t.Role.Machine():
+		return "", fmt.Errorf("%s has a token by which a %s joins the cluster, not one of a person", from, t.Role)
+	}
+	return text, nil
+}
+
+// Login is what clusterctl Login has stored.
+type Login struct {
+	Masters []string `json:"masters"` // host:port, all of the cluster
+	Token   string   `json:"token"`
+}
+
+// Path returns the file of the login, in the user's folder for settings.
+func Path() (string, error) {
+	dir, err := os.UserConfigDir()
+	if err != nil {
+		return "", fmt.Errorf("find the folder for settings: %w", err)
+	}
+	return filepath.Join(dir, "firesteel", "login.json"), nil
+}
+
+// Read returns the stored login; an empty one if there is none.
+func Read() (l Login, err error) {
+	path, err := Path()
+	if err != nil {
+		return l, nil //nolint:nilerr // without a home there is no login
+	}
+	text, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return l, nil
+	}
+	if err == nil {
+		err = json.Unmarshal(text, &l)
+	}
+	if err != nil {
+		return l, fmt.Errorf("read the login in %s: %w; clusterctl logout removes it", path, err)
+	}
+	return l, nil
+}
+
+// Write stores a login, readable by its user alone.
+func Write(l Login) (path string, err error) {
+	if path, err = Path(); err != nil {
+		return "", err
+	}
+	text, err := json.MarshalIndent(l, "", "  ")
+	if err == nil {
+		err = os.MkdirAll(filepath.Dir(path), 0o700)
+	}
+	if err == nil {
+		// A file that is there keeps its mode, so it is replaced.
+		next := path + ".new"
+		if err = os.WriteFile(next, append(text, '\n'), 0o600); err == nil {
+			err = os.Rename(next, path)
+		}
+	}
+	if err != nil {
+		return "", fmt.Errorf("store the login: %w", err)
+	}
+	return path, nil
+}
+
+// WithToken returns what opens connections that show a token; plain ones if it is empty.
+func WithToken(text string) (Open, error) {
+	if text == "" {
+		return func(addr string) (*grpc.ClientConn, error) { return rpc.NewConn(addr) }, nil
+	}
+	t, err := token.Parse(text)
+	if err != nil {
+		return nil, err
+	}
+	dial := authority.WithoutCertificate(t.Fingerprint).Dial
+	return func(addr string) (*grpc.ClientConn, error) { return rpc.NewConnTo(dial, addr, rpc.WithToken(text)) }, nil
+}
+
+// ParseAddresses returns host:port of each master of a list with commas.
+func ParseAddresses(list string) ([]string, error) {
+	var out []string
+	for part := range strings.SplitSeq(list, ",") {
+		part = strings.TrimSpace(part)
+		if strings.Contains(part, "://") {
+			return nil, fmt.Errorf("%q: give host:port of a master's gRPC (%s), not a URL", part, DefaultPort)
+		}
+		host, port, err := net.SplitHostPort(part)
+		if err != nil {
+			host, port = strings.Trim(part, "[]"), DefaultPort
+		}
+		if host == "" || port == "" {
+			return nil, fmt.Errorf("%q is no host:port", part)
+		}
+		if addr := net.JoinHostPort(host, port); !slices.Contains(out, addr) {
+			out = append(out, addr)
+		}
+	}
+	return out, nil
+}

@@ -1,0 +1,158 @@
+package jobs
+
+import (
+	"context"
+	"maps"
+	"os"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/delay"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+)
+
+const (
+	maintainEvery = 5 * time.Second
+	// recordEvery lets events gather, so that a busy master does not wake for each.
+	recordEvery = 100 * time.Millisecond
+	// retention is how long the files of a job are kept after its end.
+	retention = 7 * 24 * time.Hour
+	// uploadRetention is how long a request is kept that was not submitted.
+	uploadRetention = 24 * time.Hour
+)
+
+// Run records the jobs that end, fetches chunks that this master lacks, and removes old jobs, until the
+// context ends.
+func (s *Server) Run(ctx context.Context) {
+	var recording sync.WaitGroup
+	defer recording.Wait()
+	recording.Go(func() { s.recordEnds(ctx) })
+	for delay.For(ctx, maintainEvery) {
+		s.maintain(ctx, time.Now())
+	}
+}
+
+// recordEnds records each job as it ends, since the state may drop it at any time.
+func (s *Server) recordEnds(ctx context.Context) {
+	_, events := s.deps.Subscribe()
+	defer events.Close()
+	for delay.For(ctx, recordEvery) {
+		_, all, _ := events.Next(ctx) // none when ctx has ended
+		for _, e := range all {
+			if d := e.Driver; d != nil && d.Job != nil && d.Ended != 0 && !expired(d, time.Now()) {
+				_ = s.remember(record{Driver: d}) // maintain tries again, and logs
+			}
+		}
+	}
+}
+
+func (s *Server) maintain(ctx context.Context, now time.Time) {
+	state := s.deps.State()
+	wanted := map[string]bool{}
+	for d := range state.CompletedDrivers() {
+		if d.Job != nil && !expired(d, now) {
+			if err := s.remember(record{Driver: d}); err != nil {
+				s.deps.Log.Warn("end of job not recorded", "driver", d.ID, "error", err)
+			}
+			wanted[d.Job.Folder] = true
+		}
+	}
+	for d := range state.Drivers() {
+		if d.Job != nil {
+			wanted[d.Job.Folder] = true
+			s.repair(ctx, d.Job)
+		}
+	}
+	for _, r := range s.unexpired(now) {
+		if wanted[r.Driver.Job.Folder] = true; !r.Removed {
+			s.repair(ctx, r.Driver.Job)
+		}
+	}
+	maps.DeleteFunc(s.complete, func(f file, _ uint32) bool { return !wanted[f.folder] })
+	s.removeOthers(ctx, wanted, now)
+}
+
+// removeOthers removes old folders that are not wanted. A master that has just started has an old state,
+// so the newest one decides.
+func (s *Server) removeOthers(ctx context.Context, wanted map[string]bool, now time.Time) {
+	old := slices.DeleteFunc(s.store.folders(), func(folder string) bool {
+		if wanted[folder] {
+			return true
+		}
+		info, err := os.Stat(s.store.path(folder, ""))
+		return err != nil || now.Sub(info.ModTime()) < uploadRetention
+	})
+	if len(old) == 0 || s.barrier(ctx) != nil {
+		return
+	}
+	newest := s.deps.State()
+	for _, d := range slices.AppendSeq(slices.Collect(newest.Drivers()), newest.CompletedDrivers()) {
+		if d.Job != nil && !expired(d, now) {
+			old = slices.DeleteFunc(old, func(folder string) bool { return folder == d.Job.Folder })
+		}
+	}
+	for _, folder := range old {
+		if err := s.store.remove(folder); err != nil {
+			s.deps.Log.Warn("old job not removed", "error", err)
+		}
+	}
+}
+
+func expired(d *fsm.Driver, now time.Time) bool {
+	return d.Ended != 0 && now.Sub(time.UnixMilli(d.Ended)) > retention
+}
+
+// unexpired returns the records that are still to be kept, and forgets the others.
+func (s *Server) unexpired(now time.Time) []record {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	maps.DeleteFunc(s.ended, func(_ string, r record) bool { return expired(r.Driver, now) })
+	return slices.Collect(maps.Values(s.ended))
+}
+
+// remember keeps the record of a job that has ended. That of a removed job replaces its files.
+func (s *Server) remember(r record) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if r.Removed {
+		if err := s.store.remove(r.Driver.Job.Folder); err != nil {
+			return err
+		}
+	} else if _, known := s.ended[r.Driver.Job.Folder]; known {
+		return nil
+	}
+	if err := s.store.writeRecord(r); err != nil {
+		return err
+	}
+	s.ended[r.Driver.Job.Folder] = r
+	return nil
+}
+
+// file names a file of a job.
+type file struct {
+	folder string
+	kind   clusterpb.JobFile
+	writer uint64
+}
+
+// repair fetches the chunks of a job that this master lacks.
+func (s *Server) repair(ctx context.Context, job *fsm.Job) {
+	chunks := map[file]uint32{{folder: job.Folder, kind: clusterpb.JobFile_JOB_FILE_REQUEST}: job.RequestChunks}
+	for _, p := range job.Journal {
+		chunks[file{job.Folder, clusterpb.JobFile_JOB_FILE_ENTRIES, p.Writer}] = p.Entries
+		chunks[file{job.Folder, clusterpb.JobFile_JOB_FILE_RESULTS, p.Writer}] = p.Results
+	}
+	for f, count := range chunks {
+		for ; s.complete[f] < count; s.complete[f]++ {
+			n := &clusterpb.ChunkName{File: f.kind, Writer: f.writer, Number: s.complete[f]}
+			if s.store.has(f.folder, n) {
+				continue
+			}
+			if _, err := s.fetch(ctx, f.folder, n); err != nil || !s.store.has(f.folder, n) {
+				return // until the next time
+			}
+		}
+	}
+}

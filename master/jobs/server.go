@@ -1,0 +1,283 @@
+package jobs
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"log/slog"
+	"sync"
+	"time"
+
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/fsm/history"
+	"github.com/firesteel/firesteel/internal/convert"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"github.com/firesteel/firesteel/security/access"
+	"github.com/firesteel/firesteel/spark/releases"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+)
+
+// Deps is what a Server needs of its master.
+type Deps struct {
+	Log     *slog.Logger
+	Dir     string // for the files; its parent exists
+	MinFree int64  // bytes of the disk that are left to Raft at least
+
+	State        func() *fsm.State
+	Subscribe    func() (*fsm.State, *fsm.Subscription)
+	ReadBarrier  func(ctx context.Context) error // returns when State has all that was committed before the call
+	Propose      func(ctx context.Context, c fsm.Command, result any) error
+	NextDriverID func() (fsm.IDPattern, error)
+	WaitsFor     func(d *fsm.Driver) string // why a driver has no worker
+
+	Masters      func() *clusterpb.MasterList
+	OtherMasters func() []string
+	Majority     func() int // of the voters
+	Conn         func(master string) (*grpc.ClientConn, error)
+}
+
+// Server implements clusterpb.JobsServer on every master.
+type Server struct {
+	clusterpb.UnimplementedJobsServer
+	deps     Deps
+	store    store
+	complete map[file]uint32 // how many chunks from the first one on are here; only Run uses it
+
+	mu    sync.Mutex
+	ended map[string]record // by folder
+}
+
+// New returns a Server with the jobs that are on the disk.
+func New(d Deps) *Server {
+	s := &Server{deps: d, store: store{d.Dir, d.MinFree}, complete: map[file]uint32{}, ended: map[string]record{}}
+	for _, folder := range s.store.folders() {
+		if r, ok := s.store.readRecord(folder); ok {
+			s.ended[folder] = r
+		}
+	}
+	return s
+}
+
+const (
+	// driverMemory is that of a job's driver, in MiB.
+	driverMemory = 128
+	// maxID bounds the id of what a job waits for, in bytes.
+	maxID = 256
+)
+
+// ownerOf returns the user who makes a call; empty on a cluster without authentication.
+func ownerOf(ctx context.Context) string {
+	if c := access.CallerOf(ctx); c != nil && !c.Everybody {
+		return c.User
+	}
+	return ""
+}
+
+// UploadRequest implements clusterpb.JobsServer.
+func (s *Server) UploadRequest(ctx context.Context, r *clusterpb.UploadRequestChunk) (*clusterpb.JobReply, error) {
+	return &clusterpb.JobReply{}, s.replicate(ctx, &clusterpb.ChunkCopy{
+		Folder: folderOf(ownerOf(ctx), r.GetUpload()), Data: r.GetData(),
+		Name: &clusterpb.ChunkName{File: clusterpb.JobFile_JOB_FILE_REQUEST, Number: r.GetNumber()},
+	})
+}
+
+// SubmitJob implements clusterpb.JobsServer.
+func (s *Server) SubmitJob(ctx context.Context, r *clusterpb.SubmitJobRequest) (*clusterpb.SubmitJobReply, error) {
+	if r.GetChunks() == 0 || r.GetTaskMemoryMb() < 0 || len(r.GetAfter()) > maxID {
+		return nil, status.Error(codes.InvalidArgument, "a job needs a request, memory of 0 or more, and a short id")
+	}
+	if err := s.barrier(ctx); err != nil {
+		return nil, err
+	}
+	if s.deps.State().CanWrite(&fsm.CommitJournal{}) != nil {
+		return nil, status.Error(codes.FailedPrecondition, "the masters are being upgraded, and take jobs when that "+
+			"is finished: run clusterctl masters finish-upgrade")
+	}
+	if _, failed := s.predecessor(r.GetAfter()); failed != "" {
+		return nil, status.Error(codes.FailedPrecondition, failed)
+	}
+	id, err := s.deps.NextDriverID()
+	if err != nil {
+		return nil, err
+	}
+	owner := ownerOf(ctx)
+	job := &fsm.Job{Folder: folderOf(owner, r.GetUpload()), RequestChunks: r.GetChunks(),
+		TaskMemoryMB: int(r.GetTaskMemoryMb()), After: r.GetAfter()}
+	var done fsm.DriverSubmittedResult
+	err = s.propose(ctx, &fsm.SubmitDriver{ID: id, Key: "job:" + job.Folder, KeepMS: time.Hour.Milliseconds(),
+		Driver: fsm.Driver{
+			MemoryMB: driverMemory, Supervise: true, Build: releases.Native, Submitted: time.Now().UnixMilli(),
+			Program: "clusterctl run", AppName: r.GetName(), User: cmp.Or(owner, r.GetUser()), Owner: owner, Job: job,
+		}}, &done)
+	return &clusterpb.SubmitJobReply{Id: done.DriverID}, err
+}
+
+// ShowJob implements clusterpb.JobsServer.
+func (s *Server) ShowJob(ctx context.Context, ref *clusterpb.JobRef) (*clusterpb.JobStatus, error) {
+	// Once before the barrier, so that strangers cost the leader nothing.
+	if _, err := s.open(ctx, ref); err != nil && status.Code(err) != codes.NotFound {
+		return nil, err
+	}
+	if err := s.barrier(ctx); err != nil {
+		return nil, err
+	}
+	d, err := s.open(ctx, ref)
+	if err != nil {
+		return nil, err
+	}
+	out := &clusterpb.JobStatus{State: d.State.String(), Message: d.Exception, Ended: d.Ended != 0,
+		RequestChunks: d.Job.RequestChunks, Masters: s.deps.Masters()}
+	if d.Waiting() {
+		out.Message = s.deps.WaitsFor(d)
+	}
+	for _, p := range d.Job.Journal {
+		out.Journal = append(out.Journal, convert.ToProtoJournalPart(p))
+	}
+	if len(d.Job.Journal) == 0 { // it has not begun
+		out.WaitsFor, out.AfterFailed = s.predecessor(d.Job.After)
+	}
+	return out, nil
+}
+
+// predecessor returns the id of an application or a driver while it has not ended, or why a job cannot
+// run after it. Both are empty if it has finished.
+func (s *Server) predecessor(id string) (waitsFor, failed string) {
+	if id == "" {
+		return "", ""
+	}
+	state := s.deps.State()
+	_, liveApp := state.App(id)
+	if _, liveDriver := state.Driver(id); liveApp || liveDriver {
+		return id, ""
+	}
+	end := "not known"
+	for c := range state.CompletedApps() {
+		if c.App.ID == id {
+			end = c.App.State.String()
+		}
+	}
+	if d, ok := state.CompletedDriver(id); ok {
+		end = d.State.String()
+	} else if r, ok := s.find(id); ok {
+		end = r.Driver.State.String()
+	}
+	if end == fsm.DriverFinished.String() {
+		return "", ""
+	}
+	return "", fmt.Sprintf("--after %s: it is %s, so nothing is run", id, end)
+}
+
+// ReadChunk implements clusterpb.JobsServer.
+func (s *Server) ReadChunk(ctx context.Context, c *clusterpb.JobChunk) (*clusterpb.ChunkData, error) {
+	d, err := s.open(ctx, c.GetJob())
+	if err != nil {
+		return nil, err
+	}
+	data, err := s.fetch(ctx, d.Job.Folder, c.GetName())
+	return &clusterpb.ChunkData{Data: data}, err
+}
+
+// WriteChunk implements clusterpb.JobsServer.
+func (s *Server) WriteChunk(ctx context.Context, c *clusterpb.JobChunk) (*clusterpb.JobReply, error) {
+	d, err := s.driverOf(c.GetJob().GetRun())
+	if err != nil {
+		return nil, err
+	}
+	return &clusterpb.JobReply{},
+		s.replicate(ctx, &clusterpb.ChunkCopy{Folder: d.Job.Folder, Name: c.GetName(), Data: c.GetData()})
+}
+
+// CommitJournal implements clusterpb.JobsServer.
+func (s *Server) CommitJournal(ctx context.Context, r *clusterpb.CommitJournalRequest) (*clusterpb.JobReply, error) {
+	d, err := s.driverOf(r.GetRun())
+	if err != nil {
+		return nil, err
+	}
+	ctx = history.WithOrigin(ctx, nil) // no person has asked for it, so it is not in the audit trail
+	return &clusterpb.JobReply{},
+		s.propose(ctx, &fsm.CommitJournal{RunID: d.RunID, Part: convert.FromProtoJournalPart(r.GetPart())}, nil)
+}
+
+// RemoveJob implements clusterpb.JobsServer.
+func (s *Server) RemoveJob(ctx context.Context, ref *clusterpb.JobRef) (*clusterpb.JobReply, error) {
+	ref = &clusterpb.JobRef{Id: ref.GetId()}
+	job, err := s.ShowJob(ctx, ref)
+	if err != nil {
+		return nil, err
+	}
+	if !job.GetEnded() {
+		return nil, status.Errorf(codes.FailedPrecondition, "job %[1]s has not ended: clusterctl driver kill %[1]s",
+			ref.GetId())
+	}
+	if err := s.propose(ctx, &fsm.RecordAction{Action: "run remove", Subject: ref.GetId()}, nil); err != nil {
+		return nil, err
+	}
+	for _, id := range s.deps.OtherMasters() {
+		if _, err := ask(ctx, s, id, clusterpb.JobsClient.RemoveCopies, ref); err != nil {
+			s.deps.Log.Warn("job not removed on another master", "driver", ref.GetId(), "master", id, "error", err)
+		}
+	}
+	return s.RemoveCopies(ctx, ref)
+}
+
+// open returns the driver of a job that the caller may read: they own it, operate the cluster, or are
+// that driver.
+func (s *Server) open(ctx context.Context, ref *clusterpb.JobRef) (*fsm.Driver, error) {
+	if ref.GetRun() != nil {
+		return s.driverOf(ref.GetRun())
+	}
+	if err := access.CheckSubmit(ctx); err != nil {
+		return nil, err
+	}
+	r, ok := s.find(ref.GetId())
+	if !ok || r.Removed || expired(r.Driver, time.Now()) {
+		return nil, status.Errorf(codes.NotFound, "there is no detached job %.100s; jobs are kept for a week after "+
+			"their end, and clusterctl driver list shows them", ref.GetId())
+	}
+	if access.CheckEnd(ctx, access.OwnersOfDriver(r.Driver)...) != nil {
+		return nil, status.Errorf(codes.PermissionDenied, "job %s belongs to another user", r.Driver.ID)
+	}
+	return r.Driver, nil
+}
+
+func (s *Server) driverOf(run *clusterpb.RunCredential) (*fsm.Driver, error) {
+	return access.DriverOfRun(s.deps.State(), run.GetRunId(), run.GetSecret())
+}
+
+// find returns the newest job with an id.
+func (s *Server) find(id string) (found record, ok bool) {
+	state := s.deps.State()
+	if d, live := state.Driver(id); live {
+		return record{Driver: d}, d.Job != nil
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if d, ended := state.CompletedDriver(id); ended && d.Job != nil {
+		return record{d, s.ended[d.Job.Folder].Removed}, true
+	}
+	for _, r := range s.ended {
+		if r.Driver.ID == id && (!ok || r.Driver.Ended > found.Driver.Ended) {
+			found, ok = r, true
+		}
+	}
+	return found, ok
+}
+
+func (s *Server) barrier(ctx context.Context) error {
+	if err := s.deps.ReadBarrier(ctx); err != nil {
+		return status.Error(codes.Unavailable, err.Error())
+	}
+	return nil
+}
+
+func (s *Server) propose(ctx context.Context, c fsm.Command, result any) error {
+	switch err := s.deps.Propose(ctx, c, result); {
+	case fsm.RefusalCode(err) != fsm.CodeOK:
+		return status.Error(codes.FailedPrecondition, err.Error())
+	case err != nil:
+		return status.Error(codes.Unavailable, err.Error())
+	}
+	return nil
+}

@@ -1,0 +1,154 @@
+package jobs
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io/fs"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/diskspace"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+)
+
+const (
+	// maxChunk bounds a chunk, in bytes.
+	maxChunk = 1 << 20
+	// recordName is the file with the record of a job that has ended.
+	recordName = "record.json"
+)
+
+// record is what a master remembers of a job that has ended. The state keeps only the last
+// spark.deploy.retainedDrivers drivers.
+type record struct {
+	Driver  *fsm.Driver `json:"driver"`
+	Removed bool        `json:"removed,omitempty"`
+}
+
+// store has a folder for each job on this master's disk. Its errors are statuses of gRPC.
+type store struct {
+	dir string
+	// minFree is the least free space that is left to Raft, in bytes.
+	minFree int64
+}
+
+// folderOf returns the name of the folder for an upload. It depends on the owner, so that users cannot
+// write to the jobs of others.
+func folderOf(owner, upload string) string {
+	return fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%q %q", owner, upload)))
+}
+
+// path returns that of a file of a job, which is in the store whatever folder is.
+func (s store) path(folder, file string) string {
+	return filepath.Join(s.dir, "job-"+url.PathEscape(folder), file)
+}
+
+// folders returns those of all jobs.
+func (s store) folders() (all []string) {
+	entries, _ := os.ReadDir(s.dir) // it is made for the first job
+	for _, e := range entries {
+		if folder, ok := strings.CutPrefix(e.Name(), "job-"); ok {
+			all = append(all, folder)
+		}
+	}
+	return all
+}
+
+func fileOf(n *clusterpb.ChunkName) string {
+	return fmt.Sprintf("%d-%x-%d", n.GetFile(), n.GetWriter(), n.GetNumber())
+}
+
+func (s store) has(folder string, n *clusterpb.ChunkName) bool {
+	_, err := os.Stat(s.path(folder, fileOf(n)))
+	return err == nil
+}
+
+// put stores a chunk with its checksum. One that is there stays as it is.
+func (s store) put(c *clusterpb.ChunkCopy) error {
+	if s.has(c.GetFolder(), c.GetName()) {
+		return nil
+	}
+	if space, err := diskspace.Of(filepath.Dir(s.dir)); err == nil {
+		// More than the kept logs of workers leave, so that jobs do not displace these.
+		if keep := max(4*space.Reserve(), s.minFree); space.Free < keep {
+			return status.Errorf(codes.ResourceExhausted, "a master has less than %d MiB of its disk free; make room, "+
+				"such as by clusterctl run remove ID", keep>>20)
+		}
+	}
+	data := binary.BigEndian.AppendUint32(slices.Clip(c.GetData()), crc32.ChecksumIEEE(c.GetData()))
+	if err := s.write(c.GetFolder(), fileOf(c.GetName()), data); err != nil {
+		return status.Errorf(codes.Unavailable, "store a file of a job: %v", err)
+	}
+	return nil
+}
+
+// get returns a chunk. One that is damaged is removed.
+func (s store) get(folder string, n *clusterpb.ChunkName) ([]byte, error) {
+	path := s.path(folder, fileOf(n))
+	data, err := os.ReadFile(path)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, status.Errorf(codes.Unavailable, "read a file of a job: %v", err)
+	}
+	if end := len(data) - crc32.Size; end >= 0 && crc32.ChecksumIEEE(data[:end]) == binary.BigEndian.Uint32(data[end:]) {
+		return data[:end], nil
+	}
+	if err == nil {
+		_ = os.Remove(path) // otherwise it is found damaged again
+	}
+	return nil, status.Error(codes.NotFound, "this master does not have the chunk")
+}
+
+// write makes a file that is whole and on the disk, or not there.
+func (s store) write(folder, file string, data []byte) error {
+	dir := s.path(folder, "")
+	if _, err := os.Stat(dir); err != nil {
+		if err := cmp.Or(os.MkdirAll(dir, 0o700), syncDir(s.dir), syncDir(filepath.Dir(s.dir))); err != nil {
+			return err
+		}
+	}
+	f, err := os.CreateTemp(dir, "new-")
+	if err != nil {
+		return err
+	}
+	_, err = f.Write(data)
+	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
+		return errors.Join(err, os.Remove(f.Name()))
+	}
+	return cmp.Or(os.Rename(f.Name(), s.path(folder, file)), syncDir(dir))
+}
+
+func syncDir(dir string) error {
+	f, err := os.Open(dir)
+	if err != nil {
+		return err
+	}
+	return errors.Join(f.Sync(), f.Close())
+}
+
+func (s store) writeRecord(r record) error {
+	data, err := json.Marshal(r)
+	if err != nil {
+		return err
+	}
+	return s.write(r.Driver.Job.Folder, recordName, data)
+}
+
+// readRecord reports false for a job that has none.
+func (s store) readRecord(folder string) (r record, ok bool) {
+	data, err := os.ReadFile(s.path(folder, recordName))
+	ok = err == nil && json.Unmarshal(data, &r) == nil && r.Driver != nil && r.Driver.Job != nil
+	return r, ok
+}
+
+func (s store) remove(folder string) error { return os.RemoveAll(s.path(folder, "")) }

@@ -1,0 +1,170 @@
+package detached
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/signal"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/firesteel/firesteel/rpc"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"github.com/firesteel/firesteel/task/cluster"
+	"github.com/firesteel/firesteel/task/command/job"
+	"github.com/firesteel/firesteel/task/dial"
+	"github.com/firesteel/firesteel/task/driver"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+)
+
+// identityVariable has the Identity as JSON. A process that has it is the driver of a job.
+const identityVariable = "FIRESTEEL_JOB"
+
+// ExitFailed is the exit code of a driver whose job has failed. After any other but 0 it is started again.
+const ExitFailed = 10
+
+// Identity is what a worker tells the driver of a job. It contains a secret.
+type Identity struct {
+	RunID   string
+	Secret  []byte
+	Masters dial.Masters
+}
+
+// Env returns the variable to start the process with, as NAME=value.
+func (id Identity) Env() string {
+	text, _ := json.Marshal(id) // no field can fail
+	return identityVariable + "=" + string(text)
+}
+
+const (
+	// driverPatience is how long a driver waits for the masters before it starts again.
+	driverPatience = 5 * time.Minute
+	// pollEvery is the time between two questions about a job.
+	pollEvery = 250 * time.Millisecond
+)
+
+// errFailed ends a job permanently.
+var errFailed = errors.New("the job has failed")
+
+// Main runs the driver that this process was started as, and does not return then. In other processes it
+// does nothing.
+func Main() {
+	text, ok := os.LookupEnv(identityVariable)
+	if !ok {
+		return
+	}
+	var id Identity
+	err := json.Unmarshal([]byte(text), &id)
+	if err == nil {
+		err = drive(id)
+	}
+	if err == nil {
+		os.Exit(0)
+	}
+	fmt.Fprintln(os.Stderr, err)
+	if permanent(err) {
+		os.Exit(ExitFailed)
+	}
+	os.Exit(1)
+}
+
+// permanent reports whether another start of the driver would end the same way.
+func permanent(err error) bool {
+	code := status.Code(err)
+	return errors.Is(err, errFailed) || errors.Is(err, errDamaged) || errors.Is(err, driver.ErrRemoved) ||
+		code == codes.DataLoss || code == codes.ResourceExhausted
+}
+
+// drive runs the tasks that are not in the journal yet.
+func drive(id Identity) error {
+	if len(id.Masters.Addresses) == 0 {
+		return errors.New("the worker knows no address of a master")
+	}
+	run := &clusterpb.RunCredential{RunId: id.RunID, Secret: id.Secret}
+	masters := cluster.NewMasters(cluster.MastersConfig{Addresses: id.Masters.Addresses, Run: run,
+		Open: func(address string) (*grpc.ClientConn, error) { return rpc.NewConnTo(id.Masters.Dial(), address) }})
+	defer masters.Close()
+	r := remote{Client{masters, driverPatience}, context.Background(), &clusterpb.JobRef{Run: run}}
+	if err := r.awaitPredecessor(); err != nil {
+		return err
+	}
+	j, err := openJournal(r)
+	if err != nil {
+		return err
+	}
+	source, err := j.recover()
+	if err != nil {
+		return err
+	}
+	fmt.Fprintf(os.Stderr, "%d of %d tasks are done; clusterctl run logs %s prints their output\n", source.done.Len(),
+		j.total, id.RunID)
+	if j.failed == 0 || !source.spec.FailFast {
+		err = runTasks(source, j)
+	}
+	if permanent(err) {
+		fmt.Fprintln(j, err)
+	}
+	if err = cmp.Or(j.commit(), err); err == nil && j.failed > 0 {
+		return fmt.Errorf("%w: %d of its tasks failed", errFailed, j.failed)
+	}
+	return err
+}
+
+func (r remote) awaitPredecessor() error {
+	for ; ; time.Sleep(pollEvery) {
+		switch s, err := r.status(); {
+		case s.GetAfterFailed() != "":
+			return fmt.Errorf("%w: %s", errFailed, s.GetAfterFailed())
+		case s.GetWaitsFor() == "":
+			return err
+		}
+	}
+}
+
+// recover returns the request without the tasks that earlier processes have committed.
+func (j *journal) recover() (*request, error) {
+	s, err := j.status()
+	if err != nil {
+		return nil, err
+	}
+	var file job.Spool
+	if _, err := io.Copy(&file, j.read(clusterpb.JobFile_JOB_FILE_REQUEST, 0, 0, s.GetRequestChunks())); err != nil {
+		return nil, fmt.Errorf("fetch the request: %w", err)
+	}
+	source, err := openRequest(file.Reader())
+	if err != nil {
+		return nil, err
+	}
+	j.total = source.items()
+	earlier := journalReader{remote: j.remote, take: func(e entry, _, _ io.Reader) error {
+		switch r := e.Result; {
+		case r == nil:
+			return nil
+		case r.Item.Position < 0 || r.Item.Position >= j.total:
+			return errDamaged
+		case r.Outcome.Failed():
+			j.failed++
+		}
+		source.done.Add(e.Result.Item.Position)
+		return nil
+	}}
+	return source, earlier.readNew(s.GetJournal())
+}
+
+// runTasks returns when all tasks have ended, or after SIGTERM.
+func runTasks(source *request, j *journal) error {
+	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
+	defer stop()
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	go func() { cancel(j.keepCommitting(ctx)) }()
+	console := job.NewConsole(job.ConsoleConfig{Stderr: io.MultiWriter(j, os.Stderr), Format: strings.TrimSpace})
+	return job.Job{Spec: &source.spec, Source: source, Sink: j, Executors: j.Masters, Log: console.Logger()}.Run(ctx)
+}

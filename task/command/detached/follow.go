@@ -1,0 +1,90 @@
+package detached
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/delay"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"github.com/firesteel/firesteel/task/command/job"
+)
+
+// Spec returns the description of a job.
+func (c Client) Spec(ctx context.Context, id string) (*job.Spec, error) {
+	r := remote{c, ctx, &clusterpb.JobRef{Id: id}}
+	s, err := r.status()
+	if err != nil {
+		return nil, err
+	}
+	spec, err := readValue[job.Spec](r.read(clusterpb.JobFile_JOB_FILE_REQUEST, 0, 0, s.GetRequestChunks()))
+	return &spec, err
+}
+
+// Follow gives a report the tasks of a job that have ended; with wait also the others, as they end. The
+// error says why some will not run.
+func (c Client) Follow(ctx context.Context, id string, report *job.Report, wait bool) error {
+	ended, total, said := 0, -1, ""
+	r := journalReader{remote: remote{c, ctx, &clusterpb.JobRef{Id: id}}, withFiles: report.Into != ""}
+	r.take = func(e entry, output, files io.Reader) error {
+		switch {
+		case e.Result != nil:
+			ended++
+			return report.Add(e.Result, output, files)
+		case e.Message != "":
+			report.Console.Say("%s", e.Message)
+		default:
+			total = e.Total
+			report.Running(e.Running, total)
+		}
+		return nil
+	}
+	for begin := time.Now(); ; {
+		s, err := r.status()
+		if err == nil {
+			err = r.readNew(s.GetJournal())
+		}
+		switch now := describe(id, s); {
+		case err != nil:
+			return err
+		case s.GetEnded() && (ended == total || report.Spec.FailFast && report.ExitCode() != 0):
+			return nil
+		case s.GetEnded():
+			return errors.New(now)
+		case !wait:
+			report.Console.Say("%s; this is what has ended so far", now)
+			return nil
+		case now != said && (s.GetWaitsFor() != "" || s.GetState() != fsm.DriverRunning.String()) &&
+			time.Since(begin) > time.Second:
+			report.Console.Say("%s", now)
+			said = now
+		}
+		if !delay.For(ctx, pollEvery) {
+			return ctx.Err()
+		}
+	}
+}
+
+// describe says where a job stands of which not all tasks have ended.
+func describe(id string, s *clusterpb.JobStatus) string {
+	text := fmt.Sprintf("job %s is %s", id, s.GetState())
+	switch {
+	case s.GetState() == fsm.DriverFailed.String():
+		return text + ": " + cmp.Or(s.GetAfterFailed(), "not all tasks have run; see clusterctl logs --stderr "+id)
+	case s.GetWaitsFor() != "" && !s.GetEnded():
+		return fmt.Sprintf("job %s waits for %s", id, s.GetWaitsFor())
+	case s.GetMessage() != "":
+		return text + ": " + s.GetMessage()
+	}
+	return text
+}
+
+// Remove removes the files of a job that has ended.
+func (c Client) Remove(ctx context.Context, id string) error {
+	_, err := call(ctx, c, clusterpb.JobsClient.RemoveJob, &clusterpb.JobRef{Id: id})
+	return err
+}

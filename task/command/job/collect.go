@@ -1,0 +1,89 @@
+package job
+
+import (
+	"archive/tar"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"hash/maphash"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+
+	"github.com/firesteel/firesteel/task/command"
+)
+
+// collect stores the files of a task. Each appears whole, by a rename. The archive comes from another
+// machine, so only names that the user has asked for are taken.
+func (r *Report) collect(item Item, archive io.Reader) error {
+	if err := os.MkdirAll(r.Into, 0o777); err != nil {
+		return err
+	}
+	root, err := os.OpenRoot(r.Into)
+	if err != nil {
+		return err
+	}
+	defer root.Close()
+	patterns := r.Spec.Command(item).Collect
+	for t := tar.NewReader(archive); ; {
+		h, err := t.Next()
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		name := path.Clean(h.Name)
+		switch {
+		case !filepath.IsLocal(name) ||
+			!slices.ContainsFunc(patterns, func(pattern string) bool { return command.Covers(pattern, name) }):
+			err = fmt.Errorf("it has sent %q, which --collect does not ask for", h.Name)
+		case h.Typeflag == tar.TypeDir:
+			err = root.MkdirAll(name, 0o777)
+		default:
+			r.files++
+			err = replaceFile(root, r.freeName(item, name), fs.FileMode(h.Mode)&fs.ModePerm|0o600, t)
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+var nameSeed = maphash.MakeSeed()
+
+// freeName returns name, unless another task of the job has made a file of that name.
+func (r *Report) freeName(item Item, name string) string {
+	if r.collected == nil {
+		r.collected = map[uint64]bool{}
+	}
+	if hash := maphash.String(nameSeed, name); !r.collected[hash] {
+		r.collected[hash] = true
+		return name
+	}
+	other := fmt.Sprintf("%s.%d", name, item.Seq)
+	r.Console.Say("another task has made %s too: that of task %d is %s", name, item.Seq, other)
+	return other
+}
+
+func replaceFile(root *os.Root, name string, mode fs.FileMode, content io.Reader) error {
+	if err := root.MkdirAll(path.Dir(name), 0o777); err != nil {
+		return err
+	}
+	temporary := path.Join(path.Dir(name), ".collect-"+rand.Text())
+	f, err := root.OpenFile(temporary, os.O_CREATE|os.O_EXCL|os.O_WRONLY, mode)
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(f, content)
+	if err = errors.Join(err, f.Close()); err == nil {
+		err = root.Rename(temporary, name)
+	}
+	if err != nil {
+		_ = root.Remove(temporary) // the first error says more
+	}
+	return err
+}

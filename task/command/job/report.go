@@ -1,0 +1,175 @@
+package job
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/firesteel/firesteel/task/command"
+)
+
+// Report is the [Sink] on the machine of the user: it prints output, stores files and writes the job log.
+type Report struct {
+	Console *Console
+	// Spec says how output is printed, and what the exit code is.
+	Spec *Spec
+	// Into is the directory for collected files; empty: they are not wanted. Silent drops the output.
+	Into   string
+	Silent bool
+	// Log may be nil.
+	Log *FileLog
+
+	ended, failed, files int
+	firstExit            int             // of the first task that has failed
+	collected            map[uint64]bool // hashes of the names of files
+
+	// With KeepOrder, tasks that have ended before their turn wait in early, and their output in held.
+	next  int
+	early map[int]earlyResult // by position
+	held  Spool
+}
+
+type earlyResult struct {
+	*Result
+	offset int64 // in held
+}
+
+// Running implements [Sink].
+func (r *Report) Running(running, total int) { r.Console.running(running, total) }
+
+// Add implements [Sink].
+func (r *Report) Add(result *Result, output, files io.Reader) error {
+	if r.Into != "" && result.FilesSize > 0 {
+		if err := r.collect(result.Item, files); err != nil {
+			return fmt.Errorf("store the files of task %d in %s: %w", result.Item.Seq, r.Into, err)
+		}
+	}
+	if r.ended++; result.Outcome.Failed() {
+		r.failed++
+		r.firstExit = cmp.Or(r.firstExit, result.Outcome.ExitCode)
+	}
+	r.Console.ended(result)
+	if r.Spec.KeepOrder && result.Item.Position != r.next {
+		if r.early == nil {
+			r.early = map[int]earlyResult{}
+		}
+		offset := r.held.Size()
+		if _, err := io.Copy(&r.held, output); err != nil {
+			return fmt.Errorf("keep output for --keep-order: %w", err)
+		}
+		r.early[result.Item.Position] = earlyResult{result, offset}
+		return nil
+	}
+	err := r.print(result, output)
+	for r.next++; err == nil && r.early[r.next].Result != nil; r.next++ {
+		err = r.printEarly(r.next)
+	}
+	return err
+}
+
+func (r *Report) printEarly(position int) error {
+	e := r.early[position]
+	if delete(r.early, position); len(r.early) == 0 {
+		defer r.held.Reset()
+	}
+	return r.print(e.Result, io.NewSectionReader(r.held.Reader(), e.offset, e.OutputSize))
+}
+
+// print prints a task's output, and only then logs it as done.
+func (r *Report) print(result *Result, output io.Reader) error {
+	if !r.Silent && result.OutputSize > 0 {
+		w := r.Writer(result.Item)
+		_, err := io.Copy(w, output)
+		if err = cmp.Or(err, w.Close()); err != nil {
+			return fmt.Errorf("print the output: %w", err)
+		}
+	}
+	switch o := &result.Outcome; {
+	case r.Spec.Single && (o.Problem != "" || o.Signal != 0):
+		r.Console.Say("%v", o)
+	case !r.Spec.Single && o.Failed():
+		r.Console.Say("task %d (%.80s) failed: %v", result.Item.Seq, result.Item.Input, o)
+	}
+	if r.Log != nil {
+		if err := r.Log.Add(&result.Log); err != nil {
+			return fmt.Errorf("write the job log: %w", err)
+		}
+	}
+	return nil
+}
+
+// Close prints the tasks whose turn has not come because the job has ended early.
+func (r *Report) Close() error {
+	for _, position := range slices.Sorted(maps.Keys(r.early)) {
+		if err := r.printEarly(position); err != nil {
+			return err
+		}
+	}
+	if r.Into != "" && len(r.Spec.Collect) > 0 && r.files == 0 && r.ended > r.failed {
+		r.Console.Say("no task has made a file that matches --collect %s", strings.Join(r.Spec.Collect, " "))
+	}
+	return nil
+}
+
+// maxExitCode is GNU parallel's exit code for more than 100 failed tasks.
+const maxExitCode = 101
+
+// ExitCode returns the number of failed tasks, as GNU parallel does; the program's own exit code for a
+// single command and with FailFast.
+func (r *Report) ExitCode() int {
+	if r.Spec.Single || r.Spec.FailFast {
+		return r.firstExit
+	}
+	return min(r.failed, maxExitCode)
+}
+
+// Writer returns what prints the frames of one attempt.
+func (r *Report) Writer(item Item) io.WriteCloser {
+	w := &frameWriter{console: r.Console, inLine: map[bool]bool{}}
+	if r.Spec.Tag && !r.Spec.Single {
+		w.tag = item.Input + "\t"
+	}
+	return w
+}
+
+// frameWriter prints frames, with a tag before each line.
+type frameWriter struct {
+	console *Console
+	frames  command.FrameReader
+	tag     string
+	inLine  map[bool]bool // a tagged line has begun: of stderr, of stdout
+}
+
+func (w *frameWriter) Write(piece []byte) (_ int, err error) {
+	w.frames.Read(piece, func(stderr bool, data []byte) {
+		if w.tag != "" {
+			data = w.tagged(stderr, data)
+		}
+		err = cmp.Or(err, w.console.write(stderr, data))
+	})
+	return len(piece), err
+}
+
+func (w *frameWriter) tagged(stderr bool, data []byte) (out []byte) {
+	for line := range bytes.Lines(data) {
+		if !w.inLine[stderr] {
+			out = append(out, w.tag...)
+		}
+		out, w.inLine[stderr] = append(out, line...), line[len(line)-1] != '\n'
+	}
+	return out
+}
+
+// Close ends a tagged line that has no end, so that the next tag begins a line.
+func (w *frameWriter) Close() (err error) {
+	for stderr, open := range w.inLine {
+		if open {
+			err = cmp.Or(err, w.console.write(stderr, []byte("\n")))
+		}
+	}
+	return err
+}

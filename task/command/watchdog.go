@@ -1,0 +1,107 @@
+package command
+
+import (
+	"context"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/firesteel/firesteel/internal/delay"
+	"github.com/firesteel/firesteel/internal/diskspace"
+)
+
+// watchEvery is the time between two looks at a program.
+const watchEvery = 25 * time.Millisecond
+
+// watchdog ends a program that fills the disk or forks without end. It needs no privilege, and protects
+// against mistakes, not against attacks.
+type watchdog struct {
+	dir          string // of the task
+	maxProcesses int
+	threads      int       // the fewest that the machine has had since the processes were counted
+	measured     time.Time // when the size of dir was
+	// problem is why the program was ended. It may be read when the watch has stopped.
+	problem error
+}
+
+func newWatchdog(c *Command, dir string) *watchdog {
+	return &watchdog{dir: dir, maxProcesses: c.MaxProcesses, threads: machineThreads()}
+}
+
+// watch looks at a program until stop is called.
+func (w *watchdog) watch(p *program) (stop func()) {
+	ctx, cancel := context.WithCancel(context.Background())
+	var watching sync.WaitGroup
+	watching.Go(func() {
+		for w.problem == nil && delay.For(ctx, watchEvery) {
+			if w.problem = w.checkProcesses(p); w.problem == nil && time.Since(w.measured) > time.Second {
+				w.problem = w.checkDisk()
+			}
+		}
+		if w.problem != nil {
+			p.signal(syscall.SIGKILL)
+		}
+	})
+	return func() { cancel(); watching.Wait() }
+}
+
+// checkProcesses counts the program's processes if the machine has got many more.
+func (w *watchdog) checkProcesses(p *program) error {
+	now := machineThreads()
+	if w.threads = min(w.threads, now); w.maxProcesses == 0 || now-w.threads <= w.maxProcesses/4 {
+		return nil
+	}
+	w.threads = now
+	p.signal(syscall.SIGSTOP) // or it would fork faster than its processes are counted
+	alive := 0
+	for _, s := range descendants() {
+		if s.Alive() {
+			alive++
+		} else if s.PID != p.pid {
+			_, _ = syscall.Wait4(s.PID, nil, syscall.WNOHANG, nil) // fails unless it is an orphan
+		}
+	}
+	if alive > w.maxProcesses {
+		return fmt.Errorf("ended with all that it had started: it had more than %d processes; see --max-processes",
+			w.maxProcesses)
+	}
+	p.signal(syscall.SIGCONT)
+	return nil
+}
+
+// machineThreads returns the number of threads of all processes; 0 if it is not known.
+func machineThreads() int {
+	text, _ := os.ReadFile("/proc/loadavg") // 0.20 0.18 0.12 1/80 11206
+	_, rest, _ := strings.Cut(string(text), "/")
+	count, _, _ := strings.Cut(rest, " ")
+	n, _ := strconv.Atoi(count)
+	return n
+}
+
+// checkDisk returns an error if the disk is nearly full, and would not be without the task's files.
+func (w *watchdog) checkDisk() error {
+	space, err := diskspace.Of(w.dir)
+	if err != nil || space.Free >= space.Reserve() {
+		return nil
+	}
+	w.measured = time.Now()
+	var used int64
+	_ = filepath.Walk(w.dir, func(_ string, info fs.FileInfo, err error) error { // files come and go meanwhile
+		if err == nil {
+			if st := info.Sys().(*syscall.Stat_t); st.Nlink == 1 { // not those that all tasks share
+				used += st.Blocks * 512
+			}
+		}
+		return nil
+	})
+	if used < space.Reserve() {
+		return nil
+	}
+	return fmt.Errorf("ended because it fills the disk: its %d MiB of files were removed", used>>20)
+}

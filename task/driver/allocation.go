@@ -1,0 +1,38 @@
+package driver
+
+import (
+	"math/bits"
+	"time"
+)
+
+// allocate fits the number of executors to the tasks that there are: Spark's ExecutorAllocationManager.
+// The caller holds mu, and calls request after it has released it.
+func (d *Driver) allocate(now time.Time) (request func()) {
+	if d.cfg.IdleTimeout == 0 || d.failure != nil {
+		return func() {}
+	}
+	wanted := d.scheduler.Demand(now)
+	if wanted > 4*max(len(d.executors), 16) {
+		wanted = 1 << (bits.Len(uint(wanted)) - 1) // each change is written to the masters' log
+	}
+	changed := wanted > d.requested || wanted < d.requested && now.Sub(d.allocated) >= d.cfg.IdleTimeout
+	if changed {
+		d.requested, d.allocated = wanted, now
+	}
+	idle := d.scheduler.IdleSince(now.Add(-d.cfg.IdleTimeout))
+	idle = idle[:min(len(idle), max(len(d.executors)-d.requested, 0))]
+	for _, id := range idle {
+		delete(d.executors, id) // its connection stays until its worker ends it
+		d.gone[id] = "it is not needed any more"
+		d.scheduler.RemoveExecutor(now, id, d.gone[id], false)
+	}
+	d.carryOut()
+	return func() {
+		if changed {
+			d.session.SetExecutors(wanted) // first, or those that are ended would be replaced
+		}
+		if len(idle) > 0 {
+			d.session.Kill(idle...)
+		}
+	}
+}
