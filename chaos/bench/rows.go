@@ -9,6 +9,10 @@ import (
 
 // All returns all rows. Those that load the machine most come last.
 func All() []Row {
+	return append(taskRows(), clusterRows()...)
+}
+
+func clusterRows() []Row {
 	return []Row{
 		{
 			Name: "memory-idle", Title: "resident memory of an idle master and an idle worker",

@@ -41,6 +41,12 @@ func BuildPanicking(ctx context.Context, dir string) (server, control string, er
 }
 
 func build(ctx context.Context, dir, name string, flags ...string) (string, error) {
+	return BuildProgram(ctx, dir, "./cmd/"+name, flags...)
+}
+
+// BuildProgram is Build for any main package of the source tree, such as ./cmd/clusterd.
+func BuildProgram(ctx context.Context, dir, source string, flags ...string) (string, error) {
+	name := filepath.Base(source)
 	mod, err := exec.CommandContext(ctx, "go", "env", "GOMOD").Output()
 	root := filepath.Dir(strings.TrimSpace(string(mod)))
 	if err != nil || root == "." || root == "/dev" {
@@ -49,7 +55,7 @@ func build(ctx context.Context, dir, name string, flags ...string) (string, erro
 	}
 	path := filepath.Join(dir, name)
 	args := append([]string{"build", "-ldflags=-w", "-o", path}, flags...) // without DWARF it links faster
-	build := exec.CommandContext(ctx, "go", append(args, "./cmd/"+name)...)
+	build := exec.CommandContext(ctx, "go", append(args, source)...)
 	build.Dir = root
 	if out, err := build.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("build %s: %w\n%s", name, err, out)

@@ -191,7 +191,8 @@ func showJob(c *cli.Context, report *job.Report, wait bool) error {
 		report.Spec.Tag = report.Spec.Tag || c.Bool("tag")
 		report.Spec.KeepOrder = report.Spec.KeepOrder || c.Bool("keep-order")
 		jobs.Patience = blindFor
-		if err = withReport(c, report, func() error { return jobs.Follow(ctx, id, report, wait) }); err != nil || !wait {
+		err = withReport(c, report, func() error { return jobs.Follow(ctx, id, report, wait) })
+		if err != nil || !wait {
 			return err
 		}
 		return exit(report.ExitCode(), "")

@@ -100,7 +100,8 @@ func (s store) get(folder string, n *clusterpb.ChunkName) ([]byte, error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, status.Errorf(codes.Unavailable, "read a file of a job: %v", err)
 	}
-	if end := len(data) - crc32.Size; end >= 0 && crc32.ChecksumIEEE(data[:end]) == binary.BigEndian.Uint32(data[end:]) {
+	end := len(data) - crc32.Size
+	if end >= 0 && crc32.ChecksumIEEE(data[:end]) == binary.BigEndian.Uint32(data[end:]) {
 		return data[:end], nil
 	}
 	if err == nil {

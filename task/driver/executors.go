@@ -112,7 +112,7 @@ func (d *Driver) receive(x *executor, m *taskpb.ExecutorMessage) error {
 func (d *Driver) update(x *executor, u *taskpb.StatusUpdate) {
 	defer func() {
 		if r := recover(); r != nil {
-			d.log.Error("status update failed", "executor", x.id, "task", u.TaskId, "error", r,
+			d.log.Error("status update failed", "executor", x.id, "task", u.GetTaskId(), "error", r,
 				"stack", string(debug.Stack()))
 		}
 	}()

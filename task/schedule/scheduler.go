@@ -177,10 +177,13 @@ func (s *Scheduler) RemoveExecutor(now time.Time, id int, reason string, fault b
 		return
 	}
 	s.forget(e)
+	cores := 0
 	for _, task := range sortedKeys(e.running) {
+		// An executor starts its tasks in order, and may crash before it has reported that.
+		cores += e.running[task].Task.Set.Cores
 		if a := s.attempts[task]; a != nil {
 			lost := Ended{Attempt: a, State: taskpb.TaskState_TASK_STATE_LOST, Reason: reason}
-			s.end(now, a, lost, fault && a.running)
+			s.end(now, a, lost, fault && (a.running || cores <= e.Cores))
 		}
 	}
 	s.Revive(now)

@@ -382,3 +382,19 @@ func TestDecommissionedExecutorGetsNoTasks(t *testing.T) {
 		t.Errorf("%q", got)
 	}
 }
+
+// A task that has failed goes at once to an idle executor, on another host if there is one.
+func TestRetryGoesElsewhere(t *testing.T) {
+	s := New(Defaults)
+	for id, host := range []string{"a", "a", "b"} {
+		s.AddExecutor(start, id, host, 1, nil)
+	}
+	submit(s, SetOptions{}, 1)
+	for i, want := range []int{0, 2, 1} {
+		a := s.Attempt(int64(i + 1))
+		if a == nil || a.Executor != want {
+			t.Fatalf("attempt %d is %+v, want executor %d", i, a, want)
+		}
+		s.StatusUpdate(start, want, &taskpb.StatusUpdate{TaskId: a.ID, State: isFailed})
+	}
+}

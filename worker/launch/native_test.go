@@ -134,7 +134,7 @@ func TestProgramOfDriver(t *testing.T) {
 	for range 2 {
 		s.expect(t, fsm.ExecutorRunning)
 	}
-	if out := sh(t, c, "readlink /proc/$PPID/exe"); filepath.Dir(out) == "/" {
+	if out := sh(t, c, "readlink /proc/$PPID/exe"); len(filepath.Base(out)) != 64+1 {
 		t.Errorf("the executor runs %q", out)
 	}
 	if !s.fixture.Kill(fsm.ExecutorKey{AppID: "app-1", ID: 1}, "asked by the master") {
@@ -145,8 +145,7 @@ func TestProgramOfDriver(t *testing.T) {
 
 func TestProgramForOtherPlatform(t *testing.T) {
 	t.Parallel()
-	program := cluster.ThisProgram()
-	program.Platform = "plan9/mips"
+	program := &cluster.Executable{Path: "/proc/self/exe", Platform: "plan9/mips"}
 	_, s := openNative(t, program)
 	s.launch(t, 0)
 	end := s.expect(t, fsm.ExecutorFailed)

@@ -96,13 +96,6 @@ func (l *Log[T]) Resume(received uint64) {
 	l.signal()
 }
 
-// Empty reports whether everything was acknowledged.
-func (l *Log[T]) Empty() bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return len(l.items) == 0
-}
-
 // Fresh returns the items of a message that are not among the received ones, and how many are
 // received then.
 func Fresh[T any](received, first uint64, items []T) ([]T, uint64, error) {

@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/task"
-	"github.com/firesteel/firesteel/task/cluster"
 	"github.com/firesteel/firesteel/task/executor"
 )
 
@@ -54,12 +53,12 @@ func main() {
 }
 
 func measure(ctx context.Context, m *measured) error {
-	c, err := task.Open(ctx, task.Config{Cores: 1, Source: &cluster.Local{Cores: m.Executors}})
+	c, err := task.Open(ctx, task.Config{Cores: 1, MemoryMiB: 256, Executors: m.Executors})
 	if err != nil {
 		return err
 	}
 	defer c.Close(nil)
-	if err := count(ctx, c, m.Executors*100); err != nil { // until all executors are there
+	if err := count(ctx, c, m.Tasks/10); err != nil { // the executors start meanwhile
 		return err
 	}
 	if m.DriverMiB, err = memory(ctx, c, m.Queued); err != nil {

@@ -1,0 +1,53 @@
+package native
+
+import (
+	"os"
+	"slices"
+	"testing"
+
+	"github.com/firesteel/firesteel/chaos/cluster"
+)
+
+func TestDetached(t *testing.T) {
+	u := newUser(t, cluster.Config{Properties: map[string]string{"spark.deploy.retainedDrivers": "3"}})
+	u.expect(`head -c 3000000 /dev/urandom >big; echo x >small
+		run --detach --each big --each small --upload {} --collect '*.2' -- cp -v {} {}.2 >first
+		run attach -k $(cat first) 2>/dev/null; echo $?; cmp big big.2`, "'big' -> 'big.2'|'small' -> 'small.2'|0")
+	u.expect(`id=$(run --detach -- sh -c 'exit 4'); run attach $id 2>/dev/null; echo $?
+		run --after $id -- echo no; run --detach --after $id -- echo no`,
+		"4|clusterctl: --after …FAILED…|clusterctl: --after …FAILED…")
+	// More jobs wait than the cluster has cores.
+	u.expect(`id=$(run --detach --shell -- "until test -e $PWD/go; do sleep 0.05; done")
+		for i in 1 2 3 4 5; do id=$(run --detach --after $id --shell -- "echo $i >>$PWD/order"); done
+		clusterctl run remove $id; touch go; run --after $id -- cat $PWD/order 2>/dev/null`,
+		"clusterctl: job … has not ended…|1|2|3|4|5")
+	u.expect(`id=$(run --detach -- sleep 1000); clusterctl driver kill $id >/dev/null; run attach $id; echo $?`,
+		"clusterctl: job … is KILLED…|255")
+	// The state has dropped the first job.
+	u.expect(`id=$(cat first); run results $id --into again; cmp big again/big.2
+		clusterctl run remove $id; run logs $id`,
+		"clusterctl: there is no detached job …")
+	u.must(u.WaitQuiet(u.ctx))
+}
+
+// The worker of the driver and the leader are killed, and a master loses the job's files.
+func TestDetachedGoesOnFromItsJournal(t *testing.T) {
+	u := newUser(t, cluster.Config{})
+	id := u.sh(`run --detach --each 1..40 --collect {} --shell -- \
+		"echo {} | tee -a {} $PWD/ran; until test {} -le 20 -o -e $PWD/go; do sleep 0.05; done"`)
+	worker := u.sh(`await 'test $(run logs ` + id + ` | wc -l) = 20'
+		clusterctl driver show ` + id + ` | awk '$1 == "Worker" {print $2}'`)
+	u.must(KillLeader(u.ctx, u.Cluster))
+	_, err := u.WaitWhole(u.ctx)
+	u.must(err)
+	u.must(u.Workers[slices.IndexFunc(u.Workers, func(w *cluster.Worker) bool { return w.ID == worker })].Kill())
+	u.must(EachOnce(u.sh(`touch go; run attach --into got `+id+` 2>/dev/null`), 40))
+	u.must(EachOnce(u.sh(`cat got/*`), 40))
+	u.must(EachOnce(u.sh(`awk '$1 <= 20' ran`), 20))
+
+	first, second := u.DataDir(u.Masters[0])+"/jobs", u.DataDir(u.Masters[1])+"/jobs"
+	u.must(u.Masters[0].Kill())
+	u.must(os.RemoveAll(first))
+	u.must(u.Masters[0].Start())
+	u.expect("await 'cmp "+first+"/*/0-0-0 "+second+"/*/0-0-0'; echo repaired", "repaired")
+}

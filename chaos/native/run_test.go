@@ -1,0 +1,123 @@
+package native
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/firesteel/firesteel/chaos/cluster"
+)
+
+func TestCommands(t *testing.T) {
+	u := newUser(t, cluster.Config{})
+	u.expect(`run -- sh -c 'echo out {}; echo err >&2; exit 7' 2>err; echo $?; cat err`, "out {}|7|err")
+	u.expect(`echo in | B=2 run --stdin --env A=x,y --env B --workdir /usr --shell -- 'cat; echo $A $B; pwd'`,
+		"in|x,y 2|/usr")
+	u.expect(`run --each d/a.b -- echo {} {.} {/} {//} {/.} {#}`, "d/a.b d/a a.b d a 1")
+	u.expect(`printf 'a b\n$(id)\n' | run --each - -k --tag --shell -- 'echo {} | cat'`, "a b\ta b|$(id)\t$(id)")
+	u.expect(`printf 'caf\351\n' >list; run --each @list -- echo | cmp - list`, "")
+	u.expect(`run --each 3..1 -k --shell -- 'sleep 0.{}; seq {}00000' |
+		cmp - <(seq 300000; seq 200000; seq 100000)`, "")
+	u.expect(`run --each 1..9 -j 1 --shell -- "mkdir $PWD/lock; sleep 0.0{}; rmdir $PWD/lock"`, "")
+	u.expect(`run --each 1..2 --dry-run -- touch 'a {}'`, "touch 'a 1'|touch 'a 2'")
+	u.expect(`clusterctl run --each 1..2 -- true 2>&1 | tail -1`, "clusterctl: 2 of 2 done, 0 failed, in …")
+	u.expect(`seq 1000000 >list; run --each @list -k -- echo | head -2`, "1|2")
+	// Files
+	u.expect(`mkdir in; for f in a 'b c'; do echo $f >"in/$f.txt"; done; echo 'tr a-z A-Z <"$1" >"$2"' >up; chmod +x up
+		run --each 'in/*' --upload {} --upload up --collect 'out/*' --into got -- ./up {/} out/{/.}; grep . got/out/*`,
+		"got/out/a:A|got/out/b c:B C")
+	u.expect(`run --each 1..2 -j 1 --collect same --shell -- 'echo {} >same'; cat same same.2`,
+		"clusterctl: another task has made same too…|1|2")
+	// Failures
+	u.expect(`run --each 1..200 -- false 2>/dev/null; echo $?`, "101")
+	u.expect(`run --retries 2 --collect '*' --into tries --shell -- 'n=${FIRESTEEL_TASK##*/}; echo $n | tee $n; false'
+		ls tries`, "2|2")
+	u.expect(`run --each 1..2 --fail-fast --shell -- 'test {} = 1 && sleep 1000; exit 9'; echo $?`,
+		"clusterctl: task 2 (2) failed: exit code 9|9")
+	u.expect(`run --timeout 0.1 -- sleep 1000; echo $?`, "clusterctl: ended after --timeout 100ms|124")
+	u.expect(`run --each 1..3 --joblog log -- test 2 !=; echo $?; run --each 1..4 --joblog log --resume -- echo
+		run --each 1..4 --joblog log --resume-failed -- echo`, "clusterctl: task 2 (2) failed: exit code 1|1|4|2")
+	u.must(u.WaitQuiet(u.ctx))
+}
+
+func TestBadInput(t *testing.T) {
+	u := newUser(t, cluster.Config{})
+	u.expect(`run -- logs; echo $?`, `clusterctl: there is no program "logs" in PATH …|127`)
+	u.expect(`run --each a b -- true; echo $?`, "clusterctl: give the program after --…|255")
+	u.expect(`run --memory 1t -- true; echo $?`, "clusterctl: …no worker has that…|255")
+	u.expect(`run -a 127.0.0.1:1 -- true; echo $?`, "clusterctl: …no master could answer…refused…|255")
+	u.expect(`run --each none --upload {} -- true`, "clusterctl: task 1 (none) failed: …no such file or directory")
+	u.expect(`run --max-processes 40 --shell -- 'for i in $(seq 400); do setsid sleep 1000 & done; wait'`,
+		"clusterctl: ended with all that it had started: it had more than 40 processes…")
+	u.expect(`printf '\377' | dd status=none conv=notrunc bs=1 seek=18 of=$(cp /bin/true other; echo other)
+		run --upload other -- ./other`, "clusterctl: ./other is built for …")
+	u.must(u.WaitQuiet(u.ctx))
+}
+
+func TestTaskFillsTheDisk(t *testing.T) {
+	disk := t.TempDir()
+	if err := syscall.Mount("tmpfs", disk, "tmpfs", 0, "size=32m"); err != nil {
+		t.Skip("no small disk can be mounted:", err)
+	}
+	t.Cleanup(func() { _ = syscall.Unmount(disk, syscall.MNT_DETACH) })
+	u := newUser(t, cluster.Config{Env: []string{"SPARK_LOCAL_DIRS=" + disk}})
+	u.expect(`run --shell -- 'cat /dev/zero >big 2>/dev/null; sleep 1000'; run --shell -- 'seq 999999 >f; echo $?'`,
+		"clusterctl: ended because it fills the disk…|0")
+	u.expect("TMPDIR="+disk+" run -- yes", "clusterctl: send the output: the disk of … is full…")
+}
+
+// Idle executors are given back, and nothing is left after Ctrl-C or when clusterctl is killed.
+func TestInterrupt(t *testing.T) {
+	u := newUser(t, cluster.Config{})
+	for signal, want := range map[string]string{"INT": "130", "KILL": "137"} {
+		u.expect(`rm -f pid; exec 2>/dev/null
+			clusterctl run --each 1..4 --shell -- \
+				"test {} != 1 || { trap '' TERM; env -i setsid sleep 1000 & echo \$! >$PWD/pid; wait; }" &
+			await 'test -s pid && clusterctl status | grep "1 of 4 used"'
+			kill -`+signal+` $!; wait $!; echo $?; await '! kill -0 $(cat pid)'`, want)
+		u.must(u.WaitQuiet(u.ctx))
+	}
+}
+
+func TestResources(t *testing.T) {
+	script := filepath.Join(t.TempDir(), "gpus")
+	if err := os.WriteFile(script, []byte("#!/bin/sh\necho '"+`{"name":"gpu","addresses":["5"]}'`), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	u := newUser(t, cluster.Config{Properties: map[string]string{
+		"spark.worker.resource.gpu.amount": "1", "spark.worker.resource.gpu.discoveryScript": script}})
+	u.expect(`run --resource gpu=1 -- printenv CUDA_VISIBLE_DEVICES`, "5")
+}
+
+// unreachable is an address of the driver at which it does not listen.
+const unreachable = "FIRESTEEL_DRIVER_HOST=127.0.0.9"
+
+func TestGoProgram(t *testing.T) {
+	u := newUser(t, cluster.Config{})
+	u.expect(`echo a b a >1; echo A >2; `+unreachable+` wordcount 1 2; wordcount 2
+		CLUSTERCTL_ADDRESS=local wordcount 2`,
+		"…connecting through a master…|3 a|1 b|1 a|1 a")
+	u.expect(`sed 's/GOOS=linux/GOOS=plan9/g' $(which wordcount) >other; FIRESTEEL_EXECUTOR_PROGRAM=other wordcount 1`,
+		"…built for plan9/… GOOS=linux GOARCH=… go build -o executor …/wordcount && export …")
+}
+
+func TestExecutorsKilled(t *testing.T) {
+	u := newUser(t, cluster.Config{})
+	_, said, err := Disturbed{Control: bin + "/clusterctl", Tasks: 1500, Fault: KillExecutor, Faults: 4}.
+		Run(u.ctx, u.Cluster)
+	if err != nil || !strings.Contains(said, "executor lost") {
+		t.Errorf("%v; it said %q", err, said)
+	}
+}
+
+// No executor is lost although their connections go through the leaders.
+func TestLeadersKilledUnderTunnels(t *testing.T) {
+	u := newUser(t, cluster.Config{})
+	_, said, err := Disturbed{Control: bin + "/clusterctl", Env: []string{unreachable}, Tasks: 1500, Fault: KillLeader,
+		Faults: 3}.Run(u.ctx, u.Cluster)
+	if err != nil || !strings.Contains(said, "through a master") || strings.Contains(said, "lost") {
+		t.Errorf("%v; it said %q", err, said)
+	}
+}

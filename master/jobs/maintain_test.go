@@ -1,0 +1,63 @@
+package jobs
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+)
+
+// alone returns the Deps of a master without others, whose state has no drivers.
+func alone(t *testing.T) Deps {
+	return Deps{
+		Log: slog.Default(), Dir: filepath.Join(t.TempDir(), "jobs"), State: fsm.New(fsm.Config{}).State,
+		ReadBarrier: func(context.Context) error { return nil }, OtherMasters: func() []string { return nil },
+		Majority: func() int { return 1 },
+	}
+}
+
+func TestJobsAreKeptForAWeek(t *testing.T) {
+	deps, now := alone(t), time.Now()
+	s := New(deps)
+	if err := errors.Join(
+		s.replicate(t.Context(), &clusterpb.ChunkCopy{Folder: "ended"}),
+		s.replicate(t.Context(), &clusterpb.ChunkCopy{Folder: "unsubmitted"}),
+		s.remember(record{Driver: &fsm.Driver{ID: "d", Ended: now.UnixMilli(), Job: &fsm.Job{Folder: "ended"}}}),
+	); err != nil {
+		t.Fatal(err)
+	}
+	s = New(deps)
+	for i, want := range []string{"[ended unsubmitted] true", "[ended] true", "[] false"} {
+		s.maintain(t.Context(), now.AddDate(0, 0, 4*i))
+		if _, found := s.find("d"); fmt.Sprint(s.store.folders(), found) != want {
+			t.Errorf("after %d days: %v, found: %v", 4*i, s.store.folders(), found)
+		}
+	}
+}
+
+func TestChunksThatCannotBeKept(t *testing.T) {
+	s := New(alone(t))
+	expect := func(what string, err error, want codes.Code) {
+		if status.Code(err) != want {
+			t.Errorf("%s: %v", what, err)
+		}
+	}
+	chunk := &clusterpb.ChunkCopy{Folder: "f", Data: []byte("data")}
+	expect("stored", s.replicate(t.Context(), chunk), codes.OK)
+	expect("overwritten", os.WriteFile(s.store.path("f", fileOf(nil)), []byte("dada1234"), 0o600), codes.OK)
+	_, err := s.fetch(t.Context(), "f", nil)
+	expect("damaged", err, codes.DataLoss)
+	s.store.minFree = 1 << 62
+	expect("full disk", s.replicate(t.Context(), chunk), codes.ResourceExhausted)
+	s.store.minFree, s.deps.Majority = 0, func() int { return 2 }
+	expect("one copy of three", s.replicate(t.Context(), chunk), codes.Unavailable)
+}

@@ -1,0 +1,75 @@
+package driver
+
+import (
+	"context"
+	"testing"
+
+	"github.com/firesteel/firesteel/task/cluster"
+	"github.com/firesteel/firesteel/task/dial"
+	"github.com/firesteel/firesteel/task/taskpb"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+)
+
+// noExecutors is a source that starts none, and notes how to reach the driver.
+type noExecutors struct {
+	cluster.Local
+	driver dial.Driver
+}
+
+func (s *noExecutors) Register(ctx context.Context, a cluster.Application) (cluster.Session, error) {
+	session, err := s.Local.Register(ctx, a)
+	s.driver = dial.Driver{Addresses: a.Addresses, Certificate: a.Certificate, Secret: session.Secret()}
+	return session, err
+}
+
+func open(t *testing.T) (*Driver, dial.Driver) {
+	t.Helper()
+	source := &noExecutors{}
+	d, err := Open(t.Context(), Config{Source: source})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = d.Close(nil) })
+	return d, source.driver
+}
+
+func TestBothSidesProveWhoTheyAre(t *testing.T) {
+	_, right := open(t)
+	stranger, misled := right, right
+	stranger.Secret, misled.Certificate = []byte("guess"), make([]byte, 32)
+	for want, target := range map[codes.Code]dial.Driver{
+		codes.NotFound: right, codes.PermissionDenied: stranger, codes.Unavailable: misled,
+	} {
+		conn, err := target.Connect()
+		if err != nil {
+			t.Fatal(err)
+		}
+		stream, err := taskpb.NewDriverClient(conn).Download(t.Context(), &taskpb.DownloadRequest{})
+		if err == nil {
+			_, err = stream.Recv()
+		}
+		if conn.Close(); status.Code(err) != want {
+			t.Errorf("got %v, want %v", err, want)
+		}
+	}
+}
+
+// An update that panics stops no other one, and a message that is repeated changes nothing.
+func TestUpdatesAreIndependent(t *testing.T) {
+	d, _ := open(t)
+	x, _, _ := d.register(t.Context(), &taskpb.ExecutorMessage{Register: &taskpb.RegisterExecutor{}}, func(error) {})
+	set, _ := d.Submit(Spec{})
+	set.Add(nil, nil)
+	set.Complete()
+	for range 2 {
+		if err := d.receive(x, &taskpb.ExecutorMessage{Updates: []*taskpb.StatusUpdate{
+			nil, {TaskId: 1, State: taskpb.TaskState_TASK_STATE_FINISHED, Data: []byte("result")},
+		}}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if events, err := set.Next(); len(events) != 1 || string(events[0].Data) != "result" {
+		t.Errorf("got %+v, %v", events, err)
+	}
+}
