@@ -141,6 +141,10 @@ func writeKeptLogs(t *testing.T, path string) {
 	id := h.driver()
 	h.placeDriver(id, "w")
 	h.do(&DriverStateChanged{ID: id, State: DriverFailed, Exception: "it failed", WorkerID: "w", Retained: 10}, nil)
+	job := h.driver(func(d *Driver) { d.Cores, d.Job = 0, &Job{"folder", 1, 128, id, nil} })
+	h.placeDriver(job, "w")
+	h.do(&CommitJournal{job, JournalPart{Writer: 7}}, nil)
+	h.do(&CommitJournal{job, JournalPart{7, 2, 1}}, nil)
 	asked := Request{Since: 1, Dated: true, Origin: &history.Origin{User: "ana", Via: history.ViaREST}}
 	for i, c := range []Command{&KillDriver{ID: h.driver(), Retained: 10}, &RecordAction{Action: "snapshot save"}} {
 		asked.ID = fmt.Sprintf("by somebody %d", i)

@@ -108,3 +108,11 @@ func TestSubmissionsVersionAndKey(t *testing.T) {
 		t.Errorf("%v, %v", r, err)
 	}
 }
+
+func TestValuesKeepTheirCommas(t *testing.T) {
+	t.Parallel()
+	r, err := requestOf(t, "--conf", "spark.hosts=a,b", "job.py")
+	if err != nil || r.GetProperties()["spark.hosts"] != "a,b" {
+		t.Errorf("%v, %v", r, err)
+	}
+}

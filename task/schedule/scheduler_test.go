@@ -198,20 +198,18 @@ func TestStatusUpdates(t *testing.T) {
 	}
 }
 
+// The end of an executor counts against its task only if the application is at fault, and then the
+// fourth one is the last.
 func TestRemovedExecutor(t *testing.T) {
 	for _, fault := range []bool{false, true} {
 		s := New(Defaults)
-		s.AddExecutor(start, 1, "a", 2, nil)
-		submit(s, SetOptions{Attempts: 1, KeepGoing: true}, 2)
-		s.StatusUpdate(start, 1, &taskpb.StatusUpdate{TaskId: 1, State: isRunning})
-		s.Take()
-		s.RemoveExecutor(start, 1, "it has ended", fault)
-		want := []string{"0.0 LOST, again", "1.0 LOST, again"}
-		if fault { // task 1 had not started, so it cannot have ended the executor
-			want[0] = "0.0 LOST, final"
-		}
-		if got := decisions(s); !slices.Equal(got, want) {
-			t.Errorf("with the application at fault %v: %q, want %q", fault, got, want)
+		set := submit(s, SetOptions{Attempts: 1}, 1)
+		for id := 1; id <= 4; id++ {
+			s.AddExecutor(start, id, "a", 1, nil)
+			s.RemoveExecutor(start, id, "it has ended", fault)
+			if set.Over() != (fault && id == 4) {
+				t.Errorf("application at fault: %v; after %d executors: %q", fault, id, decisions(s))
+			}
 		}
 	}
 }
