@@ -16,6 +16,18 @@ type Job struct {
 	Journal []JournalPart `cbor:"5,keyasint,omitempty"`
 }
 
+// Live reports whether an id is that of an application or a driver that has not ended.
+func (s *State) Live(id string) bool {
+	_, app := s.App(id)
+	_, driver := s.Driver(id)
+	return app || driver
+}
+
+// WaitsForPredecessor reports whether a driver is not to be placed yet because of Job.After.
+func (s *State) WaitsForPredecessor(d *Driver) bool {
+	return d.Job != nil && d.Job.After != "" && s.Live(d.Job.After)
+}
+
 // JournalPart is what one process of a job's driver has written: the numbers of chunks of two files.
 type JournalPart struct {
 	Writer  uint64 `cbor:"1,keyasint"`

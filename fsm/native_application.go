@@ -109,9 +109,7 @@ func (t *txn) continueNative(a, in *App, target int) {
 	a = copyApp(a)
 	a.RegisteredAgain = t.counters.Index
 	a.DriverHost, a.DriverPort, a.RegisteredFrom = in.DriverHost, in.DriverPort, in.RegisteredFrom
-	if !bytes.Equal(a.Description, in.Description) {
-		a.Description = in.Description
-	}
+	a.Description = in.Description
 	a.Profiles[0].Target = target
 	t.putApp(a)
 	t.emit(Event{Kind: AppChanged, App: a})

@@ -112,7 +112,8 @@ func writeKeptDir(t *testing.T, keptDir string) {
 		all = append(all, &fsm.SetAutopilot{Autopilot: fsm.Autopilot{Voters: 1 + 2*(i%3)}})
 	}
 	do := func(c fsm.Command) {
-		if _, err := propose[none](t.Context(), m, c); err != nil {
+		_, err := propose[none](t.Context(), m, c)
+		if err != nil && fsm.RefusalCode(err) != fsm.CodeUnknownApp { // the leader may find its driver gone first
 			t.Fatal(err)
 		}
 	}

@@ -2,13 +2,11 @@ package master
 
 import (
 	"path/filepath"
-	"slices"
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/master/jobs"
 	"github.com/firesteel/firesteel/master/native"
-	"github.com/firesteel/firesteel/raftnode"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/web"
 )
@@ -48,9 +46,7 @@ func (m *Master) jobs() *jobs.Server {
 			return reason
 		},
 		Masters: m.quorum.MasterAddresses, OtherMasters: m.quorum.OtherMasters, Conn: m.pool.Conn,
-		Majority: func() int {
-			return len(slices.DeleteFunc(m.node.Servers(), func(s raftnode.Server) bool { return !s.Voter }))/2 + 1
-		},
+		MasterID: m.cfg.ID, Servers: m.node.Servers,
 	})
 	m.tasks.Go(func() { s.Run(m.ctx) })
 	return s

@@ -31,7 +31,7 @@ func (p *pass) driverAllowed() bool {
 // does not fit, neither do those behind it, since nothing becomes free during a pass.
 func (p *pass) placeQueued(queues []fsm.DriverQueue) {
 	for i := range queues {
-		p.skipFaults(&queues[i])
+		p.skipBlocked(&queues[i])
 	}
 	queues = slices.DeleteFunc(queues, func(q fsm.DriverQueue) bool {
 		if q.First == nil {
@@ -49,7 +49,7 @@ func (p *pass) placeQueued(queues []fsm.DriverQueue) {
 		q := &queues[i]
 		if p.placeDriver(q.First) {
 			q.Next()
-			p.skipFaults(q)
+			p.skipBlocked(q)
 		} else {
 			q.First = nil
 		}
@@ -59,9 +59,9 @@ func (p *pass) placeQueued(queues []fsm.DriverQueue) {
 	}
 }
 
-// skipFaults goes on to the first driver that is not set aside.
-func (p *pass) skipFaults(q *fsm.DriverQueue) {
-	for q.First != nil && p.skip.records[q.First.ID] {
+// skipBlocked goes on to the first driver that is not set aside and waits for no other one.
+func (p *pass) skipBlocked(q *fsm.DriverQueue) {
+	for q.First != nil && (p.skip.records[q.First.ID] || p.state.WaitsForPredecessor(q.First)) {
 		q.Next()
 	}
 }
@@ -80,8 +80,8 @@ func oldest(queues []fsm.DriverQueue) (best int) {
 // queues.
 func (p *pass) placeEach() {
 	for d := range p.state.WaitingDrivers() {
-		if d.HoldMS > 0 || p.skip.records[d.ID] {
-			continue // its last run may be alive
+		if d.HoldMS > 0 || p.skip.records[d.ID] || p.state.WaitsForPredecessor(d) {
+			continue
 		}
 		if !p.driverAllowed() {
 			return // Master.schedule looks at the rest too, and places none of it

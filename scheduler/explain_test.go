@@ -121,7 +121,7 @@ func TestCauses(t *testing.T) {
 func TestNamesOfCauses(t *testing.T) {
 	t.Parallel()
 	seen := map[string]bool{}
-	for c := scheduler.WaitsForRoom; c <= scheduler.CoresMaxTooSmall; c++ {
+	for _, c := range scheduler.Causes() {
 		if name := c.String(); name == "" || seen[name] {
 			t.Errorf("cause %d is called %q", c, name)
 		}

@@ -46,13 +46,15 @@ const (
 	LastRunMayLive
 	// CoresMaxTooSmall: the application may have fewer cores than one of its executors takes.
 	CoresMaxTooSmall
+	// WaitsForPredecessor: a job was submitted to run after something that has not ended.
+	WaitsForPredecessor
 )
 
 var causes = [...]string{
 	WaitsForRoom: "WAITS_FOR_ROOM", NoWorkers: "NO_WORKERS", NoRelease: "NO_RELEASE", TooLarge: "TOO_LARGE",
 	WorkersUnconfirmed: "WORKERS_UNCONFIRMED", TooManyDrivers: "TOO_MANY_DRIVERS",
 	DriverUnreachable: "DRIVER_UNREACHABLE", SetAside: "SET_ASIDE", LastRunMayLive: "LAST_RUN_MAY_LIVE",
-	CoresMaxTooSmall: "CORES_MAX_TOO_SMALL",
+	CoresMaxTooSmall: "CORES_MAX_TOO_SMALL", WaitsForPredecessor: "WAITS_FOR_PREDECESSOR",
 }
 
 // Causes returns all causes.
@@ -130,13 +132,16 @@ func explainDriver(s *fsm.State, set Settings, exclude func(workerID string) boo
 		running >= set.MaxDrivers {
 		u.explainMaxDrivers(running)
 	}
-	u.explainHold(d)
+	u.explainHold(s, d)
 	return u
 }
 
-// explainHold sets the reason for a driver that is held until its last run has ended, which must
-// happen before anything else.
-func (u *Wait) explainHold(d *fsm.Driver) {
+// explainHold sets the reason for a driver that is held until its last run or its predecessor has
+// ended, which must happen before anything else.
+func (u *Wait) explainHold(s *fsm.State, d *fsm.Driver) {
+	if s.WaitsForPredecessor(d) {
+		u.Cause, u.Reason = WaitsForPredecessor, "it runs when "+d.Job.After+" has finished"
+	}
 	if d.HoldMS > 0 {
 		u.Cause = LastRunMayLive
 		u.Reason = fmt.Sprintf(
@@ -201,7 +206,7 @@ func (st *waitCollector) driver(d *fsm.Driver) {
 	}
 	n := d.Shape()
 	st.add(Wait{DriverID: d.ID}, &n)
-	st.out[len(st.out)-1].explainHold(d)
+	st.out[len(st.out)-1].explainHold(st.state, d)
 }
 
 func (st *waitCollector) apps() {

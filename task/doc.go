@@ -35,5 +35,5 @@
 //
 // A function should return when its context ends. If it runs on for 10 s, its executor is ended.
 //
-// Linux only. The packages below this one are its parts; programs do not need them.
+// Linux only. The packages below this one are its parts; most programs do not need them.
 package task

@@ -5,14 +5,17 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/firesteel/firesteel/task"
 	"github.com/firesteel/firesteel/task/cluster"
+	"github.com/firesteel/firesteel/task/executor"
 )
 
 var misbehave = task.Func("misbehave", func(ctx context.Context, how string) (string, error) {
@@ -32,6 +35,12 @@ var misbehave = task.Func("misbehave", func(ctx context.Context, how string) (st
 		runtime.Goexit()
 	case "huge error":
 		return "", errors.New("\xff" + strings.Repeat("x", 10<<20))
+	case "huge data":
+		return "", &executor.Failure{Message: how, Data: make([]byte, 10<<20)}
+	case "late":
+		<-ctx.Done()
+	case "slow":
+		time.Sleep(300 * time.Millisecond) // long enough to be hit by the crash of another task
 	case "waits":
 		a.Progress(0.5, "half")
 		<-ctx.Done()
@@ -60,6 +69,8 @@ func TestFunctionsThatMisbehave(t *testing.T) {
 		{how: "crashes once", options: task.Options{Attempts: 1}},
 		{how: "crashes", failure: "has failed 4 times"},
 		{how: "fails once"},
+		{how: "huge data", failure: "huge data"},
+		{how: "late", options: task.Options{Timeout: time.Millisecond}, failure: "longer than its limit"},
 		{how: "goexit", failure: "runtime.Goexit"},
 		{how: "huge error", failure: "\uFFFDxxx"},
 		{how: "waits", options: task.Options{Timeout: time.Millisecond}, failure: "longer than its limit of 1ms"},
@@ -95,5 +106,32 @@ func TestCancelEndsTasks(t *testing.T) {
 	}
 	if result, err := runOne(t.Context(), c, "gpu", task.Options{Resources: gpu}); result != "map[gpu:[7]]" {
 		t.Errorf("got %q, %v", result, err)
+	}
+}
+
+func TestCrashFailsNoOtherTask(t *testing.T) {
+	t.Parallel()
+	c, err := task.Open(t.Context(), task.Config{Source: &cluster.Local{Cores: 4}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close(nil)
+	inputs := []string{"slow", "crashes", "crashes", "crashes"}
+	for r := range task.Each(t.Context(), c, misbehave, slices.Values(inputs), task.Options{KeepGoing: true}) {
+		if r.Index < 0 || (r.Err == nil) != (r.Index == 0) {
+			t.Errorf("task %d: %v", r.Index, r.Err)
+		}
+	}
+}
+
+func TestExecutorsThatCannotStart(t *testing.T) {
+	t.Setenv("GOMEMLIMIT", "malformed")
+	c, err := task.Open(t.Context(), task.Config{Source: &cluster.Local{Output: io.Discard}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close(nil)
+	if _, err := runOne(t.Context(), c, "", task.Options{}); !strings.Contains(fmt.Sprint(err), "before they reached") {
+		t.Errorf("got %v", err)
 	}
 }

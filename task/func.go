@@ -16,7 +16,8 @@ type Function[In, Out any] struct{ name string }
 // name is taken.
 //
 // Inputs and results are passed as CBOR, with the exported fields of structs; []byte as it is. Their
-// size is limited by memory alone. A panic of the function is the failure of the task.
+// size is limited by memory alone. A panic of the function is the failure of the task. A value in an
+// interface does not keep its type: a map arrives as map[any]any, an int as uint64 or int64.
 func Func[In, Out any](name string, f func(context.Context, In) (Out, error)) *Function[In, Out] {
 	executor.Register(name, func(ctx context.Context, input []byte) ([]byte, error) {
 		in, err := codec.Decode[In](input)

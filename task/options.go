@@ -56,7 +56,7 @@ type Options struct {
 	Resources map[string]int
 	// MaxParallel limits how many tasks run at the same time; 0: no limit.
 	MaxParallel int
-	// Hosts returns the hosts that a task prefers, or none.
+	// Hosts returns the hosts that a task prefers among those with executors, or none.
 	Hosts func(index int) []string
 	// Files connects the files that tasks read and write with the driver.
 	Files Files
@@ -86,16 +86,16 @@ func (o Options) spec(function string) driver.Spec {
 }
 
 // EventKind says what an [Event] is about.
-type EventKind int
+type EventKind = driver.EventKind
 
 // The kinds of events.
 const (
 	// Started: an attempt runs on Host.
-	Started EventKind = iota + 1
+	Started = driver.Started
 	// Progress: Done and Text are new.
-	Progress
+	Progress = driver.Progress
 	// Ended: the attempt has ended with Err. Final reports whether the task has ended with it.
-	Ended
+	Ended = driver.Ended
 )
 
 // Event is something that happened to one attempt of a task.
@@ -122,15 +122,13 @@ func (o Options) tell(e driver.Event) {
 	}
 	out := Event{
 		Index: e.Attempt.Task.Index, Attempt: e.Attempt.Number, Host: e.Attempt.Host, Executor: e.Attempt.Executor,
-		Time: e.Time,
+		Kind: e.Kind, Time: e.Time,
 	}
 	switch e.Kind {
-	case driver.Started:
-		out.Kind = Started
 	case driver.Progress:
-		out.Kind, out.Done, out.Text = Progress, e.Progress.Done, e.Progress.Text
+		out.Done, out.Text = e.Progress.Done, e.Progress.Text
 	case driver.Ended:
-		out.Kind, out.Err, out.Final = Ended, errorOf(e), e.Ended.Final
+		out.Err, out.Final = errorOf(e), e.Ended.Final
 		out.Duration = time.Duration(e.Ended.Update.GetDurationNs())
 	}
 	o.OnEvent(out)

@@ -93,6 +93,8 @@ var advice = map[string]string{
 		"them through to the driver's ports",
 	scheduler.SetAside.String():       "this is a defect of the scheduler: report it with the file of clusterctl debug",
 	scheduler.LastRunMayLive.String(): "nothing is to be done: it starts when that run has ended for certain",
+
+	scheduler.WaitsForPredecessor.String(): "nothing is to be done: it was submitted with --after",
 	scheduler.CoresMaxTooSmall.String(): "raise spark.cores.max, or lower spark.executor.cores; without " +
 		"spark.cores.max the masters' spark.deploy.defaultCores counts",
 }

@@ -16,17 +16,20 @@ func TestDetached(t *testing.T) {
 	u.expect(`id=$(run --detach -- sh -c 'exit 4'); run attach $id 2>/dev/null; echo $?
 		run --after $id -- echo no; run --detach --after $id -- echo no`,
 		"4|clusterctl: --after …FAILED…|clusterctl: --after …FAILED…")
-	// More jobs wait than the cluster has cores.
+	// Jobs that wait take nothing from those before them.
 	u.expect(`id=$(run --detach --shell -- "until test -e $PWD/go; do sleep 0.05; done")
-		for i in 1 2 3 4 5; do id=$(run --detach --after $id --shell -- "echo $i >>$PWD/order"); done
-		clusterctl run remove $id; touch go; run --after $id -- cat $PWD/order 2>/dev/null`,
+		for i in 1 2 3 4 5; do
+		id=$(run --detach --after $id --memory 3900m --shell -- "echo $i >>$PWD/order"); done
+		clusterctl explain $id | grep -q "it runs when" && clusterctl run remove $id
+		touch go; run --after $id -- cat $PWD/order 2>/dev/null`,
 		"clusterctl: job … has not ended…|1|2|3|4|5")
-	u.expect(`id=$(run --detach -- sleep 1000); clusterctl driver kill $id >/dev/null; run attach $id; echo $?`,
+	u.expect(`id=$(run --detach -- sh -c 'echo step; sleep 1000'); await "clusterctl logs $id | grep step"
+		clusterctl driver kill $id >/dev/null; run attach $id 2>&1 | tail -1; echo ${PIPESTATUS[0]}`,
 		"clusterctl: job … is KILLED…|255")
 	// The state has dropped the first job.
 	u.expect(`id=$(cat first); run results $id --into again; cmp big again/big.2
 		clusterctl run remove $id; run logs $id`,
-		"clusterctl: there is no detached job …")
+		"clusterctl: job … was removed")
 	u.must(u.WaitQuiet(u.ctx))
 }
 
@@ -35,12 +38,11 @@ func TestDetachedGoesOnFromItsJournal(t *testing.T) {
 	u := newUser(t, cluster.Config{})
 	id := u.sh(`run --detach --each 1..40 --collect {} --shell -- \
 		"echo {} | tee -a {} $PWD/ran; until test {} -le 20 -o -e $PWD/go; do sleep 0.05; done"`)
-	worker := u.sh(`await 'test $(run logs ` + id + ` | wc -l) = 20'
-		clusterctl driver show ` + id + ` | awk '$1 == "Worker" {print $2}'`)
+	u.sh(`await 'test $(run logs ` + id + ` | wc -l) = 20'`)
 	u.must(KillLeader(u.ctx, u.Cluster))
 	_, err := u.WaitWhole(u.ctx)
 	u.must(err)
-	u.must(u.Workers[slices.IndexFunc(u.Workers, func(w *cluster.Worker) bool { return w.ID == worker })].Kill())
+	u.must(u.workerOf(id).Kill())
 	u.must(EachOnce(u.sh(`touch go; run attach --into got `+id+` 2>/dev/null`), 40))
 	u.must(EachOnce(u.sh(`cat got/*`), 40))
 	u.must(EachOnce(u.sh(`awk '$1 <= 20' ran`), 20))
@@ -50,4 +52,29 @@ func TestDetachedGoesOnFromItsJournal(t *testing.T) {
 	u.must(os.RemoveAll(first))
 	u.must(u.Masters[0].Start())
 	u.expect("await 'cmp "+first+"/*/0-0-0 "+second+"/*/0-0-0'; echo repaired", "repaired")
+	u.must(u.Masters[0].Kill())
+	u.expect("for i in 1 2; do clusterctl -a "+u.Masters[1].RPC()+" run remove "+id+"; done",
+		"…not on master m1…|…not on master m1…")
+}
+
+// The driver on a frozen worker is not launched again before its lease has expired, and attach says so.
+func TestDetachedOnAFrozenWorker(t *testing.T) {
+	u := newUser(t, cluster.Config{})
+	id := u.sh(`run --detach --each 1..20 --shell -- "echo {}; until test -e $PWD/go; do sleep 0.2; done"`)
+	worker := u.workerOf(id)
+	u.must(worker.Stop())
+	u.sh(`clusterctl run attach ` + id + ` 2>said >/dev/null & await 'grep "may be alive" said'; kill $!; touch go`)
+	u.must(worker.Cont())
+	u.must(EachOnce(u.sh(`run attach `+id+` 2>/dev/null`), 20))
+}
+
+// workerOf waits until a job has executors, and returns the worker of its driver.
+func (u *user) workerOf(id string) *cluster.Worker {
+	name := u.sh(`await 'clusterctl app list | grep RUNNING'
+		clusterctl driver show ` + id + ` | awk '$1 == "Worker" {print $2}'`)
+	at := slices.IndexFunc(u.Workers, func(w *cluster.Worker) bool { return w.ID == name })
+	if at < 0 {
+		u.Fatalf("job %s runs on %q", id, name)
+	}
+	return u.Workers[at]
 }

@@ -80,12 +80,15 @@ const prelude = `run() { clusterctl run -q "$@"; }
 await() { until eval "$1" >/dev/null 2>&1; do sleep 0.05; done; }
 `
 
+// waitNotice matches what is printed on a busy machine only.
+var waitNotice = regexp.MustCompile(`.*(waiting for executors|is SUBMITTED).*\n`)
+
 // sh returns all that a script prints.
 func (u *user) sh(script string) string {
 	cmd := exec.CommandContext(u.ctx, "bash", "-c", prelude+script)
 	cmd.Dir, cmd.Env, cmd.WaitDelay = u.dir, u.env, time.Second
 	out, _ := cmd.CombinedOutput() // scripts print the exit codes that matter
-	return strings.TrimSpace(string(out))
+	return strings.TrimSpace(waitNotice.ReplaceAllString(string(out), ""))
 }
 
 // expect checks all that a script prints. In want, | ends a line, and … is any text within one.

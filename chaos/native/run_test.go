@@ -20,16 +20,27 @@ func TestCommands(t *testing.T) {
 	u.expect(`printf 'caf\351\n' >list; run --each @list -- echo | cmp - list`, "")
 	u.expect(`run --each 3..1 -k --shell -- 'sleep 0.{}; seq {}00000' |
 		cmp - <(seq 300000; seq 200000; seq 100000)`, "")
-	u.expect(`run --each 1..9 -j 1 --shell -- "mkdir $PWD/lock; sleep 0.0{}; rmdir $PWD/lock"`, "")
+	u.expect(`run --each 1..9 -j1 --shell -- "mkdir $PWD/lock; sleep 0.0{}; rmdir $PWD/lock"`, "")
 	u.expect(`run --each 1..2 --dry-run -- touch 'a {}'`, "touch 'a 1'|touch 'a 2'")
 	u.expect(`clusterctl run --each 1..2 -- true 2>&1 | tail -1`, "clusterctl: 2 of 2 done, 0 failed, in …")
 	u.expect(`seq 1000000 >list; run --each @list -k -- echo | head -2`, "1|2")
+	u.expect(`clusterctl doctor 2>&1 | grep canary`, "…a command ran…")
 	// Files
 	u.expect(`mkdir in; for f in a 'b c'; do echo $f >"in/$f.txt"; done; echo 'tr a-z A-Z <"$1" >"$2"' >up; chmod +x up
 		run --each 'in/*' --upload {} --upload up --collect 'out/*' --into got -- ./up {/} out/{/.}; grep . got/out/*`,
 		"got/out/a:A|got/out/b c:B C")
 	u.expect(`run --each 1..2 -j 1 --collect same --shell -- 'echo {} >same'; cat same same.2`,
 		"clusterctl: another task has made same too…|1|2")
+	u.expect(`for n in 1 2; do run --each 1..$n --joblog l --resume --collect o --shell -- 'echo {} >o'; done
+		cat o o.*`,
+		"clusterctl: o of the earlier run is now o.~1~|2|1")
+	u.expect(`run --each in/a.txt --upload {} --workdir sub -- cat`, "a")
+	u.expect(`run --collect 'd*' --shell -- 'mkdir d; echo 1 >d/f; ln -s no d/link; ln -s no d2'; cat d/*`, "1")
+	u.expect(`run -u --tag --each 1..2 --shell -- 'printf a; sleep 0.3; printf {}' | sort`, "1\ta1|2\ta2")
+	u.expect(`run --joblog - -- true | cut -f 1,9`, "Seq\tCommand|1\ttrue")
+	// Readers that leave or pause
+	u.expect(`run --each 1..30 -u -- yes | head -0; echo ${PIPESTATUS[0]}`, "141")
+	u.expect(`run -u --timeout 5 -- head -c 999999 /dev/zero | { head -c 1 >/dev/null; sleep 6; wc -c; }`, "999998")
 	// Failures
 	u.expect(`run --each 1..200 -- false 2>/dev/null; echo $?`, "101")
 	u.expect(`run --retries 2 --collect '*' --into tries --shell -- 'n=${FIRESTEEL_TASK##*/}; echo $n | tee $n; false'
@@ -79,6 +90,18 @@ func TestInterrupt(t *testing.T) {
 			kill -`+signal+` $!; wait $!; echo $?; await '! kill -0 $(cat pid)'`, want)
 		u.must(u.WaitQuiet(u.ctx))
 	}
+}
+
+// A job goes on after SIGHUP under nohup, and after it was stopped for so long that its application ended.
+func TestUserIsAway(t *testing.T) {
+	u := newUser(t, cluster.Config{})
+	u.expect(`nohup clusterctl run --shell -- "touch $PWD/began; test -e $PWD/go || sleep 1000; echo done" 2>err &
+		await 'test -e began'; kill -HUP $!; kill -STOP $!
+		until clusterctl app list --all | grep -q FAILED; do sleep 1; done
+		touch go; kill -CONT $!; wait $!; echo $?`, "done|0")
+	// The pipe holds less than is printed, so the driver has got the beginning.
+	u.expect(`clusterctl run --shell -- "seq 99999; touch $PWD/printed; sleep 1000" >out &
+		await 'test -e printed'; kill $!; wait; head -1 out`, "clusterctl: interrupted|1")
 }
 
 func TestResources(t *testing.T) {

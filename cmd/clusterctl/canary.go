@@ -6,12 +6,16 @@ import (
 	"crypto/rand"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/firesteel/firesteel/internal/canary"
 	"github.com/firesteel/firesteel/internal/delay"
 	"github.com/firesteel/firesteel/internal/diagnose"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"github.com/firesteel/firesteel/spark/releases"
+	"github.com/firesteel/firesteel/task"
+	"github.com/firesteel/firesteel/task/command"
 )
 
 // canaryPoll is the interval at which the small job is looked at.
@@ -67,6 +71,9 @@ func (r *canaryJSON) table(t *table) {
 func (r *canaryRun) run(ctx context.Context, s *statusJSON) (*canaryJSON, diagnose.Finding) {
 	r.out.Steps = []stepJSON{}
 	found := diagnose.Finding{Check: "canary", Level: diagnose.Problem}
+	if r.version == "" && r.withoutSpark(ctx) {
+		return nil, r.runCommand(ctx)
+	}
 	leader := slices.IndexFunc(s.Masters, func(m masterJSON) bool { return m.ID == s.Leader })
 	if leader < 0 || s.Masters[leader].Web == "" {
 		found.Text, found.Advice = "the address of the leader's pages is not known", "try again"
@@ -100,6 +107,44 @@ func (r *canaryRun) run(ctx context.Context, s *statusJSON) (*canaryJSON, diagno
 			r.out.Steps[len(r.out.Steps)-1].Seconds, r.driver.GetRelease())
 	}
 	return &r.out, found
+}
+
+// withoutSpark reports whether the workers run native programs and nothing else.
+func (r *canaryRun) withoutSpark(ctx context.Context) bool {
+	reply, err := ask(ctx, r.client, func(ctx context.Context, m master) (*clusterpb.ListWorkersReply, error) {
+		return m.admin.ListWorkers(ctx, &clusterpb.ListWorkersRequest{})
+	})
+	for _, w := range reply.GetWorkers() {
+		for _, release := range w.GetReleases() {
+			if !strings.HasPrefix(release, releases.DescribeLabel(releases.Native)) {
+				return false
+			}
+		}
+	}
+	return err == nil
+}
+
+// runCommand runs "true" as clusterctl run would.
+func (r *canaryRun) runCommand(ctx context.Context) diagnose.Finding {
+	ctx, cancel := context.WithTimeout(ctx, r.limit)
+	defer cancel()
+	masters, begin := r.jobs().Masters, time.Now()
+	defer masters.Close()
+	c, err := task.Open(ctx, task.Config{Name: "clusterctl doctor", Source: masters, Executable: task.Clusterd,
+		Cores: 1, MemoryMiB: 64, Executors: 1})
+	if err == nil {
+		for _, failure := range task.Map(ctx, c, command.Function, []command.Command{{Args: []string{"true"}}}) {
+			err = failure
+		}
+		err = cmp.Or(err, c.Close(err))
+	}
+	if err != nil {
+		return diagnose.Finding{Check: "canary", Level: diagnose.Problem,
+			Text:   "a command did not run: " + oneLine(err),
+			Advice: "clusterctl run -- true"}
+	}
+	return diagnose.Finding{Check: "canary", Level: diagnose.OK,
+		Text: fmt.Sprintf("a command ran in %.2f s; no worker has Spark", time.Since(begin).Seconds())}
 }
 
 func (r *canaryRun) submit(ctx context.Context, jar string) error {

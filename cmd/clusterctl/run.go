@@ -20,7 +20,8 @@ import (
 
 func runCommand() *cli.Command {
 	return &cli.Command{
-		Name: "run", Usage: "run a program on the cluster, once or for each of many inputs",
+		Name: "run", ArgsUsage: "-- PROGRAM [ARGUMENT...]",
+		Usage:     "run a program on the cluster, once or for each of many inputs",
 		UsageText: "clusterctl run [options] -- PROGRAM [ARGUMENT...]\nclusterctl run attach|logs|results|remove ID",
 		Description: "With --each, {} stands for the input, {.} for it without extension, {/} for its file name,\n" +
 			"{//} for its directory, {/.} for the name without extension, {#} for its number. A task that is\n" +
@@ -53,6 +54,11 @@ func runCommand() *cli.Command {
 // interruptGrace is how long a job may take to end after Ctrl-C, such as while it waits for its input.
 const interruptGrace = 900 * time.Millisecond
 
+// jobExit is the exit code of a job that has run.
+type jobExit int
+
+func (e jobExit) Error() string { return fmt.Sprint("exit code ", int(e)) }
+
 // withJobExitCodes gives all errors of clusterctl itself one exit code, since the others are the job's.
 func withJobExitCodes(action cli.ActionFunc) cli.ActionFunc {
 	return func(c *cli.Context) error {
@@ -73,8 +79,9 @@ func withJobExitCodes(action cli.ActionFunc) cli.ActionFunc {
 			return c.Context.Err()
 		case errors.Is(err, syscall.EPIPE):
 			return exit(128+int(syscall.SIGPIPE), "")
-		case err == nil || err.Error() == "": // the job's own exit code
-			return err
+		}
+		if code, own := errors.AsType[jobExit](err); own || err == nil {
+			return exit(int(code), "")
 		}
 		return exit(exitJobError, "%v", err)
 	}
@@ -114,14 +121,14 @@ func runJob(c *cli.Context) error {
 	if err := awaitFinished(c, cl, c.String("after")); err != nil {
 		return err
 	}
-	report := &job.Report{Spec: spec, Into: c.String("into")}
-	return cmp.Or(withReport(c, report, func() error {
-		j := job.Job{Spec: spec, Source: source, Sink: report, Executors: jobs.Masters, Log: report.Console.Logger()}
+	report := &job.Report{Spec: spec, Into: c.String("into"), Resumed: done.Len() > 0}
+	return cmp.Or[error](withReport(c, report, func() error {
+		j := job.Job{Spec: spec, Source: source, Sink: report, Executors: jobs.Masters, Console: report.Console}
 		if c.Bool("ungroup") || spec.Single && isTerminal(c.App.Writer) {
 			j.Live = report.Writer
 		}
 		return j.Run(c.Context)
-	}), exit(report.ExitCode(), ""))
+	}), jobExit(report.ExitCode()))
 }
 
 // jobs returns a client with connections of its own to the same masters.
@@ -195,7 +202,7 @@ func showJob(c *cli.Context, report *job.Report, wait bool) error {
 		if err != nil || !wait {
 			return err
 		}
-		return exit(report.ExitCode(), "")
+		return jobExit(report.ExitCode())
 	})
 }
 

@@ -29,7 +29,7 @@ func runFlags() []cli.Flag {
 		often("collect", "fetch the files that match `PATTERN` in the task's working directory"),
 		often("env", "a variable, `NAME=VALUE`, or NAME for its value here"),
 		often("resource", "`NAME=N` of a resource for each task, such as gpu=1"),
-		often("prefer-host", "`HOST` on which tasks should run, if it has room"),
+		often("prefer-host", "`HOST` on which tasks should run, if the job has executors there"),
 		&cli.StringFlag{Name: "workdir", Usage: "`DIR` on the worker in which it starts (default: a new one)"},
 		&cli.BoolFlag{Name: "shell", Usage: "let sh read the command, for pipes and variables; inputs are quoted"},
 		&cli.BoolFlag{Name: "stdin", Usage: "read the standard input to its end, and give it to each task"},
@@ -71,14 +71,17 @@ func reportFlags() []cli.Flag {
 // runArguments returns the arguments of run with the program after a "--" that is an argument itself.
 // Otherwise urfave/cli would take a program named "logs" for the command of that name.
 func runArguments(cmd *cli.Command, args []string) []string {
+	args = slices.Clone(args)
 	for i := 0; i < len(args); i++ {
 		switch name, isFlag := flagName(args[i]); {
+		case len(name) > 1 && strings.TrimRight(args[i], "0123456789") == "-j": // as GNU parallel's -j4
+			args[i] = "-j=" + name[1:]
 		case isFlag:
 			if takesValue(cmd.Flags, name) && !strings.Contains(args[i], "=") {
 				i++
 			}
 		case args[i] == "--":
-			return slices.Insert(slices.Clone(args), i, "--")
+			return slices.Insert(args, i, "--")
 		case cmd.Command(args[i]) != nil:
 			return append([]string{args[i]},
 				permute(cmd.Command(args[i]).Flags, slices.Concat(args[:i], args[i+1:]), false)...)

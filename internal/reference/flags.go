@@ -13,7 +13,7 @@ func Commands(app *cli.App) string {
 	b.WriteString("## Flags of every command\n\n" + flags(app.Flags, nil))
 	common := map[string]bool{}
 	for _, f := range app.Flags {
-		common[f.Names()[0]] = true
+		common[f.(cli.DocGenerationFlag).GetUsage()] = true
 	}
 	for _, c := range app.Commands {
 		command(&b, app.Name, c, common)
@@ -26,7 +26,7 @@ func command(b *strings.Builder, parent string, c *cli.Command, common map[strin
 		return
 	}
 	name := parent + " " + c.Name
-	if len(c.Subcommands) == 0 {
+	if len(c.Subcommands) == 0 || c.ArgsUsage != "" {
 		b.WriteString("\n## " + name + "\n\n")
 		if c.ArgsUsage != "" {
 			b.WriteString("`" + name + " [flags] " + c.ArgsUsage + "`: ")
@@ -44,12 +44,12 @@ func command(b *strings.Builder, parent string, c *cli.Command, common map[strin
 	}
 }
 
-// flags returns a table, or "" if all flags are in the set without.
+// flags returns a table, or "" if the texts of all flags are in the set without.
 func flags(list []cli.Flag, without map[string]bool) string {
 	rows := [][]string{{"flag", "meaning", "default", "variable"}}
 	for _, f := range list {
 		d, ok := f.(cli.DocGenerationFlag)
-		if !ok || without[f.Names()[0]] {
+		if !ok || without[d.GetUsage()] {
 			continue
 		}
 		if v, ok := f.(cli.VisibleFlag); ok && !v.IsVisible() {

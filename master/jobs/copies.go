@@ -2,8 +2,10 @@ package jobs
 
 import (
 	"context"
+	"slices"
 	"time"
 
+	"github.com/firesteel/firesteel/raftnode"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
@@ -17,25 +19,28 @@ const (
 	slowCopy = 200 * time.Millisecond
 )
 
-// replicate stores a chunk on a majority of the masters.
+// replicate stores a chunk on a majority of the voters.
 func (s *Server) replicate(ctx context.Context, c *clusterpb.ChunkCopy) error {
 	if len(c.GetData()) > maxChunk {
 		return status.Errorf(codes.InvalidArgument, "a chunk has at most %d bytes", maxChunk)
 	}
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer func() { time.AfterFunc(slowCopy, cancel) }()
-	others := s.deps.OtherMasters()
-	outcomes := make(chan error, len(others)+1)
-	for _, id := range others {
+	voters := slices.DeleteFunc(s.deps.Servers(), func(m raftnode.Server) bool { return !m.Voter })
+	outcomes := make(chan error, len(voters))
+	for _, m := range voters {
 		go func() {
-			_, err := ask(ctx, s, id, clusterpb.JobsClient.PutCopy, c)
+			if m.ID == s.deps.MasterID {
+				outcomes <- s.store.put(c)
+				return
+			}
+			_, err := ask(ctx, s, m.ID, clusterpb.JobsClient.PutCopy, c)
 			outcomes <- err
 		}()
 	}
-	outcomes <- s.store.put(c)
-	missing := s.deps.Majority()
+	missing := len(voters)/2 + 1
 	failure := status.Error(codes.Unavailable, "no majority of the masters has stored a file of the job")
-	for range len(others) + 1 {
+	for range voters {
 		if err := <-outcomes; err == nil {
 			missing--
 		} else if status.Code(err) == codes.ResourceExhausted {

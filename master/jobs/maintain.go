@@ -66,7 +66,8 @@ func (s *Server) maintain(ctx context.Context, now time.Time) {
 		}
 	}
 	for _, r := range s.unexpired(now) {
-		if wanted[r.Driver.Job.Folder] = true; !r.Removed {
+		wanted[r.Driver.Job.Folder] = true
+		if !r.Removed {
 			s.repair(ctx, r.Driver.Job)
 		}
 	}

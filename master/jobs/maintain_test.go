@@ -11,7 +11,9 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/raftnode"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 )
@@ -21,7 +23,8 @@ func alone(t *testing.T) Deps {
 	return Deps{
 		Log: slog.Default(), Dir: filepath.Join(t.TempDir(), "jobs"), State: fsm.New(fsm.Config{}).State,
 		ReadBarrier: func(context.Context) error { return nil }, OtherMasters: func() []string { return nil },
-		Majority: func() int { return 1 },
+		Servers: func() []raftnode.Server { return []raftnode.Server{{Voter: true}} },
+		Conn:    func(string) (*grpc.ClientConn, error) { return nil, errors.New("down") },
 	}
 }
 
@@ -58,6 +61,7 @@ func TestChunksThatCannotBeKept(t *testing.T) {
 	expect("damaged", err, codes.DataLoss)
 	s.store.minFree = 1 << 62
 	expect("full disk", s.replicate(t.Context(), chunk), codes.ResourceExhausted)
-	s.store.minFree, s.deps.Majority = 0, func() int { return 2 }
-	expect("one copy of three", s.replicate(t.Context(), chunk), codes.Unavailable)
+	s.store.minFree = 0
+	s.deps.Servers = func() []raftnode.Server { return []raftnode.Server{{}, {ID: "m2", Voter: true}} }
+	expect("no copy on a voter", s.replicate(t.Context(), chunk), codes.Unavailable)
 }

@@ -5,12 +5,14 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"strings"
 	"sync"
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/history"
 	"github.com/firesteel/firesteel/internal/convert"
+	"github.com/firesteel/firesteel/raftnode"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/security/access"
 	"github.com/firesteel/firesteel/spark/releases"
@@ -21,9 +23,10 @@ import (
 
 // Deps is what a Server needs of its master.
 type Deps struct {
-	Log     *slog.Logger
-	Dir     string // for the files; its parent exists
-	MinFree int64  // bytes of the disk that are left to Raft at least
+	MasterID string
+	Log      *slog.Logger
+	Dir      string // for the files; its parent exists
+	MinFree  int64  // bytes of the disk that are left to Raft at least
 
 	State        func() *fsm.State
 	Subscribe    func() (*fsm.State, *fsm.Subscription)
@@ -34,7 +37,7 @@ type Deps struct {
 
 	Masters      func() *clusterpb.MasterList
 	OtherMasters func() []string
-	Majority     func() int // of the voters
+	Servers      func() []raftnode.Server
 	Conn         func(master string) (*grpc.ClientConn, error)
 }
 
@@ -67,18 +70,10 @@ const (
 	maxID = 256
 )
 
-// ownerOf returns the user who makes a call; empty on a cluster without authentication.
-func ownerOf(ctx context.Context) string {
-	if c := access.CallerOf(ctx); c != nil && !c.Everybody {
-		return c.User
-	}
-	return ""
-}
-
 // UploadRequest implements clusterpb.JobsServer.
 func (s *Server) UploadRequest(ctx context.Context, r *clusterpb.UploadRequestChunk) (*clusterpb.JobReply, error) {
 	return &clusterpb.JobReply{}, s.replicate(ctx, &clusterpb.ChunkCopy{
-		Folder: folderOf(ownerOf(ctx), r.GetUpload()), Data: r.GetData(),
+		Folder: folderOf(access.CheckedUser(ctx), r.GetUpload()), Data: r.GetData(),
 		Name: &clusterpb.ChunkName{File: clusterpb.JobFile_JOB_FILE_REQUEST, Number: r.GetNumber()},
 	})
 }
@@ -95,14 +90,14 @@ func (s *Server) SubmitJob(ctx context.Context, r *clusterpb.SubmitJobRequest) (
 		return nil, status.Error(codes.FailedPrecondition, "the masters are being upgraded, and take jobs when that "+
 			"is finished: run clusterctl masters finish-upgrade")
 	}
-	if _, failed := s.predecessor(r.GetAfter()); failed != "" {
+	if failed := s.cannotFollow(r.GetAfter()); failed != "" {
 		return nil, status.Error(codes.FailedPrecondition, failed)
 	}
 	id, err := s.deps.NextDriverID()
 	if err != nil {
 		return nil, err
 	}
-	owner := ownerOf(ctx)
+	owner := access.CheckedUser(ctx)
 	job := &fsm.Job{Folder: folderOf(owner, r.GetUpload()), RequestChunks: r.GetChunks(),
 		TaskMemoryMB: int(r.GetTaskMemoryMb()), After: r.GetAfter()}
 	var done fsm.DriverSubmittedResult
@@ -116,7 +111,7 @@ func (s *Server) SubmitJob(ctx context.Context, r *clusterpb.SubmitJobRequest) (
 
 // ShowJob implements clusterpb.JobsServer.
 func (s *Server) ShowJob(ctx context.Context, ref *clusterpb.JobRef) (*clusterpb.JobStatus, error) {
-	// Once before the barrier, so that strangers cost the leader nothing.
+	// Once before the barrier, so that callers without a credential cost the leader nothing.
 	if _, err := s.open(ctx, ref); err != nil && status.Code(err) != codes.NotFound {
 		return nil, err
 	}
@@ -136,37 +131,33 @@ func (s *Server) ShowJob(ctx context.Context, ref *clusterpb.JobRef) (*clusterpb
 		out.Journal = append(out.Journal, convert.ToProtoJournalPart(p))
 	}
 	if len(d.Job.Journal) == 0 { // it has not begun
-		out.WaitsFor, out.AfterFailed = s.predecessor(d.Job.After)
+		out.AfterFailed = s.cannotFollow(d.Job.After)
 	}
 	return out, nil
 }
 
-// predecessor returns the id of an application or a driver while it has not ended, or why a job cannot
-// run after it. Both are empty if it has finished.
-func (s *Server) predecessor(id string) (waitsFor, failed string) {
-	if id == "" {
-		return "", ""
-	}
+// cannotFollow returns why a job cannot run after an application or a driver; empty if that has finished
+// or still may.
+func (s *Server) cannotFollow(id string) string {
 	state := s.deps.State()
-	_, liveApp := state.App(id)
-	if _, liveDriver := state.Driver(id); liveApp || liveDriver {
-		return id, ""
+	if id == "" || state.Live(id) {
+		return ""
 	}
-	end := "not known"
+	end, finished := "not known", false
 	for c := range state.CompletedApps() {
 		if c.App.ID == id {
-			end = c.App.State.String()
+			end, finished = c.App.State.String(), c.App.State == fsm.AppFinished
 		}
 	}
-	if d, ok := state.CompletedDriver(id); ok {
-		end = d.State.String()
-	} else if r, ok := s.find(id); ok {
-		end = r.Driver.State.String()
+	d, _ := state.CompletedDriver(id)
+	kept, _ := s.find(id)
+	if d = cmp.Or(d, kept.Driver); d != nil {
+		end, finished = d.State.String(), d.State == fsm.DriverFinished
 	}
-	if end == fsm.DriverFinished.String() {
-		return "", ""
+	if finished {
+		return ""
 	}
-	return "", fmt.Sprintf("--after %s: it is %s, so nothing is run", id, end)
+	return fmt.Sprintf("--after %s: it is %s, so nothing is run", id, end)
 }
 
 // ReadChunk implements clusterpb.JobsServer.
@@ -203,43 +194,60 @@ func (s *Server) CommitJournal(ctx context.Context, r *clusterpb.CommitJournalRe
 // RemoveJob implements clusterpb.JobsServer.
 func (s *Server) RemoveJob(ctx context.Context, ref *clusterpb.JobRef) (*clusterpb.JobReply, error) {
 	ref = &clusterpb.JobRef{Id: ref.GetId()}
-	job, err := s.ShowJob(ctx, ref)
+	if err := s.barrier(ctx); err != nil {
+		return nil, err
+	}
+	r, err := s.findOwn(ctx, ref.GetId())
 	if err != nil {
 		return nil, err
 	}
-	if !job.GetEnded() {
+	if r.Driver.Ended == 0 {
 		return nil, status.Errorf(codes.FailedPrecondition, "job %[1]s has not ended: clusterctl driver kill %[1]s",
 			ref.GetId())
 	}
 	if err := s.propose(ctx, &fsm.RecordAction{Action: "run remove", Subject: ref.GetId()}, nil); err != nil {
 		return nil, err
 	}
+	var missed []string
 	for _, id := range s.deps.OtherMasters() {
 		if _, err := ask(ctx, s, id, clusterpb.JobsClient.RemoveCopies, ref); err != nil {
-			s.deps.Log.Warn("job not removed on another master", "driver", ref.GetId(), "master", id, "error", err)
+			missed = append(missed, id)
 		}
 	}
-	return s.RemoveCopies(ctx, ref)
+	reply, err := s.RemoveCopies(ctx, ref)
+	if err == nil && len(missed) > 0 {
+		err = status.Errorf(codes.FailedPrecondition, "the job is removed, but not on master %s: repeat this when "+
+			"it answers", strings.Join(missed, ", "))
+	}
+	return reply, err
 }
 
-// open returns the driver of a job that the caller may read: they own it, operate the cluster, or are
-// that driver.
+// open returns the driver of a job that the caller may read, who may also be that driver.
 func (s *Server) open(ctx context.Context, ref *clusterpb.JobRef) (*fsm.Driver, error) {
 	if ref.GetRun() != nil {
 		return s.driverOf(ref.GetRun())
 	}
-	if err := access.CheckSubmit(ctx); err != nil {
-		return nil, err
+	r, err := s.findOwn(ctx, ref.GetId())
+	if err == nil && r.Removed {
+		err = status.Errorf(codes.NotFound, "job %s was removed", r.Driver.ID)
 	}
-	r, ok := s.find(ref.GetId())
-	if !ok || r.Removed || expired(r.Driver, time.Now()) {
-		return nil, status.Errorf(codes.NotFound, "there is no detached job %.100s; jobs are kept for a week after "+
-			"their end, and clusterctl driver list shows them", ref.GetId())
+	return r.Driver, err
+}
+
+// findOwn returns a job if the caller owns it or operates the cluster.
+func (s *Server) findOwn(ctx context.Context, id string) (record, error) {
+	if err := access.CheckSubmit(ctx); err != nil {
+		return record{}, err
+	}
+	r, ok := s.find(id)
+	if !ok || expired(r.Driver, time.Now()) {
+		return record{}, status.Errorf(codes.NotFound, "there is no detached job %.100s; jobs are kept for a week "+
+			"after their end, and clusterctl driver list shows them", id)
 	}
 	if access.CheckEnd(ctx, access.OwnersOfDriver(r.Driver)...) != nil {
-		return nil, status.Errorf(codes.PermissionDenied, "job %s belongs to another user", r.Driver.ID)
+		return record{}, status.Errorf(codes.PermissionDenied, "job %s belongs to another user", r.Driver.ID)
 	}
-	return r.Driver, nil
+	return r, nil
 }
 
 func (s *Server) driverOf(run *clusterpb.RunCredential) (*fsm.Driver, error) {

@@ -28,12 +28,3 @@ func (s *Server) admit(ctx context.Context, r *clusterpb.RegisterApplication) (c
 	}
 	return history.WithOrigin(ctx, &origin), nil
 }
-
-// ownerOf returns the account to which an application belongs whose registration has a context. It is
-// empty on a cluster without authentication.
-func ownerOf(ctx context.Context) string {
-	if o := history.OriginOf(ctx); o != nil && o.Checked {
-		return o.User
-	}
-	return ""
-}

@@ -14,6 +14,7 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/history"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"github.com/firesteel/firesteel/security/access"
 	"github.com/firesteel/firesteel/spark/releases"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -72,7 +73,8 @@ func (l *Leader) registration(ctx context.Context, r *clusterpb.RegisterApplicat
 	a := fsm.App{
 		Name: r.GetName(), User: r.GetUser(), Build: buildOf(r.GetDescription()),
 		Session: fsm.SessionHash(r.GetSession()), Description: description, DriverID: r.GetRun().GetRunId(),
-		Owner: ownerOf(ctx), Submitted: now(), MaxCores: int(r.GetMaxCores()), Profiles: []fsm.Profile{profileOf(r)},
+		Owner: access.CheckedUser(ctx), Submitted: now(), MaxCores: int(r.GetMaxCores()),
+		Profiles: []fsm.Profile{profileOf(r)},
 	}
 	a.User = cmp.Or(a.Owner, a.User)
 	if a.MaxCores == 0 {

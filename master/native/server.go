@@ -37,12 +37,12 @@ func (s *Server) Drive(stream driverStream) error {
 		return err
 	}
 	r := first.GetRegister()
-	if r == nil {
-		return status.Error(codes.InvalidArgument, "a driver begins with RegisterApplication")
-	}
 	ctx, err := s.admit(stream.Context(), r)
 	if err != nil {
 		return err
+	}
+	if r == nil {
+		return status.Error(codes.InvalidArgument, "a driver begins with RegisterApplication")
 	}
 	if l := s.Leader(); l != nil {
 		return l.drive(ctx, r, stream)

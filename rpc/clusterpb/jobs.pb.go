@@ -367,9 +367,8 @@ type JobStatus struct {
 	RequestChunks uint32         `protobuf:"varint,4,opt,name=request_chunks,json=requestChunks,proto3" json:"request_chunks,omitempty"`
 	Journal       []*JournalPart `protobuf:"bytes,5,rep,name=journal,proto3" json:"journal,omitempty"`
 	Masters       *MasterList    `protobuf:"bytes,6,opt,name=masters,proto3" json:"masters,omitempty"`
-	// The id of SubmitJobRequest.after while that has not ended; why the job cannot run if it has not succeeded.
-	WaitsFor      string `protobuf:"bytes,7,opt,name=waits_for,json=waitsFor,proto3" json:"waits_for,omitempty"`
-	AfterFailed   string `protobuf:"bytes,8,opt,name=after_failed,json=afterFailed,proto3" json:"after_failed,omitempty"`
+	// Why the job cannot run, if SubmitJobRequest.after has ended without success.
+	AfterFailed   string `protobuf:"bytes,7,opt,name=after_failed,json=afterFailed,proto3" json:"after_failed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -444,13 +443,6 @@ func (x *JobStatus) GetMasters() *MasterList {
 		return x.Masters
 	}
 	return nil
-}
-
-func (x *JobStatus) GetWaitsFor() string {
-	if x != nil {
-		return x.WaitsFor
-	}
-	return ""
 }
 
 func (x *JobStatus) GetAfterFailed() string {
@@ -824,16 +816,15 @@ const file_rpc_clusterpb_jobs_proto_rawDesc = "" +
 	"\x0etask_memory_mb\x18\x05 \x01(\x05R\ftaskMemoryMb\x12\x14\n" +
 	"\x05after\x18\x06 \x01(\tR\x05after\" \n" +
 	"\x0eSubmitJobReply\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\tR\x02id\"\xb1\x02\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\"\x94\x02\n" +
 	"\tJobStatus\x12\x14\n" +
 	"\x05state\x18\x01 \x01(\tR\x05state\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x14\n" +
 	"\x05ended\x18\x03 \x01(\bR\x05ended\x12%\n" +
 	"\x0erequest_chunks\x18\x04 \x01(\rR\rrequestChunks\x12;\n" +
 	"\ajournal\x18\x05 \x03(\v2!.firesteel.cluster.v1.JournalPartR\ajournal\x12:\n" +
-	"\amasters\x18\x06 \x01(\v2 .firesteel.cluster.v1.MasterListR\amasters\x12\x1b\n" +
-	"\twaits_for\x18\a \x01(\tR\bwaitsFor\x12!\n" +
-	"\fafter_failed\x18\b \x01(\tR\vafterFailed\"Y\n" +
+	"\amasters\x18\x06 \x01(\v2 .firesteel.cluster.v1.MasterListR\amasters\x12!\n" +
+	"\fafter_failed\x18\a \x01(\tR\vafterFailed\"Y\n" +
 	"\vJournalPart\x12\x16\n" +
 	"\x06writer\x18\x01 \x01(\x04R\x06writer\x12\x18\n" +
 	"\aentries\x18\x02 \x01(\rR\aentries\x12\x18\n" +

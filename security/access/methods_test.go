@@ -79,6 +79,9 @@ var people = []fsm.Role{fsm.RoleViewer, fsm.RoleSubmitter, fsm.RoleOperator, fsm
 
 // who names those for whom a rule is, for docs/reference/access.md.
 func who(r rule) string {
+	if r.bySecret {
+		return "as [tasks](../tasks.md#who-may-do-what) says: by a token, or by the secret of a program"
+	}
 	if r.anybody {
 		return "everybody, without a token"
 	}

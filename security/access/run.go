@@ -1,9 +1,11 @@
 package access
 
 import (
+	"context"
 	"crypto/hmac"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/fsm/history"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 )
@@ -16,4 +18,13 @@ func DriverOfRun(s *fsm.State, runID string, secret []byte) (*fsm.Driver, error)
 		return nil, status.Error(codes.Unauthenticated, "this is not the secret of a driver that runs")
 	}
 	return d, nil
+}
+
+// CheckedUser returns the user who has made a request, as their credential has proved to this master or
+// to the one that has passed it on. It is empty on a cluster without authentication.
+func CheckedUser(ctx context.Context) string {
+	if o := history.OriginOf(ctx); o != nil && o.Checked {
+		return o.User
+	}
+	return ""
 }

@@ -1,8 +1,13 @@
 package cluster
 
-import "github.com/firesteel/firesteel/rpc/clusterpb"
+import (
+	"context"
 
-// Event is an [ExecutorAdded], [ExecutorEnded], [Waiting] or [Removed].
+	"github.com/firesteel/firesteel/internal/mailbox"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+)
+
+// Event is an [ExecutorAdded], [ExecutorEnded], [Waiting], [Renewed] or [Removed].
 type Event interface{ event() }
 
 // ExecutorAdded says that an executor is being started. It can take tasks as soon as it has
@@ -40,7 +45,42 @@ type Removed struct {
 	Disconnected bool
 }
 
+// Renewed says that the application is registered anew, because its driver was away for too long. All
+// executors are gone, and their ids are given again.
+type Renewed struct{}
+
+func (Renewed) event()       {}
 func (ExecutorAdded) event() {}
 func (ExecutorEnded) event() {}
 func (Waiting) event()       {}
 func (Removed) event()       {}
+
+// eventQueue has the events of a session.
+type eventQueue struct {
+	events *mailbox.Box[Event]
+	taken  []Event // by Next, and not returned yet
+}
+
+func newEventQueue() eventQueue { return eventQueue{events: mailbox.New[Event]()} }
+
+// lost is the last event of a session.
+type lost struct{ err error }
+
+func (lost) event() {}
+
+// Next implements [Session].
+func (s *eventQueue) Next(ctx context.Context) (Event, error) {
+	if len(s.taken) == 0 {
+		events, ok := s.events.Take(ctx, nil)
+		if !ok {
+			return nil, ctx.Err()
+		}
+		s.taken = events
+	}
+	e := s.taken[0]
+	if l, ok := e.(lost); ok {
+		return nil, l.err // and so for each further call
+	}
+	s.taken = s.taken[1:]
+	return e, nil
+}

@@ -16,7 +16,6 @@ import (
 	"strconv"
 	"sync"
 	"syscall"
-	"time"
 
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/task/dial"
@@ -50,7 +49,7 @@ func (*Local) Listen(context.Context) (net.Listener, []string, error) {
 func (l *Local) Register(_ context.Context, a Application) (Session, error) {
 	s := &localSession{
 		Local: *l, app: a, id: "local-" + strconv.Itoa(os.Getpid()), secret: []byte(rand.Text()), wanted: a.Executors,
-		running: map[int]*localExecutor{}, events: make(chan Event, 1), free: map[string][]string{},
+		running: map[int]*localExecutor{}, eventQueue: newEventQueue(), free: map[string][]string{},
 	}
 	if s.Cores <= 0 {
 		s.Cores = runtime.NumCPU()
@@ -83,15 +82,13 @@ type localSession struct {
 	ctx    context.Context
 	cancel context.CancelFunc
 	waits  sync.WaitGroup
-	events chan Event
+	eventQueue
 
 	mu      sync.Mutex
-	queued  []Event
 	wanted  int // executors; -1: no limit
 	running map[int]*localExecutor
 	free    map[string][]string
 	last    int // id
-	short   int // executors in sequence that ended by themselves at once
 }
 
 type localExecutor struct {
@@ -120,7 +117,7 @@ func (s *localSession) tooLarge() string {
 func (s *localSession) start() {
 	for s.ctx.Err() == nil && (s.wanted < 0 || len(s.running) < s.wanted) && s.fits() {
 		if err := s.startOne(); err != nil {
-			s.emit(Removed{Message: fmt.Sprintf("start an executor: %v", err)})
+			s.events.Put(Removed{Message: fmt.Sprintf("start an executor: %v", err)})
 			s.wanted = 0
 		}
 	}
@@ -176,12 +173,11 @@ func (s *localSession) startOne() error {
 	}
 	x.process = command.Process
 	s.running[x.ID] = x
-	s.emit(x.ExecutorAdded)
-	started := time.Now()
+	s.events.Put(x.ExecutorAdded)
 	s.waits.Go(func() {
 		err := command.Wait()
 		stdin.Close()
-		s.ended(x, command.ProcessState, err, time.Since(started))
+		s.ended(x, command.ProcessState, err)
 	})
 	return nil
 }
@@ -189,15 +185,7 @@ func (s *localSession) startOne() error {
 // InTest reports whether this process runs the tests of a Go package.
 func InTest() bool { return flag.Lookup("test.run") != nil }
 
-const (
-	// shortLife is how long an executor has to run so that it counts as started.
-	shortLife = time.Second
-	// maxShort is how many executors in sequence may end before that. Spark:
-	// spark.deploy.maxExecutorRetries.
-	maxShort = 10
-)
-
-func (s *localSession) ended(x *localExecutor, state *os.ProcessState, err error, ran time.Duration) {
+func (s *localSession) ended(x *localExecutor, state *os.ProcessState, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.running, x.ID)
@@ -217,47 +205,12 @@ func (s *localSession) ended(x *localExecutor, state *os.ProcessState, err error
 	} else {
 		e.State, e.Message = clusterpb.ExecutorState_EXECUTOR_STATE_FAILED, err.Error()
 	}
-	s.emit(e)
-	if x.killed || ran >= shortLife {
-		s.short = 0
-	} else if s.short++; s.short >= maxShort && len(s.running) == 0 {
-		s.emit(Removed{Message: fmt.Sprintf("%d executors in sequence ended at once; their output says why", s.short)})
-		return
-	}
+	s.events.Put(e)
 	s.start()
-}
-
-// emit queues an event for Next. The caller holds mu.
-func (s *localSession) emit(e Event) {
-	s.queued = append(s.queued, e)
-	s.pass()
-}
-
-// pass moves the oldest event to where Next waits for it.
-func (s *localSession) pass() {
-	if len(s.queued) > 0 {
-		select {
-		case s.events <- s.queued[0]:
-			s.queued = s.queued[1:]
-		default:
-		}
-	}
 }
 
 func (s *localSession) ID() string     { return s.id }
 func (s *localSession) Secret() []byte { return s.secret }
-
-func (s *localSession) Next(ctx context.Context) (Event, error) {
-	select {
-	case e := <-s.events:
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		s.pass()
-		return e, nil
-	case <-ctx.Done():
-		return nil, context.Cause(ctx)
-	}
-}
 
 func (s *localSession) SetExecutors(total int) {
 	s.mu.Lock()

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -12,7 +13,6 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/internal/delay"
-	"github.com/firesteel/firesteel/internal/mailbox"
 	"github.com/firesteel/firesteel/internal/userlogin"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/task/dial"
@@ -42,8 +42,7 @@ type driveStream = grpc.BidiStreamingClient[clusterpb.DriverMessage, clusterpb.D
 type mastersSession struct {
 	masters *Masters
 	program *Executable
-	events  *mailbox.Box[Event]
-	taken   []Event // by Next, and not returned yet
+	eventQueue
 	tunnels chan net.Conn
 
 	ctx        context.Context
@@ -67,7 +66,7 @@ var _ Session = (*mastersSession)(nil)
 
 func newMastersSession(m *Masters, r *clusterpb.RegisterApplication, program *Executable) *mastersSession {
 	s := &mastersSession{
-		masters: m, events: mailbox.New[Event](), tunnels: make(chan net.Conn), register: r,
+		masters: m, eventQueue: newEventQueue(), tunnels: make(chan net.Conn), register: r,
 		registered: make(chan struct{}), ended: make(chan struct{}), live: map[int32]bool{},
 		program: program, problem: problems{},
 	}
@@ -87,28 +86,6 @@ func (s *mastersSession) Secret() []byte {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.secret
-}
-
-// lost is the last event of a session.
-type lost struct{ err error }
-
-func (lost) event() {}
-
-// Next implements [Session].
-func (s *mastersSession) Next(ctx context.Context) (Event, error) {
-	if len(s.taken) == 0 {
-		events, ok := s.events.Take(ctx, nil)
-		if !ok {
-			return nil, ctx.Err()
-		}
-		s.taken = events
-	}
-	e := s.taken[0]
-	if l, ok := e.(lost); ok {
-		return nil, l.err // and so for each further call
-	}
-	s.taken = s.taken[1:]
-	return e, nil
 }
 
 // SetExecutors implements [Session].
@@ -271,6 +248,9 @@ func (s *mastersSession) drive(address string) (opened bool, err error) {
 			defer s.disconnected()
 			continue
 		}
+		if m.GetRemoved().GetDriverGone() && s.renew() {
+			return true, errors.New(m.GetRemoved().GetMessage())
+		}
 		s.take(master, m)
 	}
 	if errors.Is(err, io.EOF) {
@@ -310,6 +290,20 @@ func (s *mastersSession) connected(stream driveStream, r *clusterpb.RegisteredAp
 	s.requestExecutors()
 	s.kill()
 	s.sendUnregister()
+}
+
+// renew makes the next registration that of a new application, and reports whether there is to be one. A
+// driver in cluster mode is started again instead.
+func (s *mastersSession) renew() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.unregister != nil || s.register.GetRun() != nil {
+		return false
+	}
+	s.register.Session = rand.Text()
+	clear(s.live)
+	s.events.Put(Renewed{})
+	return true
 }
 
 func (s *mastersSession) disconnected() {

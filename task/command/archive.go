@@ -51,8 +51,8 @@ func packTree(t *tar.Writer, from, name string, links bool) error {
 		if info.Mode()&fs.ModeSymlink != 0 {
 			if links {
 				target, err = os.Readlink(file)
-			} else if info, err = os.Stat(file); err == nil && !info.Mode().IsRegular() {
-				return nil // a directory may lead back
+			} else if info, err = os.Stat(file); err != nil || !info.Mode().IsRegular() {
+				return nil // it leads nowhere, or to a directory that may lead back
 			}
 			if err != nil {
 				return err

@@ -64,6 +64,8 @@ type Outcome struct {
 	Output []byte
 	// Sent is the size of the files that the task got.
 	Sent int64
+
+	started bool // the program was
 }
 
 // Failed reports whether the task has failed.
@@ -94,7 +96,7 @@ func function(ctx context.Context, c Command) (*Outcome, error) {
 	if err != nil {
 		return nil, fmt.Errorf("encode the outcome: %w", err)
 	}
-	return nil, &executor.Failure{Message: o.String(), ExitCode: o.ExitCode, Data: data}
+	return nil, &executor.Failure{Message: o.String(), ExitCode: o.ExitCode, Data: data, NotStarted: !o.started}
 }
 
 // OutcomeOf returns how the program of a task has ended, also if the task has failed.

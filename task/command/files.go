@@ -126,7 +126,9 @@ func collect(a *executor.Attempt, patterns []string, dir string) error {
 			if name = filepath.Clean(name); !filepath.IsLocal(name) {
 				return fmt.Errorf("--collect %s: give a path in the task's own directory", pattern)
 			}
-			seen[name] = true
+			if _, err := os.Stat(filepath.Join(dir, name)); err == nil { // not a link that leads nowhere
+				seen[name] = true
+			}
 		}
 	}
 	names := slices.DeleteFunc(slices.Sorted(maps.Keys(seen)), func(name string) bool {

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"io"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/firesteel/firesteel/task/executor"
@@ -31,6 +32,7 @@ const (
 type output struct {
 	attempt *executor.Attempt
 	live    bool
+	sending atomic.Pointer[time.Time] // since when; nil while nothing is being sent
 
 	mu     sync.Mutex
 	frames []byte
@@ -86,6 +88,8 @@ func (o *output) add(stream byte, data []byte) {
 
 // send writes the frames to the driver. The caller holds mu, so that the program waits too.
 func (o *output) send() {
+	o.sending.Store(new(time.Now()))
+	defer o.sending.Store(nil)
 	if o.err == nil && o.stream == nil {
 		o.stream, o.err = o.attempt.Create(Output)
 	}
@@ -96,6 +100,12 @@ func (o *output) send() {
 	if o.err != nil && o.failed != nil {
 		o.failed()
 	}
+}
+
+// stalled reports whether the driver does not take output now, such as because its reader has paused.
+func (o *output) stalled() bool {
+	since := o.sending.Load()
+	return since != nil && time.Since(*since) > 250*time.Millisecond
 }
 
 // finish returns what has not been sent, after the driver has all else.

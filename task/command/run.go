@@ -34,9 +34,6 @@ func run(ctx context.Context, a *executor.Attempt, c *Command) *Outcome {
 		return o.problem(exitFailed, fmt.Errorf("make a directory for the task on %s: %w", a.Host, err))
 	}
 	defer os.RemoveAll(dir) // the worker removes what cannot be removed here
-	if o.Sent, err = fetch(a, c, dir); err != nil {
-		return o.problem(exitFailed, err)
-	}
 	work := workingDirectory(dir, c.Dir)
 	if work != c.Dir {
 		if err := os.MkdirAll(work, 0o777); err != nil {
@@ -44,6 +41,9 @@ func run(ctx context.Context, a *executor.Attempt, c *Command) *Outcome {
 		}
 	} else if info, err := os.Stat(work); err != nil || !info.IsDir() {
 		return o.problem(exitCannotRun, fmt.Errorf("--workdir %s is no directory on worker %s", c.Dir, a.Host))
+	}
+	if o.Sent, err = fetch(a, c, work); err != nil {
+		return o.problem(exitFailed, err)
 	}
 	for _, pattern := range c.Collect { // programs expect that they can write there
 		if parent := fixedPart(pattern); parent != "" {
@@ -114,13 +114,10 @@ func execute(
 		o.problem(exitCodeOf(err), fmt.Errorf("%w (worker %s)", err, a.Host))
 		return
 	}
+	o.started = true
 	defer context.AfterFunc(ctx, r.terminate)()
 	out.onError(r.terminate)
-	stop := limits.watch(r.program)
-	late := make(chan struct{})
-	if c.Timeout > 0 {
-		defer time.AfterFunc(c.Timeout, func() { close(late); r.terminate() }).Stop()
-	}
+	stop := limits.watch(r.program, out)
 	var copies sync.WaitGroup
 	copies.Go(func() { out.copy(stdoutFrame, r.stdout) })
 	copies.Go(func() { out.copy(stderrFrame, r.stderr) })
@@ -151,11 +148,9 @@ func execute(
 	if limits.problem != nil {
 		o.problem(exitFailed, fmt.Errorf("%w (worker %s)", limits.problem, a.Host))
 	}
-	select {
-	case <-late:
+	if limits.late {
 		o.TimedOut, o.ExitCode = true, exitTimeout
 		o.problem(exitTimeout, fmt.Errorf("ended after --timeout %v", c.Timeout))
-	default:
 	}
 }
 

@@ -19,27 +19,37 @@ import (
 // watchEvery is the time between two looks at a program.
 const watchEvery = 25 * time.Millisecond
 
-// watchdog ends a program that fills the disk or forks without end. It needs no privilege, and protects
-// against mistakes, not against attacks.
+// watchdog ends a program that takes too long, fills the disk or forks without end. It needs no
+// privilege, and protects against mistakes, not against attacks.
 type watchdog struct {
 	dir          string // of the task
 	maxProcesses int
+	timeout      time.Duration
 	threads      int       // the fewest that the machine has had since the processes were counted
 	measured     time.Time // when the size of dir was
-	// problem is why the program was ended. It may be read when the watch has stopped.
+	// late or problem say why the program was ended. They may be read when the watch has stopped.
+	late    bool
 	problem error
 }
 
 func newWatchdog(c *Command, dir string) *watchdog {
-	return &watchdog{dir: dir, maxProcesses: c.MaxProcesses, threads: machineThreads()}
+	return &watchdog{dir: dir, maxProcesses: c.MaxProcesses, timeout: c.Timeout, threads: machineThreads()}
 }
 
 // watch looks at a program until stop is called.
-func (w *watchdog) watch(p *program) (stop func()) {
+func (w *watchdog) watch(p *program, out *output) (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var watching sync.WaitGroup
 	watching.Go(func() {
-		for w.problem == nil && delay.For(ctx, watchEvery) {
+		deadline := time.Now().Add(w.timeout)
+		for last := time.Now(); w.problem == nil && delay.For(ctx, watchEvery); last = time.Now() {
+			if out.stalled() {
+				deadline = deadline.Add(time.Since(last))
+			}
+			if w.timeout > 0 && !w.late && time.Now().After(deadline) {
+				w.late = true
+				p.terminate()
+			}
 			if w.problem = w.checkProcesses(p); w.problem == nil && time.Since(w.measured) > time.Second {
 				w.problem = w.checkDisk()
 			}

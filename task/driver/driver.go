@@ -47,6 +47,7 @@ type Driver struct {
 	executors map[int]*executor
 	gone      map[int]string // why executors were given up
 	failure   error          // of the application
+	unstarted int            // executors in sequence, see notStarted
 	requested int            // executors, see allocate
 	allocated time.Time      // when that has changed
 }
@@ -149,6 +150,9 @@ func (d *Driver) watchSession() {
 		switch e := event.(type) {
 		case cluster.ExecutorEnded:
 			d.executorEnded(e)
+		case cluster.Renewed:
+			d.log.Warn("this process was away for too long, registering again")
+			d.forgetExecutors()
 		case cluster.Waiting:
 			d.log.Warn("waiting for executors", "reason", e.Reason)
 		case cluster.Removed:

@@ -73,3 +73,19 @@ func TestUpdatesAreIndependent(t *testing.T) {
 		t.Errorf("got %+v, %v", events, err)
 	}
 }
+
+func TestUnreadResultsHoldTasksBack(t *testing.T) {
+	d, _ := open(t)
+	x, _, _ := d.register(t.Context(), &taskpb.ExecutorMessage{Register: &taskpb.RegisterExecutor{}}, func(error) {})
+	set, _ := d.Submit(Spec{})
+	set.Add(nil, nil)
+	_ = d.receive(x, &taskpb.ExecutorMessage{Updates: []*taskpb.StatusUpdate{
+		{TaskId: 1, State: taskpb.TaskState_TASK_STATE_FINISHED, Data: make([]byte, maxUnread)}}})
+	x.commands.Take()
+	set.Add(nil, nil)
+	_, before, _ := x.commands.Take()
+	_, _ = set.Next()
+	if _, after, _ := x.commands.Take(); len(before) != 0 || len(after) != 1 {
+		t.Errorf("launched %v before the result was read, and %v afterwards", before, after)
+	}
+}

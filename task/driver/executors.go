@@ -50,7 +50,7 @@ func (d *Driver) register(
 	}
 	if x == nil {
 		x = &executor{id: id, host: r.Host, commands: delivery.New(commandSize), heard: time.Now()}
-		d.executors[id] = x
+		d.executors[id], d.unstarted = x, 0
 		resources := map[string][]string{}
 		for name, a := range r.Resources {
 			resources[name] = a.Addresses
@@ -139,6 +139,17 @@ func (d *Driver) lose(x *executor, reason string, fault bool) {
 	d.carryOut()
 }
 
+// forgetExecutors gives all executors up, and frees their ids.
+func (d *Driver) forgetExecutors() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, x := range d.executors {
+		d.lose(x, "its application has ended", false)
+	}
+	clear(d.gone)
+	d.unstarted = 0
+}
+
 // executorEnded takes notice of the end of an executor's process. What it sent before may still be
 // on its way.
 func (d *Driver) executorEnded(e cluster.ExecutorEnded) {
@@ -152,7 +163,7 @@ func (d *Driver) executorEnded(e cluster.ExecutorEnded) {
 		d.carryOut()
 	case x == nil:
 		if e.State != clusterpb.ExecutorState_EXECUTOR_STATE_KILLED && d.gone[e.ID] == "" && d.failure == nil {
-			d.log.Warn("executor not started", "reason", cmp.Or(e.Message, endReason(e)))
+			d.notStarted(e)
 		}
 		d.gone[e.ID] = endReason(e)
 	case x.connection == nil:
@@ -164,6 +175,24 @@ func (d *Driver) executorEnded(e cluster.ExecutorEnded) {
 			defer d.mu.Unlock()
 			d.lose(x, endReason(e), atFault(e))
 		})
+	}
+}
+
+// maxUnstarted is how many executors in sequence may end before they register. The masters would replace
+// them without end, since their processes did start.
+const maxUnstarted = 10
+
+// notStarted takes notice of an executor that has ended before it registered. The caller holds mu.
+func (d *Driver) notStarted(e cluster.ExecutorEnded) {
+	if d.unstarted == 0 {
+		d.log.Warn("executor not started", "reason", cmp.Or(e.Message, endReason(e)))
+	}
+	if !e.WorkerFault {
+		d.unstarted++
+	}
+	if d.unstarted >= maxUnstarted && len(d.executors) == 0 && atFault(e) {
+		d.fail(fmt.Errorf("%d executors have ended before they reached the driver; see clusterctl logs --stderr %s/%d",
+			d.unstarted, d.session.ID(), e.ID))
 	}
 }
 
@@ -206,6 +235,7 @@ func (d *Driver) watchExecutors() {
 			d.scheduler.Revive(now)
 			d.carryOut()
 		}
+		d.warnOfLargeTasks()
 		request := d.allocate(now)
 		d.mu.Unlock()
 		request()

@@ -31,7 +31,10 @@ type TaskSet struct {
 	spec   Spec
 	set    *schedule.Set
 
-	failure error // the driver's mu protects it
+	// The driver's mu protects these.
+	failure error
+	unread  int  // bytes of events that Next has not returned
+	warned  bool // that executors are too small
 
 	mu       sync.Mutex
 	room     *sync.Cond // for more tasks
@@ -101,12 +104,22 @@ func (d *Driver) checkFits(spec Spec) error {
 	return nil
 }
 
+// warnOfLargeTasks says once for each set that its tasks fit no executor. The caller holds mu.
+func (d *Driver) warnOfLargeTasks() {
+	for _, set := range d.scheduler.Sets() {
+		if s := set.Data.(*TaskSet); !s.warned && d.scheduler.TooSmall(set) {
+			s.warned = true
+			d.log.Warn("tasks wait for a larger executor, see Config.Cores", "cores", set.Cores)
+		}
+	}
+}
+
 // Add adds a task. It waits while too many tasks wait, and returns false if the set has ended.
 func (s *TaskSet) Add(input []byte, hosts []string) bool {
 	d := s.driver
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	for s.set.Waiting() >= maxWaiting && !s.set.Over() {
+	for s.set.Waiting() >= maxWaiting && !s.set.HasEnded() {
 		s.room.Wait()
 	}
 	if d.scheduler.Add(s.set, input, hosts) == nil {
@@ -131,7 +144,7 @@ func (s *TaskSet) Complete() {
 func (s *TaskSet) Cancel(reason error) {
 	s.driver.mu.Lock()
 	defer s.driver.mu.Unlock()
-	if !s.set.Over() {
+	if !s.set.HasEnded() {
 		s.failure = reason
 		s.driver.scheduler.Cancel(time.Now(), s.set, reason.Error())
 		s.driver.carryOut()
@@ -152,6 +165,7 @@ func (s *TaskSet) Close() {
 // all tasks had ended. The slice is the caller's.
 func (s *TaskSet) Next() ([]Event, error) {
 	for {
+		s.resume()
 		s.mu.Lock()
 		events, finished := s.events, s.finished
 		s.events = nil
@@ -171,7 +185,29 @@ func (s *TaskSet) Next() ([]Event, error) {
 	}
 }
 
+// A set is paused while its unread events take more than maxUnread bytes, each eventSize besides its result.
+const (
+	maxUnread = 32 << 20
+	eventSize = 512
+)
+
+// resume notes that the events are being read.
+func (s *TaskSet) resume() {
+	d := s.driver
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	s.unread = 0
+	if s.set.Paused {
+		s.set.Paused = false
+		d.scheduler.Revive(time.Now())
+		d.carryOut()
+	}
+}
+
+// push queues an event for Next. The caller holds the driver's mu.
 func (s *TaskSet) push(e Event) {
+	s.unread += eventSize + len(e.Data)
+	s.set.Paused = s.unread > maxUnread
 	s.mu.Lock()
 	s.events = append(s.events, e)
 	s.mu.Unlock()

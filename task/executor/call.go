@@ -1,6 +1,7 @@
 package executor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -74,7 +75,7 @@ func (p *process) callFunction(ctx context.Context, t *task) (result []byte, fai
 		}
 	}()
 	result, err := f(ctx, input)
-	if err == nil {
+	if err = cmp.Or(err, ctx.Err()); err == nil { // a function that was told to end may return a part
 		return result, nil
 	}
 	if cause := context.Cause(ctx); cause != nil && errors.Is(err, ctx.Err()) {
@@ -87,7 +88,11 @@ func failureOf(err error) *taskpb.TaskFailure {
 	f := &taskpb.TaskFailure{Message: err.Error(), Errors: errorValues(err)}
 	var detailed *Failure
 	if errors.As(err, &detailed) {
-		f.ExitCode, f.Data, f.Permanent = int32(max(detailed.ExitCode, 0)), detailed.Data, detailed.Permanent
+		f.ExitCode = int32(max(detailed.ExitCode, 0))
+		f.Permanent, f.NotStarted = detailed.Permanent, detailed.NotStarted
+		if len(detailed.Data) <= delivery.Large {
+			f.Data = detailed.Data
+		}
 	}
 	return f
 }

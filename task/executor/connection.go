@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"sync"
 	"time"
 
@@ -61,7 +60,7 @@ func (p *process) connection(heard *time.Time) (timeout time.Duration, err error
 	}
 	p.mu.Lock()
 	register := &taskpb.RegisterExecutor{
-		ExecutorId: int32(p.id.Executor), Host: p.id.Host, Cores: int32(p.id.Cores), Pid: int32(os.Getpid()),
+		ExecutorId: int32(p.id.Executor), Host: p.id.Host, Cores: int32(p.id.Cores),
 		Again: p.registered, Resources: map[string]*taskpb.Addresses{},
 	}
 	received := p.received

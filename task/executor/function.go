@@ -15,10 +15,13 @@ type Failure struct {
 	Message string
 	// ExitCode is that of a program, 128+n after signal n; -1 or 0: none.
 	ExitCode int
-	// Data is for the driver.
+	// Data is for the driver; more than 256 KiB are dropped.
 	Data []byte
 	// Permanent: running the task again cannot help.
 	Permanent bool
+	// NotStarted: it has done nothing, because this machine lacks something. That does not count while
+	// there are other hosts to try.
+	NotStarted bool
 }
 
 func (f *Failure) Error() string { return f.Message }

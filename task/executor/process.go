@@ -29,6 +29,7 @@ type process struct {
 	free       int    // cores
 	tasks      map[int64]*task
 	waiting    []*task // for free cores, in order
+	stuck      bool    // the process is about to end, see ensureEnd
 	returning  bool    // returnLate will be called
 }
 
@@ -62,7 +63,7 @@ func (k *killed) Error() string { return "the task was killed: " + k.reason }
 
 // report sends a status update. The caller holds mu.
 func (p *process) report(u *taskpb.StatusUpdate) {
-	if !p.registered {
+	if !p.registered { // Spark's rule; a driver sends no task before
 		p.log.Warn("status update dropped, the executor is not connected to its driver yet",
 			"task", u.TaskId, "state", u.State.String())
 		return
@@ -79,6 +80,8 @@ func (p *process) execute(commands []*taskpb.Command) {
 	defer p.mu.Unlock()
 	for _, c := range commands {
 		switch {
+		case c.Launch != nil && p.stuck:
+			p.report(&taskpb.StatusUpdate{TaskId: c.Launch.TaskId, State: taskpb.TaskState_TASK_STATE_LOST})
 		case c.Launch != nil:
 			p.add(c.Launch)
 		case c.Kill != nil:
@@ -205,6 +208,7 @@ func (p *process) ensureEnd(t *task, why string) {
 			return
 		}
 		delete(p.tasks, t.TaskId)
+		p.stuck = true
 		p.log.Error("task ignores the end of its context, so the executor ends",
 			"task", t.TaskId, "index", t.Attempt.Index, "reason", why)
 		p.report(&taskpb.StatusUpdate{

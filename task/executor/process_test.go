@@ -37,13 +37,14 @@ func TestTaskThatIgnoresItsContextEndsTheExecutor(t *testing.T) {
 			{Launch: &taskpb.TaskDescription{TaskId: 2, Function: "stubborn"}},
 		})
 		<-p.ctx.Done()
+		p.execute([]*taskpb.Command{{Launch: &taskpb.TaskDescription{TaskId: 3}}})
 		p.running.Wait()
 		_, updates, _ := p.updates.Take()
 		got := ""
 		for _, u := range updates {
 			got += fmt.Sprint(u.TaskId, strings.TrimPrefix(u.State.String(), "TASK_STATE"), " ")
 		}
-		if got != "1_RUNNING 2_RUNNING 1_FAILED 2_LOST " {
+		if got != "1_RUNNING 2_RUNNING 1_FAILED 2_LOST 3_LOST " {
 			t.Errorf("reported %s", got)
 		}
 	})

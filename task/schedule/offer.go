@@ -36,7 +36,7 @@ func (s *Scheduler) fill(now time.Time, e *Executor) {
 
 // offer gives an executor one task, and reports whether there is one for it.
 func (s *Scheduler) offer(now time.Time, e *Executor) bool {
-	if e.leaving {
+	if e.leaving || e.exclusive {
 		return false
 	}
 	if e.isExcluded(now) && s.usable(now) > 0 {
@@ -57,7 +57,8 @@ func (s *Scheduler) offer(now time.Time, e *Executor) bool {
 
 // fits reports whether the executor can take a task of the set.
 func (set *Set) fits(s *Scheduler, e *Executor) bool {
-	if set.Waiting() == 0 || set.MaxParallel > 0 && set.running >= set.MaxParallel || set.Cores > e.Cores {
+	if set.Paused || set.Waiting() == 0 || set.MaxParallel > 0 && set.running >= set.MaxParallel ||
+		set.Cores > e.Cores {
 		return false
 	}
 	if e.free < set.Cores && e.free-set.Cores < -set.ahead(s)*set.Cores {
@@ -71,11 +72,22 @@ func (set *Set) fits(s *Scheduler, e *Executor) bool {
 	return true
 }
 
+// maxAvoided is how many tasks may wait for other executors before one that they avoid gets no new
+// ones: it would fail them faster than the others can run them.
+const maxAvoided = 32
+
 // choose takes a waiting task for the executor: one that was tried before, one that prefers its
 // host, one that prefers none, and after a while any. It returns nil if all others had better wait.
 func (set *Set) choose(s *Scheduler, now time.Time, e *Executor) *Task {
 	for i, t := range set.again {
-		if !s.avoids(now, t, e) {
+		switch {
+		case i == maxAvoided:
+			s.wakeAt(now)
+			return nil
+		case s.hasBetter(now, t, t.suspicion(e)):
+		case t.runsAlone() && len(e.running) > 0:
+			return nil
+		default:
 			set.again = slices.Delete(set.again, i, i+1)
 			return t
 		}
@@ -106,11 +118,10 @@ func (set *Set) choose(s *Scheduler, now time.Time, e *Executor) *Task {
 	return set.preferring.take()
 }
 
-// avoids reports whether a task waits for another executor, which is further from where it has failed.
-func (s *Scheduler) avoids(now time.Time, t *Task, e *Executor) bool {
-	here := t.suspicion(e)
-	return here > 0 && slices.ContainsFunc(s.order, func(o *Executor) bool {
-		return !o.leaving && !o.isExcluded(now) && o.Cores >= t.Set.Cores && t.suspicion(o) < here
+// hasBetter reports whether an executor with less than a suspicion can run a task.
+func (s *Scheduler) hasBetter(now time.Time, t *Task, suspicion int) bool {
+	return suspicion > 0 && slices.ContainsFunc(s.order, func(o *Executor) bool {
+		return !o.leaving && !o.isExcluded(now) && o.Cores >= t.Set.Cores && t.suspicion(o) < suspicion
 	})
 }
 
@@ -146,6 +157,7 @@ func (s *Scheduler) launch(t *Task, e *Executor) {
 	a := &Attempt{ID: s.lastID, Task: t, Number: t.attempts, Executor: e.ID, Host: e.Host}
 	t.state = running
 	t.attempts++
+	e.exclusive = t.runsAlone()
 	t.Set.running++
 	e.free -= t.Set.Cores
 	for name, n := range t.Set.Resources {

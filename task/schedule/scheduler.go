@@ -67,6 +67,7 @@ type Executor struct {
 	excluded  time.Time           // until when
 	exclusion time.Duration       // how long the last one was
 	idleSince time.Time           // valid while nothing runs
+	exclusive bool                // its task runs alone
 	leaving   bool                // it gets no more tasks
 }
 
@@ -217,6 +218,11 @@ func (s *Scheduler) Attempt(id int64) *Attempt { return s.attempts[id] }
 // Idle reports whether an executor has free cores.
 func (s *Scheduler) Idle() bool {
 	return slices.ContainsFunc(s.order, func(e *Executor) bool { return e.free > 0 && !e.leaving })
+}
+
+// TooSmall reports whether there are executors, and none has the cores for a task of a set.
+func (s *Scheduler) TooSmall(set *Set) bool {
+	return len(s.order) > 0 && !slices.ContainsFunc(s.order, func(e *Executor) bool { return e.Cores >= set.Cores })
 }
 
 // Busy reports whether an executor has tasks.

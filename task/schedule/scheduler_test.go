@@ -207,7 +207,7 @@ func TestRemovedExecutor(t *testing.T) {
 		for id := 1; id <= 4; id++ {
 			s.AddExecutor(start, id, "a", 1, nil)
 			s.RemoveExecutor(start, id, "it has ended", fault)
-			if set.Over() != (fault && id == 4) {
+			if set.HasEnded() != (fault && id == 4) {
 				t.Errorf("application at fault: %v; after %d executors: %q", fault, id, decisions(s))
 			}
 		}
@@ -306,7 +306,7 @@ func TestFailingExecutorIsExcluded(t *testing.T) {
 	now := start
 	failures := 0
 	for range 1000 {
-		if set.Over() {
+		if set.HasEnded() {
 			break
 		}
 		now = now.Add(time.Second)
@@ -320,8 +320,8 @@ func TestFailingExecutorIsExcluded(t *testing.T) {
 			s.StatusUpdate(now, a.Executor, u)
 		}
 	}
-	if !set.Over() || set.unfinished > 0 || failures > 9 { // three before each of three exclusions
-		t.Errorf("over %v, %d tasks unfinished, %d failures", set.Over(), set.unfinished, failures)
+	if !set.HasEnded() || set.unfinished > 0 || failures > 9 { // three before each of three exclusions
+		t.Errorf("over %v, %d tasks unfinished, %d failures", set.HasEnded(), set.unfinished, failures)
 	}
 	submit(s, SetOptions{}, 2)
 	if n := len(s.executors[1].running); n != 0 {
@@ -338,7 +338,7 @@ func TestTasksThatFailEverywhereExcludeNoExecutor(t *testing.T) {
 	s.AddExecutor(start, 1, "a", 1, nil)
 	s.AddExecutor(start, 2, "b", 1, nil)
 	set := submit(s, SetOptions{KeepGoing: true}, 10)
-	for !set.Over() {
+	for !set.HasEnded() {
 		for _, id := range sortedKeys(s.attempts) {
 			s.StatusUpdate(start, s.attempts[id].Executor, &taskpb.StatusUpdate{TaskId: id, State: isFailed})
 		}
@@ -394,5 +394,31 @@ func TestRetryGoesElsewhere(t *testing.T) {
 			t.Fatalf("attempt %d is %+v, want executor %d", i, a, want)
 		}
 		s.StatusUpdate(start, want, &taskpb.StatusUpdate{TaskId: a.ID, State: isFailed})
+	}
+}
+
+// A host that lacks the program fails no task, although tasks have one attempt, and takes few.
+func TestHostOnWhichNothingStarts(t *testing.T) {
+	s := New(Defaults)
+	s.AddExecutor(start, 1, "broken", 1, nil)
+	s.AddExecutor(start, 2, "good", 1, nil)
+	set := submit(s, SetOptions{Attempts: 1}, 1000)
+	for s.Busy(1) {
+		s.StatusUpdate(start, 1, &taskpb.StatusUpdate{TaskId: sortedKeys(s.executors[1].running)[0], State: isFailed,
+			DurationNs: int64(time.Second), Failure: &taskpb.TaskFailure{NotStarted: true}})
+	}
+	if set.unfinished != 1000 || len(set.again) != maxAvoided+1 {
+		t.Errorf("%d tasks are left, %d of them were tried", set.unfinished, len(set.again))
+	}
+}
+
+func TestFinishedTasksLeaveAllQueues(t *testing.T) {
+	s := New(Defaults)
+	set := s.Submit(SetOptions{})
+	s.Add(set, nil, []string{"a", "b"})
+	s.AddExecutor(start, 1, "a", 1, nil)
+	s.StatusUpdate(start, 1, &taskpb.StatusUpdate{TaskId: 1, State: isFinished})
+	if len(set.preferring.tasks) > 0 || len(set.byHost) > 0 {
+		t.Errorf("left: %v, %v", set.preferring, set.byHost)
 	}
 }

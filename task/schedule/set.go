@@ -22,6 +22,8 @@ type Set struct {
 	SetOptions
 	// Data is the driver's.
 	Data any
+	// Paused is set by the driver while no task may be launched.
+	Paused bool
 
 	tasks      int // that were added
 	unfinished int
@@ -69,6 +71,10 @@ type place struct {
 
 // defaultAttempts is Spark's spark.task.maxFailures.
 const defaultAttempts = 4
+
+// runsAlone reports whether executors have crashed so often with the task that it gets one for itself.
+// Then a task that causes crashes does not use up the attempts of others.
+func (t *Task) runsAlone() bool { return t.losses >= 2 }
 
 // mayRetry reports whether a task has attempts left. A set with fewer attempts than the default still
 // gets these for executors that end: it cannot be known whether the task was the cause.
@@ -141,12 +147,12 @@ func (s *Scheduler) Cancel(now time.Time, set *Set, reason string) {
 	if set.ended {
 		return
 	}
-	s.abort(set, reason)
+	s.endSet(set, reason)
 	s.Revive(now)
 }
 
-// abort ends a set: what its attempts report from now on is ignored.
-func (s *Scheduler) abort(set *Set, reason string) {
+// endSet ends a set: what its attempts report from now on is ignored.
+func (s *Scheduler) endSet(set *Set, reason string) {
 	set.ended = true
 	s.sets = slices.DeleteFunc(s.sets, func(o *Set) bool { return o == set })
 	if set.running > 0 {
@@ -164,7 +170,7 @@ func (s *Scheduler) abort(set *Set, reason string) {
 
 func (s *Scheduler) endIfDone(set *Set) {
 	if set.complete && set.unfinished == 0 && !set.ended {
-		s.abort(set, "")
+		s.endSet(set, "")
 	}
 }
 
@@ -185,5 +191,5 @@ func (set *Set) measure(d time.Duration) {
 	}
 }
 
-// Over reports whether the set has ended.
-func (set *Set) Over() bool { return set.ended }
+// HasEnded reports whether the set has ended.
+func (set *Set) HasEnded() bool { return set.ended }

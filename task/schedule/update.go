@@ -28,6 +28,7 @@ func (s *Scheduler) StatusUpdate(now time.Time, executor int, u *taskpb.StatusUp
 	}
 	if a := e.running[u.TaskId]; a != nil { // otherwise a duplicate, whose cores were given back
 		delete(e.running, u.TaskId)
+		e.exclusive = false
 		e.free += a.Task.Set.Cores
 		for name, addresses := range a.Resources {
 			e.resources[name] = append(e.resources[name], addresses...)
@@ -94,12 +95,14 @@ func (s *Scheduler) end(now time.Time, a *Attempt, end Ended, counts bool) {
 	}
 	permanent := end.Update != nil && end.Update.Failure.GetPermanent()
 	if counts {
-		t.failures++
 		if end.State == taskpb.TaskState_TASK_STATE_LOST {
 			t.losses++
 		}
 		if at := (place{a.Executor, a.Host}); !slices.Contains(t.failedOn, at) {
 			t.failedOn = append(t.failedOn, at)
+		}
+		if !end.Update.GetFailure().GetNotStarted() || len(t.failedOn) >= defaultAttempts || !s.hasBetter(now, t, 1) {
+			t.failures++
 		}
 	}
 	end.Failures = t.failures
@@ -111,7 +114,7 @@ func (s *Scheduler) end(now time.Time, a *Attempt, end Ended, counts bool) {
 	}
 	s.finish(t, end)
 	if !set.KeepGoing && !set.ended {
-		s.abort(set, "another task of the set has failed")
+		s.endSet(set, "another task of the set has failed")
 	}
 }
 
@@ -119,6 +122,14 @@ func (s *Scheduler) end(now time.Time, a *Attempt, end Ended, counts bool) {
 func (s *Scheduler) finish(t *Task, end Ended) {
 	t.state = over
 	t.Input = nil
+	if len(t.Hosts) > 0 { // drop it from the queues that it was not taken from
+		t.Set.preferring.peek()
+	}
+	for _, host := range t.Hosts {
+		if q := t.Set.byHost[host]; q != nil && q.peek() == nil {
+			delete(t.Set.byHost, host)
+		}
+	}
 	t.Set.unfinished--
 	end.Final = true
 	s.effects.Ended = append(s.effects.Ended, end)

@@ -171,7 +171,6 @@ type RegisterExecutor struct {
 	Host       string                 `protobuf:"bytes,2,opt,name=host,proto3" json:"host,omitempty"`
 	Cores      int32                  `protobuf:"varint,3,opt,name=cores,proto3" json:"cores,omitempty"`
 	Resources  map[string]*Addresses  `protobuf:"bytes,4,rep,name=resources,proto3" json:"resources,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	Pid        int32                  `protobuf:"varint,5,opt,name=pid,proto3" json:"pid,omitempty"`
 	// It was registered before, so it may have tasks.
 	Again         bool `protobuf:"varint,6,opt,name=again,proto3" json:"again,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -234,13 +233,6 @@ func (x *RegisterExecutor) GetResources() map[string]*Addresses {
 		return x.Resources
 	}
 	return nil
-}
-
-func (x *RegisterExecutor) GetPid() int32 {
-	if x != nil {
-		return x.Pid
-	}
-	return 0
 }
 
 func (x *RegisterExecutor) GetAgain() bool {
@@ -352,7 +344,9 @@ type TaskFailure struct {
 	// For the driver, from the task's function.
 	Data []byte `protobuf:"bytes,5,opt,name=data,proto3" json:"data,omitempty"`
 	// The errors that it wraps, as far as the driver has to recognise them.
-	Errors        []*ErrorValue `protobuf:"bytes,6,rep,name=errors,proto3" json:"errors,omitempty"`
+	Errors []*ErrorValue `protobuf:"bytes,6,rep,name=errors,proto3" json:"errors,omitempty"`
+	// It has done nothing, and another host may be able to run it.
+	NotStarted    bool `protobuf:"varint,7,opt,name=not_started,json=notStarted,proto3" json:"not_started,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -427,6 +421,13 @@ func (x *TaskFailure) GetErrors() []*ErrorValue {
 		return x.Errors
 	}
 	return nil
+}
+
+func (x *TaskFailure) GetNotStarted() bool {
+	if x != nil {
+		return x.NotStarted
+	}
+	return false
 }
 
 type ErrorValue struct {
@@ -1268,14 +1269,13 @@ const file_task_taskpb_task_proto_rawDesc = "" +
 	"\x05first\x18\x02 \x01(\x04R\x05first\x129\n" +
 	"\aupdates\x18\x03 \x03(\v2\x1f.firesteel.task.v1.StatusUpdateR\aupdates\x12\x1a\n" +
 	"\breceived\x18\x04 \x01(\x04R\breceived\x12;\n" +
-	"\bprogress\x18\x05 \x03(\v2\x1f.firesteel.task.v1.TaskProgressR\bprogress\"\xb3\x02\n" +
+	"\bprogress\x18\x05 \x03(\v2\x1f.firesteel.task.v1.TaskProgressR\bprogress\"\xa1\x02\n" +
 	"\x10RegisterExecutor\x12\x1f\n" +
 	"\vexecutor_id\x18\x01 \x01(\x05R\n" +
 	"executorId\x12\x12\n" +
 	"\x04host\x18\x02 \x01(\tR\x04host\x12\x14\n" +
 	"\x05cores\x18\x03 \x01(\x05R\x05cores\x12P\n" +
-	"\tresources\x18\x04 \x03(\v22.firesteel.task.v1.RegisterExecutor.ResourcesEntryR\tresources\x12\x10\n" +
-	"\x03pid\x18\x05 \x01(\x05R\x03pid\x12\x14\n" +
+	"\tresources\x18\x04 \x03(\v22.firesteel.task.v1.RegisterExecutor.ResourcesEntryR\tresources\x12\x14\n" +
 	"\x05again\x18\x06 \x01(\bR\x05again\x1aZ\n" +
 	"\x0eResourcesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x122\n" +
@@ -1287,14 +1287,16 @@ const file_task_taskpb_task_proto_rawDesc = "" +
 	"\buploaded\x18\x04 \x01(\bR\buploaded\x128\n" +
 	"\afailure\x18\x05 \x01(\v2\x1e.firesteel.task.v1.TaskFailureR\afailure\x12\x1f\n" +
 	"\vduration_ns\x18\x06 \x01(\x03R\n" +
-	"durationNs\"\xc3\x01\n" +
+	"durationNs\"\xe4\x01\n" +
 	"\vTaskFailure\x12\x18\n" +
 	"\amessage\x18\x01 \x01(\tR\amessage\x12\x14\n" +
 	"\x05stack\x18\x02 \x01(\tR\x05stack\x12\x1b\n" +
 	"\texit_code\x18\x03 \x01(\x05R\bexitCode\x12\x1c\n" +
 	"\tpermanent\x18\x04 \x01(\bR\tpermanent\x12\x12\n" +
 	"\x04data\x18\x05 \x01(\fR\x04data\x125\n" +
-	"\x06errors\x18\x06 \x03(\v2\x1d.firesteel.task.v1.ErrorValueR\x06errors\"4\n" +
+	"\x06errors\x18\x06 \x03(\v2\x1d.firesteel.task.v1.ErrorValueR\x06errors\x12\x1f\n" +
+	"\vnot_started\x18\a \x01(\bR\n" +
+	"notStarted\"4\n" +
 	"\n" +
 	"ErrorValue\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +

@@ -102,7 +102,7 @@ func (v *view) killApp(a *fsm.App) *question {
 		Cancel: "Keep it running", Do: "Kill the application", Command: "clusterctl app kill " + a.ID}
 	q.Points = []string{layout.Plural(live, "executor") + ends(live) + " now. " + layout.Plural(a.Cores, "core") +
 		isAre(a.Cores) + " free at once.", "What it has not written yet is lost."}
-	if d, ok := v.state.Driver(a.DriverID); ok && a.DriverID != "" && d.Supervise {
+	if d, ok := v.state.Driver(a.DriverID); ok && a.DriverID != "" && d.Supervise && d.Job == nil {
 		q.Points = append(q.Points, "Its driver is supervised: when it ends with an error, it starts the application "+
 			"again. To end both, kill the driver.")
 	}

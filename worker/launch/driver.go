@@ -62,7 +62,7 @@ func (s DriverSpec) validate() error {
 
 // DriverReport is the state of one run of a driver. It is RUNNING from the launch on, while its jar
 // is fetched and between restarts. RELAUNCHING is final here: a supervised run ended because the
-// worker's lease has expired.
+// worker's lease has expired, or the worker shuts down.
 type DriverReport struct {
 	RunID       string
 	State       fsm.DriverState

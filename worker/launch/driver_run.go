@@ -52,6 +52,9 @@ func (r *driverRun) run() DriverReport {
 	switch {
 	case errors.Is(cause, ErrLeaseExpired) && (err != nil || code != 0), errors.Is(err, process.ErrLeaseExpired):
 		return DriverReport{State: fsm.DriverRelaunching, Message: ErrLeaseExpired.Error()}
+	case errors.Is(cause, errShutdown) && r.spec.Supervise && (err != nil || code != 0):
+		// A new leader may get this in the worker's list before the worker has left.
+		return DriverReport{State: fsm.DriverRelaunching, Message: cause.Error()}
 	case err != nil && cause != nil:
 		return DriverReport{State: fsm.DriverKilled, Message: cause.Error()}
 	case err != nil:

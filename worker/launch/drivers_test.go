@@ -409,3 +409,18 @@ func TestDriverWorkerFault(t *testing.T) {
 		}
 	}
 }
+
+// If the leader changes while a worker stops, the new one gets the worker's list. KILLED there would end a
+// supervised driver permanently.
+func TestSupervisedDriverOfAStoppingWorker(t *testing.T) {
+	t.Parallel()
+	f := newDrivers(t, "exec sleep 1000", nil)
+	spec := driverSpec(t)
+	spec.Supervise = true
+	f.Start(spec)
+	f.expect(fsm.DriverRunning)
+	f.Close()
+	if list := f.List(); len(list) != 1 || list[0].State != fsm.DriverRelaunching {
+		t.Errorf("%+v", list)
+	}
+}

@@ -168,14 +168,8 @@ func (s *Store) isThere(path string, p Program, e *entry) bool {
 	}
 	if err == nil {
 		_ = os.Chtimes(path, time.Time{}, time.Now()) // the time of its last use, for other processes
-		now, _ = stampOf(path)                        // which that has changed
-		if err = p.check(path); err == nil {
-			// It was not changed while it was read, if the stamp is still the same.
-			if after, errAfter := stampOf(path); errAfter == nil && after == now {
-				e.checked = now
-				return true
-			}
-			err = ErrDamaged
+		if e.checked, err = p.checkUnchanged(path); err == nil {
+			return true
 		}
 	}
 	s.cfg.Log.Warn("stored program damaged, removing it", "file", path, "error", err)
@@ -183,6 +177,21 @@ func (s *Store) isThere(path string, p Program, e *entry) bool {
 		s.cfg.Log.Warn("stored program not removed", "file", path, "error", err)
 	}
 	return false
+}
+
+// checkUnchanged returns the stamp of a file that is the program and has not changed while it was read.
+// Another worker may touch or replace it meanwhile, so it is read several times if need be.
+func (p Program) checkUnchanged(path string) (stamp, error) {
+	for range 20 {
+		before, err := stampOf(path)
+		if err = cmp.Or(err, p.check(path)); err != nil {
+			return stamp{}, err
+		}
+		if after, err := stampOf(path); err == nil && after == before {
+			return after, nil
+		}
+	}
+	return stamp{}, ErrDamaged
 }
 
 func stampOf(path string) (stamp, error) {

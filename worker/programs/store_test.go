@@ -170,3 +170,21 @@ func TestOldProgramsMakeRoom(t *testing.T) {
 		t.Errorf("a was not fetched again: %v", err)
 	}
 }
+
+func TestWorkersShareAFolder(t *testing.T) {
+	t.Parallel()
+	data := make([]byte, 16<<20)
+	sum, dir := sha256.Sum256(data), t.TempDir()
+	var workers sync.WaitGroup
+	for range 4 {
+		workers.Go(func() {
+			_, _, err := Open(Config{Dir: dir, MaxBytes: 1 << 30, Log: slog.New(slog.DiscardHandler)}).Get(t.Context(),
+				Program{sum[:], int64(len(data)), Platform},
+				func(_ context.Context, w io.Writer) error { _, err := w.Write(data); return err })
+			if err != nil {
+				t.Error(err)
+			}
+		})
+	}
+	workers.Wait()
+}

@@ -9,7 +9,6 @@ import (
 	"io"
 	"os"
 	"os/signal"
-	"strings"
 	"syscall"
 	"time"
 
@@ -92,8 +91,10 @@ func drive(id Identity) error {
 		Open: func(address string) (*grpc.ClientConn, error) { return rpc.NewConnTo(id.Masters.Dial(), address) }})
 	defer masters.Close()
 	r := remote{Client{masters, driverPatience}, context.Background(), &clusterpb.JobRef{Run: run}}
-	if err := r.awaitPredecessor(); err != nil {
+	if s, err := r.status(); err != nil {
 		return err
+	} else if s.GetAfterFailed() != "" {
+		return fmt.Errorf("%w: %s", errFailed, s.GetAfterFailed())
 	}
 	j, err := openJournal(r)
 	if err != nil {
@@ -109,23 +110,12 @@ func drive(id Identity) error {
 		err = runTasks(source, j)
 	}
 	if permanent(err) {
-		fmt.Fprintln(j, err)
+		j.note(err.Error())
 	}
 	if err = cmp.Or(j.commit(), err); err == nil && j.failed > 0 {
 		return fmt.Errorf("%w: %d of its tasks failed", errFailed, j.failed)
 	}
 	return err
-}
-
-func (r remote) awaitPredecessor() error {
-	for ; ; time.Sleep(pollEvery) {
-		switch s, err := r.status(); {
-		case s.GetAfterFailed() != "":
-			return fmt.Errorf("%w: %s", errFailed, s.GetAfterFailed())
-		case s.GetWaitsFor() == "":
-			return err
-		}
-	}
 }
 
 // recover returns the request without the tasks that earlier processes have committed.
@@ -165,6 +155,8 @@ func runTasks(source *request, j *journal) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	go func() { cancel(j.keepCommitting(ctx)) }()
-	console := job.NewConsole(job.ConsoleConfig{Stderr: io.MultiWriter(j, os.Stderr), Format: strings.TrimSpace})
-	return job.Job{Spec: &source.spec, Source: source, Sink: j, Executors: j.Masters, Log: console.Logger()}.Run(ctx)
+	console := job.NewConsole(job.ConsoleConfig{Stdout: os.Stdout, Stderr: os.Stderr,
+		Format: func(message string) string { j.note(message); return message }})
+	return job.Job{Spec: &source.spec, Source: source, Sink: j, Executors: j.Masters, Console: console,
+		Preview: true}.Run(ctx)
 }

@@ -58,8 +58,7 @@ func (c Client) Follow(ctx context.Context, id string, report *job.Report, wait 
 		case !wait:
 			report.Console.Say("%s; this is what has ended so far", now)
 			return nil
-		case now != said && (s.GetWaitsFor() != "" || s.GetState() != fsm.DriverRunning.String()) &&
-			time.Since(begin) > time.Second:
+		case now != said && s.GetState() != fsm.DriverRunning.String() && time.Since(begin) > time.Second:
 			report.Console.Say("%s", now)
 			said = now
 		}
@@ -75,8 +74,6 @@ func describe(id string, s *clusterpb.JobStatus) string {
 	switch {
 	case s.GetState() == fsm.DriverFailed.String():
 		return text + ": " + cmp.Or(s.GetAfterFailed(), "not all tasks have run; see clusterctl logs --stderr "+id)
-	case s.GetWaitsFor() != "" && !s.GetEnded():
-		return fmt.Sprintf("job %s waits for %s", id, s.GetWaitsFor())
 	case s.GetMessage() != "":
 		return text + ": " + s.GetMessage()
 	}

@@ -70,13 +70,12 @@ func (j *journal) storing(file clusterpb.JobFile) func(uint32, []byte) error {
 
 func (j *journal) Running(running, _ int) { j.running.Store(int64(running)) }
 
-// Write takes a line with a message. It does not wait for the masters.
-func (j *journal) Write(line []byte) (int, error) {
+// note adds a message. It does not wait for the masters.
+func (j *journal) note(message string) {
 	select {
-	case j.messages <- strings.TrimSpace(string(line)):
+	case j.messages <- message:
 	default: // the driver's log has all
 	}
-	return len(line), nil
 }
 
 func (j *journal) Add(r *job.Result, output, files io.Reader) error {

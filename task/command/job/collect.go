@@ -45,7 +45,10 @@ func (r *Report) collect(item Item, archive io.Reader) error {
 			err = root.MkdirAll(name, 0o777)
 		default:
 			r.files++
-			err = replaceFile(root, r.freeName(item, name), fs.FileMode(h.Mode)&fs.ModePerm|0o600, t)
+			name = r.freeName(item, name)
+			if err = r.keepEarlier(root, name); err == nil {
+				err = replaceFile(root, name, fs.FileMode(h.Mode)&fs.ModePerm|0o600, t)
+			}
 		}
 		if err != nil {
 			return err
@@ -60,13 +63,30 @@ func (r *Report) freeName(item Item, name string) string {
 	if r.collected == nil {
 		r.collected = map[uint64]bool{}
 	}
-	if hash := maphash.String(nameSeed, name); !r.collected[hash] {
-		r.collected[hash] = true
-		return name
+	free := name
+	for r.collected[maphash.String(nameSeed, free)] {
+		free += fmt.Sprint(".", item.Seq)
 	}
-	other := fmt.Sprintf("%s.%d", name, item.Seq)
-	r.Console.Say("another task has made %s too: that of task %d is %s", name, item.Seq, other)
-	return other
+	r.collected[maphash.String(nameSeed, free)] = true
+	if free != name {
+		r.Console.Say("another task has made %s too: that of task %d is %s", name, item.Seq, free)
+	}
+	return free
+}
+
+// keepEarlier renames a file that is in the way of a resumed job: it may be the result of a task that
+// does not run again.
+func (r *Report) keepEarlier(root *os.Root, name string) error {
+	exists := func(name string) bool { _, err := root.Lstat(name); return err == nil }
+	if !r.Resumed || !exists(name) {
+		return nil
+	}
+	for n := 1; ; n++ {
+		if backup := fmt.Sprintf("%s.~%d~", name, n); !exists(backup) {
+			r.Console.Say("%s of the earlier run is now %s", name, backup)
+			return root.Rename(name, backup)
+		}
+	}
 }
 
 func replaceFile(root *os.Root, name string, mode fs.FileMode, content io.Reader) error {

@@ -61,7 +61,8 @@ func (c *Console) ShowProgress() (stop func()) {
 		showing.Wait()
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		if c.erase(); c.progress.ended > 0 {
+		c.erase()
+		if c.progress.ended > 0 {
 			c.say(c.progress.summary())
 		}
 	}
@@ -95,7 +96,8 @@ func (c *Console) Say(format string, args ...any) {
 }
 
 func (c *Console) say(message string) {
-	if c.erase(); c.inLine {
+	c.erase()
+	if c.inLine {
 		fmt.Fprintln(c.cfg.Stderr)
 		c.inLine = false
 	}
@@ -104,6 +106,9 @@ func (c *Console) say(message string) {
 
 // write prints output of a task.
 func (c *Console) write(stderr bool, data []byte) error {
+	if len(data) == 0 {
+		return nil
+	}
 	to := c.cfg.Stdout
 	if stderr {
 		to = c.cfg.Stderr
@@ -130,20 +135,30 @@ func (c *Console) ended(r *Result) {
 	c.progress.add(r)
 }
 
-// Logger returns one whose warnings are messages.
-func (c *Console) Logger() *slog.Logger { return slog.New(messages{console: c}) }
+// logger returns one whose warnings are messages, until stop is called. It drops them rather than wait
+// for a reader that has paused, since the driver logs under its lock.
+func (c *Console) logger() (_ *slog.Logger, stop func()) {
+	queue := make(chan string, 256)
+	var printing sync.WaitGroup
+	printing.Go(func() {
+		for text := <-queue; text != ""; text = <-queue {
+			c.Say("%s", text)
+		}
+	})
+	return slog.New(messages{queue: queue}), func() { queue <- ""; printing.Wait() }
+}
 
-// messages is the handler of Logger.
+// messages is the handler of logger.
 type messages struct {
-	console *Console
-	fields  []slog.Attr
+	queue  chan<- string
+	fields []slog.Attr
 }
 
 func (messages) Enabled(_ context.Context, l slog.Level) bool { return l >= slog.LevelWarn }
 func (m messages) WithGroup(string) slog.Handler              { return m }
 
 func (m messages) WithAttrs(fields []slog.Attr) slog.Handler {
-	return messages{m.console, slices.Concat(m.fields, fields)}
+	return messages{m.queue, slices.Concat(m.fields, fields)}
 }
 
 func (m messages) Handle(_ context.Context, r slog.Record) error {
@@ -155,6 +170,9 @@ func (m messages) Handle(_ context.Context, r slog.Record) error {
 			text += fmt.Sprintf(" (%s %v)", a.Key, a.Value)
 		}
 	}
-	m.console.Say("%s", text)
+	select {
+	case m.queue <- text:
+	default:
+	}
 	return nil
 }

@@ -108,8 +108,13 @@ type FileLog struct {
 	file *os.File
 }
 
-// OpenLog opens a job log for more lines. Without a mode a file that is there is replaced.
+// OpenLog opens a job log for more lines, - being the standard output.
+// Without a mode a file that is there is replaced.
 func OpenLog(path string, mode Resume) (*FileLog, error) {
+	if path == "-" {
+		_, err := os.Stdout.WriteString(logHeading)
+		return &FileLog{file: os.Stdout}, err
+	}
 	flags := os.O_RDWR | os.O_CREATE
 	if mode == ResumeNothing {
 		flags = os.O_WRONLY | os.O_CREATE | os.O_TRUNC

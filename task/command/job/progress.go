@@ -14,7 +14,8 @@ type progress struct {
 }
 
 func (p *progress) add(r *Result) {
-	if p.ended++; r.Outcome.Failed() {
+	p.ended++
+	if r.Outcome.Failed() {
 		p.failed++
 	}
 	if p.first.IsZero() || r.Log.Started.Before(p.first) {

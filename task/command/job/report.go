@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/firesteel/firesteel/task/command"
+	"github.com/firesteel/firesteel/task/internal/codec"
 )
 
 // Report is the [Sink] on the machine of the user: it prints output, stores files and writes the job log.
@@ -20,23 +20,22 @@ type Report struct {
 	// Into is the directory for collected files; empty: they are not wanted. Silent drops the output.
 	Into   string
 	Silent bool
-	// Log may be nil.
-	Log *FileLog
+	// Log may be nil. Resumed is set if it has tasks of an earlier run.
+	Log     *FileLog
+	Resumed bool
 
 	ended, failed, files int
 	firstExit            int             // of the first task that has failed
 	collected            map[uint64]bool // hashes of the names of files
 
-	// With KeepOrder, tasks that have ended before their turn wait in early, and their output in held.
+	// With KeepOrder, tasks that have ended before their turn wait in held.
 	next  int
 	early map[int]earlyResult // by position
 	held  Spool
 }
 
-type earlyResult struct {
-	*Result
-	offset int64 // in held
-}
+// earlyResult says where a task is in held: its encoded Result, then its output.
+type earlyResult struct{ offset, length int64 }
 
 // Running implements [Sink].
 func (r *Report) Running(running, total int) { r.Console.running(running, total) }
@@ -48,35 +47,53 @@ func (r *Report) Add(result *Result, output, files io.Reader) error {
 			return fmt.Errorf("store the files of task %d in %s: %w", result.Item.Seq, r.Into, err)
 		}
 	}
-	if r.ended++; result.Outcome.Failed() {
+	r.ended++
+	if result.Outcome.Failed() {
 		r.failed++
 		r.firstExit = cmp.Or(r.firstExit, result.Outcome.ExitCode)
 	}
 	r.Console.ended(result)
 	if r.Spec.KeepOrder && result.Item.Position != r.next {
-		if r.early == nil {
-			r.early = map[int]earlyResult{}
-		}
-		offset := r.held.Size()
-		if _, err := io.Copy(&r.held, output); err != nil {
-			return fmt.Errorf("keep output for --keep-order: %w", err)
-		}
-		r.early[result.Item.Position] = earlyResult{result, offset}
-		return nil
+		return r.hold(result, output)
 	}
 	err := r.print(result, output)
-	for r.next++; err == nil && r.early[r.next].Result != nil; r.next++ {
+	for r.next++; err == nil && r.early[r.next].length > 0; r.next++ {
 		err = r.printEarly(r.next)
 	}
 	return err
 }
 
+func (r *Report) hold(result *Result, output io.Reader) error {
+	offset := r.held.Size()
+	encoded, err := codec.Encode(result)
+	if err == nil {
+		_, err = io.Copy(&r.held, io.MultiReader(bytes.NewReader(encoded), output))
+	}
+	if err != nil {
+		return fmt.Errorf("keep output for --keep-order: %w", err)
+	}
+	if r.early == nil {
+		r.early = map[int]earlyResult{}
+	}
+	r.early[result.Item.Position] = earlyResult{offset, int64(len(encoded))}
+	return nil
+}
+
 func (r *Report) printEarly(position int) error {
 	e := r.early[position]
-	if delete(r.early, position); len(r.early) == 0 {
+	delete(r.early, position)
+	if len(r.early) == 0 {
 		defer r.held.Reset()
 	}
-	return r.print(e.Result, io.NewSectionReader(r.held.Reader(), e.offset, e.OutputSize))
+	encoded := make([]byte, e.length)
+	if _, err := r.held.Reader().ReadAt(encoded, e.offset); err != nil {
+		return err
+	}
+	result, err := codec.Decode[Result](encoded)
+	if err != nil {
+		return err
+	}
+	return r.print(&result, io.NewSectionReader(r.held.Reader(), e.offset+e.length, result.OutputSize))
 }
 
 // print prints a task's output, and only then logs it as done.
@@ -129,47 +146,8 @@ func (r *Report) ExitCode() int {
 
 // Writer returns what prints the frames of one attempt.
 func (r *Report) Writer(item Item) io.WriteCloser {
-	w := &frameWriter{console: r.Console, inLine: map[bool]bool{}}
 	if r.Spec.Tag && !r.Spec.Single {
-		w.tag = item.Input + "\t"
+		return r.Console.frames(item.Input + "\t")
 	}
-	return w
-}
-
-// frameWriter prints frames, with a tag before each line.
-type frameWriter struct {
-	console *Console
-	frames  command.FrameReader
-	tag     string
-	inLine  map[bool]bool // a tagged line has begun: of stderr, of stdout
-}
-
-func (w *frameWriter) Write(piece []byte) (_ int, err error) {
-	w.frames.Read(piece, func(stderr bool, data []byte) {
-		if w.tag != "" {
-			data = w.tagged(stderr, data)
-		}
-		err = cmp.Or(err, w.console.write(stderr, data))
-	})
-	return len(piece), err
-}
-
-func (w *frameWriter) tagged(stderr bool, data []byte) (out []byte) {
-	for line := range bytes.Lines(data) {
-		if !w.inLine[stderr] {
-			out = append(out, w.tag...)
-		}
-		out, w.inLine[stderr] = append(out, line...), line[len(line)-1] != '\n'
-	}
-	return out
-}
-
-// Close ends a tagged line that has no end, so that the next tag begins a line.
-func (w *frameWriter) Close() (err error) {
-	for stderr, open := range w.inLine {
-		if open {
-			err = cmp.Or(err, w.console.write(stderr, []byte("\n")))
-		}
-	}
-	return err
+	return r.Console.frames("")
 }

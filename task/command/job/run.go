@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"iter"
-	"log/slog"
 	"sync"
 	"time"
 
@@ -39,10 +38,14 @@ type Job struct {
 	Source    Source
 	Sink      Sink
 	Executors cluster.Source
-	Log       *slog.Logger
+	// Console gets warnings.
+	Console *Console
 	// Live returns a writer for the frames of an attempt as they come, which the Sink does not get
 	// then; nil: output waits for the end of its task.
 	Live func(Item) io.WriteCloser
+	// Preview prints the output of a single command on the Console as it comes, besides. Otherwise the
+	// Console gets it only if the job ends before the command.
+	Preview bool
 }
 
 const (
@@ -60,8 +63,10 @@ func (j Job) Run(ctx context.Context) error {
 	if total == 0 {
 		return nil
 	}
+	log, stop := j.Console.logger()
+	defer stop()
 	c, err := task.Open(ctx, task.Config{
-		Name: j.Spec.Name, Source: j.Executors, Executable: task.Clusterd, Log: j.Log, IdleTimeout: idleTimeout,
+		Name: j.Spec.Name, Source: j.Executors, Executable: task.Clusterd, Log: log, IdleTimeout: idleTimeout,
 		Cores: j.Spec.Cores, MemoryMiB: j.Spec.MemoryMiB, Resources: j.Spec.Resources,
 		Executors: min(max(total, 1), cmp.Or(j.Spec.MaxParallel, firstExecutors)),
 	})
@@ -75,7 +80,7 @@ func (j Job) Run(ctx context.Context) error {
 		failure = fmt.Errorf("%d of its tasks failed", r.failed)
 	}
 	if err := c.Close(failure); err != nil {
-		j.Log.Warn("application not unregistered", "error", err)
+		log.Warn("application not unregistered", "error", err)
 	}
 	return err
 }
@@ -83,6 +88,7 @@ func (j Job) Run(ctx context.Context) error {
 // runner is a Job that runs.
 type runner struct {
 	Job
+	fail   context.CancelCauseFunc // ends the job
 	failed int
 	room   chan struct{} // tasks has become shorter
 	// sinking is held while the sink takes a task. New files wait for it, so that a slow sink holds tasks up.
@@ -109,8 +115,8 @@ func (w *written) reset() {
 }
 
 func (r *runner) run(ctx context.Context, c *task.Cluster) error {
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
+	ctx, r.fail = context.WithCancelCause(ctx)
+	defer r.fail(nil)
 	options := task.Options{
 		Attempts: r.Spec.Retries + 1, KeepGoing: !r.Spec.FailFast, MaxParallel: r.Spec.MaxParallel,
 		Cores: r.Spec.Cores, Resources: r.Spec.Resources, OnEvent: r.event,
@@ -120,9 +126,12 @@ func (r *runner) run(ctx context.Context, c *task.Cluster) error {
 		}},
 	}
 	r.Sink.Running(0, r.total)
-	for result := range task.Each(ctx, c, command.Function, r.commands(ctx, cancel), options) {
+	for result := range task.Each(ctx, c, command.Function, r.commands(ctx), options) {
 		if result.Index < 0 {
 			return result.Err
+		}
+		if ctx.Err() != nil && result.Err != nil {
+			continue // it may have failed because the job ends
 		}
 		if err := r.finish(result); err != nil {
 			return err
@@ -132,12 +141,12 @@ func (r *runner) run(ctx context.Context, c *task.Cluster) error {
 }
 
 // commands returns the task for each input, as there is room.
-func (r *runner) commands(ctx context.Context, fail func(error)) iter.Seq[command.Command] {
+func (r *runner) commands(ctx context.Context) iter.Seq[command.Command] {
 	return func(yield func(command.Command) bool) {
 		index := 0
 		for item, err := range r.Source.Items() {
 			if err != nil {
-				fail(err)
+				r.fail(err)
 				return
 			}
 			for !r.admit(index, item) {
@@ -148,7 +157,8 @@ func (r *runner) commands(ctx context.Context, fail func(error)) iter.Seq[comman
 				}
 			}
 			c := r.Spec.Command(item)
-			if c.Live = r.Live != nil; !yield(c) {
+			c.Live = r.Live != nil || r.Spec.Single
+			if !yield(c) {
 				return
 			}
 			index++
@@ -192,13 +202,46 @@ func (r *runner) create(index, attempt int, name string) (io.WriteCloser, error)
 	defer r.sinking.RUnlock()
 	switch w := r.written(index, attempt); {
 	case name == command.Output && r.Live != nil:
-		return r.Live(r.item(index)), nil
+		return liveWriter{r.Live(r.item(index)), r.fail}, nil
+	case name == command.Output && r.Spec.Single && r.Preview:
+		return outputWriter{&w.output, r.Console.frames("")}, nil
 	case name == command.Output:
-		return spoolWriter{&w.output}, nil
+		return outputWriter{&w.output, io.Discard}, nil
 	case name == command.Results && len(r.Spec.Collect) > 0:
 		return spoolWriter{&w.files}, nil
 	}
 	return nil, fmt.Errorf("the driver takes no file %q", name)
+}
+
+// liveWriter ends the job if output cannot be printed.
+type liveWriter struct {
+	io.WriteCloser
+	fail func(error)
+}
+
+func (w liveWriter) Write(b []byte) (int, error) {
+	n, err := w.WriteCloser.Write(b)
+	if err != nil {
+		w.fail(fmt.Errorf("print the output: %w", err))
+	}
+	return n, err
+}
+
+// outputWriter keeps the output of an attempt, unless that fills the disk.
+type outputWriter struct {
+	spool   *Spool
+	preview io.Writer
+}
+
+func (outputWriter) Close() error { return nil }
+
+func (w outputWriter) Write(b []byte) (int, error) {
+	_, _ = w.preview.Write(b) // the task does not depend on it
+	n, err := w.spool.Write(b)
+	if err != nil {
+		w.spool.Reset()
+	}
+	return n, err
 }
 
 // spoolWriter keeps a file of an attempt if it is whole.
@@ -214,7 +257,11 @@ func (w spoolWriter) CloseWithError(error) error {
 // event counts the tasks that run, and drops what an attempt has sent if its task runs again.
 func (r *runner) event(e task.Event) {
 	if e.Kind == task.Ended && !e.Final {
-		r.written(e.Index, e.Attempt).reset()
+		w := r.written(e.Index, e.Attempt)
+		if e.Err.State == task.Killed && r.Spec.Single && !r.Preview {
+			_, _ = io.Copy(r.Console.frames(""), w.output.Reader()) // the job ends with another error
+		}
+		w.reset()
 	}
 	r.mu.Lock()
 	switch t := r.tasks[e.Index]; {
@@ -249,7 +296,8 @@ func (r *runner) finish(result task.Result[*command.Outcome]) error {
 	if _, err := w.output.Write(o.Output); err != nil && len(o.Output) > 0 {
 		return err
 	}
-	if o.Output = nil; o.Failed() {
+	o.Output = nil
+	if o.Failed() {
 		r.failed++
 	}
 	out := &Result{Item: item, Outcome: *o, OutputSize: w.output.Size(), FilesSize: w.files.Size(), Log: Ended{

@@ -87,7 +87,8 @@ func (s *LocalSource) Items() iter.Seq2[Item, error] {
 	return func(yield func(Item, error) bool) {
 		var item Item
 		for input, err := range s.inputs.All() {
-			if item.Seq, item.Input = item.Seq+1, input; err == nil && s.skip.Has(item.Seq) {
+			item.Seq, item.Input = item.Seq+1, input
+			if err == nil && s.skip.Has(item.Seq) {
 				continue
 			}
 			if !yield(item, err) {
