@@ -74,7 +74,7 @@ func (m *Master) distributeKeys(ctx context.Context) error {
 	var wg sync.WaitGroup
 	for i, s := range servers {
 		if s.ID != m.cfg.ID {
-			wg.Go(func() { errs[i] = m.keeper(m.renewAt(s.ID)).Exchange(ctx, 0) })
+			wg.Go(func() { errs[i] = m.renewer(m.renewAt(s.ID)).Exchange(ctx, 0) })
 		}
 	}
 	wg.Wait()
@@ -93,8 +93,8 @@ func (m *Master) distributeKeys(ctx context.Context) error {
 	return nil
 }
 
-func (m *Master) keeper(renew join.Renew) *join.Keeper {
-	return &join.Keeper{Log: m.log, Credentials: m.cfg.Credentials, Renew: renew}
+func (m *Master) renewer(renew join.Renew) *join.Renewer {
+	return &join.Renewer{Log: m.log, Credentials: m.cfg.Credentials, Renew: renew}
 }
 
 // renewAt returns what asks another master for keys and certificates.
@@ -145,14 +145,14 @@ func (m *Master) checkJoin(ctx context.Context, c *fsm.UseToken) error {
 // keepCredentials keeps this master's certificate and the cluster's keys up to date, and refuses
 // revoked certificates.
 func (m *Master) keepCredentials(server *join.Server) {
-	keeper := m.keeper(func(ctx context.Context, r *clusterpb.RenewRequest) (*clusterpb.CertificateReply, error) {
+	renewer := m.renewer(func(ctx context.Context, r *clusterpb.RenewRequest) (*clusterpb.CertificateReply, error) {
 		if leader := m.node.LeaderID(); leader != m.cfg.ID {
 			return m.renewAt(leader)(ctx, r)
 		}
 		return server.Own(ctx, r)
 	})
 	server.ApplyRevocations() // before the first connection
-	m.tasks.Go(func() { keeper.Run(m.ctx) })
+	m.tasks.Go(func() { renewer.Run(m.ctx) })
 	m.tasks.Go(func() { m.followKeys(server) })
 	if keys := m.cfg.Credentials.Bundle().GossipKeys; m.cfg.GossipKeyShared && len(keys) > 0 {
 		m.tasks.Go(func() { join.FollowGossipKeys(m.ctx, m.log, m.cfg.Credentials, m.gossip) })

@@ -25,7 +25,7 @@ var errNoMasterKnown = errors.New("this worker has found no master yet, which wo
 // identify asks the masters, one after the other, whom a credential belongs to.
 func (w *Worker) identify(ctx context.Context, r *clusterpb.IdentifyRequest) (*clusterpb.Person, error) {
 	err := errNoMasterKnown
-	for _, m := range w.masters.all() {
+	for _, m := range w.masters.All() {
 		conn, failed := w.pool.Conn(m.GetRpc())
 		if failed != nil {
 			return nil, failed

@@ -3,6 +3,7 @@
 //
 // Its parts are packages of their own and do not know the agent:
 //
+//	discovery  finds the leader
 //	session    the connection to the leader
 //	launch     runs executors and drivers
 //	process    starts child processes that cannot outlive the worker
@@ -14,6 +15,10 @@
 //	resources  custom resources such as GPUs
 //	shuffle    Spark's external shuffle service
 //	workdir    records which directories belong to which worker, for the cleanup
+//	cleanup    deletes them when they are old
+//	programs   programs of native drivers
+//	account    the accounts that children run as
+//	memlimit   limits of their memory
 //	ui         web pages
 //
 // The masters decide what runs here. The agent sends them its full list at the start of a session

@@ -7,13 +7,14 @@ import (
 	"github.com/firesteel/firesteel/membership"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/security/join"
+	"github.com/firesteel/firesteel/worker/discovery"
 )
 
 // askForKeys asks any master for the cluster's keys, or for a new certificate.
 func (w *Worker) askForKeys(ctx context.Context, r *clusterpb.RenewRequest) (*clusterpb.CertificateReply, error) {
 	failed := errNoMasterKnown
 	// In any order: a master that is cut off from the others answers with old keys.
-	masters := w.masters.all()
+	masters := w.masters.All()
 	for _, i := range rand.Perm(len(masters)) {
 		m := masters[i]
 		if m.GetRpc() == "" {
@@ -34,7 +35,7 @@ func (w *Worker) askForKeys(ctx context.Context, r *clusterpb.RenewRequest) (*cl
 
 // joinGossip makes this worker a member of the cluster's gossip, so that the masters notice its
 // death within seconds. It is optional: without gossip the missing heartbeats tell.
-func (w *Worker) joinGossip(view clusterView) {
+func (w *Worker) joinGossip(view discovery.ClusterView) {
 	if w.gossip != nil {
 		return
 	}

@@ -1,9 +1,11 @@
 package worker
 
 import (
+	"context"
 	"errors"
 
 	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"github.com/firesteel/firesteel/worker/discovery"
 	"github.com/firesteel/firesteel/worker/session"
 )
 
@@ -11,9 +13,9 @@ import (
 // Worker, which gives up after 16 attempts, it tries permanently: what runs here does not need a
 // master.
 func (w *Worker) followLeader() {
-	s := newLeaderSearch(w.findMasters, w.log)
+	s := discovery.NewLeaderSearch(w.findMasters, w.log)
 	for {
-		addr, ok := s.next(w.ctx)
+		addr, ok := s.Next(w.ctx)
 		if !ok {
 			return
 		}
@@ -24,7 +26,7 @@ func (w *Worker) followLeader() {
 		if errors.Is(err, session.ErrRefused) && !opened {
 			w.refused(err)
 		}
-		s.result(addr, opened, err)
+		s.Result(addr, opened, err)
 	}
 }
 
@@ -60,5 +62,47 @@ func (w *Worker) refused(err error) {
 	select {
 	case w.failed <- err:
 	default:
+	}
+}
+
+// findMasters asks all known masters for a view of the cluster. It returns the masters' gRPC
+// addresses, the leader's first.
+func (w *Worker) findMasters(ctx context.Context) ([]string, error) {
+	if w.gossip != nil {
+		if err := w.masters.Add(w.gossip.Masters()); err != nil {
+			w.log.Warn("learned masters not saved", "error", err)
+		}
+	}
+	configured, learned, cluster := w.masters.Addresses()
+	view, err := discovery.RequestView(ctx, configured, learned, cluster)
+	if err != nil {
+		return nil, err
+	}
+	w.joinGossip(view)
+	return discovery.LeaderFirst(view), nil
+}
+
+// LearnMasters takes the leader's list of masters, at the start of a session and after each change.
+func (w commands) LearnMasters(list *clusterpb.MasterList) {
+	if len(list.GetMasters()) == 0 {
+		return
+	}
+	w.mu.Lock()
+	cluster := w.cluster
+	w.mu.Unlock()
+	if err := w.masters.Replace(cluster, list.GetMasters()); err != nil {
+		w.log.Warn("learned masters not saved", "error", err)
+	}
+	if w.gossip == nil {
+		return
+	}
+	var seeds []string
+	for _, m := range list.GetMasters() {
+		if m.GetGossip() != "" {
+			seeds = append(seeds, m.GetGossip())
+		}
+	}
+	if len(seeds) > 0 {
+		w.gossip.Join(seeds)
 	}
 }

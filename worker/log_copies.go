@@ -19,7 +19,7 @@ func (w *Worker) openUploader() {
 	w.uploader = logupload.New(logupload.Config{
 		Log: w.log, WorkerID: w.id, Logs: w.ui.Logs(), Sources: w.logSources, Send: w.sendLogs,
 		Masters: func() []*clusterpb.MasterAddress {
-			return logupload.Order(w.masters.all(), w.id, w.cfg.Spark.Host)
+			return logupload.Order(w.masters.All(), w.id, w.cfg.Spark.Host)
 		},
 	})
 }

@@ -1,6 +1,9 @@
 package worker
 
-import "github.com/firesteel/firesteel/metrics"
+import (
+	"github.com/firesteel/firesteel/metrics"
+	"github.com/firesteel/firesteel/worker/cleanup"
+)
 
 // figures returns what the metrics of this worker show.
 func (w *Worker) figures() metrics.WorkerFigures {
@@ -15,8 +18,8 @@ func (w *Worker) figures() metrics.WorkerFigures {
 		f.CoresUsed += d.Spec.Cores
 		f.MemoryUsed += d.Spec.MemoryMiB
 	}
-	if space, err := readDiskSpace(w.cfg.Spark.WorkDir); err == nil {
-		f.DiskUsed, f.DiskTotal = space.used, space.total
+	if space, err := cleanup.ReadDiskSpace(w.cfg.Spark.WorkDir); err == nil {
+		f.DiskUsed, f.DiskTotal = space.Used, space.Total
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -55,7 +55,7 @@ func (w *Worker) jobSpec(l *clusterpb.LaunchDriver) launch.DriverSpec {
 
 // describeMasters returns how native programs reach the masters.
 func (w *Worker) describeMasters() (masters dial.Masters) {
-	for _, m := range w.masters.all() {
+	for _, m := range w.masters.All() {
 		if m.GetRpc() != "" {
 			masters.Addresses = append(masters.Addresses, m.GetRpc())
 		}

@@ -28,6 +28,7 @@ import (
 	"github.com/firesteel/firesteel/spark/rpcenv"
 	"github.com/firesteel/firesteel/spark/wire"
 	"github.com/firesteel/firesteel/worker/account"
+	"github.com/firesteel/firesteel/worker/discovery"
 	"github.com/firesteel/firesteel/worker/fetch"
 	"github.com/firesteel/firesteel/worker/guard"
 	"github.com/firesteel/firesteel/worker/launch"
@@ -89,7 +90,7 @@ type Worker struct {
 	metrics   *metrics.Worker
 	ui        *ui.Server
 	gossip    *membership.Gossip // nil until the first master has been found
-	masters   *masterList
+	masters   *discovery.MasterList
 	session   *session.Session
 	meter     *measure.Meter
 	uploader  *logupload.Uploader
@@ -118,7 +119,7 @@ type Worker struct {
 func Open(ctx context.Context, cfg Config) (*Worker, error) {
 	w := &Worker{
 		cfg: cfg, log: cmp.Or(cfg.Logger, slog.Default()), incarnation: rand.Text(), outbox: session.NewOutbox(),
-		failed: make(chan error, 1), masters: newMasterList(cfg.Masters),
+		failed: make(chan error, 1), masters: discovery.NewMasterList(cfg.Masters),
 		examining: make(chan struct{}, maxExaminations),
 	}
 	w.metrics = metrics.NewWorker(metrics.WorkerDeps{Figures: w.figures})
@@ -136,8 +137,8 @@ func Open(ctx context.Context, cfg Config) (*Worker, error) {
 	w.wg.Go(func() { w.meter.Run(w.ctx) })
 	w.wg.Go(func() { w.uploader.Run(w.ctx) })
 	if cfg.Credentials != nil {
-		keeper := &join.Keeper{Log: w.log, Credentials: cfg.Credentials, Renew: w.askForKeys}
-		w.wg.Go(func() { keeper.Run(w.ctx) })
+		renewer := &join.Renewer{Log: w.log, Credentials: cfg.Credentials, Renew: w.askForKeys}
+		w.wg.Go(func() { renewer.Run(w.ctx) })
 	}
 	return w, nil
 }
@@ -170,7 +171,7 @@ func (w *Worker) open(ctx context.Context) error {
 		return err
 	}
 	if w.cfg.DataDir != "" {
-		if err := w.masters.load(filepath.Join(w.cfg.DataDir, "masters.json")); err != nil {
+		if err := w.masters.Load(filepath.Join(w.cfg.DataDir, "masters.json")); err != nil {
 			w.log.Warn("learned masters not loaded, using those of the command line", "error", err)
 		}
 	}

@@ -21,6 +21,7 @@ import (
 	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/spark/messages"
+	"github.com/firesteel/firesteel/worker/discovery"
 	"github.com/firesteel/firesteel/worker/internal/workertest"
 	"github.com/firesteel/firesteel/worker/launch"
 	"github.com/firesteel/firesteel/worker/measure"
@@ -68,7 +69,7 @@ func newWorker(t *testing.T, script string, c *cluster) *Worker {
 		log: workertest.Silent(), id: "w1", incarnation: rand.Text(), outbox: session.NewOutbox(),
 		failed: make(chan error, 1),
 		homes:  &launch.SparkHomes{}, port: 4000,
-		masters: newMasterList([]string{c.addr}),
+		masters: discovery.NewMasterList([]string{c.addr}),
 		cfg:     Config{Masters: []string{c.addr}, Spark: config.Worker{Host: "127.0.0.1", Cores: 4, MemoryMiB: 1024}},
 	}
 	w.metrics = metrics.NewWorker(metrics.WorkerDeps{Figures: w.figures})
@@ -397,4 +398,32 @@ func executorSpec(t *testing.T) launch.ExecutorSpec {
 	t.Helper()
 	return launch.ExecutorSpec{AppID: "app-1", Cores: 2, MemoryMiB: 64, SparkHome: workertest.FakeHome(t),
 		Command: messages.Command{MainClass: "Main"}}
+}
+
+// A cluster grows from one master to three, and the first one dies. The worker, which was started
+// with that one alone, finds the new leader, because the old one had sent it the list.
+func TestWorkerFindsMastersThatWereAddedLater(t *testing.T) {
+	t.Parallel()
+	s := make(seen, 100)
+	later := startLeader(t, func(x *served) error {
+		s <- "session with m2"
+		x.welcome(2)
+		<-x.stream.Context().Done()
+		return nil
+	})
+	added := startCluster(t, later.addr)
+	var first *cluster
+	old := startLeader(t, func(x *served) error {
+		s <- "session with m1"
+		x.welcome(1)
+		x.send(1, &clusterpb.MasterMessage{Message: &clusterpb.MasterMessage_Masters{Masters: &clusterpb.MasterList{
+			Masters: []*clusterpb.MasterAddress{{Id: "m1", Spark: first.addr}, {Id: "m2", Spark: added.addr}},
+		}}})
+		first.is() // m1 returns no masters any more
+		return status.Error(codes.Unavailable, "dead")
+	})
+	first = startCluster(t, old.addr)
+	newWorker(t, "exit 0", first)
+	s.want(t, "session with m1")
+	s.want(t, "session with m2")
 }

@@ -66,7 +66,7 @@ func (b *Bench) Run(ctx context.Context, rows []Row) (Report, error) {
 		b.Say("[%d/%d] %s: %s", i+1, len(rows), row.Name, row.Title)
 		result := b.runRow(ctx, row)
 		for _, l := range result.Lines {
-			b.Say("    %s: %s  %s", l.Subject, l.Figure, l.Verdict)
+			b.Say("    %s: %s  %s", l.Subject, l.Figure, l.Rating)
 		}
 		if result.Error != "" {
 			b.Say("    failed: %s", result.Error)

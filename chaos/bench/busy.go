@@ -50,7 +50,7 @@ func busyRow(ctx context.Context, b *Bench) ([]Line, error) {
 		return nil, err
 	}
 	zero := func(subject, name string, n int) Line {
-		return Line{Subject: subject, Goal: "0", Figure: fmt.Sprint(n), Runs: 1, Verdict: verdict(n == 0),
+		return Line{Subject: subject, Goal: "0", Figure: fmt.Sprint(n), Runs: 1, Rating: rating(n == 0),
 			Values: map[string]float64{name: float64(n)}}
 	}
 	what := fmt.Sprintf("%s, %d workers, %d spinning processes, %v: ", ours, busyWorkers, spinners, b.Busy)

@@ -53,7 +53,7 @@ func (c Churn) lines(goal float64) []Line {
 	rate.Values["failed"] = float64(c.Failed)
 	rate.Figure += fmt.Sprintf(" (%d failed)", c.Failed)
 	if goal > 0 {
-		rate.Verdict = verdict(c.Rate() >= goal && c.Failed == 0)
+		rate.Rating = rating(c.Rate() >= goal && c.Failed == 0)
 	}
 	cpu := Line{Subject: c.Name + ", CPU per application", Runs: c.Apps, Values: map[string]float64{
 		"masters_ms": c.perApp(c.MasterCPU), "client_ms": c.perApp(c.ClientCPU),

@@ -106,9 +106,9 @@ func handoverRow(ctx context.Context, b *Bench) ([]Line, error) {
 	})
 	lost := Line{
 		Subject: "accepted, but unknown to the next leader", Goal: "0", Runs: h.accepted,
-		Verdict: verdict(h.lost == 0 && h.accepted > 0),
-		Figure:  fmt.Sprintf("%d of %d registrations", h.lost, h.accepted),
-		Values:  map[string]float64{"lost": float64(h.lost), "accepted": float64(h.accepted)},
+		Rating: rating(h.lost == 0 && h.accepted > 0),
+		Figure: fmt.Sprintf("%d of %d registrations", h.lost, h.accepted),
+		Values: map[string]float64{"lost": float64(h.lost), "accepted": float64(h.accepted)},
 	}
 	return []Line{h.longest.Line(ours+", the longest wait of a round", handoverBounds), lost}, err
 }

@@ -45,12 +45,12 @@ func (r Report) Failed() int {
 	return n
 }
 
-// Count returns the number of lines with a verdict.
-func (r Report) Count(v Verdict) int {
+// Count returns the number of lines with a rating.
+func (r Report) Count(v Rating) int {
 	n := 0
 	for _, row := range r.Rows {
 		for _, l := range row.Lines {
-			if l.Verdict == v {
+			if l.Rating == v {
 				n++
 			}
 		}
@@ -78,7 +78,7 @@ func (r Report) Print(w io.Writer) error {
 		fmt.Fprintf(w, "\n%s: %s\n  goal: %s\n", row.Name, row.Title, row.Goal)
 		t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 		for _, l := range row.Lines {
-			fmt.Fprintf(t, "    %s\t%s\t%s\t%s\t%s\n", l.Subject, l.Figure, runs(l.Runs), l.Goal, l.Verdict)
+			fmt.Fprintf(t, "    %s\t%s\t%s\t%s\t%s\n", l.Subject, l.Figure, runs(l.Runs), l.Goal, l.Rating)
 		}
 		if err := t.Flush(); err != nil {
 			return fmt.Errorf("print the table: %w", err)

@@ -76,10 +76,10 @@ func TestReportAsJSON(t *testing.T) {
 		Rows    []struct {
 			Name, Goal, Error string
 			Lines             []struct {
-				Subject, Verdict string
-				Runs             int
-				Values           map[string]float64
-				Samples          []float64 `json:"samples_ms"`
+				Subject, Rating string
+				Runs            int
+				Values          map[string]float64
+				Samples         []float64 `json:"samples_ms"`
 			}
 		}
 	}
@@ -90,11 +90,11 @@ func TestReportAsJSON(t *testing.T) {
 		t.Fatalf("%+v", got)
 	}
 	kill, memory := got.Rows[0], got.Rows[1]
-	if l := kill.Lines[0]; l.Verdict != "reached" || l.Runs != 100 || l.Values["p99_ms"] != 99 ||
+	if l := kill.Lines[0]; l.Rating != "reached" || l.Runs != 100 || l.Values["p99_ms"] != 99 ||
 		len(l.Samples) != 100 {
 		t.Errorf("%+v", l)
 	}
-	if kill.Lines[1].Verdict != "" || memory.Error == "" || memory.Lines[0].Values["rss_MiB"] != 61 {
+	if kill.Lines[1].Rating != "" || memory.Error == "" || memory.Lines[0].Values["rss_MiB"] != 61 {
 		t.Errorf("%+v", got.Rows)
 	}
 	if left, err := filepath.Glob(filepath.Join(filepath.Dir(path), "*")); err != nil || len(left) != 1 {

@@ -19,23 +19,23 @@ type Row struct {
 	Run   func(ctx context.Context, b *Bench) ([]Line, error)
 }
 
-// Verdict is whether a line reached its goal.
-type Verdict string
+// Rating is whether a line reached its goal.
+type Rating string
 
-// None is the verdict of lines without a goal, such as those of Spark's own Master.
+// None is the rating of lines without a goal, such as those of Spark's own Master.
 const (
-	Reached Verdict = "reached"
-	Missed  Verdict = "missed"
-	None    Verdict = ""
+	Reached Rating = "reached"
+	Missed  Rating = "missed"
+	None    Rating = ""
 )
 
 // Line is one line of the table: a figure of one subject.
 type Line struct {
-	Subject string  `json:"subject"`        // such as "Firesteel, three masters"
-	Goal    string  `json:"goal,omitempty"` // in numbers
-	Figure  string  `json:"figure"`
-	Runs    int     `json:"runs,omitempty"`
-	Verdict Verdict `json:"verdict,omitempty"`
+	Subject string `json:"subject"`        // such as "Firesteel, three masters"
+	Goal    string `json:"goal,omitempty"` // in numbers
+	Figure  string `json:"figure"`
+	Runs    int    `json:"runs,omitempty"`
+	Rating  Rating `json:"rating,omitempty"`
 	// Values are the numbers of the figure, by a name with the unit ("p50_ms").
 	Values map[string]float64 `json:"values,omitempty"`
 	// Samples are all measurements in milliseconds, in their order.
@@ -55,12 +55,12 @@ func Least(subject, name, unit string, value, limit float64, runs int) Line {
 func bounded(subject, name, unit string, value, limit float64, runs int, sign string, ok bool) Line {
 	l := Line{Subject: subject, Figure: number(value) + " " + unit, Runs: runs, Values: map[string]float64{name: value}}
 	if limit != 0 {
-		l.Goal, l.Verdict = fmt.Sprintf("%s %s %s", sign, number(limit), unit), verdict(ok)
+		l.Goal, l.Rating = fmt.Sprintf("%s %s %s", sign, number(limit), unit), rating(ok)
 	}
 	return l
 }
 
-func verdict(ok bool) Verdict {
+func rating(ok bool) Rating {
 	if ok {
 		return Reached
 	}

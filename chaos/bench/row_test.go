@@ -14,11 +14,11 @@ import (
 func TestBounds(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
-		name    string
-		line    Line
-		verdict Verdict
-		goal    string
-		figure  string
+		name   string
+		line   Line
+		rating Rating
+		goal   string
+		figure string
 	}{
 		{"at most, kept", Most("x", "v", "MiB", 60, 60, 1), Reached, "<= 60 MiB", "60 MiB"},
 		{"at most, missed", Most("x", "v", "MiB", 60.1, 60, 1), Missed, "<= 60 MiB", "60.1 MiB"},
@@ -27,7 +27,7 @@ func TestBounds(t *testing.T) {
 		{"no goal", Most("x", "v", "MiB", 216, 0, 1), None, "", "216 MiB"},
 		{"less than none", Most("x", "v", "ms", -3.25, 500, 1), Reached, "<= 500 ms", "-3.25 ms"},
 	} {
-		if c.line.Verdict != c.verdict || c.line.Goal != c.goal || c.line.Figure != c.figure {
+		if c.line.Rating != c.rating || c.line.Goal != c.goal || c.line.Figure != c.figure {
 			t.Errorf("%s: %+v", c.name, c.line)
 		}
 	}
@@ -74,7 +74,7 @@ func TestARowThatFailsDoesNotStopTheOthers(t *testing.T) {
 	b := newBench(t)
 	var told []int
 	b.Each = func(r Report) { told = append(told, len(r.Rows)) }
-	good := Line{Subject: "a", Verdict: Reached}
+	good := Line{Subject: "a", Rating: Reached}
 	run := func(f func(ctx context.Context) ([]Line, error)) func(context.Context, *Bench) ([]Line, error) {
 		return func(ctx context.Context, _ *Bench) ([]Line, error) { return f(ctx) }
 	}
@@ -131,21 +131,21 @@ func TestChurnLines(t *testing.T) {
 	c := Churn{Name: "ours", ChurnResult: traffic.ChurnResult{Apps: 1000, Took: 2 * time.Second,
 		ClientCPU: time.Second}, MasterCPU: 3 * time.Second}
 	lines := c.lines(500)
-	if l := lines[0]; l.Verdict != Reached || l.Values["apps_per_s"] != 500 ||
+	if l := lines[0]; l.Rating != Reached || l.Values["apps_per_s"] != 500 ||
 		l.Figure != "500 applications/s (0 failed)" {
 		t.Errorf("%+v", l)
 	}
 	if l := lines[1]; l.Values["masters_ms"] != 3 || l.Values["client_ms"] != 1 {
 		t.Errorf("%+v", l)
 	}
-	if l := c.lines(501)[0]; l.Verdict != Missed {
+	if l := c.lines(501)[0]; l.Rating != Missed {
 		t.Errorf("%+v", l)
 	}
 	c.Failed = 1
-	if l := c.lines(500)[0]; l.Verdict != Missed {
+	if l := c.lines(500)[0]; l.Rating != Missed {
 		t.Errorf("with a failed application: %+v", l)
 	}
-	if l := c.lines(0)[0]; l.Verdict != None {
+	if l := c.lines(0)[0]; l.Rating != None {
 		t.Errorf("the original's: %+v", l)
 	}
 }

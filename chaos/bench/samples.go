@@ -69,7 +69,7 @@ func (s Samples) Line(subject string, b Bounds) Line {
 		l.Samples = append(l.Samples, ms(d))
 	}
 	if b != (Bounds{}) {
-		l.Verdict = verdict(b.kept(s))
+		l.Rating = rating(b.kept(s))
 	}
 	return l
 }

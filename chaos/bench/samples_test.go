@@ -45,21 +45,21 @@ func TestLineOfSamples(t *testing.T) {
 	if l.Figure != "p50 50  p90 90  p99 99  max 100 ms" || l.Goal != "p50 <= 50 ms, p99 <= 98 ms" || l.Runs != 100 {
 		t.Errorf("%+v", l)
 	}
-	if l.Verdict != Missed {
-		t.Errorf("p99 of 99 ms against 98 ms is %q", l.Verdict)
+	if l.Rating != Missed {
+		t.Errorf("p99 of 99 ms against 98 ms is %q", l.Rating)
 	}
 	if l.Values["p99_ms"] != 99 || l.Values["max_ms"] != 100 || len(l.Samples) != 100 || l.Samples[0] != 100 {
 		t.Errorf("%+v", l)
 	}
 }
 
-func TestVerdictOfSamples(t *testing.T) {
+func TestRatingOfSamples(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		name   string
 		s      Samples
 		bounds Bounds
-		want   Verdict
+		want   Rating
 	}{
 		{"both kept", upTo(100), Bounds{50 * time.Millisecond, 99 * time.Millisecond}, Reached},
 		{"p50 missed", upTo(100), Bounds{49 * time.Millisecond, time.Second}, Missed},
@@ -67,7 +67,7 @@ func TestVerdictOfSamples(t *testing.T) {
 		{"no goal", upTo(100), Bounds{}, None},
 		{"nothing measured", nil, Bounds{P99: time.Second}, Missed},
 	} {
-		if got := c.s.Line("us", c.bounds).Verdict; got != c.want {
+		if got := c.s.Line("us", c.bounds).Rating; got != c.want {
 			t.Errorf("%s: %q, want %q", c.name, got, c.want)
 		}
 	}

@@ -40,7 +40,7 @@ func securityRow(ctx context.Context, b *Bench) (lines []Line, err error) {
 		} else if plain.Apps > 0 {
 			share := Least(mode.name+", beside plain", "share", "x", churn.Rate()/plain.Rate(), secureChurnShare,
 				churn.Apps)
-			share.Verdict = verdict(share.Verdict == Reached && churn.Failed == 0)
+			share.Rating = rating(share.Rating == Reached && churn.Failed == 0)
 			lines = append(lines, share)
 		}
 		if mode.failovers {

@@ -110,7 +110,7 @@ func (s submitted) lines(goal float64) []Line {
 	rate.Values["failed"], rate.Values["before"] = float64(s.Failed), float64(s.Before)
 	rate.Figure += fmt.Sprintf(" (%d failed)", s.Failed)
 	if goal > 0 {
-		rate.Verdict = verdict(s.Rate() >= goal && s.Failed == 0)
+		rate.Rating = rating(s.Rate() >= goal && s.Failed == 0)
 	}
 	cpu := Line{Subject: s.subject + ", CPU per driver", Runs: s.Drivers, Values: map[string]float64{
 		"masters_ms": s.perDriver(s.masters), "client_ms": s.perDriver(s.ClientCPU),

@@ -200,7 +200,7 @@ func taskFaultsRow(ctx context.Context, b *Bench) (lines []Line, err error) {
 			return err
 		}
 		n := killed.Load()
-		lines = []Line{{Subject: ourTasks, Runs: 1, Goal: "each once", Verdict: verdict(n == leaderKills),
+		lines = []Line{{Subject: ourTasks, Runs: 1, Goal: "each once", Rating: rating(n == leaderKills),
 			Figure: fmt.Sprintf("each result once; %d executors and %d leaders killed",
 				strings.Count(said, "executor lost"), n)}}
 		return <-leaders

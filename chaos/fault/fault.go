@@ -33,8 +33,8 @@ const (
 	CutLeader      Kind = "cut-leader"      // cut off from the other masters; clients still reach it
 	CutFollower    Kind = "cut-follower"    // cut off from the other masters
 	IsolateLeader  Kind = "isolate-leader"  // cut off from all hosts
-	LeaderDeaf     Kind = "leader-deaf"     // it receives nothing from the other masters, which receive from it
-	LeaderMute     Kind = "leader-mute"     // the other masters receive nothing from it
+	LeaderCutIn    Kind = "leader-cut-in"   // it receives nothing from the other masters, which receive from it
+	LeaderCutOut   Kind = "leader-cut-out"  // the other masters receive nothing from it
 	CutWorker      Kind = "cut-worker"      // cut off from all masters
 	SplitFollowers Kind = "split-followers" // cut off from each other; both still reach the leader
 )
@@ -54,7 +54,7 @@ var kinds = map[Kind]properties{
 	LoseWorker: {weight: 1},
 	CutLeader:  {network: true, weight: 4}, CutFollower: {network: true, weight: 2},
 	IsolateLeader: {network: true, weight: 3},
-	LeaderDeaf:    {network: true, weight: 2}, LeaderMute: {network: true, weight: 2},
+	LeaderCutIn:   {network: true, weight: 2}, LeaderCutOut: {network: true, weight: 2},
 	CutWorker:      {network: true, weight: 2},
 	SplitFollowers: {network: true, weight: 1}, PartWorker: {network: true, weight: 1},
 }

@@ -257,10 +257,10 @@ func (s *scenario) cut(ctx context.Context, f Fault) (string, error) {
 		did, replaced, err = v.Master.ID+" cut off from the other masters", true, s.net.Cut(leader, hosts)
 	case IsolateLeader:
 		did, replaced, err = v.Master.ID+" cut off from all hosts", true, s.net.Isolate(leader[0])
-	case LeaderDeaf:
+	case LeaderCutIn:
 		did, replaced = v.Master.ID+" receives nothing from the other masters", true
 		err = errors.Join(s.net.Drop(hosts[0], leader[0]), s.net.Drop(hosts[1], leader[0]))
-	case LeaderMute:
+	case LeaderCutOut:
 		did, replaced = v.Master.ID+" sends nothing to the other masters", true
 		err = errors.Join(s.net.Drop(leader[0], hosts[0]), s.net.Drop(leader[0], hosts[1]))
 	case CutFollower:

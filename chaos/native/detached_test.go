@@ -78,3 +78,19 @@ func (u *user) workerOf(id string) *cluster.Worker {
 	}
 	return u.Workers[at]
 }
+
+// All calls go through a follower, which passes on whose they are.
+func TestUsersOfASecureCluster(t *testing.T) {
+	u := newUser(t, cluster.Config{Secure: true})
+	u.env = append(u.env, "FIRESTEEL_TOKEN="+u.Secrets.Admin)
+	u.sh(`for who in ana:submitter bob:submitter vic:viewer; do
+		clusterctl tokens create --user ${who%:*} --role ${who#*:} 2>/dev/null >${who%:*}; done`)
+	u.expect(`run --token-file vic -- true; run --token-file vic --detach -- true; FIRESTEEL_TOKEN= run -- true`,
+		"…needs the role submitter…|…needs the role submitter…|…clusterctl login…")
+	u.expect(`echo a >text; FIRESTEEL_TOKEN=$(cat ana) `+unreachable+` wordcount text
+		clusterctl app list --all | grep wordcount`, "…through a master…|1 a|…wordcount… ana …")
+	u.expect(`id=$(run --token-file ana --detach -- env)
+		run attach --token-file ana $id | grep -o '^FIRESTEEL_[TEJ]\w*'
+		run logs --token-file bob $id; clusterctl run remove --token-file bob $id`,
+		"FIRESTEEL_TASK|…belongs to another user|…belongs to another user")
+}

@@ -9,6 +9,7 @@ import (
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/security/authority"
 	"github.com/firesteel/firesteel/worker"
+	"github.com/firesteel/firesteel/worker/discovery"
 	"github.com/urfave/cli/v2"
 )
 
@@ -84,7 +85,7 @@ func workerConfig(c *cli.Context) (worker.Config, error) {
 		return worker.Config{}, usage.Errorf(c,
 			"give one master URL, spark://host:7077[,host:7077...], behind the flags; got %d arguments", c.NArg())
 	}
-	masters, err := worker.ParseMasterURL(c.Args().First())
+	masters, err := discovery.ParseMasterURL(c.Args().First())
 	if err != nil {
 		return worker.Config{}, usage.Errorf(c, "%s", err)
 	}

@@ -53,8 +53,8 @@ func decisions(s *Scheduler) (lines []string) {
 
 func name(a *Attempt) string { return fmt.Sprintf("%d.%d", a.Task.Index, a.Number) }
 
-// books returns which attempts are known, and which of them each executor has, with its free cores.
-func books(s *Scheduler) string {
+// ledger returns which attempts are known, and which of them each executor has, with its free cores.
+func ledger(s *Scheduler) string {
 	var out []string
 	for _, id := range slices.Sorted(maps.Keys(s.executors)) {
 		e := s.executors[id]
@@ -99,17 +99,17 @@ func TestStatusUpdates(t *testing.T) {
 		updates []move
 		failure *taskpb.TaskFailure
 		want    []string
-		books   string
+		ledger  string
 	}{
 		{
-			name: "RUNNING changes no books", updates: []move{{1, 1, isRunning}}, books: before,
+			name: "RUNNING changes no ledger", updates: []move{{1, 1, isRunning}}, ledger: before,
 		}, {
-			name: "FINISHED leaves the books, and the executor gets an offer", updates: []move{{1, 1, isFinished}},
-			want: []string{"0.0 FINISHED, final", "launch 3.0 on 1"}, books: "1: 2.0 3.0 +0, 2: 1.0 +0",
+			name: "FINISHED leaves the ledger, and the executor gets an offer", updates: []move{{1, 1, isFinished}},
+			want: []string{"0.0 FINISHED, final", "launch 3.0 on 1"}, ledger: "1: 2.0 3.0 +0, 2: 1.0 +0",
 		}, {
 			name: "FAILED runs again, on another executor", updates: []move{{1, 1, isFailed}, {2, 2, isFinished}},
-			want:  []string{"0.0 FAILED, again", "1.0 FINISHED, final", "launch 3.0 on 1", "launch 0.1 on 2"},
-			books: "1: 2.0 3.0 +0, 2: 0.1 +0",
+			want:   []string{"0.0 FAILED, again", "1.0 FINISHED, final", "launch 3.0 on 1", "launch 0.1 on 2"},
+			ledger: "1: 2.0 3.0 +0, 2: 0.1 +0",
 		}, {
 			name: "FAILED for the last time ends the task set", options: SetOptions{Attempts: 1},
 			updates: []move{{1, 1, isFailed}},
@@ -117,41 +117,41 @@ func TestStatusUpdates(t *testing.T) {
 				"0.0 FAILED, final", "1.0 KILLED, again", "2.0 KILLED, again",
 				"kill 1.0 on 2", "kill 2.0 on 1", "set ended",
 			},
-			books: "1: 2.0? +1, 2: 1.0? +0",
+			ledger: "1: 2.0? +1, 2: 1.0? +0",
 		}, {
 			name: "FAILED for the last time ends the task alone", options: SetOptions{Attempts: 1, KeepGoing: true},
 			updates: []move{{1, 1, isFailed}},
-			want:    []string{"0.0 FAILED, final", "launch 3.0 on 1"}, books: "1: 2.0 3.0 +0, 2: 1.0 +0",
+			want:    []string{"0.0 FAILED, final", "launch 3.0 on 1"}, ledger: "1: 2.0 3.0 +0, 2: 1.0 +0",
 		}, {
 			name: "FAILED, and another attempt cannot help", options: SetOptions{KeepGoing: true},
 			updates: []move{{1, 1, isFailed}}, failure: &taskpb.TaskFailure{Permanent: true},
-			want: []string{"0.0 FAILED, final", "launch 3.0 on 1"}, books: "1: 2.0 3.0 +0, 2: 1.0 +0",
+			want: []string{"0.0 FAILED, final", "launch 3.0 on 1"}, ledger: "1: 2.0 3.0 +0, 2: 1.0 +0",
 		}, {
 			name: "KILLED does not count as an attempt", options: SetOptions{Attempts: 1},
 			updates: []move{{1, 1, isKilled}},
-			want:    []string{"0.0 KILLED, again", "launch 0.1 on 1"}, books: "1: 2.0 0.1 +0, 2: 1.0 +0",
+			want:    []string{"0.0 KILLED, again", "launch 0.1 on 1"}, ledger: "1: 2.0 0.1 +0, 2: 1.0 +0",
 		}, {
 			name:    "LOST loses the executor, and its other tasks run again without counting",
 			options: SetOptions{Attempts: 1}, updates: []move{{1, 1, isLost}, {2, 2, isFinished}},
 			want: []string{
 				"0.0 LOST, again", "2.0 LOST, again", "1.0 FINISHED, final", "executor 1 lost", "launch 0.1 on 2",
 			},
-			books: "2: 0.1 +0",
+			ledger: "2: 0.1 +0",
 		}, {
 			name:    "an unknown executor's update reaches the task, and gives no cores back",
 			updates: []move{{7, 1, isFinished}},
 			want:    []string{"0.0 FINISHED, final", "log: status update from an unknown executor"},
-			books:   "1: 0.0? 2.0 +0, 2: 1.0 +0",
+			ledger:  "1: 0.0? 2.0 +0, 2: 1.0 +0",
 		}, {
 			name: "an unknown task is ignored", updates: []move{{1, 99, isFinished}},
-			want: []string{"log: status update of an unknown task ignored, probably a duplicate"}, books: before,
+			want: []string{"log: status update of an unknown task ignored, probably a duplicate"}, ledger: before,
 		}, {
 			name: "a duplicate gives no cores back", updates: []move{{1, 1, isFinished}, {1, 1, isFinished}},
 			want: []string{
 				"0.0 FINISHED, final", "log: status update of an unknown task ignored, probably a duplicate",
 				"launch 3.0 on 1",
 			},
-			books: "1: 2.0 3.0 +0, 2: 1.0 +0",
+			ledger: "1: 2.0 3.0 +0, 2: 1.0 +0",
 		}, {
 			name: "a task set that is gone ignores updates, but the cores are free for the next one",
 			prepare: func(s *Scheduler, set *Set) {
@@ -163,10 +163,10 @@ func TestStatusUpdates(t *testing.T) {
 			want: []string{
 				"log: status update of an unknown task ignored, probably a duplicate", "launch 0.0 on 1",
 			},
-			books: "1: 2.0? 0.0 +0, 2: 1.0? +0",
+			ledger: "1: 2.0? 0.0 +0, 2: 1.0? +0",
 		}, {
 			name: "an unknown state is ignored", updates: []move{{1, 1, 77}},
-			want: []string{"log: status update with an unknown state ignored"}, books: before,
+			want: []string{"log: status update with an unknown state ignored"}, ledger: before,
 		},
 	}
 	for _, test := range tests {
@@ -175,7 +175,7 @@ func TestStatusUpdates(t *testing.T) {
 			s.AddExecutor(start, 1, "a", 2, nil)
 			s.AddExecutor(start, 2, "b", 1, nil)
 			set := submit(s, test.options, 4)
-			if got := books(s); got != before {
+			if got := ledger(s); got != before {
 				t.Fatalf("the test begins with %s", got)
 			}
 			s.Take()
@@ -191,8 +191,8 @@ func TestStatusUpdates(t *testing.T) {
 			if got := decisions(s); !slices.Equal(got, test.want) {
 				t.Errorf("decided:\n%s\nwant:\n%s", strings.Join(got, "\n"), strings.Join(test.want, "\n"))
 			}
-			if got := books(s); got != test.books {
-				t.Errorf("books: %s, want %s", got, test.books)
+			if got := ledger(s); got != test.ledger {
+				t.Errorf("ledger: %s, want %s", got, test.ledger)
 			}
 		})
 	}

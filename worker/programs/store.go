@@ -206,7 +206,7 @@ func stampOf(path string) (stamp, error) {
 	return stamp{st.Dev, st.Ino, st.Size, st.Ctim}, nil
 }
 
-// mode of a program: to be read and run by everybody, to be changed by nobody.
+// mode of a program: to be read and run by everybody, and not to be changed.
 const mode = 0o555
 
 func (p Program) check(path string) error {
@@ -234,7 +234,7 @@ func (p Program) compare(size int64, sum []byte) error {
 func (s *Store) fetch(
 	ctx context.Context, path string, p Program, fetch func(ctx context.Context, w io.Writer) error,
 ) (err error) {
-	if err := os.MkdirAll(s.cfg.Dir, 0o711); err != nil { // its names are hashes, which nobody has to list
+	if err := os.MkdirAll(s.cfg.Dir, 0o711); err != nil { // its names are hashes, which need not be listed
 		return fmt.Errorf("make the folder for programs of drivers: %w", err)
 	}
 	s.makeRoom(p.Size)

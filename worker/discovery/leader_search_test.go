@@ -1,4 +1,4 @@
-package worker
+package discovery
 
 import (
 	"bytes"
@@ -29,15 +29,15 @@ func hunt(t *testing.T, ask func() ([]string, error), session func(addr string) 
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), until)
 	defer cancel()
-	s := newLeaderSearch(func(context.Context) ([]string, error) { return ask() }, workertest.Silent())
+	s := NewLeaderSearch(func(context.Context) ([]string, error) { return ask() }, workertest.Silent())
 	for {
-		addr, ok := s.next(ctx)
+		addr, ok := s.Next(ctx)
 		if !ok {
 			return tried
 		}
 		tried = append(tried, addr)
 		opened, err := session(addr)
-		s.result(addr, opened, err)
+		s.Result(addr, opened, err)
 	}
 }
 
@@ -172,10 +172,10 @@ func TestSearchSaysWhyThereIsNoSession(t *testing.T) {
 		var log bytes.Buffer
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 		defer cancel()
-		s := newLeaderSearch(func(context.Context) ([]string, error) { return []string{"m1", "m2"}, nil },
+		s := NewLeaderSearch(func(context.Context) ([]string, error) { return []string{"m1", "m2"}, nil },
 			slog.New(slog.NewTextHandler(&log, nil)))
-		for addr, ok := s.next(ctx); ok; addr, ok = s.next(ctx) {
-			s.result(addr, false, errDown)
+		for addr, ok := s.Next(ctx); ok; addr, ok = s.Next(ctx) {
+			s.Result(addr, false, errDown)
 		}
 		if want := `errors="m1: connection refused; m2: connection refused"`; !strings.Contains(log.String(), want) {
 			t.Errorf("no %s in the log:\n%s", want, log.String())

@@ -1,4 +1,4 @@
-package worker
+package discovery
 
 import (
 	"cmp"
@@ -37,8 +37,8 @@ func ParseMasterURL(url string) ([]string, error) {
 	return out, nil
 }
 
-// clusterView is the part of GET /v1/cluster that a worker uses.
-type clusterView struct {
+// ClusterView is the part of GET /v1/cluster that a worker uses.
+type ClusterView struct {
 	ClusterID string `json:"clusterId"`
 	Leader    string `json:"leader"`
 	GossipKey bool   `json:"gossipKey"`
@@ -60,15 +60,15 @@ const maxViewBytes = 1 << 20
 
 var errOtherCluster = errors.New("the address now belongs to a master of another cluster")
 
-// requestView asks all masters at once and returns the first response that contains masters. A
+// RequestView asks all masters at once and returns the first response that contains masters. A
 // response from a learned address counts only if it is from the same cluster.
-func requestView(ctx context.Context, configured, learned []string, cluster string) (clusterView, error) {
+func RequestView(ctx context.Context, configured, learned []string, cluster string) (ClusterView, error) {
 	masters := slices.Concat(configured, learned)
 	ctx, cancel := context.WithTimeout(ctx, viewTimeout)
 	defer cancel()
 	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
 	type answer struct {
-		view clusterView
+		view ClusterView
 		err  error
 	}
 	answers := make(chan answer, len(masters))
@@ -89,12 +89,12 @@ func requestView(ctx context.Context, configured, learned []string, cluster stri
 		}
 		errs = append(errs, cmp.Or(a.err, errEmptyView))
 	}
-	return clusterView{}, fmt.Errorf("no usable answer from the masters %s: %w", strings.Join(masters, ","),
+	return ClusterView{}, fmt.Errorf("no usable answer from the masters %s: %w", strings.Join(masters, ","),
 		errors.Join(errs...))
 }
 
-func requestViewFrom(ctx context.Context, client *http.Client, addr string) (clusterView, error) {
-	var v clusterView
+func requestViewFrom(ctx context.Context, client *http.Client, addr string) (ClusterView, error) {
+	var v ClusterView
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+addr+"/v1/cluster", nil)
 	if err != nil {
 		return v, fmt.Errorf("ask %s: %w", addr, err)

@@ -61,7 +61,7 @@ func (c *testCluster) run(d time.Duration) {
 	defer cancel()
 	server := &Server{Credentials: c.master, Distribute: func(context.Context) error { return nil }}
 	for _, own := range []*authority.Credentials{c.master, c.worker} {
-		k := &Keeper{Log: slog.New(slog.DiscardHandler), Credentials: own, Renew: c.renew(own)}
+		k := &Renewer{Log: slog.New(slog.DiscardHandler), Credentials: own, Renew: c.renew(own)}
 		go k.Run(ctx)
 	}
 	for ctx.Err() == nil {

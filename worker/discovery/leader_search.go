@@ -1,4 +1,4 @@
-package worker
+package discovery
 
 import (
 	"context"
@@ -18,9 +18,9 @@ const (
 	maxPause   = time.Second
 )
 
-// leaderSearch finds the leader among the masters. It tries the one that the cluster's view names
+// LeaderSearch finds the leader among the masters. It tries the one that the cluster's view names
 // first, then the others, and follows the hints of masters that are not the leader.
-type leaderSearch struct {
+type LeaderSearch struct {
 	findMasters func(ctx context.Context) ([]string, error) // returns gRPC addresses, the likely leader's first
 	log         *slog.Logger
 	queue       []string
@@ -30,12 +30,13 @@ type leaderSearch struct {
 	hintsInRow  int // limited, in case two masters name each other
 }
 
-func newLeaderSearch(findMasters func(ctx context.Context) ([]string, error), log *slog.Logger) *leaderSearch {
-	return &leaderSearch{findMasters: findMasters, log: log}
+// NewLeaderSearch returns a search among the gRPC addresses that findMasters returns.
+func NewLeaderSearch(findMasters func(ctx context.Context) ([]string, error), log *slog.Logger) *LeaderSearch {
+	return &LeaderSearch{findMasters: findMasters, log: log}
 }
 
-// next returns the address to try now; ok is false when ctx has ended.
-func (s *leaderSearch) next(ctx context.Context) (addr string, ok bool) {
+// Next returns the address to try now; ok is false when ctx has ended.
+func (s *LeaderSearch) Next(ctx context.Context) (addr string, ok bool) {
 	for len(s.queue) == 0 {
 		if !delay.For(ctx, s.pause) {
 			return "", false
@@ -57,9 +58,9 @@ func (s *leaderSearch) next(ctx context.Context) (addr string, ok bool) {
 	return addr, ctx.Err() == nil
 }
 
-// result tells the search how the last address went. opened is set after a session that was open
+// Result tells the search how the last address went. opened is set after a session that was open
 // and has ended.
-func (s *leaderSearch) result(addr string, opened bool, err error) {
+func (s *LeaderSearch) Result(addr string, opened bool, err error) {
 	if opened {
 		s.pause, s.hintsInRow, s.queue, s.failures = 0, 0, nil, nil
 		return
@@ -75,7 +76,8 @@ func (s *leaderSearch) result(addr string, opened bool, err error) {
 	s.queue = append([]string{n.LeaderRPC}, others...)
 }
 
-func leaderFirst(v clusterView) []string {
+// LeaderFirst returns the gRPC addresses of a view, the leader's first.
+func LeaderFirst(v ClusterView) []string {
 	var out []string
 	for _, m := range v.Masters {
 		if m.RPC == "" {

@@ -1,4 +1,4 @@
-package worker
+package cleanup
 
 import (
 	"context"
@@ -12,27 +12,27 @@ import (
 	"github.com/firesteel/firesteel/worker/workdir"
 )
 
-// cleaner cleans the work directory (Spark: Worker's WorkDirCleanup, which only knows the age). It
+// Cleaner cleans the work directory (Spark: Worker's WorkDirCleanup, which only knows the age). It
 // deletes what workers of this work directory have made and do not use any more:
 //
 //   - the jar or program that was fetched for a driver, some time after the driver's end. Other
 //     files are not deleted by name: a program may have written its results to any file;
 //   - whole directories in which nothing has changed for spark.worker.cleanup.appDataTtl;
 //   - the same earlier if the disk is nearly full, see freeDiskSpace.
-type cleaner struct {
-	records  *workdir.Records
-	settings config.Cleanup
-	// inUse reports whether an application or driver is running on this worker.
-	inUse func(name string) bool
-	// diskSpace returns the state of the disk that contains a directory.
-	diskSpace func(dir string) (diskSpace, error)
-	// removeLeftovers cleans up after killed workers.
-	removeLeftovers func()
-	// deleted is called with the disk space in bytes that a deletion has freed.
-	deleted func(bytes int64)
+type Cleaner struct {
+	Records  *workdir.Records
+	Settings config.Cleanup
+	// InUse reports whether an application or driver is running on this worker.
+	InUse func(name string) bool
+	// Space returns the state of the disk that contains a directory.
+	Space func(dir string) (DiskSpace, error)
+	// RemoveLeftovers cleans up after killed workers.
+	RemoveLeftovers func()
+	// Deleted is called with the disk space in bytes that a deletion has freed.
+	Deleted func(bytes int64)
 
-	dir string // the work directory
-	log *slog.Logger
+	Dir string // the work directory
+	Log *slog.Logger
 
 	checkedAge time.Time // when the age of all directories was last checked
 	warned     bool      // of a full disk on which nothing can be deleted
@@ -43,12 +43,16 @@ type cleaner struct {
 // files.
 const checkInterval = time.Minute
 
-// run cleans until ctx ends.
-func (c *cleaner) run(ctx context.Context) {
-	if err := c.records.EmptyTrash(); err != nil {
-		c.log.Warn("trash of the work directory not emptied", "dir", c.dir, "error", err)
+// Run cleans until ctx ends.
+func (c *Cleaner) Run(ctx context.Context) {
+	if !c.Settings.Enabled {
+		c.touchRecords(ctx)
+		return
 	}
-	ticker := time.NewTicker(min(c.settings.Interval, checkInterval))
+	if err := c.Records.EmptyTrash(); err != nil {
+		c.Log.Warn("trash of the work directory not emptied", "dir", c.Dir, "error", err)
+	}
+	ticker := time.NewTicker(min(c.Settings.Interval, checkInterval))
 	defer ticker.Stop()
 	c.checkedAge = time.Now() // the first check of the age is after one interval, as in Spark
 	for {
@@ -57,20 +61,36 @@ func (c *cleaner) run(ctx context.Context) {
 			return
 		case now := <-ticker.C:
 			if err := c.check(ctx, now); err != nil && ctx.Err() == nil {
-				c.log.Warn("work directory not cleaned", "dir", c.dir, "error", err)
+				c.Log.Warn("work directory not cleaned", "dir", c.Dir, "error", err)
+			}
+		}
+	}
+}
+
+// touchRecords shows workers on other machines, which cannot see this one's lock, that it is alive.
+func (c *Cleaner) touchRecords(ctx context.Context) {
+	ticker := time.NewTicker(checkInterval)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case now := <-ticker.C:
+			if err := c.Records.Touch(now); err != nil {
+				c.Log.Warn("records in the work directory not written", "error", err)
 			}
 		}
 	}
 }
 
 // check deletes what is due.
-func (c *cleaner) check(ctx context.Context, now time.Time) error {
-	errTouch := c.records.Touch(now)
-	endedBefore := now.Add(-c.settings.Grace)
-	pending, errEnd := c.records.ReleaseUnused(c.inUse, now, endedBefore)
-	space, errDisk := c.diskSpace(c.dir)
-	full := errDisk == nil && space.share() >= c.settings.DiskHigh
-	ageDue := !now.Before(c.checkedAge.Add(c.settings.Interval))
+func (c *Cleaner) check(ctx context.Context, now time.Time) error {
+	errTouch := c.Records.Touch(now)
+	endedBefore := now.Add(-c.Settings.Grace)
+	pending, errEnd := c.Records.ReleaseUnused(c.InUse, now, endedBefore)
+	space, errDisk := c.Space(c.Dir)
+	full := errDisk == nil && space.share() >= c.Settings.DiskHigh
+	ageDue := !now.Before(c.checkedAge.Add(c.Settings.Interval))
 	err := errors.Join(errTouch, errEnd, errDisk)
 	if !full {
 		c.warned = false
@@ -78,12 +98,12 @@ func (c *cleaner) check(ctx context.Context, now time.Time) error {
 	if !pending && !full && !ageDue {
 		return err
 	}
-	unused, errList := c.records.Unused()
+	unused, errList := c.Records.Unused()
 	err = errors.Join(err, errList, c.removeFetched(ctx, unused, endedBefore))
 	if ageDue {
 		c.checkedAge = now
-		c.removeLeftovers()
-		err = errors.Join(err, c.removeOld(ctx, unused, now.Add(-c.settings.AppDataTTL)))
+		c.RemoveLeftovers()
+		err = errors.Join(err, c.removeOld(ctx, unused, now.Add(-c.Settings.AppDataTTL)))
 	}
 	if full {
 		err = errors.Join(err, c.freeDiskSpace(ctx, space, now, endedBefore))
@@ -92,21 +112,21 @@ func (c *cleaner) check(ctx context.Context, now time.Time) error {
 }
 
 // removeFetched deletes the files that were fetched for drivers that ended before the given time.
-func (c *cleaner) removeFetched(ctx context.Context, unused []workdir.Entry, endedBefore time.Time) error {
+func (c *Cleaner) removeFetched(ctx context.Context, unused []workdir.Entry, endedBefore time.Time) error {
 	var errs []error
 	for _, e := range unused {
 		if e.Stripped || e.Released.After(endedBefore) || ctx.Err() != nil {
 			continue
 		}
-		paths := c.records.Fetched(e)
-		c.log.Debug("removing fetched files", "dir", e.Dir, "released", e.Released, "files", paths)
+		paths := c.Records.Fetched(e)
+		c.Log.Debug("removing fetched files", "dir", e.Dir, "released", e.Released, "files", paths)
 		errs = append(errs, ignoreInUse(c.strip(e, paths)))
 	}
 	return errors.Join(errs...)
 }
 
 // removeOld removes directories in which nothing has changed since the given time.
-func (c *cleaner) removeOld(ctx context.Context, unused []workdir.Entry, before time.Time) error {
+func (c *Cleaner) removeOld(ctx context.Context, unused []workdir.Entry, before time.Time) error {
 	var errs []error
 	for _, e := range unused {
 		if ctx.Err() != nil {
@@ -114,7 +134,7 @@ func (c *cleaner) removeOld(ctx context.Context, unused []workdir.Entry, before 
 		}
 		fresh, err := changedSince(e.Dir, before)
 		if err == nil && !fresh {
-			c.log.Info("removing old directory", "dir", e.Dir, "released", e.Released)
+			c.Log.Info("removing old directory", "dir", e.Dir, "released", e.Released)
 			err = c.remove(e)
 		}
 		errs = append(errs, ignoreInUse(err))
@@ -123,23 +143,23 @@ func (c *cleaner) removeOld(ctx context.Context, unused []workdir.Entry, before 
 }
 
 // remove deletes a directory.
-func (c *cleaner) remove(e workdir.Entry) error {
-	return c.counted([]string{e.Dir}, func() error { return c.records.Remove(e) })
+func (c *Cleaner) remove(e workdir.Entry) error {
+	return c.counted([]string{e.Dir}, func() error { return c.Records.Remove(e) })
 }
 
 // strip deletes some files and directories in a directory.
-func (c *cleaner) strip(e workdir.Entry, paths []string) error {
-	return c.counted(paths, func() error { return c.records.Strip(e, paths) })
+func (c *Cleaner) strip(e workdir.Entry, paths []string) error {
+	return c.counted(paths, func() error { return c.Records.Strip(e, paths) })
 }
 
-func (c *cleaner) counted(paths []string, remove func() error) error {
+func (c *Cleaner) counted(paths []string, remove func() error) error {
 	var bytes int64
 	for _, p := range paths {
 		bytes += allocated(p)
 	}
 	err := remove()
 	if err == nil {
-		c.deleted(bytes)
+		c.Deleted(bytes)
 	}
 	return err
 }

@@ -16,9 +16,9 @@ import (
 // expiresSoon is how long before the end of a certificate that cannot be renewed the log says so.
 const expiresSoon = 7 * 24 * time.Hour
 
-// Keeper keeps the credentials of a machine valid: it gets a new certificate long before the old one
+// Renewer keeps the credentials of a machine valid: it gets a new certificate long before the old one
 // ends, and the cluster's keys when they change.
-type Keeper struct {
+type Renewer struct {
 	Log         *slog.Logger
 	Credentials *authority.Credentials
 	// Renew asks a master: another one, or this machine itself if it leads.
@@ -29,15 +29,15 @@ type Keeper struct {
 type Renew func(ctx context.Context, r *clusterpb.RenewRequest) (*clusterpb.CertificateReply, error)
 
 // Run returns when ctx ends.
-func (k *Keeper) Run(ctx context.Context) {
+func (n *Renewer) Run(ctx context.Context) {
 	for pause := firstPause; ; {
-		before := k.Credentials.Bundle().Revision
+		before := n.Credentials.Bundle().Revision
 		began := time.Now()
-		err := k.update(ctx)
+		err := n.update(ctx)
 		if err != nil && ctx.Err() == nil {
-			k.logFailure(err)
+			n.logFailure(err)
 		}
-		if k.Credentials.Bundle().Revision != before || time.Since(began) > minWait {
+		if n.Credentials.Bundle().Revision != before || time.Since(began) > minWait {
 			pause = firstPause
 		}
 		// Not all machines at the same moment.
@@ -55,60 +55,60 @@ const (
 	maxKeeperPause = 30 * time.Second
 )
 
-func (k *Keeper) logFailure(err error) {
-	if left := time.Until(k.Credentials.Expires()); left < expiresSoon {
-		k.Log.Error("certificate not renewed", "error", err, "expires_in", left.Round(time.Minute).String())
+func (n *Renewer) logFailure(err error) {
+	if left := time.Until(n.Credentials.Expires()); left < expiresSoon {
+		n.Log.Error("certificate not renewed", "error", err, "expires_in", left.Round(time.Minute).String())
 	} else {
-		k.Log.Debug("keys of the cluster not asked for", "error", err)
+		n.Log.Debug("keys of the cluster not asked for", "error", err)
 	}
 }
 
 // Exchange adopts the keys of a master if they are newer. A master sends its own, too. If after is not
 // 0, it waits some minutes for keys that are newer than that revision.
-func (k *Keeper) Exchange(ctx context.Context, after int64) error {
+func (n *Renewer) Exchange(ctx context.Context, after int64) error {
 	request := &clusterpb.RenewRequest{AfterRevision: after}
-	if k.Credentials.Identity().Role == authority.Master {
-		text, err := json.Marshal(k.Credentials.Bundle())
+	if n.Credentials.Identity().Role == authority.Master {
+		text, err := json.Marshal(n.Credentials.Bundle())
 		if err != nil {
 			return fmt.Errorf("write the cluster's keys: %w", err)
 		}
 		request.Bundle = text
 	}
-	bundle, _, err := k.ask(ctx, request)
+	bundle, _, err := n.ask(ctx, request)
 	if err != nil {
 		return err
 	}
-	if err := k.Credentials.Adopt(bundle); err != nil {
+	if err := n.Credentials.Adopt(bundle); err != nil {
 		return fmt.Errorf("adopt the cluster's keys: %w", err)
 	}
 	return nil
 }
 
 // update waits for newer keys of the cluster, and asks for a certificate if it is time.
-func (k *Keeper) update(ctx context.Context) error {
-	after := k.Credentials.Bundle().Revision
-	if k.Credentials.Outdated() {
+func (n *Renewer) update(ctx context.Context) error {
+	after := n.Credentials.Bundle().Revision
+	if n.Credentials.Outdated() {
 		after = 0
 	}
-	if err := k.Exchange(ctx, after); err != nil || !k.Credentials.Outdated() {
+	if err := n.Exchange(ctx, after); err != nil || !n.Credentials.Outdated() {
 		return err
 	}
 	key, der, err := authority.NewRequest()
 	if err != nil {
 		return err
 	}
-	bundle, certificate, err := k.ask(ctx, &clusterpb.RenewRequest{CertificateRequest: der})
+	bundle, certificate, err := n.ask(ctx, &clusterpb.RenewRequest{CertificateRequest: der})
 	if err != nil {
 		return err
 	}
-	if err := k.Credentials.Renew(key, certificate, bundle); err != nil {
+	if err := n.Credentials.Renew(key, certificate, bundle); err != nil {
 		return fmt.Errorf("use the new certificate: %w", err)
 	}
-	k.Log.Info("certificate renewed", "expires", k.Credentials.Expires().UTC().Format(time.RFC3339))
+	n.Log.Info("certificate renewed", "expires", n.Credentials.Expires().UTC().Format(time.RFC3339))
 	return nil
 }
 
-func (k *Keeper) ask(
+func (n *Renewer) ask(
 	ctx context.Context, r *clusterpb.RenewRequest,
 ) (b authority.Bundle, certificate []byte, err error) {
 	timeout := callTimeout
@@ -117,7 +117,7 @@ func (k *Keeper) ask(
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	reply, err := k.Renew(ctx, r)
+	reply, err := n.Renew(ctx, r)
 	if err != nil {
 		return b, nil, err
 	}

@@ -1,4 +1,4 @@
-package worker
+package cleanup
 
 import (
 	"bytes"
@@ -17,7 +17,7 @@ import (
 
 // cleaning is a cleaner in virtual time on real files.
 type cleaning struct {
-	*cleaner
+	*Cleaner
 	t *testing.T
 
 	mu      sync.Mutex
@@ -35,25 +35,25 @@ func newCleaning(t *testing.T, change func(*config.Cleanup)) *cleaning {
 		t.Fatal(err)
 	}
 	c := &cleaning{t: t, running: map[string]bool{}}
-	c.cleaner = &cleaner{
-		records: records, dir: work, log: workertest.Silent(), inUse: c.isRunning, diskSpace: c.space,
-		removeLeftovers: func() {
+	c.Cleaner = &Cleaner{
+		Records: records, Dir: work, Log: workertest.Silent(), InUse: c.isRunning, Space: c.space,
+		RemoveLeftovers: func() {
 			c.mu.Lock()
 			defer c.mu.Unlock()
 			c.clears++
 		},
-		deleted: func(bytes int64) {
+		Deleted: func(bytes int64) {
 			c.mu.Lock()
 			defer c.mu.Unlock()
 			c.freed += bytes
 		},
-		settings: config.Cleanup{
+		Settings: config.Cleanup{
 			Enabled: true, Interval: 30 * time.Minute, AppDataTTL: 7 * 24 * time.Hour, Grace: 10 * time.Minute,
 			DiskHigh: 0.9, DiskLow: 0.8,
 		},
 	}
 	if change != nil {
-		change(&c.settings)
+		change(&c.Settings)
 	}
 	return c
 }
@@ -62,11 +62,11 @@ func newCleaning(t *testing.T, change func(*config.Cleanup)) *cleaning {
 func (c *cleaning) start() {
 	ctx, stop := context.WithCancel(context.Background())
 	done := make(chan struct{})
-	go func() { defer close(done); c.run(ctx) }()
+	go func() { defer close(done); c.Run(ctx) }()
 	c.t.Cleanup(func() {
 		stop()
 		<-done
-		if err := c.records.Close(); err != nil {
+		if err := c.Records.Close(); err != nil {
 			c.t.Error(err)
 		}
 	})
@@ -78,20 +78,20 @@ const (
 	fileBytes = 64 << 10
 )
 
-func (c *cleaning) space(string) (diskSpace, error) {
+func (c *cleaning) space(string) (DiskSpace, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.others == 0 {
-		return diskSpace{total: diskBytes}, nil // tests that last a week look often
+		return DiskSpace{Total: diskBytes}, nil // tests that last a week look often
 	}
-	return diskSpace{used: float64(c.others + c.ours()), total: diskBytes}, nil
+	return DiskSpace{Used: float64(c.others + c.ours()), Total: diskBytes}, nil
 }
 
 // ours returns the size of the files of applications and drivers.
 func (c *cleaning) ours() int64 {
 	n := int64(0)
 	for _, dir := range []string{"app-*", "driver-*"} {
-		dirs, _ := filepath.Glob(filepath.Join(c.dir, dir))
+		dirs, _ := filepath.Glob(filepath.Join(c.Dir, dir))
 		for _, d := range dirs {
 			n += allocated(d)
 		}
@@ -116,7 +116,7 @@ func (c *cleaning) isRunning(name string) bool {
 // time.
 func (c *cleaning) make(kind workdir.Kind, name string, files ...string) {
 	c.t.Helper()
-	dir, err := c.records.Claim(kind, name)
+	dir, err := c.Records.Claim(kind, name)
 	if err != nil {
 		c.t.Fatal(err)
 	}
@@ -156,7 +156,7 @@ func (c *cleaning) setRunning(name string, yes bool) {
 func (c *cleaning) has(when string, want map[string]bool) {
 	c.t.Helper()
 	for path, there := range want {
-		if _, err := os.Stat(filepath.Join(c.dir, path)); (err == nil) != there {
+		if _, err := os.Stat(filepath.Join(c.Dir, path)); (err == nil) != there {
 			c.t.Errorf("%s: %s: %v, want it there: %v", when, path, err, there)
 		}
 	}
@@ -173,9 +173,9 @@ func TestCleanupGoesByAgeAndKeepsResults(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := newCleaning(t, nil)
-		foreign := filepath.Join(c.dir, "app-foreign", "0", "a.jar")
+		foreign := filepath.Join(c.Dir, "app-foreign", "0", "a.jar")
 		writeFiles(t, foreign)
-		touchAll(t, filepath.Join(c.dir, "app-foreign"), time.Now())
+		touchAll(t, filepath.Join(c.Dir, "app-foreign"), time.Now())
 		c.start()
 		results := map[string]bool{
 			"app-1/0/model.zip": true, "app-1/0/report.tar.gz": true, "app-1/0/generated.py": true,
@@ -188,7 +188,7 @@ func TestCleanupGoesByAgeAndKeepsResults(t *testing.T) {
 		c.fetched("driver-1", "job.jar")
 		c.make(workdir.Driver, "driver-2", "job.jar")
 		c.fetched("driver-2", "job.jar")
-		workertest.WriteFile(t, filepath.Join(c.dir, "driver-2/job.jar"), "written by the job", 0o644)
+		workertest.WriteFile(t, filepath.Join(c.Dir, "driver-2/job.jar"), "written by the job", 0o644)
 		c.fetched("driver-2", "job.jar") // restarted
 		c.make(workdir.Driver, "driver-3", "mine.jar")
 		c.fetched("driver-3", "../../local.jar")
@@ -220,7 +220,7 @@ func TestCleanupGoesByAgeAndKeepsResults(t *testing.T) {
 // fetched records a file as fetched by the worker.
 func (c *cleaning) fetched(name, file string) {
 	c.t.Helper()
-	if err := c.records.RecordFetched(name, filepath.Join(c.dir, name, file)); err != nil {
+	if err := c.Records.RecordFetched(name, filepath.Join(c.Dir, name, file)); err != nil {
 		c.t.Fatal(err)
 	}
 }
@@ -261,7 +261,7 @@ func TestCleanupCountsTheNewestFile(t *testing.T) {
 		c.setRunning("app-1", false)
 		pass(50 * time.Minute)
 		now := time.Now()
-		if err := os.Chtimes(filepath.Join(c.dir, "app-1/0/deep/er/file"), now, now); err != nil {
+		if err := os.Chtimes(filepath.Join(c.Dir, "app-1/0/deep/er/file"), now, now); err != nil {
 			t.Fatal(err)
 		}
 		pass(45 * time.Minute)
@@ -337,11 +337,11 @@ func TestCleanupAfterARestart(t *testing.T) {
 		c := newCleaning(t, nil)
 		c.make(workdir.Driver, "driver-1", "a.jar", "stderr")
 		c.fetched("driver-1", "a.jar")
-		if err := c.records.Close(); err != nil {
+		if err := c.Records.Close(); err != nil {
 			t.Fatal(err)
 		}
 		var err error
-		if c.records, err = workdir.Open(c.dir, "worker-1", workertest.Silent()); err != nil {
+		if c.Records, err = workdir.Open(c.Dir, "worker-1", workertest.Silent()); err != nil {
 			t.Fatal(err)
 		}
 		c.start()
@@ -354,11 +354,11 @@ func TestCleanupAfterARestart(t *testing.T) {
 
 func TestReadDiskSpace(t *testing.T) {
 	t.Parallel()
-	if space, err := readDiskSpace(t.TempDir()); err != nil || space.share() < 0 || space.share() > 1 ||
-		space.total < 1<<20 {
+	if space, err := ReadDiskSpace(t.TempDir()); err != nil || space.share() < 0 || space.share() > 1 ||
+		space.Total < 1<<20 {
 		t.Errorf("%v, %v", space, err)
 	}
-	if _, err := readDiskSpace("/no/such/directory"); err == nil {
+	if _, err := ReadDiskSpace("/no/such/directory"); err == nil {
 		t.Error("no error")
 	}
 }

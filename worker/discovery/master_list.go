@@ -1,7 +1,6 @@
-package worker
+package discovery
 
 import (
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -17,10 +16,10 @@ import (
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 
-// masterList holds the addresses at which this worker looks for masters: the configured ones, and
+// MasterList holds the addresses at which this worker looks for masters: the configured ones, and
 // those learned since, because masters are added and move. It learns from the leader's session,
 // from any master's view of the cluster, and from gossip.
-type masterList struct {
+type MasterList struct {
 	file       string   // stores the learned masters; "" for none
 	configured []string // host:port of the masters' Spark ports
 	mu         sync.Mutex
@@ -38,13 +37,14 @@ type savedMasters struct {
 	Learned    map[string]string `json:"learned"`
 }
 
-func newMasterList(configured []string) *masterList {
-	return &masterList{configured: configured, learned: map[string]string{}}
+// NewMasterList returns a list with host:port of the Spark ports of some masters.
+func NewMasterList(configured []string) *MasterList {
+	return &MasterList{configured: configured, learned: map[string]string{}}
 }
 
-// load reads what an earlier process of this worker has learned, and stores changes in the file
+// Load reads what an earlier process of this worker has learned, and stores changes in the file
 // from now on.
-func (l *masterList) load(file string) error {
+func (l *MasterList) Load(file string) error {
 	l.file = file
 	text, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -63,7 +63,7 @@ func (l *masterList) load(file string) error {
 }
 
 // save writes the file if anything has changed. The caller holds mu.
-func (l *masterList) save() error {
+func (l *MasterList) save() error {
 	now := savedMasters{l.configured, l.cluster, l.learned}
 	if l.file == "" || reflect.DeepEqual(now, l.saved) {
 		return nil
@@ -83,9 +83,9 @@ func (l *masterList) save() error {
 	return nil
 }
 
-// replace takes the complete list from a cluster's leader. A master whose address the leader does
+// Replace takes the complete list from a cluster's leader. A master whose address the leader does
 // not know keeps its old one.
-func (l *masterList) replace(cluster string, masters []*clusterpb.MasterAddress) error {
+func (l *MasterList) Replace(cluster string, masters []*clusterpb.MasterAddress) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.current = masters
@@ -103,16 +103,16 @@ func (l *masterList) replace(cluster string, masters []*clusterpb.MasterAddress)
 	return l.save()
 }
 
-// all returns the masters as the leader has last sent them.
-func (l *masterList) all() []*clusterpb.MasterAddress {
+// All returns the masters as the leader has last sent them.
+func (l *MasterList) All() []*clusterpb.MasterAddress {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.current
 }
 
-// add takes masters of the same cluster that gossip has found. Gossip may contain those of other
+// Add takes masters of the same cluster that gossip has found. Gossip may contain those of other
 // clusters.
-func (l *masterList) add(seen []membership.Member) error {
+func (l *MasterList) Add(seen []membership.Member) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, m := range seen {
@@ -123,9 +123,9 @@ func (l *masterList) add(seen []membership.Member) error {
 	return l.save()
 }
 
-// addresses returns the addresses to ask. A master at a learned address must belong to the cluster,
+// Addresses returns the addresses to ask. A master at a learned address must belong to the cluster,
 // because the address may have another owner now.
-func (l *masterList) addresses() (configured, learned []string, cluster string) {
+func (l *MasterList) Addresses() (configured, learned []string, cluster string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, id := range slices.Sorted(maps.Keys(l.learned)) {
@@ -134,46 +134,4 @@ func (l *masterList) addresses() (configured, learned []string, cluster string) 
 		}
 	}
 	return l.configured, learned, l.cluster
-}
-
-// findMasters asks all known masters for a view of the cluster. It returns the masters' gRPC
-// addresses, the leader's first.
-func (w *Worker) findMasters(ctx context.Context) ([]string, error) {
-	if w.gossip != nil {
-		if err := w.masters.add(w.gossip.Masters()); err != nil {
-			w.log.Warn("learned masters not saved", "error", err)
-		}
-	}
-	configured, learned, cluster := w.masters.addresses()
-	view, err := requestView(ctx, configured, learned, cluster)
-	if err != nil {
-		return nil, err
-	}
-	w.joinGossip(view)
-	return leaderFirst(view), nil
-}
-
-// LearnMasters takes the leader's list of masters, at the start of a session and after each change.
-func (w commands) LearnMasters(list *clusterpb.MasterList) {
-	if len(list.GetMasters()) == 0 {
-		return
-	}
-	w.mu.Lock()
-	cluster := w.cluster
-	w.mu.Unlock()
-	if err := w.masters.replace(cluster, list.GetMasters()); err != nil {
-		w.log.Warn("learned masters not saved", "error", err)
-	}
-	if w.gossip == nil {
-		return
-	}
-	var seeds []string
-	for _, m := range list.GetMasters() {
-		if m.GetGossip() != "" {
-			seeds = append(seeds, m.GetGossip())
-		}
-	}
-	if len(seeds) > 0 {
-		w.gossip.Join(seeds)
-	}
 }

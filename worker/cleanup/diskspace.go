@@ -1,4 +1,4 @@
-package worker
+package cleanup
 
 import (
 	"context"
@@ -15,24 +15,25 @@ import (
 	"github.com/firesteel/firesteel/worker/workdir"
 )
 
-// diskSpace is the state of a disk in bytes, as available to ordinary users (what df shows).
-type diskSpace struct{ used, total float64 }
+// DiskSpace is the state of a disk in bytes, as available to ordinary users (what df shows).
+type DiskSpace struct{ Used, Total float64 }
 
 // share returns the used share, from 0 to 1.
-func (s diskSpace) share() float64 {
-	if s.total <= 0 {
+func (s DiskSpace) share() float64 {
+	if s.Total <= 0 {
 		return 0
 	}
-	return s.used / s.total
+	return s.Used / s.Total
 }
 
-func readDiskSpace(dir string) (diskSpace, error) {
+// ReadDiskSpace returns that of the disk with a directory.
+func ReadDiskSpace(dir string) (DiskSpace, error) {
 	var st unix.Statfs_t
 	if err := unix.Statfs(dir, &st); err != nil {
-		return diskSpace{}, &fs.PathError{Op: "statfs", Path: dir, Err: err}
+		return DiskSpace{}, &fs.PathError{Op: "statfs", Path: dir, Err: err}
 	}
 	block, used := float64(st.Frsize), float64(st.Blocks-st.Bfree)
-	return diskSpace{used: used * block, total: (used + float64(st.Bavail)) * block}, nil
+	return DiskSpace{Used: used * block, Total: (used + float64(st.Bavail)) * block}, nil
 }
 
 // recentLogAge is the age below which logs are deleted last on a full disk, because people still
@@ -50,41 +51,41 @@ type reliefStep struct {
 // watermark: first everything except logs, then logs, then logs of the last day; the earliest
 // released first. It uses no step that is not needed to get below the high watermark. If all steps
 // together are not enough, other programs have filled the disk, and nothing is deleted.
-func (c *cleaner) freeDiskSpace(ctx context.Context, space diskSpace, now, before time.Time) error {
-	ended, err := c.records.Unused()
+func (c *Cleaner) freeDiskSpace(ctx context.Context, space DiskSpace, now, before time.Time) error {
+	ended, err := c.Records.Unused()
 	if err != nil {
 		return err
 	}
 	steps := c.reliefSteps(ended, now, before)
-	excess, freed, needed := space.used-c.settings.DiskHigh*space.total, 0.0, 0
+	excess, freed, needed := space.Used-c.Settings.DiskHigh*space.Total, 0.0, 0
 	for needed < len(steps) && freed <= excess {
 		freed += float64(steps[needed].bytes)
 		needed++
 	}
 	if freed <= excess {
 		if !c.warned {
-			c.log.Warn("disk nearly full, deleting old directories would not free enough",
-				"dir", c.dir, "used", space.share(), "high", c.settings.DiskHigh, "deletable_bytes", int64(freed))
+			c.Log.Warn("disk nearly full, deleting old directories would not free enough",
+				"dir", c.Dir, "used", space.share(), "high", c.Settings.DiskHigh, "deletable_bytes", int64(freed))
 		}
 		c.warned = true
 		return nil
 	}
-	c.log.Warn("disk nearly full, deleting old directories",
-		"dir", c.dir, "used", space.share(), "high", c.settings.DiskHigh, "low", c.settings.DiskLow)
+	c.Log.Warn("disk nearly full, deleting old directories",
+		"dir", c.Dir, "used", space.share(), "high", c.Settings.DiskHigh, "low", c.Settings.DiskLow)
 	for _, step := range steps[:needed] {
 		for _, e := range step.entries {
-			if space, err = c.diskSpace(c.dir); err != nil || space.share() < c.settings.DiskLow || ctx.Err() != nil {
+			if space, err = c.Space(c.Dir); err != nil || space.share() < c.Settings.DiskLow || ctx.Err() != nil {
 				return err
 			}
 			if err := ignoreInUse(step.remove(e)); err != nil {
-				c.log.Warn("directory not cleaned", "dir", e.Dir, "error", err)
+				c.Log.Warn("directory not cleaned", "dir", e.Dir, "error", err)
 			}
 		}
 	}
 	return nil
 }
 
-func (c *cleaner) reliefSteps(ended []workdir.Entry, now, before time.Time) []reliefStep {
+func (c *Cleaner) reliefSteps(ended []workdir.Entry, now, before time.Time) []reliefStep {
 	data, logs, recent := reliefStep{
 		remove: c.removeAllButLogs,
 	}, reliefStep{
@@ -113,12 +114,12 @@ func (c *cleaner) reliefSteps(ended []workdir.Entry, now, before time.Time) []re
 }
 
 // removeAllButLogs deletes everything in a directory except logs.
-func (c *cleaner) removeAllButLogs(e workdir.Entry) error {
+func (c *Cleaner) removeAllButLogs(e workdir.Entry) error {
 	paths, err := allButLogs(e)
 	if err != nil || len(paths) == 0 {
 		return err
 	}
-	c.log.Info("removing everything except logs", "dir", e.Dir, "released", e.Released, "files", len(paths))
+	c.Log.Info("removing everything except logs", "dir", e.Dir, "released", e.Released, "files", len(paths))
 	return c.strip(e, paths)
 }
 

@@ -1,14 +1,15 @@
-package worker
+package discovery
 
 import (
 	"context"
 	"errors"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"reflect"
 	"strings"
 	"testing"
+
+	"github.com/firesteel/firesteel/worker/internal/workertest"
 )
 
 func TestParseMasterURL(t *testing.T) {
@@ -63,16 +64,6 @@ func saying(text string) http.HandlerFunc {
 	}
 }
 
-func closedPort(t *testing.T) string {
-	t.Helper()
-	ln, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer ln.Close()
-	return ln.Addr().String()
-}
-
 func TestRequestViewTakesFirstUsefulAnswer(t *testing.T) {
 	t.Parallel()
 	good := clusterAt(t, saying(`{"clusterId":"c","leader":"m2","gossipKey":true,
@@ -87,11 +78,11 @@ func TestRequestViewTakesFirstUsefulAnswer(t *testing.T) {
 	})
 	empty := clusterAt(t, saying(`{"masters":[]}`))
 	spark := clusterAt(t, http.NotFound)
-	view, err := requestView(t.Context(), []string{hung, closedPort(t), empty, spark, good}, nil, "")
+	view, err := RequestView(t.Context(), []string{hung, workertest.ClosedPort(t), empty, spark, good}, nil, "")
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, want := leaderFirst(view), []string{"h2:1", "h1:1"}; view.ClusterID != "c" || !view.GossipKey ||
+	if got, want := LeaderFirst(view), []string{"h2:1", "h1:1"}; view.ClusterID != "c" || !view.GossipKey ||
 		!reflect.DeepEqual(got, want) {
 		t.Errorf("%+v, order %v", view, got)
 	}
@@ -99,11 +90,11 @@ func TestRequestViewTakesFirstUsefulAnswer(t *testing.T) {
 
 func TestRequestViewErrors(t *testing.T) {
 	t.Parallel()
-	down := closedPort(t)
+	down := workertest.ClosedPort(t)
 	wrongPort := clusterAt(t, func(w http.ResponseWriter, _ *http.Request) {
 		http.Error(w, "use spark://m1:7077", http.StatusMisdirectedRequest)
 	})
-	_, err := requestView(t.Context(), []string{wrongPort, clusterAt(t, saying(`{"masters":[]}`)),
+	_, err := RequestView(t.Context(), []string{wrongPort, clusterAt(t, saying(`{"masters":[]}`)),
 		clusterAt(t, http.NotFound), clusterAt(t, saying(`<html>`)), down}, nil, "")
 	if err == nil {
 		t.Fatal("no error")
@@ -119,7 +110,7 @@ func TestRequestViewErrors(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := requestView(ctx, []string{down}, nil, ""); !errors.Is(err, context.Canceled) {
+	if _, err := RequestView(ctx, []string{down}, nil, ""); !errors.Is(err, context.Canceled) {
 		t.Error(err)
 	}
 }
@@ -135,7 +126,7 @@ func TestMasterIsReachedByAnyName(t *testing.T) {
 		}
 		saying(`{"masters":[{"id":"m1"}]}`)(w, r)
 	})
-	if _, err := requestView(t.Context(), []string{addr}, nil, ""); err != nil {
+	if _, err := RequestView(t.Context(), []string{addr}, nil, ""); err != nil {
 		t.Error(err)
 	}
 }
