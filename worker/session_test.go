@@ -281,7 +281,8 @@ func TestSessionErrors(t *testing.T) {
 func TestSessionWithoutLeader(t *testing.T) {
 	t.Parallel()
 	s, _ := newSession()
-	if err := s.Run(t.Context(), workertest.ClosedPort(t), ignoreWelcome); err == nil || errors.Is(err, session.ErrRefused) {
+	if err := s.Run(t.Context(), workertest.ClosedPort(t),
+		ignoreWelcome); err == nil || errors.Is(err, session.ErrRefused) {
 		t.Error(err)
 	}
 	l := startLeader(t, func(s *served) error { // does not answer

@@ -41,7 +41,7 @@ type cluster struct {
 
 func startCluster(t *testing.T, masters ...string) *cluster {
 	c := &cluster{leaders: masters}
-	c.addr = clusterAt(t, func(w http.ResponseWriter, _ *http.Request) {
+	c.addr = workertest.Serve(t, func(w http.ResponseWriter, _ *http.Request) {
 		c.asked.Add(1)
 		c.mu.Lock()
 		defer c.mu.Unlock()

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"net/http/httptest"
 	"reflect"
 	"strings"
 	"testing"
@@ -47,13 +46,6 @@ func TestParseMasterURL(t *testing.T) {
 	}
 }
 
-func clusterAt(t *testing.T, answer http.HandlerFunc) string {
-	t.Helper()
-	s := httptest.NewServer(answer)
-	t.Cleanup(s.Close)
-	return s.Listener.Addr().String()
-}
-
 func saying(text string) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path != "/v1/cluster" {
@@ -66,18 +58,18 @@ func saying(text string) http.HandlerFunc {
 
 func TestRequestViewTakesFirstUsefulAnswer(t *testing.T) {
 	t.Parallel()
-	good := clusterAt(t, saying(`{"clusterId":"c","leader":"m2","gossipKey":true,
+	good := workertest.Serve(t, saying(`{"clusterId":"c","leader":"m2","gossipKey":true,
 		"masters":[{"id":"m1","rpc":"h1:1","gossip":"h1:2"},{"id":"m3"},{"id":"m2","rpc":"h2:1","leader":true,"new":[1]}]}`))
 	silent := make(chan struct{})
 	defer close(silent)
-	hung := clusterAt(t, func(_ http.ResponseWriter, r *http.Request) {
+	hung := workertest.Serve(t, func(_ http.ResponseWriter, r *http.Request) {
 		select {
 		case <-r.Context().Done():
 		case <-silent:
 		}
 	})
-	empty := clusterAt(t, saying(`{"masters":[]}`))
-	spark := clusterAt(t, http.NotFound)
+	empty := workertest.Serve(t, saying(`{"masters":[]}`))
+	spark := workertest.Serve(t, http.NotFound)
 	view, err := RequestView(t.Context(), []string{hung, workertest.ClosedPort(t), empty, spark, good}, nil, "")
 	if err != nil {
 		t.Fatal(err)
@@ -91,11 +83,11 @@ func TestRequestViewTakesFirstUsefulAnswer(t *testing.T) {
 func TestRequestViewErrors(t *testing.T) {
 	t.Parallel()
 	down := workertest.ClosedPort(t)
-	wrongPort := clusterAt(t, func(w http.ResponseWriter, _ *http.Request) {
+	wrongPort := workertest.Serve(t, func(w http.ResponseWriter, _ *http.Request) {
 		http.Error(w, "use spark://m1:7077", http.StatusMisdirectedRequest)
 	})
-	_, err := RequestView(t.Context(), []string{wrongPort, clusterAt(t, saying(`{"masters":[]}`)),
-		clusterAt(t, http.NotFound), clusterAt(t, saying(`<html>`)), down}, nil, "")
+	_, err := RequestView(t.Context(), []string{wrongPort, workertest.Serve(t, saying(`{"masters":[]}`)),
+		workertest.Serve(t, http.NotFound), workertest.Serve(t, saying(`<html>`)), down}, nil, "")
 	if err == nil {
 		t.Fatal("no error")
 	}
@@ -119,7 +111,7 @@ func TestRequestViewErrors(t *testing.T) {
 // from browsers.
 func TestMasterIsReachedByAnyName(t *testing.T) {
 	t.Parallel()
-	addr := clusterAt(t, func(w http.ResponseWriter, r *http.Request) {
+	addr := workertest.Serve(t, func(w http.ResponseWriter, r *http.Request) {
 		if r.Host != "localhost" {
 			http.Error(w, r.Host, http.StatusForbidden)
 			return

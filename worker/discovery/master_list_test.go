@@ -7,6 +7,7 @@ import (
 
 	"github.com/firesteel/firesteel/membership"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"github.com/firesteel/firesteel/worker/internal/workertest"
 )
 
 func TestMasterList(t *testing.T) {
@@ -58,7 +59,7 @@ func TestMasterList(t *testing.T) {
 // A learned address may have another owner now.
 func TestLearnedAddressesMustBeOfTheSameCluster(t *testing.T) {
 	t.Parallel()
-	other := clusterAt(t, saying(`{"clusterId": "c", "masters": [{"rpc": "m9:7078"}]}`))
+	other := workertest.Serve(t, saying(`{"clusterId": "c", "masters": [{"rpc": "m9:7078"}]}`))
 	if _, err := RequestView(t.Context(), nil, []string{other}, "ours"); err == nil {
 		t.Error("a master of another cluster was believed")
 	}
