@@ -3,7 +3,6 @@ package auth
 import (
 	"bytes"
 	"context"
-	"crypto/ecdh"
 	"encoding/binary"
 	"encoding/hex"
 	"errors"
@@ -16,6 +15,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/cloudflare/circl/dh/x25519"
 )
 
 const secret = "a secret that is so long that Netty's base64 puts a line feed into it"
@@ -315,10 +316,7 @@ func exchanged(secret, client, server, key string) (session, error) {
 	if err != nil {
 		return session{}, err
 	}
-	own, err := ecdh.X25519().NewPrivateKey(decoded[2])
-	if err != nil {
-		return session{}, err
-	}
+	own := (*x25519.Key)(decoded[2])
 	return newSession(own, other, decoded[0], decoded[1])
 }
 

@@ -4,13 +4,14 @@ import (
 	"cmp"
 	"crypto/aes"
 	"crypto/cipher"
-	"crypto/ecdh"
 	"crypto/hkdf"
 	"crypto/rand"
 	"crypto/sha256"
 	"errors"
 	"fmt"
 	"net"
+
+	"github.com/cloudflare/circl/dh/x25519"
 )
 
 // exchangeMessage is one of the two messages of the key exchange ("Key exchange").
@@ -48,17 +49,23 @@ func (m exchangeMessage) aead(secret string, transcript []byte) (cipher.AEAD, []
 
 const ivSize = 12
 
-// sealKey makes the message that carries a public key.
-func sealKey(secret string, user []byte, key *ecdh.PublicKey, transcript []byte) exchangeMessage {
+// newKey returns a private key for one exchange. Each application makes one with each master, and
+// crypto/ecdh would take about twice as long for it.
+func newKey() *x25519.Key { return (*x25519.Key)(random(x25519.Size)) }
+
+// sealKey makes the message that carries the public key of a private one.
+func sealKey(secret string, user []byte, private *x25519.Key, transcript []byte) exchangeMessage {
+	var public x25519.Key
+	x25519.KeyGen(&public, private)
 	m := exchangeMessage{user: user, salt: random(16)}
 	aead, context := m.aead(secret, transcript)
 	iv := random(ivSize)
-	m.sealed = aead.Seal(iv, iv, key.Bytes(), context)
+	m.sealed = aead.Seal(iv, iv, public[:], context)
 	return m
 }
 
 // openKey returns the public key of a message; an error says that it was made with another secret.
-func (m exchangeMessage) openKey(secret string, transcript []byte) (*ecdh.PublicKey, error) {
+func (m exchangeMessage) openKey(secret string, transcript []byte) (*x25519.Key, error) {
 	if len(m.sealed) < ivSize {
 		return nil, fmt.Errorf("%w: no key", errFrame)
 	}
@@ -67,7 +74,10 @@ func (m exchangeMessage) openKey(secret string, transcript []byte) (*ecdh.Public
 	if err != nil {
 		return nil, err
 	}
-	return ecdh.X25519().NewPublicKey(key)
+	if len(key) != x25519.Size {
+		return nil, fmt.Errorf("%w: a key of %d bytes", errFrame, len(key))
+	}
+	return (*x25519.Key)(key), nil
 }
 
 func derive(key, salt, info []byte, n int) []byte {
@@ -103,9 +113,12 @@ func random(n int) []byte {
 // session is what both sides know after the exchange.
 type session struct{ shared, transcript []byte }
 
-func newSession(own *ecdh.PrivateKey, other *ecdh.PublicKey, client, server []byte) (session, error) {
-	shared, err := own.ECDH(other)
-	return session{shared, append(append([]byte{}, client...), server...)}, err
+func newSession(own, other *x25519.Key, client, server []byte) (session, error) {
+	var shared x25519.Key
+	if !x25519.Shared(&shared, own, other) {
+		return session{}, fmt.Errorf("%w: a key of low order", errFrame)
+	}
+	return session{shared[:], append(append([]byte{}, client...), server...)}, nil
 }
 
 func (s session) key(version int) []byte {
@@ -156,11 +169,8 @@ func (a *Authenticator) respond(request []byte) (s session, by Secret, answer []
 		if err != nil {
 			continue
 		}
-		own, err := ecdh.X25519().GenerateKey(rand.Reader)
-		if err != nil {
-			return s, by, nil, err
-		}
-		answer := sealKey(secret.Value, m.user, own.PublicKey(), request).encode()
+		own := newKey()
+		answer := sealKey(secret.Value, m.user, own, request).encode()
 		s, err := newSession(own, other, request, answer)
 		return s, secret, answer, err
 	}
@@ -191,11 +201,8 @@ func detect(p *peeked, s session, secret Secret) (net.Conn, Credential, error) {
 }
 
 func dialExchange(p *peeked, c Credential) (net.Conn, error) {
-	own, err := ecdh.X25519().GenerateKey(rand.Reader)
-	if err != nil {
-		return nil, err
-	}
-	request := sealKey(c.Value, []byte(cmp.Or(c.Name, user)), own.PublicKey(), nil).encode()
+	own := newKey()
+	request := sealKey(c.Value, []byte(cmp.Or(c.Name, user)), own, nil).encode()
 	answer, err := p.ask(request)
 	if err != nil {
 		return nil, err
