@@ -9,6 +9,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"regexp"
+	"sync"
 )
 
 // Mark stands where a secret was, as Spark's REDACTION_REPLACEMENT_TEXT.
@@ -19,38 +20,46 @@ const Mark = "*********(redacted)"
 const secretName = `[\w.\-]*(?:secret|passw(?:or)?d|passphrase|pwd|token|access[._\-]?key|api[._\-]?key|` +
 	`private[._\-]?key|credential|authorization|cookie|signature|sessionid)[\w.\-]*`
 
-// rules are applied in this order. The parts in parentheses of an expression stay.
-var rules = []struct {
-	expression *regexp.Regexp
+// rule replaces what an expression matches. Its parts in parentheses stay.
+type rule struct {
+	expression func() *regexp.Regexp
 	with       string
-}{
+}
+
+// lazily compiles an expression at its first use, not at each start of clusterctl or of an executor.
+func lazily(expression string) func() *regexp.Regexp {
+	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(expression) })
+}
+
+// rules are applied in this order.
+var rules = []rule{
 	// -----BEGIN RSA PRIVATE KEY----- to its end, also with escaped line breaks
-	{regexp.MustCompile(`(-----BEGIN [A-Z ]*PRIVATE KEY-----)[^"]*?(-----END [A-Z ]*PRIVATE KEY-----|"|$)`),
+	{lazily(`(-----BEGIN [A-Z ]*PRIVATE KEY-----)[^"]*?(-----END [A-Z ]*PRIVATE KEY-----|"|$)`),
 		"${1}" + Mark + "${2}"},
 	// https://user:password@host
-	{regexp.MustCompile(`(://[^/\s:@"']*:)[^/\s"']+@`), "${1}" + Mark + "@"},
+	{lazily(`(://[^/\s:@"']*:)[^/\s"']+@`), "${1}" + Mark + "@"},
 	// "name": "value with spaces", name='value', also within a string whose quotes are escaped
-	{regexp.MustCompile(`(?i)(` + secretName + `\\*["']?\s*[=:]\s*)(\\*")(?:.*?)(\\*")`), "${1}${2}" + Mark + "${3}"},
-	{regexp.MustCompile(`(?i)(` + secretName + `\\*["']?\s*[=:]\s*)'[^']*'`), "${1}'" + Mark + "'"},
+	{lazily(`(?i)(` + secretName + `\\*["']?\s*[=:]\s*)(\\*")(?:.*?)(\\*")`), "${1}${2}" + Mark + "${3}"},
+	{lazily(`(?i)(` + secretName + `\\*["']?\s*[=:]\s*)'[^']*'`), "${1}'" + Mark + "'"},
 	// Authorization: Bearer value
-	{regexp.MustCompile(`(?i)\b(bearer|basic|digest|negotiate)\s+[\w.~+/=\-]{6,}`), "${1} " + Mark},
+	{lazily(`(?i)\b(bearer|basic|digest|negotiate)\s+[\w.~+/=\-]{6,}`), "${1} " + Mark},
 	// name=value, name: value
-	{regexp.MustCompile(`(?i)(` + secretName + `\s*[=:]\s*)[^\s"',;&*}\\\])][^\s"',;&}\\]*`), "${1}" + Mark},
+	{lazily(`(?i)(` + secretName + `\s*[=:]\s*)[^\s"',;&*}\\\])][^\s"',;&}\\]*`), "${1}" + Mark},
 	// --name value
-	{regexp.MustCompile(`(?i)(\s--?` + secretName + `\s+)[^\s"'\-*][^\s"']*`), "${1}" + Mark},
+	{lazily(`(?i)(\s--?` + secretName + `\s+)[^\s"'\-*][^\s"']*`), "${1}" + Mark},
 	// ids of AWS keys, tokens of GitHub, JSON Web Tokens
-	{regexp.MustCompile(`\b(?:(?:AKIA|ASIA)[0-9A-Z]{16}|gh[pousr]_\w{20,}|eyJ[\w\-]{8,}\.[\w\-]{8,}\.[\w\-]*)`), Mark},
+	{lazily(`\b(?:(?:AKIA|ASIA)[0-9A-Z]{16}|gh[pousr]_\w{20,}|eyJ[\w\-]{8,}\.[\w\-]{8,}\.[\w\-]*)`), Mark},
 }
 
 // Text returns a text without the secrets in it.
 func Text(text string) string {
 	for _, r := range rules {
-		text = r.expression.ReplaceAllString(text, r.with)
+		text = r.expression().ReplaceAllString(text, r.with)
 	}
 	return text
 }
 
-var isSecret = regexp.MustCompile(`(?i)^` + secretName + `$`)
+var isSecret = lazily(`(?i)^` + secretName + `$`)
 
 // JSON returns a JSON document, indented, without the secrets in its strings. It also removes
 // everything under secret keys, and the values of settings that are written as {"name": NAME,
@@ -76,7 +85,7 @@ func clean(v any) any {
 	case map[string]any:
 		name, _ := v["name"].(string)
 		for key, value := range v {
-			secret := isSecret.MatchString(key) || key == "value" && isSecret.MatchString(name)
+			secret := isSecret().MatchString(key) || key == "value" && isSecret().MatchString(name)
 			if secret && value != nil && value != "" {
 				v[key] = Mark
 				continue

@@ -37,7 +37,7 @@ type element struct {
 func renderParts(parts []part) ([]element, error) {
 	out := make([]element, len(parts))
 	for i, p := range parts {
-		html, err := layout.Render(templates, p.Template, p.Data)
+		html, err := layout.Render(templates(), p.Template, p.Data)
 		if err != nil {
 			return nil, err
 		}

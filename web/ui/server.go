@@ -9,22 +9,23 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
-
-	"github.com/klauspost/compress/gzhttp"
 
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/internal/version"
 	"github.com/firesteel/firesteel/security/access"
 	"github.com/firesteel/firesteel/web"
 	"github.com/firesteel/firesteel/web/layout"
+	"github.com/klauspost/compress/gzhttp"
 )
 
 //go:embed templates
 var files embed.FS
 
-var templates = layout.MustParse(files, "templates/*.html")
+// templates are parsed at their first use: the same program is started for each native executor.
+var templates = sync.OnceValue(func() *template.Template { return layout.MustParse(files, "templates/*.html") })
 
 // Config is what the pages need of their master.
 type Config struct {
@@ -151,7 +152,7 @@ func (s *Server) frame(v *view, p page) layout.Frame {
 	if s.logs {
 		f.Foot = append(f.Foot, layout.Link{Text: "Log of " + s.cfg.MasterID, URL: "logPage/?self&logType=out"})
 	}
-	head, err := layout.Render(templates, "quorum", v.head())
+	head, err := layout.Render(templates(), "quorum", v.head())
 	if err != nil {
 		head = template.HTML(template.HTMLEscapeString(err.Error())) //nolint:gosec // it is escaped
 	}
