@@ -118,7 +118,7 @@ func (f *fleet) submit(ctx context.Context) {
 	for try := 0; ctx.Err() == nil; try++ {
 		if p := f.c.any(); p != nil {
 			out, ok := f.ask(ctx, p, cmd, fmt.Sprintf("%s-%d", tag, try))
-			if ok {
+			if ok && !f.c.random.oneIn(20) { // the answer may be lost on its way
 				f.mu.Lock()
 				f.asked[tag] = out.DriverID
 				f.mu.Unlock()
