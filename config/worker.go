@@ -12,10 +12,9 @@ import (
 	"strings"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/firesteel/firesteel/internal/cgroup"
 	"github.com/firesteel/firesteel/spark/auth"
+	"golang.org/x/sys/unix"
 )
 
 // WorkerFlags are the command-line values of a worker; nil means not given.

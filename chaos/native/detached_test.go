@@ -12,7 +12,8 @@ func TestDetached(t *testing.T) {
 	u := newUser(t, cluster.Config{Properties: map[string]string{"spark.deploy.retainedDrivers": "3"}})
 	u.expect(`head -c 3000000 /dev/urandom >big; echo x >small
 		run --detach --each big --each small --upload {} --collect '*.2' -- cp -v {} {}.2 >first
-		run attach -k $(cat first) 2>/dev/null; echo $?; cmp big big.2`, "'big' -> 'big.2'|'small' -> 'small.2'|0")
+		run attach -k $(cat first) 2>/dev/null; echo $?; cmp big $(cat first)/big.2`,
+		"'big' -> 'big.2'|'small' -> 'small.2'|0")
 	u.expect(`id=$(run --detach -- sh -c 'exit 4'); run attach $id 2>/dev/null; echo $?
 		run --after $id -- echo no; run --detach --after $id -- echo no`,
 		"4|clusterctl: --after …FAILED…|clusterctl: --after …FAILED…")

@@ -35,7 +35,7 @@ func runCommand() *cli.Command {
 			{Name: "attach", ArgsUsage: "ID", Flags: append(reportFlags(), intoFlag()),
 				Usage: "follow a detached job from its first task to its end; Ctrl-C leaves it running",
 				Action: withJobExitCodes(func(c *cli.Context) error {
-					return showJob(c, &job.Report{Into: c.String("into")}, true)
+					return showJob(c, &job.Report{Into: intoDir(c)}, true)
 				})},
 			{Name: "logs", ArgsUsage: "ID", Flags: reportFlags(),
 				Usage:  "print the output of the tasks of a detached job that have ended",
@@ -43,7 +43,7 @@ func runCommand() *cli.Command {
 			{Name: "results", ArgsUsage: "ID", Flags: append(reportFlags(), intoFlag()),
 				Usage: "fetch the files that these tasks have made",
 				Action: func(c *cli.Context) error {
-					return showJob(c, &job.Report{Into: c.String("into"), Silent: true}, false)
+					return showJob(c, &job.Report{Into: intoDir(c), Silent: true}, false)
 				}},
 			{Name: "remove", ArgsUsage: "ID", Action: removeJob,
 				Usage: "remove the output and files of a job that has ended; the masters do so after a week"},

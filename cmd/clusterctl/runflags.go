@@ -50,13 +50,17 @@ func runFlags() []cli.Flag {
 		&cli.StringFlag{Name: "after", Usage: "begin when the job, application or driver `ID` has finished"},
 		&cli.BoolFlag{Name: "dry-run", Usage: "print the commands, and run nothing"},
 		&cli.BoolFlag{Name: "detach", Usage: "leave the job to the cluster, and print its id"},
-		intoFlag(),
+		&cli.StringFlag{Name: "into", Value: ".", Usage: "`DIR` for the files of --collect"},
 	}, reportFlags()...)
 }
 
 func intoFlag() cli.Flag {
-	return &cli.StringFlag{Name: "into", Value: ".", Usage: "`DIR` for the files of --collect"}
+	return &cli.StringFlag{Name: "into", Usage: "`DIR` for the files of --collect (default: one named after the job)"}
 }
+
+// intoDir returns where the files of a detached job go. By default that is not the working directory:
+// another user may have chosen their names.
+func intoDir(c *cli.Context) string { return cmp.Or(c.String("into"), filepath.Base(c.Args().First())) }
 
 // reportFlags returns the flags of all commands that show a job.
 func reportFlags() []cli.Flag {

@@ -13,11 +13,10 @@ import (
 	"fmt"
 	"os"
 
+	"github.com/firesteel/firesteel/internal/reread"
 	jks "github.com/pavlo-v-chernykh/keystore-go/v4"
 	"github.com/youmark/pkcs8"
 	"software.sslmate.com/src/go-pkcs12"
-
-	"github.com/firesteel/firesteel/internal/reread"
 )
 
 // Files are the settings of spark.ssl.*. There is a key store, or a private key with its chain.

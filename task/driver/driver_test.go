@@ -2,6 +2,8 @@ package driver
 
 import (
 	"context"
+	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/firesteel/firesteel/task/cluster"
@@ -87,5 +89,18 @@ func TestUnreadResultsHoldTasksBack(t *testing.T) {
 	_, _ = set.Next()
 	if _, after, _ := x.commands.Take(); len(before) != 0 || len(after) != 1 {
 		t.Errorf("launched %v before the result was read, and %v afterwards", before, after)
+	}
+}
+
+func TestHeadersAreBounded(t *testing.T) {
+	_, target := open(t)
+	target.Secret = make([]byte, 1<<20)
+	conn, err := target.Connect()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	if _, err := taskpb.NewDriverClient(conn).Connect(t.Context()); !strings.Contains(fmt.Sprint(err), "header list") {
+		t.Errorf("got %v", err)
 	}
 }

@@ -27,6 +27,8 @@ func newServer(d *Driver, certificate tls.Certificate) *grpc.Server {
 		grpc.Creds(newEncryption(certificate)),
 		grpc.StreamInterceptor(d.authenticate),
 		grpc.MaxRecvMsgSize(dial.MaxMessage),
+		// These bound what a connection holds before it has shown the secret.
+		grpc.MaxHeaderListSize(4<<10), grpc.MaxConcurrentStreams(1000),
 		grpc.ConnectionTimeout(10*time.Second),
 		grpc.KeepaliveParams(keepalive.ServerParameters{
 			MaxConnectionIdle: 30 * time.Second, // ends connections that authenticate with no call

@@ -17,11 +17,10 @@ import (
 	"time"
 
 	"github.com/coreos/go-oidc/v3/oidc"
-	"golang.org/x/oauth2"
-
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/security/access"
+	"golang.org/x/oauth2"
 )
 
 // callbackPath is where the provider sends people back to.

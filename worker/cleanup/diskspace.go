@@ -9,10 +9,9 @@ import (
 	"syscall"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/firesteel/firesteel/worker/logs"
 	"github.com/firesteel/firesteel/worker/workdir"
+	"golang.org/x/sys/unix"
 )
 
 // DiskSpace is the state of a disk in bytes, as available to ordinary users (what df shows).

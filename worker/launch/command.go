@@ -269,14 +269,22 @@ func (b commandBuilder) arguments() []string {
 	return append(args, b.last...)
 }
 
+// inherited returns the worker's environment with the account's variables, and without those that hold
+// the settings of daemons, which may have passwords.
+func (c CommandConfig) inherited() config.Env {
+	env := config.Env{}
+	maps.Copy(env, c.Env)
+	for _, daemon := range []string{"DAEMON_JAVA", "WORKER", "MASTER", "SHUFFLE"} {
+		delete(env, "SPARK_"+daemon+"_OPTS")
+	}
+	maps.Copy(env, c.Account)
+	return env
+}
+
 // environment returns the worker's environment, overridden by the account's, by the command's, then by
 // the worker's own variables. SPARK_HOME is always the chosen home: PySpark finds its Python sources there.
 func (b commandBuilder) environment(secret string) []string {
-	env := maps.Clone(b.cfg.Env)
-	if env == nil {
-		env = config.Env{}
-	}
-	maps.Copy(env, b.cfg.Account)
+	env := b.cfg.inherited()
 	maps.Copy(env, b.Command.Environment)
 	delete(env, processtag.Variable) // it identifies the program that submitted this one, or that started this worker
 	delete(env, token.Variable)      // whoever has the worker's can add machines to the cluster

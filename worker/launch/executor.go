@@ -3,6 +3,7 @@ package launch
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"syscall"
 	"time"
 
@@ -102,6 +103,9 @@ func (r ExecutorReport) Key() fsm.ExecutorKey { return fsm.ExecutorKey{AppID: r.
 // that other processes need as well: disk space, a writable disk, memory, file descriptors,
 // processes, secrets.
 func workerFault(err error) bool {
+	if e, ok := errors.AsType[*fs.PathError](err); ok && e.Op == "fork/exec" && e.Err == syscall.EIO {
+		return false // the kernel also says so of a user's program with a broken loader
+	}
 	for _, e := range []error{
 		syscall.ENOSPC, syscall.EDQUOT, syscall.EROFS, syscall.EIO, syscall.ENOMEM, syscall.EMFILE, syscall.ENFILE,
 		syscall.EAGAIN,

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/internal/processtag"
 	"github.com/firesteel/firesteel/security/token"
 	"github.com/firesteel/firesteel/spark/auth"
@@ -38,7 +37,7 @@ func (n *Native) command(ctx context.Context, store *programs.Store, cfg Command
 		return line, func() {}, nil
 	}
 	line.Path, release, err = store.Get(ctx, *n.Program, n.fetchProgram)
-	line.Args = []string{line.Path}
+	line.Args = []string{"firesteel-executor"} // not the path: all users see this, and could read the program
 	return line, release, err
 }
 
@@ -54,11 +53,7 @@ func (r *driverRun) jobFailed(code int) bool { return r.spec.Job != nil && code 
 // nativeEnvironment returns the worker's environment without its secrets, with the account's variables
 // and the one with the identity of the process.
 func nativeEnvironment(cfg CommandConfig, identity string) []string {
-	env := maps.Clone(cfg.Env)
-	if env == nil {
-		env = config.Env{}
-	}
-	maps.Copy(env, cfg.Account)
+	env := cfg.inherited()
 	for _, name := range []string{processtag.Variable, token.Variable, auth.SecretVariable} {
 		delete(env, name)
 	}

@@ -3,10 +3,12 @@ package launch
 import (
 	"bytes"
 	"context"
+	"io/fs"
 	"net"
 	"path/filepath"
 	"runtime"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/firesteel/firesteel/fsm"
@@ -100,6 +102,7 @@ func TestNativeExecutor(t *testing.T) {
 	t.Parallel()
 	c, s := openNative(t, nil)
 	s.cfg.Env["_SPARK_AUTH_SECRET"], s.cfg.Env["FIRESTEEL_TOKEN"] = "abc", "abc"
+	s.cfg.Env["SPARK_WORKER_OPTS"] = "-Dspark.ssl.keyPassword=abc"
 	s.launch(t, 0)
 	s.expect(t, fsm.ExecutorRunning)
 	out := sh(t, c, "pwd; env")
@@ -137,6 +140,9 @@ func TestProgramOfDriver(t *testing.T) {
 	if out := sh(t, c, "readlink /proc/$PPID/exe"); len(filepath.Base(out)) != 64+1 {
 		t.Errorf("the executor runs %q", out)
 	}
+	if out := sh(t, c, "cat /proc/$PPID/cmdline"); strings.Contains(out, "/") {
+		t.Errorf("other users see where the program is: %q", out)
+	}
 	if !s.fixture.Kill(fsm.ExecutorKey{AppID: "app-1", ID: 1}, "asked by the master") {
 		t.Error("the executor is not running")
 	}
@@ -152,5 +158,14 @@ func TestProgramForOtherPlatform(t *testing.T) {
 	const want = `it is for "plan9/mips", and this worker runs ` + runtime.GOOS + "/" + runtime.GOARCH
 	if !strings.Contains(end.Message, want) || end.WorkerFault {
 		t.Errorf("%+v", end)
+	}
+}
+
+// A user's program cannot have a worker quarantined.
+func TestBrokenLoaderIsNoFaultOfTheWorker(t *testing.T) {
+	t.Parallel()
+	if workerFault(&fs.PathError{Op: "fork/exec", Err: syscall.EIO}) ||
+		!workerFault(&fs.PathError{Op: "mkdir", Err: syscall.EIO}) {
+		t.Error("EIO is the worker's fault exactly when it comes from the disk")
 	}
 }

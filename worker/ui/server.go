@@ -13,14 +13,13 @@ import (
 	"strings"
 	"time"
 
-	"github.com/klauspost/compress/gzhttp"
-
 	"github.com/firesteel/firesteel/internal/httpserver"
 	"github.com/firesteel/firesteel/internal/ownlog"
 	"github.com/firesteel/firesteel/web/layout"
 	"github.com/firesteel/firesteel/web/logpage"
 	"github.com/firesteel/firesteel/worker/logs"
 	"github.com/firesteel/firesteel/worker/workdir"
+	"github.com/klauspost/compress/gzhttp"
 )
 
 // Config configures a Server.
