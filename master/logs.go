@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"context"
 	"path/filepath"
-	"syscall"
 
+	"github.com/firesteel/firesteel/internal/diskspace"
 	"github.com/firesteel/firesteel/master/logstore"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
@@ -24,9 +24,8 @@ func (m *Master) openLogs() *logstore.Server {
 	deps := logstore.Deps{Log: m.log, Ran: m.ranOn, OtherMasters: m.quorum.OtherMasters, Ask: m.askKeptLog}
 	cfg := logstore.Config{Dir: filepath.Join(m.cfg.DataDir, "logs"), Log: m.log, MaxBytes: m.cfg.KeptLogs}
 	share := int64(defaultKeptLogs)
-	var disk syscall.Statfs_t
-	if err := syscall.Statfs(m.cfg.DataDir, &disk); err == nil {
-		share = int64(disk.Blocks) * disk.Bsize / keptLogsShare
+	if disk, err := diskspace.Of(m.cfg.DataDir); err == nil {
+		share = disk.Size / keptLogsShare
 	}
 	cfg.MinFree = max(min(keptLogsFree, share), 2*m.cfg.DiskReserve)
 	cfg.MaxBytes = cmp.Or(cfg.MaxBytes, min(defaultKeptLogs, share))

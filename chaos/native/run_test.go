@@ -38,6 +38,7 @@ func TestCommands(t *testing.T) {
 	u.expect(`run --collect 'd*' --shell -- 'mkdir d; echo 1 >d/f; ln -s no d/link; ln -s no d2'; cat d/*`, "1")
 	u.expect(`run -u --tag --each 1..2 --shell -- 'printf a; sleep 0.3; printf {}' | sort`, "1\ta1|2\ta2")
 	u.expect(`run --joblog - -- true | cut -f 1,9`, "Seq\tCommand|1\ttrue")
+	u.expect(`touch c; run --collect c --shell -- 'mkdir c; echo 1 >c/f' 2>/dev/null; cat task-1/c/f`, "1")
 	// Readers that leave or pause
 	u.expect(`run --each 1..30 -u -- yes | head -0; echo ${PIPESTATUS[0]}`, "141")
 	u.expect(`run -u --timeout 5 -- head -c 999999 /dev/zero | { head -c 1 >/dev/null; sleep 6; wc -c; }`, "999998")

@@ -17,6 +17,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/firesteel/firesteel/internal/diskspace"
 )
 
 const (
@@ -124,11 +126,8 @@ func Open(cfg Config) (*Store, error) {
 func onDisk(size int64) int64 { return (size + block - 1) / block * block }
 
 func freeSpace(dir string) (int64, error) {
-	var st syscall.Statfs_t
-	if err := syscall.Statfs(dir, &st); err != nil {
-		return 0, err
-	}
-	return int64(st.Bavail) * st.Bsize, nil
+	space, err := diskspace.Of(dir)
+	return space.Free, err
 }
 
 // fileName returns a name without anything of the log's own one.

@@ -12,6 +12,7 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
+	"syscall"
 
 	"github.com/firesteel/firesteel/task/command"
 )
@@ -42,10 +43,10 @@ func (r *Report) collect(item Item, archive io.Reader) error {
 			!slices.ContainsFunc(patterns, func(pattern string) bool { return command.Covers(pattern, name) }):
 			err = fmt.Errorf("it has sent %q, which --collect does not ask for", h.Name)
 		case h.Typeflag == tar.TypeDir:
-			err = root.MkdirAll(name, 0o777)
+			err = root.MkdirAll(r.avoidClash(root, item, name, true), 0o777)
 		default:
 			r.files++
-			name = r.freeName(item, name)
+			name = r.freeName(item, r.avoidClash(root, item, name, false))
 			if err = r.keepEarlier(root, name); err == nil {
 				err = replaceFile(root, name, fs.FileMode(h.Mode)&fs.ModePerm|0o600, t)
 			}
@@ -54,6 +55,18 @@ func (r *Report) collect(item Item, archive io.Reader) error {
 			return err
 		}
 	}
+}
+
+// avoidClash returns name, or the same below a directory of the task if a file is where it needs a
+// directory, or the other way round.
+func (r *Report) avoidClash(root *os.Root, item Item, name string, isDir bool) string {
+	info, err := root.Stat(name)
+	if errors.Is(err, syscall.ENOTDIR) || err == nil && info.IsDir() != isDir {
+		other := fmt.Sprintf("task-%d/%s", item.Seq, name)
+		r.Console.Say("something else is in the place of %s: that of task %d is %s", name, item.Seq, other)
+		return other
+	}
+	return name
 }
 
 var nameSeed = maphash.MakeSeed()
