@@ -33,7 +33,7 @@ func (m *machine) run(page string) {
 	if page == "README.md" || page == "docs/start.md" {
 		dir = top
 	}
-	_ = os.Remove(filepath.Join(m.home, ".exported")) // a new terminal
+	_ = os.Truncate(filepath.Join(m.home, ".exported"), 0) // a new terminal; a server may be about to read it
 	for _, b := range blocks {
 		if b.skip != "" {
 			m.Logf("%v: not run: %s", b, b.skip)
