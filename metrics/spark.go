@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/httpserver"
 )
 
 // sparkGauge is one of Spark's metrics, as its metrics system names it.
@@ -77,9 +78,7 @@ func sparkPaths(mux *http.ServeMux, sources map[string]func() []sparkGauge) {
 
 func sparkServlet(mux *http.ServeMux, path, contentType string, source func() []sparkGauge,
 	format func([]sparkGauge) []byte) {
-	mux.HandleFunc("GET "+path, func(w http.ResponseWriter, r *http.Request) {
-		http.Redirect(w, r, path+"/", http.StatusFound) // as Jetty does
-	})
+	mux.HandleFunc("GET "+path, httpserver.AddSlash)
 	mux.HandleFunc("GET "+path+"/", func(w http.ResponseWriter, _ *http.Request) {
 		h := w.Header()
 		h.Set("Content-Type", contentType)

@@ -111,13 +111,23 @@ func Explain(s *fsm.State, set Settings, id string, at int64) (out []Explanation
 		if d.Waiting() {
 			out = append(out, e.driver(set, d))
 		}
+		for a := range s.AppsOfDriver(d) { // its submitter knows only the id of the driver
+			if !d.Waiting() {
+				out = append(out, e.application(a)...)
+			}
+		}
 		return e.withFault(id, out), true
 	}
 	a, ok := s.App(id)
 	if !ok {
 		return nil, false
 	}
-	if reason := UnreachableDriver(s, a, at); reason != "" {
+	return e.withFault(id, e.application(a)), true
+}
+
+// application explains what an application lacks.
+func (e *explainer) application(a *fsm.App) (out []Explanation) {
+	if reason := UnreachableDriver(e.state, a, e.at); reason != "" {
 		out = append(out, Explanation{Wait: Wait{AppID: a.ID, Build: a.Build, Cause: DriverUnreachable, Reason: reason},
 			Shape: a.Shape(&a.Profiles[0]), Since: e.appSince(a, 0)})
 	}
@@ -126,7 +136,7 @@ func Explain(s *fsm.State, set Settings, id string, at int64) (out []Explanation
 			out = append(out, x)
 		}
 	}
-	return e.withFault(id, out), true
+	return out
 }
 
 type explainer struct {

@@ -110,6 +110,8 @@ func TestCauses(t *testing.T) {
 	check(c.app(fsm.Profile{Cores: 2, MemoryMB: 128, Target: 1}, 1), scheduler.CoresMaxTooSmall)
 	running := c.driver(fsm.Driver{Cores: 1, MemoryMB: 128, Supervise: true})
 	c.pass()
+	c.app(fsm.Profile{Cores: 5, MemoryMB: 128, Target: 1}, 5, func(a *fsm.App) { a.DriverID = running })
+	check(running, scheduler.TooLarge)
 	check(c.driver(fsm.Driver{Cores: 1, MemoryMB: 128}), scheduler.TooManyDrivers)
 	c.apply(&fsm.SuspectWorker{ID: "w", Since: 5, Reason: "silent", At: 5}, nil)
 	check(c.app(one, 1), scheduler.WorkersUnconfirmed)

@@ -195,7 +195,7 @@ func TestHeaders(t *testing.T) {
 func TestPaths(t *testing.T) {
 	t.Parallel()
 	h := Handler(newFake(t, true), Actions{})
-	if r := ask(h, "/json"); r.StatusCode != http.StatusFound || r.Header.Get("Location") != "/json/" {
+	if r := ask(h, "/json?a=b"); r.StatusCode != http.StatusFound || r.Header.Get("Location") != "./json/?a=b" {
 		t.Errorf("/json: %s to %q", r.Status, r.Header.Get("Location"))
 	}
 	if got := body(t, h, "/app/json/?appId=app-1"); got != "" {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/canary"
+	"github.com/firesteel/firesteel/internal/httpserver"
 )
 
 // Handler serves all of the web UI port, 8080, but the HTML pages, which are those of package ui.
@@ -17,7 +18,7 @@ func Handler(m Master, a Actions) *http.ServeMux {
 		a.add(mux)
 	}
 	json := JSONHandler(m, time.Now)
-	mux.Handle("GET /json", http.RedirectHandler("/json/", http.StatusFound))
+	mux.HandleFunc("GET /json", httpserver.AddSlash)
 	mux.Handle("GET /json/", json)
 	// 200 and empty, as Spark's
 	mux.Handle("GET /app/json/", http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))

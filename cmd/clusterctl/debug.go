@@ -3,6 +3,7 @@ package main
 import (
 	"archive/tar"
 	"bytes"
+	"cmp"
 	"compress/gzip"
 	"context"
 	"encoding/json"
@@ -11,6 +12,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"time"
 
@@ -86,6 +88,7 @@ func runDebug(c *cli.Context) error {
 type bundle struct {
 	out     debugJSON
 	archive []archived
+	secrets []*regexp.Regexp // spark.redaction.regex of the masters
 }
 
 type archived struct {
@@ -99,7 +102,11 @@ func (b *bundle) add(name string, text []byte, err error) {
 		b.out.Failed = append(b.out.Failed, name+": "+redact.Text(oneLine(err)))
 		return
 	}
-	b.keep(name, []byte(redact.Text(string(text))))
+	clean := redact.Text(string(text))
+	for _, names := range b.secrets {
+		clean = redact.Settings(clean, names)
+	}
+	b.keep(name, []byte(clean))
 }
 
 // addJSON is add for the answer of a command.
@@ -161,6 +168,14 @@ func (b *bundle) collect(ctx context.Context, cl *client, say func(string, ...an
 	b.addJSON("failovers.json", failovers, err)
 	settings, err := cl.settings(ctx)
 	b.addJSON("settings.json", settings, err)
+	for _, s := range cmp.Or(settings, &settingsJSON{}).Settings {
+		if s.Name != "spark.redaction.regex" || !s.Given {
+			continue
+		}
+		if names, err := regexp.Compile(s.Value); err == nil {
+			b.secrets = append(b.secrets, names)
+		}
+	}
 	_, doctor, err := examineCluster(ctx, cl, say)
 	b.addJSON("doctor.json", doctor, err)
 }

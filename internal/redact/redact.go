@@ -9,6 +9,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"regexp"
+	"strings"
 	"sync"
 )
 
@@ -18,7 +19,7 @@ const Mark = "*********(redacted)"
 // secretName matches names of settings, variables, options and headers whose values are secrets:
 // those of Spark's spark.redaction.regex, and further ones.
 const secretName = `[\w.\-]*(?:secret|passw(?:or)?d|passphrase|pwd|token|access[._\-]?key|api[._\-]?key|` +
-	`private[._\-]?key|credential|authorization|cookie|signature|sessionid)[\w.\-]*`
+	`(?:private|account)[._\-]?key|credential|authorization|cookie|signature|sessionid)[\w.\-]*`
 
 // rule replaces what an expression matches. Its parts in parentheses stay.
 type rule struct {
@@ -43,6 +44,10 @@ var rules = []rule{
 	{lazily(`(?i)(` + secretName + `\\*["']?\s*[=:]\s*)'[^']*'`), "${1}'" + Mark + "'"},
 	// Authorization: Bearer value
 	{lazily(`(?i)\b(bearer|basic|digest|negotiate)\s+[\w.~+/=\-]{6,}`), "${1} " + Mark},
+	// name value, as in spark-defaults.conf
+	{lazily(`(?im)((?:^|"|\\n)[ \t]*spark\.` + secretName + `[ \t]+)[^\s="\\*][^\n"\\]*`), "${1}" + Mark},
+	// "--name" "value" and "-Dname=value", as the commands of launches are written
+	{lazily(`(?i)("--?` + secretName + `(?:\\*" \\*"|=))[^"\\]+`), "${1}" + Mark},
 	// name=value, name: value
 	{lazily(`(?i)(` + secretName + `\s*[=:]\s*)[^\s"',;&*}\\\])][^\s"',;&}\\]*`), "${1}" + Mark},
 	// --name value
@@ -57,6 +62,21 @@ func Text(text string) string {
 		text = r.expression().ReplaceAllString(text, r.with)
 	}
 	return text
+}
+
+// setting matches NAME=VALUE anywhere, and NAME VALUE as a line.
+var setting = lazily(`(?m)([\w.\-]+=)[^\s"]+|^([ \t]*spark\.\S+[ \t]+).+`)
+
+// Settings returns a text without the values of settings whose names an expression matches, such as a
+// cluster's spark.redaction.regex.
+func Settings(text string, names *regexp.Regexp) string {
+	return setting().ReplaceAllStringFunc(text, func(found string) string {
+		m := setting().FindStringSubmatch(found)
+		if before := m[1] + m[2]; names.MatchString(strings.TrimPrefix(strings.Trim(before, "= \t"), "-D")) {
+			return before + Mark
+		}
+		return found
+	})
 }
 
 var isSecret = lazily(`(?i)^` + secretName + `$`)

@@ -2,6 +2,7 @@ package redact
 
 import (
 	"encoding/json"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -21,6 +22,8 @@ func TestSecretsAreRemoved(t *testing.T) {
 		"api_key='" + secret + " " + secret + "'", "Cookie: JSESSIONID=" + secret,
 		"-----BEGIN RSA PRIVATE KEY-----\n" + secret + "\n" + secret + "\n-----END RSA PRIVATE KEY-----",
 		`-----BEGIN PRIVATE KEY-----\n` + secret + `\n`, "jdbc:x?pwd=" + secret,
+		"a b\nspark.authenticate.secret  " + secret, `"java" "--password" "` + secret + `"`,
+		"fs.azure.account.key.x.net=" + secret, `"-Dspark.ssl.keyPassword=ab,` + secret + `"`,
 	} {
 		if got := Text(text); strings.Contains(got, secret) || !strings.Contains(got, Mark) {
 			t.Errorf("%s becomes %s", text, got)
@@ -82,5 +85,13 @@ func TestValuesThatAreNoText(t *testing.T) {
 	if err != nil || strings.Contains(string(got), "hunter") || strings.Contains(string(got), "31415") ||
 		!strings.Contains(string(got), `"index": 9007199254740993`) {
 		t.Errorf("%s (%v)", got, err)
+	}
+}
+
+func TestSettingsOfTheCluster(t *testing.T) {
+	t.Parallel()
+	got := Settings("java -Dspark.hush=x -Da=b\nspark.hush y", regexp.MustCompile(`^spark\.hush$`))
+	if got != "java -Dspark.hush="+Mark+" -Da=b\nspark.hush "+Mark {
+		t.Error(got)
 	}
 }

@@ -54,7 +54,8 @@ type Server struct {
 
 // New returns a Server with the jobs that are on the disk.
 func New(d Deps) *Server {
-	s := &Server{deps: d, store: store{d.Dir, d.MinFree}, complete: map[file]uint32{}, ended: map[string]record{}}
+	s := &Server{deps: d, store: store{d.MasterID, d.Dir, d.MinFree},
+		complete: map[file]uint32{}, ended: map[string]record{}}
 	for _, folder := range s.store.folders() {
 		if r, ok := s.store.readRecord(folder); ok {
 			s.ended[folder] = r

@@ -38,7 +38,7 @@ type record struct {
 
 // store has a folder for each job on this master's disk. Its errors are statuses of gRPC.
 type store struct {
-	dir string
+	master, dir string
 	// minFree is the least free space that is left to Raft, in bytes.
 	minFree int64
 }
@@ -82,8 +82,8 @@ func (s store) put(c *clusterpb.ChunkCopy) error {
 	if space, err := diskspace.Of(filepath.Dir(s.dir)); err == nil {
 		// More than the kept logs of workers leave, so that jobs do not displace these.
 		if keep := max(4*space.Reserve(), s.minFree); space.Free < keep {
-			return status.Errorf(codes.ResourceExhausted, "a master has less than %d MiB of its disk free; make room, "+
-				"such as by clusterctl run remove ID", keep>>20)
+			return status.Errorf(codes.ResourceExhausted, "master %s has less than %d MiB of its disk free; make "+
+				"room, such as by clusterctl run remove ID", s.master, keep>>20)
 		}
 	}
 	data := binary.BigEndian.AppendUint32(slices.Clip(c.GetData()), crc32.ChecksumIEEE(c.GetData()))

@@ -9,6 +9,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/scheduler"
+	"github.com/firesteel/firesteel/spark/releases"
 	"github.com/firesteel/firesteel/web"
 	"github.com/firesteel/firesteel/web/layout"
 )
@@ -186,6 +187,9 @@ func (v *view) tooLarge(x *web.Explanation) []Link {
 	near := &x.Nearest[0]
 	out := []Link{{Text: "No worker is large enough: even empty, "}, v.workerLink(near.WorkerID),
 		{Text: " lacks " + amounts(near.LacksEmpty) + "."}}
+	if strings.HasPrefix(x.Release, releases.DescribeLabel(releases.Native)) {
+		return append(out, Link{Text: " Ask for less: --cores, --memory or --resource of clusterctl run."})
+	}
 	var settings []string
 	kind := "executor"
 	if x.Driver != "" {

@@ -119,7 +119,11 @@ func linked(text string, ids map[string]Link) (out []Link) {
 		if at > 0 {
 			out = append(out, Link{Text: text[:at]})
 		}
-		out = append(out, ids[id])
+		link := ids[id]
+		if strings.Contains(text[:at], "clusterctl ") { // a command needs the id, not the name
+			link.Text = id
+		}
+		out = append(out, link)
 		text = text[at+len(id):]
 	}
 	if text != "" {

@@ -186,7 +186,8 @@ func (v *view) waiting(most int) waitList {
 
 func (v *view) waitingDriver(r *waitRow, d *fsm.Driver) {
 	r.Link, r.ID, r.Kind, r.Since = v.driverLink(d), d.ID, "driver", layout.Since(d.WaitingSince(), v.Now)
-	r.Asks = asks(d.Cores, d.MemoryMB, d.Needs)
+	needs := d.Shape()
+	r.Asks = asks(needs.Cores, needs.MemoryMB, needs.Resources)
 }
 
 // explain adds to a row what is known of its reason besides.

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/diskspace"
 	"github.com/firesteel/firesteel/web/layout"
 )
 
@@ -88,6 +89,10 @@ func (v *view) workerState(w *fsm.Worker, executors, drivers int) (state, why st
 		return state, "Drained, and empty: it can be switched off."
 	case w.State == fsm.WorkerDecommissioned:
 		return state, "Drained; " + runs(executors, drivers) + " until the end."
+	}
+	if u := v.measured().Worker(w.ID); u != nil && u.Disk != nil &&
+		u.Disk.Free < (diskspace.Space{Size: u.Disk.Total}).Reserve() {
+		return state, "The disk of its work directory is full, so programs may fail there. Make room, or drain it."
 	}
 	return state, ""
 }

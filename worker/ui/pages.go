@@ -60,7 +60,7 @@ type executorRow struct {
 }
 
 func (u *Server) index(w http.ResponseWriter, r *http.Request) {
-	s, root := u.cfg.Status(), layout.Root(r)
+	s, root := u.statusFor(r), layout.Root(r)
 	page := indexPage{
 		Host: s.Host, ID: s.ID, MasterURL: s.MasterURL, Master: s.MasterWebUIURL, Version: version.String(),
 		Cores: s.Cores, CoresUsed: s.coresUsed(), Memory: s.MemoryMiB, MemoryUsed: s.memoryUsed(),
@@ -90,9 +90,19 @@ func (u *Server) index(w http.ResponseWriter, r *http.Request) {
 	u.write(w, r, http.StatusOK, layout.Frame{Title: "Spark Worker at " + s.ID, Main: main})
 }
 
+// statusFor returns the status for a page. One that a master passes on (package web/proxy) links to that
+// master, since the browser may reach no other address.
+func (u *Server) statusFor(r *http.Request) Status {
+	s := u.cfg.Status()
+	if strings.HasPrefix(r.Header.Get("X-Forwarded-Context"), ".") {
+		s.MasterWebUIURL = layout.Root(r) + "../../../../" // t/TICKET/proxy/ID/
+	}
+	return s
+}
+
 // write answers with a page in the frame of this worker.
 func (u *Server) write(w http.ResponseWriter, r *http.Request, status int, f layout.Frame) {
-	s := u.cfg.Status()
+	s := u.statusFor(r)
 	head, err := layout.Render(templates, "head", indexPage{MasterURL: s.MasterURL, Master: s.MasterWebUIURL})
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusInternalServerError)

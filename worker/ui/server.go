@@ -95,7 +95,7 @@ func (u *Server) handler() http.Handler {
 	mux.HandleFunc("/", u.index) // and for unknown paths, as in Spark
 	mux.Handle("/static/", layout.Static())
 	mux.HandleFunc("/json/", u.json)
-	mux.Handle("/json", http.RedirectHandler("/json/", http.StatusFound))
+	mux.HandleFunc("/json", httpserver.AddSlash)
 	(&logpage.Pages{Read: u.readLog, Own: u.cfg.OwnLog, OwnTitle: "this worker", Describe: u.describeLog,
 		Write: u.write}).Add(mux)
 	compressed := gzhttp.GzipHandler(mux)

@@ -17,14 +17,13 @@ import (
 	"testing"
 	"time"
 
-	"go.uber.org/goleak"
-	"golang.org/x/sys/unix"
-
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/worker/internal/workertest"
 	"github.com/firesteel/firesteel/worker/launch"
+	"go.uber.org/goleak"
+	"golang.org/x/sys/unix"
 )
 
 // goldenJSON has the exact format of the answer of a 4.1.4 Worker at /json/.
@@ -180,7 +179,7 @@ func TestJSONDocument(t *testing.T) {
 		resp.Header.Get("X-Frame-Options") != "SAMEORIGIN" {
 		t.Errorf("headers %v", resp.Header)
 	}
-	if _, resp := s.get("/json"); resp.StatusCode != http.StatusFound || resp.Header.Get("Location") != "/json/" {
+	if _, resp := s.get("/json"); resp.StatusCode != http.StatusFound || resp.Header.Get("Location") != "./json/" {
 		t.Errorf("/json: %d %s", resp.StatusCode, resp.Header.Get("Location"))
 	}
 }
@@ -411,3 +410,13 @@ func TestUICloseEndsServing(t *testing.T) {
 }
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+
+func TestPagesBehindAMasterLinkToIt(t *testing.T) {
+	t.Parallel()
+	r, w := httptest.NewRequest(http.MethodGet, "/", nil), httptest.NewRecorder()
+	r.Header.Set("X-Forwarded-Context", ".")
+	(&Server{cfg: Config{Status: goldenStatus}}).index(w, r)
+	if !strings.Contains(w.Body.String(), "../../../../app/?appId=") {
+		t.Error(w.Body)
+	}
+}
