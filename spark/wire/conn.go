@@ -67,7 +67,7 @@ const (
 	// writeTimeout is how long a peer may take to accept a chunk before the connection is closed.
 	writeTimeout = 30 * time.Second
 	writeChunk   = 256 << 10 // bytes written within writeTimeout
-	readBuffer   = 16 << 10
+	readBuffer   = 8 << 10   // most messages fit; larger ones bypass it
 )
 
 // Conn is one connection with a Spark peer.
@@ -354,7 +354,7 @@ func (c *Conn) serve() {
 	c.cfg.Handler.Closed(c, c.err)
 }
 
-func (c *Conn) serveOne(f frame) {
+func (c *Conn) serveOne(f *frame) {
 	if f.kind == typeStreamRequest {
 		// Masters and workers serve no streams. Drivers serve jars and files themselves.
 		_ = c.write(streamFailureFrame(f.text, "no such stream: "+f.text))

@@ -5,14 +5,14 @@ import "sync/atomic"
 // inbox holds the messages of one peer that are not handled yet. One goroutine reads the connection
 // and calls put; another one ranges over frames and calls served for each that it has handled.
 type inbox struct {
-	frames chan frame
+	frames chan *frame   // pointers, since every connection has the whole buffer
 	max    int64         // bytes
 	held   atomic.Int64  // bytes in frames, and in the one that is being served
 	room   chan struct{} // signals that held has shrunk
 }
 
 func newInbox(frames int, bytes int64) *inbox {
-	return &inbox{frames: make(chan frame, frames), max: bytes, room: make(chan struct{}, 1)}
+	return &inbox{frames: make(chan *frame, frames), max: bytes, room: make(chan struct{}, 1)}
 }
 
 // put waits for room, and returns false if done is closed before there is any. An empty inbox has
@@ -29,19 +29,19 @@ func (b *inbox) put(f frame, done <-chan struct{}) bool {
 	}
 	b.held.Add(size)
 	select {
-	case b.frames <- f:
+	case b.frames <- &f:
 		return true
 	default:
 	}
 	select {
-	case b.frames <- f:
+	case b.frames <- &f:
 		return true
 	case <-done:
 		return false
 	}
 }
 
-func (b *inbox) served(f frame) {
+func (b *inbox) served(f *frame) {
 	b.held.Add(-f.size())
 	select {
 	case b.room <- struct{}{}:

@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"bufio"
 	"errors"
 	"log/slog"
 	"net"
@@ -151,5 +152,21 @@ func TestMessagesThatHaveComeAreServed(t *testing.T) {
 		if !b.put(frame{kind: typeOneWay}, done) {
 			t.Fatalf("message %d is dropped, though there is room", i+1)
 		}
+	}
+}
+
+// A master has thousands of idle connections. The test is not parallel: it counts all allocations.
+func TestMemoryOfAnIdleConnection(t *testing.T) {
+	ours, theirs := net.Pipe()
+	defer theirs.Close()
+	var conns [1000]*Conn
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	for i := range conns {
+		conns[i] = newConn(ours, bufio.NewReaderSize(ours, readBuffer), Config{}, false)
+	}
+	runtime.ReadMemStats(&after)
+	if each := (after.TotalAlloc - before.TotalAlloc) / uint64(len(conns)); each > 16<<10 {
+		t.Errorf("a connection takes %d bytes before its first message", each)
 	}
 }
