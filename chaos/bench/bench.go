@@ -25,13 +25,14 @@ type Options struct {
 	Measure   time.Duration // of each churn, after a warm-up of the same time
 	Busy      time.Duration
 	Settle    time.Duration // before memory is read
+	Turns     int           // rounds in which the modes of security take turns
 	Passes    int           // schedule passes of each kind and size
 }
 
 // Full returns the options for the figures in the documentation. All rows take an hour.
 func Full() Options {
 	return Options{
-		Kills: 50, Losses: 20, Jobs: 5, Original: true, Originals: 2,
+		Kills: 50, Losses: 20, Jobs: 5, Original: true, Originals: 2, Turns: 5,
 		Measure: 15 * time.Second, Busy: 10 * time.Minute, Settle: 150 * time.Second, Passes: 100,
 	}
 }
@@ -39,7 +40,7 @@ func Full() Options {
 // Quick returns options to see that all rows work. Their figures say little.
 func Quick() Options {
 	return Options{
-		Kills: 4, Losses: 2, Jobs: 1, Original: true, Originals: 1,
+		Kills: 4, Losses: 2, Jobs: 1, Original: true, Originals: 1, Turns: 1,
 		Measure: 4 * time.Second, Busy: 20 * time.Second, Settle: 10 * time.Second, Passes: 10,
 	}
 }

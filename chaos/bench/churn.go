@@ -27,6 +27,16 @@ func (c Churn) String() string {
 		c.Failed, c.perApp(c.MasterCPU), c.perApp(c.ClientCPU))
 }
 
+// plus returns the sum of two measurements, under the name of c.
+func (c Churn) plus(other Churn) Churn {
+	c.Apps += other.Apps
+	c.Failed += other.Failed
+	c.Took += other.Took
+	c.ClientCPU += other.ClientCPU
+	c.MasterCPU += other.MasterCPU
+	return c
+}
+
 // ChurnOurs measures three masters.
 func ChurnOurs(ctx context.Context, binary string, c traffic.ChurnConfig) (Churn, error) {
 	out := Churn{Name: fmt.Sprintf("Firesteel, three masters, %d workers", c.Workers)}
