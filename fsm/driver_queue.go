@@ -1,7 +1,5 @@
 package fsm
 
-import iradix "github.com/hashicorp/go-immutable-radix/v2"
-
 // Thousands of drivers may wait for resources that the cluster does not have, and a scheduling pass
 // must not look at each of them. Therefore waiting drivers are indexed by what they need, and held
 // ones by their old worker. Both indexes follow from the records and are not part of snapshots.
@@ -45,7 +43,7 @@ type DriverQueue struct {
 	Shape
 	// First is the next driver; nil at the end.
 	First *Driver
-	rest  *iradix.Iterator[*Driver]
+	rest  cursor[*Driver]
 }
 
 // Next advances First.
@@ -54,18 +52,17 @@ func (q *DriverQueue) Next() { _, q.First, _ = q.rest.Next() }
 // DriverQueues returns a queue for each shape of the drivers that may be placed. Its cost does not
 // depend on the number of drivers. ok is false if there are more than `most` shapes.
 func (s *State) DriverQueues(most int) (queues []DriverQueue, ok bool) {
-	it := s.queuedDrivers.Root().Iterator()
+	it := s.queuedDrivers.sorted().ascending(nil)
 	for _, d, more := it.Next(); more; _, d, more = it.Next() {
 		if len(queues) == most {
 			return nil, false
 		}
-		q := DriverQueue{Shape: d.Shape(), rest: s.queuedDrivers.Root().Iterator()}
+		q := DriverQueue{Shape: d.Shape()}
 		key := q.key()
-		q.rest.SeekPrefix(key)
+		q.rest = s.queuedDrivers.sorted().ascending(key)
 		q.Next()
 		queues = append(queues, q)
-		it = s.queuedDrivers.Root().Iterator()
-		it.SeekLowerBound(append(key, lastSeq...))
+		it = s.queuedDrivers.sorted().from(append(key, lastSeq...))
 	}
 	return queues, true
 }

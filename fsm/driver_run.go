@@ -205,9 +205,7 @@ func (t *txn) releaseFromPrevious(w *Worker, at int64) {
 // HoldsDrivers reports whether drivers are held because an incarnation of the worker may still run
 // them.
 func (s *State) HoldsDrivers(workerID string) bool {
-	it := s.heldDrivers.Root().Iterator()
-	it.SeekPrefix(workerExecPrefix(workerID))
-	_, _, held := it.Next()
+	_, _, held := s.heldDrivers.sorted().ascending(workerExecPrefix(workerID)).Next()
 	return held
 }
 

@@ -298,7 +298,7 @@ func TestKeysAreBounded(t *testing.T) {
 	if s.submissionKeys.Len() != maxSubmissionKeys || s.keysByExpiry.Len() != maxSubmissionKeys {
 		t.Errorf("%d keys, %d ends", s.submissionKeys.Len(), s.keysByExpiry.Len())
 	}
-	if _, k, _ := s.keysByExpiry.Root().Minimum(); k.Expires != 3 {
+	if _, k, _ := s.keysByExpiry.sorted().first(); k.Expires != 3 {
 		t.Errorf("the oldest that is left ends at %d", k.Expires)
 	}
 }

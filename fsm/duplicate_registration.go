@@ -68,8 +68,8 @@ func (t *txn) endedDuplicate(c *RegisterApplication) (*App, bool) {
 		return nil, false
 	}
 	sum := descriptionSum(c.App.Description)
-	it := t.completedApps.Root().ReverseIterator()
-	for _, done, ok := it.Previous(); ok && done.App.EndIndex > c.SeenIndex; _, done, ok = it.Previous() {
+	it := t.completedApps.sorted().descending()
+	for _, done, ok := it.Next(); ok && done.App.EndIndex > c.SeenIndex; _, done, ok = it.Next() {
 		a := done.App
 		if a.Seq > c.Replaces && a.DriverPort == c.App.DriverPort && a.DriverHost == c.App.DriverHost &&
 			a.DescriptionSum == sum && a.Owner == c.App.Owner {

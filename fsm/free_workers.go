@@ -2,8 +2,6 @@ package fsm
 
 import (
 	"encoding/binary"
-
-	iradix "github.com/hashicorp/go-immutable-radix/v2"
 )
 
 // A scheduling pass must not cost more in a large cluster than in a small one. Therefore the state
@@ -57,27 +55,20 @@ func (t *txn) isDeadAt(address []byte, id string) bool {
 }
 
 // FreeWorkers iterates over workers with free capacity.
-type FreeWorkers struct {
-	up   *iradix.Iterator[*Worker]
-	down *iradix.ReverseIterator[*Worker]
-}
+type FreeWorkers struct{ rest cursor[*Worker] }
 
 // FreeWorkersByCores returns the ALIVE workers with both cores and memory free, by ascending free
 // cores and id, or in exactly the opposite order if mostFirst is set.
 func (s *State) FreeWorkersByCores(mostFirst bool) *FreeWorkers {
 	if mostFirst {
-		return &FreeWorkers{down: s.freeWorkers.Root().ReverseIterator()}
+		return &FreeWorkers{s.freeWorkers.sorted().descending()}
 	}
-	return &FreeWorkers{up: s.freeWorkers.Root().Iterator()}
+	return &FreeWorkers{s.freeWorkers.sorted().ascending(nil)}
 }
 
 // Next returns the next worker; ok is false after the last one.
 func (f *FreeWorkers) Next() (w *Worker, ok bool) {
-	if f.down != nil {
-		_, w, ok = f.down.Previous()
-		return w, ok
-	}
-	_, w, ok = f.up.Next()
+	_, w, ok = f.rest.Next()
 	return w, ok
 }
 

@@ -2,8 +2,6 @@ package fsm
 
 import (
 	"fmt"
-
-	iradix "github.com/hashicorp/go-immutable-radix/v2"
 )
 
 // checkIndexes returns an error for each index that does not follow from the records.
@@ -57,7 +55,7 @@ func (s *State) checkIndexes() (errs []error) {
 	return errs
 }
 
-func checkCounts(what string, filed *iradix.Tree[int], want map[string]int) (errs []error) {
+func checkCounts(what string, filed tree[int], want map[string]int) (errs []error) {
 	if filed.Len() != len(want) {
 		errs = append(errs, fmt.Errorf("%d %s of workers are counted, there are %d", filed.Len(), what, len(want)))
 	}

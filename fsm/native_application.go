@@ -117,8 +117,8 @@ func (t *txn) continueNative(a, in *App, target int) {
 
 // endedWithSession returns the ended application of a session. Its driver did not learn of the end.
 func (t *txn) endedWithSession(session []byte) (*App, bool) {
-	it := t.completedApps.Root().ReverseIterator()
-	for _, done, ok := it.Previous(); ok; _, done, ok = it.Previous() {
+	it := t.completedApps.sorted().descending()
+	for _, done, ok := it.Next(); ok; _, done, ok = it.Next() {
 		if bytes.Equal(done.App.Session, session) {
 			return done.App, true
 		}

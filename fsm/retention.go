@@ -39,7 +39,7 @@ func trim[T any](tx *edit[T], count, retained int) (dropped int) {
 		return 0
 	}
 	for n := max(retained/10, 1, count-retained+1); dropped < n && dropped < count; dropped++ {
-		key, _, _ := first(tx)
+		key, _, _ := tx.sorted().first()
 		tx.Delete(key)
 	}
 	return dropped
@@ -50,10 +50,10 @@ func trim[T any](tx *edit[T], count, retained int) (dropped int) {
 type ClearCompleted struct{}
 
 func (c *ClearCompleted) apply(t *txn) (any, *Refusal) {
-	for key, _, ok := first(&t.completedApps); ok; key, _, ok = first(&t.completedApps) {
+	for key, _, ok := t.completedApps.sorted().first(); ok; key, _, ok = t.completedApps.sorted().first() {
 		t.completedApps.Delete(key)
 	}
-	for key, _, ok := first(&t.completedDrivers); ok; key, _, ok = first(&t.completedDrivers) {
+	for key, _, ok := t.completedDrivers.sorted().first(); ok; key, _, ok = t.completedDrivers.sorted().first() {
 		t.completedDrivers.Delete(key)
 	}
 	t.completedAppCount, t.completedDriverCount = 0, 0

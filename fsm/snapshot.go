@@ -9,8 +9,6 @@ import (
 	"hash"
 	"hash/crc32"
 	"io"
-
-	iradix "github.com/hashicorp/go-immutable-radix/v2"
 )
 
 // A snapshot is a stream of frames: kind (1 byte), length (4 bytes, big-endian), record (CBOR),
@@ -111,7 +109,7 @@ func firstError(steps ...func() error) error {
 	return nil
 }
 
-func visitTree[T any](t *iradix.Tree[T], kind byte, visit func(byte, any) error) error {
+func visitTree[T any](t tree[T], kind byte, visit func(byte, any) error) error {
 	for v := range all(t) {
 		if err := visit(kind, v); err != nil {
 			return err

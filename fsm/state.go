@@ -4,7 +4,6 @@ import (
 	"iter"
 
 	"github.com/firesteel/firesteel/fsm/history"
-	iradix "github.com/hashicorp/go-immutable-radix/v2"
 )
 
 // State is the cluster at one log index. It is immutable and may be kept; its records must not be
@@ -12,38 +11,38 @@ import (
 type State struct {
 	counters counters
 
-	workers       *iradix.Tree[*Worker] // by id
-	liveAddresses *iradix.Tree[string]  // host:port of workers that are not dead -> id
+	workers       tree[*Worker] // by id
+	liveAddresses tree[string]  // host:port of workers that are not dead -> id
 
-	freeWorkers   *iradix.Tree[*Worker] // with free capacity, by free cores
-	deadAddresses *iradix.Tree[string]  // host:port of dead workers -> id
+	freeWorkers   tree[*Worker] // with free capacity, by free cores
+	deadAddresses tree[string]  // host:port of dead workers -> id
 
-	buildCounts  *iradix.Tree[int] // build -> number of ALIVE workers that run it
-	memoryCounts *iradix.Tree[int] // total memory -> number of ALIVE workers
+	buildCounts  tree[int] // build -> number of ALIVE workers that run it
+	memoryCounts tree[int] // total memory -> number of ALIVE workers
 
-	apps         *iradix.Tree[*App]   // live ones, by order of registration
-	appSeqs      *iradix.Tree[uint64] // id -> order
-	appsByDriver *iradix.Tree[uint64] // driverKey -> order
-	wantingApps  *iradix.Tree[*App]   // live ones that want another executor, by order
-	wantedShapes *iradix.Tree[*wanted]
-	executors    *iradix.Tree[*Executor]
-	executorsOn  *iradix.Tree[*Executor] // live executors by worker
+	apps         tree[*App]   // live ones, by order of registration
+	appSeqs      tree[uint64] // id -> order
+	appsByDriver tree[uint64] // driverKey -> order
+	wantingApps  tree[*App]   // live ones that want another executor, by order
+	wantedShapes tree[*wanted]
+	executors    tree[*Executor]
+	executorsOn  tree[*Executor] // live executors by worker
 
-	drivers        *iradix.Tree[*Driver] // live ones, by id
-	driverRuns     *iradix.Tree[string]  // ids of later runs of live drivers -> driver id
-	driverApps     *iradix.Tree[uint64]  // live applications that a driver started: driver id and order -> order
-	submissionKeys *iradix.Tree[*submissionKey]
-	keysByExpiry   *iradix.Tree[*submissionKey] // by time of expiry
-	waitingDrivers *iradix.Tree[*Driver]        // those that wait for a worker, by order
-	queuedDrivers  *iradix.Tree[*Driver]        // those of them that may be placed, by shape and order
-	heldDrivers    *iradix.Tree[*Driver]        // the others, by worker
-	driversOn      *iradix.Tree[*Driver]        // running ones, by worker
+	drivers        tree[*Driver] // live ones, by id
+	driverRuns     tree[string]  // ids of later runs of live drivers -> driver id
+	driverApps     tree[uint64]  // live applications that a driver started: driver id and order -> order
+	submissionKeys tree[*submissionKey]
+	keysByExpiry   tree[*submissionKey] // by time of expiry
+	waitingDrivers tree[*Driver]        // those that wait for a worker, by order
+	queuedDrivers  tree[*Driver]        // those of them that may be placed, by shape and order
+	heldDrivers    tree[*Driver]        // the others, by worker
+	driversOn      tree[*Driver]        // running ones, by worker
 
-	completedApps    *iradix.Tree[*CompletedApp] // by order of completion
-	completedDrivers *iradix.Tree[*Driver]
+	completedApps    tree[*CompletedApp] // by order of completion
+	completedDrivers tree[*Driver]
 
-	tokens  *iradix.Tree[*Token]              // by id
-	revoked *iradix.Tree[*RevokedCertificate] // by serial number
+	tokens  tree[*Token]              // by id
+	revoked tree[*RevokedCertificate] // by serial number
 
 	requests []rememberedRequest // see requests.go
 
@@ -56,32 +55,32 @@ func emptyState() *State {
 	return &State{
 		counters: counters{Format: 1},
 
-		workers:          iradix.New[*Worker](),
-		liveAddresses:    iradix.New[string](),
-		freeWorkers:      iradix.New[*Worker](),
-		deadAddresses:    iradix.New[string](),
-		buildCounts:      iradix.New[int](),
-		memoryCounts:     iradix.New[int](),
-		apps:             iradix.New[*App](),
-		appSeqs:          iradix.New[uint64](),
-		appsByDriver:     iradix.New[uint64](),
-		wantingApps:      iradix.New[*App](),
-		wantedShapes:     iradix.New[*wanted](),
-		executors:        iradix.New[*Executor](),
-		executorsOn:      iradix.New[*Executor](),
-		drivers:          iradix.New[*Driver](),
-		driverRuns:       iradix.New[string](),
-		driverApps:       iradix.New[uint64](),
-		submissionKeys:   iradix.New[*submissionKey](),
-		keysByExpiry:     iradix.New[*submissionKey](),
-		waitingDrivers:   iradix.New[*Driver](),
-		queuedDrivers:    iradix.New[*Driver](),
-		heldDrivers:      iradix.New[*Driver](),
-		driversOn:        iradix.New[*Driver](),
-		completedApps:    iradix.New[*CompletedApp](),
-		completedDrivers: iradix.New[*Driver](),
-		tokens:           iradix.New[*Token](),
-		revoked:          iradix.New[*RevokedCertificate](),
+		workers:          newTree[*Worker](),
+		liveAddresses:    newTree[string](),
+		freeWorkers:      newTree[*Worker](),
+		deadAddresses:    newTree[string](),
+		buildCounts:      newTree[int](),
+		memoryCounts:     newTree[int](),
+		apps:             newTree[*App](),
+		appSeqs:          newTree[uint64](),
+		appsByDriver:     newTree[uint64](),
+		wantingApps:      newTree[*App](),
+		wantedShapes:     newTree[*wanted](),
+		executors:        newTree[*Executor](),
+		executorsOn:      newTree[*Executor](),
+		drivers:          newTree[*Driver](),
+		driverRuns:       newTree[string](),
+		driverApps:       newTree[uint64](),
+		submissionKeys:   newTree[*submissionKey](),
+		keysByExpiry:     newTree[*submissionKey](),
+		waitingDrivers:   newTree[*Driver](),
+		queuedDrivers:    newTree[*Driver](),
+		heldDrivers:      newTree[*Driver](),
+		driversOn:        newTree[*Driver](),
+		completedApps:    newTree[*CompletedApp](),
+		completedDrivers: newTree[*Driver](),
+		tokens:           newTree[*Token](),
+		revoked:          newTree[*RevokedCertificate](),
 	}
 }
 
@@ -91,22 +90,6 @@ func (s *State) Term() uint64  { return s.counters.Term }
 
 // ClusterID returns the cluster's id; empty until it is set.
 func (s *State) ClusterID() string { return s.counters.ClusterID }
-
-func all[T any](t *iradix.Tree[T]) iter.Seq[T] { return prefixed(t, nil) }
-
-func prefixed[T any](t *iradix.Tree[T], prefix []byte) iter.Seq[T] {
-	return func(yield func(T) bool) {
-		it := t.Root().Iterator()
-		if len(prefix) > 0 {
-			it.SeekPrefix(prefix)
-		}
-		for _, v, ok := it.Next(); ok; _, v, ok = it.Next() {
-			if !yield(v) {
-				return
-			}
-		}
-	}
-}
 
 // Workers returns all known workers by id, including DEAD ones.
 func (s *State) Workers() iter.Seq[*Worker] { return all(s.workers) }

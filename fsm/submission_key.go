@@ -37,7 +37,7 @@ func (t *txn) keepKey(key, driverID string, until int64) {
 	k := &submissionKey{Key: key, DriverID: driverID, Expires: until}
 	t.putKey(k)
 	if t.submissionKeyCount > maxSubmissionKeys {
-		_, oldest, _ := first(&t.keysByExpiry)
+		_, oldest, _ := t.keysByExpiry.sorted().first()
 		t.dropKey(oldest)
 	}
 }
@@ -57,7 +57,7 @@ func (t *txn) dropKey(k *submissionKey) {
 // forgetKeys drops expired keys.
 func (t *txn) forgetKeys(now int64) {
 	for {
-		_, k, ok := first(&t.keysByExpiry)
+		_, k, ok := t.keysByExpiry.sorted().first()
 		if !ok || k.Expires > now {
 			return
 		}

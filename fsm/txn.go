@@ -126,22 +126,6 @@ func (t *txn) emit(e Event) {
 	t.noteEvent(&e)
 }
 
-// list returns the records under a prefix, for loops that write: a write invalidates iterators.
-func list[T any](tx *edit[T], prefix []byte) []T {
-	var out []T
-	it := tx.Root().Iterator()
-	if len(prefix) > 0 {
-		it.SeekPrefix(prefix)
-	}
-	for _, v, ok := it.Next(); ok; _, v, ok = it.Next() {
-		out = append(out, v)
-	}
-	return out
-}
-
-// first returns the record with the smallest key.
-func first[T any](tx *edit[T]) (key []byte, v T, ok bool) { return tx.Root().Minimum() }
-
 func (t *txn) worker(id string) (*Worker, bool) { return t.workers.Get([]byte(id)) }
 
 // liveWorker returns a worker that is not DEAD. It must be of the given incarnation, unless that is

@@ -47,7 +47,7 @@ func count(tx *edit[int], key []byte, by int) {
 // Builds returns the builds that ALIVE workers run, each once, in alphabetical order.
 func (s *State) Builds() iter.Seq[string] {
 	return func(yield func(string) bool) {
-		it := s.buildCounts.Root().Iterator()
+		it := s.buildCounts.sorted().ascending(nil)
 		for b, _, ok := it.Next(); ok; b, _, ok = it.Next() {
 			if !yield(string(b)) {
 				return
@@ -64,7 +64,7 @@ func (s *State) AnyWorkerRuns(build string) bool {
 
 // LargestMemoryMB returns the largest total memory of an ALIVE worker in MiB; 0 if there is none.
 func (s *State) LargestMemoryMB() int {
-	key, _, ok := s.memoryCounts.Root().Maximum()
+	key, _, ok := s.memoryCounts.sorted().last()
 	if !ok {
 		return 0
 	}

@@ -57,6 +57,7 @@ func BuildProgram(ctx context.Context, dir, source string, flags ...string) (str
 	args := append([]string{"build", "-ldflags=-w", "-o", path}, flags...) // without DWARF it links faster
 	build := exec.CommandContext(ctx, "go", append(args, source)...)
 	build.Dir = root
+	build.Env = append(build.Environ(), "GOGC=400") // less CPU time for more memory
 	if out, err := build.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("build %s: %w\n%s", name, err, out)
 	}
