@@ -6,7 +6,9 @@ import (
 	"net/http"
 
 	"github.com/firesteel/firesteel/master/admin"
+	"github.com/firesteel/firesteel/master/certificates"
 	"github.com/firesteel/firesteel/security/access"
+	"github.com/firesteel/firesteel/security/join"
 	"github.com/firesteel/firesteel/web/login"
 )
 
@@ -82,4 +84,21 @@ func (m *Master) protectPages(h http.Handler) http.Handler {
 // submissions is protect for a port that takes submissions.
 func (m *Master) submissions(port string, h http.Handler) http.Handler {
 	return m.protect(port, access.Submissions(len(m.cfg.Spark.REST.Filters) > 0), h)
+}
+
+// openCertificates begins to keep this master's certificate and the cluster's keys up to date.
+func (m *Master) openCertificates() {
+	credentials := m.cfg.Credentials
+	m.certificates = certificates.New(certificates.Deps{
+		Log: m.log, MasterID: m.cfg.ID, Credentials: credentials, SparkKeyring: m.cfg.Spark.Auth.Keyring != nil,
+		Quorum: m.quorum, State: m.fsm.State, Leading: m.Leading, LeaderID: m.node.LeaderID, Masters: m.node.Servers,
+		Conn: m.pool.Conn, Refused: func() { m.metrics.Refused("grpc") },
+	})
+	if credentials == nil {
+		return
+	}
+	m.tasks.Go(func() { m.certificates.Run(m.ctx) })
+	if m.cfg.GossipKeyShared && len(credentials.Bundle().GossipKeys) > 0 {
+		m.tasks.Go(func() { join.FollowGossipKeys(m.ctx, m.log, credentials, m.gossip) })
+	}
 }

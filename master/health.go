@@ -5,6 +5,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/master/health"
+	"github.com/firesteel/firesteel/master/reachability"
 	"github.com/firesteel/firesteel/membership"
 )
 
@@ -14,12 +15,14 @@ func (d *leader) newMonitor() *health.Monitor {
 	propose := func(ctx context.Context, c fsm.Command) error {
 		return m.quorum.ProposeLocal(ctx, c, nil)
 	}
+	inspector := reachability.Inspector{OtherMasters: m.quorum.OtherMasters, Conn: m.pool.Conn,
+		VerifyLeader: func(ctx context.Context) error { return m.node.VerifyLeader(ctx, d.term) }}
 	return health.New(health.Deps{
 		Log: d.log, State: m.fsm.State,
 		HasSession:  func(id string) bool { _, ok := d.dispatcher.Conn(id); return ok },
 		Probe:       m.prober.Probe,
 		Ping:        func(ctx context.Context, w *fsm.Worker) error { return d.workers.Ping(ctx, w) },
-		Inspect:     d.inspect,
+		Inspect:     inspector.Inspect,
 		MarkLost:    d.markLost,
 		SaveSuspect: func(ctx context.Context, c *fsm.SuspectWorker) error { return propose(ctx, c) },
 		SaveRemovalPause: func(ctx context.Context, p fsm.RemovalPause) error {

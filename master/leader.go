@@ -55,7 +55,7 @@ func (m *Master) lead(ctx context.Context, term uint64) error {
 	case <-ctx.Done():
 		return nil
 	}
-	if err := errors.Join(m.quorum.NameCluster(ctx), m.dropStaged(ctx), m.addFirstTokens(ctx),
+	if err := errors.Join(m.quorum.NameCluster(ctx), m.dropStaged(ctx), m.certificates.AddFirstTokens(ctx),
 		m.setTicketKey(ctx)); err != nil {
 		return err
 	}

@@ -3,6 +3,7 @@ package worker
 import (
 	"errors"
 
+	"github.com/firesteel/firesteel/internal/diskspace"
 	"github.com/firesteel/firesteel/worker/cleanup"
 	"github.com/firesteel/firesteel/worker/guard"
 	"github.com/firesteel/firesteel/worker/launch"
@@ -83,7 +84,7 @@ func (w *Worker) runCleanup() {
 		return
 	}
 	c := &cleanup.Cleaner{
-		Records: w.records, Settings: w.cfg.Spark.Cleanup, InUse: w.inUse, Space: cleanup.ReadDiskSpace,
+		Records: w.records, Settings: w.cfg.Spark.Cleanup, InUse: w.inUse, Space: diskspace.Of,
 		RemoveLeftovers: w.removeLeftovers, Deleted: w.metrics.Deleted, Dir: w.cfg.Spark.WorkDir, Log: w.log,
 	}
 	c.Run(w.ctx)

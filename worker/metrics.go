@@ -1,8 +1,8 @@
 package worker
 
 import (
+	"github.com/firesteel/firesteel/internal/diskspace"
 	"github.com/firesteel/firesteel/metrics"
-	"github.com/firesteel/firesteel/worker/cleanup"
 )
 
 // figures returns what the metrics of this worker show.
@@ -18,8 +18,8 @@ func (w *Worker) figures() metrics.WorkerFigures {
 		f.CoresUsed += d.Spec.Cores
 		f.MemoryUsed += d.Spec.MemoryMiB
 	}
-	if space, err := cleanup.ReadDiskSpace(w.cfg.Spark.WorkDir); err == nil {
-		f.DiskUsed, f.DiskTotal = space.Used, space.Total
+	if space, err := diskspace.Of(w.cfg.Spark.WorkDir); err == nil {
+		f.DiskUsed, f.DiskTotal = float64(space.Used()), float64(space.Size)
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()

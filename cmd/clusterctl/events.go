@@ -204,6 +204,9 @@ func runEvents(c *cli.Context) error {
 		if err != nil {
 			return err
 		}
+		if len(out.Events) == 0 {
+			fmt.Fprintln(c.App.ErrWriter, "No event matches. The masters remember the last 5,000.")
+		}
 		return show(c, out)
 	})
 }

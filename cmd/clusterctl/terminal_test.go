@@ -1,8 +1,10 @@
 package main
 
 import (
+	"os"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 )
@@ -38,6 +40,21 @@ func TestCropped(t *testing.T) {
 	} {
 		if got := cropped(lines, height); !slices.Equal(got, want) {
 			t.Errorf("%d: %q, want %q", height, got, want)
+		}
+	}
+}
+
+func TestNoColor(t *testing.T) {
+	terminal, err := os.OpenFile("/dev/ptmx", os.O_RDWR|syscall.O_NOCTTY, 0)
+	if err != nil {
+		t.Skip("no terminal:", err)
+	}
+	defer terminal.Close()
+	t.Setenv("TERM", "xterm")
+	for value, want := range map[string]bool{"": true, "1": false} {
+		t.Setenv("NO_COLOR", value)
+		if got := wantsColour(terminal); got != want {
+			t.Errorf("NO_COLOR=%q: colour is %v", value, got)
 		}
 	}
 }

@@ -1,19 +1,29 @@
 // Package diskspace reports how full a file system is.
 package diskspace
 
-import "syscall"
+import (
+	"io/fs"
+	"syscall"
+)
 
-// Space of a file system, in bytes. Free is what ordinary users may still write.
+// Space of a file system, in bytes. Blocks that only root may use are not counted, as in the
+// percentage of df.
 type Space struct{ Free, Size int64 }
 
 // Of returns the space of the file system with a path.
 func Of(path string) (Space, error) {
 	var st syscall.Statfs_t
 	if err := syscall.Statfs(path, &st); err != nil {
-		return Space{}, err
+		return Space{}, &fs.PathError{Op: "statfs", Path: path, Err: err}
 	}
-	return Space{Free: int64(st.Bavail) * st.Bsize, Size: int64(st.Blocks) * st.Bsize}, nil
+	return Space{Free: int64(st.Bavail) * st.Frsize, Size: int64(st.Blocks-st.Bfree+st.Bavail) * st.Frsize}, nil
 }
 
 // Reserve returns the free space that users' programs leave to the machine: 256 MiB, less on a small disk.
 func (s Space) Reserve() int64 { return min(256<<20, s.Size/16) }
+
+// Used returns the bytes that are not free.
+func (s Space) Used() int64 { return s.Size - s.Free }
+
+// UsedShare returns the used share, from 0 to 1.
+func (s Space) UsedShare() float64 { return float64(s.Used()) / float64(max(s.Size, 1)) }

@@ -151,7 +151,8 @@ func executorLogSource(s *fsm.State, appID string, id int) (*logSource, error) {
 	i := slices.IndexFunc(executors, func(e *fsm.Executor) bool { return e.ID == id })
 	if i < 0 {
 		return nil, status.Errorf(codes.NotFound,
-			"application %s has no executor %d that is still known; app show %s lists them", appID, id, appID)
+			"application %s has no executor %d that is still known; clusterctl app show %s lists them",
+			appID, id, appID)
 	}
 	e := executors[i]
 	return &logSource{

@@ -11,6 +11,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/firesteel/firesteel/internal/diskspace"
 )
 
 const (
@@ -82,11 +84,8 @@ func WatchSpace(dir string, reserve int64, log *slog.Logger, statfs FreeSpaceFun
 }
 
 func freeSpace(path string) (free, total int64, err error) {
-	var st syscall.Statfs_t
-	if err := syscall.Statfs(path, &st); err != nil {
-		return 0, 0, err
-	}
-	return int64(st.Bavail) * st.Bsize, int64(st.Blocks) * st.Bsize, nil
+	space, err := diskspace.Of(path)
+	return space.Free, space.Size, err
 }
 
 // Check looks at the disk and updates what Refusal returns. It may hang as long as the disk does.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/diskspace"
 	"github.com/firesteel/firesteel/worker/workdir"
 )
 
@@ -25,7 +26,7 @@ type Cleaner struct {
 	// InUse reports whether an application or driver is running on this worker.
 	InUse func(name string) bool
 	// Space returns the state of the disk that contains a directory.
-	Space func(dir string) (DiskSpace, error)
+	Space func(dir string) (diskspace.Space, error)
 	// RemoveLeftovers cleans up after killed workers.
 	RemoveLeftovers func()
 	// Deleted is called with the disk space in bytes that a deletion has freed.
@@ -89,7 +90,7 @@ func (c *Cleaner) check(ctx context.Context, now time.Time) error {
 	endedBefore := now.Add(-c.Settings.Grace)
 	pending, errEnd := c.Records.ReleaseUnused(c.InUse, now, endedBefore)
 	space, errDisk := c.Space(c.Dir)
-	full := errDisk == nil && space.share() >= c.Settings.DiskHigh
+	full := errDisk == nil && space.UsedShare() >= c.Settings.DiskHigh
 	ageDue := !now.Before(c.checkedAge.Add(c.Settings.Interval))
 	err := errors.Join(errTouch, errEnd, errDisk)
 	if !full {

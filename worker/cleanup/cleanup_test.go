@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/diskspace"
 	"github.com/firesteel/firesteel/worker/internal/workertest"
 	"github.com/firesteel/firesteel/worker/workdir"
 )
@@ -78,13 +79,13 @@ const (
 	fileBytes = 64 << 10
 )
 
-func (c *cleaning) space(string) (DiskSpace, error) {
+func (c *cleaning) space(string) (diskspace.Space, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.others == 0 {
-		return DiskSpace{Total: diskBytes}, nil // tests that last a week look often
+		return diskspace.Space{Free: diskBytes, Size: diskBytes}, nil // tests that last a week look often
 	}
-	return DiskSpace{Used: float64(c.others + c.ours()), Total: diskBytes}, nil
+	return diskspace.Space{Free: diskBytes - int64(c.others+c.ours()), Size: diskBytes}, nil
 }
 
 // ours returns the size of the files of applications and drivers.
@@ -350,15 +351,4 @@ func TestCleanupAfterARestart(t *testing.T) {
 		pass(8 * 24 * time.Hour)
 		c.has("and old", map[string]bool{"driver-1": false})
 	})
-}
-
-func TestReadDiskSpace(t *testing.T) {
-	t.Parallel()
-	if space, err := ReadDiskSpace(t.TempDir()); err != nil || space.share() < 0 || space.share() > 1 ||
-		space.Total < 1<<20 {
-		t.Errorf("%v, %v", space, err)
-	}
-	if _, err := ReadDiskSpace("/no/such/directory"); err == nil {
-		t.Error("no error")
-	}
 }

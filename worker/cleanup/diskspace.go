@@ -9,31 +9,10 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/firesteel/firesteel/internal/diskspace"
 	"github.com/firesteel/firesteel/worker/logs"
 	"github.com/firesteel/firesteel/worker/workdir"
-	"golang.org/x/sys/unix"
 )
-
-// DiskSpace is the state of a disk in bytes, as available to ordinary users (what df shows).
-type DiskSpace struct{ Used, Total float64 }
-
-// share returns the used share, from 0 to 1.
-func (s DiskSpace) share() float64 {
-	if s.Total <= 0 {
-		return 0
-	}
-	return s.Used / s.Total
-}
-
-// ReadDiskSpace returns that of the disk with a directory.
-func ReadDiskSpace(dir string) (DiskSpace, error) {
-	var st unix.Statfs_t
-	if err := unix.Statfs(dir, &st); err != nil {
-		return DiskSpace{}, &fs.PathError{Op: "statfs", Path: dir, Err: err}
-	}
-	block, used := float64(st.Frsize), float64(st.Blocks-st.Bfree)
-	return DiskSpace{Used: used * block, Total: (used + float64(st.Bavail)) * block}, nil
-}
 
 // recentLogAge is the age below which logs are deleted last on a full disk, because people still
 // need them.
@@ -50,13 +29,13 @@ type reliefStep struct {
 // watermark: first everything except logs, then logs, then logs of the last day; the earliest
 // released first. It uses no step that is not needed to get below the high watermark. If all steps
 // together are not enough, other programs have filled the disk, and nothing is deleted.
-func (c *Cleaner) freeDiskSpace(ctx context.Context, space DiskSpace, now, before time.Time) error {
+func (c *Cleaner) freeDiskSpace(ctx context.Context, space diskspace.Space, now, before time.Time) error {
 	ended, err := c.Records.Unused()
 	if err != nil {
 		return err
 	}
 	steps := c.reliefSteps(ended, now, before)
-	excess, freed, needed := space.Used-c.Settings.DiskHigh*space.Total, 0.0, 0
+	excess, freed, needed := float64(space.Used())-c.Settings.DiskHigh*float64(space.Size), 0.0, 0
 	for needed < len(steps) && freed <= excess {
 		freed += float64(steps[needed].bytes)
 		needed++
@@ -64,16 +43,16 @@ func (c *Cleaner) freeDiskSpace(ctx context.Context, space DiskSpace, now, befor
 	if freed <= excess {
 		if !c.warned {
 			c.Log.Warn("disk nearly full, deleting old directories would not free enough",
-				"dir", c.Dir, "used", space.share(), "high", c.Settings.DiskHigh, "deletable_bytes", int64(freed))
+				"dir", c.Dir, "used", space.UsedShare(), "high", c.Settings.DiskHigh, "deletable_bytes", int64(freed))
 		}
 		c.warned = true
 		return nil
 	}
 	c.Log.Warn("disk nearly full, deleting old directories",
-		"dir", c.Dir, "used", space.share(), "high", c.Settings.DiskHigh, "low", c.Settings.DiskLow)
+		"dir", c.Dir, "used", space.UsedShare(), "high", c.Settings.DiskHigh, "low", c.Settings.DiskLow)
 	for _, step := range steps[:needed] {
 		for _, e := range step.entries {
-			if space, err = c.Space(c.Dir); err != nil || space.share() < c.Settings.DiskLow || ctx.Err() != nil {
+			if space, err = c.Space(c.Dir); err != nil || space.UsedShare() < c.Settings.DiskLow || ctx.Err() != nil {
 				return err
 			}
 			if err := ignoreInUse(step.remove(e)); err != nil {

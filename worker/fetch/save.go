@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/firesteel/firesteel/internal/diskspace"
 	"golang.org/x/sys/unix"
 )
 
@@ -75,12 +76,12 @@ func checkSpace(dir string, size, limit int64) error {
 	if size > limit {
 		return fmt.Errorf("%w: %d bytes, the limit is %d", ErrTooLarge, size, limit)
 	}
-	var st unix.Statfs_t
-	if err := unix.Statfs(dir, &st); err != nil {
-		return fmt.Errorf("statfs %s: %w", dir, err)
+	space, err := diskspace.Of(dir)
+	if err != nil {
+		return err
 	}
-	if free := st.Bavail * uint64(st.Bsize); size > 0 && uint64(size) > free {
-		return fmt.Errorf("the file has %d bytes, the disk has %d free: %w", size, free, unix.ENOSPC)
+	if size > space.Free {
+		return fmt.Errorf("the file has %d bytes, the disk has %d free: %w", size, space.Free, unix.ENOSPC)
 	}
 	return nil
 }

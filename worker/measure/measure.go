@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/internal/delay"
+	"github.com/firesteel/firesteel/internal/diskspace"
 	"github.com/firesteel/firesteel/internal/procstat"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"golang.org/x/sys/unix"
 )
 
 // interval is the time between two measurements.
@@ -129,10 +129,9 @@ func sumTrees(all []procstat.Stat, roots []Process) []tree {
 
 // diskUsage returns the space of a directory's disk, or nil if it cannot be read.
 func diskUsage(dir string) *clusterpb.DiskUsage {
-	var st unix.Statfs_t
-	if err := unix.Statfs(dir, &st); err != nil {
+	space, err := diskspace.Of(dir)
+	if err != nil {
 		return nil
 	}
-	return &clusterpb.DiskUsage{FreeBytes: int64(st.Bavail) * st.Frsize,
-		TotalBytes: int64(st.Blocks-st.Bfree+st.Bavail) * st.Frsize}
+	return &clusterpb.DiskUsage{FreeBytes: space.Free, TotalBytes: space.Size}
 }

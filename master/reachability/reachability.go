@@ -1,4 +1,4 @@
-package master
+package reachability
 
 import (
 	"context"
@@ -8,6 +8,7 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/master/health"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 )
@@ -23,16 +24,15 @@ const (
 	reachAtOnce   = 512
 )
 
-// reachability probes workers for a leader that may be cut off from them.
-type reachability struct {
+// Server probes workers for a leader that may be cut off from them.
+type Server struct {
 	clusterpb.UnimplementedReachabilityServer
-	m *Master
+	State func() *fsm.State
+	Probe func(ctx context.Context, w *fsm.Worker) error
 }
 
-var _ clusterpb.ReachabilityServer = reachability{}
-
 // Reach implements clusterpb.ReachabilityServer.
-func (o reachability) Reach(ctx context.Context, r *clusterpb.ReachRequest) (*clusterpb.ReachReply, error) {
+func (s *Server) Reach(ctx context.Context, r *clusterpb.ReachRequest) (*clusterpb.ReachReply, error) {
 	limit := time.Duration(r.GetTimeoutMs()) * time.Millisecond
 	if len(r.GetWorkerIds()) > maxReach || limit > maxReachLimit {
 		return nil, status.Errorf(codes.InvalidArgument, "%d workers within %s: at most %d within %s",
@@ -44,16 +44,16 @@ func (o reachability) Reach(ctx context.Context, r *clusterpb.ReachRequest) (*cl
 		out clusterpb.ReachReply
 	)
 	slots := make(chan struct{}, reachAtOnce)
-	s := o.m.fsm.State()
+	state := s.State()
 	for _, id := range r.GetWorkerIds() {
-		w, ok := s.Worker(id)
+		w, ok := state.Worker(id)
 		if !ok || w.State == fsm.WorkerDead {
 			continue
 		}
 		wg.Go(func() {
 			slots <- struct{}{}
 			defer func() { <-slots }()
-			if health.Within(ctx, limit, func(ctx context.Context) error { return o.m.prober.Probe(ctx, w) }) == nil {
+			if health.Within(ctx, limit, func(ctx context.Context) error { return s.Probe(ctx, w) }) == nil {
 				mu.Lock()
 				defer mu.Unlock()
 				out.Answering = append(out.Answering, id)
@@ -64,31 +64,35 @@ func (o reachability) Reach(ctx context.Context, r *clusterpb.ReachRequest) (*cl
 	return &out, nil
 }
 
-// inspect asks a quorum whether this master still leads, and the other masters which of the workers
+// Inspector is the side of the leader, for one term.
+type Inspector struct {
+	VerifyLeader func(ctx context.Context) error
+	OtherMasters func() []string
+	Conn         func(masterID string) (*grpc.ClientConn, error)
+}
+
+// Inspect asks a quorum whether this master still leads, and the other masters which of the workers
 // answer them.
-func (d *leader) inspect(ctx context.Context, workerIDs []string) health.Inspection {
+func (i Inspector) Inspect(ctx context.Context, workerIDs []string) health.Inspection {
 	ctx, cancel := context.WithTimeout(ctx, inspectTimeout)
 	defer cancel()
 	ids := workerIDs[:min(len(workerIDs), maxReach)]
 	out := health.Inspection{Probed: len(ids), ReachedBy: map[string]map[string]bool{}}
 	var mu sync.Mutex
 	var wg sync.WaitGroup
-	wg.Go(func() { out.LeadershipError = d.m.node.VerifyLeader(ctx, d.term) })
-	for _, s := range d.m.node.Servers() {
-		if s.ID == d.m.cfg.ID {
-			continue
-		}
+	wg.Go(func() { out.LeadershipError = i.VerifyLeader(ctx) })
+	for _, master := range i.OtherMasters() {
 		wg.Go(func() {
-			answering, err := d.m.askReachable(ctx, s.ID, ids)
+			answering, err := i.askReachable(ctx, master, ids)
 			mu.Lock()
 			defer mu.Unlock()
 			if err != nil {
-				out.SilentMasters = append(out.SilentMasters, s.ID)
+				out.SilentMasters = append(out.SilentMasters, master)
 				return
 			}
-			out.ReachedBy[s.ID] = map[string]bool{}
+			out.ReachedBy[master] = map[string]bool{}
 			for _, id := range answering {
-				out.ReachedBy[s.ID][id] = true
+				out.ReachedBy[master][id] = true
 			}
 		})
 	}
@@ -97,8 +101,8 @@ func (d *leader) inspect(ctx context.Context, workerIDs []string) health.Inspect
 }
 
 // askReachable asks another master which of the workers answer it.
-func (m *Master) askReachable(ctx context.Context, master string, workerIDs []string) ([]string, error) {
-	c, err := m.pool.Conn(master)
+func (i Inspector) askReachable(ctx context.Context, master string, workerIDs []string) ([]string, error) {
+	c, err := i.Conn(master)
 	if err != nil {
 		return nil, err
 	}
