@@ -1,14 +1,8 @@
 package fsm
 
-import (
-	"crypto/hmac"
-	"crypto/sha256"
-	"fmt"
-)
-
 // SetTicketKey sets the secret by which masters sign the tickets of their proxy (package
 // web/proxy), so that each accepts the tickets of all. It is set once. Secrets of programs follow
-// from it, see ExecutorSecret.
+// from it, see access.Secrets.
 type SetTicketKey struct {
 	Key []byte `cbor:"1,keyasint"`
 }
@@ -36,20 +30,3 @@ func (c *SetTicketKey) apply(t *txn) (any, *Refusal) {
 
 // TicketKey returns the secret set by SetTicketKey; nil until it is set. It must not be shown.
 func (s *State) TicketKey() []byte { return s.counters.TicketKey }
-
-// ExecutorSecret returns the secret of a native application, which its executors show to its driver.
-// Every leader computes the same. It is in no log, and nil until there is a ticket key.
-func (s *State) ExecutorSecret(a *App) []byte { return s.secret("executor", a.ID, a.Seq) }
-
-// DriverSecret returns the secret of the present run of a native driver, which it shows to the
-// masters.
-func (s *State) DriverSecret(d *Driver) []byte { return s.secret("driver", d.RunID, d.Seq) }
-
-func (s *State) secret(purpose, id string, seq uint64) []byte {
-	if s.counters.TicketKey == nil {
-		return nil
-	}
-	mac := hmac.New(sha256.New, s.counters.TicketKey)
-	fmt.Fprintf(mac, "%s %d %s", purpose, seq, id)
-	return mac.Sum(nil)
-}

@@ -10,6 +10,7 @@ import (
 	"github.com/firesteel/firesteel/security/access"
 	"github.com/firesteel/firesteel/security/join"
 	"github.com/firesteel/firesteel/web/login"
+	"github.com/firesteel/firesteel/web/submission"
 )
 
 // openGuard makes what decides who may use this master's ports.
@@ -18,10 +19,12 @@ func (m *Master) openGuard() {
 	if m.cfg.Credentials != nil {
 		m.people = access.NewPeople(access.People{State: m.fsm.State, Barrier: m.readBarrier,
 			SessionKey: m.sessionKey, ACLs: m.acls()})
-		deps.Identify = m.people.Identify
+		deps.Identify, deps.Barrier = m.people.Identify, m.readBarrier
 	}
 	m.guard = access.New(deps)
 }
+
+func (m *Master) secrets() access.Secrets { return access.Secrets{Credentials: m.cfg.Credentials} }
 
 func (m *Master) acls() access.ACLs {
 	a := m.cfg.Spark.ACLs
@@ -71,19 +74,15 @@ func (m *Master) accessServer() admin.Access {
 	}}
 }
 
-// protect puts the guard in front of a port for HTTP.
-func (m *Master) protect(port string, routes *access.Routes, h http.Handler) http.Handler {
-	return m.guard.HTTP(access.Port{Name: port, Routes: routes}, h)
-}
-
-// protectPages is protect for the port of people, who are sent to the login.
+// protectPages puts the guard in front of the port of people, who are sent to the login.
 func (m *Master) protectPages(h http.Handler) http.Handler {
 	return m.guard.HTTP(access.Port{Name: "web", Routes: access.MasterPages(), Refuse: login.Refuse}, h)
 }
 
-// submissions is protect for a port that takes submissions.
+// submissions puts the guard in front of a port that takes submissions.
 func (m *Master) submissions(port string, h http.Handler) http.Handler {
-	return m.protect(port, access.Submissions(len(m.cfg.Spark.REST.Filters) > 0), h)
+	return m.guard.HTTP(access.Port{Name: port, Routes: access.Submissions(len(m.cfg.Spark.REST.Filters) > 0),
+		Unavailable: submission.TryAnother}, h)
 }
 
 // openCertificates begins to keep this master's certificate and the cluster's keys up to date.
@@ -92,7 +91,7 @@ func (m *Master) openCertificates() {
 	m.certificates = certificates.New(certificates.Deps{
 		Log: m.log, MasterID: m.cfg.ID, Credentials: credentials, SparkKeyring: m.cfg.Spark.Auth.Keyring != nil,
 		Quorum: m.quorum, State: m.fsm.State, Leading: m.Leading, LeaderID: m.node.LeaderID, Masters: m.node.Servers,
-		Conn: m.pool.Conn, Refused: func() { m.metrics.Refused("grpc") },
+		DataDir: m.cfg.DataDir, Conn: m.pool.Conn, Refused: func() { m.metrics.Refused("grpc") },
 	})
 	if credentials == nil {
 		return

@@ -242,3 +242,30 @@ func TestPagesNeedAToken(t *testing.T) {
 	}
 	http.DefaultClient.CloseIdleConnections()
 }
+
+func TestIdempotencyKeysOfUsersAreSeparate(t *testing.T) {
+	t.Parallel()
+	g := openGuarded(t)
+	submit := func(user string) string {
+		reply, err := clusterpb.NewAdminClient(g.conn(g.token(user, fsm.RoleSubmitter))).SubmitDriver(t.Context(),
+			&clusterpb.SubmitDriverRequest{AppResource: "file:/x/app.jar", MainClass: "Main", IdempotencyKey: "nightly",
+				Properties: map[string]string{"spark.app.name": "job"}})
+		g.must(nil, err)
+		return reply.GetDriverId()
+	}
+	if ben, ana, again := submit("ben"), submit("ana"), submit("ana"); ben == ana || ana != again {
+		t.Errorf("ben has %s, ana %s and then %s", ben, ana, again)
+	}
+}
+
+func TestClientCannotChooseItsWayInTheAuditTrail(t *testing.T) {
+	t.Parallel()
+	g := openGuarded(t)
+	ctx := history.WithOrigin(t.Context(), &history.Origin{Via: history.ViaWeb})
+	g.must(clusterpb.NewAccessClient(g.conn(g.token("root", fsm.RoleAdministrator))).CreateToken(ctx,
+		&clusterpb.CreateTokenRequest{Role: "viewer", User: "eve"}))
+	trail := g.fsm.State().History().Audit(history.AuditFilter{})
+	if len(trail) != 1 || trail[0].Origin.Via != history.ViaGRPC {
+		t.Errorf("the audit trail is %+v", trail)
+	}
+}

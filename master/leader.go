@@ -55,7 +55,7 @@ func (m *Master) lead(ctx context.Context, term uint64) error {
 	case <-ctx.Done():
 		return nil
 	}
-	if err := errors.Join(m.quorum.NameCluster(ctx), m.dropStaged(ctx), m.certificates.AddFirstTokens(ctx),
+	if err := errors.Join(m.quorum.NameCluster(ctx), m.dropStaged(ctx), m.certificates.BeginTerm(ctx),
 		m.setTicketKey(ctx)); err != nil {
 		return err
 	}
@@ -108,8 +108,8 @@ func (m *Master) newLeader(ctx context.Context, term uint64) *leader {
 	d.workers = workers.New(ctx, workers.Deps{
 		Log: d.log, Term: term, Settings: m.cfg.Spark, Health: m.health, State: state, Propose: m.quorum.ProposeLocal,
 		ConfirmLead: func(ctx context.Context) error { return m.node.VerifyLeader(ctx, term) },
-		RaiseTerm:   m.node.RaiseTerm,
-		Tasks:       d.tasks, Dispatcher: d.dispatcher, Monitor: d.health,
+		RaiseTerm:   m.node.RaiseTerm, Secrets: m.secrets(),
+		Tasks: d.tasks, Dispatcher: d.dispatcher, Monitor: d.health,
 		Reschedule: func() { d.scheduling.trigger() },
 		Peers:      m.peers, Prober: m.prober, Usage: d.usage,
 		Master: workers.Master{ID: m.cfg.ID, URL: m.URL(), WebUIURL: m.browserURL(), Ref: m.ref()},
@@ -124,7 +124,7 @@ func (m *Master) newLeader(ctx context.Context, term uint64) *leader {
 	})
 	d.native = native.New(ctx, native.Deps{
 		Log: d.log, Settings: m.cfg.Spark, Health: m.health, State: state, Propose: m.quorum.ProposeLocal,
-		AppIDs: m.appIDs, Masters: m.quorum.MasterAddresses,
+		AppIDs: m.appIDs, Masters: m.quorum.MasterAddresses, Secrets: m.secrets(),
 		NotLeader: func() error { return m.quorum.NotLeader().GRPCStatus().Err() },
 	})
 	d.waiting = apps.NewWaitReporter(d.log, state, d.health.HasSession, d.apps.Waits)

@@ -14,7 +14,7 @@ import (
 // applications returns what serves the drivers of native applications.
 func (m *Master) applications() *native.Server {
 	return &native.Server{
-		MasterID: m.cfg.ID, State: m.fsm.State,
+		MasterID: m.cfg.ID, State: m.fsm.State, Secrets: m.secrets(),
 		Leader: func() *native.Leader {
 			if d := m.leader.Load(); d != nil {
 				return d.native
@@ -46,7 +46,7 @@ func (m *Master) jobs() *jobs.Server {
 			return reason
 		},
 		Masters: m.quorum.MasterAddresses, OtherMasters: m.quorum.OtherMasters, Conn: m.pool.Conn,
-		MasterID: m.cfg.ID, Servers: m.node.Servers,
+		MasterID: m.cfg.ID, Servers: m.node.Servers, Secrets: m.secrets(),
 	})
 	m.tasks.Go(func() { s.Run(m.ctx) })
 	return s

@@ -91,11 +91,17 @@ func TestNativeApplication(t *testing.T) {
 	exit := int32(3)
 	w.report(&clusterpb.ExecutorReport{AppId: s.ID(), ExecutorId: 1, ExitStatus: &exit,
 		State: clusterpb.ExecutorState_EXECUTOR_STATE_EXITED, Message: "code 3"})
-	if e := nextEvent[cluster.ExecutorEnded](t, s); e.ID != 1 || *e.ExitCode != 3 || e.WorkerFault {
-		t.Errorf("%+v", e)
-	}
-	if e := nextEvent[cluster.ExecutorAdded](t, s); e.ID != 2 {
-		t.Errorf("in place of the executor that has ended: %+v", e)
+	for ended, replaced := false, false; !ended || !replaced; { // the order depends on when the driver reconnects
+		switch e := nextEvent[cluster.Event](t, s).(type) {
+		case cluster.ExecutorEnded:
+			if ended = true; e.ID != 1 || *e.ExitCode != 3 || e.WorkerFault {
+				t.Errorf("%+v", e)
+			}
+		case cluster.ExecutorAdded:
+			if replaced = true; e.ID != 2 {
+				t.Errorf("in place of the executor that has ended: %+v", e)
+			}
+		}
 	}
 	s.Kill(0)
 	if e := nextEvent[cluster.ExecutorEnded](t, s); e.ID != 0 ||

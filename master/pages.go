@@ -17,7 +17,7 @@ import (
 // webHandler serves the web UI port: the master's own pages, and through it those of applications
 // and workers.
 func (m *Master) webHandler() http.Handler {
-	m.proxy = proxy.New(proxy.Deps{Log: m.log, State: m.fsm.State, TicketKey: m.ticketKey,
+	m.proxy = proxy.New(proxy.Deps{Log: m.log, State: m.fsm.State, TicketKey: m.ticketKey, Secrets: m.secrets(),
 		WorkerSession: m.workerSession(), WorkerTLS: m.cfg.Spark.UI.TLS.Client})
 	forms := m.admin.Forms()
 	other := web.Handler(view{m}, forms)

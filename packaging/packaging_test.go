@@ -102,6 +102,11 @@ func TestPackage(t *testing.T) {
 		t.Error("the reference, which the other pages link to, is not in the package")
 	}
 
+	for _, name := range []string{"master.conf", "worker.conf"} {
+		if info, err := os.Stat(filepath.Join(r.dir, "etc/firesteel", name)); err != nil || info.Mode() != 0o600 {
+			t.Errorf("%s holds a token, and is not private: %v, %v", name, info, err)
+		}
+	}
 	const conf = "etc/firesteel/master.conf"
 	own := strings.ReplaceAll(r.read(conf), "=m1\n", "=mine\n")
 	r.write(conf, own)

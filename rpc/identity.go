@@ -7,8 +7,10 @@ import (
 	"github.com/firesteel/firesteel/security/access"
 	"github.com/firesteel/firesteel/security/authority"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/peer"
+	"google.golang.org/grpc/status"
 )
 
 // PeerIdentity returns the machine that has made a call, which its certificate names. The error is
@@ -28,18 +30,33 @@ func PeerIdentity(ctx context.Context) (authority.Identity, error) {
 type admitter struct{ guard *access.Guard }
 
 func (a admitter) call(ctx context.Context, r any, info *grpc.UnaryServerInfo, next grpc.UnaryHandler) (any, error) {
-	ctx, err := a.admit(ctx, info.FullMethod)
+	ctx, err := a.begin(ctx, info.FullMethod)
 	if err != nil {
 		return nil, err
 	}
 	reply, err := next(ctx, r)
 	a.guard.Returned(ctx, info.FullMethod, callerAddress(ctx), err)
+	if err == nil && access.CallerOf(ctx).Authenticated() && access.OnlyReads(info.FullMethod) {
+		_, err = a.admit(ctx, info.FullMethod) // the method may have read a state in which the token is revoked
+	}
 	return reply, err
+}
+
+// begin admits a call. One by which a person changes something is checked against the newest state.
+func (a admitter) begin(ctx context.Context, method string) (context.Context, error) {
+	admitted, err := a.admit(ctx, method)
+	if err != nil || !access.CallerOf(admitted).Authenticated() || access.OnlyReads(method) {
+		return admitted, err
+	}
+	if err := a.guard.CatchUp(ctx); err != nil {
+		return nil, status.Error(codes.Unavailable, err.Error())
+	}
+	return a.admit(ctx, method)
 }
 
 func (a admitter) stream(server any, stream grpc.ServerStream, info *grpc.StreamServerInfo,
 	next grpc.StreamHandler) error {
-	ctx, err := a.admit(stream.Context(), info.FullMethod)
+	ctx, err := a.begin(stream.Context(), info.FullMethod)
 	if err != nil {
 		return err
 	}

@@ -23,7 +23,7 @@ const canaryPoll = 100 * time.Millisecond
 
 // canarySettings make the job as small as Spark allows.
 var canarySettings = map[string]string{
-	"spark.app.name": "clusterctl doctor", "spark.submit.deployMode": "cluster",
+	"spark.app.name": canary.Name, "spark.submit.deployMode": "cluster",
 	"spark.driver.memory": "512m", "spark.driver.cores": "1",
 	"spark.executor.memory": "512m", "spark.executor.cores": "1", "spark.cores.max": "1",
 	"spark.ui.enabled": "false", "spark.eventLog.enabled": "false", "spark.dynamicAllocation.enabled": "false",

@@ -39,6 +39,6 @@ func (s *security) credentials(ts *testscript.TestScript, id, dataDir string) *a
 	ts.Check(err)
 	dir := filepath.Join(dataDir, "security")
 	ts.Check(c.Store(dir))
-	ts.Check(token.WriteFirst(dir, s.first))
+	ts.Check(token.WriteFirst(dataDir, s.first))
 	return c
 }

@@ -104,13 +104,13 @@ func (n *newCluster) make() error {
 	if err := credentials.Store(dir); err != nil {
 		return err
 	}
-	if err := n.makeTokens(dir, issuer.Fingerprint()); err != nil {
+	if err := n.makeTokens(issuer.Fingerprint()); err != nil {
 		return err
 	}
 	return os.WriteFile(filepath.Join(dir, "spark-defaults.conf"), []byte(n.sparkDefaults(bundle.SparkSecret)), 0o600)
 }
 
-func (n *newCluster) makeTokens(dir, fingerprint string) error {
+func (n *newCluster) makeTokens(fingerprint string) error {
 	now := time.Now()
 	specs := []token.Spec{
 		{Role: fsm.RoleAdministrator, User: n.user, Note: "made by clusterd init", Fingerprint: fingerprint,
@@ -132,7 +132,8 @@ func (n *newCluster) makeTokens(dir, fingerprint string) error {
 		*texts[i] = text
 		records = append(records, record)
 	}
-	return token.WriteFirst(dir, records...)
+	// Not with the credentials: a backup of those would bring back tokens that were revoked or used up.
+	return token.WriteFirst(n.dataDir, records...)
 }
 
 // masterURL returns the URL by which Spark's programs and workers find the masters.

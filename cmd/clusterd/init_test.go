@@ -2,7 +2,9 @@ package main
 
 import (
 	"context"
+	"fmt"
 	"net"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
@@ -16,6 +18,7 @@ import (
 	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/security/authority"
+	"github.com/firesteel/firesteel/security/token"
 )
 
 // newPorts returns free ports of 127.0.0.1.
@@ -41,6 +44,9 @@ func TestInit(t *testing.T) {
 		filepath.Join(dir, "m1"), "127.0.0.1", "127.0.0.1", "127.0.0.1").Output()
 	if err != nil {
 		t.Fatal(err)
+	}
+	if first, err := token.ReadFirst(filepath.Join(dir, "m1", "security")); err != nil || first != nil {
+		t.Errorf("a backup of the credentials would bring the first tokens back: %v, %v", first, err)
 	}
 	ports := newPorts(t, 2)
 	tokenFor := func(role string) string {
@@ -81,6 +87,10 @@ func TestInit(t *testing.T) {
 		func(s *clusterpb.ClusterStatusReply) bool {
 			return s.GetFailureTolerance() == 1 && len(s.GetMasters()) == 3 && int(s.GetWorkers().GetAlive()) == workers
 		})
+	args, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", masters["m2"].cmd.Process.Pid))
+	if err != nil || strings.Contains(string(args), "fs-master-") {
+		t.Errorf("the token can be read in the list of processes: %q, %v", args, err)
+	}
 	// The lost token may be another user's than the default one.
 	reset, err := exec.CommandContext(ctx, "clusterd", "token", "reset", "--data-dir", filepath.Join(dir, "m1"),
 		"--address", "127.0.0.1:"+ports[0]).CombinedOutput()

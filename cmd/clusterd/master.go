@@ -163,7 +163,7 @@ func masterConfig(c *cli.Context) (master.Config, error) {
 		GossipKeyShared: credentials != nil && c.String("gossip-key-file") == "",
 	}
 	if credentials != nil {
-		first, err := token.ReadFirst(credentials.Dir())
+		first, err := token.ReadFirst(cfg.DataDir)
 		if err != nil {
 			return master.Config{}, err
 		}

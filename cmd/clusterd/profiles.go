@@ -29,6 +29,7 @@ func serveProfiles() error {
 		return nil
 	}
 	path := filepath.Join(dir, strconv.Itoa(os.Getpid())+".sock")
+	_ = os.Remove(path) // left by restartWithoutToken, if it exists
 	ln, err := net.Listen("unix", path)
 	if err != nil {
 		return fmt.Errorf("%s: open %s: %w", profilesDir, path, err)

@@ -16,6 +16,8 @@ import (
 const (
 	// Path is where masters serve the jar.
 	Path = "/v1/canary.jar"
+	// Name is that of the application.
+	Name = "clusterctl doctor"
 	// MainClass is the class to start.
 	MainClass = "Canary"
 	// SourceSum names the file in the jar that has the SHA-256 of Canary.java.
@@ -25,10 +27,13 @@ const (
 //go:embed canary.jar
 var jar []byte
 
+// Jar returns the jar.
+func Jar() *bytes.Reader { return bytes.NewReader(jar) }
+
 // Handler serves the jar.
 func Handler() http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/java-archive")
-		http.ServeContent(w, r, "canary.jar", time.Time{}, bytes.NewReader(jar))
+		http.ServeContent(w, r, "canary.jar", time.Time{}, Jar())
 	})
 }

@@ -37,6 +37,7 @@ type Quorum interface {
 type Deps struct {
 	Log         *slog.Logger
 	MasterID    string
+	DataDir     string                 // has the tokens of clusterd init until the cluster is formed
 	Credentials *authority.Credentials // nil on a cluster without authentication
 	// SparkKeyring is set if the secret of Spark's programs is one of the cluster's keys.
 	SparkKeyring bool
@@ -61,7 +62,7 @@ func New(deps Deps) *Manager {
 	m := &Manager{deps: deps}
 	m.server = &join.Server{
 		Log: deps.Log, Credentials: deps.Credentials, State: deps.State, Leading: deps.Leading, Refused: deps.Refused,
-		Status:    deps.Quorum.Status,
+		Barrier: deps.Quorum.ReadBarrier, Status: deps.Quorum.Status,
 		Propose:   func(ctx context.Context, c fsm.Command) error { return deps.Quorum.Propose(ctx, c, nil) },
 		NotLeader: func() error { return deps.Quorum.NotLeader().GRPCStatus().Err() },
 
@@ -79,7 +80,7 @@ func (m *Manager) Server() *join.Server { return m.server }
 
 // useToken implements join.Server.UseToken.
 func (m *Manager) useToken(ctx context.Context, request string, c *fsm.UseToken) (used fsm.TokenUsed, err error) {
-	if err := m.checkJoin(ctx, c); err != nil {
+	if err := m.checkJoin(c); err != nil {
 		return used, err
 	}
 	_, err = m.deps.Quorum.ProposeOnce(ctx, request, c, &used)
@@ -91,7 +92,7 @@ func (m *Manager) ready() error {
 	if m.deps.Credentials == nil {
 		return nil
 	}
-	first, err := token.ReadFirst(m.deps.Credentials.Dir())
+	first, err := token.ReadFirst(m.deps.DataDir)
 	if err == nil && len(first) > 0 {
 		err = errClusterForming
 	}
@@ -181,14 +182,8 @@ func (m *Manager) checkSparkSecret() error {
 
 // checkJoin refuses a token that is false or was revoked before anything of it is written through Raft:
 // a stranger could fill the log. A token that was used up passes, since its last use may be repeated.
-func (m *Manager) checkJoin(ctx context.Context, c *fsm.UseToken) error {
+func (m *Manager) checkJoin(c *fsm.UseToken) error {
 	record, known := m.deps.State().Token(c.ID)
-	if !known { // it may be newer than what this master has
-		if err := m.deps.Quorum.ReadBarrier(ctx); err != nil {
-			return err
-		}
-		record, known = m.deps.State().Token(c.ID)
-	}
 	if !known || subtle.ConstantTimeCompare(record.Hash, c.Hash) == 0 {
 		return &fsm.Refusal{Code: fsm.CodeNotAllowed, Message: token.ErrUnknown.Error()}
 	}
@@ -229,13 +224,19 @@ func (m *Manager) followKeys(ctx context.Context) {
 	}
 }
 
-// AddFirstTokens puts the tokens that clusterd init has made on this machine into the state of the new
-// cluster.
-func (m *Manager) AddFirstTokens(ctx context.Context) error {
-	if m.deps.Credentials == nil || m.deps.Credentials.Dir() == "" {
+// BeginTerm is called by a new leader before it accepts workers.
+func (m *Manager) BeginTerm(ctx context.Context) error {
+	if m.deps.Credentials == nil {
 		return nil
 	}
-	dir := m.deps.Credentials.Dir()
+	m.server.ApplyRevocations()
+	return m.addFirstTokens(ctx)
+}
+
+// addFirstTokens puts the tokens that clusterd init has made on this machine into the state of the new
+// cluster.
+func (m *Manager) addFirstTokens(ctx context.Context) error {
+	dir := m.deps.DataDir
 	records, err := token.ReadFirst(dir)
 	if err != nil || len(records) == 0 {
 		return err

@@ -24,6 +24,7 @@ import (
 // Deps is what a Server needs of its master.
 type Deps struct {
 	MasterID string
+	Secrets  access.Secrets
 	Log      *slog.Logger
 	Dir      string // for the files; its parent exists
 	MinFree  int64  // bytes of the disk that are left to Raft at least
@@ -252,7 +253,7 @@ func (s *Server) findOwn(ctx context.Context, id string) (record, error) {
 }
 
 func (s *Server) driverOf(run *clusterpb.RunCredential) (*fsm.Driver, error) {
-	return access.DriverOfRun(s.deps.State(), run.GetRunId(), run.GetSecret())
+	return s.deps.Secrets.DriverOfRun(s.deps.State(), run.GetRunId(), run.GetSecret())
 }
 
 // find returns the newest job with an id.

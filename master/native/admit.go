@@ -18,7 +18,7 @@ func (s *Server) admit(ctx context.Context, r *clusterpb.RegisterApplication) (c
 	}
 	origin.Master = cmp.Or(origin.Master, s.MasterID) // so that the leader believes it
 	if run := r.GetRun(); run != nil {
-		d, err := access.DriverOfRun(s.State(), run.GetRunId(), run.GetSecret())
+		d, err := s.Secrets.DriverOfRun(s.State(), run.GetRunId(), run.GetSecret())
 		if err != nil {
 			return nil, err
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/firesteel/firesteel/master/health"
 	"github.com/firesteel/firesteel/master/ids"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"github.com/firesteel/firesteel/security/access"
 )
 
 const (
@@ -28,6 +29,7 @@ type Deps struct {
 	Log      *slog.Logger
 	Settings config.Master
 	Health   health.Settings
+	Secrets  access.Secrets
 	State    func() *fsm.State
 	Propose  func(ctx context.Context, c fsm.Command, result any) error // as the leader; fails when the term has ended
 	AppIDs   *ids.Pattern

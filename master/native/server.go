@@ -8,6 +8,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"github.com/firesteel/firesteel/security/access"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -22,6 +23,7 @@ type (
 type Server struct {
 	clusterpb.UnimplementedApplicationsServer
 	MasterID string
+	Secrets  access.Secrets
 	State    func() *fsm.State
 	Leader   func() *Leader // nil while this master does not lead
 	// OtherLeader returns a client of the master that leads, or an error if none does.
@@ -62,7 +64,8 @@ func (s *Server) Tunnel(stream tunnelStream) error {
 	}
 	state := s.State()
 	a, ok := state.App(first.GetAppId())
-	if !ok || !a.Native() || len(first.GetSecret()) == 0 || !hmac.Equal(first.GetSecret(), state.ExecutorSecret(a)) {
+	if !ok || !a.Native() || len(first.GetSecret()) == 0 ||
+		!hmac.Equal(first.GetSecret(), s.Secrets.OfExecutors(state, a)) {
 		return status.Error(codes.Unauthenticated, "this is not the secret of an application that runs")
 	}
 	if l := s.Leader(); l != nil {

@@ -18,6 +18,14 @@ type requestKey struct {
 	keep time.Duration
 }
 
+// of returns the key as that of one user, so that no user can suppress the submission of another.
+func (k requestKey) of(user string) requestKey {
+	if k.text != "" && user != "" {
+		k.text = "of:" + digest([]byte(k.text+" "+user))
+	}
+	return k
+}
+
 const (
 	// userKeyFor is how long a key chosen by the client is remembered.
 	userKeyFor = 24 * time.Hour

@@ -19,12 +19,17 @@ import (
 var secretSettings = []string{"spark.authenticate.secret", "spark.firesteel.authenticate.previousSecret",
 	"spark.executorEnv." + auth.SecretVariable, access.TokenProperty}
 
+// agentWithToken begins the JVM option by which spark-submit sends a token.
+const agentWithToken = "-Dhttp.agent=fs-"
+
 // hideSecret takes the secret of Spark's RPC, and the passwords of its TLS, out of a command, which is
 // stored and shown. The worker that starts the driver gives it its own.
 func hideSecret(c *messages.Command) {
 	delete(c.Environment, auth.SecretVariable)
 	delete(c.Environment, token.Variable) // spark-submit sends its whole environment
-	maps.DeleteFunc(c.Environment, func(name, _ string) bool { return strings.HasPrefix(name, "_SPARK_SSL_RPC_") })
+	maps.DeleteFunc(c.Environment, func(name, value string) bool {
+		return strings.HasPrefix(name, "_SPARK_SSL_RPC_") || strings.Contains(value, agentWithToken)
+	})
 	c.JavaOpts = slices.DeleteFunc(hideInOptions(c.JavaOpts), auth.IsTLSPassword)
 	if !slices.Contains(c.Arguments, sparkSubmit) {
 		return

@@ -27,6 +27,7 @@ func TestStoredDriverHasNoSecret(t *testing.T) {
 				"_SPARK_SSL_RPC_KEY_PASSWORD": secret,
 				"FIRESTEEL_TOKEN":             secret,
 				"B":                           "{{_SPARK_AUTH_SECRET}}",
+				"SPARK_SUBMIT_OPTS":           "-Xmx1g -Dhttp.agent=fs-user-" + secret,
 			},
 			Properties: map[string]string{
 				"spark.authenticate": "true", "spark.authenticate.secret": secret, "spark.x": "{{_SPARK_AUTH_SECRET}}",

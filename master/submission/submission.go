@@ -127,6 +127,7 @@ type submittedDriver struct {
 // submit commits a driver. All kinds of submissions end here.
 func (s *Server) submit(ctx context.Context, q submittedDriver) (done fsm.DriverSubmittedResult, err error) {
 	defer func() { s.deps.Submitted(done.Duplicate, err) }()
+	q.key = q.key.of(access.CheckedUser(ctx))
 	cmd, err := s.driverCommand(q)
 	if err != nil {
 		return done, err

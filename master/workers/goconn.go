@@ -12,6 +12,7 @@ import (
 	"github.com/firesteel/firesteel/internal/tasks"
 	"github.com/firesteel/firesteel/master/dispatch"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"github.com/firesteel/firesteel/security/access"
 	"github.com/firesteel/firesteel/security/authority"
 	"github.com/firesteel/firesteel/spark/releases"
 )
@@ -27,6 +28,7 @@ type goWorkerConn struct {
 
 	nameAfterDriver bool // see nameAfterDriver
 	state           func() *fsm.State
+	secrets         access.Secrets
 }
 
 var _ dispatch.Conn = (*goWorkerConn)(nil)
@@ -70,7 +72,7 @@ func (c *goWorkerConn) LaunchExecutor(a *fsm.App, e *fsm.Executor) {
 		Owner: a.Owner,
 	}
 	if a.Native() {
-		l.Secret = c.state().ExecutorSecret(a)
+		l.Secret = c.secrets.OfExecutors(c.state(), a)
 	}
 	c.send(&clusterpb.MasterMessage{Message: &clusterpb.MasterMessage_LaunchExecutor{LaunchExecutor: l}})
 }
@@ -97,7 +99,7 @@ func (c *goWorkerConn) LaunchDriver(d *fsm.Driver) {
 		Program:   d.Program, AppName: d.AppName, User: d.User, Owner: d.Owner,
 	}
 	if native {
-		l.Secret, l.MemoryMb = c.state().DriverSecret(d), int32(d.MemoryMB)
+		l.Secret, l.MemoryMb = c.secrets.OfDriver(c.state(), d), int32(d.MemoryMB)
 	}
 	c.send(&clusterpb.MasterMessage{Message: &clusterpb.MasterMessage_LaunchDriver{LaunchDriver: l}})
 }

@@ -72,7 +72,7 @@ func (m *Manager) serve(stream sessionStream, hello *clusterpb.Hello) error {
 	m.refused.remove(hello.GetId())
 	log := m.deps.Log.With("worker", hello.GetId())
 	conn := newGoWorkerConn(m.ctx, m.deps.Term, log, stream)
-	conn.machine, conn.state = machine, m.deps.State
+	conn.machine, conn.state, conn.secrets = machine, m.deps.State, m.deps.Secrets
 	conn.nameAfterDriver = m.deps.Settings.UseDriverIDAsAppName
 	interval := health.HeartbeatInterval(m.deps.State().WorkerCount())
 	masters, mastersChanged := m.masters.get()

@@ -13,6 +13,7 @@ import (
 	"github.com/firesteel/firesteel/master/peers"
 	"github.com/firesteel/firesteel/master/telemetry"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"github.com/firesteel/firesteel/security/access"
 	"github.com/firesteel/firesteel/spark/messages"
 )
 
@@ -33,6 +34,7 @@ type Deps struct {
 	Term     uint64
 	Settings config.Master
 	Health   health.Settings
+	Secrets  access.Secrets
 
 	State func() *fsm.State
 	// as the leader; fails when the term has ended

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/fsm/history"
 )
 
 // Caller is who makes a request.
@@ -75,6 +76,9 @@ func (c *Caller) mayEndAll() bool {
 	return c.Everybody || c.endsAll || c.Operates() || c.Role == fsm.RoleMaster
 }
 
+// Authenticated reports whether the caller is a person who has shown a token or a session.
+func (c *Caller) Authenticated() bool { return c.Role.Person() && !c.Everybody }
+
 // Operates reports whether the caller is an operator or an administrator.
 func (c *Caller) Operates() bool { return c.Role.Person() && c.Role >= fsm.RoleOperator }
 
@@ -101,4 +105,13 @@ func OwnersOfApp(s *fsm.State, a *fsm.App) []string {
 		owners = append(owners, OwnersOfDriver(d)...)
 	}
 	return owners
+}
+
+// CheckedUser returns the user who has made a request, as their credential has proved to this master or
+// to the one that has passed it on. It is empty on a cluster without authentication.
+func CheckedUser(ctx context.Context) string {
+	if o := history.OriginOf(ctx); o != nil && o.Checked {
+		return o.User
+	}
+	return ""
 }

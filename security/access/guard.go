@@ -3,6 +3,7 @@ package access
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"time"
 
@@ -18,8 +19,11 @@ type Deps struct {
 	// Identify returns whom a token or a session belongs to; nil on a cluster without authentication,
 	// where everybody may do everything. People has it for masters.
 	Identify func(ctx context.Context, credential string) (*Caller, error)
-	Log      *slog.Logger
-	Refused  func(port string) // counts a request that was refused; may be nil
+	// Barrier returns when Identify knows of all revocations that were committed before. It is nil on
+	// workers, where people change nothing.
+	Barrier func(ctx context.Context) error
+	Log     *slog.Logger
+	Refused func(port string) // counts a request that was refused; may be nil
 }
 
 // Guard refuses requests of those who may not make them.
@@ -42,6 +46,9 @@ func (g *Guard) Call(
 	ctx context.Context, method, from, credential string, machine authority.Identity, err error,
 ) (context.Context, error) {
 	caller, err := g.callerOfCall(ctx, credential, machine, err)
+	if errors.Is(err, errUnchecked) {
+		return nil, status.Error(codes.Unavailable, err.Error()) // another master may know the token
+	}
 	if err != nil {
 		g.refused("grpc", method, from, &Caller{}, err)
 		return nil, status.Error(codes.Unauthenticated, err.Error())
@@ -52,6 +59,27 @@ func (g *Guard) Call(
 	}
 	g.refused("grpc", method, from, caller, need.refusal(caller))
 	return nil, need.status(caller)
+}
+
+// errUnchecked means that this master may have missed the creation or revocation of a token.
+var errUnchecked = errors.New("this master cannot check the token without a leader")
+
+// catchUpTimeout is longer than a failover, and shorter than the 10 s after which spark-submit gives up.
+const catchUpTimeout = 8 * time.Second
+
+// CatchUp returns when this master knows of all revocations. A person's credential is checked again
+// after it before anything is changed: a master that was restarted or cut off has an older state, and
+// the leader trusts what it forwards.
+func (g *Guard) CatchUp(ctx context.Context) error {
+	if g.Open() || g.deps.Barrier == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, catchUpTimeout)
+	defer cancel()
+	if err := g.deps.Barrier(ctx); err != nil {
+		return fmt.Errorf("%w: %w", errUnchecked, err)
+	}
+	return nil
 }
 
 // Returned takes the outcome of a call with a context from Call. Methods whose credential is in the
@@ -85,6 +113,8 @@ func (g *Guard) callerOfCall(
 		return nil, err
 	case credential == "" || g.Open():
 		return &Caller{}, nil
+	case isSession(credential):
+		return nil, errSessionElsewhere
 	}
 	return g.deps.Identify(ctx, credential)
 }
@@ -156,7 +186,10 @@ func (p *People) Identify(ctx context.Context, credential string) (*Caller, erro
 // IdentifyForWorker is Identify for a credential that was shown to a worker.
 func (p *People) IdentifyForWorker(ctx context.Context, credential string) (*Caller, error) {
 	c, err := p.identify(credential)
-	if errors.Is(err, token.ErrUnknown) && p.catchUp(ctx) {
+	if errors.Is(err, token.ErrUnknown) {
+		if !p.catchUp(ctx) {
+			return nil, errUnchecked
+		}
 		c, err = p.identify(credential)
 	}
 	if err != nil {
@@ -169,14 +202,14 @@ func (p *People) IdentifyForWorker(ctx context.Context, credential string) (*Cal
 }
 
 func (p *People) catchUp(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, barrierTimeout)
+	defer cancel()
 	select {
 	case p.barriers <- struct{}{}:
 		defer func() { <-p.barriers }()
-	default:
+	case <-ctx.Done():
 		return false
 	}
-	ctx, cancel := context.WithTimeout(ctx, barrierTimeout)
-	defer cancel()
 	return p.Barrier(ctx) == nil
 }
 

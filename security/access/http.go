@@ -27,6 +27,8 @@ type Port struct {
 	// Refuse answers a request that is refused. status is 401 if the client has not said who it is,
 	// else 403. nil: with a line of text.
 	Refuse func(w http.ResponseWriter, r *http.Request, status int, reason error)
+	// Unavailable answers a request whose credential cannot be checked now. nil: 503 and a line of text.
+	Unavailable func(w http.ResponseWriter, reason error)
 }
 
 // HTTP returns a handler that passes on to next what the caller may do.
@@ -36,6 +38,11 @@ func (g *Guard) HTTP(port Port, next http.Handler) http.Handler {
 	}
 	if port.Refuse == nil {
 		port.Refuse = refuseWithText
+	}
+	if port.Unavailable == nil {
+		port.Unavailable = func(w http.ResponseWriter, reason error) {
+			http.Error(w, reason.Error(), http.StatusServiceUnavailable)
+		}
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if g.Open() {
@@ -48,10 +55,7 @@ func (g *Guard) HTTP(port Port, next http.Handler) http.Handler {
 			next.ServeHTTP(w, r) // its filter decides
 			return
 		}
-		caller, err := &Caller{}, error(nil)
-		if credential != "" {
-			caller, err = g.deps.Identify(r.Context(), credential)
-		}
+		caller, err := g.callerOfRequest(r, port.Routes, need, credential)
 		if err == nil && byCookie && !fromOwnPage(r) {
 			err = errForeignForm
 		}
@@ -65,6 +69,10 @@ func (g *Guard) HTTP(port Port, next http.Handler) http.Handler {
 			next.ServeHTTP(w, r.WithContext(WithCaller(r.Context(), caller)))
 			return
 		}
+		if errors.Is(err, errUnchecked) {
+			port.Unavailable(w, err)
+			return
+		}
 		status := http.StatusForbidden
 		if caller == nil || caller.Role == fsm.RoleNone {
 			caller, status = &Caller{}, http.StatusUnauthorized
@@ -72,6 +80,23 @@ func (g *Guard) HTTP(port Port, next http.Handler) http.Handler {
 		g.refused(port.Name, pattern, hostOf(r), caller, err)
 		port.Refuse(w, r, status, err)
 	})
+}
+
+func (g *Guard) callerOfRequest(r *http.Request, routes *Routes, need rule, credential string) (*Caller, error) {
+	switch {
+	case credential == "":
+		return &Caller{}, nil
+	case routes.tokensOnly && isSession(credential):
+		return nil, errSessionElsewhere
+	}
+	caller, err := g.deps.Identify(r.Context(), credential)
+	if err != nil || need.anybody || r.Method == http.MethodGet || r.Method == http.MethodHead {
+		return caller, err
+	}
+	if err := g.CatchUp(r.Context()); err != nil {
+		return nil, err
+	}
+	return g.deps.Identify(r.Context(), credential)
 }
 
 var errForeignForm = errors.New(

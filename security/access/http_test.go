@@ -157,8 +157,7 @@ func TestWaysToShowAToken(t *testing.T) {
 		"name of the client":        {func(r *http.Request) { r.Header.Set("User-Agent", text+" Java/17.0.1") }, 200},
 		"another name":              {func(r *http.Request) { r.Header.Set("User-Agent", "Java/17.0.1") }, 401},
 		"property":                  {func(r *http.Request) { r.Body = io.NopCloser(strings.NewReader(body)) }, 200},
-		"cookie, from a page":       {ownPage, 200},
-		"cookie, from who knows":    {cookie, 403},
+		"cookie":                    {ownPage, 401},
 		"wrong token":               {show(text[:len(text)-1] + "a"), 401},
 		"nothing behind the scheme": {func(r *http.Request) { r.Header.Set("Authorization", "Bearer") }, 401},
 	} {
@@ -167,6 +166,12 @@ func TestWaysToShowAToken(t *testing.T) {
 		}
 		if code, _ := request(protect, http.MethodPost, "/v1/submissions/create", way.change); code != way.want {
 			t.Errorf("%s: %d, want %d", name, code, way.want)
+		}
+	}
+	pages := func(h http.Handler) http.Handler { return c.guard(nil).HTTP(Port{Routes: MasterPages()}, h) }
+	for want, change := range map[int]func(*http.Request){200: ownPage, 403: cookie} {
+		if code, _ := request(pages, http.MethodPost, "/app/kill/", change); code != want {
+			t.Errorf("a form with a cookie: %d, want %d", code, want)
 		}
 	}
 	// The body of a submission can still be read.

@@ -13,18 +13,24 @@ type rule struct {
 	workers  bool
 	anybody  bool // without a credential, too
 	bySecret bool // the method checks its caller, who may show the secret of a program
+	reads    bool // it changes nothing, and works without a leader
 }
 
 var (
 	masters        = rule{}
 	workers        = rule{workers: true}
-	viewers        = rule{least: fsm.RoleViewer}
+	viewers        = rule{least: fsm.RoleViewer, reads: true}
 	submitters     = rule{least: fsm.RoleSubmitter}
 	operators      = rule{least: fsm.RoleOperator}
 	administrators = rule{least: fsm.RoleAdministrator}
 	anybody        = rule{anybody: true}
 	bySecret       = rule{anybody: true, bySecret: true}
 )
+
+func (r rule) reading() rule {
+	r.reads = true
+	return r
+}
 
 // packageName is that of all services.
 const packageName = "firesteel.cluster.v1."
@@ -50,11 +56,11 @@ var methods = map[string]rule{
 	"Admin/DrainWorkers":   operators,
 	"Admin/EvictWorkers":   operators,
 	"Admin/UndrainWorker":  operators,
-	"Admin/ListAudit":      operators,
-	"Admin/ListSettings":   operators,
-	"Admin/ExamineMachine": operators,
-	// A snapshot has what programs were started with, and the key of the pages' tickets.
-	"Admin/SaveSnapshot":    administrators,
+	"Admin/ListAudit":      operators.reading(),
+	"Admin/ListSettings":   operators.reading(),
+	"Admin/ExamineMachine": operators.reading(),
+	// A snapshot has what programs were started with, passwords included.
+	"Admin/SaveSnapshot":    administrators.reading(),
 	"Admin/RestoreSnapshot": administrators,
 
 	"Access/WhoAmI":      viewers,
@@ -63,7 +69,7 @@ var methods = map[string]rule{
 	"Access/ListTokens":  administrators,
 	"Access/RevokeToken": administrators,
 
-	"Quorum/ListMasters":        {least: fsm.RoleViewer, workers: true},
+	"Quorum/ListMasters":        {least: fsm.RoleViewer, workers: true, reads: true},
 	"Quorum/GetAutopilot":       viewers,
 	"Quorum/TransferLeadership": operators,
 	"Quorum/SetAutopilot":       administrators,
@@ -120,6 +126,9 @@ var methods = map[string]rule{
 // ruleOf returns the rule for a gRPC method, such as "/firesteel.cluster.v1.Admin/Status". An unknown
 // method is for masters only.
 func ruleOf(method string) rule { return methods[strings.TrimPrefix(method, "/"+packageName)] }
+
+// OnlyReads reports whether a gRPC method changes nothing, and so needs no Guard.CatchUp.
+func OnlyReads(method string) bool { return ruleOf(method).reads }
 
 // allows reports whether a caller may do what the rule is for.
 func (r rule) allows(c *Caller) bool {

@@ -11,6 +11,8 @@ type Routes struct {
 	// filtered: a credential that is not ours is checked by the port's own filter, see
 	// spark.master.rest.filters.
 	filtered bool
+	// tokensOnly: sessions are refused.
+	tokensOnly bool
 }
 
 type routeRule struct{ rule }
@@ -104,7 +106,7 @@ var masterPages = map[string]rule{
 // set if spark.master.rest.filters names a filter: who passes it may do what Spark's clients may.
 func Submissions(filtered bool) *Routes {
 	r := newRoutes(submissions)
-	r.filtered = filtered
+	r.filtered, r.tokensOnly = filtered, true
 	return r
 }
 

@@ -154,7 +154,8 @@ func (a *Authority) CredentialsWith(b Bundle, role Role, id string) (*Credential
 // Bundle returns the bundle of a cluster that trusts this authority alone. It has no other secrets yet.
 func (a *Authority) Bundle() (Bundle, error) {
 	key, err := keyText(a.key)
-	return Bundle{Revision: 1, Trusted: []string{certificateText(a.cert.Raw)}, Keys: []string{key}}, err
+	return Bundle{Revision: 1, Trusted: []string{certificateText(a.cert.Raw)}, Keys: []string{key},
+		DerivationKeys: []DerivationKey{newDerivationKey(key, 0)}}, err
 }
 
 // NewRequest returns a new key of a machine, and the request for its certificate.

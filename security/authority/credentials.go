@@ -227,13 +227,6 @@ func (c *Credentials) Authorities() (all []TrustedAuthority) {
 // Identity returns whose credentials they are; empty for a program without a certificate.
 func (c *Credentials) Identity() Identity { return c.current.Load().self }
 
-// Dir returns the directory in which the credentials are stored; empty if they are not.
-func (c *Credentials) Dir() string {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.dir
-}
-
 // Bundle returns what this machine shares with the others of its cluster.
 func (c *Credentials) Bundle() Bundle { return c.current.Load().bundle }
 

@@ -136,7 +136,7 @@ func TestStoredCredentials(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if again.Identity() != c.Identity() || again.Bundle().Revision != c.Bundle().Revision || again.Dir() != dir {
+	if again.Identity() != c.Identity() || again.Bundle().Revision != c.Bundle().Revision || again.dir != dir {
 		t.Errorf("%+v, %+v", again.Identity(), again.Bundle())
 	}
 	if _, err := again.Bundle().ForWorker().Authority(); err == nil {

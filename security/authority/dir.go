@@ -37,6 +37,8 @@ type Bundle struct {
 	Retired []string `json:"retired,omitempty"`
 	// Keys are the keys of these authorities, in PEM; none on workers.
 	Keys []string `json:"keys,omitempty"`
+	// DerivationKeys are ordered by time; none on workers.
+	DerivationKeys []DerivationKey `json:"derivation_keys,omitempty"`
 	// GossipKeys are in the form of a key file (membership.ParseKey). The first one encrypts, and all
 	// decrypt.
 	GossipKeys []string `json:"gossip_keys"`
@@ -59,7 +61,7 @@ func (b Bundle) SparkSecrets() []string { return append([]string{b.SparkSecret},
 
 // ForWorker returns the part of a bundle that workers get.
 func (b Bundle) ForWorker() Bundle {
-	b.Keys, b.Retired = nil, nil
+	b.Keys, b.DerivationKeys, b.Retired = nil, nil, nil
 	return b
 }
 

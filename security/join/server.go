@@ -35,7 +35,9 @@ type Server struct {
 	Propose   func(ctx context.Context, c fsm.Command) error
 	Leading   func() bool
 	NotLeader func() error // names the leader
-	// Status returns the status of an error of UseToken or Propose.
+	// Barrier returns when State has all tokens and revocations that were committed before.
+	Barrier func(ctx context.Context) error
+	// Status returns the status of an error of Barrier, UseToken or Propose.
 	Status func(error) error
 	// Record adds an action of the caller of ctx to the audit trail, once for each request.
 	Record func(ctx context.Context, request, action, subject string)
@@ -104,6 +106,9 @@ func (s *Server) Join(ctx context.Context, r *clusterpb.JoinRequest) (*clusterpb
 func (s *Server) use(
 	ctx context.Context, request string, t token.Token, text string, machine authority.Identity,
 ) error {
+	if err := s.Barrier(ctx); err != nil {
+		return err
+	}
 	record, known := s.State().Token(t.ID)
 	if known = known && token.Matches(record, text); known {
 		if s.revocations()[machine.String()].UnixMilli() > record.Created {
@@ -138,6 +143,10 @@ func (s *Server) Renew(ctx context.Context, r *clusterpb.RenewRequest) (*cluster
 		}
 	}
 	s.awaitKeys(ctx, r.GetAfterRevision())
+	// The keys on this master's disk can be newer than its state.
+	if err := s.Barrier(ctx); err != nil {
+		return nil, s.Status(err)
+	}
 	// Keys are often replaced right after a revocation, which may not have closed the connection yet.
 	if until, ok := s.revocations()[caller.String()]; ok && caller.JoinedUntil(until) {
 		return nil, status.Errorf(codes.Unauthenticated, "the certificate of %s was revoked", caller)

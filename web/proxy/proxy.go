@@ -26,6 +26,7 @@ type Deps struct {
 	State func() *fsm.State
 	// TicketKey returns the key in force, see fsm.SetTicketKey; it sets one if there is none.
 	TicketKey func(context.Context) ([]byte, error)
+	Secrets   access.Secrets
 	// WorkerSession returns a session by which the pages of workers can be read; nil on a cluster
 	// without authentication.
 	WorkerSession func() string
@@ -129,7 +130,8 @@ func split(path string) (ticket, id, rest string, ok bool) {
 }
 
 func (p *Proxy) serve(w http.ResponseWriter, r *http.Request, presented, id, rest string) {
-	admitted := rest != "" && valid(p.deps.State().TicketKey(), id, presented, p.deps.Now())
+	now := p.deps.Now()
+	admitted := rest != "" && valid(p.deps.Secrets.ForTickets(p.deps.State().TicketKey(), now), id, presented, now)
 	if !admitted && !access.MayView(r.Context()) {
 		// Everybody may ask for /t/. The path without a ticket leads to the login.
 		redirectBelow(w, r, "", id, rest)
@@ -173,7 +175,8 @@ func (p *Proxy) redirect(w http.ResponseWriter, r *http.Request, t *target, rest
 			fmt.Sprintf("This master could not prepare the way to the pages of %s: %v", t.id, err)})
 		return
 	}
-	redirectBelow(w, r, "/t/"+ticket(key, t.id, p.deps.Now()), t.id, rest)
+	now := p.deps.Now()
+	redirectBelow(w, r, "/t/"+ticket(p.deps.Secrets.ForTickets(key, now), t.id, now), t.id, rest)
 }
 
 // redirectBelow sends the browser to PREFIX/proxy/ID/REST.

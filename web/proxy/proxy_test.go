@@ -131,7 +131,8 @@ func TestPagesPass(t *testing.T) {
 	}
 	for _, encoding := range []string{"", "gzip, br"} {
 		resp = f.ask(http.MethodGet, root+"stages/stage/?id=3&attempt=0", "Cookie", "session=1", "Authorization",
-			"Basic YQ==", "X-Forwarded-User", "root", "Accept-Encoding", encoding, "Origin", "null")
+			"Basic YQ==", "X-Forwarded-User", "root", "Accept-Encoding", encoding, "Origin", "null",
+			"User-Agent", "fs-")
 		page := text(t, resp)
 		want := `<!DOCTYPE html><html><head><script src="../../../../../page.js"></script><title>p`
 		if resp.StatusCode != http.StatusOK || !strings.HasPrefix(page, want) {
@@ -141,7 +142,8 @@ func TestPagesPass(t *testing.T) {
 			t.Errorf("asked for %s, with %v", asked.URL, asked.Header)
 		}
 	}
-	for _, name := range []string{"Cookie", "Authorization", "X-Forwarded-User", "X-Forwarded-For", "Origin"} {
+	for _, name := range []string{"Cookie", "Authorization", "X-Forwarded-User", "X-Forwarded-For", "Origin",
+		"User-Agent"} {
 		if asked.Header.Get(name) != "" {
 			t.Errorf("the program got %s", name)
 		}

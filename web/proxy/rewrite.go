@@ -15,8 +15,9 @@ import (
 )
 
 // passedOn are the headers of a request that go to the program. All others stay here: cookies,
-// credentials, and what a server in front of the masters adds to say who is asking.
-var passedOn = []string{"Accept", "Accept-Language", "If-Modified-Since", "If-None-Match", "User-Agent"}
+// credentials (User-Agent can have a token), and what a server in front of the masters adds to say who
+// is asking.
+var passedOn = []string{"Accept", "Accept-Language", "If-Modified-Since", "If-None-Match"}
 
 // passedBack are the headers of an answer that go to the browser. Others could set cookies for our
 // origin or delete them, ask for a password in our name, or give orders to a server in front of us.

@@ -3,6 +3,7 @@ package submission
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"html"
@@ -253,6 +254,16 @@ func Failure(err error) string {
 		return BackupPrefix + ": " + err.Error()
 	}
 	return err.Error()
+}
+
+// TryAnother answers a request that has not reached a Handler so that spark-submit goes on to the next
+// master. It does after status 500 with an ErrorResponse, and fails after 503
+// (RestSubmissionClient.readResponse).
+func TryAnother(w http.ResponseWriter, reason error) {
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(http.StatusInternalServerError)
+	_ = json.NewEncoder(w).Encode(map[string]string{"action": "ErrorResponse", "serverSparkVersion": "unknown",
+		"message": BackupPrefix + ": " + reason.Error()}) // fails only if the client has disconnected
 }
 
 func (h *Handler) kill(r *http.Request, id string) answer {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/x509"
 	"fmt"
+	"io"
 	"net"
 	"net/url"
 	"os"
@@ -14,6 +15,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/canary"
 	"github.com/firesteel/firesteel/spark/auth"
 )
 
@@ -72,6 +74,13 @@ var openers = map[string]func(context.Context, *request) (source, error){
 	"s3a":   openS3, "s3": openS3,
 }
 
+// openCanary returns this worker's copy of the job of clusterctl doctor. The certificate of the masters'
+// pages may be a private one, which is not trusted for jars.
+func openCanary(context.Context, *request) (source, error) {
+	jar := canary.Jar()
+	return source{body: io.NopCloser(jar), size: jar.Size()}, nil
+}
+
 const schemes = "file, local, http, https, spark, hdfs, s3a"
 
 // Fetch copies a file into dir and returns its path there. resource is a URL or a path. If dir
@@ -99,6 +108,9 @@ func (f *Fetcher) fetch(ctx context.Context, u *url.URL, dir string, properties 
 	open, ok := openers[u.Scheme]
 	if !ok {
 		return "", fmt.Errorf("%w %q, use one of %s", ErrScheme, u.Scheme, schemes)
+	}
+	if u.Scheme == "https" && u.Path == canary.Path && properties["spark.app.name"] == canary.Name {
+		open = openCanary
 	}
 	name, err := fileName(u)
 	if err != nil {

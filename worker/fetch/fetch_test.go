@@ -5,12 +5,14 @@ import (
 	"errors"
 	"io/fs"
 	"net"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/firesteel/firesteel/internal/canary"
 	"go.uber.org/goleak"
 )
 
@@ -264,5 +266,15 @@ func TestLeftovers(t *testing.T) {
 	}
 	if left := entries(t, dir); len(left) != 1 || left[0].Name() != "x.jar" {
 		t.Error(left)
+	}
+}
+
+func TestCanaryNeedsNoTrustedCertificate(t *testing.T) {
+	t.Parallel()
+	master := httptest.NewTLSServer(canary.Handler())
+	defer master.Close()
+	_, text := fetched(t, New(Config{}), master.URL+canary.Path, map[string]string{"spark.app.name": canary.Name})
+	if len(text) != canary.Jar().Len() {
+		t.Errorf("%d bytes", len(text))
 	}
 }

@@ -1,0 +1,57 @@
+package access
+
+import (
+	"crypto/hmac"
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/security/authority"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+)
+
+// Secrets derives secrets that all masters agree on, from the ticket key of the state and a key that
+// is in no snapshot. All are nil until the state has its key.
+type Secrets struct {
+	Credentials *authority.Credentials // of this master; nil on a cluster without authentication
+}
+
+// OfExecutors returns the secret of a native application, which its executors show to its driver.
+func (k Secrets) OfExecutors(s *fsm.State, a *fsm.App) []byte {
+	return k.derive(s.TicketKey(), a.Submitted, fmt.Sprintf("executor %d %s", a.Seq, a.ID))
+}
+
+// OfDriver returns the secret of the present run of a native driver, which it shows to the masters.
+func (k Secrets) OfDriver(s *fsm.State, d *fsm.Driver) []byte {
+	return k.derive(s.TicketKey(), d.Submitted, fmt.Sprintf("driver %d %s", d.Seq, d.RunID))
+}
+
+// ForTickets returns the key that signs the tickets of the proxy at a time.
+func (k Secrets) ForTickets(ticketKey []byte, now time.Time) []byte {
+	return k.derive(ticketKey, now.UnixMilli(), "tickets")
+}
+
+func (k Secrets) derive(key []byte, atMS int64, purpose string) []byte {
+	if key == nil {
+		return nil
+	}
+	if k.Credentials != nil {
+		key = slices.Concat(key, k.Credentials.Bundle().DerivationKeyAt(atMS))
+	}
+	mac := hmac.New(sha256.New, key)
+	mac.Write([]byte(purpose))
+	return mac.Sum(nil)
+}
+
+// DriverOfRun returns the native driver whose present run has a secret, or the status with which the
+// caller is refused. The state may be behind, so a driver tries other masters after a refusal.
+func (k Secrets) DriverOfRun(s *fsm.State, runID string, secret []byte) (*fsm.Driver, error) {
+	d, ok := s.Driver(runID)
+	if !ok || d.Job == nil || len(secret) == 0 || !hmac.Equal(secret, k.OfDriver(s, d)) {
+		return nil, status.Error(codes.Unauthenticated, "this is not the secret of a driver that runs")
+	}
+	return d, nil
+}
