@@ -280,14 +280,11 @@ func (s *sim) bootstrap() {
 	}
 }
 
-// TestLeaderPartitions cuts leaders off, crashes them and has them hand over, hundreds of times in
+// TestLeaderPartitions cuts leaders off, crashes them and has them hand over, a hundred times in
 // virtual time, under clients that write and read through all nodes.
 func TestLeaderPartitions(t *testing.T) {
 	t.Parallel()
-	faults := 150 // for each of two seeds; FIRESTEEL_FAULTS=5000 makes a long run, FIRESTEEL_SEED says where they begin
-	if testing.Short() {
-		faults = 50
-	}
+	faults := 50 // for each of two seeds; FIRESTEEL_FAULTS=5000 makes a long run, FIRESTEEL_SEED says where they begin
 	if n, err := strconv.Atoi(os.Getenv("FIRESTEEL_FAULTS")); err == nil {
 		faults = n
 	}

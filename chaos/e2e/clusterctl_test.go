@@ -26,13 +26,11 @@ type operator struct {
 
 func (f *fixture) operator() *operator {
 	f.Helper()
-	path, err := cluster.BuildControl(f.ctx, f.TempDir())
-	f.must(err)
 	var masters []string
 	for _, m := range f.Masters {
 		masters = append(masters, m.RPC())
 	}
-	return &operator{fixture: f, path: path, masters: strings.Join(masters, ",")}
+	return &operator{fixture: f, path: suite.control, masters: strings.Join(masters, ",")}
 }
 
 func (o *operator) command(args ...string) *exec.Cmd {

@@ -22,7 +22,8 @@ import (
 
 // suite is shared by all tests.
 var suite struct {
-	binary   string
+	binary   string // clusterd
+	control  string // clusterctl
 	releases []spark.Release
 	cluster  *cluster.Cluster
 	failed   atomic.Bool // a test has failed, so the logs are kept
@@ -68,6 +69,9 @@ func runAll(m *testing.M) (int, error) {
 	}
 	defer os.RemoveAll(bin)
 	if suite.binary, err = cluster.Build(context.Background(), bin); err != nil {
+		return 1, err
+	}
+	if suite.control, err = cluster.BuildControl(context.Background(), bin); err != nil {
 		return 1, err
 	}
 	if err := freshCluster(context.Background()); err != nil {

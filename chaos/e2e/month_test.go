@@ -14,15 +14,11 @@ import (
 func TestOrdinaryMonth(t *testing.T) {
 	long(t, "TestQuorumChanges, with TestAllDisksLost and TestFullDisk,")
 	t.Parallel()
-	control, err := cluster.BuildControl(t.Context(), t.TempDir())
-	if err != nil {
-		t.Fatal(err)
-	}
 	next, err := cluster.BuildNext(t.Context(), t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := month.Config{Out: t.Output(), Clusterd: suite.binary, Next: next, Clusterctl: control,
+	c := month.Config{Out: t.Output(), Clusterd: suite.binary, Next: next, Clusterctl: suite.control,
 		Releases: suite.releases, Short: true}
 	if only := os.Getenv("FIRESTEEL_MONTH"); only != "" {
 		c.Only = []string{only}

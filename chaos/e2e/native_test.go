@@ -6,7 +6,6 @@ import (
 	"regexp"
 	"testing"
 
-	"github.com/firesteel/firesteel/chaos/cluster"
 	"github.com/firesteel/firesteel/chaos/native"
 	"github.com/firesteel/firesteel/chaos/proc"
 	"github.com/firesteel/firesteel/chaos/spark"
@@ -15,10 +14,9 @@ import (
 // TestNativeBesideSpark: commands get the cores that a Spark job leaves, and wait for those that it has.
 func TestNativeBesideSpark(t *testing.T) {
 	f := begin(t)
-	control, err := cluster.BuildControl(f.ctx, t.TempDir())
-	f.must(err)
 	run := func(args ...string) *proc.Process {
-		p, err := f.Cluster.Run.Start(proc.Config{Name: "run", Path: control, Env: native.Env(f.Cluster, f.Masters[0]),
+		p, err := f.Cluster.Run.Start(proc.Config{Name: "run", Path: suite.control,
+			Env:  native.Env(f.Cluster, f.Masters[0]),
 			Args: append([]string{"run"}, args...)})
 		f.must(err)
 		return p
@@ -33,7 +31,7 @@ func TestNativeBesideSpark(t *testing.T) {
 	job := f.launch(suite.releases[0], config)
 	f.await(job, spark.Round)
 	wide := run("--cores", "2", "--", "true")
-	_, err = wide.WaitFor(f.ctx, regexp.MustCompile("waits for room"))
+	_, err := wide.WaitFor(f.ctx, regexp.MustCompile("waits for room"))
 	f.must(err)
 	succeeds(run("--each", "1..20", "--", "true"))
 	if !wide.Running() {

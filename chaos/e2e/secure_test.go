@@ -28,7 +28,7 @@ type secureCluster struct {
 	workers int // that are registered
 }
 
-func newSecureCluster(t *testing.T, control string, cores int, properties map[string]string) *secureCluster {
+func newSecureCluster(t *testing.T, cores int, properties map[string]string) *secureCluster {
 	t.Helper()
 	f := newMasters(t, cluster.Config{Secure: true, Workers: 1, Cores: cores, Memory: 16384, Homes: suite.releases,
 		Properties: properties}).fixture
@@ -41,16 +41,7 @@ func newSecureCluster(t *testing.T, control string, cores int, properties map[st
 		masters = append(masters, m.RPC())
 	}
 	return &secureCluster{driverFixture: f.driverFixture(), workers: 1,
-		admin: &operator{fixture: f, path: control, masters: strings.Join(masters, ",")}}
-}
-
-func controlProgram(t *testing.T) string {
-	t.Helper()
-	path, err := cluster.BuildControl(t.Context(), t.TempDir())
-	if err != nil {
-		t.Fatal(err)
-	}
-	return path
+		admin: &operator{fixture: f, path: suite.control, masters: strings.Join(masters, ",")}}
 }
 
 // whole starts the masters that do not run, and waits for all machines.
@@ -114,12 +105,11 @@ func (s *secureCluster) work(r spark.Release, step string) *scripted.Process {
 // and one on Spark's own Worker, and through a failover.
 func TestSecureModes(t *testing.T) {
 	long(t, "TestAuthentication")
-	control := controlProgram(t)
 	const password = "only-for-tls-5c2e"
 	store := newKeyStore(t, password)
 	for _, r := range suite.releases {
 		run := func(mode string, conf map[string]string) {
-			t.Run(r.Version+"-"+mode, func(t *testing.T) { runSecureMode(t, control, r, conf) })
+			t.Run(r.Version+"-"+mode, func(t *testing.T) { runSecureMode(t, r, conf) })
 		}
 		for _, c := range ciphers {
 			if r.Version >= c.since {
@@ -134,8 +124,8 @@ func TestSecureModes(t *testing.T) {
 	}
 }
 
-func runSecureMode(t *testing.T, control string, r spark.Release, mode map[string]string) {
-	s := newSecureCluster(t, control, 2, merged(mode, withSecret(""))) // "": that of clusterd init
+func runSecureMode(t *testing.T, r spark.Release, mode map[string]string) {
+	s := newSecureCluster(t, 2, merged(mode, withSecret(""))) // "": that of clusterd init
 	conf := merged(mode, withSecret(s.Secrets.Spark))
 	own, err := spark.NewWorker(s.Cluster.Run, spark.WorkerConfig{Release: r, Master: s.URL(), Cores: 1, Memory: 512,
 		Conf: conf})
@@ -176,7 +166,7 @@ func TestSecureRotation(t *testing.T) {
 	shuffle := map[string]string{"spark.shuffle.service.enabled": "true",
 		"spark.shuffle.service.port": strconv.Itoa(ports[0]), "spark.cores.max": "1"}
 	const password = "only-for-pages-81d0"
-	s := newSecureCluster(t, controlProgram(t), 16, merged(shuffle, map[string]string{
+	s := newSecureCluster(t, 16, merged(shuffle, map[string]string{
 		"spark.ssl.standalone.enabled": "true", "spark.ssl.standalone.keyStore": newKeyStore(t, password),
 		"spark.ssl.standalone.keyStorePassword": password}))
 	s.whole()

@@ -51,12 +51,15 @@ func TestSparkUIThroughMaster(t *testing.T) {
 		root string            // of the master's pages
 	}{
 		{"Plain", nil, follower.Web()},
-		{"ReverseProxy", map[string]string{"spark.ui.reverseProxy": "true"}, prefixed},
 		{"ReverseProxyUrl", map[string]string{"spark.ui.reverseProxy": "true", "spark.ui.reverseProxyUrl": prefixed},
 			prefixed},
+		{"ReverseProxy", map[string]string{"spark.ui.reverseProxy": "true"}, prefixed},
 	} {
 		for _, release := range oneRelease(i) {
 			t.Run(way.name+"-"+release.Version, func(t *testing.T) {
+				if way.name == "ReverseProxy" {
+					long(t, "ReverseProxyUrl")
+				}
 				conf := map[string]string{"spark.ui.enabled": "true", "spark.ui.port": "0", "spark.cores.max": "1"}
 				maps.Copy(conf, way.conf)
 				pages := sparkPages

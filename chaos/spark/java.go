@@ -23,9 +23,10 @@ const archiveFile = "classes.jsa"
 const emptyConf = "empty-conf"
 
 // quickFlags returns options for JVMs that live for seconds: no optimizing compiler, a garbage
-// collector with one thread, and fewer page faults.
+// collector with one thread that seldom runs, no monitoring, and fewer page faults.
 func quickFlags() string {
-	flags := "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC"
+	flags := "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:NewSize=96m -XX:MetaspaceSize=200m -XX:-UsePerfData " +
+		"-Dio.netty.jfr.enabled=false"
 	// Where huge pages are switched off, the JVM would warn on its stdout.
 	if mode, _ := os.ReadFile("/sys/kernel/mm/transparent_hugepage/enabled"); strings.Contains(string(mode),
 		"[madvise]") {
