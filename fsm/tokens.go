@@ -52,9 +52,6 @@ func (k *Token) Check(at int64) error {
 	return nil
 }
 
-// UsesLeft returns how often the token may still be used, and false if that is not limited.
-func (k *Token) UsesLeft() (left int, limited bool) { return max(k.Uses-k.Used, 0), k.Uses > 0 }
-
 // Limits of tokens.
 const (
 	maxTokens    = 10_000

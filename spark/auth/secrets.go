@@ -64,9 +64,6 @@ func (s Settings) Newest(user string) string {
 	return ""
 }
 
-// HasUser reports whether a user has a secret of their own.
-func (s Settings) HasUser(user string) bool { return user != "" && s.Newest(user) != "" }
-
 // HasUsers reports whether some users have secrets of their own.
 func (s Settings) HasUsers() bool {
 	return slices.ContainsFunc(s.secrets(), func(s Secret) bool { return s.User != "" })
@@ -106,7 +103,7 @@ func (a *Authenticator) SecretOf(
 	}
 	conn, by, err := a.Dial(ForUser(ctx, user), peer, open)
 	if err != nil {
-		slog.Warn("secret of a driver not found out, using the newest", "driver", peer, "user", user, "error", err)
+		slog.Warn("secret of a driver unknown, using the newest", "driver", peer, "user", user, "error", err)
 		return of[0].Value, nil
 	}
 	conn.Close()

@@ -50,9 +50,6 @@ func TestUsers(t *testing.T) {
 		if got := server.auth.settings.Newest(user); got != want {
 			t.Errorf("the newest of %q is %q", user, got)
 		}
-		if got := server.auth.settings.HasUser(user); got != (user == "alice") {
-			t.Errorf("%q has a secret of their own: %t", user, got)
-		}
 	}
 }
 
@@ -72,7 +69,7 @@ func TestSecretOf(t *testing.T) {
 		"the new one":      {newer, "alice", newer, nil},
 		"the only one":     {ofAlice, "bob", ofBob, nil},
 		"that of another":  {ofBob, "alice", newer, nil}, // no better one is known
-		"of a stranger":    {ofBob, "carol", "", ErrNoSecret},
+		"unknown secret":   {ofBob, "carol", "", ErrNoSecret},
 		"without a shared": {ofBob, "", "", ErrNoSecret},
 	} {
 		driver := newPeer(t, Settings{Secrets: []string{c.driver}})
