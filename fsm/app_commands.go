@@ -13,7 +13,7 @@ import (
 // spark.executor.memory).
 const defaultExecutorMemoryMB = 1024
 
-// RegisterApplication adds an application. While the application lives, its driver's address
+// RegisterApplication adds an application. While the application is live, its driver's address
 // identifies it: a driver registers with every master at once and again every 20 s, which must
 // create one application only.
 type RegisterApplication struct {
@@ -35,7 +35,7 @@ type AppRegistered struct {
 	AppID     string `cbor:"1,keyasint"`
 	Duplicate bool   `cbor:"2,keyasint,omitempty"`
 	// Ended is the App.Seq of the application where it has ended since the registration was taken;
-	// 0: it lives.
+	// 0: it is live.
 	Ended uint64 `cbor:"3,keyasint,omitempty"`
 }
 

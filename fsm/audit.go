@@ -7,14 +7,14 @@ import (
 	"github.com/firesteel/firesteel/fsm/history"
 )
 
-// audited is a command that belongs in the audit trail if somebody has asked for it.
+// audited is a command that belongs in the audit trail if a client has asked for it.
 type audited interface {
 	// action returns what the command does, in the words of clusterctl, and what it does it to.
 	// result is that of apply, nil after a refusal. The action is empty if nothing was changed.
 	action(result any) (action, subject string)
 }
 
-// audit adds a command that somebody has asked for to the audit trail.
+// audit adds a command that a client has asked for to the audit trail.
 func (t *txn) audit(c Command, result any, refusal *Refusal) {
 	a, ok := c.(audited)
 	if !ok || t.origin == nil {
@@ -40,7 +40,7 @@ func (t *txn) nameOrigin(user string) {
 	t.origin = o.Bounded()
 }
 
-// askedAt returns when the command was asked for; 0 if nobody did.
+// askedAt returns when the command was asked for; 0 if no client asked for it.
 func (t *txn) askedAt() int64 {
 	if t.origin == nil {
 		return 0

@@ -69,7 +69,7 @@ type Request struct {
 	// CodeRequestExpired, so that it never runs twice.
 	Since uint64
 	Dated bool
-	// Origin says who asked for the command; nil if nobody did.
+	// Origin says who asked for the command; nil if no client did.
 	Origin *history.Origin
 }
 

@@ -46,7 +46,7 @@ func (t *txn) execute(i int, b []byte) (result []byte, err error) {
 		return &CommandError{Index: t.counters.Index, Command: i, What: describe(d.cmd), Err: cause, Stack: stack}
 	}
 	defer func() {
-		if p := recover(); p != nil { // only to say over what: the caller ends the process
+		if p := recover(); p != nil { // only to name the command: the caller ends the process
 			result, err = nil, fail(fmt.Errorf("%w: %v", ErrPanic, p), string(debug.Stack()))
 		}
 	}()

@@ -95,7 +95,7 @@ func TestHeldDriver(t *testing.T) {
 			h.worker("w1", leased, func(w *Worker) { w.Incarnation = "second" })
 			h.do(&WorkerReport{ID: "w1"}, nil)
 		}, true},
-		"a new incarnation of its worker, while nobody knows of the old one": {func(h *harness, run string) {
+		"a new incarnation of its worker, while the old one's fate is unknown": {func(h *harness, run string) {
 			h.do(&RegisterWorker{Worker: testWorker("w1", leased, func(w *Worker) { w.Incarnation = "second" }),
 				PreviousMayRun: true}, nil)
 			h.do(&WorkerReport{ID: "w1"}, nil)

@@ -8,7 +8,7 @@ import (
 // leader.
 func (s *State) History() history.Log { return s.history }
 
-// note adds an event to the history. Whoever asked for the command has asked for it.
+// note adds an event to the history. Its origin is that of the command.
 func (t *txn) note(e history.Event) {
 	if e.Origin == nil {
 		e.Origin = t.origin

@@ -8,7 +8,7 @@ import (
 	"github.com/firesteel/firesteel/fsm/history"
 )
 
-// by applies a command that somebody asked for.
+// by applies a command that a client asked for.
 func (h *harness) by(o *history.Origin, cmd Command) error {
 	h.t.Helper()
 	return h.apply(Request{Origin: o}.Encode(cmd), cmd, nil)
@@ -71,7 +71,7 @@ func TestWhatHappenedIsRecorded(t *testing.T) {
 	}
 }
 
-// The audit trail has what was asked for by somebody, once, and whether it was done.
+// The audit trail has what was asked for by a client, once, and whether it was done.
 func TestAuditTrail(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t)

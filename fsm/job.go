@@ -2,8 +2,9 @@ package fsm
 
 import "slices"
 
-// Job makes a driver that of a detached job of "clusterctl run". The job's files are on the masters'
-// disks (package master/jobs); the state says which of them count. States share a Job, so it is replaced.
+// Job marks a driver as belonging to a detached job of "clusterctl run". The job's files are on the
+// masters' disks (package master/jobs); the state says which of them count. States share a Job, so
+// it is never changed in place.
 //
 // Such a driver holds no core, and starts only where one of its tasks has room too. Otherwise the
 // drivers of waiting jobs could take the whole cluster.

@@ -17,7 +17,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-var writeKept = flag.Bool("write", false, "write testdata/format-N.json.gz of the newest format anew")
+var writeKept = flag.Bool("write", false, "write testdata/format-N.json.gz of the newest format again")
 
 // keptLog is a log of commands from the first entry on, with what they led to when it was written.
 type keptLog struct {

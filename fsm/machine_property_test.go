@@ -196,7 +196,7 @@ func (r *randomMachine) drawSession(t *rapid.T) string {
 	return r.sessions[len(r.sessions)-1]
 }
 
-// drawOrigin draws who asked for a command; mostly nobody did.
+// drawOrigin draws who asked for a command; mostly no client did.
 func drawOrigin(t *rapid.T) *history.Origin {
 	return rapid.SampledFrom([]*history.Origin{nil, nil, {User: "ana", Via: history.ViaWeb, At: 5},
 		{Via: history.ViaREST, Address: strings.Repeat("h", 300)}}).Draw(t, "origin")

@@ -16,7 +16,7 @@ func TestNativeDriverComesBack(t *testing.T) {
 		a.Profiles[0].Target = 5
 	})
 	if again.AppID != a.ID || again.Seq != a.Seq || !again.Continued || again.Ended || h.m.State().AppCount() != 1 {
-		t.Fatalf("the second registration gives %+v, the first gave %+v", again, first)
+		t.Fatalf("the second registration returned %+v, the first %+v", again, first)
 	}
 	a = h.getApp(a.ID)
 	if a.DriverHost != "elsewhere" || string(a.Description) != "new" || a.Profiles[0].Target != 5 || a.Cores != 1 {

@@ -1,7 +1,7 @@
 package fsm
 
 // ApplyPlan carries out a plan that the scheduler made on an earlier state. Every placement is
-// checked again. One that no longer fits is skipped; the next scheduling pass plans it anew.
+// checked again. One that no longer fits is skipped; the next scheduling pass plans it again.
 type ApplyPlan struct {
 	Executors []ExecutorPlacement `cbor:"1,keyasint,omitempty"`
 	Drivers   []DriverPlacement   `cbor:"2,keyasint,omitempty"`

@@ -129,7 +129,7 @@ type App struct {
 	RegisteredFrom string `cbor:"29,keyasint,omitempty"`
 	// Started is when its first executor was RUNNING; 0 if none was.
 	Started int64 `cbor:"30,keyasint,omitempty"`
-	// EndedBy says who asked for its end; nil if nobody did.
+	// EndedBy says who asked for its end; nil if no client did.
 	EndedBy *history.Origin `cbor:"31,keyasint,omitempty"`
 	// Owner is the account whose secret the driver has used; empty if it needed none. Unlike User,
 	// the driver cannot choose it.
@@ -248,7 +248,7 @@ type Driver struct {
 	// is replaced.
 	FailedOn []FailedStart `cbor:"30,keyasint,omitempty"`
 	// SubmittedBy says who submitted it and how; nil if that is not known. KilledBy says who asked
-	// for its end; nil if nobody did.
+	// for its end; nil if no client did.
 	SubmittedBy *history.Origin `cbor:"31,keyasint,omitempty"`
 	KilledBy    *history.Origin `cbor:"32,keyasint,omitempty"`
 	// EndedRuns are the runs before the present or last one, oldest first; at most maxEndedRuns.

@@ -20,7 +20,7 @@ import (
 type Salvage struct {
 	at      int64 // milliseconds since the Unix epoch: when executors were lost whose worker was left out
 	state   *State
-	machine *Machine // at state; nil: to be made anew
+	machine *Machine // at state; nil: to be made again
 	err     error    // of an Apply that cannot be passed over
 
 	// Skipped is what is missing, for a person to read.
@@ -159,7 +159,7 @@ func (s *salvageFilter) add(kind byte, body []byte) error {
 }
 
 // finish returns the state. Where it contradicts itself, since something is missing, it is put
-// together anew.
+// together again.
 func (s *salvageFilter) finish() *State {
 	if s.t.checkRequests() != nil {
 		s.t.requests = nil

@@ -42,7 +42,7 @@ type txn struct {
 
 	history     history.Log
 	notedBefore uint64          // number of the last event of earlier log entries
-	origin      *history.Origin // of the command that is being applied; nil if nobody asked for it
+	origin      *history.Origin // of the command that is being applied; nil if no client asked for it
 
 	events     []Event
 	checkpoint bool  // see CheckpointState

@@ -144,7 +144,7 @@ func TestFlapPenaltyCannotOverflow(t *testing.T) {
 	}
 }
 
-func TestBrake(t *testing.T) {
+func TestRemovalPauseIsReplicated(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t)
 	want := RemovalPause{Since: 5, Until: 20, Suspects: 7, Workers: 9}

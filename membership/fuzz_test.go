@@ -14,7 +14,7 @@ func FuzzParseKey(f *testing.F) {
 	f.Add([]byte("  \n"))
 	f.Fuzz(func(t *testing.T, text []byte) {
 		if key, err := ParseKey(text); err == nil && len(key) != 16 && len(key) != 24 && len(key) != 32 {
-			t.Errorf("%q gives a key of %d bytes", text, len(key))
+			t.Errorf("%q yields a key of %d bytes", text, len(key))
 		}
 	})
 }

@@ -249,8 +249,8 @@ func TestWrongKeyAndLabelAreRefused(t *testing.T) {
 	if _, err := startPeer(t, "m3", nil).list.Join([]string{home.Addr()}); err == nil {
 		t.Error("a member without a key got in")
 	}
-	stranger := startPeer(t, "m4", func(c *Config) { key(1)(c); c.Label = "other" })
-	if _, err := stranger.list.Join([]string{home.Addr()}); err == nil {
+	foreign := startPeer(t, "m4", func(c *Config) { key(1)(c); c.Label = "other" })
+	if _, err := foreign.list.Join([]string{home.Addr()}); err == nil {
 		t.Error("a member of another label got in")
 	}
 	home.sees(t, 2)
@@ -389,7 +389,7 @@ func TestCloseDoesNotWaitForUpdates(t *testing.T) {
 			t.Fatal(err)
 		}
 		for len(peers[0].updated) > 0 {
-			time.Sleep(time.Millisecond) // until it is being sent: nothing tells
+			time.Sleep(time.Millisecond) // until it is being sent: there is no event for it
 		}
 		start := time.Now()
 		if err := peers[0].Close(); err != nil {
@@ -480,7 +480,7 @@ func (f writerFunc) Write(b []byte) (int, error) { return f(b) }
 
 // Bytes that the library would believe without a key: a message of 2^62 bytes, and the length of a
 // text. No member may die.
-func TestStrangersOnLoopback(t *testing.T) {
+func TestForeignPacketsOnLoopback(t *testing.T) {
 	t.Parallel()
 	peers := startPeers(t, 2)
 	const label = "\xf4\x04test"

@@ -44,7 +44,7 @@ func TestMissedIsToldToTheMasters(t *testing.T) {
 	}
 }
 
-func TestHintsOfNobody(t *testing.T) {
+func TestInvalidHints(t *testing.T) {
 	t.Parallel()
 	p := startPeer(t, "m0", nil)
 	for _, data := range [][]byte{

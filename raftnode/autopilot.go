@@ -88,7 +88,8 @@ type QuorumHealth struct {
 }
 
 // ErrAway is in an error of AutopilotConfig.Ask if the member is known not to answer now, and is not
-// only late: it does not count as healthy from then on, so that nobody stops another one.
+// only late: it does not count as healthy from then on, so that an operator does not stop another
+// one.
 var ErrAway = errors.New("it cannot answer")
 
 // AutopilotConfig describes an Autopilot. All but Logger are required.

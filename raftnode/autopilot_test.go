@@ -216,7 +216,7 @@ func (p *piloted) write(cmd string) {
 	}
 }
 
-func TestMasterReplacedForGood(t *testing.T) {
+func TestMasterReplacedPermanently(t *testing.T) {
 	t.Parallel()
 	for _, victim := range []string{"follower", "leader"} {
 		t.Run(victim, func(t *testing.T) {

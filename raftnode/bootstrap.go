@@ -140,7 +140,7 @@ func (b *Bootstrapper) Run(ctx context.Context) error {
 var errNoExpect = errors.New("waiting to be added to a cluster: " +
 	"its leader finds this master by gossip, so --join must name one of its masters; if that cluster has " +
 	"authentication, this one needs --token; if all of its masters have lost their data, --bootstrap-expect 1 " +
-	"begins anew")
+	"forms a new cluster")
 
 // setWaiting records why there is no cluster yet, and reports whether the reason is new.
 func (b *Bootstrapper) setWaiting(why error) bool {

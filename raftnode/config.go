@@ -143,7 +143,7 @@ type Config struct {
 	freeSpace storage.FreeSpaceFunc
 }
 
-// Security has what makes connections between members safe. Without it everybody may connect.
+// Security encrypts and authenticates connections between members. Without it any peer may connect.
 type Security struct {
 	// Client encrypts a connection that was opened to another member. It closes the connection if it
 	// fails. The Listener decrypts those that are accepted.

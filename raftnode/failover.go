@@ -117,7 +117,7 @@ func (l *leaderTrace) leads(own string, term uint64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.term == term {
-		return // it has begun the term's work anew
+		return // it has begun the term's work again
 	}
 	l.term, l.ready, l.before = term, time.Now(), slices.Clone(l.heard)
 	l.before = slices.DeleteFunc(l.before, func(h heardLeader) bool { return h.term >= term })

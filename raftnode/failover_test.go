@@ -86,7 +86,7 @@ func TestLeadersBeforeThisOne(t *testing.T) {
 func TestProbeOfAFrozenProcess(t *testing.T) {
 	t.Parallel()
 	g := newGroup(t, 1, nil)
-	frozen, err := net.Listen("tcp", "127.0.0.1:0") // nobody accepts
+	frozen, err := net.Listen("tcp", "127.0.0.1:0") // never accepts
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -39,13 +39,13 @@ import (
 //   - One leader in a term. A vote may be forgotten, but the candidate that received it either
 //     still runs, and has answered with its term, or has stopped, and does not lead any more. T is
 //     also at least the Unix time in seconds, and so above terms that no member remembers: entries
-//     of those may exist on members that were away and on backups, and workers may obey only later
+//     of those may exist on members that were away and on backups, and workers may accept only later
 //     terms.
 //   - What is committed and still in the log of any voter stays. Each log is one that its member
 //     had at some time, so Raft's own rules held for it when it was written: of two logs, the newer
 //     one has all committed entries that the other has.
 //   - What was committed, and is now in no voter's log, is lost. No rule could bring it back. The
-//     new leader logs this as an error and reports it in its status. Workers obey the new leader,
+//     new leader logs this as an error and reports it in its status. Workers accept the new leader,
 //     since its term is higher, and end processes that the older state does not contain.
 //   - Members that are set back again, or crash, during the recovery election have lost the answers
 //     too. They ask again, and so do the others after a few seconds; a request for a vote must
@@ -209,7 +209,7 @@ func (e electorate) problem() string {
 	const byHand = "save the state (clusterctl snapshot save --stale) and begin with new masters"
 	switch {
 	case !e.needsRecovery():
-		return text + ". Start these masters again with the data that they had. If the data is lost for good, " + byHand
+		return text + ". Start these masters again with the data that they had. If the data is lost, " + byHand
 	case e.newest == "":
 		return text + ". A master without a vote has newer data than all voters: " + byHand
 	}

@@ -68,7 +68,7 @@ func BenchmarkPass(b *testing.B) {
 				})
 			}
 		}, 0},
-		// The worst that was thought of: nobody but the last of all can use it, so everybody must
+		// The worst that was thought of: only the last one can use it, so all must
 		// be looked at.
 		{"OnlyTheLastOfAllHasRoom", 0, true, func(c *cluster) {
 			c.worker("other", 1, 4096)

@@ -4,6 +4,7 @@
 // What is not known is missing: a nil pointer or false, never 0. Spark's own Workers measure
 // nothing, and after a change of the leader the first measurements take a second or two.
 //
-// It is data and sums, no more. Package worker/measure measures, package master/telemetry keeps
-// what the workers send and hands it to the pages, to GET /v1/usage and to gRPC.
+// The package only holds data and sums it. Package worker/measure measures, package
+// master/telemetry keeps what the workers send and hands it to the pages, to GET /v1/usage and to
+// gRPC.
 package usage

@@ -44,7 +44,7 @@ type Disk struct {
 // GPU is one device of a worker.
 type GPU struct {
 	// Address is that of the worker's resource "gpu", as in fsm.Executor.Resources; the index of the
-	// device if the worker offers it to nobody.
+	// device if the worker does not offer it.
 	Address     string  `json:"address"`
 	Load        float64 `json:"load"` // share of the time in which it was busy, 0 to 1
 	MemoryBytes int64   `json:"memoryBytes"`

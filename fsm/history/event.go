@@ -19,8 +19,8 @@ type Event struct {
 	App    string `cbor:"6,keyasint,omitempty" json:"app,omitempty"`
 	Driver string `cbor:"7,keyasint,omitempty" json:"driver,omitempty"`
 	// Executor is the id of an executor of App, if Executors is not 0. Executors is how many of the
-	// application's executors the event is about: some that fared alike at the same moment are one
-	// event, and Executor is the first of them. Worker is then empty unless all were there.
+	// application's executors the event is about: those with the same outcome at the same moment
+	// are one event, and Executor is the first of them. Worker is then empty unless all were there.
 	Executor  int `cbor:"8,keyasint,omitempty" json:"executor,omitempty"`
 	Executors int `cbor:"9,keyasint,omitempty" json:"executors,omitempty"`
 
@@ -29,7 +29,7 @@ type Event struct {
 	Reason string `cbor:"11,keyasint,omitempty" json:"reason,omitempty"`
 	// ExitStatus is that of an executor's process, if State is EXITED.
 	ExitStatus int `cbor:"13,keyasint,omitempty" json:"exitStatus,omitempty"`
-	// Origin says who asked for it; nil if nobody did.
+	// Origin says who asked for it; nil if no client did.
 	Origin *Origin `cbor:"12,keyasint,omitempty" json:"origin,omitempty"`
 }
 
@@ -136,8 +136,8 @@ func (e Event) textSize() int {
 	return n
 }
 
-// frequent reports whether the event belongs to the normal life of an application or driver, or is a
-// suspicion. There may be thousands of these a second, which must not displace the others.
+// frequent reports whether the event belongs to the normal lifecycle of an application or driver,
+// or is a suspicion. There may be thousands of these a second, which must not displace the others.
 //
 // It decides what is kept, so a change belongs to a new format of the state.
 func (e *Event) frequent() bool {

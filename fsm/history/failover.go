@@ -40,8 +40,8 @@ type Cause uint8
 const (
 	// CauseUnknown: the new leader does not know.
 	CauseUnknown Cause = 0
-	// ProcessEnded: its process ended without a word: it was killed, it crashed, or its machine was
-	// restarted.
+	// ProcessEnded: its process ended without a handover: it was killed, it crashed, or its machine
+	// was restarted.
 	ProcessEnded Cause = 1
 	// Frozen: its host accepts connections, and its process does not answer.
 	Frozen Cause = 2

@@ -54,9 +54,9 @@ func (l *Log) Add(e Event) {
 	r.push(e, most, maxTexts)
 }
 
-// AddExecutor is Add for an event about one executor. If another executor of the application fared
-// alike in an event after the one with the number since, it is counted there. Those events must not
-// have been read yet.
+// AddExecutor is Add for an event about one executor. If another executor of the application had
+// the same outcome in an event after the one with the number since, it is counted there. Those
+// events must not have been read yet.
 func (l *Log) AddExecutor(e Event, since uint64) {
 	e.Executors, e.Reason = 1, shorten(e.Reason, maxReason)
 	r, _ := l.ringOf(&e)

@@ -99,7 +99,7 @@ func TestFindings(t *testing.T) {
 	}
 }
 
-func TestNobodyCanConnect(t *testing.T) {
+func TestNoMachineCanConnect(t *testing.T) {
 	t.Parallel()
 	all := healthy()
 	for _, m := range all {

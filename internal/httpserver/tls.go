@@ -33,7 +33,7 @@ func Serve(s *http.Server, ln net.Listener, config *tls.Config) error {
 
 // RequireTLS passes on requests with TLS, and health probes. Browsers that only read are sent to the
 // same address with TLS. Others are refused: a program that was redirected would go on sending its
-// token without encryption, and nobody would notice.
+// token without encryption, unnoticed.
 func RequireTLS(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch {

@@ -1,5 +1,5 @@
 // Package reference writes and checks the pages in docs/reference, which are made of the code. It is
-// used by tests alone. scripts/generate writes the pages anew.
+// used by tests alone. scripts/generate writes the pages again.
 package reference
 
 import (

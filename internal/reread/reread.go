@@ -1,4 +1,5 @@
-// Package reread keeps a value that is made of files, and makes it anew when one of them has changed.
+// Package reread keeps a value that is made of files, and makes it again when one of them has
+// changed.
 package reread
 
 import (
@@ -73,7 +74,7 @@ func (v *Value[T]) update() {
 	v.stamps = stamps
 	next, err := v.make()
 	if err != nil {
-		slog.Error("changed file not used, what was read before stays valid", "what", v.what, "files", v.paths,
+		slog.Error("changed file not loaded, keeping the previous content", "what", v.what, "files", v.paths,
 			"error", err)
 		return
 	}

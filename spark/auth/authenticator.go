@@ -34,8 +34,8 @@ type Settings struct {
 	AllowPlain bool
 	// NoDigest refuses DIGEST-MD5 without TLS.
 	NoDigest bool
-	// OnlyGCM refuses all but AES/GCM: who is between two peers can change what AES/CTR encrypts, and
-	// nobody notices (CVE-2025-55039).
+	// OnlyGCM refuses all but AES/GCM: an attacker between two peers can change what AES/CTR
+	// encrypts without being detected (CVE-2025-55039).
 	OnlyGCM bool
 	// TLS encrypts connections; nil: they are as the peers' handshakes leave them.
 	TLS *TLS

@@ -320,7 +320,7 @@ func exchanged(secret, client, server, key string) (session, error) {
 	return newSession(own, other, decoded[0], decoded[1])
 }
 
-// FuzzAccept: whatever a stranger sends, it is not taken for a peer.
+// FuzzAccept: whatever an unauthenticated client sends, it is not taken for a peer.
 func FuzzAccept(f *testing.F) {
 	for _, body := range []string{
 		string(digestAsk("", "")), string(digestAsk("", `nonce="x",response=`)), "\xfb", "\x00\x00",
@@ -331,23 +331,23 @@ func FuzzAccept(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, sent []byte) {
 		a := New(Settings{Secrets: []string{secret}})
-		c := &stranger{in: bytes.NewReader(sent)}
+		c := &replayConn{in: bytes.NewReader(sent)}
 		if _, by, err := a.Accept(c); err == nil {
 			t.Errorf("%x was taken for a peer by %s", sent, by.Method)
 		}
 	})
 }
 
-type stranger struct {
+type replayConn struct {
 	net.Conn
 	in io.Reader
 }
 
-func (s *stranger) Read(b []byte) (int, error)  { return s.in.Read(b) }
-func (s *stranger) Write(b []byte) (int, error) { return len(b), nil }
-func (s *stranger) SetDeadline(time.Time) error { return nil }
-func (s *stranger) RemoteAddr() net.Addr        { return &net.TCPAddr{} }
-func (s *stranger) Close() error                { return nil }
+func (s *replayConn) Read(b []byte) (int, error)  { return s.in.Read(b) }
+func (s *replayConn) Write(b []byte) (int, error) { return len(b), nil }
+func (s *replayConn) SetDeadline(time.Time) error { return nil }
+func (s *replayConn) RemoteAddr() net.Addr        { return &net.TCPAddr{} }
+func (s *replayConn) Close() error                { return nil }
 
 // The vectors of docs/spark-authentication.md were recorded with a driver of Spark 3.5.9.
 func TestVectors(t *testing.T) {

@@ -39,7 +39,8 @@ type peeked struct {
 	in *bufio.Reader
 }
 
-// newPeeked uses a small buffer: strangers may open many connections, and larger reads bypass it.
+// newPeeked uses a small buffer: unauthenticated clients may open many connections, and larger
+// reads bypass it.
 func newPeeked(c net.Conn) *peeked { return &peeked{c, bufio.NewReaderSize(c, 512)} }
 
 func (p *peeked) Read(b []byte) (int, error) { return p.in.Read(b) }

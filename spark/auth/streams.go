@@ -153,7 +153,7 @@ func (c *gcmConn) readSegment() error {
 	return err
 }
 
-// noEOF tells the end of a connection within a message from one between two.
+// noEOF distinguishes the end of a connection within a message from one between two.
 func noEOF(err error) error {
 	if errors.Is(err, io.EOF) {
 		return io.ErrUnexpectedEOF

@@ -23,8 +23,8 @@ var (
 	ErrNoField = errors.New("no such field")
 )
 
-// pathError is an error in a value within values. Its text has the path there, which is as long as a
-// stranger makes it, so the middle of a long one is left out.
+// pathError is an error in a value within values. Its text has the path there, which is as long as
+// an unauthenticated client makes it, so the middle of a long one is left out.
 type pathError struct{ err error }
 
 // maxPathText is the size of the text in bytes from which on it is cut.

@@ -78,7 +78,7 @@ func TestWorkerLabelsMeetDriverLabels(t *testing.T) {
 	type peer struct {
 		version, scala string
 		probe          int64
-		app, worker    Build // as Identify tells them
+		app, worker    Build // as Identify returns them
 	}
 	var peers []peer
 	for _, table := range Tables() {

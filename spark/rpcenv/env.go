@@ -67,7 +67,7 @@ func New(cfg Config) *Env {
 	return e
 }
 
-// refused logs why a connection was not authenticated. Strangers who send something else are not
+// refused logs why a connection was not authenticated. Clients that send something else are not
 // worth a line.
 func (e *Env) refused(err error) {
 	if _, ok := errors.AsType[auth.Refusal](err); ok {

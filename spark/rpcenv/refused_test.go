@@ -25,7 +25,7 @@ func TestRefusedConnectionsAreCounted(t *testing.T) {
 	client := New(Config{Auth: auth.New(auth.Settings{Secrets: []string{"x"}, Method: auth.Digest}), Logger: quiet})
 	addr := wire.Address{Host: "127.0.0.1", Port: ln.Addr().(*net.TCPAddr).Port}
 	if _, err := client.Dial(t.Context(), addr, Dialect{}); err == nil {
-		t.Error("a stranger was let in")
+		t.Error("an unauthenticated client was let in")
 	}
 	<-refused
 }
