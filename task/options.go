@@ -32,9 +32,10 @@ type Config struct {
 	// IdleTimeout lets the number of executors follow that of the tasks: those that have had none for
 	// so long are given back, and Executors is how many there are at first. 0: they stay until Close.
 	IdleTimeout time.Duration
-	// OnEvent hears of executors that come and go, and of why there are none. It must return soon.
+	// OnEvent is called when an executor is added or ends, and with the reason if there is none. It
+	// must return soon.
 	OnEvent func(cluster.Event)
-	// Log is for what is unusual; nil: warnings go to the standard error.
+	// Log receives warnings and errors; nil: warnings go to the standard error.
 	Log *slog.Logger
 }
 
@@ -60,7 +61,8 @@ type Options struct {
 	Hosts func(index int) []string
 	// Files connects the files that tasks read and write with the driver.
 	Files Files
-	// OnEvent hears what happens to the tasks, in order, from one goroutine. It must return soon.
+	// OnEvent is called with the events of the tasks, in order, from one goroutine. It must return
+	// soon.
 	OnEvent func(Event)
 }
 

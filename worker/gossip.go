@@ -34,7 +34,7 @@ func (w *Worker) askForKeys(ctx context.Context, r *clusterpb.RenewRequest) (*cl
 }
 
 // joinGossip makes this worker a member of the cluster's gossip, so that the masters notice its
-// death within seconds. It is optional: without gossip the missing heartbeats tell.
+// death within seconds. It is optional: without gossip they notice it by missing heartbeats.
 func (w *Worker) joinGossip(view discovery.ClusterView) {
 	if w.gossip != nil {
 		return

@@ -14,7 +14,7 @@ import (
 	"github.com/firesteel/firesteel/internal/testtool"
 )
 
-// Dark shows pages as to somebody who prefers dark colours, or light ones if on is false.
+// Dark shows pages as to a user who prefers dark colours, or light ones if on is false.
 func (p *Page) Dark(on bool) {
 	p.t.Helper()
 	scheme := &emulation.MediaFeature{Name: "prefers-color-scheme", Value: "light"}

@@ -103,7 +103,7 @@ func (c *clusters) stopAll() {
 	c.mu.Unlock()
 	for id := range left {
 		if err := c.stop(id); err != nil {
-			c.log.Warn("cluster did not stop in order", "cluster", id, "error", err)
+			c.log.Warn("cluster did not stop cleanly", "cluster", id, "error", err)
 		}
 	}
 }

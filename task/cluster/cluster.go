@@ -41,7 +41,7 @@ type Source interface {
 type Session interface {
 	// ID returns the id of the application.
 	ID() string
-	// Secret returns what executors prove with that they belong to the application.
+	// Secret returns the secret by which executors prove that they belong to the application.
 	Secret() []byte
 	// Next waits for the next event. An error other than that of ctx means that the session is lost
 	// permanently.

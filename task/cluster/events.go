@@ -38,15 +38,15 @@ type ExecutorEnded struct {
 // Waiting says why the application gets no executors.
 type Waiting struct{ Reason string }
 
-// Removed says that somebody ended the application, or that it cannot run.
+// Removed says that the application was killed, or that it cannot run.
 type Removed struct {
 	Message string
 	// Disconnected is set if it ended because its driver was away, so that a new one may succeed.
 	Disconnected bool
 }
 
-// Renewed says that the application is registered anew, because its driver was away for too long. All
-// executors are gone, and their ids are given again.
+// Renewed says that the application is registered again, because its driver was away for too long.
+// All executors are gone, and their ids are given again.
 type Renewed struct{}
 
 func (Renewed) event()       {}

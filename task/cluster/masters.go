@@ -33,7 +33,7 @@ type MastersConfig struct {
 	Run *clusterpb.RunCredential
 	// Timeout limits a registration; 0: 15 s.
 	Timeout time.Duration
-	// Log hears of connections that are lost; nil: [slog.Default].
+	// Log records lost connections; nil: [slog.Default].
 	Log *slog.Logger
 }
 

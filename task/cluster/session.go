@@ -330,8 +330,8 @@ func (s *mastersSession) take(master clusterpb.ApplicationsClient, m *clusterpb.
 	}
 }
 
-// waiting returns what it means that the application has no executor. One that no worker can run is
-// given up while its user still looks at it. The caller holds mu.
+// waiting returns what it means that the application has no executor. One that no worker can run
+// fails at once, so that its user sees the reason. The caller holds mu.
 func (s *mastersSession) waiting(w *clusterpb.WaitingForExecutors) Event {
 	switch {
 	case !w.GetNowhere() || s.hasRun || s.register.GetRun() != nil:

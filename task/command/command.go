@@ -42,7 +42,7 @@ type Command struct {
 	Stdin  bool
 	// Collect has patterns of files in the task's directory that the driver gets, see [Glob].
 	Collect []string
-	// Timeout ends the program; 0: it has all time.
+	// Timeout ends the program; 0: no limit.
 	Timeout time.Duration
 	// MaxProcesses ends a program that has more processes at a time; 0: no limit.
 	MaxProcesses int

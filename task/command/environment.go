@@ -16,11 +16,11 @@ const (
 	seqVariable = "PARALLEL_SEQ"
 )
 
-// private are variables of the executor that are none of the program's business.
+// private are variables of the executor that the program does not inherit.
 var private = []string{"FIRESTEEL_EXECUTOR", "FIRESTEEL_TOKEN", "NOTIFY_SOCKET"}
 
-// environment returns that of a program: the executor's, what the attempt has, and what the user
-// wants.
+// environment returns the environment of a program: the executor's, what the attempt has, and what
+// the user wants.
 func environment(a *executor.Attempt, c *Command, dir string) []string {
 	env := slices.DeleteFunc(os.Environ(), func(variable string) bool {
 		name, _, _ := strings.Cut(variable, "=")

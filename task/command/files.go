@@ -89,7 +89,7 @@ func writeProtect(dir string) error {
 	})
 }
 
-// linkTree makes the directories and links of a tree anew, with hard links to its files.
+// linkTree makes the directories and links of a tree again, with hard links to its files.
 func linkTree(from, to string) error {
 	return filepath.WalkDir(from, func(path string, d fs.DirEntry, err error) error {
 		if err != nil || path == from {

@@ -89,7 +89,7 @@ func (g *globber) walk(at string, elements []string) {
 	}
 }
 
-// entries returns those of a directory, none if it cannot be read.
+// entries lists a directory, none if it cannot be read.
 func (g *globber) entries(at string) []os.DirEntry {
 	entries, _ := os.ReadDir(g.real(at))
 	return entries

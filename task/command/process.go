@@ -89,7 +89,7 @@ func (p *program) wait() syscall.WaitStatus {
 		killOrphans()
 		time.Sleep(time.Millisecond) // for the kernel to end them
 	}
-	if err != nil { // somebody else has waited for it
+	if err != nil { // it was reaped elsewhere
 		return syscall.WaitStatus(1 << 8)
 	}
 	return state.Sys().(syscall.WaitStatus)

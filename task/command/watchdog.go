@@ -16,7 +16,7 @@ import (
 	"github.com/firesteel/firesteel/internal/diskspace"
 )
 
-// watchEvery is the time between two looks at a program.
+// watchEvery is the time between two checks of a program.
 const watchEvery = 25 * time.Millisecond
 
 // watchdog ends a program that takes too long, fills the disk or forks without end. It needs no

@@ -23,7 +23,7 @@ import (
 	"google.golang.org/grpc/keepalive"
 )
 
-// Driver is the driver of a native application, as those know it who dial it.
+// Driver is the driver of a native application, as executors and workers need it to connect.
 type Driver struct {
 	// App is the id of the application.
 	App string

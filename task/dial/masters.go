@@ -17,7 +17,7 @@ type Masters struct {
 	Authorities []string
 }
 
-// Dial returns what opens connections to them; nil for plain ones.
+// Dial returns a function that opens connections to them; nil for plain ones.
 func (m Masters) Dial() rpc.Dial {
 	if len(m.Authorities) == 0 {
 		return nil

@@ -88,7 +88,7 @@ func (d *Driver) authenticate(
 	shown := md.Get("secret-bin")
 	secret := d.session.Secret()
 	if len(secret) == 0 || len(shown) != 1 || subtle.ConstantTimeCompare([]byte(shown[0]), secret) != 1 {
-		d.log.Warn("connection without the application's secret refused", "remote", remote(ctx))
+		d.log.Warn("connection without the application's secret refused", "from", remote(ctx))
 		return status.Error(codes.PermissionDenied, "this is not an executor of the application: its secret is wrong")
 	}
 	if p, ok := peer.FromContext(ctx); ok {

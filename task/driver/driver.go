@@ -19,9 +19,9 @@ type Config struct {
 	// Application without addresses and certificate.
 	Application cluster.Application
 	Source      cluster.Source
-	// OnEvent hears of executors that come and go; may be nil. It must return soon.
+	// OnEvent is called when an executor is added or ends; may be nil. It must return soon.
 	OnEvent func(cluster.Event)
-	// Log is for what is unusual; nil: nowhere.
+	// Log receives warnings and errors; nil: nowhere.
 	Log *slog.Logger
 	// IdleTimeout is described at task.Config.
 	IdleTimeout time.Duration

@@ -38,10 +38,10 @@ func open(t *testing.T) (*Driver, dial.Driver) {
 
 func TestBothSidesProveWhoTheyAre(t *testing.T) {
 	_, right := open(t)
-	stranger, misled := right, right
-	stranger.Secret, misled.Certificate = []byte("guess"), make([]byte, 32)
+	wrongSecret, wrongCertificate := right, right
+	wrongSecret.Secret, wrongCertificate.Certificate = []byte("guess"), make([]byte, 32)
 	for want, target := range map[codes.Code]dial.Driver{
-		codes.NotFound: right, codes.PermissionDenied: stranger, codes.Unavailable: misled,
+		codes.NotFound: right, codes.PermissionDenied: wrongSecret, codes.Unavailable: wrongCertificate,
 	} {
 		conn, err := target.Connect()
 		if err != nil {

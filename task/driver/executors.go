@@ -122,7 +122,7 @@ func (d *Driver) update(x *executor, u *taskpb.StatusUpdate) {
 	d.scheduler.StatusUpdate(x.heard, x.id, u)
 }
 
-// lose gives an executor up. The caller holds mu.
+// lose marks an executor as lost. The caller holds mu.
 func (d *Driver) lose(x *executor, reason string, fault bool) {
 	if d.executors[x.id] != x {
 		return
@@ -139,7 +139,7 @@ func (d *Driver) lose(x *executor, reason string, fault bool) {
 	d.carryOut()
 }
 
-// forgetExecutors gives all executors up, and frees their ids.
+// forgetExecutors marks all executors as lost, and frees their ids.
 func (d *Driver) forgetExecutors() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -150,7 +150,7 @@ func (d *Driver) forgetExecutors() {
 	d.unstarted = 0
 }
 
-// executorEnded takes notice of the end of an executor's process. What it sent before may still be
+// executorEnded records the end of an executor's process. What it sent before may still be
 // on its way.
 func (d *Driver) executorEnded(e cluster.ExecutorEnded) {
 	d.mu.Lock()
@@ -182,7 +182,7 @@ func (d *Driver) executorEnded(e cluster.ExecutorEnded) {
 // them without end, since their processes did start.
 const maxUnstarted = 10
 
-// notStarted takes notice of an executor that has ended before it registered. The caller holds mu.
+// notStarted records an executor that has ended before it registered. The caller holds mu.
 func (d *Driver) notStarted(e cluster.ExecutorEnded) {
 	if d.unstarted == 0 {
 		d.log.Warn("executor not started", "reason", cmp.Or(e.Message, endReason(e)))

@@ -49,9 +49,9 @@ type Event struct {
 	Kind    EventKind
 	Attempt *schedule.Attempt
 	Time    time.Time
-	// Progress of Progress.
+	// Progress is set for the kind Progress.
 	Progress *taskpb.TaskProgress
-	// Ended of Ended.
+	// Ended is set for the kind Ended.
 	Ended schedule.Ended
 	// Data is the result.
 	Data []byte

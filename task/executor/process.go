@@ -209,7 +209,7 @@ func (p *process) ensureEnd(t *task, why string) {
 		}
 		delete(p.tasks, t.TaskId)
 		p.stuck = true
-		p.log.Error("task ignores the end of its context, so the executor ends",
+		p.log.Error("task ignores cancellation, ending the executor",
 			"task", t.TaskId, "index", t.Attempt.Index, "reason", why)
 		p.report(&taskpb.StatusUpdate{
 			TaskId: t.TaskId, State: taskpb.TaskState_TASK_STATE_FAILED, DurationNs: int64(time.Since(t.arrived)),

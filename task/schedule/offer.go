@@ -34,7 +34,7 @@ func (s *Scheduler) fill(now time.Time, e *Executor) {
 	}
 }
 
-// offer gives an executor one task, and reports whether there is one for it.
+// offer assigns one task to an executor, and reports whether there is one for it.
 func (s *Scheduler) offer(now time.Time, e *Executor) bool {
 	if e.leaving || e.exclusive {
 		return false
@@ -77,7 +77,8 @@ func (set *Set) fits(s *Scheduler, e *Executor) bool {
 const maxAvoided = 32
 
 // choose takes a waiting task for the executor: one that was tried before, one that prefers its
-// host, one that prefers none, and after a while any. It returns nil if all others had better wait.
+// host, one that prefers none, and after a while any. It returns nil if the remaining tasks should
+// wait for another executor.
 func (set *Set) choose(s *Scheduler, now time.Time, e *Executor) *Task {
 	for i, t := range set.again {
 		switch {
@@ -118,7 +119,7 @@ func (set *Set) choose(s *Scheduler, now time.Time, e *Executor) *Task {
 	return set.preferring.take()
 }
 
-// hasBetter reports whether an executor with less than a suspicion can run a task.
+// hasBetter reports whether an executor with a lower suspicion than the given one can run a task.
 func (s *Scheduler) hasBetter(now time.Time, t *Task, suspicion int) bool {
 	return suspicion > 0 && slices.ContainsFunc(s.order, func(o *Executor) bool {
 		return !o.leaving && !o.isExcluded(now) && o.Cores >= t.Set.Cores && t.suspicion(o) < suspicion

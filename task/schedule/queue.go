@@ -29,7 +29,7 @@ func (q *queue) take() *Task {
 	return t
 }
 
-// drop removes the first entry, and gives its memory back from time to time.
+// drop removes the first entry, and releases its memory from time to time.
 func (q *queue) drop() {
 	q.tasks[q.head] = nil
 	q.head++

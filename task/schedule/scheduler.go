@@ -163,7 +163,7 @@ func (s *Scheduler) IdleSince(t time.Time) (ids []int) {
 	return ids
 }
 
-// Decommission gives an executor no more tasks.
+// Decommission stops assigning tasks to an executor.
 func (s *Scheduler) Decommission(id int) {
 	if e := s.executors[id]; e != nil {
 		e.leaving = true

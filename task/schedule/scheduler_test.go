@@ -255,7 +255,7 @@ func TestLocality(t *testing.T) {
 	}
 	s.Revive(start.Add(Defaults.LocalityWait - 1))
 	if got := decisions(s); got != nil {
-		t.Errorf("before the wait is over: %q", got)
+		t.Errorf("before the wait has ended: %q", got)
 	}
 	s.Revive(start.Add(Defaults.LocalityWait))
 	want = []string{"launch 1.0 on 2", "launch 2.0 on 2"}

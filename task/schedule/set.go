@@ -182,7 +182,7 @@ func (set *Set) ahead(s *Scheduler) int {
 	return int(min(s.settings.Ahead/set.pace, maxAhead))
 }
 
-// measure takes notice of how long an attempt took.
+// measure records how long an attempt took.
 func (set *Set) measure(d time.Duration) {
 	if d = max(d, 1); d > set.pace {
 		set.pace = d

@@ -186,7 +186,8 @@ func (a *Account) restrictThread() error {
 	if _, _, e := unix.RawSyscall(unix.SYS_SETGROUPS, uintptr(len(a.Groups)), uintptr(groups), 0); e != 0 {
 		return fmt.Errorf("set the groups: %w", e)
 	}
-	// These two calls return the previous id, and no errors: the second call tells.
+	// These two calls return the previous id, and no errors: a second call shows whether the first
+	// has worked.
 	_, _ = unix.SetfsgidRetGid(int(a.GID))
 	_, _ = unix.SetfsuidRetUid(int(a.UID))
 	gid, _ := unix.SetfsgidRetGid(-1)

@@ -97,7 +97,7 @@ func (a *Accounts) String() string {
 	return strings.Join(all, ",")
 }
 
-// CheckRoot refuses to run programs as root because nobody has chosen an account.
+// CheckRoot refuses to run programs as root if no account is configured.
 func (a *Accounts) CheckRoot() error {
 	if a.settings.Set() || a.settings.AllowRoot || os.Geteuid() != 0 {
 		return nil

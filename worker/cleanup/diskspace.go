@@ -25,7 +25,7 @@ func (s DiskSpace) share() float64 {
 	return s.Used / s.Total
 }
 
-// ReadDiskSpace returns that of the disk with a directory.
+// ReadDiskSpace returns the space of the disk that holds a directory.
 func ReadDiskSpace(dir string) (DiskSpace, error) {
 	var st unix.Statfs_t
 	if err := unix.Statfs(dir, &st); err != nil {

@@ -102,7 +102,7 @@ func TestSearchDoesNotSpin(t *testing.T) {
 	}
 }
 
-func TestSearchPausesAndStartsAnewAfterASession(t *testing.T) {
+func TestSearchPausesAndRestartsAfterASession(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		began := time.Now()

@@ -1,7 +1,7 @@
 //go:build realhdfs
 
 // Run with: go test -tags realhdfs -run RealHDFS ./worker/fetch (needs a JDK and Maven; -update
-// records testdata/hdfs anew)
+// records testdata/hdfs again)
 
 package fetch
 
@@ -25,7 +25,7 @@ import (
 	"github.com/firesteel/firesteel/config"
 )
 
-var update = flag.Bool("update", false, "record testdata/hdfs anew")
+var update = flag.Bool("update", false, "record testdata/hdfs again")
 
 // run runs a program and fails the test if it fails.
 func run(t *testing.T, name string, args ...string) {

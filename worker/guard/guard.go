@@ -268,7 +268,7 @@ func (g *Guard) writeRecord(pid int, w child) {
 		return
 	}
 	err := os.WriteFile(recordPath(g.cfg.Records, pid, w), nil, 0o600)
-	if errors.Is(err, fs.ErrNotExist) { // somebody has emptied the work directory
+	if errors.Is(err, fs.ErrNotExist) { // the work directory was emptied
 		if err = os.MkdirAll(g.cfg.Records, 0o700); err == nil {
 			err = os.WriteFile(recordPath(g.cfg.Records, pid, w), nil, 0o600)
 		}

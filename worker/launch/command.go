@@ -30,7 +30,8 @@ type CommandConfig struct {
 	// AuthSecret is the secret of Spark's RPC by which the process authenticates; "" without
 	// authentication.
 	AuthSecret string
-	// EncryptionOptions are for a driver that was submitted without a word about authentication, as by REST.
+	// EncryptionOptions are for a driver that was submitted without settings for authentication, as
+	// by REST.
 	EncryptionOptions []string
 	// TLSPasswords are variables with the passwords of spark.ssl.rpc.*; nil if Spark's RPC has no TLS.
 	TLSPasswords map[string]string

@@ -61,7 +61,7 @@ func (r *executorRun) run() {
 }
 
 func (r *executorRun) await(p *child, driver *driverProbe, memory *memoryWatch) {
-	limit := time.NewTicker(memoryLimitLook)
+	limit := time.NewTicker(memoryLimitInterval)
 	defer limit.Stop()
 	for {
 		select {

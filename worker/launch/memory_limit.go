@@ -19,8 +19,9 @@ type MemoryLimits struct {
 // (Spark: spark.executor.minMemoryOverhead).
 const minOverhead = 384 * config.MiB
 
-// memoryLimitLook is how long an executor goes on after the kernel has killed one of its processes.
-const memoryLimitLook = time.Second
+// memoryLimitInterval is how long an executor goes on after the kernel has killed one of its
+// processes.
+const memoryLimitInterval = time.Second
 
 // memoryLimit is what one executor or driver may use.
 type memoryLimit struct {

@@ -12,18 +12,18 @@ import (
 const killedCode = 128 + int(syscall.SIGKILL)
 
 // memoryWatch finds out whether the kernel has killed a process for want of memory. The kernel counts
-// them for the whole machine, so only an increase shortly before a process ended tells something.
+// them for the whole machine, so only an increase shortly before a process ended is evidence.
 type memoryWatch struct {
 	file  string
 	known string // the counter at the last look
 	tick  *time.Ticker
 }
 
-// memoryLook is how long before its end a process can have been killed at most.
-const memoryLook = 10 * time.Second
+// memoryWatchInterval is how often the kernel's counter of kills is read.
+const memoryWatchInterval = 10 * time.Second
 
 func newMemoryWatch(file string) *memoryWatch {
-	w := &memoryWatch{file: file, tick: time.NewTicker(memoryLook)}
+	w := &memoryWatch{file: file, tick: time.NewTicker(memoryWatchInterval)}
 	w.look()
 	return w
 }

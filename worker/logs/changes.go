@@ -81,7 +81,7 @@ type sizeKey struct {
 	modified time.Time
 }
 
-// maxSizes bounds a Sizes; it then begins anew.
+// maxSizes bounds a Sizes; it then begins again.
 const maxSizes = 10_000
 
 // of returns the length of a file's text. A nil Sizes remembers nothing.

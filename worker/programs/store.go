@@ -66,7 +66,7 @@ type entry struct {
 	used  time.Time // when it was there last; zero if it never was
 }
 
-// stamp changes whenever somebody writes to a file: only the kernel sets the time of the last change.
+// stamp changes whenever a file is written: only the kernel sets the time of the last change.
 type stamp struct {
 	device, inode uint64
 	size          int64

@@ -46,7 +46,7 @@ func answer(c net.Conn) {
 }
 
 // A relay takes connections by the secret of the application's owner, whichever of them it is, in all
-// of Spark's ciphers, and nobody else's. The service is told the application.
+// of Spark's ciphers, and no others. The service is told the application.
 func TestRelay(t *testing.T) {
 	t.Parallel()
 	const alices, older, bobs = "alice-0123456789-new", "alice-0123456789-old", "bob-0123456789-abc"
@@ -96,7 +96,7 @@ func TestRelay(t *testing.T) {
 		{"with the older secret", older, "app-1", auth.GCM2, true},
 		{"of another user", bobs, "app-1", auth.Digest, false},
 		{"of no application", alices, "app-2", auth.Digest, false},
-		{"of a stranger", "unknown", "app-1", auth.Digest, false},
+		{"unknown secret", "unknown", "app-1", auth.Digest, false},
 	} {
 		conn, err := net.Dial("tcp", port.Addr().String())
 		if err != nil {

@@ -49,7 +49,8 @@ func shuffleFrame(kind byte, body string) []byte {
 	return append(b, body...)
 }
 
-// refusingPort returns a port that refuses connections, and that nobody else gets during the test.
+// refusingPort returns a port that refuses connections, and that no other process gets during the
+// test.
 func refusingPort(t *testing.T) int {
 	t.Helper()
 	fd, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM|syscall.SOCK_CLOEXEC, 0)

@@ -25,7 +25,7 @@ func (c Client) Spec(ctx context.Context, id string) (*job.Spec, error) {
 	return &spec, err
 }
 
-// Follow gives a report the tasks of a job that have ended; with wait also the others, as they end. The
+// Follow adds the ended tasks of a job to a report; with wait also the others, as they end. The
 // error says why some will not run.
 func (c Client) Follow(ctx context.Context, id string, report *job.Report, wait bool) error {
 	ended, total, said := 0, -1, ""

@@ -20,7 +20,7 @@ import (
 // results has their archives in the same order, so that it need not be fetched to print output. A commit
 // ends the chunks of both after a whole entry.
 
-// entry has one of a result, which its output follows, a message, or the counts.
+// entry holds a result, a message or the counts. A result is followed by its output.
 type entry struct {
 	Result *job.Result `cbor:",omitempty"`
 	// Message is a warning of the driver, or why it gave up.

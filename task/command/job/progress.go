@@ -51,7 +51,7 @@ func (p *progress) line(now time.Time) string {
 	return line
 }
 
-// summary returns that of one that has ended.
+// summary returns the last line of a job that has ended.
 func (p *progress) summary() string {
 	return fmt.Sprintf("%s, %d failed, in %v", p.done(), p.failed, p.last.Sub(p.first).Round(time.Millisecond))
 }

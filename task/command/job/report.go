@@ -144,7 +144,7 @@ func (r *Report) ExitCode() int {
 	return min(r.failed, maxExitCode)
 }
 
-// Writer returns what prints the frames of one attempt.
+// Writer returns a writer that prints the frames of one attempt.
 func (r *Report) Writer(item Item) io.WriteCloser {
 	if r.Spec.Tag && !r.Spec.Single {
 		return r.Console.frames(item.Input + "\t")

@@ -91,8 +91,9 @@ type runner struct {
 	fail   context.CancelCauseFunc // ends the job
 	failed int
 	room   chan struct{} // tasks has become shorter
-	// sinking is held while the sink takes a task. New files wait for it, so that a slow sink holds tasks up.
-	sinking sync.RWMutex
+	// sinkMu is held while the sink takes a task. New files wait for it, so that a slow sink holds
+	// tasks up.
+	sinkMu sync.RWMutex
 
 	mu             sync.Mutex
 	tasks          map[int]*pending // by index
@@ -198,8 +199,8 @@ func (r *runner) written(index, attempt int) *written {
 }
 
 func (r *runner) create(index, attempt int, name string) (io.WriteCloser, error) {
-	r.sinking.RLock()
-	defer r.sinking.RUnlock()
+	r.sinkMu.RLock()
+	defer r.sinkMu.RUnlock()
 	switch w := r.written(index, attempt); {
 	case name == command.Output && r.Live != nil:
 		return liveWriter{r.Live(r.item(index)), r.fail}, nil
@@ -285,7 +286,7 @@ func (r *runner) wake() {
 	}
 }
 
-// finish gives a task that has ended to the sink.
+// finish passes a task that has ended to the sink.
 func (r *runner) finish(result task.Result[*command.Outcome]) error {
 	item, w, o := r.item(result.Index), r.written(result.Index, result.Attempt), command.OutcomeOf(result)
 	defer w.reset()
@@ -310,7 +311,7 @@ func (r *runner) finish(result task.Result[*command.Outcome]) error {
 	case o.Signal != 0:
 		out.Log.ExitCode = 0
 	}
-	r.sinking.Lock()
-	defer r.sinking.Unlock()
+	r.sinkMu.Lock()
+	defer r.sinkMu.Unlock()
 	return r.Sink.Add(out, w.output.Reader(), w.files.Reader())
 }
