@@ -72,7 +72,7 @@ func (w *Worker) isolation(r *reader, memoryGiven bool) {
 			keyMemoryLimit, limit, w.MemoryMiB, ErrInvalid))
 	}
 	if w.Isolation.RunAs.ByUser() && !w.Auth.Enabled() {
-		r.fail(fmt.Errorf("%s chooses accounts by user, but without spark.authenticate nobody knows whose program "+
+		r.fail(fmt.Errorf("%s chooses accounts by user, but without spark.authenticate it is unknown whose program "+
 			"it is: the name that a driver sends proves nothing. Set spark.authenticate, or one account for all: %w",
 			keyRunAs, ErrInvalid))
 	}

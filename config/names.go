@@ -97,7 +97,7 @@ func matchesName(name, key string) bool {
 }
 
 // nearestName returns the setting that needs the fewest changed letters to become key. The last
-// word counts most, since somebody may have left out what is before it.
+// word counts most, since a user may have left out what is before it.
 func nearestName(key string) string {
 	distance := func(name string) int {
 		last := func(s string) string { return s[strings.LastIndex(s, ".")+1:] }

@@ -28,7 +28,7 @@ func TestMisspeltNames(t *testing.T) {
 	}
 }
 
-// TestNamesWithFreeWords matches settings of which somebody chooses a part.
+// TestNamesWithFreeWords matches settings of which the user chooses a part.
 func TestNamesWithFreeWords(t *testing.T) {
 	t.Parallel()
 	const name = "spark.firesteel.team.<name>.secret"

@@ -61,7 +61,7 @@ func (r *reader) oidc() OIDC {
 		r.refuse(keyOIDCIssuer, o.Issuer, "The value should be the provider's URL.")
 	}
 	if o.ClientID == "" || len(o.Roles) == 0 {
-		r.fail(fmt.Errorf("%s is set without %s or %s: nobody could log in: %w", keyOIDCIssuer, keyOIDCClient,
+		r.fail(fmt.Errorf("%s is set without %s or %s: no user could log in: %w", keyOIDCIssuer, keyOIDCClient,
 			KeyOIDCRoles, ErrInvalid))
 	}
 	return o

@@ -49,7 +49,7 @@ func LoadSparkEnv(ctx context.Context, env Env, home string) (Env, error) {
 	given["SPARK_ENV_LOADED"] = "1"
 	loaded, err := source(ctx, file, given)
 	if err != nil {
-		return nil, fmt.Errorf("load %s: %w; mend it, or set SPARK_ENV_LOADED=1 to go on without it", file, err)
+		return nil, fmt.Errorf("load %s: %w; fix it, or set SPARK_ENV_LOADED=1 to go on without it", file, err)
 	}
 	// Variables that were set for the script only are removed: executors have homes of their own.
 	for _, name := range []string{"SPARK_HOME", "SPARK_CONF_DIR"} {

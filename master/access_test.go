@@ -51,7 +51,7 @@ func (g *guarded) token(user string, role fsm.Role) string {
 	return text
 }
 
-// conn returns a connection that shows a token; without one it is a stranger's.
+// conn returns a connection that shows a token; without one it is unauthenticated.
 func (g *guarded) conn(text string) *grpc.ClientConn {
 	g.Helper()
 	var options []grpc.DialOption
@@ -203,8 +203,8 @@ func TestPagesNeedAToken(t *testing.T) {
 		code                            int
 		text                            string
 	}{
-		{"a stranger", "GET", g.WebURL() + "/", "", "", 401, "no token"},
-		{"a stranger's probe", "GET", g.WebURL() + "/healthz", "", "", 200, "ok"},
+		{"no credential", "GET", g.WebURL() + "/", "", "", 401, "no token"},
+		{"an anonymous probe", "GET", g.WebURL() + "/healthz", "", "", 200, "ok"},
 		{"a worker fetches the job of doctor", "GET", g.WebURL() + "/v1/canary.jar", "", "", 200, ".class"},
 		{"a viewer", "GET", g.WebURL() + "/json/", viewer, "", 200, "aliveworkers"},
 		{"a viewer drains", "POST", g.WebURL() + "/worker/drain/?id=w", viewer, "", 403, "needs the role operator"},
@@ -213,9 +213,9 @@ func TestPagesNeedAToken(t *testing.T) {
 		{"and as a stream", "GET", g.WebURL() + "/live/environment%2f", viewer, "", 403, "needs the role operator"},
 		{"a path that leads back", "POST", g.WebURL() + "/workers/kill/..%2f..%2flogin%2f", viewer, "", 403,
 			"needs the role operator"},
-		{"metrics of strangers", "GET", g.WebURL() + "/metrics", "", "", 401, ""},
+		{"anonymous metrics", "GET", g.WebURL() + "/metrics", "", "", 401, ""},
 		{"metrics", "GET", g.WebURL() + "/metrics", viewer, "", 200, `firesteel_access_refused_total{port="web"}`},
-		{"a submission of a stranger", "POST", rest + "/v1/submissions/create", "", create, 401, "no token"},
+		{"an anonymous submission", "POST", rest + "/v1/submissions/create", "", create, 401, "no token"},
 		{"of a viewer", "POST", rest + "/v1/submissions/create", viewer, create, 403, "needs the role submitter"},
 		{"of a submitter", "POST", rest + "/v1/submissions/create", submitter, create, 200, "successfully submitted"},
 		{"with a property", "POST", rest + "/v1/submissions/create", "", strings.Replace(create, "TOKEN", submitter, 1),

@@ -64,7 +64,7 @@ func TestStagedRestoreIsGivenUp(t *testing.T) {
 }
 
 // Masters that have lost their disks begin with term 1 again, while workers hold on to what they
-// run for a master of a higher term. They obey no master until a snapshot that knows them is
+// run for a master of a higher term. They accept no master until a snapshot that knows them is
 // restored; then they come back with their list.
 func TestWorkersOfARestoredStateComeBack(t *testing.T) {
 	t.Parallel()

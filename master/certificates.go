@@ -97,7 +97,7 @@ func (m *Master) renewer(renew join.Renew) *join.Renewer {
 	return &join.Renewer{Log: m.log, Credentials: m.cfg.Credentials, Renew: renew}
 }
 
-// renewAt returns what asks another master for keys and certificates.
+// renewAt returns a function that asks another master for keys and certificates.
 func (m *Master) renewAt(id string) join.Renew {
 	return func(ctx context.Context, r *clusterpb.RenewRequest) (*clusterpb.CertificateReply, error) {
 		conn, err := m.pool.Conn(id)
@@ -123,8 +123,9 @@ func (m *Master) checkSparkSecret() error {
 	return nil
 }
 
-// checkJoin refuses a token that is false or was revoked before anything of it is written through Raft:
-// a stranger could fill the log. A token that was used up passes, since its last use may be repeated.
+// checkJoin refuses a token that is invalid or was revoked before anything of it is written through
+// Raft: an unauthenticated client could fill the log. A token that was used up passes, since its
+// last use may be repeated.
 func (m *Master) checkJoin(ctx context.Context, c *fsm.UseToken) error {
 	record, known := m.fsm.State().Token(c.ID)
 	if !known { // it may be newer than what this master has
@@ -188,7 +189,7 @@ func (m *Master) addFirstTokens(ctx context.Context) error {
 	}
 	for i, record := range records {
 		if _, known := m.fsm.State().Token(record.ID); known {
-			continue // a leader before has not come to the end
+			continue // an earlier leader was interrupted here
 		}
 		err := m.quorum.ProposeLocal(ctx, &fsm.CreateToken{Token: record, First: i == 0}, nil)
 		if fsm.RefusalCode(err) != fsm.CodeOK {

@@ -48,7 +48,7 @@ type Config struct {
 	Logger    *slog.Logger
 	OwnLog    *ownlog.Log // what Logger writes, for the log page; nil: the page is empty
 
-	leaderHears    time.Duration // for tests: another one than leaderHears
+	forwardDelay   time.Duration // for tests: another one than forwardDelay
 	submissionHold time.Duration // for tests: instead of submissionHold and readyHold
 
 	// Restart is called when the master has to be closed and opened again with the same
@@ -60,7 +60,7 @@ type Config struct {
 	// more. Nil: the process ends with that code.
 	Exit func(code int)
 
-	wrapMachine func(raftnode.Machine) raftnode.Machine // for tests: a master that errs
+	wrapMachine func(raftnode.Machine) raftnode.Machine // for tests: a master that applies a command wrongly
 	stateChecks time.Duration                           // for tests: instead of stateCheckEvery
 }
 

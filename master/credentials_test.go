@@ -76,7 +76,7 @@ func TestMastersWithCredentials(t *testing.T) {
 		want string
 	}{
 		{"a worker", credentialsOf(t, own, authority.Worker, "w1").Dial, "it is of worker w1"},
-		{"a stranger", authority.WithoutCertificate(own.Fingerprint()).Dial, "no certificate was shown"},
+		{"no credential", authority.WithoutCertificate(own.Fingerprint()).Dial, "no certificate was shown"},
 	} {
 		for _, kind := range "RWM" {
 			got := raftStream(t, c.dial, first, byte(kind))
@@ -130,9 +130,9 @@ func TestJoinTokenAdmitsOneMachine(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	stranger := clusterpb.NewCertificatesClient(g.conn(""))
+	joiner := clusterpb.NewCertificatesClient(g.conn(""))
 	join := func(token, id string) error {
-		_, err := stranger.Join(t.Context(), &clusterpb.JoinRequest{Token: token, Id: id, CertificateRequest: request})
+		_, err := joiner.Join(t.Context(), &clusterpb.JoinRequest{Token: token, Id: id, CertificateRequest: request})
 		return err
 	}
 	if err := errors.Join(join(made.GetText(), "w1"), join(made.GetText(), "w1")); err != nil {
@@ -145,7 +145,7 @@ func TestJoinTokenAdmitsOneMachine(t *testing.T) {
 	if err := join(made.GetText(), "w4"); err == nil || g.fsm.State().RequestCount() != written {
 		t.Errorf("a token that is used up fills the log: %v", err)
 	}
-	_, err = stranger.Join(t.Context(), &clusterpb.JoinRequest{Token: made.GetText(), Id: strings.Repeat("x", 1<<20)})
+	_, err = joiner.Join(t.Context(), &clusterpb.JoinRequest{Token: made.GetText(), Id: strings.Repeat("x", 1<<20)})
 	if status.Code(err) != codes.InvalidArgument {
 		t.Errorf("a name that is not checked, and would be logged: %v", err)
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/firesteel/firesteel/spark/messages"
 )
 
-// Spark's worker tells an exception with ERROR alone; its RPC client ends with another code for
+// Spark's worker reports an exception with ERROR alone; its RPC client ends with another code for
 // every status that has one.
 func TestOnlyAnErrorHasAnException(t *testing.T) {
 	t.Parallel()

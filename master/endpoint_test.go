@@ -143,7 +143,7 @@ func TestRequestsOfDrivers(t *testing.T) {
 	})
 }
 
-func TestAsksThatNobodyAnswers(t *testing.T) {
+func TestUnansweredAsks(t *testing.T) {
 	forDialects(t, func(t *testing.T, m *Master, table *releases.Table) {
 		client := newSparkSide(t, table, "client", wire.Address{})
 		if _, err := client.dial(m).Ask(t.Context(), "Master",
@@ -317,7 +317,7 @@ func TestJVMWorkerThatVanishes(t *testing.T) {
 
 // A single master that starts again leads a term of the same cluster: it calls driver and worker,
 // and launches nothing twice.
-func TestRestartedMasterCallsEverybody(t *testing.T) {
+func TestRestartedMasterCallsAllPeers(t *testing.T) {
 	t.Parallel()
 	for name, table := range dialects(t) {
 		t.Run(name, func(t *testing.T) {

@@ -9,8 +9,8 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// A command that cannot be decoded is refused for good: the master that forwards it must not repeat
-// it.
+// A command that cannot be decoded is refused permanently: the master that forwards it must not
+// repeat it.
 func TestForwardedCommandThatCannotBeDecoded(t *testing.T) {
 	t.Parallel()
 	m := openOne(t)

@@ -17,7 +17,7 @@ import (
 	"github.com/firesteel/firesteel/raftnode"
 )
 
-var writeKept = flag.Bool("write", false, "write testdata/format-N of the newest format anew")
+var writeKept = flag.Bool("write", false, "write testdata/format-N of the newest format again")
 
 // keptDir returns what a master of a format has left: data is its data directory with a snapshot and
 // log entries after it, snapshot a file of clusterctl snapshot save, and state.json describes both.

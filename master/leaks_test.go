@@ -55,7 +55,7 @@ func (g *guarded) addWorker(id, pages string) *grpc.ClientConn {
 var privatePage = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "private") })
 
 // A wrong ticket for the pages of a worker or program is replaced for viewers only.
-func TestStrangersGetNoTicket(t *testing.T) {
+func TestTicketNeedsLogin(t *testing.T) {
 	t.Parallel()
 	g := openGuarded(t)
 	pages := httptest.NewServer(privatePage)
@@ -63,7 +63,7 @@ func TestStrangersGetNoTicket(t *testing.T) {
 	g.addWorker("w1", pages.URL)
 	for _, path := range []string{"/t/x/proxy/w1/log/", "/t/x/proxy/w1", "/t/x/proxy/unknown/"} {
 		if code, text := g.read(pages.Client(), g.WebURL()+path, ""); code != http.StatusUnauthorized {
-			t.Errorf("a stranger at %s: %d %.40q", path, code, text)
+			t.Errorf("an unauthenticated client at %s: %d %.40q", path, code, text)
 		}
 	}
 	_, text := g.read(pages.Client(), g.WebURL()+"/t/x/proxy/w1/log/", g.token("ana", fsm.RoleViewer))
@@ -141,7 +141,7 @@ func TestInsecureMasterLogsIt(t *testing.T) {
 	}
 	t.Cleanup(func() { file.Close() })
 	openOne(t, func(cfg *Config) { cfg.Insecure, cfg.Logger = true, slog.New(slog.NewTextHandler(file, nil)) })
-	if text, err := os.ReadFile(file.Name()); !strings.Contains(string(text), "no authentication, whoever reaches") {
+	if text, err := os.ReadFile(file.Name()); !strings.Contains(string(text), "no authentication, any client") {
 		t.Errorf("%s, %v", text, err)
 	}
 }

@@ -42,7 +42,7 @@ func TestPeopleLogIn(t *testing.T) {
 	}
 	resp, page := ask(http.MethodGet, "/workers/", "")
 	if resp.Request.URL.Path != "/login/" || strings.Contains(page, "m1") {
-		t.Fatalf("a stranger is at %s: %s", resp.Request.URL, page)
+		t.Fatalf("an unauthenticated client is at %s: %s", resp.Request.URL, page)
 	}
 	form := url.Values{"token": {g.token("ana", fsm.RoleViewer)}}.Encode()
 	resp, page = ask(http.MethodPost, resp.Request.URL.RequestURI(), form)

@@ -19,7 +19,8 @@ const (
 	keptLogsFree = 256 << 20
 )
 
-// openLogs makes what keeps the ends of workers' logs. A master does not fail for want of it.
+// openLogs opens the store for the ends of workers' logs. If that fails, the master runs without
+// it.
 func (m *Master) openLogs() *logstore.Server {
 	deps := logstore.Deps{Log: m.log, Ran: m.ranOn, OtherMasters: m.quorum.OtherMasters, Ask: m.askKeptLog}
 	cfg := logstore.Config{Dir: filepath.Join(m.cfg.DataDir, "logs"), Log: m.log, MaxBytes: m.cfg.KeptLogs}

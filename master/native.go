@@ -11,7 +11,7 @@ import (
 	"github.com/firesteel/firesteel/web"
 )
 
-// applications returns what serves the drivers of native applications.
+// applications returns the service for the drivers of native applications.
 func (m *Master) applications() *native.Server {
 	return &native.Server{
 		MasterID: m.cfg.ID, State: m.fsm.State,
@@ -35,7 +35,7 @@ func (m *Master) applications() *native.Server {
 	}
 }
 
-// jobs starts what keeps the detached jobs of clusterctl run.
+// jobs starts the service for the detached jobs of clusterctl run.
 func (m *Master) jobs() *jobs.Server {
 	s := jobs.New(jobs.Deps{
 		Log: m.log, Dir: filepath.Join(m.cfg.DataDir, "jobs"), MinFree: 4 * m.cfg.DiskReserve,

@@ -18,7 +18,7 @@ func TestOneRegistrationInTheLog(t *testing.T) {
 	t.Parallel()
 	var log registrationCounter
 	masters := openThree(t, func(c *Config) {
-		c.leaderHears = time.Minute
+		c.forwardDelay = time.Minute
 		if c.ID == "m1" {
 			c.wrapMachine = func(m raftnode.Machine) raftnode.Machine { log.Machine = m; return &log }
 		}

@@ -96,7 +96,7 @@ func TestSubmissionByRESTWithoutTheSecret(t *testing.T) {
 		c.Credentials = credentialsOf(t, newAuthority(t), authority.Master, c.ID)
 	})
 	for _, m := range []*Master{masters[true], masters[false], certified} {
-		anybody, taken := m == masters[true], 0
+		isOpen, taken := m == masters[true], 0
 		for _, addr := range everyPort(m) {
 			resp, err := restHTTP.Post("http://"+addr+"/v1/submissions/create", "application/json",
 				strings.NewReader(exploit))
@@ -109,13 +109,13 @@ func TestSubmissionByRESTWithoutTheSecret(t *testing.T) {
 				taken++
 			}
 		}
-		if anybody && (taken == 0 || m.fsm.State().DriverCount() != taken) {
+		if isOpen && (taken == 0 || m.fsm.State().DriverCount() != taken) {
 			t.Errorf("an open cluster took %d submissions: this test proves nothing", taken)
 		}
-		if !anybody && taken > 0 {
+		if !isOpen && taken > 0 {
 			t.Errorf("%d submissions were taken without the secret", taken)
 		}
-		if !anybody {
+		if !isOpen {
 			wantNothing(t, m, "submissions by REST")
 		}
 	}
@@ -147,7 +147,7 @@ func recorded(t *testing.T) []byte {
 		t.Fatal(err)
 	}
 	sendOn(t, p, side.application("exploit", 1))
-	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond) // nobody answers
+	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond) // there is no answer
 	defer cancel()
 	if _, err := p.Ask(ctx, "Master", &messages.RequestSubmitDriver{Driver: descriptionOf()}); err == nil {
 		t.Fatal("a listener has answered")
@@ -271,8 +271,8 @@ func flipping(t *testing.T, to string, from *atomic.Int64) (addr wire.Address) {
 	return wire.Address{Host: "127.0.0.1", Port: ln.Addr().(*net.TCPAddr).Port}
 }
 
-// CVE-2025-55039: somebody between two peers could change what AES/CTR encrypts. A cluster that wants
-// AES/GCM notices a changed bit, and takes no AES/CTR.
+// CVE-2025-55039: an attacker between two peers could change what AES/CTR encrypts. A cluster that
+// wants AES/GCM notices a changed bit, and takes no AES/CTR.
 func TestChangedBytes(t *testing.T) {
 	t.Parallel()
 	m := openWith(t, "spark.authenticate true\nspark.authenticate.secret "+clusterSecret+"\n"+

@@ -61,7 +61,7 @@ func newMasterSet(t *testing.T) *masterSet {
 func (s *masterSet) add(id string, gossipPort int) {
 	cfg := testConfig(s.t, id, s.dir)
 	cfg.BootstrapExpect, cfg.GossipPort = 3, gossipPort
-	cfg.Profile = "normal" // leaders that change all the time begin to count anew
+	cfg.Profile = "normal" // leaders that change all the time begin to count again
 	cfg.RPCPort = freePorts(s.t, 1)[0]
 	cfg.Exit = func(code int) { s.exits <- fmt.Sprint(id, " ", code) }
 	s.configs[id] = cfg

@@ -414,7 +414,7 @@ func TestIdempotencyKeys(t *testing.T) {
 			t.Errorf("%+v", r)
 		}
 	}
-	agree(t, masters, "all are over and forgotten", func(s *fsm.State) bool {
+	agree(t, masters, "all have ended and are forgotten", func(s *fsm.State) bool {
 		_, kept := lastOf(s.CompletedDrivers())
 		return s.DriverCount() == 0 && !kept
 	})
@@ -426,7 +426,7 @@ func TestIdempotencyKeys(t *testing.T) {
 }
 
 // spark-submit tries the next master when one does not answer, and says the same to it: it has
-// dated what it says. Somebody who sends the same words twice by hand means two drivers.
+// dated what it says. A user who sends the same words twice by hand means two drivers.
 func TestSubmissionsOfSparkSubmitAreRecognised(t *testing.T) {
 	t.Parallel()
 	masters := openThree(t)

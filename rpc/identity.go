@@ -13,7 +13,7 @@ import (
 
 // PeerIdentity returns the machine that has made a call, which its certificate names. The error is
 // authority.ErrPlain where connections are not encrypted, and so everybody may call,
-// authority.ErrNoCertificate for programs of people and for strangers, and wraps
+// authority.ErrNoCertificate for programs of people and for unauthenticated clients, and wraps
 // authority.ErrUntrusted for a certificate that is not accepted.
 func PeerIdentity(ctx context.Context) (authority.Identity, error) {
 	if p, ok := peer.FromContext(ctx); ok {

@@ -92,7 +92,7 @@ func withOriginOfCall(ctx context.Context, method string) context.Context {
 	o := history.Origin{User: sent.GetUser(), Via: cmp.Or(sent.GetVia(), history.ViaGRPC), Address: sent.GetAddress(),
 		Master: sent.GetMaster(), At: sent.GetAtMs()}
 	switch c := access.CallerOf(ctx); {
-	case c == nil || c.Everybody:
+	case c == nil || c.Unrestricted:
 	case c.Role == fsm.RoleMaster && sent.GetMaster() != "": // it has checked whose request it passes on
 		o.Checked = sent.GetChecked()
 	default:

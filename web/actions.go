@@ -75,7 +75,7 @@ func (a Actions) add(mux *http.ServeMux) {
 // local, wherever the proxy runs. Users who have logged in may do what their role permits, from
 // anywhere.
 func (a Actions) MayOperate(r *http.Request) bool {
-	if c := access.CallerOf(r.Context()); c != nil && !c.Everybody {
+	if c := access.CallerOf(r.Context()); c != nil && !c.Unrestricted {
 		return a.Operator != nil && c.Operates()
 	}
 	proxied := r.Header.Get("X-Forwarded-For") != "" || r.Header.Get("Forwarded") != ""
@@ -193,7 +193,7 @@ func (a Actions) kill(end func(ctx context.Context, id string) error, parameter 
 
 func (a Actions) decommission(w http.ResponseWriter, r *http.Request) {
 	c := access.CallerOf(r.Context())
-	operates := c != nil && !c.Everybody && c.Operates()
+	operates := c != nil && !c.Unrestricted && c.Operates()
 	if a.Allow != AllowAll && !(a.Allow == AllowLocal && (operates || isLocal(r.RemoteAddr))) {
 		notAllowed(w, r)
 		return

@@ -11,7 +11,7 @@ import (
 
 // WithOrigin returns a handler whose requests that may change something carry who sent them, for the
 // audit trail. On a cluster without authentication the user is the one of HTTP's basic authentication,
-// or X-Forwarded-User, as proxies that authenticate users send them on; nobody checks it.
+// or X-Forwarded-User, as proxies that authenticate users send them on; it is not verified.
 func WithOrigin(via string, next http.Handler) http.Handler {
 	if next == nil {
 		return nil
@@ -24,7 +24,7 @@ func WithOrigin(via string, next http.Handler) http.Handler {
 				host = r.RemoteAddr
 			}
 			o := history.Origin{User: cmp.Or(user, r.Header.Get("X-Forwarded-User")), Via: via, Address: host}
-			if c := access.CallerOf(r.Context()); c != nil && !c.Everybody {
+			if c := access.CallerOf(r.Context()); c != nil && !c.Unrestricted {
 				o.User, o.Checked = c.User, true
 			}
 			r = r.WithContext(history.WithOrigin(r.Context(), o.Bounded()))

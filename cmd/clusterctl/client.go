@@ -66,7 +66,7 @@ func connectWithin(c *cli.Context, timeout time.Duration) (*client, error) {
 	return &client{timeout: timeout, masters: masters, conns: map[string]*grpc.ClientConn{}, open: open}, nil
 }
 
-// dialer returns what opens connections to masters.
+// dialer returns the function that opens connections to masters.
 func dialer(c *cli.Context) (rpc.Dial, error) {
 	dir := usage.GivenIn(c, "credentials").String("credentials")
 	if dir == "" {

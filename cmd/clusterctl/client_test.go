@@ -198,7 +198,7 @@ func TestMastersOfTwoClusters(t *testing.T) {
 	}
 }
 
-func TestNobodyAnswers(t *testing.T) {
+func TestNoMasterAnswers(t *testing.T) {
 	t.Parallel()
 	a, b := gone(t), gone(t)
 	_, took, err := showDriver(t, clientOf(t, time.Minute, a, b), ask[string])

@@ -120,7 +120,7 @@ func (w *drainWait) until(ctx context.Context, limit time.Duration) (left []*clu
 				w.say("still running: %s", busy)
 				w.last = busy
 			}
-		case !errors.Is(err, errNoMaster), time.Since(heard) > blindFor:
+		case !errors.Is(err, errNoMaster), time.Since(heard) > maxOutage:
 			return nil, err
 		}
 		if limit > 0 && time.Since(began) >= limit {

@@ -148,7 +148,7 @@ func runDriverKill(c *cli.Context) error {
 		if err != nil {
 			return nil, err
 		}
-		d := &done{ID: id, Done: "asked to end", Note: "driver wait " + id + " tells when it has"}
+		d := &done{ID: id, Done: "asked to end", Note: "driver wait " + id + " waits for its end"}
 		if reply.GetWasWaiting() {
 			d = &done{ID: id, Done: "killed"}
 		}

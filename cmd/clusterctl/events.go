@@ -111,7 +111,7 @@ type eventJSON struct {
 	State      string      `json:"state"`
 	ExitStatus int32       `json:"exitStatus"`
 	Reason     string      `json:"reason"`
-	Origin     *originJSON `json:"origin"` // who asked for it; null: nobody did
+	Origin     *originJSON `json:"origin"` // who asked for it; null: no client did
 }
 
 type originJSON struct {
@@ -239,8 +239,8 @@ func followEvents(c *cli.Context, ctx context.Context, cl *client, r *clusterpb.
 				break
 			}
 		}
-		if first && time.Since(heard) > cl.timeout || time.Since(heard) > blindFor {
-			return noMaster(failed, true, min(cl.timeout, blindFor))
+		if first && time.Since(heard) > cl.timeout || time.Since(heard) > maxOutage {
+			return noMaster(failed, true, min(cl.timeout, maxOutage))
 		}
 		if !delay.For(ctx, roundPause) {
 			return exit(exitInterrupted, "")

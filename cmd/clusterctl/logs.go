@@ -98,7 +98,7 @@ func (l *logReader) run(ctx context.Context, tail int64, follow bool) error {
 	piece, err := l.first(ctx, tail)
 	for {
 		switch {
-		case err != nil && !(follow && l.mayCome(err)):
+		case err != nil && !(follow && l.mayBecomeReadable(err)):
 			return err
 		case err != nil:
 			l.complain(oneLine(err))
@@ -133,9 +133,9 @@ func (l *logReader) first(ctx context.Context, tail int64) (*clusterpb.ReadLogRe
 	return l.read(ctx)
 }
 
-// mayCome reports whether a log that is followed may become readable later: its driver waits for a
-// worker, or the worker cannot be reached now.
-func (l *logReader) mayCome(err error) bool {
+// mayBecomeReadable reports whether a log that is followed may become readable later: its driver
+// waits for a worker, or the worker cannot be reached now.
+func (l *logReader) mayBecomeReadable(err error) bool {
 	if codeOf(err) == codes.FailedPrecondition {
 		return l.request.GetDriverId() != ""
 	}

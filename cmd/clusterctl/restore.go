@@ -17,8 +17,8 @@ func restoreCommand() *cli.Command {
 	return &cli.Command{
 		Name: "restore", Usage: "bring the state of a running cluster to that of a file", ArgsUsage: "FILE",
 		Description: "What the file has and the cluster does not know comes back: workers, applications and\n" +
-			"drivers as they were, and those that had ended. What lives and is in both goes on as it is.\n" +
-			"What has ended stays ended: nothing runs twice. What lives and is not in the file is KILLED,\n" +
+			"drivers as they were, and those that had ended. What is live and in both goes on as it is.\n" +
+			"What has ended stays ended: nothing runs twice. What is live and not in the file is KILLED,\n" +
 			"unless --keep is given. The leader changes once, as in a failover, and what really runs on the\n" +
 			"workers is found out as after one. The masters, their settings and drained workers stay as\n" +
 			"they are. A file that is damaged or of another cluster is refused before anything is changed;\n" +
@@ -26,7 +26,7 @@ func restoreCommand() *cli.Command {
 		Flags: []cli.Flag{
 			&cli.BoolFlag{Name: "yes", Usage: "do it: without this nothing is changed"},
 			&cli.BoolFlag{Name: "check", Usage: "only have the masters say whether they would take the file"},
-			&cli.BoolFlag{Name: "keep", Usage: "end nothing: what lives and is not in the file goes on"},
+			&cli.BoolFlag{Name: "keep", Usage: "end nothing: what is live and not in the file goes on"},
 			&cli.BoolFlag{Name: "foreign",
 				Usage: "also a file of another cluster, as after the loss of all masters' disks"},
 		},
@@ -43,7 +43,7 @@ func runRestore(c *cli.Context) error {
 		}
 		yes := c.Bool("yes") && !c.Bool("check")
 		if !yes && !c.Bool("check") {
-			return usage.Errorf(c, "this ends what lives and is not in %s (index %d of cluster %s); say --yes, or "+
+			return usage.Errorf(c, "this ends what is live and not in %s (index %d of cluster %s); say --yes, or "+
 				"--check to see whether it would be taken", path, f.Index, f.ClusterID)
 		}
 		if err := cl.findLeader(ctx); err != nil {

@@ -59,7 +59,8 @@ type jobExit int
 
 func (e jobExit) Error() string { return fmt.Sprint("exit code ", int(e)) }
 
-// withJobExitCodes gives all errors of clusterctl itself one exit code, since the others are the job's.
+// withJobExitCodes maps all errors of clusterctl itself to one exit code, since the others are the
+// job's.
 func withJobExitCodes(action cli.ActionFunc) cli.ActionFunc {
 	return func(c *cli.Context) error {
 		signal.Ignore(syscall.SIGPIPE) // the job is ended in order when its reader has left
@@ -162,7 +163,7 @@ func awaitFinished(c *cli.Context, cl *client, id string) error {
 	return nil
 }
 
-// withReport gives a report its console and job log while f runs.
+// withReport attaches a console and a job log to a report while f runs.
 func withReport(c *cli.Context, report *job.Report, f func() error) (err error) {
 	if report.Into != "" && len(report.Spec.Collect) > 0 {
 		if err := os.MkdirAll(report.Into, 0o777); err != nil {
@@ -187,7 +188,7 @@ func withReport(c *cli.Context, report *job.Report, f func() error) (err error) 
 	return cmp.Or(f(), report.Close())
 }
 
-// showJob gives a report the tasks of a detached job; with wait until it has ended.
+// showJob adds the tasks of a detached job to a report. With wait it follows the job to its end.
 func showJob(c *cli.Context, report *job.Report, wait bool) error {
 	return with(c, 1, 1, "the ID of a detached job", func(ctx context.Context, cl *client) (err error) {
 		jobs, id := cl.jobs(), c.Args().First()
@@ -197,7 +198,7 @@ func showJob(c *cli.Context, report *job.Report, wait bool) error {
 		}
 		report.Spec.Tag = report.Spec.Tag || c.Bool("tag")
 		report.Spec.KeepOrder = report.Spec.KeepOrder || c.Bool("keep-order")
-		jobs.Patience = blindFor
+		jobs.Patience = maxOutage
 		err = withReport(c, report, func() error { return jobs.Follow(ctx, id, report, wait) })
 		if err != nil || !wait {
 			return err

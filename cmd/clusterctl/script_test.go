@@ -405,7 +405,7 @@ func follow(ts *testscript.TestScript, _ bool, args []string) {
 func followed(ts *testscript.TestScript, _ bool, args []string) {
 	ctx, cancel := context.WithTimeout(of(ts).ctx, patience)
 	defer cancel()
-	ts.Check(chaosclient.Poll(ctx, args[1]+" in "+args[0], func(context.Context) error { // a file tells no event
+	ts.Check(chaosclient.Poll(ctx, args[1]+" in "+args[0], func(context.Context) error { // a file must be polled
 		if !strings.Contains(ts.ReadFile(args[0]), args[1]) {
 			return errNotYet
 		}

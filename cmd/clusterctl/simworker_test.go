@@ -37,7 +37,7 @@ type simWorker struct {
 	execs   map[string]*clusterpb.ExecutorReport
 	drivers map[string]*clusterpb.DriverReport
 	send    chan<- *clusterpb.WorkerMessage // of the session; nil without one
-	changed chan struct{}                   // closed at every change of drivers, and made anew
+	changed chan struct{}                   // closed at every change of drivers, and made again
 
 	over sync.Once
 	stop context.CancelFunc

@@ -196,7 +196,7 @@ func rewind(f *os.File) error {
 	return err
 }
 
-// keep verifies the file and gives it its name. Both are on the disk then.
+// keep verifies the file and renames it. Content and name are synced.
 func keep(temp *os.File, path string) (*snapfile.File, error) {
 	if err := rewind(temp); err != nil {
 		return nil, err

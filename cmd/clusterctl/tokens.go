@@ -27,7 +27,7 @@ func tokensCommand() *cli.Command {
 				Description: "People: --role viewer, submitter, operator or administrator, with --user. Machines:\n" +
 					"--role worker or master; the machine joins with the token, and needs it no more.",
 				Flags: []cli.Flag{
-					&cli.StringFlag{Name: "role", Usage: "the `ROLE` that it gives"},
+					&cli.StringFlag{Name: "role", Usage: "the `ROLE` that it grants"},
 					&cli.StringFlag{Name: "user", Aliases: []string{"u"}, Usage: "the `USER` whose token it is"},
 					&cli.StringSliceFlag{Name: "group",
 						Usage: "a `GROUP` of the user, for spark.*.acls.groups; may be repeated"},

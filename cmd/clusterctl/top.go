@@ -373,7 +373,7 @@ func runTop(c *cli.Context) error {
 			return look(c)
 		}
 		if !live {
-			return repeat(c, look, nextLook)
+			return repeat(c, look, awaitRefresh)
 		}
 		pressed, restore := keysOf(os.Stdin)
 		defer restore()

@@ -17,9 +17,9 @@ const (
 	// watchSilence is how long a master that reports on a driver may be silent: it sends a message
 	// every second.
 	watchSilence = 3 * time.Second
-	// blindFor is how long a wait goes on while no master answers. A failover takes a second or
+	// maxOutage is how long a wait goes on while no master answers. A failover takes a second or
 	// two.
-	blindFor = 2 * time.Minute
+	maxOutage = 2 * time.Minute
 )
 
 func waitTimeoutFlag() cli.Flag {
@@ -103,7 +103,7 @@ func waitForApp(c *cli.Context, ctx context.Context, cl *client, id string) erro
 			return exit(exitDriverUnknown,
 				"application %s has ended, and its result is not retained any more (spark.deploy.retainedApplications)",
 				id)
-		case err != nil && (!errors.Is(err, errNoMaster) || time.Since(heard) > blindFor):
+		case err != nil && (!errors.Is(err, errNoMaster) || time.Since(heard) > maxOutage):
 			return err
 		case err == nil && a.Ended != 0:
 			if err := show(c, a); err != nil {
@@ -225,8 +225,8 @@ func (w *watcher) run(ctx context.Context) (driverJSON, error) {
 				break // it answered until now: start again with the others
 			}
 		}
-		if time.Since(heard) > blindFor {
-			return driverJSON{}, noMaster(failed, true, blindFor)
+		if time.Since(heard) > maxOutage {
+			return driverJSON{}, noMaster(failed, true, maxOutage)
 		}
 		if !delay.For(ctx, roundPause) {
 			return driverJSON{}, ctx.Err()

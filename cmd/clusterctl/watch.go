@@ -31,12 +31,13 @@ func watched(action cli.ActionFunc) cli.ActionFunc {
 		if !c.Bool("watch") {
 			return action(c)
 		}
-		return repeat(c, action, nextLook)
+		return repeat(c, action, awaitRefresh)
 	}
 }
 
-// nextLook waits for the time between two looks. It returns an error if the command is interrupted.
-func nextLook(ctx context.Context, every time.Duration) error {
+// awaitRefresh waits for the time between two refreshes. It returns an error if the command is
+// interrupted.
+func awaitRefresh(ctx context.Context, every time.Duration) error {
 	if !delay.For(ctx, every) {
 		return exit(exitInterrupted, "")
 	}

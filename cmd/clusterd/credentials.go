@@ -89,8 +89,8 @@ func gossipKeyOf(c *cli.Context, credentials *authority.Credentials) ([]byte, er
 	return membership.ParseKey([]byte(keys[0]))
 }
 
-// keyringOf returns what reads the secrets of Spark's programs from the credentials; nil without
-// credentials or secrets.
+// keyringOf returns a function that reads the secrets of Spark's programs from the credentials; nil
+// without credentials or secrets.
 func keyringOf(credentials *authority.Credentials) func() []string {
 	if credentials == nil || credentials.Bundle().SparkSecret == "" {
 		return nil

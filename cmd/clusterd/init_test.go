@@ -167,7 +167,7 @@ func waitCluster(
 		if err == nil && ok(s) {
 			return s
 		}
-		if !delay.For(ctx, 50*time.Millisecond) { // no event tells a client
+		if !delay.For(ctx, 50*time.Millisecond) { // a client must poll
 			t.Fatalf("waited in vain until %s: %v, %v", what, s, err)
 		}
 	}

@@ -39,7 +39,7 @@ type process struct {
 	err    error // of its end
 	mu     sync.Mutex
 	output bytes.Buffer
-	grown  chan struct{} // closed when output grows, and made anew
+	grown  chan struct{} // closed when output grows, and made again
 }
 
 func start(t *testing.T, args ...string) *process {

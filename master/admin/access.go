@@ -24,7 +24,7 @@ type Access struct {
 
 var _ clusterpb.AccessServer = Access{}
 
-// errOpen is the answer to requests about tokens where nobody needs one.
+// errOpen is the answer to requests about tokens on a cluster without authentication.
 var errOpen = status.Error(codes.FailedPrecondition, "this cluster has no authentication, so there are no tokens: "+
 	"clusterd init makes one that has")
 

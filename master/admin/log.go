@@ -252,7 +252,7 @@ func parseLog(base string, body []byte) (*clusterpb.ReadLogReply, error) {
 	for i, field := range []*int64{&out.Start, &out.End, &out.Total} {
 		n, err := strconv.ParseInt(string(m[i+1]), 10, 64)
 		if err != nil {
-			return nil, status.Errorf(codes.FailedPrecondition, "%s gives %q as the range of a log", base, head)
+			return nil, status.Errorf(codes.FailedPrecondition, "%s returned %q as the range of a log", base, head)
 		}
 		*field = n
 	}

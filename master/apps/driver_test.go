@@ -507,7 +507,7 @@ func TestAnotherProcessAtTheDriversAddressIsNotTheDriver(t *testing.T) {
 }
 
 // A new leader that finds a driver gone waits for its message to another master.
-func TestFarewellThatIsOnItsWayIsWaitedFor(t *testing.T) {
+func TestUnregistrationInFlightIsAwaited(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		x := newDrivers(t)
 		defer x.endTerm()
@@ -644,7 +644,7 @@ func TestLineThatComesWithTheEnd(t *testing.T) {
 
 // Ten executors can fail in a tenth of a second, and the first connection to a driver may take
 // longer.
-func TestDriverOfAShortLifeIsToldAllOfIt(t *testing.T) {
+func TestDriverOfAShortApplicationGetsAllMessages(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		x := newDrivers(t)
 		defer x.endTerm()
@@ -745,7 +745,7 @@ func TestDriverThatCannotBeSpokenTo(t *testing.T) {
 			l.dialectErr = errors.New("no class table of build 9.9")
 			return l
 		}
-		d := x.arrives() // its own connection tells its dialect
+		d := x.arrives() // its own connection shows its dialect
 		a := x.App(1)
 		x.carry()
 		driverHeard(t, d, "registered "+a.ID)
@@ -775,7 +775,7 @@ func TestNothingIsSaidAfterTheTerm(t *testing.T) {
 		time.Sleep(time.Hour)
 		driverHeard(t, d)
 		if len(x.gone) != 0 || x.State().AppCount() != 1 {
-			t.Error("an ended term judges")
+			t.Error("an ended term still decides")
 		}
 	})
 }
@@ -803,7 +803,7 @@ func TestNotifierPassesLostRelaysOn(t *testing.T) {
 
 // A new leader repeats the ends of the last minute. A driver that is about to register from the
 // address of one that is gone must not be stopped by that (found by scripts/chaos).
-func TestEndOfADriverThatIsGoneIsToldToNobody(t *testing.T) {
+func TestEndIsNotSentToADriverThatIsGone(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		x := newDrivers(t)
 		defer x.endTerm()

@@ -36,7 +36,7 @@ func waitingKeyOf(w web.Wait) waitingKey {
 	return waitingKey{app: w.App, profile: w.Profile}
 }
 
-// NewWaitReporter returns a WaitReporter for one term. tell has the reason told to an application's
+// NewWaitReporter returns a WaitReporter for one term. tell sends the reason to an application's
 // driver.
 func NewWaitReporter(log *slog.Logger, state func() *fsm.State, hasSession func(workerID string) bool,
 	tell func(a *fsm.App, reason string)) *WaitReporter {
@@ -56,11 +56,11 @@ func NewWaitReporter(log *slog.Logger, state func() *fsm.State, hasSession func(
 // driverUnreachable is the cause of an application whose executors cannot connect to its driver.
 var driverUnreachable = scheduler.DriverUnreachable.String()
 
-// lookEvery is the least time between two looks. It is also how long something waits before it is
-// reported: workers that come and go together with an application are no news.
-const lookEvery = time.Second
+// checkInterval is the least time between two checks. It is also how long something waits before it
+// is reported: workers that come and go together with an application are not worth a report.
+const checkInterval = time.Second
 
-// Trigger has it look again, within lookEvery.
+// Trigger requests another check within checkInterval.
 func (r *WaitReporter) Trigger() {
 	select {
 	case r.wake <- struct{}{}:
@@ -68,9 +68,9 @@ func (r *WaitReporter) Trigger() {
 	}
 }
 
-// Run looks after changes until the term ends.
+// Run checks after each change until the term ends.
 func (r *WaitReporter) Run(ctx context.Context) {
-	for delay.For(ctx, lookEvery) {
+	for delay.For(ctx, checkInterval) {
 		func() {
 			defer tasks.Recover(r.log, "what waits")
 			r.report(r.look())

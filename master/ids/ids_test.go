@@ -24,7 +24,7 @@ func TestIDPartsSplitThePatternsOfSpark(t *testing.T) {
 		}
 		for i, n := range []uint64{0, 12345} {
 			if got := format(p, n); got != want[i] {
-				t.Errorf("%s with %d gives %q, want %q", pattern, n, got, want[i])
+				t.Errorf("%s with %d returns %q, want %q", pattern, n, got, want[i])
 			}
 		}
 	}

@@ -65,7 +65,7 @@ func New(d Deps) *Server {
 }
 
 const (
-	// driverMemory is that of a job's driver, in MiB.
+	// driverMemory is the memory of a job's driver, in MiB.
 	driverMemory = 128
 	// maxID bounds the id of what a job waits for, in bytes.
 	maxID = 256

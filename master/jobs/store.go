@@ -49,12 +49,12 @@ func folderOf(owner, upload string) string {
 	return fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%q %q", owner, upload)))
 }
 
-// path returns that of a file of a job, which is in the store whatever folder is.
+// path returns the path of a job's file. The folder is escaped, so the path cannot leave the store.
 func (s store) path(folder, file string) string {
 	return filepath.Join(s.dir, "job-"+url.PathEscape(folder), file)
 }
 
-// folders returns those of all jobs.
+// folders returns the folders of all jobs.
 func (s store) folders() (all []string) {
 	entries, _ := os.ReadDir(s.dir) // it is made for the first job
 	for _, e := range entries {
@@ -80,7 +80,7 @@ func (s store) put(c *clusterpb.ChunkCopy) error {
 		return nil
 	}
 	if space, err := diskspace.Of(filepath.Dir(s.dir)); err == nil {
-		// More than the kept logs of workers leave, so that jobs do not displace these.
+		// Keep more free than the log store does, so that jobs do not displace the logs of workers.
 		if keep := max(4*space.Reserve(), s.minFree); space.Free < keep {
 			return status.Errorf(codes.ResourceExhausted, "master %s has less than %d MiB of its disk free; make "+
 				"room, such as by clusterctl run remove ID", s.master, keep>>20)
@@ -110,7 +110,7 @@ func (s store) get(folder string, n *clusterpb.ChunkName) ([]byte, error) {
 	return nil, status.Error(codes.NotFound, "this master does not have the chunk")
 }
 
-// write makes a file that is whole and on the disk, or not there.
+// write creates a file atomically and syncs it.
 func (s store) write(folder, file string, data []byte) error {
 	dir := s.path(folder, "")
 	if _, err := os.Stat(dir); err != nil {

@@ -18,7 +18,7 @@ type Deps struct {
 	Log   *slog.Logger
 	Store *Store // nil: this master keeps nothing
 	// Ran reports whether the cluster's state has an executor on a worker, or a run of a driver. Others
-	// are refused, so that nobody fills the store with names of their own.
+	// are refused, so that a caller cannot fill the store with invented names.
 	Ran func(workerID string, n *clusterpb.LogName) bool
 	// OtherMasters returns the ids of the other members, and Ask what one of them keeps of a log.
 	OtherMasters func() []string

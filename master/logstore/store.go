@@ -313,7 +313,7 @@ func (s *Store) makeRoom(more int64) bool {
 		removed++
 	}
 	if removed > 0 {
-		s.cfg.Log.Info("oldest logs of workers removed for want of space", "dir", s.cfg.Dir, "files", removed,
+		s.cfg.Log.Info("log store full, oldest logs removed", "dir", s.cfg.Dir, "files", removed,
 			"files_left", len(s.files), "bytes_left", s.bytes)
 	}
 	return missing <= 0

@@ -16,7 +16,7 @@ func (s *Server) admit(ctx context.Context, r *clusterpb.RegisterApplication) (c
 	if o := history.OriginOf(ctx); o != nil {
 		origin = *o
 	}
-	origin.Master = cmp.Or(origin.Master, s.MasterID) // so that the leader believes it
+	origin.Master = cmp.Or(origin.Master, s.MasterID) // the leader trusts only origins that name a master
 	if run := r.GetRun(); run != nil {
 		d, err := access.DriverOfRun(s.State(), run.GetRunId(), run.GetSecret())
 		if err != nil {

@@ -56,7 +56,8 @@ func (l *Leader) drive(ctx context.Context, r *clusterpb.RegisterApplication, st
 	return err
 }
 
-// tell sends a driver what there is to know, then what changes. It returns nil when ctx ends.
+// tell sends a driver the state of its application, then every change. It returns nil when ctx
+// ends.
 func (l *Leader) tell(ctx context.Context, c *conn, appID string, stream driverStream) error {
 	s := l.deps.State()
 	a, live := s.AppWithSeq(c.app)

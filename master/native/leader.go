@@ -19,8 +19,8 @@ const (
 	driverGrace = 10 * time.Second
 	// electionGrace is the same for the drivers that a new leader has not heard of yet.
 	electionGrace = 30 * time.Second
-	// lookEvery is the time between two looks for drivers that are gone.
-	lookEvery = time.Second
+	// checkInterval is the time between two checks for drivers that are gone.
+	checkInterval = time.Second
 )
 
 // Deps is what a Leader needs of its master.
@@ -131,7 +131,7 @@ func (l *Leader) disconnected(c *conn) {
 
 // Run ends the applications of drivers that are gone and tells others why they wait, until the term ends.
 func (l *Leader) Run() {
-	for delay.For(l.ctx, lookEvery) {
+	for delay.For(l.ctx, checkInterval) {
 		s := l.deps.State() // before the look: a driver that connects later has a later index
 		for _, seq := range l.gone() {
 			l.endAbandoned(s, seq)

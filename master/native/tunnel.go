@@ -72,7 +72,7 @@ func (l *Leader) requestTunnel(a *fsm.App, t *tunnel) (forget func(), err error)
 	}, nil
 }
 
-// acceptTunnel gives the driver's stream to the call of the executor, and returns when that does.
+// acceptTunnel passes the driver's stream to the call of the executor, and returns when that does.
 func (l *Leader) acceptTunnel(a *fsm.App, id string, driver tunnelStream) error {
 	var t *tunnel
 	l.mu.Lock()

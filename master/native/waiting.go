@@ -52,7 +52,7 @@ func (l *Leader) withoutExecutors(s *fsm.State) map[string]*conn {
 	return waiting
 }
 
-// platforms returns those of the ALIVE workers, sorted.
+// platforms returns the platforms of the ALIVE workers, sorted.
 func platforms(s *fsm.State) (all []string) {
 	for label := range s.Builds() {
 		if platform, ok := strings.CutPrefix(label, releases.NativeFor("")); ok {

@@ -13,7 +13,7 @@ type commitTimes struct {
 	next int
 }
 
-// maxCommits is how many are kept, minCommits how many say something.
+// maxCommits is how many are kept, minCommits how many percentiles need.
 const maxCommits, minCommits = 1000, 10
 
 func (c *commitTimes) add(d time.Duration) {

@@ -10,7 +10,7 @@ import (
 
 // recordFailover adds the change of the leader with which this term has begun to the history.
 func (d *Term) recordFailover() {
-	known := uint64(0) // the last leader that lived to see its own change recorded
+	known := uint64(0) // the last leader whose election was recorded
 	if last := d.m.fsm.State().History().Failovers(); len(last) > 0 {
 		known = last[len(last)-1].Term
 	}
@@ -50,7 +50,7 @@ func failoverOf(c raftnode.LeaderChange, own string, probe func(id string) raftn
 	return f
 }
 
-// causeOf returns why a leader was replaced whose process appears like this afterwards.
+// causeOf returns the cause of a failover from the probe of the old leader's process.
 func causeOf(p raftnode.Presence) history.Cause {
 	switch p {
 	case raftnode.Gone:

@@ -16,7 +16,7 @@ import (
 // Exit codes of a master that must not go on (EX_SOFTWARE and EX_CONFIG of sysexits.h). A
 // supervisor should restart it after exitFatal, but not after exitRemoved.
 const (
-	exitFatal   = 70 // a master's disk, log or state is at fault, see its log; a restart may mend that
+	exitFatal   = 70 // a master's disk, log or state is at fault, see its log; a restart may fix that
 	exitRemoved = 78 // an operator has removed this master from the cluster: do not restart it
 )
 

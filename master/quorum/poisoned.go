@@ -7,14 +7,14 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 )
 
-// What makes the state machine fail is in the log of every master or in its snapshot, so all of
-// them end over it at every start. The error tells the operator what to do; docs/masters.md has the
-// details.
+// A command or record that makes the state machine fail is in the log or snapshot of every master,
+// so all of them exit at every start. The error tells the operator what to do; docs/masters.md has
+// the details.
 
 // errEveryStart marks errors that come again at every start.
 var errEveryStart = errors.New("a master cannot get past this, and ends here at every start")
 
-// withRemedy adds to an error that comes again at every start what to do. It logs where Apply
+// withRemedy adds advice to an error that recurs at every start. It logs where Apply
 // panicked.
 func (m *Member) withRemedy(err error) error {
 	bad, ok := errors.AsType[*fsm.CommandError](err)

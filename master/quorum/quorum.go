@@ -195,7 +195,7 @@ func (m *Member) startRaft(ctx context.Context) error {
 	return err
 }
 
-// security returns what makes Raft's connections safe.
+// security returns the encryption and authentication of Raft's connections.
 func (m *Member) security() raftnode.Security {
 	if m.cfg.Credentials == nil {
 		return raftnode.Security{}
@@ -309,7 +309,7 @@ func (m *Member) tellGossip(clusterID string) {
 	}
 }
 
-// OtherLeader reports whether another master leads. changed is closed when somebody else does.
+// OtherLeader reports whether another master leads. changed is closed when the leader changes.
 func (m *Member) OtherLeader() (leads bool, changed <-chan struct{}) {
 	changed = m.node.Watch()
 	id := m.node.LeaderID()

@@ -173,9 +173,9 @@ func profile(p messages.ResourceProfile) fsm.Profile {
 		Resources: convert.FromSparkProfile(p)}
 }
 
-// unregisterApplication takes a driver's word that it is done, which holds even if its connection
-// has ended since. The command names the driver: a message that was held up must not end a later
-// application that was given the same ID.
+// unregisterApplication handles a driver's UnregisterApplication, which is valid even if its
+// connection has ended since. The command names the driver: a message that was held up must not end
+// a later application that was given the same ID.
 //
 // A driver of cluster mode that is being killed unregisters too: Spark's shutdown hook does it. Its
 // application is KILLED like the driver, since its work is not done.

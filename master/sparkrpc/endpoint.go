@@ -46,9 +46,9 @@ type Deps struct {
 	Subscribe func() (*fsm.State, *fsm.Subscription)
 	Propose   func(ctx context.Context, c fsm.Command, result any) error // has a command committed by the leader
 
-	// OtherLeader reports whether another master leads. changed is closed when somebody else does.
-	OtherLeader func() (leads bool, changed <-chan struct{})
-	LeaderHears time.Duration // for tests: instead of leaderHears
+	// OtherLeader reports whether another master leads. changed is closed when the leader changes.
+	OtherLeader  func() (leads bool, changed <-chan struct{})
+	ForwardDelay time.Duration // for tests: instead of forwardDelay
 
 	Peers      *peers.Registry
 	Identifier *peers.Identifier
@@ -202,7 +202,7 @@ func (e *Endpoint) log(msg messages.Message, p *rpcenv.Peer, err error) {
 	switch {
 	case err == nil:
 	case fsm.RefusalCode(err) != fsm.CodeOK:
-		e.deps.Log.Info("refused", "message", msg.ClassName(), "peer", p.Address().String(), "reason", err)
+		e.deps.Log.Info("message refused", "message", msg.ClassName(), "peer", p.Address().String(), "reason", err)
 	case errors.Is(err, context.Canceled), errors.Is(err, raftnode.ErrClosed):
 		e.deps.Log.Debug("sender or master is gone", "message", msg.ClassName(), "error", err)
 	default:

@@ -10,9 +10,9 @@ import (
 	"github.com/firesteel/firesteel/spark/wire"
 )
 
-// check returns why a peer may not send a message, or nil. A user with a secret of their own may run
-// programs, and is asked for nothing but these. Whoever has the cluster's secret, such as Spark's own
-// Worker, may send everything, and so may everybody where there is none.
+// check returns why a peer may not send a message, or nil. A user with a secret of their own may
+// run programs and change only their own. A peer with the cluster's secret, such as Spark's own
+// Worker, may send every message, as may all peers of a cluster without a secret.
 func (e *Endpoint) check(p *rpcenv.Peer, msg messages.Message) error {
 	user := p.User()
 	if user == "" {
@@ -36,16 +36,16 @@ func (e *Endpoint) check(p *rpcenv.Peer, msg messages.Message) error {
 	case *messages.RequestKillDriver:
 		return e.checkDriver(user, msg.DriverID)
 	}
-	return refuse("%s is only taken from who has the secret of the cluster, and not from user %s", kindOf(msg), user)
+	return refuse("%s needs the secret of the cluster, and is not accepted from user %s", kindOf(msg), user)
 }
 
-// checkAddress refuses a peer that gives the address of a worker, or of another user's driver, as its
-// own: what is for them would be sent to it.
+// checkAddress refuses a peer that claims the address of a worker, or of another user's driver, as
+// its own: what is for them would be sent to it.
 func (e *Endpoint) checkAddress(user string, claimed wire.Address) error {
 	s := e.deps.State()
 	_, worker := s.WorkerAt(claimed.Host, claimed.Port)
 	if a, ok := s.AppOfDriver(claimed.Host, claimed.Port); worker || ok && a.Owner != user {
-		return refuse("the address %s that a program of user %s gives as its own is that of another process", claimed,
+		return refuse("the address %s that a program of user %s claims belongs to another process", claimed,
 			user)
 	}
 	return nil

@@ -14,12 +14,12 @@ import (
 
 // A driver registers with every master at once. The leader's copy is enough; the others would only
 // have the same description replicated twice more. So a follower holds its copy until the
-// application is in the state, or until leaderHears has passed: the driver may not reach the
+// application is in the state, or until forwardDelay has passed: the driver may not reach the
 // leader.
 
-// leaderHears is how long a follower waits for the leader to hear of a driver by itself. The wait
+// forwardDelay is how long a follower waits for the leader to hear of a driver by itself. The wait
 // ends early when the leader changes, so it adds nothing to a failover.
-const leaderHears = 250 * time.Millisecond
+const forwardDelay = 250 * time.Millisecond
 
 // registrationWaiters are registrations that wait for their application to be in the state.
 type registrationWaiters struct {
@@ -82,7 +82,7 @@ func (e *Endpoint) leaderHas(p *rpcenv.Peer, registering *fsm.App, last previous
 			return age < apps.AnnouncedLately
 		}
 	}
-	timeout := time.NewTimer(cmp.Or(e.deps.LeaderHears, leaderHears))
+	timeout := time.NewTimer(cmp.Or(e.deps.ForwardDelay, forwardDelay))
 	defer timeout.Stop()
 	select {
 	case a := <-registered:

@@ -28,7 +28,7 @@ type client struct {
 	version string // clientSparkVersion: "3.5.7"
 	scala   string // "2.12"; may be empty
 	wish    string // the exact version that is asked for; empty for none
-	strict  bool   // version is the feature release that somebody asked for, and no other one will do
+	strict  bool   // version is the feature release that a client asked for, and no other one will do
 }
 
 func clientOf(r *rest.Request, d *messages.DriverDescription) client {
@@ -45,11 +45,11 @@ func clientOf(r *rest.Request, d *messages.DriverDescription) client {
 // chooseRelease returns the label of a client's driver, and the class table that its description is
 // encoded with.
 //
-// A driver with a wish or a strict version runs with that one or waits. Any other runs with the
-// client's release if an ALIVE worker has it, else with the newest of the same major version that
-// one has: Spark's Master, which has one release only, does not look at the client's at all. If
-// there is none it waits for the client's release. If clientSparkVersion is not a version, the
-// newest release is chosen.
+// A driver that asks for an exact or strict version runs with that one or waits. Any other runs
+// with the client's release if an ALIVE worker has it, else with the newest of the same major
+// version that one has: Spark's Master, which has one release only, does not look at the client's
+// at all. If there is none it waits for the client's release. If clientSparkVersion is not a
+// version, the newest release is chosen.
 func chooseRelease(s *fsm.State, c client) (label string, table *releases.Table) {
 	alive := runningReleases(s)
 	if c.wish != "" {

@@ -28,7 +28,7 @@ func (s *Server) REST() (http.Handler, error) {
 	open := &rest.Handler{Backend: s, Version: serverVersion()}
 	filtered := filter(open)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if c := access.CallerOf(r.Context()); c != nil && !c.Everybody { // by a token of ours
+		if c := access.CallerOf(r.Context()); c != nil && !c.Unrestricted { // by a token of ours
 			open.ServeHTTP(w, r)
 			return
 		}

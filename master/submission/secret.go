@@ -80,7 +80,7 @@ func joinCommand(words []string) string {
 var private = regexp.MustCompile(`(?i)secret|pass|token|key|credential|auth`)
 
 // variable looks up a variable of this process for a request that names it as {{NAME}}. All who may
-// submit a driver can read what it gives, so it gives nothing that looks like a secret.
+// submit a driver can read the value, so it returns nothing that looks like a secret.
 func (s *Server) variable(name string) (value string, ok bool) {
 	value, ok = os.LookupEnv(name)
 	hidden := s.deps.Settings.Redaction

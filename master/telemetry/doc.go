@@ -2,6 +2,6 @@
 //
 // The leader holds the last measurement of each worker for its term ([Table]), which comes with the
 // worker's heartbeats. A follower asks the leader for all of them, at most once a second and only
-// while somebody reads ([Reader]), so every master gives the same answer. Every master also samples
-// the whole cluster once a minute, and keeps the samples of 7 days in a file ([History]).
+// while there are readers ([Reader]), so every master returns the same answer. Every master also
+// samples the whole cluster once a minute, and keeps the samples of 7 days in a file ([History]).
 package telemetry

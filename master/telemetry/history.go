@@ -45,7 +45,7 @@ func OpenHistory(d HistoryDeps) *History {
 	}
 	file, samples, damage, err := openOrReplace(d.File)
 	if damage != nil {
-		d.Log.Warn("damaged usage history put aside", "file", d.File, "kept_as", d.File+".damaged", "error", damage,
+		d.Log.Warn("damaged usage history renamed", "file", d.File, "kept_as", d.File+".damaged", "error", damage,
 			"samples_saved", len(samples))
 	}
 	if err != nil {

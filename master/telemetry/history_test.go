@@ -195,7 +195,7 @@ func TestDamagedHistory(t *testing.T) {
 	}
 	log := &strings.Builder{}
 	OpenHistory((&testCluster{}).deps(file, log))
-	if text := log.String(); !strings.Contains(text, "damaged usage history put aside") ||
+	if text := log.String(); !strings.Contains(text, "damaged usage history renamed") ||
 		!strings.Contains(text, file+".damaged") {
 		t.Errorf("logged: %s", log)
 	}

@@ -110,8 +110,8 @@ func (m *Manager) serve(stream sessionStream, hello *clusterpb.Hello) error {
 	}
 }
 
-// checkMachine refuses a machine that gives the id of a worker which another machine has a live session
-// for. It would be sent what is for that worker, and end what runs there.
+// checkMachine refuses a machine that claims the id of a worker which another machine has a live
+// session for. It would be sent what is for that worker, and end what runs there.
 func (m *Manager) checkMachine(id string, machine authority.Identity) error {
 	conn, _ := m.deps.Dispatcher.Conn(id)
 	held, ok := conn.(*goWorkerConn)

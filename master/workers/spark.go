@@ -169,7 +169,7 @@ func (m *Manager) Heartbeat(workerID string) (reconnect bool) {
 	return false
 }
 
-// HeardOfExecutor takes a report about an executor for a sign of life of its worker: one that is
+// HeardOfExecutor takes a report about an executor as a heartbeat of its worker: one that is
 // busy need not be probed.
 func (m *Manager) HeardOfExecutor(appID string, id int) {
 	s := m.deps.State()

@@ -302,7 +302,7 @@ type ClusterStatusReply struct {
 	// Empty: no master leads, as far as the answering master knows.
 	LeaderId string `protobuf:"bytes,2,opt,name=leader_id,json=leaderId,proto3" json:"leader_id,omitempty"`
 	Term     uint64 `protobuf:"varint,3,opt,name=term,proto3" json:"term,omitempty"`
-	// The master that answers, and the log index of what it tells.
+	// The master that answers, and the log index of its answer.
 	AnsweredBy string `protobuf:"bytes,4,opt,name=answered_by,json=answeredBy,proto3" json:"answered_by,omitempty"`
 	Index      uint64 `protobuf:"varint,5,opt,name=index,proto3" json:"index,omitempty"`
 	// What is told may be behind: it was asked so, or no leader could be reached.
@@ -1494,7 +1494,7 @@ func (x *DrainWorkersReply) GetWorkers() []*DrainedWorker {
 	return nil
 }
 
-// DrainedWorker tells what still runs on a worker that is drained.
+// DrainedWorker lists what still runs on a worker that is drained.
 type DrainedWorker struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -1837,7 +1837,7 @@ type AppView struct {
 	// WAITING, RUNNING, FINISHED, FAILED, KILLED
 	State       string `protobuf:"bytes,4,opt,name=state,proto3" json:"state,omitempty"`
 	SubmittedMs int64  `protobuf:"varint,5,opt,name=submitted_ms,json=submittedMs,proto3" json:"submitted_ms,omitempty"`
-	// 0 while it lives.
+	// 0 while it is live.
 	EndedMs int64 `protobuf:"varint,6,opt,name=ended_ms,json=endedMs,proto3" json:"ended_ms,omitempty"`
 	// Why it ended, or what keeps it from working, where that is known.
 	Message string `protobuf:"bytes,7,opt,name=message,proto3" json:"message,omitempty"`
@@ -1856,7 +1856,7 @@ type AppView struct {
 	DriverId string `protobuf:"bytes,15,opt,name=driver_id,json=driverId,proto3" json:"driver_id,omitempty"`
 	// When its first executor ran; 0: none has.
 	StartedMs int64 `protobuf:"varint,16,opt,name=started_ms,json=startedMs,proto3" json:"started_ms,omitempty"`
-	// Who asked for its end; not set: nobody did.
+	// Who asked for its end; not set: no client did.
 	EndedBy       *Origin `protobuf:"bytes,17,opt,name=ended_by,json=endedBy,proto3" json:"ended_by,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2608,7 +2608,7 @@ type DriverView struct {
 	User    string `protobuf:"bytes,21,opt,name=user,proto3" json:"user,omitempty"`
 	// Earlier runs, oldest first; at most 20.
 	EndedRuns []*DriverRunView `protobuf:"bytes,22,rep,name=ended_runs,json=endedRuns,proto3" json:"ended_runs,omitempty"`
-	// Who submitted it, and who asked for its end; not set: not known, nobody did.
+	// Who submitted it, and who asked for its end; not set: not known, or no client did.
 	SubmittedBy   *Origin `protobuf:"bytes,23,opt,name=submitted_by,json=submittedBy,proto3" json:"submitted_by,omitempty"`
 	KilledBy      *Origin `protobuf:"bytes,24,opt,name=killed_by,json=killedBy,proto3" json:"killed_by,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -3491,7 +3491,7 @@ type RestoreOptions struct {
 	Confirmed bool `protobuf:"varint,1,opt,name=confirmed,proto3" json:"confirmed,omitempty"`
 	// Also a snapshot of another cluster.
 	Foreign bool `protobuf:"varint,2,opt,name=foreign,proto3" json:"foreign,omitempty"`
-	// End nothing: what lives and is not in the snapshot goes on.
+	// End nothing: what is live and not in the snapshot goes on.
 	Keep          bool `protobuf:"varint,4,opt,name=keep,proto3" json:"keep,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3552,7 +3552,7 @@ type RestoreSnapshotReply struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The log index at which the state was replaced; 0 where it was only checked.
 	Index uint64 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
-	// What was added: live ones, then those that are over.
+	// What was added: live ones, then those that have ended.
 	Workers int32 `protobuf:"varint,2,opt,name=workers,proto3" json:"workers,omitempty"`
 	Apps    int32 `protobuf:"varint,3,opt,name=apps,proto3" json:"apps,omitempty"`
 	Drivers int32 `protobuf:"varint,4,opt,name=drivers,proto3" json:"drivers,omitempty"`
@@ -3651,7 +3651,7 @@ func (x *RestoreSnapshotReply) GetCompletedDrivers() int32 {
 	return 0
 }
 
-// Origin says who asked for a change, and how the request came. Nobody has checked the user.
+// Origin says who asked for a change, and how the request came. The user is verified only on a cluster with authentication.
 type Origin struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The user, if checked is set; else the account that the client says it runs as, empty if it does not say.
@@ -3911,7 +3911,7 @@ type EventView struct {
 	// That was entered, in Spark's words.
 	State  string `protobuf:"bytes,10,opt,name=state,proto3" json:"state,omitempty"`
 	Reason string `protobuf:"bytes,11,opt,name=reason,proto3" json:"reason,omitempty"`
-	// Who asked for it; not set: nobody did.
+	// Who asked for it; not set: no client did.
 	Origin *Origin `protobuf:"bytes,12,opt,name=origin,proto3" json:"origin,omitempty"`
 	// All of it as a sentence.
 	Text string `protobuf:"bytes,13,opt,name=text,proto3" json:"text,omitempty"`
@@ -4208,7 +4208,7 @@ func (x *ListAuditReply) GetEarlier() int32 {
 	return 0
 }
 
-// AuditEntryView is a change that somebody asked for.
+// AuditEntryView is a change that a client asked for.
 type AuditEntryView struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Seq   uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`

@@ -95,7 +95,7 @@ type AdminClient interface {
 	Explain(ctx context.Context, in *ExplainRequest, opts ...grpc.CallOption) (*ExplainReply, error)
 	// SaveSnapshot streams the state as a snapshot file (package snapfile), in pieces.
 	SaveSnapshot(ctx context.Context, in *SaveSnapshotRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[SaveSnapshotReply], error)
-	// RestoreSnapshot brings the state to that of a snapshot file, as far as a cluster that lives can be: docs/clusterctl.md says
+	// RestoreSnapshot brings the state to that of a snapshot file, as far as a running cluster allows: docs/clusterctl.md says
 	// how far. The first message says how, the others carry the file.
 	// INVALID_ARGUMENT for a file that is damaged, FAILED_PRECONDITION for one of another cluster: nothing was changed.
 	RestoreSnapshot(ctx context.Context, opts ...grpc.CallOption) (grpc.ClientStreamingClient[RestoreSnapshotRequest, RestoreSnapshotReply], error)
@@ -417,7 +417,7 @@ type AdminServer interface {
 	Explain(context.Context, *ExplainRequest) (*ExplainReply, error)
 	// SaveSnapshot streams the state as a snapshot file (package snapfile), in pieces.
 	SaveSnapshot(*SaveSnapshotRequest, grpc.ServerStreamingServer[SaveSnapshotReply]) error
-	// RestoreSnapshot brings the state to that of a snapshot file, as far as a cluster that lives can be: docs/clusterctl.md says
+	// RestoreSnapshot brings the state to that of a snapshot file, as far as a running cluster allows: docs/clusterctl.md says
 	// how far. The first message says how, the others carry the file.
 	// INVALID_ARGUMENT for a file that is damaged, FAILED_PRECONDITION for one of another cluster: nothing was changed.
 	RestoreSnapshot(grpc.ClientStreamingServer[RestoreSnapshotRequest, RestoreSnapshotReply]) error

@@ -984,7 +984,7 @@ func (x *ExecutorUpdated) GetWorkerFault() bool {
 	return false
 }
 
-// ApplicationRemoved ends an application that somebody killed, or that cannot run.
+// ApplicationRemoved ends an application that was killed, or that cannot run.
 type ApplicationRemoved struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Message string                 `protobuf:"bytes,1,opt,name=message,proto3" json:"message,omitempty"`

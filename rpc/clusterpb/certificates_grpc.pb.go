@@ -35,12 +35,12 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// Certificates gives the machines of a cluster their certificates. Every master serves it.
+// Certificates issues the certificates of a cluster's machines. Every master serves it.
 type CertificatesClient interface {
-	// Join gives a machine its first certificate. Everybody may call it, since the token counts. PERMISSION_DENIED if that
+	// Join returns a machine's first certificate. The token in the request authorizes it. PERMISSION_DENIED if that
 	// is not valid.
 	Join(ctx context.Context, in *JoinRequest, opts ...grpc.CallOption) (*CertificateReply, error)
-	// Renew gives the machine that calls a new certificate, and the cluster's keys as they are now.
+	// Renew returns a new certificate for the calling machine, and the cluster's keys as they are now.
 	Renew(ctx context.Context, in *RenewRequest, opts ...grpc.CallOption) (*CertificateReply, error)
 	// ListCertificates returns the authorities that are trusted, and the machines that are connected. Leader only.
 	ListCertificates(ctx context.Context, in *ListCertificatesRequest, opts ...grpc.CallOption) (*ListCertificatesReply, error)
@@ -126,12 +126,12 @@ func (c *certificatesClient) RevokeSecrets(ctx context.Context, in *RevokeSecret
 // All implementations must embed UnimplementedCertificatesServer
 // for forward compatibility.
 //
-// Certificates gives the machines of a cluster their certificates. Every master serves it.
+// Certificates issues the certificates of a cluster's machines. Every master serves it.
 type CertificatesServer interface {
-	// Join gives a machine its first certificate. Everybody may call it, since the token counts. PERMISSION_DENIED if that
+	// Join returns a machine's first certificate. The token in the request authorizes it. PERMISSION_DENIED if that
 	// is not valid.
 	Join(context.Context, *JoinRequest) (*CertificateReply, error)
-	// Renew gives the machine that calls a new certificate, and the cluster's keys as they are now.
+	// Renew returns a new certificate for the calling machine, and the cluster's keys as they are now.
 	Renew(context.Context, *RenewRequest) (*CertificateReply, error)
 	// ListCertificates returns the authorities that are trusted, and the machines that are connected. Leader only.
 	ListCertificates(context.Context, *ListCertificatesRequest) (*ListCertificatesReply, error)

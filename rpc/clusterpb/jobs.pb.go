@@ -113,7 +113,7 @@ func (*JobReply) Descriptor() ([]byte, []int) {
 	return file_rpc_clusterpb_jobs_proto_rawDescGZIP(), []int{0}
 }
 
-// JobRef names a job by the id of its driver. The driver itself gives its credential instead.
+// JobRef names a job by the id of its driver. The driver itself sends its credential instead.
 type JobRef struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`

@@ -14,25 +14,25 @@ type Caller struct {
 	Role   fsm.Role
 	User   string // a person's account; "master m1" or the like for a machine
 	Groups []string
-	// Everybody is set where the cluster has no authentication. The caller may do everything then,
-	// and User is empty.
-	Everybody bool
+	// Unrestricted is set where the cluster has no authentication. The caller may do everything
+	// then, and User is empty.
+	Unrestricted bool
 
 	hidden      bool // spark.ui.view.acls: the caller may not look at the cluster
 	endsAll     bool // spark.modify.acls: the caller may end what belongs to others
 	workersOnly bool // see Session.WorkersOnly
 }
 
-// everybody is the caller on a cluster without authentication.
-func everybody() *Caller { return &Caller{Role: fsm.RoleAdministrator, Everybody: true} }
+// unrestricted returns the caller on a cluster without authentication.
+func unrestricted() *Caller { return &Caller{Role: fsm.RoleAdministrator, Unrestricted: true} }
 
 // String returns the caller for messages, such as "ana (viewer)".
 func (c *Caller) String() string {
 	switch {
-	case c.Everybody:
+	case c.Unrestricted:
 		return "everybody"
 	case c.Role == fsm.RoleNone:
-		return "a stranger"
+		return "not authenticated"
 	case c.Role.Machine():
 		return c.User
 	}
@@ -72,7 +72,7 @@ func EndsAll(ctx context.Context) bool {
 }
 
 func (c *Caller) mayEndAll() bool {
-	return c.Everybody || c.endsAll || c.Operates() || c.Role == fsm.RoleMaster
+	return c.Unrestricted || c.endsAll || c.Operates() || c.Role == fsm.RoleMaster
 }
 
 // Operates reports whether the caller is an operator or an administrator.

@@ -16,7 +16,7 @@ import (
 // Deps is what a Guard needs.
 type Deps struct {
 	// Identify returns whom a token or a session belongs to; nil on a cluster without authentication,
-	// where everybody may do everything. People has it for masters.
+	// where everybody may do everything. Masters use People.Identify.
 	Identify func(ctx context.Context, credential string) (*Caller, error)
 	Log      *slog.Logger
 	Refused  func(port string) // counts a request that was refused; may be nil
@@ -33,7 +33,7 @@ func New(d Deps) *Guard {
 	return &Guard{deps: d}
 }
 
-// Open reports whether everybody may do everything.
+// Open reports whether the cluster has no authentication.
 func (g *Guard) Open() bool { return g == nil || g.deps.Identify == nil }
 
 // Call returns the context for a gRPC call, with its caller, or the status with which it is refused.
@@ -80,7 +80,7 @@ func (g *Guard) callerOfCall(
 		role, err := fsm.ParseRole(string(machine.Role))
 		return &Caller{Role: role, User: machine.String()}, err
 	case errors.Is(err, authority.ErrPlain):
-		return everybody(), nil
+		return unrestricted(), nil
 	case !errors.Is(err, authority.ErrNoCertificate):
 		return nil, err
 	case credential == "" || g.Open():
@@ -108,8 +108,8 @@ func (r rule) refusal(c *Caller) error {
 	return errors.New("this needs the role " + r.least.String() + ": you are " + c.String())
 }
 
-// refused counts and logs a refusal. Nothing of it is written through Raft, since a stranger could
-// fill the log.
+// refused counts and logs a refusal. Nothing of it is written through Raft, since an
+// unauthenticated client could fill the log.
 func (g *Guard) refused(port, what, from string, c *Caller, err error) {
 	if g == nil {
 		return
@@ -130,7 +130,7 @@ type People struct {
 	SessionKey func() []byte
 	ACLs       ACLs
 
-	barriers chan struct{} // bounds how many strangers can wait for the leader
+	barriers chan struct{} // bounds how many unauthenticated clients can wait for the leader
 }
 
 const (
@@ -138,7 +138,7 @@ const (
 	barrierTimeout = 2 * time.Second
 )
 
-// NewPeople completes p.
+// NewPeople returns an initialized copy of p.
 func NewPeople(p People) *People {
 	p.barriers = make(chan struct{}, maxBarriers)
 	return &p

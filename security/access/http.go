@@ -39,12 +39,12 @@ func (g *Guard) HTTP(port Port, next http.Handler) http.Handler {
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if g.Open() {
-			next.ServeHTTP(w, r.WithContext(WithCaller(r.Context(), everybody())))
+			next.ServeHTTP(w, r.WithContext(WithCaller(r.Context(), unrestricted())))
 			return
 		}
 		need, pattern := port.Routes.find(r)
 		credential, byCookie := credentialOf(r)
-		if port.Routes.filtered && !isOurs(credential) && !need.anybody {
+		if port.Routes.filtered && !isOurs(credential) && !need.public {
 			next.ServeHTTP(w, r) // its filter decides
 			return
 		}
@@ -55,7 +55,7 @@ func (g *Guard) HTTP(port Port, next http.Handler) http.Handler {
 		if err == nil && byCookie && !fromOwnPage(r) {
 			err = errForeignForm
 		}
-		if err != nil && need.anybody { // an old cookie must not keep anybody from the login
+		if err != nil && need.public { // an old cookie must not prevent a new login
 			caller, err = &Caller{}, nil
 		}
 		if err == nil && !need.allows(caller) {

@@ -91,12 +91,12 @@ func TestRoutes(t *testing.T) {
 			path = strings.Replace(path, "{rest...}", "x", 1)
 			before := refused
 			code, _ := request(protect, method, path, nil)
-			if rule.anybody != (code == http.StatusOK) || !rule.anybody && (code != 401 || refused != before+1) {
-				t.Errorf("%s by a stranger: %d, counted %d", pattern, code, refused-before)
+			if rule.public != (code == http.StatusOK) || !rule.public && (code != 401 || refused != before+1) {
+				t.Errorf("%s by an unauthenticated client: %d, counted %d", pattern, code, refused-before)
 			}
 			for _, role := range people {
 				code, seen := request(protect, method, path, show(c.tokens[role]))
-				if may := rule.anybody || role >= rule.least; may != (code == 200) || !may && code != 403 {
+				if may := rule.public || role >= rule.least; may != (code == 200) || !may && code != 403 {
 					t.Errorf("%s by %s: %d", pattern, role, code)
 				}
 				if code == 200 && (seen == nil || seen.Role != role || seen.User != "a-"+role.String()) {
@@ -122,11 +122,11 @@ func TestRoutesHaveNoBackWay(t *testing.T) {
 	}
 }
 
-func TestEverybodyOnAnOpenCluster(t *testing.T) {
+func TestOpenClusterIsUnrestricted(t *testing.T) {
 	t.Parallel()
 	protect := func(h http.Handler) http.Handler { return New(Deps{}).HTTP(Port{Routes: MasterPages()}, h) }
 	code, seen := request(protect, http.MethodPost, "/workers/kill/", nil)
-	if code != 200 || !seen.Everybody || seen.Role != fsm.RoleAdministrator ||
+	if code != 200 || !seen.Unrestricted || seen.Role != fsm.RoleAdministrator ||
 		CheckEnd(WithCaller(t.Context(), seen), "x") != nil {
 		t.Errorf("%d, %+v", code, seen)
 	}
@@ -234,7 +234,7 @@ func TestWhoMayEndWhat(t *testing.T) {
 		what *fsm.Driver
 		may  bool
 	}{
-		{nil, claimed, true}, {everybody(), claimed, true},
+		{nil, claimed, true}, {unrestricted(), claimed, true},
 		{&Caller{Role: fsm.RoleSubmitter, User: "ana"}, mine, true},
 		{&Caller{Role: fsm.RoleSubmitter, User: "ana"}, ofTeam, true},
 		{&Caller{Role: fsm.RoleSubmitter, User: "ana"}, claimed, false},

@@ -11,7 +11,7 @@ import (
 type rule struct {
 	least    fsm.Role // of people; RoleNone: no person
 	workers  bool
-	anybody  bool // without a credential, too
+	public   bool // without a credential, too
 	bySecret bool // the method checks its caller, who may show the secret of a program
 }
 
@@ -22,11 +22,11 @@ var (
 	submitters     = rule{least: fsm.RoleSubmitter}
 	operators      = rule{least: fsm.RoleOperator}
 	administrators = rule{least: fsm.RoleAdministrator}
-	anybody        = rule{anybody: true}
-	bySecret       = rule{anybody: true, bySecret: true}
+	public         = rule{public: true}
+	bySecret       = rule{public: true, bySecret: true}
 )
 
-// packageName is that of all services.
+// packageName is the protobuf package of all services.
 const packageName = "firesteel.cluster.v1."
 
 // methods has all gRPC methods of masters.
@@ -109,7 +109,7 @@ var methods = map[string]rule{
 	"Peers/PeerGone":     masters,
 
 	// The token for joining is in the request.
-	"Certificates/Join":               anybody,
+	"Certificates/Join":               public,
 	"Certificates/Renew":              workers,
 	"Certificates/ListCertificates":   viewers,
 	"Certificates/RevokeCertificates": administrators,
@@ -124,7 +124,7 @@ func ruleOf(method string) rule { return methods[strings.TrimPrefix(method, "/"+
 // allows reports whether a caller may do what the rule is for.
 func (r rule) allows(c *Caller) bool {
 	switch {
-	case r.anybody, c.Everybody, c.Role == fsm.RoleMaster:
+	case r.public, c.Unrestricted, c.Role == fsm.RoleMaster:
 		return true
 	case c.Role == fsm.RoleWorker:
 		return r.workers
@@ -150,5 +150,6 @@ func MayView(ctx context.Context) bool {
 	return c == nil || viewers.allows(c)
 }
 
-// MayCall reports whether the gRPC method "SERVICE/NAME" is open to a role, RoleNone being strangers.
+// MayCall reports whether the gRPC method "SERVICE/NAME" is open to a role, RoleNone being
+// unauthenticated clients.
 func MayCall(method string, role fsm.Role) bool { return methods[method].allows(&Caller{Role: role}) }

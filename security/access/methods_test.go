@@ -70,7 +70,7 @@ func TestViewersChangeNothing(t *testing.T) {
 			t.Errorf("a viewer may call %s", m)
 		}
 		if MayCall(m, fsm.RoleNone) && !slices.Contains(byRequest, m) {
-			t.Errorf("a stranger may call %s", m)
+			t.Errorf("an unauthenticated client may call %s", m)
 		}
 	}
 }
@@ -82,7 +82,7 @@ func who(r rule) string {
 	if r.bySecret {
 		return "as [tasks](../tasks.md#who-may-do-what) says: by a token, or by the secret of a program"
 	}
-	if r.anybody {
+	if r.public {
 		return "everybody, without a token"
 	}
 	var out []string

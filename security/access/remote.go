@@ -60,6 +60,6 @@ func (m *Remote) Identify(ctx context.Context, credential string) (*Caller, erro
 
 // Person returns the caller as masters tell it to workers and people.
 func (c *Caller) Person(clusterID string) *clusterpb.Person {
-	return &clusterpb.Person{User: c.User, Role: c.Role.String(), Groups: c.Groups, Everybody: c.Everybody,
+	return &clusterpb.Person{User: c.User, Role: c.Role.String(), Groups: c.Groups, Everybody: c.Unrestricted,
 		Hidden: c.hidden, ClusterId: clusterID}
 }

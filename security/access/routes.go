@@ -36,7 +36,7 @@ func (r *Routes) find(req *http.Request) (rule, string) {
 	plain := *req.URL
 	plain.RawPath = ""
 	decoded, other := r.match(&http.Request{Method: req.Method, Host: req.Host, URL: &plain})
-	if found.anybody || !decoded.anybody && decoded.least > found.least {
+	if found.public || !decoded.public && decoded.least > found.least {
 		return decoded, other
 	}
 	return found, pattern
@@ -61,20 +61,20 @@ func (r *Routes) match(req *http.Request) (rule, string) {
 func MasterPages() *Routes { return newRoutes(masterPages) }
 
 var masterPages = map[string]rule{
-	"GET /healthz": anybody,
-	"GET /readyz":  anybody,
-	"GET /static/": anybody,
+	"GET /healthz": public,
+	"GET /readyz":  public,
+	"GET /static/": public,
 	// The job of clusterctl doctor, which workers fetch without a token. It is the same in all clusters.
-	"GET /v1/canary.jar": anybody,
+	"GET /v1/canary.jar": public,
 	// The login, with its forms and the way back from a provider of identities.
-	"GET /login/":   anybody,
-	"POST /login/":  anybody,
-	"GET /logout/":  anybody,
-	"POST /logout/": anybody,
+	"GET /login/":   public,
+	"POST /login/":  public,
+	"GET /logout/":  public,
+	"POST /logout/": public,
 	// Pages of programs run in a sandbox without cookies. A ticket is in their path, which a viewer
 	// gets from /proxy/.
-	"GET /t/":     anybody,
-	"OPTIONS /t/": anybody,
+	"GET /t/":     public,
+	"OPTIONS /t/": public,
 
 	"GET /": viewers, // all pages and documents that are not named here
 
@@ -101,7 +101,8 @@ var masterPages = map[string]rule{
 }
 
 // Submissions returns the rules of the REST submission port, 6066, and of HTTP on 7077. filtered is
-// set if spark.master.rest.filters names a filter: who passes it may do what Spark's clients may.
+// set if spark.master.rest.filters names a filter: a client that passes it may do what Spark's
+// clients may.
 func Submissions(filtered bool) *Routes {
 	r := newRoutes(submissions)
 	r.filtered = filtered
@@ -110,9 +111,9 @@ func Submissions(filtered bool) *Routes {
 
 var submissions = map[string]rule{
 	// Workers find the masters here before they have a certificate.
-	"GET /v1/cluster":                   anybody,
-	"GET /v1/submissions/readyz":        anybody,
-	"GET /v1/submissions/readyz/":       anybody,
+	"GET /v1/cluster":                   public,
+	"GET /v1/submissions/readyz":        public,
+	"GET /v1/submissions/readyz/":       public,
 	"GET /":                             viewers,
 	"POST /v1/submissions/create":       submitters,
 	"POST /v1/submissions/create/":      submitters,
@@ -128,8 +129,8 @@ var submissions = map[string]rule{
 func WorkerPages() *Routes { return newRoutes(workerPages) }
 
 var workerPages = map[string]rule{
-	"GET /healthz": anybody,
-	"GET /readyz":  anybody,
-	"GET /static/": anybody,
+	"GET /healthz": public,
+	"GET /readyz":  public,
+	"GET /static/": public,
 	"GET /":        viewers,
 }

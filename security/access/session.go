@@ -19,7 +19,7 @@ import (
 type Session struct {
 	// TokenID is the token that was shown at the login: the session ends with it, and has its role.
 	TokenID string   `json:"token,omitempty"`
-	User    string   `json:"user,omitempty"` // the following where there is no token
+	User    string   `json:"user,omitempty"` // User, Role and Groups are set if there is no token
 	Role    string   `json:"role,omitempty"`
 	Groups  []string `json:"groups,omitempty"`
 	Expires int64    `json:"expires"` // ms since the epoch
@@ -92,7 +92,7 @@ func (p *People) callerOfSession(credential string, now time.Time) (*Caller, err
 }
 
 // pageSession bounds how long a master's request to the pages of a worker could be repeated by
-// somebody who has read it on the network.
+// an eavesdropper.
 const pageSession = time.Minute
 
 // ForWorkers returns a session by which a master reads the pages of workers.

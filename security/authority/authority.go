@@ -19,13 +19,13 @@ import (
 )
 
 const (
-	authorityLife = 10 * 365 * 24 * time.Hour
-	// MachineLife is how long a machine's certificate is valid. It is renewed long before.
-	MachineLife = 30 * 24 * time.Hour
+	authorityValidity = 10 * 365 * 24 * time.Hour
+	// MachineValidity is how long a machine's certificate is valid. It is renewed long before.
+	MachineValidity = 30 * 24 * time.Hour
 	// clockSkew is by how much the clocks of two machines may differ.
 	clockSkew = time.Hour
-	// RevocationLife is how long after its revocation a certificate could still be valid.
-	RevocationLife = MachineLife + clockSkew
+	// RevocationRetention is how long after its revocation a certificate could still be valid.
+	RevocationRetention = MachineValidity + clockSkew
 )
 
 // Authority issues the certificates of a cluster's machines.
@@ -47,7 +47,7 @@ func newAuthority(cluster string, replaced *Authority) (*Authority, error) {
 	now := time.Now()
 	template := &x509.Certificate{
 		SerialNumber: newSerial(), Subject: pkix.Name{Organization: []string{"Firesteel"}, CommonName: cluster},
-		NotBefore: now.Add(-clockSkew), NotAfter: now.Add(authorityLife),
+		NotBefore: now.Add(-clockSkew), NotAfter: now.Add(authorityValidity),
 		IsCA: true, BasicConstraintsValid: true, MaxPathLenZero: true, KeyUsage: x509.KeyUsageCertSign,
 	}
 	signer := cmp.Or(replaced, &Authority{template, key})
@@ -120,7 +120,7 @@ func (a *Authority) Reissue(request []byte, identity Identity) (certificate []by
 	cert, err := sign(&x509.Certificate{
 		SerialNumber: newSerial(), URIs: []*url.URL{identity.uri()},
 		Subject:   pkix.Name{CommonName: identity.String(), SerialNumber: strconv.FormatInt(identity.Joined, 10)},
-		NotBefore: now.Add(-clockSkew), NotAfter: now.Add(MachineLife), KeyUsage: x509.KeyUsageDigitalSignature,
+		NotBefore: now.Add(-clockSkew), NotAfter: now.Add(MachineValidity), KeyUsage: x509.KeyUsageDigitalSignature,
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth, x509.ExtKeyUsageServerAuth},
 	}, a.cert, a.key, r.PublicKey)
 	if err != nil {

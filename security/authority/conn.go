@@ -133,7 +133,7 @@ type Conn struct {
 	refusePlain func(conn net.Conn, begin []byte) // nil on the side of the client
 	credentials *Credentials
 	accepted    bool      // by a listener
-	handshake   sync.Once // is over with the first Read
+	handshake   sync.Once // runs in the first Read
 	closed      bool      // guarded by the mutex of credentials
 }
 

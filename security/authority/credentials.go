@@ -23,7 +23,7 @@ type Credentials struct {
 	updating sync.Mutex // held while a new state is derived from the current one
 
 	mu      sync.Mutex
-	changed chan struct{}        // closed when current is replaced; nil if nobody watches
+	changed chan struct{}        // closed when current is replaced; nil without watchers
 	revoked map[string]time.Time // see Revoke
 	conns   map[*Conn]struct{}   // open connections with other machines
 }
@@ -33,7 +33,7 @@ type material struct {
 	own     *tls.Certificate // followed by those of the authorities; empty for a person
 	self    Identity
 	bundle  Bundle
-	trusted []*x509.Certificate // for a person it is empty: the fingerprint tells
+	trusted []*x509.Certificate // for a person it is empty: the fingerprint is used instead
 	roots   *x509.CertPool
 	// fingerprint of the authority that a program without a certificate trusts.
 	fingerprint string
@@ -152,13 +152,13 @@ func (c *Credentials) Renew(key *ecdsa.PrivateKey, certificate []byte, b Bundle)
 // Expires returns when this machine's certificate ends.
 func (c *Credentials) Expires() time.Time { return c.current.Load().own.Leaf.NotAfter }
 
-// Outdated reports whether this machine needs a new certificate: two thirds of its time are over, or
-// another authority issues certificates now.
+// Outdated reports whether this machine needs a new certificate: two thirds of its validity have
+// passed, or another authority issues certificates now.
 func (c *Credentials) Outdated() bool {
 	m := c.current.Load()
 	leaf := m.own.Leaf
-	life := leaf.NotAfter.Sub(leaf.NotBefore)
-	return time.Now().After(leaf.NotBefore.Add(life*2/3)) ||
+	validity := leaf.NotAfter.Sub(leaf.NotBefore)
+	return time.Now().After(leaf.NotBefore.Add(validity*2/3)) ||
 		!bytes.Equal(leaf.AuthorityKeyId, m.trusted[0].SubjectKeyId)
 }
 
@@ -239,7 +239,7 @@ func (c *Credentials) Bundle() Bundle { return c.current.Load().bundle }
 
 var (
 	// ErrNoCertificate means that the other end of a connection has shown no certificate: it is a
-	// person's program, or a stranger.
+	// person's program, or an unauthenticated client.
 	ErrNoCertificate = errors.New("no certificate was shown")
 	// ErrUntrusted means that a certificate was shown that this cluster does not accept.
 	ErrUntrusted = errors.New("the certificate is not accepted")

@@ -172,7 +172,7 @@ func damaged(dir, file string, err error) error {
 		"new token", filepath.Join(dir, file), err, dir)
 }
 
-// readSecret reads a file that nobody but its owner may read or write.
+// readSecret reads a file that only its owner may read or write.
 func readSecret(path string) ([]byte, error) {
 	info, err := os.Stat(path)
 	if err != nil {

@@ -19,7 +19,7 @@ const (
 	Worker Role = "worker"
 )
 
-// Identity is whose certificate it is.
+// Identity names the machine that a certificate belongs to.
 type Identity struct {
 	Cluster string // the name of the cluster's authority
 	Role    Role

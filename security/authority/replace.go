@@ -41,8 +41,8 @@ func newReplacement(now time.Time, use, drop time.Duration) Replacement {
 }
 
 // ReplaceAuthority begins to replace the authority. step is the time before each of the further
-// steps; 0 is a day, and then MachineLife. A machine that is off during all of the first time has to
-// join again.
+// steps; 0 is a day, and then MachineValidity. A machine that is off during all of the first time
+// has to join again.
 func (b Bundle) ReplaceAuthority(now time.Time, step time.Duration) (Bundle, error) {
 	old, err := b.Authority()
 	if err != nil {
@@ -61,7 +61,7 @@ func (b Bundle) ReplaceAuthority(now time.Time, step time.Duration) (Bundle, err
 	}
 	b.Trusted = append(slices.Clone(b.Trusted), certificateText(next.cert.Raw))
 	b.Keys = append(slices.Clone(b.Keys), key)
-	b.AuthorityReplacement = newReplacement(now, 24*time.Hour, MachineLife)
+	b.AuthorityReplacement = newReplacement(now, 24*time.Hour, MachineValidity)
 	if step > 0 {
 		b.AuthorityReplacement = newReplacement(now, step, step)
 	}

@@ -61,7 +61,7 @@ func (s *Server) RevokeCertificates(
 	now := time.Now()
 	err := s.Propose(ctx, &fsm.RevokeCertificate{Certificate: fsm.RevokedCertificate{
 		Serial: hex.EncodeToString(serial), Subject: r.GetIdentity(), At: now.UnixMilli(),
-		Expires: now.Add(authority.RevocationLife).UnixMilli(),
+		Expires: now.Add(authority.RevocationRetention).UnixMilli(),
 	}})
 	if fsm.RefusalCode(err) != fsm.CodeOK {
 		return nil, status.Error(codes.FailedPrecondition, err.Error())

@@ -8,8 +8,8 @@ import (
 	"github.com/firesteel/firesteel/security/authority"
 )
 
-// FollowGossipKeys gives a member of gossip the cluster's keys, now and whenever they change, until
-// ctx ends. The member must have been started with one of them.
+// FollowGossipKeys installs the cluster's keys in a member of gossip, now and whenever they change,
+// until ctx ends. The member must have been started with one of them.
 func FollowGossipKeys(ctx context.Context, log *slog.Logger, c *authority.Credentials, g *membership.Gossip) {
 	for {
 		changed := c.Watch()

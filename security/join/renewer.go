@@ -44,22 +44,22 @@ func (n *Renewer) Run(ctx context.Context) {
 		if !delay.For(ctx, pause/2+mathrand.N(pause/2)) {
 			return
 		}
-		pause = min(2*pause, maxKeeperPause)
+		pause = min(2*pause, maxRenewPause)
 	}
 }
 
 const (
 	// Requests that end within minWait without new keys are repeated less and less often, at least
-	// after maxKeeperPause.
-	minWait        = time.Second
-	maxKeeperPause = 30 * time.Second
+	// after maxRenewPause.
+	minWait       = time.Second
+	maxRenewPause = 30 * time.Second
 )
 
 func (n *Renewer) logFailure(err error) {
 	if left := time.Until(n.Credentials.Expires()); left < expiresSoon {
 		n.Log.Error("certificate not renewed", "error", err, "expires_in", left.Round(time.Minute).String())
 	} else {
-		n.Log.Debug("keys of the cluster not asked for", "error", err)
+		n.Log.Debug("request for the cluster's keys failed", "error", err)
 	}
 }
 

@@ -16,9 +16,9 @@ import (
 // ReplaceKey implements clusterpb.CertificatesServer.
 func (s *Server) ReplaceKey(ctx context.Context, r *clusterpb.ReplaceKeyRequest) (*clusterpb.ReplaceKeyReply, error) {
 	step := time.Duration(r.GetStepMs()) * time.Millisecond
-	if step != 0 && (step < authority.MinStep || step > authority.MachineLife) {
+	if step != 0 && (step < authority.MinStep || step > authority.MachineValidity) {
 		return nil, status.Errorf(codes.InvalidArgument, "a step takes from %s to %s", authority.MinStep,
-			authority.MachineLife)
+			authority.MachineValidity)
 	}
 	switch now := time.Now(); r.GetKey() {
 	case clusterpb.ReplaceKeyRequest_KEY_AUTHORITY:

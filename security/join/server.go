@@ -47,8 +47,9 @@ type Server struct {
 	// CheckSparkSecret returns why the secret of Spark's programs cannot be replaced; nil if it can.
 	CheckSparkSecret func() error
 
-	// refusals has the last refusal of each token that is used up, by its id. The state tells a repetition
-	// of the last use from a further one, but each question is an entry of Raft's log.
+	// refusals has the last refusal of each token that is used up, by its id. The state
+	// distinguishes a repetition of the last use from a further one, but each question is an entry
+	// of Raft's log.
 	refusals sync.Map
 }
 
@@ -68,8 +69,8 @@ func (s *Server) Join(ctx context.Context, r *clusterpb.JoinRequest) (*clusterpb
 	if s.Credentials == nil {
 		return nil, errNoAuthority
 	}
-	// The certificate is made first: a request that cannot be used costs no use of the token. Nobody sees
-	// it if the token is not valid.
+	// The certificate is made first: a request that cannot be used costs no use of the token. It is
+	// discarded if the token is not valid.
 	machine := authority.Identity{Cluster: s.Credentials.Identity().Cluster, Role: authority.Role(t.Role.String()),
 		ID: r.GetId(), Joined: time.Now().UnixNano()}
 	reply, err := s.issue(r.GetCertificateRequest(), machine)

@@ -21,7 +21,7 @@ var files embed.FS
 
 var templates = layout.MustParse(files, "templates/*.html")
 
-// sessionTime is how long somebody stays logged in.
+// sessionTime is how long a user stays logged in.
 const sessionTime = 12 * time.Hour
 
 // Deps is what the pages need of their master.
@@ -48,7 +48,7 @@ func New(d Deps) *Server {
 	if d.OIDC.Issuer != "" {
 		s.provider = newProvider(d.OIDC)
 		s.mux.HandleFunc("GET /login/oidc/{$}", s.askProvider)
-		s.mux.HandleFunc("GET "+callbackPath, s.comesBack)
+		s.mux.HandleFunc("GET "+callbackPath, s.callback)
 	}
 	s.mux.HandleFunc("GET /login/{$}", func(w http.ResponseWriter, r *http.Request) { s.show(w, r, http.StatusOK, "") })
 	s.mux.HandleFunc("POST /login/{$}", s.takeToken)
@@ -72,7 +72,7 @@ func (s *Server) show(w http.ResponseWriter, r *http.Request, status int, proble
 	if s.provider != nil {
 		p.Provider = s.provider.host()
 	}
-	if c := access.CallerOf(r.Context()); c != nil && c.Role.Person() && !c.Everybody {
+	if c := access.CallerOf(r.Context()); c != nil && c.Role.Person() && !c.Unrestricted {
 		p.Who = c.String()
 	}
 	main, err := layout.Render(templates, "login", p)
@@ -83,7 +83,7 @@ func (s *Server) show(w http.ResponseWriter, r *http.Request, status int, proble
 	layout.Write(w, status, layout.Frame{Root: p.Root, Title: "Log in", Brand: s.deps.Title, Main: main})
 }
 
-// takeToken begins a session for somebody who shows a token.
+// takeToken begins a session for a user who shows a token.
 func (s *Server) takeToken(w http.ResponseWriter, r *http.Request) {
 	const maxForm = 16 << 10
 	r.Body = http.MaxBytesReader(w, r.Body, maxForm)
@@ -161,8 +161,8 @@ func nextOf(next string) string {
 	return u.String()
 }
 
-// Refuse answers a request for a page that its caller may not see: a browser in which nobody is logged
-// in is sent to the login, everybody else is told the reason.
+// Refuse answers a request for a page that its caller may not see: a browser without a session is
+// redirected to the login, other clients get the reason.
 func Refuse(w http.ResponseWriter, r *http.Request, status int, reason error) {
 	if status != http.StatusUnauthorized || r.Method != http.MethodGet ||
 		!strings.Contains(r.Header.Get("Accept"), "text/html") {

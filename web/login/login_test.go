@@ -51,7 +51,7 @@ func newSite(t *testing.T, oidc config.OIDC) *site {
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
 		cookie, err := r.Cookie(access.Cookie)
 		if err != nil {
-			Refuse(w, r, http.StatusUnauthorized, errors.New("nobody is logged in"))
+			Refuse(w, r, http.StatusUnauthorized, errors.New("not logged in"))
 			return
 		}
 		caller, err := s.people.Identify(r.Context(), cookie.Value)
@@ -83,7 +83,7 @@ func (asBrowser) RoundTrip(r *http.Request) (*http.Response, error) {
 	return http.DefaultTransport.RoundTrip(r)
 }
 
-// Somebody who opens a page is sent to the login, shows a token, and comes to that page. After the
+// A user who opens a page is sent to the login, shows a token, and comes to that page. After the
 // logout the page is closed again.
 func TestLoginByToken(t *testing.T) {
 	t.Parallel()
@@ -111,7 +111,7 @@ func TestLoginByToken(t *testing.T) {
 	}
 }
 
-// After the login nobody is sent to another site.
+// The login never redirects to another site.
 func TestNextPage(t *testing.T) {
 	t.Parallel()
 	for next, want := range map[string]string{

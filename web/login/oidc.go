@@ -73,9 +73,9 @@ func (p *provider) oauth(found *oidc.Provider, r *http.Request) *oauth2.Config {
 		Endpoint: found.Endpoint(), RedirectURL: back, Scopes: append([]string{oidc.ScopeOpenID}, p.settings.Scopes...)}
 }
 
-// begun is a login that waits for the answer of the provider. The browser keeps it, since the answer
-// may come to another master.
-type begun struct {
+// pendingLogin is a login that waits for the answer of the provider. The browser keeps it, since
+// the answer may come to another master.
+type pendingLogin struct {
 	State, Nonce, Verifier, Next string
 }
 
@@ -91,7 +91,7 @@ func (s *Server) askProvider(w http.ResponseWriter, r *http.Request) {
 		s.refuse(w, r, http.StatusBadGateway, err)
 		return
 	}
-	b := begun{State: rand.Text(), Nonce: rand.Text(), Verifier: oauth2.GenerateVerifier(),
+	b := pendingLogin{State: rand.Text(), Nonce: rand.Text(), Verifier: oauth2.GenerateVerifier(),
 		Next: nextOf(r.URL.Query().Get("next"))}
 	text, err := json.Marshal(b)
 	if err != nil {
@@ -103,7 +103,7 @@ func (s *Server) askProvider(w http.ResponseWriter, r *http.Request) {
 		oauth2.S256ChallengeOption(b.Verifier)), http.StatusFound)
 }
 
-func begunOf(r *http.Request) (b begun, err error) {
+func pendingLoginOf(r *http.Request) (b pendingLogin, err error) {
 	cookie, err := r.Cookie(begunCookie)
 	if err != nil {
 		return b, errBegunElsewhere
@@ -116,9 +116,9 @@ func begunOf(r *http.Request) (b begun, err error) {
 	return b, nil
 }
 
-// comesBack begins a session for somebody whom the provider has sent back.
-func (s *Server) comesBack(w http.ResponseWriter, r *http.Request) {
-	b, err := begunOf(r)
+// callback begins a session for a user whom the provider has sent back.
+func (s *Server) callback(w http.ResponseWriter, r *http.Request) {
+	b, err := pendingLoginOf(r)
 	setCookie(w, r, begunCookie, "", time.Unix(1, 0))
 	if err != nil {
 		s.refuse(w, r, http.StatusBadRequest, err)
@@ -149,7 +149,7 @@ func (s *Server) refuse(w http.ResponseWriter, r *http.Request, status int, err 
 }
 
 // claims returns what the provider says about the person who comes back from it.
-func (p *provider) claims(r *http.Request, b begun) (map[string]any, error) {
+func (p *provider) claims(r *http.Request, b pendingLogin) (map[string]any, error) {
 	found, err := p.discover(r.Context())
 	if err != nil {
 		return nil, err
@@ -192,9 +192,9 @@ func (p *provider) claims(r *http.Request, b begun) (map[string]any, error) {
 	return more, nil
 }
 
-var errNoRole = errors.New("has no role on this cluster: an administrator gives one by " + config.KeyOIDCRoles)
+var errNoRole = errors.New("has no role on this cluster: an administrator assigns one by " + config.KeyOIDCRoles)
 
-// sessionOf returns the session of somebody with these claims.
+// sessionOf returns the session of a user with these claims.
 func sessionOf(s config.OIDC, claims map[string]any) (access.Session, error) {
 	user, _ := claims[s.UserClaim].(string)
 	if user == "" {

@@ -81,7 +81,8 @@ func TestLoginByOIDC(t *testing.T) {
 		t.Errorf("somebody without a role is at %s: %s", at, page)
 	}
 
-	// A login that another browser has begun: somebody wants a person to work under a wrong name.
+	// A login that another browser has begun: an attacker wants a person to work under a wrong
+	// name.
 	for _, query := range []string{"", "?code=x&state=y"} {
 		if at, page := fetch(t, newBrowser(t), s.URL+callbackPath+query); !strings.Contains(page,
 			"begun in another browser") {

@@ -262,7 +262,7 @@ func (p *Pages) download(w http.ResponseWriter, r *http.Request, req Request) {
 			name := cmp.Or(req.DriverID, strings.Trim(req.AppID+"-"+req.ExecutorID, "-"), "own")
 			w.Header().Set("Content-Disposition", fmt.Sprintf("attachment; filename=%q", name+"-"+req.Type+".txt"))
 		}
-		_ = control.SetWriteDeadline(time.Now().Add(writeTime)) // the write says whether the connection is there
+		_ = control.SetWriteDeadline(time.Now().Add(writeTime)) // a broken connection fails the write
 		if _, err := w.Write(piece.Text[:min(int64(len(piece.Text)), total-req.Offset)]); err != nil {
 			return
 		}

@@ -6,7 +6,7 @@
 // Content-Security-Policy: sandbox, which gives a page an origin of its own. Three things follow:
 //
 //   - Requests that such a page makes by script are cross-origin requests without cookies. They are
-//     allowed below /t/TICKET/proxy/ID/, where only those get to who were sent there from
+//     allowed below /t/TICKET/proxy/ID/, which is reached only by a redirect from
 //     /proxy/ID/. A ticket is for reading the pages of one application or worker for a day or two.
 //     The key that signs it is part of the replicated state, since behind a load balancer the page
 //     and its data may come from different masters.

@@ -226,7 +226,7 @@ func (p *Proxy) pass(w http.ResponseWriter, r *http.Request, t *target, rest str
 			if r.Context().Err() != nil && !errors.Is(err, context.DeadlineExceeded) {
 				return // the browser has gone
 			}
-			p.deps.Log.Debug("page not passed on", t.what, t.id, "address", t.dial, "error", err)
+			p.deps.Log.Debug("proxy request failed", t.what, t.id, "address", t.dial, "error", err)
 			p.fail(w, r, http.StatusBadGateway, &unavailable{"The " + t.what + " does not answer",
 				fmt.Sprintf("This master asked %s for the page: %v", t.dial, err)})
 		},
@@ -242,7 +242,7 @@ func (p *Proxy) fail(w http.ResponseWriter, r *http.Request, status int, err err
 	errors.As(err, &problem)
 	main, err := layout.Render(errorPage, "error", problem)
 	if err != nil {
-		p.deps.Log.Error("page not made", "error", err)
+		p.deps.Log.Error("page not rendered", "error", err)
 	}
 	layout.Write(w, status, layout.Frame{Root: layout.Root(r), Title: problem.Title, Main: main})
 }

@@ -122,7 +122,7 @@ func rewritePage(resp *http.Response, t *target, rest string) error {
 		}
 		body = &boundedBody{ReadCloser: unzipped, left: maxBody}
 	default:
-		return fmt.Errorf("the page is packed by %q, which was not asked for", encoding)
+		return fmt.Errorf("the page has the encoding %q, which was not requested", encoding)
 	}
 	for _, name := range []string{"Content-Encoding", "Content-Length", "Etag"} {
 		resp.Header.Del(name)

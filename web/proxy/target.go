@@ -54,13 +54,13 @@ func workerTarget(w *fsm.Worker) (*target, error) {
 	return newTarget("worker", w.ID, w.WebUIURL, config.Unbracket(w.Host))
 }
 
-// newTarget takes the scheme and the port of the address that a program gives for its pages, but
+// newTarget takes the scheme and the port of the address that a program reports for its pages, but
 // not its host: the program could name a service that only masters reach.
 func newTarget(what, id, address, host string) (*target, error) {
 	u, err := url.Parse(address)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" {
 		return nil, &unavailable{"No address",
-			fmt.Sprintf("The %s gives %q as the address of its pages.", what, address)}
+			fmt.Sprintf("The %s reports %q as the address of its pages.", what, address)}
 	}
 	if host == "" {
 		return nil, &unavailable{"No address", fmt.Sprintf("From which machine the %s registered is not known. "+

@@ -17,7 +17,7 @@ import (
 	"github.com/firesteel/firesteel/web/layout"
 )
 
-// thing is the head of a page of one thing: its name and what can be done with it.
+// thing is the header of the page of an application, driver or worker: its name and its actions.
 type thing struct {
 	List, Name string // List is where all of its kind are
 	ListURL    string
@@ -26,7 +26,7 @@ type thing struct {
 	Why        string      // why there are no actions
 }
 
-// fact is a fact about a thing. A bar is shown below the text.
+// fact is one labelled value on such a page. A bar is shown below the text.
 type fact struct {
 	Name, Text, Bar, Class string
 	State                  string // before the text, with its sign
@@ -34,7 +34,7 @@ type fact struct {
 	Time                   int64
 }
 
-// note is what is missing or in doubt.
+// note explains why something waits, has ended or is suspected.
 type note struct {
 	ID         string
 	Paragraphs []paragraph

@@ -116,7 +116,7 @@ func (f *fakeMaster) do(c fsm.Command, result any) {
 	}
 }
 
-// by applies a command that somebody has asked for.
+// by applies a command that a client has asked for.
 func (f *fakeMaster) by(o *history.Origin, c fsm.Command, result any) error {
 	f.index++
 	request := fsm.Request{Origin: o}

@@ -19,7 +19,7 @@ import (
 	"github.com/firesteel/firesteel/web/layout"
 )
 
-// visible returns the text of a page as somebody reads it, with single spaces.
+// visible returns the text of a page as a user sees it, with single spaces.
 func visible(t *testing.T, s *Server, path string) string {
 	t.Helper()
 	w := get(t, s, path)
@@ -421,8 +421,8 @@ func TestRunsAndSubmission(t *testing.T) {
 	}
 }
 
-// Events and clusterctl name a worker by the id that somebody chose, so the pages do, too. Its port is another
-// one after each start.
+// Events and clusterctl name a worker by the id that an operator chose, so the pages do, too. Its
+// port is another one after each start.
 func TestWorkersHaveTheirChosenNames(t *testing.T) {
 	t.Parallel()
 	f := newMaster(t)
@@ -436,7 +436,7 @@ func TestWorkersHaveTheirChosenNames(t *testing.T) {
 	}
 }
 
-// Spark's lists have it, and nobody finds last night's run without it.
+// Spark's lists have it, and users need it to find an earlier run.
 func TestListsSayWhenSomethingWasSubmitted(t *testing.T) {
 	t.Parallel()
 	s := newServer(busy(t), config.Master{})

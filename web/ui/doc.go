@@ -2,8 +2,8 @@
 // on followers alike, also while no master leads.
 //
 // A page is a function of pages.go that returns parts: a template and its data for each element of
-// the page. A part with an id is kept up to date by Server-Sent Events (live.go) while somebody
-// looks at the page. All pages work without scripts.
+// the page. A part with an id is kept up to date by Server-Sent Events (live.go) while the page is
+// open. All pages work without scripts.
 //
 // The frame around the pages, the style and the script are those of package web/layout; the JSON
 // documents and the forms are those of package web.

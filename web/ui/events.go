@@ -127,7 +127,7 @@ func events(v *view) page {
 	return v.pastPage("Events", "events/", "an id, a name, a word", choices(chosen, names...), "events", l.Newer, l)
 }
 
-// textOf is what somebody reads.
+// textOf returns the visible text.
 func textOf(links []Link) string {
 	var b strings.Builder
 	for _, l := range links {
@@ -154,7 +154,7 @@ func (v *view) pastPage(title, path, hint string, states []choice, template, new
 	}}
 }
 
-// auditRow is a change that somebody asked for.
+// auditRow is a change that a client asked for.
 type auditRow struct {
 	Time, Action, Who, How, Refused string
 	At                              int64

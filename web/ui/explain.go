@@ -70,7 +70,7 @@ func (v *view) toDo(x *web.Explanation) []Link {
 	return append(words(" "), v.subject(sentence(x.Advice))...)
 }
 
-// verb returns a verb for so many: 1 waits, 2 wait.
+// verb returns the form of a verb for a count: 1 waits, 2 wait.
 func verb(n int, verb string) string {
 	if n == 1 {
 		return verb + "s"
@@ -133,7 +133,7 @@ func obstacle(o scheduler.Obstacle) string {
 	return o.String()
 }
 
-// holderLink links to who holds what another one waits for.
+// holderLink links to the application or driver that holds resources for which another one waits.
 func (v *view) holderLink(h scheduler.Holder) Link {
 	if a, ok := v.state.App(h.AppID); ok && h.AppID != "" {
 		return v.applicationLink(a)

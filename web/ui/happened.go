@@ -81,7 +81,7 @@ func (v *view) workerThen(id string) Link {
 	return link
 }
 
-// eventText is the event's text, with the interface in words if nobody knows who used it.
+// eventText is the event's text, with the interface in words if the user is unknown.
 func eventText(e history.Event) string {
 	if e.Origin != nil && e.Origin.User == "" {
 		e.Origin = &history.Origin{User: cmp.Or(strings.TrimPrefix(interfaces[e.Origin.Via], "by "), e.Origin.Via)}

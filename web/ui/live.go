@@ -56,7 +56,7 @@ func (s *Server) live(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Cache-Control", "no-store")
 	w.Header().Set("X-Accel-Buffering", "no") // nginx
 	send := func(event string, data []byte) bool {
-		_ = control.SetWriteDeadline(time.Now().Add(writeTime)) // the write says whether the connection is there
+		_ = control.SetWriteDeadline(time.Now().Add(writeTime)) // a broken connection fails the write
 		_, err := fmt.Fprintf(w, "event: %s\ndata: %s\n\n", event, data)
 		return err == nil && control.Flush() == nil
 	}

@@ -30,8 +30,8 @@ type memberRow struct {
 // changeRow is a change of the leader.
 type changeRow struct{ At, From, To, Without, Lost, Why string }
 
-// lostAfter is for how long after a change of the leader, in milliseconds, executors count that are
-// lost: a worker that did not find the new leader is given up within that time.
+// lostAfter is how long after a failover lost executors are attributed to it, in milliseconds: a
+// worker that did not find the new leader is given up within that time.
 const lostAfter = 30_000
 
 // lostWith returns how many executors were lost around each change of the leader that the events

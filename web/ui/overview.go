@@ -44,7 +44,7 @@ func overview(v *view) page {
 	}}
 }
 
-// first is what somebody sees who has started the masters and nothing else.
+// first is the overview of a cluster that has only masters.
 type first struct {
 	Root      string
 	Show      bool
@@ -147,8 +147,8 @@ type waitList struct {
 	All  int
 }
 
-// waiting returns what waits, drivers that wait for the same as one row. What waiting does not help
-// comes first.
+// waiting returns what waits, drivers that wait for the same as one row. Rows that no present
+// worker could run come first.
 func (v *view) waiting(most int) waitList {
 	out := waitList{Root: v.Root}
 	drivers := 0
@@ -210,7 +210,7 @@ func (v *view) explain(r *waitRow) {
 	}
 }
 
-// order puts first what waiting does not help.
+// order puts the rows first that no present worker could run.
 func order(r *waitRow) int {
 	if r.Nowhere {
 		return 0

@@ -146,7 +146,7 @@ func (s *Server) frame(v *view, p page) layout.Frame {
 			{Text: "Settings of " + s.cfg.MasterID, URL: "environment/"}, {Text: "Who asked for what", URL: "audit/"},
 		},
 	}
-	if c := access.CallerOf(v.ctx); c != nil && !c.Everybody {
+	if c := access.CallerOf(v.ctx); c != nil && !c.Unrestricted {
 		f.Foot = append(f.Foot, layout.Link{Text: "You are " + c.String(), URL: "login/"})
 	}
 	if s.logs {

@@ -46,7 +46,7 @@ type timeline struct {
 	Ranges  []layout.Link
 	Columns int
 	Paths   []areaPath
-	Rows    []column5
+	Rows    []timelineRow
 	Marks   []mark
 	At      []tick
 }
@@ -55,8 +55,8 @@ type timeline struct {
 // column by a percent of the height.
 type areaPath struct{ Class, D string }
 
-// column5 is a column as numbers.
-type column5 struct{ Time, Capacity, Allocated, Used, Waited string }
+// timelineRow has the numbers of one column of the timeline, for its table.
+type timelineRow struct{ Time, Capacity, Allocated, Used, Waited string }
 
 // tally is the mean of a column's samples.
 type tally struct {
@@ -144,8 +144,8 @@ func spaced(name string) string { return name[:len(name)-1] + " " + name[len(nam
 
 func whole(n float64) string { return layout.Count(int(math.Round(n))) }
 
-func row(c *tally, at, now int64) column5 {
-	r := column5{Time: layout.Second(at)[:5]}
+func row(c *tally, at, now int64) timelineRow {
+	r := timelineRow{Time: layout.Second(at)[:5]}
 	if now-at > 24*time.Hour.Milliseconds() {
 		r.Time = layout.Clock(at, now)
 	}
@@ -212,7 +212,8 @@ type stamp struct {
 	Text, Many string
 }
 
-// Of a picture's width, in percent: what belongs together, and a letter of a mark's text.
+// In percent of a picture's width: the distance within which marks are merged, and the width of a
+// letter.
 const together, letter = 1.2, 0.72
 
 // marksOf returns the marks of a picture of a time. share is how much of a page's width it has.

@@ -116,11 +116,11 @@ func (v *view) logs(workerID string, parameters ...string) []Link {
 		{base + "logPage/?" + query + "logType=stderr", "stderr"}}
 }
 
-// madeID is an id that nobody chose: the host says more.
+// madeID matches generated worker ids, for which the host is shown instead.
 var madeID = regexp.MustCompile(`^worker-\d{14}-`)
 
-// workerName is the id that somebody chose for a worker, as events and clusterctl have it; else its host,
-// with the port where others run on the same host.
+// workerName is the id that an operator chose for a worker, as events and clusterctl have it; else
+// its host, with the port where others run on the same host.
 func (v *view) workerName(w *fsm.Worker) string {
 	if !madeID.MatchString(w.ID) {
 		return w.ID
@@ -161,8 +161,8 @@ func resources(needs []fsm.ResourceAmount) string {
 	return strings.Join(out, ", ")
 }
 
-// sentence makes a reason of the state a sentence. An id or an address at its beginning stays as it
-// is.
+// sentence formats a reason from the state as a sentence. An id or an address at its beginning
+// stays as it is.
 func sentence(s string) string {
 	s = strings.TrimSpace(s)
 	if s == "" {

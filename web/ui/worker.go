@@ -17,7 +17,7 @@ func worker(v *view) page {
 	w, ok := v.state.Worker(id)
 	if !ok {
 		p := v.notFound("No worker "+id+" is known", id, "A worker that is DEAD is listed for some time and then "+
-			"forgotten. One whose process starts anew has another id.", Link{v.Root + "workers/", "All workers"})
+			"forgotten. One whose process restarts has another id.", Link{v.Root + "workers/", "All workers"})
 		p.Nav = "workers/"
 		return p
 	}

@@ -34,7 +34,7 @@ func methods() (all []protoreflect.MethodDescriptor) {
 
 // Every method of a cluster with authentication refuses those who belong to no cluster, and machines of
 // another one.
-func TestStrangersAreServedNothing(t *testing.T) {
+func TestUnauthenticatedPeersAreRefused(t *testing.T) {
 	t.Parallel()
 	own, other := newAuthority(t), newAuthority(t)
 	m := openOne(t, func(cfg *Config) { cfg.Credentials = credentialsOf(t, own, authority.Master, cfg.ID) })
@@ -63,7 +63,7 @@ func TestStrangersAreServedNothing(t *testing.T) {
 	if n := len(methods()); n < 50 {
 		t.Errorf("only %d methods were tried", n)
 	}
-	wantNothing(t, m, "strangers")
+	wantNothing(t, m, "unauthenticated peers")
 }
 
 // call calls a method with an empty message and returns how that ends.
