@@ -23,7 +23,7 @@ var (
 )
 
 // parse returns the blocks of commands in a page. Blocks without a language are refused, and those that are
-// made by indentation, which nobody would run.
+// made by indentation, which would not be run.
 func parse(page, text string) ([]block, error) {
 	var blocks []block
 	lines := strings.Split(text, "\n")
