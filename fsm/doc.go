@@ -13,5 +13,5 @@
 //
 // What it does not do: it does not decide where something runs (package scheduler plans, ApplyPlan
 // checks the plan), it does not talk to workers or drivers (package master does, driven by events),
-// and it does not notice that a worker is silent (liveness is not replicated).
+// and it does not notice that a worker is silent (heartbeats are not replicated).
 package fsm

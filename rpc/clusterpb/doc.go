@@ -1,2 +1,2 @@
-// Package clusterpb is the Go code of cluster.proto and admin.proto, made by scripts/generate.
+// Package clusterpb is the Go code of the .proto files in this directory, made by scripts/generate.
 package clusterpb
