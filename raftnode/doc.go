@@ -18,7 +18,8 @@
 //
 // What it does not do: it does not deduplicate commands (the machine does, by a request id inside
 // the command, since after "leadership lost" the outcome is unknown and the same bytes are proposed
-// again), it does not decide which masters should be members, and it does not authenticate peers.
+// again), it does not decide which masters should be members, and it leaves the authentication of
+// peers to [Security].
 //
 // Files in reading order:
 //

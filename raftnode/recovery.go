@@ -18,8 +18,8 @@ import (
 // (setback.go). Where so many were set back that the others are no majority, there can be no such
 // leader. Then the voters hold a recovery election.
 //
-// The rule. Every member that knows no leader asks all others how they stand. One that was set back
-// votes for a candidate C in term T if, by the answers of the last few seconds,
+// The rule. Every member that knows no leader asks all others for their state. One that was set
+// back votes for a candidate C in term T if, by the answers of the last few seconds,
 //
 //  1. all voters have answered: those of the newest log's configuration, itself included;
 //  2. none of them knows a leader;
@@ -64,7 +64,7 @@ const (
 	recoveryEvidence = 3 * time.Second
 )
 
-// Memory reports whether a member still has the votes that it cast and the entries that it
+// Memory is whether a member still has the votes that it cast and the entries that it
 // acknowledged.
 type Memory int
 

@@ -64,7 +64,7 @@ const submissionHold = 8 * time.Second
 // probes of Kubernetes.
 const readyHold = 3 * time.Second
 
-// Bound returns the context of a request, with an end that says why.
+// Bound returns the context of a request with a timeout, whose cause explains it.
 func (s *Server) Bound(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeoutCause(ctx, cmp.Or(s.deps.Hold, submissionHold), rest.ErrUnavailable)
 }

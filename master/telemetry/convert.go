@@ -5,7 +5,7 @@ import (
 	"github.com/firesteel/firesteel/usage"
 )
 
-// workerFromProto converts a message. Its text and numbers may come from anybody on the network.
+// workerFromProto converts a message. Its text and numbers are not trusted.
 func workerFromProto(m *clusterpb.WorkerUsage) *usage.Worker {
 	w := &usage.Worker{Measured: m.GetMeasuredMs(), Executors: []usage.Executor{}, Drivers: []usage.Driver{}}
 	for _, e := range m.GetExecutors() {

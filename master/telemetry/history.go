@@ -36,7 +36,7 @@ type History struct {
 	failing bool                   // the last sample was not written
 }
 
-// OpenHistory reads the file. A master does not fail for want of its history: errors are logged,
+// OpenHistory reads the file. A failure does not stop the master: errors are logged,
 // and the samples are kept in memory only.
 func OpenHistory(d HistoryDeps) *History {
 	h := &History{deps: d, samples: map[int64]usage.Sample{}}

@@ -46,7 +46,7 @@ func (x *examinations) take(id uint64) chan *clusterpb.MachineReport {
 	return answer
 }
 
-// answered hands a worker's report to who waits for it.
+// answered hands a worker's report to the caller that waits for it.
 func (x *examinations) answered(r *clusterpb.MachineReport) {
 	if answer := x.take(r.GetId()); answer != nil {
 		answer <- r

@@ -11,7 +11,7 @@ import (
 	"github.com/firesteel/firesteel/rpc"
 )
 
-// previous reports whether the process of a worker's previous incarnation is still there when the
+// previous is whether the process of a worker's previous incarnation is still there when the
 // worker registers.
 type previous int
 
