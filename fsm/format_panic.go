@@ -13,7 +13,7 @@ type panickingSubmission struct{ SubmitDriver }
 
 func (c *panickingSubmission) apply(t *txn) (any, *Refusal) {
 	if c.Driver.MainClass == "org.example.Panic" {
-		panic("a defect that nobody knows")
+		panic("an unknown defect")
 	}
 	return c.SubmitDriver.apply(t)
 }

@@ -18,8 +18,8 @@ import (
 // (setback.go). Where so many were set back that the others are no majority, there can be no such
 // leader. Then the voters hold a recovery election.
 //
-// The rule. Every member that knows no leader asks all others how they stand. One that was set back
-// votes for a candidate C in term T if, by the answers of the last few seconds,
+// The rule. Every member that knows no leader asks all others for their state. One that was set
+// back votes for a candidate C in term T if, by the answers of the last few seconds,
 //
 //  1. all voters have answered: those of the newest log's configuration, itself included;
 //  2. none of them knows a leader;
@@ -39,13 +39,13 @@ import (
 //   - One leader in a term. A vote may be forgotten, but the candidate that received it either
 //     still runs, and has answered with its term, or has stopped, and does not lead any more. T is
 //     also at least the Unix time in seconds, and so above terms that no member remembers: entries
-//     of those may exist on members that were away and on backups, and workers may obey only later
+//     of those may exist on members that were away and on backups, and workers may accept only later
 //     terms.
 //   - What is committed and still in the log of any voter stays. Each log is one that its member
 //     had at some time, so Raft's own rules held for it when it was written: of two logs, the newer
 //     one has all committed entries that the other has.
 //   - What was committed, and is now in no voter's log, is lost. No rule could bring it back. The
-//     new leader logs this as an error and reports it in its status. Workers obey the new leader,
+//     new leader logs this as an error and reports it in its status. Workers accept the new leader,
 //     since its term is higher, and end processes that the older state does not contain.
 //   - Members that are set back again, or crash, during the recovery election have lost the answers
 //     too. They ask again, and so do the others after a few seconds; a request for a vote must
@@ -64,7 +64,7 @@ const (
 	recoveryEvidence = 3 * time.Second
 )
 
-// Memory reports whether a member still has the votes that it cast and the entries that it
+// Memory is whether a member still has the votes that it cast and the entries that it
 // acknowledged.
 type Memory int
 
@@ -209,7 +209,7 @@ func (e electorate) problem() string {
 	const byHand = "save the state (clusterctl snapshot save --stale) and begin with new masters"
 	switch {
 	case !e.needsRecovery():
-		return text + ". Start these masters again with the data that they had. If the data is lost for good, " + byHand
+		return text + ". Start these masters again with the data that they had. If the data is lost, " + byHand
 	case e.newest == "":
 		return text + ". A master without a vote has newer data than all voters: " + byHand
 	}

@@ -69,7 +69,7 @@ func TestMastersThatEndAtEveryStart(t *testing.T) {
 			newest = saved
 		}
 	}
-	if len(newest.LeftOut) == 0 || !strings.Contains(newest.LeftOut[0], "panic: a defect that nobody knows") {
+	if len(newest.LeftOut) == 0 || !strings.Contains(newest.LeftOut[0], "panic: an unknown defect") {
 		t.Errorf("left out: %q", newest.LeftOut)
 	}
 	for _, m := range f.Masters {

@@ -154,7 +154,7 @@ func (m *Manager) renewer(renew join.Renew) *join.Renewer {
 	return &join.Renewer{Log: m.deps.Log, Credentials: m.deps.Credentials, Renew: renew}
 }
 
-// renewAt returns what asks another master for keys and certificates.
+// renewAt returns a function that asks another master for keys and certificates.
 func (m *Manager) renewAt(id string) join.Renew {
 	return func(ctx context.Context, r *clusterpb.RenewRequest) (*clusterpb.CertificateReply, error) {
 		conn, err := m.deps.Conn(id)
@@ -180,8 +180,9 @@ func (m *Manager) checkSparkSecret() error {
 	return nil
 }
 
-// checkJoin refuses a token that is false or was revoked before anything of it is written through Raft:
-// a stranger could fill the log. A token that was used up passes, since its last use may be repeated.
+// checkJoin refuses a token that is invalid or was revoked before anything of it is written through
+// Raft: an unauthenticated client could fill the log. A token that was used up passes, since its
+// last use may be repeated.
 func (m *Manager) checkJoin(c *fsm.UseToken) error {
 	record, known := m.deps.State().Token(c.ID)
 	if !known || subtle.ConstantTimeCompare(record.Hash, c.Hash) == 0 {
@@ -243,7 +244,7 @@ func (m *Manager) addFirstTokens(ctx context.Context) error {
 	}
 	for i, record := range records {
 		if _, known := m.deps.State().Token(record.ID); known {
-			continue // a leader before has not come to the end
+			continue // an earlier leader was interrupted here
 		}
 		err := m.deps.Quorum.ProposeLocal(ctx, &fsm.CreateToken{Token: record, First: i == 0}, nil)
 		if fsm.RefusalCode(err) != fsm.CodeOK {

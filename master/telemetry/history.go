@@ -36,7 +36,7 @@ type History struct {
 	failing bool                   // the last sample was not written
 }
 
-// OpenHistory reads the file. A master does not fail for want of its history: errors are logged,
+// OpenHistory reads the file. A failure does not stop the master: errors are logged,
 // and the samples are kept in memory only.
 func OpenHistory(d HistoryDeps) *History {
 	h := &History{deps: d, samples: map[int64]usage.Sample{}}
@@ -45,7 +45,7 @@ func OpenHistory(d HistoryDeps) *History {
 	}
 	file, samples, damage, err := openOrReplace(d.File)
 	if damage != nil {
-		d.Log.Warn("damaged usage history put aside", "file", d.File, "kept_as", d.File+".damaged", "error", damage,
+		d.Log.Warn("damaged usage history renamed", "file", d.File, "kept_as", d.File+".damaged", "error", damage,
 			"samples_saved", len(samples))
 	}
 	if err != nil {

@@ -72,9 +72,9 @@ func strangers(ctx context.Context, ports []string, each int) <-chan int64 {
 	return opened
 }
 
-// TestStrangers: while strangers open 10,000 connections to all ports of the master and send halves of
+// TestHostileConnections: while strangers open 10,000 connections to all ports of the master and send halves of
 // what belongs there, a job goes on, others can ask, and the master's memory stays bounded.
-func TestStrangers(t *testing.T) {
+func TestHostileConnections(t *testing.T) {
 	s := newMasters(t, cluster.Config{Masters: 1, Workers: 1, Cores: 2, Memory: 2048, Homes: suite.releases,
 		Properties: authenticated("spark.network.crypto.enabled", "true")})
 	s.must(s.Start())
