@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"net/http"
 
+	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/master/admin"
 	"github.com/firesteel/firesteel/master/certificates"
 	"github.com/firesteel/firesteel/security/access"
@@ -17,11 +18,20 @@ import (
 func (m *Master) openGuard() {
 	deps := access.Deps{Log: m.log, Refused: m.metrics.Refused}
 	if m.cfg.Credentials != nil {
-		m.people = access.NewPeople(access.People{State: m.fsm.State, Barrier: m.readBarrier,
+		m.people = access.NewPeople(access.People{State: m.stateOfTokens, Barrier: m.readBarrier,
 			SessionKey: m.sessionKey, ACLs: m.acls()})
 		deps.Identify, deps.Barrier = m.people.Identify, m.readBarrier
 	}
 	m.guard = access.New(deps)
+}
+
+// stateOfTokens returns the state that tokens are checked against. A master that starts without a quorum
+// applies nothing of its log, and operators need their tokens most then.
+func (m *Master) stateOfTokens() *fsm.State {
+	if s, err := m.quorum.NewestState(m.ctx); err == nil {
+		return s
+	}
+	return m.fsm.State()
 }
 
 func (m *Master) secrets() access.Secrets { return access.Secrets{Credentials: m.cfg.Credentials} }

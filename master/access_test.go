@@ -136,14 +136,16 @@ func TestUsersEndWhatIsTheirs(t *testing.T) {
 		t.Fatal(err)
 	}
 	kill := &clusterpb.KillDriverRequest{Id: driver.GetDriverId()}
-	if _, err := clusterpb.NewAdminClient(ben).KillDriver(t.Context(), kill); status.Code(
-		err,
-	) != codes.PermissionDenied {
+	_, err = clusterpb.NewAdminClient(ben).KillDriver(t.Context(), kill)
+	if status.Code(err) != codes.PermissionDenied {
 		t.Errorf("ben kills ana's driver: %v", err)
 	}
 	d, ok := g.fsm.State().Driver(driver.GetDriverId())
 	if !ok || strings.Contains(string(d.Description), "secret-of-ana") {
 		t.Errorf("the driver is there: %v, with the token", ok)
+	}
+	if ok && d.User != "ana" {
+		t.Errorf("the driver is shown as %s's", d.User)
 	}
 	if _, err := clusterpb.NewAdminClient(ana).KillDriver(t.Context(), kill); err != nil {
 		t.Errorf("ana kills her driver: %v", err)
@@ -182,9 +184,8 @@ func TestTokensOfACluster(t *testing.T) {
 		!strings.Contains(err.Error(), "revoked") {
 		t.Errorf("with a revoked token: %v", err)
 	}
-	if _, err := admin.RevokeToken(t.Context(), &clusterpb.RevokeTokenRequest{Id: "x"}); status.Code(
-		err,
-	) != codes.NotFound {
+	_, err = admin.RevokeToken(t.Context(), &clusterpb.RevokeTokenRequest{Id: "x"})
+	if status.Code(err) != codes.NotFound {
 		t.Errorf("an unknown token is revoked: %v", err)
 	}
 }

@@ -107,3 +107,28 @@ func TestSessionIsForPagesOnly(t *testing.T) {
 		t.Errorf("REST: status %d", got)
 	}
 }
+
+func TestTokensAfterARestartWithoutAQuorum(t *testing.T) {
+	t.Parallel()
+	a := newAuthority(t)
+	masters := openThree(t, func(cfg *Config) { cfg.Credentials = credentialsOf(t, a, authority.Master, cfg.ID) })
+	g := &guarded{t, leaderOf(t, masters), a}
+	valid, revoked := g.token("ana", fsm.RoleAdministrator), g.token("eve", fsm.RoleAdministrator)
+	parsed, err := token.Parse(revoked)
+	g.must(nil, err)
+	g.must(propose[none](t.Context(), g.Master, &fsm.RevokeToken{ID: parsed.ID, At: now()}))
+	for _, m := range masters {
+		g.must(nil, m.Stop())
+	}
+	g.Master = open(t, g.cfg)
+	for text, want := range map[string]codes.Code{valid: codes.OK, revoked: codes.Unauthenticated} {
+		_, err := clusterpb.NewAdminClient(g.conn(text)).ListDrivers(t.Context(),
+			&clusterpb.ListDriversRequest{Stale: true})
+		if status.Code(err) != want {
+			t.Errorf("%v, want %s", err, want)
+		}
+	}
+	if got := g.clearByREST(t.Context(), valid); got != http.StatusInternalServerError {
+		t.Errorf("status %d, after which spark-submit does not try the next master", got)
+	}
+}

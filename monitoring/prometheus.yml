@@ -12,3 +12,5 @@ scrape_configs:
       - url: http://m1:8080/metrics/targets
       - url: http://m2:8080/metrics/targets
       - url: http://m3:8080/metrics/targets
+    # With authentication, give this job and each url above the token of a viewer:
+    # authorization: {credentials_file: /etc/prometheus/firesteel.token}

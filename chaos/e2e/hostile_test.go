@@ -21,7 +21,7 @@ import (
 	"github.com/firesteel/firesteel/chaos/spark"
 )
 
-// attacks are what strangers send. Then they wait, and read nothing.
+// attacks are what attackers send. Then they wait, and read nothing.
 var attacks = map[string][]byte{
 	"nothing":           nil,
 	"a part of a frame": append(binary.BigEndian.AppendUint64(nil, 100<<20), 3, 0, 0),
@@ -39,9 +39,9 @@ func noise(n int) []byte {
 	return b
 }
 
-// strangers open connections to ports and keep them until the context ends. The result is how many
+// attack opens connections to ports and keeps them until the context ends. The result is how many
 // were opened, when all have been.
-func strangers(ctx context.Context, ports []string, each int) <-chan int64 {
+func attack(ctx context.Context, ports []string, each int) <-chan int64 {
 	var count atomic.Int64
 	var all sync.WaitGroup
 	opened := make(chan int64, 1)
@@ -72,7 +72,7 @@ func strangers(ctx context.Context, ports []string, each int) <-chan int64 {
 	return opened
 }
 
-// TestHostileConnections: while strangers open 10,000 connections to all ports of the master and send halves of
+// TestHostileConnections: while attackers open 10,000 connections to all ports of the master and send halves of
 // what belongs there, a job goes on, others can ask, and the master's memory stays bounded.
 func TestHostileConnections(t *testing.T) {
 	s := newMasters(t, cluster.Config{Masters: 1, Workers: 1, Cores: 2, Memory: 2048, Homes: suite.releases,
@@ -93,7 +93,7 @@ func TestHostileConnections(t *testing.T) {
 	ctx, cancel := context.WithCancel(s.ctx)
 	defer cancel()
 	began := time.Now()
-	all := strangers(ctx, ports, total/len(ports)/len(attacks)+1)
+	all := attack(ctx, ports, total/len(ports)/len(attacks)+1)
 	var slowest time.Duration
 	var opened int64
 	most := before
@@ -109,7 +109,7 @@ func TestHostileConnections(t *testing.T) {
 		slowest = max(slowest, time.Since(asked))
 		most = max(most, residentMiB(t, m.Process().PID()))
 	}
-	t.Logf("%d connections of strangers in %.0f s: the master had %d MiB before and at most %d MiB, the slowest "+
+	t.Logf("%d connections of attackers in %.0f s: the master had %d MiB before and at most %d MiB, the slowest "+
 		"answer took %s", opened, time.Since(began).Seconds(), before, most, slowest)
 	if opened < total/2 {
 		t.Errorf("only %d connections were opened", opened)

@@ -95,3 +95,21 @@ func TestUsersOfASecureCluster(t *testing.T) {
 		run logs --token-file bob $id; clusterctl run remove --token-file bob $id`,
 		"FIRESTEEL_TASK|…belongs to another user|…belongs to another user")
 }
+
+// A snapshot has neither the files of a job nor the secret of its driver. The job fails, and says so.
+func TestDetachedAfterTheLossOfAllMasters(t *testing.T) {
+	u := newUser(t, cluster.Config{})
+	id := u.sh(`run --detach --each 1..1000 -j 1 --shell -- "sleep 0.5; echo {}"`)
+	u.workerOf(id)
+	u.sh(`clusterctl snapshot save all.snap`)
+	for _, m := range u.Masters {
+		u.must(m.Kill())
+		u.must(u.Wipe(m))
+	}
+	u.must(u.Start())
+	_, err := u.WaitLeader(u.ctx, 0)
+	u.must(err)
+	u.sh(`clusterctl snapshot restore --yes --foreign all.snap`)
+	u.expect(`timeout 90 clusterctl driver wait `+id+` 2>&1 | grep -o -m1 FAILED
+		clusterctl logs --stderr `+id+` | tail -1`, "FAILED|…from a snapshot; submit it again")
+}

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"fmt"
 	"strings"
 	"time"
 
@@ -134,7 +135,9 @@ func replaceKey(key clusterpb.ReplaceKeyRequest_Key) cli.ActionFunc {
 			if err != nil {
 				return err
 			}
+			fmt.Fprintln(c.App.ErrWriter, "Back up the folder security of a master again when the new key is in use.")
 			if secret := r.GetSparkSecret(); secret != "" {
+				fmt.Fprintln(c.App.ErrWriter, "Put the secret into each spark-defaults.conf, also the one there.")
 				return show(c, &secretJSON{secret})
 			}
 			when := func(ms int64) string { return time.UnixMilli(ms).Format("2006-01-02 15:04") }

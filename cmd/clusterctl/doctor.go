@@ -114,7 +114,7 @@ func (d *doctor) quorum(ctx context.Context, failed []*failure) []diagnose.Findi
 			Advice: "give --address only masters of one cluster; to merge them see docs/masters.md"})
 	}
 	for _, f := range failed {
-		out = append(out, diagnose.Finding{Check: name, Level: diagnose.Problem, Where: f.addr, Text: oneLine(f.err),
+		out = append(out, diagnose.Finding{Check: name, Level: diagnose.Problem, Where: f.addr, Text: f.text(),
 			Advice: "see whether that master runs, and whether --address names it"})
 	}
 	if s.Leader == "" {
@@ -132,7 +132,8 @@ func (d *doctor) quorum(ctx context.Context, failed []*failure) []diagnose.Findi
 	}
 	if s.Voters > 0 && s.FailureTolerance == 0 {
 		out = append(out, diagnose.Finding{Check: name, Level: diagnose.Warning,
-			Text: "the cluster stops when one more master fails", Advice: "run three masters (docs/masters.md)"})
+			Text:   "the cluster stops when one more master fails",
+			Advice: "keep at least three masters healthy (docs/masters.md)"})
 	}
 	if len(out) == 0 {
 		out = append(out, diagnose.Finding{Check: name, Text: s.Leader + " leads; " + s.quorum()})

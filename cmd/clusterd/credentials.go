@@ -23,8 +23,8 @@ func credentialsDir(dataDir string) string { return filepath.Join(dataDir, "secu
 
 func tokenFlag() cli.Flag {
 	return &cli.StringFlag{Name: "token",
-		Usage: "join the cluster by `TOKEN@HOST`, which clusterd init and clusterctl tokens create print; the\n" +
-			"machine then keeps a certificate in --data-dir, and needs the token no more",
+		Usage: "join the cluster by `TOKEN@HOST`: a token of clusterd init or clusterctl tokens create, and a\n" +
+			"master; the machine then keeps a certificate in --data-dir, and needs the token no more",
 		EnvVars: []string{token.Variable}}
 }
 

@@ -176,7 +176,7 @@ func masterConfig(c *cli.Context) (master.Config, error) {
 // the operator has not accepted that.
 func checkExposure(cfg *master.Config, accepted bool) error {
 	hosts := []string{cmp.Or(cfg.Bind, cfg.Spark.Host)}
-	advice := "make a cluster with `clusterd init`, join one with --token"
+	advice := "join a cluster with --token (also after the loss of this disk), make a new one with `clusterd init`"
 	switch spark := &cfg.Spark; {
 	case cfg.Credentials != nil && spark.Auth.Enabled() && !spark.Auth.AllowPlain:
 		return nil

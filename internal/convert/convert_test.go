@@ -110,3 +110,17 @@ func TestAddresses(t *testing.T) {
 		t.Errorf("no address becomes %v", got)
 	}
 }
+
+func TestCertificateRoles(t *testing.T) {
+	t.Parallel()
+	for role := range fsm.Role(255) {
+		want := fsm.RoleNone
+		if role.Machine() {
+			want = role
+		}
+		in := ToCertificateRole(role)
+		if FromCertificateRole(in) != want || role.Machine() && string(in) != role.String() {
+			t.Errorf("%s becomes %q, and then %s", role, in, FromCertificateRole(in))
+		}
+	}
+}

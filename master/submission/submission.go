@@ -127,11 +127,13 @@ type submittedDriver struct {
 // submit commits a driver. All kinds of submissions end here.
 func (s *Server) submit(ctx context.Context, q submittedDriver) (done fsm.DriverSubmittedResult, err error) {
 	defer func() { s.deps.Submitted(done.Duplicate, err) }()
-	q.key = q.key.of(access.CheckedUser(ctx))
+	user := access.CheckedUser(ctx)
+	q.key = q.key.of(user)
 	cmd, err := s.driverCommand(q)
 	if err != nil {
 		return done, err
 	}
+	cmd.Driver.User = cmp.Or(user, cmd.Driver.User) // a client can send any name
 	if err := s.deps.Propose(ctx, cmd, &done); err != nil {
 		return done, unavailable(err)
 	}

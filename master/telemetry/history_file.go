@@ -49,9 +49,8 @@ func encodeSample(s usage.Sample) []byte {
 	r := record{
 		Minute: uint32(minuteOf(s.At)), Workers: uint32(s.Workers), AppsRunning: uint32(s.AppsRunning),
 		AppsWaiting: uint32(s.AppsWaiting), Cores: uint32(s.Cores), CoresAllocated: uint32(s.CoresAllocated),
-		MemoryMB: uint64(
-			s.MemoryMB,
-		), MemoryAllocatedMB: uint64(s.MemoryAllocatedMB), CoresWaited: uint32(s.CoresWaited), UsedCores: -1,
+		MemoryMB:          uint64(s.MemoryMB),
+		MemoryAllocatedMB: uint64(s.MemoryAllocatedMB), CoresWaited: uint32(s.CoresWaited), UsedCores: -1,
 	}
 	if s.Used != nil {
 		r.UsedCores, r.UsedMemory = float32(s.Used.Cores), s.Used.MemoryBytes

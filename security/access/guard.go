@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/convert"
 	"github.com/firesteel/firesteel/security/authority"
 	"github.com/firesteel/firesteel/security/token"
 	"google.golang.org/grpc/codes"
@@ -105,8 +106,7 @@ func (g *Guard) callerOfCall(
 ) (*Caller, error) {
 	switch {
 	case err == nil:
-		role, err := fsm.ParseRole(string(machine.Role))
-		return &Caller{Role: role, User: machine.String()}, err
+		return &Caller{Role: convert.FromCertificateRole(machine.Role), User: machine.String()}, nil
 	case errors.Is(err, authority.ErrPlain):
 		return unrestricted(), nil
 	case !errors.Is(err, authority.ErrNoCertificate):

@@ -290,3 +290,19 @@ func TestACLs(t *testing.T) {
 		}
 	}
 }
+
+func TestDotSegmentsLeadToNoWeakerRule(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, ACLs{})
+	protect := func(h http.Handler) http.Handler { return c.guard(nil).HTTP(Port{Routes: Submissions(false)}, h) }
+	for _, up := range []string{"../", "%2e%2e/", "..%2f"} {
+		path := "/v1/submissions/status/driver-1/" + up + up + "readyz"
+		if code, _ := request(protect, http.MethodGet, path, func(*http.Request) {}); code != http.StatusUnauthorized {
+			t.Errorf("%s without a token: %d", path, code)
+		}
+		path = "/v1/submissions/killall/" + up + "create"
+		if code, _ := request(protect, http.MethodPost, path, show(c.tokens[fsm.RoleSubmitter])); code != 403 {
+			t.Errorf("%s by a submitter: %d", path, code)
+		}
+	}
+}

@@ -3,6 +3,8 @@ package access
 import (
 	"net/http"
 	"path"
+	"slices"
+	"strings"
 )
 
 // Routes has the rules of an HTTP port by the patterns of http.ServeMux.
@@ -31,6 +33,9 @@ func newRoutes(rules map[string]rule) *Routes {
 // pattern is refused to all but administrators. Where a path has encoded slashes, some handlers take
 // them for slashes and others do not, so the stricter rule of both readings counts.
 func (r *Routes) find(req *http.Request) (rule, string) {
+	if slices.ContainsFunc(strings.Split(req.URL.Path, "/"), func(s string) bool { return s == "." || s == ".." }) {
+		return administrators, "" // the patterns resolve such segments, and Spark's REST protocol does not
+	}
 	found, pattern := r.match(req)
 	if req.URL.RawPath == "" {
 		return found, pattern

@@ -47,11 +47,17 @@ func (k Secrets) derive(key []byte, atMS int64, purpose string) []byte {
 }
 
 // DriverOfRun returns the native driver whose present run has a secret, or the status with which the
-// caller is refused. The state may be behind, so a driver tries other masters after a refusal.
+// caller is refused. After Unauthenticated a driver tries other masters, since this state may be behind.
+// After PermissionDenied it ends: a restored state has other secrets.
 func (k Secrets) DriverOfRun(s *fsm.State, runID string, secret []byte) (*fsm.Driver, error) {
-	d, ok := s.Driver(runID)
-	if !ok || d.Job == nil || len(secret) == 0 || !hmac.Equal(secret, k.OfDriver(s, d)) {
-		return nil, status.Error(codes.Unauthenticated, "this is not the secret of a driver that runs")
+	code := codes.Unauthenticated
+	if d, ok := s.Driver(runID); ok && d.Job != nil && len(secret) > 0 {
+		if hmac.Equal(secret, k.OfDriver(s, d)) {
+			return d, nil
+		}
+		if d.RunID == runID {
+			code = codes.PermissionDenied
+		}
 	}
-	return d, nil
+	return nil, status.Error(code, "this is not the secret of a driver that runs")
 }

@@ -69,22 +69,8 @@ func connect(t *testing.T, client, master *Credentials) (dialled, accepted net.C
 func TestRevocation(t *testing.T) {
 	t.Parallel()
 	a := testAuthority(t)
-	master, worker, other := testMachine(
-		t,
-		a,
-		Master,
-		"m1",
-	), testMachine(
-		t,
-		a,
-		Worker,
-		"w1",
-	), testMachine(
-		t,
-		a,
-		Worker,
-		"w2",
-	)
+	master := testMachine(t, a, Master, "m1")
+	worker, other := testMachine(t, a, Worker, "w1"), testMachine(t, a, Worker, "w2")
 	conn, accepted := connect(t, worker, master)
 	_, kept := connect(t, other, master)
 	if got := master.Connected(); len(got) != 2 {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/history"
+	"github.com/firesteel/firesteel/internal/convert"
 	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/security/authority"
@@ -73,7 +74,7 @@ func (s *Server) Join(ctx context.Context, r *clusterpb.JoinRequest) (*clusterpb
 	}
 	// The certificate is made first: a request that cannot be used costs no use of the token. It is
 	// discarded if the token is not valid.
-	machine := authority.Identity{Cluster: s.Credentials.Identity().Cluster, Role: authority.Role(t.Role.String()),
+	machine := authority.Identity{Cluster: s.Credentials.Identity().Cluster, Role: convert.ToCertificateRole(t.Role),
 		ID: r.GetId(), Joined: time.Now().UnixNano()}
 	reply, err := s.issue(r.GetCertificateRequest(), machine)
 	if err != nil {

@@ -17,8 +17,8 @@ import (
 	"github.com/firesteel/firesteel/web/layout"
 )
 
-// thing is the header of the page of an application, driver or worker: its name and its actions.
-type thing struct {
+// objectHeader is the header of the page of an application, driver or worker: its name and its actions.
+type objectHeader struct {
 	List, Name string // List is where all of its kind are
 	ListURL    string
 	Links      []Link
@@ -46,12 +46,12 @@ func (n *note) add(bold, text string) {
 	}
 }
 
-// notFound is the page of a thing that is not known. What is still known of it are its events.
+// notFound is the page of an object that is not known. What is still known of it are its events.
 func (v *view) notFound(title, id, what string, back Link) page {
 	missing := struct {
 		Title, What string
 		Back        Link
-		Happened    happenings
+		Happened    eventList
 	}{Title: title, What: what, Back: back}
 	if id != "" {
 		missing.Happened = v.happened(id)
@@ -77,7 +77,7 @@ func application(v *view) page {
 	if a.State.Ended() {
 		executors = v.findCompleted(id).Executors
 	}
-	t := thing{List: "Applications", ListURL: v.Root + "apps/", Name: v.applicationLink(a).Text}
+	t := objectHeader{List: "Applications", ListURL: v.Root + "apps/", Name: v.applicationLink(a).Text}
 	if u := v.appUI(a); u.URL != "" {
 		t.Links = append(t.Links, u)
 	}
@@ -90,7 +90,7 @@ func application(v *view) page {
 		part{"thing", "thing", t}, part{"facts", "facts", v.appFacts(a, executors)},
 		part{"waits", "note", v.appNote(a)},
 		part{"profiles", "profiles", v.profiles(a, executors)},
-		part{"story", "story", v.story(a, executors)},
+		part{"story", "story", v.appHistory(a, executors)},
 		part{"removed", "removed", removed}, part{"executors", "executors", live})
 	return page{Title: t.Name + ": application of " + v.server.name(), Nav: "apps/",
 		Parts: append(parts, dialogs(t.Asks)...)}
@@ -383,7 +383,7 @@ func (v *view) executorRow(e *fsm.Executor) *executorRow {
 	return r
 }
 
-// addresses writes what a thing has of custom resources: "gpu 0, 1".
+// addresses writes what an object has of custom resources: "gpu 0, 1".
 func addresses(r map[string][]string) string {
 	var out []string
 	for _, name := range slices.Sorted(maps.Keys(r)) {
@@ -392,13 +392,13 @@ func addresses(r map[string][]string) string {
 	return strings.Join(out, "; ")
 }
 
-// story is what happened to an application: a picture of its executors, a line each, and its events.
-type story struct {
+// appHistory is what happened to an application: a picture of its executors, a line each, and its events.
+type appHistory struct {
 	Text  string
 	Bars  []bar
 	At    []tick
 	Marks []mark
-	happenings
+	eventList
 }
 
 // bar is a line from X, Width long, in percent; Y and Height are pixels.
@@ -411,19 +411,19 @@ type bar struct {
 type tick struct{ X, Text string }
 
 // The picture's height without its axis, and the widest line with the space after it, in pixels.
-const storyTop, storyHeight, storyLine = 18.0, 155.0, 8.0
+const chartTop, chartHeight, chartLine = 18.0, 155.0, 8.0
 
-func (v *view) story(a *fsm.App, executors []*fsm.Executor) story {
+func (v *view) appHistory(a *fsm.App, executors []*fsm.Executor) appHistory {
 	end := v.Now
 	if a.Ended != 0 {
 		end = a.Ended
 	}
 	length := float64(max(1, end-a.Submitted))
-	s := story{happenings: v.happened(a.ID, v.around(a, executors)...)}
+	s := appHistory{eventList: v.happened(a.ID, v.around(a, executors)...)}
 	if len(executors) < 2 || len(executors) > 400 {
 		return s // nothing to compare, or no line could be seen
 	}
-	pitch := min(storyLine, storyHeight/float64(len(executors)))
+	pitch := min(chartLine, chartHeight/float64(len(executors)))
 	bad := 0
 	// Most of the lost workers are those of others.
 	stamps := slices.DeleteFunc(v.stamps(), func(s stamp) bool { return strings.HasSuffix(s.Many, "lost") })
@@ -434,7 +434,7 @@ func (v *view) story(a *fsm.App, executors []*fsm.Executor) story {
 		}
 		b := bar{X: percent(float64(e.Launched-a.Submitted) / length),
 			Width: percent(float64(until-e.Launched) / length),
-			Y:     fmt.Sprintf("%.1f", storyTop+pitch*float64(i)), Height: fmt.Sprintf("%.1f", pitch*0.7),
+			Y:     fmt.Sprintf("%.1f", chartTop+pitch*float64(i)), Height: fmt.Sprintf("%.1f", pitch*0.7),
 			Bad: failed(e)}
 		if b.Bad {
 			bad++

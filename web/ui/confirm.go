@@ -16,7 +16,7 @@ type question struct {
 	Button  string // that asks
 	Points  []string
 	URL     string // of /confirm/
-	Back    string // the page of the thing
+	Back    string // the page of the object
 	Action  string // where the form goes
 	Fields  []setting
 	Choices []string // of "to"

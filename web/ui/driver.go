@@ -25,7 +25,7 @@ func driver(v *view) page {
 		p.Nav = "drivers/"
 		return p
 	}
-	t := thing{List: "Drivers", ListURL: v.Root + "drivers/", Name: driverName(d)}
+	t := objectHeader{List: "Drivers", ListURL: v.Root + "drivers/", Name: driverName(d)}
 	if d.WorkerID != "" {
 		t.Links = v.logs(d.WorkerID, "driverId", runOf(d))
 	}

@@ -109,13 +109,13 @@ func events(v *view) page {
 			f.Kinds = k.Kinds
 		}
 	}
-	l := pastList[happening]{}
+	l := pastList[eventRow]{}
 	all := v.state.History().Events(f)
 	for _, e := range slices.Backward(all) {
 		if e.Seq >= v.before() || chosen == "failures" && sign(&e) == "" {
 			continue
 		}
-		h := v.happening(&e, "")
+		h := v.eventRow(&e, "")
 		if !v.matches(e.Text() + " " + textOf(h.Text)) {
 			continue
 		}

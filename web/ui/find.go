@@ -21,7 +21,7 @@ type findings struct {
 	More  bool
 }
 
-// find answers a search of the whole cluster: with the page of the thing if there is only one.
+// find answers a search of the whole cluster: with the page of the object if there is only one.
 func find(v *view) page {
 	q := strings.TrimSpace(v.query.Get("q"))
 	rows := v.search(q)
@@ -33,7 +33,7 @@ func find(v *view) page {
 	}}
 }
 
-// search returns the thing that has an id, else all whose id, name or host contains the text.
+// search returns the object that has an id, else all whose id, name or host contains the text.
 func (v *view) search(q string) []found {
 	if q == "" {
 		return nil

@@ -10,8 +10,8 @@ import (
 	"github.com/firesteel/firesteel/web/layout"
 )
 
-// happening is an event in a list: a sentence with links.
-type happening struct {
+// eventRow is an event in a list: a sentence with links.
+type eventRow struct {
 	Seq  uint64
 	At   int64
 	Time string
@@ -19,33 +19,33 @@ type happening struct {
 	Text []Link
 }
 
-// maxHappened is how many events the page of one thing has.
+// maxHappened is how many events the page of one object has.
 const maxHappened = 12
 
-// happenings is the list of the last events about something.
-type happenings struct {
+// eventList is the list of the last events about something.
+type eventList struct {
 	All  string // the page with all of them
-	Rows []happening
+	Rows []eventRow
 }
 
-// happened returns the last events about the thing with an id. Events about other things near it are
+// happened returns the last events about the object with an id. Events about other objects near it are
 // those that `also` selects.
-func (v *view) happened(id string, also ...history.Event) happenings {
-	out := happenings{All: v.Root + "events/?q=" + url.QueryEscape(id)}
+func (v *view) happened(id string, also ...history.Event) eventList {
+	out := eventList{All: v.Root + "events/?q=" + url.QueryEscape(id)}
 	events := append(v.state.History().Events(history.EventFilter{Objects: []string{id}, Limit: maxHappened}), also...)
 	slices.SortStableFunc(events, func(a, b history.Event) int { return cmp.Compare(a.Seq, b.Seq) })
 	events = slices.CompactFunc(events, func(a, b history.Event) bool { return a.Seq == b.Seq })
 	slices.Reverse(events)
 	for _, e := range events[:min(len(events), maxHappened)] {
-		out.Rows = append(out.Rows, v.happening(&e, id))
+		out.Rows = append(out.Rows, v.eventRow(&e, id))
 	}
 	return out
 }
 
-// happening returns an event for the page about the thing with an id, or for the page of all events
+// eventRow returns an event for the page about the object with an id, or for the page of all events
 // if about is empty.
-func (v *view) happening(e *history.Event, about string) happening {
-	h := happening{Seq: e.Seq, At: e.At, Sign: sign(e)}
+func (v *view) eventRow(e *history.Event, about string) eventRow {
+	h := eventRow{Seq: e.Seq, At: e.At, Sign: sign(e)}
 	if e.At != 0 {
 		h.Time = layout.Clock(e.At, v.Now)
 	}

@@ -69,7 +69,7 @@ func TestShots(t *testing.T) {
 	}
 }
 
-// shootCluster writes pictures of the pages of a running master, also of the first thing of each kind.
+// shootCluster writes pictures of the pages of a running master, also of the first object of each kind.
 func shootCluster(t *testing.T, b *browser.Browser, url string, wanted *regexp.Regexp) {
 	t.Helper()
 	for name, path := range map[string]string{"overview": "", "masters": "masters/", "workers": "workers/",

@@ -73,7 +73,7 @@ func (s *Server) view(r *http.Request, root string, query url.Values) *view {
 // Link is a link to a page, or a text where URL is empty.
 type Link struct{ URL, Text string }
 
-// link returns a link to the page of one thing.
+// link returns a link to the page of one object.
 func (v *view) link(path, parameter, id, text string) Link {
 	return Link{v.Root + path + "?" + parameter + "=" + url.QueryEscape(id), text}
 }

@@ -21,7 +21,7 @@ func worker(v *view) page {
 		p.Nav = "workers/"
 		return p
 	}
-	t := thing{List: "Workers", ListURL: v.Root + "workers/", Name: v.workerName(w)}
+	t := objectHeader{List: "Workers", ListURL: v.Root + "workers/", Name: v.workerName(w)}
 	if u := webURL(w.WebUIURL); u != "" && w.State != fsm.WorkerDead {
 		if v.server.proxies {
 			u = v.Root + "proxy/" + url.PathEscape(w.ID) + "/"

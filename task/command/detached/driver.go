@@ -93,7 +93,10 @@ func drive(id Identity) error {
 		Open: func(address string) (*grpc.ClientConn, error) { return rpc.NewConnTo(id.Masters.Dial(), address) }})
 	defer masters.Close()
 	r := remote{Client{masters, driverPatience}, context.Background(), &clusterpb.JobRef{Run: run}}
-	if s, err := r.status(); err != nil {
+	if s, err := r.status(); status.Code(err) == codes.PermissionDenied {
+		return fmt.Errorf("%w: the masters refuse its secret, as after a restore from a snapshot; submit it again",
+			errFailed)
+	} else if err != nil {
 		return err
 	} else if s.GetAfterFailed() != "" {
 		return fmt.Errorf("%w: %s", errFailed, s.GetAfterFailed())
