@@ -34,7 +34,9 @@ func (m *Master) stateOfTokens() *fsm.State {
 	return m.fsm.State()
 }
 
-func (m *Master) secrets() access.Secrets { return access.Secrets{Credentials: m.cfg.Credentials} }
+func (m *Master) secrets() access.Secrets {
+	return access.Secrets{Credentials: m.cfg.Credentials, Leading: m.Leading}
+}
 
 func (m *Master) acls() access.ACLs {
 	a := m.cfg.Spark.ACLs

@@ -213,7 +213,7 @@ func TestPagesNeedAToken(t *testing.T) {
 		{"and changes", "GET", g.WebURL() + "/audit%2F", viewer, "", 403, "needs the role operator"},
 		{"and as a stream", "GET", g.WebURL() + "/live/environment%2f", viewer, "", 403, "needs the role operator"},
 		{"a path that leads back", "POST", g.WebURL() + "/workers/kill/..%2f..%2flogin%2f", viewer, "", 403,
-			"needs the role operator"},
+			"needs the role administrator"},
 		{"anonymous metrics", "GET", g.WebURL() + "/metrics", "", "", 401, ""},
 		{"metrics", "GET", g.WebURL() + "/metrics", viewer, "", 200, `firesteel_access_refused_total{port="web"}`},
 		{"an anonymous submission", "POST", rest + "/v1/submissions/create", "", create, 401, "no token"},

@@ -2,6 +2,7 @@ package master
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"sync"
@@ -52,6 +53,7 @@ func TestRevocationsThatAMasterHasMissed(t *testing.T) {
 	t.Parallel()
 	a, pauses := newAuthority(t), map[string]*sync.Mutex{}
 	masters := openThree(t, func(cfg *Config) {
+		cfg.Profile = "wan" // no election on a busy machine
 		pause := new(sync.Mutex)
 		pauses[cfg.ID], cfg.Credentials = pause, credentialsOf(t, a, authority.Master, cfg.ID)
 		cfg.wrapMachine = func(m raftnode.Machine) raftnode.Machine { return pausable{m, pause} }
@@ -60,15 +62,17 @@ func TestRevocationsThatAMasterHasMissed(t *testing.T) {
 	text := leader.token("eve", fsm.RoleAdministrator)
 	eve := clusterpb.NewAccessClient(behind.conn(text))
 	leader.must(eve.WhoAmI(t.Context(), &clusterpb.WhoAmIRequest{}))
-	machine, err := rpc.NewConnTo(credentialsOf(t, a, authority.Worker, "w1").Dial, behind.RPCAddr())
+	machine, err := rpc.NewConnTo(credentialsOf(t, a, authority.Master, "old").Dial, behind.RPCAddr())
 	leader.must(nil, err)
 	defer machine.Close()
+	keys := clusterpb.NewCertificatesClient(machine)
+	leader.must(keys.Renew(t.Context(), &clusterpb.RenewRequest{}))
 
 	pauses[behind.cfg.ID].Lock()
 	resume := sync.OnceFunc(pauses[behind.cfg.ID].Unlock)
 	defer resume()
 	leader.must(clusterpb.NewCertificatesClient(leader.conn(text)).RevokeCertificates(t.Context(),
-		&clusterpb.RevokeCertificatesRequest{Identity: "worker w1"}))
+		&clusterpb.RevokeCertificatesRequest{Identity: "master old"}))
 	parsed, err := token.Parse(text)
 	leader.must(nil, err)
 	leader.must(propose[none](t.Context(), leader.Master, &fsm.RevokeToken{ID: parsed.ID, At: now()}))
@@ -76,12 +80,20 @@ func TestRevocationsThatAMasterHasMissed(t *testing.T) {
 
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second) // no answer is expected
 	defer cancel()
+	bundle := behind.cfg.Credentials.Bundle()
+	bundle.Revision, bundle.SparkSecret = now(), "forged"
+	forged, err := json.Marshal(bundle)
+	leader.must(nil, err)
 	another := &clusterpb.CreateTokenRequest{Role: "administrator", User: "eve"}
 	var wg sync.WaitGroup
 	wg.Go(func() { _, _ = eve.CreateToken(ctx, another) })
 	wg.Go(func() { behind.clearByREST(ctx, text) })
-	if _, err := clusterpb.NewCertificatesClient(machine).Renew(ctx, &clusterpb.RenewRequest{}); err == nil {
+	wg.Go(func() { _, _ = keys.Renew(ctx, &clusterpb.RenewRequest{Bundle: forged}) })
+	if _, err := keys.Renew(ctx, &clusterpb.RenewRequest{}); err == nil {
 		t.Error("a revoked machine gets the cluster's keys")
+	}
+	if behind.cfg.Credentials.Bundle().SparkSecret == "forged" {
+		t.Error("a revoked master changes the cluster's keys")
 	}
 	wg.Wait()
 	resume()

@@ -96,9 +96,9 @@ func withOriginOfCall(ctx context.Context, method string) context.Context {
 	case c.Role == fsm.RoleMaster && sent.GetMaster() != "": // it has checked whose request it passes on
 		o.Checked = sent.GetChecked()
 	default:
-		o = history.Origin{User: c.User, Via: history.ViaGRPC, Checked: true}
-		if sent.GetVia() == history.ViaClusterctl {
-			o.Via = history.ViaClusterctl
+		o = history.Origin{User: c.User, Via: o.Via, Checked: true}
+		if c.Role != fsm.RoleMaster && o.Via != history.ViaClusterctl {
+			o.Via = history.ViaGRPC
 		}
 	}
 	if o.Address == "" {

@@ -5,10 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"os"
 	"path/filepath"
-	"strings"
-	"syscall"
 
 	"github.com/firesteel/firesteel/cmd/internal/usage"
 	"github.com/firesteel/firesteel/membership"
@@ -55,36 +52,7 @@ func credentialsFor(
 		return nil, fmt.Errorf("the certificate in %s is of %s, not of %s %s: give that --id, or delete the directory "+
 			"and join with a new token", dir, own, role, id)
 	}
-	if text != "" {
-		return nil, restartWithoutToken()
-	}
 	return credentials, nil
-}
-
-// restartWithoutToken replaces this process by one without the join token, and returns only if that
-// fails. Programs of users can read a command line and an environment in /proc.
-func restartWithoutToken() error {
-	program, err := os.Executable()
-	if err == nil {
-		err = os.Unsetenv(token.Variable)
-	}
-	if err == nil {
-		err = syscall.Exec(program, withoutToken(os.Args), os.Environ())
-	}
-	return fmt.Errorf("restart without the token: %w; this machine has joined, so start it without one", err)
-}
-
-// withoutToken returns a command line without the flag --token.
-func withoutToken(args []string) (rest []string) {
-	for i := 0; i < len(args); i++ {
-		name, _, hasValue := strings.Cut(args[i], "=")
-		if name != "--token" && name != "-token" {
-			rest = append(rest, args[i])
-		} else if !hasValue {
-			i++
-		}
-	}
-	return rest
 }
 
 func joinBy(

@@ -20,6 +20,9 @@ import (
 )
 
 func main() {
+	if err := hideTokens(); err != nil {
+		slog.Warn("token stays readable in the list of processes", "error", err)
+	}
 	if os.Getpid() == 1 {
 		self, err := os.Executable()
 		if err == nil {

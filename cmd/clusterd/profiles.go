@@ -29,7 +29,6 @@ func serveProfiles() error {
 		return nil
 	}
 	path := filepath.Join(dir, strconv.Itoa(os.Getpid())+".sock")
-	_ = os.Remove(path) // left by restartWithoutToken, if it exists
 	ln, err := net.Listen("unix", path)
 	if err != nil {
 		return fmt.Errorf("%s: open %s: %w", profilesDir, path, err)

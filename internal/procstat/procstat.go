@@ -66,15 +66,35 @@ func Alive(pid int) bool {
 	return err == nil && s.Alive()
 }
 
+// OwnArguments returns the addresses between which this process has its command line and its first
+// environment.
+func OwnArguments() (begin, end int64, err error) {
+	text, err := os.ReadFile("/proc/self/stat")
+	if err != nil {
+		return 0, 0, err
+	}
+	const argStart, envEnd = 45, 48 // proc(5): fields 48 and 51
+	if fields := fieldsAfterName(string(text)); len(fields) > envEnd {
+		_, err = fmt.Sscan(fields[argStart]+" "+fields[envEnd], &begin, &end)
+	}
+	if err != nil || begin <= 0 || end <= begin {
+		return 0, 0, fmt.Errorf("find the command line: %w: %q", ErrFormat, text)
+	}
+	return begin, end, nil
+}
+
 // tick is the unit of CPU times. Linux fixes USER_HZ at 100 for everything that /proc shows.
 const tick = time.Second / 100
 
-// parse counts fields from the end of the command's name, which is in parentheses and may contain
-// anything.
+// fieldsAfterName skips the command's name, which is in parentheses and may contain anything.
+func fieldsAfterName(text string) []string {
+	return strings.Fields(text[strings.LastIndexByte(text, ')')+1:])
+}
+
 func parse(pid int, text string) (Stat, error) {
 	// proc(5): fields 3, 4, 6, 14 to 17, 22 and 24
 	const state, parent, session, userTime, endedUserTime, start, resident = 0, 1, 3, 11, 13, 19, 21
-	fields := strings.Fields(text[strings.LastIndexByte(text, ')')+1:])
+	fields := fieldsAfterName(text)
 	if len(fields) <= resident || len(fields[state]) != 1 {
 		return Stat{}, fmt.Errorf("process %d: %w: %q", pid, ErrFormat, text)
 	}

@@ -2,6 +2,7 @@ package admin
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
@@ -43,6 +44,9 @@ func (a Access) Identify(ctx context.Context, r *clusterpb.IdentifyRequest) (*cl
 		return nil, errOpen
 	}
 	c, err := a.People.IdentifyForWorker(ctx, r.GetCredential())
+	if errors.Is(err, access.ErrUnchecked) {
+		return nil, status.Error(codes.Unavailable, err.Error()) // the worker asks another master
+	}
 	if err != nil {
 		return nil, status.Error(codes.Unauthenticated, err.Error())
 	}

@@ -15,6 +15,7 @@ type diskState struct {
 	mu    sync.Mutex
 	last  uint64 // the newest log entry when state was read
 	state *fsm.State
+	err   error // why state could not be read; kept, since unauthenticated requests ask for it too
 }
 
 // NewestState returns the newest state that this master has, without asking another one.
@@ -34,8 +35,8 @@ func (m *Member) SavedState(ctx context.Context) (*fsm.State, error) {
 	m.disk.mu.Lock()
 	defer m.disk.mu.Unlock()
 	last := m.node.Stats().Last
-	if m.disk.state != nil && m.disk.last == last {
-		return m.disk.state, nil
+	if (m.disk.state != nil || m.disk.err != nil) && m.disk.last == last {
+		return m.disk.state, m.disk.err
 	}
 	var fresh *fsm.Machine
 	var broken error
@@ -48,8 +49,12 @@ func (m *Member) SavedState(ctx context.Context) (*fsm.State, error) {
 		err = broken
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read the state from %s: %w", m.cfg.DataDir, m.withRemedy(err))
+		err = fmt.Errorf("read the state from %s: %w", m.cfg.DataDir, m.withRemedy(err))
+		if ctx.Err() == nil {
+			m.disk.state, m.disk.err, m.disk.last = nil, err, last
+		}
+		return nil, err
 	}
-	m.disk.state, m.disk.last = fresh.State(), last
+	m.disk.state, m.disk.err, m.disk.last = fresh.State(), nil, last
 	return m.disk.state, nil
 }

@@ -19,8 +19,8 @@ import (
 var secretSettings = []string{"spark.authenticate.secret", "spark.firesteel.authenticate.previousSecret",
 	"spark.executorEnv." + auth.SecretVariable, access.TokenProperty}
 
-// agentWithToken begins the JVM option by which spark-submit sends a token.
-const agentWithToken = "-Dhttp.agent=fs-"
+// agentWithToken matches the JVM option by which spark-submit sends a token.
+var agentWithToken = regexp.MustCompile(`http\.agent=["']?fs-`)
 
 // hideSecret takes the secret of Spark's RPC, and the passwords of its TLS, out of a command, which is
 // stored and shown. The worker that starts the driver gives it its own.
@@ -28,7 +28,7 @@ func hideSecret(c *messages.Command) {
 	delete(c.Environment, auth.SecretVariable)
 	delete(c.Environment, token.Variable) // spark-submit sends its whole environment
 	maps.DeleteFunc(c.Environment, func(name, value string) bool {
-		return strings.HasPrefix(name, "_SPARK_SSL_RPC_") || strings.Contains(value, agentWithToken)
+		return strings.HasPrefix(name, "_SPARK_SSL_RPC_") || agentWithToken.MatchString(value)
 	})
 	c.JavaOpts = slices.DeleteFunc(hideInOptions(c.JavaOpts), auth.IsTLSPassword)
 	if !slices.Contains(c.Arguments, sparkSubmit) {
@@ -61,7 +61,7 @@ func hideInOptions(options []string) []string {
 func hideInSetting(setting string) string {
 	name, value, _ := strings.Cut(setting, "=")
 	switch {
-	case slices.Contains(secretSettings, name):
+	case slices.Contains(secretSettings, name), name == "http.agent" && agentWithToken.MatchString(setting):
 		return name + "=" + auth.SecretElsewhere
 	case strings.HasSuffix(name, "JavaOptions"):
 		options := rest.SplitCommand(value)

@@ -47,7 +47,7 @@ func (g *Guard) Call(
 	ctx context.Context, method, from, credential string, machine authority.Identity, err error,
 ) (context.Context, error) {
 	caller, err := g.callerOfCall(ctx, credential, machine, err)
-	if errors.Is(err, errUnchecked) {
+	if errors.Is(err, ErrUnchecked) {
 		return nil, status.Error(codes.Unavailable, err.Error()) // another master may know the token
 	}
 	if err != nil {
@@ -62,8 +62,8 @@ func (g *Guard) Call(
 	return nil, need.status(caller)
 }
 
-// errUnchecked means that this master may have missed the creation or revocation of a token.
-var errUnchecked = errors.New("this master cannot check the token without a leader")
+// ErrUnchecked means that this master may have missed the creation or revocation of a token.
+var ErrUnchecked = errors.New("this master cannot check the token without a leader")
 
 // catchUpTimeout is longer than a failover, and shorter than the 10 s after which spark-submit gives up.
 const catchUpTimeout = 8 * time.Second
@@ -78,7 +78,7 @@ func (g *Guard) CatchUp(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, catchUpTimeout)
 	defer cancel()
 	if err := g.deps.Barrier(ctx); err != nil {
-		return fmt.Errorf("%w: %w", errUnchecked, err)
+		return fmt.Errorf("%w: %w", ErrUnchecked, err)
 	}
 	return nil
 }
@@ -188,7 +188,7 @@ func (p *People) IdentifyForWorker(ctx context.Context, credential string) (*Cal
 	c, err := p.identify(credential)
 	if errors.Is(err, token.ErrUnknown) {
 		if !p.catchUp(ctx) {
-			return nil, errUnchecked
+			return nil, ErrUnchecked
 		}
 		c, err = p.identify(credential)
 	}

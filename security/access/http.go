@@ -69,7 +69,7 @@ func (g *Guard) HTTP(port Port, next http.Handler) http.Handler {
 			next.ServeHTTP(w, r.WithContext(WithCaller(r.Context(), caller)))
 			return
 		}
-		if errors.Is(err, errUnchecked) {
+		if errors.Is(err, ErrUnchecked) {
 			port.Unavailable(w, err)
 			return
 		}

@@ -13,7 +13,7 @@ type rule struct {
 	workers  bool
 	public   bool // without a credential, too
 	bySecret bool // the method checks its caller, who may show the secret of a program
-	reads    bool // it changes nothing, and works without a leader
+	reads    bool // it changes nothing
 }
 
 var (
@@ -66,7 +66,7 @@ var methods = map[string]rule{
 	"Access/WhoAmI":      viewers,
 	"Access/Identify":    workers,
 	"Access/CreateToken": administrators,
-	"Access/ListTokens":  administrators,
+	"Access/ListTokens":  administrators.reading(),
 	"Access/RevokeToken": administrators,
 
 	"Quorum/ListMasters":        {least: fsm.RoleViewer, workers: true, reads: true},
@@ -96,8 +96,8 @@ var methods = map[string]rule{
 	"Jobs/SubmitJob":     submitters,
 	"Jobs/RemoveJob":     submitters,
 	// For those who may end the job (see CheckEnd), and for its driver with the secret of its run.
-	"Jobs/ShowJob":   bySecret,
-	"Jobs/ReadChunk": bySecret,
+	"Jobs/ShowJob":   bySecret.reading(),
+	"Jobs/ReadChunk": bySecret.reading(),
 	// For its driver alone.
 	"Jobs/WriteChunk":    bySecret,
 	"Jobs/CommitJournal": bySecret,

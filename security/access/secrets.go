@@ -17,6 +17,7 @@ import (
 // is in no snapshot. All are nil until the state has its key.
 type Secrets struct {
 	Credentials *authority.Credentials // of this master; nil on a cluster without authentication
+	Leading     func() bool            // only DriverOfRun needs it
 }
 
 // OfExecutors returns the secret of a native application, which its executors show to its driver.
@@ -55,7 +56,7 @@ func (k Secrets) DriverOfRun(s *fsm.State, runID string, secret []byte) (*fsm.Dr
 		if hmac.Equal(secret, k.OfDriver(s, d)) {
 			return d, nil
 		}
-		if d.RunID == runID {
+		if d.RunID == runID && k.Leading() { // a follower may lack a new key
 			code = codes.PermissionDenied
 		}
 	}

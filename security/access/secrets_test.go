@@ -30,7 +30,7 @@ func TestSecretsNeedThePresentKeysOfMasters(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		k, s := Secrets{credentials}, c.State()
+		k, s := Secrets{Credentials: credentials}, c.State()
 		return [][]byte{k.ForTickets(s.TicketKey(), at), k.OfDriver(s, &fsm.Driver{Submitted: at.UnixMilli()}),
 			k.OfExecutors(s, &fsm.App{Submitted: at.UnixMilli()})}
 	}

@@ -136,6 +136,9 @@ func (s *Server) Renew(ctx context.Context, r *clusterpb.RenewRequest) (*cluster
 		return nil, status.Error(codes.Unauthenticated, err.Error())
 	}
 	if text := r.GetBundle(); len(text) > 0 && caller.Role == authority.Master {
+		if err := s.checkNotRevoked(ctx, caller); err != nil {
+			return nil, err
+		}
 		var theirs authority.Bundle
 		if err := json.Unmarshal(text, &theirs); err != nil {
 			return nil, status.Errorf(codes.InvalidArgument, "read the keys of %s: %v", caller, err)
@@ -145,15 +148,22 @@ func (s *Server) Renew(ctx context.Context, r *clusterpb.RenewRequest) (*cluster
 		}
 	}
 	s.awaitKeys(ctx, r.GetAfterRevision())
-	// The keys on this master's disk can be newer than its state.
-	if err := s.Barrier(ctx); err != nil {
-		return nil, s.Status(err)
-	}
-	// Keys are often replaced right after a revocation, which may not have closed the connection yet.
-	if until, ok := s.revocations()[caller.String()]; ok && caller.JoinedUntil(until) {
-		return nil, status.Errorf(codes.Unauthenticated, "the certificate of %s was revoked", caller)
+	if err := s.checkNotRevoked(ctx, caller); err != nil {
+		return nil, err
 	}
 	return s.issue(r.GetCertificateRequest(), caller)
+}
+
+// checkNotRevoked refuses a machine by the newest state. Keys are often replaced right after a revocation
+// that has not closed the connection yet, and a restarted master has newer keys than state.
+func (s *Server) checkNotRevoked(ctx context.Context, caller authority.Identity) error {
+	if err := s.Barrier(ctx); err != nil {
+		return s.Status(err)
+	}
+	if until, ok := s.revocations()[caller.String()]; ok && caller.JoinedUntil(until) {
+		return status.Errorf(codes.Unauthenticated, "the certificate of %s was revoked", caller)
+	}
+	return nil
 }
 
 // Own is Renew for this master itself, while it leads.

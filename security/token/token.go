@@ -7,6 +7,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 	"time"
 
@@ -37,6 +38,9 @@ const (
 // Variable is the environment variable with the token of a person or of a machine that joins. It is not
 // handed on to programs of the cluster.
 const Variable = "FIRESTEEL_TOKEN"
+
+// Pattern finds tokens in a text.
+var Pattern = regexp.MustCompile(`fs-(user|worker|master)-[0-9a-f]{64}-[a-z2-7]+-[a-z2-7]+`)
 
 // ErrMalformed is returned for a text that is no token.
 var ErrMalformed = errors.New(

@@ -21,8 +21,7 @@ func TestBombs(t *testing.T) {
 		"a text of -1":       frame(13, 6, 0xFF, 0xFF, 0xFF, 0xFF),
 	} {
 		bomb.Bounded(t, name, in, 4, 256<<10, func(b []byte) {
-			_,
-				_ = readFrame(bufio.NewReader(bytes.NewReader(b)), DefaultMaxFrame)
+			_, _ = readFrame(bufio.NewReader(bytes.NewReader(b)), DefaultMaxFrame)
 		})
 	}
 	for name, in := range map[string][]byte{
