@@ -175,7 +175,8 @@ func TestMajoritySetBack(t *testing.T) {
 				s := newRecoverySim(t, 1, len(c.moments))
 				defer s.close()
 				forgotten := s.setBackTo(c.moments)
-				for _, id := range s.ids {
+				// The whole ones first: a node learns that it was set back only from those that answer.
+				for _, id := range slices.Backward(s.ids) {
 					s.start(id)
 				}
 				leader, term := s.newLeader(forgotten)
