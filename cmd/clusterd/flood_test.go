@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -9,11 +10,13 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"strconv"
 	"strings"
 	"sync"
 	"syscall"
 	"testing"
+	"unsafe"
 
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/grpc"
@@ -128,4 +131,17 @@ func peakMemory(t *testing.T, pid int) int64 {
 		t.Fatal(err)
 	}
 	return kib << 10
+}
+
+// The test is not parallel: it measures the memory of this process.
+func TestBallastTakesNoMemory(t *testing.T) {
+	runtime.KeepAlive(bytes.Repeat([]byte{1}, 2*heapBallast)) // used pages, which the ballast gets
+	runtime.GC()
+	ballast := newBallast()
+	resident := make([]byte, heapBallast/os.Getpagesize())
+	_, _, errno := syscall.Syscall(syscall.SYS_MINCORE, uintptr(unsafe.Pointer(&ballast[0])), heapBallast,
+		uintptr(unsafe.Pointer(&resident[0])))
+	if n := bytes.Count(resident, []byte{1}); errno != 0 || n > len(resident)/2 {
+		t.Errorf("%d of %d pages are resident, %v", n, len(resident), errno)
+	}
 }

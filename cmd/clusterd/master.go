@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"runtime"
 	"slices"
+	"syscall"
 	"time"
 
 	"github.com/firesteel/firesteel/cmd/internal/usage"
@@ -80,6 +81,14 @@ func masterCommand() *cli.Command {
 // instead of every few megabytes.
 const heapBallast = 32 << 20
 
+// newBallast allocates the ballast. The runtime clears it, and so makes all of it resident, if one of its
+// pages was used before.
+func newBallast() []byte {
+	ballast := make([]byte, heapBallast)
+	_ = syscall.Madvise(ballast, syscall.MADV_DONTNEED) // if it fails, the ballast only takes memory
+	return ballast
+}
+
 func runMaster(c *cli.Context) error {
 	cfg, err := masterConfig(c)
 	if err != nil {
@@ -87,8 +96,7 @@ func runMaster(c *cli.Context) error {
 	}
 	ctx, stop := stopSignals(c.Context)
 	defer stop()
-	ballast := make([]byte, heapBallast)
-	defer runtime.KeepAlive(ballast)
+	defer runtime.KeepAlive(newBallast())
 	for again := true; again; {
 		if again, err = serveMaster(ctx, cfg); err != nil {
 			return err
