@@ -32,7 +32,7 @@ type Options struct {
 // Full returns the options for the figures in the documentation. All rows take an hour.
 func Full() Options {
 	return Options{
-		Kills: 50, Losses: 20, Jobs: 5, Original: true, Originals: 2, Turns: 5,
+		Kills: 50, Losses: 20, Jobs: 5, Original: true, Originals: 2, Turns: 20,
 		Measure: 15 * time.Second, Busy: 10 * time.Minute, Settle: 150 * time.Second, Passes: 100,
 	}
 }
@@ -40,7 +40,7 @@ func Full() Options {
 // Quick returns options to see that all rows work. Their figures say little.
 func Quick() Options {
 	return Options{
-		Kills: 4, Losses: 2, Jobs: 1, Original: true, Originals: 1, Turns: 1,
+		Kills: 4, Losses: 2, Jobs: 1, Original: true, Originals: 1, Turns: 3,
 		Measure: 4 * time.Second, Busy: 20 * time.Second, Settle: 10 * time.Second, Passes: 10,
 	}
 }

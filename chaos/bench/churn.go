@@ -84,11 +84,16 @@ func ChurnOriginal(ctx context.Context, r spark.Release, c traffic.ChurnConfig) 
 }
 
 func measure(ctx context.Context, out Churn, c traffic.ChurnConfig, masters []*proc.Process) (Churn, error) {
+	return measureBy(ctx, traffic.Churn, out, c, masters)
+}
+
+func measureBy(ctx context.Context, churn func(context.Context, traffic.ChurnConfig) (traffic.ChurnResult, error),
+	out Churn, c traffic.ChurnConfig, masters []*proc.Process) (Churn, error) {
 	var before time.Duration
 	c.Began = func() { before = cpuOf(masters) }
 	c.Ended = func() { out.MasterCPU = cpuOf(masters) - before }
 	var err error
-	if out.ChurnResult, err = traffic.Churn(ctx, c); err != nil {
+	if out.ChurnResult, err = churn(ctx, c); err != nil {
 		return out, fmt.Errorf("%s: %w", out.Name, err)
 	}
 	return out, nil

@@ -2,12 +2,14 @@ package bench
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/firesteel/firesteel/chaos/client"
 	"github.com/firesteel/firesteel/chaos/cluster"
+	"github.com/firesteel/firesteel/chaos/proc"
+	"github.com/firesteel/firesteel/chaos/traffic"
 	"github.com/firesteel/firesteel/spark/auth"
 )
 
@@ -29,75 +31,94 @@ var securityModes = []securityMode{
 	{"clusterd init, programs only authenticate", auth.Digest, false},
 }
 
-// modeResult is what was measured with one mode, over all rounds.
-type modeResult struct {
-	churn  Churn
+// modeRun is the cluster of one mode, and what was measured with it.
+type modeRun struct {
+	securityMode
+	masters []*proc.Process
+	workers *traffic.Population
+
+	churn  Churn     // the sum of all turns
 	shares []float64 // of the plain rate in the same round
 	kills  Samples
 }
 
-// securityRow lets the modes take turns: the speed of a machine can change by more within a minute
-// than security costs.
-func securityRow(ctx context.Context, b *Bench) (lines []Line, err error) {
-	results := make([]modeResult, len(securityModes))
-	for range b.Turns {
-		var plain Churn
-		for i, mode := range securityModes {
-			churn, kills, err := b.measureMode(ctx, mode)
-			if err == nil && churn.Apps == 0 {
-				err = errors.New("no application has run")
-			}
+// turn is the load of one mode in one round. The speed of a virtual machine can change within seconds by
+// more than security costs, so all clusters run at once and take short turns.
+var turn = traffic.ChurnConfig{InFlight: inFlight, Warm: time.Second / 2, Measure: 2 * time.Second}
+
+func securityRow(ctx context.Context, b *Bench) ([]Line, error) { return b.startModes(ctx, nil) }
+
+// startModes starts the cluster of the next mode and measures its failovers. When all run, it compares them.
+func (b *Bench) startModes(ctx context.Context, started []*modeRun) (lines []Line, err error) {
+	if len(started) == len(securityModes) {
+		return b.compareModes(ctx, started)
+	}
+	r := &modeRun{securityMode: securityModes[len(started)]}
+	secure := r.method != auth.None
+	err = b.withCluster(ctx, cluster.Config{Secure: secure}, func(c *cluster.Cluster) (err error) {
+		load := churn100.load
+		load.Scala, load.Masters = b.scala(), survivors(c, nil)
+		if secure {
+			load.Auth = auth.Settings{Secrets: []string{c.Secrets.Spark}, Method: r.method, SkipProbe: true}
+		}
+		for r.failovers && len(r.kills) < b.Kills {
+			took, err := failoverOnce(ctx, c, client.AppConfig{Auth: load.Auth}, killed)
 			if err != nil {
-				return nil, fmt.Errorf("%s: %w", mode.name, err)
+				return fmt.Errorf("%s: %w", r.name, err)
 			}
-			b.Say("    %v", churn)
-			if mode.method == auth.None {
+			r.kills = append(r.kills, took)
+		}
+		if _, err := c.WaitWhole(ctx); err != nil {
+			return fmt.Errorf("%s: %w", r.name, err)
+		}
+		if r.workers, err = traffic.NewPopulationFor(ctx, load); err != nil {
+			return fmt.Errorf("%s: %w", r.name, err)
+		}
+		defer r.workers.Close()
+		r.masters = c.Processes()
+		lines, err = b.startModes(ctx, append(started, r))
+		return err
+	})
+	return lines, err
+}
+
+// compareModes measures churn with 100 workers. Round 0 is a warm-up.
+func (b *Bench) compareModes(ctx context.Context, runs []*modeRun) (lines []Line, err error) {
+	for round := range 1 + b.Turns {
+		var plain Churn
+		for _, r := range runs {
+			churn, err := measureBy(ctx, r.workers.Churn, Churn{Name: r.name}, turn, r.masters)
+			if err != nil {
+				return nil, err
+			}
+			if churn.Apps == 0 {
+				return nil, fmt.Errorf("%s: no application has run in %v", r.name, turn.Measure)
+			}
+			if r.method == auth.None {
 				plain = churn
 			}
-			r := &results[i]
-			r.churn = churn.plus(r.churn)
-			r.shares, r.kills = append(r.shares, churn.Rate()/plain.Rate()), append(r.kills, kills...)
+			if round > 0 {
+				r.churn, r.shares = churn.plus(r.churn), append(r.shares, churn.Rate()/plain.Rate())
+			}
 		}
 	}
-	for i, mode := range securityModes {
-		r := results[i]
-		lines = append(lines, r.churn.lines(0)...)
-		if mode.method != auth.None {
-			share := Least(mode.name+", beside plain", "share", "x", r.churn.Rate()/results[0].churn.Rate(),
-				secureChurnShare, b.Turns)
-			share.Figure += fmt.Sprintf(" (rounds: %.2f to %.2f)", slices.Min(r.shares), slices.Max(r.shares))
-			share.Rating = rating(share.Rating == Reached && r.churn.Failed == 0)
-			lines = append(lines, share)
-		}
-		if mode.failovers {
-			lines = append(lines, r.kills.Line(mode.name+", leader killed", killBounds))
-		}
+	for _, r := range runs {
+		lines = append(lines, r.lines(runs[0].churn)...)
 	}
 	return lines, nil
 }
 
-// measureMode measures one round: failovers, and then churn with 100 workers, on one cluster.
-func (b *Bench) measureMode(ctx context.Context, mode securityMode) (churn Churn, kills Samples, err error) {
-	secure := mode.method != auth.None
-	err = b.withCluster(ctx, cluster.Config{Secure: secure}, func(c *cluster.Cluster) error {
-		load := churn100.load
-		load.Scala, load.InFlight, load.Warm, load.Measure = b.scala(), inFlight, b.Measure/3, b.Measure
-		load.Masters = survivors(c, nil)
-		if secure {
-			load.Auth = auth.Settings{Secrets: []string{c.Secrets.Spark}, Method: mode.method, SkipProbe: true}
-		}
-		for mode.failovers && len(kills)*b.Turns < b.Kills {
-			took, err := failoverOnce(ctx, c, client.AppConfig{Auth: load.Auth}, killed)
-			if err != nil {
-				return err
-			}
-			kills = append(kills, took)
-		}
-		_, err := c.WaitWhole(ctx)
-		if err == nil {
-			churn, err = measure(ctx, Churn{Name: mode.name}, load, c.Processes())
-		}
-		return err
-	})
-	return churn, kills, err
+func (r *modeRun) lines(plain Churn) []Line {
+	lines := r.churn.lines(0)
+	if r.method != auth.None {
+		share := Least(r.name+", beside plain", "share", "x", r.churn.Rate()/plain.Rate(), secureChurnShare,
+			len(r.shares))
+		share.Figure += fmt.Sprintf(" (rounds: %.2f to %.2f)", slices.Min(r.shares), slices.Max(r.shares))
+		share.Rating = rating(share.Rating == Reached && r.churn.Failed == 0)
+		lines = append(lines, share)
+	}
+	if r.failovers {
+		lines = append(lines, r.kills.Line(r.name+", leader killed", killBounds))
+	}
+	return lines
 }

@@ -40,7 +40,7 @@ func (r ChurnResult) Rate() float64 { return float64(r.Apps) / r.Took.Seconds() 
 // Churn measures applications that come and go on simulated workers. Each registers, waits until
 // its one executor is RUNNING, and unregisters.
 func Churn(ctx context.Context, c ChurnConfig) (ChurnResult, error) {
-	held, err := newPopulation(ctx, c.Masters, c.Scala, c.Workers, c.Auth)
+	held, err := NewPopulationFor(ctx, c)
 	if err != nil {
 		return ChurnResult{}, err
 	}
@@ -48,6 +48,16 @@ func Churn(ctx context.Context, c ChurnConfig) (ChurnResult, error) {
 	if err := held.AddApps(ctx, c.Held, 1); err != nil {
 		return ChurnResult{}, err
 	}
+	return held.Churn(ctx, c)
+}
+
+// NewPopulationFor starts the workers of a churn, for several measurements.
+func NewPopulationFor(ctx context.Context, c ChurnConfig) (*Population, error) {
+	return newPopulation(ctx, c.Masters, c.Scala, c.Workers, c.Auth)
+}
+
+// Churn is the function [Churn] on these workers.
+func (p *Population) Churn(ctx context.Context, c ChurnConfig) (ChurnResult, error) {
 	var done, failed atomic.Int64
 	run, stop := context.WithCancel(ctx)
 	defer stop()
@@ -55,10 +65,10 @@ func Churn(ctx context.Context, c ChurnConfig) (ChurnResult, error) {
 	for range c.InFlight {
 		wg.Go(func() {
 			for run.Err() == nil {
-				switch err := held.runApp(run); {
+				switch err := p.runApp(ctx); {
 				case err == nil:
 					done.Add(1)
-				case run.Err() == nil:
+				case ctx.Err() == nil:
 					failed.Add(1)
 				}
 			}
