@@ -13,6 +13,7 @@ import (
 	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/spark/messages"
+	"github.com/firesteel/firesteel/spark/rpcenv"
 	"github.com/firesteel/firesteel/spark/wire"
 )
 
@@ -323,5 +324,32 @@ func TestHeldRequestsEndWithTheMaster(t *testing.T) {
 	}
 	if took := time.Since(began); took > 5*time.Second {
 		t.Errorf("Close took %s", took)
+	}
+}
+
+// Spark's own Worker can send a second inventory on another connection while a launch is on its way.
+// The launch must not be given up: the kill could arrive before it, and leave a process that the state lacks.
+func TestSecondConnectionOfASparkWorker(t *testing.T) {
+	t.Parallel()
+	m, jvm := openOne(t), workerSide(t)
+	sendOn(t, jvm.dial(m), jvm.worker("jvm-1", m))
+	_, first := next[*messages.RegisteredWorker](jvm)
+	sendOn(t, first, &messages.WorkerLatestState{ID: "jvm-1"})
+	driver := newSparkSide(t, newestTable(), peers.Driver, wire.Address{})
+	sendOn(t, driver.dial(m), driver.application("job", 1))
+	until[*messages.LaunchExecutor](jvm)
+	second := jvm.dial(m)
+	replaces := func() bool {
+		before, _ := m.leader.Load().dispatcher.Conn("jvm-1")
+		sendOn(t, second, &messages.WorkerLatestState{ID: "jvm-1"})
+		askOn(t, second, rpcenv.Verifier, &messages.CheckExistence{Name: "Master"}) // answered after the inventory
+		after, ok := m.leader.Load().dispatcher.Conn("jvm-1")
+		return ok && after != before
+	}
+	if replaces() {
+		t.Fatal("a connection that works is replaced")
+	}
+	if first.Close(); !replaces() {
+		t.Error("a closed connection stays in use")
 	}
 }

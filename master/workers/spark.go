@@ -113,11 +113,14 @@ func (m *Manager) TakeInventory(p *rpcenv.Peer, report *fsm.WorkerReport) error 
 
 func (m *Manager) attach(workerID string, p *rpcenv.Peer, inv dispatch.Inventory) {
 	m.deps.Monitor.Heard(workerID)
-	// A worker that registers through several masters sends several inventories. If its connection
-	// is in use already, it stays attached: what was sent on it reaches the worker after the
-	// inventory was made.
+	// A worker sends several inventories, also on different connections, if it registers through several
+	// masters or while a new leader dials it. A connection in use stays attached as long as it works:
+	// on another one, a kill could overtake its launch.
+	broken := m.brokenConn(workerID, p)
+	m.attaching.Lock()
+	defer m.attaching.Unlock()
 	if old, ok := m.deps.Dispatcher.Conn(workerID); ok {
-		if conn, ok := old.(*sparkWorkerConn); ok && conn.peer == p {
+		if conn, ok := old.(*sparkWorkerConn); ok && conn != broken {
 			m.loseUnconfirmed(workerID, conn, m.deps.Dispatcher.Attach(workerID, workerID, conn, inv))
 			return
 		}
@@ -135,6 +138,24 @@ func (m *Manager) attach(workerID string, p *rpcenv.Peer, inv dispatch.Inventory
 		case <-m.ctx.Done():
 		}
 	})
+}
+
+// oldConnTimeout is how long a worker's earlier connection may take to show that it works.
+const oldConnTimeout = 2 * time.Second
+
+// brokenConn returns the connection in use if that is not p and the worker does not answer on it.
+func (m *Manager) brokenConn(workerID string, p *rpcenv.Peer) *sparkWorkerConn {
+	old, _ := m.deps.Dispatcher.Conn(workerID)
+	conn, ok := old.(*sparkWorkerConn)
+	if !ok || conn.peer == p {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(m.ctx, oldConnTimeout)
+	defer cancel()
+	if exists, err := peers.Exists(ctx, conn.peer, peers.Worker); err == nil && exists {
+		return nil
+	}
+	return conn
 }
 
 // loseUnconfirmed commits launches as lost whose outcome is unknown: the worker may have been told

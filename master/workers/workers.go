@@ -3,6 +3,7 @@ package workers
 import (
 	"context"
 	"log/slog"
+	"sync"
 	"time"
 
 	"github.com/firesteel/firesteel/config"
@@ -26,6 +27,8 @@ type Manager struct {
 	refused refusedWorkers // see fencing.go
 
 	examinations examinations
+
+	attaching sync.Mutex // held while the connection of one of Spark's own workers is chosen
 }
 
 // Deps is what a Manager needs of the leader.
