@@ -3,6 +3,7 @@ package auth
 import (
 	"bytes"
 	"context"
+	"crypto/cipher"
 	"encoding/binary"
 	"encoding/hex"
 	"errors"
@@ -216,7 +217,8 @@ func (a *Authenticator) acceptOnly(m Method, conn net.Conn) (net.Conn, Credentia
 	if m == GCM1 || m == GCM2 {
 		return newGCMConn(p, s.key(m.version())), Credential{Method: m, Secret: by}, nil
 	}
-	return newCTRConn(p, s.ctr(m.version(), true), s.ctr(m.version(), false)), Credential{Method: m, Secret: by}, nil
+	block, in, out := s.ctr(m.version())
+	return newCTRConn(p, cipher.NewCTR(block, in), cipher.NewCTR(block, out)), Credential{Method: m, Secret: by}, nil
 }
 
 // What is refused says why, and the refused side is told.

@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 
 	"github.com/cloudflare/circl/dh/x25519"
 )
@@ -111,30 +112,39 @@ func random(n int) []byte {
 }
 
 // session is what both sides know after the exchange.
-type session struct{ shared, transcript []byte }
+type session struct {
+	shared    []byte
+	extracted []byte // by the first step of HKDF, which all keys and IVs have in common
+}
 
 func newSession(own, other *x25519.Key, client, server []byte) (session, error) {
 	var shared x25519.Key
 	if !x25519.Shared(&shared, own, other) {
 		return session{}, fmt.Errorf("%w: a key of low order", errFrame)
 	}
-	return session{shared[:], append(append([]byte{}, client...), server...)}, nil
+	extracted, err := hkdf.Extract(sha256.New, shared[:], slices.Concat(client, server))
+	return session{shared[:], extracted}, err
+}
+
+// expand returns the 16 bytes with a name.
+func (s session) expand(name string) []byte {
+	b, err := hkdf.Expand(sha256.New, s.extracted, name, aes.BlockSize)
+	if err != nil {
+		panic(err) // only for keys longer than HKDF makes
+	}
+	return b
 }
 
 func (s session) key(version int) []byte {
 	if version == 1 {
 		return s.shared
 	}
-	return derive(s.shared, s.transcript, []byte("derivedKey"), 16)
+	return s.expand("derivedKey")
 }
 
-// ctr returns the key stream of one direction.
-func (s session) ctr(version int, toServer bool) cipher.Stream {
-	name := "inputIv"
-	if toServer {
-		name = "outputIv"
-	}
-	return cipher.NewCTR(newAES(s.key(version)), derive(s.shared, s.transcript, []byte(name), aes.BlockSize))
+// ctr returns the cipher and the IV of each direction.
+func (s session) ctr(version int) (block cipher.Block, toServer, toClient []byte) {
+	return newAES(s.key(version)), s.expand("outputIv"), s.expand("inputIv")
 }
 
 func (a *Authenticator) acceptExchange(p *peeked, request frame) (net.Conn, Credential, error) {
@@ -191,9 +201,10 @@ func detect(p *peeked, s session, secret Secret) (net.Conn, Credential, error) {
 	}
 	for _, m := range []Method{CTR1, CTR2} {
 		plain := make([]byte, frameHeader)
-		s.ctr(m.version(), true).XORKeyStream(plain, first)
+		block, in, out := s.ctr(m.version())
+		cipher.NewCTR(block, in).XORKeyStream(plain, first)
 		if plain[0]|plain[1]|plain[2] == 0 && plain[8] <= 12 {
-			return newCTRConn(p, s.ctr(m.version(), true), s.ctr(m.version(), false)),
+			return newCTRConn(p, cipher.NewCTR(block, in), cipher.NewCTR(block, out)),
 				Credential{Method: m, Secret: secret}, nil
 		}
 	}
@@ -223,5 +234,6 @@ func dialExchange(p *peeked, c Credential) (net.Conn, error) {
 	if c.Method == GCM1 || c.Method == GCM2 {
 		return newGCMConn(p, s.key(v)), nil
 	}
-	return newCTRConn(p, s.ctr(v, false), s.ctr(v, true)), nil
+	block, out, in := s.ctr(v)
+	return newCTRConn(p, cipher.NewCTR(block, in), cipher.NewCTR(block, out)), nil
 }

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"slices"
+	"sync"
 )
 
 // ctrConn encrypts each direction by one unbroken key stream ("AES/CTR"). Like its siblings it
@@ -14,7 +16,6 @@ import (
 type ctrConn struct {
 	net.Conn
 	in, out cipher.Stream
-	buf     []byte
 }
 
 func newCTRConn(c net.Conn, in, out cipher.Stream) *ctrConn {
@@ -27,12 +28,15 @@ func (c *ctrConn) Read(p []byte) (int, error) {
 	return n, err
 }
 
+// ctrBuffers are shared by all connections, most of which are idle or last for a few messages.
+var ctrBuffers = sync.Pool{New: func() any { return new([]byte) }}
+
 func (c *ctrConn) Write(p []byte) (int, error) {
-	c.buf = append(c.buf[:0], p...)
-	c.out.XORKeyStream(c.buf, c.buf)
-	n, err := c.Conn.Write(c.buf)
-	c.buf = keep(c.buf)
-	return n, err
+	buf := ctrBuffers.Get().(*[]byte)
+	defer ctrBuffers.Put(buf)
+	*buf = slices.Grow((*buf)[:0], len(p))[:len(p)]
+	c.out.XORKeyStream(*buf, p)
+	return c.Conn.Write(*buf)
 }
 
 // keep returns a buffer for the next message, unless it is so large that idle connections should
