@@ -32,12 +32,17 @@ func open(t *testing.T, bytes int64) *Limits {
 	return l
 }
 
-// run runs a script in a group to its end.
+// run runs a script in a group to its end. The script waits until it is in the group: with cgroup v1 a
+// process is added after its start.
 func run(t *testing.T, g *Group, script string) *exec.Cmd {
 	t.Helper()
-	cmd := exec.Command("perl", "-e", script)
+	cmd := exec.Command("perl", "-e", "<STDIN>; "+script)
+	hold, err := cmd.StdinPipe()
+	if err != nil {
+		t.Fatal(err)
+	}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
-	err := g.Start(cmd.SysProcAttr, func() (int, error) {
+	err = g.Start(cmd.SysProcAttr, func() (int, error) {
 		if err := cmd.Start(); err != nil {
 			return 0, err
 		}
@@ -46,6 +51,7 @@ func run(t *testing.T, g *Group, script string) *exec.Cmd {
 	if err != nil {
 		t.Fatal(err)
 	}
+	hold.Close()
 	_ = cmd.Wait() // the test looks at its state
 	return cmd
 }
