@@ -122,5 +122,8 @@ func redacted(resource string) string {
 		}
 		u.RawQuery = q.Encode()
 	}
-	return u.Redacted()
+	return innerPassword.ReplaceAllString(u.Redacted(), "${1}xxxxx@")
 }
+
+// innerPassword matches the password of a URL inside another one, as in jar:http://user:password@host/a.jar!/.
+var innerPassword = regexp.MustCompile(`(://[^/:@]*:)[^/]*@`)

@@ -12,12 +12,15 @@ func FuzzResource(f *testing.F) {
 		f.Add("http", rest)
 		f.Add("s3a", rest)
 	}
+	f.Add("jar:http", "@h/x.jar!/a") // a URL inside another one
+	f.Add("a:#", "@")
 	f.Fuzz(func(t *testing.T, scheme, rest string) {
 		if u, err := parse(scheme + rest); err == nil {
 			_, _ = fileName(u)
 		}
 		_ = redacted(scheme + rest)
-		if !strings.HasPrefix(rest, "@") || !hasScheme.MatchString(scheme+"://") {
+		repeated := strings.Contains(scheme+rest, ":s3cr3t") // where it is no password
+		if !strings.HasPrefix(rest, "@") || !hasScheme.MatchString(scheme+"://") || repeated {
 			return
 		}
 		if shown := redacted(scheme + "://user:s3cr3t" + rest); strings.Contains(shown, ":s3cr3t@") {
