@@ -130,7 +130,7 @@ func (s *State) checkApps() (errs []error) {
 			fail("application %s: recorded are %d cores, %d running; its executors have %d, %d", a.ID, a.Cores,
 				a.Running, cores, running)
 		}
-		if a.Cores > a.MaxCores {
+		if a.Cores > max(a.MaxCores, 0) { // Spark accepts a negative spark.cores.max
 			fail("application %s has %d cores of at most %d", a.ID, a.Cores, a.MaxCores)
 		}
 		for _, p := range a.Profiles {
