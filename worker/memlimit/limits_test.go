@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -113,6 +114,25 @@ func TestCloseKillsWhatIsLeft(t *testing.T) {
 			t.Errorf("process %d lives", pid)
 		}
 	}
+}
+
+// The workers of one process start and stop independently.
+func TestLimitsOfSeveralWorkers(t *testing.T) {
+	t.Parallel()
+	open(t, 0)
+	var workers sync.WaitGroup
+	for range 4 {
+		workers.Go(func() {
+			for range 25 {
+				l, err := Open(100 * mib)
+				if err = errors.Join(err, l.Close()); err != nil {
+					t.Error(err)
+					return
+				}
+			}
+		})
+	}
+	workers.Wait()
 }
 
 // The next worker removes what a killed one has left.

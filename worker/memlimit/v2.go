@@ -7,6 +7,8 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 
@@ -40,35 +42,48 @@ func ownV2() (group, []string, error) {
 	}
 	// The topmost group of the machine has no type, and may have processes. That of a container has one.
 	if _, err := m.GetType(); !errors.Is(err, fs.ErrNotExist) {
-		if err := vacate(m, path.Join(self, leafV2)); err != nil {
+		if err := vacate(self); err != nil {
 			return nil, nil, err
 		}
 	}
 	return v2{Manager: m, path: self}, subgroups(filepath.Join(mountV2, self)), nil
 }
 
-// vacate moves all processes of a group to one below it.
-func vacate(m *cgroup2.Manager, leaf string) error {
-	pids, err := m.Procs(false)
-	if err != nil || len(pids) == 0 {
+// vacate moves all processes of a group to leafV2 below it.
+func vacate(group string) error {
+	// Manager.Procs would fail if a group below is removed meanwhile.
+	listed, err := os.ReadFile(filepath.Join(mountV2, group, "cgroup.procs"))
+	if err != nil || len(listed) == 0 {
 		return err
 	}
+	leaf := path.Join(group, leafV2)
 	below, err := cgroup2.NewManager(mountV2, leaf, &cgroup2.Resources{})
 	if err != nil {
 		return err
 	}
-	for _, pid := range pids {
-		if err := below.AddProc(pid); err != nil {
-			return fmt.Errorf("move process %d to the control group %s: %w", pid, leaf, err)
+	for field := range strings.FieldsSeq(string(listed)) {
+		pid, err := strconv.ParseUint(field, 10, 64)
+		if err == nil {
+			err = below.AddProc(pid)
+		}
+		if err != nil && !errors.Is(err, syscall.ESRCH) { // it may have ended
+			return fmt.Errorf("move process %s to the control group %s: %w", field, leaf, err)
 		}
 	}
 	return nil
 }
 
 func (g v2) child(name string, bytes int64) (group, error) {
+	controllers, err := g.Controllers()
+	if err != nil {
+		return nil, err
+	}
 	limits := &cgroup2.Resources{}
-	if bytes > 0 {
+	switch {
+	case bytes > 0:
 		limits.Memory = &cgroup2.Memory{Max: &bytes, Swap: new(int64)}
+	case slices.Contains(controllers, "memory"):
+		limits.Memory = &cgroup2.Memory{} // only the controller counts kills at the limit of a group above
 	}
 	below := path.Join(g.path, name)
 	m, err := cgroup2.NewManager(mountV2, below, limits)
