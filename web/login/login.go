@@ -95,6 +95,10 @@ func (s *Server) takeToken(w http.ResponseWriter, r *http.Request) {
 			err = errors.New("it is for machines")
 		}
 	}
+	if errors.Is(err, access.ErrUnchecked) {
+		s.show(w, r, http.StatusServiceUnavailable, "Try again, or use another master: "+err.Error())
+		return
+	}
 	if err != nil {
 		s.refused(r, err)
 		s.show(w, r, http.StatusUnauthorized, "This token is not accepted: "+err.Error())

@@ -111,6 +111,16 @@ func TestLoginByToken(t *testing.T) {
 	}
 }
 
+// A master without a leader may have missed a new token, so it must not call it wrong.
+func TestLoginWithoutALeader(t *testing.T) {
+	t.Parallel()
+	s, unknown := newSite(t, config.OIDC{}), newSite(t, config.OIDC{}).token
+	if _, page := post(t, newBrowser(t), s.URL+"/login/", url.Values{"token": {unknown}}); !strings.Contains(page,
+		"use another master") {
+		t.Error(page)
+	}
+}
+
 // The login never redirects to another site.
 func TestNextPage(t *testing.T) {
 	t.Parallel()
