@@ -4,6 +4,7 @@ package usage
 
 import (
 	"errors"
+	"flag"
 	"fmt"
 	"regexp"
 
@@ -41,6 +42,9 @@ func init() {
 
 // BadFlag is a cli.OnUsageErrorFunc. Commands do not inherit it from their application.
 func BadFlag(c *cli.Context, err error, _ bool) error {
+	if errors.Is(err, flag.ErrHelp) { // -h, where it is not the short form of another flag
+		return cli.ShowSubcommandHelp(c)
+	}
 	return Errorf(c, "%s", oneDash.ReplaceAllString(err.Error(), "$1--$2"))
 }
 
