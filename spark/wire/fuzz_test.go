@@ -62,6 +62,7 @@ func FuzzFrame(f *testing.F) {
 			return
 		}
 		second, err := readFrame(bufio.NewReader(bytes.NewReader(again)), limit)
+		second.cost = got.cost // it counts bytes after the text too, which are dropped
 		if err != nil || !reflect.DeepEqual(got, second) {
 			t.Fatalf("%+v was written as %x and read as %+v, %v", got, again, second, err)
 		}
