@@ -4,15 +4,14 @@ import (
 	"cmp"
 	"crypto/aes"
 	"crypto/cipher"
-	"crypto/hkdf"
 	"crypto/rand"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"net"
 	"slices"
 
 	"github.com/cloudflare/circl/dh/x25519"
+	voi "github.com/oasisprotocol/curve25519-voi/primitives/x25519"
 )
 
 // exchangeMessage is one of the two messages of the key exchange ("Key exchange").
@@ -21,7 +20,7 @@ type exchangeMessage struct {
 }
 
 func (m exchangeMessage) encode() []byte {
-	b := []byte{tagExchange}
+	b := append(make([]byte, 0, 1+3*4+len(m.user)+len(m.salt)+len(m.sealed)), tagExchange)
 	for _, field := range [][]byte{m.user, m.salt, m.sealed} {
 		b = appendString(b, string(field))
 	}
@@ -44,20 +43,26 @@ func parseExchange(b []byte) (m exchangeMessage, err error) {
 // aead returns the cipher of the message's public key, and the data that it authenticates.
 // transcript is what was sent before.
 func (m exchangeMessage) aead(secret string, transcript []byte) (cipher.AEAD, []byte) {
-	context := append(append(append([]byte{}, m.user...), m.salt...), transcript...)
-	return newGCM(derive([]byte(secret), m.salt, context, 16)), context
+	context := slices.Concat(m.user, m.salt, transcript)
+	return newGCM(extract([]byte(secret), m.salt).expand(context, 16)), context
 }
 
 const ivSize = 12
 
-// newKey returns a private key for one exchange. Each application makes one with each master, and
-// crypto/ecdh would take about twice as long for it.
+// newKey returns a private key for one exchange.
 func newKey() *x25519.Key { return (*x25519.Key)(random(x25519.Size)) }
+
+// publicKey returns the public key of a private one. Each application exchanges keys with each master,
+// so each of the two multiplications uses the library that is fastest at it (docs/security.md, "Tests
+// and cost"). Both run in constant time.
+func publicKey(private *x25519.Key) (public [x25519.Size]byte) {
+	voi.ScalarBaseMult(&public, (*[x25519.Size]byte)(private))
+	return public
+}
 
 // sealKey makes the message that carries the public key of a private one.
 func sealKey(secret string, user []byte, private *x25519.Key, transcript []byte) exchangeMessage {
-	var public x25519.Key
-	x25519.KeyGen(&public, private)
+	public := publicKey(private)
 	m := exchangeMessage{user: user, salt: random(16)}
 	aead, context := m.aead(secret, transcript)
 	iv := random(ivSize)
@@ -79,14 +84,6 @@ func (m exchangeMessage) openKey(secret string, transcript []byte) (*x25519.Key,
 		return nil, fmt.Errorf("%w: a key of %d bytes", errFrame, len(key))
 	}
 	return (*x25519.Key)(key), nil
-}
-
-func derive(key, salt, info []byte, n int) []byte {
-	k, err := hkdf.Key(sha256.New, key, salt, string(info), n)
-	if err != nil {
-		panic(err) // only for keys longer than HKDF makes
-	}
-	return k
 }
 
 func newAES(key []byte) cipher.Block {
@@ -114,7 +111,7 @@ func random(n int) []byte {
 // session is what both sides know after the exchange.
 type session struct {
 	shared    []byte
-	extracted []byte // by the first step of HKDF, which all keys and IVs have in common
+	extracted extractedKey // all keys and IVs are expanded from it
 }
 
 func newSession(own, other *x25519.Key, client, server []byte) (session, error) {
@@ -122,18 +119,11 @@ func newSession(own, other *x25519.Key, client, server []byte) (session, error) 
 	if !x25519.Shared(&shared, own, other) {
 		return session{}, fmt.Errorf("%w: a key of low order", errFrame)
 	}
-	extracted, err := hkdf.Extract(sha256.New, shared[:], slices.Concat(client, server))
-	return session{shared[:], extracted}, err
+	return session{shared[:], extract(shared[:], slices.Concat(client, server))}, nil
 }
 
 // expand returns the 16 bytes with a name.
-func (s session) expand(name string) []byte {
-	b, err := hkdf.Expand(sha256.New, s.extracted, name, aes.BlockSize)
-	if err != nil {
-		panic(err) // only for keys longer than HKDF makes
-	}
-	return b
-}
+func (s session) expand(name string) []byte { return s.extracted.expand([]byte(name), aes.BlockSize) }
 
 func (s session) key(version int) []byte {
 	if version == 1 {
