@@ -1,6 +1,7 @@
 package native
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -8,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/firesteel/firesteel/chaos/cluster"
+	"github.com/firesteel/firesteel/worker/memlimit"
 )
 
 func TestCommands(t *testing.T) {
@@ -144,4 +146,14 @@ func TestLeadersKilledUnderTunnels(t *testing.T) {
 	if err != nil || !strings.Contains(said, "through a master") || strings.Contains(said, "lost") {
 		t.Errorf("%v; it said %q", err, said)
 	}
+}
+
+func TestMemoryLimitOfATask(t *testing.T) {
+	limits, err := memlimit.Open(1 << 30)
+	if err = errors.Join(err, limits.Close()); err != nil {
+		t.Skip(err)
+	}
+	u := newUser(t, cluster.Config{Properties: map[string]string{"spark.firesteel.worker.memoryOverhead": "200m"}})
+	u.expect(`run --memory 64m -j 1 --each 1..2 -- perl -e 'kill 9, $$ if $ARGV[0] == 2; $x = "x" x ($ARGV[0] << 29)' \
+		{} 2>&1 | grep 'task . .* failed:'`, "…lack of memory, with a limit of 264 MiB: raise --memory…|…by signal 9")
 }

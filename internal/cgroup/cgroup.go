@@ -36,16 +36,12 @@ type group struct {
 
 // read reads below another root, for tests.
 func read(root string) (l Limits, err error) {
-	groups, err := os.ReadFile(filepath.Join(root, "proc/self/cgroup"))
-	if errors.Is(err, fs.ErrNotExist) {
-		return l, nil
+	groups, mounts, err := readProc(root)
+	if err != nil {
+		return l, err
 	}
-	mounts, errMounts := os.ReadFile(filepath.Join(root, "proc/self/mountinfo"))
-	if err := errors.Join(err, errMounts); err != nil {
-		return l, fmt.Errorf("find the cgroup of this process: %w", err)
-	}
-	cpu, hasCPU := find("cpu", string(groups), string(mounts))
-	memory, hasMemory := find("memory", string(groups), string(mounts))
+	cpu, hasCPU := find("cpu", groups, mounts)
+	memory, hasMemory := find("memory", groups, mounts)
 	var errCPU, errMemory error
 	if hasCPU {
 		l.Cores, errCPU = lowest(root, cpu, cores)
@@ -56,6 +52,19 @@ func read(root string) (l Limits, err error) {
 		l.Memory = int64(bytes)
 	}
 	return l, errors.Join(errCPU, errMemory)
+}
+
+// readProc returns the groups and the mounts of this process; both are empty without cgroups.
+func readProc(root string) (groups, mounts string, err error) {
+	g, err := os.ReadFile(filepath.Join(root, "proc/self/cgroup"))
+	if errors.Is(err, fs.ErrNotExist) {
+		return "", "", nil
+	}
+	m, errMounts := os.ReadFile(filepath.Join(root, "proc/self/mountinfo"))
+	if err := errors.Join(err, errMounts); err != nil {
+		return "", "", fmt.Errorf("find the cgroup of this process: %w", err)
+	}
+	return string(g), string(m), nil
 }
 
 // find finds the group that controls a resource: one of v1 where such a hierarchy is mounted, else

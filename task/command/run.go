@@ -109,6 +109,7 @@ func fixedPart(pattern string) string {
 func execute(
 	ctx context.Context, a *executor.Attempt, c *Command, o *Outcome, dir string, out *output, limits *watchdog,
 ) {
+	outOfMemory := watchMemory()
 	r, err := start(a, c, dir)
 	if err != nil {
 		o.problem(exitCodeOf(err), fmt.Errorf("%w (worker %s)", err, a.Host))
@@ -145,8 +146,12 @@ func execute(
 	if o.ExitCode != 0 && limits.problem == nil {
 		limits.problem = limits.checkDisk() // it may have been faster than the watchdog
 	}
-	if limits.problem != nil {
-		o.problem(exitFailed, fmt.Errorf("%w (worker %s)", limits.problem, a.Host))
+	problem := limits.problem
+	if problem == nil && o.ExitCode == 128+int(syscall.SIGKILL) { // a shell passes this code on
+		problem = outOfMemory()
+	}
+	if problem != nil {
+		o.problem(exitFailed, fmt.Errorf("%w (worker %s)", problem, a.Host))
 	}
 	if limits.late {
 		o.TimedOut, o.ExitCode = true, exitTimeout
