@@ -22,7 +22,7 @@ type Options struct {
 	Jobs      int           // small jobs of each kind
 	Original  bool          // measure Spark's own Master and Worker too
 	Originals int           // rounds of failovers of Spark's own Master, which take up to a minute each
-	Measure   time.Duration // of each churn, after a warm-up of the same time
+	Measure   time.Duration // of each churn without Turns, after a warm-up of the same time
 	Busy      time.Duration
 	Settle    time.Duration // before memory is read
 	Turns     int           // rounds in which the modes of security take turns
@@ -32,7 +32,7 @@ type Options struct {
 // Full returns the options for the figures in the documentation. All rows take an hour.
 func Full() Options {
 	return Options{
-		Kills: 50, Losses: 20, Jobs: 5, Original: true, Originals: 2, Turns: 20,
+		Kills: 50, Losses: 20, Jobs: 5, Original: true, Originals: 2, Turns: 40,
 		Measure: 15 * time.Second, Busy: 10 * time.Minute, Settle: 150 * time.Second, Passes: 100,
 	}
 }

@@ -79,12 +79,12 @@ func (p *Population) Churn(ctx context.Context, c ChurnConfig) (ChurnResult, err
 	before, beforeFailed, cpu, began := done.Load(), failed.Load(), processCPU(), time.Now()
 	delay.For(run, c.Measure)
 	r := ChurnResult{
-		Apps: int(done.Load() - before), Failed: int(failed.Load() - beforeFailed),
-		Took: time.Since(began), ClientCPU: processCPU() - cpu,
+		Apps: int(done.Load() - before), Took: time.Since(began), ClientCPU: processCPU() - cpu,
 	}
 	call(c.Ended)
 	stop()
 	wg.Wait()
+	r.Failed = int(failed.Load() - beforeFailed) // one that hangs fails after the measurement
 	return r, ctx.Err()
 }
 
