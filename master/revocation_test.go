@@ -92,11 +92,12 @@ func TestRevocationsThatAMasterHasMissed(t *testing.T) {
 	if _, err := keys.Renew(ctx, &clusterpb.RenewRequest{}); err == nil {
 		t.Error("a revoked machine gets the cluster's keys")
 	}
-	if behind.cfg.Credentials.Bundle().SparkSecret == "forged" {
-		t.Error("a revoked master changes the cluster's keys")
-	}
 	wg.Wait()
 	resume()
+	_, err = keys.Renew(t.Context(), &clusterpb.RenewRequest{Bundle: forged})
+	if err == nil || behind.cfg.Credentials.Bundle().SparkSecret == "forged" {
+		t.Errorf("a revoked master changes the cluster's keys: %v", err)
+	}
 	if _, err := eve.CreateToken(t.Context(), another); status.Code(err) != codes.Unauthenticated {
 		t.Errorf("when the master has caught up: %v", err)
 	}

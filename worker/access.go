@@ -2,7 +2,7 @@ package worker
 
 import (
 	"context"
-	"errors"
+	"fmt"
 	"net/http"
 
 	"github.com/firesteel/firesteel/rpc/clusterpb"
@@ -20,7 +20,7 @@ func (w *Worker) protectPages(pages http.Handler) http.Handler {
 	return access.New(deps).HTTP(access.Port{Name: "worker", Routes: access.WorkerPages()}, w.metrics.Handler(pages))
 }
 
-var errNoMasterKnown = errors.New("this worker has found no master yet, which would know the token")
+var errNoMasterKnown = fmt.Errorf("%w: this worker has found no master yet", access.ErrUnchecked)
 
 // identify asks the masters, one after the other, whom a credential belongs to.
 func (w *Worker) identify(ctx context.Context, r *clusterpb.IdentifyRequest) (*clusterpb.Person, error) {

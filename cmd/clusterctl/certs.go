@@ -137,7 +137,7 @@ func replaceKey(key clusterpb.ReplaceKeyRequest_Key) cli.ActionFunc {
 			}
 			fmt.Fprintln(c.App.ErrWriter, "Back up the folder security of a master again when the new key is in use.")
 			if secret := r.GetSparkSecret(); secret != "" {
-				fmt.Fprintln(c.App.ErrWriter, "Put the secret into each spark-defaults.conf, also the one there.")
+				fmt.Fprintln(c.App.ErrWriter, "Put the secret into each spark-defaults.conf, also in that folder.")
 				return show(c, &secretJSON{secret})
 			}
 			when := func(ms int64) string { return time.UnixMilli(ms).Format("2006-01-02 15:04") }

@@ -3,7 +3,7 @@
 // JVM (CgroupSubsystemFactory).
 //
 // Limits of parent groups count too, since the kernel enforces them. The JVM considers them from
-// JDK 24 on.
+// JDK 24 on. [MemoryKills] counts the processes that were killed for lack of memory.
 package cgroup
 
 import (

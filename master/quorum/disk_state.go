@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"sync"
+	"time"
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/raftnode"
@@ -16,16 +17,21 @@ type diskState struct {
 	last  uint64 // the newest log entry when state was read
 	state *fsm.State
 	err   error // why state could not be read; kept, since unauthenticated requests ask for it too
+	errAt time.Time
 }
+
+// diskErrorFor is how long an error is kept. It may be temporary, such as a lack of file descriptors.
+const diskErrorFor = 10 * time.Second
 
 // NewestState returns the newest state that this master has, without asking another one.
 func (m *Member) NewestState(ctx context.Context) (*fsm.State, error) {
 	if !m.node.KnowsCommitted() {
 		return m.SavedState(ctx)
 	}
-	m.disk.mu.Lock()
-	defer m.disk.mu.Unlock()
-	m.disk.state = nil // it is not needed any more
+	if m.disk.mu.TryLock() { // a replay holds it for long
+		m.disk.state = nil // it is not needed any more
+		m.disk.mu.Unlock()
+	}
 	return m.fsm.State(), nil
 }
 
@@ -35,7 +41,7 @@ func (m *Member) SavedState(ctx context.Context) (*fsm.State, error) {
 	m.disk.mu.Lock()
 	defer m.disk.mu.Unlock()
 	last := m.node.Stats().Last
-	if (m.disk.state != nil || m.disk.err != nil) && m.disk.last == last {
+	if (m.disk.state != nil || time.Since(m.disk.errAt) < diskErrorFor) && m.disk.last == last {
 		return m.disk.state, m.disk.err
 	}
 	var fresh *fsm.Machine
@@ -51,10 +57,10 @@ func (m *Member) SavedState(ctx context.Context) (*fsm.State, error) {
 	if err != nil {
 		err = fmt.Errorf("read the state from %s: %w", m.cfg.DataDir, m.withRemedy(err))
 		if ctx.Err() == nil {
-			m.disk.state, m.disk.err, m.disk.last = nil, err, last
+			m.disk.state, m.disk.err, m.disk.errAt, m.disk.last = nil, err, time.Now(), last
 		}
 		return nil, err
 	}
-	m.disk.state, m.disk.err, m.disk.last = fresh.State(), nil, last
+	m.disk.state, m.disk.err, m.disk.errAt, m.disk.last = fresh.State(), nil, time.Time{}, last
 	return m.disk.state, nil
 }

@@ -63,7 +63,7 @@ func (g *Guard) Call(
 }
 
 // ErrUnchecked means that this master may have missed the creation or revocation of a token.
-var ErrUnchecked = errors.New("this master cannot check the token without a leader")
+var ErrUnchecked = errors.New("the token cannot be checked without a leader")
 
 // catchUpTimeout is longer than a failover, and shorter than the 10 s after which spark-submit gives up.
 const catchUpTimeout = 8 * time.Second

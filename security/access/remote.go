@@ -3,11 +3,14 @@ package access
 import (
 	"context"
 	"crypto/sha256"
+	"fmt"
 	"sync"
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 )
 
 const (
@@ -41,6 +44,9 @@ func (m *Remote) Identify(ctx context.Context, credential string) (*Caller, erro
 		return found.caller, nil
 	}
 	p, err := m.Ask(ctx, &clusterpb.IdentifyRequest{Credential: credential})
+	if code := status.Code(err); code == codes.Unavailable || code == codes.DeadlineExceeded {
+		return nil, fmt.Errorf("%w: %w", ErrUnchecked, err)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -17,7 +17,7 @@ import (
 // is in no snapshot. All are nil until the state has its key.
 type Secrets struct {
 	Credentials *authority.Credentials // of this master; nil on a cluster without authentication
-	Leading     func() bool            // only DriverOfRun needs it
+	Leading     func() bool            // reports whether this master leads; required by DriverOfRun
 }
 
 // OfExecutors returns the secret of a native application, which its executors show to its driver.
