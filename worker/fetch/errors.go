@@ -103,7 +103,11 @@ func redacted(resource string) string {
 	if err != nil {
 		if i := strings.LastIndexByte(resource, '@'); i >= 0 {
 			if scheme, _, ok := strings.Cut(resource, "://"); ok {
-				resource = scheme + "://xxxxx@" + resource[i+1:]
+				rest := resource[i+1:]
+				if strings.Contains(resource[:i], "?") { // the rest may be a part of the query
+					rest = ""
+				}
+				resource = scheme + "://xxxxx@" + rest
 			}
 		}
 		resource, _, _ = strings.Cut(resource, "?")
@@ -112,18 +116,24 @@ func redacted(resource string) string {
 	if u.Scheme == "" {
 		return resource
 	}
-	if u.User != nil && strings.HasPrefix(u.Scheme, "s3") {
-		u.User = url.User("xxxxx") // old Hadoop releases accepted keys here
+	_, hasPassword := u.User.Password()
+	if u.User != nil && (strings.HasPrefix(u.Scheme, "s3") || strings.HasPrefix(u.Scheme, "http") && !hasPassword) {
+		u.User = url.User("xxxxx") // a key of S3, as old Hadoop releases accepted it, or a token
 	}
 	if u.RawQuery != "" {
 		q := u.Query()
 		for k := range q {
-			q[k] = []string{"xxxxx"}
+			if q.Get(k) == "" { // the name itself may be a token
+				q.Del(k)
+			} else {
+				q.Set(k, "xxxxx")
+			}
 		}
 		u.RawQuery = q.Encode()
 	}
 	return innerPassword.ReplaceAllString(u.Redacted(), "${1}xxxxx@")
 }
 
-// innerPassword matches the password of a URL inside another one, as in jar:http://user:password@host/a.jar!/.
-var innerPassword = regexp.MustCompile(`(://[^/:@]*:)[^/]*@`)
+// innerPassword matches a password that url.Parse does not find: one with a slash, or that of a URL
+// inside another one, as in jar:http://user:password@host/a.jar!/.
+var innerPassword = regexp.MustCompile(`(://[^/:@]*:)[^?]*@`)

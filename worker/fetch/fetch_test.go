@@ -166,6 +166,16 @@ func endless(t *testing.T, greeting string) (address string, connected <-chan st
 	return l.Addr().String(), told
 }
 
+func TestSecretsInUnusualURLs(t *testing.T) {
+	t.Parallel()
+	for _, resource := range []string{"http://s3cr3t@h/a.jar", "http://h/a.jar?s3cr3t",
+		"http://h/%zz.jar?u=a@b&sig=s3cr3t", "http://u:123/s3cr3t@h/a.jar"} {
+		if shown := redacted(resource); strings.Contains(shown, "s3cr3t") {
+			t.Errorf("%s is shown as %s", resource, shown)
+		}
+	}
+}
+
 func TestBadURLs(t *testing.T) {
 	t.Parallel()
 	f := New(Config{})

@@ -81,21 +81,29 @@ func (h hadoop) read(path string) (found bool, err error) {
 	return true, nil
 }
 
+// layer is a source of keys.
+type layer struct {
+	get func(key string) string
+	// trusted is set for the operator's sources. Values of a submitter must not refer to those or to
+	// the environment: errors and requests would reveal the worker's secrets.
+	trusted bool
+}
+
 // layers returns the sources of a key, the strongest first.
-func (h hadoop) layers() []func(key string) string {
-	return []func(string) string{
-		func(key string) string { return h.settings.driver["spark.hadoop."+key] },
-		func(key string) string { v, _ := h.settings.worker("spark.hadoop." + key); return v },
-		func(key string) string { return h.files[key] },
+func (h hadoop) layers() []layer {
+	return []layer{
+		{get: func(key string) string { return h.settings.driver["spark.hadoop."+key] }},
+		{get: func(key string) string { v, _ := h.settings.worker("spark.hadoop." + key); return v }, trusted: true},
+		{get: func(key string) string { return h.files[key] }, trusted: true},
 	}
 }
 
 // get returns the value of the first key that is set, or "".
 func (h hadoop) get(keys ...string) string {
 	for _, key := range keys {
-		for _, layer := range h.layers() {
-			if v := layer(key); v != "" {
-				return h.expand(v, 0)
+		for _, l := range h.layers() {
+			if l.get(key) != "" {
+				return h.valueIn(l, key)
 			}
 		}
 	}
@@ -104,23 +112,35 @@ func (h hadoop) get(keys ...string) string {
 
 var variable = regexp.MustCompile(`\$\{([^}$\s]+)\}`)
 
-// expand replaces ${key} and ${env.NAME}. Unknown references are left as they are
-// (Configuration.substituteVars).
-func (h hadoop) expand(v string, depth int) string {
-	if v = strings.TrimSpace(v); depth > 20 {
-		return v
-	}
-	return variable.ReplaceAllStringFunc(v, func(ref string) string {
+const (
+	maxSubstitutions = 20      // for one value, as in Hadoop
+	maxSubstitute    = 4 << 10 // bytes of a submitter's value that may replace a reference
+)
+
+// valueIn returns the value of a key in one layer, with ${key} and ${env.NAME} replaced. Unknown
+// references are left as they are (Configuration.substituteVars).
+func (h hadoop) valueIn(l layer, key string) string {
+	left := maxSubstitutions
+	return h.expand(l, key, &left)
+}
+
+func (h hadoop) expand(from layer, key string, left *int) string {
+	return variable.ReplaceAllStringFunc(strings.TrimSpace(from.get(key)), func(ref string) string {
+		if *left--; *left < 0 {
+			return ref
+		}
 		name := ref[2 : len(ref)-1]
 		if env, ok := strings.CutPrefix(name, "env."); ok {
-			if value, set := h.env.Lookup(env); set {
+			if value, set := h.env.Lookup(env); set && from.trusted {
 				return value
 			}
 			return ref
 		}
-		for _, layer := range h.layers() {
-			if value := layer(name); value != "" {
-				return h.expand(value, depth+1)
+		for _, l := range h.layers() {
+			switch value := l.get(name); {
+			case value == "", l.trusted && !from.trusted, !l.trusted && len(value) > maxSubstitute:
+			default:
+				return h.expand(l, name, left)
 			}
 		}
 		return ref

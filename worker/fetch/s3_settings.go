@@ -132,8 +132,8 @@ func (c bucketConf) hasRole(providers string) bool {
 // driver's own key is never sent with the worker's token.
 func (c bucketConf) keys() (access, secret, token string) {
 	for _, prefix := range c.prefixes() {
-		for _, layer := range c.layers() {
-			read := func(name string) string { return c.expand(layer(prefix+name), 0) }
+		for _, l := range c.layers() {
+			read := func(name string) string { return c.valueIn(l, prefix+name) }
 			if access = read("access.key"); access == "" {
 				continue
 			}
