@@ -19,6 +19,7 @@ func TestSecretsAreRemoved(t *testing.T) {
 		`"-Djavax.net.ssl.trustStorePassword=` + secret + `"`, "run --db-password " + secret + " --verbose",
 		"jdbc:postgresql://u:" + secret + "@db/x", "https://user:" + secret + "@repo.example/etl.jar",
 		"Authorization: Bearer " + secret, "got 401 for Basic " + secret, "?user=x&password=" + secret + "&z=1",
+		"https://h/a.jar?sv=1&sig=" + secret,
 		"api_key='" + secret + " " + secret + "'", "Cookie: JSESSIONID=" + secret,
 		"-----BEGIN RSA PRIVATE KEY-----\n" + secret + "\n" + secret + "\n-----END RSA PRIVATE KEY-----",
 		`-----BEGIN PRIVATE KEY-----\n` + secret + `\n`, "jdbc:x?pwd=" + secret,

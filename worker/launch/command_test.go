@@ -173,6 +173,7 @@ func TestRedaction(t *testing.T) {
 	for _, c := range []struct{ args, want []string }{
 		{[]string{"-Da.password=x", "-Durl=http://h?Secret=1", "-Dplain=1", "-Dm=a\nsecret"},
 			[]string{"-Da.password=" + redacted, "-Durl=" + redacted, "-Dplain=1", "-Dm=" + redacted}},
+		{[]string{"-Dspark.jars=http://h/a?sig=x,b"}, []string{"-Dspark.jars=http://h/a?sig=" + redacted + ",b"}},
 		// A Python driver's settings.
 		{[]string{"org.apache.spark.deploy.SparkSubmit", "--conf", "spark.hadoop.fs.s3a.access.key=AKIA", "--conf",
 			"spark.app.name=a=b", "job.py"},

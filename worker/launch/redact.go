@@ -2,9 +2,11 @@ package launch
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/redact"
 )
 
 // urlPassword matches the password of a URL such as https://user:password@host/.
@@ -12,18 +14,19 @@ var urlPassword = regexp.MustCompile(`(://[^/\s:@]*:)[^/\s@]+@`)
 
 // RedactArgs hides the secrets of a command line: the values of key=value arguments whose key or
 // value matches, with or without -D or --conf; the argument after an option whose name matches
-// (--password x); matching JSON; and passwords in URLs. Spark's Utils.redactCommandLineArgs only
+// (--password x); matching JSON; and secrets in URLs. Spark's Utils.redactCommandLineArgs only
 // knows -Dkey=value and would show the settings of a Python driver, which are arguments of
 // SparkSubmit.
 func RedactArgs(secret *regexp.Regexp, args []string) []string {
+	if secret == nil {
+		return slices.Clone(args)
+	}
 	out := make([]string, len(args))
 	isValue := false // the previous argument is an option whose name matches
 	for i, arg := range args {
 		key, value, isPair := strings.Cut(arg, "=")
 		isOption := strings.HasPrefix(arg, "-")
 		switch {
-		case secret == nil:
-			out[i] = arg
 		case isValue && !isOption, strings.HasPrefix(arg, "{") && secret.MatchString(arg):
 			out[i] = config.Redacted
 		case isPair:
@@ -31,7 +34,8 @@ func RedactArgs(secret *regexp.Regexp, args []string) []string {
 		default:
 			out[i] = hideURLPassword(arg)
 		}
-		isValue = secret != nil && isOption && !isPair && secret.MatchString(arg)
+		out[i] = redact.Signatures(out[i])
+		isValue = isOption && !isPair && secret.MatchString(arg)
 	}
 	return out
 }
