@@ -2,14 +2,17 @@ package access
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"errors"
 	"io"
 	"net"
 	"net/http"
 	"strings"
+	"time"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/delay"
 	"github.com/firesteel/firesteel/security/token"
 )
 
@@ -66,7 +69,12 @@ func (g *Guard) HTTP(port Port, next http.Handler) http.Handler {
 			err = need.refusal(caller)
 		}
 		if err == nil {
-			next.ServeHTTP(w, r.WithContext(WithCaller(r.Context(), caller)))
+			ctx, end := context.WithCancel(WithCaller(r.Context(), caller))
+			defer end()
+			if strings.HasPrefix(r.URL.Path, "/live/") {
+				go g.endWithCredential(ctx, credential, end)
+			}
+			next.ServeHTTP(w, r.WithContext(ctx))
 			return
 		}
 		if errors.Is(err, ErrUnchecked) {
@@ -80,6 +88,19 @@ func (g *Guard) HTTP(port Port, next http.Handler) http.Handler {
 		g.refused(port.Name, pattern, hostOf(r), caller, err)
 		port.Refuse(w, r, status, err)
 	})
+}
+
+// streamCheckInterval is how long the changes of a page are sent after a revocation at most.
+const streamCheckInterval = time.Second
+
+// endWithCredential calls end when a credential is not accepted any more, or ctx has ended.
+func (g *Guard) endWithCredential(ctx context.Context, credential string, end func()) {
+	defer end()
+	for delay.For(ctx, streamCheckInterval) {
+		if _, err := g.deps.Identify(ctx, credential); err != nil {
+			return
+		}
+	}
 }
 
 func (g *Guard) callerOfRequest(r *http.Request, routes *Routes, need rule, credential string) (*Caller, error) {

@@ -9,10 +9,12 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/history"
+	"github.com/firesteel/firesteel/internal/delay"
 	"github.com/firesteel/firesteel/security/token"
 )
 
@@ -305,4 +307,24 @@ func TestDotSegmentsLeadToNoWeakerRule(t *testing.T) {
 			t.Errorf("%s by a submitter: %d", path, code)
 		}
 	}
+}
+
+func TestLivePageEndsWithItsToken(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c, ended := newCluster(t, ACLs{}), false
+		stream := http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+			if !delay.For(r.Context(), time.Minute) {
+				t.Error("the stream of a valid token has ended")
+			}
+			c.apply(t, &fsm.RevokeToken{ID: c.ids[fsm.RoleViewer], At: time.Now().UnixMilli()})
+			ended = !delay.For(r.Context(), 2*streamCheckInterval)
+		})
+		r := httptest.NewRequest(http.MethodGet, "/live/drivers/", nil)
+		r.Header.Set("Authorization", "Bearer "+c.tokens[fsm.RoleViewer])
+		c.guard(nil).HTTP(Port{Routes: MasterPages()}, stream).ServeHTTP(httptest.NewRecorder(), r)
+		if !ended {
+			t.Error("the stream of a revoked token goes on")
+		}
+	})
 }
