@@ -154,6 +154,7 @@ func TestMemoryLimitOfATask(t *testing.T) {
 		t.Skip(err)
 	}
 	u := newUser(t, cluster.Config{Properties: map[string]string{"spark.firesteel.worker.memoryOverhead": "200m"}})
-	u.expect(`run --memory 64m -j 1 --each 1..2 -- perl -e 'kill 9, $$ if $ARGV[0] == 2; $x = "x" x ($ARGV[0] << 29)' \
-		{} 2>&1 | grep 'task . .* failed:'`, "…lack of memory, with a limit of 264 MiB: raise --memory…|…by signal 9")
+	u.expect(`script='$n = shift; kill 9, $$ if $n == 3; if ($n == 2 && fork) { wait; exit 1 } $x = "x" x ($n << 29)'
+		run --memory 64m -j 1 --each 1..3 -- perl -e "$script" {} 2>&1 | grep 'task . .* failed:'`,
+		"…signal 9 after …lack of memory…|…exit code 1 after …lack of memory…|…by signal 9")
 }

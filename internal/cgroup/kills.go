@@ -17,7 +17,7 @@ func MemoryKills() func() int {
 	}
 	path := filepath.Join(g.mount, g.path, "memory.oom_control")
 	if g.v2 {
-		path = filepath.Join(g.mount, g.path, "memory.events")
+		path = filepath.Join(g.mount, g.path, "memory.events.local") // without the groups below
 	}
 	return func() (n int) {
 		text, _ := os.ReadFile(path)

@@ -147,8 +147,8 @@ func execute(
 		limits.problem = limits.checkDisk() // it may have been faster than the watchdog
 	}
 	problem := limits.problem
-	if problem == nil && o.ExitCode == 128+int(syscall.SIGKILL) { // a shell passes this code on
-		problem = outOfMemory()
+	if problem == nil && o.ExitCode != 0 && outOfMemory() {
+		problem = fmt.Errorf("%v after %w", o, errMemory)
 	}
 	if problem != nil {
 		o.problem(exitFailed, fmt.Errorf("%w (worker %s)", problem, a.Host))

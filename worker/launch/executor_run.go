@@ -84,7 +84,11 @@ func (r *executorRun) await(p *child, driver *driverProbe, memory *memoryWatch) 
 			if err := p.Terminate(r.cfg.KillGrace); err != nil {
 				r.log.Warn("signal to executor failed", "error", err)
 			}
-			_ = p.ended(r.log) // there is a reason already
+			// The application may have failed of it before the next tick.
+			if problem := p.ended(r.log); problem != "" {
+				r.log.Warn("executor ran out of memory", "reason", problem)
+				reason += "; before that, " + problem
+			}
 			code := p.ExitCode()
 			r.setState(fsm.ExecutorKilled, reason, &code)
 			return

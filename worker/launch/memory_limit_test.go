@@ -2,7 +2,10 @@ package launch
 
 import (
 	"errors"
+	"os"
+	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/firesteel/firesteel/config"
@@ -72,6 +75,28 @@ func TestProcessOfAnExecutorWithoutMemory(t *testing.T) {
 	f.Start(spec(t, 0))
 	f.expect(t, fsm.ExecutorRunning)
 	if r := f.expect(t, fsm.ExecutorExited); !strings.Contains(r.Message, "the limit of 164 MiB") {
+		t.Errorf("got %q", r.Message)
+	}
+}
+
+// An application can fail of a killed process, and have its executor killed, before the worker looks.
+func TestKilledExecutorNamesTheMemoryLimit(t *testing.T) {
+	t.Parallel()
+	fifo := filepath.Join(t.TempDir(), "killed")
+	if err := syscall.Mkfifo(fifo, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	script := `perl -e 'my $x = "x" x (600 << 20)' >` + fifo + `; exec sleep 1000`
+	f := newFixture(t, script, func(cfg *ExecutorsConfig) {
+		cfg.Memory = limited(t, 0, config.MemorySize{Bytes: 100 * config.MiB})
+	})
+	f.Start(spec(t, 0))
+	f.expect(t, fsm.ExecutorRunning)
+	if _, err := os.ReadFile(fifo); err != nil { // returns when perl has ended
+		t.Fatal(err)
+	}
+	f.Kill(fsm.ExecutorKey{AppID: "app-1"}, "application FAILED")
+	if r := f.next(t); !strings.Contains(r.Message, "the limit of 164 MiB") {
 		t.Errorf("got %q", r.Message)
 	}
 }
