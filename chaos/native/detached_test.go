@@ -94,6 +94,8 @@ func TestUsersOfASecureCluster(t *testing.T) {
 		run attach --token-file ana $id | grep -o '^FIRESTEEL_[TEJ]\w*'
 		run logs --token-file bob $id; clusterctl run remove --token-file bob $id`,
 		"FIRESTEEL_TASK|…belongs to another user|…belongs to another user")
+	u.expect(`clusterctl snapshot save s >/dev/null; clusterctl snapshot restore --yes --foreign s 2>&1 | grep revoked`,
+		"…may be valid again…")
 }
 
 // A snapshot has neither the files of a job nor the secret of its driver. The job fails, and says so.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 
 	"github.com/firesteel/firesteel/cmd/internal/usage"
 	"github.com/firesteel/firesteel/internal/snapfile"
@@ -56,6 +57,10 @@ func runRestore(c *cli.Context) error {
 		})
 		if err != nil {
 			return err
+		}
+		if yes && c.Bool("foreign") && len(slices.Collect(f.State.Tokens())) > 0 {
+			fmt.Fprintln(c.App.ErrWriter, "Tokens and machines that were revoked after this snapshot may be valid "+
+				"again: see clusterctl tokens list, and certs list.")
 		}
 		return show(c, restoredOf(f, yes, reply))
 	})
