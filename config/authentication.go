@@ -17,6 +17,7 @@ const (
 	keyAuthRequired   = "spark.firesteel.authenticate.required"
 	keyPreviousSecret = "spark.firesteel.authenticate.previousSecret"
 	keyUsersFile      = "spark.firesteel.authenticate.usersFile"
+	keySparkWorkers   = "spark.firesteel.authenticate.sparkWorkers"
 	keySealed         = "spark.authenticate.enableSaslEncryption"
 	keyCrypto         = "spark.network.crypto.enabled"
 	keyCryptoVersion  = "spark.network.crypto.authEngineVersion"

@@ -61,10 +61,12 @@ type Master struct {
 	REST                  REST
 	PortMaxRetries        int // further ports tried after a busy one
 
-	Auth     auth.Settings // of Spark's RPC
-	Failures Failures      // of workers
-	OIDC     OIDC          // by which people log in to the pages
-	ACLs     ACLs
+	Auth auth.Settings // of Spark's RPC
+	// NoSparkWorkers refuses Spark's own Workers. They have no certificate, only the secret of programs.
+	NoSparkWorkers bool
+	Failures       Failures // of workers
+	OIDC           OIDC     // by which people log in to the pages
+	ACLs           ACLs
 
 	// Conf holds all settings that were given, for packages that read further ones.
 	Conf *Conf
@@ -97,6 +99,7 @@ func LoadMaster(flags MasterFlags, env Env) (Master, error) {
 	m.ids(r)
 	m.retention(r)
 	m.Auth = r.authentication(env)
+	m.NoSparkWorkers = !r.boolean(r.conf.keyring == nil, keySparkWorkers)
 	m.REST = r.rest(flags)
 	m.Failures, m.OIDC, m.ACLs = r.failures(), r.oidc(), r.acls()
 	r.fail(conf.checkSecurity())

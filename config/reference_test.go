@@ -86,6 +86,7 @@ spark.master.useDriverIdAsAppName.enabled: an application in cluster mode has th
 spark.firesteel.authenticate.usersFile: file with a user and a secret on each line, see Security
 spark.firesteel.authenticate.previousSecret: a secret that is still accepted, while another replaces it
 spark.firesteel.authenticate.required: false also accepts programs without a secret, while a cluster gets its first one
+spark.firesteel.authenticate.sparkWorkers: accepts Spark's own Workers; false by default on a cluster of clusterd init
 spark.network.crypto.authEngineVersion: 1 or 2, for what is said to programs
 spark.network.crypto.cipher: AES/CTR/NoPadding or AES/GCM/NoPadding, likewise
 spark.network.crypto.enabled: encrypt with AES what is said to programs

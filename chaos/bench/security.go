@@ -55,7 +55,9 @@ func (b *Bench) startModes(ctx context.Context, started []*modeRun) (lines []Lin
 	}
 	r := &modeRun{securityMode: securityModes[len(started)]}
 	secure := r.method != auth.None
-	err = b.withCluster(ctx, cluster.Config{Secure: secure}, func(c *cluster.Cluster) (err error) {
+	cfg := cluster.Config{Secure: secure, // the simulated workers speak as Spark's own
+		Properties: map[string]string{"spark.firesteel.authenticate.sparkWorkers": "true"}}
+	err = b.withCluster(ctx, cfg, func(c *cluster.Cluster) (err error) {
 		load := churn100.load
 		load.Scala, load.Masters = b.scala(), survivors(c, nil)
 		if secure {

@@ -125,7 +125,8 @@ func TestSecureModes(t *testing.T) {
 }
 
 func runSecureMode(t *testing.T, r spark.Release, mode map[string]string) {
-	s := newSecureCluster(t, 2, merged(mode, withSecret(""))) // "": that of clusterd init
+	s := newSecureCluster(t, 2, merged(mode, withSecret(""), // "": that of clusterd init
+		map[string]string{"spark.firesteel.authenticate.sparkWorkers": "true"}))
 	conf := merged(mode, withSecret(s.Secrets.Spark))
 	own, err := spark.NewWorker(s.Cluster.Run, spark.WorkerConfig{Release: r, Master: s.URL(), Cores: 1, Memory: 512,
 		Conf: conf})

@@ -12,11 +12,11 @@ import (
 
 // check returns why a peer may not send a message, or nil. A user with a secret of their own may
 // run programs and change only their own. A peer with the cluster's secret, such as Spark's own
-// Worker, may send every message, as may all peers of a cluster without a secret.
+// Worker, is restricted by checkWorker only, as are all peers of a cluster without a secret.
 func (e *Endpoint) check(p *rpcenv.Peer, msg messages.Message) error {
 	user := p.User()
 	if user == "" {
-		return nil
+		return e.checkWorker(msg)
 	}
 	if err := e.checkAddress(user, p.Address()); err != nil {
 		return err
@@ -37,6 +37,35 @@ func (e *Endpoint) check(p *rpcenv.Peer, msg messages.Message) error {
 		return e.checkDriver(user, msg.DriverID)
 	}
 	return refuse("%s needs the secret of the cluster, and is not accepted from user %s", kindOf(msg), user)
+}
+
+// checkWorker refuses the messages of Spark's own Worker where it is not accepted, and those in the
+// name of one of our workers, which use gRPC.
+func (e *Endpoint) checkWorker(msg messages.Message) error {
+	var id string
+	switch msg := msg.(type) {
+	case *messages.RegisterWorker:
+		id = msg.ID
+	case *messages.WorkerLatestState:
+		id = msg.ID
+	case *messages.WorkerSchedulerStateResponse:
+		id = msg.ID
+	case *messages.WorkerDecommissioning:
+		id = msg.ID
+	case *messages.Heartbeat:
+		id = msg.WorkerID
+	case *messages.ExecutorStateChanged, *messages.DriverStateChanged: // they name no worker
+	default:
+		return nil
+	}
+	if e.deps.Settings.NoSparkWorkers {
+		return refuse("this cluster does not accept Spark's own Worker: start clusterd worker instead, or set " +
+			"spark.firesteel.authenticate.sparkWorkers=true on the masters")
+	}
+	if w, ok := e.deps.State().Worker(id); ok && w.Kind == fsm.WorkerGo {
+		return refuse("worker id %s belongs to a clusterd worker", id)
+	}
+	return nil
 }
 
 // checkAddress refuses a peer that claims the address of a worker, or of another user's driver, as

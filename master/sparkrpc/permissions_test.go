@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/fsmtest"
 	"github.com/firesteel/firesteel/spark/auth"
@@ -152,6 +153,34 @@ func TestClaimedAddresses(t *testing.T) {
 		for i, p := range with(t, address, alices, bobs, clusters) {
 			if err := e.check(p, &messages.BoundPortsRequest{}); (err == nil) != allowed[i] {
 				t.Errorf("%s from %q: %v", address, p.User(), err)
+			}
+		}
+	}
+}
+
+// All users of a cluster of clusterd init have its secret. It must not make them workers.
+func TestSecretOfProgramsMakesNoWorker(t *testing.T) {
+	t.Parallel()
+	m := fsmtest.New(t)
+	m.Worker("ours")
+	plain, secure := newEndpoint(t, m, true), newEndpoint(t, m, true)
+	var err error
+	secure.deps.Settings, err = config.LoadMaster(
+		config.MasterFlags{Keyring: func() []string { return []string{clusters} }}, config.Env{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := with(t, wire.Address{}, clusters)[0]
+	for _, id := range []string{"ours", "new"} {
+		for _, msg := range []messages.Message{
+			&messages.RegisterWorker{ID: id}, &messages.WorkerLatestState{ID: id}, &messages.Heartbeat{WorkerID: id},
+			&messages.WorkerSchedulerStateResponse{ID: id}, &messages.WorkerDecommissioning{ID: id},
+		} {
+			if err := plain.check(p, msg); (err == nil) != (id == "new") {
+				t.Errorf("%T of %s: %v", msg, id, err)
+			}
+			if secure.check(p, msg) == nil {
+				t.Errorf("%T of %s is accepted on a cluster with certificates", msg, id)
 			}
 		}
 	}
