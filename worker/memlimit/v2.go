@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+	"time"
 
 	"github.com/containerd/cgroups/v3/cgroup2"
 )
@@ -49,19 +50,29 @@ func ownV2() (group, []string, error) {
 	return v2{Manager: m, path: self}, subgroups(filepath.Join(mountV2, self)), nil
 }
 
-// vacate moves all processes of a group to leafV2 below it.
+// vacate moves all processes of a group to leafV2 below it. That can take several passes: a process
+// may fork before it is moved, and one that is ending cannot be moved.
 func vacate(group string) error {
-	// Manager.Procs would fail if a group below is removed meanwhile.
-	listed, err := os.ReadFile(filepath.Join(mountV2, group, "cgroup.procs"))
-	if err != nil || len(listed) == 0 {
-		return err
+	for deadline := time.Now().Add(killLimit); time.Now().Before(deadline); time.Sleep(5 * time.Millisecond) {
+		// Manager.Procs would fail if a group below is removed meanwhile.
+		listed, err := os.ReadFile(filepath.Join(mountV2, group, "cgroup.procs"))
+		if err != nil || len(listed) == 0 {
+			return err
+		}
+		if err := move(strings.Fields(string(listed)), path.Join(group, leafV2)); err != nil {
+			return err
+		}
 	}
-	leaf := path.Join(group, leafV2)
+	return fmt.Errorf("processes stay in the control group %s", group)
+}
+
+// move moves processes to a group, which it makes if necessary.
+func move(pids []string, leaf string) error {
 	below, err := cgroup2.NewManager(mountV2, leaf, &cgroup2.Resources{})
 	if err != nil {
 		return err
 	}
-	for field := range strings.FieldsSeq(string(listed)) {
+	for _, field := range pids {
 		pid, err := strconv.ParseUint(field, 10, 64)
 		if err == nil {
 			err = below.AddProc(pid)
