@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/cgroup"
+	"github.com/firesteel/firesteel/internal/util/cgroup"
 	"github.com/firesteel/firesteel/scheduler"
 )
 

@@ -13,7 +13,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/firesteel/firesteel/internal/sparkenv"
-	"github.com/firesteel/firesteel/internal/textfile"
+	"github.com/firesteel/firesteel/internal/util/textfile"
 )
 
 // ErrMalformed marks input that does not follow its syntax: a properties file,

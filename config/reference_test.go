@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/reference"
+	"github.com/firesteel/firesteel/internal/util/reference"
 )
 
 // meanings explains every setting in docs/reference/settings.md. TestReference wants a line for each

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/redact"
+	"github.com/firesteel/firesteel/internal/util/redact"
 )
 
 // Setting is a setting as it is in force.

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/internal/sparkenv"
-	"github.com/firesteel/firesteel/internal/textfile"
+	"github.com/firesteel/firesteel/internal/util/textfile"
 )
 
 const daemonOptions = "SPARK_DAEMON_JAVA_OPTS"

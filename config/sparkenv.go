@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/internal/sparkenv"
-	"github.com/firesteel/firesteel/internal/textfile"
+	"github.com/firesteel/firesteel/internal/util/textfile"
 )
 
 // LoadSparkEnv returns the environment as spark-class hands it to Spark's daemons: with what

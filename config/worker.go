@@ -13,8 +13,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/cgroup"
 	"github.com/firesteel/firesteel/internal/sparkenv"
+	"github.com/firesteel/firesteel/internal/util/cgroup"
 	"github.com/firesteel/firesteel/spark/auth"
 	"golang.org/x/sys/unix"
 )

@@ -9,8 +9,8 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/history"
 	"github.com/firesteel/firesteel/internal/backup"
-	"github.com/firesteel/firesteel/internal/delay"
 	"github.com/firesteel/firesteel/internal/snapfile"
+	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 

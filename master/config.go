@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/ownlog"
+	"github.com/firesteel/firesteel/internal/util/ownlog"
 	"github.com/firesteel/firesteel/master/quorum"
 	"github.com/firesteel/firesteel/raftnode"
 	"github.com/firesteel/firesteel/security/authority"

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/delay"
 	"github.com/firesteel/firesteel/internal/snapfile"
+	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/firesteel/firesteel/master/quorum"
 	"github.com/firesteel/firesteel/raftnode"
 )

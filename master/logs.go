@@ -5,7 +5,7 @@ import (
 	"context"
 	"path/filepath"
 
-	"github.com/firesteel/firesteel/internal/diskspace"
+	"github.com/firesteel/firesteel/internal/util/diskspace"
 	"github.com/firesteel/firesteel/master/logstore"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/limits"
+	"github.com/firesteel/firesteel/internal/util/limits"
 	"github.com/firesteel/firesteel/rpc"
 )
 

@@ -10,7 +10,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/firesteel/firesteel/internal/datadir"
+	"github.com/firesteel/firesteel/internal/util/datadir"
 	"github.com/firesteel/firesteel/raftnode/storage"
 )
 

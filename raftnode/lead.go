@@ -7,7 +7,7 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/delay"
+	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/hashicorp/raft"
 )
 

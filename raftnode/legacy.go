@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"sync/atomic"
 
-	"github.com/firesteel/firesteel/internal/datadir"
+	"github.com/firesteel/firesteel/internal/util/datadir"
 	"github.com/hashicorp/raft"
 )
 

@@ -8,8 +8,8 @@ import (
 	"net"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/limits"
-	"github.com/firesteel/firesteel/internal/tasks"
+	"github.com/firesteel/firesteel/internal/util/limits"
+	"github.com/firesteel/firesteel/internal/util/tasks"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/security/access"
 	"google.golang.org/grpc"

@@ -4,7 +4,7 @@ import (
 	"net"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/portshare"
+	"github.com/firesteel/firesteel/internal/util/portshare"
 	"github.com/firesteel/firesteel/security/authority"
 )
 

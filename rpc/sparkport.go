@@ -5,7 +5,7 @@ import (
 	"net"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/portshare"
+	"github.com/firesteel/firesteel/internal/util/portshare"
 )
 
 const (

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/lease"
+	"github.com/firesteel/firesteel/internal/util/lease"
 	"github.com/firesteel/firesteel/metrics"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/spark/messages"

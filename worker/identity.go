@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/datadir"
+	"github.com/firesteel/firesteel/internal/util/datadir"
 )
 
 // lockDataDir makes the data directory, if one is configured, and keeps other processes from using

@@ -3,7 +3,7 @@ package worker
 import (
 	"errors"
 
-	"github.com/firesteel/firesteel/internal/diskspace"
+	"github.com/firesteel/firesteel/internal/util/diskspace"
 	"github.com/firesteel/firesteel/worker/cleanup"
 	"github.com/firesteel/firesteel/worker/guard"
 	"github.com/firesteel/firesteel/worker/launch"

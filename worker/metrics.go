@@ -1,7 +1,7 @@
 package worker
 
 import (
-	"github.com/firesteel/firesteel/internal/diskspace"
+	"github.com/firesteel/firesteel/internal/util/diskspace"
 	"github.com/firesteel/firesteel/metrics"
 )
 

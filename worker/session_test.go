@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/lease"
+	"github.com/firesteel/firesteel/internal/util/lease"
 	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/worker/internal/workertest"

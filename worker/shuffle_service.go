@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"net"
 
-	"github.com/firesteel/firesteel/internal/limits"
+	"github.com/firesteel/firesteel/internal/util/limits"
 	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/worker/shuffle"
 )

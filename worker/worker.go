@@ -15,9 +15,9 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/lease"
-	"github.com/firesteel/firesteel/internal/limits"
-	"github.com/firesteel/firesteel/internal/ownlog"
+	"github.com/firesteel/firesteel/internal/util/lease"
+	"github.com/firesteel/firesteel/internal/util/limits"
+	"github.com/firesteel/firesteel/internal/util/ownlog"
 	"github.com/firesteel/firesteel/membership"
 	"github.com/firesteel/firesteel/metrics"
 	"github.com/firesteel/firesteel/rpc"

@@ -16,7 +16,7 @@ import (
 
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/lease"
+	"github.com/firesteel/firesteel/internal/util/lease"
 	"github.com/firesteel/firesteel/metrics"
 	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/rpc/clusterpb"

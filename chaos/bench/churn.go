@@ -11,7 +11,7 @@ import (
 	"github.com/firesteel/firesteel/chaos/proc"
 	"github.com/firesteel/firesteel/chaos/spark"
 	"github.com/firesteel/firesteel/chaos/traffic"
-	"github.com/firesteel/firesteel/internal/procstat"
+	"github.com/firesteel/firesteel/internal/util/procstat"
 )
 
 // Churn is one measurement of traffic.Churn.

@@ -14,8 +14,8 @@ import (
 	"github.com/chromedp/cdproto/runtime"
 	"github.com/chromedp/chromedp"
 
-	"github.com/firesteel/firesteel/internal/delay"
 	"github.com/firesteel/firesteel/internal/testtool"
+	"github.com/firesteel/firesteel/internal/util/delay"
 )
 
 // timeout limits every step, also on a busy machine.

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/delay"
+	"github.com/firesteel/firesteel/internal/util/delay"
 )
 
 // SubmissionResponse is any answer of a master's REST server.

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/delay"
+	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/spark/releases"
 	"github.com/firesteel/firesteel/spark/rpcenv"

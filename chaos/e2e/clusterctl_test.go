@@ -15,7 +15,7 @@ import (
 
 	"github.com/firesteel/firesteel/chaos/cluster"
 	"github.com/firesteel/firesteel/chaos/spark"
-	"github.com/firesteel/firesteel/internal/delay"
+	"github.com/firesteel/firesteel/internal/util/delay"
 )
 
 // operator runs clusterctl with the addresses of all masters.

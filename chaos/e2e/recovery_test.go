@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/chaos/spark"
-	"github.com/firesteel/firesteel/internal/delay"
+	"github.com/firesteel/firesteel/internal/util/delay"
 )
 
 // TestDisasterRecovery follows docs/disaster-recovery.md on a secured cluster: once from a daily backup

@@ -14,7 +14,7 @@ import (
 
 	"github.com/firesteel/firesteel/chaos/client"
 	"github.com/firesteel/firesteel/chaos/cluster"
-	"github.com/firesteel/firesteel/internal/delay"
+	"github.com/firesteel/firesteel/internal/util/delay"
 )
 
 // steps are the times between a submission and the kill of the leader: before the request is read,

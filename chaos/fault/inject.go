@@ -14,8 +14,8 @@ import (
 	"github.com/firesteel/firesteel/chaos/cluster"
 	"github.com/firesteel/firesteel/chaos/netns"
 	"github.com/firesteel/firesteel/chaos/proc"
-	"github.com/firesteel/firesteel/internal/delay"
-	"github.com/firesteel/firesteel/internal/lease"
+	"github.com/firesteel/firesteel/internal/util/delay"
+	"github.com/firesteel/firesteel/internal/util/lease"
 )
 
 // errNoTarget means that a fault had no target, such as an executor while none runs.

@@ -18,7 +18,7 @@ import (
 	"github.com/firesteel/firesteel/chaos/proc"
 	"github.com/firesteel/firesteel/chaos/spark"
 	"github.com/firesteel/firesteel/chaos/traffic"
-	"github.com/firesteel/firesteel/internal/delay"
+	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/firesteel/firesteel/spark/releases"
 )
 

@@ -18,8 +18,8 @@ import (
 	"github.com/firesteel/firesteel/chaos/client"
 	"github.com/firesteel/firesteel/chaos/cluster"
 	"github.com/firesteel/firesteel/chaos/proc"
-	"github.com/firesteel/firesteel/internal/delay"
 	"github.com/firesteel/firesteel/internal/userlogin"
+	"github.com/firesteel/firesteel/internal/util/delay"
 )
 
 // Env returns the environment of a user of the cluster, who knows one master.

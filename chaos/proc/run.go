@@ -16,7 +16,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/procstat"
+	"github.com/firesteel/firesteel/internal/util/procstat"
 )
 
 // Marker is the environment variable that every process of a run has.

@@ -14,8 +14,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/delay"
-	"github.com/firesteel/firesteel/internal/procstat"
+	"github.com/firesteel/firesteel/internal/util/delay"
+	"github.com/firesteel/firesteel/internal/util/procstat"
 )
 
 // Controller accepts the connections of scripted drivers and sends them commands.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/chaos/client"
-	"github.com/firesteel/firesteel/internal/delay"
+	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/firesteel/firesteel/spark/auth"
 	"golang.org/x/sys/unix"
 )

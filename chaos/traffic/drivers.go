@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/chaos/client"
-	"github.com/firesteel/firesteel/internal/delay"
+	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/spark/releases"
 	"github.com/firesteel/firesteel/spark/rpcenv"

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/chaos/client"
-	"github.com/firesteel/firesteel/internal/delay"
+	"github.com/firesteel/firesteel/internal/util/delay"
 )
 
 // StatusConfig configures [Status].

@@ -14,7 +14,7 @@ import (
 	"github.com/firesteel/firesteel/chaos/client"
 	"github.com/firesteel/firesteel/chaos/scripted"
 	"github.com/firesteel/firesteel/chaos/spark"
-	"github.com/firesteel/firesteel/internal/delay"
+	"github.com/firesteel/firesteel/internal/util/delay"
 )
 
 // Submissions are cluster-mode drivers, which run on the real workers. They are submitted by REST

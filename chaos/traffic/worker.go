@@ -12,7 +12,7 @@ import (
 	"github.com/firesteel/firesteel/chaos/check"
 	"github.com/firesteel/firesteel/chaos/client"
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/delay"
+	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/firesteel/firesteel/spark/auth"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/spark/releases"

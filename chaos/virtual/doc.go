@@ -3,7 +3,7 @@
 //
 // The tests run the real raftnode, hashicorp/raft, state machine (package fsm), scheduler, both
 // sides of workers' sessions (master/workers, worker/session), dispatcher (master/dispatch),
-// failure detector (master/health), driver lease (internal/lease) and the worker's supervision of
+// failure detector (master/health), driver lease (internal/util/lease) and the worker's supervision of
 // drivers (worker/launch). Simulated are the network (delays, cuts in one or both directions,
 // messages that arrive after their sender timed out), the disks (a write takes time, and is lost in
 // a crash before it is durable), and the clients.

@@ -11,7 +11,7 @@ import (
 
 	sparkconfig "github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/tasks"
+	"github.com/firesteel/firesteel/internal/util/tasks"
 	"github.com/firesteel/firesteel/master/dispatch"
 	"github.com/firesteel/firesteel/master/health"
 	"github.com/firesteel/firesteel/master/workers"

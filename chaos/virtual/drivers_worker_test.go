@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/lease"
+	"github.com/firesteel/firesteel/internal/util/lease"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/worker/launch"
 	workerprocess "github.com/firesteel/firesteel/worker/process"

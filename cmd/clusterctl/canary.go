@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/internal/canary"
-	"github.com/firesteel/firesteel/internal/delay"
 	"github.com/firesteel/firesteel/internal/diagnose"
+	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/spark/releases"
 	"github.com/firesteel/firesteel/task"

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/cmd/internal/usage"
-	"github.com/firesteel/firesteel/internal/delay"
 	"github.com/firesteel/firesteel/internal/userlogin"
+	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/security/access"

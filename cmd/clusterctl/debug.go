@@ -17,7 +17,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/redact"
+	"github.com/firesteel/firesteel/internal/util/redact"
 	"github.com/firesteel/firesteel/internal/version"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/urfave/cli/v2"

@@ -3,7 +3,7 @@ package main
 import (
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/reference"
+	"github.com/firesteel/firesteel/internal/util/reference"
 )
 
 // TestReference checks docs/reference/clusterctl.md.

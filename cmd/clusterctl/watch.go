@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/cmd/internal/usage"
-	"github.com/firesteel/firesteel/internal/delay"
+	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/urfave/cli/v2"
 )
 

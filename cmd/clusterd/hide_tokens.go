@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/firesteel/firesteel/internal/procstat"
+	"github.com/firesteel/firesteel/internal/util/procstat"
 	"github.com/firesteel/firesteel/security/token"
 )
 

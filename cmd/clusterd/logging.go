@@ -6,8 +6,8 @@ import (
 	"os"
 
 	"github.com/firesteel/firesteel/cmd/internal/usage"
-	"github.com/firesteel/firesteel/internal/logrepeat"
-	"github.com/firesteel/firesteel/internal/ownlog"
+	"github.com/firesteel/firesteel/internal/util/logrepeat"
+	"github.com/firesteel/firesteel/internal/util/ownlog"
 	"github.com/urfave/cli/v2"
 )
 

@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/delay"
+	"github.com/firesteel/firesteel/internal/util/delay"
 )
 
 // profilesDir is the environment variable with a folder in which this process opens a socket that

@@ -13,7 +13,7 @@ import (
 	"github.com/firesteel/firesteel/cmd/internal/usage"
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/internal/backup"
-	"github.com/firesteel/firesteel/internal/datadir"
+	"github.com/firesteel/firesteel/internal/util/datadir"
 	"github.com/firesteel/firesteel/master"
 	"github.com/urfave/cli/v2"
 )

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/datadir"
+	"github.com/firesteel/firesteel/internal/util/datadir"
 	"github.com/firesteel/firesteel/membership"
 	"github.com/rogpeppe/go-internal/testscript"
 )

@@ -9,8 +9,8 @@ import (
 	"syscall"
 
 	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/priority"
 	"github.com/firesteel/firesteel/internal/sparkenv"
+	"github.com/firesteel/firesteel/internal/util/priority"
 	"github.com/firesteel/firesteel/security/token"
 	"github.com/urfave/cli/v2"
 )

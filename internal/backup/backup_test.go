@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/datadir"
 	"github.com/firesteel/firesteel/internal/snapfile"
+	"github.com/firesteel/firesteel/internal/util/datadir"
 	"github.com/firesteel/firesteel/security/authority"
 	"github.com/firesteel/firesteel/security/token"
 )

@@ -14,8 +14,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/datadir"
 	"github.com/firesteel/firesteel/internal/snapfile"
+	"github.com/firesteel/firesteel/internal/util/datadir"
 	"github.com/firesteel/firesteel/security/authority"
 )
 

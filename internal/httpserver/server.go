@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/limits"
+	"github.com/firesteel/firesteel/internal/util/limits"
 )
 
 // Config of a server.

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/limits"
+	"github.com/firesteel/firesteel/internal/util/limits"
 )
 
 func TestProtect(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/firesteel/firesteel/internal/portshare"
+	"github.com/firesteel/firesteel/internal/util/portshare"
 )
 
 // recordHandshake is the first byte of a client's TLS. HTTP begins with a letter.

@@ -15,7 +15,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/firesteel/firesteel/internal/textfile"
+	"github.com/firesteel/firesteel/internal/util/textfile"
 	"golang.org/x/sys/unix"
 )
 

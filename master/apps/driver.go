@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/delay"
-	"github.com/firesteel/firesteel/internal/mailbox"
+	"github.com/firesteel/firesteel/internal/util/delay"
+	"github.com/firesteel/firesteel/internal/util/mailbox"
 	"github.com/firesteel/firesteel/master/peers"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/spark/rpcenv"

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/delay"
+	"github.com/firesteel/firesteel/internal/util/delay"
 )
 
 // ErrNoPing is returned by Deps.Ping if the open connection of a worker cannot carry a ping.

@@ -16,7 +16,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/diskspace"
+	"github.com/firesteel/firesteel/internal/util/diskspace"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/ownlog"
+	"github.com/firesteel/firesteel/internal/util/ownlog"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/web/layout"
 	"github.com/firesteel/firesteel/web/logpage"

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/tasks"
+	"github.com/firesteel/firesteel/internal/util/tasks"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/scheduler"
 	"github.com/firesteel/firesteel/web"

@@ -6,7 +6,7 @@ import (
 	"io"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/mailbox"
+	"github.com/firesteel/firesteel/internal/util/mailbox"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"

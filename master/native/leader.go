@@ -8,7 +8,7 @@ import (
 
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/delay"
+	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/firesteel/firesteel/master/health"
 	"github.com/firesteel/firesteel/master/ids"
 	"github.com/firesteel/firesteel/rpc/clusterpb"

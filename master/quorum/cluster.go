@@ -9,7 +9,7 @@ import (
 
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/delay"
+	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/firesteel/firesteel/membership"
 	"github.com/firesteel/firesteel/raftnode"
 	"github.com/firesteel/firesteel/rpc/clusterpb"

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/delay"
+	"github.com/firesteel/firesteel/internal/util/delay"
 )
 
 // now returns the time that a command carries, in milliseconds since the epoch.

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/delay"
 	"github.com/firesteel/firesteel/internal/snapfile"
+	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/firesteel/firesteel/raftnode"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/grpc/codes"

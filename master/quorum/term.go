@@ -4,7 +4,7 @@ import (
 	"context"
 	"log/slog"
 
-	"github.com/firesteel/firesteel/internal/tasks"
+	"github.com/firesteel/firesteel/internal/util/tasks"
 	"github.com/firesteel/firesteel/raftnode"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )

@@ -14,7 +14,7 @@ import (
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/convert"
-	"github.com/firesteel/firesteel/internal/processtag"
+	"github.com/firesteel/firesteel/internal/util/processtag"
 	"github.com/firesteel/firesteel/master/peers"
 	"github.com/firesteel/firesteel/raftnode"
 	"github.com/firesteel/firesteel/scheduler"

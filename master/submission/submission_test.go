@@ -10,7 +10,7 @@ import (
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/fsmtest"
-	"github.com/firesteel/firesteel/internal/processtag"
+	"github.com/firesteel/firesteel/internal/util/processtag"
 	"github.com/firesteel/firesteel/spark/javaser"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/spark/releases"

@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/delay"
-	"github.com/firesteel/firesteel/internal/mailbox"
+	"github.com/firesteel/firesteel/internal/util/delay"
+	"github.com/firesteel/firesteel/internal/util/mailbox"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 

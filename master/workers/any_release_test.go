@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/mailbox"
+	"github.com/firesteel/firesteel/internal/util/mailbox"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/spark/releases"
 )

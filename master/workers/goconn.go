@@ -8,8 +8,8 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/convert"
-	"github.com/firesteel/firesteel/internal/mailbox"
-	"github.com/firesteel/firesteel/internal/tasks"
+	"github.com/firesteel/firesteel/internal/util/mailbox"
+	"github.com/firesteel/firesteel/internal/util/tasks"
 	"github.com/firesteel/firesteel/master/dispatch"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/security/access"

@@ -6,7 +6,7 @@ import (
 	"log/slog"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/tasks"
+	"github.com/firesteel/firesteel/internal/util/tasks"
 	"github.com/firesteel/firesteel/master/health"
 	"github.com/firesteel/firesteel/master/peers"
 	"github.com/firesteel/firesteel/spark/rpcenv"

@@ -7,7 +7,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/convert"
-	"github.com/firesteel/firesteel/internal/tasks"
+	"github.com/firesteel/firesteel/internal/util/tasks"
 	"github.com/firesteel/firesteel/master/health"
 	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/rpc/clusterpb"

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/mailbox"
 	"github.com/firesteel/firesteel/internal/masterurl"
-	"github.com/firesteel/firesteel/internal/tasks"
+	"github.com/firesteel/firesteel/internal/util/mailbox"
+	"github.com/firesteel/firesteel/internal/util/tasks"
 	"github.com/firesteel/firesteel/master/dispatch"
 	"github.com/firesteel/firesteel/master/peers"
 	"github.com/firesteel/firesteel/spark/auth"

@@ -8,7 +8,7 @@ import (
 
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/tasks"
+	"github.com/firesteel/firesteel/internal/util/tasks"
 	"github.com/firesteel/firesteel/master/dispatch"
 	"github.com/firesteel/firesteel/master/health"
 	"github.com/firesteel/firesteel/master/peers"

@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/diskspace"
+	"github.com/firesteel/firesteel/internal/util/diskspace"
 )
 
 const (

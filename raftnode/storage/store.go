@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/datadir"
+	"github.com/firesteel/firesteel/internal/util/datadir"
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"

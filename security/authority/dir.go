@@ -12,7 +12,7 @@ import (
 	"path/filepath"
 	"syscall"
 
-	"github.com/firesteel/firesteel/internal/datadir"
+	"github.com/firesteel/firesteel/internal/util/datadir"
 )
 
 // Files in the directory of a machine's credentials. Both are readable by their owner only.

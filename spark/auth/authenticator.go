@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/limits"
+	"github.com/firesteel/firesteel/internal/util/limits"
 )
 
 // Settings of an Authenticator.

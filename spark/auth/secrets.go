@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/firesteel/firesteel/internal/reread"
+	"github.com/firesteel/firesteel/internal/util/reread"
 )
 
 // Secret is one by which peers may authenticate.

@@ -15,7 +15,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/reread"
+	"github.com/firesteel/firesteel/internal/util/reread"
 	"github.com/youmark/pkcs8"
 )
 

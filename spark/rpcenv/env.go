@@ -8,8 +8,8 @@ import (
 	"log/slog"
 	"net"
 
-	"github.com/firesteel/firesteel/internal/limits"
-	"github.com/firesteel/firesteel/internal/tasks"
+	"github.com/firesteel/firesteel/internal/util/limits"
+	"github.com/firesteel/firesteel/internal/util/tasks"
 	"github.com/firesteel/firesteel/spark/auth"
 	"github.com/firesteel/firesteel/spark/javaser"
 	"github.com/firesteel/firesteel/spark/messages"

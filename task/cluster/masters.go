@@ -14,7 +14,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/delay"
+	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/grpc"

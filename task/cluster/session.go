@@ -12,8 +12,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/delay"
 	"github.com/firesteel/firesteel/internal/userlogin"
+	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/task/dial"
 	"github.com/firesteel/firesteel/task/taskpb"

@@ -13,8 +13,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/delay"
-	"github.com/firesteel/firesteel/internal/diskspace"
+	"github.com/firesteel/firesteel/internal/util/delay"
+	"github.com/firesteel/firesteel/internal/util/diskspace"
 )
 
 // watchEvery is the time between two checks of a program.

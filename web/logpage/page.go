@@ -12,7 +12,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/firesteel/firesteel/internal/ownlog"
+	"github.com/firesteel/firesteel/internal/util/ownlog"
 	"github.com/firesteel/firesteel/web/layout"
 )
 

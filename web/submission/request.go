@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/limits"
+	"github.com/firesteel/firesteel/internal/util/limits"
 )
 
 // Request is a CreateSubmissionRequest.

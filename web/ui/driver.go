@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/redact"
+	"github.com/firesteel/firesteel/internal/util/redact"
 	"github.com/firesteel/firesteel/spark/javaser"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/spark/releases"

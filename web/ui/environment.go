@@ -6,7 +6,7 @@ import (
 	"runtime"
 	"strings"
 
-	"github.com/firesteel/firesteel/internal/redact"
+	"github.com/firesteel/firesteel/internal/util/redact"
 	"github.com/firesteel/firesteel/internal/version"
 )
 

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/diskspace"
+	"github.com/firesteel/firesteel/internal/util/diskspace"
 	"github.com/firesteel/firesteel/worker/internal/workertest"
 	"github.com/firesteel/firesteel/worker/workdir"
 )

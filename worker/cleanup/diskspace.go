@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/diskspace"
+	"github.com/firesteel/firesteel/internal/util/diskspace"
 	"github.com/firesteel/firesteel/worker/logs"
 	"github.com/firesteel/firesteel/worker/workdir"
 )

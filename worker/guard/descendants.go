@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/processtag"
-	"github.com/firesteel/firesteel/internal/procstat"
+	"github.com/firesteel/firesteel/internal/util/processtag"
+	"github.com/firesteel/firesteel/internal/util/procstat"
 )
 
 // Tag identifies a child process and all of its descendants: <incarnation>/<number of the child>. A

@@ -18,7 +18,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"github.com/firesteel/firesteel/internal/procstat"
+	"github.com/firesteel/firesteel/internal/util/procstat"
 	"github.com/firesteel/firesteel/worker/internal/workertest"
 )
 

@@ -6,7 +6,7 @@ import (
 	"os"
 	"strconv"
 
-	"github.com/firesteel/firesteel/internal/procstat"
+	"github.com/firesteel/firesteel/internal/util/procstat"
 	"golang.org/x/sys/unix"
 )
 

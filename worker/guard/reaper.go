@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/procstat"
+	"github.com/firesteel/firesteel/internal/util/procstat"
 	"golang.org/x/sys/unix"
 )
 

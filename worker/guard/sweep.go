@@ -7,7 +7,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/procstat"
+	"github.com/firesteel/firesteel/internal/util/procstat"
 )
 
 // sweepKillLimit bounds a sweep if processes do not die because they hang in the kernel.

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/processtag"
+	"github.com/firesteel/firesteel/internal/util/processtag"
 	"github.com/firesteel/firesteel/security/token"
 	"github.com/firesteel/firesteel/spark/auth"
 	"github.com/firesteel/firesteel/spark/messages"

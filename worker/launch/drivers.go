@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/lease"
+	"github.com/firesteel/firesteel/internal/util/lease"
 )
 
 // DriversConfig configures Drivers.

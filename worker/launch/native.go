@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/firesteel/firesteel/internal/processtag"
+	"github.com/firesteel/firesteel/internal/util/processtag"
 	"github.com/firesteel/firesteel/security/token"
 	"github.com/firesteel/firesteel/spark/auth"
 	"github.com/firesteel/firesteel/task/command/detached"

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/redact"
+	"github.com/firesteel/firesteel/internal/util/redact"
 )
 
 // urlPassword matches the password of a URL such as https://user:password@host/.

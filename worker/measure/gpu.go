@@ -12,7 +12,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/delay"
+	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 

@@ -7,9 +7,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/delay"
-	"github.com/firesteel/firesteel/internal/diskspace"
-	"github.com/firesteel/firesteel/internal/procstat"
+	"github.com/firesteel/firesteel/internal/util/delay"
+	"github.com/firesteel/firesteel/internal/util/diskspace"
+	"github.com/firesteel/firesteel/internal/util/procstat"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 

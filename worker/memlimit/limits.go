@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/containerd/cgroups/v3"
-	"github.com/firesteel/firesteel/internal/procstat"
+	"github.com/firesteel/firesteel/internal/util/procstat"
 )
 
 // ErrUnavailable is returned if this process cannot make control groups.

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/procstat"
+	"github.com/firesteel/firesteel/internal/util/procstat"
 )
 
 const mib = 1 << 20

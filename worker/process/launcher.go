@@ -7,7 +7,7 @@ import (
 	"runtime"
 	"sync"
 
-	"github.com/firesteel/firesteel/internal/priority"
+	"github.com/firesteel/firesteel/internal/util/priority"
 	"github.com/firesteel/firesteel/worker/guard"
 	"golang.org/x/sys/unix"
 )

@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/procstat"
+	"github.com/firesteel/firesteel/internal/util/procstat"
 	"github.com/firesteel/firesteel/worker/guard"
 	"golang.org/x/sys/unix"
 )

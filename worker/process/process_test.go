@@ -16,7 +16,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/firesteel/firesteel/internal/processtag"
+	"github.com/firesteel/firesteel/internal/util/processtag"
 	"github.com/firesteel/firesteel/worker/guard"
 	"github.com/firesteel/firesteel/worker/internal/workertest"
 )

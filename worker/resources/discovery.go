@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/textfile"
+	"github.com/firesteel/firesteel/internal/util/textfile"
 	"github.com/firesteel/firesteel/worker/process"
 )
 

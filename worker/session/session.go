@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/lease"
+	"github.com/firesteel/firesteel/internal/util/lease"
 	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/grpc"

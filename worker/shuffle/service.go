@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/delay"
+	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/firesteel/firesteel/worker/logs"
 	"github.com/firesteel/firesteel/worker/process"
 )

@@ -16,7 +16,7 @@ import (
 
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/internal/httpserver"
-	"github.com/firesteel/firesteel/internal/ownlog"
+	"github.com/firesteel/firesteel/internal/util/ownlog"
 	"github.com/firesteel/firesteel/web/layout"
 	"github.com/firesteel/firesteel/web/logpage"
 	"github.com/firesteel/firesteel/worker/logs"

@@ -6,7 +6,7 @@ import (
 	"context"
 	"sync"
 
-	"github.com/firesteel/firesteel/internal/delay"
+	"github.com/firesteel/firesteel/internal/util/delay"
 )
 
 // Box is a queue without a bound: a slow peer must not delay the others. It is dropped with the
