@@ -1,4 +1,4 @@
-# An image with Firesteel, Java, Python and Spark. See docs/containers.md.
+# An image with Firesteel, Java, Python and Spark. See docs/getting-started/containers.md.
 #
 #   docker build -t firesteel --build-arg SPARK_VERSION=4.3.0 .
 FROM docker.io/library/golang:1.26-bookworm AS build

@@ -1,5 +1,5 @@
 # A Firesteel cluster with three masters, two workers and Spark. Authentication and encryption are on,
-# and only the web UI is published, on localhost. See docs/containers.md.
+# and only the web UI is published, on localhost. See docs/getting-started/containers.md.
 #
 #   docker compose up --detach --wait
 #   docker compose exec client pyspark

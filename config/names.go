@@ -18,7 +18,7 @@ const ownPrefix = "spark.firesteel."
 // is written <...> may be any word.
 var furtherNames = []string{
 	keyAuthRequired, keyPreviousSecret, keyUsersFile, keyTLSRequired,
-	"spark.firesteel.idempotencyKey", "spark.firesteel.token", // of programs, see docs/submission.md
+	"spark.firesteel.idempotencyKey", "spark.firesteel.token", // of programs, see docs/user-guide/submission.md
 	"spark.firesteel.driverEnv.<name>",
 }
 

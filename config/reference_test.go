@@ -178,7 +178,7 @@ func TestReference(t *testing.T) {
 
 Masters and workers read them from ` + "`-D` options in `SPARK_MASTER_OPTS`, `SPARK_WORKER_OPTS` and\n" +
 		"`SPARK_DAEMON_JAVA_OPTS`, then from `--properties-file` or `conf/spark-defaults.conf`" + `.
-Settings that are not here are those of programs, and Spark's own business. [Moving from Spark standalone](../spark-standalone.md) has those of Spark
+Settings that are not here are those of programs, and Spark's own business. [Moving from Spark standalone](../getting-started/spark-standalone.md) has those of Spark
 that are not needed any more.
 
 ## Masters
@@ -207,10 +207,10 @@ func TestOwnNames(t *testing.T) {
 	}
 }
 
-// TestMasterSettings compares the table for masters in docs/spark-standalone.md with what masters read.
+// TestMasterSettings compares the table for masters in docs/getting-started/spark-standalone.md with what masters read.
 func TestMasterSettings(t *testing.T) {
 	masters, _ := read(t)
-	text, err := os.ReadFile("../docs/spark-standalone.md")
+	text, err := os.ReadFile("../docs/getting-started/spark-standalone.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -18,7 +18,7 @@ const root = ".."
 // TestCitedHeadingsExist checks every mention of a document's section, in comments and in documents
 // alike. It has the form
 //
-//	docs/spark-protocol.md, "Frames"
+//	docs/internals/spark-protocol.md, "Frames"
 //
 // with the document's path from the top of the repository.
 func TestCitedHeadingsExist(t *testing.T) {

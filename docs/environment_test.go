@@ -6,11 +6,11 @@ import (
 	"testing"
 )
 
-// TestEnvironmentVariables compares the tables of docs/environment.md with the variables that the
+// TestEnvironmentVariables compares the tables of docs/reference/environment.md with the variables that the
 // sources and scripts name: none is missing, and none is left over.
 func TestEnvironmentVariables(t *testing.T) {
 	t.Parallel()
-	const document = "docs/environment.md"
+	const document = "docs/reference/environment.md"
 	name := regexp.MustCompile(`\bFIRESTEEL_[A-Z_]*[A-Z]\b`)
 	firstCell := regexp.MustCompile("(?m)^\\| (`FIRESTEEL_.*?) \\|")
 	documented, used := map[string]bool{}, map[string]string{}

@@ -19,7 +19,7 @@ import (
 	"github.com/firesteel/firesteel/spark/wire"
 )
 
-const protocol = "docs/spark-protocol.md"
+const protocol = "docs/internals/spark-protocol.md"
 
 // received hands on what an endpoint is sent.
 type received chan messages.Message

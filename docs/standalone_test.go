@@ -13,11 +13,11 @@ import (
 	"github.com/firesteel/firesteel/chaos/spark"
 )
 
-// TestStandalonePage holds docs/spark-standalone.md against installed Spark releases: all of their scripts,
+// TestStandalonePage holds docs/getting-started/spark-standalone.md against installed Spark releases: all of their scripts,
 // and all settings of their Master and Worker are there.
 func TestStandalonePage(t *testing.T) {
 	t.Parallel()
-	page := read(t, "docs/spark-standalone.md")
+	page := read(t, "docs/getting-started/spark-standalone.md")
 	for _, version := range spark.DefaultVersions {
 		r, err := spark.Find(version)
 		if errors.Is(err, spark.ErrNoRelease) {

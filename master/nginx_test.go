@@ -22,11 +22,11 @@ import (
 	"github.com/firesteel/firesteel/internal/testtool"
 )
 
-// startNginx runs the example of docs/web.md, changed by edits (old, new, ...), in front of a master, and
+// startNginx runs the example of docs/user-guide/web.md, changed by edits (old, new, ...), in front of a master, and
 // returns a browser that reaches it under any name. The first two masters of the example are down.
 func startNginx(g *guarded, edits ...string) *http.Client {
 	g.Helper()
-	page, err := os.ReadFile("../docs/web.md")
+	page, err := os.ReadFile("../docs/user-guide/web.md")
 	g.must(nil, err)
 	pem, err := filepath.Abs("../config/testdata/tls.pem")
 	g.must(nil, err)

@@ -157,7 +157,7 @@ func recorded(t *testing.T) []byte {
 	return <-sent
 }
 
-// saslFrame is the first message of DIGEST-MD5 (docs/spark-authentication.md).
+// saslFrame is the first message of DIGEST-MD5 (docs/internals/spark-authentication.md).
 func saslFrame(token string) []byte {
 	const user = "sparkSaslUser"
 	body := append([]byte{0xea}, binary.BigEndian.AppendUint32(nil, uint32(len(user)))...)

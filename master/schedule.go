@@ -83,7 +83,7 @@ func (s *scheduling) pass(ctx context.Context) error {
 	return err
 }
 
-// wakesScheduler reports whether an event can let something be placed (docs/spark-protocol.md,
+// wakesScheduler reports whether an event can let something be placed (docs/internals/spark-protocol.md,
 // "Scheduling").
 func wakesScheduler(ev fsm.Event) bool {
 	switch ev.Kind {

@@ -21,7 +21,7 @@ func TestReference(t *testing.T) {
 	reference.Check(t, "../docs/reference/metrics.md", reference.Note+`# Metrics
 
 At `+"`/metrics`"+` of masters and workers, with those of the Go runtime and the process (`+"`go_*`, `process_*`"+`).
-[Monitoring](../monitoring.md) says how to use them.
+[Monitoring](../operations/monitoring.md) says how to use them.
 
 ## Masters
 

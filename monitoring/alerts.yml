@@ -1,5 +1,5 @@
 # Alerts for Firesteel. The job is that of prometheus.yml; a cluster is told from another by its job.
-# docs/monitoring.md says what to do about each.
+# docs/operations/monitoring.md says what to do about each.
 groups:
   - name: firesteel-masters
     rules:

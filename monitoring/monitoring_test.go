@@ -67,13 +67,13 @@ func TestAlertsAreTestedAndDocumented(t *testing.T) {
 	if len(alerts) == 0 {
 		t.Fatal("no alerts found")
 	}
-	tests, text := read(t, "alerts_test.yml"), read(t, "../docs/monitoring.md")
+	tests, text := read(t, "alerts_test.yml"), read(t, "../docs/operations/monitoring.md")
 	for _, a := range alerts {
 		if !strings.Contains(tests, `"`+a[1]+`"`) {
 			t.Errorf("%s fires in no test of alerts_test.yml", a[1])
 		}
 		if !strings.Contains(text, "`"+a[1]+"`") {
-			t.Errorf("docs/monitoring.md does not say what to do about %s", a[1])
+			t.Errorf("docs/operations/monitoring.md does not say what to do about %s", a[1])
 		}
 	}
 }

@@ -34,10 +34,10 @@ systemctl() {
 }
 `
 
-// followRunbook runs the commands of docs/disaster-recovery.md for a cluster of one master that loses its disk.
+// followRunbook runs the commands of docs/operations/disaster-recovery.md for a cluster of one master that loses its disk.
 func (r root) followRunbook() {
 	r.Helper()
-	page, err := os.ReadFile("../docs/disaster-recovery.md")
+	page, err := os.ReadFile("../docs/operations/disaster-recovery.md")
 	if err != nil {
 		r.Fatal(err)
 	}

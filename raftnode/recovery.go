@@ -51,7 +51,7 @@ import (
 //     too. They ask again, and so do the others after a few seconds; a request for a vote must
 //     state exactly the log that C had when it answered.
 //   - A voter that is lost permanently leaves condition 1 unmet permanently: it may have what the
-//     others have forgotten. Then an operator has to act (docs/masters.md, "No leader any more"),
+//     others have forgotten. Then an operator has to act (docs/operations/masters.md, "No leader any more"),
 //     and ElectionProblem says so.
 
 const (

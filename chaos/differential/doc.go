@@ -4,5 +4,5 @@
 //
 // An installation (installations_test.go) is run once on each side and yields named observations. They
 // must be equal, except for the intended differences (differences_test.go), which
-// docs/spark-standalone.md must list.
+// docs/getting-started/spark-standalone.md must list.
 package differential

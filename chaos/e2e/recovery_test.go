@@ -17,7 +17,7 @@ import (
 	"github.com/firesteel/firesteel/internal/util/delay"
 )
 
-// TestDisasterRecovery follows docs/disaster-recovery.md on a secured cluster: once from a daily backup
+// TestDisasterRecovery follows docs/operations/disaster-recovery.md on a secured cluster: once from a daily backup
 // after all masters are lost, and once from the last surviving master.
 func TestDisasterRecovery(t *testing.T) {
 	t.Parallel()

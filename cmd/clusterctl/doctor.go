@@ -123,7 +123,7 @@ func (d *doctor) quorum(ctx context.Context, failed []*failure) []diagnose.Findi
 	if text := d.differentClusters(ctx); text != "" {
 		out = append(out, diagnose.Finding{Check: name, Level: diagnose.Problem,
 			Text:   "the masters belong to different clusters, which schedule independently: " + text,
-			Advice: "give --address only masters of one cluster; to merge them see docs/masters.md"})
+			Advice: "give --address only masters of one cluster; to merge them see docs/operations/masters.md"})
 	}
 	for _, f := range failed {
 		out = append(out, diagnose.Finding{Check: name, Level: diagnose.Problem, Where: f.addr, Text: f.text(),
@@ -149,7 +149,7 @@ func (d *doctor) quorum(ctx context.Context, failed []*failure) []diagnose.Findi
 	if s.Voters > 0 && s.FailureTolerance == 0 {
 		out = append(out, diagnose.Finding{Check: name, Level: diagnose.Warning,
 			Text:   "the cluster stops when one more master fails",
-			Advice: "keep at least three masters healthy (docs/masters.md)"})
+			Advice: "keep at least three masters healthy (docs/operations/masters.md)"})
 	}
 	if len(out) == 0 {
 		out = append(out, diagnose.Finding{Check: name, Text: s.Leader + " leads; " + s.quorum()})
@@ -201,7 +201,7 @@ func (d *doctor) workerStates() []diagnose.Finding {
 	}
 	if d.status.Workers.Alive == 0 {
 		add(diagnose.Problem, "", "no worker is ALIVE: no application gets an executor",
-			"start workers with the addresses of these masters (docs/production.md)")
+			"start workers with the addresses of these masters (docs/operations/production.md)")
 	}
 	for _, w := range d.workers {
 		switch {
@@ -215,7 +215,7 @@ func (d *doctor) workerStates() []diagnose.Finding {
 	}
 	for _, r := range d.status.RefusedWorkers {
 		add(diagnose.Problem, strings.Join(r.Workers, ", "),
-			fmt.Sprintf("%d workers run and are refused: %s", r.Count, r.Reason), "see docs/masters.md")
+			fmt.Sprintf("%d workers run and are refused: %s", r.Count, r.Reason), "see docs/operations/masters.md")
 	}
 	for _, w := range d.status.Waiting {
 		if w.Nowhere {

@@ -2,7 +2,7 @@
 // master over gRPC and prints the results.
 //
 // It keeps nothing but the token of clusterctl login. The masters of --address are tried in turn, so that a dead,
-// frozen or unreachable one costs about a second. docs/clusterctl.md describes its commands, the
+// frozen or unreachable one costs about a second. docs/user-guide/clusterctl.md describes its commands, the
 // keys of -o json and the exit codes.
 package main
 

@@ -255,7 +255,7 @@ func (s *statusJSON) table(t *table) {
 		t.line("Leader    %s; %s", s.Leader, s.quorum())
 	}
 	if s.Insecure {
-		t.line("INSECURE  whoever reaches the ports of this cluster can run programs on it: see docs/security.md")
+		t.line("INSECURE  whoever reaches the ports of this cluster can run programs on it: see docs/operations/security.md")
 	}
 	if s.Problem != "" {
 		t.line("Problem   %s", cell(s.Problem))

@@ -7,7 +7,7 @@ import (
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 
-// The types in this file are the output of -o json. Their keys are documented in docs/clusterctl.md
+// The types in this file are the output of -o json. Their keys are documented in docs/user-guide/clusterctl.md
 // and never change, but new ones may be added. Lists are never null, unknown values are "" or null,
 // memory is in MiB.
 

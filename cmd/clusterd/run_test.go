@@ -245,7 +245,7 @@ func TestHangupStaysIgnored(t *testing.T) {
 	}
 }
 
-// docs/start.md goes on with these ports, and clusterctl without --address. A network of its own keeps
+// docs/getting-started/start.md goes on with these ports, and clusterctl without --address. A network of its own keeps
 // them free for this test.
 func TestDevHasTheDefaultPorts(t *testing.T) {
 	t.Parallel()

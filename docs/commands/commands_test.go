@@ -57,16 +57,16 @@ func TestCommands(t *testing.T) {
 	// A page may use what those before it have started or made.
 	m.follow("README.md")
 	m.stopServers()
-	m.follow("docs/start.md")
+	m.follow("docs/getting-started/start.md")
 	m.stopServers()
 	m.startOtherMasters()
-	pages := []string{"docs/masters.md", "docs/workers.md", "docs/production.md", "docs/clusterctl.md"}
+	pages := []string{"docs/operations/masters.md", "docs/operations/workers.md", "docs/operations/production.md", "docs/user-guide/clusterctl.md"}
 	all, err := filepath.Glob(filepath.Join(top, "docs", "*.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	// These two have bytes in blocks, and no commands.
-	done := append([]string{"docs/start.md", "docs/spark-protocol.md", "docs/spark-authentication.md"}, pages...)
+	done := append([]string{"docs/getting-started/start.md", "docs/internals/spark-protocol.md", "docs/internals/spark-authentication.md"}, pages...)
 	for _, page := range all {
 		if page = "docs/" + filepath.Base(page); !slices.Contains(done, page) {
 			pages = append(pages, page)

@@ -17,7 +17,7 @@ import (
 // patience is the time for one block, on a busy machine.
 const patience = 5 * time.Minute
 
-// run runs the commands of a page, one block after the other. README.md and docs/start.md are followed in the
+// run runs the commands of a page, one block after the other. README.md and docs/getting-started/start.md are followed in the
 // directory of the repository, the others in the home directory.
 func (m *machine) run(page string) {
 	m.Helper()
@@ -30,7 +30,7 @@ func (m *machine) run(page string) {
 		m.Fatal(err)
 	}
 	dir := ""
-	if page == "README.md" || page == "docs/start.md" {
+	if page == "README.md" || page == "docs/getting-started/start.md" {
 		dir = top
 	}
 	_ = os.Truncate(filepath.Join(m.home, ".exported"), 0) // a new terminal; a server may be about to read it

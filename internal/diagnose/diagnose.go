@@ -132,7 +132,7 @@ func release(all []*Machine) (string, []Finding) {
 		return "all run " + all[0].Report.GetVersion(), nil
 	}
 	return "", []Finding{{Level: Warning, Text: "several releases run: " + groups(by),
-		Advice: "finish the upgrade (docs/upgrade.md)"}}
+		Advice: "finish the upgrade (docs/operations/upgrade.md)"}}
 }
 
 // groups describes which machines have which value, in the order of the values.

@@ -46,7 +46,7 @@ const (
 // told all there is to know, since it takes everything more than once, then what changes.
 //
 // It also notices that a driver is gone: an idle driver is silent, only its connection shows that
-// it is there (docs/spark-protocol.md, "Connections").
+// it is there (docs/internals/spark-protocol.md, "Connections").
 type driverNotifier struct {
 	log         *slog.Logger
 	app         *fsm.App
@@ -274,7 +274,7 @@ func (d *driverNotifier) synchronize(conn driverConn) (live bool, err error) {
 
 // announce answers the registration and names this master to a driver that may follow another one.
 // Both may be repeated. MasterChanged alone is not enough for a driver that never had the first
-// answer (docs/spark-protocol.md, "Changing the master"). asked reports whether the driver has
+// answer (docs/internals/spark-protocol.md, "Changing the master"). asked reports whether the driver has
 // registered again, so it lacks the answer.
 func (d *driverNotifier) announce(conn driverConn, asked bool) error {
 	ref, webUI := d.master()

@@ -17,7 +17,7 @@ const driverStartup = 20 * time.Second
 //
 // Executors that cannot start use up their retries within a second of the registration. A driver that
 // is told then stops its SparkContext while it submits that job, and may wait for the job forever
-// (docs/spark-protocol.md, "Removal during startup"). A job that is already running is aborted.
+// (docs/internals/spark-protocol.md, "Removal during startup"). A job that is already running is aborted.
 func (d *driverNotifier) tellEndAfterStartup(ctx context.Context, conn driverConn, final *fsm.App) {
 	// Submitted may come from another master's clock, hence the bound.
 	wait := min(time.Until(time.UnixMilli(final.Submitted).Add(driverStartup)), driverStartup)

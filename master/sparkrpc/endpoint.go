@@ -93,7 +93,7 @@ func (e *Endpoint) Run() {
 	}
 }
 
-// Receive takes the messages that are sent (docs/spark-protocol.md, "Messages").
+// Receive takes the messages that are sent (docs/internals/spark-protocol.md, "Messages").
 func (e *Endpoint) Receive(p *rpcenv.Peer, msg messages.Message) {
 	if err := e.check(p, msg); err != nil {
 		e.log(msg, p, errors.Join(err, refuseSender(p, msg, err)))

@@ -24,7 +24,7 @@ import (
 
 // Spark's own Worker registers with every master that it knows. The leader answers on the
 // connection that the worker opened, or opens one. The worker then sends an inventory, and only
-// then is it used: it must not be sent a launch that it may have already (docs/spark-protocol.md,
+// then is it used: it must not be sent a launch that it may have already (docs/internals/spark-protocol.md,
 // "Launching executors").
 
 // Registered returns the answer to a worker whose registration was committed before. asked is the

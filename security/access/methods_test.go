@@ -80,7 +80,7 @@ var people = []fsm.Role{fsm.RoleViewer, fsm.RoleSubmitter, fsm.RoleOperator, fsm
 // who names those for whom a rule is, for docs/reference/access.md.
 func who(r rule) string {
 	if r.bySecret {
-		return "as [tasks](../tasks.md#who-may-do-what) says: by a token, or by the secret of a program"
+		return "as [tasks](../user-guide/tasks.md#who-may-do-what) says: by a token, or by the secret of a program"
 	}
 	if r.public {
 		return "everybody, without a token"
@@ -116,7 +116,7 @@ func TestReference(t *testing.T) {
 	reference.Check(t, "../../docs/reference/access.md", reference.Note+`# Who may do what
 
 On a cluster with authentication. Each role may do what those before it may: viewer, submitter, operator,
-administrator. Masters may do everything. [Security](../security.md) explains tokens and roles.
+administrator. Masters may do everything. [Security](../operations/security.md) explains tokens and roles.
 
 ## gRPC, port 7078
 

@@ -351,7 +351,7 @@ func (s *replayConn) SetDeadline(time.Time) error { return nil }
 func (s *replayConn) RemoteAddr() net.Addr        { return &net.TCPAddr{} }
 func (s *replayConn) Close() error                { return nil }
 
-// The vectors of docs/spark-authentication.md were recorded with a driver of Spark 3.5.9.
+// The vectors of docs/internals/spark-authentication.md were recorded with a driver of Spark 3.5.9.
 func TestVectors(t *testing.T) {
 	t.Parallel()
 	d := newDigest("s3cret", "Jk4jbCu9uYSMgwQAXTidzjcq8JaBp5e56QV3XrLK", "++vqfzfbTNk/8Px+2ZXbKlKTtkTDanotZ04BU8gs",

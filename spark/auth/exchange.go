@@ -53,7 +53,7 @@ const ivSize = 12
 func newKey() *x25519.Key { return (*x25519.Key)(random(x25519.Size)) }
 
 // publicKey returns the public key of a private one. Each application exchanges keys with each master,
-// so each of the two multiplications uses the library that is fastest at it (docs/security.md, "Tests
+// so each of the two multiplications uses the library that is fastest at it (docs/operations/security.md, "Tests
 // and cost"). Both run in constant time.
 func publicKey(private *x25519.Key) (public [x25519.Size]byte) {
 	voi.ScalarBaseMult(&public, (*[x25519.Size]byte)(private))

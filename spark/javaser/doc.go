@@ -5,7 +5,7 @@
 // without knowledge of classes, since the stream describes them. Encode is the reverse. A decoded
 // tree can be embedded in another message and keeps the class descriptors with which it was read,
 // so values of unknown classes (such as the ResourceProfile of an unknown Spark build) are passed
-// on unchanged. Details of these streams that are easily missed: docs/spark-protocol.md, "Java
+// on unchanged. Details of these streams that are easily missed: docs/internals/spark-protocol.md, "Java
 // object streams".
 //
 // Input may come from any process that can open a TCP connection. Decode never panics, never

@@ -10,7 +10,7 @@
 // Descriptions of applications and drivers keep the tree from which they were decoded. So workers
 // receive exactly what the submitter wrote, also if it was stored and is sent by another master.
 //
-// When each message is sent, and its effect: docs/spark-protocol.md, "Messages".
+// When each message is sent, and its effect: docs/internals/spark-protocol.md, "Messages".
 //
 // This package does not handle frames, envelopes and connections (package wire) or class tables
 // (package releases), and does not act on messages.

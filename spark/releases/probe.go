@@ -31,7 +31,7 @@ const probeField = "probe"
 // Java ignores a field that a class does not have, but first compares the number of every class to
 // which the field refers. So a peer with the guessed number answers as to any CheckExistence and
 // logs nothing. Any other fails with an exception that contains its own number (ReadAnswer). Tried
-// with Spark's own Worker and driver of 3.4 to 4.3. See docs/spark-protocol.md, "Releases".
+// with Spark's own Worker and driver of 3.4 to 4.3. See docs/internals/spark-protocol.md, "Releases".
 func (t *Table) Question(endpoint string, guess int64) (*javaser.Object, error) {
 	return t.ClassQuestion(endpoint, ProbeClass, guess)
 }

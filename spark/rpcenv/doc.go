@@ -4,6 +4,6 @@
 // known from an earlier registration.
 //
 // The receiver of a ref binds it to the connection on which it came. So a peer answers to a ref of
-// ours on the same connection, whatever address the ref names. See docs/spark-protocol.md,
+// ours on the same connection, whatever address the ref names. See docs/internals/spark-protocol.md,
 // "Endpoint references".
 package rpcenv

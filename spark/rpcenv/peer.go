@@ -15,7 +15,7 @@ import (
 
 // Dialect determines how messages to a peer are encoded: the class table of its build, and one of
 // its own refs as a template, since the class of refs differs between releases that are equal
-// otherwise (docs/spark-protocol.md, "Endpoint references").
+// otherwise (docs/internals/spark-protocol.md, "Endpoint references").
 type Dialect struct {
 	Table *releases.Table
 	Ref   *javaser.Object // may be nil

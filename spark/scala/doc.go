@@ -9,7 +9,7 @@
 // Some collections were never seen in a Spark message and are refused with ErrType: the wrappers of
 // Java collections, Queue, ListMap, TreeMap and mutable.HashSet of 2.12, Stream of 2.13.
 //
-// The forms are described in docs/spark-protocol.md, "Scala values". Class tables come from a
+// The forms are described in docs/internals/spark-protocol.md, "Scala values". Class tables come from a
 // Dialect (package releases has one for each Spark build), and Spark's own classes are in package
 // messages.
 package scala

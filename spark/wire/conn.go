@@ -109,7 +109,7 @@ func Dial(ctx context.Context, addr Address, cfg Config) (*Conn, error) {
 }
 
 // An idle driver sends nothing, so only the connection shows whether its host is reachable
-// (docs/spark-protocol.md, "Connections").
+// (docs/internals/spark-protocol.md, "Connections").
 var keepAlive = net.KeepAliveConfig{Enable: true, Idle: 15 * time.Second, Interval: 5 * time.Second, Count: 3}
 
 func newConn(tcp net.Conn, in *bufio.Reader, cfg Config, dial bool) *Conn {

@@ -1,7 +1,7 @@
 // Package wire implements Spark's Netty transport on a TCP connection: frames
 // (org.apache.spark.network.protocol) and the RPC envelopes inside them
 // (org.apache.spark.rpc.netty.RequestMessage). Both sides of a connection may ask at any time. See
-// docs/spark-protocol.md, "Frames".
+// docs/internals/spark-protocol.md, "Frames".
 //
 // It bounds the memory that a peer can occupy (frame size, unanswered asks, messages that are not
 // handled yet), and distinguishes HTTP from RPC by the first bytes of a connection, so that both

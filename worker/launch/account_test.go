@@ -284,7 +284,7 @@ func TestAccountsWithCapabilitiesOnly(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// As docs/security.md has them.
+	// As docs/operations/security.md has them.
 	const capabilities = "+chown,+dac_override,+fowner,+kill,+setgid,+setuid,+sys_ptrace"
 	cmd := exec.Command(testtool.Path(t, "setpriv"), "--reuid=70009", "--regid=70009", "--clear-groups",
 		"--inh-caps="+capabilities, "--ambient-caps="+capabilities, self, "-test.v",

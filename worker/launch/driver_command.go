@@ -30,7 +30,7 @@ func DriverCommandLine(spec DriverSpec, userJar string, cfg CommandConfig) (Comm
 	}
 	if cfg.AuthSecret != "" {
 		// A driver demands the setting, and takes the secret from its environment all the same
-		// (docs/spark-authentication.md, "Where the secret is").
+		// (docs/internals/spark-authentication.md, "Where the secret is").
 		c.first = append(c.first, auth.SecretPlaceholder)
 		// One that was submitted with a token need not know that programs authenticate here. What its
 		// submitter says comes later, and counts.
