@@ -51,7 +51,7 @@ func (c *SubmitDriver) apply(t *txn) (any, *Refusal) {
 		MainClass:   in.MainClass,
 		Description: in.Description, Build: intern(in.Build), Submitted: in.Submitted, State: DriverSubmitted,
 		Program: clip(in.Program), AppName: clip(in.AppName), User: clip(in.User), SubmittedBy: t.origin,
-		Owner: in.Owner, Job: in.Job,
+		Owner: in.Owner, Job: in.Job, Admission: in.Admission,
 	}
 	d.ID = t.nextDriverID(c.ID)
 	d.RunID = d.ID

@@ -91,7 +91,7 @@ func (c *RegisterNative) apply(t *txn) (any, *Refusal) {
 	a := t.addApp(&App{
 		Name: in.Name, User: in.User, UIURL: in.UIURL, MaxCores: in.MaxCores, Build: in.Build, Session: in.Session,
 		DriverHost: in.DriverHost, DriverPort: in.DriverPort, Description: in.Description, Submitted: in.Submitted,
-		DriverID: starter, RegisteredFrom: in.RegisteredFrom, Owner: in.Owner,
+		DriverID: starter, RegisteredFrom: in.RegisteredFrom, Owner: in.Owner, Admission: in.Admission,
 	}, def, c.ID)
 	return NativeRegistered{AppID: a.ID, Seq: a.Seq}, nil
 }

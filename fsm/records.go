@@ -138,6 +138,8 @@ type App struct {
 	Owner string `cbor:"32,keyasint,omitempty"`
 	// Session identifies the driver of a native application, see SessionHash; empty for Spark's.
 	Session []byte `cbor:"33,keyasint,omitempty"`
+	// Admission is empty for applications that registered before format 4.
+	Admission Admission `cbor:"34,keyasint,omitempty"`
 }
 
 // CoresLeft returns how many more cores the application may get (ApplicationInfo.coresLeft).
@@ -261,6 +263,8 @@ type Driver struct {
 	Owner string `cbor:"34,keyasint,omitempty"`
 	// Job is nil for the drivers of Spark.
 	Job *Job `cbor:"35,keyasint,omitempty"`
+	// Admission is empty for drivers that were submitted before format 4.
+	Admission Admission `cbor:"36,keyasint,omitempty"`
 }
 
 // DriverRun is an earlier run of a driver.
