@@ -91,7 +91,7 @@ func (a *Server) status(err error) error {
 	if _, ok := status.FromError(err); ok {
 		return err
 	}
-	if errors.Is(err, access.ErrNotYours) {
+	if errors.Is(err, access.ErrNotYours) || errors.Is(err, access.ErrPrivate) {
 		return status.Error(codes.PermissionDenied, err.Error())
 	}
 	switch fsm.RefusalCode(err) {

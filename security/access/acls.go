@@ -29,6 +29,7 @@ func (a ACLs) apply(c *Caller) {
 		return
 	}
 	c.endsAll = a.Admin.has(c) || a.Modify.has(c)
+	c.readsAll = a.Admin.has(c)
 	c.hidden = c.Role < fsm.RoleOperator && !a.Admin.has(c) && !a.View.has(c)
 }
 

@@ -18,9 +18,13 @@ type Caller struct {
 	// Unrestricted is set where the cluster has no authentication. The caller may do everything
 	// then, and User is empty.
 	Unrestricted bool
+	// Managed is set for a user of clusterctl users or of OIDC. Below the operator role, such a user reads
+	// only their own applications and those shared with them: see CheckRead.
+	Managed bool
 
 	hidden      bool // spark.ui.view.acls: the caller may not look at the cluster
 	endsAll     bool // spark.modify.acls: the caller may end what belongs to others
+	readsAll    bool // spark.admin.acls: the caller may read what belongs to others
 	workersOnly bool // see Session.WorkersOnly
 }
 

@@ -5,5 +5,5 @@
 // gRPC method and each HTTP route needs; what is not there is refused. On a cluster without
 // authentication everybody may do everything.
 //
-// Files in reading order: caller.go, acls.go, methods.go, routes.go, guard.go, session.go, http.go.
+// Files in reading order: caller.go, acls.go, read.go, methods.go, routes.go, guard.go, session.go, http.go.
 package access
