@@ -244,6 +244,7 @@ func (t *txn) endApp(a *App, s AppState, message string, at int64, retained int)
 		if !e.State.Finished() {
 			t.executorsOn.Delete(workerExecKey(e))
 			t.release(e.WorkerID, e.Cores, e.MemoryMB, e.Resources)
+			t.chargeExecutor(a, e, at)
 			e = copyExecutor(e)
 			e.State, e.Changed, e.Message = ExecutorKilled, at, "application "+s.String()
 			t.emit(Event{Kind: ExecutorKillRequested, App: final, Executor: e})
@@ -345,6 +346,7 @@ func (c *KillExecutors) apply(t *txn) (any, *Refusal) {
 		e.State, e.Changed, e.Message = ExecutorKilled, c.At, "killed at the application's request"
 		t.executorsOn.Delete(workerExecKey(e))
 		t.release(e.WorkerID, e.Cores, e.MemoryMB, e.Resources)
+		t.chargeExecutor(a, e, c.At)
 		a = copyApp(a)
 		a.uncount(e, before)
 		t.keepFinished(a, e)

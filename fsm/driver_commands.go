@@ -177,14 +177,13 @@ func (t *txn) endDriver(d *Driver, s DriverState, exception string, at int64, re
 		t.origin = d.KilledBy
 		defer func() { t.origin = nil }()
 	}
-	t.unplaceDriver(d)
+	d = t.unplaceDriver(d, at)
 	t.dequeue(d.Seq)
 	t.drivers.Delete([]byte(d.ID))
 	for _, run := range d.Runs {
 		t.driverRuns.Delete([]byte(run))
 	}
 	t.endAppsOf(d, appStateOf[s], fmt.Sprintf("its driver %s ended: %s", d.RunID, s), at)
-	d = copyDriver(d)
 	exception = t.wording(exception)
 	d.State, d.Exception, d.Ended, d.Resources, d.HoldMS, d.HeldIncarnation = s, clip(exception), at, nil, 0, ""
 	d.FailedOn = nil

@@ -75,12 +75,13 @@ func (t *txn) assignDriver(d *Driver, w *Worker) {
 	t.driversOn.Insert(driverOnKey(d), d)
 }
 
-func (t *txn) unplaceDriver(d *Driver) {
-	if d.State != DriverRunning {
-		return
+// unplaceDriver releases the resources of a driver if it is running, and returns a copy of it.
+func (t *txn) unplaceDriver(d *Driver, at int64) *Driver {
+	if d.State == DriverRunning {
+		t.driversOn.Delete(driverOnKey(d))
+		t.release(d.WorkerID, d.Cores, d.MemoryMB, d.Resources)
 	}
-	t.driversOn.Delete(driverOnKey(d))
-	t.release(d.WorkerID, d.Cores, d.MemoryMB, d.Resources)
+	return t.settleDriver(d, at)
 }
 
 // loseDriver ends a run that was lost through no fault of the driver (Master.removeWorker). A
@@ -95,8 +96,7 @@ func (t *txn) loseDriver(d *Driver, reason string, holdMS, at int64, retained in
 		t.endDriver(d, DriverError, reason, at, retained)
 		return
 	}
-	t.unplaceDriver(d)
-	d = copyDriver(d)
+	d = t.unplaceDriver(d, at)
 	d.State = DriverRelaunching
 	if w, ok := t.worker(d.WorkerID); ok && holdMS > 0 {
 		d.HoldMS, d.HeldIncarnation = holdMS, w.Incarnation
@@ -107,7 +107,7 @@ func (t *txn) loseDriver(d *Driver, reason string, holdMS, at int64, retained in
 
 // relaunchDriver queues a copy of a driver again, supervised or not, because its run never started.
 func (t *txn) relaunchDriver(d *Driver, reason string, at int64) {
-	t.unplaceDriver(d)
+	d = t.unplaceDriver(d, at)
 	d.State, d.HoldMS, d.HeldIncarnation = DriverRelaunching, 0, ""
 	t.queueDriver(d, reason, at)
 }

@@ -132,6 +132,8 @@ func (t *txn) restore(kind byte, body []byte) error {
 		})
 	case recordRequest:
 		return restoreAs(body, t.restoreRequest)
+	case recordUsage:
+		return restoreAs(body, t.restoreUsage)
 	case recordEvent:
 		return restoreAs(body, t.history.RestoreEvent)
 	case recordAudit:

@@ -136,6 +136,8 @@ type App struct {
 	// Owner is the account whose secret the driver has used; empty if it needed none. Unlike User,
 	// the driver cannot choose it.
 	Owner string `cbor:"32,keyasint,omitempty"`
+	// ChargedUntil is the time up to which its live executors have been charged, see settleApp.
+	ChargedUntil int64 `cbor:"60,keyasint,omitempty"`
 	// Session identifies the driver of a native application, see SessionHash; empty for Spark's.
 	Session []byte `cbor:"33,keyasint,omitempty"`
 	// Admission is empty for applications that registered before format 4.
@@ -261,6 +263,8 @@ type Driver struct {
 	// Owner is the account that has submitted it, by the credential; empty if none was asked for.
 	// Its applications belong to the same account.
 	Owner string `cbor:"34,keyasint,omitempty"`
+	// ChargedUntil is the time up to which it has been charged, see settleDriver.
+	ChargedUntil int64 `cbor:"60,keyasint,omitempty"`
 	// Job is nil for the drivers of Spark.
 	Job *Job `cbor:"35,keyasint,omitempty"`
 	// Admission is empty for drivers that were submitted before format 4.
@@ -319,6 +323,9 @@ type counters struct {
 	// ExecutorID is greater than the ids of all executors of ended applications, see
 	// IDPattern.reusesIDs.
 	ExecutorID int `cbor:"12,keyasint,omitempty"`
+	// The ledger has dropped the usage before UsageSince, and merged the hours before UsageHoursSince.
+	UsageSince      int64 `cbor:"60,keyasint,omitempty"`
+	UsageHoursSince int64 `cbor:"61,keyasint,omitempty"`
 	// TicketKey is secret, see SetTicketKey.
 	TicketKey []byte `cbor:"13,keyasint,omitempty"`
 	// RestoredFrom is the id of the last other cluster whose snapshot was restored.

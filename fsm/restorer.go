@@ -14,6 +14,7 @@ import "fmt"
 //   - What has completed in either is remembered.
 //   - Tokens are as they are now; unknown ones are added, and so are revoked certificates.
 //   - The events and the audit trail of another cluster are put before this cluster's, once.
+//     Its usage is added, once.
 //
 // The cluster's id, the masters and their settings, drained workers and the log's position are not
 // taken from the snapshot.
@@ -37,6 +38,7 @@ const restoresHistory behaviour = "restores history"
 func (s *State) RestoredFrom() string { return s.counters.RestoredFrom }
 
 func (r *restorer) run() {
+	r.addLedger()
 	r.addHistory()
 	if !r.c.Keep {
 		r.endUnknown()

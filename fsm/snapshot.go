@@ -30,6 +30,7 @@ const (
 	recordFailover        = 13
 	recordToken           = 14
 	recordRevoked         = 15
+	recordUsage           = 40
 	recordEnd             = 255
 )
 
@@ -94,6 +95,7 @@ func (s *State) records(visit func(kind byte, record any) error) error {
 		func() error { return s.visitRequests(visit) },
 		func() error { return s.visitStaged(visit) },
 		func() error { return visitTree(s.keysByExpiry, recordSubmissionKey, visit) },
+		func() error { return s.visitLedger(visit) },
 		func() error { return s.visitHistory(visit) },
 		func() error { return visitTree(s.tokens, recordToken, visit) },
 		func() error { return visitTree(s.revoked, recordRevoked, visit) },

@@ -47,13 +47,14 @@ type State struct {
 	requests []rememberedRequest // see requests.go
 
 	history history.Log
+	ledger  ledger
 
 	staged *staged // pieces of a snapshot to restore; nil if there are none
 }
 
 func emptyState() *State {
 	return &State{
-		counters: counters{Format: 1},
+		counters: counters{Format: 1}, ledger: newLedger(),
 
 		workers:          newTree[*Worker](),
 		liveAddresses:    newTree[string](),

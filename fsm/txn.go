@@ -7,6 +7,7 @@ import "github.com/firesteel/firesteel/fsm/history"
 // not change.
 type txn struct {
 	counters counters
+	ledger   ledgerEdit
 
 	workers          edit[*Worker]
 	liveAddresses    edit[string]
@@ -54,7 +55,7 @@ type txn struct {
 func (s *State) begin() *txn {
 	return &txn{
 		counters: s.counters, requests: s.requests, staged: s.staged,
-		history: s.history, notedBefore: s.history.LastSeq(),
+		history: s.history, notedBefore: s.history.LastSeq(), ledger: s.ledger.begin(),
 
 		workers:          editOf(s.workers),
 		liveAddresses:    editOf(s.liveAddresses),
@@ -92,7 +93,7 @@ func (s *State) begin() *txn {
 
 func (t *txn) commit() *State {
 	return &State{
-		counters: t.counters, requests: t.requests, staged: t.staged, history: t.history,
+		counters: t.counters, requests: t.requests, staged: t.staged, history: t.history, ledger: t.ledger.commit(),
 
 		workers:          t.workers.commit(),
 		liveAddresses:    t.liveAddresses.commit(),
