@@ -145,6 +145,7 @@ func (t *txn) endExecutor(e *Executor, s ExecutorState, message string, exit *in
 	if !ok {
 		return
 	}
+	t.chargeExecutor(a, e, at)
 	a = copyApp(a)
 	a.uncount(e, before)
 	t.keepFinished(a, e)
