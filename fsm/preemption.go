@@ -1,0 +1,245 @@
+package fsm
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/firesteel/firesteel/fsm/history"
+)
+
+// An executor is preempted in up to three steps:
+//
+//  1. PreemptExecutors sets it to DECOMMISSIONED. Its driver gives it no new tasks; it finishes the
+//     running tasks, migrates its blocks and exits.
+//  2. If it is still running after the grace period, StopPreempted has its worker kill it.
+//  3. The worker reports that the process has exited. Only then is its capacity free, and reserved
+//     for the claimant (see Reservation).
+//
+// The exit of a preempted executor counts against no failure limit.
+
+// PreemptReason says why an executor is preempted. The numbers are stored.
+type PreemptReason uint8
+
+const (
+	// PreemptFairShare means that its queue or user holds more than a fair share.
+	PreemptFairShare PreemptReason = iota + 1
+	// PreemptGuarantee means that the claimant's queue is below its guarantee.
+	PreemptGuarantee
+	// PreemptIdle means that its application is idle.
+	PreemptIdle
+	// PreemptPriority means that the claimant has a higher priority.
+	PreemptPriority
+)
+
+// maxRounds limits App.Preempted.
+const maxRounds = 8
+
+// Claimant is the application or the pending driver for which capacity is freed.
+type Claimant struct {
+	AppID    string `cbor:"1,keyasint,omitempty"`
+	DriverID string `cbor:"2,keyasint,omitempty"` // set if AppID is empty
+	Queue    string `cbor:"3,keyasint,omitempty"`
+	User     string `cbor:"4,keyasint,omitempty"`
+}
+
+// ID returns the ID of the application or driver.
+func (c Claimant) ID() string {
+	if c.AppID != "" {
+		return c.AppID
+	}
+	return c.DriverID
+}
+
+// Victim is an executor to preempt.
+type Victim struct {
+	AppID  string        `cbor:"1,keyasint"`
+	ID     int           `cbor:"2,keyasint"`
+	Reason PreemptReason `cbor:"3,keyasint"`
+}
+
+// Claim is the capacity for one executor or driver of a claimant on one worker, with the executors
+// on that worker that must be preempted to free it. There may be none.
+type Claim struct {
+	For       Claimant         `cbor:"1,keyasint"`
+	WorkerID  string           `cbor:"2,keyasint"`
+	Cores     int              `cbor:"3,keyasint"`
+	MemoryMB  int              `cbor:"4,keyasint,omitempty"`
+	Resources []ResourceAmount `cbor:"5,keyasint,omitempty"`
+	Victims   []Victim         `cbor:"6,keyasint,omitempty"`
+}
+
+// Preemption records why an executor was preempted. States share it, so it is replaced, not changed.
+type Preemption struct {
+	Reason PreemptReason `cbor:"1,keyasint"`
+	For    Claimant      `cbor:"2,keyasint"`
+	At     int64         `cbor:"3,keyasint"` // ms since the epoch
+	// Killed is set once its worker has to kill it.
+	Killed bool `cbor:"4,keyasint,omitempty"`
+}
+
+// Preempting reports whether the executor was preempted and may still be running.
+func (e *Executor) Preempting() bool { return e.Preemption != nil && !e.State.Finished() }
+
+// Stopping reports whether a preempted executor is being killed. It holds its capacity until its
+// worker reports the exit.
+func (e *Executor) Stopping() bool { return e.Preempting() && e.Preemption.Killed }
+
+// Reason returns why the executor is in its state, for display: its Message, or why it was preempted.
+func (e *Executor) Reason() string {
+	if e.Preemption != nil && !e.HostLost {
+		return e.Preemption.Cause().String()
+	}
+	return e.Message
+}
+
+// PreemptExecutors is one round of preemption: it decommissions the victims of each claim and
+// reserves the capacity for the claimant. A claim that the state has outdated is skipped whole.
+type PreemptExecutors struct {
+	Claims []Claim `cbor:"1,keyasint"`
+	At     int64   `cbor:"2,keyasint"`
+	// Observe records the events and changes nothing else.
+	Observe bool `cbor:"3,keyasint,omitempty"`
+}
+
+// ExecutorsPreempted is the result of PreemptExecutors.
+type ExecutorsPreempted struct {
+	Executors int `cbor:"1,keyasint,omitempty"`
+	Skipped   int `cbor:"2,keyasint,omitempty"` // claims
+}
+
+func (c *PreemptExecutors) apply(t *txn) (any, *Refusal) {
+	var out ExecutorsPreempted
+	for _, claim := range c.Claims {
+		victims, ok := t.victimsOf(claim)
+		if !ok {
+			out.Skipped++
+			continue
+		}
+		kind := history.PreemptionObserved
+		if !c.Observe {
+			kind = history.ExecutorsPreempted
+			t.addReservation(claim, c.At)
+		}
+		for i, e := range victims {
+			p := &Preemption{Reason: claim.Victims[i].Reason, For: claim.For, At: c.At}
+			t.notePreemption(kind, e, p)
+			if !c.Observe {
+				t.preempt(e, p)
+			}
+			out.Executors++
+		}
+	}
+	return out, nil
+}
+
+// victimsOf returns the records of a claim's victims, and whether the claim is still valid.
+func (t *txn) victimsOf(c Claim) (victims []*Executor, ok bool) {
+	w, ok := t.worker(c.WorkerID)
+	if !ok || w.State != WorkerAlive || c.Cores < 1 || c.MemoryMB < 0 || !t.waits(c.For) ||
+		len(w.Reservations) >= w.Cores {
+		return nil, false
+	}
+	for _, v := range c.Victims {
+		e, ok := t.executorOn(w.ID, v.AppID, v.ID)
+		if !ok || e.State == ExecutorDecommissioned || slices.Contains(victims, e) {
+			return nil, false
+		}
+		if a, _ := t.app(v.AppID); v.Reason == PreemptIdle && a.Activity == AppActive {
+			return nil, false // it has resumed since the plan was made
+		}
+		victims = append(victims, e)
+	}
+	return victims, true
+}
+
+// waits reports whether a claimant still wants capacity.
+func (t *txn) waits(c Claimant) bool {
+	if c.AppID != "" {
+		a, ok := t.app(c.AppID)
+		return ok && a.WantsExecutor()
+	}
+	d, ok := t.driver(c.DriverID)
+	return ok && d.Waiting()
+}
+
+// preempt decommissions an executor and counts the round against its application. An executor that
+// has not started has nothing to finish, and is killed at once.
+func (t *txn) preempt(e *Executor, p *Preemption) {
+	before := e.State
+	p.Killed = before == ExecutorLaunching
+	e = copyExecutor(e)
+	e.State, e.Changed, e.Message, e.Preemption = ExecutorDecommissioned, p.At, "", p
+	t.putExecutor(e)
+	a, _ := t.app(e.AppID)
+	a = copyApp(a)
+	a.uncount(e, before)
+	if p.Reason != PreemptIdle && before == ExecutorRunning && !slices.Contains(a.Preempted, p.At) {
+		a.Preempted = append(slices.Clone(a.Preempted[max(len(a.Preempted)-maxRounds+1, 0):]), p.At)
+	}
+	t.putApp(a)
+	t.emit(Event{Kind: ExecutorChanged, App: a, Executor: e})
+}
+
+func (t *txn) notePreemption(kind history.Kind, e *Executor, p *Preemption) {
+	t.history.AddExecutor(history.Event{Kind: kind, At: p.At, App: e.AppID, Executor: e.ID, Worker: e.WorkerID,
+		Preemption: p.Cause()}, t.notedBefore)
+}
+
+// Cause returns the reason and the claimant as events have them. Its String method renders them.
+func (p *Preemption) Cause() history.PreemptionCause {
+	return history.PreemptionCause{Reason: history.PreemptReason(p.Reason), Claimant: p.For.ID(), Queue: p.For.Queue,
+		User: p.For.User}
+}
+
+// StopPreempted has workers kill preempted executors. Other executors are ignored.
+type StopPreempted struct {
+	Executors []ExecutorKey `cbor:"1,keyasint"`
+	At        int64         `cbor:"2,keyasint"`
+	// Abandon marks executors as LOST whose worker has not confirmed an earlier kill, which frees
+	// their capacity.
+	Abandon bool `cbor:"3,keyasint,omitempty"`
+}
+
+func (c *StopPreempted) apply(t *txn) (any, *Refusal) {
+	for _, v := range c.Executors {
+		a, ok := t.app(v.AppID)
+		if !ok {
+			continue
+		}
+		e, ok := t.executors.Get(execKey(a.Seq, v.ID))
+		switch {
+		case !ok || !e.Preempting():
+		case !e.Stopping():
+			p := *e.Preemption
+			p.Killed = true
+			e = copyExecutor(e)
+			e.Preemption, e.Changed = &p, c.At
+			t.putExecutor(e)
+			t.emit(Event{Kind: ExecutorChanged, App: a, Executor: e})
+		case c.Abandon:
+			t.endExecutor(e, ExecutorLost, e.Message, nil, c.At, false)
+		}
+	}
+	return nil, nil
+}
+
+func (s *State) checkPreemption() (errs []error) {
+	for a := range s.Apps() {
+		if len(a.Preempted) > maxRounds || a.Activity > AppIdleUnobserved {
+			errs = append(errs, fmt.Errorf("application %s has %d rounds of preemption and activity %d", a.ID,
+				len(a.Preempted), a.Activity))
+		}
+		for e := range s.Executors(a) {
+			if e.Preempting() && e.State != ExecutorDecommissioned {
+				errs = append(errs, fmt.Errorf("executor %s is preempted and %s", e.Key(), e.State))
+			}
+		}
+	}
+	for w := range s.Workers() {
+		if len(w.Reservations) > w.Cores {
+			errs = append(errs, fmt.Errorf("worker %s has %d reservations for %d cores", w.ID, len(w.Reservations),
+				w.Cores))
+		}
+	}
+	return errs
+}

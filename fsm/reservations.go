@@ -1,0 +1,81 @@
+package fsm
+
+import "slices"
+
+// Reservation is capacity on a worker that is kept for one executor or driver of a claimant. Part of
+// it may still be held by preempted executors. Without it, the application that has just lost an
+// executor would get the capacity back.
+type Reservation struct {
+	For       Claimant         `cbor:"1,keyasint"`
+	Cores     int              `cbor:"2,keyasint"`
+	MemoryMB  int              `cbor:"3,keyasint,omitempty"`
+	Resources []ResourceAmount `cbor:"4,keyasint,omitempty"`
+	At        int64            `cbor:"5,keyasint"` // ms since the epoch
+}
+
+// ReservedForOthers returns the capacity that is reserved for claimants other than the application
+// or driver with this ID.
+func (w *Worker) ReservedForOthers(claimantID string) (cores, memoryMB int, resources map[string]int) {
+	for _, r := range w.Reservations {
+		if r.For.ID() == claimantID {
+			continue
+		}
+		cores += r.Cores
+		memoryMB += r.MemoryMB
+		for _, res := range r.Resources {
+			if resources == nil {
+				resources = map[string]int{}
+			}
+			resources[res.Name] += res.Amount
+		}
+	}
+	return cores, memoryMB, resources
+}
+
+func (t *txn) addReservation(c Claim, at int64) {
+	w, _ := t.worker(c.WorkerID)
+	t.setReservations(w, append(slices.Clone(w.Reservations),
+		Reservation{For: c.For, Cores: c.Cores, MemoryMB: c.MemoryMB, Resources: c.Resources, At: at}))
+}
+
+// useReservation removes a claimant's oldest reservation on a worker, if it has any. It is called
+// when an executor or driver of the claimant has been placed there.
+func (t *txn) useReservation(workerID, claimantID string) {
+	w, _ := t.worker(workerID)
+	if i := slices.IndexFunc(w.Reservations, func(r Reservation) bool { return r.For.ID() == claimantID }); i >= 0 {
+		t.setReservations(w, slices.Delete(slices.Clone(w.Reservations), i, i+1))
+	}
+}
+
+func (t *txn) setReservations(w *Worker, reservations []Reservation) {
+	w = copyWorker(w)
+	w.Reservations = nil
+	if len(reservations) > 0 {
+		w.Reservations = reservations
+	}
+	t.putWorker(w)
+}
+
+// ReleaseReservations gives up all reservations of claimants on workers. Unknown entries are ignored.
+type ReleaseReservations struct {
+	Reservations []ReservationKey `cbor:"1,keyasint"`
+}
+
+// ReservationKey identifies the reservations of one claimant on one worker.
+type ReservationKey struct {
+	WorkerID   string `cbor:"1,keyasint"`
+	ClaimantID string `cbor:"2,keyasint"`
+}
+
+func (c *ReleaseReservations) apply(t *txn) (any, *Refusal) {
+	for _, k := range c.Reservations {
+		w, ok := t.worker(k.WorkerID)
+		if !ok || len(w.Reservations) == 0 {
+			continue
+		}
+		t.setReservations(w, slices.DeleteFunc(slices.Clone(w.Reservations), func(r Reservation) bool {
+			return r.For.ID() == k.ClaimantID
+		}))
+	}
+	return nil, nil
+}
