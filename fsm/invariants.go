@@ -101,6 +101,7 @@ func (s *State) checkWorkers() (errs []error) {
 
 func (s *State) checkApps() (errs []error) {
 	fail := func(format string, a ...any) { errs = append(errs, fmt.Errorf(format, a...)) }
+	errs = s.checkPreemption()
 	liveExecs, allExecs := 0, 0
 	for a := range s.Apps() {
 		cores, running := 0, 0

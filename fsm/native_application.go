@@ -146,7 +146,8 @@ func (s *State) checkNative() (errs []error) {
 const workerFaults behaviour = "worker faults of executors"
 
 // WorkerAtFault reports whether an executor ended through no fault of its application: with its
-// worker, through a fault of it, or because a launch was lost.
+// worker, through a fault of it, by preemption, or because a launch was lost.
 func (e *Executor) WorkerAtFault() bool {
-	return e.HostLost || e.WorkerFault || e.State == ExecutorLost || e.State == ExecutorDecommissioned
+	return e.HostLost || e.WorkerFault || e.State == ExecutorLost || e.State == ExecutorDecommissioned ||
+		e.Preemption != nil
 }

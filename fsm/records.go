@@ -34,6 +34,9 @@ type Worker struct {
 	CoresUsed     int                 `cbor:"16,keyasint,omitempty"`
 	MemoryUsedMB  int                 `cbor:"17,keyasint,omitempty"`
 	ResourcesUsed map[string][]string `cbor:"18,keyasint,omitempty"`
+	// Reservations keep capacity for the claimants of preemptions. States share them, so they are
+	// replaced, not changed.
+	Reservations []Reservation `cbor:"55,keyasint,omitempty"`
 
 	// HealthRecord is what leaders have found out about its health; nil if nothing. States share
 	// it, so it is replaced, not changed.
@@ -123,6 +126,11 @@ type App struct {
 	// FailedOn are the workers on which its last executor failed to start, oldest first. States
 	// share it, so it is replaced.
 	FailedOn []FailedStart `cbor:"27,keyasint,omitempty"`
+	// Preempted has the times of its last rounds of preemption since it was last idle, oldest first.
+	// States share it, so it is replaced.
+	Preempted []int64 `cbor:"55,keyasint,omitempty"`
+	// Activity says whether it is idle.
+	Activity Activity `cbor:"56,keyasint,omitempty"`
 	// DriverUnreachableFrom is 1 + the id of the last executor whose worker could not connect to
 	// the driver; 0 if there is none. The reason is in the executor's Message.
 	DriverUnreachableFrom int `cbor:"28,keyasint,omitempty"`
@@ -190,6 +198,8 @@ type Executor struct {
 	HostLost bool `cbor:"16,keyasint,omitempty"`
 	// WorkerFault is set if it ended through a fault of its worker, see ExecutorStateChanged.
 	WorkerFault bool `cbor:"17,keyasint,omitempty"`
+	// Preemption is nil unless it was preempted.
+	Preemption *Preemption `cbor:"55,keyasint,omitempty"`
 }
 
 // Key returns what identifies the executor.

@@ -29,6 +29,8 @@ type Event struct {
 	Reason string `cbor:"11,keyasint,omitempty" json:"reason,omitempty"`
 	// ExitStatus is that of an executor's process, if State is EXITED.
 	ExitStatus int `cbor:"13,keyasint,omitempty" json:"exitStatus,omitempty"`
+	// Preemption is set for ExecutorsPreempted and PreemptionObserved. Text renders it.
+	Preemption PreemptionCause `cbor:"55,keyasint,omitempty" json:"-"`
 	// Origin says who asked for it; nil if no client did.
 	Origin *Origin `cbor:"12,keyasint,omitempty" json:"origin,omitempty"`
 }
@@ -96,6 +98,8 @@ var kindNames = map[Kind]string{
 	WorkerEvicted: "WORKER_EVICTED", WorkerLost: "WORKER_LOST",
 	AppRegistered: "APP_REGISTERED", AppEnded: "APP_ENDED", DriverUnreachable: "DRIVER_UNREACHABLE",
 	ExecutorsLaunched: "EXECUTORS_LAUNCHED", ExecutorsEnded: "EXECUTORS_ENDED",
+	ExecutorsPreempted: "EXECUTORS_PREEMPTED", PreemptionObserved: "PREEMPTION_OBSERVED",
+	AppIdle: "APP_IDLE", AppResumed: "APP_RESUMED",
 	DriverSubmitted: "DRIVER_SUBMITTED", DriverLaunched: "DRIVER_LAUNCHED",
 	DriverKillRequested: "DRIVER_KILL_REQUESTED", DriverRelaunching: "DRIVER_RELAUNCHING", DriverEnded: "DRIVER_ENDED",
 }
@@ -130,6 +134,7 @@ func ParseKind(name string) (Kind, error) {
 
 func (e Event) textSize() int {
 	n := len(e.Master) + len(e.Worker) + len(e.App) + len(e.Driver) + len(e.State) + len(e.Reason)
+	n += e.Preemption.textSize()
 	if e.Origin != nil {
 		n += e.Origin.textSize()
 	}
@@ -143,6 +148,8 @@ func (e Event) textSize() int {
 func (e *Event) frequent() bool {
 	switch e.Kind {
 	case AppRegistered, ExecutorsLaunched, DriverSubmitted, DriverLaunched, WorkerSuspected, WorkerAnswers:
+		return true
+	case ExecutorsPreempted, PreemptionObserved, AppIdle, AppResumed:
 		return true
 	case AppEnded, DriverEnded:
 		return e.State == "FINISHED"
@@ -204,6 +211,8 @@ func (e *Event) what() string {
 		return "application " + e.App + " ended, " + e.State
 	case DriverUnreachable:
 		return e.executors() + " cannot connect to the driver" + after(" from worker ", e.Worker)
+	case ExecutorsPreempted, PreemptionObserved, AppIdle, AppResumed:
+		return e.preemptionText()
 	case ExecutorsLaunched:
 		return e.executors() + " launched" + after(" on worker ", e.Worker)
 	case ExecutorsEnded:

@@ -62,7 +62,8 @@ func (l *Log) AddExecutor(e Event, since uint64) {
 	r, _ := l.ringOf(&e)
 	before := r.last()
 	if before == nil || before.Seq <= since || before.Kind != e.Kind || before.App != e.App ||
-		before.State != e.State || before.Reason != e.Reason || before.ExitStatus != e.ExitStatus {
+		before.State != e.State || before.Reason != e.Reason || before.ExitStatus != e.ExitStatus ||
+		before.Preemption != e.Preemption {
 		l.Add(e)
 		return
 	}
