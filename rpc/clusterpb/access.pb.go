@@ -62,8 +62,13 @@ func (*WhoAmIRequest) Descriptor() ([]byte, []int) {
 }
 
 type IdentifyRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Credential    string                 `protobuf:"bytes,1,opt,name=credential,proto3" json:"credential,omitempty"`
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	Credential string                 `protobuf:"bytes,1,opt,name=credential,proto3" json:"credential,omitempty"`
+	// The worker enforces Person.restricted. Other workers are told that such a user is hidden.
+	ChecksReaders bool `protobuf:"varint,80,opt,name=checks_readers,json=checksReaders,proto3" json:"checks_readers,omitempty"`
+	// An application or a run of a driver, for Person.may_read.
+	AppId         string `protobuf:"bytes,81,opt,name=app_id,json=appId,proto3" json:"app_id,omitempty"`
+	RunId         string `protobuf:"bytes,82,opt,name=run_id,json=runId,proto3" json:"run_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -105,6 +110,27 @@ func (x *IdentifyRequest) GetCredential() string {
 	return ""
 }
 
+func (x *IdentifyRequest) GetChecksReaders() bool {
+	if x != nil {
+		return x.ChecksReaders
+	}
+	return false
+}
+
+func (x *IdentifyRequest) GetAppId() string {
+	if x != nil {
+		return x.AppId
+	}
+	return ""
+}
+
+func (x *IdentifyRequest) GetRunId() string {
+	if x != nil {
+		return x.RunId
+	}
+	return ""
+}
+
 type Person struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	User  string                 `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
@@ -115,7 +141,11 @@ type Person struct {
 	Everybody bool   `protobuf:"varint,4,opt,name=everybody,proto3" json:"everybody,omitempty"`
 	ClusterId string `protobuf:"bytes,5,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
 	// spark.ui.view.acls does not name the user.
-	Hidden        bool `protobuf:"varint,6,opt,name=hidden,proto3" json:"hidden,omitempty"`
+	Hidden bool `protobuf:"varint,6,opt,name=hidden,proto3" json:"hidden,omitempty"`
+	// The user may read only their own applications and those shared with them.
+	Restricted bool `protobuf:"varint,80,opt,name=restricted,proto3" json:"restricted,omitempty"`
+	// The user may read the application or driver of the IdentifyRequest.
+	MayRead       bool `protobuf:"varint,81,opt,name=may_read,json=mayRead,proto3" json:"may_read,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -188,6 +218,20 @@ func (x *Person) GetClusterId() string {
 func (x *Person) GetHidden() bool {
 	if x != nil {
 		return x.Hidden
+	}
+	return false
+}
+
+func (x *Person) GetRestricted() bool {
+	if x != nil {
+		return x.Restricted
+	}
+	return false
+}
+
+func (x *Person) GetMayRead() bool {
+	if x != nil {
+		return x.MayRead
 	}
 	return false
 }
@@ -642,11 +686,14 @@ var File_rpc_clusterpb_access_proto protoreflect.FileDescriptor
 const file_rpc_clusterpb_access_proto_rawDesc = "" +
 	"\n" +
 	"\x1arpc/clusterpb/access.proto\x12\x14firesteel.cluster.v1\x1a\x19rpc/clusterpb/admin.proto\"\x0f\n" +
-	"\rWhoAmIRequest\"1\n" +
+	"\rWhoAmIRequest\"\x86\x01\n" +
 	"\x0fIdentifyRequest\x12\x1e\n" +
 	"\n" +
 	"credential\x18\x01 \x01(\tR\n" +
-	"credential\"\x9d\x01\n" +
+	"credential\x12%\n" +
+	"\x0echecks_readers\x18P \x01(\bR\rchecksReaders\x12\x15\n" +
+	"\x06app_id\x18Q \x01(\tR\x05appId\x12\x15\n" +
+	"\x06run_id\x18R \x01(\tR\x05runId\"\xd8\x01\n" +
 	"\x06Person\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x12\n" +
 	"\x04role\x18\x02 \x01(\tR\x04role\x12\x16\n" +
@@ -654,7 +701,11 @@ const file_rpc_clusterpb_access_proto_rawDesc = "" +
 	"\teverybody\x18\x04 \x01(\bR\teverybody\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x05 \x01(\tR\tclusterId\x12\x16\n" +
-	"\x06hidden\x18\x06 \x01(\bR\x06hidden\"\xad\x01\n" +
+	"\x06hidden\x18\x06 \x01(\bR\x06hidden\x12\x1e\n" +
+	"\n" +
+	"restricted\x18P \x01(\bR\n" +
+	"restricted\x12\x19\n" +
+	"\bmay_read\x18Q \x01(\bR\amayRead\"\xad\x01\n" +
 	"\x12CreateTokenRequest\x12\x12\n" +
 	"\x04role\x18\x01 \x01(\tR\x04role\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04user\x12\x16\n" +

@@ -337,8 +337,10 @@ type ClusterStatusReply struct {
 	Doubts []*WorkerHealth `protobuf:"bytes,23,rep,name=doubts,proto3" json:"doubts,omitempty"`
 	// Deprecated: Marked as deprecated in rpc/clusterpb/admin.proto.
 	VerdictsHeldUntilMs int64 `protobuf:"varint,24,opt,name=verdicts_held_until_ms,json=verdictsHeldUntilMs,proto3" json:"verdicts_held_until_ms,omitempty"`
-	unknownFields       protoimpl.UnknownFields
-	sizeCache           protoimpl.SizeCache
+	// Names the workers that cannot isolate users by Unix account; empty if all can, or if there are no managed users.
+	IsolationWarning string `protobuf:"bytes,80,opt,name=isolation_warning,json=isolationWarning,proto3" json:"isolation_warning,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *ClusterStatusReply) Reset() {
@@ -539,6 +541,13 @@ func (x *ClusterStatusReply) GetVerdictsHeldUntilMs() int64 {
 		return x.VerdictsHeldUntilMs
 	}
 	return 0
+}
+
+func (x *ClusterStatusReply) GetIsolationWarning() string {
+	if x != nil {
+		return x.IsolationWarning
+	}
+	return ""
 }
 
 // WorkerVersion are the workers of one release that are not DEAD.
@@ -5323,7 +5332,7 @@ const file_rpc_clusterpb_admin_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\tR\x05value\x12\x14\n" +
 	"\x05given\x18\x03 \x01(\bR\x05given\",\n" +
 	"\x14ClusterStatusRequest\x12\x14\n" +
-	"\x05stale\x18\x01 \x01(\bR\x05stale\"\xcb\b\n" +
+	"\x05stale\x18\x01 \x01(\bR\x05stale\"\xf8\b\n" +
 	"\x12ClusterStatusReply\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x12\x1b\n" +
@@ -5351,7 +5360,8 @@ const file_rpc_clusterpb_admin_proto_rawDesc = "" +
 	"\aproblem\x18\x15 \x01(\tR\aproblem\x12\x1a\n" +
 	"\binsecure\x18\x16 \x01(\bR\binsecure\x12>\n" +
 	"\x06doubts\x18\x17 \x03(\v2\".firesteel.cluster.v1.WorkerHealthB\x02\x18\x01R\x06doubts\x127\n" +
-	"\x16verdicts_held_until_ms\x18\x18 \x01(\x03B\x02\x18\x01R\x13verdictsHeldUntilMs\"H\n" +
+	"\x16verdicts_held_until_ms\x18\x18 \x01(\x03B\x02\x18\x01R\x13verdictsHeldUntilMs\x12+\n" +
+	"\x11isolation_warning\x18P \x01(\tR\x10isolationWarning\"H\n" +
 	"\rWorkerVersion\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\tR\aversion\x12\x1d\n" +
 	"\n" +

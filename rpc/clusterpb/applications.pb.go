@@ -157,7 +157,11 @@ type RegisterApplication struct {
 	Executors   int32              `protobuf:"varint,8,opt,name=executors,proto3" json:"executors,omitempty"`
 	Description *NativeDescription `protobuf:"bytes,9,opt,name=description,proto3" json:"description,omitempty"`
 	// Set if this program is a driver in cluster mode.
-	Run           *RunCredential `protobuf:"bytes,10,opt,name=run,proto3" json:"run,omitempty"`
+	Run *RunCredential `protobuf:"bytes,10,opt,name=run,proto3" json:"run,omitempty"`
+	// Ignored if run is set: the application inherits the admission of its driver.
+	Admission *AdmissionRequest `protobuf:"bytes,80,opt,name=admission,proto3" json:"admission,omitempty"`
+	// The groups in the caller's token. The master that has checked the token overwrites them.
+	Groups        []string `protobuf:"bytes,81,rep,name=groups,proto3" json:"groups,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -262,6 +266,100 @@ func (x *RegisterApplication) GetRun() *RunCredential {
 	return nil
 }
 
+func (x *RegisterApplication) GetAdmission() *AdmissionRequest {
+	if x != nil {
+		return x.Admission
+	}
+	return nil
+}
+
+func (x *RegisterApplication) GetGroups() []string {
+	if x != nil {
+		return x.Groups
+	}
+	return nil
+}
+
+// AdmissionRequest is what a submission requests besides resources. All of it is optional.
+type AdmissionRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Queue string                 `protobuf:"bytes,1,opt,name=queue,proto3" json:"queue,omitempty"`
+	// Within the queue; higher is served first.
+	Priority int32 `protobuf:"varint,2,opt,name=priority,proto3" json:"priority,omitempty"`
+	// Labels that its workers must have.
+	Labels []string `protobuf:"bytes,3,rep,name=labels,proto3" json:"labels,omitempty"`
+	// Users and groups that may read its logs and output.
+	ViewUsers     []string `protobuf:"bytes,4,rep,name=view_users,json=viewUsers,proto3" json:"view_users,omitempty"`
+	ViewGroups    []string `protobuf:"bytes,5,rep,name=view_groups,json=viewGroups,proto3" json:"view_groups,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AdmissionRequest) Reset() {
+	*x = AdmissionRequest{}
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AdmissionRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AdmissionRequest) ProtoMessage() {}
+
+func (x *AdmissionRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AdmissionRequest.ProtoReflect.Descriptor instead.
+func (*AdmissionRequest) Descriptor() ([]byte, []int) {
+	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *AdmissionRequest) GetQueue() string {
+	if x != nil {
+		return x.Queue
+	}
+	return ""
+}
+
+func (x *AdmissionRequest) GetPriority() int32 {
+	if x != nil {
+		return x.Priority
+	}
+	return 0
+}
+
+func (x *AdmissionRequest) GetLabels() []string {
+	if x != nil {
+		return x.Labels
+	}
+	return nil
+}
+
+func (x *AdmissionRequest) GetViewUsers() []string {
+	if x != nil {
+		return x.ViewUsers
+	}
+	return nil
+}
+
+func (x *AdmissionRequest) GetViewGroups() []string {
+	if x != nil {
+		return x.ViewGroups
+	}
+	return nil
+}
+
 // RunCredential proves that a caller is the present run of a driver in cluster mode. It needs no token then.
 type RunCredential struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -274,7 +372,7 @@ type RunCredential struct {
 
 func (x *RunCredential) Reset() {
 	*x = RunCredential{}
-	mi := &file_rpc_clusterpb_applications_proto_msgTypes[2]
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -286,7 +384,7 @@ func (x *RunCredential) String() string {
 func (*RunCredential) ProtoMessage() {}
 
 func (x *RunCredential) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_applications_proto_msgTypes[2]
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -299,7 +397,7 @@ func (x *RunCredential) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunCredential.ProtoReflect.Descriptor instead.
 func (*RunCredential) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{2}
+	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *RunCredential) GetRunId() string {
@@ -333,7 +431,7 @@ type NativeDescription struct {
 
 func (x *NativeDescription) Reset() {
 	*x = NativeDescription{}
-	mi := &file_rpc_clusterpb_applications_proto_msgTypes[3]
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -345,7 +443,7 @@ func (x *NativeDescription) String() string {
 func (*NativeDescription) ProtoMessage() {}
 
 func (x *NativeDescription) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_applications_proto_msgTypes[3]
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -358,7 +456,7 @@ func (x *NativeDescription) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NativeDescription.ProtoReflect.Descriptor instead.
 func (*NativeDescription) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{3}
+	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *NativeDescription) GetName() string {
@@ -409,7 +507,7 @@ type Executable struct {
 
 func (x *Executable) Reset() {
 	*x = Executable{}
-	mi := &file_rpc_clusterpb_applications_proto_msgTypes[4]
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -421,7 +519,7 @@ func (x *Executable) String() string {
 func (*Executable) ProtoMessage() {}
 
 func (x *Executable) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_applications_proto_msgTypes[4]
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -434,7 +532,7 @@ func (x *Executable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Executable.ProtoReflect.Descriptor instead.
 func (*Executable) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{4}
+	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Executable) GetSha256() []byte {
@@ -467,7 +565,7 @@ type RequestExecutors struct {
 
 func (x *RequestExecutors) Reset() {
 	*x = RequestExecutors{}
-	mi := &file_rpc_clusterpb_applications_proto_msgTypes[5]
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -479,7 +577,7 @@ func (x *RequestExecutors) String() string {
 func (*RequestExecutors) ProtoMessage() {}
 
 func (x *RequestExecutors) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_applications_proto_msgTypes[5]
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -492,7 +590,7 @@ func (x *RequestExecutors) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestExecutors.ProtoReflect.Descriptor instead.
 func (*RequestExecutors) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{5}
+	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *RequestExecutors) GetTotal() int32 {
@@ -511,7 +609,7 @@ type KillExecutors struct {
 
 func (x *KillExecutors) Reset() {
 	*x = KillExecutors{}
-	mi := &file_rpc_clusterpb_applications_proto_msgTypes[6]
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -523,7 +621,7 @@ func (x *KillExecutors) String() string {
 func (*KillExecutors) ProtoMessage() {}
 
 func (x *KillExecutors) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_applications_proto_msgTypes[6]
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -536,7 +634,7 @@ func (x *KillExecutors) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KillExecutors.ProtoReflect.Descriptor instead.
 func (*KillExecutors) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{6}
+	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *KillExecutors) GetExecutorIds() []int32 {
@@ -557,7 +655,7 @@ type UnregisterApplication struct {
 
 func (x *UnregisterApplication) Reset() {
 	*x = UnregisterApplication{}
-	mi := &file_rpc_clusterpb_applications_proto_msgTypes[7]
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -569,7 +667,7 @@ func (x *UnregisterApplication) String() string {
 func (*UnregisterApplication) ProtoMessage() {}
 
 func (x *UnregisterApplication) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_applications_proto_msgTypes[7]
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -582,7 +680,7 @@ func (x *UnregisterApplication) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnregisterApplication.ProtoReflect.Descriptor instead.
 func (*UnregisterApplication) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{7}
+	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *UnregisterApplication) GetFailed() bool {
@@ -616,7 +714,7 @@ type DriverNotice struct {
 
 func (x *DriverNotice) Reset() {
 	*x = DriverNotice{}
-	mi := &file_rpc_clusterpb_applications_proto_msgTypes[8]
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -628,7 +726,7 @@ func (x *DriverNotice) String() string {
 func (*DriverNotice) ProtoMessage() {}
 
 func (x *DriverNotice) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_applications_proto_msgTypes[8]
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -641,7 +739,7 @@ func (x *DriverNotice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DriverNotice.ProtoReflect.Descriptor instead.
 func (*DriverNotice) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{8}
+	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *DriverNotice) GetMessage() isDriverNotice_Message {
@@ -760,7 +858,7 @@ type RegisteredApplication struct {
 
 func (x *RegisteredApplication) Reset() {
 	*x = RegisteredApplication{}
-	mi := &file_rpc_clusterpb_applications_proto_msgTypes[9]
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -772,7 +870,7 @@ func (x *RegisteredApplication) String() string {
 func (*RegisteredApplication) ProtoMessage() {}
 
 func (x *RegisteredApplication) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_applications_proto_msgTypes[9]
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -785,7 +883,7 @@ func (x *RegisteredApplication) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisteredApplication.ProtoReflect.Descriptor instead.
 func (*RegisteredApplication) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{9}
+	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *RegisteredApplication) GetAppId() string {
@@ -837,7 +935,7 @@ type ExecutorAdded struct {
 
 func (x *ExecutorAdded) Reset() {
 	*x = ExecutorAdded{}
-	mi := &file_rpc_clusterpb_applications_proto_msgTypes[10]
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -849,7 +947,7 @@ func (x *ExecutorAdded) String() string {
 func (*ExecutorAdded) ProtoMessage() {}
 
 func (x *ExecutorAdded) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_applications_proto_msgTypes[10]
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -862,7 +960,7 @@ func (x *ExecutorAdded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecutorAdded.ProtoReflect.Descriptor instead.
 func (*ExecutorAdded) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{10}
+	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ExecutorAdded) GetExecutorId() int32 {
@@ -921,7 +1019,7 @@ type ExecutorUpdated struct {
 
 func (x *ExecutorUpdated) Reset() {
 	*x = ExecutorUpdated{}
-	mi := &file_rpc_clusterpb_applications_proto_msgTypes[11]
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -933,7 +1031,7 @@ func (x *ExecutorUpdated) String() string {
 func (*ExecutorUpdated) ProtoMessage() {}
 
 func (x *ExecutorUpdated) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_applications_proto_msgTypes[11]
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -946,7 +1044,7 @@ func (x *ExecutorUpdated) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecutorUpdated.ProtoReflect.Descriptor instead.
 func (*ExecutorUpdated) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{11}
+	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ExecutorUpdated) GetExecutorId() int32 {
@@ -996,7 +1094,7 @@ type ApplicationRemoved struct {
 
 func (x *ApplicationRemoved) Reset() {
 	*x = ApplicationRemoved{}
-	mi := &file_rpc_clusterpb_applications_proto_msgTypes[12]
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1008,7 +1106,7 @@ func (x *ApplicationRemoved) String() string {
 func (*ApplicationRemoved) ProtoMessage() {}
 
 func (x *ApplicationRemoved) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_applications_proto_msgTypes[12]
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1021,7 +1119,7 @@ func (x *ApplicationRemoved) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplicationRemoved.ProtoReflect.Descriptor instead.
 func (*ApplicationRemoved) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{12}
+	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ApplicationRemoved) GetMessage() string {
@@ -1052,7 +1150,7 @@ type WaitingForExecutors struct {
 
 func (x *WaitingForExecutors) Reset() {
 	*x = WaitingForExecutors{}
-	mi := &file_rpc_clusterpb_applications_proto_msgTypes[13]
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1064,7 +1162,7 @@ func (x *WaitingForExecutors) String() string {
 func (*WaitingForExecutors) ProtoMessage() {}
 
 func (x *WaitingForExecutors) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_applications_proto_msgTypes[13]
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1077,7 +1175,7 @@ func (x *WaitingForExecutors) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitingForExecutors.ProtoReflect.Descriptor instead.
 func (*WaitingForExecutors) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{13}
+	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *WaitingForExecutors) GetReason() string {
@@ -1110,7 +1208,7 @@ type TunnelRequested struct {
 
 func (x *TunnelRequested) Reset() {
 	*x = TunnelRequested{}
-	mi := &file_rpc_clusterpb_applications_proto_msgTypes[14]
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1122,7 +1220,7 @@ func (x *TunnelRequested) String() string {
 func (*TunnelRequested) ProtoMessage() {}
 
 func (x *TunnelRequested) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_applications_proto_msgTypes[14]
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1135,7 +1233,7 @@ func (x *TunnelRequested) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TunnelRequested.ProtoReflect.Descriptor instead.
 func (*TunnelRequested) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{14}
+	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *TunnelRequested) GetTunnelId() string {
@@ -1159,7 +1257,7 @@ type TunnelData struct {
 
 func (x *TunnelData) Reset() {
 	*x = TunnelData{}
-	mi := &file_rpc_clusterpb_applications_proto_msgTypes[15]
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1171,7 +1269,7 @@ func (x *TunnelData) String() string {
 func (*TunnelData) ProtoMessage() {}
 
 func (x *TunnelData) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_applications_proto_msgTypes[15]
+	mi := &file_rpc_clusterpb_applications_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1184,7 +1282,7 @@ func (x *TunnelData) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TunnelData.ProtoReflect.Descriptor instead.
 func (*TunnelData) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{15}
+	return file_rpc_clusterpb_applications_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *TunnelData) GetAppId() string {
@@ -1227,7 +1325,7 @@ const file_rpc_clusterpb_applications_proto_rawDesc = "" +
 	"\n" +
 	"unregister\x18\x04 \x01(\v2+.firesteel.cluster.v1.UnregisterApplicationH\x00R\n" +
 	"unregisterB\t\n" +
-	"\amessage\"\xdd\x03\n" +
+	"\amessage\"\xbb\x04\n" +
 	"\x13RegisterApplication\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
@@ -1239,10 +1337,20 @@ const file_rpc_clusterpb_applications_proto_rawDesc = "" +
 	"\texecutors\x18\b \x01(\x05R\texecutors\x12I\n" +
 	"\vdescription\x18\t \x01(\v2'.firesteel.cluster.v1.NativeDescriptionR\vdescription\x125\n" +
 	"\x03run\x18\n" +
-	" \x01(\v2#.firesteel.cluster.v1.RunCredentialR\x03run\x1a<\n" +
+	" \x01(\v2#.firesteel.cluster.v1.RunCredentialR\x03run\x12D\n" +
+	"\tadmission\x18P \x01(\v2&.firesteel.cluster.v1.AdmissionRequestR\tadmission\x12\x16\n" +
+	"\x06groups\x18Q \x03(\tR\x06groups\x1a<\n" +
 	"\x0eResourcesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x05R\x05value:\x028\x01\">\n" +
+	"\x05value\x18\x02 \x01(\x05R\x05value:\x028\x01\"\x9c\x01\n" +
+	"\x10AdmissionRequest\x12\x14\n" +
+	"\x05queue\x18\x01 \x01(\tR\x05queue\x12\x1a\n" +
+	"\bpriority\x18\x02 \x01(\x05R\bpriority\x12\x16\n" +
+	"\x06labels\x18\x03 \x03(\tR\x06labels\x12\x1d\n" +
+	"\n" +
+	"view_users\x18\x04 \x03(\tR\tviewUsers\x12\x1f\n" +
+	"\vview_groups\x18\x05 \x03(\tR\n" +
+	"viewGroups\">\n" +
 	"\rRunCredential\x12\x15\n" +
 	"\x06run_id\x18\x01 \x01(\tR\x05runId\x12\x16\n" +
 	"\x06secret\x18\x02 \x01(\fR\x06secret\"\xc4\x01\n" +
@@ -1334,60 +1442,62 @@ func file_rpc_clusterpb_applications_proto_rawDescGZIP() []byte {
 	return file_rpc_clusterpb_applications_proto_rawDescData
 }
 
-var file_rpc_clusterpb_applications_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
+var file_rpc_clusterpb_applications_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
 var file_rpc_clusterpb_applications_proto_goTypes = []any{
 	(*DriverMessage)(nil),         // 0: firesteel.cluster.v1.DriverMessage
 	(*RegisterApplication)(nil),   // 1: firesteel.cluster.v1.RegisterApplication
-	(*RunCredential)(nil),         // 2: firesteel.cluster.v1.RunCredential
-	(*NativeDescription)(nil),     // 3: firesteel.cluster.v1.NativeDescription
-	(*Executable)(nil),            // 4: firesteel.cluster.v1.Executable
-	(*RequestExecutors)(nil),      // 5: firesteel.cluster.v1.RequestExecutors
-	(*KillExecutors)(nil),         // 6: firesteel.cluster.v1.KillExecutors
-	(*UnregisterApplication)(nil), // 7: firesteel.cluster.v1.UnregisterApplication
-	(*DriverNotice)(nil),          // 8: firesteel.cluster.v1.DriverNotice
-	(*RegisteredApplication)(nil), // 9: firesteel.cluster.v1.RegisteredApplication
-	(*ExecutorAdded)(nil),         // 10: firesteel.cluster.v1.ExecutorAdded
-	(*ExecutorUpdated)(nil),       // 11: firesteel.cluster.v1.ExecutorUpdated
-	(*ApplicationRemoved)(nil),    // 12: firesteel.cluster.v1.ApplicationRemoved
-	(*WaitingForExecutors)(nil),   // 13: firesteel.cluster.v1.WaitingForExecutors
-	(*TunnelRequested)(nil),       // 14: firesteel.cluster.v1.TunnelRequested
-	(*TunnelData)(nil),            // 15: firesteel.cluster.v1.TunnelData
-	nil,                           // 16: firesteel.cluster.v1.RegisterApplication.ResourcesEntry
-	nil,                           // 17: firesteel.cluster.v1.ExecutorAdded.ResourcesEntry
-	(*MasterList)(nil),            // 18: firesteel.cluster.v1.MasterList
-	(ExecutorState)(0),            // 19: firesteel.cluster.v1.ExecutorState
-	(*Addresses)(nil),             // 20: firesteel.cluster.v1.Addresses
+	(*AdmissionRequest)(nil),      // 2: firesteel.cluster.v1.AdmissionRequest
+	(*RunCredential)(nil),         // 3: firesteel.cluster.v1.RunCredential
+	(*NativeDescription)(nil),     // 4: firesteel.cluster.v1.NativeDescription
+	(*Executable)(nil),            // 5: firesteel.cluster.v1.Executable
+	(*RequestExecutors)(nil),      // 6: firesteel.cluster.v1.RequestExecutors
+	(*KillExecutors)(nil),         // 7: firesteel.cluster.v1.KillExecutors
+	(*UnregisterApplication)(nil), // 8: firesteel.cluster.v1.UnregisterApplication
+	(*DriverNotice)(nil),          // 9: firesteel.cluster.v1.DriverNotice
+	(*RegisteredApplication)(nil), // 10: firesteel.cluster.v1.RegisteredApplication
+	(*ExecutorAdded)(nil),         // 11: firesteel.cluster.v1.ExecutorAdded
+	(*ExecutorUpdated)(nil),       // 12: firesteel.cluster.v1.ExecutorUpdated
+	(*ApplicationRemoved)(nil),    // 13: firesteel.cluster.v1.ApplicationRemoved
+	(*WaitingForExecutors)(nil),   // 14: firesteel.cluster.v1.WaitingForExecutors
+	(*TunnelRequested)(nil),       // 15: firesteel.cluster.v1.TunnelRequested
+	(*TunnelData)(nil),            // 16: firesteel.cluster.v1.TunnelData
+	nil,                           // 17: firesteel.cluster.v1.RegisterApplication.ResourcesEntry
+	nil,                           // 18: firesteel.cluster.v1.ExecutorAdded.ResourcesEntry
+	(*MasterList)(nil),            // 19: firesteel.cluster.v1.MasterList
+	(ExecutorState)(0),            // 20: firesteel.cluster.v1.ExecutorState
+	(*Addresses)(nil),             // 21: firesteel.cluster.v1.Addresses
 }
 var file_rpc_clusterpb_applications_proto_depIdxs = []int32{
 	1,  // 0: firesteel.cluster.v1.DriverMessage.register:type_name -> firesteel.cluster.v1.RegisterApplication
-	5,  // 1: firesteel.cluster.v1.DriverMessage.request_executors:type_name -> firesteel.cluster.v1.RequestExecutors
-	6,  // 2: firesteel.cluster.v1.DriverMessage.kill_executors:type_name -> firesteel.cluster.v1.KillExecutors
-	7,  // 3: firesteel.cluster.v1.DriverMessage.unregister:type_name -> firesteel.cluster.v1.UnregisterApplication
-	16, // 4: firesteel.cluster.v1.RegisterApplication.resources:type_name -> firesteel.cluster.v1.RegisterApplication.ResourcesEntry
-	3,  // 5: firesteel.cluster.v1.RegisterApplication.description:type_name -> firesteel.cluster.v1.NativeDescription
-	2,  // 6: firesteel.cluster.v1.RegisterApplication.run:type_name -> firesteel.cluster.v1.RunCredential
-	4,  // 7: firesteel.cluster.v1.NativeDescription.executable:type_name -> firesteel.cluster.v1.Executable
-	9,  // 8: firesteel.cluster.v1.DriverNotice.registered:type_name -> firesteel.cluster.v1.RegisteredApplication
-	10, // 9: firesteel.cluster.v1.DriverNotice.executor_added:type_name -> firesteel.cluster.v1.ExecutorAdded
-	11, // 10: firesteel.cluster.v1.DriverNotice.executor_updated:type_name -> firesteel.cluster.v1.ExecutorUpdated
-	12, // 11: firesteel.cluster.v1.DriverNotice.removed:type_name -> firesteel.cluster.v1.ApplicationRemoved
-	13, // 12: firesteel.cluster.v1.DriverNotice.waiting:type_name -> firesteel.cluster.v1.WaitingForExecutors
-	14, // 13: firesteel.cluster.v1.DriverNotice.tunnel:type_name -> firesteel.cluster.v1.TunnelRequested
-	18, // 14: firesteel.cluster.v1.RegisteredApplication.masters:type_name -> firesteel.cluster.v1.MasterList
-	10, // 15: firesteel.cluster.v1.RegisteredApplication.executors:type_name -> firesteel.cluster.v1.ExecutorAdded
-	11, // 16: firesteel.cluster.v1.RegisteredApplication.ended:type_name -> firesteel.cluster.v1.ExecutorUpdated
-	17, // 17: firesteel.cluster.v1.ExecutorAdded.resources:type_name -> firesteel.cluster.v1.ExecutorAdded.ResourcesEntry
-	19, // 18: firesteel.cluster.v1.ExecutorUpdated.state:type_name -> firesteel.cluster.v1.ExecutorState
-	20, // 19: firesteel.cluster.v1.ExecutorAdded.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
-	0,  // 20: firesteel.cluster.v1.Applications.Drive:input_type -> firesteel.cluster.v1.DriverMessage
-	15, // 21: firesteel.cluster.v1.Applications.Tunnel:input_type -> firesteel.cluster.v1.TunnelData
-	8,  // 22: firesteel.cluster.v1.Applications.Drive:output_type -> firesteel.cluster.v1.DriverNotice
-	15, // 23: firesteel.cluster.v1.Applications.Tunnel:output_type -> firesteel.cluster.v1.TunnelData
-	22, // [22:24] is the sub-list for method output_type
-	20, // [20:22] is the sub-list for method input_type
-	20, // [20:20] is the sub-list for extension type_name
-	20, // [20:20] is the sub-list for extension extendee
-	0,  // [0:20] is the sub-list for field type_name
+	6,  // 1: firesteel.cluster.v1.DriverMessage.request_executors:type_name -> firesteel.cluster.v1.RequestExecutors
+	7,  // 2: firesteel.cluster.v1.DriverMessage.kill_executors:type_name -> firesteel.cluster.v1.KillExecutors
+	8,  // 3: firesteel.cluster.v1.DriverMessage.unregister:type_name -> firesteel.cluster.v1.UnregisterApplication
+	17, // 4: firesteel.cluster.v1.RegisterApplication.resources:type_name -> firesteel.cluster.v1.RegisterApplication.ResourcesEntry
+	4,  // 5: firesteel.cluster.v1.RegisterApplication.description:type_name -> firesteel.cluster.v1.NativeDescription
+	3,  // 6: firesteel.cluster.v1.RegisterApplication.run:type_name -> firesteel.cluster.v1.RunCredential
+	2,  // 7: firesteel.cluster.v1.RegisterApplication.admission:type_name -> firesteel.cluster.v1.AdmissionRequest
+	5,  // 8: firesteel.cluster.v1.NativeDescription.executable:type_name -> firesteel.cluster.v1.Executable
+	10, // 9: firesteel.cluster.v1.DriverNotice.registered:type_name -> firesteel.cluster.v1.RegisteredApplication
+	11, // 10: firesteel.cluster.v1.DriverNotice.executor_added:type_name -> firesteel.cluster.v1.ExecutorAdded
+	12, // 11: firesteel.cluster.v1.DriverNotice.executor_updated:type_name -> firesteel.cluster.v1.ExecutorUpdated
+	13, // 12: firesteel.cluster.v1.DriverNotice.removed:type_name -> firesteel.cluster.v1.ApplicationRemoved
+	14, // 13: firesteel.cluster.v1.DriverNotice.waiting:type_name -> firesteel.cluster.v1.WaitingForExecutors
+	15, // 14: firesteel.cluster.v1.DriverNotice.tunnel:type_name -> firesteel.cluster.v1.TunnelRequested
+	19, // 15: firesteel.cluster.v1.RegisteredApplication.masters:type_name -> firesteel.cluster.v1.MasterList
+	11, // 16: firesteel.cluster.v1.RegisteredApplication.executors:type_name -> firesteel.cluster.v1.ExecutorAdded
+	12, // 17: firesteel.cluster.v1.RegisteredApplication.ended:type_name -> firesteel.cluster.v1.ExecutorUpdated
+	18, // 18: firesteel.cluster.v1.ExecutorAdded.resources:type_name -> firesteel.cluster.v1.ExecutorAdded.ResourcesEntry
+	20, // 19: firesteel.cluster.v1.ExecutorUpdated.state:type_name -> firesteel.cluster.v1.ExecutorState
+	21, // 20: firesteel.cluster.v1.ExecutorAdded.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
+	0,  // 21: firesteel.cluster.v1.Applications.Drive:input_type -> firesteel.cluster.v1.DriverMessage
+	16, // 22: firesteel.cluster.v1.Applications.Tunnel:input_type -> firesteel.cluster.v1.TunnelData
+	9,  // 23: firesteel.cluster.v1.Applications.Drive:output_type -> firesteel.cluster.v1.DriverNotice
+	16, // 24: firesteel.cluster.v1.Applications.Tunnel:output_type -> firesteel.cluster.v1.TunnelData
+	23, // [23:25] is the sub-list for method output_type
+	21, // [21:23] is the sub-list for method input_type
+	21, // [21:21] is the sub-list for extension type_name
+	21, // [21:21] is the sub-list for extension extendee
+	0,  // [0:21] is the sub-list for field type_name
 }
 
 func init() { file_rpc_clusterpb_applications_proto_init() }
@@ -1402,7 +1512,7 @@ func file_rpc_clusterpb_applications_proto_init() {
 		(*DriverMessage_KillExecutors)(nil),
 		(*DriverMessage_Unregister)(nil),
 	}
-	file_rpc_clusterpb_applications_proto_msgTypes[8].OneofWrappers = []any{
+	file_rpc_clusterpb_applications_proto_msgTypes[9].OneofWrappers = []any{
 		(*DriverNotice_Registered)(nil),
 		(*DriverNotice_ExecutorAdded)(nil),
 		(*DriverNotice_ExecutorUpdated)(nil),
@@ -1410,14 +1520,14 @@ func file_rpc_clusterpb_applications_proto_init() {
 		(*DriverNotice_Waiting)(nil),
 		(*DriverNotice_Tunnel)(nil),
 	}
-	file_rpc_clusterpb_applications_proto_msgTypes[11].OneofWrappers = []any{}
+	file_rpc_clusterpb_applications_proto_msgTypes[12].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_rpc_clusterpb_applications_proto_rawDesc), len(file_rpc_clusterpb_applications_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   18,
+			NumMessages:   19,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -3214,9 +3214,12 @@ type Hello struct {
 	// Of the program, such as 1.2.3.
 	Version string `protobuf:"bytes,19,opt,name=version,proto3" json:"version,omitempty"`
 	// Of its machine, with the domain if that is known. Commands accept it in place of the id.
-	Hostname      string `protobuf:"bytes,20,opt,name=hostname,proto3" json:"hostname,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Hostname string `protobuf:"bytes,20,opt,name=hostname,proto3" json:"hostname,omitempty"`
+	// It runs each managed user's processes under a separate Unix account. If not, isolation_problem says why.
+	IsolatesUsers    bool   `protobuf:"varint,80,opt,name=isolates_users,json=isolatesUsers,proto3" json:"isolates_users,omitempty"`
+	IsolationProblem string `protobuf:"bytes,81,opt,name=isolation_problem,json=isolationProblem,proto3" json:"isolation_problem,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *Hello) Reset() {
@@ -3382,6 +3385,20 @@ func (x *Hello) GetHostname() string {
 	return ""
 }
 
+func (x *Hello) GetIsolatesUsers() bool {
+	if x != nil {
+		return x.IsolatesUsers
+	}
+	return false
+}
+
+func (x *Hello) GetIsolationProblem() string {
+	if x != nil {
+		return x.IsolationProblem
+	}
+	return ""
+}
+
 type SparkHome struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Version       string                 `protobuf:"bytes,1,opt,name=version,proto3" json:"version,omitempty"`
@@ -3489,8 +3506,10 @@ type ExecutorReport struct {
 	WorkerFault bool `protobuf:"varint,6,opt,name=worker_fault,json=workerFault,proto3" json:"worker_fault,omitempty"`
 	// The worker cannot reach the address of the application's driver; message says why.
 	DriverUnreachable bool `protobuf:"varint,7,opt,name=driver_unreachable,json=driverUnreachable,proto3" json:"driver_unreachable,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// It could not be started for a reason that concerns only its owner, such as a missing account.
+	UserFault     bool `protobuf:"varint,80,opt,name=user_fault,json=userFault,proto3" json:"user_fault,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ExecutorReport) Reset() {
@@ -3568,6 +3587,13 @@ func (x *ExecutorReport) GetWorkerFault() bool {
 func (x *ExecutorReport) GetDriverUnreachable() bool {
 	if x != nil {
 		return x.DriverUnreachable
+	}
+	return false
+}
+
+func (x *ExecutorReport) GetUserFault() bool {
+	if x != nil {
+		return x.UserFault
 	}
 	return false
 }
@@ -3672,7 +3698,9 @@ type DriverReport struct {
 	// Why it ended, if known; always set for ERROR.
 	Message string `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
 	// Of ERROR: it could not be started through a fault of the worker's machine, such as a full disk. It is placed again.
-	WorkerFault   bool `protobuf:"varint,4,opt,name=worker_fault,json=workerFault,proto3" json:"worker_fault,omitempty"`
+	WorkerFault bool `protobuf:"varint,4,opt,name=worker_fault,json=workerFault,proto3" json:"worker_fault,omitempty"`
+	// It could not be started for a reason that concerns only its owner, such as a missing account.
+	UserFault     bool `protobuf:"varint,80,opt,name=user_fault,json=userFault,proto3" json:"user_fault,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3731,6 +3759,13 @@ func (x *DriverReport) GetMessage() string {
 func (x *DriverReport) GetWorkerFault() bool {
 	if x != nil {
 		return x.WorkerFault
+	}
+	return false
+}
+
+func (x *DriverReport) GetUserFault() bool {
+	if x != nil {
+		return x.UserFault
 	}
 	return false
 }
@@ -4270,7 +4305,9 @@ type LaunchExecutor struct {
 	// the name that the driver sends.
 	Owner string `protobuf:"bytes,9,opt,name=owner,proto3" json:"owner,omitempty"`
 	// Of a native application, whose application_description is a NativeDescription: see RegisteredApplication.
-	Secret        []byte `protobuf:"bytes,10,opt,name=secret,proto3" json:"secret,omitempty"`
+	Secret []byte `protobuf:"bytes,10,opt,name=secret,proto3" json:"secret,omitempty"`
+	// The owner's number if the owner is a managed user, else 0. It determines the Unix account.
+	OwnerNumber   uint32 `protobuf:"varint,80,opt,name=owner_number,json=ownerNumber,proto3" json:"owner_number,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4373,6 +4410,13 @@ func (x *LaunchExecutor) GetSecret() []byte {
 		return x.Secret
 	}
 	return nil
+}
+
+func (x *LaunchExecutor) GetOwnerNumber() uint32 {
+	if x != nil {
+		return x.OwnerNumber
+	}
+	return 0
 }
 
 type KillExecutor struct {
@@ -4625,7 +4669,9 @@ type LaunchDriver struct {
 	// Of a native driver: RegisterApplication.driver_secret.
 	Secret []byte `protobuf:"bytes,11,opt,name=secret,proto3" json:"secret,omitempty"`
 	// Of a native driver, which has no description.
-	MemoryMb      int32 `protobuf:"varint,12,opt,name=memory_mb,json=memoryMb,proto3" json:"memory_mb,omitempty"`
+	MemoryMb int32 `protobuf:"varint,12,opt,name=memory_mb,json=memoryMb,proto3" json:"memory_mb,omitempty"`
+	// The owner's number if the owner is a managed user, else 0. It determines the Unix account.
+	OwnerNumber   uint32 `protobuf:"varint,80,opt,name=owner_number,json=ownerNumber,proto3" json:"owner_number,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4740,6 +4786,13 @@ func (x *LaunchDriver) GetSecret() []byte {
 func (x *LaunchDriver) GetMemoryMb() int32 {
 	if x != nil {
 		return x.MemoryMb
+	}
+	return 0
+}
+
+func (x *LaunchDriver) GetOwnerNumber() uint32 {
+	if x != nil {
+		return x.OwnerNumber
 	}
 	return 0
 }
@@ -5590,7 +5643,7 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\agoodbye\x18\x05 \x01(\v2\x1d.firesteel.cluster.v1.GoodbyeH\x00R\agoodbye\x12<\n" +
 	"\x06driver\x18\x06 \x01(\v2\".firesteel.cluster.v1.DriverReportH\x00R\x06driver\x12?\n" +
 	"\amachine\x18\x14 \x01(\v2#.firesteel.cluster.v1.MachineReportH\x00R\amachineB\t\n" +
-	"\amessage\"\xb7\x06\n" +
+	"\amessage\"\x8b\a\n" +
 	"\x05Hello\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x12\n" +
@@ -5613,7 +5666,9 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\n" +
 	"cluster_id\x18\x12 \x01(\tR\tclusterId\x12\x18\n" +
 	"\aversion\x18\x13 \x01(\tR\aversion\x12\x1a\n" +
-	"\bhostname\x18\x14 \x01(\tR\bhostname\x1a]\n" +
+	"\bhostname\x18\x14 \x01(\tR\bhostname\x12%\n" +
+	"\x0eisolates_users\x18P \x01(\bR\risolatesUsers\x12+\n" +
+	"\x11isolation_problem\x18Q \x01(\tR\x10isolationProblem\x1a]\n" +
 	"\x0eResourcesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x125\n" +
 	"\x05value\x18\x02 \x01(\v2\x1f.firesteel.cluster.v1.AddressesR\x05value:\x028\x01J\x04\b\f\x10\r\";\n" +
@@ -5621,7 +5676,7 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\aversion\x18\x01 \x01(\tR\aversion\x12\x14\n" +
 	"\x05build\x18\x02 \x01(\tR\x05build\")\n" +
 	"\tAddresses\x12\x1c\n" +
-	"\taddresses\x18\x01 \x03(\tR\taddresses\"\xa5\x02\n" +
+	"\taddresses\x18\x01 \x03(\tR\taddresses\"\xc4\x02\n" +
 	"\x0eExecutorReport\x12\x15\n" +
 	"\x06app_id\x18\x01 \x01(\tR\x05appId\x12\x1f\n" +
 	"\vexecutor_id\x18\x02 \x01(\x05R\n" +
@@ -5631,17 +5686,21 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\vexit_status\x18\x05 \x01(\x05H\x00R\n" +
 	"exitStatus\x88\x01\x01\x12!\n" +
 	"\fworker_fault\x18\x06 \x01(\bR\vworkerFault\x12-\n" +
-	"\x12driver_unreachable\x18\a \x01(\bR\x11driverUnreachableB\x0e\n" +
+	"\x12driver_unreachable\x18\a \x01(\bR\x11driverUnreachable\x12\x1d\n" +
+	"\n" +
+	"user_fault\x18P \x01(\bR\tuserFaultB\x0e\n" +
 	"\f_exit_status\"`\n" +
 	"\tHeartbeat\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x127\n" +
 	"\x05usage\x18\x02 \x01(\v2!.firesteel.cluster.v1.WorkerUsageR\x05usage\"\x11\n" +
-	"\x0fDecommissioning\"\x9b\x01\n" +
+	"\x0fDecommissioning\"\xba\x01\n" +
 	"\fDriverReport\x12\x15\n" +
 	"\x06run_id\x18\x01 \x01(\tR\x05runId\x127\n" +
 	"\x05state\x18\x02 \x01(\x0e2!.firesteel.cluster.v1.DriverStateR\x05state\x12\x18\n" +
 	"\amessage\x18\x03 \x01(\tR\amessage\x12!\n" +
-	"\fworker_fault\x18\x04 \x01(\bR\vworkerFault\"!\n" +
+	"\fworker_fault\x18\x04 \x01(\bR\vworkerFault\x12\x1d\n" +
+	"\n" +
+	"user_fault\x18P \x01(\bR\tuserFault\"!\n" +
 	"\aGoodbye\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\"\xea\a\n" +
 	"\rMasterMessage\x12\x12\n" +
@@ -5680,7 +5739,7 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\n" +
 	"cluster_id\x18\x05 \x01(\tR\tclusterId\x12:\n" +
 	"\amasters\x18\x06 \x01(\v2 .firesteel.cluster.v1.MasterListR\amasters\x12#\n" +
-	"\rrestored_from\x18\a \x01(\tR\frestoredFrom\"\xda\x03\n" +
+	"\rrestored_from\x18\a \x01(\tR\frestoredFrom\"\xfd\x03\n" +
 	"\x0eLaunchExecutor\x12\x15\n" +
 	"\x06app_id\x18\x01 \x01(\tR\x05appId\x12\x1f\n" +
 	"\vexecutor_id\x18\x02 \x01(\x05R\n" +
@@ -5693,7 +5752,8 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\x05build\x18\b \x01(\tR\x05build\x12\x14\n" +
 	"\x05owner\x18\t \x01(\tR\x05owner\x12\x16\n" +
 	"\x06secret\x18\n" +
-	" \x01(\fR\x06secret\x1a]\n" +
+	" \x01(\fR\x06secret\x12!\n" +
+	"\fowner_number\x18P \x01(\rR\vownerNumber\x1a]\n" +
 	"\x0eResourcesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x125\n" +
 	"\x05value\x18\x02 \x01(\v2\x1f.firesteel.cluster.v1.AddressesR\x05value:\x028\x01\"F\n" +
@@ -5709,7 +5769,7 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"executorId\x129\n" +
 	"\x05state\x18\x03 \x01(\x0e2#.firesteel.cluster.v1.ExecutorStateR\x05state\"\x14\n" +
 	"\x12DecommissionWorker\"\x14\n" +
-	"\x12RecommissionWorker\"\xe5\x03\n" +
+	"\x12RecommissionWorker\"\x88\x04\n" +
 	"\fLaunchDriver\x12\x1b\n" +
 	"\tdriver_id\x18\x01 \x01(\tR\bdriverId\x12\x15\n" +
 	"\x06run_id\x18\x02 \x01(\tR\x05runId\x12\x18\n" +
@@ -5723,7 +5783,8 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\x05owner\x18\n" +
 	" \x01(\tR\x05owner\x12\x16\n" +
 	"\x06secret\x18\v \x01(\fR\x06secret\x12\x1b\n" +
-	"\tmemory_mb\x18\f \x01(\x05R\bmemoryMb\x1a]\n" +
+	"\tmemory_mb\x18\f \x01(\x05R\bmemoryMb\x12!\n" +
+	"\fowner_number\x18P \x01(\rR\vownerNumber\x1a]\n" +
 	"\x0eResourcesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x125\n" +
 	"\x05value\x18\x02 \x01(\v2\x1f.firesteel.cluster.v1.AddressesR\x05value:\x028\x01\"#\n" +

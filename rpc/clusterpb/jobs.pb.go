@@ -236,7 +236,8 @@ type SubmitJobRequest struct {
 	User         string `protobuf:"bytes,4,opt,name=user,proto3" json:"user,omitempty"`
 	TaskMemoryMb int32  `protobuf:"varint,5,opt,name=task_memory_mb,json=taskMemoryMb,proto3" json:"task_memory_mb,omitempty"`
 	// The application or driver that has to finish first; empty: none.
-	After         string `protobuf:"bytes,6,opt,name=after,proto3" json:"after,omitempty"`
+	After         string            `protobuf:"bytes,6,opt,name=after,proto3" json:"after,omitempty"`
+	Admission     *AdmissionRequest `protobuf:"bytes,80,opt,name=admission,proto3" json:"admission,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -311,6 +312,13 @@ func (x *SubmitJobRequest) GetAfter() string {
 		return x.After
 	}
 	return ""
+}
+
+func (x *SubmitJobRequest) GetAdmission() *AdmissionRequest {
+	if x != nil {
+		return x.Admission
+	}
+	return nil
 }
 
 type SubmitJobReply struct {
@@ -807,14 +815,15 @@ const file_rpc_clusterpb_jobs_proto_rawDesc = "" +
 	"\x12UploadRequestChunk\x12\x16\n" +
 	"\x06upload\x18\x01 \x01(\tR\x06upload\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\rR\x06number\x12\x12\n" +
-	"\x04data\x18\x03 \x01(\fR\x04data\"\xa6\x01\n" +
+	"\x04data\x18\x03 \x01(\fR\x04data\"\xec\x01\n" +
 	"\x10SubmitJobRequest\x12\x16\n" +
 	"\x06upload\x18\x01 \x01(\tR\x06upload\x12\x16\n" +
 	"\x06chunks\x18\x02 \x01(\rR\x06chunks\x12\x12\n" +
 	"\x04name\x18\x03 \x01(\tR\x04name\x12\x12\n" +
 	"\x04user\x18\x04 \x01(\tR\x04user\x12$\n" +
 	"\x0etask_memory_mb\x18\x05 \x01(\x05R\ftaskMemoryMb\x12\x14\n" +
-	"\x05after\x18\x06 \x01(\tR\x05after\" \n" +
+	"\x05after\x18\x06 \x01(\tR\x05after\x12D\n" +
+	"\tadmission\x18P \x01(\v2&.firesteel.cluster.v1.AdmissionRequestR\tadmission\" \n" +
 	"\x0eSubmitJobReply\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\"\x94\x02\n" +
 	"\tJobStatus\x12\x14\n" +
@@ -892,43 +901,45 @@ var file_rpc_clusterpb_jobs_proto_goTypes = []any{
 	(*ChunkCopy)(nil),            // 11: firesteel.cluster.v1.ChunkCopy
 	(*ChunkData)(nil),            // 12: firesteel.cluster.v1.ChunkData
 	(*RunCredential)(nil),        // 13: firesteel.cluster.v1.RunCredential
-	(*MasterList)(nil),           // 14: firesteel.cluster.v1.MasterList
+	(*AdmissionRequest)(nil),     // 14: firesteel.cluster.v1.AdmissionRequest
+	(*MasterList)(nil),           // 15: firesteel.cluster.v1.MasterList
 }
 var file_rpc_clusterpb_jobs_proto_depIdxs = []int32{
 	13, // 0: firesteel.cluster.v1.JobRef.run:type_name -> firesteel.cluster.v1.RunCredential
-	7,  // 1: firesteel.cluster.v1.JobStatus.journal:type_name -> firesteel.cluster.v1.JournalPart
-	14, // 2: firesteel.cluster.v1.JobStatus.masters:type_name -> firesteel.cluster.v1.MasterList
-	13, // 3: firesteel.cluster.v1.CommitJournalRequest.run:type_name -> firesteel.cluster.v1.RunCredential
-	7,  // 4: firesteel.cluster.v1.CommitJournalRequest.part:type_name -> firesteel.cluster.v1.JournalPart
-	0,  // 5: firesteel.cluster.v1.ChunkName.file:type_name -> firesteel.cluster.v1.JobFile
-	2,  // 6: firesteel.cluster.v1.JobChunk.job:type_name -> firesteel.cluster.v1.JobRef
-	9,  // 7: firesteel.cluster.v1.JobChunk.name:type_name -> firesteel.cluster.v1.ChunkName
-	9,  // 8: firesteel.cluster.v1.ChunkCopy.name:type_name -> firesteel.cluster.v1.ChunkName
-	3,  // 9: firesteel.cluster.v1.Jobs.UploadRequest:input_type -> firesteel.cluster.v1.UploadRequestChunk
-	4,  // 10: firesteel.cluster.v1.Jobs.SubmitJob:input_type -> firesteel.cluster.v1.SubmitJobRequest
-	2,  // 11: firesteel.cluster.v1.Jobs.ShowJob:input_type -> firesteel.cluster.v1.JobRef
-	10, // 12: firesteel.cluster.v1.Jobs.ReadChunk:input_type -> firesteel.cluster.v1.JobChunk
-	2,  // 13: firesteel.cluster.v1.Jobs.RemoveJob:input_type -> firesteel.cluster.v1.JobRef
-	10, // 14: firesteel.cluster.v1.Jobs.WriteChunk:input_type -> firesteel.cluster.v1.JobChunk
-	8,  // 15: firesteel.cluster.v1.Jobs.CommitJournal:input_type -> firesteel.cluster.v1.CommitJournalRequest
-	11, // 16: firesteel.cluster.v1.Jobs.PutCopy:input_type -> firesteel.cluster.v1.ChunkCopy
-	11, // 17: firesteel.cluster.v1.Jobs.GetCopy:input_type -> firesteel.cluster.v1.ChunkCopy
-	2,  // 18: firesteel.cluster.v1.Jobs.RemoveCopies:input_type -> firesteel.cluster.v1.JobRef
-	1,  // 19: firesteel.cluster.v1.Jobs.UploadRequest:output_type -> firesteel.cluster.v1.JobReply
-	5,  // 20: firesteel.cluster.v1.Jobs.SubmitJob:output_type -> firesteel.cluster.v1.SubmitJobReply
-	6,  // 21: firesteel.cluster.v1.Jobs.ShowJob:output_type -> firesteel.cluster.v1.JobStatus
-	12, // 22: firesteel.cluster.v1.Jobs.ReadChunk:output_type -> firesteel.cluster.v1.ChunkData
-	1,  // 23: firesteel.cluster.v1.Jobs.RemoveJob:output_type -> firesteel.cluster.v1.JobReply
-	1,  // 24: firesteel.cluster.v1.Jobs.WriteChunk:output_type -> firesteel.cluster.v1.JobReply
-	1,  // 25: firesteel.cluster.v1.Jobs.CommitJournal:output_type -> firesteel.cluster.v1.JobReply
-	1,  // 26: firesteel.cluster.v1.Jobs.PutCopy:output_type -> firesteel.cluster.v1.JobReply
-	12, // 27: firesteel.cluster.v1.Jobs.GetCopy:output_type -> firesteel.cluster.v1.ChunkData
-	1,  // 28: firesteel.cluster.v1.Jobs.RemoveCopies:output_type -> firesteel.cluster.v1.JobReply
-	19, // [19:29] is the sub-list for method output_type
-	9,  // [9:19] is the sub-list for method input_type
-	9,  // [9:9] is the sub-list for extension type_name
-	9,  // [9:9] is the sub-list for extension extendee
-	0,  // [0:9] is the sub-list for field type_name
+	14, // 1: firesteel.cluster.v1.SubmitJobRequest.admission:type_name -> firesteel.cluster.v1.AdmissionRequest
+	7,  // 2: firesteel.cluster.v1.JobStatus.journal:type_name -> firesteel.cluster.v1.JournalPart
+	15, // 3: firesteel.cluster.v1.JobStatus.masters:type_name -> firesteel.cluster.v1.MasterList
+	13, // 4: firesteel.cluster.v1.CommitJournalRequest.run:type_name -> firesteel.cluster.v1.RunCredential
+	7,  // 5: firesteel.cluster.v1.CommitJournalRequest.part:type_name -> firesteel.cluster.v1.JournalPart
+	0,  // 6: firesteel.cluster.v1.ChunkName.file:type_name -> firesteel.cluster.v1.JobFile
+	2,  // 7: firesteel.cluster.v1.JobChunk.job:type_name -> firesteel.cluster.v1.JobRef
+	9,  // 8: firesteel.cluster.v1.JobChunk.name:type_name -> firesteel.cluster.v1.ChunkName
+	9,  // 9: firesteel.cluster.v1.ChunkCopy.name:type_name -> firesteel.cluster.v1.ChunkName
+	3,  // 10: firesteel.cluster.v1.Jobs.UploadRequest:input_type -> firesteel.cluster.v1.UploadRequestChunk
+	4,  // 11: firesteel.cluster.v1.Jobs.SubmitJob:input_type -> firesteel.cluster.v1.SubmitJobRequest
+	2,  // 12: firesteel.cluster.v1.Jobs.ShowJob:input_type -> firesteel.cluster.v1.JobRef
+	10, // 13: firesteel.cluster.v1.Jobs.ReadChunk:input_type -> firesteel.cluster.v1.JobChunk
+	2,  // 14: firesteel.cluster.v1.Jobs.RemoveJob:input_type -> firesteel.cluster.v1.JobRef
+	10, // 15: firesteel.cluster.v1.Jobs.WriteChunk:input_type -> firesteel.cluster.v1.JobChunk
+	8,  // 16: firesteel.cluster.v1.Jobs.CommitJournal:input_type -> firesteel.cluster.v1.CommitJournalRequest
+	11, // 17: firesteel.cluster.v1.Jobs.PutCopy:input_type -> firesteel.cluster.v1.ChunkCopy
+	11, // 18: firesteel.cluster.v1.Jobs.GetCopy:input_type -> firesteel.cluster.v1.ChunkCopy
+	2,  // 19: firesteel.cluster.v1.Jobs.RemoveCopies:input_type -> firesteel.cluster.v1.JobRef
+	1,  // 20: firesteel.cluster.v1.Jobs.UploadRequest:output_type -> firesteel.cluster.v1.JobReply
+	5,  // 21: firesteel.cluster.v1.Jobs.SubmitJob:output_type -> firesteel.cluster.v1.SubmitJobReply
+	6,  // 22: firesteel.cluster.v1.Jobs.ShowJob:output_type -> firesteel.cluster.v1.JobStatus
+	12, // 23: firesteel.cluster.v1.Jobs.ReadChunk:output_type -> firesteel.cluster.v1.ChunkData
+	1,  // 24: firesteel.cluster.v1.Jobs.RemoveJob:output_type -> firesteel.cluster.v1.JobReply
+	1,  // 25: firesteel.cluster.v1.Jobs.WriteChunk:output_type -> firesteel.cluster.v1.JobReply
+	1,  // 26: firesteel.cluster.v1.Jobs.CommitJournal:output_type -> firesteel.cluster.v1.JobReply
+	1,  // 27: firesteel.cluster.v1.Jobs.PutCopy:output_type -> firesteel.cluster.v1.JobReply
+	12, // 28: firesteel.cluster.v1.Jobs.GetCopy:output_type -> firesteel.cluster.v1.ChunkData
+	1,  // 29: firesteel.cluster.v1.Jobs.RemoveCopies:output_type -> firesteel.cluster.v1.JobReply
+	20, // [20:30] is the sub-list for method output_type
+	10, // [10:20] is the sub-list for method input_type
+	10, // [10:10] is the sub-list for extension type_name
+	10, // [10:10] is the sub-list for extension extendee
+	0,  // [0:10] is the sub-list for field type_name
 }
 
 func init() { file_rpc_clusterpb_jobs_proto_init() }
