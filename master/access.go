@@ -1,6 +1,7 @@
 package master
 
 import (
+	"context"
 	"crypto/hkdf"
 	"crypto/sha256"
 	"fmt"
@@ -17,7 +18,7 @@ import (
 )
 
 // openGuard makes what decides who may use this master's ports.
-func (m *Master) openGuard() {
+func (m *Master) openGuard() component {
 	deps := access.Deps{Log: m.log, Refused: m.metrics.Refused}
 	if m.cfg.Credentials != nil {
 		m.people = access.NewPeople(access.People{State: m.stateOfTokens, Barrier: m.readBarrier,
@@ -25,6 +26,7 @@ func (m *Master) openGuard() {
 		deps.Identify, deps.Barrier = m.people.Identify, m.readBarrier
 	}
 	m.guard = access.New(deps)
+	return component{}
 }
 
 // checkAccessSettings reports settings that restrict users on a cluster that identifies none.
@@ -116,7 +118,7 @@ func (m *Master) submissions(port string, h http.Handler) http.Handler {
 }
 
 // openCertificates begins to keep this master's certificate and the cluster's keys up to date.
-func (m *Master) openCertificates() {
+func (m *Master) openCertificates() component {
 	credentials := m.cfg.Credentials
 	m.certificates = certificates.New(certificates.Deps{
 		Log: m.log, MasterID: m.cfg.ID, Credentials: credentials, SparkKeyring: m.cfg.Spark.Auth.Keyring != nil,
@@ -130,10 +132,12 @@ func (m *Master) openCertificates() {
 		},
 	})
 	if credentials == nil {
-		return
+		return component{}
 	}
-	m.tasks.Go(func() { m.certificates.Run(m.ctx) })
-	if m.cfg.GossipKeyShared && len(credentials.Bundle().GossipKeys) > 0 {
-		m.tasks.Go(func() { join.FollowGossipKeys(m.ctx, m.log, credentials, m.gossip) })
-	}
+	return component{run: func(ctx context.Context) {
+		if m.cfg.GossipKeyShared && len(credentials.Bundle().GossipKeys) > 0 {
+			m.tasks.Go(func() { join.FollowGossipKeys(ctx, m.log, credentials, m.gossip) })
+		}
+		m.certificates.Run(ctx)
+	}}
 }

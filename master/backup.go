@@ -75,9 +75,9 @@ func (m *Master) relaunchJobs(ctx context.Context) error {
 const restoreCheckInterval = time.Second
 
 // awaitRestore deletes this master's pending restore when the cluster no longer needs it.
-func (m *Master) awaitRestore() {
+func (m *Master) awaitRestore(ctx context.Context) {
 	pending, _ := backup.ReadPending(m.cfg.DataDir) // clusterd does not start after an error
-	for pending != nil && delay.For(m.ctx, restoreCheckInterval) {
+	for pending != nil && delay.For(ctx, restoreCheckInterval) {
 		if !pending.Obsolete(m.fsm.State()) {
 			continue
 		}

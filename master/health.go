@@ -2,8 +2,10 @@ package master
 
 import (
 	"context"
+	"time"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/firesteel/firesteel/master/health"
 	"github.com/firesteel/firesteel/master/reachability"
 	"github.com/firesteel/firesteel/membership"
@@ -77,5 +79,23 @@ func (d *leader) gossiped(ev membership.Event) {
 		d.health.CheckID(d.ctx, ev.Member.ID)
 	case membership.Suspected:
 		d.health.Hint(d.ctx, ev.Member.ID)
+	}
+}
+
+// pruneWorkers removes dead workers from the state after (spark.dead.worker.persistence + 1) times
+// spark.worker.timeout.
+func (d *leader) pruneWorkers(ctx context.Context) {
+	for delay.For(ctx, d.m.cfg.Spark.WorkerTimeout) {
+		kept := time.Duration(d.m.cfg.Spark.DeadWorkerPersistence+1) * d.m.cfg.Spark.WorkerTimeout
+		before := time.Now().Add(-kept).UnixMilli()
+		for w := range d.m.fsm.State().Workers() {
+			if w.State == fsm.WorkerDead && w.Since < before {
+				if err := d.m.quorum.ProposeLocal(ctx, &fsm.PruneWorkers{Before: before}, nil); err != nil &&
+					ctx.Err() == nil {
+					d.log.Warn("dead workers not removed from the list", "error", err)
+				}
+				break
+			}
+		}
 	}
 }

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/firesteel/firesteel/internal/util/tasks"
 	"github.com/firesteel/firesteel/master/apps"
 	"github.com/firesteel/firesteel/master/dispatch"
@@ -45,7 +44,8 @@ type leader struct {
 	quorum *quorum.Term
 	faults map[string]bool // records over which the scheduler panics and that were logged
 
-	tasks *tasks.Group
+	components components
+	tasks      *tasks.Group
 }
 
 // lead does the work of one term. raftnode calls it after the term's barrier.
@@ -66,23 +66,11 @@ func (m *Master) lead(ctx context.Context, term uint64) error {
 	defer events.Close()
 	m.leader.Store(d)
 	m.log.Info("leading", "term", term, "workers", state.WorkerCount(), "apps", state.AppCount())
-	d.apps.Adopt(state)
-	d.native.Adopt(state)
-	d.workers.Adopt(state)
-	d.tasks.Go(func() { d.scheduling.run(ctx) })
-	d.tasks.Go(func() { d.health.Run(ctx) })
-	d.tasks.Go(d.workers.Run)
-	d.tasks.Go(d.native.Run)
-	d.tasks.Go(func() { d.waiting.Run(ctx) })
-	d.tasks.Go(func() { d.pruneWorkers(ctx) })
-	d.quorum.Run(d.tasks)
+	d.components.start(ctx, state, func(f func()) { d.tasks.Go(f) })
 	err := d.follow(events)
 	end()
 	m.leader.Store(nil)
-	d.quorum.End()
-	d.dispatcher.CloseAll()
-	d.tasks.Wait()
-	d.apps.Wait()
+	err = errors.Join(err, d.components.stop(d.tasks.Wait))
 	m.log.Info("no longer leading", "term", term)
 	return err
 }
@@ -140,7 +128,25 @@ func (m *Master) newLeader(ctx context.Context, term uint64) *leader {
 		excluded: d.excluded,
 		settled:  d.settled,
 	}
+	d.components = d.parts()
 	return d
+}
+
+// parts lists the parts of a leader term, in the order in which they start and receive events.
+func (d *leader) parts() components {
+	return components{
+		{handle: d.dispatcher.Handle, close: infallible(d.dispatcher.CloseAll)},
+		{start: d.apps.Adopt, handle: d.apps.Handle, wait: d.apps.Wait},
+		{start: d.native.Adopt, handle: d.native.Handle, run: func(context.Context) { d.native.Run() }},
+		{start: d.workers.Adopt, handle: d.workers.Handle, run: func(context.Context) { d.workers.Run() }},
+		{run: d.health.Run, handle: d.avoidFailing},
+		{run: d.scheduling.run},
+		{run: d.waiting.Run},
+		{run: d.pruneWorkers},
+		{start: func(*fsm.State) { d.quorum.Run(d.tasks) }, close: infallible(d.quorum.End)},
+		{handle: d.m.metrics.Handle},
+		{handle: d.logEvent},
+	}
 }
 
 // settled reports whether every worker has connected that is alive and was no suspect of the
@@ -182,37 +188,18 @@ func (d *leader) follow(events *fsm.Subscription) error {
 
 // handle hands an event to every part.
 func (d *leader) handle(ev fsm.Event) {
-	for _, part := range []func(fsm.Event){d.dispatcher.Handle, d.apps.Handle, d.native.Handle, d.workers.Handle,
-		d.avoidFailing, func(ev fsm.Event) { d.m.metrics.Handle(ev) }, d.logEvent} {
+	for _, c := range d.components {
+		if c.handle == nil {
+			continue
+		}
 		func() {
 			defer func() {
 				if p := recover(); p != nil {
 					tasks.Report(d.log, recordOf(ev), p)
 				}
 			}()
-			part(ev)
+			c.handle(ev)
 		}()
-	}
-}
-
-// logEvent logs an event.
-func (d *leader) logEvent(ev fsm.Event) {
-	switch ev.Kind {
-	case fsm.WorkerChanged:
-		d.log.Info("worker changed", "worker", ev.Worker.ID, "state", ev.Worker.State.String(),
-			"cores", ev.Worker.Cores, "memory_mib", ev.Worker.MemoryMB, "builds", ev.Worker.Builds)
-	case fsm.ExecutorPlaced:
-		d.log.Info("launching executor", "app", ev.App.ID, "executor", ev.Executor.ID, "worker", ev.Executor.WorkerID)
-	case fsm.ExecutorChanged:
-		d.log.Info("executor changed", "app", ev.App.ID, "executor", ev.Executor.ID,
-			"state", ev.Executor.State.String(), "message", ev.Executor.Message)
-	case fsm.DriverPlaced:
-		d.log.Info("launching driver", "driver", ev.Driver.ID, "run", ev.Driver.RunID, "worker", ev.Driver.WorkerID)
-	case fsm.DriverChanged, fsm.DriverKillRequested:
-		d.log.Info("driver changed", "driver", ev.Driver.ID, "run", ev.Driver.RunID, "state", ev.Driver.State.String(),
-			"kill_requested", ev.Driver.KillRequested, "exception", ev.Driver.Exception)
-	case fsm.AppEnded:
-		d.log.Info("application ended", "app", ev.App.ID, "state", ev.App.State.String(), "message", ev.Message)
 	}
 }
 
@@ -227,49 +214,4 @@ func (d *leader) plan(s *fsm.State, excluded func(string) bool) *fsm.ApplyPlan {
 	return &out.Plan
 }
 
-// logFaults logs, once in a term, the records over which the scheduler panics. GET /v1/waiting
-// lists them.
-func (d *leader) logFaults(faults []scheduler.Fault) {
-	for _, f := range faults {
-		if record := f.Record(); !d.faults[record] {
-			d.faults[record] = true
-			d.log.Error("scheduler panics over a record, record set aside", "record", record,
-				"error", f.Panic, "stack", f.Stack)
-		}
-	}
-}
-
-// pruneWorkers removes dead workers from the state after (spark.dead.worker.persistence + 1) times
-// spark.worker.timeout.
-func (d *leader) pruneWorkers(ctx context.Context) {
-	for delay.For(ctx, d.m.cfg.Spark.WorkerTimeout) {
-		kept := time.Duration(d.m.cfg.Spark.DeadWorkerPersistence+1) * d.m.cfg.Spark.WorkerTimeout
-		before := time.Now().Add(-kept).UnixMilli()
-		for w := range d.m.fsm.State().Workers() {
-			if w.State == fsm.WorkerDead && w.Since < before {
-				if err := d.m.quorum.ProposeLocal(ctx, &fsm.PruneWorkers{Before: before}, nil); err != nil &&
-					ctx.Err() == nil {
-					d.log.Warn("dead workers not removed from the list", "error", err)
-				}
-				break
-			}
-		}
-	}
-}
-
 func now() int64 { return time.Now().UnixMilli() }
-
-// recordOf returns what an event is about.
-func recordOf(ev fsm.Event) string {
-	switch {
-	case ev.Executor != nil && ev.App != nil:
-		return "executor " + ev.Executor.Key().String()
-	case ev.App != nil:
-		return "application " + ev.App.ID
-	case ev.Driver != nil:
-		return "driver " + ev.Driver.ID
-	case ev.Worker != nil:
-		return "worker " + ev.Worker.ID
-	}
-	return fmt.Sprintf("event %d", ev.Kind)
-}

@@ -21,7 +21,7 @@ const (
 
 // openLogs opens the store for the ends of workers' logs. If that fails, the master runs without
 // it.
-func (m *Master) openLogs() *logstore.Server {
+func (m *Master) openLogs() component {
 	deps := logstore.Deps{Log: m.log, Ran: m.ranOn, OtherMasters: m.quorum.OtherMasters, Ask: m.askKeptLog}
 	cfg := logstore.Config{Dir: filepath.Join(m.cfg.DataDir, "logs"), Log: m.log, MaxBytes: m.cfg.KeptLogs}
 	share := int64(defaultKeptLogs)
@@ -38,7 +38,8 @@ func (m *Master) openLogs() *logstore.Server {
 			deps.Store = store
 		}
 	}
-	return logstore.New(deps)
+	m.logs = logstore.New(deps)
+	return component{}
 }
 
 // askKeptLog asks another master what it keeps of a log.

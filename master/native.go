@@ -37,8 +37,8 @@ func (m *Master) applications() *native.Server {
 }
 
 // openJobs starts the service for the detached jobs of clusterctl run.
-func (m *Master) openJobs() *jobs.Server {
-	s := jobs.New(jobs.Deps{
+func (m *Master) openJobs() component {
+	m.jobs = jobs.New(jobs.Deps{
 		Log: m.log, Dir: filepath.Join(m.cfg.DataDir, backup.JobsDir), MinFree: 4 * m.cfg.DiskReserve,
 		State: m.fsm.State, Subscribe: m.fsm.Subscribe, ReadBarrier: m.quorum.ReadBarrier, Propose: m.quorum.Propose,
 		NextDriverID: func() (fsm.IDPattern, error) { return m.driverIDs.At(time.Now()) },
@@ -49,6 +49,5 @@ func (m *Master) openJobs() *jobs.Server {
 		Masters: m.quorum.MasterAddresses, OtherMasters: m.quorum.OtherMasters, Conn: m.pool.Conn,
 		MasterID: m.cfg.ID, Servers: m.node.Servers, Secrets: m.secrets(),
 	})
-	m.tasks.Go(func() { s.Run(m.ctx) })
-	return s
+	return component{run: m.jobs.Run}
 }

@@ -57,7 +57,8 @@ func TestSchedulerSurvivesOneRecord(t *testing.T) {
 func TestPartsOfALeaderSurviveOneEvent(t *testing.T) {
 	t.Parallel()
 	var log bytes.Buffer
-	d := &leader{log: slog.New(slog.NewTextHandler(&log, nil))} // without the parts that it calls
+	d := &leader{log: slog.New(slog.NewTextHandler(&log, nil))}
+	d.components = components{{handle: func(fsm.Event) { panic("broken") }}, {handle: d.logEvent}}
 	d.handle(fsm.Event{Kind: fsm.AppEnded, App: &fsm.App{ID: "app-1"}})
 	if said := log.String(); !strings.Contains(said, `record="application app-1"`) ||
 		!strings.Contains(said, `msg="application ended"`) {

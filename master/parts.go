@@ -1,0 +1,179 @@
+package master
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"net"
+	"net/http"
+	"path/filepath"
+
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/backup"
+	"github.com/firesteel/firesteel/internal/httpserver"
+	"github.com/firesteel/firesteel/internal/machine"
+	"github.com/firesteel/firesteel/internal/util/limits"
+	"github.com/firesteel/firesteel/master/admin"
+	"github.com/firesteel/firesteel/master/machines"
+	"github.com/firesteel/firesteel/master/peers"
+	"github.com/firesteel/firesteel/master/reachability"
+	"github.com/firesteel/firesteel/master/sparkrpc"
+	"github.com/firesteel/firesteel/master/telemetry"
+	"github.com/firesteel/firesteel/master/workers"
+	"github.com/firesteel/firesteel/rpc"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"github.com/firesteel/firesteel/spark/auth"
+	"github.com/firesteel/firesteel/spark/rpcenv"
+	"github.com/firesteel/firesteel/spark/wire"
+	"github.com/firesteel/firesteel/web"
+)
+
+// parts lists the parts of a master in start order. Each function opens one part, may use those before
+// it, and returns its lifecycle. The parts of a leader term are in leader.parts.
+func (m *Master) parts(p *ports) []func() component {
+	return []func() component{
+		m.quorumMember,
+		m.openGuard,
+		m.openLogs,
+		m.openJobs,
+		m.openAdmin,
+		m.openTelemetry,
+		func() component { return m.serveSpark(p) },
+		m.openCertificates,
+		func() component { return m.serveGRPC(p) },
+		func() component { return m.serveHTTP(p) },
+		func() component { return component{run: m.awaitRestore} },
+	}
+}
+
+// quorumMember returns the lifecycle of the member that joinQuorum has opened. It hands over the
+// leadership while the ports are still served.
+func (m *Master) quorumMember() component {
+	return component{
+		start: func(*fsm.State) { m.quorum.Run() },
+		leave: func() error { return m.quorum.Close(m.allEnd.Load()) },
+		close: infallible(m.quorum.Wait),
+	}
+}
+
+// openAdmin opens the service for operators.
+func (m *Master) openAdmin() component {
+	examiner := m.machines()
+	m.drivers = machines.NewDrivers(m.ctx, machines.DriverDeps{State: m.fsm.State, Examine: examiner.ExamineMachine,
+		Log: m.log})
+	m.admin = admin.New(admin.Deps{
+		Log: m.log, MasterID: m.cfg.ID, Settings: m.cfg.Spark, State: m.fsm.State, Subscribe: m.fsm.Subscribe,
+		ReadBarrier: m.quorum.ReadBarrier, NewestState: m.quorum.NewestState, SavedState: m.quorum.SavedState,
+		Propose: m.quorum.Propose, ProposeOnce: m.quorum.ProposeOnce,
+		HasLeader: func() bool { return m.node.LeaderID() != "" },
+		TransferLeadership: func(ctx context.Context, id string) error {
+			_, err := m.quorum.Server().TransferLeadership(ctx, &clusterpb.TransferLeadershipRequest{Id: id})
+			return err
+		},
+		Cluster: m.cluster, Outsiders: m.quorum.Outsiders, RefusedWorkers: m.quorum.RefusedWorkers,
+		Status: m.quorum.Status, Submission: m.submission, KeptLog: m.logs.Newest, Machines: examiner,
+		Drivers: m.drivers, PageSession: m.workerSession(), BackupFiles: m.backupFiles,
+	})
+	return component{wait: m.drivers.Wait}
+}
+
+// machines returns the examiner of this cluster's machines.
+func (m *Master) machines() *machines.Examiner {
+	return &machines.Examiner{Deps: machines.Deps{
+		MasterID: m.cfg.ID, Machine: machine.Config{Dirs: []machine.Dir{{Purpose: "data directory",
+			Path: m.cfg.DataDir}}},
+		State: m.fsm.State, Leader: m.workers, LeaderID: m.node.LeaderID, Master: m.pool.Admin,
+		NotLeader: func() error { return m.quorum.NotLeader().GRPCStatus().Err() },
+	}}
+}
+
+// openTelemetry opens the measurements of workers and their history.
+func (m *Master) openTelemetry() component {
+	m.history = telemetry.OpenHistory(telemetry.HistoryDeps{
+		Log: m.log, File: filepath.Join(m.cfg.DataDir, backup.UsageFile), Sample: m.sample,
+		OtherMasters: m.quorum.OtherMasters, Ask: m.askHistory,
+	})
+	m.usage = telemetry.NewReader(telemetry.Deps{
+		Table: m.usageTable, Ask: m.askUsage, NotLeader: func() error { return m.quorum.NotLeader() },
+		History: m.history,
+	})
+	return component{run: m.history.Run}
+}
+
+// serveSpark serves Spark's RPC.
+func (m *Master) serveSpark(p *ports) component {
+	m.endpoint = sparkrpc.New(m.ctx, sparkrpc.Deps{
+		Log: m.log, Settings: m.cfg.Spark, Health: m.health, State: m.fsm.State, Subscribe: m.fsm.Subscribe,
+		Propose:     m.quorum.Propose,
+		OtherLeader: m.quorum.OtherLeader, ForwardDelay: m.cfg.forwardDelay, Peers: m.peers, Identifier: m.identifier,
+		AppIDs:     m.appIDs,
+		Submission: m.submission, Workers: m.workers, Relayed: m.relayedGone, BoundPorts: m.boundPorts, URL: m.URL,
+		Received: m.metrics.Received, ReadBarrier: m.submission.Ready,
+	})
+	m.env = rpcenv.New(rpcenv.Config{
+		Address: wire.Address{Host: m.cfg.Spark.Host, Port: m.sparkPort}, Memory: m.memory, Logger: m.log,
+		Endpoints: map[string]rpcenv.Endpoint{"Master": m.endpoint}, Auth: auth.New(m.cfg.Spark.Auth),
+		Refused: func() { m.metrics.Refused("spark") },
+	})
+	m.env.Serve(p.spark)
+	m.prober = &workers.Prober{Log: m.log,
+		Dial: func(ctx context.Context, worker wire.Address, d rpcenv.Dialect) (*rpcenv.Peer, error) {
+			return m.env.Dial(auth.ForUser(ctx, ""), worker, d) // workers have the cluster's own secret
+		}}
+	return component{run: func(context.Context) { m.endpoint.Run() }, close: m.env.Close}
+}
+
+// serveGRPC serves all gRPC services.
+func (m *Master) serveGRPC(p *ports) component {
+	server := rpc.NewServer(rpc.ServerConfig{
+		Quorum: m.certificates.RevokeRemoved(m.quorum.Server()), Admin: m.admin,
+		Reachability: &reachability.Server{State: m.fsm.State, Probe: m.prober.Probe},
+		Peers:        &peers.Server{Registry: m.peers, Gone: func(addr wire.Address) { m.endRelay(addr) }},
+		Usage:        m.usage, Logs: m.logs, Jobs: m.jobs,
+		Workers: &workers.Server{Leader: m.workers,
+			NotLeader: func() error { return m.quorum.NotLeader().GRPCStatus().Err() }},
+		Certificates: m.certificates.Server(), Guard: m.guard, Access: m.accessServer(), Applications: m.applications(),
+		SparkURL: m.URL(), Memory: limits.NewMemory(messageMemory, m.log),
+	})
+	server.Serve(p.grpc, m.node.MemberListener())
+	return component{close: server.Close}
+}
+
+// serveHTTP serves the web UI, the HTTP API and Spark's REST API.
+func (m *Master) serveHTTP(p *ports) component {
+	encrypted := m.cfg.Spark.UI.TLS
+	pages, rest := m.protectPages(m.metrics.Handler(m.webHandler())), m.rest
+	if encrypted.Server != nil {
+		pages = httpserver.RequireTLS(pages)
+	}
+	if encrypted.RESTRequired && rest != nil {
+		rest = httpserver.RequireTLS(rest)
+	}
+	m.servePages(m.env.HTTP(), nil, m.submissions("spark", web.RPCPortHandler(view{m}, rest)))
+	m.servePages(p.web, encrypted.Server, pages)
+	if p.https != nil {
+		m.log.Info("web UI also served on the HTTPS port", "address", p.https.Addr().String())
+		m.servePages(p.https, encrypted.Server, pages)
+	}
+	if p.rest != nil {
+		m.servePages(p.rest, encrypted.Server, m.submissions("rest", rest))
+	}
+	return component{close: m.closeHTTP}
+}
+
+func (m *Master) servePages(ln net.Listener, encrypted *tls.Config, h http.Handler) {
+	s := httpserver.New(httpserver.Config{Handler: h, Hosts: []string{m.cfg.Spark.Host, m.cfg.Spark.PublicHost,
+		m.cfg.Spark.UI.Hosts}, Memory: m.memory, Logger: m.log, UI: m.cfg.Spark.UI,
+		Authenticated: !m.guard.Open()})
+	m.pages = append(m.pages, s)
+	m.tasks.Go(func() { _ = httpserver.Serve(s, ln, encrypted) }) // ends with Close
+}
+
+func (m *Master) closeHTTP() error {
+	var errs []error
+	for _, s := range m.pages {
+		errs = append(errs, s.Close())
+	}
+	m.proxy.Close()
+	return errors.Join(errs...)
+}
