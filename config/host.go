@@ -9,10 +9,11 @@ import (
 	"os"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/firesteel/firesteel/internal/util/hostport"
 )
 
 // LocalHost returns the host that this machine advertises by default. It follows Spark's
@@ -204,12 +205,10 @@ func pickAddress(addrs []net.IP) net.IP {
 
 // HostPort joins a host, which may be an IPv6 address in brackets as Spark has them or without, and
 // a port.
-func HostPort(host string, port int) string {
-	return net.JoinHostPort(Unbracket(host), strconv.Itoa(port))
-}
+func HostPort(host string, port int) string { return hostport.Join(host, port) }
 
 // Unbracket returns a host without the brackets of an IPv6 address.
-func Unbracket(host string) string { return strings.TrimSuffix(strings.TrimPrefix(host, "["), "]") }
+func Unbracket(host string) string { return hostport.Unbracket(host) }
 
 func bracket(host string) string {
 	if ip := net.ParseIP(host); ip != nil && ip.To4() == nil {

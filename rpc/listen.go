@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"syscall"
 
-	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/util/hostport"
 )
 
 // ErrPortInUse means that a port and all that were tried after it are in use.
@@ -25,7 +25,7 @@ func Listen(what, host string, port, retries int) (net.Listener, error) {
 		last = 0
 	}
 	for p := port; p <= last; p++ {
-		ln, err := net.Listen("tcp", config.HostPort(host, p))
+		ln, err := net.Listen("tcp", hostport.Join(host, p))
 		if err == nil {
 			return ln, nil
 		}

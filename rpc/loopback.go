@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"sync"
 
-	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/util/hostport"
 )
 
 // ListenHere is Listen for a port that must also be reachable as localhost: unless host is a
@@ -18,7 +18,7 @@ func ListenHere(what, host string, port, retries int) (net.Listener, error) {
 		return nil, err
 	}
 	bound, ok := first.Addr().(*net.TCPAddr)
-	named := net.ParseIP(config.Unbracket(host)) == nil
+	named := net.ParseIP(hostport.Unbracket(host)) == nil
 	if !ok || bound.IP.IsUnspecified() || bound.IP.IsLoopback() && !named {
 		return first, nil
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"github.com/firesteel/firesteel/security/authority"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/spark/wire"
 )
@@ -113,14 +114,10 @@ func TestAddresses(t *testing.T) {
 
 func TestCertificateRoles(t *testing.T) {
 	t.Parallel()
-	for role := range fsm.Role(255) {
-		want := fsm.RoleNone
-		if role.Machine() {
-			want = role
-		}
-		in := ToCertificateRole(role)
-		if FromCertificateRole(in) != want || role.Machine() && string(in) != role.String() {
-			t.Errorf("%s becomes %q, and then %s", role, in, FromCertificateRole(in))
+	for role, want := range map[fsm.Role]authority.Role{fsm.RoleMaster: authority.Master,
+		fsm.RoleWorker: authority.Worker, fsm.RoleAdministrator: "", fsm.RoleViewer: "", fsm.RoleNone: ""} {
+		if got := ToCertificateRole(role); got != want {
+			t.Errorf("%s becomes %q, want %q", role, got, want)
 		}
 	}
 }

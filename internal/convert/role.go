@@ -5,17 +5,6 @@ import (
 	"github.com/firesteel/firesteel/security/authority"
 )
 
-// FromCertificateRole converts the role in a machine's certificate. An unknown one is RoleNone.
-func FromCertificateRole(r authority.Role) fsm.Role {
-	switch r {
-	case authority.Master:
-		return fsm.RoleMaster
-	case authority.Worker:
-		return fsm.RoleWorker
-	}
-	return fsm.RoleNone
-}
-
 // ToCertificateRole converts the role of a machine. It returns "" for other roles.
 func ToCertificateRole(r fsm.Role) authority.Role {
 	switch r {

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/convert"
 	"github.com/firesteel/firesteel/security/authority"
 	"github.com/firesteel/firesteel/security/token"
 	"google.golang.org/grpc/codes"
@@ -106,7 +105,7 @@ func (g *Guard) callerOfCall(
 ) (*Caller, error) {
 	switch {
 	case err == nil:
-		return &Caller{Role: convert.FromCertificateRole(machine.Role), User: machine.String()}, nil
+		return &Caller{Role: machineRoles[machine.Role], User: machine.String()}, nil
 	case errors.Is(err, authority.ErrPlain):
 		return unrestricted(), nil
 	case !errors.Is(err, authority.ErrNoCertificate):
@@ -227,3 +226,6 @@ func (p *People) identify(credential string) (*Caller, error) {
 func callerOfToken(k *fsm.Token) *Caller {
 	return &Caller{Role: k.Role, User: k.User, Groups: k.Groups}
 }
+
+// machineRoles maps the role in a certificate to that of a caller. An unknown one is RoleNone.
+var machineRoles = map[authority.Role]fsm.Role{authority.Master: fsm.RoleMaster, authority.Worker: fsm.RoleWorker}
