@@ -28,7 +28,7 @@ func Handler(m Master, a Actions) *http.ServeMux {
 	mux.Handle("GET /v1/history", historyHandler(m))
 	mux.Handle("GET /v1/digest", stateHandler(m, func(s *fsm.State) any { return digestOf(s) }))
 	mux.Handle("GET /v1/executors", stateHandler(m, func(s *fsm.State) any { return executorsOf(s) }))
-	mux.Handle("GET /v1/waiting", stateHandler(m, func(s *fsm.State) any { return WaitingOf(s, time.Now()) }))
+	mux.Handle("GET /v1/waiting", waitingHandler(m))
 	mux.Handle("GET /v1/explain", explainHandler(m))
 	addHistory(mux, m)
 	return mux

@@ -2009,7 +2009,12 @@ type AppView struct {
 	// When its first executor ran; 0: none has.
 	StartedMs int64 `protobuf:"varint,16,opt,name=started_ms,json=startedMs,proto3" json:"started_ms,omitempty"`
 	// Who asked for its end; not set: no client did.
-	EndedBy       *Origin `protobuf:"bytes,17,opt,name=ended_by,json=endedBy,proto3" json:"ended_by,omitempty"`
+	EndedBy *Origin `protobuf:"bytes,17,opt,name=ended_by,json=endedBy,proto3" json:"ended_by,omitempty"`
+	// The principal: the authenticated user or, without authentication, the name that the client gave. Empty: not recorded.
+	Owner string `protobuf:"bytes,90,opt,name=owner,proto3" json:"owner,omitempty"`
+	// Empty without queues.
+	Queue         string `protobuf:"bytes,91,opt,name=queue,proto3" json:"queue,omitempty"`
+	Priority      int32  `protobuf:"varint,92,opt,name=priority,proto3" json:"priority,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2161,6 +2166,27 @@ func (x *AppView) GetEndedBy() *Origin {
 		return x.EndedBy
 	}
 	return nil
+}
+
+func (x *AppView) GetOwner() string {
+	if x != nil {
+		return x.Owner
+	}
+	return ""
+}
+
+func (x *AppView) GetQueue() string {
+	if x != nil {
+		return x.Queue
+	}
+	return ""
+}
+
+func (x *AppView) GetPriority() int32 {
+	if x != nil {
+		return x.Priority
+	}
+	return 0
 }
 
 type ShowAppRequest struct {
@@ -2766,7 +2792,12 @@ type DriverView struct {
 	// Copy of kill_requested under its former name.
 	//
 	// Deprecated: Marked as deprecated in rpc/clusterpb/admin.proto.
-	KillAsked     bool `protobuf:"varint,25,opt,name=kill_asked,json=killAsked,proto3" json:"kill_asked,omitempty"`
+	KillAsked bool `protobuf:"varint,25,opt,name=kill_asked,json=killAsked,proto3" json:"kill_asked,omitempty"`
+	// The principal: the authenticated user or, without authentication, the name that the client gave. Empty: not recorded.
+	Owner string `protobuf:"bytes,90,opt,name=owner,proto3" json:"owner,omitempty"`
+	// Empty without queues.
+	Queue         string `protobuf:"bytes,91,opt,name=queue,proto3" json:"queue,omitempty"`
+	Priority      int32  `protobuf:"varint,92,opt,name=priority,proto3" json:"priority,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2975,6 +3006,27 @@ func (x *DriverView) GetKillAsked() bool {
 		return x.KillAsked
 	}
 	return false
+}
+
+func (x *DriverView) GetOwner() string {
+	if x != nil {
+		return x.Owner
+	}
+	return ""
+}
+
+func (x *DriverView) GetQueue() string {
+	if x != nil {
+		return x.Queue
+	}
+	return ""
+}
+
+func (x *DriverView) GetPriority() int32 {
+	if x != nil {
+		return x.Priority
+	}
+	return 0
 }
 
 type ShowDriverRequest struct {
@@ -5476,7 +5528,7 @@ const file_rpc_clusterpb_admin_proto_rawDesc = "" +
 	"\x05stale\x18\x01 \x01(\bR\x05stale\"X\n" +
 	"\rListAppsReply\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x121\n" +
-	"\x04apps\x18\x02 \x03(\v2\x1d.firesteel.cluster.v1.AppViewR\x04apps\"\xea\x03\n" +
+	"\x04apps\x18\x02 \x03(\v2\x1d.firesteel.cluster.v1.AppViewR\x04apps\"\xb2\x04\n" +
 	"\aAppView\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
@@ -5496,7 +5548,10 @@ const file_rpc_clusterpb_admin_proto_rawDesc = "" +
 	"\tdriver_id\x18\x0f \x01(\tR\bdriverId\x12\x1d\n" +
 	"\n" +
 	"started_ms\x18\x10 \x01(\x03R\tstartedMs\x127\n" +
-	"\bended_by\x18\x11 \x01(\v2\x1c.firesteel.cluster.v1.OriginR\aendedBy\"6\n" +
+	"\bended_by\x18\x11 \x01(\v2\x1c.firesteel.cluster.v1.OriginR\aendedBy\x12\x14\n" +
+	"\x05owner\x18Z \x01(\tR\x05owner\x12\x14\n" +
+	"\x05queue\x18[ \x01(\tR\x05queue\x12\x1a\n" +
+	"\bpriority\x18\\ \x01(\x05R\bpriority\"6\n" +
 	"\x0eShowAppRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05stale\x18\x02 \x01(\bR\x05stale\"\xd4\x01\n" +
@@ -5548,7 +5603,7 @@ const file_rpc_clusterpb_admin_proto_rawDesc = "" +
 	"\x05stale\x18\x01 \x01(\bR\x05stale\"d\n" +
 	"\x10ListDriversReply\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12:\n" +
-	"\adrivers\x18\x02 \x03(\v2 .firesteel.cluster.v1.DriverViewR\adrivers\"\xa4\x06\n" +
+	"\adrivers\x18\x02 \x03(\v2 .firesteel.cluster.v1.DriverViewR\adrivers\"\xec\x06\n" +
 	"\n" +
 	"DriverView\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x15\n" +
@@ -5581,7 +5636,10 @@ const file_rpc_clusterpb_admin_proto_rawDesc = "" +
 	"\fsubmitted_by\x18\x17 \x01(\v2\x1c.firesteel.cluster.v1.OriginR\vsubmittedBy\x129\n" +
 	"\tkilled_by\x18\x18 \x01(\v2\x1c.firesteel.cluster.v1.OriginR\bkilledBy\x12!\n" +
 	"\n" +
-	"kill_asked\x18\x19 \x01(\bB\x02\x18\x01R\tkillAsked\"9\n" +
+	"kill_asked\x18\x19 \x01(\bB\x02\x18\x01R\tkillAsked\x12\x14\n" +
+	"\x05owner\x18Z \x01(\tR\x05owner\x12\x14\n" +
+	"\x05queue\x18[ \x01(\tR\x05queue\x12\x1a\n" +
+	"\bpriority\x18\\ \x01(\x05R\bpriority\"9\n" +
 	"\x11ShowDriverRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05stale\x18\x02 \x01(\bR\x05stale\"a\n" +
