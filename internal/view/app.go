@@ -1,0 +1,164 @@
+package view
+
+import (
+	"cmp"
+
+	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"github.com/firesteel/firesteel/scheduler"
+	"github.com/firesteel/firesteel/security/access"
+	"github.com/firesteel/firesteel/spark/releases"
+)
+
+// App is an application in JSON.
+type App struct {
+	ID        string  `json:"id"`
+	Name      string  `json:"name"`
+	User      string  `json:"user"`  // the Spark user, which the client chooses
+	Owner     string  `json:"owner"` // the principal; empty if none was recorded
+	Queue     string  `json:"queue"` // empty without queues
+	Priority  int32   `json:"priority"`
+	State     string  `json:"state"`
+	Submitted Time    `json:"submitted"`
+	Started   Time    `json:"started"` // when its first executor was running
+	Ended     Time    `json:"ended"`
+	EndedBy   *Origin `json:"endedBy"` // null unless a client killed it
+	Message   string  `json:"message"` // why it ended, or why it cannot work
+	Release   string  `json:"release"` // Spark version
+	Cores     int32   `json:"cores"`
+	MaxCores  *int32  `json:"maxCores"` // null: no limit
+	MemoryMB  int32   `json:"memoryPerExecutorMb"`
+	Executors int32   `json:"runningExecutors"`
+	Driver    string  `json:"driver"` // host:port
+	UI        string  `json:"ui"`
+	DriverID  string  `json:"driverId"` // the cluster-mode driver that started it
+}
+
+// App returns the view of an application.
+func (r *Reader) App(a *fsm.App) *clusterpb.AppView {
+	v := &clusterpb.AppView{
+		Id: a.ID, Name: a.Name, User: a.User, Owner: r.appOwner(a),
+		Queue: a.Admission.Queue, Priority: int32(a.Admission.Priority),
+		State: a.State.String(), SubmittedMs: a.Submitted, StartedMs: a.Started, EndedMs: a.Ended,
+		EndedBy: OriginView(a.EndedBy), Message: a.Message,
+		Release: releases.DescribeLabel(a.Build), Cores: int32(a.Cores), RunningExecutors: int32(a.Running),
+		Driver: config.HostPort(a.DriverHost, a.DriverPort), UiUrl: a.UIURL, DriverId: a.DriverID,
+	}
+	if !a.State.Ended() {
+		v.Message = scheduler.UnreachableDriver(r.state, a, r.now)
+	}
+	if a.MaxCores < fsm.Unlimited {
+		v.MaxCores = int32(a.MaxCores)
+	}
+	if def, ok := a.Profile(0); ok {
+		v.MemoryMb = int32(def.MemoryMB)
+	}
+	return v
+}
+
+// AppOf converts a view to JSON.
+func AppOf(a *clusterpb.AppView) App {
+	out := App{
+		ID: a.GetId(), Name: a.GetName(), User: a.GetUser(), Owner: a.GetOwner(),
+		Queue: a.GetQueue(), Priority: a.GetPriority(),
+		State: a.GetState(), Submitted: Time(a.GetSubmittedMs()), Started: Time(a.GetStartedMs()),
+		Ended: Time(a.GetEndedMs()), EndedBy: originOf(a.GetEndedBy()), Message: a.GetMessage(),
+		Release: a.GetRelease(), Cores: a.GetCores(), MemoryMB: a.GetMemoryMb(), Executors: a.GetRunningExecutors(),
+		Driver: a.GetDriver(), UI: a.GetUiUrl(), DriverID: a.GetDriverId(),
+	}
+	if limit := a.GetMaxCores(); limit > 0 {
+		out.MaxCores = &limit
+	}
+	return out
+}
+
+// Principal returns the user to show for the application: its owner if known, otherwise its Spark user.
+func (a App) Principal() string { return cmp.Or(a.Owner, a.User) }
+
+// Attributes returns the labelled values that clusterctl app show and the application page list.
+func (a App) Attributes() []Attribute {
+	return admissionAttributes(a.Owner, a.User, a.Queue, a.Priority)
+}
+
+// appOwner returns the principal of an application. Records from before state format 4 have none, but
+// may have the account of a secret, or a cluster-mode driver with an owner.
+func (r *Reader) appOwner(a *fsm.App) string {
+	owner := cmp.Or(a.Admission.Principal, a.Owner)
+	if owner == "" && a.DriverID != "" {
+		if d, ok := r.FindDriver(a.DriverID); ok {
+			return driverOwner(d)
+		}
+	}
+	return owner
+}
+
+// AppList is a list of applications: the active ones, then the completed ones, each oldest first.
+type AppList struct {
+	Index     uint64 `json:"index"`
+	Apps      []App  `json:"apps"`
+	NotListed int    `json:"notListed"` // completed applications that were omitted
+}
+
+// ListApps returns all active and retained applications.
+func (r *Reader) ListApps() *clusterpb.ListAppsReply {
+	out := &clusterpb.ListAppsReply{Index: r.state.Index()}
+	add := func(a *fsm.App) {
+		if access.SeesApp(r.ctx, r.state, a) {
+			out.Apps = append(out.Apps, r.App(a))
+		}
+	}
+	for a := range r.state.Apps() {
+		add(a)
+	}
+	for c := range r.state.CompletedApps() {
+		add(c.App)
+	}
+	return out
+}
+
+// AppListOf converts the applications that a filter selects to JSON.
+func AppListOf(reply *clusterpb.ListAppsReply, f Filter) *AppList {
+	out := &AppList{Index: reply.GetIndex(), Apps: []App{}}
+	for _, v := range reply.GetApps() {
+		switch a := AppOf(v); {
+		case !f.matches(a.State, a.ID, a.Name) || !f.matchesOwner(a.Owner, a.User, a.Queue):
+		case a.Ended != 0 && f.hidesCompleted():
+			out.NotListed++
+		default:
+			out.Apps = append(out.Apps, a)
+		}
+	}
+	return out
+}
+
+// AppDetail is an application with its executors, and the reasons why it is pending.
+type AppDetail struct {
+	Index uint64 `json:"index"`
+	App
+	Executors []Executor `json:"executors"` // including the most recently removed ones
+	Waiting   []Pending  `json:"waiting"`
+}
+
+// ShowApp returns an active or retained application with its executors.
+func (r *Reader) ShowApp(id string) (*clusterpb.ShowAppReply, bool) {
+	a, ok := r.FindApp(id)
+	if !ok {
+		return nil, false
+	}
+	out := &clusterpb.ShowAppReply{Index: r.state.Index(), App: r.App(a), Executors: each(r.Executors(a), ExecutorView)}
+	if !a.State.Ended() {
+		for _, w := range r.Waits() {
+			if w.App == a.ID {
+				out.Waiting = append(out.Waiting, waitingView(w))
+			}
+		}
+	}
+	return out, true
+}
+
+// AppDetailOf converts a reply to JSON.
+func AppDetailOf(reply *clusterpb.ShowAppReply) *AppDetail {
+	return &AppDetail{Index: reply.GetIndex(), App: AppOf(reply.GetApp()),
+		Executors: each(reply.GetExecutors(), ExecutorOf), Waiting: PendingOf(reply.GetWaiting())}
+}

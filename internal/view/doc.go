@@ -1,0 +1,11 @@
+// Package view is the read model. It turns the replicated state into the views that every interface
+// renders: Admin gRPC, clusterctl, the HTTP API, the web UI and the metrics. Facts that are derived from
+// the state, such as the owner of an application or the reason why it is pending, are computed only here.
+//
+// A [Reader] returns views as the messages of the Admin service. Functions such as [AppOf] convert them to
+// the JSON types of clusterctl and the HTTP API. clusterctl calls these functions on replies from masters
+// of any version, so they must not depend on fields that older masters do not send.
+//
+// JSON keys are never removed or renamed. Lists are never null, unknown values are "" or null, and memory
+// is in MiB.
+package view

@@ -1,0 +1,190 @@
+package view
+
+import (
+	"cmp"
+	"net"
+	"slices"
+
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"github.com/firesteel/firesteel/security/access"
+	"github.com/firesteel/firesteel/spark/releases"
+)
+
+// Driver is a cluster-mode driver in JSON.
+type Driver struct {
+	ID            string      `json:"id"`
+	Run           string      `json:"run"`  // ID of the current or last run
+	Runs          []string    `json:"runs"` // oldest first
+	State         string      `json:"state"`
+	Supervise     bool        `json:"supervise"`
+	MainClass     string      `json:"mainClass"`
+	Cores         int32       `json:"cores"`
+	MemoryMB      int32       `json:"memoryMb"`
+	Submitted     Time        `json:"submitted"`
+	Started       Time        `json:"started"`
+	Ended         Time        `json:"ended"`
+	Worker        string      `json:"worker"`
+	Host          string      `json:"host"`
+	Exception     string      `json:"exception"` // why it ended
+	KillRequested bool        `json:"killRequested"`
+	WaitsFor      string      `json:"waitsFor"` // why it is pending
+	Apps          []string    `json:"apps"`     // its active applications
+	Release       string      `json:"release"`  // Spark version
+	Program       string      `json:"program"`  // the main class, or the file name of a Python or R script
+	AppName       string      `json:"appName"`
+	User          string      `json:"user"`  // the Spark user, which the client chooses
+	Owner         string      `json:"owner"` // the principal; empty if none was recorded
+	Queue         string      `json:"queue"` // empty without queues
+	Priority      int32       `json:"priority"`
+	SubmittedBy   *Origin     `json:"submittedBy"` // null if unknown
+	KilledBy      *Origin     `json:"killedBy"`    // null unless a client killed it
+	EndedRuns     []DriverRun `json:"endedRuns"`   // earlier runs, oldest first; at most 20
+	KillAsked     bool        `json:"killAsked"`   // former name of killRequested
+}
+
+// DriverRun is an earlier run of a driver.
+type DriverRun struct {
+	ID      string `json:"id"`
+	Worker  string `json:"worker"`
+	Host    string `json:"host"`
+	Started Time   `json:"started"`
+	Ended   Time   `json:"ended"`
+	Reason  string `json:"reason"` // why it ended
+}
+
+// Driver returns the view of a driver without the reason why it is pending, which is expensive to
+// compute; see DriverReason.
+func (r *Reader) Driver(d *fsm.Driver) *clusterpb.DriverView {
+	v := &clusterpb.DriverView{
+		Id: d.ID, RunId: RunID(d), Runs: append([]string{d.ID}, d.Runs...), State: d.State.String(),
+		Supervise: d.Supervise, MainClass: d.MainClass, Cores: int32(d.Cores), MemoryMb: int32(d.MemoryMB),
+		SubmittedMs: d.Submitted, StartedMs: d.Started, EndedMs: d.Ended,
+		WorkerId: d.WorkerID, WorkerHost: hostOf(d.WorkerAddr), Exception: d.Exception, KillRequested: d.KillRequested,
+		Release: releases.DescribeLabel(d.Build), Program: cmp.Or(d.Program, d.MainClass), AppName: d.AppName,
+		User: d.User, Owner: driverOwner(d), Queue: d.Admission.Queue, Priority: int32(d.Admission.Priority),
+		SubmittedBy: OriginView(d.SubmittedBy), KilledBy: OriginView(d.KilledBy),
+	}
+	for _, run := range d.EndedRuns {
+		v.EndedRuns = append(v.EndedRuns, &clusterpb.DriverRunView{Id: run.ID, WorkerId: run.WorkerID,
+			WorkerHost: hostOf(run.WorkerAddr), StartedMs: run.Started, EndedMs: run.Ended, Reason: run.Reason})
+	}
+	for _, a := range r.AppsOfDriver(d) {
+		if !a.State.Ended() {
+			v.Apps = append(v.Apps, a.ID)
+		}
+		v.AppName, v.User = cmp.Or(v.GetAppName(), a.Name), cmp.Or(v.GetUser(), a.User)
+	}
+	v.User = cmp.Or(v.GetUser(), v.GetSubmittedBy().GetUser()) // until its application registers
+	return withDeprecatedDriverFields(v)
+}
+
+// DriverOf converts a view to JSON.
+func DriverOf(d *clusterpb.DriverView) Driver {
+	return Driver{
+		ID: d.GetId(), Run: d.GetRunId(), Runs: list(d.GetRuns()), State: d.GetState(), Supervise: d.GetSupervise(),
+		MainClass: d.GetMainClass(), Cores: d.GetCores(), MemoryMB: d.GetMemoryMb(),
+		Submitted: Time(d.GetSubmittedMs()), Started: Time(d.GetStartedMs()), Ended: Time(d.GetEndedMs()),
+		Worker: d.GetWorkerId(), Host: d.GetWorkerHost(), Exception: d.GetException(),
+		KillRequested: d.GetKillRequested(), KillAsked: d.GetKillRequested(), WaitsFor: d.GetWaitsFor(),
+		Apps: list(d.GetApps()), Release: d.GetRelease(), Program: d.GetProgram(), AppName: d.GetAppName(),
+		User: d.GetUser(), Owner: d.GetOwner(), Queue: d.GetQueue(), Priority: d.GetPriority(),
+		SubmittedBy: originOf(d.GetSubmittedBy()), KilledBy: originOf(d.GetKilledBy()),
+		EndedRuns: each(d.GetEndedRuns(), func(r *clusterpb.DriverRunView) DriverRun {
+			return DriverRun{ID: r.GetId(), Worker: r.GetWorkerId(), Host: r.GetWorkerHost(),
+				Started: Time(r.GetStartedMs()), Ended: Time(r.GetEndedMs()), Reason: r.GetReason()}
+		}),
+	}
+}
+
+// Principal returns the user to show for the driver: its owner if known, otherwise its Spark user.
+func (d Driver) Principal() string { return cmp.Or(d.Owner, d.User) }
+
+// Name returns the name to show for the driver.
+func (d Driver) Name() string { return cmp.Or(d.AppName, d.Program, d.ID) }
+
+// Attributes returns the labelled values that clusterctl driver show and the driver page list.
+func (d Driver) Attributes() []Attribute {
+	return admissionAttributes(d.Owner, d.User, d.Queue, d.Priority)
+}
+
+// AppsOfDriver returns the applications that a driver has started: the active ones, then the retained ones.
+func (r *Reader) AppsOfDriver(d *fsm.Driver) []*fsm.App {
+	r.indexCompleted()
+	return append(slices.Collect(r.state.AppsOfDriver(d)), r.completedOf[d.ID]...)
+}
+
+// RunID returns the ID of a driver's current or last run.
+func RunID(d *fsm.Driver) string { return cmp.Or(d.RunID, d.ID) }
+
+// driverOwner returns the principal of a driver. Records from before state format 4 have none, but may
+// have an authenticated submitter or the account of a secret.
+func driverOwner(d *fsm.Driver) string {
+	if by := d.SubmittedBy; by != nil && by.Checked {
+		return cmp.Or(d.Admission.Principal, d.Owner, by.User)
+	}
+	return cmp.Or(d.Admission.Principal, d.Owner)
+}
+
+// hostOf returns the host of host:port, or "" for an empty address.
+func hostOf(address string) string {
+	host, _, _ := net.SplitHostPort(address)
+	return host
+}
+
+// DriverList is a list of drivers: the active ones, then the completed ones, each oldest first.
+type DriverList struct {
+	Index     uint64   `json:"index"`
+	Drivers   []Driver `json:"drivers"`
+	NotListed int      `json:"notListed"` // completed drivers that were omitted
+}
+
+// ListDrivers returns all active and retained drivers.
+func (r *Reader) ListDrivers() *clusterpb.ListDriversReply {
+	out := &clusterpb.ListDriversReply{Index: r.state.Index()}
+	for _, d := range slices.AppendSeq(slices.Collect(r.state.Drivers()), r.state.CompletedDrivers()) {
+		if access.SeesDriver(r.ctx, d) {
+			v := r.Driver(d)
+			v.WaitsFor = r.DriverReason(d)
+			out.Drivers = append(out.Drivers, v)
+		}
+	}
+	return out
+}
+
+// DriverListOf converts the drivers that a filter selects to JSON.
+func DriverListOf(reply *clusterpb.ListDriversReply, f Filter) *DriverList {
+	out := &DriverList{Index: reply.GetIndex(), Drivers: []Driver{}}
+	for _, v := range reply.GetDrivers() {
+		switch d := DriverOf(v); {
+		case !f.matches(d.State, d.ID, d.AppName, d.Program) || !f.matchesOwner(d.Owner, d.User, d.Queue):
+		case d.Ended != 0 && f.hidesCompleted():
+			out.NotListed++
+		default:
+			out.Drivers = append(out.Drivers, d)
+		}
+	}
+	return out
+}
+
+// DriverDetail is one driver.
+type DriverDetail struct {
+	Index uint64 `json:"index"`
+	Driver
+}
+
+// ShowDriver returns an active or retained driver by its ID or the ID of one of its runs.
+func (r *Reader) ShowDriver(id string) (*clusterpb.ShowDriverReply, bool) {
+	d, ok := r.FindDriver(id)
+	if !ok {
+		return nil, false
+	}
+	v := r.Driver(d)
+	v.WaitsFor = r.DriverReason(d)
+	return &clusterpb.ShowDriverReply{Index: r.state.Index(), Driver: v}, true
+}
+
+// DriverDetailOf converts a reply to JSON.
+func DriverDetailOf(reply *clusterpb.ShowDriverReply) *DriverDetail {
+	return &DriverDetail{Index: reply.GetIndex(), Driver: DriverOf(reply.GetDriver())}
+}

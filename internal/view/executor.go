@@ -1,0 +1,79 @@
+package view
+
+import (
+	"slices"
+
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+)
+
+// Executor is an executor in JSON.
+type Executor struct {
+	ID         int32  `json:"id"`
+	Profile    int32  `json:"profile"` // resource profile
+	Worker     string `json:"worker"`
+	Host       string `json:"host"`
+	Cores      int32  `json:"cores"`
+	MemoryMB   int32  `json:"memoryMb"`
+	State      string `json:"state"`
+	Launched   Time   `json:"launched"`
+	Changed    Time   `json:"changed"` // when it entered its state
+	Message    string `json:"message"`
+	ExitStatus *int32 `json:"exitStatus"`
+}
+
+// Executors returns the known executors of an active or retained application.
+func (r *Reader) Executors(a *fsm.App) []*fsm.Executor {
+	if !a.State.Ended() {
+		return slices.Collect(r.state.Executors(a))
+	}
+	r.indexCompleted()
+	return r.completed[a.ID].Executors
+}
+
+// ExecutorView returns the view of an executor.
+func ExecutorView(e *fsm.Executor) *clusterpb.ExecutorView {
+	v := &clusterpb.ExecutorView{
+		Id: int32(e.ID), Profile: int32(e.Profile), WorkerId: e.WorkerID, Host: e.WorkerHost, Cores: int32(e.Cores),
+		MemoryMb: int32(e.MemoryMB), State: e.State.String(), LaunchedMs: e.Launched, ChangedMs: e.Changed,
+		Message: e.Message,
+	}
+	if e.ExitStatus != nil {
+		status := int32(*e.ExitStatus)
+		v.ExitStatus = &status
+	}
+	return v
+}
+
+// ExecutorOf converts a view to JSON.
+func ExecutorOf(e *clusterpb.ExecutorView) Executor {
+	return Executor{
+		ID: e.GetId(), Profile: e.GetProfile(), Worker: e.GetWorkerId(), Host: e.GetHost(), Cores: e.GetCores(),
+		MemoryMB: e.GetMemoryMb(), State: e.GetState(), Launched: Time(e.GetLaunchedMs()),
+		Changed: Time(e.GetChangedMs()), Message: e.GetMessage(), ExitStatus: e.ExitStatus,
+	}
+}
+
+// Active reports whether the executor still holds resources, as a decommissioned one does until it exits.
+func (e Executor) Active() bool {
+	for s := fsm.ExecutorLaunching; s <= fsm.ExecutorDecommissioned; s++ {
+		if s.String() == e.State {
+			return !s.Finished()
+		}
+	}
+	return true // do not hide a state of a newer master
+}
+
+// ExecutorList is the executors of one application.
+type ExecutorList struct {
+	Index     uint64     `json:"index"`
+	App       string     `json:"app"`
+	Executors []Executor `json:"executors"`
+	NotListed int        `json:"notListed"` // removed executors that were omitted
+}
+
+// ExecutorList returns the active executors of the application, or all of them.
+func (a *AppDetail) ExecutorList(all bool) *ExecutorList {
+	listed := slices.DeleteFunc(slices.Clone(a.Executors), func(e Executor) bool { return !all && !e.Active() })
+	return &ExecutorList{Index: a.Index, App: a.ID, Executors: listed, NotListed: len(a.Executors) - len(listed)}
+}

@@ -1,0 +1,70 @@
+package view
+
+import (
+	"context"
+	"time"
+
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/scheduler"
+	"github.com/firesteel/firesteel/security/access"
+)
+
+// Reader returns the views of one state at one time. It caches what is expensive to compute, so create
+// one for each request. It is not safe for concurrent use.
+type Reader struct {
+	state    *fsm.State
+	settings scheduler.Settings
+	now      int64           // milliseconds since the epoch
+	ctx      context.Context // carries the caller; see For
+
+	waits       []Wait                       // see Waits
+	driverWaits map[string]string            // reasons by driver ID
+	completed   map[string]*fsm.CompletedApp // by ID
+	completedOf map[string][]*fsm.App        // by the ID of their driver
+}
+
+// NewReader returns a Reader. settings must be those that the master schedules with.
+func NewReader(s *fsm.State, settings scheduler.Settings, now time.Time) *Reader {
+	return &Reader{state: s, settings: settings, now: now.UnixMilli(), ctx: context.Background()}
+}
+
+// For limits the Find, Show and List methods to the applications and drivers that the caller of a request
+// may see. It returns r.
+func (r *Reader) For(ctx context.Context) *Reader {
+	r.ctx = ctx
+	return r
+}
+
+// FindApp returns an active or retained application.
+func (r *Reader) FindApp(id string) (*fsm.App, bool) {
+	a, ok := r.state.App(id)
+	if !ok {
+		r.indexCompleted()
+		if c := r.completed[id]; c != nil {
+			a, ok = c.App, true
+		}
+	}
+	return a, ok && access.SeesApp(r.ctx, r.state, a)
+}
+
+// FindDriver returns an active or retained driver by its ID or the ID of one of its runs.
+func (r *Reader) FindDriver(id string) (*fsm.Driver, bool) {
+	d, ok := r.state.Driver(id)
+	if !ok {
+		d, ok = r.state.CompletedDriver(id)
+	}
+	return d, ok && access.SeesDriver(r.ctx, d)
+}
+
+func (r *Reader) indexCompleted() {
+	if r.completed != nil {
+		return
+	}
+	r.completed, r.completedOf = map[string]*fsm.CompletedApp{}, map[string][]*fsm.App{}
+	for c := range r.state.CompletedApps() {
+		r.completed[c.App.ID] = c // the newest wins if the ID pattern has produced duplicates
+		if id := c.App.DriverID; id != "" {
+			r.completedOf[id] = append(r.completedOf[id], c.App)
+		}
+	}
+}

@@ -1,0 +1,146 @@
+package view
+
+import (
+	"strings"
+
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/convert"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"github.com/firesteel/firesteel/spark/releases"
+)
+
+// Worker is a worker in JSON.
+type Worker struct {
+	ID           string              `json:"id"`
+	Host         string              `json:"host"`
+	Port         int32               `json:"port"`
+	WebUI        string              `json:"webUi"`
+	Kind         string              `json:"kind"` // go or jvm
+	State        string              `json:"state"`
+	Since        Time                `json:"since"` // when it entered its state
+	Reason       string              `json:"reason"`
+	Cores        int32               `json:"cores"`
+	CoresUsed    int32               `json:"coresUsed"`
+	MemoryMB     int32               `json:"memoryMb"`
+	MemoryUsedMB int32               `json:"memoryUsedMb"`
+	Releases     []string            `json:"releases"` // Spark versions
+	Executors    int32               `json:"executors"`
+	Drivers      int32               `json:"drivers"`
+	Suspected    Time                `json:"suspectedSince"`
+	Quarantined  Time                `json:"quarantinedUntil"`
+	Problem      string              `json:"problem"` // why it is suspected or quarantined
+	Resources    map[string][]string `json:"resources"`
+	Used         map[string][]string `json:"resourcesUsed"`
+	Version      string              `json:"version"`
+	HeldUntil    Time                `json:"heldUntil"` // former name of quarantinedUntil
+	Doubt        string              `json:"doubt"`     // former name of problem
+}
+
+var workerKinds = map[fsm.WorkerKind]string{fsm.WorkerGo: "go", fsm.WorkerJVM: "jvm"}
+
+// Worker returns the view of a worker.
+func (r *Reader) Worker(w *fsm.Worker) *clusterpb.WorkerView {
+	v := &clusterpb.WorkerView{
+		Id: w.ID, Host: w.Host, Port: int32(w.Port), WebUiUrl: w.WebUIURL, Kind: workerKinds[w.Kind],
+		State: w.State.String(), SinceMs: w.Since, Reason: w.Reason, Health: r.Health(w),
+		Cores: int32(w.Cores), CoresUsed: int32(w.CoresUsed),
+		MemoryMb: int32(w.MemoryMB), MemoryUsedMb: int32(w.MemoryUsedMB),
+		Resources: convert.ToProtoResources(w.Resources), ResourcesUsed: convert.ToProtoResources(w.ResourcesUsed),
+		Version: workerVersion(w), Releases: releaseNames(w.Builds),
+	}
+	for range r.state.ExecutorsOn(w.ID) {
+		v.Executors++
+	}
+	for range r.state.DriversOn(w.ID) {
+		v.Drivers++
+	}
+	return withDeprecatedWorkerFields(v)
+}
+
+// Health returns why a worker is suspected or quarantined. It is nil for a healthy or DEAD worker.
+func (r *Reader) Health(w *fsm.Worker) *clusterpb.WorkerHealth {
+	health := w.Health()
+	if w.State == fsm.WorkerDead || health.SuspectedSince == 0 && health.QuarantinedUntil <= r.now {
+		return nil
+	}
+	v := &clusterpb.WorkerHealth{WorkerId: w.ID, SuspectedMs: health.SuspectedSince, Reason: health.SuspectReason}
+	if v.Reason == "" && health.FailedStarts > 0 {
+		v.Reason = "executors or drivers fail to start there: " + health.FailedStartReason
+	}
+	if health.QuarantinedUntil > r.now {
+		v.QuarantinedUntilMs = health.QuarantinedUntil
+	}
+	return withDeprecatedHealthFields(v)
+}
+
+// WorkerOf converts a view to JSON.
+func WorkerOf(w *clusterpb.WorkerView) Worker {
+	h := w.GetHealth()
+	return Worker{
+		ID: w.GetId(), Host: w.GetHost(), Port: w.GetPort(), WebUI: w.GetWebUiUrl(), Kind: w.GetKind(),
+		State: w.GetState(), Since: Time(w.GetSinceMs()), Reason: w.GetReason(),
+		Cores: w.GetCores(), CoresUsed: w.GetCoresUsed(), MemoryMB: w.GetMemoryMb(), MemoryUsedMB: w.GetMemoryUsedMb(),
+		Releases: list(w.GetReleases()), Executors: w.GetExecutors(), Drivers: w.GetDrivers(),
+		Suspected: Time(h.GetSuspectedMs()), Quarantined: Time(h.GetQuarantinedUntilMs()), Problem: h.GetReason(),
+		Resources: addresses(w.GetResources()), Used: addresses(w.GetResourcesUsed()), Version: w.GetVersion(),
+		HeldUntil: Time(h.GetQuarantinedUntilMs()), Doubt: h.GetReason(),
+	}
+}
+
+// Condition returns "suspect" or "quarantined" for an unhealthy worker, otherwise "".
+func (w Worker) Condition() string {
+	switch {
+	case w.Suspected != 0:
+		return "suspect"
+	case w.Quarantined != 0:
+		return "quarantined"
+	}
+	return ""
+}
+
+func addresses(in map[string]*clusterpb.Addresses) map[string][]string {
+	out := map[string][]string{}
+	for name, a := range in {
+		out[name] = list(a.GetAddresses())
+	}
+	return out
+}
+
+// workerVersion returns the version of Firesteel, or of Spark for a stock Spark worker.
+func workerVersion(w *fsm.Worker) string {
+	if w.Kind != fsm.WorkerJVM {
+		return w.Version
+	}
+	return "Spark " + strings.Join(releaseNames(w.Builds), " or ")
+}
+
+// releaseNames returns the Spark versions of build labels, as exactly as they are known.
+func releaseNames(builds []string) []string {
+	return each(releases.MostExact(builds), releases.DescribeLabel)
+}
+
+// WorkerList is a list of workers, sorted by ID.
+type WorkerList struct {
+	Index   uint64   `json:"index"`
+	Workers []Worker `json:"workers"`
+}
+
+// ListWorkers returns all workers, including retained DEAD ones.
+func (r *Reader) ListWorkers() *clusterpb.ListWorkersReply {
+	out := &clusterpb.ListWorkersReply{Index: r.state.Index()}
+	for w := range r.state.Workers() {
+		out.Workers = append(out.Workers, r.Worker(w))
+	}
+	return out
+}
+
+// WorkerListOf converts the workers that a filter selects to JSON.
+func WorkerListOf(reply *clusterpb.ListWorkersReply, f Filter) *WorkerList {
+	out := &WorkerList{Index: reply.GetIndex(), Workers: []Worker{}}
+	for _, w := range reply.GetWorkers() {
+		if f.matches(w.GetState(), w.GetId(), w.GetHost()) {
+			out.Workers = append(out.Workers, WorkerOf(w))
+		}
+	}
+	return out
+}
