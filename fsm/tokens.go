@@ -30,6 +30,9 @@ type Token struct {
 	Uses    int   `cbor:"10,keyasint,omitempty"`
 	Used    int   `cbor:"11,keyasint,omitempty"`
 	Revoked int64 `cbor:"12,keyasint,omitempty"` // 0: it is not
+	// UserNumber is set if the token has whatever role the managed user with this number has, see
+	// State.Grants.
+	UserNumber int `cbor:"40,keyasint,omitempty"`
 }
 
 // Errors of Token.Check.
