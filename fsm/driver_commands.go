@@ -44,6 +44,10 @@ func (c *SubmitDriver) apply(t *txn) (any, *Refusal) {
 		checkProfiles([]Profile{{Resources: in.Needs}}), c.ID.check()); err != nil {
 		return nil, refuse(CodeInvalid, "%v", err)
 	}
+	generation, revoked := t.secretOfDriver(in.Owner)
+	if revoked != nil {
+		return nil, revoked
+	}
 	t.nameOrigin(in.User)
 	t.counters.DriverSeq++
 	d := &Driver{
@@ -51,7 +55,7 @@ func (c *SubmitDriver) apply(t *txn) (any, *Refusal) {
 		MainClass:   in.MainClass,
 		Description: in.Description, Build: intern(in.Build), Submitted: in.Submitted, State: DriverSubmitted,
 		Program: clip(in.Program), AppName: clip(in.AppName), User: clip(in.User), SubmittedBy: t.origin,
-		Owner: in.Owner, Job: in.Job, Admission: in.Admission,
+		Owner: in.Owner, SecretGeneration: generation, Job: in.Job, Admission: in.Admission,
 	}
 	d.ID = t.nextDriverID(c.ID)
 	d.RunID = d.ID

@@ -29,6 +29,7 @@ func (b *usage) add(cores, memory int, res map[string][]string) {
 }
 
 func (s *State) checkAccess() (errs []error) {
+	errs = s.checkUsers()
 	if n := s.tokens.Len() + s.revoked.Len(); n > 0 && s.counters.Format < 2 {
 		errs = append(errs, fmt.Errorf("%d tokens and revoked certificates in format %d", n, s.counters.Format))
 	}

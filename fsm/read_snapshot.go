@@ -140,6 +140,8 @@ func (t *txn) restore(kind byte, body []byte) error {
 		return restoreAs(body, t.history.RestoreAudit)
 	case recordFailover:
 		return restoreAs(body, t.history.RestoreFailover)
+	case recordUser:
+		return restoreAs(body, t.restoreUser)
 	case recordToken:
 		return restoreAs(body, t.restoreToken)
 	case recordRevoked:

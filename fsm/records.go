@@ -144,6 +144,8 @@ type App struct {
 	// Owner is the account whose secret the driver has used; empty if it needed none. Unlike User,
 	// the driver cannot choose it.
 	Owner string `cbor:"32,keyasint,omitempty"`
+	// SecretGeneration says which secret of Owner that is; 0 unless it is one of a managed user.
+	SecretGeneration int `cbor:"40,keyasint,omitempty"`
 	// ChargedUntil is the time up to which its live executors have been charged, see settleApp.
 	ChargedUntil int64 `cbor:"60,keyasint,omitempty"`
 	// Session identifies the driver of a native application, see SessionHash; empty for Spark's.
@@ -273,6 +275,8 @@ type Driver struct {
 	// Owner is the account that has submitted it, by the credential; empty if none was asked for.
 	// Its applications belong to the same account.
 	Owner string `cbor:"34,keyasint,omitempty"`
+	// SecretGeneration says which secret of Owner all its runs get; 0 unless Owner is a managed user.
+	SecretGeneration int `cbor:"40,keyasint,omitempty"`
 	// ChargedUntil is the time up to which it has been charged, see settleDriver.
 	ChargedUntil int64 `cbor:"60,keyasint,omitempty"`
 	// Job is nil for the drivers of Spark.

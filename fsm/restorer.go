@@ -12,7 +12,7 @@ import "fmt"
 //   - What is live in the snapshot and unknown now is added as it was, if its worker has room for
 //     it. Whether its processes exist is found out as after a failover.
 //   - What has completed in either is remembered.
-//   - Tokens are as they are now; unknown ones are added, and so are revoked certificates.
+//   - Tokens and users are as they are now; unknown ones are added, and so are revoked certificates.
 //   - The events and the audit trail of another cluster are put before this cluster's, once.
 //     Its usage is added, once.
 //
@@ -61,6 +61,7 @@ func (r *restorer) run() {
 	}
 	r.addCompleted()
 	r.addAccess()
+	r.addUsers()
 	for k := range all(r.from.submissionKeys) {
 		if _, known := r.submissionKeys.Get([]byte(k.Key)); !known {
 			r.keepKey(k.Key, k.DriverID, k.Expires)

@@ -30,6 +30,7 @@ const (
 	recordFailover        = 13
 	recordToken           = 14
 	recordRevoked         = 15
+	recordUser            = 30
 	recordUsage           = 40
 	recordEnd             = 255
 )
@@ -99,6 +100,7 @@ func (s *State) records(visit func(kind byte, record any) error) error {
 		func() error { return s.visitHistory(visit) },
 		func() error { return visitTree(s.tokens, recordToken, visit) },
 		func() error { return visitTree(s.revoked, recordRevoked, visit) },
+		func() error { return visitTree(s.users, recordUser, visit) },
 	)
 }
 

@@ -43,6 +43,7 @@ type State struct {
 
 	tokens  tree[*Token]              // by id
 	revoked tree[*RevokedCertificate] // by serial number
+	users   tree[*User]               // by name
 
 	requests []rememberedRequest // see requests.go
 
@@ -81,6 +82,7 @@ func emptyState() *State {
 		completedApps:    newTree[*CompletedApp](),
 		completedDrivers: newTree[*Driver](),
 		tokens:           newTree[*Token](),
+		users:            newTree[*User](),
 		revoked:          newTree[*RevokedCertificate](),
 	}
 }

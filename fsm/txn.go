@@ -34,6 +34,7 @@ type txn struct {
 	completedApps    edit[*CompletedApp]
 	completedDrivers edit[*Driver]
 	tokens           edit[*Token]
+	users            edit[*User]
 	revoked          edit[*RevokedCertificate]
 	requests         []rememberedRequest
 	requestIndex     requestIndex
@@ -82,6 +83,7 @@ func (s *State) begin() *txn {
 		completedApps:    editOf(s.completedApps),
 		completedDrivers: editOf(s.completedDrivers),
 		tokens:           editOf(s.tokens),
+		users:            editOf(s.users),
 		revoked:          editOf(s.revoked),
 
 		completedAppCount:    s.completedApps.Len(),
@@ -120,6 +122,7 @@ func (t *txn) commit() *State {
 		completedApps:    t.completedApps.commit(),
 		completedDrivers: t.completedDrivers.commit(),
 		tokens:           t.tokens.commit(),
+		users:            t.users.commit(),
 		revoked:          t.revoked.commit(),
 	}
 }

@@ -18,6 +18,7 @@ type Event struct {
 	Worker string `cbor:"5,keyasint,omitempty" json:"worker,omitempty"`
 	App    string `cbor:"6,keyasint,omitempty" json:"app,omitempty"`
 	Driver string `cbor:"7,keyasint,omitempty" json:"driver,omitempty"`
+	User   string `cbor:"40,keyasint,omitempty" json:"user,omitempty"`
 	// Executor is the id of an executor of App, if Executors is not 0. Executors is how many of the
 	// application's executors the event is about: those with the same outcome at the same moment
 	// are one event, and Executor is the first of them. Worker is then empty unless all were there.
@@ -87,6 +88,13 @@ const (
 	// DriverRelaunching: a run has ended, or its worker was lost, and the driver waits for another.
 	DriverRelaunching Kind = 63
 	DriverEnded       Kind = 64
+
+	UserAdded Kind = 70
+	// UserUpdated: the role or the groups of User have changed.
+	UserUpdated Kind = 71
+	// UserRotated: the tokens and the Spark secret of User were replaced.
+	UserRotated Kind = 72
+	UserRemoved Kind = 73
 )
 
 var kindNames = map[Kind]string{
@@ -102,6 +110,7 @@ var kindNames = map[Kind]string{
 	AppIdle: "APP_IDLE", AppResumed: "APP_RESUMED",
 	DriverSubmitted: "DRIVER_SUBMITTED", DriverLaunched: "DRIVER_LAUNCHED",
 	DriverKillRequested: "DRIVER_KILL_REQUESTED", DriverRelaunching: "DRIVER_RELAUNCHING", DriverEnded: "DRIVER_ENDED",
+	UserAdded: "USER_ADDED", UserUpdated: "USER_UPDATED", UserRotated: "USER_ROTATED", UserRemoved: "USER_REMOVED",
 }
 
 // String returns the kind's name in the HTTP and gRPC interfaces.
@@ -133,7 +142,7 @@ func ParseKind(name string) (Kind, error) {
 }
 
 func (e Event) textSize() int {
-	n := len(e.Master) + len(e.Worker) + len(e.App) + len(e.Driver) + len(e.State) + len(e.Reason)
+	n := len(e.Master) + len(e.Worker) + len(e.App) + len(e.Driver) + len(e.State) + len(e.Reason) + len(e.User)
 	n += e.Preemption.textSize()
 	if e.Origin != nil {
 		n += e.Origin.textSize()
@@ -227,6 +236,14 @@ func (e *Event) what() string {
 		return "driver " + e.Driver + " waits for another run"
 	case DriverEnded:
 		return "driver " + e.Driver + " ended, " + e.State
+	case UserAdded:
+		return "user " + e.User + " was added"
+	case UserUpdated:
+		return "the role or groups of user " + e.User + " were changed"
+	case UserRotated:
+		return "the credentials of user " + e.User + " were rotated"
+	case UserRemoved:
+		return "user " + e.User + " was removed"
 	}
 	return e.Kind.String()
 }
