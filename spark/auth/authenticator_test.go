@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"crypto/cipher"
+	"crypto/ecdh"
 	"encoding/binary"
 	"encoding/hex"
 	"errors"
@@ -16,8 +17,6 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
-
-	"github.com/cloudflare/circl/dh/x25519"
 )
 
 const secret = "a secret that is so long that Netty's base64 puts a line feed into it"
@@ -318,7 +317,7 @@ func exchanged(secret, client, server, key string) (session, error) {
 	if err != nil {
 		return session{}, err
 	}
-	own := (*x25519.Key)(decoded[2])
+	own := must(ecdh.X25519().NewPrivateKey(decoded[2]))
 	return newSession(own, other, decoded[0], decoded[1])
 }
 

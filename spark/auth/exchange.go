@@ -4,14 +4,14 @@ import (
 	"cmp"
 	"crypto/aes"
 	"crypto/cipher"
+	"crypto/ecdh"
+	"crypto/hkdf"
 	"crypto/rand"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"net"
 	"slices"
-
-	"github.com/cloudflare/circl/dh/x25519"
-	voi "github.com/oasisprotocol/curve25519-voi/primitives/x25519"
 )
 
 // exchangeMessage is one of the two messages of the key exchange ("Key exchange").
@@ -44,34 +44,39 @@ func parseExchange(b []byte) (m exchangeMessage, err error) {
 // transcript is what was sent before.
 func (m exchangeMessage) aead(secret string, transcript []byte) (cipher.AEAD, []byte) {
 	context := slices.Concat(m.user, m.salt, transcript)
-	return newGCM(extract([]byte(secret), m.salt).expand(context, 16)), context
+	return newGCM(deriveKey([]byte(secret), m.salt, context, 16)), context
 }
 
 const ivSize = 12
 
 // newKey returns a private key for one exchange.
-func newKey() *x25519.Key { return (*x25519.Key)(random(x25519.Size)) }
+func newKey() *ecdh.PrivateKey { return must(ecdh.X25519().GenerateKey(rand.Reader)) }
 
-// publicKey returns the public key of a private one. Each application exchanges keys with each master,
-// so each of the two multiplications uses the library that is fastest at it (docs/operations/security.md, "Tests
-// and cost"). Both run in constant time.
-func publicKey(private *x25519.Key) (public [x25519.Size]byte) {
-	voi.ScalarBaseMult(&public, (*[x25519.Size]byte)(private))
-	return public
+// deriveKey is HKDF with SHA-256.
+func deriveKey(secret, salt, info []byte, size int) []byte {
+	return must(hkdf.Key(sha256.New, secret, salt, string(info), size))
+}
+
+// must panics on an error of a cryptographic function. These fail only for sizes that this package
+// never uses.
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
 }
 
 // sealKey makes the message that carries the public key of a private one.
-func sealKey(secret string, user []byte, private *x25519.Key, transcript []byte) exchangeMessage {
-	public := publicKey(private)
+func sealKey(secret string, user []byte, private *ecdh.PrivateKey, transcript []byte) exchangeMessage {
 	m := exchangeMessage{user: user, salt: random(16)}
 	aead, context := m.aead(secret, transcript)
 	iv := random(ivSize)
-	m.sealed = aead.Seal(iv, iv, public[:], context)
+	m.sealed = aead.Seal(iv, iv, private.PublicKey().Bytes(), context)
 	return m
 }
 
 // openKey returns the public key of a message; an error says that it was made with another secret.
-func (m exchangeMessage) openKey(secret string, transcript []byte) (*x25519.Key, error) {
+func (m exchangeMessage) openKey(secret string, transcript []byte) (*ecdh.PublicKey, error) {
 	if len(m.sealed) < ivSize {
 		return nil, fmt.Errorf("%w: no key", errFrame)
 	}
@@ -80,27 +85,16 @@ func (m exchangeMessage) openKey(secret string, transcript []byte) (*x25519.Key,
 	if err != nil {
 		return nil, err
 	}
-	if len(key) != x25519.Size {
+	public, err := ecdh.X25519().NewPublicKey(key)
+	if err != nil {
 		return nil, fmt.Errorf("%w: a key of %d bytes", errFrame, len(key))
 	}
-	return (*x25519.Key)(key), nil
+	return public, nil
 }
 
-func newAES(key []byte) cipher.Block {
-	b, err := aes.NewCipher(key)
-	if err != nil {
-		panic(err) // only for a length that AES does not have
-	}
-	return b
-}
+func newAES(key []byte) cipher.Block { return must(aes.NewCipher(key)) }
 
-func newGCM(key []byte) cipher.AEAD {
-	a, err := cipher.NewGCM(newAES(key))
-	if err != nil {
-		panic(err) // only for blocks of another size than those of AES
-	}
-	return a
-}
+func newGCM(key []byte) cipher.AEAD { return must(cipher.NewGCM(newAES(key))) }
 
 func random(n int) []byte {
 	b := make([]byte, n)
@@ -111,19 +105,21 @@ func random(n int) []byte {
 // session is what both sides know after the exchange.
 type session struct {
 	shared    []byte
-	extracted extractedKey // all keys and IVs are expanded from it
+	extracted []byte // all keys and IVs are expanded from it
 }
 
-func newSession(own, other *x25519.Key, client, server []byte) (session, error) {
-	var shared x25519.Key
-	if !x25519.Shared(&shared, own, other) {
+func newSession(own *ecdh.PrivateKey, other *ecdh.PublicKey, client, server []byte) (session, error) {
+	shared, err := own.ECDH(other)
+	if err != nil {
 		return session{}, fmt.Errorf("%w: a key of low order", errFrame)
 	}
-	return session{shared[:], extract(shared[:], slices.Concat(client, server))}, nil
+	return session{shared, must(hkdf.Extract(sha256.New, shared, slices.Concat(client, server)))}, nil
 }
 
 // expand returns the 16 bytes with a name.
-func (s session) expand(name string) []byte { return s.extracted.expand([]byte(name), aes.BlockSize) }
+func (s session) expand(name string) []byte {
+	return must(hkdf.Expand(sha256.New, s.extracted, name, aes.BlockSize))
+}
 
 func (s session) key(version int) []byte {
 	if version == 1 {

@@ -84,7 +84,7 @@ type segments struct {
 // newSegments returns the cipher for a message that begins with header.
 func (c *gcmConn) newSegments(header []byte) segments {
 	salt, prefix := header[9:9+len(c.key)], header[9+len(c.key):]
-	return segments{aead: newGCM(extract(c.key, salt).expand(header[:8], len(c.key))), prefix: prefix}
+	return segments{aead: newGCM(deriveKey(c.key, salt, header[:8], len(c.key))), prefix: prefix}
 }
 
 func (s *segments) nonce(last bool) []byte {

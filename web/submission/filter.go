@@ -1,17 +1,16 @@
 package submission
 
 import (
-	"crypto/hmac"
 	"crypto/sha256"
-	"crypto/sha512"
 	"encoding/base64"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"hash"
 	"net/http"
 	"strings"
 	"time"
+
+	jose "github.com/go-jose/go-jose/v4"
+	"github.com/go-jose/go-jose/v4/jwt"
 )
 
 // Filter is called before the protocol's handler and may refuse a request.
@@ -84,59 +83,20 @@ func (f jws) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// hashes maps algorithms to their hash functions and the shortest key for them, in bytes.
-var hashes = map[string]struct {
-	least int
-	make  func() hash.Hash
-}{
-	"HS256": {32, sha256.New}, "HS384": {48, sha512.New384}, "HS512": {64, sha512.New},
-}
-
-var errToken = errors.New("the token is not valid")
-
+// check verifies the signature and the validity period of a token. go-jose rejects a key that is shorter
+// than the hash of the token's algorithm, as Spark's library does.
 func (f jws) check(token string) error {
-	parts := strings.Split(token, ".")
-	if len(parts) != 3 {
-		return errToken
-	}
-	var head struct {
-		Alg  string   `json:"alg"`
-		Crit []string `json:"crit"`
-	}
-	if err := part(parts[0], &head); err != nil {
+	parsed, err := jwt.ParseSigned(token, []jose.SignatureAlgorithm{jose.HS256, jose.HS384, jose.HS512})
+	if err != nil {
 		return err
-	}
-	h, ok := hashes[head.Alg]
-	if !ok || len(f.key) < h.least || len(head.Crit) > 0 { // refuses the algorithm "none", too
-		return errToken
-	}
-	mac := hmac.New(h.make, f.key)
-	mac.Write([]byte(parts[0] + "." + parts[1]))
-	signature, err := base64.RawURLEncoding.DecodeString(parts[2])
-	if err != nil || !hmac.Equal(signature, mac.Sum(nil)) {
-		return errToken
 	}
 	var claims struct {
-		Expires   *float64 `json:"exp"` // seconds since the epoch
-		NotBefore *float64 `json:"nbf"`
+		Expiry    *jwt.NumericDate `json:"exp"`
+		NotBefore *jwt.NumericDate `json:"nbf"`
 	}
-	if err := part(parts[1], &claims); err != nil {
+	if err := parsed.Claims(f.key, &claims); err != nil {
 		return err
 	}
-	now := float64(f.now().UnixNano()) / 1e9
-	if claims.Expires != nil && now > *claims.Expires || claims.NotBefore != nil && now < *claims.NotBefore {
-		return errToken
-	}
-	return nil
-}
-
-func part(text string, into any) error {
-	b, err := base64.RawURLEncoding.DecodeString(text)
-	if err != nil {
-		return errToken
-	}
-	if err := json.Unmarshal(b, into); err != nil {
-		return errToken
-	}
-	return nil
+	period := jwt.Claims{Expiry: claims.Expiry, NotBefore: claims.NotBefore}
+	return period.ValidateWithLeeway(jwt.Expected{Time: f.now()}, 0)
 }

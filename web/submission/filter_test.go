@@ -3,9 +3,11 @@ package submission
 import (
 	"crypto/hmac"
 	"crypto/sha256"
+	"crypto/sha512"
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"hash"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -85,5 +87,25 @@ func TestFiltersThatCannotBeHad(t *testing.T) {
 	}
 	if f, err := NewFilter(nil, nil); err != nil || f == nil {
 		t.Error(err)
+	}
+}
+
+// A key must be at least as long as the hash of the algorithm (RFC 7518, section 3.2).
+func TestJWSAlgorithms(t *testing.T) {
+	t.Parallel()
+	for name, newHash := range map[string]func() hash.Hash{
+		"HS256": sha256.New, "HS384": sha512.New384, "HS512": sha512.New,
+	} {
+		for _, size := range []int{32, 48, 64} {
+			key := []byte(strings.Repeat("k", size))
+			encode := base64.RawURLEncoding.EncodeToString
+			text := encode([]byte(`{"alg":"`+name+`"}`)) + "." + encode([]byte(`{"sub":"ana"}`))
+			mac := hmac.New(newHash, key)
+			mac.Write([]byte(text))
+			err := jws{key: key, now: time.Now}.check(text + "." + encode(mac.Sum(nil)))
+			if want := size >= mac.Size(); (err == nil) != want {
+				t.Errorf("%s with a key of %d bytes: %v, want accepted = %t", name, size, err, want)
+			}
+		}
 	}
 }

@@ -2,12 +2,14 @@
 package procstat
 
 import (
-	"errors"
+	"bytes"
 	"fmt"
 	"os"
-	"strconv"
 	"strings"
+	"sync"
 	"time"
+
+	"github.com/prometheus/procfs"
 )
 
 // Stat is what the kernel reports about a process.
@@ -26,34 +28,47 @@ type Stat struct {
 // Alive reports whether the process is neither a zombie nor dead.
 func (s Stat) Alive() bool { return s.State != 'Z' && s.State != 'X' }
 
-// ErrFormat is returned for text that is not in the format of /proc/<pid>/stat.
-var ErrFormat = errors.New("not the format of /proc/<pid>/stat")
+var proc = sync.OnceValues(procfs.NewDefaultFS)
+
+// tick is the unit of CPU times. Linux fixes USER_HZ at 100 for everything that /proc shows.
+const tick = time.Second / 100
 
 // Read reads the entry of one process. The error is fs.ErrNotExist or ESRCH if there is no such
 // process.
 func Read(pid int) (Stat, error) {
-	text, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
+	fs, err := proc()
 	if err != nil {
 		return Stat{}, err
 	}
-	return parse(pid, string(text))
+	p, err := fs.Proc(pid)
+	if err != nil {
+		return Stat{}, err
+	}
+	return statOf(p)
+}
+
+func statOf(p procfs.Proc) (Stat, error) {
+	s, err := p.Stat()
+	if err != nil {
+		return Stat{}, err
+	}
+	return Stat{
+		PID: s.PID, Parent: s.PPID, Session: s.Session, State: s.State[0], Start: s.Starttime,
+		CPU: time.Duration(s.UTime+s.STime) * tick, EndedCPU: time.Duration(s.CUTime+s.CSTime) * tick,
+		Resident: int64(s.ResidentMemory()),
+	}, nil
 }
 
 // All returns the entries of all processes that this one may see.
 func All() []Stat {
-	dir, err := os.Open("/proc")
+	fs, err := proc()
 	if err != nil {
 		return nil
 	}
-	defer dir.Close()
-	names, _ := dir.Readdirnames(-1)
+	processes, _ := fs.AllProcs()
 	var all []Stat
-	for _, name := range names {
-		pid, err := strconv.Atoi(name)
-		if err != nil {
-			continue
-		}
-		if s, err := Read(pid); err == nil {
+	for _, p := range processes {
+		if s, err := statOf(p); err == nil {
 			all = append(all, s)
 		}
 	}
@@ -74,45 +89,12 @@ func OwnArguments() (begin, end int64, err error) {
 		return 0, 0, err
 	}
 	const argStart, envEnd = 45, 48 // proc(5): fields 48 and 51
-	if fields := fieldsAfterName(string(text)); len(fields) > envEnd {
+	// procfs does not read these fields. They follow the command's name, which may contain anything.
+	if fields := strings.Fields(string(text[bytes.LastIndexByte(text, ')')+1:])); len(fields) > envEnd {
 		_, err = fmt.Sscan(fields[argStart]+" "+fields[envEnd], &begin, &end)
 	}
 	if err != nil || begin <= 0 || end <= begin {
-		return 0, 0, fmt.Errorf("find the command line: %w: %q", ErrFormat, text)
+		return 0, 0, fmt.Errorf("find the command line: unexpected /proc/self/stat: %q", text)
 	}
 	return begin, end, nil
-}
-
-// tick is the unit of CPU times. Linux fixes USER_HZ at 100 for everything that /proc shows.
-const tick = time.Second / 100
-
-// fieldsAfterName skips the command's name, which is in parentheses and may contain anything.
-func fieldsAfterName(text string) []string {
-	return strings.Fields(text[strings.LastIndexByte(text, ')')+1:])
-}
-
-func parse(pid int, text string) (Stat, error) {
-	// proc(5): fields 3, 4, 6, 14 to 17, 22 and 24
-	const state, parent, session, userTime, endedUserTime, start, resident = 0, 1, 3, 11, 13, 19, 21
-	fields := fieldsAfterName(text)
-	if len(fields) <= resident || len(fields[state]) != 1 {
-		return Stat{}, fmt.Errorf("process %d: %w: %q", pid, ErrFormat, text)
-	}
-	var errs error
-	number := func(field int) uint64 {
-		n, err := strconv.ParseUint(fields[field], 10, 64)
-		errs = errors.Join(errs, err)
-		return n
-	}
-	s := Stat{
-		PID: pid, Parent: int(number(parent)), State: fields[state][0], Session: int(number(session)),
-		Start:    number(start),
-		CPU:      time.Duration(number(userTime)+number(userTime+1)) * tick,
-		EndedCPU: time.Duration(number(endedUserTime)+number(endedUserTime+1)) * tick,
-		Resident: int64(number(resident)) * int64(os.Getpagesize()),
-	}
-	if errs != nil {
-		return Stat{}, fmt.Errorf("process %d: %w: %w", pid, ErrFormat, errs)
-	}
-	return s, nil
 }
