@@ -7,10 +7,11 @@ import (
 	"io/fs"
 	"net"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/firesteel/firesteel/internal/util/atomicfile"
 )
 
 const (
@@ -95,18 +96,9 @@ func (g *Gossip) storePeers(peers []string) {
 // writePeers replaces the file, so that a crash leaves the old or the new one. It is not synced,
 // since the member can also start without it.
 func writePeers(path string, peers []string) error {
-	temp, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*")
-	if err != nil {
-		return err
-	}
-	defer os.Remove(temp.Name()) // nothing is left to remove once renamed
 	var text bytes.Buffer
 	for _, p := range peers {
 		fmt.Fprintln(&text, p)
 	}
-	_, err = temp.Write(text.Bytes())
-	if err = errors.Join(err, temp.Close()); err != nil {
-		return err
-	}
-	return os.Rename(temp.Name(), path)
+	return atomicfile.WriteUnsynced(path, text.Bytes(), 0o600)
 }

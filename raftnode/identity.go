@@ -10,7 +10,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/firesteel/firesteel/internal/util/datadir"
+	"github.com/firesteel/firesteel/internal/util/atomicfile"
 	"github.com/firesteel/firesteel/raftnode/storage"
 )
 
@@ -183,21 +183,8 @@ func writeIdentity(dir string, id identity) error {
 	if err != nil {
 		return err
 	}
-	tmp, err := os.CreateTemp(dir, identityFile+".*")
-	if err != nil {
+	if err := atomicfile.Write(filepath.Join(dir, identityFile), append(data, '\n'), 0o600); err != nil {
 		return fmt.Errorf("%w: %s is not writable: %w", ErrDataDir, dir, err)
-	}
-	defer os.Remove(tmp.Name()) // nothing is left to remove once renamed
-	_, err = tmp.Write(append(data, '\n'))
-	err = errors.Join(err, tmp.Sync(), tmp.Close())
-	if err == nil {
-		err = os.Rename(tmp.Name(), filepath.Join(dir, identityFile))
-	}
-	if err == nil {
-		err = datadir.Sync(dir)
-	}
-	if err != nil {
-		return fmt.Errorf("%w: write identity in %s: %w", ErrDataDir, dir, err)
 	}
 	return nil
 }

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"sync/atomic"
 
-	"github.com/firesteel/firesteel/internal/util/datadir"
+	"github.com/firesteel/firesteel/internal/util/atomicfile"
 	"github.com/hashicorp/raft"
 )
 
@@ -118,7 +118,7 @@ func upgradeLegacyDir(cfg *Config, own *identity, logs raft.LogStore) (_ raft.Lo
 		return logs, nil
 	}
 	if err == nil {
-		err = errors.Join(os.WriteFile(filepath.Join(cfg.DataDir, legacyFile), nil, 0o600), datadir.Sync(cfg.DataDir))
+		err = errors.Join(os.WriteFile(filepath.Join(cfg.DataDir, legacyFile), nil, 0o600), atomicfile.SyncDir(cfg.DataDir))
 	}
 	if err == nil {
 		err = own.replace(cfg.DataDir, *own)
@@ -170,7 +170,7 @@ func (l *upgradedLog) StoreLogs(entries []*raft.Log) error {
 	if !l.appended.Load() {
 		err := os.Remove(filepath.Join(l.dir, legacyFile))
 		if err == nil || errors.Is(err, fs.ErrNotExist) {
-			err = datadir.Sync(l.dir)
+			err = atomicfile.SyncDir(l.dir)
 		}
 		if err != nil {
 			return fmt.Errorf("finish the upgrade of the data directory %s: %w", l.dir, err)

@@ -15,6 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/firesteel/firesteel/internal/util/atomicfile"
 	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/hashicorp/raft"
 )
@@ -68,7 +69,7 @@ type memberProgress struct {
 }
 
 // openMemberProgress reads what an earlier process saved. A file that cannot be read is treated as
-// missing: it is not synced, so a loss of power may damage it.
+// missing.
 func openMemberProgress(dir string, log *slog.Logger) *memberProgress {
 	m := &memberProgress{dir: dir, log: log, all: map[string]Progress{}}
 	if dir == "" {
@@ -109,12 +110,8 @@ func (m *memberProgress) save() {
 		return
 	}
 	data, err := json.Marshal(m.all)
-	path := filepath.Join(m.dir, progressFile)
 	if err == nil {
-		err = os.WriteFile(path+".new", data, 0o600)
-	}
-	if err == nil {
-		err = os.Rename(path+".new", path)
+		err = atomicfile.Write(filepath.Join(m.dir, progressFile), data, 0o600)
 	}
 	if err != nil {
 		m.log.Debug("progress of members not saved", "error", err)

@@ -12,6 +12,7 @@ import (
 	"github.com/firesteel/firesteel/chaos/cluster"
 	"github.com/firesteel/firesteel/chaos/proc"
 	"github.com/firesteel/firesteel/chaos/spark"
+	"github.com/firesteel/firesteel/internal/util/atomicfile"
 	"github.com/firesteel/firesteel/internal/util/delay"
 )
 
@@ -179,9 +180,5 @@ func writeFileAtomic(path string, data []byte) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return err
 	}
-	tmp := path + ".new"
-	if err := os.WriteFile(tmp, data, 0o644); err != nil {
-		return err
-	}
-	return os.Rename(tmp, path)
+	return atomicfile.WriteUnsynced(path, data, 0o644)
 }

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 	"syscall"
+
+	"github.com/firesteel/firesteel/internal/util/atomicfile"
 )
 
 // UseDefaultJVM makes the Java programs of all later runs start as users start them. Package bench
@@ -109,13 +111,5 @@ func writeProgram(path, text string) (err error) {
 	}
 	syscall.ForkLock.RLock() // a child that inherits the open file would make it "text file busy"
 	defer syscall.ForkLock.RUnlock()
-	file, err := os.CreateTemp(filepath.Dir(path), ".new-")
-	if err != nil {
-		return err
-	}
-	_, err = file.WriteString(text)
-	if err = errors.Join(err, file.Chmod(0o755), file.Close()); err != nil {
-		return err
-	}
-	return os.Rename(file.Name(), path)
+	return atomicfile.WriteUnsynced(path, []byte(text), 0o755)
 }

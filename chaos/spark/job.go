@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/chaos/proc"
+	"github.com/firesteel/firesteel/internal/util/atomicfile"
 )
 
 //go:embed jobs/*.py
@@ -163,7 +164,7 @@ func program(run *proc.Run, name string) (string, error) {
 			found = found || e.Name() == name+".py"
 			continue
 		}
-		if err := writeFileAtomic(path, data); err != nil {
+		if err := atomicfile.WriteUnsynced(path, data, 0o600); err != nil {
 			return "", fmt.Errorf("write the jobs: %w", err)
 		}
 		found = found || e.Name() == name+".py"
@@ -172,22 +173,6 @@ func program(run *proc.Run, name string) (string, error) {
 		return "", fmt.Errorf("there is no job program %q in jobs/", name)
 	}
 	return filepath.Join(dir, name+".py"), nil
-}
-
-// writeFileAtomic writes a file by renaming a temporary one.
-func writeFileAtomic(path string, data []byte) error {
-	tmp, err := os.CreateTemp(filepath.Dir(path), ".new-")
-	if err != nil {
-		return err
-	}
-	_, err = tmp.Write(data)
-	if closing := tmp.Close(); err == nil {
-		err = closing
-	}
-	if err == nil {
-		err = os.Rename(tmp.Name(), path)
-	}
-	return err
 }
 
 // serve accepts the job's control connection and sends the lines that Tell got before.

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/internal/snapfile"
+	"github.com/firesteel/firesteel/internal/util/atomicfile"
 	"github.com/firesteel/firesteel/internal/util/datadir"
 	"github.com/firesteel/firesteel/security/authority"
 )
@@ -144,7 +145,7 @@ func finishFiles(dir, dataDir string) error {
 		if err == nil && os.Geteuid() == 0 {
 			err = os.Lchown(path, int(owner.Uid), int(owner.Gid))
 		}
-		return cmp.Or(err, datadir.Sync(path))
+		return cmp.Or(err, atomicfile.SyncDir(path))
 	})
 }
 
@@ -180,5 +181,5 @@ func move(entries []fs.DirEntry, from, to string) error {
 			return err
 		}
 	}
-	return errors.Join(datadir.Sync(to), datadir.Sync(from))
+	return errors.Join(atomicfile.SyncDir(to), atomicfile.SyncDir(from))
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/firesteel/firesteel/internal/util/units"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 
@@ -117,7 +118,7 @@ func reports(all []*Machine) []Finding {
 	}
 	if foreign > 0 {
 		out = append(out, Finding{Check: "reports", Level: OK,
-			Text: fmt.Sprintf("%s of Spark's own cannot report on their machines", count(foreign, "worker"))})
+			Text: fmt.Sprintf("%s of Spark's own cannot report on their machines", units.Plural(foreign, "worker"))})
 	}
 	return out
 }
@@ -147,11 +148,4 @@ func groups(by map[string][]string) string {
 	}
 	slices.Sort(out)
 	return strings.Join(out, "; ")
-}
-
-func count(n int, what string) string {
-	if n == 1 {
-		return "1 " + what
-	}
-	return fmt.Sprintf("%d %ss", n, what)
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/firesteel/firesteel/internal/util/units"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/spark/releases"
 )
@@ -82,15 +83,11 @@ func disks(all []*Machine) (string, []Finding) {
 	if least == math.MaxInt64 {
 		return "", out
 	}
-	return "at least " + gibibytes(least) + " free in every directory", out
+	return "at least " + units.Bytes(least) + " free in every directory", out
 }
 
 func freeText(d *clusterpb.Disk) string {
-	return fmt.Sprintf("%s of %s are free", gibibytes(d.GetFreeBytes()), gibibytes(d.GetTotalBytes()))
-}
-
-func gibibytes(n int64) string {
-	return strconv.FormatFloat(float64(n)/(1<<30), 'f', 1, 64) + " GiB"
+	return fmt.Sprintf("%s of %s are free", units.Bytes(d.GetFreeBytes()), units.Bytes(d.GetTotalBytes()))
 }
 
 // java checks that each worker's Java runs the Spark releases that are installed there.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/firesteel/firesteel/internal/util/units"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 
@@ -79,7 +80,7 @@ func network(all []*Machine, targets []Target) (string, []Finding) {
 		}
 		out = append(out, finding)
 	}
-	return fmt.Sprintf("%s between machines succeeded", count(connections, "connection")), out
+	return fmt.Sprintf("%s between machines succeeded", units.Plural(connections, "connection")), out
 }
 
 // loopback finds a name that leads a machine to itself instead of to the target, as the line

@@ -16,6 +16,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/util/atomicfile"
 	"github.com/firesteel/firesteel/internal/util/diskspace"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/grpc/codes"
@@ -114,27 +115,12 @@ func (s store) get(folder string, n *clusterpb.ChunkName) ([]byte, error) {
 func (s store) write(folder, file string, data []byte) error {
 	dir := s.path(folder, "")
 	if _, err := os.Stat(dir); err != nil {
-		if err := cmp.Or(os.MkdirAll(dir, 0o700), syncDir(s.dir), syncDir(filepath.Dir(s.dir))); err != nil {
+		if err := cmp.Or(os.MkdirAll(dir, 0o700), atomicfile.SyncDir(s.dir),
+			atomicfile.SyncDir(filepath.Dir(s.dir))); err != nil {
 			return err
 		}
 	}
-	f, err := os.CreateTemp(dir, "new-")
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(data)
-	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
-		return errors.Join(err, os.Remove(f.Name()))
-	}
-	return cmp.Or(os.Rename(f.Name(), s.path(folder, file)), syncDir(dir))
-}
-
-func syncDir(dir string) error {
-	f, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	return errors.Join(f.Sync(), f.Close())
+	return atomicfile.Write(s.path(folder, file), data, 0o600)
 }
 
 func (s store) writeRecord(r record) error {

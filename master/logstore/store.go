@@ -18,6 +18,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/firesteel/firesteel/internal/util/atomicfile"
 	"github.com/firesteel/firesteel/internal/util/diskspace"
 )
 
@@ -113,7 +114,7 @@ func Open(cfg Config) (*Store, error) {
 		case strings.HasSuffix(e.Name(), extension):
 			s.files[e.Name()] = &file{size: info.Size(), modified: info.ModTime()}
 			s.bytes += onDisk(info.Size())
-		case strings.HasSuffix(e.Name(), ".new"): // of a process that ended in replace
+		case atomicfile.IsTemporary(e.Name()), strings.HasSuffix(e.Name(), ".new"): // the suffix of earlier releases
 			_ = os.Remove(filepath.Join(cfg.Dir, e.Name()))
 		}
 	}
@@ -198,13 +199,7 @@ func (s *Store) replace(log, worker string, start int64, text []byte) error {
 	if !s.makeRoom(size) {
 		return ErrNoSpace
 	}
-	path := s.path(log)
-	err = os.WriteFile(path+".new", slices.Concat(line, text), 0o600)
-	if err == nil {
-		err = os.Rename(path+".new", path)
-	}
-	if err != nil {
-		_ = os.Remove(path + ".new")
+	if err := atomicfile.WriteUnsynced(s.path(log), slices.Concat(line, text), 0o600); err != nil {
 		return noSpace(err)
 	}
 	if old := s.files[fileName(log)]; old != nil {

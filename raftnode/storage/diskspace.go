@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/internal/util/diskspace"
+	"github.com/firesteel/firesteel/internal/util/units"
 )
 
 const (
@@ -103,14 +104,14 @@ func (s *DiskSpace) Check() {
 	}
 	switch {
 	case free < need:
-		s.set(fmt.Sprintf("%s free, at least %s are needed", bytesText(free), bytesText(need)))
+		s.set(fmt.Sprintf("%s free, at least %s are needed", units.Bytes(free), units.Bytes(need)))
 	case s.exhausted:
 		s.exhausted = false // a write failed a moment ago: full until the next check
 		s.set("a write failed for want of space")
 	case s.waiting > 0: // the writes that wait will show whether there is space
 	case !s.reserved && free < need+s.reserve:
 		s.set(fmt.Sprintf("%s free, %s are needed to make the reserve again",
-			bytesText(free), bytesText(need+s.reserve)))
+			units.Bytes(free), units.Bytes(need+s.reserve)))
 	case !s.makeReserve():
 		s.set("the reserve cannot be made")
 	default:
@@ -244,13 +245,6 @@ func (s *DiskSpace) Probe() error {
 	case <-time.After(probeTimeout):
 		return fmt.Errorf("%w: %s: its free space could not be read within %s", ErrStalled, s.dir, probeTimeout)
 	}
-}
-
-func bytesText(n int64) string {
-	if n < 10<<20 {
-		return fmt.Sprintf("%d KiB", n>>10)
-	}
-	return fmt.Sprintf("%d MiB", n>>20)
 }
 
 // isNoSpace reports whether a write failed for want of space. bbolt wraps some of its errors by

@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/firesteel/firesteel/internal/util/atomicfile"
 	"github.com/firesteel/firesteel/internal/util/datadir"
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
@@ -62,7 +63,7 @@ func Lock(dir string) (io.Closer, error) {
 	made := !exists(dir)
 	err := os.MkdirAll(dir, dataDirPermission)
 	if err == nil && made {
-		err = datadir.Sync(filepath.Dir(dir)) // it must still be there after a loss of power
+		err = atomicfile.SyncDir(filepath.Dir(dir)) // it must still be there after a loss of power
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: cannot create %s: %w", ErrDataDir, dir, err)
@@ -131,7 +132,7 @@ func Remove(dir string) error {
 	for _, name := range []string{LogFile, newLogFile, snapshotsDir} {
 		errs = append(errs, os.RemoveAll(filepath.Join(dir, name)))
 	}
-	return errors.Join(append(errs, datadir.Sync(dir))...)
+	return errors.Join(append(errs, atomicfile.SyncDir(dir))...)
 }
 
 // checkFiles checks the log file's pages and the newest snapshot. It returns the keys of the stable
@@ -212,7 +213,7 @@ func makeLog(dir string) error {
 		err = os.Rename(path, filepath.Join(dir, LogFile))
 	}
 	if err == nil {
-		err = datadir.Sync(dir)
+		err = atomicfile.SyncDir(dir)
 	}
 	if err != nil {
 		return fmt.Errorf("%w: make %s: %w", ErrDataDir, filepath.Join(dir, LogFile), err)

@@ -12,6 +12,7 @@ import (
 	"sync"
 
 	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/util/atomicfile"
 	"github.com/firesteel/firesteel/membership"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
@@ -75,10 +76,7 @@ func (l *MasterList) save() error {
 	}
 	text, err := json.Marshal(now)
 	if err == nil {
-		err = os.WriteFile(l.file+".new", text, 0o644)
-	}
-	if err == nil {
-		err = os.Rename(l.file+".new", l.file)
+		err = atomicfile.WriteUnsynced(l.file, text, 0o644)
 	}
 	if err != nil {
 		return fmt.Errorf("save masters: %w", err)

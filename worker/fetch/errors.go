@@ -11,8 +11,9 @@ import (
 	"net/url"
 	"path/filepath"
 	"regexp"
-	"strings"
 	"syscall"
+
+	"github.com/firesteel/firesteel/internal/util/redact"
 )
 
 // Errors of a fetch, besides fs.ErrNotExist, fs.ErrPermission and those of the network and the
@@ -39,9 +40,9 @@ func explain(resource, dir string, err error) error {
 		err = inURL.Err
 	}
 	if hint := advice(err, resource, dir); hint != "" {
-		return fmt.Errorf("fetch %s: %w; %s", redacted(resource), err, hint)
+		return fmt.Errorf("fetch %s: %w; %s", redact.URL(resource), err, hint)
 	}
-	return fmt.Errorf("fetch %s: %w", redacted(resource), err)
+	return fmt.Errorf("fetch %s: %w", redact.URL(resource), err)
 }
 
 // local matches resources on the worker's own disk.
@@ -101,45 +102,3 @@ func certificateAdvice(err error) string {
 	}
 	return "the server needs another certificate"
 }
-
-// redacted returns a URL without its secrets: the password and the values of the query, which may
-// be a signature.
-func redacted(resource string) string {
-	u, err := parse(resource)
-	if err != nil {
-		if i := strings.LastIndexByte(resource, '@'); i >= 0 {
-			if scheme, _, ok := strings.Cut(resource, "://"); ok {
-				rest := resource[i+1:]
-				if strings.Contains(resource[:i], "?") { // the rest may be a part of the query
-					rest = ""
-				}
-				resource = scheme + "://xxxxx@" + rest
-			}
-		}
-		resource, _, _ = strings.Cut(resource, "?")
-		return fmt.Sprintf("%q", resource)
-	}
-	if u.Scheme == "" {
-		return resource
-	}
-	_, hasPassword := u.User.Password()
-	if u.User != nil && (strings.HasPrefix(u.Scheme, "s3") || strings.HasPrefix(u.Scheme, "http") && !hasPassword) {
-		u.User = url.User("xxxxx") // a key of S3, as old Hadoop releases accepted it, or a token
-	}
-	if u.RawQuery != "" {
-		q := u.Query()
-		for k := range q {
-			if q.Get(k) == "" { // the name itself may be a token
-				q.Del(k)
-			} else {
-				q.Set(k, "xxxxx")
-			}
-		}
-		u.RawQuery = q.Encode()
-	}
-	return innerPassword.ReplaceAllString(u.Redacted(), "${1}xxxxx@")
-}
-
-// innerPassword matches a password that url.Parse does not find: one with a slash, or that of a URL
-// inside another one, as in jar:http://user:password@host/a.jar!/.
-var innerPassword = regexp.MustCompile(`(://[^/:@]*:)[^?]*@`)

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/internal/canary"
+	"github.com/firesteel/firesteel/internal/util/redact"
 	"go.uber.org/goleak"
 )
 
@@ -180,30 +181,20 @@ func endless(t *testing.T, greeting string) (address string, connected <-chan st
 	return l.Addr().String(), told
 }
 
-func TestSecretsInUnusualURLs(t *testing.T) {
-	t.Parallel()
-	for _, resource := range []string{"http://s3cr3t@h/a.jar", "http://h/a.jar?s3cr3t",
-		"http://h/%zz.jar?u=a@b&sig=s3cr3t", "http://u:123/s3cr3t@h/a.jar"} {
-		if shown := redacted(resource); strings.Contains(shown, "s3cr3t") {
-			t.Errorf("%s is shown as %s", resource, shown)
-		}
-	}
-}
-
 func TestBadURLs(t *testing.T) {
 	t.Parallel()
 	f := New(Config{})
 	for resource, words := range map[string]string{
 		"":                              "it is empty",
 		":":                             "no such file",
-		"http://user:s3cr3t@h:x/a.jar":  "http://xxxxx@h:x/a.jar",
+		"http://user:s3cr3t@h:x/a.jar":  "http://" + redact.Mark + "@h:x/a.jar",
 		"http://h/%zz.jar?key=s3cr3t":   "must be escaped",
 		"gopher://h/x.jar":              "unsupported URL scheme \"gopher\", use one of file, local, http",
 		"http://h/":                     "is not a file",
 		"http://h":                      "is not a file",
 		"http:///x.jar":                 "has no host",
 		"http:x.jar":                    "absolute path",
-		"http://h/dir/?token=s3cr3t":    "token=xxxxx",
+		"http://h/dir/?token=s3cr3t":    "token=" + redact.Mark,
 		"hdfs://h/dir/..":               "is not a file",
 		"spark://h/jars/x.jar":          "spark://HOST:PORT/jars/NAME",
 		"spark://h:1/x.jar":             "spark://HOST:PORT/jars/NAME",
@@ -283,7 +274,7 @@ func TestFetchedFileIsUsedAgain(t *testing.T) {
 func TestLeftovers(t *testing.T) {
 	t.Parallel()
 	dir, from := t.TempDir(), filepath.Join(t.TempDir(), "x.jar")
-	write(t, filepath.Join(dir, ".fetch-123"), "half")
+	write(t, filepath.Join(dir, ".partial-123"), "half")
 	write(t, from, "whole")
 	if _, err := New(Config{}).Fetch(t.Context(), from, dir, nil); err != nil {
 		t.Fatal(err)

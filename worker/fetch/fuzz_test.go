@@ -3,6 +3,8 @@ package fetch
 import (
 	"strings"
 	"testing"
+
+	"github.com/firesteel/firesteel/internal/util/redact"
 )
 
 // FuzzResource checks that no resource causes a panic or shows its secrets.
@@ -18,12 +20,12 @@ func FuzzResource(f *testing.F) {
 		if u, err := parse(scheme + rest); err == nil {
 			_, _ = fileName(u)
 		}
-		_ = redacted(scheme + rest)
+		_ = redact.URL(scheme + rest)
 		repeated := strings.Contains(scheme+rest, ":s3cr3t") // where it is no password
 		if !strings.HasPrefix(rest, "@") || !hasScheme.MatchString(scheme+"://") || repeated {
 			return
 		}
-		if shown := redacted(scheme + "://user:s3cr3t" + rest); strings.Contains(shown, ":s3cr3t@") {
+		if shown := redact.URL(scheme + "://user:s3cr3t" + rest); strings.Contains(shown, ":s3cr3t@") {
 			t.Errorf("%q is shown as %q", rest, shown)
 		}
 	})

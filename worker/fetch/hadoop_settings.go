@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/util/redact"
 )
 
 // hadoopSettings are the settings of one fetch that override Hadoop's site files.
@@ -33,7 +34,6 @@ var (
 	secretKey = regexp.MustCompile(`(?i)secret|passw|passphrase|token($|\.value)|refresh\.token|` +
 		`(access|account|private|api)[._]?key|[._]key$|\.sas\.|credentials?$|` +
 		`(encryption|provided)-key($|\.)|pemfilecontent`)
-	passwordInURL = regexp.MustCompile(`://[^/@\s]*:[^/@\s]*@`)
 	// connectionKey matches the keys by which a submitter chooses a server or an identity. A key that is
 	// missing here is ignored when the worker has secrets, so the list does not protect them.
 	connectionKey = regexp.MustCompile(`(?i)(endpoint|proxy\.host|defaultFS|nameservices|keyfile|provider\.path)$|` +
@@ -47,7 +47,7 @@ func isSecret(key, value string) bool {
 	if key == "javax.net.ssl.trustStorePassword" && value == "changeit" { // the JDK's default
 		return false
 	}
-	return value != "" && secretKey.MatchString(key) || passwordInURL.MatchString(value)
+	return value != "" && secretKey.MatchString(key) || redact.HasURLPassword(value)
 }
 
 // mergeHadoopSettings combines the settings of the worker and the submitter. known are keys to look
@@ -230,16 +230,13 @@ func (h *hadoopSettings) collectSecrets(workerKeys []string, submitter map[strin
 	slices.SortFunc(h.secrets, func(a, b string) int { return cmp.Compare(len(b), len(a)) })
 }
 
-var queryValue = regexp.MustCompile(`([?&][\w.-]+=)[^&\s]+`)
-
 // oneLine returns a message of Hadoop as one short line without secrets.
 func (h hadoopSettings) oneLine(text string) string {
 	const limit = 700
 	for _, secret := range h.secrets {
-		text = strings.ReplaceAll(text, secret, "xxxxx")
+		text = strings.ReplaceAll(text, secret, redact.Mark)
 	}
-	text = queryValue.ReplaceAllString(passwordInURL.ReplaceAllString(text, "://xxxxx@"), "${1}xxxxx")
-	text = strings.Join(strings.Fields(text), " ")
+	text = strings.Join(strings.Fields(redact.URLsAndQueries(text)), " ")
 	if len(text) > limit {
 		text = text[:limit] + "..."
 	}

@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/util/redact"
 )
 
 // startPlain is Home.Start for the test's own account.
@@ -66,7 +67,8 @@ func TestHadoopJVMFails(t *testing.T) {
 		"the limit is":                                  {brokenHome(t, wait, "S99999999999"), ErrTooLarge},
 		"): Error: no such option": {
 			brokenHome(t, "echo Picked up JAVA_TOOL_OPTIONS: -Dp=pw >&2; echo Error: no such option >&2; exit 1"), nil},
-		"IOException: key xxxxx at http://h/?sig=xxxxx failed, caused by AccessControlException: a b; check the cred": {
+		"IOException: key " + redact.Mark + " at http://h/?sig=" + redact.Mark +
+			" failed, caused by AccessControlException: a b; check the cred": {
 			brokenHome(t, wait, "Ejava.io.IOException\nkey s3cr3t at http://h/?sig=abc failed\x00"+
 				"org.AccessControlException\na\nb\n\tat org.Server.call(Server.java:1)\n"), fs.ErrPermission},
 	} {

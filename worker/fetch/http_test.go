@@ -18,6 +18,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/firesteel/firesteel/internal/util/redact"
 )
 
 // serve starts a server with the various answers of jar servers.
@@ -140,7 +142,7 @@ func TestHTTPS(t *testing.T) {
 func TestHTTPServerDown(t *testing.T) {
 	t.Parallel()
 	refused(t, New(Config{}), "http://user:s3cr3t@127.0.0.1:1/x.jar?sig=s3cr3t", nil,
-		"http://user:xxxxx@127.0.0.1:1/x.jar?sig=xxxxx", "refused", "check host and port")
+		"http://user:"+redact.Mark+"@127.0.0.1:1/x.jar?sig="+redact.Mark, "refused", "check host and port")
 	noNames := &net.Dialer{Resolver: &net.Resolver{PreferGo: true,
 		Dial: func(context.Context, string, string) (net.Conn, error) {
 			return nil, errors.New("no name server here")

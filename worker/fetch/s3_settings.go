@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/minio/minio-go/v7"
-
 	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/util/redact"
+	"github.com/minio/minio-go/v7"
 )
 
 const s3Prefix = "fs.s3a."
@@ -72,7 +72,7 @@ func (c bucketConf) endpoint() (endpoint, error) {
 	u, err := url.Parse(text)
 	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
 		return endpoint{}, fmt.Errorf("%w: fs.s3a.endpoint is %q, want HOST:PORT or http://HOST:PORT", ErrSettings,
-			redacted(text))
+			redact.URL(text))
 	}
 	host := u.Hostname()
 	return endpoint{

@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/firesteel/firesteel/internal/util/atomicfile"
 	"github.com/firesteel/firesteel/internal/util/diskspace"
 	"golang.org/x/sys/unix"
 )
@@ -31,11 +32,9 @@ type checksum struct {
 	err  error // for a mismatch; default ErrChecksum
 }
 
-const partialPattern = ".fetch-*"
-
 // save writes to a temporary file first, so that an incomplete one is never visible. It leaves
 // nothing after a failure, and removes what a killed worker has left.
-func save(ctx context.Context, target string, src source, limit int64) (err error) {
+func save(ctx context.Context, target string, src source, limit int64) error {
 	dir := filepath.Dir(target)
 	if err := removePartial(dir); err != nil {
 		return err
@@ -43,32 +42,23 @@ func save(ctx context.Context, target string, src source, limit int64) (err erro
 	if err := checkSpace(dir, src.size, limit); err != nil {
 		return err
 	}
-	tmp, err := os.CreateTemp(dir, partialPattern)
+	file, err := atomicfile.Create(target, 0o755) // executable, as by Utils.fetchFile
 	if err != nil {
 		return err
 	}
-	defer func() {
-		if err != nil {
-			err = errors.Join(err, os.Remove(tmp.Name()))
-		}
-	}()
-	err = src.copyTo(ctx, tmp, limit)
-	if closeErr := tmp.Close(); err == nil {
-		err = closeErr
-	}
-	if err != nil {
+	defer file.Discard()
+	if err := src.copyTo(ctx, file.File, limit); err != nil {
 		return err
 	}
-	if err := os.Chmod(tmp.Name(), 0o755); err != nil { // executable, as by Utils.fetchFile
-		return err
-	}
-	return os.Rename(tmp.Name(), target)
+	return file.CommitUnsynced()
 }
 
 func removePartial(dir string) error {
-	left, err := filepath.Glob(filepath.Join(dir, partialPattern))
-	for _, file := range left {
-		err = errors.Join(err, os.Remove(file))
+	entries, err := os.ReadDir(dir)
+	for _, e := range entries {
+		if atomicfile.IsTemporary(e.Name()) {
+			err = errors.Join(err, os.Remove(filepath.Join(dir, e.Name())))
+		}
 	}
 	return err
 }

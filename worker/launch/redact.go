@@ -9,9 +9,6 @@ import (
 	"github.com/firesteel/firesteel/internal/util/redact"
 )
 
-// urlPassword matches the password of a URL such as https://user:password@host/.
-var urlPassword = regexp.MustCompile(`(://[^/\s:@]*:)[^/\s@]+@`)
-
 // RedactArgs hides the secrets of a command line: the values of key=value arguments whose key or
 // value matches, with or without -D or --conf; the argument after an option whose name matches
 // (--password x); matching JSON; and secrets in URLs. Spark's Utils.redactCommandLineArgs only
@@ -30,18 +27,13 @@ func RedactArgs(secret *regexp.Regexp, args []string) []string {
 		case isValue && !isOption, strings.HasPrefix(arg, "{") && secret.MatchString(arg):
 			out[i] = config.Redacted
 		case isPair:
-			out[i] = hideURLPassword(key) + "=" + hideURLPassword(RedactValue(secret, key, value))
+			out[i] = redact.URLs(key + "=" + RedactValue(secret, key, value))
 		default:
-			out[i] = hideURLPassword(arg)
+			out[i] = redact.URLs(arg)
 		}
-		out[i] = redact.Signatures(out[i])
 		isValue = isOption && !isPair && secret.MatchString(arg)
 	}
 	return out
-}
-
-func hideURLPassword(text string) string {
-	return urlPassword.ReplaceAllString(text, "${1}"+config.Redacted+"@")
 }
 
 // RedactValue returns the value of a setting or variable, or config.Redacted if its name or value

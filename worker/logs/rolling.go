@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/util/atomicfile"
 )
 
 // RollingFile is a log that is renamed when it becomes too large or too old (Spark:
@@ -156,17 +157,17 @@ func compress(path string) error {
 		return err
 	}
 	defer in.Close()
-	part := filepath.Join(filepath.Dir(path), ".packing-"+filepath.Base(path))
-	out, err := os.OpenFile(part, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o644)
+	out, err := atomicfile.Create(path+".gz", 0o644)
 	if err != nil {
 		return err
 	}
+	defer out.Discard()
 	z := gzip.NewWriter(out)
 	_, err = io.Copy(z, in)
-	if err = errors.Join(err, z.Close(), out.Close()); err != nil {
-		return errors.Join(err, os.Remove(part))
+	if err = errors.Join(err, z.Close()); err != nil {
+		return err
 	}
-	if err := os.Rename(part, path+".gz"); err != nil {
+	if err := out.CommitUnsynced(); err != nil {
 		return err
 	}
 	return os.Remove(path)

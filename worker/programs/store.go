@@ -18,6 +18,9 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/firesteel/firesteel/internal/util/atomicfile"
+	"github.com/firesteel/firesteel/internal/util/units"
 )
 
 // Platform is what this machine runs, such as linux/amd64.
@@ -80,15 +83,17 @@ func Open(cfg Config) *Store {
 	for _, e := range entries {
 		info, err := e.Info()
 		// A younger one may belong to another worker.
-		if err == nil && strings.HasPrefix(e.Name(), partial) && time.Since(info.ModTime()) > time.Hour {
+		if err == nil && partial(e.Name()) && time.Since(info.ModTime()) > time.Hour {
 			_ = os.Remove(filepath.Join(cfg.Dir, e.Name())) // tried again at the next start
 		}
 	}
 	return s
 }
 
-// partial is how the names of files begin that are being written.
-const partial = ".fetching-"
+// partial reports whether a file is still being written. Earlier releases used the prefix .fetching-.
+func partial(name string) bool {
+	return atomicfile.IsTemporary(name) || strings.HasPrefix(name, ".fetching-")
+}
 
 // Get returns the path of a program. If it is not there, fetch writes it to w; concurrent calls wait for the first
 // one. The file stays at least until release is called.
@@ -238,25 +243,21 @@ func (s *Store) fetch(
 		return fmt.Errorf("make the folder for programs of drivers: %w", err)
 	}
 	s.makeRoom(p.Size)
-	f, err := os.CreateTemp(s.cfg.Dir, partial+"*")
+	f, err := atomicfile.Create(path, mode)
 	if err != nil {
 		return fmt.Errorf("store the driver's program: %w", err)
 	}
-	defer func() {
-		if err != nil {
-			_ = os.Remove(f.Name()) // the error is known already
-		}
-	}()
+	defer f.Discard()
 	sum := sha256.New()
 	w := &limitedWriter{to: io.MultiWriter(f, sum), left: p.Size}
 	if err = fetch(ctx, w); err == nil {
 		err = p.compare(p.Size-w.left, sum.Sum(nil))
 	}
-	if err = errors.Join(err, f.Chmod(mode), f.Close()); err != nil {
-		return s.explain(p, err)
+	if err == nil {
+		err = f.CommitUnsynced()
 	}
-	if err = os.Rename(f.Name(), path); err != nil {
-		return fmt.Errorf("store the driver's program: %w", err)
+	if err != nil {
+		return s.explain(p, err)
 	}
 	s.cfg.Log.Info("program of a driver stored", "file", path, "bytes", p.Size)
 	return nil
@@ -264,7 +265,7 @@ func (s *Store) fetch(
 
 func (s *Store) explain(p Program, err error) error {
 	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
-		return fmt.Errorf("no space for the driver's program of %d MiB in %s: %w", (p.Size+1<<20-1)>>20, s.cfg.Dir,
+		return fmt.Errorf("no space for the driver's program of %s in %s: %w", units.Bytes(p.Size), s.cfg.Dir,
 			syscall.ENOSPC)
 	}
 	return fmt.Errorf("fetch the driver's program: %w", err)
@@ -297,7 +298,7 @@ func (s *Store) makeRoom(more int64) {
 	total := more
 	for _, e := range entries {
 		info, err := e.Info()
-		if err != nil || !info.Mode().IsRegular() || strings.HasPrefix(e.Name(), partial) {
+		if err != nil || !info.Mode().IsRegular() || partial(e.Name()) {
 			continue
 		}
 		files = append(files, file{e.Name(), info.Size(), s.lastUse(e.Name(), info.ModTime())})

@@ -32,21 +32,14 @@ func lazily(expression string) func() *regexp.Regexp {
 	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(expression) })
 }
 
-// urlSignature matches ?sig=value, &X-Amz-Signature=value and the like. JSON may escape the &.
-var urlSignature = rule{lazily(`(?i)((?:[?&]|\\u0026)(?:sig|[\w\-]*signature)=)[^\s"',&\\]+`), "${1}" + Mark}
-
 func (r rule) apply(text string) string { return r.expression().ReplaceAllString(text, r.with) }
-
-// Signatures returns a text without the signatures of presigned URLs.
-func Signatures(text string) string { return urlSignature.apply(text) }
 
 // rules are applied in this order.
 var rules = []rule{
 	// -----BEGIN RSA PRIVATE KEY----- to its end, also with escaped line breaks
 	{lazily(`(-----BEGIN [A-Z ]*PRIVATE KEY-----)[^"]*?(-----END [A-Z ]*PRIVATE KEY-----|"|$)`),
 		"${1}" + Mark + "${2}"},
-	// https://user:password@host
-	{lazily(`(://[^/\s:@"']*:)[^/\s"']+@`), "${1}" + Mark + "@"},
+	urlPassword,
 	urlSignature,
 	// "name": "value with spaces", name='value', also within a string whose quotes are escaped
 	{lazily(`(?i)(` + secretName + `\\*["']?\s*[=:]\s*)(\\*")(?:.*?)(\\*")`), "${1}${2}" + Mark + "${3}"},

@@ -10,10 +10,11 @@ import (
 	"bytes"
 	"crypto/sha256"
 	_ "embed"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+
+	"github.com/firesteel/firesteel/internal/util/atomicfile"
 )
 
 // MainClass is the class to start.
@@ -30,16 +31,5 @@ func Install(dir string) (string, error) {
 	if have, err := os.ReadFile(path); err == nil && bytes.Equal(have, jar) {
 		return path, nil
 	}
-	tmp, err := os.CreateTemp(dir, ".hadoop-fetch-*.tmp")
-	if err != nil {
-		return "", err
-	}
-	_, err = tmp.Write(jar)
-	if err = errors.Join(err, tmp.Chmod(0o644), tmp.Close()); err == nil {
-		err = os.Rename(tmp.Name(), path)
-	}
-	if err != nil {
-		return "", errors.Join(err, os.Remove(tmp.Name()))
-	}
-	return path, nil
+	return path, atomicfile.WriteUnsynced(path, jar, 0o644)
 }

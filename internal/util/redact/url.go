@@ -1,0 +1,63 @@
+package redact
+
+import (
+	"net/url"
+	"strings"
+)
+
+var (
+	// urlPassword matches the password of https://user:password@host.
+	urlPassword = rule{lazily(`(://[^/\s:@"']*:)[^/\s"']+@`), "${1}" + Mark + "@"}
+	// urlSignature matches ?sig=value, &X-Amz-Signature=value and the like. JSON may escape the &.
+	urlSignature = rule{lazily(`(?i)((?:[?&]|\\u0026)(?:sig|[\w\-]*signature)=)[^\s"',&\\]+`), "${1}" + Mark}
+	// queryValue matches the value of any query parameter.
+	queryValue = rule{lazily(`([?&][\w.-]+=)[^&\s]+`), "${1}" + Mark}
+	// innerPassword matches a password that url.Parse does not find: one with a slash, or that of a URL
+	// inside another one, as in jar:http://user:password@host/a.jar!/.
+	innerPassword = rule{lazily(`(://[^/:@]*:)[^?]*@`), "${1}" + Mark + "@"}
+)
+
+// URLs returns a text without the passwords and signatures of the URLs in it.
+func URLs(text string) string { return urlSignature.apply(urlPassword.apply(text)) }
+
+// URLsAndQueries is URLs that also removes the values of all query parameters.
+func URLsAndQueries(text string) string { return queryValue.apply(urlPassword.apply(text)) }
+
+// HasURLPassword reports whether a text contains a URL with a password.
+func HasURLPassword(text string) bool { return urlPassword.expression().MatchString(text) }
+
+// URL returns one URL, which may be malformed, without anything that may be a credential: the password,
+// a user name that is a token or an S3 key, and the values of the query.
+func URL(resource string) string {
+	scheme, _, ok := strings.Cut(resource, "://")
+	if !ok {
+		return resource
+	}
+	u, err := url.Parse(resource)
+	if err != nil || u.Opaque != "" || u.Scheme == "" {
+		if at := strings.LastIndexByte(resource, '@'); at >= 0 {
+			rest := resource[at+1:]
+			if strings.Contains(resource[:at], "?") { // the rest may be a part of the query
+				rest = ""
+			}
+			resource = scheme + "://" + Mark + "@" + rest
+		}
+		resource, _, _ = strings.Cut(resource, "?")
+		return resource
+	}
+	const hole = "xxxxx" // what URL.Redacted writes; Mark would be escaped
+	_, hasPassword := u.User.Password()
+	if u.User != nil && (strings.HasPrefix(u.Scheme, "s3") || strings.HasPrefix(u.Scheme, "http") && !hasPassword) {
+		u.User = url.User(hole)
+	}
+	query := u.Query()
+	for name := range query {
+		if query.Get(name) == "" { // the name itself may be a token
+			query.Del(name)
+		} else {
+			query.Set(name, hole)
+		}
+	}
+	u.RawQuery = query.Encode()
+	return innerPassword.apply(strings.NewReplacer(hole+"@", Mark+"@", "="+hole, "="+Mark).Replace(u.Redacted()))
+}

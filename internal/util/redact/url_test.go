@@ -1,0 +1,38 @@
+package redact
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestURL(t *testing.T) {
+	t.Parallel()
+	for resource, want := range map[string]string{
+		"/dir/a?b.jar":                      "/dir/a?b.jar",
+		"hdfs://ana@h/a.jar":                "hdfs://ana@h/a.jar",
+		"http://ana:s3cr3t@h/a.jar?a=b":     "http://ana:#@h/a.jar?a=#",
+		"http://s3cr3t@h/a.jar":             "http://#@h/a.jar",
+		"s3a://KEY:s3cr3t@bucket/a.jar":     "s3a://#@bucket/a.jar",
+		"http://h/a.jar?s3cr3t":             "http://h/a.jar",
+		"http://h/%zz.jar?u=a@b&sig=s3cr3t": "http://#@",
+		"http://u:123/s3cr3t@h/a.jar":       "http://u:#@h/a.jar",
+		"jar:http://u:s3cr3t@h/a.jar!/":     "jar:http://#@h/a.jar!/",
+	} {
+		if got := strings.ReplaceAll(URL(resource), Mark, "#"); got != want {
+			t.Errorf("%s is shown as %s, want %s", resource, got, want)
+		}
+	}
+}
+
+func TestURLsInText(t *testing.T) {
+	t.Parallel()
+	const text = "get https://ana:p@ss@h/a?v=1&X-Amz-Signature=abc failed"
+	for got, want := range map[string]string{
+		URLs(text):           "get https://ana:#@h/a?v=1&X-Amz-Signature=# failed",
+		URLsAndQueries(text): "get https://ana:#@h/a?v=#&X-Amz-Signature=# failed",
+	} {
+		if got = strings.ReplaceAll(got, Mark, "#"); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
