@@ -26,6 +26,7 @@ func (m *Master) webHandler() http.Handler {
 	m.addLogin(other)
 	var pages *ui.Server
 	logs.New(logs.Deps{MasterID: m.cfg.ID, Own: m.cfg.OwnLog, State: m.fsm.State, Read: m.admin.ReadLogHere,
+		Check: m.admin.CheckLog,
 		Write: func(w http.ResponseWriter, r *http.Request, status int, nav string, f layout.Frame) {
 			pages.Write(w, r, status, nav, f)
 		}}).Add(other)

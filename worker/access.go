@@ -27,9 +27,11 @@ func (w *Worker) servePages(pages net.Listener, listen func(port int) (net.Liste
 		}
 		w.log.Info("web UI also served on the HTTPS port", "address", https.Addr().String())
 	}
+	people := &access.Remote{Ask: w.identify}
 	w.ui, err = ui.New(ui.Config{
 		Listener: pages, Hosts: []string{spark.Host, spark.PublicHost, spark.UI.Hosts}, WorkDir: spark.WorkDir,
-		Status: w.Status, Wrap: w.protectPages, TLS: spark.UI.TLS.Server,
+		Status: w.Status, TLS: spark.UI.TLS.Server, CheckRead: people.CheckRead,
+		Wrap:      func(pages http.Handler) http.Handler { return w.protectPages(people, pages) },
 		Redaction: spark.Redaction, Logger: w.log, OwnLog: w.cfg.OwnLog,
 		HTTPS: https, Settings: spark.UI, Authenticated: w.cfg.Credentials != nil,
 	})
@@ -40,10 +42,10 @@ func (w *Worker) servePages(pages net.Listener, listen func(port int) (net.Liste
 }
 
 // protectPages puts the guard in front of the pages. A master says who a visitor is.
-func (w *Worker) protectPages(pages http.Handler) http.Handler {
+func (w *Worker) protectPages(people *access.Remote, pages http.Handler) http.Handler {
 	deps := access.Deps{Log: w.log}
 	if w.cfg.Credentials != nil {
-		deps.Identify = (&access.Remote{Ask: w.identify}).Identify
+		deps.Identify = people.Identify
 	}
 	port := access.Port{Name: "worker", Routes: access.WorkerPages(), Refuse: w.refusePage}
 	return access.New(deps).HTTP(port, w.metrics.Handler(pages))

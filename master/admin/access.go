@@ -50,7 +50,7 @@ func (a Access) Identify(ctx context.Context, r *clusterpb.IdentifyRequest) (*cl
 	if err != nil {
 		return nil, status.Error(codes.Unauthenticated, err.Error())
 	}
-	return c.Person(a.deps.State().ClusterID()), nil
+	return a.personForWorker(c, r), nil
 }
 
 // CreateToken implements clusterpb.AccessServer.

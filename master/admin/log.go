@@ -53,6 +53,9 @@ func (a *Server) ReadLogHere(ctx context.Context, r *clusterpb.ReadLogRequest) (
 	if t := r.GetLogType(); t != "stdout" && t != "stderr" {
 		return nil, status.Errorf(codes.InvalidArgument, "the log type is stdout or stderr, not %q", t)
 	}
+	if err := a.CheckLog(ctx, r); err != nil {
+		return nil, err
+	}
 	s := a.deps.State()
 	subject, err := findLogSource(s, r)
 	if err != nil {

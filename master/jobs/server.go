@@ -230,6 +230,14 @@ func (s *Server) open(ctx context.Context, ref *clusterpb.JobRef) (*fsm.Driver, 
 		return s.driverOf(ref.GetRun())
 	}
 	r, err := s.findOwn(ctx, ref.GetId())
+	if shared, ok := s.findShared(ctx, ref.GetId(), err); ok {
+		r, err = shared, nil
+	}
+	if c := access.CallerOf(ctx); err == nil && c != nil && c.Managed { // spark.modify.acls does not let them read
+		if denied := access.CheckRead(ctx, access.ReadersOfDriver(r.Driver)); denied != nil {
+			return nil, status.Error(codes.PermissionDenied, denied.Error())
+		}
+	}
 	if err == nil && r.Removed {
 		err = status.Errorf(codes.NotFound, "job %s was removed", r.Driver.ID)
 	}
@@ -250,6 +258,15 @@ func (s *Server) findOwn(ctx context.Context, id string) (record, error) {
 		return record{}, status.Errorf(codes.PermissionDenied, "job %s belongs to another user", r.Driver.ID)
 	}
 	return r, nil
+}
+
+// findShared returns a job that findOwn has denied to the caller, if it is shared with them.
+func (s *Server) findShared(ctx context.Context, id string, denied error) (record, bool) {
+	if status.Code(denied) != codes.PermissionDenied {
+		return record{}, false
+	}
+	r, ok := s.find(id)
+	return r, ok && !expired(r.Driver, time.Now()) && access.IsReader(ctx, access.ReadersOfDriver(r.Driver))
 }
 
 func (s *Server) driverOf(run *clusterpb.RunCredential) (*fsm.Driver, error) {

@@ -22,9 +22,11 @@ type Caller struct {
 	// only their own applications and those shared with them: see CheckRead.
 	Managed bool
 
-	hidden      bool // spark.ui.view.acls: the caller may not look at the cluster
-	endsAll     bool // spark.modify.acls: the caller may end what belongs to others
-	readsAll    bool // spark.admin.acls: the caller may read what belongs to others
+	hidden   bool // spark.ui.view.acls: the caller may not look at the cluster
+	endsAll  bool // spark.modify.acls: the caller may end what belongs to others
+	readsAll bool // spark.admin.acls: the caller may read what belongs to others
+	// credential is set on a worker, for Remote.CheckRead.
+	credential  string
 	workersOnly bool // see Session.WorkersOnly
 }
 

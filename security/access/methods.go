@@ -14,12 +14,15 @@ type rule struct {
 	public   bool // without a credential, too
 	bySecret bool // the method checks its caller, who may show the secret of a program
 	reads    bool // it changes nothing
+	// own: also for users whom spark.ui.view.acls excludes. The handler calls CheckSee or CheckRead.
+	own bool
 }
 
 var (
 	masters        = rule{}
 	workers        = rule{workers: true}
 	viewers        = rule{least: fsm.RoleViewer, reads: true}
+	readers        = rule{least: fsm.RoleViewer, reads: true, own: true}
 	submitters     = rule{least: fsm.RoleSubmitter}
 	operators      = rule{least: fsm.RoleOperator}
 	administrators = rule{least: fsm.RoleAdministrator}
@@ -44,7 +47,7 @@ var methods = map[string]rule{
 	"Admin/ListDrivers":   viewers,
 	"Admin/ShowDriver":    viewers,
 	"Admin/WatchDriver":   viewers,
-	"Admin/ReadLog":       viewers,
+	"Admin/ReadLog":       readers,
 	"Admin/ListEvents":    viewers,
 	"Admin/WatchEvents":   viewers,
 	"Admin/ListFailovers": viewers,
@@ -65,7 +68,7 @@ var methods = map[string]rule{
 	"Admin/SaveSnapshotWithKeys": administrators,
 	"Admin/RestoreSnapshot":      administrators,
 
-	"Access/WhoAmI":      viewers,
+	"Access/WhoAmI":      readers,
 	"Access/Identify":    workers,
 	"Access/CreateToken": administrators,
 	"Access/ListTokens":  administrators.reading(),
@@ -143,7 +146,7 @@ func (r rule) allows(c *Caller) bool {
 	case !c.Role.Person() || r.least == fsm.RoleNone || c.Role < r.least:
 		return false
 	}
-	return r.least != fsm.RoleViewer || !c.hidden
+	return r.least != fsm.RoleViewer || !c.hidden || r.own
 }
 
 // CheckSubmit returns the status with which the caller of a context is refused who may not submit

@@ -30,23 +30,13 @@ type Remote struct {
 }
 
 type remoteAnswer struct {
-	caller *Caller
+	person *clusterpb.Person
 	until  time.Time
 }
 
 // Identify implements Deps.Identify.
 func (m *Remote) Identify(ctx context.Context, credential string) (*Caller, error) {
-	key := sha256.Sum256([]byte(credential))
-	m.mu.Lock()
-	found, ok := m.known[key]
-	m.mu.Unlock()
-	if ok && time.Now().Before(found.until) {
-		return found.caller, nil
-	}
-	p, err := m.Ask(ctx, &clusterpb.IdentifyRequest{Credential: credential})
-	if code := status.Code(err); code == codes.Unavailable || code == codes.DeadlineExceeded {
-		return nil, fmt.Errorf("%w: %w", ErrUnchecked, err)
-	}
+	p, err := m.ask(ctx, credential, "", "")
 	if err != nil {
 		return nil, err
 	}
@@ -54,18 +44,52 @@ func (m *Remote) Identify(ctx context.Context, credential string) (*Caller, erro
 	if err != nil {
 		return nil, err
 	}
-	c := &Caller{Role: role, User: p.GetUser(), Groups: p.GetGroups(), hidden: p.GetHidden()}
+	return &Caller{Role: role, User: p.GetUser(), Groups: p.GetGroups(), Managed: p.GetRestricted(),
+		hidden: p.GetHidden(), credential: credential}, nil
+}
+
+// CheckRead is the function [CheckRead] on a worker, which does not know the readers. It takes the ID of
+// an application or of a driver's run.
+func (m *Remote) CheckRead(ctx context.Context, appID, runID string) error {
+	if ReadsAll(ctx) {
+		return nil
+	}
+	if p, err := m.ask(ctx, CallerOf(ctx).credential, appID, runID); err != nil || p.GetMayRead() {
+		return err
+	}
+	return CheckRead(ctx, Users{})
+}
+
+func (m *Remote) ask(ctx context.Context, credential, appID, runID string) (*clusterpb.Person, error) {
+	key := sha256.Sum256(fmt.Appendf(nil, "%q %q %q", credential, appID, runID))
+	m.mu.Lock()
+	found, ok := m.known[key]
+	m.mu.Unlock()
+	if ok && time.Now().Before(found.until) {
+		return found.person, nil
+	}
+	p, err := m.Ask(ctx, &clusterpb.IdentifyRequest{Credential: credential, ChecksReaders: true, AppId: appID,
+		RunId: runID})
+	if code := status.Code(err); code == codes.Unavailable || code == codes.DeadlineExceeded {
+		return nil, fmt.Errorf("%w: %w", ErrUnchecked, err)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if appID+runID != "" && !p.GetMayRead() {
+		return p, nil // not cached: that master may not know the application yet
+	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.known == nil || len(m.known) >= maxRemote {
 		m.known = map[[sha256.Size]byte]remoteAnswer{}
 	}
-	m.known[key] = remoteAnswer{c, time.Now().Add(remoteFor)}
-	return c, nil
+	m.known[key] = remoteAnswer{p, time.Now().Add(remoteFor)}
+	return p, nil
 }
 
 // Person returns the caller as masters tell it to workers and people.
 func (c *Caller) Person(clusterID string) *clusterpb.Person {
 	return &clusterpb.Person{User: c.User, Role: c.Role.String(), Groups: c.Groups, Everybody: c.Unrestricted,
-		Hidden: c.hidden, ClusterId: clusterID}
+		Hidden: c.hidden, Restricted: c.restricted(), ClusterId: clusterID}
 }

@@ -86,6 +86,11 @@ var masterPages = map[string]rule{
 
 	"GET /": viewers, // all pages and documents that are not named here
 
+	// Logs and the Spark UI: see CheckRead.
+	"GET /log/":     readers,
+	"GET /logPage/": readers,
+	"GET /proxy/":   readers,
+
 	"GET /audit/":       operators,
 	"GET /v1/audit":     operators,
 	"GET /environment/": operators,
@@ -123,6 +128,7 @@ var submissions = map[string]rule{
 	"GET /v1/submissions/readyz":        public,
 	"GET /v1/submissions/readyz/":       public,
 	"GET /":                             viewers,
+	"GET /v1/submissions/status/":       readers,
 	"POST /v1/submissions/create":       submitters,
 	"POST /v1/submissions/create/":      submitters,
 	"POST /v1/submissions/kill/":        submitters, // see CheckEnd
@@ -141,6 +147,9 @@ var workerPages = map[string]rule{
 	"GET /readyz":  public,
 	"GET /static/": public,
 	"GET /":        viewers,
+	// See Remote.CheckRead.
+	"GET /log/":     readers,
+	"GET /logPage/": readers,
 }
 
 // MayOpen reports whether the caller of a context may open a page of a master's web UI, such as

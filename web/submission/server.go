@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/firesteel/firesteel/security/access"
 	"github.com/firesteel/firesteel/web/sparkjson"
 )
 
@@ -305,6 +306,9 @@ func (h *Handler) status(r *http.Request, id string) answer {
 		return h.refuse(http.StatusBadRequest, "Submission ID is missing in status request.")
 	}
 	s, found, err := h.Backend.Status(r.Context(), id)
+	if errors.Is(err, access.ErrPrivate) {
+		return h.refuse(http.StatusForbidden, err.Error())
+	}
 	doc := sparkjson.Object{{Key: "action", Value: "SubmissionStatusResponse"}, {Key: "submissionId", Value: id},
 		{Key: "success", Value: found && err == nil}}
 	set := func(key, value string) {
