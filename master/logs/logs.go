@@ -27,6 +27,8 @@ type Deps struct {
 	Own      *ownlog.Log // this master's log
 	State    func() *fsm.State
 	Read     func(context.Context, *clusterpb.ReadLogRequest) (*clusterpb.ReadLogReply, error)
+	// Check returns the gRPC status with which the caller is denied a log; nil: Read alone decides.
+	Check func(context.Context, *clusterpb.ReadLogRequest) error
 	// Write answers with a page in the frame of the master's pages. nav is the path of the link that
 	// is current.
 	Write func(w http.ResponseWriter, r *http.Request, status int, nav string, f layout.Frame)
@@ -36,8 +38,9 @@ type Deps struct {
 func New(d Deps) *logpage.Pages {
 	return &logpage.Pages{
 		Own: d.Own, OwnTitle: "master " + d.MasterID,
-		Read:     d.read,
-		Describe: func(r logpage.Request) logpage.Subject { return describe(d.State(), r) },
+		Read:      d.read,
+		Authorize: d.authorize,
+		Describe:  func(r logpage.Request) logpage.Subject { return describe(d.State(), r) },
 		Write: func(w http.ResponseWriter, r *http.Request, status int, f layout.Frame) {
 			nav := "masters/"
 			if q := r.URL.Query(); q.Has("driverId") {
@@ -50,16 +53,35 @@ func New(d Deps) *logpage.Pages {
 	}
 }
 
-func (d Deps) read(ctx context.Context, r logpage.Request) (logpage.Piece, error) {
-	out := logpage.Piece{File: cmp.Or(r.DriverID, r.AppID+"/"+r.ExecutorID) + "/" + r.Type}
+func logRequest(r logpage.Request) (*clusterpb.ReadLogRequest, error) {
 	ask := &clusterpb.ReadLogRequest{DriverId: r.DriverID, AppId: r.AppID, LogType: r.Type, Offset: r.Offset,
 		Length: int32(min(r.Length, 1<<30)), ExactRun: true} // as on the pages of workers, driverId names a run
 	if r.DriverID == "" {
 		id, err := strconv.ParseInt(r.ExecutorID, 10, 32)
 		if err != nil {
-			return out, fmt.Errorf("the executor %q is not a number", r.ExecutorID)
+			return ask, fmt.Errorf("the executor %q is not a number", r.ExecutorID)
 		}
 		ask.ExecutorId = int32(id)
+	}
+	return ask, nil
+}
+
+func (d Deps) authorize(ctx context.Context, r logpage.Request) error {
+	if d.Check == nil {
+		return nil
+	}
+	ask, _ := logRequest(r) // read reports an invalid executor
+	if err := d.Check(ctx, ask); err != nil {
+		return errors.New(status.Convert(err).Message())
+	}
+	return nil
+}
+
+func (d Deps) read(ctx context.Context, r logpage.Request) (logpage.Piece, error) {
+	out := logpage.Piece{File: cmp.Or(r.DriverID, r.AppID+"/"+r.ExecutorID) + "/" + r.Type}
+	ask, err := logRequest(r)
+	if err != nil {
+		return out, err
 	}
 	reply, err := d.Read(ctx, ask)
 	if err != nil {

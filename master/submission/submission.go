@@ -259,6 +259,9 @@ func (s *Server) Status(ctx context.Context, id string) (status rest.Status, fou
 	if !ok {
 		return rest.Status{}, false, nil
 	}
+	if err := access.CheckSee(ctx, access.ReadersOfDriver(d)); err != nil {
+		return rest.Status{}, false, err
+	}
 	status = rest.Status{State: d.State.String(), Version: versionOf(state, d.Build), WorkerID: d.WorkerID,
 		WorkerHostPort: d.WorkerAddr, Note: s.note(state, d)}
 	// Spark's own worker reports an exception only with ERROR. Its RPC client takes an exception

@@ -13,13 +13,17 @@ import (
 	"unicode/utf8"
 
 	"github.com/firesteel/firesteel/internal/util/ownlog"
+	"github.com/firesteel/firesteel/security/access"
 	"github.com/firesteel/firesteel/web/layout"
 )
 
 // Pages are the log pages of a master or a worker.
 type Pages struct {
 	Read Source // of executors and drivers
-	Own  *ownlog.Log
+	// Authorize returns why the caller may not read the log of an executor or a driver. If it is nil,
+	// restricted users read none: see access.CheckRead.
+	Authorize func(context.Context, Request) error
+	Own       *ownlog.Log
 	// OwnTitle names this master or worker.
 	OwnTitle string
 	// Describe says whose log it is.
@@ -70,6 +74,11 @@ func (p *Pages) page(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusInternalServerError) // Spark's status for it
 		return
 	}
+	if err := p.authorize(r.Context(), req); err != nil {
+		v := view{Subject: Subject{Title: "Log not available"}, Problem: err.Error()}
+		p.render(w, r, http.StatusForbidden, v.Title, v)
+		return
+	}
 	v := view{Subject: p.describe(req), Root: layout.Root(r), Request: req}
 	if v.Query = r.URL.Query().Get("q"); v.Query != "" {
 		v.Problem = p.find(r, &req, v.Query)
@@ -81,18 +90,36 @@ func (p *Pages) page(w http.ResponseWriter, r *http.Request) {
 		v.show(req, piece)
 	}
 	v.Tabs = p.tabs(r.Context(), req, piece, err == nil)
-	main, err := layout.Render(templates, "log", v)
-	if err != nil {
-		http.Error(w, err.Error(), http.StatusInternalServerError)
-		return
-	}
 	title := req.Type + " log page for " + strings.ToLower(v.Title[:1]) + v.Title[1:] // as Spark's title begins
 	if req.Self {
 		title = v.Title
 	} else if v.Of != "" {
 		title += " of " + v.Of
 	}
-	p.Write(w, r, http.StatusOK, layout.Frame{Title: title, Class: "log", Main: main})
+	p.render(w, r, http.StatusOK, title, v)
+}
+
+func (p *Pages) render(w http.ResponseWriter, r *http.Request, status int, title string, v view) {
+	main, err := layout.Render(templates, "log", v)
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusInternalServerError)
+		return
+	}
+	p.Write(w, r, status, layout.Frame{Title: title, Class: "log", Main: main})
+}
+
+// authorize returns why the caller may not read a log. That of a daemon has the command lines of all users.
+func (p *Pages) authorize(ctx context.Context, r Request) error {
+	switch {
+	case access.ReadsAll(ctx):
+		return nil
+	case r.Self:
+		return fmt.Errorf("permission denied: only operators can read the logs of masters and workers (you are %s)",
+			access.CallerOf(ctx))
+	case p.Authorize == nil:
+		return access.CheckRead(ctx, access.Users{})
+	}
+	return p.Authorize(ctx, r)
 }
 
 // read reads any log.
@@ -218,6 +245,10 @@ func (p *Pages) log(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	layout.SetHeaders(w.Header())
+	if err := p.authorize(r.Context(), req); err != nil {
+		http.Error(w, err.Error(), http.StatusForbidden)
+		return
+	}
 	w.Header().Set("Content-Type", "text/plain;charset=utf-8")
 	if r.URL.Query().Has("download") {
 		p.download(w, r, req)

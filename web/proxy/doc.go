@@ -8,8 +8,8 @@
 //   - Requests that such a page makes by script are cross-origin requests without cookies. They are
 //     allowed below /t/TICKET/proxy/ID/, which is reached only by a redirect from
 //     /proxy/ID/. A ticket is for reading the pages of one application or worker for a day or two.
-//     The key that signs it is part of the replicated state, since behind a load balancer the page
-//     and its data may come from different masters.
+//     Only users who may read them get one (authorize.go). The key that signs it is part of the
+//     replicated state, since behind a load balancer the page and its data may come from different masters.
 //   - The page has no localStorage, which Spark's scripts use without asking. page.js, put at the
 //     start of every HTML page, supplies one that lasts as long as the page.
 //   - Forms and links to the master's pages work, but their requests do not pass for ours.

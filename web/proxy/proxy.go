@@ -131,20 +131,18 @@ func split(path string) (ticket, id, rest string, ok bool) {
 }
 
 func (p *Proxy) serve(w http.ResponseWriter, r *http.Request, presented, id, rest string) {
-	now := p.deps.Now()
-	admitted := rest != "" && valid(p.deps.Secrets.ForTickets(p.deps.State().TicketKey(), now), id, presented, now)
-	if !admitted && !access.MayView(r.Context()) {
-		// Everybody may ask for /t/. The path without a ticket leads to the login.
-		redirectBelow(w, r, "", id, rest)
+	s, now := p.deps.State(), p.deps.Now()
+	admitted := rest != "" && valid(p.deps.Secrets.ForTickets(s.TicketKey(), now), s, id, presented, now)
+	if !admitted && !p.authorize(w, r, s, id, rest) {
 		return
 	}
-	t, err := find(p.deps.State(), id)
+	t, err := find(s, id)
 	if err != nil {
 		p.fail(w, r, http.StatusNotFound, err)
 		return
 	}
 	if !admitted {
-		p.redirect(w, r, t, rest)
+		p.redirect(w, r, s, t, rest)
 		return
 	}
 	allowOtherOrigins(w.Header())
@@ -163,12 +161,12 @@ func (p *Proxy) serve(w http.ResponseWriter, r *http.Request, presented, id, res
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), requestTimeout)
 	defer cancel()
-	p.pass(w, r.WithContext(ctx), t, rest)
+	p.pass(w, r.WithContext(ctx), t, p.tokenFor(s, t), rest)
 }
 
 // redirect sends the browser to the same page with a ticket. A script of another site cannot follow,
 // and so never sees one: this answer does not allow other origins.
-func (p *Proxy) redirect(w http.ResponseWriter, r *http.Request, t *target, rest string) {
+func (p *Proxy) redirect(w http.ResponseWriter, r *http.Request, s *fsm.State, t *target, rest string) {
 	key, err := p.deps.TicketKey(r.Context())
 	if err != nil {
 		w.Header().Set("Retry-After", "1")
@@ -177,7 +175,8 @@ func (p *Proxy) redirect(w http.ResponseWriter, r *http.Request, t *target, rest
 		return
 	}
 	now := p.deps.Now()
-	redirectBelow(w, r, "/t/"+ticket(p.deps.Secrets.ForTickets(key, now), t.id, now), t.id, rest)
+	text := ticket(p.deps.Secrets.ForTickets(key, now), s, t.id, holderOf(r.Context()), now)
+	redirectBelow(w, r, "/t/"+text, t.id, rest)
 }
 
 // redirectBelow sends the browser to PREFIX/proxy/ID/REST.
@@ -212,7 +211,7 @@ func allowOtherOrigins(h http.Header) {
 }
 
 // pass asks the program and sends its answer.
-func (p *Proxy) pass(w http.ResponseWriter, r *http.Request, t *target, rest string) {
+func (p *Proxy) pass(w http.ResponseWriter, r *http.Request, t *target, token, rest string) {
 	via := p.transport
 	if t.what == "worker" {
 		via = p.workers
@@ -222,7 +221,7 @@ func (p *Proxy) pass(w http.ResponseWriter, r *http.Request, t *target, rest str
 		ErrorLog:  slog.NewLogLogger(p.deps.Log.Handler(), slog.LevelDebug),
 		Rewrite: func(pr *httputil.ProxyRequest) {
 			rewriteRequest(pr, t, rest)
-			if token := p.tokenFor(t); token != "" {
+			if token != "" {
 				pr.Out.Header.Set("Authorization", "Bearer "+token)
 			}
 		},
@@ -240,8 +239,7 @@ func (p *Proxy) pass(w http.ResponseWriter, r *http.Request, t *target, rest str
 
 // tokenFor returns the bearer token that the UI of a worker or of a cluster-mode driver requires; "" if
 // there is none.
-func (p *Proxy) tokenFor(t *target) string {
-	s := p.deps.State()
+func (p *Proxy) tokenFor(s *fsm.State, t *target) string {
 	if t.what == "worker" && p.deps.WorkerSession != nil {
 		return p.deps.WorkerSession()
 	}

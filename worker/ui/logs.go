@@ -8,11 +8,19 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/firesteel/firesteel/security/access"
 	"github.com/firesteel/firesteel/web/logpage"
 	"github.com/firesteel/firesteel/worker/launch"
 	"github.com/firesteel/firesteel/worker/logs"
 	"github.com/firesteel/firesteel/worker/workdir"
 )
+
+func (u *Server) authorizeLog(ctx context.Context, r logpage.Request) error {
+	if u.cfg.CheckRead == nil {
+		return access.CheckRead(ctx, access.Users{})
+	}
+	return u.cfg.CheckRead(ctx, r.AppID, r.DriverID)
+}
 
 // readLog reads the files of an executor or driver.
 func (u *Server) readLog(_ context.Context, r logpage.Request) (logpage.Piece, error) {

@@ -17,6 +17,7 @@ import (
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/internal/httpserver"
 	"github.com/firesteel/firesteel/internal/util/ownlog"
+	"github.com/firesteel/firesteel/security/access"
 	"github.com/firesteel/firesteel/web/layout"
 	"github.com/firesteel/firesteel/web/logpage"
 	"github.com/firesteel/firesteel/worker/logs"
@@ -39,6 +40,9 @@ type Config struct {
 	HTTPS         net.Listener // a second port for the same pages, closed by the Server; may be nil
 	Settings      config.UI    // see httpserver.Config
 	Authenticated bool         // Wrap requires credentials
+	// CheckRead returns why the caller may not read the logs of an application or of a driver's run. If it
+	// is nil, restricted users read none.
+	CheckRead func(ctx context.Context, appID, runID string) error
 }
 
 // Server serves the pages.
@@ -111,7 +115,7 @@ func (u *Server) handler() http.Handler {
 	mux.HandleFunc("/json/", u.json)
 	mux.HandleFunc("/json", httpserver.AddSlash)
 	(&logpage.Pages{Read: u.readLog, Own: u.cfg.OwnLog, OwnTitle: "this worker", Describe: u.describeLog,
-		Write: u.write}).Add(mux)
+		Authorize: u.authorizeLog, Write: u.write}).Add(mux)
 	compressed := gzhttp.GzipHandler(mux)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		h := w.Header()
@@ -132,7 +136,11 @@ func (u *Server) handler() http.Handler {
 	})
 }
 
-func (u *Server) json(w http.ResponseWriter, _ *http.Request) {
+func (u *Server) json(w http.ResponseWriter, r *http.Request) {
+	s := u.cfg.Status()
+	if !access.ReadsAll(r.Context()) {
+		s.Running, s.Finished = withoutCommands(s.Running), withoutCommands(s.Finished)
+	}
 	w.Header().Set("Content-Type", "text/json;charset=utf-8")
-	_, _ = w.Write([]byte(u.cfg.Status().document(u.cfg.Redaction).String()))
+	_, _ = w.Write([]byte(s.document(u.cfg.Redaction).String()))
 }

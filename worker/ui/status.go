@@ -125,6 +125,15 @@ func (s Status) document(secret *regexp.Regexp) sparkjson.Object {
 	}
 }
 
+// withoutCommands returns a copy of executors without their command lines and environment.
+func withoutCommands(list []launch.ExecutorInfo) []launch.ExecutorInfo {
+	list = slices.Clone(list)
+	for i := range list {
+		list[i].Spec.Command = messages.Command{}
+	}
+	return list
+}
+
 func resourcesObject(resources map[string][]string) sparkjson.Object {
 	o := sparkjson.Object{}
 	for _, name := range slices.Sorted(maps.Keys(resources)) {
