@@ -64,7 +64,7 @@ func (m *Master) openAdmin() component {
 	m.admin = admin.New(admin.Deps{
 		Log: m.log, MasterID: m.cfg.ID, Settings: m.cfg.Spark, State: m.fsm.State, Subscribe: m.fsm.Subscribe,
 		ReadBarrier: m.quorum.ReadBarrier, NewestState: m.quorum.NewestState, SavedState: m.quorum.SavedState,
-		Propose: m.quorum.Propose, ProposeOnce: m.quorum.ProposeOnce,
+		Propose: m.quorum.Propose, ProposeOnce: m.quorum.ProposeOnce, Scheduling: m.scheduling,
 		HasLeader: func() bool { return m.node.LeaderID() != "" },
 		TransferLeadership: func(ctx context.Context, id string) error {
 			_, err := m.quorum.Server().TransferLeadership(ctx, &clusterpb.TransferLeadershipRequest{Id: id})

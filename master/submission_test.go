@@ -172,7 +172,7 @@ func TestStatusSaysWhatADriverWaitsFor(t *testing.T) {
 			"asks for 1 core and 1048576 MiB on one worker; no worker has that (most cores 4, most memory 4096 MiB)"},
 		{"spark.driver.resource.gpu.amount", "2", "2 of gpu on one worker; no worker has that"},
 		{"spark.executorEnv.FIRESTEEL_SPARK_VERSION", "3.5.1",
-			"no worker runs Spark 3.5.1 (Scala 2.12); the ALIVE ones run Spark 4.3 (Scala 2.13)"},
+			"no worker runs Spark 3.5.1 (Scala 2.12); ALIVE workers run Spark 4.3 (Scala 2.13)"},
 	} {
 		id := c.ask("POST", "create", submissionBody(x.key, x.value)).SubmissionID
 		if got := c.ask("GET", "status/"+id, ""); !got.Success || got.DriverState != "SUBMITTED" ||

@@ -75,7 +75,7 @@ func TestReleasesMeetTheirOwn(t *testing.T) {
 	u, _ := next[*messages.ExecutorUpdated](lonely)
 	if u.ID != -1 || u.State.Finished() || !strings.Contains(u.Message,
 		"no worker runs Spark 3.5 (Scala 2.12); "+
-			"the ALIVE ones run Spark 3.4 (Scala 2.12), Spark 3.5 (Scala 2.13), Spark 4.0") {
+			"ALIVE workers run Spark 3.4 (Scala 2.12), Spark 3.5 (Scala 2.13), Spark 4.0") {
 		t.Errorf("it is told %+v", u)
 	}
 	if a, ok := m.fsm.State().App(app); !ok || a.State != fsm.AppWaiting {

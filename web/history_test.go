@@ -139,16 +139,3 @@ func TestExplainPage(t *testing.T) {
 		t.Errorf("with an address that leads nowhere: %+v", got)
 	}
 }
-
-// Each cause has an advice.
-func TestAdvice(t *testing.T) {
-	t.Parallel()
-	for _, c := range scheduler.Causes() {
-		if advice[c.String()] == "" {
-			t.Errorf("%s has none", c)
-		}
-	}
-	if len(advice) != len(scheduler.Causes()) {
-		t.Errorf("there are %d causes, and advice for %d", len(scheduler.Causes()), len(advice))
-	}
-}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/security/access"
 	"github.com/firesteel/firesteel/security/token"
@@ -118,7 +119,7 @@ func (a Access) RevokeToken(ctx context.Context, r *clusterpb.RevokeTokenRequest
 
 func tokenView(k *fsm.Token) *clusterpb.TokenView {
 	v := &clusterpb.TokenView{Id: k.ID, Role: k.Role.String(), User: k.User, Note: k.Note,
-		CreatedBy: originView(k.CreatedBy), CreatedMs: k.Created, ExpiresMs: k.Expires, Uses: int32(k.Uses),
+		CreatedBy: view.OriginView(k.CreatedBy), CreatedMs: k.Created, ExpiresMs: k.Expires, Uses: int32(k.Uses),
 		Used: int32(k.Used)}
 	v.Groups = append(v.Groups, k.Groups...)
 	if err := k.Check(now()); err != nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/firesteel/firesteel/master/machines"
 	"github.com/firesteel/firesteel/master/submission"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"github.com/firesteel/firesteel/scheduler"
 	"github.com/firesteel/firesteel/security/access"
 	"github.com/firesteel/firesteel/web"
 	"google.golang.org/grpc/codes"
@@ -32,6 +33,8 @@ type Deps struct {
 	Log      *slog.Logger
 	MasterID string
 	Settings config.Master
+	// Scheduling is the settings that the master schedules with.
+	Scheduling scheduler.Settings
 
 	State       func() *fsm.State
 	Subscribe   func() (*fsm.State, *fsm.Subscription)
@@ -122,80 +125,6 @@ func now() int64 { return time.Now().UnixMilli() }
 
 // statusTimeout is how long Status waits for a leader before it answers from what this master has.
 const statusTimeout = 1500 * time.Millisecond
-
-// ListWorkers implements clusterpb.AdminServer.
-func (a *Server) ListWorkers(ctx context.Context, r *clusterpb.ListWorkersRequest) (*clusterpb.ListWorkersReply,
-	error) {
-	s, err := a.read(ctx, r.GetStale())
-	if err != nil {
-		return nil, err
-	}
-	out := &clusterpb.ListWorkersReply{Index: s.Index()}
-	for w := range s.Workers() {
-		out.Workers = append(out.Workers, workerView(s, w))
-	}
-	return out, nil
-}
-
-// ListApps implements clusterpb.AdminServer.
-func (a *Server) ListApps(ctx context.Context, r *clusterpb.ListAppsRequest) (*clusterpb.ListAppsReply, error) {
-	s, err := a.read(ctx, r.GetStale())
-	if err != nil {
-		return nil, err
-	}
-	out := &clusterpb.ListAppsReply{Index: s.Index()}
-	for app := range s.Apps() {
-		out.Apps = append(out.Apps, appView(s, app))
-	}
-	for c := range s.CompletedApps() {
-		out.Apps = append(out.Apps, appView(s, c.App))
-	}
-	return out, nil
-}
-
-// ShowApp implements clusterpb.AdminServer.
-func (a *Server) ShowApp(ctx context.Context, r *clusterpb.ShowAppRequest) (*clusterpb.ShowAppReply, error) {
-	s, err := a.read(ctx, r.GetStale())
-	if err != nil {
-		return nil, err
-	}
-	app, executors, err := findApp(s, r.GetId())
-	if err != nil {
-		return nil, err
-	}
-	out := &clusterpb.ShowAppReply{Index: s.Index(), App: appView(s, app)}
-	for _, e := range executors {
-		out.Executors = append(out.Executors, executorView(e))
-	}
-	for _, w := range waitingViews(s) {
-		if w.GetAppId() == app.ID {
-			out.Waiting = append(out.Waiting, w)
-		}
-	}
-	return out, nil
-}
-
-// findApp returns a live or remembered application with its known executors.
-func findApp(s *fsm.State, id string) (*fsm.App, []*fsm.Executor, error) {
-	if app, ok := s.App(id); ok {
-		var executors []*fsm.Executor
-		for e := range s.Executors(app) {
-			executors = append(executors, e)
-		}
-		return app, executors, nil
-	}
-	var found *fsm.CompletedApp
-	for c := range s.CompletedApps() {
-		if c.App.ID == id {
-			found = c // the newest
-		}
-	}
-	if found == nil {
-		return nil, nil, status.Errorf(codes.NotFound,
-			"there is no application %s; ended ones are remembered only for a while", id)
-	}
-	return found.App, found.Executors, nil
-}
 
 // KillApp implements clusterpb.AdminServer.
 func (a *Server) KillApp(ctx context.Context, r *clusterpb.KillAppRequest) (*clusterpb.KillAppReply, error) {

@@ -36,7 +36,7 @@ func TestDeprecatedHealthFields(t *testing.T) {
 		t.Errorf("status: %v, %v", status, err)
 	}
 	w, _ := m.State().Worker("w1")
-	if view := workerView(m.State(), w); view.Doubt.GetHeldUntilMs() != at+hour {
-		t.Errorf("worker: %v", view)
+	if v := server.views(t.Context(), m.State()).Worker(w); v.Doubt.GetHeldUntilMs() != at+hour {
+		t.Errorf("worker: %v", v)
 	}
 }

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/security/access"
-	"github.com/firesteel/firesteel/web"
 	"github.com/firesteel/firesteel/web/submission"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -35,47 +35,6 @@ func (a *Server) SubmitDriver(ctx context.Context, r *clusterpb.SubmitDriverRequ
 		return nil, status.Error(codes.InvalidArgument, submission.Explain(err))
 	}
 	return &clusterpb.SubmitDriverReply{DriverId: driver.ID}, nil
-}
-
-// ListDrivers implements clusterpb.AdminServer.
-func (a *Server) ListDrivers(ctx context.Context, r *clusterpb.ListDriversRequest) (*clusterpb.ListDriversReply,
-	error) {
-	s, err := a.read(ctx, r.GetStale())
-	if err != nil {
-		return nil, err
-	}
-	out := &clusterpb.ListDriversReply{Index: s.Index()}
-	reasons := waitReasons(s)
-	for d := range s.Drivers() {
-		out.Drivers = append(out.Drivers, driverView(s, d, reasons[d.ID]))
-	}
-	for d := range s.CompletedDrivers() {
-		out.Drivers = append(out.Drivers, driverView(s, d, ""))
-	}
-	return out, nil
-}
-
-// ShowDriver implements clusterpb.AdminServer.
-func (a *Server) ShowDriver(ctx context.Context, r *clusterpb.ShowDriverRequest) (*clusterpb.ShowDriverReply, error) {
-	s, err := a.read(ctx, r.GetStale())
-	if err != nil {
-		return nil, err
-	}
-	d, err := findDriver(s, r.GetId())
-	if err != nil {
-		return nil, err
-	}
-	return &clusterpb.ShowDriverReply{Index: s.Index(), Driver: driverView(s, d, waitReason(s, d))}, nil
-}
-
-func findDriver(s *fsm.State, id string) (*fsm.Driver, error) {
-	if d, ok := s.Driver(id); ok {
-		return d, nil
-	}
-	if d, ok := s.CompletedDriver(id); ok {
-		return d, nil
-	}
-	return nil, status.Errorf(codes.NotFound, "there is no driver %s; ended ones are remembered only for a while", id)
 }
 
 // KillDriver implements clusterpb.AdminServer.
@@ -132,12 +91,13 @@ func (a *Server) WatchDriver(r *clusterpb.WatchDriverRequest, stream clusterpb.A
 			}
 			confirmed = time.Now()
 		}
-		s := a.deps.State()
-		d, err := findDriver(s, r.GetId())
-		if err != nil {
-			return err
+		views := a.views(ctx, a.deps.State())
+		d, ok := views.FindDriver(r.GetId())
+		if !ok {
+			return driverNotFound(r.GetId())
 		}
-		v := driverView(s, d, a.waits.reason(s, d))
+		v := views.Driver(d)
+		v.WaitsFor = a.waits.reason(views, d)
 		if !proto.Equal(v, last) || time.Since(sent) >= watchInterval {
 			if err := stream.Send(&clusterpb.WatchDriverReply{Driver: v}); err != nil {
 				return err
@@ -156,45 +116,25 @@ func (a *Server) WatchDriver(r *clusterpb.WatchDriverRequest, stream clusterpb.A
 	}
 }
 
-// waitReason returns what a driver waits for. It is empty, and costs nothing, if the driver does not
-// wait.
-func waitReason(s *fsm.State, d *fsm.Driver) string {
-	if !d.Waiting() {
-		return ""
-	}
-	return waitReasons(s)[d.ID]
-}
-
 // recentWaits holds what drivers wait for, for all who watch one. To find that out takes time in
 // proportion to the queue, and every commit wakes every watcher.
 type recentWaits struct {
-	mu      sync.Mutex
-	at      time.Time
-	reasons map[string]string
+	mu    sync.Mutex
+	at    time.Time
+	views *view.Reader
 }
 
-// reason is waitReason, or what that was within the last watchInterval.
-func (r *recentWaits) reason(s *fsm.State, d *fsm.Driver) string {
+// reason returns why a driver is pending, as of now or of the last watchInterval.
+func (r *recentWaits) reason(now *view.Reader, d *fsm.Driver) string {
 	if !d.Waiting() {
 		return ""
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if _, known := r.reasons[d.ID]; !known || time.Since(r.at) >= watchInterval {
-		r.reasons, r.at = waitReasons(s), time.Now()
+	if r.views == nil || r.views.DriverReason(d) == "" || time.Since(r.at) >= watchInterval {
+		r.views, r.at = now, time.Now()
 	}
-	return r.reasons[d.ID]
-}
-
-// waitReasons returns what each waiting driver waits for, by its ID.
-func waitReasons(s *fsm.State) map[string]string {
-	out := map[string]string{}
-	for _, w := range web.WaitingOf(s, time.Now()).Waiting {
-		if w.Driver != "" {
-			out[w.Driver] = w.Reason
-		}
-	}
-	return out
+	return r.views.DriverReason(d)
 }
 
 func (a *Server) confirm(ctx context.Context) error {

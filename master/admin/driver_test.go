@@ -9,6 +9,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/fsmtest"
+	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 
@@ -61,7 +62,7 @@ func TestReasonsForWatchers(t *testing.T) {
 		sees := func(id, want string) {
 			t.Helper()
 			d, _ := b.State().Driver(id)
-			if got := r.reason(b.State(), d); !strings.Contains(got, want) {
+			if got := r.reason(view.Lookup(b.State()), d); !strings.Contains(got, want) {
 				t.Errorf("%s waits for %q, want %q", id, got, want)
 			}
 		}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/history"
+	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -97,19 +98,11 @@ func eventsReply(s *fsm.State, f history.EventFilter, limit int) *clusterpb.List
 		out.Events = append(out.Events, &clusterpb.EventView{
 			Seq: e.Seq, AtMs: e.At, Kind: e.Kind.String(), MasterId: e.Master, WorkerId: e.Worker,
 			AppId: e.App, DriverId: e.Driver, Executors: int32(e.Executors), ExecutorId: int32(e.Executor),
-			State: e.State, Reason: e.Reason, Origin: originView(e.Origin), Text: e.Text(),
+			State: e.State, Reason: e.Reason, Origin: view.OriginView(e.Origin), Text: e.Text(),
 			ExitStatus: int32(e.ExitStatus),
 		})
 	}
 	return out
-}
-
-func originView(o *history.Origin) *clusterpb.Origin {
-	if o == nil {
-		return nil
-	}
-	return &clusterpb.Origin{User: o.User, Via: o.Via, Address: o.Address, Master: o.Master,
-		AtMs: o.At, Checked: o.Checked}
 }
 
 // ListAudit implements clusterpb.AdminServer.
@@ -129,7 +122,7 @@ func (a *Server) ListAudit(ctx context.Context, r *clusterpb.ListAuditRequest) (
 	out := &clusterpb.ListAuditReply{Index: s.Index(), Earlier: int32(earlier)}
 	for _, e := range entries {
 		out.Entries = append(out.Entries, &clusterpb.AuditEntryView{Seq: e.Seq, Action: e.Action,
-			Subject: e.Subject, Origin: originView(&e.Origin), Refused: e.Refused})
+			Subject: e.Subject, Origin: view.OriginView(&e.Origin), Refused: e.Refused})
 	}
 	return out, nil
 }

@@ -18,6 +18,7 @@ import (
 
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -121,7 +122,7 @@ func driverLogSource(s *fsm.State, id string, exactRun bool) (*logSource, error)
 	if err != nil {
 		return nil, err
 	}
-	run := runOf(d)
+	run := view.RunID(d)
 	if id != run && (exactRun || id != d.ID) {
 		if earlier, ok := d.FindEndedRun(id); ok {
 			return &logSource{name: id, query: url.Values{"driverId": {id}}, workerID: earlier.WorkerID, ended: true},
