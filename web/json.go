@@ -1,6 +1,8 @@
 package web
 
 import (
+	"cmp"
+	"iter"
 	"maps"
 	"net/http"
 	"regexp"
@@ -9,6 +11,8 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/web/sparkjson"
 )
 
@@ -34,9 +38,12 @@ func consistent(m Master, next http.HandlerFunc) http.Handler {
 // document).
 func JSONHandler(m Master, now func() time.Time) http.Handler {
 	return consistent(m, func(w http.ResponseWriter, r *http.Request) {
-		doc := document(m, now())
+		at := now()
+		s := m.State()
+		views := view.NewReader(s, m.Scheduling(), at)
+		doc := document(m, s, views, at)
 		if f := jsonField.FindStringSubmatch(r.URL.Path); f != nil {
-			doc = field(m, doc, f[1])
+			doc = field(s, views, doc, f[1])
 		}
 		h := w.Header()
 		h.Set("Content-Type", "text/json;charset=utf-8")
@@ -48,9 +55,9 @@ func JSONHandler(m Master, now func() time.Time) http.Handler {
 	})
 }
 
-func field(m Master, doc sparkjson.Object, name string) sparkjson.Object {
+func field(s *fsm.State, views *view.Reader, doc sparkjson.Object, name string) sparkjson.Object {
 	if name == "clusterutilization" {
-		return utilization(m.State())
+		return utilization(s.WaitingDriverCount(), views.WorkerTotals())
 	}
 	v, ok := doc.Get(name)
 	if !ok {
@@ -60,9 +67,8 @@ func field(m Master, doc sparkjson.Object, name string) sparkjson.Object {
 }
 
 // document is JsonProtocol.writeMasterState.
-func document(m Master, now time.Time) sparkjson.Object {
-	s := m.State()
-	t := sum(s)
+func document(m Master, s *fsm.State, views *view.Reader, now time.Time) sparkjson.Object {
+	t := views.WorkerTotals()
 	status := "STANDBY"
 	if m.Leading() {
 		status = "ALIVE"
@@ -75,58 +81,47 @@ func document(m Master, now time.Time) sparkjson.Object {
 			used = append(used, resourceMap(fullUse(w)))
 		}
 	}
+	active, completed := []sparkjson.Object{}, []sparkjson.Object{}
+	for a := range s.Apps() {
+		active = append(active, app(a, view.AppOf(views.App(a)), now))
+	}
+	for c := range s.CompletedApps() {
+		completed = append(completed, app(c.App, view.AppOf(views.App(c.App)), now))
+	}
 	return sparkjson.Object{
 		{Key: "url", Value: m.URL()},
 		{Key: "workers", Value: workers},
-		{Key: "aliveworkers", Value: t.alive},
-		{Key: "cores", Value: t.cores},
-		{Key: "coresused", Value: t.coresUsed},
-		{Key: "memory", Value: t.memory},
-		{Key: "memoryused", Value: t.memoryUsed},
+		{Key: "aliveworkers", Value: int(t.GetAlive())},
+		{Key: "cores", Value: t.GetCores()},
+		{Key: "coresused", Value: t.GetCoresUsed()},
+		{Key: "memory", Value: t.GetMemoryMb()},
+		{Key: "memoryused", Value: t.GetMemoryUsedMb()},
 		{Key: "resources", Value: resources},
 		{Key: "resourcesused", Value: used},
-		{Key: "activeapps", Value: activeApps(s, now)},
-		{Key: "completedapps", Value: completedApps(s, now)},
-		{Key: "activedrivers", Value: drivers(s.Drivers())},
-		{Key: "completeddrivers", Value: drivers(s.CompletedDrivers())},
+		{Key: "activeapps", Value: active},
+		{Key: "completedapps", Value: completed},
+		{Key: "activedrivers", Value: drivers(views, s.Drivers())},
+		{Key: "completeddrivers", Value: drivers(views, s.CompletedDrivers())},
 		{Key: "status", Value: status},
 	}
 }
 
-type totals struct{ alive, cores, coresUsed, memory, memoryUsed int }
-
-// sum counts ALIVE workers only, as MasterStateResponse does.
-func sum(s *fsm.State) (t totals) {
-	for w := range s.Workers() {
-		if w.State != fsm.WorkerAlive {
-			continue
-		}
-		t.alive++
-		t.cores += w.Cores
-		t.coresUsed += w.CoresUsed
-		t.memory += w.MemoryMB
-		t.memoryUsed += w.MemoryUsedMB
-	}
-	return t
-}
-
 // utilization is JsonProtocol.writeClusterUtilization (Spark 4.0).
-func utilization(s *fsm.State) sparkjson.Object {
-	t := sum(s)
-	percent := func(used, all int) int {
+func utilization(waitingDrivers int, t *clusterpb.WorkerTotals) sparkjson.Object {
+	percent := func(used, all int64) int64 {
 		if all == 0 {
 			return 100
 		}
 		return 100 * used / all
 	}
 	return sparkjson.Object{
-		{Key: "waitingDrivers", Value: s.WaitingDriverCount()},
-		{Key: "cores", Value: t.cores},
-		{Key: "coresused", Value: t.coresUsed},
-		{Key: "coresutilization", Value: percent(t.coresUsed, t.cores)},
-		{Key: "memory", Value: t.memory},
-		{Key: "memoryused", Value: t.memoryUsed},
-		{Key: "memoryutilization", Value: percent(t.memoryUsed, t.memory)},
+		{Key: "waitingDrivers", Value: waitingDrivers},
+		{Key: "cores", Value: t.GetCores()},
+		{Key: "coresused", Value: t.GetCoresUsed()},
+		{Key: "coresutilization", Value: percent(t.GetCoresUsed(), t.GetCores())},
+		{Key: "memory", Value: t.GetMemoryMb()},
+		{Key: "memoryused", Value: t.GetMemoryUsedMb()},
+		{Key: "memoryutilization", Value: percent(t.GetMemoryUsedMb(), t.GetMemoryMb())},
 	}
 }
 
@@ -174,69 +169,58 @@ func resourceMap(r map[string][]string) sparkjson.Object {
 	return out
 }
 
-func activeApps(s *fsm.State, now time.Time) []sparkjson.Object {
-	out := []sparkjson.Object{}
-	for a := range s.Apps() {
-		out = append(out, app(a, now))
-	}
-	return out
-}
-
-func completedApps(s *fsm.State, now time.Time) []sparkjson.Object {
-	out := []sparkjson.Object{}
-	for c := range s.CompletedApps() {
-		out = append(out, app(c.App, now))
-	}
-	return out
-}
-
-func app(a *fsm.App, now time.Time) sparkjson.Object {
-	def := a.Profiles[0]
+func app(a *fsm.App, v view.App, now time.Time) sparkjson.Object {
 	needs := []sparkjson.Object{}
-	for _, r := range def.Resources {
+	for _, r := range a.Profiles[0].Resources {
 		needs = append(needs, sparkjson.Object{{Key: "name", Value: r.Name}, {Key: "amount", Value: r.Amount}})
 	}
-	end := now.UnixMilli()
-	if a.Ended != 0 {
-		end = a.Ended
-	}
-	return sparkjson.Object{
-		{Key: "id", Value: a.ID},
-		{Key: "starttime", Value: a.Submitted},
-		{Key: "name", Value: a.Name},
-		{Key: "cores", Value: a.Cores},
-		{Key: "user", Value: a.User},
-		{Key: "memoryperexecutor", Value: def.MemoryMB},
-		{Key: "memoryperslave", Value: def.MemoryMB},
+	return append(sparkjson.Object{
+		{Key: "id", Value: v.ID},
+		{Key: "starttime", Value: int64(v.Submitted)},
+		{Key: "name", Value: v.Name},
+		{Key: "cores", Value: int(v.Cores)},
+		{Key: "user", Value: v.User},
+		{Key: "memoryperexecutor", Value: int(v.MemoryMB)},
+		{Key: "memoryperslave", Value: int(v.MemoryMB)},
 		{Key: "resourcesperexecutor", Value: needs},
 		{Key: "resourcesperslave", Value: needs},
-		{Key: "submitdate", Value: javaDate(a.Submitted)},
-		{Key: "state", Value: a.State.String()},
-		{Key: "duration", Value: end - a.Submitted},
-	}
+		{Key: "submitdate", Value: javaDate(v.Submitted)},
+		{Key: "state", Value: v.State},
+		{Key: "duration", Value: v.Duration(now.UnixMilli())},
+	}, extraKeys(v.Attributes())...)
 }
 
-func drivers(all func(func(*fsm.Driver) bool)) []sparkjson.Object {
+func drivers(views *view.Reader, all iter.Seq[*fsm.Driver]) []sparkjson.Object {
 	out := []sparkjson.Object{}
 	for d := range all {
-		worker := d.WorkerID
-		if worker == "" {
-			worker = "None"
-		}
-		out = append(out, sparkjson.Object{
-			{Key: "id", Value: d.ID},
-			{Key: "starttime", Value: strconv.FormatInt(d.Submitted, 10)},
-			{Key: "state", Value: d.State.String()},
-			{Key: "cores", Value: d.Cores},
-			{Key: "memory", Value: d.MemoryMB},
+		v := view.DriverOf(views.Driver(d))
+		out = append(out, append(sparkjson.Object{
+			{Key: "id", Value: v.ID},
+			{Key: "starttime", Value: strconv.FormatInt(int64(v.Submitted), 10)},
+			{Key: "state", Value: v.State},
+			{Key: "cores", Value: int(v.Cores)},
+			{Key: "memory", Value: int(v.MemoryMB)},
 			{Key: "resources", Value: resourceMap(d.Resources)},
-			{Key: "submitdate", Value: javaDate(d.Submitted)},
-			{Key: "worker", Value: worker},
-			{Key: "mainclass", Value: d.MainClass},
-		})
+			{Key: "submitdate", Value: javaDate(v.Submitted)},
+			{Key: "worker", Value: cmp.Or(v.Worker, "None")},
+			{Key: "mainclass", Value: v.MainClass},
+		}, extraKeys(v.Attributes())...))
+	}
+	return out
+}
+
+// extraKeys returns the keys that Spark does not have. Attributes omit defaults, so that the document of a
+// cluster without users and queues is exactly Spark's.
+func extraKeys(attributes []view.Attribute) (out sparkjson.Object) {
+	for _, a := range attributes {
+		if a.Key != "" {
+			out = append(out, sparkjson.Member{Key: a.Key, Value: a.Value})
+		}
 	}
 	return out
 }
 
 // javaDate formats a time as java.util.Date.toString does, in the time zone of this process.
-func javaDate(ms int64) string { return time.UnixMilli(ms).Format("Mon Jan 02 15:04:05 MST 2006") }
+func javaDate(t view.Time) string {
+	return time.UnixMilli(int64(t)).Format("Mon Jan 02 15:04:05 MST 2006")
+}

@@ -37,7 +37,7 @@ func TestWaiting(t *testing.T) {
 	if err := json.Unmarshal(r.Body.Bytes(), &got); err != nil {
 		t.Fatalf("%v: %s", err, r.Body)
 	}
-	const there = "the ALIVE ones run Spark 3.5.9 (Scala 2.12), Spark 4.3 (Scala 2.13)"
+	const there = "ALIVE workers run Spark 3.5.9 (Scala 2.12), Spark 4.3 (Scala 2.13)"
 	want := []Wait{
 		{Driver: "driver-0000", Name: "report", Release: "Spark 4.3 (Scala 2.13)", Cause: "TOO_LARGE", Nowhere: true,
 			Reason: "asks for 5 cores"},

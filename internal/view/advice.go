@@ -1,54 +1,49 @@
 package view
 
 import (
-	"fmt"
-
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/scheduler"
 )
 
-// nextSteps is what a person can do, by the name of a scheduler.Cause.
-var nextSteps = map[string]string{
-	scheduler.WaitsForRoom.String(): "it starts by itself when there is room: end something that is not needed, or " +
-		"add a worker",
-	scheduler.NoWorkers.String(): "start a worker; the log of one that runs says why the masters do not accept it",
-	scheduler.NoRelease.String(): "install this release on a worker and name it by --spark-home, or submit with a " +
-		"release that is there",
-	scheduler.TooLarge.String(): "ask for less, or add a larger worker",
-	scheduler.WorkersUnconfirmed.String(): "see why those workers do not answer or fail repeatedly: clusterctl " +
-		"worker list, clusterctl doctor",
-	scheduler.TooManyDrivers.String(): "it starts when a driver has ended; spark.deploy.maxDrivers of the masters " +
-		"allows more",
-	scheduler.DriverUnreachable.String(): "set spark.driver.host to an address that workers can connect to, and let " +
-		"them through to the driver's ports",
-	scheduler.SetAside.String():       "this is a defect of the scheduler: report it with the file of clusterctl debug",
-	scheduler.LastRunMayLive.String(): "nothing is to be done: it starts when that run has ended for certain",
-
-	scheduler.WaitsForPredecessor.String(): "nothing is to be done: it was submitted with --after",
-	scheduler.CoresMaxTooSmall.String(): "raise spark.cores.max, or lower spark.executor.cores; without " +
-		"spark.cores.max the masters' spark.deploy.defaultCores counts",
+// nextSteps is the advice for the causes for which the scheduler gives none.
+var nextSteps = map[scheduler.Cause]string{
+	scheduler.WaitsForRoom: "it starts when resources are free; kill an application that is not needed, or add a " +
+		"worker",
+	scheduler.NoWorkers: "start a worker; if one is running, its log shows why the masters reject it",
+	scheduler.NoRelease: "install this Spark version on a worker and add it with --spark-home, or submit with an " +
+		"installed version",
+	scheduler.TooLarge: "request fewer resources, or add a larger worker",
+	scheduler.WorkersUnconfirmed: "find out why these workers are unresponsive or quarantined: clusterctl worker " +
+		"list, clusterctl doctor",
+	scheduler.TooManyDrivers: "it starts when another driver completes; to allow more, raise " +
+		"spark.deploy.maxDrivers on the masters",
+	scheduler.DriverUnreachable: "set spark.driver.host to an address that workers can connect to, and open the " +
+		"driver's ports to them",
+	scheduler.SetAside:            "this is a bug in the scheduler; report it with the bundle from clusterctl debug",
+	scheduler.LastRunMayLive:      "no action is needed; it starts when the previous run is known to have stopped",
+	scheduler.WaitsForPredecessor: "no action is needed; it was submitted with --after",
+	scheduler.CoresMaxTooSmall: "raise spark.cores.max, or lower spark.executor.cores; if spark.cores.max is not " +
+		"set, spark.deploy.defaultCores of the masters applies",
 }
 
-// advice names an application that takes all cores that are free, since it is the usual reason
-// why others wait.
-func (r *Reader) advice(x *Explanation) string {
-	if x.Cause == scheduler.WaitsForRoom.String() {
-		for _, w := range x.Nearest {
-			for _, h := range w.Holders {
-				if a, ok := r.state.App(h.AppID); ok && a.MaxCores == fsm.Unlimited {
-					if a.Native() {
-						return a.ID + " takes every free core for which it has tasks: start it with --max-parallel " +
-							"(in Go, task.Config.MaxCores); killing it frees its cores now"
-					}
-					return fmt.Sprintf(
-						"%s takes every free core, since it has no limit: set spark.cores.max for it, or "+
-							"spark.deploy.defaultCores on the masters; ending it makes room now",
-						a.ID,
-					)
-				}
+// advice returns the next step. It names an application without a core limit that holds the missing
+// resources, because that is the usual reason why others are pending.
+func (r *Reader) advice(x scheduler.Explanation) string {
+	if x.Cause != scheduler.WaitsForRoom {
+		return nextSteps[x.Cause]
+	}
+	for _, w := range x.Nearest {
+		for _, h := range w.Holders {
+			switch a, ok := r.state.App(h.AppID); {
+			case !ok || a.MaxCores != fsm.Unlimited:
+			case a.Native():
+				return a.ID + " takes every free core for which it has tasks: start it with --max-parallel " +
+					"(in Go, task.Config.MaxCores), or kill it to free its cores now"
+			default:
+				return a.ID + " takes every free core because it has no limit: set spark.cores.max for it or " +
+					"spark.deploy.defaultCores on the masters, or kill it to free its cores now"
 			}
 		}
 	}
 	return nextSteps[x.Cause]
 }
-

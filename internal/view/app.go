@@ -2,6 +2,7 @@ package view
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
@@ -13,12 +14,9 @@ import (
 
 // App is an application in JSON.
 type App struct {
-	ID        string  `json:"id"`
-	Name      string  `json:"name"`
-	User      string  `json:"user"`  // the Spark user, which the client chooses
-	Owner     string  `json:"owner"` // the principal; empty if none was recorded
-	Queue     string  `json:"queue"` // empty without queues
-	Priority  int32   `json:"priority"`
+	ID   string `json:"id"`
+	Name string `json:"name"`
+	Admission
 	State     string  `json:"state"`
 	Submitted Time    `json:"submitted"`
 	Started   Time    `json:"started"` // when its first executor was running
@@ -33,6 +31,47 @@ type App struct {
 	Driver    string  `json:"driver"` // host:port
 	UI        string  `json:"ui"`
 	DriverID  string  `json:"driverId"` // the cluster-mode driver that started it
+}
+
+// Admission is the user and the queue of an application or a driver.
+type Admission struct {
+	User     string `json:"user"`  // the Spark user, which the client chooses
+	Owner    string `json:"owner"` // the principal; empty if none was recorded
+	Queue    string `json:"queue"` // empty without queues
+	Priority int32  `json:"priority"`
+}
+
+// admitted is the view of an application or a driver.
+type admitted interface {
+	GetUser() string
+	GetOwner() string
+	GetQueue() string
+	GetPriority() int32
+}
+
+func admissionOf(v admitted) Admission {
+	return Admission{User: v.GetUser(), Owner: v.GetOwner(), Queue: v.GetQueue(), Priority: v.GetPriority()}
+}
+
+// Principal returns the user to show: the owner if known, otherwise the Spark user.
+func (a Admission) Principal() string { return cmp.Or(a.Owner, a.User) }
+
+// Attribute is a value that clusterctl app show, clusterctl driver show, the detail pages of the web UI
+// and /json/ all display.
+type Attribute struct {
+	Key   string // in /json/; empty if Spark's own keys have the value
+	Label string
+	Value any // string, int or bool
+}
+
+// Attributes returns the attributes that do not have their default value.
+func (a Admission) Attributes() []Attribute {
+	out := []Attribute{{"", "User", a.Principal()}}
+	if a.Principal() != a.User {
+		out = []Attribute{{"owner", "User", a.Owner}, {"", "Spark user", a.User}}
+	}
+	out = append(out, Attribute{"queue", "Queue", a.Queue}, Attribute{"priority", "Priority", int(a.Priority)})
+	return slices.DeleteFunc(out, func(a Attribute) bool { return a.Value == "" || a.Value == 0 || a.Value == false })
 }
 
 // App returns the view of an application.
@@ -60,8 +99,7 @@ func (r *Reader) App(a *fsm.App) *clusterpb.AppView {
 // AppOf converts a view to JSON.
 func AppOf(a *clusterpb.AppView) App {
 	out := App{
-		ID: a.GetId(), Name: a.GetName(), User: a.GetUser(), Owner: a.GetOwner(),
-		Queue: a.GetQueue(), Priority: a.GetPriority(),
+		ID: a.GetId(), Name: a.GetName(), Admission: admissionOf(a),
 		State: a.GetState(), Submitted: Time(a.GetSubmittedMs()), Started: Time(a.GetStartedMs()),
 		Ended: Time(a.GetEndedMs()), EndedBy: originOf(a.GetEndedBy()), Message: a.GetMessage(),
 		Release: a.GetRelease(), Cores: a.GetCores(), MemoryMB: a.GetMemoryMb(), Executors: a.GetRunningExecutors(),
@@ -73,13 +111,8 @@ func AppOf(a *clusterpb.AppView) App {
 	return out
 }
 
-// Principal returns the user to show for the application: its owner if known, otherwise its Spark user.
-func (a App) Principal() string { return cmp.Or(a.Owner, a.User) }
-
-// Attributes returns the labelled values that clusterctl app show and the application page list.
-func (a App) Attributes() []Attribute {
-	return admissionAttributes(a.Owner, a.User, a.Queue, a.Priority)
-}
+// Duration returns the milliseconds from the application's submission until it ended, or until now.
+func (a App) Duration(now int64) int64 { return cmp.Or(int64(a.Ended), now) - int64(a.Submitted) }
 
 // appOwner returns the principal of an application. Records from before state format 4 have none, but
 // may have the account of a secret, or a cluster-mode driver with an owner.
@@ -122,7 +155,7 @@ func AppListOf(reply *clusterpb.ListAppsReply, f Filter) *AppList {
 	out := &AppList{Index: reply.GetIndex(), Apps: []App{}}
 	for _, v := range reply.GetApps() {
 		switch a := AppOf(v); {
-		case !f.matches(a.State, a.ID, a.Name) || !f.matchesOwner(a.Owner, a.User, a.Queue):
+		case !f.matches(a.State, a.ID, a.Name) || !f.admits(a.Admission):
 		case a.Ended != 0 && f.hidesCompleted():
 			out.NotListed++
 		default:

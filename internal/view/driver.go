@@ -13,34 +13,31 @@ import (
 
 // Driver is a cluster-mode driver in JSON.
 type Driver struct {
-	ID            string      `json:"id"`
-	Run           string      `json:"run"`  // ID of the current or last run
-	Runs          []string    `json:"runs"` // oldest first
-	State         string      `json:"state"`
-	Supervise     bool        `json:"supervise"`
-	MainClass     string      `json:"mainClass"`
-	Cores         int32       `json:"cores"`
-	MemoryMB      int32       `json:"memoryMb"`
-	Submitted     Time        `json:"submitted"`
-	Started       Time        `json:"started"`
-	Ended         Time        `json:"ended"`
-	Worker        string      `json:"worker"`
-	Host          string      `json:"host"`
-	Exception     string      `json:"exception"` // why it ended
-	KillRequested bool        `json:"killRequested"`
-	WaitsFor      string      `json:"waitsFor"` // why it is pending
-	Apps          []string    `json:"apps"`     // its active applications
-	Release       string      `json:"release"`  // Spark version
-	Program       string      `json:"program"`  // the main class, or the file name of a Python or R script
-	AppName       string      `json:"appName"`
-	User          string      `json:"user"`  // the Spark user, which the client chooses
-	Owner         string      `json:"owner"` // the principal; empty if none was recorded
-	Queue         string      `json:"queue"` // empty without queues
-	Priority      int32       `json:"priority"`
-	SubmittedBy   *Origin     `json:"submittedBy"` // null if unknown
-	KilledBy      *Origin     `json:"killedBy"`    // null unless a client killed it
-	EndedRuns     []DriverRun `json:"endedRuns"`   // earlier runs, oldest first; at most 20
-	KillAsked     bool        `json:"killAsked"`   // former name of killRequested
+	ID            string   `json:"id"`
+	Run           string   `json:"run"`  // ID of the current or last run
+	Runs          []string `json:"runs"` // oldest first
+	State         string   `json:"state"`
+	Supervise     bool     `json:"supervise"`
+	MainClass     string   `json:"mainClass"`
+	Cores         int32    `json:"cores"`
+	MemoryMB      int32    `json:"memoryMb"`
+	Submitted     Time     `json:"submitted"`
+	Started       Time     `json:"started"`
+	Ended         Time     `json:"ended"`
+	Worker        string   `json:"worker"`
+	Host          string   `json:"host"`
+	Exception     string   `json:"exception"` // why it ended
+	KillRequested bool     `json:"killRequested"`
+	WaitsFor      string   `json:"waitsFor"` // why it is pending
+	Apps          []string `json:"apps"`     // its active applications
+	Release       string   `json:"release"`  // Spark version
+	Program       string   `json:"program"`  // the main class, or the file name of a Python or R script
+	AppName       string   `json:"appName"`
+	Admission
+	SubmittedBy *Origin     `json:"submittedBy"` // null if unknown
+	KilledBy    *Origin     `json:"killedBy"`    // null unless a client killed it
+	EndedRuns   []DriverRun `json:"endedRuns"`   // earlier runs, oldest first; at most 20
+	KillAsked   bool        `json:"killAsked"`   // former name of killRequested
 }
 
 // DriverRun is an earlier run of a driver.
@@ -88,8 +85,7 @@ func DriverOf(d *clusterpb.DriverView) Driver {
 		Worker: d.GetWorkerId(), Host: d.GetWorkerHost(), Exception: d.GetException(),
 		KillRequested: d.GetKillRequested(), KillAsked: d.GetKillRequested(), WaitsFor: d.GetWaitsFor(),
 		Apps: list(d.GetApps()), Release: d.GetRelease(), Program: d.GetProgram(), AppName: d.GetAppName(),
-		User: d.GetUser(), Owner: d.GetOwner(), Queue: d.GetQueue(), Priority: d.GetPriority(),
-		SubmittedBy: originOf(d.GetSubmittedBy()), KilledBy: originOf(d.GetKilledBy()),
+		Admission: admissionOf(d), SubmittedBy: originOf(d.GetSubmittedBy()), KilledBy: originOf(d.GetKilledBy()),
 		EndedRuns: each(d.GetEndedRuns(), func(r *clusterpb.DriverRunView) DriverRun {
 			return DriverRun{ID: r.GetId(), Worker: r.GetWorkerId(), Host: r.GetWorkerHost(),
 				Started: Time(r.GetStartedMs()), Ended: Time(r.GetEndedMs()), Reason: r.GetReason()}
@@ -97,16 +93,8 @@ func DriverOf(d *clusterpb.DriverView) Driver {
 	}
 }
 
-// Principal returns the user to show for the driver: its owner if known, otherwise its Spark user.
-func (d Driver) Principal() string { return cmp.Or(d.Owner, d.User) }
-
 // Name returns the name to show for the driver.
 func (d Driver) Name() string { return cmp.Or(d.AppName, d.Program, d.ID) }
-
-// Attributes returns the labelled values that clusterctl driver show and the driver page list.
-func (d Driver) Attributes() []Attribute {
-	return admissionAttributes(d.Owner, d.User, d.Queue, d.Priority)
-}
 
 // AppsOfDriver returns the applications that a driver has started: the active ones, then the retained ones.
 func (r *Reader) AppsOfDriver(d *fsm.Driver) []*fsm.App {
@@ -157,7 +145,7 @@ func DriverListOf(reply *clusterpb.ListDriversReply, f Filter) *DriverList {
 	out := &DriverList{Index: reply.GetIndex(), Drivers: []Driver{}}
 	for _, v := range reply.GetDrivers() {
 		switch d := DriverOf(v); {
-		case !f.matches(d.State, d.ID, d.AppName, d.Program) || !f.matchesOwner(d.Owner, d.User, d.Queue):
+		case !f.matches(d.State, d.ID, d.AppName, d.Program) || !f.admits(d.Admission):
 		case d.Ended != 0 && f.hidesCompleted():
 			out.NotListed++
 		default:

@@ -50,9 +50,6 @@ func (r *Reader) Explain(ctx context.Context, id string, reach func(context.Cont
 		out.Explanations = out.Driver.correct(out.Explanations,
 			Wait{App: a.ID, Name: a.Name, Release: releases.DescribeLabel(a.Build)})
 	}
-	for i := range out.Explanations {
-		out.Explanations[i].Advice = r.advice(&out.Explanations[i])
-	}
 	return out, true
 }
 
@@ -68,7 +65,7 @@ func (r *Reader) explanation(x scheduler.Explanation) Explanation {
 		}
 	}
 	return Explanation{Wait: r.waitsOf([]scheduler.Wait{x.Wait})[0], Missing: x.Missing, Since: x.Since, Same: x.Same,
-		Nearest: x.Nearest, Releases: releaseNames(x.Builds),
+		Advice: r.advice(x), Nearest: x.Nearest, Releases: releaseNames(x.Builds),
 		Needs: scheduler.Capacity{Cores: x.Shape.Cores, MemoryMB: x.Shape.MemoryMB, Resources: x.Shape.Resources}}
 }
 

@@ -43,6 +43,6 @@ func (f Filter) matches(state string, texts ...string) bool {
 	return f.Search == "" || strings.Contains(strings.ToLower(strings.Join(texts, "\n")), strings.ToLower(f.Search))
 }
 
-func (f Filter) matchesOwner(owner, user, queue string) bool {
-	return (f.User == "" || f.User == owner || f.User == user) && (f.Queue == "" || f.Queue == queue)
+func (f Filter) admits(a Admission) bool {
+	return (f.User == "" || f.User == a.Owner || f.User == a.User) && (f.Queue == "" || f.Queue == a.Queue)
 }

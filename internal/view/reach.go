@@ -61,7 +61,7 @@ func (r *DriverReach) correct(all []Explanation, app Wait) []Explanation {
 	kept := make([]Explanation, 0, len(all)+1)
 	if problem := r.Problem(); problem != "" {
 		app.Cause, app.Reason = unreachable, problem
-		kept = append(kept, Explanation{Wait: app})
+		kept = append(kept, Explanation{Wait: app, Advice: nextSteps[scheduler.DriverUnreachable]})
 	}
 	for _, x := range all {
 		switch {

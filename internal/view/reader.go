@@ -28,6 +28,9 @@ func NewReader(s *fsm.State, settings scheduler.Settings, now time.Time) *Reader
 	return &Reader{state: s, settings: settings, now: now.UnixMilli(), ctx: context.Background()}
 }
 
+// Lookup returns a Reader for callers that need no pending reasons, and thus no scheduler settings.
+func Lookup(s *fsm.State) *Reader { return NewReader(s, scheduler.Settings{}, time.Now()) }
+
 // For limits the Find, Show and List methods to the applications and drivers that the caller of a request
 // may see. It returns r.
 func (r *Reader) For(ctx context.Context) *Reader {

@@ -88,7 +88,7 @@ func (r *Reader) waitsOf(all []scheduler.Wait) []Wait {
 			if available == "" {
 				available = r.availableReleases()
 			}
-			w.Reason = "no worker runs " + w.Release + "; the ALIVE ones run " + available
+			w.Reason = "no worker runs " + w.Release + "; ALIVE workers run " + available
 		}
 		return w
 	})

@@ -7,6 +7,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/history"
+	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/internal/workername"
 	"github.com/firesteel/firesteel/web"
 	"google.golang.org/grpc/codes"
@@ -31,6 +32,16 @@ func (a *Server) objectIDs(ctx context.Context, s *fsm.State, names []string) (i
 		ids = append(ids, name)
 	}
 	return ids, nil
+}
+
+// isKnown reports whether the state has or retains a worker, application, driver or token with an ID.
+func isKnown(s *fsm.State, id string) bool {
+	r := view.Lookup(s)
+	_, app := r.FindApp(id)
+	_, driver := r.FindDriver(id)
+	_, worker := s.Worker(id)
+	_, token := s.Token(id)
+	return worker || app || driver || token
 }
 
 func (a *Server) isMaster(id string) bool {

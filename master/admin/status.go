@@ -5,42 +5,32 @@ import (
 	"slices"
 	"time"
 
-	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/web"
 )
 
 // Status implements clusterpb.AdminServer. It also answers without a leader.
 func (a *Server) Status(ctx context.Context, r *clusterpb.ClusterStatusRequest) (*clusterpb.ClusterStatusReply, error) {
-	out := &clusterpb.ClusterStatusReply{Stale: r.GetStale(), AnsweredBy: a.deps.MasterID}
-	if !r.GetStale() {
+	stale, staleReason := r.GetStale(), ""
+	if !stale {
 		held, cancel := context.WithTimeout(ctx, statusTimeout)
 		defer cancel()
 		if err := a.deps.ReadBarrier(held); err != nil {
-			out.Stale, out.StaleReason = true, err.Error()
+			stale, staleReason = true, err.Error()
 		}
 	}
-	a.addMasters(out)
 	s := a.deps.State()
-	if out.Stale {
+	if stale {
 		if known, err := a.deps.NewestState(ctx); err == nil {
 			s = known
 		}
 	}
-	out.ClusterId, out.Index = s.ClusterID(), s.Index()
-	addTotals(out, s)
-	out.Waiting = waitingViews(s)
-	at := time.Now().UnixMilli()
-	for w := range s.Workers() {
-		if h := workerHealth(w, at); h != nil {
-			out.UnhealthyWorkers = append(out.UnhealthyWorkers, h)
-		}
-	}
-	out.RemovalsPausedUntilMs = s.RemovalPause().Until
+	out := a.views(ctx, s).Status()
+	out.Stale, out.StaleReason, out.AnsweredBy = stale, staleReason, a.deps.MasterID
+	a.addMasters(out)
 	out.Problem = withUnsupportedSpark(out.Problem, s, time.Now())
 	out.RefusedWorkers = a.deps.RefusedWorkers()
-	out.Format, out.WorkerVersions = int32(s.Format()), workerVersions(s)
-	return withDeprecatedStatusFields(out), nil
+	return out, nil
 }
 
 // addMasters adds what GET /v1/cluster shows. What only the leader knows is empty if it does not
@@ -77,39 +67,4 @@ func (a *Server) ListSettings(context.Context, *clusterpb.ListSettingsRequest) (
 		out.Settings = append(out.Settings, &clusterpb.Setting{Name: s.Name, Value: s.Value, Given: s.Given})
 	}
 	return out, nil
-}
-
-func addTotals(out *clusterpb.ClusterStatusReply, s *fsm.State) {
-	w := &clusterpb.WorkerTotals{}
-	for each := range s.Workers() {
-		switch each.State {
-		case fsm.WorkerAlive:
-			w.Alive++
-			w.Cores, w.CoresUsed = w.Cores+int64(each.Cores), w.CoresUsed+int64(each.CoresUsed)
-			w.MemoryMb, w.MemoryUsedMb = w.MemoryMb+int64(each.MemoryMB), w.MemoryUsedMb+int64(each.MemoryUsedMB)
-		case fsm.WorkerDecommissioned:
-			w.Decommissioned++
-		case fsm.WorkerDead:
-			w.Dead++
-		default:
-			w.Unknown++
-		}
-	}
-	apps := &clusterpb.AppTotals{}
-	for each := range s.Apps() {
-		if each.State == fsm.AppWaiting {
-			apps.Waiting++
-		} else {
-			apps.Running++
-		}
-	}
-	for range s.CompletedApps() {
-		apps.Completed++
-	}
-	drivers := &clusterpb.DriverTotals{Waiting: int32(s.WaitingDriverCount()),
-		Running: int32(s.DriverCount() - s.WaitingDriverCount())}
-	for range s.CompletedDrivers() {
-		drivers.Completed++
-	}
-	out.Workers, out.Apps, out.Drivers = w, apps, drivers
 }

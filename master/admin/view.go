@@ -2,177 +2,109 @@ package admin
 
 import (
 	"cmp"
-	"net"
-	"slices"
-	"strings"
+	"context"
 	"time"
 
-	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/convert"
+	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/scheduler"
-	"github.com/firesteel/firesteel/spark/releases"
-	"github.com/firesteel/firesteel/web"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 )
 
-func workerView(s *fsm.State, w *fsm.Worker) *clusterpb.WorkerView {
-	v := &clusterpb.WorkerView{
-		Id: w.ID, Host: w.Host, Port: int32(w.Port), WebUiUrl: w.WebUIURL, Kind: kindNames[w.Kind],
-		State: w.State.String(), SinceMs: w.Since, Reason: w.Reason,
-		Cores: int32(w.Cores), CoresUsed: int32(w.CoresUsed), MemoryMb: int32(w.MemoryMB),
-		MemoryUsedMb: int32(w.MemoryUsedMB),
-		Health:       workerHealth(w, time.Now().UnixMilli()), Resources: convert.ToProtoResources(w.Resources),
-		ResourcesUsed: convert.ToProtoResources(w.ResourcesUsed),
-		Version:       workerVersion(w), Releases: releaseNames(w),
-	}
-	for range s.ExecutorsOn(w.ID) {
-		v.Executors++
-	}
-	for range s.DriversOn(w.ID) {
-		v.Drivers++
-	}
-	return withDeprecatedWorkerFields(v)
+// views returns the views of a state for the caller of a request.
+func (a *Server) views(ctx context.Context, s *fsm.State) *view.Reader {
+	settings := a.deps.Scheduling
+	settings.MaxDrivers = cmp.Or(settings.MaxDrivers, a.deps.Settings.MaxDrivers)
+	return view.NewReader(s, settings, time.Now()).For(ctx)
 }
 
-var kindNames = map[fsm.WorkerKind]string{fsm.WorkerGo: "go", fsm.WorkerJVM: "jvm"}
-
-// workerHealth returns why a live worker gets no new work at a time, or nil.
-func workerHealth(w *fsm.Worker, at int64) *clusterpb.WorkerHealth {
-	health := w.Health()
-	if w.State == fsm.WorkerDead || health.SuspectedSince == 0 && health.QuarantinedUntil <= at {
-		return nil
+// ListWorkers implements clusterpb.AdminServer.
+func (a *Server) ListWorkers(ctx context.Context, r *clusterpb.ListWorkersRequest) (*clusterpb.ListWorkersReply,
+	error) {
+	s, err := a.read(ctx, r.GetStale())
+	if err != nil {
+		return nil, err
 	}
-	d := &clusterpb.WorkerHealth{WorkerId: w.ID, SuspectedMs: health.SuspectedSince, Reason: health.SuspectReason}
-	if d.Reason == "" && health.FailedStarts > 0 {
-		d.Reason = "executors or drivers fail to start there: " + health.FailedStartReason
-	}
-	if health.QuarantinedUntil > at {
-		d.QuarantinedUntilMs = health.QuarantinedUntil
-	}
-	return withDeprecatedHealthFields(d)
+	return a.views(ctx, s).ListWorkers(), nil
 }
 
-func appView(s *fsm.State, a *fsm.App) *clusterpb.AppView {
-	v := &clusterpb.AppView{
-		Id: a.ID, Name: a.Name, User: a.User, State: a.State.String(), SubmittedMs: a.Submitted, EndedMs: a.Ended,
-		Message: a.Message,
-		Release: releases.DescribeLabel(a.Build), Cores: int32(a.Cores), RunningExecutors: int32(a.Running),
-		Driver: config.HostPort(a.DriverHost, a.DriverPort), UiUrl: a.UIURL, DriverId: a.DriverID,
-		StartedMs: a.Started, EndedBy: originView(a.EndedBy),
+// ListApps implements clusterpb.AdminServer.
+func (a *Server) ListApps(ctx context.Context, r *clusterpb.ListAppsRequest) (*clusterpb.ListAppsReply, error) {
+	s, err := a.read(ctx, r.GetStale())
+	if err != nil {
+		return nil, err
 	}
-	if !a.State.Ended() {
-		v.Message = scheduler.UnreachableDriver(s, a, time.Now().UnixMilli())
-	}
-	if a.MaxCores < fsm.Unlimited {
-		v.MaxCores = int32(a.MaxCores)
-	}
-	if def, ok := a.Profile(0); ok {
-		v.MemoryMb = int32(def.MemoryMB)
-	}
-	return v
+	return a.views(ctx, s).ListApps(), nil
 }
 
-func executorView(e *fsm.Executor) *clusterpb.ExecutorView {
-	v := &clusterpb.ExecutorView{
-		Id: int32(e.ID), Profile: int32(e.Profile), WorkerId: e.WorkerID, Host: e.WorkerHost, Cores: int32(e.Cores),
-		MemoryMb: int32(e.MemoryMB),
-		State:    e.State.String(), LaunchedMs: e.Launched, ChangedMs: e.Changed, Message: e.Message,
+// ShowApp implements clusterpb.AdminServer.
+func (a *Server) ShowApp(ctx context.Context, r *clusterpb.ShowAppRequest) (*clusterpb.ShowAppReply, error) {
+	s, err := a.read(ctx, r.GetStale())
+	if err != nil {
+		return nil, err
 	}
-	if e.ExitStatus != nil {
-		status := int32(*e.ExitStatus)
-		v.ExitStatus = &status
+	if reply, ok := a.views(ctx, s).ShowApp(r.GetId()); ok {
+		return reply, nil
 	}
-	return v
+	return nil, appNotFound(r.GetId())
 }
 
-func driverView(s *fsm.State, d *fsm.Driver, waitsFor string) *clusterpb.DriverView {
-	v := &clusterpb.DriverView{
-		Id: d.ID, RunId: runOf(d), Runs: append([]string{d.ID}, d.Runs...), State: d.State.String(),
-		Supervise: d.Supervise, MainClass: d.MainClass,
-		Cores: int32(d.Cores), MemoryMb: int32(d.MemoryMB), SubmittedMs: d.Submitted, StartedMs: d.Started,
-		EndedMs:  d.Ended,
-		WorkerId: d.WorkerID, Exception: d.Exception, KillRequested: d.KillRequested,
-		Release: releases.DescribeLabel(d.Build),
-		Program: cmp.Or(d.Program, d.MainClass), AppName: d.AppName, User: d.User, WaitsFor: waitsFor,
-		SubmittedBy: originView(d.SubmittedBy), KilledBy: originView(d.KilledBy),
+// ListDrivers implements clusterpb.AdminServer.
+func (a *Server) ListDrivers(ctx context.Context, r *clusterpb.ListDriversRequest) (*clusterpb.ListDriversReply,
+	error) {
+	s, err := a.read(ctx, r.GetStale())
+	if err != nil {
+		return nil, err
 	}
-	for _, r := range d.EndedRuns {
-		host, _, _ := net.SplitHostPort(r.WorkerAddr) // empty if no worker had it
-		v.EndedRuns = append(v.EndedRuns, &clusterpb.DriverRunView{Id: r.ID, WorkerId: r.WorkerID, WorkerHost: host,
-			StartedMs: r.Started, EndedMs: r.Ended, Reason: r.Reason})
-	}
-	if host, _, err := net.SplitHostPort(d.WorkerAddr); err == nil {
-		v.WorkerHost = host
-	}
-	for a := range s.AppsOfDriver(d) {
-		v.Apps = append(v.Apps, a.ID)
-		v.AppName, v.User = cmp.Or(v.GetAppName(), a.Name), cmp.Or(v.GetUser(), a.User)
-	}
-	if v.GetUser() == "" {
-		for c := range s.CompletedApps() {
-			if c.App.DriverID == d.ID {
-				v.AppName, v.User = cmp.Or(v.GetAppName(), c.App.Name), c.App.User
-			}
-		}
-	}
-	if d.SubmittedBy != nil { // until its application registers
-		v.User = cmp.Or(v.GetUser(), d.SubmittedBy.User)
-	}
-	return withDeprecatedDriverFields(v)
+	return a.views(ctx, s).ListDrivers(), nil
 }
 
-// runOf returns the ID of a driver's current or last run.
-func runOf(d *fsm.Driver) string {
-	if d.RunID == "" {
-		return d.ID
+// ShowDriver implements clusterpb.AdminServer.
+func (a *Server) ShowDriver(ctx context.Context, r *clusterpb.ShowDriverRequest) (*clusterpb.ShowDriverReply, error) {
+	s, err := a.read(ctx, r.GetStale())
+	if err != nil {
+		return nil, err
 	}
-	return d.RunID
+	if reply, ok := a.views(ctx, s).ShowDriver(r.GetId()); ok {
+		return reply, nil
+	}
+	return nil, driverNotFound(r.GetId())
 }
 
-func waitingViews(s *fsm.State) []*clusterpb.WaitingView {
-	var out []*clusterpb.WaitingView
-	for _, w := range web.WaitingOf(s, time.Now()).Waiting {
-		out = append(out, waitingView(w))
+// Explain implements clusterpb.AdminServer.
+func (a *Server) Explain(ctx context.Context, r *clusterpb.ExplainRequest) (*clusterpb.ExplainReply, error) {
+	s, err := a.read(ctx, r.GetStale())
+	if err != nil {
+		return nil, err
 	}
-	return out
+	if x, ok := a.views(ctx, s).Explain(ctx, r.GetId(), a.deps.Drivers.Reach); ok {
+		return view.ExplainView(x), nil
+	}
+	return nil, status.Errorf(codes.NotFound, "active application or driver %s not found", r.GetId())
 }
 
-// workerVersion returns the release of a worker: ours, or Spark's for its own Worker.
-func workerVersion(w *fsm.Worker) string {
-	if w.Kind != fsm.WorkerJVM {
-		return w.Version
+// findApp returns an active or retained application with its known executors, whoever the caller is.
+func findApp(s *fsm.State, id string) (*fsm.App, []*fsm.Executor, error) {
+	r := view.Lookup(s)
+	if app, ok := r.FindApp(id); ok {
+		return app, r.Executors(app), nil
 	}
-	return "Spark " + strings.Join(releaseNames(w), " or ")
+	return nil, nil, appNotFound(id)
 }
 
-// releaseNames returns the Spark releases that a worker can run, as exactly as they are known.
-func releaseNames(w *fsm.Worker) (names []string) {
-	for _, label := range releases.MostExact(w.Builds) {
-		names = append(names, releases.DescribeLabel(label))
+// findDriver returns an active or retained driver, whoever the caller is.
+func findDriver(s *fsm.State, id string) (*fsm.Driver, error) {
+	if d, ok := view.Lookup(s).FindDriver(id); ok {
+		return d, nil
 	}
-	return names
+	return nil, driverNotFound(id)
 }
 
-// workerVersions returns the releases of the workers that are not DEAD, with the workers of each.
-func workerVersions(s *fsm.State) []*clusterpb.WorkerVersion {
-	byVersion := map[string]*clusterpb.WorkerVersion{}
-	var out []*clusterpb.WorkerVersion
-	for w := range s.Workers() {
-		if w.State == fsm.WorkerDead {
-			continue
-		}
-		name := workerVersion(w)
-		v := byVersion[name]
-		if v == nil {
-			v = &clusterpb.WorkerVersion{Version: name}
-			byVersion[name], out = v, append(out, v)
-		}
-		v.WorkerIds = append(v.WorkerIds, w.ID)
-	}
-	slices.SortFunc(out, func(a, b *clusterpb.WorkerVersion) int {
-		return strings.Compare(a.GetVersion(),
-			b.GetVersion())
-	})
-	return out
+func appNotFound(id string) error {
+	return status.Errorf(codes.NotFound, "application %s not found (see spark.deploy.retainedApplications)", id)
+}
+
+func driverNotFound(id string) error {
+	return status.Errorf(codes.NotFound, "driver %s not found (see spark.deploy.retainedDrivers)", id)
 }

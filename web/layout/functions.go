@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/firesteel/firesteel/internal/util/units"
 )
 
 // functions are those of all templates. Times and durations are in milliseconds, times since the
@@ -17,45 +19,17 @@ var functions = template.FuncMap{
 	"join": strings.Join,
 }
 
-// Count writes a number with commas: 1,000.
-func Count[T int | int64 | uint64](n T) string {
-	s := fmt.Sprint(n)
-	start := 0
-	if s[0] == '-' {
-		start = 1
-	}
-	for i := len(s) - 3; i > start; i -= 3 {
-		s = s[:i] + "," + s[i:]
-	}
-	return s
-}
+// Count formats a number with thousands separators: 1,000.
+func Count[T int | int64 | uint64](n T) string { return units.Count(n) }
 
-// Plural writes a number with its noun: 1 worker, 1,000 workers.
-func Plural(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return Count(n) + " " + noun + "s"
-}
+// Plural formats a number with its noun: 1 worker, 1,000 workers.
+func Plural(n int, noun string) string { return units.Plural(n, noun) }
 
-var sizes = [...]string{"B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"}
+// Size formats a number of bytes with at most three digits: 512 B, 48.2 MiB, 900 GiB.
+func Size(bytes int64) string { return units.Bytes(bytes) }
 
-// Size writes a number of bytes with three digits at most: 512 B, 48.2 MiB, 900 GiB.
-func Size(bytes int64) string {
-	v, unit := float64(bytes), 0
-	for v >= 999.5 && unit < len(sizes)-1 {
-		v, unit = v/1024, unit+1
-	}
-	if v < 99.95 && v != math.Trunc(v) && unit > 0 {
-		if s := strconv.FormatFloat(v, 'f', 1, 64); !strings.HasSuffix(s, ".0") {
-			return s + " " + sizes[unit]
-		}
-	}
-	return strconv.FormatFloat(v, 'f', 0, 64) + " " + sizes[unit]
-}
-
-// Memory is Size for a number of MiB, as Spark counts memory.
-func Memory(mib int) string { return Size(int64(mib) << 20) }
+// Memory is Size for a number of MiB, the unit in which Spark counts memory.
+func Memory(mib int) string { return units.MiB(mib) }
 
 // Percent returns how much of all a part is, from 0 to 100. Only 0 is 0 and only all is 100.
 func Percent(part, all int64) int {
