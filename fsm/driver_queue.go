@@ -6,7 +6,8 @@ package fsm
 
 // Shape returns what the driver needs from a worker.
 func (d *Driver) Shape() Shape {
-	s := Shape{Build: d.Build, Cores: max(d.Cores, 1), MemoryMB: d.MemoryMB, Resources: d.Needs}
+	s := Shape{Build: d.Build, Cores: max(d.Cores, 1), MemoryMB: d.MemoryMB, Resources: d.Needs,
+		Labels: d.Admission.Labels}
 	if d.Job != nil {
 		s.MemoryMB += d.Job.TaskMemoryMB
 	}
@@ -24,6 +25,9 @@ func (t *txn) enqueue(d *Driver) {
 	} else {
 		t.queuedDrivers.Insert(queueKey(d), d)
 	}
+	if d.requestsPlacement() {
+		t.queues.requests.Insert(driverRequestKey(d), d)
+	}
 }
 
 // dequeue removes a driver from the queues if it is waiting.
@@ -35,6 +39,9 @@ func (t *txn) dequeue(seq uint64) {
 		t.heldDrivers.Delete(driverOnKey(d))
 	default:
 		t.queuedDrivers.Delete(queueKey(d))
+	}
+	if ok && d.requestsPlacement() {
+		t.queues.requests.Delete(driverRequestKey(d))
 	}
 }
 

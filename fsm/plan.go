@@ -48,14 +48,41 @@ func (p *PlanApplied) count(placed bool) {
 }
 
 // findRoom returns a worker if it takes new work and has room for something of this shape, and the
-// custom resources to use. Nothing is reserved.
-func (t *txn) findRoom(workerID string, s Shape) (w *Worker, res map[string][]string, ok bool) {
+// custom resources to use. id is that of the application or driver. Nothing is reserved.
+func (t *txn) findRoom(workerID, id string, s Shape) (w *Worker, res map[string][]string, ok bool) {
 	w, ok = t.worker(workerID)
-	if !ok || w.State != WorkerAlive || !w.Runs(s.Build) || w.CoresFree() < s.Cores || w.MemoryFreeMB() < s.MemoryMB {
+	if !ok || w.State != WorkerAlive || !w.Runs(s.Build) || !w.HasLabels(s.Labels) || w.CoresFree() < s.Cores ||
+		w.MemoryFreeMB() < s.MemoryMB || w.intrudes(id, &s) {
 		return nil, nil, false
 	}
 	res, ok = pickAddresses(w, s.Resources)
 	return w, res, ok
+}
+
+// intrudes reports whether a placement would use capacity that is reserved for others. Claimants use
+// their own reservations in any order, so that none waits for the victims of another.
+func (w *Worker) intrudes(id string, s *Shape) bool {
+	for _, r := range w.Reservations {
+		if r.For.ID() == id && r.Cores >= s.Cores && r.MemoryMB >= s.MemoryMB {
+			return false
+		}
+	}
+	cores, memoryMB, resources := w.ReservedForOthers(id)
+	for _, r := range s.Resources {
+		if w.ResourcesFree(r.Name)-resources[r.Name] < r.Amount {
+			return true
+		}
+	}
+	return w.CoresFree()-cores < s.Cores || w.MemoryFreeMB()-memoryMB < s.MemoryMB
+}
+
+// findDriverRoom is findRoom for a driver, within the limits of its queue.
+func (t *txn) findDriverRoom(workerID string, d *Driver) (w *Worker, res map[string][]string, ok bool) {
+	if d.Admission.Hold != NotHeld || !t.withinLimits(driverAccount(d), d.Holdings()) {
+		return nil, nil, false
+	}
+	s := Shape{d.Build, d.Cores, d.MemoryMB, d.Needs, d.Admission.Labels}
+	return t.findRoom(workerID, d.ID, s.In(t.queue(d.Admission.Queue)))
 }
 
 // placeExecutor starts an executor if it still fits, and reports whether it does
@@ -67,15 +94,21 @@ func (t *txn) placeExecutor(p ExecutorPlacement, at int64) bool {
 	}
 	prof, ok := a.Profile(p.Profile)
 	if !ok || prof.Live >= prof.Target || p.Cores < max(prof.Cores, 1) || prof.Cores > 0 && p.Cores != prof.Cores ||
-		a.CoresLeft() < p.Cores {
+		a.CoresLeft() < p.Cores || a.Admission.Hold != NotHeld {
 		return false
 	}
-	w, res, ok := t.findRoom(p.WorkerID, Shape{a.Build, p.Cores, prof.MemoryMB, prof.Resources})
+	if !t.withinLimits(appAccount(a), a.Growth(prof, p.Cores)) {
+		return false
+	}
+	shape := a.Shape(prof).In(t.queue(a.Admission.Queue))
+	shape.Cores = p.Cores
+	w, res, ok := t.findRoom(p.WorkerID, a.ID, shape)
 	if !ok {
 		return false
 	}
 	memoryMB := prof.MemoryMB
 	t.reserve(w, p.Cores, memoryMB, res)
+	t.useReservation(w.ID, a.ID)
 	a = copyApp(a)
 	e := &Executor{
 		AppSeq: a.Seq, AppID: a.ID, ID: a.NextExecID, Profile: p.Profile, WorkerID: w.ID, WorkerHost: w.Host,

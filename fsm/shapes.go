@@ -11,6 +11,7 @@ type Shape struct {
 	Cores     int // at least 1
 	MemoryMB  int
 	Resources []ResourceAmount
+	Labels    []string // that the worker must have; sorted
 }
 
 // wanted is a shape and the number of profiles of live applications that want another executor of
@@ -22,7 +23,8 @@ type wanted struct {
 
 // Shape returns what an executor of a profile of the application needs from a worker.
 func (a *App) Shape(p *Profile) Shape {
-	return Shape{Build: a.Build, Cores: max(p.Cores, 1), MemoryMB: p.MemoryMB, Resources: p.Resources}
+	return Shape{Build: a.Build, Cores: max(p.Cores, 1), MemoryMB: p.MemoryMB, Resources: p.Resources,
+		Labels: a.Admission.Labels}
 }
 
 // key returns a unique key. Texts and lists are preceded by their length, so no key is a prefix of
@@ -36,6 +38,10 @@ func (s Shape) key() []byte {
 		b = appendText(b, r.Name)
 		b = binary.BigEndian.AppendUint64(b, uint64(r.Amount))
 	}
+	b = binary.AppendUvarint(b, uint64(len(s.Labels)))
+	for _, l := range s.Labels {
+		b = appendText(b, l)
+	}
 	return b
 }
 
@@ -45,12 +51,14 @@ func appendText(b []byte, s string) []byte {
 
 // wantsExecutorOf reports whether a profile of an application wants another executor.
 func (a *App) wantsExecutorOf(p *Profile) bool {
-	return !a.State.Ended() && p.Live < p.Target && a.CoresLeft() >= max(p.Cores, 1)
+	return !a.State.Ended() && p.Live < p.Target && a.CoresLeft() >= max(p.Cores, 1) &&
+		a.Admission.Hold == NotHeld && !a.Resting()
 }
 
-// indexWants updates the index of shapes for a changed application; old is nil for a new
+// indexWants updates the indexes of shapes and queues for a changed application; old is nil for a new
 // application, a for one that has ended.
 func (t *txn) indexWants(old, a *App) {
+	t.indexQueuedApp(old, a)
 	if old != nil && a != nil && sameWants(old, a) {
 		return
 	}
