@@ -48,7 +48,7 @@ func (c *RegisterApplication) apply(t *txn) (any, *Refusal) {
 		string(in.DriverRef), in.DriverID, in.RegisteredFrom, in.Owner), c.ID.check()); err != nil {
 		return nil, refuse(CodeInvalid, "%v", err)
 	}
-	if refusal := t.checkOwner(&in); refusal != nil {
+	if refusal := cmp.Or(in.Admission.check(), t.checkOwner(&in)); refusal != nil {
 		return nil, refusal
 	}
 	if a, ok := t.legacyDuplicate(c); ok {
@@ -106,6 +106,7 @@ func (t *txn) addApp(a *App, def Profile, id IDPattern) *App {
 	if id.reusesIDs() && !t.legacy {
 		a.NextExecID = t.counters.ExecutorID
 	}
+	t.admitApp(a)
 	def.Live = 0
 	if def.MemoryMB == 0 {
 		def.MemoryMB = defaultExecutorMemoryMB

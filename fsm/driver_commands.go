@@ -48,6 +48,9 @@ func (c *SubmitDriver) apply(t *txn) (any, *Refusal) {
 	if revoked != nil {
 		return nil, revoked
 	}
+	if refusal := in.Admission.check(); refusal != nil {
+		return nil, refusal
+	}
 	t.nameOrigin(in.User)
 	t.counters.DriverSeq++
 	d := &Driver{
@@ -57,6 +60,7 @@ func (c *SubmitDriver) apply(t *txn) (any, *Refusal) {
 		Program: clip(in.Program), AppName: clip(in.AppName), User: clip(in.User), SubmittedBy: t.origin,
 		Owner: in.Owner, SecretGeneration: generation, Job: in.Job, Admission: in.Admission,
 	}
+	d.Admission = t.queued(d.QueueUser(), d.Admission)
 	d.ID = t.nextDriverID(c.ID)
 	d.RunID = d.ID
 	t.keepKey(c.Key, d.ID, in.Submitted+c.KeepMS)

@@ -26,7 +26,7 @@ func (t *txn) placeDriver(p DriverPlacement, at int64) bool {
 	if !ok || !d.Waiting() || d.HoldMS > 0 {
 		return false
 	}
-	w, res, ok := t.findRoom(p.WorkerID, Shape{d.Build, d.Cores, d.MemoryMB, d.Needs})
+	w, res, ok := t.findDriverRoom(p.WorkerID, d)
 	if !ok {
 		return false
 	}
@@ -36,6 +36,7 @@ func (t *txn) placeDriver(p DriverPlacement, at int64) bool {
 	}
 	d.Resources, d.Started = res, at
 	t.assignDriver(d, w)
+	t.useReservation(w.ID, d.ID)
 	t.emit(Event{Kind: DriverPlaced, Driver: d})
 	return true
 }
@@ -68,6 +69,7 @@ func (d *Driver) idParts() IDPattern {
 // assignDriver makes a copy of a waiting driver RUNNING on a worker.
 func (t *txn) assignDriver(d *Driver, w *Worker) {
 	t.reserve(w, d.Cores, d.MemoryMB, d.Resources)
+	t.countDriver(d, 1)
 	d.State, d.WorkerID, d.WorkerAddr, d.HoldMS, d.HeldIncarnation, d.EvictRequested = DriverRunning, w.ID,
 		string(addressKey(w.Host, w.Port)), 0, "", false
 	t.dequeue(d.Seq)
@@ -80,6 +82,7 @@ func (t *txn) unplaceDriver(d *Driver, at int64) *Driver {
 	if d.State == DriverRunning {
 		t.driversOn.Delete(driverOnKey(d))
 		t.release(d.WorkerID, d.Cores, d.MemoryMB, d.Resources)
+		t.countDriver(d, -1)
 	}
 	return t.settleDriver(d, at)
 }

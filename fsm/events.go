@@ -30,6 +30,8 @@ const (
 	DriverKillRequested
 	// StateReplaced: an operator has restored a snapshot. Other events do not cover all changes.
 	StateReplaced
+	// QueuesChanged: the queue configuration has changed, or work was moved, held or resumed.
+	QueuesChanged
 )
 
 // Event is one consequence of a command that the leader acts on. Its records are those of the new

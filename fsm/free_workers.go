@@ -33,6 +33,7 @@ func (t *txn) deleteWorker(id string) {
 // deleted one.
 func (t *txn) indexWorker(old, w *Worker) {
 	t.countOfferings(old, w)
+	t.indexQueuedWorker(old, w)
 	if old.hasCapacity() && !(w.hasCapacity() && w.CoresFree() == old.CoresFree()) {
 		t.freeWorkers.Delete(freeKey(old))
 	}

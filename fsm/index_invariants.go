@@ -36,6 +36,7 @@ func (s *State) checkIndexes() (errs []error) {
 	errs = append(errs, checkCounts("builds", s.buildCounts, builds)...)
 	errs = append(errs, checkCounts("sizes of memory", s.memoryCounts, memories)...)
 	errs = append(errs, s.checkQueues()...)
+	errs = append(errs, s.checkQueueIndex()...)
 	counts := map[string]int{}
 	for a := range s.Apps() {
 		for i := range a.Profiles {

@@ -71,7 +71,7 @@ func (c *RegisterNative) apply(t *txn) (any, *Refusal) {
 		return nil, refuse(CodeInvalid, "%v", err)
 	}
 	def, refusal := in.defaultProfile()
-	if refusal != nil {
+	if refusal = cmp.Or(refusal, in.Admission.check()); refusal != nil {
 		return nil, refusal
 	}
 	if a, ok := t.appOfSession(in.Session); ok {

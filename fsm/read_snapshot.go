@@ -190,6 +190,7 @@ func (t *txn) restoreDriver(d *Driver) error {
 		t.enqueue(d)
 	} else if d.WorkerID != "" {
 		t.driversOn.Insert(driverOnKey(d), d)
+		t.countDriver(d, 1)
 	}
 	return nil
 }

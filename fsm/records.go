@@ -49,6 +49,8 @@ type Worker struct {
 	Version string `cbor:"23,keyasint,omitempty"` // of its program; empty for Spark's own Worker
 	// Hostname is the name of its machine, if it has reported one. Host is often an IP address.
 	Hostname string `cbor:"24,keyasint,omitempty"`
+	// Labels are what queues and applications can require of it; sorted.
+	Labels []string `cbor:"45,keyasint,omitempty"`
 }
 
 // CoresFree returns the number of unused cores.
@@ -88,6 +90,8 @@ type Profile struct {
 	Resources []ResourceAmount `cbor:"4,keyasint,omitempty"` // sorted by name
 	Target    int              `cbor:"5,keyasint"`           // total number of executors wanted; Unlimited by default
 	Live      int              `cbor:"6,keyasint,omitempty"` // executors that count against Target
+	// TaskCPUs is spark.task.cpus if it is above 1. With fewer cores, an executor runs no task.
+	TaskCPUs int `cbor:"45,keyasint,omitempty"`
 }
 
 // App is an application.
@@ -340,6 +344,8 @@ type counters struct {
 	// The ledger has dropped the usage before UsageSince, and merged the hours before UsageHoursSince.
 	UsageSince      int64 `cbor:"60,keyasint,omitempty"`
 	UsageHoursSince int64 `cbor:"61,keyasint,omitempty"`
+	// Queues is nil if queues were never configured. States share it, so it is replaced.
+	Queues *QueueSettings `cbor:"45,keyasint,omitempty"`
 	// TicketKey is secret, see SetTicketKey.
 	TicketKey []byte `cbor:"13,keyasint,omitempty"`
 	// RestoredFrom is the id of the last other cluster whose snapshot was restored.

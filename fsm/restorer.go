@@ -12,6 +12,7 @@ import "fmt"
 //   - What is live in the snapshot and unknown now is added as it was, if its worker has room for
 //     it. Whether its processes exist is found out as after a failover.
 //   - What has completed in either is remembered.
+//   - The queue configuration is taken only by a cluster that has never had one.
 //   - Tokens and users are as they are now; unknown ones are added, and so are revoked certificates.
 //   - The events and the audit trail of another cluster are put before this cluster's, once.
 //     Its usage is added, once.
@@ -59,6 +60,7 @@ func (r *restorer) run() {
 	for a := range r.from.Apps() {
 		r.addApp(a)
 	}
+	r.restoreQueues()
 	r.addCompleted()
 	r.addAccess()
 	r.addUsers()

@@ -49,13 +49,14 @@ type State struct {
 
 	history history.Log
 	ledger  ledger
+	queues  queueIndex
 
 	staged *staged // pieces of a snapshot to restore; nil if there are none
 }
 
 func emptyState() *State {
 	return &State{
-		counters: counters{Format: 1}, ledger: newLedger(),
+		counters: counters{Format: 1}, ledger: newLedger(), queues: newQueueIndex(),
 
 		workers:          newTree[*Worker](),
 		liveAddresses:    newTree[string](),

@@ -28,6 +28,8 @@ var neverStored = []string{
 	"decode", "describe", "checkNewest", "ErrPanic", "CommandError.Error", "NewerFormatError.Error",
 	// RestoreState replaces their errors with a text of its own.
 	"ReadSnapshot", "State.Invariants",
+	// Apply does not call QueueConfig.Validate.
+	"QueueConfigError.Error",
 	// Apply writes to hashes, not to this.
 	"State.Write",
 }

@@ -8,6 +8,7 @@ import "github.com/firesteel/firesteel/fsm/history"
 type txn struct {
 	counters counters
 	ledger   ledgerEdit
+	queues   queueEdit
 
 	workers          edit[*Worker]
 	liveAddresses    edit[string]
@@ -56,7 +57,7 @@ type txn struct {
 func (s *State) begin() *txn {
 	return &txn{
 		counters: s.counters, requests: s.requests, staged: s.staged,
-		history: s.history, notedBefore: s.history.LastSeq(), ledger: s.ledger.begin(),
+		history: s.history, notedBefore: s.history.LastSeq(), ledger: s.ledger.begin(), queues: s.queues.begin(),
 
 		workers:          editOf(s.workers),
 		liveAddresses:    editOf(s.liveAddresses),
@@ -96,6 +97,7 @@ func (s *State) begin() *txn {
 func (t *txn) commit() *State {
 	return &State{
 		counters: t.counters, requests: t.requests, staged: t.staged, history: t.history, ledger: t.ledger.commit(),
+		queues: t.queues.commit(t.counters.Queues),
 
 		workers:          t.workers.commit(),
 		liveAddresses:    t.liveAddresses.commit(),

@@ -32,6 +32,9 @@ type Event struct {
 	ExitStatus int `cbor:"13,keyasint,omitempty" json:"exitStatus,omitempty"`
 	// Preemption is set for ExecutorsPreempted and PreemptionObserved. Text renders it.
 	Preemption PreemptionCause `cbor:"55,keyasint,omitempty" json:"-"`
+	// Queue and Priority are those of App or Driver after it was moved, held or resumed.
+	Queue    string `cbor:"45,keyasint,omitempty" json:"queue,omitempty"`
+	Priority int    `cbor:"46,keyasint,omitempty" json:"priority,omitempty"`
 	// Origin says who asked for it; nil if no client did.
 	Origin *Origin `cbor:"12,keyasint,omitempty" json:"origin,omitempty"`
 }
@@ -107,6 +110,8 @@ var kindNames = map[Kind]string{
 	AppRegistered: "APP_REGISTERED", AppEnded: "APP_ENDED", DriverUnreachable: "DRIVER_UNREACHABLE",
 	ExecutorsLaunched: "EXECUTORS_LAUNCHED", ExecutorsEnded: "EXECUTORS_ENDED",
 	ExecutorsPreempted: "EXECUTORS_PREEMPTED", PreemptionObserved: "PREEMPTION_OBSERVED",
+	QueuesConfigured: "QUEUES_CONFIGURED", QueuesDisabled: "QUEUES_DISABLED", WorkMoved: "APP_MOVED",
+	WorkHeld: "APP_HELD", WorkReleased: "APP_RELEASED",
 	AppIdle: "APP_IDLE", AppResumed: "APP_RESUMED",
 	DriverSubmitted: "DRIVER_SUBMITTED", DriverLaunched: "DRIVER_LAUNCHED",
 	DriverKillRequested: "DRIVER_KILL_REQUESTED", DriverRelaunching: "DRIVER_RELAUNCHING", DriverEnded: "DRIVER_ENDED",
@@ -143,7 +148,7 @@ func ParseKind(name string) (Kind, error) {
 
 func (e Event) textSize() int {
 	n := len(e.Master) + len(e.Worker) + len(e.App) + len(e.Driver) + len(e.State) + len(e.Reason) + len(e.User)
-	n += e.Preemption.textSize()
+	n += len(e.Queue) + e.Preemption.textSize()
 	if e.Origin != nil {
 		n += e.Origin.textSize()
 	}
@@ -222,6 +227,8 @@ func (e *Event) what() string {
 		return e.executors() + " cannot connect to the driver" + after(" from worker ", e.Worker)
 	case ExecutorsPreempted, PreemptionObserved, AppIdle, AppResumed:
 		return e.preemptionText()
+	case QueuesConfigured, QueuesDisabled, WorkMoved, WorkHeld, WorkReleased:
+		return e.queueText()
 	case ExecutorsLaunched:
 		return e.executors() + " launched" + after(" on worker ", e.Worker)
 	case ExecutorsEnded:
