@@ -29,6 +29,8 @@ const (
 	PreemptIdle
 	// PreemptPriority means that the claimant has a higher priority.
 	PreemptPriority
+	// PreemptHold means that its application is held. There is no claimant.
+	PreemptHold
 )
 
 // maxRounds limits App.Preempted.
@@ -55,10 +57,13 @@ type Victim struct {
 	AppID  string        `cbor:"1,keyasint"`
 	ID     int           `cbor:"2,keyasint"`
 	Reason PreemptReason `cbor:"3,keyasint"`
+	// Kill skips the grace period, for an executor that has nothing to finish or migrate.
+	Kill bool `cbor:"4,keyasint,omitempty"`
 }
 
 // Claim is the capacity for one executor or driver of a claimant on one worker, with the executors
-// on that worker that must be preempted to free it. There may be none.
+// on that worker that must be preempted to free it. There may be none. A claim without a claimant only
+// preempts its victims, see PreemptHold.
 type Claim struct {
 	For       Claimant         `cbor:"1,keyasint"`
 	WorkerID  string           `cbor:"2,keyasint"`
@@ -121,7 +126,7 @@ func (c *PreemptExecutors) apply(t *txn) (any, *Refusal) {
 			t.addReservation(claim, c.At)
 		}
 		for i, e := range victims {
-			p := &Preemption{Reason: claim.Victims[i].Reason, For: claim.For, At: c.At}
+			p := &Preemption{Reason: claim.Victims[i].Reason, For: claim.For, At: c.At, Killed: claim.Victims[i].Kill}
 			t.notePreemption(kind, e, p)
 			if !c.Observe {
 				t.preempt(e, p)
@@ -135,8 +140,10 @@ func (c *PreemptExecutors) apply(t *txn) (any, *Refusal) {
 // victimsOf returns the records of a claim's victims, and whether the claim is still valid.
 func (t *txn) victimsOf(c Claim) (victims []*Executor, ok bool) {
 	w, ok := t.worker(c.WorkerID)
-	if !ok || w.State != WorkerAlive || c.Cores < 1 || c.MemoryMB < 0 || !t.waits(c.For) ||
-		len(w.Reservations) >= w.Cores {
+	if !ok || w.State != WorkerAlive {
+		return nil, false
+	}
+	if c.For.ID() != "" && (c.Cores < 1 || c.MemoryMB < 0 || !t.waits(c.For) || len(w.Reservations) >= w.Cores) {
 		return nil, false
 	}
 	for _, v := range c.Victims {
@@ -166,14 +173,15 @@ func (t *txn) waits(c Claimant) bool {
 // has not started has nothing to finish, and is killed at once.
 func (t *txn) preempt(e *Executor, p *Preemption) {
 	before := e.State
-	p.Killed = before == ExecutorLaunching
+	p.Killed = p.Killed || before == ExecutorLaunching
 	e = copyExecutor(e)
 	e.State, e.Changed, e.Message, e.Preemption = ExecutorDecommissioned, p.At, "", p
 	t.putExecutor(e)
 	a, _ := t.app(e.AppID)
 	a = copyApp(a)
 	a.uncount(e, before)
-	if p.Reason != PreemptIdle && before == ExecutorRunning && !slices.Contains(a.Preempted, p.At) {
+	disrupts := before == ExecutorRunning && p.Reason != PreemptIdle && p.Reason != PreemptHold
+	if disrupts && !slices.Contains(a.Preempted, p.At) {
 		a.Preempted = append(slices.Clone(a.Preempted[max(len(a.Preempted)-maxRounds+1, 0):]), p.At)
 	}
 	t.putApp(a)
@@ -210,17 +218,25 @@ func (c *StopPreempted) apply(t *txn) (any, *Refusal) {
 		switch {
 		case !ok || !e.Preempting():
 		case !e.Stopping():
-			p := *e.Preemption
-			p.Killed = true
-			e = copyExecutor(e)
-			e.Preemption, e.Changed = &p, c.At
-			t.putExecutor(e)
-			t.emit(Event{Kind: ExecutorChanged, App: a, Executor: e})
+			t.stopPreempted(a, e, c.At)
 		case c.Abandon:
 			t.endExecutor(e, ExecutorLost, e.Message, nil, c.At, false)
 		}
 	}
 	return nil, nil
+}
+
+// stopPreempted has a preempted executor killed, unless that was requested before.
+func (t *txn) stopPreempted(a *App, e *Executor, at int64) {
+	if e.Stopping() {
+		return
+	}
+	p := *e.Preemption
+	p.Killed = true
+	e = copyExecutor(e)
+	e.Preemption, e.Changed = &p, at
+	t.putExecutor(e)
+	t.emit(Event{Kind: ExecutorChanged, App: a, Executor: e})
 }
 
 func (s *State) checkPreemption() (errs []error) {

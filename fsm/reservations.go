@@ -33,6 +33,9 @@ func (w *Worker) ReservedForOthers(claimantID string) (cores, memoryMB int, reso
 }
 
 func (t *txn) addReservation(c Claim, at int64) {
+	if c.For.ID() == "" {
+		return
+	}
 	w, _ := t.worker(c.WorkerID)
 	t.setReservations(w, append(slices.Clone(w.Reservations),
 		Reservation{For: c.For, Cores: c.Cores, MemoryMB: c.MemoryMB, Resources: c.Resources, At: at}))

@@ -91,7 +91,7 @@ func wakesScheduler(ev fsm.Event) bool {
 		fsm.DriverChanged:
 		return true
 	case fsm.ExecutorChanged:
-		return ev.Executor.State.Finished()
+		return ev.Executor.State.Finished() || ev.Executor.Preempting()
 	}
 	return false
 }

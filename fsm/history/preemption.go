@@ -19,6 +19,7 @@ var preemptReasons = map[PreemptReason]struct{ name, text string }{
 	2: {"guarantee", "that queue is below its guarantee"},
 	3: {"idle", "this application is idle; it gets executors again for its next job"},
 	4: {"priority", "it has a higher priority"},
+	5: {"hold", "this application is held; it gets executors again after clusterctl app resume"},
 }
 
 // String returns the reason's name in JSON and metrics.
@@ -35,8 +36,8 @@ type PreemptionCause struct {
 // String returns the cause for the user who is affected: "preempted for app-1 of user ana in queue
 // etl: it has a higher priority".
 func (c PreemptionCause) String() string {
-	return "preempted for " + c.Claimant + after(" of user ", c.User) + after(" in queue ", c.Queue) +
-		after(": ", preemptReasons[c.Reason].text)
+	return "preempted" + after(" for ", c.Claimant) + after(" of user ", c.User) +
+		after(" in queue ", c.Queue) + after(": ", preemptReasons[c.Reason].text)
 }
 
 func (c PreemptionCause) textSize() int { return len(c.Claimant) + len(c.Queue) + len(c.User) }
