@@ -255,17 +255,17 @@ func (d *driverNotifier) synchronize(conn driverConn) (live bool, err error) {
 	d.answeredIndex = a.RegisteredAgain
 	oldest := time.Now().Add(-recentEnds).UnixMilli()
 	for e := range s.Executors(a) {
-		if e.State.Finished() && (e.Changed < oldest || e.State == fsm.ExecutorKilled && e.ExitStatus == nil) {
+		requested := e.State == fsm.ExecutorKilled && e.ExitStatus == nil && e.Preemption == nil
+		if e.State.Finished() && (e.Changed < oldest || requested) {
 			continue // told long ago, or killed at the driver's request, which needs no message
 		}
 		if err := conn.send(executorAdded(e)); err != nil {
 			return true, err
 		}
 		if e.State != fsm.ExecutorLaunching {
-			if err := conn.send(executorUpdated(e)); err != nil {
+			if err := d.tellUpdate(conn, e); err != nil {
 				return true, err
 			}
-			d.remind(conn, e)
 		}
 	}
 	d.syncedIndex = s.Index()
@@ -309,8 +309,7 @@ func (d *driverNotifier) tell(conn driverConn, n notice) error {
 	case fsm.ExecutorPlaced:
 		return conn.send(executorAdded(n.Executor))
 	case fsm.ExecutorChanged:
-		d.remind(conn, n.Executor)
-		return conn.send(executorUpdated(n.Executor))
+		return d.tellUpdate(conn, n.Executor)
 	case fsm.WorkerRemoved:
 		return conn.send(&messages.WorkerRemoved{ID: n.Worker.ID, Host: n.Worker.Host, Reason: n.Message})
 	}

@@ -296,8 +296,8 @@ func TestTakeoverTellsAllThereIs(t *testing.T) {
 		driverHeard(t, side, "registered "+a.ID, "master "+theMaster,
 			"added 0 on host-w1:7000", "updated 0 RUNNING",
 			"added 2 on host-w1:7000", "updated 2 EXITED",
-			"added 3 on host-w2:7000", "updated 3 DECOMMISSIONED with host-w2",
-			"added 5 on host-w2:7000", "updated 5 DECOMMISSIONED with host-w2")
+			"added 3 on host-w2:7000", "updated 3 DECOMMISSIONED",
+			"added 5 on host-w2:7000", "updated 5 DECOMMISSIONED")
 		x.carry() // the events of all this come after the term has begun
 		driverHeard(t, side)
 		x.Place(a, "w1")
@@ -840,7 +840,10 @@ func TestWhichEndsAreChargedToTasks(t *testing.T) {
 		// a refused launch, or its worker does not have it
 		{fsm.Executor{State: fsm.ExecutorLost}, exitUncharged, ""},
 		{fsm.Executor{State: fsm.ExecutorLost, HostLost: true}, 0, "h"},
-		{fsm.Executor{State: fsm.ExecutorDecommissioned}, 0, "h"},
+		{fsm.Executor{State: fsm.ExecutorDecommissioned}, 0, ""},
+		{fsm.Executor{State: fsm.ExecutorDecommissioned, Preemption: &fsm.Preemption{}}, 0, ""},
+		{fsm.Executor{State: fsm.ExecutorDecommissioned, Preemption: &fsm.Preemption{Killed: true}}, exitUncharged, ""},
+		{fsm.Executor{State: fsm.ExecutorExited, ExitStatus: &code, Preemption: &fsm.Preemption{}}, exitUncharged, ""},
 	} {
 		tc.e.WorkerHost = "h"
 		u := executorUpdated(&tc.e)

@@ -30,14 +30,21 @@ func executorAdded(e *fsm.Executor) *messages.ExecutorAdded {
 // against the tasks (StandaloneSchedulerBackend.executorRemoved).
 const exitUncharged = 56
 
+// executorUpdated returns the message that tells a driver an executor's state. DECOMMISSIONED does not
+// name the host, although Spark's Master does: the driver would drop the shuffle output of the whole
+// host, including what was migrated to other executors there.
 func executorUpdated(e *fsm.Executor) *messages.ExecutorUpdated {
-	u := &messages.ExecutorUpdated{ID: e.ID, State: convert.ToSparkExecutorState(e.State), Message: e.Message,
+	u := &messages.ExecutorUpdated{ID: e.ID, State: convert.ToSparkExecutorState(e.State), Message: e.Reason(),
 		ExitStatus: e.ExitStatus}
+	status := exitUncharged
 	switch {
-	case e.HostLost, e.State == fsm.ExecutorDecommissioned:
+	case e.HostLost:
 		u.WorkerHost = e.WorkerHost
+	case e.Stopping(), e.Preemption != nil && e.State.Finished():
+		// A kill is announced before the process exits: a driver waits only 5 s for the reason of a
+		// disconnect.
+		u.State, u.ExitStatus = messages.ExecutorLost, &status
 	case e.State == fsm.ExecutorLost, e.State == fsm.ExecutorKilled: // not by its own doing
-		status := exitUncharged
 		u.ExitStatus = &status
 	}
 	return u

@@ -27,34 +27,43 @@ const (
 func nextReminder(e *fsm.Executor, at int64) (time.Duration, bool) {
 	age := time.Duration(at-e.Changed) * time.Millisecond
 	young := time.Duration(e.Changed-e.Launched)*time.Millisecond < lastReminder
-	if e.State != fsm.ExecutorDecommissioned || !young || 2*age > lastReminder {
+	if e.State != fsm.ExecutorDecommissioned || e.Stopping() || !young || 2*age > lastReminder {
 		return 0, false
 	}
 	return max(firstReminder, age), true
 }
 
-// remind has the driver told again unless this connection ends before: the next one begins with all
-// there is to know.
-func (d *driverNotifier) remind(conn driverConn, e *fsm.Executor) {
-	if after, ok := nextReminder(e, now()); ok {
-		time.AfterFunc(after, func() {
-			if !delay.Closed(conn.done()) {
-				d.notices.Put(notice{decommissioned: e})
-			}
-		})
+// tellUpdate tells the driver an executor's state, and repeats or postpones that where necessary.
+func (d *driverNotifier) tellUpdate(conn driverConn, e *fsm.Executor) error {
+	if awaitsReplacement(d.state(), d.app, e, now()) {
+		d.tellLater(conn, e, replacementCheck)
+		return nil
 	}
+	if after, ok := nextReminder(e, now()); ok {
+		d.tellLater(conn, e, after)
+	}
+	return conn.send(executorUpdated(e))
 }
 
-// tellAgain tells the driver again unless the executor has ended meanwhile.
+// tellLater has the driver told again unless this connection ends before: the next one begins with
+// all there is to know.
+func (d *driverNotifier) tellLater(conn driverConn, e *fsm.Executor, after time.Duration) {
+	time.AfterFunc(after, func() {
+		if !delay.Closed(conn.done()) {
+			d.notices.Put(notice{decommissioned: e})
+		}
+	})
+}
+
+// tellAgain tells the driver again unless the executor has ended meanwhile, or is being killed.
 func (d *driverNotifier) tellAgain(conn driverConn, e *fsm.Executor) error {
 	s := d.state()
 	a, ok := d.current(s)
 	if !ok {
 		return nil
 	}
-	if now, ok := s.Executor(a, e.ID); !ok || now.State != fsm.ExecutorDecommissioned {
+	if now, ok := s.Executor(a, e.ID); !ok || now.State != fsm.ExecutorDecommissioned || now.Stopping() {
 		return nil
 	}
-	d.remind(conn, e)
-	return conn.send(executorUpdated(e))
+	return d.tellUpdate(conn, e)
 }

@@ -25,7 +25,7 @@ func TestDriverIsRemindedOfADecommission(t *testing.T) {
 		time.Sleep(5 * time.Second)
 		x.Do(&fsm.DecommissionWorker{ID: "w1", At: now()}, nil)
 		x.carry()
-		both := []string{"updated 0 DECOMMISSIONED with host-w1", "updated 1 DECOMMISSIONED with host-w1"}
+		both := []string{"updated 0 DECOMMISSIONED", "updated 1 DECOMMISSIONED"}
 		driverHeard(t, d, both...)
 		pass := func(by time.Duration) {
 			time.Sleep(by)
