@@ -10,6 +10,7 @@ import (
 	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/firesteel/firesteel/internal/util/diskspace"
 	"github.com/firesteel/firesteel/internal/util/procstat"
+	"github.com/firesteel/firesteel/internal/util/taskthread"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 
@@ -40,6 +41,7 @@ type Meter struct {
 
 	measured time.Time             // when cpu was read
 	cpu      map[int]time.Duration // total of each process in Running with its descendants, by PID
+	tasks    map[int]activity      // of each executor, by PID
 }
 
 // New returns a Meter that has measured nothing yet.
@@ -72,6 +74,7 @@ func (m *Meter) measure() *clusterpb.WorkerUsage {
 	now := time.Now()
 	elapsed := now.Sub(m.measured)
 	cpu := make(map[int]time.Duration, len(running))
+	tasks := make(map[int]activity, len(running))
 	for i, p := range running {
 		t := trees[i]
 		if t.processes == 0 {
@@ -84,11 +87,12 @@ func (m *Meter) measure() *clusterpb.WorkerUsage {
 		if p.RunID != "" {
 			out.Drivers = append(out.Drivers, &clusterpb.DriverUsage{RunId: p.RunID, Usage: u})
 		} else {
+			tasks[p.PID] = m.tasks[p.PID].observe(taskthread.Read(p.PID), now)
 			out.Executors = append(out.Executors, &clusterpb.ExecutorUsage{AppId: p.AppID,
-				ExecutorId: int32(p.ExecutorID), Usage: u})
+				ExecutorId: int32(p.ExecutorID), Usage: u, Activity: tasks[p.PID].proto(now)})
 		}
 	}
-	m.measured, m.cpu = now, cpu
+	m.measured, m.cpu, m.tasks = now, cpu, tasks
 	return out
 }
 
