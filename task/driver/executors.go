@@ -27,6 +27,8 @@ type executor struct {
 	// connection ends the present connection; nil: it is broken.
 	connection context.CancelCauseFunc
 	serving    context.Context // of the present or last connection
+	// leaving is why it is decommissioned; empty if it is not.
+	leaving string
 	// ended is why its process has ended, while what it sent is still being read.
 	ended *cluster.ExecutorEnded
 }
@@ -101,6 +103,7 @@ func (d *Driver) receive(x *executor, m *taskpb.ExecutorMessage) error {
 		d.progress(p)
 	}
 	d.carryOut()
+	d.releaseIfDone(x)
 	if x.heard.Sub(x.answered) >= d.cfg.Heartbeat/2 { // an executor gives a silent driver up
 		x.answered = x.heard
 		x.commands.Flush()
@@ -158,9 +161,7 @@ func (d *Driver) executorEnded(e cluster.ExecutorEnded) {
 	x := d.executors[e.ID]
 	switch {
 	case e.State == clusterpb.ExecutorState_EXECUTOR_STATE_DECOMMISSIONED:
-		d.scheduler.Decommission(e.ID) // its end follows
-		d.scheduler.Revive(time.Now())
-		d.carryOut()
+		d.decommission(e)
 	case x == nil:
 		if e.State != clusterpb.ExecutorState_EXECUTOR_STATE_KILLED && d.gone[e.ID] == "" && d.failure == nil {
 			d.notStarted(e)
