@@ -62,6 +62,7 @@ spark.firesteel.worker.cleanup.diskHighWatermark: from this share of the disk on
 spark.firesteel.worker.cleanup.diskLowWatermark: share at which that ends
 spark.firesteel.worker.cleanup.endedGrace: for so long after its end nothing of a job is deleted
 spark.firesteel.worker.driverLease: a worker without any master ends its supervised drivers after this time
+spark.firesteel.worker.migrateBlocks: preempted and drained executors migrate their blocks and exit
 spark.firesteel.worker.restoreTimeout: how long a worker keeps its processes after the masters lost all data
 spark.worker.preferConfiguredMasterAddress: try the address in the master URL before the advertised address
 spark.firesteel.worker.driverMaxBackOff: longest pause before a supervised driver that failed is run again

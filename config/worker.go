@@ -59,9 +59,12 @@ type Worker struct {
 	DriverMaxBackOff       time.Duration // spark.firesteel.worker.driverMaxBackOff
 	DecommissionEnabled    bool
 	DecommissionSignal     string // without SIG, "PWR"
-	Logs                   LogRolling
-	ResourcesFile          string
-	Resources              []ResourceRequest // sorted by name
+	// MigrateBlocks makes decommissioned executors migrate their blocks and exit, unless their
+	// application says otherwise.
+	MigrateBlocks bool
+	Logs          LogRolling
+	ResourcesFile string
+	Resources     []ResourceRequest // sorted by name
 	// UnsupportedPlugins are the classes of spark.resources.discoveryPlugin that only a JVM could
 	// load.
 	UnsupportedPlugins []string
@@ -275,6 +278,7 @@ func (w *Worker) retention(r *reader) {
 	w.DriverTerminateTimeout = r.positive(10*time.Second, time.Millisecond, "spark.worker.driverTerminateTimeout")
 	w.DriverLease = r.positive(5*time.Minute, time.Second, keyDriverLease)
 	w.DriverMaxBackOff = r.positive(time.Minute, time.Second, keyDriverMaxBackOff)
+	w.MigrateBlocks = r.boolean(true, "spark.firesteel.worker.migrateBlocks")
 	w.DecommissionEnabled = r.boolean(false, keyDecommission)
 	w.DecommissionSignal = strings.TrimPrefix(strings.ToUpper(r.str("PWR", "spark.worker.decommission.signal")), "SIG")
 }

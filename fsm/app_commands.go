@@ -345,6 +345,10 @@ func (c *KillExecutors) apply(t *txn) (any, *Refusal) {
 		if !ok || e.State.Finished() {
 			continue
 		}
+		if e.Preempting() { // the claimant must not start before the process has exited
+			t.stopPreempted(a, e, c.At)
+			continue
+		}
 		before := e.State
 		e = copyExecutor(e)
 		e.State, e.Changed, e.Message = ExecutorKilled, c.At, "killed at the application's request"

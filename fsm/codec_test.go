@@ -119,7 +119,7 @@ func commands() []Command {
 		&RecommissionWorker{"w", 3}, &DecommissionWorkers{[]string{"HOST-w"}, 3, []string{"w"}},
 		&EvictWorkers{[]string{"w"}, 3},
 		&PreemptExecutors{[]Claim{{Claimant{"app-0000", "driver-0000", "q", "u"}, "w", 1, 2,
-			[]ResourceAmount{{"gpu", 1}}, []Victim{{"app-0000", 0, PreemptIdle}}}}, 3, true},
+			[]ResourceAmount{{"gpu", 1}}, []Victim{{"app-0000", 0, PreemptIdle, true}}}}, 3, true},
 		&StopPreempted{[]ExecutorKey{{"app-0000", 0}}, 3, true}, &SetActivity{"app-0000", 1, AppIdle, 3},
 		&ReleaseReservations{[]ReservationKey{{"w", "app-0000"}}},
 		&RegisterApplication{testApp(1), appIDs, 200, 6, 7},

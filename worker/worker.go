@@ -269,7 +269,7 @@ func (w *Worker) openRegistries() (err error) {
 		WorkDir: spark.WorkDir, Identity: w.identity, Env: w.cfg.Env, Redaction: spark.Redaction,
 		Auth: w.auth, NodeSSL: spark.NodeSSL, Logs: spark.Logs, HomeSetups: w.cfg.HomeSetups,
 		WorkRecords: w.records, Launcher: w.launcher, Accounts: w.accounts, Memory: w.memory,
-		Logger: w.log,
+		Migrate: spark.MigrateBlocks, Logger: w.log,
 	}
 	executors := launch.ExecutorsConfig{
 		Config: common, LocalDirs: spark.LocalDirs, OnReport: w.reportExecutor,

@@ -198,7 +198,7 @@ func (m *Manager) handleMessages(stream sessionStream, h *clusterpb.Hello, conn 
 		case *clusterpb.WorkerMessage_Heartbeat:
 			m.acks.heartbeat(conn, msg.Heartbeat.GetSequence())
 			if u := msg.Heartbeat.GetUsage(); u != nil {
-				m.deps.Usage.Put(h.GetId(), u)
+				m.measured(h.GetId(), u)
 			}
 		case *clusterpb.WorkerMessage_Decommissioning:
 			err = m.decommissionRequested(h, conn)
@@ -210,5 +210,12 @@ func (m *Manager) handleMessages(stream sessionStream, h *clusterpb.Hello, conn 
 		if err != nil && fsm.RefusalCode(err) == fsm.CodeOK {
 			return err
 		}
+	}
+}
+
+func (m *Manager) measured(workerID string, u *clusterpb.WorkerUsage) {
+	m.deps.Usage.Put(workerID, u)
+	if m.deps.Measured != nil {
+		m.deps.Measured(workerID, u)
 	}
 }

@@ -55,6 +55,8 @@ type Deps struct {
 	Peers      *peers.Registry
 	Prober     *Prober
 	Usage      *telemetry.Table
+	// Measured receives each measurement of a Go worker; may be nil.
+	Measured func(workerID string, u *clusterpb.WorkerUsage)
 
 	Master Master
 }

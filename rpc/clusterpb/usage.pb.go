@@ -222,10 +222,12 @@ func (x *ProcessUsage) GetMemoryBytes() int64 {
 }
 
 type ExecutorUsage struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	AppId         string                 `protobuf:"bytes,1,opt,name=app_id,json=appId,proto3" json:"app_id,omitempty"`
-	ExecutorId    int32                  `protobuf:"varint,2,opt,name=executor_id,json=executorId,proto3" json:"executor_id,omitempty"`
-	Usage         *ProcessUsage          `protobuf:"bytes,3,opt,name=usage,proto3" json:"usage,omitempty"`
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	AppId      string                 `protobuf:"bytes,1,opt,name=app_id,json=appId,proto3" json:"app_id,omitempty"`
+	ExecutorId int32                  `protobuf:"varint,2,opt,name=executor_id,json=executorId,proto3" json:"executor_id,omitempty"`
+	Usage      *ProcessUsage          `protobuf:"bytes,3,opt,name=usage,proto3" json:"usage,omitempty"`
+	// Missing if the worker cannot tell whether the executor runs tasks.
+	Activity      *ExecutorActivity `protobuf:"bytes,60,opt,name=activity,proto3" json:"activity,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -281,6 +283,77 @@ func (x *ExecutorUsage) GetUsage() *ProcessUsage {
 	return nil
 }
 
+func (x *ExecutorUsage) GetActivity() *ExecutorActivity {
+	if x != nil {
+		return x.Activity
+	}
+	return nil
+}
+
+// ExecutorActivity says whether an executor runs tasks.
+type ExecutorActivity struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Set while it runs tasks, and for a while after the last one.
+	Busy bool `protobuf:"varint,1,opt,name=busy,proto3" json:"busy,omitempty"`
+	// Unless it is busy: the time since its last task, or since its start, in milliseconds.
+	IdleMs int64 `protobuf:"varint,2,opt,name=idle_ms,json=idleMs,proto3" json:"idle_ms,omitempty"`
+	// Set once it has run a task, so that it may hold blocks.
+	Used          bool `protobuf:"varint,3,opt,name=used,proto3" json:"used,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExecutorActivity) Reset() {
+	*x = ExecutorActivity{}
+	mi := &file_rpc_clusterpb_usage_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExecutorActivity) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExecutorActivity) ProtoMessage() {}
+
+func (x *ExecutorActivity) ProtoReflect() protoreflect.Message {
+	mi := &file_rpc_clusterpb_usage_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExecutorActivity.ProtoReflect.Descriptor instead.
+func (*ExecutorActivity) Descriptor() ([]byte, []int) {
+	return file_rpc_clusterpb_usage_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *ExecutorActivity) GetBusy() bool {
+	if x != nil {
+		return x.Busy
+	}
+	return false
+}
+
+func (x *ExecutorActivity) GetIdleMs() int64 {
+	if x != nil {
+		return x.IdleMs
+	}
+	return 0
+}
+
+func (x *ExecutorActivity) GetUsed() bool {
+	if x != nil {
+		return x.Used
+	}
+	return false
+}
+
 type DriverUsage struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	RunId         string                 `protobuf:"bytes,1,opt,name=run_id,json=runId,proto3" json:"run_id,omitempty"`
@@ -291,7 +364,7 @@ type DriverUsage struct {
 
 func (x *DriverUsage) Reset() {
 	*x = DriverUsage{}
-	mi := &file_rpc_clusterpb_usage_proto_msgTypes[3]
+	mi := &file_rpc_clusterpb_usage_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -303,7 +376,7 @@ func (x *DriverUsage) String() string {
 func (*DriverUsage) ProtoMessage() {}
 
 func (x *DriverUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_usage_proto_msgTypes[3]
+	mi := &file_rpc_clusterpb_usage_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -316,7 +389,7 @@ func (x *DriverUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DriverUsage.ProtoReflect.Descriptor instead.
 func (*DriverUsage) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_usage_proto_rawDescGZIP(), []int{3}
+	return file_rpc_clusterpb_usage_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *DriverUsage) GetRunId() string {
@@ -343,7 +416,7 @@ type DiskUsage struct {
 
 func (x *DiskUsage) Reset() {
 	*x = DiskUsage{}
-	mi := &file_rpc_clusterpb_usage_proto_msgTypes[4]
+	mi := &file_rpc_clusterpb_usage_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -355,7 +428,7 @@ func (x *DiskUsage) String() string {
 func (*DiskUsage) ProtoMessage() {}
 
 func (x *DiskUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_usage_proto_msgTypes[4]
+	mi := &file_rpc_clusterpb_usage_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -368,7 +441,7 @@ func (x *DiskUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiskUsage.ProtoReflect.Descriptor instead.
 func (*DiskUsage) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_usage_proto_rawDescGZIP(), []int{4}
+	return file_rpc_clusterpb_usage_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *DiskUsage) GetFreeBytes() int64 {
@@ -399,7 +472,7 @@ type GpuUsage struct {
 
 func (x *GpuUsage) Reset() {
 	*x = GpuUsage{}
-	mi := &file_rpc_clusterpb_usage_proto_msgTypes[5]
+	mi := &file_rpc_clusterpb_usage_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -411,7 +484,7 @@ func (x *GpuUsage) String() string {
 func (*GpuUsage) ProtoMessage() {}
 
 func (x *GpuUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_usage_proto_msgTypes[5]
+	mi := &file_rpc_clusterpb_usage_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -424,7 +497,7 @@ func (x *GpuUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GpuUsage.ProtoReflect.Descriptor instead.
 func (*GpuUsage) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_usage_proto_rawDescGZIP(), []int{5}
+	return file_rpc_clusterpb_usage_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *GpuUsage) GetAddress() string {
@@ -465,7 +538,7 @@ type GetUsageRequest struct {
 
 func (x *GetUsageRequest) Reset() {
 	*x = GetUsageRequest{}
-	mi := &file_rpc_clusterpb_usage_proto_msgTypes[6]
+	mi := &file_rpc_clusterpb_usage_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -477,7 +550,7 @@ func (x *GetUsageRequest) String() string {
 func (*GetUsageRequest) ProtoMessage() {}
 
 func (x *GetUsageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_usage_proto_msgTypes[6]
+	mi := &file_rpc_clusterpb_usage_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -490,7 +563,7 @@ func (x *GetUsageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetUsageRequest.ProtoReflect.Descriptor instead.
 func (*GetUsageRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_usage_proto_rawDescGZIP(), []int{6}
+	return file_rpc_clusterpb_usage_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *GetUsageRequest) GetHere() bool {
@@ -510,7 +583,7 @@ type GetUsageReply struct {
 
 func (x *GetUsageReply) Reset() {
 	*x = GetUsageReply{}
-	mi := &file_rpc_clusterpb_usage_proto_msgTypes[7]
+	mi := &file_rpc_clusterpb_usage_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -522,7 +595,7 @@ func (x *GetUsageReply) String() string {
 func (*GetUsageReply) ProtoMessage() {}
 
 func (x *GetUsageReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_usage_proto_msgTypes[7]
+	mi := &file_rpc_clusterpb_usage_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -535,7 +608,7 @@ func (x *GetUsageReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetUsageReply.ProtoReflect.Descriptor instead.
 func (*GetUsageReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_usage_proto_rawDescGZIP(), []int{7}
+	return file_rpc_clusterpb_usage_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *GetUsageReply) GetWorkers() []*WorkerUsage {
@@ -555,7 +628,7 @@ type GetHistoryRequest struct {
 
 func (x *GetHistoryRequest) Reset() {
 	*x = GetHistoryRequest{}
-	mi := &file_rpc_clusterpb_usage_proto_msgTypes[8]
+	mi := &file_rpc_clusterpb_usage_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -567,7 +640,7 @@ func (x *GetHistoryRequest) String() string {
 func (*GetHistoryRequest) ProtoMessage() {}
 
 func (x *GetHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_usage_proto_msgTypes[8]
+	mi := &file_rpc_clusterpb_usage_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -580,7 +653,7 @@ func (x *GetHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHistoryRequest.ProtoReflect.Descriptor instead.
 func (*GetHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_usage_proto_rawDescGZIP(), []int{8}
+	return file_rpc_clusterpb_usage_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *GetHistoryRequest) GetSinceMs() int64 {
@@ -600,7 +673,7 @@ type GetHistoryReply struct {
 
 func (x *GetHistoryReply) Reset() {
 	*x = GetHistoryReply{}
-	mi := &file_rpc_clusterpb_usage_proto_msgTypes[9]
+	mi := &file_rpc_clusterpb_usage_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -612,7 +685,7 @@ func (x *GetHistoryReply) String() string {
 func (*GetHistoryReply) ProtoMessage() {}
 
 func (x *GetHistoryReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_usage_proto_msgTypes[9]
+	mi := &file_rpc_clusterpb_usage_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -625,7 +698,7 @@ func (x *GetHistoryReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHistoryReply.ProtoReflect.Descriptor instead.
 func (*GetHistoryReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_usage_proto_rawDescGZIP(), []int{9}
+	return file_rpc_clusterpb_usage_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *GetHistoryReply) GetSamples() []*HistorySample {
@@ -657,7 +730,7 @@ type HistorySample struct {
 
 func (x *HistorySample) Reset() {
 	*x = HistorySample{}
-	mi := &file_rpc_clusterpb_usage_proto_msgTypes[10]
+	mi := &file_rpc_clusterpb_usage_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -669,7 +742,7 @@ func (x *HistorySample) String() string {
 func (*HistorySample) ProtoMessage() {}
 
 func (x *HistorySample) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_usage_proto_msgTypes[10]
+	mi := &file_rpc_clusterpb_usage_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -682,7 +755,7 @@ func (x *HistorySample) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistorySample.ProtoReflect.Descriptor instead.
 func (*HistorySample) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_usage_proto_rawDescGZIP(), []int{10}
+	return file_rpc_clusterpb_usage_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *HistorySample) GetAtMs() int64 {
@@ -770,7 +843,7 @@ type LogName struct {
 
 func (x *LogName) Reset() {
 	*x = LogName{}
-	mi := &file_rpc_clusterpb_usage_proto_msgTypes[11]
+	mi := &file_rpc_clusterpb_usage_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -782,7 +855,7 @@ func (x *LogName) String() string {
 func (*LogName) ProtoMessage() {}
 
 func (x *LogName) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_usage_proto_msgTypes[11]
+	mi := &file_rpc_clusterpb_usage_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -795,7 +868,7 @@ func (x *LogName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogName.ProtoReflect.Descriptor instead.
 func (*LogName) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_usage_proto_rawDescGZIP(), []int{11}
+	return file_rpc_clusterpb_usage_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *LogName) GetAppId() string {
@@ -841,7 +914,7 @@ type LogPiece struct {
 
 func (x *LogPiece) Reset() {
 	*x = LogPiece{}
-	mi := &file_rpc_clusterpb_usage_proto_msgTypes[12]
+	mi := &file_rpc_clusterpb_usage_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -853,7 +926,7 @@ func (x *LogPiece) String() string {
 func (*LogPiece) ProtoMessage() {}
 
 func (x *LogPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_usage_proto_msgTypes[12]
+	mi := &file_rpc_clusterpb_usage_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -866,7 +939,7 @@ func (x *LogPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogPiece.ProtoReflect.Descriptor instead.
 func (*LogPiece) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_usage_proto_rawDescGZIP(), []int{12}
+	return file_rpc_clusterpb_usage_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *LogPiece) GetName() *LogName {
@@ -907,7 +980,7 @@ type KeepLogsRequest struct {
 
 func (x *KeepLogsRequest) Reset() {
 	*x = KeepLogsRequest{}
-	mi := &file_rpc_clusterpb_usage_proto_msgTypes[13]
+	mi := &file_rpc_clusterpb_usage_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -919,7 +992,7 @@ func (x *KeepLogsRequest) String() string {
 func (*KeepLogsRequest) ProtoMessage() {}
 
 func (x *KeepLogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_usage_proto_msgTypes[13]
+	mi := &file_rpc_clusterpb_usage_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -932,7 +1005,7 @@ func (x *KeepLogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeepLogsRequest.ProtoReflect.Descriptor instead.
 func (*KeepLogsRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_usage_proto_rawDescGZIP(), []int{13}
+	return file_rpc_clusterpb_usage_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *KeepLogsRequest) GetWorkerId() string {
@@ -959,7 +1032,7 @@ type KeepLogsReply struct {
 
 func (x *KeepLogsReply) Reset() {
 	*x = KeepLogsReply{}
-	mi := &file_rpc_clusterpb_usage_proto_msgTypes[14]
+	mi := &file_rpc_clusterpb_usage_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -971,7 +1044,7 @@ func (x *KeepLogsReply) String() string {
 func (*KeepLogsReply) ProtoMessage() {}
 
 func (x *KeepLogsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_usage_proto_msgTypes[14]
+	mi := &file_rpc_clusterpb_usage_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -984,7 +1057,7 @@ func (x *KeepLogsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeepLogsReply.ProtoReflect.Descriptor instead.
 func (*KeepLogsReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_usage_proto_rawDescGZIP(), []int{14}
+	return file_rpc_clusterpb_usage_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *KeepLogsReply) GetResults() []KeepResult {
@@ -1003,7 +1076,7 @@ type ReadKeptLogRequest struct {
 
 func (x *ReadKeptLogRequest) Reset() {
 	*x = ReadKeptLogRequest{}
-	mi := &file_rpc_clusterpb_usage_proto_msgTypes[15]
+	mi := &file_rpc_clusterpb_usage_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1015,7 +1088,7 @@ func (x *ReadKeptLogRequest) String() string {
 func (*ReadKeptLogRequest) ProtoMessage() {}
 
 func (x *ReadKeptLogRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_usage_proto_msgTypes[15]
+	mi := &file_rpc_clusterpb_usage_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1028,7 +1101,7 @@ func (x *ReadKeptLogRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadKeptLogRequest.ProtoReflect.Descriptor instead.
 func (*ReadKeptLogRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_usage_proto_rawDescGZIP(), []int{15}
+	return file_rpc_clusterpb_usage_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ReadKeptLogRequest) GetName() *LogName {
@@ -1051,7 +1124,7 @@ type ReadKeptLogReply struct {
 
 func (x *ReadKeptLogReply) Reset() {
 	*x = ReadKeptLogReply{}
-	mi := &file_rpc_clusterpb_usage_proto_msgTypes[16]
+	mi := &file_rpc_clusterpb_usage_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1063,7 +1136,7 @@ func (x *ReadKeptLogReply) String() string {
 func (*ReadKeptLogReply) ProtoMessage() {}
 
 func (x *ReadKeptLogReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_usage_proto_msgTypes[16]
+	mi := &file_rpc_clusterpb_usage_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1076,7 +1149,7 @@ func (x *ReadKeptLogReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadKeptLogReply.ProtoReflect.Descriptor instead.
 func (*ReadKeptLogReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_usage_proto_rawDescGZIP(), []int{16}
+	return file_rpc_clusterpb_usage_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ReadKeptLogReply) GetStart() int64 {
@@ -1122,12 +1195,17 @@ const file_rpc_clusterpb_usage_proto_rawDesc = "" +
 	"\x04gpus\x18\x06 \x03(\v2\x1e.firesteel.cluster.v1.GpuUsageR\x04gpus\"G\n" +
 	"\fProcessUsage\x12\x14\n" +
 	"\x05cores\x18\x01 \x01(\x01R\x05cores\x12!\n" +
-	"\fmemory_bytes\x18\x02 \x01(\x03R\vmemoryBytes\"\x81\x01\n" +
+	"\fmemory_bytes\x18\x02 \x01(\x03R\vmemoryBytes\"\xc5\x01\n" +
 	"\rExecutorUsage\x12\x15\n" +
 	"\x06app_id\x18\x01 \x01(\tR\x05appId\x12\x1f\n" +
 	"\vexecutor_id\x18\x02 \x01(\x05R\n" +
 	"executorId\x128\n" +
-	"\x05usage\x18\x03 \x01(\v2\".firesteel.cluster.v1.ProcessUsageR\x05usage\"^\n" +
+	"\x05usage\x18\x03 \x01(\v2\".firesteel.cluster.v1.ProcessUsageR\x05usage\x12B\n" +
+	"\bactivity\x18< \x01(\v2&.firesteel.cluster.v1.ExecutorActivityR\bactivity\"S\n" +
+	"\x10ExecutorActivity\x12\x12\n" +
+	"\x04busy\x18\x01 \x01(\bR\x04busy\x12\x17\n" +
+	"\aidle_ms\x18\x02 \x01(\x03R\x06idleMs\x12\x12\n" +
+	"\x04used\x18\x03 \x01(\bR\x04used\"^\n" +
 	"\vDriverUsage\x12\x15\n" +
 	"\x06run_id\x18\x01 \x01(\tR\x05runId\x128\n" +
 	"\x05usage\x18\x02 \x01(\v2\".firesteel.cluster.v1.ProcessUsageR\x05usage\"K\n" +
@@ -1211,54 +1289,56 @@ func file_rpc_clusterpb_usage_proto_rawDescGZIP() []byte {
 }
 
 var file_rpc_clusterpb_usage_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_rpc_clusterpb_usage_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
+var file_rpc_clusterpb_usage_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
 var file_rpc_clusterpb_usage_proto_goTypes = []any{
 	(KeepResult)(0),            // 0: firesteel.cluster.v1.KeepResult
 	(*WorkerUsage)(nil),        // 1: firesteel.cluster.v1.WorkerUsage
 	(*ProcessUsage)(nil),       // 2: firesteel.cluster.v1.ProcessUsage
 	(*ExecutorUsage)(nil),      // 3: firesteel.cluster.v1.ExecutorUsage
-	(*DriverUsage)(nil),        // 4: firesteel.cluster.v1.DriverUsage
-	(*DiskUsage)(nil),          // 5: firesteel.cluster.v1.DiskUsage
-	(*GpuUsage)(nil),           // 6: firesteel.cluster.v1.GpuUsage
-	(*GetUsageRequest)(nil),    // 7: firesteel.cluster.v1.GetUsageRequest
-	(*GetUsageReply)(nil),      // 8: firesteel.cluster.v1.GetUsageReply
-	(*GetHistoryRequest)(nil),  // 9: firesteel.cluster.v1.GetHistoryRequest
-	(*GetHistoryReply)(nil),    // 10: firesteel.cluster.v1.GetHistoryReply
-	(*HistorySample)(nil),      // 11: firesteel.cluster.v1.HistorySample
-	(*LogName)(nil),            // 12: firesteel.cluster.v1.LogName
-	(*LogPiece)(nil),           // 13: firesteel.cluster.v1.LogPiece
-	(*KeepLogsRequest)(nil),    // 14: firesteel.cluster.v1.KeepLogsRequest
-	(*KeepLogsReply)(nil),      // 15: firesteel.cluster.v1.KeepLogsReply
-	(*ReadKeptLogRequest)(nil), // 16: firesteel.cluster.v1.ReadKeptLogRequest
-	(*ReadKeptLogReply)(nil),   // 17: firesteel.cluster.v1.ReadKeptLogReply
+	(*ExecutorActivity)(nil),   // 4: firesteel.cluster.v1.ExecutorActivity
+	(*DriverUsage)(nil),        // 5: firesteel.cluster.v1.DriverUsage
+	(*DiskUsage)(nil),          // 6: firesteel.cluster.v1.DiskUsage
+	(*GpuUsage)(nil),           // 7: firesteel.cluster.v1.GpuUsage
+	(*GetUsageRequest)(nil),    // 8: firesteel.cluster.v1.GetUsageRequest
+	(*GetUsageReply)(nil),      // 9: firesteel.cluster.v1.GetUsageReply
+	(*GetHistoryRequest)(nil),  // 10: firesteel.cluster.v1.GetHistoryRequest
+	(*GetHistoryReply)(nil),    // 11: firesteel.cluster.v1.GetHistoryReply
+	(*HistorySample)(nil),      // 12: firesteel.cluster.v1.HistorySample
+	(*LogName)(nil),            // 13: firesteel.cluster.v1.LogName
+	(*LogPiece)(nil),           // 14: firesteel.cluster.v1.LogPiece
+	(*KeepLogsRequest)(nil),    // 15: firesteel.cluster.v1.KeepLogsRequest
+	(*KeepLogsReply)(nil),      // 16: firesteel.cluster.v1.KeepLogsReply
+	(*ReadKeptLogRequest)(nil), // 17: firesteel.cluster.v1.ReadKeptLogRequest
+	(*ReadKeptLogReply)(nil),   // 18: firesteel.cluster.v1.ReadKeptLogReply
 }
 var file_rpc_clusterpb_usage_proto_depIdxs = []int32{
 	3,  // 0: firesteel.cluster.v1.WorkerUsage.executors:type_name -> firesteel.cluster.v1.ExecutorUsage
-	4,  // 1: firesteel.cluster.v1.WorkerUsage.drivers:type_name -> firesteel.cluster.v1.DriverUsage
-	5,  // 2: firesteel.cluster.v1.WorkerUsage.disk:type_name -> firesteel.cluster.v1.DiskUsage
-	6,  // 3: firesteel.cluster.v1.WorkerUsage.gpus:type_name -> firesteel.cluster.v1.GpuUsage
+	5,  // 1: firesteel.cluster.v1.WorkerUsage.drivers:type_name -> firesteel.cluster.v1.DriverUsage
+	6,  // 2: firesteel.cluster.v1.WorkerUsage.disk:type_name -> firesteel.cluster.v1.DiskUsage
+	7,  // 3: firesteel.cluster.v1.WorkerUsage.gpus:type_name -> firesteel.cluster.v1.GpuUsage
 	2,  // 4: firesteel.cluster.v1.ExecutorUsage.usage:type_name -> firesteel.cluster.v1.ProcessUsage
-	2,  // 5: firesteel.cluster.v1.DriverUsage.usage:type_name -> firesteel.cluster.v1.ProcessUsage
-	1,  // 6: firesteel.cluster.v1.GetUsageReply.workers:type_name -> firesteel.cluster.v1.WorkerUsage
-	11, // 7: firesteel.cluster.v1.GetHistoryReply.samples:type_name -> firesteel.cluster.v1.HistorySample
-	2,  // 8: firesteel.cluster.v1.HistorySample.used:type_name -> firesteel.cluster.v1.ProcessUsage
-	12, // 9: firesteel.cluster.v1.LogPiece.name:type_name -> firesteel.cluster.v1.LogName
-	13, // 10: firesteel.cluster.v1.KeepLogsRequest.logs:type_name -> firesteel.cluster.v1.LogPiece
-	0,  // 11: firesteel.cluster.v1.KeepLogsReply.results:type_name -> firesteel.cluster.v1.KeepResult
-	12, // 12: firesteel.cluster.v1.ReadKeptLogRequest.name:type_name -> firesteel.cluster.v1.LogName
-	7,  // 13: firesteel.cluster.v1.Usage.GetUsage:input_type -> firesteel.cluster.v1.GetUsageRequest
-	9,  // 14: firesteel.cluster.v1.Usage.GetHistory:input_type -> firesteel.cluster.v1.GetHistoryRequest
-	14, // 15: firesteel.cluster.v1.Logs.KeepLogs:input_type -> firesteel.cluster.v1.KeepLogsRequest
-	16, // 16: firesteel.cluster.v1.Logs.ReadKeptLog:input_type -> firesteel.cluster.v1.ReadKeptLogRequest
-	8,  // 17: firesteel.cluster.v1.Usage.GetUsage:output_type -> firesteel.cluster.v1.GetUsageReply
-	10, // 18: firesteel.cluster.v1.Usage.GetHistory:output_type -> firesteel.cluster.v1.GetHistoryReply
-	15, // 19: firesteel.cluster.v1.Logs.KeepLogs:output_type -> firesteel.cluster.v1.KeepLogsReply
-	17, // 20: firesteel.cluster.v1.Logs.ReadKeptLog:output_type -> firesteel.cluster.v1.ReadKeptLogReply
-	17, // [17:21] is the sub-list for method output_type
-	13, // [13:17] is the sub-list for method input_type
-	13, // [13:13] is the sub-list for extension type_name
-	13, // [13:13] is the sub-list for extension extendee
-	0,  // [0:13] is the sub-list for field type_name
+	4,  // 5: firesteel.cluster.v1.ExecutorUsage.activity:type_name -> firesteel.cluster.v1.ExecutorActivity
+	2,  // 6: firesteel.cluster.v1.DriverUsage.usage:type_name -> firesteel.cluster.v1.ProcessUsage
+	1,  // 7: firesteel.cluster.v1.GetUsageReply.workers:type_name -> firesteel.cluster.v1.WorkerUsage
+	12, // 8: firesteel.cluster.v1.GetHistoryReply.samples:type_name -> firesteel.cluster.v1.HistorySample
+	2,  // 9: firesteel.cluster.v1.HistorySample.used:type_name -> firesteel.cluster.v1.ProcessUsage
+	13, // 10: firesteel.cluster.v1.LogPiece.name:type_name -> firesteel.cluster.v1.LogName
+	14, // 11: firesteel.cluster.v1.KeepLogsRequest.logs:type_name -> firesteel.cluster.v1.LogPiece
+	0,  // 12: firesteel.cluster.v1.KeepLogsReply.results:type_name -> firesteel.cluster.v1.KeepResult
+	13, // 13: firesteel.cluster.v1.ReadKeptLogRequest.name:type_name -> firesteel.cluster.v1.LogName
+	8,  // 14: firesteel.cluster.v1.Usage.GetUsage:input_type -> firesteel.cluster.v1.GetUsageRequest
+	10, // 15: firesteel.cluster.v1.Usage.GetHistory:input_type -> firesteel.cluster.v1.GetHistoryRequest
+	15, // 16: firesteel.cluster.v1.Logs.KeepLogs:input_type -> firesteel.cluster.v1.KeepLogsRequest
+	17, // 17: firesteel.cluster.v1.Logs.ReadKeptLog:input_type -> firesteel.cluster.v1.ReadKeptLogRequest
+	9,  // 18: firesteel.cluster.v1.Usage.GetUsage:output_type -> firesteel.cluster.v1.GetUsageReply
+	11, // 19: firesteel.cluster.v1.Usage.GetHistory:output_type -> firesteel.cluster.v1.GetHistoryReply
+	16, // 20: firesteel.cluster.v1.Logs.KeepLogs:output_type -> firesteel.cluster.v1.KeepLogsReply
+	18, // 21: firesteel.cluster.v1.Logs.ReadKeptLog:output_type -> firesteel.cluster.v1.ReadKeptLogReply
+	18, // [18:22] is the sub-list for method output_type
+	14, // [14:18] is the sub-list for method input_type
+	14, // [14:14] is the sub-list for extension type_name
+	14, // [14:14] is the sub-list for extension extendee
+	0,  // [0:14] is the sub-list for field type_name
 }
 
 func init() { file_rpc_clusterpb_usage_proto_init() }
@@ -1272,7 +1352,7 @@ func file_rpc_clusterpb_usage_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_rpc_clusterpb_usage_proto_rawDesc), len(file_rpc_clusterpb_usage_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   17,
+			NumMessages:   18,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

@@ -43,6 +43,7 @@ func Run(id Identity) error {
 	defer conn.Close()
 	p := newProcess(id, taskpb.NewDriverClient(conn), slog.New(slog.NewTextHandler(os.Stderr, nil)))
 	defer p.close()
+	go p.busy.Run(p.ctx)
 	terminated, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer stop()
 	context.AfterFunc(terminated, func() { p.end(errTerminated) })

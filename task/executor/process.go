@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/firesteel/firesteel/internal/util/taskthread"
 	"github.com/firesteel/firesteel/task/internal/delivery"
 	"github.com/firesteel/firesteel/task/taskpb"
 	"google.golang.org/protobuf/proto"
@@ -23,6 +24,8 @@ type process struct {
 	ctx     context.Context // of all tasks
 	end     context.CancelCauseFunc
 	running sync.WaitGroup // functions of tasks
+	// busy shows the worker whether tasks are running.
+	busy taskthread.Marker
 
 	mu         sync.Mutex
 	registered bool   // with the driver, at least once
@@ -169,6 +172,7 @@ func (p *process) killTask(k *taskpb.KillTask) {
 
 // run runs a task that has got its cores.
 func (p *process) run(t *task) {
+	defer p.busy.Begin()()
 	started := time.Now()
 	var u *taskpb.StatusUpdate
 	defer func() { // also after runtime.Goexit

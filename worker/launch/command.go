@@ -39,6 +39,8 @@ type CommandConfig struct {
 	// NodeSSL are the worker's own spark.ssl.* settings. They replace those of an application that
 	// sets spark.ssl.useNodeLocalConf.
 	NodeSSL map[string]string
+	// Migrate adds the options that make decommissioned executors migrate their blocks and exit.
+	Migrate bool
 }
 
 // CommandLine is a command line with its environment.
@@ -87,6 +89,9 @@ func ExecutorCommandLine(spec ExecutorSpec, cfg CommandConfig) (CommandLine, err
 			"SPARK_LOG_URL_STDOUT":    cfg.Identity.LogURL(key, "stdout"),
 			"SPARK_LOG_URL_STDERR":    cfg.Identity.LogURL(key, "stderr"),
 		},
+	}
+	if cfg.Migrate {
+		c.first = executorMigrationOptions
 	}
 	if cfg.ResourcesFile != "" {
 		c.last = []string{"--resourcesFile", cfg.ResourcesFile}

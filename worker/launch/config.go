@@ -28,6 +28,7 @@ type Config struct {
 	Launcher    *process.Launcher // starts the processes; not closed here. Required.
 	Accounts    *account.Accounts // that processes run as; nil: the worker's own
 	Memory      MemoryLimits
+	Migrate     bool             // see CommandConfig
 	WorkRecords *workdir.Records // records directories; nil for no records
 	Logger      *slog.Logger     // default slog.Default()
 }
@@ -43,6 +44,6 @@ func (c *Config) commandConfig(resourcesFile, secret string, runAs *account.Acco
 	return CommandConfig{
 		Identity: c.Identity, Env: c.Env, Account: runAs.Environment(), ResourcesFile: resourcesFile,
 		AuthSecret: secret, EncryptionOptions: c.Auth.EncryptionOptions(),
-		TLSPasswords: c.Auth.TLSPasswords(), NodeSSL: c.NodeSSL, Homes: c.HomeSetups,
+		TLSPasswords: c.Auth.TLSPasswords(), NodeSSL: c.NodeSSL, Homes: c.HomeSetups, Migrate: c.Migrate,
 	}
 }

@@ -37,6 +37,9 @@ func DriverCommandLine(spec DriverSpec, userJar string, cfg CommandConfig) (Comm
 		c.first = append(c.first, "-Dspark.authenticate=true")
 		c.first = append(c.first, cfg.EncryptionOptions...)
 	}
+	if cfg.Migrate {
+		c.first = append(c.first, driverMigrationOptions...)
+	}
 	if cfg.ResourcesFile != "" {
 		c.first = append(c.first, "-Dspark.driver.resourcesFile="+cfg.ResourcesFile)
 	}
