@@ -11,7 +11,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -19,8 +18,6 @@ import (
 	"github.com/firesteel/firesteel/chaos/spark"
 	"github.com/firesteel/firesteel/internal/testtool"
 )
-
-const top = "../.."
 
 // TestCommands runs all commands of README.md and docs, or those of some pages by a name such as
 // TestCommands/(masters|workers|history). It starts this program again as process 1 of new
@@ -60,19 +57,7 @@ func TestCommands(t *testing.T) {
 	m.follow("docs/getting-started/start.md")
 	m.stopServers()
 	m.startOtherMasters()
-	pages := []string{"docs/operations/masters.md", "docs/operations/workers.md", "docs/operations/production.md", "docs/user-guide/clusterctl.md"}
-	all, err := filepath.Glob(filepath.Join(top, "docs", "*.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	// These two have bytes in blocks, and no commands.
-	done := append([]string{"docs/getting-started/start.md", "docs/internals/spark-protocol.md", "docs/internals/spark-authentication.md"}, pages...)
-	for _, page := range all {
-		if page = "docs/" + filepath.Base(page); !slices.Contains(done, page) {
-			pages = append(pages, page)
-		}
-	}
-	for _, page := range pages {
+	for _, page := range clusterPages(t) {
 		m.follow(page)
 	}
 }

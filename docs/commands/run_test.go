@@ -17,15 +17,11 @@ import (
 // patience is the time for one block, on a busy machine.
 const patience = 5 * time.Minute
 
-// run runs the commands of a page, one block after the other. README.md and docs/getting-started/start.md are followed in the
-// directory of the repository, the others in the home directory.
+// run runs the blocks of a page in order. README.md and docs/getting-started/start.md run in the root
+// of the repository, all other pages in the home directory.
 func (m *machine) run(page string) {
 	m.Helper()
-	text, err := os.ReadFile(filepath.Join(top, page))
-	if err != nil {
-		m.Fatal(err)
-	}
-	blocks, err := parse(page, string(text))
+	blocks, err := parse(page, readPage(m.T, page))
 	if err != nil {
 		m.Fatal(err)
 	}
