@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/firesteel/firesteel/internal/util/atomicfile"
 	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/security/authority"
 	"github.com/firesteel/firesteel/security/token"
@@ -130,26 +131,12 @@ func Write(l Login) (path string, err error) {
 		err = os.MkdirAll(filepath.Dir(path), 0o700)
 	}
 	if err == nil {
-		err = replaceFile(path, append(text, '\n'))
+		err = atomicfile.Write(path, append(text, '\n'), 0o600)
 	}
 	if err != nil {
 		return "", fmt.Errorf("store the login: %w", err)
 	}
 	return path, nil
-}
-
-// replaceFile atomically replaces a file with one of mode 0600. Several programs may do so at once.
-func replaceFile(path string, content []byte) error {
-	temp, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*")
-	if err != nil {
-		return err
-	}
-	defer os.Remove(temp.Name()) // fails after the rename
-	_, err = temp.Write(content)
-	if err = errors.Join(err, temp.Sync(), temp.Close()); err != nil {
-		return err
-	}
-	return os.Rename(temp.Name(), path)
 }
 
 // dialWith returns a function that connects to the masters of a token's cluster, and to no others.

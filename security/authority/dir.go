@@ -12,7 +12,7 @@ import (
 	"path/filepath"
 	"syscall"
 
-	"github.com/firesteel/firesteel/internal/util/datadir"
+	"github.com/firesteel/firesteel/internal/util/atomicfile"
 )
 
 // Files in the directory of a machine's credentials. Both are readable by their owner only.
@@ -228,20 +228,7 @@ func saveBundle(dir string, b Bundle) error {
 
 // writeSecret replaces a file so that a crash leaves the old or the new one, never a part.
 func writeSecret(dir, file string, text []byte) error {
-	tmp, err := os.CreateTemp(dir, ".new-*") // mode 0600
-	if err != nil {
-		return fmt.Errorf("store this machine's credentials: %w", err)
-	}
-	defer os.Remove(tmp.Name()) // nothing is left to remove once renamed
-	_, err = tmp.Write(text)
-	err = errors.Join(err, tmp.Sync(), tmp.Close())
-	if err == nil {
-		err = os.Rename(tmp.Name(), filepath.Join(dir, file))
-	}
-	if err == nil {
-		err = datadir.Sync(dir)
-	}
-	if err != nil {
+	if err := atomicfile.Write(filepath.Join(dir, file), text, 0o600); err != nil {
 		return fmt.Errorf("store this machine's credentials: %w", err)
 	}
 	return nil
