@@ -9,18 +9,13 @@ import (
 	"log/slog"
 	"net"
 	"os"
-	"slices"
-	"strings"
-	"sync"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/delay"
-	"github.com/firesteel/firesteel/rpc"
+	"github.com/firesteel/firesteel/internal/client"
+	"github.com/firesteel/firesteel/internal/userlogin"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/connectivity"
-	"google.golang.org/grpc/status"
 )
 
 // MastersConfig describes a cluster to [NewMasters].
@@ -41,122 +36,43 @@ type MastersConfig struct {
 // session goes on when that changes.
 type Masters struct {
 	config MastersConfig
-
-	mu        sync.Mutex
-	addresses []string // the one that answered last first
-	conns     map[string]*grpc.ClientConn
+	client *client.Client
 }
 
 var _ Source = (*Masters)(nil)
 
 // NewMasters returns the source of a cluster. It connects with the first registration.
 func NewMasters(c MastersConfig) *Masters {
-	if c.Open == nil {
-		c.Open = func(address string) (*grpc.ClientConn, error) { return rpc.NewConn(address) }
-	}
 	c.Timeout = cmp.Or(c.Timeout, 15*time.Second)
 	c.Log = cmp.Or(c.Log, slog.Default())
-	return &Masters{config: c, addresses: slices.Clone(c.Addresses), conns: map[string]*grpc.ClientConn{}}
+	failover := client.Config{Addresses: c.Addresses, Open: c.Open, Timeout: c.Timeout}
+	if c.Run == nil {
+		failover.Advice = "check " + userlogin.AddressVariable
+	} else {
+		failover.AlsoRetry = []codes.Code{codes.Unauthenticated} // a master that is behind does not know the run yet
+	}
+	return &Masters{config: c, client: client.New(failover)}
 }
 
 // Close ends all connections, and so the sessions that are still open.
-func (m *Masters) Close() {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	for _, c := range m.conns {
-		c.Close()
-	}
-	m.conns = nil
-}
-
-var errClosed = errors.New("the connections to the masters are closed")
-
-// conn returns the connection to the master at an address.
-func (m *Masters) conn(address string) (*grpc.ClientConn, error) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.conns == nil {
-		return nil, errClosed
-	}
-	c, ok := m.conns[address]
-	if !ok {
-		var err error
-		if c, err = m.config.Open(address); err != nil {
-			return nil, err
-		}
-		m.conns[address] = c
-	}
-	return c, nil
-}
-
-// list returns the addresses of the masters in the order in which they are tried.
-func (m *Masters) list() []string {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return slices.Clone(m.addresses)
-}
-
-// learn keeps which masters there are, and which one has answered.
-func (m *Masters) learn(answered string, all *clusterpb.MasterList) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	others := slices.DeleteFunc(m.addresses, func(a string) bool { return a == answered })
-	m.addresses = append([]string{answered}, others...)
-	for _, a := range all.GetMasters() {
-		if a.GetRpc() != "" && !slices.Contains(m.addresses, a.GetRpc()) {
-			m.addresses = append(m.addresses, a.GetRpc())
-		}
-	}
-}
+func (m *Masters) Close() { m.client.Close() }
 
 // Learn adds the masters that one of them has named.
-func (m *Masters) Learn(all *clusterpb.MasterList) { m.learn(m.list()[0], all) }
+func (m *Masters) Learn(all *clusterpb.MasterList) {
+	for _, a := range all.GetMasters() {
+		m.client.Add(a.GetRpc())
+	}
+}
 
-// ErrUnavailable means that no master has answered, or that none leads.
-var ErrUnavailable = errors.New("no master could answer")
+// ErrUnavailable means that no master has responded, or that there is no leader.
+var ErrUnavailable = client.ErrUnavailable
 
-// Call calls f for one master after the other until one answers, or until patience has passed. The
+// Call calls f for one master after the other until one responds, or until patience has passed. The
 // request must be idempotent.
 func (m *Masters) Call(ctx context.Context, patience time.Duration, f func(*grpc.ClientConn) error) error {
-	for begin, failed := time.Now(), (problems{}); ; {
-		for _, address := range m.list() {
-			conn, err := m.conn(address)
-			if err != nil {
-				return err
-			}
-			if err = f(conn); !m.temporary(err) {
-				m.learn(address, nil)
-				return err
-			}
-			failed[address] = err
-		}
-		if !delay.For(ctx, 100*time.Millisecond) {
-			return ctx.Err()
-		}
-		if time.Since(begin) > patience {
-			return fmt.Errorf("%w within %s: %w", ErrUnavailable, patience, failed)
-		}
-	}
-}
-
-// temporary reports whether another master, or the same one later, may answer otherwise.
-func (m *Masters) temporary(err error) bool {
-	switch status.Code(err) {
-	case codes.Unavailable, codes.DeadlineExceeded, codes.Canceled, codes.Aborted, codes.Internal, codes.Unknown:
-		return !errors.Is(err, errClosed)
-	case codes.Unauthenticated:
-		return m.config.Run != nil // a master that is behind does not know the run yet
-	}
-	_, notLeader := rpc.NotLeader(err)
-	return notLeader
-}
-
-// unreachable reports whether connecting to each master has failed.
-func (m *Masters) unreachable() bool {
-	return !slices.ContainsFunc(m.list(), func(address string) bool {
-		conn, err := m.conn(address)
-		return err == nil && conn.GetState() != connectivity.TransientFailure
-	})
+	_, err := client.Do(ctx, m.client.Within(patience).Persistent(),
+		func(_ context.Context, conn *grpc.ClientConn) (struct{}, error) { return struct{}{}, f(conn) })
+	return err
 }
 
 // hostVariable names this machine to workers, in place of the address from which it reaches the masters.
@@ -188,7 +104,7 @@ func (m *Masters) Listen(ctx context.Context) (net.Listener, []string, error) {
 // ownHost returns the address from which this machine reaches the masters. Nothing is sent for that.
 func (m *Masters) ownHost(ctx context.Context) (string, error) {
 	var errs []error
-	for _, address := range m.list() {
+	for _, address := range m.client.Addresses() {
 		conn, err := new(net.Dialer).DialContext(ctx, "udp", address)
 		if err != nil {
 			errs = append(errs, err)
@@ -223,7 +139,7 @@ func (m *Masters) Register(ctx context.Context, a Application) (Session, error) 
 	}
 	s.cancel()
 	<-s.ended
-	return nil, fmt.Errorf("%w: %w", err, s.problem)
+	return nil, s.withFailures(err)
 }
 
 // registration returns the message for an application. Its session is new.
@@ -246,16 +162,4 @@ func (m *Masters) registration(a Application) (*clusterpb.RegisterApplication, e
 		r.Description.Executable = &clusterpb.Executable{Sha256: digest, Size: size, Platform: x.Platform}
 	}
 	return r, nil
-}
-
-// problems are what the masters have answered since one of them was connected last.
-type problems map[string]error
-
-func (p problems) Error() string {
-	var texts []string
-	for address, err := range p {
-		texts = append(texts, address+": "+err.Error())
-	}
-	slices.Sort(texts)
-	return strings.Join(texts, "; ")
 }

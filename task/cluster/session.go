@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -12,8 +13,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/userlogin"
-	"github.com/firesteel/firesteel/internal/util/delay"
+	"github.com/firesteel/firesteel/internal/client"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/task/dial"
 	"github.com/firesteel/firesteel/task/taskpb"
@@ -30,12 +30,6 @@ const (
 	tunnelTimeout = 10 * time.Second
 )
 
-// Pauses between rounds over the masters without success. Each is twice as long as the one before.
-const (
-	firstPause = 20 * time.Millisecond
-	lastPause  = 500 * time.Millisecond
-)
-
 type driveStream = grpc.BidiStreamingClient[clusterpb.DriverMessage, clusterpb.DriverNotice]
 
 // mastersSession is an application on a cluster. One goroutine, run, keeps a stream to a master open.
@@ -47,10 +41,10 @@ type mastersSession struct {
 
 	ctx        context.Context
 	cancel     context.CancelFunc
-	registered chan struct{} // closed by the first answer
-	ended      chan struct{} // closed when run has returned
-	err        error         // why; set before ended is closed
-	problem    error         // what the masters have answered last; likewise
+	registered chan struct{}   // closed by the first answer
+	ended      chan struct{}   // closed when run has returned
+	err        error           // why; set before ended is closed
+	failed     client.Failures // of the last round over the masters; set before ended is closed
 
 	mu         sync.Mutex
 	stream     driveStream // nil while there is none
@@ -68,7 +62,7 @@ func newMastersSession(m *Masters, r *clusterpb.RegisterApplication, program *Ex
 	s := &mastersSession{
 		masters: m, eventQueue: newEventQueue(), tunnels: make(chan net.Conn), register: r,
 		registered: make(chan struct{}), ended: make(chan struct{}), live: map[int32]bool{},
-		program: program, problem: problems{},
+		program: program,
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	return s
@@ -160,8 +154,8 @@ func (s *mastersSession) Close(failed bool, message string) error {
 	}
 	s.cancel()
 	<-s.ended
-	return fmt.Errorf("unregister application %s: no master has taken it within %s, and they end it by themselves "+
-		"soon: %w", s.ID(), closeTimeout, s.problem)
+	return s.withFailures(fmt.Errorf("unregister application %s: no master responded within %s (the masters will "+
+		"remove it shortly)", s.ID(), closeTimeout))
 }
 
 // sendUnregister ends the application if Close was called. The caller holds mu.
@@ -175,54 +169,31 @@ func (s *mastersSession) sendUnregister() {
 func (s *mastersSession) run() {
 	defer close(s.ended)
 	defer s.cancel()
-	failed := problems{}
-	for pause := firstPause; ; pause = min(2*pause, lastPause) {
-		for _, address := range s.masters.list() {
-			opened, err := s.drive(address)
-			if s.ctx.Err() != nil {
-				err = s.ctx.Err()
-			} else if s.masters.temporary(err) {
-				if opened {
-					s.masters.config.Log.Debug("connection to the leader lost, registering again", "master", address,
-						"error", err)
-					pause, failed = firstPause/2, problems{}
-					break // the list has changed
-				}
-				failed[address] = err
-				continue
-			}
-			s.err = errEnded
-			if err != nil {
-				s.err = err
-			}
-			s.events.Put(lost{s.err})
-			return
+	masters := s.masters.client
+	s.err = cmp.Or(masters.Reconnect(s.ctx, s.drive, func(failed client.Failures) error {
+		if s.failed = failed; s.ID() == "" && failed.Hopeless() {
+			return masters.Unavailable(failed, 0)
 		}
-		if len(failed) > 0 {
-			s.problem = failed
-		}
-		if s.ID() == "" && s.masters.unreachable() {
-			s.err = fmt.Errorf("%w: %w; check %s", ErrUnavailable, failed, userlogin.AddressVariable)
-			return
-		}
-		if !delay.For(s.ctx, pause) {
-			s.err = s.ctx.Err()
-			return
-		}
+		return nil
+	}), errEnded)
+	s.events.Put(lost{s.err})
+}
+
+// withFailures adds the masters' last responses to an error. Call it after run has returned.
+func (s *mastersSession) withFailures(err error) error {
+	if len(s.failed) == 0 {
+		return err
 	}
+	return fmt.Errorf("%w: %w", err, s.failed)
 }
 
 var errEnded = errors.New("the application has ended")
 
 // drive registers with a master and takes its notices until the stream ends. err is nil if the
 // application has ended. opened reports whether the master had taken the registration.
-func (s *mastersSession) drive(address string) (opened bool, err error) {
-	conn, err := s.masters.conn(address)
-	if err != nil {
-		return false, err
-	}
+func (s *mastersSession) drive(ctx context.Context, conn *grpc.ClientConn) (opened bool, err error) {
 	master := clusterpb.NewApplicationsClient(conn)
-	ctx, cancel := context.WithCancel(s.ctx)
+	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	late := time.AfterFunc(answerTimeout, cancel)
 	defer late.Stop()
@@ -243,7 +214,7 @@ func (s *mastersSession) drive(address string) (opened bool, err error) {
 				break
 			}
 			opened = true
-			s.masters.learn(address, r.GetMasters())
+			s.masters.Learn(r.GetMasters())
 			s.connected(stream, r)
 			defer s.disconnected()
 			continue
@@ -256,8 +227,13 @@ func (s *mastersSession) drive(address string) (opened bool, err error) {
 	if errors.Is(err, io.EOF) {
 		err = nil
 	}
-	if s.ctx.Err() == nil && ctx.Err() != nil {
-		err = fmt.Errorf("it has not answered within %s", answerTimeout)
+	switch {
+	case s.ctx.Err() != nil:
+	case ctx.Err() != nil:
+		err = fmt.Errorf("no response within %s", answerTimeout)
+	case opened && err != nil:
+		s.masters.config.Log.Debug("connection to the leader lost, registering again", "master", conn.Target(),
+			"error", err)
 	}
 	return opened, err
 }
@@ -280,7 +256,7 @@ func (s *mastersSession) connected(stream driveStream, r *clusterpb.RegisteredAp
 	for _, id := range slices.Sorted(maps.Keys(s.live)) {
 		if !there[id] {
 			s.updated(&clusterpb.ExecutorUpdated{ExecutorId: id, WorkerFault: true,
-				State: clusterpb.ExecutorState_EXECUTOR_STATE_LOST, Message: "it ended while no master led"})
+				State: clusterpb.ExecutorState_EXECUTOR_STATE_LOST, Message: "it exited while the cluster had no leader"})
 		}
 	}
 	if first {
