@@ -2,10 +2,11 @@ package main
 
 import (
 	"os"
-	"slices"
 	"strings"
 	"time"
 
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/cmdline"
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
 	"github.com/firesteel/firesteel/cmd/internal/usage"
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/internal/userlogin"
@@ -67,7 +68,7 @@ func newApp() *cli.App {
 		Action:         noCommand,
 		OnUsageError:   usage.BadFlag,
 		ExitErrHandler: func(*cli.Context, error) {},
-		Metadata:       map[string]any{colourKey: wantsColour(os.Stdout)},
+		Metadata:       map[string]any{colourKey: output.WantsColour(os.Stdout)},
 	}
 	prepare("", app.Commands)
 	return app
@@ -86,12 +87,12 @@ func prepare(parent string, commands []*cli.Command) {
 			cmd.Action = noCommand
 			continue
 		}
-		if findFlag(cmd.Flags, "stale") != nil && parent+cmd.Name != "snapshot save" {
+		if cmdline.FindFlag(cmd.Flags, "stale") != nil && parent+cmd.Name != "snapshot save" {
 			cmd.Flags, cmd.Action = append(cmd.Flags, watchFlags()...), watched(cmd.Action)
 		}
 		cmd.BashComplete = completeIDs(parent + cmd.Name)
 		for _, f := range common() {
-			if findFlag(cmd.Flags, f.Names()[0]) == nil {
+			if cmdline.FindFlag(cmd.Flags, f.Names()[0]) == nil {
 				cmd.Flags = append(cmd.Flags, f)
 			}
 		}
@@ -118,96 +119,6 @@ func arguments(c *cli.Context, least, most int, what string) error {
 		return usage.Errorf(c, "%s does not take %q", c.Command.HelpName, c.Args().Get(most))
 	}
 	return nil
-}
-
-// stopsAtArgument lists commands whose flags end at the first argument: what follows belongs to a
-// program.
-var stopsAtArgument = []string{"submit"}
-
-// flagsFirst moves a command's flags before its arguments: users write them after, and package flag
-// does not look there.
-func flagsFirst(app *cli.App, args []string) []string {
-	if last := len(args) - 1; last > 0 && args[last] == completionFlag {
-		return append(flagsFirst(app, args[:last]), completionFlag)
-	}
-	flags, commands := app.Flags, app.Commands
-	for i := 1; i < len(args); i++ {
-		if name, isFlag := flagName(args[i]); isFlag {
-			if takesValue(flags, name) && !strings.Contains(args[i], "=") {
-				i++
-			}
-			continue
-		}
-		at := slices.IndexFunc(commands, func(c *cli.Command) bool { return c.HasName(args[i]) })
-		if at < 0 {
-			return args
-		}
-		cmd := commands[at]
-		if cmd.Name == "run" {
-			return slices.Concat(args[:i+1], runArguments(cmd, args[i+1:]))
-		}
-		flags, commands = cmd.Flags, cmd.Subcommands
-		if len(commands) == 0 {
-			return append(slices.Clone(args[:i+1]),
-				permute(flags, args[i+1:], slices.Contains(stopsAtArgument, cmd.Name))...)
-		}
-	}
-	return args
-}
-
-// permute also replaces aliases by the flag's name: package flag refuses two forms of one flag,
-// such as -c and --conf.
-func permute(flags []cli.Flag, args []string, stop bool) []string {
-	var front, back []string
-	for i := 0; i < len(args); i++ {
-		name, isFlag := flagName(args[i])
-		switch {
-		case args[i] == "--":
-			return append(append(front, "--"), append(back, args[i+1:]...)...)
-		case !isFlag && stop:
-			return append(front, args[i:]...)
-		case !isFlag:
-			back = append(back, args[i])
-		default:
-			_, value, has := strings.Cut(args[i], "=")
-			f := args[i]
-			if known := findFlag(flags, name); known != nil {
-				f = "--" + known.Names()[0]
-				if has {
-					f += "=" + value
-				}
-			}
-			front = append(front, f)
-			if takesValue(flags, name) && !has && i+1 < len(args) {
-				i++
-				front = append(front, args[i])
-			}
-		}
-	}
-	return append(front, back...)
-}
-
-func flagName(arg string) (string, bool) {
-	if len(arg) < 2 || arg[0] != '-' || arg == "--" {
-		return "", false
-	}
-	name, _, _ := strings.Cut(strings.TrimLeft(arg, "-"), "=")
-	return name, true
-}
-
-func findFlag(flags []cli.Flag, name string) cli.Flag {
-	for _, f := range flags {
-		if slices.Contains(f.Names(), name) {
-			return f
-		}
-	}
-	return nil
-}
-
-func takesValue(flags []cli.Flag, name string) bool {
-	f := findFlag(flags, name)
-	_, isBool := f.(*cli.BoolFlag)
-	return f != nil && !isBool
 }
 
 func staleFlag() cli.Flag {

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
+	"github.com/firesteel/firesteel/internal/client"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/urfave/cli/v2"
 )
@@ -58,7 +60,7 @@ type certJSON struct {
 	Time    time.Time `json:"time"` // when it expires, or was revoked
 }
 
-func (c *certsJSON) table(t *table) {
+func (c *certsJSON) Table(t *output.Table) {
 	const day = "2006-01-02 15:04"
 	var rows [][]string
 	for _, a := range c.Authorities {
@@ -68,7 +70,7 @@ func (c *certsJSON) table(t *table) {
 		}
 		rows = append(rows, []string{a.Fingerprint, use, a.Expires.Local().Format(day)})
 	}
-	t.rows([]string{"AUTHORITY", "USE", "EXPIRES"}, rows)
+	t.Rows([]string{"AUTHORITY", "USE", "EXPIRES"}, rows)
 	rows = nil
 	for _, m := range c.Machines {
 		rows = append(rows, []string{m.Machine, "valid", m.Time.Local().Format(day), m.Address})
@@ -76,21 +78,21 @@ func (c *certsJSON) table(t *table) {
 	for _, m := range c.Revoked {
 		rows = append(rows, []string{m.Machine, "revoked", m.Time.Local().Format(day), ""})
 	}
-	t.line("")
-	t.rows([]string{"MACHINE", "CERTIFICATE", "UNTIL", "ADDRESS"}, rows)
+	t.Line("")
+	t.Rows([]string{"MACHINE", "CERTIFICATE", "UNTIL", "ADDRESS"}, rows)
 	if c.GossipKeys > 1 {
-		t.line("")
-		t.line("The key of gossip is being replaced.")
+		t.Line("")
+		t.Line("The key of gossip is being replaced.")
 	}
 }
 
-func listCertificates(ctx context.Context, m master) (*clusterpb.ListCertificatesReply, error) {
-	return clusterpb.NewCertificatesClient(m.conn).ListCertificates(ctx, &clusterpb.ListCertificatesRequest{})
+func listCertificates(ctx context.Context, cl *client.Client) (*clusterpb.ListCertificatesReply, error) {
+	return clusterpb.NewCertificatesClient(cl).ListCertificates(ctx, &clusterpb.ListCertificatesRequest{})
 }
 
 func runCertsList(c *cli.Context) error {
-	return with(c, 0, 0, "", func(ctx context.Context, cl *client) error {
-		r, err := ask(ctx, cl, listCertificates)
+	return with(c, 0, 0, "", func(ctx context.Context, cl *client.Client) error {
+		r, err := listCertificates(ctx, cl)
 		if err != nil {
 			return err
 		}
@@ -112,12 +114,10 @@ func runCertsList(c *cli.Context) error {
 }
 
 func runCertsRevoke(c *cli.Context) error {
-	return with(c, 2, 2, "master or worker, and its name in certs list", func(ctx context.Context, cl *client) error {
+	return with(c, 2, 2, "master or worker, and its name in certs list", func(ctx context.Context, cl *client.Client) error {
 		identity := strings.Join(c.Args().Slice(), " ")
-		r, err := ask(ctx, cl, func(ctx context.Context, m master) (*clusterpb.RevokeCertificatesReply, error) {
-			return clusterpb.NewCertificatesClient(m.conn).RevokeCertificates(ctx,
-				&clusterpb.RevokeCertificatesRequest{Identity: identity, Force: c.Bool("force")})
-		})
+		r, err := clusterpb.NewCertificatesClient(cl).RevokeCertificates(ctx,
+			&clusterpb.RevokeCertificatesRequest{Identity: identity, Force: c.Bool("force")})
 		if err != nil {
 			return err
 		}
@@ -126,7 +126,7 @@ func runCertsRevoke(c *cli.Context) error {
 			note = "The name was not checked: this has an effect only if it is the one in the machine's " +
 				"certificate. " + rotateAdvice(c.Args().First() == "master")
 		}
-		return show(c, &done{ID: cmp.Or(strings.Join(r.GetIdentities(), ", "), identity), Done: "revoked", Note: note})
+		return show(c, &output.Done{ID: cmp.Or(strings.Join(r.GetIdentities(), ", "), identity), Done: "revoked", Note: note})
 	})
 }
 
@@ -141,8 +141,8 @@ func rotateAdvice(master bool) string {
 }
 
 // revokedNote returns what masters remove has done to a master's certificate; "" on a cluster without any.
-func revokedNote(ctx context.Context, cl *client, id string) string {
-	list, err := ask(ctx, cl, listCertificates)
+func revokedNote(ctx context.Context, cl *client.Client, id string) string {
+	list, err := listCertificates(ctx, cl)
 	if err != nil {
 		return ""
 	}
@@ -157,12 +157,10 @@ func revokedNote(ctx context.Context, cl *client, id string) string {
 // replaceKey returns the action that begins to replace a key.
 func replaceKey(key clusterpb.ReplaceKeyRequest_Key) cli.ActionFunc {
 	return func(c *cli.Context) error {
-		return with(c, 0, 0, "", func(ctx context.Context, cl *client) error {
-			r, err := askOnce(ctx, cl, func(ctx context.Context, m master) (*clusterpb.ReplaceKeyReply, error) {
-				return clusterpb.NewCertificatesClient(m.conn).ReplaceKey(ctx,
-					&clusterpb.ReplaceKeyRequest{Key: key, Quick: c.Bool("quick"),
-						StepMs: c.Duration("step").Milliseconds()})
-			})
+		return with(c, 0, 0, "", func(ctx context.Context, cl *client.Client) error {
+			r, err := clusterpb.NewCertificatesClient(cl.Once()).ReplaceKey(ctx,
+				&clusterpb.ReplaceKeyRequest{Key: key, Quick: c.Bool("quick"),
+					StepMs: c.Duration("step").Milliseconds()})
 			if err != nil {
 				return err
 			}
@@ -172,7 +170,7 @@ func replaceKey(key clusterpb.ReplaceKeyRequest_Key) cli.ActionFunc {
 				return show(c, &secretJSON{secret})
 			}
 			when := func(ms int64) string { return time.UnixMilli(ms).Format("2006-01-02 15:04") }
-			return show(c, &done{ID: "new key", Done: "made, and sent to all machines", Note: "It is used from " +
+			return show(c, &output.Done{ID: "new key", Done: "made, and sent to all machines", Note: "It is used from " +
 				when(r.GetUsedMs()) + ", and the old one is dropped at " + when(r.GetDroppedMs()) + "."})
 		})
 	}

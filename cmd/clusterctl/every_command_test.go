@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/exit"
 	"github.com/rogpeppe/go-internal/testscript"
 	"github.com/urfave/cli/v2"
 )
@@ -74,9 +75,9 @@ func TestEveryCommand(t *testing.T) {
 // notFoundCode returns the exit code of a command for an unknown name.
 func notFoundCode(command string) int {
 	if command == "run attach" {
-		return exitJobError // lower codes count failed tasks
+		return exit.JobError // lower codes count failed tasks
 	}
-	return exitNotFound
+	return exit.NotFound
 }
 
 // defaultFlags returns the flags of a command that have a value of their own, each with that value.

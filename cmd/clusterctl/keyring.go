@@ -4,7 +4,9 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
 	"github.com/firesteel/firesteel/cmd/internal/usage"
+	"github.com/firesteel/firesteel/internal/client"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/urfave/cli/v2"
 )
@@ -33,20 +35,20 @@ type keyringJSON struct {
 	Spark       int `json:"spark"`
 }
 
-func (k *keyringJSON) table(t *table) {
+func (k *keyringJSON) Table(t *output.Table) {
 	row := func(name string, valid int, several string) []string {
 		if valid < 2 {
 			several = ""
 		}
 		return []string{name, fmt.Sprint(valid), several}
 	}
-	t.rows([]string{"KEY", "VALID", "NOTE"}, [][]string{row("authority", k.Authorities, "being replaced"),
+	t.Rows([]string{"KEY", "VALID", "NOTE"}, [][]string{row("authority", k.Authorities, "being replaced"),
 		row("gossip", k.Gossip, "being replaced"), row("spark", k.Spark, "keyring revoke ends the older ones")})
 }
 
 func runKeyringList(c *cli.Context) error {
-	return with(c, 0, 0, "", func(ctx context.Context, cl *client) error {
-		r, err := ask(ctx, cl, listCertificates)
+	return with(c, 0, 0, "", func(ctx context.Context, cl *client.Client) error {
+		r, err := listCertificates(ctx, cl)
 		if err != nil {
 			return err
 		}
@@ -59,8 +61,8 @@ type secretJSON struct {
 	Secret string `json:"secret"`
 }
 
-// table writes the secret alone, for scripts that keep it.
-func (s *secretJSON) table(t *table) { t.line("%s", s.Secret) }
+// Table writes the secret alone, for scripts that keep it.
+func (s *secretJSON) Table(t *output.Table) { t.Line("%s", s.Secret) }
 
 func runKeyringRotate(c *cli.Context) error {
 	if !c.Bool("spark") {
@@ -73,13 +75,11 @@ func runKeyringRotate(c *cli.Context) error {
 }
 
 func runKeyringRevoke(c *cli.Context) error {
-	return with(c, 0, 0, "", func(ctx context.Context, cl *client) error {
-		_, err := ask(ctx, cl, func(ctx context.Context, m master) (*clusterpb.RevokeSecretsReply, error) {
-			return clusterpb.NewCertificatesClient(m.conn).RevokeSecrets(ctx, &clusterpb.RevokeSecretsRequest{})
-		})
+	return with(c, 0, 0, "", func(ctx context.Context, cl *client.Client) error {
+		_, err := clusterpb.NewCertificatesClient(cl).RevokeSecrets(ctx, &clusterpb.RevokeSecretsRequest{})
 		if err != nil {
 			return err
 		}
-		return show(c, &done{ID: "older secrets", Done: "revoked", Note: "Connections that are open stay open."})
+		return show(c, &output.Done{ID: "older secrets", Done: "revoked", Note: "Connections that are open stay open."})
 	})
 }

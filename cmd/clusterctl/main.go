@@ -14,6 +14,9 @@ import (
 	"os/user"
 	"syscall"
 
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/cmdline"
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/exit"
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
 	"github.com/firesteel/firesteel/fsm/history"
 )
 
@@ -40,11 +43,11 @@ func run() int {
 	defer stop()
 	ctx = history.WithOrigin(ctx, &history.Origin{User: userName(), Via: history.ViaClusterctl})
 	app := newApp()
-	if err := app.RunContext(ctx, flagsFirst(app, os.Args)); err != nil {
-		if text := oneLine(err); text != "" {
+	if err := app.RunContext(ctx, cmdline.FlagsFirst(app, os.Args)); err != nil {
+		if text := output.ErrorText(err); text != "" {
 			fmt.Fprintln(os.Stderr, "clusterctl: "+text)
 		}
-		return exitCode(err)
+		return exit.Code(err)
 	}
-	return exitOK
+	return exit.OK
 }

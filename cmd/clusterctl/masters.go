@@ -1,13 +1,15 @@
 package main
 
 import (
-	"cmp"
 	"context"
-	"fmt"
 	"strconv"
 
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/exit"
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/overview"
 	"github.com/firesteel/firesteel/cmd/internal/usage"
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/client"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/urfave/cli/v2"
 )
@@ -48,74 +50,34 @@ func mastersCommand() *cli.Command {
 	}
 }
 
-type mastersJSON struct {
-	Leader  string       `json:"leader"`
-	Term    uint64       `json:"term"`
-	Stale   bool         `json:"stale"`
-	Masters []masterJSON `json:"masters"`
-}
-
-func (m *mastersJSON) table(t *table) { masterRows(t, m.Masters) }
-
 func runMastersList(c *cli.Context) error {
-	return with(c, 0, 0, "", func(ctx context.Context, cl *client) error {
-		best, failed := cl.overview(ctx, c.Bool("stale"))
+	return with(c, 0, 0, "", func(ctx context.Context, cl *client.Client) error {
+		s, err := overview.Fetch(ctx, cl, c.Bool("stale"))
 		switch {
-		case best == nil:
-			return noMaster(failed, false, cl.timeout)
-		case best.GetStale() && !c.Bool("stale"):
-			return exit(exitUnavailable, "there is no leader (%s); --stale shows the state that %s has",
-				best.GetStaleReason(), best.GetAnsweredBy())
+		case err != nil:
+			return err
+		case s.Stale && !c.Bool("stale"):
+			return exit.Errorf(exit.Unavailable, "there is no leader (%s); --stale shows the state that %s has",
+				s.StaleReason, s.AnsweredBy)
 		}
-		s := statusOf(best)
-		return show(c, &mastersJSON{Leader: s.Leader, Term: s.Term, Stale: s.Stale, Masters: s.Masters})
+		return show(c, &overview.Masters{Leader: s.Leader, Term: s.Term, Stale: s.Stale, Masters: s.Masters})
 	})
 }
 
-// done is the result of a command that returns nothing but success.
-type done struct {
-	ID   string `json:"id"`
-	Done string `json:"done"` // what was done
-	Note string `json:"note"`
-}
-
-func (d *done) table(t *table) {
-	if t.line("%s: %s", d.ID, d.Done); d.Note != "" {
-		t.line("%s", d.Note)
-	}
-}
-
 func runMastersRemove(c *cli.Context) error {
-	return with(c, 1, 1, "the ID of a master", func(ctx context.Context, cl *client) error {
+	return with(c, 1, 1, "the ID of a master", func(ctx context.Context, cl *client.Client) error {
 		id := c.Args().First()
-		_, err := ask(ctx, cl, func(ctx context.Context, m master) (*clusterpb.RemoveMasterReply, error) {
-			return m.quorum.RemoveMaster(ctx, &clusterpb.RemoveMasterRequest{Id: id, Force: c.Bool("force")})
-		})
+		_, err := cl.Quorum().RemoveMaster(ctx, &clusterpb.RemoveMasterRequest{Id: id, Force: c.Bool("force")})
 		if err != nil {
 			return err
 		}
 		note := "Its process ends. To use that host again, start a master with an empty --data-dir." +
 			revokedNote(ctx, cl, id)
-		if best, _ := cl.overview(ctx, false); best != nil {
-			note += lacksMasters(best, id)
+		if s, err := overview.Fetch(ctx, cl, false); err == nil {
+			note += overview.TooFewMasters(s, id)
 		}
-		return show(c, &done{ID: id, Done: "removed", Note: note})
+		return show(c, &output.Done{ID: id, Done: "removed", Note: note})
 	})
-}
-
-// lacksMasters warns if fewer masters are left than are to vote.
-func lacksMasters(s *clusterpb.ClusterStatusReply, removed string) string {
-	left := 0
-	for _, m := range s.GetMasters() {
-		if m.GetMember() && m.GetId() != removed {
-			left++
-		}
-	}
-	if left == 0 || left >= int(s.GetVoters()) {
-		return ""
-	}
-	return fmt.Sprintf(" WARNING: of %d masters that are to vote %d are left, and %d of them may fail: start "+
-		"another one with --join, or lower the number with clusterctl masters voters.", s.GetVoters(), left, (left-1)/2)
 }
 
 // votersJSON is the result of masters voters.
@@ -125,44 +87,41 @@ type votersJSON struct {
 	Members int `json:"members"` // voters and spares
 }
 
-func (v *votersJSON) table(t *table) {
-	t.line("voters: %d", v.Voters)
+func (v *votersJSON) Table(t *output.Table) {
+	t.Line("voters: %d", v.Voters)
 	switch {
 	case v.Members < v.Voters:
-		t.line("%d of %d masters are there: start %d more with --join and an --id and --data-dir of their own.",
+		t.Line("%d of %d masters are there: start %d more with --join and an --id and --data-dir of their own.",
 			v.Members, v.Voters, v.Voters-v.Members)
 	case v.Voting != v.Voters:
-		t.line("votes now: %d; the leader changes that within seconds, as far as masters are healthy. See: "+
+		t.Line("votes now: %d; the leader changes that within seconds, as far as masters are healthy. See: "+
 			"clusterctl masters list", v.Voting)
 	}
 }
 
 func runVoters(c *cli.Context) error {
-	return with(c, 1, 1, "N, how many masters vote", func(ctx context.Context, cl *client) error {
+	return with(c, 1, 1, "N, how many masters vote", func(ctx context.Context, cl *client.Client) error {
 		n, err := strconv.Atoi(c.Args().First())
 		if err != nil || n <= 0 || n%2 == 0 {
 			return usage.Errorf(c, "%q voters: give 1, 3, 5, 7 or 9; an even number tolerates no more failures than "+
 				"one less", c.Args().First())
 		}
-		_, err = ask(ctx, cl, func(ctx context.Context, m master) (*clusterpb.AutopilotReply, error) {
-			now, err := m.quorum.GetAutopilot(ctx, &clusterpb.GetAutopilotRequest{})
-			if err != nil {
-				return nil, err
-			}
-			settings := now.GetSettings()
-			settings.Voters = int32(n)
-			return m.quorum.SetAutopilot(ctx, &clusterpb.SetAutopilotRequest{Settings: settings})
-		})
+		now, err := cl.Quorum().GetAutopilot(ctx, &clusterpb.GetAutopilotRequest{})
+		if err != nil {
+			return err
+		}
+		now.Settings.Voters = int32(n)
+		_, err = cl.Quorum().SetAutopilot(ctx, &clusterpb.SetAutopilotRequest{Settings: now.GetSettings()})
 		if err != nil {
 			return err
 		}
 		out := &votersJSON{Voters: n}
-		if best, _ := cl.overview(ctx, false); best != nil {
-			for _, m := range best.GetMasters() {
-				if m.GetMember() {
+		if s, err := overview.Fetch(ctx, cl, false); err == nil {
+			for _, m := range s.Masters {
+				if m.Member {
 					out.Members++
 				}
-				if m.GetVoter() {
+				if m.Voter {
 					out.Voting++
 				}
 			}
@@ -172,15 +131,13 @@ func runVoters(c *cli.Context) error {
 }
 
 func runTransfer(c *cli.Context) error {
-	return with(c, 0, 1, "", func(ctx context.Context, cl *client) error {
+	return with(c, 0, 1, "", func(ctx context.Context, cl *client.Client) error {
 		// Without an id a second request would transfer the leadership again.
-		reply, err := askOnce(ctx, cl, func(ctx context.Context, m master) (*clusterpb.TransferLeadershipReply, error) {
-			return m.quorum.TransferLeadership(ctx, &clusterpb.TransferLeadershipRequest{Id: c.Args().First()})
-		})
+		reply, err := cl.Once().Quorum().TransferLeadership(ctx, &clusterpb.TransferLeadershipRequest{Id: c.Args().First()})
 		if err != nil {
 			return err
 		}
-		return show(c, &done{ID: reply.GetLeaderId(), Done: "leads"})
+		return show(c, &output.Done{ID: reply.GetLeaderId(), Done: "leads"})
 	})
 }
 
@@ -189,44 +146,29 @@ type upgradeJSON struct {
 	Before int32 `json:"before"`
 }
 
-func (u *upgradeJSON) table(t *table) {
+func (u *upgradeJSON) Table(t *output.Table) {
 	if u.Format == u.Before {
-		t.line("The upgrade is already finished: the cluster uses state format %d, the newest that its masters "+
+		t.Line("The upgrade is already finished: the cluster uses state format %d, the newest that its masters "+
 			"support.", u.Format)
 		return
 	}
-	t.line("Format %d of the state is in force, after %d. Older releases cannot be masters of this cluster any more.",
+	t.Line("Format %d of the state is in force, after %d. Older releases cannot be masters of this cluster any more.",
 		u.Format, u.Before)
 }
 
 func runFinishUpgrade(c *cli.Context) error {
-	return with(c, 0, 0, "", func(ctx context.Context, cl *client) error {
-		reply, err := ask(ctx, cl, func(ctx context.Context, m master) (*clusterpb.FinishUpgradeReply, error) {
-			return m.quorum.FinishUpgrade(ctx, &clusterpb.FinishUpgradeRequest{})
-		})
+	return with(c, 0, 0, "", func(ctx context.Context, cl *client.Client) error {
+		reply, err := cl.Quorum().FinishUpgrade(ctx, &clusterpb.FinishUpgradeRequest{})
 		if err != nil {
 			return err
 		}
-		best, failed := cl.overview(ctx, false)
-		if best == nil {
-			return noMaster(failed, false, cl.timeout)
+		s, err := overview.Fetch(ctx, cl, false)
+		if err != nil {
+			return err
 		}
-		if err := unfinishedUpgrade(best.GetMasters(), reply.GetFormat(), int32(fsm.NewestFormat())); err != nil {
+		if err := overview.UnfinishedUpgrade(s.Masters, reply.GetFormat(), int32(fsm.NewestFormat())); err != nil {
 			return err
 		}
 		return show(c, &upgradeJSON{Format: reply.GetFormat(), Before: reply.GetBefore()})
 	})
-}
-
-// with checks the arguments and the format of the output, and calls run with a client.
-func with(c *cli.Context, least, most int, what string, run func(context.Context, *client) error) error {
-	if err := cmp.Or(arguments(c, least, most, what), checkOutput(c)); err != nil {
-		return err
-	}
-	cl, err := connect(c)
-	if err != nil {
-		return err
-	}
-	defer cl.close()
-	return run(c.Context, cl)
 }

@@ -12,5 +12,5 @@ func TestReference(t *testing.T) {
 	reference.Check(t, "../../docs/reference/clusterctl.md", reference.Note+"# clusterctl\n\n"+
 		"Flags may stand before and after arguments. [clusterctl](../user-guide/clusterctl.md) has examples, and the keys of\n"+
 		"`-o json`.\n\n"+
-		reference.Commands(newApp())+"\n## Exit codes\n\n"+reference.ExitCodes(t, "errors.go"))
+		reference.Commands(newApp())+"\n## Exit codes\n\n"+reference.ExitCodes(t, "internal/exit/exit.go"))
 }

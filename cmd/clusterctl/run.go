@@ -11,7 +11,11 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/exit"
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/runflags"
 	"github.com/firesteel/firesteel/cmd/internal/usage"
+	"github.com/firesteel/firesteel/internal/client"
 	"github.com/firesteel/firesteel/task/cluster"
 	"github.com/firesteel/firesteel/task/command/detached"
 	"github.com/firesteel/firesteel/task/command/job"
@@ -28,23 +32,23 @@ func runCommand() *cli.Command {
 			"--colsep, --header or -0, {1}, {2.} and {NAME} stand for its columns. A task that is\n" +
 			"lost with its worker runs again. Exit codes: that of a single command; with --each the number\n" +
 			"of failed tasks, 101 for more than 100; 130 interrupted; 255 for any other error.",
-		Flags: runFlags(), Action: withJobExitCodes(runJob),
+		Flags: runflags.All(), Action: withJobExitCodes(runJob),
 		OnUsageError: func(c *cli.Context, err error, sub bool) error {
-			return exit(exitJobError, "%v", usage.BadFlag(c, err, sub))
+			return exit.Errorf(exit.JobError, "%v", usage.BadFlag(c, err, sub))
 		},
 		Subcommands: []*cli.Command{
-			{Name: "attach", ArgsUsage: "ID", Flags: append(reportFlags(), intoFlag()),
+			{Name: "attach", ArgsUsage: "ID", Flags: append(runflags.Report(), runflags.Into()),
 				Usage: "follow a detached job from its first task to its end; Ctrl-C leaves it running",
 				Action: withJobExitCodes(func(c *cli.Context) error {
-					return showJob(c, &job.Report{Into: intoDir(c)}, true)
+					return showJob(c, &job.Report{Into: runflags.IntoDir(c)}, true)
 				})},
-			{Name: "logs", ArgsUsage: "ID", Flags: reportFlags(),
+			{Name: "logs", ArgsUsage: "ID", Flags: runflags.Report(),
 				Usage:  "print the output of the tasks of a detached job that have ended",
 				Action: func(c *cli.Context) error { return showJob(c, &job.Report{}, false) }},
-			{Name: "results", ArgsUsage: "ID", Flags: append(reportFlags(), intoFlag()),
+			{Name: "results", ArgsUsage: "ID", Flags: append(runflags.Report(), runflags.Into()),
 				Usage: "fetch the files that these tasks have made",
 				Action: func(c *cli.Context) error {
-					return showJob(c, &job.Report{Into: intoDir(c), Silent: true}, false)
+					return showJob(c, &job.Report{Into: runflags.IntoDir(c), Silent: true}, false)
 				}},
 			{Name: "remove", ArgsUsage: "ID", Action: removeJob,
 				Usage: "remove the output and files of a job that has ended; the masters do so after a week"},
@@ -80,27 +84,27 @@ func withJobExitCodes(action cli.ActionFunc) cli.ActionFunc {
 		case c.Context.Err() != nil:
 			return c.Context.Err()
 		case errors.Is(err, syscall.EPIPE):
-			return exit(128+int(syscall.SIGPIPE), "")
+			return exit.Errorf(128+int(syscall.SIGPIPE), "")
 		}
 		if code, own := errors.AsType[jobExit](err); own || err == nil {
-			return exit(int(code), "")
+			return exit.Errorf(int(code), "")
 		}
-		return exit(exitJobError, "%v", err)
+		return exit.Errorf(exit.JobError, "%v", err)
 	}
 }
 
 func runJob(c *cli.Context) error {
-	spec, err := jobSpec(c)
+	spec, err := runflags.Spec(c)
 	if err != nil {
 		return err
 	}
-	history, err := job.ReadHistory(c.String("joblog"), resumeMode(c))
+	history, err := job.ReadHistory(c.String("joblog"), runflags.ResumeMode(c))
 	if err != nil {
 		return fmt.Errorf("--joblog: %w", err)
 	}
 	console := newConsole(c)
 	source, err := job.NewSource(spec, job.SourceConfig{
-		Words: c.StringSlice("each"), Format: inputFormat(c), Stdin: c.App.Reader, History: history,
+		Words: c.StringSlice("each"), Format: runflags.InputFormat(c), Stdin: c.App.Reader, History: history,
 		Warn: func(message string) { console.Say("warning: %s", message) }, Quiet: c.Bool("quiet"),
 	})
 	if err != nil {
@@ -113,8 +117,8 @@ func runJob(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	defer cl.close()
-	jobs := cl.jobs()
+	defer cl.Close()
+	jobs := jobsClient(cl)
 	defer jobs.Masters.Close()
 	if c.Bool("detach") {
 		id, err := jobs.Submit(c.Context, spec, source, c.String("after"), userName())
@@ -128,10 +132,10 @@ func runJob(c *cli.Context) error {
 		return err
 	}
 	report := &job.Report{Spec: spec, Into: c.String("into"), Resumed: spec.Resumed, Console: console}
-	openLog := func(path string) (*job.FileLog, error) { return job.OpenLog(path, resumeMode(c)) }
+	openLog := func(path string) (*job.FileLog, error) { return job.OpenLog(path, runflags.ResumeMode(c)) }
 	return cmp.Or[error](withReport(c, report, openLog, func() error {
 		j := job.Job{Spec: spec, Source: source, Sink: report, Executors: jobs.Masters, Console: report.Console}
-		if c.Bool("ungroup") || spec.Single && isTerminal(c.App.Writer) {
+		if c.Bool("ungroup") || spec.Single && output.IsTerminal(c.App.Writer) {
 			j.Live = report.Writer
 		} else if isPipe(c.App.Writer) && !c.Bool("quiet") {
 			j.HeldNotice = "the output is held until the command ends; --ungroup prints it as it comes"
@@ -149,10 +153,11 @@ func isPipe(w io.Writer) bool {
 	return err == nil && info.Mode()&os.ModeNamedPipe != 0
 }
 
-// jobs returns a client with connections of its own to the same masters.
-func (c *client) jobs() detached.Client {
-	return detached.Client{Patience: c.timeout,
-		Masters: cluster.NewMasters(cluster.MastersConfig{Addresses: c.list(), Open: c.open, Timeout: c.timeout})}
+// jobsClient returns a client of detached jobs, with its own connections to the same masters.
+func jobsClient(cl *client.Client) detached.Client {
+	c := cl.Config()
+	return detached.Client{Patience: c.Timeout,
+		Masters: cluster.NewMasters(cluster.MastersConfig{Addresses: c.Addresses, Open: c.Open, Timeout: c.Timeout})}
 }
 
 func printCommands(w io.Writer, spec *job.Spec, source job.Source) error {
@@ -168,13 +173,13 @@ func printCommands(w io.Writer, spec *job.Spec, source job.Source) error {
 }
 
 // awaitFinished waits as clusterctl wait does, and leaves the standard output to the job.
-func awaitFinished(c *cli.Context, cl *client, id string) error {
+func awaitFinished(c *cli.Context, cl *client.Client, id string) error {
 	if id == "" {
 		return nil
 	}
 	defer func(w io.Writer) { c.App.Writer = w }(c.App.Writer)
 	c.App.Writer = io.Discard
-	if err := waitForEither(c, c.Context, cl, id); err != nil {
+	if err := waitForEither(c, cl, id); err != nil {
 		return fmt.Errorf("--after %s: nothing is run: %w", id, err)
 	}
 	return nil
@@ -182,9 +187,9 @@ func awaitFinished(c *cli.Context, cl *client, id string) error {
 
 func newConsole(c *cli.Context) *job.Console {
 	return job.NewConsole(job.ConsoleConfig{
-		Stdout: c.App.Writer, Stderr: c.App.ErrWriter, SameTerminal: isTerminal(c.App.Writer),
-		Columns: int(terminalSize(c.App.ErrWriter).Col),
-		Format:  func(message string) string { return "clusterctl: " + oneLineOf(message) },
+		Stdout: c.App.Writer, Stderr: c.App.ErrWriter, SameTerminal: output.IsTerminal(c.App.Writer),
+		Columns: int(output.TerminalSize(c.App.ErrWriter).Col),
+		Format:  func(message string) string { return "clusterctl: " + output.OneLine(message) },
 	})
 }
 
@@ -216,8 +221,8 @@ func withReport(
 
 // showJob adds the tasks of a detached job to a report. With wait it follows the job to its end.
 func showJob(c *cli.Context, report *job.Report, wait bool) error {
-	return with(c, 1, 1, "the ID of a detached job", func(ctx context.Context, cl *client) (err error) {
-		jobs, id := cl.jobs(), c.Args().First()
+	return with(c, 1, 1, "the ID of a detached job", func(ctx context.Context, cl *client.Client) (err error) {
+		jobs, id := jobsClient(cl), c.Args().First()
 		defer jobs.Masters.Close()
 		if report.Spec, err = jobs.Spec(ctx, id); err != nil {
 			return err
@@ -225,7 +230,7 @@ func showJob(c *cli.Context, report *job.Report, wait bool) error {
 		report.Spec.Tag = report.Spec.Tag || c.Bool("tag")
 		report.Spec.KeepOrder = report.Spec.KeepOrder || c.Bool("keep-order")
 		report.Console, report.Resumed = newConsole(c), report.Spec.Resumed
-		jobs.Patience = maxOutage
+		jobs.Patience = client.MaxOutage
 		err = withReport(c, report, job.MergeLog, func() error { return jobs.Follow(ctx, id, report, wait) })
 		if err != nil || !wait {
 			return err
@@ -235,8 +240,8 @@ func showJob(c *cli.Context, report *job.Report, wait bool) error {
 }
 
 func removeJob(c *cli.Context) error {
-	return with(c, 1, 1, "the ID of a detached job", func(ctx context.Context, cl *client) error {
-		jobs := cl.jobs()
+	return with(c, 1, 1, "the ID of a detached job", func(ctx context.Context, cl *client.Client) error {
+		jobs := jobsClient(cl)
 		defer jobs.Masters.Close()
 		return jobs.Remove(ctx, c.Args().First())
 	})

@@ -3,6 +3,8 @@ package main
 import (
 	"strings"
 	"testing"
+
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/cmdline"
 )
 
 func TestGridDoesNotTakeTheProgramAsInputs(t *testing.T) {
@@ -12,7 +14,7 @@ func TestGridDoesNotTakeTheProgramAsInputs(t *testing.T) {
 		"--each a --grid b -- echo":              "--each a --grid --each b -- -- echo",
 		"--grid a --grid b echo":                 "--grid --each a --grid --each b echo",
 	} {
-		if got := strings.Join(runArguments(runCommand(), strings.Fields(given)), " "); got != want {
+		if got := strings.Join(cmdline.FlagsFirst(newApp(), strings.Fields("x run "+given))[2:], " "); got != want {
 			t.Errorf("%s: got %s, want %s", given, got, want)
 		}
 	}

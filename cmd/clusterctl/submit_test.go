@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/cmdline"
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/submit"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/urfave/cli/v2"
 )
@@ -16,10 +18,10 @@ import (
 func requestOf(t *testing.T, args ...string) (req *clusterpb.SubmitDriverRequest, err error) {
 	t.Helper()
 	app := newApp()
-	submit := app.Command("driver").Subcommands[0]
-	submit.Action = func(c *cli.Context) (err error) { req, err = submission(c); return err }
+	cmd := app.Command("driver").Subcommands[0]
+	cmd.Action = func(c *cli.Context) (err error) { req, err = submit.Request(c); return err }
 	all := append([]string{"clusterctl", "driver", "submit"}, args...)
-	return req, app.Run(flagsFirst(app, all))
+	return req, app.Run(cmdline.FlagsFirst(app, all))
 }
 
 func TestSubmissions(t *testing.T) {

@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/version"
 	"github.com/urfave/cli/v2"
@@ -25,6 +26,6 @@ type versionJSON struct {
 	NewestFormat int    `json:"newestFormat"` // of the state, as snapshot files have it
 }
 
-func (v *versionJSON) table(t *table) {
-	t.line("clusterctl %s (reads formats of the state up to %d)", v.Version, v.NewestFormat)
+func (v *versionJSON) Table(t *output.Table) {
+	t.Line("clusterctl %s (reads formats of the state up to %d)", v.Version, v.NewestFormat)
 }

@@ -6,9 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strings"
 	"time"
 
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/exit"
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
 	"github.com/firesteel/firesteel/cmd/internal/usage"
 	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/urfave/cli/v2"
@@ -39,7 +40,7 @@ func watched(action cli.ActionFunc) cli.ActionFunc {
 // interrupted.
 func awaitRefresh(ctx context.Context, every time.Duration) error {
 	if !delay.For(ctx, every) {
-		return exit(exitInterrupted, "")
+		return exit.Errorf(exit.Interrupted, "")
 	}
 	return nil
 }
@@ -51,22 +52,22 @@ func repeat(c *cli.Context, action cli.ActionFunc, next func(context.Context, ti
 	if every <= 0 {
 		return usage.Errorf(c, "--interval %s: give a time above 0, such as 2s", every)
 	}
-	out := &screen{out: c.App.Writer, terminal: isTerminal(c.App.Writer)}
-	defer func() { c.App.Writer = out.out }()
-	defer out.close()
+	out := output.NewScreen(c.App.Writer)
+	defer func(w io.Writer) { c.App.Writer = w }(c.App.Writer)
+	defer out.Close()
 	for first := true; ; first = false {
 		var frame bytes.Buffer
 		c.App.Writer = &frame
 		err := action(c)
 		switch {
 		case c.Context.Err() != nil:
-			return exit(exitInterrupted, "")
+			return exit.Errorf(exit.Interrupted, "")
 		case err != nil && first && frame.Len() == 0:
 			return err
 		case err != nil:
-			fmt.Fprintln(&frame, "clusterctl: "+oneLine(err))
+			fmt.Fprintln(&frame, "clusterctl: "+output.ErrorText(err))
 		}
-		if err := out.draw(frame.String()); err != nil {
+		if err := out.Draw(frame.String()); err != nil {
 			return err
 		}
 		if err := next(c.Context, every); errors.Is(err, io.EOF) {
@@ -74,56 +75,5 @@ func repeat(c *cli.Context, action cli.ActionFunc, next func(context.Context, ti
 		} else if err != nil {
 			return err
 		}
-	}
-}
-
-// screen shows one text after the other. On a terminal each replaces the one before.
-type screen struct {
-	out      io.Writer
-	terminal bool
-	drawn    bool
-}
-
-// Escape sequences of terminals (ECMA-48, and DEC's private modes).
-const (
-	hideCursor, showCursor = "\x1b[?25l", "\x1b[?25h"
-	cutLines, wrapLines    = "\x1b[?7l", "\x1b[?7h"
-	home, clearScreen      = "\x1b[H", "\x1b[2J"
-	clearLine, clearBelow  = "\x1b[K", "\x1b[J"
-)
-
-func (s *screen) draw(text string) error {
-	if !s.terminal {
-		_, err := io.WriteString(s.out, text)
-		return err
-	}
-	var b strings.Builder
-	b.WriteString(hideCursor + cutLines)
-	if !s.drawn {
-		b.WriteString(clearScreen)
-		s.drawn = true
-	}
-	b.WriteString(home)
-	for _, line := range cropped(strings.Split(strings.TrimSuffix(text, "\n"), "\n"), int(terminalSize(s.out).Row)) {
-		b.WriteString(line + clearLine + "\r\n")
-	}
-	b.WriteString(clearBelow + wrapLines)
-	_, err := io.WriteString(s.out, b.String())
-	return err
-}
-
-// cropped returns as many lines as a terminal has room for; 0 is one of unknown height.
-func cropped(lines []string, height int) []string {
-	room := height - 1 // the cursor stands below the last line
-	if height <= 2 || len(lines) <= room {
-		return lines
-	}
-	left := len(lines) - room + 1
-	return append(lines[:room-1:room-1], fmt.Sprintf("... %d more lines", left))
-}
-
-func (s *screen) close() {
-	if s.drawn {
-		_, _ = io.WriteString(s.out, showCursor) // the terminal may be gone
 	}
 }

@@ -48,6 +48,9 @@ func (f *Failure) hasCause() bool {
 	return !f.unreachable && !notLeader && status.Code(f.Err) == codes.Unavailable
 }
 
+// needsLogin reports whether the master rejected a plaintext connection. The error then says what to do.
+func (f *Failure) needsLogin() bool { return strings.HasPrefix(f.Text(), "not logged in") }
+
 // Failures are the failures of one round over the masters.
 type Failures []*Failure
 
@@ -94,6 +97,9 @@ func (c *Client) transient(err error) bool {
 // Unavailable returns an error with cause [ErrUnavailable] that lists the failures and says what to do.
 // waited is the timeout that has passed, or 0.
 func (c *Client) Unavailable(failed Failures, waited time.Duration) error {
+	if i := slices.IndexFunc(failed, (*Failure).needsLogin); i >= 0 {
+		return fmt.Errorf("%s (%w at %s)", failed[i].Text(), ErrUnavailable, failed[i].Address)
+	}
 	within, advice := "", c.config.Advice
 	if waited > 0 {
 		within = " within " + waited.String()

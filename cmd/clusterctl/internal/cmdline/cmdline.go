@@ -1,0 +1,102 @@
+// Package cmdline rewrites a command line into the form that urfave/cli can parse.
+package cmdline
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+)
+
+// stopsAtArgument lists commands whose flags end at the first argument: what follows belongs to a
+// program.
+var stopsAtArgument = []string{"submit"}
+
+// FlagsFirst moves a command's flags before its arguments: users write them after, and package flag
+// does not look there.
+func FlagsFirst(app *cli.App, args []string) []string {
+	if last := len(args) - 1; last > 0 && args[last] == completionFlag {
+		return append(FlagsFirst(app, args[:last]), completionFlag)
+	}
+	flags, commands := app.Flags, app.Commands
+	for i := 1; i < len(args); i++ {
+		if name, isFlag := flagName(args[i]); isFlag {
+			if takesValue(flags, name) && !strings.Contains(args[i], "=") {
+				i++
+			}
+			continue
+		}
+		at := slices.IndexFunc(commands, func(c *cli.Command) bool { return c.HasName(args[i]) })
+		if at < 0 {
+			return args
+		}
+		cmd := commands[at]
+		if cmd.Name == "run" {
+			return slices.Concat(args[:i+1], runArguments(cmd, args[i+1:]))
+		}
+		flags, commands = cmd.Flags, cmd.Subcommands
+		if len(commands) == 0 {
+			return append(slices.Clone(args[:i+1]),
+				permute(flags, args[i+1:], slices.Contains(stopsAtArgument, cmd.Name))...)
+		}
+	}
+	return args
+}
+
+// permute also replaces aliases by the flag's name: package flag refuses two forms of one flag,
+// such as -c and --conf.
+func permute(flags []cli.Flag, args []string, stop bool) []string {
+	var front, back []string
+	for i := 0; i < len(args); i++ {
+		name, isFlag := flagName(args[i])
+		switch {
+		case args[i] == "--":
+			return append(append(front, "--"), append(back, args[i+1:]...)...)
+		case !isFlag && stop:
+			return append(front, args[i:]...)
+		case !isFlag:
+			back = append(back, args[i])
+		default:
+			_, value, has := strings.Cut(args[i], "=")
+			f := args[i]
+			if known := FindFlag(flags, name); known != nil {
+				f = "--" + known.Names()[0]
+				if has {
+					f += "=" + value
+				}
+			}
+			front = append(front, f)
+			if takesValue(flags, name) && !has && i+1 < len(args) {
+				i++
+				front = append(front, args[i])
+			}
+		}
+	}
+	return append(front, back...)
+}
+
+func flagName(arg string) (string, bool) {
+	if len(arg) < 2 || arg[0] != '-' || arg == "--" {
+		return "", false
+	}
+	name, _, _ := strings.Cut(strings.TrimLeft(arg, "-"), "=")
+	return name, true
+}
+
+func FindFlag(flags []cli.Flag, name string) cli.Flag {
+	for _, f := range flags {
+		if slices.Contains(f.Names(), name) {
+			return f
+		}
+	}
+	return nil
+}
+
+func takesValue(flags []cli.Flag, name string) bool {
+	f := FindFlag(flags, name)
+	_, isBool := f.(*cli.BoolFlag)
+	return f != nil && !isBool
+}
+
+// completionFlag is the last argument of a command line that is to be completed.
+const completionFlag = "--generate-bash-completion"

@@ -1,0 +1,237 @@
+package doctor
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/overview"
+	"github.com/firesteel/firesteel/internal/canary"
+	"github.com/firesteel/firesteel/internal/diagnose"
+	"github.com/firesteel/firesteel/internal/util/delay"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"github.com/firesteel/firesteel/spark/releases"
+	"github.com/firesteel/firesteel/task"
+	"github.com/firesteel/firesteel/task/cluster"
+	"github.com/firesteel/firesteel/task/command"
+)
+
+// canaryPoll is the interval at which the small job is looked at.
+const canaryPoll = 100 * time.Millisecond
+
+// canarySettings make the job as small as Spark allows.
+var canarySettings = map[string]string{
+	"spark.app.name": canary.Name, "spark.submit.deployMode": "cluster",
+	"spark.driver.memory": "512m", "spark.driver.cores": "1",
+	"spark.executor.memory": "512m", "spark.executor.cores": "1", "spark.cores.max": "1",
+	"spark.ui.enabled": "false", "spark.eventLog.enabled": "false", "spark.dynamicAllocation.enabled": "false",
+}
+
+// canaryRun submits the smallest job that needs a driver and an executor, and times its steps.
+type canaryRun struct {
+	*doctor
+	version string // of Spark; "": the newest
+	limit   time.Duration
+
+	out    canaryJSON
+	driver *clusterpb.DriverView
+	app    *clusterpb.ShowAppReply // nil until it has registered
+}
+
+// run returns the steps of the job, and the finding.
+func (r *canaryRun) run(ctx context.Context) (*canaryJSON, diagnose.Finding) {
+	s := r.status
+	r.out.Steps = []stepJSON{}
+	found := diagnose.Finding{Check: "canary", Level: diagnose.Problem}
+	if r.version == "" && r.withoutSpark() {
+		return nil, r.runCommand(ctx)
+	}
+	leader := slices.IndexFunc(s.Masters, func(m overview.Master) bool { return m.ID == s.Leader })
+	if leader < 0 || s.Masters[leader].Web == "" {
+		found.Text, found.Advice = "the address of the leader's pages is not known", "try again"
+		return nil, found
+	}
+	web := dialAddress(s.Masters[leader].Web)
+	if i := slices.IndexFunc(r.forwarded, func(m *diagnose.Machine) bool { return m.Fails(web) }); i >= 0 {
+		found.Level, found.Advice = diagnose.Warning, "submit an application of your own to test Spark"
+		found.Text = fmt.Sprintf("not run: %s cannot download the job's jar from %s", r.forwarded[i].Name(), web)
+		return nil, found
+	}
+	if err := r.submit(ctx, s.Masters[leader].Web+canary.Path); err != nil {
+		found.Text, found.Advice = "the driver is refused: "+output.ErrorText(err), "see the master's log"
+		return nil, found
+	}
+	r.say("running a small job, %s: it takes some seconds, and is killed after %s", r.out.Driver, r.limit)
+	bounded, cancel := context.WithTimeout(ctx, r.limit)
+	defer cancel()
+	err := r.follow(bounded)
+	r.out.State, r.out.Release = r.driver.GetState(), r.driver.GetRelease()
+	switch {
+	case err != nil:
+		r.kill(ctx)
+		found.Text = fmt.Sprintf("the small job was killed after %s: %s", r.limit, r.hangsAt(err))
+		found.Advice = "clusterctl explain " + cmp.Or(r.out.App, r.out.Driver)
+		if r.waitsForRoom(ctx) {
+			found.Level, found.Advice = diagnose.Warning,
+				"the cluster is busy: try again later, or with a longer --canary-timeout"
+		}
+	case r.driver.GetState() != "FINISHED":
+		found.Text = fmt.Sprintf("the small job ended as %s%s", r.driver.GetState(),
+			output.Because(output.FirstLine(r.driver.GetException())))
+		found.Advice = "clusterctl logs --stderr " + r.out.Driver
+	default:
+		found.Level = diagnose.OK
+		found.Text = fmt.Sprintf("a driver with one executor ran in %.1f s with %s",
+			r.out.Steps[len(r.out.Steps)-1].Seconds, r.driver.GetRelease())
+	}
+	return &r.out, found
+}
+
+// withoutSpark reports whether the workers run native programs and nothing else.
+func (r *canaryRun) withoutSpark() bool {
+	for _, w := range r.workers {
+		for _, release := range w.Releases {
+			if !strings.HasPrefix(release, releases.DescribeLabel(releases.Native)) &&
+				!strings.HasSuffix(release, releases.UnsupportedMark) {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// runCommand runs "true" as clusterctl run would.
+func (r *canaryRun) runCommand(ctx context.Context) diagnose.Finding {
+	ctx, cancel := context.WithTimeout(ctx, r.limit)
+	defer cancel()
+	config, begin := r.cl.Config(), time.Now()
+	masters := cluster.NewMasters(cluster.MastersConfig{Addresses: config.Addresses, Open: config.Open,
+		Timeout: config.Timeout})
+	defer masters.Close()
+	c, err := task.Open(ctx, task.Config{Name: "clusterctl doctor", Source: masters, Executable: task.Clusterd,
+		Cores: 1, MemoryMiB: 64, Executors: 1})
+	if err == nil {
+		for _, failure := range task.Map(ctx, c, command.Function, []command.Command{{Args: []string{"true"}}}) {
+			err = failure
+		}
+		err = cmp.Or(err, c.Close(err))
+	}
+	if err != nil {
+		return diagnose.Finding{Check: "canary", Level: diagnose.Problem,
+			Text:   "a command did not run: " + output.ErrorText(err),
+			Advice: "clusterctl run -- true"}
+	}
+	return diagnose.Finding{Check: "canary", Level: diagnose.OK,
+		Text: fmt.Sprintf("a command ran in %.2f s; no worker has Spark", time.Since(begin).Seconds())}
+}
+
+func (r *canaryRun) submit(ctx context.Context, jar string) error {
+	request := &clusterpb.SubmitDriverRequest{AppResource: jar, MainClass: canary.MainClass, Properties: canarySettings,
+		SparkVersion: r.version, IdempotencyKey: "doctor-" + rand.Text()}
+	reply, err := r.cl.Admin().SubmitDriver(ctx, request)
+	r.out.Driver = reply.GetDriverId()
+	return err
+}
+
+// canarySilence is the time after which users are told what the job waits for.
+const canarySilence = 5 * time.Second
+
+// follow looks at the job until its driver has ended.
+func (r *canaryRun) follow(ctx context.Context) error {
+	last, said := time.Now(), ""
+	for steps := 0; ; {
+		if err := r.look(ctx); err != nil {
+			return err
+		}
+		if r.driver.GetEndedMs() != 0 {
+			return nil
+		}
+		if len(r.out.Steps) > steps {
+			steps, last = len(r.out.Steps), time.Now()
+		} else if why := r.hangsAt(nil); time.Since(last) > canarySilence && why != said {
+			said = why
+			r.say("waiting: %s", why)
+		}
+		if !delay.For(ctx, canaryPoll) {
+			return ctx.Err()
+		}
+	}
+}
+
+func (r *canaryRun) look(ctx context.Context) error {
+	reply, err := r.cl.Admin().ShowDriver(ctx, &clusterpb.ShowDriverRequest{Id: r.out.Driver})
+	if err != nil {
+		return err
+	}
+	r.driver = reply.GetDriver()
+	r.step("driver started", r.driver.GetWorkerId(), r.driver.GetStartedMs())
+	if apps := r.driver.GetApps(); r.out.App == "" && len(apps) > 0 {
+		r.out.App = apps[0]
+	}
+	if r.out.App != "" {
+		if r.app, err = r.cl.Admin().ShowApp(ctx, &clusterpb.ShowAppRequest{Id: r.out.App}); err != nil {
+			return err
+		}
+		r.step("application registered", "", r.app.GetApp().GetSubmittedMs())
+		for _, e := range r.app.GetExecutors() {
+			r.step("executor started", e.GetWorkerId(), e.GetLaunchedMs())
+		}
+		r.step("application ended", "", r.app.GetApp().GetEndedMs())
+	}
+	r.step("driver ended", "", r.driver.GetEndedMs())
+	return nil
+}
+
+// step notes the time of a step once it is known.
+func (r *canaryRun) step(name, worker string, at int64) {
+	if at == 0 || slices.ContainsFunc(r.out.Steps, func(s stepJSON) bool { return s.Step == name }) {
+		return
+	}
+	s := stepJSON{Step: name, Where: worker, Seconds: float64(at-r.driver.GetSubmittedMs()) / 1000}
+	r.out.Steps = append(r.out.Steps, s)
+	r.say("after %.1f s: %s", s.Seconds, name)
+}
+
+// hangsAt says which step has not come, and why if that is known.
+func (r *canaryRun) hangsAt(err error) string {
+	switch {
+	case r.driver == nil:
+		return output.ErrorText(err)
+	case r.driver.GetStartedMs() == 0:
+		return "its driver has no worker" + output.Because(r.driver.GetWaitsFor())
+	case r.app == nil:
+		return "its driver runs on " + r.driver.GetWorkerId() + " and has registered no application yet"
+	case len(r.app.GetWaiting()) > 0:
+		return "its application has no executor" + output.Because(r.app.GetWaiting()[0].GetReason())
+	}
+	return "its application has not ended" + output.Because(r.app.GetApp().GetMessage())
+}
+
+// waitsForRoom reports whether only busy workers hold the job up.
+func (r *canaryRun) waitsForRoom(ctx context.Context) bool {
+	waiting := r.app.GetWaiting()
+	if r.driver.GetStartedMs() == 0 {
+		s, _ := r.cl.Admin().Status(ctx, &clusterpb.ClusterStatusRequest{})
+		waiting = s.GetWaiting()
+	}
+	return slices.ContainsFunc(waiting, func(w *clusterpb.WaitingView) bool {
+		of := cmp.Or(w.GetDriverId(), w.GetAppId())
+		return w.GetCause() == "WAITS_FOR_ROOM" && (of == r.out.Driver || of == r.out.App)
+	})
+}
+
+// canaryKillTimeout bounds the attempt to end the job, also when the command was interrupted.
+const canaryKillTimeout = 5 * time.Second
+
+func (r *canaryRun) kill(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), canaryKillTimeout)
+	defer cancel()
+	if _, err := r.cl.Admin().KillDriver(ctx, &clusterpb.KillDriverRequest{Id: r.out.Driver}); err != nil {
+		r.say("%s could not be killed: %s", r.out.Driver, output.ErrorText(err))
+	}
+}

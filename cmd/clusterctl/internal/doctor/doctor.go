@@ -1,0 +1,79 @@
+// Package doctor checks the health of a cluster. To add a check, write a method of doctor that returns
+// findings in rules.go, and call it in Examine.
+package doctor
+
+import (
+	"context"
+	"time"
+
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/objects"
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/overview"
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/client"
+	"github.com/firesteel/firesteel/internal/diagnose"
+	"github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+)
+
+// Options control Examine.
+type Options struct {
+	Progress func(format string, args ...any)
+	// CanaryTimeout limits the test job. If it is 0, no job is run.
+	CanaryTimeout time.Duration
+	SparkVersion  string // of the test job; "": the newest
+}
+
+// Examine checks the masters, the workers and their hosts, and runs a test job. It skips the checks that the
+// user's role does not permit.
+func Examine(ctx context.Context, cl *client.Client, o Options) (*Report, error) {
+	s, err := overview.Fetch(ctx, cl, false)
+	if err != nil {
+		return nil, err
+	}
+	cl.Discover(ctx)
+	d := &doctor{cl: cl, status: s, say: o.Progress}
+	out := &Report{Findings: []findingJSON{}, Machines: []machineJSON{}, Leader: s.Leader}
+	out.add(d.quorum()...)
+	if s.Leader != "" {
+		list, err := objects.ListWorkers(ctx, cl, false)
+		if err != nil {
+			return nil, err
+		}
+		d.workers = list.Workers
+		out.add(d.workerStates()...)
+	}
+	role := roleOf(ctx, cl)
+	if role < fsm.RoleOperator {
+		out.add(diagnose.Finding{Check: "machines", Level: diagnose.Warning,
+			Text: "skipped: requires the operator role", Advice: "run doctor with an operator's token"})
+	} else {
+		d.examineMachines(ctx, out)
+	}
+	if o.CanaryTimeout > 0 && s.Leader != "" && s.Workers.Alive > 0 && role >= fsm.RoleSubmitter {
+		run := canaryRun{doctor: d, version: o.SparkVersion, limit: o.CanaryTimeout}
+		var found diagnose.Finding
+		out.Canary, found = run.run(ctx)
+		out.add(found)
+	}
+	return out, ctx.Err()
+}
+
+// doctor examines a cluster.
+type doctor struct {
+	cl      *client.Client
+	status  *overview.Status
+	workers []view.Worker
+	say     func(format string, args ...any)
+
+	forwarded []*diagnose.Machine // workers that reach the masters through a forwarder
+}
+
+// roleOf returns the user's role. If that is unknown, it returns the highest: a request that is denied will
+// report the failure.
+func roleOf(ctx context.Context, cl *client.Client) fsm.Role {
+	who, _ := clusterpb.NewAccessClient(cl).WhoAmI(ctx, &clusterpb.WhoAmIRequest{})
+	if role, err := fsm.ParseRole(who.GetRole()); err == nil && role.Person() {
+		return role
+	}
+	return fsm.RoleAdministrator
+}

@@ -1,0 +1,133 @@
+package doctor
+
+import (
+	"context"
+	"net"
+	"net/url"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
+	"github.com/firesteel/firesteel/internal/client"
+	"github.com/firesteel/firesteel/internal/diagnose"
+	"github.com/firesteel/firesteel/internal/machine"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"google.golang.org/grpc"
+)
+
+// examineAtOnce bounds the machines that are examined at the same time.
+const examineAtOnce = 16
+
+// examineMachines adds the findings about all hosts to a report.
+func (d *doctor) examineMachines(ctx context.Context, out *Report) {
+	machines, targets := d.examineAll(ctx)
+	out.add(diagnose.Machines(machines, targets)...)
+	for _, m := range machines {
+		if m.Forwarded(targets) {
+			d.forwarded = append(d.forwarded, m)
+		}
+		if m.Report != nil {
+			out.Machines = append(out.Machines, machineOf(m))
+		}
+	}
+}
+
+// examineAll has every master and live worker report on its machine and connect to the others.
+func (d *doctor) examineAll(ctx context.Context) ([]*diagnose.Machine, []diagnose.Target) {
+	var all []*diagnose.Machine
+	for _, m := range d.status.Masters {
+		if m.Alive || m.Member {
+			all = append(all, &diagnose.Machine{ID: m.ID})
+		}
+	}
+	for _, w := range d.workers {
+		if w.State != "DEAD" {
+			all = append(all, &diagnose.Machine{ID: w.ID, Worker: true, Foreign: w.Kind == "jvm"})
+		}
+	}
+	d.say("examining %d machines", len(all))
+	ofMasters, ofWorkers := d.targets()
+	slots := make(chan struct{}, examineAtOnce)
+	var wait sync.WaitGroup
+	for i, m := range all {
+		if m.Foreign {
+			continue
+		}
+		wait.Go(func() {
+			slots <- struct{}{}
+			defer func() { <-slots }()
+			d.examine(ctx, m, dialsOf(i, ofMasters, ofWorkers))
+		})
+	}
+	wait.Wait()
+	return all, append(ofMasters, ofWorkers...)
+}
+
+// dialsOf returns the addresses that the i-th machine connects to: all masters, and as many workers
+// as one request may name. In a large cluster each machine gets others.
+func dialsOf(i int, masters, workers []diagnose.Target) []string {
+	var out []string
+	for _, t := range masters {
+		out = append(out, t.Address)
+	}
+	for k := range workers {
+		out = append(out, workers[(i*machine.MaxDials+k)%len(workers)].Address)
+	}
+	return out[:min(len(out), machine.MaxDials)]
+}
+
+// targets returns the addresses of masters and workers that the other machines need.
+func (d *doctor) targets() (masters, workers []diagnose.Target) {
+	const grpcPort = "gRPC"
+	add := func(list *[]diagnose.Target, address, of, port string) {
+		if address = dialAddress(address); address != "" {
+			*list = append(*list, diagnose.Target{Address: address, What: of + " (" + port + ")", Machine: of,
+				Session: port == grpcPort})
+		}
+	}
+	for _, m := range d.status.Masters {
+		if m.Alive {
+			add(&masters, m.Spark, "master "+m.ID, "Spark's RPC")
+			add(&masters, m.RPC, "master "+m.ID, grpcPort)
+			add(&masters, m.Web, "master "+m.ID, "web")
+		}
+	}
+	for _, w := range d.workers {
+		if w.State != "DEAD" {
+			add(&workers, net.JoinHostPort(w.Host, strconv.Itoa(int(w.Port))), "worker "+w.ID, "Spark's RPC")
+			add(&workers, w.WebUI, "worker "+w.ID, "web")
+		}
+	}
+	return masters, workers
+}
+
+// dialAddress returns the host and port of a URL, and any other address unchanged.
+func dialAddress(address string) string {
+	if u, err := url.Parse(address); err == nil && u.Host != "" {
+		return u.Host
+	}
+	return address
+}
+
+// examine fills in the report of a machine, or why there is none.
+func (d *doctor) examine(ctx context.Context, m *diagnose.Machine, dial []string) {
+	r := &clusterpb.ExamineMachineRequest{MasterId: m.ID, Examine: &clusterpb.ExamineMachine{Dial: dial}}
+	if m.Worker {
+		r.MasterId, r.WorkerId = "", m.ID
+	}
+	report, err := client.Do(ctx, d.cl.Once(), func(ctx context.Context, conn *grpc.ClientConn) (
+		*clusterpb.MachineReport, error) {
+		sent := time.Now()
+		report, err := clusterpb.NewAdminClient(conn).ExamineMachine(ctx, r)
+		if err == nil {
+			machine.Compare(report, sent)
+		}
+		return report, err
+	})
+	if err != nil {
+		m.NoReport = output.ErrorText(err)
+		return
+	}
+	m.Report = report
+}

@@ -1,0 +1,93 @@
+package doctor
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
+	"github.com/firesteel/firesteel/internal/diagnose"
+)
+
+// quorum returns what is wrong with the masters as a whole.
+func (d *doctor) quorum() []diagnose.Finding {
+	const name = "masters"
+	var out []diagnose.Finding
+	s := d.status
+	for _, u := range s.Unreachable {
+		f := diagnose.Finding{Check: name, Level: diagnose.Problem, Where: u.Address, Text: u.Problem,
+			Advice: "check that the master is running, and that --address is correct"}
+		if u.OtherCluster != "" {
+			f.Text = fmt.Sprintf("the masters belong to different clusters, which schedule independently: %s and %s",
+				u.OtherCluster, s.Cluster)
+			f.Advice = "list the masters of only one cluster in --address; to merge the clusters, see " +
+				"docs/operations/masters.md"
+		}
+		out = append(out, f)
+	}
+	if s.Leader == "" {
+		return append(out, diagnose.Finding{Check: name, Level: diagnose.Problem, Text: "no master leads. " + s.Problem,
+			Advice: "start masters until a majority of the voters runs"})
+	}
+	if s.Problem != "" {
+		out = append(out, diagnose.Finding{Check: name, Level: diagnose.Warning, Text: s.Problem})
+	}
+	for _, m := range s.Masters {
+		if m.Member && !m.Healthy {
+			out = append(out, diagnose.Finding{Check: name, Level: diagnose.Warning, Where: "master " + m.ID,
+				Text: "it is not healthy" + output.Because(m.Problem), Advice: "see its log"})
+		} else if m.Member && !m.Alive {
+			out = append(out, diagnose.Finding{Check: name, Level: diagnose.Warning, Where: "master " + m.ID,
+				Text:   "it replicates the log, but is missing from gossip",
+				Advice: "check its gossip key and gossip port (TCP and UDP), or restart it with --join"})
+		}
+	}
+	if s.Voters > 0 && s.FailureTolerance == 0 {
+		out = append(out, diagnose.Finding{Check: name, Level: diagnose.Warning,
+			Text:   "the cluster stops when one more master fails",
+			Advice: "keep at least three masters healthy (docs/operations/masters.md)"})
+	}
+	if len(out) == 0 {
+		out = append(out, diagnose.Finding{Check: name, Text: s.Leader + " leads; " + s.Quorum()})
+	}
+	return out
+}
+
+// workerStates returns why workers get no work.
+func (d *doctor) workerStates() []diagnose.Finding {
+	const name = "workers"
+	var out []diagnose.Finding
+	add := func(level diagnose.Level, where, text, advice string) {
+		out = append(out, diagnose.Finding{Check: name, Level: level, Where: where, Text: text, Advice: advice})
+	}
+	if d.status.Workers.Alive == 0 {
+		add(diagnose.Problem, "", "no worker is ALIVE: no application gets an executor",
+			"start workers with the addresses of these masters (docs/operations/production.md)")
+	}
+	for _, w := range d.workers {
+		switch {
+		case w.State == "DEAD":
+			add(diagnose.Warning, "worker "+w.ID, "it is DEAD"+output.Because(w.Reason),
+				"start it again; it is forgotten after some time")
+		case w.Suspected != 0, w.Quarantined != 0:
+			add(diagnose.Warning, "worker "+w.ID, w.Condition()+", nothing new is placed there: "+w.Problem,
+				"see its log")
+		}
+	}
+	for _, r := range d.status.RefusedWorkers {
+		add(diagnose.Problem, strings.Join(r.Workers, ", "),
+			fmt.Sprintf("%d workers run and are refused: %s", r.Count, r.Reason), "see docs/operations/masters.md")
+	}
+	for _, w := range d.status.Waiting {
+		if id := cmp.Or(w.Driver, w.App); w.Nowhere {
+			add(diagnose.Warning, "", id+" waits, and no worker can take it: "+w.Reason,
+				"clusterctl explain "+id)
+		}
+	}
+	if len(out) == 0 {
+		t := d.status.Workers
+		add(diagnose.OK, "", fmt.Sprintf("%d ALIVE; %d of %d cores are free", t.Alive, t.Cores-t.CoresUsed, t.Cores),
+			"")
+	}
+	return out
+}

@@ -1,0 +1,135 @@
+// Package events fetches and renders the cluster history: events, the audit log and failovers.
+package events
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/exit"
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
+	"github.com/firesteel/firesteel/internal/client"
+	"github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"google.golang.org/grpc"
+)
+
+// earlier writes how many entries a list omits, and how to see them.
+func earlier(t *output.Table, n int32) {
+	if n > 0 {
+		t.Line("%d earlier ones are not listed; see them with --all", n)
+	}
+}
+
+type List struct {
+	Index     uint64  `json:"index"`
+	Events    []Event `json:"events"`    // oldest first
+	NotListed int32   `json:"notListed"` // earlier ones
+}
+
+type Event struct {
+	Seq        uint64    `json:"seq"` // the same on all masters
+	At         view.Time `json:"at"`
+	Kind       string    `json:"kind"`
+	Text       string    `json:"text"`
+	Master     string    `json:"master"`
+	Worker     string    `json:"worker"`
+	App        string    `json:"app"`
+	Driver     string    `json:"driver"`
+	Executor   *int32    `json:"executor"` // the first one; null: it is not about executors
+	Executors  int32     `json:"executors"`
+	State      string    `json:"state"`
+	ExitStatus int32     `json:"exitStatus"`
+	Reason     string    `json:"reason"`
+	Origin     *Origin   `json:"origin"` // who asked for it; null: no client did
+}
+
+type Origin struct {
+	User    string    `json:"user"`
+	Via     string    `json:"via"`
+	Address string    `json:"address"`
+	Master  string    `json:"master"`
+	At      view.Time `json:"at"`
+}
+
+func OriginOf(o *clusterpb.Origin) *Origin {
+	if o == nil {
+		return nil
+	}
+	return &Origin{User: o.GetUser(), Via: o.GetVia(), Address: o.GetAddress(), Master: o.GetMaster(),
+		At: view.Time(o.GetAtMs())}
+}
+
+func eventsOf(r *clusterpb.ListEventsReply) *List {
+	out := &List{Index: r.GetIndex(), Events: []Event{}, NotListed: r.GetEarlier()}
+	for _, e := range r.GetEvents() {
+		event := Event{Seq: e.GetSeq(), At: view.Time(e.GetAtMs()), Kind: e.GetKind(), Text: e.GetText(),
+			Master: e.GetMasterId(), Worker: e.GetWorkerId(), App: e.GetAppId(), Driver: e.GetDriverId(),
+			Executors: e.GetExecutors(), State: e.GetState(), ExitStatus: e.GetExitStatus(), Reason: e.GetReason(),
+			Origin: OriginOf(e.GetOrigin())}
+		if event.Executors > 0 {
+			id := e.GetExecutorId()
+			event.Executor = &id
+		}
+		out.Events = append(out.Events, event)
+	}
+	return out
+}
+
+func (e *List) Table(t *output.Table) {
+	earlier(t, e.NotListed)
+	for i := range e.Events {
+		e.Events[i].Table(t)
+	}
+}
+
+// kindWidth is the length of the longest kind of event.
+const kindWidth = 21
+
+// Table implements output.Result.
+func (e *Event) Table(t *output.Table) {
+	t.Entry(e.At, e.Kind, kindWidth, eventColour(e.Kind, e.State), output.FirstLine(e.Text))
+}
+
+// eventColour returns red for losses and failures, yellow for what may become one.
+func eventColour(kind, state string) output.Colour {
+	switch {
+	case kind == "WORKER_LOST", state == "FAILED", state == "ERROR", state == "LOST":
+		return output.Red
+	case kind == "WORKER_SUSPECTED", kind == "WORKER_QUARANTINED", kind == "LEADER_CHANGED",
+		kind == "DRIVER_UNREACHABLE", kind == "REMOVALS_PAUSED", kind == "DRIVER_RELAUNCHING":
+		return output.Yellow
+	}
+	return ""
+}
+
+func ListEvents(ctx context.Context, cl *client.Client, r *clusterpb.ListEventsRequest) (*List, error) {
+	reply, err := cl.Admin().ListEvents(ctx, r)
+	return eventsOf(reply), err
+}
+
+// Follow prints events until ctx ends. Events have the same sequence numbers on all masters, so it resumes
+// on another master after a failure.
+func Follow(ctx context.Context, cl *client.Client, r *clusterpb.ListEventsRequest, p output.Printer) error {
+	cl.Discover(ctx)
+	var failed error
+	first := true
+	err := client.Watch(ctx, cl, func(ctx context.Context, conn *grpc.ClientConn) (
+		grpc.ServerStreamingClient[clusterpb.ListEventsReply], error) {
+		return clusterpb.NewAdminClient(conn).WatchEvents(ctx, r)
+	}, func(reply *clusterpb.ListEventsReply) bool {
+		list := eventsOf(reply)
+		if first && p.Tabular() {
+			failed = p.Print(&List{NotListed: list.NotListed})
+		}
+		for _, e := range list.Events {
+			failed = cmp.Or(failed, p.PrintNext(&e))
+			r.Since, r.Limit = e.Seq, 0
+		}
+		first = false
+		return failed == nil
+	})
+	if ctx.Err() != nil {
+		return exit.Errorf(exit.Interrupted, "")
+	}
+	return cmp.Or(err, failed)
+}

@@ -1,0 +1,129 @@
+// Package objects fetches applications, drivers and workers, and renders their views as tables.
+package objects
+
+import (
+	"cmp"
+	"context"
+	"strconv"
+
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/exit"
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
+	"github.com/firesteel/firesteel/internal/client"
+	"github.com/firesteel/firesteel/internal/util/units"
+	"github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+)
+
+func coresText(a view.App) string {
+	if a.MaxCores == nil {
+		return strconv.Itoa(int(a.Cores))
+	}
+	return strconv.Itoa(int(a.Cores)) + "/" + strconv.Itoa(int(*a.MaxCores))
+}
+
+// notListed writes how many completed ones a list omits, and how to see them. what is the command.
+func notListed(t *output.Table, n int, what string) {
+	switch {
+	case n == 1:
+		t.Line("1 that has ended is not listed; see it with: clusterctl %s --all", what)
+	case n > 1:
+		t.Line("%d that have ended are not listed; see them with: clusterctl %s --all", n, what)
+	}
+}
+
+// AppTable renders a list of applications.
+func AppTable(t *output.Table, a *view.AppList) {
+	var rows [][]string
+	for _, a := range a.Apps {
+		rows = append(rows, []string{
+			a.ID, a.Name, a.User, a.State, coresText(a), output.Itoa(a.Executors), t.Age(a.Submitted), output.FirstLine(a.Message),
+			a.Release, a.Driver, a.DriverID, a.UI,
+		})
+	}
+	t.Rows([]string{"APP", "NAME", "USER", "STATE", "CORES", "EXECUTORS", "AGE", "NOTE", "|", "RELEASE", "DRIVER",
+		"STARTED BY", "UI"}, rows)
+	notListed(t, a.NotListed, "app list")
+}
+
+// ListApps fetches the applications that a filter selects.
+func ListApps(ctx context.Context, cl *client.Client, stale bool, f view.Filter) (*view.AppList, error) {
+	reply, err := cl.Admin().ListApps(ctx, &clusterpb.ListAppsRequest{Stale: stale})
+	return view.AppListOf(reply, f), err
+}
+
+// AppDetails renders an application.
+func AppDetails(t *output.Table, a *view.AppDetail) {
+	t.Line("Application %s", a.ID)
+	t.Line("Name        %s", a.Name)
+	t.Line("User        %s", a.User)
+	t.Line("State       %s%s", a.State, output.Because(output.FirstLine(a.Message)))
+	t.Line("Cores       %s, %s for each executor", coresText(a.App), units.MiB(a.MemoryMB))
+	t.Line("Submitted   %s ago", t.Age(a.Submitted))
+	if a.Ended != 0 {
+		t.Line("Ended       %s ago", t.Age(a.Ended))
+	}
+	t.Line("Needs       %s", a.Release)
+	t.Line("Driver      %s%s", a.Driver, output.Because(a.DriverID))
+	t.Line("UI          %s", output.Cell(a.UI))
+	t.Line("")
+	executorRows(t, a.Executors)
+	if len(a.Waiting) > 0 {
+		t.Line("")
+		PendingRows(t, a.Waiting)
+	}
+}
+
+func executorRows(t *output.Table, executors []view.Executor) {
+	var rows [][]string
+	for _, e := range executors {
+		code := ""
+		if e.ExitStatus != nil {
+			code = output.Itoa(*e.ExitStatus)
+		}
+		rows = append(rows, []string{
+			strconv.Itoa(int(e.ID)), e.State, t.Age(e.Changed), e.Worker, output.Itoa(e.Cores), units.MiB(e.MemoryMB),
+			code, output.FirstLine(e.Message), output.Itoa(e.Profile), e.Host,
+		})
+	}
+	t.Rows([]string{"EXECUTOR", "STATE", "FOR", "WORKER", "CORES", "MEMORY", "EXIT", "MESSAGE", "|", "PROFILE", "HOST"},
+		rows)
+}
+
+// FindApp fetches an application with its executors.
+func FindApp(ctx context.Context, cl *client.Client, id string, stale bool) (*view.AppDetail, error) {
+	reply, err := cl.Admin().ShowApp(ctx, &clusterpb.ShowAppRequest{Id: id, Stale: stale})
+	return view.AppDetailOf(reply), err
+}
+
+// FindAppOrDriver fetches the application or else the driver with an ID. One of the two is nil.
+func FindAppOrDriver(
+	ctx context.Context, cl *client.Client, id string, stale bool,
+) (*view.AppDetail, *view.DriverDetail, error) {
+	a, err := FindApp(ctx, cl, id, stale)
+	if status.Code(err) != codes.NotFound {
+		return a, nil, err
+	}
+	d, err := FindDriver(ctx, cl, id, stale)
+	if status.Code(err) == codes.NotFound {
+		err = exit.Errorf(exit.NotFound, "application or driver %s not found (see spark.deploy.retainedApplications "+
+			"and spark.deploy.retainedDrivers)", id)
+	}
+	return nil, d, err
+}
+
+// ExecutorTable renders the executors of an application.
+func ExecutorTable(t *output.Table, e *view.ExecutorList) {
+	executorRows(t, e.Executors)
+	notListed(t, e.NotListed, "app executors "+e.App)
+}
+
+// PendingRows renders pending applications and drivers.
+func PendingRows(t *output.Table, waiting []view.Pending) {
+	var rows [][]string
+	for _, w := range waiting {
+		rows = append(rows, []string{cmp.Or(w.Driver, w.App), w.AppName, w.Cause, w.Reason})
+	}
+	t.Rows([]string{"WAITING", "NAME", "CAUSE", "REASON"}, rows)
+}

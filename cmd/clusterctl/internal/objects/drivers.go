@@ -1,0 +1,89 @@
+package objects
+
+import (
+	"context"
+	"strings"
+
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
+	"github.com/firesteel/firesteel/internal/client"
+	"github.com/firesteel/firesteel/internal/util/units"
+	"github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+)
+
+// driverNote returns a remark for a driver's row, such as the reason why it waits.
+func driverNote(d view.Driver) string {
+	switch {
+	case d.Exception != "":
+		return output.FirstLine(d.Exception)
+	case d.WaitsFor != "":
+		return d.WaitsFor
+	case d.KillRequested && d.Ended == 0:
+		return "is being killed"
+	}
+	return ""
+}
+
+// DriverTable renders a list of drivers.
+func DriverTable(t *output.Table, d *view.DriverList) {
+	var rows [][]string
+	for _, d := range d.Drivers {
+		rows = append(rows, []string{
+			d.ID, d.State, t.Age(d.Submitted), output.Itoa(d.Cores), units.MiB(d.MemoryMB), d.Worker, d.Program,
+			d.AppName, d.User, driverNote(d), d.Run, d.Release, output.YesNo(d.Supervise), d.MainClass,
+		})
+	}
+	t.Rows([]string{"DRIVER", "STATE", "AGE", "CORES", "MEMORY", "WORKER", "PROGRAM", "NAME", "USER", "NOTE", "|",
+		"RUN", "RELEASE", "SUPERVISED", "MAIN CLASS"}, rows)
+	notListed(t, d.NotListed, "driver list")
+}
+
+// ListDrivers fetches the drivers that a filter selects.
+func ListDrivers(ctx context.Context, cl *client.Client, stale bool, f view.Filter) (*view.DriverList, error) {
+	reply, err := cl.Admin().ListDrivers(ctx, &clusterpb.ListDriversRequest{Stale: stale})
+	return view.DriverListOf(reply, f), err
+}
+
+// FindDriver fetches a driver by its ID or that of one of its runs.
+func FindDriver(ctx context.Context, cl *client.Client, id string, stale bool) (*view.DriverDetail, error) {
+	reply, err := cl.Admin().ShowDriver(ctx, &clusterpb.ShowDriverRequest{Id: id, Stale: stale})
+	return view.DriverDetailOf(reply), err
+}
+
+// DriverDetails renders a driver.
+func DriverDetails(t *output.Table, d *view.DriverDetail) {
+	t.Line("Driver      %s", d.ID)
+	t.Line("State       %s", d.State)
+	if len(d.Runs) > 1 {
+		t.Line("Run         %s, the %d. on a worker", d.Run, len(d.Runs))
+	}
+	t.Line("Program     %s", output.Cell(d.Program))
+	t.Line("Main class  %s", output.Cell(d.MainClass))
+	t.Line("Name        %s", output.Cell(d.AppName))
+	t.Line("User        %s", output.Cell(d.User))
+	t.Line("Needs       %s, %s, %s", units.Plural(d.Cores, "core"), units.MiB(d.MemoryMB), d.Release)
+	t.Line("Supervised  %s", output.YesNo(d.Supervise))
+	t.Line("Worker      %s", output.Cell(d.Worker))
+	t.Line("Submitted   %s ago", t.Age(d.Submitted))
+	if d.Started != 0 {
+		t.Line("Started     %s ago", t.Age(d.Started))
+	}
+	if d.Ended != 0 {
+		t.Line("Ended       %s ago", t.Age(d.Ended))
+	}
+	for _, a := range d.Apps {
+		t.Line("Application %s", a)
+	}
+	if d.WaitsFor != "" {
+		t.Line("Waits for   %s", d.WaitsFor)
+	}
+	if d.KillRequested && d.Ended == 0 {
+		t.Line("Note        it is being killed")
+	}
+	if d.Exception != "" {
+		t.Line("Exception")
+		for line := range strings.SplitSeq(d.Exception, "\n") {
+			t.Line("%s", line)
+		}
+	}
+}

@@ -1,0 +1,35 @@
+package objects
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
+	"github.com/firesteel/firesteel/internal/client"
+	"github.com/firesteel/firesteel/internal/util/units"
+	"github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+)
+
+// WorkerTable renders a list of workers.
+func WorkerTable(t *output.Table, w *view.WorkerList) {
+	var rows [][]string
+	for _, w := range w.Workers {
+		rows = append(rows, []string{
+			w.ID, w.Condition(), t.Age(w.Since), fmt.Sprintf("%d/%d", w.CoresUsed, w.Cores),
+			units.MiB(w.MemoryUsedMB) + "/" + units.MiB(w.MemoryMB),
+			output.Itoa(w.Executors), output.Itoa(w.Drivers), w.Kind, w.Version, fmt.Sprintf("%s:%d", w.Host, w.Port), w.WebUI,
+			strings.Join(w.Releases, ", "), cmp.Or(w.Problem, w.Reason),
+		})
+	}
+	t.Rows([]string{"WORKER", "STATE", "FOR", "CORES", "MEMORY", "EXECUTORS", "DRIVERS", "|", "KIND", "VERSION",
+		"ADDRESS", "WEB", "RELEASES", "REASON"}, rows)
+}
+
+// ListWorkers fetches all workers.
+func ListWorkers(ctx context.Context, cl *client.Client, stale bool) (*view.WorkerList, error) {
+	reply, err := cl.Admin().ListWorkers(ctx, &clusterpb.ListWorkersRequest{Stale: stale})
+	return view.WorkerListOf(reply, view.Filter{}), err
+}

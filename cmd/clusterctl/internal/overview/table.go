@@ -1,0 +1,105 @@
+package overview
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/objects"
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
+	"github.com/firesteel/firesteel/internal/util/units"
+)
+
+func (s *Status) Table(t *output.Table) {
+	t.Line("Cluster   %s, term %d, index %d", output.Cell(s.Cluster), s.Term, s.Index)
+	if s.Leader == "" {
+		t.Line("Leader    NONE: no command is executed now. What follows is the state of %s, which may be behind",
+			s.AnsweredBy)
+	} else {
+		t.Line("Leader    %s; %s", s.Leader, s.Quorum())
+	}
+	if s.Insecure {
+		t.Line("INSECURE  whoever reaches the ports of this cluster can run programs on it: see docs/operations/security.md")
+	}
+	if s.Problem != "" {
+		t.Line("Problem   %s", output.Cell(s.Problem))
+	}
+	if s.Stale && s.Leader != "" {
+		t.Line("Stale     this is the state of %s, which may be behind%s", s.AnsweredBy, output.Because(s.StaleReason))
+	}
+	if newest := s.upgradeTo(); newest > s.Format {
+		t.Line("Upgrade   every master reads format %d of the state, and %d is in force: clusterctl masters "+
+			"finish-upgrade ends the upgrade", newest, s.Format)
+	}
+	w := s.Workers
+	t.Line("Workers   %d alive, %d decommissioned, %d dead", w.Alive, w.Decommissioned, w.Dead+w.Unknown)
+	for _, v := range s.WorkerVersions {
+		t.Line("          %s", v.text())
+	}
+	for _, r := range s.RefusedWorkers {
+		t.Line("          %d REFUSED, though there (%s): %s", r.Count, output.Cell(strings.Join(r.Workers, ", ")), r.Reason)
+	}
+	t.Line("Cores     %d of %d used", w.CoresUsed, w.Cores)
+	t.Line("Memory    %s of %s used", units.MiB(w.MemoryUsedMB), units.MiB(w.MemoryMB))
+	t.Line("Apps      %d running, %d waiting, %d completed", s.Apps.Running, s.Apps.Waiting, s.Apps.Completed)
+	t.Line("Drivers   %d running, %d waiting, %d completed", s.Drivers.Running, s.Drivers.Waiting, s.Drivers.Completed)
+	t.Line("")
+	masterRows(t, s.Masters)
+	if len(s.Unreachable) > 0 {
+		t.Line("")
+		for _, u := range s.Unreachable {
+			if u.OtherCluster != "" {
+				t.Line("%s is left out: %s", u.Address, u.Problem)
+				continue
+			}
+			t.Line("%s does not answer: %s", u.Address, u.Problem)
+		}
+	}
+	s.troubleTable(t)
+}
+
+// namedWorkers is how many workers of one release are listed by name.
+const namedWorkers = 5
+
+func (v versionsJSON) text() string {
+	if len(v.Workers) > namedWorkers {
+		return fmt.Sprintf("%s: %d workers", output.Cell(v.Version), len(v.Workers))
+	}
+	return output.Cell(v.Version) + ": " + strings.Join(v.Workers, ", ")
+}
+
+// troubleTable shows suspected and quarantined workers, and what waits for resources.
+func (s *Status) troubleTable(t *output.Table) {
+	if s.RemovalsPaused > 0 {
+		t.Line("\nMany workers failed at once: the leader removes none until %s",
+			time.UnixMilli(int64(s.RemovalsPaused)).Format(time.TimeOnly))
+	}
+	if len(s.Unhealthy) > 0 {
+		t.Line("")
+		var rows [][]string
+		for _, d := range s.Unhealthy {
+			what := "quarantined until " + time.UnixMilli(int64(d.Quarantined)).Format(time.TimeOnly)
+			if d.Suspected != 0 {
+				what = "suspect for " + t.Age(d.Suspected)
+			}
+			rows = append(rows, []string{d.Worker, what, d.Reason})
+		}
+		t.Rows([]string{"WORKER", "GETS NOTHING", "REASON"}, rows)
+	}
+	if len(s.Waiting) > 0 {
+		t.Line("")
+		objects.PendingRows(t, s.Waiting)
+	}
+}
+
+func masterRows(t *output.Table, masters []Master) {
+	var rows [][]string
+	for _, m := range masters {
+		rows = append(rows, []string{m.ID, m.role(), m.health(), strconv.FormatUint(m.Lag, 10), m.Version, m.RPC,
+			m.Spark, m.Problem, m.Web, m.REST})
+	}
+	t.Rows([]string{"MASTER", "ROLE", "HEALTH", "LAG", "VERSION", "GRPC", "SPARK", "PROBLEM", "|", "WEB", "REST"}, rows)
+}
+
+func (m *Masters) Table(t *output.Table) { masterRows(t, m.Masters) }

@@ -1,0 +1,128 @@
+// Package settings fetches the effective settings of all masters, and compares them.
+package settings
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/exit"
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
+	"github.com/firesteel/firesteel/internal/client"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"google.golang.org/grpc"
+)
+
+type Report struct {
+	Settings  []Setting `json:"settings"`
+	NotListed int       `json:"notListed"` // defaults, without --all
+	Differ    []string  `json:"differ"`    // names of settings that are not the same on all masters
+	Silent    []string  `json:"notAnswered"`
+}
+
+// Setting is a value of a setting, with the masters that have it.
+type Setting struct {
+	Name    string   `json:"name"`
+	Value   string   `json:"value"`
+	Given   bool     `json:"given"` // otherwise the value is the default
+	Masters []string `json:"masters"`
+}
+
+func (s *Report) Table(t *output.Table) {
+	var rows [][]string
+	for _, each := range s.Settings {
+		source := "default"
+		if each.Given {
+			source = "given"
+		}
+		rows = append(rows, []string{each.Name, each.Value, source, strings.Join(each.Masters, ", ")})
+	}
+	t.Rows([]string{"SETTING", "VALUE", "SOURCE", "MASTERS"}, rows)
+	if s.NotListed > 0 {
+		t.Line("%d that have their default are not listed; see them with: clusterctl settings --all", s.NotListed)
+	}
+	if len(s.Differ) > 0 {
+		t.Line("Masters differ in %s: applications are treated as the leader is set, and that may change",
+			strings.Join(s.Differ, ", "))
+	}
+	for _, addr := range s.Silent {
+		t.Line("%s did not answer", addr)
+	}
+}
+
+// ofOneMaster are settings that differ between masters because each has its own machine.
+var ofOneMaster = map[string]bool{"SPARK_MASTER_HOST": true, "SPARK_PUBLIC_DNS": true, "SPARK_MASTER_PORT": true,
+	"spark.master.ui.port": true, "spark.master.rest.port": true}
+
+// Fetch asks every master for its settings.
+func Fetch(ctx context.Context, cl *client.Client) (*Report, error) {
+	cl.Discover(ctx)
+	all, failed := client.Each(ctx, cl,
+		func(ctx context.Context, conn *grpc.ClientConn) (*clusterpb.ListSettingsReply, error) {
+			return clusterpb.NewAdminClient(conn).ListSettings(ctx, &clusterpb.ListSettingsRequest{})
+		})
+	byID := map[string]*clusterpb.ListSettingsReply{} // a master may have two addresses
+	for _, r := range all {
+		byID[r.Value.GetMasterId()] = r.Value
+	}
+	replies := slices.Collect(maps.Values(byID))
+	if len(replies) == 0 {
+		return nil, cl.Unavailable(failed, 0)
+	}
+	out := mergeSettings(replies)
+	for _, f := range failed {
+		out.Silent = append(out.Silent, f.Address)
+	}
+	return out, nil
+}
+
+// mergeSettings makes one entry of the masters that have the same value of a setting.
+func mergeSettings(replies []*clusterpb.ListSettingsReply) *Report {
+	slices.SortFunc(replies, func(a, b *clusterpb.ListSettingsReply) int {
+		return cmp.Compare(a.GetMasterId(), b.GetMasterId())
+	})
+	out := &Report{Settings: []Setting{}, Differ: []string{}, Silent: []string{}}
+	for _, r := range replies {
+		for _, s := range r.GetSettings() {
+			i := slices.IndexFunc(out.Settings, func(o Setting) bool {
+				return o.Name == s.GetName() && o.Value == s.GetValue() && o.Given == s.GetGiven()
+			})
+			if i < 0 {
+				i = len(out.Settings)
+				out.Settings = append(out.Settings, Setting{Name: s.GetName(), Value: s.GetValue(),
+					Given: s.GetGiven()})
+			}
+			out.Settings[i].Masters = append(out.Settings[i].Masters, r.GetMasterId())
+		}
+	}
+	slices.SortStableFunc(out.Settings, func(a, b Setting) int { return cmp.Compare(a.Name, b.Name) })
+	for _, s := range out.Settings {
+		same := len(s.Masters) == len(replies)
+		if !same && !ofOneMaster[s.Name] && !slices.Contains(out.Differ, s.Name) {
+			out.Differ = append(out.Differ, s.Name)
+		}
+	}
+	return out
+}
+
+// Select narrows the report to the named settings. Without names, it hides the defaults unless all is set.
+func (r *Report) Select(names []string, all bool) error {
+	for _, name := range names {
+		if !slices.ContainsFunc(r.Settings, func(s Setting) bool { return s.Name == name }) {
+			return exit.Errorf(exit.NotFound, "setting %s not found on any master", name)
+		}
+	}
+	r.Settings = slices.DeleteFunc(r.Settings, func(s Setting) bool {
+		if len(names) > 0 {
+			return !slices.Contains(names, s.Name)
+		}
+		hidden := !s.Given && !all
+		if hidden {
+			r.NotListed++
+		}
+		return hidden
+	})
+	return nil
+}

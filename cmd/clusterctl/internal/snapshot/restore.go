@@ -1,0 +1,106 @@
+package snapshot
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
+	"github.com/firesteel/firesteel/internal/client"
+	"github.com/firesteel/firesteel/internal/snapfile"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"google.golang.org/grpc"
+)
+
+// Restore sends the backup f, which is stored at path, to the leader.
+func Restore(
+	ctx context.Context, cl *client.Client, path string, f *snapfile.File, opts *clusterpb.RestoreOptions,
+) (*Restored, error) {
+	reply, err := client.Do(ctx, cl.Once(),
+		func(ctx context.Context, conn *grpc.ClientConn) (*clusterpb.RestoreSnapshotReply, error) {
+			return restore(ctx, conn, path, opts)
+		})
+	return restoredOf(f, opts.GetConfirmed(), reply), err
+}
+
+// restore sends a file.
+func restore(
+	ctx context.Context, conn *grpc.ClientConn, path string, opts *clusterpb.RestoreOptions,
+) (*clusterpb.RestoreSnapshotReply, error) {
+	in, err := os.Open(path)
+	if err != nil {
+		return nil, fmt.Errorf("read a snapshot: %w", err)
+	}
+	defer in.Close()
+	stream, err := clusterpb.NewAdminClient(conn).RestoreSnapshot(ctx)
+	if err != nil {
+		return nil, err
+	}
+	send := func(r *clusterpb.RestoreSnapshotRequest) error {
+		if err := stream.Send(r); !errors.Is(err, io.EOF) { // io.EOF: the master has answered already
+			return err
+		}
+		return nil
+	}
+	if err := send(&clusterpb.RestoreSnapshotRequest{Message: &clusterpb.RestoreSnapshotRequest_Options{
+		Options: opts}}); err != nil {
+		return nil, err
+	}
+	buf := make([]byte, 256<<10)
+	for {
+		n, err := in.Read(buf)
+		if n > 0 {
+			if err := send(&clusterpb.RestoreSnapshotRequest{Message: &clusterpb.RestoreSnapshotRequest_Piece{
+				Piece: buf[:n]}}); err != nil {
+				return nil, err
+			}
+		}
+		if errors.Is(err, io.EOF) {
+			return stream.CloseAndRecv()
+		}
+		if err != nil {
+			return nil, fmt.Errorf("read a snapshot: %w", err)
+		}
+	}
+}
+
+type Restored struct {
+	ClusterID    string    `json:"clusterId"` // of the file
+	From         uint64    `json:"from"`      // its index
+	Restored     bool      `json:"restored"`  // false: it was only checked, and would be taken
+	Index        uint64    `json:"index"`     // at which it was restored
+	Added        addedJSON `json:"added"`
+	EndedApps    int32     `json:"endedApps"`
+	EndedDrivers int32     `json:"endedDrivers"`
+}
+
+type addedJSON struct {
+	Workers          int32 `json:"workers"`
+	Apps             int32 `json:"apps"`
+	Drivers          int32 `json:"drivers"`
+	CompletedApps    int32 `json:"completedApps"`
+	CompletedDrivers int32 `json:"completedDrivers"`
+}
+
+func restoredOf(f *snapfile.File, done bool, r *clusterpb.RestoreSnapshotReply) *Restored {
+	return &Restored{
+		ClusterID: f.ClusterID, From: f.Index, Restored: done, Index: r.GetIndex(), EndedApps: r.GetEndedApps(),
+		EndedDrivers: r.GetEndedDrivers(),
+		Added: addedJSON{r.GetWorkers(), r.GetApps(), r.GetDrivers(), r.GetCompletedApps(),
+			r.GetCompletedDrivers()},
+	}
+}
+
+func (r *Restored) Table(t *output.Table) {
+	if !r.Restored {
+		t.Line("The file is whole, and would be taken. Nothing was changed.")
+		return
+	}
+	t.Line("Restored at index %d, from index %d of cluster %s", r.Index, r.From, r.ClusterID)
+	a := r.Added
+	t.Line("Added     %d workers, %d apps, %d drivers; completed: %d apps, %d drivers", a.Workers, a.Apps, a.Drivers,
+		a.CompletedApps, a.CompletedDrivers)
+	t.Line("Ended     %d apps, %d drivers", r.EndedApps, r.EndedDrivers)
+}

@@ -1,0 +1,94 @@
+package snapshot
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
+	"github.com/firesteel/firesteel/internal/backup"
+	"github.com/firesteel/firesteel/internal/snapfile"
+	"github.com/firesteel/firesteel/internal/view"
+)
+
+type Summary struct {
+	File      string     `json:"file"`
+	ClusterID string     `json:"clusterId"`
+	Index     uint64     `json:"index"`
+	Term      uint64     `json:"term"`
+	Saved     view.Time  `json:"saved"`
+	SavedBy   string     `json:"savedBy"`
+	Bytes     int64      `json:"bytes"`
+	SHA256    string     `json:"sha256"`
+	Digest    string     `json:"digest"` // of the state; masters at this index have the same
+	Holds     countsOf   `json:"holds"`
+	Sizes     []sizeJSON `json:"sizes"`
+	Keys      bool       `json:"keys"` // whether the cluster's CA and keys are included
+	secured   bool       // whether the cluster has authentication
+}
+
+type countsOf struct {
+	Workers          int `json:"workers"`
+	Apps             int `json:"apps"`
+	Executors        int `json:"executors"` // of live applications that have not ended
+	Drivers          int `json:"drivers"`
+	WaitingDrivers   int `json:"waitingDrivers"`
+	CompletedApps    int `json:"completedApps"`
+	CompletedDrivers int `json:"completedDrivers"`
+}
+
+type sizeJSON struct {
+	Records string `json:"records"`
+	Count   int    `json:"count"`
+	Bytes   int64  `json:"bytes"` // before compression
+}
+
+func Inspect(path string, f *snapfile.File) *Summary {
+	s := f.State
+	out := &Summary{
+		File: path, ClusterID: f.ClusterID, Index: f.Index, Term: f.Term, Saved: view.Time(f.SavedMS), SavedBy: f.SavedBy,
+		Bytes: f.Size, SHA256: f.SHA256, Digest: s.Digest(),
+		Keys: backup.HasKeys(f), secured: backup.NeedsKeys(f),
+		Holds: countsOf{Workers: s.WorkerCount(), Apps: s.AppCount(), Drivers: s.DriverCount(),
+			WaitingDrivers: s.WaitingDriverCount()}, Sizes: []sizeJSON{},
+	}
+	for w := range s.Workers() {
+		for range s.ExecutorsOn(w.ID) {
+			out.Holds.Executors++
+		}
+	}
+	for range s.CompletedApps() {
+		out.Holds.CompletedApps++
+	}
+	for range s.CompletedDrivers() {
+		out.Holds.CompletedDrivers++
+	}
+	for _, size := range s.RecordSizes() {
+		out.Sizes = append(out.Sizes, sizeJSON{size.Records, size.Count, size.Bytes})
+	}
+	slices.SortStableFunc(out.Sizes, func(a, b sizeJSON) int { return int(b.Bytes - a.Bytes) })
+	return out
+}
+
+func (s *Summary) Table(t *output.Table) {
+	t.Line("File      %s, %d bytes, sha256 %s", s.File, s.Bytes, s.SHA256)
+	t.Line("Cluster   %s", s.ClusterID)
+	t.Line("State     index %d, term %d, saved %s ago by %s", s.Index, s.Term, t.Age(s.Saved), s.SavedBy)
+	t.Line("Workers   %d", s.Holds.Workers)
+	t.Line("Apps      %d live with %d executors, %d completed", s.Holds.Apps, s.Holds.Executors, s.Holds.CompletedApps)
+	t.Line("Drivers   %d live, %d of them waiting, %d completed", s.Holds.Drivers, s.Holds.WaitingDrivers,
+		s.Holds.CompletedDrivers)
+	switch {
+	case s.Keys:
+		t.Line("Keys      included: whoever can read this file is an administrator")
+	case s.secured:
+		t.Line("Keys      not included: disaster recovery needs them, see --keys")
+	}
+	if t.Wide {
+		t.Line("")
+		var rows [][]string
+		for _, size := range s.Sizes {
+			rows = append(rows, []string{size.Records, fmt.Sprint(size.Count), fmt.Sprint(size.Bytes)})
+		}
+		t.Rows([]string{"RECORDS", "COUNT", "BYTES"}, rows)
+	}
+}

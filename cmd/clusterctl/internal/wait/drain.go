@@ -1,0 +1,156 @@
+// Package wait waits for applications, drivers and drains, across failovers.
+package wait
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/exit"
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
+	"github.com/firesteel/firesteel/internal/client"
+	"github.com/firesteel/firesteel/internal/util/delay"
+	"github.com/firesteel/firesteel/internal/util/units"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+)
+
+// Drain waits until drained workers are empty. With kill, it kills what is left after the timeout.
+func Drain(
+	ctx context.Context, cl *client.Client, workers []*clusterpb.DrainedWorker, kill bool, o Options,
+) ([]*clusterpb.DrainedWorker, error) {
+	cl.Discover(ctx)
+	w, limit := drainWait{cl: cl, say: o.Progress}, o.Timeout
+	for _, d := range workers {
+		w.ids = append(w.ids, d.GetId())
+	}
+	left, err := w.until(ctx, limit)
+	if errors.Is(err, errStillRuns) && kill {
+		limit = evictTime
+		left, err = w.evict(ctx)
+	}
+	if errors.Is(err, errStillRuns) {
+		return nil, exit.Errorf(exit.Timeout, "timed out after %s; still running: %s; the workers stay drained", limit,
+			busyOnes(left))
+	}
+	return left, err
+}
+
+// Drained returns the result of worker drain.
+func Drained(workers []*clusterpb.DrainedWorker) *output.Results {
+	out := &output.Results{Results: []*output.Done{}}
+	for _, w := range workers {
+		note := "nothing runs there"
+		if w.GetExecutors()+w.GetDrivers() > 0 {
+			note = "still there: " + runsThere(w)
+		}
+		out.Results = append(out.Results, &output.Done{ID: w.GetId(), Done: "drained", Note: note})
+	}
+	return out
+}
+
+const (
+	// drainPoll is the interval at which workers that are being drained are looked at.
+	drainPoll = 500 * time.Millisecond
+	// evictTime bounds the wait for drivers that were killed: spark.worker.driverTerminateTimeout
+	// is 10 s.
+	evictTime = 2 * time.Minute
+)
+
+// errStillRuns is returned if drained workers were not empty in time.
+var errStillRuns = errors.New("something still runs on drained workers")
+
+// drainWait waits for drained workers to become empty.
+type drainWait struct {
+	cl   *client.Client
+	ids  []string
+	last string
+	say  func(format string, args ...any) // progress, for people
+}
+
+// until waits until nothing runs on the workers any more. It returns errStillRuns after limit, if
+// that is above 0.
+func (w *drainWait) until(ctx context.Context, limit time.Duration) (left []*clusterpb.DrainedWorker, err error) {
+	began := time.Now()
+	heard := began
+	for {
+		now, err := w.look(ctx)
+		switch {
+		case err == nil:
+			heard, left = time.Now(), now
+			busy := busyOnes(left)
+			if busy == "" {
+				return left, nil
+			}
+			if busy != w.last {
+				w.say("still running: %s", busy)
+				w.last = busy
+			}
+		case !errors.Is(err, client.ErrUnavailable), time.Since(heard) > client.MaxOutage:
+			return nil, err
+		}
+		if limit > 0 && time.Since(began) >= limit {
+			return left, errStillRuns
+		}
+		if !delay.For(ctx, drainPoll) {
+			return nil, ctx.Err()
+		}
+	}
+}
+
+// look returns the workers on which something runs. One that is not listed any more, or is DEAD,
+// runs nothing.
+func (w *drainWait) look(ctx context.Context) ([]*clusterpb.DrainedWorker, error) {
+	reply, err := w.cl.Admin().ListWorkers(ctx, &clusterpb.ListWorkersRequest{})
+	if err != nil {
+		return nil, err
+	}
+	var left []*clusterpb.DrainedWorker
+	for _, id := range w.ids {
+		d := &clusterpb.DrainedWorker{Id: id}
+		if i := slices.IndexFunc(reply.GetWorkers(),
+			func(v *clusterpb.WorkerView) bool { return v.GetId() == id }); i >= 0 {
+			v := reply.GetWorkers()[i]
+			if v.GetState() == "ALIVE" {
+				return nil, exit.Errorf(exit.Failed, "worker %s takes work again: it was restarted or undrained", id)
+			}
+			d.Executors, d.Drivers = v.GetExecutors(), v.GetDrivers()
+		}
+		left = append(left, d)
+	}
+	return left, nil
+}
+
+// runsThere says what runs on a worker: "1 executor, 2 drivers".
+func runsThere(w *clusterpb.DrainedWorker) string {
+	var out []string
+	if n := w.GetExecutors(); n > 0 {
+		out = append(out, units.Plural(n, "executor"))
+	}
+	if n := w.GetDrivers(); n > 0 {
+		out = append(out, units.Plural(n, "driver"))
+	}
+	return strings.Join(out, ", ")
+}
+
+func busyOnes(workers []*clusterpb.DrainedWorker) string {
+	var out []string
+	for _, w := range workers {
+		if w.GetExecutors()+w.GetDrivers() > 0 {
+			out = append(out, fmt.Sprintf("%s (%s)", w.GetId(), runsThere(w)))
+		}
+	}
+	return strings.Join(out, ", ")
+}
+
+// evict ends what still runs on the workers.
+func (w *drainWait) evict(ctx context.Context) ([]*clusterpb.DrainedWorker, error) {
+	reply, err := w.cl.Admin().EvictWorkers(ctx, &clusterpb.EvictWorkersRequest{Ids: w.ids})
+	if err != nil {
+		return nil, err
+	}
+	w.say("ended %s and %s", units.Plural(reply.GetExecutors(), "executor"), units.Plural(reply.GetDrivers(), "driver"))
+	return w.until(ctx, evictTime)
+}
