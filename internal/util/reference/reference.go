@@ -60,8 +60,8 @@ func Table(rows [][]string) string {
 	return b.String()
 }
 
-// ExitCodes returns a table of the constants in a Go file whose names start with "exit", with their
-// comments as the meaning.
+// ExitCodes returns a table of the constants of package exit, or of those whose names start with "exit",
+// with their comments as the meaning.
 func ExitCodes(t testing.TB, files ...string) string {
 	t.Helper()
 	rows := [][]string{{"exit code", "meaning"}}
@@ -72,7 +72,8 @@ func ExitCodes(t testing.TB, files ...string) string {
 		}
 		ast.Inspect(f, func(n ast.Node) bool {
 			c, ok := n.(*ast.ValueSpec)
-			if !ok || len(c.Names) != 1 || len(c.Values) != 1 || !strings.HasPrefix(c.Names[0].Name, "exit") {
+			if !ok || len(c.Names) != 1 || len(c.Values) != 1 ||
+				f.Name.Name != "exit" && !strings.HasPrefix(c.Names[0].Name, "exit") {
 				return true
 			}
 			value, ok := c.Values[0].(*ast.BasicLit)
