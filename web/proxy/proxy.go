@@ -161,7 +161,7 @@ func (p *Proxy) serve(w http.ResponseWriter, r *http.Request, presented, id, res
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), requestTimeout)
 	defer cancel()
-	p.pass(w, r.WithContext(ctx), t, p.tokenFor(s, t), rest)
+	p.pass(w, r.WithContext(ctx), t, p.tokenFor(t), rest)
 }
 
 // redirect sends the browser to the same page with a ticket. A script of another site cannot follow,
@@ -239,7 +239,8 @@ func (p *Proxy) pass(w http.ResponseWriter, r *http.Request, t *target, token, r
 
 // tokenFor returns the bearer token that the UI of a worker or of a cluster-mode driver requires; "" if
 // there is none.
-func (p *Proxy) tokenFor(s *fsm.State, t *target) string {
+func (p *Proxy) tokenFor(t *target) string {
+	s := p.deps.State()
 	if t.what == "worker" && p.deps.WorkerSession != nil {
 		return p.deps.WorkerSession()
 	}
