@@ -11,6 +11,8 @@ import (
 	"os"
 	"strings"
 
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
+	"github.com/firesteel/firesteel/internal/client"
 	"github.com/firesteel/firesteel/internal/userlogin"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/urfave/cli/v2"
@@ -48,29 +50,27 @@ type personJSON struct {
 	ClusterID string   `json:"clusterId"`
 }
 
-func (p *personJSON) table(t *table) {
+func (p *personJSON) Table(t *output.Table) {
 	if p.Everybody {
-		t.line("This cluster has no authentication: everybody may do everything.")
+		t.Line("This cluster has no authentication: everybody may do everything.")
 		return
 	}
 	groups := ""
 	if len(p.Groups) > 0 {
 		groups = ", groups " + strings.Join(p.Groups, ", ")
 	}
-	t.line("%s, %s%s", p.User, p.Role, groups)
+	t.Line("%s, %s%s", p.User, p.Role, groups)
 }
 
-func (c *client) whoami(ctx context.Context) (*personJSON, error) {
-	p, err := ask(ctx, c, func(ctx context.Context, m master) (*clusterpb.Person, error) {
-		return clusterpb.NewAccessClient(m.conn).WhoAmI(ctx, &clusterpb.WhoAmIRequest{})
-	})
+func whoami(ctx context.Context, cl *client.Client) (*personJSON, error) {
+	p, err := clusterpb.NewAccessClient(cl).WhoAmI(ctx, &clusterpb.WhoAmIRequest{})
 	return &personJSON{User: p.GetUser(), Role: p.GetRole(), Groups: append([]string{}, p.GetGroups()...),
 		Everybody: p.GetEverybody(), ClusterID: p.GetClusterId()}, err
 }
 
 func runWhoami(c *cli.Context) error {
-	return with(c, 0, 0, "", func(ctx context.Context, cl *client) error {
-		p, err := cl.whoami(ctx)
+	return with(c, 0, 0, "", func(ctx context.Context, cl *client.Client) error {
+		p, err := whoami(ctx, cl)
 		if err != nil {
 			return err
 		}
@@ -96,16 +96,18 @@ func runLogin(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	defer cl.close()
-	if cl.open, err = userlogin.WithToken(text); err != nil {
+	config := cl.Config()
+	if config.Open, err = userlogin.WithToken(text); err != nil {
 		return err
 	}
-	p, err := cl.whoami(c.Context)
+	cl = client.New(config)
+	defer cl.Close()
+	p, err := whoami(c.Context, cl)
 	if err != nil {
 		return err
 	}
-	login := userlogin.Login{Masters: cl.list(), Token: text}
-	login.Discover(c.Context, cl.open)
+	login := userlogin.Login{Masters: cl.Addresses(), Token: text}
+	login.Discover(c.Context, config.Open)
 	path, err := userlogin.Write(login)
 	if err != nil {
 		return err

@@ -7,7 +7,12 @@ import (
 	"strings"
 	"time"
 
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/events"
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/exit"
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
 	"github.com/firesteel/firesteel/cmd/internal/usage"
+	"github.com/firesteel/firesteel/internal/client"
+	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/urfave/cli/v2"
 )
@@ -51,28 +56,28 @@ func tokensCommand() *cli.Command {
 }
 
 type tokenJSON struct {
-	Text    string      `json:"token,omitempty"` // of a new one
-	ID      string      `json:"id"`
-	Role    string      `json:"role"`
-	User    string      `json:"user"`
-	Groups  []string    `json:"groups"`
-	Note    string      `json:"note"`
-	By      *originJSON `json:"createdBy"`
-	Created moment      `json:"created"`
-	Expires moment      `json:"expires"` // null: never
-	Uses    int32       `json:"uses"`    // 0: any number
-	Used    int32       `json:"used"`
-	Invalid string      `json:"invalid"` // why it is not valid; "": it is
+	Text    string         `json:"token,omitempty"` // of a new one
+	ID      string         `json:"id"`
+	Role    string         `json:"role"`
+	User    string         `json:"user"`
+	Groups  []string       `json:"groups"`
+	Note    string         `json:"note"`
+	By      *events.Origin `json:"createdBy"`
+	Created view.Time      `json:"created"`
+	Expires view.Time      `json:"expires"` // null: never
+	Uses    int32          `json:"uses"`    // 0: any number
+	Used    int32          `json:"used"`
+	Invalid string         `json:"invalid"` // why it is not valid; "": it is
 }
 
 func tokenOf(v *clusterpb.TokenView) tokenJSON {
 	return tokenJSON{ID: v.GetId(), Role: v.GetRole(), User: v.GetUser(), Groups: append([]string{}, v.GetGroups()...),
-		Note: v.GetNote(), By: originOf(v.GetCreatedBy()), Created: moment(v.GetCreatedMs()),
-		Expires: moment(v.GetExpiresMs()), Uses: v.GetUses(), Used: v.GetUsed(), Invalid: v.GetInvalid()}
+		Note: v.GetNote(), By: events.OriginOf(v.GetCreatedBy()), Created: view.Time(v.GetCreatedMs()),
+		Expires: view.Time(v.GetExpiresMs()), Uses: v.GetUses(), Used: v.GetUsed(), Invalid: v.GetInvalid()}
 }
 
-// table writes the token alone, for scripts that keep it.
-func (k *tokenJSON) table(t *table) { t.line("%s", k.Text) }
+// Table writes the token alone, for scripts that keep it.
+func (k *tokenJSON) Table(t *output.Table) { t.Line("%s", k.Text) }
 
 func runTokensCreate(c *cli.Context) error {
 	role := c.String("role")
@@ -96,14 +101,12 @@ func runTokensCreate(c *cli.Context) error {
 	if c.IsSet("uses") {
 		r.Uses = int32(min(c.Int("uses"), 1<<20))
 	}
-	return with(c, 0, 0, "", func(ctx context.Context, cl *client) error { return createToken(ctx, c, cl, r) })
+	return with(c, 0, 0, "", func(ctx context.Context, cl *client.Client) error { return createToken(ctx, c, cl, r) })
 }
 
 // createToken makes a token and prints it.
-func createToken(ctx context.Context, c *cli.Context, cl *client, r *clusterpb.CreateTokenRequest) error {
-	reply, err := askOnce(ctx, cl, func(ctx context.Context, m master) (*clusterpb.CreateTokenReply, error) {
-		return clusterpb.NewAccessClient(m.conn).CreateToken(ctx, r)
-	})
+func createToken(ctx context.Context, c *cli.Context, cl *client.Client, r *clusterpb.CreateTokenRequest) error {
+	reply, err := clusterpb.NewAccessClient(cl.Once()).CreateToken(ctx, r)
 	if err != nil {
 		return err
 	}
@@ -116,7 +119,7 @@ type tokensJSON struct {
 	Tokens []tokenJSON `json:"tokens"` // by ID
 }
 
-func (l *tokensJSON) table(t *table) {
+func (l *tokensJSON) Table(t *output.Table) {
 	var rows [][]string
 	for _, k := range l.Tokens {
 		uses := ""
@@ -131,17 +134,15 @@ func (l *tokensJSON) table(t *table) {
 		if k.By != nil {
 			by = k.By.User
 		}
-		rows = append(rows, []string{k.ID, k.User, k.Role, t.clock(k.Expires), uses, state, k.Note,
-			t.clock(k.Created), by})
+		rows = append(rows, []string{k.ID, k.User, k.Role, t.Clock(k.Expires), uses, state, k.Note,
+			t.Clock(k.Created), by})
 	}
-	t.rows([]string{"ID", "USER", "ROLE", "EXPIRES", "USED", "STATE", "NOTE", "|", "CREATED", "BY"}, rows)
+	t.Rows([]string{"ID", "USER", "ROLE", "EXPIRES", "USED", "STATE", "NOTE", "|", "CREATED", "BY"}, rows)
 }
 
 func runTokensList(c *cli.Context) error {
-	return with(c, 0, 0, "", func(ctx context.Context, cl *client) error {
-		reply, err := ask(ctx, cl, func(ctx context.Context, m master) (*clusterpb.ListTokensReply, error) {
-			return clusterpb.NewAccessClient(m.conn).ListTokens(ctx, &clusterpb.ListTokensRequest{All: c.Bool("all")})
-		})
+	return with(c, 0, 0, "", func(ctx context.Context, cl *client.Client) error {
+		reply, err := clusterpb.NewAccessClient(cl).ListTokens(ctx, &clusterpb.ListTokensRequest{All: c.Bool("all")})
 		if err != nil {
 			return err
 		}
@@ -154,17 +155,15 @@ func runTokensList(c *cli.Context) error {
 }
 
 func runTokensRotate(c *cli.Context) error {
-	return with(c, 1, 1, "the ID of a token", func(ctx context.Context, cl *client) error {
-		reply, err := ask(ctx, cl, func(ctx context.Context, m master) (*clusterpb.ListTokensReply, error) {
-			return clusterpb.NewAccessClient(m.conn).ListTokens(ctx, &clusterpb.ListTokensRequest{})
-		})
+	return with(c, 1, 1, "the ID of a token", func(ctx context.Context, cl *client.Client) error {
+		reply, err := clusterpb.NewAccessClient(cl).ListTokens(ctx, &clusterpb.ListTokensRequest{})
 		if err != nil {
 			return err
 		}
 		id := c.Args().First()
 		i := slices.IndexFunc(reply.GetTokens(), func(v *clusterpb.TokenView) bool { return v.GetId() == id })
 		if i < 0 {
-			return exit(exitNotFound, "there is no valid token %q: clusterctl tokens list has all", id)
+			return exit.Errorf(exit.NotFound, "there is no valid token %q: clusterctl tokens list has all", id)
 		}
 		old := reply.GetTokens()[i]
 		err = createToken(ctx, c, cl, &clusterpb.CreateTokenRequest{Role: old.GetRole(), User: old.GetUser(),
@@ -178,14 +177,12 @@ func runTokensRotate(c *cli.Context) error {
 }
 
 func runTokensRevoke(c *cli.Context) error {
-	return with(c, 1, 1, "the ID of a token", func(ctx context.Context, cl *client) error {
+	return with(c, 1, 1, "the ID of a token", func(ctx context.Context, cl *client.Client) error {
 		return revokeToken(ctx, cl, c.Args().First())
 	})
 }
 
-func revokeToken(ctx context.Context, cl *client, id string) error {
-	_, err := ask(ctx, cl, func(ctx context.Context, m master) (*clusterpb.RevokeTokenReply, error) {
-		return clusterpb.NewAccessClient(m.conn).RevokeToken(ctx, &clusterpb.RevokeTokenRequest{Id: id})
-	})
+func revokeToken(ctx context.Context, cl *client.Client, id string) error {
+	_, err := clusterpb.NewAccessClient(cl).RevokeToken(ctx, &clusterpb.RevokeTokenRequest{Id: id})
 	return err
 }
