@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/firesteel/firesteel/master/internal/admission"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/spark/releases"
 	"github.com/firesteel/firesteel/spark/rpcenv"
@@ -57,8 +58,10 @@ func (s *Server) submitRPC(ctx context.Context, p *rpcenv.Peer, in *messages.Dri
 	if key, ok := option(in.Command.JavaOpts, rest.IdempotencyProperty); ok && key != "" {
 		names = userKey(key)
 	}
+	_, user := submitterOf(in)
+	by := admission.Submitter{User: p.User(), Claimed: cmp.Or(user, in.Command.Environment["USER"])}
 	done, err := s.submit(ctx, submittedDriver{driver: &driver, mainClass: mainClass(&driver), label: label,
-		table: table, key: names, owner: p.User()})
+		table: table, key: names, by: by, owner: p.User()})
 	return done.DriverID, err
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/convert"
 	"github.com/firesteel/firesteel/internal/util/processtag"
+	"github.com/firesteel/firesteel/master/internal/admission"
 	"github.com/firesteel/firesteel/master/peers"
 	"github.com/firesteel/firesteel/raftnode"
 	"github.com/firesteel/firesteel/scheduler"
@@ -94,8 +95,9 @@ func (s *Server) Create(ctx context.Context, r *rest.Request, key string) (rest.
 	d.Command.Environment = driverEnvironment(d.Command, inheritedByREST(r.Properties))
 	preferClientVersion(d, r.ClientVersion)
 	label, table := chooseRelease(s.deps.State(), clientOf(r, d))
+	_, user := submitterOf(d)
 	done, err := s.submit(ctx, submittedDriver{driver: d, mainClass: mainClass(d), label: label, table: table,
-		key: restKey(key, r), owner: s.ownerOf(ctx)})
+		key: restKey(key, r), owner: s.ownerOf(ctx), by: admission.SubmitterOf(ctx, user)})
 	if err != nil {
 		return rest.Created{}, err
 	}
@@ -110,7 +112,10 @@ func (s *Server) Create(ctx context.Context, r *rest.Request, key string) (rest.
 // token: their own if they have one, else the cluster's.
 func (s *Server) ownerOf(ctx context.Context) string {
 	c := access.CallerOf(ctx)
-	if c == nil || !c.Role.Person() || s.deps.Settings.Auth.Newest(c.User) == "" {
+	if c == nil || !c.Role.Person() {
+		return ""
+	}
+	if _, managed := s.deps.State().User(c.User); !managed && s.deps.Settings.Auth.Newest(c.User) == "" {
 		return ""
 	}
 	return c.User
@@ -124,6 +129,7 @@ type submittedDriver struct {
 	table     *releases.Table
 	key       requestKey
 	owner     string // see fsm.Driver
+	by        admission.Submitter
 }
 
 // submit commits a driver. All kinds of submissions end here.
@@ -136,6 +142,17 @@ func (s *Server) submit(ctx context.Context, q submittedDriver) (done fsm.Driver
 		return done, err
 	}
 	cmd.Driver.User = cmp.Or(user, cmd.Driver.User) // a client can send any name
+	gate := admission.Gate{State: s.deps.State, ReadBarrier: s.deps.ReadBarrier, Auth: s.deps.Settings.Auth}
+	cmd.Driver.Admission, err = gate.Admit(ctx, q.by, admission.FromSettings(func(key string) string {
+		value, _ := option(q.driver.Command.JavaOpts, key)
+		return value
+	}))
+	if err != nil {
+		if id, ok := s.deps.State().SubmittedAs(q.key.text); ok && q.key.text != "" { // before its queue changed
+			return fsm.DriverSubmittedResult{DriverID: id, Duplicate: true}, nil
+		}
+		return done, unavailable(err)
+	}
 	if err := s.deps.Propose(ctx, cmd, &done); err != nil {
 		return done, unavailable(err)
 	}

@@ -1,0 +1,146 @@
+// Package admission is the one step that every submission passes: Spark applications, native applications,
+// cluster-mode drivers and detached jobs. It determines the principal and its groups, and checks the
+// requested queue, priority, labels and readers.
+package admission
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/fsm/history"
+	"github.com/firesteel/firesteel/security/access"
+	"github.com/firesteel/firesteel/spark/auth"
+)
+
+// Submitter is who submits an application or a driver.
+type Submitter struct {
+	// User is the user of the token, or the owner of the Spark secret. It is empty without authentication,
+	// and for the secret that all users share.
+	User string
+	// Groups are those of the token or the session. The record of a managed user replaces them.
+	Groups []string
+	// Claimed is the name that the client gives.
+	Claimed string
+}
+
+// SubmitterOf returns the submitter of a gRPC or HTTP request. claimed is the name in the request, if it
+// has one.
+func SubmitterOf(ctx context.Context, claimed string) Submitter {
+	by := Submitter{User: access.CheckedUser(ctx), Claimed: claimed}
+	if o := history.OriginOf(ctx); o != nil && claimed == "" {
+		by.Claimed = o.User
+	}
+	if c := access.CallerOf(ctx); c != nil && c.Authenticated() {
+		by.User, by.Groups = c.User, c.Groups
+	}
+	return by
+}
+
+// Gate admits submissions on one master.
+type Gate struct {
+	State func() *fsm.State
+	// ReadBarrier returns when State has all that was committed before the call. It may be nil.
+	ReadBarrier func(context.Context) error
+	Auth        auth.Settings
+}
+
+// Admit returns the admission of a submission. A rejection is an *fsm.Refusal with a message for the
+// submitter. Any other error means that this master cannot decide now.
+func (g Gate) Admit(ctx context.Context, by Submitter, r Request) (fsm.Admission, error) {
+	a, err := g.requested(g.State(), by, r)
+	if err != nil {
+		return a, reject(err)
+	}
+	admitted, err := g.State().Admit(a)
+	if err != nil && g.ReadBarrier != nil { // the queue or the group may be newer than this master's state
+		if err := g.ReadBarrier(ctx); err != nil {
+			return a, fmt.Errorf("check the queue: %w", err)
+		}
+		s := g.State()
+		a.Principal, a.Groups = g.principal(s, by)
+		admitted, err = s.Admit(a)
+	}
+	return admitted, reject(err)
+}
+
+// Inherit returns the admission of an application that a cluster-mode driver starts. The driver was admitted
+// for it, so only its readers count, and fsm adds the rest from the driver.
+func (g Gate) Inherit(by Submitter, r Request) (fsm.Admission, error) {
+	a, err := g.requested(g.State(), by, Request{ViewUsers: r.ViewUsers, ViewGroups: r.ViewGroups})
+	return a, reject(err)
+}
+
+func reject(err error) error {
+	if err == nil {
+		return nil
+	}
+	return &fsm.Refusal{Code: fsm.CodeInvalid, Message: err.Error()}
+}
+
+// Limits of the names in a request.
+const (
+	maxName    = 256 // bytes
+	maxReaders = 100 // users, and groups
+)
+
+func (g Gate) requested(s *fsm.State, by Submitter, r Request) (a fsm.Admission, err error) {
+	a = fsm.Admission{Queue: r.Queue, Labels: r.Labels}
+	a.Principal, a.Groups = g.principal(s, by)
+	if r.Priority != "" {
+		if a.Priority, err = strconv.Atoi(r.Priority); err != nil {
+			return a, fmt.Errorf("invalid priority %.40q: must be an integer between %d and %d", r.Priority,
+				fsm.LowestPriority, fsm.HighestPriority)
+		}
+	}
+	if a.ViewUsers, err = readers("user", r.ViewUsers); err != nil {
+		return a, err
+	}
+	a.ViewGroups, err = readers("group", r.ViewGroups)
+	return a, err
+}
+
+// unverified marks a claimed name that belongs to a user who has credentials.
+const unverified = " (unverified)"
+
+// principal returns the principal of a submission and its groups. A client that proves no identity is known by
+// the name that it gives, but gets neither the queues nor the share of a user who has credentials.
+func (g Gate) principal(s *fsm.State, by Submitter) (name string, groups []string) {
+	if by.User != "" {
+		if u, ok := s.User(by.User); ok {
+			return u.Name, u.Groups()
+		}
+		return by.User, by.Groups
+	}
+	name = strings.Map(func(r rune) rune {
+		if unicode.IsControl(r) {
+			return -1
+		}
+		return r
+	}, strings.ToValidUTF8(by.Claimed[:min(len(by.Claimed), maxName)], ""))
+	if _, managed := s.UserRecord(name); managed || name != "" && g.Auth.Newest(name) != "" {
+		name += unverified
+	}
+	return name, nil
+}
+
+// readers returns the names of users or groups, sorted and without duplicates.
+func readers(kind string, names []string) ([]string, error) {
+	names = slices.Compact(slices.Sorted(slices.Values(names)))
+	if len(names) > maxReaders {
+		return nil, fmt.Errorf("too many %ss to share with: %d, the limit is %d", kind, len(names), maxReaders)
+	}
+	for _, name := range names {
+		if name == "" || len(name) > maxName || !utf8.ValidString(name) ||
+			strings.ContainsFunc(name, unicode.IsControl) {
+			return nil, fmt.Errorf("invalid %s %.40q to share with: must be 1 to %d bytes of printable text", kind,
+				name, maxName)
+		}
+	}
+	return names, nil
+}

@@ -1,0 +1,52 @@
+package admission
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+)
+
+// Request is what a submission requests besides resources. All of it is optional.
+type Request struct {
+	Queue                 string
+	Priority              string // an integer, as the user has written it
+	Labels                []string
+	ViewUsers, ViewGroups []string
+}
+
+// FromProto returns the request of a native application or a detached job.
+func FromProto(r *clusterpb.AdmissionRequest) Request {
+	return Request{Queue: r.GetQueue(), Priority: strconv.Itoa(int(r.GetPriority())), Labels: r.GetLabels(),
+		ViewUsers: r.GetViewUsers(), ViewGroups: r.GetViewGroups()}
+}
+
+const executorEnv = "spark.executorEnv."
+
+// FromExecutorEnv returns the request of a Spark application. Its registration has none of its settings
+// but the environment of its executors.
+func FromExecutorEnv(env map[string]string) Request {
+	return FromSettings(func(key string) string {
+		if name, ok := strings.CutPrefix(key, executorEnv); ok {
+			return env[name]
+		}
+		return ""
+	})
+}
+
+// FromSettings returns the request in the Spark settings of a cluster-mode driver. setting returns "" for
+// one that is not set.
+func FromSettings(setting func(key string) string) Request {
+	get := func(key string) string { return strings.TrimSpace(setting(key)) }
+	both := func(a, b string) []string { return slices.Concat(config.SplitList(get(a)), config.SplitList(get(b))) }
+	return Request{
+		Queue:      cmp.Or(get("spark.firesteel.queue"), get(executorEnv+"FIRESTEEL_QUEUE"), get("spark.yarn.queue")),
+		Priority:   cmp.Or(get("spark.firesteel.priority"), get(executorEnv+"FIRESTEEL_PRIORITY")),
+		Labels:     config.SplitList(cmp.Or(get("spark.firesteel.labels"), get(executorEnv+"FIRESTEEL_LABELS"))),
+		ViewUsers:  both("spark.ui.view.acls", executorEnv+"FIRESTEEL_VIEW_USERS"),
+		ViewGroups: both("spark.ui.view.acls.groups", executorEnv+"FIRESTEEL_VIEW_GROUPS"),
+	}
+}

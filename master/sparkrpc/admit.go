@@ -1,0 +1,23 @@
+package sparkrpc
+
+import (
+	"context"
+
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/master/internal/admission"
+)
+
+// admit sets the admission of an application, which its driver requests in the environment of executors.
+func (e *Endpoint) admit(ctx context.Context, a *fsm.App, executorEnv map[string]string) (err error) {
+	if err := e.admitDriverClaim(ctx, a); err != nil {
+		return err
+	}
+	gate := admission.Gate{State: e.deps.State, ReadBarrier: e.deps.ReadBarrier, Auth: e.deps.Settings.Auth}
+	by, request := admission.Submitter{User: a.Owner, Claimed: a.User}, admission.FromExecutorEnv(executorEnv)
+	if a.DriverID != "" {
+		a.Admission, err = gate.Inherit(by, request)
+	} else {
+		a.Admission, err = gate.Admit(ctx, by, request)
+	}
+	return err
+}
