@@ -96,6 +96,12 @@ func (c *RegisterNative) apply(t *txn) (any, *Refusal) {
 	return NativeRegistered{AppID: a.ID, Seq: a.Seq}, nil
 }
 
+// HasSession reports whether a live native application has a session, see SessionHash.
+func (s *State) HasSession(session []byte) bool {
+	_, ok := s.appsByDriver.Get(driverKey(&App{Session: session}))
+	return ok
+}
+
 func (t *txn) appOfSession(session []byte) (*App, bool) {
 	seq, ok := t.appsByDriver.Get(driverKey(&App{Session: session}))
 	if !ok {

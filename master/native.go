@@ -47,7 +47,7 @@ func (m *Master) openJobs() component {
 			return reason
 		},
 		Masters: m.quorum.MasterAddresses, OtherMasters: m.quorum.OtherMasters, Conn: m.pool.Conn,
-		MasterID: m.cfg.ID, Servers: m.node.Servers, Secrets: m.secrets(),
+		MasterID: m.cfg.ID, Servers: m.node.Servers, Secrets: m.secrets(), Auth: m.cfg.Spark.Auth,
 	})
 	return component{run: m.jobs.Run}
 }

@@ -12,9 +12,11 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/history"
 	"github.com/firesteel/firesteel/internal/convert"
+	"github.com/firesteel/firesteel/master/internal/admission"
 	"github.com/firesteel/firesteel/raftnode"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/security/access"
+	"github.com/firesteel/firesteel/spark/auth"
 	"github.com/firesteel/firesteel/spark/releases"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
@@ -25,6 +27,7 @@ import (
 type Deps struct {
 	MasterID string
 	Secrets  access.Secrets
+	Auth     auth.Settings // of Spark's RPC
 	Log      *slog.Logger
 	Dir      string // for the files; its parent exists
 	MinFree  int64  // bytes of the disk that are left to Raft at least
@@ -95,6 +98,11 @@ func (s *Server) SubmitJob(ctx context.Context, r *clusterpb.SubmitJobRequest) (
 	if failed := s.cannotFollow(r.GetAfter()); failed != "" {
 		return nil, status.Error(codes.FailedPrecondition, failed)
 	}
+	gate := admission.Gate{State: s.deps.State, Auth: s.deps.Auth}
+	admitted, err := gate.Admit(ctx, admission.SubmitterOf(ctx, r.GetUser()), admission.FromProto(r.GetAdmission()))
+	if err != nil {
+		return nil, status.Error(codes.InvalidArgument, err.Error())
+	}
 	id, err := s.deps.NextDriverID()
 	if err != nil {
 		return nil, err
@@ -107,6 +115,7 @@ func (s *Server) SubmitJob(ctx context.Context, r *clusterpb.SubmitJobRequest) (
 		Driver: fsm.Driver{
 			MemoryMB: driverMemory, Supervise: true, Build: releases.Native, Submitted: time.Now().UnixMilli(),
 			Program: "clusterctl run", AppName: r.GetName(), User: cmp.Or(owner, r.GetUser()), Owner: owner, Job: job,
+			Admission: admitted,
 		}}, &done)
 	return &clusterpb.SubmitJobReply{Id: done.DriverID}, err
 }

@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"context"
 
+	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/history"
+	"github.com/firesteel/firesteel/master/internal/admission"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/security/access"
 )
@@ -26,5 +28,22 @@ func (s *Server) admit(ctx context.Context, r *clusterpb.RegisterApplication) (c
 	} else if err := access.CheckSubmit(ctx); err != nil {
 		return nil, err
 	}
+	if c := access.CallerOf(ctx); r != nil && c != nil && c.Role != fsm.RoleMaster {
+		r.Groups = c.Groups // the leader does not see the token
+	}
 	return history.WithOrigin(ctx, &origin), nil
+}
+
+// admission returns the admission of a registration. A driver that reconnects keeps the one that it has.
+func (l *Leader) admission(ctx context.Context, r *clusterpb.RegisterApplication) (fsm.Admission, error) {
+	if l.deps.State().HasSession(fsm.SessionHash(r.GetSession())) {
+		return fsm.Admission{}, nil
+	}
+	gate := admission.Gate{State: l.deps.State, Auth: l.deps.Settings.Auth}
+	by, request := admission.SubmitterOf(ctx, r.GetUser()), admission.FromProto(r.GetAdmission())
+	if r.GetRun() != nil {
+		return gate.Inherit(by, request)
+	}
+	by.Groups = r.GetGroups()
+	return gate.Admit(ctx, by, request)
 }

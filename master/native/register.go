@@ -77,6 +77,9 @@ func (l *Leader) registration(ctx context.Context, r *clusterpb.RegisterApplicat
 		Profiles: []fsm.Profile{profileOf(r)},
 	}
 	a.User = cmp.Or(a.Owner, a.User)
+	if a.Admission, err = l.admission(ctx, r); err != nil {
+		return nil, err
+	}
 	if a.MaxCores == 0 {
 		a.MaxCores = l.deps.Settings.DefaultCores
 	}
