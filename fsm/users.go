@@ -90,6 +90,9 @@ func (u *User) valid() bool {
 		})
 }
 
+// ManagesUsers reports whether the format in force has users.
+func (s *State) ManagesUsers() bool { return s.CanWrite(&AddUser{}) == nil }
+
 // Users returns all users by name, including removed ones.
 func (s *State) Users() iter.Seq[*User] { return all(s.users) }
 
@@ -215,10 +218,9 @@ func (r *restorer) addUsers() {
 }
 
 func (s *State) checkUsers() (errs []error) {
-	const since = 4 // the format that added users
 	numbers := map[int]bool{}
 	for u := range s.Users() {
-		if !u.valid() || numbers[u.Number] || s.counters.Format < since {
+		if !u.valid() || numbers[u.Number] || !s.ManagesUsers() {
 			errs = append(errs, fmt.Errorf("invalid user %q with number %d in format %d", u.Name, u.Number,
 				s.counters.Format))
 		}

@@ -65,7 +65,8 @@ func (b Bundle) ReplaceAuthority(now time.Time, step time.Duration) (Bundle, err
 	if step > 0 {
 		b.AuthorityReplacement = newReplacement(now, step, step)
 	}
-	b.DerivationKeys = append(slices.Clone(b.DerivationKeys), newDerivationKey(key, b.AuthorityReplacement.Use))
+	b.DerivationKeys = append(b.keepingKeyOf(b.Keys[0], b.AuthorityReplacement.Use),
+		newDerivationKey(key, b.AuthorityReplacement.Use))
 	b.Revision = b.nextRevision(now)
 	return b, nil
 }

@@ -35,6 +35,7 @@ type Deps struct {
 	// Identify returns whom a token belongs to, and Sign the text of a session: those of access.People.
 	Identify func(ctx context.Context, token string) (*access.Caller, error)
 	Sign     func(access.Session) (string, error)
+	Users    Users // nil: logins are not recorded, and there is no CLI login
 	Log      *slog.Logger
 	Refused  func() // counts a login that was refused; may be nil
 }
@@ -55,6 +56,9 @@ func New(d Deps) *Server {
 		s.mux.HandleFunc("GET "+callbackPath, s.callback)
 	}
 	s.mux.HandleFunc("GET /login/{$}", func(w http.ResponseWriter, r *http.Request) { s.show(w, r, http.StatusOK, "") })
+	if d.Users != nil {
+		s.mux.HandleFunc("GET /login/cli/{$}", s.showCLI)
+	}
 	s.mux.HandleFunc("POST /login/{$}", s.takeToken)
 	s.mux.HandleFunc("POST /logout/{$}", logOut)
 	return s

@@ -83,6 +83,7 @@ func (p *provider) oauth(found *oidc.Provider, r *http.Request) *oauth2.Config {
 // the answer may come to another master.
 type pendingLogin struct {
 	State, Nonce, Verifier, Next string
+	CLI                          bool // the user wants a command that logs in clusterctl
 }
 
 const (
@@ -98,7 +99,7 @@ func (s *Server) askProvider(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	b := pendingLogin{State: rand.Text(), Nonce: rand.Text(), Verifier: oauth2.GenerateVerifier(),
-		Next: nextOf(r.URL.Query().Get("next"))}
+		Next: nextOf(r.URL.Query().Get("next")), CLI: r.URL.Query().Has("cli")}
 	text, err := json.Marshal(b)
 	if err != nil {
 		s.refuse(w, r, http.StatusInternalServerError, err)
@@ -153,13 +154,24 @@ func (s *Server) callback(w http.ResponseWriter, r *http.Request) {
 	if unavailable != nil {
 		s.deps.Log.Warn("userinfo not available, using the ID token alone", "user", session.User, "error", unavailable)
 	}
+	if s.deps.Users != nil {
+		session.User = s.recordedName(session.User)
+		if b.CLI {
+			s.issueCLI(w, r, session)
+			return
+		}
+		if session, err = s.deps.Users.Login(r.Context(), session); err != nil {
+			s.refuse(w, r, http.StatusForbidden, err)
+			return
+		}
+	}
 	s.deps.Log.Info("logged in", "user", session.User, "role", session.Role, "from", r.RemoteAddr)
 	s.begin(w, r, session, b.Next)
 }
 
 func (s *Server) refuse(w http.ResponseWriter, r *http.Request, status int, err error) {
 	s.refused(r, err)
-	s.show(w, r, status, "The login has failed: "+err.Error())
+	s.show(w, r, status, "Login failed: "+err.Error())
 }
 
 // claims returns the claims of the user who comes back from the provider. If the userinfo endpoint

@@ -1,0 +1,23 @@
+package master
+
+import (
+	"github.com/firesteel/firesteel/master/users"
+)
+
+// acceptUserSecrets makes Spark RPC accept the secrets of managed users. It is called before the
+// settings are handed to the parts.
+func (m *Master) acceptUserSecrets() {
+	if m.cfg.Credentials != nil && m.cfg.Spark.Auth.Enabled() {
+		m.cfg.Spark.Auth.Managed = (&users.Keyring{State: m.state, Secrets: m.secrets()}).All
+	}
+}
+
+// openUsers opens the service that manages users.
+func (m *Master) openUsers() component {
+	m.users = users.New(users.Deps{
+		Log: m.log, Settings: m.cfg.Spark, Secrets: m.secrets(), State: m.fsm.State, ReadBarrier: m.quorum.ReadBarrier,
+		Propose: m.quorum.Propose, Status: m.quorum.Status, Masters: m.quorum.MasterAddresses,
+		MastersURL: m.quorum.MastersURL, Admin: m.admin,
+	})
+	return component{}
+}

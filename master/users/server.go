@@ -1,0 +1,329 @@
+package users
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/util/shell"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"github.com/firesteel/firesteel/security/access"
+	"github.com/firesteel/firesteel/security/token"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+)
+
+// Deps is what a Server needs of its master.
+type Deps struct {
+	Log      *slog.Logger
+	Settings config.Master
+	// Secrets has no credentials on a cluster without authentication.
+	Secrets access.Secrets
+
+	State func() *fsm.State
+	// ReadBarrier returns when State has all that was committed before the call.
+	ReadBarrier func(ctx context.Context) error
+	Propose     func(ctx context.Context, c fsm.Command, result any) error
+	// Status returns the gRPC status of an error of ReadBarrier or Propose.
+	Status  func(error) error
+	Masters func() *clusterpb.MasterList
+	// MastersURL returns the spark:// URL of all masters.
+	MastersURL func() string
+	// Admin kills applications and drivers.
+	Admin clusterpb.AdminServer
+}
+
+// Server implements clusterpb.UsersServer.
+type Server struct {
+	clusterpb.UnimplementedUsersServer
+	deps Deps
+}
+
+var _ clusterpb.UsersServer = (*Server)(nil)
+
+// New returns a Server.
+func New(d Deps) *Server { return &Server{deps: d} }
+
+var (
+	errNoAuthentication = status.Error(codes.FailedPrecondition,
+		"this cluster has no authentication, so it has no users: create a cluster with clusterd init")
+	errOldFormat = status.Error(codes.FailedPrecondition, "users are not available until the cluster's upgrade is "+
+		"finished: upgrade all masters and workers, then run clusterctl masters finish-upgrade")
+)
+
+// read returns the newest state of a cluster that can have users.
+func (s *Server) read(ctx context.Context) (*fsm.State, error) {
+	if s.deps.Secrets.Credentials == nil {
+		return nil, errNoAuthentication
+	}
+	if err := s.deps.ReadBarrier(ctx); err != nil {
+		return nil, s.deps.Status(err)
+	}
+	state := s.deps.State()
+	if !state.ManagesUsers() {
+		return nil, errOldFormat
+	}
+	return state, nil
+}
+
+func (s *Server) status(err error, user string) error {
+	if r, ok := refusalOf(err); ok {
+		return status.Errorf(r.code, r.text, user)
+	}
+	return s.deps.Status(err)
+}
+
+// commit commits a command about a user, and returns the user afterwards.
+func (s *Server) commit(ctx context.Context, name string, c fsm.Command) (*clusterpb.UserReply, error) {
+	if _, err := s.read(ctx); err != nil {
+		return nil, err
+	}
+	if err := s.deps.Propose(ctx, c, nil); err != nil {
+		return nil, s.status(err, name)
+	}
+	return s.GetUser(ctx, &clusterpb.GetUserRequest{Name: name})
+}
+
+// ListUsers implements clusterpb.UsersServer.
+func (s *Server) ListUsers(ctx context.Context, r *clusterpb.ListUsersRequest) (*clusterpb.ListUsersReply, error) {
+	state, err := s.read(ctx)
+	if err != nil {
+		return nil, err
+	}
+	all := s.views(state, slices.Collect(state.Users())...)
+	return &clusterpb.ListUsersReply{Users: slices.DeleteFunc(all, func(u *clusterpb.UserView) bool {
+		return !r.GetAll() && u.GetRemovedMs() > 0 && len(u.GetApps())+len(u.GetDrivers()) == 0
+	})}, nil
+}
+
+// GetUser implements clusterpb.UsersServer.
+func (s *Server) GetUser(ctx context.Context, r *clusterpb.GetUserRequest) (*clusterpb.UserReply, error) {
+	state, err := s.read(ctx)
+	if err != nil {
+		return nil, err
+	}
+	u, ok := state.UserRecord(r.GetName())
+	if !ok {
+		return nil, s.status(&fsm.Refusal{Message: fsm.UserNotFound}, r.GetName())
+	}
+	return &clusterpb.UserReply{User: s.views(state, u)[0]}, nil
+}
+
+// AddUser implements clusterpb.UsersServer.
+func (s *Server) AddUser(ctx context.Context, r *clusterpb.AddUserRequest) (*clusterpb.UserReply, error) {
+	role, err := parseRole(r.GetRole())
+	if err = cmp.Or(checkName("user", r.GetName()), err, checkGroups(r.GetGroups())); err != nil {
+		return nil, status.Error(codes.InvalidArgument, err.Error())
+	}
+	state, err := s.read(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.checkWorkers(state); err != nil {
+		return nil, status.Error(codes.FailedPrecondition, err.Error())
+	}
+	text, record, err := s.newToken("users add", r.GetTtlMs())
+	if err != nil {
+		return nil, err
+	}
+	reply, err := s.commit(ctx, r.GetName(), &fsm.AddUser{Name: r.GetName(), Role: role, Groups: r.GetGroups(),
+		Secret: s.newSecret(), Token: record, At: record.Created})
+	if err != nil {
+		return nil, err
+	}
+	s.deps.Log.Info("user added", "user", r.GetName(), "role", role)
+	reply.Warnings = s.warnings(state, reply.GetUser())
+	return s.withLogin(reply, text, record), nil
+}
+
+// warnings returns what an administrator should know who has added a user.
+func (s *Server) warnings(state *fsm.State, u *clusterpb.UserView) (warnings []string) {
+	if settings := s.deps.Settings.Auth; !settings.Enabled() || settings.AllowPlain {
+		warnings = append(warnings, "the masters accept Spark applications without a secret, so anybody can submit "+
+			"anonymously (see spark.authenticate and spark.firesteel.authenticate.required)")
+	}
+	if len(u.GetTokens()) > 1 {
+		warnings = append(warnings, fmt.Sprintf("earlier tokens of %s stay valid, with at most the role %s",
+			u.GetName(), u.GetRole()))
+	}
+	_ = state
+	return warnings
+}
+
+// checkWorkers returns an error while a stock Spark Worker is registered. It would start executors with
+// the cluster's secret.
+func (s *Server) checkWorkers(state *fsm.State) error {
+	for w := range state.Workers() {
+		if s.deps.Settings.Auth.Enabled() && w.Kind != fsm.WorkerGo && w.State != fsm.WorkerDead {
+			return fmt.Errorf("worker %s is a stock Spark Worker, which cannot use per-user secrets: replace it "+
+				"with clusterd worker first", w.ID)
+		}
+	}
+	return nil
+}
+
+// UpdateUser implements clusterpb.UsersServer.
+func (s *Server) UpdateUser(ctx context.Context, r *clusterpb.UpdateUserRequest) (*clusterpb.UserReply, error) {
+	c := &fsm.UpdateUser{Name: r.GetName(), ClearGroups: r.GetClearGroups(), AddGroups: r.GetAddGroups(),
+		RemoveGroups: r.GetRemoveGroups(), At: time.Now().UnixMilli()}
+	var err error
+	if r.GetRole() != "" {
+		c.Role, err = parseRole(r.GetRole())
+	}
+	if err = cmp.Or(err, checkGroups(c.AddGroups), checkGroups(c.RemoveGroups)); err != nil {
+		return nil, status.Error(codes.InvalidArgument, err.Error())
+	}
+	reply, err := s.commit(ctx, c.Name, c)
+	if err != nil {
+		return nil, err
+	}
+	s.deps.Log.Info("user updated", "user", c.Name, "role", reply.GetUser().GetRole())
+	for _, group := range c.RemoveGroups {
+		if slices.Contains(reply.GetUser().GetProviderGroups(), group) {
+			reply.Warnings = append(reply.Warnings, "the group "+group+" comes from the OIDC provider: remove it there")
+		}
+	}
+	return reply, nil
+}
+
+// RotateUser implements clusterpb.UsersServer.
+func (s *Server) RotateUser(ctx context.Context, r *clusterpb.RotateUserRequest) (*clusterpb.UserReply, error) {
+	text, record, err := s.newToken("users rotate", r.GetTtlMs())
+	if err != nil {
+		return nil, err
+	}
+	reply, err := s.commit(ctx, r.GetName(), &fsm.RotateUser{Name: r.GetName(), Secret: s.newSecret(), Token: record,
+		At: record.Created})
+	if err != nil {
+		return nil, err
+	}
+	s.deps.Log.Info("user rotated", "user", r.GetName())
+	return s.withLogin(reply, text, record), nil
+}
+
+// RemoveUser implements clusterpb.UsersServer. Access is revoked first, so that no new work appears.
+func (s *Server) RemoveUser(ctx context.Context, r *clusterpb.RemoveUserRequest) (*clusterpb.UserReply, error) {
+	reply, err := s.commit(ctx, r.GetName(), &fsm.RemoveUser{Name: r.GetName(), At: time.Now().UnixMilli()})
+	if err != nil {
+		return nil, err
+	}
+	s.deps.Log.Info("user removed", "user", r.GetName(), "kill", r.GetKill())
+	if !r.GetKill() {
+		return reply, nil
+	}
+	killed, err := s.kill(ctx, reply.GetUser())
+	if err != nil {
+		return nil, err
+	}
+	if reply, err = s.GetUser(ctx, &clusterpb.GetUserRequest{Name: r.GetName()}); err != nil {
+		return nil, err
+	}
+	reply.Killed = killed
+	return reply, nil
+}
+
+// kill kills the work of a user and returns its ids. Drivers come first, since a supervised one would be
+// restarted when its application is killed.
+func (s *Server) kill(ctx context.Context, u *clusterpb.UserView) (killed []string, err error) {
+	for i, id := range slices.Concat(u.GetDrivers(), u.GetApps()) {
+		if i < len(u.GetDrivers()) {
+			_, err = s.deps.Admin.KillDriver(ctx, &clusterpb.KillDriverRequest{Id: id})
+		} else {
+			_, err = s.deps.Admin.KillApp(ctx, &clusterpb.KillAppRequest{Id: id})
+		}
+		switch status.Code(err) {
+		case codes.OK:
+			killed = append(killed, id)
+		case codes.NotFound, codes.FailedPrecondition: // it has ended meanwhile
+		default:
+			return nil, err
+		}
+	}
+	return killed, nil
+}
+
+func (s *Server) newSecret() fsm.UserSecret {
+	return fsm.UserSecret{Salt: []byte(rand.Text()), KeyID: s.deps.Secrets.Credentials.Bundle().UserKeyID(time.Now())}
+}
+
+// newToken returns a token whose user and role the command sets.
+func (s *Server) newToken(note string, ttlMS int64) (text string, record fsm.Token, err error) {
+	if s.deps.Secrets.Credentials == nil {
+		return "", record, errNoAuthentication
+	}
+	const maxTTL = 100 * 365 * 24 * time.Hour
+	if ttlMS < 0 || ttlMS > maxTTL.Milliseconds() {
+		return "", record, status.Error(codes.InvalidArgument, "invalid token lifetime: give 0 (never expires) or up "+
+			"to 100 years")
+	}
+	ca, err := s.deps.Secrets.Credentials.Bundle().Authority()
+	if err == nil {
+		text, record, err = token.New(token.Spec{Role: fsm.RoleViewer, Note: note, Fingerprint: ca.Fingerprint(),
+			At: time.Now(), TTL: time.Duration(ttlMS) * time.Millisecond})
+	}
+	if err != nil {
+		return "", record, status.Errorf(codes.Internal, "create a token: %v", err)
+	}
+	return text, record, nil
+}
+
+func (s *Server) withLogin(reply *clusterpb.UserReply, text string, record fsm.Token) *clusterpb.UserReply {
+	reply.Token, reply.TokenExpiresMs, reply.LoginCommand = text, record.Expires, s.LoginCommand(text)
+	return reply
+}
+
+// LoginCommand returns the shell command that logs in with a token, which also pins the cluster's CA.
+// Without a token the command prompts for one.
+func (s *Server) LoginCommand(text string) string {
+	var addresses []string
+	for _, m := range s.deps.Masters().GetMasters() {
+		if m.GetRpc() != "" {
+			addresses = append(addresses, m.GetRpc())
+		}
+	}
+	return strings.TrimSpace("clusterctl --address " + shell.Quote(strings.Join(addresses, ",")) + " login " + text)
+}
+
+func parseRole(name string) (fsm.Role, error) {
+	role, err := fsm.ParseRole(name)
+	if err != nil || !role.Person() {
+		return role, fmt.Errorf("invalid role %q: use viewer, submitter, operator or administrator", name)
+	}
+	return role, nil
+}
+
+// checkName checks the name of a user or a group. Lists of them use commas, "*" for everybody, and "@"
+// before a group.
+func checkName(kind, name string) error {
+	if len(name) > fsm.MaxUserName {
+		return fmt.Errorf("invalid %s name: it is longer than %d bytes", kind, fsm.MaxUserName)
+	}
+	if name == "" || name != strings.TrimSpace(name) || strings.ContainsAny(name[:1], "-@*") || !utf8.ValidString(name) ||
+		strings.ContainsFunc(name, func(r rune) bool { return r == ',' || !unicode.IsPrint(r) }) {
+		return fmt.Errorf("invalid %s name %q: use printable characters without commas; it must not begin with "+
+			"-, @, * or a space, or end with a space", kind, name)
+	}
+	return nil
+}
+
+func checkGroups(groups []string) error {
+	if len(strings.Join(groups, ",")) >= fsm.MaxUserGroups {
+		return errors.New("too many groups: their names must total less than 16 KiB")
+	}
+	for _, group := range groups {
+		if err := checkName("group", group); err != nil {
+			return err
+		}
+	}
+	return nil
+}

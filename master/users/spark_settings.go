@@ -1,0 +1,65 @@
+package users
+
+import (
+	"context"
+	"strconv"
+
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"github.com/firesteel/firesteel/security/access"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+)
+
+// GetSparkSettings implements clusterpb.UsersServer.
+func (s *Server) GetSparkSettings(
+	ctx context.Context, _ *clusterpb.GetSparkSettingsRequest,
+) (*clusterpb.SparkSettings, error) {
+	if err := s.deps.ReadBarrier(ctx); err != nil {
+		return nil, s.deps.Status(err)
+	}
+	state, caller, settings := s.deps.State(), access.CallerOf(ctx), s.deps.Settings.Auth
+	out := &clusterpb.SparkSettings{ClusterId: state.ClusterID(), User: caller.User,
+		Properties: settings.ClientProperties()}
+	out.Properties["spark.master"] = s.deps.MastersURL()
+	if settings.TLS != nil && !settings.TLS.Optional {
+		out.Warnings = append(out.Warnings, "this cluster encrypts Spark RPC with TLS: your own Spark settings must "+
+			"provide the key store and the trust store (spark.ssl.rpc.*)")
+	}
+	if !settings.Enabled() {
+		return out, nil
+	}
+	// spark-submit cannot authenticate to the REST API with the secret, so cluster mode uses RPC.
+	out.Properties["spark.master.rest.enabled"] = strconv.FormatBool(false)
+	if caller.Unrestricted {
+		out.Warnings = append(out.Warnings, "this cluster cannot identify you: your own Spark settings must provide "+
+			"spark.authenticate.secret")
+		return out, nil
+	}
+	secret, err := s.secretOf(state, caller)
+	if err != nil {
+		return nil, err
+	}
+	out.Properties["spark.authenticate.secret"] = secret
+	return out, nil
+}
+
+// secretOf returns the Spark secret of a caller. The cluster's own secret is given only to
+// administrators, who can also read it from a backup.
+func (s *Server) secretOf(state *fsm.State, caller *access.Caller) (string, error) {
+	if u, ok := state.User(caller.User); ok {
+		if secret := s.deps.Secrets.OfUser(state, u.Name, u.Generation); secret != "" {
+			return secret, nil
+		}
+		return "", status.Errorf(codes.FailedPrecondition, "the Spark secret of user %s was derived from another "+
+			"cluster's keys: an administrator must run clusterctl users rotate", u.Name)
+	}
+	if secret := s.deps.Settings.Auth.Newest(caller.User); secret != "" {
+		return secret, nil
+	}
+	if caller.Role == fsm.RoleAdministrator || caller.Role == fsm.RoleMaster {
+		return s.deps.Settings.Auth.Newest(""), nil
+	}
+	return "", status.Errorf(codes.FailedPrecondition, "user %s has a token but no Spark secret: an administrator "+
+		"creates one with clusterctl users add", caller.User)
+}
