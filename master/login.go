@@ -12,8 +12,8 @@ func (m *Master) addLogin(mux *http.ServeMux) {
 		return
 	}
 	pages := login.New(login.Deps{Title: m.cfg.Spark.UITitle, OIDC: m.cfg.Spark.OIDC, Identify: m.people.Identify,
-		ProxyURL: m.cfg.Spark.UI.ReverseProxyURL,
-		Sign:     m.people.Sign, Log: m.log, Refused: func() { m.metrics.Refused("web") }})
+		ProxyURL: m.cfg.Spark.UI.ReverseProxyURL, Users: m.users,
+		Sign: m.people.Sign, Log: m.log, Refused: func() { m.metrics.Refused("web") }})
 	mux.Handle("/login/", pages)
 	mux.Handle("/logout/", pages)
 }

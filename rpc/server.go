@@ -27,6 +27,7 @@ type ServerConfig struct {
 	Logs         clusterpb.LogsServer
 	Certificates clusterpb.CertificatesServer
 	Access       clusterpb.AccessServer
+	Users        clusterpb.UsersServer
 	Applications clusterpb.ApplicationsServer
 	Jobs         clusterpb.JobsServer
 
@@ -109,6 +110,9 @@ func NewServer(cfg ServerConfig) *Server {
 	}
 	if cfg.Access != nil {
 		clusterpb.RegisterAccessServer(s.grpc, cfg.Access)
+	}
+	if cfg.Users != nil {
+		clusterpb.RegisterUsersServer(s.grpc, cfg.Users)
 	}
 	if cfg.Applications != nil {
 		clusterpb.RegisterApplicationsServer(s.grpc, cfg.Applications)

@@ -89,6 +89,8 @@ func (w commands) LaunchExecutor(l *clusterpb.LaunchExecutor) {
 		return
 	}
 	w.owners.Store(spec.AppID, spec.Owner)
+	spec.OwnerSecret = l.GetOwnerSecret()
+	w.secrets.add(work{appID: spec.AppID}, spec.Owner, spec.OwnerSecret, l.GetOwnerSecretGeneration())
 	w.executors.Start(spec)
 }
 
@@ -141,6 +143,7 @@ func (w commands) KillExecutor(k *clusterpb.KillExecutor) {
 
 func (w commands) ApplicationFinished(appID string) {
 	w.owners.Delete(appID)
+	w.secrets.remove(work{appID: appID})
 	w.executors.ApplicationFinished(appID)
 }
 
@@ -162,6 +165,8 @@ func (w commands) LaunchDriver(l *clusterpb.LaunchDriver) {
 		w.reportDriver(launch.DriverReport{RunID: l.GetRunId(), State: fsm.DriverError, Message: err.Error()})
 		return
 	}
+	spec.OwnerSecret = l.GetOwnerSecret()
+	w.secrets.add(work{runID: spec.RunID}, spec.Owner, spec.OwnerSecret, l.GetOwnerSecretGeneration())
 	w.drivers.Start(spec)
 }
 
@@ -193,4 +198,7 @@ func (w commands) KillDriver(runID string) {
 	}
 }
 
-func (w commands) DriverAcknowledged(runID string) { w.drivers.Acknowledge(runID) }
+func (w commands) DriverAcknowledged(runID string) {
+	w.secrets.remove(work{runID: runID})
+	w.drivers.Acknowledge(runID)
+}

@@ -87,6 +87,7 @@ type Worker struct {
 	shuffle   *shuffle.Service // nil without spark.shuffle.service.enabled
 	relay     *shuffle.Relay   // to shuffle, for programs with several secrets; nil if there is one
 	owners    sync.Map         // users by the ids of applications that have had executors here
+	secrets   ownerSecrets
 	lease     *lease.Lease
 	metrics   *metrics.Worker
 	ui        *ui.Server
@@ -238,6 +239,9 @@ func (w *Worker) openRPC() error {
 	}
 	w.address = listener.Addr()
 	w.port = listener.Addr().(*net.TCPAddr).Port
+	if w.cfg.Credentials != nil && spark.Auth.Enabled() {
+		spark.Auth.Managed = w.secrets.all
+	}
 	w.auth = auth.New(spark.Auth)
 	w.env = rpcenv.New(rpcenv.Config{
 		Address: wire.Address{Host: spark.Host, Port: w.port}, MaxFrame: maxRPCFrame, Logger: w.log,

@@ -78,11 +78,20 @@ func (a Access) CreateToken(ctx context.Context, r *clusterpb.CreateTokenRequest
 	if err != nil {
 		return nil, status.Error(codes.InvalidArgument, err.Error())
 	}
+	if u, managed := a.deps.State().User(record.User); managed {
+		if role > u.Role {
+			return nil, status.Errorf(codes.FailedPrecondition, "user %s has the role %s, so a token cannot grant %s: "+
+				"use clusterctl users update --role, or another user name", u.Name, u.Role, role)
+		}
+		if role == u.Role { // a token with a lower role keeps that limit
+			record.UserNumber = u.Number
+		}
+	}
 	if err := a.deps.Propose(ctx, &fsm.CreateToken{Token: record, Replace: r.GetReplace()}, nil); err != nil {
 		return nil, a.status(err)
 	}
 	a.deps.Log.Info("token created", "token", record.ID, "role", role, "user", record.User)
-	return &clusterpb.CreateTokenReply{Text: text, Token: tokenView(&record)}, nil
+	return &clusterpb.CreateTokenReply{Text: text, Token: tokenView(a.deps.State(), &record)}, nil
 }
 
 // ListTokens implements clusterpb.AccessServer.
@@ -93,7 +102,7 @@ func (a Access) ListTokens(ctx context.Context, r *clusterpb.ListTokensRequest) 
 	}
 	out := &clusterpb.ListTokensReply{}
 	for k := range s.Tokens() {
-		if v := tokenView(k); r.GetAll() || v.GetInvalid() == "" {
+		if v := tokenView(s, k); r.GetAll() || v.GetInvalid() == "" {
 			out.Tokens = append(out.Tokens, v)
 		}
 	}
@@ -117,11 +126,14 @@ func (a Access) RevokeToken(ctx context.Context, r *clusterpb.RevokeTokenRequest
 	return &clusterpb.RevokeTokenReply{}, nil
 }
 
-func tokenView(k *fsm.Token) *clusterpb.TokenView {
+func tokenView(s *fsm.State, k *fsm.Token) *clusterpb.TokenView {
 	v := &clusterpb.TokenView{Id: k.ID, Role: k.Role.String(), User: k.User, Note: k.Note,
 		CreatedBy: view.OriginView(k.CreatedBy), CreatedMs: k.Created, ExpiresMs: k.Expires, Uses: int32(k.Uses),
 		Used: int32(k.Used)}
-	v.Groups = append(v.Groups, k.Groups...)
+	v.Groups = k.Groups
+	if role, groups, managed := s.Grants(k); managed && k.Check(now()) == nil {
+		v.Role, v.Groups = role.String(), groups
+	}
 	if err := k.Check(now()); err != nil {
 		v.Invalid = err.Error()
 	}

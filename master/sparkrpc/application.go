@@ -17,6 +17,7 @@ import (
 	"github.com/firesteel/firesteel/internal/convert"
 	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/firesteel/firesteel/master/peers"
+	"github.com/firesteel/firesteel/master/users"
 	"github.com/firesteel/firesteel/master/workers"
 	"github.com/firesteel/firesteel/spark/javaser"
 	"github.com/firesteel/firesteel/spark/messages"
@@ -30,6 +31,7 @@ func (e *Endpoint) registerApplication(p *rpcenv.Peer, msg *messages.RegisterApp
 	p.Adopt(rpcenv.Dialect{Ref: msg.Driver.Template})
 	seen := max(e.deps.State().Index(), 1)
 	last := e.drivers.take(msg.Driver.Address(), p.Done())
+	hideUserSecret(msg, p.Secret())
 	cmd, err := e.registration(msg)
 	if err != nil {
 		return errors.Join(err, refuseDriver(p, err))
@@ -39,6 +41,7 @@ func (e *Endpoint) registerApplication(p *rpcenv.Peer, msg *messages.RegisterApp
 	}
 	cmd.SeenIndex, cmd.Replaces = seen, last.replaces
 	cmd.App.Owner = p.User()
+	cmd.App.SecretGeneration = p.Secret().Generation
 	cmd.App.RegisteredFrom = machineOf(p.RemoteAddr(), e.deps.Settings.Host)
 	ctx := contextOf(e.ctx, p)
 	cmd.App.Build, err = e.deps.Identifier.DriverLabel(ctx, p, msg, cmd.App.DriverRef)
@@ -60,6 +63,7 @@ func (e *Endpoint) registerApplication(p *rpcenv.Peer, msg *messages.RegisterApp
 		err = e.deps.Propose(ctx, cmd, &done)
 	}
 	if fsm.RefusalCode(err) != fsm.CodeOK {
+		err = users.Explain(err, p.User())
 		return errors.Join(err, refuseDriver(p, err))
 	}
 	if err == nil && !done.Duplicate {

@@ -1,10 +1,12 @@
 package sparkrpc
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/master/peers"
+	"github.com/firesteel/firesteel/spark/auth"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/spark/rpcenv"
 	"github.com/firesteel/firesteel/spark/wire"
@@ -14,27 +16,29 @@ import (
 // run programs and change only their own. A peer with the cluster's secret, such as Spark's own
 // Worker, is restricted by checkWorker only, as are all peers of a cluster without a secret.
 func (e *Endpoint) check(p *rpcenv.Peer, msg messages.Message) error {
-	user := p.User()
+	user, by := p.User(), p.Secret()
 	if user == "" {
 		return e.checkWorker(msg)
 	}
-	if err := e.checkAddress(user, p.Address()); err != nil {
+	if err := e.checkAddress(by, p.Address()); err != nil {
 		return err
 	}
 	switch msg := msg.(type) {
-	case *messages.RegisterApplication, *messages.RequestSubmitDriver:
+	case *messages.RegisterApplication: // the state checks its secret
 		return e.checkFormat(user)
+	case *messages.RequestSubmitDriver:
+		return cmp.Or(e.checkFormat(user), e.checkCurrent(by))
 	case *messages.MasterChangeAcknowledged, *messages.BoundPortsRequest, *messages.RequestReadyz,
 		*messages.RequestDriverStatus:
 		return nil
 	case *messages.UnregisterApplication:
-		return e.checkApp(user, msg.AppID)
+		return e.checkApp(by, msg.AppID)
 	case *messages.RequestExecutors:
-		return e.checkApp(user, msg.AppID)
+		return e.checkApp(by, msg.AppID)
 	case *messages.KillExecutors:
-		return e.checkApp(user, msg.AppID)
+		return e.checkApp(by, msg.AppID)
 	case *messages.RequestKillDriver:
-		return e.checkDriver(user, msg.DriverID)
+		return e.checkDriver(by, msg.DriverID)
 	}
 	return refuse("%s needs the secret of the cluster, and is not accepted from user %s", kindOf(msg), user)
 }
@@ -70,12 +74,13 @@ func (e *Endpoint) checkWorker(msg messages.Message) error {
 
 // checkAddress refuses a peer that claims the address of a worker, or of another user's driver, as
 // its own: what is for them would be sent to it.
-func (e *Endpoint) checkAddress(user string, claimed wire.Address) error {
+func (e *Endpoint) checkAddress(by auth.Secret, claimed wire.Address) error {
 	s := e.deps.State()
 	_, worker := s.WorkerAt(claimed.Host, claimed.Port)
-	if a, ok := s.AppOfDriver(claimed.Host, claimed.Port); worker || ok && a.Owner != user {
+	a, ok := s.AppOfDriver(claimed.Host, claimed.Port)
+	if worker || ok && !e.controls(by, a.Owner, a.SecretGeneration) {
 		return refuse("the address %s that a program of user %s claims belongs to another process", claimed,
-			user)
+			by.User)
 	}
 	return nil
 }
@@ -95,21 +100,21 @@ func (e *Endpoint) checkFormat(user string) error {
 		"finish-upgrade", user)
 }
 
-func (e *Endpoint) checkApp(user, id string) error {
-	if a, ok := e.deps.State().App(id); !ok || a.Owner != user {
-		return refuse("user %s has no application %s", user, id)
+func (e *Endpoint) checkApp(by auth.Secret, id string) error {
+	if a, ok := e.deps.State().App(id); !ok || !e.controls(by, a.Owner, a.SecretGeneration) {
+		return refuse("user %s has no application %s", by.User, id)
 	}
 	return nil
 }
 
-func (e *Endpoint) checkDriver(user, id string) error {
+func (e *Endpoint) checkDriver(by auth.Secret, id string) error {
 	s := e.deps.State()
 	d, ok := s.Driver(id)
 	if !ok {
 		d, ok = s.CompletedDriver(id)
 	}
-	if !ok || d.Owner != user {
-		return refuse("user %s has no driver %s", user, id)
+	if !ok || !e.controls(by, d.Owner, d.SecretGeneration) {
+		return refuse("user %s has no driver %s", by.User, id)
 	}
 	return nil
 }

@@ -25,7 +25,7 @@ func (e *Endpoint) registerWorker(ctx context.Context, p *rpcenv.Peer, msg *mess
 		return p.Send(peers.Worker, &messages.RegisterWorkerFailed{Reason: reason.Error()})
 	}
 	p.Adopt(rpcenv.Dialect{Ref: msg.Worker.Template})
-	if e.deps.Settings.Auth.HasUsers() {
+	if e.hasUsers() {
 		return refuse(errSparkWorkerWithUsers)
 	}
 	labels, err := e.deps.Identifier.WorkerLabels(ctx, p, msg)

@@ -74,6 +74,9 @@ func (c *goWorkerConn) LaunchExecutor(a *fsm.App, e *fsm.Executor) {
 	}
 	if a.Native() {
 		l.Secret = c.secrets.OfExecutors(c.state(), a)
+	} else if a.SecretGeneration > 0 {
+		l.OwnerSecret = c.secrets.OfUser(c.state(), a.Owner, a.SecretGeneration)
+		l.OwnerSecretGeneration = int32(a.SecretGeneration)
 	}
 	c.send(&clusterpb.MasterMessage{Message: &clusterpb.MasterMessage_LaunchExecutor{LaunchExecutor: l}})
 }
@@ -106,6 +109,8 @@ func (c *goWorkerConn) LaunchDriver(d *fsm.Driver) {
 		l.Secret, l.MemoryMb = c.secrets.OfDriver(c.state(), d), int32(d.MemoryMB)
 	} else if c.secrets.Credentials != nil {
 		l.Secret = c.secrets.OfDriverUI(c.state(), d)
+		l.OwnerSecret = c.secrets.OfUser(c.state(), d.Owner, d.SecretGeneration)
+		l.OwnerSecretGeneration = int32(d.SecretGeneration)
 	}
 	c.send(&clusterpb.MasterMessage{Message: &clusterpb.MasterMessage_LaunchDriver{LaunchDriver: l}})
 }

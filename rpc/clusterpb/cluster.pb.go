@@ -4306,6 +4306,9 @@ type LaunchExecutor struct {
 	Owner string `protobuf:"bytes,9,opt,name=owner,proto3" json:"owner,omitempty"`
 	// Of a native application, whose application_description is a NativeDescription: see RegisteredApplication.
 	Secret []byte `protobuf:"bytes,10,opt,name=secret,proto3" json:"secret,omitempty"`
+	// The Spark secret of the application and its generation, if the owner is a managed user.
+	OwnerSecret           string `protobuf:"bytes,40,opt,name=owner_secret,json=ownerSecret,proto3" json:"owner_secret,omitempty"`
+	OwnerSecretGeneration int32  `protobuf:"varint,41,opt,name=owner_secret_generation,json=ownerSecretGeneration,proto3" json:"owner_secret_generation,omitempty"`
 	// The owner's number if the owner is a managed user, else 0. It determines the Unix account.
 	OwnerNumber   uint32 `protobuf:"varint,80,opt,name=owner_number,json=ownerNumber,proto3" json:"owner_number,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -4410,6 +4413,20 @@ func (x *LaunchExecutor) GetSecret() []byte {
 		return x.Secret
 	}
 	return nil
+}
+
+func (x *LaunchExecutor) GetOwnerSecret() string {
+	if x != nil {
+		return x.OwnerSecret
+	}
+	return ""
+}
+
+func (x *LaunchExecutor) GetOwnerSecretGeneration() int32 {
+	if x != nil {
+		return x.OwnerSecretGeneration
+	}
+	return 0
 }
 
 func (x *LaunchExecutor) GetOwnerNumber() uint32 {
@@ -4670,6 +4687,9 @@ type LaunchDriver struct {
 	Secret []byte `protobuf:"bytes,11,opt,name=secret,proto3" json:"secret,omitempty"`
 	// Of a native driver, which has no description.
 	MemoryMb int32 `protobuf:"varint,12,opt,name=memory_mb,json=memoryMb,proto3" json:"memory_mb,omitempty"`
+	// As in LaunchExecutor.
+	OwnerSecret           string `protobuf:"bytes,40,opt,name=owner_secret,json=ownerSecret,proto3" json:"owner_secret,omitempty"`
+	OwnerSecretGeneration int32  `protobuf:"varint,41,opt,name=owner_secret_generation,json=ownerSecretGeneration,proto3" json:"owner_secret_generation,omitempty"`
 	// The owner's number if the owner is a managed user, else 0. It determines the Unix account.
 	OwnerNumber   uint32 `protobuf:"varint,80,opt,name=owner_number,json=ownerNumber,proto3" json:"owner_number,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -4786,6 +4806,20 @@ func (x *LaunchDriver) GetSecret() []byte {
 func (x *LaunchDriver) GetMemoryMb() int32 {
 	if x != nil {
 		return x.MemoryMb
+	}
+	return 0
+}
+
+func (x *LaunchDriver) GetOwnerSecret() string {
+	if x != nil {
+		return x.OwnerSecret
+	}
+	return ""
+}
+
+func (x *LaunchDriver) GetOwnerSecretGeneration() int32 {
+	if x != nil {
+		return x.OwnerSecretGeneration
 	}
 	return 0
 }
@@ -5739,7 +5773,7 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\n" +
 	"cluster_id\x18\x05 \x01(\tR\tclusterId\x12:\n" +
 	"\amasters\x18\x06 \x01(\v2 .firesteel.cluster.v1.MasterListR\amasters\x12#\n" +
-	"\rrestored_from\x18\a \x01(\tR\frestoredFrom\"\xfd\x03\n" +
+	"\rrestored_from\x18\a \x01(\tR\frestoredFrom\"\xd8\x04\n" +
 	"\x0eLaunchExecutor\x12\x15\n" +
 	"\x06app_id\x18\x01 \x01(\tR\x05appId\x12\x1f\n" +
 	"\vexecutor_id\x18\x02 \x01(\x05R\n" +
@@ -5753,6 +5787,8 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\x05owner\x18\t \x01(\tR\x05owner\x12\x16\n" +
 	"\x06secret\x18\n" +
 	" \x01(\fR\x06secret\x12!\n" +
+	"\fowner_secret\x18( \x01(\tR\vownerSecret\x126\n" +
+	"\x17owner_secret_generation\x18) \x01(\x05R\x15ownerSecretGeneration\x12!\n" +
 	"\fowner_number\x18P \x01(\rR\vownerNumber\x1a]\n" +
 	"\x0eResourcesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x125\n" +
@@ -5769,7 +5805,7 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"executorId\x129\n" +
 	"\x05state\x18\x03 \x01(\x0e2#.firesteel.cluster.v1.ExecutorStateR\x05state\"\x14\n" +
 	"\x12DecommissionWorker\"\x14\n" +
-	"\x12RecommissionWorker\"\x88\x04\n" +
+	"\x12RecommissionWorker\"\xe3\x04\n" +
 	"\fLaunchDriver\x12\x1b\n" +
 	"\tdriver_id\x18\x01 \x01(\tR\bdriverId\x12\x15\n" +
 	"\x06run_id\x18\x02 \x01(\tR\x05runId\x12\x18\n" +
@@ -5784,6 +5820,8 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	" \x01(\tR\x05owner\x12\x16\n" +
 	"\x06secret\x18\v \x01(\fR\x06secret\x12\x1b\n" +
 	"\tmemory_mb\x18\f \x01(\x05R\bmemoryMb\x12!\n" +
+	"\fowner_secret\x18( \x01(\tR\vownerSecret\x126\n" +
+	"\x17owner_secret_generation\x18) \x01(\x05R\x15ownerSecretGeneration\x12!\n" +
 	"\fowner_number\x18P \x01(\rR\vownerNumber\x1a]\n" +
 	"\x0eResourcesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x125\n" +

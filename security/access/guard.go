@@ -216,15 +216,20 @@ func (p *People) identify(credential string) (*Caller, error) {
 	if isSession(credential) {
 		return p.callerOfSession(credential, time.Now())
 	}
-	record, err := token.Check(p.State(), credential, time.Now())
+	state := p.State()
+	record, err := token.Check(state, credential, time.Now())
 	if err != nil {
 		return nil, err
 	}
-	return callerOfToken(record), nil
+	return callerOfToken(state, record)
 }
 
-func callerOfToken(k *fsm.Token) *Caller {
-	return &Caller{Role: k.Role, User: k.User, Groups: k.Groups}
+func callerOfToken(s *fsm.State, k *fsm.Token) (*Caller, error) {
+	role, groups, managed := s.Grants(k)
+	if role == fsm.RoleNone {
+		return nil, fsm.ErrTokenRevoked
+	}
+	return &Caller{Role: role, User: k.User, Groups: groups, Managed: managed}, nil
 }
 
 // machineRoles maps the role in a certificate to that of a caller. An unknown one is RoleNone.

@@ -74,6 +74,14 @@ var methods = map[string]rule{
 	"Access/ListTokens":  administrators.reading(),
 	"Access/RevokeToken": administrators,
 
+	"Users/ListUsers":        operators.reading(),
+	"Users/GetUser":          operators.reading(),
+	"Users/AddUser":          administrators,
+	"Users/UpdateUser":       administrators,
+	"Users/RotateUser":       administrators,
+	"Users/RemoveUser":       administrators,
+	"Users/GetSparkSettings": submitters,
+
 	"Quorum/ListMasters":        {least: fsm.RoleViewer, workers: true, reads: true},
 	"Quorum/GetAutopilot":       viewers,
 	"Quorum/TransferLeadership": operators,

@@ -39,6 +39,20 @@ func (k Secrets) OfDriverUI(s *fsm.State, d *fsm.Driver) []byte {
 	return k.derive(s.TicketKey(), d.Submitted, fmt.Sprintf("driver ui %d %s", d.Seq, d.RunID))
 }
 
+// OfUser returns one generation of the Spark secret of a managed user. It returns "" if the state or this
+// master's keys do not have it.
+func (k Secrets) OfUser(s *fsm.State, name string, generation int) string {
+	u, ok := s.UserRecord(name)
+	if !ok || k.Credentials == nil {
+		return ""
+	}
+	input, ok := u.Secret(generation)
+	if !ok {
+		return ""
+	}
+	return k.Credentials.Bundle().UserSecret(input.KeyID, name, input.Salt)
+}
+
 // ForTickets returns the key that signs the tickets of the proxy at a time.
 func (k Secrets) ForTickets(ticketKey []byte, now time.Time) []byte {
 	return k.derive(ticketKey, now.UnixMilli(), "tickets")

@@ -23,6 +23,8 @@ type Session struct {
 	Role    string   `json:"role,omitempty"`
 	Groups  []string `json:"groups,omitempty"`
 	Expires int64    `json:"expires"` // ms since the epoch
+	// Generation is that of the user's record at a login without a token; 0 if there was no record.
+	Generation int `json:"generation,omitempty"`
 	// WorkersOnly marks a master's session for the pages of workers. Masters do not accept it, since
 	// every worker is sent one.
 	WorkersOnly bool `json:"workers_only,omitempty"`
@@ -79,20 +81,42 @@ func (p *People) callerOfSession(credential string, now time.Time) (*Caller, err
 		return nil, ErrSession
 	}
 	if s.TokenID != "" {
-		record, ok := p.State().Token(s.TokenID)
+		state := p.State()
+		record, ok := state.Token(s.TokenID)
 		if !ok {
 			return nil, token.ErrUnknown
 		}
 		if err := record.Check(now.UnixMilli()); err != nil {
 			return nil, err
 		}
-		return callerOfToken(record), nil
+		return callerOfToken(state, record)
 	}
 	role, err := fsm.ParseRole(s.Role)
 	if err != nil || !role.Person() {
 		return nil, ErrSession
 	}
-	return &Caller{Role: role, User: s.User, Groups: s.Groups, workersOnly: s.WorkersOnly}, nil
+	c := &Caller{Role: role, User: s.User, Groups: s.Groups, workersOnly: s.WorkersOnly}
+	if s.WorkersOnly {
+		return c, nil
+	}
+	return followRecord(p.State(), c, s.Generation)
+}
+
+// followRecord gives the caller of a single sign-on session the present role and groups of their record.
+// The session ends when the user is rotated or removed.
+func followRecord(s *fsm.State, c *Caller, generation int) (*Caller, error) {
+	c.Managed = s.ManagesUsers()
+	u, known := s.UserRecord(c.User)
+	switch {
+	case !known && generation == 0: // the login could not be recorded
+		return c, nil
+	case !known || generation > u.Generation:
+		return nil, token.ErrUnknown // this master may be behind
+	case u.Removed > 0 || max(generation, 1) != u.Generation:
+		return nil, ErrSession
+	}
+	c.Role, c.Groups = u.Role, u.Groups()
+	return c, nil
 }
 
 // pageSession bounds how long a master's request to the pages of a worker could be repeated by

@@ -25,6 +25,9 @@ type Settings struct {
 	Keyring func() []string
 	// Users has the secrets of users, and newer ones of the cluster; nil: none.
 	Users *SecretsFile
+	// Managed returns the secrets of the users whom the cluster manages; nil: there can be none. It does
+	// not enable authentication.
+	Managed func() []Secret
 	// Method is tried first with a peer that has not connected to us before.
 	Method Method
 	// SkipProbe dials as Spark's programs do, without a check that the peer understands Method. It is
@@ -51,6 +54,7 @@ type Authenticator struct {
 
 	mu    sync.Mutex
 	known map[string]Credential // by the address that a peer announces
+	hints map[string][]Secret   // by the peer's host, the most recent first
 }
 
 // New returns an Authenticator, or nil if the settings ask for none.
@@ -60,6 +64,9 @@ func New(s Settings) *Authenticator {
 	}
 	return &Authenticator{settings: s, known: map[string]Credential{}}
 }
+
+// Enabled reports whether peers are authenticated.
+func (a *Authenticator) Enabled() bool { return a != nil && a.settings.Enabled() }
 
 // Credential is how a peer has authenticated. The zero value is that of a peer that did not.
 type Credential struct {
@@ -119,6 +126,7 @@ func (a *Authenticator) Accept(conn net.Conn) (net.Conn, Credential, error) {
 		return nil, c, fmt.Errorf("authenticate %s: %w", conn.RemoteAddr(), err)
 	}
 	limits.Admit(conn)
+	a.noteSecret(conn.RemoteAddr(), c.Secret)
 	return safe, c, conn.SetDeadline(time.Time{})
 }
 
@@ -190,9 +198,13 @@ func (a *Authenticator) Dial(
 		conn, err := open(ctx)
 		return conn, Credential{}, err
 	}
+	candidates := a.candidates(ctx, peer)
+	if len(candidates) == 0 {
+		return nil, Credential{}, withoutSecret(ctx, peer, open)
+	}
 	var first error
 	var refused []Credential
-	for _, c := range a.candidates(ctx, peer) {
+	for _, c := range candidates {
 		if slices.ContainsFunc(refused, c.sameHandshake) {
 			continue
 		}
@@ -219,6 +231,18 @@ func (a *Authenticator) Dial(
 	return nil, Credential{}, fmt.Errorf("authenticate with %s: %w", peer, first)
 }
 
+// withoutSecret returns why a peer cannot be dialled for lack of a secret. It connects all the same,
+// since callers must be able to tell a peer that is gone from one that is listening.
+func withoutSecret(ctx context.Context, peer string, open func(context.Context) (net.Conn, error)) error {
+	conn, err := open(ctx)
+	if err != nil {
+		return err
+	}
+	conn.Close()
+	user, _ := ctx.Value(userKey{}).(string)
+	return fmt.Errorf("authenticate with %s: %w: %q", peer, ErrNoSecret, user)
+}
+
 // sameHandshake reports whether a refusal of one is a refusal of the other.
 func (c Credential) sameHandshake(other Credential) bool {
 	return c.Secret == other.Secret && c.Method.ExchangesKeys() == other.Method.ExchangesKeys() &&
@@ -227,9 +251,9 @@ func (c Credential) sameHandshake(other Credential) bool {
 
 // candidates returns what is tried with a peer, the likeliest first.
 func (a *Authenticator) candidates(ctx context.Context, peer string) []Credential {
-	secrets := a.settings.secrets()
+	secrets := a.settings.configured()
 	if user, ok := ctx.Value(userKey{}).(string); ok {
-		secrets = ofUser(secrets, user)
+		secrets = ofUser(a.settings.secrets(), user)
 	}
 	var out []Credential
 	add := func(c Credential) {

@@ -206,7 +206,7 @@ func (a *Authenticator) acceptOnly(m Method, conn net.Conn) (net.Conn, Credentia
 	if err != nil {
 		return nil, Credential{}, err
 	}
-	s, by, answer, err := a.respond(request.body)
+	s, by, answer, err := a.respond(nil, request.body)
 	if err != nil {
 		return nil, Credential{}, err
 	}

@@ -132,7 +132,7 @@ func (a *Authenticator) acceptDigest(p *peeked, first frame) (net.Conn, Credenti
 	if err != nil {
 		return nil, Credential{}, err
 	}
-	d, secret, err := a.verify(nonce, token)
+	d, secret, err := a.verify(p.RemoteAddr(), nonce, token)
 	if errors.Is(err, errSecret) {
 		err = refusedAsk{second.id, errSecret}
 	}
@@ -149,7 +149,7 @@ func (a *Authenticator) acceptDigest(p *peeked, first frame) (net.Conn, Credenti
 }
 
 // verify returns the digest of the secret by which the client has answered.
-func (a *Authenticator) verify(nonce, token string) (digest, Secret, error) {
+func (a *Authenticator) verify(from net.Addr, nonce, token string) (digest, Secret, error) {
 	m, err := parseDirectives(token)
 	if err != nil {
 		return digest{}, Secret{}, err
@@ -161,7 +161,7 @@ func (a *Authenticator) verify(nonce, token string) (digest, Secret, error) {
 	if m["nonce"] != nonce || qop != qopPlain && (qop != qopSealed || m["cipher"] != "3des") {
 		return digest{}, Secret{}, errDirectives
 	}
-	for _, secret := range a.settings.secrets() {
+	for secret := range a.likeliest(from) {
 		d := newDigest(secret.Value, nonce, m["cnonce"], qop)
 		if subtle.ConstantTimeCompare([]byte(d.response()), []byte(m["response"])) == 1 {
 			return d, secret, nil

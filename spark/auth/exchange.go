@@ -134,7 +134,7 @@ func (s session) ctr(version int) (block cipher.Block, toServer, toClient []byte
 }
 
 func (a *Authenticator) acceptExchange(p *peeked, request frame) (net.Conn, Credential, error) {
-	s, secret, answer, err := a.respond(request.body)
+	s, secret, answer, err := a.respond(p.RemoteAddr(), request.body)
 	if errors.Is(err, errSecret) {
 		err = refusedAsk{request.id, errSecret}
 	}
@@ -155,12 +155,12 @@ func (a *Authenticator) acceptExchange(p *peeked, request frame) (net.Conn, Cred
 }
 
 // respond makes the answer to a client's message with the secret that opens it.
-func (a *Authenticator) respond(request []byte) (s session, by Secret, answer []byte, err error) {
+func (a *Authenticator) respond(from net.Addr, request []byte) (s session, by Secret, answer []byte, err error) {
 	m, err := parseExchange(request)
 	if err != nil {
 		return s, by, nil, err
 	}
-	for _, secret := range a.settings.secrets() {
+	for secret := range a.likeliest(from) {
 		other, err := m.openKey(secret.Value, nil)
 		if err != nil {
 			continue

@@ -8,7 +8,7 @@ func BenchmarkExchange(b *testing.B) {
 	request := sealKey("secret", []byte(user), newKey(), nil).encode()
 	b.ReportAllocs()
 	for b.Loop() {
-		s, _, _, err := a.respond(request)
+		s, _, _, err := a.respond(nil, request)
 		if err != nil {
 			b.Fatal(err)
 		}

@@ -2,6 +2,7 @@ package auth
 
 import (
 	"fmt"
+	"strconv"
 	"strings"
 )
 
@@ -63,6 +64,26 @@ const (
 	// the secret from SecretVariable all the same.
 	SecretPlaceholder = SecretOption + SecretElsewhere
 )
+
+// ClientProperties returns the Spark properties, except for the secret, with which a client authenticates
+// and encrypts as this process does.
+func (s Settings) ClientProperties() map[string]string {
+	p := map[string]string{
+		"spark.authenticate":                      strconv.FormatBool(s.Enabled()),
+		"spark.authenticate.enableSaslEncryption": strconv.FormatBool(s.Enabled() && s.Method == DigestSealed),
+		"spark.network.crypto.enabled":            strconv.FormatBool(s.Enabled() && s.Method.ExchangesKeys()),
+	}
+	if s.Method >= GCM1 {
+		p["spark.network.crypto.cipher"] = "AES/GCM/NoPadding"
+	}
+	if s.Method.ExchangesKeys() && s.Method.version() == 2 {
+		p["spark.network.crypto.authEngineVersion"] = "2"
+	}
+	if s.TLS != nil && !s.TLS.Optional {
+		p["spark.ssl.rpc.enabled"], p["spark.network.crypto.enabled"] = "true", "false"
+	}
+	return p
+}
 
 // EncryptionOptions returns the JVM options that make a program which authenticates encrypt as this
 // process does.

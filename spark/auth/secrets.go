@@ -19,6 +19,8 @@ import (
 type Secret struct {
 	User  string // for whom it stands; "" for the cluster's own, which many may share
 	Value string
+	// Generation numbers the secrets of a managed user, from 1. It is 0 for all other secrets.
+	Generation int
 }
 
 // shared stands in a file of secrets for no user.
@@ -30,6 +32,14 @@ func (s Secret) LogValue() slog.Value { return slog.StringValue(s.User) }
 // secrets returns all secrets by which peers may authenticate now. Of one user the newest is the
 // first.
 func (s Settings) secrets() []Secret {
+	if s.Managed == nil {
+		return s.configured()
+	}
+	return slices.Concat(s.configured(), s.Managed())
+}
+
+// configured returns the secrets of the cluster and those of the users file.
+func (s Settings) configured() []Secret {
 	var all []Secret
 	if s.Users != nil {
 		all = s.Users.secrets.Current()
@@ -64,13 +74,15 @@ func (s Settings) Newest(user string) string {
 	return ""
 }
 
-// HasUsers reports whether some users have secrets of their own.
+// HasUsers reports whether the users file has secrets of users.
 func (s Settings) HasUsers() bool {
-	return slices.ContainsFunc(s.secrets(), func(s Secret) bool { return s.User != "" })
+	return slices.ContainsFunc(s.configured(), func(s Secret) bool { return s.User != "" })
 }
 
 // Several reports whether there are several secrets, or may be later.
-func (s Settings) Several() bool { return s.Users != nil || s.Keyring != nil || len(s.Secrets) > 1 }
+func (s Settings) Several() bool {
+	return s.Users != nil || s.Keyring != nil || s.Managed != nil || len(s.Secrets) > 1
+}
 
 type userKey struct{}
 
@@ -81,8 +93,8 @@ func ForUser(ctx context.Context, user string) context.Context {
 }
 
 // ErrNoSecret is returned for a user without a secret.
-var ErrNoSecret = errors.New("this worker has no secret for the user, add one to the file of " +
-	"spark.firesteel.authenticate.usersFile")
+var ErrNoSecret = errors.New("this host has no secret for the user (use clusterctl users add, or copy the file of " +
+	"spark.firesteel.authenticate.usersFile here)")
 
 // SecretOf returns the secret by which a process of a user, at this address, authenticates; user ""
 // has the cluster's own. If the user has several, it connects to the process to find out; for a process
@@ -91,7 +103,7 @@ var ErrNoSecret = errors.New("this worker has no secret for the user, add one to
 func (a *Authenticator) SecretOf(
 	ctx context.Context, user, peer string, open func(context.Context) (net.Conn, error),
 ) (string, error) {
-	if a == nil || !a.settings.Enabled() {
+	if !a.Enabled() {
 		return "", nil
 	}
 	of := ofUser(a.settings.secrets(), user)
@@ -165,7 +177,7 @@ func parseSecrets(r io.Reader) (all []Secret, err error) {
 		if len(fields) != 2 {
 			return nil, fmt.Errorf("line %d: write a user, a space and a secret without spaces", n)
 		}
-		s := Secret{fields[0], fields[1]}
+		s := Secret{User: fields[0], Value: fields[1]}
 		if len(s.Value) < minSecret {
 			return nil, fmt.Errorf("line %d: the secret of %s has fewer than %d characters", n, s.User, minSecret)
 		}

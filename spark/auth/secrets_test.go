@@ -41,7 +41,7 @@ func TestUsers(t *testing.T) {
 				t.Fatal(err)
 			}
 			echo(t, c)
-			if got := <-server.accepted; got.by != (Credential{Method: m, Secret: Secret{user, value}}) {
+			if got := <-server.accepted; got.by != (Credential{Method: m, Secret: Secret{User: user, Value: value}}) {
 				t.Errorf("%s: taken for %q, %v", value, got.by.User, got.err)
 			}
 		}

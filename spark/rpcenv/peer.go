@@ -7,6 +7,7 @@ import (
 	"net"
 	"sync"
 
+	"github.com/firesteel/firesteel/spark/auth"
 	"github.com/firesteel/firesteel/spark/javaser"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/spark/releases"
@@ -44,6 +45,9 @@ func (p *Peer) RemoteAddr() net.Addr { return p.conn.RemoteAddr() }
 
 // User returns the user whose secret the peer knows, or "" if it was not authenticated.
 func (p *Peer) User() string { return p.conn.User() }
+
+// Secret returns the secret that the peer knows; the zero value if it was not authenticated.
+func (p *Peer) Secret() auth.Secret { return p.conn.Secret() }
 
 // Dialled reports whether this side opened the connection.
 func (p *Peer) Dialled() bool { return p.conn.Dialled() }

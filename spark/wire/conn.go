@@ -143,6 +143,9 @@ func (c *Conn) Dialled() bool { return c.dial }
 // User returns the user whose secret the peer knows, or "" if it was not authenticated.
 func (c *Conn) User() string { return c.by.User }
 
+// Secret returns the secret that the peer knows; the zero value if it was not authenticated.
+func (c *Conn) Secret() auth.Secret { return c.by.Secret }
+
 // RemoteAddr returns the TCP address of the other side.
 func (c *Conn) RemoteAddr() net.Addr { return c.tcp.RemoteAddr() }
 

@@ -31,6 +31,8 @@ type DriverSpec struct {
 	ModuleOptions []string
 	// Owner is the user who has submitted it; "" if all programs have one secret.
 	Owner string
+	// OwnerSecret is the Spark secret of a managed user; empty for other owners.
+	OwnerSecret string
 	// UIToken is the bearer token that the driver's web UI requires; "" leaves it open.
 	UIToken string
 	// Job is set for the driver of a detached job, in place of a command and a Spark home. It is called

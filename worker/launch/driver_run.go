@@ -106,7 +106,7 @@ func (r *driverRun) prepare(context.Context, DriverSpec) (runOnce func() (code i
 	if r.spec.Job != nil {
 		return func() (int, error) { return r.runProcess(r.jobCommand(dir, runAs), dir, runAs) }, runAs.Give(dir)
 	}
-	secret, err := r.cfg.Auth.SecretOf(r.ctx, r.spec.Owner, "", nil)
+	secret, err := r.secret()
 	if err != nil {
 		return nil, err
 	}
@@ -129,6 +129,14 @@ func (r *driverRun) prepare(context.Context, DriverSpec) (runOnce func() (code i
 		}
 	}
 	return func() (int, error) { return r.runProcess(line, dir, runAs) }, nil
+}
+
+// secret returns the Spark secret of the driver.
+func (r *driverRun) secret() (string, error) {
+	if r.cfg.Auth.Enabled() && r.spec.OwnerSecret != "" {
+		return r.spec.OwnerSecret, nil
+	}
+	return r.cfg.Auth.SecretOf(r.ctx, r.spec.Owner, "", nil)
 }
 
 // fetchAndBuild fetches the driver's jar or program into dir and returns its command line.

@@ -29,6 +29,8 @@ type ExecutorSpec struct {
 	Native    *Native             // in place of Command and SparkHome, if the application is not Spark's
 	// Owner is the user whose secret the driver has authenticated with; "" is the cluster's own.
 	Owner string
+	// OwnerSecret is that secret if the leader has sent it, as it does for managed users.
+	OwnerSecret string
 }
 
 // AppDescription is what the worker's pages show of an application.

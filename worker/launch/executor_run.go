@@ -211,6 +211,9 @@ func (r *executorRun) sparkCommand(dir string, local []string) (line CommandLine
 
 // driverSecret returns the secret by which the driver lets its executors in.
 func (r *executorRun) driverSecret() (string, error) {
+	if r.cfg.Auth.Enabled() && r.spec.OwnerSecret != "" {
+		return r.spec.OwnerSecret, nil
+	}
 	driver, _ := driverAddress(r.spec.Command.Arguments)
 	return r.cfg.Auth.SecretOf(r.entry.ctx, r.spec.Owner, driver, func(ctx context.Context) (net.Conn, error) {
 		return (&net.Dialer{Timeout: driverDialTimeout}).DialContext(ctx, "tcp", driver)
