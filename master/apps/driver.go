@@ -12,6 +12,7 @@ import (
 	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/firesteel/firesteel/internal/util/mailbox"
 	"github.com/firesteel/firesteel/master/peers"
+	"github.com/firesteel/firesteel/spark/auth"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/spark/rpcenv"
 	"github.com/firesteel/firesteel/spark/wire"
@@ -333,6 +334,7 @@ func (d *driverNotifier) tellEnd(conn driverConn, final *fsm.App) {
 func (d *driverNotifier) connect(ctx context.Context) (conn driverConn, reason string) {
 	since := time.Now()
 	pause := firstDriverRetry
+	warned := false
 	for ctx.Err() == nil {
 		d.searchedIndex = d.state().Index()
 		if conn, ok := d.find(); ok {
@@ -356,6 +358,14 @@ func (d *driverNotifier) connect(ctx context.Context) (conn driverConn, reason s
 		}
 		if _, live := d.current(d.state()); !live {
 			return nil, "it has ended"
+		}
+		if _, refused := errors.AsType[auth.Refusal](err); refused || errors.Is(err, auth.ErrNoSecret) {
+			since = time.Now() // the driver is listening: the fault is this master's
+			if !warned {
+				d.log.Warn("secret of the driver unknown, the application keeps running", "owner", d.app.Owner,
+					"error", err)
+			}
+			warned = true
 		}
 		if silent := time.Since(since); silent >= driverGrace {
 			return nil, fmt.Sprintf("its driver at %s cannot be reached for %d s: %v", d.driver,
