@@ -27,6 +27,8 @@ type Config struct {
 	MaxCores int
 	// Resources of each executor, such as gpu: 2.
 	Resources map[string]int
+	// Admission requests a queue, a priority and worker labels, and shares the logs with other users.
+	Admission cluster.Admission
 	// Executors limits their number. 0: no limit.
 	Executors int
 	// IdleTimeout lets the number of executors follow that of the tasks: those that have had none for
