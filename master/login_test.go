@@ -46,7 +46,7 @@ func TestPeopleLogIn(t *testing.T) {
 	}
 	form := url.Values{"token": {g.token("ana", fsm.RoleViewer)}}.Encode()
 	resp, page = ask(http.MethodPost, resp.Request.URL.RequestURI(), form)
-	if resp.Request.URL.Path != "/workers/" || !strings.Contains(page, "You are ana (viewer)") {
+	if resp.Request.URL.Path != "/workers/" || !strings.Contains(page, "Logged in as ana (viewer)") {
 		t.Errorf("after the login at %s: %s", resp.Request.URL, page)
 	}
 	if resp, page = ask(http.MethodPost, "/masters/transfer-leadership/", ""); resp.StatusCode != http.StatusForbidden {

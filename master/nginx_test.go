@@ -97,7 +97,7 @@ func TestBehindNginx(t *testing.T) {
 			response := send(http.MethodPost, login.String(), form)
 			page, _ := io.ReadAll(response.Body)
 			at := response.Request.URL.Path
-			if at != "/spark/workers/" || !strings.Contains(string(page), "You are ana") {
+			if at != "/spark/workers/" || !strings.Contains(string(page), "Logged in as ana") {
 				t.Fatalf("after the login at %s: %s: %.300s", at, response.Status, page)
 			}
 			for _, stream := range []string{"/spark/v1/events?follow", "/spark/live/workers/"} {

@@ -99,7 +99,7 @@ func (w *webFixture) look() {
 		{master + "/apps/", w.job.Name, false},
 		{master + "/app/?appId=" + w.app, w.app, false},
 		{master + "/app/?appId=" + w.hostile, hostileName, false},
-		{master + "/app/?appId=nope", "No application nope is known", false},
+		{master + "/app/?appId=nope", "Application nope not found", false},
 		{master + "/drivers/", "RUNNING", false},
 		{master + "/driver/?driverId=" + w.driver, w.driver, false},
 		{master + "/driver/?driverId=" + w.waiting, hostileName, false},
@@ -140,7 +140,7 @@ func (w *webFixture) withoutScripts() {
 	p.Scripts(false)
 	driver := w.follower().Web() + "/driver/?driverId=" + w.waiting
 	p.Do(chromedp.Navigate(driver), chromedp.Click(chromedp.CSS(`[data-dialog="kill-driver"]`)),
-		chromedp.Click(chromedp.CSS(".page-ask a.btn"))) // "Let it wait" leads back
+		chromedp.Click(chromedp.CSS(".page-ask a.btn"))) // "Keep it queued" leads back
 	p.Do(chromedp.Click(chromedp.CSS(`[data-dialog="kill-driver"]`)),
 		chromedp.Click(chromedp.CSS(".page-ask button.danger")))
 	if state := p.Text("#facts .s"); state != "KILLED" {
@@ -189,7 +189,7 @@ func (w *webFixture) actions() {
 	if after.Master == before.Master {
 		w.Errorf("%s leads still", after.Master.ID)
 	}
-	p.WaitText("#quorum", after.Master.ID+" leads")
+	p.WaitText("#quorum", "Leader "+after.Master.ID)
 	p.CheckProblems()
 }
 
@@ -211,19 +211,19 @@ func (w *webFixture) failover() {
 	w.must(leader.Master.Kill())
 	next, err := w.WaitLeader(w.ctx, leader.Term+1)
 	w.must(err)
-	p.WaitText("#quorum", next.Master.ID+" leads")
+	p.WaitText("#quorum", "Leader "+next.Master.ID)
 	w.Logf("the page shows the new leader %v after the kill", time.Since(killed).Round(time.Millisecond))
 	if now := browser.Get(p, chromedp.Evaluate[string](place)); now != at || !strings.HasSuffix(now, "q,same") {
 		w.Errorf("scrolling, focus and first row were %q and are %q", at, now)
 	}
-	log.WaitText("#quorum", next.Master.ID+" leads")
+	log.WaitText("#quorum", "Leader "+next.Master.ID)
 	p.CheckProblems()
 	log.CheckProblems()
 
 	lost.WaitText("#live", "Not live since")
 	w.must(leader.Master.Start())
 	lost.WaitText("#live", "Live. Pause")
-	lost.WaitText("#quorum", " leads")
+	lost.WaitText("#quorum", "Leader ")
 	for _, problem := range lost.Problems() {
 		if strings.Contains(problem, "Content Security Policy") {
 			w.Error(problem)
@@ -242,15 +242,15 @@ func (w *webFixture) noLeader() {
 			w.must(m.Kill())
 		}
 	}
-	p.WaitText("#quorum", "No master leads")
-	p.WaitText("#trouble", "What runs goes on")
+	p.WaitText("#quorum", "No leader")
+	p.WaitText("#trouble", "applications keep running")
 	for _, finding := range browser.LoadAxe(w).Findings(p) {
 		w.Errorf("axe: %s", finding)
 	}
 	p.Do(chromedp.Navigate(last.Web() + "/worker/?id=w1"))
-	p.WaitText("#thing", "not possible now")
+	p.WaitText("#thing", "unavailable while the cluster has no leader")
 	w.must(w.Start())
-	p.WaitText("#quorum", " leads")
+	p.WaitText("#quorum", "Leader ")
 	p.WaitText("#thing", "Drain")
 	p.CheckProblems()
 }
