@@ -2,13 +2,14 @@ package view
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/scheduler"
-	"github.com/firesteel/firesteel/security/access"
 	"github.com/firesteel/firesteel/spark/releases"
 )
 
@@ -56,12 +57,28 @@ func admissionOf(v admitted) Admission {
 // Principal returns the user to show: the owner if known, otherwise the Spark user.
 func (a Admission) Principal() string { return cmp.Or(a.Owner, a.User) }
 
+// Placement returns the queue with the priority, for a table cell: "etl (priority 5)".
+func (a Admission) Placement() string {
+	if a.Priority == 0 {
+		return a.Queue
+	}
+	return strings.TrimSpace(fmt.Sprintf("%s (priority %d)", a.Queue, a.Priority))
+}
+
 // Attribute is a value that clusterctl app show, clusterctl driver show, the detail pages of the web UI
 // and /json/ all display.
 type Attribute struct {
 	Key   string // in /json/; empty if Spark's own keys have the value
 	Label string
 	Value any // string, int or bool
+}
+
+// Text returns the value as text.
+func (a Attribute) Text() string {
+	if a.Value == true {
+		return "yes"
+	}
+	return fmt.Sprint(a.Value)
 }
 
 // Attributes returns the attributes that do not have their default value.
@@ -114,6 +131,23 @@ func AppOf(a *clusterpb.AppView) App {
 // Duration returns the milliseconds from the application's submission until it ended, or until now.
 func (a App) Duration(now int64) int64 { return cmp.Or(int64(a.Ended), now) - int64(a.Submitted) }
 
+// Requested returns how many executors and cores an application wants; 0 if it has set no limit.
+func Requested(a *fsm.App) (executors, cores int) {
+	for i := range a.Profiles {
+		p := &a.Profiles[i]
+		n := p.Target
+		if p.Cores > 0 && a.MaxCores < fsm.Unlimited {
+			n = min(n, a.MaxCores/p.Cores)
+		}
+		if n >= fsm.Unlimited {
+			return 0, 0
+		}
+		executors += n
+		cores += n * p.Cores
+	}
+	return executors, min(cores, a.MaxCores)
+}
+
 // appOwner returns the principal of an application. Records from before state format 4 have none, but
 // may have the account of a secret, or a cluster-mode driver with an owner.
 func (r *Reader) appOwner(a *fsm.App) string {
@@ -136,16 +170,8 @@ type AppList struct {
 // ListApps returns all active and retained applications.
 func (r *Reader) ListApps() *clusterpb.ListAppsReply {
 	out := &clusterpb.ListAppsReply{Index: r.state.Index()}
-	add := func(a *fsm.App) {
-		if access.SeesApp(r.ctx, r.state, a) {
-			out.Apps = append(out.Apps, r.App(a))
-		}
-	}
-	for a := range r.state.Apps() {
-		add(a)
-	}
-	for c := range r.state.CompletedApps() {
-		add(c.App)
+	for _, a := range r.Apps() {
+		out.Apps = append(out.Apps, r.App(a))
 	}
 	return out
 }

@@ -7,7 +7,6 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/security/access"
 	"github.com/firesteel/firesteel/spark/releases"
 )
 
@@ -96,6 +95,15 @@ func DriverOf(d *clusterpb.DriverView) Driver {
 // Name returns the name to show for the driver.
 func (d Driver) Name() string { return cmp.Or(d.AppName, d.Program, d.ID) }
 
+// Duration returns the milliseconds for which the driver has been pending, or its last run has been running.
+func (d Driver) Duration(now int64) int64 {
+	from := cmp.Or(d.Started, d.Submitted)
+	if d.State == fsm.DriverRelaunching.String() {
+		from = d.Submitted
+	}
+	return cmp.Or(int64(d.Ended), now) - int64(from)
+}
+
 // AppsOfDriver returns the applications that a driver has started: the active ones, then the retained ones.
 func (r *Reader) AppsOfDriver(d *fsm.Driver) []*fsm.App {
 	r.indexCompleted()
@@ -130,12 +138,10 @@ type DriverList struct {
 // ListDrivers returns all active and retained drivers.
 func (r *Reader) ListDrivers() *clusterpb.ListDriversReply {
 	out := &clusterpb.ListDriversReply{Index: r.state.Index()}
-	for _, d := range slices.AppendSeq(slices.Collect(r.state.Drivers()), r.state.CompletedDrivers()) {
-		if access.SeesDriver(r.ctx, d) {
-			v := r.Driver(d)
-			v.WaitsFor = r.DriverReason(d)
-			out.Drivers = append(out.Drivers, v)
-		}
+	for _, d := range r.Drivers() {
+		v := r.Driver(d)
+		v.WaitsFor = r.DriverReason(d)
+		out.Drivers = append(out.Drivers, v)
 	}
 	return out
 }

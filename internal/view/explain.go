@@ -54,19 +54,27 @@ func (r *Reader) Explain(ctx context.Context, id string, reach func(context.Cont
 }
 
 func (r *Reader) explanation(x scheduler.Explanation) Explanation {
-	for _, w := range x.Nearest {
-		for i := range w.Holders {
-			h := &w.Holders[i]
-			if a, ok := r.state.App(h.AppID); ok {
-				h.User = AppOf(r.App(a)).Principal()
-			} else if d, ok := r.state.Driver(h.DriverID); ok {
-				h.User = DriverOf(r.Driver(d)).Principal()
-			}
-		}
+	for i := range x.Nearest {
+		x.Nearest[i].Holders = r.holders(x.Nearest[i].Holders)
 	}
 	return Explanation{Wait: r.waitsOf([]scheduler.Wait{x.Wait})[0], Missing: x.Missing, Since: x.Since, Same: x.Same,
 		Advice: r.advice(x), Nearest: x.Nearest, Releases: releaseNames(x.Builds),
 		Needs: scheduler.Capacity{Cores: x.Shape.Cores, MemoryMB: x.Shape.MemoryMB, Resources: x.Shape.Resources}}
+}
+
+// holders returns the holders that the caller may see, with their principals as users.
+func (r *Reader) holders(all []scheduler.Holder) (out []scheduler.Holder) {
+	for _, h := range all {
+		if a, ok := r.FindApp(h.AppID); ok {
+			h.User = admissionOf(r.App(a)).Principal()
+		} else if d, ok := r.FindDriver(h.DriverID); ok {
+			h.User = admissionOf(r.Driver(d)).Principal()
+		} else {
+			continue
+		}
+		out = append(out, h)
+	}
+	return out
 }
 
 // ExplainView returns an explanation as the reply of the Admin service.

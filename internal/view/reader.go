@@ -2,6 +2,7 @@ package view
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
@@ -31,11 +32,26 @@ func NewReader(s *fsm.State, settings scheduler.Settings, now time.Time) *Reader
 // Lookup returns a Reader for callers that need no pending reasons, and thus no scheduler settings.
 func Lookup(s *fsm.State) *Reader { return NewReader(s, scheduler.Settings{}, time.Now()) }
 
-// For limits the Find, Show and List methods to the applications and drivers that the caller of a request
+// For limits all lookups and lists to the applications and drivers that the caller of a request
 // may see. It returns r.
 func (r *Reader) For(ctx context.Context) *Reader {
 	r.ctx = ctx
 	return r
+}
+
+// Apps returns the active applications, then the retained ones, each oldest first.
+func (r *Reader) Apps() []*fsm.App {
+	all := slices.Collect(r.state.Apps())
+	for c := range r.state.CompletedApps() {
+		all = append(all, c.App)
+	}
+	return slices.DeleteFunc(all, func(a *fsm.App) bool { return !access.SeesApp(r.ctx, r.state, a) })
+}
+
+// Drivers returns the active drivers, then the retained ones, each oldest first.
+func (r *Reader) Drivers() []*fsm.Driver {
+	all := slices.AppendSeq(slices.Collect(r.state.Drivers()), r.state.CompletedDrivers())
+	return slices.DeleteFunc(all, func(d *fsm.Driver) bool { return !access.SeesDriver(r.ctx, d) })
 }
 
 // FindApp returns an active or retained application.

@@ -87,15 +87,15 @@ func WorkerOf(w *clusterpb.WorkerView) Worker {
 	}
 }
 
-// Condition returns "suspect" or "quarantined" for an unhealthy worker, otherwise "".
+// Condition returns the state with the health of the worker: "ALIVE", "ALIVE (suspect)".
 func (w Worker) Condition() string {
 	switch {
 	case w.Suspected != 0:
-		return "suspect"
+		return w.State + " (suspect)"
 	case w.Quarantined != 0:
-		return "quarantined"
+		return w.State + " (quarantined)"
 	}
-	return ""
+	return w.State
 }
 
 func addresses(in map[string]*clusterpb.Addresses) map[string][]string {

@@ -1,167 +1,114 @@
 package ui
 
 import (
-	"net/url"
+	"cmp"
 	"slices"
 	"strings"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/util/units"
+	views "github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/web/layout"
 )
 
 // appRow is an application in a table.
 type appRow struct {
-	Link
-	ID, State, User, Spark, Executors, Resources, Submitted, For, UI string
-
-	Cores, MemoryMB int
-	Bar             string
-	Live            int
-	At, Lasted      int64 // ms
+	views.App
+	record *fsm.App // for its resource profiles and measurements
 }
 
-func (v *view) appRow(a *fsm.App) *appRow {
-	r := &appRow{Link: v.applicationLink(a), ID: a.ID, State: a.State.String(), User: a.User, Spark: release(a.Build),
-		At: a.Submitted, Submitted: layout.Clock(a.Submitted, v.Now)}
+// appRows returns the active applications, then the completed ones, each newest first.
+func (v *view) appRows(apps []*fsm.App) (rows []*appRow) {
+	for _, ended := range []bool{false, true} {
+		for _, a := range slices.Backward(apps) {
+			if a.State.Ended() == ended {
+				rows = append(rows, &appRow{v.app(a), a})
+			}
+		}
+	}
+	return rows
+}
+
+// appColumns returns the columns of all application tables.
+func (v *view) appColumns(rows []*appRow) []column[appRow] {
+	columns := []column[appRow]{
+		textColumn("name", "Name", "", func(r *appRow) string { return v.applicationLink(r.record).Text }).
+			showing(func(r *appRow) cell { return linkCell(v.applicationLink(r.record), "cut") }),
+		textColumn("id", "Application ID", "p3", func(r *appRow) string { return r.ID }).
+			showing(func(r *appRow) cell { return cell{Text: r.ID, Class: "id w"} }),
+		stateColumn(func(r *appRow) string { return r.State }),
+		textColumn("user", "User", "p2 w", (*appRow).Principal),
+		textColumn("queue", "Queue", "p2 w", func(r *appRow) string { return r.Placement() }),
+		textColumn("spark", "Spark", "p2 w", func(r *appRow) string { return shortRelease(r.Release) }),
+		numberColumn("executors", "Executors", "p2", func(r *appRow) int64 { return int64(r.Executors) },
+			(*appRow).executorsText),
+		numberColumn("cores", "Cores", "", func(r *appRow) int64 { return int64(r.heldCores()) }, nil).
+			showing(func(r *appRow) cell {
+				if r.heldCores() == 0 {
+					return cell{}
+				}
+				return cell{Text: units.Count(r.Cores), Class: "m " + v.coresBar(r.record)}
+			}),
+		numberColumn("memory", "Executor memory", "p2", func(r *appRow) int64 { return int64(r.MemoryMB) },
+			func(r *appRow) string { return units.MiB(r.MemoryMB) }),
+		textColumn("resources", "Resources", "p3", (*appRow).resourcesText),
+		numberColumn("submitted", "Submitted", "p3", func(r *appRow) int64 { return int64(r.Submitted) },
+			func(r *appRow) string { return layout.Clock(int64(r.Submitted), v.Now) }),
+		numberColumn("for", "Duration", "", func(r *appRow) int64 { return r.Duration(v.Now) },
+			func(r *appRow) string { return v.duration(r.Duration(v.Now), r.Ended) }),
+	}
+	if !slices.ContainsFunc(rows, func(r *appRow) bool { return r.Placement() != "" }) {
+		return without(columns, "queue")
+	}
+	return columns
+}
+
+func (r *appRow) heldCores() int32 {
+	if r.Ended != 0 {
+		return 0
+	}
+	return r.Cores
+}
+
+// executorsText returns how many executors are running, and how many are requested: "3 of 6".
+func (r *appRow) executorsText() string {
+	if r.Ended != 0 {
+		return ""
+	}
+	if n, _ := views.Requested(r.record); n > int(r.Executors) {
+		return units.Count(r.Executors) + " of " + units.Count(n)
+	}
+	return units.Count(r.Executors)
+}
+
+// resourcesText returns the custom resources of one executor of each resource profile: "none or 1 gpu".
+func (r *appRow) resourcesText() string {
 	var needs []string
-	for i := range a.Profiles {
-		p := &a.Profiles[i]
-		r.Live += p.Live
-		if text := resources(p.Resources); !slices.Contains(needs, text) {
+	for _, p := range r.record.Profiles {
+		if text := cmp.Or(resources(p.Resources), "none"); !slices.Contains(needs, text) {
 			needs = append(needs, text)
 		}
 	}
-	if len(needs) > 1 {
-		for i, n := range needs {
-			if n == "" {
-				needs[i] = "none"
-			}
-		}
+	if text := strings.Join(needs, " or "); text != "none" {
+		return text
 	}
-	r.Resources = strings.Join(needs, " or ")
-	if def, ok := a.Profile(0); ok {
-		r.MemoryMB = def.MemoryMB
-	}
-	if a.State.Ended() {
-		r.Lasted = a.Ended - a.Submitted
-		r.For = layout.Lasted(r.Lasted)
-		return r
-	}
-	r.Lasted, r.For = v.Now-a.Submitted, layout.Since(a.Submitted, v.Now)
-	r.Cores = a.Cores
-	executors, cores := wanted(a)
-	r.Executors = layout.Count(r.Live)
-	if executors > r.Live {
-		r.Executors += " of " + layout.Count(executors)
-	}
-	use, known := v.measured().App(v.state, a)
-	r.Bar = layout.Bar(a.Cores, max(a.Cores, cores), coresOf(use, known))
-	r.UI = v.appUI(a).URL
-	return r
+	return ""
 }
 
-// webURL returns an address that applications and workers have reported if it is one of a web page.
-func webURL(s string) string {
-	if u, err := url.Parse(s); err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
-		return ""
-	}
-	return s
-}
-
-// wanted returns how many executors and cores an application wants; 0 if it has set no limit.
-func wanted(a *fsm.App) (executors, cores int) {
-	for i := range a.Profiles {
-		p := &a.Profiles[i]
-		n := p.Target
-		if p.Cores > 0 && a.MaxCores < fsm.Unlimited {
-			n = min(n, a.MaxCores/p.Cores)
-		}
-		if n >= fsm.Unlimited {
-			return 0, 0
-		}
-		executors += n
-		cores += n * p.Cores
-	}
-	return executors, min(cores, a.MaxCores)
-}
-
-func (v *view) appRows() []*appRow {
-	rows := []*appRow{}
-	for a := range v.state.Apps() {
-		rows = append(rows, v.appRow(a))
-	}
-	slices.Reverse(rows)
-	return rows
-}
-
-func (v *view) completedAppRows() []*appRow {
-	rows := []*appRow{}
-	for c := range v.state.CompletedApps() {
-		rows = append(rows, v.appRow(c.App))
-	}
-	slices.Reverse(rows)
-	return rows
-}
-
-var appColumns = []column[appRow]{
-	{Key: "name", Title: "Name", Compare: lower(func(r *appRow) string { return r.Text })},
-	{Key: "id", Title: "Application ID", Class: "p3", Compare: by(func(r *appRow) string { return r.ID })},
-	{Key: "state", Title: "State", Compare: by(func(r *appRow) string { return r.State })},
-	{Key: "user", Title: "User", Class: "p2", Compare: lower(func(r *appRow) string { return r.User })},
-	{Key: "spark", Title: "Spark", Class: "p2", Compare: by(func(r *appRow) string { return r.Spark })},
-	{Key: "executors", Title: "Executors", Class: "n p2", Descending: true,
-		Compare: by(func(r *appRow) int { return r.Live })},
-	{Key: "cores", Title: "Cores", Class: "n", Descending: true, Compare: by(func(r *appRow) int { return r.Cores })},
-	{Key: "memory", Title: "Memory each", Class: "n p2", Descending: true,
-		Compare: by(func(r *appRow) int { return r.MemoryMB })},
-	{Key: "resources", Title: "Resources each", Class: "p2", Descending: true,
-		Compare: by(func(r *appRow) string { return r.Resources })},
-	{Key: "submitted", Title: "Submitted", Class: "n p3", Descending: true,
-		Compare: by(func(r *appRow) int64 { return r.At })},
-	{Key: "for", Title: "For", Class: "n", Descending: true, Compare: by(func(r *appRow) int64 { return r.Lasted })},
-}
-
-// ended is the choice of all states in which something has ended.
+// ended is the choice of all final states.
 const ended = "ended"
 
-// applications is the page of all applications, those that run first.
+// applications is the page of all applications, active ones first.
 func applications(v *view) page {
-	running := v.appRows()
-	l := newList(v, "application", append(running, v.completedAppRows()...), appColumns,
-		func(r *appRow) string { return r.Text + " " + r.ID + " " + r.User + " " + r.Spark },
-		func(r *appRow, state string) bool {
-			if state == ended {
-				return r.State != "RUNNING" && r.State != "WAITING"
-			}
-			return r.State == state
-		})
-	return page{Title: "Applications of " + v.server.name(), Nav: "apps/", Parts: []part{
-		{
-			"",
-			"filter",
-			filter{Title: "Applications", Hint: "name, id, user, release", Query: l.Query, Sort: v.query.Get("sort"),
-				States: choices(l.State, "RUNNING", "WAITING", "FINISHED", "FAILED", "KILLED", ended)},
+	rows := v.appRows(v.read.Apps())
+	l := newList(v, "application", rows, v.appColumns(rows),
+		func(r *appRow) string {
+			return strings.Join([]string{r.Name, r.ID, r.Owner, r.User, r.Placement(), shortRelease(r.Release)}, " ")
 		},
-		listPart("apps", len(l.Rows), l),
+		func(r *appRow, state string) bool { return r.State == state || state == ended && r.Ended != 0 })
+	return page{Title: "Applications of " + v.server.name(), Nav: "apps/", Parts: []part{
+		{"", "filter", filter{Title: "Applications", Hint: "name, ID, user, queue, version", Query: l.Query,
+			Sort: v.query.Get("sort"), States: choices(l.State, slices.Concat(views.AppStates, []string{ended})...)}},
+		listPart("list", len(l.Rows), l),
 	}}
-}
-
-// filter is the form above a list.
-type filter struct {
-	Title, Hint, Query, Sort string
-	States                   []choice
-	Label                    string // of the states; "State" if empty
-}
-
-type choice struct {
-	Value, Text string
-	Chosen      bool
-}
-
-func choices(chosen string, values ...string) []choice {
-	out := []choice{{Text: "all", Chosen: chosen == ""}}
-	for _, v := range values {
-		out = append(out, choice{v, v, v == chosen})
-	}
-	return out
 }

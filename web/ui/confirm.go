@@ -34,7 +34,7 @@ func (v *view) asks(q *question) ([]*question, string) {
 	case q == nil:
 		return nil, ""
 	case v.Cluster.Leader == "":
-		return nil, "No master leads: " + q.Do + " is not possible now."
+		return nil, q.Do + " is unavailable while the cluster has no leader."
 	}
 	return []*question{q}, ""
 }
@@ -54,11 +54,11 @@ func confirm(v *view) page {
 	var q *question
 	switch v.query.Get("ask") {
 	case "kill-app":
-		if a, ok := v.state.App(id); ok {
+		if a, ok := v.read.FindApp(id); ok && !a.State.Ended() {
 			q = v.killApp(a)
 		}
 	case "kill-driver":
-		if d, ok := v.state.Driver(id); ok {
+		if d, ok := v.read.FindDriver(id); ok && !d.State.Ends() {
 			q = v.killDriver(d)
 		}
 	case "drain":
@@ -75,9 +75,9 @@ func confirm(v *view) page {
 	asks, why := v.asks(q)
 	if asks == nil {
 		if why == "" {
-			why = "It has ended already, or is not known here."
+			why = "It has already completed or was not found."
 		}
-		return v.notFound("There is nothing to confirm", "", why, Link{v.Root, "Overview"})
+		return v.notFound("Nothing to confirm", "", why, Link{v.Root, "Overview"})
 	}
 	return page{Title: q.Title, Parts: []part{{"", "confirm", q}}}
 }
@@ -100,27 +100,13 @@ func (v *view) killApp(a *fsm.App) *question {
 		Back: link.URL, Action: v.Root + "app/kill/", Danger: true, Allowed: true,
 		Fields: []setting{{"id", a.ID}, {"terminate", "true"}, {"back", "page"}},
 		Cancel: "Keep it running", Do: "Kill the application", Command: "clusterctl app kill " + a.ID}
-	q.Points = []string{layout.Plural(live, "executor") + ends(live) + " now. " + layout.Plural(a.Cores, "core") +
-		isAre(a.Cores) + " free at once.", "What it has not written yet is lost."}
+	q.Points = []string{"This stops " + layout.Plural(live, "executor") + " and frees " +
+		layout.Plural(a.Cores, "core") + ".", "Output that it has not written yet is lost."}
 	if d, ok := v.state.Driver(a.DriverID); ok && a.DriverID != "" && d.Supervise && d.Job == nil {
-		q.Points = append(q.Points, "Its driver is supervised: when it ends with an error, it starts the application "+
-			"again. To end both, kill the driver.")
+		q.Points = append(q.Points, "Its driver is supervised and restarts the application if it exits with an "+
+			"error. To stop both, kill the driver.")
 	}
 	return q
-}
-
-func ends(n int) string {
-	if n == 1 {
-		return " ends"
-	}
-	return " end"
-}
-
-func isAre(n int) string {
-	if n == 1 {
-		return " is"
-	}
-	return " are"
 }
 
 func (v *view) killDriver(d *fsm.Driver) *question {
@@ -134,17 +120,17 @@ func (v *view) killDriver(d *fsm.Driver) *question {
 		Fields: []setting{{"id", d.ID}, {"terminate", "true"}, {"back", "page"}},
 		Cancel: "Keep it running", Do: "Kill the driver", Command: "clusterctl driver kill " + d.ID}
 	for a := range v.state.AppsOfDriver(d) {
-		q.Points = append(q.Points, fmt.Sprintf("Its application %s ends too, with %s.", v.applicationLink(a).Text,
+		q.Points = append(q.Points, fmt.Sprintf("This also stops its application %s and frees %s.", v.applicationLink(a).Text,
 			layout.Plural(a.Cores, "core")))
 	}
 	if d.Waiting() {
-		q.Cancel = "Let it wait"
-		q.Points = append(q.Points, "It has not started yet, and will not.")
+		q.Cancel = "Keep it queued"
+		q.Points = append(q.Points, "It has not started and is removed from the queue.")
 	} else {
-		q.Points = append(q.Points, "What it has not written yet is lost.")
+		q.Points = append(q.Points, "Output that it has not written yet is lost.")
 	}
 	if d.Supervise {
-		q.Points = append(q.Points, "It is not started again, though it is supervised.")
+		q.Points = append(q.Points, "It is not restarted, although it is supervised.")
 	}
 	return q
 }
@@ -154,23 +140,17 @@ func (v *view) drain(w *fsm.Worker) *question {
 	q := &question{Key: "drain", Title: "Drain " + link.Text + "?", Button: "Drain…", URL: v.ask("drain", w.ID),
 		Back: link.URL, Action: v.Root + "worker/drain/", Allowed: v.operator, Fields: []setting{{"id", w.ID}},
 		Cancel: "Cancel", Do: "Drain the worker", Command: "clusterctl worker drain " + w.ID}
-	executors, drivers := 0, 0
-	for range v.state.ExecutorsOn(w.ID) {
-		executors++
-	}
-	for range v.state.DriversOn(w.ID) {
-		drivers++
-	}
-	q.Points = []string{"Nothing new is placed there from now on."}
+	load := v.read.Worker(w)
+	executors, drivers := int(load.GetExecutors()), int(load.GetDrivers())
+	q.Points = []string{"The worker gets no new executors or drivers."}
 	if executors > 0 {
-		q.Points = append(q.Points, layout.Plural(executors, "executor")+" get no new tasks, and their applications "+
-			"get others. Each ends when its tasks have, if its application has "+
-			"spark.decommission.enabled, else with it.")
+		q.Points = append(q.Points, "Executors ("+layout.Count(executors)+") get no new tasks and are replaced on "+
+			"other workers. Each exits after its tasks have finished and its data has been migrated.")
 	}
 	if drivers > 0 {
-		q.Points = append(q.Points, layout.Plural(drivers, "driver")+" there run until the end.")
+		q.Points = append(q.Points, "Drivers ("+layout.Count(drivers)+") keep running until they complete.")
 	}
-	q.Points = append(q.Points, "The worker’s process, its pages and its logs stay.")
+	q.Points = append(q.Points, "The worker keeps running, and its logs remain available.")
 	if w.Kind == fsm.WorkerGo {
 		q.Points = append(q.Points, "You can undrain it at any time.")
 	}
@@ -183,17 +163,17 @@ func (v *view) undrain(w *fsm.Worker) *question {
 		URL: v.ask("undrain", w.ID), Back: link.URL, Action: v.Root + "worker/undrain/", Allowed: v.operator,
 		Fields: []setting{{"id", w.ID}}, Cancel: "Cancel", Do: "Undrain the worker",
 		Command: "clusterctl worker undrain " + w.ID,
-		Points: []string{"It is ALIVE again and gets new work.",
-			"Executors that were drained there end now: their drivers give them no more tasks."}}
+		Points: []string{"The worker becomes ALIVE and accepts new work.",
+			"Its decommissioned executors are stopped, because their drivers no longer send them tasks."}}
 }
 
 func (v *view) handOver() *question {
-	q := &question{Key: "hand-over", Title: "Transfer the leadership of " + v.Cluster.Leader + "?",
+	q := &question{Key: "hand-over", Title: "Transfer leadership from " + v.Cluster.Leader + "?",
 		Button: "Transfer leadership…", URL: v.ask("hand-over", ""), Back: v.Root + "masters/",
 		Action: v.Root + "masters/transfer-leadership/", Allowed: v.operator, Cancel: "Cancel",
 		Do:      "Transfer leadership",
 		Command: "clusterctl masters transfer-leadership",
-		Points:  []string{"Another master leads within a moment. Nothing that runs is touched."}}
+		Points:  []string{"Another master becomes the leader. Running applications are not affected."}}
 	for _, m := range v.Cluster.Masters {
 		if m.Voter && m.Alive && !m.Leader {
 			q.Choices = append(q.Choices, m.ID)

@@ -8,15 +8,15 @@ import (
 	"testing"
 	"time"
 
-	"golang.org/x/net/html"
-
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/history"
+	views "github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/spark/releases"
 	"github.com/firesteel/firesteel/usage"
 	"github.com/firesteel/firesteel/web/layout"
+	"golang.org/x/net/html"
 )
 
 // visible returns the text of a page as a user sees it, with single spaces.
@@ -46,29 +46,29 @@ func TestPagesShowWhatIsKnown(t *testing.T) {
 	s := newServer(f, config.Master{})
 	const apps, drivers = "/app/?appId=app-20261217063002-", "/driver/?driverId=driver-20261217062957-"
 	for path, texts := range map[string][]string{
-		"/": {"% really used", "Cores over the last 6 hours", "m1 leads after 58 ms", "w0006 lost",
-			"All 8 gpu are taken: llm-corpus-dedup has 8 of them.", "12 × 4 cores, 8 GiB, 2 gpu",
-			"By ana, by clusterctl through m3."},
+		"/": {"% used", "Cores over the last 6 hours", "failover to m1 in 58 ms", "w0006 lost",
+			"All 8 gpu are allocated: llm-corpus-dedup holds 8 of them.", "12 × 4 cores, 8 GiB, 2 gpu",
+			"By ana, via clusterctl on m3."},
 		"/?range=24h": {"Cores over the last 24 hours"},
-		apps + "0002": {"It has no executor. All 8 gpu are taken: llm-corpus-dedup has 8 of them."},
-		apps + "0001": {"Really used", "2 of the 2 workers with gpu", "It registered."},
-		apps + "0006": {"Exit code 137: killed (SIGKILL), most often by the kernel because the machine ran out of ",
-			"Exit code 52: out of memory", "Executor 5 came 300 ms later.", "Last lines of stderr",
+		apps + "0002": {"All 8 gpu are allocated: llm-corpus-dedup holds 8 of them."},
+		apps + "0001": {"Utilization", "2 of the 2 workers with gpu", "It registered."},
+		apps + "0006": {"Exit code 137: killed (SIGKILL), usually by the OOM killer because the host ran out of ",
+			"Exit code 52: out of memory", "Executor 5 replaced it after 300 ms.", "Last lines of stderr",
 			"Failed to allocate a page", "1 EXITED w0002 4 8 GiB", "Executor 1 ended, EXITED with code 137"},
-		drivers + "0000": {"Really used 0.3 cores, 1 GiB of 2 GiB", "Last lines of stderr",
+		drivers + "0000": {"Utilization 0.3 cores, 1 GiB of 2 GiB", "Last lines of stderr",
 			"It launched on worker w0001."},
-		drivers + "0004": {"Why it ended: By ana, by clusterctl through m3."},
+		drivers + "0004": {"Reason: By ana, via clusterctl on m3."},
 		"/worker/?id=worker-20261214081502-w0007-7079": {"8 of 32 allocated, ", "412 GiB of 900 GiB free", "25 % used",
 			"Executor 2 of geo-tiles ended, EXITED with code 52 here."},
-		"/worker/?id=worker-20261214081502-w0006-7079": {"To have it back, start its process again.",
+		"/worker/?id=worker-20261214081502-w0006-7079": {"To bring it back, restart the worker.",
 			"It is DEAD: no heartbeat since 09:40:58."},
 		"/workers/": {"412 GiB"},
-		"/masters/": {"Changes of the leader", "58 ms 0 The process of m3 ended: its connections broke.",
-			"none is known of: clusterctl snapshot save FILE", "median 1.9 ms, 99 % within 12 ms"},
+		"/masters/": {"Failovers", "58 ms 0 The process of m3 ended: its connections broke.",
+			"none; run clusterctl snapshot save FILE", "median 1.9 ms, p99 12 ms"},
 		"/events/":                {"Worker w0006 is DEAD", "Driver org.acme.etl.LoadRates ended, KILLED by ana."},
 		"/events/?q=loadrates":    {"2 events"},
 		"/events/?state=failures": {"Worker w0006 is DEAD", "Executor 1 of geo-tiles ended, EXITED with code 137"},
-		"/audit/":                 {"driver kill", "org.acme.etl.LoadRates", "ana", "by clusterctl through m3"},
+		"/audit/":                 {"driver kill", "org.acme.etl.LoadRates", "ana", "via clusterctl on m3"},
 		"/audit/?state=refused":   {"No change matches."},
 	} {
 		page := visible(t, s, path)
@@ -111,7 +111,7 @@ func TestOpenClusterIsNamed(t *testing.T) {
 	f := busy(t)
 	f.cluster.Insecure = true
 	for path, doc := range crawl(t, newServer(f, config.Master{}), "/") {
-		if doc != nil && !strings.Contains(visible(t, newServer(f, config.Master{}), path), "This cluster is open") {
+		if doc != nil && !strings.Contains(visible(t, newServer(f, config.Master{}), path), "Authentication is disabled") {
 			t.Errorf("%s does not say it", path)
 		}
 	}
@@ -121,7 +121,7 @@ func TestOpenClusterIsNamed(t *testing.T) {
 func TestLastHeard(t *testing.T) {
 	t.Parallel()
 	page := visible(t, newServer(lost(t), config.Master{}), "/")
-	if !strings.Contains(page, "does not answer 10:41:53") {
+	if !strings.Contains(page, "unreachable 10:41:53") {
 		t.Error(page)
 	}
 }
@@ -130,7 +130,7 @@ func TestLastHeard(t *testing.T) {
 func TestCoresOfEachExecutor(t *testing.T) {
 	t.Parallel()
 	p := &fsm.Profile{ID: 1}
-	for want, cores := range map[string][]int{"what a worker has free": nil, "4": {4, 4}, "2 to 8": {8, 2, 4}} {
+	for want, cores := range map[string][]int{"all free cores of a worker": nil, "4": {4, 4}, "2 to 8": {8, 2, 4}} {
 		var executors []*fsm.Executor
 		for _, n := range cores {
 			executors = append(executors, &fsm.Executor{Profile: 1, Cores: n}, &fsm.Executor{Profile: 2, Cores: 99})
@@ -182,7 +182,7 @@ func TestForgottenThings(t *testing.T) {
 		t.Fatal("the worker is still known")
 	}
 	page := visible(t, newServer(f, config.Master{}), "/worker/?id="+id)
-	for _, text := range []string{"No worker " + id + " is known", "It is DEAD: it was stopped by a signal."} {
+	for _, text := range []string{"Worker " + id + " not found", "It is DEAD: it was stopped by a signal."} {
 		if !strings.Contains(page, text) {
 			t.Errorf("the page does not say %q: %s", text, page)
 		}
@@ -210,7 +210,7 @@ func TestOlderEvents(t *testing.T) {
 		}
 		path = ""
 		for n := range doc.Descendants() {
-			if n.Data == "a" && n.FirstChild != nil && n.FirstChild.Data == "Older ones" {
+			if n.Data == "a" && n.FirstChild != nil && n.FirstChild.Data == "Older" {
 				path = "/events/" + n.Attr[0].Val
 			}
 			if n.Type == html.TextNode && strings.Contains(n.Data, "reason ") {
@@ -301,7 +301,7 @@ func TestTimeline(t *testing.T) {
 		t.Errorf("allocated beside very much that is waited for: %s, want %s", got, want)
 	}
 	if line.Paths[2].D != "" {
-		t.Errorf("what is really used is not known, but there is %q", line.Paths[2].D)
+		t.Errorf("what is used is not known, but there is %q", line.Paths[2].D)
 	}
 	if got := line.Rows[10]; got.Capacity != "8" || got.Used != "" || line.Rows[20].Capacity != "" {
 		t.Errorf("rows: %+v, %+v", got, line.Rows[20])
@@ -347,10 +347,10 @@ func TestKillDisabled(t *testing.T) {
 func TestWhoAsked(t *testing.T) {
 	t.Parallel()
 	for want, o := range map[string]*history.Origin{
-		"":                                    nil,
-		"by ana, by the web pages through m1": {User: "ana", Via: history.ViaWeb, Address: "10.0.0.1", Master: "m1"},
-		"by REST through m2, from 10.0.0.1":   {Via: history.ViaREST, Address: "10.0.0.1", Master: "m2"},
-		"by airflow":                          {Via: "airflow"},
+		"":                              nil,
+		"by ana, via the web UI on m1":  {User: "ana", Via: history.ViaWeb, Address: "10.0.0.1", Master: "m1"},
+		"via REST on m2, from 10.0.0.1": {Via: history.ViaREST, Address: "10.0.0.1", Master: "m2"},
+		"via airflow":                   {Via: "airflow"},
 	} {
 		if got := asked(o); got != want {
 			t.Errorf("%+v: %q, want %q", o, got, want)
@@ -398,11 +398,11 @@ func TestRunsAndSubmission(t *testing.T) {
 		d, _ := f.State().Driver(done.DriverID)
 		if i == 0 {
 			f.do(
-				&fsm.DriverLost{ID: runOf(d), WorkerID: on, Reason: "the worker was cut off", At: now - hour + 1400},
+				&fsm.DriverLost{ID: views.RunID(d), WorkerID: on, Reason: "the worker was cut off", At: now - hour + 1400},
 				nil,
 			)
 			waiting, _ := f.State().Driver(done.DriverID)
-			v := &view{state: f.State(), Now: now, use: &usage.Snapshot{}}
+			v := newServer(f, config.Master{}).view(newRequest("/"), "./", nil)
 			if state := v.driverFacts(waiting)[0]; state.Text != "since "+layout.Clock(now-hour+1400, v.Now) {
 				t.Errorf("it is RELAUNCHING %s", state.Text)
 			}
@@ -413,7 +413,7 @@ func TestRunsAndSubmission(t *testing.T) {
 	if strings.Contains(page, secret) {
 		t.Errorf("a secret is on the page: %s", page)
 	}
-	for _, text := range []string{"by bob, by REST through m2", "Runs 2", "1.4 s The worker was cut off.",
+	for _, text := range []string{"by bob, via REST on m2", "Runs 2", "1.4 s The worker was cut off.",
 		"repo.example/x.jar", "org.acme.Load", "<script>alert(1)</script>", "spark.cores.max 4"} {
 		if !strings.Contains(page, text) {
 			t.Errorf("the page does not say %q: %s", text, page)

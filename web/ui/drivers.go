@@ -1,103 +1,84 @@
 package ui
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/security/access"
+	"github.com/firesteel/firesteel/internal/util/units"
+	views "github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/web/layout"
 )
 
 // driverRow is a driver in a table.
 type driverRow struct {
-	Link
-	ID, State, User, Supervised, Submitted, For string
-
-	Worker          Link
-	Logs            []Link
-	Cores, MemoryMB int
-	At, Lasted      int64 // ms
+	views.Driver
+	record *fsm.Driver // for the links to its logs
 }
 
-// driverUser returns the user of a driver: the authenticated one, else the name that its submitter sent.
-func driverUser(d *fsm.Driver) string { return cmp.Or(cmp.Or(access.OwnersOfDriver(d)...), d.User) }
-
-func (v *view) driverRow(d *fsm.Driver) *driverRow {
-	r := &driverRow{Link: v.driverLink(d), ID: d.ID, State: d.State.String(), Cores: d.Cores, MemoryMB: d.MemoryMB,
-		User: driverUser(d), At: d.Submitted, Submitted: layout.Clock(d.Submitted, v.Now)}
-	if d.WorkerID != "" {
-		r.Worker = v.workerLink(d.WorkerID)
-	}
-	if d.Supervise {
-		r.Supervised = "supervised"
-		if n := len(d.Runs) + 1; n > 1 {
-			r.Supervised += fmt.Sprintf(", run %d", n)
+// driverRows returns the active drivers, then the completed ones, each in reverse order.
+func (v *view) driverRows(drivers []*fsm.Driver) (rows []*driverRow) {
+	for _, ended := range []bool{false, true} {
+		for _, d := range slices.Backward(drivers) {
+			if d.State.Ends() == ended {
+				rows = append(rows, &driverRow{v.driver(d), d})
+			}
 		}
-	}
-	from := d.Started
-	if from == 0 || d.Waiting() {
-		from = d.Submitted
-	}
-	if d.Ended != 0 && !d.Waiting() && d.State != fsm.DriverRunning {
-		r.Lasted = d.Ended - from
-		r.For = layout.Lasted(r.Lasted)
-	} else {
-		r.Lasted, r.For = v.Now-from, layout.Since(from, v.Now)
-	}
-	return r
-}
-
-// driverRows returns the newest drivers, at most so many: those that wait may be very many.
-func (v *view) driverRows(most int) []*driverRow {
-	rows := []*driverRow{}
-	for d := range v.state.Drivers() {
-		if len(rows) == most {
-			break
-		}
-		rows = append(rows, v.driverRow(d))
 	}
 	return rows
 }
 
-func (v *view) completedDriverRows() []*driverRow {
-	rows := []*driverRow{}
-	for d := range v.state.CompletedDrivers() {
-		rows = append(rows, v.driverRow(d))
+// driverColumns returns the columns of all driver tables.
+func (v *view) driverColumns(rows []*driverRow) []column[driverRow] {
+	columns := []column[driverRow]{
+		textColumn("name", "Driver", "", (*driverRow).Name).
+			showing(func(r *driverRow) cell { return linkCell(v.link("driver/", "driverId", r.ID, r.Name()), "cut") }),
+		textColumn("id", "Submission ID", "p3", func(r *driverRow) string { return r.ID }).
+			showing(func(r *driverRow) cell { return cell{Text: r.ID, Class: "id w"} }),
+		stateColumn(func(r *driverRow) string { return r.State }),
+		textColumn("user", "User", "p2", (*driverRow).Principal),
+		textColumn("queue", "Queue", "p2 w", (*driverRow).Placement),
+		textColumn("worker", "Worker", "p2", func(r *driverRow) string { return v.workerLink(r.Worker).Text }).
+			showing(func(r *driverRow) cell { return linkCell(v.workerLink(r.Worker), "") }),
+		textColumn("supervised", "Supervised", "p2", (*driverRow).supervisedText),
+		numberColumn("cores", "Cores", "p2", func(r *driverRow) int64 { return int64(r.Cores) },
+			func(r *driverRow) string { return units.Count(r.Cores) }),
+		numberColumn("memory", "Memory", "p2", func(r *driverRow) int64 { return int64(r.MemoryMB) },
+			func(r *driverRow) string { return units.MiB(r.MemoryMB) }),
+		numberColumn("submitted", "Submitted", "p3", func(r *driverRow) int64 { return int64(r.Submitted) },
+			func(r *driverRow) string { return layout.Clock(int64(r.Submitted), v.Now) }),
+		numberColumn("for", "Duration", "", func(r *driverRow) int64 { return r.Duration(v.Now) },
+			func(r *driverRow) string { return v.duration(r.Duration(v.Now), r.Ended) }),
 	}
-	slices.Reverse(rows)
-	return rows
+	if !slices.ContainsFunc(rows, func(r *driverRow) bool { return r.Placement() != "" }) {
+		return without(columns, "queue")
+	}
+	return columns
 }
 
-var driverColumns = []column[driverRow]{
-	{Key: "name", Title: "Driver", Compare: lower(func(r *driverRow) string { return r.Text })},
-	{Key: "id", Title: "Submission ID", Class: "p3", Compare: by(func(r *driverRow) string { return r.ID })},
-	{Key: "state", Title: "State", Compare: by(func(r *driverRow) string { return r.State })},
-	{Key: "user", Title: "User", Class: "p2", Compare: lower(func(r *driverRow) string { return r.User })},
-	{Key: "worker", Title: "Worker", Compare: lower(func(r *driverRow) string { return r.Worker.Text })},
-	{Key: "supervised", Title: "Supervised", Class: "p2", Descending: true,
-		Compare: by(func(r *driverRow) string { return r.Supervised })},
-	{Key: "cores", Title: "Cores", Class: "n p2", Descending: true,
-		Compare: by(func(r *driverRow) int { return r.Cores })},
-	{Key: "memory", Title: "Memory", Class: "n p2", Descending: true,
-		Compare: by(func(r *driverRow) int { return r.MemoryMB })},
-	{Key: "submitted", Title: "Submitted", Class: "n p3", Descending: true,
-		Compare: by(func(r *driverRow) int64 { return r.At })},
-	{Key: "for", Title: "For", Class: "n", Descending: true, Compare: by(func(r *driverRow) int64 { return r.Lasted })},
+func (r *driverRow) supervisedText() string {
+	switch {
+	case !r.Supervise:
+		return ""
+	case len(r.Runs) > 1:
+		return fmt.Sprintf("yes, run %d", len(r.Runs))
+	}
+	return "yes"
 }
 
-// drivers is the page of all drivers, those that run or wait first.
+// drivers is the page of all drivers, active ones first.
 func drivers(v *view) page {
-	rows := v.driverRows(fsm.Unlimited)
-	slices.Reverse(rows)
-	l := newList(v, "driver", append(rows, v.completedDriverRows()...), driverColumns,
-		func(r *driverRow) string { return r.Text + " " + r.ID + " " + r.User + " " + r.Worker.Text },
+	rows := v.driverRows(v.read.Drivers())
+	l := newList(v, "driver", rows, v.driverColumns(rows),
+		func(r *driverRow) string {
+			worker := v.workerLink(r.Worker).Text
+			return strings.Join([]string{r.Name(), r.ID, r.Owner, r.User, r.Placement(), worker}, " ")
+		},
 		func(r *driverRow, state string) bool { return r.State == state })
 	return page{Title: "Drivers of " + v.server.name(), Nav: "drivers/", Parts: []part{
-		{"", "filter", filter{Title: "Drivers", Hint: "name, id, user, worker", Query: l.Query,
-			Sort:   v.query.Get("sort"),
-			States: choices(l.State, "RUNNING", "SUBMITTED", "RELAUNCHING", "FINISHED", "FAILED", "KILLED", "ERROR")}},
-		listPart("drivers", len(l.Rows), l),
+		{"", "filter", filter{Title: "Drivers", Hint: "name, ID, user, queue, worker", Query: l.Query,
+			Sort: v.query.Get("sort"), States: choices(l.State, views.DriverStates...)}},
+		listPart("list", len(l.Rows), l),
 	}}
 }

@@ -25,7 +25,7 @@ func environment(v *view) page {
 		{"Firesteel", version.String()}, {"Go", runtime.Version()}, {"System", runtime.GOOS + " " + runtime.GOARCH},
 		{"Cores", fmt.Sprint(runtime.NumCPU())}, {"Host", host}, {"Process", fmt.Sprint(os.Getpid())},
 	}}
-	spark := settingTable{Title: "Settings that were given", None: "None: all have their defaults."}
+	spark := settingTable{Title: "Configured settings", None: "None. All settings have their default values."}
 	usual := settingTable{Title: "Defaults"}
 	for _, s := range v.server.cfg.Settings.Settings() {
 		row := setting{s.Name, redact.Text(s.Value)}
@@ -36,7 +36,7 @@ func environment(v *view) page {
 		}
 	}
 	env := settingTable{Title: "Environment variables",
-		None: "None is shown. spark.master.ui.visibleEnvVarPrefixes says which are."}
+		None: "None. Use spark.master.ui.visibleEnvVarPrefixes to show variables."}
 	for _, pair := range os.Environ() {
 		name, value, _ := strings.Cut(pair, "=")
 		for _, prefix := range v.server.cfg.Settings.VisibleEnvVarPrefixes {

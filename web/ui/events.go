@@ -124,7 +124,7 @@ func events(v *view) page {
 		}
 	}
 	l.end(v, "event")
-	return v.pastPage("Events", "events/", "an id, a name, a word", choices(chosen, names...), "events", l.Newer, l)
+	return v.pastPage("Events", "events/", "ID, name or text", choices(chosen, names...), "events", l.Newer, l)
 }
 
 // textOf returns the visible text.
@@ -142,7 +142,7 @@ func (v *view) pastPage(title, path, hint string, states []choice, template, new
 	if newer != "" {
 		id = ""
 	}
-	tabs := v.permitted(layout.Link{Text: "What happened", URL: "events/"}, auditLink)
+	tabs := v.permitted(layout.Link{Text: "Events", URL: "events/"}, auditLink)
 	for i := range tabs {
 		tabs[i].Current = tabs[i].URL == path
 		tabs[i].URL = v.Root + tabs[i].URL
@@ -189,9 +189,9 @@ func audit(v *view) page {
 	}
 	l.end(v, "change")
 	return v.pastPage(
-		"Changes",
+		"Audit log",
 		"audit/",
-		"an id, a user, an action",
+		"ID, user or action",
 		choices(chosen, done, refused),
 		"audit",
 		l.Newer,
@@ -212,10 +212,10 @@ func (v *view) subject(text string) []Link {
 
 // anyLink links to the application, driver or worker with an id.
 func (v *view) anyLink(id string) Link {
-	if a, ok := v.findApp(id); ok {
+	if a, ok := v.read.FindApp(id); ok {
 		return v.applicationLink(a)
 	}
-	if d, ok := v.findDriver(id); ok {
+	if d, ok := v.read.FindDriver(id); ok {
 		return v.driverLink(d)
 	}
 	return v.workerLink(id)

@@ -8,20 +8,14 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
+	views "github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/scheduler"
-	"github.com/firesteel/firesteel/spark/releases"
-	"github.com/firesteel/firesteel/web"
 	"github.com/firesteel/firesteel/web/layout"
 )
 
 // explanations returns why an application or a driver waits; empty if it lacks nothing.
-func (v *view) explanations(id string) []web.Explanation {
-	return v.explained(context.Background(), web.Explainer{}, id)
-}
-
-func (v *view) explained(ctx context.Context, e web.Explainer, id string) []web.Explanation {
-	e.Settings = v.server.cfg.Master.Scheduling()
-	x, _ := e.Explain(ctx, v.state, id, time.UnixMilli(v.Now))
+func (v *view) explanations(id string) []views.Explanation {
+	x, _ := v.read.Explain(v.ctx, id, nil)
 	return x.Explanations
 }
 
@@ -31,78 +25,74 @@ const reachWait = 50 * time.Millisecond
 
 // explainApp is explanations for a live application. Workers try to connect to its driver, unless it
 // has an executor.
-func (v *view) explainApp(a *fsm.App) []web.Explanation {
+func (v *view) explainApp(a *fsm.App) []views.Explanation {
 	if a.Running > 0 {
 		return v.explanations(a.ID)
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), reachWait)
 	defer cancel()
-	return v.explained(ctx, web.Explainer{DriverReach: v.server.cfg.Master.DriverReach}, a.ID)
+	x, _ := v.read.Explain(ctx, a.ID, v.server.cfg.Master.DriverReach)
+	return x.Explanations
 }
 
-// why says what something waits for, and what would end that.
-func (v *view) why(x *web.Explanation) []Link {
-	out := words(sentence(x.Reason))
+// why returns the reason of an explanation, which every interface shows, and details of the nearest worker.
+func (v *view) why(x *views.Explanation) []Link {
+	out := v.subject(sentence(x.Reason))
 	switch x.Cause {
 	case scheduler.WaitsForRoom.String(), scheduler.WorkersUnconfirmed.String():
-		out = v.noRoom(x)
+		out = append(out, v.noRoom(x)...)
 	case scheduler.TooLarge.String():
-		out = v.tooLarge(x)
+		out = append(out, v.tooLarge(x)...)
 	case scheduler.DriverUnreachable.String():
 		out = append(out, words(" "+sentence(x.Advice))...)
-	case scheduler.NoWorkers.String():
-		out = words("No worker is ALIVE. It starts when one comes.")
 	}
-	if x.Same > 0 && x.Driver == "" {
-		out = append(
-			out,
-			Link{Text: " " + layout.Plural(x.Same, "other") + " " + verb(x.Same, "wait") + " for the same."},
-		)
+	if x.Driver == "" {
+		out = append(out, others(x.Same)...)
 	}
 	return out
 }
 
-// toDo says what a person can do about it, where why does not.
-func (v *view) toDo(x *web.Explanation) []Link {
+// others returns how many other pending requests have the same needs.
+func others(n int) []Link {
+	if n == 0 {
+		return nil
+	}
+	return words(" It competes with " + layout.Plural(n, "identical request") + ".")
+}
+
+// toDo returns the next step, unless why already includes it.
+func (v *view) toDo(x *views.Explanation) []Link {
 	if x.Cause == scheduler.TooLarge.String() || x.Cause == scheduler.DriverUnreachable.String() || x.Advice == "" {
 		return nil
 	}
 	return append(words(" "), v.subject(sentence(x.Advice))...)
 }
 
-// verb returns the form of a verb for a count: 1 waits, 2 wait.
-func verb(n int, verb string) string {
-	if n == 1 {
-		return verb + "s"
-	}
-	return verb
-}
-
 func words(text string) []Link { return []Link{{Text: text}} }
 
 // noRoom names the nearest worker, what it lacks, and who has that.
-func (v *view) noRoom(x *web.Explanation) []Link {
+func (v *view) noRoom(x *views.Explanation) []Link {
 	if name, all := v.allTaken(x); name != "" {
-		out := words(fmt.Sprintf("All %s %s are taken", layout.Count(all), name))
+		out := words(fmt.Sprintf(" All %s %s are allocated", layout.Count(all), name))
 		if holder, n := v.largestHolder(name); n > 0 {
-			out = append(out, Link{Text: ": "}, holder, Link{Text: " has " + layout.Count(n) + " of them"})
+			out = append(out, Link{Text: ": "}, holder, Link{Text: " holds " + layout.Count(n) + " of them"})
 		}
 		return append(out, Link{Text: "."})
 	}
 	if len(x.Nearest) == 0 {
-		return words(sentence(x.Reason))
+		return nil
 	}
 	near := &x.Nearest[0]
 	lacks := amounts(near.Lacks)
-	out := []Link{{Text: "The nearest fit is "}, v.workerLink(near.WorkerID)}
+	out := []Link{{Text: " The closest fit is "}, v.workerLink(near.WorkerID)}
 	switch {
 	case near.Obstacle != scheduler.NoObstacle:
-		out = append(out, Link{Text: ", which gets nothing new: it is " + obstacle(near.Obstacle)})
+		out = append(out, Link{Text: ", which is " + obstacle(near.Obstacle)})
 		if lacks != "" {
 			out = append(out, Link{Text: ", and lacks " + lacks})
 		}
 	case lacks == "":
-		return append(out, Link{Text: ", which has room: it is placed next."})
+		return append(out, Link{Text: ", which has enough free resources."})
 	default:
 		out = append(out, Link{Text: ", which lacks " + lacks})
 	}
@@ -112,7 +102,7 @@ func (v *view) noRoom(x *web.Explanation) []Link {
 		if i > 0 {
 			join = ", "
 		}
-		out = append(out, Link{Text: join}, v.holderLink(h), Link{Text: " has " + amounts(h.Uses)})
+		out = append(out, Link{Text: join}, v.holderLink(h), Link{Text: " holds " + amounts(h.Uses)})
 		if i == min(2, len(near.Holders))-1 {
 			out = append(out, Link{Text: " there."})
 		}
@@ -123,9 +113,9 @@ func (v *view) noRoom(x *web.Explanation) []Link {
 func obstacle(o scheduler.Obstacle) string {
 	switch o {
 	case scheduler.Suspect:
-		return "suspect, since it does not answer"
+		return "unresponsive"
 	case scheduler.Quarantined:
-		return "quarantined, since it fails repeatedly"
+		return "quarantined after repeated failures"
 	case scheduler.Drained:
 		return "drained"
 	case scheduler.NoObstacle:
@@ -135,10 +125,10 @@ func obstacle(o scheduler.Obstacle) string {
 
 // holderLink links to the application or driver that holds resources for which another one waits.
 func (v *view) holderLink(h scheduler.Holder) Link {
-	if a, ok := v.state.App(h.AppID); ok && h.AppID != "" {
+	if a, ok := v.read.FindApp(h.AppID); ok {
 		return v.applicationLink(a)
 	}
-	if d, ok := v.state.Driver(h.DriverID); ok && h.DriverID != "" {
+	if d, ok := v.read.FindDriver(h.DriverID); ok {
 		return v.driverLink(d)
 	}
 	return Link{Text: cmp.Or(h.AppID, h.DriverID)}
@@ -146,7 +136,7 @@ func (v *view) holderLink(h scheduler.Holder) Link {
 
 // allTaken returns the custom resource that is needed and of which no ALIVE worker has anything
 // left, with its amount in the cluster.
-func (v *view) allTaken(x *web.Explanation) (name string, all int) {
+func (v *view) allTaken(x *views.Explanation) (name string, all int) {
 	for _, r := range x.Needs.Resources {
 		all, free := 0, 0
 		for w := range v.state.Workers() {
@@ -180,15 +170,15 @@ func (v *view) largestHolder(name string) (Link, int) {
 }
 
 // tooLarge says how much less must be asked for.
-func (v *view) tooLarge(x *web.Explanation) []Link {
+func (v *view) tooLarge(x *views.Explanation) []Link {
 	if len(x.Nearest) == 0 {
-		return words(sentence(x.Reason))
+		return nil
 	}
 	near := &x.Nearest[0]
-	out := []Link{{Text: "No worker is large enough: even empty, "}, v.workerLink(near.WorkerID),
-		{Text: " lacks " + amounts(near.LacksEmpty) + "."}}
-	if strings.HasPrefix(x.Release, releases.DescribeLabel(releases.Native)) {
-		return append(out, Link{Text: " Ask for less: --cores, --memory or --resource of clusterctl run."})
+	out := []Link{{Text: " Even if it were empty, "}, v.workerLink(near.WorkerID),
+		{Text: " would lack " + amounts(near.LacksEmpty) + "."}}
+	if isNative(x.Release) {
+		return append(out, Link{Text: " Reduce --cores, --memory or --resource of clusterctl run."})
 	}
 	var settings []string
 	kind := "executor"
@@ -204,7 +194,7 @@ func (v *view) tooLarge(x *web.Explanation) []Link {
 	for _, r := range near.LacksEmpty.Resources {
 		settings = append(settings, "spark."+kind+".resource."+r.Name+".amount")
 	}
-	return append(out, Link{Text: " Ask for less: " + strings.Join(settings, ", ") + "."})
+	return append(out, Link{Text: " Reduce " + strings.Join(settings, ", ") + "."})
 }
 
 // amounts writes a capacity: 2 cores, 4 GiB, 1 gpu.
@@ -235,22 +225,22 @@ func (v *view) lacks(a *fsm.App) (out []paragraph) {
 		prof, _ := a.Profile(x.Profile)
 		switch {
 		case x.Cause == scheduler.DriverUnreachable.String():
-			p.Bold = "Its executors do not reach its driver."
+			p.Bold = "Executors cannot connect to the driver."
 		case x.Cause == scheduler.SetAside.String():
-			p.Bold = "It is set aside."
+			p.Bold = "The scheduler skips it."
 		case x.Missing > 0 && (prof == nil || prof.Live > 0):
-			p.Bold = layout.Plural(x.Missing, "executor") + isAre(x.Missing) + " missing."
+			p.Bold = layout.Plural(x.Missing, "executor") + " pending."
 		default:
-			p.Bold = "It has no executor."
+			p.Bold = "No executors."
 		}
 		if x.Profile != 0 {
 			p.Bold = fmt.Sprintf("Profile %d: %s", x.Profile, strings.ToLower(p.Bold[:1])+p.Bold[1:])
 		}
 		if x.Nowhere {
-			p.Bold += " It cannot run here."
+			p.Bold += " No worker can run it."
 		}
 		if x.Since > 0 {
-			p.Text = append(p.Text, Link{Text: " It waits since " + layout.Clock(x.Since, v.Now) + "."})
+			p.Text = append(p.Text, Link{Text: " Pending since " + layout.Clock(x.Since, v.Now) + "."})
 		}
 		p.Text = append(p.Text, v.toDo(&x)...)
 		out = append(out, p)

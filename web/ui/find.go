@@ -1,10 +1,6 @@
 package ui
 
-import (
-	"strings"
-
-	"github.com/firesteel/firesteel/fsm"
-)
+import "strings"
 
 // maxFound bounds how many results are listed.
 const maxFound = 100
@@ -38,10 +34,10 @@ func (v *view) search(q string) []found {
 	if q == "" {
 		return nil
 	}
-	if a, ok := v.findApp(q); ok {
+	if a, ok := v.read.FindApp(q); ok {
 		return []found{{v.applicationLink(a), "application", a.State.String(), a.ID}}
 	}
-	if d, ok := v.findDriver(q); ok {
+	if d, ok := v.read.FindDriver(q); ok {
 		return []found{{v.driverLink(d), "driver", d.State.String(), d.ID}}
 	}
 	if w, ok := v.state.Worker(q); ok {
@@ -60,56 +56,15 @@ func (v *view) search(q string) []found {
 			return out
 		}
 	}
-	for a := range v.state.Apps() {
-		if !add(found{v.applicationLink(a), "application", a.State.String(), a.ID}, a.User, a.Owner) {
+	for _, record := range v.read.Apps() {
+		if a := v.app(record); !add(found{v.applicationLink(record), "application", a.State, a.ID}, a.Owner, a.User) {
 			return out
 		}
 	}
-	for d := range v.state.Drivers() {
-		if !add(found{v.driverLink(d), "driver", d.State.String(), d.ID}, driverUser(d)) {
-			return out
-		}
-	}
-	for c := range v.state.CompletedApps() {
-		if !add(found{v.applicationLink(c.App), "application", c.App.State.String(), c.App.ID}, c.App.User,
-			c.App.Owner) {
-			return out
-		}
-	}
-	for d := range v.state.CompletedDrivers() {
-		if !add(found{v.driverLink(d), "driver", d.State.String(), d.ID}, driverUser(d)) {
+	for _, record := range v.read.Drivers() {
+		if d := v.driver(record); !add(found{v.driverLink(record), "driver", d.State, d.ID}, d.Owner, d.User) {
 			return out
 		}
 	}
 	return out
-}
-
-// findApp returns the application with an id, also if it has ended.
-func (v *view) findApp(id string) (*fsm.App, bool) {
-	if a, ok := v.state.App(id); ok {
-		return a, true
-	}
-	if c := v.findCompleted(id); c != nil {
-		return c.App, true
-	}
-	return nil, false
-}
-
-// findCompleted returns the application that has ended with an id, or nil.
-func (v *view) findCompleted(id string) *fsm.CompletedApp {
-	if v.ended == nil {
-		v.ended = map[string]*fsm.CompletedApp{}
-		for c := range v.state.CompletedApps() {
-			v.ended[c.App.ID] = c // the newest, if the id pattern has produced duplicates
-		}
-	}
-	return v.ended[id]
-}
-
-// findDriver returns the driver with an id or with a run of that id, also if it has ended.
-func (v *view) findDriver(id string) (*fsm.Driver, bool) {
-	if d, ok := v.state.Driver(id); ok {
-		return d, true
-	}
-	return v.state.CompletedDriver(id)
 }

@@ -59,10 +59,10 @@ func (v *view) eventRow(e *history.Event, about string) eventRow {
 	if e.Worker != "" {
 		ids[e.Worker] = v.workerThen(e.Worker)
 	}
-	if a, ok := v.findApp(e.App); ok && e.App != "" {
+	if a, ok := v.read.FindApp(e.App); ok && e.App != "" {
 		ids[e.App] = v.applicationLink(a)
 	}
-	if d, ok := v.findDriver(e.Driver); ok && e.Driver != "" {
+	if d, ok := v.read.FindDriver(e.Driver); ok && e.Driver != "" {
 		ids[e.Driver] = v.driverLink(d)
 	}
 	h.Text = linked(sentence(text), ids)
@@ -84,7 +84,7 @@ func (v *view) workerThen(id string) Link {
 // eventText is the event's text, with the interface in words if the user is unknown.
 func eventText(e history.Event) string {
 	if e.Origin != nil && e.Origin.User == "" {
-		e.Origin = &history.Origin{User: cmp.Or(strings.TrimPrefix(interfaces[e.Origin.Via], "by "), e.Origin.Via)}
+		e.Origin = &history.Origin{User: cmp.Or(strings.TrimPrefix(interfaces[e.Origin.Via], "via "), e.Origin.Via)}
 	}
 	return e.Text()
 }
@@ -163,10 +163,10 @@ func asked(o *history.Origin) string {
 	}
 	how := interfaces[o.Via]
 	if how == "" && o.Via != "" {
-		how = "by " + o.Via
+		how = "via " + o.Via
 	}
 	if o.Master != "" {
-		how = strings.TrimSpace(how + " through " + o.Master)
+		how = strings.TrimSpace(how + " on " + o.Master)
 	}
 	if how != "" {
 		parts = append(parts, how)
@@ -179,6 +179,6 @@ func asked(o *history.Origin) string {
 
 // interfaces are the values of history.Origin.Via in words.
 var interfaces = map[string]string{
-	history.ViaClusterctl: "by clusterctl", history.ViaGRPC: "by gRPC", history.ViaWeb: "by the web pages",
-	history.ViaREST: "by REST", history.ViaSpark: "by spark-submit",
+	history.ViaClusterctl: "via clusterctl", history.ViaGRPC: "via gRPC", history.ViaWeb: "via the web UI",
+	history.ViaREST: "via REST", history.ViaSpark: "via spark-submit",
 }

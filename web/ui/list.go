@@ -16,7 +16,8 @@ const maxRows, liveRows = 2000, 200
 type column[T any] struct {
 	Key, Title, Class string
 	Compare           func(a, b *T) int
-	Descending        bool // the first click shows the largest value first
+	Descending        bool          // the first click shows the largest value first
+	Cell              func(*T) cell // for tableOf
 }
 
 // heading is the head of a column.
@@ -33,6 +34,15 @@ type list[T any] struct {
 	Found    int // rows that match; more than there are Rows if they are too many
 	All      int
 	Extra    []string // further columns
+
+	columns []column[T]
+}
+
+// Table returns the cells of the rows.
+func (l *list[T]) Table() table {
+	t := tableOf(l.Rows, l.columns, nil)
+	t.Headings = l.Headings
+	return t
 }
 
 // Shown says how many rows there are.
@@ -50,7 +60,8 @@ func (l *list[T]) Shown() string {
 // state that was chosen.
 func newList[T any](v *view, noun string, rows []*T, columns []column[T], text func(*T) string,
 	state func(row *T, chosen string) bool) *list[T] {
-	l := &list[T]{Root: v.Root, Noun: noun, All: len(rows), Query: v.query.Get("q"), State: v.query.Get("state")}
+	l := &list[T]{Root: v.Root, Noun: noun, All: len(rows), Query: v.query.Get("q"), State: v.query.Get("state"),
+		columns: columns}
 	words := strings.Fields(strings.ToLower(l.Query))
 	for _, r := range rows {
 		if l.State != "" && !state(r, l.State) {
@@ -117,4 +128,24 @@ func by[T any, V cmp.Ordered](value func(*T) V) func(a, b *T) int {
 
 func lower[T any](value func(*T) string) func(a, b *T) int {
 	return by(func(r *T) string { return strings.ToLower(value(r)) })
+}
+
+// filter is the form above a list.
+type filter struct {
+	Title, Hint, Query, Sort string
+	States                   []choice
+	Label                    string // of the states; "State" if empty
+}
+
+type choice struct {
+	Value, Text string
+	Chosen      bool
+}
+
+func choices(chosen string, values ...string) []choice {
+	out := []choice{{Text: "all", Chosen: chosen == ""}}
+	for _, v := range values {
+		out = append(out, choice{v, v, v == chosen})
+	}
+	return out
 }

@@ -104,9 +104,9 @@ func (s *Server) live(w http.ResponseWriter, r *http.Request) {
 
 func leaderText(id string) string {
 	if id == "" {
-		return "No master leads"
+		return "No leader"
 	}
-	return id + " leads"
+	return "Leader " + id
 }
 
 // rendering is a page at one second, for all who look at it.

@@ -90,15 +90,12 @@ func masters(v *view) page {
 		}
 	}
 	h := v.head()
-	m.Title = h.Quorum + " now"
+	m.Title = h.Quorum
 	if h.Leader == "" {
-		m.Title = "No master leads"
+		m.Title = "No leader"
 	}
 	if len(spares) > 0 {
-		m.Spares = strings.Join(spares, ", ") + " do not vote: a spare takes the place of a voter that is gone."
-		if len(spares) == 1 {
-			m.Spares = spares[0] + " is a spare: it takes the place of a voter that is gone."
-		}
+		m.Spares = "Non-voters: " + strings.Join(spares, ", ") + ". A non-voter is promoted when a voter fails."
 	}
 	var asks []*question
 	if voters > 1 {
@@ -115,7 +112,7 @@ func masters(v *view) page {
 
 func (v *view) memberRow(m web.MasterInfo) memberRow {
 	r := memberRow{ID: m.ID, This: m.ID == v.server.cfg.MasterID, Leader: m.Leader, Version: m.Version,
-		Problem: sentence(m.Problem), Role: "follower", Health: "well", Sign: "run", Address: m.RPC}
+		Problem: sentence(m.Problem), Role: "follower", Health: "healthy", Sign: "run", Address: m.RPC}
 	if u, err := url.Parse(m.Web); err == nil && u.Host != "" {
 		r.Address = u.Hostname()
 		if v.direct {
@@ -128,15 +125,15 @@ func (v *view) memberRow(m web.MasterInfo) memberRow {
 	case !m.Member:
 		r.Role = "not a member"
 	case !m.Voter:
-		r.Role = "spare, no vote"
+		r.Role = "non-voter"
 	}
 	switch {
 	case !m.Alive && !r.This:
-		r.Health, r.Sign = "does not answer", "fail"
+		r.Health, r.Sign = "unreachable", "fail"
 	case v.Cluster.Leader != "" && !m.Healthy && m.Member:
-		r.Health, r.Sign = "in doubt", "doubt"
+		r.Health, r.Sign = "unhealthy", "doubt"
 	case !m.Member:
-		r.Health, r.Sign = "waits", "wait"
+		r.Health, r.Sign = "joining", "wait"
 	}
 	if !m.Leader && m.Member && v.Cluster.Leader != "" && m.Alive {
 		r.Behind = layout.Count(m.Lag)
@@ -160,23 +157,23 @@ func milliseconds(us int64) string {
 
 func (v *view) clusterFacts() []fact {
 	facts := []fact{{Name: "Cluster ID", Text: v.Cluster.ClusterID, Class: "id"},
-		{Name: "Applied by this master", Text: "log index " + layout.Count(v.state.Index())},
-		{Name: "Format of the state", Text: layout.Count(v.Cluster.Format)}}
+		{Name: "Applied log index", Text: layout.Count(v.state.Index())},
+		{Name: "State format", Text: layout.Count(v.Cluster.Format)}}
 	for _, m := range v.Cluster.Masters {
 		if m.ID == v.server.cfg.MasterID && m.REST != "" {
-			facts = append(facts, fact{Name: "Submissions by REST", Class: "id",
+			facts = append(facts, fact{Name: "REST submission URL", Class: "id",
 				Text: v.server.cfg.Settings.UI.TLS.Scheme() + "://" + m.REST})
 		}
 	}
-	saved := fact{Name: "Last snapshot kept elsewhere", Text: "none is known of: clusterctl snapshot save FILE"}
+	saved := fact{Name: "Last backup", Text: "none; run clusterctl snapshot save FILE"}
 	last := history.AuditFilter{Actions: []string{fsm.ActionSaveSnapshot}, Limit: 1}
 	for _, e := range v.state.History().Audit(last) {
 		saved.Text, saved.Time = layout.Clock(e.Origin.At, v.Now)+" "+asked(&e.Origin), e.Origin.At
 	}
 	facts = append(facts, saved)
 	if c := v.Cluster; c.CommitMedianUS > 0 {
-		facts = append(facts, fact{Name: "Time until a majority has it on disk", Text: "median " +
-			milliseconds(c.CommitMedianUS) + ", 99 % within " + milliseconds(c.CommitP99US)})
+		facts = append(facts, fact{Name: "Commit latency", Text: "median " +
+			milliseconds(c.CommitMedianUS) + ", p99 " + milliseconds(c.CommitP99US)})
 	}
 	var removed []string
 	for _, e := range v.state.History().Events(history.EventFilter{Kinds: []history.Kind{history.MasterRemoved}}) {
@@ -185,7 +182,7 @@ func (v *view) clusterFacts() []fact {
 		}
 	}
 	if removed != nil {
-		facts = append(facts, fact{Name: "Masters removed permanently", Text: strings.Join(removed, ", ")})
+		facts = append(facts, fact{Name: "Removed masters", Text: strings.Join(removed, ", ")})
 	}
 	if v.Cluster.Problem != "" {
 		facts = append(facts, fact{Name: "Problem", Text: sentence(v.Cluster.Problem)})

@@ -48,6 +48,15 @@ func cores(n float64) string {
 	return layout.Count(int(math.Round(n)))
 }
 
+// usedText says what is really used of an amount of memory.
+func usedText(use usage.Amount, memoryMB int) string {
+	unit := " cores, "
+	if cores(use.Cores) == "1" {
+		unit = " core, "
+	}
+	return cores(use.Cores) + unit + layout.Size(use.MemoryBytes) + " of " + layout.Memory(memoryMB)
+}
+
 // gpuLoad returns the load of a device from 0 to 1, or unknown.
 func gpuLoad(u *usage.Worker, name, address string) float64 {
 	if g := u.GPU(address); name == "gpu" && g != nil {

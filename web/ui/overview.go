@@ -4,12 +4,11 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/history"
-	"github.com/firesteel/firesteel/web"
+	views "github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/web/layout"
 )
 
@@ -75,20 +74,17 @@ type capacity struct {
 type kind struct {
 	Name, Free, All string
 	Percent         int
-	Used            string // "53 % really used"; empty if that is not known
+	Used            string // "53 % used"; empty if that is not known
 	Bar             string
 }
 
 func (v *view) capacity() capacity {
-	var cores, coresUsed, memory, memoryUsed int
 	all, used := map[string]int{}, map[string]int{}
 	loads, measured := map[string]float64{}, map[string]int{}
 	for w := range v.state.Workers() {
 		if w.State != fsm.WorkerAlive {
 			continue
 		}
-		cores, coresUsed, memory, memoryUsed = cores+w.Cores, coresUsed+w.CoresUsed, memory+w.MemoryMB,
-			memoryUsed+w.MemoryUsedMB
 		for name := range w.Resources {
 			all[name] += len(w.Resources[name])
 			used[name] += len(w.ResourcesUsed[name])
@@ -104,7 +100,7 @@ func (v *view) capacity() capacity {
 		k := kind{Name: name, Free: text(all - used), All: text(all), Percent: layout.Percent(int64(used), int64(all)),
 			Bar: layout.Bar(used, all, really)}
 		if really >= 0 {
-			k.Used = fmt.Sprintf("%d %% really used", layout.Percent(int64(really*1000), int64(all)*1000))
+			k.Used = fmt.Sprintf("%d %% used", layout.Percent(int64(really*1000), int64(all)*1000))
 		}
 		return k
 	}
@@ -113,9 +109,10 @@ func (v *view) capacity() capacity {
 	if known {
 		memoryReally = mib(really.MemoryBytes)
 	}
-	c := capacity{cores > 0, []kind{
-		one("Cores", coresUsed, cores, coresOf(really, known), layout.Count[int]),
-		one("Memory", memoryUsed, memory, memoryReally, layout.Memory),
+	t := v.read.WorkerTotals()
+	c := capacity{t.GetCores() > 0, []kind{
+		one("Cores", int(t.GetCoresUsed()), int(t.GetCores()), coresOf(really, known), layout.Count[int]),
+		one("Memory", int(t.GetMemoryUsedMb()), int(t.GetMemoryMb()), memoryReally, layout.Memory),
 	}}
 	for _, name := range v.resourceNames() {
 		if all[name] == 0 {
@@ -130,145 +127,40 @@ func (v *view) capacity() capacity {
 	return c
 }
 
-// waitRow is something that waits, and why.
-type waitRow struct {
-	Link
-	ID, Kind, Asks, Since string
-	Why                   []Link
-	Like                  int  // further drivers that wait for the same
-	Nowhere               bool // only other workers help
-
-	Profile int
+// excerpt is a table of some applications or drivers.
+type excerpt struct {
+	table
+	Root                  string
+	All, Running, Pending int
 }
 
-type waitList struct {
-	Root string
-	Rows []*waitRow
-	All  int
-}
-
-// waiting returns what waits, drivers that wait for the same as one row. Rows that no present
-// worker could run come first.
-func (v *view) waiting(most int) waitList {
-	out := waitList{Root: v.Root}
-	drivers := 0
-	for _, w := range v.waits().Waiting {
-		r := &waitRow{Why: words(sentence(w.Reason)), Nowhere: w.Nowhere, Profile: w.Profile}
-		if d, ok := v.state.Driver(w.Driver); w.Driver != "" && ok {
-			drivers++
-			v.waitingDriver(r, d)
-		} else if a, ok := v.state.App(w.App); ok {
-			r.Link, r.ID, r.Kind, r.Since = v.applicationLink(a), a.ID, "application", layout.Since(a.Submitted, v.Now)
-			if p, ok := a.Profile(w.Profile); ok {
-				r.Asks = asks(max(1, p.Cores), p.MemoryMB, p.Resources)
-			}
-		} else {
-			continue
-		}
-		out.Rows = append(out.Rows, r)
-	}
-	for d := range v.state.HeldDrivers() {
-		drivers++
-		if len(out.Rows) < maxRows {
-			r := &waitRow{}
-			v.waitingDriver(r, d)
-			out.Rows = append(out.Rows, r)
-		}
-	}
-	out.All = len(out.Rows) + v.state.WaitingDriverCount() - drivers
-	slices.SortStableFunc(out.Rows, func(a, b *waitRow) int { return cmp.Compare(order(a), order(b)) })
-	out.Rows = out.Rows[:min(most, len(out.Rows))]
-	for _, r := range out.Rows {
-		v.explain(r)
-	}
-	return out
-}
-
-func (v *view) waitingDriver(r *waitRow, d *fsm.Driver) {
-	r.Link, r.ID, r.Kind, r.Since = v.driverLink(d), d.ID, "driver", layout.Since(d.WaitingSince(), v.Now)
-	needs := d.Shape()
-	r.Asks = asks(needs.Cores, needs.MemoryMB, needs.Resources)
-}
-
-// explain adds to a row what is known of its reason besides.
-func (v *view) explain(r *waitRow) {
-	all := v.explanations(r.ID)
-	i := slices.IndexFunc(all, func(x web.Explanation) bool { return x.Profile == r.Profile })
-	if i < 0 {
-		return
-	}
-	x := &all[i]
-	r.Why, r.Nowhere = v.why(x), x.Nowhere
-	if x.Since > 0 {
-		r.Since = layout.Since(x.Since, v.Now)
-	}
-	if x.Missing > 0 {
-		r.Asks = layout.Count(x.Missing) + " × " + r.Asks
-	}
-	if r.Kind == "driver" {
-		r.Like = x.Same
-	}
-}
-
-// order puts the rows first that no present worker could run.
-func order(r *waitRow) int {
-	if r.Nowhere {
-		return 0
-	}
-	return 1
-}
-
-func asks(cores, memoryMB int, needs []fsm.ResourceAmount) string {
-	text := layout.Plural(cores, "core") + ", " + layout.Memory(memoryMB)
-	if r := resources(needs); r != "" {
-		text += ", " + r
-	}
-	return text
-}
-
-type appList struct {
-	Root string
-	Rows []*appRow
-	All  int
-}
-
-func (v *view) runningApps() appList {
-	out := appList{Root: v.Root}
-	all := []*fsm.App{}
+func (v *view) runningApps() excerpt {
+	var all []*fsm.App
 	for a := range v.state.Apps() {
 		if a.Cores > 0 || a.State == fsm.AppRunning {
 			all = append(all, a)
 		}
 	}
-	out.All = len(all)
-	slices.Reverse(all)
-	for _, a := range all[:min(newest, len(all))] {
-		out.Rows = append(out.Rows, v.appRow(a))
-	}
-	return out
+	rows := v.appRows(all[max(0, len(all)-newest):])
+	columns := append(without(v.appColumns(rows), "state", "submitted"), column[appRow]{Title: "UI", Class: "p2 w",
+		Cell: func(r *appRow) cell {
+			if ui := v.appUI(r.record); ui.URL != "" {
+				return linkCell(ui, "")
+			}
+			return cell{}
+		}})
+	return excerpt{table: tableOf(rows, columns, func(r *appRow) string { return r.ID }), Root: v.Root, All: len(all)}
 }
 
-type driverList struct {
-	Root      string
-	Rows      []*driverRow
-	Run, Wait int
-	All       int
-}
-
-func (v *view) runningDrivers() driverList {
-	out := driverList{Root: v.Root, All: v.state.DriverCount(), Wait: v.state.WaitingDriverCount()}
-	out.Run = out.All - out.Wait
-	all := []*fsm.Driver{}
-	for w := range v.state.Workers() { // not all drivers: very many may wait
-		for d := range v.state.DriversOn(w.ID) {
-			all = append(all, d)
-		}
+func (v *view) runningDrivers() excerpt {
+	var all []*fsm.Driver
+	for w := range v.state.Workers() { // not all drivers: very many may be pending
+		all = slices.AppendSeq(all, v.state.DriversOn(w.ID))
 	}
-	slices.SortFunc(all, func(a, b *fsm.Driver) int { return cmp.Compare(b.Started, a.Started) })
-	for _, d := range all[:min(newest, len(all))] {
-		out.Rows = append(out.Rows, v.driverRow(d))
-	}
-	return out
+	slices.SortFunc(all, func(a, b *fsm.Driver) int { return cmp.Compare(a.Started, b.Started) })
+	rows := v.driverRows(all[max(0, len(all)-newest):])
+	return excerpt{Root: v.Root, All: v.state.DriverCount(), Running: len(all), Pending: v.state.WaitingDriverCount(),
+		table: tableOf(rows, without(v.driverColumns(rows), "submitted"), func(r *driverRow) string { return r.ID })}
 }
 
 type workerList struct {
@@ -286,7 +178,7 @@ func (v *view) someWorkers() workerList {
 	out.Show = out.All > 0
 	counts := map[fsm.WorkerState]int{}
 	rows := v.workerRows(nil)
-	slices.SortStableFunc(rows, lower(func(r *workerRow) string { return r.Text }))
+	slices.SortStableFunc(rows, lower(func(r *workerRow) string { return r.Link.Text }))
 	for w := range v.state.Workers() {
 		counts[w.State]++
 	}
@@ -350,8 +242,8 @@ func (v *view) completed() endedList {
 		}
 		why[r] = func() []Link {
 			text := endedWhy(d.Exception, d.KilledBy)
-			if d.State == fsm.DriverFailed && d.WorkerID != "" {
-				text = append(text, v.stderr(d.WorkerID, "driverId", runOf(d))...)
+			if d.State == fsm.DriverFailed {
+				text = append(text, stderr(v.driverLogs(d, views.RunID(d), d.WorkerID))...)
 			}
 			return text
 		}
@@ -386,15 +278,14 @@ func (v *view) lastFailure(c *fsm.CompletedApp) []Link {
 	}
 	for _, e := range slices.Backward(c.Executors) {
 		if failed(e) {
-			return v.stderr(e.WorkerID, "appId", e.AppID, "executorId", strconv.Itoa(e.ID))
+			return stderr(v.executorLogs(e))
 		}
 	}
 	return nil
 }
 
 // stderr links to the end of a log within a sentence.
-func (v *view) stderr(workerID string, parameters ...string) []Link {
-	logs := v.logs(workerID, parameters...)
+func stderr(logs []Link) []Link {
 	if logs == nil {
 		return nil
 	}
@@ -429,7 +320,7 @@ func (v *view) trouble() trouble {
 		r := masterRow{ID: m.ID, State: "ALIVE", Problem: sentence(m.Problem), This: m.ID == t.This}
 		if !m.Alive && !r.This {
 			r.State = "DEAD"
-			r.Problem = cmp.Or(r.Problem, "It does not answer at "+m.Raft+".")
+			r.Problem = cmp.Or(r.Problem, "No response from "+m.Raft+".")
 			if m.LastSeen != 0 {
 				r.Heard = layout.Clock(m.LastSeen, v.Now)
 			}

@@ -102,7 +102,7 @@ func (s *Server) write(w http.ResponseWriter, r *http.Request, v *view, p page) 
 	}
 	elements, err := renderParts(p.Parts)
 	if err != nil {
-		http.Error(w, "this page cannot be shown: "+err.Error(), http.StatusInternalServerError)
+		http.Error(w, "failed to render the page: "+err.Error(), http.StatusInternalServerError)
 		return
 	}
 	f := s.frame(v, p)
@@ -143,13 +143,13 @@ func (s *Server) frame(v *view, p page) layout.Frame {
 	f := layout.Frame{
 		Root: v.Root, Title: p.Title, Class: p.Class, Brand: s.cfg.Settings.UITitle, Nav: v.nav(p.Nav), Find: true,
 		AsOf: v.Now, Foot: []layout.Link{
-			{Text: "Firesteel " + version.String()}, {Text: "The cluster as JSON", URL: "json/"},
+			{Text: "Firesteel " + version.String()}, {Text: "JSON", URL: "json/"},
 		},
 	}
 	// The footer names no master: behind a load balancer, another one may update the page or serve the link.
 	f.Foot = append(f.Foot, v.permitted(layout.Link{Text: "Master settings", URL: "environment/"}, auditLink)...)
 	if c := access.CallerOf(v.ctx); c != nil && !c.Unrestricted {
-		f.Foot = append(f.Foot, layout.Link{Text: "You are " + c.String(), URL: "login/"})
+		f.Foot = append(f.Foot, layout.Link{Text: "Logged in as " + c.String(), URL: "login/"})
 	}
 	if s.logs {
 		f.Foot = append(f.Foot, layout.Link{Text: "Master log", URL: "logPage/?self&logType=out"})
@@ -162,7 +162,7 @@ func (s *Server) frame(v *view, p page) layout.Frame {
 	return f
 }
 
-var auditLink = layout.Link{Text: "Who asked for what", URL: "audit/"}
+var auditLink = layout.Link{Text: "Audit log", URL: "audit/"}
 
 // permitted returns the links whose pages the user may open.
 func (v *view) permitted(links ...layout.Link) []layout.Link {

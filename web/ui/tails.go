@@ -122,7 +122,7 @@ func (v *view) tail(n logName, final bool, url string) tailText {
 	end := v.server.tails.get(n, final)
 	t := tailText{Title: "Last lines of stderr", Lines: end.lines(), URL: url}
 	if end.Kept != 0 {
-		t.Title += ", as a master has kept them at " + layout.Clock(end.Kept, v.Now)
+		t.Title += ", retained by a master at " + layout.Clock(end.Kept, v.Now)
 	}
 	return t
 }

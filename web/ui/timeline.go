@@ -138,7 +138,7 @@ func (v *view) timeline() timeline {
 		t.Text = fmt.Sprintf("Cores over the last %s. At %s %s of %s were allocated", r.Words, t.Rows[last].Time,
 			whole(c.allocated), whole(c.capacity))
 		if c.nUsed > 0 {
-			t.Text += " and " + cores(c.used) + " really used"
+			t.Text += " and " + cores(c.used) + " used"
 		}
 		t.Text += "."
 	}
@@ -295,9 +295,9 @@ func (v *view) stamps() (out []stamp) {
 		case history.WorkerLost:
 			s.Text, s.Many = v.workerLink(e.Worker).Text+" lost", "%s workers lost"
 		case history.LeaderChanged:
-			s.Text, s.Many = leads(&e, failovers), "%s changes of the leader"
+			s.Text, s.Many = leads(&e, failovers), "%s failovers"
 		case history.RemovalsPaused:
-			s.Text = "many workers silent"
+			s.Text = "many workers unresponsive"
 		case history.StateRestored:
 			s.Text = "snapshot restored"
 		case history.FormatRaised:
@@ -318,8 +318,8 @@ func leads(e *history.Event, failovers []history.Failover) string {
 			return "masters started"
 		}
 		if f.DurationUS > 0 {
-			return fmt.Sprintf("%s leads after %s", e.Master, layout.Lasted(f.DurationUS/1000))
+			return fmt.Sprintf("failover to %s in %s", e.Master, layout.Lasted(f.DurationUS/1000))
 		}
 	}
-	return e.Master + " leads"
+	return "failover to " + e.Master
 }

@@ -3,14 +3,18 @@ package ui
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"net/http"
 	"net/url"
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
+	views "github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/security/access"
 	"github.com/firesteel/firesteel/spark/releases"
 	"github.com/firesteel/firesteel/usage"
 	"github.com/firesteel/firesteel/web"
@@ -45,20 +49,21 @@ type view struct {
 
 	server   *Server
 	state    *fsm.State
+	read     *views.Reader // of state, for the caller
 	query    url.Values
 	operator bool           // the browser may drain workers and transfer the leadership
 	direct   bool           // the page was asked for at the master's own address
 	hosts    map[string]int // workers that are not DEAD of each host
 
-	ctx   context.Context              // of the request, without its end
-	use   *usage.Snapshot              // see measured
-	ended map[string]*fsm.CompletedApp // see findCompleted
+	ctx context.Context // of the request, without its end
+	use *usage.Snapshot // see measured
 }
 
 func (s *Server) view(r *http.Request, root string, query url.Values) *view {
 	v := &view{Root: root, Now: s.cfg.Now().UnixMilli(), Cluster: s.cfg.Master.Cluster(), server: s,
 		state: s.cfg.Master.State(), query: query, direct: s.atOwnAddress(r),
 		operator: s.cfg.Actions.MayOperate(r), hosts: map[string]int{}, ctx: context.WithoutCancel(r.Context())}
+	v.read = views.NewReader(v.state, s.cfg.Master.Scheduling(), time.UnixMilli(v.Now)).For(v.ctx)
 	if v.Cluster.Leader != "" {
 		s.lastLed.Store(v.Now)
 	}
@@ -68,6 +73,26 @@ func (s *Server) view(r *http.Request, root string, query url.Values) *view {
 		}
 	}
 	return v
+}
+
+func (v *view) app(a *fsm.App) views.App          { return views.AppOf(v.read.App(a)) }
+func (v *view) driver(d *fsm.Driver) views.Driver { return views.DriverOf(v.read.Driver(d)) }
+
+// mayReadApp and mayReadDriver report whether the user may read logs, settings and the Spark UI.
+func (v *view) mayReadApp(a *fsm.App) bool {
+	return access.ReadsAll(v.ctx) || access.IsReader(v.ctx, access.ReadersOfApp(v.state, a))
+}
+
+func (v *view) mayReadDriver(d *fsm.Driver) bool {
+	return access.CheckRead(v.ctx, access.ReadersOfDriver(d)) == nil
+}
+
+// duration formats the duration of an application or a driver: precisely if it has ended.
+func (v *view) duration(ms int64, ended views.Time) string {
+	if ended != 0 {
+		return layout.Lasted(ms)
+	}
+	return layout.Since(v.Now-ms, v.Now)
 }
 
 // Link is a link to a page, or a text where URL is empty.
@@ -83,10 +108,8 @@ func (v *view) applicationLink(a *fsm.App) Link {
 }
 
 func (v *view) driverLink(d *fsm.Driver) Link {
-	return v.link("driver/", "driverId", d.ID, driverName(d))
+	return v.link("driver/", "driverId", d.ID, v.driver(d).Name())
 }
-
-func driverName(d *fsm.Driver) string { return cmp.Or(d.AppName, d.Program, d.MainClass, d.ID) }
 
 // workerLink links to a worker by its id. One that the state has dropped has no page.
 func (v *view) workerLink(id string) Link {
@@ -97,9 +120,24 @@ func (v *view) workerLink(id string) Link {
 	return v.link("worker/", "id", id, v.workerName(w))
 }
 
-// logs links to the logs of an executor or driver: the parameters say of which. Where this master
-// does not show them, the worker does.
-func (v *view) logs(workerID string, parameters ...string) []Link {
+// executorLogs links to stdout and stderr of an executor. It is nil if the user may not read them.
+func (v *view) executorLogs(e *fsm.Executor) []Link {
+	if a, ok := v.read.FindApp(e.AppID); !ok || !v.mayReadApp(a) {
+		return nil
+	}
+	return v.logs(e.WorkerID, fmt.Sprintf("appId=%s&executorId=%d", url.QueryEscape(e.AppID), e.ID))
+}
+
+// driverLogs is executorLogs for a run of a driver. It is also nil if the run had no worker.
+func (v *view) driverLogs(d *fsm.Driver, run, workerID string) []Link {
+	if workerID == "" || !v.mayReadDriver(d) {
+		return nil
+	}
+	return v.logs(workerID, "driverId="+url.QueryEscape(run))
+}
+
+// logs links to the log pages of this master or, if it serves none, to those of the worker.
+func (v *view) logs(workerID, query string) []Link {
 	base := v.Root
 	if !v.server.logs {
 		w, ok := v.state.Worker(workerID)
@@ -108,12 +146,16 @@ func (v *view) logs(workerID string, parameters ...string) []Link {
 		}
 		base = strings.TrimRight(w.WebUIURL, "/") + "/"
 	}
-	query := ""
-	for i := 0; i < len(parameters); i += 2 {
-		query += parameters[i] + "=" + url.QueryEscape(parameters[i+1]) + "&"
+	base += "logPage/?" + query + "&logType="
+	return []Link{{base + "stdout", "stdout"}, {base + "stderr", "stderr"}}
+}
+
+// webURL returns an address that applications and workers have reported if it is one of a web page.
+func webURL(s string) string {
+	if u, err := url.Parse(s); err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
+		return ""
 	}
-	return []Link{{base + "logPage/?" + query + "logType=stdout", "stdout"},
-		{base + "logPage/?" + query + "logType=stderr", "stderr"}}
+	return s
 }
 
 // madeID matches generated worker ids, for which the host is shown instead.
@@ -131,21 +173,24 @@ func (v *view) workerName(w *fsm.Worker) string {
 	return w.Host
 }
 
-// release is a Spark release as short as possible: "3.5.9", "4.0"; "none" for native programs.
-func release(label string) string {
-	if releases.IsNative(label) {
+// shortRelease shortens the Spark version of a view: "3.5.9", "4.0"; "none" for native programs.
+func shortRelease(name string) string {
+	if isNative(name) {
 		return "none"
 	}
-	s := strings.TrimPrefix(releases.DescribeLabel(label), "Spark ")
-	s, _, _ = strings.Cut(s, " (Scala ")
-	return s
+	version, _, _ := strings.Cut(strings.TrimPrefix(name, "Spark "), " (Scala ")
+	return version
 }
 
-// workerReleases names the Spark releases of a worker; "none" if it runs native programs only.
-func workerReleases(w *fsm.Worker) string {
+func isNative(release string) bool {
+	return strings.HasPrefix(release, releases.DescribeLabel(releases.Native))
+}
+
+// workerReleases lists the Spark versions of a worker; "none" if it runs only native programs.
+func workerReleases(w views.Worker) string {
 	var names []string
-	for _, label := range releases.MostExact(w.Builds) {
-		if name := release(label); !releases.IsNative(label) && !slices.Contains(names, name) {
+	for _, release := range w.Releases {
+		if name := shortRelease(release); name != "none" && !slices.Contains(names, name) {
 			names = append(names, name)
 		}
 	}
@@ -217,11 +262,11 @@ func (v *view) head() head {
 			switch {
 			case h.Leader == "":
 			case m.ID == h.Leader:
-				h.Role = "the leader"
+				h.Role = "leader"
 			case m.Voter:
-				h.Role = "a follower"
+				h.Role = "follower"
 			case m.Member:
-				h.Role = "a spare"
+				h.Role = "non-voter"
 			default:
 				h.Role = "not a member yet"
 			}
@@ -237,24 +282,18 @@ func (v *view) head() head {
 	}
 	switch {
 	case h.Leader == "" && silent > 0:
-		h.Quorum = layout.Count(silent) + " of " + layout.Plural(voters, "master") + answers(silent)
+		h.Quorum = layout.Count(silent) + " of " + layout.Plural(voters, "master") + " unreachable"
 	case h.Leader == "":
 		h.Quorum = layout.Plural(voters, "master")
 	case v.Cluster.FailureTolerance == 0:
-		h.Quorum = "No master may fail"
+		h.Quorum = "No failure tolerance"
 	default:
-		h.Quorum = layout.Count(v.Cluster.FailureTolerance) + " of " + layout.Plural(voters, "master") + " may fail"
+		h.Quorum = "Failure tolerance: " + layout.Count(v.Cluster.FailureTolerance) + " of " +
+			layout.Plural(voters, "master")
 	}
 	h.Bad = h.Leader == ""
 	if at := v.server.lastLed.Load(); h.Bad && at != 0 {
 		h.Since = layout.Clock(at, v.Now)
 	}
 	return h
-}
-
-func answers(n int) string {
-	if n == 1 {
-		return " does not answer"
-	}
-	return " do not answer"
 }

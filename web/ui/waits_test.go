@@ -28,8 +28,8 @@ func TestWhyAnApplicationWaits(t *testing.T) {
 			}
 		}
 	}
-	has("It has no executor.", "llm-corpus-dedup")
+	has("No executors.", "llm-corpus-dedup")
 	f.reach = &web.DriverReach{Address: "10.0.0.9:4040", Tried: []web.DriverDial{{Worker: "w1", Problem: "timeout"}}}
-	has("Its executors do not reach its driver.", "10.0.0.9:4040 cannot be reached from worker w1: timeout.",
+	has("Executors cannot connect to the driver.", "10.0.0.9:4040 cannot be reached from worker w1: timeout.",
 		"Set spark.driver.host", "llm-corpus-dedup")
 }

@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"slices"
 
+	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/web/layout"
 )
@@ -16,8 +17,8 @@ func worker(v *view) page {
 	id := v.query.Get("id")
 	w, ok := v.state.Worker(id)
 	if !ok {
-		p := v.notFound("No worker "+id+" is known", id, "A worker that is DEAD is listed for some time and then "+
-			"forgotten. One whose process restarts has another id.", Link{v.Root + "workers/", "All workers"})
+		p := v.notFound("Worker "+id+" not found", id, "DEAD workers are removed from the list after a while. "+
+			"A restarted worker has a new ID.", Link{v.Root + "workers/", "All workers"})
 		p.Nav = "workers/"
 		return p
 	}
@@ -26,7 +27,7 @@ func worker(v *view) page {
 		if v.server.proxies {
 			u = v.Root + "proxy/" + url.PathEscape(w.ID) + "/"
 		}
-		t.Links = append(t.Links, Link{u, "Its own page"})
+		t.Links = append(t.Links, Link{u, "Worker UI"})
 	}
 	switch w.State {
 	case fsm.WorkerAlive:
@@ -41,25 +42,25 @@ func worker(v *view) page {
 		r := v.executorRow(e)
 		r.State = e.State.String()
 		if a, ok := v.state.App(e.AppID); ok {
-			r.App, r.User = v.applicationLink(a), a.User
+			r.App, r.User = v.applicationLink(a), v.app(a).Principal()
 		}
 		executors.Rows = append(executors.Rows, r)
 	}
 	executors.All = len(executors.Rows)
-	drivers := driverList{Root: v.Root}
-	for d := range v.state.DriversOn(w.ID) {
-		r := v.driverRow(d)
-		r.Logs = v.logs(w.ID, "driverId", runOf(d))
-		drivers.Rows = append(drivers.Rows, r)
-	}
-	drivers.All = len(drivers.Rows)
-	state, why := v.workerState(w, executors.All, drivers.All)
+	rows := v.driverRows(slices.Collect(v.state.DriversOn(w.ID)))
+	columns := append(without(v.driverColumns(rows), "worker", "supervised", "submitted"),
+		column[driverRow]{Title: "Logs", Class: "w", Cell: func(r *driverRow) cell {
+			return cell{Special: &specialCell{Logs: v.driverLogs(r.record, r.Run, w.ID)}}
+		}})
+	drivers := excerpt{table: tableOf(rows, columns, nil), All: len(rows)}
+	row := v.workerRow(w, nil)
+	why := row.Why
 	n := note{ID: "waits"}
 	bold := ""
-	if since := w.Health().SuspectedSince; since != 0 && w.State != fsm.WorkerDead {
-		bold = "Suspect since " + layout.Clock(since, v.Now) + "."
+	if row.Suspected != 0 {
+		bold = "Suspected since " + layout.Clock(int64(row.Suspected), v.Now) + "."
 		if u := v.measured().Worker(w.ID); u != nil {
-			why += " It was last heard from at " + layout.Clock(u.Measured, v.Now) + "."
+			why += " Last contact: " + layout.Clock(u.Measured, v.Now) + "."
 		}
 	}
 	n.add(bold, why)
@@ -67,7 +68,7 @@ func worker(v *view) page {
 		n.Paragraphs = append(n.Paragraphs, v.afterDeath(w))
 	}
 	return page{Title: t.Name + ": worker of " + v.server.name(), Nav: "workers/", Parts: append([]part{
-		{"thing", "thing", t}, {"waits", "note", n}, {"facts", "facts", v.workerFacts(w, state)},
+		{"thing", "thing", t}, {"waits", "note", n}, {"facts", "facts", v.workerFacts(w, row)},
 		{"devices", "devices", v.devices(w)}, {"executors", "worker-executors", executors},
 		{"drivers", "worker-drivers", drivers}, {"happened", "happened", v.happened(w.ID)},
 	}, dialogs(t.Asks)...)}
@@ -79,19 +80,19 @@ func (v *view) afterDeath(w *fsm.Worker) paragraph {
 		if other.Host == w.Host && other.State != fsm.WorkerDead {
 			return paragraph{
 				"",
-				[]Link{{Text: "Its machine has another worker now: "}, v.workerLink(other.ID), {Text: "."}},
+				[]Link{{Text: "Its host now runs another worker: "}, v.workerLink(other.ID), {Text: "."}},
 			}
 		}
 	}
 	return paragraph{
 		"",
-		words("What ran there is started elsewhere, and the ends of its logs are kept by the masters. " +
-			"To have it back, start its process again."),
+		words("Its executors and supervised drivers are rescheduled, and the masters retain their log tails. " +
+			"To bring it back, restart the worker."),
 	}
 }
 
-func (v *view) workerFacts(w *fsm.Worker, state string) []fact {
-	facts := []fact{{Name: "State", State: state, Text: "since " + layout.Clock(w.Since, v.Now)},
+func (v *view) workerFacts(w *fsm.Worker, row *workerRow) []fact {
+	facts := []fact{{Name: "State", State: row.Condition(), Text: "since " + layout.Clock(w.Since, v.Now)},
 		{Name: "Worker ID", Text: w.ID, Class: "id"}}
 	if w.State != fsm.WorkerDead {
 		coresUsed, memoryUsed := v.workerUse(w)
@@ -101,21 +102,21 @@ func (v *view) workerFacts(w *fsm.Worker, state string) []fact {
 			Text: layout.Memory(w.MemoryUsedMB) + " of " + layout.Memory(w.MemoryMB) + " allocated",
 			Bar:  layout.Bar(w.MemoryUsedMB, w.MemoryMB, memoryUsed)}
 		if coresUsed >= 0 {
-			have.Text += ", " + cores(coresUsed) + " really used"
-			memory.Text += ", " + layout.Size(int64(memoryUsed*(1<<20))) + " really used"
+			have.Text += ", " + cores(coresUsed) + " used"
+			memory.Text += ", " + layout.Size(int64(memoryUsed*(1<<20))) + " used"
 		}
 		facts = append(facts, have, memory)
 		if u := v.measured().Worker(w.ID); u != nil && u.Disk != nil {
-			facts = append(facts, fact{Name: "Disk of the work directory",
+			facts = append(facts, fact{Name: "Work directory disk",
 				Text: layout.Size(u.Disk.Free) + " of " + layout.Size(u.Disk.Total) + " free",
 				Bar:  layout.Bar(0, 1, float64(u.Disk.Total-u.Disk.Free)/float64(u.Disk.Total))})
 		}
 	}
-	facts = append(facts, fact{Name: "Address", Text: fmt.Sprintf("%s:%d", w.Host, w.Port), Class: "id"},
-		fact{Name: "Spark", Text: workerReleases(w)})
-	program := fact{Name: "Program", Text: "Firesteel " + w.Version}
+	facts = append(facts, fact{Name: "Address", Text: config.HostPort(w.Host, w.Port), Class: "id"},
+		fact{Name: "Spark", Text: row.Spark()})
+	program := fact{Name: "Version", Text: "Firesteel " + w.Version}
 	if w.Kind == fsm.WorkerJVM {
-		program.Text = "Spark’s own Worker"
+		program.Text = "Stock Spark worker"
 	}
 	return append(facts, program, fact{Name: "Registered", Text: layout.Clock(w.Registered, v.Now), Time: w.Registered})
 }

@@ -34,10 +34,10 @@
     }
     const lost = () => {
       button.classList.add('wait')
-      show(`Not live since ${new Date(last).toISOString().slice(11, 19)}. Trying again`)
+      show(`Not live since ${new Date(last).toISOString().slice(11, 19)}. Reconnecting`)
       if (Date.now() - last > 3000 && !document.documentElement.classList.contains('lost')) {
         document.documentElement.classList.add('lost') // shows where else the page is
-        say('This master does not answer')
+        say('This master is unreachable')
       }
     }
     const heard = () => {
@@ -56,7 +56,7 @@
       source.onerror = () => { lost(); if (mine.readyState === EventSource.CLOSED) again = setTimeout(connect, 3000) }
       source.addEventListener('beat', heard)
       source.addEventListener('patch', e => { heard(); for (const [id, html] of Object.entries(JSON.parse(e.data))) held.set(id, html); apply() })
-      source.addEventListener('say', e => say(e.data)) // "No master leads", "m3 leads"
+      source.addEventListener('say', e => say(e.data)) // "No leader", "Leader m3"
       source.addEventListener('gone', () => location.reload()) // what the page shows is not there any more
     }
     setInterval(() => { if (source && Date.now() - last > 7000) { lost(); connect() } }, 3500) // a machine that died says nothing
@@ -155,7 +155,7 @@
       mark()
       hits.textContent = `${at + 1} of ${found.length} here`
     }
-    const search = () => { look(form.q.value.toLowerCase()); mark(); hits.textContent = form.q.value ? 'none here; Enter searches the whole log' : ''; go(0) }
+    const search = () => { look(form.q.value.toLowerCase()); mark(); hits.textContent = form.q.value ? 'no match here; press Enter to search the full log' : ''; go(0) }
     form?.addEventListener('input', search)
     form?.addEventListener('submit', e => { if (found.length) { e.preventDefault(); go(e.submitter?.value === 'down' ? 1 : -1) } })
     wrap?.addEventListener('change', () => pre.classList.toggle('long', !wrap.checked))
@@ -214,7 +214,7 @@
           if (form?.q.value) { look(form.q.value.toLowerCase()); mark() }
           end()
         }
-        if (p.ended && from >= p.total) { follow.checked = false; follow.disabled = true; say('The log has ended') }
+        if (p.ended && from >= p.total) { follow.checked = false; follow.disabled = true; say('End of the log') }
       } catch { /* the next master or the next second may answer */ } finally { asking = false }
     }
     follow?.addEventListener('change', () => { more(); end() })

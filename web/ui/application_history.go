@@ -1,0 +1,83 @@
+package ui
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/fsm/history"
+	"github.com/firesteel/firesteel/web/layout"
+)
+
+// appHistory is what happened to an application: a picture of its executors, a line each, and its events.
+type appHistory struct {
+	Text  string
+	Bars  []bar
+	At    []tick
+	Marks []mark
+	eventList
+}
+
+// bar is a line from X, Width long, in percent; Y and Height are pixels.
+type bar struct {
+	X, Width, Y, Height string
+	Bad                 bool
+}
+
+// The picture's height without its axis, and the widest line with the space after it, in pixels.
+const chartTop, chartHeight, chartLine = 18.0, 155.0, 8.0
+
+func (v *view) appHistory(a *fsm.App, executors []*fsm.Executor) appHistory {
+	end := v.Now
+	if a.Ended != 0 {
+		end = a.Ended
+	}
+	length := float64(max(1, end-a.Submitted))
+	s := appHistory{eventList: v.happened(a.ID, v.around(a, executors)...)}
+	if len(executors) < 2 || len(executors) > 400 {
+		return s // nothing to compare, or no line could be seen
+	}
+	pitch := min(chartLine, chartHeight/float64(len(executors)))
+	bad := 0
+	// Most of the lost workers are those of others.
+	stamps := slices.DeleteFunc(v.stamps(), func(s stamp) bool { return strings.HasSuffix(s.Many, "lost") })
+	for i, e := range executors {
+		until := end
+		if e.State.Finished() {
+			until = e.Changed
+		}
+		b := bar{X: percent(float64(e.Launched-a.Submitted) / length),
+			Width: percent(float64(until-e.Launched) / length),
+			Y:     fmt.Sprintf("%.1f", chartTop+pitch*float64(i)), Height: fmt.Sprintf("%.1f", pitch*0.7),
+			Bad: failed(e)}
+		if b.Bad {
+			bad++
+			stamps = append(
+				stamps,
+				stamp{e.Changed, fmt.Sprintf("%d %s", e.ID, e.State), "%s executors failed or lost"},
+			)
+		}
+		s.Bars = append(s.Bars, b)
+	}
+	const share = 0.5 // of the page's width
+	s.Marks = marksOf(stamps, a.Submitted, end+1, share)
+	s.At = ticks(a.Submitted, end)
+	s.Text = fmt.Sprintf("%s from %s to %s, one line each; %d failed or were lost.",
+		layout.Plural(len(executors), "executor"),
+		layout.Clock(a.Submitted, v.Now), layout.Clock(end, v.Now), bad)
+	return s
+}
+
+// around returns what happened to the masters and to the application's workers while it ran.
+func (v *view) around(a *fsm.App, executors []*fsm.Executor) []history.Event {
+	on := map[string]bool{}
+	for _, e := range executors {
+		on[e.WorkerID] = true
+	}
+	events := v.state.History().Events(history.EventFilter{Kinds: []history.Kind{history.LeaderChanged,
+		history.WorkerSuspected, history.WorkerAnswers, history.WorkerDrained, history.WorkerLost}})
+	return slices.DeleteFunc(events, func(e history.Event) bool {
+		return e.At < a.Submitted || a.Ended != 0 && e.At > a.Ended || e.Worker != "" && !on[e.Worker]
+	})
+}

@@ -1,0 +1,150 @@
+package ui
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/web/layout"
+)
+
+// executorRow is an executor in a table.
+type executorRow struct {
+	ID, Profile, Cores, MemoryMB int
+	App                          Link
+	User                         string
+	State, Resources, For, Why   string
+	Worker                       Link
+	Logs                         []Link
+	Sign, Bar                    string
+	Used                         string // in words
+	Tail                         tailText
+}
+
+type executorList struct {
+	All  int
+	Rows []*executorRow
+}
+
+// tailed is how many removed executors have the last lines of their logs on the page.
+const tailed = 3
+
+// executors returns the executors that run, and those that have ended, newest first.
+func (v *view) executors(all []*fsm.Executor) (live, removed executorList) {
+	var ended []*fsm.Executor
+	for _, e := range all {
+		if e.State.Finished() {
+			ended = append(ended, e)
+		} else {
+			live.Rows = append(live.Rows, v.executorRow(e))
+		}
+	}
+	slices.SortStableFunc(ended, func(a, b *fsm.Executor) int { return cmp.Compare(b.Changed, a.Changed) })
+	later := replacements(all)
+	tails := 0
+	for _, e := range ended {
+		r := v.executorRow(e)
+		r.For, r.Why = layout.Clock(e.Changed, v.Now), executorWhy(e)
+		if next := later[e.ID]; next != nil {
+			r.Why = strings.TrimSpace(fmt.Sprintf("%s Executor %d replaced it after %s.", r.Why, next.ID,
+				layout.Lasted(next.Launched-e.Changed)))
+		}
+		if failed(e) {
+			r.Sign = "fail"
+		}
+		if failed(e) && r.Logs != nil && tails < tailed {
+			const settled = 10_000 // ms, after which its log does not grow
+			r.Tail = v.tail(logName{App: e.AppID, Executor: e.ID}, v.Now-e.Changed > settled, r.Logs[1].URL)
+			r.Tail.Open = tails == 0
+			tails++
+		}
+		removed.Rows = append(removed.Rows, r)
+	}
+	live.All, removed.All = len(live.Rows), len(removed.Rows)
+	live.Rows = live.Rows[:min(live.All, maxRows)]
+	return live, removed
+}
+
+// failed reports whether an executor ended otherwise than it should.
+func failed(e *fsm.Executor) bool {
+	return e.State == fsm.ExecutorFailed || e.State == fsm.ExecutorLost ||
+		e.State == fsm.ExecutorExited && e.ExitStatus != nil && *e.ExitStatus != 0
+}
+
+// executorWhy says why an executor ended, and what is behind its exit code.
+func executorWhy(e *fsm.Executor) string {
+	why := sentence(e.Message)
+	if e.ExitStatus == nil || *e.ExitStatus == 0 && why != "" {
+		return why
+	}
+	code := exitCode(*e.ExitStatus)
+	if strings.Contains(why, fmt.Sprint(*e.ExitStatus)) { // Spark's own Workers write it into the message
+		_, reason, ok := strings.Cut(code, ": ")
+		if ok && strings.HasSuffix(why, fmt.Sprintf(" %d.", *e.ExitStatus)) { // it gives no reason of its own
+			return why + " " + sentence(reason)
+		}
+		return why
+	}
+	return strings.TrimSpace(why + " " + sentence(code))
+}
+
+// replacements returns, for executors that have ended, the first later one of the same profile. Each
+// replaces only one.
+func replacements(all []*fsm.Executor) map[int]*fsm.Executor {
+	out, taken := map[int]*fsm.Executor{}, map[int]bool{}
+	byEnd := slices.SortedFunc(
+		slices.Values(all),
+		func(a, b *fsm.Executor) int { return cmp.Compare(a.Changed, b.Changed) },
+	)
+	for _, e := range byEnd {
+		if !e.State.Finished() {
+			continue
+		}
+		for _, next := range all {
+			if next.ID > e.ID && next.Profile == e.Profile && next.Launched >= e.Changed && !taken[next.ID] {
+				out[e.ID], taken[next.ID] = next, true
+				break
+			}
+		}
+	}
+	return out
+}
+
+func (v *view) executorRow(e *fsm.Executor) *executorRow {
+	r := &executorRow{
+		Sign:      layout.Sign(e.State.String()),
+		ID:        e.ID,
+		Profile:   e.Profile,
+		Cores:     e.Cores,
+		MemoryMB:  e.MemoryMB,
+		State:     e.State.String(),
+		Resources: addresses(e.Resources),
+		For:       layout.Since(e.Launched, v.Now),
+		Worker:    v.workerLink(e.WorkerID),
+		Logs:      v.executorLogs(e),
+	}
+	if r.Worker.URL == "" {
+		r.Worker.Text = e.WorkerHost
+	}
+	use, known := v.measured().Executor(e)
+	r.Bar = layout.Bar(e.Cores, e.Cores, coresOf(use, known))
+	if known {
+		r.Used = "used: " + usedText(use, e.MemoryMB)
+	}
+	if w, ok := v.state.Worker(e.WorkerID); ok && w.Health().SuspectedSince != 0 && !e.State.Finished() {
+		r.State += ", worker suspected"
+	}
+	return r
+}
+
+// addresses writes what an object has of custom resources: "gpu 0, 1".
+func addresses(r map[string][]string) string {
+	var out []string
+	for _, name := range slices.Sorted(maps.Keys(r)) {
+		out = append(out, name+" "+strings.Join(r[name], ", "))
+	}
+	return strings.Join(out, "; ")
+}

@@ -1,0 +1,106 @@
+package ui
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/firesteel/firesteel/fsm"
+	views "github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/web/layout"
+)
+
+// waitRow is something that waits, and why.
+type waitRow struct {
+	Link
+	ID, Kind, Asks, Since string
+	Why                   []Link
+	Like                  int  // further drivers that wait for the same
+	Nowhere               bool // only other workers help
+
+	Profile int
+}
+
+type waitList struct {
+	Root string
+	Rows []*waitRow
+	All  int
+}
+
+// waiting returns what waits, drivers that wait for the same as one row. Rows that no present
+// worker could run come first.
+func (v *view) waiting(most int) waitList {
+	out := waitList{Root: v.Root}
+	drivers := 0
+	for _, w := range v.read.WaitKinds(nil) {
+		r := &waitRow{Why: words(sentence(w.Reason)), Nowhere: w.Nowhere, Profile: w.Profile}
+		if d, ok := v.state.Driver(w.Driver); w.Driver != "" && ok {
+			drivers++
+			v.waitingDriver(r, d)
+		} else if a, ok := v.state.App(w.App); ok {
+			r.Link, r.ID, r.Kind, r.Since = v.applicationLink(a), a.ID, "application", layout.Since(a.Submitted, v.Now)
+			if p, ok := a.Profile(w.Profile); ok {
+				r.Asks = asks(max(1, p.Cores), p.MemoryMB, p.Resources)
+			}
+		} else {
+			continue
+		}
+		out.Rows = append(out.Rows, r)
+	}
+	for d := range v.state.HeldDrivers() {
+		drivers++
+		if len(out.Rows) < maxRows {
+			r := &waitRow{}
+			v.waitingDriver(r, d)
+			out.Rows = append(out.Rows, r)
+		}
+	}
+	out.All = len(out.Rows) + v.state.WaitingDriverCount() - drivers
+	slices.SortStableFunc(out.Rows, func(a, b *waitRow) int { return cmp.Compare(order(a), order(b)) })
+	out.Rows = out.Rows[:min(most, len(out.Rows))]
+	for _, r := range out.Rows {
+		v.explain(r)
+	}
+	return out
+}
+
+func (v *view) waitingDriver(r *waitRow, d *fsm.Driver) {
+	r.Link, r.ID, r.Kind, r.Since = v.driverLink(d), d.ID, "driver", layout.Since(d.WaitingSince(), v.Now)
+	needs := d.Shape()
+	r.Asks = asks(needs.Cores, needs.MemoryMB, needs.Resources)
+}
+
+// explain adds to a row what is known of its reason besides.
+func (v *view) explain(r *waitRow) {
+	all := v.explanations(r.ID)
+	i := slices.IndexFunc(all, func(x views.Explanation) bool { return x.Profile == r.Profile })
+	if i < 0 {
+		return
+	}
+	x := &all[i]
+	r.Why, r.Nowhere = v.why(x), x.Nowhere
+	if x.Since > 0 {
+		r.Since = layout.Since(x.Since, v.Now)
+	}
+	if x.Missing > 0 {
+		r.Asks = layout.Count(x.Missing) + " × " + r.Asks
+	}
+	if r.Kind == "driver" {
+		r.Like = x.Same
+	}
+}
+
+// order puts the rows first that no present worker could run.
+func order(r *waitRow) int {
+	if r.Nowhere {
+		return 0
+	}
+	return 1
+}
+
+func asks(cores, memoryMB int, needs []fsm.ResourceAmount) string {
+	text := layout.Plural(cores, "core") + ", " + layout.Memory(memoryMB)
+	if r := resources(needs); r != "" {
+		text += ", " + r
+	}
+	return text
+}
