@@ -35,6 +35,7 @@ type Master struct {
 	submissions                *prometheus.CounterVec
 	messages                   *prometheus.CounterVec
 	refused                    *prometheus.CounterVec
+	preemptions                *prometheus.CounterVec
 	leader                     leaderMetrics
 }
 
@@ -60,6 +61,10 @@ func NewMaster(d MasterDeps) *Master {
 		refused: r.counterVec("access_refused_total",
 			"Requests that were refused because of who made them, by port: grpc, web, rest or spark (Spark's "+
 				"RPC, and HTTP on its port).", "port"),
+		preemptions: r.counterVec("preemptions_total",
+			"Executors that this leader has preempted, by action (preempted, killed after the grace period, or "+
+				"observed in observe mode) and reason (fair_share, guarantee, priority, idle or hold).",
+			"action", "reason"),
 		leader: newLeaderMetrics(r, d.State),
 	}
 	for _, result := range []string{submissionAccepted, submissionRepeated, submissionRefused, submissionUnavailable} {
@@ -100,6 +105,11 @@ func (m *Master) Committed(d time.Duration) { m.commitSeconds.Observe(d.Seconds(
 
 // Planned records how long a pass of the scheduler took.
 func (m *Master) Planned(d time.Duration) { m.passSeconds.Observe(d.Seconds()) }
+
+// Preempted counts an executor that was preempted, killed after the grace period, or observed.
+func (m *Master) Preempted(action, reason string) {
+	m.preemptions.WithLabelValues(action, reason).Inc()
+}
 
 // Results of submissions.
 const (
