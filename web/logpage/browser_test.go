@@ -109,7 +109,7 @@ func TestFollowInABrowser(t *testing.T) {
 	// The worker has gone, and a master has kept a bit less than the page has.
 	log.set(func(p *Piece) { p.Text, p.Kept, p.Ended = []byte("truncat"), "Its worker is gone.", true })
 	p.WaitText("#kept:not([hidden])", "Its worker is gone.")
-	p.WaitText("#say", "The log has ended")
+	p.WaitText("#say", "End of the log")
 	check("truncated\n")
 	if browser.Get(p, chromedp.Evaluate[bool](`document.getElementById('follow').checked`)) {
 		t.Error("the page follows a log that has ended")
