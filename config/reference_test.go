@@ -18,137 +18,137 @@ import (
 // meanings explains every setting in docs/reference/settings.md. TestReference wants a line for each
 // setting that is read, and no other.
 const meanings = `
-spark.acls.enable: only users of these lists look at applications and end those of others; operators always may
-spark.admin.acls: users who may do both
-spark.admin.acls.groups: groups whose users may do both
-spark.modify.acls: users who may end applications and drivers of others
-spark.modify.acls.groups: groups, likewise
-spark.ui.view.acls: users who may look at applications; * is everybody
-spark.ui.view.acls.groups: groups, likewise
-spark.authenticate: programs must know the cluster's secret
-spark.authenticate.enableSaslEncryption: encrypt with 3DES what is said to programs; prefer spark.network.crypto.enabled
-spark.authenticate.secret: the secret; _SPARK_AUTH_SECRET in the environment precedes it
-spark.authenticate.secret.file: file with the secret
-spark.dead.worker.persistence: a DEAD worker is listed for (this + 1) times spark.worker.timeout
-spark.decommission.enabled: workers can be drained by Spark's own signal and form
-spark.deploy.appIdPattern: ids of applications: a Java format for time and number
-spark.deploy.appNumberModulo: numbers in ids of applications start again at this; 0: never
-spark.deploy.defaultCores: cores for an application without spark.cores.max
-spark.deploy.driverIdPattern: ids of drivers, likewise
-spark.deploy.maxDrivers: drivers that run at once
-spark.deploy.maxExecutorRetries: an application FAILED after so many executors that failed in a row; negative: never
-spark.deploy.retainedApplications: ended applications that are listed
-spark.deploy.retainedDrivers: ended drivers that are listed
-spark.deploy.spreadOutApps: spread the executors of an application over many workers, not few
-spark.deploy.spreadOutDrivers: likewise for drivers
-spark.deploy.workerSelectionPolicy: by CORES_FREE_ASC, CORES_FREE_DESC, MEMORY_FREE_ASC, MEMORY_FREE_DESC or WORKER_ID
-spark.executor.logs.rolling.enableCompression: compress old parts of logs
-spark.executor.logs.rolling.maxRetainedFiles: old parts that are kept; 0 or less: all
-spark.executor.logs.rolling.maxSize: bytes after which a log begins a new part, with the strategy size
-spark.executor.logs.rolling.strategy: how logs of executors and drivers are cut into parts: time, size, or not at all
-spark.executor.logs.rolling.time.interval: when a new part begins, with the strategy time: daily, hourly, minutely or seconds
-spark.firesteel.ui.oidc.clientId: this cluster's name at the provider
-spark.firesteel.ui.oidc.clientSecret: its secret there
-spark.firesteel.ui.oidc.groupsClaim: the claim that has the groups of a user
-spark.firesteel.ui.oidc.issuer: URL of a provider of OpenID Connect, by which people log in to the pages
-spark.firesteel.ui.oidc.redirectUrl: where the provider sends people back to, if browsers reach the pages through a proxy
-spark.firesteel.ui.oidc.roles: who has which role, as in operator=ana,@oncall;viewer=*
-spark.firesteel.ui.oidc.scopes: what the provider is asked for, besides openid
-spark.firesteel.ui.oidc.userClaim: the claim that has the account of a user
+spark.acls.enable: restrict viewers and submitters to those in the view, modify and admin ACLs; operators always have access
+spark.admin.acls: users with view and modify access
+spark.admin.acls.groups: groups with view and modify access
+spark.modify.acls: users who can kill other users' applications and drivers
+spark.modify.acls.groups: groups that can kill other users' applications and drivers
+spark.ui.view.acls: users with view access; * matches everyone
+spark.ui.view.acls.groups: groups with view access
+spark.authenticate: require applications to authenticate with a secret
+spark.authenticate.enableSaslEncryption: encrypt RPC traffic to drivers with 3DES; prefer spark.network.crypto.enabled
+spark.authenticate.secret: shared secret; the variable _SPARK_AUTH_SECRET takes precedence
+spark.authenticate.secret.file: file that contains the shared secret
+spark.dead.worker.persistence: a DEAD worker stays listed for (this value + 1) times spark.worker.timeout
+spark.decommission.enabled: allow draining workers with Spark's signal and web form
+spark.deploy.appIdPattern: Java format string for application IDs; its arguments are the time and a number
+spark.deploy.appNumberModulo: value at which the number in application IDs wraps around; 0 disables wrapping
+spark.deploy.defaultCores: core limit for applications that do not set spark.cores.max
+spark.deploy.driverIdPattern: Java format string for driver IDs; its arguments are the time and a number
+spark.deploy.maxDrivers: maximum number of running drivers
+spark.deploy.maxExecutorRetries: consecutive executor failures that fail an application; negative means unlimited
+spark.deploy.retainedApplications: number of completed applications to retain
+spark.deploy.retainedDrivers: number of completed drivers to retain
+spark.deploy.spreadOutApps: spread an application's executors across workers instead of packing them
+spark.deploy.spreadOutDrivers: spread drivers across workers instead of packing them
+spark.deploy.workerSelectionPolicy: worker order for placement: CORES_FREE_ASC, CORES_FREE_DESC, MEMORY_FREE_ASC, MEMORY_FREE_DESC or WORKER_ID
+spark.executor.logs.rolling.enableCompression: compress rolled log files
+spark.executor.logs.rolling.maxRetainedFiles: number of rolled log files to retain; 0 or less retains all
+spark.executor.logs.rolling.maxSize: size in bytes at which a log is rolled, for the size strategy
+spark.executor.logs.rolling.strategy: log rotation for executors and drivers: time, size, or empty to disable it
+spark.executor.logs.rolling.time.interval: rotation interval for the time strategy: daily, hourly, minutely or a number of seconds
+spark.firesteel.ui.oidc.clientId: OIDC client ID of this cluster
+spark.firesteel.ui.oidc.clientSecret: OIDC client secret
+spark.firesteel.ui.oidc.groupsClaim: claim that contains the user's groups
+spark.firesteel.ui.oidc.issuer: URL of the OpenID Connect provider for single sign-on (SSO)
+spark.firesteel.ui.oidc.redirectUrl: OIDC callback URL, if browsers reach the web UI through a proxy
+spark.firesteel.ui.oidc.roles: mapping of users and groups to roles, such as operator=ana,@oncall;viewer=*
+spark.firesteel.ui.oidc.scopes: scopes to request in addition to openid
+spark.firesteel.ui.oidc.userClaim: claim that contains the user name
 spark.firesteel.ui.protectDrivers: on a cluster with certificates, the UI of a cluster-mode driver accepts only the masters' proxy
-spark.firesteel.ui.hosts: further names of this machine by which browsers open its pages
-spark.firesteel.worker.allowRoot: executors and drivers may run as root
-spark.firesteel.worker.cleanup.diskHighWatermark: from this share of the disk on, things are deleted before their time
-spark.firesteel.worker.cleanup.diskLowWatermark: share at which that ends
-spark.firesteel.worker.cleanup.endedGrace: for so long after its end nothing of a job is deleted
-spark.firesteel.worker.driverLease: a worker without any master ends its supervised drivers after this time
+spark.firesteel.ui.hosts: additional hostnames that browsers use for this host's web UI
+spark.firesteel.worker.allowRoot: allow executors and drivers to run as root
+spark.firesteel.worker.cleanup.diskHighWatermark: disk usage, as a fraction, above which directories are deleted before their TTL
+spark.firesteel.worker.cleanup.diskLowWatermark: disk usage, as a fraction, at which early deletion stops
+spark.firesteel.worker.cleanup.endedGrace: minimum retention of the files of a completed application or driver
+spark.firesteel.worker.driverLease: time without a leader after which a worker stops its supervised drivers
 spark.firesteel.worker.migrateBlocks: preempted and drained executors migrate their blocks and exit
-spark.firesteel.worker.restoreTimeout: how long a worker keeps its processes after the masters lost all data
+spark.firesteel.worker.restoreTimeout: how long a worker keeps its processes running after the masters lose all data
 spark.worker.preferConfiguredMasterAddress: try the address in the master URL before the advertised address
-spark.firesteel.worker.driverMaxBackOff: longest pause before a supervised driver that failed is run again
-spark.firesteel.worker.massLoss.hold: how long removals of workers pause if too many fail at once
-spark.firesteel.worker.massLoss.share: the share of all workers, if more than 3, that is too many
-spark.firesteel.worker.memoryLimit: memory of all executors and drivers of a worker together, as 60g or 90%
-spark.firesteel.worker.memoryOverhead: memory of an executor or driver beside its heap, as 1g or 20%; it is ended beyond that
-spark.firesteel.worker.quarantine.enabled: workers that fail repeatedly get nothing for a while
-spark.firesteel.worker.quarantine.max: the longest such while
-spark.firesteel.worker.runAs: system account of executors and drivers; by user as alice=ACCOUNT,bob=ACCOUNT,ACCOUNT
+spark.firesteel.worker.driverMaxBackOff: maximum delay before a failed supervised driver is restarted
+spark.firesteel.worker.massLoss.hold: how long worker removals pause after a mass failure
+spark.firesteel.worker.massLoss.share: a mass failure is the loss of more than this fraction of the workers, and more than 3
+spark.firesteel.worker.memoryLimit: total memory limit for a worker's executors and drivers, such as 60g or 90%
+spark.firesteel.worker.memoryOverhead: non-heap memory limit for each executor and driver, such as 1g or 20%; exceeding it causes an OOM kill
+spark.firesteel.worker.quarantine.enabled: temporarily stop placing work on workers that fail repeatedly
+spark.firesteel.worker.quarantine.max: maximum quarantine duration
+spark.firesteel.worker.runAs: Unix account for executors and drivers, or a mapping such as alice=ACCOUNT,bob=ACCOUNT,DEFAULT
 spark.firesteel.worker.shuffle.service.sparkHome: Spark home of the shuffle service; default: the newest of --spark-home
-spark.local.dir: directories for temporary files of executors, separated by commas
-spark.master.rest.allowedAppResourcePatterns: refused if set: drivers with any program would be taken
-spark.master.rest.enabled: accept drivers by REST
-spark.master.rest.filters: org.apache.spark.ui.JWSFilter asks for signed tokens; no other filter is there
-spark.master.rest.host: address for REST; default: the master's
-spark.master.rest.port: port for REST
-spark.master.ui.decommission.allow.mode: who may drain workers by web page: LOCAL, ALLOW or DENY
-spark.master.ui.historyServerUrl: ended applications link to this history server
-spark.master.ui.port: port of the masters' pages
-spark.master.ui.title: name of the cluster on all pages
-spark.master.ui.visibleEnvVarPrefixes: environment variables that pages show
-spark.master.useAppNameAsAppId.enabled: an application's id is its name
-spark.master.useDriverIdAsAppName.enabled: an application in cluster mode has the id of its driver as name
-spark.firesteel.authenticate.usersFile: file with a user and a secret on each line, see Security
-spark.firesteel.authenticate.previousSecret: a secret that is still accepted, while another replaces it
-spark.firesteel.authenticate.required: false also accepts programs without a secret, while a cluster gets its first one
-spark.firesteel.authenticate.sparkWorkers: accepts Spark's own Workers; false by default on a cluster of clusterd init
-spark.network.crypto.authEngineVersion: 1 or 2, for what is said to programs
-spark.network.crypto.cipher: AES/CTR/NoPadding or AES/GCM/NoPadding, likewise
-spark.network.crypto.enabled: encrypt with AES what is said to programs
-spark.network.crypto.saslFallback: accept programs that do not use spark.network.crypto.enabled; false with AES/GCM: nor AES/CTR
-spark.port.maxRetries: how many further ports are tried if one is in use
-spark.redaction.regex: names and values that are secrets, and shown nowhere
-spark.resources.discoveryPlugin: ignored with a warning: use a discovery script
-spark.shuffle.service.enabled: run Spark's external shuffle service beside the worker
-spark.shuffle.service.fetch.rdd.enabled: it serves cached blocks of executors that have ended
-spark.shuffle.service.port: its port
-spark.firesteel.ssl.rpc.required: with spark.ssl.rpc.enabled, false also accepts programs without TLS
-spark.ssl.rpc.certChain: PEM file with the certificates of spark.ssl.rpc.privateKey
-spark.ssl.rpc.enabled: TLS for Spark's RPC, for Spark 4
-spark.ssl.rpc.enabledAlgorithms: ciphers of TLS 1.2, separated by commas
-spark.ssl.rpc.keyPassword: password of the key in a JKS key store; default: that of the store
-spark.ssl.rpc.keyStore: key store with the certificate, JKS or PKCS #12
-spark.ssl.rpc.keyStorePassword: its password
-spark.ssl.rpc.needClientAuth: refused if true: Spark's programs ask for no certificates
-spark.ssl.rpc.privateKey: PEM file with the key, instead of a key store
-spark.ssl.rpc.privateKeyPassword: its password
-spark.ssl.rpc.protocol: TLSv1.2 or TLSv1.3; default: both
-spark.ssl.rpc.trustStore: key store with the certificates that programs must have, or their issuers; default: our own
-spark.ssl.rpc.trustStorePassword: its password
-spark.ssl.standalone.enabled: TLS for the pages and REST; default: spark.ssl.enabled
-spark.ssl.standalone.certChain: as spark.ssl.rpc.certChain, for the pages
-spark.ssl.standalone.enabledAlgorithms: as spark.ssl.rpc.enabledAlgorithms, for the pages
-spark.ssl.standalone.keyPassword: as spark.ssl.rpc.keyPassword, for the pages
-spark.ssl.standalone.keyStore: as spark.ssl.rpc.keyStore, for the pages
-spark.ssl.standalone.keyStorePassword: as spark.ssl.rpc.keyStorePassword, for the pages
-spark.ssl.standalone.privateKey: as spark.ssl.rpc.privateKey, for the pages
-spark.ssl.standalone.privateKeyPassword: as spark.ssl.rpc.privateKeyPassword, for the pages
-spark.ssl.standalone.protocol: as spark.ssl.rpc.protocol, for the pages
-spark.ssl.standalone.needClientAuth: refused if true: people log in instead
+spark.local.dir: comma-separated scratch directories for executors
+spark.master.rest.allowedAppResourcePatterns: not supported; setting it prevents startup, because it would not be enforced
+spark.master.rest.enabled: accept driver submissions over REST
+spark.master.rest.filters: org.apache.spark.ui.JWSFilter requires signed tokens; other filters are not supported
+spark.master.rest.host: listen address for REST; default: the master's address
+spark.master.rest.port: REST submission port
+spark.master.ui.decommission.allow.mode: clients that can drain workers through the web UI: LOCAL, ALLOW or DENY
+spark.master.ui.historyServerUrl: history server that completed applications link to
+spark.master.ui.port: master web UI port
+spark.master.ui.title: cluster name shown in the web UI
+spark.master.ui.visibleEnvVarPrefixes: prefixes of the environment variables that the web UI shows
+spark.master.useAppNameAsAppId.enabled: use an application's name as its ID
+spark.master.useDriverIdAsAppName.enabled: use the driver ID as the name of a cluster-mode application
+spark.firesteel.authenticate.usersFile: [users file](../operations/authentication.md#users-file) with one user and secret per line
+spark.firesteel.authenticate.previousSecret: old secret that is still accepted during a rotation
+spark.firesteel.authenticate.required: if false, also accept applications without a secret; for enabling authentication on a running cluster
+spark.firesteel.authenticate.sparkWorkers: accept stock Spark Workers; false by default after clusterd init
+spark.network.crypto.authEngineVersion: key exchange version for connections to drivers: 1 or 2
+spark.network.crypto.cipher: cipher for connections to drivers: AES/CTR/NoPadding or AES/GCM/NoPadding
+spark.network.crypto.enabled: encrypt RPC traffic to drivers with AES
+spark.network.crypto.saslFallback: accept applications without spark.network.crypto.enabled; if false with AES/GCM, also reject AES/CTR
+spark.port.maxRetries: number of additional ports to try if a port is in use
+spark.redaction.regex: pattern for secret names and values, which are redacted everywhere
+spark.resources.discoveryPlugin: ignored with a warning; use a discovery script
+spark.shuffle.service.enabled: run Spark's external shuffle service alongside the worker
+spark.shuffle.service.fetch.rdd.enabled: serve cached blocks of exited executors from the shuffle service
+spark.shuffle.service.port: shuffle service port
+spark.firesteel.ssl.rpc.required: if false, also accept applications without TLS when spark.ssl.rpc.enabled is set
+spark.ssl.rpc.certChain: PEM certificate chain for RPC
+spark.ssl.rpc.enabled: use TLS for Spark RPC; requires Spark 4
+spark.ssl.rpc.enabledAlgorithms: comma-separated cipher suites for RPC
+spark.ssl.rpc.keyPassword: password of the key in a JKS key store for RPC; default: the key store password
+spark.ssl.rpc.keyStore: key store for RPC, in JKS or PKCS #12 format
+spark.ssl.rpc.keyStorePassword: password of the RPC key store
+spark.ssl.rpc.needClientAuth: not supported; true prevents startup, because Spark does not request client certificates
+spark.ssl.rpc.privateKey: PEM private key for RPC, instead of a key store
+spark.ssl.rpc.privateKeyPassword: password of the RPC private key
+spark.ssl.rpc.protocol: TLS version for RPC: TLSv1.2 or TLSv1.3; default: both
+spark.ssl.rpc.trustStore: trust store with the certificates of applications, or their issuers; default: the daemon's own certificates
+spark.ssl.rpc.trustStorePassword: password of the RPC trust store
+spark.ssl.standalone.enabled: use TLS for the web UI and REST; default: spark.ssl.enabled
+spark.ssl.standalone.certChain: PEM certificate chain for the web UI
+spark.ssl.standalone.enabledAlgorithms: comma-separated cipher suites for the web UI
+spark.ssl.standalone.keyPassword: password of the key in a JKS key store for the web UI; default: the key store password
+spark.ssl.standalone.keyStore: key store for the web UI, in JKS or PKCS #12 format
+spark.ssl.standalone.keyStorePassword: password of the web UI key store
+spark.ssl.standalone.privateKey: PEM private key for the web UI, instead of a key store
+spark.ssl.standalone.privateKeyPassword: password of the web UI private key
+spark.ssl.standalone.protocol: TLS version for the web UI: TLSv1.2 or TLSv1.3; default: both
+spark.ssl.standalone.needClientAuth: not supported; true prevents startup. Users log in with a token or SSO
 spark.ssl.standalone.port: HTTPS port of the web UI, in addition to its own port; default: that port + 400
 spark.ssl.port: ignored with a warning, since Spark does not inherit the port; set spark.ssl.standalone.port
-spark.ssl.standalone.trustStore: key store with the certificates of workers' pages, or their issuers; default: our own
-spark.ssl.standalone.trustStorePassword: its password
-spark.firesteel.ssl.rest.required: true refuses REST without TLS, and so that of spark-submit
-spark.storage.cleanupFilesAfterExecutorExit: delete what ended executors left and the shuffle service does not serve
-spark.ui.filters: refused if set: Java classes; put a proxy in front
+spark.ssl.standalone.trustStore: trust store with the web UI certificates of workers, or their issuers; default: the daemon's own certificates
+spark.ssl.standalone.trustStorePassword: password of the web UI trust store
+spark.firesteel.ssl.rest.required: reject REST requests without TLS, which includes those of spark-submit
+spark.storage.cleanupFilesAfterExecutorExit: delete the files of exited executors, except those that the shuffle service serves
+spark.ui.filters: not supported; setting it prevents startup. Use a reverse proxy instead of servlet filters
 spark.ui.requestHeaderSize: maximum size of the headers of an HTTP request, in bytes
 spark.ui.strictTransportSecurity: value of the Strict-Transport-Security header on HTTPS responses
-spark.ui.killEnabled: applications and drivers can be killed by web page
-spark.ui.reverseProxy: links to pages of drivers and workers lead through the masters
-spark.ui.reverseProxyUrl: address of a proxy in front of the masters
-spark.worker.cleanup.appDataTtl: what ended jobs left is deleted after this time without a change
-spark.worker.cleanup.enabled: delete what ended jobs left
-spark.worker.cleanup.interval: how often a worker looks for it
-spark.worker.decommission.signal: the signal that drains a worker
-spark.worker.driverTerminateTimeout: a driver that is killed has this long to end by itself
-spark.worker.idPattern: ids of workers: a Java format for time, host and port
-spark.worker.resource.<name>.amount: how many of a resource, such as gpu, the worker has
-spark.worker.resource.<name>.discoveryScript: program that prints their addresses
-spark.worker.resourcesFile: file with the addresses of all resources
-spark.worker.timeout: Spark's own workers are lost after this silence
-spark.worker.ui.port: port of a worker's pages
-spark.worker.ui.retainedDrivers: ended drivers that a worker's page lists
-spark.worker.ui.retainedExecutors: ended executors that it lists
+spark.ui.killEnabled: allow killing applications and drivers from the web UI
+spark.ui.reverseProxy: link to the web UIs of drivers and workers through the masters' proxy
+spark.ui.reverseProxyUrl: URL of a reverse proxy in front of the masters
+spark.worker.cleanup.appDataTtl: retention of a completed application's directory, counted from its last change
+spark.worker.cleanup.enabled: delete the directories of completed applications and drivers
+spark.worker.cleanup.interval: interval between scans for expired directories
+spark.worker.decommission.signal: signal that drains a worker
+spark.worker.driverTerminateTimeout: time that a killed driver has to exit before it gets SIGKILL
+spark.worker.idPattern: Java format string for worker IDs; its arguments are the time, host and port
+spark.worker.resource.<name>.amount: amount of a custom resource, such as gpu, on this worker
+spark.worker.resource.<name>.discoveryScript: script that prints the addresses of the resource
+spark.worker.resourcesFile: JSON file with the addresses of all custom resources
+spark.worker.timeout: time without a heartbeat after which a stock Spark Worker is marked DEAD
+spark.worker.ui.port: worker web UI port
+spark.worker.ui.retainedDrivers: number of completed drivers that the worker web UI lists
+spark.worker.ui.retainedExecutors: number of completed executors that the worker web UI lists
 `
 
 // TestReference checks docs/reference/settings.md. It is not parallel, because of config.OnRead.
@@ -161,7 +161,7 @@ func TestReference(t *testing.T) {
 	}
 	left := maps.Clone(texts)
 	table := func(settings map[string]string, common bool) string {
-		rows := [][]string{{"setting", "default", "meaning"}}
+		rows := [][]string{{"Setting", "Default", "Description"}}
 		for _, name := range slices.Sorted(maps.Keys(settings)) {
 			_, m := masters[name]
 			if _, w := workers[name]; (m && w) != common {
@@ -177,10 +177,11 @@ func TestReference(t *testing.T) {
 	}
 	page := reference.Note + `# Settings
 
-Masters and workers read them from ` + "`-D` options in `SPARK_MASTER_OPTS`, `SPARK_WORKER_OPTS` and\n" +
+Masters and workers read these properties from ` + "`-D` options in `SPARK_MASTER_OPTS`, `SPARK_WORKER_OPTS` and\n" +
 		"`SPARK_DAEMON_JAVA_OPTS`, then from `--properties-file` or `conf/spark-defaults.conf`" + `.
-Settings that are not here are those of programs, and Spark's own business. [Moving from Spark standalone](../getting-started/spark-standalone.md) has those of Spark
-that are not needed any more.
+Properties that are not listed here belong to applications; see Spark's documentation.
+[Migrate from Spark standalone](../getting-started/spark-standalone.md#settings) lists the daemon settings of Spark that
+Firesteel does not use.
 
 ## Masters
 
