@@ -18,20 +18,22 @@ type App struct {
 	ID   string `json:"id"`
 	Name string `json:"name"`
 	Admission
-	State     string  `json:"state"`
-	Submitted Time    `json:"submitted"`
-	Started   Time    `json:"started"` // when its first executor was running
-	Ended     Time    `json:"ended"`
-	EndedBy   *Origin `json:"endedBy"` // null unless a client killed it
-	Message   string  `json:"message"` // why it ended, or why it cannot work
-	Release   string  `json:"release"` // Spark version
-	Cores     int32   `json:"cores"`
-	MaxCores  *int32  `json:"maxCores"` // null: no limit
-	MemoryMB  int32   `json:"memoryPerExecutorMb"`
-	Executors int32   `json:"runningExecutors"`
-	Driver    string  `json:"driver"` // host:port
-	UI        string  `json:"ui"`
-	DriverID  string  `json:"driverId"` // the cluster-mode driver that started it
+	State            string  `json:"state"`
+	Submitted        Time    `json:"submitted"`
+	Started          Time    `json:"started"` // when its first executor was running
+	Ended            Time    `json:"ended"`
+	EndedBy          *Origin `json:"endedBy"` // null unless a client killed it
+	Message          string  `json:"message"` // why it ended, or why it cannot work
+	Release          string  `json:"release"` // Spark version
+	Cores            int32   `json:"cores"`
+	MaxCores         *int32  `json:"maxCores"` // null: no limit
+	MemoryMB         int32   `json:"memoryPerExecutorMb"`
+	RunningExecutors int32   `json:"runningExecutors"`
+	Driver           string  `json:"driver"` // host:port
+	UI               string  `json:"ui"`
+	DriverID         string  `json:"driverId"` // the cluster-mode driver that started it
+
+	Executors int32 `json:"-"` // former name of RunningExecutors
 }
 
 // Admission is the user and the queue of an application or a driver.
@@ -119,7 +121,8 @@ func AppOf(a *clusterpb.AppView) App {
 		ID: a.GetId(), Name: a.GetName(), Admission: admissionOf(a),
 		State: a.GetState(), Submitted: Time(a.GetSubmittedMs()), Started: Time(a.GetStartedMs()),
 		Ended: Time(a.GetEndedMs()), EndedBy: originOf(a.GetEndedBy()), Message: a.GetMessage(),
-		Release: a.GetRelease(), Cores: a.GetCores(), MemoryMB: a.GetMemoryMb(), Executors: a.GetRunningExecutors(),
+		Release: a.GetRelease(), Cores: a.GetCores(), MemoryMB: a.GetMemoryMb(),
+		RunningExecutors: a.GetRunningExecutors(), Executors: a.GetRunningExecutors(),
 		Driver: a.GetDriver(), UI: a.GetUiUrl(), DriverID: a.GetDriverId(),
 	}
 	if limit := a.GetMaxCores(); limit > 0 {

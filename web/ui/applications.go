@@ -40,7 +40,7 @@ func (v *view) appColumns(rows []*appRow) []column[appRow] {
 		textColumn("user", "User", "p2 w", (*appRow).Principal),
 		textColumn("queue", "Queue", "p2 w", func(r *appRow) string { return r.Placement() }),
 		textColumn("spark", "Spark", "p2 w", func(r *appRow) string { return shortRelease(r.Release) }),
-		numberColumn("executors", "Executors", "p2", func(r *appRow) int64 { return int64(r.Executors) },
+		numberColumn("executors", "Executors", "p2", func(r *appRow) int64 { return int64(r.RunningExecutors) },
 			(*appRow).executorsText),
 		numberColumn("cores", "Cores", "", func(r *appRow) int64 { return int64(r.heldCores()) }, nil).
 			showing(func(r *appRow) cell {
@@ -75,10 +75,10 @@ func (r *appRow) executorsText() string {
 	if r.Ended != 0 {
 		return ""
 	}
-	if n, _ := views.Requested(r.record); n > int(r.Executors) {
-		return units.Count(r.Executors) + " of " + units.Count(n)
+	if n, _ := views.Requested(r.record); n > int(r.RunningExecutors) {
+		return units.Count(r.RunningExecutors) + " of " + units.Count(n)
 	}
-	return units.Count(r.Executors)
+	return units.Count(r.RunningExecutors)
 }
 
 // resourcesText returns the custom resources of one executor of each resource profile: "none or 1 gpu".

@@ -38,7 +38,7 @@ func AppTable(t *output.Table, a *view.AppList) {
 	var rows [][]string
 	for _, a := range a.Apps {
 		rows = append(rows, []string{
-			a.ID, a.Name, a.User, a.State, coresText(a), output.Itoa(a.Executors), t.Age(a.Submitted), output.FirstLine(a.Message),
+			a.ID, a.Name, a.User, a.State, coresText(a), output.Itoa(a.RunningExecutors), t.Age(a.Submitted), output.FirstLine(a.Message),
 			a.Release, a.Driver, a.DriverID, a.UI,
 		})
 	}

@@ -84,7 +84,7 @@ func newTop(used []*clusterpb.WorkerUsage, workers []view.Worker, apps []view.Ap
 	}
 	out.Cluster.CoresBusy, out.Cluster.MemoryUsedMB = all.json()
 	for _, a := range apps {
-		u := topUserJSON{ID: a.ID, Name: a.Name, User: a.Principal(), State: a.State, Executors: a.Executors,
+		u := topUserJSON{ID: a.ID, Name: a.Name, User: a.Principal(), State: a.State, Executors: a.RunningExecutors,
 			CoresAllocated: a.Cores, Submitted: a.Submitted}
 		if m := byApp[a.ID]; m != nil {
 			u.CoresBusy, u.MemoryUsedMB = m.json()
