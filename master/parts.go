@@ -14,6 +14,7 @@ import (
 	"github.com/firesteel/firesteel/internal/machine"
 	"github.com/firesteel/firesteel/internal/util/limits"
 	"github.com/firesteel/firesteel/master/admin"
+	"github.com/firesteel/firesteel/master/internal/httpapi"
 	"github.com/firesteel/firesteel/master/machines"
 	"github.com/firesteel/firesteel/master/peers"
 	"github.com/firesteel/firesteel/master/reachability"
@@ -150,23 +151,30 @@ func (m *Master) serveHTTP(p *ports) component {
 	if encrypted.RESTRequired && rest != nil {
 		rest = httpserver.RequireTLS(rest)
 	}
-	m.servePages(m.env.HTTP(), nil, m.submissions("spark", web.RPCPortHandler(view{m}, rest)))
-	m.servePages(p.web, encrypted.Server, pages)
+	m.serveOn(m.env.HTTP(), nil, m.httpServer(m.submissions("spark", web.RPCPortHandler(view{m}, rest))))
+	ui := m.httpServer(pages)
+	ui.Handler = httpapi.JSONErrors(ui.Handler)
+	m.serveOn(p.web, encrypted.Server, ui)
 	if p.https != nil {
 		m.log.Info("web UI also served on the HTTPS port", "address", p.https.Addr().String())
-		m.servePages(p.https, encrypted.Server, pages)
+		m.serveOn(p.https, encrypted.Server, ui)
 	}
 	if p.rest != nil {
-		m.servePages(p.rest, encrypted.Server, m.submissions("rest", rest))
+		m.serveOn(p.rest, encrypted.Server, m.httpServer(m.submissions("rest", rest)))
 	}
 	return component{close: m.closeHTTP}
 }
 
-func (m *Master) servePages(ln net.Listener, encrypted *tls.Config, h http.Handler) {
+// httpServer returns a server that closeHTTP closes.
+func (m *Master) httpServer(h http.Handler) *http.Server {
 	s := httpserver.New(httpserver.Config{Handler: h, Hosts: []string{m.cfg.Spark.Host, m.cfg.Spark.PublicHost,
 		m.cfg.Spark.UI.Hosts}, Memory: m.memory, Logger: m.log, UI: m.cfg.Spark.UI,
 		Authenticated: !m.guard.Open()})
 	m.pages = append(m.pages, s)
+	return s
+}
+
+func (m *Master) serveOn(ln net.Listener, encrypted *tls.Config, s *http.Server) {
 	m.tasks.Go(func() { _ = httpserver.Serve(s, ln, encrypted) }) // ends with Close
 }
 

@@ -23,6 +23,7 @@ const (
 	ViaClusterctl = "clusterctl"
 	ViaGRPC       = "grpc"  // another gRPC client
 	ViaWeb        = "web"   // the web pages
+	ViaHTTP       = "http"  // the HTTP API
 	ViaREST       = "rest"  // Spark's REST protocol for submissions
 	ViaSpark      = "spark" // Spark's RPC: spark-submit
 )

@@ -167,6 +167,16 @@ func CheckSubmit(ctx context.Context) error {
 	return submitters.status(c)
 }
 
+// CheckCall returns the status with which the caller of a context is denied the gRPC method
+// "SERVICE/NAME"; nil if they may call it.
+func CheckCall(ctx context.Context, method string) error {
+	c := CallerOf(ctx)
+	if c == nil || methods[method].allows(c) {
+		return nil
+	}
+	return methods[method].status(c)
+}
+
 // MayView reports whether the caller of a context may look at the cluster.
 func MayView(ctx context.Context) bool {
 	c := CallerOf(ctx)

@@ -91,6 +91,15 @@ var masterPages = map[string]rule{
 	"GET /logPage/": readers,
 	"GET /proxy/":   readers,
 
+	// The operations of the HTTP API also check the rule of their gRPC method, see CheckCall.
+	"GET /v1/apps":         readers,
+	"GET /v1/apps/":        readers,
+	"GET /v1/drivers":      readers,
+	"GET /v1/drivers/":     readers,
+	"GET /v1/openapi.json": readers,
+	"POST /v1/":            submitters,
+	"PUT /v1/":             submitters,
+
 	"GET /audit/":       operators,
 	"GET /v1/audit":     operators,
 	"GET /environment/": operators,

@@ -1,0 +1,47 @@
+// Package driverspec completes a cluster-mode submission as spark-submit does before it sends one.
+// clusterctl and the HTTP API use it, so that both accept the same short form.
+package driverspec
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"github.com/firesteel/firesteel/spark/releases"
+)
+
+// exactVersion matches the version of one release, not of a feature release.
+var exactVersion = regexp.MustCompile(`^\d+\.\d+\.\d+`)
+
+// Complete sets the main class of a script and the properties that follow from the other fields. An
+// error is about the main class.
+func Complete(r *clusterpb.SubmitDriverRequest) error {
+	if r.Properties == nil {
+		r.Properties = map[string]string{}
+	}
+	if r.Environment == nil {
+		r.Environment = map[string]string{}
+	}
+	resource, properties := r.GetAppResource(), r.Properties
+	properties["spark.app.name"] = cmp.Or(properties["spark.app.name"], r.GetMainClass(), path.Base(resource))
+	properties["spark.submit.deployMode"] = "cluster"
+	switch script := slices.Contains([]string{".py", ".R", ".r"}, path.Ext(resource)); {
+	case script && r.GetMainClass() != "":
+		return errors.New("a Python or R application has no main class")
+	case script:
+		r.MainClass = "org.apache.spark.deploy.SparkSubmit"
+	case r.GetMainClass() == "":
+		return fmt.Errorf("the main class of %s is required", path.Base(resource))
+	default: // executors need the application's own jar
+		properties["spark.jars"] = strings.Trim(properties["spark.jars"]+","+resource, ",")
+	}
+	if exactVersion.MatchString(r.GetSparkVersion()) {
+		r.Environment[releases.HomeWish] = r.GetSparkVersion()
+	}
+	return nil
+}

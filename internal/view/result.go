@@ -1,0 +1,63 @@
+package view
+
+import (
+	"fmt"
+
+	"github.com/firesteel/firesteel/internal/util/units"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+)
+
+// Result is the outcome of an action on one object.
+type Result struct {
+	ID   string `json:"id"`
+	Done string `json:"done"` // what was done
+	Note string `json:"note"`
+}
+
+// Results is the outcome of an action on one or more objects.
+type Results struct {
+	Results []Result `json:"results"`
+}
+
+// ResultsOf returns the outcome of an action.
+func ResultsOf(results ...Result) *Results { return &Results{Results: append([]Result{}, results...)} }
+
+// AppKilled returns the result of killing an application.
+func AppKilled(id string) Result { return Result{ID: id, Done: "killed"} }
+
+// DriverKilled returns the result of killing a driver. A running one has not exited yet.
+func DriverKilled(id string, reply *clusterpb.KillDriverReply) Result {
+	if reply.GetWasWaiting() {
+		return Result{ID: id, Done: "killed"}
+	}
+	return Result{ID: id, Done: "asked to end", Note: "clusterctl driver wait " + id + " waits until it has exited"}
+}
+
+// WorkersDrained returns the results of draining workers.
+func WorkersDrained(workers []*clusterpb.DrainedWorker) *Results {
+	return ResultsOf(each(workers, func(w *clusterpb.DrainedWorker) Result {
+		note := "nothing runs there"
+		if w.GetExecutors()+w.GetDrivers() > 0 {
+			note = "still running there: " + processes(w.GetExecutors(), w.GetDrivers())
+		}
+		return Result{ID: w.GetId(), Done: "drained", Note: note}
+	})...)
+}
+
+// WorkerEvicted returns the result of killing what ran on a drained worker.
+func WorkerEvicted(id string, reply *clusterpb.EvictWorkersReply) Result {
+	return Result{ID: id, Done: "evicted", Note: "killing " + processes(reply.GetExecutors(), reply.GetDrivers())}
+}
+
+// WorkerUndrained returns the result of returning a worker to service.
+func WorkerUndrained(id string) Result { return Result{ID: id, Done: "undrained"} }
+
+func processes(executors, drivers int32) string {
+	return fmt.Sprintf("%s and %s", units.Plural(executors, "executor"), units.Plural(drivers, "driver"))
+}
+
+// Submitted is the result of submitting a driver.
+type Submitted struct {
+	Driver string `json:"driver"`
+	Key    string `json:"idempotencyKey"`
+}

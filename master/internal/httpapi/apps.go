@@ -1,0 +1,59 @@
+package httpapi
+
+import (
+	"context"
+
+	"github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+)
+
+func (a *api) addApps() {
+	register(a, route{pattern: "GET /v1/apps", id: "listApps", rpc: "Admin/ListApps",
+		summary: "List applications"}, a.listApps)
+	register(a, route{pattern: "GET /v1/apps/{id}", id: "getApp", rpc: "Admin/ShowApp",
+		summary: "Get an application with its executors and pending reasons"}, a.getApp)
+	register(a, route{pattern: "GET /v1/apps/{id}/executors", id: "listAppExecutors", rpc: "Admin/ShowApp",
+		summary: "List the executors of an application"}, a.listExecutors)
+	register(a, route{pattern: "POST /v1/apps/{id}/kill", id: "killApp", rpc: "Admin/KillApp", kills: true,
+		summary: "Kill an application"}, a.killApp)
+}
+
+type appPage struct {
+	view.AppList
+	Page
+}
+
+func (a *api) listApps(ctx context.Context, in *workListing) (*appPage, error) {
+	filter, err := in.filter(view.AppStates)
+	if err != nil {
+		return nil, err
+	}
+	reply, err := a.Admin.ListApps(ctx, &clusterpb.ListAppsRequest{Stale: in.stale()})
+	if err != nil {
+		return nil, err
+	}
+	out := &appPage{AppList: *view.AppListOf(reply, filter)}
+	out.Page, err = paginate(&out.Apps, in.Listing, func(a view.App) position { return position{a.Submitted, a.ID} })
+	return out, err
+}
+
+func (a *api) getApp(ctx context.Context, in *getInput) (*view.AppDetail, error) {
+	reply, err := a.Admin.ShowApp(ctx, &clusterpb.ShowAppRequest{Id: in.ID, Stale: in.stale()})
+	return view.AppDetailOf(reply), err
+}
+
+type executorsInput struct {
+	ByID
+	Read
+	All bool `query:"all" doc:"Include removed executors."`
+}
+
+func (a *api) listExecutors(ctx context.Context, in *executorsInput) (*view.ExecutorList, error) {
+	app, err := a.getApp(ctx, &getInput{in.ByID, in.Read})
+	return app.ExecutorList(in.All), err
+}
+
+func (a *api) killApp(ctx context.Context, in *ByID) (*view.Results, error) {
+	_, err := a.Admin.KillApp(ctx, &clusterpb.KillAppRequest{Id: in.ID})
+	return view.ResultsOf(view.AppKilled(in.ID)), err
+}

@@ -1,0 +1,107 @@
+package httpapi
+
+import (
+	"cmp"
+	"encoding/base64"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/firesteel/firesteel/internal/view"
+)
+
+// The types below are embedded in inputs. huma reads only exported ones.
+
+// Read is the parameter of every operation that reads the state.
+type Read struct {
+	Consistency string `query:"consistency" enum:"linearizable,local" doc:"local needs no leader, and may be stale."`
+}
+
+func (r Read) stale() bool { return r.Consistency == "local" }
+
+// ByID is the parameter of operations on one object.
+type ByID struct {
+	ID string `path:"id"`
+}
+
+type getInput struct {
+	ByID
+	Read
+}
+
+// Listing has the parameters of every list.
+type Listing struct {
+	Read
+	State     []string `query:"state" doc:"Only these states, separated by commas."`
+	Search    string   `query:"search" doc:"Only entries whose ID, name or host contains this text."`
+	Limit     int      `query:"limit" minimum:"1" maximum:"10000" default:"1000" doc:"Entries per page."`
+	PageToken string   `query:"pageToken" doc:"The nextPageToken of the previous page."`
+}
+
+// workListing has the parameters of the lists of applications and drivers.
+type workListing struct {
+	Listing
+	All   bool   `query:"all" doc:"Include completed entries. Implied by state."`
+	User  string `query:"user" doc:"Only entries of this user."`
+	Queue string `query:"queue" doc:"Only entries in this queue."`
+}
+
+// filter returns the filter of a list whose entries can have the given states.
+func (l *workListing) filter(states []string) (view.Filter, error) {
+	f := view.Filter{All: l.All, States: l.State, User: l.User, Queue: l.Queue, Search: l.Search}
+	if err := f.Check(states); err != nil {
+		return f, newError(http.StatusBadRequest, err.Error())
+	}
+	return f, nil
+}
+
+// Page is the part of a list response that continues it.
+type Page struct {
+	NextPageToken string `json:"nextPageToken,omitempty" doc:"Absent on the last page."`
+}
+
+// position is where an entry is in a list. It never changes, so that paging neither skips nor repeats an
+// entry while others are added, complete or expire. It is also valid on every master.
+type position struct {
+	submitted view.Time
+	id        string
+}
+
+func (p position) compare(o position) int {
+	return cmp.Or(cmp.Compare(p.submitted, o.submitted), strings.Compare(p.id, o.id))
+}
+
+func (p position) token() string {
+	return base64.RawURLEncoding.EncodeToString([]byte(strconv.FormatInt(int64(p.submitted), 10) + " " + p.id))
+}
+
+func parseToken(token string) (position, error) {
+	text, err := base64.RawURLEncoding.DecodeString(token)
+	number, id, found := strings.Cut(string(text), " ")
+	submitted, numberErr := strconv.ParseInt(number, 10, 64)
+	if err != nil || numberErr != nil || !found {
+		return position{}, newError(http.StatusBadRequest, "invalid pageToken: use the nextPageToken of a response")
+	}
+	return position{view.Time(submitted), id}, nil
+}
+
+// paginate sorts entries and reduces them to the requested page.
+func paginate[T any](entries *[]T, l Listing, at func(T) position) (Page, error) {
+	list := *entries
+	slices.SortFunc(list, func(a, b T) int { return at(a).compare(at(b)) })
+	if l.PageToken != "" {
+		last, err := parseToken(l.PageToken)
+		if err != nil {
+			return Page{}, err
+		}
+		list = slices.DeleteFunc(list, func(e T) bool { return at(e).compare(last) <= 0 })
+	}
+	var page Page
+	if len(list) > l.Limit {
+		list = list[:l.Limit]
+		page.NextPageToken = at(list[l.Limit-1]).token()
+	}
+	*entries = list
+	return page, nil
+}

@@ -1,0 +1,82 @@
+package httpapi
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+
+	"github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+)
+
+func (a *api) addWorkers() {
+	register(a, route{pattern: "GET /v1/workers", id: "listWorkers", rpc: "Admin/ListWorkers",
+		summary: "List workers"}, a.listWorkers)
+	register(a, route{pattern: "GET /v1/workers/{id}", id: "getWorker", rpc: "Admin/ListWorkers",
+		summary: "Get a worker"}, a.getWorker)
+	register(a, route{pattern: "POST /v1/workers/{id}/drain", id: "drainWorker", rpc: "Admin/DrainWorkers",
+		summary: "Drain a worker, given by ID or hostname"}, a.drainWorker)
+	register(a, route{pattern: "POST /v1/workers/{id}/evict", id: "evictWorker", rpc: "Admin/EvictWorkers",
+		summary: "Kill what still runs on a drained worker"}, a.evictWorker)
+	register(a, route{pattern: "POST /v1/workers/{id}/undrain", id: "undrainWorker", rpc: "Admin/UndrainWorker",
+		summary: "Return a drained worker to service"}, a.undrainWorker)
+}
+
+type workerPage struct {
+	view.WorkerList
+	Page
+}
+
+func (a *api) listWorkers(ctx context.Context, in *Listing) (*workerPage, error) {
+	filter, err := (&workListing{Listing: *in}).filter(view.WorkerStates)
+	if err != nil {
+		return nil, err
+	}
+	reply, err := a.Admin.ListWorkers(ctx, &clusterpb.ListWorkersRequest{Stale: in.stale()})
+	if err != nil {
+		return nil, err
+	}
+	out := &workerPage{WorkerList: *view.WorkerListOf(reply, filter)}
+	out.Page, err = paginate(&out.Workers, *in, func(w view.Worker) position { return position{id: w.ID} })
+	return out, err
+}
+
+type workerDetail struct {
+	Index uint64 `json:"index"`
+	view.Worker
+}
+
+func (a *api) getWorker(ctx context.Context, in *getInput) (*workerDetail, error) {
+	reply, err := a.Admin.ListWorkers(ctx, &clusterpb.ListWorkersRequest{Stale: in.stale()})
+	if err != nil {
+		return nil, err
+	}
+	i := slices.IndexFunc(reply.GetWorkers(), func(w *clusterpb.WorkerView) bool { return w.GetId() == in.ID })
+	if i < 0 {
+		return nil, newError(http.StatusNotFound, fmt.Sprintf("worker %s not found", in.ID))
+	}
+	return &workerDetail{reply.GetIndex(), view.WorkerOf(reply.GetWorkers()[i])}, nil
+}
+
+func (a *api) drainWorker(ctx context.Context, in *ByID) (*view.Results, error) {
+	reply, err := a.Admin.DrainWorkers(ctx, &clusterpb.DrainWorkersRequest{Ids: []string{in.ID}})
+	return view.WorkersDrained(reply.GetWorkers()), err
+}
+
+func (a *api) evictWorker(ctx context.Context, in *ByID) (*view.Results, error) {
+	worker, err := a.getWorker(ctx, &getInput{ByID: *in})
+	if err != nil {
+		return nil, err
+	}
+	if worker.State == "ALIVE" {
+		return nil, newError(http.StatusConflict, fmt.Sprintf("worker %s is not drained: drain it first", in.ID))
+	}
+	reply, err := a.Admin.EvictWorkers(ctx, &clusterpb.EvictWorkersRequest{Ids: []string{in.ID}})
+	return view.ResultsOf(view.WorkerEvicted(in.ID, reply)), err
+}
+
+func (a *api) undrainWorker(ctx context.Context, in *ByID) (*view.Results, error) {
+	_, err := a.Admin.UndrainWorker(ctx, &clusterpb.UndrainWorkerRequest{Id: in.ID})
+	return view.ResultsOf(view.WorkerUndrained(in.ID)), err
+}
