@@ -34,14 +34,16 @@ systemctl() {
 }
 `
 
-// followRunbook runs the commands of docs/operations/disaster-recovery.md for a cluster of one master that loses its disk.
+// followRunbook runs the commands of docs/operations/disaster-recovery.md for a cluster of one
+// master that loses its disk.
 func (r root) followRunbook() {
 	r.Helper()
 	page, err := os.ReadFile("../docs/operations/disaster-recovery.md")
 	if err != nil {
 		r.Fatal(err)
 	}
-	blocks := regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(string(page), -1)
+	runbook, _, _ := strings.Cut(string(page), "\n## Quorum loss\n")
+	blocks := regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(runbook, -1)
 	if len(blocks) != 2 || strings.Count(blocks[0][1]+blocks[1][1], "\n") > 4 {
 		r.Fatalf("the page must have a backup and a restore of at most four commands in all: %q", blocks)
 	}

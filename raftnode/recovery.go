@@ -51,8 +51,8 @@ import (
 //     too. They ask again, and so do the others after a few seconds; a request for a vote must
 //     state exactly the log that C had when it answered.
 //   - A voter that is lost permanently leaves condition 1 unmet permanently: it may have what the
-//     others have forgotten. Then an operator has to act (docs/operations/masters.md, "No leader any more"),
-//     and ElectionProblem says so.
+//     others have forgotten. Then an operator has to act, and ElectionProblem says so
+//     (docs/operations/disaster-recovery.md, "Quorum loss").
 
 const (
 	// recoveryAfter is how long a member waits without a leader before it asks the others: longer

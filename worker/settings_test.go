@@ -48,8 +48,7 @@ spark.shuffle.service.fetch.rdd.enabled spark.shuffle.service.removeShuffle
 spark.storage.cleanupFilesAfterExecutorExit spark.local.dir
 spark.executor.logs.rolling.strategy spark.executor.logs.rolling.time.interval spark.executor.logs.rolling.maxSize
 spark.executor.logs.rolling.maxRetainedFiles spark.executor.logs.rolling.enableCompression
-spark.ui.reverseProxy spark.ui.reverseProxyUrl spark.ui.proxyRedirectUri spark.ui.killEnabled spark.ui.filters
-spark.acls.enable
+spark.ui.reverseProxy spark.ui.reverseProxyUrl spark.ui.proxyRedirectUri spark.ui.filters
 spark.ui.allowFramingFrom spark.ui.xXssProtection spark.ui.requestHeaderSize spark.ui.jettyStopTimeout
 spark.ui.prometheus.enabled spark.ui.strictTransportSecurity
 spark.metrics.conf spark.metrics.namespace spark.authenticate spark.authenticate.secret spark.authenticate.secret.file
@@ -95,7 +94,7 @@ func documented(t *testing.T) map[string]settingRow {
 	t.Helper()
 	rows := map[string]settingRow{}
 	row := regexp.MustCompile("(?m)^\\| `([^`]+)` \\| (yes|no|not yet) \\|(.*)\\|$")
-	_, page, _ := strings.Cut(workertest.ReadFile(t, "../docs/getting-started/spark-standalone.md"), "\n### Flags of workers\n")
+	_, page, _ := strings.Cut(workertest.ReadFile(t, "../docs/getting-started/spark-standalone.md"), "\n### Worker flags\n")
 	for _, m := range row.FindAllStringSubmatch(page, -1) {
 		if _, twice := rows[m[1]]; twice {
 			t.Errorf("%s has two rows", m[1])

@@ -20,7 +20,7 @@ import (
 var cureCommand = regexp.MustCompile(`log entry (\d+) .*clusterctl (snapshot save --data-dir \S+) FILE`)
 
 // TestMastersThatEndAtEveryStart: Apply panics on a driver, so all masters end, and again at every
-// start. An operator follows the last log messages and docs/operations/masters.md. Afterwards only that driver
+// start. An operator follows the last log messages and the runbook. Afterwards only that driver
 // is missing, and a job that ran meanwhile still has its executors.
 func TestMastersThatEndAtEveryStart(t *testing.T) {
 	long(t, "TestAllDisksLost")
@@ -49,7 +49,7 @@ func TestMastersThatEndAtEveryStart(t *testing.T) {
 	f.must(f.Start())
 	said := f.endsByPanic()
 
-	// As in docs/operations/masters.md: stop all masters, save the state of each, take the newest, and start
+	// As in the disaster recovery runbook: stop all masters, save the state of each, take the newest, and start
 	// with empty directories.
 	var newest struct {
 		Term, Index uint64

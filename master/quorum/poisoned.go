@@ -8,8 +8,8 @@ import (
 )
 
 // A command or record that makes the state machine fail is in the log or snapshot of every master,
-// so all of them exit at every start. The error tells the operator what to do; docs/operations/masters.md has
-// the details.
+// so all of them exit at every start. The error tells the operator what to do;
+// docs/operations/disaster-recovery.md has the details.
 
 // errEveryStart marks errors that come again at every start.
 var errEveryStart = errors.New("a master cannot get past this, and ends here at every start")
@@ -29,7 +29,7 @@ func (m *Member) withRemedy(err error) error {
 	}
 	return fmt.Errorf("%w: stop all masters, then save the state without it: "+
 		"clusterctl snapshot save --data-dir %s FILE "+
-		`(docs/operations/masters.md, "A master that ends at every start", has the next steps)`, err, m.cfg.DataDir)
+		`(see docs/operations/disaster-recovery.md, "Masters in a crash loop")`, err, m.cfg.DataDir)
 }
 
 // snapshotUnreadable ends a master that cannot restore its own snapshot at the start. The file is
