@@ -12,6 +12,8 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/sparkconf"
+	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/client"
 	"github.com/firesteel/firesteel/internal/userlogin"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
@@ -21,25 +23,25 @@ import (
 
 func loginCommand() *cli.Command {
 	return &cli.Command{
-		Name: "login", Usage: "store a token, so that the next commands need none", ArgsUsage: "[TOKEN]",
-		Description: "Without TOKEN it takes --token-file, FIRESTEEL_TOKEN or the standard input, and asks on a\n" +
-			"terminal. The token is tried, and stored with the addresses of all masters in your folder for\n" +
-			"settings, where only you can read it. Later commands update the addresses when masters\n" +
-			"are added, moved or removed.",
+		Name: "login", Usage: "store a token for later commands", ArgsUsage: "[TOKEN]",
+		Description: "Without TOKEN, the token is read from --token-file, FIRESTEEL_TOKEN or standard input.\n" +
+			"It is verified, and stored with the master addresses in your configuration directory, where\n" +
+			"only you can read it. Later commands update the addresses when masters are added, moved or\n" +
+			"removed.",
 		Action: runLogin,
 	}
 }
 
 func logoutCommand() *cli.Command {
 	return &cli.Command{
-		Name: "logout", Usage: "forget the stored token",
-		Description: "The token stays valid: clusterctl tokens revoke ends it.",
+		Name: "logout", Usage: "delete the stored token and the Spark secrets of clusterctl env",
+		Description: "Both stay valid. To revoke them, use clusterctl users rotate or clusterctl tokens revoke.",
 		Action:      runLogout,
 	}
 }
 
 func whoamiCommand() *cli.Command {
-	return &cli.Command{Name: "whoami", Usage: "who you are to the cluster, and which role you have", Action: runWhoami}
+	return &cli.Command{Name: "whoami", Usage: "show your user name, role and groups", Action: runWhoami}
 }
 
 type personJSON struct {
@@ -112,7 +114,10 @@ func runLogin(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	progress(c)("stored in %s", path)
+	progress(c)("Login stored in %s", path)
+	if p.Role != fsm.RoleViewer.String() {
+		progress(c)(`To use spark-submit and pyspark, run in each shell: eval "$(clusterctl env)"`)
+	}
 	return show(c, p)
 }
 
@@ -154,5 +159,5 @@ func runLogout(c *cli.Context) error {
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("forget the token: %w", err)
 	}
-	return nil
+	return sparkconf.RemoveSecrets()
 }

@@ -39,7 +39,7 @@ type Deps struct {
 	Masters func() *clusterpb.MasterList
 	// MastersURL returns the spark:// URL of all masters.
 	MastersURL func() string
-	// Admin kills applications and drivers.
+	// Admin kills applications and drivers, and reports workers that cannot isolate users.
 	Admin clusterpb.AdminServer
 }
 
@@ -142,12 +142,12 @@ func (s *Server) AddUser(ctx context.Context, r *clusterpb.AddUserRequest) (*clu
 		return nil, err
 	}
 	s.deps.Log.Info("user added", "user", r.GetName(), "role", role)
-	reply.Warnings = s.warnings(state, reply.GetUser())
+	reply.Warnings = s.warnings(ctx, reply.GetUser())
 	return s.withLogin(reply, text, record), nil
 }
 
-// warnings returns what an administrator should know who has added a user.
-func (s *Server) warnings(state *fsm.State, u *clusterpb.UserView) (warnings []string) {
+// warnings returns the warnings for the administrator who has added a user.
+func (s *Server) warnings(ctx context.Context, u *clusterpb.UserView) (warnings []string) {
 	if settings := s.deps.Settings.Auth; !settings.Enabled() || settings.AllowPlain {
 		warnings = append(warnings, "the masters accept Spark applications without a secret, so anybody can submit "+
 			"anonymously (see spark.authenticate and spark.firesteel.authenticate.required)")
@@ -156,7 +156,12 @@ func (s *Server) warnings(state *fsm.State, u *clusterpb.UserView) (warnings []s
 		warnings = append(warnings, fmt.Sprintf("earlier tokens of %s stay valid, with at most the role %s",
 			u.GetName(), u.GetRole()))
 	}
-	_ = state
+	// The user exists by now, so a failure must not lose the token. clusterctl doctor reports the same.
+	if cluster, err := s.deps.Admin.Status(ctx, &clusterpb.ClusterStatusRequest{Stale: true}); err != nil {
+		warnings = append(warnings, "could not check whether the workers isolate users: run clusterctl doctor")
+	} else if warning := cluster.GetIsolationWarning(); warning != "" {
+		warnings = append(warnings, warning)
+	}
 	return warnings
 }
 
@@ -283,7 +288,8 @@ func (s *Server) withLogin(reply *clusterpb.UserReply, text string, record fsm.T
 }
 
 // LoginCommand returns the shell command that logs in with a token, which also pins the cluster's CA.
-// Without a token the command prompts for one.
+// Without a token the command prompts for one. The token is in the environment, since other users of a
+// host can read a process's arguments.
 func (s *Server) LoginCommand(text string) string {
 	var addresses []string
 	for _, m := range s.deps.Masters().GetMasters() {
@@ -291,7 +297,11 @@ func (s *Server) LoginCommand(text string) string {
 			addresses = append(addresses, m.GetRpc())
 		}
 	}
-	return strings.TrimSpace("clusterctl --address " + shell.Quote(strings.Join(addresses, ",")) + " login " + text)
+	command := "clusterctl --address " + shell.Quote(strings.Join(addresses, ",")) + " login"
+	if text == "" {
+		return command
+	}
+	return token.Variable + "=" + text + " " + command
 }
 
 func parseRole(name string) (fsm.Role, error) {

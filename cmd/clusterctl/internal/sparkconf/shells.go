@@ -1,0 +1,39 @@
+package sparkconf
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/firesteel/firesteel/internal/util/shell"
+)
+
+// Syntax is how a shell sets and unsets environment variables.
+type Syntax struct {
+	set, unset string // formats
+	quote      func(string) string
+}
+
+// Commands end with a semicolon, since eval $(...) without quotes joins the lines.
+var posix = Syntax{"export %s=%s;\n", "unset %s;\n", shell.Quote}
+
+// Shells has the syntax of each supported shell.
+var Shells = map[string]Syntax{
+	"sh": posix, "bash": posix, "zsh": posix,
+	"fish": {"set -gx %s %s;\n", "set -e %s;\n", shell.QuoteFish},
+}
+
+// Script returns the commands that set the variables. The last one succeeds: in fish, erasing an unset
+// variable does not.
+func (s Syntax) Script(v Variables) string {
+	var unset, set strings.Builder
+	for _, name := range slices.Sorted(maps.Keys(v)) {
+		if v[name] == "" {
+			fmt.Fprintf(&unset, s.unset, name)
+		} else {
+			fmt.Fprintf(&set, s.set, name, s.quote(v[name]))
+		}
+	}
+	return unset.String() + set.String()
+}

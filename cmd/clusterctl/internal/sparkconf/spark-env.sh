@@ -1,0 +1,68 @@
+# shellcheck shell=bash disable=SC1091
+# Written by clusterctl env; do not edit. Spark's scripts source this file with "set -a". It runs your own
+# spark-env.sh, then points SPARK_CONF_DIR at your own settings combined with the cluster's.
+
+# firesteel_merge OWN CLUSTER prints a directory with links to the files of OWN, and a spark-defaults.conf in
+# which the properties of CLUSTER come last. Several Spark processes may run it at the same time.
+firesteel_merge() (
+  umask 077
+  set +f
+  shopt -u failglob
+  shopt -s nullglob
+  own=$1 cluster=$2
+  [[ $own == /* ]] || own=$PWD/$own
+  sum=$(printf %s "$own" | cksum) || exit
+  dir=$cluster/merged/${sum// /-}
+  mkdir -p "$dir" && : >>"$dir/.firesteel" || exit
+  for link in "$dir"/*; do
+    [[ ! -L $link || -e $link ]] || rm -f "$link"
+  done
+  for file in "$own"/*; do
+    link=$dir/${file##*/}
+    [[ $link == */spark-defaults.conf || -L $link ]] || ln -s "$file" "$dir" 2>/dev/null || [[ -L $link ]] || exit
+  done
+  partial=$(mktemp "$dir/.partial-XXXXXX") || exit
+  trap 'rm -f "$partial"' EXIT
+  {
+    [[ ! -e $own/spark-defaults.conf ]] || cat "$own/spark-defaults.conf" || exit
+    printf '\n\n' # ends a last line that has no line break, or a backslash
+    cat "$cluster/spark-defaults.conf"
+  } >|"$partial" && mv -f "$partial" "$dir/spark-defaults.conf" && printf %s "$dir"
+)
+
+# firesteel_select CLUSTER ARGUMENT... applies the cluster's settings to a Spark command.
+firesteel_select() {
+  local cluster=$1 merged argument master secret options
+  if [[ ! -f $cluster/spark-defaults.conf ]]; then
+    echo "clusterctl: logged out, so the cluster's Spark settings do not apply; log in and run clusterctl env" >&2
+    return
+  fi
+  if ! merged=$(firesteel_merge "$SPARK_CONF_DIR" "$cluster"); then
+    echo "clusterctl: cannot combine the Spark settings of $SPARK_CONF_DIR and $cluster" >&2
+    exit 1
+  fi
+  SPARK_CONF_DIR=$merged
+  # With --properties-file, Spark does not read spark-defaults.conf.
+  for argument in "$@"; do
+    if [[ $argument == --properties-file || $argument == --properties-file=* ]]; then
+      . "$cluster/settings.sh"
+      export MASTER=$master SPARK_SUBMIT_OPTS="${SPARK_SUBMIT_OPTS-} $options"
+      [[ -z $secret ]] || export _SPARK_AUTH_SECRET=$secret
+      break
+    fi
+  done
+}
+
+firesteel_cluster=${BASH_SOURCE[0]%/*}
+SPARK_CONF_DIR=${FIRESTEEL_USER_SPARK_CONF_DIR:-${SPARK_HOME:+$SPARK_HOME/conf}}
+if [[ -n $SPARK_CONF_DIR && -f $SPARK_CONF_DIR/spark-env.sh ]]; then
+  . "$SPARK_CONF_DIR/spark-env.sh"
+fi
+# Daemons that are started from this shell, clusterd included, must not take a user's secret for the cluster's.
+if [[ ${BASH_SOURCE[1]-} == */load-spark-env.sh && ${1-} != org.apache.spark.deploy.*.* &&
+  ! $0 =~ (start|stop)-(all|master|workers?|history-server)\.sh$ ]]; then
+  firesteel_select "$firesteel_cluster" "$@"
+fi
+[[ -n $SPARK_CONF_DIR ]] || unset SPARK_CONF_DIR
+unset -f firesteel_merge firesteel_select
+unset firesteel_cluster

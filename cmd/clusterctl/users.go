@@ -1,0 +1,180 @@
+package main
+
+import (
+	"context"
+	"os"
+	"time"
+
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/users"
+	"github.com/firesteel/firesteel/cmd/internal/usage"
+	"github.com/firesteel/firesteel/internal/client"
+	"github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"github.com/urfave/cli/v2"
+	"golang.org/x/term"
+)
+
+func usersCommand() *cli.Command {
+	const roles = "`ROLE`: viewer, submitter, operator or administrator"
+	ttl := func() cli.Flag {
+		return &cli.DurationFlag{Name: "ttl", Value: personTTL, Usage: "token lifetime as a `DURATION`; 0 never expires"}
+	}
+	return &cli.Command{
+		Name: "users", Aliases: []string{"user"}, Usage: "manage users, their roles and their groups",
+		Subcommands: []*cli.Command{
+			{
+				Name: "add", Usage: "add a user and print their login command", ArgsUsage: "USER",
+				Description: "The command contains the user's token, which is shown only once. The cluster provides\n" +
+					"the user's Spark secret to all masters and workers.",
+				Flags: []cli.Flag{&cli.StringFlag{Name: "role", Value: "submitter", Usage: roles},
+					&cli.StringSliceFlag{Name: "group", Usage: "add the user to `GROUP` (repeatable)"}, ttl()},
+				Action: runUsersAdd,
+			},
+			{Name: "list", Aliases: []string{"ls"}, Usage: "list users", Action: runUsersList,
+				Flags: []cli.Flag{&cli.BoolFlag{Name: "all", Usage: "include removed users"}}},
+			{Name: "show", Usage: "show a user's role, groups, tokens and running work", ArgsUsage: "USER",
+				Action: runUsersShow},
+			{
+				Name: "update", Usage: "change a user's role or groups", ArgsUsage: "USER",
+				Description: "The change applies immediately to existing tokens and web sessions.",
+				Flags: []cli.Flag{&cli.StringFlag{Name: "role", Usage: roles},
+					&cli.StringSliceFlag{Name: "group",
+						Usage: "replace the user's groups with `GROUP` (repeatable); '' removes all"},
+					&cli.StringSliceFlag{Name: "add-group", Usage: "add the user to `GROUP` (repeatable)"},
+					&cli.StringSliceFlag{Name: "remove-group", Usage: "remove the user from `GROUP` (repeatable)"}},
+				Action: runUsersUpdate,
+			},
+			{
+				Name: "rotate", Usage: "replace a user's tokens and Spark secret, and print a new login command",
+				ArgsUsage:   "USER",
+				Description: "Running applications keep running. The old secret cannot start new ones.",
+				Flags:       []cli.Flag{ttl()}, Action: runUsersRotate,
+			},
+			{
+				Name: "remove", Aliases: []string{"rm"}, Usage: "revoke all access of a user", ArgsUsage: "USER",
+				Description: "The user's applications and drivers keep running unless you kill them. On a terminal,\n" +
+					"the command asks; --kill=false skips the question.",
+				Flags:  []cli.Flag{&cli.BoolFlag{Name: "kill", Usage: "also kill the user's applications and drivers"}},
+				Action: runUsersRemove,
+			},
+		},
+	}
+}
+
+// withUser calls run with the user name that is the command's argument.
+func withUser(c *cli.Context, run func(ctx context.Context, cl *client.Client, name string) error) error {
+	return with(c, 1, 1, "a user name", func(ctx context.Context, cl *client.Client) error {
+		return run(ctx, cl, c.Args().First())
+	})
+}
+
+// showChange prints a change of a user, and its warnings.
+func showChange(c *cli.Context, change *view.UserChange, render func(*output.Table, *view.UserChange)) error {
+	err := show(c, output.With(change, render))
+	for _, warning := range change.Warnings {
+		warn(c, "warning: %s", warning)
+	}
+	return err
+}
+
+// showLogin prints a new login command. done says what happened to the user.
+func showLogin(c *cli.Context, done string, reply *clusterpb.UserReply) error {
+	expiry := "never expires"
+	if at := reply.GetTokenExpiresMs(); at > 0 {
+		expiry = "expires on " + time.UnixMilli(at).Format(time.DateOnly)
+	}
+	progress(c)("%s %s (%s). Send this login command to the user; its token is shown only once and %s:", done,
+		reply.GetUser().GetName(), reply.GetUser().GetRole(), expiry)
+	return showChange(c, view.UserChangeOf(reply), users.Login)
+}
+
+// tokenTTL returns --ttl in milliseconds.
+func tokenTTL(c *cli.Context) (int64, error) {
+	ttl := c.Duration("ttl")
+	if ttl != 0 && ttl < time.Second {
+		return 0, usage.Errorf(c, "invalid --ttl %s: use 1s or more, or 0 for a token that never expires", ttl)
+	}
+	return ttl.Milliseconds(), nil
+}
+
+func runUsersAdd(c *cli.Context) error {
+	ttl, err := tokenTTL(c)
+	if err != nil {
+		return err
+	}
+	return withUser(c, func(ctx context.Context, cl *client.Client, name string) error {
+		reply, err := clusterpb.NewUsersClient(cl.Once()).AddUser(ctx,
+			&clusterpb.AddUserRequest{Name: name, Role: c.String("role"), Groups: commaList(c, "group"), TtlMs: ttl})
+		if err != nil {
+			return err
+		}
+		return showLogin(c, "Added", reply)
+	})
+}
+
+func runUsersRotate(c *cli.Context) error {
+	ttl, err := tokenTTL(c)
+	if err != nil {
+		return err
+	}
+	return withUser(c, func(ctx context.Context, cl *client.Client, name string) error {
+		reply, err := clusterpb.NewUsersClient(cl.Once()).RotateUser(ctx,
+			&clusterpb.RotateUserRequest{Name: name, TtlMs: ttl})
+		if err != nil {
+			return err
+		}
+		return showLogin(c, "Rotated", reply)
+	})
+}
+
+func runUsersList(c *cli.Context) error {
+	return with(c, 0, 0, "", func(ctx context.Context, cl *client.Client) error {
+		reply, err := clusterpb.NewUsersClient(cl).ListUsers(ctx, &clusterpb.ListUsersRequest{All: c.Bool("all")})
+		if err != nil {
+			return err
+		}
+		return show(c, output.With(view.UserListOf(reply), users.Table))
+	})
+}
+
+func runUsersShow(c *cli.Context) error {
+	return withUser(c, func(ctx context.Context, cl *client.Client, name string) error {
+		reply, err := clusterpb.NewUsersClient(cl).GetUser(ctx, &clusterpb.GetUserRequest{Name: name})
+		if err != nil {
+			return err
+		}
+		return show(c, output.With(view.UserOf(reply.GetUser()), users.Details))
+	})
+}
+
+func runUsersUpdate(c *cli.Context) error {
+	return withUser(c, func(ctx context.Context, cl *client.Client, name string) error {
+		r := &clusterpb.UpdateUserRequest{Name: name, Role: c.String("role"), ClearGroups: c.IsSet("group"),
+			AddGroups:    append(commaList(c, "group"), commaList(c, "add-group")...),
+			RemoveGroups: commaList(c, "remove-group")}
+		if r.Role == "" && !r.ClearGroups && len(r.AddGroups)+len(r.RemoveGroups) == 0 {
+			return usage.Errorf(c, "nothing to update: use --role, --group, --add-group or --remove-group")
+		}
+		reply, err := clusterpb.NewUsersClient(cl).UpdateUser(ctx, r)
+		if err != nil {
+			return err
+		}
+		return showChange(c, view.UserChangeOf(reply), users.Updated)
+	})
+}
+
+func runUsersRemove(c *cli.Context) error {
+	var prompt *users.Prompt
+	if in, ok := c.App.Reader.(*os.File); ok && term.IsTerminal(int(in.Fd())) && output.IsTerminal(c.App.ErrWriter) &&
+		!c.IsSet("kill") {
+		prompt = &users.Prompt{In: in, Out: c.App.ErrWriter}
+	}
+	return withUser(c, func(ctx context.Context, cl *client.Client, name string) error {
+		change, err := users.Remove(ctx, clusterpb.NewUsersClient(cl), name, c.Bool("kill"), prompt)
+		if err != nil {
+			return err
+		}
+		return showChange(c, change, users.Removed)
+	})
+}
