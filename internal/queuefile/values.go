@@ -1,0 +1,175 @@
+package queuefile
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/firesteel/firesteel/config"
+	"go.yaml.in/yaml/v3"
+)
+
+// kind reads and formats the values of one type; see field.
+type kind[V any] struct {
+	read   func(p *parser, n *yaml.Node, path string) (V, error)
+	format func(V) string
+}
+
+// scalar returns the kind of a single value. expected describes it in errors.
+func scalar[V any](expected string, parse func(string) (V, bool), format func(V) string) kind[V] {
+	return kind[V]{format: format, read: func(_ *parser, n *yaml.Node, _ string) (v V, err error) {
+		if n.Kind != yaml.ScalarNode {
+			return v, fmt.Errorf("expected %s, not a list or mapping", expected)
+		}
+		v, ok := parse(strings.TrimSpace(n.Value))
+		if !ok {
+			return v, fmt.Errorf("expected %s, not %.40q", expected, n.Value)
+		}
+		return v, nil
+	}}
+}
+
+// optional is a kind whose values may be missing.
+func optional[V any](k kind[V]) kind[*V] {
+	return kind[*V]{
+		read: func(p *parser, n *yaml.Node, path string) (*V, error) {
+			v, err := k.read(p, n, path)
+			return &v, err
+		},
+		format: func(v *V) string {
+			if v == nil {
+				return ""
+			}
+			return k.format(*v)
+		},
+	}
+}
+
+// positive is a kind for which the state has 0 if it is not set. A 0 in the file is rejected: its
+// author would expect the opposite of "no limit".
+func positive[V int | float64](k kind[V]) kind[V] {
+	return kind[V]{
+		read: func(p *parser, n *yaml.Node, path string) (V, error) {
+			v, err := k.read(p, n, path)
+			if err == nil && v == 0 {
+				err = errors.New("must be above 0, or left out")
+			}
+			return v, err
+		},
+		format: func(v V) string {
+			if v == 0 {
+				return ""
+			}
+			return k.format(v)
+		},
+	}
+}
+
+func oneOf[V fmt.Stringer](values ...V) kind[V] {
+	words := make([]string, len(values))
+	for i, v := range values {
+		words[i] = v.String()
+	}
+	last := len(words) - 1
+	return scalar(strings.Join(words[:last], ", ")+" or "+words[last], func(s string) (none V, ok bool) {
+		for _, v := range values {
+			if strings.EqualFold(s, v.String()) {
+				return v, true
+			}
+		}
+		return none, false
+	}, V.String)
+}
+
+var (
+	name = scalar("a name without typographic quotes", func(s string) (string, bool) {
+		return s, !strings.ContainsAny(s, "“”„‘")
+	}, formatName)
+	count = scalar("a whole number from 0", func(s string) (int, bool) {
+		n, err := strconv.ParseUint(s, 10, 31)
+		return int(n), err == nil
+	}, strconv.Itoa)
+	number  = scalar("a number such as 2 or 0.5", parseNumber, formatNumber)
+	percent = scalar("a percentage such as 25%", func(s string) (float64, bool) {
+		s, marked := strings.CutSuffix(s, "%")
+		n, ok := parseNumber(strings.TrimSpace(s))
+		return n, marked && ok
+	}, func(n float64) string { return formatNumber(n) + "%" })
+	boolean  = scalar("true or false", parseBool, strconv.FormatBool)
+	duration = scalar("a duration such as 30s, 5m or 1h", parseDuration, formatDuration)
+	memory   = scalar("a size such as 512m or 64g", parseMemory, formatMemory)
+)
+
+var (
+	plainName = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9._-]*$`)
+	decimal   = regexp.MustCompile(`^(\d+\.?\d*|\.\d+)$`)
+	size      = regexp.MustCompile(`^([\d.]+) ?([mgtp])i?b?$`)
+)
+
+func formatName(s string) string {
+	if _, isBool := parseBool(s); plainName.MatchString(s) && !isBool && !strings.EqualFold(s, "null") {
+		return s
+	}
+	return strconv.Quote(s) // YAML has all of Go's escapes
+}
+
+func parseNumber(s string) (float64, bool) {
+	n, err := strconv.ParseFloat(s, 64)
+	return n, err == nil && decimal.MatchString(s)
+}
+
+func formatNumber(n float64) string { return strconv.FormatFloat(n, 'f', -1, 64) }
+
+func parseBool(s string) (value, ok bool) {
+	switch strings.ToLower(s) {
+	case "true", "yes", "on":
+		return true, true
+	case "false", "no", "off":
+		return false, true
+	}
+	return false, false
+}
+
+// parseDuration returns milliseconds. It accepts the spellings of Go ("1m30s") and of Spark ("5min",
+// "1d"), but no number without a unit.
+func parseDuration(s string) (int64, bool) {
+	s = strings.ReplaceAll(s, " ", "")
+	d, err := time.ParseDuration(s)
+	if err != nil && !decimal.MatchString(s) {
+		d, err = config.ParseTime(s, time.Millisecond)
+	}
+	return d.Milliseconds(), err == nil && d >= 0
+}
+
+func formatDuration(ms int64) string {
+	for _, unit := range []struct {
+		name string
+		ms   int64
+	}{{"h", 3_600_000}, {"m", 60_000}, {"s", 1000}} {
+		if ms > 0 && ms%unit.ms == 0 {
+			return fmt.Sprint(ms/unit.ms, unit.name)
+		}
+	}
+	return fmt.Sprint(ms, "ms")
+}
+
+// parseMemory returns MiB. Units are powers of 1,024, as in Spark.
+func parseMemory(s string) (int, bool) {
+	parts := size.FindStringSubmatch(strings.ToLower(s))
+	if parts == nil {
+		return 0, s == "0"
+	}
+	n, ok := parseNumber(parts[1])
+	n *= float64(int(1) << (10 * strings.Index("mgtp", parts[2])))
+	return int(n), ok && n < 1<<46
+}
+
+func formatMemory(mib int) string {
+	if mib > 0 && mib%1024 == 0 {
+		return fmt.Sprint(mib/1024, "g")
+	}
+	return fmt.Sprint(mib, "m")
+}
