@@ -23,6 +23,8 @@ type Sample struct {
 	AppsRunning int     `json:"appsRunning"`
 	AppsWaiting int     `json:"appsWaiting"`
 	CoresWaited int     `json:"coresWaited"` // see coresWaited
+	// Queues is nil if queues were disabled, and in most samples that are older than a day.
+	Queues *QueueShares `json:"queues,omitempty"`
 }
 
 // NewSample returns the sample of a state and what is measured at the same time.

@@ -13,10 +13,11 @@ import (
 	"github.com/firesteel/firesteel/security/authority"
 )
 
-// Names in a master's data directory. A backup has the first two under the same names.
+// Names in a master's data directory. A backup has all but the last under the same names.
 const (
 	JobsDir        = "jobs"
 	UsageFile      = "usage.history"
+	QueueFile      = "queues.history"
 	CredentialsDir = "security"
 )
 
@@ -55,12 +56,16 @@ func Files(dataDir string, credentials *authority.Credentials) snapfile.Attachme
 			}
 			return nil
 		}
-		if err := fs.WalkDir(dir, UsageFile, visit); err != nil {
-			return err
+		for _, name := range []string{UsageFile, QueueFile} {
+			if err := fs.WalkDir(dir, name, visit); err != nil {
+				return err
+			}
 		}
 		return fs.WalkDir(dir, JobsDir, visit)
 	}
 }
 
 // isDataFile reports whether an attachment belongs into the data directory under its name.
-func isDataFile(name string) bool { return name == UsageFile || strings.HasPrefix(name, JobsDir+"/") }
+func isDataFile(name string) bool {
+	return name == UsageFile || name == QueueFile || strings.HasPrefix(name, JobsDir+"/")
+}

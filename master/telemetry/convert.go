@@ -59,6 +59,13 @@ func sampleToProto(s usage.Sample) *clusterpb.HistorySample {
 	if s.Used != nil {
 		out.Used = processUsage(*s.Used)
 	}
+	if s.Queues != nil {
+		out.Queues = &clusterpb.QueueShares{}
+		for _, q := range *s.Queues {
+			out.Queues.Shares = append(out.Queues.Shares,
+				&clusterpb.QueueShare{Queue: q.Queue, Share: q.Share, Entitlement: q.Entitlement})
+		}
+	}
 	return out
 }
 
@@ -72,6 +79,14 @@ func samplesFromProto(m *clusterpb.GetHistoryReply) []usage.Sample {
 		if s.GetUsed() != nil {
 			used := amount(s.GetUsed().GetCores(), s.GetUsed().GetMemoryBytes())
 			sample.Used = &used
+		}
+		if s.GetQueues() != nil {
+			shares := usage.QueueShares{}
+			for _, q := range s.GetQueues().GetShares() {
+				shares = append(shares,
+					usage.QueueShare{Queue: q.GetQueue(), Share: q.GetShare(), Entitlement: q.GetEntitlement()})
+			}
+			sample.Queues = &shares
 		}
 		out = append(out, sample)
 	}

@@ -16,6 +16,8 @@ import (
 type HistoryDeps struct {
 	Log  *slog.Logger
 	File string // "": the samples are lost with the process
+	// QueueFile stores the queue shares of the samples in File. If it is empty, they are not stored.
+	QueueFile string
 
 	// Sample returns the cluster as it is now; false while no master leads.
 	Sample func(ctx context.Context, at time.Time) (usage.Sample, bool)
@@ -27,8 +29,9 @@ type HistoryDeps struct {
 // History takes a sample of the cluster each minute and keeps those of the last 7 days, also in a
 // file. What it has missed because this master was not running it gets from another one.
 type History struct {
-	deps HistoryDeps
-	file *historyFile // nil without one
+	deps   HistoryDeps
+	file   *historyFile // nil without one
+	queues *queueFile   // nil without one
 
 	mu      sync.Mutex
 	samples map[int64]usage.Sample // by minute; at most slots
@@ -52,8 +55,25 @@ func OpenHistory(d HistoryDeps) *History {
 		d.Log.Warn("usage history cannot be written, it ends with this process", "file", d.File, "error", err)
 	}
 	h.file = file
+	h.addQueueShares(samples)
 	h.add(time.Now(), samples, false)
 	return h
+}
+
+// addQueueShares opens the queue file and completes the stored samples from it.
+func (h *History) addQueueShares(samples []usage.Sample) {
+	if h.deps.QueueFile == "" {
+		return
+	}
+	file, shares, err := openQueueFile(h.deps.QueueFile)
+	if err != nil {
+		h.deps.Log.Warn("queue history cannot be read, keeping it in memory only", "file", h.deps.QueueFile,
+			"error", err)
+	}
+	h.queues = file
+	for i := range samples {
+		samples[i].Queues = shares[minuteOf(samples[i].At)]
+	}
 }
 
 // Run takes the samples until ctx ends, then closes the file.
@@ -115,15 +135,14 @@ func (h *History) add(now time.Time, samples []usage.Sample, write bool) {
 	defer h.mu.Unlock()
 	newest := minuteOf(now.UnixMilli())
 	oldest := newest - int64(slots) + 1
+	var added []usage.Sample
 	for _, s := range samples {
 		m := minuteOf(s.At)
 		if _, known := h.samples[m]; known || m < oldest || m > newest {
 			continue
 		}
 		h.samples[m] = s
-		if write && h.file != nil {
-			h.written(h.file.write(s))
-		}
+		added = append(added, s)
 	}
 	list := make(usage.History, 0, len(h.samples))
 	for m, s := range h.samples {
@@ -131,10 +150,30 @@ func (h *History) add(now time.Time, samples []usage.Sample, write bool) {
 			delete(h.samples, m)
 			continue
 		}
+		if s.Queues != nil && m < newest-detailedMinutes && m%coarseMinutes != 0 {
+			s.Queues = nil
+			h.samples[m] = s
+		}
 		list = append(list, s)
 	}
 	slices.SortFunc(list, func(a, b usage.Sample) int { return int(a.At - b.At) })
 	h.list = list
+	if write && h.file != nil && len(added) > 0 {
+		h.written(h.write(added))
+	}
+}
+
+// write stores new samples.
+func (h *History) write(added []usage.Sample) error {
+	for _, s := range added {
+		if err := h.file.write(s); err != nil {
+			return err
+		}
+	}
+	if h.queues == nil {
+		return nil
+	}
+	return h.queues.write(added, h.list)
 }
 
 // written logs the first failure of several.

@@ -723,7 +723,9 @@ type HistorySample struct {
 	AppsRunning int32         `protobuf:"varint,8,opt,name=apps_running,json=appsRunning,proto3" json:"apps_running,omitempty"`
 	AppsWaiting int32         `protobuf:"varint,9,opt,name=apps_waiting,json=appsWaiting,proto3" json:"apps_waiting,omitempty"`
 	// That applications and drivers wait for.
-	CoresWaited   int64 `protobuf:"varint,10,opt,name=cores_waited,json=coresWaited,proto3" json:"cores_waited,omitempty"`
+	CoresWaited int64 `protobuf:"varint,10,opt,name=cores_waited,json=coresWaited,proto3" json:"cores_waited,omitempty"`
+	// Missing if queues were disabled, and in most samples that are older than a day.
+	Queues        *QueueShares `protobuf:"bytes,70,opt,name=queues,proto3" json:"queues,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -828,6 +830,118 @@ func (x *HistorySample) GetCoresWaited() int64 {
 	return 0
 }
 
+func (x *HistorySample) GetQueues() *QueueShares {
+	if x != nil {
+		return x.Queues
+	}
+	return nil
+}
+
+type QueueShares struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Shares        []*QueueShare          `protobuf:"bytes,1,rep,name=shares,proto3" json:"shares,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *QueueShares) Reset() {
+	*x = QueueShares{}
+	mi := &file_rpc_clusterpb_usage_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *QueueShares) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*QueueShares) ProtoMessage() {}
+
+func (x *QueueShares) ProtoReflect() protoreflect.Message {
+	mi := &file_rpc_clusterpb_usage_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use QueueShares.ProtoReflect.Descriptor instead.
+func (*QueueShares) Descriptor() ([]byte, []int) {
+	return file_rpc_clusterpb_usage_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *QueueShares) GetShares() []*QueueShare {
+	if x != nil {
+		return x.Shares
+	}
+	return nil
+}
+
+// QueueShare has fractions of the cluster's capacity.
+type QueueShare struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Queue         string                 `protobuf:"bytes,1,opt,name=queue,proto3" json:"queue,omitempty"`
+	Share         float32                `protobuf:"fixed32,2,opt,name=share,proto3" json:"share,omitempty"`
+	Entitlement   float32                `protobuf:"fixed32,3,opt,name=entitlement,proto3" json:"entitlement,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *QueueShare) Reset() {
+	*x = QueueShare{}
+	mi := &file_rpc_clusterpb_usage_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *QueueShare) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*QueueShare) ProtoMessage() {}
+
+func (x *QueueShare) ProtoReflect() protoreflect.Message {
+	mi := &file_rpc_clusterpb_usage_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use QueueShare.ProtoReflect.Descriptor instead.
+func (*QueueShare) Descriptor() ([]byte, []int) {
+	return file_rpc_clusterpb_usage_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *QueueShare) GetQueue() string {
+	if x != nil {
+		return x.Queue
+	}
+	return ""
+}
+
+func (x *QueueShare) GetShare() float32 {
+	if x != nil {
+		return x.Share
+	}
+	return 0
+}
+
+func (x *QueueShare) GetEntitlement() float32 {
+	if x != nil {
+		return x.Entitlement
+	}
+	return 0
+}
+
 // LogName names stdout or stderr of an executor, or of a run of a driver.
 type LogName struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
@@ -843,7 +957,7 @@ type LogName struct {
 
 func (x *LogName) Reset() {
 	*x = LogName{}
-	mi := &file_rpc_clusterpb_usage_proto_msgTypes[12]
+	mi := &file_rpc_clusterpb_usage_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -855,7 +969,7 @@ func (x *LogName) String() string {
 func (*LogName) ProtoMessage() {}
 
 func (x *LogName) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_usage_proto_msgTypes[12]
+	mi := &file_rpc_clusterpb_usage_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -868,7 +982,7 @@ func (x *LogName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogName.ProtoReflect.Descriptor instead.
 func (*LogName) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_usage_proto_rawDescGZIP(), []int{12}
+	return file_rpc_clusterpb_usage_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *LogName) GetAppId() string {
@@ -914,7 +1028,7 @@ type LogPiece struct {
 
 func (x *LogPiece) Reset() {
 	*x = LogPiece{}
-	mi := &file_rpc_clusterpb_usage_proto_msgTypes[13]
+	mi := &file_rpc_clusterpb_usage_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -926,7 +1040,7 @@ func (x *LogPiece) String() string {
 func (*LogPiece) ProtoMessage() {}
 
 func (x *LogPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_usage_proto_msgTypes[13]
+	mi := &file_rpc_clusterpb_usage_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -939,7 +1053,7 @@ func (x *LogPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogPiece.ProtoReflect.Descriptor instead.
 func (*LogPiece) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_usage_proto_rawDescGZIP(), []int{13}
+	return file_rpc_clusterpb_usage_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *LogPiece) GetName() *LogName {
@@ -980,7 +1094,7 @@ type KeepLogsRequest struct {
 
 func (x *KeepLogsRequest) Reset() {
 	*x = KeepLogsRequest{}
-	mi := &file_rpc_clusterpb_usage_proto_msgTypes[14]
+	mi := &file_rpc_clusterpb_usage_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -992,7 +1106,7 @@ func (x *KeepLogsRequest) String() string {
 func (*KeepLogsRequest) ProtoMessage() {}
 
 func (x *KeepLogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_usage_proto_msgTypes[14]
+	mi := &file_rpc_clusterpb_usage_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1005,7 +1119,7 @@ func (x *KeepLogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeepLogsRequest.ProtoReflect.Descriptor instead.
 func (*KeepLogsRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_usage_proto_rawDescGZIP(), []int{14}
+	return file_rpc_clusterpb_usage_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *KeepLogsRequest) GetWorkerId() string {
@@ -1032,7 +1146,7 @@ type KeepLogsReply struct {
 
 func (x *KeepLogsReply) Reset() {
 	*x = KeepLogsReply{}
-	mi := &file_rpc_clusterpb_usage_proto_msgTypes[15]
+	mi := &file_rpc_clusterpb_usage_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1044,7 +1158,7 @@ func (x *KeepLogsReply) String() string {
 func (*KeepLogsReply) ProtoMessage() {}
 
 func (x *KeepLogsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_usage_proto_msgTypes[15]
+	mi := &file_rpc_clusterpb_usage_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1057,7 +1171,7 @@ func (x *KeepLogsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeepLogsReply.ProtoReflect.Descriptor instead.
 func (*KeepLogsReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_usage_proto_rawDescGZIP(), []int{15}
+	return file_rpc_clusterpb_usage_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *KeepLogsReply) GetResults() []KeepResult {
@@ -1076,7 +1190,7 @@ type ReadKeptLogRequest struct {
 
 func (x *ReadKeptLogRequest) Reset() {
 	*x = ReadKeptLogRequest{}
-	mi := &file_rpc_clusterpb_usage_proto_msgTypes[16]
+	mi := &file_rpc_clusterpb_usage_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1088,7 +1202,7 @@ func (x *ReadKeptLogRequest) String() string {
 func (*ReadKeptLogRequest) ProtoMessage() {}
 
 func (x *ReadKeptLogRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_usage_proto_msgTypes[16]
+	mi := &file_rpc_clusterpb_usage_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1101,7 +1215,7 @@ func (x *ReadKeptLogRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadKeptLogRequest.ProtoReflect.Descriptor instead.
 func (*ReadKeptLogRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_usage_proto_rawDescGZIP(), []int{16}
+	return file_rpc_clusterpb_usage_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ReadKeptLogRequest) GetName() *LogName {
@@ -1124,7 +1238,7 @@ type ReadKeptLogReply struct {
 
 func (x *ReadKeptLogReply) Reset() {
 	*x = ReadKeptLogReply{}
-	mi := &file_rpc_clusterpb_usage_proto_msgTypes[17]
+	mi := &file_rpc_clusterpb_usage_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1136,7 +1250,7 @@ func (x *ReadKeptLogReply) String() string {
 func (*ReadKeptLogReply) ProtoMessage() {}
 
 func (x *ReadKeptLogReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_usage_proto_msgTypes[17]
+	mi := &file_rpc_clusterpb_usage_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1149,7 +1263,7 @@ func (x *ReadKeptLogReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadKeptLogReply.ProtoReflect.Descriptor instead.
 func (*ReadKeptLogReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_usage_proto_rawDescGZIP(), []int{17}
+	return file_rpc_clusterpb_usage_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ReadKeptLogReply) GetStart() int64 {
@@ -1226,7 +1340,7 @@ const file_rpc_clusterpb_usage_proto_rawDesc = "" +
 	"\x11GetHistoryRequest\x12\x19\n" +
 	"\bsince_ms\x18\x01 \x01(\x03R\asinceMs\"P\n" +
 	"\x0fGetHistoryReply\x12=\n" +
-	"\asamples\x18\x01 \x03(\v2#.firesteel.cluster.v1.HistorySampleR\asamples\"\xeb\x02\n" +
+	"\asamples\x18\x01 \x03(\v2#.firesteel.cluster.v1.HistorySampleR\asamples\"\xa6\x03\n" +
 	"\rHistorySample\x12\x13\n" +
 	"\x05at_ms\x18\x01 \x01(\x03R\x04atMs\x12\x18\n" +
 	"\aworkers\x18\x02 \x01(\x05R\aworkers\x12\x14\n" +
@@ -1238,7 +1352,15 @@ const file_rpc_clusterpb_usage_proto_rawDesc = "" +
 	"\fapps_running\x18\b \x01(\x05R\vappsRunning\x12!\n" +
 	"\fapps_waiting\x18\t \x01(\x05R\vappsWaiting\x12!\n" +
 	"\fcores_waited\x18\n" +
-	" \x01(\x03R\vcoresWaited\"s\n" +
+	" \x01(\x03R\vcoresWaited\x129\n" +
+	"\x06queues\x18F \x01(\v2!.firesteel.cluster.v1.QueueSharesR\x06queues\"G\n" +
+	"\vQueueShares\x128\n" +
+	"\x06shares\x18\x01 \x03(\v2 .firesteel.cluster.v1.QueueShareR\x06shares\"Z\n" +
+	"\n" +
+	"QueueShare\x12\x14\n" +
+	"\x05queue\x18\x01 \x01(\tR\x05queue\x12\x14\n" +
+	"\x05share\x18\x02 \x01(\x02R\x05share\x12 \n" +
+	"\ventitlement\x18\x03 \x01(\x02R\ventitlement\"s\n" +
 	"\aLogName\x12\x15\n" +
 	"\x06app_id\x18\x01 \x01(\tR\x05appId\x12\x1f\n" +
 	"\vexecutor_id\x18\x02 \x01(\x05R\n" +
@@ -1289,7 +1411,7 @@ func file_rpc_clusterpb_usage_proto_rawDescGZIP() []byte {
 }
 
 var file_rpc_clusterpb_usage_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_rpc_clusterpb_usage_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
+var file_rpc_clusterpb_usage_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
 var file_rpc_clusterpb_usage_proto_goTypes = []any{
 	(KeepResult)(0),            // 0: firesteel.cluster.v1.KeepResult
 	(*WorkerUsage)(nil),        // 1: firesteel.cluster.v1.WorkerUsage
@@ -1304,12 +1426,14 @@ var file_rpc_clusterpb_usage_proto_goTypes = []any{
 	(*GetHistoryRequest)(nil),  // 10: firesteel.cluster.v1.GetHistoryRequest
 	(*GetHistoryReply)(nil),    // 11: firesteel.cluster.v1.GetHistoryReply
 	(*HistorySample)(nil),      // 12: firesteel.cluster.v1.HistorySample
-	(*LogName)(nil),            // 13: firesteel.cluster.v1.LogName
-	(*LogPiece)(nil),           // 14: firesteel.cluster.v1.LogPiece
-	(*KeepLogsRequest)(nil),    // 15: firesteel.cluster.v1.KeepLogsRequest
-	(*KeepLogsReply)(nil),      // 16: firesteel.cluster.v1.KeepLogsReply
-	(*ReadKeptLogRequest)(nil), // 17: firesteel.cluster.v1.ReadKeptLogRequest
-	(*ReadKeptLogReply)(nil),   // 18: firesteel.cluster.v1.ReadKeptLogReply
+	(*QueueShares)(nil),        // 13: firesteel.cluster.v1.QueueShares
+	(*QueueShare)(nil),         // 14: firesteel.cluster.v1.QueueShare
+	(*LogName)(nil),            // 15: firesteel.cluster.v1.LogName
+	(*LogPiece)(nil),           // 16: firesteel.cluster.v1.LogPiece
+	(*KeepLogsRequest)(nil),    // 17: firesteel.cluster.v1.KeepLogsRequest
+	(*KeepLogsReply)(nil),      // 18: firesteel.cluster.v1.KeepLogsReply
+	(*ReadKeptLogRequest)(nil), // 19: firesteel.cluster.v1.ReadKeptLogRequest
+	(*ReadKeptLogReply)(nil),   // 20: firesteel.cluster.v1.ReadKeptLogReply
 }
 var file_rpc_clusterpb_usage_proto_depIdxs = []int32{
 	3,  // 0: firesteel.cluster.v1.WorkerUsage.executors:type_name -> firesteel.cluster.v1.ExecutorUsage
@@ -1322,23 +1446,25 @@ var file_rpc_clusterpb_usage_proto_depIdxs = []int32{
 	1,  // 7: firesteel.cluster.v1.GetUsageReply.workers:type_name -> firesteel.cluster.v1.WorkerUsage
 	12, // 8: firesteel.cluster.v1.GetHistoryReply.samples:type_name -> firesteel.cluster.v1.HistorySample
 	2,  // 9: firesteel.cluster.v1.HistorySample.used:type_name -> firesteel.cluster.v1.ProcessUsage
-	13, // 10: firesteel.cluster.v1.LogPiece.name:type_name -> firesteel.cluster.v1.LogName
-	14, // 11: firesteel.cluster.v1.KeepLogsRequest.logs:type_name -> firesteel.cluster.v1.LogPiece
-	0,  // 12: firesteel.cluster.v1.KeepLogsReply.results:type_name -> firesteel.cluster.v1.KeepResult
-	13, // 13: firesteel.cluster.v1.ReadKeptLogRequest.name:type_name -> firesteel.cluster.v1.LogName
-	8,  // 14: firesteel.cluster.v1.Usage.GetUsage:input_type -> firesteel.cluster.v1.GetUsageRequest
-	10, // 15: firesteel.cluster.v1.Usage.GetHistory:input_type -> firesteel.cluster.v1.GetHistoryRequest
-	15, // 16: firesteel.cluster.v1.Logs.KeepLogs:input_type -> firesteel.cluster.v1.KeepLogsRequest
-	17, // 17: firesteel.cluster.v1.Logs.ReadKeptLog:input_type -> firesteel.cluster.v1.ReadKeptLogRequest
-	9,  // 18: firesteel.cluster.v1.Usage.GetUsage:output_type -> firesteel.cluster.v1.GetUsageReply
-	11, // 19: firesteel.cluster.v1.Usage.GetHistory:output_type -> firesteel.cluster.v1.GetHistoryReply
-	16, // 20: firesteel.cluster.v1.Logs.KeepLogs:output_type -> firesteel.cluster.v1.KeepLogsReply
-	18, // 21: firesteel.cluster.v1.Logs.ReadKeptLog:output_type -> firesteel.cluster.v1.ReadKeptLogReply
-	18, // [18:22] is the sub-list for method output_type
-	14, // [14:18] is the sub-list for method input_type
-	14, // [14:14] is the sub-list for extension type_name
-	14, // [14:14] is the sub-list for extension extendee
-	0,  // [0:14] is the sub-list for field type_name
+	13, // 10: firesteel.cluster.v1.HistorySample.queues:type_name -> firesteel.cluster.v1.QueueShares
+	14, // 11: firesteel.cluster.v1.QueueShares.shares:type_name -> firesteel.cluster.v1.QueueShare
+	15, // 12: firesteel.cluster.v1.LogPiece.name:type_name -> firesteel.cluster.v1.LogName
+	16, // 13: firesteel.cluster.v1.KeepLogsRequest.logs:type_name -> firesteel.cluster.v1.LogPiece
+	0,  // 14: firesteel.cluster.v1.KeepLogsReply.results:type_name -> firesteel.cluster.v1.KeepResult
+	15, // 15: firesteel.cluster.v1.ReadKeptLogRequest.name:type_name -> firesteel.cluster.v1.LogName
+	8,  // 16: firesteel.cluster.v1.Usage.GetUsage:input_type -> firesteel.cluster.v1.GetUsageRequest
+	10, // 17: firesteel.cluster.v1.Usage.GetHistory:input_type -> firesteel.cluster.v1.GetHistoryRequest
+	17, // 18: firesteel.cluster.v1.Logs.KeepLogs:input_type -> firesteel.cluster.v1.KeepLogsRequest
+	19, // 19: firesteel.cluster.v1.Logs.ReadKeptLog:input_type -> firesteel.cluster.v1.ReadKeptLogRequest
+	9,  // 20: firesteel.cluster.v1.Usage.GetUsage:output_type -> firesteel.cluster.v1.GetUsageReply
+	11, // 21: firesteel.cluster.v1.Usage.GetHistory:output_type -> firesteel.cluster.v1.GetHistoryReply
+	18, // 22: firesteel.cluster.v1.Logs.KeepLogs:output_type -> firesteel.cluster.v1.KeepLogsReply
+	20, // 23: firesteel.cluster.v1.Logs.ReadKeptLog:output_type -> firesteel.cluster.v1.ReadKeptLogReply
+	20, // [20:24] is the sub-list for method output_type
+	16, // [16:20] is the sub-list for method input_type
+	16, // [16:16] is the sub-list for extension type_name
+	16, // [16:16] is the sub-list for extension extendee
+	0,  // [0:16] is the sub-list for field type_name
 }
 
 func init() { file_rpc_clusterpb_usage_proto_init() }
@@ -1352,7 +1478,7 @@ func file_rpc_clusterpb_usage_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_rpc_clusterpb_usage_proto_rawDesc), len(file_rpc_clusterpb_usage_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   18,
+			NumMessages:   20,
 			NumExtensions: 0,
 			NumServices:   2,
 		},
