@@ -1,0 +1,72 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
+	"github.com/firesteel/firesteel/cmd/internal/usage"
+	"github.com/firesteel/firesteel/internal/client"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"github.com/urfave/cli/v2"
+)
+
+const workID = "the ID of an application or a driver"
+
+func appMoveCommand() *cli.Command {
+	return &cli.Command{
+		Name: "move", Usage: "change the queue or priority of applications or drivers", ArgsUsage: "ID...",
+		Flags: []cli.Flag{
+			&cli.StringFlag{Name: "queue", Usage: "`NAME` of the new queue"},
+			&cli.StringFlag{Name: "priority", Usage: "new priority `N`, from -1000 to 1000; higher is served first"},
+		},
+		Action: runAppMove,
+	}
+}
+
+func appHoldCommand() *cli.Command {
+	return &cli.Command{Name: "hold", ArgsUsage: "ID...", Action: runAppHold,
+		Usage: "take the executors of applications away until they are resumed, or keep pending drivers from starting"}
+}
+
+func appResumeCommand() *cli.Command {
+	return &cli.Command{Name: "resume", Usage: "release the hold of applications or drivers", ArgsUsage: "ID...",
+		Action: runAppResume}
+}
+
+func runAppMove(c *cli.Context) error {
+	var priority *int32
+	if text := c.String("priority"); text != "" {
+		n, err := strconv.ParseInt(text, 10, 32)
+		if err != nil {
+			return usage.Errorf(c, "invalid --priority %q: use a whole number from -1000 to 1000", text)
+		}
+		p := int32(n)
+		priority = &p
+	}
+	return each(c, workID, func(ctx context.Context, cl *client.Client, id string) (*output.Done, error) {
+		reply, err := clusterpb.NewQueuesClient(cl.Once()).MoveApp(ctx,
+			&clusterpb.MoveAppRequest{Id: id, Queue: c.String("queue"), Priority: priority})
+		done := fmt.Sprintf("moved to queue %s, priority %d", reply.GetQueue(), reply.GetPriority())
+		return &output.Done{ID: id, Done: done}, err
+	})
+}
+
+func runAppHold(c *cli.Context) error {
+	return each(c, workID, func(ctx context.Context, cl *client.Client, id string) (*output.Done, error) {
+		reply, err := clusterpb.NewQueuesClient(cl.Once()).HoldApp(ctx, &clusterpb.HoldAppRequest{Id: id})
+		done := &output.Done{ID: id, Done: "held"}
+		if !reply.GetPreemptedOnHold() {
+			done.Note = "It gets no new executors, but keeps those it has: queue " + reply.GetQueue() + " is not preempted."
+		}
+		return done, err
+	})
+}
+
+func runAppResume(c *cli.Context) error {
+	return each(c, workID, func(ctx context.Context, cl *client.Client, id string) (*output.Done, error) {
+		_, err := clusterpb.NewQueuesClient(cl.Once()).ResumeApp(ctx, &clusterpb.ResumeAppRequest{Id: id})
+		return &output.Done{ID: id, Done: "resumed"}, err
+	})
+}

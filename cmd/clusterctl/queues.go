@@ -1,0 +1,126 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os"
+
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/queues"
+	"github.com/firesteel/firesteel/internal/client"
+	"github.com/firesteel/firesteel/internal/queuefile"
+	"github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"github.com/urfave/cli/v2"
+)
+
+func queuesCommand() *cli.Command {
+	dryRun := func() []cli.Flag {
+		return []cli.Flag{&cli.BoolFlag{Name: "dry-run",
+			Usage: "show the differences and the work that would move, without changing anything"}}
+	}
+	return &cli.Command{
+		Name: "queues", Aliases: []string{"queue"}, Usage: "share the cluster fairly between users and teams",
+		Subcommands: []*cli.Command{
+			{Name: "enable", Usage: "enable queues with the last applied configuration, or one queue for all users",
+				Flags: dryRun(), Action: runQueuesEnable},
+			{Name: "disable", Usage: "return to first-in, first-out scheduling; the configuration is retained",
+				Flags: dryRun(), Action: runQueuesDisable},
+			{Name: "apply", Usage: "replace the configuration with a YAML or JSON file (- for stdin), and enable it",
+				ArgsUsage: "FILE", Flags: dryRun(), Action: runQueuesApply},
+			{Name: "export", Usage: "print the configuration as a file for queues apply", Action: runQueuesExport},
+			{Name: "list", Aliases: []string{"ls"}, Usage: "list queues with their share, entitlement and demand",
+				Flags: []cli.Flag{staleFlag()}, Action: runQueuesList},
+			{Name: "show", Usage: "show a queue's settings, users and pending work", ArgsUsage: "NAME",
+				Flags: []cli.Flag{staleFlag()}, Action: runQueuesShow},
+		},
+	}
+}
+
+func runQueuesEnable(c *cli.Context) error {
+	return with(c, 0, 0, "", func(ctx context.Context, cl *client.Client) error {
+		reply, err := clusterpb.NewQueuesClient(cl.Once()).EnableQueues(ctx,
+			&clusterpb.EnableQueuesRequest{DryRun: c.Bool("dry-run")})
+		return showQueuesChanged(c, reply, err)
+	})
+}
+
+func runQueuesDisable(c *cli.Context) error {
+	return with(c, 0, 0, "", func(ctx context.Context, cl *client.Client) error {
+		reply, err := clusterpb.NewQueuesClient(cl.Once()).DisableQueues(ctx,
+			&clusterpb.DisableQueuesRequest{DryRun: c.Bool("dry-run")})
+		return showQueuesChanged(c, reply, err)
+	})
+}
+
+func runQueuesApply(c *cli.Context) error {
+	return with(c, 1, 1, "a queue file", func(ctx context.Context, cl *client.Client) error {
+		file, err := readQueueFile(c, c.Args().First())
+		if err != nil {
+			return fmt.Errorf("read the queue file: %w", err)
+		}
+		reply, err := clusterpb.NewQueuesClient(cl.Once()).ApplyQueues(ctx,
+			&clusterpb.ApplyQueuesRequest{File: file, DryRun: c.Bool("dry-run")})
+		return showQueuesChanged(c, reply, err)
+	})
+}
+
+// readQueueFile reads enough of a file for the master to see whether it is too large.
+func readQueueFile(c *cli.Context, path string) ([]byte, error) {
+	in := c.App.Reader
+	if path != "-" {
+		f, err := os.Open(path)
+		if err != nil {
+			return nil, err
+		}
+		defer f.Close()
+		in = f
+	}
+	return io.ReadAll(io.LimitReader(in, queuefile.MaxSize+1))
+}
+
+func showQueuesChanged(c *cli.Context, reply *clusterpb.QueuesChangedReply, err error) error {
+	if err != nil {
+		return err
+	}
+	for _, warning := range reply.GetWarnings() {
+		warn(c, "warning: %s", warning)
+	}
+	return show(c, output.With(view.QueuesChangedOf(reply), queues.Changed))
+}
+
+func runQueuesExport(c *cli.Context) error {
+	return with(c, 0, 0, "", func(ctx context.Context, cl *client.Client) error {
+		reply, err := clusterpb.NewQueuesClient(cl).ExportQueues(ctx, &clusterpb.ExportQueuesRequest{})
+		if err != nil {
+			return err
+		}
+		if printer(c).Format == "json" {
+			return show(c, output.With(view.QueueFileOf(reply), nil))
+		}
+		_, err = io.WriteString(c.App.Writer, output.Printable(reply.GetFile()))
+		return err
+	})
+}
+
+func runQueuesList(c *cli.Context) error {
+	return with(c, 0, 0, "", func(ctx context.Context, cl *client.Client) error {
+		reply, err := clusterpb.NewQueuesClient(cl).ListQueues(ctx, &clusterpb.ListQueuesRequest{Stale: c.Bool("stale")})
+		if err != nil {
+			return err
+		}
+		return show(c, output.With(view.QueueListOf(reply), queues.List))
+	})
+}
+
+func runQueuesShow(c *cli.Context) error {
+	return with(c, 1, 1, "the name of a queue", func(ctx context.Context, cl *client.Client) error {
+		reply, err := clusterpb.NewQueuesClient(cl).ShowQueue(ctx,
+			&clusterpb.ShowQueueRequest{Name: c.Args().First(), Stale: c.Bool("stale")})
+		if err != nil {
+			return err
+		}
+		return show(c, output.With(view.QueueDetailOf(reply), queues.Details))
+	})
+}

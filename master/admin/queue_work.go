@@ -1,0 +1,130 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"github.com/firesteel/firesteel/security/access"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+)
+
+// queuedWork is a live application or driver.
+type queuedWork struct {
+	id        string
+	user      string // whose share it counts against
+	admission fsm.Admission
+	owners    []string
+}
+
+func findWork(s *fsm.State, id string) (queuedWork, bool) {
+	if a, ok := s.App(id); ok {
+		return queuedWork{a.ID, a.QueueUser(), a.Admission, access.OwnersOfApp(s, a)}, true
+	}
+	if d, ok := s.Driver(id); ok {
+		return queuedWork{d.ID, d.QueueUser(), d.Admission, access.OwnersOfDriver(d)}, true
+	}
+	return queuedWork{}, false
+}
+
+func workNotFound(id string) error {
+	return status.Errorf(codes.NotFound, "application or driver %.300s not found, or it has completed", id)
+}
+
+// changeWork proposes the command that build returns for work that the caller may change.
+func (q Queues) changeWork(ctx context.Context, id string, build func(*fsm.State, queuedWork) (fsm.Command, error)) (
+	*clusterpb.AppQueueReply, error) {
+	s, err := q.read(ctx, false)
+	if err != nil {
+		return nil, err
+	}
+	w, ok := findWork(s, id)
+	switch {
+	case !ok:
+		return nil, workNotFound(id)
+	case access.CheckEnd(ctx, w.owners...) != nil:
+		return nil, status.Errorf(codes.PermissionDenied,
+			"permission denied: only the owner or an operator can move, hold or resume %s (you are %s)", w.id,
+			access.CallerOf(ctx))
+	case s.CanWrite(&fsm.MoveWork{}) != nil:
+		return nil, errQueuesNeedUpgrade
+	case s.QueueConfig() == nil:
+		return nil, errQueuesDisabled
+	}
+	command, err := build(s, w)
+	if err != nil {
+		return nil, err
+	}
+	switch err := q.deps.Propose(ctx, command, nil); {
+	case refusedWith(err, fsm.RefusalHeldByOperator):
+		return nil, status.Errorf(codes.PermissionDenied,
+			"permission denied: an operator has put %s on hold, and only an operator can resume it", w.id)
+	case refusedWith(err, fsm.RefusalUnknownWork):
+		return nil, workNotFound(id)
+	case refusedWith(err, fsm.RefusalQueuesDisabled), refusedWith(err, fsm.RefusalUnknownQueue):
+		return nil, status.Error(codes.FailedPrecondition, "the queue configuration has just changed: try again")
+	case err != nil:
+		return nil, q.status(err)
+	}
+	if s, err = q.read(ctx, false); err != nil {
+		return nil, err
+	}
+	if w, ok = findWork(s, id); !ok {
+		return nil, workNotFound(id)
+	}
+	return q.views(ctx, s).AppQueue(w.id, w.admission), nil
+}
+
+// operates reports whether the caller is exempt from the access rules of queues.
+func operates(ctx context.Context) bool {
+	c := access.CallerOf(ctx)
+	return c == nil || c.Operates() || c.Role == fsm.RoleMaster
+}
+
+// MoveApp implements clusterpb.QueuesServer.
+func (q Queues) MoveApp(ctx context.Context, r *clusterpb.MoveAppRequest) (*clusterpb.AppQueueReply, error) {
+	return q.changeWork(ctx, r.GetId(), func(s *fsm.State, w queuedWork) (fsm.Command, error) {
+		move := &fsm.MoveWork{ID: w.id, Queue: r.GetQueue(), At: now()}
+		next := w.admission
+		next.Principal, next.Queue = w.user, cmp.Or(move.Queue, next.Queue)
+		if r.Priority != nil {
+			next.Priority, move.Priority = int(r.GetPriority()), &next.Priority
+		}
+		switch {
+		case move.Queue == "" && move.Priority == nil:
+			return nil, status.Error(codes.InvalidArgument, "nothing to change: specify a queue or a priority")
+		case next.Priority < fsm.LowestPriority || next.Priority > fsm.HighestPriority:
+			return nil, status.Errorf(codes.InvalidArgument, "invalid priority %d: must be between %d and %d",
+				next.Priority, fsm.LowestPriority, fsm.HighestPriority)
+		case s.Queue(next.Queue) == nil:
+			return nil, queueNotFound(s, next.Queue)
+		case operates(ctx):
+			return move, nil
+		}
+		if c := access.CallerOf(ctx); c.User == w.user {
+			next.Groups = c.Groups // they may have changed since the submission
+		}
+		if _, err := s.Admit(next); err != nil {
+			return nil, status.Error(codes.PermissionDenied, err.Error())
+		}
+		return move, nil
+	})
+}
+
+// HoldApp implements clusterpb.QueuesServer.
+func (q Queues) HoldApp(ctx context.Context, r *clusterpb.HoldAppRequest) (*clusterpb.AppQueueReply, error) {
+	return q.hold(ctx, r.GetId(), false)
+}
+
+// ResumeApp implements clusterpb.QueuesServer.
+func (q Queues) ResumeApp(ctx context.Context, r *clusterpb.ResumeAppRequest) (*clusterpb.AppQueueReply, error) {
+	return q.hold(ctx, r.GetId(), true)
+}
+
+func (q Queues) hold(ctx context.Context, id string, resume bool) (*clusterpb.AppQueueReply, error) {
+	return q.changeWork(ctx, id, func(_ *fsm.State, w queuedWork) (fsm.Command, error) {
+		return &fsm.HoldWork{ID: w.id, Resume: resume, Operator: operates(ctx), At: now()}, nil
+	})
+}

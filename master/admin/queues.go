@@ -1,0 +1,125 @@
+package admin
+
+import (
+	"context"
+	"errors"
+
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/queuefile"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+)
+
+// Queues serves clusterpb.Queues.
+type Queues struct {
+	clusterpb.UnimplementedQueuesServer
+	*Server
+}
+
+var _ clusterpb.QueuesServer = Queues{}
+
+var (
+	errQueuesNeedUpgrade = status.Error(codes.FailedPrecondition, "queues and usage reports require state format 4: "+
+		"upgrade every master, then run clusterctl masters finish-upgrade")
+	errQueuesDisabled = status.Error(codes.FailedPrecondition, "queues are disabled: run clusterctl queues enable")
+)
+
+func queueNotFound(s *fsm.State, name string) error {
+	advice := "see clusterctl queues list"
+	if s.QueueConfig() == nil {
+		advice = "queues are disabled"
+	}
+	return status.Errorf(codes.NotFound, "queue %.100q not found: %s", name, advice)
+}
+
+// ExportQueues implements clusterpb.QueuesServer.
+func (q Queues) ExportQueues(ctx context.Context, _ *clusterpb.ExportQueuesRequest) (*clusterpb.ExportQueuesReply,
+	error) {
+	s, err := q.read(ctx, false)
+	if err != nil {
+		return nil, err
+	}
+	stored := s.QueueSettings()
+	return &clusterpb.ExportQueuesReply{Enabled: stored.Enabled, Revision: stored.Revision,
+		File: queuefile.Format(&stored.Config)}, nil
+}
+
+// EnableQueues implements clusterpb.QueuesServer.
+func (q Queues) EnableQueues(ctx context.Context, r *clusterpb.EnableQueuesRequest) (*clusterpb.QueuesChangedReply,
+	error) {
+	return q.configure(ctx, r.GetDryRun(), func(stored *fsm.QueueConfig) *fsm.QueueConfig { return stored })
+}
+
+// DisableQueues implements clusterpb.QueuesServer.
+func (q Queues) DisableQueues(ctx context.Context, r *clusterpb.DisableQueuesRequest) (*clusterpb.QueuesChangedReply,
+	error) {
+	return q.configure(ctx, r.GetDryRun(), func(*fsm.QueueConfig) *fsm.QueueConfig { return nil })
+}
+
+// ApplyQueues implements clusterpb.QueuesServer.
+func (q Queues) ApplyQueues(ctx context.Context, r *clusterpb.ApplyQueuesRequest) (*clusterpb.QueuesChangedReply,
+	error) {
+	config, err := queuefile.Parse(r.GetFile())
+	if err != nil {
+		return nil, status.Errorf(codes.InvalidArgument, "invalid queue file: %v", err)
+	}
+	return q.configure(ctx, r.GetDryRun(), func(*fsm.QueueConfig) *fsm.QueueConfig { return config })
+}
+
+// configure enables the configuration that choose returns for the stored one, or disables queues if that
+// is nil. If another request changes the configuration meanwhile, it begins again, so that enabling
+// cannot undo that change and the reply has the true differences.
+func (q Queues) configure(ctx context.Context, dryRun bool, choose func(stored *fsm.QueueConfig) *fsm.QueueConfig) (
+	*clusterpb.QueuesChangedReply, error) {
+	for {
+		s, err := q.read(ctx, false)
+		if err != nil {
+			return nil, err
+		}
+		stored := s.QueueSettings()
+		next := choose(&stored.Config)
+		command := &fsm.ConfigureQueues{Disable: next == nil, IfRevision: &stored.Revision, At: now()}
+		if next != nil {
+			command.Config = *next
+		}
+		reply := q.views(ctx, s).PreviewQueues(next)
+		if reply.Changed && s.CanWrite(command) != nil {
+			return nil, errQueuesNeedUpgrade
+		}
+		if reply.DryRun = dryRun; dryRun || !reply.Changed {
+			return reply, nil
+		}
+		var done fsm.QueuesConfigured
+		switch err := q.deps.Propose(ctx, command, &done); {
+		case err == nil:
+			q.deps.Log.Info("queues configured", "enabled", reply.Enabled, "revision", done.Revision, "moved", done.Moved)
+			reply.Revision = done.Revision
+			return reply, nil
+		case !refusedWith(err, fsm.RefusalQueuesChanged):
+			return nil, q.status(err)
+		}
+	}
+}
+
+// refusedWith reports whether a command was refused with a reason code.
+func refusedWith(err error, reason string) bool {
+	var r *fsm.Refusal
+	return errors.As(err, &r) && r.Message == reason
+}
+
+// ReportUsage implements clusterpb.QueuesServer.
+func (q Queues) ReportUsage(ctx context.Context, r *clusterpb.ReportUsageRequest) (*clusterpb.ReportUsageReply, error) {
+	s, err := q.read(ctx, r.GetStale())
+	if err != nil {
+		return nil, err
+	}
+	if !s.AccountsUsage() {
+		return nil, errQueuesNeedUpgrade
+	}
+	reply, err := q.views(ctx, s).ReportUsage(r)
+	if err != nil {
+		return nil, status.Error(codes.InvalidArgument, err.Error())
+	}
+	return reply, nil
+}
