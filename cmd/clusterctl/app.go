@@ -63,7 +63,7 @@ func newApp() *cli.App {
 			runCommand(), waitCommand(), explainCommand(), eventsCommand(), auditCommand(), topCommand(),
 			settingsCommand(), doctorCommand(), debugCommand(), raftCommand(),
 			certsCommand(), keyringCommand(), snapshotCommand(), loginCommand(), logoutCommand(), whoamiCommand(),
-			tokensCommand(), versionCommand(), completionCommand(),
+			envCommand(), usersCommand(), tokensCommand(), versionCommand(), completionCommand(),
 		},
 		Action:         noCommand,
 		OnUsageError:   usage.BadFlag,
