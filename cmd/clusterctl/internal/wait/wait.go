@@ -67,14 +67,14 @@ func App(ctx context.Context, cl *client.Client, id string, o Options) (a *view.
 				if !errors.Is(err, client.ErrUnavailable) || time.Since(heard) > client.MaxOutage {
 					return err
 				}
-			case a.Ended != 0, o.Running && a.App.Executors > 0:
+			case a.Ended != 0, o.Running && a.RunningExecutors > 0:
 				return nil
 			case len(a.Waiting) > 0:
 				heard = time.Now()
 				report(a.State + ": " + a.Waiting[0].Reason)
 			default:
 				heard = time.Now()
-				report(a.State + " with " + units.Plural(a.App.Executors, "executor"))
+				report(a.State + " with " + units.Plural(a.RunningExecutors, "executor"))
 			}
 			if !delay.For(ctx, appPoll) {
 				return ctx.Err()
