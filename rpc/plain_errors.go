@@ -46,9 +46,9 @@ func (e callError) Error() string {
 		}
 	}
 	if strings.Contains(text, "looked like an HTTP/1.1 header") { // the words of golang.org/x/net/http2
-		text = "not logged in, or wrong port: a cluster with authentication needs a login (clusterctl login) or " +
-			"a token (clusterd worker --token); otherwise this port is for HTTP or Spark, and the master's port for " +
-			"gRPC (7078, unless --rpc-port says otherwise) must be given"
+		text = "not logged in: run clusterctl login (a worker needs clusterd worker --token). If the cluster has no " +
+			"authentication, this is an HTTP or Spark port: use the master's port for gRPC (7078, unless --rpc-port " +
+			"is set)"
 	}
 	if e.s.Code() == codes.DeadlineExceeded && text == context.DeadlineExceeded.Error() {
 		text = "no answer in time"

@@ -147,7 +147,7 @@ func TestClusterctl(t *testing.T) {
 	f.must(f.Start())
 	_, err := f.WaitWhole(f.ctx)
 	f.must(err)
-	if out := o.do(0, "snapshot", "restore", "--yes", saved); !strings.Contains(out, "Ended     0 apps, 0 drivers") {
+	if out := o.do(0, "snapshot", "restore", "--yes", saved); !strings.Contains(out, "Killed    0 apps, 0 drivers") {
 		t.Errorf("the restore:\n%s", out)
 	}
 	f.must(os.WriteFile(goes, nil, 0o644))

@@ -59,9 +59,9 @@ func TestCommands(t *testing.T) {
 func TestBadInput(t *testing.T) {
 	u := newUser(t, cluster.Config{})
 	u.expect(`run -- logs; echo $?`, `clusterctl: there is no program "logs" in PATH …|127`)
-	u.expect(`run --each a b -- true; echo $?`, "clusterctl: give the program after --…|255")
+	u.expect(`run --each a b -- true; echo $?`, "clusterctl: missing program: put it after --…|255")
 	u.expect(`run --memory 1t -- true; echo $?`, "clusterctl: …no worker has that…|255")
-	u.expect(`run -a 127.0.0.1:1 -- true; echo $?`, "clusterctl: …no master could answer…refused…|255")
+	u.expect(`run -a 127.0.0.1:1 -- true; echo $?`, "clusterctl: …no master available…refused…|255")
 	u.expect(`run --each none --upload {} -- true`, "clusterctl: task 1 (none) failed: …no such file or directory")
 	u.expect(`run --max-processes 40 --shell -- 'for i in $(seq 400); do setsid sleep 1000 & done; wait'`,
 		"clusterctl: ended with all that it had started: it had more than 40 processes…")

@@ -21,21 +21,21 @@ const defaultTimeout = 15 * time.Second
 func common(env ...string) []cli.Flag {
 	return []cli.Flag{
 		&cli.StringFlag{Name: "address", Aliases: []string{"a"}, Value: userlogin.DefaultAddress, EnvVars: env,
-			Usage: "`H:PORT[,H:PORT...]` where masters serve gRPC; some of them are enough, without a port it is " +
+			Usage: "gRPC `ADDRESSES` of one or more masters, as comma-separated host[:port]; the port defaults to " +
 				userlogin.DefaultPort},
 		&cli.StringFlag{Name: "output", Aliases: []string{"o"}, Value: "table",
-			Usage: "`FORMAT`: table, wide, json or yaml"},
+			Usage: "output `FORMAT`: table, wide, json or yaml"},
 		&cli.DurationFlag{Name: "timeout", Value: defaultTimeout,
-			Usage: "`TIME` for one question, all masters and a failover included"},
+			Usage: "request timeout, including retries, as a `DURATION`"},
 		&cli.StringFlag{Name: "token-file",
-			Usage: "`FILE` with your token (else FIRESTEEL_TOKEN, or that of clusterctl login)"},
+			Usage: "read the token from `FILE` instead of FIRESTEEL_TOKEN or the stored login"},
 	}
 }
 
 // credentialsFlag is for operators on the machine of a master, who need no login there.
 func credentialsFlag() cli.Flag {
 	return &cli.StringFlag{Name: "credentials", EnvVars: []string{"CLUSTERCTL_CREDENTIALS"},
-		Usage: "use the certificate of this machine's master, in the `DIR` security of its data directory"}
+		Usage: "authenticate with a master's certificate from `DIR`, the security directory in its data directory"}
 }
 
 func init() { // urfave/cli shares them between all apps of a process, and tests run many in parallel
@@ -47,12 +47,12 @@ func newApp() *cli.App {
 	app := &cli.App{
 		Name:    "clusterctl",
 		Version: version.String(),
-		Usage:   "operate a Firesteel cluster, through any of its masters",
-		Description: "Masters are asked in turn: one that is dead, frozen or unreachable costs a second or\n" +
-			"so. What is shown holds all that was committed before the question; --stale asks without a\n" +
-			"quorum. Exit codes: 0 done, 1 refused or failed, 2 usage, 3 no master or no leader, 4 not\n" +
-			"found, 5 --wait-timeout, and of a driver that is waited for: 10 FAILED, 11 KILLED, 12 ERROR,\n" +
-			"13 not known any more.",
+		Usage:   "manage a Firesteel cluster",
+		Description: "Requests fail over between the masters; an unresponsive master delays them by about a\n" +
+			"second. Reads include every change committed before the request, unless --stale is set.\n\n" +
+			"Exit codes: 0 success, 1 rejected or failed, 2 invalid usage, 3 no master or no leader, 4\n" +
+			"not found, 5 --wait-timeout expired. For an awaited application or driver: 10 FAILED, 11\n" +
+			"KILLED, 12 ERROR, 13 result no longer retained.",
 		HideHelpCommand:      true,
 		EnableBashCompletion: true,
 		// A comma is part of a value, as in --conf spark.jars=a.jar,b.jar.
@@ -102,10 +102,10 @@ func prepare(parent string, commands []*cli.Command) {
 // noCommand shows the help where no command is named, and returns an error for an unknown one.
 func noCommand(c *cli.Context) error {
 	if c.NArg() > 0 {
-		return usage.Errorf(c, "there is no command %q", c.Args().First())
+		return usage.Errorf(c, "unknown command %q", c.Args().First())
 	}
 	if c.Command != nil && len(c.Command.Subcommands) > 0 && c.Command.Name != c.App.Name {
-		return usage.Errorf(c, "%s needs a command", c.Command.Name)
+		return usage.Errorf(c, "%s requires a subcommand", c.Command.Name)
 	}
 	return cli.ShowAppHelp(c)
 }
@@ -114,16 +114,16 @@ func noCommand(c *cli.Context) error {
 func arguments(c *cli.Context, least, most int, what string) error {
 	switch n := c.NArg(); {
 	case n < least:
-		return usage.Errorf(c, "%s needs %s", c.Command.HelpName, what)
+		return usage.Errorf(c, "%s requires %s", c.Command.HelpName, what)
 	case most >= 0 && n > most:
-		return usage.Errorf(c, "%s does not take %q", c.Command.HelpName, c.Args().Get(most))
+		return usage.Errorf(c, "%s: unexpected argument %q", c.Command.HelpName, c.Args().Get(most))
 	}
 	return nil
 }
 
 func staleFlag() cli.Flag {
 	return &cli.BoolFlag{Name: "stale",
-		Usage: "the state that one master has, which may be behind: for a cluster without a quorum"}
+		Usage: "read one master's possibly outdated state; works without a quorum"}
 }
 
 // commaList returns the values of a flag that may be repeated, and may have several with commas.

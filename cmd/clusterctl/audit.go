@@ -11,13 +11,13 @@ import (
 
 func auditCommand() *cli.Command {
 	return &cli.Command{
-		Name: "audit", Usage: "every change that was asked for: who, what, from where, and the result",
+		Name: "audit", Usage: "show the audit log: who requested which change, from where, and the result",
 		ArgsUsage: "[ID]",
-		Description: "With an ID only what was done to it. The masters remember the last 1,000 changes. On a\n" +
-			"cluster without authentication the user is what the client says.",
+		Description: "With an ID, shows only the changes to that object. The masters retain the last 1,000\n" +
+			"entries. On a cluster without authentication, the user name is supplied by the client.",
 		Flags: append([]cli.Flag{
-			&cli.StringFlag{Name: "user", Aliases: []string{"u"}, Usage: "only what `USER` asked for"},
-			&cli.StringSliceFlag{Name: "action", Usage: "only this `ACTION`, such as \"app kill\"; may be repeated"},
+			&cli.StringFlag{Name: "user", Aliases: []string{"u"}, Usage: "show only requests by `USER`"},
+			&cli.StringSliceFlag{Name: "action", Usage: "show only this `ACTION`, such as \"app kill\" (repeatable)"},
 		}, pastFlags()...),
 		Action: runAudit,
 	}
@@ -29,8 +29,9 @@ func runAudit(c *cli.Context) error {
 		if err != nil {
 			return err
 		}
-		out, err := events.ListAudit(ctx, cl, &clusterpb.ListAuditRequest{Object: c.Args().First(), User: c.String("user"),
-			Actions: commaList(c, "action"), FromMs: from, Limit: limit, Stale: c.Bool("stale")})
+		out, err := events.ListAudit(ctx, cl,
+			&clusterpb.ListAuditRequest{Object: c.Args().First(), User: c.String("user"),
+				Actions: commaList(c, "action"), FromMs: from, Limit: limit, Stale: c.Bool("stale")})
 		if err != nil {
 			return err
 		}

@@ -15,20 +15,22 @@ import (
 
 func certsCommand() *cli.Command {
 	return &cli.Command{
-		Name: "certs", Usage: "the certificates by which machines know each other",
+		Name: "certs", Usage: "manage the certificates for mutual TLS between masters and workers",
 		Subcommands: []*cli.Command{
-			{Name: "list", Aliases: []string{"ls"}, Usage: "the authorities, and the machines connected to the leader",
+			{Name: "list", Aliases: []string{"ls"}, Usage: "list the certificate authorities and the nodes connected " +
+				"to the leader",
 				Action: runCertsList},
-			{Name: "revoke", Usage: "revoke the certificate of a machine: it stops, and needs a new token",
-				Description: "NAME is the name in certs list, the ID of a master, or the ID or host of a worker.",
+			{Name: "revoke", Usage: "revoke a node's certificate; the node stops and needs a new join token",
+				Description: "NAME is a name from certs list, a master ID, or a worker's ID or hostname.",
 				Flags: []cli.Flag{&cli.BoolFlag{Name: "force",
-					Usage: "take NAME as the name in the certificate, even if the cluster does not know it"}},
+					Usage: "treat NAME as the name in the certificate, even if the cluster does not know it"}},
 				ArgsUsage: "master|worker NAME", Action: runCertsRevoke},
-			{Name: "rotate", Usage: "replace the cluster's authority, without a stop",
-				Description: "All machines trust the new one for a day before it is used, and the old one for 30\n" +
-					"days more. A machine that is off for the whole first day has to join again.",
+			{Name: "rotate", Usage: "rotate the cluster CA without downtime",
+				Description: "All nodes trust the new CA for a day before it issues certificates, and trust the\n" +
+					"old CA for another 30 days. A node that is offline for the whole first day must\n" +
+					"rejoin.",
 				Flags: []cli.Flag{&cli.BoolFlag{Name: "quick",
-					Usage: "the old key may be known to others: both steps follow within half an hour"}, stepFlag()},
+					Usage: "complete both steps within half an hour, for a key that may be compromised"}, stepFlag()},
 				Action: replaceKey(clusterpb.ReplaceKeyRequest_KEY_AUTHORITY)},
 		},
 	}
@@ -36,8 +38,8 @@ func certsCommand() *cli.Command {
 
 func stepFlag() cli.Flag {
 	return &cli.DurationFlag{Name: "step",
-		Usage: "`TIME` until the new key is used, and again until the old one is dropped; a machine that reaches\n" +
-			"no master for so long may have to join again"}
+		Usage: "`DURATION` until the new key is used, and again until the old key is dropped; a node that is offline " +
+			"for longer may have to rejoin"}
 }
 
 // certsJSON is the result of certs list.
@@ -79,10 +81,10 @@ func (c *certsJSON) Table(t *output.Table) {
 		rows = append(rows, []string{m.Machine, "revoked", m.Time.Local().Format(day), ""})
 	}
 	t.Line("")
-	t.Rows([]string{"MACHINE", "CERTIFICATE", "UNTIL", "ADDRESS"}, rows)
+	t.Rows([]string{"NODE", "CERTIFICATE", "UNTIL", "ADDRESS"}, rows)
 	if c.GossipKeys > 1 {
 		t.Line("")
-		t.Line("The key of gossip is being replaced.")
+		t.Line("Gossip key rotation is in progress.")
 	}
 }
 
@@ -114,19 +116,21 @@ func runCertsList(c *cli.Context) error {
 }
 
 func runCertsRevoke(c *cli.Context) error {
-	return with(c, 2, 2, "master or worker, and its name in certs list", func(ctx context.Context, cl *client.Client) error {
+	return with(c, 2, 2, "master or worker, followed by a name "+
+		"from certs list", func(ctx context.Context, cl *client.Client) error {
 		identity := strings.Join(c.Args().Slice(), " ")
 		r, err := clusterpb.NewCertificatesClient(cl).RevokeCertificates(ctx,
 			&clusterpb.RevokeCertificatesRequest{Identity: identity, Force: c.Bool("force")})
 		if err != nil {
 			return err
 		}
-		note := "The machine is disconnected and stops. " + rotateAdvice(c.Args().First() == "master")
+		note := "The node is disconnected and stops. " + rotateAdvice(c.Args().First() == "master")
 		if c.Bool("force") || len(r.GetIdentities()) == 0 { // an older master takes any name
-			note = "The name was not checked: this has an effect only if it is the one in the machine's " +
+			note = "The name was not verified: the revocation applies only if it matches the node's " +
 				"certificate. " + rotateAdvice(c.Args().First() == "master")
 		}
-		return show(c, &output.Done{ID: cmp.Or(strings.Join(r.GetIdentities(), ", "), identity), Done: "revoked", Note: note})
+		return show(c, &output.Done{ID: cmp.Or(strings.Join(r.GetIdentities(), ", "), identity), Done: "revoked",
+			Note: note})
 	})
 }
 
@@ -164,14 +168,16 @@ func replaceKey(key clusterpb.ReplaceKeyRequest_Key) cli.ActionFunc {
 			if err != nil {
 				return err
 			}
-			fmt.Fprintln(c.App.ErrWriter, "Back up the folder security of a master again when the new key is in use.")
+			fmt.Fprintln(c.App.ErrWriter, "Back up a master's security directory again once the new key is in use.")
 			if secret := r.GetSparkSecret(); secret != "" {
-				fmt.Fprintln(c.App.ErrWriter, "Put the secret into each spark-defaults.conf, also in that folder.")
+				fmt.Fprintln(c.App.ErrWriter, "Put the secret into every spark-defaults.conf, including the one in "+
+					"that directory.")
 				return show(c, &secretJSON{secret})
 			}
 			when := func(ms int64) string { return time.UnixMilli(ms).Format("2006-01-02 15:04") }
-			return show(c, &output.Done{ID: "new key", Done: "made, and sent to all machines", Note: "It is used from " +
-				when(r.GetUsedMs()) + ", and the old one is dropped at " + when(r.GetDroppedMs()) + "."})
+			return show(c, &output.Done{ID: "new key", Done: "made, and sent to all machines",
+				Note: "It is used from " +
+					when(r.GetUsedMs()) + ", and the old one is dropped at " + when(r.GetDroppedMs()) + "."})
 		})
 	}
 }

@@ -13,7 +13,7 @@ import (
 
 func completionCommand() *cli.Command {
 	return &cli.Command{
-		Name: "completion", Usage: "a script for the shell: source <(clusterctl completion bash)",
+		Name: "completion", Usage: "print a shell completion script: source <(clusterctl completion bash)",
 		ArgsUsage: "bash|zsh",
 		Action: func(c *cli.Context) error {
 			if err := arguments(c, 1, 1, "bash or zsh"); err != nil {
@@ -21,7 +21,7 @@ func completionCommand() *cli.Command {
 			}
 			script, ok := completion.Scripts[c.Args().First()]
 			if !ok {
-				return usage.Errorf(c, "%q: use bash or zsh", c.Args().First())
+				return usage.Errorf(c, "unsupported shell %q: use bash or zsh", c.Args().First())
 			}
 			_, err := fmt.Fprint(c.App.Writer, script)
 			return err

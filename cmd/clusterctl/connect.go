@@ -78,7 +78,7 @@ func with(c *cli.Context, least, most int, what string, run func(context.Context
 }
 
 // each calls a function for every id and shows what was done. It stops at the first error.
-func each(c *cli.Context, what string, do func(ctx context.Context, cl *client.Client, id string) (*output.Done, error)) error {
+func each(c *cli.Context, what string, do func(context.Context, *client.Client, string) (*output.Done, error)) error {
 	return with(c, 1, -1, what, func(ctx context.Context, cl *client.Client) error {
 		out := &output.Results{Results: []*output.Done{}}
 		var failed error

@@ -12,23 +12,24 @@ import (
 
 func debugCommand() *cli.Command {
 	return &cli.Command{
-		Name: "debug", Usage: "write what a bug report needs to a .tar.gz file, without secrets", ArgsUsage: "FILE",
-		Description: "It holds the answers of status, settings, the lists and doctor (which runs no job here), and\n" +
-			"what --log and --logs-of name. Passwords, tokens and keys are replaced. Names of hosts, users and\n" +
-			"applications stay: look at the files before you publish them.",
+		Name: "debug", Usage: "write a redacted debug bundle (.tar.gz) for a bug report", ArgsUsage: "FILE",
+		Description: "The bundle contains the output of status, settings, the list commands and doctor (without\n" +
+			"the test job), and the logs selected by --log and --logs-of. Passwords, tokens and keys are\n" +
+			"redacted. Host, user and application names are not: review the files before you publish\n" +
+			"them.",
 		Flags: []cli.Flag{
 			&cli.StringSliceFlag{Name: "log",
-				Usage: "the end of a local `FILE`, such as the log of a master; may be given often"},
+				Usage: "include the tail of a local log `FILE`, such as a master log (repeatable)"},
 			&cli.StringSliceFlag{Name: "logs-of",
-				Usage: "the ends of stdout and stderr of a `DRIVER` or APP/EXECUTOR; may be given often"},
-			&cli.BoolFlag{Name: "force", Usage: "replace FILE if it is there"},
+				Usage: "include the stdout and stderr tails of a `DRIVER` or APP/EXECUTOR (repeatable)"},
+			&cli.BoolFlag{Name: "force", Usage: "overwrite FILE if it exists"},
 		},
 		Action: runDebug,
 	}
 }
 
 func runDebug(c *cli.Context) error {
-	return with(c, 1, 1, "a FILE to write", func(ctx context.Context, cl *client.Client) error {
+	return with(c, 1, 1, "an output FILE", func(ctx context.Context, cl *client.Client) error {
 		path := c.Args().First()
 		if err := checkUnused(c, path); err != nil {
 			return err

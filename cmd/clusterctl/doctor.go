@@ -14,16 +14,16 @@ import (
 
 func doctorCommand() *cli.Command {
 	return &cli.Command{
-		Name: "doctor", Usage: "examine all machines of the cluster, and run a small job on it",
+		Name: "doctor", Usage: "check the health of all nodes, and run a test job",
 		Description: "Every master and worker reports its clock, disks, Java, Python, Spark homes and limits, and\n" +
-			"connects to the others. Then a driver with one executor is run, and each step timed. Nothing\n" +
-			"else is changed. Exit code 1: there is a problem.",
+			"connects to the other nodes. Then a test job with a driver and one executor is run and\n" +
+			"timed. Nothing else is changed. The exit code is 1 if a problem is found.",
 		Flags: []cli.Flag{
-			&cli.BoolFlag{Name: "no-canary", Usage: "run no job"},
+			&cli.BoolFlag{Name: "no-canary", Usage: "skip the test job"},
 			&cli.StringFlag{Name: "spark-version",
-				Usage: "Spark `VERSION` of the job, such as 3.5 (default: the newest that a worker has)"},
+				Usage: "Spark `VERSION` for the test job, such as 3.5 (default: the newest on any worker)"},
 			&cli.DurationFlag{Name: "canary-timeout", Value: 2 * time.Minute,
-				Usage: "`TIME` after which the job is killed"},
+				Usage: "kill the test job after this `DURATION`"},
 		},
 		Action: runDoctor,
 	}
@@ -31,7 +31,7 @@ func doctorCommand() *cli.Command {
 
 func runDoctor(c *cli.Context) error {
 	if limit := c.Duration("canary-timeout"); limit <= 0 {
-		return usage.Errorf(c, "--canary-timeout %s: give a time above 0, such as 2m", limit)
+		return usage.Errorf(c, "invalid --canary-timeout %s: use a positive duration, such as 2m", limit)
 	}
 	return with(c, 0, 0, "", func(ctx context.Context, cl *client.Client) error {
 		o := doctor.Options{Progress: progress(c), SparkVersion: c.String("spark-version")}

@@ -12,19 +12,18 @@ import (
 
 func drainCommand() *cli.Command {
 	return &cli.Command{
-		Name: "drain", Usage: "decommission workers: their executors are told to leave, and nothing is placed there " +
-			"any more", ArgsUsage: "WORKER...",
-		Description: "A drained worker gets no work again, also after a failover, until it restarts or is\n" +
-			"undrained. Drain those that have to go together with one command: what leaves one of them is\n" +
-			"not placed on the next.\n\n" +
+		Name: "drain", Usage: "decommission workers: stop scheduling on them, and decommission " +
+			"their executors", ArgsUsage: "WORKER...",
+		Description: "A worker stays drained, even across failovers, until it restarts or is undrained. Drain\n" +
+			"several workers with one command, so that work does not move from one of them to the next.\n\n" +
 			"WORKER is an ID, a full or short hostname, or the address that the web UI shows.\n\n" +
 			"   clusterctl worker drain --wait --wait-timeout 10m --then-kill w1 w2 w3",
 		Flags: []cli.Flag{
-			&cli.BoolFlag{Name: "wait", Usage: "wait until nothing runs on them any more"},
+			&cli.BoolFlag{Name: "wait", Usage: "wait until the workers are empty"},
 			&cli.DurationFlag{Name: "wait-timeout",
-				Usage: "stop waiting after `TIME`; they stay drained (default: no limit)"},
+				Usage: "stop waiting after this `DURATION`; the workers stay drained (default: no limit)"},
 			&cli.BoolFlag{Name: "then-kill",
-				Usage: "after --wait-timeout, end what still runs there; supervised drivers start again elsewhere"},
+				Usage: "kill whatever is still running after --wait-timeout; supervised drivers restart elsewhere"},
 		},
 		Action: runDrain,
 	}
@@ -34,13 +33,13 @@ func runDrain(c *cli.Context) error {
 	limit, kill := c.Duration("wait-timeout"), c.Bool("then-kill")
 	switch {
 	case limit < 0:
-		return usage.Errorf(c, "--wait-timeout %s: give a time above 0, such as 10m", limit)
+		return usage.Errorf(c, "invalid --wait-timeout %s: use a positive duration, such as 10m", limit)
 	case limit > 0 && !c.Bool("wait"):
-		return usage.Errorf(c, "--wait-timeout needs --wait")
+		return usage.Errorf(c, "--wait-timeout requires --wait")
 	case kill && limit == 0:
-		return usage.Errorf(c, "--then-kill needs --wait and --wait-timeout, after which it ends what still runs")
+		return usage.Errorf(c, "--then-kill requires --wait and --wait-timeout")
 	}
-	return with(c, 1, -1, "the ID or hostname of a worker", func(ctx context.Context, cl *client.Client) error {
+	return with(c, 1, -1, "a worker ID or hostname", func(ctx context.Context, cl *client.Client) error {
 		reply, err := cl.Admin().DrainWorkers(ctx, &clusterpb.DrainWorkersRequest{Ids: c.Args().Slice()})
 		if err != nil {
 			return err

@@ -20,9 +20,10 @@ const defaultNewest = 50
 // pastFlags select entries of the past.
 func pastFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: "since", Usage: "only what happened in this `TIME` until now, such as 90m or 7d"},
-		&cli.IntFlag{Name: "limit", Aliases: []string{"n"}, Value: defaultNewest, Usage: "only the newest `N`"},
-		&cli.BoolFlag{Name: "all", Usage: "everything that the masters remember"},
+		&cli.StringFlag{Name: "since", Usage: "show only entries newer than a `DURATION`, such as 90m or 7d"},
+		&cli.IntFlag{Name: "limit", Aliases: []string{"n"}, Value: defaultNewest, Usage: "show only the " +
+			"newest `N` entries"},
+		&cli.BoolFlag{Name: "all", Usage: "show all retained entries"},
 		staleFlag(),
 	}
 }
@@ -33,11 +34,12 @@ func past(c *cli.Context) (fromMS int64, limit int32, err error) {
 	since, err := span(c.String("since"))
 	switch {
 	case err != nil:
-		return 0, 0, usage.Errorf(c, "--since %s: give a time above 0, such as 90m or 7d", c.String("since"))
+		return 0, 0, usage.Errorf(c, "invalid --since %s: use a positive duration, such "+
+			"as 90m or 7d", c.String("since"))
 	case n <= 0 || int(int32(n)) != n:
-		return 0, 0, usage.Errorf(c, "--limit %d: give a number above 0, or --all", n)
+		return 0, 0, usage.Errorf(c, "invalid --limit %d: use a positive number, or --all", n)
 	case c.Bool("all") && n != defaultNewest:
-		return 0, 0, usage.Errorf(c, "--all and --limit contradict each other")
+		return 0, 0, usage.Errorf(c, "--all cannot be combined with --limit")
 	}
 	if since > 0 {
 		fromMS = time.Now().Add(-since).UnixMilli()
@@ -48,7 +50,7 @@ func past(c *cli.Context) (fromMS int64, limit int32, err error) {
 	return fromMS, int32(n), nil
 }
 
-var errNoSpan = errors.New("no time above 0")
+var errNoSpan = errors.New("not a positive duration")
 
 // span returns a time that may be given in days and weeks. An empty text is 0.
 func span(text string) (time.Duration, error) {
@@ -69,14 +71,14 @@ func span(text string) (time.Duration, error) {
 
 func eventsCommand() *cli.Command {
 	return &cli.Command{
-		Name: "events", Usage: "what has happened: workers, applications, drivers and masters that came, failed, ended",
+		Name: "events", Usage: "show events of workers, applications, drivers and masters",
 		ArgsUsage: "[ID...]",
-		Description: "With IDs of workers, applications, drivers or masters only what concerns them. A worker\n" +
-			"may also be named by its hostname or address. The masters remember the last 5,000 events.",
+		Description: "With IDs, shows only the events of those objects. A worker can also be specified by its\n" +
+			"hostname or address. The masters retain the last 5,000 events.",
 		Flags: append([]cli.Flag{
-			&cli.BoolFlag{Name: "follow", Aliases: []string{"f"}, Usage: "also everything that happens from now on"},
+			&cli.BoolFlag{Name: "follow", Aliases: []string{"f"}, Usage: "keep printing new events"},
 			&cli.StringSliceFlag{Name: "kind", Aliases: []string{"k"},
-				Usage: "only this `KIND`, such as WORKER_LOST; may be repeated"},
+				Usage: "show only this `KIND` of event, such as WORKER_LOST (repeatable)"},
 		}, pastFlags()...),
 		Action: runEvents,
 	}
@@ -98,7 +100,7 @@ func runEvents(c *cli.Context) error {
 			return err
 		}
 		if len(out.Events) == 0 {
-			fmt.Fprintln(c.App.ErrWriter, "No event matches. The masters remember the last 5,000.")
+			fmt.Fprintln(c.App.ErrWriter, "No matching events. The masters retain the last 5,000.")
 		}
 		return show(c, out)
 	})

@@ -13,16 +13,17 @@ import (
 
 func keyringCommand() *cli.Command {
 	return &cli.Command{
-		Name: "keyring", Usage: "the key that encrypts gossip, and the secret of Spark's programs",
+		Name: "keyring", Usage: "manage the gossip key and the Spark shared secret",
 		Subcommands: []*cli.Command{
-			{Name: "list", Aliases: []string{"ls"}, Usage: "how many keys of each kind are valid",
+			{Name: "list", Aliases: []string{"ls"}, Usage: "show the number of valid keys of each kind",
 				Action: runKeyringList},
-			{Name: "rotate", Usage: "replace the key of gossip without a stop, within half an hour",
+			{Name: "rotate", Usage: "rotate the gossip key without downtime, within half an hour",
 				Flags: []cli.Flag{stepFlag(), &cli.BoolFlag{Name: "spark",
-					Usage: "print a new spark.authenticate.secret instead; the old one is valid until keyring revoke"}},
+					Usage: "create and print a new spark.authenticate.secret instead; the old secret stays valid " +
+						"until keyring revoke"}},
 				Action: runKeyringRotate},
-			{Name: "revoke", Usage: "end all secrets of Spark's programs but the newest",
-				Description: "Programs that run with an older one get no more executors that work.",
+			{Name: "revoke", Usage: "revoke all Spark shared secrets except the newest",
+				Description: "Applications that still use an older secret can no longer start executors.",
 				Action:      runKeyringRevoke},
 		},
 	}
@@ -42,8 +43,9 @@ func (k *keyringJSON) Table(t *output.Table) {
 		}
 		return []string{name, fmt.Sprint(valid), several}
 	}
-	t.Rows([]string{"KEY", "VALID", "NOTE"}, [][]string{row("authority", k.Authorities, "being replaced"),
-		row("gossip", k.Gossip, "being replaced"), row("spark", k.Spark, "keyring revoke ends the older ones")})
+	t.Rows([]string{"KEY", "VALID", "NOTE"}, [][]string{row("authority", k.Authorities, "rotation in progress"),
+		row("gossip", k.Gossip, "rotation in progress"),
+		row("spark", k.Spark, "keyring revoke removes the older secrets")})
 }
 
 func runKeyringList(c *cli.Context) error {
@@ -69,7 +71,7 @@ func runKeyringRotate(c *cli.Context) error {
 		return replaceKey(clusterpb.ReplaceKeyRequest_KEY_GOSSIP)(c)
 	}
 	if c.Duration("step") != 0 {
-		return usage.Errorf(c, "--spark has no steps: keyring revoke ends the old secret")
+		return usage.Errorf(c, "--step cannot be combined with --spark: use keyring revoke to revoke the old secret")
 	}
 	return replaceKey(clusterpb.ReplaceKeyRequest_KEY_SPARK)(c)
 }
@@ -80,6 +82,6 @@ func runKeyringRevoke(c *cli.Context) error {
 		if err != nil {
 			return err
 		}
-		return show(c, &output.Done{ID: "older secrets", Done: "revoked", Note: "Connections that are open stay open."})
+		return show(c, &output.Done{ID: "older secrets", Done: "revoked", Note: "Existing connections stay open."})
 	})
 }

@@ -14,25 +14,25 @@ import (
 
 func logsCommand() *cli.Command {
 	return &cli.Command{
-		Name: "logs", Usage: "the output of a driver or an executor, also after its end",
+		Name: "logs", Usage: "print the log of a running or completed driver or executor",
 		ArgsUsage: "DRIVER | APP/EXECUTOR",
-		Description: "The master that is asked fetches it from the worker's log pages, with what is redacted there; " +
-			"JVM workers have them too.",
+		Description: "A master fetches the log from the worker's web UI, with secrets redacted. Stock Spark workers " +
+			"are supported too.",
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "type", Aliases: []string{"t"}, Value: "stdout",
-				Usage: "`LOG`: stdout or stderr; Spark's own log is on stderr"},
-			&cli.BoolFlag{Name: "stderr", Usage: "the same as --type stderr"},
-			&cli.BoolFlag{Name: "follow", Aliases: []string{"f"}, Usage: "keep printing until it has ended"},
+				Usage: "`LOG` to print: stdout or stderr; Spark logs to stderr"},
+			&cli.BoolFlag{Name: "stderr", Usage: "short for --type stderr"},
+			&cli.BoolFlag{Name: "follow", Aliases: []string{"f"}, Usage: "keep printing until the process exits"},
 			&cli.BoolFlag{Name: "exact-run",
-				Usage: "a driver's ID means its first run, which has that ID too, instead of its newest one"},
-			&cli.Int64Flag{Name: "tail", Value: -1, Usage: "only the last `N` bytes (default: all)"},
+				Usage: "treat a driver ID as its first run, which has the same ID, instead of its latest run"},
+			&cli.Int64Flag{Name: "tail", Value: -1, Usage: "print only the last `N` bytes (default: all)"},
 		},
 		Action: runLogs,
 	}
 }
 
 func runLogs(c *cli.Context) error {
-	return with(c, 1, 2, "the ID of a driver, or APP/EXECUTOR", func(ctx context.Context, cl *client.Client) error {
+	return with(c, 1, 2, "a driver ID or APP/EXECUTOR", func(ctx context.Context, cl *client.Client) error {
 		r, err := logRequest(c)
 		if err != nil {
 			return err
@@ -48,13 +48,13 @@ func logRequest(c *cli.Context) (*clusterpb.ReadLogRequest, error) {
 		r.LogType = "stderr"
 	}
 	if r.LogType != "stdout" && r.LogType != "stderr" {
-		return nil, usage.Errorf(c, "--type %q: use stdout or stderr", r.LogType)
+		return nil, usage.Errorf(c, "invalid --type %q: use stdout or stderr", r.LogType)
 	}
 	subject := strings.Join(c.Args().Slice(), "/")
 	app, executor, ofApp := strings.Cut(subject, "/")
 	if !ofApp {
 		if strings.HasPrefix(subject, "app-") {
-			return nil, usage.Errorf(c, "%s is an application: name one of its executors, %s/0; app show lists them",
+			return nil, usage.Errorf(c, "%s is an application: specify an executor, such as %s/0; app show lists them",
 				subject, subject)
 		}
 		r.DriverId, r.ExactRun = subject, c.Bool("exact-run")
@@ -62,7 +62,7 @@ func logRequest(c *cli.Context) (*clusterpb.ReadLogRequest, error) {
 	}
 	n, err := strconv.ParseInt(executor, 10, 32)
 	if err != nil || n < 0 {
-		return nil, usage.Errorf(c, "%q is no number of an executor", executor)
+		return nil, usage.Errorf(c, "invalid executor ID %q: use a number", executor)
 	}
 	r.AppId, r.ExecutorId = app, int32(n)
 	return r, nil

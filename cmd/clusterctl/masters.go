@@ -16,34 +16,36 @@ import (
 
 func mastersCommand() *cli.Command {
 	return &cli.Command{
-		Name: "masters", Aliases: []string{"master"}, Usage: "the masters of the quorum",
+		Name: "masters", Aliases: []string{"master"}, Usage: "manage the masters and their Raft quorum",
 		Subcommands: []*cli.Command{
-			{Name: "list", Aliases: []string{"ls"}, Usage: "who votes, who leads, who is behind",
+			{Name: "list", Aliases: []string{"ls"}, Usage: "list the masters with their role, health and " +
+				"replication lag",
 				Flags: []cli.Flag{staleFlag()}, Action: runMastersList},
-			{Name: "failovers", Usage: "the last changes of the leader: why, and how long there was none",
+			{Name: "failovers", Usage: "list recent leader changes with their cause and duration",
 				Flags: []cli.Flag{staleFlag()}, Action: runFailovers},
 			{
-				Name: "remove", Usage: "remove a master permanently: its process ends, and it can join again only " +
-					"with an empty --data-dir", ArgsUsage: "ID",
+				Name: "remove", Usage: "remove a master permanently; it exits, and can rejoin only with an " +
+					"empty --data-dir", ArgsUsage: "ID",
 				Flags: []cli.Flag{&cli.BoolFlag{Name: "force",
-					Usage: "also where the rest may be no quorum: such a cluster can commit nothing any more"}},
+					Usage: "remove it even if the remaining masters may lose the quorum and stop accepting changes"}},
 				Action: runMastersRemove,
 			},
 			{
-				Name: "voters", Usage: "set how many masters vote: 1, 3, 5, 7 or 9", ArgsUsage: "N",
-				Description: "Masters beyond that number are spares, which take the place of voters that\n" +
-					"fail. All other settings of the quorum stay. The leader makes the changes one at a time, as\n" +
-					"healthy masters allow; masters list shows how far it is.",
+				Name: "voters", Usage: "set the number of voting masters: 1, 3, 5, 7 or 9", ArgsUsage: "N",
+				Description: "Additional masters are non-voters, which replace voters that fail. Other quorum\n" +
+					"settings are unchanged. The leader promotes or demotes one master at a time, as\n" +
+					"their health permits; masters list shows the progress.",
 				Action: runVoters,
 			},
-			{Name: "transfer-leadership", Usage: "make a voter the leader; without ID the one with the newest log",
+			{Name: "transfer-leadership", Usage: "transfer leadership to a voter; without an ID, to the voter with " +
+				"the newest log",
 				ArgsUsage: "[ID]", Action: runTransfer},
 			{
 				Name:  "finish-upgrade",
-				Usage: "let the masters use what the new release brings: there is no way back to the old one",
-				Description: "A newer release goes on as the old one did, so that it can be replaced by the\n" +
-					"old one again, until every master runs it and this is said. Nothing is changed where a\n" +
-					"master of the quorum runs the old one, or does not answer.",
+				Usage: "finish a rolling upgrade and enable the new version's features; rollback is then impossible",
+				Description: "Upgraded masters keep using the old state format, so that a rollback is possible\n" +
+					"until you run this command. Nothing is changed if any member of the quorum still\n" +
+					"runs the old version or does not respond.",
 				Action: runFinishUpgrade,
 			},
 		},
@@ -57,7 +59,7 @@ func runMastersList(c *cli.Context) error {
 		case err != nil:
 			return err
 		case s.Stale && !c.Bool("stale"):
-			return exit.Errorf(exit.Unavailable, "there is no leader (%s); --stale shows the state that %s has",
+			return exit.Errorf(exit.Unavailable, "the cluster has no leader (%s); use --stale to see the state of %s",
 				s.StaleReason, s.AnsweredBy)
 		}
 		return show(c, &overview.Masters{Leader: s.Leader, Term: s.Term, Stale: s.Stale, Masters: s.Masters})
@@ -65,13 +67,13 @@ func runMastersList(c *cli.Context) error {
 }
 
 func runMastersRemove(c *cli.Context) error {
-	return with(c, 1, 1, "the ID of a master", func(ctx context.Context, cl *client.Client) error {
+	return with(c, 1, 1, "a master ID", func(ctx context.Context, cl *client.Client) error {
 		id := c.Args().First()
 		_, err := cl.Quorum().RemoveMaster(ctx, &clusterpb.RemoveMasterRequest{Id: id, Force: c.Bool("force")})
 		if err != nil {
 			return err
 		}
-		note := "Its process ends. To use that host again, start a master with an empty --data-dir." +
+		note := "Its process exits. To reuse that host, start a master with an empty --data-dir." +
 			revokedNote(ctx, cl, id)
 		if s, err := overview.Fetch(ctx, cl, false); err == nil {
 			note += overview.TooFewMasters(s, id)
@@ -91,20 +93,20 @@ func (v *votersJSON) Table(t *output.Table) {
 	t.Line("voters: %d", v.Voters)
 	switch {
 	case v.Members < v.Voters:
-		t.Line("%d of %d masters are there: start %d more with --join and an --id and --data-dir of their own.",
+		t.Line("Only %d of %d masters exist: start %d more with --join, each with its own --id and --data-dir.",
 			v.Members, v.Voters, v.Voters-v.Members)
 	case v.Voting != v.Voters:
-		t.Line("votes now: %d; the leader changes that within seconds, as far as masters are healthy. See: "+
+		t.Line("currently voting: %d; the leader adjusts this within seconds if the masters are healthy. See "+
 			"clusterctl masters list", v.Voting)
 	}
 }
 
 func runVoters(c *cli.Context) error {
-	return with(c, 1, 1, "N, how many masters vote", func(ctx context.Context, cl *client.Client) error {
+	return with(c, 1, 1, "the number of voters", func(ctx context.Context, cl *client.Client) error {
 		n, err := strconv.Atoi(c.Args().First())
 		if err != nil || n <= 0 || n%2 == 0 {
-			return usage.Errorf(c, "%q voters: give 1, 3, 5, 7 or 9; an even number tolerates no more failures than "+
-				"one less", c.Args().First())
+			return usage.Errorf(c, "invalid number of voters %q: use 1, 3, 5, 7 or 9; an even number adds no "+
+				"failure tolerance", c.Args().First())
 		}
 		now, err := cl.Quorum().GetAutopilot(ctx, &clusterpb.GetAutopilotRequest{})
 		if err != nil {
@@ -133,7 +135,8 @@ func runVoters(c *cli.Context) error {
 func runTransfer(c *cli.Context) error {
 	return with(c, 0, 1, "", func(ctx context.Context, cl *client.Client) error {
 		// Without an id a second request would transfer the leadership again.
-		reply, err := cl.Once().Quorum().TransferLeadership(ctx, &clusterpb.TransferLeadershipRequest{Id: c.Args().First()})
+		reply, err := cl.Once().Quorum().TransferLeadership(ctx,
+			&clusterpb.TransferLeadershipRequest{Id: c.Args().First()})
 		if err != nil {
 			return err
 		}
@@ -152,7 +155,8 @@ func (u *upgradeJSON) Table(t *output.Table) {
 			"support.", u.Format)
 		return
 	}
-	t.Line("Format %d of the state is in force, after %d. Older releases cannot be masters of this cluster any more.",
+	t.Line("Upgrade finished: the cluster now uses state format %d instead of %d. Older versions can no longer "+
+		"join as masters.",
 		u.Format, u.Before)
 }
 

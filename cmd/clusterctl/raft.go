@@ -10,18 +10,18 @@ import (
 
 func raftCommand() *cli.Command {
 	return &cli.Command{
-		Name: "raft", Usage: "what is on the disk of a master that does not run; asks no master",
-		Description: "snapshot save --data-dir saves the state itself.",
+		Name: "raft", Usage: "inspect the Raft data of a stopped master (offline)",
+		Description: "To extract the cluster state itself, use snapshot save --data-dir.",
 		Subcommands: []*cli.Command{
-			{Name: "info", Usage: "term, vote, members, snapshots and the ends of the log", ArgsUsage: "DATA-DIR",
+			{Name: "info", Usage: "show the term, vote, members, snapshots and log range", ArgsUsage: "DATA-DIR",
 				Action: runRaftInfo},
 			{
-				Name: "log", Usage: "entries of the log, without settings of applications and drivers",
+				Name: "log", Usage: "print log entries, without application and driver properties",
 				ArgsUsage: "DATA-DIR",
 				Flags: []cli.Flag{
 					&cli.Uint64Flag{Name: "from",
-						Usage: "the first `INDEX` (default: so that --count end with the newest)"},
-					&cli.Uint64Flag{Name: "count", Value: 50, Usage: "at most `N` entries"},
+						Usage: "start at `INDEX` (default: show the newest entries)"},
+					&cli.Uint64Flag{Name: "count", Value: 50, Usage: "print at most `N` entries"},
 				},
 				Action: runRaftLog,
 			},
@@ -30,7 +30,7 @@ func raftCommand() *cli.Command {
 }
 
 func runRaftInfo(c *cli.Context) error {
-	if err := cmp.Or(arguments(c, 1, 1, "the data directory of a master"), checkOutput(c)); err != nil {
+	if err := cmp.Or(arguments(c, 1, 1, "a master's data directory"), checkOutput(c)); err != nil {
 		return err
 	}
 	out, err := raftdir.Inspect(c.Args().First())
@@ -41,12 +41,12 @@ func runRaftInfo(c *cli.Context) error {
 }
 
 func runRaftLog(c *cli.Context) error {
-	if err := cmp.Or(arguments(c, 1, 1, "the data directory of a master"), checkOutput(c)); err != nil {
+	if err := cmp.Or(arguments(c, 1, 1, "a master's data directory"), checkOutput(c)); err != nil {
 		return err
 	}
 	count, dir := c.Uint64("count"), c.Args().First()
 	if count == 0 {
-		return usage.Errorf(c, "--count 0: give a number above 0")
+		return usage.Errorf(c, "invalid --count 0: use a positive number")
 	}
 	var first *uint64
 	if c.IsSet("from") {

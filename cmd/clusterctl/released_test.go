@@ -127,6 +127,9 @@ func startUpgradedCluster(ts *testscript.TestScript, clusterd, clusterctl string
 	c.leader(ts)
 }
 
+// unknownCommand matches the error of every release for a command that it lacks.
+var unknownCommand = regexp.MustCompile("there is no command|unknown command")
+
 // keepskeys ARGS...: with -o json, the current clusterctl prints every key that the programs print, with
 // the same type. Programs that lack the command are left out.
 func keepsKeys(ts *testscript.TestScript, programs map[string]string, args []string) {
@@ -139,7 +142,7 @@ func keepsKeys(ts *testscript.TestScript, programs map[string]string, args []str
 	compared := 0
 	for _, commit := range slices.Sorted(maps.Keys(programs)) {
 		old, err := output(programs[commit])
-		if err != nil && strings.Contains(ts.ReadFile("stderr"), "there is no command") {
+		if err != nil && unknownCommand.MatchString(ts.ReadFile("stderr")) {
 			continue
 		}
 		ts.Check(err)

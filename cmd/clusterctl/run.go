@@ -27,31 +27,32 @@ func runCommand() *cli.Command {
 		Name: "run", ArgsUsage: "-- PROGRAM [ARGUMENT...]",
 		Usage:     "run a program on the cluster, once or for each of many inputs",
 		UsageText: "clusterctl run [options] -- PROGRAM [ARGUMENT...]\nclusterctl run attach|logs|results|remove ID",
-		Description: "With --each, {} stands for the input, {.} for it without extension, {/} for its file name,\n" +
-			"{//} for its directory, {/.} for the name without extension, {#} for its number. With --grid,\n" +
-			"--colsep, --header or -0, {1}, {2.} and {NAME} stand for its columns. A task that is\n" +
-			"lost with its worker runs again. Exit codes: that of a single command; with --each the number\n" +
-			"of failed tasks, 101 for more than 100; 130 interrupted; 255 for any other error.",
+		Description: "With --each, {} stands for the input, {.} for the input without its extension, {/} for its\n" +
+			"file name, {//} for its directory, {/.} for the file name without its extension, and {#}\n" +
+			"for its number. With --grid, --colsep, --header or -0, {1}, {2.} and {NAME} stand for its\n" +
+			"columns. A task whose worker is lost is run again.\n\n" +
+			"Exit codes: the exit code of a single command; with --each, the number of failed tasks, or\n" +
+			"101 for more than 100; 130 if interrupted; 255 for any other error.",
 		Flags: runflags.All(), Action: withJobExitCodes(runJob),
 		OnUsageError: func(c *cli.Context, err error, sub bool) error {
 			return exit.Errorf(exit.JobError, "%v", usage.BadFlag(c, err, sub))
 		},
 		Subcommands: []*cli.Command{
 			{Name: "attach", ArgsUsage: "ID", Flags: append(runflags.Report(), runflags.Into()),
-				Usage: "follow a detached job from its first task to its end; Ctrl-C leaves it running",
+				Usage: "follow a detached job from its first task until it completes; Ctrl-C leaves it running",
 				Action: withJobExitCodes(func(c *cli.Context) error {
 					return showJob(c, &job.Report{Into: runflags.IntoDir(c)}, true)
 				})},
 			{Name: "logs", ArgsUsage: "ID", Flags: runflags.Report(),
-				Usage:  "print the output of the tasks of a detached job that have ended",
+				Usage:  "print the output of a detached job's completed tasks",
 				Action: func(c *cli.Context) error { return showJob(c, &job.Report{}, false) }},
 			{Name: "results", ArgsUsage: "ID", Flags: append(runflags.Report(), runflags.Into()),
-				Usage: "fetch the files that these tasks have made",
+				Usage: "download the files collected from a detached job's completed tasks",
 				Action: func(c *cli.Context) error {
 					return showJob(c, &job.Report{Into: runflags.IntoDir(c), Silent: true}, false)
 				}},
 			{Name: "remove", ArgsUsage: "ID", Action: removeJob,
-				Usage: "remove the output and files of a job that has ended; the masters do so after a week"},
+				Usage: "delete the output and files of a completed job; the masters retain them for a week"},
 		},
 	}
 }
@@ -138,7 +139,7 @@ func runJob(c *cli.Context) error {
 		if c.Bool("ungroup") || spec.Single && output.IsTerminal(c.App.Writer) {
 			j.Live = report.Writer
 		} else if isPipe(c.App.Writer) && !c.Bool("quiet") {
-			j.HeldNotice = "the output is held until the command ends; --ungroup prints it as it comes"
+			j.HeldNotice = "output is buffered until the command exits; --ungroup prints it immediately"
 		}
 		return j.Run(c.Context)
 	}), jobExit(report.ExitCode()))
@@ -180,7 +181,7 @@ func awaitFinished(c *cli.Context, cl *client.Client, id string) error {
 	defer func(w io.Writer) { c.App.Writer = w }(c.App.Writer)
 	c.App.Writer = io.Discard
 	if err := waitForEither(c, cl, id); err != nil {
-		return fmt.Errorf("--after %s: nothing is run: %w", id, err)
+		return fmt.Errorf("--after %s: job not started: %w", id, err)
 	}
 	return nil
 }
@@ -221,7 +222,7 @@ func withReport(
 
 // showJob adds the tasks of a detached job to a report. With wait it follows the job to its end.
 func showJob(c *cli.Context, report *job.Report, wait bool) error {
-	return with(c, 1, 1, "the ID of a detached job", func(ctx context.Context, cl *client.Client) (err error) {
+	return with(c, 1, 1, "a detached job ID", func(ctx context.Context, cl *client.Client) (err error) {
 		jobs, id := jobsClient(cl), c.Args().First()
 		defer jobs.Masters.Close()
 		if report.Spec, err = jobs.Spec(ctx, id); err != nil {
@@ -240,7 +241,7 @@ func showJob(c *cli.Context, report *job.Report, wait bool) error {
 }
 
 func removeJob(c *cli.Context) error {
-	return with(c, 1, 1, "the ID of a detached job", func(ctx context.Context, cl *client.Client) error {
+	return with(c, 1, 1, "a detached job ID", func(ctx context.Context, cl *client.Client) error {
 		jobs := jobsClient(cl)
 		defer jobs.Masters.Close()
 		return jobs.Remove(ctx, c.Args().First())

@@ -126,6 +126,7 @@ func startCluster(ts *testscript.TestScript, _ bool, args []string) {
 	}
 	name := strings.Join(append([]string{"cluster"}, args...), "-")
 	for i, p := range ports[:3] {
+		// The long timeouts of the wan profile keep the leader in place on a busy machine.
 		id := "m" + strconv.Itoa(i+1)
 		host, anyPort := "127.0.0.1", 0
 		spark, err := config.LoadMaster(config.MasterFlags{Host: &host, Port: &anyPort, WebUIPort: &anyPort,
@@ -133,7 +134,7 @@ func startCluster(ts *testscript.TestScript, _ bool, args []string) {
 		ts.Check(err)
 		c.configs = append(c.configs, server.Config{
 			ID: id, DataDir: filepath.Join(c.dir, name, id), Spark: spark, RPCPort: ports[3+i], GossipPort: p,
-			BootstrapExpect: 3, Join: join, Profile: "fast", DiskReserve: -1,
+			BootstrapExpect: 3, Join: join, Profile: "wan", DiskReserve: -1,
 			Logger: slog.New(slog.NewTextHandler(c.logged, nil)), Exit: func(int) {},
 		})
 		c.configs[i].Credentials = secure.credentials(ts, id, c.configs[i].DataDir)

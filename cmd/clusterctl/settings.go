@@ -10,11 +10,12 @@ import (
 
 func settingsCommand() *cli.Command {
 	return &cli.Command{
-		Name: "settings", Usage: "the settings of the masters as they are in force, and where they differ",
-		Description: "Without arguments those that were given. Secrets are not shown: see spark.redaction.regex.",
-		ArgsUsage:   "[NAME...]",
-		Flags:       []cli.Flag{&cli.BoolFlag{Name: "all", Usage: "include defaults"}},
-		Action:      runSettings,
+		Name: "settings", Usage: "show the effective settings of the masters, and any differences between them",
+		Description: "Without arguments, shows only explicitly configured settings. Secrets are redacted " +
+			"(spark.redaction.regex).",
+		ArgsUsage: "[NAME...]",
+		Flags:     []cli.Flag{&cli.BoolFlag{Name: "all", Usage: "include defaults"}},
+		Action:    runSettings,
 	}
 }
 

@@ -21,24 +21,26 @@ func snapshotCommand() *cli.Command {
 		Subcommands: []*cli.Command{
 			{
 				Name: "save", Usage: "write a backup of the cluster to a new file", ArgsUsage: "FILE",
-				Description: "The backup holds the state with events and audit trail, the files of detached jobs\n" +
-					"and the utilization history. It contains secrets from application settings, so protect it.\n" +
-					"The cluster keeps running, and the file is written completely or not at all. With --data-dir\n" +
-					"it reads the data directory of a stopped master, without changing it; commands that crash\n" +
-					"the master are left out and listed.",
+				Description: "The backup contains the cluster state with events and the audit log, the files of\n" +
+					"detached jobs, and the utilization history. It includes secrets from application\n" +
+					"properties, so protect it. The cluster keeps running, and the file is written\n" +
+					"atomically. With --data-dir, the backup is read from the data directory of a\n" +
+					"stopped master, which is not modified; commands that crash the master are skipped\n" +
+					"and listed.",
 				Flags: []cli.Flag{
-					staleFlag(), &cli.BoolFlag{Name: "force", Usage: "replace FILE if it is there"},
+					staleFlag(), &cli.BoolFlag{Name: "force", Usage: "overwrite FILE if it exists"},
 					&cli.BoolFlag{Name: "keys",
-						Usage: "include the cluster's CA and keys; whoever can read FILE is then an administrator"},
+						Usage: "include the cluster CA and keys; anyone who can read FILE then has " +
+							"administrator access"},
 					&cli.StringFlag{Name: "data-dir",
-						Usage: "the state on the disk of a stopped master, from its `DIR`"},
+						Usage: "read the state from the data directory `DIR` of a stopped master"},
 					&cli.Uint64SliceFlag{Name: "without-entry",
-						Usage: "with --data-dir: leave the log entry `INDEX` out, too"},
+						Usage: "with --data-dir, also skip the log entry at `INDEX`"},
 				},
 				Action: runSave,
 			},
 			restoreCommand(),
-			{Name: "inspect", Usage: "check a file and say what is in it; asks no master", ArgsUsage: "FILE",
+			{Name: "inspect", Usage: "verify a backup and summarize its contents (offline)", ArgsUsage: "FILE",
 				Action: runInspect},
 			withoutCommand(),
 		},
@@ -49,7 +51,7 @@ func runSave(c *cli.Context) error {
 	if c.IsSet("data-dir") {
 		return runSaveOffline(c)
 	}
-	return with(c, 1, 1, "a FILE to write", func(ctx context.Context, cl *client.Client) error {
+	return with(c, 1, 1, "an output FILE", func(ctx context.Context, cl *client.Client) error {
 		path := c.Args().First()
 		if err := checkUnused(c, path); err != nil {
 			return err
@@ -77,7 +79,7 @@ func runSave(c *cli.Context) error {
 // checkUnused returns an error if there is a file that may not be replaced.
 func checkUnused(c *cli.Context, path string) error {
 	if _, err := os.Lstat(path); err == nil && !c.Bool("force") {
-		return usage.Errorf(c, "%s is there already; --force replaces it", path)
+		return usage.Errorf(c, "%s already exists; use --force to overwrite it", path)
 	}
 	return nil
 }
@@ -95,7 +97,7 @@ func runInspect(c *cli.Context) error {
 
 // runSaveOffline is snapshot save --data-dir.
 func runSaveOffline(c *cli.Context) error {
-	if err := cmp.Or(arguments(c, 1, 1, "a FILE to write"), checkOutput(c)); err != nil {
+	if err := cmp.Or(arguments(c, 1, 1, "an output FILE"), checkOutput(c)); err != nil {
 		return err
 	}
 	path, dir := c.Args().First(), c.String("data-dir")
@@ -111,18 +113,18 @@ func runSaveOffline(c *cli.Context) error {
 
 func restoreCommand() *cli.Command {
 	return &cli.Command{
-		Name: "restore", Usage: "bring the state of a running cluster to that of a file", ArgsUsage: "FILE",
-		Description: "What the file has and the cluster does not know comes back: workers, applications and\n" +
-			"drivers as they were, and those that had ended. What is live and in both goes on as it is.\n" +
-			"What has ended stays ended: nothing runs twice. What is live and not in the file is KILLED,\n" +
-			"unless --keep is given. The leader changes once, as in a failover, and what really runs on the\n" +
-			"workers is found out as after one. The masters, their settings and drained workers stay as\n" +
-			"they are. A file that is damaged or of another cluster is refused before anything is changed;\n" +
-			"--check goes no further than that.",
+		Name: "restore", Usage: "restore a backup into a running cluster", ArgsUsage: "FILE",
+		Description: "Workers, applications and drivers that are only in the backup are added, including\n" +
+			"completed ones. Those in both the backup and the cluster keep running. Completed work stays\n" +
+			"completed, so nothing runs twice. Running applications and drivers that are not in the\n" +
+			"backup are KILLED, unless --keep is set.\n\n" +
+			"The restore causes one failover, after which the workers report what they are running. The\n" +
+			"masters, their settings and drains are unchanged. A corrupt backup, or one from another\n" +
+			"cluster, is rejected before anything is changed.",
 		Flags: []cli.Flag{
-			&cli.BoolFlag{Name: "yes", Usage: "do it: without this nothing is changed"},
-			&cli.BoolFlag{Name: "check", Usage: "only have the masters say whether they would take the file"},
-			&cli.BoolFlag{Name: "keep", Usage: "end nothing: what is live and not in the file goes on"},
+			&cli.BoolFlag{Name: "yes", Usage: "confirm the restore; without this flag nothing is changed"},
+			&cli.BoolFlag{Name: "check", Usage: "only check that the masters would accept the backup"},
+			&cli.BoolFlag{Name: "keep", Usage: "keep running applications and drivers that are not in the backup"},
 			&cli.BoolFlag{Name: "foreign",
 				Usage: "accept a backup of another cluster (for disaster recovery, use clusterd restore)"},
 		},
@@ -139,8 +141,9 @@ func runRestore(c *cli.Context) error {
 		}
 		yes := c.Bool("yes") && !c.Bool("check")
 		if !yes && !c.Bool("check") {
-			return usage.Errorf(c, "this ends what is live and not in %s (index %d of cluster %s); say --yes, or "+
-				"--check to see whether it would be taken", path, f.Index, f.ClusterID)
+			return usage.Errorf(c, "confirmation required: this kills running applications and drivers that are not "+
+				"in %s (index %d of cluster %s); use --yes to continue, or --check to only "+
+				"validate the backup", path, f.Index, f.ClusterID)
 		}
 		if err := cl.AwaitLeader(ctx); err != nil {
 			return err
@@ -151,8 +154,8 @@ func runRestore(c *cli.Context) error {
 			return err
 		}
 		if yes && c.Bool("foreign") && backup.NeedsKeys(f) {
-			fmt.Fprintln(c.App.ErrWriter, "Tokens and machines that were revoked after this snapshot may be valid "+
-				"again: see clusterctl tokens list, and certs list.")
+			fmt.Fprintln(c.App.ErrWriter, "Tokens and certificates that were revoked after this snapshot may be "+
+				"valid again: see clusterctl tokens list and clusterctl certs list.")
 		}
 		return show(c, out)
 	})
@@ -160,16 +163,16 @@ func runRestore(c *cli.Context) error {
 
 func withoutCommand() *cli.Command {
 	return &cli.Command{
-		Name: "without", Usage: "write a copy of a file that lacks one record; asks no master",
+		Name: "without", Usage: "copy a backup, omitting one application, driver or worker (offline)",
 		ArgsUsage: "FILE NEW-FILE",
-		Description: "For a record that makes the masters fail: save the state (snapshot save --stale needs\n" +
-			"no leader), take the record out, and restore NEW-FILE on all masters with clusterd restore.\n" +
-			"What belongs to the record goes with it:\n" +
-			"executors of an application, applications of a driver, what runs on a worker.",
+		Description: "Use this if a record crashes the masters: save the state (snapshot save --stale needs no\n" +
+			"leader), remove the record, and restore NEW-FILE on all masters with clusterd restore.\n" +
+			"Dependent records are removed too: an application's executors, a driver's applications, and\n" +
+			"everything that runs on a worker.",
 		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "app", Usage: "the `ID` of an application"},
-			&cli.StringFlag{Name: "driver", Usage: "the `ID` of a driver, or of one of its runs"},
-			&cli.StringFlag{Name: "worker", Usage: "the `ID` of a worker"},
+			&cli.StringFlag{Name: "app", Usage: "omit the application with this `ID`"},
+			&cli.StringFlag{Name: "driver", Usage: "omit the driver with this driver or run `ID`"},
+			&cli.StringFlag{Name: "worker", Usage: "omit the worker with this `ID`"},
 		},
 		Action: runWithout,
 	}
@@ -186,11 +189,11 @@ func runWithout(c *cli.Context) error {
 		}
 	}
 	if named != 1 {
-		return usage.Errorf(c, "name one record: --app, --driver or --worker")
+		return usage.Errorf(c, "specify exactly one of --app, --driver and --worker")
 	}
 	from, to := c.Args().Get(0), c.Args().Get(1)
 	if _, err := os.Lstat(to); err == nil {
-		return usage.Errorf(c, "%s is there already", to)
+		return usage.Errorf(c, "%s already exists", to)
 	}
 	out, err := snapshot.Without(from, to,
 		fsm.RecordID{App: c.String("app"), Driver: c.String("driver"), Worker: c.String("worker")})

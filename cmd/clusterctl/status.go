@@ -11,9 +11,10 @@ import (
 
 func statusCommand() *cli.Command {
 	return &cli.Command{
-		Name: "status", Usage: "leader, masters and their lag, workers, cores, and what waits and why",
-		Description: "Asks all masters of --address at once, and shows the answer of one that reaches the\n" +
-			"leader. Without a leader it shows the newest state that a master has, and exits with 3.",
+		Name: "status", Usage: "show the leader, masters, workers, capacity, and pending applications and drivers",
+		Description: "Queries all masters in --address concurrently, and shows the response of one that can reach\n" +
+			"the leader. Without a leader, shows the newest state that any master has and exits with\n" +
+			"code 3.",
 		Flags:  []cli.Flag{staleFlag()},
 		Action: runStatus,
 	}

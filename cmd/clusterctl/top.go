@@ -16,12 +16,13 @@ import (
 
 func topCommand() *cli.Command {
 	return &cli.Command{
-		Name: "top", Usage: "what workers, applications and drivers really use, the busiest first",
-		Description: "On a terminal it goes on until q is pressed; c, m and n sort by cores, memory and\n" +
-			"name. Otherwise it is printed once. Workers measure every 2 s; Spark's own do not, which is shown as -.",
+		Name: "top", Usage: "show the utilization of workers, applications and drivers, busiest first",
+		Description: "On a terminal, refreshes until you press q; c, m and n sort by cores, memory and name.\n" +
+			"Otherwise, prints once. Firesteel workers measure every 2 s; stock Spark workers report no\n" +
+			"utilization, which is shown as -.",
 		Flags: append([]cli.Flag{
-			&cli.StringFlag{Name: "sort", Value: "cores", Usage: "`ORDER`: cores, memory or name"},
-			&cli.BoolFlag{Name: "once", Usage: "print it once on a terminal too"},
+			&cli.StringFlag{Name: "sort", Value: "cores", Usage: "sort by `KEY`: cores, memory or name"},
+			&cli.BoolFlag{Name: "once", Usage: "print once, even on a terminal"},
 		}, watchFlags()...),
 		Action: runTop,
 	}
@@ -31,7 +32,7 @@ func runTop(c *cli.Context) error {
 	return with(c, 0, 0, "", func(ctx context.Context, cl *client.Client) error {
 		by := c.String("sort")
 		if by != "cores" && by != "memory" && by != "name" {
-			return usage.Errorf(c, "--sort %q: use cores, memory or name", by)
+			return usage.Errorf(c, "invalid --sort %q: use cores, memory or name", by)
 		}
 		out := c.App.Writer
 		live := output.IsTerminal(out) && !c.Bool("once") && printer(c).Tabular()
@@ -42,7 +43,8 @@ func runTop(c *cli.Context) error {
 			}
 			t.Sort(by)
 			if live {
-				t.Rows, t.Keys = int(output.TerminalSize(out).Row), "By "+by+"; sort by c: cores, m: memory, n: name; q: end"
+				t.Rows = int(output.TerminalSize(out).Row)
+				t.Keys = "Sorted by " + by + "; keys: c cores, m memory, n name, q quit"
 			}
 			return show(c, t)
 		}

@@ -11,7 +11,7 @@ import (
 
 func versionCommand() *cli.Command {
 	return &cli.Command{
-		Name: "version", Usage: "the release of this program; status shows that of each master and worker",
+		Name: "version", Usage: "print the version of clusterctl; status shows the versions of masters and workers",
 		Action: func(c *cli.Context) error {
 			if err := cmp.Or(arguments(c, 0, 0, ""), checkOutput(c)); err != nil {
 				return err
@@ -27,5 +27,5 @@ type versionJSON struct {
 }
 
 func (v *versionJSON) Table(t *output.Table) {
-	t.Line("clusterctl %s (reads formats of the state up to %d)", v.Version, v.NewestFormat)
+	t.Line("clusterctl %s (supports state formats up to %d)", v.Version, v.NewestFormat)
 }

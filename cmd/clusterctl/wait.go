@@ -16,7 +16,7 @@ import (
 
 func waitTimeoutFlag() cli.Flag {
 	return &cli.DurationFlag{Name: "wait-timeout",
-		Usage: "stop waiting after `TIME`, without killing anything (default: no limit)",
+		Usage: "stop waiting after this `DURATION`, without killing anything (default: no limit)",
 		Action: func(c *cli.Context, d time.Duration) error {
 			if d < 0 {
 				return usage.Errorf(c, "invalid --wait-timeout %s: use a positive duration, such as 10m", d)
@@ -27,18 +27,18 @@ func waitTimeoutFlag() cli.Flag {
 
 func waitCommand() *cli.Command {
 	return &cli.Command{
-		Name: "wait", Usage: "wait until an application or a driver has ended, and exit with its result",
+		Name: "wait", Usage: "wait for an application or a driver to complete, and exit with its result",
 		ArgsUsage: "ID",
-		Description: "Failovers are waited out. Exit codes: 0 FINISHED, 10 FAILED, 11 KILLED, 12 ERROR, 13\n" +
-			"not known any more, 5 --wait-timeout.",
+		Description: "Keeps waiting across failovers. Exit codes: 0 FINISHED, 10 FAILED, 11 KILLED, 12 ERROR, 13\n" +
+			"result no longer retained, 5 --wait-timeout expired.",
 		Flags: []cli.Flag{waitTimeoutFlag(), &cli.BoolFlag{Name: "running",
-			Usage: "only until it runs: an application with an executor, a driver on a worker"}},
+			Usage: "wait only until an application has an executor, or a driver is running"}},
 		Action: runWait,
 	}
 }
 
 func runWait(c *cli.Context) error {
-	return with(c, 1, 1, "the ID of an application or a driver", func(_ context.Context, cl *client.Client) error {
+	return with(c, 1, 1, "an application or driver ID", func(_ context.Context, cl *client.Client) error {
 		return waitForEither(c, cl, c.Args().First())
 	})
 }
@@ -59,7 +59,7 @@ func waitForEither(c *cli.Context, cl *client.Client, id string) error {
 }
 
 func runDriverWait(c *cli.Context) error {
-	return with(c, 1, 1, "the ID of a driver", func(_ context.Context, cl *client.Client) error {
+	return with(c, 1, 1, "a driver ID", func(_ context.Context, cl *client.Client) error {
 		return waitForDriver(c, cl, c.Args().First(), false)
 	})
 }

@@ -20,8 +20,9 @@ const defaultInterval = 2 * time.Second
 // watchFlags are the flags of commands that only show something.
 func watchFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.BoolFlag{Name: "watch", Aliases: []string{"w"}, Usage: "show it again and again, until interrupted"},
-		&cli.DurationFlag{Name: "interval", Value: defaultInterval, Usage: "`TIME` between two looks of --watch"},
+		&cli.BoolFlag{Name: "watch", Aliases: []string{"w"}, Usage: "refresh the output until interrupted"},
+		&cli.DurationFlag{Name: "interval", Value: defaultInterval, Usage: "refresh interval for --watch, as " +
+			"a `DURATION`"},
 	}
 }
 
@@ -50,7 +51,7 @@ func awaitRefresh(ctx context.Context, every time.Duration) error {
 func repeat(c *cli.Context, action cli.ActionFunc, next func(context.Context, time.Duration) error) error {
 	every := c.Duration("interval")
 	if every <= 0 {
-		return usage.Errorf(c, "--interval %s: give a time above 0, such as 2s", every)
+		return usage.Errorf(c, "invalid --interval %s: use a positive duration, such as 2s", every)
 	}
 	out := output.NewScreen(c.App.Writer)
 	defer func(w io.Writer) { c.App.Writer = w }(c.App.Writer)

@@ -28,6 +28,11 @@ func showDriver(t *testing.T, c *client.Client) (string, error) {
 	return r.GetDriver().GetWorkerId(), err
 }
 
+func hang(ctx context.Context) error {
+	<-ctx.Done()
+	return ctx.Err()
+}
+
 // failing returns a master that responds with an error to its first requests.
 func failing(t *testing.T, requests int32, err error) *clienttest.Master {
 	var calls atomic.Int32
@@ -41,7 +46,7 @@ func failing(t *testing.T, requests int32, err error) *clienttest.Master {
 
 func TestMastersThatDoNotAnswerAreLeft(t *testing.T) {
 	t.Parallel()
-	hangs := clienttest.Serve(t, &clienttest.Master{Show: func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() }})
+	hangs := clienttest.Serve(t, &clienttest.Master{Show: hang})
 	follows := clienttest.Serve(t, &clienttest.Master{Show: func(context.Context) error {
 		return (&rpc.NotLeaderError{LeaderID: "m9"}).GRPCStatus().Err()
 	}})
@@ -53,8 +58,9 @@ func TestMastersThatDoNotAnswerAreLeft(t *testing.T) {
 	}})
 	good := clienttest.Serve(t, &clienttest.Master{})
 	for name, addr := range map[string]string{
-		"frozen": clienttest.Frozen(t), "gone": clienttest.Gone(t), "hangs": hangs.Address, "follows": follows.Address, "unwell": unwell.Address,
-		"old": old.Address,
+		"frozen": clienttest.Frozen(t), "gone": clienttest.Gone(t), "hangs": hangs.Address, "follows": follows.Address,
+		"unwell": unwell.Address,
+		"old":    old.Address,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -77,7 +83,8 @@ func TestAnswersAreTaken(t *testing.T) {
 		return status.Error(codes.NotFound, "no such driver")
 	}})
 	never := clienttest.Serve(t, &clienttest.Master{})
-	if _, err := showDriver(t, clienttest.Client(t, time.Minute, refuses.Address, never.Address)); status.Code(err) != codes.NotFound || err.Error() != "no such driver" || never.Requests.Load() != 0 {
+	_, err := showDriver(t, clienttest.Client(t, time.Minute, refuses.Address, never.Address))
+	if status.Code(err) != codes.NotFound || err.Error() != "no such driver" || never.Requests.Load() != 0 {
 		t.Errorf("%v; the other was asked %d times", err, never.Requests.Load())
 	}
 	late := failing(t, 3, status.Error(codes.Unavailable, "no leader"))
@@ -97,7 +104,8 @@ func TestAskOnce(t *testing.T) {
 		return nil
 	}})
 	second := clienttest.Serve(t, &clienttest.Master{})
-	who, err := showDriver(t, clienttest.Client(t, time.Minute, clienttest.Gone(t), slow.Address, second.Address).Once())
+	c := clienttest.Client(t, time.Minute, clienttest.Gone(t), slow.Address, second.Address)
+	who, err := showDriver(t, c.Once())
 	if err != nil || who != slow.Address || second.Requests.Load() != 0 {
 		t.Errorf("%s answered, %v; the second was asked %d times", who, err, second.Requests.Load())
 	}
@@ -111,15 +119,14 @@ func TestNoMasterAnswers(t *testing.T) {
 		!strings.Contains(err.Error(), b) {
 		t.Errorf("%v", err)
 	}
-	hangs := clienttest.Serve(t, &clienttest.Master{Show: func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() }})
+	hangs := clienttest.Serve(t, &clienttest.Master{Show: hang})
 	_, err = showDriver(t, clienttest.Client(t, 100*time.Millisecond, hangs.Address))
 	if !errors.Is(err, client.ErrUnavailable) || !strings.Contains(err.Error(), "within 100ms") ||
 		!strings.Contains(err.Error(), hangs.Address) {
 		t.Errorf("%v", err)
 	}
 	// The end of a request's time may reach the client from the master first.
-	reset := &client.Failure{Address: "m", Err: status.Error(codes.Canceled, "stream terminated by RST_STREAM with error code: "+
-		"CANCEL")}
+	reset := &client.Failure{Address: "m", Err: status.Error(codes.Canceled, "stream terminated by RST_STREAM")}
 	if strings.Contains(reset.Error(), "RST") || !strings.Contains(reset.Error(), "may have no leader") {
 		t.Error(reset)
 	}

@@ -53,8 +53,8 @@ func (e *Executable) adviseBuild(platform string) string {
 		source = info.Path
 	}
 	system, architecture, _ := strings.Cut(platform, "/")
-	return fmt.Sprintf("the program is built for %s and the workers run %s; do: CGO_ENABLED=0 GOOS=%s GOARCH=%s "+
-		"go build -o executor %s && export %s=executor", e.Platform, platform, system, architecture, source,
+	return fmt.Sprintf("the program is built for %s and the workers run %s; run: CGO_ENABLED=0 GOOS=%s GOARCH=%s go "+
+		"build -o executor %s && export %s=executor", e.Platform, platform, system, architecture, source,
 		programVariable)
 }
 

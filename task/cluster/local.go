@@ -100,14 +100,16 @@ type localExecutor struct {
 // tooLarge says why not even one executor fits on this machine.
 func (s *localSession) tooLarge() string {
 	if s.app.Cores > s.Cores {
-		return fmt.Sprintf("an executor needs %d cores, and this machine has %d", s.app.Cores, s.Cores)
+		return fmt.Sprintf("insufficient cores: an executor needs %d, and this host has %d", s.app.Cores, s.Cores)
 	}
 	if s.app.MaxCores > 0 && s.app.Cores > s.app.MaxCores {
-		return fmt.Sprintf("an executor needs %d cores, and all of them may have %d", s.app.Cores, s.app.MaxCores)
+		return fmt.Sprintf("insufficient cores: an executor needs %d, and the limit for all "+
+			"executors is %d", s.app.Cores, s.app.MaxCores)
 	}
 	for name, n := range s.app.Resources {
 		if have := len(s.Resources[name]); n > have {
-			return fmt.Sprintf("an executor needs %d of the resource %s, and this machine has %d", n, name, have)
+			return fmt.Sprintf("insufficient resources: an executor needs %d of %s, and "+
+				"this host has %d", n, name, have)
 		}
 	}
 	return ""

@@ -256,7 +256,8 @@ func (s *mastersSession) connected(stream driveStream, r *clusterpb.RegisteredAp
 	for _, id := range slices.Sorted(maps.Keys(s.live)) {
 		if !there[id] {
 			s.updated(&clusterpb.ExecutorUpdated{ExecutorId: id, WorkerFault: true,
-				State: clusterpb.ExecutorState_EXECUTOR_STATE_LOST, Message: "it exited while the cluster had no leader"})
+				State:   clusterpb.ExecutorState_EXECUTOR_STATE_LOST,
+				Message: "it exited while the cluster had no leader"})
 		}
 	}
 	if first {

@@ -28,6 +28,7 @@ import (
 	"github.com/firesteel/firesteel/internal/client"
 	"github.com/firesteel/firesteel/internal/util/atomicfile"
 	"github.com/firesteel/firesteel/internal/util/redact"
+	"github.com/firesteel/firesteel/internal/util/units"
 	"github.com/firesteel/firesteel/internal/version"
 	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
@@ -46,14 +47,15 @@ type Summary struct {
 }
 
 func (d *Summary) Table(t *output.Table) {
-	t.Line("%s has %d files:", d.File, len(d.Files))
+	t.Line("Wrote %s with %s:", d.File, units.Plural(len(d.Files), "file"))
 	for _, name := range d.Files {
 		t.Line("  %s", name)
 	}
 	for _, text := range d.Failed {
 		t.Line("Missing: %s", text)
 	}
-	t.Line("Secrets are replaced. Names of hosts, users and applications are there: look at it before you publish it.")
+	t.Line("Secrets are redacted, but host, user and application names are not: review the bundle before " +
+		"you publish it.")
 }
 
 // Options say what a bundle contains in addition to the state of the cluster.
@@ -176,7 +178,7 @@ func (b *bundle) logsOf(ctx context.Context, cl *client.Client, id string) (know
 			r.DriverId, r.AppId = "", app
 			number, err := strconv.ParseInt(executor, 10, 32)
 			if r.ExecutorId = int32(number); err != nil {
-				b.add(id, nil, fmt.Errorf("%q is no number of an executor: %w", executor, err))
+				b.add(id, nil, fmt.Errorf("invalid executor ID %q: %w", executor, err))
 				return false
 			}
 		}

@@ -53,20 +53,20 @@ func (r *canaryRun) run(ctx context.Context) (*canaryJSON, diagnose.Finding) {
 	}
 	leader := slices.IndexFunc(s.Masters, func(m overview.Master) bool { return m.ID == s.Leader })
 	if leader < 0 || s.Masters[leader].Web == "" {
-		found.Text, found.Advice = "the address of the leader's pages is not known", "try again"
+		found.Text, found.Advice = "the leader's web UI address is unknown", "try again"
 		return nil, found
 	}
 	web := dialAddress(s.Masters[leader].Web)
 	if i := slices.IndexFunc(r.forwarded, func(m *diagnose.Machine) bool { return m.Fails(web) }); i >= 0 {
-		found.Level, found.Advice = diagnose.Warning, "submit an application of your own to test Spark"
+		found.Level, found.Advice = diagnose.Warning, "submit your own application to test Spark"
 		found.Text = fmt.Sprintf("not run: %s cannot download the job's jar from %s", r.forwarded[i].Name(), web)
 		return nil, found
 	}
 	if err := r.submit(ctx, s.Masters[leader].Web+canary.Path); err != nil {
-		found.Text, found.Advice = "the driver is refused: "+output.ErrorText(err), "see the master's log"
+		found.Text, found.Advice = "the test job was rejected: "+output.ErrorText(err), "see the master log"
 		return nil, found
 	}
-	r.say("running a small job, %s: it takes some seconds, and is killed after %s", r.out.Driver, r.limit)
+	r.say("running test job %s; this usually takes a few seconds (timeout %s)", r.out.Driver, r.limit)
 	bounded, cancel := context.WithTimeout(ctx, r.limit)
 	defer cancel()
 	err := r.follow(bounded)
@@ -74,14 +74,14 @@ func (r *canaryRun) run(ctx context.Context) (*canaryJSON, diagnose.Finding) {
 	switch {
 	case err != nil:
 		r.kill(ctx)
-		found.Text = fmt.Sprintf("the small job was killed after %s: %s", r.limit, r.hangsAt(err))
+		found.Text = fmt.Sprintf("the test job was killed after %s: %s", r.limit, r.hangsAt(err))
 		found.Advice = "clusterctl explain " + cmp.Or(r.out.App, r.out.Driver)
 		if r.waitsForRoom(ctx) {
 			found.Level, found.Advice = diagnose.Warning,
-				"the cluster is busy: try again later, or with a longer --canary-timeout"
+				"the cluster is busy: try again later, or raise --canary-timeout"
 		}
 	case r.driver.GetState() != "FINISHED":
-		found.Text = fmt.Sprintf("the small job ended as %s%s", r.driver.GetState(),
+		found.Text = fmt.Sprintf("the test job ended in state %s%s", r.driver.GetState(),
 			output.Because(output.FirstLine(r.driver.GetException())))
 		found.Advice = "clusterctl logs --stderr " + r.out.Driver
 	default:
@@ -123,7 +123,7 @@ func (r *canaryRun) runCommand(ctx context.Context) diagnose.Finding {
 	}
 	if err != nil {
 		return diagnose.Finding{Check: "canary", Level: diagnose.Problem,
-			Text:   "a command did not run: " + output.ErrorText(err),
+			Text:   "the test command failed: " + output.ErrorText(err),
 			Advice: "clusterctl run -- true"}
 	}
 	return diagnose.Finding{Check: "canary", Level: diagnose.OK,
@@ -203,13 +203,13 @@ func (r *canaryRun) hangsAt(err error) string {
 	case r.driver == nil:
 		return output.ErrorText(err)
 	case r.driver.GetStartedMs() == 0:
-		return "its driver has no worker" + output.Because(r.driver.GetWaitsFor())
+		return "its driver is pending" + output.Because(r.driver.GetWaitsFor())
 	case r.app == nil:
-		return "its driver runs on " + r.driver.GetWorkerId() + " and has registered no application yet"
+		return "its driver is running on " + r.driver.GetWorkerId() + " but has not registered an application"
 	case len(r.app.GetWaiting()) > 0:
-		return "its application has no executor" + output.Because(r.app.GetWaiting()[0].GetReason())
+		return "its application has no executors" + output.Because(r.app.GetWaiting()[0].GetReason())
 	}
-	return "its application has not ended" + output.Because(r.app.GetApp().GetMessage())
+	return "its application has not completed" + output.Because(r.app.GetApp().GetMessage())
 }
 
 // waitsForRoom reports whether only busy workers hold the job up.
@@ -232,6 +232,6 @@ func (r *canaryRun) kill(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), canaryKillTimeout)
 	defer cancel()
 	if _, err := r.cl.Admin().KillDriver(ctx, &clusterpb.KillDriverRequest{Id: r.out.Driver}); err != nil {
-		r.say("%s could not be killed: %s", r.out.Driver, output.ErrorText(err))
+		r.say("failed to kill %s: %s", r.out.Driver, output.ErrorText(err))
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/firesteel/firesteel/internal/client"
 	"github.com/firesteel/firesteel/internal/diagnose"
 	"github.com/firesteel/firesteel/internal/machine"
+	"github.com/firesteel/firesteel/internal/util/units"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/grpc"
 )
@@ -46,7 +47,7 @@ func (d *doctor) examineAll(ctx context.Context) ([]*diagnose.Machine, []diagnos
 			all = append(all, &diagnose.Machine{ID: w.ID, Worker: true, Foreign: w.Kind == "jvm"})
 		}
 	}
-	d.say("examining %d machines", len(all))
+	d.say("checking %s", units.Plural(len(all), "node"))
 	ofMasters, ofWorkers := d.targets()
 	slots := make(chan struct{}, examineAtOnce)
 	var wait sync.WaitGroup
@@ -88,14 +89,14 @@ func (d *doctor) targets() (masters, workers []diagnose.Target) {
 	}
 	for _, m := range d.status.Masters {
 		if m.Alive {
-			add(&masters, m.Spark, "master "+m.ID, "Spark's RPC")
+			add(&masters, m.Spark, "master "+m.ID, "Spark RPC")
 			add(&masters, m.RPC, "master "+m.ID, grpcPort)
 			add(&masters, m.Web, "master "+m.ID, "web")
 		}
 	}
 	for _, w := range d.workers {
 		if w.State != "DEAD" {
-			add(&workers, net.JoinHostPort(w.Host, strconv.Itoa(int(w.Port))), "worker "+w.ID, "Spark's RPC")
+			add(&workers, net.JoinHostPort(w.Host, strconv.Itoa(int(w.Port))), "worker "+w.ID, "Spark RPC")
 			add(&workers, w.WebUI, "worker "+w.ID, "web")
 		}
 	}

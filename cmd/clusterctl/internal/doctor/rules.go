@@ -7,6 +7,7 @@ import (
 
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
 	"github.com/firesteel/firesteel/internal/diagnose"
+	"github.com/firesteel/firesteel/internal/util/units"
 )
 
 // quorum returns what is wrong with the masters as a whole.
@@ -26,8 +27,9 @@ func (d *doctor) quorum() []diagnose.Finding {
 		out = append(out, f)
 	}
 	if s.Leader == "" {
-		return append(out, diagnose.Finding{Check: name, Level: diagnose.Problem, Text: "no master leads. " + s.Problem,
-			Advice: "start masters until a majority of the voters runs"})
+		return append(out, diagnose.Finding{Check: name, Level: diagnose.Problem, Text: "the cluster " +
+			"has no leader. " + s.Problem,
+			Advice: "start masters until a majority of the voters is running"})
 	}
 	if s.Problem != "" {
 		out = append(out, diagnose.Finding{Check: name, Level: diagnose.Warning, Text: s.Problem})
@@ -35,20 +37,20 @@ func (d *doctor) quorum() []diagnose.Finding {
 	for _, m := range s.Masters {
 		if m.Member && !m.Healthy {
 			out = append(out, diagnose.Finding{Check: name, Level: diagnose.Warning, Where: "master " + m.ID,
-				Text: "it is not healthy" + output.Because(m.Problem), Advice: "see its log"})
+				Text: "unhealthy" + output.Because(m.Problem), Advice: "see the node's log"})
 		} else if m.Member && !m.Alive {
 			out = append(out, diagnose.Finding{Check: name, Level: diagnose.Warning, Where: "master " + m.ID,
-				Text:   "it replicates the log, but is missing from gossip",
+				Text:   "replicates the log, but is missing from gossip",
 				Advice: "check its gossip key and gossip port (TCP and UDP), or restart it with --join"})
 		}
 	}
 	if s.Voters > 0 && s.FailureTolerance == 0 {
 		out = append(out, diagnose.Finding{Check: name, Level: diagnose.Warning,
-			Text:   "the cluster stops when one more master fails",
+			Text:   "no failure tolerance: the cluster loses its quorum if one more master fails",
 			Advice: "keep at least three masters healthy (docs/operations/masters.md)"})
 	}
 	if len(out) == 0 {
-		out = append(out, diagnose.Finding{Check: name, Text: s.Leader + " leads; " + s.Quorum()})
+		out = append(out, diagnose.Finding{Check: name, Text: s.Leader + " is the leader; " + s.Quorum()})
 	}
 	return out
 }
@@ -61,26 +63,27 @@ func (d *doctor) workerStates() []diagnose.Finding {
 		out = append(out, diagnose.Finding{Check: name, Level: level, Where: where, Text: text, Advice: advice})
 	}
 	if d.status.Workers.Alive == 0 {
-		add(diagnose.Problem, "", "no worker is ALIVE: no application gets an executor",
+		add(diagnose.Problem, "", "no worker is ALIVE, so applications get no executors",
 			"start workers with the addresses of these masters (docs/operations/production.md)")
 	}
 	for _, w := range d.workers {
 		switch {
 		case w.State == "DEAD":
-			add(diagnose.Warning, "worker "+w.ID, "it is DEAD"+output.Because(w.Reason),
-				"start it again; it is forgotten after some time")
+			add(diagnose.Warning, "worker "+w.ID, "DEAD"+output.Because(w.Reason),
+				"restart it; otherwise it is eventually removed from the list")
 		case w.Suspected != 0, w.Quarantined != 0:
-			add(diagnose.Warning, "worker "+w.ID, w.Condition()+", nothing new is placed there: "+w.Problem,
-				"see its log")
+			add(diagnose.Warning, "worker "+w.ID, w.Condition()+", excluded from scheduling: "+w.Problem,
+				"see the node's log")
 		}
 	}
 	for _, r := range d.status.RefusedWorkers {
 		add(diagnose.Problem, strings.Join(r.Workers, ", "),
-			fmt.Sprintf("%d workers run and are refused: %s", r.Count, r.Reason), "see docs/operations/masters.md")
+			fmt.Sprintf("registration rejected for %s: %s", units.Plural(r.Count, "worker"), r.Reason),
+			"see docs/operations/masters.md")
 	}
 	for _, w := range d.status.Waiting {
 		if id := cmp.Or(w.Driver, w.App); w.Nowhere {
-			add(diagnose.Warning, "", id+" waits, and no worker can take it: "+w.Reason,
+			add(diagnose.Warning, "", id+" is pending and fits on no worker: "+w.Reason,
 				"clusterctl explain "+id)
 		}
 	}

@@ -20,7 +20,7 @@ func (d *Report) Table(t *output.Table) {
 	if d.Problems+d.Warnings == 0 {
 		return
 	}
-	t.Line("\nWhat to do")
+	t.Line("\nRecommended actions")
 	var said []string
 	for _, f := range d.Findings {
 		if line := f.Check + ": " + f.Advice; f.Advice != "" && !slices.Contains(said, line) {
@@ -38,5 +38,5 @@ func (r *canaryJSON) Table(t *output.Table) {
 			fmt.Sprintf("%.1f s", s.Seconds-before)})
 		before = s.Seconds
 	}
-	t.Rows([]string{"STEP OF THE SMALL JOB", "WORKER", "AFTER", "TOOK"}, rows)
+	t.Rows([]string{"TEST JOB STEP", "WORKER", "ELAPSED", "DURATION"}, rows)
 }

@@ -27,12 +27,12 @@ func (a *Audit) Table(t *output.Table) {
 	for _, e := range a.Entries {
 		result := "done"
 		if e.Refused != "" {
-			result = "refused: " + e.Refused
+			result = "rejected: " + e.Refused
 		}
 		rows = append(rows, []string{t.Clock(e.Origin.At), e.Origin.User, e.Action, e.Subject, e.Origin.Address,
 			e.Origin.Via, e.Origin.Master, result})
 	}
-	t.Rows([]string{"TIME", "USER", "ACTION", "SUBJECT", "FROM", "BY", "MASTER", "OUTCOME"}, rows)
+	t.Rows([]string{"TIME", "USER", "ACTION", "SUBJECT", "FROM", "VIA", "MASTER", "OUTCOME"}, rows)
 	earlier(t, a.NotListed)
 }
 

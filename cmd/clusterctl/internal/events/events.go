@@ -8,6 +8,7 @@ import (
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/exit"
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
 	"github.com/firesteel/firesteel/internal/client"
+	"github.com/firesteel/firesteel/internal/util/units"
 	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/grpc"
@@ -16,7 +17,7 @@ import (
 // earlier writes how many entries a list omits, and how to see them.
 func earlier(t *output.Table, n int32) {
 	if n > 0 {
-		t.Line("%d earlier ones are not listed; see them with --all", n)
+		t.Line("%s not shown; use --all to see all", units.Plural(n, "older record"))
 	}
 }
 

@@ -26,7 +26,7 @@ func (f *Failovers) Table(t *output.Table) {
 		rows = append(rows, []string{t.Clock(f.Ready), f.From, f.To, lasted, f.Cause, f.Reason,
 			strconv.FormatUint(f.Term, 10)})
 	}
-	t.Rows([]string{"TIME", "FROM", "TO", "WITHOUT LEADER", "CAUSE", "REASON", "|", "TERM"}, rows)
+	t.Rows([]string{"TIME", "FROM", "TO", "LEADERLESS", "CAUSE", "REASON", "|", "TERM"}, rows)
 }
 
 type Failover struct {

@@ -83,7 +83,7 @@ func (l *reader) mayBecomeReadable(err error) bool {
 // complain prints a warning unless it repeats the last one: a log is read twice a second.
 func (l *reader) complain(text string) {
 	if text != l.warned {
-		l.warn("%s; trying again", text)
+		l.warn("%s; retrying", text)
 	}
 	l.warned = text
 }
@@ -100,7 +100,7 @@ func (l *reader) read(ctx context.Context) (*clusterpb.ReadLogReply, error) {
 		if l.subject = piece.GetSubject(); before == "" || before == l.subject {
 			return piece, nil
 		}
-		l.warn("from here on it is %s, on worker %s", l.subject, piece.GetWorkerId())
+		l.warn("switching to the log of %s on worker %s", l.subject, piece.GetWorkerId())
 		l.request.Offset = 0
 	}
 }
@@ -110,14 +110,13 @@ func (l *reader) take(piece *clusterpb.ReadLogReply) error {
 	if at := piece.GetKeptMs(); at != 0 {
 		if !l.kept {
 			l.warn(
-				"this is the end of the log, as of %s; %s",
+				"showing the retained log tail as of %s; %s",
 				time.UnixMilli(at).UTC().Format("2006-01-02 15:04:05 UTC"),
 				piece.GetKeptReason(),
 			)
 		}
 	} else if piece.GetStart() != l.request.Offset {
-		l.warn("the log is %d bytes long now: older files of it were deleted meanwhile, and some of it may be "+
-			"missing here", piece.GetTotal())
+		l.warn("the log was rotated and is now %d bytes long; some output may be missing", piece.GetTotal())
 	}
 	l.kept = piece.GetKeptMs() != 0
 	l.request.Offset = piece.GetEnd()

@@ -29,7 +29,7 @@ func TestLogsAreFollowed(t *testing.T) {
 		{run: "r2", text: "two"}, {run: "r2", text: "two"}, {run: "r2", text: "two and more", from: 9},
 		{run: "r2", text: "two and more", from: 9, ended: true},
 	}
-	m := clienttest.Serve(t, &clienttest.Master{Log: func(r *clusterpb.ReadLogRequest) (*clusterpb.ReadLogReply, error) {
+	read := func(r *clusterpb.ReadLogRequest) (*clusterpb.ReadLogReply, error) {
 		s := steps[min(at, len(steps)-1)]
 		at++
 		if s.err != nil {
@@ -39,7 +39,8 @@ func TestLogsAreFollowed(t *testing.T) {
 		start := min(max(r.GetOffset(), s.from), size)
 		return &clusterpb.ReadLogReply{Start: start, End: size, Total: size, Text: []byte(s.text[start:]),
 			Subject: s.run, WorkerId: "w", Ended: s.ended}, nil
-	}})
+	}
+	m := clienttest.Serve(t, &clienttest.Master{Log: read})
 	var out, warned strings.Builder
 	l := reader{
 		cl: clienttest.Client(t, time.Minute, m.Address), request: &clusterpb.ReadLogRequest{DriverId: "r1"},
@@ -52,8 +53,8 @@ func TestLogsAreFollowed(t *testing.T) {
 	if got := out.String(); got != "onetwoore" {
 		t.Errorf("printed %q", got)
 	}
-	for _, want := range []string{"on no worker now; trying again", "from here on it is r2, on worker w",
-		"some of it may be missing"} {
+	for _, want := range []string{"on no worker now; retrying", "switching to the log of r2 on worker w",
+		"some output may be missing"} {
 		if strings.Count(warned.String(), want) != 1 {
 			t.Errorf("not warned once of %q:\n%s", want, warned.String())
 		}

@@ -75,7 +75,7 @@ func colourOf(state string) Colour {
 	switch word {
 	case "DEAD", "FAILED", "ERROR", "LOST", "KILLED", "PROBLEM", "UNKNOWN":
 		return Red
-	case "WAITING", "SUBMITTED", "RELAUNCHING", "DECOMMISSIONED", "warning", "not":
+	case "WAITING", "SUBMITTED", "RELAUNCHING", "DECOMMISSIONED", "warning", "unreachable":
 		return Yellow
 	case "ALIVE", "RUNNING", "FINISHED", "ok", "healthy":
 		if detail != "" { // ALIVE (suspect)

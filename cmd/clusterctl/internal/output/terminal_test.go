@@ -22,7 +22,8 @@ func TestColoursOfATable(t *testing.T) {
 	if got := draw(false); got != want {
 		t.Errorf("plain:\n%s\nwant\n%s", got, want)
 	}
-	coloured := strings.NewReplacer("DEAD", string(Red)+"DEAD"+plain, "ALIVE", string(Green)+"ALIVE"+plain).Replace(want)
+	coloured := strings.NewReplacer("DEAD", string(Red)+"DEAD"+plain, "ALIVE",
+		string(Green)+"ALIVE"+plain).Replace(want)
 	if got := draw(true); got != coloured {
 		t.Errorf("in colour:\n%q\nwant\n%q", got, coloured)
 	}

@@ -20,7 +20,8 @@ func TestDeprecatedKeys(t *testing.T) {
 			`"reason":"silent"}],"verdictsHeldUntil":"1970-01-01T00:00:03Z"`: statusOf(status),
 		`"doubts":[],"verdictsHeldUntil":null`:                statusOf(&clusterpb.ClusterStatusReply{}),
 		`"heldUntil":"1970-01-01T00:00:02Z","doubt":"silent"`: view.WorkerOf(&clusterpb.WorkerView{Health: health}),
-		`"killAsked":true`:                                    view.DriverOf(&clusterpb.DriverView{KillRequested: true}),
+
+		`"killAsked":true`: view.DriverOf(&clusterpb.DriverView{KillRequested: true}),
 	} {
 		got, err := json.Marshal(value)
 		if err != nil || !strings.Contains(strings.ReplaceAll(string(got), ".000Z", "Z"), want) {

@@ -39,7 +39,8 @@ func Fetch(ctx context.Context, cl *client.Client, stale bool) (*Status, error) 
 	for _, r := range replies {
 		if id := r.Value.GetClusterId(); id != "" && out.Cluster != "" && id != out.Cluster {
 			out.Unreachable = append(out.Unreachable, unreachableJSON{Address: r.Address, OtherCluster: id,
-				Problem: "it belongs to another cluster, " + id + "; list the masters of only one cluster in --address"})
+				Problem: "it belongs to another cluster, " + id +
+					"; list the masters of only one cluster in --address"})
 		}
 	}
 	return out, nil

@@ -28,9 +28,9 @@ func (s *Status) upgradeTo() int32 {
 func (s *Status) Quorum() string {
 	switch {
 	case s.Voters == 0:
-		return "it has not told yet how the masters are"
+		return "master health is not known yet"
 	case s.FailureTolerance == 0:
-		return "NO voter may fail without loss of the quorum" + s.unhealthy()
+		return "NO voter may fail without losing the quorum" + s.unhealthy()
 	}
 	voting := int32(0)
 	for _, m := range s.Masters {
@@ -40,7 +40,7 @@ func (s *Status) Quorum() string {
 	}
 	text := fmt.Sprintf("%d of %d voters may fail", s.FailureTolerance, voting)
 	if voting != s.Voters { // masters are missing, or the leader is about to change it
-		text += fmt.Sprintf("; %d are meant to vote", s.Voters)
+		text += fmt.Sprintf("; the target is %d voters", s.Voters)
 	}
 	return text + s.unhealthy()
 }
@@ -49,7 +49,7 @@ func (s *Status) unhealthy() string {
 	if s.Healthy {
 		return ""
 	}
-	return "; not every master is healthy"
+	return "; some masters are unhealthy"
 }
 
 func (m Master) role() string {
@@ -59,9 +59,9 @@ func (m Master) role() string {
 	case m.Voter:
 		return "voter"
 	case m.Member:
-		return "spare"
+		return "non-voter"
 	}
-	return "no member"
+	return "non-member"
 }
 
 func (m Master) health() string {
@@ -71,7 +71,7 @@ func (m Master) health() string {
 	case m.Alive:
 		return "alive"
 	}
-	return "not seen"
+	return "unreachable"
 }
 
 // TooFewMasters warns if fewer masters are left than are to vote.
@@ -85,8 +85,8 @@ func TooFewMasters(s *Status, removed string) string {
 	if left == 0 || left >= int(s.Voters) {
 		return ""
 	}
-	return fmt.Sprintf(" WARNING: of %d masters that are to vote %d are left, and %d of them may fail: start "+
-		"another one with --join, or lower the number with clusterctl masters voters.", s.Voters, left, (left-1)/2)
+	return fmt.Sprintf(" WARNING: the target is %d voters, but only %d remain, of which %d may fail: start another "+
+		"master with --join, or lower the target with clusterctl masters voters.", s.Voters, left, (left-1)/2)
 }
 
 // UnfinishedUpgrade returns an error that names the members that hold the cluster at an older state
@@ -109,9 +109,11 @@ func UnfinishedUpgrade(masters []Master, inForce, own int32) error {
 		}
 	}
 	if len(behind) == 0 {
-		return exit.Errorf(exit.Failed, "upgrade not finished: a master changed its version meanwhile; run this command again")
+		return exit.Errorf(exit.Failed, "upgrade not finished: a master changed its version meanwhile; "+
+			"run this command again")
 	}
-	return exit.Errorf(exit.Failed, "upgrade not finished: these masters still need the new version: %s. The cluster uses "+
+	return exit.Errorf(exit.Failed, "upgrade not finished: these masters still need the new version: %s. "+
+		"The cluster uses "+
 		"state format %d; install a clusterd that supports format %d on them, restart them one at a time, and run "+
 		"this command again", strings.Join(behind, ", "), inForce, target)
 }

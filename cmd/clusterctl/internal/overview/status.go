@@ -115,12 +115,14 @@ func statusOf(s *clusterpb.ClusterStatusReply) *Status {
 	}
 	out.Insecure, out.Format, out.WorkerVersions = s.GetInsecure(), s.GetFormat(), []versionsJSON{}
 	for _, v := range s.GetWorkerVersions() {
-		out.WorkerVersions = append(out.WorkerVersions, versionsJSON{v.GetVersion(), append([]string{}, v.GetWorkerIds()...)})
+		out.WorkerVersions = append(out.WorkerVersions,
+			versionsJSON{v.GetVersion(), append([]string{}, v.GetWorkerIds()...)})
 	}
 	out.RefusedWorkers = []refusedJSON{}
 	for _, r := range s.GetRefusedWorkers() {
-		out.RefusedWorkers = append(out.RefusedWorkers, refusedJSON{r.GetCount(), append([]string{}, r.GetWorkerIds()...),
-			r.GetReason()})
+		out.RefusedWorkers = append(out.RefusedWorkers,
+			refusedJSON{r.GetCount(), append([]string{}, r.GetWorkerIds()...),
+				r.GetReason()})
 	}
 	for _, d := range s.GetUnhealthyWorkers() {
 		out.Unhealthy = append(out.Unhealthy, unhealthyJSON{d.GetWorkerId(), view.Time(d.GetSuspectedMs()),

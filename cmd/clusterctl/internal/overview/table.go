@@ -14,23 +14,24 @@ import (
 func (s *Status) Table(t *output.Table) {
 	t.Line("Cluster   %s, term %d, index %d", output.Cell(s.Cluster), s.Term, s.Index)
 	if s.Leader == "" {
-		t.Line("Leader    NONE: no command is executed now. What follows is the state of %s, which may be behind",
+		t.Line("Leader    NONE: changes are not accepted. Showing the possibly outdated state of %s",
 			s.AnsweredBy)
 	} else {
 		t.Line("Leader    %s; %s", s.Leader, s.Quorum())
 	}
 	if s.Insecure {
-		t.Line("INSECURE  whoever reaches the ports of this cluster can run programs on it: see docs/operations/security.md")
+		t.Line("INSECURE  anyone who can reach this cluster's ports can run code on it: see " +
+			"docs/operations/security.md")
 	}
 	if s.Problem != "" {
 		t.Line("Problem   %s", output.Cell(s.Problem))
 	}
 	if s.Stale && s.Leader != "" {
-		t.Line("Stale     this is the state of %s, which may be behind%s", s.AnsweredBy, output.Because(s.StaleReason))
+		t.Line("Stale     showing the possibly outdated state of %s%s", s.AnsweredBy, output.Because(s.StaleReason))
 	}
 	if newest := s.upgradeTo(); newest > s.Format {
-		t.Line("Upgrade   every master reads format %d of the state, and %d is in force: clusterctl masters "+
-			"finish-upgrade ends the upgrade", newest, s.Format)
+		t.Line("Upgrade   all masters support state format %d, but the cluster still uses %d: run clusterctl masters "+
+			"finish-upgrade", newest, s.Format)
 	}
 	w := s.Workers
 	t.Line("Workers   %d alive, %d decommissioned, %d dead", w.Alive, w.Decommissioned, w.Dead+w.Unknown)
@@ -38,7 +39,8 @@ func (s *Status) Table(t *output.Table) {
 		t.Line("          %s", v.text())
 	}
 	for _, r := range s.RefusedWorkers {
-		t.Line("          %d REFUSED, though there (%s): %s", r.Count, output.Cell(strings.Join(r.Workers, ", ")), r.Reason)
+		t.Line("          %d REJECTED at "+
+			"registration (%s): %s", r.Count, output.Cell(strings.Join(r.Workers, ", ")), r.Reason)
 	}
 	t.Line("Cores     %d of %d used", w.CoresUsed, w.Cores)
 	t.Line("Memory    %s of %s used", units.MiB(w.MemoryUsedMB), units.MiB(w.MemoryMB))
@@ -50,10 +52,10 @@ func (s *Status) Table(t *output.Table) {
 		t.Line("")
 		for _, u := range s.Unreachable {
 			if u.OtherCluster != "" {
-				t.Line("%s is left out: %s", u.Address, u.Problem)
+				t.Line("%s is ignored: %s", u.Address, u.Problem)
 				continue
 			}
-			t.Line("%s does not answer: %s", u.Address, u.Problem)
+			t.Line("%s is unreachable: %s", u.Address, u.Problem)
 		}
 	}
 	s.troubleTable(t)
@@ -72,7 +74,7 @@ func (v versionsJSON) text() string {
 // troubleTable shows suspected and quarantined workers, and what waits for resources.
 func (s *Status) troubleTable(t *output.Table) {
 	if s.RemovalsPaused > 0 {
-		t.Line("\nMany workers failed at once: the leader removes none until %s",
+		t.Line("\nMany workers failed at once: worker removal is paused until %s",
 			time.UnixMilli(int64(s.RemovalsPaused)).Format(time.TimeOnly))
 	}
 	if len(s.Unhealthy) > 0 {
@@ -81,11 +83,11 @@ func (s *Status) troubleTable(t *output.Table) {
 		for _, d := range s.Unhealthy {
 			what := "quarantined until " + time.UnixMilli(int64(d.Quarantined)).Format(time.TimeOnly)
 			if d.Suspected != 0 {
-				what = "suspect for " + t.Age(d.Suspected)
+				what = "unresponsive for " + t.Age(d.Suspected)
 			}
 			rows = append(rows, []string{d.Worker, what, d.Reason})
 		}
-		t.Rows([]string{"WORKER", "GETS NOTHING", "REASON"}, rows)
+		t.Rows([]string{"WORKER", "EXCLUDED", "REASON"}, rows)
 	}
 	if len(s.Waiting) > 0 {
 		t.Line("")

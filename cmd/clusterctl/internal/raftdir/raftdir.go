@@ -53,7 +53,7 @@ func (r *Info) Table(t *output.Table) {
 	t.Line("")
 	var rows [][]string
 	for _, m := range r.Members {
-		role := "spare"
+		role := "non-voter"
 		if m.Voter {
 			role = "voter"
 		}
@@ -67,7 +67,7 @@ func (r *Info) Table(t *output.Table) {
 	rows = nil
 	for _, s := range r.Snapshots {
 		rows = append(rows, []string{s.ID, strconv.FormatUint(s.Index, 10), strconv.FormatUint(s.Term, 10),
-			cmp.Or(s.Problem, "can be read")})
+			cmp.Or(s.Problem, "readable")})
 	}
 	t.Rows([]string{"SNAPSHOT", "INDEX", "TERM", "CONDITION"}, rows)
 }
@@ -132,7 +132,7 @@ func (r *Log) Table(t *output.Table) {
 			rows = append(rows, row)
 		}
 	}
-	t.Rows([]string{"INDEX", "TERM", "APPENDED", "WHAT", "DETAILS"}, rows)
+	t.Rows([]string{"INDEX", "TERM", "APPENDED", "TYPE", "DETAILS"}, rows)
 	t.Line("%s", fmt.Sprintf("The log has entries %d to %d.", r.FirstIndex, r.LastIndex))
 }
 
@@ -155,9 +155,9 @@ func Inspect(dir string) (*Info, error) {
 		holds bool
 		text  string
 	}{
-		{d.Damaged, "the log file is damaged: entries may be missing"},
-		{d.Joining, "the master was catching up with the others: they have more"},
-		{d.Discard, "its state differed from that of the others, and is removed when it starts"},
+		{d.Damaged, "the log file is corrupt: entries may be missing"},
+		{d.Joining, "the master was still catching up: the other masters have newer entries"},
+		{d.Discard, "its state diverged from the other masters, and is discarded at the next start"},
 	} {
 		if note.holds {
 			out.Notes = append(out.Notes, note.text)

@@ -11,6 +11,7 @@ import (
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/exit"
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
 	"github.com/firesteel/firesteel/internal/client"
+	"github.com/firesteel/firesteel/internal/util/units"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/grpc"
 )
@@ -35,20 +36,20 @@ func (s *Report) Table(t *output.Table) {
 	for _, each := range s.Settings {
 		source := "default"
 		if each.Given {
-			source = "given"
+			source = "configured"
 		}
 		rows = append(rows, []string{each.Name, each.Value, source, strings.Join(each.Masters, ", ")})
 	}
 	t.Rows([]string{"SETTING", "VALUE", "SOURCE", "MASTERS"}, rows)
 	if s.NotListed > 0 {
-		t.Line("%d that have their default are not listed; see them with: clusterctl settings --all", s.NotListed)
+		t.Line("%s not shown; use clusterctl settings --all", units.Plural(s.NotListed, "default setting"))
 	}
 	if len(s.Differ) > 0 {
-		t.Line("Masters differ in %s: applications are treated as the leader is set, and that may change",
+		t.Line("Masters differ in %s: the leader's value applies, so behaviour may change after a failover",
 			strings.Join(s.Differ, ", "))
 	}
 	for _, addr := range s.Silent {
-		t.Line("%s did not answer", addr)
+		t.Line("%s did not respond", addr)
 	}
 }
 

@@ -62,7 +62,8 @@ func Without(from, to string, record fsm.RecordID) (*Summary, error) {
 	}
 	state, err := f.State.WithoutRecord(record)
 	if errors.Is(err, fsm.ErrNoRecord) {
-		return nil, exit.Errorf(exit.NotFound, "record %s not found in %s", record.App+record.Driver+record.Worker, from)
+		return nil,
+			exit.Errorf(exit.NotFound, "record %s not found in %s", record.App+record.Driver+record.Worker, from)
 	}
 	if err != nil {
 		return nil, err
@@ -93,9 +94,9 @@ func tooOld(err error) error {
 	if !ok {
 		return nil
 	}
-	return fmt.Errorf("this clusterctl (%s) is older than the cluster: use that of the release which the masters "+
-		"run. The snapshot is in format %d, "+
-		"and this one reads formats up to %d", version.String(), newer.Format, fsm.NewestFormat())
+	return fmt.Errorf("this clusterctl (%s) is older than the cluster: use the version that the masters run. The "+
+		"snapshot has state format %d, and this version supports "+
+		"formats up to %d", version.String(), newer.Format, fsm.NewestFormat())
 }
 
 // attachmentsOf returns the attachments of the backup in a file.

@@ -36,10 +36,10 @@ type Salvaged struct {
 func (s *Salvaged) Table(t *output.Table) {
 	s.Summary.Table(t)
 	if len(s.LeftOut) == 0 {
-		t.Line("Left out  nothing")
+		t.Line("Skipped   nothing")
 	}
 	for _, text := range s.LeftOut {
-		t.Line("Left out  %s", text)
+		t.Line("Skipped   %s", text)
 	}
 }
 
@@ -49,7 +49,7 @@ func SaveOffline(ctx context.Context, dir, path string, skip []uint64, keys bool
 	salvage := fsm.NewSalvage(at)
 	read, err := raftnode.ReplayDir(ctx, dir, skip, offlineMachine{salvage})
 	if bad, ok := errors.AsType[*raftnode.EntryError](err); ok {
-		return nil, fmt.Errorf("%w; the directory of another master may have it whole, and --without-entry %d leaves it out",
+		return nil, fmt.Errorf("%w; try another master's data directory, or skip the entry with --without-entry %d",
 			err, bad.Index)
 	}
 	if err != nil {
@@ -57,10 +57,11 @@ func SaveOffline(ctx context.Context, dir, path string, skip []uint64, keys bool
 	}
 	state, err := salvage.State()
 	if err != nil {
-		return nil, cmp.Or(tooOld(err), fmt.Errorf("use the clusterctl of the release that the masters run: %w", err))
+		return nil, cmp.Or(tooOld(err), fmt.Errorf("cannot read the state; use the same version of clusterctl as "+
+			"the masters: %w", err))
 	}
 	if state.ClusterID() == "" {
-		return nil, fmt.Errorf("%s belongs to no cluster yet: there is nothing to save", dir)
+		return nil, fmt.Errorf("nothing to save: %s has not joined a cluster", dir)
 	}
 	var credentials *authority.Credentials
 	if keys {

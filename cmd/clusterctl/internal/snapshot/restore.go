@@ -10,6 +10,7 @@ import (
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
 	"github.com/firesteel/firesteel/internal/client"
 	"github.com/firesteel/firesteel/internal/snapfile"
+	"github.com/firesteel/firesteel/internal/util/units"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/grpc"
 )
@@ -95,12 +96,15 @@ func restoredOf(f *snapfile.File, done bool, r *clusterpb.RestoreSnapshotReply) 
 
 func (r *Restored) Table(t *output.Table) {
 	if !r.Restored {
-		t.Line("The file is whole, and would be taken. Nothing was changed.")
+		t.Line("The snapshot is valid and can be restored. Nothing was changed.")
 		return
 	}
 	t.Line("Restored at index %d, from index %d of cluster %s", r.Index, r.From, r.ClusterID)
+	both := func(apps, drivers int32) string {
+		return units.Plural(apps, "app") + ", " + units.Plural(drivers, "driver")
+	}
 	a := r.Added
-	t.Line("Added     %d workers, %d apps, %d drivers; completed: %d apps, %d drivers", a.Workers, a.Apps, a.Drivers,
-		a.CompletedApps, a.CompletedDrivers)
-	t.Line("Ended     %d apps, %d drivers", r.EndedApps, r.EndedDrivers)
+	t.Line("Added     %s, %s; completed: %s", units.Plural(a.Workers, "worker"), both(a.Apps, a.Drivers),
+		both(a.CompletedApps, a.CompletedDrivers))
+	t.Line("Killed    %s", both(r.EndedApps, r.EndedDrivers))
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
 	"github.com/firesteel/firesteel/internal/backup"
 	"github.com/firesteel/firesteel/internal/snapfile"
+	"github.com/firesteel/firesteel/internal/util/units"
 	"github.com/firesteel/firesteel/internal/view"
 )
 
@@ -45,8 +46,9 @@ type sizeJSON struct {
 func Inspect(path string, f *snapfile.File) *Summary {
 	s := f.State
 	out := &Summary{
-		File: path, ClusterID: f.ClusterID, Index: f.Index, Term: f.Term, Saved: view.Time(f.SavedMS), SavedBy: f.SavedBy,
-		Bytes: f.Size, SHA256: f.SHA256, Digest: s.Digest(),
+		File: path, ClusterID: f.ClusterID, Index: f.Index, Term: f.Term, Saved: view.Time(f.SavedMS),
+		SavedBy: f.SavedBy,
+		Bytes:   f.Size, SHA256: f.SHA256, Digest: s.Digest(),
 		Keys: backup.HasKeys(f), secured: backup.NeedsKeys(f),
 		Holds: countsOf{Workers: s.WorkerCount(), Apps: s.AppCount(), Drivers: s.DriverCount(),
 			WaitingDrivers: s.WaitingDriverCount()}, Sizes: []sizeJSON{},
@@ -74,12 +76,13 @@ func (s *Summary) Table(t *output.Table) {
 	t.Line("Cluster   %s", s.ClusterID)
 	t.Line("State     index %d, term %d, saved %s ago by %s", s.Index, s.Term, t.Age(s.Saved), s.SavedBy)
 	t.Line("Workers   %d", s.Holds.Workers)
-	t.Line("Apps      %d live with %d executors, %d completed", s.Holds.Apps, s.Holds.Executors, s.Holds.CompletedApps)
-	t.Line("Drivers   %d live, %d of them waiting, %d completed", s.Holds.Drivers, s.Holds.WaitingDrivers,
+	t.Line("Apps      %d live with %s, %d completed", s.Holds.Apps, units.Plural(s.Holds.Executors, "executor"),
+		s.Holds.CompletedApps)
+	t.Line("Drivers   %d live, %d of them pending, %d completed", s.Holds.Drivers, s.Holds.WaitingDrivers,
 		s.Holds.CompletedDrivers)
 	switch {
 	case s.Keys:
-		t.Line("Keys      included: whoever can read this file is an administrator")
+		t.Line("Keys      included: anyone who can read this file has administrator access")
 	case s.secured:
 		t.Line("Keys      not included: disaster recovery needs them, see --keys")
 	}

@@ -42,9 +42,9 @@ func Drain(
 func Drained(workers []*clusterpb.DrainedWorker) *output.Results {
 	out := &output.Results{Results: []*output.Done{}}
 	for _, w := range workers {
-		note := "nothing runs there"
+		note := "nothing is running"
 		if w.GetExecutors()+w.GetDrivers() > 0 {
-			note = "still there: " + runsThere(w)
+			note = "still running: " + runsThere(w)
 		}
 		out.Results = append(out.Results, &output.Done{ID: w.GetId(), Done: "drained", Note: note})
 	}
@@ -60,7 +60,7 @@ const (
 )
 
 // errStillRuns is returned if drained workers were not empty in time.
-var errStillRuns = errors.New("something still runs on drained workers")
+var errStillRuns = errors.New("drained workers are not empty")
 
 // drainWait waits for drained workers to become empty.
 type drainWait struct {
@@ -114,7 +114,8 @@ func (w *drainWait) look(ctx context.Context) ([]*clusterpb.DrainedWorker, error
 			func(v *clusterpb.WorkerView) bool { return v.GetId() == id }); i >= 0 {
 			v := reply.GetWorkers()[i]
 			if v.GetState() == "ALIVE" {
-				return nil, exit.Errorf(exit.Failed, "worker %s takes work again: it was restarted or undrained", id)
+				return nil, exit.Errorf(exit.Failed, "worker %s is no longer drained: it was restarted "+
+					"or undrained", id)
 			}
 			d.Executors, d.Drivers = v.GetExecutors(), v.GetDrivers()
 		}
@@ -151,6 +152,7 @@ func (w *drainWait) evict(ctx context.Context) ([]*clusterpb.DrainedWorker, erro
 	if err != nil {
 		return nil, err
 	}
-	w.say("ended %s and %s", units.Plural(reply.GetExecutors(), "executor"), units.Plural(reply.GetDrivers(), "driver"))
+	w.say("killed %s and %s", units.Plural(reply.GetExecutors(), "executor"),
+		units.Plural(reply.GetDrivers(), "driver"))
 	return w.until(ctx, evictTime)
 }

@@ -52,7 +52,8 @@ func (o Options) run(
 	if o.Running {
 		event = "started"
 	}
-	return exit.Errorf(exit.Timeout, "timed out after %s: %s %s has not %s; it was not killed", o.Timeout, kind, id, event)
+	return exit.Errorf(exit.Timeout, "timed out after %s: %s %s has not %s; it was not killed", o.Timeout, kind, id,
+		event)
 }
 
 // appPoll is the interval at which an awaited application is polled.

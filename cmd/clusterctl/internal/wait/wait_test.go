@@ -32,7 +32,8 @@ func TestAWaitLeavesSilentMasters(t *testing.T) {
 	}})
 	var said []string
 	cl := clienttest.Client(t, time.Minute, clienttest.Frozen(t), silent.Address, breaks.Address, good.Address)
-	d, err := Driver(t.Context(), cl, "d", false, Options{Progress: func(f string, _ ...any) { said = append(said, f) }})
+	d, err := Driver(t.Context(), cl, "d", false,
+		Options{Progress: func(f string, _ ...any) { said = append(said, f) }})
 	if err != nil || d.State != "FAILED" || len(said) != 1 || silent.Requests.Load() != 1 {
 		t.Errorf("%+v, %v, said %d times", d, err, len(said))
 	}
