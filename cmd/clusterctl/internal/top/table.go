@@ -16,9 +16,9 @@ const topFrame = 13
 
 func (t *Report) Table(out *output.Table) {
 	c := t.Cluster
-	out.Line("Cores    %s %s busy, %d allocated, %d in all", bar(deref(c.CoresBusy), float64(c.CoresAllocated),
+	out.Line("Cores    %s %s busy, %d allocated, %d total", bar(deref(c.CoresBusy), float64(c.CoresAllocated),
 		float64(c.Cores)), coresUsed(c.CoresBusy), c.CoresAllocated, c.Cores)
-	out.Line("Memory   %s %s used, %s allocated, %s in all", bar(float64(deref(c.MemoryUsedMB)),
+	out.Line("Memory   %s %s used, %s allocated, %s total", bar(float64(deref(c.MemoryUsedMB)),
 		float64(c.MemoryAllocatedMB), float64(c.MemoryMB)), memoryUsed(c.MemoryUsedMB), units.MiB(c.MemoryAllocatedMB),
 		units.MiB(c.MemoryMB))
 	if t.Keys != "" {

@@ -34,18 +34,18 @@ func TestTop(t *testing.T) {
 	report.Sort("memory")
 	var out output.Table
 	report.Table(&out)
-	const want = `Cores    [########-------               ] 3.0 busy, 6 allocated, 12 in all
-Memory   [##------                      ] 768m used, 3g allocated, 12g in all
+	const want = `Cores    [########-------               ] 3.0 busy, 6 allocated, 12 total
+Memory   [##------                      ] 768 MiB used, 3 GiB allocated, 12 GiB total
 
-WORKER   STATE   BUSY   CORES   USED   MEMORY   DISK FREE   GPUS   EXECUTORS   DRIVERS
-w2       ALIVE   1.0    2/4     512m   1g/4g    -           -      1           0
-w1       ALIVE   2.0    2/4     256m   1g/4g    -           -      1           0
-w3       ALIVE   -      2/4     -      1g/4g    -           -      1           0
+WORKER   STATE   BUSY   CORES   USED      MEMORY        DISK FREE   GPUS   EXECUTORS   DRIVERS
+w2       ALIVE   1.0    2/4     512 MiB   1 GiB/4 GiB   -           -      1           0
+w1       ALIVE   2.0    2/4     256 MiB   1 GiB/4 GiB   -           -      1           0
+w3       ALIVE   -      2/4     -         1 GiB/4 GiB   -           -      1           0
 
-APPLICATION   STATE     BUSY   CORES   USED   EXECUTORS   AGE   USER   NAME
-app-2         RUNNING   1.0    2       512m   1           -     -      job
-app-1         RUNNING   2.0    2       256m   1           -     -      job
-app-3         RUNNING   -      2       -      1           -     -      job
+APPLICATION   STATE     BUSY   CORES   USED      EXECUTORS   AGE   USER   NAME
+app-2         RUNNING   1.0    2       512 MiB   1           -     -      job
+app-1         RUNNING   2.0    2       256 MiB   1           -     -      job
+app-3         RUNNING   -      2       -         1           -     -      job
 `
 	if got := out.String(); got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
