@@ -180,5 +180,5 @@ func asked(o *history.Origin) string {
 // interfaces are the values of history.Origin.Via in words.
 var interfaces = map[string]string{
 	history.ViaClusterctl: "via clusterctl", history.ViaGRPC: "via gRPC", history.ViaWeb: "via the web UI",
-	history.ViaREST: "via REST", history.ViaSpark: "via spark-submit",
+	history.ViaREST: "via REST", history.ViaSpark: "via spark-submit", history.ViaHTTP: "via the HTTP API",
 }
