@@ -61,7 +61,7 @@ func newApp() *cli.App {
 		Commands: []*cli.Command{
 			statusCommand(), mastersCommand(), workerCommand(), appCommand(), driverCommand(), logsCommand(),
 			runCommand(), waitCommand(), explainCommand(), eventsCommand(), auditCommand(), topCommand(),
-			settingsCommand(), doctorCommand(), debugCommand(), raftCommand(),
+			queuesCommand(), usageCommand(), settingsCommand(), doctorCommand(), debugCommand(), raftCommand(),
 			certsCommand(), keyringCommand(), snapshotCommand(), loginCommand(), logoutCommand(), whoamiCommand(),
 			envCommand(), usersCommand(), tokensCommand(), versionCommand(), completionCommand(),
 		},

@@ -23,6 +23,7 @@ func appCommand() *cli.Command {
 				ArgsUsage: "ID", Flags: []cli.Flag{staleFlag(), allFlag()}, Action: runAppExecutors},
 			{Name: "kill", Usage: "end applications as KILLED; their drivers are told", ArgsUsage: "ID...",
 				Action: runAppKill},
+			appMoveCommand(), appHoldCommand(), appResumeCommand(),
 		},
 	}
 }
