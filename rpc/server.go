@@ -28,6 +28,7 @@ type ServerConfig struct {
 	Certificates clusterpb.CertificatesServer
 	Access       clusterpb.AccessServer
 	Users        clusterpb.UsersServer
+	Queues       clusterpb.QueuesServer
 	Applications clusterpb.ApplicationsServer
 	Jobs         clusterpb.JobsServer
 
@@ -113,6 +114,9 @@ func NewServer(cfg ServerConfig) *Server {
 	}
 	if cfg.Users != nil {
 		clusterpb.RegisterUsersServer(s.grpc, cfg.Users)
+	}
+	if cfg.Queues != nil {
+		clusterpb.RegisterQueuesServer(s.grpc, cfg.Queues)
 	}
 	if cfg.Applications != nil {
 		clusterpb.RegisterApplicationsServer(s.grpc, cfg.Applications)
