@@ -14,19 +14,19 @@ func submitCommand() *cli.Command {
 	flags := append(submit.Flags(), waitTimeoutFlag(), &cli.BoolFlag{Name: "wait",
 		Usage: "wait for the driver to complete and exit with its result, like driver wait"})
 	return &cli.Command{
-		Name: "submit", Usage: "submit a driver, as spark-submit --deploy-mode cluster does",
+		Name: "submit", Usage: "submit a driver, like spark-submit --deploy-mode cluster",
 		ArgsUsage: "APP.jar|APP.py|URL [ARGUMENT...]",
-		Description: "What follows the program belongs to the program. The worker that runs it fetches it: a\n" +
-			"path is a path on every worker, a URL (http, https, hdfs, s3a, file, local) is fetched by the\n" +
-			"worker. Python programs need no --class. Nothing of this machine's environment or\n" +
-			"spark-defaults.conf goes along, unless --env or --properties-file says so. All masters may be\n" +
-			"asked, and a failover may lie between: one driver comes of one call.",
+		Description: "Arguments after the application are passed to it. The application is not uploaded: a path\n" +
+			"must exist on every worker, and a URL (http, https, hdfs, s3a, file, local) is fetched by\n" +
+			"the worker. Python applications need no --class. The local environment and\n" +
+			"spark-defaults.conf are not used; see --env and --properties-file. One invocation creates\n" +
+			"one driver, even if the request is retried during a failover.",
 		Flags: flags, Action: runSubmit,
 	}
 }
 
 func runSubmit(c *cli.Context) error {
-	return with(c, 1, -1, "a jar or a Python program", func(ctx context.Context, cl *client.Client) error {
+	return with(c, 1, -1, "an application jar or Python file", func(ctx context.Context, cl *client.Client) error {
 		req, err := submit.Request(c)
 		if err != nil {
 			return err
@@ -37,7 +37,8 @@ func runSubmit(c *cli.Context) error {
 		reply, err := cl.Admin().SubmitDriver(ctx, req)
 		if err != nil {
 			if exit.Code(err) == exit.Unavailable {
-				return exit.Errorf(exit.Unavailable, "%s; it may have been submitted: repeat it with --idempotency-key %s",
+				return exit.Errorf(exit.Unavailable, "%s; the driver may have been submitted: retry with "+
+					"--idempotency-key %s",
 					output.ErrorText(err), req.GetIdempotencyKey())
 			}
 			return err

@@ -20,53 +20,58 @@ import (
 )
 
 func All() []cli.Flag {
-	often := func(name, text string) cli.Flag {
-		return &cli.StringSliceFlag{Name: name, KeepSpace: true, Usage: text + "; may be given often"}
+	repeatable := func(name, text string) cli.Flag {
+		return &cli.StringSliceFlag{Name: name, KeepSpace: true, Usage: text + " (repeatable)"}
 	}
 	return append([]cli.Flag{
-		often("each", "run it for each of the `INPUTS`: a pattern of files, a range (1..100), @FILE for its lines, "+
-			"- for those of the standard input, or a word"),
+		repeatable("each",
+			"run the program once for each of the `INPUTS`: a file pattern, a range (1..100), @FILE for "+
+				"its lines, - for the lines of standard input, or a literal value"),
 		&cli.BoolFlag{Name: "grid", Usage: "run every combination of the inputs of each --each, as {1}, {2}, ...; " +
 			"'{a,b}' lists values; --grid INPUTS is short for --grid --each INPUTS"},
 		&cli.StringFlag{Name: "colsep", Aliases: []string{"C"}, Usage: "split inputs into the columns {1}, {2}, ... " +
 			`at ` + "`SEPARATOR`" + `: a character or \t, with quotes as in CSV, or a regular expression`},
-		&cli.BoolFlag{Name: "header", Usage: "take the first line of each list as column names, for {NAME}; " +
-			"without --colsep, the separator is detected"},
+		&cli.BoolFlag{Name: "header", Usage: "use the first line of each list as column names, for {NAME}; without " +
+			"--colsep, the separator is detected"},
 		&cli.BoolFlag{Name: "null", Aliases: []string{"0"},
-			Usage: "read lists whose inputs end with a zero byte, as from find -print0"},
-		often("upload", "send a file or directory at `PATH` into the task's directory; {} sends each task its input"),
-		often("collect", "fetch the files that match `PATTERN` in the task's working directory"),
-		often("env", "a variable, `NAME=VALUE`, or NAME for its value here"),
-		often("resource", "`NAME=N` of a resource for each task, such as gpu=1"),
-		often("prefer-host", "`HOST` on which tasks should run, if the job has executors there"),
-		&cli.StringFlag{Name: "workdir", Usage: "`DIR` on the worker in which it starts (default: a new one)"},
-		&cli.BoolFlag{Name: "shell", Usage: "let sh read the command, for pipes and variables; inputs stay text"},
-		&cli.BoolFlag{Name: "stdin", Usage: "read the standard input to its end, and give it to each task"},
-		&cli.StringFlag{Name: "name", Usage: "`NAME` of the application (default: the program's)"},
-		&cli.IntFlag{Name: "cores", Value: 1, Usage: "`N` cores for each task"},
-		&cli.StringFlag{Name: "memory", Value: "256m", Usage: "`MEMORY` for each task"},
+			Usage: "inputs are terminated by a null byte, as from find -print0"},
+		repeatable("upload", "upload the file or directory at `PATH` to each task's directory; {} uploads each "+
+			"task's input"),
+		repeatable("collect", "download the files that match `PATTERN` from the task's working directory"),
+		repeatable("env", "set an environment variable: `NAME=VALUE`, or NAME to pass its local value"),
+		repeatable("resource", "request a custom resource for each task, as `NAME=N`, such as gpu=1"),
+		repeatable("prefer-host", "prefer to run tasks on `HOST`, if the job has executors there"),
+		&cli.StringFlag{Name: "workdir", Usage: "working directory `DIR` on the worker (default: a new directory)"},
+		&cli.BoolFlag{Name: "shell", Usage: "run the command with sh, for pipes and variables; inputs are quoted"},
+		&cli.BoolFlag{Name: "stdin", Usage: "read all of standard input, and pass it to each task"},
+		&cli.StringFlag{Name: "name", Usage: "application `NAME` (default: the program name)"},
+		&cli.IntFlag{Name: "cores", Value: 1, Usage: "`N` cores per task"},
+		&cli.StringFlag{Name: "memory", Value: "256m", Usage: "`MEMORY` per task"},
 		&cli.IntFlag{Name: "max-parallel", Aliases: []string{"j"},
-			Usage: "run at most `N` tasks at a time (default: as many as there is room for)"},
+			Usage: "run at most `N` tasks at a time (default: as many as the cluster has capacity for)"},
 		&cli.IntFlag{Name: "max-processes", Value: 1000,
-			Usage: "end a task that has more than `N` processes; 0: never"},
-		&cli.StringFlag{Name: "timeout", Usage: "end a task after `TIME`, such as 90s, 2h or 1d (default: no limit)"},
-		&cli.StringFlag{Name: "kill-after", Usage: "`TIME` between SIGTERM and SIGKILL (default: 10s; at most 8s " +
+			Usage: "kill a task that has more than `N` processes; 0 means no limit"},
+		&cli.StringFlag{Name: "timeout", Usage: "kill a task after this `DURATION`, such as 90s, 2h or 1d " +
+			"(default: no limit)"},
+		&cli.StringFlag{Name: "kill-after", Usage: "`DURATION` between SIGTERM and SIGKILL (default: 10s; at most 8s " +
 			"if the job is cancelled)"},
-		&cli.IntFlag{Name: "retries", Usage: "run a command that has failed up to `N` times more"},
-		&cli.BoolFlag{Name: "fail-fast", Usage: "end all tasks when one has failed, and exit with its code"},
+		&cli.IntFlag{Name: "retries", Usage: "retry a failed command up to `N` times"},
+		&cli.BoolFlag{Name: "fail-fast", Usage: "kill all tasks when one fails, and exit with its exit code"},
 		&cli.BoolFlag{Name: "ungroup", Aliases: []string{"u"},
-			Usage: "print output as it comes, of all attempts; a single command does so on a terminal"},
-		&cli.BoolFlag{Name: "resume", Usage: "leave out the tasks that are in --joblog"},
-		&cli.BoolFlag{Name: "resume-failed", Usage: "leave out only those that have succeeded"},
-		&cli.StringFlag{Name: "after", Usage: "begin when the job, application or driver `ID` has finished"},
-		&cli.BoolFlag{Name: "dry-run", Usage: "print the commands, and run nothing"},
-		&cli.BoolFlag{Name: "detach", Usage: "leave the job to the cluster, and print its id"},
-		&cli.StringFlag{Name: "into", Value: ".", Usage: "`DIR` for the files of --collect"},
+			Usage: "print the output of all attempts immediately; always on for a single command on a terminal"},
+		&cli.BoolFlag{Name: "resume", Usage: "skip the tasks that are recorded in --joblog"},
+		&cli.BoolFlag{Name: "resume-failed", Usage: "skip only the tasks that --joblog records as successful"},
+		&cli.StringFlag{Name: "after", Usage: "start after the job, application or driver `ID` has finished " +
+			"successfully"},
+		&cli.BoolFlag{Name: "dry-run", Usage: "print the commands without running them"},
+		&cli.BoolFlag{Name: "detach", Usage: "run the job in the background on the cluster, and print its ID"},
+		&cli.StringFlag{Name: "into", Value: ".", Usage: "store the files of --collect in `DIR`"},
 	}, Report()...)
 }
 
 func Into() cli.Flag {
-	return &cli.StringFlag{Name: "into", Usage: "`DIR` for the files of --collect (default: one named after the job)"}
+	return &cli.StringFlag{Name: "into", Usage: "store the files of --collect in `DIR` (default: a directory named " +
+		"after the job)"}
 }
 
 // IntoDir returns where the files of a detached job go. By default that is not the working directory:
@@ -76,10 +81,10 @@ func IntoDir(c *cli.Context) string { return cmp.Or(c.String("into"), filepath.B
 // Report returns the flags of all commands that show a job.
 func Report() []cli.Flag {
 	return []cli.Flag{
-		&cli.BoolFlag{Name: "keep-order", Aliases: []string{"k"}, Usage: "print output in the order of the inputs"},
-		&cli.BoolFlag{Name: "tag", Usage: "begin each line of output with its input and a tab"},
-		&cli.StringFlag{Name: "joblog", Usage: "write a line for each task to `FILE`, as GNU parallel does"},
-		&cli.BoolFlag{Name: "quiet", Aliases: []string{"q"}, Usage: "show no progress and no summary"},
+		&cli.BoolFlag{Name: "keep-order", Aliases: []string{"k"}, Usage: "print output in input order"},
+		&cli.BoolFlag{Name: "tag", Usage: "prefix each output line with the task's input and a tab"},
+		&cli.StringFlag{Name: "joblog", Usage: "log each task to `FILE`, in the format of GNU parallel"},
+		&cli.BoolFlag{Name: "quiet", Aliases: []string{"q"}, Usage: "hide the progress display and the summary"},
 	}
 }
 
@@ -91,17 +96,17 @@ func InputFormat(c *cli.Context) job.Format {
 
 // exclusive are the flags of run that cannot be given together, and what to do instead.
 var exclusive = []struct{ a, b, advice string }{
-	{"ungroup", "keep-order", "output is either printed at once or in order"},
-	{"detach", "ungroup", "the output of a detached task is there when it has ended"},
-	{"detach", "into", "give it to clusterctl run results"},
+	{"ungroup", "keep-order", "output is printed either immediately or in order"},
+	{"detach", "ungroup", "the output of a detached task is available only after it exits"},
+	{"detach", "into", "pass it to clusterctl run results"},
 }
 
 // Spec returns the job that a command line describes.
 func Spec(c *cli.Context) (*job.Spec, error) {
 	args := c.Args().Slice()
 	if len(args) < 2 || args[0] != "--" {
-		return nil, usage.Errorf(c, "give the program after --, as in: clusterctl run --each '*.txt' -- wc {}; "+
-			"a pattern needs its quotes")
+		return nil, usage.Errorf(c, "missing program: put it after --, as in: clusterctl run --each '*.txt' -- wc {} "+
+			"(quote file patterns)")
 	}
 	s := &job.Spec{
 		Args: args[1:], Single: !c.IsSet("each"), Shell: c.Bool("shell"), Dir: c.String("workdir"),
@@ -122,30 +127,31 @@ func Spec(c *cli.Context) (*job.Spec, error) {
 func checkRunFlags(c *cli.Context) error {
 	for _, e := range exclusive {
 		if c.IsSet(e.a) && c.IsSet(e.b) {
-			return fmt.Errorf("--%s does not go with --%s: %s", e.b, e.a, e.advice)
+			return fmt.Errorf("--%s cannot be combined with --%s: %s", e.b, e.a, e.advice)
 		}
 	}
 	for name, least := range map[string]int{"cores": 1, "max-parallel": 0, "max-processes": 0, "retries": 0} {
 		if n := c.Int(name); n < least || n > 1e6 {
-			return fmt.Errorf("--%s %d: give a number from %d to a million", name, n, least)
+			return fmt.Errorf("invalid --%s %d: use a number from %d to 1000000", name, n, least)
 		}
 	}
 	for _, pattern := range c.StringSlice("collect") {
 		if err := job.CheckCollectPattern(pattern); err != nil {
-			return fmt.Errorf("--collect %s: %w", pattern, err)
+			return fmt.Errorf("invalid --collect %s: %w", pattern, err)
 		}
 	}
 	switch resumes := ResumeMode(c) != job.ResumeNothing; {
 	case InputFormat(c) != job.Format{} && !c.IsSet("each"):
-		return errors.New("--grid, --colsep, --header and -0 need --each; --each - reads the standard input")
+		return errors.New("--grid, --colsep, --header and -0 require --each; --each - reads standard input")
 	case c.IsSet("colsep") && c.String("colsep") == "":
-		return errors.New(`--colsep is empty: give a character, \t, or a regular expression`)
+		return errors.New(`--colsep is empty: use a character, \t, or a regular expression`)
 	case resumes && c.String("joblog") == "":
-		return errors.New("--resume and --resume-failed need the --joblog of the earlier run")
+		return errors.New("--resume and --resume-failed require the --joblog of the earlier run")
 	case !resumes && c.IsSet("joblog") && c.Bool("detach"):
-		return errors.New("--joblog does not go with --detach: give it to clusterctl run attach")
+		return errors.New("--joblog cannot be combined with --detach: pass it to clusterctl run attach")
 	case c.IsSet("upload") && filepath.IsAbs(c.String("workdir")):
-		return errors.New("--upload does not go with an absolute --workdir: files go into the task's own directory")
+		return errors.New("--upload cannot be combined with an absolute --workdir: files are uploaded to the task's " +
+			"own directory")
 	}
 	return nil
 }
@@ -153,12 +159,12 @@ func checkRunFlags(c *cli.Context) error {
 func readAmounts(c *cli.Context, s *job.Spec) (err error) {
 	s.MemoryMiB, err = config.ParseMemoryMiB(c.String("memory"))
 	if err != nil || s.MemoryMiB < 1 || s.MemoryMiB > 1<<30 {
-		return fmt.Errorf("--memory %s: give an amount such as 500m or 2g", c.String("memory"))
+		return fmt.Errorf("invalid --memory %s: use a size such as 500m or 2g", c.String("memory"))
 	}
 	for name, to := range map[string]*time.Duration{"timeout": &s.Timeout, "kill-after": &s.KillAfter} {
 		if text := c.String(name); text != "" {
 			if *to, err = parseTaskDuration(text); err != nil || *to <= 0 {
-				return fmt.Errorf("--%s %s: give a time above 0, such as 90s, 1h30m or 2d", name, text)
+				return fmt.Errorf("invalid --%s %s: use a positive duration, such as 90s, 1h30m or 2d", name, text)
 			}
 		}
 	}
@@ -167,7 +173,7 @@ func readAmounts(c *cli.Context, s *job.Spec) (err error) {
 		name, amount, _ := strings.Cut(pair, "=")
 		n, err := strconv.ParseInt(amount, 10, 32)
 		if err != nil || n < 1 || name == "" {
-			return fmt.Errorf("--resource %s: give NAME=N, such as gpu=1", pair)
+			return fmt.Errorf("invalid --resource %s: use NAME=N, such as gpu=1", pair)
 		}
 		s.Resources[name] = int(n)
 	}
@@ -199,7 +205,7 @@ func readEnv(c *cli.Context, s *job.Spec) error {
 			value, ok = os.LookupEnv(name)
 		}
 		if !ok || name == "" {
-			return fmt.Errorf("--env %s: give NAME=VALUE, or the name of a variable that is set here", name)
+			return fmt.Errorf("invalid --env %s: use NAME=VALUE, or the name of a variable that is set locally", name)
 		}
 		s.Env = append(s.Env, name+"="+value)
 	}

@@ -18,19 +18,19 @@ import (
 
 // asProperty maps flags of spark-submit to the properties that it sets for them.
 var asProperty = []struct{ flag, property, usage string }{
-	{"name", "spark.app.name", "`NAME` of the application"},
-	{"driver-memory", "spark.driver.memory", "`MEMORY` of the driver, such as 2g (default: 1g)"},
+	{"name", "spark.app.name", "application `NAME`"},
+	{"driver-memory", "spark.driver.memory", "driver `MEMORY`, such as 2g (default: 1g)"},
 	{"driver-cores", "spark.driver.cores", "`N` cores for the driver (default: 1)"},
-	{"driver-java-options", "spark.driver.extraJavaOptions", "`OPTIONS` for the driver's JVM"},
-	{"driver-class-path", "spark.driver.extraClassPath", "`PATH` entries in front of the driver's class path"},
+	{"driver-java-options", "spark.driver.extraJavaOptions", "extra JVM `OPTIONS` for the driver"},
+	{"driver-class-path", "spark.driver.extraClassPath", "`PATH` entries to prepend to the driver's class path"},
 	{"driver-library-path", "spark.driver.extraLibraryPath", "`PATH` entries for the driver's native libraries"},
-	{"executor-memory", "spark.executor.memory", "`MEMORY` of an executor (default: 1g)"},
-	{"executor-cores", "spark.executor.cores", "`N` cores for each executor"},
-	{"total-executor-cores", "spark.cores.max", "`N` cores for all executors"},
-	{"num-executors", "spark.executor.instances", "`N` executors to begin with, for dynamic allocation"},
+	{"executor-memory", "spark.executor.memory", "`MEMORY` per executor (default: 1g)"},
+	{"executor-cores", "spark.executor.cores", "`N` cores per executor"},
+	{"total-executor-cores", "spark.cores.max", "`N` cores for all executors in total"},
+	{"num-executors", "spark.executor.instances", "start with `N` executors if dynamic allocation is enabled"},
 	{"packages", "spark.jars.packages", "Maven `COORDINATES`, comma-separated"},
-	{"exclude-packages", "spark.jars.excludes", "`GROUP:ARTIFACT` to leave out, comma-separated"},
-	{"repositories", "spark.jars.repositories", "further Maven `REPOSITORIES`, comma-separated"},
+	{"exclude-packages", "spark.jars.excludes", "`GROUP:ARTIFACT` pairs to exclude, comma-separated"},
+	{"repositories", "spark.jars.repositories", "additional Maven `REPOSITORIES`, comma-separated"},
 }
 
 // asFiles maps flags with files for the driver or its executors to their properties.
@@ -45,7 +45,7 @@ var asFiles = []struct{ flag, property, usage string }{
 func Request(c *cli.Context) (*clusterpb.SubmitDriverRequest, error) {
 	if mode := c.String("deploy-mode"); mode != "cluster" {
 		return nil, usage.Errorf(c,
-			"--deploy-mode %s: clusterctl submits in cluster mode only; use spark-submit for client mode", mode)
+			"invalid --deploy-mode %s: clusterctl supports only cluster mode; use spark-submit for client mode", mode)
 	}
 	properties, err := properties(c)
 	if err != nil {
@@ -63,9 +63,9 @@ func Request(c *cli.Context) (*clusterpb.SubmitDriverRequest, error) {
 	script, class := isScript(resource), c.String("class")
 	switch {
 	case script && class != "":
-		return nil, usage.Errorf(c, "--class %s: a Python or R program has no main class", class)
+		return nil, usage.Errorf(c, "invalid --class %s: a Python or R application has no main class", class)
 	case !script && class == "":
-		return nil, usage.Errorf(c, "--class is needed: the main class of %s", program)
+		return nil, usage.Errorf(c, "--class is required: specify the main class of %s", program)
 	case !script: // SparkSubmit adds the program's own jar for the executors
 		properties["spark.jars"] = strings.Trim(properties["spark.jars"]+","+resource, ",")
 	default:
@@ -143,7 +143,7 @@ func pairs(c *cli.Context, name string) (map[string]string, error) {
 	for _, pair := range c.StringSlice(name) {
 		k, v, ok := strings.Cut(pair, "=")
 		if !ok || k == "" {
-			return nil, usage.Errorf(c, "--%s %q: give NAME=VALUE", name, pair)
+			return nil, usage.Errorf(c, "invalid --%s %q: use NAME=VALUE", name, pair)
 		}
 		out[k] = v
 	}
@@ -183,22 +183,23 @@ func resolveList(list string) (string, error) {
 
 // Flags returns the flags that Request reads.
 func Flags() []cli.Flag {
-	flags := []cli.Flag{&cli.StringFlag{Name: "class", Usage: "main `CLASS` of a jar"}}
+	flags := []cli.Flag{&cli.StringFlag{Name: "class", Usage: "main `CLASS` of a Java or Scala application"}}
 	for _, f := range append(asProperty, asFiles...) {
 		flags = append(flags, &cli.StringFlag{Name: f.flag, Usage: f.usage})
 	}
 	return append(flags,
-		&cli.BoolFlag{Name: "supervise", Usage: "start the driver again when it fails or its worker is lost"},
+		&cli.BoolFlag{Name: "supervise", Usage: "restart the driver if it fails or its worker is lost"},
 		&cli.StringSliceFlag{Name: "conf", Aliases: []string{"c"},
-			Usage: "a property, `KEY=VALUE`; may be given often"},
+			Usage: "set a Spark property, as `KEY=VALUE` (repeatable)"},
 		&cli.StringFlag{Name: "properties-file",
-			Usage: "`FILE` of properties, as spark-defaults.conf; what the command line says is stronger"},
+			Usage: "read properties from `FILE`, in the format of spark-defaults.conf; command-line flags " +
+				"take precedence"},
 		&cli.StringSliceFlag{Name: "env",
-			Usage: "a variable of the driver's environment, `NAME=VALUE`; may be given often"},
-		&cli.StringFlag{Name: "spark-version", Usage: "Spark `VERSION` to run it with: 3.5 for any home of that " +
-			"release, 3.5.7 for exactly this one (default: the newest that a worker has)"},
-		&cli.StringFlag{Name: "deploy-mode", Usage: "only cluster, which it always is", Value: "cluster"},
+			Usage: "set an environment variable for the driver, as `NAME=VALUE` (repeatable)"},
+		&cli.StringFlag{Name: "spark-version", Usage: "Spark `VERSION`: 3.5 for any 3.5.x, 3.5.7 for exactly that " +
+			"version (default: the newest on any worker)"},
+		&cli.StringFlag{Name: "deploy-mode", Usage: "deploy `MODE`; only cluster is supported", Value: "cluster"},
 		&cli.StringFlag{Name: "idempotency-key",
-			Usage: "submissions with the same `KEY` make one driver for a day (default: a new key)"},
+			Usage: "submissions with the same `KEY` within a day create only one driver (default: a random key)"},
 	)
 }
