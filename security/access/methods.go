@@ -82,6 +82,18 @@ var methods = map[string]rule{
 	"Users/RemoveUser":       administrators,
 	"Users/GetSparkSettings": submitters,
 
+	"Queues/ListQueues":    viewers,
+	"Queues/ShowQueue":     viewers,
+	"Queues/ExportQueues":  viewers,
+	"Queues/ReportUsage":   viewers,
+	"Queues/EnableQueues":  operators,
+	"Queues/DisableQueues": operators,
+	"Queues/ApplyQueues":   operators,
+	// Submitters may change what is theirs, within the queues that admit them.
+	"Queues/MoveApp":   submitters,
+	"Queues/HoldApp":   submitters,
+	"Queues/ResumeApp": submitters,
+
 	"Quorum/ListMasters":        {least: fsm.RoleViewer, workers: true, reads: true},
 	"Quorum/GetAutopilot":       viewers,
 	"Quorum/TransferLeadership": operators,
