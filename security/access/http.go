@@ -105,14 +105,15 @@ func (g *Guard) endWithCredential(ctx context.Context, credential string, end fu
 }
 
 func (g *Guard) callerOfRequest(r *http.Request, routes *Routes, need rule, credential string) (*Caller, error) {
+	reads := r.Method == http.MethodGet || r.Method == http.MethodHead
 	switch {
 	case credential == "":
 		return &Caller{}, nil
-	case routes.tokensOnly && isSession(credential):
+	case isSession(credential) && (routes.tokensOnly || !reads && strings.HasPrefix(r.URL.Path, "/v1/")):
 		return nil, errSessionElsewhere
 	}
 	caller, err := g.deps.Identify(r.Context(), credential)
-	if err != nil || need.public || r.Method == http.MethodGet || r.Method == http.MethodHead {
+	if err != nil || need.public || reads {
 		return caller, err
 	}
 	if err := g.CatchUp(r.Context()); err != nil {

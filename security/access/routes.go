@@ -99,6 +99,10 @@ var masterPages = map[string]rule{
 	"GET /v1/openapi.json": readers,
 	"POST /v1/":            submitters,
 	"PUT /v1/":             submitters,
+	"PATCH /v1/":           submitters,
+	"DELETE /v1/":          submitters,
+	"GET /v1/users":        operators,
+	"GET /v1/users/":       operators,
 
 	"GET /audit/":       operators,
 	"GET /v1/audit":     operators,

@@ -37,8 +37,9 @@ func isSession(credential string) bool { return strings.HasPrefix(credential, se
 // ErrSession is returned for a session that is not valid.
 var ErrSession = errors.New("the session has ended: log in again")
 
-// errSessionElsewhere refuses a session on gRPC and REST. Browsers send a cookie to all ports of a host,
-// also to those of users' programs, so a session must not be able to make tokens or run programs.
+// errSessionElsewhere refuses a session on gRPC, on REST and for changes through the HTTP API. Browsers
+// send a cookie to all ports of a host, also to those of users' programs, so a session must not be able
+// to make tokens or run programs.
 var errSessionElsewhere = errors.New("a login is for the pages only: give a token")
 
 // maxGroupsText is the size in bytes above which a session has only the groups that matter: browsers

@@ -91,7 +91,8 @@ type refusedAsk struct {
 }
 
 const (
-	errSecret = Refusal("this cluster does not know the secret (spark.authenticate.secret)")
+	errSecret = Refusal("this cluster does not know the secret (spark.authenticate.secret); if yours was " +
+		"rotated, log in again and run clusterctl env")
 	errPlain  = Refusal("this cluster authenticates its peers: set spark.authenticate=true and " +
 		"spark.authenticate.secret")
 	errNoCTR = Refusal("this cluster accepts AES/GCM only: set spark.network.crypto.cipher=AES/GCM/NoPadding")

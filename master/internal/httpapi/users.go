@@ -1,0 +1,123 @@
+package httpapi
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+)
+
+// usersAPI has the operations on managed users.
+type usersAPI struct{ users clusterpb.UsersServer }
+
+func (a *api) addUsers(users clusterpb.UsersServer) {
+	u := usersAPI{users}
+	register(a, route{pattern: "GET /v1/users", id: "listUsers", rpc: "Users/ListUsers",
+		summary: "List users"}, u.list)
+	register(a, route{pattern: "POST /v1/users", id: "addUser", rpc: "Users/AddUser", status: http.StatusCreated,
+		summary: "Add a user, and return their first token"}, u.add)
+	register(a, route{pattern: "GET /v1/users/{name}", id: "getUser", rpc: "Users/GetUser",
+		summary: "Get a user"}, u.get)
+	register(a, route{pattern: "PATCH /v1/users/{name}", id: "updateUser", rpc: "Users/UpdateUser",
+		summary: "Change a user's role or groups"}, u.update)
+	register(a, route{pattern: "POST /v1/users/{name}/rotate", id: "rotateUser", rpc: "Users/RotateUser",
+		summary: "Replace a user's tokens and Spark secret"}, u.rotate)
+	register(a, route{pattern: "DELETE /v1/users/{name}", id: "removeUser", rpc: "Users/RemoveUser",
+		summary: "Revoke all access of a user"}, u.remove)
+}
+
+// ByUser is the parameter of operations on one user.
+type ByUser struct {
+	Name string `path:"name"`
+}
+
+type userListing struct {
+	All       bool   `query:"all" doc:"Include removed users."`
+	Limit     int    `query:"limit" minimum:"1" maximum:"10000" default:"1000" doc:"Entries per page."`
+	PageToken string `query:"pageToken" doc:"The nextPageToken of the previous page."`
+}
+
+type userPage struct {
+	view.UserList
+	Page
+}
+
+func (u usersAPI) list(ctx context.Context, in *userListing) (*userPage, error) {
+	reply, err := u.users.ListUsers(ctx, &clusterpb.ListUsersRequest{All: in.All})
+	if err != nil {
+		return nil, err
+	}
+	out := &userPage{UserList: *view.UserListOf(reply)}
+	out.Page, err = paginate(&out.Users, Listing{Limit: in.Limit, PageToken: in.PageToken},
+		func(u view.User) position { return position{id: u.Name} })
+	return out, err
+}
+
+func (u usersAPI) get(ctx context.Context, in *ByUser) (view.User, error) {
+	reply, err := u.users.GetUser(ctx, &clusterpb.GetUserRequest{Name: in.Name})
+	return view.UserOf(reply.GetUser()), err
+}
+
+// TokenLifetime is the parameter of operations that create a token. The default is 90 days.
+type TokenLifetime struct {
+	Seconds int64 `query:"ttlSeconds" minimum:"0" maximum:"3153600000" default:"7776000" doc:"0 never expires."`
+}
+
+func (l TokenLifetime) milliseconds() int64 { return l.Seconds * 1000 }
+
+type newUser struct {
+	Name   string   `json:"name"`
+	Role   string   `json:"role,omitempty" enum:"viewer,submitter,operator,administrator" default:"submitter"`
+	Groups []string `json:"groups,omitempty"`
+}
+
+type addUserInput struct {
+	TokenLifetime
+	Body newUser
+}
+
+func (u usersAPI) add(ctx context.Context, in *addUserInput) (*view.UserChange, error) {
+	reply, err := u.users.AddUser(ctx, &clusterpb.AddUserRequest{Name: in.Body.Name, Role: in.Body.Role,
+		Groups: in.Body.Groups, TtlMs: in.milliseconds()})
+	return view.UserChangeOf(reply), err
+}
+
+type userUpdate struct {
+	Role         string   `json:"role,omitempty" enum:"viewer,submitter,operator,administrator"`
+	Groups       []string `json:"groups,omitempty" doc:"Replaces all groups except those of the OIDC provider."`
+	AddGroups    []string `json:"addGroups,omitempty"`
+	RemoveGroups []string `json:"removeGroups,omitempty"`
+}
+
+type updateUserInput struct {
+	ByUser
+	Body userUpdate
+}
+
+func (u usersAPI) update(ctx context.Context, in *updateUserInput) (*view.UserChange, error) {
+	b := in.Body
+	reply, err := u.users.UpdateUser(ctx, &clusterpb.UpdateUserRequest{Name: in.Name, Role: b.Role,
+		ClearGroups: b.Groups != nil, AddGroups: append(b.Groups, b.AddGroups...), RemoveGroups: b.RemoveGroups})
+	return view.UserChangeOf(reply), err
+}
+
+type rotateUserInput struct {
+	ByUser
+	TokenLifetime
+}
+
+func (u usersAPI) rotate(ctx context.Context, in *rotateUserInput) (*view.UserChange, error) {
+	reply, err := u.users.RotateUser(ctx, &clusterpb.RotateUserRequest{Name: in.Name, TtlMs: in.milliseconds()})
+	return view.UserChangeOf(reply), err
+}
+
+type removeUserInput struct {
+	ByUser
+	Kill bool `query:"kill" doc:"Also kill the user's applications and drivers."`
+}
+
+func (u usersAPI) remove(ctx context.Context, in *removeUserInput) (*view.UserChange, error) {
+	reply, err := u.users.RemoveUser(ctx, &clusterpb.RemoveUserRequest{Name: in.Name, Kill: in.Kill})
+	return view.UserChangeOf(reply), err
+}
