@@ -155,6 +155,9 @@ type DriverStateChanged struct {
 	MaxRetries  int  `cbor:"8,keyasint,omitempty"` // spark.deploy.maxExecutorRetries
 	// FlapPenalty: see ExecutorStateChanged.
 	FlapPenalty *FlapPenalty `cbor:"9,keyasint,omitempty"`
+	// UserFault: see ExecutorStateChanged. The driver is placed again, until it fails on a worker for
+	// the second time.
+	UserFault bool `cbor:"80,keyasint,omitempty"`
 }
 
 func (c *DriverStateChanged) apply(t *txn) (any, *Refusal) {
@@ -169,7 +172,9 @@ func (c *DriverStateChanged) apply(t *txn) (any, *Refusal) {
 		t.endRun(d, "evicted from its worker", c.At, c.Retained)
 		return nil, nil
 	}
-	if c.WorkerFault && c.State == DriverError && !d.KillRequested {
+	w, known := t.worker(d.WorkerID)
+	again := c.WorkerFault || c.UserFault && known && !d.FailedToStartOn(w)
+	if again && c.State == DriverError && !d.KillRequested {
 		if d = t.recordFailedDriverStart(d, c); c.MaxRetries < 0 || len(d.FailedOn) < min(c.MaxRetries, maxFailedOn) {
 			t.relaunchDriver(d, c.Exception, c.At)
 			return nil, nil

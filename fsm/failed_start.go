@@ -8,7 +8,11 @@ import "slices"
 //
 // A worker is quarantined for all applications once it is known to be the cause: it says so itself,
 // or applications that failed there started well elsewhere, three times without a good start in
-// between.
+// between. The failures of one authenticated user never suffice, and what the worker lacks for one
+// user only, such as a secret or an account, is not counted.
+
+// usersShareBlame: failed starts quarantine a worker only if they are not all of one user.
+const usersShareBlame behaviour = "failed starts of one user do not quarantine"
 
 const (
 	// startupMS is how long an executor must run to count as started, unless it exits normally
@@ -66,7 +70,9 @@ func (t *txn) recordFailedDriverStart(d *Driver, c *DriverStateChanged) *Driver 
 	failed := FailedStart{WorkerID: d.WorkerID, Reason: clipTo(c.Exception, maxFailedStartReason), At: c.At}
 	if w, ok := t.worker(d.WorkerID); ok {
 		failed.Incarnation = w.Incarnation
-		t.countFailedStart(failed, 1, c.At, c.FlapPenalty)
+		if !c.UserFault {
+			t.countFailedStart(failed, d.Owner, 1, c.At, c.FlapPenalty)
+		}
 	}
 	d = copyDriver(d)
 	d.FailedOn = append(slices.DeleteFunc(slices.Clone(d.FailedOn), func(f FailedStart) bool {
@@ -107,7 +113,7 @@ func (t *txn) recordStart(e *Executor, c *ExecutorStateChanged) {
 	failed := FailedStart{
 		WorkerID: w.ID, Incarnation: w.Incarnation, Reason: clipTo(c.Message, maxFailedStartReason),
 		Ran:     e.State != ExecutorLaunching,
-		Settled: c.WorkerFault || c.State == ExecutorLost, // a refused launch is not counted
+		Settled: c.WorkerFault || c.UserFault || c.State == ExecutorLost, // a refused launch is not counted
 		At:      c.At,
 	}
 	a = copyApp(a)
@@ -117,7 +123,7 @@ func (t *txn) recordStart(e *Executor, c *ExecutorStateChanged) {
 	}
 	t.putApp(a)
 	if c.WorkerFault {
-		t.countFailedStart(failed, startsToQuarantine, c.At, c.FlapPenalty)
+		t.countFailedStart(failed, "", startsToQuarantine, c.At, c.FlapPenalty)
 	}
 }
 
@@ -139,7 +145,7 @@ func (t *txn) settleFailedLaunches(e *Executor, c *ExecutorStateChanged) {
 	for i, f := range a.FailedOn {
 		if !f.Settled && !f.Ran {
 			a.FailedOn[i].Settled = true
-			t.countFailedStart(f, 1, c.At, c.FlapPenalty)
+			t.countFailedStart(f, a.Owner, 1, c.At, c.FlapPenalty)
 		}
 	}
 	t.putApp(a)
@@ -150,7 +156,7 @@ func (t *txn) settleFailedLaunches(e *Executor, c *ExecutorStateChanged) {
 func (t *txn) settleFailedStarts(a *App, c *FinishApplication) {
 	for _, f := range a.FailedOn {
 		if !f.Settled && c.At-f.At >= shutdownMS {
-			t.countFailedStart(f, 1, c.At, c.FlapPenalty)
+			t.countFailedStart(f, a.Owner, 1, c.At, c.FlapPenalty)
 		}
 	}
 	for _, e := range list(&t.executors, seqKey(a.Seq)) {
@@ -161,15 +167,21 @@ func (t *txn) settleFailedStarts(a *App, c *FinishApplication) {
 }
 
 // countFailedStart counts a failed start against a worker and quarantines it after enough of them
-// in a row.
-func (t *txn) countFailedStart(f FailedStart, weight int, at int64, d *FlapPenalty) {
+// in a row. user is who may have caused it instead; "" if that is nobody, or is not known.
+func (t *txn) countFailedStart(f FailedStart, user string, weight int, at int64, d *FlapPenalty) {
 	w, ok := t.worker(f.WorkerID)
 	if !ok || w.State == WorkerDead || w.Incarnation != f.Incarnation {
 		return
 	}
 	health := w.Health()
-	health.FailedStarts = min(health.FailedStarts+weight, maxFlaps)
-	health.FailedStartReason = f.Reason
+	most := maxFlaps
+	if user != "" && t.does(usersShareBlame) && (health.FailedStarts == 0 || health.FailedStartsOf == user) {
+		most = startsToQuarantine - 1
+	} else {
+		user = ""
+	}
+	health.FailedStarts = min(health.FailedStarts+weight, most)
+	health.FailedStartReason, health.FailedStartsOf = f.Reason, user
 	if health.FailedStarts >= startsToQuarantine && d != nil {
 		health = health.flap(at, *d)
 	}
@@ -183,6 +195,6 @@ func (t *txn) clearFailedStarts(workerID string) {
 		return
 	}
 	health := w.Health()
-	health.FailedStarts, health.FailedStartReason = 0, ""
+	health.FailedStarts, health.FailedStartReason, health.FailedStartsOf = 0, "", ""
 	t.setHealth(w, health)
 }

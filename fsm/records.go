@@ -49,6 +49,10 @@ type Worker struct {
 	Version string `cbor:"23,keyasint,omitempty"` // of its program; empty for Spark's own Worker
 	// Hostname is the name of its machine, if it has reported one. Host is often an IP address.
 	Hostname string `cbor:"24,keyasint,omitempty"`
+	// IsolatesUsers is set if it runs each managed user under a separate Unix account. IsolationProblem is
+	// why it does not, if it has reported that.
+	IsolatesUsers    bool   `cbor:"80,keyasint,omitempty"`
+	IsolationProblem string `cbor:"81,keyasint,omitempty"`
 	// Labels are what queues and applications can require of it; sorted.
 	Labels []string `cbor:"45,keyasint,omitempty"`
 }

@@ -95,7 +95,7 @@ func (c *RegisterWorker) apply(t *txn) (any, *Refusal) {
 		Ref:        in.Ref,
 		Registered: in.Registered, State: WorkerAlive, Since: in.Registered, HealthRecord: past.endSuspicion(),
 		DriverLeaseMS: max(in.DriverLeaseMS, 0), Version: in.Version, Hostname: in.Hostname,
-		Labels: sortedSet(in.Labels),
+		Labels: sortedSet(in.Labels), IsolatesUsers: in.IsolatesUsers, IsolationProblem: in.IsolationProblem,
 	}
 	if c.startsDrained(old) {
 		w.State = WorkerDecommissioned

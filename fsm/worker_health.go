@@ -25,6 +25,8 @@ type WorkerHealth struct {
 	// FailedStartReason is why the last one did.
 	FailedStarts      int    `cbor:"6,keyasint,omitempty"`
 	FailedStartReason string `cbor:"7,keyasint,omitempty"`
+	// FailedStartsOf is the authenticated user to whom all of them belong; "" if there is none.
+	FailedStartsOf string `cbor:"80,keyasint,omitempty"`
 }
 
 // FlapPenalty says how a failure or suspicion of a worker counts towards its quarantine. The leader
@@ -179,7 +181,7 @@ func (c *SuspectWorker) apply(t *txn) (any, *Refusal) {
 // endSuspicion returns the record for a worker that is lost or has restarted: suspicions and failed
 // starts are cleared.
 func (w WorkerHealth) endSuspicion() *WorkerHealth {
-	w.SuspectedSince, w.SuspectReason, w.FailedStarts, w.FailedStartReason = 0, "", 0, ""
+	w.SuspectedSince, w.SuspectReason, w.FailedStarts, w.FailedStartReason, w.FailedStartsOf = 0, "", 0, "", ""
 	if w == (WorkerHealth{}) {
 		return nil
 	}

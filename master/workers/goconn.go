@@ -70,7 +70,7 @@ func (c *goWorkerConn) LaunchExecutor(a *fsm.App, e *fsm.Executor) {
 		AppId: e.AppID, ExecutorId: int32(e.ID), ResourceProfileId: int32(e.Profile), Cores: int32(e.Cores),
 		MemoryMb:  int32(e.MemoryMB),
 		Resources: convert.ToProtoResources(e.Resources), ApplicationDescription: a.Description, Build: a.Build,
-		Owner: a.Owner,
+		Owner: a.Owner, OwnerNumber: c.ownerNumber(a.Owner, a.SecretGeneration, a.Submitted),
 	}
 	if a.Native() {
 		l.Secret = c.secrets.OfExecutors(c.state(), a)
@@ -80,6 +80,21 @@ func (c *goWorkerConn) LaunchExecutor(a *fsm.App, e *fsm.Executor) {
 	}
 	c.send(&clusterpb.MasterMessage{Message: &clusterpb.MasterMessage_LaunchExecutor{LaunchExecutor: l}})
 }
+
+// ownerNumber returns the number of the managed user who owns an application or a driver, or 0. Work
+// that is older than the user keeps the Unix account with which it began.
+func (c *goWorkerConn) ownerNumber(owner string, generation int, submitted int64) uint32 {
+	if owner == "" {
+		return 0
+	}
+	if u, ok := c.state().UserRecord(owner); ok && (generation > 0 || u.Created <= submitted+maxClockSkewMS) {
+		return uint32(u.Number)
+	}
+	return 0
+}
+
+// maxClockSkewMS is by how much the masters that add a user and accept the user's work may disagree.
+const maxClockSkewMS = 60_000
 
 // OmitsFinished implements dispatch.Conn. A Go worker also lists the ends that were not
 // acknowledged.
@@ -101,6 +116,7 @@ func (c *goWorkerConn) LaunchDriver(d *fsm.Driver) {
 		DriverId: d.ID, RunId: d.RunID, Attempt: int32(d.Attempt), DriverDescription: d.Description, Build: d.Build,
 		Resources: convert.ToProtoResources(d.Resources),
 		Program:   d.Program, AppName: d.AppName, User: d.User, Owner: d.Owner,
+		OwnerNumber: c.ownerNumber(d.Owner, d.SecretGeneration, d.Submitted),
 	}
 	if d.Build == releases.AnySpark && c.anySpark != "" {
 		l.Build = c.anySpark

@@ -47,7 +47,7 @@ func (m *Manager) executorReported(workerID string, r *clusterpb.ExecutorReport,
 		MaxRetries: m.deps.Settings.MaxExecutorRetries, Retained: m.deps.Settings.RetainedApplications,
 		WorkerID:    workerID,
 		WorkerFault: r.GetWorkerFault(), FlapPenalty: m.deps.Health.FailedStart(),
-		DriverUnreachable: r.GetDriverUnreachable(),
+		DriverUnreachable: r.GetDriverUnreachable(), UserFault: r.GetUserFault(),
 	}
 	if r.ExitStatus != nil {
 		code := int(r.GetExitStatus())
@@ -108,6 +108,6 @@ func (m *Manager) commitDriverEnd(workerID string, r *clusterpb.DriverReport) er
 		ID: r.GetRunId(), State: convert.FromProtoDriverState(r.GetState()), Exception: r.GetMessage(), At: now(),
 		Retained: m.deps.Settings.RetainedDrivers, WorkerID: workerID,
 		WorkerFault: r.GetWorkerFault(), MaxRetries: m.deps.Settings.MaxExecutorRetries,
-		FlapPenalty: m.deps.Health.FailedStart(),
+		FlapPenalty: m.deps.Health.FailedStart(), UserFault: r.GetUserFault(),
 	}, nil)
 }

@@ -159,6 +159,7 @@ func workerOf(h *clusterpb.Hello) fsm.Worker {
 		MemoryMB: int(h.GetMemoryMb()),
 		WebUIURL: h.GetWebUiUrl(), Kind: fsm.WorkerGo, Incarnation: h.GetIncarnation(), Registered: now(),
 		DriverLeaseMS: h.GetDriverLeaseMs(), Version: h.GetVersion(), Hostname: h.GetHostname(),
+		IsolatesUsers: h.GetIsolatesUsers(), IsolationProblem: h.GetIsolationProblem(),
 		Resources: convert.FromProtoResources(h.GetResources()),
 	}
 	for _, home := range h.GetHomes() {
