@@ -111,6 +111,7 @@ func (c Config) application() (app cluster.Application, err error) {
 	app = cluster.Application{
 		Name: cmp.Or(c.Name, filepath.Base(os.Args[0])), Executable: c.Executable, Cores: c.Cores,
 		MemoryMiB: c.MemoryMiB, MaxCores: c.MaxCores, Resources: c.Resources, Executors: cmp.Or(c.Executors, -1),
+		Admission: c.Admission,
 	}
 	if u, err := user.Current(); err == nil {
 		app.User = u.Username

@@ -19,6 +19,8 @@ type Application struct {
 	MaxCores int
 	// Resources of each executor, such as gpu: 2.
 	Resources map[string]int
+	// Admission is ignored for a driver in cluster mode, except for its readers.
+	Admission Admission
 	// Executors is how many are wanted in total; -1: no limit.
 	Executors int
 	// Addresses of the driver, host:port, each to be tried by executors.

@@ -147,7 +147,7 @@ func (m *Masters) registration(a Application) (*clusterpb.RegisterApplication, e
 	r := &clusterpb.RegisterApplication{
 		Session: rand.Text(), Name: a.Name, User: a.User, MaxCores: int32(a.MaxCores), Cores: int32(a.Cores),
 		MemoryMb: int32(a.MemoryMiB), Resources: map[string]int32{}, Executors: int32(a.Executors),
-		Run: m.config.Run,
+		Run: m.config.Run, Admission: a.Admission.Proto(),
 		Description: &clusterpb.NativeDescription{Name: a.Name, User: a.User, Driver: a.Addresses,
 			CertificateSha256: a.Certificate},
 	}

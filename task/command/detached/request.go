@@ -45,7 +45,7 @@ func (c Client) Submit(ctx context.Context, spec *job.Spec, source job.Source, a
 	}
 	reply, err := call(ctx, c, clusterpb.JobsClient.SubmitJob, &clusterpb.SubmitJobRequest{
 		Upload: upload, Chunks: w.stored, Name: spec.Name, User: user, After: after,
-		TaskMemoryMb: int32(spec.MemoryMiB),
+		TaskMemoryMb: int32(spec.MemoryMiB), Admission: spec.Admission.Proto(),
 	})
 	return reply.GetId(), err
 }

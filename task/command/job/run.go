@@ -73,7 +73,7 @@ func (j Job) Run(ctx context.Context) error {
 	defer stop()
 	c, err := task.Open(ctx, task.Config{
 		Name: j.Spec.Name, Source: j.Executors, Executable: task.Clusterd, Log: log, IdleTimeout: idleTimeout,
-		Cores: j.Spec.Cores, MemoryMiB: j.Spec.MemoryMiB, Resources: j.Spec.Resources,
+		Cores: j.Spec.Cores, MemoryMiB: j.Spec.MemoryMiB, Resources: j.Spec.Resources, Admission: j.Spec.Admission,
 		Executors: min(max(total, 1), cmp.Or(j.Spec.MaxParallel, firstExecutors)),
 	})
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/firesteel/firesteel/task/cluster"
 	"github.com/firesteel/firesteel/task/command"
 )
 
@@ -32,6 +33,8 @@ type Spec struct {
 	Cores, MemoryMiB int
 	Resources        map[string]int
 	Hosts            []string
+	// Admission is not stored with a detached job, whose application inherits that of its driver.
+	Admission cluster.Admission `cbor:"-"`
 	// MaxParallel limits the tasks that run at a time; 0: no limit.
 	MaxParallel int
 	// Retries is how often a command that has failed runs again.
