@@ -41,6 +41,10 @@ func Examine(ctx context.Context, cl *client.Client, o Options) (*Report, error)
 		}
 		d.workers = list.Workers
 		out.add(d.workerStates()...)
+		if warning := d.status.IsolationWarning; warning != "" {
+			out.add(diagnose.Finding{Check: "isolation", Level: diagnose.Warning, Text: warning,
+				Advice: "see docs/operations/privacy.md"})
+		}
 	}
 	role := roleOf(ctx, cl)
 	if role < fsm.RoleOperator {

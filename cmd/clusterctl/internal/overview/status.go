@@ -28,7 +28,8 @@ type Status struct {
 	Insecure         bool              `json:"insecure"` // no authentication, and reachable from other machines
 	Format           int32             `json:"format"`   // of the state, in force
 	WorkerVersions   []versionsJSON    `json:"workerVersions"`
-	RefusedWorkers   []refusedJSON     `json:"refusedWorkers"` // that run and are not accepted
+	RefusedWorkers   []refusedJSON     `json:"refusedWorkers"`   // that run and are not accepted
+	IsolationWarning string            `json:"isolationWarning"` // workers that cannot isolate users
 	deprecatedStatusKeys
 }
 
@@ -118,7 +119,7 @@ func statusOf(s *clusterpb.ClusterStatusReply) *Status {
 		out.WorkerVersions = append(out.WorkerVersions,
 			versionsJSON{v.GetVersion(), append([]string{}, v.GetWorkerIds()...)})
 	}
-	out.RefusedWorkers = []refusedJSON{}
+	out.IsolationWarning, out.RefusedWorkers = s.GetIsolationWarning(), []refusedJSON{}
 	for _, r := range s.GetRefusedWorkers() {
 		out.RefusedWorkers = append(out.RefusedWorkers,
 			refusedJSON{r.GetCount(), append([]string{}, r.GetWorkerIds()...),
