@@ -33,6 +33,9 @@ type ExecutorStateChanged struct {
 	// DriverUnreachable is set if the worker cannot connect to the application's driver; Message
 	// has the reason.
 	DriverUnreachable bool `cbor:"12,keyasint,omitempty"`
+	// UserFault is set if the executor could not start because the worker lacks something for its
+	// owner only, such as a secret. It never counts against the worker.
+	UserFault bool `cbor:"80,keyasint,omitempty"`
 }
 
 // apply is Master.receiveAndReply(ExecutorStateChanged).
