@@ -33,6 +33,9 @@ const (
 	PreemptHold
 )
 
+// String returns the reason's name in JSON and metrics.
+func (r PreemptReason) String() string { return history.PreemptReason(r).String() }
+
 // maxRounds limits App.Preempted.
 const maxRounds = 8
 

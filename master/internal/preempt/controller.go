@@ -163,7 +163,7 @@ func (c *Controller) enforce(ctx context.Context, s *fsm.State, claims []fsm.Cla
 			if e, ok := executor(s, v.AppID, v.ID); ok && e.Preemption != nil && e.Preemption.At == round.At {
 				c.deps.Count(Preempted, v.Reason)
 				c.deps.Log.Info("preempting executor", "app", v.AppID, "executor", v.ID, "worker", claim.WorkerID,
-					"reason", e.Preemption.Cause().Reason.String(), "claimant", claim.For.ID())
+					"reason", v.Reason.String(), "claimant", claim.For.ID())
 			}
 		}
 	}

@@ -41,6 +41,8 @@ type IdleDetector struct {
 	apps    map[uint64]*tracked // by App.Seq; only Run uses it
 	answers chan answer
 	asking  int
+	// dormant is set while preemption is off and all applications are known to be active.
+	dormant bool
 }
 
 // tracked is what the leader remembers of an application that is idle, or seems to be.
@@ -87,8 +89,13 @@ func (d *IdleDetector) check(ctx context.Context, requests *sync.WaitGroup) {
 	d.deps.Activity.prune()
 	s := d.deps.State()
 	set := settingsOf(s)
+	if d.dormant && !set.enabled {
+		return
+	}
+	d.dormant = !set.enabled
 	kept := map[uint64]*tracked{}
 	for a := range s.Apps() {
+		d.dormant = d.dormant && a.Activity == fsm.AppActive
 		var sum summary
 		if set.enabled {
 			sum = d.deps.Activity.summarize(s, a, set.idleAfter)
