@@ -5,15 +5,16 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/master/internal/admission"
+	"github.com/firesteel/firesteel/spark/messages"
 )
 
-// admit sets the admission of an application, which its driver requests in the environment of executors.
-func (e *Endpoint) admit(ctx context.Context, a *fsm.App, executorEnv map[string]string) (err error) {
+// admit sets the admission of an application, which its driver requests in the command of its executors.
+func (e *Endpoint) admit(ctx context.Context, a *fsm.App, executor messages.Command) (err error) {
 	if err := e.admitDriverClaim(ctx, a); err != nil {
 		return err
 	}
 	gate := admission.Gate{State: e.deps.State, ReadBarrier: e.deps.ReadBarrier, Auth: e.deps.Settings.Auth}
-	by, request := admission.Submitter{User: a.Owner, Claimed: a.User}, admission.FromExecutorEnv(executorEnv)
+	by, request := admission.Submitter{User: a.Owner, Claimed: a.User}, admission.FromExecutorCommand(executor)
 	if a.DriverID != "" {
 		a.Admission, err = gate.Inherit(by, request)
 	} else {

@@ -55,7 +55,7 @@ func (e *Endpoint) registerApplication(p *rpcenv.Peer, msg *messages.RegisterApp
 		return err
 	}
 	var done fsm.AppRegistered
-	if err = e.admit(ctx, &cmd.App, msg.App.Command.Environment); err == nil {
+	if err = e.admit(ctx, &cmd.App, msg.App.Command); err == nil {
 		err = e.deps.Propose(ctx, cmd, &done)
 	}
 	for err == nil && done.Ended != 0 && stillRegisters(ctx, p) {

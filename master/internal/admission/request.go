@@ -8,6 +8,7 @@ import (
 
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"github.com/firesteel/firesteel/spark/messages"
 )
 
 // Request is what a submission requests besides resources. All of it is optional.
@@ -26,12 +27,21 @@ func FromProto(r *clusterpb.AdmissionRequest) Request {
 
 const executorEnv = "spark.executorEnv."
 
-// FromExecutorEnv returns the request of a Spark application. Its registration has none of its settings
-// but the environment of its executors.
-func FromExecutorEnv(env map[string]string) Request {
+// forwarded begins a JVM option of executors that repeats a setting of their driver. clusterctl env adds
+// such options with Spark's variable substitution, as -Dfiresteel.spark.ui.view.acls=${spark.ui.view.acls}.
+const forwarded = "-Dfiresteel."
+
+// FromExecutorCommand returns the request of a Spark application. Its registration has none of its settings
+// but the environment and the JVM options of its executors.
+func FromExecutorCommand(c messages.Command) Request {
 	return FromSettings(func(key string) string {
 		if name, ok := strings.CutPrefix(key, executorEnv); ok {
-			return env[name]
+			return c.Environment[name]
+		}
+		for _, option := range slices.Backward(c.JavaOpts) {
+			if value, ok := strings.CutPrefix(option, forwarded+key+"="); ok && value != "${"+key+"}" {
+				return value
+			}
 		}
 		return ""
 	})

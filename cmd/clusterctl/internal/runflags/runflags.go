@@ -15,6 +15,7 @@ import (
 
 	"github.com/firesteel/firesteel/cmd/internal/usage"
 	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/task/cluster"
 	"github.com/firesteel/firesteel/task/command/job"
 	"github.com/urfave/cli/v2"
 )
@@ -40,6 +41,10 @@ func All() []cli.Flag {
 		repeatable("collect", "download the files that match `PATTERN` from the task's working directory"),
 		repeatable("env", "set an environment variable: `NAME=VALUE`, or NAME to pass its local value"),
 		repeatable("resource", "request a custom resource for each task, as `NAME=N`, such as gpu=1"),
+		repeatable("label", "run only on workers that have `LABEL`"),
+		repeatable("share-with", "let a `USER`, or @GROUP, read the logs and the output"),
+		&cli.StringFlag{Name: "queue", Usage: "`QUEUE` to run in (default: the first that admits you)"},
+		&cli.IntFlag{Name: "priority", Usage: "priority `N` within the queue; higher is served first"},
 		repeatable("prefer-host", "prefer to run tasks on `HOST`, if the job has executors there"),
 		&cli.StringFlag{Name: "workdir", Usage: "working directory `DIR` on the worker (default: a new directory)"},
 		&cli.BoolFlag{Name: "shell", Usage: "run the command with sh, for pipes and variables; inputs are quoted"},
@@ -113,7 +118,7 @@ func Spec(c *cli.Context) (*job.Spec, error) {
 		Uploads: c.StringSlice("upload"), Collect: c.StringSlice("collect"), Stdin: c.Bool("stdin"),
 		Cores: c.Int("cores"), Hosts: c.StringSlice("prefer-host"), MaxParallel: c.Int("max-parallel"),
 		MaxProcesses: c.Int("max-processes"), Retries: c.Int("retries"), FailFast: c.Bool("fail-fast"),
-		Tag: c.Bool("tag"), KeepOrder: c.Bool("keep-order"),
+		Tag: c.Bool("tag"), KeepOrder: c.Bool("keep-order"), Admission: admission(c),
 	}
 	// Not the arguments, nor a shell's assignment: everybody sees the name, and they may have a secret.
 	program := s.Args[0][:strings.IndexAny(s.Args[0]+" ", " =\n")]
@@ -122,6 +127,19 @@ func Spec(c *cli.Context) (*job.Spec, error) {
 		return nil, usage.Errorf(c, "%v", err)
 	}
 	return s, nil
+}
+
+func admission(c *cli.Context) cluster.Admission {
+	list := func(flag string) []string { return config.SplitList(strings.Join(c.StringSlice(flag), ",")) }
+	a := cluster.Admission{Queue: c.String("queue"), Priority: c.Int("priority"), Labels: list("label")}
+	for _, name := range list("share-with") {
+		if group, ok := strings.CutPrefix(name, "@"); ok {
+			a.ViewGroups = append(a.ViewGroups, group)
+		} else {
+			a.ViewUsers = append(a.ViewUsers, name)
+		}
+	}
+	return a
 }
 
 func checkRunFlags(c *cli.Context) error {

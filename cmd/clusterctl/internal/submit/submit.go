@@ -28,6 +28,8 @@ var asProperty = []struct{ flag, property, usage string }{
 	{"executor-cores", "spark.executor.cores", "`N` cores per executor"},
 	{"total-executor-cores", "spark.cores.max", "`N` cores for all executors in total"},
 	{"num-executors", "spark.executor.instances", "start with `N` executors if dynamic allocation is enabled"},
+	{"queue", "spark.firesteel.queue", "`QUEUE` to run in (default: the first that admits you)"},
+	{"priority", "spark.firesteel.priority", "priority `N` within the queue; higher is served first"},
 	{"packages", "spark.jars.packages", "Maven `COORDINATES`, comma-separated"},
 	{"exclude-packages", "spark.jars.excludes", "`GROUP:ARTIFACT` pairs to exclude, comma-separated"},
 	{"repositories", "spark.jars.repositories", "additional Maven `REPOSITORIES`, comma-separated"},
@@ -119,6 +121,9 @@ func properties(c *cli.Context) (map[string]string, error) {
 			out[f.property] = c.String(f.flag)
 		}
 	}
+	if labels := c.StringSlice("label"); len(labels) > 0 {
+		out["spark.firesteel.labels"] = strings.Join(labels, ",")
+	}
 	if c.Bool("supervise") {
 		out["spark.driver.supervise"] = "true"
 	}
@@ -188,6 +193,7 @@ func Flags() []cli.Flag {
 		flags = append(flags, &cli.StringFlag{Name: f.flag, Usage: f.usage})
 	}
 	return append(flags,
+		&cli.StringSliceFlag{Name: "label", Usage: "run only on workers that have `LABEL` (repeatable)"},
 		&cli.BoolFlag{Name: "supervise", Usage: "restart the driver if it fails or its worker is lost"},
 		&cli.StringSliceFlag{Name: "conf", Aliases: []string{"c"},
 			Usage: "set a Spark property, as `KEY=VALUE` (repeatable)"},
