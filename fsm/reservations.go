@@ -41,12 +41,23 @@ func (t *txn) addReservation(c Claim, at int64) {
 		Reservation{For: c.For, Cores: c.Cores, MemoryMB: c.MemoryMB, Resources: c.Resources, At: at}))
 }
 
-// useReservation removes a claimant's oldest reservation on a worker, if it has any. It is called
-// when an executor or driver of the claimant has been placed there.
+// useReservation removes a claimant's oldest reservation on a worker, if it has any. It is called when a
+// driver or an executor of the claimant has been placed there.
 func (t *txn) useReservation(workerID, claimantID string) {
+	t.useReservationOf(workerID, claimantID, 0, 0)
+}
+
+// useReservationOf is useReservation, but prefers a reservation of this size.
+func (t *txn) useReservationOf(workerID, claimantID string, cores, memoryMB int) {
 	w, _ := t.worker(workerID)
-	if i := slices.IndexFunc(w.Reservations, func(r Reservation) bool { return r.For.ID() == claimantID }); i >= 0 {
-		t.setReservations(w, slices.Delete(slices.Clone(w.Reservations), i, i+1))
+	used := -1
+	for i, r := range w.Reservations {
+		if r.For.ID() == claimantID && (used < 0 || r.Cores == cores && r.MemoryMB == memoryMB) {
+			used = i
+		}
+	}
+	if used >= 0 {
+		t.setReservations(w, slices.Delete(slices.Clone(w.Reservations), used, used+1))
 	}
 }
 

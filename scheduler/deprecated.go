@@ -2,6 +2,7 @@ package scheduler
 
 import (
 	"math"
+	"slices"
 
 	"github.com/firesteel/firesteel/fsm"
 )
@@ -23,4 +24,11 @@ func Stuck(s *fsm.State, exclude func(workerID string) bool) []Wait {
 // Deprecated: Use [WaitingKinds].
 func StuckKinds(s *fsm.State, exclude func(workerID string) bool) []Wait {
 	return WaitingKinds(s, exclude, math.MaxInt64)
+}
+
+// unplaced returns Outcome.Unplaced.
+func unplaced(x Explainer) []Wait {
+	const most = 8
+	all := slices.DeleteFunc(x.Waiting(), func(w Wait) bool { return !w.Cause.NeedsOtherWorkers() })
+	return all[:min(len(all), most)]
 }

@@ -9,7 +9,7 @@ import (
 // placeDrivers places waiting drivers in the order of their submission. Drivers that do not fit are
 // passed over.
 func (p *pass) placeDrivers() {
-	if p.state.WaitingDriverCount() == 0 || !p.driverAllowed() {
+	if p.state.WaitingDriverCount() == 0 || p.atMaxDrivers() {
 		return
 	}
 	if !p.skip.oneByOne {
@@ -19,12 +19,6 @@ func (p *pass) placeDrivers() {
 		}
 	}
 	p.placeEach()
-}
-
-// driverAllowed reports whether spark.deploy.maxDrivers allows another driver.
-func (p *pass) driverAllowed() bool {
-	running := p.state.DriverCount() - p.state.WaitingDriverCount() + len(p.out.Plan.Drivers)
-	return p.settings.MaxDrivers <= 0 || running < p.settings.MaxDrivers
 }
 
 // placeQueued places drivers from queues, each of which has drivers with the same needs. If one
@@ -37,14 +31,10 @@ func (p *pass) placeQueued(queues []fsm.DriverQueue) {
 		if q.First == nil {
 			return true
 		}
-		p.driver = q.First
-		if p.mayFit(&q.Shape) {
-			return false
-		}
-		p.explainDriver(q.First, &q.Shape)
-		return true
+		p.current.driver = q.First
+		return !p.mayFit(&q.Shape)
 	})
-	for len(queues) > 0 && p.driverAllowed() {
+	for len(queues) > 0 && !p.atMaxDrivers() {
 		i := oldest(queues)
 		q := &queues[i]
 		if p.placeDriver(q.First) {
@@ -61,7 +51,7 @@ func (p *pass) placeQueued(queues []fsm.DriverQueue) {
 
 // skipBlocked goes on to the first driver that is not set aside and waits for no other one.
 func (p *pass) skipBlocked(q *fsm.DriverQueue) {
-	for q.First != nil && (p.skip.records[q.First.ID] || p.state.WaitsForPredecessor(q.First)) {
+	for q.First != nil && !p.atMaxDrivers() && (p.skip.records[q.First.ID] || p.driverBlocker(q.First) != permitted) {
 		q.Next()
 	}
 }
@@ -80,19 +70,29 @@ func oldest(queues []fsm.DriverQueue) (best int) {
 // queues.
 func (p *pass) placeEach() {
 	for d := range p.state.WaitingDrivers() {
-		if d.HoldMS > 0 || p.skip.records[d.ID] || p.state.WaitsForPredecessor(d) {
-			continue
-		}
-		if !p.driverAllowed() {
+		if p.atMaxDrivers() {
 			return // Master.schedule looks at the rest too, and places none of it
 		}
-		p.placeDriver(d)
+		if !p.skip.records[d.ID] && p.driverBlocker(d) == permitted {
+			p.placeDriver(d)
+		}
 	}
 }
 
 // placeDriver places a driver and reports whether it fits.
 func (p *pass) placeDriver(d *fsm.Driver) bool {
-	p.driver = d
+	p.current.driver = d
+	n := d.Shape()
+	w, ok := p.takeForDriver(d, &n)
+	if ok {
+		p.drivers++
+		p.out.Plan.Drivers = append(p.out.Plan.Drivers, fsm.DriverPlacement{DriverID: d.ID, WorkerID: w.ID})
+	}
+	return ok
+}
+
+// takeForDriver chooses the worker of a driver, and subtracts the driver from its capacity.
+func (p *pass) takeForDriver(d *fsm.Driver, n *fsm.Shape) (*fsm.Worker, bool) {
 	v := p.capacityByID()
 	pick := p.firstFit
 	if p.settings.SpreadOutDrivers {
@@ -104,18 +104,15 @@ func (p *pass) placeDriver(d *fsm.Driver) bool {
 	if len(d.FailedOn) > 0 {
 		pick = func(v *view, n *fsm.Shape) (int32, bool) { return p.avoidFailed(v, n, d) }
 	}
-	n := d.Shape()
-	i, ok := int32(0), false
-	if !v.cannotFit(&n) {
-		i, ok = pick(v, &n)
+	if v.cannotFit(n) {
+		return nil, false
 	}
+	i, ok := pick(v, n)
 	if !ok {
-		p.explainDriver(d, &n)
-		return false
+		return nil, false
 	}
 	v.take(i, d.Cores, d.MemoryMB, n.Resources, 1) // less than its shape for a job, see fsm.Job
-	p.out.Plan.Drivers = append(p.out.Plan.Drivers, fsm.DriverPlacement{DriverID: d.ID, WorkerID: v.slots[i].w.ID})
-	return true
+	return v.slots[i].w, true
 }
 
 // maxProbes is how many workers mayFit looks at.
@@ -133,7 +130,7 @@ func (p *pass) mayFit(n *fsm.Shape) bool {
 		switch {
 		case !ok || w.CoresFree() < n.Cores:
 			return false
-		case w.MemoryFreeMB() >= n.MemoryMB && w.Runs(n.Build):
+		case w.MemoryFreeMB() >= n.MemoryMB && suits(w, n):
 			return true
 		}
 	}
@@ -182,13 +179,13 @@ func (p *pass) nextInRing(v *view, n *fsm.Shape) (int32, bool) {
 func (p *pass) firstFit(v *view, n *fsm.Shape) (int32, bool) {
 	key := shape{coresOfBuild{n.Build, n.Cores}, n.MemoryMB}
 	start := 0
-	if len(n.Resources) == 0 {
+	if isPlain(n) {
 		start = v.firstFit[key]
 	}
 	q := v.search(n)
 	for i := start; i < len(v.slots); i++ {
 		if q.fits(&v.slots[i]) {
-			if len(n.Resources) == 0 {
+			if isPlain(n) {
 				v.firstFit[key] = i
 			}
 			return int32(i), true

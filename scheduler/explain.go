@@ -103,115 +103,99 @@ func ObstacleOf(w *fsm.Worker, at int64) Obstacle {
 
 // Explain returns why a live application or driver waits: one explanation for a driver, and one for
 // each resource profile of an application that lacks executors. There is none if nothing is lacking.
-// ok is false if there is no live application or driver with the id. at is the present time in
-// milliseconds since the Unix epoch.
-func Explain(s *fsm.State, set Settings, id string, at int64) (out []Explanation, ok bool) {
-	e := explainer{state: s, at: at}
-	if d, ok := s.Driver(id); ok {
-		if d.Waiting() {
-			out = append(out, e.driver(set, d))
-		}
-		for a := range s.AppsOfDriver(d) { // its submitter knows only the id of the driver
-			if !d.Waiting() {
-				out = append(out, e.application(a)...)
-			}
-		}
-		return e.withFault(id, out), true
-	}
-	a, ok := s.App(id)
-	if !ok {
+// ok is false if there is no live application or driver with the id.
+func (x Explainer) Explain(id string) (out []Explanation, ok bool) {
+	d, isDriver := x.State.Driver(id)
+	a, isApp := x.State.App(id)
+	if !isDriver && !isApp {
 		return nil, false
 	}
-	return e.withFault(id, e.application(a)), true
+	e := x.begin()
+	for _, w := range e.faults() {
+		if w.AppID+w.DriverID == id {
+			return []Explanation{{Wait: w}}, true
+		}
+	}
+	switch {
+	case !isDriver:
+		out = e.application(a)
+	case d.Waiting():
+		out = append(out, e.explain(e.driverRequest(d), d.WaitingSince()))
+	default:
+		for a := range x.State.AppsOfDriver(d) { // its submitter knows only the id of the driver
+			out = append(out, e.application(a)...)
+		}
+	}
+	return out, true
 }
 
-// application explains what an application lacks.
+// Explain is [Explainer.Explain] without the workers that have an obstacle at a time in milliseconds
+// since the Unix epoch.
+func Explain(s *fsm.State, set Settings, id string, at int64) (out []Explanation, ok bool) {
+	return Explainer{State: s, Settings: set, At: at, Exclude: func(workerID string) bool {
+		w, ok := s.Worker(workerID)
+		return ok && ObstacleOf(w, at) != NoObstacle
+	}}.Explain(id)
+}
+
+// application explains what an application lacks. One without a limit always takes more, so it lacks
+// something only while it has no executor.
 func (e *explainer) application(a *fsm.App) (out []Explanation) {
-	if reason := UnreachableDriver(e.state, a, e.at); reason != "" {
-		out = append(out, Explanation{Wait: Wait{AppID: a.ID, Build: a.Build, Cause: DriverUnreachable, Reason: reason},
-			Shape: a.Shape(&a.Profiles[0]), Since: e.appSince(a, 0)})
+	if w, ok := e.unreachable(a); ok {
+		out = append(out, Explanation{Wait: w, Shape: a.Shape(&a.Profiles[0]), Since: e.appSince(a, 0)})
 	}
 	for i := range a.Profiles {
-		if x, lacks := e.profile(a, &a.Profiles[i]); lacks {
+		p, r := &a.Profiles[i], e.executorRequest(a, i)
+		missing := min(r.missing(), r.coresLeft()/r.Cores)
+		if r.isUnbounded() || p.Cores <= 0 {
+			missing = 0
+		}
+		if r.lacksFirst() || missing > 0 {
+			x := e.explain(r, e.appSince(a, p.ID))
+			x.Missing = missing
 			out = append(out, x)
 		}
 	}
 	return out
 }
 
-type explainer struct {
-	state *fsm.State
-	at    int64
-}
-
-// exclude reports whether a worker gets nothing new now.
-func (e explainer) exclude(workerID string) bool {
-	w, ok := e.state.Worker(workerID)
-	return ok && ObstacleOf(w, e.at) != NoObstacle
-}
-
-// withFault replaces the explanations if the scheduler skips the record.
-func (e explainer) withFault(id string, out []Explanation) []Explanation {
-	for _, f := range Plan(e.state, DefaultSettings(), Input{Exclude: e.exclude}).Faults {
-		if f.AppID+f.DriverID == id {
-			return []Explanation{
-				{Wait: Wait{AppID: f.AppID, DriverID: f.DriverID, Cause: SetAside, Reason: f.Reason()}},
-			}
-		}
+func (e *explainer) explain(r *request, since int64) Explanation {
+	x := Explanation{Wait: e.wait(r), Shape: r.Shape, Since: since}
+	if x.Cause == CoresMaxTooSmall || x.Cause == Held || x.Cause == Idle {
+		return x
 	}
-	return out
-}
-
-func (e explainer) driver(set Settings, d *fsm.Driver) Explanation {
-	x := Explanation{Wait: explainDriver(e.state, set, e.exclude, d), Shape: d.Shape(), Since: d.WaitingSince()}
-	for other := range e.state.WaitingDrivers() {
-		if other.ID != d.ID && sameShape(other.Shape(), x.Shape) {
-			x.Same++
-		}
-	}
+	x.Same = e.same(r)
 	e.addWorkers(&x)
+	if x.Cause == WaitsForRoom {
+		x.Advice = e.roomAdvice(r, x.Nearest)
+	}
 	return x
 }
 
-// profile explains a profile of an application. lacks is false if it has what it wants. An
-// application without a limit always takes more, so it lacks something only while it has no
-// executor.
-func (e explainer) profile(a *fsm.App, prof *fsm.Profile) (x Explanation, lacks bool) {
-	d := demandOf(a, prof, a.CoresLeft())
-	if d.slots <= 0 || a.State.Ended() {
-		return x, false
-	}
-	x = Explanation{Wait: Wait{AppID: a.ID, Profile: prof.ID}, Shape: d.Shape, Since: e.appSince(a, prof.ID)}
-	if d.coresLeft < d.Cores {
-		if prof.Live == 0 && a.Cores == 0 {
-			x.explainCoresMax(a, &d)
-			return x, true
+// same counts the other drivers, or profiles of applications, that wait for the same shape.
+func (e *explainer) same(r *request) (n int) {
+	if r.driver != nil {
+		for other := range e.state.WaitingDrivers() {
+			if other != r.driver && sameShape(other.Shape(), r.driver.Shape()) {
+				n++
+			}
 		}
-		return x, false // it has all cores that it may have
+		return n
 	}
-	if x.Missing = min(d.slots, d.coresLeft/d.Cores); prof.Target >= fsm.Unlimited && a.MaxCores >= fsm.Unlimited ||
-		d.single {
-		x.Missing = 0
-	}
-	if x.Missing == 0 && prof.Live > 0 {
-		return x, false
-	}
-	x.explain(e.state, e.exclude, &x.Shape)
+	own := &r.app.Profiles[r.profile]
 	for other := range e.state.AppsWantingExecutors() {
 		for i := range other.Profiles {
-			p := &other.Profiles[i]
-			if p.Live < p.Target && !(other.ID == a.ID && p.ID == prof.ID) && sameShape(other.Shape(p), x.Shape) {
-				x.Same++
+			if p := &other.Profiles[i]; p != own && p.Live < p.Target && sameShape(other.Shape(p), r.app.Shape(own)) {
+				n++
 			}
 		}
 	}
-	e.addWorkers(&x)
-	return x, true
+	return n
 }
 
 // appSince returns since when a profile of an application lacks executors: since the last one ended,
 // or since the application registered.
-func (e explainer) appSince(a *fsm.App, profile int) int64 {
+func (e *explainer) appSince(a *fsm.App, profile int) int64 {
 	since := a.Submitted
 	for x := range e.state.Executors(a) {
 		if x.Profile == profile && x.State.Finished() {
@@ -223,11 +207,11 @@ func (e explainer) appSince(a *fsm.App, profile int) int64 {
 
 func sameShape(a, b fsm.Shape) bool {
 	return a.Build == b.Build && a.Cores == b.Cores && a.MemoryMB == b.MemoryMB &&
-		slices.Equal(a.Resources, b.Resources)
+		slices.Equal(a.Resources, b.Resources) && slices.Equal(a.Labels, b.Labels)
 }
 
 // addWorkers adds the workers that come nearest, or what the workers run instead.
-func (e explainer) addWorkers(x *Explanation) {
+func (e *explainer) addWorkers(x *Explanation) {
 	if x.Cause == NoRelease {
 		builds := map[string]bool{}
 		for w := range e.state.Workers() {
@@ -242,11 +226,15 @@ func (e explainer) addWorkers(x *Explanation) {
 	}
 	var best []rankedWorker
 	for w := range e.state.Workers() {
-		if w.State != fsm.WorkerAlive && w.State != fsm.WorkerDecommissioned || !w.Runs(x.Shape.Build) {
+		if w.State != fsm.WorkerAlive && w.State != fsm.WorkerDecommissioned || !suits(w, &x.Shape) {
 			continue
 		}
-		r := rankedWorker{w: w, obstacle: ObstacleOf(w, e.at), now: lackOf(&x.Shape, w.CoresFree(), w.MemoryFreeMB(),
-			w.ResourcesFree)}
+		free := freeRoom(w)
+		if x.Cause != Reserved {
+			free = unreservedRoom(w)
+		}
+		r := rankedWorker{w: w, obstacle: ObstacleOf(w, e.at),
+			now: lackOf(&x.Shape, max(free.cores, 0), max(free.memory, 0), free.free)}
 		r.empty = lackOf(&x.Shape, w.Cores, w.MemoryMB, func(name string) int { return len(w.Resources[name]) })
 		r.rank(&x.Shape)
 		if i, _ := slices.BinarySearchFunc(best, r, compareRanks); i < maxNearest {
@@ -319,7 +307,7 @@ func thousandths(part, all int) int {
 }
 
 // holders returns who uses most of what a worker lacks.
-func (e explainer) holders(w *fsm.Worker, lacks Capacity) []Holder {
+func (e *explainer) holders(w *fsm.Worker, lacks Capacity) []Holder {
 	var all []Holder
 	byApp := map[string]int{} // place in all
 	for x := range e.state.ExecutorsOn(w.ID) {
@@ -360,16 +348,4 @@ func (c *Capacity) add(cores, memoryMB int, resources map[string][]string) {
 		}
 		c.Resources[i].Amount += len(resources[name])
 	}
-}
-
-// explainCoresMax sets the reason for an application that may have fewer cores than one executor
-// takes.
-func (u *Wait) explainCoresMax(a *fsm.App, d *demand) {
-	u.Build, u.Needs, u.Cause = d.Build, needsText(&d.Shape), CoresMaxTooSmall
-	u.Reason = fmt.Sprintf(
-		"an executor takes %d cores (spark.executor.cores), and the application may have %d at most "+
-			"(spark.cores.max)",
-		d.Cores,
-		a.MaxCores,
-	)
 }

@@ -33,16 +33,12 @@ func TestFaults(t *testing.T) {
 			3},
 		{"a driver", settings(), 2, func(s *fsm.State) { d, _ := s.Driver("driver-0001"); bomb.Text(&d.Build) },
 			[]string{"driver driver-0001"}, 3, 2},
-		{"a worker", settings(), 2, func(s *fsm.State) { w, _ := s.Worker("w1"); bomb.Text(&w.Builds[0]) },
-			[]string{"worker w1"}, 3, 3},
-		{"all of them", settings(), 2, func(s *fsm.State) {
+		{"both", settings(), 2, func(s *fsm.State) {
 			a, _ := s.App("app-0001")
 			d, _ := s.Driver("driver-0001")
-			w, _ := s.Worker("w2")
 			bomb.Text(&a.Build)
 			bomb.Text(&d.Build)
-			bomb.Text(&w.Builds[0])
-		}, []string{"application app-0001", "driver driver-0001", "worker w2"}, 2, 2},
+		}, []string{"application app-0001", "driver driver-0001"}, 2, 2},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()

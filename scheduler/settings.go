@@ -31,7 +31,9 @@ type Input struct {
 	// reported what it runs in this term. nil excludes none. It is called at most once per worker
 	// with free capacity.
 	Exclude func(workerID string) bool
-	// Warn asks for Outcome.Unplaced, which costs a look at every worker per entry.
+	// Warn asks for Outcome.Unplaced.
+	//
+	// Deprecated: Use [Explainer].
 	Warn bool
 }
 
@@ -39,9 +41,9 @@ type Input struct {
 type Outcome struct {
 	// Plan is the command to propose; it may be empty (see Empty).
 	Plan fsm.ApplyPlan
-	// Unplaced has what could not be placed where Spark's Master warns: a driver that does not fit
-	// even on an idle worker, and the only application of a cluster if it has no executor and can
-	// get none. It has at most maxUnplaced entries, and only one for drivers with the same needs.
+	// Unplaced has the first requests that no worker could run, even if it were empty.
+	//
+	// Deprecated: Use [Explainer].
 	Unplaced []Wait
 	// Faults are the records that were skipped because Plan panics over them.
 	Faults []Fault

@@ -38,11 +38,3 @@ func UnreachableDriver(s *fsm.State, a *fsm.App, at int64) string {
 	}
 	return fmt.Sprintf("worker %s: %s", e.WorkerID, e.Message)
 }
-
-func (st *waitCollector) unreachableDrivers(at int64) {
-	for a := range st.state.Apps() {
-		if reason := UnreachableDriver(st.state, a, at); reason != "" {
-			st.out = append(st.out, Wait{AppID: a.ID, Build: a.Build, Cause: DriverUnreachable, Reason: reason})
-		}
-	}
-}

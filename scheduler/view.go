@@ -11,30 +11,13 @@ import (
 
 // slot is a worker with free capacity and what is left of it in this pass.
 type slot struct {
-	w      *fsm.Worker
-	cores  int
-	memory int
-	key    int            // sort key of the policy, see view.less
-	taken  map[string]int // number of custom resource addresses assigned in this pass
-	idle   bool           // nothing runs on it and this pass has placed nothing there
+	room
+	key int // sort key of the policy, see view.less
 
 	asked, excluded bool // excluded is valid once asked is set
 
 	// Which builds the worker runs, looked up on demand: bit i stands for view.builds[i].
 	known, runs uint64
-}
-
-// free returns the number of unassigned addresses of a custom resource.
-func (s *slot) free(name string) int { return s.w.ResourcesFree(name) - s.taken[name] }
-
-// hasResources reports whether the needs fit n times.
-func (s *slot) hasResources(needs []fsm.ResourceAmount, n int) bool {
-	for i := range needs {
-		if s.free(needs[i].Name) < n*needs[i].Amount {
-			return false
-		}
-	}
-	return true
 }
 
 // view is the free capacity of the cluster during one pass. It only shrinks, which the caches rely
@@ -45,10 +28,8 @@ func (s *slot) hasResources(needs []fsm.ResourceAmount, n int) bool {
 type view struct {
 	policy  Policy
 	exclude func(string) bool
-	skip    map[string]bool // workers that are left out, see Fault
-	current *fsm.Worker     // the one that is looked at, for Fault
-	slots   []slot          // only ALIVE workers with something free; by worker id unless they are drawn
-	order   []int32         // slots that still have something free, in the policy's order; valid if sorted
+	slots   []slot  // only ALIVE workers with something free; by worker id unless they are drawn
+	order   []int32 // slots that still have something free, in the policy's order; valid if sorted
 	sorted  bool
 
 	source *fsm.FreeWorkers // workers that are not drawn yet, in the policy's order; nil where all are in slots
@@ -66,7 +47,7 @@ type view struct {
 		coresOfBuild
 		memory int
 	}
-	// failed has the needs with custom resources that did not fit.
+	// failed has the needs with custom resources or labels that did not fit.
 	failed map[string]struct{}
 	// firstFit is where the search for a driver of a shape continues in first-fit mode.
 	firstFit map[shape]int
@@ -94,10 +75,14 @@ var views = sync.Pool{New: func() any {
 
 // load prepares a view for a pass. All workers with free capacity are loaded at once, by id, if
 // byID is set or the state does not have the policy's order. release must be called afterwards.
-func (v *view) load(s *fsm.State, policy Policy, exclude func(string) bool, skip map[string]bool, byID bool) {
-	v.policy, v.exclude, v.skip = policy, exclude, skip
+func (v *view) load(s *fsm.State, policy Policy, exclude func(string) bool, byID bool) {
+	v.policy, v.exclude = policy, exclude
 	if policy.byCores() && !byID {
-		v.source, v.sorted = s.FreeWorkersByCores(policy.descending()), true
+		v.source = s.FreeWorkersByCores(policy.descending())
+		for w := range s.ReservedWorkers() { // their place in the state's order is not theirs here
+			v.add(w)
+		}
+		v.sort()
 		v.nextHead()
 		return
 	}
@@ -121,12 +106,7 @@ func (v *view) load(s *fsm.State, policy Policy, exclude func(string) bool, skip
 }
 
 func (v *view) add(w *fsm.Worker) {
-	v.current = w
-	if v.skip[w.ID] {
-		return
-	}
-	v.slots = append(v.slots, slot{w: w, cores: w.CoresFree(), memory: w.MemoryFreeMB(), idle: w.CoresUsed == 0 &&
-		w.MemoryUsedMB == 0})
+	v.slots = append(v.slots, slot{room: unreservedRoom(w)})
 }
 
 // usable reports whether a worker is not excluded. Exclude is called only for workers that are
@@ -146,8 +126,7 @@ func (v *view) nextHead() {
 			v.head = nil
 			return
 		}
-		v.current = w
-		if !v.skip[w.ID] && (v.exclude == nil || !v.exclude(w.ID)) {
+		if len(w.Reservations) == 0 && (v.exclude == nil || !v.exclude(w.ID)) {
 			v.head = w
 			return
 		}
@@ -158,8 +137,7 @@ func (v *view) nextHead() {
 func (v *view) at(place int) (i int32, ok bool) {
 	for v.head != nil && (place >= len(v.order) || v.headBefore(v.order[place])) {
 		i := int32(len(v.slots))
-		v.slots = append(v.slots, slot{w: v.head, cores: v.head.CoresFree(), memory: v.head.MemoryFreeMB(),
-			asked: true})
+		v.slots = append(v.slots, slot{room: freeRoom(v.head), asked: true})
 		v.slots[i].key = v.policy.key(v.slots[i].cores, v.slots[i].memory)
 		v.order = slices.Insert(v.order, v.find(i), i)
 		v.nextHead()
@@ -188,7 +166,7 @@ func (v *view) release() {
 	clear(v.failed)
 	clear(v.firstFit)
 	v.slots, v.order, v.builds, v.sorted = v.slots[:0], v.order[:0], v.builds[:0], false
-	v.source, v.head, v.exclude, v.failures, v.skip, v.current = nil, nil, nil, 0, nil, nil
+	v.source, v.head, v.exclude, v.failures = nil, nil, nil, 0
 	v.lastFailed.coresOfBuild = coresOfBuild{}
 	views.Put(v)
 }
@@ -264,12 +242,15 @@ func (v *view) cannotFit(n *fsm.Shape) bool {
 		v.lastFailed.coresOfBuild, v.lastFailed.memory = key, most
 		return true
 	}
-	if len(n.Resources) == 0 || len(v.failed) == 0 {
+	if isPlain(n) || len(v.failed) == 0 {
 		return false
 	}
 	_, ok := v.failed[string(v.signature(n))]
 	return ok
 }
+
+// isPlain reports whether a need has neither custom resources nor labels.
+func isPlain(n *fsm.Shape) bool { return len(n.Resources)+len(n.Labels) == 0 }
 
 // signature returns a key for a need. Names and builds are followed by a byte that they do not
 // contain.
@@ -280,6 +261,9 @@ func (v *view) signature(n *fsm.Shape) []byte {
 	for _, r := range n.Resources {
 		b = append(append(b, r.Name...), 0)
 		b = appendInt(b, r.Amount)
+	}
+	for _, l := range n.Labels {
+		b = append(append(b, l...), 1)
 	}
 	v.scratch = b
 	return b
@@ -305,20 +289,19 @@ func (v *view) search(n *fsm.Shape) search {
 }
 
 func (q *search) fits(s *slot) bool {
-	q.v.current = s.w
 	if s.cores < q.n.Cores || s.memory < q.n.MemoryMB && s.memory <= q.maxMemory || !s.runsBuild(q.n.Build, q.bit) ||
 		!q.v.usable(s) {
 		return false
 	}
 	q.maxMemory = max(q.maxMemory, s.memory)
-	return s.memory >= q.n.MemoryMB && s.hasResources(q.n.Resources, 1)
+	return s.memory >= q.n.MemoryMB && s.hasResources(q.n.Resources, 1) && s.w.HasLabels(q.n.Labels)
 }
 
 // recordFailure records a search that has looked at all workers without success.
 func (v *view) recordFailure(q *search) {
 	v.failures++
 	v.maxFreeMemory[coresOfBuild{q.n.Build, q.n.Cores}] = q.maxMemory
-	if len(q.n.Resources) > 0 {
+	if !isPlain(q.n) {
 		v.failed[string(v.signature(q.n))] = struct{}{}
 	}
 }
@@ -326,25 +309,12 @@ func (v *view) recordFailure(q *search) {
 // take subtracts a placement from a slot and keeps the order.
 func (v *view) take(i int32, cores, memory int, res []fsm.ResourceAmount, times int) {
 	if !v.sorted {
-		v.subtract(i, cores, memory, res, times)
+		v.slots[i].subtract(cores, memory, res, times)
 		return
 	}
 	at := v.find(i)
-	v.subtract(i, cores, memory, res, times)
+	v.slots[i].subtract(cores, memory, res, times)
 	v.move(at, i)
-}
-
-func (v *view) subtract(i int32, cores, memory int, res []fsm.ResourceAmount, times int) {
-	s := &v.slots[i]
-	s.cores -= cores
-	s.memory -= memory
-	s.idle = false
-	for _, r := range res {
-		if s.taken == nil {
-			s.taken = map[string]int{}
-		}
-		s.taken[r.Name] += r.Amount * times
-	}
 }
 
 // find returns the place of a slot in the order.
@@ -373,7 +343,7 @@ func (v *view) takeMany(grants []grant, memory int, res []fsm.ResourceAmount) {
 		return
 	}
 	for _, g := range grants {
-		v.subtract(g.slot, g.cores, g.executors*memory, res, g.executors)
+		v.slots[g.slot].subtract(g.cores, g.executors*memory, res, g.executors)
 	}
 	v.sorted = false
 	v.sort()

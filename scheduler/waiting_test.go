@@ -9,7 +9,7 @@ import (
 	"github.com/firesteel/firesteel/scheduler"
 )
 
-func TestOnlyAppIsExplained(t *testing.T) {
+func TestUnsuitableWorkersAreExplained(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, settings())
 	id := c.app(fsm.Profile{Cores: 20, MemoryMB: 512, Target: fsm.Unlimited}, fsm.Unlimited)
@@ -25,19 +25,12 @@ func TestOnlyAppIsExplained(t *testing.T) {
 			"20 cores and 512 MiB on one worker; no worker has that (most cores 10, most memory 512 MiB)"},
 	} {
 		step.change()
-		out := c.pass()
-		if len(out.Unplaced) != 1 {
-			t.Fatalf("unplaced: %+v, want one", out.Unplaced)
+		c.pass()
+		waits := scheduler.Explainer{State: c.state(), Settings: c.set}.Waiting()
+		if len(waits) != 1 || waits[0].AppID != id || waits[0].Cause != step.cause ||
+			!strings.Contains(waits[0].Reason, step.reason) {
+			t.Errorf("waiting: %+v, want %q", waits, step.reason)
 		}
-		if u := out.Unplaced[0]; u.AppID != id || u.Cause != step.cause || !strings.Contains(u.Reason, step.reason) {
-			t.Errorf("unplaced: %+v, want %q", u, step.reason)
-		}
-	}
-	c.worker("large", 20, 512)
-	c.pass()
-	c.app(fsm.Profile{Cores: 20, MemoryMB: 512, Target: 1}, fsm.Unlimited)
-	if out := c.pass(); len(out.Unplaced) != 0 {
-		t.Errorf("two applications, and one is warned of: %+v", out.Unplaced)
 	}
 }
 
@@ -59,7 +52,7 @@ func TestExcludedWorkers(t *testing.T) {
 	c.app(fsm.Profile{Cores: 1, MemoryMB: 512, Target: 1}, fsm.Unlimited)
 	why := scheduler.Waiting(c.state(), func(string) bool { return true }, 0)
 	if len(why) != 1 || why[0].Cause != scheduler.WorkersUnconfirmed || !strings.Contains(why[0].Reason,
-		"3 workers that are large enough are suspects") {
+		"are unresponsive, quarantined or still reconnecting (3 workers)") {
 		t.Errorf("explained: %+v", why)
 	}
 }

@@ -1,0 +1,193 @@
+package scheduler
+
+import (
+	"slices"
+
+	"github.com/firesteel/firesteel/fsm"
+)
+
+// placeFairly is the pass while queues are enabled. It serves one driver or executor at a time, and
+// then asks the order again.
+func (p *pass) placeFairly() {
+	p.loadPromises()
+	p.redeemPromises()
+	if p.state.FreeWorkerCount() == 0 {
+		return
+	}
+	drivers, mayFit := p.driversThatMayFit()
+	if mayFit {
+		p.capacityByID()
+	}
+	o := newOrder(&p.accounts, mayFit)
+	for e := o.first(); e != nil; e = o.first() {
+		p.look(e.request)
+		if p.isServed(e.request) || p.skip.records[e.id()] {
+			o.skip(e)
+			continue
+		}
+		if cause := p.blocker(e.request); cause != permitted {
+			o.refuse(e, cause)
+			continue
+		}
+		v := p.capacity()
+		if v.sort(); v.empty() {
+			break
+		}
+		failures := v.failures
+		if p.place(v, e) {
+			o.served(e)
+			continue
+		}
+		o.drop(e, WaitsForRoom)
+		p.look(nil)
+		if v.failures > failures && p.nothingFits(v) && (!mayFit || drivers != nil && !slices.ContainsFunc(drivers,
+			func(q fsm.DriverQueue) bool { return !v.cannotFit(&q.Shape) })) {
+			break
+		}
+	}
+	p.look(nil)
+}
+
+// isServed reports whether a request needs nothing more.
+func (b *accounts) isServed(r *request) bool {
+	if r.driver != nil {
+		return b.started[r.driver.ID]
+	}
+	return r.missing() <= 0
+}
+
+// look notes which record a panic would be about.
+func (p *pass) look(r *request) {
+	p.current.app, p.current.driver = nil, nil
+	if r != nil && r.app != nil {
+		p.current.app = r.app.App
+	} else if r != nil {
+		p.current.driver = r.driver
+	}
+}
+
+// driversThatMayFit reports whether any waiting driver may fit, and returns their shapes unless there are
+// too many.
+func (p *pass) driversThatMayFit() (shapes []fsm.DriverQueue, any bool) {
+	if p.state.WaitingDriverCount() == 0 {
+		return nil, false
+	}
+	if p.skip.oneByOne {
+		return nil, true
+	}
+	shapes, ok := p.state.DriverQueues(maxShapes)
+	shapes = slices.DeleteFunc(shapes, func(q fsm.DriverQueue) bool { return !p.mayFit(&q.Shape) })
+	return shapes, !ok || len(shapes) > 0
+}
+
+// redeemPromises places claimants in their reservations, as far as the capacity has become free.
+func (p *pass) redeemPromises() {
+	var free room
+	p.promises = slices.DeleteFunc(p.promises, func(x promise) bool {
+		p.look(x.request)
+		if free.w != x.worker {
+			free = freeRoom(x.worker)
+		}
+		if p.skip.records[x.id()] || !free.holds(&x.Shape, x.cores) || !suits(x.worker, &x.Shape) ||
+			p.in.Exclude != nil && p.in.Exclude(x.worker.ID) {
+			return false
+		}
+		p.chargePromise(x, -1)
+		if p.isServed(x.request) || p.blocker(x.request) != permitted {
+			p.chargePromise(x, 1)
+			return false
+		}
+		cores := x.cores
+		if x.sliced {
+			cores = p.withinMax(x.request, min(cores, x.coresLeft()))
+		}
+		free.subtract(cores, x.MemoryMB, x.Resources, 1)
+		p.grant(x.request, x.worker, cores)
+		return true
+	})
+	p.redeemed = placed{len(p.out.Plan.Drivers), len(p.out.Plan.Executors)}
+	p.look(nil)
+}
+
+// placed is a number of placements of each kind.
+type placed struct{ drivers, executors int }
+
+// grant adds a placement to the plan.
+func (p *pass) grant(r *request, w *fsm.Worker, cores int) {
+	p.serve(r, cores)
+	plan := &p.out.Plan
+	if r.driver != nil {
+		plan.Drivers = append(plan.Drivers, fsm.DriverPlacement{DriverID: r.driver.ID, WorkerID: w.ID})
+		return
+	}
+	plan.Executors = append(plan.Executors, fsm.ExecutorPlacement{AppSeq: r.app.Seq,
+		Profile: r.app.Profiles[r.profile].ID, WorkerID: w.ID, Cores: cores})
+}
+
+// place places a driver or one executor in unreserved capacity, and reports whether it fits.
+func (p *pass) place(v *view, e *entry) bool {
+	if v.cannotFit(&e.Shape) {
+		return false
+	}
+	if e.driver != nil {
+		w, ok := p.takeForDriver(e.driver, &e.Shape)
+		if ok {
+			p.grant(e.request, w, e.Cores)
+		}
+		return ok
+	}
+	i, ok := e.spread.pick(v, e.request, p.settings.SpreadOutApps)
+	if ok {
+		s := &v.slots[i]
+		cores := p.withinMax(e.request, e.slice(s.w, s.cores, s.memory))
+		p.grant(e.request, s.w, cores)
+		v.take(i, cores, e.MemoryMB, e.Resources, 1)
+	}
+	return ok
+}
+
+// spread remembers the slots on which a request was placed in this pass: those of the present round if
+// executors are spread out, else the last one.
+type spread struct {
+	used []int32
+}
+
+// maxRound limits the number of workers in a round, and with it the cost of a search.
+const maxRound = 64
+
+// pick returns the slot for the next executor: the first fitting one in the policy's order that has not
+// had its turn, or the last one again if executors are consolidated. Workers on which the application
+// failed to start are the last resort.
+func (s *spread) pick(v *view, r *request, spreadOut bool) (slot int32, ok bool) {
+	q := v.search(&r.Shape)
+	if !spreadOut && len(s.used) > 0 && q.fits(&v.slots[s.used[0]]) {
+		return s.used[0], true
+	}
+	if !spreadOut || len(s.used) == maxRound {
+		s.used = s.used[:0]
+	}
+	again, failed := int32(-1), int32(-1)
+	for place := 0; ; place++ {
+		i, more := v.at(place)
+		switch {
+		case !more && again < 0 && failed < 0:
+			v.recordFailure(&q)
+			return 0, false
+		case !more && again < 0:
+			return failed, true
+		case !more:
+			s.used = append(s.used[:0], again)
+			return again, true
+		case !q.fits(&v.slots[i]):
+		case r.failedToStartOn(v.slots[i].w):
+			if failed < 0 {
+				failed = i
+			}
+		case !slices.Contains(s.used, i):
+			s.used = append(s.used, i)
+			return i, true
+		case again < 0:
+			again = i
+		}
+	}
+}

@@ -1,0 +1,202 @@
+package scheduler
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/firesteel/firesteel/fsm"
+)
+
+// workersFor returns why a shape fits on no worker.
+func (e *explainer) workersFor(n *fsm.Shape) Wait {
+	u := Wait{Build: n.Build, Needs: needsText(n)}
+	alive, run, labelled, large, unconfirmed, drained := 0, 0, 0, 0, 0, 0
+	maxCores, maxMemory := 0, 0
+	for w := range e.state.Workers() {
+		if w.State == fsm.WorkerDecommissioned && suits(w, n) {
+			drained++
+		}
+		if w.State != fsm.WorkerAlive {
+			continue
+		}
+		if alive++; !w.Runs(n.Build) {
+			continue
+		}
+		if run++; !w.HasLabels(n.Labels) {
+			continue
+		}
+		labelled++
+		if maxCores, maxMemory = max(maxCores, w.Cores), max(maxMemory, w.MemoryMB); !largeEnough(w, n) {
+			continue
+		}
+		if large++; e.exclude != nil && e.exclude(w.ID) {
+			unconfirmed++
+		}
+	}
+	switch {
+	case alive == 0:
+		u.Cause, u.Reason = NoWorkers, "no worker is ALIVE"
+	case run == 0:
+		u.Cause, u.Reason = NoRelease, fmt.Sprintf("no worker runs Spark build %s (%d workers are ALIVE)", n.Build,
+			alive)
+	case labelled == 0:
+		labels := strings.Join(n.Labels, ",")
+		u.Cause, u.Reason = NoLabels, "no suitable worker has the labels "+labels
+		u.Advice = "start a worker with --labels " + labels + ", or submit without these labels or to another queue"
+	case large == 0:
+		u.Cause, u.Reason = TooLarge,
+			fmt.Sprintf("asks for %s on one worker; no worker has that (most cores %d, most memory %d MiB)", u.Needs,
+				maxCores, maxMemory)
+	case unconfirmed == large:
+		u.Cause, u.Reason = WorkersUnconfirmed,
+			fmt.Sprintf("all workers that are large enough are unresponsive, quarantined or still reconnecting (%s)",
+				count(large, "worker"))
+	default:
+		u.Cause, u.Reason = WaitsForRoom,
+			fmt.Sprintf("waits for room: asks for %s on one worker, %d of %d ALIVE workers are large enough",
+				u.Needs, large, alive)
+	}
+	if drained > 0 {
+		u.Reason += fmt.Sprintf("; %d that run it are DECOMMISSIONED", drained)
+	}
+	return u
+}
+
+// describe returns the reason and the advice for a result of blocker, and for Reserved.
+func (e *explainer) describe(r *request, cause Cause) (reason, advice string) {
+	switch d := r.driver; cause {
+	case LastRunMayLive:
+		return fmt.Sprintf("its run %s may be alive on worker %s, which is unresponsive and stops the run by itself "+
+			"within %d s; it is not restarted before then, so that it never runs twice",
+			d.RunID, d.WorkerID, (d.HoldMS+999)/1000), ""
+	case WaitsForPredecessor:
+		return "it runs when " + d.Job.After + " has finished", ""
+	case TooManyDrivers:
+		return "spark.deploy.maxDrivers allows no more than " + count(e.settings.MaxDrivers, "running driver"), ""
+	case CoresMaxTooSmall:
+		setting := "spark.executor.cores"
+		if r.sliced {
+			setting = "spark.task.cpus"
+		}
+		return fmt.Sprintf("an executor takes %d cores (%s), and the application may have %d at most (spark.cores.max)",
+			r.Cores, setting, r.app.MaxCores), ""
+	case Held:
+		if d != nil && d.Admission.Hold == fsm.HeldByOperator || d == nil && r.app.Admission.Hold == fsm.HeldByOperator {
+			return "put on hold by an operator", "ask an operator to run: clusterctl app resume " + r.id()
+		}
+		return "put on hold by its owner", "resume it with: clusterctl app resume " + r.id()
+	case Idle:
+		return "it is idle, so its executors are available to others",
+			"no action is needed; it gets executors again when it starts a job"
+	case Reserved:
+		return "capacity is reserved for it on worker " + e.reserved[r.id()].ID + ", where preempted executors are exiting",
+			fmt.Sprintf("no action is needed; they are killed if they do not exit within %s",
+				seconds(e.state.QueueConfig().Preemption.GraceMS))
+	}
+	return e.describeLimit(r, cause)
+}
+
+func (e *explainer) describeLimit(r *request, cause Cause) (reason, advice string) {
+	u, q, need := r.user, r.user.queue, r.growth(r.Cores).Used
+	raise := func(key string) string {
+		return fmt.Sprintf("ask an administrator to raise %s of queue %s (clusterctl queues apply)", key, q.Name)
+	}
+	move := ", move it to another queue (clusterctl app move), or "
+	switch cause {
+	case UserMaxApps:
+		return fmt.Sprintf("user %s has reached the limit of %s in queue %s (maxAppsPerUser)", u.name,
+				count(q.MaxAppsPerUser, "running application"), q.Name),
+			"wait for one of them to complete" + move + raise("maxAppsPerUser")
+	case DriverShare:
+		return fmt.Sprintf("cluster-mode drivers have reached the driver share of queue %s (driverShare %g%%): they "+
+				"hold %s there, and %s in the cluster", q.Name, q.DriverShare, count(q.held.Drivers.Cores, "core"),
+				count(e.all.Drivers.Cores, "core")),
+			"wait for a driver to complete, add a worker, or " + raise("driverShare")
+	}
+	who, key, used, limit := "queue "+q.Name, "max", q.held.Used, q.Max.Of(e.capacity)
+	if cause == UserMax {
+		who, key, used, limit = "user "+u.name+" in "+who, "maxPerUser", u.held.Used, q.MaxPerUser.Of(e.capacity)
+	}
+	unit, held, more, most := "cores", used.Cores, need.Cores, limit.Cores
+	if need.GPUs > 0 && used.GPUs+need.GPUs > limit.GPUs {
+		unit, held, more, most = "GPUs", used.GPUs, need.GPUs, limit.GPUs
+	} else if held+more <= most {
+		unit, held, more, most = "MiB", used.MemoryMB, need.MemoryMB, limit.MemoryMB
+	}
+	advice = "wait for work of " + who + " to complete"
+	if more > most {
+		advice = "it can never start within this limit: request fewer resources"
+	}
+	return fmt.Sprintf("%s holds %d of at most %d %s (%s), and this needs %d more", who, held, most, unit, key, more),
+		advice + move + raise(key)
+}
+
+// roomAdvice returns the next step for a request that waits for room, given who holds that room.
+func (e *explainer) roomAdvice(r *request, nearest []NearbyWorker) string {
+	var holders []*fsm.App
+	for _, w := range nearest {
+		for _, h := range w.Holders {
+			if a, ok := e.state.App(h.AppID); ok && a.ID != r.id() {
+				holders = append(holders, a)
+			}
+		}
+	}
+	config := e.state.QueueConfig()
+	switch {
+	case len(holders) == 0:
+		return ""
+	case config == nil:
+		return "to share the cluster fairly between users, run: clusterctl queues enable"
+	case config.Preemption.Mode != fsm.PreemptionEnforce:
+		return fmt.Sprintf("%s holds the resources, and the preemption mode is %s: wait for it, add a worker, or set "+
+			"preemption.mode to enforce (clusterctl queues apply)", holderText(holders[0]), config.Preemption.Mode)
+	}
+	for _, c := range Preempt(e.state, e.settings, PreemptInput{At: e.at, Exclude: e.exclude}) {
+		if c.For.ID() == r.id() && len(c.Victims) > 0 {
+			a, _ := e.state.App(c.Victims[0].AppID)
+			return fmt.Sprintf("no action is needed; an executor of %s is preempted for it within %s", holderText(a),
+				seconds(config.Preemption.AfterMS))
+		}
+	}
+	const otherwise = "wait for it, add a worker, or free its executors with: clusterctl app hold "
+	for _, a := range holders {
+		switch n := len(a.Preempted); {
+		case !e.state.Queue(a.Admission.Queue).Preemptible:
+			return holderText(a) + " holds the resources, and its queue is not preemptible: wait for it, or add a worker"
+		case exhausted(&config.Preemption, a, e.at):
+			return fmt.Sprintf("%s holds the resources, and is protected after %s of preemption "+
+				"(preemption.maxRounds): %s", holderText(a), count(config.Preemption.MaxRounds, "round"), otherwise+a.ID)
+		case n > 0 && !a.Native() && r.held() > 0 && e.at-a.Preempted[n-1] < config.Preemption.QuietMS:
+			return fmt.Sprintf("%s holds the resources, and is not preempted again for %s (preemption.quiet)",
+				holderText(a), seconds(a.Preempted[n-1]+config.Preemption.QuietMS-e.at))
+		}
+	}
+	return holderText(holders[0]) + " holds the resources, and preempting it would not make the shares fairer: " +
+		"request smaller executors, " + otherwise + holders[0].ID
+}
+
+func holderText(a *fsm.App) string {
+	return fmt.Sprintf("%s (user %s, queue %s)", a.ID, a.QueueUser(), a.Admission.Queue)
+}
+
+// needsText describes a need to a person.
+func needsText(n *fsm.Shape) string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "%s and %d MiB", count(n.Cores, "core"), n.MemoryMB)
+	for _, r := range n.Resources {
+		fmt.Fprintf(&b, ", %d of %s", r.Amount, r.Name)
+	}
+	if len(n.Labels) > 0 {
+		b.WriteString(", with the labels " + strings.Join(n.Labels, ","))
+	}
+	return b.String()
+}
+
+func count(n int, noun string) string {
+	if n != 1 {
+		noun += "s"
+	}
+	return fmt.Sprintf("%d %s", n, noun)
+}
+
+func seconds(ms int64) string { return fmt.Sprintf("%d s", (ms+999)/1000) }

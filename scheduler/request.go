@@ -1,0 +1,174 @@
+package scheduler
+
+import "github.com/firesteel/firesteel/fsm"
+
+// request is a waiting driver, or the next executor of one profile of an application.
+type request struct {
+	// Shape has the labels of the queue too. For a slice, it has the smallest number of cores.
+	fsm.Shape
+	user     *userAccount // nil without queues
+	priority int
+	since    int64 // when it was submitted
+
+	driver *fsm.Driver
+
+	app     *appAccount
+	profile int  // index in App.Profiles
+	sliced  bool // the scheduler chooses the number of cores, a multiple of Shape.Cores
+}
+
+func (b *accounts) driverRequest(d *fsm.Driver) *request {
+	return &request{Shape: d.Shape().In(b.state.Queue(d.Admission.Queue)), driver: d, since: d.Submitted,
+		user: b.user(d.Admission.Queue, d.QueueUser()), priority: d.Admission.Priority}
+}
+
+func (b *accounts) executorRequest(a *fsm.App, profile int) *request {
+	p, account := &a.Profiles[profile], b.app(a)
+	r := &request{Shape: a.Shape(p), app: account, profile: profile, user: account.user, since: a.Submitted,
+		priority: a.Admission.Priority}
+	if r.user == nil {
+		return r
+	}
+	r.Shape = r.In(r.user.queue.QueueSpec)
+	if r.sliced = p.Cores <= 0; r.sliced {
+		r.Cores = max(p.TaskCPUs, 1)
+	}
+	if d, ok := b.state.DriverOf(a); ok {
+		r.since = d.Submitted // it goes before the drivers that were submitted after its own
+	}
+	return r
+}
+
+// id returns the ID of the driver or the application.
+func (r *request) id() string {
+	if r.driver != nil {
+		return r.driver.ID
+	}
+	return r.app.ID
+}
+
+// held returns the cores that the application holds.
+func (r *request) held() int {
+	if r.driver != nil {
+		return 0
+	}
+	return r.app.cores
+}
+
+// missing returns how many executors the profile lacks, and coresLeft how many more cores the
+// application may have. Neither counts reservations: a claimant need not wait for one if there is free
+// capacity elsewhere.
+func (r *request) missing() int {
+	p := r.app.profiles[r.profile]
+	return r.app.Profiles[r.profile].Target - p.live + p.promised
+}
+
+func (r *request) coresLeft() int { return r.app.MaxCores - r.app.cores + r.app.promised }
+
+// growth returns what serving the request with this many cores adds to the holdings of its user.
+func (r *request) growth(cores int) fsm.Holdings {
+	if r.driver != nil {
+		return r.driver.Holdings()
+	}
+	h := fsm.Holdings{Used: fsm.AmountOf(cores, r.MemoryMB, r.Resources)}
+	if r.app.cores == 0 && r.app.DriverID == "" {
+		h.Apps = 1
+	}
+	return h
+}
+
+func (r *request) needsGPUs() bool { return fsm.AmountOf(0, 0, r.Resources).GPUs > 0 }
+
+func (r *request) failedToStartOn(w *fsm.Worker) bool {
+	if r.driver != nil {
+		return r.driver.FailedToStartOn(w)
+	}
+	return r.app.FailedToStartOn(w)
+}
+
+// permitted is the result of blocker for a request that only needs room.
+const permitted = WaitsForRoom
+
+// blocker returns the rule that forbids serving a request however much capacity is free, or permitted.
+// Placement, preemption and explanations all decide by it.
+func (b *accounts) blocker(r *request) Cause {
+	cause := permitted
+	switch {
+	case r.driver != nil:
+		cause = b.driverBlocker(r.driver)
+	case r.app.Admission.Hold != fsm.NotHeld:
+		cause = Held
+	case r.coresLeft() < r.Cores:
+		cause = CoresMaxTooSmall
+	case r.app.Resting() || r.app.Activity == fsm.AppIdleUnobserved && r.app.cores > 0:
+		cause = Idle
+	}
+	if cause != permitted || r.user == nil {
+		return cause
+	}
+	return b.limit(r.user, r.growth(r.Cores), fsm.Amount{}, fsm.Amount{})
+}
+
+// driverBlocker is the part of blocker that applies to drivers without queues too.
+func (b *accounts) driverBlocker(d *fsm.Driver) Cause {
+	switch {
+	case d.HoldMS > 0:
+		return LastRunMayLive
+	case b.state.WaitsForPredecessor(d):
+		return WaitsForPredecessor
+	case d.Admission.Hold != fsm.NotHeld:
+		return Held
+	case b.atMaxDrivers():
+		return TooManyDrivers
+	}
+	return permitted
+}
+
+func (b *accounts) atMaxDrivers() bool {
+	return b.settings.MaxDrivers > 0 && b.drivers >= b.settings.MaxDrivers
+}
+
+var limitCauses = [...]Cause{fsm.WithinLimits: permitted, fsm.LimitQueueMax: QueueMax, fsm.LimitUserMax: UserMax,
+	fsm.LimitUserApps: UserMaxApps, fsm.LimitDriverShare: DriverShare}
+
+// limit returns the limit that a user would exceed by growing, after the queue and the user have given
+// up some amounts.
+func (b *accounts) limit(u *userAccount, more fsm.Holdings, queueLess, userLess fsm.Amount) Cause {
+	st := fsm.Standing{Capacity: b.capacity, All: b.all, Queue: u.queue.held, User: u.held}
+	st.Queue.Used, st.User.Used = st.Queue.Used.Plus(-1, queueLess), st.User.Used.Plus(-1, userLess)
+	return limitCauses[u.queue.Exceeded(&st, more)]
+}
+
+// maxDefaultSlice is the largest slice in cores, unless memory is short or the queue sets a size.
+const maxDefaultSlice = 4
+
+// slice returns the cores that the application may take for one executor on a worker with this much
+// room. Each executor costs a heap, so slices are larger if memory would run out before cores.
+func (r *request) slice(w *fsm.Worker, freeCores, freeMemoryMB int) int {
+	if !r.sliced {
+		return r.Cores
+	}
+	cores := r.user.queue.ExecutorCores
+	if cores == 0 {
+		cores = min(max(w.Cores/2, 1), maxDefaultSlice)
+		if r.MemoryMB > 0 {
+			cores = max(cores, divideUp(freeCores, max(freeMemoryMB/r.MemoryMB, 1)))
+		}
+	}
+	return r.roundDown(min(divideUp(cores, r.Cores)*r.Cores, freeCores, r.coresLeft()))
+}
+
+// withinMax reduces a slice to what the maximums of the queue and the user allow.
+func (b *accounts) withinMax(r *request, cores int) int {
+	if !r.sliced {
+		return cores
+	}
+	q := r.user.queue
+	return r.roundDown(min(cores, q.Max.Of(b.capacity).Cores-q.held.Used.Cores,
+		q.MaxPerUser.Of(b.capacity).Cores-r.user.held.Used.Cores))
+}
+
+// roundDown leaves out the cores on which no task could run.
+func (r *request) roundDown(cores int) int { return cores - cores%r.Cores }
+
+func divideUp(a, b int) int { return (a + b - 1) / b }

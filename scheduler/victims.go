@@ -1,0 +1,237 @@
+package scheduler
+
+import (
+	"slices"
+
+	"github.com/firesteel/firesteel/fsm"
+)
+
+// taking is a way to serve a request on one worker.
+type taking struct {
+	*request
+	site    *site
+	cores   int
+	victims []victim
+	// replacement is a smaller executor on the same worker for an application among the victims, which
+	// could not give anything otherwise; nil if there is none.
+	replacement *request
+}
+
+type victim struct {
+	*candidate
+	reason fsm.PreemptReason
+}
+
+// isDisruptive reports whether the executor may have shuffle output that a running stage needs. Native
+// executors yield between tasks.
+func (v victim) isDisruptive() bool {
+	return v.State == fsm.ExecutorRunning && v.app.Activity == fsm.AppActive && !v.app.Native()
+}
+
+// tactic is how hard a search tries.
+type tactic struct {
+	disrupt  bool // busy Spark executors may be taken
+	smallest bool // a slice has as few cores as possible
+	replace  bool // see taking.replacement
+}
+
+// search returns the first taking that the rules allow. Only a request that has nothing tries a smaller
+// slice, and as the last resort has an executor replaced by a smaller one.
+func (p *planner) search(r *request, disrupt bool) *taking {
+	for _, how := range [...]tactic{{disrupt, false, false}, {disrupt, true, false}, {disrupt, false, true},
+		{disrupt, true, true}} {
+		if how.smallest && !r.sliced || (how.smallest || how.replace) && r.held() > 0 {
+			continue
+		}
+		p.attempts++
+		for c := range p.candidates(r) {
+			s := c.site
+			if s.tried == p.attempts {
+				continue
+			}
+			t := taking{request: r, site: s, cores: r.Cores}
+			if !how.smallest {
+				t.cores = r.slice(s.w, s.w.Cores, s.w.MemoryMB)
+			}
+			if t.cores < r.Cores || !p.take(&t, c, how) {
+				continue
+			}
+			s.tried = p.attempts
+			if suits(s.w, &r.Shape) && largeEnough(s.w, &r.Shape) && !r.failedToStartOn(s.w) && p.complete(&t, how) {
+				found := t
+				return &found
+			}
+		}
+	}
+	return nil
+}
+
+// complete adds victims on the same worker until the request fits, and reports whether it does. It then
+// spares those that later ones have made unnecessary.
+func (p *planner) complete(t *taking, how tactic) bool {
+	if !p.suffices(t) {
+		slices.SortFunc(t.site.executors, compareCandidates)
+		first := t.victims[0].candidate
+		if !slices.ContainsFunc(t.site.executors, func(c *candidate) bool {
+			return c != first && !c.taken && p.take(t, c, how) && p.suffices(t)
+		}) {
+			return false
+		}
+	}
+	for i := len(t.victims) - 1; i >= 0; i-- {
+		fewer := *t
+		fewer.victims = slices.Delete(slices.Clone(t.victims), i, i+1)
+		if r := t.replacement; r != nil &&
+			!slices.ContainsFunc(fewer.victims, func(v victim) bool { return v.app.appAccount == r.app }) {
+			fewer.replacement = nil
+		}
+		if p.suffices(&fewer) {
+			*t = fewer
+		}
+	}
+	return true
+}
+
+// suffices reports whether the request fits on the worker and within its limits without the victims.
+func (p *planner) suffices(t *taking) bool {
+	free := t.site.clone()
+	for _, v := range t.victims {
+		free.vacate(v.Executor, 1)
+	}
+	if r := t.replacement; r != nil {
+		free.subtract(r.Cores, r.MemoryMB, r.Resources, 1)
+		if !free.hasResources(r.Resources, 0) {
+			return false
+		}
+	}
+	queueLoss := t.loss(func(a *appAccount) bool { return a.user.queue == t.user.queue })
+	userLoss := t.loss(func(a *appAccount) bool { return a.user == t.user })
+	return free.holds(&t.Shape, t.cores) && p.limit(t.user, t.growth(t.cores), queueLoss, userLoss) == permitted
+}
+
+// loss returns what some applications lose by the taking.
+func (t *taking) loss(of func(*appAccount) bool) (sum fsm.Amount) {
+	for _, v := range t.victims {
+		if of(v.app.appAccount) {
+			sum = sum.Plus(1, v.amount)
+		}
+	}
+	if r := t.replacement; r != nil && of(r.app) {
+		sum = sum.Plus(-1, r.growth(r.Cores).Used)
+	}
+	return sum
+}
+
+// take adds a victim if the rules allow it, and reports whether they do.
+func (p *planner) take(t *taking, c *candidate, how tactic) bool {
+	v := victim{candidate: c}
+	if c.app.appAccount == t.app || v.isDisruptive() && !(how.disrupt && p.mayDisrupt(c.app.App, t.request)) {
+		return false
+	}
+	t.victims = append(t.victims, v)
+	v.reason = p.reason(t, c)
+	if v.reason == 0 && how.replace && t.replacement == nil && c.app.Profiles[c.profile].Cores <= 0 {
+		if r := p.executorRequest(c.app.App, c.profile); p.mayReplace(r, c) {
+			t.replacement = r
+			if v.reason = p.reason(t, c); v.reason == 0 {
+				t.replacement = nil
+			}
+		}
+	}
+	if t.victims = t.victims[:len(t.victims)-1]; v.reason != 0 {
+		t.victims = append(t.victims, v)
+	}
+	return v.reason != 0
+}
+
+// mayReplace reports whether an application would get the smaller executor r in place of c.
+func (p *planner) mayReplace(r *request, c *candidate) bool {
+	return r.Cores < c.Cores && c.app.Activity == fsm.AppActive && r.missing() >= 0 && suits(c.site.w, &r.Shape) &&
+		p.limit(r.user, r.growth(r.Cores), c.amount, c.amount) == permitted
+}
+
+// mayDisrupt reports whether a busy Spark application can bear another round. Each may cost it one of
+// spark.stage.maxConsecutiveAttempts.
+func (p *planner) mayDisrupt(a *fsm.App, claimant *request) bool {
+	if n := len(a.Preempted); n > 0 && p.at-a.Preempted[n-1] < p.config.QuietMS && claimant.held() > 0 {
+		return false
+	}
+	return !exhausted(p.config, a, p.at)
+}
+
+// exhausted reports whether an application has had all the rounds of preemption that it may have.
+func exhausted(config *fsm.PreemptionConfig, a *fsm.App, at int64) bool {
+	oldest := len(a.Preempted) - config.MaxRounds
+	return config.MaxRounds > 0 && oldest >= 0 && !a.Native() &&
+		(config.WindowMS == 0 || at-a.Preempted[oldest] < config.WindowMS)
+}
+
+// reason returns why the request is entitled to the last victim of a taking; 0 if it is not.
+//
+// The rule is the same between queues, between the users of a queue and between the applications of a
+// user: afterwards the giver holds no less than the claimant, so it cannot claim anything back. A
+// claimant that has nothing may also take from a richer giver that keeps something.
+func (p *planner) reason(t *taking, c *candidate) fsm.PreemptReason {
+	giver, gain := c.app, t.growth(t.cores).Used
+	keeps := giver.cores - t.loss(func(a *appAccount) bool { return a == giver.appAccount }).Cores
+	idleClaimant := t.app != nil && t.app.Activity != fsm.AppActive
+	var yields bool
+	switch q := giver.user.queue; {
+	case giver.Activity == fsm.AppIdle:
+		return fsm.PreemptIdle
+	case keeps == 0 && (idleClaimant || giver.Activity == fsm.AppIdleUnobserved && t.held() > 0):
+		return 0 // new work shows only on an executor, and two idle applications would take turns for ever
+	case giver.Activity == fsm.AppIdleUnobserved:
+		return fsm.PreemptIdle
+	case q != t.user.queue:
+		return p.queueYields(t.request, gain, q, t.loss(func(a *appAccount) bool { return a.user.queue == q }))
+	case q.Order == fsm.OrderFair && giver.user != t.user:
+		yields = p.userYields(t.request, gain, giver.user,
+			t.loss(func(a *appAccount) bool { return a.user == giver.user }))
+	case giver.Admission.Priority < t.priority:
+		return fsm.PreemptPriority
+	case q.Order == fsm.OrderFair && giver.Admission.Priority == t.priority:
+		yields = fair(float64(giver.cores), float64(keeps), float64(t.held()+t.cores), t.held() == 0 && keeps > 0)
+	}
+	if yields {
+		return fsm.PreemptFairShare
+	}
+	return 0
+}
+
+// fair is the rule of reason, for a giver's share before and after, and the claimant's after.
+func fair(before, after, claimant float64, first bool) bool {
+	return compareShares(before, claimant) > 0 && (first || compareShares(after, claimant) >= 0)
+}
+
+// isFirstOf reports whether the request would be all that its queue or user runs, or its only executor.
+func (r *request) isFirstOf(h fsm.Holdings) bool {
+	return h.Used.Cores == 0 || r.app != nil && h.Used.Cores == h.Drivers.Cores
+}
+
+// keepsExecutor reports whether a queue or user has an executor after a loss.
+func keepsExecutor(h fsm.Holdings, loss fsm.Amount) bool {
+	return h.Used.Cores-loss.Cores > h.Drivers.Cores
+}
+
+func (p *planner) userYields(r *request, gain fsm.Amount, u *userAccount, loss fsm.Amount) bool {
+	return fair(u.share, u.held.Used.Plus(-1, loss).Share(p.capacity),
+		r.user.held.Used.Plus(1, gain).Share(p.capacity), r.isFirstOf(r.user.held) && keepsExecutor(u.held, loss))
+}
+
+// queueYields returns the reason for which a queue must give up an amount; 0 if there is none. It goes
+// below its guarantee only for a queue that is further below its own.
+func (p *planner) queueYields(r *request, gain fsm.Amount, q *queueAccount, loss fsm.Amount) fsm.PreemptReason {
+	own := r.user.queue
+	claimant, used := p.rankOf(own, own.held.Used, gain.GPUs > 0), own.held.Used.Plus(1, gain)
+	after := p.rankOf(q, q.held.Used.Plus(-1, loss), loss.GPUs > 0)
+	switch {
+	case claimant.guaranteed && (!after.guaranteed ||
+		fair(q.held.Used.Share(q.guarantee), after.value, used.Share(own.guarantee), false)):
+		return fsm.PreemptGuarantee
+	case !claimant.guaranteed && !after.guaranteed && fair(q.share/q.Weight, after.value,
+		used.Share(p.capacity)/own.Weight, r.isFirstOf(own.held) && keepsExecutor(q.held, loss)):
+		return fsm.PreemptFairShare
+	}
+	return 0
+}
