@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	views "github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/master/telemetry"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/usage"
@@ -44,5 +45,8 @@ func (m *Master) sample(ctx context.Context, at time.Time) (usage.Sample, bool) 
 	if m.node.LeaderID() == "" {
 		return usage.Sample{}, false
 	}
-	return usage.NewSample(m.fsm.State(), m.usage.Snapshot(ctx), at), true
+	state := m.fsm.State()
+	sample := usage.NewSample(state, m.usage.Snapshot(ctx), at)
+	sample.Queues = views.Lookup(state).QueueShares()
+	return sample, true
 }

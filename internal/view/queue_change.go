@@ -50,14 +50,6 @@ type QueueFile struct {
 	File     string `json:"file"`
 }
 
-// AppQueue is the place of an application or a driver in its queue.
-type AppQueue struct {
-	ID       string `json:"id"`
-	Queue    string `json:"queue"`
-	Priority int32  `json:"priority"`
-	Hold     string `json:"hold"` // who holds it: empty, owner or operator
-}
-
 // PreviewQueues returns what would change if a configuration were enabled or, if it is nil, queues were
 // disabled.
 func (r *Reader) PreviewQueues(next *fsm.QueueConfig) *clusterpb.QueuesChangedReply {
@@ -246,12 +238,25 @@ func (r *Reader) AppQueue(id string, a fsm.Admission) *clusterpb.AppQueueReply {
 	out := &clusterpb.AppQueueReply{Id: id, Queue: a.Queue, Priority: int32(a.Priority),
 		Hold: map[fsm.Hold]string{fsm.HeldByOwner: "owner", fsm.HeldByOperator: "operator"}[a.Hold]}
 	if q := r.state.Queue(a.Queue); q != nil {
-		out.PreemptedOnHold = q.Preemptible && r.state.QueueConfig().Preemption.Mode == fsm.PreemptionEnforce
+		out.PreemptedOnHold = q.Preemptible
 	}
 	return out
 }
 
-// AppQueueOf converts a reply to JSON.
-func AppQueueOf(reply *clusterpb.AppQueueReply) *AppQueue {
-	return &AppQueue{reply.GetId(), reply.GetQueue(), reply.GetPriority(), reply.GetHold()}
+// AppMoved returns the result of moving an application or a driver.
+func AppMoved(id string, reply *clusterpb.AppQueueReply) Result {
+	return Result{ID: id, Done: "moved",
+		Note: fmt.Sprintf("queue %s, priority %d", reply.GetQueue(), reply.GetPriority())}
 }
+
+// AppHeld returns the result of putting an application or a driver on hold.
+func AppHeld(id string, reply *clusterpb.AppQueueReply) Result {
+	if reply.GetPreemptedOnHold() {
+		return Result{ID: id, Done: "held"}
+	}
+	return Result{ID: id, Done: "held",
+		Note: "running executors are kept, because queue " + reply.GetQueue() + " is not preemptible"}
+}
+
+// AppResumed returns the result of releasing a hold.
+func AppResumed(id string) Result { return Result{ID: id, Done: "resumed"} }

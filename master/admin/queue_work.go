@@ -14,6 +14,7 @@ import (
 // queuedWork is a live application or driver.
 type queuedWork struct {
 	id        string
+	driver    string // its cluster-mode driver, which may be itself
 	user      string // whose share it counts against
 	admission fsm.Admission
 	owners    []string
@@ -21,10 +22,10 @@ type queuedWork struct {
 
 func findWork(s *fsm.State, id string) (queuedWork, bool) {
 	if a, ok := s.App(id); ok {
-		return queuedWork{a.ID, a.QueueUser(), a.Admission, access.OwnersOfApp(s, a)}, true
+		return queuedWork{a.ID, a.DriverID, a.QueueUser(), a.Admission, access.OwnersOfApp(s, a)}, true
 	}
 	if d, ok := s.Driver(id); ok {
-		return queuedWork{d.ID, d.QueueUser(), d.Admission, access.OwnersOfDriver(d)}, true
+		return queuedWork{d.ID, d.ID, d.QueueUser(), d.Admission, access.OwnersOfDriver(d)}, true
 	}
 	return queuedWork{}, false
 }
@@ -80,7 +81,7 @@ func (q Queues) changeWork(ctx context.Context, id string, build func(*fsm.State
 // operates reports whether the caller is exempt from the access rules of queues.
 func operates(ctx context.Context) bool {
 	c := access.CallerOf(ctx)
-	return c == nil || c.Operates() || c.Role == fsm.RoleMaster
+	return c == nil || c.Unrestricted || c.Operates() || c.Role == fsm.RoleMaster
 }
 
 // MoveApp implements clusterpb.QueuesServer.
@@ -109,8 +110,38 @@ func (q Queues) MoveApp(ctx context.Context, r *clusterpb.MoveAppRequest) (*clus
 		if _, err := s.Admit(next); err != nil {
 			return nil, status.Error(codes.PermissionDenied, err.Error())
 		}
-		return move, nil
+		if next.Queue == w.admission.Queue {
+			return move, nil
+		}
+		return move, checkLimits(s, w, s.Queue(next.Queue))
 	})
+}
+
+// limitKeys names the limits as the queue file does.
+var limitKeys = map[fsm.Limit]string{fsm.LimitQueueMax: "max", fsm.LimitUserMax: "maxPerUser",
+	fsm.LimitUserApps: "maxAppsPerUser", fsm.LimitDriverShare: "driverShare"}
+
+// checkLimits returns an error if what some work holds does not fit into another queue. Otherwise its
+// owner could take the whole cluster into a queue that is not preemptible.
+func checkLimits(s *fsm.State, w queuedWork, to *fsm.QueueSpec) error {
+	var held fsm.Holdings
+	if d, ok := s.Driver(w.driver); ok {
+		if !d.Waiting() {
+			held = d.Holdings()
+		}
+		for a := range s.AppsOfDriver(d) {
+			held = held.Plus(1, a.Holdings())
+		}
+	} else if a, ok := s.App(w.id); ok {
+		held = a.Holdings()
+	}
+	limit := to.Exceeded(&fsm.Standing{Capacity: s.Capacity(), All: s.AllHoldings().Plus(-1, held),
+		Queue: s.QueueHoldings(to.Name), User: s.UserHoldings(to.Name, w.user)}, held)
+	if limit == fsm.WithinLimits {
+		return nil
+	}
+	return status.Errorf(codes.FailedPrecondition, "queue limit exceeded: %s does not fit within %s of queue %s; "+
+		"hold it first to release its executors, or ask an operator to move it", w.id, limitKeys[limit], to.Name)
 }
 
 // HoldApp implements clusterpb.QueuesServer.

@@ -25,6 +25,28 @@ var (
 	errQueuesDisabled = status.Error(codes.FailedPrecondition, "queues are disabled: run clusterctl queues enable")
 )
 
+// ListQueues implements clusterpb.QueuesServer.
+func (q Queues) ListQueues(ctx context.Context, r *clusterpb.ListQueuesRequest) (*clusterpb.ListQueuesReply, error) {
+	s, err := q.read(ctx, r.GetStale())
+	if err != nil {
+		return nil, err
+	}
+	return q.views(ctx, s).ListQueues(), nil
+}
+
+// ShowQueue implements clusterpb.QueuesServer.
+func (q Queues) ShowQueue(ctx context.Context, r *clusterpb.ShowQueueRequest) (*clusterpb.ShowQueueReply, error) {
+	s, err := q.read(ctx, r.GetStale())
+	if err != nil {
+		return nil, err
+	}
+	reply, ok := q.views(ctx, s).ShowQueue(r.GetName())
+	if !ok {
+		return nil, queueNotFound(s, r.GetName())
+	}
+	return reply, nil
+}
+
 func queueNotFound(s *fsm.State, name string) error {
 	advice := "see clusterctl queues list"
 	if s.QueueConfig() == nil {
