@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"strconv"
 
-	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
 	"github.com/firesteel/firesteel/cmd/internal/usage"
 	"github.com/firesteel/firesteel/internal/client"
+	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/urfave/cli/v2"
 )
@@ -45,18 +45,18 @@ func runAppMove(c *cli.Context) error {
 		p := int32(n)
 		priority = &p
 	}
-	return each(c, workID, func(ctx context.Context, cl *client.Client, id string) (*output.Done, error) {
+	return each(c, workID, func(ctx context.Context, cl *client.Client, id string) (view.Result, error) {
 		reply, err := clusterpb.NewQueuesClient(cl.Once()).MoveApp(ctx,
 			&clusterpb.MoveAppRequest{Id: id, Queue: c.String("queue"), Priority: priority})
 		done := fmt.Sprintf("moved to queue %s, priority %d", reply.GetQueue(), reply.GetPriority())
-		return &output.Done{ID: id, Done: done}, err
+		return view.Result{ID: id, Done: done}, err
 	})
 }
 
 func runAppHold(c *cli.Context) error {
-	return each(c, workID, func(ctx context.Context, cl *client.Client, id string) (*output.Done, error) {
+	return each(c, workID, func(ctx context.Context, cl *client.Client, id string) (view.Result, error) {
 		reply, err := clusterpb.NewQueuesClient(cl.Once()).HoldApp(ctx, &clusterpb.HoldAppRequest{Id: id})
-		done := &output.Done{ID: id, Done: "held"}
+		done := view.Result{ID: id, Done: "held"}
 		if !reply.GetPreemptedOnHold() {
 			done.Note = "It gets no new executors, but keeps those it has: queue " + reply.GetQueue() + " is not preempted."
 		}
@@ -65,8 +65,8 @@ func runAppHold(c *cli.Context) error {
 }
 
 func runAppResume(c *cli.Context) error {
-	return each(c, workID, func(ctx context.Context, cl *client.Client, id string) (*output.Done, error) {
+	return each(c, workID, func(ctx context.Context, cl *client.Client, id string) (view.Result, error) {
 		_, err := clusterpb.NewQueuesClient(cl.Once()).ResumeApp(ctx, &clusterpb.ResumeAppRequest{Id: id})
-		return &output.Done{ID: id, Done: "resumed"}, err
+		return view.Result{ID: id, Done: "resumed"}, err
 	})
 }

@@ -13,15 +13,15 @@ import (
 
 func appCommand() *cli.Command {
 	return &cli.Command{
-		Name: "app", Aliases: []string{"apps"}, Usage: "applications",
+		Name: "app", Aliases: []string{"apps"}, Usage: "list, inspect and manage applications",
 		Subcommands: []*cli.Command{
-			{Name: "list", Aliases: []string{"ls"}, Usage: "live applications; with --all also completed ones",
+			{Name: "list", Aliases: []string{"ls"}, Usage: "list running and pending applications",
 				Flags: []cli.Flag{staleFlag(), allFlag()}, Action: runAppList},
-			{Name: "show", Usage: "one application, its executors, and what it waits for", ArgsUsage: "ID",
+			{Name: "show", Usage: "show an application, its executors, and why it is pending", ArgsUsage: "ID",
 				Flags: []cli.Flag{staleFlag()}, Action: runAppShow},
-			{Name: "executors", Usage: "the running executors of an application; with --all also ended ones",
+			{Name: "executors", Usage: "list the running executors of an application",
 				ArgsUsage: "ID", Flags: []cli.Flag{staleFlag(), allFlag()}, Action: runAppExecutors},
-			{Name: "kill", Usage: "end applications as KILLED; their drivers are told", ArgsUsage: "ID...",
+			{Name: "kill", Usage: "kill applications and notify their drivers", ArgsUsage: "ID...",
 				Action: runAppKill},
 			appMoveCommand(), appHoldCommand(), appResumeCommand(),
 		},
@@ -29,7 +29,7 @@ func appCommand() *cli.Command {
 }
 
 func allFlag() cli.Flag {
-	return &cli.BoolFlag{Name: "all", Usage: "include completed ones, as far as the masters retain them"}
+	return &cli.BoolFlag{Name: "all", Usage: "include completed entries that the masters still retain"}
 }
 
 func runAppList(c *cli.Context) error {
@@ -43,7 +43,7 @@ func runAppList(c *cli.Context) error {
 }
 
 func runAppShow(c *cli.Context) error {
-	return with(c, 1, 1, "the ID of an application", func(ctx context.Context, cl *client.Client) error {
+	return with(c, 1, 1, "an application ID", func(ctx context.Context, cl *client.Client) error {
 		a, err := objects.FindApp(ctx, cl, c.Args().First(), c.Bool("stale"))
 		if err != nil {
 			return err
@@ -53,7 +53,7 @@ func runAppShow(c *cli.Context) error {
 }
 
 func runAppExecutors(c *cli.Context) error {
-	return with(c, 1, 1, "the ID of an application", func(ctx context.Context, cl *client.Client) error {
+	return with(c, 1, 1, "an application ID", func(ctx context.Context, cl *client.Client) error {
 		a, err := objects.FindApp(ctx, cl, c.Args().First(), c.Bool("stale"))
 		if err != nil {
 			return err
@@ -63,11 +63,8 @@ func runAppExecutors(c *cli.Context) error {
 }
 
 func runAppKill(c *cli.Context) error {
-	return each(c, "the ID of an application", func(ctx context.Context, cl *client.Client, id string) (*output.Done, error) {
+	return each(c, "an application ID", func(ctx context.Context, cl *client.Client, id string) (view.Result, error) {
 		_, err := cl.Admin().KillApp(ctx, &clusterpb.KillAppRequest{Id: id})
-		if err != nil {
-			return nil, err
-		}
-		return &output.Done{ID: id, Done: "killed"}, nil
+		return view.AppKilled(id), err
 	})
 }

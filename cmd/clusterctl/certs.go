@@ -9,6 +9,7 @@ import (
 
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
 	"github.com/firesteel/firesteel/internal/client"
+	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/urfave/cli/v2"
 )
@@ -129,7 +130,7 @@ func runCertsRevoke(c *cli.Context) error {
 			note = "The name was not verified: the revocation applies only if it matches the node's " +
 				"certificate. " + rotateAdvice(c.Args().First() == "master")
 		}
-		return show(c, &output.Done{ID: cmp.Or(strings.Join(r.GetIdentities(), ", "), identity), Done: "revoked",
+		return showDone(c, view.Result{ID: cmp.Or(strings.Join(r.GetIdentities(), ", "), identity), Done: "revoked",
 			Note: note})
 	})
 }
@@ -175,9 +176,9 @@ func replaceKey(key clusterpb.ReplaceKeyRequest_Key) cli.ActionFunc {
 				return show(c, &secretJSON{secret})
 			}
 			when := func(ms int64) string { return time.UnixMilli(ms).Format("2006-01-02 15:04") }
-			return show(c, &output.Done{ID: "new key", Done: "made, and sent to all machines",
+			return showDone(c, view.Result{ID: "new key", Done: "created and sent to all nodes",
 				Note: "It is used from " +
-					when(r.GetUsedMs()) + ", and the old one is dropped at " + when(r.GetDroppedMs()) + "."})
+					when(r.GetUsedMs()) + ", and the old key is dropped at " + when(r.GetDroppedMs()) + "."})
 		})
 	}
 }

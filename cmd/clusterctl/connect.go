@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
 	"github.com/firesteel/firesteel/cmd/internal/usage"
 	"github.com/firesteel/firesteel/internal/client"
 	"github.com/firesteel/firesteel/internal/userlogin"
+	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/security/authority"
 	"github.com/urfave/cli/v2"
@@ -78,22 +78,18 @@ func with(c *cli.Context, least, most int, what string, run func(context.Context
 }
 
 // each calls a function for every id and shows what was done. It stops at the first error.
-func each(c *cli.Context, what string, do func(context.Context, *client.Client, string) (*output.Done, error)) error {
+func each(c *cli.Context, what string, do func(context.Context, *client.Client, string) (view.Result, error)) error {
 	return with(c, 1, -1, what, func(ctx context.Context, cl *client.Client) error {
-		out := &output.Results{Results: []*output.Done{}}
-		var failed error
+		out := view.ResultsOf()
 		for _, id := range c.Args().Slice() {
-			var d *output.Done
-			if d, failed = do(ctx, cl, id); failed != nil {
-				break
-			}
-			out.Results = append(out.Results, d)
-		}
-		if len(out.Results) > 0 {
-			if err := show(c, out); err != nil {
+			r, err := do(ctx, cl, id)
+			if err != nil && len(out.Results) > 0 {
+				return cmp.Or(showResults(c, out), err)
+			} else if err != nil {
 				return err
 			}
+			out.Results = append(out.Results, r)
 		}
-		return failed
+		return showResults(c, out)
 	})
 }

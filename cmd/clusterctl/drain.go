@@ -6,9 +6,12 @@ import (
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/wait"
 	"github.com/firesteel/firesteel/cmd/internal/usage"
 	"github.com/firesteel/firesteel/internal/client"
+	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/urfave/cli/v2"
 )
+
+const workerName = "a worker ID or hostname"
 
 func drainCommand() *cli.Command {
 	return &cli.Command{
@@ -39,7 +42,7 @@ func runDrain(c *cli.Context) error {
 	case kill && limit == 0:
 		return usage.Errorf(c, "--then-kill requires --wait and --wait-timeout")
 	}
-	return with(c, 1, -1, "a worker ID or hostname", func(ctx context.Context, cl *client.Client) error {
+	return with(c, 1, -1, workerName, func(ctx context.Context, cl *client.Client) error {
 		reply, err := cl.Admin().DrainWorkers(ctx, &clusterpb.DrainWorkersRequest{Ids: c.Args().Slice()})
 		if err != nil {
 			return err
@@ -51,6 +54,6 @@ func runDrain(c *cli.Context) error {
 				return err
 			}
 		}
-		return show(c, wait.Drained(workers))
+		return showResults(c, view.WorkersDrained(workers))
 	})
 }

@@ -13,20 +13,19 @@ import (
 
 func driverCommand() *cli.Command {
 	return &cli.Command{
-		Name: "driver", Aliases: []string{"drivers"}, Usage: "drivers in cluster mode",
+		Name: "driver", Aliases: []string{"drivers"}, Usage: "submit and manage cluster-mode drivers",
 		Subcommands: []*cli.Command{
 			submitCommand(),
-			{Name: "list", Aliases: []string{"ls"}, Usage: "live drivers; with --all also completed ones",
+			{Name: "list", Aliases: []string{"ls"}, Usage: "list running and pending drivers",
 				Flags: []cli.Flag{staleFlag(), allFlag()}, Action: runDriverList},
-			{Name: "show", Usage: "one driver, by its id or that of one of its runs", ArgsUsage: "ID",
+			{Name: "show", Usage: "show a driver, by driver ID or run ID", ArgsUsage: "ID",
 				Flags: []cli.Flag{staleFlag()}, Action: runDriverShow},
-			{Name: "kill", Usage: "end drivers, and their applications with them", ArgsUsage: "ID...",
+			{Name: "kill", Usage: "kill drivers and their applications", ArgsUsage: "ID...",
 				Action: runDriverKill},
 			{
-				Name: "wait", Usage: "wait until a driver has ended, and exit with its result", ArgsUsage: "ID",
-				Description: "Failovers are waited out. Exit codes: 0 FINISHED, 10 FAILED, 11 KILLED, 12 ERROR, 13 " +
-					"not known any more, 5 --wait-timeout.",
-				Flags: []cli.Flag{waitTimeoutFlag()}, Action: runDriverWait,
+				Name: "wait", Usage: "wait for a driver to complete, and exit with its result", ArgsUsage: "ID",
+				Description: waitDescription,
+				Flags:       []cli.Flag{waitTimeoutFlag()}, Action: runDriverWait,
 			},
 		},
 	}
@@ -43,7 +42,7 @@ func runDriverList(c *cli.Context) error {
 }
 
 func runDriverShow(c *cli.Context) error {
-	return with(c, 1, 1, "the ID of a driver", func(ctx context.Context, cl *client.Client) error {
+	return with(c, 1, 1, "a driver ID", func(ctx context.Context, cl *client.Client) error {
 		d, err := objects.FindDriver(ctx, cl, c.Args().First(), c.Bool("stale"))
 		if err != nil {
 			return err
@@ -53,15 +52,8 @@ func runDriverShow(c *cli.Context) error {
 }
 
 func runDriverKill(c *cli.Context) error {
-	return each(c, "the ID of a driver", func(ctx context.Context, cl *client.Client, id string) (*output.Done, error) {
+	return each(c, "a driver ID", func(ctx context.Context, cl *client.Client, id string) (view.Result, error) {
 		reply, err := cl.Admin().KillDriver(ctx, &clusterpb.KillDriverRequest{Id: id})
-		if err != nil {
-			return nil, err
-		}
-		d := &output.Done{ID: id, Done: "asked to end", Note: "driver wait " + id + " waits for its end"}
-		if reply.GetWasWaiting() {
-			d = &output.Done{ID: id, Done: "killed"}
-		}
-		return d, nil
+		return view.DriverKilled(id, reply), err
 	})
 }

@@ -11,15 +11,15 @@ import (
 
 func explainCommand() *cli.Command {
 	return &cli.Command{
-		Name: "explain", Usage: "why an application or a driver waits, and what would end that", ArgsUsage: "ID",
-		Description: "It names the workers that come nearest to what is needed, who has what is lacking\n" +
-			"there, and whether workers can connect to the application's driver, which some of them try now.",
+		Name: "explain", Usage: "explain why an application or a driver is pending", ArgsUsage: "ID",
+		Description: "Shows the cause and what to do about it, the workers that are closest to fitting the request,\n" +
+			"and who holds their resources. Some workers also test their connection to the driver.",
 		Flags: []cli.Flag{staleFlag()}, Action: runExplain,
 	}
 }
 
 func runExplain(c *cli.Context) error {
-	return with(c, 1, 1, "the ID of an application or a driver", func(ctx context.Context, cl *client.Client) error {
+	return with(c, 1, 1, "an application or driver ID", func(ctx context.Context, cl *client.Client) error {
 		out, err := objects.Explain(ctx, cl, c.Args().First(), c.Bool("stale"))
 		if err != nil {
 			return err

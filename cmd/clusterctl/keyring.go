@@ -7,6 +7,7 @@ import (
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
 	"github.com/firesteel/firesteel/cmd/internal/usage"
 	"github.com/firesteel/firesteel/internal/client"
+	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/urfave/cli/v2"
 )
@@ -82,6 +83,6 @@ func runKeyringRevoke(c *cli.Context) error {
 		if err != nil {
 			return err
 		}
-		return show(c, &output.Done{ID: "older secrets", Done: "revoked", Note: "Existing connections stay open."})
+		return showDone(c, view.Result{ID: "older secrets", Done: "revoked", Note: "Existing connections stay open."})
 	})
 }

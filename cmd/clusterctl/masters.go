@@ -10,6 +10,7 @@ import (
 	"github.com/firesteel/firesteel/cmd/internal/usage"
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/client"
+	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/urfave/cli/v2"
 )
@@ -78,7 +79,7 @@ func runMastersRemove(c *cli.Context) error {
 		if s, err := overview.Fetch(ctx, cl, false); err == nil {
 			note += overview.TooFewMasters(s, id)
 		}
-		return show(c, &output.Done{ID: id, Done: "removed", Note: note})
+		return showDone(c, view.Result{ID: id, Done: "removed", Note: note})
 	})
 }
 
@@ -140,7 +141,7 @@ func runTransfer(c *cli.Context) error {
 		if err != nil {
 			return err
 		}
-		return show(c, &output.Done{ID: reply.GetLeaderId(), Done: "leads"})
+		return showDone(c, view.Result{ID: reply.GetLeaderId(), Done: "leads"})
 	})
 }
 

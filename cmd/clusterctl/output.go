@@ -5,6 +5,7 @@ import (
 
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
 	"github.com/firesteel/firesteel/cmd/internal/usage"
+	"github.com/firesteel/firesteel/internal/view"
 	"github.com/urfave/cli/v2"
 )
 
@@ -20,6 +21,24 @@ func printer(c *cli.Context) output.Printer {
 
 // show prints a result in the format of --output.
 func show(c *cli.Context, r output.Result) error { return printer(c).Print(r) }
+
+// showDone prints the result of an action on one object.
+func showDone(c *cli.Context, r view.Result) error { return show(c, output.With(r, resultLines)) }
+
+// showResults prints the results of an action on several objects.
+func showResults(c *cli.Context, all *view.Results) error {
+	return show(c, output.With(all, func(t *output.Table, all *view.Results) {
+		for _, r := range all.Results {
+			resultLines(t, r)
+		}
+	}))
+}
+
+func resultLines(t *output.Table, r view.Result) {
+	if t.Line("%s: %s", r.ID, r.Done); r.Note != "" {
+		t.Line("%s", r.Note)
+	}
+}
 
 // checkOutput returns an error for an unknown --output. Call it before any request.
 func checkOutput(c *cli.Context) error {

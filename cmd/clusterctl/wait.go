@@ -25,12 +25,14 @@ func waitTimeoutFlag() cli.Flag {
 		}}
 }
 
+const waitDescription = "Keeps waiting across failovers. Exit codes: 0 FINISHED, 10 FAILED, 11 KILLED, 12 ERROR, 13\n" +
+	"result no longer retained, 5 --wait-timeout expired."
+
 func waitCommand() *cli.Command {
 	return &cli.Command{
 		Name: "wait", Usage: "wait for an application or a driver to complete, and exit with its result",
-		ArgsUsage: "ID",
-		Description: "Keeps waiting across failovers. Exit codes: 0 FINISHED, 10 FAILED, 11 KILLED, 12 ERROR, 13\n" +
-			"result no longer retained, 5 --wait-timeout expired.",
+		ArgsUsage:   "ID",
+		Description: waitDescription,
 		Flags: []cli.Flag{waitTimeoutFlag(), &cli.BoolFlag{Name: "running",
 			Usage: "wait only until an application has an executor, or a driver is running"}},
 		Action: runWait,

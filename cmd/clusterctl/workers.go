@@ -6,18 +6,19 @@ import (
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/objects"
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
 	"github.com/firesteel/firesteel/internal/client"
+	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/urfave/cli/v2"
 )
 
 func workerCommand() *cli.Command {
 	return &cli.Command{
-		Name: "worker", Aliases: []string{"workers"}, Usage: "workers",
+		Name: "worker", Aliases: []string{"workers"}, Usage: "list, drain and undrain workers",
 		Subcommands: []*cli.Command{
-			{Name: "list", Aliases: []string{"ls"}, Usage: "all workers, dead ones too until they are forgotten",
+			{Name: "list", Aliases: []string{"ls"}, Usage: "list workers, including recently dead workers",
 				Flags: []cli.Flag{staleFlag()}, Action: runWorkerList},
 			drainCommand(),
-			{Name: "undrain", Usage: "let drained workers have work again", ArgsUsage: "WORKER...",
+			{Name: "undrain", Usage: "resume scheduling on drained workers", ArgsUsage: "WORKER...",
 				Description: "WORKER is an ID, a full or short hostname, or the address that the web UI shows.",
 				Action:      runUndrain},
 		},
@@ -35,11 +36,8 @@ func runWorkerList(c *cli.Context) error {
 }
 
 func runUndrain(c *cli.Context) error {
-	return each(c, "the ID or hostname of a worker", func(ctx context.Context, cl *client.Client, id string) (*output.Done, error) {
+	return each(c, workerName, func(ctx context.Context, cl *client.Client, id string) (view.Result, error) {
 		_, err := cl.Admin().UndrainWorker(ctx, &clusterpb.UndrainWorkerRequest{Id: id})
-		if err != nil {
-			return nil, err
-		}
-		return &output.Done{ID: id, Done: "undrained"}, nil
+		return view.WorkerUndrained(id), err
 	})
 }

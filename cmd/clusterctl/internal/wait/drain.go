@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/exit"
-	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
 	"github.com/firesteel/firesteel/internal/client"
 	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/firesteel/firesteel/internal/util/units"
@@ -36,19 +35,6 @@ func Drain(
 			busyOnes(left))
 	}
 	return left, err
-}
-
-// Drained returns the result of worker drain.
-func Drained(workers []*clusterpb.DrainedWorker) *output.Results {
-	out := &output.Results{Results: []*output.Done{}}
-	for _, w := range workers {
-		note := "nothing is running"
-		if w.GetExecutors()+w.GetDrivers() > 0 {
-			note = "still running: " + runsThere(w)
-		}
-		out.Results = append(out.Results, &output.Done{ID: w.GetId(), Done: "drained", Note: note})
-	}
-	return out
 }
 
 const (
