@@ -51,7 +51,7 @@ func (e callError) Error() string {
 			"is set)"
 	}
 	if e.s.Code() == codes.DeadlineExceeded && text == context.DeadlineExceeded.Error() {
-		text = "no answer in time"
+		text = "request timed out"
 	}
 	return cmp.Or(text, strings.ToLower(e.s.Code().String()))
 }

@@ -71,9 +71,9 @@ type Error struct {
 }
 
 func (e *Error) Error() string {
-	text := fmt.Sprintf("task %d has failed", e.Index)
+	text := fmt.Sprintf("task %d failed", e.Index)
 	if e.Attempts > 1 {
-		text += fmt.Sprintf(" %d times, the last time", e.Attempts)
+		text += fmt.Sprintf(" %d times, most recently", e.Attempts)
 	}
 	if e.Host != "" {
 		text += " on " + e.Host

@@ -67,14 +67,14 @@ func TestFunctionsThatMisbehave(t *testing.T) {
 	}{
 		{how: "not UTF-8: \xff"},
 		{how: "crashes once", options: task.Options{Attempts: 1}},
-		{how: "crashes", failure: "has failed 4 times"},
+		{how: "crashes", failure: "failed 4 times"},
 		{how: "fails once"},
 		{how: "huge data", failure: "huge data"},
-		{how: "late", options: task.Options{Timeout: time.Millisecond}, failure: "longer than its limit"},
+		{how: "late", options: task.Options{Timeout: time.Millisecond}, failure: "timed out"},
 		{how: "goexit", failure: "runtime.Goexit"},
 		{how: "huge error", failure: "\uFFFDxxx"},
-		{how: "waits", options: task.Options{Timeout: time.Millisecond}, failure: "longer than its limit of 1ms"},
-		{options: task.Options{Cores: 2}, failure: "needs 2 cores, and an executor has 1"},
+		{how: "waits", options: task.Options{Timeout: time.Millisecond}, failure: "timed out after 1ms"},
+		{options: task.Options{Cores: 2}, failure: "needs 2 cores, but an executor has 1"},
 		{options: task.Options{Resources: map[string]int{"gpu": 1}}, failure: "needs 1 of gpu"},
 	} {
 		result, err := runOne(t.Context(), c, test.how, test.options)

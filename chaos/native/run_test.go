@@ -32,10 +32,10 @@ func TestCommands(t *testing.T) {
 		run --each 'in/*' --upload {} --upload up --collect 'out/*' --into got -- ./up {/} out/{/.}; grep . got/out/*`,
 		"got/out/a:A|got/out/b c:B C")
 	u.expect(`run --each 1..2 -j 1 --collect same --shell -- 'echo {} >same'; cat same same.2`,
-		"clusterctl: another task has made same too…|1|2")
+		"clusterctl: another task also created same…|1|2")
 	u.expect(`for n in 1 2; do run --each 1..$n --joblog l --resume --collect o --shell -- 'echo {} >o'; done
 		cat o o.*`,
-		"clusterctl: o of the earlier run is now o.~1~|2|1")
+		"clusterctl: o of the earlier run was renamed to o.~1~|2|1")
 	u.expect(`run --each in/a.txt --upload {} --workdir sub -- cat`, "a")
 	u.expect(`run --collect 'd*' --shell -- 'mkdir d; echo 1 >d/f; ln -s no d/link; ln -s no d2'; cat d/*`, "1")
 	u.expect(`run -u --tag --each 1..2 --shell -- 'printf a; sleep 0.3; printf {}' | sort`, "1\ta1|2\ta2")
@@ -50,7 +50,7 @@ func TestCommands(t *testing.T) {
 		ls tries`, "2|2")
 	u.expect(`run --each 1..2 --fail-fast --shell -- 'test {} = 1 && sleep 1000; exit 9'; echo $?`,
 		"clusterctl: task 2 (2) failed: exit code 9|9")
-	u.expect(`run --timeout 0.1 -- sleep 1000; echo $?`, "clusterctl: ended after --timeout 100ms|124")
+	u.expect(`run --timeout 0.1 -- sleep 1000; echo $?`, "clusterctl: timed out after 100ms (--timeout)|124")
 	u.expect(`run --each 1..3 --joblog log -- test 2 !=; echo $?; run --each 1..4 --joblog log --resume -- echo
 		run --each 1..4 --joblog log --resume-failed -- echo`, "clusterctl: task 2 (2) failed: exit code 1|1|4|2")
 	u.must(u.WaitQuiet(u.ctx))
@@ -58,13 +58,13 @@ func TestCommands(t *testing.T) {
 
 func TestBadInput(t *testing.T) {
 	u := newUser(t, cluster.Config{})
-	u.expect(`run -- logs; echo $?`, `clusterctl: there is no program "logs" in PATH …|127`)
+	u.expect(`run -- logs; echo $?`, `clusterctl: program "logs" not found in PATH …|127`)
 	u.expect(`run --each a b -- true; echo $?`, "clusterctl: missing program: put it after --…|255")
 	u.expect(`run --memory 1t -- true; echo $?`, "clusterctl: …no worker has that…|255")
 	u.expect(`run -a 127.0.0.1:1 -- true; echo $?`, "clusterctl: …no master available…refused…|255")
 	u.expect(`run --each none --upload {} -- true`, "clusterctl: task 1 (none) failed: …no such file or directory")
 	u.expect(`run --max-processes 40 --shell -- 'for i in $(seq 400); do setsid sleep 1000 & done; wait'`,
-		"clusterctl: ended with all that it had started: it had more than 40 processes…")
+		"clusterctl: process limit exceeded: killed with more than 40 processes…")
 	u.expect(`printf '\377' | dd status=none conv=notrunc bs=1 seek=18 of=$(cp /bin/true other; echo other)
 		run --upload other -- ./other`, "clusterctl: ./other is built for …")
 	u.must(u.WaitQuiet(u.ctx))
@@ -78,8 +78,8 @@ func TestTaskFillsTheDisk(t *testing.T) {
 	t.Cleanup(func() { _ = syscall.Unmount(disk, syscall.MNT_DETACH) })
 	u := newUser(t, cluster.Config{Env: []string{"SPARK_LOCAL_DIRS=" + disk}})
 	u.expect(`run --shell -- 'cat /dev/zero >big 2>/dev/null; sleep 1000'; run --shell -- 'seq 999999 >f; echo $?'`,
-		"clusterctl: ended because it fills the disk…|0")
-	u.expect("TMPDIR="+disk+" run -- yes", "clusterctl: send the output: the disk of … is full…")
+		"clusterctl: disk almost full: the task was killed…|0")
+	u.expect("TMPDIR="+disk+" run -- yes", "clusterctl: send the output: disk full…")
 }
 
 // Idle executors are given back, and nothing is left after Ctrl-C or when clusterctl is killed.
@@ -156,5 +156,5 @@ func TestMemoryLimitOfATask(t *testing.T) {
 	u := newUser(t, cluster.Config{Properties: map[string]string{"spark.firesteel.worker.memoryOverhead": "200m"}})
 	u.expect(`script='$n = shift; kill 9, $$ if $n == 3; if ($n == 2 && fork) { wait; exit 1 } $x = "x" x ($n << 29)'
 		run --memory 64m -j 1 --each 1..3 -- perl -e "$script" {} 2>&1 | grep 'task . .* failed:'`,
-		"…signal 9 after …lack of memory…|…exit code 1 after …lack of memory…|…by signal 9")
+		"…signal 9: out of memory…|…exit code 1: out of memory…|…by signal 9")
 }

@@ -96,7 +96,7 @@ func (p *packer) addLink(file, rel, name string, info fs.FileInfo, via []string)
 	case dangles:
 		return nil
 	case loops || !p.keepLinks && isDir(target) && !isBelow(target, p.within):
-		p.note("%s is not collected: it is a link to %s, a directory above it or outside the task's", name, text)
+		p.note("%s is not collected: it links to %s, which is a parent or outside the task directory", name, text)
 		return nil
 	}
 	return p.addTree(target, name, via)
@@ -162,7 +162,7 @@ func (p *packer) addFile(file, name, target string, info fs.FileInfo) error {
 	}
 	if n, err := io.Copy(t, f); err != nil {
 		if errors.Is(err, tar.ErrWriteTooLong) {
-			return fmt.Errorf("%s grows while it is read", file)
+			return fmt.Errorf("%s grew while it was read", file)
 		}
 		return err
 	} else if n < h.Size {
@@ -196,7 +196,7 @@ func unpack(r io.Reader, dir string, links bool) (headers []*tar.Header, err err
 		}
 		name := path.Clean(h.Name)
 		if !filepath.IsLocal(name) {
-			return headers, fmt.Errorf("the archive has a file %q, which leads out of the directory", h.Name)
+			return headers, fmt.Errorf("invalid archive: path %q is outside the directory", h.Name)
 		}
 		if err := unpackFile(root, t, h, name, links); err != nil {
 			return headers, fmt.Errorf("write %s: %w", name, err)
@@ -242,7 +242,7 @@ func unpackFile(root *os.Root, t *tar.Reader, h *tar.Header, name string, links 
 	}
 	f, err := root.OpenFile(name, os.O_CREATE|os.O_EXCL|os.O_WRONLY, mode|0o400)
 	if errors.Is(err, fs.ErrExist) {
-		return errors.New("two files have this name")
+		return errors.New("duplicate file name")
 	}
 	if err != nil {
 		return err

@@ -89,7 +89,7 @@ func (o *Outcome) String() string {
 	case o.Problem != "":
 		return o.Problem
 	case o.Signal != 0:
-		return fmt.Sprintf("ended by signal %d", o.Signal)
+		return fmt.Sprintf("killed by signal %d", o.Signal)
 	}
 	return fmt.Sprintf("exit code %d", o.ExitCode)
 }
@@ -99,7 +99,7 @@ func function(ctx context.Context, c Command) (*Outcome, error) {
 		c.Args = c.GuardedArgs
 	}
 	if len(c.Args) == 0 {
-		return nil, &executor.Failure{Message: "the command names no program", Permanent: true}
+		return nil, &executor.Failure{Message: "the command specifies no program", Permanent: true}
 	}
 	o := run(ctx, executor.Current(ctx), &c)
 	switch {

@@ -26,7 +26,7 @@ func collect(a *executor.Attempt, patterns []string, up *uploads, note func(stri
 		}
 		for _, name := range found {
 			if name = filepath.Clean(name); !filepath.IsLocal(name) {
-				return fmt.Errorf("--collect %s: give a path in the task's own directory", pattern)
+				return fmt.Errorf("invalid --collect %s: use a path inside the task directory", pattern)
 			}
 			if _, err := os.Stat(filepath.Join(dir, name)); err == nil { // not a link that leads nowhere
 				named[name] = named[name] || name != "." && isLiteral(pattern)

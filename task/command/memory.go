@@ -11,7 +11,7 @@ import (
 // it yet when it starts.
 var memoryKills = sync.OnceValue(cgroup.MemoryKills)
 
-var errMemory = errors.New("the kernel killed a process for lack of memory: this task, or another one on its " +
+var errMemory = errors.New("out of memory (a process was killed by the OOM killer): this task, or another one on its " +
 	"worker, needs more --memory")
 
 // watchMemory begins to count kills for lack of memory in the executor's group. killed reports

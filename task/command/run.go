@@ -31,16 +31,16 @@ func run(ctx context.Context, a *executor.Attempt, c *Command) *Outcome {
 	o := &Outcome{}
 	dir, err := makeDirectory(a, "task-"+strconv.Itoa(a.Index)+"-")
 	if err != nil {
-		return o.problem(exitFailed, fmt.Errorf("make a directory for the task on %s: %w", a.Host, err))
+		return o.problem(exitFailed, fmt.Errorf("create the task directory on %s: %w", a.Host, err))
 	}
 	defer os.RemoveAll(dir) // the worker removes what cannot be removed here
 	work := workingDirectory(dir, c.Dir)
 	if work != c.Dir {
 		if err := os.MkdirAll(work, 0o777); err != nil {
-			return o.problem(exitFailed, fmt.Errorf("make the working directory on %s: %w", a.Host, err))
+			return o.problem(exitFailed, fmt.Errorf("create the working directory on %s: %w", a.Host, err))
 		}
 	} else if info, err := os.Stat(work); err != nil || !info.IsDir() {
-		return o.problem(exitCannotRun, fmt.Errorf("--workdir %s is no directory on worker %s", c.Dir, a.Host))
+		return o.problem(exitCannotRun, fmt.Errorf("--workdir %s is not a directory on worker %s", c.Dir, a.Host))
 	}
 	out := newOutput(a, c.Live)
 	uploads, err := fetch(a, c, work, out.note)
@@ -156,14 +156,14 @@ func execute(
 	}
 	problem := limits.problem
 	if problem == nil && o.ExitCode != 0 && outOfMemory() {
-		problem = fmt.Errorf("%v after %w", o, errMemory)
+		problem = fmt.Errorf("%v: %w", o, errMemory)
 	}
 	if problem != nil {
 		o.problem(exitFailed, fmt.Errorf("%w (worker %s)", problem, a.Host))
 	}
 	if limits.late {
 		o.TimedOut, o.ExitCode = true, exitTimeout
-		o.problem(exitTimeout, fmt.Errorf("ended after --timeout %v", c.Timeout))
+		o.problem(exitTimeout, fmt.Errorf("timed out after %v (--timeout)", c.Timeout))
 	}
 }
 

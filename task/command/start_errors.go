@@ -47,7 +47,7 @@ func find(name string, env []string, dir string) (string, error) {
 		info, err := os.Stat(path)
 		if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) {
 			return "", &startError{exitNotFound,
-				fmt.Sprintf("there is no program %s; send it along with --upload", name)}
+				fmt.Sprintf("program %s not found; upload it with --upload", name)}
 		}
 		if err == nil && (info.IsDir() || info.Mode()&0o111 == 0) {
 			return "", &startError{exitCannotRun, fmt.Sprintf("%s is not executable; see chmod +x", name)}
@@ -64,7 +64,7 @@ func find(name string, env []string, dir string) (string, error) {
 			return file, nil
 		}
 	}
-	return "", &startError{exitNotFound, fmt.Sprintf("there is no program %q in PATH %s", name, path)}
+	return "", &startError{exitNotFound, fmt.Sprintf("program %q not found in PATH %s", name, path)}
 }
 
 // checkLineEndings rejects a script whose interpreter would not be found because a carriage return
@@ -94,11 +94,11 @@ func explain(name, path string, err error) error {
 		return &startError{exitCannotRun, fmt.Sprintf("%s is encoded as UTF-16; save it as UTF-8", name)}
 	case errors.Is(err, fs.ErrNotExist) && bytes.HasPrefix(head, []byte("#!")):
 		line, _, _ := bytes.Cut(head[2:], []byte("\n"))
-		return &startError{exitNotFound, fmt.Sprintf("%s needs %s, which is not there", name,
+		return &startError{exitNotFound, fmt.Sprintf("%s needs the interpreter %s, which was not found", name,
 			strings.TrimSpace(string(line)))}
 	case errors.Is(err, fs.ErrNotExist):
 		return &startError{exitNotFound,
-			fmt.Sprintf("%s needs a dynamic loader that is not there; link it statically", name)}
+			fmt.Sprintf("%s needs a dynamic loader that was not found; link it statically", name)}
 	}
 	return &startError{exitCannotRun, fmt.Sprintf("cannot start %s: %v", name, cause(err))}
 }

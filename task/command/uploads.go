@@ -52,14 +52,14 @@ func fetch(a *executor.Attempt, c *Command, dir string, note func(string, ...any
 	var headers []*tar.Header
 	if c.Shared {
 		if err := u.borrow(a); err != nil {
-			return u, fmt.Errorf("get the uploaded files on %s: %w", a.Host, err)
+			return u, fmt.Errorf("fetch the uploaded files on %s: %w", a.Host, err)
 		}
 		headers = sharedCache.headers
 	}
 	if c.Own {
 		own, err := fetchArchive(a, OwnFiles, dir)
 		if err != nil {
-			return u, fmt.Errorf("get the task's files on %s: %w", a.Host, err)
+			return u, fmt.Errorf("fetch the task's files on %s: %w", a.Host, err)
 		}
 		u.received += sizeOf(own)
 		headers = slices.Concat(headers, own)

@@ -82,7 +82,7 @@ func (w *watchdog) checkProcesses(p *program) error {
 		}
 	}
 	if alive > w.maxProcesses {
-		return fmt.Errorf("ended with all that it had started: it had more than %d processes; see --max-processes",
+		return fmt.Errorf("process limit exceeded: killed with more than %d processes; see --max-processes",
 			w.maxProcesses)
 	}
 	p.signal(syscall.SIGCONT)
@@ -116,5 +116,5 @@ func (w *watchdog) checkDisk() error {
 	if used < space.Reserve() {
 		return nil
 	}
-	return fmt.Errorf("ended because it fills the disk: its %d MiB of files were removed", used>>20)
+	return fmt.Errorf("disk almost full: the task was killed, and its %d MiB of files were removed", used>>20)
 }

@@ -164,7 +164,7 @@ func (d Driver) encrypt(ctx context.Context, conn net.Conn) (net.Conn, error) {
 					return nil
 				}
 			}
-			return fmt.Errorf("%s is not the driver of this application: it has another certificate", conn.RemoteAddr())
+			return fmt.Errorf("certificate mismatch: %s is not the driver of this application", conn.RemoteAddr())
 		},
 	})
 	if err := encrypted.HandshakeContext(ctx); err != nil {

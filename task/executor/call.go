@@ -17,7 +17,7 @@ func (p *process) call(t *task) *taskpb.StatusUpdate {
 	ctx := context.WithValue(t.ctx, attemptKey{}, &t.Attempt)
 	if t.TimeoutMs > 0 {
 		limit := time.Duration(t.TimeoutMs) * time.Millisecond
-		why := fmt.Sprintf("the task has run longer than its limit of %v", limit)
+		why := fmt.Sprintf("the task timed out after %v", limit)
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeoutCause(ctx, limit, &timedOut{why})
 		defer cancel()
@@ -54,7 +54,7 @@ func (p *process) callFunction(ctx context.Context, t *task) (result []byte, fai
 	f, ok := function(t.Function)
 	if !ok {
 		return nil, &taskpb.TaskFailure{Permanent: true, Message: fmt.Sprintf(
-			"the executor's program has no function %q; task.Func has to be called for a package variable, "+
+			"function %q not found in the executor: assign task.Func to a package-level variable "+
 				"in a package that the program imports", t.Function)}
 	}
 	input := t.Input

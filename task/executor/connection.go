@@ -33,10 +33,10 @@ func (p *process) serve(gone func(context.Context) bool) error {
 			return errors.New(status.Convert(err).Message())
 		}
 		if silent := time.Since(heard); silent > silence {
-			return fmt.Errorf("the driver was silent for %v: %w", silent.Round(time.Second), err)
+			return fmt.Errorf("no response from the driver for %v: %w", silent.Round(time.Second), err)
 		}
 		if p.isRegistered() && gone(p.ctx) {
-			return errors.New("the driver is gone: its port is closed")
+			return errors.New("the driver exited: its port is closed")
 		}
 		p.log.Warn("connection to the driver lost, connecting again", "error", err)
 		time.Sleep(50 * time.Millisecond)
@@ -86,7 +86,7 @@ func (p *process) connection(heard *time.Time) (timeout time.Duration, err error
 	p.registered = true
 	p.mu.Unlock()
 	p.updates.Resume(m.Received)
-	watchdog := time.AfterFunc(timeout, func() { cancel(errors.New("the driver is silent")) })
+	watchdog := time.AfterFunc(timeout, func() { cancel(errors.New("no response from the driver")) })
 	defer watchdog.Stop()
 	var sending sync.WaitGroup
 	sending.Go(func() { cancel(p.send(ctx, stream, heartbeat)) })

@@ -218,7 +218,7 @@ func (u *upload) trySend(piece *taskpb.UploadPiece, goal int64) (err error) {
 			return nil // the answer was lost, not the end
 		}
 		if progress.Closed {
-			return errors.New("the driver takes no more of the file")
+			return errors.New("the driver stopped receiving the file")
 		}
 	}
 	missing := goal - u.received

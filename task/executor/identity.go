@@ -48,7 +48,7 @@ func FromEnv() (id Identity, ok bool, err error) {
 	}
 	if err := json.Unmarshal([]byte(text), &id); err != nil {
 		return id, true, fmt.Errorf(
-			"%s is not the JSON of an executor's identity; only a driver or a worker sets it", EnvVar)
+			"invalid executor identity in %s: only a driver or a worker may set it", EnvVar)
 	}
 	return id, true, nil
 }

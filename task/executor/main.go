@@ -31,7 +31,7 @@ func Main() {
 }
 
 // errTerminated ends an executor after SIGTERM.
-var errTerminated = errors.New("the executor was told to end")
+var errTerminated = errors.New("the executor was asked to stop")
 
 // Run runs an executor until it gets SIGTERM, or until its driver or whoever has started it is gone,
 // which is an error.
@@ -50,7 +50,7 @@ func Run(id Identity) error {
 	if id.EndWithStdin {
 		go func() {
 			_, _ = io.Copy(io.Discard, os.Stdin) // its end is all that matters
-			p.end(errors.New("the process that has started the executor is gone"))
+			p.end(errors.New("the executor's parent process exited"))
 		}()
 	}
 	if err := p.serve(conn.Gone); !errors.Is(err, errTerminated) {

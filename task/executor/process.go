@@ -139,7 +139,7 @@ func (p *process) returnLate() {
 	defer p.mu.Unlock()
 	p.returning = false
 	for len(p.waiting) > 0 && time.Since(p.waiting[0].arrived) >= patience {
-		p.returnTask(p.waiting[0], "the tasks before it take too long")
+		p.returnTask(p.waiting[0], "timed out waiting for earlier tasks")
 	}
 	p.startWaiting()
 }
@@ -218,14 +218,14 @@ func (p *process) ensureEnd(t *task, why string) {
 			"task", t.TaskId, "index", t.Attempt.Index, "reason", why)
 		p.report(&taskpb.StatusUpdate{
 			TaskId: t.TaskId, State: taskpb.TaskState_TASK_STATE_FAILED, DurationNs: int64(time.Since(t.arrived)),
-			Failure: &taskpb.TaskFailure{Message: fmt.Sprintf("%s; the function ran on for %v although its context "+
-				"had ended, so the executor was ended", why, endGrace)},
+			Failure: &taskpb.TaskFailure{Message: fmt.Sprintf("%s; the function kept running for %v after its "+
+				"context was canceled, so the executor was stopped", why, endGrace)},
 		})
 		for id := range p.tasks { // one is enough: the driver gives the whole executor up
 			p.report(&taskpb.StatusUpdate{TaskId: id, State: taskpb.TaskState_TASK_STATE_LOST})
 			break
 		}
-		time.AfterFunc(time.Second, func() { p.end(fmt.Errorf("task %d ignores the end of its context", t.TaskId)) })
+		time.AfterFunc(time.Second, func() { p.end(fmt.Errorf("task %d ignored cancellation", t.TaskId)) })
 	})
 }
 

@@ -23,5 +23,5 @@ func HelpFlag(aliases ...string) cli.Flag {
 
 // VersionFlag returns the value for cli.VersionFlag, likewise.
 func VersionFlag() cli.Flag {
-	return &sharedFlag{&cli.BoolFlag{Name: "version", Usage: "print the release", DisableDefaultText: true}}
+	return &sharedFlag{&cli.BoolFlag{Name: "version", Usage: "print the version", DisableDefaultText: true}}
 }

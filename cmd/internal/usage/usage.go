@@ -12,7 +12,7 @@ import (
 )
 
 // Err marks an error in the command line. The program ends with exit code 2 then.
-var Err = errors.New("the command line cannot be used")
+var Err = errors.New("invalid usage")
 
 type usageError struct{ text, command string }
 

@@ -113,7 +113,7 @@ func (w *chunkWriter) flush() error {
 }
 
 // errDamaged means that a file of a job does not have its format.
-var errDamaged = errors.New("the files of the job are damaged")
+var errDamaged = errors.New("the job's files are corrupt")
 
 // writeValue writes a value after its length.
 func writeValue[T any](w io.Writer, v T) error {

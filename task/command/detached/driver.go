@@ -51,7 +51,7 @@ const (
 )
 
 // errFailed ends a job permanently.
-var errFailed = errors.New("the job has failed")
+var errFailed = errors.New("the job failed")
 
 // Main runs the driver that this process was started as, and does not return then. In other processes it
 // does nothing.
@@ -86,7 +86,7 @@ func permanent(err error) bool {
 // drive runs the tasks that are not in the journal yet.
 func drive(id Identity) error {
 	if len(id.Masters.Addresses) == 0 {
-		return errors.New("the worker knows no address of a master")
+		return errors.New("the worker has no master address")
 	}
 	run := &clusterpb.RunCredential{RunId: id.RunID, Secret: id.Secret}
 	masters := cluster.NewMasters(cluster.MastersConfig{Addresses: id.Masters.Addresses, Run: run,
@@ -94,7 +94,7 @@ func drive(id Identity) error {
 	defer masters.Close()
 	r := remote{Client{masters, driverPatience}, context.Background(), &clusterpb.JobRef{Run: run}}
 	if s, err := r.status(); status.Code(err) == codes.PermissionDenied {
-		return fmt.Errorf("%w: the masters refuse its secret, as after a restore from a snapshot; submit it again",
+		return fmt.Errorf("%w: the masters rejected its secret, as after a snapshot restore; submit it again",
 			errFailed)
 	} else if err != nil {
 		return err

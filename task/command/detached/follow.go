@@ -56,7 +56,7 @@ func (c Client) Follow(ctx context.Context, id string, report *job.Report, wait 
 		case s.GetEnded():
 			return errors.New(now)
 		case !wait:
-			report.Console.Say("%s; this is what has ended so far", now)
+			report.Console.Say("%s; showing the tasks completed so far", now)
 			return nil
 		case now != said && s.GetState() != fsm.DriverRunning.String() && time.Since(begin) > time.Second:
 			report.Console.Say("%s", now)

@@ -119,7 +119,7 @@ func openRequest(file *io.SectionReader) (_ *request, err error) {
 	if r.spec, err = readSpec(file); errors.Is(err, errNewer) {
 		return nil, err
 	} else if err != nil || len(r.spec.Args) == 0 {
-		return nil, fmt.Errorf("%w: the request names no program", errDamaged)
+		return nil, fmt.Errorf("%w: the request specifies no program", errDamaged)
 	}
 	for offset, _ := file.Seek(0, io.SeekCurrent); offset < file.Size() || r.items() < 0; {
 		item, content, err := r.section(offset)

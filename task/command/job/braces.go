@@ -169,7 +169,7 @@ func CheckCollectPattern(pattern string) error {
 	alternatives, err := expandBraces(pattern)
 	for i := 0; i < len(alternatives) && err == nil; i++ {
 		if _, err = command.PortablePattern(alternatives[i]); err == nil && !filepath.IsLocal(alternatives[i]) {
-			err = errors.New("give a pattern below the task's directory, such as 'out/*'")
+			err = errors.New("use a pattern inside the task directory, such as 'out/*'")
 		}
 	}
 	return err

@@ -46,9 +46,9 @@ func (r *Report) reportUnmatched() {
 	for i, u := range r.unmatched {
 		switch succeeded := r.ended - r.failed; {
 		case u.tasks == succeeded:
-			r.Console.Say("no task has made a file that matches --collect %s", r.Spec.Collect[i])
+			r.Console.Say("no task created a file that matches --collect %s", r.Spec.Collect[i])
 		case u.tasks > 0:
-			r.Console.Say("%d of %d successful tasks made no file that matches --collect %s, such as task %d (%.80s)",
+			r.Console.Say("%d of %d successful tasks created no file that matches --collect %s, such as task %d (%.80s)",
 				u.tasks, succeeded, r.Spec.Collect[i], u.first.Seq, u.first.Input)
 		}
 	}
@@ -76,7 +76,7 @@ func (r *Report) store(item Item, archive io.Reader, failed bool) (names []strin
 		name := path.Clean(h.Name)
 		switch {
 		case !filepath.IsLocal(name) || !covers(patterns, name):
-			err = fmt.Errorf("it has sent %q, which --collect does not ask for", h.Name)
+			err = fmt.Errorf("unexpected file %q: it does not match --collect", h.Name)
 		case h.Typeflag == tar.TypeDir:
 			err = os.MkdirAll(r.local(r.avoidClash(item, name, true)), 0o777)
 		default:
@@ -123,7 +123,7 @@ func (r *Report) storeFile(item Item, name string, h *tar.Header, content io.Rea
 		for n := 2; exists(r.local(other)) && !file.equals(r.local(other)); n++ {
 			other = fmt.Sprintf("%s.failed.%d", name, n)
 		}
-		r.Console.Say("task %d failed, so %s is not replaced: its version is %s", item.Seq, name, other)
+		r.Console.Say("task %d failed, so %s is not replaced; its file was saved as %s", item.Seq, name, other)
 		name, keepOld = other, false
 	case unchanged: // it does not take the name from a task that changes it
 		keepOld = occupied && (keepOld || old.ModTime().After(h.ModTime))
@@ -177,7 +177,7 @@ func (r *Report) avoidClash(item Item, name string, isDir bool) string {
 	info, err := os.Stat(r.local(name))
 	if errors.Is(err, syscall.ENOTDIR) || err == nil && info.IsDir() != isDir {
 		other := fmt.Sprintf("task-%d/%s", item.Seq, name)
-		r.Console.Say("something else is in the place of %s: that of task %d is %s", name, item.Seq, other)
+		r.Console.Say("%s conflicts with an existing path; task %d's copy was saved as %s", name, item.Seq, other)
 		return other
 	}
 	return name
@@ -196,9 +196,10 @@ func (r *Report) freeName(item Item, name string) string {
 	switch {
 	case free == name:
 	case r.isOutput(name):
-		r.Console.Say("%s is the job log or the output of this job: the file of task %d is %s", name, item.Seq, free)
+		r.Console.Say("%s is the job log or the output of this job; task %d's copy was saved as %s",
+			name, item.Seq, free)
 	default:
-		r.Console.Say("another task has made %s too: that of task %d is %s", name, item.Seq, free)
+		r.Console.Say("another task also created %s; task %d's copy was saved as %s", name, item.Seq, free)
 	}
 	return free
 }
@@ -212,11 +213,11 @@ func (r *Report) keepEarlier(name string, replacement staged, edited bool) error
 	backup := backupName(r.local(name))
 	switch shown := backup[len(r.local("")):]; {
 	case edited:
-		r.Console.Say("%s was changed locally after the job started; that version is now %s", name, shown)
+		r.Console.Say("%s was changed locally after the job started; that version was renamed to %s", name, shown)
 	case r.Resumed:
-		r.Console.Say("%s of the earlier run is now %s", name, shown)
+		r.Console.Say("%s of the earlier run was renamed to %s", name, shown)
 	default:
-		r.Console.Say("the existing %s is now %s", name, shown)
+		r.Console.Say("the existing %s was renamed to %s", name, shown)
 	}
 	return os.Rename(r.local(name), backup)
 }

@@ -43,7 +43,7 @@ func (l *list) checkSeparator(line string) error {
 		func(char string) bool { return !strings.Contains(line, char) })
 	switch s := l.separator; {
 	case s == nil && len(found) == 2 && found[0] == ";":
-		return l.errorf("has both , and ; so the separator is ambiguous; give --colsep")
+		return l.errorf("has both , and ; so the separator is ambiguous; specify --colsep")
 	case s == nil && len(found) == 0 && strings.Contains(line, "|"):
 		l.separator = &separator{char: "|"}
 	case s == nil:
@@ -108,7 +108,7 @@ func (l *list) quotedColumn(line string) (text, after string, err error) {
 		b.WriteByte('\n')
 		if line, err = l.line(); errors.Is(err, io.EOF) || l.format.Null || b.Len() > maxInput {
 			return "", "", fmt.Errorf(
-				"line %d of %s has a quote that is not closed; with --colsep '[%s]' quotes are text",
+				"line %d of %s has an unterminated quote; with --colsep '[%s]' quotes are text",
 				first, l.name, strings.ReplaceAll(l.separator.char, "\t", `\t`))
 		} else if err != nil {
 			return "", "", err

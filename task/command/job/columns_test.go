@@ -120,7 +120,7 @@ func TestBadTablesRunNothing(t *testing.T) {
 		{"{nmae}", "name\na\n", "column {nmae} not found", header},
 		{"{a}", "a,a\n1,2\n", "ambiguous", header},
 		{"{a}", "a,b\n1,2,3\n", "has 3 columns, but the first line has 2", header},
-		{"{a}", "a,b;c\n", "give --colsep", header},
+		{"{a}", "a,b;c\n", "specify --colsep", header},
 		{"{a}", "", "is empty", header},
 		{"{1}", "a;b\n1,5;2\n", `seems to be separated by ";"`, Format{Header: true, Separator: ","}},
 		{"{1}", "a\n", "invalid --colsep", Format{Separator: " *"}},

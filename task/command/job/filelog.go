@@ -162,9 +162,9 @@ func (l *FileLog) Close() error {
 func (l *FileLog) Notice() string {
 	switch {
 	case l.stale:
-		return fmt.Sprintf("no task has ended, so %s is still the job log of the earlier run", l.path)
+		return fmt.Sprintf("no task completed, so %s is still the job log of the earlier run", l.path)
 	case l.backup != "":
-		return fmt.Sprintf("the earlier job log is now %s; use --resume to continue a log", l.backup)
+		return fmt.Sprintf("the earlier job log was renamed to %s; use --resume to continue a log", l.backup)
 	}
 	return ""
 }

@@ -18,8 +18,8 @@ var foreignNotation = []struct {
 	needsInputs bool
 }{
 	{regexp.MustCompile(`(?:^|\s)(:::\+?)(?:\s|$)`),
-		"give inputs by --each before the --, and combine them by --grid", false},
-	{regexp.MustCompile(`(?:^|\s)(::::\+?)(?:\s|$)`), "give a list of inputs by --each @FILE before the --", false},
+		"specify inputs with --each before the --, and combine them with --grid", false},
+	{regexp.MustCompile(`(?:^|\s)(::::\+?)(?:\s|$)`), "specify an input list with --each @FILE before the --", false},
 	{regexp.MustCompile(`(\{%\})`), "there are no job slots: {#} is the number of the task, and --resource gpu=1 " +
 		"sets CUDA_VISIBLE_DEVICES", true},
 	{regexp.MustCompile(`(\{-?\d*=.*=\})`),
@@ -38,7 +38,7 @@ var (
 
 // hints returns warnings about notation in the command that is probably not meant as text.
 func (s *Spec) hints() (hints []string) {
-	add := func(found, advice string) { hints = append(hints, found+" is passed on as text; "+advice) }
+	add := func(found, advice string) { hints = append(hints, found+" is passed literally; "+advice) }
 	for _, text := range s.templates() {
 		rest := strings.Join(s.unescapedTexts(text), "_")
 		for _, n := range foreignNotation {

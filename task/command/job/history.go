@@ -112,7 +112,7 @@ func (h *History) verify(spec *Spec, item Item, warn func(topic, message string)
 		return nil
 	case spec.Single, hasInput && input != normalizeCommand(quotedInput(item)),
 		!hasInput && hasOtherInput(spec, item, before, now):
-		return fmt.Errorf("cannot resume: task %d was %.200q in the job log, but is now %.200q; give the same "+
+		return fmt.Errorf("cannot resume: task %d was %.200q in the job log, but is now %.200q; use the same "+
 			"inputs in the same order with new ones last, or use another --joblog", item.Seq, text, line)
 	}
 	warn(topicChanged,

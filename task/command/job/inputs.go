@@ -94,7 +94,7 @@ func (o *opener) addWord(in *Inputs, word string) error {
 	case word == "-" || word == "@-":
 		stdin := o.stdin
 		if o.stdin = nil; stdin == nil {
-			return errors.New("-: the standard input can be read once")
+			return errors.New("-: standard input can be read only once")
 		}
 		return o.addStream(in, "the standard input", stdin)
 	case strings.HasPrefix(word, "@") && !exists(word):
@@ -166,7 +166,7 @@ func (in *Inputs) span(word string) error {
 		step, err3 = strconv.Atoi(m[3])
 	}
 	if errors.Join(err1, err2, err3) != nil || step == 0 || step == math.MinInt {
-		return fmt.Errorf("%s: give a range such as 1..1000, or 0..100..5 with a step", word)
+		return fmt.Errorf("%s: invalid range; use 1..1000, or 0..100..5 with a step", word)
 	}
 	if step < 0 {
 		step = -step
@@ -183,7 +183,7 @@ func (in *Inputs) span(word string) error {
 	}
 	n := distance/uint64(step) + 1
 	if n == 0 || n > math.MaxInt32 {
-		return fmt.Errorf("%s: these are more than 2147483647 inputs", word)
+		return fmt.Errorf("%s: too many inputs (the limit is 2147483647)", word)
 	}
 	in.add(int(n), func(yield func(string) bool) error {
 		for i := range int(n) {
@@ -209,7 +209,7 @@ func (o *opener) addFile(in *Inputs, name string) error {
 	info, err := f.Stat()
 	if err != nil || info.IsDir() {
 		f.Close()
-		return fmt.Errorf("read inputs: %s is no file", name)
+		return fmt.Errorf("read inputs: %s is not a file", name)
 	}
 	if !info.Mode().IsRegular() { // the end of the process closes it
 		return o.addStream(in, name, f)

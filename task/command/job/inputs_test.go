@@ -58,16 +58,16 @@ func TestInputs(t *testing.T) {
 		}
 	}
 	for word, want := range map[string]string{
-		dir + "/*.mp3": "no file matches", "@" + dir + "/none": "no such file", "@" + dir: "is no file",
-		"1..99999999999999999999": "give a range", "1..5..0": "give a range", "1..9999999999999": "more than",
+		dir + "/*.mp3": "no file matches", "@" + dir + "/none": "no such file", "@" + dir: "not a file",
+		"1..99999999999999999999": "invalid range", "1..5..0": "invalid range", "1..9999999999999": "too many",
 		"[a": "syntax error",
 	} {
 		if _, _, err := all(t, []string{word}, ""); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %s", word, err, want)
 		}
 	}
-	for text, want := range map[string]string{strings.Repeat("x", 1<<20): "line 1 of the standard input is longer",
-		"a\nb\x00c\n": "line 2 of the standard input has a zero byte"} {
+	for text, want := range map[string]string{strings.Repeat("x", 1<<20): "line 1 of the standard input exceeds",
+		"a\nb\x00c\n": "line 2 of the standard input contains a NUL byte"} {
 		if _, _, err := all(t, []string{"-"}, text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %s", err, want)
 		}

@@ -86,7 +86,7 @@ type logEntry struct {
 	unterminated bool
 }
 
-var errNotALog = errors.New("is none of a job log")
+var errNotALog = errors.New("invalid job log")
 
 // maxLogLine is far more than the arguments that Linux gives to a program, in bytes.
 const maxLogLine = 64 << 20
@@ -117,8 +117,8 @@ func readLog(r io.Reader, yield func(logEntry) error) error {
 		case strings.Trim(line, " \t\x1a") == "" || isHeading(line):
 		case !lines.ended && (lines.number > 1 || strings.HasPrefix(logHeading, line)):
 		default:
-			return fmt.Errorf("line %d %w, which has nine columns separated by tabs: %.80q",
-				lines.number, errNotALog, line)
+			return fmt.Errorf("%w: line %d does not have nine tab-separated columns: %.80q",
+				errNotALog, lines.number, line)
 		}
 	}
 }

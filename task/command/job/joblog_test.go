@@ -67,7 +67,7 @@ func TestJobLog(t *testing.T) {
 	if err := os.WriteFile(path, []byte("dear diary\n"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	const notOurs = "line 1 is none of a job log"
+	const notOurs = "invalid job log: line 1"
 	if _, err := OpenLog(path, ResumeEnded); err == nil || !strings.Contains(err.Error(), notOurs) {
 		t.Errorf("another file: %v", err)
 	}

@@ -95,7 +95,7 @@ func (l *list) each(yield func(string) bool) error {
 			continue
 		}
 		if l.format.isTable() && summaryRow.MatchString(columns[0]) {
-			l.warn(fmt.Sprintf("%s has a row %q, which is an input like any other", l.name, columns[0]))
+			l.warn(fmt.Sprintf("%s has a row %q, which is treated as an ordinary input", l.name, columns[0]))
 		}
 		if !yield(strings.Join(columns, columnBreak)) {
 			return errStop
@@ -118,7 +118,7 @@ func (l *list) row() ([]string, error) {
 			continue
 		case !l.format.isTable():
 			if !l.format.Null && strings.TrimRight(line, " \t\u00a0") != line {
-				l.warn(l.name + " has lines that end with spaces, which are a part of their inputs")
+				l.warn(l.name + " has lines that end with spaces, which are kept in the inputs")
 			}
 			return []string{line}, nil
 		}
@@ -146,16 +146,16 @@ func (l *list) line() (string, error) {
 	case errors.Is(err, io.EOF):
 		return "", err
 	case errors.Is(err, errLongLine):
-		return "", l.errorf("is longer than an argument can be (%d bytes)", maxInput)
+		return "", l.errorf("exceeds the maximum argument length (%d bytes)", maxInput)
 	case err != nil:
 		return "", fmt.Errorf("read %s: %w", l.name, err)
 	case l.format.Null:
 		if l.lines.number == 1 && !l.lines.ended && strings.Contains(line, "\n") {
-			l.warn(l.name + " has newlines but no zero byte, so with -0 it is a single input")
+			l.warn(l.name + " has newlines but no NUL byte, so with -0 it is a single input")
 		}
 		return line, nil
 	case strings.Contains(line, "\x00"):
-		return "", l.errorf("has a zero byte; use -0 for the output of find -print0, or save the file as UTF-8")
+		return "", l.errorf("contains a NUL byte; use -0 for the output of find -print0, or save the file as UTF-8")
 	}
 	if line = strings.TrimPrefix(line, byteOrderMark); utf8.ValidString(line) {
 		return line, nil

@@ -223,7 +223,7 @@ func (r *runner) create(index, attempt int, name string) (io.WriteCloser, error)
 	case name == command.Results && len(r.Spec.Collect) > 0:
 		return spoolWriter{&w.files}, nil
 	}
-	return nil, fmt.Errorf("the driver takes no file %q", name)
+	return nil, fmt.Errorf("the driver does not accept the file %q", name)
 }
 
 // liveWriter ends the job if output cannot be printed.

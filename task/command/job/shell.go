@@ -53,7 +53,7 @@ func fillScript(t template, item Item) (string, error) {
 		if s.quoting == inQuotedHereDocument &&
 			countLines(script, s.delimiter) > countLines(strings.Join(t.texts, "\x00"), s.delimiter) {
 			return "", fmt.Errorf("unsafe input for --shell: input %d (%.80q) would end the here-document; choose "+
-				"another delimiter than %s", item.Seq, item.Input, s.delimiter)
+				"a delimiter other than %s", item.Seq, item.Input, s.delimiter)
 		}
 	}
 	return vars.assignments() + script, nil
@@ -96,7 +96,7 @@ var (
 	errUnquotable = errors.New(`where it stands, since it has special characters; check the syntax of the command, ` +
 		`or pass the input by --env IN={} and write "$IN"`)
 	errNotInteger = errors.New("in arithmetic, since it is not an integer")
-	errNotName    = errors.New("in a name, since it has other characters than letters, digits and _")
+	errNotName    = errors.New("in a name, since it has characters other than letters, digits and _")
 	errForbidden  = errors.New(`directly after $, \ or <<; pass the input by --env IN={} and write "$IN"`)
 )
 

@@ -82,7 +82,7 @@ func NewSource(spec *Spec, cfg SourceConfig) (_ *LocalSource, err error) {
 		return nil, err
 	}
 	if cfg.Format.Header && s.inputs.names == nil {
-		return nil, errors.New("--header needs a list: give --each @FILE or --each -")
+		return nil, errors.New("--header requires --each @FILE or --each -")
 	}
 	spec.Columns, spec.ColumnNames = cfg.Format != Format{}, s.inputs.names
 	spec.Resumed = s.history.found || s.history.Len() > 0
@@ -195,7 +195,7 @@ func (s *LocalSource) Items() iter.Seq2[Item, error] {
 			item.Position++
 		}
 		if item.Seq == 0 {
-			s.warn("empty", "there are no inputs, so nothing is run")
+			s.warn("empty", "no inputs, so nothing is run")
 		}
 	}
 }

@@ -27,7 +27,7 @@ func (s *Spool) Write(b []byte) (int, error) {
 		return len(b), nil
 	}
 	if space, err := diskspace.Of(os.TempDir()); err == nil && space.Free < space.Reserve() {
-		return 0, fmt.Errorf("the disk of %s is full where the job's driver runs; see TMPDIR", os.TempDir())
+		return 0, fmt.Errorf("disk full: no space in %s on the host of the job's driver; see TMPDIR", os.TempDir())
 	}
 	if s.file == nil {
 		f, err := os.CreateTemp("", "firesteel-run-")
