@@ -7,6 +7,7 @@ import (
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/submit"
 	"github.com/firesteel/firesteel/internal/client"
+	"github.com/firesteel/firesteel/internal/view"
 	"github.com/urfave/cli/v2"
 )
 
@@ -46,14 +47,8 @@ func runSubmit(c *cli.Context) error {
 		if c.Bool("wait") {
 			return waitForDriver(c, cl, reply.GetDriverId(), true)
 		}
-		return show(c, &submittedJSON{Driver: reply.GetDriverId(), Key: req.GetIdempotencyKey()})
+		out := view.Submitted{Driver: reply.GetDriverId(), Key: req.GetIdempotencyKey()}
+		// The table is the ID alone, for use in scripts.
+		return show(c, output.With(out, func(t *output.Table, s view.Submitted) { t.Line("%s", s.Driver) }))
 	})
 }
-
-type submittedJSON struct {
-	Driver string `json:"driver"`
-	Key    string `json:"idempotencyKey"`
-}
-
-// Table writes the id alone, for use in scripts.
-func (s *submittedJSON) Table(t *output.Table) { t.Line("%s", s.Driver) }

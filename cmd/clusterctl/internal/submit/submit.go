@@ -4,15 +4,14 @@ package submit
 import (
 	"cmp"
 	"crypto/rand"
-	"path"
 	"path/filepath"
 	"regexp"
 	"strings"
 
 	"github.com/firesteel/firesteel/cmd/internal/usage"
 	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/driverspec"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/spark/releases"
 	"github.com/urfave/cli/v2"
 )
 
@@ -57,41 +56,19 @@ func Request(c *cli.Context) (*clusterpb.SubmitDriverRequest, error) {
 	if err != nil {
 		return nil, err
 	}
-	program := c.Args().First()
-	resource, err := resolve(program)
+	resource, err := resolve(c.Args().First())
 	if err != nil {
 		return nil, usage.Errorf(c, "%v", err)
 	}
-	script, class := isScript(resource), c.String("class")
-	switch {
-	case script && class != "":
-		return nil, usage.Errorf(c, "invalid --class %s: a Python or R application has no main class", class)
-	case !script && class == "":
-		return nil, usage.Errorf(c, "--class is required: specify the main class of %s", program)
-	case !script: // SparkSubmit adds the program's own jar for the executors
-		properties["spark.jars"] = strings.Trim(properties["spark.jars"]+","+resource, ",")
-	default:
-		class = "org.apache.spark.deploy.SparkSubmit"
+	r := &clusterpb.SubmitDriverRequest{
+		AppResource: resource, MainClass: c.String("class"), Args: c.Args().Tail(), Properties: properties,
+		Environment: env, SparkVersion: c.String("spark-version"),
+		IdempotencyKey: cmp.Or(c.String("idempotency-key"), "clusterctl-"+rand.Text()),
 	}
-	if properties["spark.app.name"] == "" {
-		properties["spark.app.name"] = cmp.Or(c.String("class"), path.Base(resource))
+	if err := driverspec.Complete(r); err != nil {
+		return nil, usage.Errorf(c, "--class: %v", err)
 	}
-	properties["spark.submit.deployMode"] = "cluster"
-	version := c.String("spark-version")
-	if exactVersion.MatchString(version) {
-		env[releases.HomeWish] = version
-	}
-	return &clusterpb.SubmitDriverRequest{
-		AppResource: resource, MainClass: class, Args: c.Args().Tail(), Properties: properties, Environment: env,
-		SparkVersion: version, IdempotencyKey: cmp.Or(c.String("idempotency-key"), "clusterctl-"+rand.Text()),
-	}, nil
-}
-
-// exactVersion matches the version of one release, not of a feature release.
-var exactVersion = regexp.MustCompile(`^\d+\.\d+\.\d+`)
-
-func isScript(resource string) bool {
-	return strings.HasSuffix(resource, ".py") || strings.HasSuffix(resource, ".R") || strings.HasSuffix(resource, ".r")
+	return r, nil
 }
 
 // properties returns those of the file, --conf and flags of their own. The latter have precedence
