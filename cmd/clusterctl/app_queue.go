@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"fmt"
 	"strconv"
 
 	"github.com/firesteel/firesteel/cmd/internal/usage"
@@ -27,11 +26,11 @@ func appMoveCommand() *cli.Command {
 
 func appHoldCommand() *cli.Command {
 	return &cli.Command{Name: "hold", ArgsUsage: "ID...", Action: runAppHold,
-		Usage: "take the executors of applications away until they are resumed, or keep pending drivers from starting"}
+		Usage: "suspend applications: preempt their executors, and keep pending drivers from starting"}
 }
 
 func appResumeCommand() *cli.Command {
-	return &cli.Command{Name: "resume", Usage: "release the hold of applications or drivers", ArgsUsage: "ID...",
+	return &cli.Command{Name: "resume", Usage: "resume held applications or drivers", ArgsUsage: "ID...",
 		Action: runAppResume}
 }
 
@@ -48,25 +47,20 @@ func runAppMove(c *cli.Context) error {
 	return each(c, workID, func(ctx context.Context, cl *client.Client, id string) (view.Result, error) {
 		reply, err := clusterpb.NewQueuesClient(cl.Once()).MoveApp(ctx,
 			&clusterpb.MoveAppRequest{Id: id, Queue: c.String("queue"), Priority: priority})
-		done := fmt.Sprintf("moved to queue %s, priority %d", reply.GetQueue(), reply.GetPriority())
-		return view.Result{ID: id, Done: done}, err
+		return view.AppMoved(id, reply), err
 	})
 }
 
 func runAppHold(c *cli.Context) error {
 	return each(c, workID, func(ctx context.Context, cl *client.Client, id string) (view.Result, error) {
 		reply, err := clusterpb.NewQueuesClient(cl.Once()).HoldApp(ctx, &clusterpb.HoldAppRequest{Id: id})
-		done := view.Result{ID: id, Done: "held"}
-		if !reply.GetPreemptedOnHold() {
-			done.Note = "It gets no new executors, but keeps those it has: queue " + reply.GetQueue() + " is not preempted."
-		}
-		return done, err
+		return view.AppHeld(id, reply), err
 	})
 }
 
 func runAppResume(c *cli.Context) error {
 	return each(c, workID, func(ctx context.Context, cl *client.Client, id string) (view.Result, error) {
 		_, err := clusterpb.NewQueuesClient(cl.Once()).ResumeApp(ctx, &clusterpb.ResumeAppRequest{Id: id})
-		return view.Result{ID: id, Done: "resumed"}, err
+		return view.AppResumed(id), err
 	})
 }
