@@ -178,8 +178,12 @@ func nameAsID(name string) string {
 // (ResourceProfile.getExecutorMemory).
 func profile(p messages.ResourceProfile) fsm.Profile {
 	amount := func(name string) int { return int(min(max(p.Executor[name].Amount, 0), math.MaxInt32)) }
-	return fsm.Profile{ID: p.ID, Cores: amount(messages.ResourceCores), MemoryMB: amount(messages.ResourceMemory),
+	prof := fsm.Profile{ID: p.ID, Cores: amount(messages.ResourceCores), MemoryMB: amount(messages.ResourceMemory),
 		Resources: convert.FromSparkProfile(p)}
+	if cpus := p.Task["cpus"]; cpus > 1 {
+		prof.TaskCPUs = int(min(math.Ceil(cpus), math.MaxInt32))
+	}
+	return prof
 }
 
 // unregisterApplication handles a driver's UnregisterApplication, which is valid even if its
