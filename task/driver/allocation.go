@@ -23,7 +23,7 @@ func (d *Driver) allocate(now time.Time) (request func()) {
 	idle = idle[:min(len(idle), max(len(d.executors)-d.requested, 0))]
 	for _, id := range idle {
 		delete(d.executors, id) // its connection stays until its worker ends it
-		d.gone[id] = "it is not needed any more"
+		d.gone[id] = "no longer needed"
 		d.scheduler.RemoveExecutor(now, id, d.gone[id], false)
 	}
 	d.carryOut()

@@ -82,14 +82,14 @@ func (d *Driver) authenticate(
 	case <-ctx.Done():
 		return ctx.Err()
 	case <-d.ctx.Done():
-		return status.Error(codes.Unavailable, "the driver ends")
+		return status.Error(codes.Unavailable, "the driver is shutting down")
 	}
 	md, _ := metadata.FromIncomingContext(ctx)
 	shown := md.Get("secret-bin")
 	secret := d.session.Secret()
 	if len(secret) == 0 || len(shown) != 1 || subtle.ConstantTimeCompare([]byte(shown[0]), secret) != 1 {
 		d.log.Warn("connection without the application's secret refused", "from", remote(ctx))
-		return status.Error(codes.PermissionDenied, "this is not an executor of the application: its secret is wrong")
+		return status.Error(codes.PermissionDenied, "permission denied: invalid application secret")
 	}
 	if p, ok := peer.FromContext(ctx); ok {
 		if info, ok := p.AuthInfo.(connInfo); ok {

@@ -70,7 +70,7 @@ func Open(ctx context.Context, cfg Config) (*Driver, error) {
 	}
 	certificate, digest, err := newCertificate()
 	if err != nil {
-		return nil, fmt.Errorf("make a certificate for the driver: %w", err)
+		return nil, fmt.Errorf("create a certificate for the driver: %w", err)
 	}
 	ln, addresses, err := cfg.Source.Listen(ctx)
 	if err != nil {
@@ -128,11 +128,11 @@ func (d *Driver) fail(err error) {
 }
 
 // ErrRemoved is the error of task sets whose application was killed, or cannot run.
-var ErrRemoved = errors.New("the application was ended")
+var ErrRemoved = errors.New("the application was removed")
 
 func removal(e cluster.Removed) error {
 	if e.Disconnected {
-		return fmt.Errorf("the masters have given the application up: %s", e.Message)
+		return fmt.Errorf("disconnected from the masters: %s", e.Message)
 	}
 	return fmt.Errorf("%w: %s", ErrRemoved, e.Message)
 }

@@ -41,14 +41,14 @@ func (d *Driver) register(
 ) (*executor, uint64, error) {
 	r := m.Register
 	if r == nil {
-		return nil, 0, status.Error(codes.InvalidArgument, "the first message of an executor is RegisterExecutor")
+		return nil, 0, status.Error(codes.InvalidArgument, "an executor's first message must be RegisterExecutor")
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	id := int(r.ExecutorId)
 	x := d.executors[id]
 	if reason, gone := d.gone[id]; gone || x == nil && r.Again {
-		return nil, 0, status.Errorf(codes.NotFound, "the driver has given this executor up: %s", reason)
+		return nil, 0, status.Errorf(codes.NotFound, "executor removed by the driver: %s", reason)
 	}
 	if x == nil {
 		x = &executor{id: id, host: r.Host, commands: delivery.New(commandSize), heard: time.Now()}
@@ -71,7 +71,7 @@ func (d *Driver) register(
 	return x, x.received, nil
 }
 
-var errReplaced = errors.New("the executor has connected again")
+var errReplaced = errors.New("the executor reconnected")
 
 // disconnected ends one connection of an executor.
 func (d *Driver) disconnected(connection context.Context, x *executor) {
@@ -136,7 +136,7 @@ func (d *Driver) lose(x *executor, reason string, fault bool) {
 	delete(d.executors, x.id)
 	d.gone[x.id] = reason
 	if x.connection != nil {
-		x.connection(status.Errorf(codes.NotFound, "the driver has given this executor up: %s", reason))
+		x.connection(status.Errorf(codes.NotFound, "executor removed by the driver: %s", reason))
 	}
 	d.scheduler.RemoveExecutor(time.Now(), x.id, reason, fault)
 	d.carryOut()
@@ -192,7 +192,7 @@ func (d *Driver) notStarted(e cluster.ExecutorEnded) {
 		d.unstarted++
 	}
 	if d.unstarted >= maxUnstarted && len(d.executors) == 0 && atFault(e) {
-		d.fail(fmt.Errorf("%d executors have ended before they reached the driver; see clusterctl logs --stderr %s/%d",
+		d.fail(fmt.Errorf("%d executors exited before they reached the driver; see clusterctl logs --stderr %s/%d",
 			d.unstarted, d.session.ID(), e.ID))
 	}
 }
@@ -204,9 +204,9 @@ func atFault(e cluster.ExecutorEnded) bool {
 }
 
 func endReason(e cluster.ExecutorEnded) string {
-	text := fmt.Sprintf("executor %d has ended", e.ID)
+	text := fmt.Sprintf("executor %d exited", e.ID)
 	if e.ExitCode != nil && e.Message == "" {
-		text += fmt.Sprintf(" with exit code %d", *e.ExitCode)
+		text += fmt.Sprintf(" with code %d", *e.ExitCode)
 	}
 	if e.Message != "" {
 		text += ": " + e.Message
@@ -228,7 +228,7 @@ func (d *Driver) watchExecutors() {
 		now := time.Now()
 		for _, x := range d.executors {
 			if silent := now.Sub(x.heard); silent > d.cfg.Timeout {
-				d.lose(x, fmt.Sprintf("executor %d was silent for %v", x.id, silent.Round(time.Second)), false)
+				d.lose(x, fmt.Sprintf("executor %d timed out after %v", x.id, silent.Round(time.Second)), false)
 				go d.session.Kill(x.id)
 			}
 		}

@@ -101,7 +101,7 @@ func (s *service) upload(first *taskpb.UploadPiece) (*upload, error) {
 func createFile(a *schedule.Attempt, name string) (io.WriteCloser, error) {
 	create := setOf(a).spec.Create
 	if create == nil {
-		return nil, errors.New("the driver takes no files")
+		return nil, errors.New("the driver does not accept files")
 	}
 	return create(a.Task.Index, a.Number, name)
 }
@@ -153,7 +153,7 @@ func (s *service) Download(r *taskpb.DownloadRequest, stream taskpb.Driver_Downl
 			return nil
 		}
 		if err != nil {
-			return status.Error(codes.DataLoss, fmt.Sprintf("read the file on the driver's side: %v", err))
+			return status.Error(codes.DataLoss, fmt.Sprintf("read the file on the driver: %v", err))
 		}
 	}
 }
@@ -175,7 +175,7 @@ func (s *service) open(r *taskpb.DownloadRequest) (io.ReadCloser, error) {
 	if r.GetExecutable() {
 		program := s.cfg.Application.Executable
 		if program == nil {
-			return nil, fmt.Errorf("the application has no program of its own: %w", fs.ErrNotExist)
+			return nil, fmt.Errorf("the application has no executable: %w", fs.ErrNotExist)
 		}
 		return os.Open(program.Path)
 	}
@@ -192,7 +192,7 @@ func (s *service) open(r *taskpb.DownloadRequest) (io.ReadCloser, error) {
 	}
 	open := setOf(a).spec.Open
 	if open == nil {
-		return nil, fmt.Errorf("the driver offers no file %q: %w", r.GetName(), fs.ErrNotExist)
+		return nil, fmt.Errorf("file %q not found on the driver: %w", r.GetName(), fs.ErrNotExist)
 	}
 	return open(a.Task.Index, a.Number, r.GetName())
 }

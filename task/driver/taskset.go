@@ -96,12 +96,13 @@ func (d *Driver) Submit(spec Spec) (*TaskSet, error) {
 func (d *Driver) checkFits(spec Spec) error {
 	app := d.cfg.Application
 	if most := cmp.Or(app.Cores, app.MaxCores); most > 0 && spec.Cores > most {
-		return fmt.Errorf("a task needs %d cores, and an executor has %d: raise Config.Cores", spec.Cores, most)
+		return fmt.Errorf("insufficient cores: a task needs %d, but an executor has %d; raise Config.Cores",
+			spec.Cores, most)
 	}
 	for name, n := range spec.Resources {
 		if n < 0 || n > app.Resources[name] {
-			return fmt.Errorf("a task needs %d of %s, and an executor has %d: see Config.Resources", n, name,
-				app.Resources[name])
+			return fmt.Errorf("insufficient resources: a task needs %d of %s, but an executor has %d; "+
+				"see Config.Resources", n, name, app.Resources[name])
 		}
 	}
 	return nil
@@ -156,7 +157,7 @@ func (s *TaskSet) Cancel(reason error) {
 
 // Close ends the set, and closes the files of attempts whose ends were not read.
 func (s *TaskSet) Close() {
-	s.Cancel(errors.New("the results are not wanted any more"))
+	s.Cancel(errors.New("the results are no longer needed"))
 	for {
 		if events, _ := s.Next(); len(events) == 0 {
 			return

@@ -36,7 +36,7 @@ func (u *upload) take(owner *int, piece *taskpb.UploadPiece) (received int64, cl
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if u.owner != owner {
-		return 0, false, status.Error(codes.Aborted, "the file goes on through another connection")
+		return 0, false, status.Error(codes.Aborted, "the upload was resumed on another connection")
 	}
 	if u.file == nil && u.err == nil {
 		u.file, u.err = u.create()

@@ -68,7 +68,7 @@ func (s *Scheduler) updateTask(now time.Time, executor int, u *taskpb.StatusUpda
 		s.end(now, a, Ended{Attempt: a, State: u.State, Update: u}, false)
 		if s.executors[a.Executor] != nil {
 			s.effects.Lost = append(s.effects.Lost, a.Executor)
-			s.RemoveExecutor(now, a.Executor, "a task was lost, and so the executor", false)
+			s.RemoveExecutor(now, a.Executor, "the executor lost a task", false)
 		}
 	case taskpb.TaskState_TASK_STATE_FINISHED, taskpb.TaskState_TASK_STATE_FAILED, taskpb.TaskState_TASK_STATE_KILLED:
 		if u.State == taskpb.TaskState_TASK_STATE_KILLED && !a.running {
@@ -115,7 +115,7 @@ func (s *Scheduler) end(now time.Time, a *Attempt, end Ended, counts bool) {
 	}
 	s.finish(t, end)
 	if !set.KeepGoing && !set.ended {
-		s.endSet(set, "another task of the set has failed")
+		s.endSet(set, "another task of the set failed")
 	}
 }
 
