@@ -8,6 +8,7 @@ import (
 
 	"github.com/firesteel/firesteel/metrics"
 	"github.com/firesteel/firesteel/raftnode"
+	"github.com/firesteel/firesteel/scheduler"
 	"github.com/firesteel/firesteel/web"
 )
 
@@ -15,8 +16,9 @@ import (
 func (m *Master) newMetrics() *metrics.Master {
 	return metrics.NewMaster(metrics.MasterDeps{
 		State: m.state, Leading: m.Leading, Ready: m.ready,
-		Raft:    func() raftnode.Stats { return m.node.Stats() },
-		Cluster: func() web.Cluster { return m.quorum.Cluster() },
+		Raft:       func() raftnode.Stats { return m.node.Stats() },
+		Cluster:    func() web.Cluster { return m.quorum.Cluster() },
+		Scheduling: func() scheduler.Settings { return m.scheduling },
 	})
 }
 
@@ -35,7 +37,7 @@ func (m *Master) ready(ctx context.Context) error {
 	}
 	cluster := m.quorum.Cluster()
 	if cluster.Leader != "" {
-		return fmt.Errorf("leader %s does not answer: %w", cluster.Leader, err)
+		return fmt.Errorf("leader %s is not responding: %w", cluster.Leader, err)
 	}
 	problem := cluster.Problem
 	for _, o := range cluster.Masters {
@@ -43,6 +45,6 @@ func (m *Master) ready(ctx context.Context) error {
 			problem = cmp.Or(problem, o.Problem)
 		}
 	}
-	return fmt.Errorf("no master leads: %s", cmp.Or(problem,
-		"an election is running, or most masters cannot be reached (clusterctl status)"))
+	return fmt.Errorf("no leader: %s", cmp.Or(problem,
+		"an election is in progress, or a majority of masters is unreachable; see clusterctl status"))
 }

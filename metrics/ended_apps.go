@@ -19,7 +19,7 @@ type endedApps struct {
 
 func newEndedApps(r *registry, state func() *fsm.State) *endedApps {
 	e := &endedApps{state: state,
-		counter: r.counterVec("apps_ended_total", "Applications that ended, by final state.", "state")}
+		counter: r.counterVec("apps_ended_total", "Completed applications, by final state.", "state")}
 	for _, s := range []fsm.AppState{fsm.AppFinished, fsm.AppFailed, fsm.AppKilled} {
 		e.counter.WithLabelValues(label(s))
 	}

@@ -18,22 +18,22 @@ type leaderMetrics struct {
 func newLeaderMetrics(r *registry, state func() *fsm.State) leaderMetrics {
 	m := leaderMetrics{
 		queueSeconds: r.histogramVec("queue_wait_seconds",
-			"Time from a registration or submission until the first executor or the driver was placed.", wait, "kind"),
+			"Time from submission until the first executor or the driver is placed.", wait, "kind"),
 		launchSeconds: r.histogram("executor_launch_seconds",
-			"Time from the placement of an executor until its worker reported that it runs.", wait),
-		launches: r.counter("executor_launches_total", "Executors that were placed on a worker."),
+			"Time from the placement of an executor until its worker reports it as running.", wait),
+		launches: r.counter("executor_launches_total", "Executors placed on workers."),
 		exits: r.counterVec("executor_exits_total",
-			"Executors that ended: exited by themselves, failed to start, were lost with their worker, or were killed "+
-				"(also at the end of their application).", "reason"),
+			"Terminated executors, by reason: exited, failed (to start), lost (with their worker), or killed "+
+				"(also when their application completes).", "reason"),
 		appsEnded: newEndedApps(r, state),
 		driversEnded: r.counterVec(
 			"drivers_ended_total",
-			"Drivers in cluster mode that ended, by final state.",
+			"Completed cluster-mode drivers, by final state.",
 			"state",
 		),
-		relaunches: r.counter("driver_relaunches_total", "Further runs of drivers, after a run was lost or failed."),
+		relaunches: r.counter("driver_relaunches_total", "Driver restarts after a failed or lost run."),
 		workersRemoved: r.counter("workers_removed_total",
-			"Workers that were declared dead or said goodbye."),
+			"Workers that were declared dead or shut down."),
 	}
 	ends := []fsm.ExecutorState{fsm.ExecutorExited, fsm.ExecutorFailed, fsm.ExecutorLost, fsm.ExecutorKilled}
 	for _, s := range ends {

@@ -5,11 +5,13 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/raftnode"
 	"github.com/firesteel/firesteel/scheduler"
 	"github.com/firesteel/firesteel/web"
@@ -21,6 +23,8 @@ type MasterDeps struct {
 	Leading func() bool // whether this master does the leader's work
 	Raft    func() raftnode.Stats
 	Cluster func() web.Cluster
+	// Scheduling returns the settings that the master schedules with. nil means the defaults.
+	Scheduling func() scheduler.Settings
 	// Ready returns why this master can serve no request now. A follower is ready while it reaches a
 	// leader.
 	Ready func(ctx context.Context) error
@@ -50,17 +54,17 @@ func NewMaster(d MasterDeps) *Master {
 	r := newRegistry("master")
 	m := &Master{deps: d, registry: r,
 		commitSeconds: r.histogram("raft_commit_seconds",
-			"Time from the proposal of a log entry by this leader until it was committed and applied.", latency),
-		passSeconds: r.histogram("schedule_pass_seconds", "Time that one pass of the scheduler took.", latency),
+			"Latency from proposing a log entry on this leader until it is committed and applied.", latency),
+		passSeconds: r.histogram("schedule_pass_seconds", "Duration of a scheduler pass.", latency),
 		submissions: r.counterVec("submissions_total",
-			"Submissions of drivers that came to this master: accepted, repeated (the driver of an earlier one was "+
-				"returned), refused, or unavailable (no leader in time).", "result"),
+			"Driver submissions received by this master, by result: accepted, repeated (a duplicate of an earlier "+
+				"submission), refused, or unavailable (no leader before the timeout).", "result"),
 		messages: r.counterVec("rpc_requests_total",
-			"Messages of Spark's RPC that came to this master, by type and result: ok, refused or error.", "type",
+			"Spark RPC messages received by this master, by type and result (ok, refused, error).", "type",
 			"code"),
 		refused: r.counterVec("access_refused_total",
-			"Requests that were refused because of who made them, by port: grpc, web, rest or spark (Spark's "+
-				"RPC, and HTTP on its port).", "port"),
+			"Requests denied by authentication or authorization, by port: grpc, web, rest or spark (Spark RPC "+
+				"and HTTP on the same port).", "port"),
 		preemptions: r.counterVec("preemptions_total",
 			"Executors that this leader has preempted, by action (preempted, killed after the grace period, or "+
 				"observed in observe mode) and reason (fair_share, guarantee, priority, idle or hold).",
@@ -153,18 +157,18 @@ func (m *Master) Received(kind string, err error) {
 func newRaftReadings(r *registry, d MasterDeps) *readings {
 	s := &readings{registry: r}
 	var (
-		isLeader = s.gauge("raft_is_leader", "1 on the master that leads, 0 on the others.")
-		hasLead  = s.gauge("raft_has_leader", "1 while this master knows of a leader.")
-		term     = s.gauge("raft_term", "The term that this master is in.")
+		isLeader = s.gauge("raft_is_leader", "1 on the leader, 0 on other masters.")
+		hasLead  = s.gauge("raft_has_leader", "1 if this master knows the current leader.")
+		term     = s.gauge("raft_term", "Current Raft term of this master.")
 		contact  = s.gauge("raft_last_contact_seconds",
-			"Time since this master heard from the leader; 0 on the leader, and not exported before the first contact.")
-		last      = s.gauge("raft_last_index", "The newest entry in the log of this master.")
-		committed = s.gauge("raft_commit_index", "The newest entry that this master knows to be committed.")
-		commands  = s.counter("raft_commands_total", "Commands that this master has committed as leader.")
-		changes   = s.counter("leader_changes_total", "How often this master has learned of another leader.")
-		stalled   = s.gauge("raft_disk_stalled", "1 while a write to this master's disk takes longer than it may.")
+			"Time since the last contact with the leader; 0 on the leader, and absent before the first contact.")
+		last      = s.gauge("raft_last_index", "Index of the last entry in this master's Raft log.")
+		committed = s.gauge("raft_commit_index", "Highest log index that this master knows to be committed.")
+		commands  = s.counter("raft_commands_total", "Commands committed by this master as leader.")
+		changes   = s.counter("leader_changes_total", "Leader changes observed by this master.")
+		stalled   = s.gauge("raft_disk_stalled", "1 if a write to this master's disk is stalled.")
 		full      = s.gauge("raft_disk_full",
-			"1 while this master takes no command because its data directory has no free space.")
+			"1 if this master rejects writes because the disk of its data directory is full.")
 	)
 	s.read = func(out chan<- prometheus.Metric) {
 		r := d.Raft()
@@ -192,34 +196,37 @@ type clusterReadings struct {
 	tolerance, healthy, voters, lag, failover                           reading
 	workers, suspected, quarantined, paused, cores, memory, units       reading
 	apps, drivers, executors, waitingApps, waitingDrivers, pendingCores reading
+	conditions                                                          reading
 }
 
 func newClusterReadings(r *registry, d MasterDeps) *clusterReadings {
 	c := &clusterReadings{readings: readings{registry: r}, deps: d}
-	c.tolerance = c.gauge("quorum_failure_tolerance", "How many masters may fail now without loss of the quorum.")
-	c.healthy = c.gauge("quorum_healthy", "1 while every master of the quorum is healthy.")
-	c.voters = c.gauge("quorum_voters", "Masters that have a vote.")
-	c.lag = c.gauge("raft_member_lag_entries", "Log entries that a master is behind the leader.", "master")
+	c.tolerance = c.gauge("quorum_failure_tolerance", "Number of masters that can fail without loss of quorum.")
+	c.healthy = c.gauge("quorum_healthy", "1 if all quorum members are healthy.")
+	c.voters = c.gauge("quorum_voters", "Number of voting masters.")
+	c.lag = c.gauge("raft_member_lag_entries", "Replication lag of a master, in log entries.", "master")
 	c.failover = c.gauge("failover_seconds",
-		"How long no command was taken at the last change of the leader; not exported if that is not known.")
-	c.workers = c.gauge("workers", "Workers by state; dead ones are listed for a while.", "state")
-	c.suspected = c.gauge("workers_suspected", "Workers that do not answer and get nothing new until they do.")
-	c.quarantined = c.gauge("workers_quarantined", "Workers that get nothing new because they failed repeatedly.")
+		"Duration of the last failover, during which no writes were accepted; absent if unknown.")
+	c.workers = c.gauge("workers", "Workers by state, including recently dead workers.", "state")
+	c.suspected = c.gauge("workers_suspected", "Unresponsive workers, which get no new work until they respond.")
+	c.quarantined = c.gauge("workers_quarantined", "Workers that are quarantined after repeated failures.")
 	c.paused = c.gauge("worker_removals_paused",
-		"1 while no worker is declared dead, because many fail at once and the leader may be the one that is cut off.")
+		"1 if worker removal is paused because many workers failed at once and the leader may be partitioned.")
 	c.cores = c.gauge("cores",
-		"Cores of workers: used by executors and drivers, free, or draining (free ones of drained workers).", "state")
-	c.memory = c.gauge("memory_bytes", "Memory that workers offer, likewise.", "state")
-	c.units = c.gauge("resource_units", "Custom resources such as GPUs, likewise.", "resource", "state")
-	c.apps = c.gauge("apps", "Applications that have not ended, by state.", "state")
-	c.drivers = c.gauge("drivers", "Drivers in cluster mode that have not ended, by state.", "state")
-	c.executors = c.gauge("executors", "Executors that have not ended, by state.", "state")
+		"Worker cores, by state: used (allocated), free, or draining (unallocated on drained workers).", "state")
+	c.memory = c.gauge("memory_bytes", "Worker memory in bytes, by state (used, free, draining).", "state")
+	c.units = c.gauge("resource_units", "Custom resources such as GPUs, by name and state (used, free, draining).",
+		"resource", "state")
+	c.apps = c.gauge("apps", "Active applications, by state.", "state")
+	c.conditions = c.gauge("apps_by_condition",
+		"Active applications that are held, idle, or preempting (preempted executors have not exited yet).", "condition")
+	c.drivers = c.gauge("drivers", "Active cluster-mode drivers, by state.", "state")
+	c.executors = c.gauge("executors", "Active executors, by state.", "state")
 	c.waitingApps = c.gauge("waiting_apps",
-		"Applications that want executors and have none that they can use, by the reason why.", "reason")
-	c.waitingDrivers = c.gauge("waiting_drivers", "Drivers that wait for a worker, by the reason why.", "reason")
+		"Pending applications, which request executors and have no usable one, by reason.", "reason")
+	c.waitingDrivers = c.gauge("waiting_drivers", "Pending cluster-mode drivers, by reason.", "reason")
 	c.pendingCores = c.gauge("pending_cores",
-		"Cores that would let all that waits begin: those of each waiting driver, and of one executor for each "+
-			"application without any.", "reason")
+		"Cores needed to start all pending drivers and one executor of each pending application, by reason.", "reason")
 	c.read = c.collect
 	return c
 }
@@ -229,13 +236,17 @@ func (c *clusterReadings) collect(out chan<- prometheus.Metric) {
 		return
 	}
 	c.quorum(out)
-	s, now := c.deps.State(), time.Now()
+	s, settings := c.deps.State(), scheduler.DefaultSettings()
+	if c.deps.Scheduling != nil {
+		settings = c.deps.Scheduling()
+	}
+	views := view.NewReader(s, settings, time.Now())
 	if all := s.History().Failovers(); len(all) > 0 && all[len(all)-1].DurationUS > 0 {
 		c.failover.set(out, float64(all[len(all)-1].DurationUS)/1e6)
 	}
-	c.capacity(out, s, now)
-	c.work(out, s)
-	c.waiting(out, s, now)
+	c.capacity(out, s, views)
+	c.work(out, s, views)
+	c.waiting(out, views)
 }
 
 func (c *clusterReadings) quorum(out chan<- prometheus.Metric) {
@@ -281,21 +292,14 @@ const (
 	otherResources = "other"
 )
 
-func (c *clusterReadings) capacity(out chan<- prometheus.Metric, s *fsm.State, now time.Time) {
+func (c *clusterReadings) capacity(out chan<- prometheus.Metric, s *fsm.State, views *view.Reader) {
 	states := map[fsm.WorkerState]int{fsm.WorkerAlive: 0, fsm.WorkerDead: 0, fsm.WorkerDecommissioned: 0}
-	suspected, quarantined := 0, 0
 	var cores, memory byState
 	units := map[string]*byState{}
 	for w := range s.Workers() {
 		states[w.State]++
 		if w.State != fsm.WorkerAlive && w.State != fsm.WorkerDecommissioned {
 			continue
-		}
-		if w.Health().SuspectedSince != 0 {
-			suspected++
-		}
-		if w.Health().QuarantinedUntil > now.UnixMilli() {
-			quarantined++
 		}
 		cores.add(w.Cores, w.CoresUsed, w.State)
 		memory.add(w.MemoryMB, w.MemoryUsedMB, w.State)
@@ -313,9 +317,10 @@ func (c *clusterReadings) capacity(out chan<- prometheus.Metric, s *fsm.State, n
 	for state, n := range states {
 		c.workers.set(out, float64(n), label(state))
 	}
-	c.suspected.set(out, float64(suspected))
-	c.quarantined.set(out, float64(quarantined))
-	c.paused.set(out, flag(s.RemovalPause().Since != 0))
+	health := views.WorkerHealth()
+	c.suspected.set(out, float64(len(health.Suspects)))
+	c.quarantined.set(out, float64(len(health.Quarantined)))
+	c.paused.set(out, flag(health.RemovalPause != nil))
 	cores.send(out, c.cores, 1)
 	memory.send(out, c.memory, mib)
 	for name, u := range units {
@@ -323,11 +328,17 @@ func (c *clusterReadings) capacity(out chan<- prometheus.Metric, s *fsm.State, n
 	}
 }
 
-func (c *clusterReadings) work(out chan<- prometheus.Metric, s *fsm.State) {
+func (c *clusterReadings) work(out chan<- prometheus.Metric, s *fsm.State, views *view.Reader) {
 	apps := map[fsm.AppState]int{fsm.AppWaiting: 0, fsm.AppRunning: 0}
+	var held, idle, preempting float64
 	for a := range s.Apps() {
 		apps[a.State]++
+		v := views.App(a)
+		held, idle, preempting = held+flag(v.GetHeldBy() != ""), idle+flag(v.GetIdle()), preempting+flag(v.GetPreempting())
 	}
+	c.conditions.set(out, held, "held")
+	c.conditions.set(out, idle, "idle")
+	c.conditions.set(out, preempting, "preempting")
 	drivers := map[fsm.DriverState]int{fsm.DriverSubmitted: 0, fsm.DriverRunning: 0, fsm.DriverRelaunching: 0}
 	for d := range s.Drivers() {
 		drivers[d.State]++
@@ -350,33 +361,11 @@ func (c *clusterReadings) work(out chan<- prometheus.Metric, s *fsm.State) {
 	}
 }
 
-func (c *clusterReadings) waiting(out chan<- prometheus.Metric, s *fsm.State, now time.Time) {
-	apps, drivers, cores := map[scheduler.Cause]map[string]bool{}, map[scheduler.Cause]int{}, map[scheduler.Cause]int{}
-	for _, cause := range scheduler.Causes() {
-		apps[cause] = map[string]bool{}
-	}
-	doubted := func(id string) bool {
-		w, ok := s.Worker(id)
-		return ok && (w.Health().SuspectedSince != 0 || w.Health().QuarantinedUntil > now.UnixMilli())
-	}
-	for _, w := range scheduler.Waiting(s, doubted, now.UnixMilli()) {
-		if d, ok := s.Driver(w.DriverID); ok {
-			drivers[w.Cause]++
-			cores[w.Cause] += d.Cores
-			continue
-		}
-		a, ok := s.App(w.AppID)
-		if !ok {
-			continue
-		}
-		apps[w.Cause][a.ID] = true // it may wait with several profiles
-		if p, ok := a.Profile(w.Profile); ok && w.Cause != scheduler.DriverUnreachable {
-			cores[w.Cause] += max(p.Cores, 1)
-		}
-	}
-	for cause, ids := range apps {
-		c.waitingApps.set(out, float64(len(ids)), label(cause))
-		c.waitingDrivers.set(out, float64(drivers[cause]), label(cause))
-		c.pendingCores.set(out, float64(cores[cause]), label(cause))
+func (c *clusterReadings) waiting(out chan<- prometheus.Metric, views *view.Reader) {
+	for cause, t := range views.PendingTotals() {
+		reason := strings.ToLower(cause)
+		c.waitingApps.set(out, float64(t.Apps), reason)
+		c.waitingDrivers.set(out, float64(t.Drivers), reason)
+		c.pendingCores.set(out, float64(t.Cores), reason)
 	}
 }

@@ -39,7 +39,7 @@ func newRegistry(role string) *registry {
 	r.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	labels := []string{"version", "role"}
 	info := prometheus.NewGaugeVec(prometheus.GaugeOpts(r.name("build_info", "gauge",
-		"Always 1. The release that runs, and whether it is a master or a worker.", labels)), labels)
+		"Always 1. The labels are the Firesteel version and the role (master or worker).", labels)), labels)
 	info.WithLabelValues(version.String(), role).Set(1)
 	r.MustRegister(info)
 	return r

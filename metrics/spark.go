@@ -12,6 +12,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/httpserver"
+	"github.com/firesteel/firesteel/internal/view"
 )
 
 // sparkGauge is one of Spark's metrics, as its metrics system names it.
@@ -22,19 +23,9 @@ type sparkGauge struct {
 
 // sparkMaster returns the metrics of org.apache.spark.deploy.master.MasterSource.
 func sparkMaster(s *fsm.State) []sparkGauge {
-	alive, waiting := 0, 0
-	for w := range s.Workers() {
-		if w.State == fsm.WorkerAlive {
-			alive++
-		}
-	}
-	for a := range s.Apps() {
-		if a.State == fsm.AppWaiting {
-			waiting++
-		}
-	}
-	return []sparkGauge{{"master.aliveWorkers", alive}, {"master.apps", s.AppCount()}, {"master.waitingApps", waiting},
-		{"master.workers", s.WorkerCount()}}
+	views := view.Lookup(s)
+	return []sparkGauge{{"master.aliveWorkers", int(views.WorkerTotals().GetAlive())}, {"master.apps", s.AppCount()},
+		{"master.waitingApps", int(views.AppTotals().GetWaiting())}, {"master.workers", s.WorkerCount()}}
 }
 
 // sparkWorker returns the metrics of org.apache.spark.deploy.worker.WorkerSource.
@@ -46,22 +37,24 @@ func sparkWorker(f WorkerFigures) []sparkGauge {
 
 // sparkApps returns the metrics of org.apache.spark.deploy.master.ApplicationSource for each
 // application that is listed. Spark has the time in the names at which the Master first knew of the
-// application, which changes with the Master; here it is that of the registration.
+// application, which changes with the Master; here it is that of the registration. Attributes
+// that Spark does not have, such as the queue, are further gauges.
 func sparkApps(s *fsm.State, now time.Time) []sparkGauge {
 	var out []sparkGauge
-	add := func(a *fsm.App) {
-		name, end := fmt.Sprintf("application.%s.%d.", a.Name, a.Submitted), now.UnixMilli()
-		if a.Ended != 0 {
-			end = a.Ended
+	views := view.Lookup(s)
+	for _, record := range views.Apps() {
+		a := view.AppOf(views.App(record))
+		name := fmt.Sprintf("application.%s.%d.", a.Name, a.Submitted)
+		out = append(out, sparkGauge{name + "cores", int(a.Cores)},
+			sparkGauge{name + "runtime_ms", a.Duration(now.UnixMilli())}, sparkGauge{name + "status", a.State})
+		for _, x := range a.Attributes() {
+			if x.Value == true {
+				x.Value = 1
+			}
+			if x.Key != "" {
+				out = append(out, sparkGauge{name + x.Key, x.Value})
+			}
 		}
-		out = append(out, sparkGauge{name + "cores", a.Cores}, sparkGauge{name + "runtime_ms", end - a.Submitted},
-			sparkGauge{name + "status", a.State.String()})
-	}
-	for a := range s.Apps() {
-		add(a)
-	}
-	for c := range s.CompletedApps() {
-		add(c.App)
 	}
 	return out
 }

@@ -38,11 +38,11 @@ func NewWorker(d WorkerDeps) *Worker {
 	r := newRegistry("worker")
 	w := &Worker{deps: d, registry: r,
 		ended: r.counterVec("worker_processes_ended_total",
-			"Executors and drivers that ended on this worker, by final state.", "kind", "state"),
+			"Executors and drivers that terminated on this worker, by final state.", "kind", "state"),
 		deleted: r.counter("worker_deleted_bytes_total",
-			"Disk space that the cleanup of the work directory has freed."),
+			"Disk space freed by work directory cleanup."),
 		killedOrphans: r.counter("worker_orphans_killed_total",
-			"Processes of earlier workers in the same work directory that were still running and were killed."),
+			"Orphaned processes of earlier workers in the same work directory that were killed."),
 	}
 	r.MustRegister(newWorkerReadings(r, d))
 	return w
@@ -51,13 +51,13 @@ func NewWorker(d WorkerDeps) *Worker {
 func newWorkerReadings(r *registry, d WorkerDeps) *readings {
 	s := &readings{registry: r}
 	var (
-		connected = s.gauge("worker_connected", "1 while this worker has a session with the leader.")
-		drained   = s.gauge("worker_drained", "1 while this worker is drained and takes no new work.")
-		cores     = s.gauge("worker_cores", "Cores that this worker offers, used or free.", "state")
-		memory    = s.gauge("worker_memory_bytes", "Memory that this worker offers, used or free.", "state")
-		running   = s.gauge("worker_processes", "Executors and drivers that run on this worker.", "kind")
-		diskFree  = s.gauge("worker_disk_free_bytes", "Free space on the disk of the work directory.")
-		diskSize  = s.gauge("worker_disk_size_bytes", "Size of the disk of the work directory.")
+		connected = s.gauge("worker_connected", "1 if this worker is connected to the leader.")
+		drained   = s.gauge("worker_drained", "1 if this worker is drained and accepts no new work.")
+		cores     = s.gauge("worker_cores", "Cores of this worker, by state (used, free).", "state")
+		memory    = s.gauge("worker_memory_bytes", "Memory of this worker in bytes, by state (used, free).", "state")
+		running   = s.gauge("worker_processes", "Executors and drivers running on this worker.", "kind")
+		diskFree  = s.gauge("worker_disk_free_bytes", "Free space on the work directory's disk.")
+		diskSize  = s.gauge("worker_disk_size_bytes", "Size of the work directory's disk.")
 	)
 	s.read = func(out chan<- prometheus.Metric) {
 		f := d.Figures()
@@ -93,8 +93,8 @@ func (w *Worker) Deleted(bytes int64) { w.deleted.Add(float64(max(bytes, 0))) }
 // KilledOrphans counts processes of earlier workers.
 func (w *Worker) KilledOrphans(n int) { w.killedOrphans.Add(float64(max(n, 0))) }
 
-var errNoSession = errors.New("no session with the leader: the masters cannot be reached, none of them leads, " +
-	"or they refuse this worker; its log says which")
+var errNoSession = errors.New("not connected to the leader: the masters are unreachable, have no leader, " +
+	"or reject this worker; see the worker's log")
 
 // Handler serves the paths of this package, and all others by next.
 func (w *Worker) Handler(next http.Handler) http.Handler {

@@ -89,8 +89,8 @@ func (a Actions) MayOperate(r *http.Request) bool {
 func (a Actions) operate(do func(ctx context.Context, id string) error, field, page string) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !a.MayOperate(r) {
-			http.Error(w, "Only a client on this master's machine may do this "+
-				"(spark.master.ui.decommission.allow.mode). clusterctl may do it from anywhere.", http.StatusForbidden)
+			http.Error(w, "Permission denied: this action is allowed only from this master's host "+
+				"(spark.master.ui.decommission.allow.mode). Use clusterctl from other hosts.", http.StatusForbidden)
 			return
 		}
 		if err := r.ParseForm(); err != nil {
@@ -149,7 +149,7 @@ func refusePrefetch(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		for _, header := range []string{"Purpose", "Sec-Purpose", "X-Moz"} {
 			if r.Header.Get(header) != "" {
-				http.Error(w, "a prefetch does nothing here", http.StatusForbidden)
+				http.Error(w, "prefetch requests are not allowed for this action", http.StatusForbidden)
 				return
 			}
 		}

@@ -2,6 +2,7 @@ package web
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -11,7 +12,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/history"
+	"github.com/firesteel/firesteel/internal/view"
 )
 
 // Events is the answer to GET /v1/events, Audit that to /v1/audit, Failovers that to /v1/failovers.
@@ -44,9 +47,9 @@ type Failover struct {
 	Text string `json:"text"`
 }
 
-func eventsOf(log history.Log, f history.EventFilter) []Event {
+func eventsOf(ctx context.Context, s *fsm.State, f history.EventFilter) []Event {
 	out := []Event{}
-	for _, e := range log.Events(f) {
+	for _, e := range view.Lookup(s).For(ctx).Events(f) {
 		out = append(out, Event{e, e.Text()})
 	}
 	return out
@@ -96,7 +99,7 @@ func serveEvents(m Master, w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	s := m.State()
-	writeJSON(w, Events{s.Index(), eventsOf(s.History(), f)})
+	writeJSON(w, Events{s.Index(), eventsOf(r.Context(), s, f)})
 }
 
 func eventFilter(r *http.Request) (f history.EventFilter, err error) {
@@ -106,7 +109,7 @@ func eventFilter(r *http.Request) (f history.EventFilter, err error) {
 	}
 	if last := r.Header.Get("Last-Event-ID"); last != "" { // a browser that reconnects
 		if f.Since, err = strconv.ParseUint(last, 10, 64); err != nil {
-			return f, fmt.Errorf("Last-Event-ID: %q is no number of an event", last)
+			return f, fmt.Errorf("invalid Last-Event-ID %q: expected an event sequence number", last)
 		}
 	}
 	f.Objects = slices.DeleteFunc(q["object"], func(id string) bool { return id == "" })
@@ -123,10 +126,10 @@ func eventFilter(r *http.Request) (f history.EventFilter, err error) {
 // rangeOf returns the parameters since and limit.
 func rangeOf(q url.Values) (since uint64, limit int, err error) {
 	if since, err = strconv.ParseUint(cmp.Or(q.Get("since"), "0"), 10, 64); err != nil {
-		return 0, 0, fmt.Errorf("since=%q: give the seq of the last entry that you have", q.Get("since"))
+		return 0, 0, fmt.Errorf("invalid since=%q: expected the seq of the last entry received", q.Get("since"))
 	}
 	if limit, err = strconv.Atoi(cmp.Or(q.Get("limit"), "0")); err != nil || limit < 0 {
-		return 0, 0, fmt.Errorf("limit=%q: give a number of entries", q.Get("limit"))
+		return 0, 0, fmt.Errorf("invalid limit=%q: expected a number of entries", q.Get("limit"))
 	}
 	return since, limit, nil
 }
@@ -147,12 +150,13 @@ func followEvents(m Master, w http.ResponseWriter, r *http.Request, f history.Ev
 	look, end := time.NewTicker(eventPoll), time.After(eventStream)
 	defer look.Stop()
 	for sent := (time.Time{}); ; {
-		log := m.State().History()
+		s := m.State()
+		log := s.History()
 		last := log.LastSeq()
 		if last > f.Since || time.Since(sent) >= eventBeat {
 			_ = out.SetWriteDeadline(time.Now().Add(2 * eventBeat)) // instead of the server's for a whole answer
 			fmt.Fprint(w, ":\n")                                    // a comment
-			for _, e := range eventsOf(log, f) {
+			for _, e := range eventsOf(r.Context(), s, f) {
 				text, _ := json.Marshal(e) // it has texts and numbers only, so this cannot fail
 				fmt.Fprintf(w, "id: %d\ndata: %s\n\n", e.Seq, text)
 			}

@@ -40,7 +40,7 @@ func JSONHandler(m Master, now func() time.Time) http.Handler {
 	return consistent(m, func(w http.ResponseWriter, r *http.Request) {
 		at := now()
 		s := m.State()
-		views := view.NewReader(s, m.Scheduling(), at)
+		views := view.NewReader(s, m.Scheduling(), at).For(r.Context())
 		doc := document(m, s, views, at)
 		if f := jsonField.FindStringSubmatch(r.URL.Path); f != nil {
 			doc = field(s, views, doc, f[1])
@@ -82,11 +82,12 @@ func document(m Master, s *fsm.State, views *view.Reader, now time.Time) sparkjs
 		}
 	}
 	active, completed := []sparkjson.Object{}, []sparkjson.Object{}
-	for a := range s.Apps() {
-		active = append(active, app(a, view.AppOf(views.App(a)), now))
-	}
-	for c := range s.CompletedApps() {
-		completed = append(completed, app(c.App, view.AppOf(views.App(c.App)), now))
+	for _, a := range views.Apps() {
+		to := &active
+		if a.State.Ended() {
+			to = &completed
+		}
+		*to = append(*to, app(a, view.AppOf(views.App(a)), now))
 	}
 	return sparkjson.Object{
 		{Key: "url", Value: m.URL()},

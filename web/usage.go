@@ -19,7 +19,7 @@ func historyHandler(m Master) http.Handler {
 		if text := r.URL.Query().Get("since"); text != "" {
 			d, err := time.ParseDuration(text)
 			if err != nil || d < 0 {
-				http.Error(w, "since: give a duration such as 90m or 24h, not "+text, http.StatusBadRequest)
+				http.Error(w, "invalid since="+text+": expected a duration such as 90m or 24h", http.StatusBadRequest)
 				return
 			}
 			h = h.Since(time.Now().Add(-d))

@@ -2,9 +2,6 @@ package view
 
 import (
 	"cmp"
-	"fmt"
-	"slices"
-	"strings"
 
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
@@ -18,86 +15,43 @@ type App struct {
 	ID   string `json:"id"`
 	Name string `json:"name"`
 	Admission
-	State            string  `json:"state"`
-	Submitted        Time    `json:"submitted"`
-	Started          Time    `json:"started"` // when its first executor was running
-	Ended            Time    `json:"ended"`
-	EndedBy          *Origin `json:"endedBy"` // null unless a client killed it
-	Message          string  `json:"message"` // why it ended, or why it cannot work
-	Release          string  `json:"release"` // Spark version
-	Cores            int32   `json:"cores"`
-	MaxCores         *int32  `json:"maxCores"` // null: no limit
-	MemoryMB         int32   `json:"memoryPerExecutorMb"`
-	RunningExecutors int32   `json:"runningExecutors"`
-	Driver           string  `json:"driver"` // host:port
-	UI               string  `json:"ui"`
-	DriverID         string  `json:"driverId"` // the cluster-mode driver that started it
-
-	Executors int32 `json:"-"` // former name of RunningExecutors
+	State              string  `json:"state"`
+	Submitted          Time    `json:"submitted"`
+	Started            Time    `json:"started"` // when its first executor was running
+	Ended              Time    `json:"ended"`
+	EndedBy            *Origin `json:"endedBy"` // null unless a client killed it
+	Message            string  `json:"message"` // why it ended, or why it cannot work
+	Release            string  `json:"release"` // Spark version
+	Cores              int32   `json:"cores"`
+	MaxCores           *int32  `json:"maxCores"` // null: no limit
+	MemoryMB           int32   `json:"memoryPerExecutorMb"`
+	RunningExecutors   int32   `json:"runningExecutors"`
+	Driver             string  `json:"driver"`             // host:port
+	UI                 string  `json:"ui"`                 // empty if the caller may not open it
+	DriverID           string  `json:"driverId"`           // the cluster-mode driver that started it
+	Idle               bool    `json:"idle"`               // it has run no task for a while
+	Preempting         bool    `json:"preempting"`         // preempted executors have not exited yet
+	PreemptedExecutors int32   `json:"preemptedExecutors"` // among its known executors
 }
 
-// Admission is the user and the queue of an application or a driver.
-type Admission struct {
-	User     string `json:"user"`  // the Spark user, which the client chooses
-	Owner    string `json:"owner"` // the principal; empty if none was recorded
-	Queue    string `json:"queue"` // empty without queues
-	Priority int32  `json:"priority"`
-}
-
-// admitted is the view of an application or a driver.
-type admitted interface {
-	GetUser() string
-	GetOwner() string
-	GetQueue() string
-	GetPriority() int32
-}
-
-func admissionOf(v admitted) Admission {
-	return Admission{User: v.GetUser(), Owner: v.GetOwner(), Queue: v.GetQueue(), Priority: v.GetPriority()}
-}
-
-// Principal returns the user to show: the owner if known, otherwise the Spark user.
-func (a Admission) Principal() string { return cmp.Or(a.Owner, a.User) }
-
-// Placement returns the queue with the priority, for a table cell: "etl (priority 5)".
-func (a Admission) Placement() string {
-	if a.Priority == 0 {
-		return a.Queue
-	}
-	return strings.TrimSpace(fmt.Sprintf("%s (priority %d)", a.Queue, a.Priority))
-}
-
-// Attribute is a value that clusterctl app show, clusterctl driver show, the detail pages of the web UI
-// and /json/ all display.
-type Attribute struct {
-	Key   string // in /json/; empty if Spark's own keys have the value
-	Label string
-	Value any // string, int or bool
-}
-
-// Text returns the value as text.
-func (a Attribute) Text() string {
-	if a.Value == true {
-		return "yes"
-	}
-	return fmt.Sprint(a.Value)
+// Condition returns the state with what restricts the application: "RUNNING", "RUNNING (idle, preempting)".
+func (a App) Condition() string {
+	return condition(a.State, qualifier{"held", a.HeldBy != ""}, qualifier{"idle", a.Idle},
+		qualifier{"preempting", a.Preempting})
 }
 
 // Attributes returns the attributes that do not have their default value.
-func (a Admission) Attributes() []Attribute {
-	out := []Attribute{{"", "User", a.Principal()}}
-	if a.Principal() != a.User {
-		out = []Attribute{{"owner", "User", a.Owner}, {"", "Spark user", a.User}}
-	}
-	out = append(out, Attribute{"queue", "Queue", a.Queue}, Attribute{"priority", "Priority", int(a.Priority)})
-	return slices.DeleteFunc(out, func(a Attribute) bool { return a.Value == "" || a.Value == 0 || a.Value == false })
+func (a App) Attributes() []Attribute {
+	return addAttributes(a.Admission.Attributes(), Attribute{"idle", "Idle", a.Idle},
+		Attribute{"preempting", "Preempting", a.Preempting},
+		Attribute{"preemptedexecutors", "Preemptions", int(a.PreemptedExecutors)})
 }
 
 // App returns the view of an application.
 func (r *Reader) App(a *fsm.App) *clusterpb.AppView {
 	v := &clusterpb.AppView{
 		Id: a.ID, Name: a.Name, User: a.User, Owner: r.appOwner(a),
-		Queue: a.Admission.Queue, Priority: int32(a.Admission.Priority),
+		Queue: a.Admission.Queue, Priority: int32(a.Admission.Priority), Labels: a.Admission.Labels,
 		State: a.State.String(), SubmittedMs: a.Submitted, StartedMs: a.Started, EndedMs: a.Ended,
 		EndedBy: OriginView(a.EndedBy), Message: a.Message,
 		Release: releases.DescribeLabel(a.Build), Cores: int32(a.Cores), RunningExecutors: int32(a.Running),
@@ -105,6 +59,16 @@ func (r *Reader) App(a *fsm.App) *clusterpb.AppView {
 	}
 	if !a.State.Ended() {
 		v.Message = scheduler.UnreachableDriver(r.state, a, r.now)
+		v.HeldBy, v.Idle = holders[a.Admission.Hold], a.Activity != fsm.AppActive
+	}
+	for e := range r.executorsOf(a) {
+		if e.Preemption != nil {
+			v.PreemptedExecutors++
+			v.Preempting = v.GetPreempting() || e.Preempting() && !a.State.Ended()
+		}
+	}
+	if !r.MayReadApp(a) {
+		v.UiUrl, v.Message = "", withhold(v.GetState(), v.GetMessage())
 	}
 	if a.MaxCores < fsm.Unlimited {
 		v.MaxCores = int32(a.MaxCores)
@@ -122,8 +86,9 @@ func AppOf(a *clusterpb.AppView) App {
 		State: a.GetState(), Submitted: Time(a.GetSubmittedMs()), Started: Time(a.GetStartedMs()),
 		Ended: Time(a.GetEndedMs()), EndedBy: originOf(a.GetEndedBy()), Message: a.GetMessage(),
 		Release: a.GetRelease(), Cores: a.GetCores(), MemoryMB: a.GetMemoryMb(),
-		RunningExecutors: a.GetRunningExecutors(), Executors: a.GetRunningExecutors(),
+		RunningExecutors: a.GetRunningExecutors(),
 		Driver: a.GetDriver(), UI: a.GetUiUrl(), DriverID: a.GetDriverId(),
+		Idle: a.GetIdle(), Preempting: a.GetPreempting(), PreemptedExecutors: a.GetPreemptedExecutors(),
 	}
 	if limit := a.GetMaxCores(); limit > 0 {
 		out.MaxCores = &limit

@@ -59,11 +59,20 @@ func (r *Reader) Driver(d *fsm.Driver) *clusterpb.DriverView {
 		WorkerId: d.WorkerID, WorkerHost: hostOf(d.WorkerAddr), Exception: d.Exception, KillRequested: d.KillRequested,
 		Release: releases.DescribeLabel(d.Build), Program: cmp.Or(d.Program, d.MainClass), AppName: d.AppName,
 		User: d.User, Owner: driverOwner(d), Queue: d.Admission.Queue, Priority: int32(d.Admission.Priority),
-		SubmittedBy: OriginView(d.SubmittedBy), KilledBy: OriginView(d.KilledBy),
+		SubmittedBy: OriginView(d.SubmittedBy), KilledBy: OriginView(d.KilledBy), Labels: d.Admission.Labels,
+	}
+	if !d.State.Ends() {
+		v.HeldBy = holders[d.Admission.Hold]
 	}
 	for _, run := range d.EndedRuns {
 		v.EndedRuns = append(v.EndedRuns, &clusterpb.DriverRunView{Id: run.ID, WorkerId: run.WorkerID,
 			WorkerHost: hostOf(run.WorkerAddr), StartedMs: run.Started, EndedMs: run.Ended, Reason: run.Reason})
+	}
+	if !r.MayReadDriver(d) {
+		v.Exception = withhold(v.GetState(), v.GetException())
+		for _, run := range v.GetEndedRuns() {
+			run.Reason = withhold(fsm.DriverRelaunching.String(), run.GetReason())
+		}
 	}
 	for _, a := range r.AppsOfDriver(d) {
 		if !a.State.Ended() {
@@ -91,6 +100,9 @@ func DriverOf(d *clusterpb.DriverView) Driver {
 		}),
 	}
 }
+
+// Condition returns the state with what restricts the driver: "SUBMITTED", "SUBMITTED (held)".
+func (d Driver) Condition() string { return condition(d.State, qualifier{"held", d.HeldBy != ""}) }
 
 // Name returns the name to show for the driver.
 func (d Driver) Name() string { return cmp.Or(d.AppName, d.Program, d.ID) }

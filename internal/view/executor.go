@@ -1,6 +1,7 @@
 package view
 
 import (
+	"iter"
 	"slices"
 
 	"github.com/firesteel/firesteel/fsm"
@@ -20,15 +21,29 @@ type Executor struct {
 	Changed    Time   `json:"changed"` // when it entered its state
 	Message    string `json:"message"`
 	ExitStatus *int32 `json:"exitStatus"`
+	Preempted  string `json:"preempted"` // fair_share, guarantee, priority, idle or hold; empty if it was not
 }
 
-// Executors returns the known executors of an active or retained application.
+// Executors returns the known executors of an active or retained application, without the failure
+// reasons that the caller may not read.
 func (r *Reader) Executors(a *fsm.App) []*fsm.Executor {
+	all := slices.Collect(r.executorsOf(a))
+	if !r.MayReadApp(a) {
+		for i, e := range all {
+			public := *e
+			public.Message = withhold(e.State.String(), e.Message)
+			all[i] = &public
+		}
+	}
+	return all
+}
+
+func (r *Reader) executorsOf(a *fsm.App) iter.Seq[*fsm.Executor] {
 	if !a.State.Ended() {
-		return slices.Collect(r.state.Executors(a))
+		return r.state.Executors(a)
 	}
 	r.indexCompleted()
-	return r.completed[a.ID].Executors
+	return slices.Values(r.executors[a.Seq])
 }
 
 // ExecutorView returns the view of an executor.
@@ -36,7 +51,10 @@ func ExecutorView(e *fsm.Executor) *clusterpb.ExecutorView {
 	v := &clusterpb.ExecutorView{
 		Id: int32(e.ID), Profile: int32(e.Profile), WorkerId: e.WorkerID, Host: e.WorkerHost, Cores: int32(e.Cores),
 		MemoryMb: int32(e.MemoryMB), State: e.State.String(), LaunchedMs: e.Launched, ChangedMs: e.Changed,
-		Message: e.Message,
+		Message: e.Reason(),
+	}
+	if e.Preemption != nil {
+		v.Preempted = e.Preemption.Cause().Reason.String()
 	}
 	if e.ExitStatus != nil {
 		status := int32(*e.ExitStatus)
@@ -50,8 +68,13 @@ func ExecutorOf(e *clusterpb.ExecutorView) Executor {
 	return Executor{
 		ID: e.GetId(), Profile: e.GetProfile(), Worker: e.GetWorkerId(), Host: e.GetHost(), Cores: e.GetCores(),
 		MemoryMB: e.GetMemoryMb(), State: e.GetState(), Launched: Time(e.GetLaunchedMs()),
-		Changed: Time(e.GetChangedMs()), Message: e.GetMessage(), ExitStatus: e.ExitStatus,
+		Changed: Time(e.GetChangedMs()), Message: e.GetMessage(), ExitStatus: e.ExitStatus, Preempted: e.GetPreempted(),
 	}
+}
+
+// Condition returns the state, and whether preemption caused it: "DECOMMISSIONED (preempted)".
+func (e Executor) Condition() string {
+	return condition(e.State, qualifier{"preempted", e.Preempted != ""})
 }
 
 // Active reports whether the executor still holds resources, as a decommissioned one does until it exits.

@@ -18,10 +18,11 @@ type Reader struct {
 	now      int64           // milliseconds since the epoch
 	ctx      context.Context // carries the caller; see For
 
-	waits       []Wait                       // see Waits
-	driverWaits map[string]string            // reasons by driver ID
-	completed   map[string]*fsm.CompletedApp // by ID
-	completedOf map[string][]*fsm.App        // by the ID of their driver
+	waits       []Wait                     // see Waits
+	driverWaits map[string]string          // reasons by driver ID
+	completed   map[string]*fsm.App        // by ID
+	completedOf map[string][]*fsm.App      // by the ID of their driver
+	executors   map[uint64][]*fsm.Executor // of completed applications, by App.Seq
 }
 
 // NewReader returns a Reader. settings must be those that the master schedules with.
@@ -33,7 +34,7 @@ func NewReader(s *fsm.State, settings scheduler.Settings, now time.Time) *Reader
 func Lookup(s *fsm.State) *Reader { return NewReader(s, scheduler.Settings{}, time.Now()) }
 
 // For limits all lookups and lists to the applications and drivers that the caller of a request
-// may see. It returns r.
+// may see, and removes from their views what the caller may not read. It returns r.
 func (r *Reader) For(ctx context.Context) *Reader {
 	r.ctx = ctx
 	return r
@@ -59,9 +60,7 @@ func (r *Reader) FindApp(id string) (*fsm.App, bool) {
 	a, ok := r.state.App(id)
 	if !ok {
 		r.indexCompleted()
-		if c := r.completed[id]; c != nil {
-			a, ok = c.App, true
-		}
+		a, ok = r.completed[id]
 	}
 	return a, ok && access.SeesApp(r.ctx, r.state, a)
 }
@@ -79,9 +78,11 @@ func (r *Reader) indexCompleted() {
 	if r.completed != nil {
 		return
 	}
-	r.completed, r.completedOf = map[string]*fsm.CompletedApp{}, map[string][]*fsm.App{}
+	r.completed, r.completedOf = map[string]*fsm.App{}, map[string][]*fsm.App{}
+	r.executors = map[uint64][]*fsm.Executor{}
 	for c := range r.state.CompletedApps() {
-		r.completed[c.App.ID] = c // the newest wins if the ID pattern has produced duplicates
+		r.executors[c.App.Seq] = c.Executors
+		r.completed[c.App.ID] = c.App // the newest wins if the ID pattern has produced duplicates
 		if id := c.App.DriverID; id != "" {
 			r.completedOf[id] = append(r.completedOf[id], c.App)
 		}

@@ -32,6 +32,7 @@ type Worker struct {
 	Resources    map[string][]string `json:"resources"`
 	Used         map[string][]string `json:"resourcesUsed"`
 	Version      string              `json:"version"`
+	Labels       []string            `json:"labels"`
 	HeldUntil    Time                `json:"heldUntil"` // former name of quarantinedUntil
 	Doubt        string              `json:"doubt"`     // former name of problem
 }
@@ -46,7 +47,7 @@ func (r *Reader) Worker(w *fsm.Worker) *clusterpb.WorkerView {
 		Cores: int32(w.Cores), CoresUsed: int32(w.CoresUsed),
 		MemoryMb: int32(w.MemoryMB), MemoryUsedMb: int32(w.MemoryUsedMB),
 		Resources: convert.ToProtoResources(w.Resources), ResourcesUsed: convert.ToProtoResources(w.ResourcesUsed),
-		Version: workerVersion(w), Releases: releaseNames(w.Builds),
+		Version: workerVersion(w), Releases: releaseNames(w.Builds), Labels: w.Labels,
 	}
 	for range r.state.ExecutorsOn(w.ID) {
 		v.Executors++
@@ -83,19 +84,14 @@ func WorkerOf(w *clusterpb.WorkerView) Worker {
 		Releases: list(w.GetReleases()), Executors: w.GetExecutors(), Drivers: w.GetDrivers(),
 		Suspected: Time(h.GetSuspectedMs()), Quarantined: Time(h.GetQuarantinedUntilMs()), Problem: h.GetReason(),
 		Resources: addresses(w.GetResources()), Used: addresses(w.GetResourcesUsed()), Version: w.GetVersion(),
-		HeldUntil: Time(h.GetQuarantinedUntilMs()), Doubt: h.GetReason(),
+		HeldUntil: Time(h.GetQuarantinedUntilMs()), Doubt: h.GetReason(), Labels: list(w.GetLabels()),
 	}
 }
 
 // Condition returns the state with the health of the worker: "ALIVE", "ALIVE (suspect)".
 func (w Worker) Condition() string {
-	switch {
-	case w.Suspected != 0:
-		return w.State + " (suspect)"
-	case w.Quarantined != 0:
-		return w.State + " (quarantined)"
-	}
-	return w.State
+	return condition(w.State, qualifier{"suspect", w.Suspected != 0},
+		qualifier{"quarantined", w.Suspected == 0 && w.Quarantined != 0})
 }
 
 func addresses(in map[string]*clusterpb.Addresses) map[string][]string {

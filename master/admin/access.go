@@ -27,8 +27,8 @@ type Access struct {
 var _ clusterpb.AccessServer = Access{}
 
 // errOpen is the answer to requests about tokens on a cluster without authentication.
-var errOpen = status.Error(codes.FailedPrecondition, "this cluster has no authentication, so there are no tokens: "+
-	"clusterd init makes one that has")
+var errOpen = status.Error(codes.FailedPrecondition, "authentication is disabled, so the cluster has no tokens; "+
+	"create a secure cluster with clusterd init")
 
 // WhoAmI implements clusterpb.AccessServer.
 func (a Access) WhoAmI(ctx context.Context, _ *clusterpb.WhoAmIRequest) (*clusterpb.Person, error) {
@@ -64,12 +64,12 @@ func (a Access) CreateToken(ctx context.Context, r *clusterpb.CreateTokenRequest
 		return nil, status.Error(codes.InvalidArgument, err.Error())
 	}
 	if role.Person() && r.GetUses() != 0 {
-		return nil, status.Error(codes.InvalidArgument, "only machines that join are counted: limit a person's token "+
-			"by --ttl")
+		return nil, status.Error(codes.InvalidArgument, "--uses applies only to join tokens; limit a user's token "+
+			"with --ttl")
 	}
 	fingerprint, err := a.Fingerprint()
 	if err != nil {
-		return nil, status.Errorf(codes.Internal, "find the cluster's authority: %v", err)
+		return nil, status.Errorf(codes.Internal, "read the cluster CA: %v", err)
 	}
 	text, record, err := token.New(token.Spec{
 		Role: role, User: r.GetUser(), Groups: r.GetGroups(), Note: r.GetNote(), Fingerprint: fingerprint,
@@ -115,7 +115,7 @@ func (a Access) RevokeToken(ctx context.Context, r *clusterpb.RevokeTokenRequest
 		if s, err := a.read(ctx, false); err != nil {
 			return nil, err
 		} else if _, known = s.Token(r.GetId()); !known {
-			return nil, status.Errorf(codes.NotFound, "there is no token %q: clusterctl tokens list --all has all",
+			return nil, status.Errorf(codes.NotFound, "token %q not found; see clusterctl tokens list --all",
 				r.GetId())
 		}
 	}

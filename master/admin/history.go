@@ -25,7 +25,7 @@ func (a *Server) ListEvents(ctx context.Context, r *clusterpb.ListEventsRequest)
 	if f.Objects, err = a.objectIDs(ctx, s, f.Objects); err != nil {
 		return nil, err
 	}
-	return eventsReply(s, f, int(r.GetLimit())), nil
+	return eventsReply(ctx, s, f, int(r.GetLimit())), nil
 }
 
 // eventPoll is how often a stream of events looks for new ones.
@@ -62,7 +62,7 @@ func (a *Server) WatchEvents(r *clusterpb.ListEventsRequest, stream clusterpb.Ad
 		s := a.deps.State()
 		log := s.History()
 		if last := log.LastSeq(); last > f.Since || sent.IsZero() || time.Since(sent) >= watchInterval {
-			out := eventsReply(s, f, limit)
+			out := eventsReply(ctx, s, f, limit)
 			if len(out.GetEvents()) > 0 || sent.IsZero() || time.Since(sent) >= watchInterval {
 				if err := stream.Send(out); err != nil {
 					return err
@@ -91,8 +91,8 @@ func eventFilter(r *clusterpb.ListEventsRequest) (history.EventFilter, error) {
 	return f, nil
 }
 
-func eventsReply(s *fsm.State, f history.EventFilter, limit int) *clusterpb.ListEventsReply {
-	newest, earlier := history.Newest(s.History().Events(f), limit)
+func eventsReply(ctx context.Context, s *fsm.State, f history.EventFilter, limit int) *clusterpb.ListEventsReply {
+	newest, earlier := history.Newest(view.Lookup(s).For(ctx).Events(f), limit)
 	out := &clusterpb.ListEventsReply{Index: s.Index(), Earlier: int32(earlier)}
 	for _, e := range newest {
 		out.Events = append(out.Events, &clusterpb.EventView{

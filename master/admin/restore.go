@@ -39,14 +39,14 @@ func (a *Server) RestoreSnapshot(stream restoreStream) error {
 	}
 	opts := first.GetOptions()
 	if opts == nil {
-		return status.Error(codes.InvalidArgument, "the first message says how to restore")
+		return status.Error(codes.InvalidArgument, "the first message must contain the restore options")
 	}
 	select {
 	case a.restoring <- struct{}{}: // a state takes much memory, so there is one at a time
 		defer func() { <-a.restoring }()
 	case <-time.After(restoreWait):
 		return status.Error(codes.ResourceExhausted,
-			"another snapshot is being restored: try again when that has ended")
+			"another restore is in progress; retry when it has completed")
 	case <-stream.Context().Done():
 		return stream.Context().Err()
 	}
@@ -60,7 +60,7 @@ func (a *Server) RestoreSnapshot(stream restoreStream) error {
 	}
 	if own := s.ClusterID(); f.ClusterID != own && !opts.GetForeign() {
 		return status.Errorf(codes.FailedPrecondition,
-			"this is a snapshot of cluster %s, and this is cluster %s: say so if it is meant (--foreign)",
+			"cluster ID mismatch: the snapshot is from cluster %s, but this is cluster %s; use --foreign to restore it",
 			f.ClusterID, own)
 	}
 	if !opts.GetConfirmed() {

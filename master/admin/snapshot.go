@@ -39,7 +39,7 @@ func (a *Server) save(stream grpc.ServerStreamingServer[clusterpb.SaveSnapshotRe
 		return a.status(err)
 	}
 	if s.ClusterID() == "" {
-		return status.Error(codes.FailedPrecondition, "this master belongs to no cluster yet: there is nothing to save")
+		return status.Error(codes.FailedPrecondition, "no state to save: this master has not joined a cluster yet")
 	}
 	meta := snapfile.Meta{ClusterID: s.ClusterID(), Index: s.Index(), Term: s.Term(), SavedMS: time.Now().UnixMilli(),
 		SavedBy: a.deps.MasterID}

@@ -1,7 +1,6 @@
 package admin
 
 import (
-	"cmp"
 	"context"
 	"time"
 
@@ -14,9 +13,7 @@ import (
 
 // views returns the views of a state for the caller of a request.
 func (a *Server) views(ctx context.Context, s *fsm.State) *view.Reader {
-	settings := a.deps.Scheduling
-	settings.MaxDrivers = cmp.Or(settings.MaxDrivers, a.deps.Settings.MaxDrivers)
-	return view.NewReader(s, settings, time.Now()).For(ctx)
+	return view.NewReader(s, a.deps.Scheduling, time.Now()).For(ctx)
 }
 
 // ListWorkers implements clusterpb.AdminServer.

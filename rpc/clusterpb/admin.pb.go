@@ -1283,7 +1283,9 @@ type WorkerView struct {
 	// Copy of health under its former name.
 	//
 	// Deprecated: Marked as deprecated in rpc/clusterpb/admin.proto.
-	Doubt         *WorkerHealth `protobuf:"bytes,20,opt,name=doubt,proto3" json:"doubt,omitempty"`
+	Doubt *WorkerHealth `protobuf:"bytes,20,opt,name=doubt,proto3" json:"doubt,omitempty"`
+	// Labels that queues and applications can require.
+	Labels        []string `protobuf:"bytes,90,rep,name=labels,proto3" json:"labels,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1455,6 +1457,13 @@ func (x *WorkerView) GetVersion() string {
 func (x *WorkerView) GetDoubt() *WorkerHealth {
 	if x != nil {
 		return x.Doubt
+	}
+	return nil
+}
+
+func (x *WorkerView) GetLabels() []string {
+	if x != nil {
+		return x.Labels
 	}
 	return nil
 }
@@ -2013,10 +2022,20 @@ type AppView struct {
 	// The principal: the authenticated user or, without authentication, the name that the client gave. Empty: not recorded.
 	Owner string `protobuf:"bytes,90,opt,name=owner,proto3" json:"owner,omitempty"`
 	// Empty without queues.
-	Queue         string `protobuf:"bytes,91,opt,name=queue,proto3" json:"queue,omitempty"`
-	Priority      int32  `protobuf:"varint,92,opt,name=priority,proto3" json:"priority,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Queue    string `protobuf:"bytes,91,opt,name=queue,proto3" json:"queue,omitempty"`
+	Priority int32  `protobuf:"varint,92,opt,name=priority,proto3" json:"priority,omitempty"`
+	// Labels that its workers must have.
+	Labels []string `protobuf:"bytes,93,rep,name=labels,proto3" json:"labels,omitempty"`
+	// owner or operator; empty unless it is held.
+	HeldBy string `protobuf:"bytes,94,opt,name=held_by,json=heldBy,proto3" json:"held_by,omitempty"`
+	// It has run no task for a while, so its executors can be preempted.
+	Idle bool `protobuf:"varint,95,opt,name=idle,proto3" json:"idle,omitempty"`
+	// Some of its executors were preempted and have not exited yet.
+	Preempting bool `protobuf:"varint,96,opt,name=preempting,proto3" json:"preempting,omitempty"`
+	// How many of its known executors were preempted.
+	PreemptedExecutors int32 `protobuf:"varint,97,opt,name=preempted_executors,json=preemptedExecutors,proto3" json:"preempted_executors,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *AppView) Reset() {
@@ -2189,6 +2208,41 @@ func (x *AppView) GetPriority() int32 {
 	return 0
 }
 
+func (x *AppView) GetLabels() []string {
+	if x != nil {
+		return x.Labels
+	}
+	return nil
+}
+
+func (x *AppView) GetHeldBy() string {
+	if x != nil {
+		return x.HeldBy
+	}
+	return ""
+}
+
+func (x *AppView) GetIdle() bool {
+	if x != nil {
+		return x.Idle
+	}
+	return false
+}
+
+func (x *AppView) GetPreempting() bool {
+	if x != nil {
+		return x.Preempting
+	}
+	return false
+}
+
+func (x *AppView) GetPreemptedExecutors() int32 {
+	if x != nil {
+		return x.PreemptedExecutors
+	}
+	return 0
+}
+
 type ShowAppRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -2321,9 +2375,11 @@ type ExecutorView struct {
 	State      string                 `protobuf:"bytes,7,opt,name=state,proto3" json:"state,omitempty"`
 	LaunchedMs int64                  `protobuf:"varint,8,opt,name=launched_ms,json=launchedMs,proto3" json:"launched_ms,omitempty"`
 	// When the state was entered.
-	ChangedMs     int64  `protobuf:"varint,9,opt,name=changed_ms,json=changedMs,proto3" json:"changed_ms,omitempty"`
-	Message       string `protobuf:"bytes,10,opt,name=message,proto3" json:"message,omitempty"`
-	ExitStatus    *int32 `protobuf:"varint,11,opt,name=exit_status,json=exitStatus,proto3,oneof" json:"exit_status,omitempty"`
+	ChangedMs  int64  `protobuf:"varint,9,opt,name=changed_ms,json=changedMs,proto3" json:"changed_ms,omitempty"`
+	Message    string `protobuf:"bytes,10,opt,name=message,proto3" json:"message,omitempty"`
+	ExitStatus *int32 `protobuf:"varint,11,opt,name=exit_status,json=exitStatus,proto3,oneof" json:"exit_status,omitempty"`
+	// Why it was preempted: fair_share, guarantee, priority, idle or hold. Empty: it was not.
+	Preempted     string `protobuf:"bytes,12,opt,name=preempted,proto3" json:"preempted,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2433,6 +2489,13 @@ func (x *ExecutorView) GetExitStatus() int32 {
 		return *x.ExitStatus
 	}
 	return 0
+}
+
+func (x *ExecutorView) GetPreempted() string {
+	if x != nil {
+		return x.Preempted
+	}
+	return ""
 }
 
 type KillAppRequest struct {
@@ -2796,8 +2859,12 @@ type DriverView struct {
 	// The principal: the authenticated user or, without authentication, the name that the client gave. Empty: not recorded.
 	Owner string `protobuf:"bytes,90,opt,name=owner,proto3" json:"owner,omitempty"`
 	// Empty without queues.
-	Queue         string `protobuf:"bytes,91,opt,name=queue,proto3" json:"queue,omitempty"`
-	Priority      int32  `protobuf:"varint,92,opt,name=priority,proto3" json:"priority,omitempty"`
+	Queue    string `protobuf:"bytes,91,opt,name=queue,proto3" json:"queue,omitempty"`
+	Priority int32  `protobuf:"varint,92,opt,name=priority,proto3" json:"priority,omitempty"`
+	// Labels that its workers must have.
+	Labels []string `protobuf:"bytes,93,rep,name=labels,proto3" json:"labels,omitempty"`
+	// owner or operator; empty unless it is held.
+	HeldBy        string `protobuf:"bytes,94,opt,name=held_by,json=heldBy,proto3" json:"held_by,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3027,6 +3094,20 @@ func (x *DriverView) GetPriority() int32 {
 		return x.Priority
 	}
 	return 0
+}
+
+func (x *DriverView) GetLabels() []string {
+	if x != nil {
+		return x.Labels
+	}
+	return nil
+}
+
+func (x *DriverView) GetHeldBy() string {
+	if x != nil {
+		return x.HeldBy
+	}
+	return ""
 }
 
 type ShowDriverRequest struct {
@@ -5471,7 +5552,7 @@ const file_rpc_clusterpb_admin_proto_rawDesc = "" +
 	"\x05stale\x18\x01 \x01(\bR\x05stale\"d\n" +
 	"\x10ListWorkersReply\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12:\n" +
-	"\aworkers\x18\x02 \x03(\v2 .firesteel.cluster.v1.WorkerViewR\aworkers\"\x8c\a\n" +
+	"\aworkers\x18\x02 \x03(\v2 .firesteel.cluster.v1.WorkerViewR\aworkers\"\xa4\a\n" +
 	"\n" +
 	"WorkerView\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
@@ -5496,7 +5577,8 @@ const file_rpc_clusterpb_admin_proto_rawDesc = "" +
 	"\tresources\x18\x11 \x03(\v2/.firesteel.cluster.v1.WorkerView.ResourcesEntryR\tresources\x12Z\n" +
 	"\x0eresources_used\x18\x12 \x03(\v23.firesteel.cluster.v1.WorkerView.ResourcesUsedEntryR\rresourcesUsed\x12\x18\n" +
 	"\aversion\x18\x13 \x01(\tR\aversion\x12<\n" +
-	"\x05doubt\x18\x14 \x01(\v2\".firesteel.cluster.v1.WorkerHealthB\x02\x18\x01R\x05doubt\x1a]\n" +
+	"\x05doubt\x18\x14 \x01(\v2\".firesteel.cluster.v1.WorkerHealthB\x02\x18\x01R\x05doubt\x12\x16\n" +
+	"\x06labels\x18Z \x03(\tR\x06labels\x1a]\n" +
 	"\x0eResourcesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x125\n" +
 	"\x05value\x18\x02 \x01(\v2\x1f.firesteel.cluster.v1.AddressesR\x05value:\x028\x01\x1aa\n" +
@@ -5528,7 +5610,7 @@ const file_rpc_clusterpb_admin_proto_rawDesc = "" +
 	"\x05stale\x18\x01 \x01(\bR\x05stale\"X\n" +
 	"\rListAppsReply\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x121\n" +
-	"\x04apps\x18\x02 \x03(\v2\x1d.firesteel.cluster.v1.AppViewR\x04apps\"\xb2\x04\n" +
+	"\x04apps\x18\x02 \x03(\v2\x1d.firesteel.cluster.v1.AppViewR\x04apps\"\xc8\x05\n" +
 	"\aAppView\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
@@ -5551,7 +5633,14 @@ const file_rpc_clusterpb_admin_proto_rawDesc = "" +
 	"\bended_by\x18\x11 \x01(\v2\x1c.firesteel.cluster.v1.OriginR\aendedBy\x12\x14\n" +
 	"\x05owner\x18Z \x01(\tR\x05owner\x12\x14\n" +
 	"\x05queue\x18[ \x01(\tR\x05queue\x12\x1a\n" +
-	"\bpriority\x18\\ \x01(\x05R\bpriority\"6\n" +
+	"\bpriority\x18\\ \x01(\x05R\bpriority\x12\x16\n" +
+	"\x06labels\x18] \x03(\tR\x06labels\x12\x17\n" +
+	"\aheld_by\x18^ \x01(\tR\x06heldBy\x12\x12\n" +
+	"\x04idle\x18_ \x01(\bR\x04idle\x12\x1e\n" +
+	"\n" +
+	"preempting\x18` \x01(\bR\n" +
+	"preempting\x12/\n" +
+	"\x13preempted_executors\x18a \x01(\x05R\x12preemptedExecutors\"6\n" +
 	"\x0eShowAppRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05stale\x18\x02 \x01(\bR\x05stale\"\xd4\x01\n" +
@@ -5559,7 +5648,7 @@ const file_rpc_clusterpb_admin_proto_rawDesc = "" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12/\n" +
 	"\x03app\x18\x02 \x01(\v2\x1d.firesteel.cluster.v1.AppViewR\x03app\x12@\n" +
 	"\texecutors\x18\x03 \x03(\v2\".firesteel.cluster.v1.ExecutorViewR\texecutors\x12;\n" +
-	"\awaiting\x18\x04 \x03(\v2!.firesteel.cluster.v1.WaitingViewR\awaiting\"\xc2\x02\n" +
+	"\awaiting\x18\x04 \x03(\v2!.firesteel.cluster.v1.WaitingViewR\awaiting\"\xe0\x02\n" +
 	"\fExecutorView\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x12\x18\n" +
 	"\aprofile\x18\x02 \x01(\x05R\aprofile\x12\x1b\n" +
@@ -5575,7 +5664,8 @@ const file_rpc_clusterpb_admin_proto_rawDesc = "" +
 	"\amessage\x18\n" +
 	" \x01(\tR\amessage\x12$\n" +
 	"\vexit_status\x18\v \x01(\x05H\x00R\n" +
-	"exitStatus\x88\x01\x01B\x0e\n" +
+	"exitStatus\x88\x01\x01\x12\x1c\n" +
+	"\tpreempted\x18\f \x01(\tR\tpreemptedB\x0e\n" +
 	"\f_exit_status\" \n" +
 	"\x0eKillAppRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\"\x0e\n" +
@@ -5603,7 +5693,7 @@ const file_rpc_clusterpb_admin_proto_rawDesc = "" +
 	"\x05stale\x18\x01 \x01(\bR\x05stale\"d\n" +
 	"\x10ListDriversReply\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12:\n" +
-	"\adrivers\x18\x02 \x03(\v2 .firesteel.cluster.v1.DriverViewR\adrivers\"\xec\x06\n" +
+	"\adrivers\x18\x02 \x03(\v2 .firesteel.cluster.v1.DriverViewR\adrivers\"\x9d\a\n" +
 	"\n" +
 	"DriverView\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x15\n" +
@@ -5639,7 +5729,9 @@ const file_rpc_clusterpb_admin_proto_rawDesc = "" +
 	"kill_asked\x18\x19 \x01(\bB\x02\x18\x01R\tkillAsked\x12\x14\n" +
 	"\x05owner\x18Z \x01(\tR\x05owner\x12\x14\n" +
 	"\x05queue\x18[ \x01(\tR\x05queue\x12\x1a\n" +
-	"\bpriority\x18\\ \x01(\x05R\bpriority\"9\n" +
+	"\bpriority\x18\\ \x01(\x05R\bpriority\x12\x16\n" +
+	"\x06labels\x18] \x03(\tR\x06labels\x12\x17\n" +
+	"\aheld_by\x18^ \x01(\tR\x06heldBy\"9\n" +
 	"\x11ShowDriverRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05stale\x18\x02 \x01(\bR\x05stale\"a\n" +

@@ -52,10 +52,14 @@ func Bar(allocated, all int, used ...float64) string {
 	return s
 }
 
-// Sign returns the class for a state in Spark's words, which puts a sign before it.
+// Sign returns the class that puts a sign before a state, which may have qualifiers: "RUNNING (idle)".
 func Sign(state string) string {
-	switch state {
-	case "ALIVE", "RUNNING":
+	switch state, _, qualified := strings.Cut(state, " ("); state {
+	case "ALIVE":
+		if !qualified {
+			return "run"
+		}
+	case "RUNNING":
 		return "run"
 	case "WAITING", "SUBMITTED", "RELAUNCHING", "LAUNCHING":
 		return "wait"

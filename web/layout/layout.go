@@ -62,7 +62,7 @@ func Nav(f Frame) (template.HTML, error) { return Render(frame, "nav", f) }
 func Write(w http.ResponseWriter, status int, f Frame) {
 	var b bytes.Buffer
 	if err := frame.ExecuteTemplate(&b, "frame", f); err != nil {
-		http.Error(w, "this page cannot be shown: "+err.Error(), http.StatusInternalServerError)
+		http.Error(w, "failed to render the page: "+err.Error(), http.StatusInternalServerError)
 		return
 	}
 	SetHeaders(w.Header())

@@ -46,7 +46,7 @@ func application(v *view) page {
 
 // appUI links to the pages of an application's driver, or to the history server.
 func (v *view) appUI(a *fsm.App) Link {
-	if !v.mayReadApp(a) {
+	if !v.read.MayReadApp(a) {
 		return Link{}
 	}
 	if a.State.Ended() {
@@ -64,7 +64,7 @@ func (v *view) appUI(a *fsm.App) Link {
 
 func (v *view) appFacts(record *fsm.App, executors []*fsm.Executor) []fact {
 	a := v.app(record)
-	facts := []fact{{Name: "State", State: a.State, Text: "for " + v.duration(a.Duration(v.Now), a.Ended)},
+	facts := []fact{{Name: "State", State: a.Condition(), Text: "for " + v.duration(a.Duration(v.Now), a.Ended)},
 		{Name: "Application ID", Text: a.ID, Class: "id"}}
 	facts = append(facts, attributeFacts(a.Attributes())...)
 	facts = append(facts, fact{Name: "Spark", Text: strings.TrimPrefix(a.Release, "Spark ")})
@@ -112,7 +112,7 @@ func (v *view) coresBar(a *fsm.App) string {
 // as Datadog's find the one link with Spark's text, and use its address as it stands.
 func (v *view) detailUI(a *fsm.App) string {
 	direct, settings := webURL(a.UIURL), v.server.cfg.Settings.UI
-	if direct == "" || a.State.Ended() || !v.mayReadApp(a) {
+	if direct == "" || a.State.Ended() || !v.read.MayReadApp(a) {
 		return ""
 	}
 	caller := access.CallerOf(v.ctx)
@@ -146,7 +146,7 @@ func memoryOf(executors []*fsm.Executor) (sum int) {
 func (v *view) appNote(a *fsm.App) note {
 	n := note{ID: "waits"}
 	if a.State.Ended() {
-		if why := endedWhy(a.Message, a.EndedBy); why != nil {
+		if why := endedWhy(v.app(a).Message, a.EndedBy); why != nil {
 			n.Paragraphs = append(n.Paragraphs, paragraph{"Reason:", why})
 		}
 		return n

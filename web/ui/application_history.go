@@ -75,7 +75,7 @@ func (v *view) around(a *fsm.App, executors []*fsm.Executor) []history.Event {
 	for _, e := range executors {
 		on[e.WorkerID] = true
 	}
-	events := v.state.History().Events(history.EventFilter{Kinds: []history.Kind{history.LeaderChanged,
+	events := v.read.Events(history.EventFilter{Kinds: []history.Kind{history.LeaderChanged,
 		history.WorkerSuspected, history.WorkerAnswers, history.WorkerDrained, history.WorkerLost}})
 	return slices.DeleteFunc(events, func(e history.Event) bool {
 		return e.At < a.Submitted || a.Ended != 0 && e.At > a.Ended || e.Worker != "" && !on[e.Worker]

@@ -36,7 +36,7 @@ func (v *view) appColumns(rows []*appRow) []column[appRow] {
 			showing(func(r *appRow) cell { return linkCell(v.applicationLink(r.record), "cut") }),
 		textColumn("id", "Application ID", "p3", func(r *appRow) string { return r.ID }).
 			showing(func(r *appRow) cell { return cell{Text: r.ID, Class: "id w"} }),
-		stateColumn(func(r *appRow) string { return r.State }),
+		stateColumn((*appRow).Condition),
 		textColumn("user", "User", "p2 w", (*appRow).Principal),
 		textColumn("queue", "Queue", "p2 w", func(r *appRow) string { return r.Placement() }),
 		textColumn("spark", "Spark", "p2 w", func(r *appRow) string { return shortRelease(r.Release) }),
@@ -103,7 +103,8 @@ func applications(v *view) page {
 	rows := v.appRows(v.read.Apps())
 	l := newList(v, "application", rows, v.appColumns(rows),
 		func(r *appRow) string {
-			return strings.Join([]string{r.Name, r.ID, r.Owner, r.User, r.Placement(), shortRelease(r.Release)}, " ")
+			return strings.Join([]string{r.Name, r.ID, r.Owner, r.User, r.Placement(), r.Condition(),
+				shortRelease(r.Release)}, " ")
 		},
 		func(r *appRow, state string) bool { return r.State == state || state == ended && r.Ended != 0 })
 	return page{Title: "Applications of " + v.server.name(), Nav: "apps/", Parts: []part{

@@ -8,7 +8,6 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	views "github.com/firesteel/firesteel/internal/view"
-	"github.com/firesteel/firesteel/spark/releases"
 	"github.com/firesteel/firesteel/web/layout"
 )
 
@@ -40,7 +39,8 @@ func driver(v *view) page {
 }
 
 func (v *view) driverFacts(d *fsm.Driver) []fact {
-	state := fact{Name: "State", State: d.State.String()}
+	shown := v.driver(d)
+	state := fact{Name: "State", State: shown.Condition()}
 	switch {
 	case d.State == fsm.DriverRunning:
 		state.Text = "for " + layout.Since(d.Started, v.Now)
@@ -53,7 +53,7 @@ func (v *view) driverFacts(d *fsm.Driver) []fact {
 		state.Text += fmt.Sprintf(", run %d", n+1)
 	}
 	facts := []fact{state, {Name: "Submission ID", Text: d.ID, Class: "id"}}
-	facts = append(facts, attributeFacts(v.driver(d).Attributes())...)
+	facts = append(facts, attributeFacts(shown.Attributes())...)
 	if d.WorkerID != "" {
 		facts = append(facts, fact{Name: "Worker", Links: []Link{v.workerLink(d.WorkerID)}})
 	}
@@ -61,7 +61,7 @@ func (v *view) driverFacts(d *fsm.Driver) []fact {
 	if d.Supervise {
 		supervised = "yes: restarted if it fails or its worker is lost; at most one run at a time"
 	}
-	facts = append(facts, fact{Name: "Spark", Text: strings.TrimPrefix(releases.DescribeLabel(d.Build), "Spark ")},
+	facts = append(facts, fact{Name: "Spark", Text: strings.TrimPrefix(shown.Release, "Spark ")},
 		fact{Name: "Requests", Text: asks(d.Cores, d.MemoryMB, d.Needs)})
 	if use, known := v.measured().Driver(d); known && d.State == fsm.DriverRunning {
 		facts = append(facts, fact{Name: "Utilization", Text: usedText(use, d.MemoryMB),
@@ -101,7 +101,7 @@ func (v *view) driverNote(d *fsm.Driver) note {
 	case d.KillRequested && !d.State.Ends():
 		n.add(strings.TrimSpace("Kill requested "+asked(d.KilledBy))+".", "Its worker has not confirmed it yet.")
 	case d.State.Ends():
-		if why := endedWhy(d.Exception, d.KilledBy); why != nil {
+		if why := endedWhy(v.driver(d).Exception, d.KilledBy); why != nil {
 			n.Paragraphs = append(n.Paragraphs, paragraph{"Reason:", why})
 		}
 	}
@@ -118,6 +118,7 @@ type runRow struct {
 
 // runs returns the present or last run and the earlier ones, newest first.
 func (v *view) runs(d *fsm.Driver) (rows []runRow) {
+	shown := v.driver(d)
 	number := len(d.EndedRuns)
 	if d.Started != 0 && !d.Waiting() {
 		number++
@@ -126,7 +127,7 @@ func (v *view) runs(d *fsm.Driver) (rows []runRow) {
 		if d.State.Ends() {
 			r.For = layout.Lasted(d.Ended - d.Started)
 			if len(d.EndedRuns) > 0 { // else the note says it
-				r.Why = sentence(d.Exception)
+				r.Why = sentence(shown.Exception)
 			}
 		}
 		if d.WorkerID != "" {
@@ -135,9 +136,9 @@ func (v *view) runs(d *fsm.Driver) (rows []runRow) {
 		rows = append(rows, r)
 		number--
 	}
-	for _, run := range slices.Backward(d.EndedRuns) {
-		r := runRow{Number: number, ID: run.ID, Why: sentence(run.Reason), Worker: v.workerLink(run.WorkerID),
-			Logs: v.driverLogs(d, run.ID, run.WorkerID)}
+	for i, run := range slices.Backward(d.EndedRuns) {
+		r := runRow{Number: number, ID: run.ID, Why: sentence(shown.EndedRuns[i].Reason),
+			Worker: v.workerLink(run.WorkerID), Logs: v.driverLogs(d, run.ID, run.WorkerID)}
 		if r.Worker.URL == "" {
 			r.Worker.Text = cmp.Or(run.WorkerAddr, run.WorkerID)
 		}

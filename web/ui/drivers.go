@@ -36,7 +36,7 @@ func (v *view) driverColumns(rows []*driverRow) []column[driverRow] {
 			showing(func(r *driverRow) cell { return linkCell(v.link("driver/", "driverId", r.ID, r.Name()), "cut") }),
 		textColumn("id", "Submission ID", "p3", func(r *driverRow) string { return r.ID }).
 			showing(func(r *driverRow) cell { return cell{Text: r.ID, Class: "id w"} }),
-		stateColumn(func(r *driverRow) string { return r.State }),
+		stateColumn((*driverRow).Condition),
 		textColumn("user", "User", "p2", (*driverRow).Principal),
 		textColumn("queue", "Queue", "p2 w", (*driverRow).Placement),
 		textColumn("worker", "Worker", "p2", func(r *driverRow) string { return v.workerLink(r.Worker).Text }).
@@ -73,7 +73,7 @@ func drivers(v *view) page {
 	l := newList(v, "driver", rows, v.driverColumns(rows),
 		func(r *driverRow) string {
 			worker := v.workerLink(r.Worker).Text
-			return strings.Join([]string{r.Name(), r.ID, r.Owner, r.User, r.Placement(), worker}, " ")
+			return strings.Join([]string{r.Name(), r.ID, r.Owner, r.User, r.Placement(), r.Condition(), worker}, " ")
 		},
 		func(r *driverRow, state string) bool { return r.State == state })
 	return page{Title: "Drivers of " + v.server.name(), Nav: "drivers/", Parts: []part{

@@ -110,7 +110,7 @@ func events(v *view) page {
 		}
 	}
 	l := pastList[eventRow]{}
-	all := v.state.History().Events(f)
+	all := v.read.Events(f)
 	for _, e := range slices.Backward(all) {
 		if e.Seq >= v.before() || chosen == "failures" && sign(&e) == "" {
 			continue

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/fsm"
+	views "github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/web/layout"
 )
 
@@ -70,14 +71,17 @@ func (v *view) executors(all []*fsm.Executor) (live, removed executorList) {
 
 // failed reports whether an executor ended otherwise than it should.
 func failed(e *fsm.Executor) bool {
+	if e.Preemption != nil && !e.HostLost {
+		return false
+	}
 	return e.State == fsm.ExecutorFailed || e.State == fsm.ExecutorLost ||
 		e.State == fsm.ExecutorExited && e.ExitStatus != nil && *e.ExitStatus != 0
 }
 
 // executorWhy says why an executor ended, and what is behind its exit code.
 func executorWhy(e *fsm.Executor) string {
-	why := sentence(e.Message)
-	if e.ExitStatus == nil || *e.ExitStatus == 0 && why != "" {
+	why := sentence(e.Reason())
+	if e.ExitStatus == nil || e.Preemption != nil || *e.ExitStatus == 0 && why != "" {
 		return why
 	}
 	code := exitCode(*e.ExitStatus)
@@ -120,7 +124,8 @@ func (v *view) executorRow(e *fsm.Executor) *executorRow {
 		Profile:   e.Profile,
 		Cores:     e.Cores,
 		MemoryMB:  e.MemoryMB,
-		State:     e.State.String(),
+		State:     executorCondition(e),
+		Why:       sentence(e.Reason()),
 		Resources: addresses(e.Resources),
 		For:       layout.Since(e.Launched, v.Now),
 		Worker:    v.workerLink(e.WorkerID),
@@ -138,6 +143,10 @@ func (v *view) executorRow(e *fsm.Executor) *executorRow {
 		r.State += ", worker suspected"
 	}
 	return r
+}
+
+func executorCondition(e *fsm.Executor) string {
+	return views.ExecutorOf(views.ExecutorView(e)).Condition()
 }
 
 // addresses writes what an object has of custom resources: "gpu 0, 1".

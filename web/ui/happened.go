@@ -32,7 +32,7 @@ type eventList struct {
 // those that `also` selects.
 func (v *view) happened(id string, also ...history.Event) eventList {
 	out := eventList{All: v.Root + "events/?q=" + url.QueryEscape(id)}
-	events := append(v.state.History().Events(history.EventFilter{Objects: []string{id}, Limit: maxHappened}), also...)
+	events := append(v.read.Events(history.EventFilter{Objects: []string{id}, Limit: maxHappened}), also...)
 	slices.SortStableFunc(events, func(a, b history.Event) int { return cmp.Compare(a.Seq, b.Seq) })
 	events = slices.CompactFunc(events, func(a, b history.Event) bool { return a.Seq == b.Seq })
 	slices.Reverse(events)

@@ -142,8 +142,8 @@ func (c *renderings) at(second int64, key string) *rendering {
 func (s *Server) rendering(r *http.Request) *rendering {
 	path := strings.TrimPrefix(r.URL.Path, "/live")
 	key := fmt.Sprint(s.atOwnAddress(r), s.cfg.Actions.MayOperate(r), path, "?", r.URL.RawQuery)
-	if c := access.CallerOf(r.Context()); c != nil { // a page has buttons for what its reader may do
-		key = c.String() + " " + key
+	if c := access.CallerOf(r.Context()); c != nil { // a page depends on what its reader may do and read
+		key = fmt.Sprintf("%q %q %t %s", c, c.Groups, access.ReadsAll(r.Context()), key)
 	}
 	out := s.cache.at(s.cfg.Now().Unix(), key)
 	out.once.Do(func() {

@@ -37,7 +37,7 @@ const lostAfter = 30_000
 // lostWith returns how many executors were lost around each change of the leader that the events
 // still tell of, by the time of the change.
 func (v *view) lostWith(changes []history.Failover) map[int64]int {
-	events := v.state.History().Events(history.EventFilter{
+	events := v.read.Events(history.EventFilter{
 		Kinds: []history.Kind{history.LeaderChanged, history.ExecutorsEnded}})
 	out := map[int64]int{}
 	for _, f := range changes {
@@ -176,7 +176,7 @@ func (v *view) clusterFacts() []fact {
 			milliseconds(c.CommitMedianUS) + ", p99 " + milliseconds(c.CommitP99US)})
 	}
 	var removed []string
-	for _, e := range v.state.History().Events(history.EventFilter{Kinds: []history.Kind{history.MasterRemoved}}) {
+	for _, e := range v.read.Events(history.EventFilter{Kinds: []history.Kind{history.MasterRemoved}}) {
 		if v.state.MasterRemoved(e.Master) {
 			removed = append(removed, e.Master+" at "+layout.Clock(e.At, v.Now))
 		}

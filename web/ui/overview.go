@@ -142,7 +142,11 @@ func (v *view) runningApps() excerpt {
 		}
 	}
 	rows := v.appRows(all[max(0, len(all)-newest):])
-	columns := append(without(v.appColumns(rows), "state", "submitted"), column[appRow]{Title: "UI", Class: "p2 w",
+	omit := []string{"submitted"}
+	if !slices.ContainsFunc(rows, func(r *appRow) bool { return r.Condition() != r.State }) {
+		omit = append(omit, "state")
+	}
+	columns := append(without(v.appColumns(rows), omit...), column[appRow]{Title: "UI", Class: "p2 w",
 		Cell: func(r *appRow) cell {
 			if ui := v.appUI(r.record); ui.URL != "" {
 				return linkCell(ui, "")
@@ -176,17 +180,13 @@ type workerList struct {
 func (v *view) someWorkers() workerList {
 	out := workerList{Root: v.Root, All: v.state.WorkerCount()}
 	out.Show = out.All > 0
-	counts := map[fsm.WorkerState]int{}
 	rows := v.workerRows(nil)
 	slices.SortStableFunc(rows, lower(func(r *workerRow) string { return r.Link.Text }))
-	for w := range v.state.Workers() {
-		counts[w.State]++
-	}
+	t := v.read.WorkerTotals()
 	var parts []string
-	for _, state := range []fsm.WorkerState{fsm.WorkerAlive, fsm.WorkerDecommissioned, fsm.WorkerDead,
-		fsm.WorkerUnknown} {
-		if counts[state] > 0 {
-			parts = append(parts, layout.Count(counts[state])+" "+state.String())
+	for i, n := range []int32{t.GetAlive(), t.GetDecommissioned(), t.GetDead(), t.GetUnknown()} {
+		if n > 0 {
+			parts = append(parts, layout.Count(int(n))+" "+views.WorkerStates[i])
 		}
 	}
 	out.Counts = strings.Join(parts, ", ")
@@ -232,7 +232,7 @@ func (v *view) completed() endedList {
 		a := c.App
 		r := &endedRow{Link: v.applicationLink(a), Kind: "application", State: a.State.String(),
 			Lasted: layout.Lasted(a.Ended - a.Submitted), at: a.Ended}
-		why[r] = func() []Link { return append(endedWhy(a.Message, a.EndedBy), v.lastFailure(c)...) }
+		why[r] = func() []Link { return append(endedWhy(v.app(a).Message, a.EndedBy), v.lastFailure(c)...) }
 		out.Rows = append(out.Rows, r)
 	}
 	for d := range v.state.CompletedDrivers() {
@@ -241,7 +241,7 @@ func (v *view) completed() endedList {
 			r.Lasted = layout.Lasted(d.Ended - d.Started)
 		}
 		why[r] = func() []Link {
-			text := endedWhy(d.Exception, d.KilledBy)
+			text := endedWhy(v.driver(d).Exception, d.KilledBy)
 			if d.State == fsm.DriverFailed {
 				text = append(text, stderr(v.driverLogs(d, views.RunID(d), d.WorkerID))...)
 			}

@@ -17,7 +17,7 @@ type submitted struct {
 }
 
 func (v *view) submitted(d *fsm.Driver) *submitted {
-	if len(d.Description) == 0 || !v.mayReadDriver(d) {
+	if len(d.Description) == 0 || !v.read.MayReadDriver(d) {
 		return nil
 	}
 	desc, err := messages.DecodeDriverDescription(d.Description, javaser.DefaultLimits())

@@ -288,7 +288,7 @@ func describe(stamps []stamp) string {
 // cluster.
 func (v *view) stamps() (out []stamp) {
 	failovers := v.state.History().Failovers()
-	for _, e := range v.state.History().Events(history.EventFilter{Kinds: []history.Kind{history.WorkerLost,
+	for _, e := range v.read.Events(history.EventFilter{Kinds: []history.Kind{history.WorkerLost,
 		history.LeaderChanged, history.RemovalsPaused, history.StateRestored, history.FormatRaised}}) {
 		s := stamp{At: e.At}
 		switch e.Kind {

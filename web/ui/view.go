@@ -14,7 +14,6 @@ import (
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
 	views "github.com/firesteel/firesteel/internal/view"
-	"github.com/firesteel/firesteel/security/access"
 	"github.com/firesteel/firesteel/spark/releases"
 	"github.com/firesteel/firesteel/usage"
 	"github.com/firesteel/firesteel/web"
@@ -78,15 +77,6 @@ func (s *Server) view(r *http.Request, root string, query url.Values) *view {
 func (v *view) app(a *fsm.App) views.App          { return views.AppOf(v.read.App(a)) }
 func (v *view) driver(d *fsm.Driver) views.Driver { return views.DriverOf(v.read.Driver(d)) }
 
-// mayReadApp and mayReadDriver report whether the user may read logs, settings and the Spark UI.
-func (v *view) mayReadApp(a *fsm.App) bool {
-	return access.ReadsAll(v.ctx) || access.IsReader(v.ctx, access.ReadersOfApp(v.state, a))
-}
-
-func (v *view) mayReadDriver(d *fsm.Driver) bool {
-	return access.CheckRead(v.ctx, access.ReadersOfDriver(d)) == nil
-}
-
 // duration formats the duration of an application or a driver: precisely if it has ended.
 func (v *view) duration(ms int64, ended views.Time) string {
 	if ended != 0 {
@@ -122,7 +112,7 @@ func (v *view) workerLink(id string) Link {
 
 // executorLogs links to stdout and stderr of an executor. It is nil if the user may not read them.
 func (v *view) executorLogs(e *fsm.Executor) []Link {
-	if a, ok := v.read.FindApp(e.AppID); !ok || !v.mayReadApp(a) {
+	if a, ok := v.read.FindApp(e.AppID); !ok || !v.read.MayReadApp(a) {
 		return nil
 	}
 	return v.logs(e.WorkerID, fmt.Sprintf("appId=%s&executorId=%d", url.QueryEscape(e.AppID), e.ID))
@@ -130,7 +120,7 @@ func (v *view) executorLogs(e *fsm.Executor) []Link {
 
 // driverLogs is executorLogs for a run of a driver. It is also nil if the run had no worker.
 func (v *view) driverLogs(d *fsm.Driver, run, workerID string) []Link {
-	if workerID == "" || !v.mayReadDriver(d) {
+	if workerID == "" || !v.read.MayReadDriver(d) {
 		return nil
 	}
 	return v.logs(workerID, "driverId="+url.QueryEscape(run))

@@ -6,6 +6,7 @@ import (
 	"math"
 	"net/url"
 	"slices"
+	"strings"
 
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
@@ -40,7 +41,7 @@ func worker(v *view) page {
 	executors := executorList{}
 	for e := range v.state.ExecutorsOn(w.ID) {
 		r := v.executorRow(e)
-		r.State = e.State.String()
+		r.State = executorCondition(e)
 		if a, ok := v.state.App(e.AppID); ok {
 			r.App, r.User = v.applicationLink(a), v.app(a).Principal()
 		}
@@ -114,6 +115,9 @@ func (v *view) workerFacts(w *fsm.Worker, row *workerRow) []fact {
 	}
 	facts = append(facts, fact{Name: "Address", Text: config.HostPort(w.Host, w.Port), Class: "id"},
 		fact{Name: "Spark", Text: row.Spark()})
+	if len(row.Labels) > 0 {
+		facts = append(facts, fact{Name: "Labels", Text: strings.Join(row.Labels, ", ")})
+	}
 	program := fact{Name: "Version", Text: "Firesteel " + w.Version}
 	if w.Kind == fsm.WorkerJVM {
 		program.Text = "Stock Spark worker"

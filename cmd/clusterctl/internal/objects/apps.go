@@ -4,6 +4,7 @@ package objects
 import (
 	"cmp"
 	"context"
+	"slices"
 	"strconv"
 
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/exit"
@@ -25,11 +26,26 @@ func coresText(a view.App) string {
 
 // notListed writes how many completed ones a list omits, and how to see them. what is the command.
 func notListed(t *output.Table, n int, what string) {
-	switch {
-	case n == 1:
-		t.Line("1 that has ended is not listed; see it with: clusterctl %s --all", what)
-	case n > 1:
-		t.Line("%d that have ended are not listed; see them with: clusterctl %s --all", n, what)
+	if n > 0 {
+		t.Line("%d completed not listed; use clusterctl %s --all", n, what)
+	}
+}
+
+// admissionRows is Table.Rows, but omits the column QUEUE if all its cells are empty.
+func admissionRows(t *output.Table, heading []string, rows [][]string) {
+	queue := slices.Index(heading, "QUEUE")
+	if !slices.ContainsFunc(rows, func(row []string) bool { return row[queue] != "" }) {
+		heading = slices.Delete(heading, queue, queue+1)
+		for i := range rows {
+			rows[i] = slices.Delete(rows[i], queue, queue+1)
+		}
+	}
+	t.Rows(heading, rows)
+}
+
+func attributeLines(t *output.Table, attributes []view.Attribute) {
+	for _, a := range attributes {
+		t.Line("%-11s %s", a.Label, a.Text())
 	}
 }
 
@@ -38,12 +54,12 @@ func AppTable(t *output.Table, a *view.AppList) {
 	var rows [][]string
 	for _, a := range a.Apps {
 		rows = append(rows, []string{
-			a.ID, a.Name, a.User, a.State, coresText(a), output.Itoa(a.RunningExecutors), t.Age(a.Submitted), output.FirstLine(a.Message),
-			a.Release, a.Driver, a.DriverID, a.UI,
+			a.ID, a.Name, a.Principal(), a.Placement(), a.Condition(), coresText(a), output.Itoa(a.RunningExecutors),
+			t.Age(a.Submitted), output.FirstLine(a.Message), a.Release, a.Driver, a.DriverID, a.UI,
 		})
 	}
-	t.Rows([]string{"APP", "NAME", "USER", "STATE", "CORES", "EXECUTORS", "AGE", "NOTE", "|", "RELEASE", "DRIVER",
-		"STARTED BY", "UI"}, rows)
+	admissionRows(t, []string{"APP", "NAME", "USER", "QUEUE", "STATE", "CORES", "EXECUTORS", "AGE", "NOTE", "|",
+		"RELEASE", "DRIVER", "STARTED BY", "UI"}, rows)
 	notListed(t, a.NotListed, "app list")
 }
 
@@ -57,7 +73,7 @@ func ListApps(ctx context.Context, cl *client.Client, stale bool, f view.Filter)
 func AppDetails(t *output.Table, a *view.AppDetail) {
 	t.Line("Application %s", a.ID)
 	t.Line("Name        %s", a.Name)
-	t.Line("User        %s", a.User)
+	attributeLines(t, a.Attributes())
 	t.Line("State       %s%s", a.State, output.Because(output.FirstLine(a.Message)))
 	t.Line("Cores       %s, %s for each executor", coresText(a.App), units.MiB(a.MemoryMB))
 	t.Line("Submitted   %s ago", t.Age(a.Submitted))
@@ -83,7 +99,7 @@ func executorRows(t *output.Table, executors []view.Executor) {
 			code = output.Itoa(*e.ExitStatus)
 		}
 		rows = append(rows, []string{
-			strconv.Itoa(int(e.ID)), e.State, t.Age(e.Changed), e.Worker, output.Itoa(e.Cores), units.MiB(e.MemoryMB),
+			output.Itoa(e.ID), e.Condition(), t.Age(e.Changed), e.Worker, output.Itoa(e.Cores), units.MiB(e.MemoryMB),
 			code, output.FirstLine(e.Message), output.Itoa(e.Profile), e.Host,
 		})
 	}

@@ -19,7 +19,7 @@ func driverNote(d view.Driver) string {
 	case d.WaitsFor != "":
 		return d.WaitsFor
 	case d.KillRequested && d.Ended == 0:
-		return "is being killed"
+		return "kill requested"
 	}
 	return ""
 }
@@ -29,12 +29,13 @@ func DriverTable(t *output.Table, d *view.DriverList) {
 	var rows [][]string
 	for _, d := range d.Drivers {
 		rows = append(rows, []string{
-			d.ID, d.State, t.Age(d.Submitted), output.Itoa(d.Cores), units.MiB(d.MemoryMB), d.Worker, d.Program,
-			d.AppName, d.User, driverNote(d), d.Run, d.Release, output.YesNo(d.Supervise), d.MainClass,
+			d.ID, d.Condition(), t.Age(d.Submitted), output.Itoa(d.Cores), units.MiB(d.MemoryMB), d.Worker, d.Program,
+			d.AppName, d.Principal(), d.Placement(), driverNote(d), d.Run, d.Release, output.YesNo(d.Supervise),
+			d.MainClass,
 		})
 	}
-	t.Rows([]string{"DRIVER", "STATE", "AGE", "CORES", "MEMORY", "WORKER", "PROGRAM", "NAME", "USER", "NOTE", "|",
-		"RUN", "RELEASE", "SUPERVISED", "MAIN CLASS"}, rows)
+	admissionRows(t, []string{"DRIVER", "STATE", "AGE", "CORES", "MEMORY", "WORKER", "PROGRAM", "NAME", "USER",
+		"QUEUE", "NOTE", "|", "RUN", "RELEASE", "SUPERVISED", "MAIN CLASS"}, rows)
 	notListed(t, d.NotListed, "driver list")
 }
 
@@ -55,12 +56,12 @@ func DriverDetails(t *output.Table, d *view.DriverDetail) {
 	t.Line("Driver      %s", d.ID)
 	t.Line("State       %s", d.State)
 	if len(d.Runs) > 1 {
-		t.Line("Run         %s, the %d. on a worker", d.Run, len(d.Runs))
+		t.Line("Run         %s (run %d)", d.Run, len(d.Runs))
 	}
 	t.Line("Program     %s", output.Cell(d.Program))
 	t.Line("Main class  %s", output.Cell(d.MainClass))
 	t.Line("Name        %s", output.Cell(d.AppName))
-	t.Line("User        %s", output.Cell(d.User))
+	attributeLines(t, d.Attributes())
 	t.Line("Needs       %s, %s, %s", units.Plural(d.Cores, "core"), units.MiB(d.MemoryMB), d.Release)
 	t.Line("Supervised  %s", output.YesNo(d.Supervise))
 	t.Line("Worker      %s", output.Cell(d.Worker))
@@ -78,7 +79,7 @@ func DriverDetails(t *output.Table, d *view.DriverDetail) {
 		t.Line("Waits for   %s", d.WaitsFor)
 	}
 	if d.KillRequested && d.Ended == 0 {
-		t.Line("Note        it is being killed")
+		t.Line("Note        kill requested")
 	}
 	if d.Exception != "" {
 		t.Line("Exception")

@@ -1,6 +1,7 @@
 package objects
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -53,9 +54,9 @@ func Explanation(t *output.Table, e *view.Report) {
 	if e.Ended != 0 {
 		state = "ended " + t.Age(e.Ended) + " ago, " + e.State + output.Because(output.FirstLine(e.Message))
 	}
-	t.Line("%s%s %s", e.ID, output.Because(nameOf(e.Name, e.User)), state)
+	t.Line("%s%s %s", e.ID, output.Because(nameOf(e.Name, cmp.Or(e.Owner, e.User))), state)
 	if len(e.Explanations) == 0 && e.Ended == 0 {
-		t.Line("It waits for nothing.")
+		t.Line("Nothing is pending.")
 	}
 	for i := range e.Explanations {
 		reportEntry(t, &e.Explanations[i])
@@ -82,7 +83,7 @@ func reportEntry(t *output.Table, x *view.ReportEntry) {
 		t.Line("Needs    %s%s on one worker, %s", missingExecutors(x), needs, output.Cell(x.Release))
 	}
 	if x.Same > 0 {
-		t.Line("Others   %d wait for the same", x.Same)
+		t.Line("Others   %d pending with the same requirements", x.Same)
 	}
 	for i := range x.Nearest {
 		heading := "        "
@@ -111,7 +112,7 @@ func missingExecutors(x *view.ReportEntry) string {
 }
 
 func nearbyWorker(t *output.Table, heading string, n *view.NearbyWorker) {
-	text := "has room"
+	text := "has enough free resources"
 	if lacks := capacityText(n.Lacks); lacks != "" {
 		text = "lacks " + lacks
 	}
@@ -123,17 +124,17 @@ func nearbyWorker(t *output.Table, heading string, n *view.NearbyWorker) {
 		text += "; it would lack " + small + " if it were empty"
 	}
 	if n.Obstacle != "" {
-		text += "; it gets nothing new, since it is " + n.Obstacle
+		text += "; it accepts no new work because it is " + n.Obstacle
 	}
 	t.Line("%s worker %s %s", heading, n.Worker, text)
 	for _, h := range n.Holders {
-		t.Line("            %s%s has %s there", h.App+h.Driver, output.Because(nameOf(h.Name, h.User)), capacityText(h.Uses))
+		t.Line("            %s%s holds %s there", h.App+h.Driver, output.Because(nameOf(h.Name, h.User)), capacityText(h.Uses))
 	}
 }
 
 func reachability(t *output.Table, r *view.Reachability) {
 	if r.NotTried != "" {
-		t.Line("Driver   %s; whether workers can connect to it is not known: %s", r.Address, r.NotTried)
+		t.Line("Driver   %s; reachability from workers is unknown: %s", r.Address, r.NotTried)
 	}
 	var connected []string
 	for _, d := range r.Tried {

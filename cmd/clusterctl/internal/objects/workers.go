@@ -20,12 +20,12 @@ func WorkerTable(t *output.Table, w *view.WorkerList) {
 		rows = append(rows, []string{
 			w.ID, w.Condition(), t.Age(w.Since), fmt.Sprintf("%d/%d", w.CoresUsed, w.Cores),
 			units.MiB(w.MemoryUsedMB) + "/" + units.MiB(w.MemoryMB),
-			output.Itoa(w.Executors), output.Itoa(w.Drivers), w.Kind, w.Version, fmt.Sprintf("%s:%d", w.Host, w.Port), w.WebUI,
-			strings.Join(w.Releases, ", "), cmp.Or(w.Problem, w.Reason),
+			output.Itoa(w.Executors), output.Itoa(w.Drivers), w.Kind, w.Version, fmt.Sprintf("%s:%d", w.Host, w.Port),
+			w.WebUI, strings.Join(w.Releases, ", "), strings.Join(w.Labels, ","), cmp.Or(w.Problem, w.Reason),
 		})
 	}
 	t.Rows([]string{"WORKER", "STATE", "FOR", "CORES", "MEMORY", "EXECUTORS", "DRIVERS", "|", "KIND", "VERSION",
-		"ADDRESS", "WEB", "RELEASES", "REASON"}, rows)
+		"ADDRESS", "WEB", "RELEASES", "LABELS", "REASON"}, rows)
 }
 
 // ListWorkers fetches all workers.

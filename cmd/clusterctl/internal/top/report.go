@@ -41,6 +41,7 @@ type topUserJSON struct {
 	ID             string    `json:"id"`
 	Name           string    `json:"name"`
 	User           string    `json:"user"`
+	Queue          string    `json:"queue"`
 	State          string    `json:"state"`
 	Executors      int32     `json:"executors"`
 	CoresAllocated int32     `json:"coresAllocated"`

@@ -84,8 +84,8 @@ func newTop(used []*clusterpb.WorkerUsage, workers []view.Worker, apps []view.Ap
 	}
 	out.Cluster.CoresBusy, out.Cluster.MemoryUsedMB = all.json()
 	for _, a := range apps {
-		u := topUserJSON{ID: a.ID, Name: a.Name, User: a.Principal(), State: a.State, Executors: a.RunningExecutors,
-			CoresAllocated: a.Cores, Submitted: a.Submitted}
+		u := topUserJSON{ID: a.ID, Name: a.Name, User: a.Principal(), Queue: a.Queue, State: a.State,
+			Executors: a.RunningExecutors, CoresAllocated: a.Cores, Submitted: a.Submitted}
 		if m := byApp[a.ID]; m != nil {
 			u.CoresBusy, u.MemoryUsedMB = m.json()
 		}
@@ -95,7 +95,7 @@ func newTop(used []*clusterpb.WorkerUsage, workers []view.Worker, apps []view.Ap
 		if d.Worker == "" {
 			continue
 		}
-		u := topUserJSON{ID: d.ID, Name: d.Name(), User: d.Principal(), State: d.State,
+		u := topUserJSON{ID: d.ID, Name: d.Name(), User: d.Principal(), Queue: d.Queue, State: d.State,
 			CoresAllocated: d.Cores, Submitted: d.Submitted}
 		if m := byRun[d.Run]; m != nil {
 			u.CoresBusy, u.MemoryUsedMB = m.json()

@@ -19,7 +19,7 @@ func busyCluster(workers int) *Report {
 		id, app := fmt.Sprintf("w%d", i), fmt.Sprintf("app-%d", i)
 		views = append(views, view.Worker{ID: id, State: "ALIVE", Cores: 4, CoresUsed: 2, MemoryMB: 4096,
 			MemoryUsedMB: 1024, Executors: 1})
-		apps = append(apps, view.App{ID: app, Name: "job", State: "RUNNING", Cores: 2, Executors: 1})
+		apps = append(apps, view.App{ID: app, Name: "job", State: "RUNNING", Cores: 2, RunningExecutors: 1})
 		if i < workers {
 			used = append(used, &clusterpb.WorkerUsage{WorkerId: id, Executors: []*clusterpb.ExecutorUsage{{AppId: app,
 				Usage: &clusterpb.ProcessUsage{Cores: 2 / float64(i), MemoryBytes: int64(i) << 28}}}})
