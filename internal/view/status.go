@@ -16,6 +16,9 @@ func (r *Reader) Status() *clusterpb.ClusterStatusReply {
 		Workers: r.WorkerTotals(), Apps: r.AppTotals(), Drivers: r.driverTotals(),
 		Waiting: each(r.Waits(), waitingView), RemovalsPausedUntilMs: s.RemovalPause().Until,
 	}
+	if hasUsers(s) {
+		out.IsolationWarning = IsolationWarning(s)
+	}
 	byVersion := map[string][]string{}
 	for w := range s.Workers() {
 		if h := r.Health(w); h != nil {
