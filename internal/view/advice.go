@@ -26,9 +26,20 @@ var nextSteps = map[scheduler.Cause]string{
 		"set, spark.deploy.defaultCores of the masters applies",
 }
 
-// advice returns the next step. It names an application without a core limit that holds the missing
-// resources, because that is the usual reason why others are pending.
+// advice returns the next step.
 func (r *Reader) advice(x scheduler.Explanation) string {
+	switch {
+	case x.Advice == "":
+		return r.ownAdvice(x)
+	case x.Cause == scheduler.WaitsForRoom && r.state.QueueConfig() == nil:
+		return r.ownAdvice(x) + "; " + x.Advice
+	}
+	return x.Advice
+}
+
+// ownAdvice returns the next step without queues. It names an application without a core limit that
+// holds the missing resources, because that is the usual reason why others are pending.
+func (r *Reader) ownAdvice(x scheduler.Explanation) string {
 	if x.Cause != scheduler.WaitsForRoom {
 		return nextSteps[x.Cause]
 	}

@@ -40,7 +40,7 @@ func (r *Reader) Explain(ctx context.Context, id string, reach func(context.Cont
 			return out, false
 		}
 	}
-	all, ok := scheduler.Explain(r.state, r.settings, id, r.now)
+	all, ok := r.explainer(r.unavailable).Explain(id)
 	if !ok {
 		return out, false
 	}
@@ -55,7 +55,11 @@ func (r *Reader) Explain(ctx context.Context, id string, reach func(context.Cont
 
 func (r *Reader) explanation(x scheduler.Explanation) Explanation {
 	for i := range x.Nearest {
-		x.Nearest[i].Holders = r.holders(x.Nearest[i].Holders)
+		visible := r.holders(x.Nearest[i].Holders)
+		if len(visible) < len(x.Nearest[i].Holders) && x.Cause == scheduler.WaitsForRoom {
+			x.Advice = "" // it may name a holder
+		}
+		x.Nearest[i].Holders = visible
 	}
 	return Explanation{Wait: r.waitsOf([]scheduler.Wait{x.Wait})[0], Missing: x.Missing, Since: x.Since, Same: x.Same,
 		Advice: r.advice(x), Nearest: x.Nearest, Releases: releaseNames(x.Builds),

@@ -34,7 +34,7 @@ type Wait struct {
 // Waits returns all pending drivers and applications.
 func (r *Reader) Waits() []Wait {
 	if r.waits == nil {
-		r.waits = r.waitsOf(scheduler.Waiting(r.state, r.unavailable, r.now))
+		r.waits = r.waitsOf(r.explainer(r.unavailable).Waiting())
 	}
 	return r.waits
 }
@@ -46,12 +46,12 @@ func (r *Reader) WaitKinds(exclude func(workerID string) bool) []Wait {
 	if exclude == nil {
 		exclude = r.unavailable
 	}
-	return r.waitsOf(scheduler.WaitingKinds(r.state, exclude, r.now))
+	return r.waitsOf(r.explainer(exclude).WaitingKinds())
 }
 
 // DriverWait returns why one pending driver is pending.
 func (r *Reader) DriverWait(d *fsm.Driver) Wait {
-	return r.waitsOf([]scheduler.Wait{scheduler.ExplainDriver(r.state, r.settings, d)})[0]
+	return r.waitsOf([]scheduler.Wait{r.explainer(r.unavailable).Driver(d)})[0]
 }
 
 // DriverReason returns why a driver is pending, or "" if it is not. The first call explains all drivers.
@@ -66,6 +66,10 @@ func (r *Reader) DriverReason(d *fsm.Driver) string {
 		}
 	}
 	return r.driverWaits[d.ID]
+}
+
+func (r *Reader) explainer(exclude func(workerID string) bool) scheduler.Explainer {
+	return scheduler.Explainer{State: r.state, Settings: r.settings, Exclude: exclude, At: r.now}
 }
 
 func (r *Reader) unavailable(workerID string) bool {
