@@ -74,7 +74,7 @@ func NewMaster(d MasterDeps) *Master {
 	for _, result := range []string{submissionAccepted, submissionRepeated, submissionRefused, submissionUnavailable} {
 		m.submissions.WithLabelValues(result) // a rate needs the 0 before the first one
 	}
-	r.MustRegister(newRaftReadings(r, d), newClusterReadings(r, d))
+	r.MustRegister(newRaftReadings(r, d), newClusterReadings(r, d), newQueueReadings(r, d))
 	return m
 }
 

@@ -45,12 +45,15 @@ func TestShots(t *testing.T) {
 		return
 	}
 	clusters := map[string]*fakeMaster{"busy": busy(t), "new": newMaster(t), "large": large(t, 1000, 1000),
-		"lost": lost(t)}
+		"lost": lost(t), "shared": shared(t)}
 	b := browser.Start(t)
 	for cluster, f := range clusters {
 		s := httptest.NewServer(newServer(f, config.Master{UITitle: "etl-prod"}))
 		defer s.Close()
 		paths := map[string]string{"overview": "/", "masters": "/masters/", "workers": "/workers/", "apps": "/apps/"}
+		if cluster == "shared" {
+			paths = map[string]string{"queues": "/queues/", "queue": "/queue/?name=ml"}
+		}
 		if cluster == "busy" {
 			maps.Copy(paths, map[string]string{
 				"app": "/app/?appId=app-20261217063002-0000", "gpu-wait": "/app/?appId=app-20261217063002-0002",

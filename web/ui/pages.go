@@ -6,6 +6,8 @@ var pages = map[string]pageFunc{
 	"/apps/":        applications,
 	"/drivers/":     drivers,
 	"/workers/":     workers,
+	"/queues/":      queues,
+	"/queue/":       queue,
 	"/find/":        find,
 	"/app/":         application,
 	"/driver/":      driver,

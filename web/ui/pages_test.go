@@ -108,7 +108,7 @@ func TestPagesAreWhole(t *testing.T) {
 // An element that is kept up to date replaces the one with its id, so it must have that id itself.
 func TestPartsHaveTheirIDs(t *testing.T) {
 	t.Parallel()
-	for _, f := range []*fakeMaster{busy(t), newMaster(t), lost(t)} {
+	for _, f := range []*fakeMaster{busy(t), newMaster(t), lost(t), shared(t)} {
 		s := newServer(f, config.Master{})
 		for path := range crawl(t, s, "/") {
 			live, _, _ := strings.Cut("/live"+path, "#")

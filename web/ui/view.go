@@ -223,6 +223,7 @@ func (v *view) nav(current string) []layout.Link {
 	links := []layout.Link{
 		{Text: "Overview"}, {Text: "Applications", URL: "apps/", Count: layout.Count(v.state.AppCount())},
 		{Text: "Drivers", URL: "drivers/", Count: layout.Count(v.state.DriverCount())},
+		{Text: "Queues", URL: "queues/"},
 		{Text: "Workers", URL: "workers/", Count: layout.Count(v.state.WorkerCount())},
 		{Text: "Masters", URL: "masters/", Count: layout.Count(members)}, {Text: "Events", URL: "events/"},
 	}
