@@ -54,7 +54,7 @@ type personJSON struct {
 
 func (p *personJSON) Table(t *output.Table) {
 	if p.Everybody {
-		t.Line("This cluster has no authentication: everybody may do everything.")
+		t.Line("This cluster has no authentication: anyone who can reach it has full access.")
 		return
 	}
 	groups := ""
@@ -128,7 +128,7 @@ func enterToken(c *cli.Context) (string, error) {
 		text, err := bufio.NewReader(io.LimitReader(c.App.Reader, 1000)).ReadString('\n')
 		if text = strings.TrimSpace(text); text == "" {
 			return "", errors.Join(
-				errors.New("no token: give it by --token-file, FIRESTEEL_TOKEN or the standard input"), unlessEOF(err))
+				errors.New("missing token: use --token-file, FIRESTEEL_TOKEN or standard input"), unlessEOF(err))
 		}
 		return text, nil
 	}
@@ -157,7 +157,7 @@ func runLogout(c *cli.Context) error {
 		return err
 	}
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("forget the token: %w", err)
+		return fmt.Errorf("delete the stored token: %w", err)
 	}
 	return sparkconf.RemoveSecrets()
 }

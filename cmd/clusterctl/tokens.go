@@ -25,31 +25,31 @@ const (
 
 func tokensCommand() *cli.Command {
 	return &cli.Command{
-		Name: "tokens", Aliases: []string{"token"}, Usage: "the tokens of people, and of machines that join",
+		Name: "tokens", Aliases: []string{"token"}, Usage: "manage user tokens and node join tokens",
 		Subcommands: []*cli.Command{
 			{
-				Name: "create", Usage: "print a new token, which is shown only once",
-				Description: "People: --role viewer, submitter, operator or administrator, with --user. Machines:\n" +
-					"--role worker or master; the machine joins with the token, and needs it no more.",
+				Name: "create", Usage: "create a token; it is shown only once",
+				Description: "For a user, set --user and --role viewer, submitter, operator or administrator. For a\n" +
+					"node, set --role worker or master; the node needs the token only to join.",
 				Flags: []cli.Flag{
-					&cli.StringFlag{Name: "role", Usage: "the `ROLE` that it grants"},
-					&cli.StringFlag{Name: "user", Aliases: []string{"u"}, Usage: "the `USER` whose token it is"},
+					&cli.StringFlag{Name: "role", Usage: "`ROLE` to grant"},
+					&cli.StringFlag{Name: "user", Aliases: []string{"u"}, Usage: "`USER` who owns the token"},
 					&cli.StringSliceFlag{Name: "group",
-						Usage: "a `GROUP` of the user, for spark.*.acls.groups; may be repeated"},
-					&cli.StringFlag{Name: "note", Usage: "a `TEXT` that says what it is for"},
+						Usage: "`GROUP` of the user, for spark.*.acls.groups (repeatable)"},
+					&cli.StringFlag{Name: "note", Usage: "`TEXT` that describes the token's purpose"},
 					&cli.DurationFlag{Name: "ttl",
-						Usage: "the `TIME` for which it is valid; 0: always (default: 2160h, for machines 24h)"},
+						Usage: "lifetime as a `DURATION`; 0 never expires (default: 2160h; 24h for join tokens)"},
 					&cli.IntFlag{Name: "uses",
-						Usage: "`NUMBER` of machines that may join with it; 0: any number (default: 1)"},
+						Usage: "`NUMBER` of nodes that may join with the token; 0 is unlimited (default: 1)"},
 				},
 				Action: runTokensCreate,
 			},
-			{Name: "list", Aliases: []string{"ls"}, Usage: "whose tokens are valid",
+			{Name: "list", Aliases: []string{"ls"}, Usage: "list valid tokens",
 				Flags: []cli.Flag{&cli.BoolFlag{Name: "all",
-					Usage: "also those that have expired, were used up or revoked"}}, Action: runTokensList},
-			{Name: "rotate", Usage: "print a new token that permits the same, for as long, and revoke the old one",
+					Usage: "include expired, used and revoked tokens"}}, Action: runTokensList},
+			{Name: "rotate", Usage: "replace a token with a new one that has the same role and lifetime",
 				ArgsUsage: "ID", Action: runTokensRotate},
-			{Name: "revoke", Usage: "end a token, and the sessions that were opened with it", ArgsUsage: "ID",
+			{Name: "revoke", Usage: "revoke a token and its web UI sessions", ArgsUsage: "ID",
 				Action: runTokensRevoke},
 		},
 	}
@@ -84,9 +84,9 @@ func runTokensCreate(c *cli.Context) error {
 	machine := role == "worker" || role == "master"
 	switch {
 	case role == "":
-		return usage.Errorf(c, "--role must be given: viewer, submitter, operator, administrator, worker or master")
+		return usage.Errorf(c, "--role is required: use viewer, submitter, operator, administrator, worker or master")
 	case !machine && c.String("user") == "":
-		return usage.Errorf(c, "--user must be given: whose token it is")
+		return usage.Errorf(c, "--user is required: specify who owns the token")
 	case c.Duration("ttl") < 0 || c.Int("uses") < 0:
 		return usage.Errorf(c, "--ttl and --uses must not be negative")
 	}
@@ -155,7 +155,7 @@ func runTokensList(c *cli.Context) error {
 }
 
 func runTokensRotate(c *cli.Context) error {
-	return with(c, 1, 1, "the ID of a token", func(ctx context.Context, cl *client.Client) error {
+	return with(c, 1, 1, "a token ID", func(ctx context.Context, cl *client.Client) error {
 		reply, err := clusterpb.NewAccessClient(cl).ListTokens(ctx, &clusterpb.ListTokensRequest{})
 		if err != nil {
 			return err
@@ -163,7 +163,7 @@ func runTokensRotate(c *cli.Context) error {
 		id := c.Args().First()
 		i := slices.IndexFunc(reply.GetTokens(), func(v *clusterpb.TokenView) bool { return v.GetId() == id })
 		if i < 0 {
-			return exit.Errorf(exit.NotFound, "there is no valid token %q: clusterctl tokens list has all", id)
+			return exit.Errorf(exit.NotFound, "token %q not found or no longer valid: see clusterctl tokens list", id)
 		}
 		old := reply.GetTokens()[i]
 		err = createToken(ctx, c, cl, &clusterpb.CreateTokenRequest{Role: old.GetRole(), User: old.GetUser(),
@@ -177,7 +177,7 @@ func runTokensRotate(c *cli.Context) error {
 }
 
 func runTokensRevoke(c *cli.Context) error {
-	return with(c, 1, 1, "the ID of a token", func(ctx context.Context, cl *client.Client) error {
+	return with(c, 1, 1, "a token ID", func(ctx context.Context, cl *client.Client) error {
 		return revokeToken(ctx, cl, c.Args().First())
 	})
 }

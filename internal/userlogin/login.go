@@ -80,7 +80,7 @@ func Token(path string) (string, error) {
 	case t.Role.Machine() && from == token.Variable:
 		return "", nil // clusterd reads the same variable
 	case t.Role.Machine():
-		return "", fmt.Errorf("%s has a token by which a %s joins the cluster, not one of a person", from, t.Role)
+		return "", fmt.Errorf("%s contains a %s join token, not a user token", from, t.Role)
 	}
 	return text, nil
 }
@@ -97,7 +97,7 @@ type Login struct {
 func Path() (string, error) {
 	dir, err := os.UserConfigDir()
 	if err != nil {
-		return "", fmt.Errorf("find the folder for settings: %w", err)
+		return "", fmt.Errorf("find the configuration directory: %w", err)
 	}
 	return filepath.Join(dir, "firesteel", "login.json"), nil
 }
@@ -166,14 +166,14 @@ func ParseAddresses(list string) ([]string, error) {
 	for part := range strings.SplitSeq(list, ",") {
 		part = strings.TrimSpace(part)
 		if strings.Contains(part, "://") {
-			return nil, fmt.Errorf("%q: give host:port of a master's gRPC (%s), not a URL", part, DefaultPort)
+			return nil, fmt.Errorf("%q: use a master's gRPC host:port (%s), not a URL", part, DefaultPort)
 		}
 		host, port, err := net.SplitHostPort(part)
 		if err != nil {
 			host, port = strings.Trim(part, "[]"), DefaultPort
 		}
 		if host == "" || port == "" {
-			return nil, fmt.Errorf("%q is no host:port", part)
+			return nil, fmt.Errorf("%q is not a valid host:port", part)
 		}
 		if addr := net.JoinHostPort(host, port); !slices.Contains(out, addr) {
 			out = append(out, addr)
