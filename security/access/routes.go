@@ -86,6 +86,12 @@ var masterPages = map[string]rule{
 
 	"GET /": viewers, // all pages and documents that are not named here
 
+	// One application or driver: see CheckSee.
+	"GET /app/{$}":         readers,
+	"GET /driver/{$}":      readers,
+	"GET /live/app/{$}":    readers,
+	"GET /live/driver/{$}": readers,
+
 	// Logs and the Spark UI: see CheckRead.
 	"GET /log/":     readers,
 	"GET /logPage/": readers,
