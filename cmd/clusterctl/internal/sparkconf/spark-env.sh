@@ -24,6 +24,10 @@ firesteel_merge() (
   partial=$(mktemp "$dir/.partial-XXXXXX") || exit
   trap 'rm -f "$partial"' EXIT
   {
+    # A driver does not send these settings to the masters, but it sends its executors' options.
+    # shellcheck disable=SC2016 # Spark substitutes the variables
+    echo spark.executor.defaultJavaOptions '-Dfiresteel.spark.ui.view.acls="${spark.ui.view.acls}"' \
+      '-Dfiresteel.spark.ui.view.acls.groups="${spark.ui.view.acls.groups}"'
     [[ ! -e $own/spark-defaults.conf ]] || cat "$own/spark-defaults.conf" || exit
     printf '\n\n' # ends a last line that has no line break, or a backslash
     cat "$cluster/spark-defaults.conf"
