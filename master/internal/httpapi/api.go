@@ -22,6 +22,7 @@ import (
 // Deps is what the API needs from a master.
 type Deps struct {
 	Admin clusterpb.AdminServer
+	Users clusterpb.UsersServer
 	// Actions restricts changes on a cluster without authentication, as it does in the web UI.
 	Actions web.Actions
 	// Status serves the status documents, see addStatus.
@@ -55,6 +56,7 @@ func newAPI(deps Deps) *api {
 	a.addApps()
 	a.addDrivers()
 	a.addWorkers()
+	a.addUsers(deps.Users)
 	a.addLogs()
 	a.addStatus()
 	a.addDocument()
