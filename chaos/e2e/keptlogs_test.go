@@ -52,7 +52,7 @@ func TestLogsOutliveTheirWorker(t *testing.T) {
 	after, said, code := o.try("logs", "--stderr", log)
 	first, _, _ := strings.Cut(before, "\n")
 	if code != 0 || first == "" || !strings.Contains(after, first) ||
-		!strings.Contains(said, "this is the end of the log") {
+		!strings.Contains(said, "showing the retained log tail") {
 		t.Errorf("the log of the lost executor (exit code %d, %s) is\n%s\nand was\n%s", code, said, after, before)
 	}
 	o.until("PROCESS_ENDED", "masters", "failovers")

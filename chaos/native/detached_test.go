@@ -113,5 +113,5 @@ func TestDetachedAfterTheLossOfAllMasters(t *testing.T) {
 	u.must(err)
 	u.sh(`clusterctl snapshot restore --yes --foreign all.snap`)
 	u.expect(`timeout 90 clusterctl driver wait `+id+` 2>&1 | grep -o -m1 FAILED
-		clusterctl logs --stderr `+id+` | tail -1`, "FAILED|…from a snapshot; submit it again")
+		clusterctl logs --stderr `+id+` | tail -1`, "FAILED|…after a snapshot restore; submit it again")
 }

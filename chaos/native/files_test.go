@@ -40,9 +40,9 @@ func TestFilesBehaveAsLocalOnes(t *testing.T) {
 	}
 	u := newUser(t, cluster.Config{})
 	u.expect(`echo good >res; run --collect res --shell -- 'echo bad >res; false'; cat res res.failed`,
-		"clusterctl: task 1 failed, so res is not replaced: its version is res.failed|good|bad")
+		"clusterctl: task 1 failed, so res is not replaced; its file was saved as res.failed|good|bad")
 	u.expect(`run --each 1..3 --collect 'r{}' --shell -- 'test {} = 2 || touch r{}'`,
-		"clusterctl: 1 of 3 successful tasks made no file that matches --collect r{}, such as task 2 (2)")
+		"clusterctl: 1 of 3 successful tasks created no file that matches --collect r{}, such as task 2 (2)")
 	u.expect(`mkdir -p w/here w/there; cd w/here; ln -s ../there results; touch ../private; chmod 600 ../private
 		ln -s ../private p; run --collect 'results/*' --collect p --shell -- 'echo 1 >results/a; echo 2 >p'
 		cat ../there/a ../private; stat -c %a ../private`, "1|2|600")
@@ -67,6 +67,6 @@ func TestFilesBehaveAsLocalOnes(t *testing.T) {
 		clusterctl run -q --upload train --shell -- "sh train $PWD/c2; true" 2>/dev/null &
 		await 'test -e c2.ready'; kill $!; await 'test -s c2'
 		run --timeout 0.5 --kill-after 0.1 --shell -- 'trap "" TERM; sleep 1000'`,
-		"clusterctl: ended after --timeout 2s|saved|clusterctl: ended after --timeout 500ms")
+		"clusterctl: timed out after 2s (--timeout)|saved|clusterctl: timed out after 500ms (--timeout)")
 	u.must(u.WaitQuiet(u.ctx))
 }
