@@ -13,6 +13,7 @@ import (
 	"github.com/firesteel/firesteel/master/apps"
 	"github.com/firesteel/firesteel/master/dispatch"
 	"github.com/firesteel/firesteel/master/health"
+	"github.com/firesteel/firesteel/master/internal/preempt"
 	"github.com/firesteel/firesteel/master/native"
 	"github.com/firesteel/firesteel/master/peers"
 	"github.com/firesteel/firesteel/master/quorum"
@@ -40,6 +41,7 @@ type leader struct {
 	workers    *workers.Manager
 	waiting    *apps.WaitReporter
 	usage      *telemetry.Table
+	activity   *preempt.Activity
 
 	quorum *quorum.Term
 	faults map[string]bool // records over which the scheduler panics and that were logged
@@ -93,13 +95,14 @@ func (m *Master) newLeader(ctx context.Context, term uint64) *leader {
 	d.dispatcher = dispatch.New(d.log, state)
 	d.health = d.newMonitor()
 	d.usage = telemetry.NewTable(state)
+	d.activity = preempt.NewActivity(state)
 	d.workers = workers.New(ctx, workers.Deps{
 		Log: d.log, Term: term, Settings: m.cfg.Spark, Health: m.health, State: state, Propose: m.quorum.ProposeLocal,
 		ConfirmLead: func(ctx context.Context) error { return m.node.VerifyLeader(ctx, term) },
 		RaiseTerm:   m.node.RaiseTerm, Secrets: m.secrets(),
 		Tasks: d.tasks, Dispatcher: d.dispatcher, Monitor: d.health,
 		Reschedule: func() { d.scheduling.trigger() },
-		Peers:      m.peers, Prober: m.prober, Usage: d.usage,
+		Peers:      m.peers, Prober: m.prober, Usage: d.usage, Measured: d.activity.Put,
 		Master: workers.Master{ID: m.cfg.ID, URL: m.URL(), WebUIURL: m.browserURL(), Ref: m.ref()},
 	})
 	d.apps = apps.New(ctx, apps.Deps{
@@ -141,6 +144,8 @@ func (d *leader) parts() components {
 		{start: d.workers.Adopt, handle: d.workers.Handle, run: func(context.Context) { d.workers.Run() }},
 		{run: d.health.Run, handle: d.avoidFailing},
 		{run: d.scheduling.run},
+		d.preemption(d.activity),
+		d.idleDetection(d.activity),
 		{run: d.waiting.Run},
 		{run: d.pruneWorkers},
 		{start: func(*fsm.State) { d.quorum.Run(d.tasks) }, close: infallible(d.quorum.End)},
