@@ -160,7 +160,7 @@ func workerOf(h *clusterpb.Hello) fsm.Worker {
 		WebUIURL: h.GetWebUiUrl(), Kind: fsm.WorkerGo, Incarnation: h.GetIncarnation(), Registered: now(),
 		DriverLeaseMS: h.GetDriverLeaseMs(), Version: h.GetVersion(), Hostname: h.GetHostname(),
 		IsolatesUsers: h.GetIsolatesUsers(), IsolationProblem: h.GetIsolationProblem(),
-		Resources: convert.FromProtoResources(h.GetResources()),
+		Resources: convert.FromProtoResources(h.GetResources()), Labels: h.GetLabels(),
 	}
 	for _, home := range h.GetHomes() {
 		w.Builds = append(w.Builds, home.GetBuild())

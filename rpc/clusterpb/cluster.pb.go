@@ -3215,6 +3215,8 @@ type Hello struct {
 	Version string `protobuf:"bytes,19,opt,name=version,proto3" json:"version,omitempty"`
 	// Of its machine, with the domain if that is known. Commands accept it in place of the id.
 	Hostname string `protobuf:"bytes,20,opt,name=hostname,proto3" json:"hostname,omitempty"`
+	// What queues and applications can require of it.
+	Labels []string `protobuf:"bytes,45,rep,name=labels,proto3" json:"labels,omitempty"`
 	// It runs each managed user's processes under a separate Unix account. If not, isolation_problem says why.
 	IsolatesUsers    bool   `protobuf:"varint,80,opt,name=isolates_users,json=isolatesUsers,proto3" json:"isolates_users,omitempty"`
 	IsolationProblem string `protobuf:"bytes,81,opt,name=isolation_problem,json=isolationProblem,proto3" json:"isolation_problem,omitempty"`
@@ -3383,6 +3385,13 @@ func (x *Hello) GetHostname() string {
 		return x.Hostname
 	}
 	return ""
+}
+
+func (x *Hello) GetLabels() []string {
+	if x != nil {
+		return x.Labels
+	}
+	return nil
 }
 
 func (x *Hello) GetIsolatesUsers() bool {
@@ -5677,7 +5686,7 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\agoodbye\x18\x05 \x01(\v2\x1d.firesteel.cluster.v1.GoodbyeH\x00R\agoodbye\x12<\n" +
 	"\x06driver\x18\x06 \x01(\v2\".firesteel.cluster.v1.DriverReportH\x00R\x06driver\x12?\n" +
 	"\amachine\x18\x14 \x01(\v2#.firesteel.cluster.v1.MachineReportH\x00R\amachineB\t\n" +
-	"\amessage\"\x8b\a\n" +
+	"\amessage\"\xa3\a\n" +
 	"\x05Hello\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x12\n" +
@@ -5700,7 +5709,8 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\n" +
 	"cluster_id\x18\x12 \x01(\tR\tclusterId\x12\x18\n" +
 	"\aversion\x18\x13 \x01(\tR\aversion\x12\x1a\n" +
-	"\bhostname\x18\x14 \x01(\tR\bhostname\x12%\n" +
+	"\bhostname\x18\x14 \x01(\tR\bhostname\x12\x16\n" +
+	"\x06labels\x18- \x03(\tR\x06labels\x12%\n" +
 	"\x0eisolates_users\x18P \x01(\bR\risolatesUsers\x12+\n" +
 	"\x11isolation_problem\x18Q \x01(\tR\x10isolationProblem\x1a]\n" +
 	"\x0eResourcesEntry\x12\x10\n" +
