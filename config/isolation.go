@@ -2,13 +2,18 @@ package config
 
 import (
 	"fmt"
+	"math"
 	"strconv"
 	"strings"
+
+	"github.com/firesteel/firesteel/fsm"
 )
 
 const (
 	keyRunAs          = "spark.firesteel.worker.runAs"
 	keyAllowRoot      = "spark.firesteel.worker.allowRoot"
+	keyIsolateUsers   = "spark.firesteel.worker.isolateUsers"
+	keyUIDBase        = "spark.firesteel.worker.uidBase"
 	keyMemoryOverhead = "spark.firesteel.worker.memoryOverhead"
 	keyMemoryLimit    = "spark.firesteel.worker.memoryLimit"
 )
@@ -33,7 +38,14 @@ type RunAs struct {
 	Others   string            // account of all other users, or SameName; "" refuses them
 	// AllowRoot allows to run programs as root.
 	AllowRoot bool
+	// NoIsolation treats managed users like all others. Otherwise a privileged worker runs each of them
+	// as the UID UIDBase plus the user's number.
+	NoIsolation bool
+	UIDBase     uint32 // 0: DefaultUIDBase
 }
+
+// DefaultUIDBase is above the ranges of subordinate IDs, systemd's containers and SSSD's ID mapping.
+const DefaultUIDBase = 2_100_000_000
 
 // SameName as an account means the one with the name of the user.
 const SameName = "*"
@@ -81,6 +93,13 @@ func (w *Worker) isolation(r *reader, memoryGiven bool) {
 // runAs reads "alice=ACCOUNT,bob=ACCOUNT,ACCOUNT": the last one is for all others.
 func (r *reader) runAs() RunAs {
 	out := RunAs{AllowRoot: r.boolean(false, keyAllowRoot)}
+	out.NoIsolation = !r.boolean(true, keyIsolateUsers)
+	if base := r.integer(DefaultUIDBase, keyUIDBase); base < 1000 || base > math.MaxInt32-fsm.MaxUserNumber {
+		r.refuse(keyUIDBase, strconv.Itoa(base),
+			fmt.Sprintf("The value should be between 1000 and %d.", math.MaxInt32-fsm.MaxUserNumber))
+	} else if base != DefaultUIDBase {
+		out.UIDBase = uint32(base)
+	}
 	text := r.str("", keyRunAs)
 	for _, entry := range SplitList(text) {
 		user, account, named := strings.Cut(entry, "=")

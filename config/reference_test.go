@@ -72,6 +72,8 @@ spark.firesteel.worker.memoryLimit: total memory limit for a worker's executors 
 spark.firesteel.worker.memoryOverhead: non-heap memory limit for each executor and driver, such as 1g or 20%; exceeding it causes an OOM kill
 spark.firesteel.worker.quarantine.enabled: temporarily stop placing work on workers that fail repeatedly
 spark.firesteel.worker.quarantine.max: maximum quarantine duration
+spark.firesteel.worker.isolateUsers: run each managed user under a generated Unix account if the worker is privileged
+spark.firesteel.worker.uidBase: the UID of a managed user's generated account is this plus the user's number
 spark.firesteel.worker.runAs: Unix account for executors and drivers, or a mapping such as alice=ACCOUNT,bob=ACCOUNT,DEFAULT
 spark.firesteel.worker.shuffle.service.sparkHome: Spark home of the shuffle service; default: the newest of --spark-home
 spark.local.dir: comma-separated scratch directories for executors
