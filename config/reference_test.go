@@ -62,6 +62,7 @@ spark.firesteel.worker.cleanup.diskHighWatermark: disk usage, as a fraction, abo
 spark.firesteel.worker.cleanup.diskLowWatermark: disk usage, as a fraction, at which early deletion stops
 spark.firesteel.worker.cleanup.endedGrace: minimum retention of the files of a completed application or driver
 spark.firesteel.worker.driverLease: time without a leader after which a worker stops its supervised drivers
+spark.firesteel.worker.labels: labels that queues and applications can require of the worker, such as ssd,zone=a
 spark.firesteel.worker.migrateBlocks: preempted and drained executors migrate their blocks and exit
 spark.firesteel.worker.restoreTimeout: how long a worker keeps its processes running after the masters lose all data
 spark.worker.preferConfiguredMasterAddress: try the address in the master URL before the advertised address

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/sparkenv"
 	"github.com/firesteel/firesteel/internal/util/cgroup"
 	"github.com/firesteel/firesteel/spark/auth"
@@ -28,6 +29,7 @@ type WorkerFlags struct {
 	Cores          *int
 	Memory         *string // "8g"; a bare number counts bytes, as with Spark's -m
 	WorkDir        *string
+	Labels         *string // separated by commas
 	PropertiesFile string
 	// SparkHome is the default of SPARK_HOME for the conf directory; it may be empty.
 	SparkHome string
@@ -63,6 +65,8 @@ type Worker struct {
 	// application says otherwise.
 	MigrateBlocks bool
 	Logs          LogRolling
+	// Labels are what queues and applications can require of the worker; sorted.
+	Labels        []string
 	ResourcesFile string
 	Resources     []ResourceRequest // sorted by name
 	// UnsupportedPlugins are the classes of spark.resources.discoveryPlugin that only a JVM could
@@ -149,6 +153,7 @@ func LoadWorker(flags WorkerFlags, env Env) (Worker, error) {
 	w.addresses(r, flags, env)
 	w.capacity(r, flags, env)
 	w.directories(r, flags, env)
+	w.labels(r, flags)
 	w.retention(r)
 	w.shuffle(r)
 	w.Logs = r.logRolling()
@@ -176,6 +181,17 @@ func (w *Worker) addresses(r *reader, flags WorkerFlags, env Env) {
 	w.Port = r.port(env, flags.Port, "SPARK_WORKER_PORT", "worker port", 0)
 	w.UI = r.ui(r.uiPort(env, flags.WebUIPort, "SPARK_WORKER_WEBUI_PORT", "spark.worker.ui.port", 8081))
 	w.IDPattern = r.idPattern("worker-%s-%s-%d", "spark.worker.idPattern", "20231109000000", "host", 0)
+}
+
+func (w *Worker) labels(r *reader, flags WorkerFlags) {
+	list := r.str("", "spark.firesteel.worker.labels")
+	if flags.Labels != nil {
+		list = *flags.Labels
+	}
+	var err error
+	if w.Labels, err = fsm.ParseLabels(list); err != nil {
+		r.fail(fmt.Errorf("worker labels (--labels or spark.firesteel.worker.labels): %w: %w", err, ErrInvalid))
+	}
 }
 
 func (w *Worker) capacity(r *reader, flags WorkerFlags, env Env) {

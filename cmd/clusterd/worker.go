@@ -46,6 +46,9 @@ func workerCommand() *cli.Command {
 			&cli.StringFlag{Name: "spark-home",
 				Usage: "Spark homes, `DIR[,DIR...]` (SPARK_HOME): distributions or folders of installed pyspark " +
 					"packages"},
+			&cli.StringFlag{Name: "labels",
+				Usage: "`LABELS` that queues and applications can require, such as ssd,zone=a " +
+					"(spark.firesteel.worker.labels)"},
 			&cli.BoolFlag{Name: "drained",
 				Usage: "start drained: take no work until it is recommissioned (clusterctl worker undrain)"},
 			&cli.StringFlag{Name: "properties-file",
@@ -111,7 +114,7 @@ func workerConfig(c *cli.Context) (worker.Config, error) {
 		Host: given(c, "host", c.String), Port: given(c, "port", c.Int), WebUIPort: given(c, "webui-port", c.Int),
 		Cores: given(c, "cores", c.Int), Memory: given(c, "memory", c.String), WorkDir: given(c, "work-dir", c.String),
 		PropertiesFile: c.String("properties-file"), SparkHome: firstHome(homes),
-		Keyring: keyringOf(credentials), Bind: c.String("bind"),
+		Keyring: keyringOf(credentials), Bind: c.String("bind"), Labels: given(c, "labels", c.String),
 	}, env)
 	if err != nil {
 		return worker.Config{}, err
