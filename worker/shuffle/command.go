@@ -7,10 +7,8 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
-	"unicode/utf16"
 
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/spark/messages"
@@ -89,25 +87,5 @@ func options(cfg Config) (options []string, settings map[string]string, err erro
 
 // writeProperties writes a Java properties file that only this user can read.
 func writeProperties(path string, settings map[string]string) error {
-	var b strings.Builder
-	for _, key := range slices.Sorted(maps.Keys(settings)) {
-		b.WriteString(escapeProperty(key) + "=" + escapeProperty(settings[key]) + "\n")
-	}
-	return os.WriteFile(path, []byte(b.String()), 0o600)
-}
-
-// escapeProperty escapes special and non-ASCII characters for java.util.Properties.
-func escapeProperty(s string) string {
-	var b strings.Builder
-	for _, unit := range utf16.Encode([]rune(s)) {
-		switch {
-		case strings.ContainsRune(`\=:#! `, rune(unit)):
-			b.WriteString(`\` + string(rune(unit)))
-		case unit < ' ' || unit > '~':
-			fmt.Fprintf(&b, `\u%04X`, unit)
-		default:
-			b.WriteRune(rune(unit))
-		}
-	}
-	return b.String()
+	return os.WriteFile(path, config.FormatProperties(settings), 0o600)
 }
