@@ -34,7 +34,7 @@ func TestErrorsOfCalls(t *testing.T) {
 		want string
 	}{
 		{leader.GRPCStatus().Err(), "this master does not lead; m2 does, at h:1"},
-		{status.FromContextError(context.DeadlineExceeded).Err(), "no answer in time"},
+		{status.FromContextError(context.DeadlineExceeded).Err(), "request timed out"},
 		{status.Error(codes.Unavailable, ""), "unavailable"},
 		{io.EOF, "EOF"},
 	} {
