@@ -23,6 +23,7 @@ type Account struct {
 	GID    uint32
 	Groups []uint32 // supplementary ones
 	Home   string
+	User   string // the managed user for whom it was generated; "" for an account of the host
 }
 
 // ErrUnknown is returned for an account that this machine does not have.
@@ -122,7 +123,11 @@ func (a *Account) Environment() map[string]string {
 		return nil
 	}
 	name := a.String()
-	return map[string]string{"HOME": a.Home, "USER": name, "LOGNAME": name}
+	env := map[string]string{"HOME": a.Home, "USER": name, "LOGNAME": name}
+	if a.Generated() {
+		env["SPARK_USER"] = a.User // Spark and Hadoop would use the name of the account
+	}
+	return env
 }
 
 // Give makes the account the owner of a directory, which no other account can read. The worker must

@@ -13,7 +13,9 @@ import (
 
 // Accounts chooses the accounts of executors and drivers.
 type Accounts struct {
-	settings config.RunAs
+	settings  config.RunAs
+	names     *userDB
+	unmanaged error // why managed users get no generated accounts
 }
 
 var (
@@ -37,7 +39,8 @@ const firstUser = 1000
 // New checks the settings. Accounts that they name must exist, and must be able to enter the directories:
 // Spark homes, and those where programs run.
 func New(settings config.RunAs, dirs ...string) (*Accounts, error) {
-	a := &Accounts{settings: settings}
+	a := &Accounts{settings: settings, names: hostUserDB()}
+	a.unmanaged = a.checkManaged(dirs)
 	if !settings.Set() {
 		return a, nil
 	}

@@ -5,5 +5,7 @@
 // where the kernel grants no more than the account's own rights. So a link that a program has put in
 // the place of its log cannot make the worker open other files.
 //
+// A privileged worker generates an account for each managed user: see [Accounts.ForUser].
+//
 // Who a program belongs to is decided by the masters, from its credential. Linux only.
 package account

@@ -24,6 +24,8 @@ type CommandConfig struct {
 	Homes map[string]config.HomeSetup
 	// Account are the variables that name the process's account, if it is not the worker's.
 	Account map[string]string
+	// UserHome replaces the JVM's user.home, which it takes from the passwd database; "" keeps that.
+	UserHome string
 	// LocalDirs are the application's scratch directories. A driver has none, unless it runs as another
 	// account.
 	LocalDirs []string
@@ -118,6 +120,9 @@ func (c JVM) CommandLine(cfg CommandConfig) (CommandLine, error) {
 
 	args := append([]string{java}, confOpts...)
 	args = append(args, "-cp", strings.Join(classPath, ":"), fmt.Sprintf("-Xmx%dM", c.MemoryMiB))
+	if cfg.UserHome != "" {
+		args = append(args, "-Duser.home="+cfg.UserHome)
+	}
 	args = append(args, c.first...)
 	args = append(args, opts...)
 	main := len(args)

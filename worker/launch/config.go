@@ -41,9 +41,13 @@ func (c *Config) setDefaults() {
 
 // commandConfig returns what the worker adds to a command. secret is that of Spark's RPC.
 func (c *Config) commandConfig(resourcesFile, secret string, runAs *account.Account) CommandConfig {
-	return CommandConfig{
+	cfg := CommandConfig{
 		Identity: c.Identity, Env: c.Env, Account: runAs.Environment(), ResourcesFile: resourcesFile,
 		AuthSecret: secret, EncryptionOptions: c.Auth.EncryptionOptions(),
 		TLSPasswords: c.Auth.TLSPasswords(), NodeSSL: c.NodeSSL, Homes: c.HomeSetups, Migrate: c.Migrate,
 	}
+	if runAs.Generated() {
+		cfg.UserHome = runAs.Home
+	}
+	return cfg
 }

@@ -33,6 +33,8 @@ type DriverSpec struct {
 	Owner string
 	// OwnerSecret is the Spark secret of a managed user; empty for other owners.
 	OwnerSecret string
+	// OwnerNumber is the number of a managed user; 0 for other owners.
+	OwnerNumber uint32
 	// UIToken is the bearer token that the driver's web UI requires; "" leaves it open.
 	UIToken string
 	// Job is set for the driver of a detached job, in place of a command and a Spark home. It is called
@@ -72,6 +74,7 @@ type DriverReport struct {
 	State       fsm.DriverState
 	Message     string    // the reason, if known; always set for ERROR
 	WorkerFault bool      // ERROR because of this machine, see workerFault
+	UserFault   bool      // ERROR for a reason that concerns only its owner, see blame
 	At          time.Time // of the last change
 }
 
@@ -82,5 +85,6 @@ func (r DriverReport) Final() bool { return r.State != fsm.DriverRunning }
 func (r DriverReport) Proto() *clusterpb.DriverReport {
 	return &clusterpb.DriverReport{
 		RunId: r.RunID, State: convert.ToProtoDriverState(r.State), Message: r.Message, WorkerFault: r.WorkerFault,
+		UserFault: r.UserFault,
 	}
 }

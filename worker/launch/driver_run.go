@@ -26,8 +26,9 @@ type driverRun struct {
 	log  *slog.Logger
 	ctx  context.Context // ends when the driver has to; its cause is the reason
 
-	fetched string   // the driver's jar or program, once it is there
-	scratch []string // its own scratch directories; none if it runs as the worker's account
+	runAs   *account.Account // once it is chosen
+	fetched string           // the driver's jar or program, once it is there
+	scratch []string         // its own scratch directories; none if it runs as the worker's account
 	// memoryProblem is why the kernel killed a process of the last run; "" if it did not.
 	memoryProblem string
 
@@ -59,8 +60,9 @@ func (r *driverRun) run() DriverReport {
 	case err != nil && cause != nil:
 		return DriverReport{State: fsm.DriverKilled, Message: cause.Error()}
 	case err != nil:
-		r.log.Error("driver not started", "error", err, "worker_fault", workerFault(err))
-		return DriverReport{State: fsm.DriverError, Message: err.Error(), WorkerFault: workerFault(err)}
+		worker, user := blame(err, r.runAs)
+		r.log.Error("driver not started", "error", err, "worker_fault", worker)
+		return DriverReport{State: fsm.DriverError, Message: err.Error(), WorkerFault: worker, UserFault: user}
 	case code == 0:
 		return DriverReport{State: fsm.DriverFinished}
 	case cause != nil:
@@ -94,7 +96,7 @@ func (r *driverRun) prepare(context.Context, DriverSpec) (runOnce func() (code i
 	if err := r.spec.validate(); err != nil {
 		return nil, err
 	}
-	runAs, err := r.cfg.Accounts.For(r.spec.Owner)
+	runAs, err := r.cfg.Accounts.ForUser(r.spec.Owner, r.spec.OwnerNumber)
 	if err != nil {
 		return nil, err
 	}
@@ -103,6 +105,8 @@ func (r *driverRun) prepare(context.Context, DriverSpec) (runOnce func() (code i
 		dir = filepath.Join(r.cfg.WorkDir, r.spec.RunID)
 		return nil, fmt.Errorf("Failed to create directory %s: %w", dir, err) //nolint:staticcheck // Spark's text
 	}
+	runAs = runAs.In(dir)
+	r.runAs = runAs
 	if r.spec.Job != nil {
 		return func() (int, error) { return r.runProcess(r.jobCommand(dir, runAs), dir, runAs) }, runAs.Give(dir)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/spark/auth"
 	"github.com/firesteel/firesteel/spark/messages"
+	"github.com/firesteel/firesteel/worker/account"
 	"github.com/firesteel/firesteel/worker/workdir"
 )
 
@@ -31,6 +32,8 @@ type ExecutorSpec struct {
 	Owner string
 	// OwnerSecret is that secret if the leader has sent it, as it does for managed users.
 	OwnerSecret string
+	// OwnerNumber is the number of a managed user; 0 for other owners.
+	OwnerNumber uint32
 }
 
 // AppDescription is what the worker's pages show of an application.
@@ -79,6 +82,7 @@ type ExecutorReport struct {
 	ExitCode          *int
 	At                time.Time // of the last change
 	WorkerFault       bool      // FAILED because of this machine, see workerFault
+	UserFault         bool      // FAILED for a reason that concerns only its owner, see blame
 	DriverUnreachable bool      // this machine cannot reach the application's driver; Message says why
 }
 
@@ -89,7 +93,7 @@ func (r ExecutorReport) Final() bool { return r.State.Finished() }
 func (r ExecutorReport) Proto() *clusterpb.ExecutorReport {
 	m := &clusterpb.ExecutorReport{
 		AppId: r.AppID, ExecutorId: int32(r.ExecID), State: convert.ToProtoExecutorState(r.State), Message: r.Message,
-		WorkerFault: r.WorkerFault, DriverUnreachable: r.DriverUnreachable,
+		WorkerFault: r.WorkerFault, UserFault: r.UserFault, DriverUnreachable: r.DriverUnreachable,
 	}
 	if r.ExitCode != nil {
 		code := int32(*r.ExitCode)
@@ -103,7 +107,7 @@ func (r ExecutorReport) Key() fsm.ExecutorKey { return fsm.ExecutorKey{AppID: r.
 
 // workerFault reports whether a process could not be started because this machine lacks something
 // that other processes need as well: disk space, a writable disk, memory, file descriptors,
-// processes, secrets.
+// processes.
 func workerFault(err error) bool {
 	if e, ok := errors.AsType[*fs.PathError](err); ok && e.Op == "fork/exec" && e.Err == syscall.EIO {
 		return false // the kernel also says so of a user's program with a broken loader
@@ -116,5 +120,13 @@ func workerFault(err error) bool {
 			return true
 		}
 	}
-	return errors.Is(err, auth.ErrNoSecret)
+	return false
+}
+
+// blame reports whether a process could not be started because of this machine, or because the machine
+// lacks something for one user: a secret, an account, or quota of an account that is not the worker's.
+func blame(err error, runAs *account.Account) (worker, user bool) {
+	user = errors.Is(err, auth.ErrNoSecret) || errors.Is(err, account.ErrNoAccount) ||
+		runAs != nil && (errors.Is(err, syscall.EDQUOT) || errors.Is(err, syscall.EAGAIN))
+	return !user && workerFault(err), user
 }

@@ -29,7 +29,7 @@ type executorRun struct {
 
 func (r *executorRun) run() {
 	var err error
-	if r.runAs, err = r.cfg.Accounts.For(r.spec.Owner); err != nil {
+	if r.runAs, err = r.cfg.Accounts.ForUser(r.spec.Owner, r.spec.OwnerNumber); err != nil {
 		r.failed(err.Error(), err)
 		return
 	}
@@ -38,6 +38,7 @@ func (r *executorRun) run() {
 		r.failed(err.Error(), err)
 		return
 	}
+	r.runAs = r.runAs.In(dir)
 	if r.entry.ctx.Err() != nil {
 		r.setState(fsm.ExecutorKilled, context.Cause(r.entry.ctx).Error(), nil)
 		return
@@ -126,9 +127,11 @@ func (r *executorRun) setState(state fsm.ExecutorState, message string, exitCode
 
 // failed reports that the executor could not be started.
 func (r *executorRun) failed(message string, err error) {
-	r.log.Error("executor not started", "error", err, "worker_fault", workerFault(err))
+	worker, user := blame(err, r.runAs)
+	r.log.Error("executor not started", "error", err, "worker_fault", worker)
 	r.report(r.entry, func(rep *ExecutorReport) bool {
-		rep.State, rep.Message, rep.WorkerFault, rep.At = fsm.ExecutorFailed, message, workerFault(err), time.Now()
+		rep.State, rep.Message, rep.At = fsm.ExecutorFailed, message, time.Now()
+		rep.WorkerFault, rep.UserFault = worker, user
 		return true
 	})
 }
