@@ -35,6 +35,11 @@ func (w commands) Hello() *clusterpb.Hello {
 		Decommissioned: drained, DecommissionRequested: requested,
 		SeenTerm: w.terms.Highest(), ClusterId: cluster, DriverLeaseMs: w.leasePromise().Milliseconds(),
 	}
+	if problem := w.accounts.IsolationProblem(); problem != nil {
+		h.IsolationProblem = problem.Error()
+	} else {
+		h.IsolatesUsers = true
+	}
 	for _, home := range w.homes.List() {
 		for _, build := range home.Labels() {
 			h.Homes = append(h.Homes, &clusterpb.SparkHome{Version: home.Version, Build: build})
@@ -89,7 +94,7 @@ func (w commands) LaunchExecutor(l *clusterpb.LaunchExecutor) {
 		return
 	}
 	w.owners.Store(spec.AppID, spec.Owner)
-	spec.OwnerSecret = l.GetOwnerSecret()
+	spec.OwnerSecret, spec.OwnerNumber = l.GetOwnerSecret(), l.GetOwnerNumber()
 	w.secrets.add(work{appID: spec.AppID}, spec.Owner, spec.OwnerSecret, l.GetOwnerSecretGeneration())
 	w.executors.Start(spec)
 }
@@ -165,7 +170,7 @@ func (w commands) LaunchDriver(l *clusterpb.LaunchDriver) {
 		w.reportDriver(launch.DriverReport{RunID: l.GetRunId(), State: fsm.DriverError, Message: err.Error()})
 		return
 	}
-	spec.OwnerSecret = l.GetOwnerSecret()
+	spec.OwnerSecret, spec.OwnerNumber = l.GetOwnerSecret(), l.GetOwnerNumber()
 	w.secrets.add(work{runID: spec.RunID}, spec.Owner, spec.OwnerSecret, l.GetOwnerSecretGeneration())
 	w.drivers.Start(spec)
 }

@@ -20,6 +20,11 @@ func (w *Worker) openAccounts(address net.Addr) error {
 	for _, home := range w.homes.List() {
 		dirs = append(dirs, filepath.Join(home.Dir, "jars"))
 	}
+	if java, err := launch.FindJava(w.cfg.Env); err == nil && len(w.homes.List()) > 0 {
+		if java, err = filepath.EvalSymlinks(java); err == nil {
+			dirs = append(dirs, filepath.Dir(java))
+		}
+	}
 	var err error
 	if w.accounts, err = account.New(settings, dirs...); err != nil {
 		return err
@@ -52,6 +57,9 @@ func (w *Worker) logIsolation() {
 	isolation := w.cfg.Spark.Isolation
 	if !isolation.RunAs.Set() {
 		missing = append(missing, "they run as the worker's own account, and can read each other's files")
+	}
+	if problem := w.accounts.IsolationProblem(); problem != nil && w.cfg.Credentials != nil {
+		missing = append(missing, "managed users get no accounts of their own: "+problem.Error())
 	}
 	if isolation.MemoryOverhead == (config.MemorySize{}) {
 		missing = append(missing, "each may use any memory beside its heap")
