@@ -11,6 +11,7 @@ ARG VERSION=""
 RUN CGO_ENABLED=0 go build -trimpath \
     -ldflags "-s -w -X github.com/firesteel/firesteel/internal/version.release=$VERSION" \
     -o /out/ ./cmd/clusterd ./cmd/clusterctl
+RUN scripts/licenses >/THIRD_PARTY_NOTICES
 
 FROM docker.io/library/debian:bookworm-slim
 # Spark's scripts need ps.
@@ -25,6 +26,8 @@ RUN useradd --uid 10001 --user-group --no-log-init --home-dir /var/lib/firesteel
     install -d -o firesteel -g firesteel -m 0700 /var/lib/firesteel /var/lib/firesteel/.config \
         /run/firesteel/master /run/firesteel/worker /run/firesteel/client
 COPY --from=build /out/ /opt/firesteel/bin/
+COPY --from=build /THIRD_PARTY_NOTICES /opt/firesteel/
+COPY LICENSE /opt/firesteel/
 COPY container/entrypoint /opt/firesteel/bin/
 ENV PATH=/opt/firesteel/bin:/opt/spark/bin:/opt/venv/bin:/usr/bin:/bin \
     SPARK_HOME=/opt/spark \

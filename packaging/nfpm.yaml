@@ -6,7 +6,7 @@ version_schema: none
 section: admin
 maintainer: Firesteel developers <firesteel@localhost>
 description: |
-  Cluster manager for Apache Spark that survives the loss of a master
+  Highly available cluster manager for Apache Spark
   It replaces the Master and the Worker of Spark's standalone mode.
 license: Apache-2.0
 depends:
@@ -28,7 +28,12 @@ contents:
   - {src: packaging/worker.conf, dst: /etc/firesteel/worker.conf, type: config|noreplace, file_info: {mode: 0600}}
   - {src: packaging/spark-defaults.conf, dst: /etc/firesteel/spark-defaults.conf, type: config|noreplace, file_info: {mode: 0644}}
   - {src: LICENSE, dst: /usr/share/doc/firesteel/copyright, file_info: {mode: 0644}}
+  - {src: dist/bin/THIRD_PARTY_NOTICES, dst: /usr/share/doc/firesteel/THIRD_PARTY_NOTICES, file_info: {mode: 0644}}
   - {src: docs/*.md, dst: /usr/share/doc/firesteel/, file_info: {mode: 0644}}
+  - {src: docs/getting-started/*.md, dst: /usr/share/doc/firesteel/getting-started/, file_info: {mode: 0644}}
+  - {src: docs/user-guide/*.md, dst: /usr/share/doc/firesteel/user-guide/, file_info: {mode: 0644}}
+  - {src: docs/operations/*.md, dst: /usr/share/doc/firesteel/operations/, file_info: {mode: 0644}}
   - {src: docs/reference/*.md, dst: /usr/share/doc/firesteel/reference/, file_info: {mode: 0644}}
+  - {src: docs/internals/*.md, dst: /usr/share/doc/firesteel/internals/, file_info: {mode: 0644}}
   - {src: monitoring/*.yml, dst: /usr/share/doc/firesteel/monitoring/, file_info: {mode: 0644}}
   - {src: monitoring/dashboard.json, dst: /usr/share/doc/firesteel/monitoring/dashboard.json, file_info: {mode: 0644}}

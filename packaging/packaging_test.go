@@ -98,8 +98,11 @@ func TestPackage(t *testing.T) {
 		}
 	}
 	r.checkDataDirectory()
-	if !strings.Contains(r.command("dpkg", "--contents", deb), "doc/firesteel/reference/settings.md") {
-		t.Error("the reference, which the other pages link to, is not in the package")
+	contents := r.command("dpkg", "--contents", deb)
+	for _, file := range []string{"reference/settings.md", "operations/production.md", "THIRD_PARTY_NOTICES"} {
+		if !strings.Contains(contents, "doc/firesteel/"+file) {
+			t.Errorf("%s is not in the package", file)
+		}
 	}
 
 	for _, name := range []string{"master.conf", "worker.conf"} {

@@ -98,6 +98,10 @@ func (img *image) copy(t *testing.T, words []string) {
 		shell(t, `cp "$1" "$2"`, filepath.Join(top, words[0]), dir)
 		return
 	}
+	if slices.Contains(words, "/THIRD_PARTY_NOTICES") {
+		shell(t, `"$1"/scripts/licenses >"$2"/THIRD_PARTY_NOTICES`, top, dir)
+		return
+	}
 	server, err := cluster.Build(t.Context(), dir)
 	check(t, err)
 	if filepath.Dir(server) != dir {
