@@ -6,6 +6,7 @@ import (
 	"net/http"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/master/admin"
 	"github.com/firesteel/firesteel/master/internal/httpapi"
 	"github.com/firesteel/firesteel/master/logs"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
@@ -24,7 +25,8 @@ func (m *Master) webHandler() http.Handler {
 	other := web.Handler(view{m}, forms)
 	other.Handle("/proxy/", m.proxy)
 	other.Handle("/t/", m.proxy)
-	other.Handle("/v1/", httpapi.New(httpapi.Deps{Admin: m.admin, Users: m.users, Actions: forms, Status: other}))
+	other.Handle("/v1/", httpapi.New(httpapi.Deps{Admin: m.admin, Users: m.users, Queues: admin.Queues{Server: m.admin},
+		Actions: forms, Status: other}))
 	m.addLogin(other)
 	var pages *ui.Server
 	logs.New(logs.Deps{MasterID: m.cfg.ID, Own: m.cfg.OwnLog, State: m.fsm.State, Read: m.admin.ReadLogHere,

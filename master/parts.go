@@ -93,6 +93,7 @@ func (m *Master) machines() *machines.Examiner {
 func (m *Master) openTelemetry() component {
 	m.history = telemetry.OpenHistory(telemetry.HistoryDeps{
 		Log: m.log, File: filepath.Join(m.cfg.DataDir, backup.UsageFile), Sample: m.sample,
+		QueueFile:    filepath.Join(m.cfg.DataDir, backup.QueueFile),
 		OtherMasters: m.quorum.OtherMasters, Ask: m.askHistory,
 	})
 	m.usage = telemetry.NewReader(telemetry.Deps{

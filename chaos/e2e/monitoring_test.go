@@ -38,7 +38,8 @@ func TestPrometheus(t *testing.T) {
 	}))
 	// These show what this cluster does not have.
 	mayBeEmpty := map[string]bool{"GPUs and other resources": true, "Waiting, by reason": true,
-		"Requests by Spark's RPC that failed, a second": true}
+		"Requests by Spark's RPC that failed, a second": true, "Share and entitlement": true,
+		"Pending cores, by queue": true, "Preemptions per minute": true}
 	variables := strings.NewReplacer("$job", "firesteel", "$__rate_interval", "5m")
 	for _, p := range dashboard(t) {
 		for _, target := range p.Targets {

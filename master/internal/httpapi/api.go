@@ -21,8 +21,9 @@ import (
 
 // Deps is what the API needs from a master.
 type Deps struct {
-	Admin clusterpb.AdminServer
-	Users clusterpb.UsersServer
+	Admin  clusterpb.AdminServer
+	Users  clusterpb.UsersServer
+	Queues clusterpb.QueuesServer
 	// Actions restricts changes on a cluster without authentication, as it does in the web UI.
 	Actions web.Actions
 	// Status serves the status documents, see addStatus.
