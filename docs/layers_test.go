@@ -24,8 +24,8 @@ func (l layers) entryOf(pkg string) string {
 }
 
 func readLayers(t *testing.T) layers {
-	l := layers{}
-	for _, row := range regexp.MustCompile("(?m)^\\| (\\d+) \\| (`.*)$").FindAllStringSubmatch(read(t, "DESIGN.md"), -1) {
+	l, rows := layers{}, regexp.MustCompile("(?m)^\\| (\\d+) \\| (`.*)$")
+	for _, row := range rows.FindAllStringSubmatch(read(t, "DESIGN.md"), -1) {
 		number, _ := strconv.Atoi(row[1])
 		for _, entry := range regexp.MustCompile("`([^`]+)`").FindAllStringSubmatch(row[2], -1) {
 			l[entry[1]] = number

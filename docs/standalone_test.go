@@ -13,8 +13,8 @@ import (
 	"github.com/firesteel/firesteel/chaos/spark"
 )
 
-// TestStandalonePage holds docs/getting-started/spark-standalone.md against installed Spark releases: all of their scripts,
-// and all settings of their Master and Worker are there.
+// TestStandalonePage holds docs/getting-started/spark-standalone.md against installed Spark releases: all of their
+// scripts, and all settings of their Master and Worker are there.
 func TestStandalonePage(t *testing.T) {
 	t.Parallel()
 	page := read(t, "docs/getting-started/spark-standalone.md")

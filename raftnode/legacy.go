@@ -118,7 +118,8 @@ func upgradeLegacyDir(cfg *Config, own *identity, logs raft.LogStore) (_ raft.Lo
 		return logs, nil
 	}
 	if err == nil {
-		err = errors.Join(os.WriteFile(filepath.Join(cfg.DataDir, legacyFile), nil, 0o600), atomicfile.SyncDir(cfg.DataDir))
+		err = errors.Join(os.WriteFile(filepath.Join(cfg.DataDir, legacyFile), nil, 0o600),
+			atomicfile.SyncDir(cfg.DataDir))
 	}
 	if err == nil {
 		err = own.replace(cfg.DataDir, *own)

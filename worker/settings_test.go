@@ -56,9 +56,8 @@ spark.network.crypto.enabled spark.ssl.* spark.rpc.askTimeout spark.rpc.lookupTi
 spark.port.maxRetries
 spark.redaction.regex`)
 
-// TestWorkerSettings compares the tables for workers in docs/getting-started/spark-standalone.md with the list above and
-// the proofs below.
-// Each setting has one row. A row with "yes" has a proof, one with "no" has a reason.
+// TestWorkerSettings compares the tables for workers in docs/getting-started/spark-standalone.md with the list above
+// and the proofs below. Each setting has one row. A row with "yes" has a proof, one with "no" has a reason.
 func TestWorkerSettings(t *testing.T) {
 	t.Parallel()
 	rows := documented(t)

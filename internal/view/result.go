@@ -36,9 +36,9 @@ func DriverKilled(id string, reply *clusterpb.KillDriverReply) Result {
 // WorkersDrained returns the results of draining workers.
 func WorkersDrained(workers []*clusterpb.DrainedWorker) *Results {
 	return ResultsOf(each(workers, func(w *clusterpb.DrainedWorker) Result {
-		note := "nothing runs there"
+		note := "nothing is running"
 		if w.GetExecutors()+w.GetDrivers() > 0 {
-			note = "still running there: " + processes(w.GetExecutors(), w.GetDrivers())
+			note = "still running: " + processes(w.GetExecutors(), w.GetDrivers())
 		}
 		return Result{ID: w.GetId(), Done: "drained", Note: note}
 	})...)

@@ -26,8 +26,7 @@ func newDocument() *huma.OpenAPI {
 	return &huma.OpenAPI{
 		OpenAPI: "3.1.0",
 		Info: &huma.Info{Title: "Firesteel", Version: "1",
-			Description: "The HTTP API of a Firesteel master. Later releases add operations and keys, and remove none."},
-		Servers: []*huma.Server{{URL: "..", Description: "The master that served this document."}},
+			Description: "The API of a Firesteel master. Later releases add operations and keys, and remove none."},
 		Components: &huma.Components{Schemas: schemas, SecuritySchemes: map[string]*huma.SecurityScheme{
 			"token": {Type: "http", Scheme: "bearer", Description: "Required on a cluster with authentication."},
 		}},
