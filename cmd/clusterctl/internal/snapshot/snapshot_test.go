@@ -10,6 +10,11 @@ import (
 	"github.com/firesteel/firesteel/internal/snapfile"
 )
 
+func TestMain(m *testing.M) {
+	diskfault.ServeIfAsked()
+	m.Run()
+}
+
 // TestSnapshotSurvivesPowerLoss: a snapshot that was reported as written is there after its machine
 // has lost power.
 func TestSnapshotSurvivesPowerLoss(t *testing.T) {
