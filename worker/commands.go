@@ -32,6 +32,7 @@ func (w commands) Hello() *clusterpb.Hello {
 		Host: w.cfg.Spark.Host, Port: int32(w.port), WebUiUrl: w.identity.WebUIURL(),
 		Cores: int32(w.cfg.Spark.Cores), MemoryMb: int32(min(w.cfg.Spark.MemoryMiB, math.MaxInt32)),
 		Resources: convert.ToProtoResources(w.resources), Applications: w.executors.Applications(),
+		Labels:         w.cfg.Spark.Labels,
 		Decommissioned: drained, DecommissionRequested: requested,
 		SeenTerm: w.terms.Highest(), ClusterId: cluster, DriverLeaseMs: w.leasePromise().Milliseconds(),
 	}
