@@ -35,13 +35,3 @@ func Lock(dir string) (*os.File, error) {
 	}
 	return f, nil // err: the file system cannot lock directories
 }
-
-// Sync writes a directory's list of files to the disk, so that a file that was created or renamed
-// there survives a loss of power.
-func Sync(dir string) error {
-	d, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	return errors.Join(d.Sync(), d.Close())
-}
