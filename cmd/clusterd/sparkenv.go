@@ -12,6 +12,7 @@ import (
 	"github.com/firesteel/firesteel/internal/sparkenv"
 	"github.com/firesteel/firesteel/internal/util/priority"
 	"github.com/firesteel/firesteel/security/token"
+	"github.com/firesteel/firesteel/worker/account"
 	"github.com/urfave/cli/v2"
 )
 
@@ -49,7 +50,7 @@ func homeSetups(c *cli.Context, env config.Env, homes []string, w config.Worker)
 		homes = append(slices.Clone(homes), w.Shuffle.Home)
 	}
 	setups, err := config.LoadHomeSetups(c.Context, daemon.Before, env, homes)
-	if err == nil && w.Isolation.RunAs.Set() {
+	if err == nil && (w.Isolation.RunAs.Set() || account.Privileged() && !w.Isolation.RunAs.NoIsolation) {
 		passOnUmask(setups)
 	}
 	return setups, err
