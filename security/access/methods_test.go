@@ -80,7 +80,7 @@ var people = []fsm.Role{fsm.RoleViewer, fsm.RoleSubmitter, fsm.RoleOperator, fsm
 // who names those for whom a rule is, for docs/reference/access.md.
 func who(r rule) string {
 	if r.bySecret {
-		return "as [tasks](../user-guide/tasks.md#who-may-do-what) says: by a token, or by the secret of a program"
+		return "as [tasks](../user-guide/tasks.md#access-control) says: by a token, or by the secret of a program"
 	}
 	if r.public {
 		return "everybody, without a token"

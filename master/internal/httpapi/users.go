@@ -3,6 +3,7 @@ package httpapi
 import (
 	"context"
 	"net/http"
+	"time"
 
 	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
@@ -59,12 +60,18 @@ func (u usersAPI) get(ctx context.Context, in *ByUser) (view.User, error) {
 	return view.UserOf(reply.GetUser()), err
 }
 
-// TokenLifetime is the parameter of operations that create a token. The default is 90 days.
+// TokenLifetime is the parameter of operations that create a token.
 type TokenLifetime struct {
-	Seconds int64 `query:"ttlSeconds" minimum:"0" maximum:"3153600000" default:"7776000" doc:"0 never expires."`
+	TTL string `query:"ttl" default:"2160h" doc:"Lifetime of the token, such as 24h; 0 never expires."`
 }
 
-func (l TokenLifetime) milliseconds() int64 { return l.Seconds * 1000 }
+func (l TokenLifetime) milliseconds() (int64, error) {
+	ttl, err := time.ParseDuration(l.TTL)
+	if err != nil || ttl != 0 && ttl < time.Second {
+		return 0, newError(http.StatusBadRequest, "invalid ttl: use a duration of 1s or more, such as 24h, or 0")
+	}
+	return ttl.Milliseconds(), nil
+}
 
 type newUser struct {
 	Name   string   `json:"name"`
@@ -78,8 +85,12 @@ type addUserInput struct {
 }
 
 func (u usersAPI) add(ctx context.Context, in *addUserInput) (*view.UserChange, error) {
+	ttl, err := in.milliseconds()
+	if err != nil {
+		return nil, err
+	}
 	reply, err := u.users.AddUser(ctx, &clusterpb.AddUserRequest{Name: in.Body.Name, Role: in.Body.Role,
-		Groups: in.Body.Groups, TtlMs: in.milliseconds()})
+		Groups: in.Body.Groups, TtlMs: ttl})
 	return view.UserChangeOf(reply), err
 }
 
@@ -108,7 +119,11 @@ type rotateUserInput struct {
 }
 
 func (u usersAPI) rotate(ctx context.Context, in *rotateUserInput) (*view.UserChange, error) {
-	reply, err := u.users.RotateUser(ctx, &clusterpb.RotateUserRequest{Name: in.Name, TtlMs: in.milliseconds()})
+	ttl, err := in.milliseconds()
+	if err != nil {
+		return nil, err
+	}
+	reply, err := u.users.RotateUser(ctx, &clusterpb.RotateUserRequest{Name: in.Name, TtlMs: ttl})
 	return view.UserChangeOf(reply), err
 }
 
