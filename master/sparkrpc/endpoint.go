@@ -187,6 +187,10 @@ func (e *Endpoint) submission(ctx context.Context, p *rpcenv.Peer, msg messages.
 	case *messages.RequestKillAllDrivers:
 		return e.deps.Submission.KillAllDrivers(ctx, p, msg, refused)
 	case *messages.RequestDriverStatus:
+		if refused != nil {
+			return &messages.DriverStatusResponse{Exception: &messages.Throwable{Class: "java.lang.Exception",
+				Message: refused.Error()}}, refused
+		}
 		return e.deps.Submission.DriverStatus(ctx, msg)
 	}
 	return nil, nil
