@@ -1,6 +1,7 @@
 package sparkrpc
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/firesteel/firesteel/fsm"
@@ -14,7 +15,9 @@ func (e *Endpoint) admit(ctx context.Context, a *fsm.App, executor messages.Comm
 		return err
 	}
 	gate := admission.Gate{State: e.deps.State, ReadBarrier: e.deps.ReadBarrier, Auth: e.deps.Settings.Auth}
-	by, request := admission.Submitter{User: a.Owner, Claimed: a.User}, admission.FromExecutorCommand(executor)
+	// App.User is the driver's system account. SPARK_USER is SparkContext.sparkUser.
+	claimed := cmp.Or(executor.Environment["SPARK_USER"], a.User)
+	by, request := admission.Submitter{User: a.Owner, Claimed: claimed}, admission.FromExecutorCommand(executor)
 	if a.DriverID != "" {
 		a.Admission, err = gate.Inherit(by, request)
 	} else {
