@@ -51,7 +51,8 @@ func Parse(raw []byte) (*fsm.QueueConfig, error) {
 	if len(raw) > MaxSize {
 		return nil, ErrTooLarge
 	}
-	root, err := document(textfile.Decode(raw))
+	// Text that was copied from a web page may have no-break spaces, which YAML reads as letters.
+	root, err := document(strings.ReplaceAll(textfile.Decode(raw), "\u00a0", " "))
 	if err != nil {
 		return nil, err
 	}
@@ -97,15 +98,22 @@ func lineAt(text string, offset int) int { return 1 + strings.Count(text[:offset
 var (
 	yamlError     = regexp.MustCompile(`(?s)^(?:yaml: )?(?:line (\d+): )?(.*)$`)
 	unknownAnchor = regexp.MustCompile(`^unknown anchor '(.*)' referenced`)
+	codeFence     = regexp.MustCompile("(?m)^```")
+	slashComment  = regexp.MustCompile(`(?m)^[ \t]*//`)
 )
 
 func syntaxError(text string, err error) error {
 	parts := yamlError.FindStringSubmatch(err.Error())
 	line, _ := strconv.Atoi(parts[1])
 	cause := parts[2]
+	fence, comment := codeFence.FindStringIndex(text), slashComment.FindStringIndex(text)
 	switch anchor := unknownAnchor.FindStringSubmatch(cause); {
 	case anchor != nil:
 		line = lineAt(text, max(0, strings.Index(text, "*"+anchor[1])))
+	case fence != nil:
+		line, cause = lineAt(text, fence[0]), "remove the Markdown code fence"
+	case comment != nil:
+		line, cause = lineAt(text, comment[0]), `comments begin with "#", not "//"`
 	case strings.Contains(cause, "expected alphabetic or numeric character"):
 		cause += `; write "*" in quotes`
 	case strings.Contains(cause, "cannot start any token") && strings.Contains(text, "\t"):

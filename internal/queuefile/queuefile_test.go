@@ -63,6 +63,8 @@ func TestParse(t *testing.T) {
 	utf16LE, _ := binary.Append(nil, binary.LittleEndian, utf16.Encode([]rune("\ufeff"+crlf)))
 	for form, text := range map[string]string{"plain": example, "CRLF": crlf, "BOM": "\ufeff" + example,
 		"UTF-16": string(utf16LE), "Latin-1": strings.ReplaceAll(example, "ë", "\xeb"),
+		"no-break spaces":  strings.ReplaceAll(example, " ", "\u00a0"),
+		"numbers":          strings.NewReplacer("2.5\n", "25E-1\n", "cores: 8", "cores: 8.0").Replace(example),
 		"document markers": "---\n" + example + "---\n", "formatted": Format(exampleConfig())} {
 		if got := mustParse(t, text); !reflect.DeepEqual(got, exampleConfig()) {
 			t.Errorf("%s:\n%s", form, Format(got))
@@ -98,7 +100,8 @@ func TestEquivalentFiles(t *testing.T) {
 func TestInvalidFiles(t *testing.T) {
 	t.Parallel()
 	const q = "queues:\n  - name: a\n    "
-	wide := q + "users: &u [" + strings.Repeat("someone,", 2000) + "]\n" + strings.Repeat("  - {name: b, users: *u}\n", 900)
+	wide := q + "users: &u [" + strings.Repeat("someone,", 2000) + "]\n" +
+		strings.Repeat("  - {name: b, users: *u}\n", 900)
 	deep := "queues:\n- &m0 {name: a}\n"
 	for i := range 12 {
 		deep += fmt.Sprintf("- &m%d {<<: [%s]}\n", i+1, strings.Repeat(fmt.Sprintf("*m%d,", i), 9))
@@ -122,18 +125,24 @@ func TestInvalidFiles(t *testing.T) {
 		{q + "maxAppsPerUser: 0", "line 3: invalid maxAppsPerUser: must be above 0"},
 		{q + "max:\n      memory: 4096", "line 4: invalid max.memory: expected a size"},
 		{q + "weight: 1,5", `line 3: invalid weight: expected a number such as 2 or 0.5, not "1,5"`},
+		{q + "max: {cores: 1.000}", `line 3: invalid max.cores: expected a whole number from 0, not "1.000"`},
+		{q + "executorCores: 1.5", "line 3: invalid executorCores: expected a whole number"},
+		{"```yaml\n" + q + "\n```", "line 1: invalid YAML: remove the Markdown code fence"},
+		{"// teams\n{\n\"queues\": []\n}", `line 1: invalid YAML: comments begin with "#"`},
 		{q + "weight: NaN", "line 3: invalid weight"},
 		{q + "weight: 0", `line 3: queue "a": invalid weight`},
 		{q + "order: lifo", "line 3: invalid order: expected fair or fifo"},
 		{q + "preemptible: false", `line 3: queue "a": invalid preemptible`},
-		{q + "guaranteed: 60%\n  - name: b\n    guaranteed: 50%", `line 5: queue "b": invalid guaranteed: the guarantees add`},
+		{q + "guaranteed: 60%\n  - name: b\n    guaranteed: 50%",
+			`line 5: queue "b": invalid guaranteed: the guarantees add`},
 		{q + "users: []", `line 3: queue "a" lists no user or group`},
 		{q + "groups:", `line 3: queue "a" lists no user or group`},
 		{q + "users: ana, bob", "line 3: invalid users: expected a list"},
 		{q + "users: [“*”]", "line 3: invalid users: expected a name without typographic quotes"},
 		{q + "users: [*]", `line 3: invalid YAML: did not find expected alphabetic or numeric character; write "*" in`},
 		{q + "users: *team", "line 3: invalid YAML: unknown anchor 'team'"},
-		{"queues:\n\t- name: a", "line 2: invalid YAML: found character that cannot start any token; indent with spaces"},
+		{"queues:\n\t- name: a",
+			"line 2: invalid YAML: found character that cannot start any token; indent with spaces"},
 		{q + "\npreemption:\n  after: 30", "line 5: invalid preemption.after: expected a duration"},
 		{q + "\npreemption:\n  after: 31d", "line 5: invalid preemption.after: must be between 0 and 30 days"},
 		{q + "\n---\nqueues: []", "line 4: a second YAML document"},

@@ -3,6 +3,7 @@ package queuefile
 import (
 	"errors"
 	"fmt"
+	"math"
 	"regexp"
 	"strconv"
 	"strings"
@@ -89,8 +90,9 @@ var (
 		return s, !strings.ContainsAny(s, "“”„‘")
 	}, formatName)
 	count = scalar("a whole number from 0", func(s string) (int, bool) {
-		n, err := strconv.ParseUint(s, 10, 31)
-		return int(n), err == nil
+		n, ok := parseNumber(s)
+		// Programs write 12.0, but 1.000 may mean a thousand.
+		return int(n), ok && n == math.Trunc(n) && n <= math.MaxInt32 && !strings.HasSuffix(s, ".000")
 	}, strconv.Itoa)
 	number  = scalar("a number such as 2 or 0.5", parseNumber, formatNumber)
 	percent = scalar("a percentage such as 25%", func(s string) (float64, bool) {
@@ -105,7 +107,7 @@ var (
 
 var (
 	plainName = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9._-]*$`)
-	decimal   = regexp.MustCompile(`^(\d+\.?\d*|\.\d+)$`)
+	decimal   = regexp.MustCompile(`^(\d+\.?\d*|\.\d+)([eE][-+]?\d+)?$`)
 	size      = regexp.MustCompile(`^([\d.]+) ?([mgtp])i?b?$`)
 )
 
