@@ -106,7 +106,8 @@ func runQueuesExport(c *cli.Context) error {
 
 func runQueuesList(c *cli.Context) error {
 	return with(c, 0, 0, "", func(ctx context.Context, cl *client.Client) error {
-		reply, err := clusterpb.NewQueuesClient(cl).ListQueues(ctx, &clusterpb.ListQueuesRequest{Stale: c.Bool("stale")})
+		reply, err := clusterpb.NewQueuesClient(cl).ListQueues(ctx,
+			&clusterpb.ListQueuesRequest{Stale: c.Bool("stale")})
 		if err != nil {
 			return err
 		}

@@ -21,7 +21,8 @@ func usageCommand() *cli.Command {
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "since", DefaultText: "30 days before --until",
 				Usage: "start of the period: a `TIME` such as 2026-03-01, \"2026-03-01 08:00\" or 7d (ago)"},
-			&cli.StringFlag{Name: "until", DefaultText: "now", Usage: "end of the period, exclusive: a `TIME` as for --since"},
+			&cli.StringFlag{Name: "until", DefaultText: "now",
+				Usage: "end of the period, exclusive: a `TIME` as for --since"},
 			&cli.StringSliceFlag{Name: "by", DefaultText: "user,queue", Usage: "group by `KEYS`: user, queue or both"},
 			&cli.StringFlag{Name: "user", Usage: "count only the user with this `NAME`"},
 			&cli.StringFlag{Name: "queue", Usage: "count only the queue with this `NAME`"},
@@ -51,7 +52,8 @@ func runUsage(c *cli.Context) (err error) {
 		}
 		report := view.UsageReportOf(reply)
 		if report.Truncated {
-			warn(c, "warning: usage before %s is no longer retained", time.UnixMilli(reply.GetSinceMs()).Format(time.DateTime))
+			warn(c, "warning: usage before %s is no longer retained",
+				time.UnixMilli(reply.GetSinceMs()).Format(time.DateTime))
 		}
 		if c.Bool("csv") {
 			return queues.WriteCSV(c.App.Writer, report)

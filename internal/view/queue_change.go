@@ -163,7 +163,8 @@ func (r *Reader) accessWarnings(c *fsm.QueueConfig) (warnings []string) {
 		q := &c.Queues[i]
 		if !authenticated { // any user name may come
 			if len(q.Groups) > 0 {
-				warnings = append(warnings, "queue "+q.Name+": users have no groups on a cluster without authentication")
+				warnings = append(warnings,
+					"queue "+q.Name+": users have no groups on a cluster without authentication")
 			}
 			continue
 		}
@@ -236,7 +237,7 @@ func QueueFileOf(reply *clusterpb.ExportQueuesReply) *QueueFile {
 // AppQueue returns the place that an admission gives an application or a driver.
 func (r *Reader) AppQueue(id string, a fsm.Admission) *clusterpb.AppQueueReply {
 	out := &clusterpb.AppQueueReply{Id: id, Queue: a.Queue, Priority: int32(a.Priority),
-		Hold: map[fsm.Hold]string{fsm.HeldByOwner: "owner", fsm.HeldByOperator: "operator"}[a.Hold]}
+		Hold: holders[a.Hold]}
 	if q := r.state.Queue(a.Queue); q != nil {
 		out.PreemptedOnHold = q.Preemptible
 	}

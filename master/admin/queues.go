@@ -115,7 +115,8 @@ func (q Queues) configure(ctx context.Context, dryRun bool, choose func(stored *
 		var done fsm.QueuesConfigured
 		switch err := q.deps.Propose(ctx, command, &done); {
 		case err == nil:
-			q.deps.Log.Info("queues configured", "enabled", reply.Enabled, "revision", done.Revision, "moved", done.Moved)
+			q.deps.Log.Info("queues configured", "enabled", reply.Enabled, "revision", done.Revision,
+				"moved", done.Moved)
 			reply.Revision = done.Revision
 			return reply, nil
 		case !refusedWith(err, fsm.RefusalQueuesChanged):

@@ -85,7 +85,9 @@ func shareColumns(q views.Queue, samples usage.History, start int64, r timeRange
 	for _, s := range samples.Since(time.UnixMilli(start)) {
 		if i := (s.At - start) / r.Column.Milliseconds(); s.Queues != nil && i < int64(r.Columns) {
 			share, c := s.Queues.Of(q.Name), &columns[i]
-			c.n, c.allocated, c.capacity = c.n+1, c.allocated+float64(share.Share), c.capacity+float64(share.Entitlement)
+			c.n++
+			c.allocated += float64(share.Share)
+			c.capacity += float64(share.Entitlement)
 		}
 	}
 	if last := &columns[r.Columns-1]; last.n == 0 {

@@ -76,7 +76,8 @@ func TestOnlyTheLargestQueuesHaveCharts(t *testing.T) {
 	}
 	f.do(&fsm.ConfigureQueues{Config: fsm.QueueConfig{Queues: append(many, f.State().QueueConfig().Queues...)}}, nil)
 	body := get(t, newServer(f, config.Master{}), "/queues/").Body.String()
-	if n := strings.Count(body, "Share of queue "); n != maxShareCharts || !strings.Contains(body, "Share of queue ml ") {
+	if n := strings.Count(body, "Share of queue "); n != maxShareCharts ||
+		!strings.Contains(body, "Share of queue ml ") {
 		t.Errorf("%d charts, or none of the largest queue", n)
 	}
 }
