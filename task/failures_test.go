@@ -74,7 +74,7 @@ func TestFunctionsThatMisbehave(t *testing.T) {
 		{how: "goexit", failure: "runtime.Goexit"},
 		{how: "huge error", failure: "\uFFFDxxx"},
 		{how: "waits", options: task.Options{Timeout: time.Millisecond}, failure: "timed out after 1ms"},
-		{options: task.Options{Cores: 2}, failure: "needs 2 cores, but an executor has 1"},
+		{options: task.Options{Cores: 2}, failure: "needs 2, but an executor has 1"},
 		{options: task.Options{Resources: map[string]int{"gpu": 1}}, failure: "needs 1 of gpu"},
 	} {
 		result, err := runOne(t.Context(), c, test.how, test.options)

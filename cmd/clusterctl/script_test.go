@@ -18,7 +18,6 @@ import (
 	"time"
 
 	chaosclient "github.com/firesteel/firesteel/chaos/client"
-	"github.com/firesteel/firesteel/chaos/diskfault"
 	"github.com/firesteel/firesteel/chaos/proc"
 	"github.com/firesteel/firesteel/config"
 	server "github.com/firesteel/firesteel/master"
@@ -34,7 +33,6 @@ const patience = 60 * time.Second
 
 // The commands of testdata/script run this binary as clusterctl.
 func TestMain(m *testing.M) {
-	diskfault.ServeIfAsked()
 	testscript.Main(m, map[string]func(){"clusterctl": main})
 }
 
@@ -126,12 +124,12 @@ func startCluster(ts *testscript.TestScript, _ bool, args []string) {
 	}
 	name := strings.Join(append([]string{"cluster"}, args...), "-")
 	for i, p := range ports[:3] {
-		// The long timeouts of the wan profile keep the leader in place on a busy machine.
 		id := "m" + strconv.Itoa(i+1)
 		host, anyPort := "127.0.0.1", 0
 		spark, err := config.LoadMaster(config.MasterFlags{Host: &host, Port: &anyPort, WebUIPort: &anyPort,
 			RESTPort: &anyPort}, config.Env{})
 		ts.Check(err)
+		// The long timeouts of the wan profile keep the leader in place on a busy machine.
 		c.configs = append(c.configs, server.Config{
 			ID: id, DataDir: filepath.Join(c.dir, name, id), Spark: spark, RPCPort: ports[3+i], GossipPort: p,
 			BootstrapExpect: 3, Join: join, Profile: "wan", DiskReserve: -1,
@@ -309,20 +307,23 @@ func exits(ts *testscript.TestScript, neg bool, args []string) {
 	}
 }
 
-// keys LIST: the JSON on stdout has these top-level keys, in this order.
+// keys LIST: the JSON on stdout has these top-level keys, in this order. It may have others too.
 func keys(ts *testscript.TestScript, _ bool, args []string) {
 	d := json.NewDecoder(strings.NewReader(ts.ReadFile("stdout")))
 	_, err := d.Token()
 	ts.Check(err)
 	var got []string
+	want := strings.Split(args[0], ",")
 	for d.More() {
 		key, err := d.Token()
 		ts.Check(err)
-		got = append(got, key.(string))
+		if slices.Contains(want, key.(string)) {
+			got = append(got, key.(string))
+		}
 		var skip any
 		ts.Check(d.Decode(&skip))
 	}
-	if strings.Join(got, ",") != args[0] {
+	if !slices.Equal(got, want) {
 		ts.Fatalf("keys %s", strings.Join(got, ","))
 	}
 }

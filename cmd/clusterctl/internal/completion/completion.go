@@ -54,6 +54,8 @@ type idSource func(ctx context.Context, cl *client.Client) ([]candidate, error)
 // idSources has the commands whose arguments are ids.
 var idSources = map[string][]idSource{
 	"app show": {appIDs(true)}, "app executors": {appIDs(true)}, "app kill": {appIDs(false)},
+	"app move": {appIDs(false), driverIDs(false)}, "app hold": {appIDs(false), driverIDs(false)},
+	"app resume":  {appIDs(false), driverIDs(false)},
 	"driver show": {driverIDs(true)}, "driver kill": {driverIDs(false)}, "driver wait": {driverIDs(false)},
 	"worker drain": {workerIDs("ALIVE")}, "worker undrain": {workerIDs("DECOMMISSIONED")},
 	"masters remove": {masterIDs}, "masters transfer-leadership": {masterIDs},

@@ -48,18 +48,26 @@ func Examine(ctx context.Context, cl *client.Client, o Options) (*Report, error)
 	}
 	role := roleOf(ctx, cl)
 	if role < fsm.RoleOperator {
-		out.add(diagnose.Finding{Check: "machines", Level: diagnose.Warning,
-			Text: "skipped: requires the operator role", Advice: "run doctor with an operator's token"})
+		out.add(skipped("machines", fsm.RoleOperator))
 	} else {
 		d.examineMachines(ctx, out)
 	}
-	if o.CanaryTimeout > 0 && s.Leader != "" && s.Workers.Alive > 0 && role >= fsm.RoleSubmitter {
+	switch {
+	case o.CanaryTimeout == 0:
+	case role < fsm.RoleSubmitter:
+		out.add(skipped("canary", fsm.RoleSubmitter))
+	case s.Leader != "" && s.Workers.Alive > 0:
 		run := canaryRun{doctor: d, version: o.SparkVersion, limit: o.CanaryTimeout}
 		var found diagnose.Finding
 		out.Canary, found = run.run(ctx)
 		out.add(found)
 	}
 	return out, ctx.Err()
+}
+
+func skipped(check string, requires fsm.Role) diagnose.Finding {
+	return diagnose.Finding{Check: check, Level: diagnose.Warning,
+		Text: "skipped: requires the " + requires.String() + " role", Advice: "run doctor with an operator's token"}
 }
 
 // doctor examines a cluster.

@@ -27,7 +27,7 @@ func coresText(a view.App) string {
 // notListed writes how many completed ones a list omits, and how to see them. what is the command.
 func notListed(t *output.Table, n int, what string) {
 	if n > 0 {
-		t.Line("%d completed not listed; use clusterctl %s --all", n, what)
+		t.Line("%d completed not shown; use clusterctl %s --all", n, what)
 	}
 }
 
@@ -75,7 +75,7 @@ func AppDetails(t *output.Table, a *view.AppDetail) {
 	t.Line("Name        %s", a.Name)
 	attributeLines(t, a.Attributes())
 	t.Line("State       %s%s", a.State, output.Because(output.FirstLine(a.Message)))
-	t.Line("Cores       %s, %s for each executor", coresText(a.App), units.MiB(a.MemoryMB))
+	t.Line("Cores       %s, %s per executor", coresText(a.App), units.MiB(a.MemoryMB))
 	t.Line("Submitted   %s ago", t.Age(a.Submitted))
 	if a.Ended != 0 {
 		t.Line("Ended       %s ago", t.Age(a.Ended))
