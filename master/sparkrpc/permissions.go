@@ -28,9 +28,13 @@ func (e *Endpoint) check(p *rpcenv.Peer, msg messages.Message) error {
 		return e.checkFormat(user)
 	case *messages.RequestSubmitDriver:
 		return cmp.Or(e.checkFormat(user), e.checkCurrent(by))
-	case *messages.MasterChangeAcknowledged, *messages.BoundPortsRequest, *messages.RequestReadyz,
-		*messages.RequestDriverStatus:
+	case *messages.MasterChangeAcknowledged, *messages.BoundPortsRequest, *messages.RequestReadyz:
 		return nil
+	case *messages.RequestDriverStatus:
+		if e.checkDriver(by, msg.DriverID) == nil { // spark-submit may still be waiting for it
+			return nil
+		}
+		return e.checkCurrent(by)
 	case *messages.UnregisterApplication:
 		return e.checkApp(by, msg.AppID)
 	case *messages.RequestExecutors:
