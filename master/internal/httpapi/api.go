@@ -58,6 +58,7 @@ func newAPI(deps Deps) *api {
 	a.addDrivers()
 	a.addWorkers()
 	a.addUsers(deps.Users)
+	a.addQueues()
 	a.addLogs()
 	a.addStatus()
 	a.addDocument()
