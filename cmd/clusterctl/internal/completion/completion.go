@@ -55,7 +55,7 @@ type idSource func(ctx context.Context, cl *client.Client) ([]candidate, error)
 var idSources = map[string][]idSource{
 	"app show": {appIDs(true)}, "app executors": {appIDs(true)}, "app kill": {appIDs(false)},
 	"app move": {appIDs(false), driverIDs(false)}, "app hold": {appIDs(false), driverIDs(false)},
-	"app resume":  {appIDs(false), driverIDs(false)},
+	"app resume": {appIDs(false), driverIDs(false)}, "queues show": {queueNames},
 	"driver show": {driverIDs(true)}, "driver kill": {driverIDs(false)}, "driver wait": {driverIDs(false)},
 	"worker drain": {workerIDs("ALIVE")}, "worker undrain": {workerIDs("DECOMMISSIONED")},
 	"masters remove": {masterIDs}, "masters transfer-leadership": {masterIDs},
@@ -111,6 +111,14 @@ func workerIDs(state string) idSource {
 		}
 		return out, err
 	}
+}
+
+func queueNames(ctx context.Context, cl *client.Client) (out []candidate, _ error) {
+	reply, err := clusterpb.NewQueuesClient(cl).ListQueues(ctx, &clusterpb.ListQueuesRequest{Stale: true})
+	for _, q := range reply.GetQueues() {
+		out = append(out, candidate{q.GetName(), "queue"})
+	}
+	return out, err
 }
 
 func masterIDs(ctx context.Context, cl *client.Client) (out []candidate, _ error) {
