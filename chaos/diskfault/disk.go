@@ -75,6 +75,9 @@ func Mount(cfg Config) (*Disk, error) {
 }
 
 func start(cfg Config) (*Disk, error) {
+	if os.Getenv(serveVariable) != "" { // each disk process would run the tests again, and start the next
+		return nil, errors.New("this process was started to serve a disk, but does not call ServeIfAsked")
+	}
 	asked, err := json.Marshal(cfg)
 	if err != nil {
 		return nil, err
