@@ -34,12 +34,12 @@ func (r *reader) authentication(env Env) auth.Settings {
 		for _, key := range []string{keySealed, keyCrypto} {
 			if r.boolean(false, key) {
 				r.fail(
-					fmt.Errorf("%s is set, but encrypts nothing without %s=true: %w", key, keyAuthenticate, ErrInvalid),
+					fmt.Errorf("%s is set, but has no effect without %s=true: %w", key, keyAuthenticate, ErrInvalid),
 				)
 			}
 		}
 		if r.str("", keyUsersFile) != "" {
-			r.fail(fmt.Errorf("%s is set, but authenticates nobody without %s=true: %w", keyUsersFile, keyAuthenticate,
+			r.fail(fmt.Errorf("%s is set, but has no effect without %s=true: %w", keyUsersFile, keyAuthenticate,
 				ErrInvalid))
 		}
 		return auth.Settings{TLS: encrypted}
@@ -60,8 +60,8 @@ func (r *reader) authentication(env Env) auth.Settings {
 		s.Keyring = r.conf.keyring
 	}
 	if secret == "" && !s.Enabled() {
-		r.fail(fmt.Errorf("%s is set, but there is no secret: give one of at least 16 random characters as %s, or as "+
-			"%s in the environment, which other users of this machine cannot read: %w", keyAuthenticate, keyAuthSecret,
+		r.fail(fmt.Errorf("%s is set, but there is no secret: set %s to at least 16 random characters, or set %s in "+
+			"the environment, which other users of this host cannot read: %w", keyAuthenticate, keyAuthSecret,
 			auth.SecretVariable, ErrInvalid))
 	}
 	for _, secret := range []string{secret, r.str("", keyPreviousSecret)} {
@@ -70,7 +70,7 @@ func (r *reader) authentication(env Env) auth.Settings {
 		}
 	}
 	if s.Users != nil && s.Newest("") == "" {
-		r.fail(fmt.Errorf("%s has secrets of users only, and masters and workers need one of their own: add a line "+
+		r.fail(fmt.Errorf("%s contains only user secrets, but masters and workers need a cluster secret: add a line "+
 			"that begins with *, or set %s: %w", keyUsersFile, keyAuthSecret, ErrInvalid))
 	}
 	return s

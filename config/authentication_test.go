@@ -39,7 +39,7 @@ func TestAuthentication(t *testing.T) {
 			auth.Settings{Secrets: []string{"v", "old"}, Method: auth.Digest, AllowPlain: true}, ""},
 		{"spark.authenticate=true", "", auth.Settings{}, "there is no secret"},
 		{"spark.authenticate=true spark.authenticate.secret.file=/nowhere", "", auth.Settings{}, "no such file"},
-		{"spark.network.crypto.enabled=true", "v", auth.Settings{}, "encrypts nothing without spark.authenticate"},
+		{"spark.network.crypto.enabled=true", "v", auth.Settings{}, "has no effect without spark.authenticate"},
 		{"spark.authenticate=true spark.network.crypto.enabled=true spark.network.crypto.cipher=ROT13", "v",
 			auth.Settings{}, "AES/GCM/NoPadding"},
 		{"spark.authenticate=true spark.network.crypto.enabled=true spark.network.crypto.authEngineVersion=3", "v",

@@ -164,7 +164,7 @@ func (s javaSpec) format(arg any) (string, error) {
 
 func (s javaSpec) formatString(arg any) (string, error) {
 	if strings.Trim(s.flags, "-") != "" {
-		return "", fmt.Errorf("%w: flags %q do not go with %%%c", ErrMalformed, s.flags, s.verb)
+		return "", fmt.Errorf("%w: flags %q cannot be combined with %%%c", ErrMalformed, s.flags, s.verb)
 	}
 	text := fmt.Sprint(arg)
 	if r := []rune(text); s.precision >= 0 && s.precision < len(r) {
@@ -222,7 +222,7 @@ func (s javaSpec) checkNumberFlags() error {
 		return fmt.Errorf("%w: %%%c takes no precision", ErrMalformed, s.verb)
 	}
 	if s.has('0') && s.has('-') {
-		return fmt.Errorf("%w: flags 0 and - exclude each other", ErrMalformed)
+		return fmt.Errorf("%w: flags 0 and - cannot be combined", ErrMalformed)
 	}
 	if (s.has('0') || s.has('-')) && s.width < 0 {
 		return fmt.Errorf("%w: flag 0 or - without a width", ErrMalformed)
@@ -261,5 +261,5 @@ func integerArg(arg any, verb byte) (int64, error) {
 	case uint32:
 		return int64(n), nil
 	}
-	return 0, fmt.Errorf("%w: %%%c wants a number, not %T", ErrMalformed, verb, arg)
+	return 0, fmt.Errorf("%w: %%%c requires a number, not %T", ErrMalformed, verb, arg)
 }

@@ -68,7 +68,7 @@ func (m *Master) Ignored() []Ignored {
 // Ignored returns the settings that were given to a worker and have no effect.
 func (w *Worker) Ignored() []Ignored {
 	instances := ignoredVariable{name: "SPARK_WORKER_INSTANCES", harmless: "1",
-		reason: "one process is one worker; start one process for each, with a --data-dir of its own"}
+		reason: "each process is one worker; start several processes, each with its own --data-dir"}
 	return slices.Concat(
 		w.Conf.ignoredEnvironment(instances, w.Shuffle.Enabled),
 		w.Conf.ignoredOptions("SPARK_WORKER_OPTS", workerProperty),

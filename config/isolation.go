@@ -84,8 +84,8 @@ func (w *Worker) isolation(r *reader, memoryGiven bool) {
 			keyMemoryLimit, limit, w.MemoryMiB, ErrInvalid))
 	}
 	if w.Isolation.RunAs.ByUser() && !w.Auth.Enabled() {
-		r.fail(fmt.Errorf("%s chooses accounts by user, but without spark.authenticate it is unknown whose program "+
-			"it is: the name that a driver sends proves nothing. Set spark.authenticate, or one account for all: %w",
+		r.fail(fmt.Errorf("%s maps users to accounts, which requires spark.authenticate because the user name that a "+
+			"driver sends is not verified. Set spark.authenticate, or use one account for all users: %w",
 			keyRunAs, ErrInvalid))
 	}
 }
@@ -116,7 +116,8 @@ func (r *reader) runAs() RunAs {
 				"The value should be an account, or USER=ACCOUNT for some users, separated by commas.",
 			)
 		case twice, !named && out.Others != "":
-			r.refuse(keyRunAs, text, "The value should have one account for each user, and one for all others.")
+			r.refuse(keyRunAs, text, "The value should have one account for each user, and at most one default "+
+				"account.")
 		case !named:
 			out.Others = account
 		default:

@@ -18,9 +18,9 @@ func TestIsolation(t *testing.T) {
 		{"runAs=alice=a,etl=70001:70002,spark auth", Isolation{RunAs: RunAs{
 			Accounts: map[string]string{"alice": "a", "etl": "70001:70002"}, Others: "spark"}}, ""},
 		{"runAs=* auth", Isolation{RunAs: RunAs{Others: SameName}}, ""},
-		{"runAs=alice=a", Isolation{}, "the name that a driver sends proves nothing"},
+		{"runAs=alice=a", Isolation{}, "user name that a driver sends is not verified"},
 		{"runAs=*", Isolation{}, "Set spark.authenticate"},
-		{"runAs=a,b", Isolation{}, "one for all others"},
+		{"runAs=a,b", Isolation{}, "at most one default account"},
 		{"runAs=alice=a,alice=b auth", Isolation{}, "one account for each user"},
 		{"runAs=alice= auth", Isolation{}, "USER=ACCOUNT"},
 		{"runAs==a auth", Isolation{}, "USER=ACCOUNT"},

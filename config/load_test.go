@@ -95,7 +95,7 @@ func TestMasterRefusals(t *testing.T) {
 		"-Dspark.deploy.appNumberModulo=x":                         "should be int",
 		"'-Dspark.deploy.appIdPattern=a %s'":                       "Whitespace is not allowed",
 		"-Dspark.deploy.appIdPattern=a/%s":                         "cannot name a directory",
-		"-Dspark.deploy.driverIdPattern=%d":                        "wants a number",
+		"-Dspark.deploy.driverIdPattern=%d":                        "requires a number",
 		"-Dspark.deploy.workerSelectionPolicy=FASTEST":             "CORES_FREE_ASC",
 		"-Dspark.deploy.spreadOut=maybe":                           "should be boolean",
 		"-Dspark.worker.timeout=0":                                 "positive number of seconds",
@@ -104,7 +104,7 @@ func TestMasterRefusals(t *testing.T) {
 		"-Dspark.master.ui.decommission.allow.mode=SOME":           "LOCAL, ALLOW, DENY",
 		"-Dspark.authenticate=true":                                "there is no secret",
 		"-Dspark.deploy.appIdPattern=${spark.deploy.appIdPattern}": "circular",
-		`"-Dspark.x`: "left open",
+		`"-Dspark.x`: "unterminated quote",
 	} {
 		_, err := masterWith(t, opts)
 		if err == nil || !strings.Contains(err.Error(), want) {

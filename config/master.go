@@ -184,7 +184,7 @@ func (m *Master) Protect(tokens bool) error {
 	}
 	m.REST.Enabled = false
 	if m.REST.Asked {
-		return fmt.Errorf("%s=true, but any client could submit by REST without the secret of %s: set "+
+		return fmt.Errorf("%s=true, but any client could submit over REST without the secret of %s: set "+
 			"spark.master.rest.filters to org.apache.spark.ui.JWSFilter, or %s=false: %w", keyREST, keyAuthenticate,
 			keyREST, ErrInvalid)
 	}

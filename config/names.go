@@ -82,7 +82,7 @@ func (r *reader) checkNames() {
 			slices.ContainsFunc(ownNames(), func(name string) bool { return matchesName(name, key) }) {
 			continue
 		}
-		r.fail(fmt.Errorf("there is no setting %s: did you mean %s? docs/reference/settings.md has all: %w", key,
+		r.fail(fmt.Errorf("unknown setting %s: did you mean %s? See docs/reference/settings.md: %w", key,
 			nearestName(key), ErrInvalid))
 	}
 }

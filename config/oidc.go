@@ -54,8 +54,8 @@ func (r *reader) oidc() OIDC {
 			continue
 		}
 		if !ok || !personRoles[role] {
-			r.refuse(KeyOIDCRoles, text, "The value should be as in operator=ana,@oncall;viewer=*, with the roles "+
-				"viewer, submitter, operator and administrator.")
+			r.refuse(KeyOIDCRoles, text, "The value should have the form operator=ana,@oncall;viewer=*, with the "+
+				"roles viewer, submitter, operator and administrator.")
 			break
 		}
 		for _, name := range splitOutsideQuotes(who, ',') {

@@ -44,7 +44,7 @@ func SplitOptions(s string) ([]string, error) {
 		}
 	}
 	if escape || inSingle || inDouble {
-		return nil, fmt.Errorf("%w option string, a quote or a backslash is left open: %s", ErrMalformed, s)
+		return nil, fmt.Errorf("%w option string, unterminated quote or trailing backslash: %s", ErrMalformed, s)
 	}
 	if inOpt {
 		opts = append(opts, b.String())

@@ -18,7 +18,7 @@ func intSetting(env Env, flag *int, variable string, def int) (int, error) {
 	if strings.HasPrefix(text, "tcp://") {
 		service := strings.ReplaceAll(strings.ToLower(strings.TrimSuffix(variable, "_PORT")), "_", "-")
 		return def, fmt.Errorf("environment variable %s should be a number, but was %q: Kubernetes sets it for a "+
-			"Service named %s; set enableServiceLinks: false in the pod, or give the port by a flag: %w", variable,
+			"Service named %s; set enableServiceLinks: false in the pod, or set the port with a flag: %w", variable,
 			text, service, ErrMalformed)
 	}
 	n, err := strconv.ParseInt(strings.TrimSpace(text), 10, 32)

@@ -15,17 +15,17 @@ var ErrUnprotected = errors.New("not supported by Firesteel yet")
 func (c *Conf) checkSecurity() error {
 	r := &reader{conf: c}
 	if filters := r.str("", "spark.ui.filters"); strings.TrimSpace(filters) != "" {
-		r.unprotected("spark.ui.filters", "the web pages would be served without them, since they are Java classes", "")
+		r.unprotected("spark.ui.filters", "the web UI cannot load Java servlet filters", "")
 	}
 	const programs = "spark.master.rest.allowedAppResourcePatterns"
 	if patterns := r.str("", programs); strings.TrimSpace(patterns) != "" {
-		r.unprotected(programs, "drivers with any program would be taken", "")
+		r.unprotected(programs, "the patterns would not be enforced", "")
 	}
 	return r.err()
 }
 
 func (r *reader) unprotected(key, what, off string) {
-	r.fail(fmt.Errorf("%s is set, but %w: %s. Remove it, or switch it off for masters and workers by "+
-		"SPARK_DAEMON_JAVA_OPTS=-D%s=%s, and keep their ports inside a network that you trust", key, ErrUnprotected,
+	r.fail(fmt.Errorf("%s is set, but %w: %s. Remove it, or disable it for masters and workers with "+
+		"SPARK_DAEMON_JAVA_OPTS=-D%s=%s, and keep their ports on a trusted network", key, ErrUnprotected,
 		what, key, off))
 }

@@ -70,7 +70,7 @@ func (r *reader) redaction() *regexp.Regexp {
 	text := r.str(defaultRedaction, keyRedaction)
 	re, err := regexp.Compile(text)
 	if err != nil {
-		r.fail(fmt.Errorf("%s: the expression does not compile here (no look-around, no back references): %w",
+		r.fail(fmt.Errorf("%s: invalid regular expression (lookaround and backreferences are not supported): %w",
 			keyRedaction, err))
 		return regexp.MustCompile(defaultRedaction)
 	}

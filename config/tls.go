@@ -55,8 +55,9 @@ func (r *reader) rpcTLS(env Env) *auth.TLS {
 		return nil
 	}
 	if r.boolean(false, "spark.ssl.rpc.needClientAuth", "spark.ssl.needClientAuth") {
-		r.fail(fmt.Errorf("spark.ssl.rpc.needClientAuth is set, but Spark's programs ask for no certificates: set "+
-			"spark.ssl.rpc.needClientAuth=false, and spark.authenticate=true to authenticate them: %w", ErrInvalid))
+		r.fail(fmt.Errorf("spark.ssl.rpc.needClientAuth is set, but Spark does not request client certificates: set "+
+			"spark.ssl.rpc.needClientAuth=false, and spark.authenticate=true to authenticate applications: %w",
+			ErrInvalid))
 	}
 	t := &auth.TLS{Server: store.Server(), Client: store.Client(), Optional: !r.boolean(true, keyTLSRequired),
 		Passwords: passwords}
@@ -94,7 +95,7 @@ func (r *reader) pagesTLS(uiPort int) PagesTLS {
 	}
 	get := func(name string) string { return r.str("", prefix+name, "spark.ssl."+name) }
 	if r.boolean(false, prefix+"needClientAuth", "spark.ssl.needClientAuth") {
-		r.unprotected(prefix+"needClientAuth", "browsers would not be asked for certificates", "false")
+		r.unprotected(prefix+"needClientAuth", "client certificates would not be required", "false")
 	}
 	store, err := keystore.Open(keystore.Files{
 		KeyStore: get("keyStore"), KeyStorePassword: get("keyStorePassword"), KeyPassword: get("keyPassword"),

@@ -66,7 +66,7 @@ func ParseBytes(s string, unit int64) (int64, error) {
 		}
 	}
 	if number > math.MaxInt64/scale {
-		return 0, fmt.Errorf("size %q: %w: more bytes than a 64 bit number holds", s, ErrMalformed)
+		return 0, fmt.Errorf("size %q: %w: out of range for a 64-bit number of bytes", s, ErrMalformed)
 	}
 	return number * scale, nil
 }
@@ -110,7 +110,7 @@ func splitNumber(s string, signed bool) (int64, string, error) {
 	}
 	n, err := strconv.ParseInt(t[:i], 10, 64)
 	if err != nil {
-		return 0, "", fmt.Errorf("%w: the number does not fit 64 bits", ErrMalformed)
+		return 0, "", fmt.Errorf("%w: the number does not fit in 64 bits", ErrMalformed)
 	}
 	return n, suffix, nil
 }

@@ -200,7 +200,7 @@ func (w *Worker) capacity(r *reader, flags WorkerFlags, env Env) {
 	w.Cores, err = intSetting(env, flags.Cores, "SPARK_WORKER_CORES", machineCores)
 	r.fail(err)
 	if err == nil && w.Cores < 1 {
-		r.fail(fmt.Errorf("a worker needs at least 1 core, but -c or SPARK_WORKER_CORES says %d: %w", w.Cores,
+		r.fail(fmt.Errorf("a worker needs at least 1 core, but -c or SPARK_WORKER_CORES is %d: %w", w.Cores,
 			ErrInvalid))
 	}
 	text := stringSetting(env, flags.Memory, "SPARK_WORKER_MEMORY", "")
@@ -212,7 +212,7 @@ func (w *Worker) capacity(r *reader, flags WorkerFlags, env Env) {
 	if err != nil {
 		r.fail(fmt.Errorf("worker memory (-m or SPARK_WORKER_MEMORY): %w", err))
 	} else if w.MemoryMiB < 1 {
-		r.fail(fmt.Errorf("worker memory %q is below 1 MiB, or misses a letter such as m or g at its end: %w", text,
+		r.fail(fmt.Errorf("worker memory %q is below 1 MiB, or lacks a unit such as m or g: %w", text,
 			ErrInvalid))
 	}
 }
@@ -289,7 +289,7 @@ func (w *Worker) retention(r *reader) {
 	}
 	if w.Cleanup.DiskLow > w.Cleanup.DiskHigh {
 		r.refuse(keyDiskLow, strconv.FormatFloat(w.Cleanup.DiskLow, 'g', -1, 64),
-			"The value should not be above that of "+keyDiskHigh+".")
+			"The value should not exceed "+keyDiskHigh+".")
 	}
 	w.DriverTerminateTimeout = r.positive(10*time.Second, time.Millisecond, "spark.worker.driverTerminateTimeout")
 	w.DriverLease = r.positive(5*time.Minute, time.Second, keyDriverLease)
@@ -309,7 +309,7 @@ func (w *Worker) shuffle(r *reader) {
 		FetchRDD: r.boolean(false, "spark.shuffle.service.fetch.rdd.enabled"),
 	}
 	if w.Shuffle.Enabled && w.Shuffle.Port == 0 {
-		r.refuse("spark.shuffle.service.port", "0", "The value should be the port that applications are told.")
+		r.refuse("spark.shuffle.service.port", "0", "The value should be the fixed port that applications connect to.")
 	}
 }
 
@@ -339,7 +339,7 @@ func (r *reader) share(def float64, key string) float64 {
 func (r *reader) positive(def, unit time.Duration, key string) time.Duration {
 	d := r.duration(def, unit, key)
 	if d <= 0 {
-		r.refuse(key, d.String(), "The value should be a positive time.")
+		r.refuse(key, d.String(), "The value should be a positive duration.")
 	}
 	return d
 }

@@ -22,8 +22,8 @@ func credentialsDir(dataDir string) string { return filepath.Join(dataDir, backu
 
 func tokenFlag() cli.Flag {
 	return &cli.StringFlag{Name: "token",
-		Usage: "join the cluster by `TOKEN@HOST`: a token of clusterd init or clusterctl tokens create, and a\n" +
-			"master; the machine then keeps a certificate in --data-dir, and needs the token no more",
+		Usage: "join the cluster with `TOKEN@HOST`: a join token from clusterd init or clusterctl tokens create,\n" +
+			"and a master's host; not needed again once the certificate is stored in --data-dir",
 		EnvVars: []string{token.Variable}}
 }
 
@@ -35,7 +35,7 @@ func credentialsFor(
 	dataDir, text := c.String("data-dir"), c.String("token")
 	if dataDir == "" {
 		if text != "" {
-			return nil, usage.Errorf(c, "--token needs --data-dir, where the certificate of this machine is kept")
+			return nil, usage.Errorf(c, "--token needs --data-dir, where this host's certificate is stored")
 		}
 		return nil, nil
 	}
@@ -53,8 +53,8 @@ func credentialsFor(
 		return nil, err
 	}
 	if own := credentials.Identity(); own.Role != role || role == authority.Master && own.ID != id {
-		return nil, fmt.Errorf("the certificate in %s is of %s, not of %s %s: give that --id, or delete the directory "+
-			"and join with a new token; after the loss of all masters, use clusterd restore", dir, own, role, id)
+		return nil, fmt.Errorf("the certificate in %s belongs to %s, not to %s %s: use that --id, or delete the "+
+			"directory and join with a new token; for disaster recovery, use clusterd restore", dir, own, role, id)
 	}
 	return credentials, nil
 }

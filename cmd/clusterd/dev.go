@@ -22,20 +22,20 @@ import (
 func devCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "dev",
-		Usage: "run a whole cluster in this process, with nothing to configure",
-		Description: "Masters and workers on loopback. It prints the spark:// URL to use; pyspark --master\n" +
-			"<that URL> works at once. The Spark homes are those of --spark-home, else SPARK_HOME, else that of\n" +
-			"the spark-submit in PATH, else that of python3's pyspark package.",
+		Usage: "run a local development cluster in one process",
+		Description: "Starts masters and workers on loopback, and prints the URL for pyspark --master. It needs no\n" +
+			"configuration. Spark is located through --spark-home, SPARK_HOME, the spark-submit in PATH, or the\n" +
+			"pyspark package of python3, in that order.",
 		HideHelpCommand: true,
 		Flags: []cli.Flag{
 			&cli.IntFlag{Name: "masters", Value: 3, Usage: "`NUMBER` of masters: 1, 3 or 5"},
 			&cli.IntFlag{Name: "workers", Value: 2, Usage: "`NUMBER` of workers"},
-			&cli.IntFlag{Name: "cores", Aliases: []string{"c"}, Usage: "`CORES` of each worker (default: all)"},
-			&cli.StringFlag{Name: "memory", Aliases: []string{"m"}, Value: "4g", Usage: "`MEMORY` of each worker"},
-			&cli.StringFlag{Name: "spark-home", Usage: "Spark homes, `DIR[,DIR...]`"},
+			&cli.IntFlag{Name: "cores", Aliases: []string{"c"}, Usage: "`CORES` per worker (default: all)"},
+			&cli.StringFlag{Name: "memory", Aliases: []string{"m"}, Value: "4g", Usage: "`MEMORY` per worker"},
+			&cli.StringFlag{Name: "spark-home", Usage: "comma-separated `DIRS` of Spark installations"},
 			&cli.StringFlag{Name: "data-dir",
-				Usage: "`DIR` for the cluster's data (default: a temporary one that is removed at the end)"},
-			&cli.StringFlag{Name: "properties-file", Usage: "spark.* settings from `FILE`"},
+				Usage: "store the cluster's data in `DIR` (default: a temporary directory that is deleted on exit)"},
+			&cli.StringFlag{Name: "properties-file", Usage: "read spark.* properties from `FILE`"},
 		},
 		Action: runDev,
 	}
@@ -47,7 +47,8 @@ func runDev(c *cli.Context) error {
 	}
 	n := c.Int("masters")
 	if n < 1 || n%2 == 0 || c.Int("workers") < 0 {
-		return usage.Errorf(c, "--masters %d --workers %d: an odd number of masters, and no negative number of workers",
+		return usage.Errorf(c, "--masters %d --workers %d: the number of masters must be odd, and the number of "+
+			"workers cannot be negative",
 			n, c.Int("workers"))
 	}
 	var homes []string
@@ -107,9 +108,10 @@ func (d *devCluster) run(ctx context.Context) error {
 	if err := d.waitReady(ctx); err != nil {
 		return err
 	}
-	fmt.Fprintf(d.c.App.Writer, "\n  Spark URL:  spark://%[1]s\n  Web pages:  %[2]s\n  gRPC:       %[3]s\n"+
-		"  try:        pyspark --master spark://%[1]s\n"+
-		"              clusterctl --address %[3]s status\n  stop:       Ctrl-C\n\n",
+	fmt.Fprintf(d.c.App.Writer, "\n  Spark URL:  spark://%[1]s\n  Web UI:     %[2]s\n"+
+		"  gRPC:       %[3]s\n  try:        pyspark --master spark://%[1]s\n"+
+		"              clusterctl --address %[3]s status\n"+
+		"  stop:       Ctrl-C\n\n",
 		strings.Join(urls, ","), d.masters[0].WebURL(), strings.Join(rpcs, ","))
 	<-ctx.Done()
 	return nil
@@ -195,7 +197,7 @@ func (d *devCluster) waitReady(ctx context.Context) error {
 		case <-time.After(20 * time.Millisecond):
 		case <-start.Done():
 			if ctx.Err() == nil {
-				return fmt.Errorf("the cluster is not ready after %s: no master leads", devStartTime)
+				return fmt.Errorf("the cluster is not ready after %s: no leader was elected", devStartTime)
 			}
 			return nil // stopped by the user
 		}

@@ -22,7 +22,7 @@ func devDir(dir string) (string, func(), error) {
 	}
 	dir, err := os.MkdirTemp("", "firesteel-dev-")
 	if err != nil {
-		return "", nil, fmt.Errorf("make a directory for the cluster: %w", err)
+		return "", nil, fmt.Errorf("create a directory for the cluster: %w", err)
 	}
 	return dir, func() {
 		if err := os.RemoveAll(dir); err != nil {
@@ -31,8 +31,7 @@ func devDir(dir string) (string, func(), error) {
 	}, nil
 }
 
-var errNoSpark = errors.New("no Spark found: install one (pip install pyspark), " +
-	"or name one by --spark-home or SPARK_HOME")
+var errNoSpark = errors.New("no Spark found: install it (pip install pyspark), or set --spark-home or SPARK_HOME")
 
 // devHomes returns the Spark homes that are named, else the first that is found: SPARK_HOME, the
 // home of spark-submit in PATH, an installed pyspark package.

@@ -29,16 +29,16 @@ var hostPattern = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]*$`)
 func initCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "init",
-		Usage:     "make a new cluster with authentication and encryption",
+		Usage:     "create a cluster with authentication and encryption",
 		ArgsUsage: "HOST...",
-		Description: "Run it once, on the machine of the first master. HOST are the names of the machines of all\n" +
-			"masters, this one first: three, or one. It makes the cluster's certificate authority and keys, and\n" +
-			"prints the command for each machine. It starts and sends nothing.",
+		Description: "Run this once, on the host of the first master. List the hosts of all masters (one, three or " +
+			"five),\nstarting with this one. The command creates the cluster's certificate authority (CA) and keys, " +
+			"and\nprints the command to run on each host. It starts no process and makes no network connection.",
 		HideHelpCommand: true,
 		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "data-dir", Usage: "`DIR` of the first master's data",
+			&cli.StringFlag{Name: "data-dir", Usage: "store the first master's data in `DIR`",
 				EnvVars: []string{"FIRESTEEL_DATA_DIR"}},
-			&cli.StringFlag{Name: "id", Value: "m1", Usage: "`NAME` of the first master",
+			&cli.StringFlag{Name: "id", Value: "m1", Usage: "`ID` of the first master",
 				EnvVars: []string{"FIRESTEEL_MASTER_ID"}},
 			&cli.StringFlag{Name: "user", Value: "admin", Usage: "`NAME` of the first administrator"},
 		},
@@ -49,19 +49,19 @@ func initCommand() *cli.Command {
 func runInit(c *cli.Context) error {
 	hosts := c.Args().Slice()
 	if len(hosts)%2 == 0 {
-		return usage.Errorf(c, "give the names of the machines of all masters, this one first: one, three or five; "+
-			"got %d", len(hosts))
+		return usage.Errorf(c, "expected the hostnames of one, three or five masters, starting with this host; got %d",
+			len(hosts))
 	}
 	if c.String("data-dir") == "" {
-		return usage.Errorf(c, "--data-dir must be given")
+		return usage.Errorf(c, "--data-dir is required")
 	}
 	if !idPattern.MatchString(c.String("id")) {
 		return usage.Errorf(c, "--id %q: use up to 63 letters, digits, dots, dashes and underscores", c.String("id"))
 	}
 	for _, host := range hosts {
 		if net.ParseIP(host) == nil && !hostPattern.MatchString(host) {
-			return usage.Errorf(c, "%q is no name of a machine, and no IP address: give it without a port (clusterd "+
-				"master has flags for ports)", host)
+			return usage.Errorf(c, "%q is not a valid hostname or IP address: omit the port (clusterd master has "+
+				"flags for ports)", host)
 		}
 		if err := config.CheckSparkHost(host); err != nil {
 			return usage.Errorf(c, "%v", err)
@@ -69,7 +69,7 @@ func runInit(c *cli.Context) error {
 	}
 	n := newCluster{dataDir: c.String("data-dir"), id: c.String("id"), user: c.String("user"), hosts: hosts}
 	if err := n.make(); err != nil {
-		return fmt.Errorf("make a cluster: %w", err)
+		return fmt.Errorf("create the cluster: %w", err)
 	}
 	n.print(c.App.Writer)
 	return nil
@@ -86,8 +86,8 @@ type newCluster struct {
 func (n *newCluster) make() error {
 	dir := credentialsDir(n.dataDir)
 	if _, err := os.Stat(dir); !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("%s exists: this machine belongs to a cluster already; stop it and remove its data "+
-			"directory, if it is to begin a new one", dir)
+		return fmt.Errorf("%s exists: this host already belongs to a cluster; to create a new one, stop the master "+
+			"and delete its data directory", dir)
 	}
 	issuer, err := authority.New()
 	if err != nil {
@@ -149,22 +149,21 @@ func (n *newCluster) masterURL() string {
 }
 
 func (n *newCluster) sparkDefaults(secret string) string {
-	return fmt.Sprintf("# For everybody who may run programs on this cluster: whoever has the secret can.\n"+
-		"spark.master                   %s\n"+
-		"spark.authenticate             true\n"+
-		"spark.authenticate.secret      %s\n"+
-		"spark.network.crypto.enabled   true\n", n.masterURL(), secret)
+	return fmt.Sprintf("# Client settings for this cluster. Anyone who has this secret can run applications on it.\n"+
+		"spark.master                   %s\nspark.authenticate             true\n"+
+		"spark.authenticate.secret      %s\nspark.network.crypto.enabled   true\n", n.masterURL(), secret)
 }
 
 // print says what to do next.
 func (n *newCluster) print(w io.Writer) {
 	dir := credentialsDir(n.dataDir)
-	fmt.Fprintf(w, "Made a new cluster. Its authority and keys are in %s.\n"+
-		"Whoever can read them is an administrator. When the cluster is running, back them up for disaster\n"+
-		"recovery with: clusterctl snapshot save --keys FILE\n\nStart the first master, here:\n\n"+
-		"    clusterd master --id %s --host %s --data-dir %s\n", dir, n.id, n.hosts[0], n.dataDir)
+	fmt.Fprintf(w, "Created a new cluster. Its certificate authority (CA) and keys are in %s.\n"+
+		"Anyone who can read them is an administrator. When the cluster is running, back them up for disaster\n"+
+		"recovery with: clusterctl snapshot save --keys FILE\n\n"+
+		"Start the first master on this host:\n\n    clusterd master --id %s --host %s --data-dir %s\n",
+		dir, n.id, n.hosts[0], n.dataDir)
 	if n.master != "" {
-		fmt.Fprint(w, "\nThen the others, within 24 hours:\n")
+		fmt.Fprint(w, "\nStart the other masters within 24 hours:\n")
 	}
 	number := 1
 	for _, host := range n.hosts[1:] {
@@ -176,11 +175,14 @@ func (n *newCluster) print(w io.Writer) {
 			"    clusterd master --id m%d --host %s --data-dir %s\n",
 			host, n.master, n.hosts[0], number, host, n.dataDir)
 	}
-	fmt.Fprintf(w, "\nWorkers, within 24 hours (later: clusterctl tokens create --role worker):\n\n"+
-		"    export FIRESTEEL_TOKEN=%s@%s\n"+
+	fmt.Fprintf(w, "\nStart workers within 24 hours (for a new token, run clusterctl tokens create --role "+
+		"worker):\n\n    export FIRESTEEL_TOKEN=%s@%s\n"+
 		"    clusterd worker --data-dir DIR --spark-home DIR %s\n", n.worker, n.hosts[0], n.masterURL())
-	fmt.Fprintf(w, "\nUse the cluster as administrator %s, from any machine:\n\n    clusterctl login --address %s %s\n",
+	fmt.Fprintf(w, "\nLog in as administrator %s, from any host:\n\n    clusterctl login --address %s %s\n",
 		n.user, strings.Join(n.hosts, ","), n.admin)
-	fmt.Fprintf(w, "\nGive users %s: with it, spark-submit and pyspark work.\n",
+	fmt.Fprintf(w, "\nTo run spark-submit and pyspark with the shared secret, use %s.\n\n"+
+		"To share the cluster with a team, add users and enable fair sharing:\n\n"+
+		"    clusterctl users add NAME    # prints the login command for that user\n"+
+		"    clusterctl queues enable\n",
 		filepath.Join(dir, "spark-defaults.conf"))
 }

@@ -132,7 +132,7 @@ func TestInitPrintsUsableCommands(t *testing.T) {
 	for _, host := range []string{"a:7078", "spark://a", " "} {
 		data := filepath.Join(dir, "refused")
 		output, err := exec.CommandContext(t.Context(), "clusterd", "init", "--data-dir", data, host).CombinedOutput()
-		if err == nil || !strings.Contains(string(output), "without a port") {
+		if err == nil || !strings.Contains(string(output), "omit the port") {
 			t.Errorf("host %q: %v, %s", host, err, output)
 		}
 	}

@@ -13,9 +13,9 @@ import (
 func keygenCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "keygen",
-		Usage: "print a new gossip key",
-		Description: "Put it into a file that only the cluster's user can read, the same one on\n" +
-			"every machine, and give that file to every master and worker:\n\n" +
+		Usage: "generate a gossip key",
+		Description: "Save the key in a file that only the service account can read. Copy that file to every master\n" +
+			"and worker, and pass it with --gossip-key-file:\n\n" +
 			"    clusterd keygen > gossip.key && chmod 600 gossip.key",
 		HideHelpCommand: true,
 		Action: func(c *cli.Context) error {
@@ -32,10 +32,10 @@ func keygenCommand() *cli.Command {
 func gossipFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.StringFlag{Name: "gossip-key-file",
-			Usage:   "`FILE` with the cluster's gossip key (clusterd keygen); without one gossip stays on loopback",
+			Usage:   "read the gossip key from `FILE` (see clusterd keygen); without a key, gossip uses only loopback",
 			EnvVars: []string{"FIRESTEEL_GOSSIP_KEY_FILE"}},
 		&cli.StringFlag{Name: "profile", Value: "normal",
-			Usage: "timings of the network: normal, fast (one rack) or wan", EnvVars: []string{"FIRESTEEL_PROFILE"}},
+			Usage: "network timing `PROFILE`: normal, fast (one rack) or wan", EnvVars: []string{"FIRESTEEL_PROFILE"}},
 	}
 }
 
@@ -53,8 +53,8 @@ func gossipKey(c *cli.Context) ([]byte, error) {
 	}
 	key, err := membership.LoadKeyFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("--gossip-key-file %s: %w; give the file that every member has, or make the first "+
-			"one with `clusterd keygen`", path, fs.ErrNotExist)
+		return nil, fmt.Errorf("--gossip-key-file %s: %w; use the same key file on every host, or generate one with "+
+			"`clusterd keygen`", path, fs.ErrNotExist)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("--gossip-key-file %s: %w", path, err)

@@ -19,9 +19,9 @@ var ownLog = ownlog.New(1 << 20)
 func loggingFlags(levelEnv, formatEnv []string) []cli.Flag {
 	return []cli.Flag{
 		&cli.StringFlag{Name: "log-level", Value: "info",
-			Usage:   "`LEVEL`: debug, info, warn or error; below debug, a warning that repeats itself is counted",
+			Usage:   "log `LEVEL`: debug, info, warn or error; except at debug, repeated warnings are summarized",
 			EnvVars: levelEnv},
-		&cli.StringFlag{Name: "log-format", Value: "text", Usage: "`FORMAT`: text or json", EnvVars: formatEnv},
+		&cli.StringFlag{Name: "log-format", Value: "text", Usage: "log `FORMAT`: text or json", EnvVars: formatEnv},
 	}
 }
 

@@ -51,8 +51,8 @@ func fail(err error) {
 
 // Exit codes; master/quorum has those of a master that must not go on.
 const (
-	exitFailed = 1 // it could not start, or failed; the reason stands on stderr
-	exitUsage  = 2 // a command line that cannot be used
+	exitFailed = 1 // startup or runtime failure; the reason is on stderr
+	exitUsage  = 2 // invalid command line
 )
 
 // revokedExitCode is the exit code of a revoked worker, and the same as that of a removed master.
@@ -82,10 +82,10 @@ func newApp() *cli.App {
 	app := &cli.App{
 		Name:    "clusterd",
 		Version: version.String(),
-		Usage:   "a cluster manager for Apache Spark: three masters by Raft, workers that run unmodified executors",
-		Description: "Unmodified Spark programs use it through spark://host:7077[,host:7077,...], as they use\n" +
-			"Spark's own standalone Master. Settings come as Spark's Master and Worker take them: flags, the\n" +
-			"SPARK_* environment with conf/spark-env.sh, and spark.* keys of conf/spark-defaults.conf or\n" +
+		Usage:   "a highly available cluster manager for Apache Spark, without ZooKeeper",
+		Description: "Unmodified Spark applications connect to spark://host:7077[,host:7077,...], as they do with " +
+			"Spark\nstandalone. Like Spark's Master and Worker, the daemons read flags, SPARK_* environment " +
+			"variables,\nconf/spark-env.sh, and spark.* properties from conf/spark-defaults.conf or " +
 			"--properties-file.",
 		HideHelpCommand:        true,
 		UseShortOptionHandling: false,
@@ -112,7 +112,7 @@ func noCommand(c *cli.Context) error {
 	if c.NArg() == 0 {
 		return cli.ShowAppHelp(c)
 	}
-	return usage.Errorf(c, "there is no command %q", c.Args().First())
+	return usage.Errorf(c, "unknown command %q", c.Args().First())
 }
 
 // stopSignals returns a context that ends at SIGTERM, SIGINT or SIGHUP, except those listed in but.
@@ -133,7 +133,7 @@ func stopSignals(ctx context.Context, but ...syscall.Signal) (context.Context, c
 // noArguments returns an error if there are arguments after the flags.
 func noArguments(c *cli.Context) error {
 	if c.NArg() > 0 {
-		return usage.Errorf(c, "%s takes no argument, and was given %q", c.Command.Name, c.Args().First())
+		return usage.Errorf(c, "%s takes no arguments; got %q", c.Command.Name, c.Args().First())
 	}
 	return nil
 }

@@ -24,54 +24,55 @@ func masterCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "master",
 		Usage: "run a master",
-		Description: "Three masters make a cluster that survives the loss of any one of them. Start each with\n" +
-			"the same --bootstrap-expect 3 and with --join naming the gossip address of at least one other; the\n" +
-			"order does not matter. A restarted master finds its place by its --id and --data-dir.\n\n" +
-			"A cluster may also start with one master: --bootstrap-expect 1 and no --join. A master that is added\n" +
-			"to a cluster is started with --join, and then never forms a cluster with itself alone: it waits to\n" +
-			"be added.\n\n" +
-			"Ports: --port takes Spark's RPC and, by the first byte, HTTP (REST submissions, GET /v1/cluster);\n" +
-			"--rest-port takes REST submissions alone; --webui-port serves web pages and JSON; --rpc-port is\n" +
-			"for the other masters and for Go workers (gRPC and Raft share it); --gossip-port needs TCP and UDP.",
+		Description: "For high availability, run three masters; the cluster then tolerates the loss of any one. " +
+			"Start them\nin any order, each with --bootstrap-expect 3 and with --join set to the gossip address of " +
+			"at least\none other master. A restarted master rejoins under its --id and --data-dir.\n\n" +
+			"For a single-master cluster, use --bootstrap-expect 1 without --join. A master that is started with\n" +
+			"--join never forms a cluster on its own, but waits to be added to one.\n\n" +
+			"--port serves Spark RPC, and also HTTP (REST submissions and GET /v1/cluster). --rest-port serves\n" +
+			"only REST submissions. --webui-port serves the web UI and the HTTP API. --rpc-port serves gRPC and\n" +
+			"Raft for masters, workers and clusterctl. --gossip-port uses both TCP and UDP.",
 		HideHelpCommand: true,
 		Flags: append([]cli.Flag{
-			&cli.StringFlag{Name: "id", Usage: "`NAME` of this master, permanent and unique in the cluster",
+			&cli.StringFlag{Name: "id", Usage: "permanent `ID` of this master, unique in the cluster",
 				EnvVars: []string{"FIRESTEEL_MASTER_ID"}},
-			&cli.StringFlag{Name: "data-dir", Usage: "`DIR` of the Raft log and snapshots; belongs to this id alone",
+			&cli.StringFlag{Name: "data-dir", Usage: "store the Raft log and snapshots in `DIR`; each master needs " +
+				"its own",
 				EnvVars: []string{"FIRESTEEL_DATA_DIR"}},
 			&cli.StringFlag{Name: "disk-reserve",
-				Usage: "keep `SIZE` of the data directory's disk, twice: as a file, and free; below it no\n" +
-					"request that changes anything is taken (default: 64m, less on a small disk; 0: none)"},
+				Usage: "`SIZE` of disk space to reserve in a file; writes are rejected when free space also falls " +
+					"below it\n(default: 64m, less on a small disk; 0 disables the reserve)"},
 			&cli.StringFlag{Name: "kept-logs",
-				Usage: "keep the ends of executors' and drivers' logs, for when their worker is gone, in at most\n" +
-					"`SIZE` of the data directory (default: 1g, less on a small disk; 0: none)"},
+				Usage: "maximum total `SIZE` of the executor and driver log tails that are retained for lost " +
+					"workers\n(default: 1g, less on a small disk; 0 disables retention)"},
 			&cli.StringFlag{Name: "host", Aliases: []string{"h", "ip", "i"},
-				Usage: "`HOST` to advertise (SPARK_MASTER_HOST; default: this machine's IP address); 0.0.0.0 or ::\n" +
+				Usage: "`HOST` to advertise (SPARK_MASTER_HOST; default: this host's IP address); 0.0.0.0 or ::\n" +
 					"listens on all addresses and advertises the default"},
 			&cli.StringFlag{Name: "bind",
-				Usage: "`ADDRESS` to listen on (default: the host, and localhost for tools on this machine)"},
+				Usage: "`ADDRESS` to listen on (default: the advertised host, and localhost for local tools)"},
 			&cli.IntFlag{Name: "port", Aliases: []string{"p"},
 				Usage: "Spark RPC `PORT` (SPARK_MASTER_PORT; default 7077)"},
 			&cli.IntFlag{Name: "rest-port",
 				Usage: "REST submission `PORT` (spark.master.rest.port; default 6066, or the next free one)"},
-			&cli.IntFlag{Name: "webui-port", Usage: "web UI and JSON `PORT` (SPARK_MASTER_WEBUI_PORT; default 8080)"},
+			&cli.IntFlag{Name: "webui-port", Usage: "web UI and HTTP API `PORT` (SPARK_MASTER_WEBUI_PORT; default " +
+				"8080)"},
 			&cli.IntFlag{Name: "rpc-port", Value: defaultRPCPort, Usage: "gRPC and Raft `PORT`"},
 			&cli.IntFlag{Name: "gossip-port", Value: defaultGossipPort, Usage: "gossip `PORT`, TCP and UDP"},
 			&cli.IntFlag{Name: "bootstrap-expect",
-				Usage: "make the first configuration when this `NUMBER` of masters is there; 1, 3 or 5"},
-			&cli.StringFlag{Name: "join", Usage: "gossip addresses of other masters, `HOST:PORT[,HOST:PORT...]`"},
+				Usage: "form a new cluster when this `NUMBER` of masters is present: 1, 3 or 5"},
+			&cli.StringFlag{Name: "join", Usage: "comma-separated gossip `ADDRESSES` (host:port) of other masters"},
 			&cli.Uint64Flag{Name: "snapshot-threshold", Value: 8192,
-				Usage: "write a snapshot after so many log entries, `NUMBER`"},
+				Usage: "`NUMBER` of new log entries that triggers a Raft snapshot"},
 			&cli.DurationFlag{Name: "snapshot-interval", Value: 30 * time.Second,
-				Usage: "how often the threshold is looked at, `TIME`"},
+				Usage: "`INTERVAL` between checks of the snapshot threshold"},
 			&cli.Uint64Flag{Name: "trailing-logs", Value: 20_000,
-				Usage: "log entries kept for masters that are behind, `NUMBER`; one that is further behind is sent " +
-					"a snapshot"},
+				Usage: "`NUMBER` of log entries retained after a snapshot; a master that lags further receives the " +
+					"snapshot"},
 			&cli.StringFlag{Name: "properties-file",
-				Usage: "spark.* settings from `FILE` (default: conf/spark-defaults.conf)"},
+				Usage: "read spark.* properties from `FILE` (default: conf/spark-defaults.conf)"},
 			tokenFlag(),
 			&cli.BoolFlag{Name: "insecure",
-				Usage: "serve other machines without authentication: whoever reaches the ports can run programs"},
+				Usage: "listen beyond loopback without authentication; anyone who reaches the ports can run code"},
 		}, gossipFlags()...),
 		Action: runMaster,
 	}
@@ -196,7 +197,7 @@ func masterConfig(c *cli.Context) (master.Config, error) {
 // the operator has not accepted that.
 func checkExposure(cfg *master.Config, accepted bool) error {
 	hosts := []string{cmp.Or(cfg.Bind, cfg.Spark.Host)}
-	advice := "join a cluster with --token (also after the loss of this disk), make a new one with `clusterd init`"
+	advice := "join a cluster with --token (also after losing this disk), create one with `clusterd init`"
 	switch spark := &cfg.Spark; {
 	case cfg.Credentials != nil && spark.Auth.Enabled() && !spark.Auth.AllowPlain:
 		return nil
@@ -210,8 +211,8 @@ func checkExposure(cfg *master.Config, accepted bool) error {
 		return nil
 	}
 	if !accepted {
-		return fmt.Errorf("this master would listen on %s without authentication, and whoever reaches it could run "+
-			"programs: %s, or accept that with --insecure", hosts[exposed], advice)
+		return fmt.Errorf("this master would listen on %s without authentication, so anyone who reaches it could run "+
+			"code: %s, or accept the risk with --insecure", hosts[exposed], advice)
 	}
 	cfg.Insecure = true
 	return nil
@@ -253,37 +254,38 @@ var idPattern = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
 func checkMasterFlags(c *cli.Context) error {
 	for _, name := range []string{"id", "data-dir"} {
 		if c.String(name) == "" {
-			return usage.Errorf(c, "--%s must be given", name)
+			return usage.Errorf(c, "--%s is required", name)
 		}
 	}
 	if !idPattern.MatchString(c.String("id")) {
-		return usage.Errorf(c, "--id %q: use up to 63 letters, digits, dots, dashes and underscores, a letter or "+
-			"digit first", c.String("id"))
+		return usage.Errorf(c, "--id %q: use up to 63 letters, digits, dots, dashes and underscores, starting with a "+
+			"letter or digit", c.String("id"))
 	}
 	if n := c.Int("bootstrap-expect"); n < 0 || n > 0 && n%2 == 0 {
-		return usage.Errorf(c, "--bootstrap-expect %d: a quorum has an odd number of masters, such as 3", n)
+		return usage.Errorf(c, "--bootstrap-expect %d: the number of masters must be odd, such as 3", n)
 	}
 	_, noCertificate := authority.Load(credentialsDir(c.String("data-dir"))) // with one, the token is not used
 	if c.Int("bootstrap-expect") > 0 && c.String("token") != "" && noCertificate != nil {
-		return usage.Errorf(c, "--bootstrap-expect forms a new cluster, and --token (FIRESTEEL_TOKEN) joins one: "+
-			"leave one of them out")
+		return usage.Errorf(c, "--bootstrap-expect cannot be combined with --token (FIRESTEEL_TOKEN): the first "+
+			"forms a new cluster, and the second joins one")
 	}
 	for _, name := range []string{"rpc-port", "gossip-port"} {
 		if p := c.Int(name); p < 0 || p > 65535 {
-			return usage.Errorf(c, "--%s %d: a port is between 0 (any free one) and 65535", name, p)
+			return usage.Errorf(c, "--%s %d: the port must be between 0 (any free port) and 65535", name, p)
 		}
 	}
 	for name, least := range map[string]uint64{"snapshot-threshold": 1, "trailing-logs": 1} {
 		if c.Uint64(name) < least {
-			return usage.Errorf(c, "--%s %d: at least %d", name, c.Uint64(name), least)
+			return usage.Errorf(c, "--%s %d: must be at least %d", name, c.Uint64(name), least)
 		}
 	}
 	if d := c.Duration("snapshot-interval"); d < 10*time.Millisecond {
-		return usage.Errorf(c, "--snapshot-interval %s: at least 10ms", d)
+		return usage.Errorf(c, "--snapshot-interval %s: must be at least 10ms", d)
 	}
 	for _, addr := range config.SplitList(c.String("join")) {
 		if host, port, err := net.SplitHostPort(addr); err != nil || host == "" || port == "" {
-			return usage.Errorf(c, "--join %q: give the gossip address of another master, host:port, such as m2:7946",
+			return usage.Errorf(c, "--join %q: expected the gossip address of another master as host:port, such as "+
+				"m2:7946",
 				addr)
 		}
 	}

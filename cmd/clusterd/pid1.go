@@ -25,7 +25,7 @@ func runAsInit(path string, args []string) (code int, err error) {
 		Sys: &syscall.SysProcAttr{Setpgid: true},
 	})
 	if err != nil {
-		return 0, fmt.Errorf("start %s beside process 1: %w", path, err)
+		return 0, fmt.Errorf("start %s as a child of PID 1: %w", path, err)
 	}
 	for s := range signals {
 		if s != syscall.SIGCHLD {

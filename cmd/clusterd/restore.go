@@ -28,12 +28,13 @@ func restoreCommand() *cli.Command {
 		Name:      "restore",
 		Usage:     "prepare a master's data directory from a backup, for disaster recovery",
 		ArgsUsage: "FILE HOST[:PORT]...",
-		Description: "Stop all masters, run the same command on each of them, and start them again. FILE is a\n" +
-			"backup of clusterctl snapshot save. HOST are all masters of the restored cluster: one, three or five,\n" +
-			"with the gossip port if it is not 7946. Existing data is moved to a subdirectory, not deleted.",
+		Description: "Stop all masters, run the same command on each of them, and start them again. FILE is a " +
+			"backup\nfrom clusterctl snapshot save. List the hosts of all masters of the restored cluster (one, " +
+			"three or\nfive), with the gossip port if it is not 7946. Existing data is moved to a subdirectory, not " +
+			"deleted.",
 		HideHelpCommand: true,
 		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "data-dir", Usage: "data directory `DIR` of this master",
+			&cli.StringFlag{Name: "data-dir", Usage: "restore into the master data directory `DIR`",
 				EnvVars: []string{"FIRESTEEL_DATA_DIR"}},
 			&cli.StringFlag{Name: "keys-dir",
 				Usage: "read the cluster's keys from `DIR`, a copy of any master's security directory\n" +
@@ -45,7 +46,7 @@ func restoreCommand() *cli.Command {
 
 func runRestore(c *cli.Context) error {
 	if c.String("data-dir") == "" {
-		return usage.Errorf(c, "--data-dir must be given")
+		return usage.Errorf(c, "--data-dir is required")
 	}
 	masters, err := gossipAddresses(c.Args().Tail())
 	if err != nil {
@@ -100,7 +101,7 @@ func gossipAddresses(hosts []string) (all []string, err error) {
 		all = append(all, address)
 	}
 	if len(all)%2 == 0 {
-		return nil, fmt.Errorf("give the backup FILE and the hosts of all masters: one, three or five; got %d hosts",
+		return nil, fmt.Errorf("expected the backup FILE and the hosts of one, three or five masters; got %d hosts",
 			len(all))
 	}
 	return all, nil

@@ -222,7 +222,7 @@ func TestHangupStaysIgnored(t *testing.T) {
 		ready string
 	}{
 		"master": {masterArgs("m1", "data"), `msg=leading.*(workers)=0`},
-		"dev":    {[]string{"dev", "--masters", "1", "--workers", "0"}, `Web pages: +(http://\S+)`},
+		"dev":    {[]string{"dev", "--masters", "1", "--workers", "0"}, `Web UI: +(http://\S+)`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -256,7 +256,7 @@ func TestDevHasTheDefaultPorts(t *testing.T) {
 	p := startCommand(t, unshare, "--map-root-user", "--net", "sh", "-c",
 		`"$0" link set lo up && exec clusterd dev --masters 1 --workers 0`, ip)
 	p.find(`Spark URL: +(spark://127\.0\.0\.1:7077)\n`)
-	p.find(`Web pages: +(http://127\.0\.0\.1:8080)\n`)
+	p.find(`Web UI: +(http://127\.0\.0\.1:8080)\n`)
 	p.find(`gRPC: +(127\.0\.0\.1:7078)\n`)
 	p.stop(syscall.SIGINT)
 }
@@ -264,7 +264,7 @@ func TestDevHasTheDefaultPorts(t *testing.T) {
 func TestDevWithoutWorkers(t *testing.T) {
 	t.Parallel()
 	p := start(t, "--log-level", "warn", "dev", "--masters", "1", "--workers", "0")
-	page := p.find(`Web pages: +(http://\S+)`)
+	page := p.find(`Web UI: +(http://\S+)`)
 	p.find(`pyspark --master (spark://\S+)`)
 	if c, err := net.Dial("tcp", p.find(`gRPC: +(\S+)`)); err != nil {
 		t.Error(err)

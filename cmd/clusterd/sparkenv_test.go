@@ -154,7 +154,8 @@ func TestBrokenConfStopsTheDaemon(t *testing.T) {
 	}
 }
 
-// TestBatchJobNeedsNoGossipKey runs a master and a worker on two hosts, as docs/getting-started/spark-standalone.md does.
+// TestBatchJobNeedsNoGossipKey runs a master and a worker on two hosts, as
+// docs/getting-started/spark-standalone.md does.
 func TestBatchJobNeedsNoGossipKey(t *testing.T) {
 	t.Parallel()
 	must := func(err error) {

@@ -22,20 +22,19 @@ const resetTimeout = 30 * time.Second
 func tokenCommand() *cli.Command {
 	reset := &cli.Command{
 		Name:  "reset",
-		Usage: "replace a lost administrator's token, on the machine of a master",
-		Description: "Prints a new token and revokes the user's other ones that have the role\n" +
-			"administrator. It needs no token, but the files of a master that runs: its certificate is\n" +
-			"what the cluster trusts.",
+		Usage: "replace a lost administrator token; run it on a master's host",
+		Description: "Prints a new token, and revokes the user's other administrator tokens. It authenticates with " +
+			"the\ncertificate in the data directory of a running master, so it needs no token.",
 		HideHelpCommand: true,
 		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "data-dir", Usage: "`DIR` of the master's data",
+			&cli.StringFlag{Name: "data-dir", Usage: "read the master's certificate from the data directory `DIR`",
 				EnvVars: []string{"FIRESTEEL_DATA_DIR"}},
-			&cli.StringFlag{Name: "user", Value: "admin", Usage: "the `USER` whose token it is"},
-			&cli.StringFlag{Name: "address", Value: "127.0.0.1:7078", Usage: "`HOST:PORT` where a master serves gRPC"},
+			&cli.StringFlag{Name: "user", Value: "admin", Usage: "`NAME` of the administrator"},
+			&cli.StringFlag{Name: "address", Value: "127.0.0.1:7078", Usage: "gRPC `ADDRESS` (host:port) of a master"},
 		},
 		Action: runTokenReset,
 	}
-	return &cli.Command{Name: "token", Usage: "the administrator's token", HideHelpCommand: true,
+	return &cli.Command{Name: "token", Usage: "manage the administrator token", HideHelpCommand: true,
 		Subcommands: []*cli.Command{reset},
 		Action: func(c *cli.Context) error {
 			return usage.Errorf(c, "token needs a command: clusterd token reset")
@@ -47,12 +46,12 @@ func runTokenReset(c *cli.Context) error {
 		return err
 	}
 	if c.String("data-dir") == "" {
-		return usage.Errorf(c, "--data-dir must be given")
+		return usage.Errorf(c, "--data-dir is required")
 	}
 	dir := filepath.Join(c.String("data-dir"), "security")
 	credentials, err := authority.Load(dir)
 	if errors.Is(err, authority.ErrNone) {
-		return fmt.Errorf("%w: this cluster has no authentication, or %s is not the directory of a master", err,
+		return fmt.Errorf("%w: this cluster has no authentication, or %s is not a master's data directory", err,
 			c.String("data-dir"))
 	}
 	if err != nil {
@@ -69,16 +68,16 @@ func runTokenReset(c *cli.Context) error {
 	reply, err := access.CreateToken(ctx, &clusterpb.CreateTokenRequest{
 		Role: fsm.RoleAdministrator.String(), User: c.String("user"), Note: "clusterd token reset", Replace: true})
 	if err != nil {
-		return fmt.Errorf("ask the master at %s for a new token: %w", c.String("address"), err)
+		return fmt.Errorf("request a new token from the master at %s: %w", c.String("address"), err)
 	}
 	fmt.Fprintln(c.App.Writer, reply.GetText())
 	valid, err := access.ListTokens(ctx, &clusterpb.ListTokensRequest{})
 	if err != nil {
-		return fmt.Errorf("the token is made; look whether other administrators have tokens: %w", err)
+		return fmt.Errorf("the token was created, but listing other administrator tokens failed: %w", err)
 	}
 	for _, t := range valid.GetTokens() {
 		if t.GetRole() == fsm.RoleAdministrator.String() && t.GetUser() != c.String("user") {
-			fmt.Fprintf(c.App.ErrWriter, "The administrator %s still has a token. If it is the lost one: "+
+			fmt.Fprintf(c.App.ErrWriter, "Administrator %s still has a token. If that is the lost one, run: "+
 				"clusterctl tokens revoke %s\n", t.GetUser(), t.GetId())
 		}
 	}

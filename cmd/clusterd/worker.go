@@ -18,41 +18,41 @@ func workerCommand() *cli.Command {
 		Name:      "worker",
 		Usage:     "run a worker",
 		ArgsUsage: "spark://HOST:PORT[,HOST:PORT...]",
-		Description: "It registers with the leader of the masters named, through any of them, and runs\n" +
-			"executors of every Spark release whose home it is given. Executors keep running while no master can\n" +
-			"be reached. They end with the worker.\n\n" +
-			"SIGPWR (spark.worker.decommission.signal) drains it where spark.decommission.enabled is set: it\n" +
-			"takes no new work, and drivers release the executors that run there. A restart ends that, unless it\n" +
-			"is with --drained.",
+		Description: "The worker finds the leader through any master in the URL, and runs executors and drivers for " +
+			"every\nSpark version in --spark-home. They keep running while no master is reachable, and stop when " +
+			"the\nworker stops.\n\nIf spark.decommission.enabled is set, SIGPWR (spark.worker.decommission.signal) " +
+			"drains the worker: it\naccepts no new work, and drivers release its executors. A restart without " +
+			"--drained ends the drain.",
 		HideHelpCommand: true,
 		Flags: append([]cli.Flag{
 			&cli.StringFlag{Name: "id",
-				Usage: "`NAME` of this worker (default: worker-<time>-<host>-<port>, kept in --data-dir)"},
-			&cli.StringFlag{Name: "data-dir", Usage: "`DIR` that keeps the worker's id over restarts"},
+				Usage: "`ID` of this worker (default: worker-<time>-<host>-<port>, stored in --data-dir)"},
+			&cli.StringFlag{Name: "data-dir", Usage: "store the worker's ID and certificate in `DIR`, so that they " +
+				"survive restarts"},
 			&cli.StringFlag{Name: "host", Aliases: []string{"h", "ip", "i"},
-				Usage: "`HOST` to advertise (SPARK_LOCAL_HOSTNAME; default: this machine's IP address);\n" +
+				Usage: "`HOST` to advertise (SPARK_LOCAL_HOSTNAME; default: this host's IP address);\n" +
 					"0.0.0.0 or :: listens on all addresses and advertises the default"},
 			&cli.StringFlag{Name: "bind",
-				Usage: "`ADDRESS` to listen on (default: the host, and localhost for the web UI)"},
+				Usage: "`ADDRESS` to listen on (default: the advertised host, and localhost for the web UI)"},
 			&cli.IntFlag{Name: "port", Aliases: []string{"p"},
-				Usage: "`PORT` that executors watch (SPARK_WORKER_PORT; default: any)"},
+				Usage: "RPC `PORT` that executors connect to (SPARK_WORKER_PORT; default: any free port)"},
 			&cli.IntFlag{Name: "webui-port", Usage: "web UI `PORT` (SPARK_WORKER_WEBUI_PORT; default 8081)"},
 			&cli.IntFlag{Name: "cores", Aliases: []string{"c"},
-				Usage: "`CORES` to offer (SPARK_WORKER_CORES; default: all that the machine, or its container, has)"},
+				Usage: "`CORES` to offer (SPARK_WORKER_CORES; default: all cores of the host or container)"},
 			&cli.StringFlag{Name: "memory", Aliases: []string{"m"},
-				Usage: "`MEMORY` to offer, as 8g or 512m (SPARK_WORKER_MEMORY; default: all but 1 GiB of it)"},
+				Usage: "`MEMORY` to offer, such as 8g or 512m (SPARK_WORKER_MEMORY; default: total memory minus 1 " +
+					"GiB)"},
 			&cli.StringFlag{Name: "work-dir", Aliases: []string{"d"},
-				Usage: "`DIR` of the executors' folders (SPARK_WORKER_DIR; default: $SPARK_HOME/work)"},
+				Usage: "run executors and drivers in `DIR` (SPARK_WORKER_DIR; default: $SPARK_HOME/work)"},
 			&cli.StringFlag{Name: "spark-home",
-				Usage: "Spark homes, `DIR[,DIR...]` (SPARK_HOME): distributions or folders of installed pyspark " +
-					"packages"},
+				Usage: "comma-separated `DIRS` of Spark distributions or installed pyspark packages (SPARK_HOME)"},
 			&cli.StringFlag{Name: "labels",
 				Usage: "`LABELS` that queues and applications can require, such as ssd,zone=a " +
 					"(spark.firesteel.worker.labels)"},
 			&cli.BoolFlag{Name: "drained",
-				Usage: "start drained: take no work until it is recommissioned (clusterctl worker undrain)"},
+				Usage: "start drained, and accept no work until clusterctl worker undrain"},
 			&cli.StringFlag{Name: "properties-file",
-				Usage: "spark.* settings from `FILE` (default: conf/spark-defaults.conf)"},
+				Usage: "read spark.* properties from `FILE` (default: conf/spark-defaults.conf)"},
 			tokenFlag(),
 		}, gossipFlags()...),
 		Action: runWorker,
@@ -91,7 +91,7 @@ func runWorker(c *cli.Context) error {
 func workerConfig(c *cli.Context) (worker.Config, error) {
 	if c.NArg() != 1 {
 		return worker.Config{}, usage.Errorf(c,
-			"give one master URL, spark://host:7077[,host:7077...]; got %d arguments", c.NArg())
+			"expected one master URL, spark://host:7077[,host:7077...]; got %d arguments", c.NArg())
 	}
 	masters, err := discovery.ParseMasterURL(c.Args().First())
 	if err != nil {

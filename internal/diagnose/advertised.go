@@ -17,12 +17,12 @@ func advertised(all []*Machine, targets []Target) (out []Finding) {
 			continue
 		}
 		f := Finding{Level: Problem, Where: t.Machine,
-			Advice: "set --host to a name or IP address that other machines can use"}
+			Advice: "set --host to a hostname or IP address that other hosts can use"}
 		switch err := config.CheckSparkHost(host); {
 		case config.IsWildcard(host):
-			f.Text = fmt.Sprintf("it advertises the wildcard address %s, which other machines cannot connect to", host)
+			f.Text = fmt.Sprintf("advertises the wildcard address %s, which other hosts cannot connect to", host)
 		case net.ParseIP(host).IsLoopback() && severalHosts(all):
-			f.Text = fmt.Sprintf("it advertises the loopback address %s, which other machines cannot connect to", host)
+			f.Text = fmt.Sprintf("advertises the loopback address %s, which other hosts cannot connect to", host)
 		case err != nil:
 			f.Text = err.Error()
 		default:

@@ -113,12 +113,13 @@ func reports(all []*Machine) []Finding {
 			foreign++
 		case m.Report == nil:
 			out = append(out, Finding{Check: "reports", Level: Problem, Where: m.Name(), Text: m.NoReport,
-				Advice: "see whether its process runs and what its log says"})
+				Advice: "check that the process is running, and read its log"})
 		}
 	}
 	if foreign > 0 {
 		out = append(out, Finding{Check: "reports", Level: OK,
-			Text: fmt.Sprintf("%s of Spark's own cannot report on their machines", units.Plural(foreign, "worker"))})
+			Text: fmt.Sprintf("%s cannot be checked: stock Spark Workers do not report on their hosts",
+				units.Plural(foreign, "worker"))})
 	}
 	return out
 }
@@ -132,7 +133,7 @@ func release(all []*Machine) (string, []Finding) {
 	if len(by) == 1 {
 		return "all run " + all[0].Report.GetVersion(), nil
 	}
-	return "", []Finding{{Level: Warning, Text: "several releases run: " + groups(by),
+	return "", []Finding{{Level: Warning, Text: "multiple versions are running: " + groups(by),
 		Advice: "finish the upgrade (docs/operations/upgrade.md)"}}
 }
 
@@ -142,7 +143,7 @@ func groups(by map[string][]string) string {
 	for value, names := range by {
 		text := value + " on " + strings.Join(names, ", ")
 		if len(names) > 3 {
-			text = fmt.Sprintf("%s on %d machines", value, len(names))
+			text = fmt.Sprintf("%s on %d hosts", value, len(names))
 		}
 		out = append(out, text)
 	}

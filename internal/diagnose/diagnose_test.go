@@ -73,16 +73,16 @@ func TestFindings(t *testing.T) {
 		"other python": {func(w1, _ *clusterpb.MachineReport) { w1.Python.Version = "3.12.1" }, Warning, "python", "",
 			"Python 3.11 on worker w2, worker w3; Python 3.12 on worker w1"},
 		"few files": {func(w1, _ *clusterpb.MachineReport) { w1.OpenFiles = 1024 }, Warning, "limits", "worker w1",
-			"1024 open files"},
+			"limit is only 1024"},
 		"few processes": {func(w1, _ *clusterpb.MachineReport) { w1.Processes = 100 }, Warning, "limits", "worker w1",
-			"100 processes"},
+			"threads is only 100"},
 		"other release": {func(w1, _ *clusterpb.MachineReport) { w1.Version = "1.2.4" }, Warning, "release", "",
 			"1.2.4 on worker w1"},
 		"one cannot connect": {func(w1, _ *clusterpb.MachineReport) { w1.Dialed[0].Problem = "timeout" }, Problem,
 			"network", "worker w1", "cannot connect to master m1 (Spark) at m1:7077: timeout"},
 		"name is the machine itself": {func(w1, _ *clusterpb.MachineReport) {
 			w1.Dialed[0].Ips = []string{"127.0.1.1"}
-		}, Problem, "network", "worker w1", "m1, the host of master m1 (Spark), is 127.0.1.1 there"},
+		}, Problem, "network", "worker w1", "m1, the host of master m1 (Spark), resolves to the local address 127.0.1.1"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -110,7 +110,7 @@ func TestNoMachineCanConnect(t *testing.T) {
 	}
 	found := Machines(all, target)
 	last := found[len(found)-1]
-	if last.Level != Problem || last.Where != "worker w3" || !strings.HasPrefix(last.Text, "no machine can connect") {
+	if last.Level != Problem || last.Where != "worker w3" || !strings.HasPrefix(last.Text, "no host can connect") {
 		t.Errorf("%+v", last)
 	}
 }

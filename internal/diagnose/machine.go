@@ -39,13 +39,13 @@ func clocks(all []*Machine) (string, []Finding) {
 			continue
 		}
 		f := Finding{Level: Warning, Where: m.Name(),
-			Advice: "synchronise it, for example by systemd-timesyncd or chrony"}
+			Advice: "synchronize the clock, for example with systemd-timesyncd or chrony"}
 		if certain >= clockProblem {
 			f.Level = Problem
 		}
-		f.Text = fmt.Sprintf("its clock is %s ahead of the others", differs.Abs().Round(time.Millisecond))
+		f.Text = fmt.Sprintf("clock is %s ahead of the other hosts", differs.Abs().Round(time.Millisecond))
 		if differs < 0 {
-			f.Text = fmt.Sprintf("its clock is %s behind the others", differs.Abs().Round(time.Millisecond))
+			f.Text = fmt.Sprintf("clock is %s behind the other hosts", differs.Abs().Round(time.Millisecond))
 		}
 		out = append(out, f)
 	}
@@ -63,10 +63,10 @@ func disks(all []*Machine) (string, []Finding) {
 	least := int64(math.MaxInt64)
 	for _, m := range all {
 		for _, d := range m.Report.GetDisks() {
-			f := Finding{Where: m.Name(), Advice: "free space there, or use another directory"}
+			f := Finding{Where: m.Name(), Advice: "free up disk space, or use another directory"}
 			switch free := d.GetFreeBytes(); {
 			case d.GetProblem() != "":
-				f.Level, f.Text, f.Advice = Problem, d.GetProblem(), "correct it, or use another directory"
+				f.Level, f.Text, f.Advice = Problem, d.GetProblem(), "fix the directory, or use another one"
 			case free < diskProblem:
 				f.Level, f.Text = Problem, freeText(d)
 			case free < diskWarning && float64(free) < diskWarningShare*float64(d.GetTotalBytes()):
@@ -125,7 +125,7 @@ func javaFor(spark string, p *clusterpb.Program) (Finding, bool) {
 	case sparkMajor(spark) >= 4 && major < 17:
 		return Finding{Level: Problem,
 			Text:   fmt.Sprintf("Spark %s needs Java 17 or newer, and %s is Java %d", spark, p.GetPath(), major),
-			Advice: "install a newer one and set JAVA_HOME"}, false
+			Advice: "install a newer Java version and set JAVA_HOME"}, false
 	case sparkMajor(spark) == 3 && major > 17:
 		return Finding{Level: Warning,
 			Text:   fmt.Sprintf("Spark %s supports Java 8, 11 and 17, and %s is Java %d", spark, p.GetPath(), major),
@@ -163,7 +163,7 @@ func python(all []*Machine) (string, []Finding) {
 			continue
 		case p.GetProblem() != "":
 			out = append(out, Finding{Level: Warning, Where: m.Name(),
-				Text:   "PySpark programs fail there: " + p.GetProblem(),
+				Text:   "PySpark applications will fail: " + p.GetProblem(),
 				Advice: "install python3, or set PYSPARK_PYTHON"})
 			continue
 		}
@@ -174,7 +174,7 @@ func python(all []*Machine) (string, []Finding) {
 	}
 	if len(minor) > 1 {
 		out = append(out, Finding{Level: Warning, Text: "several versions: " + groups(minor) +
-			"; PySpark refuses to run a program with two of them",
+			"; PySpark requires the same minor version on all hosts",
 			Advice: "install the same minor version on all workers, or set PYSPARK_PYTHON"})
 	}
 	return groups(exact), out
@@ -215,19 +215,19 @@ func limits(all []*Machine) (string, []Finding) {
 		}
 		if files != 0 && files < minOpenFiles {
 			out = append(out, Finding{Level: Warning, Where: m.Name(),
-				Text: fmt.Sprintf("a process may have only %d open files", files),
-				Advice: fmt.Sprintf("raise it to %d or more: LimitNOFILE of its systemd unit, or ulimit -Hn",
+				Text: fmt.Sprintf("the open file limit is only %d", files),
+				Advice: fmt.Sprintf("raise it to %d or more: LimitNOFILE in the systemd unit, or ulimit -Hn",
 					minOpenFiles)})
 		}
 		if m.Worker && processes != 0 && processes < minProcesses {
 			out = append(out, Finding{Level: Warning, Where: m.Name(),
-				Text: fmt.Sprintf("its user may have only %d processes and threads", processes),
-				Advice: fmt.Sprintf("raise it to %d or more: LimitNPROC of its systemd unit, or ulimit -Hu",
+				Text: fmt.Sprintf("the limit on processes and threads is only %d", processes),
+				Advice: fmt.Sprintf("raise it to %d or more: LimitNPROC in the systemd unit, or ulimit -Hu",
 					minProcesses)})
 		}
 	}
 	if least == math.MaxUint64 {
-		return "no limit of open files is known to be low", out
+		return "no low open file limit was found", out
 	}
-	return fmt.Sprintf("at least %d open files for each process", least), out
+	return fmt.Sprintf("at least %d open files per process", least), out
 }

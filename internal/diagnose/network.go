@@ -67,20 +67,21 @@ func network(all []*Machine, targets []Target) (string, []Finding) {
 		}
 		finding := Finding{Level: Problem, Where: strings.Join(f.from, ", "),
 			Text:   fmt.Sprintf("cannot connect to %s at %s: %s", t.What, t.Address, f.reasons[0]),
-			Advice: "open the port in firewalls between them, and make the name known there"}
+			Advice: "open the port in the firewall, and check that the hostname resolves"}
 		if len(f.from) == tried[t.Address] && len(all) > 1 {
 			finding.Where = t.Machine
-			finding.Text = fmt.Sprintf("no machine can connect to %s at %s: %s", t.What, t.Address, f.reasons[0])
-			finding.Advice = "see whether its process runs, and whether it is told the address that others reach"
+			finding.Text = fmt.Sprintf("no host can connect to %s at %s: %s", t.What, t.Address, f.reasons[0])
+			finding.Advice = "check that the process is running, and that it advertises an address that other hosts " +
+				"can reach"
 		} else if len(f.from) > 3 {
-			finding.Where = fmt.Sprintf("%d machines", len(f.from))
+			finding.Where = fmt.Sprintf("%d hosts", len(f.from))
 		}
 		if strings.HasPrefix(t.Machine, "master ") {
 			finding.Advice += "; a master's --host sets the address that it advertises"
 		}
 		out = append(out, finding)
 	}
-	return fmt.Sprintf("%s between machines succeeded", units.Plural(connections, "connection")), out
+	return fmt.Sprintf("%s between hosts succeeded", units.Plural(connections, "connection")), out
 }
 
 // loopback finds a name that leads a machine to itself instead of to the target, as the line
@@ -99,7 +100,7 @@ func loopback(m *Machine, d *clusterpb.Dialed, t Target, targetHost string) (Fin
 		return Finding{}, false
 	}
 	return Finding{Level: Problem, Where: m.Name(),
-		Text: fmt.Sprintf("%s, the host of %s, is %s there: the machine itself", host, t.What,
+		Text: fmt.Sprintf("%s, the host of %s, resolves to the local address %s", host, t.What,
 			strings.Join(d.GetIps(), ", ")),
-		Advice: "correct /etc/hosts or the name server"}, true
+		Advice: "correct /etc/hosts or DNS"}, true
 }
