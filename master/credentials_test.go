@@ -63,7 +63,7 @@ func TestMastersWithCredentials(t *testing.T) {
 		}
 		eventually(t, first, "the leader has checked the masters", func(*fsm.State) bool {
 			_, err = clusterpb.NewQuorumClient(conn).ListMasters(t.Context(), &clusterpb.ListMastersRequest{})
-			return err == nil || !strings.Contains(err.Error(), "has only begun")
+			return err == nil || !strings.Contains(err.Error(), "was just elected")
 		})
 		if status.Code(err) != c.code || err != nil && !strings.Contains(err.Error(), c.text) {
 			t.Errorf("%s: %v (%s)", c.who, err, status.Code(err))

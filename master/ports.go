@@ -103,7 +103,7 @@ func (m *Master) warnOfLoopback() {
 		return // all of them are on this machine
 	}
 	m.log.Warn("host name resolves to a loopback address, other machines cannot reach this master",
-		"host", host, "hint", "correct /etc/hosts, or give --host an address of the network")
+		"host", host, "hint", "correct /etc/hosts, or set --host to an address that other hosts can reach")
 }
 
 // IsLoopback reports whether a host has only loopback addresses. If it cannot be resolved, it has

@@ -387,7 +387,7 @@ func TestMasterIsRemoved(t *testing.T) {
 			t.Errorf("the quorum was given away: %v", err)
 		}
 		if _, err := c.TransferLeadership(ctx, &clusterpb.TransferLeadershipRequest{Id: gone}); status.Code(
-			err) != codes.FailedPrecondition || !strings.Contains(err.Error(), gone+" does not answer") {
+			err) != codes.FailedPrecondition || !strings.Contains(err.Error(), gone+" does not respond") {
 			t.Errorf("the leadership was offered to a master that is gone: %v", err)
 		}
 		return nil

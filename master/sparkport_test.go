@@ -42,7 +42,7 @@ func TestSparkPortAcceptsGRPC(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, err = clusterpb.NewQuorumClient(conn).ListMasters(t.Context(), &clusterpb.ListMastersRequest{})
-		works := err == nil || strings.Contains(err.Error(), "has only begun")
+		works := err == nil || strings.Contains(err.Error(), "was just elected")
 		if conn.Close(); works != c.works {
 			t.Errorf("%s: %v, want success: %v", c.what, err, c.works)
 		}

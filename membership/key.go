@@ -14,8 +14,8 @@ const KeySize = 32
 
 var (
 	// ErrKeyRequired means that without a key any host on the network could take part in gossip.
-	ErrKeyRequired = errors.New("gossip on anything but loopback needs a key: " +
-		"make one with `clusterd keygen` and give its file to every member as --gossip-key-file")
+	ErrKeyRequired = errors.New("gossip beyond loopback needs a key: generate one with `clusterd keygen`, and pass " +
+		"it to every master and worker with --gossip-key-file")
 	// ErrKeyFile means that a key file cannot be used.
 	ErrKeyFile = errors.New("bad gossip key file")
 )
@@ -33,10 +33,11 @@ func ParseKey(text []byte) ([]byte, error) {
 	key := make([]byte, base64.StdEncoding.DecodedLen(len(text)))
 	n, err := base64.StdEncoding.Decode(key, text)
 	if err != nil {
-		return nil, fmt.Errorf("%w: it is not base64; make one with `clusterd keygen`", ErrKeyFile)
+		return nil, fmt.Errorf("%w: it is not base64; generate one with `clusterd keygen`", ErrKeyFile)
 	}
 	if n != KeySize {
-		return nil, fmt.Errorf("%w: it holds %d bytes, not %d; make one with `clusterd keygen`", ErrKeyFile, n, KeySize)
+		return nil, fmt.Errorf("%w: it holds %d bytes, not %d; generate one with `clusterd keygen`",
+			ErrKeyFile, n, KeySize)
 	}
 	return key[:n], nil
 }
@@ -49,10 +50,11 @@ func LoadKeyFile(path string) ([]byte, error) {
 		return nil, fmt.Errorf("%w: %w", ErrKeyFile, err)
 	}
 	if !info.Mode().IsRegular() {
-		return nil, fmt.Errorf("%w: %s is not a plain file", ErrKeyFile, path)
+		return nil, fmt.Errorf("%w: %s is not a regular file", ErrKeyFile, path)
 	}
 	if mode := info.Mode().Perm(); mode&0o077 != 0 {
-		return nil, fmt.Errorf("%w: %s has mode %04o, so others can use the key; chmod 600 it", ErrKeyFile, path, mode)
+		return nil, fmt.Errorf("%w: %s has mode %04o, so other users can read the key; run chmod 600 on it",
+			ErrKeyFile, path, mode)
 	}
 	if info.Size() > 4096 {
 		return nil, fmt.Errorf("%w: %s is %d bytes long", ErrKeyFile, path, info.Size())

@@ -90,7 +90,7 @@ type QuorumHealth struct {
 // ErrAway is in an error of AutopilotConfig.Ask if the member is known not to answer now, and is not
 // only late: it does not count as healthy from then on, so that an operator does not stop another
 // one.
-var ErrAway = errors.New("it cannot answer")
+var ErrAway = errors.New("it cannot respond")
 
 // AutopilotConfig describes an Autopilot. All but Logger are required.
 type AutopilotConfig struct {
@@ -460,8 +460,9 @@ func (h QuorumHealth) Without(id string) error {
 			ErrUnsafe, id, rest, healthy, rest/2+1)
 	}
 	if votes && rest == 1 && h.Voters > 1 {
-		return fmt.Errorf("%w: without %s a single voter would be left, whose loss is the loss of the state, and %d "+
-			"voters are wanted: add another master first, or lower the number of voters to 1", ErrUnsafe, id, h.Voters)
+		return fmt.Errorf("%w: without %s only one voter would remain, so its loss would lose the cluster state, and "+
+			"%d voters are configured: add another master first, or lower the number of voters to 1",
+			ErrUnsafe, id, h.Voters)
 	}
 	return nil
 }

@@ -137,10 +137,9 @@ func (b *Bootstrapper) Run(ctx context.Context) error {
 	return nil
 }
 
-var errNoExpect = errors.New("waiting to be added to a cluster: " +
-	"its leader finds this master by gossip, so --join must name one of its masters; if that cluster has " +
-	"authentication, this one needs --token; if all of its masters have lost their data, --bootstrap-expect 1 " +
-	"forms a new cluster")
+var errNoExpect = errors.New("waiting to be added to a cluster: its leader finds this master through gossip, so " +
+	"--join must name one of its masters; if that cluster has authentication, this master needs --token; if all of " +
+	"its masters have lost their data, --bootstrap-expect 1 forms a new cluster")
 
 // setWaiting records why there is no cluster yet, and reports whether the reason is new.
 func (b *Bootstrapper) setWaiting(why error) bool {

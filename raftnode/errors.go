@@ -20,7 +20,7 @@ var (
 	ErrUnavailable = errors.New("leader unavailable")
 	// ErrOverloaded means that the queue of commands waiting for the log is full. Nothing was
 	// proposed.
-	ErrOverloaded = errors.New("too many commands wait for the log")
+	ErrOverloaded = errors.New("too many commands are waiting for the log")
 	// ErrCommandTooLarge means that a command exceeds MaxCommandBytes.
 	ErrCommandTooLarge = errors.New("command too large")
 	// ErrClosed means that the node is closed or closing.
@@ -50,7 +50,7 @@ var (
 	ErrUnsafe = errors.New("the quorum could be lost")
 	// ErrRaftEnded means that raft has stopped although the node was not closed. The process must
 	// end, or it would look alive.
-	ErrRaftEnded = errors.New("raft has ended")
+	ErrRaftEnded = errors.New("raft has stopped")
 )
 
 // NotLeaderError is ErrNotLeader with what this node knows about the leader.

@@ -24,7 +24,7 @@ const (
 )
 
 // ErrWrongMember means that the process at an address is not the wanted member.
-var ErrWrongMember = errors.New("another process answers there")
+var ErrWrongMember = errors.New("another process responds at that address")
 
 // handshake is a client's request: it names the wanted member. The cluster is empty while it is not
 // known.
@@ -120,7 +120,7 @@ func sendHandshake(conn io.ReadWriter, kind byte, g handshake) (there peerInfo, 
 	}
 	var answer [1]byte
 	if _, err := io.ReadFull(conn, answer[:]); err != nil {
-		return there, fmt.Errorf("no answer to the handshake: %w", err)
+		return there, fmt.Errorf("no response to the handshake: %w", err)
 	}
 	if answer[0] != handshakeAccepted {
 		reason, err := readString(conn)

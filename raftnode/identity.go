@@ -90,7 +90,7 @@ func (i identity) verify(dir string, file []byte) error {
 	if unknownField != nil && i.Sum == fileSum(file, i.Sum) {
 		return storage.Newerf(dir, "%s: %v", identityFile, unknownField)
 	}
-	return storage.Corruptf(dir, "%s is not what was written", identityFile)
+	return storage.Corruptf(dir, "%s is corrupt", identityFile)
 }
 
 // fileSum is identity.sum for a file with any fields, whose field "sum" has the value stored.

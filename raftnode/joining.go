@@ -14,8 +14,8 @@ import (
 // asks for votes until it holds all that was committed before it came back (FinishJoining), or
 // takes part in a first configuration, where nothing has been committed yet (Bootstrapper).
 
-var errJoining = errors.New("this node started on an empty disk, or on one that was set back, " +
-	"and has not caught up: it takes no part in elections")
+var errJoining = errors.New("this node started with an empty or reverted disk, and does not vote until it has caught " +
+	"up")
 
 // Joining reports whether this node takes no part in elections yet. The state survives restarts.
 func (n *Node) Joining() bool { return n.joining.Load() }

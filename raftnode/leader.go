@@ -77,7 +77,7 @@ func (n *Node) followLeader() {
 			n.log.Info("leader changed", "leader", string(id), "address", string(addr), "term", n.raft.CurrentTerm())
 		}
 		if n.raft.State() == raft.Shutdown && n.ctx.Err() == nil {
-			n.cfg.Fatal(fmt.Errorf("%w: %s is no active member any more; restart it", ErrRaftEnded, n.cfg.ID))
+			n.cfg.Fatal(fmt.Errorf("%w: %s is no longer an active member; restart it", ErrRaftEnded, n.cfg.ID))
 		}
 		select {
 		case <-signals:

@@ -198,22 +198,22 @@ func (e electorate) problem() string {
 		what string
 		ids  []string
 	}{
-		{"no answer from", e.silent},
+		{"no response from", e.silent},
 		{"started on an empty disk:", e.empty},
-		{"data directory set back by a backup:", e.setBack},
+		{"data directory restored from an older backup:", e.setBack},
 	} {
 		if len(group.ids) > 0 {
 			text += "; " + group.what + " " + strings.Join(group.ids, ", ")
 		}
 	}
-	const byHand = "save the state (clusterctl snapshot save --stale) and begin with new masters"
+	const byHand = "save the state (clusterctl snapshot save --stale) and restore it on new masters"
 	switch {
 	case !e.needsRecovery():
-		return text + ". Start these masters again with the data that they had. If the data is lost, " + byHand
+		return text + ". Restart these masters with their existing data. If the data is lost, " + byHand
 	case e.newest == "":
-		return text + ". A master without a vote has newer data than all voters: " + byHand
+		return text + ". A non-voter has newer data than all voters: " + byHand
 	}
-	return text + ". All have answered, so the one with the newest log is being elected: " + e.newest
+	return text + ". All have responded, so the one with the newest log is being elected: " + e.newest
 }
 
 // recovery is the state of a node in recovery elections.
@@ -364,8 +364,8 @@ func (n *Node) endRecovery(term uint64) {
 		return
 	}
 	index := n.recovery.candidacy.Load().plan.log.Index
-	lost := fmt.Sprintf("too many masters were set back by backups; at %s they continued with the newest data "+
-		"that was left, of index %d: what was acknowledged after that, if anything, is lost",
+	lost := fmt.Sprintf("too many masters were restored from older backups; at %s they continued with the newest "+
+		"remaining data, at index %d: any writes acknowledged after that are lost",
 		time.Now().Format(time.DateTime), index)
 	n.recovery.lost.Store(&lost)
 	n.log.Error("acknowledged commands may be lost", "reason", lost, "term", term, "index", index)

@@ -183,7 +183,7 @@ func TestMajoritySetBack(t *testing.T) {
 				if c.leader != "" && leader != c.leader {
 					t.Errorf("%s leads", leader)
 				}
-				if loss := s.node(leader).RecoveryLoss(); !strings.Contains(loss, "is lost") {
+				if loss := s.node(leader).RecoveryLoss(); !strings.Contains(loss, "are lost") {
 					t.Errorf("the leader says %q", loss)
 				}
 				s.catchUpAll()
@@ -246,7 +246,8 @@ func TestMajoritySetBackAndOneAway(t *testing.T) {
 		time.Sleep(time.Minute)
 		for _, id := range []string{"m1", "m2"} {
 			leader, problem := s.node(id).LeaderID(), s.node(id).ElectionProblem()
-			if leader != "" || !strings.Contains(problem, "no answer from m3; data directory set back by a backup: m") {
+			const want = "no response from m3; data directory restored from an older backup: m"
+			if leader != "" || !strings.Contains(problem, want) {
 				t.Errorf("%s: leader %q, %q", id, leader, problem)
 			}
 		}

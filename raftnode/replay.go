@@ -69,14 +69,14 @@ func (r *replay) into(ctx context.Context, m Machine) error {
 			return err
 		}
 		if slices.Contains(r.without, index) {
-			r.offline.leave("log entry %d, as asked", index)
+			r.offline.leave("log entry %d, as requested", index)
 			continue
 		}
 		var entry raft.Log
 		err := r.logs.GetLog(index, &entry)
 		if r.offline != nil && errors.Is(err, ErrCorrupt) {
 			if index == last {
-				r.offline.leave("log entry %d, the last one, which is damaged", index)
+				r.offline.leave("log entry %d, the last one, which is corrupt", index)
 				return nil
 			}
 			err = ErrCorrupt // without the advice to a node that starts

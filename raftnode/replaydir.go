@@ -41,12 +41,12 @@ func ReplayDir(ctx context.Context, dir string, without []uint64, m Machine) (*O
 	}
 	out := &Offline{NodeID: own.NodeID}
 	if own.Discard {
-		return nil, fmt.Errorf("%w: the state in %s differed from that of the other masters: take the directory of "+
-			"another one", ErrDataDir, dir)
+		return nil, fmt.Errorf("%w: the state in %s diverged from the other masters: use another master's directory",
+			ErrDataDir, dir)
 	}
 	if own.Joining {
-		out.leave("what %s had not been sent yet: it was catching up with the other masters; their directories "+
-			"have more", own.NodeID)
+		out.leave("entries that %s had not received yet: it was catching up, so the other masters' directories have "+
+			"more", own.NodeID)
 	}
 	store, err := storage.OpenReadOnly(dir)
 	if err != nil {
@@ -54,7 +54,7 @@ func ReplayDir(ctx context.Context, dir string, without []uint64, m Machine) (*O
 	}
 	defer store.Close()
 	if store.Damaged {
-		out.leave("what cannot be found any more in %s, which is damaged: the directory of another master may be whole",
+		out.leave("entries missing from %s, which is corrupt: another master's directory may be intact",
 			filepath.Join(dir, storage.LogFile))
 	}
 	r := replay{id: own.NodeID, logs: store.Logs, snaps: store.Snapshots, without: without, offline: out}

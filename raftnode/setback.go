@@ -268,7 +268,7 @@ func (l truncationLog) DeleteRange(first, last uint64) error {
 	if end, err := l.LastIndex(); err == nil && last == end && first <= seen.Index &&
 		l.GetLog(first, &entry) == nil && entry.Term <= seen.Term {
 		l.node.log.Error("acknowledged commands are lost",
-			"reason", "the other masters were set back by a backup and elected a leader without this one",
+			"reason", "the other masters were restored from an older backup and elected a leader without this one",
 			"dir", l.node.cfg.DataDir, "first_index", first, "last_index", min(last, seen.Index))
 	}
 	return l.LogStore.DeleteRange(first, last)

@@ -19,9 +19,9 @@ type NotLeaderError struct {
 
 func (e *NotLeaderError) Error() string {
 	if e.LeaderID == "" {
-		return "this master does not lead, and knows of no leader"
+		return "this master is not the leader, and no leader is known"
 	}
-	return fmt.Sprintf("this master does not lead; %s does, at %s", e.LeaderID, e.LeaderRPC)
+	return fmt.Sprintf("this master is not the leader; the leader is %s at %s", e.LeaderID, e.LeaderRPC)
 }
 
 // GRPCStatus returns a status with NotLeader as detail.

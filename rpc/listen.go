@@ -50,11 +50,11 @@ func advice(err error) string {
 	var dns *net.DNSError
 	switch {
 	case errors.Is(err, syscall.EADDRNOTAVAIL):
-		return "; the address is not one of this machine's: use one that is, by --bind or --host"
+		return "; the address does not belong to this host: set --bind or --host to one that does"
 	case errors.Is(err, syscall.EACCES):
-		return "; ports below 1024 need a privilege: choose a higher one"
+		return "; ports below 1024 require privileges: choose a higher one"
 	case errors.As(err, &dns):
-		return "; use an address or name of this machine, by --bind or --host"
+		return "; set --bind or --host to an address or name of this host"
 	}
 	return ""
 }

@@ -40,7 +40,7 @@ func TestListenSaysWhatToDo(t *testing.T) {
 		want string
 		is   error
 	}{
-		{"203.0.113.1", 1, "not one of this machine's", syscall.EADDRNOTAVAIL},
+		{"203.0.113.1", 1, "does not belong to this host", syscall.EADDRNOTAVAIL},
 		{"127.0.0.1", -1, "-1 is not a port", nil},
 		{"127.0.0.1", 65536, "65536 is not a port: use one between 0 (any free one) and 65535", nil},
 		{"no.such.host.invalid", 0, "--bind or --host", nil},

@@ -33,8 +33,8 @@ func TestErrorsOfCalls(t *testing.T) {
 		err  error
 		want string
 	}{
-		{leader.GRPCStatus().Err(), "this master does not lead; m2 does, at h:1"},
 		{status.FromContextError(context.DeadlineExceeded).Err(), "request timed out"},
+		{leader.GRPCStatus().Err(), "this master is not the leader; the leader is m2 at h:1"},
 		{status.Error(codes.Unavailable, ""), "unavailable"},
 		{io.EOF, "EOF"},
 	} {

@@ -126,7 +126,7 @@ func TestErrorsKeepWhatCallersDecideBy(t *testing.T) {
 		text  string
 	}{
 		{known, codes.FailedPrecondition, known, "m2 does, at h2:7078"},
-		{unknown, codes.FailedPrecondition, unknown, "knows of no leader"},
+		{unknown, codes.FailedPrecondition, unknown, "no leader is known"},
 		{known.GRPCStatus().Err(), codes.FailedPrecondition, known, "m2"},
 		{status.Error(codes.InvalidArgument, "unknown command"), codes.InvalidArgument, nil, "unknown command"},
 		{errors.New("something else"), codes.Unknown, nil, "something else"},

@@ -21,8 +21,8 @@ func Encrypt(ln net.Listener, credentials *authority.Credentials) net.Listener {
 // refusePlain answers a client that does not encrypt, in the words of HTTP/1. Browsers show them, and
 // gRPC's clients recognise them (see callError).
 func refusePlain(conn net.Conn, _ []byte) {
-	answerHTTP(conn, "400 Bad Request", "This port is encrypted: machines need a certificate of the cluster, "+
-		"people a login (clusterctl login)\n")
+	answerHTTP(conn, "400 Bad Request", "This port is encrypted: masters and workers need a cluster certificate, and "+
+		"users need a login (clusterctl login)\n")
 }
 
 // Share splits a listener by the first byte of each connection: HTTP/2, which gRPC uses, begins

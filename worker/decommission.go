@@ -144,7 +144,7 @@ func (w *Worker) refuseIfDrained(l *clusterpb.LaunchExecutor) bool {
 	w.log.Warn("executor refused, worker is drained", "app", l.GetAppId(), "executor", l.GetExecutorId())
 	w.reportExecutor(launch.ExecutorReport{
 		AppID: l.GetAppId(), ExecID: int(l.GetExecutorId()), State: fsm.ExecutorLost,
-		Message: "launch refused: the worker takes no new executors",
+		Message: "launch refused: the worker accepts no new executors",
 	})
 	return true
 }

@@ -20,7 +20,7 @@ func (w *Worker) lockDataDir() error {
 		return nil
 	}
 	if err := os.MkdirAll(w.cfg.DataDir, 0o755); err != nil {
-		return fmt.Errorf("make the worker's data directory: %w", err)
+		return fmt.Errorf("create the worker's data directory: %w", err)
 	}
 	lock, err := datadir.Lock(w.cfg.DataDir)
 	if err != nil {

@@ -54,7 +54,7 @@ func (w *Worker) startShuffleRelay(port int) (inner int, secret string, err erro
 	free.Close()
 	ln, err := rpc.Listen("shuffle service", w.bindAddress(), port, 0)
 	if err != nil {
-		return 0, "", fmt.Errorf("%w: with several secrets each worker of a machine needs a port of its own: %w",
+		return 0, "", fmt.Errorf("%w: with several secrets each worker on a host needs its own port: %w",
 			shuffle.ErrUnavailable, err)
 	}
 	secret = rand.Text()

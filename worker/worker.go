@@ -374,7 +374,7 @@ func (w *Worker) sayGoodbye() {
 	}
 	w.leaving.Store(true)
 	w.outbox.Put(&clusterpb.WorkerMessage{
-		Message: &clusterpb.WorkerMessage_Goodbye{Goodbye: &clusterpb.Goodbye{Reason: "it was told to"}},
+		Message: &clusterpb.WorkerMessage_Goodbye{Goodbye: &clusterpb.Goodbye{Reason: "shutdown requested"}},
 	})
 	select {
 	case <-ended: // the leader closes the session once it has taken the goodbye

@@ -214,7 +214,7 @@ func TestDiskThatStaysHung(t *testing.T) {
 	r := s.register(s.others(old.Master)...)
 	s.registered(r)
 	s.ended(old.Master,
-		`local disk does not answer: a write to .* has been in flight for 1\d(\.\d+)?s; check the disk, then restart`)
+		`local disk does not respond: a write to .* has been in flight for 1\d(\.\d+)?s; check the disk, then restart`)
 	s.start()
 	s.agree(r)
 }
@@ -304,7 +304,7 @@ func TestReallyFullDisk(t *testing.T) {
 
 var (
 	diskFull  = regexp.MustCompile(`disk full, commands refused`)
-	refused   = regexp.MustCompile(`no space left for commands: \S+ on this master: .*; free some there`)
+	refused   = regexp.MustCompile(`no space left for commands: \S+ on this master: .*; free up disk space`)
 	spaceAgin = regexp.MustCompile(`disk has space again`)
 )
 
@@ -456,7 +456,7 @@ func TestDamagedDisk(t *testing.T) {
 	code, err := m.Process().Wait(s.ctx)
 	s.must(err)
 	if last := m.Process().Tail(1); code != 1 || !regexp.MustCompile(
-		`data directory is damaged: .*checksum of entry \d+ is wrong; move this directory away`).MatchString(last) {
+		`data directory is corrupt: .*checksum of entry \d+ is wrong; move this directory away`).MatchString(last) {
 		t.Fatalf("it ended with code %d and %s", code, last)
 	}
 	s.must(os.Rename(s.DataDir(m), s.DataDir(m)+".damaged"))

@@ -144,7 +144,7 @@ const (
 )
 
 var (
-	removedLine = regexp.MustCompile(`an operator took this master out of the cluster`)
+	removedLine = regexp.MustCompile(`an operator removed this master from the cluster`)
 	foreignLine = regexp.MustCompile(`master of another cluster in gossip`)
 )
 

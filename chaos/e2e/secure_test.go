@@ -143,7 +143,7 @@ func runSecureMode(t *testing.T, r spark.Release, mode map[string]string) {
 		}
 		return nil
 	}))
-	if _, said, _ := s.admin.try("keyring", "rotate", "--spark"); !strings.Contains(said, "Spark's own Worker") {
+	if _, said, _ := s.admin.try("keyring", "rotate", "--spark"); !strings.Contains(said, "stock Spark Worker") {
 		t.Errorf("a second secret beside Spark's own Worker: %s", said)
 	}
 	s.failover()

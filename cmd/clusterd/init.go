@@ -31,9 +31,10 @@ func initCommand() *cli.Command {
 		Name:      "init",
 		Usage:     "create a cluster with authentication and encryption",
 		ArgsUsage: "HOST...",
-		Description: "Run this once, on the host of the first master. List the hosts of all masters (one, three or " +
-			"five),\nstarting with this one. The command creates the cluster's certificate authority (CA) and keys, " +
-			"and\nprints the command to run on each host. It starts no process and makes no network connection.",
+		Description: "" +
+			"Run this once, on the host of the first master. List the hosts of all masters (one, three or five),\n" +
+			"starting with this one. The command creates the cluster's certificate authority (CA) and keys, and\n" +
+			"prints the command to run on each host. It starts no process and makes no network connection.",
 		HideHelpCommand: true,
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "data-dir", Usage: "store the first master's data in `DIR`",
@@ -150,8 +151,10 @@ func (n *newCluster) masterURL() string {
 
 func (n *newCluster) sparkDefaults(secret string) string {
 	return fmt.Sprintf("# Client settings for this cluster. Anyone who has this secret can run applications on it.\n"+
-		"spark.master                   %s\nspark.authenticate             true\n"+
-		"spark.authenticate.secret      %s\nspark.network.crypto.enabled   true\n", n.masterURL(), secret)
+		"spark.master                   %s\n"+
+		"spark.authenticate             true\n"+
+		"spark.authenticate.secret      %s\n"+
+		"spark.network.crypto.enabled   true\n", n.masterURL(), secret)
 }
 
 // print says what to do next.
@@ -175,8 +178,8 @@ func (n *newCluster) print(w io.Writer) {
 			"    clusterd master --id m%d --host %s --data-dir %s\n",
 			host, n.master, n.hosts[0], number, host, n.dataDir)
 	}
-	fmt.Fprintf(w, "\nStart workers within 24 hours (for a new token, run clusterctl tokens create --role "+
-		"worker):\n\n    export FIRESTEEL_TOKEN=%s@%s\n"+
+	fmt.Fprintf(w, "\nStart workers within 24 hours (new token: clusterctl tokens create --role worker):\n\n"+
+		"    export FIRESTEEL_TOKEN=%s@%s\n"+
 		"    clusterd worker --data-dir DIR --spark-home DIR %s\n", n.worker, n.hosts[0], n.masterURL())
 	fmt.Fprintf(w, "\nLog in as administrator %s, from any host:\n\n    clusterctl login --address %s %s\n",
 		n.user, strings.Join(n.hosts, ","), n.admin)

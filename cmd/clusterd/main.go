@@ -83,10 +83,10 @@ func newApp() *cli.App {
 		Name:    "clusterd",
 		Version: version.String(),
 		Usage:   "a highly available cluster manager for Apache Spark, without ZooKeeper",
-		Description: "Unmodified Spark applications connect to spark://host:7077[,host:7077,...], as they do with " +
-			"Spark\nstandalone. Like Spark's Master and Worker, the daemons read flags, SPARK_* environment " +
-			"variables,\nconf/spark-env.sh, and spark.* properties from conf/spark-defaults.conf or " +
-			"--properties-file.",
+		Description: "" +
+			"Unmodified Spark applications connect to spark://host:7077[,host:7077,...], as they do with Spark\n" +
+			"standalone. Like Spark's Master and Worker, the daemons read flags, SPARK_* environment variables,\n" +
+			"conf/spark-env.sh, and spark.* properties from conf/spark-defaults.conf or --properties-file.",
 		HideHelpCommand:        true,
 		UseShortOptionHandling: false,
 		Flags:                  loggingFlags([]string{"FIRESTEEL_LOG_LEVEL"}, []string{"FIRESTEEL_LOG_FORMAT"}),

@@ -24,9 +24,10 @@ func masterCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "master",
 		Usage: "run a master",
-		Description: "For high availability, run three masters; the cluster then tolerates the loss of any one. " +
-			"Start them\nin any order, each with --bootstrap-expect 3 and with --join set to the gossip address of " +
-			"at least\none other master. A restarted master rejoins under its --id and --data-dir.\n\n" +
+		Description: "" +
+			"For high availability, run three masters; the cluster then tolerates the loss of any one. Start them\n" +
+			"in any order, each with --bootstrap-expect 3 and with --join set to the gossip address of at least\n" +
+			"one other master. A restarted master rejoins under its --id and --data-dir.\n\n" +
 			"For a single-master cluster, use --bootstrap-expect 1 without --join. A master that is started with\n" +
 			"--join never forms a cluster on its own, but waits to be added to one.\n\n" +
 			"--port serves Spark RPC, and also HTTP (REST submissions and GET /v1/cluster). --rest-port serves\n" +
@@ -36,15 +37,17 @@ func masterCommand() *cli.Command {
 		Flags: append([]cli.Flag{
 			&cli.StringFlag{Name: "id", Usage: "permanent `ID` of this master, unique in the cluster",
 				EnvVars: []string{"FIRESTEEL_MASTER_ID"}},
-			&cli.StringFlag{Name: "data-dir", Usage: "store the Raft log and snapshots in `DIR`; each master needs " +
-				"its own",
+			&cli.StringFlag{Name: "data-dir",
+				Usage:   "store the Raft log and snapshots in `DIR`; each master needs its own",
 				EnvVars: []string{"FIRESTEEL_DATA_DIR"}},
 			&cli.StringFlag{Name: "disk-reserve",
-				Usage: "`SIZE` of disk space to reserve in a file; writes are rejected when free space also falls " +
-					"below it\n(default: 64m, less on a small disk; 0 disables the reserve)"},
+				Usage: "" +
+					"`SIZE` of the disk reserve file; writes are rejected when free space falls below this size\n" +
+					"(default: 64m, less on a small disk; 0 disables the reserve)"},
 			&cli.StringFlag{Name: "kept-logs",
-				Usage: "maximum total `SIZE` of the executor and driver log tails that are retained for lost " +
-					"workers\n(default: 1g, less on a small disk; 0 disables retention)"},
+				Usage: "" +
+					"maximum total `SIZE` of the executor and driver log tails that are retained for lost workers\n" +
+					"(default: 1g, less on a small disk; 0 disables retention)"},
 			&cli.StringFlag{Name: "host", Aliases: []string{"h", "ip", "i"},
 				Usage: "`HOST` to advertise (SPARK_MASTER_HOST; default: this host's IP address); 0.0.0.0 or ::\n" +
 					"listens on all addresses and advertises the default"},
@@ -54,8 +57,8 @@ func masterCommand() *cli.Command {
 				Usage: "Spark RPC `PORT` (SPARK_MASTER_PORT; default 7077)"},
 			&cli.IntFlag{Name: "rest-port",
 				Usage: "REST submission `PORT` (spark.master.rest.port; default 6066, or the next free one)"},
-			&cli.IntFlag{Name: "webui-port", Usage: "web UI and HTTP API `PORT` (SPARK_MASTER_WEBUI_PORT; default " +
-				"8080)"},
+			&cli.IntFlag{Name: "webui-port",
+				Usage: "web UI and HTTP API `PORT` (SPARK_MASTER_WEBUI_PORT; default 8080)"},
 			&cli.IntFlag{Name: "rpc-port", Value: defaultRPCPort, Usage: "gRPC and Raft `PORT`"},
 			&cli.IntFlag{Name: "gossip-port", Value: defaultGossipPort, Usage: "gossip `PORT`, TCP and UDP"},
 			&cli.IntFlag{Name: "bootstrap-expect",

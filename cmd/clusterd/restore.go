@@ -28,10 +28,10 @@ func restoreCommand() *cli.Command {
 		Name:      "restore",
 		Usage:     "prepare a master's data directory from a backup, for disaster recovery",
 		ArgsUsage: "FILE HOST[:PORT]...",
-		Description: "Stop all masters, run the same command on each of them, and start them again. FILE is a " +
-			"backup\nfrom clusterctl snapshot save. List the hosts of all masters of the restored cluster (one, " +
-			"three or\nfive), with the gossip port if it is not 7946. Existing data is moved to a subdirectory, not " +
-			"deleted.",
+		Description: "" +
+			"Stop all masters, run the same command on each of them, and start them again. FILE is a backup\n" +
+			"from clusterctl snapshot save. List the hosts of all masters of the restored cluster (one, three or\n" +
+			"five), with the gossip port if it is not 7946. Existing data is moved to a subdirectory, not deleted.",
 		HideHelpCommand: true,
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "data-dir", Usage: "restore into the master data directory `DIR`",

@@ -69,7 +69,7 @@ func TestMajorityOfMastersSetBack(t *testing.T) {
 	c.must(client.Poll(ctx, "the masters to say whom to start", func(ctx context.Context) error {
 		for _, v := range c.Views(ctx) {
 			if v.Err != nil || v.Leader != "" ||
-				!strings.Contains(v.Problem, "no answer from m1; data directory set back by a backup: m2") {
+				!strings.Contains(v.Problem, "from m1; data directory restored from an older backup: m2") {
 				return fmt.Errorf("%s says %q, %w", v.Master.ID, v.Problem, errors.Join(v.Err, errNotYet))
 			}
 		}

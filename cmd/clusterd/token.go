@@ -23,8 +23,9 @@ func tokenCommand() *cli.Command {
 	reset := &cli.Command{
 		Name:  "reset",
 		Usage: "replace a lost administrator token; run it on a master's host",
-		Description: "Prints a new token, and revokes the user's other administrator tokens. It authenticates with " +
-			"the\ncertificate in the data directory of a running master, so it needs no token.",
+		Description: "" +
+			"Prints a new token, and revokes the user's other administrator tokens. It authenticates with the\n" +
+			"certificate in the data directory of a running master, so it needs no token.",
 		HideHelpCommand: true,
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "data-dir", Usage: "read the master's certificate from the data directory `DIR`",

@@ -18,17 +18,18 @@ func workerCommand() *cli.Command {
 		Name:      "worker",
 		Usage:     "run a worker",
 		ArgsUsage: "spark://HOST:PORT[,HOST:PORT...]",
-		Description: "The worker finds the leader through any master in the URL, and runs executors and drivers for " +
-			"every\nSpark version in --spark-home. They keep running while no master is reachable, and stop when " +
-			"the\nworker stops.\n\nIf spark.decommission.enabled is set, SIGPWR (spark.worker.decommission.signal) " +
-			"drains the worker: it\naccepts no new work, and drivers release its executors. A restart without " +
-			"--drained ends the drain.",
+		Description: "" +
+			"The worker finds the leader through any master in the URL, and runs executors and drivers for every\n" +
+			"Spark version in --spark-home. They keep running while no master is reachable, and stop when the\n" +
+			"worker stops.\n\n" +
+			"If spark.decommission.enabled is set, SIGPWR (spark.worker.decommission.signal) drains the worker: it\n" +
+			"accepts no new work, and drivers release its executors. A restart without --drained ends the drain.",
 		HideHelpCommand: true,
 		Flags: append([]cli.Flag{
 			&cli.StringFlag{Name: "id",
 				Usage: "`ID` of this worker (default: worker-<time>-<host>-<port>, stored in --data-dir)"},
-			&cli.StringFlag{Name: "data-dir", Usage: "store the worker's ID and certificate in `DIR`, so that they " +
-				"survive restarts"},
+			&cli.StringFlag{Name: "data-dir",
+				Usage: "store the worker's ID and certificate in `DIR`, so that they survive restarts"},
 			&cli.StringFlag{Name: "host", Aliases: []string{"h", "ip", "i"},
 				Usage: "`HOST` to advertise (SPARK_LOCAL_HOSTNAME; default: this host's IP address);\n" +
 					"0.0.0.0 or :: listens on all addresses and advertises the default"},

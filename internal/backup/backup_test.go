@@ -166,8 +166,8 @@ func TestPrepareRejectsWrongDirectories(t *testing.T) {
 	}{
 		{parent, secured, "not a master's data directory"},
 		{worker, secured, "not a master's data directory"},
-		{other, secured, "another cluster"},
-		{source, save(t, m.State(), nil), "another cluster"},
+		{other, secured, "different clusters"},
+		{source, save(t, m.State(), nil), "different clusters"},
 	} {
 		before := names(t, c.dir)
 		_, err := Prepare(bytes.NewReader(c.backup), Options{DataDir: c.dir})

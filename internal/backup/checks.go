@@ -50,6 +50,6 @@ func checkSameCluster(dir string, keys *authority.Bundle) error {
 			return err
 		}
 	}
-	return fmt.Errorf("the backup is of another cluster than the certificate in %s; if that is intended, "+
-		"empty the directory first", dir)
+	return fmt.Errorf("the backup and the certificate in %s belong to different clusters; if that is intended, empty "+
+		"the directory first", dir)
 }

@@ -28,7 +28,7 @@ func TestFormsBehindAProxy(t *testing.T) {
 		"forwarded, with authentication": {cfg: Config{Authenticated: true}, host: inner, forwardedHost: public},
 		"the proxy drops Host":           {cfg: Config{Authenticated: true}, host: inner, refusal: "$http_host"},
 		"another site": {cfg: Config{Authenticated: true}, host: inner, forwardedHost: public, site: "cross-site",
-			refusal: "another site"},
+			refusal: "Cross-site"},
 	} {
 		r := httptest.NewRequest(http.MethodPost, "http://"+c.host+"/app/kill/", nil)
 		r.Header = http.Header{"Origin": {"http://" + public}, "X-Forwarded-Host": {c.forwardedHost},

@@ -102,14 +102,14 @@ func Protect(cfg Config) http.Handler {
 }
 
 func refuseHost(w http.ResponseWriter, host string) {
-	http.Error(w, "The host name "+strings.ToValidUTF8(host, "?")+" is not known to be this server's: "+
-		"use its IP address, or name it in spark.firesteel.ui.hosts.", http.StatusForbidden)
+	http.Error(w, "The host name "+strings.ToValidUTF8(host, "?")+" is not a known name of this server: use its IP "+
+		"address, or add the name to spark.firesteel.ui.hosts.", http.StatusForbidden)
 }
 
 func refuseOrigin(w http.ResponseWriter, r *http.Request, reason error) {
-	text := "A web page of another site may not do this: " + reason.Error()
+	text := "Cross-site request rejected: " + reason.Error()
 	if r.Header.Get("Sec-Fetch-Site") == "" {
-		text += fmt.Sprintf(". Origin is %q, but Host is %q. A reverse proxy must pass on the browser's Host header "+
+		text += fmt.Sprintf(". Origin is %q, but Host is %q. A reverse proxy must forward the browser's Host header "+
 			"with its port (nginx: proxy_set_header Host $http_host).", r.Header.Get("Origin"), r.Host)
 	}
 	http.Error(w, text, http.StatusForbidden)

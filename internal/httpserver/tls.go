@@ -42,7 +42,7 @@ func RequireTLS(next http.Handler) http.Handler {
 		case r.Method == http.MethodGet && strings.Contains(r.Header.Get("Accept"), "application/xhtml+xml"):
 			http.Redirect(w, r, "https://"+r.Host+r.URL.RequestURI(), http.StatusFound)
 		default:
-			http.Error(w, "This request needs TLS: use https:// and the port of the pages, or that of REST.",
+			http.Error(w, "This request needs TLS: use https:// with the web UI port or the REST port.",
 				http.StatusForbidden)
 		}
 	})

@@ -28,14 +28,14 @@ func CheckDials(addresses []string) error {
 	}
 	for _, a := range addresses {
 		if host, port, err := net.SplitHostPort(a); err != nil || host == "" || port == "" {
-			return fmt.Errorf("%w: %q is no host:port", ErrRequest, a)
+			return fmt.Errorf("%w: %q is not a valid host:port", ErrRequest, a)
 		}
 	}
 	return nil
 }
 
 // ErrRequest is returned for addresses that cannot be dialled.
-var ErrRequest = errors.New("the addresses cannot be dialled")
+var ErrRequest = errors.New("invalid addresses to dial")
 
 // dialAll connects to every address and closes the connection at once.
 func dialAll(ctx context.Context, addresses []string) []*clusterpb.Dialed {
@@ -66,7 +66,7 @@ func dial(ctx context.Context, address string) *clusterpb.Dialed {
 	}
 	if _, notAName := netip.ParseAddr(host); notAName != nil {
 		if out.Ips, err = net.DefaultResolver.LookupHost(ctx, host); err != nil {
-			out.Problem = "its name cannot be resolved: " + err.Error()
+			out.Problem = "hostname cannot be resolved: " + err.Error()
 			return out
 		}
 	}

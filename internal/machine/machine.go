@@ -75,7 +75,7 @@ func examineDisk(d Dir) *clusterpb.Disk {
 	out := &clusterpb.Disk{Purpose: d.Purpose, Dir: d.Path}
 	var st unix.Statfs_t
 	if err := unix.Statfs(d.Path, &st); err != nil {
-		out.Problem = "cannot be examined: " + err.Error()
+		out.Problem = "cannot be checked: " + err.Error()
 		return out
 	}
 	block := int64(st.Frsize)
@@ -83,11 +83,11 @@ func examineDisk(d Dir) *clusterpb.Disk {
 	err := unix.Access(d.Path, unix.W_OK|unix.X_OK)
 	switch {
 	case st.Flags&unix.ST_RDONLY != 0:
-		out.Problem = "its file system is mounted read-only"
+		out.Problem = "the file system is mounted read-only"
 	case err != nil:
-		out.Problem = "cannot be written to: " + err.Error()
+		out.Problem = "not writable: " + err.Error()
 	case st.Files > 0 && st.Ffree == 0:
-		out.Problem = "its file system has no free inodes: no file can be made there"
+		out.Problem = "the file system has no free inodes"
 	}
 	return out
 }

@@ -70,9 +70,9 @@ func (c *Config) run(ctx context.Context, version *regexp.Regexp, path, flag str
 		return out
 	}
 	line, _, _ := strings.Cut(strings.TrimSpace(string(said)), "\n")
-	out.Problem = "it does not tell its version: " + line
+	out.Problem = "did not report its version: " + line
 	if err != nil {
-		out.Problem = "it does not run: " + err.Error() + " " + line
+		out.Problem = "failed to run: " + err.Error() + " " + line
 	}
 	return out
 }

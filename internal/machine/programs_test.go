@@ -35,7 +35,7 @@ func TestProgramThatHangs(t *testing.T) {
 	cancel()
 	select {
 	case p := <-done:
-		if !strings.Contains(p.GetProblem(), "it does not run") {
+		if !strings.Contains(p.GetProblem(), "failed to run") {
 			t.Errorf("%+v", p)
 		}
 	case <-time.After(20 * time.Second):

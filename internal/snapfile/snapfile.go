@@ -31,7 +31,7 @@ const (
 )
 
 // ErrDamaged means that a file is not a snapshot, or is not as it was written.
-var ErrDamaged = errors.New("damaged, or no snapshot of a Firesteel cluster")
+var ErrDamaged = errors.New("corrupt file, or not a Firesteel snapshot")
 
 // Meta describes a snapshot.
 type Meta struct {
@@ -136,7 +136,7 @@ func ReadWith(in io.Reader, visit Visit) (*File, error) {
 	}
 	f := &File{}
 	if err := json.Unmarshal(meta, &f.Meta); err != nil {
-		return nil, fmt.Errorf("%w: its description: %w", ErrDamaged, err)
+		return nil, fmt.Errorf("%w: invalid header: %w", ErrDamaged, err)
 	}
 	// The state is read to its end first, so that it is used only if the checksum is right.
 	pieces := bufio.NewReader(&pieceReader{r: r}) // gzip does not read ahead in a bufio.Reader
@@ -158,7 +158,7 @@ func ReadWith(in io.Reader, visit Visit) (*File, error) {
 		return nil, fmt.Errorf("%w: %w", ErrDamaged, stateErr)
 	}
 	if state.ClusterID() != f.ClusterID || state.Index() != f.Index || state.Term() != f.Term {
-		return nil, fmt.Errorf("%w: its description is that of another state", ErrDamaged)
+		return nil, fmt.Errorf("%w: the header does not match the state", ErrDamaged)
 	}
 	f.State, f.Size, f.SHA256 = state, r.n, hex.EncodeToString(r.want[:])
 	return f, nil
@@ -175,10 +175,10 @@ func readState(r io.Reader) (*fsm.State, error) {
 		return nil, err
 	}
 	if _, err := io.CopyN(io.Discard, z, 1); err != io.EOF { // this reads gzip's trailer
-		return nil, cmp.Or(err, errors.New("bytes follow the state"))
+		return nil, cmp.Or(err, errors.New("unexpected data after the state"))
 	}
 	if err := state.Invariants(); err != nil {
-		return nil, fmt.Errorf("the state contradicts itself: %w", err)
+		return nil, fmt.Errorf("inconsistent state: %w", err)
 	}
 	return state, nil
 }
@@ -198,7 +198,7 @@ func (r *reader) full(b []byte) error {
 	r.sum.Write(b[:n])
 	r.n += int64(n)
 	if err != nil {
-		return fmt.Errorf("%w: it is cut short after %d bytes", ErrDamaged, r.n)
+		return fmt.Errorf("%w: truncated after %d bytes", ErrDamaged, r.n)
 	}
 	return nil
 }
@@ -211,7 +211,7 @@ func (r *reader) piece(limit uint32) ([]byte, error) {
 	}
 	n := binary.BigEndian.Uint32(head[:])
 	if n > limit {
-		return nil, fmt.Errorf("%w: a piece of %d bytes", ErrDamaged, n)
+		return nil, fmt.Errorf("%w: invalid chunk size of %d bytes", ErrDamaged, n)
 	}
 	b := make([]byte, n)
 	return b, r.full(b)
@@ -230,10 +230,10 @@ func (r *reader) finish() error {
 		return err
 	}
 	if !bytes.Equal(sum, r.want[:]) {
-		return fmt.Errorf("%w: its checksum is wrong", ErrDamaged)
+		return fmt.Errorf("%w: checksum mismatch", ErrDamaged)
 	}
 	if _, err := r.in.ReadByte(); err != io.EOF {
-		return fmt.Errorf("%w: bytes follow its end", ErrDamaged)
+		return fmt.Errorf("%w: unexpected data after the end", ErrDamaged)
 	}
 	return nil
 }

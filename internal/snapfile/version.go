@@ -20,5 +20,5 @@ func checkMagic(head []byte) error {
 	case newerMagic.Match(head):
 		return ErrNewer
 	}
-	return fmt.Errorf("%w: it does not begin as one", ErrDamaged)
+	return fmt.Errorf("%w: unknown file signature", ErrDamaged)
 }

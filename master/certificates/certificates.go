@@ -20,7 +20,7 @@ import (
 	"google.golang.org/grpc"
 )
 
-var errClusterForming = errors.New("the cluster is being formed: try again in a moment")
+var errClusterForming = errors.New("the cluster is still forming: try again in a moment")
 
 // Quorum is this master's member of the quorum.
 type Quorum interface {
@@ -173,13 +173,13 @@ func (m *Manager) renewAt(id string) join.Renew {
 // checkSparkSecret implements join.Server.CheckSparkSecret.
 func (m *Manager) checkSparkSecret() error {
 	if !m.deps.SparkKeyring {
-		return errors.New("the masters' settings have their own spark.authenticate.secret, or switch authentication " +
-			"off: change it there")
+		return errors.New("the masters' configuration sets spark.authenticate.secret or disables authentication: " +
+			"change the secret there")
 	}
 	for w := range m.deps.State().Workers() {
 		if w.Kind != fsm.WorkerGo && w.State != fsm.WorkerDead {
-			return fmt.Errorf("%s is Spark's own Worker, which gives one secret to all executors: stop such workers "+
-				"first, and start them with the new secret when the old one is revoked", w.ID)
+			return fmt.Errorf("%s is a stock Spark Worker, which supports only one secret: stop such workers first, "+
+				"and restart them with the new secret after revoking the old one", w.ID)
 		}
 	}
 	return nil

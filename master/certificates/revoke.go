@@ -52,8 +52,8 @@ func (m *Manager) resolve(ctx context.Context, role authority.Role, name string)
 		return []string{literal}, nil
 	case len(found) == 0:
 		return nil, status.Errorf(codes.NotFound, "%s not found, nothing was revoked: see clusterctl certs list and "+
-			"clusterctl %s list; for a machine that has long been offline, give the name in its certificate with "+
-			"--force", literal, role)
+			"clusterctl %s list; for a host that has long been offline, give the name in its certificate with --force",
+			literal, role)
 	case !slices.Contains(found, literal) && m.issued(literal):
 		return nil, status.Errorf(codes.FailedPrecondition, "%s is ambiguous, nothing was revoked: it is the name of "+
 			"one certificate, and the address of a worker with the certificate of %s; give the worker's ID, or "+

@@ -91,7 +91,7 @@ func (m *Monitor) probeTwice(ctx context.Context, w *fsm.Worker, h *workerHealth
 		m.mu.Lock()
 		defer m.mu.Unlock()
 		if !finished && h.incarnation == w.Incarnation {
-			m.suspect(w, h, "slow to answer a probe")
+			m.suspect(w, h, "slow response to a probe")
 		}
 	})
 	defer func() {
@@ -139,7 +139,7 @@ func (m *Monitor) probe(ctx context.Context, w *fsm.Worker, timeout time.Duratio
 // Within calls f with a context that ends after limit. If f fails because of that, the error says
 // so.
 func Within(ctx context.Context, limit time.Duration, f func(context.Context) error) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("no answer within %s", limit))
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("no response within %s", limit))
 	defer cancel()
 	err := f(ctx)
 	if err != nil && errors.Is(err, context.DeadlineExceeded) {
@@ -169,7 +169,7 @@ func (m *Monitor) startPing(ctx context.Context, w *fsm.Worker) {
 		failed := err != nil && !errors.Is(err, ErrNoPing) && ctx.Err() == nil &&
 			h.incarnation == w.Incarnation && m.stalls.totalAt(time.Now()) == before
 		if failed {
-			m.suspect(w, h, fmt.Sprintf("no answer to a ping: %v", err))
+			m.suspect(w, h, fmt.Sprintf("no response to a ping: %v", err))
 		}
 		m.mu.Unlock()
 		if failed {

@@ -39,7 +39,7 @@ func New(d Deps) *Server { return &Server{deps: d} }
 // logName returns the name of a log in the store.
 func logName(n *clusterpb.LogName) (string, error) {
 	if t := n.GetLogType(); t != "stdout" && t != "stderr" {
-		return "", status.Errorf(codes.InvalidArgument, "the log type is stdout or stderr, not %q", t)
+		return "", status.Errorf(codes.InvalidArgument, "invalid log type %q: use stdout or stderr", t)
 	}
 	switch {
 	case n.GetRunId() != "" && n.GetAppId() == "":
@@ -47,14 +47,15 @@ func logName(n *clusterpb.LogName) (string, error) {
 	case n.GetRunId() == "" && n.GetAppId() != "":
 		return "executor " + n.GetAppId() + "/" + strconv.Itoa(int(n.GetExecutorId())) + " " + n.GetLogType(), nil
 	}
-	return "", status.Error(codes.InvalidArgument, "name either a run of a driver, or an executor of an application")
+	return "", status.Error(codes.InvalidArgument, "specify either a driver run or an application's executor")
 }
 
 // KeepLogs implements clusterpb.LogsServer.
 func (s *Server) KeepLogs(ctx context.Context, r *clusterpb.KeepLogsRequest) (*clusterpb.KeepLogsReply, error) {
 	if s.deps.Store == nil {
 		return nil, status.Error(codes.FailedPrecondition,
-			"this master keeps no logs: it was started with --kept-logs 0, or could not open its folder for them")
+			"log retention is disabled on this master: it was started with --kept-logs 0, or could not open its log "+
+				"directory")
 	}
 	out := &clusterpb.KeepLogsReply{}
 	for _, p := range r.GetLogs() {
@@ -74,7 +75,7 @@ func (s *Server) keep(worker string, p *clusterpb.LogPiece) (clusterpb.KeepResul
 	const refused = clusterpb.KeepResult_KEEP_RESULT_REFUSED
 	name, err := logName(p.GetName())
 	if err == nil && p.GetStart() < 0 {
-		err = status.Errorf(codes.InvalidArgument, "a log cannot begin at %d", p.GetStart())
+		err = status.Errorf(codes.InvalidArgument, "invalid log offset %d", p.GetStart())
 	}
 	if err != nil {
 		return refused, err
@@ -113,10 +114,10 @@ func (s *Server) own(n *clusterpb.LogName) (*clusterpb.ReadKeptLogReply, error) 
 		kept, err = s.deps.Store.Read(name)
 	}
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, status.Errorf(codes.NotFound, "this master keeps nothing of the log %q", name)
+		return nil, status.Errorf(codes.NotFound, "no retained tail of log %q on this master", name)
 	}
 	if err != nil {
-		return nil, status.Errorf(codes.Unavailable, "the kept log %q cannot be read: %v", name, err)
+		return nil, status.Errorf(codes.Unavailable, "read the retained log %q: %v", name, err)
 	}
 	return &clusterpb.ReadKeptLogReply{Start: kept.Start, Text: kept.Text, KeptMs: kept.At.UnixMilli(),
 		WorkerId: kept.Worker}, nil
@@ -153,7 +154,7 @@ func (s *Server) Newest(ctx context.Context, n *clusterpb.LogName) (*clusterpb.R
 		}
 	}
 	if best == nil {
-		return nil, status.Errorf(codes.NotFound, "no master keeps its end: %v", errors.Join(failed...))
+		return nil, status.Errorf(codes.NotFound, "no master has retained its log tail: %v", errors.Join(failed...))
 	}
 	return best, nil
 }

@@ -40,7 +40,7 @@ const (
 
 var (
 	// ErrNotContinued says that a text does not begin where the kept one ends.
-	ErrNotContinued = errors.New("the text does not continue what is kept")
+	ErrNotContinued = errors.New("the upload does not continue the retained log")
 	// ErrNoSpace says that the disk has no room, even after the oldest logs were removed.
 	ErrNoSpace = errors.New("no space for logs")
 	errFile    = errors.New("not a file of this store")
@@ -101,11 +101,11 @@ func Open(cfg Config) (*Store, error) {
 	}
 	s := &Store{cfg: cfg, files: map[string]*file{}}
 	if err := os.MkdirAll(cfg.Dir, 0o700); err != nil {
-		return nil, fmt.Errorf("folder for logs of workers: %w", err)
+		return nil, fmt.Errorf("log retention directory: %w", err)
 	}
 	entries, err := os.ReadDir(cfg.Dir)
 	if err != nil {
-		return nil, fmt.Errorf("folder for logs of workers: %w", err)
+		return nil, fmt.Errorf("log retention directory: %w", err)
 	}
 	for _, e := range entries {
 		info, err := e.Info()
@@ -192,7 +192,7 @@ func (s *Store) replace(log, worker string, start int64, text []byte) error {
 	h := &head{Log: log, Worker: worker, Start: start}
 	line, err := json.Marshal(h)
 	if err != nil {
-		return fmt.Errorf("keep the log %q: %w", log, err)
+		return fmt.Errorf("retain the log %q: %w", log, err)
 	}
 	line = append(line, '\n')
 	size := int64(len(line) + len(text))

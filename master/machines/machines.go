@@ -61,7 +61,7 @@ func (x *Examiner) worker(ctx context.Context, r *clusterpb.ExamineMachineReques
 		return x.passOn(ctx, leader, r, asked)
 	}
 	if _, ok := x.State().Worker(r.GetWorkerId()); !ok {
-		return nil, status.Errorf(codes.NotFound, "there is no worker %s", r.GetWorkerId())
+		return nil, status.Errorf(codes.NotFound, "worker %s not found", r.GetWorkerId())
 	}
 	report, err := m.Examine(ctx, r.GetWorkerId(), r.GetExamine())
 	switch {

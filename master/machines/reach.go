@@ -115,7 +115,7 @@ func (d *Drivers) try(a *fsm.App, r *reach) {
 	out := &web.DriverReach{Address: driverAddress(a), Tried: []web.DriverDial{}}
 	workers := dialers(d.deps.State(), a, time.Now().UnixMilli())
 	if len(workers) == 0 {
-		out.NotTried = "no worker is there that could try it"
+		out.NotTried = "no worker is available to test it"
 	}
 	reports, errs := make([]*clusterpb.MachineReport, len(workers)), make([]error, len(workers))
 	var all sync.WaitGroup

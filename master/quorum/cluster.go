@@ -89,8 +89,8 @@ func (m *Member) Cluster() web.Cluster {
 
 // notInGossip is the problem of a member that Raft reaches and gossip does not show: its present
 // addresses for Spark are unknown.
-const notInGossip = "gossip does not show it: it must have the same gossip key " +
-	"(--gossip-key-file; without one, the same user's) and be reached at its gossip port, TCP and UDP"
+const notInGossip = "not visible in gossip: it needs the same gossip key (--gossip-key-file; without one, the same " +
+	"Unix user), and its gossip port must be reachable over TCP and UDP"
 
 // addHealth adds what the leader knows. list is nil if it does not answer.
 func addHealth(out *web.Cluster, list *clusterpb.ListMastersReply) {
@@ -181,20 +181,19 @@ func (d *Term) addMaster(ctx context.Context, g membership.Member) error {
 	defer cancel()
 	if !d.m.foreign(g) && d.m.fsm.State().MasterRemoved(g.ID) {
 		if g.ClusterID != "" {
-			return fmt.Errorf("an operator took it out; its process ends, " +
-				"and it may come back with an empty --data-dir")
+			return fmt.Errorf("removed by an operator; its process exits, and it can rejoin with an empty --data-dir")
 		}
 		if err := d.m.ProposeLocal(ctx, &fsm.ReadmitMaster{ID: g.ID, At: now()}, nil); err != nil {
 			return err
 		}
 	}
 	if format := d.m.fsm.State().Format(); int(g.Format) < format {
-		return fmt.Errorf("it runs %s, which does not read format %d of the cluster's state: "+
-			"install the release that the other masters run", g.Version, format)
+		return fmt.Errorf("it runs %s, which does not support state format %d: install the release that the other "+
+			"masters run", g.Version, format)
 	}
 	for _, s := range d.m.node.Servers() {
 		if !d.m.foreign(g) && s.ID == g.ID && !d.autopilot.Silent(s.ID) { // a new leader asks it first
-			return fmt.Errorf("the master %s is there at %s: two processes have the same --id", s.ID, s.Addr)
+			return fmt.Errorf("master %s is already running at %s: two processes have the same --id", s.ID, s.Addr)
 		}
 	}
 	if err := d.invite(ctx, g); err != nil {

@@ -43,7 +43,7 @@ func failoverOf(c raftnode.LeaderChange, own string, probe func(id string) raftn
 	case c.Evidence != "":
 		f.Cause = history.ProcessEnded
 	case c.From == own:
-		f.Cause, f.Reason = history.Silent, "it did not reach a majority of the masters, and was elected again"
+		f.Cause, f.Reason = history.Silent, "it lost contact with a majority of the masters, and was reelected"
 	default:
 		f.Cause = causeOf(probe(c.From))
 	}

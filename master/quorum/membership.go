@@ -17,8 +17,8 @@ import (
 // Exit codes of a master that must not go on (EX_SOFTWARE and EX_CONFIG of sysexits.h). A
 // supervisor should restart it after exitFatal, but not after exitRemoved.
 const (
-	exitFatal   = 70 // a master's disk, log or state is at fault, see its log; a restart may fix that
-	exitRemoved = 78 // an operator has removed this master or revoked this worker's certificate: do not restart it
+	exitFatal   = 70 // fatal error in a master's disk, Raft log or state; see its log. A restart may help
+	exitRemoved = 78 // this master was removed, or this worker's certificate was revoked; do not restart it
 )
 
 const (
@@ -30,8 +30,8 @@ const (
 	leaderlessFor = 2 * time.Second
 )
 
-var errRemoved = errors.New("an operator took this master out of the cluster; " +
-	"to use it again, as a new master, empty its --data-dir")
+var errRemoved = errors.New("an operator removed this master from the cluster; to rejoin as a new master, empty its " +
+	"--data-dir")
 
 var errRevoked = errors.New("certificate revoked: an operator has removed this master or revoked its certificate; " +
 	"to use it again, empty its --data-dir and give it a new token")

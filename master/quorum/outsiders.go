@@ -70,7 +70,7 @@ func (q Server) Invite(_ context.Context, r *clusterpb.InviteRequest) (*clusterp
 		return nil, status.Errorf(codes.FailedPrecondition, "this is master %s, not %s", q.m.cfg.ID, r.GetId())
 	}
 	if r.GetClusterId() == "" {
-		return nil, status.Error(codes.InvalidArgument, "an invitation names the cluster")
+		return nil, status.Error(codes.InvalidArgument, "the invitation has no cluster ID")
 	}
 	end, err := q.m.bootstrap.HandleInvitation(r.GetClusterId())
 	if errors.Is(err, raftnode.ErrForeignDataDir) || errors.Is(err, raftnode.ErrPromised) {
@@ -86,9 +86,9 @@ func (q Server) Invite(_ context.Context, r *clusterpb.InviteRequest) (*clusterp
 // invite asks a master whether it can be a member. It must have the ID that gossip shows, belong to
 // this cluster or to none, and have no log that this cluster cannot have given it.
 func (d *Term) invite(ctx context.Context, g membership.Member) error {
-	const emptied = "if it is meant for this cluster, stop it, empty its --data-dir, and start it again with --join"
+	const emptied = "to add it to this cluster, stop it, empty its --data-dir, and restart it with --join"
 	if d.m.foreign(g) {
-		return fmt.Errorf("it belongs to cluster %s, this is %s: %s; else give each cluster a gossip key of its own",
+		return fmt.Errorf("it belongs to cluster %s, not to %s: %s; otherwise give each cluster its own gossip key",
 			g.ClusterID, d.m.clusterID(), emptied)
 	}
 	// It is no member yet, so it is not found by its id.
@@ -100,15 +100,15 @@ func (d *Term) invite(ctx context.Context, g membership.Member) error {
 	r, err := clusterpb.NewQuorumClient(conn).Invite(ctx, &clusterpb.InviteRequest{Id: g.ID,
 		ClusterId: d.m.clusterID()})
 	if status.Code(err) == codes.FailedPrecondition {
-		return fmt.Errorf("it refuses: %s; %s", err, emptied)
+		return fmt.Errorf("it rejected the invitation: %s; %s", err, emptied)
 	}
 	if err != nil {
-		return fmt.Errorf("it does not answer at %s, where gossip has it: %w; "+
-			"see its log, and whether --rpc-port can be reached from here", g.RaftAddr, err)
+		return fmt.Errorf("no response at its gossip-advertised address %s: %w; check its log, and that its "+
+			"--rpc-port is reachable from the leader", g.RaftAddr, err)
 	}
 	if r.GetLastTerm() > d.term {
-		return fmt.Errorf("its log ends in term %d, and this cluster is in term %d: "+
-			"its data are of a later time than the quorum's; %s", r.GetLastTerm(), d.term, emptied)
+		return fmt.Errorf("its log ends in term %d, and this cluster is in term %d: its data is newer than the "+
+			"quorum's; %s", r.GetLastTerm(), d.term, emptied)
 	}
 	return nil
 }

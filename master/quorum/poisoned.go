@@ -12,7 +12,7 @@ import (
 // docs/operations/disaster-recovery.md has the details.
 
 // errEveryStart marks errors that come again at every start.
-var errEveryStart = errors.New("a master cannot get past this, and ends here at every start")
+var errEveryStart = errors.New("the master will exit with this error at every start (crash loop)")
 
 // withRemedy adds advice to an error that recurs at every start. It logs where Apply
 // panicked.

@@ -57,7 +57,7 @@ func (m *Member) catchUp() {
 
 // errForgotten is the cause if a request was held so long, under so much load, that its outcome is
 // unknown.
-var errForgotten = errors.New("the outcome is not known; look for it, or ask again")
+var errForgotten = errors.New("the outcome is unknown; check whether the request took effect, or retry it")
 
 // ProposeLocal is Propose for the leader's own work: it is not forwarded, since that work ends with
 // the term.

@@ -26,7 +26,7 @@ var _ clusterpb.QuorumServer = Server{}
 
 // errNoHealth means that the leader has just begun. It checks the masters within its first second.
 var errNoHealth = status.Error(codes.Unavailable,
-	"the leader has only begun and has not looked at the masters yet: ask again")
+	"the leader was just elected and has not polled the masters yet: try again")
 
 // Membership implements clusterpb.QuorumServer.
 func (q Server) Membership(ctx context.Context, r *clusterpb.MembershipRequest) (*clusterpb.MembershipReply, error) {
@@ -247,7 +247,8 @@ func (q Server) TransferLeadership(ctx context.Context,
 		return nil, status.Errorf(codes.NotFound, "%s is not a voter of the quorum", r.GetId())
 	default:
 		if d.autopilot.Ask(ctx, servers[next]) != nil { // raft would take no commands until it gave up
-			err = status.Errorf(codes.FailedPrecondition, "%s does not answer, so it cannot lead; %s goes on",
+			err = status.Errorf(codes.FailedPrecondition, "%s does not respond, so it cannot become the leader; %s "+
+				"remains the leader",
 				r.GetId(), q.m.cfg.ID)
 			q.m.recordAction(ctx, actionTransfer, r.GetId(), err)
 			return nil, err

@@ -38,7 +38,7 @@ type digests struct {
 	digest string
 }
 
-var errNotMarked = errors.New("the state at that index is not kept")
+var errNotMarked = errors.New("the state at that index is not retained")
 
 // at returns the digest of the state at an index that fsm.CheckpointState has kept and that has
 // been applied.
@@ -132,8 +132,8 @@ func (c *stateCheck) once(ctx context.Context) (took time.Duration, err error) {
 		switch {
 		case !differ || s.digest == "" || s.digest == majority:
 		case majority == "":
-			problems[s.ID] = fmt.Sprintf("at index %d the masters' states differ, and no majority has the same: "+
-				"save a snapshot of each (snapshot save --stale)", index)
+			problems[s.ID] = fmt.Sprintf("at index %d the masters' states differ, and no majority agrees: save a "+
+				"snapshot from each master (snapshot save --stale)", index)
 		default:
 			problems[s.ID] = fmt.Sprintf("at index %d its state differs from that of the majority", index)
 		}
@@ -242,7 +242,8 @@ func (q Server) Discard(_ context.Context, r *clusterpb.DiscardRequest) (*cluste
 	own, err := q.m.digests.at(q.m.fsm, r.GetIndex())
 	if err != nil || own == r.GetDigest() || q.m.node.IsLeader() {
 		return nil, status.Errorf(codes.FailedPrecondition,
-			"%s keeps its state: it leads, or its state at index %d is not known to be wrong", q.m.cfg.ID, r.GetIndex())
+			"%s keeps its state: it is the leader, or its state at index %d is not known to be wrong",
+			q.m.cfg.ID, r.GetIndex())
 	}
 	kept, err := q.m.keepWrongState()
 	if err != nil {

@@ -55,8 +55,8 @@ func (m *Member) FinishUpgrade(ctx context.Context) (*clusterpb.FinishUpgradeRep
 	}
 	if err != nil {
 		return nil, status.Errorf(codes.FailedPrecondition,
-			"every member of the quorum must run the new release, and that is not known: %v; "+
-				"start it, or take it out with clusterctl masters remove", err)
+			"cannot confirm that every member of the quorum runs the new version: %v; start that master, or remove "+
+				"it with clusterctl masters remove", err)
 	}
 	if format > before {
 		if err := m.ProposeLocal(ctx, &fsm.RaiseFormat{To: format}, nil); err != nil {
@@ -103,7 +103,7 @@ func (m *Member) askFormat(ctx context.Context, s raftnode.Server) (int, error) 
 	}
 	r, err := c.Version(ctx, &clusterpb.VersionRequest{Id: s.ID, ClusterId: m.node.ClusterID()})
 	if code := status.Code(err); code == codes.Unavailable || code == codes.DeadlineExceeded {
-		return 0, fmt.Errorf("%s at %s does not answer", s.ID, s.Addr)
+		return 0, fmt.Errorf("%s at %s does not respond", s.ID, s.Addr)
 	}
 	if err != nil {
 		return 0, fmt.Errorf("%s at %s: %s", s.ID, s.Addr, err)

@@ -44,7 +44,7 @@ func (e *Endpoint) check(p *rpcenv.Peer, msg messages.Message) error {
 	case *messages.RequestKillDriver:
 		return e.checkDriver(by, msg.DriverID)
 	}
-	return refuse("%s needs the secret of the cluster, and is not accepted from user %s", kindOf(msg), user)
+	return refuse("permission denied: %s needs the cluster secret, and is not accepted from user %s", kindOf(msg), user)
 }
 
 // checkWorker refuses the messages of Spark's own Worker where it is not accepted, and those in the
@@ -67,7 +67,7 @@ func (e *Endpoint) checkWorker(msg messages.Message) error {
 		return nil
 	}
 	if e.deps.Settings.NoSparkWorkers {
-		return refuse("this cluster does not accept Spark's own Worker: start clusterd worker instead, or set " +
+		return refuse("this cluster does not accept stock Spark Workers: start clusterd worker instead, or set " +
 			"spark.firesteel.authenticate.sparkWorkers=true on the masters")
 	}
 	if w, ok := e.deps.State().Worker(id); ok && w.Kind == fsm.WorkerGo {
@@ -83,7 +83,7 @@ func (e *Endpoint) checkAddress(by auth.Secret, claimed wire.Address) error {
 	_, worker := s.WorkerAt(claimed.Host, claimed.Port)
 	a, ok := s.AppOfDriver(claimed.Host, claimed.Port)
 	if worker || ok && !e.controls(by, a.Owner, a.SecretGeneration) {
-		return refuse("the address %s that a program of user %s claims belongs to another process", claimed,
+		return refuse("the address %s claimed by an application of user %s belongs to another process", claimed,
 			by.User)
 	}
 	return nil
@@ -100,7 +100,7 @@ func (e *Endpoint) checkFormat(user string) error {
 	if e.deps.State().Format() >= owners {
 		return nil
 	}
-	return refuse("user %s cannot run programs until this cluster's upgrade is finished: run clusterctl masters "+
+	return refuse("user %s cannot run applications until this cluster's upgrade is finished: run clusterctl masters "+
 		"finish-upgrade", user)
 }
 

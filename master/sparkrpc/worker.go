@@ -15,8 +15,8 @@ import (
 
 // errSparkWorkerWithUsers: Spark's own Worker gives every program the secret that it has itself, which
 // is that of the cluster.
-var errSparkWorkerWithUsers = errors.New("users of this cluster have secrets of their own, which Spark's Worker " +
-	"cannot give to their programs: start clusterd worker instead")
+var errSparkWorkerWithUsers = errors.New("stock Spark Workers do not support the per-user secrets of this cluster: " +
+	"start clusterd worker instead")
 
 // registerWorker takes RegisterWorker. Spark's own Worker registers with every master that it
 // knows; the leader answers.

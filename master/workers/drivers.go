@@ -22,7 +22,7 @@ func (m *Manager) loseRuns(workerID string, conn dispatch.Conn, runs []string) {
 		m.deps.Log.Info("driver launch unconfirmed, giving it up", "worker", workerID, "run", run)
 		conn.KillDriver(run)
 		m.retry(func() error {
-			return m.loseRun(run, workerID, "the master changed while it was launched, and its worker does not run it")
+			return m.loseRun(run, workerID, "the leader changed during the launch, and its worker is not running it")
 		})
 	}
 }

@@ -15,7 +15,7 @@ var (
 	// ErrNoSession is returned for a worker that has no connection to this leader.
 	ErrNoSession = errors.New("the worker has no connection to the leader")
 	// ErrCannotExamine is returned for Spark's own workers.
-	ErrCannotExamine = errors.New("Spark's own Worker cannot examine its machine") //nolint:staticcheck // a name
+	ErrCannotExamine = errors.New("a stock Spark Worker cannot report on its host") //nolint:staticcheck // a name
 )
 
 // examinations are requests to workers that have not been answered yet.
@@ -83,6 +83,6 @@ func (m *Manager) Examine(ctx context.Context, workerID string, r *clusterpb.Exa
 	case <-m.ctx.Done():
 		return nil, ErrNoSession
 	case <-ctx.Done():
-		return nil, fmt.Errorf("the worker does not answer: %w", ctx.Err())
+		return nil, fmt.Errorf("the worker does not respond: %w", ctx.Err())
 	}
 }

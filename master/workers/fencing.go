@@ -12,8 +12,8 @@ import (
 // waited for spark.firesteel.worker.restoreTimeout, forgets the old cluster and is accepted.
 
 // restoreHint is the end of what operators are told of such workers.
-const restoreHint = "if the masters have lost their disks, restore a backup (clusterd restore, or " +
-	"clusterctl snapshot restore --foreign); else restart the worker, or wait until it is idle or " +
+const restoreHint = "if the masters have lost their disks, restore a backup (clusterd restore, or clusterctl " +
+	"snapshot restore --foreign); otherwise restart the worker, or wait until it is idle or " +
 	"spark.firesteel.worker.restoreTimeout has passed"
 
 // maxTermJump bounds by how much a worker can raise the term. Masters that were set back by backups
@@ -59,7 +59,7 @@ func (m *Manager) checkCluster(h *clusterpb.Hello) error {
 		return nil
 	}
 	if m.refused.add(h.GetId(),
-		"they run processes of another cluster, which would end if they were accepted: "+restoreHint) {
+		"they run processes of another cluster, which would be killed if they joined: "+restoreHint) {
 		m.deps.Log.Warn("worker refused, it runs processes of another cluster", "worker", h.GetId(),
 			"cluster", h.GetClusterId(), "hint", restoreHint)
 	}

@@ -69,7 +69,7 @@ func (m *Manager) loseUnanswered(w *fsm.Worker, executors []fsm.ExecutorKey) {
 		}
 	}
 	for _, key := range executors {
-		m.loseExecutor(key, w.ID, "its worker has not answered the launch")
+		m.loseExecutor(key, w.ID, "its worker did not acknowledge the launch")
 	}
 }
 
@@ -78,7 +78,7 @@ func (m *Manager) loseExecutors(workerID string, unconfirmed []fsm.ExecutorKey) 
 	for _, key := range unconfirmed {
 		m.deps.Log.Info("executor launch unconfirmed, giving it up", "worker", workerID, "app", key.AppID,
 			"executor", key.ID)
-		m.loseExecutor(key, workerID, "the master changed while it was launched, and its worker does not run it")
+		m.loseExecutor(key, workerID, "the leader changed during the launch, and its worker is not running it")
 	}
 }
 

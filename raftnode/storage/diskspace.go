@@ -107,13 +107,13 @@ func (s *DiskSpace) Check() {
 		s.set(fmt.Sprintf("%s free, at least %s are needed", units.Bytes(free), units.Bytes(need)))
 	case s.exhausted:
 		s.exhausted = false // a write failed a moment ago: full until the next check
-		s.set("a write failed for want of space")
+		s.set("a write failed because the disk is full")
 	case s.waiting > 0: // the writes that wait will show whether there is space
 	case !s.reserved && free < need+s.reserve:
-		s.set(fmt.Sprintf("%s free, %s are needed to make the reserve again",
+		s.set(fmt.Sprintf("%s free, %s are needed to recreate the reserve",
 			units.Bytes(free), units.Bytes(need+s.reserve)))
 	case !s.makeReserve():
-		s.set("the reserve cannot be made")
+		s.set("the reserve cannot be created")
 	default:
 		s.set("")
 	}
@@ -218,7 +218,7 @@ func (s *DiskSpace) Refusal() error {
 	if !s.full {
 		return nil
 	}
-	return fmt.Errorf("%w: %s on this master: %s; free some there", ErrNoSpace, s.dir, s.reason)
+	return fmt.Errorf("%w: %s on this master: %s; free up disk space", ErrNoSpace, s.dir, s.reason)
 }
 
 // WriteWaits reports whether a write waits for space.

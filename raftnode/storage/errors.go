@@ -13,22 +13,22 @@ var (
 	// ErrDataDir means that the data directory cannot be used (not a directory, not writable).
 	ErrDataDir = errors.New("data directory is not usable")
 	// ErrCorrupt means that the data directory does not hold what was written to it.
-	ErrCorrupt = errors.New("data directory is damaged")
+	ErrCorrupt = errors.New("data directory is corrupt")
 	// ErrOldRelease means that a newer release has written the data directory.
 	ErrOldRelease = errors.New("this release is too old for the data directory")
 	// ErrDisk means that a read or write of the local disk failed, so that raft cannot go on.
-	ErrDisk = errors.New("local disk fails")
+	ErrDisk = errors.New("local disk failure")
 	// ErrStalled means that the local disk has not answered for too long.
-	ErrStalled = errors.New("local disk does not answer")
+	ErrStalled = errors.New("local disk does not respond")
 	// ErrNoSpace means that the disk is too full to take commands.
 	ErrNoSpace = errors.New("no space left for commands")
 )
 
 // Corruptf returns an ErrCorrupt that describes what is wrong in dir and what to do about it.
 func Corruptf(dir, format string, args ...any) error {
-	return fmt.Errorf("%w: %s: %s; move this directory away and start with an empty one: "+
-		"the other masters send what they have (for a master that is alone, "+
-		"clusterctl snapshot save --data-dir saves what can be read)", ErrCorrupt, dir, fmt.Sprintf(format, args...))
+	return fmt.Errorf("%w: %s: %s; move this directory away and start with an empty one, which the other masters "+
+		"will fill (for a single master, clusterctl snapshot save --data-dir saves what can be read)",
+		ErrCorrupt, dir, fmt.Sprintf(format, args...))
 }
 
 // Newerf returns an ErrOldRelease that describes what this release cannot read in dir.

@@ -181,7 +181,7 @@ func lockFile(f *os.File) error {
 }
 
 func inUse(path string) error {
-	return fmt.Errorf("%w: %s is locked; stop that process, or give this one a --data-dir of its own", ErrInUse, path)
+	return fmt.Errorf("%w: %s is locked; stop that process, or use another --data-dir", ErrInUse, path)
 }
 
 // openLog opens the log file. A missing one is made under another name first, since a loss of power

@@ -76,8 +76,8 @@ func (s *Store) Client() *tls.Config {
 			_, err := c.PeerCertificates[0].Verify(x509.VerifyOptions{Roots: s.keys.Current().roots,
 				Intermediates: between, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}})
 			if err != nil {
-				return fmt.Errorf("the peer's certificate is not trusted, see spark.ssl.rpc.trustStore, or for "+
-					"pages spark.ssl.standalone.trustStore: %w", err)
+				return fmt.Errorf("the peer's certificate is not trusted, see spark.ssl.rpc.trustStore, or for the "+
+					"web UI spark.ssl.standalone.trustStore: %w", err)
 			}
 			return nil
 		}}

@@ -23,14 +23,14 @@ var ErrMasterURL = errors.New("invalid master URL")
 func ParseMasterURL(url string) ([]string, error) {
 	rest, ok := strings.CutPrefix(url, "spark://")
 	if !ok && strings.Contains(url, "://") {
-		return nil, fmt.Errorf("%w: %q: want spark://host:7077[,host:7077…]", ErrMasterURL, url)
+		return nil, fmt.Errorf("%w: %q: expected spark://host:7077[,host:7077…]", ErrMasterURL, url)
 	}
 	var out []string
 	for addr := range strings.SplitSeq(rest, ",") {
 		addr = strings.TrimPrefix(strings.TrimSpace(addr), "spark://")
 		host, port, err := net.SplitHostPort(addr)
 		if n, bad := strconv.ParseUint(port, 10, 16); err != nil || host == "" || bad != nil || n == 0 {
-			return nil, fmt.Errorf("%w: %q in %q: want spark://host:7077[,host:7077…]", ErrMasterURL, addr, url)
+			return nil, fmt.Errorf("%w: %q in %q: expected spark://host:7077[,host:7077…]", ErrMasterURL, addr, url)
 		}
 		out = append(out, addr)
 	}

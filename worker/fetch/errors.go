@@ -57,7 +57,7 @@ func advice(err error, resource, dir string) string {
 	)
 	switch {
 	case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
-		return fmt.Sprintf("make room on the disk that holds %s, or give the worker another folder (SPARK_WORKER_DIR)",
+		return fmt.Sprintf("free up space on the disk that holds %s, or use another work directory (SPARK_WORKER_DIR)",
 			filepath.Dir(dir))
 	case errors.As(err, &noName):
 		return "use a host name that the workers can resolve"

@@ -99,7 +99,7 @@ func (c bucketConf) credentials(ctx context.Context, client *http.Client, amazon
 		text += fmt.Sprintf("; provider %.200q requires hadoop-aws in the Spark home", unsupported)
 	}
 	if roleErr != nil {
-		text += "; the machine has no role either: " + roleErr.Error()
+		text += "; the instance has no IAM role either: " + roleErr.Error()
 	}
 	return credentials.Value{}, fmt.Errorf("%w: %s: %w", ErrSettings, text, fs.ErrPermission)
 }

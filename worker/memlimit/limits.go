@@ -81,7 +81,7 @@ func own() (group, []string, error) {
 	case cgroups.Legacy, cgroups.Hybrid:
 		return ownV1()
 	}
-	return nil, nil, errors.New("no control groups are mounted at /sys/fs/cgroup")
+	return nil, nil, errors.New("no cgroups are mounted at /sys/fs/cgroup")
 }
 
 // removeLeftover removes the group of a worker that does not live any more.

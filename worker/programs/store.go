@@ -40,7 +40,7 @@ var (
 	// ErrPlatform is returned for a program that this machine cannot run.
 	ErrPlatform = errors.New("the program is for another platform")
 	// ErrDamaged is returned if the driver sends other bytes than it has announced.
-	ErrDamaged = errors.New("the driver sends another program than it has announced")
+	ErrDamaged = errors.New("the program does not match the hash that the driver announced")
 )
 
 // Config of a Store.
@@ -240,7 +240,7 @@ func (s *Store) fetch(
 	ctx context.Context, path string, p Program, fetch func(ctx context.Context, w io.Writer) error,
 ) (err error) {
 	if err := os.MkdirAll(s.cfg.Dir, 0o711); err != nil { // its names are hashes, which need not be listed
-		return fmt.Errorf("make the folder for programs of drivers: %w", err)
+		return fmt.Errorf("create the directory for driver programs: %w", err)
 	}
 	s.makeRoom(p.Size)
 	f, err := atomicfile.Create(path, mode)

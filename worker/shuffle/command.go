@@ -39,7 +39,8 @@ func commandLine(cfg Config, dir string) (launch.CommandLine, error) {
 	memory := 1024
 	if text := cfg.Env.Get("SPARK_DAEMON_MEMORY"); text != "" {
 		if memory, err = config.ParseMemoryMiB(text); err != nil || memory < 1 {
-			return launch.CommandLine{}, fmt.Errorf("SPARK_DAEMON_MEMORY %q is no memory size such as 512m: %w", text,
+			return launch.CommandLine{}, fmt.Errorf("SPARK_DAEMON_MEMORY %q is not a valid memory size, such as "+
+				"512m: %w", text,
 				cmp.Or(err, config.ErrInvalid))
 		}
 	}

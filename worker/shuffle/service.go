@@ -145,7 +145,7 @@ func (s *Service) runOnce(ctx context.Context, ready func()) error {
 	}
 	select {
 	case <-p.Exited():
-		return cmp.Or(err, fmt.Errorf("it ended with exit code %d", p.ExitCode()))
+		return cmp.Or(err, fmt.Errorf("it exited with code %d", p.ExitCode()))
 	default:
 		return errors.Join(err, p.Terminate(killGrace))
 	}
@@ -161,7 +161,7 @@ func (s *Service) awaitOther(ctx context.Context) error {
 		if err == nil {
 			conn.Close()
 		} else if errors.Is(err, syscall.ECONNREFUSED) {
-			return errors.New("the other shuffle service has ended")
+			return errors.New("the other shuffle service has stopped")
 		}
 	}
 	return nil
@@ -177,9 +177,9 @@ func (s *Service) awaitReady(ctx context.Context, p *process.Process) error {
 		}
 		select {
 		case <-p.Exited():
-			return fmt.Errorf("it ended with exit code %d before it answered; its log says why", p.ExitCode())
+			return fmt.Errorf("it exited with code %d before it was ready; see its log", p.ExitCode())
 		case <-ctx.Done():
-			return fmt.Errorf("it did not answer on port %d within %s", s.cfg.Settings.Port, startTimeout)
+			return fmt.Errorf("it did not respond on port %d within %s", s.cfg.Settings.Port, startTimeout)
 		case <-time.After(100 * time.Millisecond):
 		}
 	}

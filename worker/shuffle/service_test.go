@@ -202,7 +202,7 @@ func TestShuffleServiceFailsToStart(t *testing.T) {
 		want string
 	}{
 		"its port is taken": {answering(t, []byte("SSH-2.0\r\n....................")), "not a shuffle service"},
-		"it ends":           {workertest.FreePort(t), "exit code 3"},
+		"it ends":           {workertest.FreePort(t), "exited with code 3"},
 	} {
 		_, err := Start(t.Context(), fakeShuffle(t, c.port, "exit 3"))
 		if !errors.Is(err, ErrUnavailable) || !strings.Contains(err.Error(), c.want) {

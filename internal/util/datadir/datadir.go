@@ -30,7 +30,7 @@ func Lock(dir string) (*os.File, error) {
 		}
 		if time.Now().After(deadline) {
 			f.Close()
-			return nil, fmt.Errorf("%w: %s; stop that process, or give this one a --data-dir of its own", ErrInUse, dir)
+			return nil, fmt.Errorf("%w: %s; stop that process, or use another --data-dir", ErrInUse, dir)
 		}
 	}
 	return f, nil // err: the file system cannot lock directories

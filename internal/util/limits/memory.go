@@ -9,7 +9,7 @@ import (
 )
 
 // ErrMemory means that a connection was closed because the memory for messages was used up.
-var ErrMemory = errors.New("too much memory is in use by messages that are not served yet")
+var ErrMemory = errors.New("memory limit for pending messages exceeded")
 
 // Memory bounds how many bytes of messages all connections hold: those that are not complete, and
 // those that wait for an answer. A nil *Memory has no bound.
