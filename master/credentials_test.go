@@ -55,7 +55,7 @@ func TestMastersWithCredentials(t *testing.T) {
 		{"a program without a certificate", authority.WithoutCertificate(own.Fingerprint()).Dial, codes.Unauthenticated,
 			"no certificate was shown"},
 		{"one that expects another cluster", authority.WithoutCertificate(other.Fingerprint()).Dial, codes.Unavailable,
-			"another authority"},
+			"does not match the fingerprint"},
 	} {
 		conn, err := rpc.NewConnTo(c.dial, first.RPCAddr())
 		if err != nil {
