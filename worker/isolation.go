@@ -62,10 +62,10 @@ func (w *Worker) logIsolation() {
 		missing = append(missing, "managed users get no accounts of their own: "+problem.Error())
 	}
 	if isolation.MemoryOverhead == (config.MemorySize{}) {
-		missing = append(missing, "each may use any memory beside its heap")
+		missing = append(missing, "each can use unlimited non-heap memory")
 	}
 	if isolation.MemoryLimit == (config.MemorySize{}) {
-		missing = append(missing, "together they may use all memory of this machine")
+		missing = append(missing, "together they can use all memory of this host")
 	}
 	w.log.Info("isolation of executors and drivers", "run_as", w.accounts.String(),
 		"memory_limit_mib", w.memory.All/config.MiB, "left_out", strings.Join(missing, "; "))

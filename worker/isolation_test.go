@@ -21,8 +21,8 @@ func TestWhatIsLeftOutIsLogged(t *testing.T) {
 		want      []string
 		not       string
 	}{
-		{config.Isolation{}, []string{"run_as=\"the worker's own\"", "read each other's files", "beside its heap",
-			"all memory of this machine"}, "nothing"},
+		{config.Isolation{}, []string{"run_as=\"the worker's own\"", "read each other's files", "non-heap memory",
+			"all memory of this host"}, "nothing"},
 		{config.Isolation{RunAs: config.RunAs{Others: "70001"}, MemoryLimit: config.MemorySize{Bytes: config.GiB},
 			MemoryOverhead: config.MemorySize{Share: 0.1}}, []string{"run_as=70001", "memory_limit_mib=1024",
 			"left_out=\"\""}, "each"},

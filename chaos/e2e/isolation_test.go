@@ -95,8 +95,8 @@ func TestProgramsOfUsers(t *testing.T) {
 	s.runAs(accounts, owners)
 
 	hungry := start("alice", "hungry", suite.releases[0])
-	s.await(hungry, regexp.MustCompile(`is now EXITED \(Command exited with code \d+: the kernel killed `+
-		`a process of it at the limit of 1536 MiB`))
+	s.await(hungry, regexp.MustCompile(`is now EXITED \(Command exited with code \d+: a process ran out of memory `+
+		`\(killed by the OOM killer\) at the limit of 1536 MiB`))
 	s.must(hungry.Close())
 
 	s.driverOf("alice", accounts["alice"], secrets["alice"])

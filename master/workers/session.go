@@ -124,7 +124,7 @@ func (m *Manager) checkMachine(id string, machine authority.Identity) error {
 		return nil
 	}
 	return status.Errorf(codes.AlreadyExists, "worker id %s is held by a live worker with the certificate of %s, and "+
-		"this one has joined separately, as %s: give this one another --id", id, held.machine, machine)
+		"this worker joined separately as %s: use another --id", id, held.machine, machine)
 }
 
 // register commits the worker's registration. It turns a refusal into a status that the worker's
@@ -134,7 +134,7 @@ func (m *Manager) register(h *clusterpb.Hello) error {
 	old, previous := m.previousIncarnation(w)
 	if previous == previousAlive {
 		return status.Errorf(codes.AlreadyExists,
-			"worker id %s is held by a live worker at %s:%d: give this one another --id", w.ID, old.Host, old.Port)
+			"worker id %s is held by a live worker at %s:%d: use another --id", w.ID, old.Host, old.Port)
 	}
 	c := &fsm.RegisterWorker{Worker: w, PreviousMayRun: previous == previousSilent, FlapPenalty: m.deps.Health.Died(),
 		Drain: drainOf(h)}
