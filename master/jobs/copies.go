@@ -39,7 +39,7 @@ func (s *Server) replicate(ctx context.Context, c *clusterpb.ChunkCopy) error {
 		}()
 	}
 	missing := len(voters)/2 + 1
-	failure := status.Error(codes.Unavailable, "no majority of the masters has stored a file of the job")
+	failure := status.Error(codes.Unavailable, "a file of the job could not be stored on a majority of the masters")
 	for range voters {
 		if err := <-outcomes; err == nil {
 			missing--
@@ -73,7 +73,7 @@ func (s *Server) fetch(ctx context.Context, folder string, n *clusterpb.ChunkNam
 	if lost {
 		return nil, status.Error(codes.DataLoss, "no master has the files of the job any more")
 	}
-	return nil, status.Error(codes.Unavailable, "the masters that have the files of the job do not answer")
+	return nil, status.Error(codes.Unavailable, "the masters that have the files of the job do not respond")
 }
 
 // ask calls a method of another master.

@@ -92,8 +92,8 @@ func (s *Server) SubmitJob(ctx context.Context, r *clusterpb.SubmitJobRequest) (
 		return nil, err
 	}
 	if s.deps.State().CanWrite(&fsm.CommitJournal{}) != nil {
-		return nil, status.Error(codes.FailedPrecondition, "the masters are being upgraded, and take jobs when that "+
-			"is finished: run clusterctl masters finish-upgrade")
+		return nil, status.Error(codes.FailedPrecondition, "detached jobs are unavailable until the upgrade is "+
+			"finished: run clusterctl masters finish-upgrade")
 	}
 	if failed := s.cannotFollow(r.GetAfter()); failed != "" {
 		return nil, status.Error(codes.FailedPrecondition, failed)
@@ -227,8 +227,8 @@ func (s *Server) RemoveJob(ctx context.Context, ref *clusterpb.JobRef) (*cluster
 	}
 	reply, err := s.RemoveCopies(ctx, ref)
 	if err == nil && len(missed) > 0 {
-		err = status.Errorf(codes.FailedPrecondition, "the job is removed, but not on master %s: repeat this when "+
-			"it answers", strings.Join(missed, ", "))
+		err = status.Errorf(codes.FailedPrecondition, "the job is removed, but not on master %s: run this again when "+
+			"it responds", strings.Join(missed, ", "))
 	}
 	return reply, err
 }
@@ -260,8 +260,8 @@ func (s *Server) findOwn(ctx context.Context, id string) (record, error) {
 	}
 	r, ok := s.find(id)
 	if !ok || expired(r.Driver, time.Now()) {
-		return record{}, status.Errorf(codes.NotFound, "there is no detached job %.100s; jobs are kept for a week "+
-			"after their end, and clusterctl driver list shows them", id)
+		return record{}, status.Errorf(codes.NotFound, "detached job %.100s not found; jobs are retained for a week "+
+			"after they complete (see clusterctl driver list)", id)
 	}
 	if access.CheckEnd(ctx, access.OwnersOfDriver(r.Driver)...) != nil {
 		return record{}, status.Errorf(codes.PermissionDenied, "job %s belongs to another user", r.Driver.ID)

@@ -83,8 +83,8 @@ func (s store) put(c *clusterpb.ChunkCopy) error {
 	if space, err := diskspace.Of(filepath.Dir(s.dir)); err == nil {
 		// Keep more free than the log store does, so that jobs do not displace the logs of workers.
 		if keep := max(4*space.Reserve(), s.minFree); space.Free < keep {
-			return status.Errorf(codes.ResourceExhausted, "master %s has less than %d MiB of its disk free; make "+
-				"room, such as by clusterctl run remove ID", s.master, keep>>20)
+			return status.Errorf(codes.ResourceExhausted, "master %s has less than %d MiB of its disk free; free up "+
+				"space, for example with clusterctl run remove ID", s.master, keep>>20)
 		}
 	}
 	data := binary.BigEndian.AppendUint32(slices.Clip(c.GetData()), crc32.ChecksumIEEE(c.GetData()))

@@ -91,8 +91,8 @@ func (d Deps) read(ctx context.Context, r logpage.Request) (logpage.Piece, error
 	out.Ended = reply.GetEnded()
 	if at := reply.GetKeptMs(); at != 0 {
 		out.First = reply.GetKeptStart()
-		out.Kept = fmt.Sprintf("This is the end of the log as masters have kept it, since %s. What was written after "+
-			"%s UTC is missing.", reply.GetKeptReason(), time.UnixMilli(at).UTC().Format(time.DateTime))
+		out.Kept = fmt.Sprintf("This is the log tail that the masters retained, since %s. Output after %s UTC is "+
+			"missing.", reply.GetKeptReason(), time.UnixMilli(at).UTC().Format(time.DateTime))
 	}
 	return out, nil
 }

@@ -52,7 +52,7 @@ func TestLogPages(t *testing.T) {
 			">test<", ">abc<", "2 - 5 of 5"},
 		"/logPage/?appId=app-x&executorId=3&logType=stderr": {"of app-x<"},
 		"/logPage/?appId=app-x&executorId=4&logType=stderr": {">abc<",
-			"since its worker is gone. What was written after 2026-12-17 10:42:07 UTC is missing."},
+			"since its worker is gone. Output after 2026-12-17 10:42:07 UTC is missing."},
 		"/logPage/?self&logType=out":                        {">masters/<", "Log of master m1"},
 		"/logPage/?appId=app-x&executorId=y&logType=stderr": {"is not a number"},
 		"/logPage/?driverId=driver-1&logType=stderr": {">drivers/<", "Driver driver-1",

@@ -35,8 +35,8 @@ func (l *Leader) register(
 	err = l.deps.Propose(l.ctx, c, &done)
 	switch {
 	case errors.Is(err, fsm.ErrNotInForce):
-		return done, status.Error(codes.InvalidArgument, "the masters are being upgraded, and take such applications "+
-			"when that is finished: run clusterctl masters finish-upgrade")
+		return done, status.Error(codes.InvalidArgument, "such applications are unavailable until the upgrade is "+
+			"finished: run clusterctl masters finish-upgrade")
 	case fsm.RefusalCode(err) != fsm.CodeOK:
 		return done, status.Error(codes.InvalidArgument, err.Error())
 	case l.ctx.Err() != nil:

@@ -14,15 +14,15 @@ func refusePath(rest string) string {
 	if !utf8.ValidString(rest) || strings.ContainsFunc(rest, unicode.IsControl) || strings.ContainsAny(rest, `;\`) ||
 		strings.Contains(rest, "//") {
 		// Jetty ignores what follows a semicolon.
-		return "The path has characters that no page of Spark has."
+		return "The path contains characters that are not valid in a Spark UI path."
 	}
 	for segment := range strings.SplitSeq(rest, "/") {
 		switch {
 		case segment == "." || segment == "..":
 			return "The path has a segment " + segment + "."
 		case strings.EqualFold(segment, "kill"):
-			return "Jobs and stages cannot be killed through a master. Do it at the driver's own address if " +
-				"that is open, or kill the application on its page here."
+			return "Jobs and stages cannot be killed through a master. Use the driver's own address if it is " +
+				"reachable, or kill the application on its page here."
 		}
 	}
 	return ""

@@ -101,13 +101,14 @@ func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case r.Header.Get("Sec-Fetch-Site") == "same-origin" && r.Header.Get("Sec-Fetch-Mode") != "navigate":
 		// Pages of programs are in a sandbox, and so of another origin. This page is ours: it links
 		// to them, but has no use for their scripts.
-		p.fail(w, r, http.StatusForbidden, &unavailable{notAllowed, "A page of a master loads nothing from programs."})
+		p.fail(w, r, http.StatusForbidden, &unavailable{notAllowed, "The web UI of a master cannot load resources " +
+			"from applications."})
 	case r.Method == http.MethodOptions:
 		allowOtherOrigins(w.Header())
 		w.WriteHeader(http.StatusNoContent)
 	case r.Method != http.MethodGet && r.Method != http.MethodHead:
 		w.Header().Set("Allow", "GET, HEAD")
-		p.fail(w, r, http.StatusMethodNotAllowed, &unavailable{notAllowed, "Only reading passes through a master."})
+		p.fail(w, r, http.StatusMethodNotAllowed, &unavailable{notAllowed, "The proxy is read-only."})
 	default:
 		p.serve(w, r, presented, id, rest)
 	}
@@ -156,7 +157,7 @@ func (p *Proxy) serve(w http.ResponseWriter, r *http.Request, presented, id, res
 	default:
 		w.Header().Set("Retry-After", "5")
 		p.fail(w, r, http.StatusServiceUnavailable, &unavailable{"Busy", fmt.Sprintf(
-			"This master passes on %d requests already. Try again, or use another master.", maxRequests)})
+			"This master is already proxying %d requests. Try again, or use another master.", maxRequests)})
 		return
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), requestTimeout)
@@ -171,7 +172,7 @@ func (p *Proxy) redirect(w http.ResponseWriter, r *http.Request, s *fsm.State, t
 	if err != nil {
 		w.Header().Set("Retry-After", "1")
 		p.fail(w, r, http.StatusServiceUnavailable, &unavailable{"Try again",
-			fmt.Sprintf("This master could not prepare the way to the pages of %s: %v", t.id, err)})
+			fmt.Sprintf("This master could not set up the proxy for %s: %v", t.id, err)})
 		return
 	}
 	now := p.deps.Now()
@@ -230,8 +231,8 @@ func (p *Proxy) pass(w http.ResponseWriter, r *http.Request, t *target, token, r
 				return // the browser has gone
 			}
 			p.deps.Log.Debug("proxy request failed", t.what, t.id, "address", t.dial, "error", err)
-			p.fail(w, r, http.StatusBadGateway, &unavailable{"The " + t.what + " does not answer",
-				fmt.Sprintf("This master asked %s for the page: %v", t.dial, err)})
+			p.fail(w, r, http.StatusBadGateway, &unavailable{"The " + t.what + " does not respond",
+				fmt.Sprintf("The request to %s failed: %v", t.dial, err)})
 		},
 	}
 	proxy.ServeHTTP(w, r)

@@ -268,8 +268,8 @@ func TestWhyThereAreNoPages(t *testing.T) {
 	ended := f.app("127.0.0.1", f.program.URL)
 	f.Do(&fsm.FinishApplication{AppID: ended, State: fsm.AppFinished}, nil)
 	for path, want := range map[string]string{
-		root:                                     "The application does not answer",
-		"/proxy/" + ended + "/":                  "The application has ended",
+		root:                                     "The application does not respond",
+		"/proxy/" + ended + "/":                  "The application has completed",
 		"/proxy/" + f.app("127.0.0.1", "") + "/": "spark.ui.enabled=false",
 		"/proxy/" + f.app("127.0.0.1", "javascript:alert(1)") + "/": "javascript:alert(1)",
 		"/proxy/<script>/": "&lt;script&gt;",

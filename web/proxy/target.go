@@ -32,8 +32,8 @@ func find(s *fsm.State, id string) (*target, error) {
 	}
 	for c := range s.CompletedApps() {
 		if c.App.ID == id {
-			return nil, &unavailable{"The application has ended", "Its pages ended with its driver. " +
-				"If it wrote an event log (spark.eventLog.enabled), Spark's history server shows them."}
+			return nil, &unavailable{"The application has completed", "Its UI stopped with its driver. If it wrote " +
+				"an event log (spark.eventLog.enabled), use Spark's history server."}
 		}
 	}
 	return nil, &unavailable{"Not found", fmt.Sprintf("No application or worker has the ID %q.", id)}
@@ -41,15 +41,15 @@ func find(s *fsm.State, id string) (*target, error) {
 
 func appTarget(a *fsm.App) (*target, error) {
 	if a.UIURL == "" {
-		return nil, &unavailable{"The application has no pages",
-			"Its driver runs with spark.ui.enabled=false, or found no free port for them."}
+		return nil, &unavailable{"The application has no UI",
+			"Its driver runs with spark.ui.enabled=false, or found no free port for it."}
 	}
 	return newTarget("application", a.ID, a.UIURL, a.RegisteredFrom)
 }
 
 func workerTarget(w *fsm.Worker) (*target, error) {
 	if w.State == fsm.WorkerDead {
-		return nil, &unavailable{"The worker is DEAD", "Its pages ended with it."}
+		return nil, &unavailable{"The worker is DEAD", "Its web UI stopped with it."}
 	}
 	return newTarget("worker", w.ID, w.WebUIURL, config.Unbracket(w.Host))
 }
@@ -60,11 +60,11 @@ func newTarget(what, id, address, host string) (*target, error) {
 	u, err := url.Parse(address)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" {
 		return nil, &unavailable{"No address",
-			fmt.Sprintf("The %s reports %q as the address of its pages.", what, address)}
+			fmt.Sprintf("The %s reports %q as the address of its web UI.", what, address)}
 	}
 	if host == "" {
-		return nil, &unavailable{"No address", fmt.Sprintf("From which machine the %s registered is not known. "+
-			"Its pages may be at %s.", what, address)}
+		return nil, &unavailable{"No address", fmt.Sprintf("The host from which the %s registered is unknown. Its "+
+			"web UI may be at %s.", what, address)}
 	}
 	port := u.Port()
 	if port == "" {

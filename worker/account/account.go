@@ -27,7 +27,7 @@ type Account struct {
 }
 
 // ErrUnknown is returned for an account that this machine does not have.
-var ErrUnknown = errors.New("this machine has no such account")
+var ErrUnknown = errors.New("account not found on this host")
 
 // Lookup finds an account by its name. A number, or UID:GID, needs no account: containers often have
 // none.

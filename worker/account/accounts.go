@@ -24,7 +24,7 @@ var (
 	// ErrRoot is returned for programs that would run as root.
 	ErrRoot = errors.New("executors and drivers would run as root")
 	// ErrPrivileges is returned if the worker may not run programs as other accounts.
-	ErrPrivileges = errors.New("this worker may not run programs as other accounts")
+	ErrPrivileges = errors.New("this worker is not permitted to run processes as other accounts")
 )
 
 const (
@@ -70,8 +70,8 @@ func (a *Accounts) check(name string, dirs []string) error {
 	var errs []error
 	for _, dir := range dirs {
 		if err := account.canEnter(dir); err != nil {
-			errs = append(errs, fmt.Errorf("%s: account %s cannot use a directory that its programs need: %w; make it "+
-				"readable, or choose another directory or account", key, account, err))
+			errs = append(errs, fmt.Errorf("%s: account %s cannot use a directory that its applications need: %w; "+
+				"make it readable, or choose another directory or account", key, account, err))
 		}
 	}
 	return errors.Join(errs...)
@@ -105,8 +105,8 @@ func (a *Accounts) CheckRoot() error {
 	if a.settings.Set() || a.settings.AllowRoot || os.Geteuid() != 0 {
 		return nil
 	}
-	return fmt.Errorf("%w, since this worker does: set %s to another account, run the worker as another one, or "+
-		"allow it by %s=true", ErrRoot, key, keyRoot)
+	return fmt.Errorf("%w, because this worker runs as root: set %s to another account, run the worker as another "+
+		"user, or set %s=true", ErrRoot, key, keyRoot)
 }
 
 // For returns the account for programs of a user; nil for the worker's own. user is "" if all programs
@@ -121,7 +121,7 @@ func (a *Accounts) For(user string) (*Account, error) {
 	}
 	switch {
 	case name == "" && user == "", name == config.SameName && user == "":
-		return nil, fmt.Errorf("%w: the program has the credential that all share, and %s has no account for that",
+		return nil, fmt.Errorf("%w: the application uses the shared secret, and %s has no default account",
 			ErrNoAccount, key)
 	case name == "":
 		return nil, fmt.Errorf("%w: add %s to %s", ErrNoAccount, user, key)
@@ -145,7 +145,7 @@ func (a *Accounts) lookup(name string) (*Account, error) {
 	case err != nil:
 		return nil, fmt.Errorf("%s: %w", key, err)
 	case account.UID == 0 && !a.settings.AllowRoot:
-		return nil, fmt.Errorf("%s: %w; allow it by %s=true", key, ErrRoot, keyRoot)
+		return nil, fmt.Errorf("%s: %w; to allow it, set %s=true", key, ErrRoot, keyRoot)
 	case int(account.UID) == os.Geteuid():
 		return nil, nil //nolint:nilnil // the worker's own
 	}

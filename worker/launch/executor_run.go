@@ -107,7 +107,7 @@ func (r *executorRun) exited(p *child, driver *driverProbe, memory *memoryWatch)
 	case code != 0 && reason != "":
 		message += ": " + reason
 	case noMemory:
-		message += ": the kernel killed it, since there was no memory left"
+		message += ": out of memory (killed by the OOM killer)"
 	case code != 0:
 		if problem := driver.result(); problem != nil {
 			r.driverUnreachable(r.entry, problem, false)

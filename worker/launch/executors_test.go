@@ -57,7 +57,7 @@ func TestExecutorWithoutMemory(t *testing.T) {
 	for _, c := range []struct{ script, want string }{
 		{"kill -9 $$", "Command exited with code 137"},
 		{"echo 'oom_kill 8' >" + file + "; kill -9 $$",
-			"Command exited with code 137: the kernel killed it, since there was no memory left"},
+			"Command exited with code 137: out of memory (killed by the OOM killer)"},
 	} {
 		if err := os.WriteFile(file, []byte("nr_free_pages 1\noom_kill 7\n"), 0o600); err != nil {
 			t.Fatal(err)

@@ -93,7 +93,8 @@ func (h *SparkHomes) Pick(app releases.App) (releases.Home, error) {
 	if len(have) == 0 {
 		have = []string{"no Spark at all"}
 	}
-	return releases.Home{}, fmt.Errorf("%w: the application is of %s, here is %s; add --spark-home with its release",
+	return releases.Home{}, fmt.Errorf("%w: the application needs %s, and this worker has %s; add that version to "+
+		"--spark-home",
 		ErrNoHome, want, strings.Join(have, ", "))
 }
 

@@ -52,13 +52,13 @@ func (m *memoryLimit) problem() string {
 	}
 	const mib = config.MiB
 	if own {
-		return fmt.Sprintf("the kernel killed a process of it at the limit of %d MiB of memory, %d MiB for the heap "+
-			"and %d MiB beside it: raise spark.firesteel.worker.memoryOverhead on the worker, or let the program use "+
-			"less", (m.heap+m.overhead)/mib, m.heap/mib, m.overhead/mib)
+		return fmt.Sprintf("a process ran out of memory (killed by the OOM killer) at the limit of %d MiB, %d MiB of "+
+			"heap plus %d MiB of overhead: raise spark.firesteel.worker.memoryOverhead on the worker, or use less "+
+			"memory", (m.heap+m.overhead)/mib, m.heap/mib, m.overhead/mib)
 	}
 	if m.all == 0 {
-		return "the kernel killed a process of it, since there was no memory left"
+		return "a process ran out of memory (killed by the OOM killer)"
 	}
-	return fmt.Sprintf("the kernel killed a process of it, since all executors and drivers of this worker together "+
-		"reached the limit of %d MiB of memory (spark.firesteel.worker.memoryLimit)", m.all/mib)
+	return fmt.Sprintf("a process ran out of memory (killed by the OOM killer): this worker's executors and drivers "+
+		"together reached the limit of %d MiB (spark.firesteel.worker.memoryLimit)", m.all/mib)
 }

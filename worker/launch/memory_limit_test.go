@@ -41,9 +41,9 @@ func TestMemoryLimitIsNamed(t *testing.T) {
 		overhead config.MemorySize
 		want     string // of the message
 	}{
-		{0, config.MemorySize{Bytes: 100 * config.MiB}, "the limit of 164 MiB of memory, 64 MiB for the heap and 100"},
-		{0, config.MemorySize{Share: 0.1}, "the limit of 448 MiB of memory, 64 MiB for the heap and 384"},
-		{200 * config.MiB, config.MemorySize{}, "of this worker together reached the limit of 200 MiB"},
+		{0, config.MemorySize{Bytes: 100 * config.MiB}, "the limit of 164 MiB, 64 MiB of heap plus 100"},
+		{0, config.MemorySize{Share: 0.1}, "the limit of 448 MiB, 64 MiB of heap plus 384"},
+		{200 * config.MiB, config.MemorySize{}, "drivers together reached the limit of 200 MiB"},
 		{0, config.MemorySize{Bytes: 2 * config.GiB}, ""},
 	} {
 		f := newFixture(t, useMemory, func(cfg *ExecutorsConfig) { cfg.Memory = limited(t, c.all, c.overhead) })
