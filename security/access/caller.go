@@ -60,7 +60,7 @@ func CallerOf(ctx context.Context) *Caller {
 }
 
 // ErrNotYours is returned by CheckEnd.
-var ErrNotYours = errors.New("it is not yours: its owner may end it, and operators")
+var ErrNotYours = errors.New("permission denied: only the owner or an operator can do this")
 
 // CheckEnd returns why the caller of a context may not end an application or a driver that belongs
 // to one of the owners; nil if they may.

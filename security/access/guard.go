@@ -119,8 +119,8 @@ func (g *Guard) callerOfCall(
 }
 
 // errNoLogin is the refusal of a request without a credential.
-var errNoLogin = errors.New("no certificate was shown, and no token: log in with clusterctl login, or give a token " +
-	"by FIRESTEEL_TOKEN or --token-file, and by HTTP as the header Authorization: Bearer TOKEN")
+var errNoLogin = errors.New("not logged in (no certificate was shown, and no token): run clusterctl login, or pass a " +
+	"token in FIRESTEEL_TOKEN, --token-file or the HTTP header Authorization: Bearer TOKEN")
 
 // refusal returns why a caller may not do what the rule is for.
 func (r rule) refusal(c *Caller) error {
@@ -128,9 +128,9 @@ func (r rule) refusal(c *Caller) error {
 	case c.Role == fsm.RoleNone:
 		return errNoLogin
 	case r.least == fsm.RoleNone && r.workers:
-		return errors.New("only machines of this cluster may do this: you are " + c.String())
+		return errors.New("permission denied: only masters and workers may do this; you are " + c.String())
 	case r.least == fsm.RoleNone:
-		return errors.New("only masters of this cluster may do this: you are " + c.String())
+		return errors.New("permission denied: only masters may do this; you are " + c.String())
 	case c.hidden && c.Role >= r.least:
 		return errors.New("you are " + c.String() + ", and spark.ui.view.acls does not name you")
 	}

@@ -123,7 +123,7 @@ func (g *Guard) callerOfRequest(r *http.Request, routes *Routes, need rule, cred
 }
 
 var errForeignForm = errors.New(
-	"this browser does not say from which page the form was sent: use a newer one, or clusterctl")
+	"this browser does not report the origin of the form: use a newer browser, or clusterctl")
 
 // fromOwnPage reports whether a request that changes something comes from a page of ours. A browser
 // that says so has been checked (package httpserver); one that says nothing cannot be trusted with a

@@ -40,7 +40,7 @@ var ErrSession = errors.New("the session has ended: log in again")
 // errSessionElsewhere refuses a session on gRPC, on REST and for changes through the HTTP API. Browsers
 // send a cookie to all ports of a host, also to those of users' programs, so a session must not be able
 // to make tokens or run programs.
-var errSessionElsewhere = errors.New("a login is for the pages only: give a token")
+var errSessionElsewhere = errors.New("a session cookie is valid only for the web UI: use a token")
 
 // maxGroupsText is the size in bytes above which a session has only the groups that matter: browsers
 // drop a cookie of more than 4 KiB.

@@ -88,10 +88,10 @@ func (c *Credentials) set(key *ecdsa.PrivateKey, certificate []byte, b Bundle) e
 		m.own.Certificate = append(m.own.Certificate, retired.Raw)
 	}
 	if m.own.Leaf, err = x509.ParseCertificate(certificate); err != nil {
-		return fmt.Errorf("read this machine's certificate: %w", err)
+		return fmt.Errorf("read this host's certificate: %w", err)
 	}
 	if !key.PublicKey.Equal(m.own.Leaf.PublicKey) {
-		return errors.New("this machine's certificate belongs to another key")
+		return errors.New("this host's certificate belongs to another key")
 	}
 	if m.self, err = identityOf(m.own.Leaf); err != nil {
 		return err
@@ -292,8 +292,8 @@ func (m *material) rootsFor(chain []*x509.Certificate) (*x509.CertPool, error) {
 			return withSuccessors(cert, chain[1:]), nil
 		}
 	}
-	return nil, fmt.Errorf("the cluster there has another authority than the one with the fingerprint %.16s…: it is "+
-		"another cluster, or the token is too old", m.fingerprint)
+	return nil, fmt.Errorf("the cluster's certificate authority does not match the fingerprint %.16s…: it is another "+
+		"cluster, or the token is too old", m.fingerprint)
 }
 
 // withSuccessors returns an authority, the one that has replaced it, and so on, as far as they are
@@ -318,8 +318,8 @@ func (m *material) reason(cert *x509.Certificate, err error) string {
 	var invalid x509.CertificateInvalidError
 	if errors.As(err, &invalid) && invalid.Reason == x509.Expired {
 		const minute = "2006-01-02 15:04 MST"
-		return fmt.Sprintf("it is valid from %s to %s: see whether the clocks of both machines are right, else let "+
-			"the machine join again with a new token", cert.NotBefore.UTC().Format(minute),
+		return fmt.Sprintf("it is valid from %s to %s: check the clocks of both hosts, or rejoin this host with a "+
+			"new token", cert.NotBefore.UTC().Format(minute),
 			cert.NotAfter.UTC().Format(minute))
 	}
 	if i, none := identityOf(cert); none == nil && i.Cluster != m.self.Cluster {

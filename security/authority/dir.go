@@ -22,7 +22,7 @@ const (
 )
 
 // ErrNone means that a directory has no credentials: the machine has not joined a cluster yet.
-var ErrNone = errors.New("this machine has no credentials")
+var ErrNone = errors.New("this host has no credentials")
 
 // Bundle has the secrets that the machines of a cluster share. It never is in Raft's log or in a
 // snapshot: masters send it to each other, and to workers without the key of the authority.
@@ -68,7 +68,7 @@ func (b Bundle) ForWorker() Bundle {
 // Authority returns the authority that issues certificates. On workers it is an error.
 func (b Bundle) Authority() (*Authority, error) {
 	if len(b.Keys) == 0 || len(b.Trusted) == 0 {
-		return nil, errors.New("the key of the cluster's authority lies on its masters only")
+		return nil, errors.New("the CA key is stored only on masters")
 	}
 	cert, err := parseCertificate(b.Trusted[0])
 	if err != nil {
@@ -170,23 +170,24 @@ func loadBundle(dir string) (b Bundle, err error) {
 }
 
 func damaged(dir, file string, err error) error {
-	return fmt.Errorf("%s cannot be used: %w; restore it from a backup, or delete %s and let this machine join with a "+
-		"new token", filepath.Join(dir, file), err, dir)
+	return fmt.Errorf("%s cannot be used: %w; restore it from a backup, or delete %s and rejoin with a new token",
+		filepath.Join(dir, file), err, dir)
 }
 
 // readSecret reads a file that only its owner may read or write.
 func readSecret(path string) ([]byte, error) {
 	info, err := os.Stat(path)
 	if err != nil {
-		return nil, fmt.Errorf("read this machine's credentials: %w", err)
+		return nil, fmt.Errorf("read this host's credentials: %w", err)
 	}
 	if mode := info.Mode().Perm(); mode&0o077 != 0 {
-		return nil, fmt.Errorf("%s has mode %04o, so others can use its keys: chmod 600 it, and consider them known",
+		return nil, fmt.Errorf("%s has mode %04o, so other users can read its keys: run chmod 600 on it, and treat "+
+			"the keys as compromised",
 			path, mode)
 	}
 	text, err := os.ReadFile(path)
 	if err != nil {
-		return nil, fmt.Errorf("read this machine's credentials: %w", err)
+		return nil, fmt.Errorf("read this host's credentials: %w", err)
 	}
 	return text, nil
 }
@@ -197,7 +198,7 @@ func (c *Credentials) Store(dir string) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return fmt.Errorf("store this machine's credentials: %w", err)
+		return fmt.Errorf("store this host's credentials: %w", err)
 	}
 	if err := c.current.Load().save(dir); err != nil {
 		return err
@@ -229,7 +230,7 @@ func saveBundle(dir string, b Bundle) error {
 // writeSecret replaces a file so that a crash leaves the old or the new one, never a part.
 func writeSecret(dir, file string, text []byte) error {
 	if err := atomicfile.Write(filepath.Join(dir, file), text, 0o600); err != nil {
-		return fmt.Errorf("store this machine's credentials: %w", err)
+		return fmt.Errorf("store this host's credentials: %w", err)
 	}
 	return nil
 }

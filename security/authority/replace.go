@@ -34,7 +34,7 @@ const (
 )
 
 // ErrReplacing means that a key is being replaced already.
-var ErrReplacing = errors.New("the last replacement has not ended: see clusterctl certs list")
+var ErrReplacing = errors.New("the previous rotation has not finished: see clusterctl certs list")
 
 func newReplacement(now time.Time, use, drop time.Duration) Replacement {
 	return Replacement{Step: 1, Use: now.Add(use).UnixMilli(), Drop: now.Add(use + drop).UnixMilli()}

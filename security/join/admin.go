@@ -64,8 +64,8 @@ func (s *Server) RevokeCertificates(
 ) (*clusterpb.RevokeCertificatesReply, error) {
 	role, id, _ := strings.Cut(r.GetIdentity(), " ")
 	if id == "" || role != string(authority.Master) && role != string(authority.Worker) {
-		return nil, status.Errorf(codes.InvalidArgument, "%q is no machine: write it as clusterctl certs list does, "+
-			"such as \"worker w1.example\"", r.GetIdentity())
+		return nil, status.Errorf(codes.InvalidArgument, "invalid host %q: use the form that clusterctl certs list "+
+			"prints, such as \"worker w1.example\"", r.GetIdentity())
 	}
 	if s.Credentials == nil {
 		return nil, errNoAuthority
@@ -128,5 +128,5 @@ func (s *Server) revocations() map[string]time.Time {
 	return until
 }
 
-var errNoAuthority = status.Error(codes.FailedPrecondition, "this cluster has no authority: it runs without "+
-	"authentication. clusterd init makes a cluster that has it")
+var errNoAuthority = status.Error(codes.FailedPrecondition, "this cluster has no certificate authority, because it "+
+	"runs without authentication; clusterd init creates a cluster with one")

@@ -40,7 +40,7 @@ func ParseInvitation(text string, role authority.Role) (Invitation, error) {
 		return Invitation{}, err
 	}
 	if parsed.Role == fsm.RoleNone {
-		return Invitation{}, errors.New("this token is for a person, not for a machine")
+		return Invitation{}, errors.New("this is a user token, not a join token")
 	}
 	if parsed.Role.String() != string(role) {
 		return Invitation{}, fmt.Errorf("this token is for a %s, not for a %s", parsed.Role, role)
@@ -53,8 +53,8 @@ func ParseInvitation(text string, role authority.Role) (Invitation, error) {
 		i.Masters = append(i.Masters, host)
 	}
 	if !found || len(i.Masters) == 0 {
-		return Invitation{}, errors.New("the token does not say where the masters are: write it as TOKEN@HOST, with " +
-			"the name of any master, and :PORT unless its --rpc-port is " + DefaultPort)
+		return Invitation{}, errors.New("the token has no master address: write it as TOKEN@HOST, with the hostname " +
+			"of any master, and :PORT unless its --rpc-port is " + DefaultPort)
 	}
 	return i, nil
 }

@@ -65,8 +65,8 @@ type Server struct {
 func (s *Server) Join(ctx context.Context, r *clusterpb.JoinRequest) (*clusterpb.CertificateReply, error) {
 	t, err := token.Parse(r.GetToken())
 	if err == nil && !t.Role.Machine() {
-		err = errors.New("this is a token for a person: machines join with one that clusterctl tokens create makes " +
-			"with --role worker or --role master")
+		err = errors.New("this is a user token: hosts join with a token from clusterctl tokens create --role worker " +
+			"or --role master")
 	}
 	if err == nil && len(r.GetCertificateRequest()) == 0 {
 		err = errors.New("no certificate is asked for")
@@ -99,7 +99,7 @@ func (s *Server) Join(ctx context.Context, r *clusterpb.JoinRequest) (*clusterpb
 	if fsm.RefusalCode(err) != fsm.CodeOK {
 		s.Refused()
 		log.Warn("machine refused", "error", err)
-		return nil, status.Errorf(codes.PermissionDenied, "%v: make a new one with clusterctl tokens create", err)
+		return nil, status.Errorf(codes.PermissionDenied, "%v: create a new one with clusterctl tokens create", err)
 	}
 	if err != nil {
 		return nil, s.Status(err)

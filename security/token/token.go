@@ -44,7 +44,7 @@ var Pattern = regexp.MustCompile(`fs-(user|worker|master)-[0-9a-f]{64}-[a-z2-7]+
 
 // ErrMalformed is returned for a text that is no token.
 var ErrMalformed = errors.New(
-	"this is no token: one begins with fs-user-, fs-worker- or fs-master-, and must be copied as a whole")
+	"invalid token: a token begins with fs-user-, fs-worker- or fs-master-, and must be copied in full")
 
 // Spec says what a new token permits.
 type Spec struct {

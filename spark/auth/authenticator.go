@@ -93,12 +93,12 @@ type refusedAsk struct {
 const (
 	errSecret = Refusal("this cluster does not know the secret (spark.authenticate.secret); if yours was " +
 		"rotated, log in again and run clusterctl env")
-	errPlain  = Refusal("this cluster authenticates its peers: set spark.authenticate=true and " +
+	errPlain = Refusal("this cluster authenticates its peers: set spark.authenticate=true and " +
 		"spark.authenticate.secret")
 	errNoCTR = Refusal("this cluster accepts AES/GCM only: set spark.network.crypto.cipher=AES/GCM/NoPadding")
 	errNoTLS = Refusal("this cluster encrypts Spark's RPC: set spark.ssl.rpc.enabled=true")
-	errInTLS = Refusal("spark.network.crypto.enabled does not go together with spark.ssl.rpc.enabled, which encrypts " +
-		"everything: leave it out")
+	errInTLS = Refusal("spark.network.crypto.enabled cannot be combined with spark.ssl.rpc.enabled, which already " +
+		"encrypts all traffic: disable it")
 	errNoDigest = Refusal("this cluster does not accept DIGEST-MD5: set spark.network.crypto.enabled=true")
 )
 

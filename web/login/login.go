@@ -100,7 +100,7 @@ func (s *Server) takeToken(w http.ResponseWriter, r *http.Request) {
 	if err == nil {
 		var c *access.Caller
 		if c, err = s.deps.Identify(r.Context(), text); err == nil && !c.Role.Person() {
-			err = errors.New("it is for machines")
+			err = errors.New("it is a join token")
 		}
 	}
 	if errors.Is(err, access.ErrUnchecked) {
@@ -189,4 +189,4 @@ func Refuse(w http.ResponseWriter, r *http.Request, status int, reason error) {
 	redirect(w, to)
 }
 
-var errBegunElsewhere = errors.New("this login was begun in another browser, or too long ago: begin it again")
+var errBegunElsewhere = errors.New("this login was started in another browser, or has expired: start again")

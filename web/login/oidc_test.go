@@ -90,7 +90,7 @@ func TestLoginByOIDC(t *testing.T) {
 	// name.
 	for _, query := range []string{"", "?code=x&state=y"} {
 		if at, page := fetch(t, newBrowser(t), s.URL+callbackPath+query); !strings.Contains(page,
-			"begun in another browser") {
+			"started in another browser") {
 			t.Errorf("at %s: %s", at, page)
 		}
 	}
