@@ -15,6 +15,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/util/ownlog"
+	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/web/layout"
 	"github.com/firesteel/firesteel/web/logpage"
@@ -140,23 +141,11 @@ func describeDriver(s *fsm.State, id string) logpage.Subject {
 }
 
 func findApp(s *fsm.State, id string) (*fsm.App, []*fsm.Executor) {
-	if a, ok := s.App(id); ok {
-		var all []*fsm.Executor
-		for e := range s.Executors(a) {
-			all = append(all, e)
-		}
-		return a, all
+	r := view.Lookup(s)
+	if a, ok := r.FindApp(id); ok {
+		return a, r.Executors(a)
 	}
-	var found *fsm.CompletedApp
-	for c := range s.CompletedApps() {
-		if c.App.ID == id {
-			found = c // the newest
-		}
-	}
-	if found == nil {
-		return nil, nil
-	}
-	return found.App, found.Executors
+	return nil, nil
 }
 
 func workerLink(s *fsm.State, id string) string {
