@@ -62,6 +62,10 @@ func Install(s *clusterpb.SparkSettings) (Variables, error) {
 	if err != nil {
 		return nil, err
 	}
+	if strings.ContainsAny(parent, " \t\n:") { // Spark sources spark-env.sh unquoted, and uses a class path
+		return nil, fmt.Errorf("unusable directory %q: Spark does not support spaces or colons in SPARK_CONF_DIR; "+
+			"set XDG_CONFIG_HOME to a path without them, and log in again", parent)
+	}
 	own, err := ownDir()
 	if err != nil {
 		return nil, err

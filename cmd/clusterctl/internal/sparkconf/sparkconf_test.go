@@ -30,11 +30,11 @@ type user struct {
 
 func newUser(t *testing.T) user {
 	u := user{t, filepath.Join(t.TempDir(), awkward)}
-	t.Setenv("XDG_CONFIG_HOME", u.home)
+	t.Setenv("XDG_CONFIG_HOME", filepath.Join(filepath.Dir(u.home), "it's-$HOME"))
 	t.Setenv("SPARK_HOME", u.path("spark"))
 	t.Setenv(confVariable, "")
 	t.Setenv(ownVariable, "")
-	u.write("spark/bin/load-spark-env.sh", `set -a; . "$SPARK_CONF_DIR/spark-env.sh"; set +a`)
+	u.write("spark/bin/load-spark-env.sh", `set -a; . $SPARK_CONF_DIR/spark-env.sh; set +a`)
 	u.write("spark/bin/spark-class", `. "$SPARK_HOME/bin/load-spark-env.sh"; env -0`)
 	return u
 }
@@ -142,7 +142,7 @@ func TestSecretsArePrivateAndRemoved(t *testing.T) {
 	u.env()
 	u.start()
 	withSecret := func() (files int) {
-		u.must(filepath.Walk(u.home, func(path string, info fs.FileInfo, err error) error {
+		u.must(filepath.Walk(filepath.Dir(u.home), func(path string, info fs.FileInfo, err error) error {
 			if content, _ := os.ReadFile(path); strings.Contains(string(content), secret) {
 				if files++; info.Mode().Perm() != 0o600 {
 					t.Errorf("%s has mode %s", path, info.Mode())
@@ -161,6 +161,13 @@ func TestSecretsArePrivateAndRemoved(t *testing.T) {
 	}
 	_, err := os.Stat(u.path("spark/conf/hive-site.xml"))
 	u.must(err)
+}
+
+func TestDirectoryThatSparkCannotUse(t *testing.T) {
+	t.Setenv("XDG_CONFIG_HOME", filepath.Join(t.TempDir(), "my files"))
+	if _, err := Install(&clusterpb.SparkSettings{}); err == nil || !strings.Contains(err.Error(), "XDG_CONFIG_HOME") {
+		t.Errorf("a path with a space: %v", err)
+	}
 }
 
 func TestScriptsQuoteValues(t *testing.T) {
