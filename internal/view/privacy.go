@@ -30,14 +30,17 @@ func withhold(state, reason string) string {
 	return reason
 }
 
-// Events returns the retained events that a filter selects, oldest first, without the failure reasons
-// that the caller may not read. An object that is no longer retained has no known readers.
+// Events returns the retained events that a filter selects, oldest first, without the work that the
+// caller may not see and the failure reasons that the caller may not read. An application or a driver
+// that is no longer retained has no known readers.
 func (r *Reader) Events(f history.EventFilter) []history.Event {
 	events := r.state.History().Events(f)
 	if access.ReadsAll(r.ctx) {
 		return events
 	}
-	events = slices.Clone(events)
+	events = slices.DeleteFunc(slices.Clone(events), func(e history.Event) bool {
+		return !access.MayView(r.ctx) && !r.mayReadEvent(&e)
+	})
 	for i := range events {
 		e := &events[i]
 		state := e.State

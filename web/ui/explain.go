@@ -151,7 +151,7 @@ func (v *view) allTaken(x *views.Explanation) (name string, all int) {
 	return "", 0
 }
 
-// largestHolder returns the application that has most of a custom resource.
+// largestHolder returns the application that has most of a custom resource, if the user may see it.
 func (v *view) largestHolder(name string) (Link, int) {
 	counts := map[string]int{}
 	most := ""
@@ -166,7 +166,11 @@ func (v *view) largestHolder(name string) (Link, int) {
 			}
 		}
 	}
-	return v.holderLink(scheduler.Holder{AppID: most}), counts[most]
+	a, ok := v.read.FindApp(most)
+	if !ok {
+		return Link{}, 0
+	}
+	return v.applicationLink(a), counts[most]
 }
 
 // tooLarge says how much less must be asked for.
