@@ -219,7 +219,8 @@ func newClusterReadings(r *registry, d MasterDeps) *clusterReadings {
 		"resource", "state")
 	c.apps = c.gauge("apps", "Active applications, by state.", "state")
 	c.conditions = c.gauge("apps_by_condition",
-		"Active applications that are held, idle, or preempting (preempted executors have not exited yet).", "condition")
+		"Active applications that are held, idle, or preempting (preempted executors have not exited yet).",
+		"condition")
 	c.drivers = c.gauge("drivers", "Active cluster-mode drivers, by state.", "state")
 	c.executors = c.gauge("executors", "Active executors, by state.", "state")
 	c.waitingApps = c.gauge("waiting_apps",
@@ -334,7 +335,9 @@ func (c *clusterReadings) work(out chan<- prometheus.Metric, s *fsm.State, views
 	for a := range s.Apps() {
 		apps[a.State]++
 		v := views.App(a)
-		held, idle, preempting = held+flag(v.GetHeldBy() != ""), idle+flag(v.GetIdle()), preempting+flag(v.GetPreempting())
+		held += flag(v.GetHeldBy() != "")
+		idle += flag(v.GetIdle())
+		preempting += flag(v.GetPreempting())
 	}
 	c.conditions.set(out, held, "held")
 	c.conditions.set(out, idle, "idle")

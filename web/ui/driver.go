@@ -122,7 +122,7 @@ func (v *view) runs(d *fsm.Driver) (rows []runRow) {
 	number := len(d.EndedRuns)
 	if d.Started != 0 && !d.Waiting() {
 		number++
-		r := runRow{Number: number, ID: views.RunID(d), State: d.State.String(), Started: layout.Clock(d.Started, v.Now),
+		r := runRow{Number: number, ID: shown.Run, State: shown.State, Started: layout.Clock(d.Started, v.Now),
 			For: layout.Since(d.Started, v.Now)}
 		if d.State.Ends() {
 			r.For = layout.Lasted(d.Ended - d.Started)

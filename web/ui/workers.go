@@ -34,12 +34,9 @@ func (r *workerRow) Disk() string {
 	return layout.Size(r.DiskFree)
 }
 
-// Memory is in GiB, as "99 of 124".
+// Memory is the allocated and the total memory: "99 GiB of 124 GiB".
 func (r *workerRow) Memory() string {
-	if r.MemoryMB < 10<<10 {
-		return fmt.Sprintf("%s of %s", units.MiB(r.MemoryUsedMB), units.MiB(r.MemoryMB))
-	}
-	return fmt.Sprintf("%d of %d GiB", r.MemoryUsedMB>>10, r.MemoryMB>>10)
+	return units.MiB(r.MemoryUsedMB) + " of " + units.MiB(r.MemoryMB)
 }
 
 func (v *view) workerRow(w *fsm.Worker, names []string) *workerRow {
