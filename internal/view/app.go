@@ -87,7 +87,7 @@ func AppOf(a *clusterpb.AppView) App {
 		Ended: Time(a.GetEndedMs()), EndedBy: originOf(a.GetEndedBy()), Message: a.GetMessage(),
 		Release: a.GetRelease(), Cores: a.GetCores(), MemoryMB: a.GetMemoryMb(),
 		RunningExecutors: a.GetRunningExecutors(),
-		Driver: a.GetDriver(), UI: a.GetUiUrl(), DriverID: a.GetDriverId(),
+		Driver:           a.GetDriver(), UI: a.GetUiUrl(), DriverID: a.GetDriverId(),
 		Idle: a.GetIdle(), Preempting: a.GetPreempting(), PreemptedExecutors: a.GetPreemptedExecutors(),
 	}
 	if limit := a.GetMaxCores(); limit > 0 {
