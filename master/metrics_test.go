@@ -59,7 +59,7 @@ func TestMetricsAndProbes(t *testing.T) {
 	defer cancel()
 	for { // the lease of a leader lasts a moment longer
 		code, body := get(t, last, "/readyz")
-		if code == http.StatusServiceUnavailable && strings.HasPrefix(body, "no master leads: ") {
+		if code == http.StatusServiceUnavailable && strings.HasPrefix(body, "no leader: ") {
 			break
 		}
 		if !delay.For(ctx, 20*time.Millisecond) {
