@@ -40,7 +40,8 @@ func TestWhoReadsADriver(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			g := openGuarded(t, func(c *Config) { c.Spark.ACLs.Enabled = acls })
-			ana, shared := g.managedToken("ana"), cluster.Admission{ViewUsers: []string{"eve"}, ViewGroups: []string{"audit"}}
+			ana := g.managedToken("ana")
+			shared := cluster.Admission{ViewUsers: []string{"eve"}, ViewGroups: []string{"audit"}}
 			driver, err := submitDriverWith(t.Context(), g.conn(ana), "", shared)
 			if err != nil {
 				t.Fatal(err)
@@ -81,7 +82,9 @@ func checkReads(t *testing.T, g *guarded, token, driver, job string, sees, reads
 	for _, url := range []string{g.WebURL() + "/driver/?driverId=", g.WebURL() + "/v1/drivers/",
 		"http://" + local(g.restPort) + "/v1/submissions/status/"} {
 		code, body := getAs(t, token, url+driver)
-		if visible := code == http.StatusOK && !strings.Contains(body, `"success" : false`); visible != sees {
+		// Like Spark's, the page and the REST protocol report an unknown driver with status 200.
+		unknown := strings.Contains(body, `"success" : false`) || strings.Contains(body, "not found</title>")
+		if (code == http.StatusOK && !unknown) != sees {
 			t.Errorf("%s: %d %.300q", url, code, body)
 		}
 		if private := strings.Contains(body, "private-"); private != reads && (private || strings.HasSuffix(url, "=")) {

@@ -61,7 +61,7 @@ func TestAccountOfAManagedUser(t *testing.T) {
 		{"the account for all others does not", mapped, "bob", 7, config.DefaultUIDBase + 7, nil},
 		{"not managed", mapped, "bob", 0, 70002, nil},
 		{"an account of the same name wins", config.RunAs{Others: config.SameName}, "nobody", 7, 65534, nil},
-		{"unless it is a system account", config.RunAs{Others: config.SameName}, "root", 7, config.DefaultUIDBase + 7, nil},
+		{"not a system account", config.RunAs{Others: config.SameName}, "root", 7, config.DefaultUIDBase + 7, nil},
 		{"turned off", config.RunAs{NoIsolation: true}, "bob", 7, 0, nil},
 		{"a UID in use", config.RunAs{UIDBase: 70000}, "bob", 9, 0, ErrNoAccount},
 		{"a number that would wrap to root", config.RunAs{}, "bob", 1<<32 - config.DefaultUIDBase, 0, ErrNoAccount},
