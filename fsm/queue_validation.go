@@ -77,6 +77,9 @@ func (p *PreemptionConfig) fault() (field, problem string) {
 	if p.MaxRounds < 0 || p.MaxRounds > maxRounds {
 		return "maxRounds", fmt.Sprintf("must be between 1 and %d, or 0 for no limit", maxRounds)
 	}
+	if !within(p.Headroom, 0, 50) {
+		return "headroom", "must be between 0% and 50%"
+	}
 	for _, d := range []struct {
 		field string
 		ms    int64

@@ -22,6 +22,8 @@ type scheduling struct {
 	excluded func(workerID string) bool
 	settled  func() bool // every worker that should be there has shown its list
 	wake     chan struct{}
+	// again is scheduler.Outcome.Again of the last pass. The planner sets it.
+	again int64
 }
 
 // settleTime is how long a new leader waits for the workers to connect before it plans without
@@ -46,6 +48,8 @@ func (s *scheduling) run(ctx context.Context) {
 		if err := s.pass(ctx); err != nil && ctx.Err() == nil {
 			s.log.Warn("plan not committed, retrying", "wait", planRetry, "error", err)
 			retry = time.After(planRetry)
+		} else if s.again != 0 {
+			retry = time.After(time.Until(time.UnixMilli(s.again)))
 		}
 		select {
 		case <-s.wake:

@@ -222,13 +222,23 @@ func compareShares(a, b float64) int {
 	return cmp.Compare(a, b)
 }
 
-// rankOf returns the rank that a queue has when it uses an amount. A guarantee of GPUs alone counts only
-// if GPUs are at stake.
-func (b *accounts) rankOf(q *queueAccount, used fsm.Amount, gpus bool) rank {
-	if g := q.guarantee; g.Cores > 0 || g.MemoryMB > 0 || g.GPUs > 0 && gpus {
-		if part := used.Share(g); part < 1 {
-			return rank{true, part}
-		}
+// rankOf returns the rank of a queue whose next request is for an amount. Counting half of that amount
+// rounds each queue to the number of executors nearest to its entitlement. A queue that holds nothing
+// goes first.
+func (b *accounts) rankOf(q *queueAccount, next fsm.Amount) rank {
+	switch used := q.held.Used; {
+	case q.belowGuarantee(used, next.GPUs > 0 || next == fsm.Amount{}):
+		return rank{true, used.Share(q.guarantee)}
+	case used.Cores == 0:
+		return rank{}
+	default:
+		return rank{false, (q.share + used.Plus(1, next).Share(b.capacity)) / 2 / q.Weight}
 	}
-	return rank{false, used.Share(b.capacity) / q.Weight}
+}
+
+// belowGuarantee reports whether an amount is less than the queue's guarantee. A guarantee of GPUs alone
+// counts only if GPUs are at stake.
+func (q *queueAccount) belowGuarantee(used fsm.Amount, gpus bool) bool {
+	g := q.guarantee
+	return (g.Cores > 0 || g.MemoryMB > 0 || g.GPUs > 0 && gpus) && used.Share(g) < 1
 }

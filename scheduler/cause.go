@@ -43,6 +43,8 @@ const (
 	DriverShare
 	// Reserved: capacity is reserved for it, which preempted executors still hold.
 	Reserved
+	// Headroom: the application was preempted recently, and leaves the last free cores to others.
+	Headroom
 	// Idle: the application has no work, and gets executors when it has some. Only Explain returns it.
 	Idle
 )
@@ -53,7 +55,7 @@ var causes = [...]string{
 	DriverUnreachable: "DRIVER_UNREACHABLE", SetAside: "SET_ASIDE", LastRunMayLive: "LAST_RUN_MAY_LIVE",
 	CoresMaxTooSmall: "CORES_MAX_TOO_SMALL", WaitsForPredecessor: "WAITS_FOR_PREDECESSOR",
 	NoLabels: "NO_LABELS", Held: "HELD", QueueMax: "QUEUE_MAX", UserMax: "USER_MAX", UserMaxApps: "USER_MAX_APPS",
-	DriverShare: "DRIVER_SHARE", Reserved: "RESERVED", Idle: "IDLE",
+	DriverShare: "DRIVER_SHARE", Reserved: "RESERVED", Headroom: "HEADROOM", Idle: "IDLE",
 }
 
 // Causes returns all causes.

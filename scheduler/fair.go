@@ -1,6 +1,8 @@
 package scheduler
 
 import (
+	"cmp"
+	"math"
 	"slices"
 
 	"github.com/firesteel/firesteel/fsm"
@@ -26,6 +28,9 @@ func (p *pass) placeFairly() {
 			continue
 		}
 		if cause := p.blocker(e.request); cause != permitted {
+			if _, until := p.headroom(e.request); cause == Headroom && until < math.MaxInt64 {
+				p.out.Again = min(cmp.Or(p.out.Again, until), until)
+			}
 			o.refuse(e, cause)
 			continue
 		}
@@ -93,7 +98,7 @@ func (p *pass) redeemPromises() {
 			return false
 		}
 		p.chargePromise(x, -1)
-		if p.isServed(x.request) || p.blocker(x.request) != permitted {
+		if cause := p.blocker(x.request); p.isServed(x.request) || cause != permitted && cause != Headroom {
 			p.chargePromise(x, 1)
 			return false
 		}
@@ -105,6 +110,9 @@ func (p *pass) redeemPromises() {
 		p.grant(x.request, x.worker, cores)
 		return true
 	})
+	if !p.out.Empty() {
+		p.out.Again = p.at // a claimant may have used less than its reservation
+	}
 	p.redeemed = placed{len(p.out.Plan.Drivers), len(p.out.Plan.Executors)}
 	p.look(nil)
 }
@@ -139,7 +147,7 @@ func (p *pass) place(v *view, e *entry) bool {
 	i, ok := e.spread.pick(v, e.request, p.settings.SpreadOutApps)
 	if ok {
 		s := &v.slots[i]
-		cores := p.withinMax(e.request, e.slice(s.w, s.cores, s.memory))
+		cores := p.coresIn(e.request, &s.room)
 		p.grant(e.request, s.w, cores)
 		v.take(i, cores, e.MemoryMB, e.Resources, 1)
 	}

@@ -166,11 +166,13 @@ func (p *planner) candidates(r *request) iter.Seq[*candidate] {
 	}
 }
 
-// richerQueues returns the request's own queue and those that could give their smallest executor.
+// richerQueues returns the request's own queue and those that may have to give, the richest first.
 func (p *planner) richerQueues(r *request) (out []*givingQueue) {
 	own, gain := r.user.queue, r.growth(r.Cores).Used
+	needy := r.isFirstOf(own.held) || own.belowGuarantee(own.held.Used, true)
 	for _, q := range p.givers.queues {
-		if q.queueAccount == own || r.isFirstOf(own.held) || p.queueYields(r, gain, q.queueAccount, q.least) != 0 {
+		if q.queueAccount == own || needy || compareShares(q.share/q.Weight, own.share/own.Weight) > 0 &&
+			p.queueYields(r, gain, q.queueAccount, q.least) != 0 {
 			out = append(out, q)
 		}
 	}

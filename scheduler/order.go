@@ -40,7 +40,7 @@ func newOrder(b *accounts, drivers bool) *order {
 	o := &order{accounts: b, drivers: drivers, queues: heap[*queueLine]{compare: compareQueues}}
 	for spec := range b.state.RequestingQueues() {
 		q := b.queue(spec.Name)
-		o.queues.items = append(o.queues.items, &queueLine{queueAccount: q, rank: b.rankOf(q, q.held.Used, true)})
+		o.queues.items = append(o.queues.items, &queueLine{queueAccount: q, rank: b.rankOf(q, fsm.Amount{})})
 	}
 	o.queues.init()
 	return o
@@ -209,8 +209,13 @@ func (o *order) settleQueue(remove bool) {
 	o.queues.settle(remove)
 }
 
+// rerank sets the rank of a queue. Until the queue is open, that is a lower bound.
 func (o *order) rerank(q *queueLine) {
-	q.rank = o.rankOf(q.queueAccount, q.held.Used, !q.open || q.first().needsGPUs())
+	var next fsm.Amount
+	if q.open {
+		next = q.first().growth(q.first().typicalCores()).Used
+	}
+	q.rank = o.rankOf(q.queueAccount, next)
 }
 
 // reorder restores the order after the holdings of any user have changed.

@@ -45,8 +45,9 @@ func Preempt(s *fsm.State, set Settings, in PreemptInput) []fsm.Claim {
 			o.skip(e)
 			continue
 		}
-		// A maximum does not end the search: executors of the same queue or user can make room below it.
-		if cause := p.blocker(e.request); cause != permitted && cause != QueueMax && cause != UserMax {
+		// Some limits do not end the search, since victims make room below them.
+		if cause := p.blocker(e.request); cause != permitted && cause != QueueMax && cause != UserMax &&
+			cause != Headroom {
 			o.drop(e, cause)
 			continue
 		}
@@ -178,7 +179,7 @@ func (p *planner) find(r *request) *taking {
 	if p.blocker(r) == permitted {
 		for _, s := range p.vacating {
 			if s.holds(&r.Shape, r.Cores) && suits(s.w, &r.Shape) {
-				return &taking{request: r, site: s, cores: p.withinMax(r, r.slice(s.w, s.cores, s.memory))}
+				return &taking{request: r, site: s, cores: p.coresIn(r, &s.room)}
 			}
 		}
 	}
@@ -205,7 +206,7 @@ func (r *request) isTypical() bool {
 	if r.driver != nil {
 		return len(r.driver.FailedOn) == 0
 	}
-	return len(r.app.FailedOn) == 0 && r.app.Activity == fsm.AppActive
+	return len(r.app.FailedOn)+len(r.app.Preempted) == 0 && r.app.Activity == fsm.AppActive
 }
 
 // commit adds a taking to the round. One without victims needs no claim: placement will serve it.

@@ -30,6 +30,8 @@ type randomCluster struct {
 	index   uint64
 	workers int
 	apps    int
+	// admit, if set, draws the admission of new work. Workers then have labels, and profiles task CPUs.
+	admit func() fsm.Admission
 }
 
 func (c *randomCluster) apply(cmd fsm.Command, out any) error {
@@ -64,6 +66,9 @@ func (c *randomCluster) addWorker() {
 	if rapid.Bool().Draw(t, "accelerated") {
 		accelerated(rapid.IntRange(0, 5).Draw(t, "gpus"), rapid.IntRange(0, 3).Draw(t, "fpgas"))(&w)
 	}
+	if c.admit != nil {
+		w.Labels = drawLabels(t, 2)
+	}
 	c.must(&fsm.RegisterWorker{Worker: w}, nil)
 }
 
@@ -83,6 +88,9 @@ func (c *randomCluster) addApp() {
 		MaxCores: rapid.SampledFrom([]int{1, 2, 4, 7, 16, fsm.Unlimited}).Draw(t, "max cores"),
 		Profiles: []fsm.Profile{drawProfile(t, 0)},
 	}
+	if c.admit != nil {
+		a.Admission, a.Profiles[0].TaskCPUs = c.admit(), rapid.SampledFrom([]int{0, 0, 2}).Draw(t, "task cpus")
+	}
 	var out fsm.AppRegistered
 	c.must(&fsm.RegisterApplication{App: a, ID: fsm.IDPattern{Prefix: "app-"}}, &out)
 	if n := rapid.IntRange(0, 3).Draw(t, "more profiles"); n > 0 {
@@ -96,8 +104,13 @@ func (c *randomCluster) addApp() {
 
 func (c *randomCluster) addDriver() {
 	t := c.t
+	var admission fsm.Admission
+	if c.admit != nil {
+		admission = c.admit()
+	}
 	c.must(&fsm.SubmitDriver{ID: fsm.IDPattern{Prefix: "driver-"}, Driver: fsm.Driver{
-		Cores: rapid.IntRange(1, 6).Draw(t, "driver cores"), MemoryMB: rapid.IntRange(1, 8).Draw(t,
+		Admission: admission,
+		Cores:     rapid.IntRange(1, 6).Draw(t, "driver cores"), MemoryMB: rapid.IntRange(1, 8).Draw(t,
 			"driver memory") * 256,
 		Needs: drawNeeds(t), Build: rapid.SampledFrom(builds).Draw(t, "build"), Supervise: rapid.Bool().Draw(t,
 			"supervise"),
@@ -145,13 +158,25 @@ func (c *randomCluster) grow() {
 }
 
 // On random clusters, plans equal those of the reference implementation, are repeatable, can be
-// carried out completely, overcommit nothing, and leave nothing that another pass could place.
+// carried out completely, overcommit nothing, and leave nothing that another pass could place. Users,
+// priorities and queues that are disabled make no difference.
 func TestPlanProperties(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		c := &randomCluster{t: t, set: drawSettings(t), m: fsm.New(fsm.Config{Fatal: func(err error) { t.Fatal(err) }})}
+		wereEnabled := rapid.Bool().Draw(t, "queues were enabled")
+		if wereEnabled {
+			c.must(&fsm.RaiseFormat{To: fsm.NewestFormat()}, nil)
+			c.admit = func() fsm.Admission { return drawAdmission(t) }
+		}
 		for range rapid.IntRange(1, 4).Draw(t, "passes") {
+			if wereEnabled {
+				c.must(&fsm.ConfigureQueues{Config: drawQueues(t)}, nil)
+			}
 			c.grow()
+			if wereEnabled {
+				c.must(&fsm.ConfigureQueues{Disable: true}, nil)
+			}
 			in := scheduler.Input{At: int64(c.index), Seed: rapid.Uint64().Draw(t, "seed")}
 			if rapid.Bool().Draw(t, "some excluded") {
 				in.Exclude = func(id string) bool { return id[len(id)-1]%3 == 0 }

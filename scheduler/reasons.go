@@ -88,6 +88,11 @@ func (e *explainer) describe(r *request, cause Cause) (reason, advice string) {
 	case Idle:
 		return "it is idle, so its executors are available to others",
 			"no action is needed; it gets executors again when it starts a job"
+	case Headroom:
+		cores, _ := e.headroom(r)
+		return "it was preempted recently, and leaves " + count(cores, "core") + " free for new applications " +
+				"(preemption.headroom)",
+			"no action is needed; to use all cores, set preemption.headroom to 0% (clusterctl queues apply)"
 	case Reserved:
 		return "capacity is reserved for it on worker " + e.reserved[r.id()].ID + ", where preempted executors are exiting",
 			fmt.Sprintf("no action is needed; they are killed if they do not exit within %s",
@@ -160,15 +165,15 @@ func (e *explainer) roomAdvice(r *request, nearest []NearbyWorker) string {
 	}
 	const otherwise = "wait for it, add a worker, or free its executors with: clusterctl app hold "
 	for _, a := range holders {
-		switch n := len(a.Preempted); {
+		switch quiet := quietUntil(&config.Preemption, a); {
 		case !e.state.Queue(a.Admission.Queue).Preemptible:
 			return holderText(a) + " holds the resources, and its queue is not preemptible: wait for it, or add a worker"
 		case exhausted(&config.Preemption, a, e.at):
 			return fmt.Sprintf("%s holds the resources, and is protected after %s of preemption "+
 				"(preemption.maxRounds): %s", holderText(a), count(config.Preemption.MaxRounds, "round"), otherwise+a.ID)
-		case n > 0 && !a.Native() && r.held() > 0 && e.at-a.Preempted[n-1] < config.Preemption.QuietMS:
+		case r.held() > 0 && e.at < quiet:
 			return fmt.Sprintf("%s holds the resources, and is not preempted again for %s (preemption.quiet)",
-				holderText(a), seconds(a.Preempted[n-1]+config.Preemption.QuietMS-e.at))
+				holderText(a), seconds(quiet-e.at))
 		}
 	}
 	return holderText(holders[0]) + " holds the resources, and preempting it would not make the shares fairer: " +

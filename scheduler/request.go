@@ -1,6 +1,10 @@
 package scheduler
 
-import "github.com/firesteel/firesteel/fsm"
+import (
+	"cmp"
+
+	"github.com/firesteel/firesteel/fsm"
+)
 
 // request is a waiting driver, or the next executor of one profile of an application.
 type request struct {
@@ -77,8 +81,6 @@ func (r *request) growth(cores int) fsm.Holdings {
 	return h
 }
 
-func (r *request) needsGPUs() bool { return fsm.AmountOf(0, 0, r.Resources).GPUs > 0 }
-
 func (r *request) failedToStartOn(w *fsm.Worker) bool {
 	if r.driver != nil {
 		return r.driver.FailedToStartOn(w)
@@ -106,7 +108,13 @@ func (b *accounts) blocker(r *request) Cause {
 	if cause != permitted || r.user == nil {
 		return cause
 	}
-	return b.limit(r.user, r.growth(r.Cores), fsm.Amount{}, fsm.Amount{})
+	if cause = b.limit(r.user, r.growth(r.Cores), fsm.Amount{}, fsm.Amount{}); cause != permitted {
+		return cause
+	}
+	if b.aboveHeadroom(r) < r.Cores {
+		return Headroom
+	}
+	return permitted
 }
 
 // driverBlocker is the part of blocker that applies to drivers without queues too.
@@ -158,6 +166,17 @@ func (r *request) slice(w *fsm.Worker, freeCores, freeMemoryMB int) int {
 	return r.roundDown(min(divideUp(cores, r.Cores)*r.Cores, freeCores, r.coresLeft()))
 }
 
+// typicalCores returns the cores of the driver or of one executor, before a worker is chosen.
+func (r *request) typicalCores() int {
+	if !r.sliced {
+		return r.Cores
+	}
+	if p := r.app.profiles[r.profile]; p.live > 0 && len(r.app.Profiles) == 1 {
+		return r.app.cores / p.live
+	}
+	return divideUp(cmp.Or(r.user.queue.ExecutorCores, maxDefaultSlice), r.Cores) * r.Cores
+}
+
 // withinMax reduces a slice to what the maximums of the queue and the user allow.
 func (b *accounts) withinMax(r *request, cores int) int {
 	if !r.sliced {
@@ -166,6 +185,11 @@ func (b *accounts) withinMax(r *request, cores int) int {
 	q := r.user.queue
 	return r.roundDown(min(cores, q.Max.Of(b.capacity).Cores-q.held.Used.Cores,
 		q.MaxPerUser.Of(b.capacity).Cores-r.user.held.Used.Cores))
+}
+
+// coresIn returns the cores of an executor that is placed in unreserved room.
+func (b *accounts) coresIn(r *request, free *room) int {
+	return b.withinMax(r, r.slice(free.w, min(free.cores, b.aboveHeadroom(r)), free.memory))
 }
 
 // roundDown leaves out the cores on which no task could run.

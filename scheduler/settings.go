@@ -47,6 +47,9 @@ type Outcome struct {
 	Unplaced []Wait
 	// Faults are the records that were skipped because Plan panics over them.
 	Faults []Fault
+	// Again is the time at which another pass may place more although nothing else changes, in
+	// milliseconds since the Unix epoch; 0 if there is none.
+	Again int64
 }
 
 // Empty reports whether there is nothing to propose.

@@ -120,10 +120,7 @@ func (b *accounts) addDemand(l *load, r *request, coresLeft int) (cores int) {
 	if r.missing() <= 0 || coresLeft < r.Cores {
 		return 0
 	}
-	size := r.Cores
-	if r.sliced {
-		size *= divideUp(cmp.Or(r.user.queue.ExecutorCores, maxDefaultSlice), r.Cores)
-	}
+	size := r.typicalCores()
 	executors := min(r.missing(), divideUp(r.roundDown(coresLeft), size))
 	if r.isUnbounded() || r.app.Activity != fsm.AppActive {
 		if executors = 0; r.app.profiles[r.profile].live == 0 {

@@ -104,6 +104,9 @@ func (p *planner) suffices(t *taking) bool {
 			return false
 		}
 	}
+	if t.cores > max(p.aboveHeadroom(t.request), 0)+t.loss(func(*appAccount) bool { return true }).Cores {
+		return false
+	}
 	queueLoss := t.loss(func(a *appAccount) bool { return a.user.queue == t.user.queue })
 	userLoss := t.loss(func(a *appAccount) bool { return a.user == t.user })
 	return free.holds(&t.Shape, t.cores) && p.limit(t.user, t.growth(t.cores), queueLoss, userLoss) == permitted
@@ -125,7 +128,7 @@ func (t *taking) loss(of func(*appAccount) bool) (sum fsm.Amount) {
 // take adds a victim if the rules allow it, and reports whether they do.
 func (p *planner) take(t *taking, c *candidate, how tactic) bool {
 	v := victim{candidate: c}
-	if c.app.appAccount == t.app || v.isDisruptive() && !(how.disrupt && p.mayDisrupt(c.app.App, t.request)) {
+	if c.app.appAccount == t.app || v.isDisruptive() && !(how.disrupt && mayDisrupt(p.config, c.app.App, t.request, p.at)) {
 		return false
 	}
 	t.victims = append(t.victims, v)
@@ -150,27 +153,11 @@ func (p *planner) mayReplace(r *request, c *candidate) bool {
 		p.limit(r.user, r.growth(r.Cores), c.amount, c.amount) == permitted
 }
 
-// mayDisrupt reports whether a busy Spark application can bear another round. Each may cost it one of
-// spark.stage.maxConsecutiveAttempts.
-func (p *planner) mayDisrupt(a *fsm.App, claimant *request) bool {
-	if n := len(a.Preempted); n > 0 && p.at-a.Preempted[n-1] < p.config.QuietMS && claimant.held() > 0 {
-		return false
-	}
-	return !exhausted(p.config, a, p.at)
-}
-
-// exhausted reports whether an application has had all the rounds of preemption that it may have.
-func exhausted(config *fsm.PreemptionConfig, a *fsm.App, at int64) bool {
-	oldest := len(a.Preempted) - config.MaxRounds
-	return config.MaxRounds > 0 && oldest >= 0 && !a.Native() &&
-		(config.WindowMS == 0 || at-a.Preempted[oldest] < config.WindowMS)
-}
-
 // reason returns why the request is entitled to the last victim of a taking; 0 if it is not.
 //
-// The rule is the same between queues, between the users of a queue and between the applications of a
-// user: afterwards the giver holds no less than the claimant, so it cannot claim anything back. A
-// claimant that has nothing may also take from a richer giver that keeps something.
+// Between queues, between the users of a queue and between the applications of a user, a taking must
+// narrow the gap, so that the giver cannot claim anything back. A claimant that has nothing may also take
+// from a richer giver that keeps something.
 func (p *planner) reason(t *taking, c *candidate) fsm.PreemptReason {
 	giver, gain := c.app, t.growth(t.cores).Used
 	keeps := giver.cores - t.loss(func(a *appAccount) bool { return a == giver.appAccount }).Cores
@@ -191,7 +178,8 @@ func (p *planner) reason(t *taking, c *candidate) fsm.PreemptReason {
 	case giver.Admission.Priority < t.priority:
 		return fsm.PreemptPriority
 	case q.Order == fsm.OrderFair && giver.Admission.Priority == t.priority:
-		yields = fair(float64(giver.cores), float64(keeps), float64(t.held()+t.cores), t.held() == 0 && keeps > 0)
+		yields = narrows(change{float64(giver.cores), float64(keeps)},
+			change{float64(t.held()), float64(t.held() + t.cores)}, false)
 	}
 	if yields {
 		return fsm.PreemptFairShare
@@ -199,9 +187,17 @@ func (p *planner) reason(t *taking, c *candidate) fsm.PreemptReason {
 	return 0
 }
 
-// fair is the rule of reason, for a giver's share before and after, and the claimant's after.
-func fair(before, after, claimant float64, first bool) bool {
-	return compareShares(before, claimant) > 0 && (first || compareShares(after, claimant) >= 0)
+// change is a share before and after a taking.
+type change struct{ before, after float64 }
+
+func changeOf(used fsm.Amount, n int, by, total fsm.Amount) change {
+	return change{used.Share(total), used.Plus(n, by).Share(total)}
+}
+
+// narrows reports whether the claimant ends below the giver's old share, and the giver above the
+// claimant's. first waives the latter.
+func narrows(giver, claimant change, first bool) bool {
+	return compareShares(giver.before, claimant.after) > 0 && (first || compareShares(giver.after, claimant.before) > 0)
 }
 
 // isFirstOf reports whether the request would be all that its queue or user runs, or its only executor.
@@ -215,22 +211,30 @@ func keepsExecutor(h fsm.Holdings, loss fsm.Amount) bool {
 }
 
 func (p *planner) userYields(r *request, gain fsm.Amount, u *userAccount, loss fsm.Amount) bool {
-	return fair(u.share, u.held.Used.Plus(-1, loss).Share(p.capacity),
-		r.user.held.Used.Plus(1, gain).Share(p.capacity), r.isFirstOf(r.user.held) && keepsExecutor(u.held, loss))
+	return narrows(changeOf(u.held.Used, -1, loss, p.capacity), changeOf(r.user.held.Used, 1, gain, p.capacity),
+		r.isFirstOf(r.user.held) && keepsExecutor(u.held, loss))
 }
 
 // queueYields returns the reason for which a queue must give up an amount; 0 if there is none. It goes
 // below its guarantee only for a queue that is further below its own.
 func (p *planner) queueYields(r *request, gain fsm.Amount, q *queueAccount, loss fsm.Amount) fsm.PreemptReason {
 	own := r.user.queue
-	claimant, used := p.rankOf(own, own.held.Used, gain.GPUs > 0), own.held.Used.Plus(1, gain)
-	after := p.rankOf(q, q.held.Used.Plus(-1, loss), loss.GPUs > 0)
-	switch {
-	case claimant.guaranteed && (!after.guaranteed ||
-		fair(q.held.Used.Share(q.guarantee), after.value, used.Share(own.guarantee), false)):
+	needy, protected := own.belowGuarantee(own.held.Used, gain.GPUs > 0),
+		q.belowGuarantee(q.held.Used.Plus(-1, loss), loss.GPUs > 0)
+	if needy && (!protected || narrows(changeOf(q.held.Used, -1, loss, q.guarantee),
+		changeOf(own.held.Used, 1, gain, own.guarantee), false)) {
 		return fsm.PreemptGuarantee
-	case !claimant.guaranteed && !after.guaranteed && fair(q.share/q.Weight, after.value,
-		used.Share(p.capacity)/own.Weight, r.isFirstOf(own.held) && keepsExecutor(q.held, loss)):
+	}
+	if needy || protected {
+		return 0
+	}
+	giver, claimant := changeOf(q.held.Used, -1, loss, p.capacity), changeOf(own.held.Used, 1, gain, p.capacity)
+	first, keeps := r.isFirstOf(own.held), keepsExecutor(q.held, loss)
+	// These are the ranks at which placement would serve each of them next, see rankOf.
+	step := claimant.after - claimant.before
+	ahead := compareShares((giver.after+min(step, giver.before-giver.after)/2)/q.Weight,
+		(claimant.before+step/2)/own.Weight) > 0
+	if ahead && (keeps || first) || first && keeps && narrows(giver, claimant, true) {
 		return fsm.PreemptFairShare
 	}
 	return 0

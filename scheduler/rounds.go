@@ -1,0 +1,65 @@
+package scheduler
+
+import (
+	"math"
+
+	"github.com/firesteel/firesteel/fsm"
+)
+
+// Each round of preemption may cost a busy Spark application one of spark.stage.maxConsecutiveAttempts,
+// so rounds are limited. An application that took back all that it has lost would use them up within
+// minutes, and then keep everyone waiting. So it leaves headroom.
+
+// mayDisrupt reports whether a busy Spark application can bear another round.
+func mayDisrupt(config *fsm.PreemptionConfig, a *fsm.App, claimant *request, at int64) bool {
+	return !exhausted(config, a, at) && (claimant.held() == 0 || at >= quietUntil(config, a))
+}
+
+// quietUntil returns the earliest time of the next round for claimants that have an executor.
+func quietUntil(config *fsm.PreemptionConfig, a *fsm.App) int64 {
+	if len(a.Preempted) == 0 || a.Native() {
+		return math.MinInt64
+	}
+	return a.Preempted[len(a.Preempted)-1] + config.QuietMS
+}
+
+// exhausted reports whether an application has had all the rounds that it may have.
+func exhausted(config *fsm.PreemptionConfig, a *fsm.App, at int64) bool {
+	return at < countsUntil(config, a, config.MaxRounds)
+}
+
+// countsUntil returns until when at least n rounds count against an application.
+func countsUntil(config *fsm.PreemptionConfig, a *fsm.App, n int) int64 {
+	switch {
+	case config.MaxRounds == 0 || len(a.Preempted) < n || a.Native():
+		return math.MinInt64
+	case config.WindowMS == 0:
+		return math.MaxInt64
+	}
+	return a.Preempted[len(a.Preempted)-n] + config.WindowMS
+}
+
+// headroom returns the cores that a request must leave free, and until when. On a small cluster that is
+// none, until the application has no round left. Its first executor may use them.
+func (b *accounts) headroom(r *request) (cores int, until int64) {
+	config := &b.state.QueueConfig().Preemption
+	if r.held() == 0 || len(r.app.Preempted) == 0 || config.Mode != fsm.PreemptionEnforce {
+		return 0, 0
+	}
+	exact := float64(b.capacity.Cores) * config.Headroom / 100
+	if until = countsUntil(config, r.app.App, config.MaxRounds); b.at < until {
+		return int(math.Ceil(exact)), until
+	}
+	if until = countsUntil(config, r.app.App, 1); b.at < until {
+		return int(exact), until
+	}
+	return 0, 0
+}
+
+// aboveHeadroom returns how many free cores a request may take.
+func (b *accounts) aboveHeadroom(r *request) int {
+	if cores, _ := b.headroom(r); cores > 0 {
+		return b.capacity.Cores - b.all.Used.Cores - cores
+	}
+	return fsm.Unlimited
+}
