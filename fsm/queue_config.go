@@ -75,8 +75,8 @@ type PreemptionConfig struct {
 	// limit. A WindowMS of 0 forgets rounds only when the application becomes idle.
 	MaxRounds int   `cbor:"6,keyasint,omitempty"`
 	WindowMS  int64 `cbor:"7,keyasint,omitempty"`
-	// Headroom is the percentage of the cluster's cores that Spark applications leave free while a round
-	// counts against them. New applications start there without costing them another round.
+	// Headroom is the percentage of the cluster's cores that a Spark application leaves free for each
+	// round that counts against it. New applications start there without costing it another round.
 	Headroom float64 `cbor:"8,keyasint,omitempty"`
 }
 
@@ -156,7 +156,7 @@ func NewQueue(name string) QueueSpec {
 // spark.stage.maxConsecutiveAttempts.
 func DefaultPreemption() PreemptionConfig {
 	return PreemptionConfig{AfterMS: 3_000, GraceMS: 20_000, QuietMS: 30_000, IdleAfterMS: 30_000, MaxRounds: 3,
-		WindowMS: 3_600_000, Headroom: 5}
+		WindowMS: 3_600_000, Headroom: 10}
 }
 
 // DefaultQueueConfig returns the configuration of "clusterctl queues enable": one queue that all

@@ -49,11 +49,16 @@ func (p *pass) placeQueued(queues []fsm.DriverQueue) {
 	}
 }
 
-// skipBlocked goes on to the first driver that is not set aside and waits for no other one.
+// skipBlocked goes on to the first driver that is neither set aside nor blocked.
 func (p *pass) skipBlocked(q *fsm.DriverQueue) {
-	for q.First != nil && !p.atMaxDrivers() && (p.skip.records[q.First.ID] || p.driverBlocker(q.First) != permitted) {
+	for q.First != nil && !p.atMaxDrivers() && !p.mayPlace(q.First) {
 		q.Next()
 	}
+}
+
+func (p *pass) mayPlace(d *fsm.Driver) bool {
+	p.current.driver = d
+	return !p.skip.records[d.ID] && p.driverBlocker(d) == permitted
 }
 
 // oldest returns the index of the queue whose next driver was submitted first.
@@ -73,7 +78,7 @@ func (p *pass) placeEach() {
 		if p.atMaxDrivers() {
 			return // Master.schedule looks at the rest too, and places none of it
 		}
-		if !p.skip.records[d.ID] && p.driverBlocker(d) == permitted {
+		if p.mayPlace(d) {
 			p.placeDriver(d)
 		}
 	}

@@ -39,18 +39,24 @@ func countsUntil(config *fsm.PreemptionConfig, a *fsm.App, n int) int64 {
 	return a.Preempted[len(a.Preempted)-n] + config.WindowMS
 }
 
-// headroom returns the cores that a request must leave free, and until when. On a small cluster that is
-// none, until the application has no round left. Its first executor may use them.
+// maxHeadroom limits the sum over all rounds, in percent.
+const maxHeadroom = 50
+
+// headroom returns the cores that a request must leave free, and until when. They are rounded down, but
+// an application with no round left leaves at least one. Its first executor may use them.
 func (b *accounts) headroom(r *request) (cores int, until int64) {
 	config := &b.state.QueueConfig().Preemption
-	if r.held() == 0 || len(r.app.Preempted) == 0 || config.Mode != fsm.PreemptionEnforce {
+	if r.held() == 0 || config.Mode != fsm.PreemptionEnforce {
 		return 0, 0
 	}
-	exact := float64(b.capacity.Cores) * config.Headroom / 100
-	if until = countsUntil(config, r.app.App, config.MaxRounds); b.at < until {
-		return int(math.Ceil(exact)), until
-	}
-	if until = countsUntil(config, r.app.App, 1); b.at < until {
+	for rounds := min(len(r.app.Preempted), config.MaxRounds); rounds > 0; rounds-- {
+		if until = countsUntil(config, r.app.App, rounds); b.at >= until {
+			continue
+		}
+		exact := float64(b.capacity.Cores) * min(float64(rounds)*config.Headroom, maxHeadroom) / 100
+		if rounds == config.MaxRounds && exact > 0 {
+			exact = max(exact, 1)
+		}
 		return int(exact), until
 	}
 	return 0, 0
