@@ -213,6 +213,7 @@ func (d *leader) plan(s *fsm.State, excluded func(string) bool) *fsm.ApplyPlan {
 	out := scheduler.Plan(s, d.m.scheduling, scheduler.Input{At: now(), Seed: mathrand.Uint64(), Exclude: excluded})
 	d.m.metrics.Planned(time.Since(begin))
 	d.logFaults(out.Faults)
+	d.scheduling.again = out.Again
 	if out.Empty() {
 		return nil
 	}

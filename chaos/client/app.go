@@ -29,6 +29,7 @@ type App struct {
 	addr  wire.Address
 	table *releases.Table
 
+	user        string
 	cores       int
 	environment map[string]string
 	observe     func(*rpcenv.Peer, messages.Message)
@@ -50,6 +51,8 @@ type App struct {
 type AppConfig struct {
 	Table *releases.Table
 	Cores int // the most executors it wants, of one core each
+	// User is the name that it gives; "" is "nobody".
+	User string
 	// Environment is the executors'.
 	Environment map[string]string
 	// Host is the address to listen on and to announce; "" is 127.0.0.1. Announce is what is
@@ -84,7 +87,7 @@ func NewApp(c AppConfig) (*App, error) {
 	}
 	a := &App{
 		addr:  wire.Address{Host: cmp.Or(c.Announce, c.Host), Port: ln.Addr().(*net.TCPAddr).Port},
-		table: c.Table, cores: c.Cores, environment: c.Environment, observe: c.Observe, arrived: make(chan struct{}),
+		table: c.Table, cores: c.Cores, user: c.User, environment: c.Environment, observe: c.Observe, arrived: make(chan struct{}),
 		running: make(chan struct{}),
 	}
 	a.env = rpcenv.New(rpcenv.Config{
@@ -176,8 +179,8 @@ func (a *App) registration(name string) ([]byte, error) {
 		messages.ResourceCores: {Amount: 1}}
 	return rpcenv.Encode(&messages.RegisterApplication{
 		App: &messages.ApplicationDescription{
-			Name: name, User: "nobody", MaxCores: &a.cores, Command: messages.Command{MainClass: "none",
-				Environment: a.environment},
+			Name: name, User: cmp.Or(a.user, "nobody"), MaxCores: &a.cores,
+			Command:        messages.Command{MainClass: "none", Environment: a.environment},
 			DefaultProfile: messages.ResourceProfile{Executor: executor},
 		},
 		Driver: messages.Ref{Name: "AppClient", Host: a.addr.Host, Port: a.addr.Port},

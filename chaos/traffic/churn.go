@@ -22,6 +22,7 @@ type ChurnConfig struct {
 	Warm     time.Duration // before the measurement
 	Measure  time.Duration
 	Auth     auth.Settings // of workers and applications
+	Users    []string      // who submit the applications in turn; may be empty
 	// Began and Ended, if set, are called at the begin and the end of the measurement.
 	Began, Ended func()
 }
@@ -58,14 +59,18 @@ func NewPopulationFor(ctx context.Context, c ChurnConfig) (*Population, error) {
 
 // Churn is the function [Churn] on these workers.
 func (p *Population) Churn(ctx context.Context, c ChurnConfig) (ChurnResult, error) {
-	var done, failed atomic.Int64
+	var started, done, failed atomic.Int64
 	run, stop := context.WithCancel(ctx)
 	defer stop()
 	var wg sync.WaitGroup
 	for range c.InFlight {
 		wg.Go(func() {
 			for run.Err() == nil {
-				switch err := p.runApp(ctx); {
+				user := ""
+				if len(c.Users) > 0 {
+					user = c.Users[int(started.Add(1))%len(c.Users)]
+				}
+				switch err := p.runApp(ctx, user); {
 				case err == nil:
 					done.Add(1)
 				case ctx.Err() == nil:
@@ -97,10 +102,10 @@ func call(f func()) {
 // appTimeout is the time for one application.
 const appTimeout = 60 * time.Second
 
-func (p *Population) runApp(ctx context.Context) error {
+func (p *Population) runApp(ctx context.Context, user string) error {
 	ctx, cancel := context.WithTimeout(ctx, appTimeout)
 	defer cancel()
-	a, err := client.NewApp(client.AppConfig{Table: p.table, Cores: 1, Auth: p.auth})
+	a, err := client.NewApp(client.AppConfig{Table: p.table, Cores: 1, User: user, Auth: p.auth})
 	if err != nil {
 		return err
 	}
