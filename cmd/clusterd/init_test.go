@@ -94,7 +94,7 @@ func TestInit(t *testing.T) {
 	// The lost token may be another user's than the default one.
 	reset, err := exec.CommandContext(ctx, "clusterd", "token", "reset", "--data-dir", filepath.Join(dir, "m1"),
 		"--address", "127.0.0.1:"+ports[0]).CombinedOutput()
-	if err != nil || !strings.Contains(string(reset), "The administrator ann still has a token") {
+	if err != nil || !strings.Contains(string(reset), "Administrator ann still has a token") {
 		t.Errorf("token reset: %v, %s", err, reset)
 	}
 	if err := masters[whole.GetLeaderId()].cmd.Process.Kill(); err != nil {

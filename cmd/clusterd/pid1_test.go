@@ -81,7 +81,7 @@ func TestClusterdAsProcessOne(t *testing.T) {
 	if !ok && os.Getuid() != 0 {
 		t.Skip("this user may not make a process namespace:", err)
 	}
-	if !ok || exit.ExitCode() != 2 || !strings.Contains(string(out), `no command "nonsense"`) {
+	if !ok || exit.ExitCode() != 2 || !strings.Contains(string(out), `unknown command "nonsense"`) {
 		t.Errorf("%v: %s", err, out)
 	}
 }

@@ -83,7 +83,7 @@ func TestMajorityOfMastersSetBack(t *testing.T) {
 	}
 	c.must(client.Poll(ctx, "all votes, and a word of what happened", func(ctx context.Context) error {
 		v, err := c.WaitLeader(ctx, 0)
-		if err == nil && (v.FailureTolerance != 1 || !strings.Contains(v.Problem, "is lost")) {
+		if err == nil && (v.FailureTolerance != 1 || !strings.Contains(v.Problem, "are lost")) {
 			err = fmt.Errorf("%w: %v, %q", errNotYet, v, v.Problem)
 		}
 		return err
