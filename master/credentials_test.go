@@ -49,7 +49,7 @@ func TestMastersWithCredentials(t *testing.T) {
 		text string
 	}{
 		{"a worker", credentialsOf(t, own, authority.Worker, "w1").Dial, codes.OK, ""},
-		{"a program without encryption", nil, codes.Unavailable, "needs a login"},
+		{"a program without encryption", nil, codes.Unavailable, "not logged in"},
 		{"a machine of another cluster", credentialsOf(t, other, authority.Master, "m2").Dial, codes.Unavailable,
 			"it is of master m"},
 		{"a program without a certificate", authority.WithoutCertificate(own.Fingerprint()).Dial, codes.Unauthenticated,

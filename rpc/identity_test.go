@@ -74,7 +74,7 @@ func TestPeerIdentity(t *testing.T) {
 		!strings.Contains(err.Error(), "of another cluster, "+own.Cluster()) {
 		t.Errorf("a machine of another cluster: %v", err)
 	}
-	if err := call(nil); status.Code(err) != codes.Unavailable || !strings.Contains(err.Error(), "needs a login") {
+	if err := call(nil); status.Code(err) != codes.Unavailable || !strings.Contains(err.Error(), "not logged in") {
 		t.Errorf("without encryption: %v", err)
 	}
 }

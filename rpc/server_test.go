@@ -125,7 +125,7 @@ func TestErrorsKeepWhatCallersDecideBy(t *testing.T) {
 		want  *NotLeaderError
 		text  string
 	}{
-		{known, codes.FailedPrecondition, known, "m2 does, at h2:7078"},
+		{known, codes.FailedPrecondition, known, "the leader is m2 at h2:7078"},
 		{unknown, codes.FailedPrecondition, unknown, "no leader is known"},
 		{known.GRPCStatus().Err(), codes.FailedPrecondition, known, "m2"},
 		{status.Error(codes.InvalidArgument, "unknown command"), codes.InvalidArgument, nil, "unknown command"},

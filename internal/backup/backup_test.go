@@ -130,7 +130,7 @@ func TestFailedPrepareChangesNothing(t *testing.T) {
 	must(t, writeFile(dir, "raft.db", []byte("log")))
 	for want, backup := range map[string][]byte{
 		"keys not found": save(t, state, Files(source, nil)),
-		"cut short":      good[:len(good)-1],
+		"truncated":      good[:len(good)-1],
 		"newer release":  save(t, state, func(add snapfile.Visit) error { return add("queues", nil) }),
 	} {
 		if _, err := Prepare(bytes.NewReader(backup), Options{DataDir: dir}); err == nil ||
