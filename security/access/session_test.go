@@ -4,11 +4,13 @@ import (
 	"fmt"
 	"testing"
 	"time"
+
+	"github.com/firesteel/firesteel/fsm"
 )
 
 func TestSessionOfManyGroupsFitsACookie(t *testing.T) {
 	t.Parallel()
-	p := NewPeople(People{SessionKey: func() []byte { return []byte("key") },
+	p := NewPeople(People{State: fsm.New(fsm.Config{}).State, SessionKey: func() []byte { return []byte("key") },
 		ACLs: ACLs{Enabled: true, View: Users{Groups: []string{"department-499"}}}})
 	s := Session{User: "ana", Role: "viewer", Expires: time.Now().Add(time.Hour).UnixMilli()}
 	for i := range 500 {

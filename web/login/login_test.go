@@ -89,7 +89,7 @@ func TestLoginByToken(t *testing.T) {
 	t.Parallel()
 	s, b := newSite(t, config.OIDC{}), newBrowser(t)
 	at, page := fetch(t, b, s.URL+"/app/?appId=app-1&x=%26")
-	if at.Path != "/login/" || !strings.Contains(page, "clusterctl tokens create") ||
+	if at.Path != "/login/" || !strings.Contains(page, "clusterctl users add") ||
 		strings.Contains(page, "Workers") {
 		t.Fatalf("at %s: %s", at, page)
 	}
