@@ -115,6 +115,19 @@ var appCases = []surfaceCase{
 		victim, _ := preempt(s)
 		return victim
 	}},
+	{"RUNNING", "HEADROOM", 0, func(s *surfaces) string {
+		s.queue(unlimited)
+		config := *s.State().QueueConfig()
+		config.Preemption.Headroom = 25
+		s.Do(&fsm.ConfigureQueues{Config: config, At: now()}, nil)
+		a := s.running("w", cores(4), func(a *fsm.App) { a.Profiles[0].Target = 2 })
+		s.Do(&fsm.ApplyPlan{At: now(), Executors: []fsm.ExecutorPlacement{
+			{AppSeq: a.Seq, WorkerID: "w", Cores: 4}}}, nil)
+		s.Do(&fsm.PreemptExecutors{At: now(), Claims: []fsm.Claim{{WorkerID: "w",
+			Victims: []fsm.Victim{{AppID: a.ID, Reason: fsm.PreemptFairShare}}}}}, nil)
+		s.Report(a, 0, fsm.ExecutorExited, 0)
+		return a.ID
+	}},
 	{"WAITING (idle)", "IDLE", 0, func(s *surfaces) string {
 		s.queue(unlimited)
 		id := s.app().ID
@@ -400,7 +413,8 @@ func (s *surfaces) checkPending(kind, id, cause string) {
 			add("show", w.App, w.Cause, w.Reason)
 		}
 	}
-	if cause != scheduler.Idle.String() { // an idle application has an explanation, but is not pending
+	// An application that is idle or has executors has an explanation, but is not pending.
+	if cause != scheduler.Idle.String() && cause != scheduler.Headroom.String() {
 		surfaces, pending = append(surfaces, "gRPC Status", "clusterctl status", "/v1/waiting", "show"), 1
 		s.contains("the overview", s.page("/"), onPages)
 	}
