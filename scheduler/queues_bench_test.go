@@ -1,0 +1,73 @@
+package scheduler_test
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/scheduler"
+)
+
+// largeShared returns 5,000 workers, with 100 queues if queued, and a function that submits for one of 1,000
+// users.
+func largeShared(b *testing.B, queued bool) (c *cluster, submit func(user, maxCores int) string) {
+	c = newCluster(b, settings())
+	c.apply(&fsm.RaiseFormat{To: fsm.NewestFormat()}, nil)
+	c.workers(5000, 16, 64<<10)
+	config := fsm.QueueConfig{Preemption: fsm.DefaultPreemption()}
+	for i := range 100 {
+		config.Queues = append(config.Queues, fsm.NewQueue(fmt.Sprint("q", i)))
+	}
+	c.apply(&fsm.ConfigureQueues{Config: config, Disable: !queued}, nil)
+	return c, func(user, maxCores int) string {
+		return c.app(fsm.Profile{Cores: 4, MemoryMB: 4096, Target: fsm.Unlimited}, maxCores, func(a *fsm.App) {
+			a.DriverHost = fmt.Sprint("driver", c.index)
+			a.DriverPort = 1
+			a.Admission = fsm.Admission{Principal: fmt.Sprint("user", user%1000), Queue: fmt.Sprint("q", user%100)}
+		})
+	}
+}
+
+func (c *cluster) planAndApply() {
+	out := scheduler.Plan(c.state(), c.set, scheduler.Input{})
+	c.apply(&out.Plan, nil)
+}
+
+// BenchmarkLifeOfAnApplication registers, places and ends applications, with and without queues.
+func BenchmarkLifeOfAnApplication(b *testing.B) {
+	for _, queued := range []bool{false, true} {
+		b.Run(fmt.Sprint("queues=", queued), func(b *testing.B) {
+			c, submit := largeShared(b, queued)
+			for user := 0; b.Loop(); user++ {
+				id := submit(user, 4)
+				c.planAndApply()
+				c.apply(&fsm.FinishApplication{AppID: id, State: fsm.AppFinished, Retained: 200}, nil)
+			}
+		})
+	}
+}
+
+// BenchmarkContendedCluster measures passes while 1,000 users want all of a full cluster.
+func BenchmarkContendedCluster(b *testing.B) {
+	c, submit := largeShared(b, true)
+	for user := range 1000 {
+		submit(user, fsm.Unlimited)
+	}
+	b.Run("fill", func(b *testing.B) {
+		for b.Loop() {
+			scheduler.Plan(c.state(), c.set, scheduler.Input{})
+		}
+	})
+	c.planAndApply()
+	b.Run("preempt", func(b *testing.B) {
+		for b.Loop() {
+			scheduler.Preempt(c.state(), c.set, scheduler.PreemptInput{})
+		}
+	})
+	c.kill("app-0500", c.live("app-0500")[0].ID)
+	b.Run("replace one", func(b *testing.B) {
+		for b.Loop() {
+			scheduler.Plan(c.state(), c.set, scheduler.Input{})
+		}
+	})
+}
