@@ -47,6 +47,7 @@ var preemptionFields = []field[fsm.PreemptionConfig]{
 	bind("idleAfter", duration, func(p *fsm.PreemptionConfig) *int64 { return &p.IdleAfterMS }),
 	bind("maxRounds", count, func(p *fsm.PreemptionConfig) *int { return &p.MaxRounds }),
 	bind("window", duration, func(p *fsm.PreemptionConfig) *int64 { return &p.WindowMS }),
+	bind("headroom", percent, func(p *fsm.PreemptionConfig) *float64 { return &p.Headroom }),
 }
 
 // queueFields begins with the name.

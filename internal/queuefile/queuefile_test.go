@@ -13,7 +13,8 @@ import (
 )
 
 const example = `# every key
-preemption: {mode: observe, after: 1m30s, grace: 2min, quiet: 0, idleAfter: 1500ms, maxRounds: 2, window: 1d}
+preemption: {mode: observe, after: 1m30s, grace: 2min, quiet: 0, idleAfter: 1500ms, maxRounds: 2, window: 1d,
+  headroom: 5%}
 queues:
   - name: etl
     users: [zoë, airflow, 007]
@@ -45,7 +46,7 @@ func exampleConfig() *fsm.QueueConfig {
 	open.Users, open.ExecutorCores, open.MaxAppsPerUser, open.DriverShare = []string{"*"}, 4, 5, 12.5
 	return &fsm.QueueConfig{Queues: []fsm.QueueSpec{etl, training, open}, Preemption: fsm.PreemptionConfig{
 		Mode: fsm.PreemptionObserve, AfterMS: 90_000, GraceMS: 120_000, IdleAfterMS: 1500, MaxRounds: 2,
-		WindowMS: 86_400_000}}
+		WindowMS: 86_400_000, Headroom: 5}}
 }
 
 func mustParse(t *testing.T, text string) *fsm.QueueConfig {
