@@ -121,6 +121,8 @@ func commands() []Command {
 		&PreemptExecutors{[]Claim{{Claimant{"app-0000", "driver-0000", "q", "u"}, "w", 1, 2,
 			[]ResourceAmount{{"gpu", 1}}, []Victim{{"app-0000", 0, PreemptIdle, true}}}}, 3, true},
 		&StopPreempted{[]ExecutorKey{{"app-0000", 0}}, 3, true}, &SetActivity{"app-0000", 1, AppIdle, 3},
+		&ConfigureQueues{DefaultQueueConfig(), false, new(uint64(0)), 3},
+		&MoveWork{"app-0000", DefaultQueueName, new(5), 3}, &HoldWork{"app-0000", true, true, 3},
 		&ReleaseReservations{[]ReservationKey{{"w", "app-0000"}}},
 		&RegisterApplication{testApp(1), appIDs, 200, 6, 7},
 		&FinishApplication{"app-0000", AppFinished, "m", 5, 10, "driver", 1, true, 6, testFlapPenalty(), 1},

@@ -87,7 +87,8 @@ func NewApp(c AppConfig) (*App, error) {
 	}
 	a := &App{
 		addr:  wire.Address{Host: cmp.Or(c.Announce, c.Host), Port: ln.Addr().(*net.TCPAddr).Port},
-		table: c.Table, cores: c.Cores, user: c.User, environment: c.Environment, observe: c.Observe, arrived: make(chan struct{}),
+		table: c.Table, cores: c.Cores, user: c.User, environment: c.Environment, observe: c.Observe,
+		arrived: make(chan struct{}),
 		running: make(chan struct{}),
 	}
 	a.env = rpcenv.New(rpcenv.Config{
