@@ -82,7 +82,7 @@ func TestFindings(t *testing.T) {
 			"network", "worker w1", "cannot connect to master m1 (Spark) at m1:7077: timeout"},
 		"name is the machine itself": {func(w1, _ *clusterpb.MachineReport) {
 			w1.Dialed[0].Ips = []string{"127.0.1.1"}
-		}, Problem, "network", "worker w1", "m1, the host of master m1 (Spark), resolves to the local address 127.0.1.1"},
+		}, Problem, "network", "worker w1", "master m1 (Spark), resolves to the local address 127.0.1.1"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
