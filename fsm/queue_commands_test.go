@@ -37,7 +37,8 @@ func TestRemovingAQueueLosesNoWork(t *testing.T) {
 	apps, drivers := s.RequestsOf("default", "ana")
 	if out.Moved != 2 || held.Used.Cores != 1 || s.QueueHoldings("default") != held || apps.First.ID != a.ID ||
 		len(drivers) != 1 || drivers[0].First.ID != d {
-		t.Errorf("%+v; holdings %+v, before %+v; requests %+v, %+v", out, s.QueueHoldings("default"), held, apps, drivers)
+		t.Errorf("%+v; holdings %+v, before %+v; requests %+v, %+v", out, s.QueueHoldings("default"), held,
+			apps, drivers)
 	}
 }
 
@@ -105,7 +106,8 @@ func TestAdmit(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t)
 	config := queuesNamed("default", "etl", "ml")
-	config.Queues[1].Users, config.Queues[2].Groups, config.Queues[0].MaxPriority = []string{"ana"}, []string{"ml"}, new(5)
+	config.Queues[1].Users, config.Queues[2].Groups = []string{"ana"}, []string{"ml"}
+	config.Queues[0].MaxPriority = new(5)
 	h.do(&ConfigureQueues{Config: config}, nil)
 	for _, tt := range []struct {
 		in    Admission
@@ -182,7 +184,8 @@ func TestRandomQueueCommands(t *testing.T) {
 		apply := func(c Command) {
 			r.index++
 			entry := [][]byte{Encode(c, "")}
-			if a, b := r.plain.Apply(r.index, 1, entry), r.other.Apply(r.index, 1, entry); fmt.Sprint(a) != fmt.Sprint(b) {
+			a, b := r.plain.Apply(r.index, 1, entry), r.other.Apply(r.index, 1, entry)
+			if fmt.Sprint(a) != fmt.Sprint(b) {
 				t.Fatalf("%T: the machines answer %x and %x", c, a, b)
 			}
 			s := r.plain.State()
@@ -192,7 +195,8 @@ func TestRandomQueueCommands(t *testing.T) {
 		apply(&ConfigureQueues{Config: queuesNamed("default", "etl")})
 		t.Repeat(map[string]func(*rapid.T){
 			"": func(t *rapid.T) {
-				if err := r.plain.State().Invariants(); err != nil || r.plain.State().Digest() != r.other.State().Digest() {
+				s := r.plain.State()
+				if err := s.Invariants(); err != nil || s.Digest() != r.other.State().Digest() {
 					t.Fatalf("the machines differ, or: %v", err)
 				}
 			},

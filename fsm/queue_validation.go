@@ -60,7 +60,8 @@ func (c *QueueConfig) Validate() error {
 		case seen[q.Name]:
 			field, problem = "name", "another queue has the same name"
 		case guaranteed > 100+minPercent/2:
-			field, problem = "guaranteed", fmt.Sprintf("the guarantees add up to %.5g%%, more than the cluster", guaranteed)
+			field, problem = "guaranteed",
+				fmt.Sprintf("the guarantees add up to %.5g%%, more than the cluster", guaranteed)
 		}
 		if problem != "" {
 			return &QueueConfigError{i, clipTo(q.Name, maxID), field, problem}

@@ -1,7 +1,9 @@
-// Package scheduler decides where executors and drivers run, by the rules of Spark's standalone
-// Master (org.apache.spark.deploy.master.Master.schedule): drivers first, then applications in the
-// order of their registration. Each gets all that it may have; there is no reservation, fairness or
-// preemption. It also says why something waits.
+// Package scheduler decides where executors and drivers run, and which executors are preempted. It also
+// says why something waits.
+//
+// Without queues it follows Spark's standalone Master (org.apache.spark.deploy.master.Master.schedule):
+// drivers first, then applications in the order of their registration, each with all that it may have.
+// With queues it shares the cluster by dominant resource fairness, see docs/internals/scheduling.md.
 //
 // It is pure: Plan reads an immutable fsm.State and returns an fsm.ApplyPlan, always the same one
 // for the same arguments. It has no clock, no randomness (the caller passes a seed) and no memory

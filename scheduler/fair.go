@@ -73,7 +73,7 @@ func (p *pass) look(r *request) {
 
 // driversThatMayFit reports whether any waiting driver may fit, and returns their shapes unless there are
 // too many.
-func (p *pass) driversThatMayFit() (shapes []fsm.DriverQueue, any bool) {
+func (p *pass) driversThatMayFit() (shapes []fsm.DriverQueue, mayFit bool) {
 	if p.state.WaitingDriverCount() == 0 {
 		return nil, false
 	}

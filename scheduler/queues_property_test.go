@@ -129,8 +129,8 @@ func (c *randomCluster) checkPlaced(claims []fsm.Claim, plan fsm.ApplyPlan) {
 		})
 		if i >= 0 {
 			plan.Executors = slices.Delete(plan.Executors, i, i+1)
-		} else if claim.For.ID() != "" &&
-			!slices.Contains(plan.Drivers, fsm.DriverPlacement{DriverID: claim.For.DriverID, WorkerID: claim.WorkerID}) {
+		} else if claim.For.ID() != "" && !slices.Contains(plan.Drivers,
+			fsm.DriverPlacement{DriverID: claim.For.DriverID, WorkerID: claim.WorkerID}) {
 			c.t.Fatalf("no placement follows %+v\nof %+v", claim, claims)
 		}
 	}

@@ -244,7 +244,8 @@ func TestLimitsAreExplained(t *testing.T) {
 	c.wantExplained(apps[2], scheduler.UserMaxApps, "limit of 1 running application in queue single")
 	c.wantExplained(apps[3], scheduler.NoLabels, "--labels ssd")
 	c.wantExplained(apps[4], scheduler.Held, "clusterctl app resume "+apps[4])
-	if got := scheduler.Shares(c.state())[1]; got.Pending != (fsm.Amount{Cores: 1, MemoryMB: 1024}) || got.Waiting != 2 {
+	got := scheduler.Shares(c.state())[1]
+	if got.Pending != (fsm.Amount{Cores: 1, MemoryMB: 1024}) || got.Waiting != 2 {
 		t.Errorf("share: %+v", got)
 	}
 	c.worker("ssd", 1, 1024, func(w *fsm.Worker) { w.Labels = []string{"ssd"} })

@@ -81,7 +81,8 @@ func (e *explainer) describe(r *request, cause Cause) (reason, advice string) {
 		return fmt.Sprintf("an executor takes %d cores (%s), and the application may have %d at most (spark.cores.max)",
 			r.Cores, setting, r.app.MaxCores), ""
 	case Held:
-		if d != nil && d.Admission.Hold == fsm.HeldByOperator || d == nil && r.app.Admission.Hold == fsm.HeldByOperator {
+		if d != nil && d.Admission.Hold == fsm.HeldByOperator ||
+			d == nil && r.app.Admission.Hold == fsm.HeldByOperator {
 			return "put on hold by an operator", "ask an operator to run: clusterctl app resume " + r.id()
 		}
 		return "put on hold by its owner", "resume it with: clusterctl app resume " + r.id()
@@ -94,7 +95,8 @@ func (e *explainer) describe(r *request, cause Cause) (reason, advice string) {
 				"(preemption.headroom)",
 			"no action is needed; to use all cores, set preemption.headroom to 0% (clusterctl queues apply)"
 	case Reserved:
-		return "capacity is reserved for it on worker " + e.reserved[r.id()].ID + ", where preempted executors are exiting",
+		return "capacity is reserved for it on worker " + e.reserved[r.id()].ID +
+				", where preempted executors are exiting",
 			fmt.Sprintf("no action is needed; they are killed if they do not exit within %s",
 				seconds(e.state.QueueConfig().Preemption.GraceMS))
 	}
@@ -167,10 +169,12 @@ func (e *explainer) roomAdvice(r *request, nearest []NearbyWorker) string {
 	for _, a := range holders {
 		switch quiet := quietUntil(&config.Preemption, a); {
 		case !e.state.Queue(a.Admission.Queue).Preemptible:
-			return holderText(a) + " holds the resources, and its queue is not preemptible: wait for it, or add a worker"
+			return holderText(a) + " holds the resources, and its queue is not preemptible: " +
+				"wait for it, or add a worker"
 		case exhausted(&config.Preemption, a, e.at):
 			return fmt.Sprintf("%s holds the resources, and is protected after %s of preemption "+
-				"(preemption.maxRounds): %s", holderText(a), count(config.Preemption.MaxRounds, "round"), otherwise+a.ID)
+				"(preemption.maxRounds): %s", holderText(a), count(config.Preemption.MaxRounds, "round"),
+				otherwise+a.ID)
 		case r.held() > 0 && e.at < quiet:
 			return fmt.Sprintf("%s holds the resources, and is not preempted again for %s (preemption.quiet)",
 				holderText(a), seconds(quiet-e.at))

@@ -128,7 +128,8 @@ func (t *taking) loss(of func(*appAccount) bool) (sum fsm.Amount) {
 // take adds a victim if the rules allow it, and reports whether they do.
 func (p *planner) take(t *taking, c *candidate, how tactic) bool {
 	v := victim{candidate: c}
-	if c.app.appAccount == t.app || v.isDisruptive() && !(how.disrupt && mayDisrupt(p.config, c.app.App, t.request, p.at)) {
+	if c.app.appAccount == t.app ||
+		v.isDisruptive() && !(how.disrupt && mayDisrupt(p.config, c.app.App, t.request, p.at)) {
 		return false
 	}
 	t.victims = append(t.victims, v)

@@ -65,7 +65,8 @@ func dayRow(ctx context.Context, b *Bench) (lines []Line, err error) {
 			wait := Most(subject+", p95 wait of small jobs", "ratio", "times FIFO",
 				float64(fair.SmallWait(95))/float64(fifo.SmallWait(95)), 0.1, 1)
 			wait.Figure += fmt.Sprintf(" (%d s against %d s)", fair.SmallWait(95), fifo.SmallWait(95))
-			used := Least(subject+", utilization", "ratio", "times FIFO", fair.Utilization()/fifo.Utilization(), 0.95, 1)
+			used := Least(subject+", utilization", "ratio", "times FIFO",
+				fair.Utilization()/fifo.Utilization(), 0.95, 1)
 			used.Figure += fmt.Sprintf(" (%.1f%% against %.1f%%)", 100*fair.Utilization(), 100*fifo.Utilization())
 			lines = append(lines, wait, used)
 		}
