@@ -31,8 +31,9 @@ func TestOIDCUserIsAManagedUser(t *testing.T) {
 	provider.Start()
 	defer provider.Close()
 	g := openGuarded(t, withSparkSecret, func(cfg *Config) {
-		cfg.Spark.OIDC = config.OIDC{Issuer: issuer, ClientID: "web", ClientSecret: "secret", Scopes: []string{"profile"},
-			UserClaim: "preferred_username", GroupsClaim: "groups", Roles: map[string][]string{"submitter": {user}}}
+		cfg.Spark.OIDC = config.OIDC{Issuer: issuer, ClientID: "web", ClientSecret: "secret",
+			Scopes: []string{"profile"}, UserClaim: "preferred_username", GroupsClaim: "groups",
+			Roles: map[string][]string{"submitter": {user}}}
 	})
 	storage.RegisterClients(storage.WebClient("web", "secret", g.WebURL()+"/login/oidc/callback"))
 	jar, err := cookiejar.New(nil)

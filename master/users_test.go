@@ -158,8 +158,9 @@ func TestRevokedUserLosesOpenConnections(t *testing.T) {
 		if r := askAny(t, p, "Master", ofBob).(*messages.DriverStatusResponse); r.Found {
 			t.Errorf("remove %t: the status of a driver is returned", remove)
 		}
-		if r := askAny(t, p, "Master", submit).(*messages.SubmitDriverResponse); !strings.Contains(r.Message, "revoked") {
-			t.Errorf("remove %t: a submission gets %+v", remove, r)
+		submitted := askAny(t, p, "Master", submit).(*messages.SubmitDriverResponse)
+		if !strings.Contains(submitted.Message, "revoked") {
+			t.Errorf("remove %t: a submission gets %+v", remove, submitted)
 		}
 		sendOn(t, p, driver.application("late", 0))
 		if r, _ := until[*messages.ApplicationRemoved](driver); !strings.Contains(r.Reason, "revoked") {
@@ -251,7 +252,8 @@ func TestUsersOverHTTP(t *testing.T) {
 		{g.token("sam", fsm.RoleSubmitter), "GET", "/v1/users", "", 403, "operator"},
 		{operator, "GET", "/v1/users?limit=1", "", 200, "nextPageToken"},
 		{root, "PATCH", path, `{"addGroups": ["bi"]}`, 200, `"groups":["bi","etl"]`},
-		{root, "PATCH", path, `{"groups": [], "role": "operator"}`, 200, `"role":"operator","state":"ACTIVE","groups":[]`},
+		{root, "PATCH", path, `{"groups": [], "role": "operator"}`, 200,
+			`"role":"operator","state":"ACTIVE","groups":[]`},
 		{root, "POST", path + "/rotate", "", 200, `"secretGeneration":2`},
 		{operator, "DELETE", path, "", 403, "administrator"},
 		{root, "DELETE", path + "?kill=true", "", 200, `"state":"REMOVED"`},

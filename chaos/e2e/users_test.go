@@ -189,7 +189,7 @@ func TestUserSecretOutlivesMasters(t *testing.T) {
 	s.whole()
 	ana := s.addUser("ana", suite.releases[0])
 	secret := ana.secret()
-	s.admin.until("cannot isolate users", "doctor")
+	s.admin.until("cannot isolate users", "doctor", "--no-canary")
 	register := func(master string) {
 		t.Helper()
 		app, err := client.NewApp(client.AppConfig{Auth: auth.Settings{Secrets: []string{secret}, Method: auth.GCM2}})

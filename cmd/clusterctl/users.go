@@ -18,7 +18,8 @@ import (
 func usersCommand() *cli.Command {
 	const roles = "`ROLE`: viewer, submitter, operator or administrator"
 	ttl := func() cli.Flag {
-		return &cli.DurationFlag{Name: "ttl", Value: personTTL, Usage: "token lifetime as a `DURATION`; 0 never expires"}
+		return &cli.DurationFlag{Name: "ttl", Value: personTTL,
+			Usage: "token lifetime as a `DURATION`; 0 never expires"}
 	}
 	return &cli.Command{
 		Name: "users", Aliases: []string{"user"}, Usage: "manage users, their roles and their groups",

@@ -25,13 +25,15 @@ func (b *busyUser) RemoveUser(
 
 func TestRemoveKillsOnlyAfterYes(t *testing.T) {
 	for answer, want := range map[string][]bool{
-		"y\n": {false, true}, " YES\n": {false, true}, "\n": {false}, "n\n": {false}, "yesterday\n": {false}, "": {false},
+		"y\n": {false, true}, " YES\n": {false, true},
+		"\n": {false}, "n\n": {false}, "yesterday\n": {false}, "": {false},
 	} {
 		var cluster busyUser
 		var question strings.Builder
 		_, err := Remove(t.Context(), &cluster, "ana", false, &Prompt{In: strings.NewReader(answer), Out: &question})
 		if err != nil || !slices.Equal(cluster.kills, want) || !strings.Contains(question.String(), "app-1") {
-			t.Errorf("answer %q to %q: removals with kill %v, want %v; error %v", answer, &question, cluster.kills, want, err)
+			t.Errorf("answer %q to %q: removals with kill %v, want %v; error %v",
+				answer, &question, cluster.kills, want, err)
 		}
 	}
 }
