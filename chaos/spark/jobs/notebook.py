@@ -7,10 +7,9 @@ import threading
 import time
 from operator import add
 
+from firesteel_job import Control, result, say
 from pyspark import TaskContext
 from pyspark.sql import SparkSession
-
-from firesteel_job import Control, result, say
 
 os.environ["SPARK_USER"] = sys.argv[1]  # before the JVM starts
 control = Control()
