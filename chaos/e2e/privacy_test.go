@@ -177,7 +177,7 @@ func TestPrivacyOfManagedUsers(t *testing.T) {
 func TestWorkerThatCannotIsolate(t *testing.T) {
 	s := newSecureCluster(t, 1, map[string]string{"spark.firesteel.worker.isolateUsers": "false"})
 	s.whole()
-	for _, args := range [][]string{{"users", "add", "ana"}, {"doctor", "-o", "json"}} {
+	for _, args := range [][]string{{"users", "add", "ana"}, {"doctor", "--no-canary", "-o", "json"}} {
 		out, said, _ := s.admin.try(args...)
 		if all := out + said; !strings.Contains(all, "1 worker cannot isolate users") ||
 			!strings.Contains(all, "w1: spark.firesteel.worker.isolateUsers is false") {

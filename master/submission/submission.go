@@ -281,6 +281,9 @@ func (s *Server) Status(ctx context.Context, id string) (status rest.Status, fou
 	}
 	status = rest.Status{State: d.State.String(), Version: versionOf(state, d.Build), WorkerID: d.WorkerID,
 		WorkerHostPort: d.WorkerAddr, Note: s.note(state, d)}
+	if access.CheckRead(ctx, access.ReadersOfDriver(d)) != nil {
+		return status, true, nil // an exception can quote the command line
+	}
 	// Spark's own worker reports an exception only with ERROR. Its RPC client takes an exception
 	// for the failure of its own request, and exits with another code.
 	switch d.State {

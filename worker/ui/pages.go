@@ -93,7 +93,7 @@ func (u *Server) index(w http.ResponseWriter, r *http.Request) {
 // statusFor returns the status for a page. One that a master passes on (package web/proxy) links to that
 // master, since the browser may reach no other address.
 func (u *Server) statusFor(r *http.Request) Status {
-	s := u.cfg.Status()
+	s := u.cfg.Status().visibleTo(r.Context())
 	if strings.HasPrefix(r.Header.Get("X-Forwarded-Context"), ".") {
 		s.MasterWebUIURL = layout.Root(r) + "../../../../" // t/TICKET/proxy/ID/
 	}

@@ -17,7 +17,6 @@ import (
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/internal/httpserver"
 	"github.com/firesteel/firesteel/internal/util/ownlog"
-	"github.com/firesteel/firesteel/security/access"
 	"github.com/firesteel/firesteel/web/layout"
 	"github.com/firesteel/firesteel/web/logpage"
 	"github.com/firesteel/firesteel/worker/logs"
@@ -137,10 +136,7 @@ func (u *Server) handler() http.Handler {
 }
 
 func (u *Server) json(w http.ResponseWriter, r *http.Request) {
-	s := u.cfg.Status()
-	if !access.ReadsAll(r.Context()) {
-		s.Running, s.Finished = withoutCommands(s.Running), withoutCommands(s.Finished)
-	}
+	s := u.cfg.Status().visibleTo(r.Context())
 	w.Header().Set("Content-Type", "text/json;charset=utf-8")
 	_, _ = w.Write([]byte(s.document(u.cfg.Redaction).String()))
 }

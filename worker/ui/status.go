@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"regexp"
@@ -8,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"github.com/firesteel/firesteel/security/access"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/web/layout"
 	"github.com/firesteel/firesteel/web/sparkjson"
@@ -125,13 +127,26 @@ func (s Status) document(secret *regexp.Regexp) sparkjson.Object {
 	}
 }
 
-// withoutCommands returns a copy of executors without their command lines and environment.
-func withoutCommands(list []launch.ExecutorInfo) []launch.ExecutorInfo {
-	list = slices.Clone(list)
-	for i := range list {
-		list[i].Spec.Command = messages.Command{}
+// visibleTo returns what the caller of a context may see. A worker does not know the readers of an
+// application, so restricted users get no commands, failure messages or UI addresses here.
+func (s Status) visibleTo(ctx context.Context) Status {
+	if access.ReadsAll(ctx) {
+		return s
 	}
-	return list
+	for _, list := range []*[]launch.ExecutorInfo{&s.Running, &s.Finished} {
+		*list = slices.Clone(*list)
+		for i := range *list {
+			e := &(*list)[i]
+			e.Spec.Command, e.Spec.App.UIURL, e.Report.Message = messages.Command{}, "", ""
+		}
+	}
+	for _, list := range []*[]launch.DriverInfo{&s.Drivers, &s.FinishedDrivers} {
+		*list = slices.Clone(*list)
+		for i := range *list {
+			(*list)[i].Report.Message = ""
+		}
+	}
+	return s
 }
 
 func resourcesObject(resources map[string][]string) sparkjson.Object {
