@@ -50,7 +50,7 @@ func TestAPIQueues(t *testing.T) {
 	c.expect("GET /v1/usage/report?by=group", "", 400, "cannot group by")
 	c.expect("GET /v1/usage/report?until=soon", "", 400, "invalid until")
 	c.expect("POST /v1/queues/disable", "", 200, `"enabled":false`)
-	c.expect("GET /v1/audit", "", 200, "queues disable")
+	c.expect("GET /v1/queues", "", 200, `"queues":[]`)
 }
 
 func TestAPIQueueRoles(t *testing.T) {
