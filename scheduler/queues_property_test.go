@@ -94,8 +94,11 @@ func (c *randomCluster) settle() {
 		if len(claims) == 0 {
 			break
 		}
+		if round > maxRounds-4 {
+			c.t.Logf("%s%+v", c.describe(), claims)
+		}
 		if round == maxRounds {
-			c.t.Fatalf("preemption does not stop: %+v", claims)
+			c.t.Fatal("preemption does not stop")
 		}
 		c.checkVictims(claims)
 		var done fsm.ExecutorsPreempted
@@ -108,6 +111,20 @@ func (c *randomCluster) settle() {
 	if err := c.m.State().Invariants(); err != nil {
 		c.t.Fatal(err)
 	}
+}
+
+// describe returns the queues and who holds what.
+func (c *randomCluster) describe() (text string) {
+	s := c.m.State()
+	for _, q := range s.QueueConfig().Queues {
+		text += fmt.Sprintf("%s: weight %g, %v, guaranteed %v, max %v, per user %v, holds %v of %v\n", q.Name, q.Weight,
+			q.Order, q.Guaranteed.Of(s.Capacity()), q.Max.Of(s.Capacity()), q.MaxPerUser.Of(s.Capacity()),
+			s.QueueHoldings(q.Name), s.Capacity())
+	}
+	for a := range s.Apps() {
+		text += fmt.Sprintf("%s: %v, activity %d, holds %v\n", a.ID, a.Admission, a.Activity, a.Holdings().Used)
+	}
+	return text
 }
 
 func (c *randomCluster) checkVictims(claims []fsm.Claim) {

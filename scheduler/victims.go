@@ -171,6 +171,8 @@ func (p *planner) reason(t *taking, c *candidate) fsm.PreemptReason {
 		return 0 // new work shows only on an executor, and two idle applications would take turns for ever
 	case giver.Activity == fsm.AppIdleUnobserved:
 		return fsm.PreemptIdle
+	case idleClaimant:
+		return 0 // it would lose the executor again as an idle one; the leader makes it active in turns
 	case q != t.user.queue:
 		return p.queueYields(t.request, gain, q, t.loss(func(a *appAccount) bool { return a.user.queue == q }))
 	case q.Order == fsm.OrderFair && giver.user != t.user:
