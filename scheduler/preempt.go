@@ -168,6 +168,7 @@ func (p *planner) vacate(s *site, e *fsm.Executor) {
 
 // claimKind is what decides whether a request can claim anything.
 type claimKind struct {
+	reach          reach
 	user           *userAccount
 	shape          string
 	priority, held int
@@ -186,7 +187,8 @@ func (p *planner) find(r *request) *taking {
 	if r.app != nil && UnreachableDriver(p.state, r.app.App, p.at) != "" {
 		return nil // its executors would exit at once
 	}
-	kind := claimKind{r.user, string(p.scratch.signature(&r.Shape)), r.priority, r.held(), r.driver != nil, r.sliced}
+	r.reach = p.reachOf(r)
+	kind := claimKind{r.reach, r.user, string(p.scratch.signature(&r.Shape)), r.priority, r.held(), r.driver != nil, r.sliced}
 	if p.hopeless[kind] {
 		return nil
 	}

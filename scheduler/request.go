@@ -17,8 +17,9 @@ type request struct {
 	driver *fsm.Driver
 
 	app     *appAccount
-	profile int  // index in App.Profiles
-	sliced  bool // the scheduler chooses the number of cores, a multiple of Shape.Cores
+	profile int   // index in App.Profiles
+	reach   reach // set by the planner
+	sliced  bool  // the scheduler chooses the number of cores, a multiple of Shape.Cores
 }
 
 func (b *accounts) driverRequest(d *fsm.Driver) *request {

@@ -173,6 +173,8 @@ func (p *planner) reason(t *taking, c *candidate) fsm.PreemptReason {
 		return fsm.PreemptIdle
 	case idleClaimant:
 		return 0 // it would lose the executor again as an idle one; the leader makes it active in turns
+	case t.reach == ownUser && giver.user != t.user, t.reach == ownQueue && q != t.user.queue:
+		return 0
 	case q != t.user.queue:
 		return p.queueYields(t.request, gain, q, t.loss(func(a *appAccount) bool { return a.user.queue == q }))
 	case q.Order == fsm.OrderFair && giver.user != t.user:
@@ -188,6 +190,35 @@ func (p *planner) reason(t *taking, c *candidate) fsm.PreemptReason {
 		return fsm.PreemptFairShare
 	}
 	return 0
+}
+
+// reach says from whom a request may take busy executors.
+type reach uint8
+
+const (
+	anyone reach = iota
+	ownQueue
+	ownUser
+)
+
+// reachOf keeps an application that has recently yielded within its queue or user from making up for it
+// outside. Such a taking changes the sizes of executors and can lower the share of both, and the three
+// would then take from each other in a circle.
+func (p *planner) reachOf(r *request) (out reach) {
+	if r.app == nil {
+		return anyone
+	}
+	for e := range p.state.Executors(r.app.App) {
+		x := e.Preemption
+		if x == nil || x.Reason == fsm.PreemptIdle || x.For.Queue != r.user.queue.Name ||
+			p.config.WindowMS > 0 && p.at-x.At >= p.config.WindowMS || !p.state.Live(x.For.ID()) {
+			continue
+		}
+		if out = ownQueue; x.For.User == r.user.name && r.user.queue.Order == fsm.OrderFair {
+			return ownUser
+		}
+	}
+	return out
 }
 
 // change is a share before and after a taking.
