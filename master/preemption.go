@@ -22,7 +22,8 @@ func (d *leader) preemptionDeps(activity *preempt.Activity) preempt.Deps {
 	return preempt.Deps{
 		Log: d.log, State: d.m.fsm.State, Propose: d.m.quorum.ProposeLocal, Activity: activity,
 		Plan: func(s *fsm.State, at int64, since func(string) int64) []fsm.Claim {
-			return scheduler.Preempt(s, d.m.scheduling, scheduler.PreemptInput{At: at, Exclude: d.excluded, Since: since})
+			in := scheduler.PreemptInput{At: at, Exclude: d.excluded, Since: since}
+			return scheduler.Preempt(s, d.m.scheduling, in)
 		},
 		Reschedule: d.scheduling.trigger, HasRunningJobs: d.m.proxy.HasRunningJobs,
 		Count: func(a preempt.Action, r fsm.PreemptReason) { d.m.metrics.Preempted(string(a), r.String()) },

@@ -137,8 +137,9 @@ func TestModesAndQueuesThatPreemptNothing(t *testing.T) {
 		change func(*fsm.QueueConfig)
 		counts map[Action]int
 	}{
-		"observe": {func(c *fsm.QueueConfig) { c.Preemption.Mode = fsm.PreemptionObserve }, map[Action]int{Observed: 4}},
-		"none":    {change: func(c *fsm.QueueConfig) { c.Preemption.Mode = fsm.PreemptionNone }},
+		"observe": {func(c *fsm.QueueConfig) { c.Preemption.Mode = fsm.PreemptionObserve },
+			map[Action]int{Observed: 4}},
+		"none": {change: func(c *fsm.QueueConfig) { c.Preemption.Mode = fsm.PreemptionNone }},
 		"not preemptible": {change: func(c *fsm.QueueConfig) {
 			c.Queues[0].Preemptible, c.Queues[0].Max = false, fsm.Quota{Percent: 100}
 		}},
