@@ -188,7 +188,8 @@ func (p *planner) find(r *request) *taking {
 		return nil // its executors would exit at once
 	}
 	r.reach = p.reachOf(r)
-	kind := claimKind{r.reach, r.user, string(p.scratch.signature(&r.Shape)), r.priority, r.held(), r.driver != nil, r.sliced}
+	kind := claimKind{r.reach, r.user, string(p.scratch.signature(&r.Shape)), r.priority, r.held(),
+		r.driver != nil, r.sliced}
 	if p.hopeless[kind] {
 		return nil
 	}
