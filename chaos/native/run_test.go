@@ -95,6 +95,15 @@ func TestInterrupt(t *testing.T) {
 	}
 }
 
+// The worker's SIGTERM may reach an executor that is already stopping because its driver has exited.
+// Its task keeps the grace period. The pauses let the executor begin to stop, and die if it would.
+func TestSignalToStoppingExecutor(t *testing.T) {
+	u := newUser(t, cluster.Config{})
+	u.expect(`clusterctl run -q --shell -- "trap 'sleep 0.5; kill \$PPID; sleep 0.5; echo saved >$PWD/c; exit' TERM
+			echo \$\$ >$PWD/pid; while :; do sleep 0.1; done" 2>/dev/null &
+		await 'test -s pid'; kill $!; await '! kill -0 $(cat pid)'; cat c`, "saved")
+}
+
 // A job goes on after SIGHUP under nohup, and after it was stopped for so long that its application ended.
 func TestUserIsAway(t *testing.T) {
 	u := newUser(t, cluster.Config{})

@@ -41,11 +41,12 @@ func Run(id Identity) error {
 		return err
 	}
 	defer conn.Close()
+	// SIGTERM stays caught during p.close, where it would kill this process while its tasks clean up.
+	terminated, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
+	defer stop()
 	p := newProcess(id, taskpb.NewDriverClient(conn), slog.New(slog.NewTextHandler(os.Stderr, nil)))
 	defer p.close()
 	go p.busy.Run(p.ctx)
-	terminated, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
-	defer stop()
 	context.AfterFunc(terminated, func() { p.end(errTerminated) })
 	if id.EndWithStdin {
 		go func() {
