@@ -48,8 +48,8 @@ func (r *Report) reportUnmatched() {
 		case u.tasks == succeeded:
 			r.Console.Say("no task created a file that matches --collect %s", r.Spec.Collect[i])
 		case u.tasks > 0:
-			r.Console.Say("%d of %d successful tasks created no file that matches --collect %s, such as task %d (%.80s)",
-				u.tasks, succeeded, r.Spec.Collect[i], u.first.Seq, u.first.Input)
+			r.Console.Say("%d of %d successful tasks created no file that matches --collect %s, "+
+				"such as task %d (%.80s)", u.tasks, succeeded, r.Spec.Collect[i], u.first.Seq, u.first.Input)
 		}
 	}
 }

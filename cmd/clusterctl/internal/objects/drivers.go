@@ -76,7 +76,7 @@ func DriverDetails(t *output.Table, d *view.DriverDetail) {
 		t.Line("Application %s", a)
 	}
 	if d.WaitsFor != "" {
-		t.Line("Waits for   %s", d.WaitsFor)
+		t.Line("Pending     %s", d.WaitsFor)
 	}
 	if d.KillRequested && d.Ended == 0 {
 		t.Line("Note        kill requested")

@@ -128,7 +128,8 @@ func nearbyWorker(t *output.Table, heading string, n *view.NearbyWorker) {
 	}
 	t.Line("%s worker %s %s", heading, n.Worker, text)
 	for _, h := range n.Holders {
-		t.Line("            %s%s holds %s there", h.App+h.Driver, output.Because(nameOf(h.Name, h.User)), capacityText(h.Uses))
+		holder := h.App + h.Driver + output.Because(nameOf(h.Name, h.User))
+		t.Line("            %s holds %s there", holder, capacityText(h.Uses))
 	}
 }
 
