@@ -152,6 +152,10 @@ func writeKeptLogs(t *testing.T, path string) {
 			t.Fatal(err)
 		}
 	}
+	queued := h.driver()
+	h.do(&ConfigureQueues{Config: queuesNamed("default", "etl")}, nil)
+	h.do(&MoveWork{ID: queued, Queue: "etl", Priority: new(5)}, nil)
+	h.do(&HoldWork{ID: queued, Operator: true}, nil)
 	all := commands()
 	slices.Reverse(all) // those that take the worker away come last
 	for i, c := range append(all, commands()...) {

@@ -48,11 +48,12 @@ func (c *AddUser) apply(t *txn) (any, *Refusal) {
 // newUser returns the record of a new user, without a role.
 func (t *txn) newUser(name string, secret UserSecret, at int64) (*User, *Refusal) {
 	secret.Generation = 1
-	if old, known := t.users.Get([]byte(name)); known {
+	old, known := t.users.Get([]byte(name))
+	if known {
 		switch {
 		case old.Removed == 0:
 			return nil, refuseUser(UserExists)
-		case len(t.secretsInUse(old)) > 0: // it would run with the new user's identity
+		case t.ownsLiveWork(name): // it would run with the new user's identity
 			return nil, refuseUser(UserHasWork)
 		}
 		secret.Generation = old.Generation + 1
@@ -67,7 +68,7 @@ func (t *txn) newUser(name string, secret UserSecret, at int64) (*User, *Refusal
 		return nil, refuseUser(UserLimit)
 	}
 	return &User{Name: name, Number: last + 1, Generation: secret.Generation, Secrets: []UserSecret{secret},
-		Created: at}, nil
+		Created: at, Readded: known}, nil
 }
 
 // UpdateUser changes the role or the local groups of a user.

@@ -31,6 +31,8 @@ type User struct {
 	Created      int64 `cbor:"10,keyasint"` // ms since the epoch, as all times
 	Updated      int64 `cbor:"11,keyasint"`
 	Removed      int64 `cbor:"12,keyasint,omitempty"` // 0: the user is active
+	// Readded is set if the name was removed before. The user inherits nothing from its earlier holder.
+	Readded bool `cbor:"13,keyasint,omitempty"`
 }
 
 // UserSecret has the public inputs from which masters derive a Spark secret. The key itself is not in
@@ -74,9 +76,10 @@ func (u *User) Secret(generation int) (UserSecret, bool) {
 	return u.Secrets[i], true
 }
 
-// MaySubmit reports whether one generation of the user's secret may start new work.
+// MaySubmit reports whether one generation of the user's secret may start new work. Generation 0 is the
+// secret in the users file, which a removal revokes for good.
 func (u *User) MaySubmit(generation int) bool {
-	return u.Removed == 0 && generation == u.Generation && u.Role >= RoleSubmitter
+	return u.Removed == 0 && u.Role >= RoleSubmitter && (generation == u.Generation || generation == 0 && !u.Readded)
 }
 
 func (u *User) valid() bool {
@@ -141,7 +144,7 @@ func (k *Token) roleFor(u *User) Role {
 // revoked is accepted only from a cluster-mode driver that was submitted before.
 func (t *txn) admitSecret(a *App) *Refusal {
 	u, known := t.users.Get([]byte(a.Owner))
-	if a.SecretGeneration == 0 && (!known || u.Removed == 0) || known && u.MaySubmit(a.SecretGeneration) {
+	if !known && a.SecretGeneration == 0 || known && u.MaySubmit(a.SecretGeneration) {
 		return nil
 	}
 	if d, ok := t.driver(a.DriverID); ok && d.Owner == a.Owner && d.SecretGeneration == a.SecretGeneration {
@@ -184,6 +187,12 @@ func (t *txn) secretsInUse(u *User) (kept []UserSecret) {
 	return kept
 }
 
+// ownsLiveWork reports whether a live application or driver belongs to a name.
+func (t *txn) ownsLiveWork(name string) bool {
+	return slices.ContainsFunc(list(&t.apps, nil), func(a *App) bool { return a.Owner == name }) ||
+		slices.ContainsFunc(list(&t.drivers, nil), func(d *Driver) bool { return d.Owner == name })
+}
+
 func (t *txn) restoreUser(u *User) error {
 	if !u.valid() {
 		return fmt.Errorf("invalid user %q", u.Name)
@@ -210,9 +219,21 @@ func (r *restorer) addUsers() {
 		if taken[u.Number] {
 			last++
 			added.Number = last
+			r.renumberTokens(u, last)
 		}
 		if added.valid() {
 			r.users.Insert([]byte(u.Name), &added)
+		}
+	}
+}
+
+// renumberTokens gives the restored tokens of a user the user's new number.
+func (r *restorer) renumberTokens(u *User, number int) {
+	for _, k := range list(&r.tokens, nil) {
+		if k.User == u.Name && k.UserNumber == u.Number {
+			renumbered := *k
+			renumbered.UserNumber = number
+			r.putToken(&renumbered)
 		}
 	}
 }

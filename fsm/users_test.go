@@ -223,5 +223,22 @@ func TestUsersAreRestored(t *testing.T) {
 			t.Errorf("%s has number %d, want %d", name, got, want)
 		}
 	}
-	other.wantGrants(map[string]string{"t2": "submitter [etl]"})
+	other.wantGrants(map[string]string{"t1": "submitter [etl]", "t2": "submitter [etl]"})
+}
+
+// A name that is added again gets neither the work nor the users-file secret of its earlier holder.
+func TestReaddedUserInheritsNothing(t *testing.T) {
+	h := newHarness(t)
+	fromFile := func(a *App) { a.Owner = "ana" }
+	register := &RegisterApplication{App: testApp(2, fromFile), ID: appIDs}
+	h.do(addUser("ana", RoleSubmitter, "t1"), nil)
+	old := h.app(1, fromFile)
+	h.do(&UpdateUser{Name: "ana", Role: RoleViewer}, nil)
+	h.refusedFor(UserSecretRevoked, register)
+
+	h.do(&RemoveUser{Name: "ana", At: 30}, nil)
+	h.refusedFor(UserHasWork, addUser("ana", RoleSubmitter, "t2"))
+	h.do(&FinishApplication{AppID: old.ID, State: AppKilled}, nil)
+	h.do(addUser("ana", RoleSubmitter, "t2"), nil)
+	h.refusedFor(UserSecretRevoked, register)
 }

@@ -11,10 +11,10 @@ import (
 )
 
 // checkCurrent refuses a secret that may not start new work: it was rotated, or its user was removed or
-// may only view. A secret from the users file is current unless a managed user of that name was removed.
+// may only view.
 func (e *Endpoint) checkCurrent(by auth.Secret) error {
 	u, known := e.deps.State().UserRecord(by.User)
-	if by.Generation == 0 && (!known || u.Removed == 0) || known && u.MaySubmit(by.Generation) {
+	if !known && by.Generation == 0 || known && u.MaySubmit(by.Generation) {
 		return nil
 	}
 	return users.Refuse(fsm.UserSecretRevoked, by.User)

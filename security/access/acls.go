@@ -16,10 +16,14 @@ type ACLs struct {
 }
 
 // Users is a list of users and one of groups. "*" is everybody.
-type Users struct{ Names, Groups []string }
+type Users struct {
+	Names, Groups []string
+	submitted     int64 // of the work that lists them, in ms since the epoch; 0 for other lists
+}
 
 func (u Users) has(c *Caller) bool {
-	return slices.Contains(u.Names, "*") || slices.Contains(u.Names, c.User) || slices.Contains(u.Groups, "*") ||
+	named := slices.Contains(u.Names, c.User) && (u.submitted == 0 || u.submitted >= c.nameSince)
+	return named || slices.Contains(u.Names, "*") || slices.Contains(u.Groups, "*") ||
 		slices.ContainsFunc(c.Groups, func(group string) bool { return slices.Contains(u.Groups, group) })
 }
 

@@ -25,9 +25,19 @@ type Caller struct {
 	hidden   bool // spark.ui.view.acls: the caller may not look at the cluster
 	endsAll  bool // spark.modify.acls: the caller may end what belongs to others
 	readsAll bool // spark.admin.acls: the caller may read what belongs to others
+	// nameSince is when a name that was removed was added again. Earlier work means its earlier holder.
+	nameSince int64
 	// credential is set on a worker, for Remote.CheckRead.
 	credential  string
 	workersOnly bool // see Session.WorkersOnly
+}
+
+// nameSince returns Caller.nameSince for a name.
+func nameSince(s *fsm.State, name string) int64 {
+	if u, ok := s.User(name); ok && u.Readded {
+		return u.Created
+	}
+	return 0
 }
 
 // unrestricted returns the caller on a cluster without authentication.

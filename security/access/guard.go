@@ -229,7 +229,7 @@ func callerOfToken(s *fsm.State, k *fsm.Token) (*Caller, error) {
 	if role == fsm.RoleNone {
 		return nil, fsm.ErrTokenRevoked
 	}
-	return &Caller{Role: role, User: k.User, Groups: groups, Managed: managed}, nil
+	return &Caller{Role: role, User: k.User, Groups: groups, Managed: managed, nameSince: nameSince(s, k.User)}, nil
 }
 
 // machineRoles maps the role in a certificate to that of a caller. An unknown one is RoleNone.

@@ -14,19 +14,21 @@ var ErrPrivate = errors.New("permission denied: only the owner, users it is shar
 
 // ReadersOfDriver returns the owners of a driver and the users and groups that it is shared with.
 func ReadersOfDriver(d *fsm.Driver) Users {
-	return Users{Names: append(OwnersOfDriver(d), d.Admission.ViewUsers...), Groups: d.Admission.ViewGroups}
+	return Users{Names: append(OwnersOfDriver(d), d.Admission.ViewUsers...), Groups: d.Admission.ViewGroups,
+		submitted: d.Submitted}
 }
 
 // ReadersOfApp returns the owners of an application and the users and groups that it is shared with,
 // including those of its cluster-mode driver.
 func ReadersOfApp(s *fsm.State, a *fsm.App) Users {
-	readers := Users{Names: append([]string{a.Owner}, a.Admission.ViewUsers...), Groups: a.Admission.ViewGroups}
+	readers := Users{Names: append([]string{a.Owner}, a.Admission.ViewUsers...), Groups: a.Admission.ViewGroups,
+		submitted: a.Submitted}
 	if a.DriverID == "" {
 		return readers
 	}
 	if d, ok := driverByID(s, a.DriverID); ok {
 		of := ReadersOfDriver(d)
-		readers = Users{Names: append(readers.Names, of.Names...), Groups: slices.Concat(readers.Groups, of.Groups)}
+		readers.Names, readers.Groups = append(readers.Names, of.Names...), slices.Concat(readers.Groups, of.Groups)
 	}
 	return readers
 }

@@ -106,7 +106,7 @@ func (p *People) callerOfSession(credential string, now time.Time) (*Caller, err
 // followRecord gives the caller of a single sign-on session the present role and groups of their record.
 // The session ends when the user is rotated or removed.
 func followRecord(s *fsm.State, c *Caller, generation int) (*Caller, error) {
-	c.Managed = s.ManagesUsers()
+	c.Managed, c.nameSince = s.ManagesUsers(), nameSince(s, c.User)
 	u, known := s.UserRecord(c.User)
 	switch {
 	case !known && generation == 0: // the login could not be recorded
