@@ -39,7 +39,7 @@ var rules = []rule{
 	// -----BEGIN RSA PRIVATE KEY----- to its end, also with escaped line breaks
 	{lazily(`(-----BEGIN [A-Z ]*PRIVATE KEY-----)[^"]*?(-----END [A-Z ]*PRIVATE KEY-----|"|$)`),
 		"${1}" + Mark + "${2}"},
-	urlPassword,
+	quotedURLPassword,
 	urlSignature,
 	// "name": "value with spaces", name='value', also within a string whose quotes are escaped
 	{lazily(`(?i)(` + secretName + `\\*["']?\s*[=:]\s*)(\\*")(?:.*?)(\\*")`), "${1}${2}" + Mark + "${3}"},

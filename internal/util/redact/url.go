@@ -7,7 +7,11 @@ import (
 
 var (
 	// urlPassword matches the password of https://user:password@host.
-	urlPassword = rule{lazily(`(://[^/\s:@"']*:)[^/\s"']+@`), "${1}" + Mark + "@"}
+	urlPassword = rule{lazily(`(://[^/\s:@]*:)[^/\s]+@`), "${1}" + Mark + "@"}
+	// quotedURLPassword is urlPassword for logs and JSON, where a double quote ends the URL.
+	quotedURLPassword = rule{lazily(`(://[^/\s:@"]*:)[^/\s"]+@`), "${1}" + Mark + "@"}
+	// urlScheme matches the beginning of a URL, with or without a host.
+	urlScheme = lazily(`^[a-zA-Z][a-zA-Z0-9+.-]*:`)
 	// urlSignature matches ?sig=value, &X-Amz-Signature=value and the like. JSON may escape the &.
 	urlSignature = rule{lazily(`(?i)((?:[?&]|\\u0026)(?:sig|[\w\-]*signature)=)[^\s"',&\\]+`), "${1}" + Mark}
 	// queryValue matches the value of any query parameter.
@@ -31,7 +35,10 @@ func HasURLPassword(text string) bool { return urlPassword.expression().MatchStr
 func URL(resource string) string {
 	scheme, _, ok := strings.Cut(resource, "://")
 	if !ok {
-		return resource
+		if !urlScheme().MatchString(resource) {
+			return resource
+		}
+		scheme, _, _ = strings.Cut(resource, ":")
 	}
 	u, err := url.Parse(resource)
 	if err != nil || u.Opaque != "" || u.Scheme == "" {

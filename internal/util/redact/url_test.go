@@ -11,6 +11,8 @@ func TestURL(t *testing.T) {
 		"/dir/a?b.jar":                      "/dir/a?b.jar",
 		"hdfs://ana@h/a.jar":                "hdfs://ana@h/a.jar",
 		"http://ana:s3cr3t@h/a.jar?a=b":     "http://ana:#@h/a.jar?a=#",
+		"hdfs:/a.jar?delegation=s3cr3t":     "hdfs:/a.jar?delegation=#",
+		"file:/x/a@1.jar":                   "file:/x/a@1.jar",
 		"http://s3cr3t@h/a.jar":             "http://#@h/a.jar",
 		"s3a://KEY:s3cr3t@bucket/a.jar":     "s3a://#@bucket/a.jar",
 		"http://h/a.jar?s3cr3t":             "http://h/a.jar",
@@ -26,7 +28,7 @@ func TestURL(t *testing.T) {
 
 func TestURLsInText(t *testing.T) {
 	t.Parallel()
-	const text = "get https://ana:p@ss@h/a?v=1&X-Amz-Signature=abc failed"
+	const text = `get https://ana:p@s'"s@h/a?v=1&X-Amz-Signature=abc failed`
 	for got, want := range map[string]string{
 		URLs(text):           "get https://ana:#@h/a?v=1&X-Amz-Signature=# failed",
 		URLsAndQueries(text): "get https://ana:#@h/a?v=#&X-Amz-Signature=# failed",
