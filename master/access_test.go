@@ -216,7 +216,7 @@ func TestPagesNeedAToken(t *testing.T) {
 			"needs the role administrator"},
 		{"anonymous metrics", "GET", g.WebURL() + "/metrics", "", "", 401, ""},
 		{"metrics", "GET", g.WebURL() + "/metrics", viewer, "", 200, `firesteel_access_refused_total{port="web"}`},
-		{"an anonymous submission", "POST", rest + "/v1/submissions/create", "", create, 401, "no token"},
+		{"an anonymous submission", "POST", rest + "/v1/submissions/create", "", create, 401, "invalid token"},
 		{"of a viewer", "POST", rest + "/v1/submissions/create", viewer, create, 403, "needs the role submitter"},
 		{"of a submitter", "POST", rest + "/v1/submissions/create", submitter, create, 200, "successfully submitted"},
 		{"with a property", "POST", rest + "/v1/submissions/create", "", strings.Replace(create, "TOKEN", submitter, 1),

@@ -65,7 +65,8 @@ func TestAPIConformsToItsDocument(t *testing.T) {
 			cmd := exec.CommandContext(t.Context(), program, "run", "openapi.json", "--url", c.url, methods,
 				"--phases=coverage,fuzzing", "--max-examples=5", "--seed=1", "--no-color", "--no-shrink",
 				"--suppress-health-check=all", "--generation-database=none",
-				"--checks=not_a_server_error,status_code_conformance,content_type_conformance,response_schema_conformance")
+				"--checks=not_a_server_error,status_code_conformance,content_type_conformance,"+
+					"response_schema_conformance")
 			if c.token != "" {
 				cmd.Args = append(cmd.Args, "--header", "Authorization: Bearer "+c.token)
 			}

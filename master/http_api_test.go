@@ -103,6 +103,8 @@ func TestAPIErrorsAreJSON(t *testing.T) {
 		{"GET /v1/apps?limit=10001", "", 400, "query.limit"},
 		{"GET /v1/apps?pageToken=x", "", 400, "pageToken"},
 		{"GET /v1/apps?sate=RUNNING", "", 400, "query.sate"},
+		{"GET /v1/apps?search=100%", "", 400, "invalid query"},
+		{"POST /v1/drivers", `{"appResource": "file:/a.py", "sparkVersion": "banana"}`, 400, "body.sparkVersion"},
 		{"GET /v1/events?kind=nosuch", "", 400, "WORKER_LOST"},
 		{"POST /v1/drivers", "", 400, "body"},
 		{"POST /v1/drivers", "{", 400, "JSON"},
@@ -141,7 +143,10 @@ func TestAPIPagesAndFilters(t *testing.T) {
 		return ids, page.NextPageToken
 	}
 	first, token := list(masters[0], "limit=2")
+	c.expect("GET /v1/workers?pageToken="+token, "", 400, "pageToken")
+	c.expect("GET /v1/drivers/"+first[1]+"/explain", "", 200, `"cause":"NO_WORKERS"`)
 	c.expect("POST /v1/drivers/"+first[1]+"/kill", "", 200, `"done":"killed"`)
+	c.expect("GET /v1/drivers/"+first[1]+"/explain", "", 200, `"explanations":[]`)
 	submit("report")
 	second, token := list(masters[1], "limit=2&pageToken="+token)
 	third, token := list(masters[2], "limit=2&pageToken="+token)
@@ -149,12 +154,13 @@ func TestAPIPagesAndFilters(t *testing.T) {
 		t.Errorf("pages have %v and the token %q, want %v", got, token, submitted)
 	}
 	for query, want := range map[string][]string{
-		"":                       slices.Concat(submitted[:1], submitted[2:]),
-		"all=true":               submitted,
-		"state=killed":           submitted[1:2],
-		"state=KILLED,SUBMITTED": submitted,
-		"search=REPO":            submitted[5:],
-		"user=nobody":            nil,
+		"":                             slices.Concat(submitted[:1], submitted[2:]),
+		"all=true":                     submitted,
+		"state=killed":                 submitted[1:2],
+		"state=KILLED,SUBMITTED":       submitted,
+		"state=KILLED&state=SUBMITTED": submitted,
+		"search=REPO":                  submitted[5:],
+		"user=nobody":                  nil,
 	} {
 		if got, _ := list(masters[0], query); !slices.Equal(got, want) {
 			t.Errorf("?%s lists %v, want %v", query, got, want)
@@ -244,6 +250,7 @@ func TestAPIOperatesApplicationsAndWorkers(t *testing.T) {
 	const log = "größer als 5 €\n"
 	app := runningApp(t, m, log)
 	c.expect("GET /v1/apps", "", 200, `"runningExecutors":1`)
+	c.expect("GET /v1/apps?search=127.0.0.1", "", 200, app)
 	c.expect("GET /v1/apps/"+app+"/executors", "", 200, `"worker":"w1"`)
 
 	read := ""
@@ -258,12 +265,13 @@ func TestAPIOperatesApplicationsAndWorkers(t *testing.T) {
 		t.Errorf("the log is %q", read)
 	}
 
-	c.expect("POST /v1/workers/w1/evict", "", 409, "drain it first")
+	c.expect("POST /v1/workers/127.0.0.1/evict", "", 409, "drain it first")
 	c.expect("POST /v1/workers/w1/drain", "", 200, "1 executor and 0 drivers")
 	c.expect("GET /v1/workers?state=decommissioned", "", 200, `"id":"w1"`)
 	c.expect("POST /v1/workers/w1/undrain", "", 200, "undrained")
 	c.expect("GET /v1/workers/w1", "", 200, `"state":"ALIVE"`)
 	c.expect("POST /v1/apps/"+app+"/kill", "", 200, "killed")
 	c.expect("GET /v1/apps/"+app, "", 200, `"state":"KILLED"`)
+	c.expect("GET /v1/apps/"+app, "", 200, `"runningExecutors":0`)
 	c.expect("GET /v1/apps", "", 200, `"apps":[]`)
 }

@@ -204,3 +204,25 @@ func TestWhatWakesTheScheduler(t *testing.T) {
 		t.Error("a lost worker")
 	}
 }
+
+// Headroom ends by the clock, which is no event.
+func TestPlansAgainWhenThePlannerAsks(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		p := newPlanning(nil)
+		p.settled.Store(true)
+		record := p.plan
+		p.plan = func(s *fsm.State, excluded func(string) bool) *fsm.ApplyPlan {
+			if p.again = 0; len(p.passes) == 0 {
+				p.again = time.Now().Add(time.Minute).UnixMilli()
+			}
+			return record(s, excluded)
+		}
+		p.begin()
+		time.Sleep(time.Hour) // virtual
+		p.stop()
+		if len(p.passes) != 2 || p.passes[1] != time.Minute {
+			t.Errorf("passes at %v, want at the start and after a minute", p.passes)
+		}
+	})
+}

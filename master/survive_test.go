@@ -36,7 +36,8 @@ func TestSchedulerSurvivesOneRecord(t *testing.T) {
 	var log bytes.Buffer
 	m := &Master{scheduling: scheduler.DefaultSettings()}
 	m.metrics = m.newMetrics()
-	d := &leader{m: m, log: slog.New(slog.NewTextHandler(&log, nil)), faults: map[string]bool{}}
+	d := &leader{m: m, log: slog.New(slog.NewTextHandler(&log, nil)), faults: map[string]bool{},
+		scheduling: &scheduling{}}
 	for range 3 {
 		p := d.plan(state, nil)
 		if p == nil || len(p.Executors) != 1 || p.Executors[0].AppSeq != good.Seq {

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/util/units"
 )
 
 // workersFor returns why a shape fits on no worker.
@@ -53,7 +54,7 @@ func (e *explainer) workersFor(n *fsm.Shape) Wait {
 				count(large, "worker"))
 	default:
 		u.Cause, u.Reason = WaitsForRoom,
-			fmt.Sprintf("waits for room: asks for %s on one worker, %d of %d ALIVE workers are large enough",
+			fmt.Sprintf("insufficient free capacity: needs %s on one worker; %d of %d ALIVE workers are large enough",
 				u.Needs, large, alive)
 	}
 	if drained > 0 {
@@ -188,7 +189,7 @@ func holderText(a *fsm.App) string {
 	return fmt.Sprintf("%s (user %s, queue %s)", a.ID, a.QueueUser(), a.Admission.Queue)
 }
 
-// needsText describes a need to a person.
+// needsText describes a need to a person. Memory is exact, since a rounded size could seem to fit.
 func needsText(n *fsm.Shape) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s and %d MiB", count(n.Cores, "core"), n.MemoryMB)
@@ -201,11 +202,6 @@ func needsText(n *fsm.Shape) string {
 	return b.String()
 }
 
-func count(n int, noun string) string {
-	if n != 1 {
-		noun += "s"
-	}
-	return fmt.Sprintf("%d %s", n, noun)
-}
+func count(n int, noun string) string { return units.Plural(n, noun) }
 
 func seconds(ms int64) string { return fmt.Sprintf("%d s", (ms+999)/1000) }

@@ -31,7 +31,7 @@ func TestNativeBesideSpark(t *testing.T) {
 	job := f.launch(suite.releases[0], config)
 	f.await(job, spark.Round)
 	wide := run("--cores", "2", "--", "true")
-	_, err := wide.WaitFor(f.ctx, regexp.MustCompile("waits for room"))
+	_, err := wide.WaitFor(f.ctx, regexp.MustCompile("insufficient free capacity"))
 	f.must(err)
 	succeeds(run("--each", "1..20", "--", "true"))
 	if !wide.Running() {

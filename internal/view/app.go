@@ -54,10 +54,11 @@ func (r *Reader) App(a *fsm.App) *clusterpb.AppView {
 		Queue: a.Admission.Queue, Priority: int32(a.Admission.Priority), Labels: a.Admission.Labels,
 		State: a.State.String(), SubmittedMs: a.Submitted, StartedMs: a.Started, EndedMs: a.Ended,
 		EndedBy: OriginView(a.EndedBy), Message: a.Message,
-		Release: releases.DescribeLabel(a.Build), Cores: int32(a.Cores), RunningExecutors: int32(a.Running),
+		Release: releases.DescribeLabel(a.Build), Cores: int32(a.Cores),
 		Driver: config.HostPort(a.DriverHost, a.DriverPort), UiUrl: a.UIURL, DriverId: a.DriverID,
 	}
 	if !a.State.Ended() {
+		v.RunningExecutors = int32(a.Running)
 		v.Message = scheduler.UnreachableDriver(r.state, a, r.now)
 		v.HeldBy, v.Idle = holders[a.Admission.Hold], a.Activity != fsm.AppActive
 	}
@@ -149,7 +150,7 @@ func AppListOf(reply *clusterpb.ListAppsReply, f Filter) *AppList {
 	out := &AppList{Index: reply.GetIndex(), Apps: []App{}}
 	for _, v := range reply.GetApps() {
 		switch a := AppOf(v); {
-		case !f.matches(a.State, a.ID, a.Name) || !f.admits(a.Admission):
+		case !f.matches(a.State, a.ID, a.Name, a.Driver) || !f.admits(a.Admission):
 		case a.Ended != 0 && f.hidesCompleted():
 			out.NotListed++
 		default:

@@ -26,3 +26,8 @@ func withDeprecatedDriverFields(d *clusterpb.DriverView) *clusterpb.DriverView {
 	d.KillAsked = d.GetKillRequested()
 	return d
 }
+
+// FormerDriverKeys are the JSON keys of Driver that were renamed.
+type FormerDriverKeys struct {
+	KillAsked bool `json:"killAsked"` // killRequested
+}

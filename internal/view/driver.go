@@ -36,7 +36,7 @@ type Driver struct {
 	SubmittedBy *Origin     `json:"submittedBy"` // null if unknown
 	KilledBy    *Origin     `json:"killedBy"`    // null unless a client killed it
 	EndedRuns   []DriverRun `json:"endedRuns"`   // earlier runs, oldest first; at most 20
-	KillAsked   bool        `json:"killAsked"`   // former name of killRequested
+	FormerDriverKeys
 }
 
 // DriverRun is an earlier run of a driver.
@@ -91,8 +91,9 @@ func DriverOf(d *clusterpb.DriverView) Driver {
 		MainClass: d.GetMainClass(), Cores: d.GetCores(), MemoryMB: d.GetMemoryMb(),
 		Submitted: Time(d.GetSubmittedMs()), Started: Time(d.GetStartedMs()), Ended: Time(d.GetEndedMs()),
 		Worker: d.GetWorkerId(), Host: d.GetWorkerHost(), Exception: d.GetException(),
-		KillRequested: d.GetKillRequested(), KillAsked: d.GetKillRequested(), WaitsFor: d.GetWaitsFor(),
-		Apps: list(d.GetApps()), Release: d.GetRelease(), Program: d.GetProgram(), AppName: d.GetAppName(),
+		KillRequested: d.GetKillRequested(), FormerDriverKeys: FormerDriverKeys{d.GetKillRequested()},
+		WaitsFor: d.GetWaitsFor(),
+		Apps:     list(d.GetApps()), Release: d.GetRelease(), Program: d.GetProgram(), AppName: d.GetAppName(),
 		Admission: admissionOf(d), SubmittedBy: originOf(d.GetSubmittedBy()), KilledBy: originOf(d.GetKilledBy()),
 		EndedRuns: each(d.GetEndedRuns(), func(r *clusterpb.DriverRunView) DriverRun {
 			return DriverRun{ID: r.GetId(), Worker: r.GetWorkerId(), Host: r.GetWorkerHost(),
@@ -163,7 +164,7 @@ func DriverListOf(reply *clusterpb.ListDriversReply, f Filter) *DriverList {
 	out := &DriverList{Index: reply.GetIndex(), Drivers: []Driver{}}
 	for _, v := range reply.GetDrivers() {
 		switch d := DriverOf(v); {
-		case !f.matches(d.State, d.ID, d.AppName, d.Program) || !f.admits(d.Admission):
+		case !f.matches(d.State, d.ID, d.AppName, d.Program, d.Host) || !f.admits(d.Admission):
 		case d.Ended != 0 && f.hidesCompleted():
 			out.NotListed++
 		default:

@@ -72,17 +72,26 @@ func (a *Server) EvictWorkers(ctx context.Context, r *clusterpb.EvictWorkersRequ
 	return &clusterpb.EvictWorkersReply{Executors: int32(done.Executors), Drivers: int32(done.Drivers)}, nil
 }
 
-// UndrainWorker implements clusterpb.AdminServer. A drained worker that is dead comes back
-// undrained.
-func (a *Server) UndrainWorker(ctx context.Context, r *clusterpb.UndrainWorkerRequest) (*clusterpb.UndrainWorkerReply,
-	error) {
+// FindWorker returns the worker with an ID or a hostname. The error is a gRPC status.
+func (a *Server) FindWorker(ctx context.Context, name string) (*fsm.Worker, error) {
 	s, err := a.read(ctx, false)
 	if err != nil {
 		return nil, err
 	}
-	w, err := workername.Find(ctx, s, r.GetId())
+	w, err := workername.Find(ctx, s, name)
 	if err != nil {
 		return nil, workername.Status(err)
+	}
+	return w, nil
+}
+
+// UndrainWorker implements clusterpb.AdminServer. A drained worker that is dead comes back
+// undrained.
+func (a *Server) UndrainWorker(ctx context.Context, r *clusterpb.UndrainWorkerRequest) (*clusterpb.UndrainWorkerReply,
+	error) {
+	w, err := a.FindWorker(ctx, r.GetId())
+	if err != nil {
+		return nil, err
 	}
 	err = a.deps.Propose(ctx, &fsm.RecommissionWorker{ID: w.ID, At: now()}, nil)
 	switch {

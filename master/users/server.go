@@ -319,7 +319,8 @@ func checkName(kind, name string) error {
 		return fmt.Errorf("invalid %s name: it is longer than %d bytes", kind, fsm.MaxUserName)
 	}
 	if name == "" || name != strings.TrimSpace(name) || strings.ContainsAny(name[:1], "-@*") ||
-		!utf8.ValidString(name) || strings.ContainsFunc(name, func(r rune) bool { return r == ',' || !unicode.IsPrint(r) }) {
+		!utf8.ValidString(name) ||
+		strings.ContainsFunc(name, func(r rune) bool { return r == ',' || !unicode.IsPrint(r) }) {
 		return fmt.Errorf("invalid %s name %q: use printable characters without commas; it must not begin with "+
 			"-, @, * or a space, or end with a space", kind, name)
 	}

@@ -18,7 +18,8 @@ func TestFullDiskAndHistoryServer(t *testing.T) {
 	f.use.Worker(worker).Disk.Free = 0
 	s := newServer(f, config.Master{HistoryServerURL: "http://history:18080/"})
 	for path, want := range map[string]string{
-		"/worker/?id=" + worker: "Free up space, or drain the worker", "/app/?appId=" + app: "http://history:18080/history/" + app,
+		"/worker/?id=" + worker: "Free up space, or drain the worker",
+		"/app/?appId=" + app:    "http://history:18080/history/" + app,
 	} {
 		if !strings.Contains(get(t, s, path).Body.String(), want) {
 			t.Errorf("%s lacks %q", path, want)

@@ -120,8 +120,8 @@ func (v *view) killDriver(d *fsm.Driver) *question {
 		Fields: []setting{{"id", d.ID}, {"terminate", "true"}, {"back", "page"}},
 		Cancel: "Keep it running", Do: "Kill the driver", Command: "clusterctl driver kill " + d.ID}
 	for a := range v.state.AppsOfDriver(d) {
-		q.Points = append(q.Points, fmt.Sprintf("This also stops its application %s and frees %s.", v.applicationLink(a).Text,
-			layout.Plural(a.Cores, "core")))
+		q.Points = append(q.Points, fmt.Sprintf("This also stops its application %s and frees %s.",
+			v.applicationLink(a).Text, layout.Plural(a.Cores, "core")))
 	}
 	if d.Waiting() {
 		q.Cancel = "Keep it queued"

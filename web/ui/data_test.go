@@ -111,7 +111,8 @@ func TestOpenClusterIsNamed(t *testing.T) {
 	f := busy(t)
 	f.cluster.Insecure = true
 	for path, doc := range crawl(t, newServer(f, config.Master{}), "/") {
-		if doc != nil && !strings.Contains(visible(t, newServer(f, config.Master{}), path), "Authentication is disabled") {
+		if doc != nil &&
+			!strings.Contains(visible(t, newServer(f, config.Master{}), path), "Authentication is disabled") {
 			t.Errorf("%s does not say it", path)
 		}
 	}
@@ -398,7 +399,8 @@ func TestRunsAndSubmission(t *testing.T) {
 		d, _ := f.State().Driver(done.DriverID)
 		if i == 0 {
 			f.do(
-				&fsm.DriverLost{ID: views.RunID(d), WorkerID: on, Reason: "the worker was cut off", At: now - hour + 1400},
+				&fsm.DriverLost{ID: views.RunID(d), WorkerID: on, Reason: "the worker was cut off",
+					At: now - hour + 1400},
 				nil,
 			)
 			waiting, _ := f.State().Driver(done.DriverID)

@@ -29,7 +29,9 @@ func (v *view) submitted(d *fsm.Driver) *submitted {
 	for i, all := 0, desc.Command.Arguments; i < len(all); i++ {
 		if all[i] == "--conf" && i+1 < len(all) {
 			i++
-			out.add(v.server, all[i])
+			if all[i] != "spark.submit.deployMode=client" { // of the spark-submit that runs a script on the worker
+				out.add(v.server, all[i])
+			}
 			continue
 		}
 		if !strings.HasPrefix(all[i], "{{") { // Spark's places for the worker's URL and the jar

@@ -7,12 +7,14 @@ package httpapi
 import (
 	"context"
 	"net/http"
+	"net/url"
 	"reflect"
 	"sync"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
+	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/history"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/security/access"
@@ -24,6 +26,8 @@ type Deps struct {
 	Admin  clusterpb.AdminServer
 	Users  clusterpb.UsersServer
 	Queues clusterpb.QueuesServer
+	// FindWorker returns the worker with an ID or a hostname, or a gRPC status.
+	FindWorker func(ctx context.Context, name string) (*fsm.Worker, error)
 	// Actions restricts changes on a cluster without authentication, as it does in the web UI.
 	Actions web.Actions
 	// Status serves the status documents, see addStatus.
@@ -60,6 +64,7 @@ func newAPI(deps Deps) *api {
 	a.addUsers(deps.Users)
 	a.addQueues()
 	a.addLogs()
+	a.addExplanations()
 	a.addStatus()
 	a.addDocument()
 	return a
@@ -94,6 +99,10 @@ func register[In, Out any](a *api, r route, call func(context.Context, *In) (Out
 		request, w := humago.Unwrap(ctx)
 		if err := a.authorize(request, r); err != nil {
 			errorOf(err).write(w)
+			return
+		}
+		if _, err := url.ParseQuery(request.URL.RawQuery); err != nil { // huma would ignore the parameter
+			newError(http.StatusBadRequest, "invalid query: "+err.Error()).write(w)
 			return
 		}
 		next(ctx)

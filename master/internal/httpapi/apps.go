@@ -33,7 +33,9 @@ func (a *api) listApps(ctx context.Context, in *workListing) (*appPage, error) {
 		return nil, err
 	}
 	out := &appPage{AppList: *view.AppListOf(reply, filter)}
-	out.Page, err = paginate(&out.Apps, in.Listing, func(a view.App) position { return position{a.Submitted, a.ID} })
+	out.Page, err = paginate("apps", &out.Apps, in.Listing, func(a view.App) position {
+		return position{a.Submitted, a.ID}
+	})
 	return out, err
 }
 

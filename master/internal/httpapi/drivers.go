@@ -38,7 +38,7 @@ func (a *api) listDrivers(ctx context.Context, in *workListing) (*driverPage, er
 		return nil, err
 	}
 	out := &driverPage{DriverList: *view.DriverListOf(reply, filter)}
-	out.Page, err = paginate(&out.Drivers, in.Listing, func(d view.Driver) position {
+	out.Page, err = paginate("drivers", &out.Drivers, in.Listing, func(d view.Driver) position {
 		return position{d.Submitted, d.ID}
 	})
 	return out, err
@@ -60,7 +60,7 @@ type submission struct {
 	Args           []string          `json:"args,omitempty" doc:"Arguments of the application."`
 	Properties     map[string]string `json:"properties,omitempty" doc:"Spark properties."`
 	Environment    map[string]string `json:"environment,omitempty" doc:"Environment variables of the driver."`
-	SparkVersion   string            `json:"sparkVersion,omitempty" doc:"Such as 3.5 or 3.5.9. Default: the newest."`
+	SparkVersion   string            `json:"sparkVersion,omitempty" pattern:"^\\d+\\.\\d+" doc:"Such as 3.5 or 3.5.9."`
 	IdempotencyKey string            `json:"idempotencyKey,omitempty" doc:"Requests with one key create one driver."`
 }
 

@@ -51,6 +51,9 @@ func init() {
 		if len(details) > 0 {
 			message += ": " + strings.Join(details[:min(len(details), maxDetails)], "; ")
 		}
+		if status == http.StatusUnsupportedMediaType {
+			message += "; send the header Content-Type: application/json"
+		}
 		return newError(status, message)
 	}
 }

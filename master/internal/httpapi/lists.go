@@ -3,6 +3,7 @@ package httpapi
 import (
 	"cmp"
 	"encoding/base64"
+	"fmt"
 	"net/http"
 	"slices"
 	"strconv"
@@ -33,7 +34,7 @@ type getInput struct {
 // Listing has the parameters of every list.
 type Listing struct {
 	Read
-	State     []string `query:"state" doc:"Only these states, separated by commas."`
+	State     []string `query:"state,explode" doc:"Only these states. Repeatable, or separated by commas."`
 	Search    string   `query:"search" doc:"Only entries whose ID, name or host contains this text."`
 	Limit     int      `query:"limit" minimum:"1" maximum:"10000" default:"1000" doc:"Entries per page."`
 	PageToken string   `query:"pageToken" doc:"The nextPageToken of the previous page."`
@@ -49,7 +50,10 @@ type workListing struct {
 
 // filter returns the filter of a list whose entries can have the given states.
 func (l *workListing) filter(states []string) (view.Filter, error) {
-	f := view.Filter{All: l.All, States: l.State, User: l.User, Queue: l.Queue, Search: l.Search}
+	f := view.Filter{All: l.All, User: l.User, Queue: l.Queue, Search: l.Search}
+	for _, value := range l.State {
+		f.States = append(f.States, strings.Split(value, ",")...)
+	}
 	if err := f.Check(states); err != nil {
 		return f, newError(http.StatusBadRequest, err.Error())
 	}
@@ -72,26 +76,27 @@ func (p position) compare(o position) int {
 	return cmp.Or(cmp.Compare(p.submitted, o.submitted), strings.Compare(p.id, o.id))
 }
 
-func (p position) token() string {
-	return base64.RawURLEncoding.EncodeToString([]byte(strconv.FormatInt(int64(p.submitted), 10) + " " + p.id))
+func (p position) token(list string) string {
+	return base64.RawURLEncoding.EncodeToString(fmt.Appendf(nil, "%s %d %s", list, p.submitted, p.id))
 }
 
-func parseToken(token string) (position, error) {
+func parseToken(list, token string) (position, error) {
 	text, err := base64.RawURLEncoding.DecodeString(token)
-	number, id, found := strings.Cut(string(text), " ")
+	rest, sameList := strings.CutPrefix(string(text), list+" ")
+	number, id, found := strings.Cut(rest, " ")
 	submitted, numberErr := strconv.ParseInt(number, 10, 64)
-	if err != nil || numberErr != nil || !found {
-		return position{}, newError(http.StatusBadRequest, "invalid pageToken: use the nextPageToken of a response")
+	if err != nil || !sameList || numberErr != nil || !found {
+		return position{}, newError(http.StatusBadRequest, "invalid pageToken: use the nextPageToken of this list")
 	}
 	return position{view.Time(submitted), id}, nil
 }
 
-// paginate sorts entries and reduces them to the requested page.
-func paginate[T any](entries *[]T, l Listing, at func(T) position) (Page, error) {
+// paginate sorts the entries of the list with a name, and reduces them to the requested page.
+func paginate[T any](name string, entries *[]T, l Listing, at func(T) position) (Page, error) {
 	list := *entries
 	slices.SortFunc(list, func(a, b T) int { return at(a).compare(at(b)) })
 	if l.PageToken != "" {
-		last, err := parseToken(l.PageToken)
+		last, err := parseToken(name, l.PageToken)
 		if err != nil {
 			return Page{}, err
 		}
@@ -100,7 +105,7 @@ func paginate[T any](entries *[]T, l Listing, at func(T) position) (Page, error)
 	var page Page
 	if len(list) > l.Limit {
 		list = list[:l.Limit]
-		page.NextPageToken = at(list[l.Limit-1]).token()
+		page.NextPageToken = at(list[l.Limit-1]).token(name)
 	}
 	*entries = list
 	return page, nil

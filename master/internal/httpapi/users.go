@@ -50,7 +50,7 @@ func (u usersAPI) list(ctx context.Context, in *userListing) (*userPage, error) 
 		return nil, err
 	}
 	out := &userPage{UserList: *view.UserListOf(reply)}
-	out.Page, err = paginate(&out.Users, Listing{Limit: in.Limit, PageToken: in.PageToken},
+	out.Page, err = paginate("users", &out.Users, Listing{Limit: in.Limit, PageToken: in.PageToken},
 		func(u view.User) position { return position{id: u.Name} })
 	return out, err
 }

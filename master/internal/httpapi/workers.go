@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"slices"
 
+	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
@@ -38,7 +39,7 @@ func (a *api) listWorkers(ctx context.Context, in *Listing) (*workerPage, error)
 		return nil, err
 	}
 	out := &workerPage{WorkerList: *view.WorkerListOf(reply, filter)}
-	out.Page, err = paginate(&out.Workers, *in, func(w view.Worker) position { return position{id: w.ID} })
+	out.Page, err = paginate("workers", &out.Workers, *in, func(w view.Worker) position { return position{id: w.ID} })
 	return out, err
 }
 
@@ -65,15 +66,15 @@ func (a *api) drainWorker(ctx context.Context, in *ByID) (*view.Results, error) 
 }
 
 func (a *api) evictWorker(ctx context.Context, in *ByID) (*view.Results, error) {
-	worker, err := a.getWorker(ctx, &getInput{ByID: *in})
+	worker, err := a.FindWorker(ctx, in.ID)
 	if err != nil {
 		return nil, err
 	}
-	if worker.State == "ALIVE" {
+	if worker.State == fsm.WorkerAlive {
 		return nil, newError(http.StatusConflict, fmt.Sprintf("worker %s is not drained: drain it first", in.ID))
 	}
-	reply, err := a.Admin.EvictWorkers(ctx, &clusterpb.EvictWorkersRequest{Ids: []string{in.ID}})
-	return view.ResultsOf(view.WorkerEvicted(in.ID, reply)), err
+	reply, err := a.Admin.EvictWorkers(ctx, &clusterpb.EvictWorkersRequest{Ids: []string{worker.ID}})
+	return view.ResultsOf(view.WorkerEvicted(worker.ID, reply)), err
 }
 
 func (a *api) undrainWorker(ctx context.Context, in *ByID) (*view.Results, error) {
