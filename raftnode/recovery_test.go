@@ -592,7 +592,7 @@ func TestPlanElection(t *testing.T) {
 			map[string]ElectionState{"m1": setBack(2, 5), "m2": whole(3, 5), "m3": whole(3, 5)}, "", 0, "under way"},
 		{"a voter is away",
 			map[string]ElectionState{"m1": setBack(2, 5), "m2": setBack(3, 5), "spare": whole(3, 5)}, "",
-			0, "no answer from m3"},
+			0, "no response from m3"},
 		{"a voter is empty",
 			map[string]ElectionState{"m1": setBack(2, 5), "m2": setBack(3, 5), "m3": empty}, "", 0, "empty disk: m3"},
 		{"a spare has more",

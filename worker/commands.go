@@ -96,7 +96,7 @@ func (w commands) LaunchExecutor(l *clusterpb.LaunchExecutor) {
 	}
 	w.owners.Store(spec.AppID, spec.Owner)
 	spec.OwnerSecret, spec.OwnerNumber = l.GetOwnerSecret(), l.GetOwnerNumber()
-	w.secrets.add(work{appID: spec.AppID}, spec.Owner, spec.OwnerSecret, l.GetOwnerSecretGeneration())
+	w.secrets.add(workKey{appID: spec.AppID}, spec.Owner, spec.OwnerSecret, l.GetOwnerSecretGeneration())
 	w.executors.Start(spec)
 }
 
@@ -149,7 +149,7 @@ func (w commands) KillExecutor(k *clusterpb.KillExecutor) {
 
 func (w commands) ApplicationFinished(appID string) {
 	w.owners.Delete(appID)
-	w.secrets.remove(work{appID: appID})
+	w.secrets.remove(workKey{appID: appID})
 	w.executors.ApplicationFinished(appID)
 }
 
@@ -172,7 +172,7 @@ func (w commands) LaunchDriver(l *clusterpb.LaunchDriver) {
 		return
 	}
 	spec.OwnerSecret, spec.OwnerNumber = l.GetOwnerSecret(), l.GetOwnerNumber()
-	w.secrets.add(work{runID: spec.RunID}, spec.Owner, spec.OwnerSecret, l.GetOwnerSecretGeneration())
+	w.secrets.add(workKey{runID: spec.RunID}, spec.Owner, spec.OwnerSecret, l.GetOwnerSecretGeneration())
 	w.drivers.Start(spec)
 }
 
@@ -205,6 +205,6 @@ func (w commands) KillDriver(runID string) {
 }
 
 func (w commands) DriverAcknowledged(runID string) {
-	w.secrets.remove(work{runID: runID})
+	w.secrets.remove(workKey{runID: runID})
 	w.drivers.Acknowledge(runID)
 }

@@ -12,25 +12,25 @@ import (
 // to the worker and to its shuffle service with them.
 type ownerSecrets struct {
 	mu     sync.Mutex
-	byWork map[work]auth.Secret
+	byWork map[workKey]auth.Secret
 }
 
-// work is an application or a run of a driver.
-type work struct{ appID, runID string }
+// workKey identifies an application or a run of a driver.
+type workKey struct{ appID, runID string }
 
-func (o *ownerSecrets) add(w work, owner, secret string, generation int32) {
+func (o *ownerSecrets) add(w workKey, owner, secret string, generation int32) {
 	if secret == "" {
 		return
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.byWork == nil {
-		o.byWork = map[work]auth.Secret{}
+		o.byWork = map[workKey]auth.Secret{}
 	}
 	o.byWork[w] = auth.Secret{User: owner, Value: secret, Generation: int(generation)}
 }
 
-func (o *ownerSecrets) remove(w work) {
+func (o *ownerSecrets) remove(w workKey) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	delete(o.byWork, w)
