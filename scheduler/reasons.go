@@ -166,7 +166,7 @@ func (e *explainer) roomAdvice(r *request, nearest []NearbyWorker) string {
 				seconds(config.Preemption.AfterMS))
 		}
 	}
-	const otherwise = "wait for it, add a worker, or free its executors with: clusterctl app hold "
+	const otherwise = "wait for it, add a worker, or ask its owner or an operator to run: clusterctl app hold "
 	for _, a := range holders {
 		switch quiet := quietUntil(&config.Preemption, a); {
 		case !e.state.Queue(a.Admission.Queue).Preemptible:

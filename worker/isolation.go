@@ -55,10 +55,15 @@ func (w *Worker) openMemoryLimits() error {
 func (w *Worker) logIsolation() {
 	var missing []string
 	isolation := w.cfg.Spark.Isolation
+	problem, hasUsers := w.accounts.IsolationProblem(), w.cfg.Credentials != nil
 	if !isolation.RunAs.Set() {
-		missing = append(missing, "they run as the worker's own account, and can read each other's files")
+		who := "they"
+		if hasUsers && problem == nil {
+			who = "managed users get accounts of their own, but all others"
+		}
+		missing = append(missing, who+" run as the worker's own account, and can read each other's files")
 	}
-	if problem := w.accounts.IsolationProblem(); problem != nil && w.cfg.Credentials != nil {
+	if hasUsers && problem != nil {
 		missing = append(missing, "managed users get no accounts of their own: "+problem.Error())
 	}
 	if isolation.MemoryOverhead == (config.MemorySize{}) {

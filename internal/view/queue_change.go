@@ -132,7 +132,7 @@ func (r *Reader) capacityWarnings(c *fsm.QueueConfig) (warnings []string) {
 		add(&memory, q.Guaranteed.MemoryMB, q.Guaranteed.Percent, capacity.MemoryMB)
 		add(&gpus, q.Guaranteed.GPUs, q.Guaranteed.Percent, capacity.GPUs)
 		if len(q.Labels) > 0 && !r.anyWorkerHas(q.Labels) {
-			warnings = append(warnings, fmt.Sprintf("queue %s: no worker has the labels [%s], so its work will wait",
+			warnings = append(warnings, fmt.Sprintf("queue %s: no worker has the labels [%s], so its work cannot start",
 				q.Name, strings.Join(q.Labels, ", ")))
 		}
 	}

@@ -188,6 +188,7 @@ func (s *Server) UpdateUser(ctx context.Context, r *clusterpb.UpdateUserRequest)
 	if err = cmp.Or(err, checkGroups(c.AddGroups), checkGroups(c.RemoveGroups)); err != nil {
 		return nil, status.Error(codes.InvalidArgument, err.Error())
 	}
+	before, known := s.deps.State().User(c.Name)
 	reply, err := s.commit(ctx, c.Name, c)
 	if err != nil {
 		return nil, err
@@ -196,6 +197,8 @@ func (s *Server) UpdateUser(ctx context.Context, r *clusterpb.UpdateUserRequest)
 	for _, group := range c.RemoveGroups {
 		if slices.Contains(reply.GetUser().GetProviderGroups(), group) {
 			reply.Warnings = append(reply.Warnings, "the group "+group+" comes from the OIDC provider: remove it there")
+		} else if known && !slices.Contains(before.LocalGroups, group) {
+			reply.Warnings = append(reply.Warnings, "user "+c.Name+" was not in the group "+group)
 		}
 	}
 	return reply, nil

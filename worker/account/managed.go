@@ -52,6 +52,9 @@ func (a *Accounts) checkManaged(dirs []string) error {
 
 // IsolationProblem returns why managed users share a Unix account on this worker; nil if they do not.
 func (a *Accounts) IsolationProblem() error {
+	if a == nil { // as for the other methods, everything runs as the worker's own account
+		return errors.New("the worker has no accounts")
+	}
 	if s := a.settings; s.NoIsolation && s.ByUser() && (s.Others == "" || s.Others == config.SameName) {
 		return nil // the operator maps each user
 	}

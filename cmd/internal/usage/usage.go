@@ -7,6 +7,7 @@ import (
 	"flag"
 	"fmt"
 	"regexp"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 )
@@ -45,7 +46,21 @@ func BadFlag(c *cli.Context, err error, _ bool) error {
 	if errors.Is(err, flag.ErrHelp) { // -h, where it is not the short form of another flag
 		return cli.ShowSubcommandHelp(c)
 	}
-	return Errorf(c, "%s", oneDash.ReplaceAllString(err.Error(), "$1--$2"))
+	return Errorf(c, "%s", explainParseError(c, oneDash.ReplaceAllString(err.Error(), "$1--$2")))
+}
+
+// explainParseError replaces the flag package's "parse error" for a duration with the expected form.
+func explainParseError(c *cli.Context, text string) string {
+	rest, ok := strings.CutSuffix(text, ": parse error")
+	if !ok || c.Command == nil {
+		return text
+	}
+	for _, f := range c.Command.Flags {
+		if d, ok := f.(*cli.DurationFlag); ok && strings.HasSuffix(rest, " --"+d.Name) {
+			return rest + ": use a number with the unit ms, s, m or h, such as 30s or 720h"
+		}
+	}
+	return text
 }
 
 // GivenIn returns the context of a flag that may stand before or after a command's name: the one in
