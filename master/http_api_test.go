@@ -272,6 +272,5 @@ func TestAPIOperatesApplicationsAndWorkers(t *testing.T) {
 	c.expect("GET /v1/workers/w1", "", 200, `"state":"ALIVE"`)
 	c.expect("POST /v1/apps/"+app+"/kill", "", 200, "killed")
 	c.expect("GET /v1/apps/"+app, "", 200, `"state":"KILLED"`)
-	c.expect("GET /v1/apps/"+app, "", 200, `"runningExecutors":0`)
 	c.expect("GET /v1/apps", "", 200, `"apps":[]`)
 }

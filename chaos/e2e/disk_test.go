@@ -227,7 +227,7 @@ func TestFailingDisk(t *testing.T) {
 	s.must(s.disks[old.Master.ID].Set(diskfault.Faults{Err: syscall.EIO}))
 	r := s.register(s.others(old.Master)...)
 	s.registered(r)
-	s.ended(old.Master, `local disk fails: append to the log in .*: input/output error; check the disk, then restart`)
+	s.ended(old.Master, `local disk failure: append to the log in .*: input/output error; check the disk, then restart`)
 	s.start()
 	s.agree(r)
 }
