@@ -13,6 +13,8 @@ var differences = map[string]string{
 	"Process identity": `: (env FIRESTEEL_\w+|option -Dspark\.executorEnv\.FIRESTEEL_\S+): none => `,
 	"Java module options": `: option (--add-opens=\S+|-XX:\+IgnoreUnrecognizedVMOptions|` +
 		`-Djdk.reflect.useDirectMethodHandle): none => `,
+	"Decommissioning options": `: option -Dspark\.(stage\.ignoreDecommissionFetchFailure|` +
+		`scheduler\.maxRetainedRemovedDecommissionExecutors): none => `,
 	"Secrets in placeholders": `/secret: env A: hunter2 => \{\{DB_PASSWORD\}\}$`,
 	"Python drivers":          `/Python: state: FAILED => FINISHED$`,
 	"File modes":              `: mode of stdout: -rw-rw-r-- => -rw-r--r--$`,
