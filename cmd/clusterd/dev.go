@@ -167,7 +167,7 @@ func (d *devCluster) startWorker(ctx context.Context, i int, masters []string) (
 	}
 	if i == 0 {
 		reportIgnored(spark.Ignored())
-		if d.setups, err = homeSetups(d.c, d.env, d.homes, spark); err != nil {
+		if d.setups, err = homeSetups(d.c, d.env, d.homes, spark, false); err != nil {
 			return nil, err
 		}
 	}

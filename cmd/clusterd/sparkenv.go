@@ -45,12 +45,14 @@ func becomeDaemon(homes []string) (config.Env, error) {
 }
 
 // homeSetups loads the conf directories of a worker's homes, including that of its shuffle service.
-func homeSetups(c *cli.Context, env config.Env, homes []string, w config.Worker) (map[string]config.HomeSetup, error) {
+// secured reports whether the cluster has certificates, without which it has no managed users.
+func homeSetups(c *cli.Context, env config.Env, homes []string, w config.Worker, secured bool,
+) (map[string]config.HomeSetup, error) {
 	if w.Shuffle.Enabled && w.Shuffle.Home != "" {
 		homes = append(slices.Clone(homes), w.Shuffle.Home)
 	}
 	setups, err := config.LoadHomeSetups(c.Context, daemon.Before, env, homes)
-	if err == nil && (w.Isolation.RunAs.Set() || account.Privileged() && !w.Isolation.RunAs.NoIsolation) {
+	if err == nil && (w.Isolation.RunAs.Set() || secured && account.Privileged() && !w.Isolation.RunAs.NoIsolation) {
 		passOnUmask(setups)
 	}
 	return setups, err

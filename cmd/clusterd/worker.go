@@ -127,7 +127,7 @@ func workerConfig(c *cli.Context) (worker.Config, error) {
 	if len(homes) == 0 {
 		homes = config.SplitList(env.Get("SPARK_HOME"))
 	}
-	setups, err := homeSetups(c, env, homes, spark)
+	setups, err := homeSetups(c, env, homes, spark, credentials != nil)
 	if err != nil {
 		return worker.Config{}, err
 	}

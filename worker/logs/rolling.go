@@ -157,7 +157,11 @@ func compress(path string) error {
 		return err
 	}
 	defer in.Close()
-	out, err := atomicfile.Create(path+".gz", 0o644)
+	info, err := in.Stat()
+	if err != nil {
+		return err
+	}
+	out, err := atomicfile.Create(path+".gz", info.Mode().Perm())
 	if err != nil {
 		return err
 	}
