@@ -183,7 +183,7 @@ func (w *webFixture) actions() {
 	state("ALIVE")
 
 	before := w.leader()
-	act("/masters/", "hand-over", "Leader ")
+	act("/masters/", "hand-over", "handed the leadership over")
 	after, err := w.WaitLeader(w.ctx, before.Term+1)
 	w.must(err)
 	if after.Master == before.Master {
