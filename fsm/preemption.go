@@ -146,7 +146,8 @@ func (t *txn) victimsOf(c Claim) (victims []*Executor, ok bool) {
 	if !ok || w.State != WorkerAlive {
 		return nil, false
 	}
-	if c.For.ID() != "" && (c.Cores < 1 || c.MemoryMB < 0 || !t.waits(c.For) || len(w.Reservations) >= w.Cores) {
+	if c.For.ID() != "" && (c.Cores < 1 || c.MemoryMB < 0 || !c.For.Waits(t.app, t.driver) ||
+		len(w.Reservations) >= w.Cores) {
 		return nil, false
 	}
 	for _, v := range c.Victims {
@@ -162,13 +163,13 @@ func (t *txn) victimsOf(c Claim) (victims []*Executor, ok bool) {
 	return victims, true
 }
 
-// waits reports whether a claimant still wants capacity.
-func (t *txn) waits(c Claimant) bool {
+// Waits reports whether the claimant, which app or driver looks up, still wants capacity.
+func (c Claimant) Waits(app func(id string) (*App, bool), driver func(id string) (*Driver, bool)) bool {
 	if c.AppID != "" {
-		a, ok := t.app(c.AppID)
+		a, ok := app(c.AppID)
 		return ok && a.WantsExecutor()
 	}
-	d, ok := t.driver(c.DriverID)
+	d, ok := driver(c.DriverID)
 	return ok && d.Waiting()
 }
 

@@ -51,7 +51,7 @@ func (e *explainer) workersFor(n *fsm.Shape) Wait {
 	case unconfirmed == large:
 		u.Cause, u.Reason = WorkersUnconfirmed,
 			fmt.Sprintf("all workers that are large enough are unresponsive, quarantined or still reconnecting (%s)",
-				count(large, "worker"))
+				units.Plural(large, "worker"))
 	default:
 		u.Cause, u.Reason = WaitsForRoom,
 			fmt.Sprintf("insufficient free capacity: needs %s on one worker; %d of %d ALIVE workers are large enough",
@@ -73,7 +73,8 @@ func (e *explainer) describe(r *request, cause Cause) (reason, advice string) {
 	case WaitsForPredecessor:
 		return "it runs when " + d.Job.After + " has finished", ""
 	case TooManyDrivers:
-		return "spark.deploy.maxDrivers allows no more than " + count(e.settings.MaxDrivers, "running driver"), ""
+		return "spark.deploy.maxDrivers allows no more than " +
+			units.Plural(e.settings.MaxDrivers, "running driver"), ""
 	case CoresMaxTooSmall:
 		setting := "spark.executor.cores"
 		if r.sliced {
@@ -92,7 +93,7 @@ func (e *explainer) describe(r *request, cause Cause) (reason, advice string) {
 			"no action is needed; it gets executors again when it starts a job"
 	case Headroom:
 		cores, _ := e.headroom(r)
-		return "it was preempted recently, and leaves " + count(cores, "core") + " free for new applications " +
+		return "it was preempted recently, and leaves " + units.Plural(cores, "core") + " free for new applications " +
 				"(preemption.headroom)",
 			"no action is needed; to use all cores, set preemption.headroom to 0% (clusterctl queues apply)"
 	case Reserved:
@@ -113,12 +114,13 @@ func (e *explainer) describeLimit(r *request, cause Cause) (reason, advice strin
 	switch cause {
 	case UserMaxApps:
 		return fmt.Sprintf("user %s has reached the limit of %s in queue %s (maxAppsPerUser)", u.name,
-				count(q.MaxAppsPerUser, "running application"), q.Name),
+				units.Plural(q.MaxAppsPerUser, "running application"), q.Name),
 			"wait for one of them to complete" + move + raise("maxAppsPerUser")
 	case DriverShare:
 		return fmt.Sprintf("cluster-mode drivers have reached the driver share of queue %s (driverShare %g%%): they "+
-				"hold %s there, and %s in the cluster", q.Name, q.DriverShare, count(q.held.Drivers.Cores, "core"),
-				count(e.all.Drivers.Cores, "core")),
+				"hold %s there, and %s in the cluster", q.Name, q.DriverShare,
+				units.Plural(q.held.Drivers.Cores, "core"),
+				units.Plural(e.all.Drivers.Cores, "core")),
 			"wait for a driver to complete, add a worker, or " + raise("driverShare")
 	}
 	who, key, used, limit := "queue "+q.Name, "max", q.held.Used, q.Max.Of(e.capacity)
@@ -174,7 +176,7 @@ func (e *explainer) roomAdvice(r *request, nearest []NearbyWorker) string {
 				"wait for it, or add a worker"
 		case exhausted(&config.Preemption, a, e.at):
 			return fmt.Sprintf("%s holds the resources, and is protected after %s of preemption "+
-				"(preemption.maxRounds): %s", holderText(a), count(config.Preemption.MaxRounds, "round"),
+				"(preemption.maxRounds): %s", holderText(a), units.Plural(config.Preemption.MaxRounds, "round"),
 				otherwise+a.ID)
 		case r.held() > 0 && e.at < quiet:
 			return fmt.Sprintf("%s holds the resources, and is not preempted again for %s (preemption.quiet)",
@@ -192,7 +194,7 @@ func holderText(a *fsm.App) string {
 // needsText describes a need to a person. Memory is exact, since a rounded size could seem to fit.
 func needsText(n *fsm.Shape) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s and %d MiB", count(n.Cores, "core"), n.MemoryMB)
+	fmt.Fprintf(&b, "%s and %d MiB", units.Plural(n.Cores, "core"), n.MemoryMB)
 	for _, r := range n.Resources {
 		fmt.Fprintf(&b, ", %d of %s", r.Amount, r.Name)
 	}
@@ -201,7 +203,5 @@ func needsText(n *fsm.Shape) string {
 	}
 	return b.String()
 }
-
-func count(n int, noun string) string { return units.Plural(n, noun) }
 
 func seconds(ms int64) string { return fmt.Sprintf("%d s", (ms+999)/1000) }

@@ -68,7 +68,7 @@ func (c *Controller) follow(ctx context.Context) {
 			continue
 		}
 		for _, r := range w.Reservations {
-			if expired || !set.enabled || set.observe || w.State != fsm.WorkerAlive || !waits(s, r.For) {
+			if expired || !set.enabled || set.observe || w.State != fsm.WorkerAlive || !r.For.Waits(s.App, s.Driver) {
 				release.Reservations = append(release.Reservations,
 					fsm.ReservationKey{WorkerID: id, ClaimantID: r.For.ID()})
 			}
@@ -96,14 +96,4 @@ func (c *Controller) due(beginMS int64, period time.Duration, now time.Time) boo
 		begin = c.began
 	}
 	return now.Sub(begin) >= period && now.Sub(c.began) >= min(period, takeoverGrace)
-}
-
-// waits reports whether a claimant still wants capacity.
-func waits(s *fsm.State, c fsm.Claimant) bool {
-	if c.AppID != "" {
-		a, ok := s.App(c.AppID)
-		return ok && a.WantsExecutor()
-	}
-	d, ok := s.Driver(c.DriverID)
-	return ok && d.Waiting()
 }
