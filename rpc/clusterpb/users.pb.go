@@ -659,7 +659,9 @@ func (x *RemoveUserRequest) GetKill() bool {
 }
 
 type GetSparkSettingsRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The caller wants to use Spark Connect, which needs no Spark secret: a missing one is only a warning.
+	Connect       bool `protobuf:"varint,1,opt,name=connect,proto3" json:"connect,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -694,6 +696,13 @@ func (*GetSparkSettingsRequest) Descriptor() ([]byte, []int) {
 	return file_rpc_clusterpb_users_proto_rawDescGZIP(), []int{9}
 }
 
+func (x *GetSparkSettingsRequest) GetConnect() bool {
+	if x != nil {
+		return x.Connect
+	}
+	return false
+}
+
 type SparkSettings struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	ClusterId string                 `protobuf:"bytes,1,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
@@ -701,9 +710,13 @@ type SparkSettings struct {
 	User       string            `protobuf:"bytes,2,opt,name=user,proto3" json:"user,omitempty"`
 	Properties map[string]string `protobuf:"bytes,3,rep,name=properties,proto3" json:"properties,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// Settings that the cluster requires and cannot provide.
-	Warnings      []string `protobuf:"bytes,4,rep,name=warnings,proto3" json:"warnings,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Warnings []string `protobuf:"bytes,4,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	// The sc:// URL of the Spark Connect gateway, without a token. Empty if this master has no gateway.
+	ConnectUrl string `protobuf:"bytes,5,opt,name=connect_url,json=connectUrl,proto3" json:"connect_url,omitempty"`
+	// The PEM certificates that clients of the gateway must trust. Empty if it has no TLS.
+	ConnectCertificates string `protobuf:"bytes,6,opt,name=connect_certificates,json=connectCertificates,proto3" json:"connect_certificates,omitempty"`
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
 }
 
 func (x *SparkSettings) Reset() {
@@ -764,6 +777,20 @@ func (x *SparkSettings) GetWarnings() []string {
 	return nil
 }
 
+func (x *SparkSettings) GetConnectUrl() string {
+	if x != nil {
+		return x.ConnectUrl
+	}
+	return ""
+}
+
+func (x *SparkSettings) GetConnectCertificates() string {
+	if x != nil {
+		return x.ConnectCertificates
+	}
+	return ""
+}
+
 var File_rpc_clusterpb_users_proto protoreflect.FileDescriptor
 
 const file_rpc_clusterpb_users_proto_rawDesc = "" +
@@ -819,8 +846,9 @@ const file_rpc_clusterpb_users_proto_rawDesc = "" +
 	"\x06ttl_ms\x18\x02 \x01(\x03R\x05ttlMs\";\n" +
 	"\x11RemoveUserRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
-	"\x04kill\x18\x02 \x01(\bR\x04kill\"\x19\n" +
-	"\x17GetSparkSettingsRequest\"\xf2\x01\n" +
+	"\x04kill\x18\x02 \x01(\bR\x04kill\"3\n" +
+	"\x17GetSparkSettingsRequest\x12\x18\n" +
+	"\aconnect\x18\x01 \x01(\bR\aconnect\"\xc6\x02\n" +
 	"\rSparkSettings\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x12\x12\n" +
@@ -828,7 +856,10 @@ const file_rpc_clusterpb_users_proto_rawDesc = "" +
 	"\n" +
 	"properties\x18\x03 \x03(\v23.firesteel.cluster.v1.SparkSettings.PropertiesEntryR\n" +
 	"properties\x12\x1a\n" +
-	"\bwarnings\x18\x04 \x03(\tR\bwarnings\x1a=\n" +
+	"\bwarnings\x18\x04 \x03(\tR\bwarnings\x12\x1f\n" +
+	"\vconnect_url\x18\x05 \x01(\tR\n" +
+	"connectUrl\x121\n" +
+	"\x14connect_certificates\x18\x06 \x01(\tR\x13connectCertificates\x1a=\n" +
 	"\x0fPropertiesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x012\xf6\x04\n" +
