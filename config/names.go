@@ -20,6 +20,7 @@ var furtherNames = []string{
 	keyAuthRequired, keyPreviousSecret, keyUsersFile, keyTLSRequired,
 	"spark.firesteel.idempotencyKey", "spark.firesteel.token", // of programs, see docs/user-guide/submission.md
 	"spark.firesteel.driverEnv.<name>",
+	"spark.firesteel.python.requirements",
 }
 
 // ownNames returns all settings with ownPrefix. Masters, workers and programs may share one

@@ -58,6 +58,12 @@ spark.firesteel.ui.oidc.userClaim: claim that contains the user name
 spark.firesteel.ui.protectDrivers: on a cluster with certificates, the UI of a cluster-mode driver accepts only the masters' proxy
 spark.firesteel.ui.hosts: additional hostnames that browsers use for this host's web UI
 spark.firesteel.worker.allowRoot: allow executors and drivers to run as root
+spark.firesteel.worker.classData.dir: directory for class data archives, which workers on one host can share; default: below the work directory
+spark.firesteel.worker.classData.enabled: build [class data archives](../operations/fast-starts.md), which make executors and drivers start faster
+spark.firesteel.worker.classData.maxSize: maximum total size of class data archives
+spark.firesteel.worker.python.installer: installer for [Python requirements](../user-guide/dependencies.md): uv, pip, or auto for uv if it is on the PATH
+spark.firesteel.worker.python.installTimeout: time limit for building one virtual environment
+spark.firesteel.worker.python.maxSize: total size of virtual environments above which unused environments are deleted
 spark.firesteel.worker.cleanup.diskHighWatermark: disk usage, as a fraction, above which directories are deleted before their TTL
 spark.firesteel.worker.cleanup.diskLowWatermark: disk usage, as a fraction, at which early deletion stops
 spark.firesteel.worker.cleanup.endedGrace: minimum retention of the files of a completed application or driver

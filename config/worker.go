@@ -56,6 +56,8 @@ type Worker struct {
 	RetainedDrivers        int
 	Cleanup                Cleanup
 	Shuffle                Shuffle
+	ClassData              ClassData
+	Python                 PythonEnvironments
 	DriverTerminateTimeout time.Duration
 	DriverLease            time.Duration // spark.firesteel.worker.driverLease
 	DriverMaxBackOff       time.Duration // spark.firesteel.worker.driverMaxBackOff
@@ -156,6 +158,7 @@ func LoadWorker(flags WorkerFlags, env Env) (Worker, error) {
 	w.labels(r, flags)
 	w.retention(r)
 	w.shuffle(r)
+	w.caches(r, env)
 	w.Logs = r.logRolling()
 	w.ResourcesFile = r.str("", "spark.worker.resourcesFile")
 	w.Resources = r.resourceRequests()

@@ -5059,7 +5059,8 @@ type MachineReport struct {
 	Cores       int32             `protobuf:"varint,14,opt,name=cores,proto3" json:"cores,omitempty"`
 	MemoryBytes int64             `protobuf:"varint,15,opt,name=memory_bytes,json=memoryBytes,proto3" json:"memory_bytes,omitempty"`
 	// Of the program that answers, such as 1.2.3.
-	Version       string `protobuf:"bytes,16,opt,name=version,proto3" json:"version,omitempty"`
+	Version       string              `protobuf:"bytes,16,opt,name=version,proto3" json:"version,omitempty"`
+	ClassData     []*ClassDataArchive `protobuf:"bytes,17,rep,name=class_data,json=classData,proto3" json:"class_data,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5206,6 +5207,102 @@ func (x *MachineReport) GetVersion() string {
 	return ""
 }
 
+func (x *MachineReport) GetClassData() []*ClassDataArchive {
+	if x != nil {
+		return x.ClassData
+	}
+	return nil
+}
+
+// ClassDataArchive is the state of a worker's class data sharing archive for one Spark home, JDK and heap layout.
+type ClassDataArchive struct {
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	SparkVersion string                 `protobuf:"bytes,1,opt,name=spark_version,json=sparkVersion,proto3" json:"spark_version,omitempty"`
+	// Such as 17.0.15; empty if unknown.
+	JavaVersion string `protobuf:"bytes,2,opt,name=java_version,json=javaVersion,proto3" json:"java_version,omitempty"`
+	// For heaps of 32 GiB or more and for ZGC, which have no compressed object pointers.
+	LargeHeap bool `protobuf:"varint,3,opt,name=large_heap,json=largeHeap,proto3" json:"large_heap,omitempty"`
+	// One of disabled, unused, building, ready, unavailable, failed.
+	State string `protobuf:"bytes,4,opt,name=state,proto3" json:"state,omitempty"`
+	// Why the archive is unavailable or has failed.
+	Problem       string `protobuf:"bytes,5,opt,name=problem,proto3" json:"problem,omitempty"`
+	Bytes         int64  `protobuf:"varint,6,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ClassDataArchive) Reset() {
+	*x = ClassDataArchive{}
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[75]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ClassDataArchive) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ClassDataArchive) ProtoMessage() {}
+
+func (x *ClassDataArchive) ProtoReflect() protoreflect.Message {
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[75]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ClassDataArchive.ProtoReflect.Descriptor instead.
+func (*ClassDataArchive) Descriptor() ([]byte, []int) {
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{75}
+}
+
+func (x *ClassDataArchive) GetSparkVersion() string {
+	if x != nil {
+		return x.SparkVersion
+	}
+	return ""
+}
+
+func (x *ClassDataArchive) GetJavaVersion() string {
+	if x != nil {
+		return x.JavaVersion
+	}
+	return ""
+}
+
+func (x *ClassDataArchive) GetLargeHeap() bool {
+	if x != nil {
+		return x.LargeHeap
+	}
+	return false
+}
+
+func (x *ClassDataArchive) GetState() string {
+	if x != nil {
+		return x.State
+	}
+	return ""
+}
+
+func (x *ClassDataArchive) GetProblem() string {
+	if x != nil {
+		return x.Problem
+	}
+	return ""
+}
+
+func (x *ClassDataArchive) GetBytes() int64 {
+	if x != nil {
+		return x.Bytes
+	}
+	return 0
+}
+
 // InstalledSpark is a Spark home.
 type InstalledSpark struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -5219,7 +5316,7 @@ type InstalledSpark struct {
 
 func (x *InstalledSpark) Reset() {
 	*x = InstalledSpark{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[75]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5231,7 +5328,7 @@ func (x *InstalledSpark) String() string {
 func (*InstalledSpark) ProtoMessage() {}
 
 func (x *InstalledSpark) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[75]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5244,7 +5341,7 @@ func (x *InstalledSpark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InstalledSpark.ProtoReflect.Descriptor instead.
 func (*InstalledSpark) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{75}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *InstalledSpark) GetVersion() string {
@@ -5282,7 +5379,7 @@ type Disk struct {
 
 func (x *Disk) Reset() {
 	*x = Disk{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[76]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5294,7 +5391,7 @@ func (x *Disk) String() string {
 func (*Disk) ProtoMessage() {}
 
 func (x *Disk) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[76]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5307,7 +5404,7 @@ func (x *Disk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Disk.ProtoReflect.Descriptor instead.
 func (*Disk) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{76}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *Disk) GetPurpose() string {
@@ -5356,7 +5453,7 @@ type Program struct {
 
 func (x *Program) Reset() {
 	*x = Program{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[77]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5368,7 +5465,7 @@ func (x *Program) String() string {
 func (*Program) ProtoMessage() {}
 
 func (x *Program) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[77]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5381,7 +5478,7 @@ func (x *Program) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Program.ProtoReflect.Descriptor instead.
 func (*Program) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{77}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *Program) GetPath() string {
@@ -5419,7 +5516,7 @@ type Dialed struct {
 
 func (x *Dialed) Reset() {
 	*x = Dialed{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[78]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5431,7 +5528,7 @@ func (x *Dialed) String() string {
 func (*Dialed) ProtoMessage() {}
 
 func (x *Dialed) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[78]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5444,7 +5541,7 @@ func (x *Dialed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Dialed.ProtoReflect.Descriptor instead.
 func (*Dialed) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{78}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *Dialed) GetAddress() string {
@@ -5846,7 +5943,7 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\x0eExamineMachine\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04dial\x18\x02 \x03(\tR\x04dial\x12\x1b\n" +
-	"\tdial_only\x18\x03 \x01(\bR\bdialOnly\"\xcb\x04\n" +
+	"\tdial_only\x18\x03 \x01(\bR\bdialOnly\"\x92\x05\n" +
 	"\rMachineReport\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x1a\n" +
 	"\bhostname\x18\x02 \x01(\tR\bhostname\x12\x19\n" +
@@ -5865,7 +5962,17 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\x06dialed\x18\r \x03(\v2\x1c.firesteel.cluster.v1.DialedR\x06dialed\x12\x14\n" +
 	"\x05cores\x18\x0e \x01(\x05R\x05cores\x12!\n" +
 	"\fmemory_bytes\x18\x0f \x01(\x03R\vmemoryBytes\x12\x18\n" +
-	"\aversion\x18\x10 \x01(\tR\aversion\"R\n" +
+	"\aversion\x18\x10 \x01(\tR\aversion\x12E\n" +
+	"\n" +
+	"class_data\x18\x11 \x03(\v2&.firesteel.cluster.v1.ClassDataArchiveR\tclassData\"\xbf\x01\n" +
+	"\x10ClassDataArchive\x12#\n" +
+	"\rspark_version\x18\x01 \x01(\tR\fsparkVersion\x12!\n" +
+	"\fjava_version\x18\x02 \x01(\tR\vjavaVersion\x12\x1d\n" +
+	"\n" +
+	"large_heap\x18\x03 \x01(\bR\tlargeHeap\x12\x14\n" +
+	"\x05state\x18\x04 \x01(\tR\x05state\x12\x18\n" +
+	"\aproblem\x18\x05 \x01(\tR\aproblem\x12\x14\n" +
+	"\x05bytes\x18\x06 \x01(\x03R\x05bytes\"R\n" +
 	"\x0eInstalledSpark\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\tR\aversion\x12\x14\n" +
 	"\x05scala\x18\x02 \x01(\tR\x05scala\x12\x10\n" +
@@ -5945,7 +6052,7 @@ func file_rpc_clusterpb_cluster_proto_rawDescGZIP() []byte {
 }
 
 var file_rpc_clusterpb_cluster_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_rpc_clusterpb_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 82)
+var file_rpc_clusterpb_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 83)
 var file_rpc_clusterpb_cluster_proto_goTypes = []any{
 	(ExecutorState)(0),                // 0: firesteel.cluster.v1.ExecutorState
 	(DriverState)(0),                  // 1: firesteel.cluster.v1.DriverState
@@ -6025,14 +6132,15 @@ var file_rpc_clusterpb_cluster_proto_goTypes = []any{
 	(*HeartbeatAck)(nil),              // 75: firesteel.cluster.v1.HeartbeatAck
 	(*ExamineMachine)(nil),            // 76: firesteel.cluster.v1.ExamineMachine
 	(*MachineReport)(nil),             // 77: firesteel.cluster.v1.MachineReport
-	(*InstalledSpark)(nil),            // 78: firesteel.cluster.v1.InstalledSpark
-	(*Disk)(nil),                      // 79: firesteel.cluster.v1.Disk
-	(*Program)(nil),                   // 80: firesteel.cluster.v1.Program
-	(*Dialed)(nil),                    // 81: firesteel.cluster.v1.Dialed
-	nil,                               // 82: firesteel.cluster.v1.Hello.ResourcesEntry
-	nil,                               // 83: firesteel.cluster.v1.LaunchExecutor.ResourcesEntry
-	nil,                               // 84: firesteel.cluster.v1.LaunchDriver.ResourcesEntry
-	(*WorkerUsage)(nil),               // 85: firesteel.cluster.v1.WorkerUsage
+	(*ClassDataArchive)(nil),          // 78: firesteel.cluster.v1.ClassDataArchive
+	(*InstalledSpark)(nil),            // 79: firesteel.cluster.v1.InstalledSpark
+	(*Disk)(nil),                      // 80: firesteel.cluster.v1.Disk
+	(*Program)(nil),                   // 81: firesteel.cluster.v1.Program
+	(*Dialed)(nil),                    // 82: firesteel.cluster.v1.Dialed
+	nil,                               // 83: firesteel.cluster.v1.Hello.ResourcesEntry
+	nil,                               // 84: firesteel.cluster.v1.LaunchExecutor.ResourcesEntry
+	nil,                               // 85: firesteel.cluster.v1.LaunchDriver.ResourcesEntry
+	(*WorkerUsage)(nil),               // 86: firesteel.cluster.v1.WorkerUsage
 }
 var file_rpc_clusterpb_cluster_proto_depIdxs = []int32{
 	7,  // 0: firesteel.cluster.v1.PromiseRequest.servers:type_name -> firesteel.cluster.v1.Server
@@ -6054,11 +6162,11 @@ var file_rpc_clusterpb_cluster_proto_depIdxs = []int32{
 	60, // 16: firesteel.cluster.v1.WorkerMessage.driver:type_name -> firesteel.cluster.v1.DriverReport
 	77, // 17: firesteel.cluster.v1.WorkerMessage.machine:type_name -> firesteel.cluster.v1.MachineReport
 	55, // 18: firesteel.cluster.v1.Hello.homes:type_name -> firesteel.cluster.v1.SparkHome
-	82, // 19: firesteel.cluster.v1.Hello.resources:type_name -> firesteel.cluster.v1.Hello.ResourcesEntry
+	83, // 19: firesteel.cluster.v1.Hello.resources:type_name -> firesteel.cluster.v1.Hello.ResourcesEntry
 	57, // 20: firesteel.cluster.v1.Hello.executors:type_name -> firesteel.cluster.v1.ExecutorReport
 	60, // 21: firesteel.cluster.v1.Hello.drivers:type_name -> firesteel.cluster.v1.DriverReport
 	0,  // 22: firesteel.cluster.v1.ExecutorReport.state:type_name -> firesteel.cluster.v1.ExecutorState
-	85, // 23: firesteel.cluster.v1.Heartbeat.usage:type_name -> firesteel.cluster.v1.WorkerUsage
+	86, // 23: firesteel.cluster.v1.Heartbeat.usage:type_name -> firesteel.cluster.v1.WorkerUsage
 	1,  // 24: firesteel.cluster.v1.DriverReport.state:type_name -> firesteel.cluster.v1.DriverState
 	65, // 25: firesteel.cluster.v1.MasterMessage.welcome:type_name -> firesteel.cluster.v1.Welcome
 	66, // 26: firesteel.cluster.v1.MasterMessage.launch_executor:type_name -> firesteel.cluster.v1.LaunchExecutor
@@ -6075,66 +6183,67 @@ var file_rpc_clusterpb_cluster_proto_depIdxs = []int32{
 	76, // 37: firesteel.cluster.v1.MasterMessage.examine:type_name -> firesteel.cluster.v1.ExamineMachine
 	64, // 38: firesteel.cluster.v1.MasterList.masters:type_name -> firesteel.cluster.v1.MasterAddress
 	63, // 39: firesteel.cluster.v1.Welcome.masters:type_name -> firesteel.cluster.v1.MasterList
-	83, // 40: firesteel.cluster.v1.LaunchExecutor.resources:type_name -> firesteel.cluster.v1.LaunchExecutor.ResourcesEntry
+	84, // 40: firesteel.cluster.v1.LaunchExecutor.resources:type_name -> firesteel.cluster.v1.LaunchExecutor.ResourcesEntry
 	0,  // 41: firesteel.cluster.v1.ExecutorAck.state:type_name -> firesteel.cluster.v1.ExecutorState
-	84, // 42: firesteel.cluster.v1.LaunchDriver.resources:type_name -> firesteel.cluster.v1.LaunchDriver.ResourcesEntry
-	79, // 43: firesteel.cluster.v1.MachineReport.disks:type_name -> firesteel.cluster.v1.Disk
-	80, // 44: firesteel.cluster.v1.MachineReport.java:type_name -> firesteel.cluster.v1.Program
-	80, // 45: firesteel.cluster.v1.MachineReport.python:type_name -> firesteel.cluster.v1.Program
-	78, // 46: firesteel.cluster.v1.MachineReport.homes:type_name -> firesteel.cluster.v1.InstalledSpark
-	81, // 47: firesteel.cluster.v1.MachineReport.dialed:type_name -> firesteel.cluster.v1.Dialed
-	56, // 48: firesteel.cluster.v1.Hello.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
-	56, // 49: firesteel.cluster.v1.LaunchExecutor.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
-	56, // 50: firesteel.cluster.v1.LaunchDriver.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
-	11, // 51: firesteel.cluster.v1.Peers.Relay:input_type -> firesteel.cluster.v1.RelayRequest
-	13, // 52: firesteel.cluster.v1.Peers.PeerGone:input_type -> firesteel.cluster.v1.PeerGoneRequest
-	3,  // 53: firesteel.cluster.v1.Quorum.Propose:input_type -> firesteel.cluster.v1.ProposeRequest
-	5,  // 54: firesteel.cluster.v1.Quorum.ReadIndex:input_type -> firesteel.cluster.v1.ReadIndexRequest
-	8,  // 55: firesteel.cluster.v1.Quorum.Promise:input_type -> firesteel.cluster.v1.PromiseRequest
-	16, // 56: firesteel.cluster.v1.Quorum.Membership:input_type -> firesteel.cluster.v1.MembershipRequest
-	18, // 57: firesteel.cluster.v1.Quorum.Standing:input_type -> firesteel.cluster.v1.StandingRequest
-	20, // 58: firesteel.cluster.v1.Quorum.Position:input_type -> firesteel.cluster.v1.PositionRequest
-	22, // 59: firesteel.cluster.v1.Quorum.Progress:input_type -> firesteel.cluster.v1.ProgressRequest
-	24, // 60: firesteel.cluster.v1.Quorum.ElectionState:input_type -> firesteel.cluster.v1.ElectionStateRequest
-	28, // 61: firesteel.cluster.v1.Quorum.Digest:input_type -> firesteel.cluster.v1.DigestRequest
-	30, // 62: firesteel.cluster.v1.Quorum.Discard:input_type -> firesteel.cluster.v1.DiscardRequest
-	32, // 63: firesteel.cluster.v1.Quorum.Invite:input_type -> firesteel.cluster.v1.InviteRequest
-	38, // 64: firesteel.cluster.v1.Quorum.ListMasters:input_type -> firesteel.cluster.v1.ListMastersRequest
-	43, // 65: firesteel.cluster.v1.Quorum.RemoveMaster:input_type -> firesteel.cluster.v1.RemoveMasterRequest
-	45, // 66: firesteel.cluster.v1.Quorum.TransferLeadership:input_type -> firesteel.cluster.v1.TransferLeadershipRequest
-	48, // 67: firesteel.cluster.v1.Quorum.GetAutopilot:input_type -> firesteel.cluster.v1.GetAutopilotRequest
-	49, // 68: firesteel.cluster.v1.Quorum.SetAutopilot:input_type -> firesteel.cluster.v1.SetAutopilotRequest
-	34, // 69: firesteel.cluster.v1.Quorum.Version:input_type -> firesteel.cluster.v1.VersionRequest
-	36, // 70: firesteel.cluster.v1.Quorum.FinishUpgrade:input_type -> firesteel.cluster.v1.FinishUpgradeRequest
-	51, // 71: firesteel.cluster.v1.Reachability.Reach:input_type -> firesteel.cluster.v1.ReachRequest
-	53, // 72: firesteel.cluster.v1.Workers.Session:input_type -> firesteel.cluster.v1.WorkerMessage
-	12, // 73: firesteel.cluster.v1.Peers.Relay:output_type -> firesteel.cluster.v1.RelayReply
-	14, // 74: firesteel.cluster.v1.Peers.PeerGone:output_type -> firesteel.cluster.v1.PeerGoneReply
-	4,  // 75: firesteel.cluster.v1.Quorum.Propose:output_type -> firesteel.cluster.v1.ProposeReply
-	6,  // 76: firesteel.cluster.v1.Quorum.ReadIndex:output_type -> firesteel.cluster.v1.ReadIndexReply
-	9,  // 77: firesteel.cluster.v1.Quorum.Promise:output_type -> firesteel.cluster.v1.PromiseReply
-	17, // 78: firesteel.cluster.v1.Quorum.Membership:output_type -> firesteel.cluster.v1.MembershipReply
-	19, // 79: firesteel.cluster.v1.Quorum.Standing:output_type -> firesteel.cluster.v1.StandingReply
-	27, // 80: firesteel.cluster.v1.Quorum.Position:output_type -> firesteel.cluster.v1.PositionReply
-	23, // 81: firesteel.cluster.v1.Quorum.Progress:output_type -> firesteel.cluster.v1.ProgressReply
-	25, // 82: firesteel.cluster.v1.Quorum.ElectionState:output_type -> firesteel.cluster.v1.ElectionStateReply
-	29, // 83: firesteel.cluster.v1.Quorum.Digest:output_type -> firesteel.cluster.v1.DigestReply
-	31, // 84: firesteel.cluster.v1.Quorum.Discard:output_type -> firesteel.cluster.v1.DiscardReply
-	33, // 85: firesteel.cluster.v1.Quorum.Invite:output_type -> firesteel.cluster.v1.InviteReply
-	39, // 86: firesteel.cluster.v1.Quorum.ListMasters:output_type -> firesteel.cluster.v1.ListMastersReply
-	44, // 87: firesteel.cluster.v1.Quorum.RemoveMaster:output_type -> firesteel.cluster.v1.RemoveMasterReply
-	46, // 88: firesteel.cluster.v1.Quorum.TransferLeadership:output_type -> firesteel.cluster.v1.TransferLeadershipReply
-	50, // 89: firesteel.cluster.v1.Quorum.GetAutopilot:output_type -> firesteel.cluster.v1.AutopilotReply
-	50, // 90: firesteel.cluster.v1.Quorum.SetAutopilot:output_type -> firesteel.cluster.v1.AutopilotReply
-	35, // 91: firesteel.cluster.v1.Quorum.Version:output_type -> firesteel.cluster.v1.VersionReply
-	37, // 92: firesteel.cluster.v1.Quorum.FinishUpgrade:output_type -> firesteel.cluster.v1.FinishUpgradeReply
-	52, // 93: firesteel.cluster.v1.Reachability.Reach:output_type -> firesteel.cluster.v1.ReachReply
-	62, // 94: firesteel.cluster.v1.Workers.Session:output_type -> firesteel.cluster.v1.MasterMessage
-	73, // [73:95] is the sub-list for method output_type
-	51, // [51:73] is the sub-list for method input_type
-	51, // [51:51] is the sub-list for extension type_name
-	51, // [51:51] is the sub-list for extension extendee
-	0,  // [0:51] is the sub-list for field type_name
+	85, // 42: firesteel.cluster.v1.LaunchDriver.resources:type_name -> firesteel.cluster.v1.LaunchDriver.ResourcesEntry
+	80, // 43: firesteel.cluster.v1.MachineReport.disks:type_name -> firesteel.cluster.v1.Disk
+	81, // 44: firesteel.cluster.v1.MachineReport.java:type_name -> firesteel.cluster.v1.Program
+	81, // 45: firesteel.cluster.v1.MachineReport.python:type_name -> firesteel.cluster.v1.Program
+	79, // 46: firesteel.cluster.v1.MachineReport.homes:type_name -> firesteel.cluster.v1.InstalledSpark
+	82, // 47: firesteel.cluster.v1.MachineReport.dialed:type_name -> firesteel.cluster.v1.Dialed
+	78, // 48: firesteel.cluster.v1.MachineReport.class_data:type_name -> firesteel.cluster.v1.ClassDataArchive
+	56, // 49: firesteel.cluster.v1.Hello.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
+	56, // 50: firesteel.cluster.v1.LaunchExecutor.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
+	56, // 51: firesteel.cluster.v1.LaunchDriver.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
+	11, // 52: firesteel.cluster.v1.Peers.Relay:input_type -> firesteel.cluster.v1.RelayRequest
+	13, // 53: firesteel.cluster.v1.Peers.PeerGone:input_type -> firesteel.cluster.v1.PeerGoneRequest
+	3,  // 54: firesteel.cluster.v1.Quorum.Propose:input_type -> firesteel.cluster.v1.ProposeRequest
+	5,  // 55: firesteel.cluster.v1.Quorum.ReadIndex:input_type -> firesteel.cluster.v1.ReadIndexRequest
+	8,  // 56: firesteel.cluster.v1.Quorum.Promise:input_type -> firesteel.cluster.v1.PromiseRequest
+	16, // 57: firesteel.cluster.v1.Quorum.Membership:input_type -> firesteel.cluster.v1.MembershipRequest
+	18, // 58: firesteel.cluster.v1.Quorum.Standing:input_type -> firesteel.cluster.v1.StandingRequest
+	20, // 59: firesteel.cluster.v1.Quorum.Position:input_type -> firesteel.cluster.v1.PositionRequest
+	22, // 60: firesteel.cluster.v1.Quorum.Progress:input_type -> firesteel.cluster.v1.ProgressRequest
+	24, // 61: firesteel.cluster.v1.Quorum.ElectionState:input_type -> firesteel.cluster.v1.ElectionStateRequest
+	28, // 62: firesteel.cluster.v1.Quorum.Digest:input_type -> firesteel.cluster.v1.DigestRequest
+	30, // 63: firesteel.cluster.v1.Quorum.Discard:input_type -> firesteel.cluster.v1.DiscardRequest
+	32, // 64: firesteel.cluster.v1.Quorum.Invite:input_type -> firesteel.cluster.v1.InviteRequest
+	38, // 65: firesteel.cluster.v1.Quorum.ListMasters:input_type -> firesteel.cluster.v1.ListMastersRequest
+	43, // 66: firesteel.cluster.v1.Quorum.RemoveMaster:input_type -> firesteel.cluster.v1.RemoveMasterRequest
+	45, // 67: firesteel.cluster.v1.Quorum.TransferLeadership:input_type -> firesteel.cluster.v1.TransferLeadershipRequest
+	48, // 68: firesteel.cluster.v1.Quorum.GetAutopilot:input_type -> firesteel.cluster.v1.GetAutopilotRequest
+	49, // 69: firesteel.cluster.v1.Quorum.SetAutopilot:input_type -> firesteel.cluster.v1.SetAutopilotRequest
+	34, // 70: firesteel.cluster.v1.Quorum.Version:input_type -> firesteel.cluster.v1.VersionRequest
+	36, // 71: firesteel.cluster.v1.Quorum.FinishUpgrade:input_type -> firesteel.cluster.v1.FinishUpgradeRequest
+	51, // 72: firesteel.cluster.v1.Reachability.Reach:input_type -> firesteel.cluster.v1.ReachRequest
+	53, // 73: firesteel.cluster.v1.Workers.Session:input_type -> firesteel.cluster.v1.WorkerMessage
+	12, // 74: firesteel.cluster.v1.Peers.Relay:output_type -> firesteel.cluster.v1.RelayReply
+	14, // 75: firesteel.cluster.v1.Peers.PeerGone:output_type -> firesteel.cluster.v1.PeerGoneReply
+	4,  // 76: firesteel.cluster.v1.Quorum.Propose:output_type -> firesteel.cluster.v1.ProposeReply
+	6,  // 77: firesteel.cluster.v1.Quorum.ReadIndex:output_type -> firesteel.cluster.v1.ReadIndexReply
+	9,  // 78: firesteel.cluster.v1.Quorum.Promise:output_type -> firesteel.cluster.v1.PromiseReply
+	17, // 79: firesteel.cluster.v1.Quorum.Membership:output_type -> firesteel.cluster.v1.MembershipReply
+	19, // 80: firesteel.cluster.v1.Quorum.Standing:output_type -> firesteel.cluster.v1.StandingReply
+	27, // 81: firesteel.cluster.v1.Quorum.Position:output_type -> firesteel.cluster.v1.PositionReply
+	23, // 82: firesteel.cluster.v1.Quorum.Progress:output_type -> firesteel.cluster.v1.ProgressReply
+	25, // 83: firesteel.cluster.v1.Quorum.ElectionState:output_type -> firesteel.cluster.v1.ElectionStateReply
+	29, // 84: firesteel.cluster.v1.Quorum.Digest:output_type -> firesteel.cluster.v1.DigestReply
+	31, // 85: firesteel.cluster.v1.Quorum.Discard:output_type -> firesteel.cluster.v1.DiscardReply
+	33, // 86: firesteel.cluster.v1.Quorum.Invite:output_type -> firesteel.cluster.v1.InviteReply
+	39, // 87: firesteel.cluster.v1.Quorum.ListMasters:output_type -> firesteel.cluster.v1.ListMastersReply
+	44, // 88: firesteel.cluster.v1.Quorum.RemoveMaster:output_type -> firesteel.cluster.v1.RemoveMasterReply
+	46, // 89: firesteel.cluster.v1.Quorum.TransferLeadership:output_type -> firesteel.cluster.v1.TransferLeadershipReply
+	50, // 90: firesteel.cluster.v1.Quorum.GetAutopilot:output_type -> firesteel.cluster.v1.AutopilotReply
+	50, // 91: firesteel.cluster.v1.Quorum.SetAutopilot:output_type -> firesteel.cluster.v1.AutopilotReply
+	35, // 92: firesteel.cluster.v1.Quorum.Version:output_type -> firesteel.cluster.v1.VersionReply
+	37, // 93: firesteel.cluster.v1.Quorum.FinishUpgrade:output_type -> firesteel.cluster.v1.FinishUpgradeReply
+	52, // 94: firesteel.cluster.v1.Reachability.Reach:output_type -> firesteel.cluster.v1.ReachReply
+	62, // 95: firesteel.cluster.v1.Workers.Session:output_type -> firesteel.cluster.v1.MasterMessage
+	74, // [74:96] is the sub-list for method output_type
+	52, // [52:74] is the sub-list for method input_type
+	52, // [52:52] is the sub-list for extension type_name
+	52, // [52:52] is the sub-list for extension extendee
+	0,  // [0:52] is the sub-list for field type_name
 }
 
 func init() { file_rpc_clusterpb_cluster_proto_init() }
@@ -6174,7 +6283,7 @@ func file_rpc_clusterpb_cluster_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_rpc_clusterpb_cluster_proto_rawDesc), len(file_rpc_clusterpb_cluster_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   82,
+			NumMessages:   83,
 			NumExtensions: 0,
 			NumServices:   4,
 		},
