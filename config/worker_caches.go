@@ -1,0 +1,67 @@
+package config
+
+import (
+	"fmt"
+	"path/filepath"
+	"strconv"
+	"time"
+)
+
+const (
+	// ClassDataVariable is the default of spark.firesteel.worker.classData.enabled.
+	ClassDataVariable = "FIRESTEEL_CLASS_DATA"
+
+	keyClassData        = "spark.firesteel.worker.classData.enabled"
+	keyClassDataDir     = "spark.firesteel.worker.classData.dir"
+	keyClassDataMaxSize = "spark.firesteel.worker.classData.maxSize"
+	keyPythonInstaller  = "spark.firesteel.worker.python.installer"
+	keyPythonTimeout    = "spark.firesteel.worker.python.installTimeout"
+	keyPythonMaxSize    = "spark.firesteel.worker.python.maxSize"
+)
+
+// ClassData holds the settings of the class data sharing archives that a worker builds.
+type ClassData struct {
+	Enabled  bool
+	Dir      string // absolute; "" is a directory below the work directory
+	MaxBytes int64
+}
+
+// PythonEnvironments holds the settings of the virtual environments that a worker builds.
+type PythonEnvironments struct {
+	Installer string // uv, pip, or auto: uv if it is on the PATH
+	Timeout   time.Duration
+	MaxBytes  int64
+}
+
+func (w *Worker) caches(r *reader, env Env) {
+	enabled := true
+	if text := env.Get(ClassDataVariable); text != "" {
+		var err error
+		if enabled, err = strconv.ParseBool(text); err != nil {
+			r.fail(fmt.Errorf("%s is %q, and must be true or false: %w", ClassDataVariable, text, ErrInvalid))
+		}
+	}
+	w.ClassData = ClassData{
+		Enabled: r.boolean(enabled, keyClassData), Dir: r.str("", keyClassDataDir),
+		MaxBytes: r.positiveBytes(2*GiB, keyClassDataMaxSize),
+	}
+	if dir := w.ClassData.Dir; dir != "" && !filepath.IsAbs(dir) {
+		r.refuse(keyClassDataDir, dir, "The value should be an absolute path.")
+	}
+	w.Python = PythonEnvironments{
+		Installer: r.str("auto", keyPythonInstaller),
+		Timeout:   r.positive(30*time.Minute, time.Second, keyPythonTimeout),
+		MaxBytes:  r.positiveBytes(20*GiB, keyPythonMaxSize),
+	}
+	if i := w.Python.Installer; i != "auto" && i != "uv" && i != "pip" {
+		r.refuse(keyPythonInstaller, i, "The value should be auto, uv or pip.")
+	}
+}
+
+func (r *reader) positiveBytes(def int64, key string) int64 {
+	n := r.bytes(def, Byte, key)
+	if n <= 0 {
+		r.refuse(key, strconv.FormatInt(n, 10), "The value should be a positive size, such as 2g.")
+	}
+	return n
+}
