@@ -55,6 +55,8 @@ type Worker struct {
 	IsolationProblem string `cbor:"81,keyasint,omitempty"`
 	// Labels are what queues and applications can require of it; sorted.
 	Labels []string `cbor:"45,keyasint,omitempty"`
+
+	Agent WorkerAgent `cbor:"110,keyasint,omitempty"`
 }
 
 // CoresFree returns the number of unused cores.

@@ -107,6 +107,8 @@ var kindNames = map[Kind]string{
 	WorkerRegistered: "WORKER_REGISTERED", WorkerSuspected: "WORKER_SUSPECTED", WorkerAnswers: "WORKER_ANSWERS",
 	WorkerQuarantined: "WORKER_QUARANTINED", WorkerDrained: "WORKER_DRAINED", WorkerUndrained: "WORKER_UNDRAINED",
 	WorkerEvicted: "WORKER_EVICTED", WorkerLost: "WORKER_LOST",
+	WorkerRestarting: "WORKER_RESTARTING", WorkerReloaded: "WORKER_RELOADED",
+	WorkerReloadFailed: "WORKER_RELOAD_FAILED", WorkerAgentCrashed: "WORKER_AGENT_CRASHED",
 	AppRegistered: "APP_REGISTERED", AppEnded: "APP_ENDED", DriverUnreachable: "DRIVER_UNREACHABLE",
 	ExecutorsLaunched: "EXECUTORS_LAUNCHED", ExecutorsEnded: "EXECUTORS_ENDED",
 	ExecutorsPreempted: "EXECUTORS_PREEMPTED", PreemptionObserved: "PREEMPTION_OBSERVED",
@@ -219,6 +221,8 @@ func (e *Event) what() string {
 		return "what ran on worker " + e.Worker + " was ended"
 	case WorkerLost:
 		return "worker " + e.Worker + " is DEAD"
+	case WorkerRestarting, WorkerReloaded, WorkerReloadFailed, WorkerAgentCrashed:
+		return e.agentText()
 	case AppRegistered:
 		return "application " + e.App + " registered" + after(" from driver ", e.Driver)
 	case AppEnded:

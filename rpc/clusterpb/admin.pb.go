@@ -1088,7 +1088,9 @@ type WorkerHealth struct {
 	// Copy of quarantined_until_ms under its former name.
 	//
 	// Deprecated: Marked as deprecated in rpc/clusterpb/admin.proto.
-	HeldUntilMs   int64 `protobuf:"varint,5,opt,name=held_until_ms,json=heldUntilMs,proto3" json:"held_until_ms,omitempty"`
+	HeldUntilMs int64 `protobuf:"varint,5,opt,name=held_until_ms,json=heldUntilMs,proto3" json:"held_until_ms,omitempty"`
+	// Its agent is being replaced since then; 0: it is not.
+	RestartingMs  int64 `protobuf:"varint,110,opt,name=restarting_ms,json=restartingMs,proto3" json:"restarting_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1155,6 +1157,13 @@ func (x *WorkerHealth) GetReason() string {
 func (x *WorkerHealth) GetHeldUntilMs() int64 {
 	if x != nil {
 		return x.HeldUntilMs
+	}
+	return 0
+}
+
+func (x *WorkerHealth) GetRestartingMs() int64 {
+	if x != nil {
+		return x.RestartingMs
 	}
 	return 0
 }
@@ -1285,7 +1294,9 @@ type WorkerView struct {
 	// Deprecated: Marked as deprecated in rpc/clusterpb/admin.proto.
 	Doubt *WorkerHealth `protobuf:"bytes,20,opt,name=doubt,proto3" json:"doubt,omitempty"`
 	// Labels that queues and applications can require.
-	Labels        []string `protobuf:"bytes,90,rep,name=labels,proto3" json:"labels,omitempty"`
+	Labels []string `protobuf:"bytes,90,rep,name=labels,proto3" json:"labels,omitempty"`
+	// Not set for a worker without a supervisor.
+	Agent         *AgentView `protobuf:"bytes,110,opt,name=agent,proto3" json:"agent,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1464,6 +1475,13 @@ func (x *WorkerView) GetDoubt() *WorkerHealth {
 func (x *WorkerView) GetLabels() []string {
 	if x != nil {
 		return x.Labels
+	}
+	return nil
+}
+
+func (x *WorkerView) GetAgent() *AgentView {
+	if x != nil {
+		return x.Agent
 	}
 	return nil
 }
@@ -5450,7 +5468,7 @@ var File_rpc_clusterpb_admin_proto protoreflect.FileDescriptor
 
 const file_rpc_clusterpb_admin_proto_rawDesc = "" +
 	"\n" +
-	"\x19rpc/clusterpb/admin.proto\x12\x14firesteel.cluster.v1\x1a\x1brpc/clusterpb/cluster.proto\"\xa5\x01\n" +
+	"\x19rpc/clusterpb/admin.proto\x12\x14firesteel.cluster.v1\x1a\x1brpc/clusterpb/cluster.proto\x1a\x1arpc/clusterpb/reload.proto\"\xa5\x01\n" +
 	"\x15ExamineMachineRequest\x12\x1b\n" +
 	"\tmaster_id\x18\x01 \x01(\tR\bmasterId\x12\x1b\n" +
 	"\tworker_id\x18\x02 \x01(\tR\bworkerId\x12>\n" +
@@ -5541,18 +5559,19 @@ const file_rpc_clusterpb_admin_proto_rawDesc = "" +
 	"\tdriver_id\x18\x04 \x01(\tR\bdriverId\x12\x14\n" +
 	"\x05cause\x18\x05 \x01(\tR\x05cause\x12\x18\n" +
 	"\anowhere\x18\x06 \x01(\bR\anowhere\x12\x16\n" +
-	"\x06reason\x18\a \x01(\tR\x06reason\"\xc0\x01\n" +
+	"\x06reason\x18\a \x01(\tR\x06reason\"\xe5\x01\n" +
 	"\fWorkerHealth\x12\x1b\n" +
 	"\tworker_id\x18\x01 \x01(\tR\bworkerId\x12!\n" +
 	"\fsuspected_ms\x18\x02 \x01(\x03R\vsuspectedMs\x120\n" +
 	"\x14quarantined_until_ms\x18\x03 \x01(\x03R\x12quarantinedUntilMs\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\x12&\n" +
-	"\rheld_until_ms\x18\x05 \x01(\x03B\x02\x18\x01R\vheldUntilMs\"*\n" +
+	"\rheld_until_ms\x18\x05 \x01(\x03B\x02\x18\x01R\vheldUntilMs\x12#\n" +
+	"\rrestarting_ms\x18n \x01(\x03R\frestartingMs\"*\n" +
 	"\x12ListWorkersRequest\x12\x14\n" +
 	"\x05stale\x18\x01 \x01(\bR\x05stale\"d\n" +
 	"\x10ListWorkersReply\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12:\n" +
-	"\aworkers\x18\x02 \x03(\v2 .firesteel.cluster.v1.WorkerViewR\aworkers\"\xa4\a\n" +
+	"\aworkers\x18\x02 \x03(\v2 .firesteel.cluster.v1.WorkerViewR\aworkers\"\xdb\a\n" +
 	"\n" +
 	"WorkerView\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
@@ -5578,7 +5597,8 @@ const file_rpc_clusterpb_admin_proto_rawDesc = "" +
 	"\x0eresources_used\x18\x12 \x03(\v23.firesteel.cluster.v1.WorkerView.ResourcesUsedEntryR\rresourcesUsed\x12\x18\n" +
 	"\aversion\x18\x13 \x01(\tR\aversion\x12<\n" +
 	"\x05doubt\x18\x14 \x01(\v2\".firesteel.cluster.v1.WorkerHealthB\x02\x18\x01R\x05doubt\x12\x16\n" +
-	"\x06labels\x18Z \x03(\tR\x06labels\x1a]\n" +
+	"\x06labels\x18Z \x03(\tR\x06labels\x125\n" +
+	"\x05agent\x18n \x01(\v2\x1f.firesteel.cluster.v1.AgentViewR\x05agent\x1a]\n" +
 	"\x0eResourcesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x125\n" +
 	"\x05value\x18\x02 \x01(\v2\x1f.firesteel.cluster.v1.AddressesR\x05value:\x028\x01\x1aa\n" +
@@ -5915,13 +5935,14 @@ const file_rpc_clusterpb_admin_proto_rawDesc = "" +
 	"\tdriver_id\x18\x02 \x01(\tR\bdriverId\x122\n" +
 	"\x04uses\x18\x03 \x01(\v2\x1e.firesteel.cluster.v1.CapacityR\x04uses\x12\x12\n" +
 	"\x04name\x18\x04 \x01(\tR\x04name\x12\x12\n" +
-	"\x04user\x18\x05 \x01(\tR\x04user2\xf9\x12\n" +
+	"\x04user\x18\x05 \x01(\tR\x04user2\xdd\x13\n" +
 	"\x05Admin\x12^\n" +
 	"\x06Status\x12*.firesteel.cluster.v1.ClusterStatusRequest\x1a(.firesteel.cluster.v1.ClusterStatusReply\x12_\n" +
 	"\vListWorkers\x12(.firesteel.cluster.v1.ListWorkersRequest\x1a&.firesteel.cluster.v1.ListWorkersReply\x12b\n" +
 	"\fDrainWorkers\x12).firesteel.cluster.v1.DrainWorkersRequest\x1a'.firesteel.cluster.v1.DrainWorkersReply\x12b\n" +
 	"\fEvictWorkers\x12).firesteel.cluster.v1.EvictWorkersRequest\x1a'.firesteel.cluster.v1.EvictWorkersReply\x12e\n" +
-	"\rUndrainWorker\x12*.firesteel.cluster.v1.UndrainWorkerRequest\x1a(.firesteel.cluster.v1.UndrainWorkerReply\x12d\n" +
+	"\rUndrainWorker\x12*.firesteel.cluster.v1.UndrainWorkerRequest\x1a(.firesteel.cluster.v1.UndrainWorkerReply\x12b\n" +
+	"\fReloadWorker\x12).firesteel.cluster.v1.ReloadWorkerRequest\x1a'.firesteel.cluster.v1.ReloadWorkerReply\x12d\n" +
 	"\vDrainWorker\x12(.firesteel.cluster.v1.DrainWorkerRequest\x1a&.firesteel.cluster.v1.DrainWorkerReply\"\x03\x88\x02\x01\x12V\n" +
 	"\bListApps\x12%.firesteel.cluster.v1.ListAppsRequest\x1a#.firesteel.cluster.v1.ListAppsReply\x12S\n" +
 	"\aShowApp\x12$.firesteel.cluster.v1.ShowAppRequest\x1a\".firesteel.cluster.v1.ShowAppReply\x12S\n" +
@@ -6037,8 +6058,11 @@ var file_rpc_clusterpb_admin_proto_goTypes = []any{
 	nil,                            // 74: firesteel.cluster.v1.Capacity.ResourcesEntry
 	(*ExamineMachine)(nil),         // 75: firesteel.cluster.v1.ExamineMachine
 	(*RefusedWorkers)(nil),         // 76: firesteel.cluster.v1.RefusedWorkers
-	(*Addresses)(nil),              // 77: firesteel.cluster.v1.Addresses
-	(*MachineReport)(nil),          // 78: firesteel.cluster.v1.MachineReport
+	(*AgentView)(nil),              // 77: firesteel.cluster.v1.AgentView
+	(*Addresses)(nil),              // 78: firesteel.cluster.v1.Addresses
+	(*ReloadWorkerRequest)(nil),    // 79: firesteel.cluster.v1.ReloadWorkerRequest
+	(*ReloadWorkerReply)(nil),      // 80: firesteel.cluster.v1.ReloadWorkerReply
+	(*MachineReport)(nil),          // 81: firesteel.cluster.v1.MachineReport
 }
 var file_rpc_clusterpb_admin_proto_depIdxs = []int32{
 	75, // 0: firesteel.cluster.v1.ExamineMachineRequest.examine:type_name -> firesteel.cluster.v1.ExamineMachine
@@ -6057,94 +6081,97 @@ var file_rpc_clusterpb_admin_proto_depIdxs = []int32{
 	70, // 13: firesteel.cluster.v1.WorkerView.resources:type_name -> firesteel.cluster.v1.WorkerView.ResourcesEntry
 	71, // 14: firesteel.cluster.v1.WorkerView.resources_used:type_name -> firesteel.cluster.v1.WorkerView.ResourcesUsedEntry
 	12, // 15: firesteel.cluster.v1.WorkerView.doubt:type_name -> firesteel.cluster.v1.WorkerHealth
-	20, // 16: firesteel.cluster.v1.DrainWorkersReply.workers:type_name -> firesteel.cluster.v1.DrainedWorker
-	27, // 17: firesteel.cluster.v1.ListAppsReply.apps:type_name -> firesteel.cluster.v1.AppView
-	51, // 18: firesteel.cluster.v1.AppView.ended_by:type_name -> firesteel.cluster.v1.Origin
-	27, // 19: firesteel.cluster.v1.ShowAppReply.app:type_name -> firesteel.cluster.v1.AppView
-	30, // 20: firesteel.cluster.v1.ShowAppReply.executors:type_name -> firesteel.cluster.v1.ExecutorView
-	11, // 21: firesteel.cluster.v1.ShowAppReply.waiting:type_name -> firesteel.cluster.v1.WaitingView
-	72, // 22: firesteel.cluster.v1.SubmitDriverRequest.properties:type_name -> firesteel.cluster.v1.SubmitDriverRequest.PropertiesEntry
-	73, // 23: firesteel.cluster.v1.SubmitDriverRequest.environment:type_name -> firesteel.cluster.v1.SubmitDriverRequest.EnvironmentEntry
-	37, // 24: firesteel.cluster.v1.ListDriversReply.drivers:type_name -> firesteel.cluster.v1.DriverView
-	61, // 25: firesteel.cluster.v1.DriverView.ended_runs:type_name -> firesteel.cluster.v1.DriverRunView
-	51, // 26: firesteel.cluster.v1.DriverView.submitted_by:type_name -> firesteel.cluster.v1.Origin
-	51, // 27: firesteel.cluster.v1.DriverView.killed_by:type_name -> firesteel.cluster.v1.Origin
-	37, // 28: firesteel.cluster.v1.ShowDriverReply.driver:type_name -> firesteel.cluster.v1.DriverView
-	37, // 29: firesteel.cluster.v1.WatchDriverReply.driver:type_name -> firesteel.cluster.v1.DriverView
-	49, // 30: firesteel.cluster.v1.RestoreSnapshotRequest.options:type_name -> firesteel.cluster.v1.RestoreOptions
-	54, // 31: firesteel.cluster.v1.ListEventsReply.events:type_name -> firesteel.cluster.v1.EventView
-	51, // 32: firesteel.cluster.v1.EventView.origin:type_name -> firesteel.cluster.v1.Origin
-	57, // 33: firesteel.cluster.v1.ListAuditReply.entries:type_name -> firesteel.cluster.v1.AuditEntryView
-	51, // 34: firesteel.cluster.v1.AuditEntryView.origin:type_name -> firesteel.cluster.v1.Origin
-	60, // 35: firesteel.cluster.v1.ListFailoversReply.failovers:type_name -> firesteel.cluster.v1.FailoverView
-	66, // 36: firesteel.cluster.v1.ExplainReply.explanations:type_name -> firesteel.cluster.v1.Explanation
-	64, // 37: firesteel.cluster.v1.ExplainReply.driver:type_name -> firesteel.cluster.v1.DriverReach
-	65, // 38: firesteel.cluster.v1.DriverReach.tried:type_name -> firesteel.cluster.v1.DriverDial
-	11, // 39: firesteel.cluster.v1.Explanation.waiting:type_name -> firesteel.cluster.v1.WaitingView
-	67, // 40: firesteel.cluster.v1.Explanation.needs:type_name -> firesteel.cluster.v1.Capacity
-	68, // 41: firesteel.cluster.v1.Explanation.nearest:type_name -> firesteel.cluster.v1.NearbyWorker
-	74, // 42: firesteel.cluster.v1.Capacity.resources:type_name -> firesteel.cluster.v1.Capacity.ResourcesEntry
-	67, // 43: firesteel.cluster.v1.NearbyWorker.lacks:type_name -> firesteel.cluster.v1.Capacity
-	67, // 44: firesteel.cluster.v1.NearbyWorker.lacks_empty:type_name -> firesteel.cluster.v1.Capacity
-	69, // 45: firesteel.cluster.v1.NearbyWorker.holders:type_name -> firesteel.cluster.v1.Holder
-	67, // 46: firesteel.cluster.v1.Holder.uses:type_name -> firesteel.cluster.v1.Capacity
-	77, // 47: firesteel.cluster.v1.WorkerView.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
-	77, // 48: firesteel.cluster.v1.WorkerView.ResourcesUsedEntry.value:type_name -> firesteel.cluster.v1.Addresses
-	4,  // 49: firesteel.cluster.v1.Admin.Status:input_type -> firesteel.cluster.v1.ClusterStatusRequest
-	13, // 50: firesteel.cluster.v1.Admin.ListWorkers:input_type -> firesteel.cluster.v1.ListWorkersRequest
-	18, // 51: firesteel.cluster.v1.Admin.DrainWorkers:input_type -> firesteel.cluster.v1.DrainWorkersRequest
-	21, // 52: firesteel.cluster.v1.Admin.EvictWorkers:input_type -> firesteel.cluster.v1.EvictWorkersRequest
-	23, // 53: firesteel.cluster.v1.Admin.UndrainWorker:input_type -> firesteel.cluster.v1.UndrainWorkerRequest
-	16, // 54: firesteel.cluster.v1.Admin.DrainWorker:input_type -> firesteel.cluster.v1.DrainWorkerRequest
-	25, // 55: firesteel.cluster.v1.Admin.ListApps:input_type -> firesteel.cluster.v1.ListAppsRequest
-	28, // 56: firesteel.cluster.v1.Admin.ShowApp:input_type -> firesteel.cluster.v1.ShowAppRequest
-	31, // 57: firesteel.cluster.v1.Admin.KillApp:input_type -> firesteel.cluster.v1.KillAppRequest
-	33, // 58: firesteel.cluster.v1.Admin.SubmitDriver:input_type -> firesteel.cluster.v1.SubmitDriverRequest
-	35, // 59: firesteel.cluster.v1.Admin.ListDrivers:input_type -> firesteel.cluster.v1.ListDriversRequest
-	38, // 60: firesteel.cluster.v1.Admin.ShowDriver:input_type -> firesteel.cluster.v1.ShowDriverRequest
-	40, // 61: firesteel.cluster.v1.Admin.KillDriver:input_type -> firesteel.cluster.v1.KillDriverRequest
-	42, // 62: firesteel.cluster.v1.Admin.WatchDriver:input_type -> firesteel.cluster.v1.WatchDriverRequest
-	44, // 63: firesteel.cluster.v1.Admin.ReadLog:input_type -> firesteel.cluster.v1.ReadLogRequest
-	52, // 64: firesteel.cluster.v1.Admin.ListEvents:input_type -> firesteel.cluster.v1.ListEventsRequest
-	52, // 65: firesteel.cluster.v1.Admin.WatchEvents:input_type -> firesteel.cluster.v1.ListEventsRequest
-	55, // 66: firesteel.cluster.v1.Admin.ListAudit:input_type -> firesteel.cluster.v1.ListAuditRequest
-	58, // 67: firesteel.cluster.v1.Admin.ListFailovers:input_type -> firesteel.cluster.v1.ListFailoversRequest
-	62, // 68: firesteel.cluster.v1.Admin.Explain:input_type -> firesteel.cluster.v1.ExplainRequest
-	46, // 69: firesteel.cluster.v1.Admin.SaveSnapshot:input_type -> firesteel.cluster.v1.SaveSnapshotRequest
-	46, // 70: firesteel.cluster.v1.Admin.SaveSnapshotWithKeys:input_type -> firesteel.cluster.v1.SaveSnapshotRequest
-	48, // 71: firesteel.cluster.v1.Admin.RestoreSnapshot:input_type -> firesteel.cluster.v1.RestoreSnapshotRequest
-	0,  // 72: firesteel.cluster.v1.Admin.ExamineMachine:input_type -> firesteel.cluster.v1.ExamineMachineRequest
-	1,  // 73: firesteel.cluster.v1.Admin.ListSettings:input_type -> firesteel.cluster.v1.ListSettingsRequest
-	5,  // 74: firesteel.cluster.v1.Admin.Status:output_type -> firesteel.cluster.v1.ClusterStatusReply
-	14, // 75: firesteel.cluster.v1.Admin.ListWorkers:output_type -> firesteel.cluster.v1.ListWorkersReply
-	19, // 76: firesteel.cluster.v1.Admin.DrainWorkers:output_type -> firesteel.cluster.v1.DrainWorkersReply
-	22, // 77: firesteel.cluster.v1.Admin.EvictWorkers:output_type -> firesteel.cluster.v1.EvictWorkersReply
-	24, // 78: firesteel.cluster.v1.Admin.UndrainWorker:output_type -> firesteel.cluster.v1.UndrainWorkerReply
-	17, // 79: firesteel.cluster.v1.Admin.DrainWorker:output_type -> firesteel.cluster.v1.DrainWorkerReply
-	26, // 80: firesteel.cluster.v1.Admin.ListApps:output_type -> firesteel.cluster.v1.ListAppsReply
-	29, // 81: firesteel.cluster.v1.Admin.ShowApp:output_type -> firesteel.cluster.v1.ShowAppReply
-	32, // 82: firesteel.cluster.v1.Admin.KillApp:output_type -> firesteel.cluster.v1.KillAppReply
-	34, // 83: firesteel.cluster.v1.Admin.SubmitDriver:output_type -> firesteel.cluster.v1.SubmitDriverReply
-	36, // 84: firesteel.cluster.v1.Admin.ListDrivers:output_type -> firesteel.cluster.v1.ListDriversReply
-	39, // 85: firesteel.cluster.v1.Admin.ShowDriver:output_type -> firesteel.cluster.v1.ShowDriverReply
-	41, // 86: firesteel.cluster.v1.Admin.KillDriver:output_type -> firesteel.cluster.v1.KillDriverReply
-	43, // 87: firesteel.cluster.v1.Admin.WatchDriver:output_type -> firesteel.cluster.v1.WatchDriverReply
-	45, // 88: firesteel.cluster.v1.Admin.ReadLog:output_type -> firesteel.cluster.v1.ReadLogReply
-	53, // 89: firesteel.cluster.v1.Admin.ListEvents:output_type -> firesteel.cluster.v1.ListEventsReply
-	53, // 90: firesteel.cluster.v1.Admin.WatchEvents:output_type -> firesteel.cluster.v1.ListEventsReply
-	56, // 91: firesteel.cluster.v1.Admin.ListAudit:output_type -> firesteel.cluster.v1.ListAuditReply
-	59, // 92: firesteel.cluster.v1.Admin.ListFailovers:output_type -> firesteel.cluster.v1.ListFailoversReply
-	63, // 93: firesteel.cluster.v1.Admin.Explain:output_type -> firesteel.cluster.v1.ExplainReply
-	47, // 94: firesteel.cluster.v1.Admin.SaveSnapshot:output_type -> firesteel.cluster.v1.SaveSnapshotReply
-	47, // 95: firesteel.cluster.v1.Admin.SaveSnapshotWithKeys:output_type -> firesteel.cluster.v1.SaveSnapshotReply
-	50, // 96: firesteel.cluster.v1.Admin.RestoreSnapshot:output_type -> firesteel.cluster.v1.RestoreSnapshotReply
-	78, // 97: firesteel.cluster.v1.Admin.ExamineMachine:output_type -> firesteel.cluster.v1.MachineReport
-	2,  // 98: firesteel.cluster.v1.Admin.ListSettings:output_type -> firesteel.cluster.v1.ListSettingsReply
-	74, // [74:99] is the sub-list for method output_type
-	49, // [49:74] is the sub-list for method input_type
-	49, // [49:49] is the sub-list for extension type_name
-	49, // [49:49] is the sub-list for extension extendee
-	0,  // [0:49] is the sub-list for field type_name
+	77, // 16: firesteel.cluster.v1.WorkerView.agent:type_name -> firesteel.cluster.v1.AgentView
+	20, // 17: firesteel.cluster.v1.DrainWorkersReply.workers:type_name -> firesteel.cluster.v1.DrainedWorker
+	27, // 18: firesteel.cluster.v1.ListAppsReply.apps:type_name -> firesteel.cluster.v1.AppView
+	51, // 19: firesteel.cluster.v1.AppView.ended_by:type_name -> firesteel.cluster.v1.Origin
+	27, // 20: firesteel.cluster.v1.ShowAppReply.app:type_name -> firesteel.cluster.v1.AppView
+	30, // 21: firesteel.cluster.v1.ShowAppReply.executors:type_name -> firesteel.cluster.v1.ExecutorView
+	11, // 22: firesteel.cluster.v1.ShowAppReply.waiting:type_name -> firesteel.cluster.v1.WaitingView
+	72, // 23: firesteel.cluster.v1.SubmitDriverRequest.properties:type_name -> firesteel.cluster.v1.SubmitDriverRequest.PropertiesEntry
+	73, // 24: firesteel.cluster.v1.SubmitDriverRequest.environment:type_name -> firesteel.cluster.v1.SubmitDriverRequest.EnvironmentEntry
+	37, // 25: firesteel.cluster.v1.ListDriversReply.drivers:type_name -> firesteel.cluster.v1.DriverView
+	61, // 26: firesteel.cluster.v1.DriverView.ended_runs:type_name -> firesteel.cluster.v1.DriverRunView
+	51, // 27: firesteel.cluster.v1.DriverView.submitted_by:type_name -> firesteel.cluster.v1.Origin
+	51, // 28: firesteel.cluster.v1.DriverView.killed_by:type_name -> firesteel.cluster.v1.Origin
+	37, // 29: firesteel.cluster.v1.ShowDriverReply.driver:type_name -> firesteel.cluster.v1.DriverView
+	37, // 30: firesteel.cluster.v1.WatchDriverReply.driver:type_name -> firesteel.cluster.v1.DriverView
+	49, // 31: firesteel.cluster.v1.RestoreSnapshotRequest.options:type_name -> firesteel.cluster.v1.RestoreOptions
+	54, // 32: firesteel.cluster.v1.ListEventsReply.events:type_name -> firesteel.cluster.v1.EventView
+	51, // 33: firesteel.cluster.v1.EventView.origin:type_name -> firesteel.cluster.v1.Origin
+	57, // 34: firesteel.cluster.v1.ListAuditReply.entries:type_name -> firesteel.cluster.v1.AuditEntryView
+	51, // 35: firesteel.cluster.v1.AuditEntryView.origin:type_name -> firesteel.cluster.v1.Origin
+	60, // 36: firesteel.cluster.v1.ListFailoversReply.failovers:type_name -> firesteel.cluster.v1.FailoverView
+	66, // 37: firesteel.cluster.v1.ExplainReply.explanations:type_name -> firesteel.cluster.v1.Explanation
+	64, // 38: firesteel.cluster.v1.ExplainReply.driver:type_name -> firesteel.cluster.v1.DriverReach
+	65, // 39: firesteel.cluster.v1.DriverReach.tried:type_name -> firesteel.cluster.v1.DriverDial
+	11, // 40: firesteel.cluster.v1.Explanation.waiting:type_name -> firesteel.cluster.v1.WaitingView
+	67, // 41: firesteel.cluster.v1.Explanation.needs:type_name -> firesteel.cluster.v1.Capacity
+	68, // 42: firesteel.cluster.v1.Explanation.nearest:type_name -> firesteel.cluster.v1.NearbyWorker
+	74, // 43: firesteel.cluster.v1.Capacity.resources:type_name -> firesteel.cluster.v1.Capacity.ResourcesEntry
+	67, // 44: firesteel.cluster.v1.NearbyWorker.lacks:type_name -> firesteel.cluster.v1.Capacity
+	67, // 45: firesteel.cluster.v1.NearbyWorker.lacks_empty:type_name -> firesteel.cluster.v1.Capacity
+	69, // 46: firesteel.cluster.v1.NearbyWorker.holders:type_name -> firesteel.cluster.v1.Holder
+	67, // 47: firesteel.cluster.v1.Holder.uses:type_name -> firesteel.cluster.v1.Capacity
+	78, // 48: firesteel.cluster.v1.WorkerView.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
+	78, // 49: firesteel.cluster.v1.WorkerView.ResourcesUsedEntry.value:type_name -> firesteel.cluster.v1.Addresses
+	4,  // 50: firesteel.cluster.v1.Admin.Status:input_type -> firesteel.cluster.v1.ClusterStatusRequest
+	13, // 51: firesteel.cluster.v1.Admin.ListWorkers:input_type -> firesteel.cluster.v1.ListWorkersRequest
+	18, // 52: firesteel.cluster.v1.Admin.DrainWorkers:input_type -> firesteel.cluster.v1.DrainWorkersRequest
+	21, // 53: firesteel.cluster.v1.Admin.EvictWorkers:input_type -> firesteel.cluster.v1.EvictWorkersRequest
+	23, // 54: firesteel.cluster.v1.Admin.UndrainWorker:input_type -> firesteel.cluster.v1.UndrainWorkerRequest
+	79, // 55: firesteel.cluster.v1.Admin.ReloadWorker:input_type -> firesteel.cluster.v1.ReloadWorkerRequest
+	16, // 56: firesteel.cluster.v1.Admin.DrainWorker:input_type -> firesteel.cluster.v1.DrainWorkerRequest
+	25, // 57: firesteel.cluster.v1.Admin.ListApps:input_type -> firesteel.cluster.v1.ListAppsRequest
+	28, // 58: firesteel.cluster.v1.Admin.ShowApp:input_type -> firesteel.cluster.v1.ShowAppRequest
+	31, // 59: firesteel.cluster.v1.Admin.KillApp:input_type -> firesteel.cluster.v1.KillAppRequest
+	33, // 60: firesteel.cluster.v1.Admin.SubmitDriver:input_type -> firesteel.cluster.v1.SubmitDriverRequest
+	35, // 61: firesteel.cluster.v1.Admin.ListDrivers:input_type -> firesteel.cluster.v1.ListDriversRequest
+	38, // 62: firesteel.cluster.v1.Admin.ShowDriver:input_type -> firesteel.cluster.v1.ShowDriverRequest
+	40, // 63: firesteel.cluster.v1.Admin.KillDriver:input_type -> firesteel.cluster.v1.KillDriverRequest
+	42, // 64: firesteel.cluster.v1.Admin.WatchDriver:input_type -> firesteel.cluster.v1.WatchDriverRequest
+	44, // 65: firesteel.cluster.v1.Admin.ReadLog:input_type -> firesteel.cluster.v1.ReadLogRequest
+	52, // 66: firesteel.cluster.v1.Admin.ListEvents:input_type -> firesteel.cluster.v1.ListEventsRequest
+	52, // 67: firesteel.cluster.v1.Admin.WatchEvents:input_type -> firesteel.cluster.v1.ListEventsRequest
+	55, // 68: firesteel.cluster.v1.Admin.ListAudit:input_type -> firesteel.cluster.v1.ListAuditRequest
+	58, // 69: firesteel.cluster.v1.Admin.ListFailovers:input_type -> firesteel.cluster.v1.ListFailoversRequest
+	62, // 70: firesteel.cluster.v1.Admin.Explain:input_type -> firesteel.cluster.v1.ExplainRequest
+	46, // 71: firesteel.cluster.v1.Admin.SaveSnapshot:input_type -> firesteel.cluster.v1.SaveSnapshotRequest
+	46, // 72: firesteel.cluster.v1.Admin.SaveSnapshotWithKeys:input_type -> firesteel.cluster.v1.SaveSnapshotRequest
+	48, // 73: firesteel.cluster.v1.Admin.RestoreSnapshot:input_type -> firesteel.cluster.v1.RestoreSnapshotRequest
+	0,  // 74: firesteel.cluster.v1.Admin.ExamineMachine:input_type -> firesteel.cluster.v1.ExamineMachineRequest
+	1,  // 75: firesteel.cluster.v1.Admin.ListSettings:input_type -> firesteel.cluster.v1.ListSettingsRequest
+	5,  // 76: firesteel.cluster.v1.Admin.Status:output_type -> firesteel.cluster.v1.ClusterStatusReply
+	14, // 77: firesteel.cluster.v1.Admin.ListWorkers:output_type -> firesteel.cluster.v1.ListWorkersReply
+	19, // 78: firesteel.cluster.v1.Admin.DrainWorkers:output_type -> firesteel.cluster.v1.DrainWorkersReply
+	22, // 79: firesteel.cluster.v1.Admin.EvictWorkers:output_type -> firesteel.cluster.v1.EvictWorkersReply
+	24, // 80: firesteel.cluster.v1.Admin.UndrainWorker:output_type -> firesteel.cluster.v1.UndrainWorkerReply
+	80, // 81: firesteel.cluster.v1.Admin.ReloadWorker:output_type -> firesteel.cluster.v1.ReloadWorkerReply
+	17, // 82: firesteel.cluster.v1.Admin.DrainWorker:output_type -> firesteel.cluster.v1.DrainWorkerReply
+	26, // 83: firesteel.cluster.v1.Admin.ListApps:output_type -> firesteel.cluster.v1.ListAppsReply
+	29, // 84: firesteel.cluster.v1.Admin.ShowApp:output_type -> firesteel.cluster.v1.ShowAppReply
+	32, // 85: firesteel.cluster.v1.Admin.KillApp:output_type -> firesteel.cluster.v1.KillAppReply
+	34, // 86: firesteel.cluster.v1.Admin.SubmitDriver:output_type -> firesteel.cluster.v1.SubmitDriverReply
+	36, // 87: firesteel.cluster.v1.Admin.ListDrivers:output_type -> firesteel.cluster.v1.ListDriversReply
+	39, // 88: firesteel.cluster.v1.Admin.ShowDriver:output_type -> firesteel.cluster.v1.ShowDriverReply
+	41, // 89: firesteel.cluster.v1.Admin.KillDriver:output_type -> firesteel.cluster.v1.KillDriverReply
+	43, // 90: firesteel.cluster.v1.Admin.WatchDriver:output_type -> firesteel.cluster.v1.WatchDriverReply
+	45, // 91: firesteel.cluster.v1.Admin.ReadLog:output_type -> firesteel.cluster.v1.ReadLogReply
+	53, // 92: firesteel.cluster.v1.Admin.ListEvents:output_type -> firesteel.cluster.v1.ListEventsReply
+	53, // 93: firesteel.cluster.v1.Admin.WatchEvents:output_type -> firesteel.cluster.v1.ListEventsReply
+	56, // 94: firesteel.cluster.v1.Admin.ListAudit:output_type -> firesteel.cluster.v1.ListAuditReply
+	59, // 95: firesteel.cluster.v1.Admin.ListFailovers:output_type -> firesteel.cluster.v1.ListFailoversReply
+	63, // 96: firesteel.cluster.v1.Admin.Explain:output_type -> firesteel.cluster.v1.ExplainReply
+	47, // 97: firesteel.cluster.v1.Admin.SaveSnapshot:output_type -> firesteel.cluster.v1.SaveSnapshotReply
+	47, // 98: firesteel.cluster.v1.Admin.SaveSnapshotWithKeys:output_type -> firesteel.cluster.v1.SaveSnapshotReply
+	50, // 99: firesteel.cluster.v1.Admin.RestoreSnapshot:output_type -> firesteel.cluster.v1.RestoreSnapshotReply
+	81, // 100: firesteel.cluster.v1.Admin.ExamineMachine:output_type -> firesteel.cluster.v1.MachineReport
+	2,  // 101: firesteel.cluster.v1.Admin.ListSettings:output_type -> firesteel.cluster.v1.ListSettingsReply
+	76, // [76:102] is the sub-list for method output_type
+	50, // [50:76] is the sub-list for method input_type
+	50, // [50:50] is the sub-list for extension type_name
+	50, // [50:50] is the sub-list for extension extendee
+	0,  // [0:50] is the sub-list for field type_name
 }
 
 func init() { file_rpc_clusterpb_admin_proto_init() }
@@ -6153,6 +6180,7 @@ func file_rpc_clusterpb_admin_proto_init() {
 		return
 	}
 	file_rpc_clusterpb_cluster_proto_init()
+	file_rpc_clusterpb_reload_proto_init()
 	file_rpc_clusterpb_admin_proto_msgTypes[30].OneofWrappers = []any{}
 	file_rpc_clusterpb_admin_proto_msgTypes[48].OneofWrappers = []any{
 		(*RestoreSnapshotRequest_Options)(nil),

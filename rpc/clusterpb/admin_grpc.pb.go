@@ -32,6 +32,7 @@ const (
 	Admin_DrainWorkers_FullMethodName         = "/firesteel.cluster.v1.Admin/DrainWorkers"
 	Admin_EvictWorkers_FullMethodName         = "/firesteel.cluster.v1.Admin/EvictWorkers"
 	Admin_UndrainWorker_FullMethodName        = "/firesteel.cluster.v1.Admin/UndrainWorker"
+	Admin_ReloadWorker_FullMethodName         = "/firesteel.cluster.v1.Admin/ReloadWorker"
 	Admin_DrainWorker_FullMethodName          = "/firesteel.cluster.v1.Admin/DrainWorker"
 	Admin_ListApps_FullMethodName             = "/firesteel.cluster.v1.Admin/ListApps"
 	Admin_ShowApp_FullMethodName              = "/firesteel.cluster.v1.Admin/ShowApp"
@@ -66,6 +67,9 @@ type AdminClient interface {
 	DrainWorkers(ctx context.Context, in *DrainWorkersRequest, opts ...grpc.CallOption) (*DrainWorkersReply, error)
 	EvictWorkers(ctx context.Context, in *EvictWorkersRequest, opts ...grpc.CallOption) (*EvictWorkersReply, error)
 	UndrainWorker(ctx context.Context, in *UndrainWorkerRequest, opts ...grpc.CallOption) (*UndrainWorkerReply, error)
+	// ReloadWorker replaces a worker's agent with the installed binary; executors and drivers keep running. It returns within
+	// about a second: repeat it while the state is PENDING.
+	ReloadWorker(ctx context.Context, in *ReloadWorkerRequest, opts ...grpc.CallOption) (*ReloadWorkerReply, error)
 	// Deprecated: Do not use.
 	// DrainWorker is DrainWorkers for one worker.
 	DrainWorker(ctx context.Context, in *DrainWorkerRequest, opts ...grpc.CallOption) (*DrainWorkerReply, error)
@@ -165,6 +169,16 @@ func (c *adminClient) UndrainWorker(ctx context.Context, in *UndrainWorkerReques
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(UndrainWorkerReply)
 	err := c.cc.Invoke(ctx, Admin_UndrainWorker_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *adminClient) ReloadWorker(ctx context.Context, in *ReloadWorkerRequest, opts ...grpc.CallOption) (*ReloadWorkerReply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ReloadWorkerReply)
+	err := c.cc.Invoke(ctx, Admin_ReloadWorker_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -423,6 +437,9 @@ type AdminServer interface {
 	DrainWorkers(context.Context, *DrainWorkersRequest) (*DrainWorkersReply, error)
 	EvictWorkers(context.Context, *EvictWorkersRequest) (*EvictWorkersReply, error)
 	UndrainWorker(context.Context, *UndrainWorkerRequest) (*UndrainWorkerReply, error)
+	// ReloadWorker replaces a worker's agent with the installed binary; executors and drivers keep running. It returns within
+	// about a second: repeat it while the state is PENDING.
+	ReloadWorker(context.Context, *ReloadWorkerRequest) (*ReloadWorkerReply, error)
 	// Deprecated: Do not use.
 	// DrainWorker is DrainWorkers for one worker.
 	DrainWorker(context.Context, *DrainWorkerRequest) (*DrainWorkerReply, error)
@@ -492,6 +509,9 @@ func (UnimplementedAdminServer) EvictWorkers(context.Context, *EvictWorkersReque
 }
 func (UnimplementedAdminServer) UndrainWorker(context.Context, *UndrainWorkerRequest) (*UndrainWorkerReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method UndrainWorker not implemented")
+}
+func (UnimplementedAdminServer) ReloadWorker(context.Context, *ReloadWorkerRequest) (*ReloadWorkerReply, error) {
+	return nil, status.Error(codes.Unimplemented, "method ReloadWorker not implemented")
 }
 func (UnimplementedAdminServer) DrainWorker(context.Context, *DrainWorkerRequest) (*DrainWorkerReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method DrainWorker not implemented")
@@ -660,6 +680,24 @@ func _Admin_UndrainWorker_Handler(srv interface{}, ctx context.Context, dec func
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(AdminServer).UndrainWorker(ctx, req.(*UndrainWorkerRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Admin_ReloadWorker_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ReloadWorkerRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AdminServer).ReloadWorker(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Admin_ReloadWorker_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AdminServer).ReloadWorker(ctx, req.(*ReloadWorkerRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -1011,6 +1049,10 @@ var Admin_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "UndrainWorker",
 			Handler:    _Admin_UndrainWorker_Handler,
+		},
+		{
+			MethodName: "ReloadWorker",
+			Handler:    _Admin_ReloadWorker_Handler,
 		},
 		{
 			MethodName: "DrainWorker",

@@ -3031,6 +3031,8 @@ type WorkerMessage struct {
 	//	*WorkerMessage_Goodbye
 	//	*WorkerMessage_Driver
 	//	*WorkerMessage_Machine
+	//	*WorkerMessage_Restarting
+	//	*WorkerMessage_ReloadRefused
 	Message       isWorkerMessage_Message `protobuf_oneof:"message"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3136,6 +3138,24 @@ func (x *WorkerMessage) GetMachine() *MachineReport {
 	return nil
 }
 
+func (x *WorkerMessage) GetRestarting() *Restarting {
+	if x != nil {
+		if x, ok := x.Message.(*WorkerMessage_Restarting); ok {
+			return x.Restarting
+		}
+	}
+	return nil
+}
+
+func (x *WorkerMessage) GetReloadRefused() *ReloadRefused {
+	if x != nil {
+		if x, ok := x.Message.(*WorkerMessage_ReloadRefused); ok {
+			return x.ReloadRefused
+		}
+	}
+	return nil
+}
+
 type isWorkerMessage_Message interface {
 	isWorkerMessage_Message()
 }
@@ -3168,6 +3188,14 @@ type WorkerMessage_Machine struct {
 	Machine *MachineReport `protobuf:"bytes,20,opt,name=machine,proto3,oneof"`
 }
 
+type WorkerMessage_Restarting struct {
+	Restarting *Restarting `protobuf:"bytes,110,opt,name=restarting,proto3,oneof"`
+}
+
+type WorkerMessage_ReloadRefused struct {
+	ReloadRefused *ReloadRefused `protobuf:"bytes,111,opt,name=reload_refused,json=reloadRefused,proto3,oneof"`
+}
+
 func (*WorkerMessage_Hello) isWorkerMessage_Message() {}
 
 func (*WorkerMessage_Executor) isWorkerMessage_Message() {}
@@ -3181,6 +3209,10 @@ func (*WorkerMessage_Goodbye) isWorkerMessage_Message() {}
 func (*WorkerMessage_Driver) isWorkerMessage_Message() {}
 
 func (*WorkerMessage_Machine) isWorkerMessage_Message() {}
+
+func (*WorkerMessage_Restarting) isWorkerMessage_Message() {}
+
+func (*WorkerMessage_ReloadRefused) isWorkerMessage_Message() {}
 
 // Hello describes the worker and lists everything that runs on it, so that a new leader needs no recovery phase.
 type Hello struct {
@@ -3220,8 +3252,11 @@ type Hello struct {
 	// It runs each managed user's processes under a separate Unix account. If not, isolation_problem says why.
 	IsolatesUsers    bool   `protobuf:"varint,80,opt,name=isolates_users,json=isolatesUsers,proto3" json:"isolates_users,omitempty"`
 	IsolationProblem string `protobuf:"bytes,81,opt,name=isolation_problem,json=isolationProblem,proto3" json:"isolation_problem,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// Set if it has a supervisor, and so can be reloaded. If not, reload_problem says why.
+	Agent         *Agent `protobuf:"bytes,110,opt,name=agent,proto3" json:"agent,omitempty"`
+	ReloadProblem string `protobuf:"bytes,111,opt,name=reload_problem,json=reloadProblem,proto3" json:"reload_problem,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Hello) Reset() {
@@ -3404,6 +3439,20 @@ func (x *Hello) GetIsolatesUsers() bool {
 func (x *Hello) GetIsolationProblem() string {
 	if x != nil {
 		return x.IsolationProblem
+	}
+	return ""
+}
+
+func (x *Hello) GetAgent() *Agent {
+	if x != nil {
+		return x.Agent
+	}
+	return nil
+}
+
+func (x *Hello) GetReloadProblem() string {
+	if x != nil {
+		return x.ReloadProblem
 	}
 	return ""
 }
@@ -3843,6 +3892,7 @@ type MasterMessage struct {
 	//	*MasterMessage_Recommission
 	//	*MasterMessage_Masters
 	//	*MasterMessage_Examine
+	//	*MasterMessage_Reload
 	Message       isMasterMessage_Message `protobuf_oneof:"message"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -4009,6 +4059,15 @@ func (x *MasterMessage) GetExamine() *ExamineMachine {
 	return nil
 }
 
+func (x *MasterMessage) GetReload() *ReloadAgent {
+	if x != nil {
+		if x, ok := x.Message.(*MasterMessage_Reload); ok {
+			return x.Reload
+		}
+	}
+	return nil
+}
+
 type isMasterMessage_Message interface {
 	isMasterMessage_Message()
 }
@@ -4065,6 +4124,10 @@ type MasterMessage_Examine struct {
 	Examine *ExamineMachine `protobuf:"bytes,20,opt,name=examine,proto3,oneof"`
 }
 
+type MasterMessage_Reload struct {
+	Reload *ReloadAgent `protobuf:"bytes,110,opt,name=reload,proto3,oneof"`
+}
+
 func (*MasterMessage_Welcome) isMasterMessage_Message() {}
 
 func (*MasterMessage_LaunchExecutor) isMasterMessage_Message() {}
@@ -4090,6 +4153,8 @@ func (*MasterMessage_Recommission) isMasterMessage_Message() {}
 func (*MasterMessage_Masters) isMasterMessage_Message() {}
 
 func (*MasterMessage_Examine) isMasterMessage_Message() {}
+
+func (*MasterMessage_Reload) isMasterMessage_Message() {}
 
 // MasterList has the addresses of all masters. It is sent in Welcome, and again when it changes.
 type MasterList struct {
@@ -5576,7 +5641,7 @@ var File_rpc_clusterpb_cluster_proto protoreflect.FileDescriptor
 
 const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\n" +
-	"\x1brpc/clusterpb/cluster.proto\x12\x14firesteel.cluster.v1\x1a\x19rpc/clusterpb/usage.proto\"*\n" +
+	"\x1brpc/clusterpb/cluster.proto\x12\x14firesteel.cluster.v1\x1a\x1arpc/clusterpb/reload.proto\x1a\x19rpc/clusterpb/usage.proto\"*\n" +
 	"\x0eProposeRequest\x12\x18\n" +
 	"\acommand\x18\x01 \x01(\fR\acommand\"<\n" +
 	"\fProposeReply\x12\x16\n" +
@@ -5774,7 +5839,7 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"timeout_ms\x18\x02 \x01(\rR\ttimeoutMs\"*\n" +
 	"\n" +
 	"ReachReply\x12\x1c\n" +
-	"\tanswering\x18\x01 \x03(\tR\tanswering\"\xe1\x03\n" +
+	"\tanswering\x18\x01 \x03(\tR\tanswering\"\xf3\x04\n" +
 	"\rWorkerMessage\x123\n" +
 	"\x05hello\x18\x01 \x01(\v2\x1b.firesteel.cluster.v1.HelloH\x00R\x05hello\x12B\n" +
 	"\bexecutor\x18\x02 \x01(\v2$.firesteel.cluster.v1.ExecutorReportH\x00R\bexecutor\x12?\n" +
@@ -5782,8 +5847,12 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\x0fdecommissioning\x18\x04 \x01(\v2%.firesteel.cluster.v1.DecommissioningH\x00R\x0fdecommissioning\x129\n" +
 	"\agoodbye\x18\x05 \x01(\v2\x1d.firesteel.cluster.v1.GoodbyeH\x00R\agoodbye\x12<\n" +
 	"\x06driver\x18\x06 \x01(\v2\".firesteel.cluster.v1.DriverReportH\x00R\x06driver\x12?\n" +
-	"\amachine\x18\x14 \x01(\v2#.firesteel.cluster.v1.MachineReportH\x00R\amachineB\t\n" +
-	"\amessage\"\xa3\a\n" +
+	"\amachine\x18\x14 \x01(\v2#.firesteel.cluster.v1.MachineReportH\x00R\amachine\x12B\n" +
+	"\n" +
+	"restarting\x18n \x01(\v2 .firesteel.cluster.v1.RestartingH\x00R\n" +
+	"restarting\x12L\n" +
+	"\x0ereload_refused\x18o \x01(\v2#.firesteel.cluster.v1.ReloadRefusedH\x00R\rreloadRefusedB\t\n" +
+	"\amessage\"\xfd\a\n" +
 	"\x05Hello\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x12\n" +
@@ -5809,7 +5878,9 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\bhostname\x18\x14 \x01(\tR\bhostname\x12\x16\n" +
 	"\x06labels\x18- \x03(\tR\x06labels\x12%\n" +
 	"\x0eisolates_users\x18P \x01(\bR\risolatesUsers\x12+\n" +
-	"\x11isolation_problem\x18Q \x01(\tR\x10isolationProblem\x1a]\n" +
+	"\x11isolation_problem\x18Q \x01(\tR\x10isolationProblem\x121\n" +
+	"\x05agent\x18n \x01(\v2\x1b.firesteel.cluster.v1.AgentR\x05agent\x12%\n" +
+	"\x0ereload_problem\x18o \x01(\tR\rreloadProblem\x1a]\n" +
 	"\x0eResourcesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x125\n" +
 	"\x05value\x18\x02 \x01(\v2\x1f.firesteel.cluster.v1.AddressesR\x05value:\x028\x01J\x04\b\f\x10\r\";\n" +
@@ -5843,7 +5914,7 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\n" +
 	"user_fault\x18P \x01(\bR\tuserFault\"!\n" +
 	"\aGoodbye\x12\x16\n" +
-	"\x06reason\x18\x01 \x01(\tR\x06reason\"\xea\a\n" +
+	"\x06reason\x18\x01 \x01(\tR\x06reason\"\xa7\b\n" +
 	"\rMasterMessage\x12\x12\n" +
 	"\x04term\x18\x01 \x01(\x04R\x04term\x129\n" +
 	"\awelcome\x18\x02 \x01(\v2\x1d.firesteel.cluster.v1.WelcomeH\x00R\awelcome\x12O\n" +
@@ -5861,7 +5932,8 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\rheartbeat_ack\x18\v \x01(\v2\".firesteel.cluster.v1.HeartbeatAckH\x00R\fheartbeatAck\x12N\n" +
 	"\frecommission\x18\f \x01(\v2(.firesteel.cluster.v1.RecommissionWorkerH\x00R\frecommission\x12<\n" +
 	"\amasters\x18\r \x01(\v2 .firesteel.cluster.v1.MasterListH\x00R\amasters\x12@\n" +
-	"\aexamine\x18\x14 \x01(\v2$.firesteel.cluster.v1.ExamineMachineH\x00R\aexamineB\t\n" +
+	"\aexamine\x18\x14 \x01(\v2$.firesteel.cluster.v1.ExamineMachineH\x00R\aexamine\x12;\n" +
+	"\x06reload\x18n \x01(\v2!.firesteel.cluster.v1.ReloadAgentH\x00R\x06reloadB\t\n" +
 	"\amessage\"K\n" +
 	"\n" +
 	"MasterList\x12=\n" +
@@ -6132,6 +6204,7 @@ var file_rpc_clusterpb_cluster_proto_goTypes = []any{
 	(*HeartbeatAck)(nil),              // 75: firesteel.cluster.v1.HeartbeatAck
 	(*ExamineMachine)(nil),            // 76: firesteel.cluster.v1.ExamineMachine
 	(*MachineReport)(nil),             // 77: firesteel.cluster.v1.MachineReport
+<<<<<<< Updated upstream
 	(*ClassDataArchive)(nil),          // 78: firesteel.cluster.v1.ClassDataArchive
 	(*InstalledSpark)(nil),            // 79: firesteel.cluster.v1.InstalledSpark
 	(*Disk)(nil),                      // 80: firesteel.cluster.v1.Disk
@@ -6141,6 +6214,20 @@ var file_rpc_clusterpb_cluster_proto_goTypes = []any{
 	nil,                               // 84: firesteel.cluster.v1.LaunchExecutor.ResourcesEntry
 	nil,                               // 85: firesteel.cluster.v1.LaunchDriver.ResourcesEntry
 	(*WorkerUsage)(nil),               // 86: firesteel.cluster.v1.WorkerUsage
+=======
+	(*InstalledSpark)(nil),            // 78: firesteel.cluster.v1.InstalledSpark
+	(*Disk)(nil),                      // 79: firesteel.cluster.v1.Disk
+	(*Program)(nil),                   // 80: firesteel.cluster.v1.Program
+	(*Dialed)(nil),                    // 81: firesteel.cluster.v1.Dialed
+	nil,                               // 82: firesteel.cluster.v1.Hello.ResourcesEntry
+	nil,                               // 83: firesteel.cluster.v1.LaunchExecutor.ResourcesEntry
+	nil,                               // 84: firesteel.cluster.v1.LaunchDriver.ResourcesEntry
+	(*Restarting)(nil),                // 85: firesteel.cluster.v1.Restarting
+	(*ReloadRefused)(nil),             // 86: firesteel.cluster.v1.ReloadRefused
+	(*Agent)(nil),                     // 87: firesteel.cluster.v1.Agent
+	(*WorkerUsage)(nil),               // 88: firesteel.cluster.v1.WorkerUsage
+	(*ReloadAgent)(nil),               // 89: firesteel.cluster.v1.ReloadAgent
+>>>>>>> Stashed changes
 }
 var file_rpc_clusterpb_cluster_proto_depIdxs = []int32{
 	7,  // 0: firesteel.cluster.v1.PromiseRequest.servers:type_name -> firesteel.cluster.v1.Server
@@ -6161,6 +6248,7 @@ var file_rpc_clusterpb_cluster_proto_depIdxs = []int32{
 	61, // 15: firesteel.cluster.v1.WorkerMessage.goodbye:type_name -> firesteel.cluster.v1.Goodbye
 	60, // 16: firesteel.cluster.v1.WorkerMessage.driver:type_name -> firesteel.cluster.v1.DriverReport
 	77, // 17: firesteel.cluster.v1.WorkerMessage.machine:type_name -> firesteel.cluster.v1.MachineReport
+<<<<<<< Updated upstream
 	55, // 18: firesteel.cluster.v1.Hello.homes:type_name -> firesteel.cluster.v1.SparkHome
 	83, // 19: firesteel.cluster.v1.Hello.resources:type_name -> firesteel.cluster.v1.Hello.ResourcesEntry
 	57, // 20: firesteel.cluster.v1.Hello.executors:type_name -> firesteel.cluster.v1.ExecutorReport
@@ -6244,6 +6332,94 @@ var file_rpc_clusterpb_cluster_proto_depIdxs = []int32{
 	52, // [52:52] is the sub-list for extension type_name
 	52, // [52:52] is the sub-list for extension extendee
 	0,  // [0:52] is the sub-list for field type_name
+=======
+	85, // 18: firesteel.cluster.v1.WorkerMessage.restarting:type_name -> firesteel.cluster.v1.Restarting
+	86, // 19: firesteel.cluster.v1.WorkerMessage.reload_refused:type_name -> firesteel.cluster.v1.ReloadRefused
+	55, // 20: firesteel.cluster.v1.Hello.homes:type_name -> firesteel.cluster.v1.SparkHome
+	82, // 21: firesteel.cluster.v1.Hello.resources:type_name -> firesteel.cluster.v1.Hello.ResourcesEntry
+	57, // 22: firesteel.cluster.v1.Hello.executors:type_name -> firesteel.cluster.v1.ExecutorReport
+	60, // 23: firesteel.cluster.v1.Hello.drivers:type_name -> firesteel.cluster.v1.DriverReport
+	87, // 24: firesteel.cluster.v1.Hello.agent:type_name -> firesteel.cluster.v1.Agent
+	0,  // 25: firesteel.cluster.v1.ExecutorReport.state:type_name -> firesteel.cluster.v1.ExecutorState
+	88, // 26: firesteel.cluster.v1.Heartbeat.usage:type_name -> firesteel.cluster.v1.WorkerUsage
+	1,  // 27: firesteel.cluster.v1.DriverReport.state:type_name -> firesteel.cluster.v1.DriverState
+	65, // 28: firesteel.cluster.v1.MasterMessage.welcome:type_name -> firesteel.cluster.v1.Welcome
+	66, // 29: firesteel.cluster.v1.MasterMessage.launch_executor:type_name -> firesteel.cluster.v1.LaunchExecutor
+	67, // 30: firesteel.cluster.v1.MasterMessage.kill_executor:type_name -> firesteel.cluster.v1.KillExecutor
+	68, // 31: firesteel.cluster.v1.MasterMessage.application_finished:type_name -> firesteel.cluster.v1.ApplicationFinished
+	69, // 32: firesteel.cluster.v1.MasterMessage.executor_ack:type_name -> firesteel.cluster.v1.ExecutorAck
+	70, // 33: firesteel.cluster.v1.MasterMessage.decommission:type_name -> firesteel.cluster.v1.DecommissionWorker
+	72, // 34: firesteel.cluster.v1.MasterMessage.launch_driver:type_name -> firesteel.cluster.v1.LaunchDriver
+	73, // 35: firesteel.cluster.v1.MasterMessage.kill_driver:type_name -> firesteel.cluster.v1.KillDriver
+	74, // 36: firesteel.cluster.v1.MasterMessage.driver_ack:type_name -> firesteel.cluster.v1.DriverAck
+	75, // 37: firesteel.cluster.v1.MasterMessage.heartbeat_ack:type_name -> firesteel.cluster.v1.HeartbeatAck
+	71, // 38: firesteel.cluster.v1.MasterMessage.recommission:type_name -> firesteel.cluster.v1.RecommissionWorker
+	63, // 39: firesteel.cluster.v1.MasterMessage.masters:type_name -> firesteel.cluster.v1.MasterList
+	76, // 40: firesteel.cluster.v1.MasterMessage.examine:type_name -> firesteel.cluster.v1.ExamineMachine
+	89, // 41: firesteel.cluster.v1.MasterMessage.reload:type_name -> firesteel.cluster.v1.ReloadAgent
+	64, // 42: firesteel.cluster.v1.MasterList.masters:type_name -> firesteel.cluster.v1.MasterAddress
+	63, // 43: firesteel.cluster.v1.Welcome.masters:type_name -> firesteel.cluster.v1.MasterList
+	83, // 44: firesteel.cluster.v1.LaunchExecutor.resources:type_name -> firesteel.cluster.v1.LaunchExecutor.ResourcesEntry
+	0,  // 45: firesteel.cluster.v1.ExecutorAck.state:type_name -> firesteel.cluster.v1.ExecutorState
+	84, // 46: firesteel.cluster.v1.LaunchDriver.resources:type_name -> firesteel.cluster.v1.LaunchDriver.ResourcesEntry
+	79, // 47: firesteel.cluster.v1.MachineReport.disks:type_name -> firesteel.cluster.v1.Disk
+	80, // 48: firesteel.cluster.v1.MachineReport.java:type_name -> firesteel.cluster.v1.Program
+	80, // 49: firesteel.cluster.v1.MachineReport.python:type_name -> firesteel.cluster.v1.Program
+	78, // 50: firesteel.cluster.v1.MachineReport.homes:type_name -> firesteel.cluster.v1.InstalledSpark
+	81, // 51: firesteel.cluster.v1.MachineReport.dialed:type_name -> firesteel.cluster.v1.Dialed
+	56, // 52: firesteel.cluster.v1.Hello.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
+	56, // 53: firesteel.cluster.v1.LaunchExecutor.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
+	56, // 54: firesteel.cluster.v1.LaunchDriver.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
+	11, // 55: firesteel.cluster.v1.Peers.Relay:input_type -> firesteel.cluster.v1.RelayRequest
+	13, // 56: firesteel.cluster.v1.Peers.PeerGone:input_type -> firesteel.cluster.v1.PeerGoneRequest
+	3,  // 57: firesteel.cluster.v1.Quorum.Propose:input_type -> firesteel.cluster.v1.ProposeRequest
+	5,  // 58: firesteel.cluster.v1.Quorum.ReadIndex:input_type -> firesteel.cluster.v1.ReadIndexRequest
+	8,  // 59: firesteel.cluster.v1.Quorum.Promise:input_type -> firesteel.cluster.v1.PromiseRequest
+	16, // 60: firesteel.cluster.v1.Quorum.Membership:input_type -> firesteel.cluster.v1.MembershipRequest
+	18, // 61: firesteel.cluster.v1.Quorum.Standing:input_type -> firesteel.cluster.v1.StandingRequest
+	20, // 62: firesteel.cluster.v1.Quorum.Position:input_type -> firesteel.cluster.v1.PositionRequest
+	22, // 63: firesteel.cluster.v1.Quorum.Progress:input_type -> firesteel.cluster.v1.ProgressRequest
+	24, // 64: firesteel.cluster.v1.Quorum.ElectionState:input_type -> firesteel.cluster.v1.ElectionStateRequest
+	28, // 65: firesteel.cluster.v1.Quorum.Digest:input_type -> firesteel.cluster.v1.DigestRequest
+	30, // 66: firesteel.cluster.v1.Quorum.Discard:input_type -> firesteel.cluster.v1.DiscardRequest
+	32, // 67: firesteel.cluster.v1.Quorum.Invite:input_type -> firesteel.cluster.v1.InviteRequest
+	38, // 68: firesteel.cluster.v1.Quorum.ListMasters:input_type -> firesteel.cluster.v1.ListMastersRequest
+	43, // 69: firesteel.cluster.v1.Quorum.RemoveMaster:input_type -> firesteel.cluster.v1.RemoveMasterRequest
+	45, // 70: firesteel.cluster.v1.Quorum.TransferLeadership:input_type -> firesteel.cluster.v1.TransferLeadershipRequest
+	48, // 71: firesteel.cluster.v1.Quorum.GetAutopilot:input_type -> firesteel.cluster.v1.GetAutopilotRequest
+	49, // 72: firesteel.cluster.v1.Quorum.SetAutopilot:input_type -> firesteel.cluster.v1.SetAutopilotRequest
+	34, // 73: firesteel.cluster.v1.Quorum.Version:input_type -> firesteel.cluster.v1.VersionRequest
+	36, // 74: firesteel.cluster.v1.Quorum.FinishUpgrade:input_type -> firesteel.cluster.v1.FinishUpgradeRequest
+	51, // 75: firesteel.cluster.v1.Reachability.Reach:input_type -> firesteel.cluster.v1.ReachRequest
+	53, // 76: firesteel.cluster.v1.Workers.Session:input_type -> firesteel.cluster.v1.WorkerMessage
+	12, // 77: firesteel.cluster.v1.Peers.Relay:output_type -> firesteel.cluster.v1.RelayReply
+	14, // 78: firesteel.cluster.v1.Peers.PeerGone:output_type -> firesteel.cluster.v1.PeerGoneReply
+	4,  // 79: firesteel.cluster.v1.Quorum.Propose:output_type -> firesteel.cluster.v1.ProposeReply
+	6,  // 80: firesteel.cluster.v1.Quorum.ReadIndex:output_type -> firesteel.cluster.v1.ReadIndexReply
+	9,  // 81: firesteel.cluster.v1.Quorum.Promise:output_type -> firesteel.cluster.v1.PromiseReply
+	17, // 82: firesteel.cluster.v1.Quorum.Membership:output_type -> firesteel.cluster.v1.MembershipReply
+	19, // 83: firesteel.cluster.v1.Quorum.Standing:output_type -> firesteel.cluster.v1.StandingReply
+	27, // 84: firesteel.cluster.v1.Quorum.Position:output_type -> firesteel.cluster.v1.PositionReply
+	23, // 85: firesteel.cluster.v1.Quorum.Progress:output_type -> firesteel.cluster.v1.ProgressReply
+	25, // 86: firesteel.cluster.v1.Quorum.ElectionState:output_type -> firesteel.cluster.v1.ElectionStateReply
+	29, // 87: firesteel.cluster.v1.Quorum.Digest:output_type -> firesteel.cluster.v1.DigestReply
+	31, // 88: firesteel.cluster.v1.Quorum.Discard:output_type -> firesteel.cluster.v1.DiscardReply
+	33, // 89: firesteel.cluster.v1.Quorum.Invite:output_type -> firesteel.cluster.v1.InviteReply
+	39, // 90: firesteel.cluster.v1.Quorum.ListMasters:output_type -> firesteel.cluster.v1.ListMastersReply
+	44, // 91: firesteel.cluster.v1.Quorum.RemoveMaster:output_type -> firesteel.cluster.v1.RemoveMasterReply
+	46, // 92: firesteel.cluster.v1.Quorum.TransferLeadership:output_type -> firesteel.cluster.v1.TransferLeadershipReply
+	50, // 93: firesteel.cluster.v1.Quorum.GetAutopilot:output_type -> firesteel.cluster.v1.AutopilotReply
+	50, // 94: firesteel.cluster.v1.Quorum.SetAutopilot:output_type -> firesteel.cluster.v1.AutopilotReply
+	35, // 95: firesteel.cluster.v1.Quorum.Version:output_type -> firesteel.cluster.v1.VersionReply
+	37, // 96: firesteel.cluster.v1.Quorum.FinishUpgrade:output_type -> firesteel.cluster.v1.FinishUpgradeReply
+	52, // 97: firesteel.cluster.v1.Reachability.Reach:output_type -> firesteel.cluster.v1.ReachReply
+	62, // 98: firesteel.cluster.v1.Workers.Session:output_type -> firesteel.cluster.v1.MasterMessage
+	77, // [77:99] is the sub-list for method output_type
+	55, // [55:77] is the sub-list for method input_type
+	55, // [55:55] is the sub-list for extension type_name
+	55, // [55:55] is the sub-list for extension extendee
+	0,  // [0:55] is the sub-list for field type_name
+>>>>>>> Stashed changes
 }
 
 func init() { file_rpc_clusterpb_cluster_proto_init() }
@@ -6251,6 +6427,7 @@ func file_rpc_clusterpb_cluster_proto_init() {
 	if File_rpc_clusterpb_cluster_proto != nil {
 		return
 	}
+	file_rpc_clusterpb_reload_proto_init()
 	file_rpc_clusterpb_usage_proto_init()
 	file_rpc_clusterpb_cluster_proto_msgTypes[50].OneofWrappers = []any{
 		(*WorkerMessage_Hello)(nil),
@@ -6260,6 +6437,8 @@ func file_rpc_clusterpb_cluster_proto_init() {
 		(*WorkerMessage_Goodbye)(nil),
 		(*WorkerMessage_Driver)(nil),
 		(*WorkerMessage_Machine)(nil),
+		(*WorkerMessage_Restarting)(nil),
+		(*WorkerMessage_ReloadRefused)(nil),
 	}
 	file_rpc_clusterpb_cluster_proto_msgTypes[54].OneofWrappers = []any{}
 	file_rpc_clusterpb_cluster_proto_msgTypes[59].OneofWrappers = []any{
@@ -6276,6 +6455,7 @@ func file_rpc_clusterpb_cluster_proto_init() {
 		(*MasterMessage_Recommission)(nil),
 		(*MasterMessage_Masters)(nil),
 		(*MasterMessage_Examine)(nil),
+		(*MasterMessage_Reload)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

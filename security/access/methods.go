@@ -60,6 +60,7 @@ var methods = map[string]rule{
 	"Admin/DrainWorkers":   operators,
 	"Admin/EvictWorkers":   operators,
 	"Admin/UndrainWorker":  operators,
+	"Admin/ReloadWorker":   operators,
 	"Admin/ListAudit":      operators.reading(),
 	"Admin/ListSettings":   operators.reading(),
 	"Admin/ExamineMachine": operators.reading(),
