@@ -1,0 +1,65 @@
+package config
+
+import (
+	"cmp"
+	"net/url"
+	"path"
+	"strconv"
+	"strings"
+	"time"
+)
+
+const (
+	keyEventLogDir        = "spark.firesteel.eventLog.dir"
+	keyHistoryMemory      = "spark.firesteel.history.memory"
+	keyHistoryIdle        = "spark.firesteel.history.idleTimeout"
+	keyWorkerEventLogSize = "spark.firesteel.worker.eventLog.maxSize"
+)
+
+// History holds a master's settings for the Spark UI of completed applications.
+type History struct {
+	EventLogDir string // URI of the shared directory; "" if there is none
+	MemoryMiB   int    // heap of a History Server
+	IdleTimeout time.Duration
+}
+
+func (r *reader) history() History {
+	const leastMiB, mostMiB = 256, 1 << 20
+	memory := r.bytes(1024*MiB, MiB, keyHistoryMemory) / MiB
+	if memory < leastMiB || memory > mostMiB {
+		r.refuse(keyHistoryMemory, strconv.FormatInt(memory, 10)+"m", "The value should be between 256m and 1t.")
+	}
+	return History{EventLogDir: r.eventLogDir(), MemoryMiB: int(memory),
+		IdleTimeout: r.between(time.Second, 7*24*time.Hour, 15*time.Minute, keyHistoryIdle)}
+}
+
+// eventLogDir reads the shared directory, which must mean the same on every host and is shown to all users.
+func (r *reader) eventLogDir() string {
+	text := strings.TrimSpace(r.str("", keyEventLogDir))
+	if text == "" {
+		return ""
+	}
+	if path.IsAbs(text) {
+		return (&url.URL{Scheme: "file", Path: path.Clean(text)}).String()
+	}
+	u, err := url.Parse(text)
+	if err != nil || u.Scheme == "" || cmp.Or(u.Host, u.Path) == "" || strings.ContainsAny(text, "?#") ||
+		u.Scheme == "file" && u.Host != "" {
+		r.refuse(keyEventLogDir, text, "The value should be an absolute path, or a URI such as file:///mnt/events, "+
+			"hdfs://namenode/events or s3a://bucket/events.")
+		return ""
+	}
+	if _, ok := u.User.Password(); ok {
+		r.refuse(keyEventLogDir, u.Redacted(), "The URI must not contain a password, because all users can read it.")
+		return ""
+	}
+	return u.String()
+}
+
+func (r *reader) workerEventLogBytes() int64 {
+	size := r.bytes(64*MiB, Byte, keyWorkerEventLogSize)
+	if size != 0 && size < MiB {
+		r.refuse(keyWorkerEventLogSize, strconv.FormatInt(size, 10), "The value should be 0, or at least 1m.")
+	}
+	return size
+}
