@@ -72,6 +72,7 @@ type Master struct {
 	Failures       Failures // of workers
 	OIDC           OIDC     // by which people log in to the pages
 	ACLs           ACLs
+	History        History // event logs and History Servers
 
 	// Conf holds all settings that were given, for packages that read further ones.
 	Conf *Conf
@@ -107,6 +108,7 @@ func LoadMaster(flags MasterFlags, env Env) (Master, error) {
 	m.NoSparkWorkers = !r.boolean(r.conf.keyring == nil, keySparkWorkers)
 	m.REST = r.rest(flags)
 	m.Failures, m.OIDC, m.ACLs = r.failures(), r.oidc(), r.acls()
+	m.History = r.history()
 	r.fail(conf.checkSecurity())
 	r.checkNames()
 	if err := r.err(); err != nil {

@@ -79,6 +79,10 @@ spark.firesteel.worker.memoryLimit: total memory limit for a worker's executors 
 spark.firesteel.worker.memoryOverhead: non-heap memory limit for each executor and driver, such as 1g or 20%; exceeding it causes an OOM kill
 spark.firesteel.worker.quarantine.enabled: temporarily stop placing work on workers that fail repeatedly
 spark.firesteel.worker.quarantine.max: maximum quarantine duration
+spark.firesteel.eventLog.dir: shared directory for [event logs](../user-guide/history-server.md): a path, or a file, hdfs or s3a URI
+spark.firesteel.history.idleTimeout: time without requests after which a History Server stops
+spark.firesteel.history.memory: heap size of a History Server
+spark.firesteel.worker.eventLog.maxSize: size limit of an event log that the masters store; 0 disables these logs
 spark.firesteel.worker.isolateUsers: run each managed user under a generated Unix account if the worker is privileged
 spark.firesteel.worker.uidBase: the UID of a managed user's generated account is this plus the user's number
 spark.firesteel.worker.runAs: Unix account for executors and drivers, or a mapping such as alice=ACCOUNT,bob=ACCOUNT,DEFAULT

@@ -67,6 +67,8 @@ type Worker struct {
 	// application says otherwise.
 	MigrateBlocks bool
 	Logs          LogRolling
+	// EventLogBytes bounds the event log that a driver writes by default; 0: it writes none.
+	EventLogBytes int64
 	// Labels are what queues and applications can require of the worker; sorted.
 	Labels        []string
 	ResourcesFile string
@@ -160,6 +162,7 @@ func LoadWorker(flags WorkerFlags, env Env) (Worker, error) {
 	w.shuffle(r)
 	w.caches(r, env)
 	w.Logs = r.logRolling()
+	w.EventLogBytes = r.workerEventLogBytes()
 	w.ResourcesFile = r.str("", "spark.worker.resourcesFile")
 	w.Resources = r.resourceRequests()
 	// The default plugin: it runs discovery scripts, as package resources does.

@@ -80,7 +80,7 @@ func (c *RegisterApplication) apply(t *txn) (any, *Refusal) {
 		Name: in.Name, User: in.User, UIURL: in.UIURL, MaxCores: in.MaxCores, Build: in.Build,
 		DriverHost: in.DriverHost, DriverPort: in.DriverPort, DriverRef: in.DriverRef, Description: in.Description,
 		Submitted: in.Submitted, DriverID: starter, RegisteredFrom: in.RegisteredFrom, Owner: in.Owner,
-		SecretGeneration: in.SecretGeneration, Admission: in.Admission,
+		SecretGeneration: in.SecretGeneration, Admission: in.Admission, EventLogDir: in.EventLogDir,
 	}, def, c.ID)
 	return AppRegistered{AppID: a.ID}, nil
 }

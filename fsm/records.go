@@ -160,6 +160,8 @@ type App struct {
 	ChargedUntil int64 `cbor:"60,keyasint,omitempty"`
 	// Session identifies the driver of a native application, see SessionHash; empty for Spark's.
 	Session []byte `cbor:"33,keyasint,omitempty"`
+	// EventLogDir is the URI of the directory of its event log; empty if it writes none.
+	EventLogDir string `cbor:"70,keyasint,omitempty"`
 	// Admission is empty for applications that registered before format 4.
 	Admission Admission `cbor:"34,keyasint,omitempty"`
 }

@@ -112,6 +112,9 @@ func refuseDriver(p *rpcenv.Peer, reason error) error {
 	return p.Send(peers.Driver, &messages.ApplicationRemoved{Reason: reason.Error()})
 }
 
+// maxEventLogDir bounds the URI that the state retains after an application's end, in bytes.
+const maxEventLogDir = 4096
+
 // registration returns the command of a RegisterApplication: what the scheduler needs, and the
 // description and the driver's reference as they came. The label of the release is missing; the
 // driver has to be asked for it.
@@ -137,6 +140,9 @@ func (e *Endpoint) registration(msg *messages.RegisterApplication) (*fsm.Registe
 		DriverID: msg.App.Command.Environment[releases.DriverRun],
 		Profiles: []fsm.Profile{prof}, Submitted: now(),
 	}}
+	if dir := msg.App.EventLogDir; len(dir) <= maxEventLogDir {
+		cmd.App.EventLogDir = dir
+	}
 	if n := msg.App.MaxCores; n != nil {
 		cmd.App.MaxCores = *n
 	}
