@@ -49,7 +49,9 @@ func (c *RegisterWorker) apply(t *txn) (any, *Refusal) {
 	if known && old.Incarnation == in.Incarnation {
 		if c.requestsDrain(old) {
 			t.drain(old, in.Registered)
+			old, _ = t.worker(in.ID)
 		}
+		t.updateAgent(old, &in)
 		return WorkerRegistered{Duplicate: true}, nil
 	}
 	key := addressKey(in.Host, in.Port)
@@ -96,6 +98,7 @@ func (c *RegisterWorker) apply(t *txn) (any, *Refusal) {
 		Registered: in.Registered, State: WorkerAlive, Since: in.Registered, HealthRecord: past.endSuspicion(),
 		DriverLeaseMS: max(in.DriverLeaseMS, 0), Version: in.Version, Hostname: in.Hostname,
 		Labels: sortedSet(in.Labels), IsolatesUsers: in.IsolatesUsers, IsolationProblem: in.IsolationProblem,
+		Agent: registeredAgent(&in),
 	}
 	if c.startsDrained(old) {
 		w.State = WorkerDecommissioned
@@ -163,6 +166,7 @@ func (t *txn) loseWorker(w *Worker, at int64, reason string, holdMS int64, retai
 	w, _ = t.worker(w.ID)
 	w = copyWorker(w)
 	w.DiedDrained = w.State == WorkerDecommissioned
+	w.Agent.RestartingSince = 0
 	w.State, w.Since, w.Reason, w.HealthRecord = WorkerDead, at, clip(reason), w.Health().endSuspicion()
 	t.putWorker(w)
 	t.liveAddresses.Delete(addressKey(w.Host, w.Port))

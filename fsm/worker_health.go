@@ -223,5 +223,5 @@ func (s *State) checkHealth(w *Worker) error {
 	case health.Flaps < 0 || health.Flaps > maxFlaps:
 		return fmt.Errorf("worker %s has flapped %d times", w.ID, health.Flaps)
 	}
-	return nil
+	return checkAgent(w)
 }
