@@ -1,0 +1,12 @@
+package fsm
+
+// Uploads lists the files in the masters' file store (package master/jobs) that a driver was submitted with.
+// They are retained until it has completed, and workers can read no others. States share it, so it never changes.
+type Uploads struct {
+	// Owner identifies the user who has uploaded them; empty on a cluster without authentication.
+	Owner  string   `cbor:"1,keyasint,omitempty"`
+	SHA256 []string `cbor:"2,keyasint"` // in hexadecimal
+}
+
+// StoresFiles reports whether the format in force has uploads, and so all masters have the store for them.
+func (s *State) StoresFiles() bool { return s.Format() >= 4 }
