@@ -73,6 +73,7 @@ type Master struct {
 	OIDC           OIDC     // by which people log in to the pages
 	ACLs           ACLs
 	History        History // event logs and History Servers
+	Files          Files
 
 	// Conf holds all settings that were given, for packages that read further ones.
 	Conf *Conf
@@ -109,6 +110,7 @@ func LoadMaster(flags MasterFlags, env Env) (Master, error) {
 	m.REST = r.rest(flags)
 	m.Failures, m.OIDC, m.ACLs = r.failures(), r.oidc(), r.acls()
 	m.History = r.history()
+	m.Files = r.files()
 	r.fail(conf.checkSecurity())
 	r.checkNames()
 	if err := r.err(); err != nil {

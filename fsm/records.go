@@ -293,6 +293,8 @@ type Driver struct {
 	ChargedUntil int64 `cbor:"60,keyasint,omitempty"`
 	// Job is nil for the drivers of Spark.
 	Job *Job `cbor:"35,keyasint,omitempty"`
+	// Uploads is nil unless it was submitted with uploaded files.
+	Uploads *Uploads `cbor:"45,keyasint,omitempty"`
 	// Admission is empty for drivers that were submitted before format 4.
 	Admission Admission `cbor:"36,keyasint,omitempty"`
 }

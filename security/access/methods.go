@@ -132,6 +132,15 @@ var methods = map[string]rule{
 	"Jobs/GetCopy":       masters,
 	"Jobs/RemoveCopies":  masters,
 
+	"Jobs/Upload":          submitters,
+	"Jobs/UseUpload":       submitters,
+	"Jobs/ReadUpload":      workers.reading(),
+	"Jobs/PutEventLog":     workers,
+	"Jobs/PutFileRecord":   masters,
+	"Jobs/RenewFileRecord": masters,
+	"Jobs/DiscardFile":     masters,
+	"Jobs/ListFileRecords": masters,
+
 	"Usage/GetUsage":     viewers,
 	"Usage/GetHistory":   masters,
 	"Workers/Session":    workers,
