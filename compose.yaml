@@ -1,5 +1,5 @@
 # A Firesteel cluster with three masters, two workers and Spark. Authentication and encryption are on,
-# and only the web UI is published, on localhost. See docs/getting-started/containers.md.
+# and only the web UI and Spark Connect are published, on localhost. See docs/getting-started/containers.md.
 #
 #   docker compose up --detach --wait
 #   docker compose exec client pyspark
@@ -18,6 +18,7 @@ x-master: &master
   restart: unless-stopped
   environment:
     FIRESTEEL_DATA_DIR: /var/lib/firesteel/master
+    FIRESTEEL_CONNECT_PORT: "15002"
     FIRESTEEL_TOKEN_FILE: /run/firesteel/master/token
     FIRESTEEL_TOKEN: ${MASTER_TOKEN:-}
   depends_on:
@@ -60,7 +61,7 @@ services:
     <<: *master
     hostname: m1
     command: master --id m1 --host m1
-    ports: ["127.0.0.1:8080:8080"]
+    ports: ["127.0.0.1:8080:8080", "127.0.0.1:15002:15002"]
     volumes: [m1:/var/lib/firesteel, master-token:/run/firesteel/master:ro]
   m2:
     <<: *master

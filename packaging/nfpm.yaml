@@ -16,6 +16,7 @@ recommends:
 scripts:
   postinstall: packaging/postinst
   preremove: packaging/prerm
+  postremove: packaging/postrm
 # The modes of the source do not count: they depend on who has checked it out.
 contents:
   - {src: dist/bin/clusterd, dst: /usr/bin/clusterd, file_info: {mode: 0755}}

@@ -113,8 +113,15 @@ func TestPackage(t *testing.T) {
 	const conf = "etc/firesteel/master.conf"
 	own := strings.ReplaceAll(r.read(conf), "=m1\n", "=mine\n")
 	r.write(conf, own)
+	const connect = "etc/firesteel/connect.conf"
+	if !strings.Contains(r.read(connect), "\nFIRESTEEL_CONNECT_PORT=15002\n") {
+		t.Error("a new installation does not serve Spark Connect")
+	}
+	if err := os.Remove(r.path(connect)); err != nil { // as in a version without Spark Connect
+		t.Fatal(err)
+	}
 	r.command(install, "--root", r.dir, deb)
-	if r.read(conf) != own {
+	if r.read(conf) != own || r.exists(connect) {
 		t.Error("an upgrade has changed the configuration")
 	}
 	r.start()
@@ -124,8 +131,9 @@ func TestPackage(t *testing.T) {
 	if r.exists("usr/bin/clusterd") || !r.exists(conf) {
 		t.Error("--uninstall has to remove the programs, and to keep the configuration")
 	}
+	r.write(connect, "")
 	r.command(install, "--root", r.dir, "--purge")
-	if r.exists(conf) || !r.exists("var/lib/firesteel/master") {
+	if r.exists(conf) || r.exists(connect) || !r.exists("var/lib/firesteel/master") {
 		t.Error("--purge has to remove the configuration, and to keep the data")
 	}
 }

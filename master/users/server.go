@@ -39,6 +39,9 @@ type Deps struct {
 	Masters func() *clusterpb.MasterList
 	// MastersURL returns the spark:// URL of all masters.
 	MastersURL func() string
+	// Connect returns the URL of the Spark Connect gateway and the PEM certificates that its clients must
+	// trust; both are empty without a gateway. It may be nil.
+	Connect func() (url, certificates string)
 	// Admin kills applications and drivers, and reports workers that cannot isolate users.
 	Admin clusterpb.AdminServer
 }

@@ -13,7 +13,7 @@ import (
 
 // GetSparkSettings implements clusterpb.UsersServer.
 func (s *Server) GetSparkSettings(
-	ctx context.Context, _ *clusterpb.GetSparkSettingsRequest,
+	ctx context.Context, r *clusterpb.GetSparkSettingsRequest,
 ) (*clusterpb.SparkSettings, error) {
 	if err := s.deps.ReadBarrier(ctx); err != nil {
 		return nil, s.deps.Status(err)
@@ -22,6 +22,9 @@ func (s *Server) GetSparkSettings(
 	out := &clusterpb.SparkSettings{ClusterId: state.ClusterID(), User: caller.User,
 		Properties: settings.ClientProperties()}
 	out.Properties["spark.master"] = s.deps.MastersURL()
+	if s.deps.Connect != nil {
+		out.ConnectUrl, out.ConnectCertificates = s.deps.Connect()
+	}
 	if settings.TLS != nil && !settings.TLS.Optional {
 		out.Warnings = append(out.Warnings, "this cluster encrypts Spark RPC with TLS: your own Spark settings must "+
 			"provide the key store and the trust store (spark.ssl.rpc.*)")
@@ -37,6 +40,10 @@ func (s *Server) GetSparkSettings(
 		return out, nil
 	}
 	secret, err := s.secretOf(state, caller)
+	if err != nil && r.GetConnect() && out.ConnectUrl != "" {
+		out.Warnings = append(out.Warnings, "only Spark Connect will work: "+status.Convert(err).Message())
+		return out, nil
+	}
 	if err != nil {
 		return nil, err
 	}
