@@ -31,6 +31,15 @@ const (
 	AgentRolledBack AgentStart = 4 // a reload failed, and the previous binary is running again
 )
 
+// String returns the name that users see.
+func (s AgentStart) String() string {
+	names := [...]string{"unknown", "first", "reloaded", "crashed", "rolled-back"}
+	if int(s) >= len(names) {
+		return names[0]
+	}
+	return names[s]
+}
+
 // Restarting reports whether the worker's agent is being replaced. Its executors and drivers keep
 // running, and nothing new is placed on it.
 func (w *Worker) Restarting() bool { return w.Agent.RestartingSince != 0 }

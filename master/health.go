@@ -21,12 +21,13 @@ func (d *leader) newMonitor() *health.Monitor {
 		VerifyLeader: func(ctx context.Context) error { return m.node.VerifyLeader(ctx, d.term) }}
 	return health.New(health.Deps{
 		Log: d.log, State: m.fsm.State,
-		HasSession:  func(id string) bool { _, ok := d.dispatcher.Conn(id); return ok },
-		Probe:       m.prober.Probe,
-		Ping:        func(ctx context.Context, w *fsm.Worker) error { return d.workers.Ping(ctx, w) },
-		Inspect:     inspector.Inspect,
-		MarkLost:    d.markLost,
-		SaveSuspect: func(ctx context.Context, c *fsm.SuspectWorker) error { return propose(ctx, c) },
+		HasSession:     func(id string) bool { _, ok := d.dispatcher.Conn(id); return ok },
+		Probe:          m.prober.Probe,
+		Ping:           func(ctx context.Context, w *fsm.Worker) error { return d.workers.Ping(ctx, w) },
+		Inspect:        inspector.Inspect,
+		MarkLost:       d.markLost,
+		SaveSuspect:    func(ctx context.Context, c *fsm.SuspectWorker) error { return propose(ctx, c) },
+		SaveRestarting: func(ctx context.Context, c *fsm.SetRestarting) error { return propose(ctx, c) },
 		SaveRemovalPause: func(ctx context.Context, p fsm.RemovalPause) error {
 			return propose(ctx, &fsm.SetRemovalPause{Pause: p, At: now()})
 		},

@@ -103,7 +103,8 @@ func (m *Master) newLeader(ctx context.Context, term uint64) *leader {
 		Tasks: d.tasks, Dispatcher: d.dispatcher, Monitor: d.health,
 		Reschedule: func() { d.scheduling.trigger() },
 		Peers:      m.peers, Prober: m.prober, Usage: d.usage, Measured: d.activity.Put,
-		Master: workers.Master{ID: m.cfg.ID, URL: m.URL(), WebUIURL: m.browserURL(), Ref: m.ref()},
+		AgentReplaced: m.metrics.AgentReplaced,
+		Master:        workers.Master{ID: m.cfg.ID, URL: m.URL(), WebUIURL: m.browserURL(), Ref: m.ref()},
 	})
 	d.apps = apps.New(ctx, apps.Deps{
 		Log: d.log, State: state, Propose: m.quorum.ProposeLocal, Retained: m.cfg.Spark.RetainedApplications,
@@ -154,11 +155,11 @@ func (d *leader) parts() components {
 	}
 }
 
-// settled reports whether every worker has connected that is alive and was no suspect of the
-// previous leader.
+// settled reports whether every worker has connected that is alive and was neither restarting nor a
+// suspect of the previous leader.
 func (d *leader) settled() bool {
 	for w := range d.m.fsm.State().Workers() {
-		if w.State == fsm.WorkerAlive && w.Health().SuspectedSince == 0 && !d.health.HasSession(w.ID) {
+		if w.State == fsm.WorkerAlive && w.Health().SuspectedSince == 0 && !w.Restarting() && !d.health.HasSession(w.ID) {
 			return false
 		}
 	}

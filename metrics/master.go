@@ -39,7 +39,7 @@ type Master struct {
 	submissions                *prometheus.CounterVec
 	messages                   *prometheus.CounterVec
 	refused                    *prometheus.CounterVec
-	preemptions                *prometheus.CounterVec
+	preemptions, agents        *prometheus.CounterVec
 	leader                     leaderMetrics
 }
 
@@ -69,10 +69,15 @@ func NewMaster(d MasterDeps) *Master {
 			"Executors that this leader has preempted, by action (preempted, killed after the grace period, or "+
 				"observed in observe mode) and reason (fair_share, guarantee, priority, idle or hold).",
 			"action", "reason"),
+		agents: r.counterVec("worker_agent_restarts_total",
+			"Worker agents that were replaced under this leader, by cause: reloaded, crashed or rolled-back.", "cause"),
 		leader: newLeaderMetrics(r, d.State),
 	}
 	for _, result := range []string{submissionAccepted, submissionRepeated, submissionRefused, submissionUnavailable} {
 		m.submissions.WithLabelValues(result) // a rate needs the 0 before the first one
+	}
+	for _, cause := range []fsm.AgentStart{fsm.AgentReloaded, fsm.AgentCrashed, fsm.AgentRolledBack} {
+		m.agents.WithLabelValues(cause.String())
 	}
 	r.MustRegister(newRaftReadings(r, d), newClusterReadings(r, d), newQueueReadings(r, d))
 	return m
@@ -114,6 +119,9 @@ func (m *Master) Planned(d time.Duration) { m.passSeconds.Observe(d.Seconds()) }
 func (m *Master) Preempted(action, reason string) {
 	m.preemptions.WithLabelValues(action, reason).Inc()
 }
+
+// AgentReplaced counts a worker that has registered with a new agent.
+func (m *Master) AgentReplaced(cause fsm.AgentStart) { m.agents.WithLabelValues(cause.String()).Inc() }
 
 // Results of submissions.
 const (
@@ -196,7 +204,7 @@ type clusterReadings struct {
 	tolerance, healthy, voters, lag, failover                           reading
 	workers, suspected, quarantined, paused, cores, memory, units       reading
 	apps, drivers, executors, waitingApps, waitingDrivers, pendingCores reading
-	conditions                                                          reading
+	conditions, restarting                                              reading
 }
 
 func newClusterReadings(r *registry, d MasterDeps) *clusterReadings {
@@ -210,6 +218,7 @@ func newClusterReadings(r *registry, d MasterDeps) *clusterReadings {
 	c.workers = c.gauge("workers", "Workers by state, including recently dead workers.", "state")
 	c.suspected = c.gauge("workers_suspected", "Unresponsive workers, which get no new work until they respond.")
 	c.quarantined = c.gauge("workers_quarantined", "Workers that are quarantined after repeated failures.")
+	c.restarting = c.gauge("workers_restarting", "Workers whose agent is being replaced; their work keeps running.")
 	c.paused = c.gauge("worker_removals_paused",
 		"1 if worker removal is paused because many workers failed at once and the leader may be partitioned.")
 	c.cores = c.gauge("cores",
@@ -321,6 +330,7 @@ func (c *clusterReadings) capacity(out chan<- prometheus.Metric, s *fsm.State, v
 	health := views.WorkerHealth()
 	c.suspected.set(out, float64(len(health.Suspects)))
 	c.quarantined.set(out, float64(len(health.Quarantined)))
+	c.restarting.set(out, float64(len(health.Restarting)))
 	c.paused.set(out, flag(health.RemovalPause != nil))
 	cores.send(out, c.cores, 1)
 	memory.send(out, c.memory, mib)

@@ -68,9 +68,11 @@ const (
 	Quarantined
 	// Drained: it is DECOMMISSIONED.
 	Drained
+	// Restarting: its agent is being replaced.
+	Restarting
 )
 
-var obstacles = [...]string{"", "SUSPECT", "QUARANTINED", "DECOMMISSIONED"}
+var obstacles = [...]string{"", "SUSPECT", "QUARANTINED", "DECOMMISSIONED", "RESTARTING"}
 
 // String returns the obstacle's name in the HTTP and gRPC interfaces; empty for NoObstacle.
 func (o Obstacle) String() string { return obstacles[o] }
@@ -95,6 +97,8 @@ func ObstacleOf(w *fsm.Worker, at int64) Obstacle {
 		return Drained
 	case health.SuspectedSince != 0:
 		return Suspect
+	case w.Restarting():
+		return Restarting
 	case health.QuarantinedUntil > at:
 		return Quarantined
 	}

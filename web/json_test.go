@@ -258,6 +258,7 @@ func TestCluster(t *testing.T) {
   "workerHealth": {
     "suspects": null,
     "quarantined": null,
+    "restarting": null,
     "removalPause": null,
     "heldBack": null,
     "brake": null

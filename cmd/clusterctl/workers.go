@@ -13,7 +13,7 @@ import (
 
 func workerCommand() *cli.Command {
 	return &cli.Command{
-		Name: "worker", Aliases: []string{"workers"}, Usage: "list, drain and undrain workers",
+		Name: "worker", Aliases: []string{"workers"}, Usage: "list, drain, undrain and reload workers",
 		Subcommands: []*cli.Command{
 			{Name: "list", Aliases: []string{"ls"}, Usage: "list workers, including recently dead workers",
 				Flags: []cli.Flag{staleFlag()}, Action: runWorkerList},
@@ -21,6 +21,7 @@ func workerCommand() *cli.Command {
 			{Name: "undrain", Usage: "resume scheduling on drained workers", ArgsUsage: "WORKER...",
 				Description: "WORKER is an ID, a full or short hostname, or the address that the web UI shows.",
 				Action:      runUndrain},
+			reloadCommand(),
 		},
 	}
 }

@@ -8,6 +8,7 @@ package view
 type WorkerHealth struct {
 	Suspects     []SuspectInfo    `json:"suspects"`     // by id
 	Quarantined  []QuarantineInfo `json:"quarantined"`  // by id
+	Restarting   []RestartInfo    `json:"restarting"`   // by id
 	RemovalPause *PauseInfo       `json:"removalPause"` // null unless removals are paused
 
 	// HeldBack is a copy of Quarantined under its former name.
@@ -45,11 +46,14 @@ type PauseInfo struct {
 
 // WorkerHealth returns the health of all workers.
 func (r *Reader) WorkerHealth() WorkerHealth {
-	out := WorkerHealth{Suspects: []SuspectInfo{}, Quarantined: []QuarantineInfo{}}
+	out := WorkerHealth{Suspects: []SuspectInfo{}, Quarantined: []QuarantineInfo{}, Restarting: []RestartInfo{}}
 	for w := range r.state.Workers() {
 		h := r.Health(w)
 		if since := h.GetSuspectedMs(); since != 0 {
 			out.Suspects = append(out.Suspects, SuspectInfo{ID: w.ID, Since: since, Reason: w.Health().SuspectReason})
+		}
+		if since := h.GetRestartingMs(); since != 0 {
+			out.Restarting = append(out.Restarting, RestartInfo{ID: w.ID, Since: since})
 		}
 		if until := h.GetQuarantinedUntilMs(); until != 0 {
 			out.Quarantined = append(out.Quarantined, QuarantineInfo{ID: w.ID, Until: until, Flaps: w.Health().Flaps})

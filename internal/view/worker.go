@@ -28,7 +28,9 @@ type Worker struct {
 	Drivers      int32               `json:"drivers"`
 	Suspected    Time                `json:"suspectedSince"`
 	Quarantined  Time                `json:"quarantinedUntil"`
-	Problem      string              `json:"problem"` // why it is suspected or quarantined
+	Restarting   Time                `json:"restartingSince"`
+	Problem      string              `json:"problem"` // why it is suspected, quarantined or restarting
+	Agent        *Agent              `json:"agent"`   // null for a worker without a supervisor
 	Resources    map[string][]string `json:"resources"`
 	Used         map[string][]string `json:"resourcesUsed"`
 	Version      string              `json:"version"`
@@ -47,7 +49,7 @@ func (r *Reader) Worker(w *fsm.Worker) *clusterpb.WorkerView {
 		Cores: int32(w.Cores), CoresUsed: int32(w.CoresUsed),
 		MemoryMb: int32(w.MemoryMB), MemoryUsedMb: int32(w.MemoryUsedMB),
 		Resources: convert.ToProtoResources(w.Resources), ResourcesUsed: convert.ToProtoResources(w.ResourcesUsed),
-		Version: workerVersion(w), Releases: releaseNames(w.Builds), Labels: w.Labels,
+		Version: workerVersion(w), Releases: releaseNames(w.Builds), Labels: w.Labels, Agent: agentView(w.Agent),
 	}
 	for range r.state.ExecutorsOn(w.ID) {
 		v.Executors++
@@ -58,13 +60,17 @@ func (r *Reader) Worker(w *fsm.Worker) *clusterpb.WorkerView {
 	return withDeprecatedWorkerFields(v)
 }
 
-// Health returns why a worker is suspected or quarantined. It is nil for a healthy or DEAD worker.
+// Health returns why a worker is suspected, quarantined or restarting. It is nil for a healthy or DEAD
+// worker.
 func (r *Reader) Health(w *fsm.Worker) *clusterpb.WorkerHealth {
 	health := w.Health()
-	if w.State == fsm.WorkerDead || health.SuspectedSince == 0 && health.QuarantinedUntil <= r.now {
+	if w.State == fsm.WorkerDead || health.SuspectedSince == 0 && health.QuarantinedUntil <= r.now && !w.Restarting() {
 		return nil
 	}
 	v := &clusterpb.WorkerHealth{WorkerId: w.ID, SuspectedMs: health.SuspectedSince, Reason: health.SuspectReason}
+	if v.RestartingMs = w.Agent.RestartingSince; v.Reason == "" && w.Restarting() {
+		v.Reason = restartingReason
+	}
 	if v.Reason == "" && health.FailedStarts > 0 {
 		v.Reason = "executors or drivers fail to start there: " + health.FailedStartReason
 	}
@@ -85,13 +91,15 @@ func WorkerOf(w *clusterpb.WorkerView) Worker {
 		Suspected: Time(h.GetSuspectedMs()), Quarantined: Time(h.GetQuarantinedUntilMs()), Problem: h.GetReason(),
 		Resources: addresses(w.GetResources()), Used: addresses(w.GetResourcesUsed()), Version: w.GetVersion(),
 		HeldUntil: Time(h.GetQuarantinedUntilMs()), Doubt: h.GetReason(), Labels: list(w.GetLabels()),
+		Restarting: Time(h.GetRestartingMs()), Agent: agentOf(w.GetAgent()),
 	}
 }
 
 // Condition returns the state with the health of the worker: "ALIVE", "ALIVE (suspect)".
 func (w Worker) Condition() string {
 	return condition(w.State, qualifier{"suspect", w.Suspected != 0},
-		qualifier{"quarantined", w.Suspected == 0 && w.Quarantined != 0})
+		qualifier{"restarting", w.Suspected == 0 && w.Restarting != 0},
+		qualifier{"quarantined", w.Suspected == 0 && w.Restarting == 0 && w.Quarantined != 0})
 }
 
 func addresses(in map[string]*clusterpb.Addresses) map[string][]string {

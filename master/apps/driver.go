@@ -449,8 +449,31 @@ func (d *driverNotifier) declareGone(ctx context.Context, reason string) (back b
 }
 
 // awaitDriverEnd waits until the end of a driver of cluster mode has ended the application, for at
-// most workerGrace.
+// most workerGrace. A worker that restarts its agent has the exit code, and gets that time afterwards.
 func (d *driverNotifier) awaitDriverEnd(ctx context.Context) {
+	for ctx.Err() == nil && d.ended == nil {
+		before := d.agentOfDriver()
+		d.awaitReport(ctx)
+		if after := d.agentOfDriver(); after == (fsm.WorkerAgent{}) || after == before && after.RestartingSince == 0 {
+			return
+		}
+	}
+}
+
+// agentOfDriver returns the agent of the worker that runs the driver; zero if there is none.
+func (d *driverNotifier) agentOfDriver() fsm.WorkerAgent {
+	s := d.state()
+	if a, live := d.current(s); live {
+		if driver, ok := s.DriverOf(a); ok {
+			if w, ok := s.Worker(driver.WorkerID); ok {
+				return w.Agent
+			}
+		}
+	}
+	return fsm.WorkerAgent{}
+}
+
+func (d *driverNotifier) awaitReport(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, workerGrace)
 	defer cancel()
 	for d.ended == nil {

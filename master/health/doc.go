@@ -4,6 +4,10 @@
 // placed on it. Two probes in a row decide. An answer clears the suspicion; if both fail, the
 // worker is marked lost.
 //
+// A worker whose supervisor answers in place of its agent is restarting: nothing new is placed on it,
+// and no failure is counted. It is probed until the next agent opens a session, for at most
+// spark.worker.timeout.
+//
 // If many workers fail at once, the leader itself may be cut off. Removals are then paused while it
 // asks the other masters. A worker that fails repeatedly is quarantined when it returns.
 package health

@@ -15,7 +15,8 @@ type Deps struct {
 	HasSession func(workerID string) bool // reports whether the worker has a session with this leader
 
 	// Probe asks a worker for an answer on a new connection, Ping on the connection that is open.
-	// Ping returns ErrNoPing if that connection cannot carry a ping.
+	// Probe returns ErrRestarting if the supervisor answers. Ping returns ErrNoPing if the connection
+	// cannot carry a ping.
 	Probe func(ctx context.Context, w *fsm.Worker) error
 	Ping  func(ctx context.Context, w *fsm.Worker) error
 	// Inspect checks whether this master still leads, and which masters reach the workers.
@@ -24,6 +25,7 @@ type Deps struct {
 	// These commit a command. MarkLost gets a nil penalty if the loss is not a failure.
 	MarkLost         func(ctx context.Context, w *fsm.Worker, f Failure, penalty *fsm.FlapPenalty) error
 	SaveSuspect      func(ctx context.Context, c *fsm.SuspectWorker) error
+	SaveRestarting   func(ctx context.Context, c *fsm.SetRestarting) error
 	SaveRemovalPause func(ctx context.Context, p fsm.RemovalPause) error
 
 	TransferLeadership func(ctx context.Context, master string) error

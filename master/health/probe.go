@@ -104,7 +104,7 @@ func (m *Monitor) probeTwice(ctx context.Context, w *fsm.Worker, h *workerHealth
 	timeouts := probePolicyOf(w.Kind).timeouts
 	for failed := 0; failed < len(timeouts); {
 		var valid bool
-		if valid, err = m.probe(ctx, w, m.extended(timeouts[failed])); err == nil || ctx.Err() != nil {
+		if valid, err = m.probe(ctx, w, m.extended(timeouts[failed])); Answered(err) || ctx.Err() != nil {
 			return err
 		}
 		if !valid {

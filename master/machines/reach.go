@@ -150,7 +150,8 @@ func (d *Drivers) try(a *fsm.App, r *reach) {
 func dialers(s *fsm.State, a *fsm.App, at int64) []string {
 	var able, others []string
 	for w := range s.Workers() {
-		if w.State != fsm.WorkerAlive || w.Kind != fsm.WorkerGo || scheduler.ObstacleOf(w, at) == scheduler.Suspect {
+		if w.State != fsm.WorkerAlive || w.Kind != fsm.WorkerGo || w.Restarting() ||
+			scheduler.ObstacleOf(w, at) == scheduler.Suspect {
 			continue
 		}
 		if w.Runs(a.Build) {

@@ -53,7 +53,7 @@ func (s *Server) Reach(ctx context.Context, r *clusterpb.ReachRequest) (*cluster
 		wg.Go(func() {
 			slots <- struct{}{}
 			defer func() { <-slots }()
-			if health.Within(ctx, limit, func(ctx context.Context) error { return s.Probe(ctx, w) }) == nil {
+			if health.Answered(health.Within(ctx, limit, func(ctx context.Context) error { return s.Probe(ctx, w) })) {
 				mu.Lock()
 				defer mu.Unlock()
 				out.Answering = append(out.Answering, id)

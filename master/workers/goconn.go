@@ -30,6 +30,9 @@ type goWorkerConn struct {
 	state           func() *fsm.State
 	secrets         access.Secrets
 	anySpark        string // see substituteForAny
+
+	generation uint32 // of the agent; 0 for a worker without a supervisor
+	reload     reloadRequest
 }
 
 var _ dispatch.Conn = (*goWorkerConn)(nil)

@@ -73,7 +73,10 @@ const identityTimeout = time.Second
 // same incarnation. It can be another one: machines swap addresses during an outage. Spark's own
 // workers cannot be asked for their ID, so any of them counts.
 func (m *Manager) isAtAddress(w *fsm.Worker) (yes bool, err error) {
-	if err := m.deps.Monitor.ProbeOnce(m.ctx, w); err != nil || w.Kind != fsm.WorkerGo {
+	switch err := m.deps.Monitor.ProbeOnce(m.ctx, w); {
+	case errors.Is(err, health.ErrRestarting): // the greeting is that of this incarnation
+		return true, nil
+	case err != nil || w.Kind != fsm.WorkerGo:
 		return err == nil, err
 	}
 	err = health.Within(m.ctx, identityTimeout, func(ctx context.Context) error {

@@ -2,8 +2,10 @@ package workers
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
+	"syscall"
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/util/tasks"
@@ -23,8 +25,18 @@ type Prober struct {
 }
 
 // Probe asks a worker's Spark port for the endpoint Worker, which Spark's own workers and ours
-// have. The answer comes from the process, not from its kernel.
+// have. The answer comes from the process, not from its kernel. It returns health.ErrRestarting if the
+// worker's supervisor answers instead.
 func (p *Prober) Probe(ctx context.Context, w *fsm.Worker) error {
+	err := p.probeAgent(ctx, w)
+	if err == nil || w.Kind != fsm.WorkerGo || p.Ask != nil || ctx.Err() != nil ||
+		errors.Is(err, syscall.ECONNREFUSED) {
+		return err
+	}
+	return p.probeSupervisor(ctx, w, err)
+}
+
+func (p *Prober) probeAgent(ctx context.Context, w *fsm.Worker) error {
 	exists, err := p.askForEndpoint(ctx, w, peers.Worker)
 	return workerExists(w, exists, err)
 }

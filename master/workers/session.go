@@ -67,6 +67,9 @@ func (m *Manager) serve(stream sessionStream, hello *clusterpb.Hello) error {
 	if err := m.checkMachine(hello.GetId(), machine); err != nil {
 		return err
 	}
+	if err := m.checkGeneration(hello); err != nil {
+		return err
+	}
 	if err := m.register(hello); err != nil {
 		return err
 	}
@@ -78,6 +81,7 @@ func (m *Manager) serve(stream sessionStream, hello *clusterpb.Hello) error {
 	conn := newGoWorkerConn(m.ctx, m.deps.Term, log, stream)
 	conn.machine, conn.state, conn.secrets = machine, m.deps.State, m.deps.Secrets
 	conn.nameAfterDriver, conn.anySpark = m.deps.Settings.UseDriverIDAsAppName, substituteForAny(hello)
+	conn.generation = hello.GetAgent().GetGeneration()
 	interval := health.HeartbeatInterval(m.deps.State().WorkerCount())
 	masters, mastersChanged := m.masters.get()
 	conn.send(&clusterpb.MasterMessage{Message: &clusterpb.MasterMessage_Welcome{Welcome: &clusterpb.Welcome{
@@ -149,6 +153,9 @@ func (m *Manager) register(h *clusterpb.Hello) error {
 	if fsm.RefusalCode(err) == fsm.CodeInvalid {
 		return status.Error(codes.InvalidArgument, err.Error())
 	}
+	if err == nil {
+		m.agentRegistered(old, w)
+	}
 	return err
 }
 
@@ -160,7 +167,7 @@ func workerOf(h *clusterpb.Hello) fsm.Worker {
 		WebUIURL: h.GetWebUiUrl(), Kind: fsm.WorkerGo, Incarnation: h.GetIncarnation(), Registered: now(),
 		DriverLeaseMS: h.GetDriverLeaseMs(), Version: h.GetVersion(), Hostname: h.GetHostname(),
 		IsolatesUsers: h.GetIsolatesUsers(), IsolationProblem: h.GetIsolationProblem(),
-		Resources: convert.FromProtoResources(h.GetResources()), Labels: h.GetLabels(),
+		Resources: convert.FromProtoResources(h.GetResources()), Labels: h.GetLabels(), Agent: agentOf(h),
 	}
 	for _, home := range h.GetHomes() {
 		w.Builds = append(w.Builds, home.GetBuild())
@@ -205,6 +212,11 @@ func (m *Manager) handleMessages(stream sessionStream, h *clusterpb.Hello, conn 
 			err = m.decommissionRequested(h, conn)
 		case *clusterpb.WorkerMessage_Machine:
 			m.examinations.answered(msg.Machine)
+		case *clusterpb.WorkerMessage_Restarting:
+			m.deps.Monitor.MarkRestarting(m.ctx, h.GetId(), h.GetIncarnation(), conn.generation)
+			return errRestarting
+		case *clusterpb.WorkerMessage_ReloadRefused:
+			conn.reloadRefused(msg.ReloadRefused.GetReason())
 		case *clusterpb.WorkerMessage_Goodbye:
 			m.deps.Monitor.MarkStopped(m.ctx, h.GetId(), h.GetIncarnation(), "worker stopped: "+msg.Goodbye.GetReason())
 		}

@@ -57,6 +57,8 @@ type Deps struct {
 	Usage      *telemetry.Table
 	// Measured receives each measurement of a Go worker; may be nil.
 	Measured func(workerID string, u *clusterpb.WorkerUsage)
+	// AgentReplaced is called when a worker registers with a new agent; may be nil.
+	AgentReplaced func(fsm.AgentStart)
 
 	Master Master
 }

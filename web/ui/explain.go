@@ -118,6 +118,8 @@ func obstacle(o scheduler.Obstacle) string {
 		return "quarantined after repeated failures"
 	case scheduler.Drained:
 		return "drained"
+	case scheduler.Restarting:
+		return "restarting"
 	case scheduler.NoObstacle:
 	}
 	return o.String()

@@ -94,7 +94,7 @@ func sign(e *history.Event) string {
 	switch e.Kind {
 	case history.WorkerLost, history.RemovalsPaused, history.DriverUnreachable:
 		return "fail"
-	case history.WorkerSuspected, history.WorkerQuarantined:
+	case history.WorkerSuspected, history.WorkerQuarantined, history.WorkerReloadFailed, history.WorkerAgentCrashed:
 		return "doubt"
 	case history.AppEnded, history.DriverEnded, history.ExecutorsEnded, history.DriverRelaunching:
 		if layout.Sign(e.State) == "fail" || e.ExitStatus != 0 && e.State != "KILLED" {

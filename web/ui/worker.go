@@ -122,7 +122,20 @@ func (v *view) workerFacts(w *fsm.Worker, row *workerRow) []fact {
 	if w.Kind == fsm.WorkerJVM {
 		program.Text = "Stock Spark worker"
 	}
-	return append(facts, program, fact{Name: "Registered", Text: layout.Clock(w.Registered, v.Now), Time: w.Registered})
+	facts = append(facts, program,
+		fact{Name: "Registered", Text: layout.Clock(w.Registered, v.Now), Time: w.Registered})
+	if cause, ok := agentRestarts[w.Agent.Start]; ok {
+		text := layout.Clock(w.Agent.Started, v.Now) + ", " + cause
+		if w.Agent.Detail != "" {
+			text += ": " + w.Agent.Detail
+		}
+		facts = append(facts, fact{Name: "Agent restarted", Text: text})
+	}
+	return facts
+}
+
+var agentRestarts = map[fsm.AgentStart]string{
+	fsm.AgentReloaded: "by a reload", fsm.AgentCrashed: "after a crash", fsm.AgentRolledBack: "after a failed reload",
 }
 
 // device is one address of a custom resource, such as a GPU, and who has it.

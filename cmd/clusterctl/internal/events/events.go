@@ -97,7 +97,8 @@ func eventColour(kind, state string) output.Colour {
 	case kind == "WORKER_LOST", state == "FAILED", state == "ERROR", state == "LOST":
 		return output.Red
 	case kind == "WORKER_SUSPECTED", kind == "WORKER_QUARANTINED", kind == "LEADER_CHANGED",
-		kind == "DRIVER_UNREACHABLE", kind == "REMOVALS_PAUSED", kind == "DRIVER_RELAUNCHING":
+		kind == "DRIVER_UNREACHABLE", kind == "REMOVALS_PAUSED", kind == "DRIVER_RELAUNCHING",
+		kind == "WORKER_RELOAD_FAILED", kind == "WORKER_AGENT_CRASHED":
 		return output.Yellow
 	}
 	return ""

@@ -89,6 +89,7 @@ type unhealthyJSON struct {
 	Worker      string    `json:"worker"`
 	Suspected   view.Time `json:"suspectedSince"`
 	Quarantined view.Time `json:"quarantinedUntil"`
+	Restarting  view.Time `json:"restartingSince"`
 	Reason      string    `json:"reason"`
 }
 
@@ -127,7 +128,7 @@ func statusOf(s *clusterpb.ClusterStatusReply) *Status {
 	}
 	for _, d := range s.GetUnhealthyWorkers() {
 		out.Unhealthy = append(out.Unhealthy, unhealthyJSON{d.GetWorkerId(), view.Time(d.GetSuspectedMs()),
-			view.Time(d.GetQuarantinedUntilMs()), d.GetReason()})
+			view.Time(d.GetQuarantinedUntilMs()), view.Time(d.GetRestartingMs()), d.GetReason()})
 	}
 	return out
 }

@@ -84,6 +84,8 @@ func (s *Status) troubleTable(t *output.Table) {
 			what := "quarantined until " + time.UnixMilli(int64(d.Quarantined)).Format(time.TimeOnly)
 			if d.Suspected != 0 {
 				what = "unresponsive for " + t.Age(d.Suspected)
+			} else if d.Restarting != 0 {
+				what = "restarting for " + t.Age(d.Restarting)
 			}
 			rows = append(rows, []string{d.Worker, what, d.Reason})
 		}
