@@ -1,0 +1,23 @@
+package config
+
+import "testing"
+
+func TestEventLogDirMeansTheSameEverywhere(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string]string{
+		"/mnt/spark events/":    "file:///mnt/spark%20events",
+		"hdfs:///events":        "hdfs:///events",
+		" s3a://bucket ":        "s3a://bucket",
+		"abfs://c@account/logs": "abfs://c@account/logs",
+		"events":                "",
+		"file:events":           "",
+		"file://mnt/events":     "",
+		"s3a://key:pw@bucket/":  "",
+	} {
+		host := "localhost"
+		m, err := LoadMaster(MasterFlags{Host: &host}, Env{"SPARK_MASTER_OPTS": `"-D` + keyEventLogDir + "=" + text + `"`})
+		if m.History.EventLogDir != want || (err != nil) != (want == "") {
+			t.Errorf("%q: got %q, %v; want %q", text, m.History.EventLogDir, err, want)
+		}
+	}
+}
