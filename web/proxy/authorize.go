@@ -21,7 +21,7 @@ func (p *Proxy) authorize(w http.ResponseWriter, r *http.Request, s *fsm.State, 
 		return true
 	}
 	var readers access.Users
-	if a, ok := s.App(id); ok {
+	if a, ok := findApp(s, id); ok {
 		readers = access.ReadersOfApp(s, a)
 	} else if _, ok := s.Worker(id); !ok {
 		return true // the caller is told that there are no such pages

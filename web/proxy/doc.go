@@ -14,6 +14,8 @@
 //     start of every HTML page, supplies one that lasts as long as the page.
 //   - Forms and links to the master's pages work, but their requests do not pass for ours.
 //
+// The same path and ticket lead to a History Server once the application has completed (history.go).
+//
 // Only GET and HEAD pass, and no path of Spark's pages that kills something. Neither the cookies
 // nor the credentials of users go to the programs, and only harmless headers come back. A cluster-mode
 // driver is sent the token of its own UI (package uifilter). Only the machine is dialled

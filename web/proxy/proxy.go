@@ -33,6 +33,7 @@ type Deps struct {
 	WorkerSession func() string
 	// WorkerTLS verifies the certificates of workers, which are sent the session; nil: none is verified.
 	WorkerTLS *tls.Config
+	History   History          // nil: completed applications have no UI
 	Now       func() time.Time // default time.Now
 }
 
@@ -137,7 +138,7 @@ func (p *Proxy) serve(w http.ResponseWriter, r *http.Request, presented, id, res
 	if !admitted && !p.authorize(w, r, s, id, rest) {
 		return
 	}
-	t, err := find(s, id)
+	t, err := p.find(s, id)
 	if err != nil {
 		p.fail(w, r, http.StatusNotFound, err)
 		return
@@ -158,6 +159,9 @@ func (p *Proxy) serve(w http.ResponseWriter, r *http.Request, presented, id, res
 		w.Header().Set("Retry-After", "5")
 		p.fail(w, r, http.StatusServiceUnavailable, &unavailable{"Busy", fmt.Sprintf(
 			"This master is already proxying %d requests. Try again, or use another master.", maxRequests)})
+		return
+	}
+	if t.completed != nil && !p.openHistory(w, r, t, rest) {
 		return
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), requestTimeout)
@@ -213,9 +217,11 @@ func allowOtherOrigins(h http.Header) {
 
 // pass asks the program and sends its answer.
 func (p *Proxy) pass(w http.ResponseWriter, r *http.Request, t *target, token, rest string) {
-	via := p.transport
+	var via http.RoundTripper = p.transport
 	if t.what == "worker" {
 		via = p.workers
+	} else if t.completed != nil {
+		via = t.via
 	}
 	proxy := httputil.ReverseProxy{
 		Transport: &transport{via, t, rest},
@@ -245,7 +251,7 @@ func (p *Proxy) tokenFor(t *target) string {
 	if t.what == "worker" && p.deps.WorkerSession != nil {
 		return p.deps.WorkerSession()
 	}
-	if a, ok := s.App(t.id); ok {
+	if a, ok := s.App(t.id); ok && t.completed == nil {
 		if d, ok := s.DriverOf(a); ok {
 			return uifilter.Token(p.deps.Secrets.OfDriverUI(s, d))
 		}

@@ -55,7 +55,7 @@ var (
 
 // transport asks a program and makes its answer harmless before httputil.ReverseProxy sees it.
 type transport struct {
-	http *http.Transport
+	http http.RoundTripper
 	t    *target
 	rest string
 }

@@ -3,6 +3,7 @@ package proxy
 import (
 	"fmt"
 	"net"
+	"net/http"
 	"net/url"
 
 	"github.com/firesteel/firesteel/config"
@@ -12,9 +13,12 @@ import (
 // target is where the pages of an application or worker are.
 type target struct {
 	id   string
-	what string   // "application" or "worker"
+	what string   // "application", "worker" or "History Server"
 	url  *url.URL // as it is known to users; without a path
 	dial string   // host:port to connect to
+
+	completed *fsm.App          // whose History Server it is
+	via       http.RoundTripper // to that server, once it is open
 }
 
 // unavailable says why the pages of an application or worker cannot be shown.
@@ -22,21 +26,38 @@ type unavailable struct{ Title, Text string }
 
 func (e *unavailable) Error() string { return e.Title + ": " + e.Text }
 
-// find returns the pages of a live application or of a worker.
-func find(s *fsm.State, id string) (*target, error) {
-	if a, ok := s.App(id); ok {
+// findApp returns the application that /proxy/ID/ stands for: a live one, else the newest completed one,
+// unless a worker has the ID.
+func findApp(s *fsm.State, id string) (a *fsm.App, ok bool) {
+	if a, ok = s.App(id); ok {
+		return a, true
+	}
+	if _, ok = s.Worker(id); ok {
+		return nil, false
+	}
+	for c := range s.CompletedApps() {
+		if c.App.ID == id {
+			a = c.App
+		}
+	}
+	return a, a != nil
+}
+
+// find returns the pages of an application or of a worker.
+func (p *Proxy) find(s *fsm.State, id string) (*target, error) {
+	switch a, ok := findApp(s, id); {
+	case ok && !a.State.Ended():
 		return appTarget(a)
+	case ok && p.deps.History != nil:
+		return historyTarget(a), nil
+	case ok:
+		return nil, &unavailable{"The application has completed", "Its UI stopped with its driver."}
 	}
 	if w, ok := s.Worker(id); ok {
 		return workerTarget(w)
 	}
-	for c := range s.CompletedApps() {
-		if c.App.ID == id {
-			return nil, &unavailable{"The application has completed", "Its UI stopped with its driver. If it wrote " +
-				"an event log (spark.eventLog.enabled), use Spark's history server."}
-		}
-	}
-	return nil, &unavailable{"Not found", fmt.Sprintf("No application or worker has the ID %q.", id)}
+	return nil, &unavailable{"Not found", fmt.Sprintf("No application or worker has the ID %q. The number of "+
+		"completed applications that are retained is spark.deploy.retainedApplications.", id)}
 }
 
 func appTarget(a *fsm.App) (*target, error) {

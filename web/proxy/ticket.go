@@ -30,7 +30,7 @@ func holderOf(ctx context.Context) string {
 func ticket(key []byte, s *fsm.State, id, holder string, at time.Time) string {
 	mac := hmac.New(sha256.New, key)
 	fmt.Fprintf(mac, "proxy\n%d\n%q %q", at.Unix()/int64(ticketDay/time.Second), id, holder)
-	if a, ok := s.App(id); ok {
+	if a, ok := findApp(s, id); ok {
 		fmt.Fprintf(mac, "\napplication %d", a.Seq)
 	}
 	if u, ok := s.UserRecord(holder); ok {
