@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 
@@ -9,19 +10,24 @@ import (
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/sparkconf"
 	"github.com/firesteel/firesteel/cmd/internal/usage"
 	"github.com/firesteel/firesteel/internal/client"
+	"github.com/firesteel/firesteel/internal/userlogin"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/urfave/cli/v2"
 )
 
 func envCommand() *cli.Command {
 	return &cli.Command{
-		Name: "env", Usage: "print the shell commands that point spark-submit and pyspark at this cluster",
+		Name: "env", Usage: "print the shell commands that point Spark clients at this cluster",
 		Description: "Run eval \"$(clusterctl env)\" in sh, bash or zsh, or clusterctl env --shell fish | source.\n" +
 			"The master URL and your Spark secret are stored in a private directory, which becomes\n" +
-			"SPARK_CONF_DIR. The files of your own Spark conf directory still apply.",
+			"SPARK_CONF_DIR. The files of your own Spark conf directory still apply.\n\n" +
+			"If the cluster serves Spark Connect, the variables for your token and the cluster's CA are set\n" +
+			"too. With --connect, SPARK_REMOTE makes Python programs use Spark Connect; the spark-submit and\n" +
+			"pyspark commands still use the master URL, unless you pass --remote.",
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "shell", Value: "sh", Usage: "`SHELL` syntax: sh (also bash and zsh) or fish"},
-			&cli.BoolFlag{Name: "unset", Usage: "print the commands that restore your own SPARK_CONF_DIR"},
+			&cli.BoolFlag{Name: "connect", Usage: "set SPARK_REMOTE", DefaultText: "true if Java is not installed"},
+			&cli.BoolFlag{Name: "unset", Usage: "print the commands that restore your own variables"},
 		},
 		Action: runEnv,
 	}
@@ -53,12 +59,38 @@ func sparkVariables(ctx context.Context, c *cli.Context, cl *client.Client) (spa
 	if c.Bool("unset") {
 		return sparkconf.Restore()
 	}
-	settings, err := clusterpb.NewUsersClient(cl).GetSparkSettings(ctx, &clusterpb.GetSparkSettingsRequest{})
+	remote := sparkconf.Connect{Default: c.Bool("connect") || !c.IsSet("connect") && !sparkconf.HasJava()}
+	settings, err := clusterpb.NewUsersClient(cl).GetSparkSettings(ctx,
+		&clusterpb.GetSparkSettingsRequest{Connect: remote.Default})
 	if err != nil {
 		return nil, err
+	}
+	if c.Bool("connect") && settings.GetConnectUrl() == "" {
+		return nil, errors.New("this cluster does not serve Spark Connect: start its masters with --connect-port 15002")
+	}
+	if settings.GetConnectUrl() != "" && settings.GetUser() != "" {
+		if remote.Token, err = tokenInUse(c); err != nil {
+			return nil, err
+		}
 	}
 	for _, warning := range settings.GetWarnings() {
 		warn(c, "warning: %s", warning)
 	}
-	return sparkconf.Install(settings)
+	variables, err := sparkconf.Install(settings)
+	if err != nil {
+		return nil, err
+	}
+	return variables, remote.AddTo(variables, settings)
+}
+
+// tokenInUse returns the token that a secured cluster has accepted, or "" if a certificate was shown.
+func tokenInUse(c *cli.Context) (string, error) {
+	if usage.GivenIn(c, "credentials").String("credentials") != "" {
+		return "", nil
+	}
+	if token, err := userlogin.Token(tokenFile(c)); token != "" || err != nil {
+		return token, err
+	}
+	login, err := userlogin.Read()
+	return login.Token, err
 }

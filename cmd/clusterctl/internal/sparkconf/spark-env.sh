@@ -57,16 +57,32 @@ firesteel_select() {
   done
 }
 
+# firesteel_remote ARGUMENT... succeeds if a Spark command asks for Spark Connect, which excludes a master URL.
+firesteel_remote() {
+  local argument
+  for argument in "$@"; do
+    case $argument in
+      --remote | --remote=* | spark.remote=* | --conf=spark.remote=*) return 0 ;;
+    esac
+  done
+  return 1
+}
+
 firesteel_cluster=${BASH_SOURCE[0]%/*}
+# Other commands stay classic Spark, and must not pass the user's token on with their SPARK_* variables.
+if [[ -n ${FIRESTEEL_CONNECT_URL-} ]] && ! firesteel_remote "$@"; then
+  [[ ${SPARK_REMOTE-} != "$FIRESTEEL_CONNECT_URL"* ]] || unset SPARK_REMOTE
+  [[ ${SPARK_CONNECT_AUTHENTICATE_TOKEN-} != fs-* ]] || unset SPARK_CONNECT_AUTHENTICATE_TOKEN
+fi
 SPARK_CONF_DIR=${FIRESTEEL_USER_SPARK_CONF_DIR:-${SPARK_HOME:+$SPARK_HOME/conf}}
 if [[ -n $SPARK_CONF_DIR && -f $SPARK_CONF_DIR/spark-env.sh ]]; then
   . "$SPARK_CONF_DIR/spark-env.sh"
 fi
 # Daemons that are started from this shell, clusterd included, must not take a user's secret for the cluster's.
 if [[ ${BASH_SOURCE[1]-} == */load-spark-env.sh && ${1-} != org.apache.spark.deploy.*.* &&
-  ! $0 =~ (start|stop)-(all|master|workers?|history-server)\.sh$ ]]; then
+  ! $0 =~ (start|stop)-(all|master|workers?|history-server)\.sh$ ]] && ! firesteel_remote "$@"; then
   firesteel_select "$firesteel_cluster" "$@"
 fi
 [[ -n $SPARK_CONF_DIR ]] || unset SPARK_CONF_DIR
-unset -f firesteel_merge firesteel_select
+unset -f firesteel_merge firesteel_select firesteel_remote
 unset firesteel_cluster

@@ -82,13 +82,13 @@ func Install(s *clusterpb.SparkSettings) (Variables, error) {
 	if err != nil {
 		return nil, fmt.Errorf("store the Spark settings: %w", err)
 	}
-	return Variables{confVariable: dir, ownVariable: own}, nil
+	return withoutConnect(Variables{confVariable: dir, ownVariable: own}), nil
 }
 
 // Restore returns the variables as they were before those of Install were set.
 func Restore() (Variables, error) {
 	own, err := ownDir()
-	return Variables{confVariable: own, ownVariable: ""}, err
+	return withoutConnect(Variables{confVariable: own, ownVariable: ""}), err
 }
 
 // ownDir returns the user's own SPARK_CONF_DIR as an absolute path, or "" if there is none.

@@ -1,0 +1,116 @@
+package sparkconf
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+
+	"github.com/firesteel/firesteel/internal/util/atomicfile"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+)
+
+// Variables that Spark Connect clients read.
+const (
+	remoteVariable = "SPARK_REMOTE"
+	tokenVariable  = "SPARK_CONNECT_AUTHENTICATE_TOKEN"
+	rootsVariable  = "GRPC_DEFAULT_SSL_ROOTS_FILE_PATH"
+)
+
+const (
+	// urlVariable has the gateway's URL. It also shows that clusterctl env has set the variables above.
+	urlVariable = "FIRESTEEL_CONNECT_URL"
+	// savedPrefix begins the names of the variables that keep the user's own values.
+	savedPrefix = "FIRESTEEL_USER_"
+
+	rootsFile = "ca.pem"
+)
+
+// systemRoots has the usual locations of the system's CA certificates.
+var systemRoots = []string{
+	"/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/ca-bundle.pem",
+	"/etc/ssl/cert.pem",
+}
+
+// Connect says how clusterctl env sets up Spark Connect clients.
+type Connect struct {
+	Token string // empty on a cluster without authentication
+	// Default makes a session without a URL use Spark Connect.
+	Default bool
+}
+
+// AddTo adds the variables for Spark Connect clients to those that Install has returned.
+func (c Connect) AddTo(v Variables, s *clusterpb.SparkSettings) error {
+	url := s.GetConnectUrl()
+	if url == "" {
+		return nil
+	}
+	for name, own := range ownConnectVariables() {
+		v[name], v[savedPrefix+name] = own, own
+	}
+	v[urlVariable] = url
+	v[tokenVariable] = cmp.Or(c.Token, v[tokenVariable])
+	if c.Default {
+		v[remoteVariable] = url
+	}
+	if s.GetConnectCertificates() == "" {
+		return nil
+	}
+	path := filepath.Join(v[confVariable], rootsFile)
+	roots := append([]byte(s.GetConnectCertificates()), otherRoots(v[rootsVariable])...)
+	if err := atomicfile.Write(path, roots, 0o600); err != nil {
+		return fmt.Errorf("store the cluster's CA certificate: %w", err)
+	}
+	v[rootsVariable] = path
+	return nil
+}
+
+// otherRoots returns the certificates that gRPC has trusted so far. rootsVariable replaces them for all
+// gRPC clients in the shell, such as those of cloud services.
+func otherRoots(own string) []byte {
+	for _, path := range append([]string{own}, systemRoots...) {
+		if roots, err := os.ReadFile(path); err == nil {
+			return roots
+		}
+	}
+	return nil
+}
+
+// ownConnectVariables returns the values that the variables had before clusterctl env.
+func ownConnectVariables() Variables {
+	prefix := ""
+	if os.Getenv(urlVariable) != "" {
+		prefix = savedPrefix
+	}
+	own := Variables{}
+	for _, name := range []string{remoteVariable, tokenVariable, rootsVariable} {
+		own[name] = os.Getenv(prefix + name)
+	}
+	return own
+}
+
+// withoutConnect adds to v what undoes an earlier Connect.AddTo in this shell, and returns v.
+func withoutConnect(v Variables) Variables {
+	if os.Getenv(urlVariable) == "" {
+		return v
+	}
+	for name, own := range ownConnectVariables() {
+		v[name], v[savedPrefix+name] = own, ""
+	}
+	v[urlVariable] = ""
+	return v
+}
+
+// HasJava reports whether Spark's scripts would find Java. Without it only Spark Connect can work.
+func HasJava() bool {
+	if os.Getenv("JAVA_HOME") != "" || os.Getenv("SPARK_HOME") != "" { // its spark-env.sh may set JAVA_HOME
+		return true
+	}
+	java, err := exec.LookPath("java")
+	if runtime.GOOS == "darwin" && java == "/usr/bin/java" { // a stub that is always installed
+		err = exec.Command("/usr/libexec/java_home").Run()
+	}
+	return err == nil
+}
