@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
+	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/diagnose"
 	"github.com/firesteel/firesteel/internal/util/units"
 )
@@ -74,6 +75,9 @@ func (d *doctor) workerStates() []diagnose.Finding {
 		case w.Suspected != 0, w.Quarantined != 0:
 			add(diagnose.Warning, "worker "+w.ID, w.Condition()+", excluded from scheduling: "+w.Problem,
 				"see the node's log")
+		case w.Agent != nil && w.Agent.Start == fsm.AgentRolledBack.String():
+			add(diagnose.Warning, "worker "+w.ID, "its last reload failed"+output.Because(w.Agent.Detail),
+				"fix the installed binary or the configuration, then run clusterctl worker reload "+w.ID)
 		}
 	}
 	for _, r := range d.status.RefusedWorkers {
