@@ -30,8 +30,14 @@ type secureCluster struct {
 
 func newSecureCluster(t *testing.T, cores int, properties map[string]string) *secureCluster {
 	t.Helper()
-	f := newMasters(t, cluster.Config{Secure: true, Workers: 1, Cores: cores, Memory: 16384, Homes: suite.releases,
-		Properties: properties}).fixture
+	return secureClusterOf(t, cluster.Config{Cores: cores, Homes: suite.releases, Properties: properties})
+}
+
+// secureClusterOf is newSecureCluster with further options.
+func secureClusterOf(t *testing.T, c cluster.Config) *secureCluster {
+	t.Helper()
+	c.Secure, c.Workers, c.Memory = true, 1, 16384
+	f := newMasters(t, c).fixture
 	ctx, cancel := context.WithTimeout(t.Context(), 3*testTimeout) // dozens of JVMs start
 	t.Cleanup(cancel)
 	f.ctx = ctx
