@@ -144,7 +144,7 @@ func (s *side) start(name string, env []string, command ...string) *proc.Process
 		}
 	}
 	all = append(all, "PATH=/usr/bin:/bin", "HOME={dir}", "LANG=C.UTF-8", "SPARK_HOME={dir}/spark",
-		"JAVA_HOME={dir}/jdk", "SPARK_LOCAL_IP=127.0.0.1", "PYSPARK_PYTHON={python}")
+		"JAVA_HOME={dir}/jdk", "SPARK_LOCAL_IP=127.0.0.1", "PYSPARK_PYTHON={python}", "FIRESTEEL_CLASS_DATA=false")
 	all, command = append(all, env...), slices.Clone(command)
 	for _, list := range [][]string{all, command} {
 		for i := range list {

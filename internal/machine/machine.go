@@ -21,6 +21,8 @@ type Config struct {
 	Homes []*clusterpb.InstalledSpark
 	// NeedsPython is set where PySpark may run.
 	NeedsPython bool
+	// ClassData returns the state of a worker's class data archives; nil on masters.
+	ClassData func() []*clusterpb.ClassDataArchive
 }
 
 // Dir is a directory in use, and what for.
@@ -50,6 +52,9 @@ func (c *Config) Examine(ctx context.Context, r *clusterpb.ExamineMachine) *clus
 
 func (c *Config) resources(out *clusterpb.MachineReport) {
 	out.Homes, out.Cores = c.Homes, int32(runtime.NumCPU())
+	if c.ClassData != nil {
+		out.ClassData = c.ClassData()
+	}
 	for _, d := range c.Dirs {
 		out.Disks = append(out.Disks, examineDisk(d))
 	}

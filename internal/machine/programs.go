@@ -36,15 +36,15 @@ func (c *Config) findPython(ctx context.Context) *clusterpb.Program {
 		return nil
 	}
 	name := cmp.Or(c.Env.Get("PYSPARK_PYTHON"), "python3")
-	path, err := lookPath(c.Env, name)
+	path, err := LookPath(c.Env, name)
 	if err != nil {
 		return &clusterpb.Program{Problem: err.Error()}
 	}
 	return c.run(ctx, pythonVersion, path, "--version")
 }
 
-// lookPath finds a program on the PATH of env, which may differ from that of this process.
-func lookPath(env config.Env, name string) (string, error) {
+// LookPath finds a program on the PATH of env, which may differ from that of this process.
+func LookPath(env config.Env, name string) (string, error) {
 	if !strings.Contains(name, "/") {
 		for _, dir := range filepath.SplitList(env.Get("PATH")) {
 			if path, err := exec.LookPath(filepath.Join(dir, name)); err == nil && filepath.IsAbs(path) {

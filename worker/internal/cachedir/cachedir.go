@@ -1,0 +1,127 @@
+// Package cachedir has what the caches of a worker have in common: a directory that all accounts can read
+// and only the worker can change, locks between the workers that share it, and entries that are ordered by
+// their last use.
+package cachedir
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/firesteel/firesteel/internal/util/delay"
+	"golang.org/x/sys/unix"
+)
+
+// lockInterval is the time between attempts to take a lock. A blocking flock cannot be canceled.
+const lockInterval = 100 * time.Millisecond
+
+// ErrLocked is returned by TryLock for a lock that is held.
+var ErrLocked = errors.New("the lock is held")
+
+// Make creates a directory if it is missing, and checks it.
+func Make(dir string) error {
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return err
+	}
+	return Check(dir)
+}
+
+// Check returns an error if another account can change a directory's entries, or if any account can replace
+// the directory.
+func Check(dir string) error {
+	dir, err := filepath.EvalSymlinks(dir)
+	if err != nil {
+		return err
+	}
+	info, err := os.Stat(dir)
+	if err != nil {
+		return err
+	}
+	if int(info.Sys().(*syscall.Stat_t).Uid) != os.Geteuid() || info.Mode().Perm()&0o022 != 0 {
+		return fmt.Errorf("insecure directory %s: it must be owned by the worker's account, and writable by no other", dir)
+	}
+	for dir != filepath.Dir(dir) {
+		dir = filepath.Dir(dir)
+		if info, err := os.Stat(dir); err == nil && info.Mode()&(0o002|fs.ModeSticky) == 0o002 {
+			return fmt.Errorf("insecure directory %s: it is world-writable; run chmod +t or chmod o-w on it", dir)
+		}
+	}
+	return nil
+}
+
+// TryLock locks a file, which it creates if necessary. The kernel releases the lock if the process dies.
+func TryLock(path string) (unlock func(), err error) {
+	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
+	if err != nil {
+		return nil, err
+	}
+	if err := unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB); err != nil {
+		f.Close()
+		if errors.Is(err, unix.EWOULDBLOCK) {
+			return nil, ErrLocked
+		}
+		return nil, fmt.Errorf("lock %s: %w", path, err)
+	}
+	held, errHeld := f.Stat()
+	named, errNamed := os.Stat(path)
+	if errHeld != nil || errNamed != nil || !os.SameFile(held, named) { // its last holder has deleted it
+		f.Close()
+		return nil, ErrLocked
+	}
+	return func() {
+		_ = unix.Flock(int(f.Fd()), unix.LOCK_UN) // a child between fork and exec may share the file
+		f.Close()
+	}, nil
+}
+
+// Lock is like TryLock, but waits until the lock is free or the context ends.
+func Lock(ctx context.Context, path string) (unlock func(), err error) {
+	for {
+		if unlock, err = TryLock(path); !errors.Is(err, ErrLocked) {
+			return unlock, err
+		}
+		if !delay.For(ctx, lockInterval) {
+			return nil, context.Cause(ctx)
+		}
+	}
+}
+
+// Entry is a subdirectory of a cache.
+type Entry struct {
+	Name, Dir string
+	Used      time.Time
+}
+
+// List returns the subdirectories that can be read, the least recently used first.
+func List(dir string) (all []Entry) {
+	entries, _ := os.ReadDir(dir)
+	for _, e := range entries {
+		if info, err := e.Info(); err == nil && e.IsDir() {
+			all = append(all, Entry{e.Name(), filepath.Join(dir, e.Name()), info.ModTime()})
+		}
+	}
+	slices.SortStableFunc(all, func(a, b Entry) int { return a.Used.Compare(b.Used) })
+	return all
+}
+
+// Touch records a use of an entry. If that fails, the entry is only deleted earlier.
+func Touch(dir string) { _ = os.Chtimes(dir, time.Time{}, time.Now()) }
+
+// Size returns the bytes in the readable files below a directory.
+func Size(dir string) (bytes int64) {
+	_ = filepath.WalkDir(dir, func(_ string, e fs.DirEntry, err error) error {
+		if err == nil && e.Type().IsRegular() {
+			if info, err := e.Info(); err == nil {
+				bytes += info.Size()
+			}
+		}
+		return nil
+	})
+	return bytes
+}

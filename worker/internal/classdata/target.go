@@ -1,0 +1,157 @@
+package classdata
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"syscall"
+)
+
+const (
+	// layoutVersion changes with the files of an entry and with the way in which they are built.
+	layoutVersion = 1
+	// minJava is the first long-term release that archives application classes.
+	minJava = 11
+)
+
+// Home is a Spark home of the worker. Nothing in it comes from an application.
+type Home struct {
+	Dir, Version, Scala string
+	Java                string // the worker's java for this home
+	// Front and Jars are the class path of a JVM without application settings, as in [JVM].
+	Front, Jars   []string
+	ModuleOptions []string
+	Env           map[string]string // the worker's environment for this home
+}
+
+// jdk is a Java installation.
+type jdk struct {
+	home, version string
+	major         int
+}
+
+func (j jdk) java() string { return filepath.Join(j.home, "bin", "java") }
+
+var releaseVersion = regexp.MustCompile(`(?m)^JAVA_VERSION="((\d{1,4})[^"]*)"`)
+
+// findJDK returns the installation of a java executable, without running it.
+func findJDK(java string) (jdk, error) {
+	path, err := filepath.EvalSymlinks(java)
+	if err != nil {
+		return jdk{}, err
+	}
+	j := jdk{home: filepath.Dir(filepath.Dir(path))}
+	release, _ := os.ReadFile(filepath.Join(j.home, "release")) // reported below
+	m := releaseVersion.FindSubmatch(release)
+	if m == nil || path != j.java() {
+		return j, fmt.Errorf("%s is a wrapper, or not part of a Java installation; set JAVA_HOME to Java %d or later",
+			java, minJava)
+	}
+	j.version = string(m[1])
+	if j.major, _ = strconv.Atoi(string(m[2])); j.major < minJava {
+		return j, fmt.Errorf("archives require Java %d or later", minJava)
+	}
+	return j, nil
+}
+
+// systemJava returns the real path of a java executable that only root can change. The worker builds with
+// an application's choice of Java only then.
+func systemJava(java string) (string, error) {
+	java, err := filepath.EvalSymlinks(java)
+	if err != nil {
+		return "", err
+	}
+	for path := java; filepath.IsAbs(path); path = filepath.Dir(path) {
+		if info, err := os.Lstat(path); err != nil || !onlyWritableBy(info, 0) {
+			break
+		}
+		if path == "/" {
+			return java, nil
+		}
+	}
+	return "", fmt.Errorf("the application's Java %s can be changed by accounts other than root", java)
+}
+
+func onlyWritableBy(info fs.FileInfo, uid int) bool {
+	return int(info.Sys().(*syscall.Stat_t).Uid) == uid && info.Mode().Perm()&0o022 == 0
+}
+
+// target identifies an archive.
+type target struct {
+	home        *Home
+	jdk         jdk
+	largeHeap   bool
+	slot, state string
+}
+
+// newTarget reads the state of the files that a JVM compares with those of an archive.
+func newTarget(home *Home, java string, largeHeap bool) (t target, err error) {
+	t = target{home: home, largeHeap: largeHeap}
+	if t.jdk, err = findJDK(java); err != nil {
+		return t, err
+	}
+	jars, err := expand(home.Jars)
+	if err != nil {
+		return t, err
+	}
+	state := sha256.New()
+	fmt.Fprintln(state, layoutVersion, trainingSum(), t.jdk.version)
+	jvm := []string{filepath.Join(t.jdk.home, "lib", "modules"), filepath.Join(t.jdk.home, "lib", "server", "libjvm.so")}
+	for _, path := range append(jvm, jars...) {
+		info, err := os.Stat(path)
+		if err != nil {
+			return t, err
+		}
+		fmt.Fprintln(state, path, info.Size(), info.ModTime().UnixNano())
+	}
+	slot := sha256.Sum256([]byte(home.Dir + "\x00" + t.jdk.home))
+	t.slot, t.state = fmt.Sprintf("%x", slot[:8]), fmt.Sprintf("%x", state.Sum(nil)[:8])
+	return t, nil
+}
+
+func (t target) layout() string {
+	if t.largeHeap {
+		return "large"
+	}
+	return "small"
+}
+
+// name returns the name of the entry's directory.
+func (t target) name() string { return t.slot + "-" + t.state + "-" + t.layout() }
+
+// expand replaces each DIR/* of a class path with the jars in DIR. Like the java launcher, it keeps the
+// order of the directory.
+func expand(classPath []string) (entries []string, err error) {
+	for _, entry := range classPath {
+		if filepath.Base(entry) != "*" {
+			entries = append(entries, entry)
+			continue
+		}
+		names, err := listDir(filepath.Dir(entry))
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return nil, err
+		}
+		for _, name := range names {
+			if strings.HasSuffix(name, ".jar") || strings.HasSuffix(name, ".JAR") {
+				entries = append(entries, filepath.Join(filepath.Dir(entry), name))
+			}
+		}
+	}
+	return entries, nil
+}
+
+// listDir returns the names in a directory, unsorted.
+func listDir(dir string) ([]string, error) {
+	f, err := os.OpenFile(dir, os.O_RDONLY|syscall.O_DIRECTORY, 0)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	return f.Readdirnames(-1)
+}
