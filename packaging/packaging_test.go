@@ -180,7 +180,7 @@ unit master & unit worker & wait`
 	r.write("etc/firesteel/worker.conf", strings.ReplaceAll(r.read("etc/firesteel/worker.conf"), "/opt/spark",
 		release[0].Home)+token+"\n")
 	cmd := exec.Command("unshare", "--net", "--pid", "--fork", "--kill-child", "sh", "-c", script, "sh", r.dir)
-	cmd.Env = []string{"PATH=/usr/sbin:/usr/bin:/sbin:/bin", "JAVA_HOME=" + java,
+	cmd.Env = []string{"PATH=/usr/sbin:/usr/bin:/sbin:/bin", "JAVA_HOME=" + java, "FIRESTEEL_CLASS_DATA=false",
 		"SPARK_WORKER_OPTS=-Dspark.firesteel.worker.allowRoot=true"} // systemd runs it as User=firesteel-worker
 	output, w := io.Pipe()
 	cmd.Stdout, cmd.Stderr = w, w

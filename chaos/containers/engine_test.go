@@ -61,7 +61,8 @@ func (e *engine) create(hostname string, env, volumes []string) *container {
 	host, err := e.net.Host(fmt.Sprint(hostname, len(e.net.Hosts())))
 	check(e.t, err)
 	c := &container{engine: e, hostname: hostname, host: host, root: filepath.Join(e.volumes, "root-"+host.Name),
-		env: slices.Concat([]string{"HOME=" + e.image.workDir, "HOSTNAME=" + hostname}, e.image.env, env)}
+		env: slices.Concat([]string{"HOME=" + e.image.workDir, "HOSTNAME=" + hostname, "FIRESTEEL_CLASS_DATA=false"},
+			e.image.env, env)}
 	shell(e.t, `cp -al "$1" "$2"; rm "$2/etc/hosts"`, e.image.root, c.root)
 	c.resolve(c)
 	for _, volume := range volumes {

@@ -39,6 +39,7 @@ func Environment(dir string) ([]string, error) {
 		"TMPDIR="+tmp,
 		"SPARK_NO_DAEMONIZE=1",
 		"PYTHONUNBUFFERED=1",
+		"FIRESTEEL_CLASS_DATA=false", // each worker would spend minutes on an archive of its own
 		// Settings of the user's own environment are removed.
 		"SPARK_HOME", "SPARK_DAEMON_JAVA_OPTS", "SPARK_MASTER_OPTS", "SPARK_WORKER_OPTS", "SPARK_SUBMIT_OPTS",
 		"PYSPARK_SUBMIT_ARGS",

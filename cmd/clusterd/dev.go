@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -164,6 +165,12 @@ func (d *devCluster) startWorker(ctx context.Context, i int, masters []string) (
 	}, d.env)
 	if err != nil {
 		return nil, err
+	}
+	if spark.ClassData.Dir == "" { // shared by the workers, and retained for the next run
+		spark.ClassData.Dir = filepath.Join(d.dir, "class-data")
+		if cache, err := os.UserCacheDir(); err == nil {
+			spark.ClassData.Dir = filepath.Join(cache, "firesteel", "class-data")
+		}
 	}
 	if i == 0 {
 		reportIgnored(spark.Ignored())

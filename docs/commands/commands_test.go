@@ -127,7 +127,7 @@ func newMachine(t *testing.T) *machine {
 		t.Fatal(err)
 	}
 	m := &machine{T: t, home: filepath.Join(dir, "home")}
-	m.env = []string{"HOME=" + m.home, "LANG=C.UTF-8", "TMPDIR=" + dir,
+	m.env = []string{"HOME=" + m.home, "LANG=C.UTF-8", "TMPDIR=" + dir, "FIRESTEEL_CLASS_DATA=false",
 		"SPARK_WORKER_OPTS=-Dspark.firesteel.worker.allowRoot=true", // the tests have no other user
 		"PATH=" + strings.Join(
 			[]string{bin, filepath.Dir(newest.Python), filepath.Join(g[0], "bin"), "/usr/sbin:/usr/bin:/sbin:/bin"},
