@@ -25,6 +25,7 @@ type MasterFlags struct {
 	Port           *int
 	WebUIPort      *int
 	RESTPort       *int
+	ConnectWarm    *int
 	PropertiesFile string
 	// SparkHome is the default of SPARK_HOME for the conf directory; it may be empty.
 	SparkHome string
@@ -72,6 +73,7 @@ type Master struct {
 	Failures       Failures // of workers
 	OIDC           OIDC     // by which people log in to the pages
 	ACLs           ACLs
+	ConnectServers ConnectServers
 	History        History // event logs and History Servers
 	Files          Files
 
@@ -111,6 +113,7 @@ func LoadMaster(flags MasterFlags, env Env) (Master, error) {
 	m.Failures, m.OIDC, m.ACLs = r.failures(), r.oidc(), r.acls()
 	m.History = r.history()
 	m.Files = r.files()
+	m.ConnectServers = r.connectServers(flags.ConnectWarm)
 	r.fail(conf.checkSecurity())
 	r.checkNames()
 	if err := r.err(); err != nil {

@@ -51,6 +51,10 @@ spark.firesteel.eventLog.maxSize: disk space on each master for event logs of cl
 spark.firesteel.uploads.maxSize: disk space on each master for the uploaded files of all users; 0 disables uploads
 spark.firesteel.uploads.quota: disk space on each master for the uploaded files of one user
 spark.firesteel.uploads.retention: how long an uploaded file is retained after it was last submitted
+spark.firesteel.connect.idleTimeout: time without requests, executions or streaming queries after which a Spark Connect server stops
+spark.firesteel.connect.maxServersPerUser: maximum number of Spark Connect servers of one user
+spark.firesteel.connect.warm: number of spare Spark Connect servers for users who share the cluster's account; --connect-warm takes precedence
+spark.firesteel.connect.warmUsers: comma-separated users with their own account, for each of whom one spare Spark Connect server is kept
 spark.firesteel.ui.oidc.clientId: OIDC client ID of this cluster
 spark.firesteel.ui.oidc.clientSecret: OIDC client secret
 spark.firesteel.ui.oidc.groupsClaim: claim that contains the user's groups

@@ -124,6 +124,8 @@ func commands() []Command {
 		&ConfigureQueues{DefaultQueueConfig(), false, new(uint64(0)), 3},
 		&MoveWork{"app-0000", DefaultQueueName, new(5), 3}, &HoldWork{"app-0000", true, true, 3},
 		&ReleaseReservations{[]ReservationKey{{"w", "app-0000"}}},
+		&ReportService{"driver-0000", "w", 4000, true}, &WithdrawService{"driver-0000", WithdrawnYielded, 3, 10},
+		&AssignSpare{"driver-0000", ServiceKey{ServiceConnect, "ana", "etl"}, "ana", Admission{Principal: "ana"}, 3},
 		&RegisterApplication{testApp(1), appIDs, 200, 6, 7},
 		&FinishApplication{"app-0000", AppFinished, "m", 5, 10, "driver", 1, true, 6, testFlapPenalty(), 1},
 		&RequestExecutors{"app-0000", []Profile{{ID: 1, Target: 3, Resources: []ResourceAmount{{"gpu", 1}}}}, "driver",
@@ -189,7 +191,8 @@ func TestCommandsRoundTrip(t *testing.T) {
 // The numbers of commands never change.
 func TestCommandNumbersNeverChange(t *testing.T) {
 	t.Parallel()
-	want := []uint16{1, 2, 3, 4, 5, 6, 7, 8, 9, 15, 75, 76, 78, 65, 66, 67, 77, 10, 11, 12, 13, 14, 20, 30, 31, 32, 33,
+	want := []uint16{1, 2, 3, 4, 5, 6, 7, 8, 9, 15, 75, 76, 78, 65, 66, 67, 77, 100, 102, 101,
+		10, 11, 12, 13, 14, 20, 30, 31, 32, 33,
 		34, 35, 40, 48, 41, 42, 43, 47, 44, 45, 46, 49, 50, 60, 61, 62, 63, 64, 51, 52, 53, 54, 16, 17}
 	for i, c := range commands() {
 		if numberOf(c) != want[i] {

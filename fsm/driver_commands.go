@@ -20,7 +20,7 @@ type SubmitDriver struct {
 // DriverSubmittedResult is the result of SubmitDriver.
 type DriverSubmittedResult struct {
 	DriverID  string `cbor:"1,keyasint"`
-	Duplicate bool   `cbor:"2,keyasint,omitempty"` // DriverID is the driver of an earlier submission with the same key
+	Duplicate bool   `cbor:"2,keyasint,omitempty"` // an earlier driver has the same key or ServiceKey
 }
 
 func (c *SubmitDriver) apply(t *txn) (any, *Refusal) {
@@ -51,6 +51,13 @@ func (c *SubmitDriver) apply(t *txn) (any, *Refusal) {
 	if refusal := in.Admission.check(); refusal != nil {
 		return nil, refusal
 	}
+	service, live, refusal := t.newService(&in)
+	if refusal != nil {
+		return nil, refusal
+	}
+	if live != nil {
+		return DriverSubmittedResult{DriverID: live.ID, Duplicate: true}, nil
+	}
 	t.nameOrigin(in.User)
 	t.counters.DriverSeq++
 	d := &Driver{
@@ -58,13 +65,14 @@ func (c *SubmitDriver) apply(t *txn) (any, *Refusal) {
 		MainClass:   in.MainClass,
 		Description: in.Description, Build: intern(in.Build), Submitted: in.Submitted, State: DriverSubmitted,
 		Program: clip(in.Program), AppName: clip(in.AppName), User: clip(in.User), SubmittedBy: t.origin,
-		Owner: in.Owner, SecretGeneration: generation, Job: in.Job, Admission: in.Admission,
+		Owner: in.Owner, SecretGeneration: generation, Job: in.Job, Admission: in.Admission, Service: service,
 	}
 	d.Admission = t.queued(d.QueueUser(), d.Admission)
 	d.ID = t.nextDriverID(c.ID)
 	d.RunID = d.ID
 	t.keepKey(c.Key, d.ID, in.Submitted+c.KeepMS)
 	t.drivers.Insert([]byte(d.ID), d)
+	t.indexService(d)
 	t.enqueue(d)
 	t.emit(Event{Kind: DriverChanged, Driver: d})
 	return DriverSubmittedResult{DriverID: d.ID}, nil
@@ -193,6 +201,7 @@ func (t *txn) endDriver(d *Driver, s DriverState, exception string, at int64, re
 	d = t.unplaceDriver(d, at)
 	t.dequeue(d.Seq)
 	t.drivers.Delete([]byte(d.ID))
+	t.unindexService(d)
 	for _, run := range d.Runs {
 		t.driverRuns.Delete([]byte(run))
 	}

@@ -11,6 +11,9 @@ func (d *Driver) Shape() Shape {
 	if d.Job != nil {
 		s.MemoryMB += d.Job.TaskMemoryMB
 	}
+	if d.Service != nil {
+		s.Labels = append([]string{firesteelWorkerLabel}, s.Labels...) // it sorts before all valid labels
+	}
 	return s
 }
 

@@ -191,5 +191,5 @@ func (s *State) checkDrivers() (errs []error) {
 		errs = append(errs, fmt.Errorf("%d keys of submissions, %d ends of keys", s.submissionKeys.Len(),
 			s.keysByExpiry.Len()))
 	}
-	return errs
+	return append(errs, s.checkServices()...)
 }

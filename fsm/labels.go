@@ -38,7 +38,7 @@ func CheckLabels(labels []string) error {
 // HasLabels reports whether the worker has all the labels.
 func (w *Worker) HasLabels(labels []string) bool {
 	for _, l := range labels {
-		if _, ok := slices.BinarySearch(w.Labels, l); !ok {
+		if _, ok := slices.BinarySearch(w.Labels, l); !ok && (l != firesteelWorkerLabel || w.Kind != WorkerGo) {
 			return false
 		}
 	}

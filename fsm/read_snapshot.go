@@ -183,6 +183,7 @@ func (t *txn) restoreWorker(w *Worker) error {
 func (t *txn) restoreDriver(d *Driver) error {
 	d.Build = intern(d.Build)
 	t.drivers.Insert([]byte(d.ID), d)
+	t.indexService(d)
 	for _, run := range d.Runs {
 		t.driverRuns.Insert([]byte(run), d.ID)
 	}

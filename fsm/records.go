@@ -297,6 +297,8 @@ type Driver struct {
 	Uploads *Uploads `cbor:"45,keyasint,omitempty"`
 	// Admission is empty for drivers that were submitted before format 4.
 	Admission Admission `cbor:"36,keyasint,omitempty"`
+	// Service is nil unless the masters run the driver as an on-demand server.
+	Service *Service `cbor:"100,keyasint,omitempty"`
 }
 
 // DriverRun is an earlier run of a driver.

@@ -152,6 +152,9 @@ func (r *restorer) addDriver(d *Driver) {
 	if _, live := r.driver(d.ID); live || r.endedDrivers[d.ID] || r.hasTakenRun(d) {
 		return
 	}
+	if d.Service != nil { // its token would not be valid; another one starts on demand
+		return
+	}
 	d = copyDriver(d)
 	r.txn.counters.DriverSeq++
 	d.Seq = r.txn.counters.DriverSeq

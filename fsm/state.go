@@ -37,6 +37,7 @@ type State struct {
 	queuedDrivers  tree[*Driver]        // those of them that may be placed, by shape and order
 	heldDrivers    tree[*Driver]        // the others, by worker
 	driversOn      tree[*Driver]        // running ones, by worker
+	services       tree[string]         // ServiceKey and order of live servers -> driver id
 
 	completedApps    tree[*CompletedApp] // by order of completion
 	completedDrivers tree[*Driver]
@@ -80,6 +81,7 @@ func emptyState() *State {
 		queuedDrivers:    newTree[*Driver](),
 		heldDrivers:      newTree[*Driver](),
 		driversOn:        newTree[*Driver](),
+		services:         newTree[string](),
 		completedApps:    newTree[*CompletedApp](),
 		completedDrivers: newTree[*Driver](),
 		tokens:           newTree[*Token](),

@@ -25,6 +25,7 @@ type txn struct {
 	executorsOn      edit[*Executor]
 	drivers          edit[*Driver]
 	driverRuns       edit[string]
+	services         edit[string]
 	driverApps       edit[uint64]
 	submissionKeys   edit[*submissionKey]
 	keysByExpiry     edit[*submissionKey]
@@ -74,6 +75,7 @@ func (s *State) begin() *txn {
 		executorsOn:      editOf(s.executorsOn),
 		drivers:          editOf(s.drivers),
 		driverRuns:       editOf(s.driverRuns),
+		services:         editOf(s.services),
 		driverApps:       editOf(s.driverApps),
 		submissionKeys:   editOf(s.submissionKeys),
 		keysByExpiry:     editOf(s.keysByExpiry),
@@ -114,6 +116,7 @@ func (t *txn) commit() *State {
 		executorsOn:      t.executorsOn.commit(),
 		drivers:          t.drivers.commit(),
 		driverRuns:       t.driverRuns.commit(),
+		services:         t.services.commit(),
 		driverApps:       t.driverApps.commit(),
 		submissionKeys:   t.submissionKeys.commit(),
 		keysByExpiry:     t.keysByExpiry.commit(),

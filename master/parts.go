@@ -40,6 +40,7 @@ func (m *Master) parts(p *ports) []func() component {
 		m.openAdmin,
 		m.openUsers,
 		m.openTelemetry,
+		m.openServices,
 		func() component { return m.serveSpark(p) },
 		m.openCertificates,
 		func() component { return m.serveGRPC(p) },

@@ -77,6 +77,8 @@ func (w *Worker) reportDriver(r launch.DriverReport) {
 		w.metrics.DriverEnded(r.State)
 		w.outbox.Put(&clusterpb.WorkerMessage{Message: &clusterpb.WorkerMessage_Driver{Driver: r.Proto()}})
 		w.uploader.Ended()
+	} else if r.ServicePort != 0 {
+		w.outbox.Put(&clusterpb.WorkerMessage{Message: &clusterpb.WorkerMessage_Driver{Driver: r.Proto()}})
 	}
 }
 
@@ -194,7 +196,7 @@ func (w *Worker) driverSpec(l *clusterpb.LaunchDriver) (launch.DriverSpec, error
 		Program: l.GetProgram(), AppName: l.GetAppName(), User: l.GetUser(), Owner: l.GetOwner(),
 		Resource: d.JarURL, Cores: d.Cores, MemoryMiB: d.MemoryMB, Supervise: d.Supervise, Command: d.Command,
 		Resources: convert.FromProtoResources(l.GetResources()), SparkHome: home.Dir, ModuleOptions: home.ModuleOptions,
-		UIToken: w.driverUIToken(l),
+		UIToken: w.driverUIToken(l), Service: w.serviceSpec(l),
 	}, nil
 }
 

@@ -115,10 +115,7 @@ func (s *Server) ownerOf(ctx context.Context) string {
 	if c == nil || !c.Role.Person() {
 		return ""
 	}
-	if _, managed := s.deps.State().User(c.User); !managed && s.deps.Settings.Auth.Newest(c.User) == "" {
-		return ""
-	}
-	return c.User
+	return s.OwnerFor(c.User)
 }
 
 // submittedDriver is a driver that is not committed yet.

@@ -2882,7 +2882,9 @@ type DriverView struct {
 	// Labels that its workers must have.
 	Labels []string `protobuf:"bytes,93,rep,name=labels,proto3" json:"labels,omitempty"`
 	// owner or operator; empty unless it is held.
-	HeldBy        string `protobuf:"bytes,94,opt,name=held_by,json=heldBy,proto3" json:"held_by,omitempty"`
+	HeldBy string `protobuf:"bytes,94,opt,name=held_by,json=heldBy,proto3" json:"held_by,omitempty"`
+	// Set if the masters run the driver as an on-demand server.
+	Service       *ServiceView `protobuf:"bytes,100,opt,name=service,proto3" json:"service,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3128,6 +3130,85 @@ func (x *DriverView) GetHeldBy() string {
 	return ""
 }
 
+func (x *DriverView) GetService() *ServiceView {
+	if x != nil {
+		return x.Service
+	}
+	return nil
+}
+
+type ServiceView struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// connect or history
+	Kind string `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
+	// For a spare, the user for whom it is reserved, if any.
+	User string `protobuf:"bytes,2,opt,name=user,proto3" json:"user,omitempty"`
+	// Empty for a spare.
+	Name string `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
+	// PENDING, STARTING, READY, WARMING, SPARE, STOPPING or STOPPED
+	State         string `protobuf:"bytes,4,opt,name=state,proto3" json:"state,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ServiceView) Reset() {
+	*x = ServiceView{}
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[38]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ServiceView) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ServiceView) ProtoMessage() {}
+
+func (x *ServiceView) ProtoReflect() protoreflect.Message {
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[38]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ServiceView.ProtoReflect.Descriptor instead.
+func (*ServiceView) Descriptor() ([]byte, []int) {
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{38}
+}
+
+func (x *ServiceView) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *ServiceView) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *ServiceView) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ServiceView) GetState() string {
+	if x != nil {
+		return x.State
+	}
+	return ""
+}
+
 type ShowDriverRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -3138,7 +3219,7 @@ type ShowDriverRequest struct {
 
 func (x *ShowDriverRequest) Reset() {
 	*x = ShowDriverRequest{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[38]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3150,7 +3231,7 @@ func (x *ShowDriverRequest) String() string {
 func (*ShowDriverRequest) ProtoMessage() {}
 
 func (x *ShowDriverRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[38]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3163,7 +3244,7 @@ func (x *ShowDriverRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowDriverRequest.ProtoReflect.Descriptor instead.
 func (*ShowDriverRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{38}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ShowDriverRequest) GetId() string {
@@ -3190,7 +3271,7 @@ type ShowDriverReply struct {
 
 func (x *ShowDriverReply) Reset() {
 	*x = ShowDriverReply{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[39]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3202,7 +3283,7 @@ func (x *ShowDriverReply) String() string {
 func (*ShowDriverReply) ProtoMessage() {}
 
 func (x *ShowDriverReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[39]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3215,7 +3296,7 @@ func (x *ShowDriverReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowDriverReply.ProtoReflect.Descriptor instead.
 func (*ShowDriverReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{39}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ShowDriverReply) GetIndex() uint64 {
@@ -3241,7 +3322,7 @@ type KillDriverRequest struct {
 
 func (x *KillDriverRequest) Reset() {
 	*x = KillDriverRequest{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[40]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3253,7 +3334,7 @@ func (x *KillDriverRequest) String() string {
 func (*KillDriverRequest) ProtoMessage() {}
 
 func (x *KillDriverRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[40]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3266,7 +3347,7 @@ func (x *KillDriverRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KillDriverRequest.ProtoReflect.Descriptor instead.
 func (*KillDriverRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{40}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *KillDriverRequest) GetId() string {
@@ -3286,7 +3367,7 @@ type KillDriverReply struct {
 
 func (x *KillDriverReply) Reset() {
 	*x = KillDriverReply{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[41]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3298,7 +3379,7 @@ func (x *KillDriverReply) String() string {
 func (*KillDriverReply) ProtoMessage() {}
 
 func (x *KillDriverReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[41]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3311,7 +3392,7 @@ func (x *KillDriverReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KillDriverReply.ProtoReflect.Descriptor instead.
 func (*KillDriverReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{41}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *KillDriverReply) GetWasWaiting() bool {
@@ -3330,7 +3411,7 @@ type WatchDriverRequest struct {
 
 func (x *WatchDriverRequest) Reset() {
 	*x = WatchDriverRequest{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[42]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3342,7 +3423,7 @@ func (x *WatchDriverRequest) String() string {
 func (*WatchDriverRequest) ProtoMessage() {}
 
 func (x *WatchDriverRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[42]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3355,7 +3436,7 @@ func (x *WatchDriverRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchDriverRequest.ProtoReflect.Descriptor instead.
 func (*WatchDriverRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{42}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *WatchDriverRequest) GetId() string {
@@ -3374,7 +3455,7 @@ type WatchDriverReply struct {
 
 func (x *WatchDriverReply) Reset() {
 	*x = WatchDriverReply{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[43]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3386,7 +3467,7 @@ func (x *WatchDriverReply) String() string {
 func (*WatchDriverReply) ProtoMessage() {}
 
 func (x *WatchDriverReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[43]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3399,7 +3480,7 @@ func (x *WatchDriverReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchDriverReply.ProtoReflect.Descriptor instead.
 func (*WatchDriverReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{43}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *WatchDriverReply) GetDriver() *DriverView {
@@ -3429,7 +3510,7 @@ type ReadLogRequest struct {
 
 func (x *ReadLogRequest) Reset() {
 	*x = ReadLogRequest{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[44]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3441,7 +3522,7 @@ func (x *ReadLogRequest) String() string {
 func (*ReadLogRequest) ProtoMessage() {}
 
 func (x *ReadLogRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[44]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3454,7 +3535,7 @@ func (x *ReadLogRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadLogRequest.ProtoReflect.Descriptor instead.
 func (*ReadLogRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{44}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ReadLogRequest) GetDriverId() string {
@@ -3531,7 +3612,7 @@ type ReadLogReply struct {
 
 func (x *ReadLogReply) Reset() {
 	*x = ReadLogReply{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[45]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3543,7 +3624,7 @@ func (x *ReadLogReply) String() string {
 func (*ReadLogReply) ProtoMessage() {}
 
 func (x *ReadLogReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[45]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3556,7 +3637,7 @@ func (x *ReadLogReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadLogReply.ProtoReflect.Descriptor instead.
 func (*ReadLogReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{45}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ReadLogReply) GetStart() int64 {
@@ -3639,7 +3720,7 @@ type SaveSnapshotRequest struct {
 
 func (x *SaveSnapshotRequest) Reset() {
 	*x = SaveSnapshotRequest{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[46]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3651,7 +3732,7 @@ func (x *SaveSnapshotRequest) String() string {
 func (*SaveSnapshotRequest) ProtoMessage() {}
 
 func (x *SaveSnapshotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[46]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3664,7 +3745,7 @@ func (x *SaveSnapshotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SaveSnapshotRequest.ProtoReflect.Descriptor instead.
 func (*SaveSnapshotRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{46}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *SaveSnapshotRequest) GetStale() bool {
@@ -3683,7 +3764,7 @@ type SaveSnapshotReply struct {
 
 func (x *SaveSnapshotReply) Reset() {
 	*x = SaveSnapshotReply{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[47]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3695,7 +3776,7 @@ func (x *SaveSnapshotReply) String() string {
 func (*SaveSnapshotReply) ProtoMessage() {}
 
 func (x *SaveSnapshotReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[47]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3708,7 +3789,7 @@ func (x *SaveSnapshotReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SaveSnapshotReply.ProtoReflect.Descriptor instead.
 func (*SaveSnapshotReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{47}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *SaveSnapshotReply) GetPiece() []byte {
@@ -3731,7 +3812,7 @@ type RestoreSnapshotRequest struct {
 
 func (x *RestoreSnapshotRequest) Reset() {
 	*x = RestoreSnapshotRequest{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[48]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3743,7 +3824,7 @@ func (x *RestoreSnapshotRequest) String() string {
 func (*RestoreSnapshotRequest) ProtoMessage() {}
 
 func (x *RestoreSnapshotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[48]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3756,7 +3837,7 @@ func (x *RestoreSnapshotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreSnapshotRequest.ProtoReflect.Descriptor instead.
 func (*RestoreSnapshotRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{48}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *RestoreSnapshotRequest) GetMessage() isRestoreSnapshotRequest_Message {
@@ -3814,7 +3895,7 @@ type RestoreOptions struct {
 
 func (x *RestoreOptions) Reset() {
 	*x = RestoreOptions{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[49]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3826,7 +3907,7 @@ func (x *RestoreOptions) String() string {
 func (*RestoreOptions) ProtoMessage() {}
 
 func (x *RestoreOptions) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[49]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3839,7 +3920,7 @@ func (x *RestoreOptions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreOptions.ProtoReflect.Descriptor instead.
 func (*RestoreOptions) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{49}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *RestoreOptions) GetConfirmed() bool {
@@ -3882,7 +3963,7 @@ type RestoreSnapshotReply struct {
 
 func (x *RestoreSnapshotReply) Reset() {
 	*x = RestoreSnapshotReply{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[50]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3894,7 +3975,7 @@ func (x *RestoreSnapshotReply) String() string {
 func (*RestoreSnapshotReply) ProtoMessage() {}
 
 func (x *RestoreSnapshotReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[50]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3907,7 +3988,7 @@ func (x *RestoreSnapshotReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreSnapshotReply.ProtoReflect.Descriptor instead.
 func (*RestoreSnapshotReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{50}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *RestoreSnapshotReply) GetIndex() uint64 {
@@ -3986,7 +4067,7 @@ type Origin struct {
 
 func (x *Origin) Reset() {
 	*x = Origin{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[51]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3998,7 +4079,7 @@ func (x *Origin) String() string {
 func (*Origin) ProtoMessage() {}
 
 func (x *Origin) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[51]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4011,7 +4092,7 @@ func (x *Origin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Origin.ProtoReflect.Descriptor instead.
 func (*Origin) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{51}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *Origin) GetUser() string {
@@ -4076,7 +4157,7 @@ type ListEventsRequest struct {
 
 func (x *ListEventsRequest) Reset() {
 	*x = ListEventsRequest{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[52]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4088,7 +4169,7 @@ func (x *ListEventsRequest) String() string {
 func (*ListEventsRequest) ProtoMessage() {}
 
 func (x *ListEventsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[52]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4101,7 +4182,7 @@ func (x *ListEventsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListEventsRequest.ProtoReflect.Descriptor instead.
 func (*ListEventsRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{52}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *ListEventsRequest) GetSince() uint64 {
@@ -4159,7 +4240,7 @@ type ListEventsReply struct {
 
 func (x *ListEventsReply) Reset() {
 	*x = ListEventsReply{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[53]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4171,7 +4252,7 @@ func (x *ListEventsReply) String() string {
 func (*ListEventsReply) ProtoMessage() {}
 
 func (x *ListEventsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[53]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4184,7 +4265,7 @@ func (x *ListEventsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListEventsReply.ProtoReflect.Descriptor instead.
 func (*ListEventsReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{53}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *ListEventsReply) GetIndex() uint64 {
@@ -4238,7 +4319,7 @@ type EventView struct {
 
 func (x *EventView) Reset() {
 	*x = EventView{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[54]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4250,7 +4331,7 @@ func (x *EventView) String() string {
 func (*EventView) ProtoMessage() {}
 
 func (x *EventView) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[54]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4263,7 +4344,7 @@ func (x *EventView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventView.ProtoReflect.Descriptor instead.
 func (*EventView) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{54}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *EventView) GetSeq() uint64 {
@@ -4384,7 +4465,7 @@ type ListAuditRequest struct {
 
 func (x *ListAuditRequest) Reset() {
 	*x = ListAuditRequest{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[55]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4396,7 +4477,7 @@ func (x *ListAuditRequest) String() string {
 func (*ListAuditRequest) ProtoMessage() {}
 
 func (x *ListAuditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[55]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4409,7 +4490,7 @@ func (x *ListAuditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditRequest.ProtoReflect.Descriptor instead.
 func (*ListAuditRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{55}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ListAuditRequest) GetSince() uint64 {
@@ -4474,7 +4555,7 @@ type ListAuditReply struct {
 
 func (x *ListAuditReply) Reset() {
 	*x = ListAuditReply{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[56]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4486,7 +4567,7 @@ func (x *ListAuditReply) String() string {
 func (*ListAuditReply) ProtoMessage() {}
 
 func (x *ListAuditReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[56]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4499,7 +4580,7 @@ func (x *ListAuditReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditReply.ProtoReflect.Descriptor instead.
 func (*ListAuditReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{56}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ListAuditReply) GetIndex() uint64 {
@@ -4540,7 +4621,7 @@ type AuditEntryView struct {
 
 func (x *AuditEntryView) Reset() {
 	*x = AuditEntryView{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[57]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4552,7 +4633,7 @@ func (x *AuditEntryView) String() string {
 func (*AuditEntryView) ProtoMessage() {}
 
 func (x *AuditEntryView) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[57]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4565,7 +4646,7 @@ func (x *AuditEntryView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditEntryView.ProtoReflect.Descriptor instead.
 func (*AuditEntryView) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{57}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *AuditEntryView) GetSeq() uint64 {
@@ -4612,7 +4693,7 @@ type ListFailoversRequest struct {
 
 func (x *ListFailoversRequest) Reset() {
 	*x = ListFailoversRequest{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[58]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4624,7 +4705,7 @@ func (x *ListFailoversRequest) String() string {
 func (*ListFailoversRequest) ProtoMessage() {}
 
 func (x *ListFailoversRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[58]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4637,7 +4718,7 @@ func (x *ListFailoversRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFailoversRequest.ProtoReflect.Descriptor instead.
 func (*ListFailoversRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{58}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *ListFailoversRequest) GetStale() bool {
@@ -4658,7 +4739,7 @@ type ListFailoversReply struct {
 
 func (x *ListFailoversReply) Reset() {
 	*x = ListFailoversReply{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[59]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4670,7 +4751,7 @@ func (x *ListFailoversReply) String() string {
 func (*ListFailoversReply) ProtoMessage() {}
 
 func (x *ListFailoversReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[59]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4683,7 +4764,7 @@ func (x *ListFailoversReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFailoversReply.ProtoReflect.Descriptor instead.
 func (*ListFailoversReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{59}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *ListFailoversReply) GetIndex() uint64 {
@@ -4724,7 +4805,7 @@ type FailoverView struct {
 
 func (x *FailoverView) Reset() {
 	*x = FailoverView{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[60]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4736,7 +4817,7 @@ func (x *FailoverView) String() string {
 func (*FailoverView) ProtoMessage() {}
 
 func (x *FailoverView) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[60]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4749,7 +4830,7 @@ func (x *FailoverView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FailoverView.ProtoReflect.Descriptor instead.
 func (*FailoverView) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{60}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *FailoverView) GetTerm() uint64 {
@@ -4830,7 +4911,7 @@ type DriverRunView struct {
 
 func (x *DriverRunView) Reset() {
 	*x = DriverRunView{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[61]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4842,7 +4923,7 @@ func (x *DriverRunView) String() string {
 func (*DriverRunView) ProtoMessage() {}
 
 func (x *DriverRunView) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[61]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4855,7 +4936,7 @@ func (x *DriverRunView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DriverRunView.ProtoReflect.Descriptor instead.
 func (*DriverRunView) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{61}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *DriverRunView) GetId() string {
@@ -4911,7 +4992,7 @@ type ExplainRequest struct {
 
 func (x *ExplainRequest) Reset() {
 	*x = ExplainRequest{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[62]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4923,7 +5004,7 @@ func (x *ExplainRequest) String() string {
 func (*ExplainRequest) ProtoMessage() {}
 
 func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[62]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4936,7 +5017,7 @@ func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainRequest.ProtoReflect.Descriptor instead.
 func (*ExplainRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{62}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *ExplainRequest) GetId() string {
@@ -4966,7 +5047,7 @@ type ExplainReply struct {
 
 func (x *ExplainReply) Reset() {
 	*x = ExplainReply{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[63]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4978,7 +5059,7 @@ func (x *ExplainReply) String() string {
 func (*ExplainReply) ProtoMessage() {}
 
 func (x *ExplainReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[63]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4991,7 +5072,7 @@ func (x *ExplainReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainReply.ProtoReflect.Descriptor instead.
 func (*ExplainReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{63}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *ExplainReply) GetIndex() uint64 {
@@ -5028,7 +5109,7 @@ type DriverReach struct {
 
 func (x *DriverReach) Reset() {
 	*x = DriverReach{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[64]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5040,7 +5121,7 @@ func (x *DriverReach) String() string {
 func (*DriverReach) ProtoMessage() {}
 
 func (x *DriverReach) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[64]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5053,7 +5134,7 @@ func (x *DriverReach) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DriverReach.ProtoReflect.Descriptor instead.
 func (*DriverReach) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{64}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *DriverReach) GetAddress() string {
@@ -5088,7 +5169,7 @@ type DriverDial struct {
 
 func (x *DriverDial) Reset() {
 	*x = DriverDial{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[65]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5100,7 +5181,7 @@ func (x *DriverDial) String() string {
 func (*DriverDial) ProtoMessage() {}
 
 func (x *DriverDial) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[65]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5113,7 +5194,7 @@ func (x *DriverDial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DriverDial.ProtoReflect.Descriptor instead.
 func (*DriverDial) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{65}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *DriverDial) GetWorkerId() string {
@@ -5155,7 +5236,7 @@ type Explanation struct {
 
 func (x *Explanation) Reset() {
 	*x = Explanation{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[66]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5167,7 +5248,7 @@ func (x *Explanation) String() string {
 func (*Explanation) ProtoMessage() {}
 
 func (x *Explanation) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[66]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5180,7 +5261,7 @@ func (x *Explanation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Explanation.ProtoReflect.Descriptor instead.
 func (*Explanation) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{66}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *Explanation) GetWaiting() *WaitingView {
@@ -5257,7 +5338,7 @@ type Capacity struct {
 
 func (x *Capacity) Reset() {
 	*x = Capacity{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[67]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5269,7 +5350,7 @@ func (x *Capacity) String() string {
 func (*Capacity) ProtoMessage() {}
 
 func (x *Capacity) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[67]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5282,7 +5363,7 @@ func (x *Capacity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Capacity.ProtoReflect.Descriptor instead.
 func (*Capacity) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{67}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *Capacity) GetCores() int32 {
@@ -5323,7 +5404,7 @@ type NearbyWorker struct {
 
 func (x *NearbyWorker) Reset() {
 	*x = NearbyWorker{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[68]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5335,7 +5416,7 @@ func (x *NearbyWorker) String() string {
 func (*NearbyWorker) ProtoMessage() {}
 
 func (x *NearbyWorker) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[68]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5348,7 +5429,7 @@ func (x *NearbyWorker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NearbyWorker.ProtoReflect.Descriptor instead.
 func (*NearbyWorker) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{68}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *NearbyWorker) GetWorkerId() string {
@@ -5401,7 +5482,7 @@ type Holder struct {
 
 func (x *Holder) Reset() {
 	*x = Holder{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[69]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5413,7 +5494,7 @@ func (x *Holder) String() string {
 func (*Holder) ProtoMessage() {}
 
 func (x *Holder) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[69]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5426,7 +5507,7 @@ func (x *Holder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Holder.ProtoReflect.Descriptor instead.
 func (*Holder) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{69}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *Holder) GetAppId() string {
@@ -5713,7 +5794,7 @@ const file_rpc_clusterpb_admin_proto_rawDesc = "" +
 	"\x05stale\x18\x01 \x01(\bR\x05stale\"d\n" +
 	"\x10ListDriversReply\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12:\n" +
-	"\adrivers\x18\x02 \x03(\v2 .firesteel.cluster.v1.DriverViewR\adrivers\"\x9d\a\n" +
+	"\adrivers\x18\x02 \x03(\v2 .firesteel.cluster.v1.DriverViewR\adrivers\"\xda\a\n" +
 	"\n" +
 	"DriverView\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x15\n" +
@@ -5751,7 +5832,13 @@ const file_rpc_clusterpb_admin_proto_rawDesc = "" +
 	"\x05queue\x18[ \x01(\tR\x05queue\x12\x1a\n" +
 	"\bpriority\x18\\ \x01(\x05R\bpriority\x12\x16\n" +
 	"\x06labels\x18] \x03(\tR\x06labels\x12\x17\n" +
-	"\aheld_by\x18^ \x01(\tR\x06heldBy\"9\n" +
+	"\aheld_by\x18^ \x01(\tR\x06heldBy\x12;\n" +
+	"\aservice\x18d \x01(\v2!.firesteel.cluster.v1.ServiceViewR\aservice\"_\n" +
+	"\vServiceView\x12\x12\n" +
+	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
+	"\x04user\x18\x02 \x01(\tR\x04user\x12\x12\n" +
+	"\x04name\x18\x03 \x01(\tR\x04name\x12\x14\n" +
+	"\x05state\x18\x04 \x01(\tR\x05state\"9\n" +
 	"\x11ShowDriverRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05stale\x18\x02 \x01(\bR\x05stale\"a\n" +
@@ -5979,7 +6066,7 @@ func file_rpc_clusterpb_admin_proto_rawDescGZIP() []byte {
 	return file_rpc_clusterpb_admin_proto_rawDescData
 }
 
-var file_rpc_clusterpb_admin_proto_msgTypes = make([]protoimpl.MessageInfo, 75)
+var file_rpc_clusterpb_admin_proto_msgTypes = make([]protoimpl.MessageInfo, 76)
 var file_rpc_clusterpb_admin_proto_goTypes = []any{
 	(*ExamineMachineRequest)(nil),  // 0: firesteel.cluster.v1.ExamineMachineRequest
 	(*ListSettingsRequest)(nil),    // 1: firesteel.cluster.v1.ListSettingsRequest
@@ -6019,53 +6106,54 @@ var file_rpc_clusterpb_admin_proto_goTypes = []any{
 	(*ListDriversRequest)(nil),     // 35: firesteel.cluster.v1.ListDriversRequest
 	(*ListDriversReply)(nil),       // 36: firesteel.cluster.v1.ListDriversReply
 	(*DriverView)(nil),             // 37: firesteel.cluster.v1.DriverView
-	(*ShowDriverRequest)(nil),      // 38: firesteel.cluster.v1.ShowDriverRequest
-	(*ShowDriverReply)(nil),        // 39: firesteel.cluster.v1.ShowDriverReply
-	(*KillDriverRequest)(nil),      // 40: firesteel.cluster.v1.KillDriverRequest
-	(*KillDriverReply)(nil),        // 41: firesteel.cluster.v1.KillDriverReply
-	(*WatchDriverRequest)(nil),     // 42: firesteel.cluster.v1.WatchDriverRequest
-	(*WatchDriverReply)(nil),       // 43: firesteel.cluster.v1.WatchDriverReply
-	(*ReadLogRequest)(nil),         // 44: firesteel.cluster.v1.ReadLogRequest
-	(*ReadLogReply)(nil),           // 45: firesteel.cluster.v1.ReadLogReply
-	(*SaveSnapshotRequest)(nil),    // 46: firesteel.cluster.v1.SaveSnapshotRequest
-	(*SaveSnapshotReply)(nil),      // 47: firesteel.cluster.v1.SaveSnapshotReply
-	(*RestoreSnapshotRequest)(nil), // 48: firesteel.cluster.v1.RestoreSnapshotRequest
-	(*RestoreOptions)(nil),         // 49: firesteel.cluster.v1.RestoreOptions
-	(*RestoreSnapshotReply)(nil),   // 50: firesteel.cluster.v1.RestoreSnapshotReply
-	(*Origin)(nil),                 // 51: firesteel.cluster.v1.Origin
-	(*ListEventsRequest)(nil),      // 52: firesteel.cluster.v1.ListEventsRequest
-	(*ListEventsReply)(nil),        // 53: firesteel.cluster.v1.ListEventsReply
-	(*EventView)(nil),              // 54: firesteel.cluster.v1.EventView
-	(*ListAuditRequest)(nil),       // 55: firesteel.cluster.v1.ListAuditRequest
-	(*ListAuditReply)(nil),         // 56: firesteel.cluster.v1.ListAuditReply
-	(*AuditEntryView)(nil),         // 57: firesteel.cluster.v1.AuditEntryView
-	(*ListFailoversRequest)(nil),   // 58: firesteel.cluster.v1.ListFailoversRequest
-	(*ListFailoversReply)(nil),     // 59: firesteel.cluster.v1.ListFailoversReply
-	(*FailoverView)(nil),           // 60: firesteel.cluster.v1.FailoverView
-	(*DriverRunView)(nil),          // 61: firesteel.cluster.v1.DriverRunView
-	(*ExplainRequest)(nil),         // 62: firesteel.cluster.v1.ExplainRequest
-	(*ExplainReply)(nil),           // 63: firesteel.cluster.v1.ExplainReply
-	(*DriverReach)(nil),            // 64: firesteel.cluster.v1.DriverReach
-	(*DriverDial)(nil),             // 65: firesteel.cluster.v1.DriverDial
-	(*Explanation)(nil),            // 66: firesteel.cluster.v1.Explanation
-	(*Capacity)(nil),               // 67: firesteel.cluster.v1.Capacity
-	(*NearbyWorker)(nil),           // 68: firesteel.cluster.v1.NearbyWorker
-	(*Holder)(nil),                 // 69: firesteel.cluster.v1.Holder
-	nil,                            // 70: firesteel.cluster.v1.WorkerView.ResourcesEntry
-	nil,                            // 71: firesteel.cluster.v1.WorkerView.ResourcesUsedEntry
-	nil,                            // 72: firesteel.cluster.v1.SubmitDriverRequest.PropertiesEntry
-	nil,                            // 73: firesteel.cluster.v1.SubmitDriverRequest.EnvironmentEntry
-	nil,                            // 74: firesteel.cluster.v1.Capacity.ResourcesEntry
-	(*ExamineMachine)(nil),         // 75: firesteel.cluster.v1.ExamineMachine
-	(*RefusedWorkers)(nil),         // 76: firesteel.cluster.v1.RefusedWorkers
-	(*AgentView)(nil),              // 77: firesteel.cluster.v1.AgentView
-	(*Addresses)(nil),              // 78: firesteel.cluster.v1.Addresses
-	(*ReloadWorkerRequest)(nil),    // 79: firesteel.cluster.v1.ReloadWorkerRequest
-	(*ReloadWorkerReply)(nil),      // 80: firesteel.cluster.v1.ReloadWorkerReply
-	(*MachineReport)(nil),          // 81: firesteel.cluster.v1.MachineReport
+	(*ServiceView)(nil),            // 38: firesteel.cluster.v1.ServiceView
+	(*ShowDriverRequest)(nil),      // 39: firesteel.cluster.v1.ShowDriverRequest
+	(*ShowDriverReply)(nil),        // 40: firesteel.cluster.v1.ShowDriverReply
+	(*KillDriverRequest)(nil),      // 41: firesteel.cluster.v1.KillDriverRequest
+	(*KillDriverReply)(nil),        // 42: firesteel.cluster.v1.KillDriverReply
+	(*WatchDriverRequest)(nil),     // 43: firesteel.cluster.v1.WatchDriverRequest
+	(*WatchDriverReply)(nil),       // 44: firesteel.cluster.v1.WatchDriverReply
+	(*ReadLogRequest)(nil),         // 45: firesteel.cluster.v1.ReadLogRequest
+	(*ReadLogReply)(nil),           // 46: firesteel.cluster.v1.ReadLogReply
+	(*SaveSnapshotRequest)(nil),    // 47: firesteel.cluster.v1.SaveSnapshotRequest
+	(*SaveSnapshotReply)(nil),      // 48: firesteel.cluster.v1.SaveSnapshotReply
+	(*RestoreSnapshotRequest)(nil), // 49: firesteel.cluster.v1.RestoreSnapshotRequest
+	(*RestoreOptions)(nil),         // 50: firesteel.cluster.v1.RestoreOptions
+	(*RestoreSnapshotReply)(nil),   // 51: firesteel.cluster.v1.RestoreSnapshotReply
+	(*Origin)(nil),                 // 52: firesteel.cluster.v1.Origin
+	(*ListEventsRequest)(nil),      // 53: firesteel.cluster.v1.ListEventsRequest
+	(*ListEventsReply)(nil),        // 54: firesteel.cluster.v1.ListEventsReply
+	(*EventView)(nil),              // 55: firesteel.cluster.v1.EventView
+	(*ListAuditRequest)(nil),       // 56: firesteel.cluster.v1.ListAuditRequest
+	(*ListAuditReply)(nil),         // 57: firesteel.cluster.v1.ListAuditReply
+	(*AuditEntryView)(nil),         // 58: firesteel.cluster.v1.AuditEntryView
+	(*ListFailoversRequest)(nil),   // 59: firesteel.cluster.v1.ListFailoversRequest
+	(*ListFailoversReply)(nil),     // 60: firesteel.cluster.v1.ListFailoversReply
+	(*FailoverView)(nil),           // 61: firesteel.cluster.v1.FailoverView
+	(*DriverRunView)(nil),          // 62: firesteel.cluster.v1.DriverRunView
+	(*ExplainRequest)(nil),         // 63: firesteel.cluster.v1.ExplainRequest
+	(*ExplainReply)(nil),           // 64: firesteel.cluster.v1.ExplainReply
+	(*DriverReach)(nil),            // 65: firesteel.cluster.v1.DriverReach
+	(*DriverDial)(nil),             // 66: firesteel.cluster.v1.DriverDial
+	(*Explanation)(nil),            // 67: firesteel.cluster.v1.Explanation
+	(*Capacity)(nil),               // 68: firesteel.cluster.v1.Capacity
+	(*NearbyWorker)(nil),           // 69: firesteel.cluster.v1.NearbyWorker
+	(*Holder)(nil),                 // 70: firesteel.cluster.v1.Holder
+	nil,                            // 71: firesteel.cluster.v1.WorkerView.ResourcesEntry
+	nil,                            // 72: firesteel.cluster.v1.WorkerView.ResourcesUsedEntry
+	nil,                            // 73: firesteel.cluster.v1.SubmitDriverRequest.PropertiesEntry
+	nil,                            // 74: firesteel.cluster.v1.SubmitDriverRequest.EnvironmentEntry
+	nil,                            // 75: firesteel.cluster.v1.Capacity.ResourcesEntry
+	(*ExamineMachine)(nil),         // 76: firesteel.cluster.v1.ExamineMachine
+	(*RefusedWorkers)(nil),         // 77: firesteel.cluster.v1.RefusedWorkers
+	(*AgentView)(nil),              // 78: firesteel.cluster.v1.AgentView
+	(*Addresses)(nil),              // 79: firesteel.cluster.v1.Addresses
+	(*ReloadWorkerRequest)(nil),    // 80: firesteel.cluster.v1.ReloadWorkerRequest
+	(*ReloadWorkerReply)(nil),      // 81: firesteel.cluster.v1.ReloadWorkerReply
+	(*MachineReport)(nil),          // 82: firesteel.cluster.v1.MachineReport
 }
 var file_rpc_clusterpb_admin_proto_depIdxs = []int32{
-	75, // 0: firesteel.cluster.v1.ExamineMachineRequest.examine:type_name -> firesteel.cluster.v1.ExamineMachine
+	76, // 0: firesteel.cluster.v1.ExamineMachineRequest.examine:type_name -> firesteel.cluster.v1.ExamineMachine
 	3,  // 1: firesteel.cluster.v1.ListSettingsReply.settings:type_name -> firesteel.cluster.v1.Setting
 	7,  // 2: firesteel.cluster.v1.ClusterStatusReply.masters:type_name -> firesteel.cluster.v1.MasterView
 	8,  // 3: firesteel.cluster.v1.ClusterStatusReply.workers:type_name -> firesteel.cluster.v1.WorkerTotals
@@ -6074,104 +6162,105 @@ var file_rpc_clusterpb_admin_proto_depIdxs = []int32{
 	11, // 6: firesteel.cluster.v1.ClusterStatusReply.waiting:type_name -> firesteel.cluster.v1.WaitingView
 	12, // 7: firesteel.cluster.v1.ClusterStatusReply.unhealthy_workers:type_name -> firesteel.cluster.v1.WorkerHealth
 	6,  // 8: firesteel.cluster.v1.ClusterStatusReply.worker_versions:type_name -> firesteel.cluster.v1.WorkerVersion
-	76, // 9: firesteel.cluster.v1.ClusterStatusReply.refused_workers:type_name -> firesteel.cluster.v1.RefusedWorkers
+	77, // 9: firesteel.cluster.v1.ClusterStatusReply.refused_workers:type_name -> firesteel.cluster.v1.RefusedWorkers
 	12, // 10: firesteel.cluster.v1.ClusterStatusReply.doubts:type_name -> firesteel.cluster.v1.WorkerHealth
 	15, // 11: firesteel.cluster.v1.ListWorkersReply.workers:type_name -> firesteel.cluster.v1.WorkerView
 	12, // 12: firesteel.cluster.v1.WorkerView.health:type_name -> firesteel.cluster.v1.WorkerHealth
-	70, // 13: firesteel.cluster.v1.WorkerView.resources:type_name -> firesteel.cluster.v1.WorkerView.ResourcesEntry
-	71, // 14: firesteel.cluster.v1.WorkerView.resources_used:type_name -> firesteel.cluster.v1.WorkerView.ResourcesUsedEntry
+	71, // 13: firesteel.cluster.v1.WorkerView.resources:type_name -> firesteel.cluster.v1.WorkerView.ResourcesEntry
+	72, // 14: firesteel.cluster.v1.WorkerView.resources_used:type_name -> firesteel.cluster.v1.WorkerView.ResourcesUsedEntry
 	12, // 15: firesteel.cluster.v1.WorkerView.doubt:type_name -> firesteel.cluster.v1.WorkerHealth
-	77, // 16: firesteel.cluster.v1.WorkerView.agent:type_name -> firesteel.cluster.v1.AgentView
+	78, // 16: firesteel.cluster.v1.WorkerView.agent:type_name -> firesteel.cluster.v1.AgentView
 	20, // 17: firesteel.cluster.v1.DrainWorkersReply.workers:type_name -> firesteel.cluster.v1.DrainedWorker
 	27, // 18: firesteel.cluster.v1.ListAppsReply.apps:type_name -> firesteel.cluster.v1.AppView
-	51, // 19: firesteel.cluster.v1.AppView.ended_by:type_name -> firesteel.cluster.v1.Origin
+	52, // 19: firesteel.cluster.v1.AppView.ended_by:type_name -> firesteel.cluster.v1.Origin
 	27, // 20: firesteel.cluster.v1.ShowAppReply.app:type_name -> firesteel.cluster.v1.AppView
 	30, // 21: firesteel.cluster.v1.ShowAppReply.executors:type_name -> firesteel.cluster.v1.ExecutorView
 	11, // 22: firesteel.cluster.v1.ShowAppReply.waiting:type_name -> firesteel.cluster.v1.WaitingView
-	72, // 23: firesteel.cluster.v1.SubmitDriverRequest.properties:type_name -> firesteel.cluster.v1.SubmitDriverRequest.PropertiesEntry
-	73, // 24: firesteel.cluster.v1.SubmitDriverRequest.environment:type_name -> firesteel.cluster.v1.SubmitDriverRequest.EnvironmentEntry
+	73, // 23: firesteel.cluster.v1.SubmitDriverRequest.properties:type_name -> firesteel.cluster.v1.SubmitDriverRequest.PropertiesEntry
+	74, // 24: firesteel.cluster.v1.SubmitDriverRequest.environment:type_name -> firesteel.cluster.v1.SubmitDriverRequest.EnvironmentEntry
 	37, // 25: firesteel.cluster.v1.ListDriversReply.drivers:type_name -> firesteel.cluster.v1.DriverView
-	61, // 26: firesteel.cluster.v1.DriverView.ended_runs:type_name -> firesteel.cluster.v1.DriverRunView
-	51, // 27: firesteel.cluster.v1.DriverView.submitted_by:type_name -> firesteel.cluster.v1.Origin
-	51, // 28: firesteel.cluster.v1.DriverView.killed_by:type_name -> firesteel.cluster.v1.Origin
-	37, // 29: firesteel.cluster.v1.ShowDriverReply.driver:type_name -> firesteel.cluster.v1.DriverView
-	37, // 30: firesteel.cluster.v1.WatchDriverReply.driver:type_name -> firesteel.cluster.v1.DriverView
-	49, // 31: firesteel.cluster.v1.RestoreSnapshotRequest.options:type_name -> firesteel.cluster.v1.RestoreOptions
-	54, // 32: firesteel.cluster.v1.ListEventsReply.events:type_name -> firesteel.cluster.v1.EventView
-	51, // 33: firesteel.cluster.v1.EventView.origin:type_name -> firesteel.cluster.v1.Origin
-	57, // 34: firesteel.cluster.v1.ListAuditReply.entries:type_name -> firesteel.cluster.v1.AuditEntryView
-	51, // 35: firesteel.cluster.v1.AuditEntryView.origin:type_name -> firesteel.cluster.v1.Origin
-	60, // 36: firesteel.cluster.v1.ListFailoversReply.failovers:type_name -> firesteel.cluster.v1.FailoverView
-	66, // 37: firesteel.cluster.v1.ExplainReply.explanations:type_name -> firesteel.cluster.v1.Explanation
-	64, // 38: firesteel.cluster.v1.ExplainReply.driver:type_name -> firesteel.cluster.v1.DriverReach
-	65, // 39: firesteel.cluster.v1.DriverReach.tried:type_name -> firesteel.cluster.v1.DriverDial
-	11, // 40: firesteel.cluster.v1.Explanation.waiting:type_name -> firesteel.cluster.v1.WaitingView
-	67, // 41: firesteel.cluster.v1.Explanation.needs:type_name -> firesteel.cluster.v1.Capacity
-	68, // 42: firesteel.cluster.v1.Explanation.nearest:type_name -> firesteel.cluster.v1.NearbyWorker
-	74, // 43: firesteel.cluster.v1.Capacity.resources:type_name -> firesteel.cluster.v1.Capacity.ResourcesEntry
-	67, // 44: firesteel.cluster.v1.NearbyWorker.lacks:type_name -> firesteel.cluster.v1.Capacity
-	67, // 45: firesteel.cluster.v1.NearbyWorker.lacks_empty:type_name -> firesteel.cluster.v1.Capacity
-	69, // 46: firesteel.cluster.v1.NearbyWorker.holders:type_name -> firesteel.cluster.v1.Holder
-	67, // 47: firesteel.cluster.v1.Holder.uses:type_name -> firesteel.cluster.v1.Capacity
-	78, // 48: firesteel.cluster.v1.WorkerView.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
-	78, // 49: firesteel.cluster.v1.WorkerView.ResourcesUsedEntry.value:type_name -> firesteel.cluster.v1.Addresses
-	4,  // 50: firesteel.cluster.v1.Admin.Status:input_type -> firesteel.cluster.v1.ClusterStatusRequest
-	13, // 51: firesteel.cluster.v1.Admin.ListWorkers:input_type -> firesteel.cluster.v1.ListWorkersRequest
-	18, // 52: firesteel.cluster.v1.Admin.DrainWorkers:input_type -> firesteel.cluster.v1.DrainWorkersRequest
-	21, // 53: firesteel.cluster.v1.Admin.EvictWorkers:input_type -> firesteel.cluster.v1.EvictWorkersRequest
-	23, // 54: firesteel.cluster.v1.Admin.UndrainWorker:input_type -> firesteel.cluster.v1.UndrainWorkerRequest
-	79, // 55: firesteel.cluster.v1.Admin.ReloadWorker:input_type -> firesteel.cluster.v1.ReloadWorkerRequest
-	16, // 56: firesteel.cluster.v1.Admin.DrainWorker:input_type -> firesteel.cluster.v1.DrainWorkerRequest
-	25, // 57: firesteel.cluster.v1.Admin.ListApps:input_type -> firesteel.cluster.v1.ListAppsRequest
-	28, // 58: firesteel.cluster.v1.Admin.ShowApp:input_type -> firesteel.cluster.v1.ShowAppRequest
-	31, // 59: firesteel.cluster.v1.Admin.KillApp:input_type -> firesteel.cluster.v1.KillAppRequest
-	33, // 60: firesteel.cluster.v1.Admin.SubmitDriver:input_type -> firesteel.cluster.v1.SubmitDriverRequest
-	35, // 61: firesteel.cluster.v1.Admin.ListDrivers:input_type -> firesteel.cluster.v1.ListDriversRequest
-	38, // 62: firesteel.cluster.v1.Admin.ShowDriver:input_type -> firesteel.cluster.v1.ShowDriverRequest
-	40, // 63: firesteel.cluster.v1.Admin.KillDriver:input_type -> firesteel.cluster.v1.KillDriverRequest
-	42, // 64: firesteel.cluster.v1.Admin.WatchDriver:input_type -> firesteel.cluster.v1.WatchDriverRequest
-	44, // 65: firesteel.cluster.v1.Admin.ReadLog:input_type -> firesteel.cluster.v1.ReadLogRequest
-	52, // 66: firesteel.cluster.v1.Admin.ListEvents:input_type -> firesteel.cluster.v1.ListEventsRequest
-	52, // 67: firesteel.cluster.v1.Admin.WatchEvents:input_type -> firesteel.cluster.v1.ListEventsRequest
-	55, // 68: firesteel.cluster.v1.Admin.ListAudit:input_type -> firesteel.cluster.v1.ListAuditRequest
-	58, // 69: firesteel.cluster.v1.Admin.ListFailovers:input_type -> firesteel.cluster.v1.ListFailoversRequest
-	62, // 70: firesteel.cluster.v1.Admin.Explain:input_type -> firesteel.cluster.v1.ExplainRequest
-	46, // 71: firesteel.cluster.v1.Admin.SaveSnapshot:input_type -> firesteel.cluster.v1.SaveSnapshotRequest
-	46, // 72: firesteel.cluster.v1.Admin.SaveSnapshotWithKeys:input_type -> firesteel.cluster.v1.SaveSnapshotRequest
-	48, // 73: firesteel.cluster.v1.Admin.RestoreSnapshot:input_type -> firesteel.cluster.v1.RestoreSnapshotRequest
-	0,  // 74: firesteel.cluster.v1.Admin.ExamineMachine:input_type -> firesteel.cluster.v1.ExamineMachineRequest
-	1,  // 75: firesteel.cluster.v1.Admin.ListSettings:input_type -> firesteel.cluster.v1.ListSettingsRequest
-	5,  // 76: firesteel.cluster.v1.Admin.Status:output_type -> firesteel.cluster.v1.ClusterStatusReply
-	14, // 77: firesteel.cluster.v1.Admin.ListWorkers:output_type -> firesteel.cluster.v1.ListWorkersReply
-	19, // 78: firesteel.cluster.v1.Admin.DrainWorkers:output_type -> firesteel.cluster.v1.DrainWorkersReply
-	22, // 79: firesteel.cluster.v1.Admin.EvictWorkers:output_type -> firesteel.cluster.v1.EvictWorkersReply
-	24, // 80: firesteel.cluster.v1.Admin.UndrainWorker:output_type -> firesteel.cluster.v1.UndrainWorkerReply
-	80, // 81: firesteel.cluster.v1.Admin.ReloadWorker:output_type -> firesteel.cluster.v1.ReloadWorkerReply
-	17, // 82: firesteel.cluster.v1.Admin.DrainWorker:output_type -> firesteel.cluster.v1.DrainWorkerReply
-	26, // 83: firesteel.cluster.v1.Admin.ListApps:output_type -> firesteel.cluster.v1.ListAppsReply
-	29, // 84: firesteel.cluster.v1.Admin.ShowApp:output_type -> firesteel.cluster.v1.ShowAppReply
-	32, // 85: firesteel.cluster.v1.Admin.KillApp:output_type -> firesteel.cluster.v1.KillAppReply
-	34, // 86: firesteel.cluster.v1.Admin.SubmitDriver:output_type -> firesteel.cluster.v1.SubmitDriverReply
-	36, // 87: firesteel.cluster.v1.Admin.ListDrivers:output_type -> firesteel.cluster.v1.ListDriversReply
-	39, // 88: firesteel.cluster.v1.Admin.ShowDriver:output_type -> firesteel.cluster.v1.ShowDriverReply
-	41, // 89: firesteel.cluster.v1.Admin.KillDriver:output_type -> firesteel.cluster.v1.KillDriverReply
-	43, // 90: firesteel.cluster.v1.Admin.WatchDriver:output_type -> firesteel.cluster.v1.WatchDriverReply
-	45, // 91: firesteel.cluster.v1.Admin.ReadLog:output_type -> firesteel.cluster.v1.ReadLogReply
-	53, // 92: firesteel.cluster.v1.Admin.ListEvents:output_type -> firesteel.cluster.v1.ListEventsReply
-	53, // 93: firesteel.cluster.v1.Admin.WatchEvents:output_type -> firesteel.cluster.v1.ListEventsReply
-	56, // 94: firesteel.cluster.v1.Admin.ListAudit:output_type -> firesteel.cluster.v1.ListAuditReply
-	59, // 95: firesteel.cluster.v1.Admin.ListFailovers:output_type -> firesteel.cluster.v1.ListFailoversReply
-	63, // 96: firesteel.cluster.v1.Admin.Explain:output_type -> firesteel.cluster.v1.ExplainReply
-	47, // 97: firesteel.cluster.v1.Admin.SaveSnapshot:output_type -> firesteel.cluster.v1.SaveSnapshotReply
-	47, // 98: firesteel.cluster.v1.Admin.SaveSnapshotWithKeys:output_type -> firesteel.cluster.v1.SaveSnapshotReply
-	50, // 99: firesteel.cluster.v1.Admin.RestoreSnapshot:output_type -> firesteel.cluster.v1.RestoreSnapshotReply
-	81, // 100: firesteel.cluster.v1.Admin.ExamineMachine:output_type -> firesteel.cluster.v1.MachineReport
-	2,  // 101: firesteel.cluster.v1.Admin.ListSettings:output_type -> firesteel.cluster.v1.ListSettingsReply
-	76, // [76:102] is the sub-list for method output_type
-	50, // [50:76] is the sub-list for method input_type
-	50, // [50:50] is the sub-list for extension type_name
-	50, // [50:50] is the sub-list for extension extendee
-	0,  // [0:50] is the sub-list for field type_name
+	62, // 26: firesteel.cluster.v1.DriverView.ended_runs:type_name -> firesteel.cluster.v1.DriverRunView
+	52, // 27: firesteel.cluster.v1.DriverView.submitted_by:type_name -> firesteel.cluster.v1.Origin
+	52, // 28: firesteel.cluster.v1.DriverView.killed_by:type_name -> firesteel.cluster.v1.Origin
+	38, // 29: firesteel.cluster.v1.DriverView.service:type_name -> firesteel.cluster.v1.ServiceView
+	37, // 30: firesteel.cluster.v1.ShowDriverReply.driver:type_name -> firesteel.cluster.v1.DriverView
+	37, // 31: firesteel.cluster.v1.WatchDriverReply.driver:type_name -> firesteel.cluster.v1.DriverView
+	50, // 32: firesteel.cluster.v1.RestoreSnapshotRequest.options:type_name -> firesteel.cluster.v1.RestoreOptions
+	55, // 33: firesteel.cluster.v1.ListEventsReply.events:type_name -> firesteel.cluster.v1.EventView
+	52, // 34: firesteel.cluster.v1.EventView.origin:type_name -> firesteel.cluster.v1.Origin
+	58, // 35: firesteel.cluster.v1.ListAuditReply.entries:type_name -> firesteel.cluster.v1.AuditEntryView
+	52, // 36: firesteel.cluster.v1.AuditEntryView.origin:type_name -> firesteel.cluster.v1.Origin
+	61, // 37: firesteel.cluster.v1.ListFailoversReply.failovers:type_name -> firesteel.cluster.v1.FailoverView
+	67, // 38: firesteel.cluster.v1.ExplainReply.explanations:type_name -> firesteel.cluster.v1.Explanation
+	65, // 39: firesteel.cluster.v1.ExplainReply.driver:type_name -> firesteel.cluster.v1.DriverReach
+	66, // 40: firesteel.cluster.v1.DriverReach.tried:type_name -> firesteel.cluster.v1.DriverDial
+	11, // 41: firesteel.cluster.v1.Explanation.waiting:type_name -> firesteel.cluster.v1.WaitingView
+	68, // 42: firesteel.cluster.v1.Explanation.needs:type_name -> firesteel.cluster.v1.Capacity
+	69, // 43: firesteel.cluster.v1.Explanation.nearest:type_name -> firesteel.cluster.v1.NearbyWorker
+	75, // 44: firesteel.cluster.v1.Capacity.resources:type_name -> firesteel.cluster.v1.Capacity.ResourcesEntry
+	68, // 45: firesteel.cluster.v1.NearbyWorker.lacks:type_name -> firesteel.cluster.v1.Capacity
+	68, // 46: firesteel.cluster.v1.NearbyWorker.lacks_empty:type_name -> firesteel.cluster.v1.Capacity
+	70, // 47: firesteel.cluster.v1.NearbyWorker.holders:type_name -> firesteel.cluster.v1.Holder
+	68, // 48: firesteel.cluster.v1.Holder.uses:type_name -> firesteel.cluster.v1.Capacity
+	79, // 49: firesteel.cluster.v1.WorkerView.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
+	79, // 50: firesteel.cluster.v1.WorkerView.ResourcesUsedEntry.value:type_name -> firesteel.cluster.v1.Addresses
+	4,  // 51: firesteel.cluster.v1.Admin.Status:input_type -> firesteel.cluster.v1.ClusterStatusRequest
+	13, // 52: firesteel.cluster.v1.Admin.ListWorkers:input_type -> firesteel.cluster.v1.ListWorkersRequest
+	18, // 53: firesteel.cluster.v1.Admin.DrainWorkers:input_type -> firesteel.cluster.v1.DrainWorkersRequest
+	21, // 54: firesteel.cluster.v1.Admin.EvictWorkers:input_type -> firesteel.cluster.v1.EvictWorkersRequest
+	23, // 55: firesteel.cluster.v1.Admin.UndrainWorker:input_type -> firesteel.cluster.v1.UndrainWorkerRequest
+	80, // 56: firesteel.cluster.v1.Admin.ReloadWorker:input_type -> firesteel.cluster.v1.ReloadWorkerRequest
+	16, // 57: firesteel.cluster.v1.Admin.DrainWorker:input_type -> firesteel.cluster.v1.DrainWorkerRequest
+	25, // 58: firesteel.cluster.v1.Admin.ListApps:input_type -> firesteel.cluster.v1.ListAppsRequest
+	28, // 59: firesteel.cluster.v1.Admin.ShowApp:input_type -> firesteel.cluster.v1.ShowAppRequest
+	31, // 60: firesteel.cluster.v1.Admin.KillApp:input_type -> firesteel.cluster.v1.KillAppRequest
+	33, // 61: firesteel.cluster.v1.Admin.SubmitDriver:input_type -> firesteel.cluster.v1.SubmitDriverRequest
+	35, // 62: firesteel.cluster.v1.Admin.ListDrivers:input_type -> firesteel.cluster.v1.ListDriversRequest
+	39, // 63: firesteel.cluster.v1.Admin.ShowDriver:input_type -> firesteel.cluster.v1.ShowDriverRequest
+	41, // 64: firesteel.cluster.v1.Admin.KillDriver:input_type -> firesteel.cluster.v1.KillDriverRequest
+	43, // 65: firesteel.cluster.v1.Admin.WatchDriver:input_type -> firesteel.cluster.v1.WatchDriverRequest
+	45, // 66: firesteel.cluster.v1.Admin.ReadLog:input_type -> firesteel.cluster.v1.ReadLogRequest
+	53, // 67: firesteel.cluster.v1.Admin.ListEvents:input_type -> firesteel.cluster.v1.ListEventsRequest
+	53, // 68: firesteel.cluster.v1.Admin.WatchEvents:input_type -> firesteel.cluster.v1.ListEventsRequest
+	56, // 69: firesteel.cluster.v1.Admin.ListAudit:input_type -> firesteel.cluster.v1.ListAuditRequest
+	59, // 70: firesteel.cluster.v1.Admin.ListFailovers:input_type -> firesteel.cluster.v1.ListFailoversRequest
+	63, // 71: firesteel.cluster.v1.Admin.Explain:input_type -> firesteel.cluster.v1.ExplainRequest
+	47, // 72: firesteel.cluster.v1.Admin.SaveSnapshot:input_type -> firesteel.cluster.v1.SaveSnapshotRequest
+	47, // 73: firesteel.cluster.v1.Admin.SaveSnapshotWithKeys:input_type -> firesteel.cluster.v1.SaveSnapshotRequest
+	49, // 74: firesteel.cluster.v1.Admin.RestoreSnapshot:input_type -> firesteel.cluster.v1.RestoreSnapshotRequest
+	0,  // 75: firesteel.cluster.v1.Admin.ExamineMachine:input_type -> firesteel.cluster.v1.ExamineMachineRequest
+	1,  // 76: firesteel.cluster.v1.Admin.ListSettings:input_type -> firesteel.cluster.v1.ListSettingsRequest
+	5,  // 77: firesteel.cluster.v1.Admin.Status:output_type -> firesteel.cluster.v1.ClusterStatusReply
+	14, // 78: firesteel.cluster.v1.Admin.ListWorkers:output_type -> firesteel.cluster.v1.ListWorkersReply
+	19, // 79: firesteel.cluster.v1.Admin.DrainWorkers:output_type -> firesteel.cluster.v1.DrainWorkersReply
+	22, // 80: firesteel.cluster.v1.Admin.EvictWorkers:output_type -> firesteel.cluster.v1.EvictWorkersReply
+	24, // 81: firesteel.cluster.v1.Admin.UndrainWorker:output_type -> firesteel.cluster.v1.UndrainWorkerReply
+	81, // 82: firesteel.cluster.v1.Admin.ReloadWorker:output_type -> firesteel.cluster.v1.ReloadWorkerReply
+	17, // 83: firesteel.cluster.v1.Admin.DrainWorker:output_type -> firesteel.cluster.v1.DrainWorkerReply
+	26, // 84: firesteel.cluster.v1.Admin.ListApps:output_type -> firesteel.cluster.v1.ListAppsReply
+	29, // 85: firesteel.cluster.v1.Admin.ShowApp:output_type -> firesteel.cluster.v1.ShowAppReply
+	32, // 86: firesteel.cluster.v1.Admin.KillApp:output_type -> firesteel.cluster.v1.KillAppReply
+	34, // 87: firesteel.cluster.v1.Admin.SubmitDriver:output_type -> firesteel.cluster.v1.SubmitDriverReply
+	36, // 88: firesteel.cluster.v1.Admin.ListDrivers:output_type -> firesteel.cluster.v1.ListDriversReply
+	40, // 89: firesteel.cluster.v1.Admin.ShowDriver:output_type -> firesteel.cluster.v1.ShowDriverReply
+	42, // 90: firesteel.cluster.v1.Admin.KillDriver:output_type -> firesteel.cluster.v1.KillDriverReply
+	44, // 91: firesteel.cluster.v1.Admin.WatchDriver:output_type -> firesteel.cluster.v1.WatchDriverReply
+	46, // 92: firesteel.cluster.v1.Admin.ReadLog:output_type -> firesteel.cluster.v1.ReadLogReply
+	54, // 93: firesteel.cluster.v1.Admin.ListEvents:output_type -> firesteel.cluster.v1.ListEventsReply
+	54, // 94: firesteel.cluster.v1.Admin.WatchEvents:output_type -> firesteel.cluster.v1.ListEventsReply
+	57, // 95: firesteel.cluster.v1.Admin.ListAudit:output_type -> firesteel.cluster.v1.ListAuditReply
+	60, // 96: firesteel.cluster.v1.Admin.ListFailovers:output_type -> firesteel.cluster.v1.ListFailoversReply
+	64, // 97: firesteel.cluster.v1.Admin.Explain:output_type -> firesteel.cluster.v1.ExplainReply
+	48, // 98: firesteel.cluster.v1.Admin.SaveSnapshot:output_type -> firesteel.cluster.v1.SaveSnapshotReply
+	48, // 99: firesteel.cluster.v1.Admin.SaveSnapshotWithKeys:output_type -> firesteel.cluster.v1.SaveSnapshotReply
+	51, // 100: firesteel.cluster.v1.Admin.RestoreSnapshot:output_type -> firesteel.cluster.v1.RestoreSnapshotReply
+	82, // 101: firesteel.cluster.v1.Admin.ExamineMachine:output_type -> firesteel.cluster.v1.MachineReport
+	2,  // 102: firesteel.cluster.v1.Admin.ListSettings:output_type -> firesteel.cluster.v1.ListSettingsReply
+	77, // [77:103] is the sub-list for method output_type
+	51, // [51:77] is the sub-list for method input_type
+	51, // [51:51] is the sub-list for extension type_name
+	51, // [51:51] is the sub-list for extension extendee
+	0,  // [0:51] is the sub-list for field type_name
 }
 
 func init() { file_rpc_clusterpb_admin_proto_init() }
@@ -6182,7 +6271,7 @@ func file_rpc_clusterpb_admin_proto_init() {
 	file_rpc_clusterpb_cluster_proto_init()
 	file_rpc_clusterpb_reload_proto_init()
 	file_rpc_clusterpb_admin_proto_msgTypes[30].OneofWrappers = []any{}
-	file_rpc_clusterpb_admin_proto_msgTypes[48].OneofWrappers = []any{
+	file_rpc_clusterpb_admin_proto_msgTypes[49].OneofWrappers = []any{
 		(*RestoreSnapshotRequest_Options)(nil),
 		(*RestoreSnapshotRequest_Piece)(nil),
 	}
@@ -6192,7 +6281,7 @@ func file_rpc_clusterpb_admin_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_rpc_clusterpb_admin_proto_rawDesc), len(file_rpc_clusterpb_admin_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   75,
+			NumMessages:   76,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -3758,7 +3758,9 @@ type DriverReport struct {
 	// Of ERROR: it could not be started through a fault of the worker's machine, such as a full disk. It is placed again.
 	WorkerFault bool `protobuf:"varint,4,opt,name=worker_fault,json=workerFault,proto3" json:"worker_fault,omitempty"`
 	// It could not be started for a reason that concerns only its owner, such as a missing account.
-	UserFault     bool `protobuf:"varint,80,opt,name=user_fault,json=userFault,proto3" json:"user_fault,omitempty"`
+	UserFault bool `protobuf:"varint,80,opt,name=user_fault,json=userFault,proto3" json:"user_fault,omitempty"`
+	// Of a running on-demand server: the port at which masters reach it; 0 until it accepts connections.
+	ServicePort   int32 `protobuf:"varint,100,opt,name=service_port,json=servicePort,proto3" json:"service_port,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3826,6 +3828,13 @@ func (x *DriverReport) GetUserFault() bool {
 		return x.UserFault
 	}
 	return false
+}
+
+func (x *DriverReport) GetServicePort() int32 {
+	if x != nil {
+		return x.ServicePort
+	}
+	return 0
 }
 
 // Goodbye means that the worker stops and has ended everything that it ran.
@@ -4765,7 +4774,10 @@ type LaunchDriver struct {
 	OwnerSecret           string `protobuf:"bytes,40,opt,name=owner_secret,json=ownerSecret,proto3" json:"owner_secret,omitempty"`
 	OwnerSecretGeneration int32  `protobuf:"varint,41,opt,name=owner_secret_generation,json=ownerSecretGeneration,proto3" json:"owner_secret_generation,omitempty"`
 	// The owner's number if the owner is a managed user, else 0. It determines the Unix account.
-	OwnerNumber   uint32 `protobuf:"varint,80,opt,name=owner_number,json=ownerNumber,proto3" json:"owner_number,omitempty"`
+	OwnerNumber uint32 `protobuf:"varint,80,opt,name=owner_number,json=ownerNumber,proto3" json:"owner_number,omitempty"`
+	// Of an on-demand server: its kind, and the secret that it requires of clients.
+	Service       string `protobuf:"bytes,100,opt,name=service,proto3" json:"service,omitempty"`
+	ServiceSecret []byte `protobuf:"bytes,101,opt,name=service_secret,json=serviceSecret,proto3" json:"service_secret,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4903,6 +4915,20 @@ func (x *LaunchDriver) GetOwnerNumber() uint32 {
 		return x.OwnerNumber
 	}
 	return 0
+}
+
+func (x *LaunchDriver) GetService() string {
+	if x != nil {
+		return x.Service
+	}
+	return ""
+}
+
+func (x *LaunchDriver) GetServiceSecret() []byte {
+	if x != nil {
+		return x.ServiceSecret
+	}
+	return nil
 }
 
 type KillDriver struct {
@@ -5905,14 +5931,15 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\tHeartbeat\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x127\n" +
 	"\x05usage\x18\x02 \x01(\v2!.firesteel.cluster.v1.WorkerUsageR\x05usage\"\x11\n" +
-	"\x0fDecommissioning\"\xba\x01\n" +
+	"\x0fDecommissioning\"\xdd\x01\n" +
 	"\fDriverReport\x12\x15\n" +
 	"\x06run_id\x18\x01 \x01(\tR\x05runId\x127\n" +
 	"\x05state\x18\x02 \x01(\x0e2!.firesteel.cluster.v1.DriverStateR\x05state\x12\x18\n" +
 	"\amessage\x18\x03 \x01(\tR\amessage\x12!\n" +
 	"\fworker_fault\x18\x04 \x01(\bR\vworkerFault\x12\x1d\n" +
 	"\n" +
-	"user_fault\x18P \x01(\bR\tuserFault\"!\n" +
+	"user_fault\x18P \x01(\bR\tuserFault\x12!\n" +
+	"\fservice_port\x18d \x01(\x05R\vservicePort\"!\n" +
 	"\aGoodbye\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\"\xa7\b\n" +
 	"\rMasterMessage\x12\x12\n" +
@@ -5984,7 +6011,7 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"executorId\x129\n" +
 	"\x05state\x18\x03 \x01(\x0e2#.firesteel.cluster.v1.ExecutorStateR\x05state\"\x14\n" +
 	"\x12DecommissionWorker\"\x14\n" +
-	"\x12RecommissionWorker\"\xe3\x04\n" +
+	"\x12RecommissionWorker\"\xa4\x05\n" +
 	"\fLaunchDriver\x12\x1b\n" +
 	"\tdriver_id\x18\x01 \x01(\tR\bdriverId\x12\x15\n" +
 	"\x06run_id\x18\x02 \x01(\tR\x05runId\x12\x18\n" +
@@ -6001,7 +6028,9 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\tmemory_mb\x18\f \x01(\x05R\bmemoryMb\x12!\n" +
 	"\fowner_secret\x18( \x01(\tR\vownerSecret\x126\n" +
 	"\x17owner_secret_generation\x18) \x01(\x05R\x15ownerSecretGeneration\x12!\n" +
-	"\fowner_number\x18P \x01(\rR\vownerNumber\x1a]\n" +
+	"\fowner_number\x18P \x01(\rR\vownerNumber\x12\x18\n" +
+	"\aservice\x18d \x01(\tR\aservice\x12%\n" +
+	"\x0eservice_secret\x18e \x01(\fR\rserviceSecret\x1a]\n" +
 	"\x0eResourcesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x125\n" +
 	"\x05value\x18\x02 \x01(\v2\x1f.firesteel.cluster.v1.AddressesR\x05value:\x028\x01\"#\n" +

@@ -37,6 +37,8 @@ type DriverSpec struct {
 	OwnerNumber uint32
 	// UIToken is the bearer token that the driver's web UI requires; "" leaves it open.
 	UIToken string
+	// Service is nil unless the driver is an on-demand server.
+	Service *ServiceSpec
 	// Job is set for the driver of a detached job, in place of a command and a Spark home. It is called
 	// at each start of the process, since the masters may have changed.
 	Job func() detached.Identity
@@ -76,6 +78,7 @@ type DriverReport struct {
 	WorkerFault bool      // ERROR because of this machine, see workerFault
 	UserFault   bool      // ERROR for a reason that concerns only its owner, see blame
 	At          time.Time // of the last change
+	ServicePort int       // at which masters reach an on-demand server; 0 until it is ready
 }
 
 // Final reports whether the run has ended.
@@ -85,6 +88,6 @@ func (r DriverReport) Final() bool { return r.State != fsm.DriverRunning }
 func (r DriverReport) Proto() *clusterpb.DriverReport {
 	return &clusterpb.DriverReport{
 		RunId: r.RunID, State: convert.ToProtoDriverState(r.State), Message: r.Message, WorkerFault: r.WorkerFault,
-		UserFault: r.UserFault,
+		UserFault: r.UserFault, ServicePort: int32(r.ServicePort),
 	}
 }

@@ -1,0 +1,60 @@
+package config
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// ConnectServers holds how masters run Spark Connect servers: spark.firesteel.connect.*.
+type ConnectServers struct {
+	Warm        int           // spare servers for the users who share the cluster's account
+	WarmUsers   []string      // users for each of whom one spare server is kept
+	IdleTimeout time.Duration // after which an unused server stops
+	MaxPerUser  int           // servers of one user
+	// Properties are the default Spark properties of servers.
+	Properties map[string]string
+}
+
+const (
+	keyConnectWarm       = "spark.firesteel.connect.warm"
+	keyConnectWarmUsers  = "spark.firesteel.connect.warmUsers"
+	keyConnectIdle       = "spark.firesteel.connect.idleTimeout"
+	keyConnectMaxPerUser = "spark.firesteel.connect.maxServersPerUser"
+	connectDefaultPrefix = "spark.firesteel.connect.default."
+)
+
+// MaxConnectWarm is the maximum of ConnectServers.Warm.
+const MaxConnectWarm = 100
+
+func (r *reader) connectServers(warm *int) ConnectServers {
+	c := ConnectServers{
+		Warm:        r.integer(0, keyConnectWarm),
+		WarmUsers:   slices.Compact(slices.Sorted(slices.Values(SplitList(r.str("", keyConnectWarmUsers))))),
+		IdleTimeout: r.between(5*time.Second, 30*24*time.Hour, time.Hour, keyConnectIdle),
+		MaxPerUser:  r.atLeast(1, 5, "The value should be positive.", keyConnectMaxPerUser),
+	}
+	name := keyConnectWarm
+	if warm != nil {
+		c.Warm, name = *warm, "--connect-warm"
+	}
+	if c.Warm < 0 || c.Warm > MaxConnectWarm {
+		r.refuse(name, strconv.Itoa(c.Warm), "The value should be between 0 and "+strconv.Itoa(MaxConnectWarm)+".")
+	}
+	for _, key := range r.conf.Keys() {
+		property, ok := strings.CutPrefix(key, connectDefaultPrefix)
+		if !ok {
+			continue
+		}
+		value, _ := r.conf.Raw(key)
+		if !strings.HasPrefix(property, "spark.") {
+			r.refuse(key, value, "The name should continue with a Spark property, such as spark.executor.memory.")
+		}
+		if c.Properties == nil {
+			c.Properties = map[string]string{}
+		}
+		c.Properties[property] = value
+	}
+	return c
+}

@@ -1,0 +1,191 @@
+package fsm
+
+import "math"
+
+// newService returns the marker of a submitted driver, or the live server that has its key. Both are nil
+// for an ordinary driver.
+func (t *txn) newService(in *Driver) (service *Service, live *Driver, refusal *Refusal) {
+	switch {
+	case in.Service == nil:
+		return nil, nil, nil
+	case !in.Service.Key.valid() || in.Supervise || in.Job != nil:
+		return nil, nil, &Refusal{CodeInvalid, RefusalInvalidService}
+	}
+	live, _ = t.liveService(in.Service.Key)
+	return &Service{Key: in.Service.Key}, live, nil
+}
+
+// putService stores a live server with another marker, and returns it.
+func (t *txn) putService(d *Driver, service Service) *Driver {
+	t.unindexService(d)
+	d = copyDriver(d)
+	d.Service = &service
+	t.indexService(d)
+	t.drivers.Insert([]byte(d.ID), d)
+	if d.Waiting() {
+		t.enqueue(d)
+	} else {
+		t.driversOn.Insert(driverOnKey(d), d)
+	}
+	return d
+}
+
+// ReportService records the port of a running server, or that it has been warmed up.
+type ReportService struct {
+	ID       string `cbor:"1,keyasint"`           // of the run
+	WorkerID string `cbor:"2,keyasint,omitempty"` // the reporting worker; empty for the leader
+	Port     int    `cbor:"3,keyasint,omitempty"` // 0 keeps the port
+	Warm     bool   `cbor:"4,keyasint,omitempty"`
+}
+
+func (c *ReportService) apply(t *txn) (any, *Refusal) {
+	d, ok := t.run(c.ID, c.WorkerID)
+	switch {
+	case !ok || d.Service == nil || d.State != DriverRunning:
+		return nil, &Refusal{CodeUnknownDriver, RefusalUnknownService}
+	case c.Port < 0 || c.Port > math.MaxUint16:
+		return nil, &Refusal{CodeInvalid, RefusalInvalidService}
+	}
+	service := *d.Service
+	if c.Port != 0 {
+		service.Port = c.Port
+	}
+	service.Warm = service.Warm || c.Warm
+	t.putService(d, service)
+	return nil, nil
+}
+
+// AssignSpare makes a running spare the server of a user, in that user's queue. The result is a
+// DriverSubmittedResult; if the key has a server already, it is that one.
+type AssignSpare struct {
+	ID  string     `cbor:"1,keyasint"`
+	Key ServiceKey `cbor:"2,keyasint"`
+	// Owner is what Driver.Owner of a new server would be. A process cannot change its account or secret.
+	Owner     string    `cbor:"3,keyasint,omitempty"`
+	Admission Admission `cbor:"4,keyasint,omitempty"`
+	At        int64     `cbor:"5,keyasint"`
+}
+
+func (c *AssignSpare) apply(t *txn) (any, *Refusal) {
+	if !c.Key.valid() || c.Key.Spare() || !c.Admission.bounded() {
+		return nil, &Refusal{CodeInvalid, RefusalInvalidService}
+	}
+	if live, ok := t.liveService(c.Key); ok {
+		return DriverSubmittedResult{DriverID: live.ID, Duplicate: true}, nil
+	}
+	d, ok := t.driver(c.ID)
+	if !ok || d.Service == nil {
+		return nil, &Refusal{CodeUnknownDriver, RefusalUnknownService}
+	}
+	next := c.Admission
+	next.Hold = NotHeld
+	to := driverAccount(&Driver{Admission: next, Owner: c.Owner, User: c.Key.User})
+	next = t.queued(to.user, next)
+	to.queue = next.Queue
+	apps := t.appsOf(d)
+	if !t.mayAssign(d, c) || !t.fitsAccount(d, apps, to, next.Labels) {
+		return nil, &Refusal{CodeInvalid, RefusalSpareUnusable}
+	}
+
+	t.nameOrigin(c.Key.User)
+	t.countDriver(d, -1)
+	d = t.settleDriver(d, c.At)
+	d.Admission, d.User, d.SubmittedBy = next, c.Key.User, t.origin
+	t.countDriver(d, 1)
+	service := *d.Service
+	service.Key, service.Assigned = c.Key, c.At
+	d = t.putService(d, service)
+	for _, a := range apps {
+		t.emit(Event{Kind: AppChanged, App: t.readmitApp(a, next, c.At)})
+	}
+	t.emit(Event{Kind: DriverChanged, Driver: d})
+	return DriverSubmittedResult{DriverID: d.ID}, nil
+}
+
+func (t *txn) appsOf(d *Driver) (apps []*App) {
+	for _, seq := range list(&t.driverApps, driverAppPrefix(d.ID)) {
+		if a, ok := t.apps.Get(seqKey(seq)); ok {
+			apps = append(apps, a)
+		}
+	}
+	return apps
+}
+
+// mayAssign reports whether a server is a usable spare with the account and secret that a new one would get.
+func (t *txn) mayAssign(d *Driver, c *AssignSpare) bool {
+	generation, revoked := t.secretOfDriver(c.Owner)
+	return d.Service.Key.Spare() && d.Service.Key.Kind == c.Key.Kind && d.State == DriverRunning && !d.Ending() &&
+		d.Admission.Hold == NotHeld && d.Owner == c.Owner && revoked == nil && d.SecretGeneration == generation
+}
+
+// fitsAccount reports whether a running driver and its applications could have been placed where they are
+// for another user and queue. A request for labels never fits: it would change the shapes of live applications.
+func (t *txn) fitsAccount(d *Driver, apps []*App, to account, labels []string) bool {
+	if len(labels)+len(d.Admission.Labels) > 0 {
+		return false
+	}
+	q := t.queue(to.queue)
+	if q == nil {
+		return true
+	}
+	held, workers := d.Holdings(), []string{d.WorkerID}
+	for _, a := range apps {
+		held = held.Plus(1, a.Holdings())
+		for _, e := range list(&t.executors, seqKey(a.Seq)) {
+			if !e.State.Finished() {
+				workers = append(workers, e.WorkerID)
+			}
+		}
+	}
+	for _, id := range workers {
+		if w, ok := t.worker(id); !ok || !w.HasLabels(q.Labels) {
+			return false
+		}
+	}
+	st := Standing{Capacity: t.queues.capacity, All: t.queues.all.Plus(-1, held)}
+	st.Queue, _ = t.queues.holdings.Get(queueHoldingsKey(to.queue))
+	st.User, _ = t.queues.holdings.Get(userHoldingsKey(to.queue, to.user))
+	from := driverAccount(d)
+	if from.queue == to.queue {
+		st.Queue = st.Queue.Plus(-1, held)
+	}
+	if from == to {
+		st.User = st.User.Plus(-1, held)
+	}
+	return q.Exceeded(&st, held) == WithinLimits
+}
+
+func (c *AssignSpare) action(result any) (action, subject string) {
+	if done, ok := result.(DriverSubmittedResult); ok && !done.Duplicate {
+		return auditAction("driver", "submit"), done.DriverID + " (spare)"
+	}
+	return "", ""
+}
+
+// WithdrawService stops a server on the masters' own initiative. Only WithdrawnUnplaced applies to a server
+// that is not a spare, so that a spare which was assigned meanwhile keeps running.
+type WithdrawService struct {
+	ID       string     `cbor:"1,keyasint"`
+	Reason   Withdrawal `cbor:"2,keyasint"`
+	At       int64      `cbor:"3,keyasint"`
+	Retained int        `cbor:"4,keyasint"`
+}
+
+func (c *WithdrawService) apply(t *txn) (any, *Refusal) {
+	d, ok := t.driver(c.ID)
+	switch {
+	case !ok || d.Service == nil:
+		return nil, &Refusal{CodeUnknownDriver, RefusalUnknownService}
+	case c.Reason == "" || len(c.Reason) > MaxServiceText:
+		return nil, &Refusal{CodeInvalid, RefusalInvalidService}
+	case d.Service.Key.Spare() == (c.Reason == WithdrawnUnplaced):
+		return nil, &Refusal{CodeInvalid, RefusalSpareUnusable}
+	case d.KillRequested:
+		return nil, nil
+	}
+	service := *d.Service
+	service.Withdrawn = c.Reason
+	t.putService(d, service)
+	_, refusal := (&KillDriver{ID: d.ID, At: c.At, Retained: c.Retained}).apply(t)
+	return nil, refusal
+}

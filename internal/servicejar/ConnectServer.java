@@ -1,0 +1,88 @@
+package firesteel;
+
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Paths;
+import org.apache.spark.SparkContext$;
+import org.apache.spark.sql.connect.service.SessionHolderInfo;
+import org.apache.spark.sql.connect.service.SparkConnectServer;
+import org.apache.spark.sql.connect.service.SparkConnectService$;
+
+/** Runs Spark's Connect server on a free port, reports the port to the worker, and exits when idle. */
+public final class ConnectServer {
+  public static void main(String[] args) {
+    System.setProperty("spark.connect.grpc.binding.address", System.getenv("FIRESTEEL_SERVICE_HOST"));
+    System.setProperty("spark.connect.grpc.binding.port", "0");
+    System.clearProperty("spark.connect.authenticate.token"); // it would replace the one in the environment
+    Thread watcher = new Thread(ConnectServer::watch, "firesteel-connect-watcher");
+    watcher.setDaemon(true);
+    watcher.start();
+    try {
+      SparkConnectServer.main(args);
+    } catch (Throwable e) {
+      fail(e);
+    }
+  }
+
+  /** Exits although Spark's threads are running. The first line of the cause is last, where the masters read it. */
+  private static void fail(Throwable e) {
+    e.printStackTrace();
+    System.err.println("Spark Connect server failed: " + e.toString().split("\n")[0]);
+    System.exit(1);
+  }
+
+  private static void watch() {
+    try {
+      while (SparkContext$.MODULE$.getActive().isEmpty() || !SparkConnectService$.MODULE$.started()) {
+        Thread.sleep(20);
+      }
+      Files.write(Paths.get(System.getenv("FIRESTEEL_SERVICE_PORT_FILE")),
+          (SparkConnectService$.MODULE$.localPort() + "\n").getBytes(StandardCharsets.US_ASCII));
+      long idleSeconds = Long.getLong("spark.firesteel.service.idleSeconds", 0);
+      long lastUse = System.currentTimeMillis();
+      while (idleSeconds <= 0 || System.currentTimeMillis() - lastUse < idleSeconds * 1000) {
+        Thread.sleep(1000);
+        if (SparkContext$.MODULE$.getActive().isEmpty()) {
+          System.err.println("Spark Connect server failed: its SparkContext has stopped");
+          System.exit(1);
+        }
+        lastUse = Math.max(lastUse, lastUse());
+      }
+      System.err.println("Stopping the Spark Connect server: idle for " + idleSeconds + " s");
+      System.exit(0);
+    } catch (Throwable e) {
+      fail(e);
+    }
+  }
+
+  /** Returns when the server last had a request, a running execution or a streaming query. */
+  private static long lastUse() {
+    SparkConnectService$ service = SparkConnectService$.MODULE$;
+    boolean streaming = streaming();
+    scala.util.Either<Object, ?> executions = service.listActiveExecutions(); // or else when the last one ended
+    long last = streaming || executions.isRight() ? System.currentTimeMillis() : (Long) executions.left().get();
+    scala.collection.Iterator<SessionHolderInfo> sessions = service.sessionManager().listActiveSessions().iterator();
+    while (sessions.hasNext()) {
+      SessionHolderInfo session = sessions.next();
+      last = Math.max(last, session.lastAccessTimeMs());
+      if (streaming) { // Spark stops the streaming queries of a session that expires; a lookup renews it
+        service.sessionManager().getIsolatedSessionIfPresent(session.key());
+      }
+    }
+    return last;
+  }
+
+  private static boolean streaming() {
+    ThreadGroup root = Thread.currentThread().getThreadGroup();
+    while (root.getParent() != null) {
+      root = root.getParent();
+    }
+    Thread[] threads = new Thread[2 * root.activeCount()];
+    for (int i = root.enumerate(threads) - 1; i >= 0; i--) {
+      if (threads[i].getName().startsWith("stream execution thread")) {
+        return true;
+      }
+    }
+    return false;
+  }
+}

@@ -1,0 +1,191 @@
+package services
+
+import (
+	"context"
+	"time"
+
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/fsm/history"
+	"github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/scheduler"
+)
+
+const (
+	// placementGrace is how long a server, or its first executor, may find no capacity. It covers a failover
+	// and the time in which the leader notices that a spare must yield.
+	placementGrace = 4 * time.Second
+	// recheck is the interval at which a starting server's placement is checked.
+	recheck = 250 * time.Millisecond
+)
+
+// Await waits until a server is ready. If the server or its first executor cannot be placed, it withdraws
+// the server and returns an *UnplacedError. If the server ends, it returns an *EndedError.
+func (m *Manager) Await(ctx context.Context, server Server) (Server, error) {
+	s, changes := m.deps.Subscribe()
+	defer changes.Close()
+	var checked, blockedSince time.Time
+	var reason string
+	for {
+		d, live := s.Driver(server.ID)
+		if !live || d.Ending() {
+			if err := m.endedError(ctx, s, server); reason == "" || err.Withdrawn != fsm.WithdrawnUnplaced {
+				return server, err
+			}
+			return server, &UnplacedError{Kind: server.Key.Kind, Reason: reason}
+		}
+		if ready(d) || time.Since(checked) >= recheck {
+			var relieved bool
+			checked = time.Now()
+			if reason, relieved = m.blocked(s, d); reason == "" || relieved || blockedSince.IsZero() {
+				blockedSince = checked
+			}
+			if reason == "" && ready(d) {
+				out := m.serverOf(s, d)
+				out.New = server.New
+				return out, nil
+			}
+			if checked.Sub(blockedSince) >= grace(s) {
+				m.withdrawUnplaced(ctx, d, reason)
+				return server, &UnplacedError{Kind: server.Key.Kind, Reason: reason}
+			}
+		}
+		wait, cancel := context.WithTimeout(ctx, recheck)
+		_, _, _ = changes.Next(wait) // a change, or time to check again
+		cancel()
+		if ctx.Err() != nil {
+			return server, ctx.Err()
+		}
+		s = m.deps.State()
+	}
+}
+
+// grace returns how long a server may be blocked. It includes the time after which preemption begins.
+func grace(s *fsm.State) time.Duration {
+	if c := s.QueueConfig(); c != nil && c.Preemption.Mode == fsm.PreemptionEnforce {
+		return placementGrace + min(time.Duration(c.Preemption.AfterMS)*time.Millisecond, time.Minute)
+	}
+	return placementGrace
+}
+
+// blocked returns why a server has no worker, or no executor although it wants one; "" if it has what it needs.
+// relieved is set if capacity is being freed.
+func (m *Manager) blocked(s *fsm.State, d *fsm.Driver) (reason string, relieved bool) {
+	wait, ok := m.waitOf(s, d)
+	if !ok {
+		return "", false
+	}
+	relieved = wait.Cause == scheduler.Reserved
+	for other := range s.Services() {
+		relieved = relieved || other.Ending() && !wait.Cause.NeedsOtherWorkers()
+	}
+	if wait.AppID != "" {
+		return "its first executor cannot be placed: " + wait.Reason, relieved
+	}
+	return "its driver cannot be placed: " + wait.Reason, relieved
+}
+
+func (m *Manager) waitOf(s *fsm.State, d *fsm.Driver) (wait scheduler.Wait, ok bool) {
+	explainer := scheduler.Explainer{State: s, Settings: m.deps.Scheduling, At: now()}
+	if d.Waiting() {
+		return explainer.Driver(d), true
+	}
+	for a := range s.AppsOfDriver(d) {
+		if a.Cores > 0 {
+			continue
+		}
+		for _, wait := range explainer.WaitingKinds() {
+			if wait.AppID == a.ID {
+				return wait, true
+			}
+		}
+	}
+	return wait, false
+}
+
+// Pending returns why a server has no worker yet; "" if it has one or has ended.
+func (m *Manager) Pending(server Server) string {
+	s := m.deps.State()
+	if d, ok := s.Driver(server.ID); ok && d.Waiting() {
+		return view.NewReader(s, m.deps.Scheduling, time.Now()).DriverReason(d)
+	}
+	return ""
+}
+
+func (m *Manager) withdrawUnplaced(ctx context.Context, d *fsm.Driver, reason string) {
+	m.deps.Log.Info("server not placed, withdrawing it", "driver", d.ID, "reason", reason)
+	ctx, cancel := m.deps.Submission.Bound(history.WithOrigin(context.WithoutCancel(ctx), nil))
+	defer cancel()
+	if err := m.withdraw(ctx, d, fsm.WithdrawnUnplaced); err != nil {
+		m.deps.Log.Warn("server not withdrawn", "driver", d.ID, "error", err)
+	}
+}
+
+// withdraw stops a server. One that has ended, or a spare that was assigned meanwhile, is no error.
+func (m *Manager) withdraw(ctx context.Context, d *fsm.Driver, reason fsm.Withdrawal) error {
+	err := m.deps.Propose(ctx, &fsm.WithdrawService{ID: d.ID, Reason: reason, At: now(),
+		Retained: m.deps.Settings.RetainedDrivers}, nil)
+	if fsm.RefusalCode(err) != fsm.CodeOK {
+		return nil
+	}
+	return err
+}
+
+// Ended waits until a server has ended or is being stopped. It returns an *EndedError, or the error of ctx.
+func (m *Manager) Ended(ctx context.Context, server Server) error {
+	s, changes := m.deps.Subscribe()
+	defer changes.Close()
+	for {
+		if d, live := s.Driver(server.ID); !live || d.Ending() {
+			return m.endedError(ctx, s, server)
+		}
+		var err error
+		if s, _, err = changes.Next(ctx); err != nil {
+			return err
+		}
+	}
+}
+
+// LastEnd returns how the last server with a key ended, without its log; nil if none is retained.
+func (m *Manager) LastEnd(key fsm.ServiceKey) *EndedError {
+	var last *fsm.Driver
+	s := m.deps.State()
+	consider := func(d *fsm.Driver) {
+		if d.Service != nil && d.Service.Key == key && (d.Ending() || d.State.Ends()) &&
+			(last == nil || d.Seq > last.Seq) {
+			last = d
+		}
+	}
+	for d := range s.CompletedDrivers() {
+		consider(d)
+	}
+	for d := range s.Services() {
+		consider(d)
+	}
+	if last == nil {
+		return nil
+	}
+	return endOf(last)
+}
+
+// logTimeout bounds the request for the log of a failed server.
+const logTimeout = 2 * time.Second
+
+func (m *Manager) endedError(ctx context.Context, s *fsm.State, server Server) *EndedError {
+	d, ok := s.Driver(server.ID)
+	if !ok {
+		d, ok = s.CompletedDriver(server.ID)
+	}
+	if !ok || d.Service == nil {
+		return &EndedError{Kind: server.Key.Kind, ID: server.ID, State: fsm.DriverError,
+			Reason: "its record is no longer retained"}
+	}
+	end := endOf(d)
+	if d.State == fsm.DriverFailed {
+		ctx, cancel := context.WithTimeout(ctx, logTimeout)
+		defer cancel()
+		if text, err := m.deps.Stderr(ctx, d.ID); err == nil {
+			end.LogTail = logTail(text)
+		}
+	}
+	return end
+}

@@ -1,0 +1,92 @@
+package services
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/master/submission"
+	rest "github.com/firesteel/firesteel/web/submission"
+)
+
+var (
+	// ErrNoRelease means that no ALIVE worker has a Spark version that can run the server.
+	ErrNoRelease = submission.ErrNoRelease
+	// ErrUnavailable means that there is no leader. The request may succeed later or on another master.
+	ErrUnavailable = rest.ErrUnavailable
+)
+
+// UnplacedError means that a server was withdrawn because the cluster has no capacity for it.
+type UnplacedError struct {
+	Kind   fsm.ServiceKind
+	Reason string // the scheduler's
+}
+
+func (e *UnplacedError) Error() string {
+	return fmt.Sprintf("cannot start a %s: %s", kinds[e.Kind].title, e.Reason)
+}
+
+// EndedError means that a server has ended or is being stopped.
+type EndedError struct {
+	Kind      fsm.ServiceKind
+	ID        string // of its driver
+	State     fsm.DriverState
+	Withdrawn fsm.Withdrawal
+	Reason    string
+	LogTail   string // what its log says about a failure; may be empty
+}
+
+func (e *EndedError) Error() string {
+	text := fmt.Sprintf("%s %s has stopped: %s", kinds[e.Kind].title, e.ID, e.Reason)
+	if e.LogTail != "" {
+		text += ": " + e.LogTail
+	}
+	if e.State == fsm.DriverFailed {
+		text += "; see clusterctl driver logs " + e.ID
+	}
+	return text
+}
+
+func endOf(d *fsm.Driver) *EndedError {
+	e := &EndedError{Kind: d.Service.Key.Kind, ID: d.ID, State: d.State, Withdrawn: d.Service.Withdrawn}
+	if !d.State.Ends() {
+		e.State = fsm.DriverKilled
+	}
+	switch {
+	case e.Withdrawn == fsm.WithdrawnUnplaced:
+		e.Reason = "the cluster had no capacity for it"
+	case d.KilledBy != nil:
+		e.Reason = "it was killed by " + d.KilledBy.Who()
+	case d.EvictRequested:
+		e.Reason = "its worker was drained"
+	case d.State == fsm.DriverFinished:
+		e.Reason = "it was idle"
+	default:
+		e.Reason = cmp.Or(d.Exception, "it was killed")
+	}
+	return e
+}
+
+// failureLine matches the lines of a JVM's log that state why it failed.
+var failureLine = regexp.MustCompile(
+	`^(Spark Connect server failed: |Exception in thread |Error: |Error occurred |Unrecognized |Invalid )|` +
+		`^(Caused by: )?[\w.$]+(Exception|Error)\b`)
+
+const maxLogTail = 500 // bytes
+
+// logTail returns the last line of a log that states a failure, or else its last line.
+func logTail(log string) string {
+	lines := strings.Split(strings.TrimSpace(log), "\n")
+	tail := lines[len(lines)-1]
+	for _, line := range slices.Backward(lines) {
+		if failureLine.MatchString(line) && !strings.HasPrefix(line, "Error: A fatal exception") &&
+			!strings.HasPrefix(line, "Error: Could not create") {
+			tail = strings.TrimPrefix(line, "Spark Connect server failed: ")
+			break
+		}
+	}
+	return strings.ToValidUTF8(tail[:min(len(tail), maxLogTail)], "")
+}

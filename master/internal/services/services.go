@@ -1,0 +1,135 @@
+// Package services runs servers on demand as unsupervised cluster-mode drivers: Spark Connect servers and
+// History Servers. Any master can start, find and dial one; the state guarantees one server for each kind,
+// user and name. The leader also keeps spare Connect servers warm, see Spares.
+package services
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"strings"
+	"time"
+
+	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/servicerelay"
+	"github.com/firesteel/firesteel/internal/uifilter"
+	"github.com/firesteel/firesteel/internal/util/hostport"
+	"github.com/firesteel/firesteel/master/submission"
+	"github.com/firesteel/firesteel/scheduler"
+	"github.com/firesteel/firesteel/security/access"
+	"github.com/firesteel/firesteel/spark/javaser"
+	"github.com/firesteel/firesteel/spark/messages"
+)
+
+// Deps is what a Manager needs of its master.
+type Deps struct {
+	Log        *slog.Logger
+	Settings   config.Master
+	Scheduling scheduler.Settings
+	Secrets    access.Secrets
+	Submission *submission.Server
+
+	State     func() *fsm.State
+	Subscribe func() (*fsm.State, *fsm.Subscription)
+	// Propose has a command committed by the leader and fills result, which may be nil.
+	Propose func(ctx context.Context, c fsm.Command, result any) error
+	// Stderr returns the last bytes that a driver has logged, if the caller of the context may read them.
+	Stderr func(ctx context.Context, driverID string) (string, error)
+}
+
+// Manager starts and finds servers. Its methods can be called on any master.
+type Manager struct{ deps Deps }
+
+// New returns a Manager.
+func New(d Deps) *Manager { return &Manager{d} }
+
+// Server is a server at one moment.
+type Server struct {
+	ID      string // of its driver
+	Key     fsm.ServiceKey
+	Version string // of Spark
+	Token   string // the bearer token that it requires
+	Ready   bool   // it accepts connections
+	New     bool   // this call has started it, or has assigned a spare
+}
+
+// LogValue implements slog.LogValuer, so that the token is never logged.
+func (s Server) LogValue() slog.Value { return slog.StringValue(s.ID) }
+
+func (m *Manager) serverOf(s *fsm.State, d *fsm.Driver) Server {
+	return Server{ID: d.ID, Key: d.Service.Key, Version: submission.VersionOf(s, d),
+		Token: uifilter.Token(m.deps.Secrets.OfService(s, d)), Ready: ready(d)}
+}
+
+func ready(d *fsm.Driver) bool {
+	return d.State == fsm.DriverRunning && d.Service.Port != 0 && !d.Ending()
+}
+
+// Find returns the server with a key from this master's state, which may be behind. It may not be ready.
+func (m *Manager) Find(key fsm.ServiceKey) (Server, bool) {
+	s := m.deps.State()
+	d, ok := s.Service(key)
+	if !ok {
+		return Server{}, false
+	}
+	return m.serverOf(s, d), true
+}
+
+// Ensure returns the ready server of a spec, after starting it if necessary. See Start and Await for errors.
+func (m *Manager) Ensure(ctx context.Context, spec Spec) (Server, error) {
+	server, err := m.Start(ctx, spec)
+	if err != nil || server.Ready {
+		return server, err
+	}
+	return m.Await(ctx, server)
+}
+
+// ErrNotReady is returned by Dial for a server that is starting or has stopped.
+var ErrNotReady = errors.New("the server is not running")
+
+// Dial connects to a ready server. On a cluster with certificates, the connection is encrypted up to the
+// server's worker.
+func (m *Manager) Dial(ctx context.Context, server Server) (net.Conn, error) {
+	d, ok := m.deps.State().Driver(server.ID)
+	if !ok || d.Service == nil || !ready(d) {
+		return nil, fmt.Errorf("connect to %s: %w", server.ID, ErrNotReady)
+	}
+	host := d.WorkerAddr[:strings.LastIndexByte(d.WorkerAddr, ':')]
+	conn, err := servicerelay.Dial(ctx, m.deps.Secrets.Credentials, hostport.Join(host, d.Service.Port), server.Token)
+	if err != nil {
+		return nil, fmt.Errorf("connect to %s: %w", server.ID, err)
+	}
+	return conn, nil
+}
+
+// Properties returns the Spark properties that a live server was started with.
+func (m *Manager) Properties(server Server) map[string]string {
+	properties := map[string]string{}
+	d, ok := m.deps.State().Driver(server.ID)
+	if !ok {
+		return properties
+	}
+	description, err := messages.DecodeDriverDescription(d.Description, javaser.DefaultLimits())
+	if err != nil {
+		m.deps.Log.Warn("driver description not readable", "driver", d.ID, "error", err)
+		return properties
+	}
+	for _, option := range description.Command.JavaOpts {
+		if strings.HasPrefix(option, "-Dspark.") {
+			key, value, _ := strings.Cut(option[len("-D"):], "=")
+			properties[key] = value
+		}
+	}
+	return properties
+}
+
+// Stop kills a server, if the caller of the context may. A server that has ended is no error.
+func (m *Manager) Stop(ctx context.Context, server Server) error {
+	_, err := m.deps.Submission.Kill(ctx, server.ID)
+	return err
+}
+
+func now() int64 { return time.Now().UnixMilli() }

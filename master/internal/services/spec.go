@@ -1,0 +1,119 @@
+package services
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/servicejar"
+	"github.com/firesteel/firesteel/master/internal/admission"
+	rest "github.com/firesteel/firesteel/web/submission"
+)
+
+// DefaultName is the name of a server whose client gives none.
+const DefaultName = "default"
+
+// Spec describes a server. Only Kind, By and Name matter if it is running already.
+type Spec struct {
+	Kind fsm.ServiceKind
+	By   admission.Submitter // determines the server's user, account and queue
+	Name string              // empty for DefaultName
+	// System marks a server that the cluster starts for its own purposes. It is admitted to the user's default
+	// queue if the requested one rejects it, and the caller of the context does not become an owner.
+	System bool
+
+	Version string // the client's Spark version, see submission.ServiceRelease; may be empty
+	Build   string // the label of a release; replaces Version
+	// A spare is assigned only if Properties, Environment, Args and Idle are all empty.
+	Properties, Environment map[string]string
+	Args                    []string
+	Idle                    time.Duration // after which an unused server exits; 0 for the default
+}
+
+// Key returns the key of the server.
+func (s Spec) Key() fsm.ServiceKey {
+	return fsm.ServiceKey{Kind: s.Kind, User: cmp.Or(s.By.User, s.By.Claimed), Name: cmp.Or(s.Name, DefaultName)}
+}
+
+func (s Spec) standard() bool {
+	return len(s.Properties)+len(s.Environment)+len(s.Args) == 0 && s.Idle == 0
+}
+
+var nameSyntax = regexp.MustCompile(`^[A-Za-z0-9._-]{1,64}$`)
+
+func printable(s string) bool {
+	return utf8.ValidString(s) && !strings.ContainsFunc(s, unicode.IsControl)
+}
+
+func (s Spec) check() error {
+	switch key := s.Key(); {
+	case !s.System && !nameSyntax.MatchString(key.Name):
+		return reject("invalid server name %.70q: use 1 to 64 letters, digits, '.', '_' or '-'", key.Name)
+	case len(key.User) > fsm.MaxServiceText || !printable(key.User):
+		return reject("invalid user name %.40q: must be at most %d bytes of printable text", key.User,
+			fsm.MaxServiceText)
+	}
+	for key, value := range s.Properties { // they become JVM options
+		if key == "" || strings.Contains(key, "=") || !printable(key) || strings.Contains(value, "\x00") {
+			return reject("invalid Spark property %.70q", key)
+		}
+	}
+	return nil
+}
+
+func reject(format string, args ...any) error {
+	return &fsm.Refusal{Code: fsm.CodeInvalid, Message: fmt.Sprintf(format, args...)}
+}
+
+// kind is what differs between the kinds of servers.
+type kind struct {
+	title       string
+	oldestSpark string
+	defaults    map[string]string
+}
+
+var kinds = map[fsm.ServiceKind]kind{
+	fsm.ServiceHistory: {title: "History Server", oldestSpark: "3.4"},
+	// Spark 3 does not ship the server, and cannot check a token.
+	fsm.ServiceConnect: {title: "Spark Connect server", oldestSpark: "4.0", defaults: map[string]string{
+		// A server outlives its queries, so it holds executors only while it needs them.
+		"spark.dynamicAllocation.enabled":                 "true",
+		"spark.dynamicAllocation.initialExecutors":        "1",
+		"spark.dynamicAllocation.shuffleTracking.enabled": "true",
+		"spark.dynamicAllocation.shuffleTracking.timeout": "5min",
+		"spark.executor.cores":                            "1",
+	}},
+}
+
+// defaultIdle is the idle timeout of servers other than Connect servers.
+const defaultIdle = 10 * time.Minute
+
+// request returns the submission of a server.
+func (m *Manager) request(spec Spec) rest.Request {
+	properties := map[string]string{"spark.app.name": kinds[spec.Kind].title}
+	maps.Copy(properties, kinds[spec.Kind].defaults)
+	idle := cmp.Or(spec.Idle, defaultIdle)
+	if settings := m.deps.Settings.ConnectServers; spec.Kind == fsm.ServiceConnect {
+		idle = cmp.Or(spec.Idle, settings.IdleTimeout, defaultIdle)
+		// Spark's own default would close a session before its server is idle.
+		properties["spark.connect.session.manager.defaultSessionTimeout"] = seconds(max(idle, time.Hour)) + "s"
+		maps.Copy(properties, settings.Properties)
+	}
+	maps.Copy(properties, spec.Properties)
+	properties[servicejar.IdleProperty], properties["spark.submit.deployMode"] = seconds(idle), "cluster"
+	// A restart would save no session, and executors must run on the cluster.
+	for _, key := range []string{"spark.driver.supervise", "spark.master", "spark.remote", "spark.api.mode"} {
+		delete(properties, key)
+	}
+	return rest.Request{MainClass: servicejar.Programs[string(spec.Kind)].MainClass, Args: spec.Args,
+		ClientVersion: spec.Version, Properties: properties, Environment: spec.Environment}
+}
+
+func seconds(d time.Duration) string { return strconv.Itoa(int(max(d/time.Second, 1))) }

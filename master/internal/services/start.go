@@ -1,0 +1,153 @@
+package services
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/fsm/history"
+	"github.com/firesteel/firesteel/master/submission"
+)
+
+// Start returns the server of a spec without waiting until it is ready: the live one, else a spare, else a
+// new one. The error is an *fsm.Refusal with a message for the user, or wraps ErrNoRelease or ErrUnavailable.
+func (m *Manager) Start(ctx context.Context, spec Spec) (Server, error) {
+	if server, ok := m.Find(spec.Key()); ok {
+		return server, nil
+	}
+	if err := spec.check(); err != nil {
+		return Server{}, err
+	}
+	ctx, cancel := m.deps.Submission.Bound(history.WithOrigin(ctx, originOf(ctx, spec)))
+	defer cancel()
+	if err := m.deps.Submission.Ready(ctx); err != nil { // this master must know the user, workers and spares
+		return Server{}, err
+	}
+	if server, ok := m.Find(spec.Key()); ok {
+		return server, nil
+	}
+	q, err := m.submissionOf(ctx, spec)
+	if err != nil {
+		return Server{}, err
+	}
+	var done fsm.DriverSubmittedResult
+	if spec.standard() {
+		done, err = m.assignSpare(ctx, q)
+	}
+	if err == nil && done.DriverID == "" {
+		done, err = m.deps.Submission.SubmitService(ctx, q)
+	}
+	if err == nil {
+		err = m.deps.Submission.Ready(ctx) // until this master has applied the command
+	}
+	if err != nil {
+		return Server{}, err
+	}
+	server, s := Server{ID: done.DriverID, Key: q.Key}, m.deps.State()
+	if d, ok := s.Driver(done.DriverID); ok {
+		server = m.serverOf(s, d)
+	}
+	server.New = !done.Duplicate
+	return server, nil
+}
+
+// originOf returns who is recorded as the submitter of a server, and thereby owns it.
+func originOf(ctx context.Context, spec Spec) *history.Origin {
+	if spec.System {
+		return nil
+	}
+	o := history.Origin{Via: string(spec.Kind)}
+	if given := history.OriginOf(ctx); given != nil {
+		o = *given
+	}
+	o.User, o.Checked = spec.Key().User, spec.By.User != ""
+	return &o
+}
+
+// submissionOf checks that the cluster can start a server, and admits it.
+func (m *Manager) submissionOf(ctx context.Context, spec Spec) (q submission.Service, err error) {
+	s := m.deps.State()
+	q = submission.Service{Key: spec.Key(), Owner: m.deps.Submission.OwnerFor(spec.By.User), Build: spec.Build,
+		Request: m.request(spec)}
+	if s.CanWrite(&fsm.ReportService{}) != nil {
+		return q, reject("cannot start a %s during an upgrade: upgrade every master, then run "+
+			"clusterctl masters finish-upgrade", kinds[spec.Kind].title)
+	}
+	if err := m.checkLimit(s, q.Key); err != nil {
+		return q, err
+	}
+	if q.Build == "" {
+		if q.Build, err = submission.ServiceRelease(s, spec.Version, kinds[spec.Kind].oldestSpark); err != nil {
+			return q, fmt.Errorf("cannot start a %s: %w", kinds[spec.Kind].title, err)
+		}
+	}
+	q.Admission, err = m.deps.Submission.Admit(ctx, spec.By, q.Request.Properties)
+	if spec.System && fsm.RefusalCode(err) != fsm.CodeOK {
+		q.Admission, err = fsm.Admission{Principal: q.Admission.Principal, Groups: q.Admission.Groups}, nil
+	}
+	return q, err
+}
+
+// checkLimit rejects another Connect server for a user who has the maximum number.
+func (m *Manager) checkLimit(s *fsm.State, key fsm.ServiceKey) error {
+	limit := m.deps.Settings.ConnectServers.MaxPerUser
+	if key.Kind != fsm.ServiceConnect || limit == 0 {
+		return nil
+	}
+	var names []string
+	for d := range s.Services() {
+		if k := d.Service.Key; k.Kind == key.Kind && k.User == key.User && k != key && !k.Spare() && !d.Ending() {
+			names = append(names, k.Name)
+		}
+	}
+	if len(names) < limit {
+		return nil
+	}
+	return reject("too many Spark Connect servers: user %q has %s, and spark.firesteel.connect.maxServersPerUser "+
+		"is %d; use one of them, or stop one with clusterctl connect stop", key.User, strings.Join(names, ", "), limit)
+}
+
+// assignSpare takes the best spare for a submission. The result has no driver if none is usable.
+func (m *Manager) assignSpare(ctx context.Context, q submission.Service) (done fsm.DriverSubmittedResult, err error) {
+	spares := slices.DeleteFunc(sparesOf(m.deps.State()), func(d *fsm.Driver) bool {
+		key := d.Service.Key
+		return key.Kind != q.Key.Kind || d.Owner != q.Owner || d.Build != q.Build || d.Waiting() || d.Ending()
+	})
+	for _, d := range spares {
+		cmd := &fsm.AssignSpare{ID: d.ID, Key: q.Key, Owner: q.Owner, Admission: q.Admission, At: now()}
+		switch err := m.deps.Propose(ctx, cmd, &done); {
+		case err == nil:
+			if !done.Duplicate {
+				m.deps.Log.Info("spare server assigned", "driver", d.ID, "user", q.Key.User, "name", q.Key.Name)
+			}
+			return done, nil
+		case fsm.RefusalCode(err) != fsm.CodeOK: // another user was faster, or the queue does not allow it
+		case errors.Is(err, ErrUnavailable):
+			return done, err
+		default:
+			return done, fmt.Errorf("%w: %w", ErrUnavailable, err)
+		}
+	}
+	return done, nil
+}
+
+// sparesOf returns the live spares, the most useful first: warm before warming, then the oldest.
+func sparesOf(s *fsm.State) (spares []*fsm.Driver) {
+	for d := range s.Services() {
+		if d.Service.Key.Spare() {
+			spares = append(spares, d)
+		}
+	}
+	cold := func(d *fsm.Driver) int {
+		if d.Service.Warm {
+			return 0
+		}
+		return 1
+	}
+	slices.SortFunc(spares, func(a, b *fsm.Driver) int { return cmp.Or(cold(a)-cold(b), cmp.Compare(a.Seq, b.Seq)) })
+	return spares
+}

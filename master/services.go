@@ -1,0 +1,25 @@
+package master
+
+import (
+	"context"
+
+	"github.com/firesteel/firesteel/master/internal/services"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+)
+
+// serverLogTail is how much of a failed server's log is searched for the cause, in bytes.
+const serverLogTail = 32 << 10
+
+// openServices opens the manager of on-demand servers.
+func (m *Master) openServices() component {
+	m.services = services.New(services.Deps{
+		Log: m.log, Settings: m.cfg.Spark, Scheduling: m.scheduling, Secrets: m.secrets(), Submission: m.submission,
+		State: m.fsm.State, Subscribe: m.fsm.Subscribe, Propose: m.quorum.Propose,
+		Stderr: func(ctx context.Context, driverID string) (string, error) {
+			reply, err := m.admin.ReadLogHere(ctx, &clusterpb.ReadLogRequest{DriverId: driverID, LogType: "stderr",
+				Offset: -1, Length: serverLogTail})
+			return string(reply.GetText()), err
+		},
+	})
+	return component{}
+}

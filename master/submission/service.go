@@ -1,0 +1,93 @@
+package submission
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/master/internal/admission"
+	"github.com/firesteel/firesteel/spark/releases"
+	rest "github.com/firesteel/firesteel/web/submission"
+)
+
+// Service is the submission of an on-demand server.
+type Service struct {
+	Key       fsm.ServiceKey
+	Owner     string // see OwnerFor
+	Admission fsm.Admission
+	Build     string // see ServiceRelease
+	// Request has the main class, arguments, properties and environment.
+	Request rest.Request
+}
+
+// SubmitService queues a server, unless one with its key is live.
+func (s *Server) SubmitService(ctx context.Context, q Service) (done fsm.DriverSubmittedResult, err error) {
+	defer func() { s.deps.Submitted(done.Duplicate, err) }()
+	d, err := q.Request.Describe(rest.Context{Masters: s.deps.MastersURL()})
+	if err != nil {
+		return done, &fsm.Refusal{Code: fsm.CodeInvalid, Message: "invalid server settings: " + err.Error()}
+	}
+	d.Command.Environment = driverEnvironment(d.Command, func(string) bool { return false })
+	preferClientVersion(d, q.Request.ClientVersion)
+	cmd, err := s.driverCommand(submittedDriver{driver: d, mainClass: mainClass(d), label: q.Build,
+		table: tableOfLabel(q.Build), owner: q.Owner})
+	if err != nil {
+		return done, err
+	}
+	cmd.Driver.Service, cmd.Driver.User, cmd.Driver.Admission = &fsm.Service{Key: q.Key}, q.Key.User, q.Admission
+	if err := s.deps.Propose(ctx, cmd, &done); err != nil {
+		return done, unavailable(err)
+	}
+	if !done.Duplicate {
+		s.deps.Log.Info("server submitted", "driver", done.DriverID, "kind", q.Key.Kind, "user", q.Key.User,
+			"name", q.Key.Name, "build", q.Build)
+	}
+	return done, nil
+}
+
+// Admit returns the admission of a server with these properties.
+func (s *Server) Admit(ctx context.Context, by admission.Submitter, properties map[string]string) (
+	fsm.Admission, error) {
+	gate := admission.Gate{State: s.deps.State, ReadBarrier: s.deps.ReadBarrier, Auth: s.deps.Settings.Auth}
+	a, err := gate.Admit(ctx, by, admission.FromSettings(func(key string) string { return properties[key] }))
+	return a, unavailable(err)
+}
+
+// OwnerFor returns the account whose secret the drivers of an authenticated user get: their own if they
+// have one, else "" for the cluster's.
+func (s *Server) OwnerFor(user string) string {
+	if _, managed := s.deps.State().User(user); user == "" || !managed && s.deps.Settings.Auth.Newest(user) == "" {
+		return ""
+	}
+	return user
+}
+
+// ErrNoRelease means that no ALIVE worker has a Spark version that can run a server.
+var ErrNoRelease = errors.New("no suitable Spark version")
+
+// ServiceRelease returns the label of the release for a server, among those of ALIVE workers from the version
+// oldest on: the client's feature release, else the oldest newer one, else the newest.
+func ServiceRelease(s *fsm.State, clientVersion, oldest string) (label string, err error) {
+	alive := slices.DeleteFunc(runningReleases(s), func(o release) bool {
+		return releases.CompareVersions(o.version, oldest) < 0
+	})
+	if len(alive) == 0 {
+		return "", fmt.Errorf("%w: no ALIVE worker has Spark %s or later; see clusterctl worker list",
+			ErrNoRelease, oldest)
+	}
+	best := newestRelease(alive, "")
+	if feature := featureOf(clientVersion); feature != "" {
+		for _, o := range alive {
+			if releases.CompareVersions(o.version, feature) >= 0 &&
+				releases.CompareVersions(o.version, best.version) < 0 {
+				best, _ = findRelease(alive, o.version, "")
+			}
+		}
+	}
+	return best.label, nil
+}
+
+// VersionOf returns the Spark version that runs a driver; "" if it is not known.
+func VersionOf(s *fsm.State, d *fsm.Driver) string { return versionOf(s, d.Build) }

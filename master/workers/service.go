@@ -1,0 +1,19 @@
+package workers
+
+import (
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+)
+
+// serviceReported commits the port of a running on-demand server, unless the state has it.
+func (m *Manager) serviceReported(workerID string, r *clusterpb.DriverReport) error {
+	port := int(r.GetServicePort())
+	if d, ok := m.deps.State().Driver(r.GetRunId()); port == 0 || !ok || d.Service == nil || d.Service.Port == port {
+		return nil
+	}
+	err := m.deps.Propose(m.ctx, &fsm.ReportService{ID: r.GetRunId(), WorkerID: workerID, Port: port}, nil)
+	if fsm.RefusalCode(err) != fsm.CodeOK {
+		return nil // it has ended
+	}
+	return err
+}

@@ -1,0 +1,19 @@
+package access
+
+import (
+	"fmt"
+
+	"github.com/firesteel/firesteel/fsm"
+)
+
+// OfService returns the secret that an on-demand server requires of its clients; nil for other drivers.
+// A History Server is its driver's web UI, so it has the secret of that.
+func (k Secrets) OfService(s *fsm.State, d *fsm.Driver) []byte {
+	switch {
+	case d.Service == nil:
+		return nil
+	case d.Service.Key.Kind == fsm.ServiceHistory && k.Credentials != nil:
+		return k.OfDriverUI(s, d)
+	}
+	return k.derive(s.TicketKey(), d.Submitted, fmt.Sprintf("service %d %s", d.Seq, d.RunID))
+}

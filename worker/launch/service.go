@@ -1,0 +1,137 @@
+package launch
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"maps"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/firesteel/firesteel/internal/servicejar"
+	"github.com/firesteel/firesteel/internal/servicerelay"
+	"github.com/firesteel/firesteel/internal/util/delay"
+	"github.com/firesteel/firesteel/internal/util/hostport"
+	"github.com/firesteel/firesteel/security/authority"
+)
+
+// ServiceSpec describes a driver that is an on-demand server, see package servicejar.
+type ServiceSpec struct {
+	Kind  string
+	Token string // that the server requires of its clients
+	Bind  string // the address on which masters reach this worker
+	// Credentials are the worker's. If they are set, the server listens on loopback behind a relay.
+	Credentials *authority.Credentials
+}
+
+// Files in the directory of a server.
+const (
+	serviceJarFile  = ".firesteel-service.jar"
+	servicePortFile = ".firesteel-service-port"
+)
+
+const (
+	serviceLoopback = "127.0.0.1"
+	// servicePortPoll is the interval at which the port file of a starting server is read.
+	servicePortPoll = 25 * time.Millisecond
+)
+
+// withService returns the spec of a server with its launcher and environment, and writes the launcher into
+// the driver's directory. Other drivers are unchanged.
+func (s DriverSpec) withService(dir string) (DriverSpec, error) {
+	if s.Service == nil {
+		return s, nil
+	}
+	program, ok := servicejar.Programs[s.Service.Kind]
+	switch {
+	case !ok:
+		return s, fmt.Errorf("unknown kind of server %q: upgrade this worker", s.Service.Kind)
+	case s.Service.Token == "":
+		return s, fmt.Errorf("the master sent no token for the %s server", s.Service.Kind)
+	}
+	jar := filepath.Join(dir, serviceJarFile)
+	if err := os.WriteFile(jar, []byte(program.Jar), 0o600); err != nil {
+		return s, fmt.Errorf("write the launcher of the server: %w", err)
+	}
+	env := map[string]string{}
+	maps.Copy(env, s.Command.Environment)
+	env[servicejar.HostVariable] = s.Service.Bind
+	if s.Service.Credentials != nil {
+		env[servicejar.HostVariable] = serviceLoopback
+	}
+	env[servicejar.PortFileVariable] = filepath.Join(dir, servicePortFile)
+	env[servicejar.TokenVariable] = s.Service.Token
+	if program.TokenVariable != "" {
+		env[program.TokenVariable] = s.Service.Token
+	}
+	s.Command.Environment, s.Command.ClassPath = env, append(slices.Clone(s.Command.ClassPath), jar)
+	return s, nil
+}
+
+// watchService reports the port of a server once it accepts connections, and relays to it if necessary,
+// until stop is called. It does nothing for other drivers.
+func (r *driverRun) watchService(dir string, report func(port int)) (stop func()) {
+	if r.spec.Service == nil {
+		return func() {}
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		for {
+			if port, ok := readServicePort(filepath.Join(dir, servicePortFile)); ok {
+				r.serveService(ctx, port, report)
+				return
+			}
+			if !delay.For(ctx, servicePortPoll) {
+				return
+			}
+		}
+	}()
+	return func() { cancel(); <-done }
+}
+
+func (r *driverRun) serveService(ctx context.Context, port int, report func(port int)) {
+	service := r.spec.Service
+	if service.Credentials == nil {
+		r.log.Info("server ready", "port", port)
+		report(port)
+		return
+	}
+	listen := func() (net.Listener, error) { return net.Listen("tcp", hostport.Join(service.Bind, 0)) }
+	ln, err := listen()
+	for ; err != nil; ln, err = listen() {
+		r.log.Error("relay to server not opened, retrying", "error", err)
+		if !delay.For(ctx, 5*time.Second) {
+			return
+		}
+	}
+	relayPort := ln.Addr().(*net.TCPAddr).Port
+	r.log.Info("server ready", "port", port, "relay_port", relayPort)
+	report(relayPort)
+	servicerelay.Relay{Log: r.log, Credentials: service.Credentials, Token: service.Token,
+		Server: hostport.Join(serviceLoopback, port)}.Serve(ctx, ln)
+}
+
+// readServicePort returns the port in a file, once it is written completely. The file belongs to the
+// server's account, so it may be a link, a pipe or very large.
+func readServicePort(file string) (port int, ok bool) {
+	f, err := os.OpenFile(file, os.O_RDONLY|syscall.O_NOFOLLOW|syscall.O_NONBLOCK, 0)
+	if err != nil {
+		return 0, false
+	}
+	defer f.Close()
+	if info, err := f.Stat(); err != nil || !info.Mode().IsRegular() {
+		return 0, false
+	}
+	text, err := io.ReadAll(io.LimitReader(f, int64(len("65535\n"))))
+	number, complete := strings.CutSuffix(string(text), "\n")
+	n, invalid := strconv.ParseUint(number, 10, 16)
+	return int(n), err == nil && complete && invalid == nil && n > 0
+}
