@@ -49,6 +49,8 @@ type Deps struct {
 	Ref          func() messages.Ref // of this master
 	NextDriverID func() (fsm.IDPattern, error)
 	Identifier   *peers.Identifier
+	// PinUploads returns the caller's uploads with the given digests, or a gRPC status.
+	PinUploads func(ctx context.Context, digests []string) (*fsm.Uploads, error)
 	// Submitted is called with the outcome of every submission. repeated is set if it has the driver
 	// of an earlier one.
 	Submitted func(repeated bool, err error)
@@ -144,6 +146,9 @@ func (s *Server) submit(ctx context.Context, q submittedDriver) (done fsm.Driver
 		value, _ := option(q.driver.Command.JavaOpts, key)
 		return value
 	}))
+	if err == nil {
+		cmd.Driver.Uploads, err = s.pinUploads(ctx, q.driver)
+	}
 	if err != nil {
 		if id, ok := s.deps.State().SubmittedAs(q.key.text); ok && q.key.text != "" { // before its queue changed
 			return fsm.DriverSubmittedResult{DriverID: id, Duplicate: true}, nil
