@@ -12,8 +12,8 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// FetchAll copies to this master's disk the chunks that it lacks of the jobs in a state, so that a
-// backup of the disk is complete. Chunks that no master has, such as those of removed jobs, are skipped.
+// FetchAll copies to this master's disk the chunks that it lacks of the jobs and uploads in a state, so that
+// a backup of the disk is complete. Chunks that no master has, such as those of removed jobs, are skipped.
 func (s *Server) FetchAll(ctx context.Context, state *fsm.State) error {
 	for _, d := range slices.AppendSeq(slices.Collect(state.Drivers()), state.CompletedDrivers()) {
 		if d.Job == nil || !s.retained(d) {
@@ -23,6 +23,15 @@ func (s *Server) FetchAll(ctx context.Context, state *fsm.State) error {
 			if err := s.fetchFile(ctx, f, count); err != nil && status.Code(err) != codes.DataLoss {
 				return fmt.Errorf("files of job %s: %w", d.ID, err)
 			}
+		}
+	}
+	for key := range pinnedUploads(state) {
+		r, err := s.findFile(ctx, key)
+		if err == nil {
+			err = s.repairFile(ctx, r)
+		}
+		if code := status.Code(err); err != nil && code != codes.DataLoss && code != codes.NotFound {
+			return fmt.Errorf("upload %s: %w", key.name, err)
 		}
 	}
 	return nil

@@ -24,26 +24,35 @@ func (s *Server) replicate(ctx context.Context, c *clusterpb.ChunkCopy) error {
 	if len(c.GetData()) > maxChunk {
 		return status.Errorf(codes.InvalidArgument, "a chunk has at most %d bytes", maxChunk)
 	}
+	return onMajority(ctx, s, clusterpb.JobsServer.PutCopy, clusterpb.JobsClient.PutCopy, c)
+}
+
+// onMajority calls a method on all voters, and returns when it has succeeded on a majority.
+func onMajority[In any](ctx context.Context, s *Server,
+	local func(clusterpb.JobsServer, context.Context, In) (*clusterpb.JobReply, error),
+	remote func(clusterpb.JobsClient, context.Context, In, ...grpc.CallOption) (*clusterpb.JobReply, error),
+	in In) error {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer func() { time.AfterFunc(slowCopy, cancel) }()
 	voters := slices.DeleteFunc(s.deps.Servers(), func(m raftnode.Server) bool { return !m.Voter })
 	outcomes := make(chan error, len(voters))
 	for _, m := range voters {
 		go func() {
+			var err error
 			if m.ID == s.deps.MasterID {
-				outcomes <- s.store.put(c)
-				return
+				_, err = local(s, ctx, in)
+			} else {
+				_, err = ask(ctx, s, m.ID, remote, in)
 			}
-			_, err := ask(ctx, s, m.ID, clusterpb.JobsClient.PutCopy, c)
 			outcomes <- err
 		}()
 	}
 	missing := len(voters)/2 + 1
-	failure := status.Error(codes.Unavailable, "a file of the job could not be stored on a majority of the masters")
+	failure := status.Error(codes.Unavailable, "a file could not be stored on a majority of the masters")
 	for range voters {
 		if err := <-outcomes; err == nil {
 			missing--
-		} else if status.Code(err) == codes.ResourceExhausted {
+		} else if code := status.Code(err); code == codes.ResourceExhausted || code == codes.NotFound {
 			failure = err
 		}
 		if missing == 0 {
@@ -73,7 +82,7 @@ func (s *Server) fetch(ctx context.Context, folder string, n *clusterpb.ChunkNam
 	if lost {
 		return nil, status.Error(codes.DataLoss, "no master has the files of the job any more")
 	}
-	return nil, status.Error(codes.Unavailable, "the masters that have the files of the job do not respond")
+	return nil, status.Error(codes.Unavailable, "the masters that have the file do not respond")
 }
 
 // ask calls a method of another master.

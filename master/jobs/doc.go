@@ -6,5 +6,9 @@
 // (fsm.Job), so all readers see the same journal, and a driver that was replaced cannot add to it. Each
 // master fetches the chunks that it lacks, and removes a job a week after its end.
 //
+// The same chunks hold files without a job: uploads of cluster-mode drivers, and event logs. Such a file exists
+// once its record is on a majority. Records are not in the state: masters copy them from each other, and each
+// applies the same rules of retention to its own disk. The state only pins the uploads of drivers (fsm.Uploads).
+//
 // The package does not read what is in the chunks: see package task/command/detached.
 package jobs

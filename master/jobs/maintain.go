@@ -23,12 +23,13 @@ const (
 	uploadRetention = 24 * time.Hour
 )
 
-// Run records the jobs that end, fetches chunks that this master lacks, and removes old jobs, until the
-// context ends.
+// Run records the jobs that end, fetches chunks that this master lacks, and removes old jobs and
+// files, until the context ends.
 func (s *Server) Run(ctx context.Context) {
 	var recording sync.WaitGroup
 	defer recording.Wait()
 	recording.Go(func() { s.recordEnds(ctx) })
+	recording.Go(func() { s.runFiles(ctx) })
 	for delay.For(ctx, maintainEvery) {
 		s.maintain(ctx, time.Now())
 	}

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/history"
 	"github.com/firesteel/firesteel/internal/convert"
@@ -31,6 +32,7 @@ type Deps struct {
 	Log      *slog.Logger
 	Dir      string // for the files; its parent exists
 	MinFree  int64  // bytes of the disk that are left to Raft at least
+	Limits   config.Files
 
 	State        func() *fsm.State
 	Subscribe    func() (*fsm.State, *fsm.Subscription)
@@ -51,6 +53,8 @@ type Server struct {
 	deps     Deps
 	store    store
 	complete map[file]uint32 // how many chunks from the first one on are here; only Run uses it
+	files    *fileIndex
+	added    chan struct{} // capacity 1: a file was added
 
 	mu    sync.Mutex
 	ended map[string]record // by folder
@@ -59,12 +63,13 @@ type Server struct {
 // New returns a Server with the jobs that are on the disk.
 func New(d Deps) *Server {
 	s := &Server{deps: d, store: store{d.MasterID, d.Dir, d.MinFree},
-		complete: map[file]uint32{}, ended: map[string]record{}}
+		complete: map[file]uint32{}, ended: map[string]record{}, added: make(chan struct{}, 1)}
 	for _, folder := range s.store.folders() {
 		if r, ok := s.store.readRecord(folder); ok {
 			s.ended[folder] = r
 		}
 	}
+	s.files = openFileIndex(s.store)
 	return s
 }
 

@@ -15,6 +15,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/util/atomicfile"
 	"github.com/firesteel/firesteel/internal/util/diskspace"
@@ -52,6 +53,9 @@ func folderOf(owner, upload string) string {
 
 // path returns the path of a job's file. The folder is escaped, so the path cannot leave the store.
 func (s store) path(folder, file string) string {
+	if isFileFolder(folder) {
+		return filepath.Join(s.dir, url.PathEscape(folder), file)
+	}
 	return filepath.Join(s.dir, "job-"+url.PathEscape(folder), file)
 }
 
@@ -80,16 +84,30 @@ func (s store) put(c *clusterpb.ChunkCopy) error {
 	if s.has(c.GetFolder(), c.GetName()) {
 		return nil
 	}
-	if space, err := diskspace.Of(filepath.Dir(s.dir)); err == nil {
-		// Keep more free than the log store does, so that jobs do not displace the logs of workers.
-		if keep := max(4*space.Reserve(), s.minFree); space.Free < keep {
-			return status.Errorf(codes.ResourceExhausted, "master %s has less than %d MiB of its disk free; free up "+
-				"space, for example with clusterctl run remove ID", s.master, keep>>20)
-		}
+	if err := s.checkSpace(c.GetFolder()); err != nil {
+		return err
 	}
 	data := binary.BigEndian.AppendUint32(slices.Clip(c.GetData()), crc32.ChecksumIEEE(c.GetData()))
 	if err := s.write(c.GetFolder(), fileOf(c.GetName()), data); err != nil {
 		return status.Errorf(codes.Unavailable, "store a file of a job: %v", err)
+	}
+	return nil
+}
+
+// checkSpace returns an error if the disk is too full to write to a folder. More is kept free than the log
+// store does, so that jobs do not displace the logs of workers, and uploads and event logs do not displace jobs.
+func (s store) checkSpace(folder string) error {
+	space, err := diskspace.Of(filepath.Dir(s.dir))
+	if err != nil {
+		return nil // the write reports it
+	}
+	keep, advice := max(4*space.Reserve(), s.minFree), "for example with clusterctl run remove ID"
+	if isFileFolder(folder) {
+		keep, advice = keep+space.Reserve(), "or lower "+config.KeyUploadsMaxSize+" or "+config.KeyEventLogMaxSize
+	}
+	if space.Free < keep {
+		return status.Errorf(codes.ResourceExhausted, "master %s has less than %d MiB of its disk free; free up "+
+			"space, %s", s.master, keep>>20, advice)
 	}
 	return nil
 }

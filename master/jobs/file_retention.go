@@ -1,0 +1,160 @@
+package jobs
+
+import (
+	"context"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/fsm"
+)
+
+const (
+	// maintainFilesEvery is the interval at which records are compared with the other masters.
+	maintainFilesEvery = 30 * time.Second
+	// minCharge is the least that a file counts towards a limit, in bytes. It bounds the number of files.
+	minCharge = 256 << 10
+	// uploadGrace protects an upload from eviction after its last use, so that it can be submitted.
+	uploadGrace = 10 * time.Minute
+	// replacedGrace is how long readers have to finish a file that was replaced.
+	replacedGrace = time.Minute
+	// abandonedAfter is how long chunks without a record are kept after the last one has arrived.
+	abandonedAfter = 3 * maxStall
+)
+
+func (r fileRecord) charge() int64 { return max(r.Size, minCharge) }
+
+func (r fileRecord) age(now time.Time) time.Duration { return now.Sub(time.UnixMilli(r.UsedMS)) }
+
+// retentionPolicy decides which files are kept. It is the same on all masters, so they need not agree on removals.
+type retentionPolicy struct {
+	limits config.Files
+	pinned map[fileKey]bool // the uploads of drivers that have not completed
+	now    time.Time
+}
+
+func (s *Server) policy(now time.Time) retentionPolicy {
+	return retentionPolicy{s.deps.Limits, pinnedUploads(s.deps.State()), now}
+}
+
+func pinnedUploads(state *fsm.State) map[fileKey]bool {
+	pinned := map[fileKey]bool{}
+	for d := range state.Drivers() {
+		if d.Uploads != nil {
+			for _, digest := range d.Uploads.SHA256 {
+				pinned[fileKey{upload, d.Uploads.Owner, digest}] = true
+			}
+		}
+	}
+	return pinned
+}
+
+// inUse reports whether a file is an upload that must not be evicted.
+func (p retentionPolicy) inUse(r fileRecord) bool {
+	return kindOf(r.Folder) == upload && (p.pinned[r.key()] || r.age(p.now) < uploadGrace)
+}
+
+// current returns the records that no other has replaced. Both lists have the newest first.
+func current(records []fileRecord) []fileRecord {
+	seen := map[fileKey]bool{}
+	return slices.DeleteFunc(slices.Clone(records), func(r fileRecord) bool {
+		replaced := seen[r.key()]
+		seen[r.key()] = true
+		return replaced
+	})
+}
+
+// kept returns the files that stay, by key: uploads in use, then the newest files within the limits.
+func (p retentionPolicy) kept(records []fileRecord) map[fileKey]fileRecord {
+	kept, records := map[fileKey]fileRecord{}, current(records)
+	total, byOwner := map[fileKind]int64{}, map[string]int64{}
+	for _, r := range records {
+		if p.inUse(r) {
+			kept[r.key()] = r
+			total[upload] += r.charge()
+			byOwner[r.Owner] += r.charge()
+		}
+	}
+	for _, r := range records {
+		switch {
+		case p.inUse(r):
+		case kindOf(r.Folder) == eventLog:
+			if total[eventLog] += r.charge(); total[eventLog] <= p.limits.EventLogBytes {
+				kept[r.key()] = r
+			}
+		case r.age(p.now) < p.limits.UploadRetention && total[upload]+r.charge() <= p.limits.UploadBytes &&
+			byOwner[r.Owner]+r.charge() <= p.limits.UploadQuota:
+			kept[r.key()] = r
+			total[upload] += r.charge()
+			byOwner[r.Owner] += r.charge()
+		}
+	}
+	return kept
+}
+
+// sweepSoon has the limits applied, after a file was added.
+func (s *Server) sweepSoon() {
+	select {
+	case s.added <- struct{}{}:
+	default: // a sweep is due already
+	}
+}
+
+// runFiles maintains uploads and event logs until the context ends.
+func (s *Server) runFiles(ctx context.Context) {
+	due := time.NewTimer(maintainEvery) // early, since this master may have missed files while it was down
+	defer due.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-s.added:
+			s.sweepFiles(ctx, time.Now())
+		case <-due.C:
+			s.maintainFiles(ctx, time.Now())
+			due.Reset(maintainFilesEvery)
+		}
+	}
+}
+
+// maintainFiles makes this master's disk have the files that are kept, and no others.
+func (s *Server) maintainFiles(ctx context.Context, now time.Time) {
+	s.syncRecords(ctx)
+	for _, r := range s.sweepFiles(ctx, now) {
+		if err := s.repairFile(ctx, r); err != nil && ctx.Err() == nil {
+			s.deps.Log.Debug("stored file not repaired", "folder", r.Folder, "error", err)
+		}
+	}
+	for _, folder := range s.files.folders() {
+		if info, err := os.Stat(s.store.path(folder, "")); err == nil && now.Sub(info.ModTime()) > abandonedAfter {
+			s.removeFile(fileRecord{Folder: folder}) // unless it has a record
+		}
+	}
+}
+
+// sweepFiles removes the files that are not kept, and returns the others.
+func (s *Server) sweepFiles(ctx context.Context, now time.Time) map[fileKey]fileRecord {
+	records, _ := s.files.list()
+	if len(records) == 0 {
+		return nil
+	}
+	kept := s.policy(now).kept(records)
+	if len(kept) == len(records) || s.barrier(ctx) != nil {
+		return kept
+	}
+	kept = s.policy(now).kept(records) // only the newest state has all drivers
+	for _, r := range records {
+		newest, ok := kept[r.key()]
+		if !ok || newest.Folder != r.Folder && newest.age(now) > replacedGrace && s.files.complete(newest) {
+			s.removeFile(r)
+		}
+	}
+	return kept
+}
+
+func (s *Server) removeFile(r fileRecord) {
+	if err := s.files.remove(r); err != nil {
+		s.deps.Log.Warn("stored file not removed", "folder", r.Folder, "error", err)
+	}
+}

@@ -1,0 +1,163 @@
+package jobs
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/util/units"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"github.com/firesteel/firesteel/security/access"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+)
+
+const (
+	// maxArriving is the number of uploads that a master receives from one user at a time. Each holds a chunk in
+	// memory.
+	maxArriving = 32
+	// leaderTimeout bounds the wait for a leader before an upload.
+	leaderTimeout = 10 * time.Second
+)
+
+// uploader returns the owner of the caller's uploads. A managed user does not inherit those of a removed user
+// with the same name.
+func (s *Server) uploader(ctx context.Context) string {
+	name := access.CheckedUser(ctx)
+	if u, managed := s.deps.State().User(name); managed && u.Readded {
+		return fmt.Sprintf("%s\x00%d", name, u.Number)
+	}
+	return name
+}
+
+// Upload implements clusterpb.JobsServer.
+func (s *Server) Upload(stream incomingFile) error { return receiveFile(stream, s.PutUpload) }
+
+// PutUpload stores a file for the caller's drivers on a majority of the masters. f has its size, and may have
+// its SHA-256. The error is a gRPC status.
+func (s *Server) PutUpload(
+	ctx context.Context, f *clusterpb.StoredFile, content io.Reader,
+) (*clusterpb.StoredFile, error) {
+	bounded, cancel := context.WithTimeout(ctx, leaderTimeout)
+	defer cancel()
+	if err := s.barrier(bounded); err != nil {
+		return nil, err
+	}
+	r, err := s.newFileRecord(upload, s.uploader(ctx), f)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.files.reserve(r, s.policy(time.Now())); err != nil {
+		return nil, err
+	}
+	defer s.files.release(r)
+	return s.putFile(ctx, r, content)
+}
+
+// reserve admits an upload if it fits beside those that cannot be evicted.
+func (x *fileIndex) reserve(r fileRecord, p retentionPolicy) error {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	var all, own, transfers int64
+	count := func(other fileRecord) {
+		if all += other.charge(); other.Owner == r.Owner {
+			own += other.charge()
+		}
+	}
+	for _, other := range x.records {
+		if p.inUse(other) {
+			count(other)
+		}
+	}
+	for other := range maps.Values(x.arriving) {
+		if count(other); other.Owner == r.Owner {
+			transfers++
+		}
+	}
+	const full = "%s: the file has %s, and %s of %s are in use by drivers or were submitted in the last %d minutes; " +
+		"retry later, or raise %s"
+	minutes := uploadGrace / time.Minute
+	switch limits := p.limits; {
+	case limits.UploadBytes == 0 || limits.UploadQuota == 0:
+		return status.Errorf(codes.FailedPrecondition, "uploads are disabled: %s or %s is 0", config.KeyUploadsMaxSize,
+			config.KeyUploadsQuota)
+	case r.charge() > limits.UploadQuota-own:
+		return status.Errorf(codes.FailedPrecondition, full, "upload quota exceeded", units.Bytes(r.Size),
+			units.Bytes(own), units.Bytes(limits.UploadQuota), minutes, config.KeyUploadsQuota)
+	case r.charge() > limits.UploadBytes-all:
+		return status.Errorf(codes.FailedPrecondition, full, "upload store is full", units.Bytes(r.Size),
+			units.Bytes(all), units.Bytes(limits.UploadBytes), minutes, config.KeyUploadsMaxSize)
+	case transfers >= maxArriving:
+		return status.Errorf(codes.Unavailable, "too many concurrent uploads: the limit is %d per user", maxArriving)
+	}
+	x.arriving[r.Folder] = r
+	return nil
+}
+
+func (x *fileIndex) release(r fileRecord) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	delete(x.arriving, r.Folder)
+}
+
+// UseUpload implements clusterpb.JobsServer.
+func (s *Server) UseUpload(ctx context.Context, request *clusterpb.ReadFileRequest) (*clusterpb.StoredFile, error) {
+	r, err := s.findFile(ctx, fileKey{upload, s.uploader(ctx), request.GetName()})
+	// A recent file stays long enough without a renewal, which would fail while a master still copies it.
+	if now := time.Now(); err == nil && r.age(now) > uploadGrace/2 {
+		r.UsedMS = now.UnixMilli()
+		err = onMajority(ctx, s, clusterpb.JobsServer.RenewFileRecord, clusterpb.JobsClient.RenewFileRecord, r.proto())
+	}
+	if status.Code(err) == codes.NotFound {
+		return nil, status.Errorf(codes.NotFound, "upload %.64s not found: upload the file again; uploads are "+
+			"private to their user and expire (see %s)", request.GetName(), config.KeyUploadsRetention)
+	} else if err != nil {
+		return nil, err
+	}
+	return r.file(), nil
+}
+
+// PinUploads checks that a majority of the masters has the caller's uploads with the given digests, and returns
+// what keeps them for a driver that is submitted now. The error is a gRPC status.
+func (s *Server) PinUploads(ctx context.Context, digests []string) (*fsm.Uploads, error) {
+	for _, digest := range digests {
+		if _, err := s.UseUpload(ctx, &clusterpb.ReadFileRequest{Name: digest}); err != nil {
+			return nil, err
+		}
+	}
+	return &fsm.Uploads{Owner: s.uploader(ctx), SHA256: digests}, nil
+}
+
+// ReadUpload implements clusterpb.JobsServer.
+func (s *Server) ReadUpload(
+	request *clusterpb.ReadFileRequest, stream grpc.ServerStreamingServer[clusterpb.FilePiece],
+) error {
+	ctx := stream.Context()
+	d, live := s.deps.State().Driver(request.GetRunId())
+	if !live { // a worker can hear of it before a follower does
+		if err := s.barrier(ctx); err != nil {
+			return err
+		}
+		d, live = s.deps.State().Driver(request.GetRunId())
+	}
+	if !live || d.Uploads == nil || !slices.Contains(d.Uploads.SHA256, request.GetName()) {
+		return status.Errorf(codes.PermissionDenied, "driver %.100s has completed or was not submitted with this "+
+			"upload", request.GetRunId())
+	}
+	r, err := s.findFile(ctx, fileKey{upload, d.Uploads.Owner, request.GetName()})
+	if err != nil {
+		return err
+	}
+	if err := stream.Send(&clusterpb.FilePiece{File: r.file()}); err != nil {
+		return err
+	}
+	return s.readFile(ctx, r, request.GetOffset(), func(data []byte) error {
+		return stream.Send(&clusterpb.FilePiece{Data: data})
+	})
+}
