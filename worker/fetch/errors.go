@@ -77,7 +77,8 @@ func advice(err error, resource, dir string) string {
 		return "submit the driver again, and check the server if the error repeats"
 	case errors.Is(err, fs.ErrNotExist):
 		if local.MatchString(resource) {
-			return "in cluster mode the path must exist on every worker, or use a server (http:, hdfs:, s3a:)"
+			return "in cluster mode the path must exist on every worker, or use a server (http:, hdfs:, s3a:); to " +
+				"send a local file, use clusterctl driver submit --upload-local"
 		}
 		return "check the path"
 	case errors.Is(err, fs.ErrPermission):

@@ -16,6 +16,7 @@ import (
 
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/internal/canary"
+	"github.com/firesteel/firesteel/internal/driverspec"
 	"github.com/firesteel/firesteel/spark/auth"
 )
 
@@ -38,6 +39,8 @@ type Config struct {
 	Auth *auth.Authenticator
 	// RootCAs must have issued the servers' certificates; nil: the system's.
 	RootCAs *x509.CertPool
+	// ReadUpload writes a file from the masters' file store for the driver of a run, see WithRun.
+	ReadUpload func(ctx context.Context, runID, digest string, w io.Writer) error
 	// MaxBytes bounds the size of a file; default 16 GiB.
 	MaxBytes int64
 }
@@ -74,7 +77,7 @@ type request struct {
 var openers = map[string]func(context.Context, *request) (source, error){
 	"": openFile, "file": openFile,
 	"http": openHTTP, "https": openHTTP,
-	"spark": openSpark,
+	"spark": openSpark, driverspec.UploadScheme: openUpload,
 }
 
 // openCanary returns this worker's copy of the job of clusterctl doctor. The certificate of the masters'

@@ -6,6 +6,7 @@ package httpapi
 
 import (
 	"context"
+	"io"
 	"net/http"
 	"net/url"
 	"reflect"
@@ -28,6 +29,8 @@ type Deps struct {
 	Queues clusterpb.QueuesServer
 	// FindWorker returns the worker with an ID or a hostname, or a gRPC status.
 	FindWorker func(ctx context.Context, name string) (*fsm.Worker, error)
+	// PutUpload stores a file for the caller's drivers, or returns a gRPC status.
+	PutUpload func(ctx context.Context, f *clusterpb.StoredFile, content io.Reader) (*clusterpb.StoredFile, error)
 	// Actions restricts changes on a cluster without authentication, as it does in the web UI.
 	Actions web.Actions
 	// Status serves the status documents, see addStatus.
@@ -60,6 +63,7 @@ func newAPI(deps Deps) *api {
 	})
 	a.addApps()
 	a.addDrivers()
+	a.addUploads()
 	a.addWorkers()
 	a.addUsers(deps.Users)
 	a.addQueues()
@@ -79,6 +83,8 @@ type route struct {
 	rpc    string
 	status int  // of a success; 0 means 200
 	kills  bool // without authentication, spark.ui.killEnabled allows it
+	// streams is set if the body is a file, which the operation reads itself and without a time limit.
+	streams bool
 }
 
 // response is a JSON response.
@@ -108,14 +114,20 @@ func register[In, Out any](a *api, r route, call func(context.Context, *In) (Out
 		next(ctx)
 	}}
 	huma.Register(a.huma, op, func(ctx context.Context, in *In) (*response[Out], error) {
-		ctx, cancel := context.WithTimeout(ctx, requestTimeout)
-		defer cancel()
+		if !r.streams {
+			var cancel context.CancelFunc
+			ctx, cancel = context.WithTimeout(ctx, requestTimeout)
+			defer cancel()
+		}
 		out, err := call(ctx, in)
 		if err != nil {
 			return nil, errorOf(err)
 		}
 		return &response[Out]{out}, nil
 	})
+	if r.streams { // afterwards, since huma would read a body that it knows of
+		a.huma.OpenAPI().Paths[op.Path].Put.RequestBody = fileBody()
+	}
 	if body, ok := reflect.TypeFor[In]().FieldByName("Body"); ok {
 		a.bodies[body.Type] = true
 	}
