@@ -2,26 +2,38 @@ package main
 
 import (
 	"context"
+	"io"
 
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/exit"
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/logs"
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/submit"
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/wait"
+	"github.com/firesteel/firesteel/cmd/internal/usage"
 	"github.com/firesteel/firesteel/internal/client"
+	"github.com/firesteel/firesteel/internal/filestore"
 	"github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/urfave/cli/v2"
 )
 
 func submitCommand() *cli.Command {
-	flags := append(submit.Flags(), waitTimeoutFlag(), &cli.BoolFlag{Name: "wait",
-		Usage: "wait for the driver to complete and exit with its result, like driver wait"})
+	flags := append(submit.Flags(), waitTimeoutFlag(),
+		&cli.BoolFlag{Name: "upload-local",
+			Usage: "upload the application, --py-files, --jars, --files and --archives from this host"},
+		&cli.BoolFlag{Name: "wait",
+			Usage: "wait for the driver to complete and exit with its result, like driver wait"},
+		&cli.BoolFlag{Name: "follow", Aliases: []string{"f"},
+			Usage: "like --wait, and print the driver's stdout and stderr meanwhile"})
 	return &cli.Command{
 		Name: "submit", Usage: "submit a driver, like spark-submit --deploy-mode cluster",
 		ArgsUsage: "APP.jar|APP.py|URL [ARGUMENT...]",
-		Description: "Arguments after the application are passed to it. The application is not uploaded: a path\n" +
-			"must exist on every worker, and a URL (http, https, hdfs, s3a, file, local) is fetched by\n" +
-			"the worker. Python applications need no --class. The local environment and\n" +
+		Description: "Arguments after the application are passed to it. Without --upload-local, a path must exist\n" +
+			"on every worker. A URL (http, https, hdfs, s3a) is fetched by the worker, and local:PATH is\n" +
+			"always a file on the worker. Python applications need no --class. The local environment and\n" +
 			"spark-defaults.conf are not used; see --env and --properties-file. One invocation creates\n" +
-			"one driver, even if the request is retried during a failover.",
+			"one driver, even if the request is retried during a failover. Interrupting --wait or --follow\n" +
+			"does not kill the driver.",
 		Flags: flags, Action: runSubmit,
 	}
 }
@@ -32,7 +44,11 @@ func runSubmit(c *cli.Context) error {
 		if err != nil {
 			return err
 		}
-		if c.Bool("wait") {
+		if c.Bool("upload-local") {
+			if err := uploadLocal(c, cl, req); err != nil {
+				return err
+			}
+		} else if c.Bool("wait") || c.Bool("follow") {
 			cl.Discover(ctx)
 		}
 		reply, err := cl.Admin().SubmitDriver(ctx, req)
@@ -44,6 +60,9 @@ func runSubmit(c *cli.Context) error {
 			}
 			return err
 		}
+		if c.Bool("follow") {
+			return followDriver(c, cl, reply.GetDriverId())
+		}
 		if c.Bool("wait") {
 			return waitForDriver(c, cl, reply.GetDriverId(), true)
 		}
@@ -51,4 +70,43 @@ func runSubmit(c *cli.Context) error {
 		// The table is the ID alone, for use in scripts.
 		return show(c, output.With(out, func(t *output.Table, s view.Submitted) { t.Line("%s", s.Driver) }))
 	})
+}
+
+// uploadLocal replaces the local files of a request by uploads.
+func uploadLocal(c *cli.Context, cl *client.Client, req *clusterpb.SubmitDriverRequest) error {
+	uploads, err := submit.FindUploads(req)
+	if err != nil {
+		return usage.Errorf(c, "--upload-local: %v", err)
+	}
+	cl.Discover(c.Context)
+	report := c.App.ErrWriter
+	if !printer(c).Tabular() {
+		report = io.Discard
+	}
+	return uploads.Send(c.Context, filestore.Client{Masters: cl}, report)
+}
+
+// followDriver prints the output of a driver until it has completed, and returns its result. Standard output has
+// only the driver's.
+func followDriver(c *cli.Context, cl *client.Client, id string) error {
+	var d view.Driver
+	out := logs.DriverOutput{Stdout: c.App.Writer, Stderr: c.App.ErrWriter,
+		Warn: func(format string, args ...any) { warn(c, format, args...) }}
+	options := waitOptions(c)
+	options.Progress = out.Report
+	warn(c, "submitted %s", id)
+	err := out.During(c.Context, cl, id, func(ctx context.Context) (err error) {
+		d, err = wait.Driver(ctx, cl, id, true, options)
+		return err
+	})
+	switch {
+	case c.Context.Err() != nil && d.Ended == 0:
+		warn(c, "%[1]s was not killed; to kill it, run clusterctl driver kill %[1]s", id)
+		return c.Context.Err()
+	case err != nil:
+		return err
+	case d.State == "FINISHED":
+		warn(c, "%s FINISHED", id)
+	}
+	return wait.DriverResult(d)
 }

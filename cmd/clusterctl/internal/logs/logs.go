@@ -100,6 +100,9 @@ func (l *reader) read(ctx context.Context) (*clusterpb.ReadLogReply, error) {
 		if l.subject = piece.GetSubject(); before == "" || before == l.subject {
 			return piece, nil
 		}
+		if err := l.finishRun(ctx, before); err != nil {
+			return nil, err
+		}
 		l.warn("switching to the log of %s on worker %s", l.subject, piece.GetWorkerId())
 		l.request.Offset = 0
 	}

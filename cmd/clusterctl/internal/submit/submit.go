@@ -38,7 +38,8 @@ var asProperty = []struct{ flag, property, usage string }{
 var asFiles = []struct{ flag, property, usage string }{
 	{"jars", "spark.jars", "`JARS` for driver and executors, comma-separated"},
 	{"files", "spark.files", "`FILES` for the executors' working directories, comma-separated"},
-	{"archives", "spark.archives", "`ARCHIVES` to unpack for the executors, comma-separated"},
+	{"archives", "spark.archives", "`ARCHIVES` to unpack for the driver and executors, comma-separated; " +
+		"FILE#NAME unpacks into the directory NAME"},
 	{"py-files", "spark.submit.pyFiles", ".zip, .egg and .py `FILES` for PYTHONPATH, comma-separated"},
 }
 
@@ -100,6 +101,11 @@ func properties(c *cli.Context) (map[string]string, error) {
 	}
 	if labels := c.StringSlice("label"); len(labels) > 0 {
 		out["spark.firesteel.labels"] = strings.Join(labels, ",")
+	}
+	if c.IsSet("requirements") {
+		if out[driverspec.RequirementsKey], err = driverspec.ReadRequirements(c.String("requirements")); err != nil {
+			return nil, usage.Errorf(c, "--requirements: %v", err)
+		}
 	}
 	if c.Bool("supervise") {
 		out["spark.driver.supervise"] = "true"
@@ -170,6 +176,8 @@ func Flags() []cli.Flag {
 		flags = append(flags, &cli.StringFlag{Name: f.flag, Usage: f.usage})
 	}
 	return append(flags,
+		&cli.StringFlag{Name: "requirements",
+			Usage: "install the Python packages of a local requirements `FILE` for the driver and its executors"},
 		&cli.StringSliceFlag{Name: "label", Usage: "run only on workers that have `LABEL` (repeatable)"},
 		&cli.BoolFlag{Name: "supervise", Usage: "restart the driver if it fails or its worker is lost"},
 		&cli.StringSliceFlag{Name: "conf", Aliases: []string{"c"},

@@ -1,0 +1,156 @@
+package submit
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net/url"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
+	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/driverspec"
+	"github.com/firesteel/firesteel/internal/filestore"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+)
+
+// localFile is a file on this host that a request refers to.
+type localFile struct{ path, fragment string }
+
+// Uploads are the local files of a request.
+type Uploads struct {
+	request *clusterpb.SubmitDriverRequest
+	files   map[string][]localFile // by the URL in the request, which may be a pattern
+}
+
+// FindUploads returns the local files of a request, after checking that all of them can be read.
+func FindUploads(r *clusterpb.SubmitDriverRequest) (*Uploads, error) {
+	u := &Uploads{request: r, files: map[string][]localFile{}}
+	urls := []string{r.GetAppResource()}
+	for _, key := range driverspec.FileLists {
+		urls = append(urls, u.list(key)...)
+	}
+	count := 0
+	for _, resource := range urls {
+		if _, known := u.files[resource]; known {
+			continue
+		}
+		files, err := localFiles(resource)
+		if err != nil {
+			return nil, err
+		}
+		if count += len(files); count > driverspec.MaxUploads {
+			return nil, driverspec.ErrTooManyUploads
+		}
+		u.files[resource] = files
+	}
+	if n := len(u.files[r.GetAppResource()]); n > 1 {
+		return nil, fmt.Errorf("the application %s matches %d files", r.GetAppResource(), n)
+	}
+	return u, nil
+}
+
+// list returns the URLs in a property. The application's own jar is last in spark.jars, and may contain commas.
+func (u *Uploads) list(key string) []string {
+	list, resource := u.request.GetProperties()[key], u.request.GetAppResource()
+	if others, ok := strings.CutSuffix(","+list, ","+resource); ok {
+		return append(config.SplitList(others), resource)
+	}
+	return config.SplitList(list)
+}
+
+// localFiles returns the files that a file: URL matches, and none for other URLs.
+func localFiles(resource string) (files []localFile, err error) {
+	scheme, rest, _ := strings.Cut(resource, ":")
+	if !strings.EqualFold(scheme, "file") {
+		return nil, nil
+	}
+	path, fragment, _ := strings.Cut(rest, "#")
+	paths := []string{filepath.Clean(strings.TrimPrefix(path, "//localhost"))}
+	if _, err := os.Stat(paths[0]); errors.Is(err, fs.ErrNotExist) {
+		if unescaped, err := url.PathUnescape(paths[0]); err == nil {
+			paths[0] = unescaped
+		}
+		if matches, _ := filepath.Glob(paths[0]); len(matches) > 0 { // a malformed pattern is a missing file
+			paths = matches
+		}
+	}
+	for _, path := range paths {
+		if err := checkLocal(path); err != nil {
+			return nil, err
+		}
+		files = append(files, localFile{path, fragment})
+	}
+	return files, nil
+}
+
+func checkLocal(path string) error {
+	switch info, err := os.Stat(path); {
+	case errors.Is(err, fs.ErrNotExist):
+		return fmt.Errorf("%s: no such file on this host; for a file that is on every worker, write local:%[1]s", path)
+	case err != nil:
+		return err
+	case info.IsDir():
+		return fmt.Errorf("%s is a directory: pack it as a .zip for --py-files, or as an archive for --archives", path)
+	case !info.Mode().IsRegular():
+		return fmt.Errorf("%s is not a regular file", path)
+	}
+	f, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	return errors.Join(f.Close(), driverspec.CheckUploadName(filepath.Base(path)))
+}
+
+// Send uploads the files, and makes the request refer to the uploads. It reports its progress to w.
+func (u *Uploads) Send(ctx context.Context, store filestore.Client, w io.Writer) error {
+	digests := map[string]string{} // by path
+	replace := func(urls ...string) (string, error) {
+		var out []string
+		for _, resource := range urls {
+			if len(u.files[resource]) == 0 {
+				out = append(out, resource)
+			}
+			for _, f := range u.files[resource] {
+				if digests[f.path] == "" {
+					digest, err := send(ctx, store, f.path, w)
+					if err != nil {
+						return "", err
+					}
+					digests[f.path] = digest
+				}
+				out = append(out,
+					driverspec.Upload{SHA256: digests[f.path], Name: filepath.Base(f.path), Fragment: f.fragment}.URL())
+			}
+		}
+		return strings.Join(out, ","), nil
+	}
+	resource, err := replace(u.request.GetAppResource())
+	for _, key := range driverspec.FileLists {
+		if list := u.list(key); err == nil && len(list) > 0 {
+			u.request.Properties[key], err = replace(list...)
+		}
+	}
+	u.request.AppResource = resource
+	return err
+}
+
+func send(ctx context.Context, store filestore.Client, path string, w io.Writer) (digest string, err error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return "", err
+	}
+	defer f.Close()
+	info, err := f.Stat()
+	if err != nil {
+		return "", err
+	}
+	m := newMeter(w, output.Printable(filepath.Base(path)), info.Size())
+	digest, err = store.Upload(ctx, f, info.Size(), m.update)
+	m.finish(err)
+	return digest, err
+}
