@@ -121,6 +121,9 @@ func (c *goWorkerConn) LaunchDriver(d *fsm.Driver) {
 		Program:   d.Program, AppName: d.AppName, User: d.User, Owner: d.Owner,
 		OwnerNumber: c.ownerNumber(d.Owner, d.SecretGeneration, d.Submitted),
 	}
+	if d.Service != nil {
+		l.Service, l.ServiceSecret = string(d.Service.Key.Kind), c.secrets.OfService(c.state(), d)
+	}
 	if d.Build == releases.AnySpark && c.anySpark != "" {
 		l.Build = c.anySpark
 	}

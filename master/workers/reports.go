@@ -20,6 +20,9 @@ func (m *Manager) takeInventory(h *clusterpb.Hello, conn *goWorkerConn) (inv dis
 			}
 			continue
 		}
+		if err := m.serviceReported(h.GetId(), r); err != nil {
+			return inv, err
+		}
 		report.Drivers = append(report.Drivers, r.GetRunId())
 	}
 	for _, r := range h.GetExecutors() {
@@ -86,7 +89,7 @@ func CheckExecutor(s *fsm.State, appID string, id int) error {
 // driverReported is executorReported for the end of a driver's run.
 func (m *Manager) driverReported(workerID string, r *clusterpb.DriverReport, conn *goWorkerConn) error {
 	if r.GetState() == clusterpb.DriverState_DRIVER_STATE_RUNNING {
-		return nil // the state has it as RUNNING since it was placed
+		return m.serviceReported(workerID, r) // the state has it as RUNNING since it was placed
 	}
 	if err := m.commitDriverEnd(workerID, r); err != nil {
 		if fsm.RefusalCode(err) == fsm.CodeOK {
