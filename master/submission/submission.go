@@ -178,6 +178,7 @@ func (s *Server) driverCommand(q submittedDriver) (*fsm.SubmitDriver, error) {
 	driver.Command.Environment = maps.Clone(driver.Command.Environment)
 	delete(driver.Command.Environment, processtag.Variable)
 	hideSecret(&driver.Command)
+	driver.Command.JavaOpts = s.withSharedEventLog(driver.Command.JavaOpts)
 	description, err := messages.EncodeDriverDescription(&driver, messages.Env{Classes: q.table})
 	if err != nil {
 		return nil, fmt.Errorf("keep the description of driver %q: %w", q.mainClass, err)

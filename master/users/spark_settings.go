@@ -2,9 +2,11 @@ package users
 
 import (
 	"context"
+	"maps"
 	"strconv"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/eventlog"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/security/access"
 	"google.golang.org/grpc/codes"
@@ -25,6 +27,7 @@ func (s *Server) GetSparkSettings(
 	if s.deps.Connect != nil {
 		out.ConnectUrl, out.ConnectCertificates = s.deps.Connect()
 	}
+	maps.Copy(out.Properties, eventlog.Shared(s.deps.Settings.History.EventLogDir, s.deps.Settings.UseAppNameAsAppID))
 	if settings.TLS != nil && !settings.TLS.Optional {
 		out.Warnings = append(out.Warnings, "this cluster encrypts Spark RPC with TLS: your own Spark settings must "+
 			"provide the key store and the trust store (spark.ssl.rpc.*)")

@@ -53,7 +53,10 @@ func (v *view) appUI(a *fsm.App) Link {
 		if base := v.server.cfg.Settings.HistoryServerURL; base != "" {
 			return Link{strings.TrimRight(base, "/") + "/history/" + a.ID, "History"}
 		}
-		return Link{}
+		if a.Native() || !v.server.proxies {
+			return Link{}
+		}
+		return Link{v.Root + "proxy/" + url.PathEscape(a.ID) + "/", "Spark UI"}
 	}
 	u := webURL(a.UIURL)
 	if u != "" && v.server.proxies {
