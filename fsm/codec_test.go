@@ -115,6 +115,7 @@ func commands() []Command {
 		&WorkerReport{"w", "first", []ReportedExecutor{{"app-0000", 0, ExecutorRunning}}, []string{"driver-0000"}, 3},
 		&DecommissionWorker{"w", 3, "first"}, &PruneWorkers{3},
 		&SuspectWorker{"w", "first", 2, "silent", 3, testFlapPenalty()},
+		&SetRestarting{"w", "first", 2, true, 3},
 		&SetRemovalPause{RemovalPause{1, 2, 3, 4, true}, 5},
 		&RecommissionWorker{"w", 3}, &DecommissionWorkers{[]string{"HOST-w"}, 3, []string{"w"}},
 		&EvictWorkers{[]string{"w"}, 3},
@@ -191,7 +192,8 @@ func TestCommandsRoundTrip(t *testing.T) {
 // The numbers of commands never change.
 func TestCommandNumbersNeverChange(t *testing.T) {
 	t.Parallel()
-	want := []uint16{1, 2, 3, 4, 5, 6, 7, 8, 9, 15, 75, 76, 78, 65, 66, 67, 77, 100, 102, 101,
+	want := []uint16{1, 2, 3, 4, 5, 6, 110,
+		7, 8, 9, 15, 75, 76, 78, 65, 66, 67, 77, 100, 102, 101,
 		10, 11, 12, 13, 14, 20, 30, 31, 32, 33,
 		34, 35, 40, 48, 41, 42, 43, 47, 44, 45, 46, 49, 50, 60, 61, 62, 63, 64, 51, 52, 53, 54, 16, 17}
 	for i, c := range commands() {
