@@ -29,7 +29,7 @@ func (w commands) ExamineMachine(r *clusterpb.ExamineMachine) {
 
 // machine says what to examine here.
 func (w *Worker) machine() *machine.Config {
-	c := &machine.Config{Env: w.cfg.Env,
+	c := &machine.Config{Env: w.cfg.Env, ClassData: w.classData.Status,
 		Dirs: []machine.Dir{{Purpose: "work directory", Path: w.cfg.Spark.WorkDir}},
 	}
 	for _, dir := range w.cfg.Spark.LocalDirs {

@@ -31,6 +31,7 @@ import (
 	"github.com/firesteel/firesteel/worker/discovery"
 	"github.com/firesteel/firesteel/worker/fetch"
 	"github.com/firesteel/firesteel/worker/guard"
+	"github.com/firesteel/firesteel/worker/internal/classdata"
 	"github.com/firesteel/firesteel/worker/launch"
 	"github.com/firesteel/firesteel/worker/logupload"
 	"github.com/firesteel/firesteel/worker/measure"
@@ -82,6 +83,7 @@ type Worker struct {
 	accounts  *account.Accounts
 	memory    launch.MemoryLimits
 	records   *workdir.Records // nil if the work directory cannot keep any
+	classData *classdata.Cache
 	executors *launch.Executors
 	drivers   *launch.Drivers
 	shuffle   *shuffle.Service // nil without spark.shuffle.service.enabled
@@ -275,6 +277,7 @@ func (w *Worker) openRegistries() (err error) {
 		WorkRecords: w.records, Launcher: w.launcher, Accounts: w.accounts, Memory: w.memory,
 		Migrate: spark.MigrateBlocks, Logger: w.log,
 	}
+	w.openCaches(&common)
 	executors := launch.ExecutorsConfig{
 		Config: common, LocalDirs: spark.LocalDirs, OnReport: w.reportExecutor,
 		Programs: programs.Open(programs.Config{

@@ -14,6 +14,7 @@ import (
 	"github.com/firesteel/firesteel/security/token"
 	"github.com/firesteel/firesteel/spark/auth"
 	"github.com/firesteel/firesteel/spark/messages"
+	"github.com/firesteel/firesteel/worker/internal/classdata"
 )
 
 // CommandConfig is what a worker adds to a command.
@@ -43,6 +44,8 @@ type CommandConfig struct {
 	NodeSSL map[string]string
 	// Migrate adds the options that make decommissioned executors migrate their blocks and exit.
 	Migrate bool
+	// ClassData has the archives that executors and drivers start with; nil for none.
+	ClassData *classdata.Cache
 }
 
 // CommandLine is a command line with its environment.
@@ -68,6 +71,8 @@ type JVM struct {
 	// first are Java options before the command's own, last are arguments after them.
 	first, last []string
 	Env         map[string]string // overrides the command's environment
+	// archived selects a class data archive; restarts is set if the command line is used more than once.
+	archived, restarts bool
 }
 
 // ExecutorCommandLine returns the command line and environment of an executor. They are the same as
@@ -75,7 +80,7 @@ type JVM struct {
 func ExecutorCommandLine(spec ExecutorSpec, cfg CommandConfig) (CommandLine, error) {
 	id, key := strconv.Itoa(spec.ExecID), spec.Key()
 	c := JVM{
-		Command: spec.Command, SparkHome: spec.SparkHome, MemoryMiB: spec.MemoryMiB,
+		Command: spec.Command, SparkHome: spec.SparkHome, MemoryMiB: spec.MemoryMiB, archived: true,
 		placeholders: map[string]string{
 			"{{WORKER_URL}}":          cfg.Identity.WorkerURL,
 			"{{EXECUTOR_ID}}":         id,
@@ -118,18 +123,19 @@ func (c JVM) CommandLine(cfg CommandConfig) (CommandLine, error) {
 	}
 	opts, secret := b.javaOpts()
 
-	args := append([]string{java}, confOpts...)
-	args = append(args, "-cp", strings.Join(classPath, ":"), fmt.Sprintf("-Xmx%dM", c.MemoryMiB))
+	options := []string{fmt.Sprintf("-Xmx%dM", c.MemoryMiB)}
 	if cfg.UserHome != "" {
-		args = append(args, "-Duser.home="+cfg.UserHome)
+		options = append(options, "-Duser.home="+cfg.UserHome)
 	}
-	args = append(args, c.first...)
-	args = append(args, opts...)
+	options = slices.Concat(options, c.first, opts)
+	env := b.environment(secret)
+	archive, classPath := b.withClassData(java, classPath, slices.Concat(confOpts, options), env)
+
+	args := slices.Concat([]string{java}, archive, confOpts, []string{"-cp", strings.Join(classPath, ":")}, options)
 	main := len(args)
 	args = append(args, c.Command.MainClass)
 	args = append(args, b.arguments()...)
-	return CommandLine{Args: args, Main: main, Env: b.environment(secret),
-		limits: limitsCommand(cfg.Homes[c.SparkHome])}, nil
+	return CommandLine{Args: args, Main: main, Env: env, limits: limitsCommand(cfg.Homes[c.SparkHome])}, nil
 }
 
 type commandBuilder struct {

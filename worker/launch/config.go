@@ -9,6 +9,8 @@ import (
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/spark/auth"
 	"github.com/firesteel/firesteel/worker/account"
+	"github.com/firesteel/firesteel/worker/internal/classdata"
+	"github.com/firesteel/firesteel/worker/internal/pyenv"
 	"github.com/firesteel/firesteel/worker/process"
 	"github.com/firesteel/firesteel/worker/workdir"
 )
@@ -30,6 +32,8 @@ type Config struct {
 	Memory      MemoryLimits
 	Migrate     bool             // see CommandConfig
 	WorkRecords *workdir.Records // records directories; nil for no records
+	ClassData   *classdata.Cache // nil for no archives
+	Python      *pyenv.Cache     // required for applications with Python requirements
 	Logger      *slog.Logger     // default slog.Default()
 }
 
@@ -45,6 +49,7 @@ func (c *Config) commandConfig(resourcesFile, secret string, runAs *account.Acco
 		Identity: c.Identity, Env: c.Env, Account: runAs.Environment(), ResourcesFile: resourcesFile,
 		AuthSecret: secret, EncryptionOptions: c.Auth.EncryptionOptions(),
 		TLSPasswords: c.Auth.TLSPasswords(), NodeSSL: c.NodeSSL, Homes: c.HomeSetups, Migrate: c.Migrate,
+		ClassData: c.ClassData,
 	}
 	if runAs.Generated() {
 		cfg.UserHome = runAs.Home

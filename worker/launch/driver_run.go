@@ -165,6 +165,9 @@ func (r *driverRun) fetchAndBuild(dir, secret string, runAs *account.Account) (l
 	if err != nil {
 		return line, err
 	}
+	if spec, err = r.withDependencies(spec, dir); err != nil {
+		return line, err
+	}
 	return DriverCommandLine(spec, userJar, command)
 }
 

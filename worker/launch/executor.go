@@ -126,7 +126,8 @@ func workerFault(err error) bool {
 // blame reports whether a process could not be started because of this machine, or because the machine
 // lacks something for one user: a secret, an account, or quota of an account that is not the worker's.
 func blame(err error, runAs *account.Account) (worker, user bool) {
-	user = errors.Is(err, auth.ErrNoSecret) || errors.Is(err, account.ErrNoAccount) ||
+	_, user = errors.AsType[userError](err)
+	user = user || errors.Is(err, auth.ErrNoSecret) || errors.Is(err, account.ErrNoAccount) ||
 		runAs != nil && (errors.Is(err, syscall.EDQUOT) || errors.Is(err, syscall.EAGAIN))
 	return !user && workerFault(err), user
 }

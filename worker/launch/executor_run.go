@@ -199,6 +199,10 @@ func (r *executorRun) sparkCommand(dir string, local []string) (line CommandLine
 	if err != nil {
 		return line, nil, err
 	}
+	spec, err := r.withRequirements(dir)
+	if err != nil {
+		return line, nil, err
+	}
 	err = r.runAs.Do(func() error { // the command says which files are read
 		resourcesFile, err := resources.WriteFile(dir, resources.ExecutorComponent, r.spec.Resources)
 		if err != nil {
@@ -206,7 +210,7 @@ func (r *executorRun) sparkCommand(dir string, local []string) (line CommandLine
 		}
 		command := r.cfg.commandConfig(resourcesFile, secret, r.runAs)
 		command.LocalDirs = local
-		line, err = ExecutorCommandLine(r.spec, command)
+		line, err = ExecutorCommandLine(spec, command)
 		return err
 	})
 	return line, func() {}, err

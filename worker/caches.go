@@ -1,0 +1,53 @@
+package worker
+
+import (
+	"cmp"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"time"
+
+	"github.com/firesteel/firesteel/worker/internal/classdata"
+	"github.com/firesteel/firesteel/worker/internal/helper"
+	"github.com/firesteel/firesteel/worker/internal/pyenv"
+	"github.com/firesteel/firesteel/worker/launch"
+	"github.com/firesteel/firesteel/worker/process"
+	"github.com/firesteel/firesteel/worker/workdir"
+)
+
+// classDataDelay lets the application that first needs an archive start before the build does.
+const classDataDelay = 15 * time.Second
+
+// openCaches adds the caches of class data archives and of Python environments to the settings of
+// executors and drivers.
+func (w *Worker) openCaches(c *launch.Config) {
+	spark := &w.cfg.Spark
+	caches := filepath.Dir(workdir.Programs(spark.WorkDir))
+	w.classData = classdata.New(classdata.Config{
+		Enabled: spark.ClassData.Enabled, Dir: cmp.Or(spark.ClassData.Dir, filepath.Join(caches, "class-data")),
+		MaxBytes: spark.ClassData.MaxBytes, Delay: classDataDelay, Log: w.log,
+		Homes: w.homes.ClassDataHomes(w.cfg.Env, w.cfg.HomeSetups),
+		Start: func(cmd *exec.Cmd) (helper.Process, error) { return process.Start(w.launcher, cmd) },
+	})
+	python := pyenv.New(pyenv.Config{PythonEnvironments: spark.Python, Dir: filepath.Join(caches, "python"),
+		Running: w.runningDirs, Log: w.log})
+	c.ClassData, c.Python = w.classData, python
+	w.wg.Go(func() { w.classData.Run(w.ctx) })
+	w.wg.Go(func() { python.Run(w.ctx) })
+}
+
+// runningDirs returns a predicate that reports whether a directory in the work directory belongs to a
+// running application or driver of any worker. Without records, all existing directories do.
+func (w *Worker) runningDirs() func(name string) bool {
+	ended := map[string]bool{}
+	if w.records != nil {
+		unused, _ := w.records.Unused() // the cleanup logs the error
+		for _, e := range unused {
+			ended[e.Name] = true
+		}
+	}
+	return func(name string) bool {
+		_, err := os.Lstat(filepath.Join(w.cfg.Spark.WorkDir, name))
+		return err == nil && !ended[name]
+	}
+}
