@@ -297,7 +297,7 @@ func (w *Worker) openRegistries() (err error) {
 		OnReport: w.reportDriver, Lease: w.lease,
 		Fetch: fetch.New(fetch.Config{
 			Worker: w.id, Properties: spark.Conf.Raw, PropertyKeys: spark.Conf.Keys(),
-			SystemProperties: spark.Conf.JVMProperties(), Env: w.cfg.Env, Auth: w.auth,
+			SystemProperties: spark.Conf.JVMProperties(), Env: w.cfg.Env, Auth: w.auth, ReadUpload: w.readUpload,
 		}).Fetch,
 	}
 	drivers.Retained, drivers.KillGrace = spark.RetainedDrivers, spark.DriverTerminateTimeout

@@ -45,6 +45,7 @@ const (
 // run returns the final state, without id and time.
 func (r *driverRun) run() DriverReport {
 	code, err := r.prepareAndRun()
+	r.removeUploads()
 	for _, dir := range r.scratch {
 		if err := os.RemoveAll(dir); err != nil {
 			r.log.Warn("local directory not removed", "dir", dir, "error", err)
@@ -145,6 +146,9 @@ func (r *driverRun) secret() (string, error) {
 
 // fetchAndBuild fetches the driver's jar or program into dir and returns its command line.
 func (r *driverRun) fetchAndBuild(dir, secret string, runAs *account.Account) (line CommandLine, err error) {
+	if r.spec, err = r.localizeUploads(dir); err != nil {
+		return line, err
+	}
 	userJar := dir // as Spark does for a driver without a jar
 	if r.spec.Resource != "" {
 		home := func() (fetch.Home, error) { return r.fetchHome(runAs) }
