@@ -73,6 +73,7 @@ func sparkVariables(ctx context.Context, c *cli.Context, cl *client.Client) (spa
 			return nil, err
 		}
 	}
+	sparkconf.DropUnmountedEventLog(settings)
 	for _, warning := range settings.GetWarnings() {
 		warn(c, "warning: %s", warning)
 	}

@@ -28,9 +28,12 @@ firesteel_merge() (
     # shellcheck disable=SC2016 # Spark substitutes the variables
     echo spark.executor.defaultJavaOptions '-Dfiresteel.spark.ui.view.acls="${spark.ui.view.acls}"' \
       '-Dfiresteel.spark.ui.view.acls.groups="${spark.ui.view.acls.groups}"'
+    # The cluster's event log settings are defaults, and only for users without a directory of their own.
+    grep -qs '^[[:space:]]*spark\.eventLog\.dir' "$own/spark-defaults.conf" ||
+      sed -n '/^spark\.eventLog\./p' "$cluster/spark-defaults.conf"
     [[ ! -e $own/spark-defaults.conf ]] || cat "$own/spark-defaults.conf" || exit
     printf '\n\n' # ends a last line that has no line break, or a backslash
-    cat "$cluster/spark-defaults.conf"
+    sed '/^spark\.eventLog\./d' "$cluster/spark-defaults.conf"
   } >|"$partial" && mv -f "$partial" "$dir/spark-defaults.conf" && printf %s "$dir"
 )
 
