@@ -10,7 +10,11 @@
 //	go run ./chaos/genservicejar
 package servicejar
 
-import _ "embed"
+import (
+	_ "embed"
+
+	"github.com/firesteel/firesteel/internal/historyjar"
+)
 
 // Environment variables and the system property of a server.
 const (
@@ -31,6 +35,7 @@ type Program struct {
 // Programs has the programs by fsm.ServiceKind.
 var Programs = map[string]Program{
 	"connect": {ConnectClass, connectJar, "SPARK_CONNECT_AUTHENTICATE_TOKEN"},
+	"history": {MainClass: historyjar.MainClass, Jar: historyjar.Jar},
 }
 
 const (
