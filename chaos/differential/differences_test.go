@@ -15,6 +15,7 @@ var differences = map[string]string{
 		`-Djdk.reflect.useDirectMethodHandle): none => `,
 	"Decommissioning options": `: option -Dspark\.(stage\.ignoreDecommissionFetchFailure|` +
 		`scheduler\.maxRetainedRemovedDecommissionExecutors): none => `,
+	"Event logs":              `: option -Dspark\.eventLog\.\S+: none => `,
 	"Secrets in placeholders": `/secret: env A: hunter2 => \{\{DB_PASSWORD\}\}$`,
 	"Python drivers":          `/Python: state: FAILED => FINISHED$`,
 	"File modes":              `: mode of stdout: -rw-rw-r-- => -rw-r--r--$`,
