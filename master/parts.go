@@ -41,6 +41,7 @@ func (m *Master) parts(p *ports) []func() component {
 		m.openUsers,
 		m.openTelemetry,
 		m.openServices,
+		m.openHistoryServers,
 		func() component { return m.serveSpark(p) },
 		m.openCertificates,
 		func() component { return m.serveGRPC(p) },

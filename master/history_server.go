@@ -1,0 +1,11 @@
+package master
+
+import "github.com/firesteel/firesteel/master/internal/historyserver"
+
+// openHistoryServers opens what provides the Spark UI of completed applications.
+func (m *Master) openHistoryServers() component {
+	m.sparkUIs = historyserver.New(m.ctx, historyserver.Deps{
+		Log: m.log, Settings: m.cfg.Spark.History, State: m.fsm.State, Servers: m.services, Store: m.jobs,
+	})
+	return component{wait: m.sparkUIs.Wait}
+}
