@@ -20,6 +20,8 @@ type Config struct {
 
 	RPCPort    int // gRPC and Raft; 0 = any (for tests and dev: a master must keep its address)
 	GossipPort int // TCP and UDP; 0 = any
+	// Connect is nil if this master has no Spark Connect gateway.
+	Connect *ConnectGateway
 	// Insecure says that this master can be reached from other machines and has no authentication, which
 	// its operator has allowed: the pages and clusterctl status repeat it.
 	Insecure bool

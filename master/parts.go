@@ -46,6 +46,7 @@ func (m *Master) parts(p *ports) []func() component {
 		m.openCertificates,
 		func() component { return m.serveGRPC(p) },
 		func() component { return m.serveHTTP(p) },
+		func() component { return m.serveConnect(p.connect) },
 		func() component { return component{run: m.awaitRestore} },
 	}
 }

@@ -15,7 +15,7 @@ import (
 func (m *Master) bind() string { return cmp.Or(m.cfg.Bind, m.cfg.Spark.Host) }
 
 // ports holds the listeners of a master.
-type ports struct{ spark, web, https, rest, rpc, grpc net.Listener }
+type ports struct{ spark, web, https, rest, rpc, grpc, connect net.Listener }
 
 func (m *Master) listen() (*ports, error) {
 	m.cfg.Spark.Listener.Warn(m.log, m.cfg.Spark.Host)
@@ -41,6 +41,10 @@ func (m *Master) listen() (*ports, error) {
 	if ui := m.cfg.Spark.UI; ui.TLS.Port != 0 && ui.TLS.Port != ui.Port {
 		all = append(all, listener{"web UI (spark.ssl.standalone.port)", m.bind(), ui.TLS.Port,
 			m.cfg.Spark.PortMaxRetries, limits.Connections(0.05, 2000), &p.https, new(int)})
+	}
+	if gateway := m.cfg.Connect; gateway != nil {
+		all = append(all, listener{"Spark Connect (--connect-port)", m.bind(), gateway.Port, 0,
+			limits.Connections(0.05, 2000), &p.connect, &m.connectPort})
 	}
 	for _, l := range all {
 		ln, err := m.listenOn(l.what, l.host, l.port, l.retries)
@@ -68,7 +72,7 @@ func (m *Master) rpcOnSparkPort() bool {
 
 func (p *ports) close() error {
 	var errs []error
-	for _, ln := range []net.Listener{p.spark, p.web, p.https, p.rest, p.rpc, p.grpc} {
+	for _, ln := range []net.Listener{p.spark, p.web, p.https, p.rest, p.rpc, p.grpc, p.connect} {
 		if ln != nil {
 			errs = append(errs, ln.Close())
 		}

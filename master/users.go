@@ -17,7 +17,7 @@ func (m *Master) openUsers() component {
 	m.users = users.New(users.Deps{
 		Log: m.log, Settings: m.cfg.Spark, Secrets: m.secrets(), State: m.fsm.State, ReadBarrier: m.quorum.ReadBarrier,
 		Propose: m.quorum.Propose, Status: m.quorum.Status, Masters: m.quorum.MasterAddresses,
-		MastersURL: m.quorum.MastersURL, Admin: m.admin,
+		MastersURL: m.quorum.MastersURL, Admin: m.admin, Connect: m.connectSettings,
 	})
 	return component{}
 }

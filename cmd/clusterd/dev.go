@@ -110,10 +110,10 @@ func (d *devCluster) run(ctx context.Context) error {
 		return err
 	}
 	fmt.Fprintf(d.c.App.Writer, "\n  Spark URL:  spark://%[1]s\n  Web UI:     %[2]s\n"+
-		"  gRPC:       %[3]s\n  try:        pyspark --master spark://%[1]s\n"+
+		"  gRPC:       %[3]s\n  Connect:    %[4]s\n  try:        pyspark --master spark://%[1]s\n"+
 		"              clusterctl --address %[3]s status\n"+
 		"  stop:       Ctrl-C\n\n",
-		strings.Join(urls, ","), d.masters[0].WebURL(), strings.Join(rpcs, ","))
+		strings.Join(urls, ","), d.masters[0].WebURL(), strings.Join(rpcs, ","), d.masters[0].ConnectURL())
 	<-ctx.Done()
 	return nil
 }
@@ -125,8 +125,9 @@ const devHost = "127.0.0.1"
 func (d *devCluster) startMaster(ctx context.Context, i int) (*master.Master, error) {
 	id, host, anyPort := "m"+strconv.Itoa(i+1), devHost, 0
 	port, pages, rpcPort := 7077, 8080, 7078 // 7078 is where clusterctl looks without --address
+	gateway := &master.ConnectGateway{Port: defaultConnectPort}
 	if i > 0 {
-		port, pages, rpcPort = 0, 0, 0
+		port, pages, rpcPort, gateway.Port = 0, 0, 0, 0
 	}
 	spark, err := config.LoadMaster(config.MasterFlags{
 		Host: &host, Port: &port, WebUIPort: &pages, RESTPort: &anyPort, PropertiesFile: d.c.String("properties-file"),
@@ -145,7 +146,7 @@ func (d *devCluster) startMaster(ctx context.Context, i int) (*master.Master, er
 	m, err := master.Open(ctx, master.Config{
 		DiskReserve: -1, // three short-lived masters share one disk
 		ID:          id, DataDir: filepath.Join(d.dir, id), Spark: spark, RPCPort: rpcPort, AnyPort: true,
-		BootstrapExpect: d.c.Int("masters"), Join: join,
+		BootstrapExpect: d.c.Int("masters"), Join: join, Connect: gateway,
 		Profile: "normal", Logger: slog.Default().With("master", id), OwnLog: ownLog,
 		Exit: func(int) {}, // the others go on
 	})

@@ -61,6 +61,7 @@ func masterCommand() *cli.Command {
 				Usage: "web UI and HTTP API `PORT` (SPARK_MASTER_WEBUI_PORT; default 8080)"},
 			&cli.IntFlag{Name: "rpc-port", Value: defaultRPCPort, Usage: "gRPC and Raft `PORT`"},
 			&cli.IntFlag{Name: "gossip-port", Value: defaultGossipPort, Usage: "gossip `PORT`, TCP and UDP"},
+			connectPortFlag(), connectHostFlag(),
 			&cli.IntFlag{Name: "bootstrap-expect",
 				Usage: "form a new cluster when this `NUMBER` of masters is present: 1, 3 or 5"},
 			&cli.StringFlag{Name: "join", Usage: "comma-separated gossip `ADDRESSES` (host:port) of other masters"},
@@ -172,6 +173,10 @@ func masterConfig(c *cli.Context) (master.Config, error) {
 	if err != nil {
 		return master.Config{}, err
 	}
+	gateway, err := connectGateway(c)
+	if err != nil {
+		return master.Config{}, err
+	}
 	cfg := master.Config{
 		ID: c.String("id"), DataDir: c.String("data-dir"), Bind: spark.Listener.Bind, Spark: spark,
 		RPCPort: c.Int("rpc-port"), GossipPort: c.Int("gossip-port"), BootstrapExpect: c.Int("bootstrap-expect"),
@@ -180,7 +185,7 @@ func masterConfig(c *cli.Context) (master.Config, error) {
 		Snapshots: master.Snapshots{Threshold: c.Uint64("snapshot-threshold"),
 			Interval: c.Duration("snapshot-interval"), Trailing: c.Uint64("trailing-logs")},
 		Profile: c.String("profile"), GossipKey: key, Logger: slog.Default().With("master", c.String("id")),
-		OwnLog: ownLog, Credentials: credentials,
+		OwnLog: ownLog, Credentials: credentials, Connect: gateway,
 		GossipKeyShared: credentials != nil && c.String("gossip-key-file") == "",
 	}
 	if credentials != nil {

@@ -1,0 +1,62 @@
+package connect
+
+import (
+	"context"
+	"errors"
+	"net"
+	"net/http"
+	"net/netip"
+	"strings"
+
+	"github.com/firesteel/firesteel/fsm/history"
+	"github.com/firesteel/firesteel/security/access"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+)
+
+// via is the interface that the audit trail records for servers that the gateway starts.
+const via = "connect"
+
+// tokenAdvice tells a user how to authenticate.
+const tokenAdvice = `run eval "$(clusterctl env)", or add ;use_ssl=true;token=TOKEN to the sc:// URL`
+
+// admit returns the context of a call with its caller, or the error that rejects it. end is called if the
+// token is revoked or expires during the call.
+func (g *Gateway) admit(ctx context.Context, r *http.Request, name string, end func(error)) (context.Context, error) {
+	from := remoteAddr(r)
+	call := access.ConnectCall{From: from.IP.String(), Method: "unknown", Continues: methods[name].continues,
+		Token:   strings.TrimSpace(strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer ")),
+		Private: r.TLS != nil || from.IP.IsLoopback(), End: func(err error) { end(denied(err)) }}
+	if _, ok := methods[name]; ok {
+		call.Method = name
+	}
+	var caller *access.Caller
+	err := g.withLeader(ctx, func(ctx context.Context) (err error) {
+		caller, err = g.deps.Guard.Connect(ctx, call)
+		return err
+	})
+	if err != nil {
+		return nil, denied(err)
+	}
+	origin := history.Origin{Via: via, Address: call.From, User: caller.User, Checked: !caller.Unrestricted}
+	return history.WithOrigin(access.WithCaller(ctx, caller), origin.Bounded()), nil
+}
+
+// denied returns the error for a client that the guard has rejected.
+func denied(err error) error {
+	if _, ours := errors.AsType[*callError](err); ours {
+		return err
+	}
+	switch s := status.Convert(err); s.Code() {
+	case codes.Unauthenticated:
+		return failure(s.Code(), "authentication failed: %s; %s", s.Message(), tokenAdvice)
+	case codes.PermissionDenied:
+		return failure(s.Code(), "permission denied: %s", s.Message())
+	}
+	return err
+}
+
+func remoteAddr(r *http.Request) *net.TCPAddr {
+	addr, _ := netip.ParseAddrPort(r.RemoteAddr) // the server has formatted it
+	return net.TCPAddrFromAddrPort(addr)
+}

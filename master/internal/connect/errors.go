@@ -1,0 +1,85 @@
+package connect
+
+import (
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"net/http"
+	"strconv"
+	"strings"
+
+	"google.golang.org/genproto/googleapis/rpc/errdetails"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
+)
+
+// callError is an error of the gateway as a client receives it.
+type callError struct {
+	code codes.Code
+	text string
+	// lost makes the client close its session, so that getOrCreate creates a new one.
+	lost bool
+}
+
+func (e *callError) Error() string { return e.text }
+
+func failure(code codes.Code, format string, args ...any) *callError {
+	return &callError{code: code, text: fmt.Sprintf(format, args...)}
+}
+
+// sessionLost returns the error of a session whose server has exited. cause may be nil. The text must
+// not have Spark's SESSION_NOT_FOUND or OPERATION_NOT_FOUND, after which a client sends its plan again.
+func sessionLost(cause error) *callError {
+	reason := "its server is no longer running"
+	if cause != nil {
+		reason = strings.ReplaceAll(cause.Error(), "INVALID_HANDLE.", "")
+	}
+	return &callError{code: codes.Internal, lost: true,
+		text: "Spark Connect session lost, create a new one with getOrCreate(): " + reason}
+}
+
+// maxErrorText keeps the headers of an error, which have its text twice, below the clients' limit of 8 KiB.
+const maxErrorText = 1400
+
+// setStatus sets the gRPC status of an error in headers whose names begin with prefix. With an ErrorInfo,
+// clients print only the text instead of a dump of the call.
+func setStatus(h http.Header, prefix string, err error) {
+	e, ok := errors.AsType[*callError](err)
+	if !ok {
+		e = failure(codes.Unavailable, "%v", err)
+	}
+	text := e.text
+	if len(text) > maxErrorText { // a log tail ends with its most useful lines
+		text = text[:maxErrorText/2] + " ... " + text[len(text)-maxErrorText/2:]
+	}
+	text = strings.ToValidUTF8(text, "?")
+	h.Set(prefix+"Grpc-Status", strconv.Itoa(int(e.code)))
+	h.Set(prefix+"Grpc-Message", percentEncode(text))
+	if e.code == codes.Unavailable { // with details, PySpark would double its retries
+		return
+	}
+	info := &errdetails.ErrorInfo{Reason: "Firesteel", Domain: "org.apache.spark",
+		Metadata: map[string]string{"classes": "[]"}}
+	if e.lost {
+		info.Metadata["errorClass"] = "INVALID_HANDLE.SESSION_CHANGED"
+	}
+	if detailed, err := status.New(e.code, text).WithDetails(info); err == nil {
+		if encoded, err := proto.Marshal(detailed.Proto()); err == nil {
+			h.Set(prefix+"Grpc-Status-Details-Bin", base64.RawStdEncoding.EncodeToString(encoded))
+		}
+	}
+}
+
+// percentEncode encodes a text for the header grpc-message.
+func percentEncode(text string) string {
+	var b strings.Builder
+	for i, c := range []byte(text) {
+		if c < ' ' || c > '~' || c == '%' || c == ' ' && (i == 0 || i == len(text)-1) {
+			fmt.Fprintf(&b, "%%%02X", c)
+		} else {
+			b.WriteByte(c)
+		}
+	}
+	return b.String()
+}

@@ -1,0 +1,200 @@
+package connect
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net"
+	"net/http"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/util/delay"
+	"github.com/firesteel/firesteel/internal/util/limits"
+	"github.com/firesteel/firesteel/master/internal/services"
+	"github.com/firesteel/firesteel/security/access"
+	"google.golang.org/grpc/codes"
+)
+
+// Servers is the part of services.Manager that the gateway uses.
+type Servers interface {
+	Find(fsm.ServiceKey) (services.Server, bool)
+	Ensure(context.Context, services.Spec) (services.Server, error)
+	Await(context.Context, services.Server) (services.Server, error)
+	Dial(context.Context, services.Server) (net.Conn, error)
+	Ended(context.Context, services.Server) error
+	LastEnd(fsm.ServiceKey) *services.EndedError
+	Properties(services.Server) map[string]string
+}
+
+// Deps is what a Gateway needs of its master.
+type Deps struct {
+	Log     *slog.Logger
+	Guard   *access.Guard
+	Servers Servers
+	State   func() *fsm.State
+	// ReadBarrier returns when State has all that was committed before the call.
+	ReadBarrier func(context.Context) error
+}
+
+const (
+	// maxPrefix is how many bytes of a call's first message are decoded.
+	maxPrefix = 64 << 10
+	// prefixMemory bounds the prefixes of all calls, in bytes.
+	prefixMemory = 64 << 20
+	// prefixTimeout is how long a client may take to send the prefix.
+	prefixTimeout = time.Minute
+	// frameHeader is the size of gRPC's header of a message: a compression flag and the length.
+	frameHeader = 5
+
+	// defaultPatience is how long a call waits for a leader, or for a running server that is unreachable.
+	defaultPatience = 20 * time.Second
+	retryPause      = 100 * time.Millisecond
+)
+
+// Gateway is the HTTP/2 handler of Spark Connect calls.
+type Gateway struct {
+	deps     Deps
+	ctx      context.Context
+	patience time.Duration
+	memory   *limits.Memory
+	sessions sessions
+
+	mu       sync.Mutex
+	backends map[string]*backend // by server ID
+	watchers sync.WaitGroup
+}
+
+// New returns a gateway that works until ctx ends.
+func New(ctx context.Context, d Deps) *Gateway {
+	return &Gateway{deps: d, ctx: ctx, patience: defaultPatience, memory: limits.NewMemory(prefixMemory, d.Log),
+		backends: map[string]*backend{}}
+}
+
+// Wait returns when the gateway's goroutines have exited. Its context must have ended.
+func (g *Gateway) Wait() {
+	g.mu.Lock() // a watcher that is being added
+	clear(g.backends)
+	g.mu.Unlock()
+	g.watchers.Wait()
+}
+
+// Server returns the HTTP server of the gateway. It has no read and write timeouts: queries take hours.
+func (g *Gateway) Server() *http.Server {
+	var protocols http.Protocols
+	protocols.SetHTTP1(true) // only to tell browsers what this port is
+	protocols.SetHTTP2(true)
+	protocols.SetUnencryptedHTTP2(true)
+	return &http.Server{
+		Handler: g, Protocols: &protocols, ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 10 * time.Minute,
+		MaxHeaderBytes: 16 << 10, HTTP2: &http.HTTP2Config{MaxConcurrentStreams: 100, MaxReadFrameSize: 64 << 10},
+		ErrorLog: slog.NewLogLogger(g.deps.Log.Handler(), slog.LevelInfo), // clients do not report failed handshakes
+	}
+}
+
+// ServeHTTP implements http.Handler.
+func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if r.ProtoMajor != 2 || r.Method != http.MethodPost ||
+		!strings.HasPrefix(r.Header.Get("Content-Type"), "application/grpc") {
+		http.Error(w, "This is the Spark Connect port: use a Spark client with the URL sc://HOST:PORT.",
+			http.StatusUnsupportedMediaType)
+		return
+	}
+	w.Header().Set("Content-Type", "application/grpc")
+	out := &response{w: w}
+	if err := g.serve(out, r); err != nil {
+		out.fail(err)
+	}
+}
+
+func (g *Gateway) serve(out *response, r *http.Request) error {
+	name, ok := strings.CutPrefix(r.URL.Path, servicePath)
+	if !ok {
+		return failure(codes.Unimplemented, "unknown service: this port serves only Spark Connect")
+	}
+	ctx, cancel := context.WithCancelCause(r.Context())
+	defer cancel(nil)
+	ctx, err := g.admit(ctx, r, name, cancel)
+	if err != nil {
+		return err
+	}
+	share := g.memory.Share(remoteAddr(r), func() {
+		cancel(limits.ErrMemory)
+		r.Body.Close()
+	})
+	prefix, truncated, err := readPrefix(r.Body, share)
+	defer share.Give(int64(len(prefix)))
+	if err != nil {
+		return err
+	}
+	req := parseRequest(name, prefix[frameHeader:], truncated)
+	server, err := g.route(ctx, req, r.Header.Get("Server"))
+	switch {
+	case errors.Is(err, errNothingToRelease):
+		return out.reply(appendString(nil, 1, req.session)) // session_id
+	case err == nil:
+		err = g.forward(ctx, out, r, io.MultiReader(bytes.NewReader(prefix), r.Body), req, server)
+	}
+	if err != nil && ctx.Err() != nil {
+		err = context.Cause(ctx)
+	}
+	if e, ok := errors.AsType[*callError](err); ok && req.probe {
+		return failure(e.code, "%s", e.text) // the session stays open, so that its next call shows the error
+	}
+	return err
+}
+
+// readPrefix reads the frame header and up to maxPrefix bytes of a call's first message. The length of
+// the prefix is taken from share, also if there is an error.
+func readPrefix(body io.ReadCloser, share *limits.Share) (prefix []byte, truncated bool, err error) {
+	defer time.AfterFunc(prefixTimeout, func() { body.Close() }).Stop()
+	var header [frameHeader]byte
+	if _, err := io.ReadFull(body, header[:]); err != nil {
+		return nil, false, failure(codes.InvalidArgument, "incomplete request: %v", err)
+	}
+	if header[0] != 0 {
+		return nil, false, failure(codes.Unimplemented, "gRPC compression is not supported: turn it off in the client")
+	}
+	size := binary.BigEndian.Uint32(header[1:])
+	prefix = append(header[:], make([]byte, min(size, maxPrefix))...)
+	if err := share.Take(int64(len(prefix))); err != nil {
+		return prefix, false, err
+	}
+	if _, err := io.ReadFull(body, prefix[frameHeader:]); err != nil {
+		return prefix, false, failure(codes.InvalidArgument, "incomplete request: %v", err)
+	}
+	return prefix, size > maxPrefix, nil
+}
+
+// barrier returns when this master's state is current.
+func (g *Gateway) barrier(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, g.patience)
+	defer cancel()
+	if err := g.deps.ReadBarrier(ctx); err != nil {
+		return fmt.Errorf("%w: %w", services.ErrUnavailable, err)
+	}
+	return nil
+}
+
+// withLeader repeats f while it fails for lack of a leader, for longer than a failover takes.
+func (g *Gateway) withLeader(ctx context.Context, f func(context.Context) error) error {
+	for deadline := time.Now().Add(g.patience); ; {
+		err := f(ctx)
+		if !errors.Is(err, services.ErrUnavailable) && !errors.Is(err, access.ErrUnchecked) {
+			return err
+		}
+		if !delay.For(ctx, retryPause) {
+			return ctx.Err()
+		}
+		if time.Now().After(deadline) {
+			return failure(codes.FailedPrecondition, "the cluster has no leader, or this master cannot reach it: see "+
+				"clusterctl status (%v)", err)
+		}
+	}
+}
