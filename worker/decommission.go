@@ -87,6 +87,29 @@ func (d *drain) set(on bool) (changed bool) {
 func (w *Worker) Decommission() {
 	w.log.Info("decommission requested, no new executors are taken")
 	w.requestDrain()
+	w.saveDrain()
+}
+
+// savedDrain is the drain for later agents.
+type savedDrain struct{ On, Requested bool }
+
+func (w *Worker) saveDrain() {
+	d := &w.drain
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	w.cfg.Supervisor.Save(drainKey, savedDrain{On: d.on, Requested: d.requests > d.granted})
+}
+
+// restoreDrain continues the drain of an earlier agent.
+func (w *Worker) restoreDrain() {
+	var saved savedDrain
+	switch {
+	case !w.cfg.Supervisor.Load(drainKey, &saved):
+	case saved.Requested:
+		w.drain.request()
+	default:
+		w.drain.set(saved.On)
+	}
 }
 
 func (w *Worker) requestDrain() (granted <-chan struct{}) {
@@ -126,12 +149,14 @@ func (w commands) Decommission() {
 	if w.drain.set(true) {
 		w.log.Info("decommissioned, no new executors are taken")
 	}
+	w.saveDrain()
 }
 
 func (w commands) Recommission() {
 	if w.drain.set(false) {
 		w.log.Info("recommissioned, executors are taken again")
 	}
+	w.saveDrain()
 }
 
 // refuseIfDrained reports whether a launch command is refused, because it was sent before the

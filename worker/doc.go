@@ -6,6 +6,7 @@
 //	discovery  finds the leader
 //	session    the connection to the leader
 //	launch     runs executors and drivers
+//	supervisor the parent process, which keeps executors and drivers running while the agent is replaced
 //	process    starts child processes that cannot outlive the worker
 //	guard      a second process that kills them if the worker is killed
 //	logs       their stdout and stderr

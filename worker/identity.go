@@ -19,6 +19,10 @@ func (w *Worker) lockDataDir() error {
 	if w.cfg.DataDir == "" {
 		return nil
 	}
+	if lock := w.cfg.Supervisor.TakeFile(dataDirKey); lock != nil {
+		w.dataDir = lock
+		return nil
+	}
 	if err := os.MkdirAll(w.cfg.DataDir, 0o755); err != nil {
 		return fmt.Errorf("create the worker's data directory: %w", err)
 	}
@@ -27,12 +31,15 @@ func (w *Worker) lockDataDir() error {
 		return err
 	}
 	w.dataDir = lock
-	return nil
+	return w.cfg.Supervisor.Hold(dataDirKey, lock)
 }
 
 // chooseID returns the worker's id: the configured one, or the one in its data directory, or a new
 // one by Spark's pattern (spark.worker.idPattern), which is then saved there.
 func (w *Worker) chooseID() (string, error) {
+	if w.inherited.ID != "" {
+		return w.inherited.ID, nil
+	}
 	if w.cfg.DataDir == "" && w.cfg.ID != "" {
 		return checkID(w.cfg.ID)
 	}

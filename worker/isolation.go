@@ -14,7 +14,18 @@ import (
 
 // openAccounts chooses the accounts that executors and drivers run as. On loopback, where only this
 // machine's users are, a worker of root may run everything as root.
-func (w *Worker) openAccounts(address net.Addr) error {
+func (w *Worker) openAccounts(address net.Addr) (err error) {
+	if w.accounts, err = w.newAccounts(); err != nil {
+		return err
+	}
+	if tcp, ok := address.(*net.TCPAddr); !ok || !tcp.IP.IsLoopback() {
+		return w.accounts.CheckRoot()
+	}
+	return nil
+}
+
+// newAccounts checks the configured accounts. It changes nothing on the host.
+func (w *Worker) newAccounts() (*account.Accounts, error) {
 	settings := w.cfg.Spark.Isolation.RunAs
 	dirs := append([]string{w.cfg.Spark.WorkDir}, w.cfg.Spark.LocalDirs...)
 	for _, home := range w.homes.List() {
@@ -25,14 +36,7 @@ func (w *Worker) openAccounts(address net.Addr) error {
 			dirs = append(dirs, filepath.Dir(java))
 		}
 	}
-	var err error
-	if w.accounts, err = account.New(settings, dirs...); err != nil {
-		return err
-	}
-	if tcp, ok := address.(*net.TCPAddr); !ok || !tcp.IP.IsLoopback() {
-		return w.accounts.CheckRoot()
-	}
-	return nil
+	return account.New(settings, dirs...)
 }
 
 // openMemoryLimits makes the control groups of executors and drivers, if the settings limit their memory.
@@ -45,7 +49,12 @@ func (w *Worker) openMemoryLimits() error {
 		All: isolation.MemoryLimit.Of(config.MachineMemory()), Overhead: isolation.MemoryOverhead,
 	}
 	var err error
-	if w.memory.Groups, err = memlimit.Open(w.memory.All); err != nil {
+	if c := w.cfg.Supervisor; c != nil {
+		w.memory.Groups, err = memlimit.OpenFor(c.PID, w.memory.All)
+	} else {
+		w.memory.Groups, err = memlimit.Open(w.memory.All)
+	}
+	if err != nil {
 		return fmt.Errorf("spark.firesteel.worker.memoryLimit, spark.firesteel.worker.memoryOverhead: %w", err)
 	}
 	return nil

@@ -1,6 +1,8 @@
 package worker
 
 import (
+	"cmp"
+	"crypto/rand"
 	"errors"
 
 	"github.com/firesteel/firesteel/internal/util/diskspace"
@@ -18,7 +20,7 @@ func (w *Worker) openWorkDir() error {
 		return err
 	}
 	guardConfig := guard.Config{Logger: w.log}
-	records, err := workdir.Open(w.cfg.Spark.WorkDir, w.id, w.log)
+	records, err := w.openRecords()
 	if err != nil {
 		w.log.Warn("no records in the work directory, nothing is cleaned up", "error", err)
 	} else {
@@ -26,11 +28,42 @@ func (w *Worker) openWorkDir() error {
 		w.removeLeftovers()
 		guardConfig.Incarnation, guardConfig.Records = records.Incarnation(), records.ProcessRecords()
 	}
+	if w.cfg.Supervisor != nil {
+		return w.openSupervisorGuard(guardConfig)
+	}
 	if w.guard, err = guard.New(guardConfig); err != nil {
 		return err
 	}
 	w.launcher = process.NewLauncher(w.guard)
 	return nil
+}
+
+// openRecords starts the records of the work directory, or continues those of an earlier agent.
+func (w *Worker) openRecords() (*workdir.Records, error) {
+	if !w.cfg.Supervisor.Resumed() {
+		return workdir.Open(w.cfg.Spark.WorkDir, w.id, w.log)
+	}
+	lock := w.cfg.Supervisor.TakeFile(workDirKey)
+	if lock == nil {
+		return nil, errors.New("they could not be created when the worker started")
+	}
+	return workdir.Resume(w.cfg.Spark.WorkDir, w.inherited.Records, lock, w.log)
+}
+
+// openSupervisorGuard leaves the guard and the lock of the records to the supervisor. The agent's own
+// launcher starts only helpers that exit with the agent.
+func (w *Worker) openSupervisorGuard(cfg guard.Config) error {
+	c := w.cfg.Supervisor
+	if w.records != nil {
+		if err := c.Hold(workDirKey, w.records.Lock()); err != nil {
+			return err
+		}
+	}
+	tag, err := c.OpenGuard(w.ctx, cmp.Or(cfg.Incarnation, rand.Text()), cfg.Records)
+	if err == nil {
+		w.launcher = process.NewTaggingLauncher(tag)
+	}
+	return err
 }
 
 // closeWorkDir is called after everything that the worker has started or made has ended or been

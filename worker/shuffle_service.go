@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 
+	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/internal/util/limits"
 	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/worker/shuffle"
@@ -26,7 +27,9 @@ func (w *Worker) startShuffleService(ctx context.Context) error {
 		properties[key], _ = w.cfg.Spark.Conf.Raw(key)
 	}
 	secret := w.cfg.Spark.Auth.Newest("")
-	if w.cfg.Spark.Auth.Several() {
+	// An adopted service keeps its port and its secret, whatever the settings are now.
+	relayed := w.cfg.Supervisor.Load(relayKey, new(relayTarget))
+	if relayed || !w.cfg.Supervisor.Resumed() && w.cfg.Spark.Auth.Several() {
 		if settings.Port, secret, err = w.startShuffleRelay(settings.Port); err != nil {
 			return err
 		}
@@ -38,31 +41,52 @@ func (w *Worker) startShuffleService(ctx context.Context) error {
 	w.shuffle, err = shuffle.Start(ctx, shuffle.Config{
 		Settings: settings, Home: home, Host: w.cfg.Spark.Host, Env: w.cfg.Env, Properties: properties,
 		AuthSecret: secret, LocalDirs: w.cfg.Spark.LocalDirs, Dir: w.executors.ScratchRoot(), Launcher: w.launcher,
-		Logger: w.log, HomeSetups: w.cfg.HomeSetups,
+		Logger: w.log, HomeSetups: w.cfg.HomeSetups, Supervisor: w.cfg.Supervisor,
 	})
 	return err
+}
+
+// relayTarget is how the relay reaches the shuffle service.
+type relayTarget struct {
+	Port   int // on 127.0.0.1
+	Secret string
+}
+
+// chooseRelayTarget returns the target of an earlier agent, or else a new one.
+func (w *Worker) chooseRelayTarget() (target relayTarget, err error) {
+	if w.cfg.Supervisor.Load(relayKey, &target) {
+		return target, nil
+	}
+	free, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		return target, fmt.Errorf("%w: %w", shuffle.ErrUnavailable, err)
+	}
+	defer free.Close()
+	target = relayTarget{Port: free.Addr().(*net.TCPAddr).Port, Secret: rand.Text()}
+	w.cfg.Supervisor.Save(relayKey, target)
+	return target, nil
 }
 
 // startShuffleRelay starts what lets programs with different secrets use the shuffle service. It
 // returns the port and the secret for the service itself.
 func (w *Worker) startShuffleRelay(port int) (inner int, secret string, err error) {
-	free, err := net.Listen("tcp", "127.0.0.1:0")
+	target, err := w.chooseRelayTarget()
 	if err != nil {
-		return 0, "", fmt.Errorf("%w: %w", shuffle.ErrUnavailable, err)
+		return 0, "", err
 	}
-	service := free.Addr().String()
-	free.Close()
-	ln, err := rpc.Listen("shuffle service", w.bindAddress(), port, 0)
+	ln, err := w.cfg.Supervisor.Listen(relayListenerKey, func() (net.Listener, error) {
+		return rpc.Listen("shuffle service", w.bindAddress(), port, 0)
+	})
 	if err != nil {
 		return 0, "", fmt.Errorf("%w: with several secrets each worker on a host needs its own port: %w",
 			shuffle.ErrUnavailable, err)
 	}
-	secret = rand.Text()
 	w.relay = shuffle.StartRelay(shuffle.RelayDeps{
 		Listener: limits.ListenAuthenticated(ln, limits.Connections(0.4, 10_000), "shuffle service", w.log),
-		Auth:     w.auth, Owner: w.ownerOf, Service: service, Secret: secret, Log: w.log,
+		Auth:     w.auth, Owner: w.ownerOf, Service: config.HostPort("127.0.0.1", target.Port),
+		Secret: target.Secret, Log: w.log,
 	})
-	return free.Addr().(*net.TCPAddr).Port, secret, nil
+	return target.Port, target.Secret, nil
 }
 
 // ownerOf returns whose an application is that has had executors here since this worker started.

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/firesteel/firesteel/config"
@@ -62,6 +63,11 @@ type Config struct {
 	Credentials     *authority.Credentials // of this machine; nil: connections to masters are plain
 	Logger          *slog.Logger           // default slog.Default()
 	OwnLog          *ownlog.Log            // what Logger writes, for the log page; nil: the page is empty
+	// Supervisor makes this worker an agent, whose executors and drivers outlive it; nil for none. After an
+	// error of Open the process must exit.
+	Supervisor *Supervisor
+	// DrainSignal is the signal that the supervisor reports as a request to drain; 0 for none.
+	DrainSignal syscall.Signal
 }
 
 // Worker is a running worker.
@@ -69,7 +75,7 @@ type Worker struct {
 	cfg         Config
 	log         *slog.Logger
 	id          string
-	incarnation string // of this process: masters tell it by this from an earlier one with the same id or address
+	incarnation string // of this process or its supervisor: masters tell it by this from an earlier one
 	homes       *launch.SparkHomes
 	resources   map[string][]string // addresses by name
 	address     net.Addr            // of Spark's RPC
@@ -78,7 +84,8 @@ type Worker struct {
 
 	auth      *auth.Authenticator // of Spark's RPC
 	env       *rpcenv.Env
-	guard     *guard.Guard
+	guard     *guard.Guard // nil under a supervisor, which has it
+	inherited inheritance
 	launcher  *process.Launcher
 	accounts  *account.Accounts
 	memory    launch.MemoryLimits
@@ -127,12 +134,15 @@ func Open(ctx context.Context, cfg Config) (*Worker, error) {
 		examining: make(chan struct{}, maxExaminations),
 	}
 	w.metrics = metrics.NewWorker(metrics.WorkerDeps{Figures: w.figures})
-	if cfg.Drained {
+	if cfg.Drained && !cfg.Supervisor.Resumed() {
 		w.drain.request()
 	}
 	w.close = sync.OnceValue(w.closeAll)
 	w.ctx, w.cancel = context.WithCancelCause(context.Background())
 	if err := w.open(ctx); err != nil {
+		if cfg.Supervisor.Resumed() {
+			return nil, err // everything is left to the next agent
+		}
 		return nil, errors.Join(err, w.Close())
 	}
 	w.wg.Go(w.followLeader)
@@ -166,8 +176,13 @@ func (w *Worker) open(ctx context.Context) error {
 	if spark.Auth.HasUsers() && !spark.Isolation.RunAs.Set() {
 		w.log.Warn("programs can read the secrets of all users, set spark.firesteel.worker.runAs")
 	}
-	if w.resources, err = resources.Discover(ctx, spark.ResourcesFile, spark.Resources); err != nil {
+	if err := w.takeOver(ctx); err != nil {
 		return err
+	}
+	if !w.cfg.Supervisor.Resumed() {
+		if w.resources, err = resources.Discover(ctx, spark.ResourcesFile, spark.Resources); err != nil {
+			return err
+		}
 	}
 	if err := w.openRPC(); err != nil {
 		return err
@@ -193,16 +208,15 @@ func (w *Worker) open(ctx context.Context) error {
 		return err
 	}
 	w.logIsolation()
-	pages, err := w.listenForPages(spark.UI.Port)
+	pages, err := w.listenForPages(cmp.Or(w.inherited.WebUIPort, spark.UI.Port))
 	if err != nil {
 		return err
 	}
 	w.identity = launch.NewIdentity(*spark, w.id, w.port, pages.Addr().(*net.TCPAddr).Port)
-	// When the lease expires, the worker ends supervised drivers with a grace period. The reaper
-	// kills them after it.
-	w.lease = lease.New(spark.DriverLease, func(left time.Duration) {
-		w.guard.Renew(left + spark.DriverTerminateTimeout)
-	})
+	w.openLease()
+	if err := w.detachWatchers(); err != nil {
+		return errors.Join(err, pages.Close())
+	}
 	if err := w.openRegistries(); err != nil {
 		return errors.Join(err, pages.Close())
 	}
@@ -221,7 +235,22 @@ func (w *Worker) open(ctx context.Context) error {
 	w.openUploader()
 	w.session = &session.Session{Log: w.log, Worker: commands{w}, Terms: &w.terms, Outbox: w.outbox, Lease: w.lease,
 		Usage: w.meter.Last, Dial: dial}
-	return nil
+	return w.becomeAgent(ctx)
+}
+
+// openLease starts the lease of supervised drivers, or continues that of an earlier agent. When it expires,
+// the worker ends them with a grace period. The reaper kills them after it.
+func (w *Worker) openLease() {
+	term, grace, c := w.cfg.Spark.DriverLease, w.cfg.Spark.DriverTerminateTimeout, w.cfg.Supervisor
+	if c == nil {
+		w.lease = lease.New(term, func(left time.Duration) { w.guard.Renew(left + grace) })
+		return
+	}
+	left := term
+	if c.Resumed() {
+		left = time.Duration(c.InheritedLease()-guard.Now()) - grace
+	}
+	w.lease = lease.Resume(term, left, func(left time.Duration) { c.RenewLease(guard.Now().Add(left + grace)) })
 }
 
 // warnOfPlugins reports settings that Spark's own Worker would use to discover resources.
@@ -235,7 +264,9 @@ func (w *Worker) bindAddress() string { return cmp.Or(w.cfg.Bind, w.cfg.Spark.Ho
 
 func (w *Worker) openRPC() error {
 	spark := &w.cfg.Spark
-	listener, err := rpc.Listen("worker", w.bindAddress(), spark.Port, spark.PortMaxRetries)
+	listener, err := w.cfg.Supervisor.Listen(listenerKey, func() (net.Listener, error) {
+		return rpc.Listen("worker", w.bindAddress(), spark.Port, spark.PortMaxRetries)
+	})
 	if err != nil {
 		return err
 	}
@@ -275,7 +306,7 @@ func (w *Worker) openRegistries() (err error) {
 		WorkDir: spark.WorkDir, Identity: w.identity, Env: w.cfg.Env, Redaction: spark.Redaction,
 		Auth: w.auth, NodeSSL: spark.NodeSSL, Logs: spark.Logs, HomeSetups: w.cfg.HomeSetups,
 		WorkRecords: w.records, Launcher: w.launcher, Accounts: w.accounts, Memory: w.memory,
-		Migrate: spark.MigrateBlocks, Logger: w.log,
+		Migrate: spark.MigrateBlocks, Logger: w.log, Supervisor: w.cfg.Supervisor,
 	}
 	w.openCaches(&common)
 	executors := launch.ExecutorsConfig{
@@ -326,6 +357,9 @@ func (w *Worker) Close() error { return w.close() }
 
 // closeAll also cleans up after an open that has failed halfway.
 func (w *Worker) closeAll() error {
+	if w.cfg.Supervisor != nil {
+		w.cfg.Supervisor.Exiting()
+	}
 	var errs []error
 	if w.executors != nil && w.drivers != nil {
 		w.drainBeforeStop()

@@ -43,12 +43,16 @@ func drainOn(ctx context.Context, sig syscall.Signal, enabled bool, drain func()
 				return
 			case <-signals:
 			}
-			if !enabled {
-				slog.Warn("decommission signal ignored, spark.decommission.enabled is false", "signal",
-					unix.SignalName(sig))
-				continue
-			}
-			drain()
+			drainIfEnabled(sig, enabled, drain)
 		}
 	}()
+}
+
+// drainIfEnabled handles one drain signal.
+func drainIfEnabled(sig syscall.Signal, enabled bool, drain func()) {
+	if !enabled {
+		slog.Warn("decommission signal ignored, spark.decommission.enabled is false", "signal", unix.SignalName(sig))
+		return
+	}
+	drain()
 }

@@ -19,6 +19,9 @@ import (
 )
 
 func main() {
+	if err := resumeAsAgent(); err != nil {
+		fail(err)
+	}
 	if err := daemon.Resume(); err != nil {
 		fail(err)
 	}
@@ -42,6 +45,9 @@ func main() {
 }
 
 func fail(err error) {
+	if supervisor != nil {
+		supervisor.Failed(err)
+	}
 	// One line a cause: errors.Join puts them on lines of their own.
 	for line := range strings.SplitSeq(err.Error(), "\n") {
 		fmt.Fprintln(os.Stderr, "clusterd: "+line)

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"log/slog"
 
@@ -23,7 +24,9 @@ func workerCommand() *cli.Command {
 			"Spark version in --spark-home. They keep running while no master is reachable, and stop when the\n" +
 			"worker stops.\n\n" +
 			"If spark.decommission.enabled is set, SIGPWR (spark.worker.decommission.signal) drains the worker: it\n" +
-			"accepts no new work, and drivers release its executors. A restart without --drained ends the drain.",
+			"accepts no new work, and drivers release its executors. A restart without --drained ends the drain.\n\n" +
+			"SIGUSR1 reloads the worker: its agent is replaced by the installed binary, and executors and drivers\n" +
+			"keep running. They also keep running if the agent crashes.",
 		HideHelpCommand: true,
 		Flags: append([]cli.Flag{
 			&cli.StringFlag{Name: "id",
@@ -61,12 +64,32 @@ func workerCommand() *cli.Command {
 }
 
 func runWorker(c *cli.Context) error {
+	if supervisor != nil {
+		return runAgent(c)
+	}
+	if _, err := workerMasters(c); err != nil {
+		return err
+	}
+	if _, err := becomeDaemon(config.SplitList(c.String("spark-home"))); err != nil {
+		return err
+	}
+	return superviseAgents()
+}
+
+// runAgent runs a worker under its supervisor, until it stops or is replaced.
+func runAgent(c *cli.Context) error {
+	if supervisor.Resumed() {
+		if err := adjustFlagsForLaterAgent(c); err != nil {
+			return err
+		}
+	}
 	cfg, err := workerConfig(c)
 	if err != nil {
 		return err
 	}
 	reportIgnored(cfg.Spark.Ignored())
 	draining := drainSignal(cfg.Spark)
+	cfg.Supervisor, cfg.DrainSignal = supervisor, draining
 	ctx, stop := stopSignals(c.Context, draining)
 	defer stop()
 	w, err := worker.Open(ctx, cfg)
@@ -75,13 +98,14 @@ func runWorker(c *cli.Context) error {
 	}
 	drainOn(ctx, draining, cfg.Spark.DecommissionEnabled, w.Decommission)
 	slog.Info("worker ready", "worker", w.ID(), "port", w.Port(), "pages_port", w.WebUIPort())
-	select {
-	case <-ctx.Done():
+	err = w.Serve(ctx, func() { drainIfEnabled(draining, cfg.Spark.DecommissionEnabled, w.Decommission) })
+	switch {
+	case errors.Is(err, worker.ErrReplaced):
+		return nil
+	case err == nil:
 		slog.Info("stopping", "worker", w.ID())
-	case err = <-w.Done():
-		if join.IsRevoked(err) {
-			err = revokedError{err}
-		}
+	case join.IsRevoked(err):
+		err = revokedError{err}
 	}
 	if closing := w.Close(); err == nil {
 		err = closing
@@ -89,14 +113,22 @@ func runWorker(c *cli.Context) error {
 	return err
 }
 
-func workerConfig(c *cli.Context) (worker.Config, error) {
+func workerMasters(c *cli.Context) ([]string, error) {
 	if c.NArg() != 1 {
-		return worker.Config{}, usage.Errorf(c,
+		return nil, usage.Errorf(c,
 			"expected one master URL, spark://host:7077[,host:7077...]; got %d arguments", c.NArg())
 	}
 	masters, err := discovery.ParseMasterURL(c.Args().First())
 	if err != nil {
-		return worker.Config{}, usage.Errorf(c, "%s", err)
+		return nil, usage.Errorf(c, "%s", err)
+	}
+	return masters, nil
+}
+
+func workerConfig(c *cli.Context) (worker.Config, error) {
+	masters, err := workerMasters(c)
+	if err != nil {
+		return worker.Config{}, err
 	}
 	homes := config.SplitList(c.String("spark-home"))
 	env, err := becomeDaemon(homes)

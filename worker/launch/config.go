@@ -11,23 +11,26 @@ import (
 	"github.com/firesteel/firesteel/worker/account"
 	"github.com/firesteel/firesteel/worker/internal/classdata"
 	"github.com/firesteel/firesteel/worker/internal/pyenv"
+	"github.com/firesteel/firesteel/worker/internal/supervisor"
 	"github.com/firesteel/firesteel/worker/process"
 	"github.com/firesteel/firesteel/worker/workdir"
 )
 
 // Config is what Executors and Drivers have in common.
 type Config struct {
-	WorkDir     string // absolute
-	Identity    Identity
-	Env         config.Env                  // inherited by the processes
-	HomeSetups  map[string]config.HomeSetup // replace Env for the processes of a Spark home
-	Redaction   *regexp.Regexp              // matches secrets to hide in logs; nil for none
-	Auth        *auth.Authenticator         // has the secrets of Spark's RPC; nil without authentication
-	NodeSSL     map[string]string
-	Logs        config.LogRolling // zero: logs are not rolled
-	KillGrace   time.Duration     // between SIGTERM and SIGKILL; default 10 s
-	Retained    int               // ended, acknowledged processes that are remembered; default 1000
-	Launcher    *process.Launcher // starts the processes; not closed here. Required.
+	WorkDir    string // absolute
+	Identity   Identity
+	Env        config.Env                  // inherited by the processes
+	HomeSetups map[string]config.HomeSetup // replace Env for the processes of a Spark home
+	Redaction  *regexp.Regexp              // matches secrets to hide in logs; nil for none
+	Auth       *auth.Authenticator         // has the secrets of Spark's RPC; nil without authentication
+	NodeSSL    map[string]string
+	Logs       config.LogRolling // zero: logs are not rolled
+	KillGrace  time.Duration     // between SIGTERM and SIGKILL; default 10 s
+	Retained   int               // ended, acknowledged processes that are remembered; default 1000
+	Launcher   *process.Launcher // starts the processes; not closed here. Required.
+	// Supervisor starts executors and drivers in place of Launcher, and keeps them for later agents; nil for none.
+	Supervisor  *supervisor.Client
 	Accounts    *account.Accounts // that processes run as; nil: the worker's own
 	Memory      MemoryLimits
 	Migrate     bool             // see CommandConfig

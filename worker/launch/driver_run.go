@@ -26,6 +26,8 @@ type driverRun struct {
 	log  *slog.Logger
 	ctx  context.Context // ends when the driver has to; its cause is the reason
 
+	adopted *child // the process that an earlier agent has started; nil if there is none
+
 	runAs   *account.Account // once it is chosen
 	fetched string           // the driver's jar or program, once it is there
 	scratch []string         // its own scratch directories; none if it runs as the worker's account
@@ -80,6 +82,9 @@ func (r *driverRun) run() DriverReport {
 }
 
 func (r *driverRun) prepareAndRun() (code int, err error) {
+	if r.adopted != nil {
+		return r.supervise(r.resume())
+	}
 	prepare := r.cfg.Prepare
 	if prepare == nil {
 		prepare = r.prepare
@@ -89,6 +94,25 @@ func (r *driverRun) prepareAndRun() (code int, err error) {
 		return 0, err
 	}
 	return r.supervise(runOnce)
+}
+
+// resume is prepare for a driver that has an adopted process. The first call of runOnce waits for that.
+func (r *driverRun) resume() (runOnce func() (code int, err error)) {
+	note := r.adopted.note
+	r.runAs, r.scratch = note.Account, note.Driver.Scratch
+	line := note.Driver.Line
+	line.limits = note.Driver.Limits
+	return func() (int, error) {
+		if p := r.adopted; p != nil {
+			r.adopted = nil
+			r.log.Info("driver adopted", "pid", p.PID(), "dir", note.Dir)
+			return r.await(p, note.Dir), nil
+		}
+		if r.spec.Job != nil {
+			line = r.jobCommand(note.Dir, r.runAs)
+		}
+		return r.runProcess(line, note.Dir, r.runAs)
+	}
 }
 
 // prepare makes the driver's directory and its command. It returns a function that runs the command
@@ -199,21 +223,33 @@ func (r *driverRun) supervise(runOnce func() (code int, err error)) (code int, e
 }
 
 func (r *driverRun) runProcess(line CommandLine, dir string, runAs *account.Account) (code int, err error) {
+	if cause := context.Cause(r.ctx); cause != nil {
+		return 0, cause
+	}
 	quoted := quoteArgs(RedactArgs(r.cfg.Redaction, line.Args))
 	r.log.Info("launching driver", "command", quoted, "run_as", runAs)
-	start := process.Start
+	start, note := process.Start, driverNote{Scratch: r.scratch}
 	if r.spec.Supervise {
 		start = process.StartSupervised
+	}
+	if r.spec.Supervise && r.spec.Job == nil {
+		note.Line, note.Limits = line, line.limits
 	}
 	p, err := r.cfg.start(launchRequest{
 		name: r.spec.RunID, line: line, heapMiB: r.spec.MemoryMiB, dir: dir,
 		header: launchHeader("Launch Command", quoted), runAs: runAs, start: start,
 		keep: true, // of the process before a restart
+		key:  DriverKey(r.spec.RunID), supervised: r.spec.Supervise, driver: note,
 	}, r.log)
 	if err != nil {
 		return 0, err
 	}
 	r.log.Info("driver started", "pid", p.PID(), "dir", dir)
+	return r.await(p, dir), nil
+}
+
+// await returns the exit code of a started or adopted process, which it stops if the driver has to end.
+func (r *driverRun) await(p *child, dir string) (code int) {
 	r.setPID(p.PID())
 	defer r.setPID(0)
 	select {
@@ -225,6 +261,6 @@ func (r *driverRun) runProcess(line CommandLine, dir string, runAs *account.Acco
 		}
 	}
 	r.memoryProblem = p.ended(r.log)
-	r.log.Info("driver exited", "code", p.ExitCode(), "reason", r.memoryProblem)
-	return p.ExitCode(), nil
+	r.log.Info("driver exited", "code", p.ExitCode(), "reason", r.memoryProblem, "dir", dir)
+	return p.ExitCode()
 }

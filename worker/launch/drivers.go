@@ -53,7 +53,7 @@ func NewDrivers(cfg DriversConfig) (*Drivers, error) {
 	cfg.setDefaults()
 	cfg.MaxBackOff = max(cmp.Or(cfg.MaxBackOff, time.Minute), firstBackOff)
 	return &Drivers{
-		registry: newRegistry[string, DriverSpec](cfg.Retained, cfg.OnReport),
+		registry: newRegistry[string, DriverSpec](&cfg.Config, DriverKey, cfg.OnReport),
 		cfg:      cfg, log: cfg.Logger,
 	}, nil
 }
@@ -76,6 +76,10 @@ var (
 // A supervised driver is not started after the lease has expired: if this process was stopped or
 // cut off, a launch command may be read long after the leader has given up waiting for it.
 func (d *Drivers) Start(spec DriverSpec) {
+	if d.Inherited(spec.RunID) {
+		d.Adopt(spec)
+		return
+	}
 	if spec.Supervise && d.leaseExpired() {
 		d.log.Warn("driver not launched, lease expired", "driver", spec.ID, "run", spec.RunID)
 		d.cfg.OnReport(DriverReport{
@@ -88,6 +92,10 @@ func (d *Drivers) Start(spec DriverSpec) {
 		d.ExpireLease()
 	}
 }
+
+// Adopt continues a run that an earlier agent has started. A supervised one is stopped if the lease has
+// expired, so call it before a session renews the lease.
+func (d *Drivers) Adopt(spec DriverSpec) { d.start(spec) }
 
 func (d *Drivers) leaseExpired() bool { return d.cfg.Lease != nil && d.cfg.Lease.Expired() }
 
@@ -111,15 +119,26 @@ func (d *Drivers) start(spec DriverSpec) {
 		return
 	}
 	ent := d.add(spec.RunID, spec, first)
+	if spec.Supervise && d.leaseExpired() {
+		d.stopEntry(ent, ErrLeaseExpired)
+	}
+	for _, e := range earlier {
+		d.stopEntry(e, errSuperseded)
+	}
+	ended := ent.info.Report.Final()
 	d.mu.Unlock()
+	if ended { // under an earlier agent
+		d.finish(ent)
+		return
+	}
+	adopted := d.cfg.adopt(ent.key, d.log.With("driver", spec.ID, "run", spec.RunID))
 	go func() {
 		defer d.finish(ent)
 		for _, e := range earlier {
-			e.stop(errSuperseded)
 			<-e.done
 		}
 		d.report(ent, always)
-		d.run(ent)
+		d.run(ent, adopted)
 	}()
 }
 
@@ -139,10 +158,11 @@ func (d *Drivers) otherRuns(spec DriverSpec) (earlier []*driverEntry, superseded
 	return earlier, superseded
 }
 
-func (d *Drivers) run(ent *driverEntry) {
+func (d *Drivers) run(ent *driverEntry, adopted *child) {
 	spec := ent.info.Spec
 	r := &driverRun{spec: spec, cfg: &d.cfg, ctx: ent.ctx, log: d.log.With("driver", spec.ID, "run", spec.RunID),
 		setPID: func(pid int) { d.setPID(ent, pid) }}
+	r.adopted = adopted
 	end := r.run()
 	d.report(ent, func(rep *DriverReport) bool {
 		end.RunID, end.At = rep.RunID, time.Now()

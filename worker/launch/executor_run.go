@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/worker/account"
 	"github.com/firesteel/firesteel/worker/process"
 	"github.com/firesteel/firesteel/worker/resources"
@@ -25,9 +26,35 @@ type executorRun struct {
 	spec  ExecutorSpec
 	log   *slog.Logger
 	runAs *account.Account
+
+	adopted *child // the process that an earlier agent has started; nil if there is none
+}
+
+// adopt takes over the executor's process, if it has one, so that the first hello lists it as running.
+func (r *executorRun) adopt() {
+	p := r.cfg.adopt(r.entry.key, r.log)
+	if p == nil {
+		return
+	}
+	r.adopted, r.runAs = p, p.note.Account
+	r.log.Info("executor adopted", "pid", p.PID(), "dir", p.note.Dir)
+	r.setPID(r.entry, p.PID())
+	r.setState(fsm.ExecutorRunning, "", nil)
 }
 
 func (r *executorRun) run() {
+	if r.adopted == nil {
+		r.launch()
+		return
+	}
+	defer r.setPID(r.entry, 0)
+	memory := newMemoryWatch(r.cfg.VMStat)
+	defer memory.stop()
+	// The driver is not probed again.
+	r.await(r.adopted, probeDriver(r.entry.ctx, messages.Command{}, nil), memory)
+}
+
+func (r *executorRun) launch() {
 	var err error
 	if r.runAs, err = r.cfg.Accounts.ForUser(r.spec.Owner, r.spec.OwnerNumber); err != nil {
 		r.failed(err.Error(), err)
@@ -77,24 +104,33 @@ func (r *executorRun) await(p *child, driver *driverProbe, memory *memoryWatch) 
 				r.log.Warn("signal to executor failed", "error", err)
 			}
 		case <-p.Exited():
-			r.exited(p, driver, memory)
+			if p == r.adopted && r.entry.ctx.Err() != nil { // an earlier agent has killed it
+				r.kill(p)
+			} else {
+				r.exited(p, driver, memory)
+			}
 			return
 		case <-r.entry.ctx.Done():
-			reason := context.Cause(r.entry.ctx).Error()
-			r.log.Info("killing executor", "reason", reason)
-			if err := p.Terminate(r.cfg.KillGrace); err != nil {
-				r.log.Warn("signal to executor failed", "error", err)
-			}
-			// The application may have failed of it before the next tick.
-			if problem := p.ended(r.log); problem != "" {
-				r.log.Warn("executor ran out of memory", "reason", problem)
-				reason += "; before that, " + problem
-			}
-			code := p.ExitCode()
-			r.setState(fsm.ExecutorKilled, reason, &code)
+			r.kill(p)
 			return
 		}
 	}
+}
+
+// kill stops the executor and reports that.
+func (r *executorRun) kill(p *child) {
+	reason := context.Cause(r.entry.ctx).Error()
+	r.log.Info("killing executor", "reason", reason)
+	if err := p.Terminate(r.cfg.KillGrace); err != nil {
+		r.log.Warn("signal to executor failed", "error", err)
+	}
+	// The application may have failed of it before the next tick.
+	if problem := p.ended(r.log); problem != "" {
+		r.log.Warn("executor ran out of memory", "reason", problem)
+		reason += "; before that, " + problem
+	}
+	code := p.ExitCode()
+	r.setState(fsm.ExecutorKilled, reason, &code)
 }
 
 // exited reports an executor that has ended by itself, with what is known of the reason.
@@ -149,6 +185,7 @@ func (r *executorRun) makeDir() (string, error) {
 	dir := filepath.Join(app, fmt.Sprint(r.spec.ExecID))
 	err = os.Mkdir(dir, 0o755)
 	switch {
+	case errors.Is(err, fs.ErrExist) && r.entry.resumed: // an earlier agent has begun this run
 	case errors.Is(err, fs.ErrExist):
 		return "", fmt.Errorf("Failed to create directory %s: this executor ran here before", dir) //nolint:staticcheck
 	case err != nil:
@@ -184,7 +221,7 @@ func (r *executorRun) start(dir string) (*child, error) {
 	r.log.Info("launching executor", "command", quoted, "run_as", r.runAs)
 	return r.cfg.start(launchRequest{
 		name: r.spec.Key().String(), line: line, heapMiB: r.spec.MemoryMiB, dir: dir,
-		header: launchHeader(title, quoted), runAs: r.runAs, start: process.Start,
+		header: launchHeader(title, quoted), runAs: r.runAs, start: process.Start, key: r.entry.key,
 	}, r.log)
 }
 

@@ -56,12 +56,12 @@ func NewExecutors(cfg ExecutorsConfig) (*Executors, error) {
 	if err := workdir.Prepare(cfg.WorkDir); err != nil {
 		return nil, err
 	}
-	dirs, err := newScratch(cfg.LocalDirs, cfg.Logger)
+	dirs, err := openScratch(cfg.LocalDirs, cfg.Supervisor, cfg.Logger)
 	if err != nil {
 		return nil, err
 	}
 	dirs.shared = cfg.Blocks.Shared
-	if cfg.WorkRecords != nil {
+	if cfg.WorkRecords != nil && !cfg.Supervisor.Resumed() {
 		for _, root := range dirs.roots {
 			if err := cfg.WorkRecords.AddScratch(root); err != nil {
 				cfg.Logger.Warn("scratch directory not recorded", "dir", root, "error", err)
@@ -69,14 +69,14 @@ func NewExecutors(cfg ExecutorsConfig) (*Executors, error) {
 		}
 	}
 	return &Executors{
-		registry: newRegistry[fsm.ExecutorKey, ExecutorSpec](cfg.Retained, cfg.OnReport),
+		registry: newRegistry[fsm.ExecutorKey, ExecutorSpec](&cfg.Config, ExecutorKey, cfg.OnReport),
 		cfg:      cfg, log: cfg.Logger, scratch: dirs, finishedApps: map[string]bool{},
 	}, nil
 }
 
 // Start launches an executor and returns at once. If the executor is known already, in whatever
 // state, nothing is launched and its state is reported again. While the worker shuts down the
-// report is LOST.
+// report is LOST. An executor that an earlier agent has launched is adopted.
 func (e *Executors) Start(spec ExecutorSpec) {
 	key := spec.Key()
 	launching := ExecutorReport{AppID: key.AppID, ExecID: key.ID, State: fsm.ExecutorLaunching, At: time.Now()}
@@ -96,10 +96,16 @@ func (e *Executors) Start(spec ExecutorSpec) {
 	}
 	ent := e.add(key, spec, launching)
 	delete(e.finishedApps, key.AppID)
+	ended := ent.info.Report.Final()
 	e.mu.Unlock()
+	if ended { // under an earlier agent
+		e.finish(ent)
+		return
+	}
+	run := executorRun{Executors: e, entry: ent, spec: spec, log: e.log.With("app", key.AppID, "executor", key.ID)}
+	run.adopt()
 	go func() {
 		defer e.finish(ent)
-		run := executorRun{Executors: e, entry: ent, spec: spec, log: e.log.With("app", key.AppID, "executor", key.ID)}
 		run.run()
 		e.removeScratchIfFinished(key.AppID)
 		e.cleanBlocks(key.AppID)

@@ -35,13 +35,17 @@ func (l MemoryLimits) of(name string, heapMiB int) (*memoryLimit, error) {
 	if m.overhead = l.Overhead.Of(m.heap); m.overhead > 0 && l.Overhead.Bytes == 0 {
 		m.overhead = max(m.overhead, minOverhead)
 	}
-	bytes := int64(0)
-	if m.overhead > 0 {
-		bytes = m.heap + m.overhead
-	}
 	var err error
-	m.group, err = l.Groups.New(name, bytes)
+	m.group, err = l.Groups.New(name, m.bytes())
 	return m, err
+}
+
+// bytes returns the limit of the group; 0 for none.
+func (m *memoryLimit) bytes() int64 {
+	if m.overhead == 0 {
+		return 0
+	}
+	return m.heap + m.overhead
 }
 
 // problem returns why the kernel has killed a process, or "" if it has killed none.

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/firesteel/firesteel/worker/internal/supervisor"
 )
 
 // report is what a registry needs to know about the state of a process.
@@ -27,6 +29,9 @@ type Info[Spec any, Report report] struct {
 type registry[Key comparable, Spec any, Report report] struct {
 	onReport func(Report)
 	retained int // acknowledged ends that are remembered
+	// supervisor stores the checkpoints of entries until they are acknowledged; nil for none.
+	supervisor *supervisor.Client
+	keyOf      func(Key) string
 
 	mu           sync.Mutex
 	closed       bool // nothing is launched any more
@@ -38,7 +43,10 @@ type registry[Key comparable, Spec any, Report report] struct {
 
 type entry[Spec any, Report report] struct {
 	info         Info[Spec, Report]
-	order        int // of launch
+	key          string // in the supervisor
+	saved        checkpoint[Report]
+	resumed      bool // an earlier agent has received its launch command
+	order        int  // of launch
 	acknowledged bool
 	ctx          context.Context // ends when the process has to; its cause is the reason
 	stop         context.CancelCauseFunc
@@ -48,13 +56,14 @@ type entry[Spec any, Report report] struct {
 }
 
 func newRegistry[Key comparable, Spec any, Report report](
-	retained int, onReport func(Report),
+	cfg *Config, keyOf func(Key) string, onReport func(Report),
 ) registry[Key, Spec, Report] {
-	return registry[Key, Spec, Report]{onReport: onReport, retained: retained, entries: map[Key]*entry[Spec, Report]{}}
+	return registry[Key, Spec, Report]{onReport: onReport, retained: cfg.Retained, supervisor: cfg.Supervisor,
+		keyOf: keyOf, entries: map[Key]*entry[Spec, Report]{}}
 }
 
-// add registers a process that is about to be launched. The caller holds mu, and calls finish after
-// the final report.
+// add registers a process that is about to be launched, or restores what an earlier agent knew of it. The
+// caller holds mu, and calls finish after the final report.
 func (r *registry[Key, Spec, Report]) add(key Key, spec Spec, first Report) *entry[Spec, Report] {
 	r.launches++
 	e := &entry[Spec, Report]{
@@ -64,7 +73,38 @@ func (r *registry[Key, Spec, Report]) add(key Key, spec Spec, first Report) *ent
 	e.ctx, e.stop = context.WithCancelCause(context.Background())
 	r.entries[key] = e
 	r.wg.Add(1)
+	e.key = r.keyOf(key)
+	if e.resumed = r.supervisor.Load(e.key+checkpointKey, &e.saved); !e.resumed {
+		e.saved.Started = e.info.Started
+		r.save(e)
+		return e
+	}
+	e.info.Started = e.saved.Started
+	if e.saved.Final != nil {
+		e.info.Report = *e.saved.Final
+	} else if cause := e.saved.cause(); cause != nil {
+		e.stop(cause)
+	}
 	return e
+}
+
+// save stores an entry's checkpoint. The caller holds mu.
+func (r *registry[Key, Spec, Report]) save(e *entry[Spec, Report]) {
+	r.supervisor.Save(e.key+checkpointKey, e.saved)
+}
+
+// Inherited reports whether an earlier agent has accepted the launch of a process that this one has not
+// started or adopted yet.
+func (r *registry[Key, Spec, Report]) Inherited(key Key) bool {
+	return !r.Listed(key) && r.supervisor.Load(r.keyOf(key)+checkpointKey, new(checkpoint[Report]))
+}
+
+// Listed reports whether a process is in List.
+func (r *registry[Key, Spec, Report]) Listed(key Key) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	e := r.entries[key]
+	return e != nil && !e.acknowledged
 }
 
 // setPID notes the process of an entry; 0 when it has ended.
@@ -87,6 +127,10 @@ func (r *registry[Key, Spec, Report]) report(e *entry[Spec, Report], change func
 	r.mu.Lock()
 	send := change(&e.info.Report)
 	current := e.info.Report
+	if current.Final() && e.saved.Final == nil { // before the leader has it, so that no agent reports otherwise
+		e.saved.Final = &current
+		r.save(e)
+	}
 	r.mu.Unlock()
 	if send {
 		r.onReport(current)
@@ -102,9 +146,17 @@ func (r *registry[Key, Spec, Report]) Kill(key Key, reason string) bool {
 func (r *registry[Key, Spec, Report]) stop(key Key, reason error) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	e := r.entries[key]
+	return r.stopEntry(r.entries[key], reason)
+}
+
+// stopEntry is stop for an entry, which may be nil. The caller holds mu.
+func (r *registry[Key, Spec, Report]) stopEntry(e *entry[Spec, Report], reason error) bool {
 	if e == nil || e.info.Report.Final() {
 		return false
+	}
+	if e.ctx.Err() == nil {
+		e.saved.Stop, e.saved.Fenced = reason.Error(), errors.Is(reason, ErrLeaseExpired)
+		r.save(e)
 	}
 	e.stop(reason)
 	return true
@@ -157,6 +209,7 @@ func (r *registry[Key, Spec, Report]) Acknowledge(key Key) {
 		return
 	}
 	e.acknowledged = true
+	r.supervisor.Delete(e.key)
 	r.acknowledged = append(r.acknowledged, key)
 	for len(r.acknowledged) > r.retained {
 		delete(r.entries, r.acknowledged[0])

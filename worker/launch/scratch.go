@@ -14,6 +14,7 @@ import (
 	"sync"
 
 	"github.com/firesteel/firesteel/worker/account"
+	"github.com/firesteel/firesteel/worker/internal/supervisor"
 )
 
 // scratch manages the local directories: a private root in each configured directory
@@ -23,6 +24,8 @@ type scratch struct {
 	log *slog.Logger
 	// shared: a shuffle service with the worker's own account reads the directories.
 	shared bool
+	// supervisor stores the directories for later agents; nil for none.
+	supervisor *supervisor.Client
 
 	mu    sync.Mutex
 	roots []string
@@ -38,6 +41,40 @@ type appDirs struct {
 	dirs []string
 	err  error
 	of   *account.Account
+}
+
+// Keys of the roots, and of an application's savedDirs, in the supervisor.
+const (
+	scratchRootsKey = "scratch/roots"
+	scratchAppsKey  = "scratch/app/"
+)
+
+// savedDirs are an application's directories for later agents.
+type savedDirs struct {
+	Dirs    []string
+	Account *account.Account
+}
+
+// openScratch returns the directories of an earlier agent, or else new ones.
+func openScratch(dirs []string, c *supervisor.Client, log *slog.Logger) (*scratch, error) {
+	s := &scratch{log: log, supervisor: c, apps: make(map[string]*appDirs)}
+	if !c.Load(scratchRootsKey, &s.roots) {
+		s, err := newScratch(dirs, log)
+		if err == nil {
+			s.supervisor = c
+			c.Save(scratchRootsKey, s.roots)
+		}
+		return s, err
+	}
+	for _, key := range c.Keys(scratchAppsKey) {
+		var saved savedDirs
+		if c.Load(key, &saved) {
+			app := &appDirs{made: make(chan struct{}), dirs: saved.Dirs, of: saved.Account}
+			close(app.made)
+			s.apps[strings.TrimPrefix(key, scratchAppsKey)] = app
+		}
+	}
+	return s, nil
 }
 
 // newScratch makes the roots. An unusable directory is skipped with a warning; it is an error if
@@ -124,6 +161,8 @@ func (s *scratch) forApp(appID string, runAs *account.Account) ([]string, error)
 			delete(s.apps, appID) // the next executor tries again
 		}
 		s.mu.Unlock()
+	} else {
+		s.supervisor.Save(scratchAppsKey+appID, savedDirs{Dirs: app.dirs, Account: runAs})
 	}
 	close(app.made)
 	return app.dirs, app.err
@@ -214,6 +253,11 @@ func (s *scratch) remove(appID string, dirs []string) {
 		if err := os.RemoveAll(dir); err != nil {
 			s.log.Warn("local directory not removed", "dir", dir, "app", appID, "error", err)
 		}
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if len(dirs) > 0 && s.apps[appID] == nil { // only now, so that the next agent finishes an interrupted removal
+		s.supervisor.Delete(scratchAppsKey + appID)
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"syscall"
 
 	"github.com/firesteel/firesteel/worker/account"
+	"github.com/firesteel/firesteel/worker/internal/supervisor"
 	"github.com/firesteel/firesteel/worker/logs"
 	"github.com/firesteel/firesteel/worker/process"
 )
@@ -23,11 +24,18 @@ type launchRequest struct {
 	keep    bool   // append to existing log files
 	runAs   *account.Account
 	start   func(*process.Launcher, *exec.Cmd) (*process.Process, error) // process.Start or process.StartSupervised
+
+	// With a key, the supervisor starts the process if there is one. Without a key it exits with the agent.
+	key        string // see ExecutorKey
+	supervised bool   // start is process.StartSupervised
+	driver     driverNote
+	kept       bool // set by Config.start, after helpers have been derived from the request
 }
 
 // child is a process of an executor or driver.
 type child struct {
-	*process.Process
+	process.Handle
+	note   processNote // only of an adopted one
 	files  *logs.Files
 	memory *memoryLimit
 }
@@ -46,29 +54,31 @@ func (c *Config) start(r launchRequest, log *slog.Logger) (*child, error) {
 	if err != nil {
 		return nil, err
 	}
+	r.kept = r.key != ""
 	p, memory, err := c.startLimited(r, files)
 	files.CloseChildEnds() // otherwise Drain would wait for more text
 	if err != nil {
 		files.Drain()
 		return nil, err
 	}
-	return &child{Process: p, files: files, memory: memory}, nil
+	return &child{Handle: p, files: files, memory: memory}, nil
 }
 
-func (c *Config) startLimited(r launchRequest, files *logs.Files) (p *process.Process, memory *memoryLimit, err error) {
+func (c *Config) startLimited(r launchRequest, files *logs.Files) (p process.Handle, memory *memoryLimit, err error) {
 	if memory, err = c.Memory.of(r.name, r.heapMiB); err != nil {
 		return nil, nil, err
 	}
 	attr := &syscall.SysProcAttr{Credential: r.runAs.Credential()}
 	path, args := r.line.Exec()
 	err = memory.group.Start(attr, func() (int, error) {
-		p, err = r.start(c.Launcher, &exec.Cmd{
+		started, err := c.spawn(r, files, memory, &exec.Cmd{
 			Path: path, Args: args, Env: r.line.Env, Dir: r.dir,
 			Stdout: files.Stdout, Stderr: files.Stderr, SysProcAttr: attr,
 		})
 		if err != nil {
 			return 0, err
 		}
+		p = started
 		return p.PID(), nil
 	})
 	if err == nil {
@@ -78,6 +88,19 @@ func (c *Config) startLimited(r launchRequest, files *logs.Files) (p *process.Pr
 		err = errors.Join(err, p.Terminate(0))
 	}
 	return nil, nil, errors.Join(err, memory.group.Close())
+}
+
+// spawn starts the process of a request. Only an executor or driver itself writes to its log files and is
+// kept by the supervisor, not a helper such as java -version.
+func (c *Config) spawn(r launchRequest, files *logs.Files, m *memoryLimit, cmd *exec.Cmd) (process.Handle, error) {
+	if c.Supervisor == nil || !r.kept {
+		return r.start(c.Launcher, cmd)
+	}
+	return c.Supervisor.Start(r.key+processKey, cmd, supervisor.StartOptions{
+		Supervised: r.supervised, Pipes: files.Pipes(),
+		Note: processNote{Dir: r.dir, Account: r.runAs, Group: m.group.Name(), Heap: m.heap, Overhead: m.overhead,
+			Driver: r.driver},
+	})
 }
 
 // ended is called after the process has ended. It returns why the kernel killed one of its processes;

@@ -1,8 +1,8 @@
 package logs
 
 import (
+	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -81,22 +81,41 @@ func (l *Files) openPiped(path, header string, cfg config.LogRolling, keep bool,
 		return nil, err
 	}
 	_, _ = file.Write([]byte(header))
-	in, out, err := os.Pipe()
+	in, out, err := Pipe()
 	if err != nil {
-		return nil, fmt.Errorf("pipe: %w", err)
+		return nil, errors.Join(fmt.Errorf("pipe: %w", err), file.Close())
 	}
+	l.copy(file, in)
+	return out, nil
+}
+
+// Pipes returns the read ends of the child's stdout and stderr; none if it writes to files.
+func (l *Files) Pipes() []*os.File { return l.pipes }
+
+// Resume continues the logs in dir from the Pipes of an earlier agent.
+func Resume(dir string, pipes []*os.File, cfg config.LogRolling, as func(func() error) error, log *slog.Logger) *Files {
+	l := &Files{as: as}
+	for i, name := range []string{"stdout", "stderr"}[:min(len(pipes), 2)] {
+		file := &RollingFile{path: filepath.Join(dir, name), cfg: cfg, log: log, now: time.Now}
+		if err := as(func() error { return file.open(0) }); err != nil { // each write tries again
+			log.Warn("log file not opened", "file", file.path, "error", err)
+		}
+		l.copy(file, pipes[i])
+	}
+	return l
+}
+
+func (l *Files) copy(file *RollingFile, in *os.File) {
 	done := make(chan struct{})
 	l.pipes, l.done = append(l.pipes, in), append(l.done, done)
 	go func() {
 		defer close(done)
 		defer in.Close()
 		_ = l.as(func() error { // the file reports its own errors
-			// until the last writer has closed the pipe, or until Drain's deadline
-			_, _ = io.Copy(struct{ io.Writer }{file}, in)
+			Copy(file, in)
 			return file.Close()
 		})
 	}()
-	return out, nil
 }
 
 // CloseChildEnds closes the worker's copies of Stdout and Stderr. Call it after the child has been

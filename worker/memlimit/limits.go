@@ -47,26 +47,32 @@ var worker atomic.Int64
 
 // Open makes the group of a worker's children. A limit of 0 bytes is none. Groups of workers that were
 // killed are removed, with what still runs in them.
-func Open(bytes int64) (*Limits, error) {
+func Open(bytes int64) (*Limits, error) { return open(os.Getpid(), worker.Add(1), bytes) }
+
+// OpenFor is Open for an agent. The group belongs to the supervisor with this pid, and all of its agents get
+// the same one.
+func OpenFor(supervisor int, bytes int64) (*Limits, error) { return open(supervisor, 0, bytes) }
+
+func open(pid int, number, bytes int64) (*Limits, error) {
 	parent, siblings, err := own()
 	if err == nil {
 		var l *Limits
-		if l, err = openIn(parent, siblings, bytes); err == nil {
+		if l, err = openIn(parent, siblings, pid, number, bytes); err == nil {
 			return l, nil
 		}
 	}
 	return nil, fmt.Errorf("%w: %w; run it as root, or under systemd with Delegate=yes", ErrUnavailable, err)
 }
 
-func openIn(parent group, siblings []string, bytes int64) (*Limits, error) {
-	self, err := procstat.Read(os.Getpid())
+func openIn(parent group, siblings []string, pid int, number, bytes int64) (*Limits, error) {
+	self, err := procstat.Read(pid)
 	if err != nil {
 		return nil, err
 	}
 	for _, name := range siblings {
 		removeLeftover(parent, name)
 	}
-	g, err := parent.child(fmt.Sprintf("%s%d-%d-%d", namePrefix, self.PID, self.Start, worker.Add(1)), bytes)
+	g, err := parent.child(fmt.Sprintf("%s%d-%d-%d", namePrefix, self.PID, self.Start, number), bytes)
 	if err != nil {
 		return nil, err
 	}
@@ -134,11 +140,28 @@ func (l *Limits) New(name string, bytes int64) (*Group, error) {
 	if l == nil {
 		return nil, nil //nolint:nilnil // a nil Group limits nothing
 	}
-	g, err := l.group.child(strings.ReplaceAll(name, "/", "-")+"-"+strconv.FormatInt(l.groups.Add(1), 10), bytes)
+	unique := strings.ReplaceAll(name, "/", "-") + "-" + strconv.FormatInt(l.groups.Add(1), 10)
+	g, err := l.group.child(unique, bytes)
 	if err != nil {
 		return nil, fmt.Errorf("limit the memory of %s: %w", name, err)
 	}
-	return &Group{group: g}, nil
+	return &Group{group: g, name: unique}, nil
+}
+
+// Reopen returns the group that an earlier agent has made, by its Name and limit; nil for the name "". pid
+// is its process, or 0 if that has exited: the agent may have died before it had added the process.
+func (l *Limits) Reopen(name string, bytes int64, pid int) (*Group, error) {
+	if l == nil || name == "" {
+		return nil, nil //nolint:nilnil // a nil Group limits nothing
+	}
+	g, err := l.group.child(name, bytes)
+	if err == nil && pid != 0 {
+		err = g.add(pid)
+	}
+	if err != nil && !errors.Is(err, syscall.ESRCH) || g == nil {
+		return nil, fmt.Errorf("reopen control group %s: %w", name, err)
+	}
+	return &Group{group: g, name: name}, nil
 }
 
 // Close removes the group, and kills what is left in it.
@@ -150,7 +173,18 @@ func (l *Limits) Close() error {
 }
 
 // Group limits the processes of an executor or driver. A nil Group limits nothing.
-type Group struct{ group group }
+type Group struct {
+	group group
+	name  string
+}
+
+// Name returns the name for Reopen; "" for a nil Group.
+func (g *Group) Name() string {
+	if g == nil {
+		return ""
+	}
+	return g.name
+}
 
 // Start calls start, which starts a process with these attributes and returns its pid, so that the
 // process is in the group.

@@ -157,7 +157,7 @@ func TestLeftovers(t *testing.T) {
 	}
 	ended := make(chan error, 1)
 	go func() { ended <- sleeper.Wait() }()
-	next, err := openIn(parent, []string{dead, "another"}, 0)
+	next, err := openIn(parent, []string{dead, "another"}, os.Getpid(), worker.Add(1), 0)
 	if err != nil {
 		t.Fatal(err)
 	}

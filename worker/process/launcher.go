@@ -5,7 +5,9 @@ import (
 	"log/slog"
 	"os/exec"
 	"runtime"
+	"strconv"
 	"sync"
+	"sync/atomic"
 
 	"github.com/firesteel/firesteel/internal/util/priority"
 	"github.com/firesteel/firesteel/worker/guard"
@@ -19,6 +21,8 @@ var errLauncherClosed = errors.New("the launcher is closed")
 // child started from an ordinary goroutine could be killed when the Go runtime ends its thread.
 type Launcher struct {
 	guard    *guard.Guard // nil for none
+	tag      guard.Tag    // prefix of the children's tags if there is no guard; "" for none
+	tags     atomic.Uint64
 	requests chan launchRequest
 	quit     chan struct{}
 	done     chan struct{}
@@ -37,6 +41,25 @@ func NewLauncher(g *guard.Guard) *Launcher {
 	l := &Launcher{guard: g, requests: make(chan launchRequest), quit: make(chan struct{}), done: make(chan struct{})}
 	go l.loop()
 	return l
+}
+
+// NewTaggingLauncher returns a Launcher for a process whose parent cleans up after it. The tags of its
+// children begin with prefix, which ends in a slash.
+func NewTaggingLauncher(prefix guard.Tag) *Launcher {
+	l := NewLauncher(nil)
+	l.tag = prefix
+	return l
+}
+
+// newTag returns the tag of the next child; "" for none.
+func (l *Launcher) newTag() guard.Tag {
+	switch {
+	case l.guard != nil:
+		return l.guard.NewTag()
+	case l.tag != "":
+		return l.tag + guard.Tag(strconv.FormatUint(l.tags.Add(1), 10))
+	}
+	return ""
 }
 
 // Start runs cmd.Start on the launcher's thread.

@@ -13,6 +13,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+// Handle is a running or exited child of this process, see [Process], or of its supervisor.
+type Handle interface {
+	PID() int
+	Exited() <-chan struct{}
+	ExitCode() int
+	Terminate(grace time.Duration) error
+}
+
 // Process is a child that leads a session and process group of its own. Its pid cannot be reused
 // before wait has reaped it, so signals to its group always reach the right processes.
 type Process struct {
@@ -41,8 +49,7 @@ func start(l *Launcher, cmd *exec.Cmd, supervised bool) (*Process, error) {
 		return nil, ErrLeaseExpired
 	}
 	p := &Process{cmd: cmd, guard: l.guard, exited: make(chan struct{})}
-	if p.guard != nil {
-		p.descendants.Tag = p.guard.NewTag()
+	if p.descendants.Tag = l.newTag(); p.descendants.Tag != "" {
 		cmd.Env = append(cmd.Environ(), p.descendants.Tag.Env()) // the last one counts
 	}
 	if cmd.SysProcAttr == nil {

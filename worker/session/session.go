@@ -55,6 +55,25 @@ type Session struct {
 	// Usage returns the last measurement of this worker, see package measure; nil if there is none.
 	// Without Usage nothing is sent.
 	Usage func() *clusterpb.WorkerUsage
+	// Agent is nil for a worker without a supervisor.
+	Agent Agent
+}
+
+// Agent is what a session needs of a worker that has a supervisor.
+type Agent interface {
+	// AwaitSupervisor returns when the supervisor has responded. No hello or heartbeat is sent before that,
+	// since a worker with a hung supervisor can neither start nor stop anything.
+	AwaitSupervisor(ctx context.Context) error
+	// Welcomed is called when a session is open, before its first command.
+	Welcomed(welcome *clusterpb.Welcome)
+	Reload(r *clusterpb.ReloadAgent)
+}
+
+func (s *Session) awaitSupervisor(ctx context.Context) error {
+	if s.Agent == nil {
+		return nil
+	}
+	return s.Agent.AwaitSupervisor(ctx)
 }
 
 // Terms fences off deposed leaders: no message is accepted from a lower term than the highest one
@@ -106,6 +125,9 @@ func (s *Session) Run(ctx context.Context, addr string, welcomed func(*clusterpb
 // RunWith is Run with a client of the master at addr.
 func (s *Session) RunWith(ctx context.Context, client clusterpb.WorkersClient, addr string,
 	welcomed func(*clusterpb.Welcome, uint64)) error {
+	if err := s.awaitSupervisor(ctx); err != nil {
+		return err
+	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	timeout := time.AfterFunc(connectTimeout,
@@ -134,6 +156,9 @@ func (s *Session) RunWith(ctx context.Context, client clusterpb.WorkersClient, a
 	}
 	s.Lease.SessionStarted(helloSent)
 	welcomed(welcome, first.GetTerm())
+	if s.Agent != nil {
+		s.Agent.Welcomed(welcome)
+	}
 	sent := make(chan struct{})
 	go func() {
 		defer close(sent)
@@ -197,6 +222,10 @@ func (s *Session) receive(stream clientStream) error {
 			s.Worker.LearnMasters(m.Masters)
 		case *clusterpb.MasterMessage_Examine:
 			s.Worker.ExamineMachine(m.Examine)
+		case *clusterpb.MasterMessage_Reload:
+			if s.Agent != nil {
+				s.Agent.Reload(m.Reload)
+			}
 		}
 	}
 }
@@ -216,6 +245,9 @@ func (s *Session) send(ctx context.Context, stream clientStream, interval time.D
 		case <-s.Outbox.wake:
 			msgs = s.Outbox.Take()
 		case <-heartbeat.C:
+			if s.awaitSupervisor(ctx) != nil {
+				return
+			}
 			s.Lease.HeartbeatSent(sequence)
 			m := &clusterpb.Heartbeat{Sequence: sequence}
 			if s.Usage != nil {

@@ -1,12 +1,11 @@
 package shuffle
 
 import (
-	"bufio"
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"net"
 	"os"
@@ -19,6 +18,7 @@ import (
 
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/internal/util/delay"
+	"github.com/firesteel/firesteel/worker/internal/supervisor"
 	"github.com/firesteel/firesteel/worker/logs"
 	"github.com/firesteel/firesteel/worker/process"
 )
@@ -38,8 +38,12 @@ type Config struct {
 	Dir        string   // parent of its private directory
 	LocalDirs  []string // the roots of all executors' directories
 	Launcher   *process.Launcher
+	Supervisor *supervisor.Client // starts the process in place of Launcher, if there is one
 	Logger     *slog.Logger
 }
+
+// processKey is the supervisor's key of the service's process.
+const processKey = "shuffle-service/process"
 
 // Service keeps a shuffle service running until Close. (Spark runs the same class inside the JVM of
 // its Worker.) While another one answers on the port, that one is used.
@@ -49,6 +53,9 @@ type Service struct {
 
 	cancel context.CancelFunc
 	done   chan struct{}
+
+	adopted     *supervisor.Process // from an earlier agent, until the first run takes it
+	adoptedLogs <-chan struct{}
 }
 
 const (
@@ -60,11 +67,19 @@ const (
 	otherCheckInterval = 10 * time.Second
 )
 
-// Start returns once the port answers: executors that start earlier fail to register.
+// Start returns once the port answers: executors that start earlier fail to register. An agent that
+// succeeds another one adopts the running service, and does not wait.
 func Start(ctx context.Context, cfg Config) (*Service, error) {
 	s := &Service{cfg: cfg, log: cmp.Or(cfg.Logger, slog.Default()), done: make(chan struct{})}
 	run, cancel := context.WithCancel(context.Background())
 	s.cancel = cancel
+	if cfg.Supervisor.Resumed() {
+		if p, pipes := cfg.Supervisor.Adopt(processKey, nil); p != nil {
+			s.adopted, s.adoptedLogs = p, s.copyLogs(pipes...)
+		}
+		go s.run(run, nil)
+		return s, nil
+	}
 	first := make(chan error, 1)
 	go s.run(run, first)
 	var err error
@@ -87,10 +102,10 @@ func (s *Service) Close() {
 }
 
 // run keeps a shuffle service running until ctx ends. It sends the result of the first start to
-// first.
+// first; if that is nil, the first start is retried like any other.
 func (s *Service) run(ctx context.Context, first chan<- error) {
 	defer close(s.done)
-	reported := false
+	reported := first == nil
 	report := func(err error) {
 		if !reported {
 			reported = true
@@ -118,6 +133,12 @@ func (s *Service) run(ctx context.Context, first chan<- error) {
 
 // runOnce runs a shuffle service to its end. It calls ready once the service answers.
 func (s *Service) runOnce(ctx context.Context, ready func()) error {
+	if p := s.adopted; p != nil {
+		s.adopted = nil
+		defer func() { <-s.adoptedLogs }()
+		s.log.Info("shuffle service adopted", "pid", p.PID())
+		return await(ctx, p)
+	}
 	port := s.cfg.Settings.Port
 	holder, err := identifyHolder(ctx, s.cfg.Host, port)
 	switch holder {
@@ -134,20 +155,21 @@ func (s *Service) runOnce(ctx context.Context, ready func()) error {
 		return err
 	}
 	defer func() { <-logs }()
-	err = s.awaitReady(ctx, p)
-	if err == nil {
-		s.log.Info("shuffle service ready", "pid", p.PID(), "port", port, "home", s.cfg.Home)
-		ready()
-		select {
-		case <-p.Exited():
-		case <-ctx.Done():
-		}
+	if err := s.awaitReady(ctx, p); err != nil {
+		return errors.Join(err, p.Terminate(killGrace))
 	}
+	s.log.Info("shuffle service ready", "pid", p.PID(), "port", port, "home", s.cfg.Home)
+	ready()
+	return await(ctx, p)
+}
+
+// await returns when the service has exited. It stops the service when ctx ends.
+func await(ctx context.Context, p process.Handle) error {
 	select {
 	case <-p.Exited():
-		return cmp.Or(err, fmt.Errorf("it exited with code %d", p.ExitCode()))
-	default:
-		return errors.Join(err, p.Terminate(killGrace))
+		return fmt.Errorf("it exited with code %d", p.ExitCode())
+	case <-ctx.Done():
+		return p.Terminate(killGrace)
 	}
 }
 
@@ -168,7 +190,7 @@ func (s *Service) awaitOther(ctx context.Context) error {
 }
 
 // awaitReady returns when the port answers, or with an error when the process has ended.
-func (s *Service) awaitReady(ctx context.Context, p *process.Process) error {
+func (s *Service) awaitReady(ctx context.Context, p process.Handle) error {
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	for {
@@ -185,8 +207,8 @@ func (s *Service) awaitReady(ctx context.Context, p *process.Process) error {
 	}
 }
 
-// start starts the process. logs is closed when all of its output has been written.
-func (s *Service) start() (p *process.Process, logs <-chan struct{}, err error) {
+// start starts the process. copied is closed when all of its output has been written.
+func (s *Service) start() (p process.Handle, copied <-chan struct{}, err error) {
 	dir := filepath.Join(s.cfg.Dir, "shuffle-service")
 	if err := os.Mkdir(dir, 0o700); err != nil && !errors.Is(err, os.ErrExist) {
 		return nil, nil, err
@@ -195,30 +217,41 @@ func (s *Service) start() (p *process.Process, logs <-chan struct{}, err error) 
 	if err != nil {
 		return nil, nil, err
 	}
-	in, out, err := os.Pipe()
+	in, out, err := logs.Pipe()
 	if err != nil {
 		return nil, nil, err
 	}
 	path, args := launch.Exec()
-	p, err = process.Start(s.cfg.Launcher, &exec.Cmd{Path: path, Args: args, Env: launch.Env, Dir: dir,
-		Stdout: out, Stderr: out})
+	cmd := &exec.Cmd{Path: path, Args: args, Env: launch.Env, Dir: dir, Stdout: out, Stderr: out}
+	if s.cfg.Supervisor != nil {
+		p, err = s.cfg.Supervisor.Start(processKey, cmd, supervisor.StartOptions{Pipes: []*os.File{in}})
+	} else {
+		p, err = process.Start(s.cfg.Launcher, cmd)
+	}
 	out.Close()
 	if err != nil {
 		in.Close()
 		return nil, nil, fmt.Errorf("start it: %w", err)
 	}
+	return p, s.copyLogs(in), nil
+}
+
+// copyLogs copies the service's output in the background, and closes the channel at its end.
+func (s *Service) copyLogs(pipes ...*os.File) <-chan struct{} {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		defer in.Close()
-		s.copyLog(in)
+		for _, in := range pipes {
+			s.copyLog(in)
+			in.Close()
+		}
 	}()
-	return p, done, nil
+	return done
 }
 
 // copyLog writes the output of the shuffle service to a file in SPARK_LOG_DIR, named as by Spark's
 // scripts, or else to the worker's own log.
-func (s *Service) copyLog(in io.Reader) {
+func (s *Service) copyLog(in *os.File) {
 	if dir := s.cfg.Env.Get("SPARK_LOG_DIR"); dir != "" {
 		const maxSize = 16 << 20
 		keep := 5
@@ -229,20 +262,45 @@ func (s *Service) copyLog(in io.Reader) {
 		file, err := logs.OpenRolling(path, config.LogRolling{Strategy: config.RollBySize, MaxSize: maxSize,
 			MaxRetainedFiles: keep}, true, time.Now, s.log)
 		if err == nil {
-			_, _ = io.Copy(struct{ io.Writer }{file}, in)
+			logs.Copy(file, in)
 			_ = file.Close()
 			return
 		}
 		s.log.Warn("log file of the shuffle service not opened, using the worker's log", "file", path, "error", err)
 	}
-	lines := bufio.NewReaderSize(in, 16<<10)
-	for {
-		line, _, err := lines.ReadLine() // long lines are split
-		if err != nil {
-			return
-		}
-		s.log.Info("shuffle service", "line", string(line))
+	lines := &lineLogger{log: s.log}
+	logs.Copy(lines, in)
+	if len(lines.partial) > 0 {
+		lines.emit(lines.partial)
 	}
+}
+
+// lineLogger logs each line that is written to it. Long lines are split.
+type lineLogger struct {
+	log     *slog.Logger
+	partial []byte
+}
+
+func (l *lineLogger) Write(p []byte) (int, error) {
+	const maxLine = 16 << 10
+	text := append(l.partial, p...)
+	for {
+		line, _, whole := bytes.Cut(text[:min(len(text), maxLine)], []byte("\n"))
+		switch {
+		case whole:
+			text = text[len(line)+1:]
+		case len(line) == maxLine:
+			text = text[maxLine:]
+		default:
+			l.partial = bytes.Clone(text)
+			return len(p), nil
+		}
+		l.emit(line)
+	}
+}
+
+func (l *lineLogger) emit(line []byte) {
+	l.log.Info("shuffle service", "line", string(bytes.TrimSuffix(line, []byte("\r"))))
 }
 
 func (s *Service) ident() string {

@@ -27,6 +27,21 @@ func New(term time.Duration, onRenew func(left time.Duration)) *Lease {
 		renewed: make(chan struct{}, 1)}
 }
 
+// Resume returns a lease with the time that an earlier agent's lease had left, which is negative if
+// that has expired. A new lease would let the agent restart a driver that already runs elsewhere.
+func Resume(term, left time.Duration, onRenew func(left time.Duration)) *Lease {
+	l := New(term, onRenew)
+	l.lastConfirmed = l.lastConfirmed.Add(min(left, term) - term)
+	return l
+}
+
+// Left returns the time until the lease expires; it is negative afterwards.
+func (l *Lease) Left() time.Duration {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.remaining()
+}
+
 // SessionStarted renews the lease when a leader has accepted a session whose hello was sent at the
 // given time.
 func (l *Lease) SessionStarted(helloSent time.Time) {

@@ -1,0 +1,139 @@
+package worker
+
+import (
+	"context"
+	"errors"
+	"reflect"
+	"time"
+
+	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"google.golang.org/protobuf/proto"
+)
+
+// Keys of what an agent stores in its supervisor. Agents of other versions read the values: do not rename
+// the keys, or the fields of their types.
+const (
+	inheritanceKey   = "worker/inheritance"
+	sessionKey       = "worker/session"
+	drainKey         = "worker/drain"
+	listenerKey      = "worker/listener"
+	closedPortKey    = "worker/closed-port"
+	dataDirKey       = "worker/data-dir-lock"
+	workDirKey       = "worker/work-dir-lock"
+	relayKey         = "shuffle-service/relay"
+	relayListenerKey = "shuffle-service/relay-listener"
+	applicationsKey  = "application/" // followed by its id
+	commandKey       = "/command"     // below launch.ExecutorKey and launch.DriverKey
+)
+
+// inheritance is what the first agent has decided for all later ones.
+type inheritance struct {
+	ID, Incarnation string
+	Records         string // the incarnation in the work directory
+	WebUIPort       int
+	ClosedPort      int // see detachWatchers
+	Resources       map[string][]string
+	Settings        fixedSettings
+}
+
+// fixedSettings cannot change while processes are running, or while the leader knows the incarnation.
+type fixedSettings struct {
+	Host                        string
+	Cores, MemoryMiB            int
+	WorkDir                     string
+	LocalDirs                   []string
+	ShuffleService              bool
+	ShufflePort                 int
+	DriverLease, DriverGrace    time.Duration
+	MemoryLimit, MemoryOverhead config.MemorySize
+}
+
+// exchange calls f with each setting's name, its place in the configuration, and its place in s.
+func (s *fixedSettings) exchange(c *config.Worker, f func(name string, configured, fixed reflect.Value)) {
+	for _, setting := range []struct {
+		name              string
+		configured, fixed any
+	}{
+		{"--host", &c.Host, &s.Host}, {"--cores", &c.Cores, &s.Cores}, {"--memory", &c.MemoryMiB, &s.MemoryMiB},
+		{"--work-dir", &c.WorkDir, &s.WorkDir}, {"spark.local.dir", &c.LocalDirs, &s.LocalDirs},
+		{"spark.shuffle.service.enabled", &c.Shuffle.Enabled, &s.ShuffleService},
+		{"spark.shuffle.service.port", &c.Shuffle.Port, &s.ShufflePort},
+		{"spark.firesteel.worker.driverLease", &c.DriverLease, &s.DriverLease},
+		{"spark.worker.driverTerminateTimeout", &c.DriverTerminateTimeout, &s.DriverGrace},
+		{"spark.firesteel.worker.memoryLimit", &c.Isolation.MemoryLimit, &s.MemoryLimit},
+		{"spark.firesteel.worker.memoryOverhead", &c.Isolation.MemoryOverhead, &s.MemoryOverhead},
+	} {
+		f(setting.name, reflect.ValueOf(setting.configured).Elem(), reflect.ValueOf(setting.fixed).Elem())
+	}
+}
+
+func (w *Worker) saveInheritance() {
+	i := &w.inherited
+	i.ID, i.Incarnation, i.WebUIPort, i.Resources = w.id, w.incarnation, w.identity.WebUIPort, w.resources
+	if w.records != nil {
+		i.Records = w.records.Incarnation()
+	}
+	i.Settings.exchange(&w.cfg.Spark, func(_ string, configured, fixed reflect.Value) { fixed.Set(configured) })
+	w.cfg.Supervisor.Save(inheritanceKey, i)
+}
+
+// takeOver waits until the previous agent has exited, and continues as the same worker.
+func (w *Worker) takeOver(ctx context.Context) error {
+	c := w.cfg.Supervisor
+	if c == nil {
+		return nil
+	}
+	if !c.Resumed() {
+		return c.TakeOver(ctx)
+	}
+	if _, err := w.newAccounts(); err != nil { // while a failure interrupts nothing
+		return err
+	}
+	if err := c.TakeOver(ctx); err != nil {
+		return err
+	}
+	i := &w.inherited
+	if !c.Load(inheritanceKey, i) {
+		return errors.New("the state of the previous agent cannot be read: drain and restart this worker")
+	}
+	w.incarnation, w.resources = i.Incarnation, i.Resources
+	i.Settings.exchange(&w.cfg.Spark, func(name string, configured, fixed reflect.Value) {
+		if !reflect.DeepEqual(configured.Interface(), fixed.Interface()) {
+			w.log.Warn("changed setting needs a restart of the worker", "name", name, "effective", fixed.Interface())
+			configured.Set(fixed)
+		}
+	})
+	w.restoreApplications()
+	return nil
+}
+
+// savedSession is what a worker has learned from its last leader.
+type savedSession struct {
+	Term    uint64
+	Cluster string
+	Masters []byte // a clusterpb.MasterList
+}
+
+func (w *Worker) saveSession() {
+	masters, _ := proto.Marshal(&clusterpb.MasterList{Masters: w.masters.All()}) // they were received like this
+	w.mu.Lock()
+	cluster := w.cluster
+	w.mu.Unlock()
+	w.cfg.Supervisor.Save(sessionKey, savedSession{Term: w.terms.Highest(), Cluster: cluster, Masters: masters})
+}
+
+func (w *Worker) restoreSession() {
+	var saved savedSession
+	if !w.cfg.Supervisor.Load(sessionKey, &saved) {
+		return
+	}
+	w.terms.Accept(saved.Term)
+	w.mu.Lock()
+	w.cluster = saved.Cluster
+	w.mu.Unlock()
+	var masters clusterpb.MasterList
+	if proto.Unmarshal(saved.Masters, &masters) == nil {
+		commands{w}.LearnMasters(&masters)
+	}
+}

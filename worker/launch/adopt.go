@@ -1,0 +1,97 @@
+package launch
+
+import (
+	"errors"
+	"log/slog"
+	"time"
+
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/worker/account"
+	"github.com/firesteel/firesteel/worker/logs"
+)
+
+// A new agent starts every executor and driver again that the leader has not acknowledged as ended. What
+// earlier agents have stored in the supervisor turns that into an adoption:
+//
+//   - with a final report, it is only listed;
+//   - with a process, running or exited, that is watched, and nothing is prepared again;
+//   - otherwise its preparation was interrupted, and is repeated in the same directory.
+//
+// Agents of other versions read the types in this file and the reports: do not rename their fields.
+
+// Prefixes of the supervisor's keys.
+const (
+	ExecutorsKey = "executor/"
+	DriversKey   = "driver/"
+)
+
+// ExecutorKey returns the supervisor's key for an executor. It is deleted, with all keys below it, when the
+// executor's end is acknowledged.
+func ExecutorKey(key fsm.ExecutorKey) string { return ExecutorsKey + key.String() }
+
+// DriverKey is like ExecutorKey for a run of a driver.
+func DriverKey(runID string) string { return DriversKey + runID }
+
+// Keys below that of an executor or driver.
+const (
+	checkpointKey = "/state"
+	processKey    = "/process"
+)
+
+// checkpoint is the state of a registry's entry.
+type checkpoint[Report any] struct {
+	Started time.Time
+	Stop    string  // why it has to end; "" if it does not
+	Fenced  bool    // Stop is ErrLeaseExpired
+	Final   *Report // nil until it has ended
+}
+
+// cause returns why the process has to end, or nil.
+func (c checkpoint[Report]) cause() error {
+	switch {
+	case c.Fenced:
+		return ErrLeaseExpired
+	case c.Stop != "":
+		return errors.New(c.Stop)
+	}
+	return nil
+}
+
+// processNote is stored together with a process.
+type processNote struct {
+	Dir            string
+	Account        *account.Account
+	Group          string // its control group; "" for none
+	Heap, Overhead int64
+	Driver         driverNote
+}
+
+// driverNote is the result of a driver's preparation.
+type driverNote struct {
+	Scratch []string
+	// Line and Limits restart a supervised Spark driver. They are empty for other drivers.
+	Line   CommandLine
+	Limits []string
+}
+
+// adopt returns the process that an earlier agent has started for an executor or driver, or nil.
+func (c *Config) adopt(key string, log *slog.Logger) *child {
+	var note processNote
+	p, pipes := c.Supervisor.Adopt(key+processKey, &note)
+	if p == nil {
+		return nil
+	}
+	pid := p.PID()
+	select {
+	case <-p.Exited():
+		pid = 0
+	default:
+	}
+	memory := &memoryLimit{heap: note.Heap, overhead: note.Overhead, all: c.Memory.All}
+	var err error
+	if memory.group, err = c.Memory.Groups.Reopen(note.Group, memory.bytes(), pid); err != nil {
+		log.Warn("control group not adopted", "error", err)
+	}
+	return &child{Handle: p, memory: memory, note: note,
+		files: logs.Resume(note.Dir, pipes, c.Logs, note.Account.Do, log)}
+}
