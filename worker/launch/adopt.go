@@ -44,6 +44,8 @@ type checkpoint[Report any] struct {
 	Stop    string  // why it has to end; "" if it does not
 	Fenced  bool    // Stop is ErrLeaseExpired
 	Final   *Report // nil until it has ended
+
+	ServicePort int // see DriverReport
 }
 
 // cause returns why the process has to end, or nil.

@@ -35,6 +35,8 @@ type driverRun struct {
 	memoryProblem string
 
 	setPID func(pid int) // notes the driver's process; 0 when it has ended
+	// setServicePort reports that an on-demand server is ready.
+	setServicePort func(port int)
 }
 
 // Supervision of a driver (DriverRunner.runCommandWithRetry).
@@ -196,6 +198,12 @@ func (r *driverRun) fetchAndBuild(dir, secret string, runAs *account.Account) (l
 	if spec, err = r.withDependencies(spec, dir); err != nil {
 		return line, err
 	}
+	if spec, err = spec.withEventLog(dir, r.cfg.EventLogs); err != nil {
+		return line, err
+	}
+	if spec, err = spec.withService(dir); err != nil {
+		return line, err
+	}
 	return DriverCommandLine(spec, userJar, command)
 }
 
@@ -252,6 +260,7 @@ func (r *driverRun) runProcess(line CommandLine, dir string, runAs *account.Acco
 func (r *driverRun) await(p *child, dir string) (code int) {
 	r.setPID(p.PID())
 	defer r.setPID(0)
+	defer r.watchService(dir, r.setServicePort)()
 	select {
 	case <-p.Exited():
 	case <-r.ctx.Done():
@@ -261,6 +270,6 @@ func (r *driverRun) await(p *child, dir string) (code int) {
 		}
 	}
 	r.memoryProblem = p.ended(r.log)
-	r.log.Info("driver exited", "code", p.ExitCode(), "reason", r.memoryProblem, "dir", dir)
+	r.log.Info("driver exited", "code", p.ExitCode(), "reason", r.memoryProblem)
 	return p.ExitCode()
 }

@@ -15,6 +15,7 @@ import (
 type DriversConfig struct {
 	Config
 	LocalDirs []string // scratch directories, see config.Worker.LocalDirs
+	EventLogs bool     // drivers write event logs by default, see withEventLog
 	// MaxBackOff is the longest wait before a supervised driver is restarted; default 60 s (Spark:
 	// unlimited).
 	MaxBackOff time.Duration
@@ -126,6 +127,9 @@ func (d *Drivers) start(spec DriverSpec) {
 		d.stopEntry(e, errSuperseded)
 	}
 	ended := ent.info.Report.Final()
+	if !ended {
+		ent.info.Report.ServicePort = ent.saved.ServicePort
+	}
 	d.mu.Unlock()
 	if ended { // under an earlier agent
 		d.finish(ent)
@@ -163,6 +167,13 @@ func (d *Drivers) run(ent *driverEntry, adopted *child) {
 	r := &driverRun{spec: spec, cfg: &d.cfg, ctx: ent.ctx, log: d.log.With("driver", spec.ID, "run", spec.RunID),
 		setPID: func(pid int) { d.setPID(ent, pid) }}
 	r.adopted = adopted
+	r.setServicePort = func(port int) {
+		d.report(ent, func(rep *DriverReport) bool {
+			rep.ServicePort, ent.saved.ServicePort = port, port
+			d.save(ent)
+			return true
+		})
+	}
 	end := r.run()
 	d.report(ent, func(rep *DriverReport) bool {
 		end.RunID, end.At = rep.RunID, time.Now()
