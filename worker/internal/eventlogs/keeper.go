@@ -79,8 +79,12 @@ func (k *Keeper) Ended() {
 	}
 }
 
-// Run bounds and uploads logs until ctx ends. A slow upload does not delay the bounding.
+// Run bounds and uploads logs until ctx ends. A slow upload does not delay the bounding. A nil Keeper
+// does nothing.
 func (k *Keeper) Run(ctx context.Context) {
+	if k == nil {
+		return
+	}
 	var loops sync.WaitGroup
 	loops.Go(func() { repeat(ctx, nil, k.trim) })
 	loops.Go(func() { repeat(ctx, k.wake, func() { k.Upload(ctx) }) })
