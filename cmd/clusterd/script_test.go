@@ -14,12 +14,13 @@ import (
 
 	"github.com/firesteel/firesteel/internal/util/datadir"
 	"github.com/firesteel/firesteel/membership"
+	"github.com/firesteel/firesteel/worker"
 	"github.com/rogpeppe/go-internal/testscript"
 )
 
 // The commands of testdata/script run this binary as clusterd.
 func TestMain(m *testing.M) {
-	testscript.Main(m, map[string]func(){"clusterd": main, "playinit": playInit})
+	testscript.Main(m, map[string]func(){"clusterd": main, worker.AgentName: main, "playinit": playInit})
 }
 
 func TestScripts(t *testing.T) {
