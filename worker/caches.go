@@ -27,7 +27,9 @@ func (w *Worker) openCaches(c *launch.Config) {
 		Enabled: spark.ClassData.Enabled, Dir: cmp.Or(spark.ClassData.Dir, filepath.Join(caches, "class-data")),
 		MaxBytes: spark.ClassData.MaxBytes, Delay: classDataDelay, Log: w.log,
 		Homes: w.homes.ClassDataHomes(w.cfg.Env, w.cfg.HomeSetups),
-		Start: func(cmd *exec.Cmd) (helper.Process, error) { return process.Start(w.launcher, cmd) },
+		Start: helper.InBackground(func(cmd *exec.Cmd) (helper.Process, error) {
+			return process.Start(w.launcher, cmd)
+		}),
 	})
 	python := pyenv.New(pyenv.Config{PythonEnvironments: spark.Python, Dir: filepath.Join(caches, "python"),
 		Running: w.runningDirs, Log: w.log})

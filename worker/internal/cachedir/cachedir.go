@@ -44,7 +44,8 @@ func Check(dir string) error {
 		return err
 	}
 	if int(info.Sys().(*syscall.Stat_t).Uid) != os.Geteuid() || info.Mode().Perm()&0o022 != 0 {
-		return fmt.Errorf("insecure directory %s: it must be owned by the worker's account, and writable by no other", dir)
+		return fmt.Errorf("insecure directory %s: it must be owned by the worker's account, and writable by no other",
+			dir)
 	}
 	for dir != filepath.Dir(dir) {
 		dir = filepath.Dir(dir)

@@ -22,10 +22,8 @@ import (
 )
 
 const (
-	// TrainingClass is the main class of training.jar, which go run ./chaos/genstartjars makes.
-	TrainingClass = "FiresteelTraining"
-	// SourceSum is the file in the jar that has the SHA-256 of its source.
-	SourceSum = TrainingClass + ".java.sha256"
+	// trainingClass is the main class of training.jar, which go run ./chaos/genstartjars makes.
+	trainingClass = "FiresteelTraining"
 
 	// buildTimeout is long because a build yields the CPU to executors.
 	buildTimeout = 2 * time.Hour
@@ -121,7 +119,8 @@ func (b *builder) writeEntry(ctx context.Context, entry, trained string) error {
 func (b *builder) train(ctx context.Context) (string, error) {
 	const quick = "-XX:TieredStopAtLevel=1 -XX:-UsePerfData -XX:DumpLoadedClassList=loaded.lst -Djava.io.tmpdir=."
 	settings := strings.Join([]string{
-		"spark.master local-cluster[1,1,1024]", "spark.executor.memory 512m", "spark.executor.extraJavaOptions " + quick,
+		"spark.master local-cluster[1,1,1024]", "spark.executor.memory 512m",
+		"spark.executor.extraJavaOptions " + quick,
 		"spark.authenticate true", "spark.authenticate.secret " + rand.Text(), "spark.network.crypto.enabled true",
 		"spark.ui.port 0", "spark.ui.killEnabled false", "spark.master.ui.decommission.allow.mode DENY",
 		"spark.sql.shuffle.partitions 2", "spark.network.timeout 1h", "spark.sql.broadcastTimeout 3600",
@@ -136,7 +135,7 @@ func (b *builder) train(ctx context.Context) (string, error) {
 	classPath := strings.Trim(strings.Join(b.home.Jars, ":")+":"+b.home.Env["SPARK_DIST_CLASSPATH"], ":")
 	if err := b.java(ctx, slices.Concat(strings.Fields(quick), b.home.ModuleOptions, []string{
 		"-Xmx768m", "-Djava.io.tmpdir=" + b.dir, "-Duser.home=" + b.dir, "-cp", classPath,
-		"org.apache.spark.deploy.SparkSubmit", "--properties-file", "training.conf", "--class", TrainingClass,
+		"org.apache.spark.deploy.SparkSubmit", "--properties-file", "training.conf", "--class", trainingClass,
 		"training.jar", filepath.Join(b.dir, "output"),
 	})...); err != nil {
 		return "", err
@@ -164,5 +163,5 @@ func (b *builder) java(ctx context.Context, args ...string) error {
 		}
 	}
 	cmd := &exec.Cmd{Path: b.jdk.java(), Args: append([]string{b.jdk.java()}, args...), Env: env, Dir: b.dir}
-	return helper.Run(ctx, helper.InBackground(b.start), cmd, nil)
+	return helper.Run(ctx, b.start, cmd, nil)
 }

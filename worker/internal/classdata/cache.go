@@ -33,7 +33,7 @@ type Config struct {
 	// that start down.
 	Delay time.Duration
 	Homes []Home
-	Start helper.Start // starts a process as the worker's own account
+	Start helper.Start // starts a process as the worker's own account, at low priority
 	Log   *slog.Logger
 }
 

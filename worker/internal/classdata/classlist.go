@@ -10,7 +10,8 @@ import (
 var untrained = []string{
 	"org/apache/spark/deploy/worker/DriverWrapper", "org/apache/spark/deploy/worker/WorkerWatcher",
 	"org/apache/spark/deploy/PythonRunner", "org/apache/spark/util/DependencyUtils", "org/apache/spark/api/python/",
-	"org/apache/spark/sql/api/python/", "org/apache/spark/sql/execution/python/", "org/apache/spark/sql/execution/arrow/",
+	"org/apache/spark/sql/api/python/", "org/apache/spark/sql/execution/python/",
+	"org/apache/spark/sql/execution/arrow/",
 	"py4j/", "net/razorvine/pickle/", "org/apache/arrow/memory/", "org/apache/arrow/vector/ipc/",
 	"org/apache/arrow/vector/types/",
 	"org/apache/spark/sql/connect/service/", "org/apache/spark/sql/connect/execution/",
@@ -26,7 +27,8 @@ func untrainedClass(file string) (class string, ok bool) {
 	if strings.HasPrefix(class, "org/apache/spark/connect/proto/") && strings.HasSuffix(class, "$Builder") {
 		return "", false // large, and a server builds few of the messages
 	}
-	return class, ok && slices.ContainsFunc(untrained, func(prefix string) bool { return strings.HasPrefix(class, prefix) })
+	return class, ok && slices.ContainsFunc(untrained,
+		func(prefix string) bool { return strings.HasPrefix(class, prefix) })
 }
 
 // mergeClassLists merges the outputs of -XX:DumpLoadedClassList. It drops the IDs, which are valid in one
@@ -38,7 +40,7 @@ func mergeClassLists(lists ...string) string {
 		for line := range strings.Lines(list) {
 			line, complete := strings.CutSuffix(line, "\n")
 			if !complete || strings.HasPrefix(line, "#") || strings.Contains(line, " source: ") ||
-				strings.Contains(line, TrainingClass) {
+				strings.Contains(line, trainingClass) {
 				continue
 			}
 			if line, _, _ = strings.Cut(line, " id: "); line != "" && !seen[line] {

@@ -158,7 +158,9 @@ func (s *store) add(t target, built string) error {
 
 // entries returns the entries, the least recently used first.
 func (s *store) entries() []cachedir.Entry {
-	return slices.DeleteFunc(cachedir.List(s.dir), func(e cachedir.Entry) bool { return !entryName.MatchString(e.Name) })
+	return slices.DeleteFunc(cachedir.List(s.dir), func(e cachedir.Entry) bool {
+		return !entryName.MatchString(e.Name)
+	})
 }
 
 // removeReplaced deletes the target's entry, and those for earlier files of its home and JDK. JVMs that

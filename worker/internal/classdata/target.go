@@ -102,7 +102,8 @@ func newTarget(home *Home, java string, largeHeap bool) (t target, err error) {
 	}
 	state := sha256.New()
 	fmt.Fprintln(state, layoutVersion, trainingSum(), t.jdk.version)
-	jvm := []string{filepath.Join(t.jdk.home, "lib", "modules"), filepath.Join(t.jdk.home, "lib", "server", "libjvm.so")}
+	jvm := []string{filepath.Join(t.jdk.home, "lib", "modules"),
+		filepath.Join(t.jdk.home, "lib", "server", "libjvm.so")}
 	for _, path := range append(jvm, jars...) {
 		info, err := os.Stat(path)
 		if err != nil {

@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -42,7 +43,24 @@ type ExitError struct {
 	Tail string // the end of its output, without passwords in URLs
 }
 
-func (e *ExitError) Error() string { return fmt.Sprintf("exit code %d: %s", e.Code, e.Tail) }
+// errorLine matches the lines in which pip, uv, Python and Java state an error.
+var errorLine = regexp.MustCompile(`(?i:^\s*(error|×|╰─▶))|(Error|Exception)\b`)
+
+// Error has the program's last error in its first line, because lists show only that.
+func (e *ExitError) Error() string {
+	lines := strings.Split(e.Tail, "\n")
+	headline := lines[len(lines)-1]
+	for _, line := range lines {
+		if errorLine.MatchString(line) {
+			headline = line
+		}
+	}
+	text := fmt.Sprintf("exit code %d: %s", e.Code, strings.TrimSpace(headline))
+	if len(lines) > 1 {
+		text += "\nThe output ends with:\n" + e.Tail
+	}
+	return text
+}
 
 // Run runs a command until it exits or the context ends. It copies the output to log, which may be nil.
 func Run(ctx context.Context, start Start, cmd *exec.Cmd, log io.Writer) error {

@@ -8,12 +8,8 @@ package packagejars
 
 import _ "embed"
 
-const (
-	// MainClass takes the application's jar, its main class and its arguments.
-	MainClass = "FiresteelPackages"
-	// SourceSum is the file in the jar that has the SHA-256 of its source.
-	SourceSum = MainClass + ".java.sha256"
-)
+// MainClass takes the application's jar, its main class and its arguments.
+const MainClass = "FiresteelPackages"
 
 // Jar is the content of the jar.
 //

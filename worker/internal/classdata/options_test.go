@@ -1,0 +1,83 @@
+package classdata
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/firesteel/firesteel/worker/internal/workertest"
+)
+
+func TestJVMOptions(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		options, tool, last string
+		large, conflict     bool
+	}{
+		{options: "-Xmx1024M -XX:+UseParallelGC -javaagent:a.jar"},
+		{options: "-Xmx32736M"},
+		{options: "-Xmx32768M", large: true},
+		{options: "-Xmx1024M -XX:+UseZGC", large: true},
+		{options: "-Xmx1024M", tool: "-XX:-UseCompressedOops", large: true},
+		{options: "-Xmx1024M", tool: "-Xmx64g"},
+		{options: "-Xmx1024M", last: "-Xmx64g", large: true},
+		{options: "-Xshare:off", conflict: true},
+		{options: "-XX:AOTCache=app.aot", conflict: true},
+		{tool: `-Da=b "-XX:SharedArchiveFile=own.jsa"`, conflict: true},
+	} {
+		j := JVM{Options: strings.Fields(c.options),
+			Env: map[string]string{"JAVA_TOOL_OPTIONS": c.tool, "_JAVA_OPTIONS": c.last}}
+		all := j.effectiveOptions()
+		if err := checkOptions(all); (err != nil) != c.conflict || hasLargeHeap(all) != c.large {
+			t.Errorf("%+v: conflict %v, large heap %v", c, err, hasLargeHeap(all))
+		}
+	}
+}
+
+func TestMovableEntries(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	for jar, files := range map[string]map[string]string{
+		"spark.jar": {"META-INF/MANIFEST.MF": "", "META-INF/LICENSE": "", "org/a/A.class": "", "org/a/defaults.xml": "",
+			"META-INF/services/S": "", "META-INF/versions/11/org/a/B.class": ""},
+		"own/own.jar":       {"META-INF/MANIFEST.MF": "", "META-INF/LICENSE": "", "org/": "", "org/b/A.class": ""},
+		"patch/class.jar":   {"org/a/B.class": ""},
+		"patch/service.jar": {"META-INF/services/S": ""},
+		"patch/more.jar":    {"META-INF/MANIFEST.MF": "Class-Path: class.jar\n"},
+	} {
+		workertest.WriteZip(t, dir+"/"+jar, files)
+	}
+	workertest.WriteFile(t, dir+"/conf/org/a/site.xml", "", 0o644)
+	workertest.WriteFile(t, dir+"/nested/org/a/defaults.xml", "", 0o644)
+	index, err := indexJars([]string{dir + "/spark.jar"}, func(string) {})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for entry, movable := range map[string]bool{
+		dir + "/conf/": true, dir + "/own/own.jar": true, dir + "/own/*": true, dir + "/missing": true,
+		dir + "/nested/": false, dir + "/patch/class.jar": false, dir + "/patch/service.jar": false,
+		dir + "/patch/more.jar": false, dir + "/patch/*": false, "./fetched-later.jar": false,
+	} {
+		if err := index.checkMovable([]string{entry}); (err == nil) != movable {
+			t.Errorf("%s: %v", entry, err)
+		}
+	}
+}
+
+const classLists = "# comment\na/A id: 1\n@lambda-proxy a/A run\nb/B id: 2 super: 1 source: x.jar\n" +
+	"FiresteelTraining\na/Cu"
+
+func TestMergeClassLists(t *testing.T) {
+	t.Parallel()
+	if got, want := mergeClassLists(classLists, "a/A id: 7\nc/C\n"), "a/A\n@lambda-proxy a/A run\nc/C\n"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func FuzzMergeClassLists(f *testing.F) {
+	f.Add(classLists)
+	f.Fuzz(func(t *testing.T, list string) {
+		if once := mergeClassLists(list); mergeClassLists(once, once) != once {
+			t.Errorf("%q changes when it is merged again", once)
+		}
+	})
+}

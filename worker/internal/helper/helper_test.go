@@ -1,0 +1,45 @@
+package helper
+
+import (
+	"bytes"
+	"errors"
+	"os/exec"
+	"strings"
+	"testing"
+
+	"github.com/firesteel/firesteel/worker/process"
+	"golang.org/x/sys/unix"
+)
+
+func testStart(t *testing.T) Start {
+	launcher := process.NewLauncher(nil)
+	t.Cleanup(launcher.Close)
+	return func(cmd *exec.Cmd) (Process, error) { return process.Start(launcher, cmd) }
+}
+
+func TestFailure(t *testing.T) {
+	t.Parallel()
+	var log bytes.Buffer
+	err := Run(t.Context(), testStart(t), exec.Command("sh", "-c",
+		`seq 10000; echo 'ERROR: https://u:hunter2@h/a not found' >&2; echo hint; exit 3`), &log)
+	exit, ok := errors.AsType[*ExitError](err)
+	if !ok || exit.Code != 3 || len(exit.Tail) > tailBytes || strings.Contains(err.Error(), "hunter2") ||
+		!strings.HasPrefix(err.Error(), "exit code 3: ERROR: https://") || !strings.HasSuffix(err.Error(), "\nhint") {
+		t.Errorf("got %v", err)
+	}
+	if !strings.HasPrefix(log.String(), "1\n2\n") {
+		t.Errorf("the log begins with %.20q", log.String())
+	}
+}
+
+func TestInBackground(t *testing.T) {
+	t.Parallel()
+	p, err := InBackground(testStart(t))(exec.Command("sleep", "600"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	priority, err := unix.Getpriority(unix.PRIO_PROCESS, p.PID()) // 20 - nice
+	if err := errors.Join(err, p.Terminate(0)); err != nil || 20-priority < backgroundNice {
+		t.Errorf("nice %d, %v", 20-priority, err)
+	}
+}
