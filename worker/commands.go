@@ -77,6 +77,7 @@ func (w *Worker) reportDriver(r launch.DriverReport) {
 		w.metrics.DriverEnded(r.State)
 		w.outbox.Put(&clusterpb.WorkerMessage{Message: &clusterpb.WorkerMessage_Driver{Driver: r.Proto()}})
 		w.uploader.Ended()
+		w.eventLogs.Ended()
 	} else if r.ServicePort != 0 {
 		w.outbox.Put(&clusterpb.WorkerMessage{Message: &clusterpb.WorkerMessage_Driver{Driver: r.Proto()}})
 	}

@@ -158,6 +158,9 @@ func (k *Keeper) Upload(ctx context.Context) {
 	}
 	known := map[string]bool{}
 	for _, r := range runs {
+		if known[r.ID] { // a leftover that this worker has adopted
+			continue
+		}
 		known[r.ID] = true
 		p := k.progress[r.ID]
 		if p.done || time.Now().Before(p.retry) || ctx.Err() != nil {
