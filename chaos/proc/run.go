@@ -86,12 +86,10 @@ func (r *Run) Alive() ([]Info, error) {
 	return found, nil
 }
 
-// Others returns the running processes of the run except some.
+// Others returns the running processes of the run except some, and their agents.
 func (r *Run) Others(keep ...*Process) ([]Info, error) {
 	all, err := r.Alive()
-	return slices.DeleteFunc(all, func(i Info) bool {
-		return slices.ContainsFunc(keep, func(p *Process) bool { return p.PID() == i.PID })
-	}), err
+	return slices.DeleteFunc(all, func(i Info) bool { return i.partOf(keep) }), err
 }
 
 // WaitGone waits until no process of the run matches, except those in keep; nil matches all. It
