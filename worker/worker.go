@@ -33,6 +33,7 @@ import (
 	"github.com/firesteel/firesteel/worker/fetch"
 	"github.com/firesteel/firesteel/worker/guard"
 	"github.com/firesteel/firesteel/worker/internal/classdata"
+	"github.com/firesteel/firesteel/worker/internal/eventlogs"
 	"github.com/firesteel/firesteel/worker/launch"
 	"github.com/firesteel/firesteel/worker/logupload"
 	"github.com/firesteel/firesteel/worker/measure"
@@ -105,7 +106,8 @@ type Worker struct {
 	session   *session.Session
 	meter     *measure.Meter
 	uploader  *logupload.Uploader
-	pool      *rpc.Pool // to masters, for uploader
+	eventLogs *eventlogs.Keeper // nil if drivers write none by default
+	pool      *rpc.Pool         // to masters, for uploader
 	outbox    *session.Outbox
 	dataDir   io.Closer // its lock; nil without a data directory
 	terms     session.Terms
@@ -150,6 +152,7 @@ func Open(ctx context.Context, cfg Config) (*Worker, error) {
 	w.wg.Go(w.runCleanup)
 	w.wg.Go(func() { w.meter.Run(w.ctx) })
 	w.wg.Go(func() { w.uploader.Run(w.ctx) })
+	w.wg.Go(func() { w.eventLogs.Run(w.ctx) })
 	if cfg.Credentials != nil {
 		renewer := &join.Renewer{Log: w.log, Credentials: cfg.Credentials, Renew: w.askForKeys,
 			Revoked: w.revoked}
@@ -233,6 +236,7 @@ func (w *Worker) open(ctx context.Context) error {
 		return err
 	}
 	w.openUploader()
+	w.openEventLogs()
 	w.session = &session.Session{Log: w.log, Worker: commands{w}, Terms: &w.terms, Outbox: w.outbox, Lease: w.lease,
 		Usage: w.meter.Last, Dial: dial}
 	return w.becomeAgent(ctx)
@@ -325,7 +329,7 @@ func (w *Worker) openRegistries() (err error) {
 	}
 	drivers := launch.DriversConfig{
 		Config: common, LocalDirs: spark.LocalDirs, MaxBackOff: spark.DriverMaxBackOff,
-		OnReport: w.reportDriver, Lease: w.lease,
+		OnReport: w.reportDriver, Lease: w.lease, EventLogs: spark.EventLogBytes > 0,
 		Fetch: fetch.New(fetch.Config{
 			Worker: w.id, Properties: spark.Conf.Raw, PropertyKeys: spark.Conf.Keys(),
 			SystemProperties: spark.Conf.JVMProperties(), Env: w.cfg.Env, Auth: w.auth, ReadUpload: w.readUpload,
@@ -379,6 +383,7 @@ func (w *Worker) closeAll() error {
 	}
 	if w.uploader != nil {
 		w.flushLogs()
+		w.flushEventLogs()
 	}
 	w.cancel(errors.New("the worker is stopping"))
 	w.wg.Wait()
