@@ -147,6 +147,7 @@ func (d *leader) parts() components {
 		{run: d.scheduling.run},
 		d.preemption(d.activity),
 		d.idleDetection(d.activity),
+		d.spareServers(),
 		{run: d.waiting.Run},
 		{run: d.pruneWorkers},
 		{start: func(*fsm.State) { d.quorum.Run(d.tasks) }, close: infallible(d.quorum.End)},

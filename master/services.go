@@ -23,3 +23,9 @@ func (m *Master) openServices() component {
 	})
 	return component{}
 }
+
+// spareServers returns the part of a term that keeps spare Connect servers warm.
+func (d *leader) spareServers() component {
+	spares := d.m.services.NewSpares(d.excluded)
+	return component{handle: spares.Handle, run: spares.Run}
+}

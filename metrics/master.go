@@ -79,7 +79,8 @@ func NewMaster(d MasterDeps) *Master {
 	for _, cause := range []fsm.AgentStart{fsm.AgentReloaded, fsm.AgentCrashed, fsm.AgentRolledBack} {
 		m.agents.WithLabelValues(cause.String())
 	}
-	r.MustRegister(newRaftReadings(r, d), newClusterReadings(r, d), newQueueReadings(r, d))
+	r.MustRegister(newRaftReadings(r, d), newClusterReadings(r, d), newQueueReadings(r, d),
+		newServerReadings(r, d))
 	return m
 }
 

@@ -60,6 +60,7 @@ func newApp() *cli.App {
 		Flags:                     append(common(userlogin.AddressVariable), credentialsFlag()),
 		Commands: []*cli.Command{
 			statusCommand(), mastersCommand(), workerCommand(), appCommand(), driverCommand(), logsCommand(),
+			connectCommand(),
 			runCommand(), waitCommand(), explainCommand(), eventsCommand(), auditCommand(), topCommand(),
 			queuesCommand(), usageCommand(), settingsCommand(), doctorCommand(), debugCommand(), raftCommand(),
 			certsCommand(), keyringCommand(), snapshotCommand(), loginCommand(), logoutCommand(), whoamiCommand(),

@@ -36,6 +36,7 @@ func devCommand() *cli.Command {
 			&cli.StringFlag{Name: "spark-home", Usage: "comma-separated `DIRS` of Spark installations"},
 			&cli.StringFlag{Name: "data-dir",
 				Usage: "store the cluster's data in `DIR` (default: a temporary directory that is deleted on exit)"},
+			connectWarmFlag(),
 			&cli.StringFlag{Name: "properties-file", Usage: "read spark.* properties from `FILE`"},
 		},
 		Action: runDev,
@@ -131,7 +132,7 @@ func (d *devCluster) startMaster(ctx context.Context, i int) (*master.Master, er
 	}
 	spark, err := config.LoadMaster(config.MasterFlags{
 		Host: &host, Port: &port, WebUIPort: &pages, RESTPort: &anyPort, PropertiesFile: d.c.String("properties-file"),
-		SparkHome: firstHome(d.homes),
+		SparkHome: firstHome(d.homes), ConnectWarm: given(d.c, "connect-warm", d.c.Int),
 	}, d.env)
 	if err != nil {
 		return nil, err

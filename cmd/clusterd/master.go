@@ -59,6 +59,7 @@ func masterCommand() *cli.Command {
 				Usage: "REST submission `PORT` (spark.master.rest.port; default 6066, or the next free one)"},
 			&cli.IntFlag{Name: "webui-port",
 				Usage: "web UI and HTTP API `PORT` (SPARK_MASTER_WEBUI_PORT; default 8080)"},
+			connectWarmFlag(),
 			&cli.IntFlag{Name: "rpc-port", Value: defaultRPCPort, Usage: "gRPC and Raft `PORT`"},
 			&cli.IntFlag{Name: "gossip-port", Value: defaultGossipPort, Usage: "gossip `PORT`, TCP and UDP"},
 			connectPortFlag(), connectHostFlag(),
@@ -80,6 +81,11 @@ func masterCommand() *cli.Command {
 		}, gossipFlags()...),
 		Action: runMaster,
 	}
+}
+
+func connectWarmFlag() cli.Flag {
+	return &cli.IntFlag{Name: "connect-warm",
+		Usage: "keep `NUMBER` spare Spark Connect servers warm (spark.firesteel.connect.warm; default 0)"}
 }
 
 // heapBallast is the size in bytes of an allocation that is never touched. It takes no memory but
@@ -156,7 +162,7 @@ func masterConfig(c *cli.Context) (master.Config, error) {
 	spark, err := config.LoadMaster(config.MasterFlags{
 		Host: given(c, "host", c.String), Port: given(c, "port", c.Int), WebUIPort: given(c, "webui-port", c.Int),
 		RESTPort: given(c, "rest-port", c.Int), PropertiesFile: c.String("properties-file"),
-		Keyring: keyringOf(credentials), Bind: c.String("bind"),
+		Keyring: keyringOf(credentials), Bind: c.String("bind"), ConnectWarm: given(c, "connect-warm", c.Int),
 	}, env)
 	if err != nil {
 		return master.Config{}, err

@@ -36,6 +36,7 @@ type Driver struct {
 	SubmittedBy *Origin     `json:"submittedBy"` // null if unknown
 	KilledBy    *Origin     `json:"killedBy"`    // null unless a client killed it
 	EndedRuns   []DriverRun `json:"endedRuns"`   // earlier runs, oldest first; at most 20
+	Service     *Service    `json:"service"`     // null unless it is an on-demand server
 	FormerDriverKeys
 }
 
@@ -56,7 +57,8 @@ func (r *Reader) Driver(d *fsm.Driver) *clusterpb.DriverView {
 		Id: d.ID, RunId: RunID(d), Runs: append([]string{d.ID}, d.Runs...), State: d.State.String(),
 		Supervise: d.Supervise, MainClass: d.MainClass, Cores: int32(d.Cores), MemoryMb: int32(d.MemoryMB),
 		SubmittedMs: d.Submitted, StartedMs: d.Started, EndedMs: d.Ended,
-		WorkerId: d.WorkerID, WorkerHost: hostOf(d.WorkerAddr), Exception: d.Exception, KillRequested: d.KillRequested,
+		WorkerId: d.WorkerID, WorkerHost: hostOf(d.WorkerAddr), Exception: driverException(d),
+		KillRequested: d.KillRequested, Service: serviceView(d),
 		Release: releases.DescribeLabel(d.Build), Program: cmp.Or(d.Program, d.MainClass), AppName: d.AppName,
 		User: d.User, Owner: driverOwner(d), Queue: d.Admission.Queue, Priority: int32(d.Admission.Priority),
 		SubmittedBy: OriginView(d.SubmittedBy), KilledBy: OriginView(d.KilledBy), Labels: d.Admission.Labels,
@@ -92,8 +94,8 @@ func DriverOf(d *clusterpb.DriverView) Driver {
 		Submitted: Time(d.GetSubmittedMs()), Started: Time(d.GetStartedMs()), Ended: Time(d.GetEndedMs()),
 		Worker: d.GetWorkerId(), Host: d.GetWorkerHost(), Exception: d.GetException(),
 		KillRequested: d.GetKillRequested(), FormerDriverKeys: FormerDriverKeys{d.GetKillRequested()},
-		WaitsFor: d.GetWaitsFor(),
-		Apps:     list(d.GetApps()), Release: d.GetRelease(), Program: d.GetProgram(), AppName: d.GetAppName(),
+		WaitsFor: d.GetWaitsFor(), Service: serviceOf(d.GetService()),
+		Apps: list(d.GetApps()), Release: d.GetRelease(), Program: d.GetProgram(), AppName: d.GetAppName(),
 		Admission: admissionOf(d), SubmittedBy: originOf(d.GetSubmittedBy()), KilledBy: originOf(d.GetKilledBy()),
 		EndedRuns: each(d.GetEndedRuns(), func(r *clusterpb.DriverRunView) DriverRun {
 			return DriverRun{ID: r.GetId(), Worker: r.GetWorkerId(), Host: r.GetWorkerHost(),

@@ -59,13 +59,13 @@ func Sign(state string) string {
 		if !qualified {
 			return "run"
 		}
-	case "RUNNING":
+	case "RUNNING", "READY", "SPARE":
 		return "run"
-	case "WAITING", "SUBMITTED", "RELAUNCHING", "LAUNCHING":
+	case "WAITING", "SUBMITTED", "RELAUNCHING", "LAUNCHING", "PENDING", "STARTING", "WARMING":
 		return "wait"
 	case "FINISHED", "EXITED":
 		return "done"
-	case "KILLED":
+	case "KILLED", "STOPPING":
 		return "stop"
 	case "DECOMMISSIONED":
 		return "drain"

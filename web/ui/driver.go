@@ -53,6 +53,9 @@ func (v *view) driverFacts(d *fsm.Driver) []fact {
 		state.Text += fmt.Sprintf(", run %d", n+1)
 	}
 	facts := []fact{state, {Name: "Submission ID", Text: d.ID, Class: "id"}}
+	if shown.Service != nil {
+		facts = append(facts, fact{Name: "Server", Text: shown.ServerLabel()})
+	}
 	facts = append(facts, attributeFacts(shown.Attributes())...)
 	if d.WorkerID != "" {
 		facts = append(facts, fact{Name: "Worker", Links: []Link{v.workerLink(d.WorkerID)}})

@@ -38,6 +38,7 @@ func overview(v *view) page {
 		{"waiting", "waiting", v.waiting(newest)},
 		{"running-app", "running-app", v.runningApps()},
 		{"running-drivers", "running-drivers", v.runningDrivers()},
+		{"connect-servers", "connect-servers", v.connectServers()},
 		{"workers", "some-workers", v.someWorkers()},
 		{"completed-app", "completed", v.completed()},
 	}}

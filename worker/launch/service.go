@@ -104,7 +104,11 @@ func (r *driverRun) serveService(ctx context.Context, port int, report func(port
 		report(port)
 		return
 	}
-	listen := func() (net.Listener, error) { return net.Listen("tcp", hostport.Join(service.Bind, 0)) }
+	listen := func() (net.Listener, error) { // the supervisor keeps the port for the next agent
+		return r.cfg.Supervisor.Listen(DriverKey(r.spec.RunID)+"/relay", func() (net.Listener, error) {
+			return net.Listen("tcp", hostport.Join(service.Bind, 0))
+		})
+	}
 	ln, err := listen()
 	for ; err != nil; ln, err = listen() {
 		r.log.Error("relay to server not opened, retrying", "error", err)

@@ -77,7 +77,7 @@ func (m *Manager) submissionOf(ctx context.Context, spec Spec) (q submission.Ser
 		return q, reject("cannot start a %s during an upgrade: upgrade every master, then run "+
 			"clusterctl masters finish-upgrade", kinds[spec.Kind].title)
 	}
-	if err := m.checkLimit(s, q.Key); err != nil {
+	if err := m.checkLimit(s, q.Key); err != nil && !spec.System {
 		return q, err
 	}
 	if q.Build == "" {
@@ -95,7 +95,7 @@ func (m *Manager) submissionOf(ctx context.Context, spec Spec) (q submission.Ser
 // checkLimit rejects another Connect server for a user who has the maximum number.
 func (m *Manager) checkLimit(s *fsm.State, key fsm.ServiceKey) error {
 	limit := m.deps.Settings.ConnectServers.MaxPerUser
-	if key.Kind != fsm.ServiceConnect || limit == 0 {
+	if limit == 0 {
 		return nil
 	}
 	var names []string
@@ -142,12 +142,8 @@ func sparesOf(s *fsm.State) (spares []*fsm.Driver) {
 			spares = append(spares, d)
 		}
 	}
-	cold := func(d *fsm.Driver) int {
-		if d.Service.Warm {
-			return 0
-		}
-		return 1
-	}
-	slices.SortFunc(spares, func(a, b *fsm.Driver) int { return cmp.Or(cold(a)-cold(b), cmp.Compare(a.Seq, b.Seq)) })
+	slices.SortFunc(spares, func(a, b *fsm.Driver) int {
+		return cmp.Or(count(b.Service.Warm)-count(a.Service.Warm), cmp.Compare(a.Seq, b.Seq))
+	})
 	return spares
 }

@@ -61,6 +61,9 @@ func DriverDetails(t *output.Table, d *view.DriverDetail) {
 	t.Line("Program     %s", output.Cell(d.Program))
 	t.Line("Main class  %s", output.Cell(d.MainClass))
 	t.Line("Name        %s", output.Cell(d.AppName))
+	if d.Service != nil {
+		t.Line("Server      %s", output.Cell(d.ServerLabel()))
+	}
 	attributeLines(t, d.Attributes())
 	t.Line("Needs       %s, %s, %s", units.Plural(d.Cores, "core"), units.MiB(d.MemoryMB), d.Release)
 	t.Line("Supervised  %s", output.YesNo(d.Supervise))

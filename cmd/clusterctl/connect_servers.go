@@ -1,0 +1,74 @@
+package main
+
+import (
+	"context"
+
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/objects"
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
+	"github.com/firesteel/firesteel/internal/client"
+	"github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"github.com/urfave/cli/v2"
+)
+
+func connectCommand() *cli.Command {
+	return &cli.Command{
+		Name: "connect", Usage: "list and stop Spark Connect servers",
+		Subcommands: []*cli.Command{
+			{Name: "list", Aliases: []string{"ls"}, Usage: "list Spark Connect servers, including spares",
+				Flags: []cli.Flag{staleFlag(), allFlag(),
+					&cli.StringFlag{Name: "user", Usage: "list only the servers of `USER`"}},
+				Action: runConnectList},
+			{Name: "stop", Usage: "stop Spark Connect servers and close their sessions", ArgsUsage: "NAME|ID...",
+				Description: "NAME is the name of one of your servers: default, unless the client's URL has\n" +
+					";server=NAME. ID is the driver ID of any server. The next session starts a new server.",
+				Flags: []cli.Flag{
+					&cli.StringFlag{Name: "user", Usage: "stop the named servers of `USER` instead of your own"}},
+				Action: runConnectStop},
+		},
+	}
+}
+
+func runConnectList(c *cli.Context) error {
+	return with(c, 0, 0, "", func(ctx context.Context, cl *client.Client) error {
+		filter := view.Filter{All: c.Bool("all"), User: c.String("user")}
+		out, err := objects.ListConnectServers(ctx, cl, c.Bool("stale"), filter)
+		if err != nil {
+			return err
+		}
+		return show(c, output.With(out, objects.ServerTable))
+	})
+}
+
+func runConnectStop(c *cli.Context) error {
+	stop := func(ctx context.Context, cl *client.Client, name string) (view.Result, error) {
+		user, err := serverUser(ctx, c, cl)
+		if err != nil {
+			return view.Result{}, err
+		}
+		servers, err := objects.ListConnectServers(ctx, cl, false, view.Filter{})
+		if err != nil {
+			return view.Result{}, err
+		}
+		id, err := objects.FindServer(servers, user, name)
+		if err != nil {
+			return view.Result{}, err
+		}
+		reply, err := cl.Admin().KillDriver(ctx, &clusterpb.KillDriverRequest{Id: id})
+		return view.DriverKilled(id, reply), err
+	}
+	return each(c, "a server name or driver ID", stop)
+}
+
+// serverUser returns the user whose servers are meant by name. Without authentication, Connect clients send
+// the name of the local account.
+func serverUser(ctx context.Context, c *cli.Context, cl *client.Client) (string, error) {
+	if c.IsSet("user") {
+		return c.String("user"), nil
+	}
+	p, err := whoami(ctx, cl)
+	if p.Everybody {
+		return userName(), err
+	}
+	return p.User, err
+}

@@ -1,0 +1,57 @@
+package objects
+
+import (
+	"context"
+	"strings"
+
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/exit"
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
+	"github.com/firesteel/firesteel/internal/client"
+	"github.com/firesteel/firesteel/internal/util/units"
+	"github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+)
+
+// ListConnectServers fetches the Spark Connect servers that a filter selects.
+func ListConnectServers(ctx context.Context, cl *client.Client, stale bool, f view.Filter) (*view.ServerList, error) {
+	reply, err := cl.Admin().ListDrivers(ctx, &clusterpb.ListDriversRequest{Stale: stale})
+	return view.ConnectServersOf(reply, f), err
+}
+
+// ServerTable renders a list of on-demand servers.
+func ServerTable(t *output.Table, list *view.ServerList) {
+	var rows [][]string
+	for _, d := range list.Servers {
+		rows = append(rows, []string{d.Service.User, d.Service.Label(), d.Service.State, t.Age(d.Submitted), d.ID,
+			d.Worker, d.Placement(), driverNote(d), d.Release, output.Itoa(d.Cores), units.MiB(d.MemoryMB),
+			strings.Join(d.Apps, ",")})
+	}
+	admissionRows(t, []string{"USER", "NAME", "STATE", "AGE", "DRIVER", "WORKER", "QUEUE", "NOTE", "|", "RELEASE",
+		"CORES", "MEMORY", "APPLICATION"}, rows)
+	notListed(t, list.NotListed, "connect list")
+}
+
+// FindServer returns the driver ID of the server that a user calls name. name may also be a driver ID.
+func FindServer(list *view.ServerList, user, name string) (id string, err error) {
+	var others []string
+	for _, d := range list.Servers {
+		switch s := d.Service; {
+		case d.ID == name:
+			return d.ID, nil
+		case s.Name != name || name == "":
+		case s.User != user:
+			others = append(others, s.User)
+		case id == "" || s.State != view.ServerStopping:
+			id = d.ID
+		}
+	}
+	switch {
+	case id != "":
+		return id, nil
+	case others != nil:
+		return "", exit.Errorf(exit.NotFound, "Spark Connect server %q of user %q not found; use --user for that of %q",
+			name, user, others[0])
+	}
+	return "", exit.Errorf(exit.NotFound, "Spark Connect server %q of user %q not found; see clusterctl connect list",
+		name, user)
+}

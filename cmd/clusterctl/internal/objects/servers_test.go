@@ -1,0 +1,31 @@
+package objects
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/exit"
+	"github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+)
+
+func TestFindServer(t *testing.T) {
+	t.Parallel()
+	reply := &clusterpb.ListDriversReply{Drivers: []*clusterpb.DriverView{{Id: "plain"}}}
+	for _, line := range []string{"d1,connect,ana,etl,STOPPING", "d2,connect,ana,etl,READY", "d3,connect,bob,etl,READY",
+		"d4,connect,bob,ml,READY", "d5,connect,ana,,SPARE", "d6,history,ana,logs,READY"} {
+		f := strings.Split(line, ",")
+		reply.Drivers = append(reply.Drivers, &clusterpb.DriverView{Id: f[0],
+			Service: &clusterpb.ServiceView{Kind: f[1], User: f[2], Name: f[3], State: f[4]}})
+	}
+	list := view.ConnectServersOf(reply, view.Filter{})
+	for name, want := range map[string]string{"etl": "d2", "d3": "d3", "d5": "d5", "ml": "", "": "", "logs": "",
+		"plain": ""} {
+		if id, err := FindServer(list, "ana", name); id != want || want == "" && exit.Code(err) != exit.NotFound {
+			t.Errorf("%q: %q, %v", name, id, err)
+		}
+	}
+	if got := view.ConnectServersOf(reply, view.Filter{User: "bob"}); len(got.Servers) != 2 {
+		t.Errorf("servers of bob: %+v", got)
+	}
+}

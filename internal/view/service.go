@@ -1,0 +1,109 @@
+package view
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+)
+
+// States of an on-demand server.
+const (
+	ServerPending  = "PENDING"  // it has no worker yet
+	ServerStarting = "STARTING" // it accepts no connections yet
+	ServerReady    = "READY"
+	ServerWarming  = "WARMING" // a spare that is running its warm-up queries
+	ServerSpare    = "SPARE"   // a warm spare
+	ServerStopping = "STOPPING"
+	ServerStopped  = "STOPPED"
+)
+
+// LiveServerStates are the states of servers that have not stopped.
+var LiveServerStates = []string{ServerPending, ServerStarting, ServerReady, ServerWarming, ServerSpare, ServerStopping}
+
+// Service describes a driver that is an on-demand server.
+type Service struct {
+	Kind  string `json:"kind"` // connect or history
+	User  string `json:"user"` // for a spare, the user for whom it is reserved, if any
+	Name  string `json:"name"` // empty for a spare
+	State string `json:"state"`
+}
+
+// ServerState returns the state of a driver that is an on-demand server.
+func ServerState(d *fsm.Driver) string {
+	switch s := d.Service; {
+	case d.State.Ends():
+		return ServerStopped
+	case d.Ending():
+		return ServerStopping
+	case d.Waiting():
+		return ServerPending
+	case s.Port == 0:
+		return ServerStarting
+	case !s.Key.Spare():
+		return ServerReady
+	case s.Warm:
+		return ServerSpare
+	}
+	return ServerWarming
+}
+
+func serviceView(d *fsm.Driver) *clusterpb.ServiceView {
+	if d.Service == nil {
+		return nil
+	}
+	k := d.Service.Key
+	return &clusterpb.ServiceView{Kind: string(k.Kind), User: k.User, Name: k.Name, State: ServerState(d)}
+}
+
+func serviceOf(v *clusterpb.ServiceView) *Service {
+	if v == nil {
+		return nil
+	}
+	return &Service{Kind: v.GetKind(), User: v.GetUser(), Name: v.GetName(), State: v.GetState()}
+}
+
+// Label returns the name to show for the server.
+func (s *Service) Label() string { return cmp.Or(s.Name, "(spare)") }
+
+// withdrawals explain why the masters stopped a server.
+var withdrawals = map[fsm.Withdrawal]string{
+	fsm.WithdrawnUnplaced: "the cluster had no capacity for the server or its first executor",
+	fsm.WithdrawnYielded:  "the spare server yielded its capacity to other work",
+	fsm.WithdrawnObsolete: "the spare server was no longer needed or usable",
+}
+
+// driverException returns why a driver ended, if that is known.
+func driverException(d *fsm.Driver) string {
+	if d.Service != nil && d.State == fsm.DriverKilled {
+		return cmp.Or(withdrawals[d.Service.Withdrawn], d.Exception)
+	}
+	return d.Exception
+}
+
+// ServerList is a list of on-demand servers.
+type ServerList struct {
+	Index     uint64   `json:"index"`
+	Servers   []Driver `json:"servers"`
+	NotListed int      `json:"notListed"` // stopped servers that were omitted
+}
+
+// ConnectServersOf returns the Spark Connect servers among the drivers that a filter selects.
+func ConnectServersOf(reply *clusterpb.ListDriversReply, f Filter) *ServerList {
+	servers := slices.DeleteFunc(slices.Clone(reply.GetDrivers()), func(d *clusterpb.DriverView) bool {
+		s := d.GetService()
+		return s.GetKind() != string(fsm.ServiceConnect) || f.User != "" && s.GetUser() != f.User
+	})
+	f.User = ""
+	all := DriverListOf(&clusterpb.ListDriversReply{Drivers: servers}, f)
+	return &ServerList{Index: reply.GetIndex(), Servers: all.Drivers, NotListed: all.NotListed}
+}
+
+// ServerLabel returns a server's name and state for the details of its driver; "" for other drivers.
+func (d Driver) ServerLabel() string {
+	if d.Service == nil {
+		return ""
+	}
+	return d.Service.Kind + " " + d.Service.Label() + ", " + d.Service.State
+}

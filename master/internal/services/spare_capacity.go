@@ -1,0 +1,103 @@
+package services
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+
+	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/scheduler"
+)
+
+// mustYield returns the spares whose capacity the scheduler would give to other work: as few as possible,
+// the least useful first. It asks the scheduler, so that work which cannot run anyway costs no spare.
+func (p *Spares) mustYield(s *fsm.State, live []*fsm.Driver) []*fsm.Driver {
+	if len(live) == 0 || s.WaitingDriverCount()+s.WantedShapeCount() == 0 {
+		return nil
+	}
+	var ending []*fsm.Driver
+	for d := range s.Services() {
+		if d.Ending() {
+			ending = append(ending, d)
+		}
+	}
+	without := func(spares []*fsm.Driver) int {
+		return p.placeable(s.WithoutDrivers(slices.Concat(ending, spares)))
+	}
+	anyway := without(nil)
+	if without(live) <= anyway {
+		return nil
+	}
+	needed := live
+	for _, d := range live {
+		fewer := slices.DeleteFunc(slices.Clone(needed), func(o *fsm.Driver) bool { return o == d })
+		if without(fewer) > anyway {
+			needed = fewer
+		}
+	}
+	return needed
+}
+
+// placeable returns how many cores the next scheduler pass would give to work other than spares.
+func (p *Spares) placeable(s *fsm.State) (cores int) {
+	spareApps := map[uint64]bool{}
+	for _, d := range sparesOf(s) {
+		for a := range s.AppsOfDriver(d) {
+			spareApps[a.Seq] = true
+		}
+	}
+	plan := scheduler.Plan(s, p.m.deps.Scheduling, scheduler.Input{At: now(), Exclude: p.exclude}).Plan
+	for _, e := range plan.Executors {
+		if !spareApps[e.AppSeq] {
+			cores += e.Cores
+		}
+	}
+	for _, placed := range plan.Drivers {
+		if d, ok := s.Driver(placed.DriverID); ok && (d.Service == nil || !d.Service.Key.Spare()) {
+			cores += max(d.Cores, 1)
+		}
+	}
+	return cores
+}
+
+// hasRoom reports whether the driver and the executor of another spare fit into capacity that no other work,
+// and no server that is starting, is about to take.
+func (p *Spares) hasRoom(s *fsm.State, spec Spec) bool {
+	for d := range s.Services() {
+		if d.Service.Port == 0 && !d.Waiting() || d.Waiting() && d.Service.Key.Spare() {
+			return false
+		}
+	}
+	properties := p.m.request(spec).Properties
+	driver, executor := sizeOf(properties, "spark.driver."), sizeOf(properties, "spark.executor.")
+	fits := func(w *fsm.Worker, a fsm.Amount) bool {
+		return w.CoresFree() >= a.Cores && w.MemoryFreeMB() >= a.MemoryMB
+	}
+	var forDriver, forExecutor, forEither int
+	var forBoth bool
+	for w := range s.Workers() {
+		if w.State != fsm.WorkerAlive || !w.Runs(spec.Build) || p.exclude(w.ID) {
+			continue
+		}
+		d, e := w.Kind == fsm.WorkerGo && fits(w, driver), fits(w, executor)
+		forBoth = forBoth || d && fits(w, driver.Plus(1, executor))
+		forDriver, forExecutor, forEither = forDriver+count(d), forExecutor+count(e), forEither+count(d || e)
+	}
+	return (forBoth || forDriver > 0 && forExecutor > 0 && forEither > 1) && p.placeable(s) == 0
+}
+
+func count(b bool) int {
+	if b {
+		return 1
+	}
+	return 0
+}
+
+// sizeOf returns the size of a driver or an executor. Invalid values count as Spark's defaults; the
+// submission or the server reports them.
+func sizeOf(properties map[string]string, prefix string) fsm.Amount {
+	cores, _ := strconv.Atoi(properties[prefix+"cores"])
+	memory, _ := config.ParseMemoryMiB(properties[prefix+"memory"])
+	return fsm.Amount{Cores: max(cores, 1), MemoryMB: cmp.Or(memory, 1024)}
+}

@@ -1,0 +1,226 @@
+package services
+
+import (
+	"context"
+	"fmt"
+	"hash/crc32"
+	"maps"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/util/delay"
+	"github.com/firesteel/firesteel/master/internal/admission"
+	"github.com/firesteel/firesteel/master/submission"
+)
+
+const (
+	// sparePass is the shortest time between two passes, and spareTick the longest.
+	sparePass, spareTick = 100 * time.Millisecond, time.Second
+	// sparePause is how long after the loss of a spare the next one starts, so that it does not slow down the
+	// work that has replaced it. It doubles for each spare that never gets warm, up to maxSparePause.
+	sparePause, maxSparePause = 10 * time.Second, 10 * time.Minute
+	// spareBlocked is how long a spare may wait for capacity. It is shorter than the default time after which
+	// executors are preempted for a request.
+	spareBlocked = 2 * time.Second
+)
+
+// settingsProperty has a checksum of the settings that a spare was started with.
+const settingsProperty = "spark.firesteel.service.settings"
+
+// Spares keeps spare Connect servers warm during one leader term. A spare runs with the account and secret of
+// one owner, so it serves only users whose drivers would have that owner. It holds only capacity that the
+// scheduler would give to nothing else.
+type Spares struct {
+	m       *Manager
+	exclude func(workerID string) bool // see scheduler.Input
+	wake    chan struct{}
+	tenders sync.WaitGroup
+
+	known  map[string]*spare // by driver ID
+	owners map[string]pause
+}
+
+// spare is what the leader remembers of a live spare.
+type spare struct {
+	owner        string
+	warm         bool
+	outdated     bool // it has other settings than this leader's
+	blockedSince time.Time
+	stopTending  context.CancelFunc // nil until it is ready
+}
+
+// pause is the time in which no spare is started for an owner.
+type pause struct {
+	until time.Time
+	next  time.Duration
+}
+
+// NewSpares returns the spares of a leader term. exclude reports whether a worker gets no new work.
+func (m *Manager) NewSpares(exclude func(workerID string) bool) *Spares {
+	return &Spares{m: m, exclude: exclude, wake: make(chan struct{}, 1), known: map[string]*spare{},
+		owners: map[string]pause{}}
+}
+
+// Handle triggers a pass.
+func (p *Spares) Handle(fsm.Event) {
+	select {
+	case p.wake <- struct{}{}:
+	default:
+	}
+}
+
+// Run works until ctx ends. If no spares are configured, it returns once those of earlier leaders are gone.
+func (p *Spares) Run(ctx context.Context) {
+	defer p.tenders.Wait()
+	settings := p.m.deps.Settings.ConnectServers
+	for settings.Warm+len(settings.WarmUsers)+len(p.known)+len(sparesOf(p.m.deps.State())) > 0 {
+		if err := p.pass(ctx, time.Now()); err != nil && ctx.Err() == nil {
+			p.m.deps.Log.Warn("spare servers not updated", "error", err)
+		}
+		if !delay.For(ctx, sparePass) {
+			return
+		}
+		select {
+		case <-p.wake:
+		case <-time.After(spareTick):
+		case <-ctx.Done():
+		}
+	}
+}
+
+// pass withdraws the spares that must go, or else starts at most one.
+func (p *Spares) pass(ctx context.Context, at time.Time) error {
+	s := p.m.deps.State()
+	live := slices.DeleteFunc(sparesOf(s), (*fsm.Driver).Ending)
+	p.follow(ctx, s, live, at)
+	missing := p.wanted()
+	for _, d := range live {
+		if missing[d.Owner]--; missing[d.Owner] < 0 || p.obsolete(s, d) {
+			return p.withdraw(ctx, fsm.WithdrawnObsolete, d)
+		}
+		if since := p.known[d.ID].blockedSince; !since.IsZero() && at.Sub(since) >= spareBlocked {
+			return p.withdraw(ctx, fsm.WithdrawnYielded, d)
+		}
+	}
+	if needed := p.mustYield(s, live); len(needed) > 0 {
+		return p.withdraw(ctx, fsm.WithdrawnYielded, needed...)
+	}
+	for _, owner := range slices.Sorted(maps.Keys(missing)) {
+		if missing[owner] > 0 && !at.Before(p.owners[owner].until) {
+			if started, err := p.start(ctx, s, owner, at); started || err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// wanted returns the number of spares by owner. A user without an account of their own uses the shared ones.
+func (p *Spares) wanted() map[string]int {
+	settings := p.m.deps.Settings.ConnectServers
+	wanted := map[string]int{"": settings.Warm}
+	for _, user := range settings.WarmUsers {
+		if owner := p.m.deps.Submission.OwnerFor(user); owner != "" {
+			wanted[owner] = 1
+		}
+	}
+	return wanted
+}
+
+// follow brings known up to date, and tends the spares that are ready.
+func (p *Spares) follow(ctx context.Context, s *fsm.State, live []*fsm.Driver, at time.Time) {
+	for id, k := range p.known {
+		if slices.ContainsFunc(live, func(d *fsm.Driver) bool { return d.ID == id }) {
+			continue
+		}
+		if k.stopTending != nil {
+			k.stopTending()
+		}
+		delete(p.known, id)
+		d, running := s.Driver(id)
+		p.pause(k.owner, k.warm || running && d.Service.Assigned != 0, at)
+	}
+	for _, d := range live {
+		k := p.known[d.ID]
+		if k == nil {
+			k = &spare{owner: d.Owner, outdated: p.m.Properties(Server{ID: d.ID})[settingsProperty] != p.checksum()}
+			p.known[d.ID] = k
+		}
+		k.warm = d.Service.Warm
+		if _, blocked := p.m.waitOf(s, d); !blocked {
+			k.blockedSince = time.Time{}
+		} else if k.blockedSince.IsZero() {
+			k.blockedSince = at
+		}
+		if k.stopTending == nil && ready(d) {
+			ctx, cancel := context.WithCancel(ctx)
+			k.stopTending = cancel
+			p.tenders.Go(func() { p.m.tend(ctx, s, d) })
+		}
+	}
+}
+
+// pause delays the next spare of an owner. useful is false if the last one never got warm.
+func (p *Spares) pause(owner string, useful bool, at time.Time) {
+	length := max(p.owners[owner].next, sparePause)
+	if useful {
+		length = sparePause
+	}
+	p.owners[owner] = pause{until: at.Add(length), next: min(2*length, maxSparePause)}
+}
+
+// obsolete reports whether a spare would not be assigned any more, or delays the drain of its worker.
+func (p *Spares) obsolete(s *fsm.State, d *fsm.Driver) bool {
+	if w, ok := s.Worker(d.WorkerID); ok && w.State != fsm.WorkerAlive {
+		return true
+	}
+	if u, managed := s.User(d.Owner); managed && u.Generation != d.SecretGeneration {
+		return true
+	}
+	newest, err := submission.ServiceRelease(s, "", kinds[fsm.ServiceConnect].oldestSpark)
+	return err == nil && newest != d.Build || p.known[d.ID].outdated || d.Admission.Hold != fsm.NotHeld
+}
+
+func (p *Spares) withdraw(ctx context.Context, reason fsm.Withdrawal, spares ...*fsm.Driver) error {
+	for _, d := range spares {
+		p.m.deps.Log.Info("withdrawing spare server", "driver", d.ID, "reason", reason)
+		if err := p.m.withdraw(ctx, d, reason); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// spareSpec returns the spec of an owner's spare. It keeps an executor, without which no first result is fast.
+func spareSpec(owner string) Spec {
+	return Spec{Kind: fsm.ServiceConnect, By: admission.Submitter{User: owner}, System: true,
+		Properties: map[string]string{"spark.dynamicAllocation.minExecutors": "1"}}
+}
+
+func (p *Spares) checksum() string {
+	text := fmt.Sprint(p.m.request(spareSpec("")).Properties) // sorted by key
+	return strconv.FormatUint(uint64(crc32.ChecksumIEEE([]byte(text))), 16)
+}
+
+// start submits a spare if there is capacity that nothing else needs.
+func (p *Spares) start(ctx context.Context, s *fsm.State, owner string, at time.Time) (started bool, err error) {
+	spec := spareSpec(owner)
+	if spec.Build, err = submission.ServiceRelease(s, "", kinds[spec.Kind].oldestSpark); err != nil ||
+		s.CanWrite(&fsm.ReportService{}) != nil || !p.hasRoom(s, spec) {
+		return false, nil //nolint:nilerr // a suitable worker may register later
+	}
+	spec.Properties[settingsProperty] = p.checksum()
+	q, err := p.m.submissionOf(ctx, spec)
+	if err == nil {
+		q.Key.Name = ""
+		_, err = p.m.deps.Submission.SubmitService(ctx, q)
+	}
+	if err != nil {
+		p.pause(owner, false, at)
+		return false, fmt.Errorf("start a spare for %q: %w", owner, err)
+	}
+	return true, nil
+}

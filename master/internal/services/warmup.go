@@ -1,0 +1,174 @@
+package services
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"slices"
+	"time"
+
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/util/delay"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials/insecure"
+	"google.golang.org/grpc/metadata"
+	"google.golang.org/protobuf/encoding/protowire"
+)
+
+// A spare is warmed through the Connect protocol, like a client would: that loads and compiles the gRPC,
+// planner and Arrow code of the driver, and the task code of its executor.
+
+// warmUpQueries cover scans, aggregates, joins, sorts, windows and the common types.
+var warmUpQueries = []string{
+	"SELECT 1",
+	"SELECT count(*), sum(id), avg(id) FROM range(1000)",
+	"SELECT id % 7 AS k, count(*) AS n, max(cast(id AS string)) FROM range(1000) GROUP BY 1 ORDER BY n DESC, k",
+	"SELECT a.id, upper(b.s), b.d, row_number() OVER (PARTITION BY b.s ORDER BY a.id) FROM range(100) a JOIN " +
+		"VALUES (1, 'a', 1.5D), (2, 'b', 2.5D) AS b(id, s, d) USING (id) WHERE a.id > 0 LIMIT 10",
+}
+
+const (
+	// warmUpRounds is the number of sessions that run the queries. The first one is not typical of later ones.
+	warmUpRounds  = 2
+	warmUpTimeout = 10 * time.Minute
+	// keepAliveQuery needs no executor.
+	keepAliveQuery = "VALUES (1)"
+	releaseTimeout = 2 * time.Second
+)
+
+// tend warms a spare up, and then keeps it from stopping as idle, until ctx ends. So the server need not
+// learn of its assignment: from then on it is idle unless its user sends requests.
+func (m *Manager) tend(ctx context.Context, s *fsm.State, d *fsm.Driver) {
+	server := m.serverOf(s, d)
+	if !d.Service.Warm {
+		began := time.Now()
+		if err := m.warmUp(ctx, server); err != nil {
+			if ctx.Err() == nil {
+				err = errors.Join(err, m.withdraw(ctx, d, fsm.WithdrawnObsolete))
+				m.deps.Log.Warn("spare server not warmed up", "driver", d.ID, "error", err)
+			}
+			return
+		}
+		m.deps.Log.Info("spare server warm", "driver", d.ID, "took", time.Since(began).Round(time.Millisecond))
+	}
+	interval := max(m.deps.Settings.ConnectServers.IdleTimeout/4, time.Second)
+	for ok := true; ok; ok = delay.For(ctx, interval) {
+		request, cancel := context.WithTimeout(ctx, warmUpTimeout)
+		err := m.inSession(request, server, func(c *session) error { return c.execute(rootPlan(sql(keepAliveQuery))) })
+		if cancel(); err != nil && ctx.Err() == nil {
+			m.deps.Log.Warn("spare server not reached", "driver", d.ID, "error", err)
+		}
+	}
+}
+
+func (m *Manager) warmUp(ctx context.Context, server Server) error {
+	ctx, cancel := context.WithTimeout(ctx, warmUpTimeout)
+	defer cancel()
+	for range warmUpRounds {
+		err := m.inSession(ctx, server, func(c *session) error {
+			for _, query := range warmUpQueries {
+				if err := c.query(query); err != nil {
+					return err
+				}
+			}
+			return c.execute(rootPlan(showString(sql(warmUpQueries[0]))))
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return m.deps.Propose(ctx, &fsm.ReportService{ID: server.ID, Warm: true}, nil)
+}
+
+// session is a Spark Connect session of the leader.
+type session struct {
+	ctx    context.Context
+	conn   *grpc.ClientConn
+	prefix []byte // the fields with which every request begins
+}
+
+// inSession calls f with a new session, and releases that afterwards.
+func (m *Manager) inSession(ctx context.Context, server Server, f func(*session) error) error {
+	conn, err := grpc.NewClient("passthrough:///"+server.ID, grpc.WithTransportCredentials(insecure.NewCredentials()),
+		grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) { return m.Dial(ctx, server) }),
+		grpc.WithDefaultCallOptions(grpc.ForceCodec(rawCodec{}), grpc.WaitForReady(true)))
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	ctx = metadata.NewOutgoingContext(ctx, metadata.Pairs("authorization", "Bearer "+server.Token))
+	c := &session{ctx, conn, slices.Concat(text(1, newUUID()), field(2, text(1, "firesteel")))}
+	err = f(c)
+	var cancel context.CancelFunc
+	c.ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), releaseTimeout)
+	defer cancel()
+	if _, live := m.deps.State().Driver(server.ID); live {
+		_ = c.call("ReleaseSession") // otherwise it expires
+	}
+	return err
+}
+
+// query sends what spark.sql(query).collect() sends.
+func (c *session) query(query string) error {
+	relation := sql(query)
+	command := field(2, field(5, field(6, relation))) // Plan.command.sql_command.input
+	return errors.Join(
+		c.call("Config", field(3, field(2, text(1, "spark.sql.session.timeZone")))), // operation.get.keys
+		c.execute(command),
+		c.call("AnalyzePlan", field(4, field(1, rootPlan(relation)))), // schema.plan
+		c.execute(rootPlan(relation)))
+}
+
+func (c *session) execute(plan []byte) error {
+	reattachable := field(5, field(1, number(1, 1))) // request_options.reattach_options.reattachable
+	return c.call("ExecutePlan", field(3, plan), reattachable)
+}
+
+// call sends one request and discards the responses.
+func (c *session) call(method string, fields ...[]byte) error {
+	stream, err := c.conn.NewStream(c.ctx, &grpc.StreamDesc{ServerStreams: true},
+		"/spark.connect.SparkConnectService/"+method)
+	if err != nil {
+		return fmt.Errorf("%s: %w", method, err)
+	}
+	_ = stream.SendMsg(slices.Concat(c.prefix, slices.Concat(fields...))) // RecvMsg returns the error
+	_ = stream.CloseSend()
+	for err == nil {
+		err = stream.RecvMsg(nil)
+	}
+	if errors.Is(err, io.EOF) {
+		return nil
+	}
+	return fmt.Errorf("%s: %w", method, err)
+}
+
+// The few messages that are needed are encoded by their field numbers in Spark's connect/*.proto.
+
+func sql(query string) []byte                  { return field(10, text(1, query)) }
+func showString(input []byte) []byte           { return field(20, field(1, input), number(2, 20), number(3, 20)) }
+func rootPlan(relation []byte) []byte          { return field(1, relation) }
+func text(n protowire.Number, s string) []byte { return field(n, []byte(s)) }
+
+func field(n protowire.Number, parts ...[]byte) []byte {
+	return protowire.AppendBytes(protowire.AppendTag(nil, n, protowire.BytesType), slices.Concat(parts...))
+}
+
+func number(n protowire.Number, v uint64) []byte {
+	return protowire.AppendVarint(protowire.AppendTag(nil, n, protowire.VarintType), v)
+}
+
+func newUUID() string {
+	var b [16]byte
+	rand.Read(b[:])
+	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:])
+}
+
+// rawCodec sends encoded messages and discards received ones.
+type rawCodec struct{}
+
+func (rawCodec) Name() string                  { return "proto" }
+func (rawCodec) Marshal(v any) ([]byte, error) { return v.([]byte), nil }
+func (rawCodec) Unmarshal([]byte, any) error   { return nil }

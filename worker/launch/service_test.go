@@ -1,0 +1,62 @@
+package launch
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/firesteel/firesteel/internal/servicejar"
+	"github.com/firesteel/firesteel/security/authority"
+)
+
+func TestServerGetsItsTokenOnlyInTheEnvironment(t *testing.T) {
+	t.Parallel()
+	for host, credentials := range map[string]*authority.Credentials{"worker-1": nil, "127.0.0.1": {}} {
+		spec := DriverSpec{Service: &ServiceSpec{Kind: "connect", Token: "t0ken", Bind: "worker-1",
+			Credentials: credentials}}
+		spec.Command.Environment = map[string]string{servicejar.HostVariable: "0.0.0.0"} // from the submitter
+		dir := t.TempDir()
+		got, err := spec.withService(dir)
+		c := got.Command
+		if err != nil || c.Environment[servicejar.HostVariable] != host ||
+			c.Environment["SPARK_CONNECT_AUTHENTICATE_TOKEN"] != "t0ken" ||
+			strings.Contains(strings.Join(slices.Concat(c.JavaOpts, c.Arguments), " "), "t0ken") ||
+			!slices.Equal(c.ClassPath, []string{filepath.Join(dir, serviceJarFile)}) {
+			t.Errorf("%+v, %v", c, err)
+		}
+	}
+	for _, service := range []ServiceSpec{{Kind: "connect"}, {Kind: "future", Token: "t"}} {
+		if _, err := (DriverSpec{Service: &service}).withService(t.TempDir()); err == nil {
+			t.Errorf("%+v is launched", service)
+		}
+	}
+}
+
+func TestReadServicePort(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	file, link, pipe := filepath.Join(dir, "port"), filepath.Join(dir, "link"), filepath.Join(dir, "pipe")
+	for text, want := range map[string]int{"65535\n": 65535, "80\n": 80, "655": 0, "": 0, "0\n": 0, "65536\n": 0,
+		"-1\n": 0, "1234567\n": 0} {
+		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if port, ok := readServicePort(file); ok != (want != 0) || ok && port != want {
+			t.Errorf("%q: %d, %v", text, port, ok)
+		}
+	}
+	for _, err := range []error{os.WriteFile(file, []byte("80\n"), 0o600), os.Symlink(file, link),
+		syscall.Mkfifo(pipe, 0o600)} {
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, name := range []string{link, pipe, dir} {
+		if port, ok := readServicePort(name); ok {
+			t.Errorf("%s has port %d", name, port)
+		}
+	}
+}
