@@ -47,13 +47,13 @@ var worker atomic.Int64
 
 // Open makes the group of a worker's children. A limit of 0 bytes is none. Groups of workers that were
 // killed are removed, with what still runs in them.
-func Open(bytes int64) (*Limits, error) { return open(os.Getpid(), worker.Add(1), bytes) }
+func Open(bytes int64) (*Limits, error) { return openOf(os.Getpid(), worker.Add(1), bytes) }
 
 // OpenFor is Open for an agent. The group belongs to the supervisor with this pid, and all of its agents get
 // the same one.
-func OpenFor(supervisor int, bytes int64) (*Limits, error) { return open(supervisor, 0, bytes) }
+func OpenFor(supervisor int, bytes int64) (*Limits, error) { return openOf(supervisor, 0, bytes) }
 
-func open(pid int, number, bytes int64) (*Limits, error) {
+func openOf(pid int, number, bytes int64) (*Limits, error) {
 	parent, siblings, err := own()
 	if err == nil {
 		var l *Limits

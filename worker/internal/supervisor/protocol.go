@@ -105,10 +105,10 @@ type command struct {
 
 // failure is an error, with the parts by which an agent decides whose fault it is.
 type failure struct {
-	Text         string        `cbor:"1,keyasint"`
-	Op           string        `cbor:"2,keyasint,omitempty"`
-	Errno        syscall.Errno `cbor:"3,keyasint,omitempty"`
-	LeaseExpired bool          `cbor:"4,keyasint,omitempty"`
+	Text         string `cbor:"1,keyasint"`
+	Op           string `cbor:"2,keyasint,omitempty"`
+	Errno        uint32 `cbor:"3,keyasint,omitempty"`
+	LeaseExpired bool   `cbor:"4,keyasint,omitempty"`
 }
 
 func failureOf(err error) *failure {
@@ -116,7 +116,9 @@ func failureOf(err error) *failure {
 		return nil
 	}
 	f := &failure{Text: err.Error(), LeaseExpired: errors.Is(err, process.ErrLeaseExpired)}
-	f.Errno, _ = errors.AsType[syscall.Errno](err)
+	if errno, ok := errors.AsType[syscall.Errno](err); ok {
+		f.Errno = uint32(errno)
+	}
 	if path, ok := errors.AsType[*fs.PathError](err); ok {
 		f.Op = path.Op
 	}
@@ -130,7 +132,7 @@ func (f *failure) Unwrap() error {
 	case f.LeaseExpired:
 		return process.ErrLeaseExpired
 	case f.Errno != 0:
-		return &fs.PathError{Op: f.Op, Err: f.Errno}
+		return &fs.PathError{Op: f.Op, Err: syscall.Errno(f.Errno)}
 	}
 	return nil
 }
