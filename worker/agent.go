@@ -57,6 +57,7 @@ func (w *Worker) Serve(ctx context.Context, drainSignal func()) error {
 				return ErrReplaced
 			case supervisor.Drain:
 				drainSignal()
+				w.cfg.Supervisor.Drained()
 			case supervisor.ReloadFailed:
 				w.outbox.Put(&clusterpb.WorkerMessage{Message: &clusterpb.WorkerMessage_ReloadRefused{
 					ReloadRefused: &clusterpb.ReloadRefused{Reason: validText(e.Detail)},

@@ -161,5 +161,12 @@ func TestMain(m *testing.M) {
 	if dir := os.Getenv(workerVariable); dir != "" {
 		runWorker(dir)
 	}
+	if dir := os.Getenv(supervisedVariable); dir != "" {
+		code, err := runSupervised(dir)
+		if err != nil {
+			fmt.Println(err)
+		}
+		os.Exit(code)
+	}
 	goleak.VerifyTestMain(m)
 }

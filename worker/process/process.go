@@ -3,6 +3,7 @@ package process
 import (
 	"errors"
 	"fmt"
+	"os"
 	"os/exec"
 	"sync"
 	"syscall"
@@ -74,6 +75,7 @@ func start(l *Launcher, cmd *exec.Cmd, supervised bool) (*Process, error) {
 // wait detects the end of the process without reaping it, kills what is left of its session, and
 // only then releases the pid.
 func (p *Process) wait() {
+	awaitExit(p.pid)
 	for {
 		var info unix.Siginfo
 		err := unix.Waitid(unix.P_PID, p.pid, &info, unix.WEXITED|unix.WNOWAIT, nil)
@@ -90,6 +92,23 @@ func (p *Process) wait() {
 	close(p.exited)
 	if p.guard != nil {
 		p.guard.Unwatch(p.pid) // last, because it removes a file and the disk may hang
+	}
+}
+
+// awaitExit waits until a process has exited without occupying a thread, which would cost memory for each
+// child. It returns at once if that is not possible.
+func awaitExit(pid int) {
+	fd, err := unix.PidfdOpen(pid, unix.PIDFD_NONBLOCK)
+	if err != nil {
+		return
+	}
+	f := os.NewFile(uintptr(fd), "pidfd")
+	defer f.Close()
+	if raw, err := f.SyscallConn(); err == nil {
+		_ = raw.Read(func(fd uintptr) (done bool) {
+			n, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, 0)
+			return n > 0 || err != nil
+		})
 	}
 }
 

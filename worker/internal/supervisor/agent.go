@@ -28,7 +28,9 @@ type agent struct {
 	// The rest belongs to the supervisor's loop.
 	takeOver  uint64 // id of its request; 0 before it
 	ready     bool
-	detaching bool   // it has been told to make way for the next one
+	detaching bool // it has been told to make way for the next one
+	stopSent  bool
+	drainSent bool   // and not confirmed yet
 	exiting   bool   // the worker exits with it
 	problem   string // why it failed, if that is known
 }
@@ -161,7 +163,7 @@ func (s *supervisor) handle(a *agent, m message, starts *sync.WaitGroup) {
 	switch m.Kind {
 	case kindPing:
 		a.send(message{Kind: kindReply, ID: m.ID})
-	case kindTakeOver, kindReady, kindReload, kindExiting, kindFailed:
+	case kindTakeOver, kindReady, kindReload, kindExiting, kindFailed, kindDrained:
 		s.post(func() { s.agentSent(a, m) })
 	default:
 		reply, err := s.change(a, m, starts)

@@ -212,6 +212,9 @@ func (c *Client) InheritedLease() guard.Instant {
 // Reload asks for this agent to be replaced by the installed binary. Detach or ReloadFailed follows.
 func (c *Client) Reload() { c.tell(message{Kind: kindReload}) }
 
+// Drained confirms a Drain event, after its effect has been saved. Without that the next agent gets it again.
+func (c *Client) Drained() { c.tell(message{Kind: kindDrained}) }
+
 // Exiting reports that this agent is stopping the worker, and must not be replaced.
 func (c *Client) Exiting() { c.tell(message{Kind: kindExiting}) }
 

@@ -39,6 +39,7 @@ const (
 	kindReload    kind = 10 // has the effect of the reload signal, unless a reload is in progress
 	kindExiting   kind = 11 // the worker exits with this agent
 	kindFailed    kind = 12 // Failure is why this agent is about to exit
+	kindDrained   kind = 13 // the Drain event has been carried out
 )
 
 // Messages from the supervisor.

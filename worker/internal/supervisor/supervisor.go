@@ -72,7 +72,7 @@ type supervisor struct {
 	giveUp     *time.Timer // nil while the agent is stable
 	rollback   string      // why a reload has failed after its predecessor was told to exit
 	wantReload bool        // as soon as that is possible
-	wantDrain  bool        // likewise
+	wantDrain  bool        // until an agent has confirmed it
 	stopping   bool
 
 	done bool
@@ -112,7 +112,8 @@ func Run(cfg Config) (code int, err error) {
 }
 
 func (s *supervisor) loop() error {
-	runtime.LockOSThread()                         // never unlocked: agents get their parent death signal when this thread ends
+	// Never unlocked: agents get their parent death signal when this thread ends.
+	runtime.LockOSThread()
 	if err := priority.LowerThread(); err != nil { // each agent raises its own
 		s.log.Warn("priority of the agent not reset", "error", err)
 	}
@@ -160,7 +161,8 @@ func (s *supervisor) start(p *program, reason Reason, detail string) error {
 
 // serving reports whether an agent is ready and is not about to exit.
 func (s *supervisor) serving() bool {
-	return s.active != nil && s.active.ready && !s.active.detaching && !s.active.exiting
+	a := s.active
+	return a != nil && a.ready && !a.detaching && !a.stopSent && !a.exiting
 }
 
 // agentSent handles the messages that concern an agent's life cycle.
@@ -178,6 +180,8 @@ func (s *supervisor) agentSent(a *agent, m message) {
 	case kindExiting:
 		a.exiting = true
 		s.cancelReload()
+	case kindDrained:
+		s.wantDrain, a.drainSent = false, false
 	case kindFailed:
 		if m.Failure != nil {
 			a.problem = cmp.Or(a.problem, m.Failure.Text)
@@ -244,16 +248,17 @@ func (s *supervisor) agentReady(a *agent, m message) {
 	s.deliver()
 }
 
-// deliver carries out what signals have requested, as far as that is possible now.
+// deliver carries out what signals have requested, as far as that is possible now. An agent may be dead
+// already, so a request stays open until one has confirmed it.
 func (s *supervisor) deliver() {
 	switch {
 	case s.serving() && s.stopping:
 		s.active.notify(Stop, "")
-		s.active.exiting = true
+		s.active.stopSent = true
 		s.cancelReload()
 	case s.serving():
-		if s.wantDrain {
-			s.wantDrain = false
+		if s.wantDrain && !s.active.drainSent {
+			s.active.drainSent = true
 			s.active.notify(Drain, "")
 		}
 		if s.wantReload && s.next == nil {
@@ -261,7 +266,9 @@ func (s *supervisor) deliver() {
 		}
 	case s.active != nil || s.next != nil: // when that is ready, or has failed
 	case s.stopping:
-		s.exit(0)
+		if s.failures > immediateRestarts { // otherwise the next agent stops the worker gracefully
+			s.exit(0)
+		}
 	case s.wantReload:
 		s.reload()
 	}
