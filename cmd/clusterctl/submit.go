@@ -24,7 +24,9 @@ func submitCommand() *cli.Command {
 		&cli.BoolFlag{Name: "wait",
 			Usage: "wait for the driver to complete and exit with its result, like driver wait"},
 		&cli.BoolFlag{Name: "follow", Aliases: []string{"f"},
-			Usage: "like --wait, and print the driver's stdout and stderr meanwhile"})
+			Usage: "like --wait, and print the driver's stdout and stderr meanwhile"},
+		&cli.BoolFlag{Name: "kill-on-interrupt",
+			Usage: "kill the driver if --wait or --follow is interrupted by Ctrl-C, SIGTERM or SIGHUP"})
 	return &cli.Command{
 		Name: "submit", Usage: "submit a driver, like spark-submit --deploy-mode cluster",
 		ArgsUsage: "APP.jar|APP.py|URL [ARGUMENT...]",
@@ -32,8 +34,7 @@ func submitCommand() *cli.Command {
 			"on every worker. A URL (http, https, hdfs, s3a) is fetched by the worker, and local:PATH is\n" +
 			"always a file on the worker. Python applications need no --class. The local environment and\n" +
 			"spark-defaults.conf are not used; see --env and --properties-file. One invocation creates\n" +
-			"one driver, even if the request is retried during a failover. Interrupting --wait or --follow\n" +
-			"does not kill the driver.",
+			"one driver, even if the request is retried during a failover.",
 		Flags: flags, Action: runSubmit,
 	}
 }
@@ -44,12 +45,19 @@ func runSubmit(c *cli.Context) error {
 		if err != nil {
 			return err
 		}
+		waits := c.Bool("wait") || c.Bool("follow")
+		if c.Bool("kill-on-interrupt") {
+			if !waits {
+				return usage.Errorf(c, "--kill-on-interrupt requires --wait or --follow")
+			}
+			ctx = context.WithoutCancel(ctx) // the kill needs the driver's ID
+		}
 		if c.Bool("upload-local") {
 			if err := uploadLocal(c, cl, req); err != nil {
 				return err
 			}
-		} else if c.Bool("wait") || c.Bool("follow") {
-			cl.Discover(ctx)
+		} else if waits {
+			cl.Discover(c.Context)
 		}
 		reply, err := cl.Admin().SubmitDriver(ctx, req)
 		if err != nil {
@@ -60,11 +68,8 @@ func runSubmit(c *cli.Context) error {
 			}
 			return err
 		}
-		if c.Bool("follow") {
-			return followDriver(c, cl, reply.GetDriverId())
-		}
-		if c.Bool("wait") {
-			return waitForDriver(c, cl, reply.GetDriverId(), true)
+		if waits {
+			return awaitSubmitted(c, cl, reply.GetDriverId())
 		}
 		out := view.Submitted{Driver: reply.GetDriverId(), Key: req.GetIdempotencyKey()}
 		// The table is the ID alone, for use in scripts.
@@ -86,6 +91,29 @@ func uploadLocal(c *cli.Context, cl *client.Client, req *clusterpb.SubmitDriverR
 	return uploads.Send(c.Context, filestore.Client{Masters: cl}, report)
 }
 
+// awaitSubmitted waits for a new driver, and returns its result.
+func awaitSubmitted(c *cli.Context, cl *client.Client, id string) (err error) {
+	if c.Bool("follow") {
+		err = followDriver(c, cl, id)
+	} else {
+		err = waitForDriver(c, cl, id, true)
+	}
+	if c.Context.Err() == nil {
+		return err
+	}
+	if !c.Bool("kill-on-interrupt") {
+		warn(c, "%[1]s was not killed; to kill it, run clusterctl driver kill %[1]s", id)
+		return c.Context.Err()
+	}
+	if _, err := cl.Admin().KillDriver(context.WithoutCancel(c.Context),
+		&clusterpb.KillDriverRequest{Id: id}); err != nil {
+		warn(c, "%s was not killed: %s", id, output.ErrorText(err))
+	} else {
+		warn(c, "killing %s", id)
+	}
+	return c.Context.Err()
+}
+
 // followDriver prints the output of a driver until it has completed, and returns its result. Standard output has
 // only the driver's.
 func followDriver(c *cli.Context, cl *client.Client, id string) error {
@@ -99,13 +127,10 @@ func followDriver(c *cli.Context, cl *client.Client, id string) error {
 		d, err = wait.Driver(ctx, cl, id, true, options)
 		return err
 	})
-	switch {
-	case c.Context.Err() != nil && d.Ended == 0:
-		warn(c, "%[1]s was not killed; to kill it, run clusterctl driver kill %[1]s", id)
-		return c.Context.Err()
-	case err != nil:
+	if err != nil {
 		return err
-	case d.State == "FINISHED":
+	}
+	if d.State == "FINISHED" {
 		warn(c, "%s FINISHED", id)
 	}
 	return wait.DriverResult(d)
