@@ -1,0 +1,89 @@
+//go:build realspark
+
+package e2e
+
+import (
+	"context"
+	_ "embed"
+	"errors"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/firesteel/firesteel/chaos/client"
+	"github.com/firesteel/firesteel/chaos/cluster"
+)
+
+//go:embed testdata/uploaded.py
+var uploadedProgram []byte
+
+// TestUploadLocal: a user submits a local script with a module, a file and an archive to a secured cluster, and
+// follows it. The local files are deleted, the leader is killed and the driver's worker stops. The relaunched
+// driver and its executor get all files, under the user's own account.
+func TestUploadLocal(t *testing.T) {
+	if os.Getuid() != 0 {
+		t.Skip("only root can run programs as others")
+	}
+	dir, release := t.TempDir(), suite.releases[len(suite.releases)-1]
+	binary := filepath.Join(dir, "clusterd")
+	script := strings.NewReplacer("CLUSTERD", suite.binary, "VIEW", filepath.Join(dir, "home")).Replace(reachable)
+	if err := os.WriteFile(binary, []byte(script), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	s := newMasters(t, cluster.Config{Secure: true, Workers: 2, Cores: 2, Memory: 4096, Homes: suite.releases,
+		Binary: binary})
+	s.must(errors.Join(os.Chmod(s.Cluster.Run.Dir, 0o755), s.Start()))
+	_, err := s.WaitWhole(s.ctx)
+	s.must(err)
+	ana := newTenant(s.operator(), 1, "ana")
+	code, output, proceed := filepath.Join(dir, "code"), filepath.Join(dir, "out"), s.Cluster.Run.Dir+"/proceed"
+	s.must(errors.Join(os.Mkdir(code, 0o700), os.WriteFile(filepath.Join(code, "etl.py"), uploadedProgram, 0o600)))
+
+	var said string
+	var succeeded bool
+	followed := make(chan struct{})
+	go func() {
+		defer close(followed)
+		said, succeeded = ana.sh(release, "cd "+code+`
+echo 'NAME = "module"' >helper.py; printf file >'my data.txt'; printf archive >packed.txt; tar czf env.tgz packed.txt
+exec clusterctl driver submit --upload-local --follow --supervise --py-files helper.py --files 'my data.txt' \
+  --archives env.tgz#env --total-executor-cores 1 --conf spark.ui.enabled=false --spark-version `+release.Version+
+			" --env PYSPARK_PYTHON="+release.Python+" etl.py "+proceed+" >"+output)
+	}()
+	printed := func() string {
+		text, _ := os.ReadFile(output) // missing at first
+		return string(text)
+	}
+	s.must(client.Poll(s.ctx, "the first output", func(context.Context) error {
+		select {
+		case <-followed:
+			t.Fatalf("clusterctl has exited: %s\n%s", printed(), said)
+		default:
+		}
+		if printed() == "" {
+			return errors.New("none yet")
+		}
+		return nil
+	}))
+	s.must(os.RemoveAll(code))
+	s.killLeader()
+	driver := regexp.MustCompile(`driver-\d+-\d+`).FindString(ana.until("RUNNING", "driver", "list"))
+	first := slices.IndexFunc(s.Workers, func(w *cluster.Worker) bool {
+		_, err := os.Stat(filepath.Join(s.WorkDir(w), driver))
+		return err == nil
+	})
+	s.must(s.Workers[first].Term(s.ctx))
+	s.must(os.WriteFile(proceed, nil, 0o644))
+
+	<-followed
+	seen := " module file archive " + ana.account + "\n"
+	if want := "begins file\nbegins file\ndriver" + seen + "task" + seen; !succeeded || printed() != want {
+		t.Errorf("got\n%swant\n%s\n%s", printed(), want, said)
+	}
+	if left, _ := filepath.Glob(filepath.Join(s.Cluster.Run.Dir, "work", "*", "driver-*", ".uploads")); len(left) > 0 {
+		t.Errorf("workers have kept %v", left)
+	}
+}
