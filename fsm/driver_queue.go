@@ -11,7 +11,7 @@ func (d *Driver) Shape() Shape {
 	if d.Job != nil {
 		s.MemoryMB += d.Job.TaskMemoryMB
 	}
-	if d.Service != nil {
+	if d.Service != nil || d.Uploads != nil {
 		s.Labels = append([]string{firesteelWorkerLabel}, s.Labels...) // it sorts before all valid labels
 	}
 	return s

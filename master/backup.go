@@ -24,9 +24,9 @@ func (m *Master) backupFiles(ctx context.Context, s *fsm.State, keys bool) (snap
 		m.log.Warn("backup lacks files of detached jobs", "error", err)
 	}
 	if !keys {
-		return backup.Files(m.cfg.DataDir, nil), nil
+		return backup.Files(m.cfg.DataDir, s, nil), nil
 	}
-	return backup.Files(m.cfg.DataDir, m.cfg.Credentials), nil
+	return backup.Files(m.cfg.DataDir, s, m.cfg.Credentials), nil
 }
 
 // restorePending restores the backup that clusterd restore has left in the data directory. A new leader

@@ -62,7 +62,7 @@ func names(t *testing.T, dir string) (all []string) {
 func TestPrepare(t *testing.T) {
 	t.Parallel()
 	source, credentials, state := securedMaster(t)
-	withKeys, without := save(t, state, Files(source, credentials)), save(t, state, Files(source, nil))
+	withKeys, without := save(t, state, Files(source, state, credentials)), save(t, state, Files(source, state, nil))
 	masters := []string{"a:7946", "b:7946", "c:7946"}
 	for _, c := range []struct {
 		name    string
@@ -110,7 +110,7 @@ func TestPrepare(t *testing.T) {
 func TestPrepareTwiceWithKeysOfTheDataDirectory(t *testing.T) {
 	t.Parallel()
 	dir, credentials, state := securedMaster(t)
-	backup := save(t, state, Files(dir, nil))
+	backup := save(t, state, Files(dir, state, nil))
 	for _, host := range []string{"typo:7946", "a:7946"} {
 		_, err := Prepare(bytes.NewReader(backup), Options{DataDir: dir, Masters: []string{host}})
 		must(t, err)
@@ -125,11 +125,11 @@ func TestPrepareTwiceWithKeysOfTheDataDirectory(t *testing.T) {
 func TestFailedPrepareChangesNothing(t *testing.T) {
 	t.Parallel()
 	source, credentials, state := securedMaster(t)
-	good := save(t, state, Files(source, credentials))
+	good := save(t, state, Files(source, state, credentials))
 	dir := t.TempDir()
 	must(t, writeFile(dir, "raft.db", []byte("log")))
 	for want, backup := range map[string][]byte{
-		"keys not found": save(t, state, Files(source, nil)),
+		"keys not found": save(t, state, Files(source, state, nil)),
 		"truncated":      good[:len(good)-1],
 		"newer release":  save(t, state, func(add snapfile.Visit) error { return add("queues", nil) }),
 	} {
@@ -152,7 +152,7 @@ func TestFailedPrepareChangesNothing(t *testing.T) {
 func TestPrepareRejectsWrongDirectories(t *testing.T) {
 	t.Parallel()
 	source, credentials, state := securedMaster(t)
-	secured := save(t, state, Files(source, credentials))
+	secured := save(t, state, Files(source, state, credentials))
 	m := fsm.New(fsm.Config{})
 	m.Apply(1, 1, [][]byte{fsm.Encode(&fsm.SetCluster{ID: "plain"}, "")})
 	parent, worker := t.TempDir(), t.TempDir()
@@ -185,7 +185,7 @@ func TestFilesBelongToTheOwnerOfTheDirectory(t *testing.T) {
 	source, credentials, state := securedMaster(t)
 	dir := t.TempDir()
 	must(t, os.Chown(dir, 4321, 4321))
-	_, err := Prepare(bytes.NewReader(save(t, state, Files(source, credentials))), Options{DataDir: dir})
+	_, err := Prepare(bytes.NewReader(save(t, state, Files(source, state, credentials))), Options{DataDir: dir})
 	must(t, err)
 	for _, name := range []string{pendingDir, planFile, stateFile, JobsDir, "jobs/job-1/chunk"} {
 		info, err := os.Stat(filepath.Join(dir, name))

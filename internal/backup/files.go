@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/snapfile"
 	"github.com/firesteel/firesteel/security/authority"
 )
@@ -32,7 +33,7 @@ func NeedsKeys(f *snapfile.File) bool { return len(slices.Collect(f.State.Tokens
 
 // Files returns the attachments of a backup of a data directory. Credentials are nil to leave the keys
 // out. The master may be running: files that it removes meanwhile are skipped.
-func Files(dataDir string, credentials *authority.Credentials) snapfile.Attachments {
+func Files(dataDir string, state *fsm.State, credentials *authority.Credentials) snapfile.Attachments {
 	return func(add snapfile.Visit) error {
 		if credentials != nil {
 			keys, err := json.Marshal(credentials.Bundle())
@@ -44,7 +45,11 @@ func Files(dataDir string, credentials *authority.Credentials) snapfile.Attachme
 			}
 		}
 		dir := os.DirFS(dataDir)
+		omitted := omittedFiles(dir, state)
 		visit := func(name string, entry fs.DirEntry, err error) error {
+			if err == nil && entry.IsDir() && omitted(name) {
+				return fs.SkipDir
+			}
 			if err == nil && entry.Type().IsRegular() {
 				var data []byte
 				if data, err = fs.ReadFile(dir, name); err == nil {

@@ -72,7 +72,7 @@ func SaveOffline(ctx context.Context, dir, path string, skip []uint64, keys bool
 	}
 	f, err := writeSnapshot(path, snapfile.Meta{
 		ClusterID: state.ClusterID(), Index: state.Index(), Term: state.Term(), SavedMS: at, SavedBy: read.NodeID,
-	}, state, backup.Files(dir, credentials))
+	}, state, backup.Files(dir, state, credentials))
 	if err != nil {
 		return nil, err
 	}
