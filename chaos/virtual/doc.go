@@ -8,9 +8,9 @@
 // messages that arrive after their sender timed out), the disks (a write takes time, and is lost in
 // a crash before it is durable), and the clients.
 //
-// Also simulated are the processes of drivers and the reaper that kills them (worker/guard), in
-// drivers_process_test.go: a kernel's processes do not run in virtual time. The real ones are tested
-// in worker/guard and worker/launch, and together with Spark, gRPC and gossip in chaos/e2e.
+// Also simulated are the processes of drivers, and the supervisor and the reaper that keep and kill
+// them: a kernel's processes do not run in virtual time. The real ones are tested in the packages of
+// the worker, and together with Spark, gRPC and gossip in chaos/e2e.
 //
 //   - disk_test.go and network_test.go are the simulated disk and network, master_test.go a master
 //     on them, cluster_test.go the quorum.
@@ -18,7 +18,7 @@
 //   - virtual_test.go has the tests. sabotage_test.go breaks one part at a time, which the checks
 //     must detect.
 //   - drivers_*_test.go test that two processes of a supervised driver never run at the same time,
-//     under faults of workers and masters.
+//     under faults of workers, their agents and masters, and that a restart of an agent loses nothing.
 //
 // A seed determines the faults: kinds, targets, durations, order. It determines neither how
 // goroutines interleave nor the random timeouts of raft, so a failure may need several runs

@@ -53,6 +53,9 @@ func (f *fleet) startTerm(ctx context.Context, p *process, term uint64, s *fsm.S
 	for d := range s.HeldDrivers() {
 		t.releaseEarly(d)
 	}
+	if s.Format() < fsm.NewestFormat() { // if this fails, the next leader does it
+		t.tasks.Go(func() { _ = t.propose(ctx, &fsm.RaiseFormat{To: fsm.NewestFormat()}, nil) })
+	}
 	t.workers.Adopt(s)
 	t.tasks.Go(func() { t.health.Run(ctx) })
 	t.tasks.Go(t.workers.Run)
@@ -137,6 +140,7 @@ const (
 	answers reply = iota
 	gone          // connection refused: it does not run
 	silent
+	greets // the supervisor has no agent
 )
 
 // ask probes the address of an incarnation of a worker.
@@ -152,8 +156,14 @@ func (t *leaderTerm) ask(w *fsm.Worker) reply {
 		return gone
 	case t.f.links.isFrozen(w.Host):
 		return silent
+	case k.latestAgent().life.Err() == nil:
+		return answers
+	case t.f.broken == socketClosed:
+		return gone
+	case t.f.broken == noGreeting:
+		return silent
 	}
-	return answers
+	return greets
 }
 
 func (t *leaderTerm) newHealth(settings health.Settings) *health.Monitor {
@@ -165,6 +175,8 @@ func (t *leaderTerm) newHealth(settings health.Settings) *health.Monitor {
 			switch t.ask(w) {
 			case gone:
 				return syscall.ECONNREFUSED
+			case greets:
+				return health.ErrRestarting
 			case silent:
 				<-ctx.Done()
 				return ctx.Err()
@@ -177,7 +189,8 @@ func (t *leaderTerm) newHealth(settings health.Settings) *health.Monitor {
 			return t.propose(ctx, &fsm.WorkerLost{ID: w.ID, Incarnation: w.Incarnation, Reason: f.Reason,
 				MayStillRun: f.MayStillRun, At: now(), Retained: keepAll, FlapPenalty: flap}, nil)
 		},
-		SaveSuspect: func(ctx context.Context, c *fsm.SuspectWorker) error { return t.propose(ctx, c, nil) },
+		SaveSuspect:    func(ctx context.Context, c *fsm.SuspectWorker) error { return t.propose(ctx, c, nil) },
+		SaveRestarting: func(ctx context.Context, c *fsm.SetRestarting) error { return t.propose(ctx, c, nil) },
 		SaveRemovalPause: func(ctx context.Context, p fsm.RemovalPause) error {
 			return t.propose(ctx, &fsm.SetRemovalPause{Pause: p}, nil)
 		},

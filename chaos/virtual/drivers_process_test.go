@@ -46,8 +46,8 @@ func (p *driverProcess) main() {
 	}
 }
 
-// reaper is another process than the worker and is not frozen with it. It kills supervised drivers
-// some time after the end of the lease, and all drivers if the worker dies (worker/guard).
+// reaper is what the worker's supervisor and its reaper do together, and is never frozen. It kills
+// supervised drivers some time after the end of the lease, and all drivers if the worker dies.
 type reaper struct {
 	k *driverWorker
 
@@ -135,5 +135,4 @@ func (r *reaper) run() {
 	for _, p := range r.all() {
 		p.kill()
 	}
-	r.k.drivers.Close() // ends goroutines, which a dead worker has none of
 }

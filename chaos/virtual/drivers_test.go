@@ -43,6 +43,9 @@ const (
 	acksUnconfirmed     = "heartbeats are acknowledged without confirming the leader"
 	newIncarnationFrees = "a new incarnation of a worker frees the drivers of the old one"
 	keysForgotten       = "submissions have no keys"
+	socketClosed        = "the worker's port is closed between two agents"
+	noGreeting          = "the supervisor does not answer probes between two agents"
+	leaseRestarted      = "a new agent begins with a full lease"
 )
 
 const fleetSize = 4
@@ -211,6 +214,29 @@ var workerFaults = []struct {
 		f.sleep(rng, 0, 30*time.Second)
 		f.cut(k.addr, false, f.c.all()...)
 	}},
+	{"agent crashes", func(f *fleet, rng *rand.Rand, k *driverWorker) {
+		for range 1 + rng.Intn(5) {
+			k.crashAgent(between(rng, 0, 3*time.Second))
+			f.sleep(rng, 0, 2*time.Second)
+		}
+	}},
+	{"reloaded", func(f *fleet, rng *rand.Rand, k *driverWorker) {
+		for range 1 + rng.Intn(3) {
+			k.reload(between(rng, 0, time.Second))
+			f.sleep(rng, 0, 2*time.Second)
+		}
+	}},
+	{"agent stays away", func(_ *fleet, rng *rand.Rand, k *driverWorker) {
+		k.crashAgent(between(rng, 5*time.Second, 80*time.Second)) // beyond the lease, and the worker timeout
+	}},
+	{"cut off while its agent crashes", func(f *fleet, rng *rand.Rand, k *driverWorker) {
+		f.cut(k.addr, true, f.c.all()...)
+		for range 2 + rng.Intn(4) {
+			f.sleep(rng, 0, 10*time.Second)
+			k.crashAgent(between(rng, 0, 3*time.Second))
+		}
+		f.cut(k.addr, false, f.c.all()...)
+	}},
 	{"reaches only a leader that is frozen", func(f *fleet, rng *rand.Rand, k *driverWorker) {
 		leader := f.c.leader()
 		if leader == nil {
@@ -238,7 +264,11 @@ func (f *fleet) cut(addr string, cut bool, masters ...*master) {
 }
 
 func (f *fleet) sleep(rng *rand.Rand, from, to time.Duration) {
-	_ = rest(f.ctx, from+time.Duration(rng.Int63n(int64(to-from)+1))) // virtual
+	_ = rest(f.ctx, between(rng, from, to)) // virtual
+}
+
+func between(rng *rand.Rand, from, to time.Duration) time.Duration {
+	return from + time.Duration(rng.Int63n(int64(to-from)+1))
 }
 
 // driverReport is the outcome of a run of a fleet.
@@ -450,6 +480,8 @@ func TestDriverSabotage(t *testing.T) {
 		holdsMixed:          {"two runs", "cut off repeatedly"},
 		newIncarnationFrees: {"two runs", "cut off, and started elsewhere"},
 		keysForgotten:       {"applied twice", ""},
+		socketClosed:        {"two runs", "agent crashes"},
+		leaseRestarted:      {"two runs", "cut off while its agent crashes"},
 	} {
 		t.Run(broken, func(t *testing.T) {
 			t.Parallel()
