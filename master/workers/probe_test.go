@@ -37,7 +37,7 @@ func TestProbeNamesNoSender(t *testing.T) {
 	defer env.Close()
 	p := &Prober{Log: log, Dial: env.Dial}
 	w := &fsm.Worker{ID: "w", Kind: fsm.WorkerGo, Host: "127.0.0.1", Port: ln.Addr().(*net.TCPAddr).Port}
-	if err := p.Probe(t.Context(), w); err == nil {
+	if err := p.probeAgent(t.Context(), w); err == nil {
 		t.Error("it was refused, and counts as there")
 	}
 	if sender := <-by; !sender.IsZero() {

@@ -1,0 +1,63 @@
+package workers
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"net"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/master/health"
+	"github.com/firesteel/firesteel/rpc"
+	"github.com/firesteel/firesteel/spark/rpcenv"
+	"github.com/firesteel/firesteel/spark/wire"
+)
+
+func TestOnlyTheGreetingOfThisIncarnationCounts(t *testing.T) {
+	t.Parallel()
+	own := rpc.RestartGreeting("mine")
+	for name, greeting := range map[string][]byte{
+		"own": own, "other incarnation": rpc.RestartGreeting("other"), "truncated": own[:len(own)-1], "none": nil,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			ln, err := net.Listen("tcp", "127.0.0.1:0")
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer ln.Close()
+			go func() {
+				for conn, err := ln.Accept(); err == nil; conn, err = ln.Accept() {
+					_, _ = conn.Write(greeting)
+					_ = conn.Close()
+				}
+			}()
+			log := slog.New(slog.DiscardHandler)
+			env := rpcenv.New(rpcenv.Config{Address: wire.Address{Host: "m1", Port: 7077}, Logger: log})
+			defer env.Close()
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			defer cancel()
+			err = (&Prober{Log: log, Dial: env.Dial}).Probe(ctx, &fsm.Worker{ID: "w", Kind: fsm.WorkerGo,
+				Incarnation: "mine", Host: "127.0.0.1", Port: ln.Addr().(*net.TCPAddr).Port})
+			if err == nil || errors.Is(err, health.ErrRestarting) != (name == "own") {
+				t.Errorf("probe: %v", err)
+			}
+		})
+	}
+}
+
+func TestReasonsAgainstAReload(t *testing.T) {
+	t.Parallel()
+	for want, w := range map[string]*fsm.Worker{
+		"stock Spark worker":     {Kind: fsm.WorkerJVM},
+		"its version 0.9 has no": {Kind: fsm.WorkerGo, Version: "0.9"},
+		"no supervisor: inside":  {Kind: fsm.WorkerGo, Agent: fsm.WorkerAgent{ReloadProblem: "inside a process"}},
+	} {
+		if got := whyNoReload(w); !strings.Contains(got, want) {
+			t.Errorf("%q lacks %q", got, want)
+		}
+	}
+}
