@@ -37,6 +37,10 @@ const (
 	LeaderCutOut   Kind = "leader-cut-out"  // the other masters receive nothing from it
 	CutWorker      Kind = "cut-worker"      // cut off from all masters
 	SplitFollowers Kind = "split-followers" // cut off from each other; both still reach the leader
+
+	KillAgent          Kind = "kill-agent"        // SIGKILL of a worker's agent, which its supervisor restarts
+	KillAgentAndLeader Kind = "kill-agent-leader" // the same, and of the leader at that moment
+	ReloadWorker       Kind = "reload-worker"     // the signal of systemctl reload
 )
 
 // properties are those of a kind of fault.
@@ -51,8 +55,8 @@ var kinds = map[Kind]properties{
 	TermLeader: {weight: 3}, TermFollower: {weight: 1}, TermWorker: {weight: 1},
 	KillTwo: {weight: 1}, KillAll: {weight: 1}, Bounce: {weight: 2},
 	KillExecutor: {jobs: true, weight: 2}, KillDriver: {jobs: true, weight: 1}, KillSubmitted: {weight: 2},
-	LoseWorker: {weight: 1},
-	CutLeader:  {network: true, weight: 4}, CutFollower: {network: true, weight: 2},
+	LoseWorker: {weight: 1}, KillAgent: {weight: 3}, KillAgentAndLeader: {weight: 1}, ReloadWorker: {weight: 2},
+	CutLeader: {network: true, weight: 4}, CutFollower: {network: true, weight: 2},
 	IsolateLeader: {network: true, weight: 3},
 	LeaderCutIn:   {network: true, weight: 2}, LeaderCutOut: {network: true, weight: 2},
 	CutWorker:      {network: true, weight: 2},

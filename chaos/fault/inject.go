@@ -46,6 +46,8 @@ func (s *scenario) inject(ctx context.Context, f Fault) (string, error) {
 		s.recorder.WorkerFault(w.ID)
 		f.Duration += workerLossTime
 		return s.disturb(ctx, f, w.ID, w.Member, actionFor(StopWorker))
+	case KillAgent, KillAgentAndLeader, ReloadWorker:
+		return s.replaceAgent(ctx, f)
 	case KillSubmitted:
 		p, ok, err := s.submissions.KillProcess(f.Pick)
 		if !ok {
