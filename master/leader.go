@@ -160,7 +160,8 @@ func (d *leader) parts() components {
 // suspect of the previous leader.
 func (d *leader) settled() bool {
 	for w := range d.m.fsm.State().Workers() {
-		if w.State == fsm.WorkerAlive && w.Health().SuspectedSince == 0 && !w.Restarting() && !d.health.HasSession(w.ID) {
+		if w.State == fsm.WorkerAlive && w.Health().SuspectedSince == 0 && !w.Restarting() &&
+			!d.health.HasSession(w.ID) {
 			return false
 		}
 	}

@@ -34,8 +34,10 @@ type memory struct {
 }
 
 // memoryOf reads /proc/<pid>/smaps_rollup and status.
-func memoryOf(p *proc.Process) (memory, error) {
-	dir := "/proc/" + strconv.Itoa(p.PID()) + "/"
+func memoryOf(p *proc.Process) (memory, error) { return memoryOfPID(p.Name, p.PID()) }
+
+func memoryOfPID(name string, pid int) (memory, error) {
+	dir := "/proc/" + strconv.Itoa(pid) + "/"
 	var m memory
 	for _, f := range []struct {
 		file, name string
@@ -44,7 +46,7 @@ func memoryOf(p *proc.Process) (memory, error) {
 		text := procField(dir+f.file, f.name)
 		kb, err := strconv.ParseFloat(strings.TrimSuffix(text, " kB"), 64)
 		if err != nil {
-			return m, fmt.Errorf("the memory of %s: %s of %s is %q", p.Name, f.name, dir+f.file, text)
+			return m, fmt.Errorf("the memory of %s: %s of %s is %q", name, f.name, dir+f.file, text)
 		}
 		*f.into = kb / 1024
 	}
@@ -80,7 +82,7 @@ func memoryLine(subject string, m memory, limit float64, n int) Line {
 func memoryIdleRow(ctx context.Context, b *Bench) (lines []Line, err error) {
 	err = b.withCluster(ctx, cluster.Config{Workers: 1, Homes: []spark.Release{b.Release}},
 		func(c *cluster.Cluster) error {
-			measure := func() (err error) { lines, err = oursIdle(c); return err }
+			measure := func() (err error) { lines, err = oursIdle(ctx, c); return err }
 			if !b.Original {
 				if err := sleep(ctx, b.Settle); err != nil {
 					return err
@@ -103,7 +105,7 @@ func memoryIdleRow(ctx context.Context, b *Bench) (lines []Line, err error) {
 	return lines, err
 }
 
-func oursIdle(c *cluster.Cluster) ([]Line, error) {
+func oursIdle(ctx context.Context, c *cluster.Cluster) ([]Line, error) {
 	var masters []*proc.Process
 	for _, m := range c.Masters {
 		masters = append(masters, m.Process())
@@ -112,11 +114,17 @@ func oursIdle(c *cluster.Cluster) ([]Line, error) {
 	if err != nil {
 		return nil, err
 	}
-	worker, err := memoryOf(c.Workers[0].Process())
+	pid, err := c.Workers[0].AgentPID(ctx)
+	if err != nil {
+		return nil, err
+	}
+	agent, err1 := memoryOfPID("the agent", pid)
+	supervisor, err2 := memoryOf(c.Workers[0].Process())
 	return []Line{
 		memoryLine("Firesteel, idle master, the largest of three", master, idleMasterMiB, len(masters)),
-		memoryLine("Firesteel, idle worker", worker, idleWorkerMiB, 1),
-	}, err
+		memoryLine("Firesteel, idle worker: agent", agent, idleWorkerMiB, 1),
+		memoryLine("Firesteel, idle worker: supervisor", supervisor, 0, 1),
+	}, errors.Join(err1, err2)
 }
 
 func (b *Bench) originalIdle(o *original.Cluster) ([]Line, error) {

@@ -50,8 +50,8 @@ func TestScripts(t *testing.T) {
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"cluster": startCluster, "worker": startWorker, "app": startApp, "stopmaster": stopMaster,
-			"startmaster": startMaster,
-			"runs":        driverRuns, "ends": driverEnds, "prints": driverPrints, "apptold": appTold,
+			"startmaster": startMaster, "supervisor": setSupervisor,
+			"runs": driverRuns, "ends": driverEnds, "prints": driverPrints, "apptold": appTold,
 			"leaves": workerLeaves, "exits": exits, "keys": keys, "field": field, "until": until, "damage": damage,
 			"noleader": noLeader, "lines": countLines, "follow": follow, "followed": followed, "once": once,
 		},

@@ -38,6 +38,7 @@ type simWorker struct {
 	drivers map[string]*clusterpb.DriverReport
 	send    chan<- *clusterpb.WorkerMessage // of the session; nil without one
 	changed chan struct{}                   // closed at every change of drivers, and made again
+	simAgent
 
 	over sync.Once
 	stop context.CancelFunc
@@ -151,7 +152,7 @@ func (w *simWorker) open(out chan<- *clusterpb.WorkerMessage) *clusterpb.Hello {
 	h := &clusterpb.Hello{
 		Id: w.hello.Id, Incarnation: w.hello.Incarnation, Host: w.hello.Host, Port: w.hello.Port, Cores: w.hello.Cores,
 		MemoryMb: w.hello.MemoryMb, WebUiUrl: w.hello.WebUiUrl, Homes: w.hello.Homes,
-		Version: "1.2.3",
+		Version: "1.2.3", Agent: w.agent,
 	}
 	for _, e := range w.execs {
 		h.Executors = append(h.Executors, e)
@@ -200,6 +201,8 @@ func (w *simWorker) execute(m *clusterpb.MasterMessage) {
 		w.driver(run, clusterpb.DriverState_DRIVER_STATE_RUNNING, "")
 	case m.GetKillDriver() != nil:
 		w.driver(m.GetKillDriver().GetRunId(), clusterpb.DriverState_DRIVER_STATE_KILLED, "")
+	case m.GetReload() != nil:
+		w.reload(m.GetReload())
 	case m.GetExamine() != nil:
 		w.wg.Go(func() {
 			here := machine.Config{Dirs: []machine.Dir{{Purpose: "work directory", Path: w.dir}}}

@@ -430,12 +430,13 @@ func (s *surfaces) checkPending(kind, id, cause string) {
 
 func checkWorkers(s *surfaces) {
 	want := map[string]string{"alive": "ALIVE", "suspect": "ALIVE (suspect)", "drained": "DECOMMISSIONED",
-		"lost": "DEAD"}
+		"lost": "DEAD", "reloading": "ALIVE (restarting)"}
 	for id := range want {
 		s.Worker(id)
 	}
 	s.Do(&fsm.SuspectWorker{ID: "suspect", Since: now(), Reason: "no heartbeat", At: now()}, nil)
 	s.Do(&fsm.DecommissionWorkers{IDs: []string{"drained"}, At: now()}, nil)
+	s.Do(&fsm.SetRestarting{ID: "reloading", Restarting: true, At: now()}, nil)
 	s.Do(&fsm.WorkerLost{ID: "lost", At: now(), Reason: "stopped"}, nil)
 	list, err := s.grpc.ListWorkers(s.t.Context(), &clusterpb.ListWorkersRequest{})
 	s.must(err)
@@ -450,9 +451,9 @@ func checkWorkers(s *surfaces) {
 			s.t.Errorf("/json/ has %+v", w)
 		}
 	}
-	s.contains("the overview", s.page("/"), "2 ALIVE, 1 DECOMMISSIONED, 1 DEAD")
-	for series, n := range map[string]int{`workers{state="alive"}`: 2, `workers{state="decommissioned"}`: 1,
-		`workers{state="dead"}`: 1, "workers_suspected": 1} {
+	s.contains("the overview", s.page("/"), "3 ALIVE, 1 DECOMMISSIONED, 1 DEAD")
+	for series, n := range map[string]int{`workers{state="alive"}`: 3, `workers{state="decommissioned"}`: 1,
+		`workers{state="dead"}`: 1, "workers_suspected": 1, "workers_restarting": 1} {
 		s.checkMetric(series, n)
 	}
 }
