@@ -73,6 +73,7 @@ type JVM struct {
 	Env         map[string]string // overrides the command's environment
 	// archived selects a class data archive; restarts is set if the command line is used more than once.
 	archived, restarts bool
+	cores              int
 }
 
 // ExecutorCommandLine returns the command line and environment of an executor. They are the same as
@@ -80,7 +81,7 @@ type JVM struct {
 func ExecutorCommandLine(spec ExecutorSpec, cfg CommandConfig) (CommandLine, error) {
 	id, key := strconv.Itoa(spec.ExecID), spec.Key()
 	c := JVM{
-		Command: spec.Command, SparkHome: spec.SparkHome, MemoryMiB: spec.MemoryMiB, archived: true,
+		Command: spec.Command, SparkHome: spec.SparkHome, MemoryMiB: spec.MemoryMiB, archived: true, cores: spec.Cores,
 		placeholders: map[string]string{
 			"{{WORKER_URL}}":          cfg.Identity.WorkerURL,
 			"{{EXECUTOR_ID}}":         id,

@@ -73,6 +73,7 @@ func New(cfg Config) *Cache {
 // JVM is an executor or driver that is about to start.
 type JVM struct {
 	Home, Java string
+	Cores      int
 	// Front are the class path entries before Spark's jars, and Jars the entries for those.
 	Front, Jars []string
 	Options     []string // with the heap size
@@ -81,7 +82,7 @@ type JVM struct {
 	Restarts bool
 }
 
-// Options returns the JVM options that select an archive, or nil if none can be used now. With them, the
+// Options returns the JVM options for a fast start, or nil if no archive can be used now. With them, the
 // class path must have Front after Jars. If the archive is missing, a build is requested.
 //
 // It may be called with the file permissions of the JVM's account.
@@ -125,7 +126,8 @@ func (c *Cache) options(j JVM) ([]string, error) {
 		return nil, err
 	}
 	go cachedir.Touch(e.dir) // on another thread, which has the worker's permissions
-	return archiveOptions(filepath.Join(e.dir, archiveFile), t.jdk, given, j.Restarts), nil
+	return append(archiveOptions(filepath.Join(e.dir, archiveFile), t.jdk, given, j.Restarts),
+		compilerOptions(j.Cores, given)...), nil
 }
 
 func (e entry) checkMovable(classPath []string) error {

@@ -84,3 +84,22 @@ func archiveOptions(file string, java jdk, given []string, restarts bool) []stri
 	}
 	return append(options, "-Xlog:cds*=off")
 }
+
+// maxTunedCores is the most cores of a JVM that gets compilerOptions. With more, the compiler hardly competes
+// with tasks, and their threads contend for the counters of unoptimized code.
+const maxTunedCores = 4
+
+// compilerOptions returns options that make the optimizing compiler skip code that is only warm during the
+// start, on which it otherwise spends a third of a small application's CPU time. Hot code reaches these
+// thresholds (5 to 20 times the defaults) at once. Tier4MinInvocationThreshold keeps its default, because
+// generated methods that loop over a batch of rows are called seldom.
+func compilerOptions(cores int, given []string) []string {
+	tuned := slices.ContainsFunc(given, func(o string) bool {
+		return strings.HasPrefix(o, "-XX:") && (strings.Contains(o, "Tier") || strings.Contains(o, "CompileThreshold"))
+	})
+	if tuned || cores > maxTunedCores {
+		return nil
+	}
+	return []string{"-XX:Tier4InvocationThreshold=100000", "-XX:Tier4CompileThreshold=300000",
+		"-XX:Tier4BackEdgeThreshold=200000"}
+}

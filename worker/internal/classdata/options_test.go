@@ -33,6 +33,19 @@ func TestJVMOptions(t *testing.T) {
 	}
 }
 
+func TestCompilerOptions(t *testing.T) {
+	t.Parallel()
+	if compilerOptions(maxTunedCores, []string{"-XX:+UseG1GC"}) == nil || compilerOptions(maxTunedCores+1, nil) != nil {
+		t.Error("only JVMs with few cores must be tuned")
+	}
+	for _, own := range []string{"-XX:-TieredCompilation", "-XX:Tier4CompileThreshold=1",
+		"-XX:CompileThresholdScaling=2"} {
+		if options := compilerOptions(1, []string{own}); options != nil {
+			t.Errorf("%s is combined with %v", own, options)
+		}
+	}
+}
+
 func TestMovableEntries(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
