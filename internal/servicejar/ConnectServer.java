@@ -3,6 +3,7 @@ package firesteel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Paths;
+import java.util.concurrent.TimeUnit;
 import org.apache.spark.SparkContext$;
 import org.apache.spark.sql.connect.service.SessionHolderInfo;
 import org.apache.spark.sql.connect.service.SparkConnectServer;
@@ -10,6 +11,10 @@ import org.apache.spark.sql.connect.service.SparkConnectService$;
 
 /** Runs Spark's Connect server on a free port, reports the port to the worker, and exits when idle. */
 public final class ConnectServer {
+  // Only changes of these times matter: their units and clocks differ between Spark versions.
+  private static Object lastExecution;
+  private static long lastAccess;
+
   public static void main(String[] args) {
     System.setProperty("spark.connect.grpc.binding.address", System.getenv("FIRESTEEL_SERVICE_HOST"));
     System.setProperty("spark.connect.grpc.binding.port", "0");
@@ -39,14 +44,16 @@ public final class ConnectServer {
       Files.write(Paths.get(System.getenv("FIRESTEEL_SERVICE_PORT_FILE")),
           (SparkConnectService$.MODULE$.localPort() + "\n").getBytes(StandardCharsets.US_ASCII));
       long idleSeconds = Long.getLong("spark.firesteel.service.idleSeconds", 0);
-      long lastUse = System.currentTimeMillis();
-      while (idleSeconds <= 0 || System.currentTimeMillis() - lastUse < idleSeconds * 1000) {
+      long lastUse = System.nanoTime();
+      while (idleSeconds <= 0 || System.nanoTime() - lastUse < TimeUnit.SECONDS.toNanos(idleSeconds)) {
         Thread.sleep(1000);
         if (SparkContext$.MODULE$.getActive().isEmpty()) {
           System.err.println("Spark Connect server failed: its SparkContext has stopped");
           System.exit(1);
         }
-        lastUse = Math.max(lastUse, lastUse());
+        if (used()) {
+          lastUse = System.nanoTime();
+        }
       }
       System.err.println("Stopping the Spark Connect server: idle for " + idleSeconds + " s");
       System.exit(0);
@@ -55,21 +62,23 @@ public final class ConnectServer {
     }
   }
 
-  /** Returns when the server last had a request, a running execution or a streaming query. */
-  private static long lastUse() {
+  /** Returns whether the server has had a request, an execution or a streaming query since the last call. */
+  private static boolean used() {
     SparkConnectService$ service = SparkConnectService$.MODULE$;
     boolean streaming = streaming();
     scala.util.Either<Object, ?> executions = service.listActiveExecutions(); // or else when the last one ended
-    long last = streaming || executions.isRight() ? System.currentTimeMillis() : (Long) executions.left().get();
+    boolean used = streaming || executions.isRight() || !executions.equals(lastExecution);
+    lastExecution = executions;
     scala.collection.Iterator<SessionHolderInfo> sessions = service.sessionManager().listActiveSessions().iterator();
     while (sessions.hasNext()) {
       SessionHolderInfo session = sessions.next();
-      last = Math.max(last, session.lastAccessTimeMs());
+      used |= session.lastAccessTimeMs() > lastAccess;
+      lastAccess = Math.max(lastAccess, session.lastAccessTimeMs());
       if (streaming) { // Spark stops the streaming queries of a session that expires; a lookup renews it
         service.sessionManager().getIsolatedSessionIfPresent(session.key());
       }
     }
-    return last;
+    return used;
   }
 
   private static boolean streaming() {

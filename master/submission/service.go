@@ -91,3 +91,18 @@ func ServiceRelease(s *fsm.State, clientVersion, oldest string) (label string, e
 
 // VersionOf returns the Spark version that runs a driver; "" if it is not known.
 func VersionOf(s *fsm.State, d *fsm.Driver) string { return versionOf(s, d.Build) }
+
+// PinnedRelease returns the label of the exact version that the properties of a server request for its
+// executors; "" if they request none. oldest is as in ServiceRelease.
+func PinnedRelease(s *fsm.State, properties map[string]string, oldest string) (label string, err error) {
+	wish := properties["spark.executorEnv."+releases.HomeWish]
+	if wish == "" {
+		return "", nil
+	}
+	if feature := featureOf(wish); feature == "" || releases.CompareVersions(feature, oldest) < 0 {
+		return "", fmt.Errorf("%w: %s is %.40q, but Spark %s or later is required", ErrNoRelease, releases.HomeWish,
+			wish, oldest)
+	}
+	label, _ = chooseRelease(s, client{wish: wish})
+	return label, nil
+}

@@ -124,6 +124,13 @@ func TestReleaseOfServer(t *testing.T) {
 			t.Errorf("client %q: got %s, want %s", client, got, want)
 		}
 	}
+	for pin, want := range map[string]string{"4.0.1": "4.0.1", "3.5.9": "", "newest": ""} {
+		spec := connectSpec("pinned " + pin)
+		spec.Version, spec.Properties = "4.2.0", map[string]string{"spark.executorEnv.FIRESTEEL_SPARK_VERSION": pin}
+		if got, err := c.Start(t.Context(), spec); got.Version != want || want == "" && !errors.Is(err, ErrNoRelease) {
+			t.Errorf("pinned to %s: got %q, %v", pin, got.Version, err)
+		}
+	}
 }
 
 func TestRejectedServers(t *testing.T) {

@@ -13,7 +13,6 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/firesteel/firesteel/master/internal/admission"
-	"github.com/firesteel/firesteel/master/submission"
 )
 
 const (
@@ -180,7 +179,7 @@ func (p *Spares) obsolete(s *fsm.State, d *fsm.Driver) bool {
 	if u, managed := s.User(d.Owner); managed && u.Generation != d.SecretGeneration {
 		return true
 	}
-	newest, err := submission.ServiceRelease(s, "", kinds[fsm.ServiceConnect].oldestSpark)
+	newest, err := p.m.releaseOf(s, spareSpec(d.Owner))
 	return err == nil && newest != d.Build || p.known[d.ID].outdated || d.Admission.Hold != fsm.NotHeld
 }
 
@@ -208,7 +207,7 @@ func (p *Spares) checksum() string {
 // start submits a spare if there is capacity that nothing else needs.
 func (p *Spares) start(ctx context.Context, s *fsm.State, owner string, at time.Time) (started bool, err error) {
 	spec := spareSpec(owner)
-	if spec.Build, err = submission.ServiceRelease(s, "", kinds[spec.Kind].oldestSpark); err != nil ||
+	if spec.Build, err = p.m.releaseOf(s, spec); err != nil ||
 		s.CanWrite(&fsm.ReportService{}) != nil || !p.hasRoom(s, spec) {
 		return false, nil //nolint:nilerr // a suitable worker may register later
 	}

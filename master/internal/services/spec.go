@@ -107,13 +107,18 @@ func (m *Manager) request(spec Spec) rest.Request {
 		maps.Copy(properties, settings.Properties)
 	}
 	maps.Copy(properties, spec.Properties)
+	environment := map[string]string{}
+	if python := properties["spark.pyspark.python"]; python != "" { // a Connect server reads only the variable
+		environment["PYSPARK_PYTHON"] = python
+	}
+	maps.Copy(environment, spec.Environment)
 	properties[servicejar.IdleProperty], properties["spark.submit.deployMode"] = seconds(idle), "cluster"
 	// A restart would save no session, and executors must run on the cluster.
 	for _, key := range []string{"spark.driver.supervise", "spark.master", "spark.remote", "spark.api.mode"} {
 		delete(properties, key)
 	}
 	return rest.Request{MainClass: servicejar.Programs[string(spec.Kind)].MainClass, Args: spec.Args,
-		ClientVersion: spec.Version, Properties: properties, Environment: spec.Environment}
+		ClientVersion: spec.Version, Properties: properties, Environment: environment}
 }
 
 func seconds(d time.Duration) string { return strconv.Itoa(int(max(d/time.Second, 1))) }

@@ -71,8 +71,7 @@ func originOf(ctx context.Context, spec Spec) *history.Origin {
 // submissionOf checks that the cluster can start a server, and admits it.
 func (m *Manager) submissionOf(ctx context.Context, spec Spec) (q submission.Service, err error) {
 	s := m.deps.State()
-	q = submission.Service{Key: spec.Key(), Owner: m.deps.Submission.OwnerFor(spec.By.User), Build: spec.Build,
-		Request: m.request(spec)}
+	q = submission.Service{Key: spec.Key(), Owner: m.deps.Submission.OwnerFor(spec.By.User), Request: m.request(spec)}
 	if s.CanWrite(&fsm.ReportService{}) != nil {
 		return q, reject("cannot start a %s during an upgrade: upgrade every master, then run "+
 			"clusterctl masters finish-upgrade", kinds[spec.Kind].title)
@@ -80,16 +79,26 @@ func (m *Manager) submissionOf(ctx context.Context, spec Spec) (q submission.Ser
 	if err := m.checkLimit(s, q.Key); err != nil && !spec.System {
 		return q, err
 	}
-	if q.Build == "" {
-		if q.Build, err = submission.ServiceRelease(s, spec.Version, kinds[spec.Kind].oldestSpark); err != nil {
-			return q, fmt.Errorf("cannot start a %s: %w", kinds[spec.Kind].title, err)
-		}
+	if q.Build, err = m.releaseOf(s, spec); err != nil {
+		return q, fmt.Errorf("cannot start a %s: %w", kinds[spec.Kind].title, err)
 	}
 	q.Admission, err = m.deps.Submission.Admit(ctx, spec.By, q.Request.Properties)
 	if spec.System && fsm.RefusalCode(err) != fsm.CodeOK {
 		q.Admission, err = fsm.Admission{Principal: q.Admission.Principal, Groups: q.Admission.Groups}, nil
 	}
 	return q, err
+}
+
+// releaseOf returns the label of the Spark release that a new server gets.
+func (m *Manager) releaseOf(s *fsm.State, spec Spec) (label string, err error) {
+	if spec.Build != "" {
+		return spec.Build, nil
+	}
+	oldest := kinds[spec.Kind].oldestSpark
+	if label, err = submission.PinnedRelease(s, m.request(spec).Properties, oldest); label != "" || err != nil {
+		return label, err
+	}
+	return submission.ServiceRelease(s, spec.Version, oldest)
 }
 
 // checkLimit rejects another Connect server for a user who has the maximum number.

@@ -21,13 +21,15 @@ import (
 // A spare is warmed through the Connect protocol, like a client would: that loads and compiles the gRPC,
 // planner and Arrow code of the driver, and the task code of its executor.
 
-// warmUpQueries cover scans, aggregates, joins, sorts, windows and the common types.
+// warmUpQueries cover scans, aggregates, joins, sorts, windows and the common types. They have one partition,
+// so that dynamic allocation adds no executor.
 var warmUpQueries = []string{
 	"SELECT 1",
-	"SELECT count(*), sum(id), avg(id) FROM range(1000)",
-	"SELECT id % 7 AS k, count(*) AS n, max(cast(id AS string)) FROM range(1000) GROUP BY 1 ORDER BY n DESC, k",
-	"SELECT a.id, upper(b.s), b.d, row_number() OVER (PARTITION BY b.s ORDER BY a.id) FROM range(100) a JOIN " +
-		"VALUES (1, 'a', 1.5D), (2, 'b', 2.5D) AS b(id, s, d) USING (id) WHERE a.id > 0 LIMIT 10",
+	"SELECT count(*), sum(id), avg(id) FROM range(0, 1000, 1, 1)",
+	"SELECT id % 7 AS k, count(*) AS n, max(string(id)) FROM range(0, 1000, 1, 1) GROUP BY 1 ORDER BY n DESC, k",
+	"SELECT a.id, upper(b.s), b.d, row_number() OVER (PARTITION BY b.s ORDER BY a.id) FROM " +
+		"range(0, 100, 1, 1) a JOIN VALUES (1, 'a', 1.5D), (2, 'b', 2.5D) AS b(id, s, d) " +
+		"USING (id) WHERE a.id > 0 LIMIT 10",
 }
 
 const (
