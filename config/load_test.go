@@ -47,7 +47,8 @@ func TestMasterDefaults(t *testing.T) {
 		AppIDPattern: "app-%s-%04d", DriverIDPattern: "driver-%s-%04d", WorkerTimeout: time.Minute,
 		DeadWorkerPersistence: 15,
 		DecommissionAllowMode: "LOCAL", REST: REST{Enabled: true, Port: 6066}, PortMaxRetries: 16, foundHost: true,
-		Failures: DefaultFailures,
+		Failures:       DefaultFailures,
+		ConnectServers: ConnectServers{IdleTimeout: time.Hour, MaxPerUser: 5},
 	}
 	if !reflect.DeepEqual(m, want) {
 		t.Errorf("got  %+v\nwant %+v", m, want)

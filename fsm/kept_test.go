@@ -152,6 +152,7 @@ func writeKeptLogs(t *testing.T, path string) {
 			t.Fatal(err)
 		}
 	}
+	h.useSpares()
 	queued := h.driver()
 	h.do(&ConfigureQueues{Config: queuesNamed("default", "etl")}, nil)
 	h.do(&MoveWork{ID: queued, Queue: "etl", Priority: new(5)}, nil)

@@ -23,6 +23,15 @@ func (h *harness) spare(owner string, port int) (string, *App) {
 	return id, a
 }
 
+// useSpares carries out every command of servers on worker w, for the kept logs.
+func (h *harness) useSpares() {
+	h.t.Helper()
+	id, _ := h.spare("", 4001)
+	h.do(&ReportService{ID: id, WorkerID: "w", Port: 4000, Warm: true}, nil)
+	h.do(&AssignSpare{ID: id, Key: anaKey, Admission: Admission{Principal: "ana"}, At: 5}, nil)
+	h.do(&WithdrawService{ID: h.driver(serving(ServiceKey{Kind: ServiceConnect})), Reason: WithdrawnYielded}, nil)
+}
+
 func TestOneServerForEachKey(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t)
