@@ -3,6 +3,8 @@ package main
 import (
 	"context"
 	"io"
+	"os/signal"
+	"syscall"
 
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/exit"
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/logs"
@@ -51,6 +53,7 @@ func runSubmit(c *cli.Context) error {
 				return usage.Errorf(c, "--kill-on-interrupt requires --wait or --follow")
 			}
 			ctx = context.WithoutCancel(ctx) // the kill needs the driver's ID
+			signal.Ignore(syscall.SIGPIPE)   // whoever interrupts the command may stop reading its output
 		}
 		if c.Bool("upload-local") {
 			if err := uploadLocal(c, cl, req); err != nil {

@@ -18,8 +18,8 @@ func TestUploadDigests(t *testing.T) {
 	if got, err := UploadDigests(b+"/app.jar", get); err != nil || !slices.Equal(got, []string{digestA, digestB}) {
 		t.Errorf("got %v, %v", got, err)
 	}
-	for _, bad := range []string{"upload:", "upload://ab/x", a, a + "/", a + "/..", a + "/d/x", a + "/%2Fx", a + "/x%00",
-		a + "/x?y", a + "/" + strings.Repeat("x", 256)} {
+	for _, bad := range []string{"upload:", "upload://ab/x", a, a + "/", a + "/..", a + "/d/x", a + "/%2Fx",
+		a + "/x%00", a + "/x?y", a + "/" + strings.Repeat("x", 256)} {
 		if _, err := UploadDigests(bad, get); !errors.Is(err, ErrUpload) {
 			t.Errorf("%s: %v", bad, err)
 		}

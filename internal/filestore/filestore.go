@@ -5,6 +5,7 @@
 package filestore
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -22,6 +23,8 @@ import (
 const (
 	// pieceSize is the number of bytes in one message of a write.
 	pieceSize = 256 << 10
+	// hashStep is the number of bytes that are hashed between two checks for cancellation.
+	hashStep = 16 << 20
 	// maxSilence is how long a transfer may make no progress before another master is tried.
 	maxSilence = 30 * time.Second
 )
@@ -33,8 +36,10 @@ type Client struct{ Masters *client.Client }
 // hexadecimal. It calls progress with the number of bytes sent, which restarts from 0 after a failover.
 func (c Client) Upload(ctx context.Context, r io.ReaderAt, size int64, progress func(sent int64)) (string, error) {
 	sum := sha256.New()
-	if _, err := io.Copy(sum, io.NewSectionReader(r, 0, size)); err != nil {
-		return "", err
+	for at := int64(0); at < size; at += hashStep {
+		if _, err := io.Copy(sum, io.NewSectionReader(r, at, min(hashStep, size-at))); err != nil || ctx.Err() != nil {
+			return "", cmp.Or(err, ctx.Err())
+		}
 	}
 	digest := hex.EncodeToString(sum.Sum(nil))
 	_, err := clusterpb.NewJobsClient(c.Masters).UseUpload(ctx, &clusterpb.ReadFileRequest{Name: digest})

@@ -26,7 +26,7 @@ func (s *Server) FetchAll(ctx context.Context, state *fsm.State) error {
 		}
 	}
 	for key := range pinnedUploads(state) {
-		r, err := s.findFile(ctx, key)
+		r, err := s.findFile(ctx, key, allMasters)
 		if err == nil {
 			err = s.repairFile(ctx, r)
 		}

@@ -46,27 +46,16 @@ func (s *Server) putEventLog(
 
 // EventLog returns a stored event log. It asks the other masters if this one does not know it.
 func (s *Server) EventLog(ctx context.Context, name string) (*clusterpb.StoredFile, bool) {
-	r, err := s.findFile(ctx, fileKey{kind: eventLog, name: name})
+	r, err := s.findFile(ctx, fileKey{kind: eventLog, name: name}, majority)
 	if err != nil {
 		return nil, false
 	}
 	return r.file(), true
 }
 
-// EventLogs returns the event logs that this master knows, the newest first.
-func (s *Server) EventLogs() (all []*clusterpb.StoredFile) {
-	records, _ := s.files.list()
-	for _, r := range current(records) {
-		if kindOf(r.Folder) == eventLog {
-			all = append(all, r.file())
-		}
-	}
-	return all
-}
-
 // ReadEventLog writes a stored event log. The status is NotFound if there is none.
 func (s *Server) ReadEventLog(ctx context.Context, name string, w io.Writer) error {
-	r, err := s.findFile(ctx, fileKey{kind: eventLog, name: name})
+	r, err := s.findFile(ctx, fileKey{kind: eventLog, name: name}, majority)
 	if err != nil {
 		return err
 	}

@@ -120,7 +120,7 @@ func (s *Server) runFiles(ctx context.Context) {
 
 // maintainFiles makes this master's disk have the files that are kept, and no others.
 func (s *Server) maintainFiles(ctx context.Context, now time.Time) {
-	s.syncRecords(ctx)
+	s.syncRecords(ctx, allMasters)
 	for _, r := range s.sweepFiles(ctx, now) {
 		if err := s.repairFile(ctx, r); err != nil && ctx.Err() == nil {
 			s.deps.Log.Debug("stored file not repaired", "folder", r.Folder, "error", err)

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/firesteel/firesteel/raftnode"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
@@ -36,33 +37,48 @@ func (s *Server) ListFileRecords(
 	return nil
 }
 
-// syncRecords copies the records of the other masters, and reports whether a majority of the voters was heard.
-// This master then knows every file that has been acknowledged.
-func (s *Server) syncRecords(ctx context.Context) bool {
+// audience says how many masters are waited for.
+type audience bool
+
+const (
+	// majority has every file that has been acknowledged, unless disks were lost. A hung master causes no delay.
+	majority   audience = false
+	allMasters audience = true
+)
+
+// syncRecords copies the records of other masters, and reports whether a majority of the voters was heard.
+func (s *Server) syncRecords(ctx context.Context, from audience) bool {
 	if !s.deps.State().StoresFiles() {
 		return true
 	}
-	var all sync.WaitGroup
-	var heard sync.Map
-	for _, id := range s.deps.OtherMasters() {
-		all.Go(func() {
-			if s.syncRecordsOf(ctx, id) == nil {
-				heard.Store(id, true)
+	var asking sync.WaitGroup
+	defer asking.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	others := s.deps.OtherMasters()
+	heard := make(chan string, len(others)) // a master's ID, or "" after an error
+	for _, id := range others {
+		asking.Go(func() {
+			if s.syncRecordsOf(ctx, id) != nil {
+				id = ""
 			}
+			heard <- id
 		})
 	}
-	all.Wait()
-	lead := 0
-	for _, m := range s.deps.Servers() {
-		switch _, ok := heard.Load(m.ID); {
-		case !m.Voter:
-		case ok || m.ID == s.deps.MasterID:
-			lead++
-		default:
-			lead--
-		}
+	unheard := slices.DeleteFunc(s.deps.Servers(), func(m raftnode.Server) bool { return !m.Voter })
+	voters := len(unheard)
+	hear := func(id string) bool {
+		unheard = slices.DeleteFunc(unheard, func(m raftnode.Server) bool { return m.ID == id })
+		return 2*len(unheard) < voters
 	}
-	return lead > 0
+	enough := hear(s.deps.MasterID)
+	for range others {
+		if enough && from == majority {
+			break
+		}
+		enough = hear(<-heard)
+	}
+	return enough
 }
 
 func (s *Server) syncRecordsOf(ctx context.Context, master string) error {
@@ -112,11 +128,11 @@ func (x *fileIndex) setMergedVersion(master, version string) {
 var errNoMajority = status.Error(codes.Unavailable, "a majority of the masters does not respond")
 
 // findFile returns the record of a file, which only other masters may have.
-func (s *Server) findFile(ctx context.Context, key fileKey) (fileRecord, error) {
+func (s *Server) findFile(ctx context.Context, key fileKey, from audience) (fileRecord, error) {
 	if r, ok := s.files.find(key); ok {
 		return r, nil
 	}
-	heard := s.syncRecords(ctx)
+	heard := s.syncRecords(ctx, from)
 	if r, ok := s.files.find(key); ok {
 		return r, nil
 	}

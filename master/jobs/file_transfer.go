@@ -51,6 +51,7 @@ func (s *Server) putFile(ctx context.Context, r fileRecord, content io.Reader) (
 	if err != nil {
 		return nil, finalIfFull(err)
 	}
+	_ = s.files.put(r) // so that it counts towards the quota here at once, if the majority was of other masters
 	s.sweepSoon()
 	return r.file(), nil
 }

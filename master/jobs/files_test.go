@@ -55,8 +55,9 @@ func newTrio(t *testing.T, limits config.Files) *trio {
 		listeners, c.addresses = append(listeners, ln), append(c.addresses, ln.Addr().String())
 		voters = append(voters, raftnode.Server{ID: id, Voter: true})
 	}
-	dir := t.TempDir()
-	t.Cleanup(func() { time.Sleep(slowCopy) }) // the third copy of a write may outlast the test
+	dir, err := os.MkdirTemp("", "stores") // not TempDir: the third copy of a write may outlast the test
+	c.must(err)
+	t.Cleanup(func() { _ = os.RemoveAll(dir) })
 	for i, id := range ids {
 		deps := alone(t)
 		deps.MasterID, deps.Limits, deps.State, deps.Dir = id, limits, c.State, filepath.Join(dir, id)
@@ -198,6 +199,20 @@ func TestUploadNeedsAMajority(t *testing.T) {
 	c.must(err)
 }
 
+func TestLookupDoesNotWaitForAHungMaster(t *testing.T) {
+	t.Parallel()
+	c := newTrio(t, config.DefaultFiles)
+	hung, err := net.Listen("tcp", "127.0.0.1:0") // never accepts
+	c.must(err)
+	defer hung.Close()
+	c.addresses[2] = hung.Addr().String()
+	began := time.Now()
+	_, err = c.servers[0].UseUpload(t.Context(), &clusterpb.ReadFileRequest{Name: "new"})
+	if c.expect(err, codes.NotFound, "new"); time.Since(began) >= copyTimeout {
+		t.Error("it has waited for the timeout")
+	}
+}
+
 func TestMissingAndCorruptCopiesAreRepaired(t *testing.T) {
 	t.Parallel()
 	c := newTrio(t, config.DefaultFiles)
@@ -290,7 +305,8 @@ func TestUseRenewsAnUploadOnAMajority(t *testing.T) {
 		r := fileRecord{Folder: string(upload) + digest, Name: digest, Size: 1,
 			UsedMS: time.Now().Add(-20 * time.Hour).UnixMilli()}
 		for _, n := range masters {
-			c.must(errors.Join(c.servers[n].store.put(&clusterpb.ChunkCopy{Folder: r.Folder}), c.servers[n].files.put(r)))
+			s := c.servers[n]
+			c.must(errors.Join(s.store.put(&clusterpb.ChunkCopy{Folder: r.Folder}), s.files.put(r)))
 		}
 		return r
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"maps"
 	"slices"
 	"time"
 
@@ -75,7 +74,7 @@ func (x *fileIndex) reserve(r fileRecord, p retentionPolicy) error {
 			count(other)
 		}
 	}
-	for other := range maps.Values(x.arriving) {
+	for _, other := range x.arriving {
 		if count(other); other.Owner == r.Owner {
 			transfers++
 		}
@@ -108,7 +107,7 @@ func (x *fileIndex) release(r fileRecord) {
 
 // UseUpload implements clusterpb.JobsServer.
 func (s *Server) UseUpload(ctx context.Context, request *clusterpb.ReadFileRequest) (*clusterpb.StoredFile, error) {
-	r, err := s.findFile(ctx, fileKey{upload, s.uploader(ctx), request.GetName()})
+	r, err := s.findFile(ctx, fileKey{upload, s.uploader(ctx), request.GetName()}, majority)
 	// A recent file stays long enough without a renewal, which would fail while a master still copies it.
 	if now := time.Now(); err == nil && r.age(now) > uploadGrace/2 {
 		r.UsedMS = now.UnixMilli()
@@ -150,7 +149,7 @@ func (s *Server) ReadUpload(
 		return status.Errorf(codes.PermissionDenied, "driver %.100s has completed or was not submitted with this "+
 			"upload", request.GetRunId())
 	}
-	r, err := s.findFile(ctx, fileKey{upload, d.Uploads.Owner, request.GetName()})
+	r, err := s.findFile(ctx, fileKey{upload, d.Uploads.Owner, request.GetName()}, allMasters)
 	if err != nil {
 		return err
 	}

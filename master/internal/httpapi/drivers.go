@@ -55,7 +55,7 @@ func (a *api) killDriver(ctx context.Context, in *ByID) (*view.Results, error) {
 }
 
 type submission struct {
-	AppResource    string            `json:"appResource" minLength:"1" doc:"URL of the jar, Python or R file, or of an upload."`
+	AppResource    string            `json:"appResource" minLength:"1" doc:"URL of the jar, Python or R file."`
 	MainClass      string            `json:"mainClass,omitempty" doc:"Required for a jar."`
 	Args           []string          `json:"args,omitempty" doc:"Arguments of the application."`
 	Properties     map[string]string `json:"properties,omitempty" doc:"Spark properties."`
