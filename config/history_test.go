@@ -15,7 +15,8 @@ func TestEventLogDirMeansTheSameEverywhere(t *testing.T) {
 		"s3a://key:pw@bucket/":  "",
 	} {
 		host := "localhost"
-		m, err := LoadMaster(MasterFlags{Host: &host}, Env{"SPARK_MASTER_OPTS": `"-D` + keyEventLogDir + "=" + text + `"`})
+		env := Env{"SPARK_MASTER_OPTS": `"-D` + keyEventLogDir + "=" + text + `"`}
+		m, err := LoadMaster(MasterFlags{Host: &host}, env)
 		if m.History.EventLogDir != want || (err != nil) != (want == "") {
 			t.Errorf("%q: got %q, %v; want %q", text, m.History.EventLogDir, err, want)
 		}

@@ -58,7 +58,8 @@ func TestAddressOutlivesTheApplication(t *testing.T) {
 	for _, path := range []string{"history/" + id + "/jobs/", "static/webui.css", "api/v1/applications",
 		"api/v1/applications/" + id + "/jobs"} {
 		resp := f.ask(http.MethodGet, root+path)
-		if got := text(t, resp); got != "/"+path || !strings.Contains(resp.Header.Get("Content-Security-Policy"), "sandbox") {
+		got, policy := text(t, resp), resp.Header.Get("Content-Security-Policy")
+		if got != "/"+path || !strings.Contains(policy, "sandbox") {
 			t.Errorf("%s: %s, %q, %v", path, resp.Status, got, resp.Header)
 		}
 	}

@@ -109,7 +109,8 @@ func (w *world) open(a *fsm.App, wait time.Duration) error {
 const workerDir = "file:/work/driver-1/" + eventlog.WorkerDir
 
 func justEnded(dir, driver string) *fsm.App {
-	return &fsm.App{Seq: 7, ID: "app-1", Owner: "ana", DriverID: driver, EventLogDir: dir, Ended: time.Now().UnixMilli()}
+	return &fsm.App{Seq: 7, ID: "app-1", Owner: "ana", DriverID: driver, EventLogDir: dir,
+		Ended: time.Now().UnixMilli()}
 }
 
 func TestRequestsShareOneAttempt(t *testing.T) {
@@ -148,7 +149,8 @@ func TestFailuresAreExplained(t *testing.T) {
 		{name: "evicted", dir: workerDir, driver: "driver-1", noLog: true, want: "spark.firesteel.eventLog.maxSize"},
 		{name: "of another owner", dir: workerDir, driver: "driver-1", owner: "bob", noLog: true, want: "do not have"},
 		{name: "claimed by a client", dir: workerDir, owner: "ana", noLog: true, want: "do not have"},
-		{name: "deleted", dir: "s3a://key:private@b/", reply: "missing", noLog: true, starts: 1, want: "s3a://key:xxxxx@b/"},
+		{name: "deleted", dir: "s3a://key:private@b/", reply: "missing", noLog: true, starts: 1,
+			want: "s3a://key:xxxxx@b/"},
 		{name: "unreadable", dir: "hdfs:/e", reply: "error Permission denied", starts: 1, want: "hdfs:/e: Permission"},
 		{name: "out of memory", dir: "hdfs:/e", end: crash, starts: 1, want: "spark.firesteel.history.memory"},
 		{name: "idle", dir: "hdfs:/e", end: &services.EndedError{State: fsm.DriverFinished, Reason: "it was idle"},
