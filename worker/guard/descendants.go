@@ -3,6 +3,7 @@ package guard
 import (
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/firesteel/firesteel/internal/util/processtag"
@@ -47,13 +48,27 @@ type Descendants struct {
 // Kill sends SIGKILL to all living descendants and returns their pids.
 func (d Descendants) Kill() []int {
 	var killed []int
-	for _, s := range procstat.All() {
-		if s.PID != d.Except && s.Alive() && s.Start >= d.Since && d.includes(s) &&
-			killIf(s.PID, func(now procstat.Stat) bool { return now.Start == s.Start }) {
+	for _, s := range d.candidates() {
+		if d.includes(s) && killIf(s.PID, func(now procstat.Stat) bool { return now.Start == s.Start }) {
 			killed = append(killed, s.PID)
 		}
 	}
 	return killed
+}
+
+// scanning allows one scan of /proc at a time, which bounds the memory when many children exit together.
+var scanning sync.Mutex
+
+// candidates returns the living processes that are young enough to be descendants.
+func (d Descendants) candidates() (all []procstat.Stat) {
+	scanning.Lock()
+	defer scanning.Unlock()
+	for _, s := range procstat.All() {
+		if s.PID != d.Except && s.Alive() && s.Start >= d.Since {
+			all = append(all, s)
+		}
+	}
+	return all
 }
 
 func (d Descendants) includes(s procstat.Stat) bool {

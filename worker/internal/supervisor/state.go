@@ -20,7 +20,8 @@ import (
 
 // state is what the supervisor holds for its agents. Its methods may be called from any goroutine.
 type state struct {
-	log *slog.Logger
+	log    *slog.Logger
+	memory trimmer
 
 	mu          sync.Mutex
 	entries     map[string]*entry
@@ -89,6 +90,7 @@ func (s *state) renew(until guard.Instant) {
 func (s *state) put(key string, e *entry) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.memory.soon()
 	s.puts++
 	e.order = s.puts
 	if old := s.entries[key]; old != nil {
@@ -114,6 +116,7 @@ func isBelow(key, root string) bool {
 func (s *state) delete(root string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.memory.soon()
 	for key, e := range s.entries {
 		if isBelow(key, root) {
 			e.release()

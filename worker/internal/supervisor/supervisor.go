@@ -7,7 +7,6 @@ import (
 	"os"
 	"os/signal"
 	"runtime"
-	"runtime/debug"
 	"slices"
 	"syscall"
 	"time"
@@ -98,9 +97,7 @@ func Run(cfg Config) (code int, err error) {
 		return 0, err
 	}
 	s.program.path = s.installed
-	// Two threads, so that one that hangs in a fork leaves another.
-	runtime.GOMAXPROCS(2)
-	debug.SetGCPercent(25)
+	limitRuntime()
 	s.notifySignals()
 
 	runtime.LockOSThread() // keeps the loop, whose priority is lower, off the thread that ps shows
@@ -228,6 +225,7 @@ func (s *supervisor) agentReady(a *agent, m message) {
 		s.program = a.program
 	}
 	s.greetKey, s.greeting = m.Key, m.Value
+	s.state.memory.soon()
 	if s.stopGreeting != nil {
 		s.stopGreeting()
 		s.stopGreeting = nil
@@ -243,7 +241,6 @@ func (s *supervisor) agentReady(a *agent, m message) {
 			s.giveUp.Stop()
 			s.giveUp = nil
 		}
-		debug.FreeOSMemory()
 	})
 	s.deliver()
 }
