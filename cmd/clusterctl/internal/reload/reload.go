@@ -14,7 +14,6 @@ import (
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/exit"
 	"github.com/firesteel/firesteel/internal/client"
 	"github.com/firesteel/firesteel/internal/util/delay"
-	"github.com/firesteel/firesteel/internal/util/units"
 	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
@@ -131,8 +130,7 @@ func unsupportedError(workers []*reply, supported int) error {
 		text += fmt.Sprintf(" (also without a supervisor: %s)", list(ids))
 	}
 	if supported > 0 {
-		text += "; nothing was reloaded: use --skip-unsupported to reload the other " +
-			units.Plural(supported, "worker")
+		text += "; nothing was reloaded: use --skip-unsupported to reload the rest"
 	}
 	return errors.New(text)
 }
