@@ -5,6 +5,11 @@ import (
 	"io"
 	"net"
 	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/firesteel/firesteel/chaos/proc"
+	"github.com/firesteel/firesteel/internal/servicejar"
 )
 
 // ConnectArgs are the Config.MasterArgs that turn on the Spark Connect gateway.
@@ -61,4 +66,12 @@ func (c *Cluster) relayToLeader(ctx context.Context, client net.Conn) {
 		_, _ = io.Copy(gateway, client)
 	}()
 	_, _ = io.Copy(client, gateway)
+}
+
+// ConnectServers returns the processes of the running Spark Connect servers.
+func (c *Cluster) ConnectServers() ([]proc.Info, error) {
+	all, err := c.Run.Alive()
+	return slices.DeleteFunc(all, func(i proc.Info) bool {
+		return !strings.HasSuffix(strings.TrimSpace(i.Command), " "+servicejar.ConnectClass)
+	}), err
 }

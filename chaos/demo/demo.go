@@ -42,8 +42,7 @@ func Run(ctx context.Context, cfg Config) error {
 		return err
 	}
 	if err == nil && cfg.Keep {
-		d.printAddresses()
-		return nil
+		return d.printAddresses(ctx)
 	}
 	err = errors.Join(err, d.end())
 	if err != nil {
@@ -55,7 +54,7 @@ func Run(ctx context.Context, cfg Config) error {
 // show runs the steps.
 func (d *demo) show(ctx context.Context) error {
 	for _, step := range []func(context.Context) error{d.start, d.jobs, d.failover, d.bringBack, d.clusterMode,
-		d.bringBack} {
+		d.bringBack, d.connect, d.restart} {
 		if err := step(ctx); err != nil {
 			return err
 		}
@@ -80,7 +79,7 @@ func (d *demo) start(ctx context.Context) (err error) {
 		return err
 	}
 	d.cluster, err = cluster.New(cluster.Config{Binary: binary, Run: d.run, Workers: 2, Homes: d.releases, Cores: 4,
-		Outlive: d.cfg.Keep})
+		Outlive: d.cfg.Keep, MasterArgs: cluster.ConnectArgs})
 	if err != nil {
 		return err
 	}
@@ -135,8 +134,16 @@ func (d *demo) both(ctx context.Context, program string) error {
 
 var twoCores = map[string]string{"spark.cores.max": "2"}
 
-// bringBack restarts the killed master and waits until it is in the quorum again.
+// bringBack restarts the killed master and waits until the cluster is idle.
 func (d *demo) bringBack(ctx context.Context) error {
+	if err := d.restart(ctx); err != nil {
+		return err
+	}
+	return d.during(ctx, "waiting for the applications to exit", d.cluster.WaitQuiet)
+}
+
+// restart restarts the killed master and waits until it is in the quorum again.
+func (d *demo) restart(ctx context.Context) error {
 	d.say("restarting the killed master")
 	if err := d.cluster.Start(); err != nil {
 		return err
@@ -151,7 +158,7 @@ func (d *demo) bringBack(ctx context.Context) error {
 			ids = append(ids, m.ID)
 		}
 		d.say("all of %s are in the quorum again; %s leads in term %d", strings.Join(ids, ", "), v.Leader, v.Term)
-		return d.cluster.WaitQuiet(ctx)
+		return nil
 	})
 }
 
@@ -171,12 +178,16 @@ func (d *demo) end() error {
 	return nil
 }
 
-func (d *demo) printAddresses() {
+func (d *demo) printAddresses(ctx context.Context) error {
 	d.say("the cluster keeps running")
 	fmt.Fprintf(d.cfg.Out, "\n  Spark URL   %s\n", d.cluster.URL())
 	var pids []string
 	for _, m := range d.cluster.Masters {
-		fmt.Fprintf(d.cfg.Out, "  %s          %s/json/  %s/v1/cluster\n", m.ID, m.Web(), m.Web())
+		gateway, err := m.Connect(ctx)
+		if err != nil {
+			return err
+		}
+		fmt.Fprintf(d.cfg.Out, "  %s          %s/json/  %s/v1/cluster  sc://%s\n", m.ID, m.Web(), m.Web(), gateway)
 		pids = append(pids, fmt.Sprint(m.Process().PID()))
 	}
 	for _, w := range d.cluster.Workers {
@@ -184,4 +195,5 @@ func (d *demo) printAddresses() {
 		pids = append(pids, fmt.Sprint(w.Process().PID()))
 	}
 	fmt.Fprintf(d.cfg.Out, "  files       %s\n  end it      kill %s\n\n", d.run.Dir, strings.Join(pids, " "))
+	return nil
 }

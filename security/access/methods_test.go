@@ -128,6 +128,10 @@ administrator. Masters may do everything. [Security](../operations/security.md) 
 ## Submissions, port 6066 and HTTP on port 7077
 
 `+table("route", submissions)+`
+## Spark Connect, port 15002
+
+Every method needs the role submitter, and reaches only the caller's own servers.
+
 ## Pages of workers, port 8081
 
 `+table("route", workerPages))
