@@ -17,6 +17,8 @@ import (
 
 const (
 	supervisorMiB = 10
+	// supervisorSettle is the idle time before memory is read. The supervisor frees memory once a second.
+	supervisorSettle = 3 * time.Second
 	// reloadExecutors is how many executors the worker has to keep.
 	reloadExecutors = 100
 )
@@ -141,6 +143,9 @@ func reloadTimeRow(ctx context.Context, b *Bench) ([]Line, error) {
 func reloadMemoryRow(ctx context.Context, b *Bench) (lines []Line, err error) {
 	err = b.withLargeWorker(ctx, func(c *cluster.Cluster, w *cluster.Worker) error {
 		measure := func(when string) error {
+			if err := sleep(ctx, supervisorSettle); err != nil {
+				return err
+			}
 			text := procField("/proc/"+strconv.Itoa(w.Process().PID())+"/smaps_rollup", "Private_Dirty")
 			kb, err := strconv.ParseFloat(strings.TrimSuffix(text, " kB"), 64)
 			if err != nil {
