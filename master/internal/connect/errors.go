@@ -60,7 +60,7 @@ func setStatus(h http.Header, prefix string, err error) {
 		return
 	}
 	info := &errdetails.ErrorInfo{Reason: "Firesteel", Domain: "org.apache.spark",
-		Metadata: map[string]string{"classes": "[]"}}
+		Metadata: map[string]string{"classes": `["org.apache.spark.SparkException"]`}}
 	if e.lost {
 		info.Metadata["errorClass"] = "INVALID_HANDLE.SESSION_CHANGED"
 	}

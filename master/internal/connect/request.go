@@ -4,7 +4,6 @@ import (
 	"iter"
 	"regexp"
 	"slices"
-	"strings"
 
 	"google.golang.org/protobuf/encoding/protowire"
 )
@@ -57,11 +56,16 @@ type request struct {
 	truncated bool
 	// settings are those of SparkSession.builder.config.
 	settings map[string]string
-	// probe is set for the request by which PySpark reads the settings for plan compression. PySpark
-	// ignores its errors.
+	// probe is set if PySpark reads a setting for its own use, and ignores an error.
 	probe bool
 	// cleanup is set for the command that PySpark sends at exit, even in a session that was never used.
 	cleanup bool
+}
+
+// probedSettings are read by PySpark before its first plan, and when it handles an error. After a failed
+// start they would start another server, without the user's settings.
+var probedSettings = []string{
+	"spark.connect.session.planCompression.threshold", "spark.sql.connect.serverStacktrace.enabled",
 }
 
 var versionOfClient = regexp.MustCompile(`(?:^| )spark/(\d{1,3}\.\d{1,3}\.\d{1,3})`)
@@ -78,9 +82,8 @@ func parseRequest(name string, prefix []byte, truncated bool) request {
 	}
 	switch name {
 	case configure:
-		r.settings = builderSettings(field(prefix, 3, 1)) // operation.set
-		firstKey := field(prefix, 3, 2, 1)                // operation.get.keys
-		r.probe = strings.HasPrefix(string(firstKey), "spark.connect.session.planCompression.")
+		r.settings = builderSettings(field(prefix, 3, 1))                         // operation.set
+		r.probe = slices.Contains(probedSettings, string(field(prefix, 3, 2, 1))) // operation.get.keys
 	case executePlan:
 		r.cleanup = field(prefix, 3, 2, 17, 7) != nil // plan.command.ml_command.clean_cache
 	}
