@@ -39,6 +39,15 @@ func (a *Authority) ServerCertificate(hosts []string) (*tls.Certificate, error) 
 	return &tls.Certificate{Certificate: [][]byte{cert.Raw}, PrivateKey: key, Leaf: cert}, nil
 }
 
+// AuthorityForClients returns the CA that issues server certificates. Clients do not follow a rotation by
+// themselves, so it is the old CA for as long as that is trusted.
+func (b Bundle) AuthorityForClients() (*Authority, error) {
+	if b.AuthorityReplacement.Step == 2 && len(b.Keys) > 1 && len(b.Trusted) > 1 {
+		b.Keys, b.Trusted = b.Keys[1:], b.Trusted[1:]
+	}
+	return b.Authority()
+}
+
 const maxHostName = 253
 
 var hostName = regexp.MustCompile(`^[\w-]{1,63}(\.[\w-]{1,63})*$`)

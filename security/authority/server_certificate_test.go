@@ -4,6 +4,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"testing"
+	"time"
 )
 
 func TestServerCertificateHasNamesAndNoIdentity(t *testing.T) {
@@ -17,7 +18,8 @@ func TestServerCertificateHasNamesAndNoIdentity(t *testing.T) {
 	}
 	roots := x509.NewCertPool()
 	roots.AddCert(a.cert)
-	for name, valid := range map[string]bool{"cluster.example": true, "10.1.2.3": true, "::1": true, "a.example": false} {
+	names := map[string]bool{"cluster.example": true, "10.1.2.3": true, "::1": true, "a.example": false}
+	for name, valid := range names {
 		if _, err := cert.Leaf.Verify(x509.VerifyOptions{Roots: roots, DNSName: name}); (err == nil) != valid {
 			t.Errorf("%s: %v", name, err)
 		}
@@ -28,5 +30,26 @@ func TestServerCertificateHasNamesAndNoIdentity(t *testing.T) {
 	}
 	if _, err := worker.verify([]*x509.Certificate{cert.Leaf}); !errors.Is(err, ErrUntrusted) {
 		t.Errorf("a worker accepts it as a peer: %v", err)
+	}
+}
+
+func TestClientsKeepTheOldAuthorityDuringARotation(t *testing.T) {
+	old, err := New()
+	if err != nil {
+		t.Fatal(err)
+	}
+	b, err := old.Bundle()
+	if err != nil {
+		t.Fatal(err)
+	}
+	now := time.Now()
+	if b, err = b.ReplaceAuthority(now, time.Hour); err != nil {
+		t.Fatal(err)
+	}
+	for step, wantOld := range []bool{true, true, false} {
+		b, _ = b.Advance(now.Add(time.Duration(step) * time.Hour))
+		if a, err := b.AuthorityForClients(); err != nil || (a.Fingerprint() == old.Fingerprint()) != wantOld {
+			t.Errorf("step %d: want the old CA: %v; error: %v", step+1, wantOld, err)
+		}
 	}
 }

@@ -28,16 +28,19 @@ func failure(code codes.Code, format string, args ...any) *callError {
 	return &callError{code: code, text: fmt.Sprintf(format, args...)}
 }
 
-// sessionLost returns the error of a session whose server has exited. cause may be nil. The text must
-// not have Spark's SESSION_NOT_FOUND or OPERATION_NOT_FOUND, after which a client sends its plan again.
+// sessionLost returns the error of a session whose server has exited. cause may be nil.
 func sessionLost(cause error) *callError {
 	reason := "its server is no longer running"
 	if cause != nil {
-		reason = strings.ReplaceAll(cause.Error(), "INVALID_HANDLE.", "")
+		reason = cause.Error()
 	}
 	return &callError{code: codes.Internal, lost: true,
 		text: "Spark Connect session lost, create a new one with getOrCreate(): " + reason}
 }
+
+// retryTriggers defuses Spark's error classes in a text, which may quote a server's log. Clients search
+// errors for them, and then retry silently or send their plan again.
+var retryTriggers = strings.NewReplacer("INVALID_CURSOR.", "INVALID_CURSOR: ", "INVALID_HANDLE.", "INVALID_HANDLE: ")
 
 // maxErrorText keeps the headers of an error, which have its text twice, below the clients' limit of 8 KiB.
 const maxErrorText = 1400
@@ -49,7 +52,7 @@ func setStatus(h http.Header, prefix string, err error) {
 	if !ok {
 		e = failure(codes.Unavailable, "%v", err)
 	}
-	text := e.text
+	text := retryTriggers.Replace(e.text)
 	if len(text) > maxErrorText { // a log tail ends with its most useful lines
 		text = text[:maxErrorText/2] + " ... " + text[len(text)-maxErrorText/2:]
 	}

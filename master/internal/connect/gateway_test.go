@@ -336,7 +336,7 @@ func TestBuilderSettingsSizeTheServer(t *testing.T) {
 		return stream.SendMsg(&reply)
 	}
 	client := c.client()
-	sized := setRequest(true, "spark.executor.memory", "2g", "spark.pyspark.python", "py", "spark.sql.ansi.enabled", "1")
+	sized := setRequest(true, "spark.executor.memory", "2g", "spark.pyspark.python", "py", "spark.sql.x", "1")
 	if warning := field(client.ok(configure, sized), warningsField); warning != nil {
 		t.Errorf("a setting that applies causes the warning %q", warning)
 	}
@@ -438,7 +438,8 @@ func TestSecuredCluster(t *testing.T) {
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM([]byte(Certificates{Credentials: master}.Trusted()))
 	encrypted := func(name string) testClient {
-		return c.client(grpc.WithTransportCredentials(credentials.NewTLS(&tls.Config{RootCAs: roots, ServerName: name})))
+		config := &tls.Config{RootCAs: roots, ServerName: name}
+		return c.client(grpc.WithTransportCredentials(credentials.NewTLS(config)))
 	}
 	as := func(token string) testClient { return encrypted("").with("authorization", "Bearer "+token) }
 

@@ -80,7 +80,8 @@ func FuzzParseRequest(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, input []byte, length uint16) {
 		for name := range methods {
-			whole, part := parseRequest(name, input, false), parseRequest(name, input[:min(len(input), int(length))], true)
+			whole := parseRequest(name, input, false)
+			part := parseRequest(name, input[:min(len(input), int(length))], true)
 			if part.user != "" && part.user != whole.user || part.session != "" && part.session != whole.session {
 				t.Errorf("%s: the prefix has %+v, the message %+v", name, part, whole)
 			}
@@ -102,5 +103,17 @@ func TestServerSettings(t *testing.T) {
 	maps.Copy(all, want)
 	if got := serverSettings(all); !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+func TestQuotedLogsCauseNoRetry(t *testing.T) {
+	for _, class := range []string{
+		"INVALID_CURSOR.DISCONNECTED", "INVALID_HANDLE.SESSION_NOT_FOUND", "INVALID_HANDLE.OPERATION_NOT_FOUND",
+	} {
+		header := http.Header{}
+		setStatus(header, "", sessionLost(&services.EndedError{LogTail: "SparkSQLException: [" + class + "]"}))
+		if text := header.Get("Grpc-Message"); strings.Contains(text, class) {
+			t.Errorf("clients would retry after %q", text)
+		}
 	}
 }

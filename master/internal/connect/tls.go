@@ -47,7 +47,7 @@ func (c Certificates) certificate(hello *tls.ClientHelloInfo) (*tls.Certificate,
 			return cert, err
 		}
 	}
-	ca, err := c.Credentials.Bundle().Authority()
+	ca, err := c.Credentials.Bundle().AuthorityForClients()
 	if err != nil {
 		return nil, err
 	}
