@@ -9,7 +9,8 @@ import (
 
 // All returns all rows. Those that load the machine most come last.
 func All() []Row {
-	return slices.Concat(taskRows(), connectRows(), reloadRows(), preemptionRows(), clusterRows(), queueRows(), startRows())
+	return slices.Concat(taskRows(), connectRows(), reloadRows(), preemptionRows(), clusterRows(), queueRows(),
+		startRows())
 }
 
 func clusterRows() []Row {
