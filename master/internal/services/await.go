@@ -180,7 +180,7 @@ func (m *Manager) endedError(ctx context.Context, s *fsm.State, server Server) *
 			Reason: "its record is no longer retained"}
 	}
 	end := endOf(d)
-	if d.State == fsm.DriverFailed {
+	if d.State == fsm.DriverFailed && !killedBySignal(d.Exception) {
 		ctx, cancel := context.WithTimeout(ctx, logTimeout)
 		defer cancel()
 		if text, err := m.deps.Stderr(ctx, d.ID); err == nil {

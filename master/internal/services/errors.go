@@ -45,7 +45,7 @@ func (e *EndedError) Error() string {
 		text += ": " + e.LogTail
 	}
 	if e.State == fsm.DriverFailed {
-		text += "; see clusterctl driver logs " + e.ID
+		text += "; see clusterctl logs " + e.ID
 	}
 	return text
 }
@@ -70,6 +70,13 @@ func endOf(d *fsm.Driver) *EndedError {
 		e.Reason = cmp.Or(d.Exception, "it was killed")
 	}
 	return e
+}
+
+// killedBySignal reports whether a worker's reason for a failure is a signal, which the log cannot explain.
+func killedBySignal(reason string) bool {
+	var code int
+	_, err := fmt.Sscanf(reason, "exit code %d", &code)
+	return err == nil && (code > 128 || code < 0)
 }
 
 // failureLine matches the lines of a JVM's log that state why it failed.

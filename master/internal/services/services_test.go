@@ -106,6 +106,12 @@ func TestFailedServerIsExplained(t *testing.T) {
 	if _, err := c.Dial(t.Context(), server); !errors.Is(err, ErrNotReady) {
 		t.Errorf("Dial: %v", err)
 	}
+	server = c.start(connectSpec("ana"))
+	c.schedule()
+	c.Do(&fsm.DriverStateChanged{ID: server.ID, State: fsm.DriverFailed, Exception: "exit code 137", Retained: 1}, nil)
+	if err := c.Ended(t.Context(), server); !strings.Contains(err.Error(), "exit code 137; see") {
+		t.Errorf("after SIGKILL: %v", err)
+	}
 }
 
 func TestReleaseOfServer(t *testing.T) {

@@ -89,6 +89,9 @@ var kinds = map[fsm.ServiceKind]kind{
 		"spark.dynamicAllocation.shuffleTracking.enabled": "true",
 		"spark.dynamicAllocation.shuffleTracking.timeout": "5min",
 		"spark.executor.cores":                            "1",
+		// A client that loses its gateway needs the responses that were in flight again. Spark's default
+		// keeps 10 MiB, which is less than one large response. Clients release what they have received.
+		"spark.connect.execute.reattachable.observerRetryBufferSize": "512m",
 	}},
 }
 
