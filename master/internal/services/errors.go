@@ -45,7 +45,7 @@ func (e *EndedError) Error() string {
 		text += ": " + e.LogTail
 	}
 	if e.State == fsm.DriverFailed {
-		text += "; see clusterctl logs " + e.ID
+		text += "; see clusterctl logs --stderr " + e.ID
 	}
 	return text
 }
