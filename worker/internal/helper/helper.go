@@ -44,7 +44,7 @@ type ExitError struct {
 }
 
 // errorLine matches the lines in which pip, uv, Python and Java state an error.
-var errorLine = regexp.MustCompile(`(?i:^\s*(error|×|╰─▶))|(Error|Exception)\b`)
+var errorLine = regexp.MustCompile(`(?i:^\s*(error|cause:|×|╰─▶))|(Error|Exception)\b`)
 
 // Error has the program's last error in its first line, because lists show only that.
 func (e *ExitError) Error() string {
