@@ -340,8 +340,7 @@ func TestBuilderSettingsSizeTheServer(t *testing.T) {
 	if warning := field(client.ok(configure, sized), warningsField); warning != nil {
 		t.Errorf("a setting that applies causes the warning %q", warning)
 	}
-	if spec := c.all()[0].spec; len(spec.Properties) != 2 || spec.Environment["PYSPARK_PYTHON"] != "py" ||
-		spec.Version != "4.3.0" {
+	if spec := c.all()[0].spec; len(spec.Properties) != 2 || spec.Version != "4.3.0" {
 		t.Errorf("started with %+v", spec)
 	}
 	warning := field(client.ok(configure, setRequest(true, "spark.executor.memory", "4g")), warningsField)

@@ -22,9 +22,6 @@ var errNothingToRelease = errors.New("no server is running")
 func (g *Gateway) route(ctx context.Context, r request, name string) (services.Server, error) {
 	spec := services.Spec{Kind: fsm.ServiceConnect, Name: name, Version: r.version,
 		By: admission.SubmitterOf(ctx, cmp.Or(r.user, "anonymous")), Properties: serverSettings(r.settings)}
-	if python := spec.Properties["spark.pyspark.python"]; python != "" { // a Connect server ignores the setting
-		spec.Environment = map[string]string{"PYSPARK_PYTHON": python}
-	}
 	session := sessionKey{spec.Key(), r.session}
 	earlier, known := g.sessions.get(session)
 	resumes := r.observed || r.method == reattachExecute || known && r.truncated

@@ -127,6 +127,9 @@ func bashSettings(s *clusterpb.SparkSettings) []byte {
 		shell.Quote(secret), shell.Quote(strings.Join(options, " ")))
 }
 
+// withoutSecrets has the files that a logout keeps.
+var withoutSecrets = []string{scriptFile, markerFile, rootsFile}
+
 // RemoveSecrets deletes the stored settings of all clusters. The scripts stay, so that a shell which
 // still selects one of the directories falls back to the user's own settings.
 func RemoveSecrets() error {
@@ -135,7 +138,7 @@ func RemoveSecrets() error {
 		return err
 	}
 	err = filepath.WalkDir(parent, func(path string, entry fs.DirEntry, err error) error {
-		if err != nil || !entry.Type().IsRegular() || entry.Name() == scriptFile || entry.Name() == markerFile {
+		if err != nil || !entry.Type().IsRegular() || slices.Contains(withoutSecrets, entry.Name()) {
 			return err
 		}
 		return os.Remove(path)
