@@ -29,7 +29,8 @@ func hideSecret(c *messages.Command) {
 	delete(c.Environment, auth.SecretVariable)
 	delete(c.Environment, token.Variable) // spark-submit sends its whole environment
 	maps.DeleteFunc(c.Environment, func(name, value string) bool {
-		return strings.HasPrefix(name, "_SPARK_SSL_RPC_") || agentWithToken.MatchString(value)
+		return strings.HasPrefix(name, "_SPARK_SSL_RPC_") || agentWithToken.MatchString(value) ||
+			token.InConnectVariable(name, value)
 	})
 	c.JavaOpts = slices.DeleteFunc(hideInOptions(c.JavaOpts), setByWorker)
 	if !slices.Contains(c.Arguments, sparkSubmit) {

@@ -29,6 +29,8 @@ func TestStoredDriverHasNoSecret(t *testing.T) {
 				"B":                           "{{_SPARK_AUTH_SECRET}}",
 				"SPARK_LAUNCHER_OPTS":         `-Dhttp.agent="fs-user-` + secret + `"`,
 				"SPARK_SUBMIT_OPTS":           "-Xmx1g -Dhttp.agent=fs-user-" + secret,
+
+				"SPARK_CONNECT_AUTHENTICATE_TOKEN": "fs-user-" + secret,
 			},
 			Properties: map[string]string{
 				"spark.authenticate": "true", "spark.authenticate.secret": secret, "spark.x": "{{_SPARK_AUTH_SECRET}}",
