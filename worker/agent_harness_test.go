@@ -22,6 +22,7 @@ import (
 	"github.com/firesteel/firesteel/spark/releases"
 	"github.com/firesteel/firesteel/worker/internal/supervisor"
 	"github.com/firesteel/firesteel/worker/internal/workertest"
+	"github.com/firesteel/firesteel/worker/process"
 	"golang.org/x/sys/unix"
 )
 
@@ -67,6 +68,15 @@ func runTestAgent(c *Supervisor, dir string) error {
 		Spark: spark, Env: config.OSEnv(), Logger: slog.Default(), Supervisor: c, DrainSignal: syscall.SIGPWR})
 	if err != nil {
 		return err
+	}
+	if _, err := os.Stat(filepath.Join(dir, "fail-when-ready")); err == nil && c.Reason == supervisor.Reloaded {
+		return errors.New("late failure")
+	}
+	if _, err := os.Stat(filepath.Join(dir, "helper")); err == nil {
+		helper := exec.Command("sh", "-c", `setsid sh -c 'echo $$ >>$PIDS; exec sleep 1000' & wait`)
+		if _, err := process.Start(w.launcher, helper); err != nil {
+			return err
+		}
 	}
 	if err = w.Serve(ctx, w.Decommission); errors.Is(err, ErrReplaced) {
 		return nil

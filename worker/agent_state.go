@@ -3,6 +3,7 @@ package worker
 import (
 	"context"
 	"errors"
+	"net"
 	"reflect"
 	"time"
 
@@ -44,7 +45,8 @@ type fixedSettings struct {
 	WorkDir                     string
 	LocalDirs                   []string
 	ShuffleService              bool
-	ShufflePort                 int
+	ShufflePort, HTTPSPort      int
+	ShuffleHome                 string
 	DriverLease, DriverGrace    time.Duration
 	MemoryLimit, MemoryOverhead config.MemorySize
 }
@@ -59,6 +61,8 @@ func (s *fixedSettings) exchange(c *config.Worker, f func(name string, configure
 		{"--work-dir", &c.WorkDir, &s.WorkDir}, {"spark.local.dir", &c.LocalDirs, &s.LocalDirs},
 		{"spark.shuffle.service.enabled", &c.Shuffle.Enabled, &s.ShuffleService},
 		{"spark.shuffle.service.port", &c.Shuffle.Port, &s.ShufflePort},
+		{"spark.firesteel.worker.shuffle.service.sparkHome", &c.Shuffle.Home, &s.ShuffleHome},
+		{"spark.ssl.standalone.port", &c.UI.TLS.Port, &s.HTTPSPort},
 		{"spark.firesteel.worker.driverLease", &c.DriverLease, &s.DriverLease},
 		{"spark.worker.driverTerminateTimeout", &c.DriverTerminateTimeout, &s.DriverGrace},
 		{"spark.firesteel.worker.memoryLimit", &c.Isolation.MemoryLimit, &s.MemoryLimit},
@@ -87,7 +91,15 @@ func (w *Worker) takeOver(ctx context.Context) error {
 	if !c.Resumed() {
 		return c.TakeOver(ctx)
 	}
-	if _, err := w.newAccounts(); err != nil { // while a failure interrupts nothing
+	// Every setting that can be wrong is checked before the takeover, or is fixed. Afterwards the previous
+	// binary would fail in the same way.
+	address, err := net.ResolveTCPAddr("tcp", config.HostPort(w.bindAddress(), 0))
+	if err != nil { // the inherited listener does not need the name
+		_, err = w.newAccounts()
+	} else {
+		err = w.openAccounts(address)
+	}
+	if err != nil {
 		return err
 	}
 	if err := c.TakeOver(ctx); err != nil {

@@ -190,6 +190,7 @@ func TestFailedReloads(t *testing.T) {
 
 	workertest.WriteFile(t, filepath.Join(w.dir, "properties"), properties, 0o644)
 	w.configure("spark.firesteel.worker.driverLease=7m")
+	w.configure("spark.firesteel.worker.shuffle.service.sparkHome=/nowhere")
 	workertest.WriteFile(t, filepath.Join(w.dir, "fail-after-takeover"), "", 0o644)
 	s.reload()
 	h := w.session(rolledBack).hello
@@ -199,7 +200,32 @@ func TestFailedReloads(t *testing.T) {
 	if h.GetDriverLeaseMs() != s.hello.GetDriverLeaseMs() || !strings.Contains(w.read("log"), "needs a restart") {
 		t.Errorf("the lease has changed to %d ms", h.GetDriverLeaseMs())
 	}
+
+	w.must(os.Rename(filepath.Join(w.dir, "fail-after-takeover"), filepath.Join(w.dir, "fail-when-ready")))
+	w.signal(syscall.SIGUSR1)
+	for h = nil; h.GetAgent().GetStart() != rolledBack; { // the failing agent may have sent a hello
+		h = receive(t, w.sessions, "a session").hello
+	}
+	if !strings.HasSuffix(h.GetAgent().GetDetail(), "late failure") || listOf(h) != "[0 RUNNING]" {
+		t.Errorf("%v lists %s", h.GetAgent(), listOf(h))
+	}
 	w.wantAlive(executor)
+}
+
+// An agent's own children, such as pip, end with the agent, and with the supervisor of an idle worker.
+func TestHelpersAreNotOrphaned(t *testing.T) {
+	w := startSupervised(t)
+	w.session(first)
+	workertest.WriteFile(t, filepath.Join(w.dir, "helper"), "", 0o644)
+	w.signal(syscall.SIGUSR1)
+	w.session(reloaded)
+	descendant := w.nextPID()
+	w.killAgent()
+	workertest.AwaitExit(t, descendant)
+	w.session(crashed)
+	descendant = w.nextPID()
+	w.signal(syscall.SIGKILL)
+	workertest.AwaitExit(t, descendant)
 }
 
 // The leader launches the driver elsewhere after the lease, so no agent may restart it here.

@@ -61,7 +61,7 @@ func (w *Worker) openSupervisorGuard(cfg guard.Config) error {
 	}
 	tag, err := c.OpenGuard(w.ctx, cmp.Or(cfg.Incarnation, rand.Text()), cfg.Records)
 	if err == nil {
-		w.launcher = process.NewTaggingLauncher(tag)
+		w.launcher = process.NewTaggingLauncher(tag, c.StartReaper)
 	}
 	return err
 }

@@ -99,6 +99,15 @@ func (g *Guard) Watch(pid int, tag Tag, supervised bool) {
 	g.send(lines)
 }
 
+// Start starts the reaper without a child to watch, for processes that are found by their tag alone.
+func (g *Guard) Start() {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.reaper == nil && !g.closed {
+		g.startReaper()
+	}
+}
+
 // Unwatch removes a child that has ended with its whole session.
 func (g *Guard) Unwatch(pid int) {
 	g.mu.Lock()

@@ -20,13 +20,14 @@ var errLauncherClosed = errors.New("the launcher is closed")
 // because Linux sends the parent death signal when the thread that forked ends, not the process: a
 // child started from an ordinary goroutine could be killed when the Go runtime ends its thread.
 type Launcher struct {
-	guard    *guard.Guard // nil for none
-	tag      guard.Tag    // prefix of the children's tags if there is no guard; "" for none
-	tags     atomic.Uint64
-	requests chan launchRequest
-	quit     chan struct{}
-	done     chan struct{}
-	once     sync.Once
+	guard       *guard.Guard // nil for none
+	tag         guard.Tag    // prefix of the children's tags if there is no guard; "" for none
+	tags        atomic.Uint64
+	beforeStart func() // set with tag
+	requests    chan launchRequest
+	quit        chan struct{}
+	done        chan struct{}
+	once        sync.Once
 }
 
 type launchRequest struct {
@@ -44,10 +45,10 @@ func NewLauncher(g *guard.Guard) *Launcher {
 }
 
 // NewTaggingLauncher returns a Launcher for a process whose parent cleans up after it. The tags of its
-// children begin with prefix, which ends in a slash.
-func NewTaggingLauncher(prefix guard.Tag) *Launcher {
+// children begin with prefix, which ends in a slash. beforeStart is called before each child starts.
+func NewTaggingLauncher(prefix guard.Tag, beforeStart func()) *Launcher {
 	l := NewLauncher(nil)
-	l.tag = prefix
+	l.tag, l.beforeStart = prefix, beforeStart
 	return l
 }
 
@@ -57,6 +58,7 @@ func (l *Launcher) newTag() guard.Tag {
 	case l.guard != nil:
 		return l.guard.NewTag()
 	case l.tag != "":
+		l.beforeStart()
 		return l.tag + guard.Tag(strconv.FormatUint(l.tags.Add(1), 10))
 	}
 	return ""

@@ -46,3 +46,15 @@ func TestLease(t *testing.T) {
 		}
 	})
 }
+
+func TestResume(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const term = 10 * time.Second
+		for left, want := range map[time.Duration]time.Duration{3 * time.Second: 3 * time.Second, time.Hour: term,
+			-time.Second: -time.Second} {
+			if l := Resume(term, left, nil); l.Left() != want || l.Expired() != (want < 0) {
+				t.Errorf("resumed with %s: %s left, expired %t", left, l.Left(), l.Expired())
+			}
+		}
+	})
+}

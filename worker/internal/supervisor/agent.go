@@ -196,6 +196,8 @@ func (s *supervisor) change(a *agent, m message, starts *sync.WaitGroup) (reply 
 		starts.Go(func() { s.state.start(a, m) }) // it blocks if the working directory's disk hangs
 	case kindTerminate:
 		s.state.terminate(m.Key, time.Duration(m.Number))
+	case kindReaper:
+		s.state.startReaper()
 	case kindRenew:
 		s.state.renew(guard.Instant(m.Number))
 	default:

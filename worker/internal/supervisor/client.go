@@ -179,6 +179,9 @@ func (c *Client) OpenGuard(ctx context.Context, incarnation, records string) (gu
 	return guard.Tag(reply.Key), err
 }
 
+// StartReaper makes sure that processes with the tag from OpenGuard are killed if the supervisor dies.
+func (c *Client) StartReaper() { c.tell(message{Kind: kindReaper}) }
+
 // Ready reports that this agent has adopted what it needs and accepts connections. It first kills the
 // processes that have not been adopted. Between agents, the supervisor writes the greeting to the
 // connections of the listener with the given key. drain is the signal that causes a Drain event; 0 for none.

@@ -40,6 +40,7 @@ const (
 	kindExiting   kind = 11 // the worker exits with this agent
 	kindFailed    kind = 12 // Failure is why this agent is about to exit
 	kindDrained   kind = 13 // the Drain event has been carried out
+	kindReaper    kind = 14 // starts the reaper, which otherwise starts with the first kindStart
 )
 
 // Messages from the supervisor.

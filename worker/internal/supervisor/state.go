@@ -76,6 +76,15 @@ func (s *state) helperTag(generation uint32) guard.Tag {
 	return guard.Tag(fmt.Sprintf("%s/agent-%d/", s.incarnation, generation))
 }
 
+func (s *state) startReaper() {
+	s.mu.Lock()
+	g := s.guard
+	s.mu.Unlock()
+	if g != nil {
+		g.Start()
+	}
+}
+
 func (s *state) renew(until guard.Instant) {
 	s.mu.Lock()
 	s.leaseEnd = max(s.leaseEnd, until)

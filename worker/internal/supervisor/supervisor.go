@@ -56,6 +56,7 @@ type supervisor struct {
 	installed string // path of the binary that a reload starts
 
 	program    *program // of the last agent that was ready
+	previous   *program // before a reload, until an agent of the new one is stable; otherwise nil
 	generation uint32
 	active     *agent // has the state; nil between two agents
 	next       *agent // has not taken over yet
@@ -175,8 +176,9 @@ func (s *supervisor) agentSent(a *agent, m message) {
 			s.reload()
 		}
 	case kindExiting:
-		a.exiting = true
-		s.cancelReload()
+		if a.exiting = true; a == s.active {
+			s.cancelReload()
+		}
 	case kindDrained:
 		s.wantDrain, a.drainSent = false, false
 	case kindFailed:
@@ -221,8 +223,8 @@ func (s *supervisor) agentReady(a *agent, m message) {
 	}
 	a.ready, s.everReady = true, true
 	if s.program != a.program {
-		s.program.close()
-		s.program = a.program
+		s.dropPrevious()
+		s.previous, s.program = s.program, a.program
 	}
 	s.greetKey, s.greeting = m.Key, m.Value
 	s.state.memory.soon()
@@ -237,12 +239,20 @@ func (s *supervisor) agentReady(a *agent, m message) {
 			return
 		}
 		s.failures = 0
+		s.dropPrevious()
 		if s.giveUp != nil {
 			s.giveUp.Stop()
 			s.giveUp = nil
 		}
 	})
 	s.deliver()
+}
+
+func (s *supervisor) dropPrevious() {
+	if s.previous != nil {
+		s.previous.close()
+		s.previous = nil
+	}
 }
 
 // deliver carries out what signals have requested, as far as that is possible now. An agent may be dead
@@ -342,6 +352,12 @@ func (s *supervisor) agentEnded(a *agent) {
 		s.handOver()
 	case s.rollback != "":
 		s.restart(RolledBack, s.rollback)
+	case s.previous != nil && a.cmd.ProcessState.Exited(): // by itself, so the new binary is to blame
+		reason := "the new agent exited soon after its start: " + a.outcome()
+		s.log.Error("reload failed, restarting the previous binary", "binary", s.installed, "error", reason)
+		s.program.close()
+		s.program, s.previous = s.previous, nil
+		s.restart(RolledBack, reason)
 	default:
 		s.log.Error("agent exited, restarting it", "pid", a.cmd.Process.Pid, "error", a.outcome())
 		reason := Crashed
