@@ -36,6 +36,9 @@ func (s *Server) SubmitService(ctx context.Context, q Service) (done fsm.DriverS
 	if err != nil {
 		return done, err
 	}
+	if cmd.Driver.Uploads, err = s.pinUploads(ctx, d); err != nil {
+		return done, unavailable(err)
+	}
 	cmd.Driver.Service, cmd.Driver.User, cmd.Driver.Admission = &fsm.Service{Key: q.Key}, q.Key.User, q.Admission
 	if err := s.deps.Propose(ctx, cmd, &done); err != nil {
 		return done, unavailable(err)

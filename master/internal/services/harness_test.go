@@ -39,6 +39,9 @@ func newCluster(t *testing.T, servers config.ConnectServers) *cluster {
 			MastersURL:   func() string { return "spark://127.0.0.1:1" },
 			NextDriverID: func() (fsm.IDPattern, error) { return fsm.IDPattern{Prefix: "driver-"}, nil },
 			Submitted:    func(bool, error) {},
+			PinUploads: func(_ context.Context, digests []string) (*fsm.Uploads, error) {
+				return &fsm.Uploads{SHA256: digests}, nil
+			},
 		}),
 	})
 	return c

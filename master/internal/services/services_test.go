@@ -3,6 +3,7 @@ package services
 import (
 	"bytes"
 	"errors"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -86,6 +87,24 @@ func TestServerWithoutCapacityIsWithdrawn(t *testing.T) {
 				}
 			})
 		})
+	}
+}
+
+// A worker can read only the uploads that are recorded with the driver.
+func TestServerKeepsItsUploads(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, config.ConnectServers{})
+	c.worker("w", 4, "4.3")
+	spec, digest := connectSpec("ana"), strings.Repeat("a", 64)
+	spec.Properties = map[string]string{"spark.jars": "upload://no-digest/lib.jar"}
+	if _, err := c.Start(t.Context(), spec); fsm.RefusalCode(err) != fsm.CodeInvalid {
+		t.Errorf("a malformed URL: %v", err)
+	}
+	spec.Properties["spark.jars"] = "upload://" + digest + "/lib.jar"
+	server := c.start(spec)
+	d, _ := c.State().Driver(server.ID)
+	if d.Uploads == nil || !slices.Equal(d.Uploads.SHA256, []string{digest}) {
+		t.Errorf("uploads: %+v", d.Uploads)
 	}
 }
 
