@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"os"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -96,7 +97,8 @@ func (s *side) observeRecord(prefix string, fields []string) {
 		}
 		s.observe(prefix+"option "+name, value) // the last one counts, as for the JVM
 	}
-	s.observe(prefix+"arguments", fmt.Sprintf("%q", args))
+	s.observe(prefix+"worker URL", args[1]) // the first argument of DriverWrapper
+	s.observe(prefix+"arguments", fmt.Sprintf("%q", slices.Concat(args[:1], args[2:])))
 	for _, pair := range env {
 		name, value, _ := strings.Cut(pair, "=")
 		if !incidental.MatchString(name) {
