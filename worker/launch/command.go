@@ -285,6 +285,7 @@ func (c CommandConfig) inherited() config.Env {
 	for _, daemon := range []string{"DAEMON_JAVA", "WORKER", "MASTER", "SHUFFLE"} {
 		delete(env, "SPARK_"+daemon+"_OPTS")
 	}
+	maps.DeleteFunc(env, token.InConnectVariable) // of whoever started the worker
 	maps.Copy(env, c.Account)
 	return env
 }

@@ -215,7 +215,8 @@ func TestDriversAuthenticateByThemselves(t *testing.T) {
 // A program that knew the token of its worker could join the cluster as a machine.
 func TestTokenOfTheWorkerIsNotHandedOn(t *testing.T) {
 	t.Parallel()
-	cfg := CommandConfig{Env: config.Env{"JAVA_HOME": workertest.FakeJava(t, ""), token.Variable: "of-the-worker"}}
+	cfg := CommandConfig{Env: config.Env{"JAVA_HOME": workertest.FakeJava(t, ""), token.Variable: "of-the-worker",
+		"SPARK_CONNECT_AUTHENTICATE_TOKEN": "fs-user-of-the-worker"}}
 	command := messages.Command{MainClass: "Main"}
 	executor, errExecutor := ExecutorCommandLine(ExecutorSpec{AppID: "app-1", MemoryMiB: 1,
 		SparkHome: workertest.FakeHome(t), Command: command}, cfg)
