@@ -213,7 +213,7 @@ func (c *Conf) Time(def, unit time.Duration, keys ...string) (time.Duration, err
 
 // Bytes reads a size; a bare number counts in unit.
 func (c *Conf) Bytes(def, unit int64, keys ...string) (int64, error) {
-	c.note(def, keys)
+	c.note(def/unit, keys)
 	v, ok, err := c.Lookup(keys...)
 	if err != nil || !ok {
 		return def, err

@@ -49,6 +49,8 @@ func TestMasterDefaults(t *testing.T) {
 		DecommissionAllowMode: "LOCAL", REST: REST{Enabled: true, Port: 6066}, PortMaxRetries: 16, foundHost: true,
 		Failures:       DefaultFailures,
 		ConnectServers: ConnectServers{IdleTimeout: time.Hour, MaxPerUser: 5},
+		History:        History{MemoryMiB: 1024, IdleTimeout: 15 * time.Minute},
+		Files:          DefaultFiles,
 	}
 	if !reflect.DeepEqual(m, want) {
 		t.Errorf("got  %+v\nwant %+v", m, want)
