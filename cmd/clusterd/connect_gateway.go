@@ -1,8 +1,10 @@
 package main
 
 import (
+	"cmp"
 	"net/netip"
 	"regexp"
+	"strconv"
 
 	"github.com/firesteel/firesteel/cmd/internal/usage"
 	"github.com/firesteel/firesteel/config"
@@ -13,8 +15,11 @@ import (
 // defaultConnectPort is the port of an sc:// URL that has none.
 const defaultConnectPort = 15002
 
+// connectOff is the --connect-port of a master without a gateway.
+const connectOff = "off"
+
 func connectPortFlag() cli.Flag {
-	return &cli.IntFlag{Name: "connect-port", EnvVars: []string{"FIRESTEEL_CONNECT_PORT"}, DefaultText: "off",
+	return &cli.StringFlag{Name: "connect-port", EnvVars: []string{"FIRESTEEL_CONNECT_PORT"}, Value: connectOff,
 		Usage: "serve Spark Connect on `PORT`; clients default to 15002"}
 }
 
@@ -28,21 +33,22 @@ var hostNamePattern = regexp.MustCompile(`^[\w-]{1,63}(\.[\w-]{1,63})*$`)
 
 // connectGateway returns the gateway that a master's flags configure, or nil if it is off.
 func connectGateway(c *cli.Context) (*master.ConnectGateway, error) {
-	gateway := &master.ConnectGateway{Port: c.Int("connect-port"), Hosts: config.SplitList(c.String("connect-host"))}
-	if !c.IsSet("connect-port") {
-		if len(gateway.Hosts) > 0 {
+	text, hosts := cmp.Or(c.String("connect-port"), connectOff), config.SplitList(c.String("connect-host"))
+	if text == connectOff {
+		if len(hosts) > 0 {
 			return nil, usage.Errorf(c, "--connect-host requires --connect-port, such as %d", defaultConnectPort)
 		}
 		return nil, nil
 	}
-	if gateway.Port < 0 || gateway.Port > 65535 {
-		return nil, usage.Errorf(c, "--connect-port %d: the port must be between 0 (any free port) and 65535",
-			gateway.Port)
+	port, err := strconv.ParseUint(text, 10, 16)
+	if err != nil {
+		return nil, usage.Errorf(c, "--connect-port %q: the port must be between 0 (any free port) and 65535, or off",
+			text)
 	}
-	for _, host := range gateway.Hosts {
+	for _, host := range hosts {
 		if _, err := netip.ParseAddr(config.Unbracket(host)); err != nil && !hostNamePattern.MatchString(host) {
 			return nil, usage.Errorf(c, "--connect-host %q: use a hostname or an IP address, without a port", host)
 		}
 	}
-	return gateway, nil
+	return &master.ConnectGateway{Port: int(port), Hosts: hosts}, nil
 }
