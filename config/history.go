@@ -1,7 +1,6 @@
 package config
 
 import (
-	"cmp"
 	"net/url"
 	"path"
 	"strconv"
@@ -39,18 +38,21 @@ func (r *reader) eventLogDir() string {
 	if text == "" {
 		return ""
 	}
-	if path.IsAbs(text) {
-		return (&url.URL{Scheme: "file", Path: path.Clean(text)}).String()
-	}
 	u, err := url.Parse(text)
-	if err != nil || u.Scheme == "" || cmp.Or(u.Host, u.Path) == "" || strings.ContainsAny(text, "?#") ||
-		u.Scheme == "file" && u.Host != "" {
+	if path.IsAbs(text) {
+		u, err = &url.URL{Scheme: "file", Path: path.Clean(text)}, nil
+	}
+	if err != nil || u.Scheme == "" || u.Opaque+u.RawQuery+u.Fragment != "" || u.Scheme == "file" && u.Host != "" {
 		r.refuse(keyEventLogDir, text, "The value should be an absolute path, or a URI such as file:///mnt/events, "+
 			"hdfs://namenode/events or s3a://bucket/events.")
 		return ""
 	}
 	if _, ok := u.User.Password(); ok {
 		r.refuse(keyEventLogDir, u.Redacted(), "The URI must not contain a password, because all users can read it.")
+		return ""
+	}
+	if strings.Trim(u.Path, "/") == "" {
+		r.refuse(keyEventLogDir, text, "Spark cannot log to the root of a bucket or file system: add a directory.")
 		return ""
 	}
 	return u.String()

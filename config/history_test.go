@@ -7,12 +7,13 @@ func TestEventLogDirMeansTheSameEverywhere(t *testing.T) {
 	for text, want := range map[string]string{
 		"/mnt/spark events/":    "file:///mnt/spark%20events",
 		"hdfs:///events":        "hdfs:///events",
-		" s3a://bucket ":        "s3a://bucket",
+		" s3a://bucket/a ":      "s3a://bucket/a",
+		"s3a://bucket/":         "",
 		"abfs://c@account/logs": "abfs://c@account/logs",
 		"events":                "",
 		"file:events":           "",
 		"file://mnt/events":     "",
-		"s3a://key:pw@bucket/":  "",
+		"s3a://key:pw@bucket/a": "",
 	} {
 		host := "localhost"
 		env := Env{"SPARK_MASTER_OPTS": `"-D` + keyEventLogDir + "=" + text + `"`}

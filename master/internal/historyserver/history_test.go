@@ -39,8 +39,9 @@ const storedLog = "zipped"
 
 func newWorld(t *testing.T) *world {
 	w := &world{reply: "ok"}
-	w.History = New(t.Context(), Deps{Log: slog.New(slog.DiscardHandler), State: fsmtest.New(t).State, Servers: w,
-		Store: w})
+	m := fsmtest.New(t)
+	m.Do(&fsm.RaiseFormat{To: fsm.NewestFormat()}, nil)
+	w.History = New(t.Context(), Deps{Log: slog.New(slog.DiscardHandler), State: m.State, Servers: w, Store: w})
 	t.Cleanup(w.Wait)
 	return w
 }
@@ -168,6 +169,15 @@ func TestFailuresAreExplained(t *testing.T) {
 				t.Errorf("%s: %d starts, %T %[3]v", c.name, w.starts, err)
 			}
 		})
+	}
+}
+
+func TestUnfinishedUpgradeIsExplained(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.deps.State = fsmtest.New(t).State
+	if err := w.check(justEnded("", "driver-1")); err == nil || !strings.Contains(err.Error(), "finish-upgrade") {
+		t.Errorf("in an earlier state format: %v", err)
 	}
 }
 
