@@ -45,7 +45,8 @@ func (w *Worker) driverRuns() (all []eventlogs.Run) {
 	return all
 }
 
-// earlierRuns returns the IDs of the drivers' directories that no live worker uses.
+// earlierRuns returns the IDs of the drivers' directories that no live worker uses, and of those that an
+// earlier agent has left claimed: its drivers are not adopted if their end was acknowledged.
 func (w *Worker) earlierRuns() (ids []string) {
 	if w.records == nil {
 		return nil
@@ -59,5 +60,5 @@ func (w *Worker) earlierRuns() (ids []string) {
 			ids = append(ids, e.Name)
 		}
 	}
-	return ids
+	return append(ids, w.records.Claimed(workdir.Driver)...)
 }
