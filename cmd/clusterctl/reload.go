@@ -39,7 +39,7 @@ func runReload(c *cli.Context) error {
 	case all && c.NArg() > 0:
 		return usage.Errorf(c, "--all cannot be combined with a worker ID or hostname")
 	case !all && c.NArg() == 0:
-		return usage.Errorf(c, "%s requires %s, or --all", c.Command.HelpName, workerName)
+		return usage.Errorf(c, "specify %s, or --all", workerName)
 	case o.BatchSize < 1:
 		return usage.Errorf(c, "invalid --batch-size %d: use 1 or more", o.BatchSize)
 	case o.Timeout <= 0:

@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	actionReload = "worker reload"
+	actionReload = "worker reload request"
 	// maxReloadRequestID leaves room for a prefix within fsm.MaxRequestID.
 	maxReloadRequestID = 64
 )

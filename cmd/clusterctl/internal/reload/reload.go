@@ -62,19 +62,23 @@ func Run(ctx context.Context, cl *client.Client, names []string, o Options) (*vi
 	if err != nil {
 		return r.results, err
 	}
-	done := 0
+	reloaded := map[string]*reply{}
 	for batch := range slices.Chunk(ids, o.BatchSize) {
-		r.Progress("reloading %s (%d of %d done)", list(batch), done, len(ids))
+		r.Progress("reloading %s (%d of %d done)", list(batch), len(reloaded), len(ids))
 		replies, errs := concurrently(batch, func(id string) (*reply, error) { return r.reload(ctx, id) })
 		for i, w := range replies {
 			if errs[i] == nil {
-				done++
+				reloaded[w.GetId()] = w
 				r.results.Results = append(r.results.Results, view.WorkerReloaded(w))
 			}
 		}
-		if err := errors.Join(errs...); err != nil {
+		err := errors.Join(errs...)
+		if err == nil && len(ids) > 1 {
+			err = r.checkEarlier(ctx, reloaded)
+		}
+		if err != nil {
 			if len(ids) > 1 {
-				err = fmt.Errorf("%w; stopped with %d of %d workers reloaded", err, done, len(ids))
+				err = fmt.Errorf("%w; stopped with %d of %d workers reloaded", err, len(reloaded), len(ids))
 			}
 			return r.results, err
 		}
@@ -135,6 +139,25 @@ func unsupportedError(workers []*reply, supported int) error {
 	return errors.New(text)
 }
 
+// checkEarlier fails if a new agent that had connected has since been rolled back.
+func (r *rollout) checkEarlier(ctx context.Context, reloaded map[string]*reply) error {
+	list, err := r.cl.Admin().ListWorkers(ctx, &clusterpb.ListWorkersRequest{})
+	if err != nil {
+		return err
+	}
+	return rolledBack(list.GetWorkers(), reloaded)
+}
+
+func rolledBack(workers []*clusterpb.WorkerView, reloaded map[string]*reply) error {
+	for _, w := range workers {
+		was, agent := reloaded[w.GetId()], w.GetAgent()
+		if was != nil && agent.GetStart() == "rolled-back" && agent.GetGeneration() > was.GetGeneration() {
+			return fmt.Errorf("worker %s was rolled back after its reload: %s", w.GetId(), agent.GetDetail())
+		}
+	}
+	return nil
+}
+
 // reload replaces the agent that a worker has now: it may have had a crash since checkAll.
 func (r *rollout) reload(ctx context.Context, id string) (*reply, error) {
 	w, err := r.await(ctx, &clusterpb.ReloadWorkerRequest{Id: id})
@@ -161,8 +184,8 @@ func (r *rollout) await(ctx context.Context, request *clusterpb.ReloadWorkerRequ
 			return w, nil
 		case time.Since(began) < r.Timeout:
 		case request.GetGeneration() == 0:
-			return nil, exit.Errorf(exit.Timeout, "timed out after %s: worker %s is not connected to the leader",
-				r.Timeout, w.GetId())
+			return nil, exit.Errorf(exit.Timeout, "timed out after %s: worker %s is not connected to the leader; "+
+				"see clusterctl events %s and the worker's log", r.Timeout, w.GetId(), w.GetId())
 		default:
 			return nil, exit.Errorf(exit.Timeout, "timed out after %s: the reload of worker %s has not finished; "+
 				"see clusterctl events %s", r.Timeout, w.GetId(), w.GetId())
