@@ -12,7 +12,7 @@
 //
 // history.jar is made from HistoryService.java by
 //
-//	go run ./chaos/genhistoryjar
+//	go run ./chaos/internal/genjars
 package historyjar
 
 import _ "embed"

@@ -20,7 +20,7 @@ func TestJarMatchesSource(t *testing.T) {
 		t.Fatal(err)
 	}
 	if sum, err := fs.ReadFile(jar, SourceSum); string(sum) != fmt.Sprintf("%x", sha256.Sum256([]byte(source))) {
-		t.Errorf("history.jar is older than HistoryService.java (%v): go run ./chaos/genhistoryjar", err)
+		t.Errorf("history.jar is older than HistoryService.java (%v): go run ./chaos/internal/genjars", err)
 	}
 	if _, err := fs.Stat(jar, strings.ReplaceAll(MainClass, ".", "/")+".class"); err != nil {
 		t.Error(err)

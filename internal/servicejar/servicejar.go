@@ -7,7 +7,7 @@
 //
 // connect.jar is made from ConnectServer.java by
 //
-//	go run ./chaos/genservicejar
+//	go run ./chaos/internal/genjars
 package servicejar
 
 import (

@@ -21,7 +21,7 @@ func TestConnectJarMatchesSource(t *testing.T) {
 	}
 	sum, err := fs.ReadFile(jar, ConnectSourceSum)
 	if string(sum) != fmt.Sprintf("%x", sha256.Sum256([]byte(connectSource))) {
-		t.Errorf("connect.jar is older than ConnectServer.java (%v): go run ./chaos/genservicejar", err)
+		t.Errorf("connect.jar is older than ConnectServer.java (%v): go run ./chaos/internal/genjars", err)
 	}
 	class, err := fs.ReadFile(jar, strings.ReplaceAll(ConnectClass, ".", "/")+".class")
 	for _, name := range []string{HostVariable, PortFileVariable, IdleProperty} {

@@ -22,7 +22,7 @@ import (
 )
 
 const (
-	// trainingClass is the main class of training.jar, which go run ./chaos/genstartjars makes.
+	// trainingClass is the main class of training.jar, which go run ./chaos/internal/genjars makes.
 	trainingClass = "FiresteelTraining"
 
 	// buildTimeout is long because a build yields the CPU to executors.

@@ -3,7 +3,7 @@
 //
 // packages.jar is made from FiresteelPackages.java by
 //
-//	go run ./chaos/genstartjars
+//	go run ./chaos/internal/genjars
 package packagejars
 
 import _ "embed"

@@ -62,7 +62,7 @@ func PublicDir(t *testing.T) string {
 	return dir
 }
 
-// CheckJarSource fails if a jar of chaos/genstartjars was not made from the present source of its class.
+// CheckJarSource fails if a jar of chaos/internal/genjars was not made from the present source of its class.
 func CheckJarSource(t *testing.T, jar []byte, class string) {
 	t.Helper()
 	r, err := zip.NewReader(bytes.NewReader(jar), int64(len(jar)))
@@ -72,6 +72,6 @@ func CheckJarSource(t *testing.T, jar []byte, class string) {
 	made, err := fs.ReadFile(r, class+".java.sha256")
 	want := fmt.Sprintf("%x", sha256.Sum256([]byte(ReadFile(t, class+".java"))))
 	if err != nil || string(made) != want {
-		t.Errorf("the jar is older than %s.java (%v): go run ./chaos/genstartjars", class, err)
+		t.Errorf("the jar is older than %s.java (%v): go run ./chaos/internal/genjars", class, err)
 	}
 }
