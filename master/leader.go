@@ -148,6 +148,7 @@ func (d *leader) parts() components {
 		d.preemption(d.activity),
 		d.idleDetection(d.activity),
 		d.spareServers(),
+		{run: d.m.services.WithdrawUnplaced},
 		{run: d.waiting.Run},
 		{run: d.pruneWorkers},
 		{start: func(*fsm.State) { d.quorum.Run(d.tasks) }, close: infallible(d.quorum.End)},

@@ -23,30 +23,26 @@ const (
 func (m *Manager) Await(ctx context.Context, server Server) (Server, error) {
 	s, changes := m.deps.Subscribe()
 	defer changes.Close()
-	var checked, blockedSince time.Time
-	var reason string
+	var checked time.Time
+	var b blockage
 	for {
 		d, live := s.Driver(server.ID)
 		if !live || d.Ending() {
-			if err := m.endedError(ctx, s, server); reason == "" || err.Withdrawn != fsm.WithdrawnUnplaced {
+			if err := m.endedError(ctx, s, server); !b.blocked || err.Withdrawn != fsm.WithdrawnUnplaced {
 				return server, err
 			}
-			return server, &UnplacedError{Kind: server.Key.Kind, Reason: reason}
+			return server, &UnplacedError{Kind: server.Key.Kind, Reason: b.reason()}
 		}
 		if ready(d) || time.Since(checked) >= recheck {
-			var relieved bool
-			checked = time.Now()
-			if reason, relieved = m.blocked(s, d); reason == "" || relieved || blockedSince.IsZero() {
-				blockedSince = checked
-			}
-			if reason == "" && ready(d) {
+			checked, b = time.Now(), m.check(s, d, b)
+			if !b.blocked && ready(d) {
 				out := m.serverOf(s, d)
 				out.New = server.New
 				return out, nil
 			}
-			if checked.Sub(blockedSince) >= grace(s) {
-				m.withdrawUnplaced(ctx, d, reason)
-				return server, &UnplacedError{Kind: server.Key.Kind, Reason: reason}
+			if b.lasted(grace(s)) {
+				m.withdrawUnplaced(ctx, d, b.reason())
+				return server, &UnplacedError{Kind: server.Key.Kind, Reason: b.reason()}
 			}
 		}
 		wait, cancel := context.WithTimeout(ctx, recheck)
@@ -67,21 +63,41 @@ func grace(s *fsm.State) time.Duration {
 	return placementGrace
 }
 
-// blocked returns why a server has no worker, or no executor although it wants one; "" if it has what it needs.
-// relieved is set if capacity is being freed.
-func (m *Manager) blocked(s *fsm.State, d *fsm.Driver) (reason string, relieved bool) {
-	wait, ok := m.waitOf(s, d)
-	if !ok {
-		return "", false
+// blockage is the result of a series of checks of one server.
+type blockage struct {
+	blocked bool           // it has no worker, or no executor although it wants one
+	wait    scheduler.Wait // why
+	since   time.Time      // the last check at which it was not blocked or capacity was being freed, else the first
+}
+
+// check returns the blockage that follows last.
+func (m *Manager) check(s *fsm.State, d *fsm.Driver, last blockage) blockage {
+	b := blockage{since: last.since}
+	b.wait, b.blocked = m.waitOf(s, d)
+	if !b.blocked || b.since.IsZero() || relieved(s, b.wait) {
+		b.since = time.Now()
 	}
-	relieved = wait.Cause == scheduler.Reserved
+	return b
+}
+
+// relieved reports whether capacity is being freed for a request.
+func relieved(s *fsm.State, wait scheduler.Wait) bool {
 	for other := range s.Services() {
-		relieved = relieved || other.Ending() && !wait.Cause.NeedsOtherWorkers()
+		if other.Ending() && !wait.Cause.NeedsOtherWorkers() {
+			return true
+		}
 	}
-	if wait.AppID != "" {
-		return "its first executor cannot be placed: " + wait.Reason, relieved
+	return wait.Cause == scheduler.Reserved
+}
+
+func (b blockage) lasted(d time.Duration) bool { return b.blocked && time.Since(b.since) >= d }
+
+// reason returns why a server cannot start.
+func (b blockage) reason() string {
+	if b.wait.AppID != "" {
+		return "its first executor cannot be placed: " + b.wait.Reason
 	}
-	return "its driver cannot be placed: " + wait.Reason, relieved
+	return "its driver cannot be placed: " + b.wait.Reason
 }
 
 func (m *Manager) waitOf(s *fsm.State, d *fsm.Driver) (wait scheduler.Wait, ok bool) {

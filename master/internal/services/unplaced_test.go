@@ -1,0 +1,58 @@
+package services
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/fsm"
+)
+
+// scale sets the number of executors that a server wants, after killing some.
+func (c *cluster) scale(server Server, target int, kill ...int) {
+	d, _ := c.State().Driver(server.ID)
+	for a := range c.State().AppsOfDriver(d) {
+		profile := a.Profiles[0]
+		profile.Target, profile.Live = target, 0
+		c.Do(&fsm.RequestExecutors{AppID: a.ID, Targets: []fsm.Profile{profile}}, nil)
+		c.Do(&fsm.KillExecutors{AppID: a.ID, IDs: kill, At: now()}, nil)
+	}
+}
+
+func TestLeaderWithdrawsServersWithoutClient(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, config.ConnectServers{})
+		c.worker("w", 3, "4.3")
+		used := c.start(connectSpec("used"))
+		c.launch(used.ID, 1024, 4000)
+		c.scale(used, 0, 0)
+		lazy, noExecutor := c.start(connectSpec("lazy")), c.start(connectSpec("no executor"))
+		c.launch(lazy.ID, 1024, 4001)
+		c.launch(noExecutor.ID, 1024, 4002)
+		noDriver := c.start(connectSpec("no driver"))
+		c.scale(lazy, 0)
+		c.scale(used, 1)
+		go c.WithdrawUnplaced(t.Context())
+		time.Sleep(placementGrace)
+		c.scale(lazy, 1)
+		if n := c.State().DriverCount(); n != 4 || c.LastEnd(noExecutor.Key) != nil {
+			t.Errorf("%d servers within the grace period", n)
+		}
+		time.Sleep(placementGrace)
+		if end := c.LastEnd(noExecutor.Key); end == nil || end.Withdrawn != fsm.WithdrawnUnplaced {
+			t.Fatalf("the server without an executor: %v", end)
+		}
+		c.Do(&fsm.DriverStateChanged{ID: noExecutor.ID, State: fsm.DriverKilled, Retained: 10}, nil)
+		time.Sleep(time.Minute) // no scheduler pass places the others
+		for _, server := range []Server{used, lazy} {
+			if end := c.LastEnd(server.Key); end != nil {
+				t.Errorf("%s: %v", server.Key.User, end)
+			}
+		}
+		if end := c.LastEnd(noDriver.Key); end == nil || end.Withdrawn != fsm.WithdrawnUnplaced {
+			t.Errorf("the server without a worker: %v", end)
+		}
+	})
+}
