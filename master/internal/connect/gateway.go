@@ -29,6 +29,7 @@ type Servers interface {
 	Await(context.Context, services.Server) (services.Server, error)
 	Dial(context.Context, services.Server) (net.Conn, error)
 	Ended(context.Context, services.Server) error
+	Starved(context.Context, services.Server) error
 	LastEnd(fsm.ServiceKey) *services.EndedError
 	Properties(services.Server) map[string]string
 }
@@ -139,6 +140,9 @@ func (g *Gateway) serve(out *response, r *http.Request) error {
 	case errors.Is(err, errNothingToRelease):
 		return out.reply(appendString(nil, 1, req.session)) // session_id
 	case err == nil:
+		if name == executePlan {
+			go g.failIfStarved(ctx, server, cancel)
+		}
 		err = g.forward(ctx, out, r, io.MultiReader(bytes.NewReader(prefix), r.Body), req, server)
 	}
 	if err != nil && ctx.Err() != nil {
@@ -148,6 +152,14 @@ func (g *Gateway) serve(out *response, r *http.Request) error {
 		return failure(e.code, "%s", e.text) // the session stays open, so that its next call shows the error
 	}
 	return err
+}
+
+// failIfStarved ends a new query whose server cannot get an executor. It runs beside the call, because Spark
+// asks for executors only when the query has tasks.
+func (g *Gateway) failIfStarved(ctx context.Context, server services.Server, end func(error)) {
+	if err := g.deps.Servers.Starved(ctx, server); err != nil {
+		end(failure(codes.ResourceExhausted, "%v", err))
+	}
 }
 
 // readPrefix reads the frame header and up to maxPrefix bytes of a call's first message. The length of

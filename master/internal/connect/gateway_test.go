@@ -58,6 +58,7 @@ type testCluster struct {
 	handle  func(s *testServer, request []byte, stream grpc.ServerStream) error
 
 	noLeader, unreachable, revoked atomic.Bool
+	starved                        chan error // the result of a waiting Starved
 
 	mu       sync.Mutex
 	started  []*testServer
@@ -67,7 +68,7 @@ type testCluster struct {
 
 // newTestCluster returns a cluster whose servers echo. With credentials, a token is a user's name.
 func newTestCluster(t *testing.T, secured *authority.Credentials) *testCluster {
-	c := &testCluster{T: t, live: map[fsm.ServiceKey]*testServer{}}
+	c := &testCluster{T: t, live: map[fsm.ServiceKey]*testServer{}, starved: make(chan error)}
 	c.handle = func(_ *testServer, request []byte, stream grpc.ServerStream) error { return stream.SendMsg(&request) }
 	log := slog.New(slog.DiscardHandler)
 	guard := access.Deps{Log: log, Barrier: c.barrier}
@@ -174,6 +175,15 @@ func (c *testCluster) Ended(ctx context.Context, s services.Server) error {
 		return &services.EndedError{ID: s.ID, Reason: "out of memory"}
 	case <-ctx.Done():
 		return ctx.Err()
+	}
+}
+
+func (c *testCluster) Starved(ctx context.Context, _ services.Server) error {
+	select {
+	case err := <-c.starved:
+		return err
+	case <-ctx.Done():
+		return nil
 	}
 }
 
@@ -286,6 +296,17 @@ func TestOneServerPerUserAndName(t *testing.T) {
 	}
 	if want := []string{"ana/default", "bob/default", "ana/etl"}; !slices.Equal(keys, want) {
 		t.Errorf("started %v, want %v", keys, want)
+	}
+}
+
+func TestStarvedQueryFailsAndKeepsItsSession(t *testing.T) {
+	c := newTestCluster(t, nil)
+	c.handle = stall
+	client := c.client()
+	next := client.stream()
+	c.starved <- errors.New("no executor")
+	if client.is(next(), codes.ResourceExhausted, "no executor") {
+		t.Error("the session was closed")
 	}
 }
 
