@@ -47,7 +47,7 @@ spark.executor.logs.rolling.maxRetainedFiles: number of rolled log files to reta
 spark.executor.logs.rolling.maxSize: size in bytes at which a log is rolled, for the size strategy
 spark.executor.logs.rolling.strategy: log rotation for executors and drivers: time, size, or empty to disable it
 spark.executor.logs.rolling.time.interval: rotation interval for the time strategy: daily, hourly, minutely or a number of seconds
-spark.firesteel.eventLog.maxSize: disk space on each master for event logs of cluster-mode drivers; the oldest are deleted first, and 0 stores none
+spark.firesteel.eventLog.maxSize: disk space on each master for event logs of cluster-mode drivers; the oldest of the owner who uses the most are deleted first, and 0 stores none
 spark.firesteel.uploads.maxSize: disk space on each master for the uploaded files of all users; 0 disables uploads
 spark.firesteel.uploads.quota: disk space on each master for the uploaded files of one user
 spark.firesteel.uploads.retention: how long an uploaded file is retained after it was last submitted

@@ -1,6 +1,7 @@
 package jobs
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"slices"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/eventlog"
 )
 
 const (
@@ -65,32 +67,54 @@ func current(records []fileRecord) []fileRecord {
 	})
 }
 
-// kept returns the files that stay, by key: uploads in use, then the newest files within the limits.
+// kept returns the files that stay, by key: uploads in use, then the newest uploads within the limits, and
+// keptEventLogs.
 func (p retentionPolicy) kept(records []fileRecord) map[fileKey]fileRecord {
 	kept, records := map[fileKey]fileRecord{}, current(records)
-	total, byOwner := map[fileKind]int64{}, map[string]int64{}
+	total, byOwner := int64(0), map[string]int64{}
 	for _, r := range records {
 		if p.inUse(r) {
 			kept[r.key()] = r
-			total[upload] += r.charge()
+			total += r.charge()
 			byOwner[r.Owner] += r.charge()
 		}
 	}
 	for _, r := range records {
 		switch {
-		case p.inUse(r):
-		case kindOf(r.Folder) == eventLog:
-			if total[eventLog] += r.charge(); total[eventLog] <= p.limits.EventLogBytes {
-				kept[r.key()] = r
-			}
-		case r.age(p.now) < p.limits.UploadRetention && total[upload]+r.charge() <= p.limits.UploadBytes &&
+		case p.inUse(r) || kindOf(r.Folder) == eventLog:
+		case r.age(p.now) < p.limits.UploadRetention && total+r.charge() <= p.limits.UploadBytes &&
 			byOwner[r.Owner]+r.charge() <= p.limits.UploadQuota:
 			kept[r.key()] = r
-			total[upload] += r.charge()
+			total += r.charge()
 			byOwner[r.Owner] += r.charge()
 		}
 	}
+	for _, r := range p.keptEventLogs(records) {
+		kept[r.key()] = r
+	}
 	return kept
+}
+
+// keptEventLogs returns the event logs that stay, of records with the newest first. While they exceed the limit,
+// the owner who uses the most space loses their oldest. Logs without an owner count as one owner's.
+func (p retentionPolicy) keptEventLogs(records []fileRecord) []fileRecord {
+	logs := slices.DeleteFunc(slices.Clone(records), func(r fileRecord) bool { return kindOf(r.Folder) != eventLog })
+	byOwner, withNewer := map[string]int64{}, map[string]int64{} // its owner's use when a log is their oldest
+	for _, r := range logs {
+		owner := r.Labels[eventlog.OwnerLabel]
+		byOwner[owner] += r.charge()
+		withNewer[r.Folder] = byOwner[owner]
+	}
+	slices.SortFunc(logs, func(a, b fileRecord) int {
+		return cmp.Or(cmp.Compare(withNewer[a.Folder], withNewer[b.Folder]), newestFirst(a, b))
+	})
+	var total int64
+	for i, r := range logs {
+		if total += r.charge(); total > p.limits.EventLogBytes {
+			return logs[:i]
+		}
+	}
+	return logs
 }
 
 // sweepSoon has the limits applied, after a file was added.
