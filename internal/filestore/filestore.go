@@ -74,7 +74,7 @@ func (c Client) ReadUpload(ctx context.Context, runID, digest string, w io.Write
 }
 
 // PutEventLog stores an event log on a majority of the masters, replacing the one with the same name. The
-// status is FailedPrecondition if they will not store it.
+// status is InvalidArgument if their settings rule it out, and FailedPrecondition if they cannot store it now.
 func (c Client) PutEventLog(
 	ctx context.Context, name string, labels map[string]string, r io.ReaderAt, size int64,
 ) error {

@@ -35,10 +35,10 @@ func (s *Server) putEventLog(
 		return nil, status.Errorf(codes.InvalidArgument, "an event log needs a name of at most %d bytes, and labels "+
 			"of at most %d", maxEventLogName, maxEventLogLabels)
 	case limit == 0:
-		return nil, status.Errorf(codes.FailedPrecondition, "event logs are not stored: %s is 0",
+		return nil, status.Errorf(codes.InvalidArgument, "event logs are not stored: %s is 0",
 			config.KeyEventLogMaxSize)
 	case r.Size > limit:
-		return nil, status.Errorf(codes.FailedPrecondition, "event log too large: it has %s, and the limit is %s, a "+
+		return nil, status.Errorf(codes.InvalidArgument, "event log too large: it has %s, and the limit is %s, a "+
 			"quarter of %s", units.Bytes(r.Size), units.Bytes(limit), config.KeyEventLogMaxSize)
 	}
 	return s.putFile(ctx, r, content)

@@ -407,7 +407,7 @@ func TestEventLogs(t *testing.T) {
 		return c.client().PutEventLog(t.Context(), name, map[string]string{"run": name},
 			bytes.NewReader(content(size)), int64(size))
 	}
-	c.expect(put("large", minCharge+1), codes.FailedPrecondition, config.KeyEventLogMaxSize)
+	c.expect(put("large", minCharge+1), codes.InvalidArgument, config.KeyEventLogMaxSize)
 	c.expect(put("", 1), codes.InvalidArgument, "name")
 	c.must(errors.Join(put("a", 1), put("b", 2), put("c", 3), put("d", 4), put("b", 5), put("e", 6)))
 	var read bytes.Buffer

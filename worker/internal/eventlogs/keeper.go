@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/internal/eventlog"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 )
 
 const (
@@ -42,7 +44,7 @@ type Config struct {
 	Runs func() []Run
 	// Leftovers are the IDs of runs that ended with an earlier worker process.
 	Leftovers []string
-	// Put stores a file on the masters.
+	// Put stores a file on the masters. The status InvalidArgument means that a retry is useless.
 	Put func(ctx context.Context, name string, labels map[string]string, r io.ReaderAt, size int64) error
 }
 
@@ -50,14 +52,18 @@ type Config struct {
 type Keeper struct {
 	cfg  Config
 	wake chan struct{} // capacity 1: a run has ended
-	busy chan struct{} // full during uploads; guards progress
+	busy chan struct{} // full during uploads; guards progress and rejected
 
 	progress map[string]progress // by run ID
+	// rejected has the logs that the masters will never accept. They stay on the disk for the next worker process.
+	rejected map[logID]bool
 }
+
+type logID struct{ run, name string }
 
 // progress is the state of the uploads of one run.
 type progress struct {
-	done  bool // it has ended, and no log is left
+	done  bool // it has ended, and no log is left to upload
 	pause time.Duration
 	retry time.Time
 }
@@ -65,7 +71,7 @@ type progress struct {
 // New returns a Keeper.
 func New(cfg Config) *Keeper {
 	return &Keeper{cfg: cfg, wake: make(chan struct{}, 1), busy: make(chan struct{}, 1),
-		progress: map[string]progress{}}
+		progress: map[string]progress{}, rejected: map[logID]bool{}}
 }
 
 // Ended has the logs of ended runs uploaded now. A nil Keeper does nothing.
@@ -179,13 +185,14 @@ func (k *Keeper) Upload(ctx context.Context) {
 		k.progress[r.ID] = p
 	}
 	maps.DeleteFunc(k.progress, func(id string, _ progress) bool { return !known[id] })
+	maps.DeleteFunc(k.rejected, func(id logID, _ bool) bool { return !known[id.run] })
 }
 
 // uploadRun moves the logs that no longer grow. A JVM writes one log at a time, so an open log that is not
 // the newest belongs to a supervised driver's process that has crashed.
 func (k *Keeper) uploadRun(ctx context.Context, r Run, root *os.Root, logs []eventLog) (err error) {
 	for i, l := range logs {
-		if r.Ended || l.complete || i < len(logs)-1 {
+		if (r.Ended || l.complete || i < len(logs)-1) && !k.rejected[logID{r.ID, l.name}] {
 			err = errors.Join(err, k.move(ctx, r, root, l))
 		}
 	}
@@ -211,7 +218,12 @@ func (k *Keeper) move(ctx context.Context, r Run, root *os.Root, l eventLog) err
 	}
 	ctx, cancel := context.WithTimeout(ctx, uploadTimeout)
 	defer cancel()
-	if err := k.cfg.Put(ctx, eventlog.StoredName(r.ID, l.name), labels, packed, size); err != nil {
+	err = k.cfg.Put(ctx, eventlog.StoredName(r.ID, l.name), labels, packed, size)
+	if status.Code(err) == codes.InvalidArgument {
+		k.cfg.Log.Warn("event log rejected, not retrying", "run", r.ID, "log", l.name, "error", err)
+		k.rejected[logID{r.ID, l.name}] = true
+		return nil
+	} else if err != nil {
 		return err
 	}
 	k.cfg.Log.Info("event log uploaded", "run", r.ID, "log", l.name, "bytes", size, "complete", l.complete)

@@ -17,6 +17,8 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/internal/eventlog"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 )
 
 // fixture is a Keeper with one run, "run", and a limit of 10 bytes.
@@ -137,7 +139,7 @@ func TestRefusedLogsAreBoundedAndRetried(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		f := newFixture(t)
-		f.refusal = errors.New("no leader")
+		f.refusal = status.Error(codes.FailedPrecondition, "the disk is full")
 		for _, name := range strings.Fields("a b c d e") {
 			f.write(name, name)
 		}
@@ -147,6 +149,24 @@ func TestRefusedLogsAreBoundedAndRetried(t *testing.T) {
 		f.uploads(nil) // it pauses
 		time.Sleep(interval)
 		f.uploads(map[string]string{"run/b b": "b", "run/c c": "c", "run/d d": "d", "run/e e": "e"})
+	})
+}
+
+func TestRejectedLogIsNotRetried(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		f.refusal = status.Error(codes.InvalidArgument, "event log too large")
+		f.write("a", "a")
+		f.uploads(nil)
+		f.refusal = nil
+		f.write("b", "b")
+		f.uploads(map[string]string{"run/b b": "b"})
+		time.Sleep(longestPause)
+		f.ended = true
+		f.uploads(nil)
+		f.Keeper = New(f.cfg)
+		f.uploads(map[string]string{"run/a a": "a"})
 	})
 }
 
