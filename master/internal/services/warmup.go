@@ -2,7 +2,6 @@ package services
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/util/delay"
+	"github.com/google/uuid"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/metadata"
@@ -102,7 +102,7 @@ func (m *Manager) inSession(ctx context.Context, server Server, f func(*session)
 	}
 	defer conn.Close()
 	ctx = metadata.NewOutgoingContext(ctx, metadata.Pairs("authorization", "Bearer "+server.Token))
-	c := &session{ctx, conn, slices.Concat(text(1, newUUID()), field(2, text(1, "firesteel")))}
+	c := &session{ctx, conn, slices.Concat(text(1, uuid.NewString()), field(2, text(1, "firesteel")))}
 	err = f(c)
 	var cancel context.CancelFunc
 	c.ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), releaseTimeout)
@@ -160,12 +160,6 @@ func field(n protowire.Number, parts ...[]byte) []byte {
 
 func number(n protowire.Number, v uint64) []byte {
 	return protowire.AppendVarint(protowire.AppendTag(nil, n, protowire.VarintType), v)
-}
-
-func newUUID() string {
-	var b [16]byte
-	rand.Read(b[:])
-	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:])
 }
 
 // rawCodec sends encoded messages and discards received ones.
