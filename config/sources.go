@@ -61,3 +61,21 @@ func ownProperties(env Env) (map[string]string, error) {
 	}
 	return properties, nil
 }
+
+// Properties is what a daemon has read from its properties files and -D options. Agents of other versions
+// read it: do not rename the fields.
+type Properties struct{ Spark, System map[string]string }
+
+// Properties returns a copy of the settings, with unresolved references.
+func (c *Conf) Properties() Properties {
+	return Properties{Spark: maps.Clone(c.values), System: maps.Clone(c.system)}
+}
+
+func (f WorkerFlags) loadConf(env Env) (*Conf, error) {
+	if f.Properties == nil {
+		return loadDaemon(env, f.PropertiesFile, "SPARK_WORKER_OPTS")
+	}
+	c := NewConf(f.Properties.Spark, env)
+	c.system = maps.Clone(f.Properties.System)
+	return c, nil
+}

@@ -31,6 +31,8 @@ type WorkerFlags struct {
 	WorkDir        *string
 	Labels         *string // separated by commas
 	PropertiesFile string
+	// Properties, if set, are used in place of all properties files and -D options.
+	Properties *Properties
 	// SparkHome is the default of SPARK_HOME for the conf directory; it may be empty.
 	SparkHome string
 	// Keyring returns the secrets of Spark's programs, the newest first. It switches authentication on,
@@ -147,7 +149,7 @@ type ResourceRequest struct {
 // the -D options of SPARK_DAEMON_JAVA_OPTS and SPARK_WORKER_OPTS. The error
 // joins all that are found, one line each.
 func LoadWorker(flags WorkerFlags, env Env) (Worker, error) {
-	conf, err := loadDaemon(sparkenv.WithDirs(env, flags.SparkHome), flags.PropertiesFile, "SPARK_WORKER_OPTS")
+	conf, err := flags.loadConf(sparkenv.WithDirs(env, flags.SparkHome))
 	if err != nil {
 		return Worker{}, err
 	}
@@ -196,7 +198,7 @@ func (w *Worker) labels(r *reader, flags WorkerFlags) {
 	}
 	var err error
 	if w.Labels, err = fsm.ParseLabels(list); err != nil {
-		r.fail(fmt.Errorf("worker labels (--labels or spark.firesteel.worker.labels): %w: %w", err, ErrInvalid))
+		r.fail(fmt.Errorf("%w: worker labels (--labels or spark.firesteel.worker.labels): %w", ErrInvalid, err))
 	}
 }
 

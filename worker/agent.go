@@ -7,6 +7,7 @@ import (
 	"os"
 	"time"
 
+	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/worker/internal/supervisor"
@@ -31,6 +32,16 @@ func Supervise(cfg SupervisorConfig) (code int, err error) { return supervisor.R
 
 // ConnectSupervisor returns the connection for Config.Supervisor, or nil if this process is not an agent.
 func ConnectSupervisor() (*Supervisor, error) { return supervisor.Connect() }
+
+// InheritedProperties returns the properties with which the previous agent ran, after a crash or a rollback:
+// the files may be invalid by now. It returns nil if the files are to be read, as at a start or a reload.
+func InheritedProperties(c *Supervisor) *config.Properties {
+	var p config.Properties
+	if c == nil || c.Settings == nil || supervisor.Decode(c.Settings, &p) != nil {
+		return nil
+	}
+	return &p
+}
 
 // ErrReplaced means that the next agent is waiting. The process must exit without calling Close.
 var ErrReplaced = errors.New("the agent is being replaced")
@@ -157,5 +168,6 @@ func (w *Worker) becomeAgent(ctx context.Context) error {
 		w.saveInheritance()
 		w.saveDrain()
 	}
-	return c.Ready(ctx, listenerKey, rpc.RestartGreeting(w.incarnation), w.cfg.DrainSignal)
+	return c.Ready(ctx, supervisor.Readiness{Listener: listenerKey, Greeting: rpc.RestartGreeting(w.incarnation),
+		Drain: w.cfg.DrainSignal, Settings: supervisor.Encode(w.cfg.Spark.Conf.Properties())})
 }

@@ -197,9 +197,6 @@ func TestFailedReloads(t *testing.T) {
 	if h.GetAgent().GetDetail() != "broken release" || listOf(h) != "[0 RUNNING]" {
 		t.Errorf("%v lists %s", h.GetAgent(), listOf(h))
 	}
-	if h.GetDriverLeaseMs() != s.hello.GetDriverLeaseMs() || !strings.Contains(w.read("log"), "needs a restart") {
-		t.Errorf("the lease has changed to %d ms", h.GetDriverLeaseMs())
-	}
 
 	w.must(os.Rename(filepath.Join(w.dir, "fail-after-takeover"), filepath.Join(w.dir, "fail-when-ready")))
 	w.signal(syscall.SIGUSR1)
@@ -208,6 +205,9 @@ func TestFailedReloads(t *testing.T) {
 	}
 	if !strings.HasSuffix(h.GetAgent().GetDetail(), "late failure") || listOf(h) != "[0 RUNNING]" {
 		t.Errorf("%v lists %s", h.GetAgent(), listOf(h))
+	}
+	if !strings.Contains(w.read("log"), "needs a restart of the worker name=spark.firesteel.worker.driverLease") {
+		t.Error("the changed lease was not ignored")
 	}
 	w.wantAlive(executor)
 }
@@ -360,10 +360,24 @@ func TestNothingOutlivesTheSupervisor(t *testing.T) {
 	}
 }
 
+func TestCrashedAgentKeepsItsProperties(t *testing.T) {
+	w := startSupervised(t, "spark.firesteel.worker.labels=before")
+	executor := w.launchExecutor(w.session(first), 0)
+	w.configure("spark.firesteel.worker.labels=reloaded")
+	w.signal(syscall.SIGUSR1)
+	w.session(reloaded)
+	w.configure("spark.firesteel.worker.labels=later\nspark.worker.cleanup.interval=soon")
+	w.killAgent()
+	if labels := w.session(crashed).hello.GetLabels(); !slices.Equal(labels, []string{"reloaded"}) {
+		t.Errorf("labels %v", labels)
+	}
+	w.wantAlive(executor)
+}
+
 func TestSupervisorGivesUp(t *testing.T) {
 	w := startSupervised(t, "GIVE_UP_AFTER=1s")
 	executor := w.launchExecutor(w.session(first), 0)
-	w.configure("spark.worker.cleanup.interval=soon")
+	w.must(os.Remove(w.java))
 	w.killAgent()
 	if code := w.exitCode(); code != 1 {
 		t.Errorf("exit code %d", code)

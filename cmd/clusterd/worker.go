@@ -147,7 +147,8 @@ func workerConfig(c *cli.Context) (worker.Config, error) {
 		Host: given(c, "host", c.String), Port: given(c, "port", c.Int), WebUIPort: given(c, "webui-port", c.Int),
 		Cores: given(c, "cores", c.Int), Memory: given(c, "memory", c.String), WorkDir: given(c, "work-dir", c.String),
 		PropertiesFile: c.String("properties-file"), SparkHome: firstHome(homes),
-		Keyring: keyringOf(credentials), Bind: c.String("bind"), Labels: given(c, "labels", c.String),
+		Properties: worker.InheritedProperties(supervisor),
+		Keyring:    keyringOf(credentials), Bind: c.String("bind"), Labels: given(c, "labels", c.String),
 	}, env)
 	if err != nil {
 		return worker.Config{}, err

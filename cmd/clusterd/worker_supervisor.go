@@ -48,7 +48,8 @@ func resumeAsAgent() (err error) {
 // properties file that the first agent has used up: without its settings, this one might not authenticate.
 func adjustFlagsForLaterAgent(c *cli.Context) error {
 	path := c.String("properties-file")
-	if info, err := os.Stat(path); err == nil && info.Mode().Type() == fs.ModeNamedPipe {
+	if info, err := os.Stat(path); err == nil && info.Mode().Type() == fs.ModeNamedPipe &&
+		worker.InheritedProperties(supervisor) == nil {
 		return fmt.Errorf("--properties-file %s is a pipe and cannot be read again: restart the worker with a "+
 			"regular file", path)
 	}

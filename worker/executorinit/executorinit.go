@@ -7,12 +7,18 @@
 package executorinit
 
 import (
+	"os"
+
 	_ "github.com/firesteel/firesteel/task/command" // the function of the tasks
 	"github.com/firesteel/firesteel/task/command/detached"
 	"github.com/firesteel/firesteel/task/executor"
 )
 
 func init() {
+	if len(os.Args) == 2 && os.Args[0] == "clusterd" && (os.Args[1] == "executor" || os.Args[1] == "driver") {
+		// It was started through a file descriptor, whose number ps would show.
+		_ = os.WriteFile("/proc/self/comm", []byte(os.Args[1]), 0)
+	}
 	executor.Main()
 	detached.Main()
 }

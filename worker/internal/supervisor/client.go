@@ -182,12 +182,20 @@ func (c *Client) OpenGuard(ctx context.Context, incarnation, records string) (gu
 // StartReaper makes sure that processes with the tag from OpenGuard are killed if the supervisor dies.
 func (c *Client) StartReaper() { c.tell(message{Kind: kindReaper}) }
 
+// Readiness is what a supervisor needs to know of an agent that is ready.
+type Readiness struct {
+	Listener string // the key of the listener whose connections get Greeting between agents
+	Greeting []byte
+	Drain    syscall.Signal // causes a Drain event; 0 for none
+	Settings []byte         // see Hello
+}
+
 // Ready reports that this agent has adopted what it needs and accepts connections. It first kills the
-// processes that have not been adopted. Between agents, the supervisor writes the greeting to the
-// connections of the listener with the given key. drain is the signal that causes a Drain event; 0 for none.
-func (c *Client) Ready(ctx context.Context, listener string, greeting []byte, drain syscall.Signal) error {
+// processes that have not been adopted.
+func (c *Client) Ready(ctx context.Context, r Readiness) error {
 	c.killUnadopted()
-	_, err := c.request(ctx, message{Kind: kindReady, Key: listener, Value: greeting, Number: int64(drain)})
+	_, err := c.request(ctx, message{Kind: kindReady, Key: r.Listener, Value: r.Greeting, Number: int64(r.Drain),
+		Settings: r.Settings})
 	return err
 }
 

@@ -15,8 +15,9 @@ const ownProgram = "/proc/self/exe"
 
 // program is an open binary. It can be started even after its file has been replaced or deleted.
 type program struct {
-	fd   int
-	path string // where it was found
+	fd       int
+	path     string // where it was found
+	settings []byte // see Hello
 }
 
 func openProgram(path string) (*program, error) {

@@ -55,14 +55,15 @@ const (
 
 // message is what supervisor and agent exchange, as CBOR. Unknown fields are ignored.
 type message struct {
-	Kind    kind     `cbor:"1,keyasint"`
-	ID      uint64   `cbor:"2,keyasint,omitempty"`
-	Key     string   `cbor:"3,keyasint,omitempty"`
-	Value   []byte   `cbor:"4,keyasint,omitempty"`
-	Number  int64    `cbor:"5,keyasint,omitempty"`
-	Failure *failure `cbor:"6,keyasint,omitempty"`
-	Hello   *Hello   `cbor:"7,keyasint,omitempty"`
-	Command *command `cbor:"8,keyasint,omitempty"`
+	Kind     kind     `cbor:"1,keyasint"`
+	ID       uint64   `cbor:"2,keyasint,omitempty"`
+	Key      string   `cbor:"3,keyasint,omitempty"`
+	Value    []byte   `cbor:"4,keyasint,omitempty"`
+	Number   int64    `cbor:"5,keyasint,omitempty"`
+	Failure  *failure `cbor:"6,keyasint,omitempty"`
+	Hello    *Hello   `cbor:"7,keyasint,omitempty"`
+	Command  *command `cbor:"8,keyasint,omitempty"`
+	Settings []byte   `cbor:"9,keyasint,omitempty"` // of kindReady, see Hello
 
 	files []int // descriptors that travel with it; the receiver owns its copies
 }
@@ -92,6 +93,9 @@ type Hello struct {
 	Generation uint32   `cbor:"5,keyasint"` // 1 for the first agent, and higher for each later one
 	Reason     Reason   `cbor:"6,keyasint"`
 	Detail     string   `cbor:"7,keyasint"` // how the previous agent failed, if it did
+	// Settings are those with which an agent of the same binary has last become ready; nil for the first
+	// agent and for that of a reload.
+	Settings []byte `cbor:"8,keyasint,omitempty"`
 }
 
 // command is a process to start.

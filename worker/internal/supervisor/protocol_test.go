@@ -32,7 +32,7 @@ func pair(t testing.TB) (a, b *conn) {
 	return a, b
 }
 
-// sample has every field, and text that is not UTF-8.
+// sample has the fields of every kind of request, and text that is not UTF-8.
 var sample = message{Kind: kindStart, ID: 2, Key: "k", Value: []byte{1}, Number: 3,
 	Failure: &failure{Text: "t", Op: "o", Errno: 5, LeaseExpired: true},
 	Hello: &Hello{Version: 1, PID: 4, Args: []string{"a"}, Data: []byte{5}, Generation: 6,

@@ -148,7 +148,7 @@ func (s *supervisor) exit(code int) { s.done, s.code = true, code }
 func (s *supervisor) start(p *program, reason Reason, detail string) error {
 	s.generation++
 	a, err := startAgent(p, Hello{Version: version, PID: os.Getpid(), Args: s.cfg.Args, Data: s.cfg.Data,
-		Generation: s.generation, Reason: reason, Detail: detail})
+		Generation: s.generation, Reason: reason, Detail: detail, Settings: p.settings})
 	if err != nil {
 		return err
 	}
@@ -226,7 +226,7 @@ func (s *supervisor) agentReady(a *agent, m message) {
 		s.dropPrevious()
 		s.previous, s.program = s.program, a.program
 	}
-	s.greetKey, s.greeting = m.Key, m.Value
+	s.program.settings, s.greetKey, s.greeting = m.Settings, m.Key, m.Value
 	s.state.memory.soon()
 	if s.stopGreeting != nil {
 		s.stopGreeting()
