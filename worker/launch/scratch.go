@@ -2,7 +2,6 @@ package launch
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -15,6 +14,7 @@ import (
 
 	"github.com/firesteel/firesteel/worker/account"
 	"github.com/firesteel/firesteel/worker/internal/supervisor"
+	"github.com/google/uuid"
 )
 
 // scratch manages the local directories: a private root in each configured directory
@@ -106,7 +106,7 @@ func makePrivate(parent, prefix string) (string, error) {
 	if err := os.MkdirAll(abs, 0o755); err != nil {
 		return "", err
 	}
-	dir := filepath.Join(abs, prefix+"-"+newUUID())
+	dir := filepath.Join(abs, prefix+"-"+uuid.NewString())
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		return "", err
 	}
@@ -290,12 +290,4 @@ func RemoveScratch(ctx context.Context, dirs []string, warn func(string, ...any)
 		}
 	}
 	return all
-}
-
-// newUUID returns a random (version 4) UUID.
-func newUUID() string {
-	var b [16]byte
-	_, _ = rand.Read(b[:]) // never fails
-	b[6], b[8] = b[6]&0x0f|0x40, b[8]&0x3f|0x80
-	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:])
 }
