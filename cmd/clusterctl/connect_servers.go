@@ -1,7 +1,9 @@
 package main
 
 import (
+	"cmp"
 	"context"
+	"os"
 
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/objects"
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
@@ -61,14 +63,14 @@ func runConnectStop(c *cli.Context) error {
 }
 
 // serverUser returns the user whose servers are meant by name. Without authentication, Connect clients send
-// the name of the local account.
+// the name in one of two variables, or none.
 func serverUser(ctx context.Context, c *cli.Context, cl *client.Client) (string, error) {
 	if c.IsSet("user") {
 		return c.String("user"), nil
 	}
 	p, err := whoami(ctx, cl)
 	if p.Everybody {
-		return userName(), err
+		return cmp.Or(os.Getenv("SPARK_USER"), os.Getenv("USER"), "anonymous"), err
 	}
 	return p.User, err
 }

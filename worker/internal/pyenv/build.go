@@ -23,6 +23,9 @@ import (
 //go:embed create.py
 var createScript string
 
+// requirementsFile appears in the installer's errors. Its line numbers are not those of the user's file.
+const requirementsFile = "merged-requirements.txt"
+
 // build builds an entry. The caller holds its lock, and removes it after an error.
 func (c *Cache) build(ctx context.Context, e entry, r *Request) error {
 	began := time.Now()
@@ -66,7 +69,7 @@ func (e entry) create(r *Request) error {
 		return err
 	}
 	return r.Account.Do(func() error {
-		return os.WriteFile(e.path("tmp", "requirements.txt"), []byte(r.Requirements+"\n"), 0o600)
+		return os.WriteFile(e.path("tmp", requirementsFile), []byte(r.Requirements+"\n"), 0o600)
 	})
 }
 
@@ -77,14 +80,14 @@ func (c *Cache) installCommand(e entry, env config.Env) (installer string, args 
 		uv, err := machine.LookPath(env, "uv")
 		if err == nil {
 			return "uv", []string{uv, "pip", "install", "--python", e.python(), "--no-cache", "--compile-bytecode",
-				"-r", "requirements.txt"}, nil
+				"-r", requirementsFile}, nil
 		}
 		if c.cfg.Installer == "uv" {
 			return "", nil, fmt.Errorf("spark.firesteel.worker.python.installer is uv: %w", err)
 		}
 	}
 	return "pip", []string{e.python(), "-m", "pip", "install", "--no-cache-dir", "--no-input",
-		"--disable-pip-version-check", "--no-warn-script-location", "-r", "requirements.txt"}, nil
+		"--disable-pip-version-check", "--no-warn-script-location", "-r", requirementsFile}, nil
 }
 
 func (e entry) run(ctx context.Context, r *Request, args ...string) error {

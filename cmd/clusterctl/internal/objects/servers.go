@@ -49,7 +49,7 @@ func FindServer(list *view.ServerList, user, name string) (id string, err error)
 	case id != "":
 		return id, nil
 	case others != nil:
-		return "", exit.Errorf(exit.NotFound, "Spark Connect server %q of user %q not found; use --user for that of %q",
+		return "", exit.Errorf(exit.NotFound, "Spark Connect server %q of user %q not found; did you mean --user %q?",
 			name, user, others[0])
 	}
 	return "", exit.Errorf(exit.NotFound, "Spark Connect server %q of user %q not found; see clusterctl connect list",
