@@ -155,12 +155,20 @@ func (w *webFixture) actions() {
 	via := w.follower()
 	act := func(page, key, shows string) {
 		w.Helper()
-		ask := chromedp.Click(chromedp.CSS(`[data-dialog="` + key + `"]`))
-		p.Do(chromedp.Navigate(via.Web()+page), ask, chromedp.KeyEvent("\r")) // the safe answer has the focus
+		button := `[data-dialog="` + key + `"]`
+		// One script finds and clicks the button: a live update can replace it between two commands.
+		ask := func() {
+			browser.Get(p, chromedp.Evaluate[bool](`(document.querySelector('`+button+`').click(), true)`))
+		}
+		p.Do(chromedp.Navigate(via.Web() + page))
+		p.WaitText(button, "")
+		ask()
+		p.Do(chromedp.KeyEvent("\r")) // the safe answer has the focus
 		if browser.Get(p, chromedp.Evaluate[int](`document.querySelectorAll('dialog[open]').length`)) != 0 {
 			w.Errorf("%s: Enter does not close the question", key)
 		}
-		p.Do(ask, chromedp.Click(chromedp.CSS(`dialog[open] :is(button.danger, button.go)`)))
+		ask()
+		p.Do(chromedp.Click(chromedp.CSS(`dialog[open] :is(button.danger, button.go)`)))
 		p.WaitText("main", shows)
 	}
 	act("/app/?appId="+w.app, "kill-app", "KILLED")
