@@ -65,7 +65,7 @@ const MaxServiceText = 256
 
 // firesteelWorkerLabel is required of the worker of a server, since stock Spark workers lack the launcher.
 // It is not a valid label, so no worker can announce it; see Worker.HasLabels.
-const firesteelWorkerLabel = "(Firesteel worker)"
+const firesteelWorkerLabel = "(firesteel-worker)"
 
 func (k ServiceKey) valid() bool {
 	return k.Kind != "" && max(len(k.Kind), len(k.User), len(k.Name)) <= MaxServiceText

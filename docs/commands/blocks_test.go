@@ -32,7 +32,7 @@ sudo true
 	if err != nil || len(blocks) != 2 || blocks[0] != want[0] || blocks[1] != want[1] {
 		t.Errorf("got %+v, %v", blocks, err)
 	}
-	for _, bad := range []string{"\n    indented", "```\nno language\n```", "```python\nunknown\n```"} {
+	for _, bad := range []string{"\n    indented", "```\nno language\n```", "```shell\nunknown\n```"} {
 		if _, err := parse("p.md", bad); err == nil {
 			t.Errorf("%q was taken", bad)
 		}

@@ -31,7 +31,11 @@ func TestLogsAreFollowed(t *testing.T) {
 	}
 	read := func(r *clusterpb.ReadLogRequest) (*clusterpb.ReadLogReply, error) {
 		s := steps[min(at, len(steps)-1)]
-		at++
+		if r.GetExactRun() { // what the replaced run wrote last
+			s = step{run: r.GetDriverId(), text: "one!"}
+		} else {
+			at++
+		}
 		if s.err != nil {
 			return nil, s.err
 		}
@@ -50,7 +54,7 @@ func TestLogsAreFollowed(t *testing.T) {
 	if err := l.run(t.Context(), -1, true); err != nil {
 		t.Fatal(err)
 	}
-	if got := out.String(); got != "onetwoore" {
+	if got := out.String(); got != "one!twoore" {
 		t.Errorf("printed %q", got)
 	}
 	for _, want := range []string{"on no worker now; retrying", "switching to the log of r2 on worker w",
