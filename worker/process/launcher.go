@@ -20,14 +20,19 @@ var errLauncherClosed = errors.New("the launcher is closed")
 // because Linux sends the parent death signal when the thread that forked ends, not the process: a
 // child started from an ordinary goroutine could be killed when the Go runtime ends its thread.
 type Launcher struct {
-	guard       *guard.Guard // nil for none
-	tag         guard.Tag    // prefix of the children's tags if there is no guard; "" for none
-	tags        atomic.Uint64
-	beforeStart func() // set with tag
-	requests    chan launchRequest
-	quit        chan struct{}
-	done        chan struct{}
-	once        sync.Once
+	guard    *guard.Guard // nil for none
+	tagging  *tagging     // used if there is no guard; nil for none
+	requests chan launchRequest
+	quit     chan struct{}
+	done     chan struct{}
+	once     sync.Once
+}
+
+// tagging numbers the children of a process whose parent cleans up after it.
+type tagging struct {
+	prefix      guard.Tag
+	count       atomic.Uint64
+	beforeStart func()
 }
 
 type launchRequest struct {
@@ -48,7 +53,7 @@ func NewLauncher(g *guard.Guard) *Launcher {
 // children begin with prefix, which ends in a slash. beforeStart is called before each child starts.
 func NewTaggingLauncher(prefix guard.Tag, beforeStart func()) *Launcher {
 	l := NewLauncher(nil)
-	l.tag, l.beforeStart = prefix, beforeStart
+	l.tagging = &tagging{prefix: prefix, beforeStart: beforeStart}
 	return l
 }
 
@@ -57,9 +62,9 @@ func (l *Launcher) newTag() guard.Tag {
 	switch {
 	case l.guard != nil:
 		return l.guard.NewTag()
-	case l.tag != "":
-		l.beforeStart()
-		return l.tag + guard.Tag(strconv.FormatUint(l.tags.Add(1), 10))
+	case l.tagging != nil && l.tagging.prefix != "":
+		l.tagging.beforeStart()
+		return l.tagging.prefix + guard.Tag(strconv.FormatUint(l.tagging.count.Add(1), 10))
 	}
 	return ""
 }
