@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"context"
 	"fmt"
 	"net/url"
 	"strings"
@@ -156,12 +157,17 @@ func (w *webFixture) actions() {
 	act := func(page, key, shows string) {
 		w.Helper()
 		button := `[data-dialog="` + key + `"]`
-		// One script finds and clicks the button: a live update can replace it between two commands.
+		// A live update can replace the button, or remove it for a moment; none does while its dialog is open.
 		ask := func() {
-			browser.Get(p, chromedp.Evaluate[bool](`(document.querySelector('`+button+`').click(), true)`))
+			const click = `')?.click(), document.querySelector('dialog[open]') !== null)`
+			w.must(client.Poll(w.ctx, "the dialog "+key, func(context.Context) error {
+				if !browser.Get(p, chromedp.Evaluate[bool](`(document.querySelector('`+button+click)) {
+					return fmt.Errorf("the page has:\n%s", p.Text("main"))
+				}
+				return nil
+			}))
 		}
 		p.Do(chromedp.Navigate(via.Web() + page))
-		p.WaitText(button, "")
 		ask()
 		p.Do(chromedp.KeyEvent("\r")) // the safe answer has the focus
 		if browser.Get(p, chromedp.Evaluate[int](`document.querySelectorAll('dialog[open]').length`)) != 0 {

@@ -66,7 +66,7 @@ func (s *Server) live(w http.ResponseWriter, r *http.Request) {
 	sent := map[string]template.HTML{}
 	leader := ""
 	for n := 0; ; n++ {
-		now := s.rendering(r)
+		now := s.rendering(r, n == 0)
 		if now.gone && n > 0 {
 			send("gone", nil)
 			return
@@ -138,14 +138,18 @@ func (c *renderings) at(second int64, key string) *rendering {
 	return out
 }
 
-// rendering returns the page that a stream keeps up to date.
-func (s *Server) rendering(r *http.Request) *rendering {
+// rendering returns the page that a stream keeps up to date. A stream begins with a fresh one: the shared
+// one can be older than the page that the browser has just loaded.
+func (s *Server) rendering(r *http.Request, fresh bool) *rendering {
 	path := strings.TrimPrefix(r.URL.Path, "/live")
 	key := fmt.Sprint(s.atOwnAddress(r), s.cfg.Actions.MayOperate(r), path, "?", r.URL.RawQuery)
 	if c := access.CallerOf(r.Context()); c != nil { // a page depends on what its reader may do and read
 		key = fmt.Sprintf("%q %q %t %s", c, c.Groups, access.ReadsAll(r.Context()), key)
 	}
-	out := s.cache.at(s.cfg.Now().Unix(), key)
+	out := &rendering{}
+	if !fresh {
+		out = s.cache.at(s.cfg.Now().Unix(), key)
+	}
 	out.once.Do(func() {
 		asked := r.Clone(r.Context())
 		asked.URL.Path, asked.URL.RawPath = path, ""

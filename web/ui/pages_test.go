@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"context"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
@@ -112,7 +113,7 @@ func TestPartsHaveTheirIDs(t *testing.T) {
 		s := newServer(f, config.Master{})
 		for path := range crawl(t, s, "/") {
 			live, _, _ := strings.Cut("/live"+path, "#")
-			r := s.rendering(httptest.NewRequest(http.MethodGet, live, nil))
+			r := s.rendering(httptest.NewRequest(http.MethodGet, live, nil), false)
 			if len(r.elements) == 0 {
 				t.Errorf("%s has no elements", path)
 			}
@@ -123,6 +124,21 @@ func TestPartsHaveTheirIDs(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+// A stream must not take a page back to an earlier state of the same second.
+func TestStreamBeginsWithThePresentState(t *testing.T) {
+	t.Parallel()
+	s := newServer(busy(t), config.Master{})
+	earlier := s.rendering(newRequest("/live/"), false)
+	earlier.elements = []element{{"quorum", "outdated"}}
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel() // the stream ends after its first event
+	w := httptest.NewRecorder()
+	s.live(w, newRequest("/live/").WithContext(ctx))
+	if got := w.Body.String(); !strings.Contains(got, "Leader ") || strings.Contains(got, "outdated") {
+		t.Errorf("the stream begins with %.300s", got)
 	}
 }
 
