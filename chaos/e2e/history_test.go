@@ -55,15 +55,7 @@ func (u *tenant) loaded(url string) (int, string) {
 // TestSparkUIAfterDriverCrash: on a secured cluster without any history setting, the owner of a crashed
 // cluster-mode application clicks its Spark UI link and sees its pages. Another user does not.
 func TestSparkUIAfterDriverCrash(t *testing.T) {
-	if os.Getuid() != 0 {
-		t.Skip("only root can run programs as others")
-	}
-	dir := t.TempDir()
-	binary := filepath.Join(dir, "clusterd")
-	script := strings.NewReplacer("CLUSTERD", suite.binary, "VIEW", filepath.Join(dir, "home")).Replace(reachable)
-	if err := os.WriteFile(binary, []byte(script), 0o755); err != nil {
-		t.Fatal(err)
-	}
+	binary := reachableBinary(t)
 	admin, program := startForHistory(t, cluster.Config{Secure: true, Binary: binary})
 	ana, bob, r := newTenant(admin, 1, "ana"), newTenant(admin, 2, "bob"), suite.releases[len(suite.releases)-1]
 	driver, ok := ana.sh(r, "clusterctl driver submit --spark-version "+r.Version+" --total-executor-cores 1 "+

@@ -85,15 +85,7 @@ func (u *tenant) get(url string) (int, string) {
 // Unix account for each user, in cluster and in client mode. Logs, files, the secret and the Spark UI of one
 // user are closed to another, unless they are shared.
 func TestPrivacyOfManagedUsers(t *testing.T) {
-	if os.Getuid() != 0 {
-		t.Skip("only root can run programs as others")
-	}
-	dir := t.TempDir()
-	binary := filepath.Join(dir, "clusterd")
-	script := strings.NewReplacer("CLUSTERD", suite.binary, "VIEW", filepath.Join(dir, "home")).Replace(reachable)
-	if err := os.WriteFile(binary, []byte(script), 0o755); err != nil {
-		t.Fatal(err)
-	}
+	binary := reachableBinary(t)
 	s := newMasters(t, cluster.Config{Secure: true, Workers: 1, Cores: 4, Memory: 8192, Homes: suite.releases,
 		Binary: binary})
 	program, stop := filepath.Join(s.Cluster.Run.Dir, "whoami.py"), filepath.Join(s.Cluster.Run.Dir, "stop")
@@ -184,4 +176,19 @@ func TestWorkerThatCannotIsolate(t *testing.T) {
 			t.Errorf("%s prints %s", args, all)
 		}
 	}
+}
+
+// reachableBinary returns a clusterd that runs through the script reachable. It skips the test without root.
+func reachableBinary(t *testing.T) string {
+	t.Helper()
+	if os.Getuid() != 0 {
+		t.Skip("only root can run programs as others")
+	}
+	dir := t.TempDir()
+	binary := filepath.Join(dir, "clusterd")
+	script := strings.NewReplacer("CLUSTERD", suite.binary, "VIEW", filepath.Join(dir, "home")).Replace(reachable)
+	if err := os.WriteFile(binary, []byte(script), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	return binary
 }

@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/firesteel/firesteel/chaos/client"
@@ -24,15 +23,8 @@ var uploadedProgram []byte
 // follows it. The local files are deleted, the leader is killed and the driver's worker stops. The relaunched
 // driver and its executor get all files, under the user's own account.
 func TestUploadLocal(t *testing.T) {
-	if os.Getuid() != 0 {
-		t.Skip("only root can run programs as others")
-	}
+	binary := reachableBinary(t)
 	dir, release := t.TempDir(), suite.releases[len(suite.releases)-1]
-	binary := filepath.Join(dir, "clusterd")
-	script := strings.NewReplacer("CLUSTERD", suite.binary, "VIEW", filepath.Join(dir, "home")).Replace(reachable)
-	if err := os.WriteFile(binary, []byte(script), 0o755); err != nil {
-		t.Fatal(err)
-	}
 	s := newMasters(t, cluster.Config{Secure: true, Workers: 2, Cores: 2, Memory: 4096, Homes: suite.releases,
 		Binary: binary})
 	s.must(errors.Join(os.Chmod(s.Cluster.Run.Dir, 0o755), s.Start()))
