@@ -111,7 +111,7 @@ func effectiveValues(t *testing.T, load func() (any, *config.Conf, error)) (any,
 	return settings, values
 }
 
-// The settings for users in docs/operations/authentication.md keep the encryption of clusterd init.
+// The settings for users in docs/operations/security.md keep the encryption of clusterd init.
 func TestAuthenticateKeepsEncryption(t *testing.T) {
 	t.Parallel()
 	for options, want := range map[string]bool{

@@ -108,7 +108,7 @@ spark.master.ui.title: cluster name shown in the web UI
 spark.master.ui.visibleEnvVarPrefixes: prefixes of the environment variables that the web UI shows
 spark.master.useAppNameAsAppId.enabled: use an application's name as its ID
 spark.master.useDriverIdAsAppName.enabled: use the driver ID as the name of a cluster-mode application
-spark.firesteel.authenticate.usersFile: [users file](../operations/authentication.md#users-file) with one user and secret per line
+spark.firesteel.authenticate.usersFile: [users file](../operations/security.md#users-file) with one user and secret per line
 spark.firesteel.authenticate.previousSecret: old secret that is still accepted during a rotation
 spark.firesteel.authenticate.required: if false, also accept applications without a secret; for enabling authentication on a running cluster
 spark.firesteel.authenticate.sparkWorkers: accept stock Spark Workers; false by default after clusterd init

@@ -117,7 +117,7 @@ func TestReference(t *testing.T) {
 	reference.Check(t, "../../docs/reference/access.md", reference.Note+`# Who may do what
 
 On a cluster with authentication. Each role may do what those before it may: viewer, submitter, operator,
-administrator. Masters may do everything. [Security](../operations/security.md) explains tokens and roles.
+administrator. Masters may do everything. [Managing users](../operations/users.md) explains tokens and roles.
 
 ## gRPC, port 7078
 

@@ -43,7 +43,7 @@ func Examine(ctx context.Context, cl *client.Client, o Options) (*Report, error)
 		out.add(d.workerStates()...)
 		if warning := d.status.IsolationWarning; warning != "" {
 			out.add(diagnose.Finding{Check: "isolation", Level: diagnose.Warning, Text: warning,
-				Advice: "see docs/operations/privacy.md"})
+				Advice: "see docs/operations/security.md#if-a-worker-cannot-isolate-users"})
 		}
 	}
 	role := roleOf(ctx, cl)
