@@ -20,7 +20,7 @@
 //     that can be cut, diskfault gives them disks that fail, and spark finds installed Spark
 //     releases and runs jobs with them.
 //
-// Command gencanary makes the small job of clusterctl doctor with a Spark release.
+// Command internal/genjars rebuilds the jars that Firesteel embeds.
 //
 // No package of the product imports them, except in tests.
 package chaos

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/chaos/proc"
-	"github.com/firesteel/firesteel/internal/servicejar"
+	"github.com/firesteel/firesteel/internal/jars"
 )
 
 // ConnectArgs are the Config.MasterArgs that turn on the Spark Connect gateway.
@@ -72,6 +72,6 @@ func (c *Cluster) relayToLeader(ctx context.Context, client net.Conn) {
 func (c *Cluster) ConnectServers() ([]proc.Info, error) {
 	all, err := c.Run.Alive()
 	return slices.DeleteFunc(all, func(i proc.Info) bool {
-		return !strings.HasSuffix(strings.TrimSpace(i.Command), " "+servicejar.ConnectClass)
+		return !strings.HasSuffix(strings.TrimSpace(i.Command), " "+jars.Connect.Class)
 	}), err
 }

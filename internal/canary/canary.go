@@ -1,16 +1,13 @@
-// Package canary holds the smallest Spark program that needs a whole cluster: a driver in cluster
+// Package canary serves the smallest Spark program that needs a whole cluster: a driver in cluster
 // mode whose two tasks run on an executor. Masters serve its jar, and clusterctl doctor submits it.
-//
-// canary.jar is made from Canary.java by
-//
-//	go run ./chaos/gencanary
 package canary
 
 import (
 	"bytes"
-	_ "embed"
 	"net/http"
 	"time"
+
+	"github.com/firesteel/firesteel/internal/jars"
 )
 
 const (
@@ -18,17 +15,10 @@ const (
 	Path = "/v1/canary.jar"
 	// Name is that of the application.
 	Name = "clusterctl doctor"
-	// MainClass is the class to start.
-	MainClass = "Canary"
-	// SourceSum names the file in the jar that has the SHA-256 of Canary.java.
-	SourceSum = "Canary.java.sha256"
 )
 
-//go:embed canary.jar
-var jar []byte
-
 // Jar returns the jar.
-func Jar() *bytes.Reader { return bytes.NewReader(jar) }
+func Jar() *bytes.Reader { return bytes.NewReader(jars.Canary.Bytes()) }
 
 // Handler serves the jar.
 func Handler() http.Handler {

@@ -17,6 +17,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/firesteel/firesteel/internal/jars"
 	"github.com/firesteel/firesteel/worker/account"
 	"github.com/firesteel/firesteel/worker/fetch/internal/hadoopjvm"
 )
@@ -115,7 +116,7 @@ func jvmCommand(home Home, jar string, private bool) (*exec.Cmd, error) {
 		args = append(args, "-Duser.home=/")
 		delete(env, "HOME")
 	}
-	args = append(args, "-cp", strings.Join(classPath, ":"), hadoopjvm.MainClass)
+	args = append(args, "-cp", strings.Join(classPath, ":"), jars.HadoopFetch.Class)
 	return &exec.Cmd{Path: args[0], Args: args, Env: append([]string{}, env.List()...), Dir: "/"}, nil
 }
 

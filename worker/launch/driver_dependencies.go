@@ -12,11 +12,11 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/jars"
 	"github.com/firesteel/firesteel/internal/util/redact"
 	"github.com/firesteel/firesteel/spark/auth"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/worker/fetch"
-	"github.com/firesteel/firesteel/worker/internal/packagejars"
 	"github.com/firesteel/firesteel/worker/internal/unpack"
 )
 
@@ -104,11 +104,11 @@ func (s DriverSpec) withPackagesForExecutors(dir string) (DriverSpec, error) {
 		return s, nil
 	}
 	jar := filepath.Join(dir, ".firesteel-packages.jar")
-	if err := os.WriteFile(jar, []byte(packagejars.Jar), 0o600); err != nil {
+	if err := os.WriteFile(jar, jars.Packages.Bytes(), 0o600); err != nil {
 		return s, fmt.Errorf("write the launcher for spark.jars.packages: %w", err)
 	}
 	c.ClassPath = append(slices.Clone(c.ClassPath), jar)
-	c.Arguments = slices.Insert(slices.Clone(c.Arguments), mainArgument, packagejars.MainClass,
+	c.Arguments = slices.Insert(slices.Clone(c.Arguments), mainArgument, jars.Packages.Class,
 		c.Arguments[mainArgument-1])
 	return s, nil
 }

@@ -56,7 +56,7 @@ func (s DriverSpec) withService(dir string) (DriverSpec, error) {
 		return s, fmt.Errorf("the master sent no token for the %s server", s.Service.Kind)
 	}
 	jar := filepath.Join(dir, serviceJarFile)
-	if err := os.WriteFile(jar, []byte(program.Jar), 0o600); err != nil {
+	if err := os.WriteFile(jar, program.Jar.Bytes(), 0o600); err != nil {
 		return s, fmt.Errorf("write the launcher of the server: %w", err)
 	}
 	env := map[string]string{}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/firesteel/firesteel/internal/jars"
 	"github.com/firesteel/firesteel/internal/uifilter"
 )
 
@@ -18,7 +19,7 @@ const uiFiltersKey = "spark.ui.filters"
 func (s DriverSpec) withoutInheritedUIFilter() DriverSpec {
 	c := &s.Command
 	c.JavaOpts, c.Arguments = slices.Clone(c.JavaOpts), slices.Clone(c.Arguments)
-	for _, class := range []string{uifilter.JavaxClass, uifilter.JakartaClass} {
+	for _, class := range []string{jars.UIFilter.Class, jars.UIFilter.JakartaClass} {
 		setting := uiFiltersKey + "=" + class
 		c.JavaOpts = slices.DeleteFunc(c.JavaOpts, func(option string) bool { return option == "-D"+setting })
 		if i := slices.Index(c.Arguments, setting); i > 0 && c.Arguments[i-1] == "--conf" {
@@ -38,12 +39,12 @@ func (s DriverSpec) withUIFilter(dir string) (DriverSpec, error) {
 		return s, nil
 	}
 	jar := filepath.Join(dir, ".firesteel-ui-filter.jar")
-	if err := os.WriteFile(jar, []byte(uifilter.Jar), 0o600); err != nil {
+	if err := os.WriteFile(jar, jars.UIFilter.Bytes(), 0o600); err != nil {
 		return s, fmt.Errorf("write the filter for the driver's web UI: %w", err)
 	}
-	class := uifilter.JavaxClass
+	class := jars.UIFilter.Class
 	if isSpark4(filepath.Join(s.SparkHome, "jars")) {
-		class = uifilter.JakartaClass
+		class = jars.UIFilter.JakartaClass
 	}
 	c.ClassPath = append(slices.Clone(c.ClassPath), jar)
 	c.JavaOpts = append(c.JavaOpts, "-D"+key+"="+class)

@@ -1,10 +1,12 @@
 package launch
 
 import (
+	"bytes"
 	"os"
 	"slices"
 	"testing"
 
+	"github.com/firesteel/firesteel/internal/jars"
 	"github.com/firesteel/firesteel/internal/uifilter"
 	"github.com/firesteel/firesteel/spark/messages"
 )
@@ -13,10 +15,10 @@ func TestUIFilter(t *testing.T) {
 	t.Parallel()
 	const key = "spark.ui.filters"
 	for _, c := range []struct{ token, own, want string }{
-		{token: "t", want: uifilter.JavaxClass},
+		{token: "t", want: jars.UIFilter.Class},
 		{token: "t", own: "com.example.SSO", want: "com.example.SSO"},
-		{token: "t", own: uifilter.JakartaClass, want: uifilter.JavaxClass}, // submitted by another driver
-		{own: uifilter.JavaxClass},
+		{token: "t", own: jars.UIFilter.JakartaClass, want: jars.UIFilter.Class}, // submitted by another driver
+		{own: jars.UIFilter.Class},
 		{},
 	} {
 		spec := DriverSpec{UIToken: c.token, Command: messages.Command{JavaOpts: []string{"-D" + key + "=" + c.own},
@@ -26,10 +28,10 @@ func TestUIFilter(t *testing.T) {
 			!slices.Contains(got.Command.Arguments, key+"="+c.want) {
 			t.Errorf("%+v: %+v, %v", c, got.Command, err)
 		}
-		if c.want != uifilter.JavaxClass {
+		if c.want != jars.UIFilter.Class {
 			continue
 		}
-		if jar, err := os.ReadFile(got.Command.ClassPath[0]); string(jar) != uifilter.Jar ||
+		if jar, err := os.ReadFile(got.Command.ClassPath[0]); !bytes.Equal(jar, jars.UIFilter.Bytes()) ||
 			got.Command.Environment[uifilter.Variable] != c.token {
 			t.Errorf("no filter or no token: %+v, %v", got.Command, err)
 		}

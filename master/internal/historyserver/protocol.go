@@ -14,13 +14,24 @@ import (
 	"github.com/firesteel/firesteel/master/internal/services"
 )
 
+// The protocol of internal/jars/HistoryService.java: a master opens one connection for each command.
+// It sends a line of URL-encoded words: the server's token, the command, a key that identifies the
+// application, and arguments.
+//
+//	has KEY                    is the application loaded?
+//	open KEY APP-ID NAME DIR   load it from the log with the base name NAME in the directory with the URI DIR
+//	put KEY APP-ID NAME SIZE   the same from a zip file of SIZE bytes, which follows the line
+//	serve KEY                  the rest of the connection is HTTP to the application's History Server
+//
+// The reply is a line: "ok", "missing", or "error" and a text.
+
 // errMissing is the reply of a server that has not loaded an application, or does not find its log.
 var errMissing = errors.New("the History Server does not have the application")
 
 // maxReply bounds the line that a server replies with, in bytes.
 const maxReply = 8 << 10
 
-// call sends a command that needs no connection afterwards. See package historyjar for the protocol.
+// call sends a command that needs no connection afterwards.
 func (h *History) call(ctx context.Context, s services.Server, body func(io.Writer) error, words ...string) error {
 	conn, err := h.connect(ctx, s, body, words...)
 	if err != nil {

@@ -120,7 +120,7 @@ func (m *Manager) request(spec Spec) rest.Request {
 	for _, key := range []string{"spark.driver.supervise", "spark.master", "spark.remote", "spark.api.mode"} {
 		delete(properties, key)
 	}
-	return rest.Request{MainClass: servicejar.Programs[string(spec.Kind)].MainClass, Args: spec.Args,
+	return rest.Request{MainClass: servicejar.Programs[string(spec.Kind)].Jar.Class, Args: spec.Args,
 		ClientVersion: spec.Version, Properties: properties, Environment: environment}
 }
 

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
-	_ "embed"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -16,25 +15,20 @@ import (
 	"sync"
 	"time"
 
+	"github.com/firesteel/firesteel/internal/jars"
 	"github.com/firesteel/firesteel/internal/util/diskspace"
 	"github.com/firesteel/firesteel/internal/util/units"
 	"github.com/firesteel/firesteel/worker/internal/helper"
 )
 
 const (
-	// trainingClass is the main class of training.jar, which go run ./chaos/internal/genjars makes.
-	trainingClass = "FiresteelTraining"
-
 	// buildTimeout is long because a build yields the CPU to executors.
 	buildTimeout = 2 * time.Hour
 	// minFreeBytes is the disk space without which no build starts.
 	minFreeBytes = 2 << 30
 )
 
-//go:embed training.jar
-var trainingJar []byte
-
-var trainingSum = sync.OnceValue(func() [sha256.Size]byte { return sha256.Sum256(trainingJar) })
+var trainingSum = sync.OnceValue(func() [sha256.Size]byte { return sha256.Sum256(jars.Training.Bytes()) })
 
 // builder builds one entry.
 type builder struct {
@@ -80,12 +74,12 @@ func (c *Cache) build(ctx context.Context, t target) error {
 
 // writeEntry writes the files of an entry. trained is the class list of the other heap layout, or "".
 func (b *builder) writeEntry(ctx context.Context, entry, trained string) error {
-	jars, err := expand(b.home.Jars)
+	files, err := expand(b.home.Jars)
 	if err != nil {
 		return err
 	}
 	var more strings.Builder
-	index, err := indexJars(jars, func(file string) {
+	index, err := indexJars(files, func(file string) {
 		if class, ok := untrainedClass(file); ok {
 			more.WriteString(class + "\n")
 		}
@@ -128,14 +122,14 @@ func (b *builder) train(ctx context.Context) (string, error) {
 	}, "\n")
 	// Spark's in-process Worker writes below SPARK_HOME, so that is the build directory.
 	if err := errors.Join(os.WriteFile(filepath.Join(b.dir, "training.conf"), []byte(settings), 0o600),
-		os.WriteFile(filepath.Join(b.dir, "training.jar"), trainingJar, 0o600),
+		os.WriteFile(filepath.Join(b.dir, "training.jar"), jars.Training.Bytes(), 0o600),
 		os.Symlink(filepath.Join(b.home.Dir, "jars"), filepath.Join(b.dir, "jars"))); err != nil {
 		return "", err
 	}
 	classPath := strings.Trim(strings.Join(b.home.Jars, ":")+":"+b.home.Env["SPARK_DIST_CLASSPATH"], ":")
 	if err := b.java(ctx, slices.Concat(strings.Fields(quick), b.home.ModuleOptions, []string{
 		"-Xmx768m", "-Djava.io.tmpdir=" + b.dir, "-Duser.home=" + b.dir, "-cp", classPath,
-		"org.apache.spark.deploy.SparkSubmit", "--properties-file", "training.conf", "--class", trainingClass,
+		"org.apache.spark.deploy.SparkSubmit", "--properties-file", "training.conf", "--class", jars.Training.Class,
 		"training.jar", filepath.Join(b.dir, "output"),
 	})...); err != nil {
 		return "", err

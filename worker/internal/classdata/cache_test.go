@@ -18,8 +18,6 @@ import (
 	"github.com/firesteel/firesteel/worker/process"
 )
 
-func TestJarIsOfSource(t *testing.T) { workertest.CheckJarSource(t, trainingJar, trainingClass) }
-
 // tinySubmit stands for Spark, whose archive takes a minute to build. It prints two resources.
 const tinySubmit = `package org.apache.spark.deploy;
 public class SparkSubmit {

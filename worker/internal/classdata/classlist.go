@@ -3,6 +3,8 @@ package classdata
 import (
 	"slices"
 	"strings"
+
+	"github.com/firesteel/firesteel/internal/jars"
 )
 
 // untrained are the prefixes of classes that are archived although the training does not load them: it
@@ -40,7 +42,7 @@ func mergeClassLists(lists ...string) string {
 		for line := range strings.Lines(list) {
 			line, complete := strings.CutSuffix(line, "\n")
 			if !complete || strings.HasPrefix(line, "#") || strings.Contains(line, " source: ") ||
-				strings.Contains(line, trainingClass) {
+				strings.Contains(line, jars.Training.Class) {
 				continue
 			}
 			if line, _, _ = strings.Cut(line, " id: "); line != "" && !seen[line] {

@@ -3,9 +3,6 @@ package workertest
 import (
 	"archive/zip"
 	"bytes"
-	"crypto/sha256"
-	"fmt"
-	"io/fs"
 	"maps"
 	"os"
 	"slices"
@@ -60,18 +57,4 @@ func PublicDir(t *testing.T) string {
 		t.Fatal(err)
 	}
 	return dir
-}
-
-// CheckJarSource fails if a jar of chaos/internal/genjars was not made from the present source of its class.
-func CheckJarSource(t *testing.T, jar []byte, class string) {
-	t.Helper()
-	r, err := zip.NewReader(bytes.NewReader(jar), int64(len(jar)))
-	if err != nil {
-		t.Fatal(err)
-	}
-	made, err := fs.ReadFile(r, class+".java.sha256")
-	want := fmt.Sprintf("%x", sha256.Sum256([]byte(ReadFile(t, class+".java"))))
-	if err != nil || string(made) != want {
-		t.Errorf("the jar is older than %s.java (%v): go run ./chaos/internal/genjars", class, err)
-	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/overview"
 	"github.com/firesteel/firesteel/internal/canary"
 	"github.com/firesteel/firesteel/internal/diagnose"
+	"github.com/firesteel/firesteel/internal/jars"
 	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/spark/releases"
@@ -131,7 +132,7 @@ func (r *canaryRun) runCommand(ctx context.Context) diagnose.Finding {
 }
 
 func (r *canaryRun) submit(ctx context.Context, jar string) error {
-	request := &clusterpb.SubmitDriverRequest{AppResource: jar, MainClass: canary.MainClass, Properties: canarySettings,
+	request := &clusterpb.SubmitDriverRequest{AppResource: jar, MainClass: jars.Canary.Class, Properties: canarySettings,
 		SparkVersion: r.version, IdempotencyKey: "doctor-" + rand.Text()}
 	reply, err := r.cl.Admin().SubmitDriver(ctx, request)
 	r.out.Driver = reply.GetDriverId()

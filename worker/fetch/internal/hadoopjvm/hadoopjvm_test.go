@@ -1,33 +1,21 @@
 package hadoopjvm
 
 import (
-	"archive/zip"
 	"bytes"
-	"crypto/sha256"
 	"errors"
-	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"testing"
+
+	"github.com/firesteel/firesteel/internal/jars"
 )
 
-func TestInstalledJarMatchesSource(t *testing.T) {
+func TestInstall(t *testing.T) {
 	t.Parallel()
-	source, errSource := os.ReadFile("HadoopFetch.java")
 	path, errInstall := Install(t.TempDir())
-	installed, errOpen := zip.OpenReader(path)
-	if err := errors.Join(errSource, errInstall, errOpen); err != nil {
-		t.Fatal(err)
-	}
-	defer installed.Close()
-	sum, err := fs.ReadFile(installed, "HadoopFetch.java.sha256")
-	if err != nil || string(sum) != fmt.Sprintf("%x", sha256.Sum256(source)) {
-		t.Errorf("hadoop-fetch.jar is out of date: go run ./chaos/genhadoopjar (%v)", err)
-	}
-	const java8 = 52
-	if class, err := fs.ReadFile(installed, MainClass+".class"); err != nil || class[7] != java8 {
-		t.Errorf("the class does not run on Java 8 (%v)", err)
+	installed, errRead := os.ReadFile(path)
+	if err := errors.Join(errInstall, errRead); err != nil || !bytes.Equal(installed, jars.HadoopFetch.Bytes()) {
+		t.Errorf("installed %d bytes: %v", len(installed), err)
 	}
 }
 

@@ -1,31 +1,22 @@
-// Package hadoopjvm holds the Java program that reads a file with the Hadoop libraries of a Spark
-// home, and the worker's side of its protocol.
-//
-// hadoop-fetch.jar runs on Java 8 and later. It is built from HadoopFetch.java by
-//
-//	go run ./chaos/genhadoopjar
+// Package hadoopjvm installs the Java program that reads a file with the Hadoop libraries of a Spark
+// home, and implements the worker's side of its protocol.
 package hadoopjvm
 
 import (
 	"bytes"
 	"crypto/sha256"
-	_ "embed"
 	"fmt"
 	"os"
 	"path/filepath"
 
+	"github.com/firesteel/firesteel/internal/jars"
 	"github.com/firesteel/firesteel/internal/util/atomicfile"
 )
-
-// MainClass is the class to start.
-const MainClass = "HadoopFetch"
-
-//go:embed hadoop-fetch.jar
-var jar []byte
 
 // Install writes the jar into dir, readable by all accounts, and returns its path. The name depends
 // on the content, so workers of different versions can share the directory.
 func Install(dir string) (string, error) {
+	jar := jars.HadoopFetch.Bytes()
 	sum := sha256.Sum256(jar)
 	path := filepath.Join(dir, fmt.Sprintf(".hadoop-fetch-%x.jar", sum[:6]))
 	if have, err := os.ReadFile(path); err == nil && bytes.Equal(have, jar) {

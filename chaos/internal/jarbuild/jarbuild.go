@@ -1,0 +1,59 @@
+// Package jarbuild compiles the jars of package jars with the Spark releases that scripts/setup
+// installs.
+package jarbuild
+
+import (
+	"context"
+	"fmt"
+	"log"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/firesteel/firesteel/chaos/spark"
+	"github.com/firesteel/firesteel/internal/jars"
+)
+
+const dir = "internal/jars"
+
+// Main rebuilds the named jar files, or all of them if none is named, and exits if that fails. It
+// must run at the top of the repository.
+func Main(files ...string) {
+	log.SetFlags(0)
+	for _, file := range files {
+		if !slices.ContainsFunc(jars.All, func(j jars.Jar) bool { return j.File == file }) {
+			log.Fatalf("unknown jar %q: specify the name of a jar file in %s", file, dir)
+		}
+	}
+	for _, jar := range jars.All {
+		if len(files) > 0 && !slices.Contains(files, jar.File) {
+			continue
+		}
+		if err := build(context.Background(), jar); err != nil {
+			log.Fatalf("cannot build %s: %v", jar.File, err)
+		}
+	}
+}
+
+func build(ctx context.Context, jar jars.Jar) error {
+	source, err := os.ReadFile(filepath.Join(dir, jar.Source))
+	if err != nil {
+		return fmt.Errorf("%w: run this command at the top of the repository", err)
+	}
+	classes := []spark.Class{{Name: jar.Class, Source: string(source)}}
+	if jar.JakartaClass != "" {
+		classes = append(classes,
+			spark.Class{Name: jar.JakartaClass, Source: strings.ReplaceAll(string(source), "javax", "jakarta")})
+	}
+	for i, class := range classes {
+		version := spark.DefaultVersions[0]
+		if jar.Spark4 || class.Name == jar.JakartaClass {
+			version = spark.DefaultVersions[len(spark.DefaultVersions)-1]
+		}
+		if classes[i].Release, err = spark.Find(version); err != nil {
+			return err
+		}
+	}
+	return spark.WriteJar(ctx, filepath.Join(dir, jar.File), jar.SourceSum(), source, classes...)
+}

@@ -1,0 +1,53 @@
+// Package jars holds the Java programs that Firesteel embeds, each as a source file and a jar. The
+// jars are committed, so a build needs no JDK. After changing a source, rebuild its jar at the top
+// of the repository:
+//
+//	go run ./chaos/internal/genjars history.jar
+package jars
+
+import "embed"
+
+// Jar describes one embedded jar.
+type Jar struct {
+	File   string // the name of the jar in this directory
+	Source string // the name of its Java source, which must have no nested classes
+	Class  string // the class that the source declares
+	Spark4 bool   // the class requires Spark 4.0 or later
+	// JakartaClass, if set, is a copy of Class for Spark 4, with "jakarta" in place of "javax".
+	JakartaClass string
+}
+
+var (
+	// Canary is the application that clusterctl doctor submits.
+	Canary = Jar{File: "canary.jar", Source: "Canary.java", Class: "Canary"}
+	// Connect runs Spark's Connect server on demand.
+	Connect = Jar{File: "connect.jar", Source: "ConnectServer.java", Class: "firesteel.ConnectServer", Spark4: true}
+	// HadoopFetch reads a file with the Hadoop libraries of a Spark home.
+	HadoopFetch = Jar{File: "hadoop-fetch.jar", Source: "HadoopFetch.java", Class: "HadoopFetch"}
+	// History runs Spark's History Server on demand.
+	History = Jar{File: "history.jar", Source: "HistoryService.java", Class: "firesteel.HistoryService"}
+	// Packages makes spark.jars.packages reach the executors of a Java or Scala application in cluster
+	// mode; Spark's DriverWrapper adds them only to the driver's class path. Its arguments are the
+	// application's jar, main class and arguments.
+	Packages = Jar{File: "packages.jar", Source: "FiresteelPackages.java", Class: "FiresteelPackages"}
+	// Training loads the classes that go into a class data archive.
+	Training = Jar{File: "training.jar", Source: "FiresteelTraining.java", Class: "FiresteelTraining"}
+	// UIFilter is the servlet filter that protects the web UI of a cluster-mode driver.
+	UIFilter = Jar{File: "filter.jar", Source: "TokenFilter.java", Class: "firesteel.javax.TokenFilter",
+		JakartaClass: "firesteel.jakarta.TokenFilter"}
+
+	// All lists the jars for the generator and the test.
+	All = []Jar{Canary, Connect, HadoopFetch, History, Packages, Training, UIFilter}
+)
+
+//go:embed *.jar
+var files embed.FS
+
+// Bytes returns a copy of the jar file, or nil if it has not been generated yet.
+func (j Jar) Bytes() []byte {
+	data, _ := files.ReadFile(j.File) // TestJarsMatchSources reports a missing file
+	return data
+}
+
+// SourceSum returns the name of the jar entry that has the SHA-256 of the source.
+func (j Jar) SourceSum() string { return j.Source + ".sha256" }
