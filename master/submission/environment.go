@@ -3,14 +3,12 @@ package submission
 import (
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
+	"github.com/firesteel/firesteel/internal/driverspec"
 	"github.com/firesteel/firesteel/spark/messages"
 )
-
-// driverEnvPrefix begins the properties that set a variable for a driver, as spark.executorEnv. does
-// for executors.
-const driverEnvPrefix = "spark.firesteel.driverEnv."
 
 // hostVariables describe a host or a login session on it: its software, directories, addresses, trust
 // and devices.
@@ -37,7 +35,7 @@ func describesHost(name string) bool {
 // driverEnvironment returns the variables of a driver's command without those that describe the
 // submitter's host, so that the worker's apply. inherited reports whether the client may have taken a
 // variable from its own environment. Such a variable stays if the application asks for the same value
-// for its executors. Variables of driverEnvPrefix are added.
+// for its executors. Variables of driverspec.DriverEnvPrefix are added.
 func driverEnvironment(c messages.Command, inherited func(name string) bool) map[string]string {
 	env := map[string]string{}
 	maps.Copy(env, c.Environment)
@@ -49,13 +47,32 @@ func driverEnvironment(c messages.Command, inherited func(name string) bool) map
 		return !set || forExecutors != value
 	})
 	for _, o := range c.JavaOpts {
-		if setting, ok := strings.CutPrefix(o, "-D"+driverEnvPrefix); ok {
+		if setting, ok := strings.CutPrefix(o, "-D"+driverspec.DriverEnvPrefix); ok {
 			if name, value, _ := strings.Cut(setting, "="); name != "" {
 				env[name] = value
 			}
 		}
 	}
 	return env
+}
+
+// withDroppedNames returns the JVM options of c with a list of the submitted variables that are not in
+// its environment. It replaces the list that a submitting driver passes on. Values are left out, since a
+// proxy URL can contain a password.
+func withDroppedNames(c messages.Command, submitted map[string]string) []string {
+	const prefix = "-D" + driverspec.DroppedEnvKey + "="
+	options := slices.DeleteFunc(slices.Clone(c.JavaOpts), func(o string) bool { return strings.HasPrefix(o, prefix) })
+	var dropped []string
+	for _, name := range slices.Sorted(maps.Keys(submitted)) {
+		if _, kept := c.Environment[name]; !kept {
+			quoted := strconv.Quote(name) // escapes control characters
+			dropped = append(dropped, quoted[1:len(quoted)-1])
+		}
+	}
+	if len(dropped) == 0 {
+		return options
+	}
+	return slices.Insert(options, 0, prefix+strings.Join(dropped, ","))
 }
 
 // inheritedByRPC is for Spark's RPC client, which sends its whole environment.

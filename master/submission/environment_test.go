@@ -2,6 +2,7 @@ package submission
 
 import (
 	"maps"
+	"slices"
 	"testing"
 
 	"github.com/firesteel/firesteel/spark/messages"
@@ -27,6 +28,28 @@ func TestDriverEnvironment(t *testing.T) {
 		got := driverEnvironment(messages.Command{Environment: given, JavaOpts: c.options}, c.inherited)
 		if !maps.Equal(got, c.want) {
 			t.Errorf("%s: got %v, want %v", name, got, c.want)
+		}
+	}
+}
+
+func TestDroppedVariablesAreNamed(t *testing.T) {
+	t.Parallel()
+	type env = map[string]string
+	const list, keep = "-Dspark.firesteel.droppedEnv=", "-Dspark.executorEnv.PATH=/bin"
+	for name, c := range map[string]struct {
+		submitted     env
+		options, want []string
+	}{
+		"names without values": {env{"https_proxy": "http://u:pw@p", "HADOOP_CONF_DIR": "/x", "REGION": "eu"}, nil,
+			[]string{list + "HADOOP_CONF_DIR,https_proxy"}},
+		"nothing dropped":           {env{"PATH": "/bin"}, []string{keep}, []string{keep}},
+		"list of the parent driver": {env{"HOME": "/h"}, []string{list + "PATH"}, []string{list + "HOME"}},
+		"control characters":        {env{"XDG_\n\x00": ""}, nil, []string{list + `XDG_\n\x00`}},
+	} {
+		command := messages.Command{Environment: c.submitted, JavaOpts: c.options}
+		command.Environment = driverEnvironment(command, inheritedByRPC)
+		if got := withDroppedNames(command, c.submitted); !slices.Equal(got, c.want) {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}
 }

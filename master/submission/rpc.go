@@ -54,6 +54,7 @@ func (s *Server) submitRPC(ctx context.Context, p *rpcenv.Peer, in *messages.Dri
 	driver.Tree = nil
 	driver.Command.JavaOpts = s.submittedOptions(in.Command.JavaOpts)
 	driver.Command.Environment = driverEnvironment(in.Command, inheritedByRPC)
+	driver.Command.JavaOpts = withDroppedNames(driver.Command, in.Command.Environment)
 	names := rpcKey(p.Address(), in)
 	if key, ok := option(in.Command.JavaOpts, rest.IdempotencyProperty); ok && key != "" {
 		names = userKey(key)

@@ -95,6 +95,7 @@ func (s *Server) Create(ctx context.Context, r *rest.Request, key string) (rest.
 		return rest.Created{}, err
 	}
 	d.Command.Environment = driverEnvironment(d.Command, inheritedByREST(r.Properties))
+	d.Command.JavaOpts = withDroppedNames(d.Command, r.Environment)
 	preferClientVersion(d, r.ClientVersion)
 	label, table := chooseRelease(s.deps.State(), clientOf(r, d))
 	_, user := submitterOf(d)

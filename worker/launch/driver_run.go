@@ -245,7 +245,7 @@ func (r *driverRun) runProcess(line CommandLine, dir string, runAs *account.Acco
 	}
 	p, err := r.cfg.start(launchRequest{
 		name: r.spec.RunID, line: line, heapMiB: r.spec.MemoryMiB, dir: dir,
-		header: launchHeader("Launch Command", quoted), runAs: runAs, start: start,
+		header: launchHeader("Launch Command", quoted) + r.spec.droppedEnvNotice(), runAs: runAs, start: start,
 		keep: true, // of the process before a restart
 		key:  DriverKey(r.spec.RunID), supervised: r.spec.Supervise, driver: note,
 	}, r.log)
