@@ -28,7 +28,7 @@ RUN useradd --uid 10001 --user-group --no-log-init --home-dir /var/lib/firesteel
 COPY --from=build /out/ /opt/firesteel/bin/
 COPY --from=build /THIRD_PARTY_NOTICES /opt/firesteel/
 COPY LICENSE /opt/firesteel/
-COPY container/entrypoint /opt/firesteel/bin/
+COPY packaging/container/entrypoint /opt/firesteel/bin/
 ENV PATH=/opt/firesteel/bin:/opt/spark/bin:/opt/venv/bin:/usr/bin:/bin \
     SPARK_HOME=/opt/spark \
     SPARK_WORKER_DIR=/var/lib/firesteel/work \
