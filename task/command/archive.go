@@ -11,6 +11,8 @@ import (
 	"path/filepath"
 	"slices"
 	"time"
+
+	"github.com/firesteel/firesteel/internal/util/unpack"
 )
 
 // PAX records in archives. Earlier versions ignore them.
@@ -174,36 +176,34 @@ func (p *packer) addFile(file, name, target string, info fs.FileInfo) error {
 // Unpack writes the files of an archive into a directory, and nothing outside of it, whatever names
 // it has. Links are refused unless they are allowed. It returns the bytes of all files.
 func Unpack(r io.Reader, dir string, links bool) (size int64, err error) {
-	headers, err := unpack(r, dir, links)
+	headers, err := extract(r, dir, links)
 	return sizeOf(headers), err
 }
 
-// unpack is Unpack that returns the headers of what it has written, with clean names.
-func unpack(r io.Reader, dir string, links bool) (headers []*tar.Header, err error) {
+// extract is Unpack that returns the headers of what it has written, with clean names.
+func extract(r io.Reader, dir string, links bool) (headers []*tar.Header, err error) {
 	root, err := os.OpenRoot(dir)
 	if err != nil {
 		return nil, err
 	}
 	defer root.Close()
-	t := tar.NewReader(r)
-	for {
-		h, err := t.Next()
-		if errors.Is(err, io.EOF) {
-			return headers, setDirectoryTimes(root, headers)
+	err = unpack.Tar(r, root, func(h *tar.Header) error {
+		switch {
+		case !filepath.IsLocal(path.Clean(h.Name)):
+			return fmt.Errorf("invalid archive: path %q is outside the directory", h.Name)
+		case h.Typeflag == tar.TypeReg || h.Typeflag == tar.TypeDir:
+			h.Linkname = ""
+		case h.Typeflag != tar.TypeSymlink || !links:
+			return fmt.Errorf("write %s: it is neither a file nor a directory", h.Name)
 		}
-		if err != nil {
-			return headers, err
-		}
-		name := path.Clean(h.Name)
-		if !filepath.IsLocal(name) {
-			return headers, fmt.Errorf("invalid archive: path %q is outside the directory", h.Name)
-		}
-		if err := unpackFile(root, t, h, name, links); err != nil {
-			return headers, fmt.Errorf("write %s: %w", name, err)
-		}
-		h.Name = name
+		h.Name, h.Mode = path.Clean(h.Name), h.Mode&int64(fs.ModePerm) // other bits could change the type
 		headers = append(headers, h)
+		return nil
+	})
+	if err != nil {
+		return headers, err
 	}
+	return headers, setDirectoryTimes(root, headers)
 }
 
 func sizeOf(headers []*tar.Header) (size int64) {
@@ -223,30 +223,4 @@ func setDirectoryTimes(root *os.Root, headers []*tar.Header) error {
 		}
 	}
 	return nil
-}
-
-func unpackFile(root *os.Root, t *tar.Reader, h *tar.Header, name string, links bool) error {
-	if parent := path.Dir(name); parent != "." {
-		if err := root.MkdirAll(parent, 0o755); err != nil {
-			return err
-		}
-	}
-	mode := fs.FileMode(h.Mode) & fs.ModePerm
-	switch {
-	case h.Typeflag == tar.TypeDir:
-		return root.MkdirAll(name, mode|0o700)
-	case h.Typeflag == tar.TypeSymlink && links:
-		return root.Symlink(h.Linkname, name)
-	case h.Typeflag != tar.TypeReg:
-		return errors.New("it is neither a file nor a directory")
-	}
-	f, err := root.OpenFile(name, os.O_CREATE|os.O_EXCL|os.O_WRONLY, mode|0o400)
-	if errors.Is(err, fs.ErrExist) {
-		return errors.New("duplicate file name")
-	}
-	if err != nil {
-		return err
-	}
-	_, err = io.Copy(f, t)
-	return errors.Join(err, f.Close(), root.Chtimes(name, time.Time{}, h.ModTime))
 }

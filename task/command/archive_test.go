@@ -3,6 +3,7 @@ package command
 import (
 	"archive/tar"
 	"bytes"
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -81,6 +82,21 @@ func TestUnpackStaysInside(t *testing.T) {
 				t.Errorf("%q has left the directory", headers[0].Name)
 			}
 		}
+	}
+}
+
+func TestUnpackTakesOnlyPermissionsFromTheMode(t *testing.T) {
+	t.Parallel()
+	const symlinkBits = 0o120000
+	var archive bytes.Buffer
+	w, dir := tar.NewWriter(&archive), t.TempDir()
+	err := w.WriteHeader(&tar.Header{Name: "a", Typeflag: tar.TypeReg, Linkname: "b", Mode: symlinkBits | 0o500})
+	if err := errors.Join(err, w.Close()); err != nil {
+		t.Fatal(err)
+	}
+	_, errUnpack := Unpack(&archive, dir, false)
+	if info, err := os.Lstat(filepath.Join(dir, "a")); errUnpack != nil || err != nil || info.Mode() != 0o500 {
+		t.Errorf("got %v, %v, %v", info, errUnpack, err)
 	}
 }
 

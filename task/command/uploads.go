@@ -86,7 +86,7 @@ func fetchArchive(a *executor.Attempt, name, dir string) ([]*tar.Header, error) 
 		return nil, err
 	}
 	defer r.Close()
-	return unpack(r, dir, true)
+	return extract(r, dir, true)
 }
 
 // borrow moves the shared files into the task's directory, after fetching them if necessary.

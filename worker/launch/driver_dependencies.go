@@ -14,10 +14,10 @@ import (
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/internal/jars"
 	"github.com/firesteel/firesteel/internal/util/redact"
+	"github.com/firesteel/firesteel/internal/util/unpack"
 	"github.com/firesteel/firesteel/spark/auth"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/worker/fetch"
-	"github.com/firesteel/firesteel/worker/internal/unpack"
 )
 
 const (

@@ -1,4 +1,5 @@
-// Package unpack extracts the archives of spark.archives, as Spark's Utils.unpack does for executors.
+// Package unpack extracts archives: those of spark.archives, as Spark's Utils.unpack does for
+// executors, and the uploads of tasks.
 package unpack
 
 import (
@@ -11,6 +12,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"math"
 	"os"
 	"path"
 	"strings"
@@ -64,11 +66,20 @@ func File(ctx context.Context, file, dest string, limits Limits) error {
 	return errors.Join(x.copy(out, f), out.Close())
 }
 
+// Tar extracts a tar stream into root, without limits. Unlike [File], it keeps permissions and replaces
+// no file. accept is called before each member is written; it may change the header, or reject it.
+func Tar(r io.Reader, root *os.Root, accept func(*tar.Header) error) error {
+	unlimited := Limits{Bytes: math.MaxInt64 - 1, Files: math.MaxInt}
+	return (&extractor{ctx: context.Background(), left: unlimited, root: root, accept: accept, exact: true}).tar(r)
+}
+
 type extractor struct {
 	ctx          context.Context
 	limits, left Limits
 	root         *os.Root
-	lastDir      string // exists already
+	lastDir      string                  // exists already
+	accept       func(*tar.Header) error // may be nil
+	exact        bool                    // keep permissions, and replace no file
 }
 
 // member is a file, directory or link in an archive.
@@ -109,10 +120,13 @@ func (x *extractor) tarGzip(r io.Reader) error {
 func (x *extractor) tar(r io.Reader) error {
 	for t := tar.NewReader(r); ; {
 		h, err := t.Next()
-		switch {
-		case errors.Is(err, io.EOF):
+		if errors.Is(err, io.EOF) {
 			return nil
-		case err != nil:
+		}
+		if err == nil && x.accept != nil {
+			err = x.accept(h)
+		}
+		if err != nil {
 			return err
 		}
 		m := member{h.Name, h.FileInfo().Mode(), h.ModTime, h.Size, h.Linkname, t}
@@ -163,10 +177,7 @@ func (x *extractor) extract(m member) error {
 		return err
 	}
 	name := relative(m.name)
-	if m.mode.IsDir() {
-		return x.root.MkdirAll(name, 0o755)
-	}
-	if !m.mode.IsRegular() && m.mode&fs.ModeSymlink == 0 {
+	if !m.mode.IsRegular() && m.mode&(fs.ModeDir|fs.ModeSymlink) == 0 {
 		return nil
 	}
 	if dir := path.Dir(name); dir != x.lastDir {
@@ -176,8 +187,11 @@ func (x *extractor) extract(m member) error {
 		x.lastDir = dir
 	}
 	err := x.create(name, m)
-	if errors.Is(err, fs.ErrExist) && x.root.Remove(name) == nil { // a later member replaces an earlier one
-		err = x.create(name, m)
+	if errors.Is(err, fs.ErrExist) && x.exact {
+		return fmt.Errorf("write %s: duplicate file name", name)
+	}
+	if errors.Is(err, fs.ErrExist) && !m.mode.IsDir() && x.root.Remove(name) == nil {
+		err = x.create(name, m) // a later member replaces an earlier one
 	}
 	return err
 }
@@ -186,13 +200,19 @@ func (x *extractor) extract(m member) error {
 func relative(name string) string { return path.Clean(strings.TrimLeft(name, "/")) }
 
 func (x *extractor) create(name string, m member) error {
+	dirMode, fileMode := fs.FileMode(0o755), m.mode.Perm()&0o755|0o600
+	if x.exact {
+		dirMode, fileMode = m.mode.Perm()|0o700, m.mode.Perm()|0o400
+	}
 	switch {
+	case m.mode.IsDir():
+		return x.root.MkdirAll(name, dirMode)
 	case m.mode&fs.ModeSymlink != 0:
 		return x.root.Symlink(m.link, name)
 	case m.link != "":
 		return x.root.Link(relative(m.link), name)
 	}
-	f, err := x.root.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, m.mode.Perm()&0o755|0o600)
+	f, err := x.root.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, fileMode)
 	if err != nil {
 		return err
 	}

@@ -2,6 +2,7 @@ package unpack
 
 import (
 	"archive/tar"
+	"archive/zip"
 	"bytes"
 	"compress/gzip"
 	"errors"
@@ -9,9 +10,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/fstest"
 	"time"
-
-	"github.com/firesteel/firesteel/worker/internal/workertest"
 )
 
 var limits = Limits{Bytes: 1 << 20, Files: 100}
@@ -44,7 +44,9 @@ func gzipped(raw []byte) []byte {
 func unpackBytes(t *testing.T, name string, content []byte) (dest string, err error) {
 	t.Helper()
 	dir := t.TempDir()
-	workertest.WriteFile(t, filepath.Join(dir, name), string(content), 0o644)
+	if err := os.WriteFile(filepath.Join(dir, name), content, 0o644); err != nil {
+		t.Fatal(err)
+	}
 	dest = filepath.Join(dir, "out")
 	return dest, File(t.Context(), filepath.Join(dir, name), dest, limits)
 }
@@ -76,14 +78,19 @@ func TestPackedEnvironment(t *testing.T) {
 
 func TestZipAndPlainFile(t *testing.T) {
 	t.Parallel()
-	dir := t.TempDir()
-	workertest.WriteZip(t, dir+"/a.zip", map[string]string{"d/": "", "d/e/f": "text"})
-	if err := File(t.Context(), dir+"/a.zip", dir+"/a", limits); err != nil ||
-		workertest.ReadFile(t, dir+"/a/d/e/f") != "text" {
-		t.Errorf("zip: %v", err)
+	var zipped bytes.Buffer
+	z := zip.NewWriter(&zipped)
+	if err := errors.Join(z.AddFS(fstest.MapFS{"d/e/f": {Data: []byte("text")}}), z.Close()); err != nil {
+		t.Fatal(err)
 	}
-	if dest, err := unpackBytes(t, "model.bin", []byte("text")); err != nil || workertest.ReadFile(t, dest) != "text" {
-		t.Errorf("plain file: %v", err)
+	for name, c := range map[string]struct {
+		content []byte
+		file    string
+	}{"a.zip": {zipped.Bytes(), "d/e/f"}, "model.bin": {[]byte("text"), ""}} {
+		dest, errUnpack := unpackBytes(t, name, c.content)
+		if text, err := os.ReadFile(filepath.Join(dest, c.file)); errUnpack != nil || string(text) != "text" {
+			t.Errorf("%s: %q, %v, %v", name, text, errUnpack, err)
+		}
 	}
 }
 
