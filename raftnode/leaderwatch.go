@@ -64,7 +64,7 @@ func (n *Node) watchProcess(ctx context.Context, member, addr string) (evidence 
 		n.watching.Store(addr)
 		defer n.watching.Store("")
 	}
-	for pause := watchRetryMin; conn != nil; {
+	for backoff := (delay.Backoff{First: watchRetryMin, Max: watchRetryMax}); conn != nil; {
 		waitBroken(ctx, conn)
 		if ctx.Err() != nil {
 			return ""
@@ -72,10 +72,9 @@ func (n *Node) watchProcess(ctx context.Context, member, addr string) (evidence 
 		again, found, err := n.dialWatch(ctx, at)
 		for err != nil && !errors.Is(err, syscall.ECONNREFUSED) && !errors.Is(err, ErrWrongMember) {
 			// A time-out, a reset or an unreachable host is no evidence: raft's heartbeats decide.
-			if delay.For(ctx, pause); ctx.Err() != nil {
+			if backoff.Wait(ctx); ctx.Err() != nil {
 				return ""
 			}
-			pause = min(2*pause, watchRetryMax)
 			again, found, err = n.dialWatch(ctx, at)
 		}
 		switch {
@@ -94,11 +93,10 @@ func (n *Node) watchProcess(ctx context.Context, member, addr string) (evidence 
 
 // firstWatch dials until it is connected; nil when ctx ends first.
 func (n *Node) firstWatch(ctx context.Context, at memberAddresses) (net.Conn, incarnation) {
-	for pause := watchRetryMin; ctx.Err() == nil; pause = min(2*pause, watchRetryMax) {
+	for backoff := (delay.Backoff{First: watchRetryMin, Max: watchRetryMax}); ctx.Err() == nil; backoff.Wait(ctx) {
 		if conn, found, err := n.dialWatch(ctx, at); err == nil {
 			return conn, found
 		}
-		delay.For(ctx, pause)
 	}
 	return nil, incarnation{}
 }

@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/hashicorp/raft"
 )
 
@@ -101,7 +102,7 @@ func (n *Node) hold(
 	held, cancel := context.WithTimeoutCause(ctx, n.cfg.Hold, ErrNoLeader)
 	defer cancel()
 	var last error
-	for tries, pause := 0, firstPause; ; {
+	for tries, backoff := 0, (delay.Backoff{First: firstPause, Max: maxPause}); ; {
 		if err := n.isOpen(); err != nil {
 			return err
 		}
@@ -120,12 +121,12 @@ func (n *Node) hold(
 			if !retryable(err) || errors.Is(err, ErrNoSpace) && time.Since(begin) > noSpaceHold {
 				return err
 			}
+			pause := backoff.Next()
 			retry = time.After(pause/2 + rand.N(pause))
-			pause = min(2*pause, maxPause)
 		}
 		select {
 		case <-changed:
-			pause = firstPause
+			backoff.Reset()
 		case <-retry:
 		case <-n.ctx.Done():
 			return ErrClosed

@@ -41,7 +41,7 @@ func Do[R any](ctx context.Context, c *Client, request Request[R]) (none R, _ er
 	}
 	began := time.Now()
 	var cause *Failure // kept across rounds, because the timeout may interrupt the last one
-	for pause := firstPause; ; pause = min(2*pause, lastPause) {
+	for backoff := (delay.Backoff{First: firstPause, Max: lastPause}); ; {
 		last, failed := round(attempts, c, request)
 		if last != nil {
 			c.move(last.Address, true)
@@ -59,7 +59,7 @@ func Do[R any](ctx context.Context, c *Client, request Request[R]) (none R, _ er
 		if hopeless && !c.persistent && ctx.Err() == nil {
 			return none, c.Unavailable(failed, 0)
 		}
-		if !delay.For(bounded, pause) {
+		if !backoff.Wait(bounded) {
 			if ctx.Err() != nil {
 				return none, ctx.Err()
 			}

@@ -20,7 +20,8 @@ const (
 // error. serve also reports whether the master had accepted the stream. After each round in which no master
 // did, giveUp receives the failures; an error from it ends the attempts.
 func (c *Client) Reconnect(ctx context.Context, serve Request[bool], giveUp func(Failures) error) error {
-	for pause := firstPause; ; pause = min(2*pause, lastPause) {
+	backoff := delay.Backoff{First: firstPause, Max: lastPause}
+	for pause := firstPause; ; pause = backoff.After(pause) {
 		var failed Failures
 		for _, address := range c.Addresses() {
 			o := attempt(ctx, c, address, serve)

@@ -117,7 +117,7 @@ var errNoDriver = errors.New("what answers there is not a Spark driver")
 
 // run works until the application or the term has ended.
 func (d *driverNotifier) run(ctx context.Context) {
-	pause := firstDriverRetry
+	backoff := delay.Backoff{First: firstDriverRetry, Max: lastDriverRetry}
 	for ctx.Err() == nil {
 		conn, reason := d.connect(ctx)
 		if conn == nil {
@@ -135,11 +135,10 @@ func (d *driverNotifier) run(ctx context.Context) {
 		}
 		d.takeover = true
 		if time.Since(began) >= lastDriverRetry {
-			pause = firstDriverRetry
+			backoff.Reset()
 			continue
 		}
-		delay.For(ctx, pause) // connections that break at once must not be opened in a spin
-		pause = min(2*pause, lastDriverRetry)
+		backoff.Wait(ctx) // connections that break at once must not be opened in a spin
 	}
 }
 
@@ -333,7 +332,7 @@ func (d *driverNotifier) tellEnd(conn driverConn, final *fsm.App) {
 // gone.
 func (d *driverNotifier) connect(ctx context.Context) (conn driverConn, reason string) {
 	since := time.Now()
-	pause := firstDriverRetry
+	backoff := delay.Backoff{First: firstDriverRetry, Max: lastDriverRetry}
 	warned := false
 	for ctx.Err() == nil {
 		d.searchedIndex = d.state().Index()
@@ -371,10 +370,9 @@ func (d *driverNotifier) connect(ctx context.Context) (conn driverConn, reason s
 			return nil, fmt.Sprintf("its driver at %s cannot be reached for %d s: %v", d.driver,
 				int(silent.Seconds()), err)
 		}
-		if !delay.For(ctx, pause) {
+		if !backoff.Wait(ctx) {
 			break
 		}
-		pause = min(2*pause, lastDriverRetry)
 	}
 	return nil, ""
 }

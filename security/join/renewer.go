@@ -32,7 +32,7 @@ type Renew func(ctx context.Context, r *clusterpb.RenewRequest) (*clusterpb.Cert
 
 // Run returns when ctx ends.
 func (n *Renewer) Run(ctx context.Context) {
-	for pause := firstPause; ; {
+	for backoff := (delay.Backoff{First: firstPause, Max: maxRenewPause}); ; {
 		before := n.Credentials.Bundle().Revision
 		began := time.Now()
 		err := n.update(ctx)
@@ -44,13 +44,12 @@ func (n *Renewer) Run(ctx context.Context) {
 			n.logFailure(err)
 		}
 		if n.Credentials.Bundle().Revision != before || time.Since(began) > minWait {
-			pause = firstPause
+			backoff.Reset()
 		}
 		// Not all machines at the same moment.
-		if !delay.For(ctx, pause/2+mathrand.N(pause/2)) {
+		if pause := backoff.Next(); !delay.For(ctx, pause/2+mathrand.N(pause/2)) {
 			return
 		}
-		pause = min(2*pause, maxRenewPause)
 	}
 }
 

@@ -41,7 +41,7 @@ func (s *LeaderSearch) Next(ctx context.Context) (addr string, ok bool) {
 		if !delay.For(ctx, s.pause) {
 			return "", false
 		}
-		s.pause = min(max(2*s.pause, firstPause), maxPause)
+		s.pause = delay.Backoff{First: firstPause, Max: maxPause}.After(s.pause)
 		addrs, err := s.findMasters(ctx)
 		if err == nil && len(addrs) > 0 {
 			s.known = addrs

@@ -6,11 +6,10 @@ import (
 	"regexp"
 	"time"
 
+	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 	"github.com/minio/minio-go/v7/pkg/s3utils"
 	"github.com/minio/minio-go/v7/pkg/signer"
-
-	"github.com/firesteel/firesteel/internal/util/delay"
 )
 
 // s3Transport adds what the S3 library lacks: an endpoint with a path, and patience with a store that
@@ -55,7 +54,8 @@ func (t *s3Transport) RoundTrip(req *http.Request) (*http.Response, error) {
 		if !delay.For(req.Context(), t.delay) {
 			return nil, context.Cause(req.Context())
 		}
-		t.retries, t.budget, t.delay = t.retries-1, t.budget-t.delay, min(2*t.delay, maxThrottleDelay)
+		t.retries, t.budget = t.retries-1, t.budget-t.delay
+		t.delay = delay.Backoff{Max: maxThrottleDelay}.After(t.delay)
 	}
 }
 

@@ -210,7 +210,7 @@ func (r *driverRun) fetchAndBuild(dir, secret string, runAs *account.Account) (l
 // supervise runs the driver's process. A supervised driver is restarted until it exits with 0 or
 // has to end.
 func (r *driverRun) supervise(runOnce func() (code int, err error)) (code int, err error) {
-	wait := firstBackOff
+	backoff := delay.Backoff{First: firstBackOff, Max: r.cfg.MaxBackOff}
 	for {
 		started := time.Now()
 		if code, err = runOnce(); err != nil || code == 0 || !r.spec.Supervise || r.ctx.Err() != nil {
@@ -220,13 +220,13 @@ func (r *driverRun) supervise(runOnce func() (code int, err error)) (code int, e
 			return code, nil
 		}
 		if time.Since(started) > goodRun {
-			wait = firstBackOff
+			backoff.Reset()
 		}
+		wait := backoff.Next()
 		r.log.Info("restarting driver", "code", code, "wait", wait)
 		if !delay.For(r.ctx, wait) {
 			return code, nil
 		}
-		wait = min(2*wait, r.cfg.MaxBackOff)
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/worker/logs"
 	"google.golang.org/protobuf/proto"
@@ -76,7 +77,7 @@ const (
 
 // refused returns the position after a refusal.
 func (p position) refused() position {
-	p.pause = min(max(2*p.pause, firstRetry), lastRetry)
+	p.pause = delay.Backoff{First: firstRetry, Max: lastRetry}.After(p.pause)
 	p.retry = time.Now().Add(p.pause)
 	return p
 }

@@ -112,7 +112,7 @@ func (s *Service) run(ctx context.Context, first chan<- error) {
 			first <- err
 		}
 	}
-	wait := firstRestartDelay
+	backoff := delay.Backoff{First: firstRestartDelay, Max: maxRestartDelay}
 	for {
 		began := time.Now()
 		err := s.runOnce(ctx, func() { report(nil) })
@@ -121,13 +121,13 @@ func (s *Service) run(ctx context.Context, first chan<- error) {
 			return
 		}
 		if time.Since(began) > maxRestartDelay {
-			wait = firstRestartDelay
+			backoff.Reset()
 		}
+		wait := backoff.Next()
 		s.log.Error("shuffle service ended, restarting it", "error", err, "wait", wait)
 		if !delay.For(ctx, wait) {
 			return
 		}
-		wait = min(2*wait, maxRestartDelay)
 	}
 }
 

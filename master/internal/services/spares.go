@@ -168,7 +168,7 @@ func (p *Spares) pause(owner string, useful bool, at time.Time) {
 	if useful {
 		length = sparePause
 	}
-	p.owners[owner] = pause{until: at.Add(length), next: min(2*length, maxSparePause)}
+	p.owners[owner] = pause{until: at.Add(length), next: delay.Backoff{Max: maxSparePause}.After(length)}
 }
 
 // obsolete reports whether a spare would not be assigned any more, or delays the drain of its worker.

@@ -207,7 +207,7 @@ func (c *Cache) runBuild(ctx context.Context, t target) {
 		log.Info("class data archive ready", "took", time.Since(began).Round(time.Second))
 		return
 	}
-	s.failed, s.wait = time.Now(), min(max(2*s.wait, firstRetry), lastRetry)
+	s.failed, s.wait = time.Now(), delay.Backoff{First: firstRetry, Max: lastRetry}.After(s.wait)
 	if ctx.Err() == nil {
 		log.Warn("class data archive not built", "error", err, "retry_after", s.wait)
 	}

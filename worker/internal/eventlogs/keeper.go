@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/internal/eventlog"
+	"github.com/firesteel/firesteel/internal/util/delay"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 )
@@ -180,7 +181,7 @@ func (k *Keeper) Upload(ctx context.Context) {
 		if p.pause == 0 {
 			k.cfg.Log.Warn("event log not uploaded, retrying", "run", r.ID, "error", err)
 		}
-		p.pause = min(max(2*p.pause, interval), longestPause)
+		p.pause = delay.Backoff{First: interval, Max: longestPause}.After(p.pause)
 		p.retry = time.Now().Add(p.pause)
 		k.progress[r.ID] = p
 	}

@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/firesteel/firesteel/internal/util/priority"
 	"github.com/firesteel/firesteel/internal/util/procstat"
 )
@@ -415,12 +416,11 @@ func (s *supervisor) restart(reason Reason, detail string) {
 }
 
 // backOff returns the delay after the n-th failure in a row.
-func backOff(n int) time.Duration {
-	if n <= immediateRestarts {
-		return 0
+func backOff(n int) (wait time.Duration) {
+	for ; n > immediateRestarts && wait < maxBackOff; n-- {
+		wait = delay.Backoff{First: firstBackOff, Max: maxBackOff}.After(wait)
 	}
-	const maxDoublings = 10 // against overflow
-	return min(firstBackOff<<min(n-immediateRestarts-1, maxDoublings), maxBackOff)
+	return wait
 }
 
 // ReloadSignal makes a worker replace its agent, unless it is configured as the drain signal.
