@@ -63,7 +63,8 @@ func (s *Server) redactPair(arg string) string {
 // redact hides a value if its name or the value itself looks like a secret (Utils.redact), and
 // secrets within it, such as the password of a URL.
 func (s *Server) redact(name, value string) string {
-	if r := s.cfg.Settings.Redaction; r != nil && (r.MatchString(name) || r.MatchString(value)) {
+	if r := s.cfg.Settings.Redaction; r != nil && (r.MatchString(name) || r.MatchString(value)) ||
+		redact.AlwaysSecret(name) {
 		return redact.Mark
 	}
 	return redact.Text(value)

@@ -39,6 +39,7 @@ var rules = []rule{
 	// -----BEGIN RSA PRIVATE KEY----- to its end, also with escaped line breaks
 	{lazily(`(-----BEGIN [A-Z ]*PRIVATE KEY-----)[^"]*?(-----END [A-Z ]*PRIVATE KEY-----|"|$)`),
 		"${1}" + Mark + "${2}"},
+	urlToken,
 	quotedURLPassword,
 	urlSignature,
 	// "name": "value with spaces", name='value', also within a string whose quotes are escaped
@@ -79,6 +80,13 @@ func Settings(text string, names *regexp.Regexp) string {
 		}
 		return found
 	})
+}
+
+// AlwaysSecret reports whether a setting or variable holds a value for Python requirements, which is
+// redacted whatever spark.redaction.regex is.
+func AlwaysSecret(name string) bool {
+	return strings.Contains(name, "spark.firesteel.python.requirements.secret.") ||
+		strings.Contains(name, "FIRESTEEL_REQUIREMENTS_SECRET_")
 }
 
 var isSecret = lazily(`(?i)^` + secretName + `$`)

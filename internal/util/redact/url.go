@@ -10,6 +10,10 @@ var (
 	urlPassword = rule{lazily(`(://[^/\s:@]*:)[^/\s]+@`), "${1}" + Mark + "@"}
 	// quotedURLPassword is urlPassword for logs and JSON, where a double quote ends the URL.
 	quotedURLPassword = rule{lazily(`(://[^/\s:@"]*:)[^/\s"]+@`), "${1}" + Mark + "@"}
+	// urlToken matches a user name that is a token: one in an HTTP URL with no password, with GitHub's
+	// placeholder for one, or of more characters than a name has.
+	urlToken = rule{lazily(`(?i)(https?://)(?:[^/\s:@"?#]+(?::|:x-oauth-basic)?|[\w-]{32,}:[^/\s@"]*)@` +
+		`([^/\s@",]*(?:[/\s",]|$))`), "${1}" + Mark + "@${2}"}
 	// urlScheme matches the beginning of a URL, with or without a host.
 	urlScheme = lazily(`^[a-zA-Z][a-zA-Z0-9+.-]*:`)
 	// urlSignature matches ?sig=value, &X-Amz-Signature=value and the like. JSON may escape the &.
@@ -21,14 +25,18 @@ var (
 	innerPassword = rule{lazily(`(://[^/:@]*:)[^?]*@`), "${1}" + Mark + "@"}
 )
 
-// URLs returns a text without the passwords and signatures of the URLs in it.
-func URLs(text string) string { return urlSignature.apply(urlPassword.apply(text)) }
+// URLs returns a text without the passwords, tokens and signatures of the URLs in it.
+func URLs(text string) string { return urlSignature.apply(urlPassword.apply(urlToken.apply(text))) }
 
 // URLsAndQueries is URLs that also removes the values of all query parameters.
-func URLsAndQueries(text string) string { return queryValue.apply(urlPassword.apply(text)) }
+func URLsAndQueries(text string) string {
+	return queryValue.apply(urlPassword.apply(urlToken.apply(text)))
+}
 
-// HasURLPassword reports whether a text contains a URL with a password.
-func HasURLPassword(text string) bool { return urlPassword.expression().MatchString(text) }
+// HasURLPassword reports whether a text contains a URL with a password or a token.
+func HasURLPassword(text string) bool {
+	return urlPassword.expression().MatchString(text) || urlToken.expression().MatchString(text)
+}
 
 // URL returns one URL, which may be malformed, without anything that may be a credential: the password,
 // a user name that is a token or an S3 key, and the values of the query.
@@ -53,8 +61,7 @@ func URL(resource string) string {
 		return resource
 	}
 	const hole = "xxxxx" // what URL.Redacted writes; Mark would be escaped
-	_, hasPassword := u.User.Password()
-	if u.User != nil && (strings.HasPrefix(u.Scheme, "s3") || strings.HasPrefix(u.Scheme, "http") && !hasPassword) {
+	if u.User != nil && (strings.HasPrefix(u.Scheme, "s3") || urlToken.expression().MatchString(u.String())) {
 		u.User = url.User(hole)
 	}
 	query := u.Query()

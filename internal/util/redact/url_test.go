@@ -38,3 +38,27 @@ func TestURLsInText(t *testing.T) {
 		}
 	}
 }
+
+func TestTokenAsUserName(t *testing.T) {
+	t.Parallel()
+	long := strings.Repeat("s3cr3t", 6)
+	for text, want := range map[string]string{
+		"git+https://s3cr3t@h/a.git@v1":    "git+https://#@h/a.git@v1",
+		"HTTP://s3cr3t@h":                  "http://#@h",
+		"https://s3cr3t:@h/simple":         "https://#@h/simple",
+		"https://s3cr3t:x-oauth-basic@h/a": "https://#@h/a",
+		"https://" + long + ":x@h/a":       "https://#@h/a",
+		"https://h/a.git@v1":               "https://h/a.git@v1",
+		"git+ssh://git@h/a":                "git+ssh://git@h/a",
+		"abfss://container@account/a":      "abfss://container@account/a",
+	} {
+		for _, hide := range []func(string) string{URL, URLs, URLsAndQueries, Text} {
+			if got := strings.ReplaceAll(hide(text), Mark, "#"); !strings.EqualFold(got, want) {
+				t.Errorf("%s is shown as %s, want %s", text, got, want)
+			}
+		}
+		if HasURLPassword(text) != (text != want) {
+			t.Errorf("HasURLPassword(%s) is %v", text, text == want)
+		}
+	}
+}
