@@ -299,8 +299,8 @@ func TestAccountsWithCapabilitiesOnly(t *testing.T) {
 func TestCapabilitiesOfAProgram(t *testing.T) {
 	t.Parallel()
 	workertest.OtherUsers(t)
-	f := newFixture(t, `grep -q "CapEff:.0000000000000000" /proc/self/status && grep -q "CapPrm:.0000000000000000" `+
-		`/proc/self/status`, func(c *ExecutorsConfig) { c.Accounts = accountsOf(t) })
+	f := newFixture(t, `test "$(grep -cE "^Cap(Inh|Prm|Eff|Amb):.0{16}" /proc/self/status)" = 4`,
+		func(c *ExecutorsConfig) { c.Accounts = accountsOf(t) })
 	s := spec(t, 0)
 	s.Owner = "alice"
 	f.Start(s)

@@ -94,8 +94,7 @@ func (l *Launcher) loop() {
 	if err := priority.LowerThread(); err != nil {
 		slog.Warn("priority of child processes not lowered", "error", err)
 	}
-	// Ambient capabilities are for the worker alone. Its children would have them even as another user.
-	if err := unix.Prctl(unix.PR_CAP_AMBIENT, unix.PR_CAP_AMBIENT_CLEAR_ALL, 0, 0, 0); err != nil {
+	if err := clearInheritable(); err != nil {
 		slog.Warn("capabilities of child processes not dropped", "error", err)
 	}
 	for {
@@ -106,4 +105,16 @@ func (l *Launcher) loop() {
 			return
 		}
 	}
+}
+
+// clearInheritable empties the calling thread's inheritable capabilities, and with them the ambient
+// ones (capabilities(7)). Its children would have both sets even as another user.
+func clearInheritable() error {
+	header := unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}
+	var sets [2]unix.CapUserData
+	if err := unix.Capget(&header, &sets[0]); err != nil {
+		return err
+	}
+	sets[0].Inheritable, sets[1].Inheritable = 0, 0
+	return unix.Capset(&header, &sets[0])
 }
