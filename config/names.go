@@ -20,7 +20,7 @@ var furtherNames = []string{
 	keyAuthRequired, keyPreviousSecret, keyUsersFile, keyTLSRequired,
 	"spark.firesteel.idempotencyKey", "spark.firesteel.token", // of programs, see docs/user-guide/submission.md
 	"spark.firesteel.driverEnv.<name>", connectDefaultPrefix + "<property>",
-	"spark.firesteel.python.requirements",
+	"spark.firesteel.python.requirements", "spark.firesteel.python.requirements.secret.<name>",
 }
 
 // ownNames returns all settings with ownPrefix. Masters, workers and programs may share one

@@ -70,6 +70,7 @@ spark.firesteel.worker.classData.dir: directory for class data archives, which w
 spark.firesteel.worker.classData.enabled: build [class data archives](../operations/fast-starts.md), which make executors and drivers start faster
 spark.firesteel.worker.classData.maxSize: maximum total size of class data archives
 spark.firesteel.worker.python.installer: installer for [Python requirements](../user-guide/dependencies.md): uv, pip, or auto for uv if it is on the PATH
+spark.firesteel.worker.python.installerEnv: additional worker variables for the installer, comma-separated
 spark.firesteel.worker.python.installTimeout: time limit for building one virtual environment
 spark.firesteel.worker.python.maxSize: total size of virtual environments above which unused environments are deleted
 spark.firesteel.worker.cleanup.diskHighWatermark: disk usage, as a fraction, above which directories are deleted before their TTL

@@ -11,12 +11,13 @@ const (
 	// ClassDataVariable is the default of spark.firesteel.worker.classData.enabled.
 	ClassDataVariable = "FIRESTEEL_CLASS_DATA"
 
-	keyClassData        = "spark.firesteel.worker.classData.enabled"
-	keyClassDataDir     = "spark.firesteel.worker.classData.dir"
-	keyClassDataMaxSize = "spark.firesteel.worker.classData.maxSize"
-	keyPythonInstaller  = "spark.firesteel.worker.python.installer"
-	keyPythonTimeout    = "spark.firesteel.worker.python.installTimeout"
-	keyPythonMaxSize    = "spark.firesteel.worker.python.maxSize"
+	keyClassData          = "spark.firesteel.worker.classData.enabled"
+	keyClassDataDir       = "spark.firesteel.worker.classData.dir"
+	keyClassDataMaxSize   = "spark.firesteel.worker.classData.maxSize"
+	keyPythonInstaller    = "spark.firesteel.worker.python.installer"
+	keyPythonInstallerEnv = "spark.firesteel.worker.python.installerEnv"
+	keyPythonTimeout      = "spark.firesteel.worker.python.installTimeout"
+	keyPythonMaxSize      = "spark.firesteel.worker.python.maxSize"
 )
 
 // ClassData holds the settings of the class data sharing archives that a worker builds.
@@ -31,6 +32,8 @@ type PythonEnvironments struct {
 	Installer string // uv, pip, or auto: uv if it is on the PATH
 	Timeout   time.Duration
 	MaxBytes  int64
+	// InstallerEnv has the comma-separated names of additional worker variables that the installer gets.
+	InstallerEnv string
 }
 
 func (w *Worker) caches(r *reader, env Env) {
@@ -49,9 +52,10 @@ func (w *Worker) caches(r *reader, env Env) {
 		r.refuse(keyClassDataDir, dir, "The value should be an absolute path.")
 	}
 	w.Python = PythonEnvironments{
-		Installer: r.str("auto", keyPythonInstaller),
-		Timeout:   r.positive(30*time.Minute, time.Second, keyPythonTimeout),
-		MaxBytes:  r.positiveBytes(20*GiB, keyPythonMaxSize),
+		Installer:    r.str("auto", keyPythonInstaller),
+		Timeout:      r.positive(30*time.Minute, time.Second, keyPythonTimeout),
+		MaxBytes:     r.positiveBytes(20*GiB, keyPythonMaxSize),
+		InstallerEnv: r.str("", keyPythonInstallerEnv),
 	}
 	if i := w.Python.Installer; i != "auto" && i != "uv" && i != "pip" {
 		r.refuse(keyPythonInstaller, i, "The value should be auto, uv or pip.")

@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/firesteel/firesteel/internal/driverspec"
 	"github.com/firesteel/firesteel/spark/auth"
 )
 
@@ -21,17 +22,25 @@ const argumentsPrefix = ".arguments-"
 // hasSecretArguments reports whether line is that of a JVM with an argument that logs redact.
 func hasSecretArguments(line CommandLine, secret *regexp.Regexp) bool {
 	for i, shown := range RedactArgs(secret, line.Args) {
-		if line.Main > 0 && shown != line.Args[i] && line.Args[i] != auth.SecretPlaceholder {
+		if line.Main > 0 && isPrivate(line.Args[i], shown) {
 			return true
 		}
 	}
 	return false
 }
 
+// isPrivate reports whether an argument, which logs show as given, must stay off the command line.
+// Requirements always do: some package indexes have a token in the path of their URL.
+func isPrivate(arg, shown string) bool {
+	key, _, _ := strings.Cut(arg, "=")
+	return shown != arg && arg != auth.SecretPlaceholder || strings.HasSuffix(key, driverspec.RequirementsKey) ||
+		strings.HasSuffix(key, driverspec.RequirementsVariable)
+}
+
 // hideArguments returns the command line to start, without the arguments that logs hide, too.
 func hideArguments(line CommandLine, secret *regexp.Regexp, dir string) ([]string, error) {
 	shown := RedactArgs(secret, line.Args)
-	isSecret := func(i int) bool { return shown[i] != line.Args[i] && line.Args[i] != auth.SecretPlaceholder }
+	isSecret := func(i int) bool { return isPrivate(line.Args[i], shown[i]) }
 	var options, hidden []string
 	for i, arg := range line.Args[:line.Main] {
 		if i > 0 && isSecret(i) {

@@ -71,3 +71,24 @@ func TestArgumentsWithSecrets(t *testing.T) {
 		t.Errorf("without secrets: %q, %v", args, err)
 	}
 }
+
+func TestRequirementsStayOffTheCommandLine(t *testing.T) {
+	t.Parallel()
+	for option, logged := range map[string]bool{
+		"-Dspark.jars=https://s3kr1t@h/a.jar":                            false,
+		"-Dspark.firesteel.python.requirements=git+https://s3kr1t@h/a":   false,
+		"-Dspark.firesteel.python.requirements.secret.A=s3kr1t":          false,
+		"-Dspark.executorEnv.FIRESTEEL_REQUIREMENTS_SECRET_A=s3kr1t":     false,
+		"-Dspark.firesteel.python.requirements=-i https://h/s3kr1t":      true,
+		"-Dspark.executorEnv.FIRESTEEL_REQUIREMENTS=-i https://h/s3kr1t": true,
+	} {
+		line, custom := CommandLine{Args: []string{"java", option, "Main"}, Main: 2}, regexp.MustCompile("custom")
+		args, err := hideArguments(line, custom, t.TempDir())
+		if err != nil || !hasSecretArguments(line, custom) || slices.Contains(args, option) {
+			t.Errorf("%s is on the command line %q (%v)", option, args, err)
+		}
+		if shown := RedactArgs(custom, line.Args)[1]; strings.Contains(shown, "s3kr1t") != logged {
+			t.Errorf("%s is logged as %s", option, shown)
+		}
+	}
+}

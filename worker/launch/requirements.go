@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -27,9 +28,7 @@ import (
 )
 
 const (
-	// requirementsVariable carries an application's requirements to its executors. A driver sends the
-	// masters its spark.executorEnv.* settings, but not its other properties.
-	requirementsVariable = "FIRESTEEL_REQUIREMENTS"
+	requirementsVariable = driverspec.RequirementsVariable
 	pythonVariable       = "PYSPARK_PYTHON"
 	// pathPython is the interpreter that a driver names in its tasks. Each executor finds its own environment
 	// on its PATH. A relative path would not work: Spark Connect changes the directory of Python workers.
@@ -44,8 +43,9 @@ type userError struct{ error }
 // pythonUser is an executor or driver that has requirements.
 type pythonUser struct {
 	requirements string
-	name         string // of the process
-	use          string // name of its top directory in the work directory
+	values       map[string]string // for ${NAME} in the requirements
+	name         string            // of the process
+	use          string            // name of its top directory in the work directory
 	dir          string
 	owner, home  string
 	memoryMiB    int
@@ -64,6 +64,7 @@ func (r *executorRun) withRequirements(dir string) (ExecutorSpec, error) {
 	_, err := r.cfg.activate(r.entry.ctx, &spec.Command, pythonUser{
 		requirements: text, name: spec.Key().String(), use: spec.AppID, dir: dir, owner: spec.Owner,
 		home: spec.SparkHome, memoryMiB: spec.MemoryMiB, runAs: r.runAs, log: r.log,
+		values: driverspec.RequirementsValues(spec.Command.Environment),
 	})
 	if errors.Is(err, pyenv.ErrInstall) {
 		err = userError{err}
@@ -85,15 +86,19 @@ func (r *driverRun) withRequirements(spec DriverSpec, dir string) (DriverSpec, e
 		setVariables(c, config.Env{pythonVariable: base})
 		setProperty(c, forExecutors+pythonVariable, base)
 	}
+	values := driverspec.RequirementsValues(properties)
 	env, err := r.cfg.activate(r.ctx, c, pythonUser{
 		requirements: text, name: spec.RunID, use: spec.RunID, dir: dir, owner: spec.Owner, home: spec.SparkHome,
-		memoryMiB: spec.MemoryMiB, runAs: r.runAs, log: r.log,
+		memoryMiB: spec.MemoryMiB, runAs: r.runAs, log: r.log, values: values,
 	})
 	if err != nil {
 		return spec, err
 	}
 	text, _ = driverspec.CleanRequirements(text) // activate has checked it
 	setProperty(c, forExecutors+requirementsVariable, text)
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		setProperty(c, forExecutors+driverspec.RequirementsSecretVariable+name, values[name])
+	}
 	// These two override the variables, and the worker's spark-defaults.conf may set them.
 	setProperty(c, "spark.pyspark.python", pathPython)
 	setProperty(c, "spark.pyspark.driver.python", filepath.Join(env, "bin", pathPython))
@@ -107,8 +112,9 @@ func (c *Config) activate(ctx context.Context, command *messages.Command, u pyth
 	if err != nil {
 		return "", fmt.Errorf("%w: %w", pyenv.ErrInstall, err)
 	}
-	r := &pyenv.Request{Requirements: requirements, Owner: u.owner, Account: u.runAs, Use: u.use,
-		Env: c.commandConfig("", "", u.runAs).forHome(u.home).inherited(), Start: c.installerStart(u)}
+	r := &pyenv.Request{Requirements: requirements, Values: u.values, Owner: u.owner, Account: u.runAs, Use: u.use,
+		Env: c.commandConfig("", "", u.runAs).forHome(u.home).inherited(), Start: c.installerStart(u),
+		SparkHome: u.home}
 	delete(r.Env, token.Variable)
 	delete(r.Env, auth.SecretVariable)
 	path := cmp.Or(command.Environment["PATH"], r.Env.Get("PATH"))
@@ -131,6 +137,9 @@ func (c *Config) activate(ctx context.Context, command *messages.Command, u pyth
 	bin := filepath.Join(env, "bin")
 	setVariables(command, config.Env{"VIRTUAL_ENV": env, "PATH": strings.TrimSuffix(bin+":"+path, ":"),
 		pythonVariable: pathPython, "PYSPARK_DRIVER_PYTHON": filepath.Join(bin, pathPython)})
+	if _, own := command.Environment["PYTHONPATH"]; !own {
+		setVariables(command, pyenv.AheadOfPythonPath(env, r.Env))
+	}
 	return env, nil
 }
 

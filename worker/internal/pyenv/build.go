@@ -5,26 +5,35 @@ import (
 	_ "embed"
 	"errors"
 	"fmt"
-	"maps"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/internal/machine"
 	"github.com/firesteel/firesteel/internal/util/units"
 	"github.com/firesteel/firesteel/worker/internal/cachedir"
-	"github.com/firesteel/firesteel/worker/internal/helper"
 	"golang.org/x/sys/unix"
 )
 
 //go:embed create.py
 var createScript string
 
-// requirementsFile appears in the installer's errors. Its line numbers are not those of the user's file.
-const requirementsFile = "merged-requirements.txt"
+// These files appear in the installer's errors. Their line numbers are not those of the user's files.
+const (
+	requirementsFile = "merged-requirements.txt"
+	constraintsFile  = "merged-constraints.txt"
+)
+
+// searchStops end uv's search for configuration at its working directory. Other accounts may be able to
+// create files in a parent of it, such as /tmp. uv first looks for a workspace, then for uv.toml from the
+// workspace's root upwards. --no-config would also drop /etc/uv/uv.toml.
+var searchStops = map[string]string{
+	"uv.toml":        "",
+	"pyproject.toml": "[project]\nname = \"firesteel-build\"\nversion = \"0\"\n[tool.uv.workspace]\n",
+}
 
 // build builds an entry. The caller holds its lock, and removes it after an error.
 func (c *Cache) build(ctx context.Context, e entry, r *Request) error {
@@ -39,12 +48,20 @@ func (c *Cache) build(ctx context.Context, e entry, r *Request) error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrInstall, err)
 	}
+	run := &runner{entry: e, request: r, env: c.installerEnv(e, r.Env), hide: hider(r.Values)}
+	skipped, err := run.writeRequirements(ctx)
+	if err != nil {
+		return fmt.Errorf("%w: %w", ErrInstall, err)
+	}
 	fmt.Fprintf(r.Output, "Installing Python requirements with %s into %s\n", installer, e.path("env"))
-	if err := e.run(ctx, r, r.Python, "-I", "-c", createScript, e.path("env"), installer); err != nil {
+	if err := run.run(ctx, r.Python, "-I", "-c", createScript, e.path("env"), installer); err != nil {
 		return fmt.Errorf("%w: create a virtual environment with %s: %w", ErrInstall, r.Python, err)
 	}
-	if err := e.run(ctx, r, install...); err != nil {
-		return fmt.Errorf("%w: %s: %w", ErrInstall, installer, err)
+	if err := run.run(ctx, install...); err != nil {
+		return fmt.Errorf("%w: %s: %w%s", ErrInstall, installer, err, indexHint(err))
+	}
+	if err := e.recordSkipped(r, skipped); err != nil {
+		return err
 	}
 	size := cachedir.Size(e.path("env"))
 	if size > c.cfg.MaxBytes {
@@ -56,7 +73,7 @@ func (c *Cache) build(ctx context.Context, e entry, r *Request) error {
 	return e.complete(size)
 }
 
-// create makes the entry's empty directories, and writes the requirements file.
+// create makes the entry's empty directories.
 func (e entry) create(r *Request) error {
 	if err := e.clear(); err != nil {
 		return err
@@ -68,13 +85,31 @@ func (e entry) create(r *Request) error {
 	if err := errors.Join(r.Account.Give(e.path("env")), r.Account.Give(e.path("tmp"))); err != nil {
 		return err
 	}
-	return r.Account.Do(func() error {
-		return os.WriteFile(e.path("tmp", requirementsFile), []byte(r.Requirements+"\n"), 0o600)
+	return e.writeFiles(r, searchStops)
+}
+
+// writeFiles writes files into the installer's working directory, as its account.
+func (e entry) writeFiles(r *Request, files map[string]string) error {
+	return r.Account.Do(func() (err error) {
+		for name, text := range files {
+			err = errors.Join(err, os.WriteFile(e.path("tmp", name), []byte(text), 0o600))
+		}
+		return err
 	})
 }
 
+// indexHint returns advice for an error of uv that pip would not have reported.
+func indexHint(err error) string {
+	if !strings.Contains(err.Error(), "--index-strategy") {
+		return ""
+	}
+	return "\nUnlike pip, uv takes a package only from the first index that has it. Use a direct URL for the " +
+		"package, or set UV_INDEX_STRATEGY=unsafe-best-match on the workers."
+}
+
 // installCommand returns the installer's name and command. Its own cache is off, because the size limit
-// would not cover it.
+// would not cover it. pip is told to ignore the packages that the environment inherits from the
+// worker, as uv does: they can change after the build.
 func (c *Cache) installCommand(e entry, env config.Env) (installer string, args []string, err error) {
 	if c.cfg.Installer != "pip" {
 		uv, err := machine.LookPath(env, "uv")
@@ -86,15 +121,20 @@ func (c *Cache) installCommand(e entry, env config.Env) (installer string, args 
 			return "", nil, fmt.Errorf("spark.firesteel.worker.python.installer is uv: %w", err)
 		}
 	}
-	return "pip", []string{e.python(), "-m", "pip", "install", "--no-cache-dir", "--no-input",
-		"--disable-pip-version-check", "--no-warn-script-location", "-r", requirementsFile}, nil
+	return "pip", []string{e.python(), "-m", "pip", "install", "--no-cache-dir", "--no-input", "--ignore-installed",
+		"--disable-pip-version-check", "--no-warn-script-location", "--no-warn-conflicts",
+		"-r", requirementsFile}, nil
 }
 
-func (e entry) run(ctx context.Context, r *Request, args ...string) error {
-	env := maps.Clone(r.Env)
-	env["TMPDIR"], env["PYTHONUNBUFFERED"] = e.path("tmp"), "1"
-	delete(env, "PYTHONPATH") // pip would not install what it finds there
-	return helper.Run(ctx, r.Start, &exec.Cmd{Path: args[0], Args: args, Env: env.List(), Dir: e.path("tmp")}, r.Output)
+// AheadOfPythonPath returns the variables that put an environment's packages before the worker's
+// PYTHONPATH, which Python would otherwise search first.
+func AheadOfPythonPath(dir string, worker config.Env) config.Env {
+	versions, _ := os.ReadDir(filepath.Join(dir, "lib")) // the build has created it
+	if worker.Get("PYTHONPATH") == "" || len(versions) == 0 {
+		return nil
+	}
+	packages := filepath.Join(dir, "lib", versions[0].Name(), "site-packages")
+	return config.Env{"PYTHONPATH": packages + ":" + worker.Get("PYTHONPATH")}
 }
 
 // complete marks the entry as built once its files are durable.

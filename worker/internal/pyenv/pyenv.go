@@ -3,10 +3,12 @@
 // An environment belongs to one user, account, interpreter and list of requirements. Its installer runs as
 // that account, because installing a package runs the package's code. Several workers can share the directory:
 //
+//	salt            random bytes for the keys of requests that may contain secrets
 //	KEY.lock        locked (flock) while the entry is built, taken into use or deleted
 //	KEY/env/        the environment, which only its account can enter
 //	KEY/tmp/        the installer's temporary files, during the build
 //	KEY/complete    exists once the build has succeeded; contains the size in bytes
+//	KEY/skipped     the requirements that were left out, if any
 //	KEY/uses/NAME   the application or driver with the directory NAME has used the environment
 //
 // KEY includes the version of this layout, so no other version uses an entry.
@@ -32,7 +34,7 @@ import (
 )
 
 const (
-	layoutVersion = 1
+	layoutVersion = 2
 	// maxUnused is how long an unused environment is retained.
 	maxUnused = 7 * 24 * time.Hour
 	// pruneInterval is the time between checks of the limits. They are also checked after each build.
@@ -61,35 +63,42 @@ func New(cfg Config) *Cache { return &Cache{cfg} }
 
 // Request describes an environment.
 type Request struct {
-	Requirements string // the text of a requirements file
-	Python       string // absolute path of the base interpreter
+	Requirements string            // the text of a requirements file
+	Values       map[string]string // for ${NAME} in the requirements; secret
+	SparkHome    string            // of the process, for messages
+	Python       string            // absolute path of the base interpreter
 	Owner        string
 	Account      *account.Account
 	Use          string       // name of the directory of the application or driver
-	Env          config.Env   // of the installer; has nothing from the application
+	Env          config.Env   // the worker's, of which the installer gets a part
 	Start        helper.Start // starts a process as Account
 	Output       io.Writer    // receives the installer's output
 }
 
-// key returns the name of the entry. It changes if the interpreter is replaced.
-func (r *Request) key() (string, error) {
+// key returns the name of the entry. It changes if the interpreter is replaced. All accounts
+// can list the names, so the salt keeps them from testing guesses of a secret in the request.
+func (r *Request) key(salt []byte) (string, error) {
 	info, err := os.Stat(r.Python)
 	if err != nil {
 		return "", fmt.Errorf("%w: %w", ErrInstall, err)
 	}
-	sum := sha256.Sum256(fmt.Appendf(nil, "%d %q %q %q %d %d %q", layoutVersion, r.Owner, r.Account.String(), r.Python,
-		info.Size(), info.ModTime().UnixNano(), r.Requirements))
+	sum := sha256.Sum256(fmt.Appendf(nil, "%d %q %q %q %q %d %d %q %q", layoutVersion, salt, r.Owner,
+		r.Account.String(), r.Python, info.Size(), info.ModTime().UnixNano(), r.Requirements, r.Values))
 	return fmt.Sprintf("%x", sum[:16]), nil
 }
 
 // Ensure returns the directory of an environment, and builds it if necessary. It is retained while r.Use is
 // running.
 func (c *Cache) Ensure(ctx context.Context, r *Request) (string, error) {
-	key, err := r.key()
+	if err := cachedir.Make(c.cfg.Dir); err != nil {
+		return "", err
+	}
+	salt, err := c.salt(ctx, r)
 	if err != nil {
 		return "", err
 	}
-	if err := cachedir.Make(c.cfg.Dir); err != nil {
+	key, err := r.key(salt)
+	if err != nil {
 		return "", err
 	}
 	e := entry(filepath.Join(c.cfg.Dir, key))
@@ -105,6 +114,7 @@ func (c *Cache) Ensure(ctx context.Context, r *Request) (string, error) {
 		c.prune()
 	}
 	cachedir.Touch(string(e))
+	e.reportSkipped(r)
 	return e.path("env"), os.WriteFile(e.path("uses", r.Use), nil, 0o600)
 }
 

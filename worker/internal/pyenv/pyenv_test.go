@@ -102,10 +102,11 @@ func TestKeys(t *testing.T) {
 	for i, change := range []func(*Request){
 		func(*Request) {}, func(r *Request) { r.Owner = "bob" }, func(r *Request) { r.Requirements += "==1.0" },
 		func(r *Request) { r.Account = &account.Account{UID: 7} }, func(r *Request) { r.Python = "/bin/sh" },
+		func(r *Request) { r.Values = map[string]string{"VERSION": "1"} },
 	} {
 		r := f.request("app-1", "one")
 		change(r)
-		key, err := r.key()
+		key, err := r.key(nil)
 		if err != nil || seen[key] {
 			t.Errorf("request %d shares an environment with another (%v)", i, err)
 		}

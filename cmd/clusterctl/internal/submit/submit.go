@@ -4,6 +4,7 @@ package submit
 import (
 	"cmp"
 	"crypto/rand"
+	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -102,10 +103,8 @@ func properties(c *cli.Context) (map[string]string, error) {
 	if labels := c.StringSlice("label"); len(labels) > 0 {
 		out["spark.firesteel.labels"] = strings.Join(labels, ",")
 	}
-	if c.IsSet("requirements") {
-		if out[driverspec.RequirementsKey], err = driverspec.ReadRequirements(c.String("requirements")); err != nil {
-			return nil, usage.Errorf(c, "--requirements: %v", err)
-		}
+	if err := addRequirements(c, out); err != nil {
+		return nil, err
 	}
 	if c.Bool("supervise") {
 		out["spark.driver.supervise"] = "true"
@@ -123,6 +122,26 @@ func properties(c *cli.Context) (map[string]string, error) {
 		}
 	}
 	return out, nil
+}
+
+// addRequirements adds the file of --requirements to properties, and the values of the variables that
+// the requirements refer to, from --env or else from the environment.
+func addRequirements(c *cli.Context, properties map[string]string) error {
+	env, err := pairs(c, "env")
+	if err != nil {
+		return err
+	}
+	getenv := func(name string) string { return cmp.Or(env[name], os.Getenv(name)) }
+	if c.IsSet("requirements") {
+		properties[driverspec.RequirementsKey], err = driverspec.ReadRequirements(c.String("requirements"), getenv)
+		if err != nil {
+			return usage.Errorf(c, "--requirements: %v", err)
+		}
+	}
+	if err := driverspec.BindRequirements(properties, getenv); err != nil {
+		return usage.Errorf(c, "%v", err)
+	}
+	return nil
 }
 
 // pairs reads KEY=VALUE flags.

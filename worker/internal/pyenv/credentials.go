@@ -1,0 +1,81 @@
+package pyenv
+
+import (
+	"encoding/base64"
+	"fmt"
+	"net/url"
+	"regexp"
+	"strings"
+)
+
+// Installers put URLs on the command lines of their own children, which all accounts can read: that of
+// a repository for git, and those of the indexes for the pip that installs a package's build tools.
+
+var (
+	// webURL matches an HTTP URL in a requirement.
+	webURL = regexp.MustCompile(`(?:git\+)?https?://[^\s"']+`)
+	// indexLine matches the lines whose URL pip passes on.
+	indexLine = regexp.MustCompile(`^(-[if]|--(index-url|extra-index-url|find-links))`)
+	// netrcWord matches what every parser of .netrc reads as one word.
+	netrcWord = regexp.MustCompile(`^[!$%&(-\[\]-~]+$`)
+)
+
+// credentials has what was removed from URLs.
+type credentials struct {
+	git   []string // settings for git, as KEY=VALUE
+	netrc string
+}
+
+// withoutCredentials returns requirements whose repository and index URLs have no credentials. Those of
+// an index stay if .netrc, which has one entry per host name, cannot replace them.
+func withoutCredentials(requirements []string) (lines []string, c credentials) {
+	logins := map[string]map[string]bool{} // the distinct SCHEME://USER@HOST:PORT of each host name
+	for _, found := range webURL.FindAllString(strings.Join(requirements, "\n"), -1) {
+		if u, err := url.Parse(found); err == nil {
+			if logins[u.Hostname()] == nil {
+				logins[u.Hostname()] = map[string]bool{}
+			}
+			logins[u.Hostname()][fmt.Sprint(strings.TrimPrefix(u.Scheme, "git+"), u.User, u.Host)] = true
+		}
+	}
+	for _, line := range requirements {
+		lines = append(lines, webURL.ReplaceAllStringFunc(line, func(found string) string {
+			u, err := url.Parse(found)
+			if err != nil || u.User == nil || !c.add(u, indexLine.MatchString(line), len(logins[u.Hostname()]) == 1) {
+				return found
+			}
+			scheme, rest, _ := strings.Cut(found, "://")
+			return scheme + "://" + rest[strings.Index(rest, "@"+u.Host)+1:]
+		}))
+	}
+	return lines, c
+}
+
+// add reports whether it has taken over the credentials of a URL. only is set if the requirements use
+// its host in no other way.
+func (c *credentials) add(u *url.URL, index, only bool) bool {
+	user := u.User.Username()
+	password, _ := u.User.Password()
+	if scheme, ok := strings.CutPrefix(u.Scheme, "git+"); ok {
+		scope := scheme + "://" + u.Host // includes submodules
+		if !only {
+			repository, _, _ := strings.Cut(u.EscapedPath(), "@")
+			scope += repository
+		}
+		key := "http." + scope + ".extraHeader="
+		c.git = append(c.git, key, // an empty value clears the list
+			key+"Authorization: Basic "+base64.StdEncoding.EncodeToString([]byte(user+":"+password)))
+		return true
+	}
+	if !index || !only || !netrcWord.MatchString(user) || !netrcWord.MatchString(password) {
+		return false
+	}
+	c.netrc += fmt.Sprintf("machine %s login %s password %s\n", u.Hostname(), user, password)
+	return true
+}
+
+// gitParameters returns the value of GIT_CONFIG_PARAMETERS, in which git -c passes settings on.
+// GIT_CONFIG_COUNT needs git 2.31.
+func (c *credentials) gitParameters() string {
+	return "'" + strings.Join(c.git, "' '") + "'" // webURL excludes quotes
+}
