@@ -7,7 +7,7 @@ import (
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/convert"
-	"github.com/firesteel/firesteel/internal/masterurl"
+	"github.com/firesteel/firesteel/internal/driverspec"
 	"github.com/firesteel/firesteel/internal/version"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/spark/javaser"
@@ -191,7 +191,7 @@ func (w *Worker) driverSpec(l *clusterpb.LaunchDriver) (launch.DriverSpec, error
 	if err != nil {
 		return launch.DriverSpec{}, err
 	}
-	d.Command = masterurl.Replace(d.Command, w.masters.Routes.SparkAddresses())
+	driverspec.CommandOf(&d.Command).RouteMasters(w.masters.Routes.SparkAddresses())
 	return launch.DriverSpec{
 		ID: l.GetDriverId(), RunID: l.GetRunId(), Attempt: int(l.GetAttempt()),
 		Program: l.GetProgram(), AppName: l.GetAppName(), User: l.GetUser(), Owner: l.GetOwner(),

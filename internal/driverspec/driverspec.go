@@ -1,5 +1,5 @@
-// Package driverspec completes a cluster-mode submission as spark-submit does before it sends one.
-// clusterctl and the HTTP API use it, so that both accept the same short form.
+// Package driverspec describes cluster-mode drivers. [Command] is the only parser and editor of a driver's
+// properties.
 package driverspec
 
 import (
@@ -18,8 +18,8 @@ import (
 // exactVersion matches the version of one release, not of a feature release.
 var exactVersion = regexp.MustCompile(`^\d+\.\d+\.\d+`)
 
-// Complete sets the main class of a script and the properties that follow from the other fields. An
-// error is about the main class.
+// Complete sets the main class of a script and the properties that follow from the other fields, as
+// spark-submit does, for clusterctl and the HTTP API. An error is about the main class.
 func Complete(r *clusterpb.SubmitDriverRequest) error {
 	if r.Properties == nil {
 		r.Properties = map[string]string{}
@@ -34,7 +34,7 @@ func Complete(r *clusterpb.SubmitDriverRequest) error {
 	case script && r.GetMainClass() != "":
 		return errors.New("a Python or R application has no main class")
 	case script:
-		r.MainClass = "org.apache.spark.deploy.SparkSubmit"
+		r.MainClass = SparkSubmit
 	case r.GetMainClass() == "":
 		return fmt.Errorf("the main class of %s is required", path.Base(resource))
 	default: // executors need the application's own jar

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/masterurl"
+	"github.com/firesteel/firesteel/internal/driverspec"
 	"github.com/firesteel/firesteel/internal/util/mailbox"
 	"github.com/firesteel/firesteel/internal/util/tasks"
 	"github.com/firesteel/firesteel/master/dispatch"
@@ -281,21 +281,16 @@ func (c *sparkWorkerConn) LaunchDriver(d *fsm.Driver) {
 	// modules ignore the others.
 	desc.Command.JavaOpts = slices.Concat(releases.ModuleOptions(label), desc.Command.JavaOpts,
 		[]string{releases.DriverRunOption(d.RunID)})
-	if slices.Contains(desc.Command.JavaOpts, "-Dspark.authenticate=true") {
+	command := driverspec.CommandOf(&desc.Command)
+	if command.Get("spark.authenticate") == "true" {
 		// Spark's Worker takes the option off the command line (SPARK-25078).
-		desc.Command.Environment = maps.Clone(desc.Command.Environment)
-		if desc.Command.Environment == nil {
-			desc.Command.Environment = map[string]string{}
-		}
-		desc.Command.Environment["JAVA_TOOL_OPTIONS"] = strings.TrimSpace(
-			desc.Command.Environment["JAVA_TOOL_OPTIONS"] +
-				" " + auth.SecretPlaceholder,
-		)
+		const variable = "JAVA_TOOL_OPTIONS"
+		command.SetEnv(variable, strings.TrimSpace(command.Environment[variable]+" "+auth.SecretPlaceholder))
 	}
 	if c.nameAfterDriver {
 		nameAfterDriver(desc, d.ID)
 	}
-	desc.Command = masterurl.Replace(desc.Command, c.route)
+	command.RouteMasters(c.route)
 	desc.Tree = nil // encoded from the fields
 	c.box.Put(&messages.LaunchDriver{DriverID: d.RunID, Driver: desc, Resources: d.Resources})
 }

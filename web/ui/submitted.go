@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/driverspec"
 	"github.com/firesteel/firesteel/internal/util/redact"
 	"github.com/firesteel/firesteel/spark/javaser"
 	"github.com/firesteel/firesteel/spark/messages"
@@ -25,17 +26,16 @@ func (v *view) submitted(d *fsm.Driver) *submitted {
 		return nil
 	}
 	out := &submitted{Program: v.server.redact("", withoutQuery(desc.JarURL))}
-	var args []string // without the settings
-	for i, all := 0, desc.Command.Arguments; i < len(all); i++ {
-		if all[i] == "--conf" && i+1 < len(all) {
-			i++
-			if all[i] != "spark.submit.deployMode=client" { // of the spark-submit that runs a script on the worker
-				out.add(v.server, all[i])
-			}
-			continue
+	driverspec.CommandOf(&desc.Command).DeleteFunc(func(key, value string) bool {
+		if key != "spark.submit.deployMode" || value != "client" { // of the spark-submit that runs a script
+			out.Settings = append(out.Settings, setting{key, v.server.redact(key, value)})
 		}
-		if !strings.HasPrefix(all[i], "{{") { // Spark's places for the worker's URL and the jar
-			args = append(args, v.server.redactPair(all[i]))
+		return true
+	})
+	var args []string // without the settings
+	for _, arg := range desc.Command.Arguments {
+		if !strings.HasPrefix(arg, "{{") { // Spark's places for the worker's URL and the jar
+			args = append(args, v.server.redactPair(arg))
 		}
 	}
 	out.Class = desc.Command.MainClass
@@ -43,20 +43,9 @@ func (v *view) submitted(d *fsm.Driver) *submitted {
 		out.Class, args = args[0], args[1:]
 	}
 	out.Arguments = strings.TrimSpace(redact.Text(" " + strings.Join(args, " ")))
-	for _, o := range desc.Command.JavaOpts {
-		if s, ok := strings.CutPrefix(o, "-D"); ok {
-			out.add(v.server, s)
-		}
-	}
 	slices.SortFunc(out.Settings, func(a, b setting) int { return strings.Compare(a.Name, b.Name) })
 	out.Settings = slices.Compact(out.Settings)
 	return out
-}
-
-func (s *submitted) add(srv *Server, text string) {
-	if name, value, ok := strings.Cut(text, "="); ok {
-		s.Settings = append(s.Settings, setting{name, srv.redact(name, value)})
-	}
 }
 
 // withoutQuery leaves out what may be the signature of an address.

@@ -14,6 +14,7 @@ import (
 
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/driverspec"
 	"github.com/firesteel/firesteel/internal/servicerelay"
 	"github.com/firesteel/firesteel/internal/uifilter"
 	"github.com/firesteel/firesteel/internal/util/hostport"
@@ -107,23 +108,16 @@ func (m *Manager) Dial(ctx context.Context, server Server) (net.Conn, error) {
 
 // Properties returns the Spark properties that a live server was started with.
 func (m *Manager) Properties(server Server) map[string]string {
-	properties := map[string]string{}
 	d, ok := m.deps.State().Driver(server.ID)
 	if !ok {
-		return properties
+		return nil
 	}
 	description, err := messages.DecodeDriverDescription(d.Description, javaser.DefaultLimits())
 	if err != nil {
 		m.deps.Log.Warn("driver description not readable", "driver", d.ID, "error", err)
-		return properties
+		return nil
 	}
-	for _, option := range description.Command.JavaOpts {
-		if strings.HasPrefix(option, "-Dspark.") {
-			key, value, _ := strings.Cut(option[len("-D"):], "=")
-			properties[key] = value
-		}
-	}
-	return properties
+	return driverspec.CommandOf(&description.Command).Properties()
 }
 
 // Stop kills a server, if the caller of the context may. A server that has ended is no error.

@@ -1,13 +1,11 @@
-package masterurl
+package driverspec
 
 import (
 	"slices"
 	"testing"
-
-	"github.com/firesteel/firesteel/spark/messages"
 )
 
-func TestReplace(t *testing.T) {
+func TestRouteMasters(t *testing.T) {
 	t.Parallel()
 	via := map[string]string{"a:7077": "svc:1", "b:7077": "svc:1", "c:7077": "no_spark:7077"}
 	for url, want := range map[string]string{
@@ -16,11 +14,11 @@ func TestReplace(t *testing.T) {
 		"spark://c:7077":               "spark://c:7077",
 		"local[2]":                     "local[2]",
 	} {
-		c := messages.Command{JavaOpts: []string{"-Dother=" + url, "-Dspark.master=" + url},
-			Arguments: []string{"--conf", "spark.master=" + url, url}}
-		got := Replace(c, via)
+		c := submitCommand("-Dother="+url+" -Dspark.master="+url, "--conf spark.master="+url+" "+url)
+		got := c
+		got.RouteMasters(via)
 		if !slices.Equal(got.JavaOpts, []string{"-Dother=" + url, "-Dspark.master=" + want}) ||
-			!slices.Equal(got.Arguments, []string{"--conf", "spark.master=" + want, url}) {
+			!slices.Equal(got.Arguments[3:], []string{"--conf", "spark.master=" + want, url}) {
 			t.Errorf("%s: got %q and %q, want %s", url, got.JavaOpts, got.Arguments, want)
 		}
 		if c.JavaOpts[1] != "-Dspark.master="+url {
