@@ -76,6 +76,7 @@ type Master struct {
 	ConnectServers ConnectServers
 	History        History // event logs and History Servers
 	Files          Files
+	Submissions    SubmissionLimits
 
 	// Conf holds all settings that were given, for packages that read further ones.
 	Conf *Conf
@@ -112,7 +113,7 @@ func LoadMaster(flags MasterFlags, env Env) (Master, error) {
 	m.REST = r.rest(flags)
 	m.Failures, m.OIDC, m.ACLs = r.failures(), r.oidc(), r.acls()
 	m.History = r.history()
-	m.Files = r.files()
+	m.Files, m.Submissions = r.files(), r.submissionLimits()
 	m.ConnectServers = r.connectServers(flags.ConnectWarm)
 	r.fail(conf.checkSecurity())
 	r.checkNames()

@@ -46,13 +46,17 @@ const maxAdmission = 64 << 10
 
 // bounded reports whether the admission is small enough to store.
 func (a *Admission) bounded() bool {
+	return a.size() <= maxAdmission && len(a.Labels) <= maxLabels && validPriority(a.Priority)
+}
+
+func (a *Admission) size() int {
 	size := len(a.Principal) + len(a.Queue)
 	for _, list := range [][]string{a.Groups, a.Labels, a.ViewUsers, a.ViewGroups} {
 		for _, s := range list {
 			size += len(s) + 4
 		}
 	}
-	return size <= maxAdmission && len(a.Labels) <= maxLabels && validPriority(a.Priority)
+	return size
 }
 
 func validPriority(p int) bool { return p >= LowestPriority && p <= HighestPriority }

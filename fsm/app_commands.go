@@ -28,6 +28,7 @@ type RegisterApplication struct {
 	// Replaces is the App.Seq of the last application at this address that is known to belong to
 	// another process; 0 if there is none.
 	Replaces uint64 `cbor:"5,keyasint,omitempty"`
+	Limits   Limits `cbor:"130,keyasint,omitempty"`
 }
 
 // AppRegistered answers RegisterApplication.
@@ -72,7 +73,7 @@ func (c *RegisterApplication) apply(t *txn) (any, *Refusal) {
 		return nil, refusal
 	}
 	def, refusal := in.defaultProfile()
-	if refusal != nil {
+	if refusal = cmp.Or(refusal, t.checkLimits(c.Limits, c.demand(t))); refusal != nil {
 		return nil, refusal
 	}
 	t.endPredecessor(c) // only now: what is refused must not end anything

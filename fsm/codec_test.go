@@ -126,8 +126,9 @@ func commands() []Command {
 		&MoveWork{"app-0000", DefaultQueueName, new(5), 3}, &HoldWork{"app-0000", true, true, 3},
 		&ReleaseReservations{[]ReservationKey{{"w", "app-0000"}}},
 		&ReportService{"driver-0000", "w", 4000, true}, &WithdrawService{"driver-0000", WithdrawnYielded, 3, 10},
-		&AssignSpare{"driver-0000", ServiceKey{ServiceConnect, "ana", "etl"}, "ana", Admission{Principal: "ana"}, 3},
-		&RegisterApplication{testApp(1), appIDs, 200, 6, 7},
+		&AssignSpare{"driver-0000", ServiceKey{ServiceConnect, "ana", "etl"}, "ana", Admission{Principal: "ana"}, 3,
+			Limits{ServersPerUser: 5}},
+		&RegisterApplication{testApp(1), appIDs, 200, 6, 7, Limits{PendingPerUser: 1000}},
 		&FinishApplication{"app-0000", AppFinished, "m", 5, 10, "driver", 1, true, 6, testFlapPenalty(), 1},
 		&RequestExecutors{"app-0000", []Profile{{ID: 1, Target: 3, Resources: []ResourceAmount{{"gpu", 1}}}}, "driver",
 			1, 1},
@@ -136,7 +137,7 @@ func commands() []Command {
 			true, true},
 		&ApplyPlan{[]ExecutorPlacement{{1, 0, "w", 1}}, []DriverPlacement{{"driver-0000", "w"}}, 4},
 		&SubmitDriver{Driver{Cores: 1, MemoryMB: 2, Supervise: true, Needs: []ResourceAmount{{"gpu", 1}}}, driverIDs,
-			"key", 5},
+			"key", 5, Limits{1000, 1 << 20, 1 << 30, 5}},
 		&KillDriver{"driver-0000", 3, 10}, &DriverStateChanged{"driver-0000", DriverFailed, "e", 3, 10, "w", true, 10,
 			testFlapPenalty(), true},
 		&ClearCompleted{}, &DriverLost{"driver-0000", "w", "r", 3, 10}, &ReleaseDriver{"driver-0000", 4, 2},
@@ -155,7 +156,7 @@ func commands() []Command {
 		&LoginUser{"bob", RoleViewer, []string{"etl"}, testSecret("c"), new(testToken("u3")), 5},
 		&CreateToken{testToken("t1"), true, true}, &UseToken{"t1", testToken("t1").Hash, 3}, &RevokeToken{"t1", 4},
 		&RevokeCertificate{RevokedCertificate{Serial: "1f", Subject: "worker w", At: 4, Expires: 5}},
-		&RegisterNative{testNative("s"), appIDs}, &CommitJournal{"driver-0000", JournalPart{7, 2, 1}},
+		&RegisterNative{testNative("s"), appIDs, Limits{}}, &CommitJournal{"driver-0000", JournalPart{7, 2, 1}},
 	}
 }
 

@@ -15,6 +15,7 @@ type SubmitDriver struct {
 	// the first submission with a key, further ones add no driver and return the id of the first.
 	Key    string `cbor:"3,keyasint,omitempty"`
 	KeepMS int64  `cbor:"4,keyasint,omitempty"`
+	Limits Limits `cbor:"130,keyasint,omitempty"`
 }
 
 // DriverSubmittedResult is the result of SubmitDriver.
@@ -57,6 +58,9 @@ func (c *SubmitDriver) apply(t *txn) (any, *Refusal) {
 	}
 	if live != nil {
 		return DriverSubmittedResult{DriverID: live.ID, Duplicate: true}, nil
+	}
+	if refusal := t.checkLimits(c.Limits, c.demand(t)); refusal != nil {
+		return nil, refusal
 	}
 	t.nameOrigin(in.User)
 	t.counters.DriverSeq++

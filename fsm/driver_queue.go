@@ -23,6 +23,7 @@ func queueKey(d *Driver) []byte { return append(d.Shape().key(), seqKey(d.Seq)..
 func (t *txn) enqueue(d *Driver) {
 	t.dequeue(d.Seq)
 	t.waitingDrivers.Insert(seqKey(d.Seq), d)
+	t.addBacklog(d.QueueUser(), 1, d.backlog())
 	if d.HoldMS > 0 {
 		t.heldDrivers.Insert(driverOnKey(d), d)
 	} else {
@@ -36,14 +37,16 @@ func (t *txn) enqueue(d *Driver) {
 // dequeue removes a driver from the queues if it is waiting.
 func (t *txn) dequeue(seq uint64) {
 	d, ok := t.waitingDrivers.Delete(seqKey(seq))
-	switch {
-	case !ok:
-	case d.HoldMS > 0:
+	if !ok {
+		return
+	}
+	t.addBacklog(d.QueueUser(), -1, d.backlog())
+	if d.HoldMS > 0 {
 		t.heldDrivers.Delete(driverOnKey(d))
-	default:
+	} else {
 		t.queuedDrivers.Delete(queueKey(d))
 	}
-	if ok && d.requestsPlacement() {
+	if d.requestsPlacement() {
 		t.queues.requests.Delete(driverRequestKey(d))
 	}
 }

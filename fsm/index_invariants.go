@@ -37,6 +37,7 @@ func (s *State) checkIndexes() (errs []error) {
 	errs = append(errs, checkCounts("sizes of memory", s.memoryCounts, memories)...)
 	errs = append(errs, s.checkQueues()...)
 	errs = append(errs, s.checkQueueIndex()...)
+	errs = append(errs, s.checkBacklog()...)
 	counts := map[string]int{}
 	for a := range s.Apps() {
 		for i := range a.Profiles {

@@ -153,6 +153,7 @@ func writeKeptLogs(t *testing.T, path string) {
 		}
 	}
 	h.useSpares()
+	h.reachLimits()
 	queued := h.driver()
 	h.do(&ConfigureQueues{Config: queuesNamed("default", "etl")}, nil)
 	h.do(&MoveWork{ID: queued, Queue: "etl", Priority: new(5)}, nil)

@@ -45,8 +45,9 @@ func (s *State) AppWithSeq(seq uint64) (*App, bool) { return s.apps.Get(seqKey(s
 // RegisterNative adds a native application. If its session has one already, the driver has come back
 // and continues it: with its present address, description and number of executors.
 type RegisterNative struct {
-	App App       `cbor:"1,keyasint"` // as for RegisterApplication, with Session
-	ID  IDPattern `cbor:"2,keyasint"`
+	App    App       `cbor:"1,keyasint"` // as for RegisterApplication, with Session
+	ID     IDPattern `cbor:"2,keyasint"`
+	Limits Limits    `cbor:"130,keyasint,omitempty"`
 }
 
 // NativeRegistered is the result of RegisterNative.
@@ -85,7 +86,7 @@ func (c *RegisterNative) apply(t *txn) (any, *Refusal) {
 		return NativeRegistered{AppID: a.ID, Seq: a.Seq, Continued: true, Ended: true}, nil
 	}
 	starter, refusal := t.startingDriver(in.DriverID)
-	if refusal != nil {
+	if refusal = cmp.Or(refusal, t.checkLimits(c.Limits, c.demand(t))); refusal != nil {
 		return nil, refusal
 	}
 	a := t.addApp(&App{

@@ -12,7 +12,16 @@ func (t *txn) keepApp(c *CompletedApp, retained int) {
 	t.completedAppCount++
 }
 
+// boundsCompleted: a completed driver retains no description of more than maxRetainedDescription bytes.
+// Only the web UI reads it, and no limit on pending drivers applies to it.
+const boundsCompleted behaviour = "bounded descriptions of completed drivers"
+
+const maxRetainedDescription = 256 << 10
+
 func (t *txn) keepDriver(d *Driver, retained int) {
+	if len(d.Description) > maxRetainedDescription && t.does(boundsCompleted) {
+		d.Description = nil
+	}
 	t.counters.EndSeq++
 	d.EndSeq = t.counters.EndSeq
 	t.completedDriverCount -= trim(&t.completedDrivers, t.completedDriverCount, retained)

@@ -64,6 +64,7 @@ type AssignSpare struct {
 	Owner     string    `cbor:"3,keyasint,omitempty"`
 	Admission Admission `cbor:"4,keyasint,omitempty"`
 	At        int64     `cbor:"5,keyasint"`
+	Limits    Limits    `cbor:"130,keyasint,omitempty"`
 }
 
 func (c *AssignSpare) apply(t *txn) (any, *Refusal) {
@@ -72,6 +73,9 @@ func (c *AssignSpare) apply(t *txn) (any, *Refusal) {
 	}
 	if live, ok := t.liveService(c.Key); ok {
 		return DriverSubmittedResult{DriverID: live.ID, Duplicate: true}, nil
+	}
+	if refusal := t.checkLimits(c.Limits, c.demand(t)); refusal != nil {
+		return nil, refusal
 	}
 	d, ok := t.driver(c.ID)
 	if !ok || d.Service == nil {

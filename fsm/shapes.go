@@ -55,10 +55,12 @@ func (a *App) wantsExecutorOf(p *Profile) bool {
 		a.Admission.Hold == NotHeld && !a.Resting()
 }
 
-// indexWants updates the indexes of shapes and queues for a changed application; old is nil for a new
-// application, a for one that has ended.
+// indexWants updates the indexes of shapes, queues and backlogs for a changed application; old is nil
+// for a new application, a for one that has ended.
 func (t *txn) indexWants(old, a *App) {
 	t.indexQueuedApp(old, a)
+	t.countPendingApp(old, -1)
+	t.countPendingApp(a, 1)
 	if old != nil && a != nil && sameWants(old, a) {
 		return
 	}

@@ -39,6 +39,9 @@ type State struct {
 	driversOn      tree[*Driver]        // running ones, by worker
 	services       tree[string]         // ServiceKey and order of live servers -> driver id
 
+	backlogs tree[Backlog] // by user
+	backlog  Backlog       // of all users
+
 	completedApps    tree[*CompletedApp] // by order of completion
 	completedDrivers tree[*Driver]
 
@@ -82,6 +85,7 @@ func emptyState() *State {
 		heldDrivers:      newTree[*Driver](),
 		driversOn:        newTree[*Driver](),
 		services:         newTree[string](),
+		backlogs:         newTree[Backlog](),
 		completedApps:    newTree[*CompletedApp](),
 		completedDrivers: newTree[*Driver](),
 		tokens:           newTree[*Token](),

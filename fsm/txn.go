@@ -33,6 +33,8 @@ type txn struct {
 	queuedDrivers    edit[*Driver]
 	heldDrivers      edit[*Driver]
 	driversOn        edit[*Driver]
+	backlogs         edit[Backlog]
+	backlog          Backlog
 	completedApps    edit[*CompletedApp]
 	completedDrivers edit[*Driver]
 	tokens           edit[*Token]
@@ -83,6 +85,8 @@ func (s *State) begin() *txn {
 		queuedDrivers:    editOf(s.queuedDrivers),
 		heldDrivers:      editOf(s.heldDrivers),
 		driversOn:        editOf(s.driversOn),
+		backlogs:         editOf(s.backlogs),
+		backlog:          s.backlog,
 		completedApps:    editOf(s.completedApps),
 		completedDrivers: editOf(s.completedDrivers),
 		tokens:           editOf(s.tokens),
@@ -124,6 +128,8 @@ func (t *txn) commit() *State {
 		queuedDrivers:    t.queuedDrivers.commit(),
 		heldDrivers:      t.heldDrivers.commit(),
 		driversOn:        t.driversOn.commit(),
+		backlogs:         t.backlogs.commit(),
+		backlog:          t.backlog,
 		completedApps:    t.completedApps.commit(),
 		completedDrivers: t.completedDrivers.commit(),
 		tokens:           t.tokens.commit(),

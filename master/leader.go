@@ -115,8 +115,9 @@ func (m *Master) newLeader(ctx context.Context, term uint64) *leader {
 		OtherMasters: m.quorum.OtherMasters, MayLackAnswer: m.endpoint.MayLackAnswer,
 	})
 	d.native = native.New(ctx, native.Deps{
-		Log: d.log, Settings: m.cfg.Spark, Health: m.health, State: state, Propose: m.quorum.ProposeLocal,
-		AppIDs: m.appIDs, Masters: m.quorum.MasterAddresses, Secrets: m.secrets(),
+		Log: d.log, Settings: m.cfg.Spark, Health: m.health, State: state,
+		Propose: m.limiter.Wrap(m.quorum.ProposeLocal),
+		AppIDs:  m.appIDs, Masters: m.quorum.MasterAddresses, Secrets: m.secrets(),
 		NotLeader: func() error { return m.quorum.NotLeader().GRPCStatus().Err() },
 	})
 	d.waiting = apps.NewWaitReporter(d.log, state, d.health.HasSession, d.apps.Waits)

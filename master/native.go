@@ -41,7 +41,8 @@ func (m *Master) openJobs() component {
 	m.jobs = jobs.New(jobs.Deps{
 		Log: m.log, Dir: filepath.Join(m.cfg.DataDir, backup.JobsDir), MinFree: 4 * m.cfg.DiskReserve,
 		Limits: m.cfg.Spark.Files,
-		State:  m.fsm.State, Subscribe: m.fsm.Subscribe, ReadBarrier: m.quorum.ReadBarrier, Propose: m.quorum.Propose,
+		State:  m.fsm.State, Subscribe: m.fsm.Subscribe, ReadBarrier: m.quorum.ReadBarrier,
+		Propose:      m.limiter.Wrap(m.quorum.Propose),
 		NextDriverID: func() (fsm.IDPattern, error) { return m.driverIDs.At(time.Now()) },
 		WaitsFor: func(d *fsm.Driver) string {
 			reason, _ := web.DriverWaits(m.fsm.State(), m.scheduling, d)

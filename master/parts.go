@@ -110,7 +110,7 @@ func (m *Master) openTelemetry() component {
 func (m *Master) serveSpark(p *ports) component {
 	m.endpoint = sparkrpc.New(m.ctx, sparkrpc.Deps{
 		Log: m.log, Settings: m.cfg.Spark, Health: m.health, State: m.fsm.State, Subscribe: m.fsm.Subscribe,
-		Propose:     m.quorum.Propose,
+		Propose:     m.limiter.Wrap(m.quorum.Propose),
 		OtherLeader: m.quorum.OtherLeader, ForwardDelay: m.cfg.forwardDelay, Peers: m.peers, Identifier: m.identifier,
 		AppIDs:     m.appIDs,
 		Submission: m.submission, Workers: m.workers, Relayed: m.relayedGone, BoundPorts: m.boundPorts, URL: m.URL,

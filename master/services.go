@@ -14,7 +14,7 @@ const serverLogTail = 32 << 10
 func (m *Master) openServices() component {
 	m.services = services.New(services.Deps{
 		Log: m.log, Settings: m.cfg.Spark, Scheduling: m.scheduling, Secrets: m.secrets(), Submission: m.submission,
-		State: m.fsm.State, Subscribe: m.fsm.Subscribe, Propose: m.quorum.Propose,
+		State: m.fsm.State, Subscribe: m.fsm.Subscribe, Propose: m.limiter.Wrap(m.quorum.Propose),
 		Stderr: func(ctx context.Context, driverID string) (string, error) {
 			reply, err := m.admin.ReadLogHere(ctx, &clusterpb.ReadLogRequest{DriverId: driverID, LogType: "stderr",
 				Offset: -1, Length: serverLogTail})

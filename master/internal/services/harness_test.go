@@ -26,7 +26,8 @@ func newCluster(t *testing.T, servers config.ConnectServers) *cluster {
 	c.Do(&fsm.RaiseFormat{To: fsm.NewestFormat()}, nil)
 	c.Do(&fsm.SetTicketKey{Key: []byte("0123456789abcdef")}, nil)
 	settings := config.Master{ConnectServers: servers, RetainedDrivers: 10}
-	propose := func(_ context.Context, cmd fsm.Command, result any) error { return c.Try(cmd, result) }
+	propose := admission.NewLimiter(&settings, c.State, func(context.Context) error { return nil }).Wrap(
+		func(_ context.Context, cmd fsm.Command, result any) error { return c.Try(cmd, result) })
 	c.Manager = New(Deps{
 		Log: fsmtest.Logger(), Settings: settings, Scheduling: scheduler.DefaultSettings(), State: c.State,
 		Subscribe: c.Subscribe, Propose: propose,

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/history"
@@ -76,9 +75,6 @@ func (m *Manager) submissionOf(ctx context.Context, spec Spec) (q submission.Ser
 		return q, reject("cannot start a %s during an upgrade: upgrade every master, then run "+
 			"clusterctl masters finish-upgrade", kinds[spec.Kind].title)
 	}
-	if err := m.checkLimit(s, q.Key); err != nil && !spec.System {
-		return q, err
-	}
 	if q.Build, err = m.releaseOf(s, spec); err != nil {
 		return q, fmt.Errorf("cannot start a %s: %w", kinds[spec.Kind].title, err)
 	}
@@ -101,25 +97,6 @@ func (m *Manager) releaseOf(s *fsm.State, spec Spec) (label string, err error) {
 	return submission.ServiceRelease(s, spec.Version, oldest)
 }
 
-// checkLimit rejects another Connect server for a user who has the maximum number.
-func (m *Manager) checkLimit(s *fsm.State, key fsm.ServiceKey) error {
-	limit := m.deps.Settings.ConnectServers.MaxPerUser
-	if limit == 0 {
-		return nil
-	}
-	var names []string
-	for d := range s.Services() {
-		if k := d.Service.Key; k.Kind == key.Kind && k.User == key.User && k != key && !k.Spare() && !d.Ending() {
-			names = append(names, k.Name)
-		}
-	}
-	if len(names) < limit {
-		return nil
-	}
-	return reject("too many Spark Connect servers: user %q has %s, and spark.firesteel.connect.maxServersPerUser "+
-		"is %d; use one of them, or stop one with clusterctl connect stop", key.User, strings.Join(names, ", "), limit)
-}
-
 // assignSpare takes the best spare for a submission. The result has no driver if none is usable.
 func (m *Manager) assignSpare(ctx context.Context, q submission.Service) (done fsm.DriverSubmittedResult, err error) {
 	spares := slices.DeleteFunc(sparesOf(m.deps.State()), func(d *fsm.Driver) bool {
@@ -134,7 +111,7 @@ func (m *Manager) assignSpare(ctx context.Context, q submission.Service) (done f
 				m.deps.Log.Info("spare server assigned", "driver", d.ID, "user", q.Key.User, "name", q.Key.Name)
 			}
 			return done, nil
-		case fsm.RefusalCode(err) != fsm.CodeOK: // another user was faster, or the queue does not allow it
+		case fsm.RefusalCode(err) != fsm.CodeOK: // another user was faster, or a limit does not allow it
 		case errors.Is(err, ErrUnavailable):
 			return done, err
 		default:

@@ -1,0 +1,145 @@
+package admission
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"strings"
+	"sync/atomic"
+
+	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/util/units"
+	"golang.org/x/sync/semaphore"
+)
+
+// Propose has a command committed and fills result, which may be nil.
+type Propose = func(ctx context.Context, c fsm.Command, result any) error
+
+// Limiter applies the limits on size and number to the submissions of one master, whichever protocol
+// they arrive by.
+type Limiter struct {
+	settings    config.SubmissionLimits
+	limits      fsm.Limits
+	state       func() *fsm.State
+	readBarrier func(context.Context) error
+
+	// The fields below are used only while the state's format ignores limits, see takeTurn.
+	turns                        *semaphore.Weighted
+	inFlightCount, inFlightBytes atomic.Int64
+}
+
+// allTurns is the weight of a submission that is committed while no other one is.
+const allTurns = math.MaxInt32
+
+// NewLimiter returns a Limiter. readBarrier returns when state has all that was committed before the call.
+func NewLimiter(settings *config.Master, state func() *fsm.State, readBarrier func(context.Context) error) *Limiter {
+	s := settings.Submissions
+	return &Limiter{settings: s, state: state, readBarrier: readBarrier, turns: semaphore.NewWeighted(allTurns),
+		limits: fsm.Limits{PendingPerUser: s.PendingPerUser, PendingBytesPerUser: s.PendingBytesPerUser,
+			PendingBytes: s.PendingBytes, ServersPerUser: settings.ConnectServers.MaxPerUser}}
+}
+
+// Wrap returns a Propose that rejects an fsm.Submission over a limit with an *fsm.Refusal whose message is
+// meant for the submitter. It passes other commands on unchanged.
+func (l *Limiter) Wrap(propose Propose) Propose {
+	return func(ctx context.Context, c fsm.Command, result any) error {
+		submission, ok := c.(fsm.Submission)
+		if !ok {
+			return propose(ctx, c, result)
+		}
+		if err := checkSize(l.settings, submission); err != nil && !l.state().Repeats(submission) {
+			return reject(err)
+		}
+		demand := l.state().DemandOf(submission)
+		if !l.state().EnforcesLimits() {
+			release, err := l.takeTurn(ctx, demand)
+			if err != nil {
+				return err
+			}
+			defer release()
+		}
+		err := l.check(ctx, submission)
+		if err == nil {
+			submission.SetLimits(l.limits)
+			err = propose(ctx, submission, result)
+		}
+		return l.explain(err, demand)
+	}
+}
+
+// check rejects what Apply would refuse, so that it takes no space in the log.
+func (l *Limiter) check(ctx context.Context, c fsm.Submission) error {
+	if s := l.state(); s.CheckLimits(l.limits, s.DemandOf(c)) == nil {
+		return nil
+	}
+	if err := l.readBarrier(ctx); err != nil { // the backlog may have shrunk since this master's state
+		return fmt.Errorf("check the limits: %w", err)
+	}
+	s := l.state()
+	if err := s.CheckLimits(l.limits, s.DemandOf(c)); err != nil && !s.Repeats(c) {
+		return err
+	}
+	return nil
+}
+
+// takeTurn makes check hold for concurrent submissions to this master while Apply checks nothing. They
+// proceed together if the limits allow all of them, and otherwise one at a time on an up-to-date state.
+func (l *Limiter) takeTurn(ctx context.Context, d fsm.Demand) (release func(), err error) {
+	count, size := int64(d.Backlog.Count), d.Backlog.Bytes
+	d.Backlog = fsm.Backlog{Count: int(l.inFlightCount.Add(count)), Bytes: l.inFlightBytes.Add(size)}
+	leave := func() {
+		l.inFlightCount.Add(-count)
+		l.inFlightBytes.Add(-size)
+	}
+	weight := int64(1)
+	if d.Server != (fsm.ServiceKey{}) || l.state().CheckLimits(l.limits, d) != nil {
+		weight = allTurns
+	}
+	if err := l.turns.Acquire(ctx, weight); err != nil {
+		leave()
+		return nil, fmt.Errorf("check the limits: %w", context.Cause(ctx))
+	}
+	release = func() {
+		leave()
+		l.turns.Release(weight)
+	}
+	if weight == allTurns {
+		if err := l.readBarrier(ctx); err != nil {
+			release()
+			return nil, fmt.Errorf("check the limits: %w", err)
+		}
+	}
+	return release, nil
+}
+
+// explain replaces the reason code of a limit with a sentence. It returns other errors unchanged.
+func (l *Limiter) explain(err error, d fsm.Demand) error {
+	refusal, ok := errors.AsType[*fsm.Refusal](err)
+	if !ok {
+		return err
+	}
+	const advice = "wait until some have started, kill some, or ask an administrator to raise"
+	switch refusal.Message {
+	case fsm.RefusalPendingPerUser:
+		return reject(fmt.Errorf("too many pending submissions: user %q has reached the limit of %s pending drivers "+
+			"and applications; %s %s", d.User, units.Count(l.limits.PendingPerUser), advice, config.KeyMaxPendingPerUser))
+	case fsm.RefusalPendingBytesPerUser:
+		return reject(fmt.Errorf("too many pending submissions: the pending drivers and applications of user %q "+
+			"would exceed %s; %s %s", d.User, units.Bytes(l.limits.PendingBytesPerUser), advice,
+			config.KeyMaxPendingSizePerUser))
+	case fsm.RefusalPendingBytes:
+		return reject(fmt.Errorf("too many pending submissions: the pending drivers and applications of all users "+
+			"would exceed %s; %s %s", units.Bytes(l.limits.PendingBytes), advice, config.KeyMaxPendingSize))
+	case fsm.RefusalServersPerUser:
+		has := "reached the limit"
+		if names := l.state().ServersBeside(d.Server); len(names) >= l.limits.ServersPerUser {
+			has = strings.Join(names, ", ")
+		}
+		return reject(fmt.Errorf("too many Spark Connect servers: user %q has %s, and "+
+			"spark.firesteel.connect.maxServersPerUser is %d; use one of them, or stop one with clusterctl connect stop",
+			d.Server.User, has, l.limits.ServersPerUser))
+	}
+	return err
+}

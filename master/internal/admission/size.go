@@ -1,0 +1,90 @@
+package admission
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/util/units"
+	"github.com/firesteel/firesteel/spark/javaser"
+	"github.com/firesteel/firesteel/spark/messages"
+)
+
+// checkSize returns an error if a submission, or one of its values, is too large. The error names the value
+// without showing it, since it may be a secret.
+func checkSize(limits config.SubmissionLimits, c fsm.Submission) error {
+	var total int
+	var largest value
+	mayExceed := func(description []byte) bool {
+		return limits.ValueBytes > 0 && int64(len(description)) > limits.ValueBytes
+	}
+	switch c := c.(type) {
+	case *fsm.SubmitDriver:
+		total = len(c.Driver.Description)
+		if c.Driver.Job != nil { // it has no description
+			total = len(c.Driver.AppName) + len(c.Driver.User)
+			largest.add("the name", len(c.Driver.AppName))
+		}
+		if mayExceed(c.Driver.Description) {
+			if d, err := messages.DecodeDriverDescription(c.Driver.Description, javaser.DefaultLimits()); err == nil {
+				largest.add("the application's URL", len(d.JarURL))
+				largest.addCommand(d.Command)
+			}
+		}
+	case *fsm.RegisterApplication:
+		total = len(c.App.Description) + len(c.App.DriverRef)
+		if mayExceed(c.App.Description) {
+			if d, err := messages.DecodeApplicationDescription(c.App.Description, javaser.DefaultLimits()); err == nil {
+				largest.add("the name", len(d.Name))
+				largest.addCommand(d.Command)
+			}
+		}
+	case *fsm.RegisterNative:
+		total = len(c.App.Description) + len(c.App.Name) + len(c.App.User)
+		largest.add("the name", len(c.App.Name))
+	}
+	const advice = "pass large data in a file, or ask an administrator to raise"
+	switch {
+	case limits.ValueBytes > 0 && int64(largest.size) > limits.ValueBytes:
+		return fmt.Errorf("submission too large: %s has %s bytes, and the limit for one value is %s; %s %s",
+			largest.name, units.Count(largest.size), units.Bytes(limits.ValueBytes), advice, config.KeyMaxValueSize)
+	case limits.Bytes > 0 && int64(total) > limits.Bytes:
+		return fmt.Errorf("submission too large: its arguments, properties and environment have %s bytes, and the "+
+			"limit is %s; %s %s", units.Count(total), units.Bytes(limits.Bytes), advice, config.KeyMaxSubmissionSize)
+	}
+	return nil
+}
+
+// value is the largest value that was added to it.
+type value struct {
+	name string
+	size int
+}
+
+func (v *value) add(name string, size int) {
+	if size > v.size {
+		*v = value{name, size}
+	}
+}
+
+// addCommand adds the strings that the process of a command is started with.
+func (v *value) addCommand(c messages.Command) {
+	for _, option := range c.JavaOpts {
+		if name, _, ok := strings.Cut(option, "="); ok && strings.HasPrefix(name, "-D") {
+			v.add(fmt.Sprintf("property %.80q", name[len("-D"):]), len(option))
+		} else {
+			v.add("a JVM option", len(option))
+		}
+	}
+	for name, text := range c.Environment {
+		v.add(fmt.Sprintf("environment variable %.80q", name), len(name)+len("=")+len(text))
+	}
+	for i, argument := range c.Arguments {
+		if name, _, ok := strings.Cut(argument, "="); ok && i > 0 && c.Arguments[i-1] == "--conf" {
+			v.add(fmt.Sprintf("property %.80q", name), len(argument))
+		} else {
+			v.add("an argument", len(argument))
+		}
+	}
+}
