@@ -218,7 +218,11 @@ func (c *Conf) Bytes(def, unit int64, keys ...string) (int64, error) {
 	if err != nil || !ok {
 		return def, err
 	}
-	b, err := ParseBytes(v, unit)
+	parse := ParseBytes
+	if strings.HasPrefix(keys[0], ownPrefix) {
+		parse = ParseSize
+	}
+	b, err := parse(v, unit)
 	if err != nil {
 		return def, fmt.Errorf("%s: %w", keys[0], err)
 	}

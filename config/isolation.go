@@ -141,7 +141,7 @@ func (r *reader) memorySize(key string) MemorySize {
 		if err == nil && share > 0 && share <= 1000 {
 			return MemorySize{Share: share / 100}
 		}
-	} else if bytes, err := ParseBytes(text, MiB); err == nil && bytes > 0 {
+	} else if bytes, err := ParseSize(text, MiB); err == nil && bytes > 0 {
 		return MemorySize{Bytes: bytes}
 	}
 	r.refuse(key, text, "The value should be an amount such as 2g, or a percentage such as 10%.")

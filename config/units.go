@@ -3,6 +3,7 @@ package config
 import (
 	"fmt"
 	"math"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -69,6 +70,27 @@ func ParseBytes(s string, unit int64) (int64, error) {
 		return 0, fmt.Errorf("size %q: %w: out of range for a 64-bit number of bytes", s, ErrMalformed)
 	}
 	return number * scale, nil
+}
+
+var ownSize = regexp.MustCompile(`^(\d+|\d*\.\d+|\d+\.) ?(?:([kmgtp])i?b?|(b))?$`)
+
+// ParseSize reads a size in one of Firesteel's own settings, flags or files, and returns bytes. It accepts
+// what ParseBytes does, and also forms such as "4GiB", "4 GB", "4Gi" and "1.5g". All units are powers of
+// 1,024. A number without a suffix counts in unit.
+func ParseSize(s string, unit int64) (int64, error) {
+	if n, err := ParseBytes(s, unit); err == nil {
+		return n, nil
+	}
+	parts := ownSize.FindStringSubmatch(strings.ToLower(strings.TrimSpace(s)))
+	if parts == nil || parts[2]+parts[3] == "" {
+		return 0, fmt.Errorf("size %q: %w; write a number with b, k, m, g, t or p, such as 512m or 1.5GiB", s,
+			ErrMalformed)
+	}
+	n, _ := strconv.ParseFloat(parts[1], 64) // infinite if it is out of range
+	if n *= float64(byteSuffixes[parts[2]+parts[3]]); n >= math.MaxInt64 {
+		return 0, fmt.Errorf("size %q: %w: out of range for a 64-bit number of bytes", s, ErrMalformed)
+	}
+	return int64(n), nil
 }
 
 // ParseMemoryMiB reads a memory text as Spark's MemoryParam does for -m and

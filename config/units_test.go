@@ -68,3 +68,15 @@ func TestParseMemoryMiB(t *testing.T) {
 		t.Error("9000p should be refused")
 	}
 }
+
+func TestParseSize(t *testing.T) {
+	t.Parallel()
+	const invalid = -1
+	for text, want := range map[string]int64{"4g": 4 << 30, "4GiB": 4 << 30, "4 GB": 4 << 30, "4Gi": 4 << 30,
+		"1.5g": 3 << 29, "4": 4 << 20, "4 b": 4, "1.5": invalid, "1,5g": invalid, "-1g": invalid, "4ib": invalid,
+		"9000000p": invalid, "": invalid} {
+		if got, err := ParseSize(text, MiB); (err != nil) != (want == invalid) || err == nil && got != want {
+			t.Errorf("%q: got %d, %v, want %d", text, got, err, want)
+		}
+	}
+}

@@ -251,7 +251,7 @@ func sizeOrNone(c *cli.Context, flag string) (int64, error) {
 	if text == "" {
 		return 0, nil
 	}
-	n, err := config.ParseBytes(text, config.Byte)
+	n, err := config.ParseSize(text, config.Byte)
 	if err != nil {
 		return 0, usage.Errorf(c, "--%s: %v", flag, err)
 	}

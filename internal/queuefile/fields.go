@@ -53,8 +53,8 @@ var preemptionFields = []field[fsm.PreemptionConfig]{
 // queueFields begins with the name.
 var queueFields = []field[fsm.QueueSpec]{
 	bind("name", name, func(q *fsm.QueueSpec) *string { return &q.Name }),
-	bind("users", names, func(q *fsm.QueueSpec) *[]string { return &q.Users }),
-	bind("groups", names, func(q *fsm.QueueSpec) *[]string { return &q.Groups }),
+	bind("users", names(principal), func(q *fsm.QueueSpec) *[]string { return &q.Users }),
+	bind("groups", names(principal), func(q *fsm.QueueSpec) *[]string { return &q.Groups }),
 	bind("weight", number, func(q *fsm.QueueSpec) *float64 { return &q.Weight }),
 	bind("guaranteed", quota(percent), func(q *fsm.QueueSpec) *fsm.Quota { return &q.Guaranteed }),
 	bind("max", quota(positive(percent)), func(q *fsm.QueueSpec) *fsm.Quota { return &q.Max }),
@@ -62,7 +62,7 @@ var queueFields = []field[fsm.QueueSpec]{
 	bind("maxAppsPerUser", positive(count), func(q *fsm.QueueSpec) *int { return &q.MaxAppsPerUser }),
 	bind("maxPriority", optional(count), func(q *fsm.QueueSpec) **int { return &q.MaxPriority }),
 	bind("order", oneOf(fsm.OrderFair, fsm.OrderFIFO), func(q *fsm.QueueSpec) *fsm.QueueOrder { return &q.Order }),
-	bind("labels", names, func(q *fsm.QueueSpec) *[]string { return &q.Labels }),
+	bind("labels", names(label), func(q *fsm.QueueSpec) *[]string { return &q.Labels }),
 	bind("executorCores", positive(count), func(q *fsm.QueueSpec) *int { return &q.ExecutorCores }),
 	bind("driverShare", percent, func(q *fsm.QueueSpec) *float64 { return &q.DriverShare }),
 	bind("preemptible", boolean, func(q *fsm.QueueSpec) *bool { return &q.Preemptible }),
@@ -99,35 +99,37 @@ func quota(share kind[float64]) kind[fsm.Quota] {
 }
 
 // names is a list of names, or a single one.
-var names = kind[[]string]{
-	read: func(p *parser, n *yaml.Node, path string) (list []string, err error) {
-		items := n.Content
-		if n.Kind != yaml.SequenceNode {
-			if items = []*yaml.Node{n}; strings.ContainsAny(n.Value, ", ") {
-				return nil, errors.New("expected a list such as [first, second]")
+func names(name kind[string]) kind[[]string] {
+	return kind[[]string]{
+		read: func(p *parser, n *yaml.Node, path string) (list []string, err error) {
+			items := n.Content
+			if n.Kind != yaml.SequenceNode {
+				if items = []*yaml.Node{n}; strings.ContainsAny(n.Value, ", ") {
+					return nil, errors.New("expected a list such as [first, second]")
+				}
 			}
-		}
-		for _, item := range items {
-			if item, err = p.resolve(item); err != nil {
-				return nil, err
+			for _, item := range items {
+				if item, err = p.resolve(item); err != nil {
+					return nil, err
+				}
+				text, err := name.read(p, item, path)
+				if err != nil {
+					return nil, errorAt(item, "invalid %s: %v", path, err)
+				}
+				list = append(list, text)
 			}
-			text, err := name.read(p, item, path)
-			if err != nil {
-				return nil, errorAt(item, "invalid %s: %v", path, err)
+			slices.Sort(list)
+			return slices.Compact(list), nil
+		},
+		format: func(list []string) string {
+			if len(list) == 0 {
+				return ""
 			}
-			list = append(list, text)
-		}
-		slices.Sort(list)
-		return slices.Compact(list), nil
-	},
-	format: func(list []string) string {
-		if len(list) == 0 {
-			return ""
-		}
-		quoted := make([]string, len(list))
-		for i, s := range list {
-			quoted[i] = name.format(s)
-		}
-		return "[" + strings.Join(quoted, ", ") + "]"
-	},
+			quoted := make([]string, len(list))
+			for i, s := range list {
+				quoted[i] = name.format(s)
+			}
+			return "[" + strings.Join(quoted, ", ") + "]"
+		},
+	}
 }

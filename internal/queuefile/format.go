@@ -83,7 +83,7 @@ func Diff(from, to *fsm.QueueConfig) []Change {
 		}
 	}
 	if !slices.Equal(oldOrder, newOrder) { // it decides the default queue of users
-		out = append(out, Change{Changed, "", "queues", names.format(oldOrder), names.format(newOrder)})
+		out = append(out, Change{Changed, "", "queues", names(name).format(oldOrder), names(name).format(newOrder)})
 	}
 	return out
 }

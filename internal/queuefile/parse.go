@@ -203,7 +203,7 @@ func (p *parser) merged(n *yaml.Node, depth int) (all []entry, err error) {
 }
 
 // readMapping reads the keys of a mapping into a T. path is the mapping's own key; it is empty for the
-// file and for a queue. A key without a value keeps its default.
+// file and for a queue. A key without a value keeps its default, unless it is a limit.
 func readMapping[T any](p *parser, n *yaml.Node, path string, fields []field[T], into *T) error {
 	keys := make([]string, len(fields))
 	for i, f := range fields {
@@ -225,6 +225,8 @@ func readMapping[T any](p *parser, n *yaml.Node, path string, fields []field[T],
 		key := strings.TrimPrefix(path+"."+keys[i], ".")
 		if !isNull(e.value) {
 			err = fields[i].read(p, e.value, key, into)
+		} else if e.value.Value == "" && isLimit(key) {
+			return errorAt(e.key, "%s has no value: write one, or remove the key", key)
 		}
 		if err != nil && !errors.As(err, new(*Error)) {
 			err = errorAt(e.value, "invalid %s: %v", key, err)
@@ -237,9 +239,21 @@ func readMapping[T any](p *parser, n *yaml.Node, path string, fields []field[T],
 	return nil
 }
 
+// isLimit reports whether a key is a limit or a guarantee, or an amount within one.
+func isLimit(key string) bool {
+	return strings.HasPrefix(key, "max") || strings.HasPrefix(key, "guaranteed")
+}
+
+// synonyms has the keys that other schedulers name differently.
+var synonyms = map[string]string{"cpu": "cores", "cpus": "cores", "vcores": "cores", "vcpus": "cores",
+	"mem": "memory", "ram": "memory"}
+
 // suggest names the key that was probably meant, or else all keys.
 func suggest(unknown string, keys []string) string {
 	typed := strings.ToLower(unknown[:min(len(unknown), 40)])
+	if key, ok := synonyms[typed]; ok && slices.Contains(keys, key) {
+		typed = key
+	}
 	distance := func(key string) int { return smetrics.WagnerFischer(typed, strings.ToLower(key), 1, 1, 1) }
 	nearest := slices.MinFunc(keys, func(a, b string) int { return cmp.Compare(distance(a), distance(b)) })
 	if distance(nearest) <= max(2, len(nearest)/3) {

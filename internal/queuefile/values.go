@@ -86,9 +86,33 @@ func oneOf[V fmt.Stringer](values ...V) kind[V] {
 }
 
 var (
-	name = scalar("a name without typographic quotes", func(s string) (string, bool) {
-		return s, !strings.ContainsAny(s, "“”„‘")
-	}, formatName)
+	name = kind[string]{format: formatName, read: func(_ *parser, n *yaml.Node, _ string) (string, error) {
+		switch {
+		case n.Kind != yaml.ScalarNode:
+			return "", errors.New("expected a name, not a list or mapping")
+		case strings.ContainsAny(n.Value, "“”„‘"):
+			return "", fmt.Errorf("expected a name without typographic quotes, not %.40q", n.Value)
+		}
+		return strings.TrimSpace(n.Value), nil
+	}}
+	label = kind[string]{format: formatName, read: func(p *parser, n *yaml.Node, path string) (string, error) {
+		if n.Kind == yaml.MappingNode && len(n.Content) > 1 {
+			return "", fmt.Errorf("expected a list such as [%.40s=%.40s], not a mapping", n.Content[0].Value,
+				n.Content[1].Value)
+		}
+		return name.read(p, n, path)
+	}}
+	// principal is the name of a user or a group.
+	principal = kind[string]{format: formatName, read: func(p *parser, n *yaml.Node, path string) (string, error) {
+		switch text, err := name.read(p, n, path); {
+		case strings.Contains(text, ","):
+			return "", fmt.Errorf("%.40q contains a comma: write one name per item, as in [first, second]", text)
+		case strings.HasPrefix(text, "@"):
+			return "", fmt.Errorf(`%.40q begins with "@": list groups under "groups", without "@"`, text)
+		default:
+			return text, err
+		}
+	}}
 	count = scalar("a whole number from 0", func(s string) (int, bool) {
 		n, ok := parseNumber(s)
 		// Programs write 12.0, but 1.000 may mean a thousand.
@@ -108,7 +132,6 @@ var (
 var (
 	plainName = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9._-]*$`)
 	decimal   = regexp.MustCompile(`^(\d+\.?\d*|\.\d+)([eE][-+]?\d+)?$`)
-	size      = regexp.MustCompile(`^([\d.]+) ?([mgtp])i?b?$`)
 )
 
 func formatName(s string) string {
@@ -160,13 +183,8 @@ func formatDuration(ms int64) string {
 
 // parseMemory returns MiB. Units are powers of 1,024, as in Spark.
 func parseMemory(s string) (int, bool) {
-	parts := size.FindStringSubmatch(strings.ToLower(s))
-	if parts == nil {
-		return 0, s == "0"
-	}
-	n, ok := parseNumber(parts[1])
-	n *= float64(int(1) << (10 * strings.Index("mgtp", parts[2])))
-	return int(n), ok && n < 1<<46
+	n, err := config.ParseSize(s, config.Byte)
+	return int(n / config.MiB), err == nil && (n == 0 || n >= config.MiB && !decimal.MatchString(s))
 }
 
 func formatMemory(mib int) string {
