@@ -2,10 +2,10 @@ package config
 
 import (
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 
+	"github.com/firesteel/firesteel/internal/util/textfile"
 	"github.com/firesteel/firesteel/spark/auth"
 )
 
@@ -81,7 +81,7 @@ func (r *reader) authSecret(env Env) string {
 		return secret
 	}
 	if path := r.str("", keyAuthSecretFile); path != "" {
-		text, err := os.ReadFile(path)
+		text, err := textfile.Read(path)
 		if err != nil {
 			r.fail(fmt.Errorf("%s: %w", keyAuthSecretFile, err))
 		}

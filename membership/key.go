@@ -7,6 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"os"
+
+	"github.com/firesteel/firesteel/internal/util/textfile"
 )
 
 // KeySize is the length of a gossip key in bytes (AES-256).
@@ -59,7 +61,7 @@ func LoadKeyFile(path string) ([]byte, error) {
 	if info.Size() > 4096 {
 		return nil, fmt.Errorf("%w: %s is %d bytes long", ErrKeyFile, path, info.Size())
 	}
-	text, err := os.ReadFile(path)
+	text, err := textfile.Read(path)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrKeyFile, err)
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/client"
 	"github.com/firesteel/firesteel/internal/userlogin"
+	"github.com/firesteel/firesteel/internal/util/textfile"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/urfave/cli/v2"
 	"golang.org/x/term"
@@ -126,7 +127,7 @@ func enterToken(c *cli.Context) (string, error) {
 	in, ok := c.App.Reader.(*os.File)
 	if !ok || !term.IsTerminal(int(in.Fd())) {
 		text, err := bufio.NewReader(io.LimitReader(c.App.Reader, 1000)).ReadString('\n')
-		if text = strings.TrimSpace(text); text == "" {
+		if text = strings.TrimSpace(textfile.Decode([]byte(text))); text == "" {
 			return "", errors.Join(
 				errors.New("missing token: use --token-file, FIRESTEEL_TOKEN or standard input"), unlessEOF(err))
 		}

@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/internal/util/atomicfile"
+	"github.com/firesteel/firesteel/internal/util/textfile"
 	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/security/authority"
 	"github.com/firesteel/firesteel/security/token"
@@ -63,7 +64,7 @@ func Token(path string) (string, error) {
 	text := os.Getenv(token.Variable)
 	from := token.Variable
 	if path != "" {
-		b, err := os.ReadFile(path)
+		b, err := textfile.Read(path)
 		if err != nil {
 			return "", fmt.Errorf("--token-file: %w", err)
 		}
@@ -108,7 +109,7 @@ func Read() (l Login, err error) {
 	if err != nil {
 		return l, nil //nolint:nilerr // without a home there is no login
 	}
-	text, err := os.ReadFile(path)
+	text, err := textfile.Read(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return l, nil
 	}

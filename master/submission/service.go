@@ -61,7 +61,7 @@ func (s *Server) Admit(ctx context.Context, by admission.Submitter, properties m
 // OwnerFor returns the account whose secret the drivers of an authenticated user get: their own if they
 // have one, else "" for the cluster's.
 func (s *Server) OwnerFor(user string) string {
-	if _, managed := s.deps.State().User(user); user == "" || !managed && s.deps.Settings.Auth.Newest(user) == "" {
+	if _, managed := s.deps.State().User(user); user == "" || !managed && s.deps.Settings.Auth.SharesSecret(user) {
 		return ""
 	}
 	return user

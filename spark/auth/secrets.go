@@ -1,18 +1,19 @@
 package auth
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"net"
 	"os"
 	"slices"
 	"strings"
+	"sync"
+	"unicode"
 
 	"github.com/firesteel/firesteel/internal/util/reread"
+	"github.com/firesteel/firesteel/internal/util/textfile"
 )
 
 // Secret is one by which peers may authenticate.
@@ -93,8 +94,8 @@ func ForUser(ctx context.Context, user string) context.Context {
 }
 
 // ErrNoSecret is returned for a user without a secret.
-var ErrNoSecret = errors.New("this host has no secret for the user (use clusterctl users add, or copy the file of " +
-	"spark.firesteel.authenticate.usersFile here)")
+var ErrNoSecret = errors.New("this host has no secret for the user (use clusterctl users add, or check that the " +
+	"file of spark.firesteel.authenticate.usersFile is here, is valid and has exactly this name)")
 
 // SecretOf returns the secret by which a process of a user, at this address, authenticates; user ""
 // has the cluster's own. If the user has several, it connects to the process to find out; for a process
@@ -123,7 +124,10 @@ func (a *Authenticator) SecretOf(
 }
 
 // SecretsFile is a file with a user and a secret on each line. It is read again when it has changed.
-type SecretsFile struct{ secrets *reread.Value[[]Secret] }
+type SecretsFile struct {
+	secrets  *reread.Value[[]Secret]
+	unlisted sync.Map // the users that SharesSecret has warned about
+}
 
 const (
 	// minSecret is the length of the shortest secret in a file, in characters.
@@ -138,7 +142,7 @@ func OpenSecrets(path string) (*SecretsFile, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &SecretsFile{secrets}, nil
+	return &SecretsFile{secrets: secrets}, nil
 }
 
 func readSecrets(path string) ([]Secret, error) {
@@ -156,7 +160,11 @@ func readSecrets(path string) ([]Secret, error) {
 	case info.Size() > maxSecrets:
 		return nil, fmt.Errorf("file of secrets: %s has more than %d bytes", path, maxSecrets)
 	}
-	secrets, err := parseSecrets(file)
+	raw, err := textfile.ReadAll(file)
+	if err != nil {
+		return nil, fmt.Errorf("file of secrets %s: %w", path, err)
+	}
+	secrets, err := parseSecrets(raw)
 	if err != nil {
 		return nil, fmt.Errorf("file of secrets %s: %w", path, err)
 	}
@@ -165,11 +173,12 @@ func readSecrets(path string) ([]Secret, error) {
 
 // parseSecrets reads "USER SECRET" lines, with * for the cluster's own secret. Empty lines and those
 // that begin with # are left out. An error does not show a secret.
-func parseSecrets(r io.Reader) (all []Secret, err error) {
+func parseSecrets(raw []byte) (all []Secret, err error) {
 	users := map[string]string{} // by secret
-	lines := bufio.NewScanner(r)
-	for n := 1; lines.Scan(); n++ {
-		line := strings.TrimSpace(lines.Text())
+	n := 0
+	for line := range strings.Lines(lineEnds.Replace(textfile.Decode(raw))) {
+		n++
+		line = strings.TrimSpace(strings.Map(visible, line))
 		if line == "" || line[0] == '#' {
 			continue
 		}
@@ -191,11 +200,18 @@ func parseSecrets(r io.Reader) (all []Secret, err error) {
 		}
 		all = append(all, s)
 	}
-	if err := lines.Err(); err != nil {
-		return nil, err
-	}
 	if len(all) == 0 {
 		return nil, errors.New("it has no secret")
 	}
 	return all, nil
+}
+
+var lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
+
+// visible drops what an editor does not show: byte order marks, zero-width characters and Ctrl-Z.
+func visible(r rune) rune {
+	if r == '\x1a' || unicode.Is(unicode.Cf, r) {
+		return -1
+	}
+	return r
 }

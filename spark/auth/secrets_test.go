@@ -185,3 +185,63 @@ func TestRefusedSecretsFiles(t *testing.T) {
 		t.Errorf("missing: %v", err)
 	}
 }
+
+func TestUsersFileAsEditorsSaveIt(t *testing.T) {
+	t.Parallel()
+	const lines = "josé " + ofAlice + "\nbob " + ofBob + "\n* " + newer + "\n"
+	var wide []byte
+	for _, r := range "\ufeff" + strings.ReplaceAll(lines, "\n", "\r\n") {
+		wide = append(wide, byte(r), byte(r>>8))
+	}
+	for form, text := range map[string]string{
+		"byte order mark": "\ufeff" + lines, "marked comment": "\ufeff# users\n" + lines, "UTF-16": string(wide),
+		"concatenated files": strings.ReplaceAll(lines, "\n", "\n\ufeff"),
+		"CR":                 strings.ReplaceAll(lines, "\n", "\r"),
+		"Latin-1":            strings.ReplaceAll(lines, "é", "\xe9"),
+		"zero-width space":   strings.ReplaceAll(lines, "bob ", "bob\u200b "),
+		"Ctrl-Z":             lines + "\x1a",
+	} {
+		file, err := OpenSecrets(secretsFile(t, text))
+		if err != nil {
+			t.Fatalf("%s: %v", form, err)
+		}
+		s := Settings{Users: file}
+		if s.Newest("josé") != ofAlice || s.Newest("bob") != ofBob || s.Newest("") != newer {
+			t.Errorf("%s: got %q", form, s.configured())
+		}
+	}
+}
+
+func TestSharedSecretIsWithheldInDoubt(t *testing.T) {
+	t.Parallel()
+	for listed, shares := range map[string]bool{"josé": false, "José": false, "jose\u0301": false, "josé:": false,
+		`"josé"`: false, "josy": true} {
+		path := secretsFile(t, listed+" "+ofAlice)
+		file, err := OpenSecrets(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		s := Settings{Users: file}
+		if got := s.SharesSecret("josé"); got != shares {
+			t.Errorf("the file lists %s: got %v", listed, got)
+		}
+		if err := os.WriteFile(path, []byte("josé short"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if file.secrets.Forget(); s.SharesSecret("josé") {
+			t.Errorf("the file listed %s and is invalid now, but the secret is shared", listed)
+		}
+	}
+}
+
+func FuzzParseSecrets(f *testing.F) {
+	f.Add([]byte("\ufeff# users\r\nalice " + ofAlice + "\r* " + newer))
+	f.Fuzz(func(t *testing.T, raw []byte) {
+		all, _ := parseSecrets(raw)
+		for _, s := range all {
+			if len(s.Value) < minSecret || strings.ContainsAny(s.User+s.Value, " \r\n") {
+				t.Errorf("%q has the secret %q of %q", raw, s.Value, s.User)
+			}
+		}
+	})
+}

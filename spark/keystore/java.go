@@ -7,10 +7,10 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 
+	"github.com/firesteel/firesteel/internal/util/textfile"
 	jks "github.com/pavlo-v-chernykh/keystore-go/v4"
 	"software.sslmate.com/src/go-pkcs12"
 )
@@ -62,7 +62,7 @@ var errPassword = errors.New("incorrect password, or the file is corrupt: check 
 // called, and Java accepts both formats for either type. The keys of a JKS file are read only if there
 // is a keyPassword.
 func readJavaStore(path, password string, keyPassword *string) (javaStore, error) {
-	b, err := os.ReadFile(path)
+	b, err := textfile.ReadRaw(path)
 	switch {
 	case err != nil:
 		return javaStore{}, err

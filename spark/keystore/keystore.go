@@ -3,7 +3,6 @@
 package keystore
 
 import (
-	"bytes"
 	"crypto"
 	"crypto/tls"
 	"crypto/x509"
@@ -12,10 +11,10 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"os"
 	"time"
 
 	"github.com/firesteel/firesteel/internal/util/reread"
+	"github.com/firesteel/firesteel/internal/util/textfile"
 	"github.com/youmark/pkcs8"
 )
 
@@ -133,16 +132,14 @@ func (f Files) read() (k Keys, err error) {
 }
 
 func readPEM(chain, key, password string) (own tls.Certificate, err error) {
-	certs, err := os.ReadFile(chain)
+	certs, err := textfile.Read(chain)
 	if err != nil {
 		return own, fmt.Errorf("certificate chain: %w", err)
 	}
-	text, err := os.ReadFile(key)
+	text, err := textfile.Read(key)
 	if err != nil {
 		return own, fmt.Errorf("private key: %w", err)
 	}
-	const byteOrderMark = "\uFEFF"
-	certs, text = bytes.TrimPrefix(certs, []byte(byteOrderMark)), bytes.TrimPrefix(text, []byte(byteOrderMark))
 	block, _ := pem.Decode(text)
 	if block == nil || block.Type != "ENCRYPTED PRIVATE KEY" {
 		own, err = tls.X509KeyPair(certs, text)

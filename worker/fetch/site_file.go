@@ -8,9 +8,10 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"os"
 	"os/user"
 	"strings"
+
+	"github.com/firesteel/firesteel/internal/util/textfile"
 )
 
 // resolveWithoutHadoop returns the values of keys if there is no Hadoop to resolve them: from
@@ -22,7 +23,7 @@ func resolveWithoutHadoop(home Home, settings map[string]string, keys []string) 
 		return nil, err
 	}
 	if path != "" {
-		raw, err := os.ReadFile(path)
+		raw, err := textfile.Read(path)
 		if err == nil {
 			all, err = parseSiteFile(raw)
 		}

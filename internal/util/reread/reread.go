@@ -24,6 +24,7 @@ type Value[T any] struct {
 	checked time.Time
 	stamps  []stamp
 	now     T
+	stale   bool
 }
 
 // stamp changes with the contents of a file.
@@ -66,6 +67,14 @@ func (v *Value[T]) Current() T {
 	return v.now
 }
 
+// Stale reports whether Current returns an earlier value, because the files cannot be used any more.
+func (v *Value[T]) Stale() bool {
+	v.Current()
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	return v.stale
+}
+
 func (v *Value[T]) update() {
 	stamps := v.read()
 	if slices.Equal(stamps, v.stamps) {
@@ -73,7 +82,7 @@ func (v *Value[T]) update() {
 	}
 	v.stamps = stamps
 	next, err := v.make()
-	if err != nil {
+	if v.stale = err != nil; v.stale {
 		slog.Error("changed file not loaded, keeping the previous content", "what", v.what, "files", v.paths,
 			"error", err)
 		return

@@ -1,9 +1,13 @@
-// Package textfile decodes text files in the encodings that editors save them in.
+// Package textfile reads and decodes text files in the encodings that editors save them in.
 package textfile
 
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
+	"io"
+	"io/fs"
+	"os"
 	"strings"
 	"unicode/utf16"
 	"unicode/utf8"
@@ -45,4 +49,39 @@ func Decode(raw []byte) string {
 		}
 	}
 	return text.String()
+}
+
+// MaxSize is the limit in bytes for a file that has no lower limit of its own.
+const MaxSize = 16 << 20
+
+// ErrTooLarge is returned for input of more than MaxSize bytes.
+var ErrTooLarge = errors.New("file too large: the limit is 16 MiB")
+
+// ReadAll is io.ReadAll for at most MaxSize bytes, so that it returns for endless input such as /dev/zero.
+func ReadAll(r io.Reader) ([]byte, error) {
+	raw, err := io.ReadAll(io.LimitReader(r, MaxSize+1))
+	if len(raw) > MaxSize {
+		return nil, ErrTooLarge
+	}
+	return raw, err
+}
+
+// ReadRaw is os.ReadFile for at most MaxSize bytes. The file may be a pipe.
+func ReadRaw(path string) ([]byte, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	raw, err := ReadAll(f)
+	if errors.Is(err, ErrTooLarge) {
+		err = &fs.PathError{Op: "read", Path: path, Err: err}
+	}
+	return raw, err
+}
+
+// Read returns the result of Unmark for a file of at most MaxSize bytes.
+func Read(path string) ([]byte, error) {
+	raw, err := ReadRaw(path)
+	return Unmark(raw), err
 }

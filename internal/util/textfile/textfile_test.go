@@ -1,6 +1,10 @@
 package textfile
 
 import (
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
 	"testing"
 	"unicode/utf8"
 )
@@ -35,4 +39,17 @@ func FuzzDecode(f *testing.F) {
 			t.Errorf("%q is decoded to invalid UTF-8: %q", raw, got)
 		}
 	})
+}
+
+func TestRead(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "file")
+	if err := os.WriteFile(path, []byte(encodings["UTF-16LE with mark"]), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if got, err := Read(path); string(got) != "a=ö\n" || err != nil {
+		t.Errorf("got %q, %v", got, err)
+	}
+	if _, err := Read("/dev/zero"); !errors.Is(err, ErrTooLarge) || !strings.Contains(err.Error(), "/dev/zero") {
+		t.Errorf("endless input: got %v", err)
+	}
 }

@@ -9,6 +9,7 @@ import (
 	"runtime"
 
 	"github.com/firesteel/firesteel/internal/util/atomicfile"
+	"github.com/firesteel/firesteel/internal/util/textfile"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 
@@ -71,7 +72,7 @@ func (c Connect) AddTo(v Variables, s *clusterpb.SparkSettings) error {
 // gRPC clients in the shell, such as those of cloud services.
 func otherRoots(own string) []byte {
 	for _, path := range append([]string{own}, systemRoots...) {
-		if roots, err := os.ReadFile(path); err == nil {
+		if roots, err := textfile.ReadRaw(path); err == nil {
 			return roots
 		}
 	}
