@@ -10,7 +10,7 @@ const appsFollowDriver behaviour = "applications follow their driver"
 // Spark's shutdown hook unregisters the application however the driver exits, so FINISHED is all that
 // the masters knew when it ended. Earlier applications of the run keep their state.
 func (t *txn) amendLastApp(d *Driver, s AppState, message string, at int64) {
-	if !t.does(appsFollowDriver) || s == AppFinished || d.Job != nil || d.Started == 0 {
+	if !t.does(appsFollowDriver) || s == AppFinished || d.Workload() == WorkloadJob || d.Started == 0 {
 		return
 	}
 	it := t.completedApps.sorted().descending()

@@ -144,7 +144,8 @@ func (s *State) checkApps() (errs []error) {
 		if _, wanting := s.wantingApps.Get(seqKey(a.Seq)); wanting != a.WantsExecutor() {
 			fail("application %s: it wants more: %v, the index says %v", a.ID, a.WantsExecutor(), wanting)
 		}
-		if at, ok := s.AppOfDriver(a.DriverHost, a.DriverPort); !a.Native() && (!ok || at.ID != a.ID) {
+		at, ok := s.AppOfDriver(a.DriverHost, a.DriverPort)
+		if a.Workload() == WorkloadSpark && (!ok || at.ID != a.ID) {
 			fail("application %s is not found by its driver's address", a.ID)
 		}
 	}

@@ -26,7 +26,7 @@ func (s *State) Live(id string) bool {
 
 // WaitsForPredecessor reports whether a driver is not to be placed yet because of Job.After.
 func (s *State) WaitsForPredecessor(d *Driver) bool {
-	return d.Job != nil && d.Job.After != "" && s.Live(d.Job.After)
+	return d.Workload() == WorkloadJob && d.Job.After != "" && s.Live(d.Job.After)
 }
 
 // JournalPart is what one process of a job's driver has written: the numbers of chunks of two files.
@@ -49,7 +49,7 @@ type CommitJournal struct {
 
 func (c *CommitJournal) apply(t *txn) (any, *Refusal) {
 	d, ok := t.driver(c.RunID)
-	if !ok || d.Job == nil || d.RunID != c.RunID || d.State != DriverRunning {
+	if !ok || d.Workload() != WorkloadJob || d.RunID != c.RunID || d.State != DriverRunning {
 		return nil, refuse(CodeUnknownDriver, "%s is not the present run of a job", c.RunID)
 	}
 	parts := slices.Clone(d.Job.Journal)

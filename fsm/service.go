@@ -78,13 +78,13 @@ func (k ServiceKey) prefix() []byte {
 func serviceIndexKey(d *Driver) []byte { return append(d.Service.Key.prefix(), seqKey(d.Seq)...) }
 
 func (t *txn) indexService(d *Driver) {
-	if d.Service != nil {
+	if d.Workload() == WorkloadServer {
 		t.services.Insert(serviceIndexKey(d), d.ID)
 	}
 }
 
 func (t *txn) unindexService(d *Driver) {
-	if d.Service != nil {
+	if d.Workload() == WorkloadServer {
 		t.services.Delete(serviceIndexKey(d))
 	}
 }
@@ -138,7 +138,7 @@ func (s *State) WithoutDrivers(drivers []*Driver) *State {
 func (s *State) checkServices() (errs []error) {
 	servers, live := 0, map[ServiceKey]string{}
 	for d := range s.Drivers() {
-		if d.Service == nil {
+		if d.Workload() != WorkloadServer {
 			continue
 		}
 		servers++

@@ -25,7 +25,7 @@ type victim struct {
 // isDisruptive reports whether the executor may have shuffle output that a running stage needs. Native
 // executors yield between tasks.
 func (v victim) isDisruptive() bool {
-	return v.State == fsm.ExecutorRunning && v.app.Activity == fsm.AppActive && !v.app.Native()
+	return v.State == fsm.ExecutorRunning && v.app.Activity == fsm.AppActive && v.app.Workload().Stateful()
 }
 
 // tactic is how hard a search tries.

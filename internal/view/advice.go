@@ -47,7 +47,7 @@ func (r *Reader) ownAdvice(x scheduler.Explanation) string {
 		for _, h := range w.Holders {
 			switch a, ok := r.state.App(h.AppID); {
 			case !ok || a.MaxCores != fsm.Unlimited:
-			case a.Native():
+			case a.Workload() == fsm.WorkloadNative:
 				return a.ID + " takes every free core for which it has tasks: start it with --max-parallel " +
 					"(in Go, task.Config.MaxCores), or kill it to free its cores now"
 			default:

@@ -50,7 +50,7 @@ func ServerState(d *fsm.Driver) string {
 }
 
 func serviceView(d *fsm.Driver) *clusterpb.ServiceView {
-	if d.Service == nil {
+	if d.Workload() != fsm.WorkloadServer {
 		return nil
 	}
 	k := d.Service.Key
@@ -76,7 +76,7 @@ var withdrawals = map[fsm.Withdrawal]string{
 
 // driverException returns why a driver ended, if that is known.
 func driverException(d *fsm.Driver) string {
-	if d.Service != nil && d.State == fsm.DriverKilled {
+	if d.Workload() == fsm.WorkloadServer && d.State == fsm.DriverKilled {
 		return cmp.Or(withdrawals[d.Service.Withdrawn], d.Exception)
 	}
 	return d.Exception

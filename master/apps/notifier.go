@@ -86,7 +86,7 @@ func (n *Notifier) repeatEnd(a *fsm.App) {
 
 // start begins to inform a driver, unless it is a native one (package native).
 func (n *Notifier) start(a *fsm.App, takeover bool) {
-	if a.Native() {
+	if a.Workload() == fsm.WorkloadNative {
 		return
 	}
 	n.mu.Lock()

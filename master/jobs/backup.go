@@ -16,7 +16,7 @@ import (
 // a backup of the disk is complete. Chunks that no master has, such as those of removed jobs, are skipped.
 func (s *Server) FetchAll(ctx context.Context, state *fsm.State) error {
 	for _, d := range slices.AppendSeq(slices.Collect(state.Drivers()), state.CompletedDrivers()) {
-		if d.Job == nil || !s.retained(d) {
+		if d.Workload() != fsm.WorkloadJob || !s.retained(d) {
 			continue
 		}
 		for f, count := range chunkCounts(d.Job) {

@@ -42,7 +42,7 @@ func (s *Server) recordEnds(ctx context.Context) {
 	for delay.For(ctx, recordEvery) {
 		_, all, _ := events.Next(ctx) // none when ctx has ended
 		for _, e := range all {
-			if d := e.Driver; d != nil && d.Job != nil && d.Ended != 0 && !expired(d, time.Now()) {
+			if d := e.Driver; d != nil && d.Workload() == fsm.WorkloadJob && d.Ended != 0 && !expired(d, time.Now()) {
 				_ = s.remember(record{Driver: d}) // maintain tries again, and logs
 			}
 		}
@@ -53,7 +53,7 @@ func (s *Server) maintain(ctx context.Context, now time.Time) {
 	state := s.deps.State()
 	wanted := map[string]bool{}
 	for d := range state.CompletedDrivers() {
-		if d.Job != nil && !expired(d, now) {
+		if d.Workload() == fsm.WorkloadJob && !expired(d, now) {
 			if err := s.remember(record{Driver: d}); err != nil {
 				s.deps.Log.Warn("end of job not recorded", "driver", d.ID, "error", err)
 			}
@@ -61,7 +61,7 @@ func (s *Server) maintain(ctx context.Context, now time.Time) {
 		}
 	}
 	for d := range state.Drivers() {
-		if d.Job != nil {
+		if d.Workload() == fsm.WorkloadJob {
 			wanted[d.Job.Folder] = true
 			s.repair(ctx, d.Job)
 		}
@@ -91,7 +91,7 @@ func (s *Server) removeOthers(ctx context.Context, wanted map[string]bool, now t
 	}
 	newest := s.deps.State()
 	for _, d := range slices.AppendSeq(slices.Collect(newest.Drivers()), newest.CompletedDrivers()) {
-		if d.Job != nil && !expired(d, now) {
+		if d.Workload() == fsm.WorkloadJob && !expired(d, now) {
 			old = slices.DeleteFunc(old, func(folder string) bool { return folder == d.Job.Folder })
 		}
 	}

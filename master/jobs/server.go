@@ -291,11 +291,11 @@ func (s *Server) driverOf(run *clusterpb.RunCredential) (*fsm.Driver, error) {
 func (s *Server) find(id string) (found record, ok bool) {
 	state := s.deps.State()
 	if d, live := state.Driver(id); live {
-		return record{Driver: d}, d.Job != nil
+		return record{Driver: d}, d.Workload() == fsm.WorkloadJob
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if d, ended := state.CompletedDriver(id); ended && d.Job != nil {
+	if d, ended := state.CompletedDriver(id); ended && d.Workload() == fsm.WorkloadJob {
 		return record{d, s.ended[d.Job.Folder].Removed}, true
 	}
 	for _, r := range s.ended {

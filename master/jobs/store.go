@@ -152,7 +152,7 @@ func (s store) writeRecord(r record) error {
 // readRecord reports false for a job that has none.
 func (s store) readRecord(folder string) (r record, ok bool) {
 	data, err := os.ReadFile(s.path(folder, recordName))
-	ok = err == nil && json.Unmarshal(data, &r) == nil && r.Driver != nil && r.Driver.Job != nil
+	ok = err == nil && json.Unmarshal(data, &r) == nil && r.Driver != nil && r.Driver.Workload() == fsm.WorkloadJob
 	return r, ok
 }
 

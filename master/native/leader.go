@@ -70,7 +70,7 @@ func (l *Leader) Adopt(s *fsm.State) {
 
 // expect waits for the driver of an application for some time.
 func (l *Leader) expect(a *fsm.App, grace time.Duration) {
-	if !a.Native() {
+	if a.Workload() != fsm.WorkloadNative {
 		return
 	}
 	l.mu.Lock()
@@ -83,7 +83,7 @@ func (l *Leader) expect(a *fsm.App, grace time.Duration) {
 // Handle takes a committed change to the driver that it concerns. Events must come in the order of
 // their commits.
 func (l *Leader) Handle(ev fsm.Event) {
-	if ev.App == nil || !ev.App.Native() {
+	if ev.App == nil || ev.App.Workload() != fsm.WorkloadNative {
 		return
 	}
 	switch ev.Kind {

@@ -82,7 +82,8 @@ func (e *Endpoint) Run() {
 		}
 		for i := range events {
 			switch ev := &events[i]; {
-			case ev.App != nil && ev.App.Native(): // its driver may have the address of another one
+			case ev.App != nil && ev.App.Workload() == fsm.WorkloadNative:
+				// Its driver may have the address of another one.
 			case ev.Kind == fsm.AppChanged:
 				e.drivers.registered(ev.App)
 				e.waiters.notify(ev.App)

@@ -75,7 +75,7 @@ func (c *goWorkerConn) LaunchExecutor(a *fsm.App, e *fsm.Executor) {
 		Resources: convert.ToProtoResources(e.Resources), ApplicationDescription: a.Description, Build: a.Build,
 		Owner: a.Owner, OwnerNumber: c.ownerNumber(a.Owner, a.SecretGeneration, a.Submitted),
 	}
-	if a.Native() {
+	if a.Workload() == fsm.WorkloadNative {
 		l.Secret = c.secrets.OfExecutors(c.state(), a)
 	} else if a.SecretGeneration > 0 {
 		l.OwnerSecret = c.secrets.OfUser(c.state(), a.Owner, a.SecretGeneration)
@@ -121,7 +121,7 @@ func (c *goWorkerConn) LaunchDriver(d *fsm.Driver) {
 		Program:   d.Program, AppName: d.AppName, User: d.User, Owner: d.Owner,
 		OwnerNumber: c.ownerNumber(d.Owner, d.SecretGeneration, d.Submitted),
 	}
-	if d.Service != nil {
+	if d.Workload() == fsm.WorkloadServer {
 		l.Service, l.ServiceSecret = string(d.Service.Key.Kind), c.secrets.OfService(c.state(), d)
 	}
 	if d.Build == releases.AnySpark && c.anySpark != "" {

@@ -8,7 +8,8 @@ import (
 // serviceReported commits the port of a running on-demand server, unless the state has it.
 func (m *Manager) serviceReported(workerID string, r *clusterpb.DriverReport) error {
 	port := int(r.GetServicePort())
-	if d, ok := m.deps.State().Driver(r.GetRunId()); port == 0 || !ok || d.Service == nil || d.Service.Port == port {
+	d, ok := m.deps.State().Driver(r.GetRunId())
+	if port == 0 || !ok || d.Workload() != fsm.WorkloadServer || d.Service.Port == port {
 		return nil
 	}
 	err := m.deps.Propose(m.ctx, &fsm.ReportService{ID: r.GetRunId(), WorkerID: workerID, Port: port}, nil)

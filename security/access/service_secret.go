@@ -10,7 +10,7 @@ import (
 // A History Server is its driver's web UI, so it has the secret of that.
 func (k Secrets) OfService(s *fsm.State, d *fsm.Driver) []byte {
 	switch {
-	case d.Service == nil:
+	case d.Workload() != fsm.WorkloadServer:
 		return nil
 	case d.Service.Key.Kind == fsm.ServiceHistory && k.Credentials != nil:
 		return k.OfDriverUI(s, d)

@@ -93,7 +93,7 @@ func (h *History) load(ctx context.Context, t *attempt) (services.Server, error)
 func (h *History) check(a *fsm.App) error {
 	u, managed := h.deps.State().User(a.Owner)
 	switch {
-	case a.Native():
+	case a.Workload() == fsm.WorkloadNative:
 		return proxy.NoEventLog("Only Spark applications have a Spark UI.")
 	case a.EventLogDir == "" && !h.deps.State().StoresFiles():
 		return proxy.NoEventLog("The masters do not record event logs during an upgrade: upgrade every master, " +

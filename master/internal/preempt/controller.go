@@ -187,7 +187,8 @@ func (c *Controller) skipUselessGrace(s *fsm.State, claims []fsm.Claim) {
 			}
 			a, _ := s.App(v.AppID)
 			r, known := c.deps.Activity.of(e)
-			claim.Victims[i].Kill = known && !r.busy && (a.Native() || !r.used || taken[v.AppID] >= a.Running)
+			claim.Victims[i].Kill = known && !r.busy &&
+				(!a.Workload().Stateful() || !r.used || taken[v.AppID] >= a.Running)
 		}
 	}
 }

@@ -166,7 +166,7 @@ func (m *Manager) LastEnd(key fsm.ServiceKey) *EndedError {
 	var last *fsm.Driver
 	s := m.deps.State()
 	consider := func(d *fsm.Driver) {
-		if d.Service != nil && d.Service.Key == key && (d.Ending() || d.State.Ends()) &&
+		if d.Workload() == fsm.WorkloadServer && d.Service.Key == key && (d.Ending() || d.State.Ends()) &&
 			(last == nil || d.Seq > last.Seq) {
 			last = d
 		}
@@ -191,7 +191,7 @@ func (m *Manager) endedError(ctx context.Context, s *fsm.State, server Server) *
 	if !ok {
 		d, ok = s.CompletedDriver(server.ID)
 	}
-	if !ok || d.Service == nil {
+	if !ok || d.Workload() != fsm.WorkloadServer {
 		return &EndedError{Kind: server.Key.Kind, ID: server.ID, State: fsm.DriverError,
 			Reason: "its record is no longer retained"}
 	}

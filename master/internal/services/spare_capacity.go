@@ -54,7 +54,7 @@ func (p *Spares) placeable(s *fsm.State) (cores int) {
 		}
 	}
 	for _, placed := range plan.Drivers {
-		if d, ok := s.Driver(placed.DriverID); ok && (d.Service == nil || !d.Service.Key.Spare()) {
+		if d, ok := s.Driver(placed.DriverID); ok && (d.Workload() != fsm.WorkloadServer || !d.Service.Key.Spare()) {
 			cores += max(d.Cores, 1)
 		}
 	}
