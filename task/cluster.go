@@ -21,6 +21,7 @@ import (
 // by several goroutines.
 type Cluster struct {
 	driver  *driver.Driver
+	omitted *omissions
 	masters *cluster.Masters // nil unless Open has connected to them
 }
 
@@ -76,6 +77,7 @@ func Open(ctx context.Context, config Config) (*Cluster, error) {
 	if config.Log == nil {
 		config.Log = slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
 	}
+	c.omitted = &omissions{log: config.Log}
 	c.driver, err = driver.Open(ctx, driver.Config{
 		Application: app, Source: config.Source, OnEvent: config.OnEvent, Log: config.Log,
 		IdleTimeout: config.IdleTimeout,

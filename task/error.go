@@ -132,18 +132,26 @@ func explainLosses(err error) error {
 	return err
 }
 
-// ErrorType makes a type of errors known, so that errors.As finds it in the [Error] of a task. It is
-// passed on like a result (see [Func]). If that would lose data, errors.As does not find it, and the
-// message names the field. It is called for a package variable:
+// ErrorType makes a type of errors known, so that errors.As finds it in the [Error] of a task. Its
+// exported fields are passed on, and the others are zero. If an exported field cannot be passed on, such as
+// one of type error, errors.As does not find it, and the message says why. It is called for a package variable:
 //
 //	var _ = task.ErrorType[*ParseError]()
 func ErrorType[E error]() struct{} {
 	t := reflect.TypeFor[E]()
 	encode := func(err error) ([]byte, error) { // nil without an error of this type
-		if e, ok := errors.AsType[E](err); ok {
-			return codec.EncodeLossless(e)
+		e, ok := errors.AsType[E](err)
+		if !ok {
+			return nil, nil
 		}
-		return nil, nil
+		data, err := codec.EncodeError(e)
+		if err != nil {
+			return nil, err
+		}
+		if _, err := codec.Decode[E](data); err != nil {
+			return nil, fmt.Errorf("cannot transfer %v: %w", t, err)
+		}
+		return data, nil
 	}
 	errorEncoders.Store(t, encode)
 	executor.RegisterError("type "+t.String(), executor.ErrorCodec{
@@ -152,6 +160,7 @@ func ErrorType[E error]() struct{} {
 			return data, data != nil && err == nil
 		},
 		Decode: func(data []byte) error {
+			errorOmissions.check(t)
 			e, err := codec.Decode[E](data)
 			if err != nil {
 				return fmt.Errorf("decode an error of type %v: %w", t, err)

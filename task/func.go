@@ -19,9 +19,9 @@ type Function[In, Out any] struct{ name string }
 // size is limited by memory alone. A panic of the function is the failure of the task. A value in an
 // interface does not keep its type: a map or struct arrives as map[any]any, an int as uint64 or int64.
 //
-// A value that would lose data is an error: one with a non-zero field that is unexported or tagged
-// `json:"-"`, such as a big.Rat. Implement [encoding.BinaryMarshaler] and [encoding.BinaryUnmarshaler]
-// for such a type, or tag a field `cbor:"-"` to omit it on purpose.
+// Unexported fields arrive as zero, and the driver logs a warning for such a type. A field that is tagged
+// `cbor:"-"` or `json:"-"` is omitted without one. A non-zero struct of which nothing would arrive, such as a
+// big.Rat, is an error: implement [encoding.BinaryMarshaler] and [encoding.BinaryUnmarshaler] for it.
 func Func[In, Out any](name string, f func(context.Context, In) (Out, error)) *Function[In, Out] {
 	executor.Register(name, func(ctx context.Context, input []byte) ([]byte, error) {
 		in, err := codec.Decode[In](input)
@@ -32,7 +32,7 @@ func Func[In, Out any](name string, f func(context.Context, In) (Out, error)) *F
 		if err != nil {
 			return nil, explainLosses(err)
 		}
-		data, err := codec.EncodeLossless(out)
+		data, err := codec.EncodeChecked(out)
 		if err != nil {
 			return nil, permanent("encode the result of %s: %v", name, err)
 		}

@@ -3,6 +3,7 @@ package task
 import (
 	"context"
 	"iter"
+	"reflect"
 	"slices"
 	"time"
 
@@ -62,6 +63,8 @@ func Map[In, Out any](ctx context.Context, c *Cluster, f *Function[In, Out], inp
 func Each[In, Out any](ctx context.Context, c *Cluster, f *Function[In, Out], inputs iter.Seq[In],
 	o Options) iter.Seq[Result[Out]] {
 	return func(yield func(Result[Out]) bool) {
+		c.omitted.check(reflect.TypeFor[In]())
+		c.omitted.check(reflect.TypeFor[Out]())
 		set, err := c.driver.Submit(o.spec(f.name))
 		if err != nil {
 			yield(Result[Out]{Index: -1, Err: err})
@@ -94,7 +97,7 @@ func Each[In, Out any](ctx context.Context, c *Cluster, f *Function[In, Out], in
 func feed[In any](set *driver.TaskSet, inputs iter.Seq[In], o Options) {
 	i := 0
 	for in := range inputs {
-		data, err := codec.EncodeLossless(in)
+		data, err := codec.EncodeChecked(in)
 		if err != nil {
 			set.Cancel(&Error{Index: i, State: Failed, Message: "encode the input: " + err.Error()})
 			return

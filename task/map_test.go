@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"strings"
 	"testing"
 
@@ -107,24 +108,73 @@ func TestErrorsAreTyped(t *testing.T) {
 	}
 }
 
-type lineError struct{ line int }
-
-func (e *lineError) Error() string { return fmt.Sprintf("bad line %d", e.line) }
-
-var _ = task.ErrorType[*lineError]()
-
-var parse = task.Func("parse", func(_ context.Context, line int) (int, error) { return 0, &lineError{line} })
-
-func TestErrorsThatCannotBeTransferred(t *testing.T) {
-	var got error
-	for _, err := range task.Map(t.Context(), open(t), parse, []int{7}, task.Options{Attempts: 1}) {
-		got = err
+type (
+	lineError struct {
+		Line int
+		err  error
 	}
-	if e, found := errors.AsType[*lineError](got); found {
-		t.Errorf("errors.As finds %v", e)
+	textError  struct{ text string }
+	causeError struct{ Cause error }
+)
+
+func (e *lineError) Error() string  { return fmt.Sprintf("bad line %d: %v", e.Line, e.err) }
+func (e *textError) Error() string  { return e.text }
+func (e *causeError) Error() string { return e.Cause.Error() }
+
+var _, _, _ = task.ErrorType[*lineError](), task.ErrorType[*textError](), task.ErrorType[*causeError]()
+
+var parse = task.Func("parse", func(_ context.Context, i int) (int, error) {
+	return 0, []error{&lineError{7, errors.New("odd")}, &textError{"empty"}, &causeError{errors.New("cause")}}[i]
+})
+
+func TestErrorsWithFieldsThatCannotBeTransferred(t *testing.T) {
+	var got []error
+	o := task.Options{Attempts: 1, KeepGoing: true}
+	for _, err := range task.Map(t.Context(), open(t), parse, []int{0, 1, 2}, o) {
+		got = append(got, err)
 	}
-	if got == nil || !strings.Contains(got.Error(), "bad line 7 (cannot transfer *task_test.lineError: field line") {
-		t.Errorf("got %v", got)
+	if e, found := errors.AsType[*lineError](got[0]); !found || e.Line != 7 ||
+		!strings.HasSuffix(got[0].Error(), ": bad line 7: odd") {
+		t.Errorf("errors.As finds %v in %v", e, got[0])
+	}
+	if _, found := errors.AsType[*textError](got[1]); !found {
+		t.Errorf("errors.As does not find the type in %v", got[1])
+	}
+	if _, found := errors.AsType[*causeError](got[2]); found ||
+		!strings.Contains(got[2].Error(), "cause (cannot transfer *task_test.causeError: ") {
+		t.Errorf("got %v", got[2])
+	}
+}
+
+type (
+	request struct {
+		N     int
+		Trace string `json:"-"`
+	}
+	tally struct{ Sum, steps int }
+)
+
+var addUp = task.Func("addUp", func(_ context.Context, r request) (tally, error) { return tally{r.N + 1, 1}, nil })
+
+func TestOmittedFieldsAreAWarning(t *testing.T) {
+	var log strings.Builder
+	c, err := task.Open(t.Context(), task.Config{Cores: 1, Source: &cluster.Local{Cores: 1, Dir: t.TempDir()},
+		Log: slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelWarn}))})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for range 2 {
+		for got, err := range task.Map(t.Context(), c, addUp, []request{{1, "x"}}) {
+			if err != nil || got != (tally{Sum: 2}) {
+				t.Errorf("got %+v, %v", got, err)
+			}
+		}
+	}
+	if err := c.Close(nil); err != nil {
+		t.Fatal(err)
+	}
+	if strings.Count(log.String(), "field=") != 1 || !strings.Contains(log.String(), "field=task_test.tally.steps") {
+		t.Errorf("want one warning about the unexported field, got %s", &log)
 	}
 }
 

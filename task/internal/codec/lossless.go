@@ -15,21 +15,58 @@ import (
 	"github.com/fxamacker/cbor/v2"
 )
 
-// EncodeLossless is [Encode] for the inputs and results of user functions. It returns an error if the
-// encoding would omit data, such as an unexported field that is not zero.
-func EncodeLossless[T any](v T) ([]byte, error) {
-	value := reflect.ValueOf(&v).Elem()
-	if err := checkValue(value, 0); err != nil {
+// EncodeChecked is [Encode] for the inputs and results of user functions. It returns an error if a struct
+// has data of which nothing would arrive, such as a big.Rat, or if an inherited marshaling method would drop
+// an exported field. Other fields that the encoder omits are no error; see [Omitted].
+func EncodeChecked[T any](v T) ([]byte, error) { return encodeAfter(checker{}, v) }
+
+// EncodeError is [Encode] for a user's error, whose type is worth transferring even without any of its
+// fields. Unlike Encode, it returns an error for a cyclic value.
+func EncodeError[T any](v T) ([]byte, error) { return encodeAfter(checker{onlyCycles: true}, v) }
+
+func encodeAfter[T any](c checker, v T) ([]byte, error) {
+	if err := c.check(reflect.ValueOf(&v).Elem(), 0); err != nil {
 		return nil, fmt.Errorf("cannot transfer %T: %w", v, err)
 	}
 	return Encode(v)
 }
 
+// Omitted returns the first field within a type that the encoder omits although no tag says so, and the
+// reason. field is empty if there is none. The dynamic types of interfaces are not known here.
+func Omitted(t reflect.Type) (field, reason string) { return firstOmitted(t, map[reflect.Type]bool{}) }
+
+func firstOmitted(t reflect.Type, seen map[reflect.Type]bool) (name, reason string) {
+	if seen[t] || planOf(t).lossless {
+		return "", ""
+	}
+	seen[t] = true
+	var parts []reflect.Type
+	switch t.Kind() {
+	case reflect.Pointer, reflect.Slice, reflect.Array:
+		parts = append(parts, t.Elem())
+	case reflect.Map:
+		parts = append(parts, t.Key(), t.Elem())
+	}
+	for _, f := range planOf(t).fields {
+		if f.omitted != "" {
+			return fmt.Sprintf("%v.%s", t, f.Name), f.omitted
+		}
+		parts = append(parts, f.Type)
+	}
+	for i := 0; i < len(parts) && name == ""; i++ {
+		name, reason = firstOmitted(parts[i], seen)
+	}
+	return name, reason
+}
+
 // maxDepth bounds the nesting of values, pointers included. It is beyond what the decoder accepts.
 const maxDepth = 4000
 
-// checkValue returns an error for the first data in v that the encoder would omit.
-func checkValue(v reflect.Value, depth int) (err error) {
+// checker finds the values that must not be encoded.
+type checker struct{ onlyCycles bool }
+
+// check returns an error for the first such value in v.
+func (c checker) check(v reflect.Value, depth int) (err error) {
 	plan := planOf(v.Type())
 	if plan.lossless {
 		return nil
@@ -40,15 +77,15 @@ func checkValue(v reflect.Value, depth int) (err error) {
 	switch v.Kind() {
 	case reflect.Pointer, reflect.Interface:
 		if !v.IsNil() {
-			return checkValue(v.Elem(), depth)
+			return c.check(v.Elem(), depth)
 		}
 	case reflect.Slice, reflect.Array:
 		for i := 0; i < v.Len() && err == nil; i++ {
-			err = checkValue(v.Index(i), depth)
+			err = c.check(v.Index(i), depth)
 		}
 	case reflect.Map:
 		for entry := v.MapRange(); err == nil && entry.Next(); {
-			err = cmp.Or(checkValue(entry.Key(), depth), checkValue(entry.Value(), depth))
+			err = cmp.Or(c.check(entry.Key(), depth), c.check(entry.Value(), depth))
 		}
 	case reflect.Struct:
 		for i := 0; i < len(plan.fields) && err == nil; i++ {
@@ -56,8 +93,8 @@ func checkValue(v reflect.Value, depth int) (err error) {
 			switch value, inNilPointer := v.FieldByIndexErr(f.Index); {
 			case inNilPointer != nil:
 			case f.omitted == "":
-				err = checkValue(value, depth)
-			case !value.IsZero():
+				err = c.check(value, depth)
+			case !c.onlyCycles && (plan.opaque || f.omitted == inherited && f.IsExported()) && !value.IsZero():
 				err = fmt.Errorf("field %s of %v would be lost: %s", f.Name, v.Type(), f.omitted)
 			}
 		}
@@ -68,6 +105,7 @@ func checkValue(v reflect.Value, depth int) (err error) {
 // plan is what has to be checked in the values of a type.
 type plan struct {
 	lossless bool // no value of the type needs a check
+	opaque   bool // a struct of which the encoder omits every field
 	fields   []field
 }
 
@@ -88,6 +126,8 @@ func planOf(t reflect.Type) *plan {
 	p := &plan{lossless: isLossless(t, nil)}
 	if t.Kind() == reflect.Struct && !p.lossless {
 		p.fields = fieldsOf(t)
+		p.opaque = embeddedMarshaler(t) < 0 &&
+			!slices.ContainsFunc(p.fields, func(f field) bool { return f.omitted == "" })
 	}
 	plans.Store(t, p)
 	return p
@@ -162,11 +202,10 @@ func declaresMarshaler(t reflect.Type) bool {
 }
 
 const (
-	optOut      = "tag it `cbor:\"-\"` if it is not needed"
-	unexported  = "it is unexported; export it, implement encoding.BinaryMarshaler and BinaryUnmarshaler, or " + optOut
-	jsonOmitted = "it is tagged `json:\"-\"`; give it a name in a cbor tag, or " + optOut
-	shadowed    = "another field has the same name; give it a name in a cbor tag, or " + optOut
-	inherited   = "the struct inherits its marshaling method from an embedded field; give that field a name"
+	optOut     = "tag it `cbor:\"-\"` if it is not needed"
+	unexported = "it is unexported; export it, implement encoding.BinaryMarshaler and BinaryUnmarshaler, or " + optOut
+	shadowed   = "another field has the same name; give it a name in a cbor tag, or " + optOut
+	inherited  = "the struct inherits its marshaling method from an embedded field; give that field a name"
 )
 
 // fieldsOf returns the fields of a struct that may hold data. Like encoding/json, the encoder flattens
@@ -214,8 +253,6 @@ func flatten(t reflect.Type, index []int, outer []reflect.Type) (fields []field)
 		switch embedded := f.Anonymous && base.Kind() == reflect.Struct; {
 		case !f.IsExported() && !embedded:
 			out.omitted = unexported
-		case tag == "-":
-			out.omitted = jsonOmitted
 		case embedded && name == "" && slices.Contains(outer, base):
 			out.omitted = shadowed
 		case embedded && name == "":
@@ -231,6 +268,7 @@ func flatten(t reflect.Type, index []int, outer []reflect.Type) (fields []field)
 // locks and protobuf messages.
 func isIgnored(t reflect.Type, f reflect.StructField) bool {
 	_, isMessage := reflect.PointerTo(t).MethodByName("ProtoReflect")
-	return f.Name == "_" || f.Tag.Get("cbor") == "-" || isMessage && (f.Name == "state" || f.Name == "sizeCache") ||
+	return f.Name == "_" || cmp.Or(f.Tag.Get("cbor"), f.Tag.Get("json")) == "-" ||
+		isMessage && slices.Contains([]string{"state", "sizeCache", "unknownFields"}, f.Name) ||
 		f.Type == reflect.TypeFor[sync.Mutex]() || f.Type == reflect.TypeFor[sync.RWMutex]()
 }

@@ -38,7 +38,7 @@ func (l *labelled) UnmarshalBinary(data []byte) error { l.label = string(data); 
 
 func arrives[T any](t *testing.T, v T) {
 	t.Helper()
-	data, err := EncodeLossless(v)
+	data, err := EncodeChecked(v)
 	if err != nil {
 		t.Errorf("%T: %v", v, err)
 		return
@@ -50,7 +50,7 @@ func arrives[T any](t *testing.T, v T) {
 
 func rejected[T any](t *testing.T, v T, want string) {
 	t.Helper()
-	if _, err := EncodeLossless(v); err == nil || !strings.Contains(err.Error(), want) {
+	if _, err := EncodeChecked(v); err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("%T: got %v, want %q", v, err, want)
 	}
 }
@@ -68,7 +68,7 @@ func TestValuesArriveWhole(t *testing.T) {
 	arrives(t, netip.MustParseAddr("10.0.0.1"))
 	arrives(t, &url.URL{Scheme: "s3", Host: "b"})
 	arrives(t, []any{"a", 1.5, nil})
-	if _, err := EncodeLossless(mixed{Cache: 1}); err != nil {
+	if _, err := EncodeChecked(mixed{Cache: 1}); err != nil {
 		t.Errorf("a field that is excluded on purpose: %v", err)
 	}
 }
@@ -78,8 +78,6 @@ func TestLossIsAnError(t *testing.T) {
 	rejected(t, span{1, 100}, "field from of codec.span would be lost: it is unexported")
 	rejected(t, struct{ R *big.Rat }{big.NewRat(1, 3)}, "of big.Rat would be lost")
 	rejected(t, []*big.Float{big.NewFloat(2.5)}, "of big.Float would be lost")
-	rejected(t, mixed{Secret: "a"}, "field Secret of codec.mixed would be lost: it is tagged")
-	rejected(t, &mixed{hidden: 1}, "field hidden")
 	rejected(t, map[span]int{{1, 2}: 3}, "field from")
 	rejected(t, map[string]any{"a": []any{span{0, 2}}}, "field to")
 	rejected(t, &stamped{N: 1}, "inherits its marshaling method")
@@ -91,4 +89,41 @@ func TestLossIsAnError(t *testing.T) {
 	cycle := &node{}
 	cycle.Next = cycle
 	rejected(t, cycle, "refers to itself")
+	if _, err := EncodeError(cycle); err == nil {
+		t.Error("a cyclic error is encoded")
+	}
+}
+
+func TestExportedFieldsArriveWithoutTheOthers(t *testing.T) {
+	t.Parallel()
+	data, err := EncodeChecked(mixed{Name: "a", Secret: "b", Cache: 1, hidden: 2})
+	if got, _ := Decode[mixed](data); err != nil || got != (mixed{Name: "a"}) {
+		t.Errorf("got %+v, %v", got, err)
+	}
+	type override struct {
+		named
+		ID int
+	}
+	data, err = EncodeChecked(override{named{1}, 2})
+	if got, _ := Decode[override](data); err != nil || got != (override{ID: 2}) {
+		t.Errorf("got %+v, %v", got, err)
+	}
+}
+
+func TestOmitted(t *testing.T) {
+	t.Parallel()
+	type tagged struct {
+		Secret string `json:"-"`
+		cache  int    `cbor:"-"`
+		At     time.Time
+		Next   *node
+	}
+	for value, want := range map[any]string{
+		tagged{cache: 1}: "", &labelled{}: "", mixed{}: "codec.mixed.hidden",
+		new(map[string][]struct{ M *mixed }): "codec.mixed.hidden",
+	} {
+		if got, _ := Omitted(reflect.TypeOf(value)); got != want {
+			t.Errorf("%T: got %q, want %q", value, got, want)
+		}
+	}
 }
