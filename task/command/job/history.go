@@ -84,6 +84,34 @@ func (h *History) Len() int { return h.done.Len() }
 
 const topicChanged = "changed"
 
+var errOtherInputs = errors.New("cannot resume")
+
+// command returns the Command column of an entry.
+func (h *History) command(e pastTask) ([]byte, error) {
+	text := make([]byte, e.length)
+	if _, err := h.commands.Reader().ReadAt(text, e.offset); err != nil && e.length > 0 {
+		return nil, fmt.Errorf("read the job log: %w", err)
+	}
+	return text, nil
+}
+
+// hasBlankInput reports whether the log has a task whose input was only spaces.
+func (h *History) hasBlankInput(spec *Spec) bool {
+	withoutSpaces := func(command string) string { return strings.Join(strings.Fields(normalizeCommand(command)), "") }
+	commandOf := func(seq int32, input string) string {
+		item := Item{Seq: int(seq)}
+		item.setRow(input)
+		return withoutSpaces(spec.Line(item))
+	}
+	if commandOf(1, " ") == commandOf(1, "d/x.y") {
+		return false // the commands do not show their inputs
+	}
+	return slices.ContainsFunc(h.entries, func(e pastTask) bool {
+		text, err := h.command(e)
+		return err == nil && withoutSpaces(string(text)) == commandOf(e.seq, " ")
+	})
+}
+
 // verify returns an error if the task that the log has under the number of an item had another input.
 // The command itself may have changed, since users correct it before they repeat failed tasks.
 func (h *History) verify(spec *Spec, item Item, warn func(topic, message string)) error {
@@ -92,9 +120,9 @@ func (h *History) verify(spec *Spec, item Item, warn func(topic, message string)
 		return nil
 	}
 	e := h.entries[at]
-	text := make([]byte, e.length)
-	if _, err := h.commands.Reader().ReadAt(text, e.offset); err != nil && e.length > 0 {
-		return fmt.Errorf("read the job log: %w", err)
+	text, err := h.command(e)
+	if err != nil {
+		return err
 	}
 	line := spec.loggedCommand(item)
 	if logged, full := normalizeCommand(string(text)), normalizeCommand(line); logged == full ||
@@ -112,8 +140,9 @@ func (h *History) verify(spec *Spec, item Item, warn func(topic, message string)
 		return nil
 	case spec.Single, hasInput && input != normalizeCommand(quotedInput(item)),
 		!hasInput && hasOtherInput(spec, item, before, now):
-		return fmt.Errorf("cannot resume: task %d was %.200q in the job log, but is now %.200q; use the same "+
-			"inputs in the same order with new ones last, or use another --joblog", item.Seq, text, line)
+		return fmt.Errorf("%w: task %d was %.200q in the job log, but is now %.200q; use the same "+
+			"inputs in the same order with new ones last, or use another --joblog", errOtherInputs, item.Seq,
+			text, line)
 	}
 	warn(topicChanged,
 		fmt.Sprintf("the command has changed, but finished tasks are not run again: task %d was %.200q",

@@ -165,3 +165,28 @@ func TestJobWhoseTasksAllFailedIsResumed(t *testing.T) {
 		t.Errorf("resumed: %v, %v", spec.Resumed, err)
 	}
 }
+
+// Earlier releases and GNU parallel give a line of spaces a task number.
+func TestResumeKeepsTheNumbersOfBlankLines(t *testing.T) {
+	t.Parallel()
+	const list = "a\n  \nb\n\t\nc\n"
+	file := "@" + writeFile(t, t.TempDir()+"/list", list)
+	for log, want := range map[string]string{
+		logOf("run a 1", "run '  ' 2", "run b 3", "run '\t' 4"): "run c 5",
+		logOf("run a 1", "run b 2"):                             "run c 3",
+		logOf("run a 1", "run '  ' 2", "run x 3"):               "cannot resume",
+	} {
+		for _, word := range []string{file, "-"} {
+			history, err := ReadHistory(writeFile(t, t.TempDir()+"/log", log), ResumeEnded)
+			if err != nil {
+				t.Fatal(err)
+			}
+			got, warnings, err := dryRun(&Spec{Args: []string{"run", "{}", "{#}"}},
+				SourceConfig{Words: []string{word}, Stdin: strings.NewReader(list), History: history})
+			if err != nil && !strings.HasPrefix(err.Error(), want) || err == nil && (got != want ||
+				strings.Contains(warnings, "counts lines of only spaces") != (want == "run c 5")) {
+				t.Errorf("%s after %q: got %q, %q, %v; want %s", word, log, got, warnings, err, want)
+			}
+		}
+	}
+}

@@ -66,6 +66,9 @@ type opener struct {
 	Format
 	stdin io.Reader // nil once it is taken
 	warn  func(string)
+	// keepBlank makes lines of only spaces inputs, as they are in the job logs of GNU parallel and of earlier
+	// releases. A stream uses the value from when it is first read.
+	keepBlank bool
 }
 
 func (o *opener) open(words []string) (*Inputs, error) {
@@ -233,6 +236,7 @@ func (o *opener) addFile(in *Inputs, name string) error {
 		if err != nil {
 			return err
 		}
+		l.keepBlank = o.keepBlank
 		return l.each(yield)
 	})
 	return err
@@ -259,8 +263,11 @@ func (o *opener) addStream(in *Inputs, name string, r io.Reader) error {
 // openList opens a list whose header, if any, names the columns of in.
 func (o *opener) openList(in *Inputs, name string, r io.Reader) (*list, error) {
 	l, err := openList(name, r, o.Format, o.warn)
-	if err != nil || !o.Header {
-		return l, err
+	if err != nil {
+		return nil, err
+	}
+	if l.keepBlank = o.keepBlank; !o.Header {
+		return l, nil
 	}
 	if in.names != nil && !slices.Equal(in.names, l.header) {
 		return nil, fmt.Errorf("--header: %s has the columns %.200q, but an earlier list has %.200q; --grid combines "+

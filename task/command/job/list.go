@@ -40,6 +40,8 @@ type list struct {
 	// width is the number of columns that each row must have; 0: any.
 	width   int
 	started bool // the first row was read
+	// keepBlank makes a line of only spaces an input; see opener.
+	keepBlank bool
 }
 
 // openList reads a list up to its first input.
@@ -107,6 +109,8 @@ func (l *list) errorf(format string, args ...any) error {
 	return fmt.Errorf("line %d of %s %s", l.lines.number, l.name, fmt.Sprintf(format, args...))
 }
 
+func isBlank(line string) bool { return strings.Trim(line, " \t\u00a0\x1a") == "" }
+
 // row returns the columns of the next line that is not empty, or io.EOF.
 func (l *list) row() ([]string, error) {
 	for {
@@ -114,7 +118,7 @@ func (l *list) row() ([]string, error) {
 		switch {
 		case err != nil:
 			return nil, err
-		case line == "" || !l.format.Null && strings.Trim(line, " \t\u00a0\x1a") == "":
+		case line == "" || !l.format.Null && !l.keepBlank && isBlank(line):
 			continue
 		case !l.format.isTable():
 			if !l.format.Null && strings.TrimRight(line, " \t\u00a0") != line {

@@ -100,7 +100,35 @@ func NewSource(spec *Spec, cfg SourceConfig) (_ *LocalSource, err error) {
 	if s.shared, err = spec.findUploads(Item{}, shared); err != nil {
 		return nil, err
 	}
-	return s, s.checkAhead()
+	err = s.checkAhead()
+	if s.history.found && cfg.Format == (Format{}) {
+		err = s.matchNumbering(o, cfg.Words, err)
+	}
+	return s, err
+}
+
+// matchNumbering counts lines of only spaces as inputs if the job log does, so that the tasks keep their
+// numbers. checked is the result of checkAhead without such lines.
+func (s *LocalSource) matchNumbering(o *opener, words []string, checked error) error {
+	switch {
+	case s.inputs.Total < 0: // a stream can be read only once
+		o.keepBlank = s.history.hasBlankInput(s.spec)
+	case errors.Is(checked, errOtherInputs):
+		o.keepBlank = true
+		inputs, err := o.open(words)
+		if err != nil || inputs.Total == s.inputs.Total {
+			return checked
+		}
+		if s.inputs = inputs; s.checkAhead() != nil {
+			return checked
+		}
+	default:
+		return checked
+	}
+	if o.keepBlank {
+		s.warn("blank", "the job log counts lines of only spaces as inputs, so this run does too")
+	}
+	return nil
 }
 
 // warn passes on the first message of each topic. An empty one is none.
