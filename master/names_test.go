@@ -51,16 +51,25 @@ func TestUnknownNamesFail(t *testing.T) {
 	}
 	ctx, admin := t.Context(), clusterpb.NewAdminClient(g.conn(root))
 	failure := func(_ any, err error) error { return err }
-	events, err := admin.WatchEvents(ctx, &clusterpb.ListEventsRequest{Objects: []string{"no..body"}})
-	g.must(nil, err)
 	for method, err := range map[string]error{
 		"EvictWorkers":      failure(admin.EvictWorkers(ctx, &clusterpb.EvictWorkersRequest{Ids: []string{"nobody"}})),
 		"Examine, a worker": failure(admin.ExamineMachine(ctx, &clusterpb.ExamineMachineRequest{WorkerId: "nobody"})),
-		"WatchEvents":       failure(events.Recv()),
 	} {
 		if status.Code(err) != codes.NotFound {
 			t.Errorf("%s: %v (%s)", method, err, status.Code(err))
 		}
+	}
+}
+
+// An object can be watched before it exists.
+func TestWatchingAnUnknownNameWarns(t *testing.T) {
+	t.Parallel()
+	g := openGuarded(t)
+	admin := clusterpb.NewAdminClient(g.conn(g.token("root", fsm.RoleAdministrator)))
+	events, err := admin.WatchEvents(t.Context(), &clusterpb.ListEventsRequest{Objects: []string{"no..body"}})
+	g.must(nil, err)
+	if reply, err := events.Recv(); err != nil || len(reply.GetEvents()) != 0 || len(reply.GetWarnings()) != 1 {
+		t.Errorf("got %v, %v; want a warning and no events", reply, err)
 	}
 }
 

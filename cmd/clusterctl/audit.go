@@ -35,6 +35,7 @@ func runAudit(c *cli.Context) error {
 		if err != nil {
 			return err
 		}
+		warnAll(c, out.Warnings)
 		return show(c, out)
 	})
 }

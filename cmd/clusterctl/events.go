@@ -93,15 +93,23 @@ func runEvents(c *cli.Context) error {
 		r := &clusterpb.ListEventsRequest{Objects: c.Args().Slice(), Kinds: commaList(c, "kind"), FromMs: from,
 			Limit: limit, Stale: c.Bool("stale")}
 		if c.Bool("follow") {
-			return events.Follow(ctx, cl, r, printer(c))
+			return events.Follow(ctx, cl, r, printer(c), func(warnings []string) { warnAll(c, warnings) })
 		}
 		out, err := events.ListEvents(ctx, cl, r)
 		if err != nil {
 			return err
 		}
+		warnAll(c, out.Warnings)
 		if len(out.Events) == 0 {
 			fmt.Fprintln(c.App.ErrWriter, "No matching events. The masters retain the last 5,000.")
 		}
 		return show(c, out)
 	})
+}
+
+// warnAll prints the warnings of a master's response.
+func warnAll(c *cli.Context, warnings []string) {
+	for _, warning := range warnings {
+		warn(c, "warning: %s", warning)
+	}
 }

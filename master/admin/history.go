@@ -22,10 +22,13 @@ func (a *Server) ListEvents(ctx context.Context, r *clusterpb.ListEventsRequest)
 	if err != nil {
 		return nil, err
 	}
-	if f.Objects, err = a.objectIDs(ctx, s, f.Objects); err != nil {
+	var warnings []string
+	if f.Objects, warnings, err = a.objectIDs(ctx, s, f.Objects); err != nil {
 		return nil, err
 	}
-	return eventsReply(ctx, s, f, int(r.GetLimit())), nil
+	out := eventsReply(ctx, s, f, int(r.GetLimit()))
+	out.Warnings = warnings
+	return out, nil
 }
 
 // eventPoll is how often a stream of events looks for new ones.
@@ -39,12 +42,13 @@ func (a *Server) WatchEvents(r *clusterpb.ListEventsRequest, stream clusterpb.Ad
 		return err
 	}
 	ctx := stream.Context()
+	var warnings []string // for the first reply
 	if len(f.Objects) > 0 {
 		s, err := a.read(ctx, r.GetStale())
 		if err != nil {
 			return err
 		}
-		if f.Objects, err = a.objectIDs(ctx, s, f.Objects); err != nil {
+		if f.Objects, warnings, err = a.objectIDs(ctx, s, f.Objects); err != nil {
 			return err
 		}
 	}
@@ -63,6 +67,7 @@ func (a *Server) WatchEvents(r *clusterpb.ListEventsRequest, stream clusterpb.Ad
 		log := s.History()
 		if last := log.LastSeq(); last > f.Since || sent.IsZero() || time.Since(sent) >= watchInterval {
 			out := eventsReply(ctx, s, f, limit)
+			out.Warnings, warnings = warnings, nil
 			if len(out.GetEvents()) > 0 || sent.IsZero() || time.Since(sent) >= watchInterval {
 				if err := stream.Send(out); err != nil {
 					return err
@@ -112,14 +117,15 @@ func (a *Server) ListAudit(ctx context.Context, r *clusterpb.ListAuditRequest) (
 		return nil, err
 	}
 	objects := []string{r.GetObject()}
+	var warnings []string
 	if len(s.History().Audit(history.AuditFilter{Object: r.GetObject(), Limit: 1})) == 0 {
-		if objects, err = a.objectIDs(ctx, s, objects); err != nil {
+		if objects, warnings, err = a.objectIDs(ctx, s, objects); err != nil {
 			return nil, err
 		}
 	}
 	entries, earlier := history.Newest(s.History().Audit(history.AuditFilter{Since: r.GetSince(), From: r.GetFromMs(),
 		Actions: r.GetActions(), Object: objects[0], User: r.GetUser()}), int(r.GetLimit()))
-	out := &clusterpb.ListAuditReply{Index: s.Index(), Earlier: int32(earlier)}
+	out := &clusterpb.ListAuditReply{Index: s.Index(), Earlier: int32(earlier), Warnings: warnings}
 	for _, e := range entries {
 		out.Entries = append(out.Entries, &clusterpb.AuditEntryView{Seq: e.Seq, Action: e.Action,
 			Subject: e.Subject, Origin: view.OriginView(&e.Origin), Refused: e.Refused})

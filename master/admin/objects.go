@@ -10,28 +10,27 @@ import (
 	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/internal/workername"
 	"github.com/firesteel/firesteel/web"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 )
 
 // objectIDs replaces the hostnames and addresses of workers in a history filter with their IDs. A name
-// that an event uses as an ID stays an ID. An unknown name is an error.
-func (a *Server) objectIDs(ctx context.Context, s *fsm.State, names []string) (ids []string, err error) {
+// that an event uses as an ID stays an ID. An unknown name stays too, with a warning: its object may
+// have expired, or may appear later.
+func (a *Server) objectIDs(ctx context.Context, s *fsm.State, names []string) (ids, warnings []string, err error) {
 	for _, name := range names {
 		if name != "" && len(s.History().Events(history.EventFilter{Objects: []string{name}, Limit: 1})) == 0 {
 			switch w, err := workername.Find(ctx, s, name); {
 			case err == nil:
 				name = w.ID
 			case errors.Is(err, workername.ErrAmbiguous):
-				return nil, workername.Status(err)
+				return nil, nil, workername.Status(err)
 			case !isKnown(s, name) && !s.WasMaster(name) && !a.isMaster(name):
-				return nil, status.Errorf(codes.NotFound, "%s not found: no worker, application, driver or master "+
-					"has this ID, and no retained event mentions it", name)
+				warnings = append(warnings, name+" not found: no worker, application, driver or master has this ID, "+
+					"and no retained event mentions it")
 			}
 		}
 		ids = append(ids, name)
 	}
-	return ids, nil
+	return ids, warnings, nil
 }
 
 // isKnown reports whether the state has or retains a worker, application, driver or token with an ID.

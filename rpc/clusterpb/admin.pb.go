@@ -4233,7 +4233,9 @@ type ListEventsReply struct {
 	// In their order.
 	Events []*EventView `protobuf:"bytes,2,rep,name=events,proto3" json:"events,omitempty"`
 	// How many earlier ones the limit has left out.
-	Earlier       int32 `protobuf:"varint,3,opt,name=earlier,proto3" json:"earlier,omitempty"`
+	Earlier int32 `protobuf:"varint,3,opt,name=earlier,proto3" json:"earlier,omitempty"`
+	// One for each requested object that the cluster does not know.
+	Warnings      []string `protobuf:"bytes,4,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4287,6 +4289,13 @@ func (x *ListEventsReply) GetEarlier() int32 {
 		return x.Earlier
 	}
 	return 0
+}
+
+func (x *ListEventsReply) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
 }
 
 // EventView is something that has happened. Its kind decides which subjects are set.
@@ -4548,7 +4557,9 @@ type ListAuditReply struct {
 	// In their order.
 	Entries []*AuditEntryView `protobuf:"bytes,2,rep,name=entries,proto3" json:"entries,omitempty"`
 	// How many earlier ones the limit has left out.
-	Earlier       int32 `protobuf:"varint,3,opt,name=earlier,proto3" json:"earlier,omitempty"`
+	Earlier int32 `protobuf:"varint,3,opt,name=earlier,proto3" json:"earlier,omitempty"`
+	// One for each requested object that the cluster does not know.
+	Warnings      []string `protobuf:"bytes,4,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4602,6 +4613,13 @@ func (x *ListAuditReply) GetEarlier() int32 {
 		return x.Earlier
 	}
 	return 0
+}
+
+func (x *ListAuditReply) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
 }
 
 // AuditEntryView is a change that a client asked for.
@@ -5912,11 +5930,12 @@ const file_rpc_clusterpb_admin_proto_rawDesc = "" +
 	"\x05kinds\x18\x03 \x03(\tR\x05kinds\x12\x14\n" +
 	"\x05limit\x18\x04 \x01(\x05R\x05limit\x12\x14\n" +
 	"\x05stale\x18\x05 \x01(\bR\x05stale\x12\x17\n" +
-	"\afrom_ms\x18\x06 \x01(\x03R\x06fromMs\"z\n" +
+	"\afrom_ms\x18\x06 \x01(\x03R\x06fromMs\"\x96\x01\n" +
 	"\x0fListEventsReply\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x127\n" +
 	"\x06events\x18\x02 \x03(\v2\x1f.firesteel.cluster.v1.EventViewR\x06events\x12\x18\n" +
-	"\aearlier\x18\x03 \x01(\x05R\aearlier\"\x8c\x03\n" +
+	"\aearlier\x18\x03 \x01(\x05R\aearlier\x12\x1a\n" +
+	"\bwarnings\x18\x04 \x03(\tR\bwarnings\"\x8c\x03\n" +
 	"\tEventView\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x13\n" +
 	"\x05at_ms\x18\x02 \x01(\x03R\x04atMs\x12\x12\n" +
@@ -5942,11 +5961,12 @@ const file_rpc_clusterpb_admin_proto_rawDesc = "" +
 	"\x04user\x18\x04 \x01(\tR\x04user\x12\x14\n" +
 	"\x05limit\x18\x05 \x01(\x05R\x05limit\x12\x14\n" +
 	"\x05stale\x18\x06 \x01(\bR\x05stale\x12\x17\n" +
-	"\afrom_ms\x18\a \x01(\x03R\x06fromMs\"\x80\x01\n" +
+	"\afrom_ms\x18\a \x01(\x03R\x06fromMs\"\x9c\x01\n" +
 	"\x0eListAuditReply\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12>\n" +
 	"\aentries\x18\x02 \x03(\v2$.firesteel.cluster.v1.AuditEntryViewR\aentries\x12\x18\n" +
-	"\aearlier\x18\x03 \x01(\x05R\aearlier\"\xa4\x01\n" +
+	"\aearlier\x18\x03 \x01(\x05R\aearlier\x12\x1a\n" +
+	"\bwarnings\x18\x04 \x03(\tR\bwarnings\"\xa4\x01\n" +
 	"\x0eAuditEntryView\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x16\n" +
 	"\x06action\x18\x02 \x01(\tR\x06action\x12\x18\n" +

@@ -12,6 +12,8 @@ type Audit struct {
 	Index     uint64       `json:"index"`
 	Entries   []AuditEntry `json:"entries"`   // oldest first
 	NotListed int32        `json:"notListed"` // earlier ones
+
+	Warnings []string `json:"-"` // for standard error
 }
 
 type AuditEntry struct {
@@ -38,7 +40,8 @@ func (a *Audit) Table(t *output.Table) {
 
 func ListAudit(ctx context.Context, cl *client.Client, r *clusterpb.ListAuditRequest) (*Audit, error) {
 	reply, err := cl.Admin().ListAudit(ctx, r)
-	out := &Audit{Index: reply.GetIndex(), Entries: []AuditEntry{}, NotListed: reply.GetEarlier()}
+	out := &Audit{Index: reply.GetIndex(), Entries: []AuditEntry{}, NotListed: reply.GetEarlier(),
+		Warnings: reply.GetWarnings()}
 	for _, e := range reply.GetEntries() {
 		out.Entries = append(out.Entries, AuditEntry{Seq: e.GetSeq(), Action: e.GetAction(),
 			Subject: e.GetSubject(), Refused: e.GetRefused(), Origin: OriginOf(e.GetOrigin())})

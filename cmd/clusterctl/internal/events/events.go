@@ -25,6 +25,8 @@ type List struct {
 	Index     uint64  `json:"index"`
 	Events    []Event `json:"events"`    // oldest first
 	NotListed int32   `json:"notListed"` // earlier ones
+
+	Warnings []string `json:"-"` // for standard error
 }
 
 type Event struct {
@@ -61,7 +63,7 @@ func OriginOf(o *clusterpb.Origin) *Origin {
 }
 
 func eventsOf(r *clusterpb.ListEventsReply) *List {
-	out := &List{Index: r.GetIndex(), Events: []Event{}, NotListed: r.GetEarlier()}
+	out := &List{Index: r.GetIndex(), Events: []Event{}, NotListed: r.GetEarlier(), Warnings: r.GetWarnings()}
 	for _, e := range r.GetEvents() {
 		event := Event{Seq: e.GetSeq(), At: view.Time(e.GetAtMs()), Kind: e.GetKind(), Text: e.GetText(),
 			Master: e.GetMasterId(), Worker: e.GetWorkerId(), App: e.GetAppId(), Driver: e.GetDriverId(),
@@ -110,8 +112,9 @@ func ListEvents(ctx context.Context, cl *client.Client, r *clusterpb.ListEventsR
 }
 
 // Follow prints events until ctx ends. Events have the same sequence numbers on all masters, so it resumes
-// on another master after a failure.
-func Follow(ctx context.Context, cl *client.Client, r *clusterpb.ListEventsRequest, p output.Printer) error {
+// on another master after a failure. warn gets the warnings about the request.
+func Follow(ctx context.Context, cl *client.Client, r *clusterpb.ListEventsRequest, p output.Printer,
+	warn func([]string)) error {
 	cl.Discover(ctx)
 	var failed error
 	first := true
@@ -120,6 +123,9 @@ func Follow(ctx context.Context, cl *client.Client, r *clusterpb.ListEventsReque
 		return clusterpb.NewAdminClient(conn).WatchEvents(ctx, r)
 	}, func(reply *clusterpb.ListEventsReply) bool {
 		list := eventsOf(reply)
+		if first {
+			warn(list.Warnings)
+		}
 		if first && p.Tabular() {
 			failed = p.Print(&List{NotListed: list.NotListed})
 		}
