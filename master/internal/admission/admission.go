@@ -83,11 +83,8 @@ func reject(err error) error {
 	return &fsm.Refusal{Code: fsm.CodeInvalid, Message: err.Error()}
 }
 
-// Limits of the names in a request.
-const (
-	maxName    = 256 // bytes
-	maxReaders = 100 // users, and groups
-)
+// maxName limits the names in a request, in bytes. fsm limits their total size.
+const maxName = 256
 
 func (g Gate) requested(s *fsm.State, by Submitter, r Request) (a fsm.Admission, err error) {
 	a = fsm.Admission{Queue: r.Queue, Labels: r.Labels}
@@ -132,15 +129,15 @@ func (g Gate) principal(s *fsm.State, by Submitter) (name string, groups []strin
 // readers returns the names of users or groups, sorted and without duplicates.
 func readers(kind string, names []string) ([]string, error) {
 	names = slices.Compact(slices.Sorted(slices.Values(names)))
-	if len(names) > maxReaders {
-		return nil, fmt.Errorf("too many %ss to share with: %d, the limit is %d", kind, len(names), maxReaders)
-	}
 	for _, name := range names {
-		if name == "" || len(name) > maxName || !utf8.ValidString(name) ||
-			strings.ContainsFunc(name, unicode.IsControl) {
+		if invalidReader(name) {
 			return nil, fmt.Errorf("invalid %s %.40q to share with: must be 1 to %d bytes of printable text", kind,
 				name, maxName)
 		}
 	}
 	return names, nil
+}
+
+func invalidReader(name string) bool {
+	return name == "" || len(name) > maxName || !utf8.ValidString(name) || strings.ContainsFunc(name, unicode.IsControl)
 }

@@ -42,7 +42,7 @@ func TestQueueSettingsInOrderOfPrecedence(t *testing.T) {
 func TestInvalidRequestsAreRejected(t *testing.T) {
 	t.Parallel()
 	var many []string
-	for i := range maxReaders + 1 {
+	for i := range 10_000 {
 		many = append(many, fmt.Sprint("user", i))
 	}
 	gate := Gate{State: fsm.New(fsm.Config{}).State}
@@ -50,7 +50,7 @@ func TestInvalidRequestsAreRejected(t *testing.T) {
 		`invalid priority "high"`: {Priority: "high"},
 		"invalid priority 99999":  {Priority: "99999"},
 		"label":                   {Labels: []string{"two words"}},
-		"too many users":          {ViewUsers: many},
+		"viewers exceed 65536":    {ViewUsers: many},
 		`invalid group "a\nb"`:    {ViewGroups: []string{"a\nb"}},
 		`invalid user "xxx`:       {ViewUsers: []string{strings.Repeat("x", 1<<20)}},
 	} {
@@ -77,5 +77,18 @@ func TestClaimedNameIsBoundedText(t *testing.T) {
 	a, err := Gate{State: fsm.New(fsm.Config{}).State}.Admit(t.Context(), by, Request{})
 	if want := "ab" + strings.Repeat("é", (maxName-5)/2); err != nil || a.Principal != want || a.Groups != nil {
 		t.Errorf("got %+v, %v", a, err)
+	}
+}
+
+func TestSparkACLsAreAccepted(t *testing.T) {
+	t.Parallel()
+	acl := "a\tb," + strings.Repeat("x", maxName+1)
+	for i := range 3000 {
+		acl += fmt.Sprint(",user", i)
+	}
+	r := FromSettings(func(key string) string { return map[string]string{"spark.ui.view.acls": acl}[key] })
+	a, err := Gate{State: fsm.New(fsm.Config{}).State}.Admit(t.Context(), Submitter{User: "ana"}, r)
+	if err != nil || len(a.ViewUsers) != 3000 {
+		t.Errorf("got %d viewers, %v; want the 3000 valid names", len(a.ViewUsers), err)
 	}
 }

@@ -51,7 +51,10 @@ func FromExecutorCommand(c messages.Command) Request {
 // one that is not set.
 func FromSettings(setting func(key string) string) Request {
 	get := func(key string) string { return strings.TrimSpace(setting(key)) }
-	both := func(a, b string) []string { return slices.Concat(config.SplitList(get(a)), config.SplitList(get(b))) }
+	both := func(spark, own string) []string {
+		// Spark accepts any text in its ACLs. A name that no user or group can have here is left to Spark.
+		return slices.Concat(slices.DeleteFunc(config.SplitList(get(spark)), invalidReader), config.SplitList(get(own)))
+	}
 	return Request{
 		Queue:      cmp.Or(get("spark.firesteel.queue"), get(executorEnv+"FIRESTEEL_QUEUE"), get("spark.yarn.queue")),
 		Priority:   cmp.Or(get("spark.firesteel.priority"), get(executorEnv+"FIRESTEEL_PRIORITY")),
