@@ -73,6 +73,8 @@ type PagesTLS struct {
 	RESTRequired bool
 	// Port is Spark's HTTPS port, on which the web UI is served in addition to UI.Port; 0 if there is none.
 	Port int
+	// PortOptional is set if Port is only the default. The daemon then starts even if it cannot open it.
+	PortOptional bool
 }
 
 // Scheme returns that of the pages' URLs.
@@ -106,7 +108,8 @@ func (r *reader) pagesTLS(uiPort int) PagesTLS {
 		r.fail(fmt.Errorf("%senabled is set (spark.ssl.enabled sets it, too): %w", prefix, err))
 		return PagesTLS{}
 	}
-	t := PagesTLS{Server: store.Server(), Client: store.Client(), RESTRequired: required, Port: r.httpsPort(uiPort)}
+	t := PagesTLS{Server: store.Server(), Client: store.Client(), RESTRequired: required, Port: r.httpsPort(uiPort),
+		PortOptional: r.str("", prefix+"port") == ""}
 	r.tlsVersions(prefix, get, t.Server, t.Client)
 	return t
 }

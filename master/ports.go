@@ -48,6 +48,10 @@ func (m *Master) listen() (*ports, error) {
 	}
 	for _, l := range all {
 		ln, err := m.listenOn(l.what, l.host, l.port, l.retries)
+		if err != nil && l.ln == &p.https && m.cfg.Spark.UI.TLS.PortOptional {
+			m.log.Warn("web UI not served on the default HTTPS port, only on --webui-port", "error", err)
+			continue
+		}
 		if err != nil {
 			return nil, errors.Join(err, p.close())
 		}

@@ -2,6 +2,7 @@ package master
 
 import (
 	"fmt"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
@@ -94,6 +95,28 @@ func TestHTTPSPort(t *testing.T) {
 		if code, text := g.read(client, address, token); code != want {
 			t.Errorf("status %d, want %d: %.100q", code, want, text)
 		}
+	}
+}
+
+func TestBusyHTTPSPortIsFatalOnlyIfConfigured(t *testing.T) {
+	t.Parallel()
+	busy, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer busy.Close()
+	port := busy.Addr().(*net.TCPAddr).Port
+	g, client := openEncrypted(t, false, func(c *Config) {
+		c.Spark.UI.TLS.Port, c.Spark.UI.TLS.PortOptional, c.Spark.PortMaxRetries = port, true, 0
+	})
+	if code, text := g.read(client, fmt.Sprintf("https://127.0.0.1:%d/healthz", g.webPort), ""); code != http.StatusOK {
+		t.Errorf("status %d: %.100q", code, text)
+	}
+	cfg := testConfig(t, "m1", t.TempDir())
+	cfg.Spark.UI.TLS, cfg.Spark.PortMaxRetries = g.cfg.Spark.UI.TLS, 0
+	cfg.Spark.UI.TLS.PortOptional = false
+	if _, err := Open(t.Context(), cfg); err == nil || !strings.Contains(err.Error(), "spark.ssl.standalone.port") {
+		t.Errorf("with a configured port: %v", err)
 	}
 }
 

@@ -22,10 +22,14 @@ func (w *Worker) servePages(pages net.Listener, listen func(port int) (net.Liste
 	spark := &w.cfg.Spark
 	var https net.Listener
 	if port := spark.UI.TLS.Port; port != 0 && port != spark.UI.Port {
-		if https, err = listen(port); err != nil {
+		switch https, err = listen(port); {
+		case err == nil:
+			w.log.Info("web UI also served on the HTTPS port", "address", https.Addr().String())
+		case spark.UI.TLS.PortOptional:
+			w.log.Warn("web UI not served on the default HTTPS port, only on --webui-port", "error", err)
+		default:
 			return fmt.Errorf("spark.ssl.standalone.port: %w", err)
 		}
-		w.log.Info("web UI also served on the HTTPS port", "address", https.Addr().String())
 	}
 	people := &access.Remote{Ask: w.identify}
 	w.ui, err = ui.New(ui.Config{

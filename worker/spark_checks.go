@@ -2,7 +2,6 @@ package worker
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"os"
 	"slices"
@@ -11,9 +10,9 @@ import (
 	"github.com/firesteel/firesteel/worker/account"
 )
 
-// checkSparkHomes reports at startup what would make every Spark application fail on this worker: a
-// version that is too old, or an account without a name.
-func (w *Worker) checkSparkHomes(ctx context.Context) error {
+// checkSparkHomes logs at startup what would make every Spark application fail on this worker: a
+// version that is too old, or an account without a name. The worker can still run native programs.
+func (w *Worker) checkSparkHomes(ctx context.Context) {
 	usable := false
 	for _, home := range w.homes.List() {
 		if releases.Supported(home.Version) {
@@ -23,16 +22,15 @@ func (w *Worker) checkSparkHomes(ctx context.Context) error {
 		w.log.Error("Spark home ignored", "dir", home.Dir, "error", &releases.UnsupportedError{Version: home.Version})
 	}
 	if !usable {
-		return nil
+		return
 	}
 	runAs := w.cfg.Spark.Isolation.RunAs
 	if !runAs.Set() {
 		if err := account.CheckName(ctx, uint32(os.Geteuid()), w.cfg.Env.List()); err != nil {
-			return fmt.Errorf("the worker's account cannot run Spark: %w", err)
+			w.log.Error("the worker's account cannot run Spark", "error", err)
 		}
-		return nil
+		return
 	}
-	// These accounts may be meant for native programs only.
 	for _, name := range append(slices.Collect(maps.Values(runAs.Accounts)), runAs.Others) {
 		if a, err := account.Lookup(name); err == nil && a.Name == "" {
 			if err := account.CheckName(ctx, a.UID, w.cfg.Env.List()); err != nil {
@@ -40,5 +38,4 @@ func (w *Worker) checkSparkHomes(ctx context.Context) error {
 			}
 		}
 	}
-	return nil
 }

@@ -172,9 +172,7 @@ func (w *Worker) open(ctx context.Context) error {
 	} else if err := w.homes.CheckJava(w.cfg.Env, w.cfg.HomeSetups); err != nil {
 		return err
 	}
-	if err := w.checkSparkHomes(ctx); err != nil {
-		return err
-	}
+	w.checkSparkHomes(ctx)
 	warnOfPlugins(w.log, spark.UnsupportedPlugins)
 	if spark.Auth.HasUsers() && !spark.Isolation.RunAs.Set() {
 		w.log.Warn("programs can read the secrets of all users, set spark.firesteel.worker.runAs")
