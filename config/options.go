@@ -2,7 +2,10 @@ package config
 
 import (
 	"fmt"
+	"slices"
 	"strings"
+
+	"github.com/firesteel/firesteel/internal/sparkenv"
 )
 
 // SplitOptions cuts an option string into arguments as Spark's launcher does
@@ -59,12 +62,34 @@ func systemProperties(env Env, variables ...string) (map[string]string, error) {
 	props := make(map[string]string)
 	for _, name := range variables {
 		opts, err := SplitOptions(env.Get(name))
-		if err != nil {
+		if err != nil && slices.Contains(generalJVMVariables, name) {
+			if err := skipMalformed("environment variable "+name, env.Get(name), err); err != nil {
+				return nil, err
+			}
+		} else if err != nil {
 			return nil, fmt.Errorf("environment variable %s: %w", name, err)
 		}
 		addSystemProperties(props, opts)
 	}
 	return props, nil
+}
+
+const lastJVMOptions = "_JAVA_OPTIONS"
+
+// generalJVMVariables hold options for every JVM of a host or session, not just for Spark's daemons.
+var generalJVMVariables = []string{"JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", lastJVMOptions}
+
+// skipMalformed logs that a daemon ignores options that are meant for all JVMs, since they cannot be split. It
+// returns an error instead if they contain a security setting. Neither shows the text, which can hold secrets.
+func skipMalformed(source, text string, _ error) error {
+	const problem = "unterminated quote or trailing backslash"
+	if name := sparkenv.SecurityProperty(text); name != "" {
+		return fmt.Errorf("%s: %w option string, %s; it cannot be ignored because it sets %s", source, ErrMalformed,
+			problem, name)
+	}
+	sparkenv.WarnOnce("JVM options ignored by the daemon, and Spark processes may not start", "source", source,
+		"reason", problem)
+	return nil
 }
 
 func addSystemProperties(props map[string]string, options []string) {

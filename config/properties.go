@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -32,7 +31,7 @@ func DefaultPropertiesFile(env Env) string {
 		return ""
 	}
 	path := filepath.Join(dir, defaultPropertiesFile)
-	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) && sparkenv.BrokenLink(path) == nil {
+	if sparkenv.Missing(path) {
 		return ""
 	}
 	return path

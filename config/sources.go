@@ -22,7 +22,7 @@ func loadDaemon(env Env, path, variable string) (*Conf, error) {
 		return nil, err
 	}
 	if dir := confDirOf(env); dir != "" {
-		options, err := ReadJavaOpts(dir)
+		options, err := readJavaOpts(dir, skipMalformed)
 		if err != nil {
 			return nil, err
 		}
@@ -51,6 +51,9 @@ func ownProperties(env Env) (map[string]string, error) {
 		return nil, nil
 	}
 	path := filepath.Join(dir, defaultPropertiesFile)
+	if err := sparkenv.BrokenLink(path); err != nil {
+		return nil, err
+	}
 	raw, err := sparkenv.ReadConfFile(path)
 	if err != nil {
 		return nil, err

@@ -115,3 +115,26 @@ func TestEachHomeHasItsOwnSetup(t *testing.T) {
 		}
 	}
 }
+
+func TestDefectsOfFurtherHomes(t *testing.T) {
+	t.Parallel()
+	first, _ := confDir(t, "SITE=eu")
+	exits, _ := confDir(t, "SITE=us\nexit 1\n")
+	private, _ := confDir(t, "exit 1\numask 077\n")
+	mounted := t.TempDir()
+	for _, name := range []string{"spark-env.sh", "spark-defaults.conf", "java-opts"} {
+		if err := os.MkdirAll(filepath.Join(mounted, "conf", name), 0o755); err != nil {
+			t.Fatal(err)
+		}
+	}
+	before, daemon := Env{"PATH": os.Getenv("PATH")}, Env{"SITE": "eu"}
+	for home, starts := range map[string]bool{exits: true, mounted: true, private: false} {
+		setups, err := LoadHomeSetups(t.Context(), before, daemon, []string{first, home})
+		if starts != (err == nil) || starts && setups[home].Env["SITE"] != "eu" {
+			t.Errorf("%s: got %v, %v", home, setups[home].Env, err)
+		}
+	}
+	if _, err := loadDaemon(Env{"SPARK_HOME": mounted}, "", "SPARK_MASTER_OPTS"); err != nil {
+		t.Errorf("directories in place of the files: %v", err)
+	}
+}

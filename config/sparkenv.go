@@ -15,7 +15,7 @@ import (
 // conf/spark-env.sh sets, which wins over env. The file is a bash script in SPARK_CONF_DIR, else in
 // the conf directory of SPARK_HOME, else in that of home; without one, env is returned as it is,
 // and likewise where SPARK_ENV_LOADED is set. What the script prints goes to stderr. It is an error if
-// the script cannot be read, or exits.
+// the script cannot be read, if it exits, or if a syntax error would make bash skip security settings.
 func LoadSparkEnv(ctx context.Context, env Env, home string) (Env, error) {
 	loaded, err := sparkenv.Load(ctx, env, home)
 	return loaded.Env, err
@@ -59,7 +59,7 @@ func LoadHomeSetups(ctx context.Context, before, daemon Env, homes []string) (ma
 		} else if setup.Env["SPARK_CONF_DIR"], err = filepath.Abs(conf); err != nil {
 			return nil, fmt.Errorf("find SPARK_CONF_DIR: %w", err)
 		}
-		if setup.JavaOpts, err = ReadJavaOpts(setup.Env["SPARK_CONF_DIR"]); err != nil {
+		if setup.JavaOpts, err = readJavaOpts(setup.Env["SPARK_CONF_DIR"], skipMalformed); err != nil {
 			return nil, err
 		}
 		setups[dir] = setup
@@ -77,6 +77,11 @@ func sameDir(a, b string) bool {
 // ReadJavaOpts returns the JVM options in the file java-opts of a conf directory, which Spark gives to
 // every JVM. It is an error if the file exists and cannot be read.
 func ReadJavaOpts(confDir string) ([]string, error) {
+	return readJavaOpts(confDir, func(source, _ string, err error) error { return fmt.Errorf("%s: %w", source, err) })
+}
+
+// readJavaOpts skips a line that cannot be split into options, unless malformed returns an error for it.
+func readJavaOpts(confDir string, malformed func(source, text string, err error) error) ([]string, error) {
 	path := filepath.Join(confDir, "java-opts")
 	raw, err := sparkenv.ReadConfFile(path)
 	if err != nil {
@@ -86,7 +91,9 @@ func ReadJavaOpts(confDir string) ([]string, error) {
 	for line := range strings.SplitSeq(textfile.Decode(raw), "\n") {
 		split, err := SplitOptions(line)
 		if err != nil {
-			return nil, fmt.Errorf("java options file %s: %w", path, err)
+			if err := malformed("java options file "+path, line, err); err != nil {
+				return nil, err
+			}
 		}
 		options = append(options, split...)
 	}

@@ -115,42 +115,101 @@ func TestWorkerLeavesTheRPCPortToAMasterOnItsHost(t *testing.T) {
 
 func TestSparkEnvSyntax(t *testing.T) {
 	t.Parallel()
+	load := func(script string) (config.Env, error) {
+		env := config.Env{"SPARK_CONF_DIR": writeConf(t, script), "PATH": os.Getenv("PATH")}
+		return config.LoadSparkEnv(t.Context(), env, "")
+	}
 	for script, valid := range map[string]bool{
 		"A=\"open\n": false, "if true; then\n": false, "fi\n": false, "[[ a b ]]\n": false,
 		": <<END\n  END\n": false, "case a in @(a|b)) ;; esac\n": false,
 		"shopt -s extglob\ncase a in @(a|b)) ;; esac\nshopt -u extglob\n": true,
 		"A=$(cat <<END\na\nEND)\n":                                        true, "[[ a == @(a|b) ]]\n": true, "": true,
 	} {
-		dir := writeConf(t, script+"LAST=set\n(exit 2)")
-		env, err := config.LoadSparkEnv(t.Context(), config.Env{"SPARK_CONF_DIR": dir, "PATH": os.Getenv("PATH")}, "")
+		env, err := load("FIRST=set\n" + script + "LAST=set\n(exit 2)")
 		if valid && (err != nil || env.Get("LAST") != "set") {
 			t.Errorf("%q is not loaded: %v", script, err)
 		}
-		if !valid && !strings.Contains(fmt.Sprint(err), "invalid shell syntax: line ") {
-			t.Errorf("%q: got %v, want a syntax error", script, err)
+		if !valid && (err != nil || env.Get("FIRST") == "" || env.Get("LAST") != "") {
+			t.Errorf("%q is not loaded up to the error: %v", script, err)
+		}
+		if _, err := load(script + "SPARK_MASTER_OPTS=-Dspark.authenticate=true\n"); valid != (err == nil) ||
+			!valid && !strings.Contains(fmt.Sprint(err), "invalid shell syntax: line ") {
+			t.Errorf("%q before a security setting: got %v", script, err)
+		}
+	}
+	const secure = "SAFE=-Dspark.ssl.enabled=true\n"
+	for script, skipped := range map[string]string{
+		secure + "fi\n# spark.authenticate\nSPARK_WORKER_CORES=2\n": "",
+		secure + "fi\nSPARK_MASTER_OPTS=$SAFE\n":                    "line 2 would skip spark.ssl.enabled",
+		"if true; then\n" + secure + "A=1\n":                        "line 1 would skip spark.ssl.enabled",
+		"A='open\nexport _SPARK_AUTH_SECRET=x\n":                    "skip _SPARK_AUTH_SECRET",
+		"fi\n. /etc/site.sh\n":                                      "skip source",
+		"fi\numask 077\n":                                           "skip umask",
+		"fi\nSPARK_CONF_DIR=/etc/spark\n":                           "skip SPARK_CONF_DIR",
+	} {
+		if _, err := load(script); (err == nil) != (skipped == "") || !strings.Contains(fmt.Sprint(err), skipped) {
+			t.Errorf("%q: got %v, want %q", script, err, skipped)
 		}
 	}
 }
 
+// brokenLinkConf returns a conf directory in which, or which itself, is a broken link.
+func brokenLinkConf(t *testing.T, name string) string {
+	t.Helper()
+	root := t.TempDir()
+	link := filepath.Join(root, name)
+	if err := errors.Join(os.MkdirAll(filepath.Dir(link), 0o755), os.Symlink("gone", link)); err != nil {
+		t.Fatal(err)
+	}
+	return filepath.Join(root, "conf")
+}
+
+var confLinks = []string{"conf/spark-env.sh", "conf/spark-defaults.conf", "conf"}
+
 func TestBrokenConfStopsTheDaemon(t *testing.T) {
 	t.Parallel()
-	causes := map[string]string{writeConf(t, "A='open\nB=1\n"): `spark-env.sh: invalid shell syntax: line \d`}
-	for _, name := range []string{"conf/spark-env.sh", "conf/spark-defaults.conf", "conf"} {
-		root := t.TempDir()
-		link := filepath.Join(root, name)
-		if err := errors.Join(os.MkdirAll(filepath.Dir(link), 0o755), os.Symlink("gone", link)); err != nil {
-			t.Fatal(err)
-		}
-		causes[filepath.Join(root, "conf")] = name + " is a broken symbolic link to gone"
+	const secure, syntax = "-Dspark.authenticate=true", `spark-env.sh: invalid shell syntax: line \d`
+	script := writeConf(t, "A='open\nSPARK_MASTER_OPTS="+secure+"\n")
+	causes := map[string]string{
+		"SPARK_CONF_DIR=" + script: syntax, "FIRESTEEL_CONF_DIR=" + script: syntax,
+		"JAVA_TOOL_OPTIONS=-Da=it's " + secure:   "cannot be ignored because it sets spark.authenticate",
+		"_JAVA_OPTIONS=-Dspark.ui.filters=Login": "Remove it from the daemon's _JAVA_OPTIONS",
 	}
-	for dir, cause := range causes {
-		for _, variable := range []string{"SPARK_CONF_DIR", "FIRESTEEL_CONF_DIR"} {
-			p := startCommand(t, "env", append([]string{variable + "=" + dir, "clusterd"}, masterArgs("m1", "d")...)...)
-			p.find("(" + cause + ")")
-			if <-p.ended; p.cmd.ProcessState.ExitCode() != exitFailed {
-				t.Errorf("%s in %s: %v", cause, variable, p.err)
-			}
+	for _, name := range confLinks {
+		causes["FIRESTEEL_CONF_DIR="+brokenLinkConf(t, name)] = name + " is a broken symbolic link to gone"
+	}
+	for setting, cause := range causes {
+		p := startCommand(t, "env", append([]string{setting, "clusterd"}, masterArgs("m1", "d")...)...)
+		p.find("(" + cause + ")")
+		if <-p.ended; p.cmd.ProcessState.ExitCode() != exitFailed {
+			t.Errorf("%s in %s: %v", cause, setting, p.err)
 		}
+	}
+}
+
+// Earlier releases started with each of these.
+func TestHarmlessConfDefectsAreWarnings(t *testing.T) {
+	t.Parallel()
+	javaOpts := t.TempDir()
+	if err := os.WriteFile(filepath.Join(javaOpts, "java-opts"), []byte("# don't edit\n"), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	warnings := map[string]string{
+		"SPARK_CONF_DIR=" + writeConf(t, "A=1\nB='open\nC=1\n"): `up to a syntax error.*first_skipped_line=2 `,
+		"SPARK_CONF_DIR=" + javaOpts:                            `JVM options ignored.*java-opts`,
+		"JAVA_TOOL_OPTIONS=-Downer=o'brien":                     `JVM options ignored.*JAVA_TOOL_OPTIONS`,
+	}
+	for _, name := range confLinks {
+		warnings["SPARK_CONF_DIR="+brokenLinkConf(t, name)] = "broken symbolic link.*" + name + " target=gone"
+	}
+	for setting, warning := range warnings {
+		t.Run(warning, func(t *testing.T) {
+			t.Parallel()
+			p := startCommand(t, "env", append([]string{setting, "clusterd"}, masterArgs("m1", "d")...)...)
+			p.find("(WARN.*" + warning + ")")
+			p.find(`msg="(master ready)"`)
+			p.stop(syscall.SIGTERM)
+		})
 	}
 }
 

@@ -56,7 +56,7 @@ func Load(ctx context.Context, env Env, home string) (Result, error) {
 //
 // The script in SPARK_CONF_DIR, if that was set, and then the home's own script run with SPARK_HOME set
 // to home. Variables that they leave alone keep the daemon's values, except for the first home's class
-// path.
+// path. A script that exits is skipped with a warning, unless it may contain security settings.
 func OfHome(ctx context.Context, before, daemon Env, home string) (Result, error) {
 	if before[loadedVariable] != "" {
 		return Result{Env: daemon}, nil
@@ -78,6 +78,11 @@ func OfHome(ctx context.Context, before, daemon Env, home string) (Result, error
 			continue
 		}
 		r, err := s.run(ctx)
+		if err != nil && ctx.Err() == nil && securitySetting(s.text, s.text) == "" {
+			WarnOnce("spark-env.sh failed and does not apply to this Spark home", "file", s.path, "home", home,
+				"error", err.Error())
+			continue
+		}
 		if err != nil {
 			return Result{}, s.failed(err)
 		}

@@ -56,34 +56,63 @@ func absolute(dir string) string {
 }
 
 // ReadConfFile reads an optional file of a conf directory. It returns nil only if the file does not
-// exist: a file that cannot be read may hold security settings, so that is an error.
+// exist, see [Missing]. A file that cannot be read may hold security settings, so that is an error.
 func ReadConfFile(path string) ([]byte, error) {
+	if Missing(path) {
+		return nil, nil
+	}
 	raw, err := os.ReadFile(path)
-	switch {
-	case errors.Is(err, fs.ErrNotExist):
-		return nil, BrokenLink(path)
-	case err != nil:
+	if err != nil {
 		return nil, fmt.Errorf("cannot read the Spark configuration: %w; give uid %d access to it, or "+
 			"use another conf directory", err, os.Geteuid())
 	}
 	return raw, nil
 }
 
+// Missing reports whether a file of a conf directory does not exist. As in Spark, that includes a broken
+// symbolic link and a directory in its place, for which it logs a warning.
+func Missing(path string) bool {
+	info, err := os.Stat(path)
+	if err == nil && info.IsDir() { // Docker creates one for the bind mount of a missing file
+		WarnOnce("directory in place of a Spark configuration file, ignored", "path", path)
+		return true
+	}
+	if !errors.Is(err, fs.ErrNotExist) {
+		return false
+	}
+	if link, target := brokenLink(path); link != "" {
+		WarnOnce("broken symbolic link in the Spark configuration, its settings do not apply", "link", link,
+			"target", target, "hint", "restore the target, or remove the link")
+	}
+	return true
+}
+
 // BrokenLink returns an error if a file, or its directory, is a symbolic link whose target does not exist.
+// It is for the files that Spark does not skip: those of OwnDirVariable and of --properties-file.
 func BrokenLink(path string) error {
-	for _, link := range []string{path, filepath.Dir(path)} {
-		target, notLink := os.Readlink(link)
-		if _, err := os.Stat(link); notLink == nil && errors.Is(err, fs.ErrNotExist) {
-			return fmt.Errorf("cannot read the Spark configuration: %s is a broken symbolic link to %s; restore "+
-				"its target, or remove the link", link, target)
-		}
+	if link, target := brokenLink(path); link != "" {
+		return fmt.Errorf("cannot read the Spark configuration: %s is a broken symbolic link to %s; restore "+
+			"its target, or remove the link", link, target)
 	}
 	return nil
 }
 
+func brokenLink(path string) (link, target string) {
+	for _, link := range []string{path, filepath.Dir(path)} {
+		target, notLink := os.Readlink(link)
+		if _, err := os.Stat(link); notLink == nil && errors.Is(err, fs.ErrNotExist) {
+			return link, target
+		}
+	}
+	return "", ""
+}
+
+const scriptName = "spark-env.sh"
+
 // script is a spark-env.sh that exists.
 type script struct {
 	path string
+	text string
 	// converted is its text if bash cannot read the file as it was saved (byte order mark, UTF-16, CR).
 	converted []byte
 	env       Env    // that it starts with
@@ -107,11 +136,14 @@ func findOwn(env Env, home string) (*script, error) {
 	if dir == "" || spark != "" && absolute(dir) == absolute(spark) {
 		return nil, nil
 	}
+	if err := BrokenLink(filepath.Join(dir, scriptName)); err != nil {
+		return nil, err
+	}
 	return open(dir, env, "fix it, or unset "+OwnDirVariable+" to start without it")
 }
 
 func open(dir string, env Env, advice string) (*script, error) {
-	s := &script{path: absolute(filepath.Join(dir, "spark-env.sh")), env: env, advice: advice}
+	s := &script{path: absolute(filepath.Join(dir, scriptName)), env: env, advice: advice}
 	raw, err := ReadConfFile(s.path)
 	if raw == nil {
 		return nil, err
@@ -123,7 +155,12 @@ func open(dir string, env Env, advice string) (*script, error) {
 	if text = bytes.ReplaceAll(text, []byte(lineEnd), []byte("\n")); !bytes.Equal(text, raw) {
 		s.converted = text
 	}
-	if err := checkSyntax(text, env); err != nil {
+	s.text = string(text)
+	err = checkSyntax(text, env)
+	if syntax, ok := errors.AsType[*syntaxError](err); ok {
+		err = s.tolerate(syntax)
+	}
+	if err != nil {
 		return nil, s.failed(err)
 	}
 	return s, nil
@@ -160,8 +197,18 @@ func checkSyntax(text []byte, env Env) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("invalid shell syntax: %s", message)
+	syntax := &syntaxError{message: message}
+	_, _ = fmt.Sscanf(message, "line %d:", &syntax.line) // it stays 0 for another wording
+	return syntax
 }
+
+// syntaxError is bash's message about a script that it cannot parse.
+type syntaxError struct {
+	message string
+	line    int // where bash noticed the error, at or after the start of the command; 0 if unknown
+}
+
+func (e *syntaxError) Error() string { return "invalid shell syntax: " + e.message }
 
 func (s *script) failed(err error) error { return fmt.Errorf("load %s: %w; %s", s.path, err, s.advice) }
 
