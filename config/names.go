@@ -19,6 +19,7 @@ const ownPrefix = "spark.firesteel."
 var furtherNames = []string{
 	keyAuthRequired, keyPreviousSecret, keyUsersFile, keyTLSRequired,
 	"spark.firesteel.idempotencyKey", "spark.firesteel.token", // of programs, see docs/user-guide/submission.md
+	"spark.firesteel.queue", "spark.firesteel.priority", "spark.firesteel.labels", "spark.firesteel.droppedEnv",
 	"spark.firesteel.driverEnv.<name>", connectDefaultPrefix + "<property>",
 	"spark.firesteel.python.requirements", "spark.firesteel.python.requirements.secret.<name>",
 }
