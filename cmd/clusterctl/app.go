@@ -2,6 +2,7 @@ package main
 
 import (
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -48,7 +49,8 @@ func newApp() *cli.App {
 		Name:    "clusterctl",
 		Version: version.String(),
 		Usage:   "manage a Firesteel cluster",
-		Description: "Requests fail over between the masters; an unresponsive master delays them by about a\n" +
+		Description: "Run clusterctl help COMMAND for the flags of a command.\n\n" +
+			"Requests fail over between the masters; an unresponsive master delays them by about a\n" +
 			"second. Reads include every change committed before the request, unless --stale is set.\n\n" +
 			"Exit codes: 0 success, 1 rejected or failed, 2 invalid usage, 3 no master or no leader, 4\n" +
 			"not found, 5 --wait-timeout expired. For an awaited application or driver: 10 FAILED, 11\n" +
@@ -58,21 +60,31 @@ func newApp() *cli.App {
 		// A comma is part of a value, as in --conf spark.jars=a.jar,b.jar.
 		DisableSliceFlagSeparator: true,
 		Flags:                     append(common(userlogin.AddressVariable), credentialsFlag()),
-		Commands: []*cli.Command{
-			statusCommand(), mastersCommand(), workerCommand(), appCommand(), driverCommand(), logsCommand(),
-			connectCommand(),
-			runCommand(), waitCommand(), explainCommand(), eventsCommand(), auditCommand(), topCommand(),
-			queuesCommand(), usageCommand(), settingsCommand(), doctorCommand(), debugCommand(), raftCommand(),
-			certsCommand(), keyringCommand(), snapshotCommand(), loginCommand(), logoutCommand(), whoamiCommand(),
-			envCommand(), usersCommand(), tokensCommand(), versionCommand(), completionCommand(),
-		},
-		Action:         noCommand,
+		Commands: slices.Concat(
+			group("Applications", appCommand(), driverCommand(), runCommand(), connectCommand(), logsCommand(),
+				waitCommand(), envCommand()),
+			group("Cluster", statusCommand(), mastersCommand(), workerCommand(), queuesCommand(), usageCommand(),
+				settingsCommand(), snapshotCommand()),
+			group("Diagnostics", explainCommand(), eventsCommand(), topCommand(), doctorCommand(), debugCommand(),
+				raftCommand()),
+			group("Security", loginCommand(), logoutCommand(), whoamiCommand(), usersCommand(), tokensCommand(),
+				certsCommand(), keyringCommand(), auditCommand()),
+			group("Utilities", versionCommand(), completionCommand())),
+		Action:         usage.NoCommand,
 		OnUsageError:   usage.BadFlag,
 		ExitErrHandler: func(*cli.Context, error) {},
 		Metadata:       map[string]any{colourKey: output.WantsColour(os.Stdout)},
 	}
 	prepare("", app.Commands)
 	return app
+}
+
+// group puts commands under one heading of the help. The headings are sorted by name.
+func group(heading string, commands ...*cli.Command) []*cli.Command {
+	for _, cmd := range commands {
+		cmd.Category = heading
+	}
+	return commands
 }
 
 // prepare sets on every command what urfave/cli does not pass down from the application, and what
@@ -85,7 +97,7 @@ func prepare(parent string, commands []*cli.Command) {
 		cmd.HideHelpCommand = true
 		prepare(cmd.Name+" ", cmd.Subcommands)
 		if cmd.Action == nil {
-			cmd.Action = noCommand
+			cmd.Action = usage.NoCommand
 			continue
 		}
 		if cmdline.FindFlag(cmd.Flags, "stale") != nil && parent+cmd.Name != "snapshot save" {
@@ -100,24 +112,13 @@ func prepare(parent string, commands []*cli.Command) {
 	}
 }
 
-// noCommand shows the help where no command is named, and returns an error for an unknown one.
-func noCommand(c *cli.Context) error {
-	if c.NArg() > 0 {
-		return usage.Errorf(c, "unknown command %q", c.Args().First())
-	}
-	if c.Command != nil && len(c.Command.Subcommands) > 0 && c.Command.Name != c.App.Name {
-		return usage.Errorf(c, "%s requires a subcommand", c.Command.Name)
-	}
-	return cli.ShowAppHelp(c)
-}
-
 // arguments checks the number of arguments. what names them in the error.
 func arguments(c *cli.Context, least, most int, what string) error {
 	switch n := c.NArg(); {
 	case n < least:
-		return usage.Errorf(c, "%s requires %s", c.Command.HelpName, what)
+		return usage.Errorf(c, "%s requires %s", usage.Name(c), what)
 	case most >= 0 && n > most:
-		return usage.Errorf(c, "%s: unexpected argument %q", c.Command.HelpName, c.Args().Get(most))
+		return usage.Errorf(c, "%s: unexpected argument %q", usage.Name(c), c.Args().Get(most))
 	}
 	return nil
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/cmdline"
 	"github.com/firesteel/firesteel/cmd/internal/usage"
 	"github.com/firesteel/firesteel/internal/client"
 	"github.com/firesteel/firesteel/internal/userlogin"
@@ -32,8 +33,10 @@ func connectWithin(c *cli.Context, timeout time.Duration) (*client.Client, error
 	if err != nil {
 		return nil, usage.Errorf(c, "invalid --address: %v", err)
 	}
-	config := client.Config{Addresses: masters, Timeout: timeout,
-		Advice: "check --address, or use --stale if there is no leader"}
+	config := client.Config{Addresses: masters, Timeout: timeout, Advice: "check --address"}
+	if cmdline.FindFlag(c.Command.Flags, "stale") != nil && !c.Bool("stale") {
+		config.Advice += ", or use --stale if there is no leader"
+	}
 	if dir := usage.GivenIn(c, "credentials").String("credentials"); dir != "" {
 		credentials, err := authority.Load(dir)
 		if err != nil {

@@ -64,7 +64,7 @@ func runSubmit(c *cli.Context) error {
 		}
 		reply, err := cl.Admin().SubmitDriver(ctx, req)
 		if err != nil {
-			if exit.Code(err) == exit.Unavailable {
+			if exit.Code(err) == exit.Unavailable && !client.NotSent(err) {
 				return exit.Errorf(exit.Unavailable, "%s; the driver may have been submitted: retry with "+
 					"--idempotency-key %s",
 					output.ErrorText(err), req.GetIdempotencyKey())

@@ -101,7 +101,7 @@ func newApp() *cli.App {
 			masterCommand(), workerCommand(), devCommand(), initCommand(), keygenCommand(),
 			tokenCommand(), restoreCommand(),
 		},
-		Action:         noCommand,
+		Action:         usage.NoCommand,
 		OnUsageError:   usage.BadFlag,
 		ExitErrHandler: func(*cli.Context, error) {},
 	}
@@ -111,14 +111,6 @@ func newApp() *cli.App {
 		cmd.Before = setUpLogging
 	}
 	return app
-}
-
-// noCommand shows the help where no command is named, and returns an error for an unknown one.
-func noCommand(c *cli.Context) error {
-	if c.NArg() == 0 {
-		return cli.ShowAppHelp(c)
-	}
-	return usage.Errorf(c, "unknown command %q", c.Args().First())
 }
 
 // stopSignals returns a context that ends at SIGTERM, SIGINT or SIGHUP, except those listed in but.

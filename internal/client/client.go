@@ -11,14 +11,17 @@ package client
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/peer"
 	"google.golang.org/protobuf/proto"
 )
 
@@ -102,12 +105,20 @@ func (c *Client) Quorum() clusterpb.QuorumClient { return clusterpb.NewQuorumCli
 func (c *Client) Invoke(ctx context.Context, method string, request, reply any, options ...grpc.CallOption) error {
 	into := reply.(proto.Message)
 	kind := into.ProtoReflect().Type()
+	var sent atomic.Bool
 	got, err := Do(ctx, c, func(ctx context.Context, conn *grpc.ClientConn) (proto.Message, error) {
 		own := kind.New().Interface() // attempts may overlap
-		return own, conn.Invoke(ctx, method, request, own, options...)
+		var master peer.Peer          // gRPC sets it only if it has opened a stream
+		err := conn.Invoke(ctx, method, request, own, append(slices.Clip(options), grpc.Peer(&master))...)
+		if master.Addr != nil {
+			sent.Store(true)
+		}
+		return own, err
 	})
 	if err == nil {
 		proto.Merge(into, got)
+	} else if errors.Is(err, ErrUnavailable) && !sent.Load() {
+		return notSentError{err}
 	}
 	return err
 }

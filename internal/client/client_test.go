@@ -138,6 +138,18 @@ func TestNoMasterAnswers(t *testing.T) {
 	}
 }
 
+func TestNotSentOnlyWithoutAConnection(t *testing.T) {
+	t.Parallel()
+	if _, err := showDriver(t, clienttest.Client(t, time.Minute, clienttest.Gone(t))); !client.NotSent(err) {
+		t.Errorf("a refused connection counts as sent: %v", err)
+	}
+	old := failing(t, math.MaxInt32, status.Error(codes.Unimplemented, "unknown service"))
+	_, err := showDriver(t, clienttest.Client(t, time.Minute, old.Address, clienttest.Gone(t)))
+	if !errors.Is(err, client.ErrUnavailable) || client.NotSent(err) {
+		t.Errorf("a request that one master received counts as not sent: %v", err)
+	}
+}
+
 func TestTimeoutDuringARetryKeepsTheCause(t *testing.T) {
 	t.Parallel()
 	for timeout := 500 * time.Millisecond; timeout < time.Minute; timeout *= 2 { // until there was time for a retry

@@ -23,6 +23,15 @@ var (
 	errClosed  = errors.New("the connections to the masters are closed")
 )
 
+// notSentError marks an [ErrUnavailable] of a request that no master has received.
+type notSentError struct{ error }
+
+func (e notSentError) Unwrap() error { return e.error }
+
+// NotSent reports whether a call of [Client.Invoke] failed before any master received the request, so
+// that it certainly had no effect.
+func NotSent(err error) bool { return errors.As(err, new(notSentError)) }
+
 // Failure is the reason why one master did not serve a request.
 type Failure struct {
 	Address string

@@ -1,0 +1,38 @@
+package usage
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+)
+
+// Name returns the name of the running command without that of the program, such as "driver submit".
+func Name(c *cli.Context) string {
+	return strings.TrimPrefix(c.Command.HelpName, c.App.Name+" ")
+}
+
+// NoCommand is the action of a program or a command that has only subcommands. It shows the help for
+// "help [COMMAND...]" and for a program without arguments, and otherwise returns a usage error.
+func NoCommand(c *cli.Context) error {
+	switch {
+	case c.Args().First() == "help":
+		return showHelp(c, c.Args().Tail())
+	case c.NArg() > 0:
+		return Errorf(c, "unknown command %q", c.Args().First())
+	case c.Command.Name != c.App.Name:
+		return Errorf(c, "%s requires a subcommand", Name(c))
+	}
+	return cli.ShowAppHelp(c)
+}
+
+// showHelp prints the help of a subcommand of the running command, as its --help does.
+func showHelp(c *cli.Context, names []string) error {
+	command := c.Command
+	for i, name := range names {
+		if command = command.Command(name); command == nil {
+			return Errorf(c, "unknown command %q", strings.Join(names[:i+1], " "))
+		}
+	}
+	return c.App.RunContext(c.Context, slices.Concat(strings.Fields(c.Command.HelpName), names, []string{"--help"}))
+}
