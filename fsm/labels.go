@@ -35,6 +35,12 @@ func CheckLabels(labels []string) error {
 	return nil
 }
 
+// RequestedLabels returns the labels that the user or the queue requires, without the internal one that
+// excludes stock Spark Workers.
+func (s *Shape) RequestedLabels() []string {
+	return slices.DeleteFunc(slices.Clone(s.Labels), func(l string) bool { return !labelSyntax.MatchString(l) })
+}
+
 // HasLabels reports whether the worker has all the labels.
 func (w *Worker) HasLabels(labels []string) bool {
 	for _, l := range labels {

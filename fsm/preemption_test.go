@@ -72,7 +72,7 @@ func TestPreemptedCapacityGoesToTheClaimantAfterTheExit(t *testing.T) {
 			t.Errorf("%s: the capacity did not go to the claimant: %+v", name, h.getWorker("w"))
 		}
 		want := []string{"executor 1 of app-0000 on worker w preempted for app-0001 of user ana in queue etl: " +
-			"this application's queue or user exceeds its fair share"}
+			"this application, its user or its queue exceeds its fair share"}
 		if got := h.eventTexts(history.ExecutorsPreempted); !slices.Equal(got, want) {
 			t.Errorf("%s: events %q, want %q", name, got, want)
 		}

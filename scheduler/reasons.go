@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -13,6 +14,8 @@ func (e *explainer) workersFor(n *fsm.Shape) Wait {
 	u := Wait{Build: n.Build, Needs: needsText(n)}
 	alive, run, labelled, large, unconfirmed, drained := 0, 0, 0, 0, 0, 0
 	maxCores, maxMemory := 0, 0
+	requested, onlyStock := n.RequestedLabels(), false
+	var unusable *fsm.Worker // has free capacity for the shape, but gets no work
 	for w := range e.state.Workers() {
 		if w.State == fsm.WorkerDecommissioned && suits(w, n) {
 			drained++
@@ -24,6 +27,7 @@ func (e *explainer) workersFor(n *fsm.Shape) Wait {
 			continue
 		}
 		if run++; !w.HasLabels(n.Labels) {
+			onlyStock = onlyStock || w.HasLabels(requested)
 			continue
 		}
 		labelled++
@@ -32,6 +36,9 @@ func (e *explainer) workersFor(n *fsm.Shape) Wait {
 		}
 		if large++; e.exclude != nil && e.exclude(w.ID) {
 			unconfirmed++
+			if free := unreservedRoom(w); unusable == nil && free.holds(n, n.Cores) {
+				unusable = w
+			}
 		}
 	}
 	switch {
@@ -40,8 +47,12 @@ func (e *explainer) workersFor(n *fsm.Shape) Wait {
 	case run == 0:
 		u.Cause, u.Reason = NoRelease, fmt.Sprintf("no worker runs Spark build %s (%d workers are ALIVE)", n.Build,
 			alive)
+	case labelled == 0 && onlyStock:
+		u.Cause, u.Reason = NoLabels, "all suitable workers are stock Spark Workers, which cannot run Spark Connect "+
+			"servers, History Servers or drivers with uploads"
+		u.Advice = "start a worker with clusterd worker"
 	case labelled == 0:
-		labels := strings.Join(n.Labels, ",")
+		labels := strings.Join(requested, ",")
 		u.Cause, u.Reason = NoLabels, "no suitable worker has the labels "+labels
 		u.Advice = "start a worker with --labels " + labels + ", or submit without these labels or to another queue"
 	case large == 0:
@@ -56,11 +67,36 @@ func (e *explainer) workersFor(n *fsm.Shape) Wait {
 		u.Cause, u.Reason = WaitsForRoom,
 			fmt.Sprintf("insufficient free capacity: needs %s on one worker; %d of %d ALIVE workers are large enough",
 				u.Needs, large, alive)
+		if unusable != nil {
+			u.Reason += "; worker " + unusable.ID + " has the capacity, but is " +
+				cmp.Or(ObstacleOf(unusable, e.at).String(), "still reconnecting")
+		}
 	}
 	if drained > 0 {
 		u.Reason += fmt.Sprintf("; %d that run it are DECOMMISSIONED", drained)
 	}
 	return u
+}
+
+// retriesStart returns the reason of a request that is pending only because its last start failed, and ""
+// for any other. The cause of the failure is left out, since not every viewer may read it.
+func (e *explainer) retriesStart(r *request) string {
+	var failed []fsm.FailedStart
+	if r.driver != nil {
+		failed = r.driver.FailedOn
+	} else {
+		failed = r.app.FailedOn
+	}
+	if len(failed) == 0 {
+		return ""
+	}
+	for w := range e.state.Workers() {
+		if free := unreservedRoom(w); w.State == fsm.WorkerAlive && suits(w, &r.Shape) &&
+			free.holds(&r.Shape, r.Cores) && (e.exclude == nil || !e.exclude(w.ID)) {
+			return "retrying after a failed start on worker " + failed[len(failed)-1].WorkerID
+		}
+	}
+	return ""
 }
 
 // describe returns the reason and the advice for a result of blocker, and for Reserved.
@@ -198,8 +234,8 @@ func needsText(n *fsm.Shape) string {
 	for _, r := range n.Resources {
 		fmt.Fprintf(&b, ", %d of %s", r.Amount, r.Name)
 	}
-	if len(n.Labels) > 0 {
-		b.WriteString(", with the labels " + strings.Join(n.Labels, ","))
+	if labels := n.RequestedLabels(); len(labels) > 0 {
+		b.WriteString(", with the labels " + strings.Join(labels, ","))
 	}
 	return b.String()
 }

@@ -1,6 +1,10 @@
 package scheduler
 
-import "github.com/firesteel/firesteel/fsm"
+import (
+	"cmp"
+
+	"github.com/firesteel/firesteel/fsm"
+)
 
 // Wait is something that waits, and why. It has either AppID and Profile, or DriverID.
 type Wait struct {
@@ -155,6 +159,8 @@ func (e *explainer) wait(r *request) Wait {
 	if own || cause != permitted && !w.Cause.NeedsOtherWorkers() {
 		w.Cause = cause
 		w.Reason, w.Advice = e.describe(r, cause)
+	} else if w.Cause == WaitsForRoom {
+		w.Reason = cmp.Or(e.retriesStart(r), w.Reason)
 	}
 	return w
 }

@@ -57,6 +57,52 @@ func TestExcludedWorkers(t *testing.T) {
 	}
 }
 
+func TestInternalLabelIsNotShown(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, settings())
+	c.apply(&fsm.RaiseFormat{To: fsm.NewestFormat()}, nil)
+	c.worker("stock", 4, 4096, func(w *fsm.Worker) { w.Kind, w.Labels = fsm.WorkerJVM, nil })
+	uploaded := smallDriver()
+	uploaded.Uploads = &fsm.Uploads{SHA256: []string{strings.Repeat("0", 64)}}
+	plain := c.driver(uploaded)
+	uploaded.Admission.Labels = []string{"later"}
+	labelled := c.driver(uploaded)
+	for id, advice := range map[string]string{plain: "with clusterd worker", labelled: "with --labels later,"} {
+		x := c.explain(id)
+		if x.Cause != scheduler.NoLabels || !strings.Contains(x.Advice, advice) ||
+			strings.Contains(x.Reason+x.Advice+x.Needs, "firesteel-worker") {
+			t.Errorf("want the advice %q: %+v", advice, x.Wait)
+		}
+	}
+}
+
+func TestFreeWorkerThatGetsNoWorkIsNamed(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, settings())
+	c.worker("full", 1, 4096)
+	one := fsm.Profile{Cores: 1, MemoryMB: 512, Target: 1}
+	c.app(one, 1)
+	c.pass()
+	c.worker("empty", 1, 4096)
+	c.app(one, 1)
+	why := scheduler.Waiting(c.state(), func(id string) bool { return id == "empty" }, 0)
+	if len(why) != 1 || !strings.HasSuffix(why[0].Reason, "worker empty has the capacity, but is still reconnecting") {
+		t.Errorf("explained: %+v", why)
+	}
+}
+
+func TestFailedStartIsNoLackOfCapacity(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, settings())
+	c.worker("w1", 4, 4096)
+	id := c.driver(smallDriver())
+	c.pass()
+	c.apply(&fsm.DriverStateChanged{ID: id, State: fsm.DriverError, WorkerFault: true, MaxRetries: 10}, nil)
+	if x := c.explain(id); x.Reason != "retrying after a failed start on worker w1" {
+		t.Errorf("explained: %+v", x.Wait)
+	}
+}
+
 func TestMaxDriversIsExplained(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, settings(func(s *scheduler.Settings) { s.MaxDrivers = 1 }))

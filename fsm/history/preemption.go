@@ -15,7 +15,7 @@ const (
 type PreemptReason uint8
 
 var preemptReasons = map[PreemptReason]struct{ name, text string }{
-	1: {"fair_share", "this application's queue or user exceeds its fair share"},
+	1: {"fair_share", "this application, its user or its queue exceeds its fair share"},
 	2: {"guarantee", "that queue is below its guarantee"},
 	3: {"idle", "this application is idle; it gets executors again for its next job"},
 	4: {"priority", "it has a higher priority"},
