@@ -53,3 +53,28 @@ func TestOnlyAnErrorHasAnException(t *testing.T) {
 		}
 	}
 }
+
+func TestEvictedDriverNamesTheDrain(t *testing.T) {
+	t.Parallel()
+	m := openOne(t)
+	side := workerSide(t)
+	w := session(t, m, side, helloOf(side, "worker-1"))
+	w.welcome()
+	eventually(t, m, "the worker is used", attached(m, "worker-1"))
+	id := restOf(t, m).ask("POST", "create", submissionBody()).SubmissionID
+	if launch := w.next().GetLaunchDriver(); launch.GetRunId() != id {
+		t.Fatalf("launched: %v, not %s", launch, id)
+	}
+	for _, c := range []fsm.Command{&fsm.DecommissionWorker{ID: "worker-1", At: 1},
+		&fsm.EvictWorkers{IDs: []string{"worker-1"}, At: 2}} {
+		if err := m.propose(t.Context(), c, nil); err != nil {
+			t.Fatal(err)
+		}
+	}
+	w.send(&clusterpb.WorkerMessage{Message: &clusterpb.WorkerMessage_Driver{Driver: &clusterpb.DriverReport{
+		RunId: id, State: clusterpb.DriverState_DRIVER_STATE_KILLED, Message: "asked by the master"}}})
+	eventually(t, m, "the drain is the reason", func(s *fsm.State) bool {
+		d, ok := s.CompletedDriver(id)
+		return ok && d.Exception == "its worker was drained and the time limit has passed"
+	})
+}

@@ -107,8 +107,13 @@ func (m *Manager) commitDriverEnd(workerID string, r *clusterpb.DriverReport) er
 	if r.GetState() == clusterpb.DriverState_DRIVER_STATE_RELAUNCHING {
 		return m.loseRun(r.GetRunId(), workerID, r.GetMessage())
 	}
+	state, message := convert.FromProtoDriverState(r.GetState()), r.GetMessage()
+	if d, ok := m.deps.State().Driver(r.GetRunId()); ok && state == fsm.DriverKilled && d.EvictRequested &&
+		!d.KillRequested { // the worker is not told why it has to kill a driver
+		message = "its worker was drained and the time limit has passed"
+	}
 	return m.deps.Propose(m.ctx, &fsm.DriverStateChanged{
-		ID: r.GetRunId(), State: convert.FromProtoDriverState(r.GetState()), Exception: r.GetMessage(), At: now(),
+		ID: r.GetRunId(), State: state, Exception: message, At: now(),
 		Retained: m.deps.Settings.RetainedDrivers, WorkerID: workerID,
 		WorkerFault: r.GetWorkerFault(), MaxRetries: m.deps.Settings.MaxExecutorRetries,
 		FlapPenalty: m.deps.Health.FailedStart(), UserFault: r.GetUserFault(),
