@@ -72,6 +72,9 @@ func TestFindings(t *testing.T) {
 			Warning, "python", "worker w1", "not found"},
 		"other python": {func(w1, _ *clusterpb.MachineReport) { w1.Python.Version = "3.12.1" }, Warning, "python", "",
 			"Python 3.11 on worker w2, worker w3; Python 3.12 on worker w1"},
+		"no pyarrow": {func(w1, w2 *clusterpb.MachineReport) {
+			w1.MissingPythonPackages, w2.ServesConnect = []string{"pyarrow"}, true
+		}, Warning, "python", "worker w1", "/usr/bin/python3 lacks pyarrow"},
 		"few files": {func(w1, _ *clusterpb.MachineReport) { w1.OpenFiles = 1024 }, Warning, "limits", "worker w1",
 			"limit is only 1024"},
 		"few processes": {func(w1, _ *clusterpb.MachineReport) { w1.Processes = 100 }, Warning, "limits", "worker w1",

@@ -156,6 +156,7 @@ func javaMajor(version string) int {
 func python(all []*Machine) (string, []Finding) {
 	var out []Finding
 	exact, minor := map[string][]string{}, map[string][]string{}
+	connect := slices.ContainsFunc(all, func(m *Machine) bool { return m.Report.GetServesConnect() })
 	for _, m := range all {
 		p := m.Report.GetPython()
 		switch {
@@ -166,6 +167,12 @@ func python(all []*Machine) (string, []Finding) {
 				Text:   "PySpark applications will fail: " + p.GetProblem(),
 				Advice: "install python3, or set PYSPARK_PYTHON"})
 			continue
+		}
+		if missing := m.Report.GetMissingPythonPackages(); connect && len(missing) > 0 {
+			out = append(out, Finding{Level: Warning, Where: m.Name(),
+				Text: "Python UDFs of Spark Connect clients will fail: " + p.GetPath() + " lacks " +
+					strings.Join(missing, " and "),
+				Advice: "install the packages on the worker, or list them in the session's requirements"})
 		}
 		exact["Python "+p.GetVersion()] = append(exact["Python "+p.GetVersion()], m.Name())
 		parts := strings.SplitN(p.GetVersion(), ".", 3)

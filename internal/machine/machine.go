@@ -21,6 +21,8 @@ type Config struct {
 	Homes []*clusterpb.InstalledSpark
 	// NeedsPython is set where PySpark may run.
 	NeedsPython bool
+	// ServesConnect is set on a master with a Spark Connect gateway.
+	ServesConnect bool
 	// ClassData returns the state of a worker's class data archives; nil on masters.
 	ClassData func() []*clusterpb.ClassDataArchive
 }
@@ -36,13 +38,17 @@ func (c *Config) Examine(ctx context.Context, r *clusterpb.ExamineMachine) *clus
 	began := time.Now()
 	ctx, cancel := context.WithTimeout(ctx, Timeout)
 	defer cancel()
-	out := &clusterpb.MachineReport{Id: r.GetId(), Version: version.String()}
+	out := &clusterpb.MachineReport{Id: r.GetId(), Version: version.String(), ServesConnect: c.ServesConnect}
 	out.Hostname, _ = os.Hostname() // only shown
 	var all sync.WaitGroup
 	all.Go(func() { out.Dialed = dialAll(ctx, r.GetDial()) })
 	if !r.GetDialOnly() {
 		all.Go(func() { out.Java = c.findJava(ctx) })
-		all.Go(func() { out.Python = c.findPython(ctx) })
+		all.Go(func() {
+			if out.Python = c.findPython(ctx); out.Python.GetVersion() != "" {
+				out.MissingPythonPackages = c.missingPackages(ctx, out.Python.GetPath(), udfPackages)
+			}
+		})
 		c.resources(out)
 	}
 	all.Wait()

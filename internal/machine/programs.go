@@ -6,6 +6,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -41,6 +42,22 @@ func (c *Config) findPython(ctx context.Context) *clusterpb.Program {
 		return &clusterpb.Program{Problem: err.Error()}
 	}
 	return c.run(ctx, pythonVersion, path, "--version")
+}
+
+// udfPackages are the packages that Python UDFs of Spark Connect clients need on a worker.
+var udfPackages = []string{"pyarrow", "pandas"}
+
+// missingPackages returns the packages that a Python interpreter cannot find, and none if it fails.
+func (c *Config) missingPackages(ctx context.Context, python string, packages []string) []string {
+	const script = "import importlib.util, sys; print(*(p for p in sys.argv[1:] if not importlib.util.find_spec(p)))"
+	cmd := exec.CommandContext(ctx, python, append([]string{"-c", script}, packages...)...)
+	// Python imports from its working directory, so that must not be writable by others.
+	cmd.Env, cmd.Dir, cmd.WaitDelay = c.Env.List(), "/", killTime
+	out, err := cmd.Output()
+	if err != nil {
+		return nil
+	}
+	return slices.DeleteFunc(strings.Fields(string(out)), func(p string) bool { return !slices.Contains(packages, p) })
 }
 
 // LookPath finds a program on the PATH of env, which may differ from that of this process.

@@ -4,11 +4,13 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"golang.org/x/sys/unix"
 )
@@ -42,6 +44,15 @@ func TestProgramThatHangs(t *testing.T) {
 		t.Error("the report waits for a program that hangs")
 	}
 	_ = child.Kill()
+}
+
+func TestMissingPythonPackages(t *testing.T) {
+	t.Parallel()
+	c := &Config{Env: config.Env{"PATH": os.Getenv("PATH")}}
+	got := c.missingPackages(t.Context(), "python3", []string{"json", "not_installed"})
+	if !slices.Equal(got, []string{"not_installed"}) {
+		t.Errorf("missing: %q", got)
+	}
 }
 
 // childOf returns the process whose id a program writes to a named pipe.

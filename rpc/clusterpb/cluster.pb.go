@@ -5150,10 +5150,14 @@ type MachineReport struct {
 	Cores       int32             `protobuf:"varint,14,opt,name=cores,proto3" json:"cores,omitempty"`
 	MemoryBytes int64             `protobuf:"varint,15,opt,name=memory_bytes,json=memoryBytes,proto3" json:"memory_bytes,omitempty"`
 	// Of the program that answers, such as 1.2.3.
-	Version       string              `protobuf:"bytes,16,opt,name=version,proto3" json:"version,omitempty"`
-	ClassData     []*ClassDataArchive `protobuf:"bytes,17,rep,name=class_data,json=classData,proto3" json:"class_data,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Version   string              `protobuf:"bytes,16,opt,name=version,proto3" json:"version,omitempty"`
+	ClassData []*ClassDataArchive `protobuf:"bytes,17,rep,name=class_data,json=classData,proto3" json:"class_data,omitempty"`
+	// Set by a master that serves Spark Connect.
+	ServesConnect bool `protobuf:"varint,30,opt,name=serves_connect,json=servesConnect,proto3" json:"serves_connect,omitempty"`
+	// The packages that Python UDFs of Spark Connect clients need, and that the worker's Python lacks.
+	MissingPythonPackages []string `protobuf:"bytes,31,rep,name=missing_python_packages,json=missingPythonPackages,proto3" json:"missing_python_packages,omitempty"`
+	unknownFields         protoimpl.UnknownFields
+	sizeCache             protoimpl.SizeCache
 }
 
 func (x *MachineReport) Reset() {
@@ -5301,6 +5305,20 @@ func (x *MachineReport) GetVersion() string {
 func (x *MachineReport) GetClassData() []*ClassDataArchive {
 	if x != nil {
 		return x.ClassData
+	}
+	return nil
+}
+
+func (x *MachineReport) GetServesConnect() bool {
+	if x != nil {
+		return x.ServesConnect
+	}
+	return false
+}
+
+func (x *MachineReport) GetMissingPythonPackages() []string {
+	if x != nil {
+		return x.MissingPythonPackages
 	}
 	return nil
 }
@@ -6044,7 +6062,7 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\x0eExamineMachine\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04dial\x18\x02 \x03(\tR\x04dial\x12\x1b\n" +
-	"\tdial_only\x18\x03 \x01(\bR\bdialOnly\"\x92\x05\n" +
+	"\tdial_only\x18\x03 \x01(\bR\bdialOnly\"\xf1\x05\n" +
 	"\rMachineReport\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x1a\n" +
 	"\bhostname\x18\x02 \x01(\tR\bhostname\x12\x19\n" +
@@ -6065,7 +6083,9 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\fmemory_bytes\x18\x0f \x01(\x03R\vmemoryBytes\x12\x18\n" +
 	"\aversion\x18\x10 \x01(\tR\aversion\x12E\n" +
 	"\n" +
-	"class_data\x18\x11 \x03(\v2&.firesteel.cluster.v1.ClassDataArchiveR\tclassData\"\xbf\x01\n" +
+	"class_data\x18\x11 \x03(\v2&.firesteel.cluster.v1.ClassDataArchiveR\tclassData\x12%\n" +
+	"\x0eserves_connect\x18\x1e \x01(\bR\rservesConnect\x126\n" +
+	"\x17missing_python_packages\x18\x1f \x03(\tR\x15missingPythonPackages\"\xbf\x01\n" +
 	"\x10ClassDataArchive\x12#\n" +
 	"\rspark_version\x18\x01 \x01(\tR\fsparkVersion\x12!\n" +
 	"\fjava_version\x18\x02 \x01(\tR\vjavaVersion\x12\x1d\n" +
