@@ -3,8 +3,11 @@ package proc
 import (
 	"context"
 	"errors"
+	"net"
 	"os"
 	"regexp"
+	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -162,5 +165,44 @@ func TestPorts(t *testing.T) {
 			t.Errorf("port %d of %v", p, ports)
 		}
 		seen[p] = true
+	}
+}
+
+// TestPortPools: two pools, as in two processes, never return the same port, although nothing is bound. A pool
+// reuses a port only after all others, and skips one that is in use.
+func TestPortPools(t *testing.T) {
+	t.Parallel()
+	var first, second portPool
+	t.Cleanup(func() {
+		for _, claim := range append(first.claims, second.claims...) {
+			claim.Close()
+		}
+	})
+	take := func(p *portPool, n int) []int {
+		t.Helper()
+		ports, err := p.take(n)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return ports
+	}
+	other := take(&second, rangeSize/portStep+1)
+	bound := take(&first, 1)[0]
+	listener, err := net.Listen("tcp4", "127.0.0.1:"+strconv.Itoa(bound))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer listener.Close()
+	const enough = 1000 // ports before one may be reused
+	seen := map[int]bool{}
+	for i := range maxRanges * rangeSize / portStep {
+		port := take(&first, 1)[0]
+		if port == bound || slices.Contains(other, port) || i < enough && seen[port] {
+			t.Fatalf("port %d, number %d, is in use or was returned before", port, i)
+		}
+		seen[port] = true
+	}
+	if ports, err := first.take(highestPort - lowestPort); err == nil {
+		t.Errorf("got %d ports", len(ports))
 	}
 }
