@@ -7,8 +7,6 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"regexp"
 	"runtime"
 	"strconv"
@@ -18,6 +16,7 @@ import (
 	"testing"
 	"unsafe"
 
+	chaoscluster "github.com/firesteel/firesteel/chaos/cluster"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
@@ -29,9 +28,10 @@ import (
 // connections, does not make it exceed its memory limit.
 func TestMemoryOfAMasterUnderAFlood(t *testing.T) {
 	t.Parallel()
-	clusterd := filepath.Join(t.TempDir(), "clusterd") // this test's own takes several times the memory with -race
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", clusterd, ".").CombinedOutput(); err != nil {
-		t.Fatalf("build clusterd: %v\n%s", err, out)
+	// This test's own binary takes several times the memory with -race.
+	clusterd, err := chaoscluster.BuildProgram(t.Context(), t.TempDir(), "./cmd/clusterd")
+	if err != nil {
+		t.Fatal(err)
 	}
 	p := startCommand(t, clusterd, masterArgs("m1", "data")...)
 	page := p.find(`pages=(http://\S+)`)
@@ -45,7 +45,7 @@ func TestMemoryOfAMasterUnderAFlood(t *testing.T) {
 
 	// Commands that are longer than any may be are refused by their length.
 	client := clusterpb.NewQuorumClient(connect(t, addr, nil))
-	_, err := client.Propose(t.Context(), &clusterpb.ProposeRequest{Command: make([]byte, 60<<20)})
+	_, err = client.Propose(t.Context(), &clusterpb.ProposeRequest{Command: make([]byte, 60<<20)})
 	if rpcstatus.Code(err) != codes.ResourceExhausted || !strings.Contains(err.Error(), "larger than max") {
 		t.Errorf("a command of 60 MB: %v", err)
 	}
