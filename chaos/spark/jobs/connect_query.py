@@ -6,7 +6,8 @@ from pyspark.sql import SparkSession
 from pyspark.sql.functions import udf
 
 ROWS = 8
-SMALL = {
+Settings = dict[str, "bool | float | int | str | None"]
+SMALL: Settings = {
     "spark.driver.memory": "768m",
     "spark.executor.memory": "512m",
     "spark.executor.cores": "1",

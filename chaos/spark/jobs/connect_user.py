@@ -9,8 +9,9 @@ import time
 import warnings
 from collections.abc import Callable
 from pathlib import Path
+from typing import Any
 
-from connect_query import ROWS, SMALL, stream
+from connect_query import ROWS, SMALL, Settings, stream
 from pyspark.errors import AnalysisException, PySparkException
 from pyspark.sql import SparkSession
 from pyspark.sql import functions as F
@@ -32,7 +33,7 @@ def fails(action: Callable[[], object], text: str) -> None:
 
 
 def errors() -> None:
-    def query(parameters: str, settings: dict[str, str]) -> Callable[[], object]:
+    def query(parameters: str, settings: Settings) -> Callable[[], object]:
         return lambda: SparkSession.builder.remote(URL + parameters).config(map=settings).create().range(1).count()
 
     token = os.environ["SPARK_CONNECT_AUTHENTICATE_TOKEN"]
@@ -55,7 +56,8 @@ def features() -> None:
     assert spark.conf.get("spark.sql.shuffle.partitions") == "2"
 
     frame = spark.createDataFrame([(1, "a"), (2, "b"), (3, "a")], "n long, key string")
-    assert frame.groupBy("key").sum("n").orderBy("key").toPandas()["sum(n)"].tolist() == [4, 2]
+    sums: Any = frame.groupBy("key").sum("n").orderBy("key").toPandas()
+    assert sums["sum(n)"].tolist() == [4, 2]
     frame.createGlobalTempView("private")
     try:
         spark.sql("select missing")
@@ -67,7 +69,7 @@ def features() -> None:
     Path("helper.py").write_text(f"OFFSET = 40\n# {os.urandom(200_000).hex()}\n")  # several chunks
     spark.addArtifacts("helper.py", pyfile=True)
     shifted = F.udf(lambda n: n + __import__("helper").OFFSET, "long")
-    doubled = F.pandas_udf(lambda n: 2 * n, "long")
+    doubled = F.pandas_udf(lambda n: 2 * n, "long")  # type: ignore[call-overload]  # its stub lacks this form
     assert tuple(spark.range(2, 3, 1, 1).select(shifted("id"), doubled("id")).collect()[0]) == (42, 4)
 
     source = spark.readStream.format("rate-micro-batch").option("rowsPerBatch", 5).option("numPartitions", 1).load()
@@ -88,7 +90,7 @@ def lost() -> None:
     except PySparkException as error:
         print("ERROR", error)
         assert "Spark Connect session lost" in str(error) and "driver-" in str(error), error
-    assert spark.is_stopped
+    assert spark.is_stopped  # type: ignore[attr-defined]  # only a Connect session has it
 
 
 def impersonate() -> None:
