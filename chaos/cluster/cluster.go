@@ -125,7 +125,7 @@ func New(c Config) (*Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	env, err := spark.Environment(c.Run.Dir)
+	env, err := prepareClassData(&c)
 	if err != nil {
 		return nil, err
 	}

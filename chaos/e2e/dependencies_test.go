@@ -51,23 +51,25 @@ print("executor", SparkContext().parallelize(sys.argv[1:], 1).map(value).first()
 }`,
 }
 
-// writeDependencies builds dependencyFiles, and returns their directory.
-func (f *fixture) writeDependencies(r spark.Release) string {
-	dir := f.TempDir()
-	write := func(name, text string) {
+// writeWheel writes dependencyFiles into dir, and packs the wheel of the module tiny.
+func (f *fixture) writeWheel(dir string) {
+	for name, text := range dependencyFiles {
 		f.must(os.MkdirAll(filepath.Dir(filepath.Join(dir, name)), 0o755))
 		f.must(os.WriteFile(filepath.Join(dir, name), []byte(text), 0o755))
 	}
-	for name, text := range dependencyFiles {
-		write(name, text)
-	}
-	write("ivy.xml", fmt.Sprintf(`<ivysettings><settings defaultResolver="local"/><caches defaultCacheDir="%s/ivy"/>
+	f.must(spark.Pack(filepath.Join(dir, "wheel"), filepath.Join(dir, "tiny-1.0-py3-none-any.whl")))
+}
+
+// writeDependencies builds dependencyFiles, and returns their directory.
+func (f *fixture) writeDependencies(r spark.Release) string {
+	dir := f.TempDir()
+	f.writeWheel(dir)
+	ivy := fmt.Sprintf(`<ivysettings><settings defaultResolver="local"/><caches defaultCacheDir="%s/ivy"/>
 <resolvers><filesystem name="local"><artifact pattern="%[1]s/[module]-[revision].[ext]"/></filesystem></resolvers>
-</ivysettings>`, dir))
+</ivysettings>`, dir)
+	f.must(os.WriteFile(filepath.Join(dir, "ivy.xml"), []byte(ivy), 0o644))
 	f.must(spark.Compile(f.ctx, r, dir+"/app", dir+"/App.java"))
-	for from, to := range map[string]string{
-		"wheel": "tiny-1.0-py3-none-any.whl", "library": "library-1.0.jar", "app": "app.jar",
-	} {
+	for from, to := range map[string]string{"library": "library-1.0.jar", "app": "app.jar"} {
 		f.must(spark.Pack(filepath.Join(dir, from), filepath.Join(dir, to)))
 	}
 	f.must(exec.Command("tar", "-czf", dir+"/env.tar.gz", "-C", dir+"/packed", ".").Run())
@@ -120,35 +122,21 @@ func TestDependencies(t *testing.T) {
 	}}), "from the package")
 }
 
-// TestClassDataArchive: after a worker has built its archive, Spark's classes come from it, although the conf
-// directory is not empty.
+// TestClassDataArchive: Spark's classes come from the worker's archive, although the conf directory is not empty.
 func TestClassDataArchive(t *testing.T) {
-	long(t, "TestLifeOfAnArchive in worker/internal/classdata")
-	java, err := spark.JavaHome()
-	if err != nil {
-		t.Fatal(err)
-	}
 	r, conf := suite.releases[0], t.TempDir()
-	df := startOwnCluster(t, cluster.Config{Masters: 1, Workers: 1, Env: []string{"JAVA_HOME=" + java,
-		"SPARK_CONF_DIR=" + conf, "FIRESTEEL_CLASS_DATA=true"}}).driverFixture()
+	df := startOwnCluster(t, cluster.Config{Masters: 1, Workers: 1, Env: []string{"SPARK_CONF_DIR=" + conf}}).
+		driverFixture()
 	df.must(os.WriteFile(filepath.Join(conf, "library.txt"), []byte("from conf"), 0o644))
 	dir := df.writeDependencies(r)
 	const log = "-Xlog:class+load:file=loaded.log"
-	run := func() string {
-		id := df.submitSmall(r, dir+"/app.jar", "App", client.Submission{Properties: map[string]string{
-			"spark.jars":                    "file://" + dir + "/app.jar",
-			"spark.driver.extraJavaOptions": log, "spark.executor.extraJavaOptions": log,
-		}})
-		df.printedOnBoth(id, "from conf")
-		return id
-	}
-	run()
-	built, err := df.Workers[0].Process().WaitFor(df.ctx, regexp.MustCompile(`class data archive (ready|not built)`))
-	if err != nil || built.Match[1] != "ready" {
-		t.Fatalf("%s, %v", built.Text, err)
-	}
-	driver := df.logOf(run(), "loaded.log")
-	executors, _ := filepath.Glob(filepath.Join(df.WorkDir(df.Workers[0]), "app-*-0001", "0", "loaded.log"))
+	id := df.submitSmall(r, dir+"/app.jar", "App", client.Submission{Properties: map[string]string{
+		"spark.jars":                    "file://" + dir + "/app.jar",
+		"spark.driver.extraJavaOptions": log, "spark.executor.extraJavaOptions": log,
+	}})
+	df.printedOnBoth(id, "from conf")
+	driver := df.logOf(id, "loaded.log")
+	executors, _ := filepath.Glob(filepath.Join(df.WorkDir(df.Workers[0]), "app-*-0000", "0", "loaded.log"))
 	if len(executors) != 1 {
 		t.Fatalf("executors: %v", executors)
 	}

@@ -5,4 +5,7 @@
 // first if necessary. Every test checks the results of its jobs, the state of the masters
 // afterwards, and that no process is left behind. Tests wait for events; timeouts only end tests
 // that hang.
+//
+// Workers use class data archives, as they do by default. TestMain lets one worker build them, in
+// a directory that all share.
 package e2e

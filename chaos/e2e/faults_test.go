@@ -144,12 +144,10 @@ func TestDriverKilled(t *testing.T) {
 	f.quiet()
 }
 
-// TestDynamicAllocation goes from 0 executors to 2 and back, twice, with both releases at the same
-// time.
+// TestDynamicAllocation goes from 0 executors to 2 and back, twice.
 func TestDynamicAllocation(t *testing.T) {
-	long(t, "TestLeaderKilledWhileAllocationScales")
 	f := begin(t)
-	for _, j := range f.launchAll(spark.Dynamic(2)) {
+	for _, j := range f.launchEach(oneRelease(1), spark.Dynamic(2)) {
 		f.succeeded(j)
 	}
 	f.quiet()

@@ -46,14 +46,6 @@ func begin(t *testing.T) *fixture {
 // exhaustive is set by scripts/test --all-releases: tests then run every combination.
 var exhaustive = os.Getenv("FIRESTEEL_LONG") != ""
 
-// long skips a test, unless all that there are run: what it finds, others find too.
-func long(t *testing.T, others string) {
-	t.Helper()
-	if !exhaustive {
-		t.Skipf("only with scripts/test --all-releases, since %s has most of it", others)
-	}
-}
-
 // oneRelease returns a single release for tests in which the releases take turns, or all releases
 // if all that there are run.
 func oneRelease(i int) []spark.Release {

@@ -52,18 +52,25 @@ func (u *tenant) loaded(url string) (int, string) {
 	}
 }
 
-// TestSparkUIAfterDriverCrash: on a secured cluster without any history setting, the owner of a crashed
-// cluster-mode application clicks its Spark UI link and sees its pages. Another user does not.
-func TestSparkUIAfterDriverCrash(t *testing.T) {
-	binary := reachableBinary(t)
-	admin, program := startForHistory(t, cluster.Config{Secure: true, Binary: binary})
-	ana, bob, r := newTenant(admin, 1, "ana"), newTenant(admin, 2, "bob"), suite.releases[len(suite.releases)-1]
+// sparkUIAfterDriverCrash: a cluster-mode application with Python requirements crashes. Without any history
+// setting, its owner clicks its Spark UI link and sees its pages. Another user does not.
+func (c *team) sparkUIAfterDriverCrash() {
+	t, admin, ana, bob, r := c.T, c.operator, c.ana, c.bob, suite.releases[len(suite.releases)-1]
+	dir := filepath.Join(c.Cluster.Run.Dir, "history")
+	c.writeWheel(dir)
+	program, requirements := filepath.Join(dir, "history.py"), filepath.Join(dir, "requirements.txt")
+	c.must(os.WriteFile(program, append([]byte("import tiny; print(tiny.VALUE)\n"), historyProgram...), 0o644))
+	c.must(os.WriteFile(requirements, []byte("--no-index\n-f "+dir+"\ntiny\n"), 0o644))
 	driver, ok := ana.sh(r, "clusterctl driver submit --spark-version "+r.Version+" --total-executor-cores 1 "+
-		"--env PYSPARK_PYTHON="+r.Python+" "+program+" crash")
+		"--requirements "+requirements+" --env PYSPARK_PYTHON="+r.Python+" "+program+" crash")
 	if driver = strings.TrimSpace(driver); !ok {
 		t.Fatal(driver)
 	}
-	app := completedApp.FindStringSubmatch(admin.until("completed app-", "logs", driver))[1]
+	printed := admin.until("completed app-", "logs", driver)
+	if !strings.Contains(printed, "from the wheel") {
+		t.Errorf("the driver has not imported its requirement: %s", printed)
+	}
+	app := completedApp.FindStringSubmatch(printed)[1]
 	admin.until("FAILED", "app", "show", app)
 
 	master := admin.Masters[0].Web()
@@ -95,7 +102,8 @@ func TestSparkUIAfterDriverCrash(t *testing.T) {
 			t.Errorf("bob gets %s: %d %.200q", path, code, text)
 		}
 	}
-	servers, _ := filepath.Glob(filepath.Join(admin.WorkDir(admin.Workers[0]), "*", "history-logs"))
+	workDirs := filepath.Join(c.Cluster.Run.Dir, "work", "*")
+	servers, _ := filepath.Glob(filepath.Join(workDirs, "*", "history-logs"))
 	if len(servers) != 1 {
 		t.Fatalf("History Servers: %q", servers)
 	}
@@ -103,7 +111,7 @@ func TestSparkUIAfterDriverCrash(t *testing.T) {
 	if code, text := bob.get("http://127.0.0.1:" + port + "/history/" + app + "/jobs/"); code != http.StatusForbidden {
 		t.Errorf("bob reads the server's own port: %d %.200q", code, text)
 	}
-	left, _ := filepath.Glob(filepath.Join(admin.WorkDir(admin.Workers[0]), driver, "firesteel-event-logs", "*"))
+	left, _ := filepath.Glob(filepath.Join(workDirs, driver, "firesteel-event-logs", "*"))
 	if len(left) > 0 {
 		t.Errorf("the worker has kept %q", left)
 	}

@@ -57,7 +57,6 @@ func TestJobSubmittedAtTheKill(t *testing.T) {
 
 // TestLeaderKilledWhileDriverRegisters kills the leader when a driver registers.
 func TestLeaderKilledWhileDriverRegisters(t *testing.T) {
-	long(t, "TestBackToBackKills")
 	for _, release := range oneRelease(1) {
 		t.Run(release.Version, func(t *testing.T) {
 			f := begin(t)

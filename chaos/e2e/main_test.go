@@ -22,11 +22,12 @@ import (
 
 // suite is shared by all tests.
 var suite struct {
-	binary   string // clusterd
-	control  string // clusterctl
-	releases []spark.Release
-	cluster  *cluster.Cluster
-	failed   atomic.Bool // a test has failed, so the logs are kept
+	binary    string // clusterd
+	control   string // clusterctl
+	releases  []spark.Release
+	classData string // the directory of the class data archives
+	cluster   *cluster.Cluster
+	failed    atomic.Bool // a test has failed, so the logs are kept
 }
 
 const (
@@ -74,6 +75,9 @@ func runAll(m *testing.M) (int, error) {
 	if suite.control, err = cluster.BuildControl(context.Background(), bin); err != nil {
 		return 1, err
 	}
+	if err := shareClassData(); err != nil {
+		return 1, err
+	}
 	if err := freshCluster(context.Background()); err != nil {
 		if suite.cluster != nil {
 			suite.cluster.Run.Sweep()
@@ -82,6 +86,16 @@ func runAll(m *testing.M) (int, error) {
 	}
 	code := m.Run()
 	return code, endCluster(code != 0)
+}
+
+// shareClassData builds the missing class data archives, which the workers of all tests then use.
+func shareClassData() (err error) {
+	began := time.Now()
+	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Minute)
+	defer cancel()
+	suite.classData, err = cluster.ShareClassData(ctx, suite.binary, suite.releases)
+	fmt.Printf("e2e: class data archives in %v\n", time.Since(began).Round(time.Second))
+	return err
 }
 
 // freshCluster kills the present cluster and starts a new one.

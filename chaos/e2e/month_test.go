@@ -12,14 +12,13 @@ import (
 
 // TestOrdinaryMonth is a short run of scripts/chaos --month.
 func TestOrdinaryMonth(t *testing.T) {
-	long(t, "TestQuorumChanges, with TestAllDisksLost and TestFullDisk,")
 	t.Parallel()
 	next, err := cluster.BuildNext(t.Context(), t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
 	c := month.Config{Out: t.Output(), Clusterd: suite.binary, Next: next, Clusterctl: suite.control,
-		Releases: suite.releases, Short: true}
+		Releases: oneRelease(0), Short: true}
 	if only := os.Getenv("FIRESTEEL_MONTH"); only != "" {
 		c.Only = []string{only}
 	}

@@ -14,11 +14,11 @@ import (
 // TestDev: clusterd dev starts a cluster without configuration and prints its URL, and a job runs
 // on it.
 func TestDev(t *testing.T) {
-	long(t, "TestCommands")
 	f := begin(t)
 	r := suite.releases[len(suite.releases)-1]
-	env, err := spark.Environment(f.Cluster.Run.Dir)
+	env, err := spark.ClassDataEnvironment(f.Cluster.Run.Dir)
 	f.must(err)
+	env = append(env, "SPARK_WORKER_OPTS=-Dspark.firesteel.worker.classData.dir="+suite.classData)
 	dev, err := f.Cluster.Run.Start(proc.Config{Name: "dev", Path: suite.binary, Env: env,
 		Args: []string{"dev", "--spark-home", r.Home, "--memory", "2g"}})
 	f.must(err)

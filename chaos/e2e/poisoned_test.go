@@ -23,7 +23,6 @@ var cureCommand = regexp.MustCompile(`log entry (\d+) .*clusterctl (snapshot sav
 // start. An operator follows the last log messages and the runbook. Afterwards only that driver
 // is missing, and a job that ran meanwhile still has its executors.
 func TestMastersThatEndAtEveryStart(t *testing.T) {
-	long(t, "TestAllDisksLost")
 	t.Parallel()
 	server, control, err := cluster.BuildPanicking(t.Context(), t.TempDir())
 	if err != nil {

@@ -3,16 +3,14 @@
 package e2e
 
 import (
-	"context"
 	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
-	"strings"
+	"syscall"
 	"testing"
 	"time"
 
-	"github.com/firesteel/firesteel/chaos/client"
 	"github.com/firesteel/firesteel/chaos/cluster"
 	"github.com/firesteel/firesteel/chaos/proc"
 	"github.com/firesteel/firesteel/chaos/spark"
@@ -166,16 +164,15 @@ func (f *fixture) notebook(r spark.Release, user string, conf map[string]string)
 	return f.launch(r, spark.JobConfig{Program: "notebook", Name: user, Args: []string{user}, Python: true, Conf: conf})
 }
 
+// awaitEvent waits for an event with a text, unless there has been one.
 func (f *fixture) awaitEvent(text string) {
 	f.Helper()
-	f.must(client.Poll(f.ctx, "the event "+text, func(context.Context) error {
-		out, _, _ := f.operator().try("events")
-		if !strings.Contains(out, text) {
-			time.Sleep(time.Second) // each attempt starts a process
-			return fmt.Errorf("the events are:\n%s", out)
-		}
-		return nil
-	}))
+	o := f.operator()
+	events, err := f.Cluster.Run.Start(proc.Config{Name: "events", Path: o.path, Env: o.command().Env,
+		Args: []string{"events", "--all", "--follow"}})
+	f.must(err)
+	defer func() { _ = events.Signal(syscall.SIGKILL); <-events.Done() }()
+	f.said(events, regexp.MustCompile(regexp.QuoteMeta(text)))
 }
 
 // distinctExecutors returns how many executors a job was given. A new leader repeats them.

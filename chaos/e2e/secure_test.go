@@ -108,13 +108,16 @@ func (s *secureCluster) work(r spark.Release, step string) *scripted.Process {
 
 // TestSecureModes: on a cluster of clusterd init, each release runs in each of Spark's ways to
 // authenticate and encrypt: in cluster mode, with dynamic allocation, with one executor on a Go worker
-// and one on Spark's own Worker, and through a failover.
+// and one on Spark's own Worker, and through a failover. Unless the run is exhaustive, one
+// combination stands for all.
 func TestSecureModes(t *testing.T) {
-	long(t, "TestAuthentication")
 	const password = "only-for-tls-5c2e"
 	store := newKeyStore(t, password)
-	for _, r := range suite.releases {
+	for _, r := range oneRelease(1) {
 		run := func(mode string, conf map[string]string) {
+			if !exhaustive && mode != "ctr" {
+				return
+			}
 			t.Run(r.Version+"-"+mode, func(t *testing.T) { runSecureMode(t, r, conf) })
 		}
 		for _, c := range ciphers {
@@ -165,7 +168,7 @@ func runSecureMode(t *testing.T, r spark.Release, mode map[string]string) {
 // gossip, the authority and a token are replaced, and the leader is killed twice. Jobs that use the
 // shuffle service go on, and so do drivers that spark-submit has sent with nothing but a token.
 func TestSecureRotation(t *testing.T) {
-	long(t, "TestUsersAndRotation")
+	t.Parallel()
 	ports, err := proc.Ports(1)
 	if err != nil {
 		t.Fatal(err)

@@ -15,7 +15,6 @@ import (
 // TestSparkSuite runs a few tests of Spark's own DistributedSuite on Firesteel while the leader is
 // killed every 2 s. ./scripts/chaos --spark-suites runs all.
 func TestSparkSuite(t *testing.T) {
-	long(t, "TestLeaderKilledWhileJobRuns")
 	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 	var out strings.Builder

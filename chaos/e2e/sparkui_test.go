@@ -57,9 +57,6 @@ func TestSparkUIThroughMaster(t *testing.T) {
 	} {
 		for _, release := range oneRelease(i) {
 			t.Run(way.name+"-"+release.Version, func(t *testing.T) {
-				if way.name == "ReverseProxy" {
-					long(t, "ReverseProxyUrl")
-				}
 				conf := map[string]string{"spark.ui.enabled": "true", "spark.ui.port": "0", "spark.cores.max": "1"}
 				maps.Copy(conf, way.conf)
 				pages := sparkPages

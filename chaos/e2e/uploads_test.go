@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"testing"
 
 	"github.com/firesteel/firesteel/chaos/client"
 	"github.com/firesteel/firesteel/chaos/cluster"
@@ -19,18 +18,12 @@ import (
 //go:embed testdata/uploaded.py
 var uploadedProgram []byte
 
-// TestUploadLocal: a user submits a local script with a module, a file and an archive to a secured cluster, and
-// follows it. The local files are deleted, the leader is killed and the driver's worker stops. The relaunched
-// driver and its executor get all files, under the user's own account.
-func TestUploadLocal(t *testing.T) {
-	binary := reachableBinary(t)
+// uploadLocal: a user submits a local script with a module, a file and an archive, and follows it. The local
+// files are deleted, the leader is killed and the driver's worker stops. The relaunched driver and its executor
+// get all files, under the user's own account.
+func (c *team) uploadLocal() {
+	t, s, ana := c.T, c.fixture, c.ana
 	dir, release := t.TempDir(), suite.releases[len(suite.releases)-1]
-	s := newMasters(t, cluster.Config{Secure: true, Workers: 2, Cores: 2, Memory: 4096, Homes: suite.releases,
-		Binary: binary})
-	s.must(errors.Join(os.Chmod(s.Cluster.Run.Dir, 0o755), s.Start()))
-	_, err := s.WaitWhole(s.ctx)
-	s.must(err)
-	ana := newTenant(s.operator(), 1, "ana")
 	code, output, proceed := filepath.Join(dir, "code"), filepath.Join(dir, "out"), s.Cluster.Run.Dir+"/proceed"
 	s.must(errors.Join(os.Mkdir(code, 0o700), os.WriteFile(filepath.Join(code, "etl.py"), uploadedProgram, 0o600)))
 

@@ -5,10 +5,13 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 )
 
 //go:embed log4j2.properties
 var log4j []byte
+
+const classDataVariable = "FIRESTEEL_CLASS_DATA"
 
 // Environment returns the environment of all Spark processes of a test: loopback, Java 17, logs
 // with milliseconds, and all temporary files under dir.
@@ -39,7 +42,7 @@ func Environment(dir string) ([]string, error) {
 		"TMPDIR="+tmp,
 		"SPARK_NO_DAEMONIZE=1",
 		"PYTHONUNBUFFERED=1",
-		"FIRESTEEL_CLASS_DATA=false", // each worker would spend minutes on an archive of its own
+		classDataVariable+"=false", // a worker would spend minutes on an archive; see ClassDataEnvironment
 		// Settings of the user's own environment are removed.
 		"SPARK_HOME", "SPARK_DAEMON_JAVA_OPTS", "SPARK_MASTER_OPTS", "SPARK_WORKER_OPTS", "SPARK_SUBMIT_OPTS",
 		"PYSPARK_SUBMIT_ARGS",
@@ -50,6 +53,25 @@ func Environment(dir string) ([]string, error) {
 		"SPARK_WORKER_WEBUI_PORT", "SPARK_WORKER_DIR", "SPARK_WORKER_INSTANCES", "SPARK_PUBLIC_DNS",
 		"SPARK_LOCAL_HOSTNAME", "SPARK_LOG_DIR",
 	), nil
+}
+
+// ClassDataEnvironment is Environment for workers that share a directory of class data archives. It leaves the
+// archives on, and selects the same Java in all runs.
+func ClassDataEnvironment(dir string) ([]string, error) {
+	env, err := Environment(dir)
+	if err != nil {
+		return nil, err
+	}
+	env[slices.Index(env, classDataVariable+"=false")] = classDataVariable // removes it
+	if UseDefaultJVM {
+		return env, nil
+	}
+	java, err := JavaHome()
+	if err != nil {
+		return nil, err
+	}
+	shared, err := sharedQuickJava(java)
+	return append(env, shared...), err
 }
 
 // Env returns what the programs of this release need in addition to Environment.

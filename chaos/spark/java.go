@@ -1,6 +1,7 @@
 package spark
 
 import (
+	"crypto/sha256"
 	_ "embed"
 	"errors"
 	"fmt"
@@ -24,6 +25,9 @@ const archiveFile = "classes.jsa"
 // emptyConf is a directory in the cache that stands for the one with Spark's settings.
 const emptyConf = "empty-conf"
 
+// quickHome is the name of the JAVA_HOME that quickJava makes.
+const quickHome = "quick-java"
+
 // quickFlags returns options for JVMs that live for seconds: no optimizing compiler, a garbage
 // collector with one thread that seldom runs, no monitoring, and fewer page faults.
 func quickFlags() string {
@@ -42,6 +46,19 @@ func quickFlags() string {
 //go:embed sitecustomize.py
 var quickPython string
 
+// quickScript is the java of [quickJava]. A worker's archive build runs unchanged, and a JVM for which the worker
+// has chosen an archive keeps it. Spark's launcher has another class path, and prints a command line to its stdout.
+const quickScript = `#!/bin/sh
+archive=
+case "$*" in
+*-Xshare:dump* | *-XX:DumpLoadedClassList=*) exec @JAVA@ "$@" ;;
+*-XX:SharedArchiveFile=* | *org.apache.spark.launcher.Main*) ;;
+*) for file in @ARCHIVES@; do case "$*" in *"${file%/*}"/*) archive=-XX:SharedArchiveFile=$file ;; esac; done ;;
+esac
+export PYTHONPATH="${PYTHONPATH:+$PYTHONPATH:}"@PYTHON@
+exec @JAVA@ @FLAGS@ @LOG@ ${archive:+"$archive"} "$@"
+`
+
 // quickJava makes a JAVA_HOME under dir whose java adds options for a quick start, and returns the
 // variables that select it. Options on the command line would be visible in applications, and
 // JAVA_TOOL_OPTIONS in their output.
@@ -58,26 +75,42 @@ func quickJava(dir, java, logSettings string) ([]string, error) {
 	if err := os.MkdirAll(conf, 0o755); err != nil {
 		return nil, fmt.Errorf("make an empty directory for Spark's settings: %w", err)
 	}
-	archives, err := filepath.Glob(filepath.Join(cache, "spark-*", archiveFile))
-	if err != nil {
-		return nil, fmt.Errorf("look for archives of classes: %w", err)
-	}
-	var script strings.Builder
-	// The launcher has another class path, and prints a command line for a shell to its stdout.
-	script.WriteString("#!/bin/sh\narchive=\ncase \"$*\" in\n*org.apache.spark.launcher.Main*) ;;\n")
-	for _, a := range archives {
-		fmt.Fprintf(&script, "*%s/*) archive=-XX:SharedArchiveFile=%s ;;\n", shellQuote(filepath.Dir(a)), shellQuote(a))
-	}
-	home := filepath.Join(dir, "quick-java")
+	home := filepath.Join(dir, quickHome)
 	python := filepath.Join(home, "python")
-	fmt.Fprintf(&script, "esac\nexport PYTHONPATH=\"${PYTHONPATH:+$PYTHONPATH:}\"%s\n", shellQuote(python))
-	fmt.Fprintf(&script, "exec %s %s %s ${archive:+\"$archive\"} \"$@\"\n", shellQuote(filepath.Join(java, "bin",
-		"java")), quickFlags(), shellQuote("-Dlog4j2.configurationFile="+logSettings))
+	script := strings.NewReplacer("@JAVA@", shellQuote(filepath.Join(java, "bin", "java")), "@FLAGS@", quickFlags(),
+		"@ARCHIVES@", shellQuote(cache)+"/spark-*/"+archiveFile, "@PYTHON@", shellQuote(python),
+		"@LOG@", shellQuote("-Dlog4j2.configurationFile="+logSettings)).Replace(quickScript)
 	if err := errors.Join(writeProgram(filepath.Join(python, "sitecustomize.py"), quickPython),
-		writeProgram(filepath.Join(home, "bin", "java"), script.String())); err != nil {
+		writeProgram(filepath.Join(home, "bin", "java"), script)); err != nil {
 		return nil, fmt.Errorf("make a Java home that starts quickly: %w", err)
 	}
 	return []string{"JAVA_HOME=" + home, "SPARK_CONF_DIR=" + conf}, nil
+}
+
+// sharedQuickJava is quickJava for workers with class data archives. An archive belongs to one JDK, so this
+// JAVA_HOME is the same in all runs, and has the files by which a worker identifies a JDK.
+func sharedQuickJava(java string) ([]string, error) {
+	cache, err := CacheDir()
+	if err != nil {
+		return nil, err
+	}
+	content := sha256.Sum256(fmt.Append(nil, java, quickScript, quickFlags(), quickPython, log4j))
+	dir := filepath.Join(cache, fmt.Sprintf("java-%x", content[:6]))
+	logSettings := filepath.Join(dir, "log4j2.properties")
+	if err := writeProgram(logSettings, string(log4j)); err != nil {
+		return nil, fmt.Errorf("write the log settings: %w", err)
+	}
+	env, err := quickJava(dir, java, logSettings)
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range []string{"release", "lib"} {
+		err := os.Symlink(filepath.Join(java, name), filepath.Join(dir, quickHome, name))
+		if err != nil && !errors.Is(err, fs.ErrExist) {
+			return nil, fmt.Errorf("make a Java home that starts quickly: %w", err)
+		}
+	}
+	return env, nil
 }
 
 // ArchivedPath returns what the class path of a JVM of this release must begin with, before the

@@ -36,6 +36,7 @@ func TestQuickJava(t *testing.T) {
 		{[]string{"-cp", cache + "/spark-4.3.0/jars/*", "Main", "two words"}, []string{archive("4.3.0")}},
 		{[]string{"-cp", cache + "/spark-3.5.9/jars/*", "Main"}, []string{archive("3.5.9")}},
 		{[]string{"-cp", cache + "/spark-3.5.9/jars/*", "org.apache.spark.launcher.Main"}, nil},
+		{[]string{"-XX:SharedArchiveFile=/of/the/worker", "-cp", cache + "/spark-3.5.9/jars/*", "Main"}, nil},
 		{[]string{"-version"}, nil},
 	} {
 		out, err := exec.Command(java, c.args...).Output()

@@ -1,0 +1,116 @@
+//go:build realspark
+
+package e2e
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/firesteel/firesteel/chaos/cluster"
+	"github.com/firesteel/firesteel/chaos/proc"
+	"github.com/firesteel/firesteel/chaos/spark"
+	"github.com/firesteel/firesteel/internal/util/shell"
+)
+
+// team is a secured cluster with two workers of 2 cores, and two users who run under their own Unix accounts.
+type team struct {
+	*operator
+	ana, bob *tenant
+}
+
+// TestTeamCluster takes two users through the features of a shared cluster, with the default worker settings.
+func TestTeamCluster(t *testing.T) {
+	s := newMasters(t, cluster.Config{Secure: true, Workers: 2, Cores: 2, Memory: 8192, Homes: suite.releases,
+		Binary: reachableBinary(t), MasterArgs: cluster.ConnectArgs})
+	ctx, cancel := context.WithTimeout(t.Context(), 3*testTimeout) // JVMs start one after the other
+	defer cancel()
+	s.ctx = ctx
+	s.must(os.Chmod(s.Cluster.Run.Dir, 0o755))
+	whole := func() {
+		s.must(s.Start())
+		_, err := s.WaitWhole(ctx)
+		s.must(err)
+	}
+	whole()
+	admin := s.operator()
+	c := &team{admin, newTenant(admin, 1, "ana"), newTenant(admin, 2, "bob")}
+	for _, step := range []struct {
+		name string
+		run  func()
+	}{
+		{"uploads, a failover and a stopped worker", c.uploadLocal},
+		{"Spark Connect, class data, a reload and preemption", c.shareWithSession},
+		{"Python requirements and the Spark UI after a crash", c.sparkUIAfterDriverCrash},
+	} {
+		began := time.Now()
+		step.run()
+		t.Logf("%s: %.1f s", step.name, time.Since(began).Seconds())
+		whole()
+	}
+}
+
+// shareWithSession: the JVMs of bob's Spark Connect session start from the class data archive and outlive a reload
+// of the workers. When the session is idle, its executor is preempted for ana's command, and then replaced.
+func (c *team) shareWithSession() {
+	c.applyQueues("{idleAfter: 3s}")
+	session, query := c.bob.connectSession(3)
+	query(0)
+	servers, err := c.ConnectServers()
+	c.must(err)
+	executors := c.executorPIDs()
+	if len(servers) != 1 || len(executors) != 1 {
+		c.Fatalf("want one server and one executor, got %v and %v", servers, executors)
+	}
+	for _, pid := range []int{servers[0].PID, executors[0]} {
+		mapped, err := os.ReadFile(fmt.Sprintf("/proc/%d/maps", pid))
+		c.must(err)
+		if !strings.Contains(string(mapped), suite.classData+"/") {
+			c.Errorf("JVM %d has not mapped an archive in %s", pid, suite.classData)
+		}
+	}
+
+	c.do(0, "worker", "reload", "--all")
+	query(1)
+	if after := c.executorPIDs(); !slices.Equal(after, executors) {
+		c.Errorf("the executors were %v before the reload, and are %v", executors, after)
+	}
+
+	// Only the executor's worker can have 2 free cores.
+	out, ok := c.ana.sh(suite.releases[0], "clusterctl run --cores 2 -- id -un")
+	if !ok || !strings.Contains(out, c.ana.account) {
+		c.Fatalf("ana's command has printed %q, want her account %s", out, c.ana.account)
+	}
+	c.awaitEvent("EXECUTORS_PREEMPTED")
+	query(2)
+	if after := c.executorPIDs(); slices.Contains(after, executors[0]) {
+		c.Errorf("the preempted executor %d is still running", executors[0])
+	}
+	c.exits(session, 0)
+	c.do(0, "connect", "stop", "--user", "bob", "default")
+}
+
+// connectSession starts connect_steps.py on a host without Java. query runs a step and checks its result.
+func (u *tenant) connectSession(steps int) (session *proc.Process, query func(step int)) {
+	u.Helper()
+	client, err := spark.FindConnectClient()
+	u.must(err)
+	program, err := client.Program(u.Cluster.Run, "connect_steps")
+	u.must(err)
+	session, err = u.Cluster.Run.Start(proc.Config{Name: "session", Path: "sh", Dir: u.home,
+		Args: []string{"-ec", fmt.Sprint(useCluster, "exec python ", shell.Quote(program), " ", steps)},
+		Env: append(client.Env(filepath.Dir(u.path)+":"+filepath.Dir(client.Python)), "XDG_CONFIG_HOME="+u.home,
+			"FIRESTEEL_TOKEN="+u.token, "CLUSTERCTL_ADDRESS="+u.masters)})
+	u.must(err)
+	return session, func(step int) {
+		u.Helper()
+		u.must(os.WriteFile(filepath.Join(u.home, fmt.Sprint("step", step)), nil, 0o644))
+		u.said(session, regexp.MustCompile(fmt.Sprintf(`^SUM %d 4950$`, step)))
+	}
+}
