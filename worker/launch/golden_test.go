@@ -125,7 +125,9 @@ func checkLaunch(t *testing.T, name, dir string, places []string) {
 	got := strings.NewReplacer("\n", `\n`, "\x00", "\n").Replace(workertest.ReadFile(t, filepath.Join(dir, "stdout")))
 	got += "FILES\n"
 	if err := fs.WalkDir(os.DirFS(dir), ".", func(file string, _ fs.DirEntry, err error) error {
-		got += file + "\n"
+		if got += file + "\n"; strings.HasPrefix(file, argumentsPrefix) {
+			got += workertest.ReadFile(t, filepath.Join(dir, file))
+		}
 		return err
 	}); err != nil {
 		t.Fatal(err)
