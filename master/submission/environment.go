@@ -37,31 +37,26 @@ func describesHost(name string) bool {
 // variable from its own environment. Such a variable stays if the application asks for the same value
 // for its executors. Variables of driverspec.DriverEnvPrefix are added.
 func driverEnvironment(c messages.Command, inherited func(name string) bool) map[string]string {
-	env := map[string]string{}
+	env, properties := map[string]string{}, driverspec.CommandOf(&c).Properties()
 	maps.Copy(env, c.Environment)
 	maps.DeleteFunc(env, func(name, value string) bool {
 		if !describesHost(name) || !inherited(name) {
 			return false
 		}
-		forExecutors, set := option(c.JavaOpts, "spark.executorEnv."+name)
+		forExecutors, set := properties["spark.executorEnv."+name]
 		return !set || forExecutors != value
 	})
-	for _, o := range c.JavaOpts {
-		if setting, ok := strings.CutPrefix(o, "-D"+driverspec.DriverEnvPrefix); ok {
-			if name, value, _ := strings.Cut(setting, "="); name != "" {
-				env[name] = value
-			}
+	for key, value := range properties {
+		if name, ok := strings.CutPrefix(key, driverspec.DriverEnvPrefix); ok && name != "" {
+			env[name] = value
 		}
 	}
 	return env
 }
 
-// withDroppedNames returns the JVM options of c with a list of the submitted variables that are not in
-// its environment. It replaces the list that a submitting driver passes on. Values are left out, since a
-// proxy URL can contain a password.
-func withDroppedNames(c messages.Command, submitted map[string]string) []string {
-	const prefix = "-D" + driverspec.DroppedEnvKey + "="
-	options := slices.DeleteFunc(slices.Clone(c.JavaOpts), func(o string) bool { return strings.HasPrefix(o, prefix) })
+// nameDropped lists the submitted variables that are not in the environment of c in a property. It replaces
+// the list that a submitting driver passes on. Values are left out, since a proxy URL can contain a password.
+func nameDropped(c *driverspec.Command, submitted map[string]string) {
 	var dropped []string
 	for _, name := range slices.Sorted(maps.Keys(submitted)) {
 		if _, kept := c.Environment[name]; !kept {
@@ -69,10 +64,9 @@ func withDroppedNames(c messages.Command, submitted map[string]string) []string 
 			dropped = append(dropped, quoted[1:len(quoted)-1])
 		}
 	}
-	if len(dropped) == 0 {
-		return options
+	if c.Delete(driverspec.DroppedEnvKey); len(dropped) > 0 {
+		c.SetDefault(driverspec.DroppedEnvKey, strings.Join(dropped, ","))
 	}
-	return slices.Insert(options, 0, prefix+strings.Join(dropped, ","))
 }
 
 // inheritedByRPC is for Spark's RPC client, which sends its whole environment.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/firesteel/firesteel/internal/driverspec"
 	"github.com/firesteel/firesteel/spark/messages"
 )
 
@@ -48,7 +49,8 @@ func TestDroppedVariablesAreNamed(t *testing.T) {
 	} {
 		command := messages.Command{Environment: c.submitted, JavaOpts: c.options}
 		command.Environment = driverEnvironment(command, inheritedByRPC)
-		if got := withDroppedNames(command, c.submitted); !slices.Equal(got, c.want) {
+		nameDropped(driverspec.CommandOf(&command), c.submitted)
+		if got := command.JavaOpts; !slices.Equal(got, c.want) {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}

@@ -42,7 +42,7 @@ func FuzzSubmission(f *testing.F) {
 // commandsOf reads bytes as a message of Spark's client and as a REST request.
 func commandsOf(s *Server, b []byte) (cmds []fsm.Command) {
 	add := func(d *messages.DriverDescription, names requestKey) {
-		if cmd, err := s.driverCommand(submittedDriver{driver: d, mainClass: mainClass(d), label: "build",
+		if cmd, err := s.driverCommand(submittedDriver{driver: d, label: "build",
 			table: newestTable(), key: names}); err == nil {
 			cmds = append(cmds, cmd)
 		}

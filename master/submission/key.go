@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/driverspec"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/spark/wire"
 	rest "github.com/firesteel/firesteel/web/submission"
@@ -90,7 +91,7 @@ func rpcKey(client wire.Address, d *messages.DriverDescription) requestKey {
 		JarURL: d.JarURL, MemoryMB: d.MemoryMB, Cores: d.Cores, Supervise: d.Supervise, Command: d.Command,
 		ResourceReqs: d.ResourceReqs,
 	}})
-	if _, dated := option(d.Command.JavaOpts, submitTime); !dated {
+	if driverspec.CommandOf(&d.Command).Get(submitTime) == "" {
 		return requestKey{"rpc:" + digest(body), undatedKeyFor}
 	}
 	return requestKey{"rpc:" + digest(body), ownKeyFor}

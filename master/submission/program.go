@@ -6,12 +6,10 @@ import (
 	"path"
 	"strings"
 
+	"github.com/firesteel/firesteel/internal/driverspec"
 	"github.com/firesteel/firesteel/spark/messages"
 	rest "github.com/firesteel/firesteel/web/submission"
 )
-
-// sparkSubmit is the main class of every driver that runs a Python or R program.
-const sparkSubmit = "org.apache.spark.deploy.SparkSubmit"
 
 // maxProgramName bounds the names below, in bytes.
 const maxProgramName = 256
@@ -19,13 +17,14 @@ const maxProgramName = 256
 // programOf returns the name of what a driver runs: its main class, or the file name of a script.
 // The rest of the script's URL is left out, since it may contain a signature or a password.
 func programOf(d *messages.DriverDescription) string {
-	main := mainClass(d)
-	if main != sparkSubmit {
+	c := driverspec.Command(d.Command)
+	main := c.ApplicationClass()
+	if main != driverspec.SparkSubmit {
 		return clip(main)
 	}
-	files := append([]string{d.JarURL}, d.Command.Arguments...)
-	for i, f := range files {
-		if rest.IsScript(f) && (i == 0 || !isConf(files[i-1])) {
+	c.DeleteFunc(func(_, _ string) bool { return true }) // a property can end in .py, too
+	for _, f := range append([]string{d.JarURL}, c.Arguments...) {
+		if rest.IsScript(f) {
 			return clip(fileName(f))
 		}
 	}
@@ -34,8 +33,6 @@ func programOf(d *messages.DriverDescription) string {
 	}
 	return main
 }
-
-func isConf(argument string) bool { return argument == "--conf" || argument == "-c" }
 
 func fileName(resource string) string {
 	if u, err := url.Parse(resource); err == nil && u.Path != "" {
@@ -46,7 +43,7 @@ func fileName(resource string) string {
 
 // submitterOf returns the application's name and the user of a submission. Each may be empty.
 func submitterOf(d *messages.DriverDescription) (appName, user string) {
-	appName, _ = option(d.Command.JavaOpts, "spark.app.name")
+	appName = driverspec.CommandOf(&d.Command).Get("spark.app.name")
 	user = cmp.Or(d.Command.Environment["SPARK_USER"], d.Command.Environment["HADOOP_USER_NAME"])
 	return clip(appName), clip(user)
 }

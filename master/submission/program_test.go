@@ -3,11 +3,13 @@ package submission
 import (
 	"testing"
 
+	"github.com/firesteel/firesteel/internal/driverspec"
 	"github.com/firesteel/firesteel/spark/messages"
 )
 
 func TestProgramOfADriver(t *testing.T) {
 	t.Parallel()
+	const sparkSubmit = driverspec.SparkSubmit
 	for _, c := range []struct {
 		jar  string
 		args []string

@@ -2,13 +2,13 @@ package submission
 
 import (
 	"cmp"
-	"maps"
 	"regexp"
 	"slices"
 	"strings"
 	"sync"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/driverspec"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/spark/releases"
 	rest "github.com/firesteel/firesteel/web/submission"
@@ -46,13 +46,9 @@ func clientOf(r *rest.Request, d *messages.DriverDescription) client {
 // preferClientVersion records the client's version in a driver's environment, so that a worker with
 // several matching homes chooses the closest.
 func preferClientVersion(d *messages.DriverDescription, version string) {
-	if featureOf(version) == "" {
-		return
+	if featureOf(version) != "" {
+		driverspec.CommandOf(&d.Command).SetEnv(releases.PreferredVersion, version)
 	}
-	env := map[string]string{}
-	maps.Copy(env, d.Command.Environment)
-	env[releases.PreferredVersion] = version
-	d.Command.Environment = env
 }
 
 // chooseRelease returns the label of a client's driver, and the class table that its description is

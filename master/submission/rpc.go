@@ -6,8 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
+	"github.com/firesteel/firesteel/internal/driverspec"
 	"github.com/firesteel/firesteel/master/internal/admission"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/spark/releases"
@@ -52,47 +52,21 @@ func (s *Server) submitRPC(ctx context.Context, p *rpcenv.Peer, in *messages.Dri
 	}
 	driver := *in
 	driver.Tree = nil
-	driver.Command.JavaOpts = s.submittedOptions(in.Command.JavaOpts)
-	driver.Command.Environment = driverEnvironment(in.Command, inheritedByRPC)
-	driver.Command.JavaOpts = withDroppedNames(driver.Command, in.Command.Environment)
+	command := driverspec.CommandOf(&driver.Command)
+	properties := command.Properties()
+	command.Delete(rest.IdempotencyProperty)
+	command.SetOption("spark.master", rest.DriverMaster(properties["spark.master"], s.deps.MastersURL()))
+	command.Environment = driverEnvironment(in.Command, inheritedByRPC)
+	nameDropped(command, in.Command.Environment)
 	names := rpcKey(p.Address(), in)
-	if key, ok := option(in.Command.JavaOpts, rest.IdempotencyProperty); ok && key != "" {
+	if key := properties[rest.IdempotencyProperty]; key != "" {
 		names = userKey(key)
 	}
 	_, user := submitterOf(in)
 	by := admission.Submitter{User: p.User(), Claimed: cmp.Or(user, in.Command.Environment["USER"])}
-	done, err := s.submit(ctx, submittedDriver{driver: &driver, mainClass: mainClass(&driver), label: label,
-		table: table, key: names, by: by, owner: p.User()})
+	done, err := s.submit(ctx, submittedDriver{driver: &driver, label: label, table: table, key: names, by: by,
+		owner: p.User()})
 	return done.DriverID, err
-}
-
-// submittedOptions returns a driver's JVM options with the URL of all masters of the cluster,
-// whichever the client knew. A master that is not a spark:// URL stays.
-func (s *Server) submittedOptions(in []string) []string {
-	out := slices.DeleteFunc(slices.Clone(in), func(o string) bool {
-		return strings.HasPrefix(o, "-Dspark.master=") || strings.HasPrefix(o, "-D"+rest.IdempotencyProperty+"=")
-	})
-	named, _ := option(in, "spark.master")
-	return append(out, "-Dspark.master="+rest.DriverMaster(named, s.deps.MastersURL()))
-}
-
-// option returns the value of a -D option. The last one counts, as for a JVM.
-func option(opts []string, name string) (value string, ok bool) {
-	for _, o := range opts {
-		if v, is := strings.CutPrefix(o, "-D"+name+"="); is {
-			value, ok = v, true
-		}
-	}
-	return value, ok
-}
-
-// mainClass returns the user's class of a driver. In the arguments of DriverWrapper it follows the
-// placeholders for the worker's URL and the jar.
-func mainClass(d *messages.DriverDescription) string {
-	if c := d.Command; len(c.Arguments) > 2 && strings.HasSuffix(c.MainClass, ".DriverWrapper") {
-		return c.Arguments[2]
-	}
-	return d.Command.MainClass
 }
 
 // clientLabel returns what a driver needs of a worker: the release of the client that submits it,
@@ -106,7 +80,7 @@ func (s *Server) clientLabel(ctx context.Context, p *rpcenv.Peer, build releases
 	if app := releases.AppOf(label); app.Release == "" && app.ProbeSUID == 0 {
 		label = s.buildLabel(app)
 	}
-	if wish, ok := option(c.JavaOpts, "spark.executorEnv."+releases.HomeWish); ok && wish != "" &&
+	if wish := driverspec.CommandOf(&c).Get("spark.executorEnv." + releases.HomeWish); wish != "" &&
 		releases.AppOf(label).Wish == "" {
 		label = releases.LabelWish(label, wish)
 	}

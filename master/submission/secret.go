@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/firesteel/firesteel/internal/driverspec"
 	"github.com/firesteel/firesteel/security/access"
 	"github.com/firesteel/firesteel/security/token"
 	"github.com/firesteel/firesteel/spark/auth"
@@ -32,52 +33,31 @@ func hideSecret(c *messages.Command) {
 		return strings.HasPrefix(name, "_SPARK_SSL_RPC_") || agentWithToken.MatchString(value) ||
 			token.InConnectVariable(name, value)
 	})
-	c.JavaOpts = slices.DeleteFunc(hideInOptions(c.JavaOpts), setByWorker)
-	if !slices.Contains(c.Arguments, sparkSubmit) {
-		return
-	}
-	c.Arguments = slices.Clone(c.Arguments)
-	for i := 1; i < len(c.Arguments); i++ {
-		switch {
-		case !isConf(c.Arguments[i-1]):
-		case setByWorker("-D" + c.Arguments[i]):
-			c.Arguments = slices.Delete(c.Arguments, i-1, i+1)
-			i--
-		default:
-			c.Arguments[i] = hideInSetting(c.Arguments[i])
-		}
-	}
+	driverspec.CommandOf(c).Rewrite(func(key, value string) (string, bool) {
+		return hideInProperty(key, value), !setByWorker(key)
+	})
 }
 
-// setByWorker reports whether a JVM option is one that only the driver's worker may set: a TLS password,
+// setByWorker reports whether a property is one that only the driver's worker may set: a TLS password,
 // or the id of the driver's run. A driver that submits another one with its own settings sends that id.
-func setByWorker(option string) bool {
-	return auth.IsTLSPassword(option) || strings.HasPrefix(option, releases.DriverRunOption(""))
+func setByWorker(key string) bool {
+	return auth.IsTLSPassword(driverspec.Option(key, "")) || key == "spark.executorEnv."+releases.DriverRun
 }
 
-func hideInOptions(options []string) []string {
-	out := slices.Clone(options)
-	for i, o := range out {
-		if setting, ok := strings.CutPrefix(o, "-D"); ok {
-			out[i] = "-D" + hideInSetting(setting)
-		}
-	}
-	return out
-}
-
-// hideInSetting returns NAME=VALUE without the secret. The value may be a line of JVM options.
-func hideInSetting(setting string) string {
-	name, value, _ := strings.Cut(setting, "=")
+// hideInProperty returns the value of a property without the secret. It may be a line of JVM options.
+func hideInProperty(key, value string) string {
 	switch {
-	case slices.Contains(secretSettings, name), name == "http.agent" && agentWithToken.MatchString(setting):
-		return name + "=" + auth.SecretElsewhere
-	case strings.HasSuffix(name, "JavaOptions"):
+	case slices.Contains(secretSettings, key), key == "http.agent" && agentWithToken.MatchString(key+"="+value):
+		return auth.SecretElsewhere
+	case strings.HasSuffix(key, "JavaOptions"):
 		options := rest.SplitCommand(value)
-		if hidden := hideInOptions(options); !slices.Equal(hidden, options) {
-			return name + "=" + joinCommand(hidden)
+		hidden := driverspec.Command{JavaOpts: options}
+		hidden.Rewrite(func(key, value string) (string, bool) { return hideInProperty(key, value), true })
+		if !slices.Equal(hidden.JavaOpts, options) {
+			return joinCommand(hidden.JavaOpts)
 		}
 	}
-	return setting
+	return value
 }
 
 // joinCommand is the inverse of rest.SplitCommand.

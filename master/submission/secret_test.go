@@ -46,7 +46,7 @@ func TestStoredDriverHasNoSecret(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		cmd, err := s.driverCommand(submittedDriver{driver: d, mainClass: "Main", label: "build",
+		cmd, err := s.driverCommand(submittedDriver{driver: d, label: "build",
 			table: newestTable()})
 		if err != nil {
 			t.Fatal(err)

@@ -31,8 +31,7 @@ func (s *Server) SubmitService(ctx context.Context, q Service) (done fsm.DriverS
 	}
 	d.Command.Environment = driverEnvironment(d.Command, func(string) bool { return false })
 	preferClientVersion(d, q.Request.ClientVersion)
-	cmd, err := s.driverCommand(submittedDriver{driver: d, mainClass: mainClass(d), label: q.Build,
-		table: tableOfLabel(q.Build), owner: q.Owner})
+	cmd, err := s.driverCommand(submittedDriver{driver: d, label: q.Build, table: tableOfLabel(q.Build), owner: q.Owner})
 	if err != nil {
 		return done, err
 	}

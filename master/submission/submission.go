@@ -14,6 +14,7 @@ import (
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/convert"
+	"github.com/firesteel/firesteel/internal/driverspec"
 	"github.com/firesteel/firesteel/internal/util/processtag"
 	"github.com/firesteel/firesteel/master/internal/admission"
 	"github.com/firesteel/firesteel/master/peers"
@@ -95,11 +96,11 @@ func (s *Server) Create(ctx context.Context, r *rest.Request, key string) (rest.
 		return rest.Created{}, err
 	}
 	d.Command.Environment = driverEnvironment(d.Command, inheritedByREST(r.Properties))
-	d.Command.JavaOpts = withDroppedNames(d.Command, r.Environment)
+	nameDropped(driverspec.CommandOf(&d.Command), r.Environment)
 	preferClientVersion(d, r.ClientVersion)
 	label, table := chooseRelease(s.deps.State(), clientOf(r, d))
 	_, user := submitterOf(d)
-	done, err := s.submit(ctx, submittedDriver{driver: d, mainClass: mainClass(d), label: label, table: table,
+	done, err := s.submit(ctx, submittedDriver{driver: d, label: label, table: table,
 		key: restKey(key, r), owner: s.ownerOf(ctx), by: admission.SubmitterOf(ctx, user)})
 	if err != nil {
 		return rest.Created{}, err
@@ -123,13 +124,12 @@ func (s *Server) ownerOf(ctx context.Context) string {
 
 // submittedDriver is a driver that is not committed yet.
 type submittedDriver struct {
-	driver    *messages.DriverDescription // without a Tree: it is encoded with the classes of table
-	mainClass string
-	label     string
-	table     *releases.Table
-	key       requestKey
-	owner     string // see fsm.Driver
-	by        admission.Submitter
+	driver *messages.DriverDescription // without a Tree: it is encoded with the classes of table
+	label  string
+	table  *releases.Table
+	key    requestKey
+	owner  string // see fsm.Driver
+	by     admission.Submitter
 }
 
 // submit commits a driver. All kinds of submissions end here.
@@ -143,10 +143,8 @@ func (s *Server) submit(ctx context.Context, q submittedDriver) (done fsm.Driver
 	}
 	cmd.Driver.User = cmp.Or(user, cmd.Driver.User) // a client can send any name
 	gate := admission.Gate{State: s.deps.State, ReadBarrier: s.deps.ReadBarrier, Auth: s.deps.Settings.Auth}
-	cmd.Driver.Admission, err = gate.Admit(ctx, q.by, admission.FromSettings(func(key string) string {
-		value, _ := option(q.driver.Command.JavaOpts, key)
-		return value
-	}))
+	request := admission.FromSettings(driverspec.CommandOf(&q.driver.Command).Get)
+	cmd.Driver.Admission, err = gate.Admit(ctx, q.by, request)
 	if err == nil {
 		cmd.Driver.Uploads, err = s.pinUploads(ctx, q.driver)
 	}
@@ -174,15 +172,16 @@ func (s *Server) driverCommand(q submittedDriver) (*fsm.SubmitDriver, error) {
 				q.driver.MemoryMB)}
 	}
 	driver := *q.driver
+	command := driverspec.CommandOf(&driver.Command)
 	// spark-submit sends its whole environment. If a driver submits this one, that has the tag by
 	// which the processes of the submitting driver are found and ended.
 	driver.Command.Environment = maps.Clone(driver.Command.Environment)
 	delete(driver.Command.Environment, processtag.Variable)
 	hideSecret(&driver.Command)
-	driver.Command.JavaOpts = s.withSharedEventLog(driver.Command.JavaOpts)
+	s.useSharedEventLog(command)
 	description, err := messages.EncodeDriverDescription(&driver, messages.Env{Classes: q.table})
 	if err != nil {
-		return nil, fmt.Errorf("keep the description of driver %q: %w", q.mainClass, err)
+		return nil, fmt.Errorf("keep the description of driver %q: %w", command.ApplicationClass(), err)
 	}
 	appName, user := submitterOf(q.driver)
 	cmd := &fsm.SubmitDriver{Key: q.key.text, KeepMS: q.key.keep.Milliseconds(), Driver: fsm.Driver{
@@ -190,7 +189,7 @@ func (s *Server) driverCommand(q submittedDriver) (*fsm.SubmitDriver, error) {
 		// gets the least there is.
 		Cores: max(q.driver.Cores, 1), MemoryMB: max(q.driver.MemoryMB, 1), Supervise: q.driver.Supervise,
 		Needs:     convert.FromSparkRequirements(q.driver.ResourceReqs),
-		MainClass: q.mainClass, Description: description, Build: q.label, Submitted: now(),
+		MainClass: command.ApplicationClass(), Description: description, Build: q.label, Submitted: now(),
 		Program: programOf(q.driver), AppName: appName, User: user, Owner: q.owner,
 	}}
 	cmd.ID, err = s.deps.NextDriverID()

@@ -76,7 +76,7 @@ func TestSubmittedDriverHasNoProcessTag(t *testing.T) {
 	t.Parallel()
 	submitted := descriptionOf()
 	submitted.Command.Environment[processtag.Variable] = "of-the-submitter/1"
-	cmd, err := newServer(t).driverCommand(submittedDriver{driver: submitted, mainClass: "Main", label: "build",
+	cmd, err := newServer(t).driverCommand(submittedDriver{driver: submitted, label: "build",
 		table: newestTable()})
 	if err != nil {
 		t.Fatal(err)

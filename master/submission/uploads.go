@@ -13,10 +13,7 @@ import (
 // pinUploads returns the uploaded files that a driver refers to, or nil. A driver is refused unless the masters
 // have all of them.
 func (s *Server) pinUploads(ctx context.Context, d *messages.DriverDescription) (*fsm.Uploads, error) {
-	digests, err := driverspec.UploadDigests(d.JarURL, func(key string) string {
-		value, _ := option(d.Command.JavaOpts, key)
-		return value
-	})
+	digests, err := driverspec.UploadDigests(d.JarURL, driverspec.CommandOf(&d.Command).Get)
 	if err != nil {
 		return nil, &fsm.Refusal{Code: fsm.CodeInvalid, Message: err.Error()}
 	}
