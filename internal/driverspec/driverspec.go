@@ -1,5 +1,5 @@
-// Package driverspec describes cluster-mode drivers. [Command] is the only parser and editor of a driver's
-// properties.
+// Package driverspec describes cluster-mode drivers. Every way to submit one builds a [Request], and [Command]
+// is the only parser and editor of a driver's properties.
 package driverspec
 
 import (

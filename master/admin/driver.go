@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/driverspec"
 	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/security/access"
-	"github.com/firesteel/firesteel/web/submission"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
@@ -19,22 +19,18 @@ import (
 // SubmitDriver implements clusterpb.AdminServer. It has the same checks as a REST request.
 func (a *Server) SubmitDriver(ctx context.Context, r *clusterpb.SubmitDriverRequest) (*clusterpb.SubmitDriverReply,
 	error) {
-	req := &submission.Request{
-		ClientVersion: r.GetSparkVersion(), StrictVersion: true, // the operator chose it, if it is set
-		AppResource: r.GetAppResource(), MainClass: r.GetMainClass(), Args: r.GetArgs(),
-		Environment: r.GetEnvironment(), Properties: r.GetProperties(),
-	}
+	req := driverspec.FromProto(r)
 	if err := req.Check(); err != nil {
-		return nil, status.Error(codes.InvalidArgument, submission.Explain(err))
+		return nil, status.Error(codes.InvalidArgument, driverspec.Explain(err))
 	}
-	driver, err := a.deps.Submission.Create(ctx, req, r.GetIdempotencyKey())
+	id, err := a.deps.Submission.Submit(ctx, req, r.GetIdempotencyKey())
 	switch {
-	case errors.Is(err, submission.ErrUnavailable):
+	case errors.Is(err, driverspec.ErrUnavailable):
 		return nil, status.Error(codes.Unavailable, err.Error())
 	case err != nil:
-		return nil, status.Error(codes.InvalidArgument, submission.Explain(err))
+		return nil, status.Error(codes.InvalidArgument, driverspec.Explain(err))
 	}
-	return &clusterpb.SubmitDriverReply{DriverId: driver.ID}, nil
+	return &clusterpb.SubmitDriverReply{DriverId: id}, nil
 }
 
 // KillDriver implements clusterpb.AdminServer.

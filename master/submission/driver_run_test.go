@@ -4,18 +4,18 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/firesteel/firesteel/internal/driverspec"
 	"github.com/firesteel/firesteel/spark/releases"
-	rest "github.com/firesteel/firesteel/web/submission"
 )
 
 // The submitter's options come after the worker's, so they would name another driver's run.
 func TestSubmitterCannotSetTheDriverRun(t *testing.T) {
 	t.Parallel()
 	for _, program := range []string{"file:/x/job.py", "file:/x/job.jar"} {
-		request := &rest.Request{AppResource: program, MainClass: "Main", Args: []string{},
+		request := &driverspec.Request{AppResource: program, MainClass: "Main", Args: []string{},
 			Properties: map[string]string{"spark.executorEnv." + releases.DriverRun: "driver-of-alice",
 				"spark.executorEnv.OTHER": "kept"}}
-		d, err := request.Describe(rest.Context{Masters: "spark://m1:7077"})
+		d, err := request.Describe("spark://m1:7077", nil)
 		if err != nil {
 			t.Fatal(err)
 		}

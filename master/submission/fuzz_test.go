@@ -54,8 +54,8 @@ func commandsOf(s *Server, b []byte) (cmds []fsm.Command) {
 		add(&driver, rpcKey(wire.Address{Host: "h", Port: 1}, submit.Driver))
 	}
 	if r, err := rest.ParseRequest(b); err == nil {
-		if d, err := r.Describe(rest.Context{Masters: "spark://m:7077"}); err == nil {
-			add(d, restKey("key", r))
+		if d, err := r.Driver().Describe("spark://m:7077", nil); err == nil {
+			add(d, restKey("key", r.Driver()))
 		}
 	}
 	return cmds

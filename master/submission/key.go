@@ -10,7 +10,6 @@ import (
 	"github.com/firesteel/firesteel/internal/driverspec"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/spark/wire"
-	rest "github.com/firesteel/firesteel/web/submission"
 )
 
 // requestKey identifies a submission. While it is remembered, another submission with the same key
@@ -60,16 +59,19 @@ const (
 // submissions of one client.
 const submitTime = "spark.app.submitTime"
 
-// restKey returns the key of a REST request: the client's own or, if spark-submit has set the time,
+// restKey returns the key of a REST or gRPC request: the client's own or, if spark-submit has set the time,
 // one made of the whole request. Any other request has none, and is never a repetition.
-func restKey(key string, r *rest.Request) requestKey {
+func restKey(key string, r *driverspec.Request) requestKey {
 	switch {
 	case key != "":
 		return userKey(key)
 	case r.Properties[submitTime] != "":
 		// A Request is text, lists and maps of text, and maps are written in order: it cannot fail,
-		// and is the same every time.
-		body, _ := json.Marshal(r)
+		// and is the same every time. Unknown keeps the digest that earlier versions compute.
+		body, _ := json.Marshal(struct {
+			*driverspec.Request
+			Unknown []string
+		}{Request: r})
 		return requestKey{"rest:" + digest(body), ownKeyFor}
 	}
 	return requestKey{}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/history"
+	"github.com/firesteel/firesteel/internal/driverspec"
 )
 
 // A key that an earlier release stored without its user still suppresses that user's repetition,
@@ -21,5 +22,16 @@ func TestKeyOfEarlierRelease(t *testing.T) {
 		if got := key.in(m.State(), user); got != want {
 			t.Errorf("%s: got %v, want %v", user, got, want)
 		}
+	}
+}
+
+// During an upgrade, spark-submit can repeat a request to a master of another version.
+func TestKeyOfRepeatedRequestIsUnchanged(t *testing.T) {
+	const released = `{"ClientVersion":"4.1.4","StrictVersion":false,"AppResource":"a.jar","MainClass":"M",` +
+		`"Args":["1"],"Environment":null,"Properties":{"spark.app.submitTime":"1"},"Unknown":null}`
+	r := &driverspec.Request{ClientVersion: "4.1.4", AppResource: "a.jar", MainClass: "M", Args: []string{"1"},
+		Properties: map[string]string{submitTime: "1"}}
+	if got, want := restKey("", r).text, "rest:"+digest([]byte(released)); got != want {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }

@@ -8,7 +8,6 @@ import (
 
 	"github.com/firesteel/firesteel/internal/driverspec"
 	"github.com/firesteel/firesteel/spark/messages"
-	rest "github.com/firesteel/firesteel/web/submission"
 )
 
 // maxProgramName bounds the names below, in bytes.
@@ -24,7 +23,7 @@ func programOf(d *messages.DriverDescription) string {
 	}
 	c.DeleteFunc(func(_, _ string) bool { return true }) // a property can end in .py, too
 	for _, f := range append([]string{d.JarURL}, c.Arguments...) {
-		if rest.IsScript(f) {
+		if driverspec.IsScript(f) {
 			return clip(fileName(f))
 		}
 	}

@@ -11,7 +11,6 @@ import (
 	"github.com/firesteel/firesteel/internal/driverspec"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/spark/releases"
-	rest "github.com/firesteel/firesteel/web/submission"
 )
 
 // A REST request does not show which Spark release its client has. It has the field
@@ -32,7 +31,7 @@ type client struct {
 	strict  bool   // version is the feature release that a client asked for, and no other one will do
 }
 
-func clientOf(r *rest.Request, d *messages.DriverDescription) client {
+func clientOf(r *driverspec.Request, d *messages.DriverDescription) client {
 	return client{
 		version: r.ClientVersion,
 		scala:   r.Environment["SPARK_SCALA_VERSION"], // spark-submit sends it along with all that begins with SPARK_

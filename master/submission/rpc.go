@@ -50,21 +50,18 @@ func (s *Server) submitRPC(ctx context.Context, p *rpcenv.Peer, in *messages.Dri
 	if refused != nil {
 		return "", refused
 	}
-	driver := *in
-	driver.Tree = nil
-	command := driverspec.CommandOf(&driver.Command)
-	properties := command.Properties()
-	command.Delete(rest.IdempotencyProperty)
-	command.SetOption("spark.master", rest.DriverMaster(properties["spark.master"], s.deps.MastersURL()))
-	command.Environment = driverEnvironment(in.Command, inheritedByRPC)
-	nameDropped(command, in.Command.Environment)
+	r := driverspec.FromDescription(in)
+	driver, err := s.describe(r, inheritedByRPC)
+	if err != nil {
+		return "", err
+	}
 	names := rpcKey(p.Address(), in)
-	if key := properties[rest.IdempotencyProperty]; key != "" {
+	if key := r.Properties[driverspec.IdempotencyProperty]; key != "" {
 		names = userKey(key)
 	}
 	_, user := submitterOf(in)
 	by := admission.Submitter{User: p.User(), Claimed: cmp.Or(user, in.Command.Environment["USER"])}
-	done, err := s.submit(ctx, submittedDriver{driver: &driver, label: label, table: table, key: names, by: by,
+	done, err := s.submit(ctx, submittedDriver{driver: driver, label: label, table: table, key: names, by: by,
 		owner: p.User()})
 	return done.DriverID, err
 }

@@ -13,7 +13,6 @@ import (
 	"github.com/firesteel/firesteel/spark/auth"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/spark/releases"
-	rest "github.com/firesteel/firesteel/web/submission"
 )
 
 // secretSettings are settings whose value is the secret of Spark's RPC, an earlier one, or the token of
@@ -50,7 +49,7 @@ func hideInProperty(key, value string) string {
 	case slices.Contains(secretSettings, key), key == "http.agent" && agentWithToken.MatchString(key+"="+value):
 		return auth.SecretElsewhere
 	case strings.HasSuffix(key, "JavaOptions"):
-		options := rest.SplitCommand(value)
+		options := driverspec.SplitCommand(value)
 		hidden := driverspec.Command{JavaOpts: options}
 		hidden.Rewrite(func(key, value string) (string, bool) { return hideInProperty(key, value), true })
 		if !slices.Equal(hidden.JavaOpts, options) {
@@ -60,7 +59,7 @@ func hideInProperty(key, value string) string {
 	return value
 }
 
-// joinCommand is the inverse of rest.SplitCommand.
+// joinCommand is the inverse of driverspec.SplitCommand.
 func joinCommand(words []string) string {
 	quoted := make([]string, len(words))
 	for i, w := range words {

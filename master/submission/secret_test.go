@@ -5,9 +5,9 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/firesteel/firesteel/internal/driverspec"
 	"github.com/firesteel/firesteel/spark/javaser"
 	"github.com/firesteel/firesteel/spark/messages"
-	rest "github.com/firesteel/firesteel/web/submission"
 )
 
 // A submitter takes its settings from the file that masters and workers have, with the secret.
@@ -21,7 +21,7 @@ func TestStoredDriverHasNoSecret(t *testing.T) {
 	s := newServer(t)
 	options := `-Da="b \"c" "-Dspark.authenticate.secret=` + secret + `"`
 	for _, program := range []string{"file:/x/job.py", "file:/x/job.jar"} {
-		request := &rest.Request{AppResource: program, MainClass: "org.acme.Main", Args: []string{"1"},
+		request := &driverspec.Request{AppResource: program, MainClass: "org.acme.Main", Args: []string{"1"},
 			Environment: map[string]string{
 				"_SPARK_AUTH_SECRET":          secret,
 				"_SPARK_SSL_RPC_KEY_PASSWORD": secret,
@@ -42,7 +42,7 @@ func TestStoredDriverHasNoSecret(t *testing.T) {
 				"spark.ssl.rpc.keyStorePassword":              secret,
 				"spark.driver.extraJavaOptions":               options,
 			}}
-		d, err := request.Describe(rest.Context{Masters: "spark://m1:7077", Environment: s.variable})
+		d, err := request.Describe("spark://m1:7077", s.variable)
 		if err != nil {
 			t.Fatal(err)
 		}

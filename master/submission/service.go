@@ -7,31 +7,31 @@ import (
 	"slices"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/driverspec"
 	"github.com/firesteel/firesteel/master/internal/admission"
 	"github.com/firesteel/firesteel/spark/releases"
-	rest "github.com/firesteel/firesteel/web/submission"
 )
 
-// Service is the submission of an on-demand server.
-type Service struct {
+// ServerRequest is the submission of an on-demand server.
+type ServerRequest struct {
 	Key       fsm.ServiceKey
 	Owner     string // see OwnerFor
 	Admission fsm.Admission
 	Build     string // see ServiceRelease
-	// Request has the main class, arguments, properties and environment.
-	Request rest.Request
+	Request   *driverspec.Request
 }
 
-// SubmitService queues a server, unless one with its key is live.
-func (s *Server) SubmitService(ctx context.Context, q Service) (done fsm.DriverSubmittedResult, err error) {
+// SubmitServer queues a server, unless one with its key is live.
+func (s *Server) SubmitServer(ctx context.Context, q ServerRequest) (done fsm.DriverSubmittedResult, err error) {
 	defer func() { s.deps.Submitted(done.Duplicate, err) }()
-	d, err := q.Request.Describe(rest.Context{Masters: s.deps.MastersURL()})
+	d, err := q.Request.Describe(s.deps.MastersURL(), nil)
 	if err != nil {
 		return done, &fsm.Refusal{Code: fsm.CodeInvalid, Message: "invalid server settings: " + err.Error()}
 	}
 	d.Command.Environment = driverEnvironment(d.Command, func(string) bool { return false })
 	preferClientVersion(d, q.Request.ClientVersion)
-	cmd, err := s.driverCommand(submittedDriver{driver: d, label: q.Build, table: tableOfLabel(q.Build), owner: q.Owner})
+	cmd, err := s.driverCommand(submittedDriver{driver: d, label: q.Build, table: tableOfLabel(q.Build),
+		owner: q.Owner})
 	if err != nil {
 		return done, err
 	}

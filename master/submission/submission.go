@@ -23,14 +23,10 @@ import (
 	"github.com/firesteel/firesteel/security/access"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/spark/releases"
-	"github.com/firesteel/firesteel/web"
-	rest "github.com/firesteel/firesteel/web/submission"
 )
 
 // Server takes drivers. Its methods can be called on any master.
 type Server struct{ deps Deps }
-
-var _ rest.Backend = (*Server)(nil)
 
 // Deps is what a Server needs of its master.
 type Deps struct {
@@ -70,7 +66,7 @@ const readyHold = 3 * time.Second
 
 // Bound returns the context of a request with a timeout, whose cause explains it.
 func (s *Server) Bound(ctx context.Context) (context.Context, context.CancelFunc) {
-	return context.WithTimeoutCause(ctx, cmp.Or(s.deps.Hold, submissionHold), rest.ErrUnavailable)
+	return context.WithTimeoutCause(ctx, cmp.Or(s.deps.Hold, submissionHold), driverspec.ErrUnavailable)
 }
 
 // unavailable wraps an error in ErrUnavailable if the request may succeed later or on another
@@ -79,37 +75,47 @@ func (s *Server) Bound(ctx context.Context) (context.Context, context.CancelFunc
 func unavailable(err error) error {
 	if err == nil || fsm.RefusalCode(err) != fsm.CodeOK || errors.Is(err, raftnode.ErrCommandTooLarge) ||
 		errors.Is(err, access.ErrNotYours) || errors.Is(err, releases.ErrUnsupported) ||
-		errors.Is(err, rest.ErrUnavailable) {
+		errors.Is(err, driverspec.ErrUnavailable) {
 		return err
 	}
-	return fmt.Errorf("%w: %w", rest.ErrUnavailable, err)
+	return fmt.Errorf("%w: %w", driverspec.ErrUnavailable, err)
 }
 
 func now() int64 { return time.Now().UnixMilli() }
 
-// Create queues the driver of a REST request.
-func (s *Server) Create(ctx context.Context, r *rest.Request, key string) (rest.Created, error) {
+// Submit queues the driver of a request, and returns its ID. The same key, unless it is "", returns the same
+// driver again.
+func (s *Server) Submit(ctx context.Context, r *driverspec.Request, key string) (id string, err error) {
+	done, _, err := s.create(ctx, r, key)
+	return done.DriverID, err
+}
+
+// create is Submit, and also returns the label of the release that it has chosen.
+func (s *Server) create(ctx context.Context, r *driverspec.Request, key string) (
+	done fsm.DriverSubmittedResult, label string, err error) {
 	ctx, cancel := s.Bound(ctx)
 	defer cancel()
-	d, err := r.Describe(rest.Context{Masters: s.deps.MastersURL(), Environment: s.variable})
+	d, err := s.describe(r, inheritedByREST(r.Properties))
 	if err != nil {
-		return rest.Created{}, err
+		return done, "", err
 	}
-	d.Command.Environment = driverEnvironment(d.Command, inheritedByREST(r.Properties))
-	nameDropped(driverspec.CommandOf(&d.Command), r.Environment)
-	preferClientVersion(d, r.ClientVersion)
 	label, table := chooseRelease(s.deps.State(), clientOf(r, d))
 	_, user := submitterOf(d)
-	done, err := s.submit(ctx, submittedDriver{driver: d, label: label, table: table,
-		key: restKey(key, r), owner: s.ownerOf(ctx), by: admission.SubmitterOf(ctx, user)})
+	done, err = s.submit(ctx, submittedDriver{driver: d, label: label, table: table, key: restKey(key, r),
+		owner: s.ownerOf(ctx), by: admission.SubmitterOf(ctx, user)})
+	return done, label, err
+}
+
+// describe returns the driver of a client's request. inherited is as for driverEnvironment.
+func (s *Server) describe(r *driverspec.Request, inherited func(string) bool) (*messages.DriverDescription, error) {
+	d, err := r.Describe(s.deps.MastersURL(), s.variable)
 	if err != nil {
-		return rest.Created{}, err
+		return nil, err
 	}
-	state := s.deps.State()
-	if earlier, ok := state.Driver(done.DriverID); ok && done.Duplicate {
-		label = earlier.Build
-	}
-	return rest.Created{ID: done.DriverID, Repeated: done.Duplicate, Version: versionOf(state, label)}, nil
+	d.Command.Environment = driverEnvironment(d.Command, inherited)
+	nameDropped(driverspec.CommandOf(&d.Command), r.Environment)
+	preferClientVersion(d, r.ClientVersion)
+	return d, nil
 }
 
 // ownerOf returns the account whose secret a driver gets that the caller of a context submits with a
@@ -132,7 +138,7 @@ type submittedDriver struct {
 	by     admission.Submitter
 }
 
-// submit commits a driver. All kinds of submissions end here.
+// submit admits and commits a driver from REST, RPC or gRPC.
 func (s *Server) submit(ctx context.Context, q submittedDriver) (done fsm.DriverSubmittedResult, err error) {
 	defer func() { s.deps.Submitted(done.Duplicate, err) }()
 	user := access.CheckedUser(ctx)
@@ -264,57 +270,6 @@ func (s *Server) KillAll(ctx context.Context) error {
 	return first
 }
 
-// Status returns the state of a driver, which is named by its ID or that of one of its runs.
-func (s *Server) Status(ctx context.Context, id string) (status rest.Status, found bool, err error) {
-	ctx, cancel := s.Bound(ctx)
-	defer cancel()
-	if err := s.readBarrier(ctx); err != nil {
-		return rest.Status{}, false, err
-	}
-	state := s.deps.State()
-	d, ok := state.Driver(id)
-	if !ok {
-		d, ok = state.CompletedDriver(id)
-	}
-	if !ok {
-		return rest.Status{}, false, nil
-	}
-	if err := access.CheckSee(ctx, access.ReadersOfDriver(d)); err != nil {
-		return rest.Status{}, false, err
-	}
-	status = rest.Status{State: d.State.String(), Version: versionOf(state, d.Build), WorkerID: d.WorkerID,
-		WorkerHostPort: d.WorkerAddr, Note: s.note(state, d)}
-	if access.CheckRead(ctx, access.ReadersOfDriver(d)) != nil {
-		return status, true, nil // an exception can quote the command line
-	}
-	// Spark's own worker reports an exception only with ERROR. Its RPC client takes an exception
-	// for the failure of its own request, and exits with another code.
-	switch d.State {
-	case fsm.DriverError:
-		status.Exception = d.Exception
-	case fsm.DriverFailed:
-		status.Note = d.Exception
-	}
-	return status, true, nil
-}
-
-// noteAfter is how long a driver waits for room before its status says so. Spark's clients print
-// the text of a status as an error, and ask for the first time when the driver has just been
-// submitted.
-const noteAfter = 10 * time.Second
-
-// note returns what a waiting driver waits for.
-func (s *Server) note(state *fsm.State, d *fsm.Driver) string {
-	if !d.Waiting() {
-		return ""
-	}
-	reason, nowhere := web.DriverWaits(state, s.deps.Scheduling, d)
-	if !nowhere && d.HoldMS == 0 && now()-d.Submitted < noteAfter.Milliseconds() {
-		return ""
-	}
-	return reason
-}
-
 // Clear empties the lists of completed drivers and applications.
 func (s *Server) Clear(ctx context.Context) error {
 	ctx, cancel := s.Bound(ctx)
@@ -324,7 +279,7 @@ func (s *Server) Clear(ctx context.Context) error {
 
 // Ready returns why no request can be served now, or nil. A follower is ready: it forwards.
 func (s *Server) Ready(ctx context.Context) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, cmp.Or(s.deps.Hold, readyHold), rest.ErrUnavailable)
+	ctx, cancel := context.WithTimeoutCause(ctx, cmp.Or(s.deps.Hold, readyHold), driverspec.ErrUnavailable)
 	defer cancel()
 	return s.readBarrier(ctx)
 }

@@ -5,7 +5,13 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/firesteel/firesteel/internal/driverspec"
 	"github.com/firesteel/firesteel/spark/messages"
+)
+
+const (
+	driverWrapper, sparkSubmit = driverspec.DriverWrapper, driverspec.SparkSubmit
+	workerURL, userJar         = "{{WORKER_URL}}", "{{USER_JAR}}"
 )
 
 func describe(t *testing.T, r Request) *messages.DriverDescription {

@@ -8,9 +8,8 @@ import (
 	"io"
 	"slices"
 	"strconv"
-	"strings"
 
-	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/driverspec"
 	"github.com/firesteel/firesteel/internal/util/limits"
 )
 
@@ -26,6 +25,16 @@ type Request struct {
 	Unknown       []string          // top-level fields that are not in the protocol, in their order
 }
 
+// Driver returns the request without what is specific to this protocol.
+func (r *Request) Driver() *driverspec.Request {
+	return &driverspec.Request{ClientVersion: r.ClientVersion, StrictVersion: r.StrictVersion,
+		AppResource: r.AppResource, MainClass: r.MainClass, Args: r.Args, Environment: r.Environment,
+		Properties: r.Properties}
+}
+
+// Check returns an error if a property has an invalid value.
+func (r *Request) Check() error { return r.Driver().Check() }
+
 // rejection is the error for a request that is refused.
 type rejection struct {
 	status int
@@ -36,16 +45,26 @@ type rejection struct {
 
 func (r *rejection) Error() string { return r.class + ": " + r.text }
 
+// asRejection returns the rejection for an error that is the request's fault.
+func asRejection(err error) (*rejection, bool) {
+	e, ok := errors.AsType[*driverspec.PropertyError](err)
+	if !ok {
+		return errors.AsType[*rejection](err)
+	}
+	no := &rejection{status: 500, class: e.Exception, text: e.Message, reason: e.Reason}
+	if no.class == driverspec.ProtocolException {
+		no.status = 400
+	}
+	return no, true
+}
+
 // Exceptions that clients of the original see by name.
 const (
-	protocolException = "org.apache.spark.deploy.rest.SubmitRestProtocolException"
-	missingField      = "org.apache.spark.deploy.rest.SubmitRestMissingFieldException"
-	jsonParse         = "com.fasterxml.jackson.core.JsonParseException"
-	jsonMismatch      = "com.fasterxml.jackson.databind.exc.MismatchedInputException"
-	numberFormat      = "java.lang.NumberFormatException"
-	sparkException    = "org.apache.spark.SparkException"
-	nullPointer       = "java.lang.NullPointerException"
-	classNotFound     = "java.lang.ClassNotFoundException"
+	missingField  = "org.apache.spark.deploy.rest.SubmitRestMissingFieldException"
+	jsonParse     = "com.fasterxml.jackson.core.JsonParseException"
+	jsonMismatch  = "com.fasterxml.jackson.databind.exc.MismatchedInputException"
+	nullPointer   = "java.lang.NullPointerException"
+	classNotFound = "java.lang.ClassNotFoundException"
 )
 
 // maxShown is how many bytes of a request an error quotes.
@@ -96,8 +115,8 @@ func ParseRequest(body []byte) (*Request, error) {
 }
 
 func invalid(action, reason string) *rejection {
-	return &rejection{status: 400, class: protocolException, text: "Validation of message " + action + " failed!",
-		reason: reason}
+	return &rejection{status: 400, class: driverspec.ProtocolException, reason: reason,
+		text: "Validation of message " + action + " failed!"}
 }
 
 // topLevel decodes one JSON value. fields is empty where that is not an object.
@@ -236,39 +255,3 @@ func complete(fields map[string]any) error {
 	}
 	return nil
 }
-
-// Check returns an error if a property has an invalid value, as CreateSubmissionRequest.doValidate
-// does.
-func (r *Request) Check() error {
-	checks := []struct {
-		key   string
-		check func(string) error
-	}{
-		{"spark.driver.supervise", isBoolean}, {"spark.driver.cores", isNumber}, {"spark.cores.max", isNumber},
-		{"spark.driver.memory", isMemory}, {"spark.executor.memory", isMemory},
-	}
-	for _, c := range checks {
-		if v, ok := r.Properties[c.key]; ok {
-			if err := c.check(v); err != nil {
-				return invalid(createAction, fmt.Sprintf("its property %s is %q: %v", c.key, v, err))
-			}
-		}
-	}
-	return nil
-}
-
-func isBoolean(v string) error {
-	if !strings.EqualFold(v, "true") && !strings.EqualFold(v, "false") {
-		return errors.New("it must be true or false")
-	}
-	return nil
-}
-
-func isNumber(v string) error {
-	if _, err := strconv.ParseFloat(strings.TrimSpace(v), 64); err != nil {
-		return errors.New("it must be a number")
-	}
-	return nil
-}
-
-func isMemory(v string) error { _, err := config.ParseBytes(v, config.Byte); return err }

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/firesteel/firesteel/internal/driverspec"
 	"github.com/firesteel/firesteel/security/access"
 	"github.com/firesteel/firesteel/web/sparkjson"
 )
@@ -50,7 +51,7 @@ type Status struct {
 }
 
 // ErrUnavailable is returned if this master cannot serve a request now, and another one may.
-var ErrUnavailable = errors.New("no leader can be reached")
+var ErrUnavailable = driverspec.ErrUnavailable
 
 // BackupPrefix starts every message that sends clients to the next master of their list
 // (Utils.BACKUP_STANDALONE_MASTER_PREFIX).
@@ -63,7 +64,7 @@ const maxBody = 8 << 20
 // IdempotencyProperty the property for clients that cannot set headers.
 const (
 	IdempotencyKey      = "Idempotency-Key"
-	IdempotencyProperty = "spark.firesteel.idempotencyKey"
+	IdempotencyProperty = driverspec.IdempotencyProperty
 )
 
 // KillAllSubmitted is the message of a request to end all drivers, and the others those about one
@@ -217,9 +218,8 @@ func (h *Handler) create(r *http.Request, _ string) answer {
 	if len(req.Unknown) > 0 {
 		doc = append(doc, sparkjson.Member{Key: "unknownFields", Value: req.Unknown})
 	}
-	var no *rejection
-	switch {
-	case errors.As(err, &no):
+	switch _, rejected := asRejection(err); {
+	case rejected:
 		return h.rejected(err)
 	case err != nil:
 		return answer{doc: append(doc, sparkjson.Member{Key: "message", Value: Failure(err)})}
@@ -234,9 +234,9 @@ func (h *Handler) create(r *http.Request, _ string) answer {
 }
 
 func (h *Handler) rejected(err error) answer {
-	var no *rejection
-	if !errors.As(err, &no) {
-		no = &rejection{status: http.StatusInternalServerError, class: sparkException, text: err.Error()}
+	no, ok := asRejection(err)
+	if !ok {
+		no = &rejection{status: http.StatusInternalServerError, class: driverspec.SparkException, text: err.Error()}
 	}
 	if no.status != http.StatusBadRequest {
 		return answer{status: no.status, page: no.Error()}

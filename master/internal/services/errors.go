@@ -8,15 +8,15 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/driverspec"
 	"github.com/firesteel/firesteel/master/submission"
-	rest "github.com/firesteel/firesteel/web/submission"
 )
 
 var (
 	// ErrNoRelease means that no ALIVE worker has a Spark version that can run the server.
 	ErrNoRelease = submission.ErrNoRelease
 	// ErrUnavailable means that there is no leader. The request may succeed later or on another master.
-	ErrUnavailable = rest.ErrUnavailable
+	ErrUnavailable = driverspec.ErrUnavailable
 )
 
 // UnplacedError means that a server was withdrawn because the cluster has no capacity for it.

@@ -215,7 +215,7 @@ func (p *Spares) start(ctx context.Context, s *fsm.State, owner string, at time.
 	q, err := p.m.submissionOf(ctx, spec)
 	if err == nil {
 		q.Key.Name = ""
-		_, err = p.m.deps.Submission.SubmitService(ctx, q)
+		_, err = p.m.deps.Submission.SubmitServer(ctx, q)
 	}
 	if err != nil {
 		p.pause(owner, false, at)

@@ -12,9 +12,9 @@ import (
 	"unicode/utf8"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/driverspec"
 	"github.com/firesteel/firesteel/internal/servicejar"
 	"github.com/firesteel/firesteel/master/internal/admission"
-	rest "github.com/firesteel/firesteel/web/submission"
 )
 
 // DefaultName is the name of a server whose client gives none.
@@ -99,7 +99,7 @@ var kinds = map[fsm.ServiceKind]kind{
 const defaultIdle = 10 * time.Minute
 
 // request returns the submission of a server.
-func (m *Manager) request(spec Spec) rest.Request {
+func (m *Manager) request(spec Spec) *driverspec.Request {
 	properties := map[string]string{"spark.app.name": kinds[spec.Kind].title}
 	maps.Copy(properties, kinds[spec.Kind].defaults)
 	idle := cmp.Or(spec.Idle, defaultIdle)
@@ -120,7 +120,7 @@ func (m *Manager) request(spec Spec) rest.Request {
 	for _, key := range []string{"spark.driver.supervise", "spark.master", "spark.remote", "spark.api.mode"} {
 		delete(properties, key)
 	}
-	return rest.Request{MainClass: servicejar.Programs[string(spec.Kind)].Jar.Class, Args: spec.Args,
+	return &driverspec.Request{MainClass: servicejar.Programs[string(spec.Kind)].Jar.Class, Args: spec.Args,
 		ClientVersion: spec.Version, Properties: properties, Environment: environment}
 }
 

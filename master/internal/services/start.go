@@ -38,7 +38,7 @@ func (m *Manager) Start(ctx context.Context, spec Spec) (Server, error) {
 		done, err = m.assignSpare(ctx, q)
 	}
 	if err == nil && done.DriverID == "" {
-		done, err = m.deps.Submission.SubmitService(ctx, q)
+		done, err = m.deps.Submission.SubmitServer(ctx, q)
 	}
 	if err == nil {
 		err = m.deps.Submission.Ready(ctx) // until this master has applied the command
@@ -68,9 +68,10 @@ func originOf(ctx context.Context, spec Spec) *history.Origin {
 }
 
 // submissionOf checks that the cluster can start a server, and admits it.
-func (m *Manager) submissionOf(ctx context.Context, spec Spec) (q submission.Service, err error) {
+func (m *Manager) submissionOf(ctx context.Context, spec Spec) (q submission.ServerRequest, err error) {
 	s := m.deps.State()
-	q = submission.Service{Key: spec.Key(), Owner: m.deps.Submission.OwnerFor(spec.By.User), Request: m.request(spec)}
+	q = submission.ServerRequest{Key: spec.Key(), Owner: m.deps.Submission.OwnerFor(spec.By.User),
+		Request: m.request(spec)}
 	if s.CanWrite(&fsm.ReportService{}) != nil {
 		return q, reject("cannot start a %s during an upgrade: upgrade every master, then run "+
 			"clusterctl masters finish-upgrade", kinds[spec.Kind].title)
@@ -98,7 +99,8 @@ func (m *Manager) releaseOf(s *fsm.State, spec Spec) (label string, err error) {
 }
 
 // assignSpare takes the best spare for a submission. The result has no driver if none is usable.
-func (m *Manager) assignSpare(ctx context.Context, q submission.Service) (done fsm.DriverSubmittedResult, err error) {
+func (m *Manager) assignSpare(ctx context.Context, q submission.ServerRequest) (
+	done fsm.DriverSubmittedResult, err error) {
 	spares := slices.DeleteFunc(sparesOf(m.deps.State()), func(d *fsm.Driver) bool {
 		key := d.Service.Key
 		return key.Kind != q.Key.Kind || d.Owner != q.Owner || d.Build != q.Build || d.Waiting() || d.Ending()

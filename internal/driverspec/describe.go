@@ -1,4 +1,4 @@
-package submission
+package driverspec
 
 import (
 	"maps"
@@ -10,22 +10,6 @@ import (
 
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/spark/messages"
-)
-
-// Context holds what a description depends on besides the request.
-type Context struct {
-	// Masters is the URL of all masters, spark://host:port[,host:port...]: the driver's
-	// spark.master, whichever of them the request names, so that its application survives the loss of
-	// any of them.
-	Masters string
-	// Environment returns a variable of this process, for values that are {{NAME}}.
-	Environment func(name string) (string, bool)
-}
-
-// Main classes that a driver's process may start with.
-const (
-	driverWrapper = "org.apache.spark.deploy.worker.DriverWrapper"
-	sparkSubmit   = "org.apache.spark.deploy.SparkSubmit"
 )
 
 // Placeholders that the worker replaces.
@@ -40,12 +24,22 @@ const (
 	defaultMemoryMB = 1024
 )
 
-// Describe returns the driver's description for a request
-// (StandaloneSubmitRequestServlet.buildDriverDescription).
-func (r *Request) Describe(c Context) (*messages.DriverDescription, error) {
-	properties := r.fill(r.Properties, c)
-	properties["spark.master"] = DriverMaster(properties["spark.master"], c.Masters)
+// Describe returns the driver's description (StandaloneSubmitRequestServlet.buildDriverDescription). masters
+// is the URL of all masters, so that the application survives the loss of any of them. lookup returns a
+// variable of this process, for values that are {{NAME}}; it may be nil.
+func (r *Request) Describe(masters string, lookup func(string) (string, bool)) (*messages.DriverDescription, error) {
+	if r.Description != nil {
+		d := *r.Description
+		d.Tree = nil // encoded from the fields
+		CommandOf(&d.Command).Delete(IdempotencyProperty)
+		CommandOf(&d.Command).SetOption("spark.master", DriverMaster(r.Properties["spark.master"], masters))
+		return &d, nil
+	}
+	properties, environment := fill(r.Properties, lookup), fill(r.Environment, lookup)
+	properties["spark.master"] = DriverMaster(properties["spark.master"], masters)
 	delete(properties, IdempotencyProperty) // it belongs to this submission, not to those that the driver makes
+	delete(environment, "SPARK_LOCAL_IP")   // of the client's host
+	delete(environment, "SPARK_LOCAL_HOSTNAME")
 	d := &messages.DriverDescription{JarURL: r.AppResource, MemoryMB: defaultMemoryMB, Cores: defaultCores,
 		Supervise: strings.EqualFold(properties["spark.driver.supervise"], "true")}
 	var err error
@@ -54,15 +48,15 @@ func (r *Request) Describe(c Context) (*messages.DriverDescription, error) {
 	}
 	if v, ok := properties["spark.driver.memory"]; ok {
 		if d.MemoryMB, err = config.ParseMemoryMiB(v); err != nil {
-			return nil, &rejection{status: 500, class: numberFormat, text: err.Error()}
+			return nil, &PropertyError{Exception: numberFormat, Message: err.Error()}
 		}
 	}
 	if d.ResourceReqs, err = resources(properties); err != nil {
 		return nil, err
 	}
 	d.Command = messages.Command{
-		MainClass: driverWrapper, Arguments: append([]string{workerURL, userJar}, r.program(properties)...),
-		Environment: r.environment(c),
+		MainClass: DriverWrapper, Arguments: append([]string{workerURL, userJar}, r.program(properties)...),
+		Environment: environment,
 		ClassPath:   paths(properties["spark.driver.extraClassPath"]),
 		LibraryPath: paths(properties["spark.driver.extraLibraryPath"]), JavaOpts: javaOptions(properties),
 	}
@@ -88,11 +82,11 @@ func DriverMaster(named, masters string) string {
 // there, and the program runs in local[*], unseen.
 func (r *Request) program(properties map[string]string) []string {
 	script := IsScript(r.AppResource)
-	if !script && r.MainClass != sparkSubmit {
+	if !script && r.MainClass != SparkSubmit {
 		return append([]string{r.MainClass}, r.Args...)
 	}
 	// Without the mode, the worker's spark-defaults.conf or DEPLOY_MODE would decide it.
-	out := []string{sparkSubmit, "--conf", "spark.submit.deployMode=client"}
+	out := []string{SparkSubmit, "--conf", "spark.submit.deployMode=client"}
 	for _, k := range slices.Sorted(maps.Keys(properties)) {
 		// Settings of this driver's process and its submission do not apply to the inner
 		// spark-submit.
@@ -102,7 +96,7 @@ func (r *Request) program(properties map[string]string) []string {
 	}
 	// A request that names SparkSubmit itself may have the program as its argument, as in Spark's
 	// own documentation.
-	if named := r.MainClass == sparkSubmit && len(r.Args) > 0 &&
+	if named := r.MainClass == SparkSubmit && len(r.Args) > 0 &&
 		(IsScript(r.Args[0]) || strings.HasPrefix(r.Args[0], "-")); script && !named {
 		out = append(out, userJar)
 	}
@@ -115,24 +109,15 @@ func IsScript(resource string) bool {
 	return strings.HasSuffix(path, ".py") || strings.HasSuffix(path, ".R") || strings.HasSuffix(path, ".r")
 }
 
-// local lists variables for the client's host, not the driver's.
-var local = []string{"SPARK_LOCAL_IP", "SPARK_LOCAL_HOSTNAME"}
-
-func (r *Request) environment(c Context) map[string]string {
-	out := r.fill(r.Environment, c)
-	maps.DeleteFunc(out, func(k, _ string) bool { return slices.Contains(local, k) })
-	return out
-}
-
 var placeholder = regexp.MustCompile(`^\{\{([A-Za-z_][A-Za-z0-9_]*)\}\}$`)
 
 // fill replaces values that are wholly {{NAME}} by this process's variable of that name, if there
 // is one.
-func (*Request) fill(in map[string]string, c Context) map[string]string {
+func fill(in map[string]string, lookup func(string) (string, bool)) map[string]string {
 	out := make(map[string]string, len(in)+1)
 	for k, v := range in {
-		if m := placeholder.FindStringSubmatch(v); m != nil && c.Environment != nil {
-			if found, ok := c.Environment(m[1]); ok {
+		if m := placeholder.FindStringSubmatch(v); m != nil && lookup != nil {
+			if found, ok := lookup(m[1]); ok {
 				v = found
 			}
 		}
@@ -148,10 +133,10 @@ func cores(properties map[string]string) (int, error) {
 	}
 	n, err := strconv.ParseInt(v, 10, 32)
 	if err != nil {
-		return 0, &rejection{status: 500, class: numberFormat, text: `For input string: "` + v + `"`}
+		return 0, &PropertyError{Exception: numberFormat, Message: `For input string: "` + v + `"`}
 	}
 	if n < 0 {
-		return 0, invalid(createAction, "its property spark.driver.cores is "+v+": it must not be negative")
+		return 0, invalid("its property spark.driver.cores is " + v + ": it must not be negative")
 	}
 	return int(n), nil
 }
@@ -176,12 +161,12 @@ func resources(properties map[string]string) ([]messages.ResourceRequirement, er
 		names[name] = true
 		v, ok := properties[resourcePrefix+name+".amount"]
 		if !ok {
-			return nil, &rejection{status: 500, class: sparkException, text: "You must specify an amount for " + name}
+			return nil, &PropertyError{Exception: SparkException, Message: "You must specify an amount for " + name}
 		}
 		n, err := strconv.ParseFloat(v, 64)
 		if err != nil || n <= 0 || n != math.Trunc(n) || n > math.MaxInt32 {
-			return nil, &rejection{status: 500, class: numberFormat, text: `For input string: "` + v + `"`,
-				reason: "the amount of " + name + " must be a whole number above 0"}
+			return nil, &PropertyError{Exception: numberFormat, Message: `For input string: "` + v + `"`,
+				Reason: "the amount of " + name + " must be a whole number above 0"}
 		}
 		out = append(out, messages.ResourceRequirement{Name: name, Amount: int(n), NumParts: 1})
 	}
