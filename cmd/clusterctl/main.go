@@ -17,6 +17,7 @@ import (
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/cmdline"
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/exit"
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
+	"github.com/firesteel/firesteel/cmd/internal/usage"
 	"github.com/firesteel/firesteel/fsm/history"
 )
 
@@ -43,7 +44,11 @@ func run() int {
 	defer stop()
 	ctx = history.WithOrigin(ctx, &history.Origin{User: userName(), Via: history.ViaClusterctl})
 	app := newApp()
-	if err := app.RunContext(ctx, cmdline.FlagsFirst(app, os.Args)); err != nil {
+	args := cmdline.FlagsFirst(app, os.Args)
+	for _, warning := range usage.Repeated(app, args) {
+		fmt.Fprintln(os.Stderr, "clusterctl: warning: "+warning)
+	}
+	if err := app.RunContext(ctx, args); err != nil {
 		if text := output.ErrorText(err); text != "" {
 			fmt.Fprintln(os.Stderr, "clusterctl: "+text)
 		}

@@ -175,8 +175,8 @@ func checkRunFlags(c *cli.Context) error {
 }
 
 func readAmounts(c *cli.Context, s *job.Spec) (err error) {
-	s.MemoryMiB, err = config.ParseMemoryMiB(c.String("memory"))
-	if err != nil || s.MemoryMiB < 1 || s.MemoryMiB > 1<<30 {
+	memory, err := config.ParseSize(c.String("memory"), config.Byte)
+	if s.MemoryMiB = int(memory / config.MiB); err != nil || s.MemoryMiB < 1 || s.MemoryMiB > 1<<30 {
 		return fmt.Errorf("invalid --memory %s: use a size such as 500m or 2g", c.String("memory"))
 	}
 	for name, to := range map[string]*time.Duration{"timeout": &s.Timeout, "kill-after": &s.KillAfter} {
