@@ -35,6 +35,12 @@ type Client struct{ Masters *client.Client }
 // Upload stores a file for the caller's drivers, unless the masters have it already, and returns its SHA-256 in
 // hexadecimal. It calls progress with the number of bytes sent, which restarts from 0 after a failover.
 func (c Client) Upload(ctx context.Context, r io.ReaderAt, size int64, progress func(sent int64)) (string, error) {
+	if size > hashStep { // hashing takes longer than asking
+		_, err := clusterpb.NewJobsClient(c.Masters).UseUpload(ctx, &clusterpb.ReadFileRequest{Size: size})
+		if status.Code(err) != codes.NotFound && err != nil {
+			return "", err
+		}
+	}
 	sum := sha256.New()
 	for at := int64(0); at < size; at += hashStep {
 		if _, err := io.Copy(sum, io.NewSectionReader(r, at, min(hashStep, size-at))); err != nil || ctx.Err() != nil {

@@ -943,7 +943,10 @@ type ReadFileRequest struct {
 	// The first byte to send.
 	Offset int64 `protobuf:"varint,2,opt,name=offset,proto3" json:"offset,omitempty"`
 	// For ReadUpload: the run of the driver that was submitted with the file.
-	RunId         string `protobuf:"bytes,3,opt,name=run_id,json=runId,proto3" json:"run_id,omitempty"`
+	RunId string `protobuf:"bytes,3,opt,name=run_id,json=runId,proto3" json:"run_id,omitempty"`
+	// For UseUpload without a name: the size of a file that the caller is about to hash. The status is
+	// FAILED_PRECONDITION if no such file can ever be stored, and otherwise NOT_FOUND.
+	Size          int64 `protobuf:"varint,4,opt,name=size,proto3" json:"size,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -997,6 +1000,13 @@ func (x *ReadFileRequest) GetRunId() string {
 		return x.RunId
 	}
 	return ""
+}
+
+func (x *ReadFileRequest) GetSize() int64 {
+	if x != nil {
+		return x.Size
+	}
+	return 0
 }
 
 // FileRecord is what a master knows about a stored file.
@@ -1224,11 +1234,12 @@ const file_rpc_clusterpb_jobs_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"U\n" +
 	"\tFilePiece\x124\n" +
 	"\x04file\x18\x01 \x01(\v2 .firesteel.cluster.v1.StoredFileR\x04file\x12\x12\n" +
-	"\x04data\x18\x02 \x01(\fR\x04data\"T\n" +
+	"\x04data\x18\x02 \x01(\fR\x04data\"h\n" +
 	"\x0fReadFileRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06offset\x18\x02 \x01(\x03R\x06offset\x12\x15\n" +
-	"\x06run_id\x18\x03 \x01(\tR\x05runId\"p\n" +
+	"\x06run_id\x18\x03 \x01(\tR\x05runId\x12\x12\n" +
+	"\x04size\x18\x04 \x01(\x03R\x04size\"p\n" +
 	"\n" +
 	"FileRecord\x12\x16\n" +
 	"\x06folder\x18\x01 \x01(\tR\x06folder\x12\x14\n" +
