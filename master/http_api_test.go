@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/history"
 	views "github.com/firesteel/firesteel/internal/view"
@@ -273,4 +274,30 @@ func TestAPIOperatesApplicationsAndWorkers(t *testing.T) {
 	c.expect("POST /v1/apps/"+app+"/kill", "", 200, "killed")
 	c.expect("GET /v1/apps/"+app, "", 200, `"state":"KILLED"`)
 	c.expect("GET /v1/apps", "", 200, `"apps":[]`)
+}
+
+func TestAPIReadsBodiesAsEditorsSaveThem(t *testing.T) {
+	t.Parallel()
+	g := openGuarded(t)
+	ana := apiCaller{t, g.WebURL(), g.token("ana", fsm.RoleSubmitter)}
+	ana.expect("POST /v1/drivers", "\ufeff"+apiSubmission("café"), 201, "driver-")
+	ana.expect("POST /v1/drivers", strings.Replace(apiSubmission("café"), "é", "\xe9", 1), 400, "UTF-8")
+	if list := apiResult[driverNames](ana, "GET /v1/drivers", "").Drivers; len(list) != 1 || list[0].AppName != "café" {
+		t.Errorf("got %+v", list)
+	}
+}
+
+type driverNames struct{ Drivers []struct{ AppName string } }
+
+func TestAPISubmissionsAreLimited(t *testing.T) {
+	t.Parallel()
+	g := openGuarded(t, func(c *Config) { c.Spark.Submissions.PendingPerUser = 1 })
+	as := func(user string) apiCaller { return apiCaller{t, g.WebURL(), g.token(user, fsm.RoleSubmitter)} }
+	ana := as("ana")
+	ana.expect("POST /v1/drivers", apiSubmission(strings.Repeat("x", 1<<20)), 400, config.KeyMaxValueSize)
+	for range 2 {
+		ana.expect("POST /v1/drivers", apiSubmission("first"), 201, "driver-", "Idempotency-Key", "first")
+	}
+	ana.expect("POST /v1/drivers", apiSubmission("second"), 400, config.KeyMaxPendingPerUser)
+	as("bob").expect("POST /v1/drivers", apiSubmission("first"), 201, "driver-")
 }

@@ -26,7 +26,8 @@ func (m *Master) webHandler() http.Handler {
 	other.Handle("/proxy/", m.proxy)
 	other.Handle("/t/", m.proxy)
 	other.Handle("/v1/", httpapi.New(httpapi.Deps{Admin: m.admin, Users: m.users, Queues: admin.Queues{Server: m.admin},
-		FindWorker: m.admin.FindWorker, PutUpload: m.jobs.PutUpload, Actions: forms, Status: other}))
+		FindWorker: m.admin.FindWorker, PutUpload: m.jobs.PutUpload, Views: m.admin.Views, Actions: forms,
+		Status: other}))
 	m.addLogin(other)
 	var pages *ui.Server
 	logs.New(logs.Deps{MasterID: m.cfg.ID, Own: m.cfg.OwnLog, State: m.fsm.State, Read: m.admin.ReadLogHere,

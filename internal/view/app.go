@@ -149,14 +149,24 @@ func AppListOf(reply *clusterpb.ListAppsReply, f Filter) *AppList {
 	out := &AppList{Index: reply.GetIndex(), Apps: []App{}}
 	for _, v := range reply.GetApps() {
 		switch a := AppOf(v); {
-		case !f.matches(a.State, a.ID, a.Name, a.Driver) || !f.admits(a.Admission):
-		case a.Ended != 0 && f.hidesCompleted():
+		case !f.selectsApp(&a):
+		case a.Ended != 0 && f.HidesCompleted():
 			out.NotListed++
 		default:
 			out.Apps = append(out.Apps, a)
 		}
 	}
 	return out
+}
+
+func (f Filter) selectsApp(a *App) bool {
+	return f.matches(a.State, a.ID, a.Name, a.Driver) && f.admits(a.Admission)
+}
+
+// SelectApp is SelectDriver for an application.
+func (r *Reader) SelectApp(a *fsm.App, f Filter) (out App, selected bool) {
+	out = AppOf(r.App(a))
+	return out, f.selectsApp(&out)
 }
 
 // AppDetail is an application with its executors, and the reasons why it is pending.

@@ -166,14 +166,27 @@ func DriverListOf(reply *clusterpb.ListDriversReply, f Filter) *DriverList {
 	out := &DriverList{Index: reply.GetIndex(), Drivers: []Driver{}}
 	for _, v := range reply.GetDrivers() {
 		switch d := DriverOf(v); {
-		case !f.matches(d.State, d.ID, d.AppName, d.Program, d.Host) || !f.admits(d.Admission):
-		case d.Ended != 0 && f.hidesCompleted():
+		case !f.selectsDriver(&d):
+		case d.Ended != 0 && f.HidesCompleted():
 			out.NotListed++
 		default:
 			out.Drivers = append(out.Drivers, d)
 		}
 	}
 	return out
+}
+
+func (f Filter) selectsDriver(d *Driver) bool {
+	return f.matches(d.State, d.ID, d.AppName, d.Program, d.Host) && f.admits(d.Admission)
+}
+
+// SelectDriver returns a driver as in a DriverList, if a filter selects it; see also Filter.HidesCompleted.
+func (r *Reader) SelectDriver(d *fsm.Driver, f Filter) (out Driver, selected bool) {
+	if out = DriverOf(r.Driver(d)); !f.selectsDriver(&out) {
+		return Driver{}, false
+	}
+	out.WaitsFor = r.DriverReason(d)
+	return out, true
 }
 
 // DriverDetail is one driver.

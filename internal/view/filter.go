@@ -33,7 +33,8 @@ func (f Filter) Check(states []string) error {
 	return nil
 }
 
-func (f Filter) hidesCompleted() bool { return !f.All && len(f.States) == 0 }
+// HidesCompleted reports whether lists only count the completed entries that the filter selects.
+func (f Filter) HidesCompleted() bool { return !f.All && len(f.States) == 0 }
 
 // matches reports whether the filter selects an entry by its state and its searchable texts.
 func (f Filter) matches(state string, texts ...string) bool {

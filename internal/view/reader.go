@@ -49,6 +49,9 @@ func (r *Reader) Apps() []*fsm.App {
 	return slices.DeleteFunc(all, func(a *fsm.App) bool { return !access.SeesApp(r.ctx, r.state, a) })
 }
 
+// Index returns the log index of the state.
+func (r *Reader) Index() uint64 { return r.state.Index() }
+
 // Drivers returns the active drivers, then the retained ones, each oldest first.
 func (r *Reader) Drivers() []*fsm.Driver {
 	all := slices.AppendSeq(slices.Collect(r.state.Drivers()), r.state.CompletedDrivers())

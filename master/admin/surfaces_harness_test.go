@@ -78,7 +78,7 @@ func newSurfaces(t *testing.T, clusterctl string, maxDrivers int) *surfaces {
 	s.serveGRPC(server)
 
 	other := web.Handler(s, web.Actions{})
-	other.Handle("/v1/", httpapi.New(httpapi.Deps{Admin: server, Status: other}))
+	other.Handle("/v1/", httpapi.New(httpapi.Deps{Admin: server, Views: server.Views, Status: other}))
 	other.Handle("/logPage/", http.NotFoundHandler()) // pages link to logs only if these paths are served
 	other.Handle("/proxy/", http.NotFoundHandler())
 	pages := ui.New(ui.Config{MasterID: "m1", Master: s, Other: other,

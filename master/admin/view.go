@@ -16,6 +16,15 @@ func (a *Server) views(ctx context.Context, s *fsm.State) *view.Reader {
 	return view.NewReader(s, a.deps.Scheduling, time.Now()).For(ctx)
 }
 
+// Views returns a reader of what the caller may see. The error is a gRPC status.
+func (a *Server) Views(ctx context.Context, stale bool) (*view.Reader, error) {
+	s, err := a.read(ctx, stale)
+	if err != nil {
+		return nil, err
+	}
+	return a.views(ctx, s), nil
+}
+
 // ListWorkers implements clusterpb.AdminServer.
 func (a *Server) ListWorkers(ctx context.Context, r *clusterpb.ListWorkersRequest) (*clusterpb.ListWorkersReply,
 	error) {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/util/delay"
+	"github.com/firesteel/firesteel/internal/util/textfile"
 	"github.com/firesteel/firesteel/security/token"
 )
 
@@ -195,7 +196,7 @@ func tokenInBody(r *http.Request) string {
 	}
 	body, err := io.ReadAll(io.LimitReader(r.Body, maxSubmission+1))
 	r.Body = &replayed{io.MultiReader(bytes.NewReader(body), r.Body), r.Body}
-	if err != nil || !bytes.Contains(body, []byte(TokenProperty)) {
+	if body = textfile.Unmark(body); err != nil || !bytes.Contains(body, []byte(TokenProperty)) {
 		return ""
 	}
 	var submission struct {

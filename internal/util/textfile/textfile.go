@@ -51,6 +51,19 @@ func Decode(raw []byte) string {
 	return text.String()
 }
 
+// ErrNotUnicode is returned for text that is neither UTF-8 nor UTF-16.
+var ErrNotUnicode = errors.New("invalid text encoding: convert the text to UTF-8")
+
+// Unicode is Unmark for a format that requires Unicode, such as JSON, whose decoder would silently replace
+// other bytes.
+func Unicode(raw []byte) ([]byte, error) {
+	text := Unmark(raw)
+	if !utf8.Valid(text) {
+		return nil, ErrNotUnicode
+	}
+	return text, nil
+}
+
 // MaxSize is the limit in bytes for a file that has no lower limit of its own.
 const MaxSize = 16 << 20
 

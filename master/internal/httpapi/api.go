@@ -17,6 +17,7 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/history"
+	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/security/access"
 	"github.com/firesteel/firesteel/web"
@@ -27,6 +28,8 @@ type Deps struct {
 	Admin  clusterpb.AdminServer
 	Users  clusterpb.UsersServer
 	Queues clusterpb.QueuesServer
+	// Views returns a reader of what the caller may see, or a gRPC status. With stale, it needs no leader.
+	Views func(ctx context.Context, stale bool) (*view.Reader, error)
 	// FindWorker returns the worker with an ID or a hostname, or a gRPC status.
 	FindWorker func(ctx context.Context, name string) (*fsm.Worker, error)
 	// PutUpload stores a file for the caller's drivers, or returns a gRPC status.
@@ -58,7 +61,7 @@ type api struct {
 func newAPI(deps Deps) *api {
 	a := &api{Deps: deps, mux: http.NewServeMux(), bodies: map[reflect.Type]bool{}}
 	a.huma = humago.New(a.mux, huma.Config{
-		OpenAPI: newDocument(), Formats: huma.DefaultFormats, DefaultFormat: "application/json",
+		OpenAPI: newDocument(), Formats: formats(), DefaultFormat: "application/json",
 		RejectUnknownQueryParameters: true,
 	})
 	a.addApps()

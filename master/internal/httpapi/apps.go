@@ -3,6 +3,7 @@ package httpapi
 import (
 	"context"
 
+	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
@@ -28,14 +29,17 @@ func (a *api) listApps(ctx context.Context, in *workListing) (*appPage, error) {
 	if err != nil {
 		return nil, err
 	}
-	reply, err := a.Admin.ListApps(ctx, &clusterpb.ListAppsRequest{Stale: in.stale()})
+	r, err := a.Views(ctx, in.stale())
 	if err != nil {
 		return nil, err
 	}
-	out := &appPage{AppList: *view.AppListOf(reply, filter)}
-	out.Page, err = paginate("apps", &out.Apps, in.Listing, func(a view.App) position {
-		return position{a.Submitted, a.ID}
-	})
+	out := &appPage{AppList: view.AppList{Index: r.Index()}}
+	work := workList[*fsm.App, view.App]{name: "apps", records: r.Apps(),
+		at:    func(e *fsm.App) position { return position{view.Time(e.Submitted), e.ID} },
+		ended: func(e *fsm.App) bool { return e.Ended != 0 },
+		entry: func(e *fsm.App) (view.App, bool) { return r.SelectApp(e, filter) },
+	}
+	out.Apps, out.NotListed, out.Page, err = work.page(in.Listing, filter)
 	return out, err
 }
 

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 
+	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/driverspec"
 	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
@@ -33,14 +34,17 @@ func (a *api) listDrivers(ctx context.Context, in *workListing) (*driverPage, er
 	if err != nil {
 		return nil, err
 	}
-	reply, err := a.Admin.ListDrivers(ctx, &clusterpb.ListDriversRequest{Stale: in.stale()})
+	r, err := a.Views(ctx, in.stale())
 	if err != nil {
 		return nil, err
 	}
-	out := &driverPage{DriverList: *view.DriverListOf(reply, filter)}
-	out.Page, err = paginate("drivers", &out.Drivers, in.Listing, func(d view.Driver) position {
-		return position{d.Submitted, d.ID}
-	})
+	out := &driverPage{DriverList: view.DriverList{Index: r.Index()}}
+	work := workList[*fsm.Driver, view.Driver]{name: "drivers", records: r.Drivers(),
+		at:    func(e *fsm.Driver) position { return position{view.Time(e.Submitted), e.ID} },
+		ended: func(e *fsm.Driver) bool { return e.Ended != 0 },
+		entry: func(e *fsm.Driver) (view.Driver, bool) { return r.SelectDriver(e, filter) },
+	}
+	out.Drivers, out.NotListed, out.Page, err = work.page(in.Listing, filter)
 	return out, err
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/base64"
 	"fmt"
+	"math"
 	"net/http"
 	"slices"
 	"strconv"
@@ -109,4 +110,48 @@ func paginate[T any](name string, entries *[]T, l Listing, at func(T) position) 
 	}
 	*entries = list
 	return page, nil
+}
+
+// workList is a list of records R, which can be long. Only those up to the end of a page are converted
+// to entries E.
+type workList[R, E any] struct {
+	name    string
+	records []R
+	at      func(R) position
+	ended   func(R) bool
+	entry   func(R) (e E, selected bool)
+}
+
+// page returns the entries of a page, and the number of completed ones that the filter hides.
+func (w workList[R, E]) page(l Listing, f view.Filter) (entries []E, hidden int, page Page, err error) {
+	if f.HidesCompleted() {
+		w.records = slices.DeleteFunc(w.records, func(r R) bool {
+			if !w.ended(r) {
+				return false
+			}
+			if _, selected := w.entry(r); selected {
+				hidden++
+			}
+			return true
+		})
+	}
+	limit := l.Limit
+	l.Limit = math.MaxInt
+	if _, err := paginate(w.name, &w.records, l, w.at); err != nil {
+		return nil, 0, page, err
+	}
+	entries = []E{}
+	var last position
+	for _, r := range w.records {
+		e, selected := w.entry(r)
+		if !selected {
+			continue
+		}
+		if len(entries) == limit {
+			page.NextPageToken = last.token(w.name)
+			break
+		}
+		entries, last = append(entries, e), w.at(r)
+	}
+	return entries, hidden, page, nil
 }
