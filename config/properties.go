@@ -60,7 +60,7 @@ func ReadPropertiesFile(path string) (map[string]string, error) {
 // blanks except CR and LF (Utils.trimExceptCRLF). A repeated key keeps its last
 // value. Bad escapes are ErrMalformed, with the line number.
 func ParseProperties(r io.Reader) (map[string]string, error) {
-	raw, err := io.ReadAll(r)
+	raw, err := textfile.ReadAll(r)
 	if err != nil {
 		return nil, fmt.Errorf("reading properties: %w", err)
 	}

@@ -61,7 +61,10 @@ func ReadConfFile(path string) ([]byte, error) {
 	if Missing(path) {
 		return nil, nil
 	}
-	raw, err := os.ReadFile(path)
+	raw, err := textfile.ReadRaw(path)
+	if errors.Is(err, textfile.ErrTooLarge) {
+		return nil, fmt.Errorf("cannot read the Spark configuration: %w", err)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("cannot read the Spark configuration: %w; give uid %d access to it, or "+
 			"use another conf directory", err, os.Geteuid())
