@@ -51,6 +51,7 @@ func TestMasterDefaults(t *testing.T) {
 		ConnectServers: ConnectServers{IdleTimeout: time.Hour, MaxPerUser: 5},
 		History:        History{MemoryMiB: 1024, IdleTimeout: 15 * time.Minute},
 		Files:          DefaultFiles,
+		Submissions:    DefaultSubmissionLimits,
 	}
 	if !reflect.DeepEqual(m, want) {
 		t.Errorf("got  %+v\nwant %+v", m, want)
