@@ -74,6 +74,7 @@ type driverNote struct {
 	// Line and Limits restart a supervised Spark driver. They are empty for other drivers.
 	Line   CommandLine
 	Limits []string
+	JobEnv map[string]string // the variables that the steps have set for the driver of a job
 }
 
 // adopt returns the process that an earlier agent has started for an executor or driver, or nil.

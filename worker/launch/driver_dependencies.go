@@ -33,7 +33,7 @@ var archiveLimits = unpack.Limits{Bytes: 64 << 30, Files: 2_000_000}
 // withDependencies prepares a driver's archives, Python requirements and Maven packages in its directory,
 // and returns the spec that uses them. It is called with the file permissions of the driver's account.
 func (r *driverRun) withDependencies(spec DriverSpec, dir string) (DriverSpec, error) {
-	ctx := fetch.WithHome(auth.ForUser(r.ctx, spec.Owner), func() (fetch.Home, error) { return r.fetchHome(r.runAs) })
+	ctx := fetch.WithHome(auth.ForUser(r.ctx, spec.Owner), func() (fetch.Home, error) { return r.fetchHome(r.prep.runAs) })
 	properties := sparkProperties(spec.Command.JavaOpts)
 	for _, archive := range config.SplitList(properties["spark.archives"]) {
 		if err := r.unpackArchive(ctx, archive, dir, properties); err != nil {

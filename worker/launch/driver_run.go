@@ -5,17 +5,16 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"os"
 	"path/filepath"
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/driverspec"
 	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/firesteel/firesteel/spark/auth"
 	"github.com/firesteel/firesteel/worker/account"
 	"github.com/firesteel/firesteel/worker/fetch"
 	"github.com/firesteel/firesteel/worker/process"
-	"github.com/firesteel/firesteel/worker/resources"
 	"github.com/firesteel/firesteel/worker/workdir"
 )
 
@@ -28,9 +27,7 @@ type driverRun struct {
 
 	adopted *child // the process that an earlier agent has started; nil if there is none
 
-	runAs   *account.Account // once it is chosen
-	fetched string           // the driver's jar or program, once it is there
-	scratch []string         // its own scratch directories; none if it runs as the worker's account
+	prep *preparation
 	// memoryProblem is why the kernel killed a process of the last run; "" if it did not.
 	memoryProblem string
 
@@ -48,13 +45,10 @@ const (
 
 // run returns the final state, without id and time.
 func (r *driverRun) run() DriverReport {
+	r.prep = r.newPreparation()
 	code, err := r.prepareAndRun()
 	r.removeUploads()
-	for _, dir := range r.scratch {
-		if err := os.RemoveAll(dir); err != nil {
-			r.log.Warn("local directory not removed", "dir", dir, "error", err)
-		}
-	}
+	r.prep.cleanUp()
 	cause := context.Cause(r.ctx)
 	switch {
 	case errors.Is(cause, ErrLeaseExpired) && (err != nil || code != 0), errors.Is(err, process.ErrLeaseExpired):
@@ -65,7 +59,7 @@ func (r *driverRun) run() DriverReport {
 	case err != nil && cause != nil:
 		return DriverReport{State: fsm.DriverKilled, Message: cause.Error()}
 	case err != nil:
-		worker, user := blame(err, r.runAs)
+		worker, user := blame(err, r.prep.runAs)
 		r.log.Error("driver not started", "error", err, "worker_fault", worker)
 		return DriverReport{State: fsm.DriverError, Message: err.Error(), WorkerFault: worker, UserFault: user}
 	case code == 0:
@@ -81,6 +75,18 @@ func (r *driverRun) run() DriverReport {
 		message += ": " + r.memoryProblem
 	}
 	return DriverReport{State: fsm.DriverFailed, Message: message}
+}
+
+func (r *driverRun) newPreparation() *preparation {
+	s, kind := &r.spec, sparkDriver
+	if s.Job != nil {
+		kind = jobDriver
+	} else if s.Service != nil {
+		kind = server
+	}
+	return &preparation{ctx: r.ctx, cfg: &r.cfg.Config, log: r.log, kind: kind, driver: r, name: s.RunID,
+		owner: s.Owner, ownerSecret: s.OwnerSecret, sparkHome: s.SparkHome, memoryMiB: s.MemoryMiB,
+		resources: s.Resources, command: driverspec.Command(s.Command)}
 }
 
 func (r *driverRun) prepareAndRun() (code int, err error) {
@@ -101,7 +107,8 @@ func (r *driverRun) prepareAndRun() (code int, err error) {
 // resume is prepare for a driver that has an adopted process. The first call of runOnce waits for that.
 func (r *driverRun) resume() (runOnce func() (code int, err error)) {
 	note := r.adopted.note
-	r.runAs, r.scratch = note.Account, note.Driver.Scratch
+	r.prep.runAs, r.prep.dir, r.prep.localDirs = note.Account, note.Dir, note.Driver.Scratch
+	r.prep.command.Environment = note.Driver.JobEnv
 	line := note.Driver.Line
 	line.limits = note.Driver.Limits
 	return func() (int, error) {
@@ -110,10 +117,7 @@ func (r *driverRun) resume() (runOnce func() (code int, err error)) {
 			r.log.Info("driver adopted", "pid", p.PID(), "dir", note.Dir)
 			return r.await(p, note.Dir), nil
 		}
-		if r.spec.Job != nil {
-			line = r.jobCommand(note.Dir, r.runAs)
-		}
-		return r.runProcess(line, note.Dir, r.runAs)
+		return r.runProcess(line)
 	}
 }
 
@@ -132,46 +136,25 @@ func (r *driverRun) prepare(context.Context, DriverSpec) (runOnce func() (code i
 		dir = filepath.Join(r.cfg.WorkDir, r.spec.RunID)
 		return nil, fmt.Errorf("Failed to create directory %s: %w", dir, err) //nolint:staticcheck // Spark's text
 	}
-	runAs = runAs.In(dir)
-	r.runAs = runAs
-	if r.spec.Job != nil {
-		return func() (int, error) { return r.runProcess(r.jobCommand(dir, runAs), dir, runAs) }, runAs.Give(dir)
-	}
-	secret, err := r.secret()
-	if err != nil {
+	p := r.prep
+	p.runAs, p.dir = runAs.In(dir), dir
+	if err := p.runAs.Give(dir); err != nil {
 		return nil, err
-	}
-	if err := runAs.Give(dir); err != nil {
-		return nil, err
-	}
-	if runAs != nil {
-		if r.scratch, err = makeDriverScratch(r.cfg, runAs, r.log); err != nil {
-			return nil, err
-		}
 	}
 	var line CommandLine
-	// The submitter says which files are read.
-	if err := runAs.Do(func() error { line, err = r.fetchAndBuild(dir, secret, runAs); return err }); err != nil {
-		return nil, err
+	if err = p.prepare(); err == nil && p.kind != jobDriver {
+		err = p.runAs.Do(func() error { line, err = r.fetchAndBuild(dir, p.runAs); return err })
 	}
-	if r.fetched != "" && r.cfg.WorkRecords != nil {
-		if err := r.cfg.WorkRecords.RecordFetched(r.spec.RunID, r.fetched); err != nil {
-			r.log.Warn("fetched file not recorded, it stays longer", "file", r.fetched, "error", err)
+	if err == nil && p.userJar != "" && r.cfg.WorkRecords != nil {
+		if err := r.cfg.WorkRecords.RecordFetched(r.spec.RunID, p.userJar); err != nil {
+			r.log.Warn("fetched file not recorded, it stays longer", "file", p.userJar, "error", err)
 		}
 	}
-	return func() (int, error) { return r.runProcess(line, dir, runAs) }, nil
-}
-
-// secret returns the Spark secret of the driver.
-func (r *driverRun) secret() (string, error) {
-	if r.cfg.Auth.Enabled() && r.spec.OwnerSecret != "" {
-		return r.spec.OwnerSecret, nil
-	}
-	return r.cfg.Auth.SecretOf(r.ctx, r.spec.Owner, "", nil)
+	return func() (int, error) { return r.runProcess(line) }, err
 }
 
 // fetchAndBuild fetches the driver's jar or program into dir and returns its command line.
-func (r *driverRun) fetchAndBuild(dir, secret string, runAs *account.Account) (line CommandLine, err error) {
+func (r *driverRun) fetchAndBuild(dir string, runAs *account.Account) (line CommandLine, err error) {
 	if r.spec, err = r.localizeUploads(dir); err != nil {
 		return line, err
 	}
@@ -183,14 +166,8 @@ func (r *driverRun) fetchAndBuild(dir, secret string, runAs *account.Account) (l
 		if err != nil {
 			return line, err
 		}
-		r.fetched = userJar
+		r.prep.userJar = userJar
 	}
-	resourcesFile, err := resources.WriteFile(dir, resources.DriverComponent, r.spec.Resources)
-	if err != nil {
-		return line, err
-	}
-	command := r.cfg.commandConfig(resourcesFile, secret, runAs)
-	command.LocalDirs = r.scratch
 	spec, err := r.spec.withUIFilter(dir)
 	if err != nil {
 		return line, err
@@ -204,7 +181,7 @@ func (r *driverRun) fetchAndBuild(dir, secret string, runAs *account.Account) (l
 	if spec, err = spec.withService(dir); err != nil {
 		return line, err
 	}
-	return DriverCommandLine(spec, userJar, command)
+	return DriverCommandLine(spec, userJar, r.prep.commandConfig())
 }
 
 // supervise runs the driver's process. A supervised driver is restarted until it exits with 0 or
@@ -230,18 +207,22 @@ func (r *driverRun) supervise(runOnce func() (code int, err error)) (code int, e
 	}
 }
 
-func (r *driverRun) runProcess(line CommandLine, dir string, runAs *account.Account) (code int, err error) {
+// runProcess runs a driver once. line is empty for a job, whose command is built for each start.
+func (r *driverRun) runProcess(line CommandLine) (code int, err error) {
 	if cause := context.Cause(r.ctx); cause != nil {
 		return 0, cause
 	}
+	dir, runAs, note := r.prep.dir, r.prep.runAs, driverNote{Scratch: r.prep.localDirs}
+	if r.prep.kind == jobDriver {
+		line, note.JobEnv = r.prep.jobCommand(), r.prep.command.Environment
+	} else if r.spec.Supervise {
+		note.Line, note.Limits = line, line.limits
+	}
 	quoted := quoteArgs(RedactArgs(r.cfg.Redaction, line.Args))
 	r.log.Info("launching driver", "command", quoted, "run_as", runAs)
-	start, note := process.Start, driverNote{Scratch: r.scratch}
+	start := process.Start
 	if r.spec.Supervise {
 		start = process.StartSupervised
-	}
-	if r.spec.Supervise && r.spec.Job == nil {
-		note.Line, note.Limits = line, line.limits
 	}
 	p, err := r.cfg.start(launchRequest{
 		name: r.spec.RunID, line: line, heapMiB: r.spec.MemoryMiB, dir: dir,

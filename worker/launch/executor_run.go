@@ -6,16 +6,14 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
-	"net"
 	"os"
 	"path/filepath"
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/driverspec"
 	"github.com/firesteel/firesteel/spark/messages"
-	"github.com/firesteel/firesteel/worker/account"
 	"github.com/firesteel/firesteel/worker/process"
-	"github.com/firesteel/firesteel/worker/resources"
 	"github.com/firesteel/firesteel/worker/workdir"
 )
 
@@ -25,9 +23,19 @@ type executorRun struct {
 	entry *executorEntry
 	spec  ExecutorSpec
 	log   *slog.Logger
-	runAs *account.Account
+	prep  *preparation
 
 	adopted *child // the process that an earlier agent has started; nil if there is none
+}
+
+func (r *executorRun) newPreparation() *preparation {
+	s, kind := &r.spec, sparkExecutor
+	if s.Native != nil {
+		kind = taskExecutor
+	}
+	return &preparation{ctx: r.entry.ctx, cfg: &r.cfg.Config, log: r.log, kind: kind, executor: r,
+		name: s.Key().String(), owner: s.Owner, ownerSecret: s.OwnerSecret, sparkHome: s.SparkHome,
+		memoryMiB: s.MemoryMiB, resources: s.Resources, command: driverspec.Command(s.Command)}
 }
 
 // adopt takes over the executor's process, if it has one, so that the first hello lists it as running.
@@ -36,13 +44,14 @@ func (r *executorRun) adopt() {
 	if p == nil {
 		return
 	}
-	r.adopted, r.runAs = p, p.note.Account
+	r.adopted, r.prep.runAs, r.prep.dir = p, p.note.Account, p.note.Dir
 	r.log.Info("executor adopted", "pid", p.PID(), "dir", p.note.Dir)
 	r.setPID(r.entry, p.PID())
 	r.setState(fsm.ExecutorRunning, "", nil)
 }
 
 func (r *executorRun) run() {
+	defer r.prep.cleanUp()
 	if r.adopted == nil {
 		r.launch()
 		return
@@ -56,7 +65,7 @@ func (r *executorRun) run() {
 
 func (r *executorRun) launch() {
 	var err error
-	if r.runAs, err = r.cfg.Accounts.ForUser(r.spec.Owner, r.spec.OwnerNumber); err != nil {
+	if r.prep.runAs, err = r.cfg.Accounts.ForUser(r.spec.Owner, r.spec.OwnerNumber); err != nil {
 		r.failed(err.Error(), err)
 		return
 	}
@@ -65,14 +74,14 @@ func (r *executorRun) launch() {
 		r.failed(err.Error(), err)
 		return
 	}
-	r.runAs = r.runAs.In(dir)
+	r.prep.runAs, r.prep.dir = r.prep.runAs.In(dir), dir
 	if r.entry.ctx.Err() != nil {
 		r.setState(fsm.ExecutorKilled, context.Cause(r.entry.ctx).Error(), nil)
 		return
 	}
 	memory := newMemoryWatch(r.cfg.VMStat)
 	defer memory.stop()
-	p, err := r.start(dir)
+	p, err := r.start()
 	if err != nil {
 		r.failed(fmt.Sprintf("Error running executor: %v", err), err)
 		return
@@ -163,7 +172,7 @@ func (r *executorRun) setState(state fsm.ExecutorState, message string, exitCode
 
 // failed reports that the executor could not be started.
 func (r *executorRun) failed(message string, err error) {
-	worker, user := blame(err, r.runAs)
+	worker, user := blame(err, r.prep.runAs)
 	r.log.Error("executor not started", "error", err, "worker_fault", worker)
 	r.report(r.entry, func(rep *ExecutorReport) bool {
 		rep.State, rep.Message, rep.At = fsm.ExecutorFailed, message, time.Now()
@@ -191,7 +200,7 @@ func (r *executorRun) makeDir() (string, error) {
 	case err != nil:
 		return "", fmt.Errorf("Failed to create directory %s: %w", dir, err) //nolint:staticcheck
 	}
-	return dir, r.runAs.Give(dir)
+	return dir, r.prep.runAs.Give(dir)
 }
 
 // claimDir makes <work>/<name> if it is missing, and records that this worker uses it.
@@ -203,63 +212,27 @@ func claimDir(records *workdir.Records, kind workdir.Kind, work, name string) (s
 	return dir, os.MkdirAll(dir, 0o755)
 }
 
-func (r *executorRun) start(dir string) (*child, error) {
-	local, err := r.scratch.forApp(r.spec.AppID, r.runAs)
+func (r *executorRun) start() (*child, error) {
+	p := r.prep
+	err := p.prepare()
 	if err != nil {
 		return nil, err
 	}
-	command, title := r.sparkCommand, "Spark Executor Command"
-	if r.spec.Native != nil {
-		command, title = r.nativeCommand, "Executor Command"
+	line, release, title := CommandLine{}, func() {}, "Spark Executor Command"
+	if spec := r.spec; p.kind == taskExecutor {
+		title = "Executor Command"
+		line, release, err = spec.Native.command(p, r.cfg.Programs)
+	} else if spec, err = r.withRequirements(p.dir); err == nil {
+		err = p.runAs.Do(func() error { line, err = ExecutorCommandLine(spec, p.commandConfig()); return err })
 	}
-	line, release, err := command(dir, local)
 	if err != nil {
 		return nil, err
 	}
 	defer release()
 	quoted := quoteArgs(RedactArgs(r.cfg.Redaction, line.Args))
-	r.log.Info("launching executor", "command", quoted, "run_as", r.runAs)
+	r.log.Info("launching executor", "command", quoted, "run_as", p.runAs)
 	return r.cfg.start(launchRequest{
-		name: r.spec.Key().String(), line: line, heapMiB: r.spec.MemoryMiB, dir: dir,
-		header: launchHeader(title, quoted), runAs: r.runAs, start: process.Start, key: r.entry.key,
+		name: p.name, line: line, heapMiB: p.memoryMiB, dir: p.dir,
+		header: launchHeader(title, quoted), runAs: p.runAs, start: process.Start, key: r.entry.key,
 	}, r.log)
-}
-
-func (r *executorRun) nativeCommand(_ string, local []string) (line CommandLine, release func(), err error) {
-	command := r.cfg.commandConfig("", "", r.runAs)
-	command.LocalDirs = local
-	return r.spec.Native.command(r.entry.ctx, r.cfg.Programs, command)
-}
-
-func (r *executorRun) sparkCommand(dir string, local []string) (line CommandLine, release func(), err error) {
-	secret, err := r.driverSecret()
-	if err != nil {
-		return line, nil, err
-	}
-	spec, err := r.withRequirements(dir)
-	if err != nil {
-		return line, nil, err
-	}
-	err = r.runAs.Do(func() error { // the command says which files are read
-		resourcesFile, err := resources.WriteFile(dir, resources.ExecutorComponent, r.spec.Resources)
-		if err != nil {
-			return err
-		}
-		command := r.cfg.commandConfig(resourcesFile, secret, r.runAs)
-		command.LocalDirs = local
-		line, err = ExecutorCommandLine(spec, command)
-		return err
-	})
-	return line, func() {}, err
-}
-
-// driverSecret returns the secret by which the driver lets its executors in.
-func (r *executorRun) driverSecret() (string, error) {
-	if r.cfg.Auth.Enabled() && r.spec.OwnerSecret != "" {
-		return r.spec.OwnerSecret, nil
-	}
-	driver, _ := driverAddress(r.spec.Command.Arguments)
-	return r.cfg.Auth.SecretOf(r.entry.ctx, r.spec.Owner, driver, func(ctx context.Context) (net.Conn, error) {
-		return (&net.Dialer{Timeout: driverDialTimeout}).DialContext(ctx, "tcp", driver)
-	})
 }

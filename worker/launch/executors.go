@@ -103,6 +103,7 @@ func (e *Executors) Start(spec ExecutorSpec) {
 		return
 	}
 	run := executorRun{Executors: e, entry: ent, spec: spec, log: e.log.With("app", key.AppID, "executor", key.ID)}
+	run.prep = run.newPreparation()
 	run.adopt()
 	go func() {
 		defer e.finish(ent)

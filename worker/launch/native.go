@@ -14,8 +14,7 @@ import (
 	"github.com/firesteel/firesteel/task/command/detached"
 	"github.com/firesteel/firesteel/task/executor"
 	"github.com/firesteel/firesteel/task/taskpb"
-	"github.com/firesteel/firesteel/worker/account"
-	_ "github.com/firesteel/firesteel/worker/executorinit" // what nativeCommand starts
+	_ "github.com/firesteel/firesteel/worker/executorinit" // what Native.command starts
 	"github.com/firesteel/firesteel/worker/programs"
 )
 
@@ -29,38 +28,38 @@ type Native struct {
 
 // command returns the command line and environment of a native executor. The program is there until
 // release is called.
-func (n *Native) command(ctx context.Context, store *programs.Store, cfg CommandConfig) (
-	line CommandLine, release func(), err error) {
+func (n *Native) command(p *preparation, store *programs.Store) (line CommandLine, release func(), err error) {
 	line = CommandLine{Path: "/proc/self/exe", Args: []string{"clusterd", "executor"},
-		Env: nativeEnvironment(cfg, n.Identity.Env())}
+		Env: p.nativeEnvironment(n.Identity.Env())}
 	if n.Program == nil {
 		return line, func() {}, nil
 	}
-	line.Path, release, err = store.Get(ctx, *n.Program, n.fetchProgram)
+	line.Path, release, err = store.Get(p.ctx, *n.Program, n.fetchProgram)
 	line.Args = []string{"firesteel-executor"} // not the path: all users see this, and could read the program
 	return line, release, err
 }
 
-// jobCommand returns the command line and environment of a job's driver, which starts in dir.
-func (r *driverRun) jobCommand(dir string, runAs *account.Account) CommandLine {
-	env := nativeEnvironment(r.cfg.commandConfig("", "", runAs), r.spec.Job().Env())
-	return CommandLine{Path: "/proc/self/exe", Args: []string{"clusterd", "driver"}, Env: append(env, "TMPDIR="+dir)}
+// jobCommand returns the command line and environment of a job's driver.
+func (p *preparation) jobCommand() CommandLine {
+	env := append(p.nativeEnvironment(p.driver.spec.Job().Env()), "TMPDIR="+p.dir)
+	return CommandLine{Path: "/proc/self/exe", Args: []string{"clusterd", "driver"}, Env: env}
 }
 
 // jobFailed reports whether an exit code is that of a job that has ended and must not be started again.
 func (r *driverRun) jobFailed(code int) bool { return r.spec.Job != nil && code == detached.ExitFailed }
 
-// nativeEnvironment returns the worker's environment without its secrets, with the account's variables
-// and the one with the identity of the process.
-func nativeEnvironment(cfg CommandConfig, identity string) []string {
-	env := cfg.inherited()
+// nativeEnvironment returns the worker's environment without its secrets, with the variables of the account
+// and the steps, and the variable with the identity of the process.
+func (p *preparation) nativeEnvironment(identity string) []string {
+	env := p.commandConfig().inherited()
 	for _, name := range []string{processtag.Variable, token.Variable, auth.SecretVariable} {
 		delete(env, name)
 	}
 	maps.DeleteFunc(env, func(name, _ string) bool { return strings.HasPrefix(name, "_SPARK_SSL_") })
-	if len(cfg.LocalDirs) > 0 {
-		env["SPARK_EXECUTOR_DIRS"] = strings.Join(cfg.LocalDirs, ":") // as Spark's executors have it
+	if len(p.localDirs) > 0 {
+		env["SPARK_EXECUTOR_DIRS"] = strings.Join(p.localDirs, ":") // as Spark's executors have it
 	}
+	maps.Copy(env, p.command.Environment)
 	list := append(env.List(), identity)
 	slices.Sort(list)
 	return list

@@ -63,7 +63,7 @@ func (r *executorRun) withRequirements(dir string) (ExecutorSpec, error) {
 	}
 	_, err := r.cfg.activate(r.entry.ctx, &spec.Command, pythonUser{
 		requirements: text, name: spec.Key().String(), use: spec.AppID, dir: dir, owner: spec.Owner,
-		home: spec.SparkHome, memoryMiB: spec.MemoryMiB, runAs: r.runAs, log: r.log,
+		home: spec.SparkHome, memoryMiB: spec.MemoryMiB, runAs: r.prep.runAs, log: r.log,
 		values: driverspec.RequirementsValues(spec.Command.Environment),
 	})
 	if errors.Is(err, pyenv.ErrInstall) {
@@ -89,7 +89,7 @@ func (r *driverRun) withRequirements(spec DriverSpec, dir string) (DriverSpec, e
 	values := driverspec.RequirementsValues(properties)
 	env, err := r.cfg.activate(r.ctx, c, pythonUser{
 		requirements: text, name: spec.RunID, use: spec.RunID, dir: dir, owner: spec.Owner, home: spec.SparkHome,
-		memoryMiB: spec.MemoryMiB, runAs: r.runAs, log: r.log, values: values,
+		memoryMiB: spec.MemoryMiB, runAs: r.prep.runAs, log: r.log, values: values,
 	})
 	if err != nil {
 		return spec, err

@@ -115,7 +115,11 @@ func makePrivate(parent, prefix string) (string, error) {
 
 // makeDriverScratch makes directories of its own for a driver that runs as another account: it cannot
 // write to those of the worker, which Spark's drivers use directly.
-func makeDriverScratch(cfg *DriversConfig, runAs *account.Account, log *slog.Logger) (dirs []string, err error) {
+func makeDriverScratch(p *preparation) error {
+	if p.runAs == nil {
+		return nil
+	}
+	cfg := p.driver.cfg
 	var errs []error
 	for _, parent := range cfg.LocalDirs {
 		dir, err := makePrivate(parent, scratchPrefix)
@@ -123,20 +127,33 @@ func makeDriverScratch(cfg *DriversConfig, runAs *account.Account, log *slog.Log
 			err = cfg.WorkRecords.AddScratch(dir)
 		}
 		if err == nil {
-			err = runAs.Give(dir)
+			err = p.runAs.Give(dir)
 		}
 		if err != nil {
-			log.Warn("local directory not usable", "dir", parent, "error", err)
+			p.log.Warn("local directory not usable", "dir", parent, "error", err)
 			errs = append(errs, err)
 			continue
 		}
-		dirs = append(dirs, dir)
+		p.localDirs = append(p.localDirs, dir)
 	}
-	if len(dirs) == 0 {
-		return nil, fmt.Errorf("no local directory can be used, set SPARK_LOCAL_DIRS to writable ones (%s): %w",
+	if len(p.localDirs) == 0 {
+		return fmt.Errorf("no local directory can be used, set SPARK_LOCAL_DIRS to writable ones (%s): %w",
 			strings.Join(cfg.LocalDirs, ","), errors.Join(errs...))
 	}
-	return dirs, nil
+	return nil
+}
+
+func removeDriverScratch(p *preparation) (err error) {
+	for _, dir := range p.localDirs {
+		err = errors.Join(err, os.RemoveAll(dir))
+	}
+	return err
+}
+
+// shareAppScratch gives an executor the directories of its application, which outlive it.
+func shareAppScratch(p *preparation) (err error) {
+	p.localDirs, err = p.executor.scratch.forApp(p.executor.spec.AppID, p.runAs)
+	return err
 }
 
 // forApp returns the application's directories and makes them on first use. A disk that hangs

@@ -1,0 +1,115 @@
+package launch
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+
+	"github.com/firesteel/firesteel/internal/driverspec"
+	"github.com/firesteel/firesteel/worker/account"
+	"github.com/firesteel/firesteel/worker/resources"
+)
+
+// step is one part of the preparation of a process.
+type step struct {
+	kinds processKind // to which it applies
+	// prepare has the file permissions of the process's account, unless asWorker is set, because the submitter
+	// chooses the files that are read. It is repeated in the same directory if the agent is replaced before
+	// the process has started, but not for a restart or an adoption.
+	prepare  func(*preparation) error
+	asWorker bool
+	// cleanUp may be nil. It is called with the worker's permissions after the last exit or a failed launch.
+	// An adopted process has only those results of prepare that its processNote restores.
+	cleanUp func(*preparation) error
+}
+
+// steps prepare every executor and driver, in this order. They clean up in reverse order.
+var steps = []step{
+	{kinds: jvms, prepare: findSecret, asWorker: true},
+	{kinds: executors, prepare: shareAppScratch, asWorker: true},
+	{kinds: sparkDrivers, prepare: makeDriverScratch, asWorker: true, cleanUp: removeDriverScratch},
+	{kinds: jvms, prepare: writeResources},
+}
+
+// processKind is a set of kinds of processes.
+type processKind uint8
+
+const (
+	sparkExecutor processKind = 1 << iota
+	taskExecutor
+	sparkDriver
+	server
+	jobDriver
+
+	executors    = sparkExecutor | taskExecutor
+	sparkDrivers = sparkDriver | server
+	jvms         = sparkExecutor | sparkDrivers
+)
+
+// preparation is what the steps know of a process, and what they have made for it.
+type preparation struct {
+	ctx      context.Context // ends when the process has to
+	cfg      *Config
+	log      *slog.Logger
+	kind     processKind
+	driver   *driverRun   // nil for an executor
+	executor *executorRun // nil for a driver
+
+	name               string // for people
+	owner, ownerSecret string // see DriverSpec
+	sparkHome          string
+	memoryMiB          int
+	resources          map[string][]string
+	runAs              *account.Account
+	dir                string // the working directory; "" until it exists
+
+	// command begins as the submitted one. Processes without a JVM get only its environment.
+	command                        driverspec.Command
+	secret, resourcesFile, userJar string
+	localDirs                      []string
+}
+
+// prepare runs the steps until one fails.
+func (p *preparation) prepare() error {
+	for _, s := range steps {
+		if s.kinds&p.kind == 0 {
+			continue
+		}
+		runAs := p.runAs
+		if s.asWorker {
+			runAs = nil
+		}
+		if err := runAs.Do(func() error { return s.prepare(p) }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// cleanUp removes what the steps have made, including steps that have failed or were not reached.
+func (p *preparation) cleanUp() {
+	for _, s := range slices.Backward(steps) {
+		if s.kinds&p.kind != 0 && s.cleanUp != nil && p.dir != "" {
+			if err := s.cleanUp(p); err != nil {
+				p.log.Warn("files of process not removed", "error", err)
+			}
+		}
+	}
+}
+
+// commandConfig returns what the worker adds to the prepared command.
+func (p *preparation) commandConfig() CommandConfig {
+	cfg := p.cfg.commandConfig(p.resourcesFile, p.secret, p.runAs)
+	cfg.LocalDirs = p.localDirs
+	return cfg
+}
+
+// writeResources writes the addresses of the GPUs and other resources that are assigned to the process.
+func writeResources(p *preparation) (err error) {
+	component := resources.ExecutorComponent
+	if p.driver != nil {
+		component = resources.DriverComponent
+	}
+	p.resourcesFile, err = resources.WriteFile(p.dir, component, p.resources)
+	return err
+}
