@@ -11,9 +11,6 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/driverspec"
 	"github.com/firesteel/firesteel/internal/util/delay"
-	"github.com/firesteel/firesteel/spark/auth"
-	"github.com/firesteel/firesteel/worker/account"
-	"github.com/firesteel/firesteel/worker/fetch"
 	"github.com/firesteel/firesteel/worker/process"
 	"github.com/firesteel/firesteel/worker/workdir"
 )
@@ -143,30 +140,15 @@ func (r *driverRun) prepare(context.Context, DriverSpec) (runOnce func() (code i
 	}
 	var line CommandLine
 	if err = p.prepare(); err == nil && p.kind != jobDriver {
-		err = p.runAs.Do(func() error { line, err = r.fetchAndBuild(dir, p.runAs); return err })
-	}
-	if err == nil && p.userJar != "" && r.cfg.WorkRecords != nil {
-		if err := r.cfg.WorkRecords.RecordFetched(r.spec.RunID, p.userJar); err != nil {
-			r.log.Warn("fetched file not recorded, it stays longer", "file", p.userJar, "error", err)
-		}
+		err = p.runAs.Do(func() error { line, err = r.build(dir); return err })
 	}
 	return func() (int, error) { return r.runProcess(line) }, err
 }
 
-// fetchAndBuild fetches the driver's jar or program into dir and returns its command line.
-func (r *driverRun) fetchAndBuild(dir string, runAs *account.Account) (line CommandLine, err error) {
+// build returns the driver's command line.
+func (r *driverRun) build(dir string) (line CommandLine, err error) {
 	if r.spec, err = r.localizeUploads(dir); err != nil {
 		return line, err
-	}
-	userJar := dir // as Spark does for a driver without a jar
-	if r.spec.Resource != "" {
-		home := func() (fetch.Home, error) { return r.fetchHome(runAs) }
-		ctx := fetch.WithHome(auth.ForUser(r.ctx, r.spec.Owner), home)
-		userJar, err = r.cfg.Fetch(ctx, r.spec.Resource, dir, sparkProperties(r.spec.Command.JavaOpts))
-		if err != nil {
-			return line, err
-		}
-		r.prep.userJar = userJar
 	}
 	spec, err := r.spec.withUIFilter(dir)
 	if err != nil {
@@ -181,7 +163,7 @@ func (r *driverRun) fetchAndBuild(dir string, runAs *account.Account) (line Comm
 	if spec, err = spec.withService(dir); err != nil {
 		return line, err
 	}
-	return DriverCommandLine(spec, userJar, r.prep.commandConfig())
+	return DriverCommandLine(spec, r.prep.userJar, r.prep.commandConfig())
 }
 
 // supervise runs the driver's process. A supervised driver is restarted until it exits with 0 or

@@ -29,6 +29,7 @@ var steps = []step{
 	{kinds: executors, prepare: shareAppScratch, asWorker: true},
 	{kinds: sparkDrivers, prepare: makeDriverScratch, asWorker: true, cleanUp: removeDriverScratch},
 	{kinds: jvms, prepare: writeResources},
+	{kinds: sparkDrivers, prepare: fetchApplication},
 }
 
 // processKind is a set of kinds of processes.
