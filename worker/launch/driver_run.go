@@ -11,6 +11,7 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/driverspec"
 	"github.com/firesteel/firesteel/internal/util/delay"
+	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/worker/process"
 	"github.com/firesteel/firesteel/worker/workdir"
 )
@@ -44,7 +45,6 @@ const (
 func (r *driverRun) run() DriverReport {
 	r.prep = r.newPreparation()
 	code, err := r.prepareAndRun()
-	r.removeUploads()
 	r.prep.cleanUp()
 	cause := context.Cause(r.ctx)
 	switch {
@@ -147,9 +147,7 @@ func (r *driverRun) prepare(context.Context, DriverSpec) (runOnce func() (code i
 
 // build returns the driver's command line.
 func (r *driverRun) build(dir string) (line CommandLine, err error) {
-	if r.spec, err = r.localizeUploads(dir); err != nil {
-		return line, err
-	}
+	r.spec.Command = messages.Command(r.prep.command)
 	spec, err := r.spec.withUIFilter(dir)
 	if err != nil {
 		return line, err

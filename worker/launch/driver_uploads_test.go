@@ -3,6 +3,7 @@ package launch
 import (
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -26,27 +27,22 @@ func TestUploadsBecomeLocalFiles(t *testing.T) {
 		_, err := io.WriteString(w, stored[runID+digest])
 		return err
 	}
-	r := &driverRun{ctx: t.Context(), spec: driverSpec(t), cfg: &DriversConfig{Config: Config{WorkDir: t.TempDir()},
-		Fetch: fetch.New(fetch.Config{ReadUpload: read}).Fetch}}
+	s, cfg, dir := driverSpec(t), DriversConfig{Fetch: fetch.New(fetch.Config{ReadUpload: read}).Fetch}, t.TempDir()
 	app := upload("app", "app.jar")
 	files := "spark.files=" + upload("1", "a%20b.txt") + ",hdfs://nn/c," + upload("2", "stdout")
-	r.spec.RunID, r.spec.Resource = "driver-1", app
-	r.spec.Command.JavaOpts = []string{"-Dspark.jars=" + app, "-D" + files,
+	s.RunID, s.Resource = "driver-1", app
+	s.Command.JavaOpts = []string{"-Dspark.jars=" + app, "-D" + files,
 		"-Dspark.archives=" + upload("3", "env.tgz#env")}
-	r.spec.Command.Arguments = []string{"--conf", files, app}
-	dir := filepath.Join(r.cfg.WorkDir, r.spec.RunID)
-	if err := os.Mkdir(dir, 0o700); err != nil {
-		t.Fatal(err)
-	}
-	spec, err := r.localizeUploads(dir)
-	if err != nil {
+	s.Command.Arguments = submitArguments("--conf", files, app)
+	p := preparationOf(t, s, cfg, dir)
+	if err := errors.Join(fetchApplication(p), localizeUploads(p)); err != nil {
 		t.Fatal(err)
 	}
 	const local = "spark.files=file:DIR/.uploads/6b86b273ff34fce1/a%20b.txt,hdfs://nn/c," +
 		"file:DIR/.uploads/d4735e3a265e16ee/stdout"
 	want := "DIR/app.jar -Dspark.jars=file:DIR/app.jar -D" + local +
 		" -Dspark.archives=file:DIR/.uploads/4e07408562bedb8b/env.tgz#env --conf " + local + " " + app
-	got := strings.Join(slices.Concat([]string{spec.Resource}, spec.Command.JavaOpts, spec.Command.Arguments), " ")
+	got := strings.Join(slices.Concat([]string{p.userJar}, p.command.JavaOpts, p.command.Arguments[3:]), " ")
 	if got = strings.ReplaceAll(got, dir, "DIR"); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
@@ -56,12 +52,13 @@ func TestUploadsBecomeLocalFiles(t *testing.T) {
 	if _, err := os.Lstat(filepath.Join(dir, "stdout")); err == nil {
 		t.Error("a file has taken the place of the log")
 	}
-	r.removeUploads()
+	p.cleanUp()
 	if _, err := os.Stat(filepath.Join(dir, uploadsDir)); err == nil {
 		t.Error("the copies are left")
 	}
-	r.spec.RunID = "driver-2" // gets other bytes
-	if _, err := r.localizeUploads(t.TempDir()); err == nil || !strings.Contains(err.Error(), "checksum") {
+	s.RunID = "driver-2" // gets other bytes
+	if err := localizeUploads(preparationOf(t, s, cfg, t.TempDir())); err == nil ||
+		!strings.Contains(err.Error(), "checksum") {
 		t.Errorf("corrupt content: %v", err)
 	}
 }

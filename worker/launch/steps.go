@@ -30,6 +30,7 @@ var steps = []step{
 	{kinds: sparkDrivers, prepare: makeDriverScratch, asWorker: true, cleanUp: removeDriverScratch},
 	{kinds: jvms, prepare: writeResources},
 	{kinds: sparkDrivers, prepare: fetchApplication},
+	{kinds: sparkDrivers, prepare: localizeUploads, cleanUp: removeUploads},
 }
 
 // processKind is a set of kinds of processes.
