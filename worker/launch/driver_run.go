@@ -147,11 +147,8 @@ func (r *driverRun) prepare(context.Context, DriverSpec) (runOnce func() (code i
 
 // build returns the driver's command line.
 func (r *driverRun) build(dir string) (line CommandLine, err error) {
-	r.spec.Command = messages.Command(r.prep.command)
-	spec, err := r.spec.withUIFilter(dir)
-	if err != nil {
-		return line, err
-	}
+	spec := r.spec
+	spec.Command = messages.Command(r.prep.command)
 	if spec, err = r.withDependencies(spec, dir); err != nil {
 		return line, err
 	}

@@ -3,9 +3,12 @@ package launch
 import (
 	"context"
 	"log/slog"
+	"os"
+	"path/filepath"
 	"slices"
 
 	"github.com/firesteel/firesteel/internal/driverspec"
+	"github.com/firesteel/firesteel/internal/jars"
 	"github.com/firesteel/firesteel/worker/account"
 	"github.com/firesteel/firesteel/worker/resources"
 )
@@ -31,6 +34,7 @@ var steps = []step{
 	{kinds: jvms, prepare: writeResources},
 	{kinds: sparkDrivers, prepare: fetchApplication},
 	{kinds: sparkDrivers, prepare: localizeUploads, cleanUp: removeUploads},
+	{kinds: sparkDrivers, prepare: addUIFilter},
 }
 
 // processKind is a set of kinds of processes.
@@ -104,6 +108,13 @@ func (p *preparation) commandConfig() CommandConfig {
 	cfg := p.cfg.commandConfig(p.resourcesFile, p.secret, p.runAs)
 	cfg.LocalDirs = p.localDirs
 	return cfg
+}
+
+// addJar writes an embedded jar into the directory of the process, and appends it to the class path.
+func (p *preparation) addJar(name string, jar jars.Jar) error {
+	path := filepath.Join(p.dir, name)
+	p.command.AddJar(path)
+	return os.WriteFile(path, jar.Bytes(), 0o600)
 }
 
 // writeResources writes the addresses of the GPUs and other resources that are assigned to the process.

@@ -22,20 +22,21 @@ func TestUIFilter(t *testing.T) {
 		{},
 	} {
 		spec := DriverSpec{UIToken: c.token, Command: messages.Command{JavaOpts: []string{"-D" + key + "=" + c.own},
-			Arguments: []string{"--conf", key + "=" + c.own, "etl.py"}}}
-		got, err := spec.withUIFilter(t.TempDir())
-		if err != nil || sparkProperties(got.Command.JavaOpts)[key] != c.want ||
-			!slices.Contains(got.Command.Arguments, key+"="+c.want) {
-			t.Errorf("%+v: %+v, %v", c, got.Command, err)
+			Arguments: submitArguments("--conf", key+"="+c.own, "etl.py")}}
+		got := preparationOf(t, spec, DriversConfig{}, t.TempDir())
+		err := addUIFilter(got)
+		if err != nil || !slices.Equal(got.command.JavaOpts, []string{"-D" + key + "=" + c.want}) ||
+			!slices.Contains(got.command.Arguments, key+"="+c.want) {
+			t.Errorf("%+v: %+v, %v", c, got.command, err)
 		}
 		if c.want != jars.UIFilter.Class {
 			continue
 		}
-		if jar, err := os.ReadFile(got.Command.ClassPath[0]); !bytes.Equal(jar, jars.UIFilter.Bytes()) ||
-			got.Command.Environment[uifilter.Variable] != c.token {
-			t.Errorf("no filter or no token: %+v, %v", got.Command, err)
+		if jar, err := os.ReadFile(got.command.ClassPath[0]); !bytes.Equal(jar, jars.UIFilter.Bytes()) ||
+			got.command.Environment[uifilter.Variable] != c.token {
+			t.Errorf("no filter or no token: %+v, %v", got.command, err)
 		}
-		if spec.Command.Environment != nil || spec.Command.Arguments[1] != key+"="+c.own {
+		if spec.Command.Environment != nil || spec.Command.Arguments[4] != key+"="+c.own {
 			t.Errorf("the spec that the worker's pages show has changed: %+v", spec.Command)
 		}
 	}
