@@ -35,6 +35,7 @@ var steps = []step{
 	{kinds: sparkDrivers, prepare: fetchApplication},
 	{kinds: sparkDrivers, prepare: localizeUploads, cleanUp: removeUploads},
 	{kinds: sparkDrivers, prepare: addUIFilter},
+	{kinds: sparkDrivers, prepare: unpackArchives},
 }
 
 // processKind is a set of kinds of processes.

@@ -1,0 +1,77 @@
+package launch
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/url"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/util/redact"
+	"github.com/firesteel/firesteel/internal/util/unpack"
+)
+
+// archiveLimits bound what one archive of a driver can expand to.
+var archiveLimits = unpack.Limits{Bytes: 64 << 30, Files: 2_000_000}
+
+// unpackArchives unpacks spark.archives into the driver's directory.
+func unpackArchives(p *preparation) error {
+	for _, archive := range config.SplitList(p.command.Get("spark.archives")) {
+		if err := p.unpackArchive(archive); err != nil {
+			return fmt.Errorf("failed to unpack archive %s: %w", redact.URL(archive), err)
+		}
+	}
+	return nil
+}
+
+// unpackArchive unpacks URL#NAME to NAME, as YARN does before it starts a driver. Spark unpacks it only
+// when the SparkContext starts, and into another directory.
+func (p *preparation) unpackArchive(archive string) error {
+	resource, alias, _ := strings.Cut(archive, "#")
+	path, local := resource, true
+	if u, err := url.Parse(resource); err == nil && u.Scheme != "" {
+		path, local = u.Path, u.Scheme == "file" || u.Scheme == "local"
+	}
+	if alias == "" && strings.ContainsAny(path, "*?[{") {
+		return nil // a glob, which only Spark expands
+	}
+	if unescaped, err := url.PathUnescape(alias); err == nil {
+		alias = unescaped
+	}
+	name := filepath.Clean(cmp.Or(alias, filepath.Base(path)))
+	if !filepath.IsLocal(name) || name == "." || name == "stdout" || name == "stderr" {
+		return fmt.Errorf("invalid directory name %q; choose another after the #", name)
+	}
+	dest := filepath.Join(p.dir, name)
+	if info, err := os.Lstat(dest); err == nil {
+		if info.IsDir() || alias == "" {
+			return nil // unpacked before the worker's agent restarted, or the archive is the application's jar
+		}
+		return fmt.Errorf("the driver's directory already has a file %q; choose another name after the #", name)
+	}
+	staging := filepath.Join(p.dir, ".firesteel-archive")
+	if err := errors.Join(os.RemoveAll(staging), os.MkdirAll(filepath.Join(staging, "fetched"), 0o700)); err != nil {
+		return err
+	}
+	defer os.RemoveAll(staging) // otherwise it is deleted with the driver's directory
+	var err error
+	if !local {
+		path, err = p.fetch(resource, filepath.Join(staging, "fetched"))
+	} else if !filepath.IsAbs(path) {
+		path = filepath.Join(p.dir, path)
+	}
+	if err != nil {
+		return err
+	}
+	unpacked := filepath.Join(staging, "unpacked")
+	if err := unpack.File(p.ctx, path, unpacked, archiveLimits); err != nil {
+		return err
+	}
+	if err := os.MkdirAll(filepath.Dir(dest), 0o755); err != nil {
+		return err
+	}
+	return os.Rename(unpacked, dest)
+}
