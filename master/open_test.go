@@ -4,26 +4,22 @@ import (
 	"context"
 	"errors"
 	"iter"
-	"math/rand/v2"
 	"net"
 	"path/filepath"
-	"strconv"
-	"sync"
 	"testing"
 	"time"
 
-	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/chaos/proc"
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/fsmtest"
+	"github.com/firesteel/firesteel/internal/testcluster"
 	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/firesteel/firesteel/raftnode"
 )
 
 func testConfig(t *testing.T, id, dir string) Config {
 	t.Helper()
-	host, anyPort := "127.0.0.1", 0
-	spark, err := config.LoadMaster(config.MasterFlags{Host: &host, Port: &anyPort, WebUIPort: &anyPort,
-		RESTPort: &anyPort}, config.Env{})
+	spark, err := testcluster.SparkSettings()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -60,21 +56,16 @@ func openOne(t *testing.T, change ...func(*Config)) *Master {
 // openThree starts a cluster of three.
 func openThree(t *testing.T, change ...func(*Config)) []*Master {
 	t.Helper()
-	dir := t.TempDir()
-	ports := freePorts(t, 3)
-	var join []string
-	for _, p := range ports {
-		join = append(join, net.JoinHostPort("127.0.0.1", strconv.Itoa(p)))
-	}
-	var out []*Master
-	for i, p := range ports {
-		cfg := testConfig(t, "m"+strconv.Itoa(i+1), dir)
-		cfg.BootstrapExpect, cfg.GossipPort, cfg.Join = 3, p, join
+	c := newCluster(t, 3, func(cfg *Config) {
+		cfg.RPCPort = 0
 		for _, f := range change {
-			f(&cfg)
+			f(cfg)
 		}
-		out = append(out, open(t, cfg))
+	})
+	if err := c.Start(c.IDs()...); err != nil {
+		t.Fatal(err)
 	}
+	out := c.Masters()
 	leaderOf(t, out)
 	for _, m := range out {
 		eventually(t, m, "it knows the others", func(*fsm.State) bool {
@@ -85,46 +76,29 @@ func openThree(t *testing.T, change ...func(*Config)) []*Master {
 	return out
 }
 
-// The ports given to tests lie below those that Linux takes for outgoing connections, and none is
-// given twice, so a master that comes back finds its own free.
-var givenPorts = struct {
-	sync.Mutex
-	all map[int]bool
-}{all: map[int]bool{}}
-
-// freePorts finds ports that are free for TCP and UDP.
-func freePorts(t *testing.T, n int) (out []int) {
+// newCluster configures n masters that expect a cluster of three. They are closed when the test ends.
+func newCluster(t *testing.T, n int, change func(*Config)) *testcluster.Cluster[Config, *Master] {
 	t.Helper()
-	givenPorts.Lock()
-	defer givenPorts.Unlock()
-	for range 1000 {
-		if len(out) == n {
-			return out
-		}
-		port := 10_000 + rand.IntN(8_000)
-		if givenPorts.all[port] || !isFree(port) {
-			continue
-		}
-		givenPorts.all[port] = true
-		out = append(out, port)
+	c, err := testcluster.New(t.TempDir(), n, func(m testcluster.Member) Config {
+		cfg := testConfig(t, m.ID, filepath.Dir(m.DataDir))
+		cfg.BootstrapExpect, cfg.RPCPort, cfg.GossipPort, cfg.Join = 3, m.RPCPort, m.GossipPort, m.Join
+		change(&cfg)
+		return cfg
+	}, func(cfg Config) (*Master, error) { return open(t, cfg), nil })
+	if err != nil {
+		t.Fatal(err)
 	}
-	t.Fatal("no free ports")
-	return nil
+	return c
 }
 
-func isFree(port int) bool {
-	addr := net.JoinHostPort("127.0.0.1", strconv.Itoa(port))
-	tcp, err := net.Listen("tcp", addr)
+// freePorts finds ports that are free for TCP and UDP, and stay so while a master restarts.
+func freePorts(t *testing.T, n int) []int {
+	t.Helper()
+	ports, err := proc.Ports(n)
 	if err != nil {
-		return false
+		t.Fatal(err)
 	}
-	defer tcp.Close()
-	udp, err := net.ListenPacket("udp", addr)
-	if err != nil {
-		return false
-	}
-	defer udp.Close()
-	return true
+	return ports
 }
 
 // leads waits until a master has begun its term as the leader.

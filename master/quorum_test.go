@@ -15,6 +15,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/fsmtest"
+	"github.com/firesteel/firesteel/internal/testcluster"
 	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/firesteel/firesteel/master/quorum"
 	"github.com/firesteel/firesteel/membership"
@@ -29,7 +30,7 @@ import (
 // masterSet is a cluster to which masters are added by name.
 type masterSet struct {
 	t       *testing.T
-	dir     string
+	cluster *testcluster.Cluster[Config, *Master]
 	configs map[string]Config
 	open    map[string]*Master
 	exits   chan string // "id code" of processes that would have ended
@@ -38,11 +39,7 @@ type masterSet struct {
 // newMasterSet starts m1, m2 and m3.
 func newMasterSet(t *testing.T) *masterSet {
 	t.Helper()
-	s := &masterSet{t: t, dir: t.TempDir(), configs: map[string]Config{}, open: map[string]*Master{},
-		exits: make(chan string, 16)}
-	for i, port := range freePorts(t, 3) {
-		s.add("m"+strconv.Itoa(i+1), port)
-	}
+	s := stoppedMasterSet(t, 3)
 	for id := range s.configs {
 		s.start(id)
 	}
@@ -57,43 +54,35 @@ func newMasterSet(t *testing.T) *masterSet {
 	return s
 }
 
-// add prepares a master; it joins by the gossip of m1 to m3.
-func (s *masterSet) add(id string, gossipPort int) {
-	cfg := testConfig(s.t, id, s.dir)
-	cfg.BootstrapExpect, cfg.GossipPort = 3, gossipPort
-	cfg.Profile = "normal" // leaders that change all the time begin to count again
-	cfg.RPCPort = freePorts(s.t, 1)[0]
-	cfg.Exit = func(code int) { s.exits <- fmt.Sprint(id, " ", code) }
-	s.configs[id] = cfg
+// stoppedMasterSet configures m1 to mN.
+func stoppedMasterSet(t *testing.T, n int) *masterSet {
+	t.Helper()
+	exits := make(chan string, 16)
+	c := newCluster(t, n, func(cfg *Config) {
+		cfg.Profile = "normal" // leaders that change all the time begin to count again
+		cfg.Exit = func(code int) { exits <- fmt.Sprint(cfg.ID, " ", code) }
+	})
+	return &masterSet{t: t, cluster: c, configs: c.Configs, open: c.Running, exits: exits}
 }
 
-func (s *masterSet) start(id string) *Master {
+func (s *masterSet) check(err error) {
 	s.t.Helper()
-	cfg := s.configs[id]
-	for _, o := range s.configs {
-		if o.GossipPort != 0 {
-			cfg.Join = append(cfg.Join, net.JoinHostPort("127.0.0.1", strconv.Itoa(o.GossipPort)))
-		}
-	}
-	s.open[id] = open(s.t, cfg)
-	return s.open[id]
-}
-
-func (s *masterSet) stop(id string) {
-	s.t.Helper()
-	m := s.open[id]
-	delete(s.open, id)
-	if err := m.Close(); err != nil {
+	if err != nil {
 		s.t.Fatal(err)
 	}
 }
 
-func (s *masterSet) all() (all []*Master) {
-	for _, m := range s.open {
-		all = append(all, m)
-	}
-	return all
+// add prepares a master; it joins by the gossip of m1 to m3.
+func (s *masterSet) add(id string, gossipPort int) { s.check(s.cluster.Add(id, gossipPort)) }
+
+func (s *masterSet) start(id string) *Master {
+	s.check(s.cluster.Start(id))
+	return s.open[id]
 }
+
+func (s *masterSet) stop(id string) { s.check(s.cluster.Stop(id)) }
+
+func (s *masterSet) all() []*Master { return s.cluster.Masters() }
 
 func (s *masterSet) any() *Master { return s.all()[0] }
 
@@ -202,8 +191,7 @@ func TestMasterIsReplaced(t *testing.T) {
 // masters, and it outlives the first one.
 func TestMastersGrowAndShrink(t *testing.T) {
 	t.Parallel()
-	s := &masterSet{t: t, dir: t.TempDir(), configs: map[string]Config{}, open: map[string]*Master{},
-		exits: make(chan string, 16)}
+	s := stoppedMasterSet(t, 0)
 	ports := freePorts(t, 3)
 	add := func(id string, port, expect int) {
 		s.add(id, port)

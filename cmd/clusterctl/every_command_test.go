@@ -62,7 +62,7 @@ func TestEveryCommand(t *testing.T) {
 	}
 	testscript.Run(t, testscript.Params{Dir: dir, Deadline: time.Now().Add(8 * patience), ContinueOnError: true,
 		Setup: func(env *testscript.Env) error {
-			c := &testCluster{dir: env.WorkDir, ctx: t.Context(), logged: make(logSignal, 1)}
+			c := &testCluster{dir: env.WorkDir, ctx: t.Context()}
 			env.Values[clusterKey{}] = c
 			env.Defer(c.close)
 			return nil

@@ -79,7 +79,7 @@ func runReleasedScripts(t *testing.T, dir string, variables, programs map[string
 		Deadline: time.Now().Add(8 * patience),
 		Dir:      dir,
 		Setup: func(env *testscript.Env) error {
-			c := &testCluster{dir: env.WorkDir, ctx: t.Context(), logged: make(logSignal, 1)}
+			c := &testCluster{dir: env.WorkDir, ctx: t.Context()}
 			env.Values[clusterKey{}] = c
 			env.Defer(c.close)
 			for name, value := range variables {
@@ -106,8 +106,7 @@ func startUpgradedCluster(ts *testscript.TestScript, clusterd, clusterctl string
 	c := of(ts)
 	startCluster(ts, false, append(args, "upgraded")) // for its configurations
 	c.close()
-	clear(c.masters)
-	for _, cfg := range c.configs {
+	for _, cfg := range c.masters.Configs {
 		ts.Check(os.RemoveAll(cfg.DataDir))
 		cmd := exec.Command(clusterd, "master", "--id", cfg.ID, "--data-dir", cfg.DataDir, "--host", "127.0.0.1",
 			"--port", "0", "--webui-port", "0", "--rest-port", "0", "--rpc-port", strconv.Itoa(cfg.RPCPort),
@@ -121,9 +120,7 @@ func startUpgradedCluster(ts *testscript.TestScript, clusterd, clusterctl string
 		until(ts, false, []string{`"clusterId": "\w`, clusterctl, "status", "-o", "json", "-a", ts.Getenv(master)})
 	}
 	c.close()
-	for i := range c.configs {
-		c.start(ts, i)
-	}
+	ts.Check(c.masters.Start(c.masters.IDs()...))
 	c.leader(ts)
 }
 

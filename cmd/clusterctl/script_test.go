@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -18,8 +17,7 @@ import (
 	"time"
 
 	chaosclient "github.com/firesteel/firesteel/chaos/client"
-	"github.com/firesteel/firesteel/chaos/proc"
-	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/testcluster"
 	server "github.com/firesteel/firesteel/master"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/spark/rpcenv"
@@ -44,7 +42,7 @@ func TestScripts(t *testing.T) {
 		Deadline: time.Now().Add(8 * patience),
 		Dir:      filepath.Join("testdata", "script"),
 		Setup: func(env *testscript.Env) error {
-			env.Values[clusterKey{}] = &testCluster{dir: env.WorkDir, ctx: t.Context(), logged: make(logSignal, 1)}
+			env.Values[clusterKey{}] = &testCluster{dir: env.WorkDir, ctx: t.Context()}
 			env.Defer(func() { env.Values[clusterKey{}].(*testCluster).close() })
 			return nil
 		},
@@ -64,24 +62,11 @@ type clusterKey struct{}
 type testCluster struct {
 	ctx     context.Context
 	dir     string
-	configs []server.Config
-	masters []*server.Master // nil: stopped
+	masters *testcluster.Cluster[server.Config, *server.Master] // nil before the command cluster
 	workers map[string]*simWorker
 	apps    map[string]*testApp
-	logged  logSignal // of all masters
 
 	followers []*exec.Cmd
-}
-
-// logSignal is a log that drops its lines, and signals that there were some.
-type logSignal chan struct{}
-
-func (s logSignal) Write(line []byte) (int, error) {
-	select {
-	case s <- struct{}{}:
-	default:
-	}
-	return len(line), nil
 }
 
 type testApp struct {
@@ -103,10 +88,8 @@ func (c *testCluster) close() {
 	for _, w := range c.workers {
 		w.close()
 	}
-	for _, m := range c.masters {
-		if m != nil {
-			_ = m.Close()
-		}
+	if c.masters != nil {
+		_ = c.masters.Close()
 	}
 }
 
@@ -114,84 +97,62 @@ func (c *testCluster) close() {
 func startCluster(ts *testscript.TestScript, _ bool, args []string) {
 	c := of(ts)
 	c.close()
-	c.workers, c.apps, c.masters, c.configs = map[string]*simWorker{}, map[string]*testApp{}, nil, nil
-	ports, err := proc.Ports(6)
-	ts.Check(err)
-	var join, addresses []string
+	c.workers, c.apps = map[string]*simWorker{}, map[string]*testApp{}
 	secure := newSecurity(ts, args)
-	for _, p := range ports[:3] {
-		join = append(join, net.JoinHostPort("127.0.0.1", strconv.Itoa(p)))
-	}
-	name := strings.Join(append([]string{"cluster"}, args...), "-")
-	for i, p := range ports[:3] {
-		id := "m" + strconv.Itoa(i+1)
-		host, anyPort := "127.0.0.1", 0
-		spark, err := config.LoadMaster(config.MasterFlags{Host: &host, Port: &anyPort, WebUIPort: &anyPort,
-			RESTPort: &anyPort}, config.Env{})
+	var addresses []string
+	var err error
+	dir := filepath.Join(c.dir, strings.Join(append([]string{"cluster"}, args...), "-"))
+	c.masters, err = testcluster.New(dir, 3, func(m testcluster.Member) server.Config {
+		spark, err := testcluster.SparkSettings()
 		ts.Check(err)
+		addresses = append(addresses, testcluster.Address(m.RPCPort))
+		ts.Setenv(strings.ToUpper(m.ID), testcluster.Address(m.RPCPort))
 		// The long timeouts of the wan profile keep the leader in place on a busy machine.
-		c.configs = append(c.configs, server.Config{
-			ID: id, DataDir: filepath.Join(c.dir, name, id), Spark: spark, RPCPort: ports[3+i], GossipPort: p,
-			BootstrapExpect: 3, Join: join, Profile: "wan", DiskReserve: -1,
-			Logger: slog.New(slog.NewTextHandler(c.logged, nil)), Exit: func(int) {},
-		})
-		c.configs[i].Credentials = secure.credentials(ts, id, c.configs[i].DataDir)
-		c.masters = append(c.masters, nil)
-		addresses = append(addresses, net.JoinHostPort(host, strconv.Itoa(ports[3+i])))
-		ts.Setenv("M"+strconv.Itoa(i+1), addresses[i])
-		c.start(ts, i)
-	}
+		return server.Config{
+			ID: m.ID, DataDir: m.DataDir, Spark: spark, RPCPort: m.RPCPort, GossipPort: m.GossipPort,
+			BootstrapExpect: 3, Join: m.Join, Profile: "wan", DiskReserve: -1, Exit: func(int) {},
+			Logger: slog.New(slog.DiscardHandler), Credentials: secure.credentials(ts, m.ID, m.DataDir),
+		}
+	}, func(cfg server.Config) (*server.Master, error) { return server.Open(c.ctx, cfg) })
+	ts.Check(err)
 	ts.Setenv("CLUSTERCTL_ADDRESS", strings.Join(addresses, ","))
+	ts.Check(c.masters.Start(c.masters.IDs()...))
 	c.leader(ts)
 }
 
-func (c *testCluster) start(ts *testscript.TestScript, i int) {
-	m, err := server.Open(c.ctx, c.configs[i])
+// leader waits until one of the masters leads, and returns its ID.
+func (c *testCluster) leader(ts *testscript.TestScript) string { return c.awaitLeading(ts, true) }
+
+// awaitLeading waits until a master leads, or until none does.
+func (c *testCluster) awaitLeading(ts *testscript.TestScript, want bool) string {
+	ctx, cancel := context.WithTimeout(c.ctx, patience)
+	defer cancel()
+	id, err := c.masters.AwaitLeader(ctx, want)
 	ts.Check(err)
-	c.masters[i] = m
+	return id
 }
 
-// leader waits until one of the masters leads.
-func (c *testCluster) leader(ts *testscript.TestScript) int { return c.awaitLeading(ts, true) }
-
-// awaitLeading waits until a master leads, or until none does, and returns its index or -1.
-func (c *testCluster) awaitLeading(ts *testscript.TestScript, want bool) int {
-	for late := time.After(patience); ; {
-		i := slices.IndexFunc(c.masters, func(m *server.Master) bool { return m != nil && m.Leading() })
-		if (i >= 0) == want {
-			return i
-		}
-		select {
-		case <-c.logged: // a master logs when it has begun or ceased to lead
-		case <-late:
-			ts.Fatalf("a master leads: %t, want %t", !want, want)
-		}
-	}
-}
-
-// which finds a master by "leader", "follower" or its id.
-func (c *testCluster) which(ts *testscript.TestScript, word string) int {
+// which returns the ID of a master, given as "leader", "follower" or its ID.
+func (c *testCluster) which(ts *testscript.TestScript, word string) string {
 	switch word {
 	case "leader":
 		return c.leader(ts)
 	case "follower":
 		l := c.leader(ts)
-		return slices.IndexFunc(c.masters, func(m *server.Master) bool { return m != nil && m != c.masters[l] })
+		other := func(id string) bool { return id == l || c.masters.Running[id] == nil }
+		return slices.DeleteFunc(c.masters.IDs(), other)[0]
 	}
-	return slices.IndexFunc(c.configs, func(cfg server.Config) bool { return cfg.ID == word })
+	return word
 }
 
 // stopmaster leader|follower|ID
 func stopMaster(ts *testscript.TestScript, _ bool, args []string) {
-	c := of(ts)
-	i := c.which(ts, args[0])
-	ts.Check(c.masters[i].Close())
-	c.masters[i] = nil
+	ts.Check(of(ts).masters.Stop(of(ts).which(ts, args[0])))
 }
 
 // startmaster ID
 func startMaster(ts *testscript.TestScript, _ bool, args []string) {
-	of(ts).start(ts, of(ts).which(ts, args[0]))
+	ts.Check(of(ts).masters.Start(args[0]))
 }
 
 // worker ID...: starts workers, and waits until they are registered.
@@ -204,7 +165,7 @@ func startWorker(ts *testscript.TestScript, _ bool, args []string) {
 	}
 	ctx, cancel := context.WithTimeout(c.ctx, patience)
 	defer cancel()
-	ts.Check(c.masters[c.leader(ts)].WaitWorkers(ctx, len(c.workers)))
+	ts.Check(c.masters.Running[c.leader(ts)].WaitWorkers(ctx, len(c.workers)))
 }
 
 // leaves WORKER: its process ends in order.
@@ -236,10 +197,8 @@ func startApp(ts *testscript.TestScript, _ bool, args []string) {
 	ts.Check(err)
 	c.apps[args[0]] = a
 	var masters []string
-	for _, m := range c.masters {
-		if m != nil {
-			masters = append(masters, strings.TrimPrefix(m.URL(), "spark://"))
-		}
+	for _, m := range c.masters.Masters() {
+		masters = append(masters, strings.TrimPrefix(m.URL(), "spark://"))
 	}
 	ctx, cancel := context.WithTimeout(c.ctx, patience)
 	defer cancel()
