@@ -62,7 +62,7 @@ func (r Relay) Serve(ctx context.Context, plain net.Listener) {
 				r.Log.Debug("connection to server rejected", "from", conn.RemoteAddr().String(), "error", err)
 				return
 			}
-			join(conn, server)
+			Join(conn, server)
 		})
 	}
 }
@@ -96,8 +96,8 @@ func proof(conn *authority.Conn, token string) ([]byte, error) {
 	return mac.Sum(nil), err
 }
 
-// join copies in both directions until either ends, and closes both connections.
-func join(a, b net.Conn) {
+// Join copies in both directions until either ends, and closes both connections.
+func Join(a, b net.Conn) {
 	var copies sync.WaitGroup
 	for _, pair := range [][2]net.Conn{{a, b}, {b, a}} {
 		copies.Go(func() {

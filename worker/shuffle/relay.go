@@ -4,12 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"net"
 	"sync"
 	"time"
 
+	"github.com/firesteel/firesteel/internal/servicerelay"
 	"github.com/firesteel/firesteel/spark/auth"
 )
 
@@ -87,17 +87,8 @@ func (r *Relay) serve(conn net.Conn) {
 		r.deps.Log.Warn("shuffle service not reached", "error", err)
 		return
 	}
-	defer service.Close()
 	defer context.AfterFunc(r.ctx, func() { service.Close() })()
-	answered := make(chan struct{})
-	go func() {
-		defer close(answered)
-		_, _ = io.Copy(client, service)
-		conn.Close()
-	}()
-	_, _ = io.Copy(service, client)
-	service.Close()
-	<-answered
+	servicerelay.Join(client, service)
 }
 
 // check refuses a user who asks for the shuffle files of another one's application. The name that a
