@@ -8,10 +8,10 @@ package fsm
 func (d *Driver) Shape() Shape {
 	s := Shape{Build: d.Build, Cores: max(d.Cores, 1), MemoryMB: d.MemoryMB, Resources: d.Needs,
 		Labels: d.Admission.Labels}
-	if d.Job != nil {
+	if d.Workload() == WorkloadJob {
 		s.MemoryMB += d.Job.TaskMemoryMB
 	}
-	if d.Service != nil || d.Uploads != nil {
+	if d.Workload() == WorkloadServer || d.Uploads != nil {
 		s.Labels = append([]string{firesteelWorkerLabel}, s.Labels...) // it sorts before all valid labels
 	}
 	return s

@@ -24,7 +24,7 @@ func SessionHash(session string) []byte {
 // driverKey returns the key by which a live application is found by its driver. That of a session
 // begins with NUL and has no port, so it is never that of an address.
 func driverKey(a *App) []byte {
-	if a.Native() {
+	if a.Workload() == WorkloadNative {
 		return append([]byte{0}, a.Session...)
 	}
 	return addressKey(a.DriverHost, a.DriverPort)
@@ -136,7 +136,7 @@ func (t *txn) endedWithSession(session []byte) (*App, bool) {
 // checkNative returns an error for each native application that is not as RegisterNative makes them.
 func (s *State) checkNative() (errs []error) {
 	for a := range s.Apps() {
-		if !a.Native() {
+		if a.Workload() != WorkloadNative {
 			continue
 		}
 		at, ok := s.AppOfSession(a.Session)

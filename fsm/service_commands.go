@@ -41,7 +41,7 @@ type ReportService struct {
 func (c *ReportService) apply(t *txn) (any, *Refusal) {
 	d, ok := t.run(c.ID, c.WorkerID)
 	switch {
-	case !ok || d.Service == nil || d.State != DriverRunning:
+	case !ok || d.Workload() != WorkloadServer || d.State != DriverRunning:
 		return nil, &Refusal{CodeUnknownDriver, RefusalUnknownService}
 	case c.Port < 0 || c.Port > math.MaxUint16:
 		return nil, &Refusal{CodeInvalid, RefusalInvalidService}
@@ -78,7 +78,7 @@ func (c *AssignSpare) apply(t *txn) (any, *Refusal) {
 		return nil, refusal
 	}
 	d, ok := t.driver(c.ID)
-	if !ok || d.Service == nil {
+	if !ok || d.Workload() != WorkloadServer {
 		return nil, &Refusal{CodeUnknownDriver, RefusalUnknownService}
 	}
 	next := c.Admission
@@ -178,7 +178,7 @@ type WithdrawService struct {
 func (c *WithdrawService) apply(t *txn) (any, *Refusal) {
 	d, ok := t.driver(c.ID)
 	switch {
-	case !ok || d.Service == nil:
+	case !ok || d.Workload() != WorkloadServer:
 		return nil, &Refusal{CodeUnknownDriver, RefusalUnknownService}
 	case c.Reason == "" || len(c.Reason) > MaxServiceText:
 		return nil, &Refusal{CodeInvalid, RefusalInvalidService}

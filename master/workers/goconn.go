@@ -111,7 +111,7 @@ func (c *goWorkerConn) KillExecutor(k fsm.ExecutorKey) {
 
 // LaunchDriver implements dispatch.Conn.
 func (c *goWorkerConn) LaunchDriver(d *fsm.Driver) {
-	native := releases.IsNative(d.Build)
+	native := d.Workload() == fsm.WorkloadJob
 	if c.nameAfterDriver && !native {
 		d = namedAfterDriver(d)
 	}

@@ -95,7 +95,7 @@ var ErrNotReady = errors.New("the server is not running")
 // server's worker.
 func (m *Manager) Dial(ctx context.Context, server Server) (net.Conn, error) {
 	d, ok := m.deps.State().Driver(server.ID)
-	if !ok || d.Service == nil || !ready(d) {
+	if !ok || d.Workload() != fsm.WorkloadServer || !ready(d) {
 		return nil, fmt.Errorf("connect to %s: %w", server.ID, ErrNotReady)
 	}
 	host := d.WorkerAddr[:strings.LastIndexByte(d.WorkerAddr, ':')]
