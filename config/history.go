@@ -12,6 +12,7 @@ const (
 	keyEventLogDir        = "spark.firesteel.eventLog.dir"
 	keyHistoryMemory      = "spark.firesteel.history.memory"
 	keyHistoryIdle        = "spark.firesteel.history.idleTimeout"
+	keyHistoryOwners      = "spark.firesteel.history.trustedOwners"
 	keyWorkerEventLogSize = "spark.firesteel.worker.eventLog.maxSize"
 )
 
@@ -20,6 +21,8 @@ type History struct {
 	EventLogDir string // URI of the shared directory; "" if there is none
 	MemoryMiB   int    // heap of a History Server
 	IdleTimeout time.Duration
+	// TrustedOwners has the comma-separated accounts that may own the event log of any application.
+	TrustedOwners string
 }
 
 func (r *reader) history() History {
@@ -28,7 +31,7 @@ func (r *reader) history() History {
 	if memory < leastMiB || memory > mostMiB {
 		r.refuse(keyHistoryMemory, strconv.FormatInt(memory, 10)+"m", "The value should be between 256m and 1t.")
 	}
-	return History{EventLogDir: r.eventLogDir(), MemoryMiB: int(memory),
+	return History{EventLogDir: r.eventLogDir(), MemoryMiB: int(memory), TrustedOwners: r.str("", keyHistoryOwners),
 		IdleTimeout: r.between(time.Second, 7*24*time.Hour, 15*time.Minute, keyHistoryIdle)}
 }
 

@@ -2,8 +2,9 @@
 // on demand, one for each owner and Spark release, and has it load an application's event log from the
 // application's directory or from the masters' file store.
 //
-// The server runs under the account of the application's owner, so it reads only what the owner can read,
-// and a forged event log harms no other account. Package proxy checks who may see the application.
+// The server runs under the account of the application's owner, so it reads only what the owner can read.
+// A forged event log can run code in it, so it loads only logs of trusted accounts, see logOwners. Package
+// proxy checks who may see the application.
 package historyserver
 
 import (

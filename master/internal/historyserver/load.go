@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"io"
 	"net/url"
+	"slices"
 	"strconv"
 	"time"
 
+	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/eventlog"
 	"github.com/firesteel/firesteel/internal/util/delay"
@@ -158,8 +160,9 @@ func (h *History) fromStore(ctx context.Context, s services.Server, a *fsm.App, 
 }
 
 func (h *History) fromDirectory(ctx context.Context, s services.Server, a *fsm.App) error {
+	open := append([]string{"open", keyOf(a), a.ID, eventlog.BaseName(a.ID), a.EventLogDir}, h.logOwners(a)...)
 	for {
-		err := h.call(ctx, s, nil, "open", keyOf(a), a.ID, eventlog.BaseName(a.ID), a.EventLogDir)
+		err := h.call(ctx, s, nil, open...)
 		if err == nil {
 			return nil
 		}
@@ -172,6 +175,18 @@ func (h *History) fromDirectory(ctx context.Context, s services.Server, a *fsm.A
 		}
 		return err
 	}
+}
+
+// logOwners returns the accounts, besides the server's, that may own an application's log. A client-mode
+// driver writes as the account that it has reported; a false report harms only its own owner's server.
+// On HDFS, a driver can also write as its owner's Kerberos principal.
+func (h *History) logOwners(a *fsm.App) []string {
+	owners := []string{a.User}
+	if u, err := url.Parse(a.EventLogDir); err == nil && u.Scheme != "" && u.Scheme != "file" {
+		owners = append(owners, a.Owner)
+	}
+	owners = slices.DeleteFunc(owners, func(name string) bool { return name == "" || name == "*" })
+	return append(owners, config.SplitList(h.deps.Settings.TrustedOwners)...)
 }
 
 // endOf returns how a server has ended; nil if it is still running.

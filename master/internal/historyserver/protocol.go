@@ -18,10 +18,11 @@ import (
 // It sends a line of URL-encoded words: the server's token, the command, a key that identifies the
 // application, and arguments.
 //
-//	has KEY                    is the application loaded?
-//	open KEY APP-ID NAME DIR   load it from the log with the base name NAME in the directory with the URI DIR
-//	put KEY APP-ID NAME SIZE   the same from a zip file of SIZE bytes, which follows the line
-//	serve KEY                  the rest of the connection is HTTP to the application's History Server
+//	has KEY                             is the application loaded?
+//	open KEY APP-ID NAME DIR OWNER...   load it from the log with the base name NAME in the directory with
+//	                                    the URI DIR, if that belongs to the server's account or to an OWNER
+//	put KEY APP-ID NAME SIZE            the same from a zip file of SIZE bytes, which follows the line
+//	serve KEY                           the rest of the connection is HTTP to the application's History Server
 //
 // The reply is a line: "ok", "missing", or "error" and a text.
 
