@@ -45,13 +45,21 @@ func Read(pid int) Reading {
 	for _, thread := range threads {
 		name, _ := os.ReadFile(dir + thread.Name() + "/comm") // empty if the thread has exited
 		switch name := strings.TrimSpace(string(name)); {
-		case strings.HasPrefix(name, sparkTask):
+		case hasPrefix(name, sparkTask):
 			return Reading{Known: true, Busy: true, Linger: sparkLinger}
 		case name == nativeBusy, name == nativeIdle:
 			return Reading{Known: true, Busy: name == nativeBusy, Linger: nativeLinger}
-		case strings.HasPrefix(name, sparkRPC):
+		case hasPrefix(name, sparkRPC):
 			r = Reading{Known: true, Linger: sparkLinger}
 		}
 	}
 	return r
+}
+
+// hasPrefix reports whether a thread's full name may begin with prefix. From Java 26, the JVM shortens a
+// long name by replacing its middle with ".." (JDK-8368124).
+func hasPrefix(name, prefix string) bool {
+	const minHead = 6
+	head, _, shortened := strings.Cut(name, "..")
+	return strings.HasPrefix(name, prefix) || shortened && len(head) >= minHead && strings.HasPrefix(prefix, head)
 }

@@ -36,3 +36,14 @@ func TestMarkerShowsTasks(t *testing.T) {
 		t.Errorf("a process that does not exist shows %+v", r)
 	}
 }
+
+func TestShortenedNames(t *testing.T) {
+	for name, task := range map[string]bool{
+		"Executor task l": true, "Executo..TID 7)": true, "Executor ta..12": true, "executo..beater": false,
+		"Ex..cutor": false, "dispatc..loop-0": false,
+	} {
+		if hasPrefix(name, sparkTask) != task {
+			t.Errorf("%q is a task thread: %v", name, !task)
+		}
+	}
+}
