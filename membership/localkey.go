@@ -10,6 +10,8 @@ import (
 	"os/user"
 	"path/filepath"
 	"sync"
+
+	"github.com/firesteel/firesteel/internal/util/trusted"
 )
 
 // Without a key the library decodes packets of any sender, and a few malformed bytes can end the
@@ -42,6 +44,9 @@ func userKey() ([]byte, error) {
 func loadOrCreateKey(dir string) ([]byte, error) {
 	folder := filepath.Join(dir, "firesteel")
 	path := filepath.Join(folder, "loopback-gossip.key")
+	if err := trusted.Check(path); err != nil {
+		return nil, fmt.Errorf("read the loopback gossip key: %w", err)
+	}
 	key, err := LoadKeyFile(path)
 	if !errors.Is(err, fs.ErrNotExist) {
 		return key, err

@@ -6,6 +6,7 @@ import (
 	"errors"
 
 	"github.com/firesteel/firesteel/internal/util/diskspace"
+	"github.com/firesteel/firesteel/internal/util/trusted"
 	"github.com/firesteel/firesteel/worker/cleanup"
 	"github.com/firesteel/firesteel/worker/guard"
 	"github.com/firesteel/firesteel/worker/launch"
@@ -18,6 +19,9 @@ import (
 func (w *Worker) openWorkDir() error {
 	if err := workdir.Prepare(w.cfg.Spark.WorkDir); err != nil {
 		return err
+	}
+	if err := trusted.CheckPrivate(w.cfg.Spark.WorkDir); err != nil {
+		w.log.Warn("other accounts can tamper with the work directory", "error", err)
 	}
 	guardConfig := guard.Config{Logger: w.log}
 	records, err := w.openRecords()

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/util/trusted"
 )
 
 // devDir returns the directory for the cluster's data, a temporary one if dir is "", and a function
@@ -18,6 +19,9 @@ import (
 func devDir(dir string) (string, func(), error) {
 	if dir != "" {
 		abs, err := filepath.Abs(dir)
+		if err == nil {
+			err = trusted.CheckEntries(abs)
+		}
 		return abs, func() {}, err
 	}
 	dir, err := os.MkdirTemp("", "firesteel-dev-")
@@ -32,6 +36,11 @@ func devDir(dir string) (string, func(), error) {
 }
 
 var errNoSpark = errors.New("no Spark found: install it (pip install pyspark), or set --spark-home or SPARK_HOME")
+
+// findPySpark prints the directory of the installed package. With -c, Python would first search the
+// current directory, which other accounts may be able to write to.
+const findPySpark = "import sys; sys.path = [p for p in sys.path if p]; " +
+	"import pyspark, os; print(os.path.dirname(pyspark.__file__))"
 
 // devHomes returns the Spark homes that are named, else the first that is found: SPARK_HOME, the
 // home of spark-submit in PATH, an installed pyspark package.
@@ -51,8 +60,7 @@ func devHomes(ctx context.Context, named []string) ([]string, error) {
 		if python == "" {
 			continue
 		}
-		out, err := exec.CommandContext(ctx, python, "-c",
-			"import pyspark, os; print(os.path.dirname(pyspark.__file__))").Output()
+		out, err := exec.CommandContext(ctx, python, "-c", findPySpark).Output()
 		if home := strings.TrimSpace(string(out)); err == nil && hasJars(home) {
 			return []string{home}, nil
 		}

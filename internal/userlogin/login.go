@@ -15,6 +15,7 @@ import (
 
 	"github.com/firesteel/firesteel/internal/util/atomicfile"
 	"github.com/firesteel/firesteel/internal/util/textfile"
+	"github.com/firesteel/firesteel/internal/util/trusted"
 	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/security/authority"
 	"github.com/firesteel/firesteel/security/token"
@@ -109,6 +110,9 @@ func Read() (l Login, err error) {
 	if err != nil {
 		return l, nil //nolint:nilerr // without a home there is no login
 	}
+	if err := trusted.Check(path); err != nil {
+		return l, fmt.Errorf("read the login: %w", err)
+	}
 	text, err := textfile.Read(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return l, nil
@@ -129,7 +133,7 @@ func Write(l Login) (path string, err error) {
 	}
 	text, err := json.MarshalIndent(l, "", "  ")
 	if err == nil {
-		err = os.MkdirAll(filepath.Dir(path), 0o700)
+		err = trusted.MkdirAll(filepath.Dir(path), 0o700)
 	}
 	if err == nil {
 		err = atomicfile.Write(path, append(text, '\n'), 0o600)

@@ -13,6 +13,7 @@ import (
 	"syscall"
 
 	"github.com/firesteel/firesteel/internal/util/atomicfile"
+	"github.com/firesteel/firesteel/internal/util/trusted"
 )
 
 // Files in the directory of a machine's credentials. Both are readable by their owner only.
@@ -197,7 +198,7 @@ func readSecret(path string) ([]byte, error) {
 func (c *Credentials) Store(dir string) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+	if err := trusted.MkdirAll(dir, 0o700); err != nil {
 		return fmt.Errorf("store this host's credentials: %w", err)
 	}
 	if err := c.current.Load().save(dir); err != nil {

@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/internal/util/atomicfile"
+	"github.com/firesteel/firesteel/internal/util/trusted"
 	"github.com/firesteel/firesteel/internal/util/units"
 )
 
@@ -104,6 +105,9 @@ func (s *Store) Get(
 		return "", nil, err
 	}
 	name := hex.EncodeToString(p.SHA256)
+	if err := trusted.Check(filepath.Join(s.cfg.Dir, name)); err != nil { // its owner could swap a verified program
+		return "", nil, err
+	}
 	e := s.use(name)
 	release = sync.OnceFunc(func() { s.release(name, e) })
 	select {
@@ -239,7 +243,7 @@ func (p Program) compare(size int64, sum []byte) error {
 func (s *Store) fetch(
 	ctx context.Context, path string, p Program, fetch func(ctx context.Context, w io.Writer) error,
 ) (err error) {
-	if err := os.MkdirAll(s.cfg.Dir, 0o711); err != nil { // its names are hashes, which need not be listed
+	if err := trusted.MkdirAll(s.cfg.Dir, 0o711); err != nil { // its names are hashes, which need not be listed
 		return fmt.Errorf("create the directory for driver programs: %w", err)
 	}
 	s.makeRoom(p.Size)

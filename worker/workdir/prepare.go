@@ -6,18 +6,24 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/firesteel/firesteel/internal/util/trusted"
 )
 
 // ErrUnusable is returned for a work directory that cannot be made or written to.
 var ErrUnusable = errors.New("work directory cannot be used")
 
-// Prepare makes the work directory if it is missing, and checks that it is writable.
+// Prepare makes the work directory if it is missing, and checks that it is writable and that no
+// other account has planted it or its records.
 func Prepare(dir string) error {
 	if !filepath.IsAbs(dir) {
 		return fmt.Errorf("%w: %q is not an absolute path", ErrUnusable, dir)
 	}
-	if err := os.MkdirAll(dir, 0o755); err != nil {
+	if err := trusted.MkdirAll(dir, 0o755); err != nil {
 		return fmt.Errorf("%w: %w; choose another with -d or SPARK_WORKER_DIR", ErrUnusable, err)
+	}
+	if err := trusted.Check(filepath.Join(dir, recordsDir)); err != nil {
+		return fmt.Errorf("%w: %w", ErrUnusable, err)
 	}
 	probe, err := os.CreateTemp(dir, ".writable-*")
 	if err != nil {

@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/firesteel/firesteel/internal/util/trusted"
 )
 
 // recordsDir contains the records, below a work directory.
@@ -47,7 +49,7 @@ type origin struct {
 func Open(work, worker string, log *slog.Logger) (*Records, error) {
 	r := &Records{work: work, incarnation: rand.Text(), log: cmp.Or(log, slog.Default()), uses: map[string]time.Time{}}
 	for _, d := range []string{r.path("workers"), r.path("dirs"), r.path("trash")} {
-		if err := os.MkdirAll(d, 0o755); err != nil {
+		if err := trusted.MkdirAll(d, 0o755); err != nil {
 			return nil, fmt.Errorf("prepare records in the work directory: %w", err)
 		}
 	}

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/firesteel/firesteel/internal/util/trusted"
 )
 
 // Kind is what a directory is for.
@@ -31,13 +33,13 @@ type directoryRecord struct {
 }
 
 // Claim takes <work>/<name> into use, and makes it if it does not exist. A directory that was not
-// made by a worker is used as well, but never cleaned up.
+// made by a worker is used as well, unless another account has planted it, but never cleaned up.
 func (r *Records) Claim(kind Kind, name string) (string, error) {
 	dir := filepath.Join(r.work, name)
 	turn, err := lockFile(r.path("lock"), unix.LOCK_SH)
 	if errors.Is(err, fs.ErrNotExist) { // the whole work directory was removed: continue without records
 		r.log.Warn("records of the work directory are gone, new directories are not cleaned up", "dir", r.work)
-		return dir, os.MkdirAll(dir, 0o755)
+		return dir, trusted.MkdirAll(dir, 0o755)
 	}
 	if err != nil {
 		return dir, fmt.Errorf("use directory %s: %w", dir, err)
@@ -71,6 +73,9 @@ func (r *Records) makeDir(kind Kind, name string) (ours, fresh bool, err error) 
 			err = fmt.Errorf("%s is not a directory", dir)
 		}
 		_, ours := r.ownership(name)
+		if err == nil && !ours {
+			err = trusted.Check(dir)
+		}
 		return ours, false, err
 	}
 	if err != nil {

@@ -5,9 +5,12 @@ package datadir
 import (
 	"errors"
 	"fmt"
+	"log/slog"
 	"os"
 	"syscall"
 	"time"
+
+	"github.com/firesteel/firesteel/internal/util/trusted"
 )
 
 // ErrInUse means that another process holds a data directory.
@@ -18,7 +21,14 @@ const lockTimeout = 200 * time.Millisecond
 
 // Lock keeps other processes out of an existing directory until the file that it returns is closed
 // or the process ends. Where the file system cannot lock directories, it succeeds without a lock.
+// It rejects a directory that another account has planted, or has planted files in.
 func Lock(dir string) (*os.File, error) {
+	if err := trusted.CheckEntries(dir); err != nil {
+		return nil, fmt.Errorf("check the data directory: %w", err)
+	}
+	if err := trusted.CheckPrivate(dir); err != nil {
+		slog.Warn("other accounts can tamper with the data directory", "error", err)
+	}
 	f, err := os.Open(dir)
 	if err != nil {
 		return nil, fmt.Errorf("lock the data directory: %w", err)

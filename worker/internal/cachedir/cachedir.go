@@ -4,6 +4,7 @@
 package cachedir
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,10 +12,10 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"syscall"
 	"time"
 
 	"github.com/firesteel/firesteel/internal/util/delay"
+	"github.com/firesteel/firesteel/internal/util/trusted"
 	"golang.org/x/sys/unix"
 )
 
@@ -26,7 +27,7 @@ var ErrLocked = errors.New("the lock is held")
 
 // Make creates a directory if it is missing, and checks it.
 func Make(dir string) error {
-	if err := os.MkdirAll(dir, 0o755); err != nil {
+	if err := trusted.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
 	return Check(dir)
@@ -35,25 +36,15 @@ func Make(dir string) error {
 // Check returns an error if another account can change a directory's entries, or if any account can replace
 // the directory.
 func Check(dir string) error {
-	dir, err := filepath.EvalSymlinks(dir)
-	if err != nil {
-		return err
-	}
 	info, err := os.Stat(dir)
 	if err != nil {
 		return err
 	}
-	if int(info.Sys().(*syscall.Stat_t).Uid) != os.Geteuid() || info.Mode().Perm()&0o022 != 0 {
+	if !trusted.OnlyWritableBy(info, os.Geteuid()) {
 		return fmt.Errorf("insecure directory %s: it must be owned by the worker's account, and writable by no other",
 			dir)
 	}
-	for dir != filepath.Dir(dir) {
-		dir = filepath.Dir(dir)
-		if info, err := os.Stat(dir); err == nil && info.Mode()&(0o002|fs.ModeSticky) == 0o002 {
-			return fmt.Errorf("insecure directory %s: it is world-writable; run chmod +t or chmod o-w on it", dir)
-		}
-	}
-	return nil
+	return cmp.Or(trusted.Check(dir), trusted.CheckStable(dir))
 }
 
 // TryLock locks a file, which it creates if necessary. The kernel releases the lock if the process dies.

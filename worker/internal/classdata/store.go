@@ -16,6 +16,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/firesteel/firesteel/internal/util/trusted"
 	"github.com/firesteel/firesteel/internal/util/units"
 	"github.com/firesteel/firesteel/worker/internal/cachedir"
 )
@@ -88,7 +89,7 @@ func (s *store) open(t target) (entry, error) {
 		if errors.Is(err, fs.ErrPermission) {
 			return e, err
 		}
-		if err != nil || !onlyWritableBy(info, os.Geteuid()) {
+		if err != nil || !trusted.OnlyWritableBy(info, os.Geteuid()) {
 			return e, errCorrupt
 		}
 		if st := info.Sys().(*syscall.Stat_t); name != "." {

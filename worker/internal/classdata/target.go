@@ -11,6 +11,8 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+
+	"github.com/firesteel/firesteel/internal/util/trusted"
 )
 
 const (
@@ -18,6 +20,8 @@ const (
 	layoutVersion = 1
 	// minJava is the first long-term release that archives application classes.
 	minJava = 11
+	// minLargeHeapJava is the first that archives classes without compressed pointers (JDK-8232069).
+	minLargeHeapJava = 15
 )
 
 // Home is a Spark home of the worker. Nothing in it comes from an application.
@@ -68,7 +72,7 @@ func systemJava(java string) (string, error) {
 		return "", err
 	}
 	for path := java; filepath.IsAbs(path); path = filepath.Dir(path) {
-		if info, err := os.Lstat(path); err != nil || !onlyWritableBy(info, 0) {
+		if info, err := os.Lstat(path); err != nil || !trusted.OnlyWritableBy(info, 0) {
 			break
 		}
 		if path == "/" {
@@ -76,10 +80,6 @@ func systemJava(java string) (string, error) {
 		}
 	}
 	return "", fmt.Errorf("the application's Java %s can be changed by accounts other than root", java)
-}
-
-func onlyWritableBy(info fs.FileInfo, uid int) bool {
-	return int(info.Sys().(*syscall.Stat_t).Uid) == uid && info.Mode().Perm()&0o022 == 0
 }
 
 // target identifies an archive.
@@ -95,6 +95,9 @@ func newTarget(home *Home, java string, largeHeap bool) (t target, err error) {
 	t = target{home: home, largeHeap: largeHeap}
 	if t.jdk, err = findJDK(java); err != nil {
 		return t, err
+	}
+	if largeHeap && t.jdk.major < minLargeHeapJava {
+		return t, fmt.Errorf("archives for large heaps require Java %d or later", minLargeHeapJava)
 	}
 	jars, err := expand(home.Jars)
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"io"
 	"maps"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
@@ -18,6 +19,7 @@ import (
 
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/internal/driverspec"
+	"github.com/firesteel/firesteel/internal/util/trusted"
 	"github.com/firesteel/firesteel/worker/internal/helper"
 )
 
@@ -39,6 +41,10 @@ func (c *Cache) installerEnv(e entry, worker config.Env) config.Env {
 	maps.DeleteFunc(env, func(name, _ string) bool {
 		return !installerVariable.MatchString(name) && !slices.Contains(additional, name)
 	})
+	if home, err := os.Stat(env["HOME"]); err == nil && trusted.WorldWritable(home) {
+		c.cfg.Log.Warn("installer configuration in a world-writable home directory is ignored", "dir", env["HOME"])
+		env["HOME"] = e.path("tmp")
+	}
 	// A secret that is wrapped across lines would not be recognized in the output.
 	maps.Copy(env, config.Env{"TMPDIR": e.path("tmp"), "PYTHONUNBUFFERED": "1", "UV_NO_WRAP": "1", "COLUMNS": "10000"})
 	return env

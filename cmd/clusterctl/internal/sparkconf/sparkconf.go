@@ -22,6 +22,7 @@ import (
 	"github.com/firesteel/firesteel/internal/userlogin"
 	"github.com/firesteel/firesteel/internal/util/atomicfile"
 	"github.com/firesteel/firesteel/internal/util/shell"
+	"github.com/firesteel/firesteel/internal/util/trusted"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 
@@ -75,7 +76,7 @@ func Install(s *clusterpb.SparkSettings) (Variables, error) {
 	write := func(name string, content []byte) error {
 		return atomicfile.Write(filepath.Join(dir, name), content, 0o600)
 	}
-	if err = os.MkdirAll(dir, 0o700); err == nil {
+	if err = trusted.MkdirAll(dir, 0o700); err == nil {
 		err = cmp.Or(write(markerFile, nil), write(scriptFile, script), write(settingsFile, bashSettings(s)),
 			write(defaultsFile, config.FormatProperties(s.GetProperties())))
 	}

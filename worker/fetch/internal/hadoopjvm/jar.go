@@ -11,6 +11,7 @@ import (
 
 	"github.com/firesteel/firesteel/internal/jars"
 	"github.com/firesteel/firesteel/internal/util/atomicfile"
+	"github.com/firesteel/firesteel/internal/util/trusted"
 )
 
 // Install writes the jar into dir, readable by all accounts, and returns its path. The name depends
@@ -19,6 +20,9 @@ func Install(dir string) (string, error) {
 	jar := jars.HadoopFetch.Bytes()
 	sum := sha256.Sum256(jar)
 	path := filepath.Join(dir, fmt.Sprintf(".hadoop-fetch-%x.jar", sum[:6]))
+	if err := trusted.Check(path); err != nil { // its owner could change it after the comparison
+		return "", err
+	}
 	if have, err := os.ReadFile(path); err == nil && bytes.Equal(have, jar) {
 		return path, nil
 	}

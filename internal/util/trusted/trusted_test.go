@@ -1,0 +1,50 @@
+package trusted
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"testing"
+)
+
+const other = 70123
+
+func TestPlantedEntries(t *testing.T) {
+	if os.Geteuid() != 0 {
+		t.Skip("only root can create files for other accounts")
+	}
+	t.Chdir(t.TempDir())
+	if err := errors.Join(os.Mkdir("tmp", 0o755), os.Chmod("tmp", 0o777|fs.ModeSticky),
+		os.Mkdir("open", 0o755), os.Chmod("open", 0o777), os.Mkdir("open/ours", 0o755),
+		os.Mkdir("given", 0o755), os.Chown("given", other, other),
+		os.Mkdir("tmp/ours", 0o755), os.Mkdir("tmp/theirs", 0o755), os.Chown("tmp/theirs", other, other),
+		os.Symlink("ours", "tmp/their-link"), os.Lchown("tmp/their-link", other, other),
+		os.Symlink("ours", "tmp/our-link"), os.Symlink("../tmp/theirs", "given/through"), os.Symlink("loop", "loop"),
+		os.WriteFile("file", nil, 0o600), os.Link("file", "tmp/hard")); err != nil {
+		t.Fatal(err)
+	}
+	for path, planted := range map[string]bool{
+		"tmp": false, "tmp/ours/a": false, "tmp/missing/a": false, "tmp/our-link": false, "given/a": false,
+		"open/ours": false, "loop": false, "file": false,
+		"tmp/theirs": true, "tmp/theirs/a/b": true, "tmp/their-link": true, "given/through/a": true, "tmp/hard": true,
+		"tmp/our-link/../theirs": true,
+	} {
+		if err := Check(path); errors.Is(err, ErrUntrusted) != planted || !planted && err != nil {
+			t.Errorf("%s: %v", path, err)
+		}
+	}
+	for name, err := range map[string]error{
+		"MkdirAll": MkdirAll("tmp/their-link/new", 0o755), "CheckEntries": CheckEntries("tmp"),
+		"CheckStable": CheckStable("open/ours"), "CheckPrivate": CheckPrivate("tmp"),
+	} {
+		if !errors.Is(err, ErrUntrusted) {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+	if _, err := os.Stat("tmp/ours/new"); err == nil {
+		t.Error("a directory was created through a planted link")
+	}
+	if err := errors.Join(MkdirAll("tmp/new/a", 0o755), CheckEntries("open"), CheckPrivate("tmp/ours")); err != nil {
+		t.Error(err)
+	}
+}
