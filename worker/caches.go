@@ -3,7 +3,6 @@ package worker
 import (
 	"cmp"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"time"
 
@@ -11,7 +10,6 @@ import (
 	"github.com/firesteel/firesteel/worker/internal/helper"
 	"github.com/firesteel/firesteel/worker/internal/pyenv"
 	"github.com/firesteel/firesteel/worker/launch"
-	"github.com/firesteel/firesteel/worker/process"
 	"github.com/firesteel/firesteel/worker/workdir"
 )
 
@@ -27,9 +25,7 @@ func (w *Worker) openCaches(c *launch.Config) {
 		Enabled: spark.ClassData.Enabled, Dir: cmp.Or(spark.ClassData.Dir, filepath.Join(caches, "class-data")),
 		MaxBytes: spark.ClassData.MaxBytes, Delay: classDataDelay, Log: w.log,
 		Homes: w.homes.ClassDataHomes(w.cfg.Env, w.cfg.HomeSetups),
-		Start: helper.InBackground(func(cmd *exec.Cmd) (helper.Process, error) {
-			return process.Start(w.launcher, cmd)
-		}),
+		Start: helper.InBackground(helper.With(w.launcher)),
 	})
 	python := pyenv.New(pyenv.Config{PythonEnvironments: spark.Python, Dir: filepath.Join(caches, "python"),
 		Running: w.runningDirs, Log: w.log})

@@ -20,6 +20,7 @@ import (
 	"github.com/firesteel/firesteel/internal/jars"
 	"github.com/firesteel/firesteel/worker/account"
 	"github.com/firesteel/firesteel/worker/fetch/internal/hadoopjvm"
+	"github.com/firesteel/firesteel/worker/internal/helper"
 )
 
 // HadoopHeapMiB is the heap size of the JVM that reads a file with Hadoop.
@@ -47,13 +48,13 @@ type hadoopJVM struct {
 	silence  time.Duration
 	stop     func() (exit string) // may be called repeatedly
 	detach   func() bool          // from the context
-	output   outputTail
+	output   helper.Output        // stdout and stderr
 	conf     hadoopSettings
 	response *hadoopjvm.Response
 }
 
 func openInJVM(ctx context.Context, home Home, conf hadoopSettings, req hadoopjvm.Request) (source, error) {
-	j := &hadoopJVM{silence: silenceLimit(req.Timeout), conf: conf}
+	j := &hadoopJVM{silence: silenceLimit(req.Timeout), conf: conf, output: helper.Output{Limit: 64 << 10}}
 	if err := account.AsWorker(func() error { return j.start(home) }); err != nil {
 		return source{}, fmt.Errorf("start the Hadoop JVM: %w", err)
 	}
@@ -157,10 +158,10 @@ func (j *hadoopJVM) explain(err error) error {
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		j.stop()
 		return fmt.Errorf("%w for %s (last Hadoop log message: %s)", ErrSilent, j.silence,
-			j.conf.oneLine(j.output.lastLog()))
+			j.conf.oneLine(j.lastLog()))
 	case errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE):
 		exit := j.stop()
-		return fmt.Errorf("the Hadoop JVM exited (%s): %s", exit, j.conf.oneLine(j.output.lastWords()))
+		return fmt.Errorf("the Hadoop JVM exited (%s): %s", exit, j.conf.oneLine(j.lastWords()))
 	}
 	return err
 }
@@ -176,30 +177,18 @@ func (t timedFile) Read(b []byte) (int, error) {
 	return t.file.Read(b)
 }
 
-// outputTail retains the end of the JVM's stdout and stderr. Read it after the JVM has exited.
-type outputTail struct{ text []byte }
-
-func (o *outputTail) Write(b []byte) (int, error) {
-	const limit = 64 << 10
-	o.text = append(o.text, b...)
-	if extra := len(o.text) - limit; extra > 0 {
-		o.text = slices.Delete(o.text, 0, extra)
-	}
-	return len(b), nil
-}
-
 var (
 	logLine = regexp.MustCompile(`^(INFO|WARN|ERROR) `)
 	// noise matches stack frames, and the JVM's echo of options from the environment, which may have secrets.
 	noise = regexp.MustCompile(`^\s|^WARNING: |^(NOTE: )?Picked up |^SLF4J`)
 )
 
-func (o *outputTail) lines() []string {
-	return slices.DeleteFunc(slices.Collect(strings.Lines(string(o.text))), noise.MatchString)
+func (j *hadoopJVM) lines() []string {
+	return slices.DeleteFunc(slices.Collect(strings.Lines(j.output.String())), noise.MatchString)
 }
 
-func (o *outputTail) lastLog() string {
-	for _, line := range slices.Backward(o.lines()) {
+func (j *hadoopJVM) lastLog() string {
+	for _, line := range slices.Backward(j.lines()) {
 		if logLine.MatchString(line) {
 			return line
 		}
@@ -207,7 +196,7 @@ func (o *outputTail) lastLog() string {
 	return "none"
 }
 
-func (o *outputTail) lastWords() string {
-	lines := o.lines()
+func (j *hadoopJVM) lastWords() string {
+	lines := j.lines()
 	return cmp.Or(strings.Join(lines[max(0, len(lines)-3):], " "), "no output")
 }

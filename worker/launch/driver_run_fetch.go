@@ -2,7 +2,6 @@ package launch
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"os/exec"
 	"path/filepath"
@@ -12,7 +11,6 @@ import (
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/worker/account"
 	"github.com/firesteel/firesteel/worker/fetch"
-	"github.com/firesteel/firesteel/worker/process"
 )
 
 // fetchHome returns the driver's Spark home for fetching its jar. Java, class path and environment are
@@ -26,6 +24,7 @@ func (r *driverRun) fetchHome(runAs *account.Account) (fetch.Home, error) {
 	}
 	java := line.Args[:line.Main]
 	at := slices.Index(java, "-cp")
+	limits := launchRequest{name: r.spec.RunID + "-fetch", heapMiB: max(r.spec.MemoryMiB, fetch.HadoopHeapMiB)}
 	return fetch.Home{
 		Dir: r.spec.SparkHome, Env: config.EnvOf(line.Env), WorkDir: r.cfg.WorkDir,
 		Java:      slices.Concat(java[:at], java[at+2:], r.spec.ModuleOptions),
@@ -33,40 +32,20 @@ func (r *driverRun) fetchHome(runAs *account.Account) (fetch.Home, error) {
 		Start: func(cmd *exec.Cmd, private bool) (func() string, error) {
 			line.Args = cmd.Args
 			cmd.Path, cmd.Args = line.Exec()
-			return r.startFetchJVM(cmd, fetchCredential(runAs, private))
+			cmd.SysProcAttr = &syscall.SysProcAttr{Credential: fetchCredential(runAs, private)}
+			var outOfMemory string
+			p, err := r.cfg.helperStart(limits, func(reason string) { outOfMemory = reason })(cmd)
+			if err != nil {
+				return nil, err
+			}
+			r.log.Info("fetching with Hadoop", "pid", p.PID(), "spark_home", r.spec.SparkHome)
+			return func() string {
+				if err := p.Terminate(0); err != nil {
+					r.log.Warn("Hadoop JVM not cleaned up", "error", err)
+				}
+				return cmp.Or(outOfMemory, fmt.Sprintf("exit code %d", p.ExitCode()))
+			}, nil
 		},
-	}, nil
-}
-
-// startFetchJVM starts a process like a driver: within the memory limits, and so that it ends with the
-// worker.
-func (r *driverRun) startFetchJVM(cmd *exec.Cmd, as *syscall.Credential) (stop func() (exit string), err error) {
-	memory, err := r.cfg.Memory.of(r.spec.RunID+"-fetch", max(r.spec.MemoryMiB, fetch.HadoopHeapMiB))
-	if err != nil {
-		return nil, err
-	}
-	var p *process.Process
-	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: as}
-	err = memory.group.Start(cmd.SysProcAttr, func() (pid int, err error) {
-		if p, err = process.Start(r.cfg.Launcher, cmd); err != nil {
-			return 0, err
-		}
-		return p.PID(), nil
-	})
-	if err != nil {
-		if p != nil {
-			err = errors.Join(err, p.Terminate(0))
-		}
-		return nil, errors.Join(err, memory.group.Close())
-	}
-	r.log.Info("fetching with Hadoop", "pid", p.PID(), "spark_home", r.spec.SparkHome)
-	return func() string {
-		errKill := p.Terminate(0)
-		exit := cmp.Or(memory.problem(), fmt.Sprintf("exit code %d", p.ExitCode()))
-		if err := errors.Join(errKill, memory.group.Close()); err != nil {
-			r.log.Warn("Hadoop JVM not cleaned up", "error", err)
-		}
-		return exit
 	}, nil
 }
 

@@ -1,11 +1,12 @@
 package launch
 
 import (
+	"context"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"os"
+	"os/exec"
 	"regexp"
 	"slices"
 	"strconv"
@@ -13,8 +14,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/firesteel/firesteel/worker/logs"
-	"github.com/firesteel/firesteel/worker/process"
+	"github.com/firesteel/firesteel/worker/internal/helper"
 )
 
 const (
@@ -53,7 +53,8 @@ func (c *Config) hasArgumentFiles(r launchRequest, log *slog.Logger) bool {
 	return err != nil || major >= 9
 }
 
-// javaMajor returns the feature release (8, 11, 17...) of the java of a request.
+// javaMajor returns the feature release (8, 11, 17...) of the java of a request. A submitter can
+// choose it with JAVA_HOME, so it runs with the account and the limits of the requested process.
 func (c *Config) javaMajor(r launchRequest) (int, error) {
 	info, err := os.Stat(r.line.Args[0])
 	if err != nil {
@@ -63,37 +64,21 @@ func (c *Config) javaMajor(r launchRequest) (int, error) {
 	if major, ok := javaVersions.Load(key); ok {
 		return major.(int), nil
 	}
-	output, err := c.runJavaVersion(r)
-	m := javaVersionLine.FindSubmatch(output)
+	output := &helper.Output{Limit: maxJavaOutput, Head: true}
+	cmd := &exec.Cmd{Path: key.path, Args: []string{key.path, "-version"}, Dir: r.dir, Stdout: output, Stderr: output}
+	cmd.Env = slices.DeleteFunc(slices.Clone(r.line.Env), func(variable string) bool {
+		name, _, _ := strings.Cut(variable, "=")
+		return slices.Contains(javaOptionVariables, name)
+	})
+	ctx, cancel := context.WithTimeout(context.Background(), javaVersionTimeout)
+	defer cancel()
+	err = helper.Run(ctx, c.helperStart(r, func(string) {}), cmd, nil)
+	m := javaVersionLine.FindStringSubmatch(output.String())
 	if m == nil {
 		return 0, errors.Join(err, fmt.Errorf("no version in the output of java -version: %.200q", output))
 	}
-	major, _ := strconv.Atoi(string(m[1])) // at most four digits
+	major, _ := strconv.Atoi(m[1]) // at most four digits
 	javaVersions.Store(key, major)
 	time.AfterFunc(javaVersionTTL, func() { javaVersions.Delete(key) })
 	return major, nil
-}
-
-// runJavaVersion returns the output of java -version. A submitter can choose the executable with
-// JAVA_HOME, so it runs with the account and the limits of the requested process.
-func (c *Config) runJavaVersion(r launchRequest) ([]byte, error) {
-	r.start = process.Start
-	r.line = CommandLine{Args: []string{r.line.Args[0], "-version"},
-		Env: slices.DeleteFunc(slices.Clone(r.line.Env), func(variable string) bool {
-			name, _, _ := strings.Cut(variable, "=")
-			return slices.Contains(javaOptionVariables, name)
-		})}
-	read, write, err := os.Pipe()
-	if err != nil {
-		return nil, err
-	}
-	defer read.Close()
-	p, memory, err := c.startLimited(r, &logs.Files{Stdout: write, Stderr: write})
-	_ = write.Close() // the child has its own copy
-	if err != nil {
-		return nil, err
-	}
-	deadlineErr := read.SetReadDeadline(time.Now().Add(javaVersionTimeout))
-	output, err := io.ReadAll(io.LimitReader(read, maxJavaOutput))
-	return output, errors.Join(deadlineErr, err, p.Terminate(0), memory.group.Close())
 }

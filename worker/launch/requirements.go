@@ -8,11 +8,9 @@ import (
 	"log/slog"
 	"maps"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/internal/driverspec"
@@ -23,8 +21,6 @@ import (
 	"github.com/firesteel/firesteel/worker/account"
 	"github.com/firesteel/firesteel/worker/internal/helper"
 	"github.com/firesteel/firesteel/worker/internal/pyenv"
-	"github.com/firesteel/firesteel/worker/logs"
-	"github.com/firesteel/firesteel/worker/process"
 )
 
 const (
@@ -158,32 +154,8 @@ func findPython(name, path string) (string, error) {
 
 // installerStart starts processes with the account and the memory limits of an executor or driver.
 func (c *Config) installerStart(u pythonUser) helper.Start {
-	return func(cmd *exec.Cmd) (helper.Process, error) {
-		out := cmd.Stdout.(*os.File)
-		p, memory, err := c.startLimited(launchRequest{
-			name: u.name + "-install", line: CommandLine{Args: cmd.Args, Env: cmd.Env}, dir: cmd.Dir,
-			heapMiB: max(u.memoryMiB, installerMiB), runAs: u.runAs, start: process.Start,
-		}, &logs.Files{Stdout: out, Stderr: out})
-		if err != nil {
-			return nil, err
-		}
-		return installer{p, memory, u.log}, nil
-	}
-}
-
-// installer is a process whose control group is removed by Terminate.
-type installer struct {
-	helper.Process
-	memory *memoryLimit
-	log    *slog.Logger
-}
-
-func (i installer) Terminate(grace time.Duration) error {
-	err := i.Process.Terminate(grace)
-	if problem := i.memory.problem(); problem != "" {
-		i.log.Warn("installer ran out of memory", "reason", problem)
-	}
-	return errors.Join(err, i.memory.group.Close())
+	r := launchRequest{name: u.name + "-install", heapMiB: max(u.memoryMiB, installerMiB), runAs: u.runAs}
+	return c.helperStart(r, func(reason string) { u.log.Warn("installer ran out of memory", "reason", reason) })
 }
 
 func setVariables(c *messages.Command, variables config.Env) {

@@ -1,14 +1,17 @@
 package launch
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"log/slog"
 	"os/exec"
 	"strings"
 	"syscall"
+	"time"
 
 	"github.com/firesteel/firesteel/worker/account"
+	"github.com/firesteel/firesteel/worker/internal/helper"
 	"github.com/firesteel/firesteel/worker/internal/supervisor"
 	"github.com/firesteel/firesteel/worker/logs"
 	"github.com/firesteel/firesteel/worker/process"
@@ -29,7 +32,6 @@ type launchRequest struct {
 	key        string // see ExecutorKey
 	supervised bool   // start is process.StartSupervised
 	driver     driverNote
-	kept       bool // set by Config.start, after helpers have been derived from the request
 }
 
 // child is a process of an executor or driver.
@@ -54,8 +56,9 @@ func (c *Config) start(r launchRequest, log *slog.Logger) (*child, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.kept = r.key != ""
-	p, memory, err := c.startLimited(r, files)
+	cmd := &exec.Cmd{Env: r.line.Env, Dir: r.dir, Stdout: files.Stdout, Stderr: files.Stderr}
+	cmd.Path, cmd.Args = r.line.Exec()
+	p, memory, err := c.startLimited(r, cmd, files)
 	files.CloseChildEnds() // otherwise Drain would wait for more text
 	if err != nil {
 		files.Drain()
@@ -64,17 +67,17 @@ func (c *Config) start(r launchRequest, log *slog.Logger) (*child, error) {
 	return &child{Handle: p, files: files, memory: memory}, nil
 }
 
-func (c *Config) startLimited(r launchRequest, files *logs.Files) (p process.Handle, memory *memoryLimit, err error) {
+// startLimited starts cmd within the limits of a request, and as its account unless cmd has other
+// attributes. files is nil for a helper.
+func (c *Config) startLimited(
+	r launchRequest, cmd *exec.Cmd, files *logs.Files,
+) (p process.Handle, memory *memoryLimit, err error) {
 	if memory, err = c.Memory.of(r.name, r.heapMiB); err != nil {
 		return nil, nil, err
 	}
-	attr := &syscall.SysProcAttr{Credential: r.runAs.Credential()}
-	path, args := r.line.Exec()
-	err = memory.group.Start(attr, func() (int, error) {
-		started, err := c.spawn(r, files, memory, &exec.Cmd{
-			Path: path, Args: args, Env: r.line.Env, Dir: r.dir,
-			Stdout: files.Stdout, Stderr: files.Stderr, SysProcAttr: attr,
-		})
+	cmd.SysProcAttr = cmp.Or(cmd.SysProcAttr, &syscall.SysProcAttr{Credential: r.runAs.Credential()})
+	err = memory.group.Start(cmd.SysProcAttr, func() (int, error) {
+		started, err := c.spawn(r, files, memory, cmd)
 		if err != nil {
 			return 0, err
 		}
@@ -90,10 +93,9 @@ func (c *Config) startLimited(r launchRequest, files *logs.Files) (p process.Han
 	return nil, nil, errors.Join(err, memory.group.Close())
 }
 
-// spawn starts the process of a request. Only an executor or driver itself writes to its log files and is
-// kept by the supervisor, not a helper such as java -version.
+// spawn starts the process of a request, through the supervisor if it has a key.
 func (c *Config) spawn(r launchRequest, files *logs.Files, m *memoryLimit, cmd *exec.Cmd) (process.Handle, error) {
-	if c.Supervisor == nil || !r.kept {
+	if c.Supervisor == nil || r.key == "" {
 		return r.start(c.Launcher, cmd)
 	}
 	return c.Supervisor.Start(r.key+processKey, cmd, supervisor.StartOptions{
@@ -101,6 +103,34 @@ func (c *Config) spawn(r launchRequest, files *logs.Files, m *memoryLimit, cmd *
 		Note: processNote{Dir: r.dir, Account: r.runAs, Group: m.group.Name(), Heap: m.heap, Overhead: m.overhead,
 			Driver: r.driver},
 	})
+}
+
+// helperStart starts short-lived programs with the name, account and limits of a request. They exit
+// with the agent. outOfMemory is called with the reason if the kernel has killed one.
+func (c *Config) helperStart(r launchRequest, outOfMemory func(reason string)) helper.Start {
+	r.key, r.start = "", process.Start
+	return func(cmd *exec.Cmd) (helper.Process, error) {
+		p, memory, err := c.startLimited(r, cmd, nil)
+		if err != nil {
+			return nil, err
+		}
+		return limitedHelper{p, memory, outOfMemory}, nil
+	}
+}
+
+// limitedHelper is a process whose control group is removed by Terminate.
+type limitedHelper struct {
+	helper.Process
+	memory      *memoryLimit
+	outOfMemory func(reason string)
+}
+
+func (h limitedHelper) Terminate(grace time.Duration) error {
+	err := h.Process.Terminate(grace)
+	if reason := h.memory.problem(); reason != "" {
+		h.outOfMemory(reason)
+	}
+	return errors.Join(err, h.memory.group.Close())
 }
 
 // ended is called after the process has ended. It returns why the kernel killed one of its processes;

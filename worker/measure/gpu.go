@@ -1,7 +1,6 @@
 package measure
 
 import (
-	"bytes"
 	"context"
 	"encoding/csv"
 	"errors"
@@ -10,10 +9,12 @@ import (
 	"os/exec"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"github.com/firesteel/firesteel/worker/internal/helper"
 )
 
 const (
@@ -55,12 +56,12 @@ func readGPUs(ctx context.Context, program string, addresses []string) ([]*clust
 	defer cancel()
 	cmd := exec.CommandContext(ctx, program, "--query-gpu=index,uuid,utilization.gpu,memory.used,memory.total",
 		"--format=csv,noheader,nounits")
-	out := &limitedBuffer{left: maxGPUOutput}
+	out := &helper.Output{Limit: maxGPUOutput, Head: true}
 	cmd.Stdout, cmd.WaitDelay = out, time.Second
 	if err := cmd.Run(); err != nil {
 		return nil, errors.Join(err, context.Cause(ctx))
 	}
-	return parseGPUs(&out.text, addresses)
+	return parseGPUs(strings.NewReader(out.String()), addresses)
 }
 
 // parseGPUs leaves out devices whose load is not known, such as those that are divided (MIG).
@@ -90,17 +91,4 @@ func parseGPUs(text io.Reader, addresses []string) ([]*clusterpb.GpuUsage, error
 		out = append(out, g)
 	}
 	return out, nil
-}
-
-// limitedBuffer refuses what is longer.
-type limitedBuffer struct {
-	text bytes.Buffer // not embedded: its ReadFrom has no limit
-	left int
-}
-
-func (b *limitedBuffer) Write(p []byte) (int, error) {
-	if b.left -= len(p); b.left < 0 {
-		return 0, errors.New("too much output")
-	}
-	return b.text.Write(p)
 }

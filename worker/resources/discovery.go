@@ -1,8 +1,6 @@
 package resources
 
 import (
-	"bytes"
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -16,6 +14,7 @@ import (
 
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/internal/util/textfile"
+	"github.com/firesteel/firesteel/worker/internal/helper"
 	"github.com/firesteel/firesteel/worker/process"
 )
 
@@ -138,21 +137,28 @@ func runDiscovery(ctx context.Context, req config.ResourceRequest, limit time.Du
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("timed out after %s", limit))
 	defer cancel()
-	stdout, stderr := &cappedBuffer{max: maxResourceText}, &cappedBuffer{max: 2048}
-	err := runScript(ctx, stdout, stderr, req.DiscoveryScript)
+	launcher := process.NewLauncher(nil) // for the parent death signal
+	defer launcher.Close()
+	stdout, stderr := &helper.Output{Limit: maxResourceText, Head: true}, &helper.Output{Limit: 2048}
+	run := func(cmd *exec.Cmd) error {
+		cmd.Stdout = stdout
+		return helper.Run(ctx, helper.With(launcher), cmd, stderr)
+	}
+	err := run(exec.Command(req.DiscoveryScript))
 	if errors.Is(err, syscall.ENOEXEC) { // a script without #!, which Java runs with the shell as well
-		err = runScript(ctx, stdout, stderr, "/bin/sh", req.DiscoveryScript)
+		err = run(exec.Command("/bin/sh", req.DiscoveryScript))
+	}
+	if err != nil && ctx.Err() != nil { // other errors quote the output already
+		err = fmt.Errorf("%w: %s", err, strings.TrimSpace(stderr.String()))
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%w: discovery script %s for %s: %w: %s", ErrDiscovery, req.DiscoveryScript, req.Name,
-			cmp.Or(context.Cause(ctx), err),
-			strings.TrimSpace(stderr.String()))
+		return nil, fmt.Errorf("%w: discovery script %s for %s: %w", ErrDiscovery, req.DiscoveryScript, req.Name, err)
 	}
 	var info struct {
 		Name      string      `json:"name"`
 		Addresses addressList `json:"addresses"`
 	}
-	if err := json.Unmarshal(stdout.Bytes(), &info); err != nil {
+	if err := json.Unmarshal([]byte(stdout.String()), &info); err != nil {
 		return nil, fmt.Errorf("%w: discovery script %s printed %q, not {\"name\": ..., \"addresses\": [...]}: %w",
 			ErrDiscovery, req.DiscoveryScript, shorten(stdout.String()), err)
 	}
@@ -163,39 +169,10 @@ func runDiscovery(ctx context.Context, req config.ResourceRequest, limit time.Du
 	return info.Addresses, nil
 }
 
-// runScript runs a program until it ends, until ctx ends or until this process ends. Its process
-// group is killed with it.
-func runScript(ctx context.Context, stdout, stderr io.Writer, args ...string) error {
-	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
-	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
-	cmd.WaitDelay = time.Second
-	cmd.Stdout, cmd.Stderr = stdout, stderr
-	launcher := process.NewLauncher(nil) // for the parent death signal
-	defer launcher.Close()
-	if err := launcher.Start(cmd); err != nil {
-		return err
-	}
-	return cmd.Wait()
-}
-
 func shorten(s string) string {
 	const limit = 200
 	if len(s) <= limit {
 		return s
 	}
 	return s[:limit] + "…"
-}
-
-// cappedBuffer keeps the first max bytes and drops the rest.
-type cappedBuffer struct {
-	bytes.Buffer
-	max int
-}
-
-func (b *cappedBuffer) Write(p []byte) (int, error) {
-	if room := b.max - b.Len(); room > 0 {
-		b.Buffer.Write(p[:min(room, len(p))])
-	}
-	return len(p), nil
 }

@@ -101,6 +101,8 @@ func TestDiscoverResourcesRefusals(t *testing.T) {
 			DiscoveryScript: script("o", `echo '{"name":"x","addresses":["0"]}'`)}, `expected "gpu"`},
 		"no JSON": {"", config.ResourceRequest{Name: "gpu", Amount: 1,
 			DiscoveryScript: script("n", `echo hello`)}, "hello"},
+		"endless output": {"", config.ResourceRequest{Name: "gpu", Amount: 1,
+			DiscoveryScript: script("y", `yes`)}, "exit code"},
 		"script's few": {"", config.ResourceRequest{Name: "gpu", Amount: 1,
 			DiscoveryScript: script("e", `echo '{"name":"gpu","addresses":[]}'`)}, "less than the 1"},
 	} {

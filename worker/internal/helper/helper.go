@@ -1,7 +1,9 @@
-// Package helper runs short-lived programs on behalf of a worker, such as installers and training runs.
+// Package helper runs short-lived programs on behalf of a worker, such as installers, training runs
+// and discovery scripts.
 package helper
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,11 +11,13 @@ import (
 	"os"
 	"os/exec"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/firesteel/firesteel/internal/util/redact"
+	"github.com/firesteel/firesteel/worker/process"
 	"golang.org/x/sys/unix"
 )
 
@@ -27,15 +31,15 @@ const (
 )
 
 // Process is a running program that leads its own process group.
-type Process interface {
-	PID() int
-	Exited() <-chan struct{}
-	ExitCode() int
-	Terminate(grace time.Duration) error
-}
+type Process = process.Handle
 
-// Start starts a command whose Stdout and Stderr are the same *os.File.
+// Start starts a command.
 type Start func(*exec.Cmd) (Process, error)
+
+// With returns a Start whose programs run as the worker's own account.
+func With(launcher *process.Launcher) Start {
+	return func(cmd *exec.Cmd) (Process, error) { return process.Start(launcher, cmd) }
+}
 
 // ExitError is returned for a program that exits with a code other than 0.
 type ExitError struct {
@@ -62,60 +66,61 @@ func (e *ExitError) Error() string {
 	return text
 }
 
-// Run runs a command until it exits or the context ends. It copies the output to log, which may be nil.
+// Run runs a command until it exits or the context ends, and then kills its descendants. Output for
+// which the command has no writer is copied to log, which may be nil, and quoted in an [ExitError].
 func Run(ctx context.Context, start Start, cmd *exec.Cmd, log io.Writer) error {
-	read, write, err := os.Pipe()
-	if err != nil {
-		return err
-	}
-	defer read.Close()
-	cmd.Stdout, cmd.Stderr = write, write
+	out := &Output{Limit: 8 * tailBytes, log: log}
+	cmd.Stdout, cmd.Stderr = cmp.Or[io.Writer](cmd.Stdout, out), cmp.Or[io.Writer](cmd.Stderr, out)
+	cmd.WaitDelay = drainTimeout
 	p, err := start(cmd)
-	_ = write.Close() // the child has its own copy
 	if err != nil {
 		return err
 	}
-	out, copied := &tail{log: log}, make(chan struct{})
-	go func() {
-		defer close(copied)
-		_, _ = io.Copy(out, read) // ends with an error only at the deadline
-	}()
 	select {
 	case <-p.Exited():
 	case <-ctx.Done():
 	}
-	err = errors.Join(p.Terminate(0), read.SetReadDeadline(time.Now().Add(drainTimeout)))
-	<-copied
+	err = p.Terminate(0)
 	switch {
 	case p.ExitCode() == 0:
 		return nil
 	case ctx.Err() != nil:
 		return errors.Join(context.Cause(ctx), err)
 	}
-	return &ExitError{Code: p.ExitCode(), Tail: out.String()}
+	return &ExitError{Code: p.ExitCode(), Tail: lastLines(out.String())}
 }
 
-// tail keeps the end of what is written to it.
-type tail struct {
+// Output retains the last Limit bytes that a program writes. Read it after the program has exited.
+type Output struct {
+	Limit int
+	// Head retains the first Limit bytes instead. Further output fails, which closes the program's pipe.
+	Head bool
+
 	log  io.Writer
 	text []byte
 }
 
-func (t *tail) Write(p []byte) (int, error) {
-	if t.log != nil {
-		_, _ = t.log.Write(p) // a full disk must not block the program
+func (o *Output) Write(p []byte) (int, error) {
+	if o.log != nil {
+		_, _ = o.log.Write(p) // a full disk must not block the program
 	}
-	t.text = append(t.text, p...)
-	if over := len(t.text) - 8*tailBytes; over > 0 {
-		t.text = t.text[:copy(t.text, t.text[over:])]
+	o.text = append(o.text, p...)
+	switch over := len(o.text) - o.Limit; {
+	case over > 0 && o.Head:
+		o.text = o.text[:o.Limit]
+		return len(p) - over, errors.New("too much output")
+	case over > 0:
+		o.text = slices.Delete(o.text, 0, over)
 	}
 	return len(p), nil
 }
 
-// String returns the last whole lines that fit, without the frames of Java stack traces.
-func (t *tail) String() string {
+func (o *Output) String() string { return string(o.text) }
+
+// lastLines returns the last whole lines that fit into an error, without the frames of Java stack traces.
+func lastLines(output string) string {
 	var kept strings.Builder
-	for line := range strings.Lines(redact.URLs(string(t.text))) {
+	for line := range strings.Lines(redact.URLs(output)) {
 		if !strings.HasPrefix(line, "\tat ") && strings.TrimSpace(line) != "" {
 			kept.WriteString(line)
 		}

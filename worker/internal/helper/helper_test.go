@@ -14,7 +14,7 @@ import (
 func testStart(t *testing.T) Start {
 	launcher := process.NewLauncher(nil)
 	t.Cleanup(launcher.Close)
-	return func(cmd *exec.Cmd) (Process, error) { return process.Start(launcher, cmd) }
+	return With(launcher)
 }
 
 func TestFailure(t *testing.T) {
@@ -29,6 +29,16 @@ func TestFailure(t *testing.T) {
 	}
 	if !strings.HasPrefix(log.String(), "1\n2\n") {
 		t.Errorf("the log begins with %.20q", log.String())
+	}
+}
+
+func TestOutputHeadStopsAnEndlessProgram(t *testing.T) {
+	t.Parallel()
+	out, cmd := &Output{Limit: 5, Head: true}, exec.Command("sh", "-c", "echo warning >&2; yes")
+	cmd.Stdout = out
+	exit, ok := errors.AsType[*ExitError](Run(t.Context(), testStart(t), cmd, nil))
+	if !ok || out.String() != "y\ny\ny" || !strings.HasPrefix(exit.Tail, "warning") {
+		t.Errorf("got %q, %v", out, exit)
 	}
 }
 
