@@ -96,6 +96,7 @@ spark.firesteel.worker.quarantine.max: maximum quarantine duration
 spark.firesteel.eventLog.dir: shared directory for [event logs](../user-guide/history-server.md): a path, or a file, hdfs or s3a URI
 spark.firesteel.history.idleTimeout: time without requests after which a History Server stops
 spark.firesteel.history.memory: heap size of a History Server
+spark.firesteel.history.trustedOwners: accounts that may own the event log of any application, comma-separated; * for all
 spark.firesteel.worker.eventLog.maxSize: size limit of an event log that the masters store; 0 disables these logs
 spark.firesteel.worker.isolateUsers: run each managed user under a generated Unix account if the worker is privileged
 spark.firesteel.worker.uidBase: the UID of a managed user's generated account is this plus the user's number

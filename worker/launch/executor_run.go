@@ -12,6 +12,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/driverspec"
+	"github.com/firesteel/firesteel/internal/util/trusted"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/worker/process"
 	"github.com/firesteel/firesteel/worker/workdir"
@@ -209,7 +210,7 @@ func claimDir(records *workdir.Records, kind workdir.Kind, work, name string) (s
 		return records.Claim(kind, name)
 	}
 	dir := filepath.Join(work, name)
-	return dir, os.MkdirAll(dir, 0o755)
+	return dir, trusted.MkdirAll(dir, 0o755)
 }
 
 func (r *executorRun) start() (*child, error) {

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/firesteel/firesteel/internal/util/trusted"
 	"github.com/firesteel/firesteel/worker/account"
 	"github.com/firesteel/firesteel/worker/internal/supervisor"
 	"github.com/google/uuid"
@@ -89,6 +90,9 @@ func newScratch(dirs []string, log *slog.Logger) (*scratch, error) {
 			errs = append(errs, err)
 			continue
 		}
+		if err := trusted.CheckStable(root); err != nil {
+			log.Warn("other accounts can tamper with a local directory", "error", err)
+		}
 		s.roots = append(s.roots, root)
 	}
 	if len(s.roots) == 0 {
@@ -103,7 +107,7 @@ func makePrivate(parent, prefix string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if err := os.MkdirAll(abs, 0o755); err != nil {
+	if err := trusted.MkdirAll(abs, 0o755); err != nil {
 		return "", err
 	}
 	dir := filepath.Join(abs, prefix+"-"+uuid.NewString())

@@ -15,9 +15,13 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/firesteel/firesteel/chaos/spark"
 	"github.com/firesteel/firesteel/internal/testtool"
 	"github.com/firesteel/firesteel/worker/internal/workertest"
 )
+
+// uvFile is the name under which scripts/setup --tests installs uv in the cache directory.
+const uvFile = "uv-0.13.15"
 
 // index is a web server with files, which records its requests.
 type index struct {
@@ -68,10 +72,15 @@ func eachInstaller(t *testing.T, test func(*testing.T, *fixture, *index)) {
 	t.Parallel()
 	for _, installer := range []string{"pip", "uv"} {
 		t.Run(installer, func(t *testing.T) {
-			if installer == "uv" {
-				testtool.Path(t, "uv")
-			}
 			f := newFixture(t, installer)
+			if installer == "uv" {
+				bin := t.TempDir()
+				cache, err := spark.CacheDir()
+				if err := errors.Join(err, os.Symlink(testtool.File(t, cache+"/"+uvFile), bin+"/uv")); err != nil {
+					t.Fatal(err)
+				}
+				f.path = bin + ":" + f.path
+			}
 			f.wheels = ""
 			test(t, f, newIndex(t))
 		})
@@ -90,7 +99,7 @@ func python(t *testing.T, interpreter, code string, env ...string) string {
 }
 
 // An environment has what its requirements specify, whatever is in the worker's packages, on its
-// PYTHONPATH or in the parents of the cache.
+// PYTHONPATH, in the parents of the cache or in a world-writable home.
 func TestReproducible(t *testing.T) {
 	eachInstaller(t, func(t *testing.T, f *fixture, real *index) {
 		real.publish(t, "lib", "pinned", "Requires-Dist: pyspark>=3.5\n")
@@ -104,6 +113,11 @@ func TestReproducible(t *testing.T) {
 
 		r := f.request("app-1", "--index-url "+real.URL+"/simple\nlib==1.0\nPySpark==3.5.1 ; os_name == 'posix'")
 		base := t.TempDir()
+		r.Env["HOME"] = workertest.PublicDir(t)
+		if err := errors.Join(os.Chmod(r.Env["HOME"], 0o777), os.MkdirAll(r.Env["HOME"]+"/.config/uv", 0o755),
+			os.Link(parent+"/uv.toml", r.Env["HOME"]+"/.config/uv/uv.toml")); err != nil {
+			t.Fatal(err)
+		}
 		python(t, r.Python, fmt.Sprintf(`import glob, os, pip, venv, zipfile
 venv.create(%[1]q, symlinks=True)
 packages = glob.glob(%[1]q + "/lib/*/site-packages")[0]

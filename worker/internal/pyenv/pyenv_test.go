@@ -25,13 +25,14 @@ type fixture struct {
 	*Cache
 	t       *testing.T
 	wheels  string
+	path    string
 	running sync.Map
 	started atomic.Int32
 }
 
 func newFixture(t *testing.T, installer string) *fixture {
 	t.Parallel()
-	f := &fixture{t: t, wheels: workertest.Wheels(t, "one", "two")}
+	f := &fixture{t: t, wheels: workertest.Wheels(t, "one", "two"), path: os.Getenv("PATH")}
 	f.Cache = New(Config{
 		PythonEnvironments: config.PythonEnvironments{Installer: installer, Timeout: time.Hour, MaxBytes: 1 << 30},
 		Dir:                filepath.Join(workertest.PublicDir(t), "python"), Log: workertest.Silent(),
@@ -47,7 +48,7 @@ func (f *fixture) request(use, requirement string) *Request {
 	f.t.Cleanup(launcher.Close)
 	r := &Request{Requirements: f.wheels + requirement, Python: testtool.Path(f.t, "python3"), Use: use,
 		Output: io.Discard,
-		Env:    config.Env{"PATH": os.Getenv("PATH"), "HOME": os.Getenv("HOME"), "PIP_CONFIG_FILE": os.DevNull}}
+		Env:    config.Env{"PATH": f.path, "HOME": os.Getenv("HOME"), "PIP_CONFIG_FILE": os.DevNull}}
 	r.Start = func(cmd *exec.Cmd) (helper.Process, error) {
 		f.started.Add(1)
 		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: r.Account.Credential()}
