@@ -3,6 +3,7 @@ package config
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"net"
@@ -14,6 +15,8 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/internal/util/hostport"
+	"github.com/firesteel/firesteel/internal/util/resolve"
+	"github.com/firesteel/firesteel/internal/util/transient"
 )
 
 // LocalHost returns the host that this machine advertises by default. It follows Spark's
@@ -26,8 +29,11 @@ func LocalHost(env Env) string {
 			return host
 		}
 	}
-	return bracket(findLocalAddress())
+	return bracket(cmp.Or(findLocalAddress(), fallbackHost))
 }
+
+// fallbackHost is the default host of a machine without a network address.
+const fallbackHost = "127.0.0.1"
 
 // localHosts returns the hosts that the environment specifies, in order of precedence.
 func localHosts(env Env) (hosts []string) {
@@ -35,13 +41,21 @@ func localHosts(env Env) (hosts []string) {
 		hosts = append(hosts, bracket(name))
 	}
 	if ip := env.Get("SPARK_LOCAL_IP"); ip != "" {
-		hosts = append(hosts, cmp.Or(addressOf(ip), bracket(ip)))
+		address, _ := addressOf(ip) // listening on the name reports the error
+		hosts = append(hosts, cmp.Or(address, bracket(ip)))
 	}
 	return hosts
 }
 
 // IsWildcard reports whether a host stands for all addresses of a machine, as 0.0.0.0 and :: do.
 func IsWildcard(host string) bool { return net.ParseIP(Unbracket(host)).IsUnspecified() }
+
+// IsExplicitLoopback reports whether a host is a loopback address, localhost or a name below it.
+func IsExplicitLoopback(host string) bool {
+	name := "." + strings.ToLower(strings.TrimSuffix(host, "."))
+	return net.ParseIP(Unbracket(host)).IsLoopback() || strings.HasSuffix(name, ".localhost") ||
+		name == ".localhost.localdomain"
+}
 
 // Listener describes how the --host and --bind flags of a daemon were interpreted.
 type Listener struct {
@@ -51,10 +65,16 @@ type Listener struct {
 	// InvalidHost is the configured host if Spark cannot parse it, so that its IP address is
 	// advertised instead.
 	InvalidHost string
+	// NoAddress is set if the advertised host is 127.0.0.1 only because no host is configured and this
+	// machine has no network address.
+	NoAddress bool
 }
 
-// Warn logs a warning if the configured host is not the advertised one.
+// Warn logs a warning if the advertised host is a substitute.
 func (l Listener) Warn(log *slog.Logger, advertised string) {
+	if l.NoAddress {
+		log.Warn("no network address, advertising a loopback address", "advertised", advertised)
+	}
 	if l.InvalidHost != "" {
 		log.Warn("invalid hostname for Spark URLs, advertising its IP address instead", "host", l.InvalidHost,
 			"advertised", advertised, "error", CheckSparkHost(l.InvalidHost))
@@ -66,6 +86,12 @@ func (l Listener) Warn(log *slog.Logger, advertised string) {
 func AdvertisedHost(host, bind string, env Env) string {
 	host, _, _ = chooseHost("", host, bind, env)
 	return host
+}
+
+// LacksAddress returns [Listener.NoAddress] for the arguments of [AdvertisedHost].
+func LacksAddress(host, bind string, env Env) bool {
+	_, l, _ := chooseHost("", host, bind, env)
+	return l.NoAddress
 }
 
 // chooseHost returns the host to advertise and the address to listen on. source names the host in
@@ -83,6 +109,7 @@ func chooseHost(source, host, bind string, env Env) (string, Listener, error) {
 	}
 	if host == "" {
 		host = LocalHost(env)
+		l.NoAddress = host == fallbackHost && !slices.Contains(localHosts(env), host)
 	}
 	if err := checkHost(source, host); err != nil {
 		return host, l, err
@@ -91,11 +118,16 @@ func chooseHost(source, host, bind string, env Env) (string, Listener, error) {
 	if err == nil {
 		return host, l, nil
 	}
-	if ip := addressOf(host); ip != "" {
+	ip, unresolved := addressOf(host)
+	if unresolved == nil {
 		l.InvalidHost = host
 		return ip, l, nil
 	}
-	return host, l, fmt.Errorf("%s: %w: %w", source, err, ErrInvalid)
+	err = fmt.Errorf("%s: %w: %w", source, err, ErrInvalid)
+	if dns, ok := errors.AsType[*net.DNSError](unresolved); ok && !dns.IsNotFound {
+		err = transient.Mark(err)
+	}
+	return host, l, err
 }
 
 // host is chooseHost for a flag, which is nil if it was not given.
@@ -139,24 +171,44 @@ func PublicHost(env Env, host string) string {
 	return host
 }
 
-// addressOf returns the address of a host, IPv4 first and IPv6 in brackets; "" if it has none.
-func addressOf(host string) string {
-	addrs, err := net.LookupIP(Unbracket(host))
-	if err != nil || len(addrs) == 0 {
-		return ""
+// addressOf returns the address of a host, IPv4 first and IPv6 in brackets.
+func addressOf(host string) (string, error) {
+	addrs, err := resolve.Host(context.Background(), Unbracket(host), resolve.Patient)
+	if err != nil {
+		return "", err
 	}
-	first := max(slices.IndexFunc(addrs, func(ip net.IP) bool { return ip.To4() != nil }), 0)
-	return bracket(addrs[first].String())
+	return bracket(addrs[0].WithZone("").String()), nil
 }
 
+// findLocalAddress returns the address of the hostname, else that of the first interface; "" if other
+// machines could reach neither.
 func findLocalAddress() string {
+	own := interfaceAddresses()
+	limit := resolve.Brief
+	if len(own) > 1 {
+		limit = resolve.Patient // the hostname decides between the interfaces
+	}
 	if name, err := os.Hostname(); err == nil {
-		if addrs, err := net.LookupIP(name); err == nil {
-			if ip := pickAddress(addrs); ip != nil {
-				return ip.String()
-			}
+		addrs, _ := resolve.Host(context.Background(), name, limit) // the interfaces are the fallback
+		var ips []net.IP
+		for _, a := range addrs {
+			ips = append(ips, a.AsSlice())
+		}
+		if ip := pickAddress(ips); ip != nil {
+			return ip.String()
 		}
 	}
+	if len(own) == 0 {
+		return ""
+	}
+	return own[0].String()
+}
+
+// HasAddress reports whether this machine has an address that other machines may reach.
+func HasAddress() bool { return len(interfaceAddresses()) > 0 }
+
+// interfaceAddresses returns the preferred address of each interface that is up and has one.
+func interfaceAddresses() (all []net.IP) {
 	interfaces, _ := net.Interfaces() // without any, only loopback is left
 	for _, i := range interfaces {
 		addrs, _ := i.Addrs()
@@ -167,10 +219,10 @@ func findLocalAddress() string {
 			}
 		}
 		if ip := pickAddress(ips); ip != nil && i.Flags&net.FlagUp != 0 {
-			return ip.String()
+			all = append(all, ip)
 		}
 	}
-	return "127.0.0.1"
+	return all
 }
 
 // Hostname returns the name of this machine, with its domain if the resolver knows it, as hostname -f

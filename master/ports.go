@@ -2,12 +2,15 @@ package master
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"net"
+	"net/netip"
 	"slices"
 
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/internal/util/limits"
+	"github.com/firesteel/firesteel/internal/util/resolve"
 	"github.com/firesteel/firesteel/rpc"
 )
 
@@ -97,29 +100,33 @@ func (m *Master) listenOn(what, host string, port, retries int) (net.Listener, e
 	return ln, err
 }
 
-// warnOfLoopback warns if other masters cannot reach this one: on many machines /etc/hosts maps
+// warnOfLoopback warns if other hosts cannot reach this master: on many machines /etc/hosts maps
 // their own name to a loopback address, such as 127.0.1.1.
 func (m *Master) warnOfLoopback() {
 	host := config.Unbracket(m.cfg.Spark.Host)
-	if m.cfg.BootstrapExpect <= 1 && len(m.cfg.Join) == 0 || net.ParseIP(host) != nil || !IsLoopback(host) {
+	if !IsLoopback(host) {
 		return
 	}
-	if len(m.cfg.Join) > 0 && !slices.ContainsFunc(m.cfg.Join, func(addr string) bool {
-		other, _, err := net.SplitHostPort(addr)
-		return err == nil && !IsLoopback(other)
-	}) {
-		return // all of them are on this machine
+	misleading := !config.IsExplicitLoopback(host) && IsLoopback(config.Unbracket(m.bind()))
+	awaitsOthers := m.cfg.BootstrapExpect > 1 && len(m.cfg.Join) == 0 && net.ParseIP(host) == nil
+	if misleading || awaitsOthers || joinsOtherHosts(m.cfg.Join) {
+		m.log.Warn("host name resolves to a loopback address, other machines cannot reach this master",
+			"host", host, "hint", "correct /etc/hosts, or set --host to an address that other hosts can reach")
 	}
-	m.log.Warn("host name resolves to a loopback address, other machines cannot reach this master",
-		"host", host, "hint", "correct /etc/hosts, or set --host to an address that other hosts can reach")
 }
 
-// IsLoopback reports whether a host has only loopback addresses. If it cannot be resolved, it has
-// none.
-func IsLoopback(host string) bool {
-	if ip := net.ParseIP(host); ip != nil {
-		return ip.IsLoopback()
+// joinsOtherHosts reports whether any gossip address is not on loopback.
+func joinsOtherHosts(join []string) bool {
+	var hosts []string
+	for _, address := range join {
+		if host, _, err := net.SplitHostPort(address); err == nil {
+			hosts = append(hosts, host)
+		}
 	}
-	ips, err := net.LookupIP(host)
-	return err == nil && !slices.ContainsFunc(ips, func(ip net.IP) bool { return !ip.IsLoopback() })
+	return slices.ContainsFunc(resolve.All(context.Background(), hosts),
+		func(ips []netip.Addr) bool { return !resolve.OnlyLoopback(ips) })
 }
+
+// IsLoopback reports whether a host has only loopback addresses. If it cannot be resolved within two
+// seconds, it has none.
+func IsLoopback(host string) bool { return resolve.IsLoopback(context.Background(), host) }

@@ -90,6 +90,7 @@ func TestLoopbackNamesAreToldOf(t *testing.T) {
 	}{
 		"others to come":    {"localhost", 3, nil, true},
 		"another machine":   {"localhost", 0, []string{"127.0.0.1:1", "192.0.2.9:7946"}, true},
+		"an address, apart": {"127.0.0.1", 0, []string{"192.0.2.9:7946"}, true},
 		"all here":          {"localhost", 3, []string{"127.0.0.1:1", "localhost:2"}, false},
 		"alone":             {"localhost", 1, nil, false},
 		"an address":        {"127.0.0.1", 3, nil, false},

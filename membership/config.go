@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/firesteel/firesteel/internal/util/resolve"
 	"github.com/hashicorp/memberlist"
 )
 
@@ -92,7 +93,6 @@ const (
 	retransmitMult   = 4
 	indirectChecks   = 3
 	handoffDepth     = 4096
-	dnsTimeout       = 5 * time.Second
 )
 
 func (c *Config) setDefaults() {
@@ -141,18 +141,11 @@ func resolveIP(host string) (net.IP, error) {
 	if ip := net.ParseIP(strings.Trim(host, "[]")); ip != nil {
 		return ip, nil
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), dnsTimeout)
-	defer cancel()
-	addrs, err := net.DefaultResolver.LookupIPAddr(ctx, host)
+	addrs, err := resolve.Host(context.Background(), host, resolve.Patient)
 	if err != nil {
 		return nil, fmt.Errorf("gossip: cannot resolve address %q: %w", host, err)
 	}
-	for _, a := range addrs {
-		if v4 := a.IP.To4(); v4 != nil {
-			return v4, nil
-		}
-	}
-	return addrs[0].IP, nil // LookupIPAddr returns an error rather than nothing
+	return addrs[0].AsSlice(), nil
 }
 
 // library returns the configuration of the library.

@@ -13,8 +13,11 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
+	"github.com/firesteel/firesteel/internal/util/resolve"
+	"github.com/firesteel/firesteel/internal/util/transient"
 	"github.com/hashicorp/memberlist"
 )
 
@@ -124,10 +127,14 @@ const inUse = "address already in use"
 func startError(cfg Config, err error) error {
 	addr := net.JoinHostPort(cfg.BindAddr, strconv.Itoa(cfg.BindPort))
 	if strings.Contains(err.Error(), inUse) {
-		return fmt.Errorf("gossip address %s is in use; "+
-			"stop the process that holds it, or choose another --gossip-port", addr)
+		return transient.Mark(fmt.Errorf("gossip address %s is in use; "+
+			"stop the process that holds it, or choose another --gossip-port", addr))
 	}
-	return fmt.Errorf("cannot start gossip on %s: %w", addr, err)
+	err = fmt.Errorf("cannot start gossip on %s: %w", addr, err)
+	if strings.Contains(err.Error(), syscall.EADDRNOTAVAIL.Error()) {
+		return transient.Mark(err)
+	}
+	return err
 }
 
 // delegate provides this member's metadata to the library.
@@ -354,7 +361,7 @@ func (g *Gossip) contact(addrs []string) (others int, err error) {
 	var calls sync.WaitGroup
 	for i, addr := range addrs {
 		calls.Go(func() { // in parallel: a host that is down takes streamTimeout
-			if _, err := g.list.Join([]string{addr}); err != nil {
+			if err := g.joinAt(addr); err != nil {
 				errs[i] = fmt.Errorf("%s: %w", addr, err)
 				g.log.Debug("member not reached", "address", addr, "error", err)
 			}
@@ -363,6 +370,24 @@ func (g *Gossip) contact(addrs []string) (others int, err error) {
 	calls.Wait()
 	others, _, _ = g.table.peers()
 	return others, errors.Join(errs...)
+}
+
+// joinAt joins the members at the IP addresses of one host:port. It resolves the name itself, because the
+// library's look-up has no time limit and would delay Close.
+func (g *Gossip) joinAt(addr string) error {
+	targets := []string{addr}
+	if host, port, err := net.SplitHostPort(addr); err == nil {
+		ips, err := resolve.Host(g.ctx, host, resolve.Patient)
+		if err != nil {
+			return err
+		}
+		targets = nil
+		for _, ip := range ips {
+			targets = append(targets, net.JoinHostPort(ip.String(), port))
+		}
+	}
+	_, err := g.list.Join(targets)
+	return err
 }
 
 // Leave announces that this member leaves, so that the others see Left and not Failed. It takes at

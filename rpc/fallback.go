@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"slices"
 	"time"
 )
 
@@ -59,4 +60,24 @@ func DialFirst(ctx context.Context, dial Dial, addrs ...string) (net.Conn, strin
 		}
 	}
 	return nil, "", failed
+}
+
+// reachTimeout bounds [ReachableFirst].
+const reachTimeout = 2 * time.Second
+
+// ReachableFirst returns the addresses with one that accepts connections in front, so that a caller that
+// must try them in turn does not wait for a host that is down or a name that resolves slowly.
+func ReachableFirst(ctx context.Context, addrs []string) []string {
+	if len(addrs) < 2 {
+		return addrs
+	}
+	ctx, cancel := context.WithTimeout(ctx, reachTimeout)
+	defer cancel()
+	conn, reached, err := DialFirst(ctx, nil, addrs...)
+	if err != nil {
+		return addrs
+	}
+	conn.Close()
+	i := slices.Index(addrs, reached)
+	return slices.Concat(addrs[i:], addrs[:i])
 }

@@ -1,6 +1,7 @@
 package rpc
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net"
@@ -8,6 +9,7 @@ import (
 	"syscall"
 
 	"github.com/firesteel/firesteel/internal/util/hostport"
+	"github.com/firesteel/firesteel/internal/util/resolve"
 )
 
 // ErrPortInUse means that a port and all that were tried after it are in use.
@@ -20,12 +22,16 @@ func Listen(what, host string, port, retries int) (net.Listener, error) {
 	if port < 0 || port > maxPort {
 		return nil, fmt.Errorf("%s: %d is not a port: use one between 0 (any free one) and %d", what, port, maxPort)
 	}
+	ip, err := listenAddress(host)
+	if err != nil {
+		return nil, fmt.Errorf("%s: listen tcp: %w%s", what, err, advice(err))
+	}
 	last := min(port+max(retries, 0), maxPort)
 	if port == 0 {
 		last = 0
 	}
 	for p := port; p <= last; p++ {
-		ln, err := net.Listen("tcp", hostport.Join(host, p))
+		ln, err := net.Listen("tcp", hostport.Join(ip, p))
 		if err == nil {
 			return ln, nil
 		}
@@ -44,6 +50,18 @@ func Listen(what, host string, port, retries int) (net.Listener, error) {
 }
 
 const maxPort = 65535
+
+// listenAddress returns the IP address that net.Listen would choose for a host; "" for no host.
+func listenAddress(host string) (string, error) {
+	if host == "" {
+		return "", nil
+	}
+	addrs, err := resolve.Host(context.Background(), hostport.Unbracket(host), resolve.Patient)
+	if err != nil {
+		return "", err
+	}
+	return addrs[0].String(), nil
+}
 
 // advice returns what to do about a listener that cannot be opened.
 func advice(err error) string {

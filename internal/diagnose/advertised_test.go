@@ -3,6 +3,8 @@ package diagnose
 import (
 	"strings"
 	"testing"
+
+	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 
 func TestUnusableAdvertisedHosts(t *testing.T) {
@@ -28,5 +30,22 @@ func TestNetworkIsNotOKWithoutWorkers(t *testing.T) {
 	master.Worker = false
 	if _, found := network([]*Machine{master}, target); len(found) != 1 || found[0].Level != Warning {
 		t.Errorf("got %+v, want a warning", found)
+	}
+}
+
+func TestOwnHostnameOnLoopback(t *testing.T) {
+	t.Parallel()
+	for host, want := range map[string]int{"m1.example": 1, "localhost": 0} {
+		m := healthy()[0]
+		m.Worker, m.Report.Dialed = true, nil
+		var targets []Target
+		for _, address := range []string{host + ":7077", host + ":7078"} {
+			targets = append(targets, Target{Address: address, Machine: m.Name()})
+			m.Report.Dialed = append(m.Report.Dialed, &clusterpb.Dialed{Address: address, Ips: []string{"127.0.1.1"}})
+		}
+		_, found := network([]*Machine{m}, targets)
+		if len(found) != want || want > 0 && !strings.Contains(found[0].Advice, "/etc/hosts") {
+			t.Errorf("%s: %+v, want %d warnings", host, found, want)
+		}
 	}
 }

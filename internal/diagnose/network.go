@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/internal/util/units"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
@@ -39,6 +40,9 @@ func network(all []*Machine, targets []Target) (string, []Finding) {
 			if f, ok := loopback(m, d, t, hosts[t.Machine]); ok {
 				out = append(out, f)
 				continue
+			}
+			if f, ok := ownLoopback(m, d, t); ok && !slices.Contains(out, f) {
+				out = append(out, f)
 			}
 			if d.GetProblem() == "" {
 				continue
@@ -76,7 +80,10 @@ func network(all []*Machine, targets []Target) (string, []Finding) {
 		} else if len(f.from) > 3 {
 			finding.Where = fmt.Sprintf("%d hosts", len(f.from))
 		}
-		if strings.HasPrefix(t.Machine, "master ") {
+		if host, _, _ := net.SplitHostPort(t.Address); config.IsExplicitLoopback(host) {
+			finding.Advice = "check that the process is running; if it is on another host, restart it with --host " +
+				"set to an address that is not a loopback address"
+		} else if strings.HasPrefix(t.Machine, "master ") {
 			finding.Advice += "; a master's --host sets the address that it advertises"
 		}
 		out = append(out, finding)
@@ -87,13 +94,8 @@ func network(all []*Machine, targets []Target) (string, []Finding) {
 // loopback finds a name that leads a machine to itself instead of to the target, as the line
 // "127.0.1.1 HOSTNAME" does that Debian writes to /etc/hosts.
 func loopback(m *Machine, d *clusterpb.Dialed, t Target, targetHost string) (Finding, bool) {
-	if targetHost == "" || targetHost == m.Report.GetHostname() || len(d.GetIps()) == 0 {
+	if targetHost == "" || targetHost == m.Report.GetHostname() || !resolvedToLoopback(d) {
 		return Finding{}, false
-	}
-	for _, ip := range d.GetIps() {
-		if a, err := netip.ParseAddr(ip); err != nil || !a.IsLoopback() {
-			return Finding{}, false
-		}
 	}
 	host, _, err := net.SplitHostPort(d.GetAddress())
 	if err != nil {
@@ -103,4 +105,24 @@ func loopback(m *Machine, d *clusterpb.Dialed, t Target, targetHost string) (Fin
 		Text: fmt.Sprintf("%s, the host of %s, resolves to the local address %s", host, t.What,
 			strings.Join(d.GetIps(), ", ")),
 		Advice: "correct /etc/hosts or DNS"}, true
+}
+
+// ownLoopback finds a daemon whose advertised name resolves to loopback on its own machine, so that it
+// listens only there unless it has --bind. This shows before any other host has joined the cluster.
+func ownLoopback(m *Machine, d *clusterpb.Dialed, t Target) (Finding, bool) {
+	host, _, err := net.SplitHostPort(d.GetAddress())
+	if err != nil || t.Machine != m.Name() || config.IsExplicitLoopback(host) || !resolvedToLoopback(d) {
+		return Finding{}, false
+	}
+	return Finding{Level: Warning, Where: m.Name(),
+		Text: fmt.Sprintf("its hostname %s resolves to the loopback address %s, which other hosts cannot connect to",
+			host, strings.Join(d.GetIps(), ", ")),
+		Advice: "map the name to the host's network address in /etc/hosts, and restart the daemon"}, true
+}
+
+func resolvedToLoopback(d *clusterpb.Dialed) bool {
+	return len(d.GetIps()) > 0 && !slices.ContainsFunc(d.GetIps(), func(ip string) bool {
+		a, err := netip.ParseAddr(ip)
+		return err != nil || !a.IsLoopback()
+	})
 }

@@ -74,7 +74,7 @@ func (i Invitation) Join(ctx context.Context, id string, report func(error)) (*a
 	}
 	dial := authority.WithoutCertificate(i.parsed.Fingerprint).Dial
 	for pause := firstPause; ; pause = min(2*pause, maxPause) {
-		for _, addr := range i.Masters {
+		for _, addr := range rpc.ReachableFirst(ctx, i.Masters) {
 			reply, err := ask(ctx, dial, addr, func(ctx context.Context, c clusterpb.CertificatesClient) (
 				*clusterpb.CertificateReply, error) {
 				return c.Join(ctx, &clusterpb.JoinRequest{Token: i.Token, Id: id, CertificateRequest: request})

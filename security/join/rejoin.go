@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/security/authority"
 	"google.golang.org/grpc/codes"
@@ -26,7 +27,7 @@ func (i Invitation) Rejects(ctx context.Context, own *authority.Credentials) boo
 	ctx, cancel := context.WithTimeout(ctx, rejectionTimeout)
 	defer cancel()
 	dial := own.Trusting(i.parsed.Fingerprint).Dial // the machine may have missed a rotation of the CA
-	for _, addr := range i.Masters {
+	for _, addr := range rpc.ReachableFirst(ctx, i.Masters) {
 		_, err := ask(ctx, dial, addr, func(ctx context.Context, c clusterpb.CertificatesClient) (
 			*clusterpb.CertificateReply, error) {
 			return c.Renew(ctx, &clusterpb.RenewRequest{})

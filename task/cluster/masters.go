@@ -13,6 +13,7 @@ import (
 
 	"github.com/firesteel/firesteel/internal/client"
 	"github.com/firesteel/firesteel/internal/userlogin"
+	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
@@ -103,18 +104,17 @@ func (m *Masters) Listen(ctx context.Context) (net.Listener, []string, error) {
 
 // ownHost returns the address from which this machine reaches the masters. Nothing is sent for that.
 func (m *Masters) ownHost(ctx context.Context) (string, error) {
-	var errs []error
-	for _, address := range m.client.Addresses() {
-		conn, err := new(net.Dialer).DialContext(ctx, "udp", address)
-		if err != nil {
-			errs = append(errs, err)
-			continue
-		}
-		defer conn.Close()
-		host, _, err := net.SplitHostPort(conn.LocalAddr().String())
-		return host, err
+	ctx, cancel := context.WithTimeout(ctx, m.config.Timeout)
+	defer cancel()
+	conn, _, err := rpc.DialFirst(ctx, func(ctx context.Context, address string) (net.Conn, error) {
+		return new(net.Dialer).DialContext(ctx, "udp", address)
+	}, m.client.Addresses()...)
+	if conn == nil {
+		return "", fmt.Errorf("%w: %w", ErrUnavailable, cmp.Or(err, errors.New("no master address given")))
 	}
-	return "", fmt.Errorf("%w: %w", ErrUnavailable, errors.Join(errs...))
+	defer conn.Close()
+	host, _, err := net.SplitHostPort(conn.LocalAddr().String())
+	return host, err
 }
 
 // Register implements [Source].
