@@ -24,6 +24,7 @@ contents:
   - {src: dist/bin/clusterctl.bash, dst: /usr/share/bash-completion/completions/clusterctl, file_info: {mode: 0644}}
   - {src: packaging/firesteel-master.service, dst: /usr/lib/systemd/system/firesteel-master.service, file_info: {mode: 0644}}
   - {src: packaging/firesteel-worker.service, dst: /usr/lib/systemd/system/firesteel-worker.service, file_info: {mode: 0644}}
+  - {src: packaging/reload-worker, dst: /usr/lib/firesteel/reload-worker, file_info: {mode: 0755}}
   - {src: packaging/sysusers.conf, dst: /usr/lib/sysusers.d/firesteel.conf, file_info: {mode: 0644}}
   - {src: packaging/master.conf, dst: /etc/firesteel/master.conf, type: config|noreplace, file_info: {mode: 0600}}
   - {src: packaging/worker.conf, dst: /etc/firesteel/worker.conf, type: config|noreplace, file_info: {mode: 0600}}

@@ -39,10 +39,6 @@ func newRoot(t *testing.T) root {
 		"Maintainer: none\nDescription: none\n")
 	r.write("var/lib/dpkg/info/systemd.list", "")
 	r.write("var/lib/dpkg/updates/.keep", "")
-	r.write("bin/sh", "") // of ExecReload
-	if err := os.Chmod(r.path("bin/sh"), 0o755); err != nil {
-		t.Fatal(err)
-	}
 	if err := os.CopyFS(r.path("usr/lib/systemd"), os.DirFS("/lib/systemd")); err != nil {
 		t.Fatal(err)
 	}

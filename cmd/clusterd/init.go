@@ -24,6 +24,12 @@ import (
 // firstTokenTTL is how long machines can join by the tokens that init prints.
 const firstTokenTTL = 24 * time.Hour
 
+// Paths of the Debian package.
+const (
+	masterUnit     = "/usr/lib/systemd/system/firesteel-master.service"
+	packageDataDir = "/var/lib/firesteel/master"
+)
+
 var hostPattern = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]*$`)
 
 func initCommand() *cli.Command {
@@ -34,7 +40,7 @@ func initCommand() *cli.Command {
 		Description: "" +
 			"Run this once, on the host of the first master. List the hosts of all masters (one, three or five),\n" +
 			"starting with this one. The command creates the cluster's certificate authority (CA) and keys, and\n" +
-			"prints the command to run on each host. It starts no process and makes no network connection.",
+			"prints the command to run on each host. It starts no process and contacts no other master.",
 		HideHelpCommand: true,
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "data-dir", Usage: "store the first master's data in `DIR`",
@@ -69,10 +75,18 @@ func runInit(c *cli.Context) error {
 		}
 	}
 	n := newCluster{dataDir: c.String("data-dir"), id: c.String("id"), user: c.String("user"), hosts: hosts}
+	defer returnToOwner(n.dataDir)
 	if err := n.make(); err != nil {
-		return fmt.Errorf("create the cluster: %w", err)
+		return fmt.Errorf("create the cluster: %w", explainAccess(err, n.dataDir))
 	}
+	_, err := os.Stat(masterUnit)
+	n.packaged = err == nil && filepath.Clean(n.dataDir) == packageDataDir
 	n.print(c.App.Writer)
+	if isMisleadingLoopback(c.Context, hosts[0]) {
+		fmt.Fprintf(c.App.ErrWriter, "\nWarning: %s resolves to a loopback address on this host, so other hosts "+
+			"cannot reach the master.\nBefore you start it, map the name to this host's network address in "+
+			"/etc/hosts.\n", hosts[0])
+	}
 	return nil
 }
 
@@ -80,13 +94,16 @@ func runInit(c *cli.Context) error {
 type newCluster struct {
 	dataDir, id, user string
 	hosts             []string // of the masters
+	packaged          bool     // the first master is the service of the Debian package
 
 	admin, master, worker string // texts of tokens; master is empty if there is one master only
 }
 
 func (n *newCluster) make() error {
 	dir := credentialsDir(n.dataDir)
-	if _, err := os.Stat(dir); !errors.Is(err, fs.ErrNotExist) {
+	if _, err := os.Stat(dir); errors.Is(err, fs.ErrPermission) {
+		return err
+	} else if !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("%s exists: this host already belongs to a cluster; to create a new one, stop the master "+
 			"and delete its data directory", dir)
 	}
@@ -163,8 +180,8 @@ func (n *newCluster) print(w io.Writer) {
 	fmt.Fprintf(w, "Created a new cluster. Its certificate authority (CA) and keys are in %s.\n"+
 		"Anyone who can read them is an administrator. When the cluster is running, back them up for disaster\n"+
 		"recovery with: clusterctl snapshot save --keys FILE\n\n"+
-		"Start the first master on this host:\n\n    clusterd master --id %s --host %s --data-dir %s\n",
-		dir, n.id, n.hosts[0], n.dataDir)
+		"Start the first master on this host:\n\n", dir)
+	n.printMaster(w, n.id, n.hosts[0], "")
 	if n.master != "" {
 		fmt.Fprint(w, "\nStart the other masters within 24 hours:\n")
 	}
@@ -174,18 +191,56 @@ func (n *newCluster) print(w io.Writer) {
 		if fmt.Sprint("m", number) == n.id {
 			number++
 		}
-		fmt.Fprintf(w, "\n    # on %s\n    export FIRESTEEL_TOKEN=%s@%s\n"+
-			"    clusterd master --id m%d --host %s --data-dir %s\n",
-			host, n.master, n.hosts[0], number, host, n.dataDir)
+		fmt.Fprintf(w, "\n    # on %s\n", host)
+		n.printMaster(w, fmt.Sprint("m", number), host, n.master+"@"+n.hosts[0])
 	}
-	fmt.Fprintf(w, "\nStart workers within 24 hours (new token: clusterctl tokens create --role worker):\n\n"+
-		"    export FIRESTEEL_TOKEN=%s@%s\n"+
-		"    clusterd worker --data-dir DIR --spark-home DIR %s\n", n.worker, n.hosts[0], n.masterURL())
+	fmt.Fprint(w, "\nStart workers within 24 hours (new token: clusterctl tokens create --role worker):\n\n")
+	n.printWorker(w, n.worker+"@"+n.hosts[0])
 	fmt.Fprintf(w, "\nLog in as administrator %s, from any host:\n\n    clusterctl login --address %s %s\n",
 		n.user, strings.Join(n.hosts, ","), n.admin)
-	fmt.Fprintf(w, "\nTo run spark-submit and pyspark with the shared secret, use %s.\n\n"+
-		"To share the cluster with a team, add users and enable fair sharing:\n\n"+
+	fmt.Fprintf(w, "\nTo share the cluster with a team, add users and enable fair sharing:\n\n"+
 		"    clusterctl users add NAME    # prints the login command for that user\n"+
-		"    clusterctl queues enable\n",
+		"    clusterctl queues enable\n\n"+
+		"After logging in, each user sets up spark-submit and pyspark with: eval \"$(clusterctl env)\"\n"+
+		"To run them with the shared secret instead, use a copy of %s.\n",
 		filepath.Join(dir, "spark-defaults.conf"))
+}
+
+// printMaster prints how to start a master. The first master has no invitation.
+func (n *newCluster) printMaster(w io.Writer, id, host, invitation string) {
+	if n.packaged {
+		settings := []string{"FIRESTEEL_MASTER_ID=" + id, "SPARK_MASTER_HOST=" + host}
+		if invitation != "" {
+			settings = append(settings, token.Variable+"="+invitation)
+		}
+		printService(w, "master", settings)
+		return
+	}
+	if invitation != "" {
+		fmt.Fprintf(w, "    export %s=%s\n", token.Variable, invitation)
+	}
+	fmt.Fprintf(w, "    clusterd master --id %s --host %s --data-dir %s\n", id, host, n.dataDir)
+}
+
+// printWorker prints how to start a worker.
+func (n *newCluster) printWorker(w io.Writer, invitation string) {
+	if n.packaged {
+		printService(w, "worker", []string{"MASTERS=" + n.masterURL(), "SPARK_HOMES=DIR",
+			token.Variable + "=" + invitation})
+		return
+	}
+	fmt.Fprintf(w, "    export %s=%s\n"+
+		"    # Only if the worker runs as root: the account for applications that belong to no managed user.\n"+
+		"    [ $(id -u) != 0 ] || export SPARK_WORKER_OPTS=\"$SPARK_WORKER_OPTS "+
+		"-Dspark.firesteel.worker.runAs=nobody\"\n"+
+		"    clusterd worker --data-dir DIR --spark-home DIR %s\n", token.Variable, invitation, n.masterURL())
+}
+
+// printService prints how to configure and start a service of the Debian package.
+func printService(w io.Writer, role string, settings []string) {
+	fmt.Fprintf(w, "    # Set in /etc/firesteel/%s.conf:\n", role)
+	for _, setting := range settings {
+		fmt.Fprintf(w, "    #   %s\n", setting)
+	}
+	fmt.Fprintf(w, "    sudo systemctl enable --now firesteel-%s\n", role)
 }

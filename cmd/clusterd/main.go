@@ -59,6 +59,7 @@ func fail(err error) {
 const (
 	exitFailed = 1 // startup or runtime failure; the reason is on stderr
 	exitUsage  = 2 // invalid command line
+	exitConfig = 6 // invalid configuration of a master or worker; do not restart it until that is corrected
 )
 
 // revokedExitCode is the exit code of a revoked worker, and the same as that of a removed master.
@@ -75,6 +76,9 @@ func exitCode(err error) int {
 	}
 	if errors.Is(err, usage.Err) {
 		return exitUsage
+	}
+	if errors.As(err, new(configError)) {
+		return exitConfig
 	}
 	return exitFailed
 }

@@ -102,32 +102,56 @@ func newBallast() []byte {
 }
 
 func runMaster(c *cli.Context) error {
+	defer returnToOwner(c.String("data-dir"))
 	cfg, err := masterConfig(c)
 	if err != nil {
-		return err
+		return startError(err, c.String("data-dir"))
 	}
+	abortOnPanic()
 	reportIgnored(cfg.Spark.Ignored())
+	needsAddress := cfg.Spark.Listener.NoAddress && awaitAddressFor(c.Context, cfg.Join)
+	movable := needsAddress || mayLeaveLoopback(&cfg, c.Bool("insecure"))
 	avoidBusyPorts(c, &cfg)
-	useRandomGossipKey(&cfg)
 	ctx, stop := stopSignals(c.Context)
 	defer stop()
 	defer runtime.KeepAlive(newBallast())
 	for again := true; again; {
-		if again, err = serveMaster(ctx, cfg); err != nil {
+		if movable {
+			if err := adoptAddress(&cfg, c.Bool("insecure")); err != nil {
+				return startError(err, cfg.DataDir)
+			}
+		}
+		useRandomGossipKey(&cfg)
+		if again, err = serveMaster(ctx, cfg, movable && cfg.Spark.Listener.NoAddress); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// serveMaster runs a master until ctx ends, or until it has to be opened again.
-func serveMaster(ctx context.Context, cfg master.Config) (again bool, err error) {
-	restart := make(chan struct{}, 1)
+// serveMaster runs a master until ctx ends, or until it has to be opened again: at its own request, or with
+// untilAddress when this host has a network address.
+func serveMaster(ctx context.Context, cfg master.Config, untilAddress bool) (again bool, err error) {
+	restart := make(chan struct{}, 2)
 	cfg.Restart = func() { restart <- struct{}{} }
+	opened := extendStartTimeout(ctx)
 	m, err := master.Open(ctx, cfg)
+	opened()
 	if err != nil {
-		return false, fmt.Errorf("start master %s: %w", cfg.ID, explainBusyPort(&cfg, err))
+		return false, startError(fmt.Errorf("start master %s: %w", cfg.ID, explainBusyPort(&cfg, err)), cfg.DataDir)
 	}
+	returnToOwner(cfg.DataDir) // also if this process is killed later
+	if untilAddress {
+		watch, cancel := context.WithCancel(ctx)
+		defer cancel()
+		go func() {
+			if awaitAddress(watch) {
+				slog.Info("network address appeared", "master", cfg.ID)
+				cfg.Restart()
+			}
+		}()
+	}
+	notifySystemd("READY=1\nSTATUS=Listening on " + m.URL())
 	// The URL is last: launch scripts take it from "spark://" to the end of the line.
 	slog.Info("master ready", "master", cfg.ID, "pages", m.WebURL(), "url", m.URL())
 	select {
@@ -207,13 +231,18 @@ func masterConfig(c *cli.Context) (master.Config, error) {
 	return cfg, checkExposure(&cfg, c.Bool("insecure"))
 }
 
+// isSecured reports whether a master authenticates all clients.
+func isSecured(cfg *master.Config) bool {
+	return cfg.Credentials != nil && cfg.Spark.Auth.Enabled() && !cfg.Spark.Auth.AllowPlain
+}
+
 // checkExposure returns an error if a master without authentication would serve other machines and
 // the operator has not accepted that.
 func checkExposure(cfg *master.Config, accepted bool) error {
 	hosts := []string{cmp.Or(cfg.Bind, cfg.Spark.Host)}
 	advice := "join a cluster with --token (also after losing this disk), create one with `clusterd init`"
 	switch spark := &cfg.Spark; {
-	case cfg.Credentials != nil && spark.Auth.Enabled() && !spark.Auth.AllowPlain:
+	case isSecured(cfg):
 		return nil
 	case cfg.Credentials != nil:
 		advice = "remove spark.authenticate=false and spark.firesteel.authenticate.required=false from its settings"

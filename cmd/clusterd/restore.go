@@ -63,8 +63,9 @@ func runRestore(c *cli.Context) error {
 	if errors.Is(err, datadir.ErrInUse) {
 		return fmt.Errorf("a master is running in %s: stop all masters before a restore", c.String("data-dir"))
 	}
+	returnToOwner(c.String("data-dir"))
 	if err != nil {
-		return fmt.Errorf("restore %s: %w", in.Name(), err)
+		return fmt.Errorf("restore %s: %w", in.Name(), explainAccess(err, c.String("data-dir")))
 	}
 	w := c.App.Writer
 	fmt.Fprintf(w, "Prepared %s from the backup of %s (cluster %s, index %d).\n", c.String("data-dir"),

@@ -96,7 +96,7 @@ func TestRevokedMachinesStop(t *testing.T) {
 		expired := issueBy(t, filepath.Join(dir, "m1"), authority.Worker, "old")
 		must(nil, expired.Store(credentialsDir(filepath.Join(dir, "w1"))))
 	})
-	exits(worker(), exitFailed, "certificate expired")
+	exits(worker(), exitConfig, "certificate expired")
 	worker("--token", newToken()).find(`(session open)`)
 
 	waitCluster(ctx, t, pool, first, "m2 is a healthy member", func(s *clusterpb.ClusterStatusReply) bool {

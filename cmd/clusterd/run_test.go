@@ -187,7 +187,7 @@ func TestASingleMaster(t *testing.T) {
 		p.stop(sig)
 	}
 	out, err := exec.CommandContext(t.Context(), "clusterd", masterArgs("m2", dir)...).CombinedOutput()
-	if exit, ok := err.(*exec.ExitError); !ok || exit.ExitCode() != 1 {
+	if exit, ok := err.(*exec.ExitError); !ok || exit.ExitCode() != exitConfig {
 		t.Errorf("another id took the directory: %v", err)
 	}
 	want := regexp.MustCompile(`^clusterd: start master m2: .*belongs to node "m1", ` +

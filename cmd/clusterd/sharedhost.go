@@ -8,8 +8,8 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"net/netip"
 	"slices"
-	"time"
 
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/master"
@@ -28,25 +28,20 @@ func leaveRPCPort(ctx context.Context, w *config.Worker, masters []string) {
 	if w.Port != defaultRPCPort || w.PortMaxRetries == 0 {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
-	defer cancel()
-	if i := slices.IndexFunc(masters, func(address string) bool { return isThisHost(ctx, address) }); i >= 0 {
+	if i := slices.IndexFunc(resolveHosts(ctx, masters), isThisHost); i >= 0 {
 		w.Port++
 		slog.Warn("worker port is reserved for the master on this host, using the next one", "master", masters[i],
 			"reserved", defaultRPCPort, "port", w.Port)
 	}
 }
 
-// isThisHost reports whether the host of a host:port resolves to an address of this machine.
-func isThisHost(ctx context.Context, address string) bool {
-	// What cannot be found out is not this host.
-	host, _, _ := net.SplitHostPort(address)
-	ips, _ := net.DefaultResolver.LookupIP(ctx, "ip", host)
-	own, _ := net.InterfaceAddrs()
-	return slices.ContainsFunc(ips, func(ip net.IP) bool {
+// isThisHost reports whether any of a host's addresses belongs to this machine.
+func isThisHost(ips []netip.Addr) bool {
+	own, _ := net.InterfaceAddrs() // without them, only loopback counts
+	return slices.ContainsFunc(ips, func(ip netip.Addr) bool {
 		return ip.IsLoopback() || ip.IsUnspecified() || slices.ContainsFunc(own, func(a net.Addr) bool {
 			network, ok := a.(*net.IPNet)
-			return ok && network.IP.Equal(ip)
+			return ok && network.IP.Equal(ip.AsSlice())
 		})
 	})
 }

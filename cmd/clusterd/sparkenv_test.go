@@ -181,7 +181,7 @@ func TestBrokenConfStopsTheDaemon(t *testing.T) {
 	for setting, cause := range causes {
 		p := startCommand(t, "env", append([]string{setting, "clusterd"}, masterArgs("m1", "d")...)...)
 		p.find("(" + cause + ")")
-		if <-p.ended; p.cmd.ProcessState.ExitCode() != exitFailed {
+		if <-p.ended; p.cmd.ProcessState.ExitCode() != exitConfig {
 			t.Errorf("%s in %s: %v", cause, setting, p.err)
 		}
 	}

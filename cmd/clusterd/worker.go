@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -12,6 +13,8 @@ import (
 	"github.com/firesteel/firesteel/worker"
 	"github.com/firesteel/firesteel/worker/discovery"
 	"github.com/urfave/cli/v2"
+	"google.golang.org/grpc/codes"
+	grpcstatus "google.golang.org/grpc/status"
 )
 
 func workerCommand() *cli.Command {
@@ -71,8 +74,9 @@ func runWorker(c *cli.Context) error {
 		return err
 	}
 	if _, err := becomeDaemon(config.SplitList(c.String("spark-home"))); err != nil {
-		return err
+		return startError(err, "")
 	}
+	abortOnPanic()
 	return superviseAgents()
 }
 
@@ -85,7 +89,7 @@ func runAgent(c *cli.Context) error {
 	}
 	cfg, err := workerConfig(c)
 	if err != nil {
-		return err
+		return startError(err, c.String("data-dir"))
 	}
 	reportIgnored(cfg.Spark.Ignored())
 	draining := drainSignal(cfg.Spark)
@@ -94,8 +98,9 @@ func runAgent(c *cli.Context) error {
 	defer stop()
 	w, err := worker.Open(ctx, cfg)
 	if err != nil {
-		return fmt.Errorf("start the worker: %w", err)
+		return startError(fmt.Errorf("start the worker: %w", err), cfg.DataDir)
 	}
+	go warnOfUnreachableWorker(ctx, &cfg.Spark, cfg.Masters)
 	drainOn(ctx, draining, cfg.Spark.DecommissionEnabled, w.Decommission)
 	slog.Info("worker ready", "worker", w.ID(), "port", w.Port(), "pages_port", w.WebUIPort())
 	err = w.Serve(ctx, func() { drainIfEnabled(draining, cfg.Spark.DecommissionEnabled, w.Decommission) })
@@ -106,6 +111,8 @@ func runAgent(c *cli.Context) error {
 		slog.Info("stopping", "worker", w.ID())
 	case join.IsRevoked(err):
 		err = revokedError{err}
+	case grpcstatus.Code(err) == codes.InvalidArgument: // the leader rejects what this worker offers
+		err = configError{err}
 	}
 	if closing := w.Close(); err == nil {
 		err = closing
@@ -137,6 +144,15 @@ func workerConfig(c *cli.Context) (worker.Config, error) {
 	}
 	if err := checkProfile(c); err != nil {
 		return worker.Config{}, err
+	}
+	if !supervisor.Resumed() { // a later agent keeps the directories and the address of the first
+		workDir := cmp.Or(c.String("work-dir"), env.Get("SPARK_WORKER_DIR"))
+		if err := checkWorkerOwner(c.String("data-dir"), workDir); err != nil {
+			return worker.Config{}, err
+		}
+		if config.LacksAddress(c.String("host"), c.String("bind"), env) {
+			awaitAddressFor(c.Context, masters)
+		}
 	}
 	credentials, err := credentialsFor(c.Context, c, authority.Worker,
 		config.AdvertisedHost(c.String("host"), c.String("bind"), env))

@@ -183,7 +183,7 @@ func (s *Session) reason(ctx context.Context, stream clientStream, addr string, 
 	}
 	switch status.Code(err) {
 	case codes.AlreadyExists, codes.InvalidArgument:
-		return fmt.Errorf("%w: %s", ErrRefused, err)
+		return fmt.Errorf("%w: %w", ErrRefused, err)
 	}
 	return fmt.Errorf("session with %s: %w", addr, err)
 }

@@ -18,6 +18,7 @@ import (
 
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/internal/util/delay"
+	"github.com/firesteel/firesteel/internal/util/transient"
 	"github.com/firesteel/firesteel/worker/internal/supervisor"
 	"github.com/firesteel/firesteel/worker/logs"
 	"github.com/firesteel/firesteel/worker/process"
@@ -147,8 +148,8 @@ func (s *Service) runOnce(ctx context.Context, ready func()) error {
 		ready()
 		return s.awaitOther(ctx)
 	case otherProgram:
-		return fmt.Errorf("port %d (spark.shuffle.service.port) is used by another program, not a shuffle service: %w",
-			port, cmp.Or(err, errNotShuffle))
+		return transient.Mark(fmt.Errorf("port %d (spark.shuffle.service.port) is used by another program, not a "+
+			"shuffle service: %w", port, cmp.Or(err, errNotShuffle)))
 	}
 	p, logs, err := s.start()
 	if err != nil {
@@ -199,9 +200,14 @@ func (s *Service) awaitReady(ctx context.Context, p process.Handle) error {
 		}
 		select {
 		case <-p.Exited():
-			return fmt.Errorf("it exited with code %d before it was ready; see its log", p.ExitCode())
+			err := fmt.Errorf("it exited with code %d before it was ready; see its log", p.ExitCode())
+			if p.ExitCode() > 128 { // by a signal, such as that of the OOM killer
+				return transient.Mark(err)
+			}
+			return err
 		case <-ctx.Done():
-			return fmt.Errorf("it did not respond on port %d within %s", s.cfg.Settings.Port, startTimeout)
+			return transient.Mark(fmt.Errorf("it did not respond on port %d within %s", s.cfg.Settings.Port,
+				startTimeout))
 		case <-time.After(100 * time.Millisecond):
 		}
 	}

@@ -53,7 +53,7 @@ func startAgent(p *program, hello Hello) (*agent, error) {
 	defer theirs.Close()
 	cmd := &exec.Cmd{
 		Path: p.execPath(), Args: []string{AgentName}, Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr,
-		ExtraFiles: []*os.File{theirs},
+		ExtraFiles: []*os.File{theirs}, Env: agentEnvironment(),
 		// In a process group of its own, it gets Ctrl-C only once: through the supervisor.
 		SysProcAttr: &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL},
 	}

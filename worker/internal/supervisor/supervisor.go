@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/coreos/go-systemd/v22/daemon"
 	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/firesteel/firesteel/internal/util/priority"
 	"github.com/firesteel/firesteel/internal/util/procstat"
@@ -235,6 +236,7 @@ func (s *supervisor) agentReady(a *agent, m message) {
 	}
 	s.setDrainSignal(syscall.Signal(m.Number))
 	a.send(message{Kind: kindReply, ID: m.ID})
+	s.notifyReady(a.hello)
 	s.after(stableAfter, func() {
 		if a != s.active {
 			return
@@ -290,6 +292,7 @@ func (s *supervisor) reload() {
 		return
 	}
 	s.log.Info("reloading the agent", "binary", s.installed)
+	s.notifySystemd(daemon.SdNotifyReloading, statusReloading, "")
 	p, err := openProgram(s.installed)
 	if err == nil {
 		if err = s.start(p, Reloaded, ""); err != nil {
@@ -307,6 +310,7 @@ func (s *supervisor) reload() {
 // reloadFailed reports a reload that has not interrupted the active agent.
 func (s *supervisor) reloadFailed(reason string) {
 	s.log.Error("reload failed, keeping the previous binary", "binary", s.installed, "error", reason)
+	s.notifySystemd(daemon.SdNotifyReady, statusReloadFailed, reason)
 	if s.active != nil {
 		s.active.notify(ReloadFailed, reason)
 	}
@@ -443,6 +447,7 @@ func (s *supervisor) signalled(sig syscall.Signal) {
 	switch sig {
 	case s.drainSignal:
 		s.wantDrain = true
+		s.notifySystemd("", statusDrain, "")
 	case ReloadSignal:
 		s.wantReload = true
 	case syscall.SIGQUIT: // the agent prints its goroutines and exits
