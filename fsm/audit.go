@@ -16,6 +16,7 @@ type audited interface {
 
 // audit adds a command that a client has asked for to the audit trail.
 func (t *txn) audit(c Command, result any, refusal *Refusal) {
+	t.auditStart(result)
 	a, ok := c.(audited)
 	if !ok || t.origin == nil {
 		return
@@ -28,6 +29,26 @@ func (t *txn) audit(c Command, result any, refusal *Refusal) {
 		entry.Refused = refusal.Message
 	}
 	t.history.AddAudit(entry)
+}
+
+// auditsApplications puts the applications that an authenticated user starts in client mode into the
+// audit trail. In cluster mode, the trail has the submission of the driver.
+const auditsApplications behaviour = "audits applications"
+
+// auditStart adds an application to the audit trail if a command's result reports it as new.
+func (t *txn) auditStart(result any) {
+	if t.origin == nil || !t.origin.Checked || !t.does(auditsApplications) {
+		return
+	}
+	var id string
+	if done, ok := result.(AppRegistered); ok && !done.Duplicate {
+		id = done.AppID
+	} else if done, ok := result.(NativeRegistered); ok && !done.Continued {
+		id = done.AppID
+	}
+	if a, ok := t.app(id); ok && a.DriverID == "" {
+		t.history.AddAudit(history.AuditEntry{Origin: *t.origin, Action: auditAction("app", "start"), Subject: a.ID})
+	}
 }
 
 // nameOrigin sets the user of the command's origin, if only the command itself has it.

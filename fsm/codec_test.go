@@ -154,6 +154,9 @@ func commands() []Command {
 		&UpdateUser{"ana", RoleOperator, true, []string{"ml"}, []string{"etl"}, 2},
 		&RotateUser{"ana", testSecret("b"), testToken("u2"), 3}, &RemoveUser{"ana", 4},
 		&LoginUser{"bob", RoleViewer, []string{"etl"}, testSecret("c"), new(testToken("u3")), 5},
+		&LoginIdentity{Login{"cy", testIdentity("1"), RoleViewer, false, 6}, []string{"etl"}, testSecret("d"),
+			new(testToken("u4"))},
+		&LinkUser{"cy", testIdentity("2"), 7}, &UnlinkUser{"cy", 8}, &SetLinkByName{true, 9},
 		&CreateToken{testToken("t1"), true, true}, &UseToken{"t1", testToken("t1").Hash, 3}, &RevokeToken{"t1", 4},
 		&RevokeCertificate{RevokedCertificate{Serial: "1f", Subject: "worker w", At: 4, Expires: 5}},
 		&RegisterNative{testNative("s"), appIDs, Limits{}}, &CommitJournal{"driver-0000", JournalPart{7, 2, 1}},
@@ -196,7 +199,8 @@ func TestCommandNumbersNeverChange(t *testing.T) {
 	want := []uint16{1, 2, 3, 4, 5, 6, 110,
 		7, 8, 9, 15, 75, 76, 78, 65, 66, 67, 77, 100, 102, 101,
 		10, 11, 12, 13, 14, 20, 30, 31, 32, 33,
-		34, 35, 40, 48, 41, 42, 43, 47, 44, 45, 46, 49, 50, 60, 61, 62, 63, 64, 51, 52, 53, 54, 16, 17}
+		34, 35, 40, 48, 41, 42, 43, 47, 44, 45, 46, 49, 50, 60, 61, 62, 63, 64,
+		120, 121, 122, 123, 51, 52, 53, 54, 16, 17}
 	for i, c := range commands() {
 		if numberOf(c) != want[i] {
 			t.Errorf("%T has number %d, want %d", c, numberOf(c), want[i])

@@ -33,11 +33,15 @@ type usageRecord struct {
 	CoreMS   uint64 `cbor:"5,keyasint,omitempty"` // cores times milliseconds
 	MemoryMS uint64 `cbor:"6,keyasint,omitempty"` // MiB times milliseconds
 	GPUMS    uint64 `cbor:"7,keyasint,omitempty"` // GPUs times milliseconds
+	Holder   int    `cbor:"8,keyasint,omitempty"` // how many removed users had the name before
 }
 
-// key sorts by time. A queue name cannot contain a NUL.
+// key sorts by time. A queue name cannot contain a control character.
 func (r *usageRecord) key() []byte {
 	key := append(seqKey(uint64(r.Start)), r.Queue...)
+	if r.Holder > 0 {
+		key = append(append(key, 1), seqKey(uint64(r.Holder))...)
+	}
 	return append(append(key, 0), r.User...)
 }
 
@@ -93,6 +97,10 @@ func (t *txn) charge(a allocation, until int64) {
 	if a.since <= 0 || until <= a.since || until > maxChargeTime {
 		return
 	}
+	holder := 0
+	if u, known := t.users.Get([]byte(a.user)); known && t.does(separatesUsers) {
+		holder = u.holder()
+	}
 	for from := max(a.since, until-maxCharge); from < until; {
 		length := int64(hourMS)
 		if from%dayMS == 0 && until-from >= dayMS {
@@ -100,7 +108,7 @@ func (t *txn) charge(a allocation, until int64) {
 		}
 		start := from - from%length
 		ms := uint64(min(start+length, until) - from)
-		t.addUsage(usageRecord{User: a.user, Queue: a.queue, Start: start, Length: length,
+		t.addUsage(usageRecord{User: a.user, Queue: a.queue, Start: start, Length: length, Holder: holder,
 			CoreMS: uint64(a.cores) * ms, MemoryMS: uint64(a.memoryMB) * ms, GPUMS: uint64(a.gpus) * ms})
 		from = start + length
 	}
@@ -120,6 +128,30 @@ func (t *txn) addUsage(r usageRecord) {
 		r.MemoryMS += old.MemoryMS
 		r.GPUMS += old.GPUMS
 	}
+}
+
+// attributeUsage assigns the records of earlier formats to the current holder of their name, unless they
+// ended before that user was added.
+func (t *txn) attributeUsage() {
+	for _, records := range []*usageEdit{&t.ledger.hours, &t.ledger.days} {
+		for _, r := range list(&records.edit, nil) {
+			u, _ := t.users.Get([]byte(r.User))
+			if holder := r.holderByTime(u); holder > 0 {
+				moved := *r
+				moved.Holder = holder
+				records.Delete(r.key())
+				records.Insert(moved.key(), &moved)
+			}
+		}
+	}
+}
+
+// holderByTime returns Holder for a record of an earlier format. u is the user of its name, or nil.
+func (r *usageRecord) holderByTime(u *User) int {
+	if u == nil || r.Start+r.Length <= u.Created {
+		return 0
+	}
+	return u.holder()
 }
 
 // trimLedger merges the oldest hours and drops the oldest days until at most so many are left.

@@ -358,6 +358,8 @@ type counters struct {
 	UsageHoursSince int64 `cbor:"61,keyasint,omitempty"`
 	// Queues is nil if queues were never configured. States share it, so it is replaced.
 	Queues *QueueSettings `cbor:"45,keyasint,omitempty"`
+	// NameLinking is the setting behind State.LinksByName.
+	NameLinking nameLinking `cbor:"120,keyasint,omitempty"`
 	// TicketKey is secret, see SetTicketKey.
 	TicketKey []byte `cbor:"13,keyasint,omitempty"`
 	// RestoredFrom is the id of the last other cluster whose snapshot was restored.

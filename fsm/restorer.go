@@ -14,6 +14,7 @@ import "fmt"
 //   - What has completed in either is remembered.
 //   - The queue configuration is taken only by a cluster that has never had one.
 //   - Tokens and users are as they are now; unknown ones are added, and so are revoked certificates.
+//   - Live work of a removed user is not added if the name has a new holder.
 //   - The events and the audit trail of another cluster are put before this cluster's, once.
 //     Its usage is added, once.
 //
@@ -62,6 +63,7 @@ func (r *restorer) run() {
 	}
 	r.restoreQueues()
 	r.addCompleted()
+	r.restoreNameLinking()
 	r.addAccess()
 	r.addUsers()
 	for k := range all(r.from.submissionKeys) {
@@ -152,7 +154,11 @@ func (r *restorer) addDriver(d *Driver) {
 	if _, live := r.driver(d.ID); live || r.endedDrivers[d.ID] || r.hasTakenRun(d) {
 		return
 	}
+	if r.ofPredecessor(d.Owner, d.SecretGeneration, d.Submitted) {
+		return
+	}
 	if d.Service != nil { // its token would not be valid; another one starts on demand
+		r.endService(d)
 		return
 	}
 	d = copyDriver(d)
@@ -180,6 +186,28 @@ func (r *restorer) addDriver(d *Driver) {
 	}
 }
 
+// recordsLostServices makes a restore record the on-demand servers of the snapshot as killed.
+const recordsLostServices behaviour = "records lost services"
+
+// WithdrawnRestored means that a server was lost in a restore. It is not valid in WithdrawService.
+const WithdrawnRestored Withdrawal = "restored"
+
+// endService records a server of the snapshot as killed, and charges what it was allocated.
+func (r *restorer) endService(d *Driver) {
+	if !r.does(recordsLostServices) {
+		return
+	}
+	d = r.settleDriver(d, r.c.At)
+	service := *d.Service
+	service.Withdrawn = WithdrawnRestored
+	r.txn.counters.DriverSeq++
+	d.Seq, d.Service, d.State, d.Ended = r.txn.counters.DriverSeq, &service, DriverKilled, r.c.At
+	d.Resources, d.HoldMS, d.HeldIncarnation, d.FailedOn = nil, 0, "", nil
+	r.keepDriver(d, keepAll)
+	r.emit(Event{Kind: DriverChanged, Driver: d})
+	r.out.CompletedDrivers++
+}
+
 // hasTakenRun reports whether a run of the driver has the same id as another driver or run.
 func (r *restorer) hasTakenRun(d *Driver) bool {
 	for _, run := range d.Runs {
@@ -191,7 +219,7 @@ func (r *restorer) hasTakenRun(d *Driver) bool {
 }
 
 func (r *restorer) addApp(a *App) {
-	if _, live := r.app(a.ID); live || r.endedApps[a.ID] {
+	if _, live := r.app(a.ID); live || r.endedApps[a.ID] || r.ofPredecessor(a.Owner, a.SecretGeneration, a.Submitted) {
 		return
 	}
 	old := a.Seq

@@ -49,6 +49,8 @@ type State struct {
 	revoked tree[*RevokedCertificate] // by serial number
 	users   tree[*User]               // by name
 
+	userIndex userIndex
+
 	requests []rememberedRequest // see requests.go
 
 	history history.Log
@@ -90,6 +92,7 @@ func emptyState() *State {
 		completedDrivers: newTree[*Driver](),
 		tokens:           newTree[*Token](),
 		users:            newTree[*User](),
+		userIndex:        newUserIndex(),
 		revoked:          newTree[*RevokedCertificate](),
 	}
 }

@@ -33,6 +33,9 @@ type Token struct {
 	// UserNumber is set if the token has whatever role the managed user with this number has, see
 	// State.Grants.
 	UserNumber int `cbor:"40,keyasint,omitempty"`
+	// PinnedRole is what an issued token granted when a login changed the role of its user. It applies
+	// until an administrator sets that role.
+	PinnedRole Role `cbor:"41,keyasint,omitempty"`
 }
 
 // Errors of Token.Check.
@@ -114,8 +117,8 @@ func (c *CreateToken) apply(t *txn) (any, *Refusal) {
 		return nil, refuse(CodeInvalid, "there are %d valid tokens: revoke some first", maxTokens)
 	}
 	if c.Replace {
-		for _, old := range list(&t.tokens, nil) {
-			if old.User == k.User && old.Role == k.Role && old.Revoked == 0 {
+		for _, old := range t.tokensOf(k.User) {
+			if old.Role == k.Role && old.Revoked == 0 {
 				t.revokeToken(old, k.Created)
 			}
 		}
@@ -137,15 +140,19 @@ func (t *txn) makeRoomForToken(at int64) bool {
 	}
 	if oldest != nil {
 		t.tokens.Delete([]byte(oldest.ID))
+		t.userIndex.tokens.Delete(tokenKey(oldest))
 		t.tokenCount--
 	}
 	return oldest != nil
 }
 
 func (t *txn) putToken(k *Token) {
-	if _, replaced := t.tokens.Insert([]byte(k.ID), k); !replaced {
+	if old, replaced := t.tokens.Insert([]byte(k.ID), k); !replaced {
 		t.tokenCount++
+	} else if old.User != k.User {
+		t.userIndex.tokens.Delete(tokenKey(old))
 	}
+	t.userIndex.tokens.Insert(tokenKey(k), k)
 }
 
 func (t *txn) revokeToken(k *Token, at int64) {

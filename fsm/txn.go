@@ -39,6 +39,7 @@ type txn struct {
 	completedDrivers edit[*Driver]
 	tokens           edit[*Token]
 	users            edit[*User]
+	userIndex        userIndexEdit
 	revoked          edit[*RevokedCertificate]
 	requests         []rememberedRequest
 	requestIndex     requestIndex
@@ -91,6 +92,7 @@ func (s *State) begin() *txn {
 		completedDrivers: editOf(s.completedDrivers),
 		tokens:           editOf(s.tokens),
 		users:            editOf(s.users),
+		userIndex:        s.userIndex.begin(),
 		revoked:          editOf(s.revoked),
 
 		completedAppCount:    s.completedApps.Len(),
@@ -134,6 +136,7 @@ func (t *txn) commit() *State {
 		completedDrivers: t.completedDrivers.commit(),
 		tokens:           t.tokens.commit(),
 		users:            t.users.commit(),
+		userIndex:        t.userIndex.commit(),
 		revoked:          t.revoked.commit(),
 	}
 }

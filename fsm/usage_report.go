@@ -22,6 +22,9 @@ type AccountUsage struct {
 	Queue string // empty while queues were disabled
 
 	CoreHours, MemoryGiBHours, GPUHours float64
+
+	// RemovedUser is 0 for the latest user with the name. Earlier, removed ones are numbered from 1.
+	RemovedUser int
 }
 
 // AccountsUsage reports whether the format in force records usage.
@@ -42,7 +45,7 @@ func (s *State) UsageReport(since, until, now int64) UsageReport {
 		for _, r, ok := it.Next(); ok && r.Start < until; _, r, ok = it.Next() {
 			if ms := min(r.Start+r.Length, until) - max(r.Start, since); ms > 0 {
 				part := func(all uint64) float64 { return float64(all) * float64(ms/hourMS) / float64(r.Length/hourMS) }
-				sums.add(account{r.User, r.Queue}, part(r.CoreMS), part(r.MemoryMS), part(r.GPUMS))
+				sums.add(s.accountOf(r), part(r.CoreMS), part(r.MemoryMS), part(r.GPUMS))
 			}
 		}
 	}
@@ -69,26 +72,47 @@ func (s *State) usageResolution(at int64) int64 {
 }
 
 // usageSums has the core, MiB and GPU milliseconds of each account.
-type usageSums map[account][3]float64
+type usageSums map[reportedAccount][3]float64
 
-func (u usageSums) add(a account, coreMS, memoryMS, gpuMS float64) {
+// reportedAccount is an account, and AccountUsage.RemovedUser.
+type reportedAccount struct {
+	account
+	removedUser int
+}
+
+// accountOf returns the account of a record.
+func (s *State) accountOf(r *usageRecord) reportedAccount {
+	a, holder := reportedAccount{account: account{r.User, r.Queue}}, r.Holder
+	u, known := s.UserRecord(r.User)
+	if !s.BindsIdentities() {
+		holder = r.holderByTime(u)
+	}
+	if known && holder < u.holder() {
+		a.removedUser = holder + 1
+	}
+	return a
+}
+
+func (u usageSums) add(a reportedAccount, coreMS, memoryMS, gpuMS float64) {
 	sum := u[a]
 	u[a] = [3]float64{sum[0] + coreMS, sum[1] + memoryMS, sum[2] + gpuMS}
 }
 
 func (u usageSums) addLive(a allocation, since, until int64) {
 	if ms := float64(until - max(a.since, since)); a.since > 0 && ms > 0 {
-		u.add(a.account, float64(a.cores)*ms, float64(a.memoryMB)*ms, float64(a.gpus)*ms)
+		u.add(reportedAccount{account: a.account}, float64(a.cores)*ms, float64(a.memoryMB)*ms, float64(a.gpus)*ms)
 	}
 }
 
 func (u usageSums) hours() []AccountUsage {
 	out := make([]AccountUsage, 0, len(u))
 	for a, sum := range u {
-		out = append(out, AccountUsage{a.user, a.queue, sum[0] / hourMS, sum[1] / 1024 / hourMS, sum[2] / hourMS})
+		out = append(out, AccountUsage{a.user, a.queue, sum[0] / hourMS, sum[1] / 1024 / hourMS, sum[2] / hourMS,
+			a.removedUser})
 	}
 	slices.SortFunc(out, func(a, b AccountUsage) int {
-		return cmp.Or(cmp.Compare(a.User, b.User), cmp.Compare(a.Queue, b.Queue))
+		return cmp.Or(cmp.Compare(a.User, b.User), cmp.Compare(a.RemovedUser, b.RemovedUser),
+			cmp.Compare(a.Queue, b.Queue))
 	})
 	return out
 }

@@ -18,11 +18,17 @@ const (
 	UserHasWork       = "user-has-work"
 	UserLastAdmin     = "user-last-administrator"
 	UserSecretRevoked = "user-secret-revoked"
+
+	UserNotLinked       = "user-not-linked"
+	UserIsAdministrator = "user-is-administrator"
+	UserOtherIdentity   = "user-other-identity"
+	UserReplaced        = "user-replaced"
+	UserIdentityTaken   = "user-identity-taken"
 )
 
 func refuseUser(reason string) *Refusal { return &Refusal{Code: CodeInvalid, Message: reason} }
 
-// maxLoginTokens is how many valid tokens a user can get through LoginUser.
+// maxLoginTokens is how many valid tokens a user can get through SSO logins.
 const maxLoginTokens = 10
 
 // AddUser adds a user with a first token. Tokens that exist for the name stay valid, with at most the
@@ -58,17 +64,16 @@ func (t *txn) newUser(name string, secret UserSecret, at int64) (*User, *Refusal
 		}
 		secret.Generation = old.Generation + 1
 	}
-	count, last := 0, 0
-	for _, u := range list(&t.users, nil) {
-		if last = max(last, u.Number); u.Removed == 0 {
-			count++
-		}
-	}
-	if count >= MaxUsers || last >= MaxUserNumber {
+	last := t.userIndex.lastNumber
+	if t.userIndex.active >= MaxUsers || last >= MaxUserNumber {
 		return nil, refuseUser(UserLimit)
 	}
-	return &User{Name: name, Number: last + 1, Generation: secret.Generation, Secrets: []UserSecret{secret},
-		Created: at, Readded: known}, nil
+	u := &User{Name: name, Number: last + 1, Generation: secret.Generation, Secrets: []UserSecret{secret},
+		Created: at, Readded: known}
+	if known && t.does(separatesUsers) {
+		u.Predecessors, u.FirstGeneration, u.FormerIdentities = old.holder()+1, u.Generation, old.identities()
+	}
+	return u, nil
 }
 
 // UpdateUser changes the role or the local groups of a user.
@@ -138,15 +143,15 @@ func (c *RemoveUser) apply(t *txn) (any, *Refusal) {
 	u := *old
 	u.Secrets = t.secretsInUse(old)
 	if u.Removed > 0 {
-		t.users.Insert([]byte(u.Name), &u)
+		t.putUser(&u)
 		return nil, nil
 	}
 	u.Removed = max(c.At, 1)
 	return nil, t.changeUser(userChange{user: &u, revoke: true, event: history.UserRemoved, at: c.At})
 }
 
-// LoginUser records a login through the OIDC provider. It adds the user if the name is new, and is
-// refused for a removed one.
+// LoginUser records a login through the OIDC provider in format 4. It adds the user if the name is new,
+// and is refused for a removed one. It trusts the name, so the proposer must ask State.MatchLogin first.
 type LoginUser struct {
 	Name   string     `cbor:"1,keyasint"`
 	Role   Role       `cbor:"2,keyasint"`
@@ -185,23 +190,33 @@ func (c *LoginUser) apply(t *txn) (any, *Refusal) {
 
 // userChange is a new record of a user, and what happens to the user's tokens.
 type userChange struct {
-	user   *User
-	revoke bool   // all tokens of the name
-	token  *Token // to add; may be nil
-	// byProvider is set for a login. The provider may demote the last administrator.
+	user         *User
+	revoke       bool   // all tokens of the name
+	revokeLogins bool   // the tokens from SSO logins
+	token        *Token // to add; may be nil
+	// byProvider is set for LoginUser, which may demote the last administrator.
 	byProvider bool
+	// byIdentity is set for LoginIdentity, which leaves the tokens that an administrator issued as they are.
+	byIdentity bool
 	event      history.Kind // 0: none
 	at         int64
+}
+
+func (t *txn) checkUserChange(c userChange) *Refusal {
+	if !c.user.valid() {
+		return refuseUser(UserInvalid)
+	}
+	if !c.byProvider && t.locksOut(c) {
+		return refuseUser(UserLastAdmin)
+	}
+	return nil
 }
 
 // changeUser checks a change and carries it out.
 func (t *txn) changeUser(c userChange) *Refusal {
 	u := c.user
-	if !u.valid() {
-		return refuseUser(UserInvalid)
-	}
-	if !c.byProvider && t.locksOut(c) {
-		return refuseUser(UserLastAdmin)
+	if refusal := t.checkUserChange(c); refusal != nil {
+		return refusal
 	}
 	var k Token
 	if c.token != nil {
@@ -214,53 +229,72 @@ func (t *txn) changeUser(c userChange) *Refusal {
 			return refuseUser(UserLimit)
 		}
 	}
-	if c.revoke || c.byProvider && c.token != nil {
-		t.revokeTokensOf(c)
+	for _, old := range t.tokensOf(u.Name) {
+		if after := t.tokenAfter(c, old); after != old {
+			t.putToken(after)
+		}
 	}
 	if c.token != nil {
+		if c.byProvider || c.byIdentity {
+			t.revokeOldestLogins(c)
+		}
 		t.putToken(&k)
 	}
 	if c.event != 0 {
 		u.Updated = c.at
 		t.note(history.Event{Kind: c.event, At: c.at, User: u.Name})
 	}
-	t.users.Insert([]byte(u.Name), u)
+	t.putUser(u)
 	return nil
 }
 
-// revokeTokensOf revokes all tokens of a user or, for a login, the oldest of those from earlier logins.
-func (t *txn) revokeTokensOf(c userChange) {
-	tokens := slices.DeleteFunc(list(&t.tokens, nil), func(k *Token) bool {
-		return k.User != c.user.Name || k.Revoked > 0 || !c.revoke && k.Note != c.token.Note
-	})
-	if !c.revoke {
-		slices.SortStableFunc(tokens, func(a, b *Token) int { return cmp.Compare(a.Created, b.Created) })
-		tokens = tokens[:max(0, len(tokens)-(maxLoginTokens-1))]
+// tokenAfter returns a token of the user as a change leaves it: k itself, or a revoked or pinned copy.
+func (t *txn) tokenAfter(c userChange, k *Token) *Token {
+	old, _ := t.user(k.User)
+	after := *k
+	switch {
+	case k.Revoked > 0:
+		return k
+	case c.revoke, c.revokeLogins && k.FromLogin():
+		after.Revoked = max(c.at, 1)
+	case c.byIdentity && old != nil && old.Role != c.user.Role && !k.FromLogin():
+		after.PinnedRole = k.roleFor(old)
+	default:
+		return k
 	}
-	for _, k := range tokens {
+	return &after
+}
+
+// revokeOldestLogins makes room for the token of a login among those of the user's earlier logins.
+func (t *txn) revokeOldestLogins(c userChange) {
+	tokens := slices.DeleteFunc(t.tokensOf(c.user.Name), func(k *Token) bool {
+		return k.Revoked > 0 || k.Note != c.token.Note || c.byIdentity && !k.FromLogin()
+	})
+	slices.SortStableFunc(tokens, func(a, b *Token) int { return cmp.Compare(a.Created, b.Created) })
+	for _, k := range tokens[:max(0, len(tokens)-(maxLoginTokens-1))] {
 		t.revokeToken(k, c.at)
 	}
 }
 
-// locksOut reports whether a change ends the last valid token of an administrator.
+// locksOut reports whether a change ends the last valid token of an administrator. It reads the tokens of
+// other users only if this user loses such a token.
 func (t *txn) locksOut(c userChange) bool {
 	if c.token != nil && c.user.Role == RoleAdministrator {
 		return false
 	}
+	administers := func(k *Token, u *User) bool { return k.Check(c.at) == nil && k.roleFor(u) == RoleAdministrator }
+	old, _ := t.user(c.user.Name)
 	had := false
-	for _, k := range list(&t.tokens, nil) {
-		if k.Check(c.at) != nil {
-			continue
-		}
-		u, _ := t.user(k.User)
-		before := k.roleFor(u) == RoleAdministrator
-		if k.User != c.user.Name && before ||
-			k.User == c.user.Name && !c.revoke && k.roleFor(c.user) == RoleAdministrator {
+	for _, k := range t.tokensOf(c.user.Name) {
+		if administers(t.tokenAfter(c, k), c.user) {
 			return false
 		}
-		had = had || before
+		had = had || administers(k, old)
 	}
-	return had
+	return had && !slices.ContainsFunc(list(&t.tokens, nil), func(k *Token) bool {
+		u, _ := t.user(k.User)
+		return k.User != c.user.Name && administers(k, u)
+	})
 }
 
 // userAction returns the action of a subcommand of clusterctl users.

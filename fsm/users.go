@@ -33,6 +33,17 @@ type User struct {
 	Removed      int64 `cbor:"12,keyasint,omitempty"` // 0: the user is active
 	// Readded is set if the name was removed before. The user inherits nothing from its earlier holder.
 	Readded bool `cbor:"13,keyasint,omitempty"`
+	// Predecessors is the number of earlier holders, FirstGeneration the generation of this user's first
+	// secret, and FormerIdentities are those of the earlier holders. All are empty for a name that was
+	// added again before format 5.
+	Predecessors     int        `cbor:"14,keyasint,omitempty"`
+	FirstGeneration  int        `cbor:"15,keyasint,omitempty"`
+	FormerIdentities []Identity `cbor:"16,keyasint,omitempty"`
+	// Identity is the provider account that logs in as this user, and Link the reason why it may.
+	// LoginRole is the account's own role at its last login.
+	Identity  Identity `cbor:"17,keyasint,omitempty"`
+	Link      Link     `cbor:"18,keyasint,omitempty"`
+	LoginRole Role     `cbor:"19,keyasint,omitempty"`
 }
 
 // UserSecret has the public inputs from which masters derive a Spark secret. The key itself is not in
@@ -87,6 +98,7 @@ func (u *User) valid() bool {
 	_, current := u.Secret(u.Generation)
 	return u.Name != "" && len(u.Name) <= MaxUserName && u.Number >= 1 && u.Number <= MaxUserNumber &&
 		u.Role.Person() && fits(u.LocalGroups) && fits(u.ProviderGroups) && (current || u.Removed > 0) &&
+		(!u.Bound() || u.Identity.Valid()) && u.Link <= Unlinked &&
 		!slices.ContainsFunc(u.Secrets, func(s UserSecret) bool {
 			return s.Generation < 1 || s.Generation > u.Generation || len(s.Salt) < minSalt ||
 				len(s.Salt)+len(s.KeyID) > maxSecretInput
@@ -130,6 +142,10 @@ func (s *State) Grants(k *Token) (role Role, groups []string, managed bool) {
 // roleFor returns the role that a token grants, given the active user of its name, or nil.
 func (k *Token) roleFor(u *User) Role {
 	switch {
+	case u != nil && u.ProviderRole && k.PinnedRole != RoleNone:
+		return k.PinnedRole
+	case u != nil && k.UserNumber == u.Number && u.Link == LinkedByName && k.FromLogin():
+		return min(u.Role, u.LoginRole)
 	case u != nil && k.UserNumber == u.Number:
 		return u.Role
 	case k.UserNumber != 0:
@@ -187,17 +203,22 @@ func (t *txn) secretsInUse(u *User) (kept []UserSecret) {
 	return kept
 }
 
-// ownsLiveWork reports whether a live application or driver belongs to a name.
+// OwnsLiveWork reports whether a live application or driver belongs to a name.
+func (s *State) OwnsLiveWork(name string) bool { return s.begin().ownsLiveWork(name) }
+
 func (t *txn) ownsLiveWork(name string) bool {
 	return slices.ContainsFunc(list(&t.apps, nil), func(a *App) bool { return a.Owner == name }) ||
-		slices.ContainsFunc(list(&t.drivers, nil), func(d *Driver) bool { return d.Owner == name })
+		slices.ContainsFunc(list(&t.drivers, nil), func(d *Driver) bool {
+			by := d.SubmittedBy
+			return d.Owner == name || t.does(separatesUsers) && by != nil && by.Checked && by.User == name
+		})
 }
 
 func (t *txn) restoreUser(u *User) error {
 	if !u.valid() {
 		return fmt.Errorf("invalid user %q", u.Name)
 	}
-	t.users.Insert([]byte(u.Name), u)
+	t.putUser(u)
 	return nil
 }
 
@@ -221,16 +242,16 @@ func (r *restorer) addUsers() {
 			added.Number = last
 			r.renumberTokens(u, last)
 		}
-		if added.valid() {
-			r.users.Insert([]byte(u.Name), &added)
+		if r.dropTakenIdentities(&added); added.valid() {
+			r.putUser(&added)
 		}
 	}
 }
 
 // renumberTokens gives the restored tokens of a user the user's new number.
 func (r *restorer) renumberTokens(u *User, number int) {
-	for _, k := range list(&r.tokens, nil) {
-		if k.User == u.Name && k.UserNumber == u.Number {
+	for _, k := range r.tokensOf(u.Name) {
+		if k.UserNumber == u.Number {
 			renumbered := *k
 			renumbered.UserNumber = number
 			r.putToken(&renumbered)
@@ -247,5 +268,5 @@ func (s *State) checkUsers() (errs []error) {
 		}
 		numbers[u.Number] = true
 	}
-	return errs
+	return append(errs, s.checkUserIndex()...)
 }

@@ -14,26 +14,31 @@ import (
 	"testing"
 
 	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/fsm/history"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/security/token"
 	"github.com/zitadel/oidc/v3/example/server/exampleop"
 	"github.com/zitadel/oidc/v3/example/server/storage"
 )
 
-// A user of a real OIDC provider is a managed user, and gets a CLI login from the web UI.
-func TestOIDCUserIsAManagedUser(t *testing.T) {
-	t.Parallel()
-	const user = "test-user2"
+// providerUser is an account of ZITADEL's example provider, whose subject is id2.
+const providerUser = "test-user2"
+
+// openWithProvider returns a master whose provider makes providerUser a submitter, and a browser's functions
+// to get a page and to log in.
+func openWithProvider(t *testing.T) (g *guarded, get, logIn func(string) string) {
+	t.Helper()
 	provider := httptest.NewUnstartedServer(nil)
 	issuer := "http://" + provider.Listener.Addr().String()
 	provider.Config.Handler = exampleop.SetupServer(issuer, storage.NewStorage(storage.NewUserStore(issuer)),
 		slog.New(slog.DiscardHandler), false)
 	provider.Start()
-	defer provider.Close()
-	g := openGuarded(t, withSparkSecret, func(cfg *Config) {
+	t.Cleanup(provider.Close)
+	g = openGuarded(t, withSparkSecret, func(cfg *Config) {
 		cfg.Spark.OIDC = config.OIDC{Issuer: issuer, ClientID: "web", ClientSecret: "secret",
 			Scopes: []string{"profile"}, UserClaim: "preferred_username", GroupsClaim: "groups",
-			Roles: map[string][]string{"submitter": {user}}}
+			Roles: map[string][]string{"submitter": {providerUser}}}
 	})
 	storage.RegisterClients(storage.WebClient("web", "secret", g.WebURL()+"/login/oidc/callback"))
 	jar, err := cookiejar.New(nil)
@@ -47,22 +52,85 @@ func TestOIDCUserIsAManagedUser(t *testing.T) {
 		g.must(nil, err)
 		return r.Request.URL.String(), html.UnescapeString(string(body))
 	}
-	get := func(path string) string {
+	get = func(path string) string {
 		t.Helper()
 		_, page := read(browser.Get(g.WebURL() + path))
 		return page
 	}
-	logIn := func(query string) string {
+	logIn = func(query string) string {
 		t.Helper()
 		at, page := read(browser.Get(g.WebURL() + "/login/oidc/" + query))
 		id := regexp.MustCompile(`name="id" value="([^"]+)"`).FindStringSubmatch(page)
 		if id == nil {
 			t.Fatalf("no form at %s: %s", at, page)
 		}
-		_, page = read(browser.PostForm(at, url.Values{"id": {id[1]}, "username": {user}, "password": {"verysecure"}}))
+		form := url.Values{"id": {id[1]}, "username": {providerUser}, "password": {"verysecure"}}
+		_, page = read(browser.PostForm(at, form))
 		return page
 	}
+	return g, get, logIn
+}
 
+// The example provider keeps its clients in a global map, so its tests run one after the other.
+func TestOIDCProvider(t *testing.T) {
+	t.Parallel()
+	t.Run("its user is a managed user", testOIDCUserIsAManagedUser)
+	t.Run("a local user needs a link", testOIDCLoginNeedsALink)
+}
+
+// The provider's account reaches a local user of the same name only while an administrator links them.
+func testOIDCLoginNeedsALink(t *testing.T) {
+	g, get, logIn := openWithProvider(t)
+	root := g.token("root", fsm.RoleAdministrator)
+	admin := clusterpb.NewUsersClient(g.conn(root))
+	g.must(admin.AddUser(t.Context(), &clusterpb.AddUserRequest{Name: providerUser, Role: "operator"}))
+	wantDenied := func() {
+		t.Helper()
+		for _, query := range []string{"", "?cli=1"} {
+			page := logIn(query)
+			if !strings.Contains(page, "clusterctl users link test-user2 --subject id2") ||
+				token.Pattern.MatchString(page) {
+				t.Fatalf("a login %s without a link: %s", query, page)
+			}
+		}
+	}
+	change := func(method, path, body, want string) {
+		t.Helper()
+		request, err := http.NewRequestWithContext(t.Context(), method, g.WebURL()+path, strings.NewReader(body))
+		g.must(nil, err)
+		request.Header.Set("Authorization", "Bearer "+root)
+		response, err := http.DefaultClient.Do(request)
+		g.must(nil, err)
+		defer response.Body.Close()
+		if got, _ := io.ReadAll(response.Body); !regexp.MustCompile(want).Match(got) {
+			t.Fatalf("%s %s: %s %s", method, path, response.Status, got)
+		}
+	}
+	wantDenied()
+	change("PUT", "/v1/users/test-user2/link", `{"subject": "id2"}`, `"link": ?"administrator"`)
+	if page := logIn(""); !strings.Contains(page, providerUser+" (operator)") {
+		t.Fatalf("a login with a link: %s", page)
+	}
+	text := token.Pattern.FindString(logIn("?cli=1"))
+	g.wantCaller(text, "test-user2 (operator)")
+
+	change("PUT", "/v1/sso", `{"linkByName": true}`, `"linkByName": ?true`)
+	change("DELETE", "/v1/users/test-user2/link", "", `"link": ?"unlinked"`)
+	g.wantCaller(text, "revoked")
+	if page := get("/"); !strings.Contains(page, "log in again") {
+		t.Errorf("the session outlasts the link: %s", page)
+	}
+	wantDenied()
+	filter := history.AuditFilter{Actions: []string{"users link", "users unlink", "users link-by-name"}, User: "root"}
+	if entries := g.fsm.State().History().Audit(filter); len(entries) != 3 {
+		t.Errorf("the audit log has %v", entries)
+	}
+}
+
+// A user of a real OIDC provider is a managed user, and gets a CLI login from the web UI.
+func testOIDCUserIsAManagedUser(t *testing.T) {
+	const user = providerUser
+	g, get, logIn := openWithProvider(t)
 	logIn("")
 	if page := get("/login/cli/"); !strings.Contains(page, "login/oidc/?cli=1") || token.Pattern.MatchString(page) {
 		t.Fatalf("a session alone must get a link and no token: %s", page)

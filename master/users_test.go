@@ -229,7 +229,7 @@ func TestUsersOverHTTP(t *testing.T) {
 	t.Parallel()
 	g := openGuarded(t, withSparkSecret)
 	root, operator := g.token("root", fsm.RoleAdministrator), g.token("olga", fsm.RoleOperator)
-	session, err := g.people.Sign(access.Session{User: "root", Role: "administrator", Expires: now() + 3_600_000})
+	session, err := g.people.Sign(access.Session{User: "sue", Role: "administrator", Expires: now() + 3_600_000})
 	g.must(nil, err)
 	const path = "/v1/users/ana%2F1@example.org"
 	for _, c := range []struct {

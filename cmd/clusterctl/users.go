@@ -53,6 +53,26 @@ func usersCommand() *cli.Command {
 				Flags:       []cli.Flag{ttl()}, Action: runUsersRotate,
 			},
 			{
+				Name: "link", Usage: "let an account at the SSO provider log in as a user", ArgsUsage: "USER",
+				Description: "The account gets the user's role, Spark secret and Unix account. A denied login shows its\n" +
+					"subject. Without --subject, the next account that logs in with the user's name is linked.",
+				Flags: []cli.Flag{&cli.StringFlag{Name: "subject", Usage: "the account's `SUBJECT` (OIDC claim sub)"},
+					&cli.StringFlag{Name: "issuer", Usage: "the provider's `URL` (default: the masters' issuer)"}},
+				Action: runUsersLink,
+			},
+			{
+				Name: "unlink", Usage: "end and deny the SSO logins of a user", ArgsUsage: "USER",
+				Description: "The user keeps the role, the Spark secret and the tokens that an administrator issued.",
+				Action:      runUsersUnlink,
+			},
+			{
+				Name: "link-by-name", Usage: "show or set whether an SSO login reaches a local user of the same name",
+				ArgsUsage: "[on|off]",
+				Description: "It is off in a new cluster, and on after an upgrade. It never applies to administrators, and\n" +
+					"never grants more than the login's own role.",
+				Action: runUsersLinkByName,
+			},
+			{
 				Name: "remove", Aliases: []string{"rm"}, Usage: "revoke all access of a user", ArgsUsage: "USER",
 				Description: "The user's applications and drivers keep running unless you kill them. On a terminal,\n" +
 					"the command asks; --kill=false skips the question.",
@@ -162,6 +182,44 @@ func runUsersUpdate(c *cli.Context) error {
 			return err
 		}
 		return showChange(c, view.UserChangeOf(reply), users.Updated)
+	})
+}
+
+func runUsersLink(c *cli.Context) error {
+	if c.IsSet("subject") && c.String("subject") == "" {
+		return usage.Errorf(c, "--subject is empty: omit it to link the next account that logs in with the name")
+	}
+	return withUser(c, func(ctx context.Context, cl *client.Client, name string) error {
+		reply, err := clusterpb.NewUsersClient(cl).LinkUser(ctx,
+			&clusterpb.LinkUserRequest{Name: name, Subject: c.String("subject"), Issuer: c.String("issuer")})
+		if err != nil {
+			return err
+		}
+		return showChange(c, view.UserChangeOf(reply), users.Linked)
+	})
+}
+
+func runUsersUnlink(c *cli.Context) error {
+	return withUser(c, func(ctx context.Context, cl *client.Client, name string) error {
+		reply, err := clusterpb.NewUsersClient(cl).UnlinkUser(ctx, &clusterpb.UnlinkUserRequest{Name: name})
+		if err != nil {
+			return err
+		}
+		return showChange(c, view.UserChangeOf(reply), users.Linked)
+	})
+}
+
+func runUsersLinkByName(c *cli.Context) error {
+	setting := c.Args().First()
+	if c.Args().Present() && setting != "on" && setting != "off" {
+		return usage.Errorf(c, "invalid argument %q: use on or off", setting)
+	}
+	return with(c, 0, 1, "on or off", func(ctx context.Context, cl *client.Client) error {
+		linking, err := users.LinkByName(ctx, clusterpb.NewUsersClient(cl), setting)
+		if err != nil {
+			return err
+		}
+		return show(c, output.With(linking, users.NameLinking))
 	})
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/firesteel/firesteel/cmd/internal/usage"
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/history"
+	"github.com/firesteel/firesteel/master/users"
 	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/security/authority"
@@ -25,7 +26,8 @@ func tokenCommand() *cli.Command {
 		Usage: "replace a lost administrator token; run it on a master's host",
 		Description: "" +
 			"Prints a new token, and revokes the user's other administrator tokens. It authenticates with the\n" +
-			"certificate in the data directory of a running master, so it needs no token.",
+			"certificate in the data directory of a running master, so it needs no token. If an SSO login has\n" +
+			"lowered the user's role, it restores the role and ends that provider account's access.",
 		HideHelpCommand: true,
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "data-dir", Usage: "read the master's certificate from the data directory `DIR`",
@@ -65,6 +67,10 @@ func runTokenReset(c *cli.Context) error {
 	defer conn.Close()
 	ctx, cancel := context.WithTimeout(history.WithOrigin(c.Context, &history.Origin{Via: "clusterd"}), resetTimeout)
 	defer cancel()
+	if err := users.Reclaim(ctx, conn, c.String("user"), c.App.ErrWriter); err != nil {
+		return fmt.Errorf("restore the administrator %s through the master at %s: %w", c.String("user"),
+			c.String("address"), err)
+	}
 	access := clusterpb.NewAccessClient(conn)
 	reply, err := access.CreateToken(ctx, &clusterpb.CreateTokenRequest{
 		Role: fsm.RoleAdministrator.String(), User: c.String("user"), Note: "clusterd token reset", Replace: true})

@@ -27,6 +27,16 @@ type UsageRow struct {
 	User  string `json:"user"`
 	Queue string `json:"queue"` // also empty for usage while queues were disabled
 	UsageHours
+	// RemovedUser numbers the earlier, removed users of a name from 1. It is absent for the latest user.
+	RemovedUser int32 `json:"removedUser,omitempty"`
+}
+
+// UserLabel returns the user's name, with a mark if the row is that of an earlier user of that name.
+func (r UsageRow) UserLabel() string {
+	if r.RemovedUser > 0 {
+		return fmt.Sprintf("%s (removed #%d)", r.User, r.RemovedUser)
+	}
+	return r.User
 }
 
 // UsageHours is resources times the hours for which they were allocated.
@@ -63,7 +73,10 @@ func (r *Reader) ReportUsage(req *clusterpb.ReportUsageRequest) (*clusterpb.Repo
 	report := r.state.UsageReport(since, until, r.now)
 	out := &clusterpb.ReportUsageReply{Index: r.state.Index(), SinceMs: report.Since, UntilMs: report.Until,
 		Truncated: report.Truncated, By: by, Total: &clusterpb.UsageRow{}}
-	type group struct{ user, queue string }
+	type group struct {
+		user, queue string
+		removedUser int32
+	}
 	rows := map[group]*clusterpb.UsageRow{}
 	for _, a := range report.Accounts {
 		if a.User != cmp.Or(req.GetUser(), a.User) || a.Queue != cmp.Or(req.GetQueue(), a.Queue) {
@@ -71,13 +84,13 @@ func (r *Reader) ReportUsage(req *clusterpb.ReportUsageRequest) (*clusterpb.Repo
 		}
 		var g group
 		if byUser {
-			g.user = a.User
+			g.user, g.removedUser = a.User, int32(a.RemovedUser)
 		}
 		if byQueue {
 			g.queue = a.Queue
 		}
 		if rows[g] == nil {
-			rows[g] = &clusterpb.UsageRow{User: g.user, Queue: g.queue}
+			rows[g] = &clusterpb.UsageRow{User: g.user, Queue: g.queue, RemovedUser: g.removedUser}
 			out.Rows = append(out.Rows, rows[g])
 		}
 		for _, sum := range []*clusterpb.UsageRow{rows[g], out.Total} {
@@ -98,7 +111,7 @@ func UsageReportOf(reply *clusterpb.ReportUsageReply) *UsageReport {
 	return &UsageReport{Index: reply.GetIndex(), Since: Time(reply.GetSinceMs()), Until: Time(reply.GetUntilMs()),
 		Truncated: reply.GetTruncated(), By: list(reply.GetBy()), Total: hours(reply.GetTotal()),
 		Rows: each(reply.GetRows(), func(r *clusterpb.UsageRow) UsageRow {
-			return UsageRow{r.GetUser(), r.GetQueue(), hours(r)}
+			return UsageRow{r.GetUser(), r.GetQueue(), hours(r), r.GetRemovedUser()}
 		})}
 }
 

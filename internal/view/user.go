@@ -13,6 +13,12 @@ type User struct {
 	OIDC           bool     `json:"oidc"`
 	ProviderGroups []string `json:"providerGroups"`
 	ProviderRole   bool     `json:"providerRole"`
+	// Issuer and Subject identify the provider account that logs in as this user. Link is the reason why
+	// it may: login, name or administrator. It is unlinked after users unlink, and otherwise empty.
+	Issuer       string   `json:"issuer"`
+	Subject      string   `json:"subject"`
+	Link         string   `json:"link"`
+	IssuedTokens []string `json:"issuedTokens"` // IDs of the valid tokens that an administrator issued
 	// SecretGeneration numbers the user's Spark secrets. SecretMissing is set if the current one was
 	// derived from another cluster's keys, so that the user must be rotated.
 	SecretGeneration int32    `json:"secretGeneration"`
@@ -25,13 +31,22 @@ type User struct {
 	Removed          Time     `json:"removed"`
 }
 
+// Values of User.Link.
+const (
+	LinkLogin         = "login"
+	LinkName          = "name"
+	LinkAdministrator = "administrator"
+	LinkUnlinked      = "unlinked"
+)
+
 // UserOf returns the JSON of a user.
 func UserOf(u *clusterpb.UserView) User {
 	out := User{Name: u.GetName(), Role: u.GetRole(), State: "ACTIVE", Groups: nonNil(u.GetGroups()),
 		OIDC: u.GetOidc(), ProviderGroups: nonNil(u.GetProviderGroups()), ProviderRole: u.GetProviderRole(),
 		SecretGeneration: u.GetSecretGeneration(), SecretMissing: u.GetSecretMissing(), Tokens: nonNil(u.GetTokens()),
 		Apps: nonNil(u.GetApps()), Drivers: nonNil(u.GetDrivers()), Created: Time(u.GetCreatedMs()),
-		Updated: Time(u.GetUpdatedMs()), Removed: Time(u.GetRemovedMs())}
+		Updated: Time(u.GetUpdatedMs()), Removed: Time(u.GetRemovedMs()), Issuer: u.GetIssuer(),
+		Subject: u.GetSubject(), Link: u.GetLink(), IssuedTokens: nonNil(u.GetIssuedTokens())}
 	if out.Removed != 0 {
 		out.State = "REMOVED"
 	}
@@ -44,18 +59,31 @@ func nonNil(texts []string) []string { return append([]string{}, texts...) }
 // UserList is a list of users, sorted by name.
 type UserList struct {
 	Users []User `json:"users"`
+	// LinkByName is set if an SSO login may reach a local user of the same name without a link.
+	LinkByName bool `json:"linkByName"`
 }
 
 // UserListOf returns the JSON of a list of users.
 func UserListOf(reply *clusterpb.ListUsersReply) *UserList {
-	out := &UserList{Users: []User{}}
+	out := &UserList{Users: []User{}, LinkByName: reply.GetLinkByName()}
 	for _, u := range reply.GetUsers() {
 		out.Users = append(out.Users, UserOf(u))
 	}
 	return out
 }
 
-// UserChange is the result of adding, updating, rotating or removing a user.
+// NameLinking is the result of turning linking by name on or off.
+type NameLinking struct {
+	LinkByName bool     `json:"linkByName"`
+	Users      []string `json:"users"` // who are linked by name alone, and cannot use SSO while it is off
+}
+
+// NameLinkingOf returns the JSON of a change of linking by name.
+func NameLinkingOf(reply *clusterpb.SetLinkByNameReply) *NameLinking {
+	return &NameLinking{LinkByName: reply.GetEnabled(), Users: nonNil(reply.GetUsers())}
+}
+
+// UserChange is the result of adding, updating, linking, rotating or removing a user.
 type UserChange struct {
 	User     User       `json:"user"`
 	Login    *UserLogin `json:"login,omitempty"` // after adding and rotating

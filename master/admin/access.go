@@ -7,6 +7,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/master/users"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/security/access"
 	"github.com/firesteel/firesteel/security/token"
@@ -71,14 +72,23 @@ func (a Access) CreateToken(ctx context.Context, r *clusterpb.CreateTokenRequest
 	if err != nil {
 		return nil, status.Errorf(codes.Internal, "read the cluster CA: %v", err)
 	}
+	state, err := a.read(ctx, false)
+	if err != nil {
+		return nil, err
+	}
+	user := users.KnownName(state, r.GetUser())
+	// A master's certificate is exempt, so that clusterd token reset always works.
+	if u, known := state.UserRecord(user); known && u.Removed > 0 && state.OwnsLiveWork(user) && !byMaster(ctx) {
+		return nil, status.Error(codes.FailedPrecondition, users.Refuse(fsm.UserHasWork, user).Error())
+	}
 	text, record, err := token.New(token.Spec{
-		Role: role, User: r.GetUser(), Groups: r.GetGroups(), Note: r.GetNote(), Fingerprint: fingerprint,
+		Role: role, User: user, Groups: r.GetGroups(), Note: r.GetNote(), Fingerprint: fingerprint,
 		At: time.Now(), TTL: time.Duration(r.GetTtlMs()) * time.Millisecond, Uses: int(r.GetUses()),
 	})
 	if err != nil {
 		return nil, status.Error(codes.InvalidArgument, err.Error())
 	}
-	if u, managed := a.deps.State().User(record.User); managed {
+	if u, managed := state.User(user); managed {
 		if role > u.Role {
 			return nil, status.Errorf(codes.FailedPrecondition, "user %s has the role %s, so a token cannot grant %s: "+
 				"use clusterctl users update --role, or another user name", u.Name, u.Role, role)
@@ -92,6 +102,11 @@ func (a Access) CreateToken(ctx context.Context, r *clusterpb.CreateTokenRequest
 	}
 	a.deps.Log.Info("token created", "token", record.ID, "role", role, "user", record.User)
 	return &clusterpb.CreateTokenReply{Text: text, Token: tokenView(a.deps.State(), &record)}, nil
+}
+
+func byMaster(ctx context.Context) bool {
+	c := access.CallerOf(ctx)
+	return c != nil && c.Role == fsm.RoleMaster
 }
 
 // ListTokens implements clusterpb.AccessServer.

@@ -2,7 +2,6 @@ package jobs
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"slices"
 	"time"
@@ -28,11 +27,7 @@ const (
 // uploader returns the owner of the caller's uploads. A managed user does not inherit those of a removed user
 // with the same name.
 func (s *Server) uploader(ctx context.Context) string {
-	name := access.CheckedUser(ctx)
-	if u, managed := s.deps.State().User(name); managed && u.Readded {
-		return fmt.Sprintf("%s\x00%d", name, u.Number)
-	}
-	return name
+	return access.UniqueName(s.deps.State(), access.CheckedUser(ctx))
 }
 
 // Upload implements clusterpb.JobsServer.

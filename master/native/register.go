@@ -32,7 +32,7 @@ func (l *Leader) register(
 	if err != nil {
 		return done, status.Error(codes.InvalidArgument, err.Error())
 	}
-	err = l.deps.Propose(l.ctx, c, &done)
+	err = l.deps.Propose(history.WithOrigin(l.ctx, history.OriginOf(ctx)), c, &done)
 	switch {
 	case errors.Is(err, fsm.ErrNotInForce):
 		return done, status.Error(codes.InvalidArgument, "such applications are unavailable until the upgrade is "+

@@ -28,6 +28,13 @@ var refusals = map[string]refusal{
 		"them, or kill them with clusterctl users remove --kill"},
 	fsm.UserLastAdmin: {codes.FailedPrecondition, "%[1]s is the last administrator with a valid token: first add " +
 		"another one with clusterctl users add NAME --role administrator"},
+	fsm.UserNotLinked:       {codes.PermissionDenied, "this provider account is not linked to the local user %[1]s"},
+	fsm.UserIsAdministrator: {codes.PermissionDenied, "this provider account is not linked to the administrator %[1]s"},
+	fsm.UserOtherIdentity:   {codes.PermissionDenied, "user %[1]s is linked to another provider account"},
+	fsm.UserReplaced: {codes.PermissionDenied,
+		"this provider account belonged to a removed user, and is not linked to the new user %[1]s"},
+	fsm.UserIdentityTaken: {codes.FailedPrecondition, "cannot link user %[1]s: the provider account is linked to " +
+		"another user; find that user with clusterctl users list -o wide, and run clusterctl users unlink"},
 	fsm.UserSecretRevoked: {codes.PermissionDenied, "permission denied: the Spark secret of user %[1]s was rotated " +
 		`or revoked, or the user may not submit; log in again and run eval "$(clusterctl env)"`},
 }

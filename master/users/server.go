@@ -104,9 +104,10 @@ func (s *Server) ListUsers(ctx context.Context, r *clusterpb.ListUsersRequest) (
 		return nil, err
 	}
 	all := s.views(state, slices.Collect(state.Users())...)
-	return &clusterpb.ListUsersReply{Users: slices.DeleteFunc(all, func(u *clusterpb.UserView) bool {
+	all = slices.DeleteFunc(all, func(u *clusterpb.UserView) bool {
 		return !r.GetAll() && u.GetRemovedMs() > 0 && len(u.GetApps())+len(u.GetDrivers()) == 0
-	})}, nil
+	})
+	return &clusterpb.ListUsersReply{Users: all, LinkByName: state.LinksByName()}, nil
 }
 
 // GetUser implements clusterpb.UsersServer.
@@ -115,7 +116,7 @@ func (s *Server) GetUser(ctx context.Context, r *clusterpb.GetUserRequest) (*clu
 	if err != nil {
 		return nil, err
 	}
-	u, ok := state.UserRecord(r.GetName())
+	u, ok := state.UserRecord(KnownName(state, r.GetName()))
 	if !ok {
 		return nil, s.status(&fsm.Refusal{Message: fsm.UserNotFound}, r.GetName())
 	}
@@ -139,7 +140,8 @@ func (s *Server) AddUser(ctx context.Context, r *clusterpb.AddUserRequest) (*clu
 	if err != nil {
 		return nil, err
 	}
-	reply, err := s.commit(ctx, r.GetName(), &fsm.AddUser{Name: r.GetName(), Role: role, Groups: r.GetGroups(),
+	name := KnownName(state, r.GetName())
+	reply, err := s.commit(ctx, name, &fsm.AddUser{Name: name, Role: role, Groups: r.GetGroups(),
 		Secret: s.newSecret(), Token: record, At: record.Created})
 	if err != nil {
 		return nil, err
@@ -158,6 +160,13 @@ func (s *Server) warnings(ctx context.Context, u *clusterpb.UserView) (warnings 
 	if len(u.GetTokens()) > 1 {
 		warnings = append(warnings, fmt.Sprintf("earlier tokens of %s stay valid, with at most the role %s",
 			u.GetName(), u.GetRole()))
+	}
+	if state := s.deps.State(); s.deps.Settings.OIDC.Issuer != "" {
+		if record, ok := state.User(u.GetName()); ok &&
+			(!state.LinksByName() || record.Readded || record.Role == fsm.RoleAdministrator) {
+			warnings = append(warnings, "the user cannot log in through SSO until you run clusterctl users link "+
+				shell.Quote(u.GetName()))
+		}
 	}
 	// The user exists by now, so a failure must not lose the token. clusterctl doctor reports the same.
 	if cluster, err := s.deps.Admin.Status(ctx, &clusterpb.ClusterStatusRequest{Stale: true}); err != nil {
@@ -182,8 +191,8 @@ func (s *Server) checkWorkers(state *fsm.State) error {
 
 // UpdateUser implements clusterpb.UsersServer.
 func (s *Server) UpdateUser(ctx context.Context, r *clusterpb.UpdateUserRequest) (*clusterpb.UserReply, error) {
-	c := &fsm.UpdateUser{Name: r.GetName(), ClearGroups: r.GetClearGroups(), AddGroups: r.GetAddGroups(),
-		RemoveGroups: r.GetRemoveGroups(), At: time.Now().UnixMilli()}
+	c := &fsm.UpdateUser{Name: KnownName(s.deps.State(), r.GetName()), ClearGroups: r.GetClearGroups(),
+		AddGroups: r.GetAddGroups(), RemoveGroups: r.GetRemoveGroups(), At: time.Now().UnixMilli()}
 	var err error
 	if r.GetRole() != "" {
 		c.Role, err = parseRole(r.GetRole())
@@ -213,7 +222,8 @@ func (s *Server) RotateUser(ctx context.Context, r *clusterpb.RotateUserRequest)
 	if err != nil {
 		return nil, err
 	}
-	reply, err := s.commit(ctx, r.GetName(), &fsm.RotateUser{Name: r.GetName(), Secret: s.newSecret(), Token: record,
+	name := KnownName(s.deps.State(), r.GetName())
+	reply, err := s.commit(ctx, name, &fsm.RotateUser{Name: name, Secret: s.newSecret(), Token: record,
 		At: record.Created})
 	if err != nil {
 		return nil, err
@@ -224,7 +234,8 @@ func (s *Server) RotateUser(ctx context.Context, r *clusterpb.RotateUserRequest)
 
 // RemoveUser implements clusterpb.UsersServer. Access is revoked first, so that no new work appears.
 func (s *Server) RemoveUser(ctx context.Context, r *clusterpb.RemoveUserRequest) (*clusterpb.UserReply, error) {
-	reply, err := s.commit(ctx, r.GetName(), &fsm.RemoveUser{Name: r.GetName(), At: time.Now().UnixMilli()})
+	name := KnownName(s.deps.State(), r.GetName())
+	reply, err := s.commit(ctx, name, &fsm.RemoveUser{Name: name, At: time.Now().UnixMilli()})
 	if err != nil {
 		return nil, err
 	}

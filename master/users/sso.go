@@ -5,10 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
+	"unicode"
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/history"
+	"github.com/firesteel/firesteel/internal/util/shell"
 	"github.com/firesteel/firesteel/security/access"
 	"google.golang.org/grpc/status"
 )
@@ -28,14 +31,17 @@ func (s *Server) Names() (names []string) {
 	return names
 }
 
+// NameOf returns the name of the user whom a login reaches.
+func (s *Server) NameOf(session access.Session) string {
+	state := s.deps.State()
+	m, _ := state.MatchLogin(s.loginOf(state, session)) // a refusal has the name, too
+	return m.Name
+}
+
 // Login records a login through the OIDC provider, and returns the session to sign. The first login adds
 // the user. Without a leader nothing is recorded: operators need the web UI most then.
 func (s *Server) Login(ctx context.Context, session access.Session) (access.Session, error) {
-	state := s.deps.State()
-	_, known := state.UserRecord(session.User)
-	// The first user would keep stock Spark Workers from registering, which a login must not decide.
-	stockWorkers := s.deps.Settings.Auth.Enabled() && !s.deps.Settings.NoSparkWorkers
-	if state.ManagesUsers() && (known || !stockWorkers) {
+	if s.deps.State().ManagesUsers() {
 		ctx, cancel := context.WithTimeout(ctx, recordTimeout)
 		defer cancel()
 		err := s.record(ctx, session, nil)
@@ -46,9 +52,14 @@ func (s *Server) Login(ctx context.Context, session access.Session) (access.Sess
 			s.deps.Log.Warn("login not recorded", "user", session.User, "error", err)
 		}
 	}
-	if u, ok := s.deps.State().UserRecord(session.User); ok {
-		if u.Removed > 0 {
-			return session, Refuse(fsm.UserRemoved, u.Name)
+	_, m, err := s.match(s.deps.State(), session)
+	if err != nil {
+		return session, err
+	}
+	session.User = m.Name
+	if u := m.User; u != nil {
+		if u.Link != fsm.NotLinked && !u.Bound() {
+			return session, errors.New("the first login of a linked user needs a leader: try again later")
 		}
 		session.Generation = u.Generation
 	}
@@ -75,34 +86,142 @@ func (s *Server) CLILogin(ctx context.Context, session access.Session) (command 
 	return s.LoginCommand(text), time.UnixMilli(record.Expires), nil
 }
 
-// record commits a login, unless that would change nothing.
-func (s *Server) record(ctx context.Context, session access.Session, cliToken *fsm.Token) error {
-	role, err := parseRole(session.Role)
-	if err != nil {
+func (s *Server) loginOf(state *fsm.State, session access.Session) fsm.Login {
+	l := session.Login(time.Now())
+	l.Name = KnownName(state, l.Name)
+	l.InUsersFile = s.deps.Settings.Auth.Newest(l.Name) != "" // it counts only if the name has no record
+	return l
+}
+
+// match returns the login of a session and the user whom it reaches, or an explained refusal.
+func (s *Server) match(state *fsm.State, session access.Session) (fsm.Login, fsm.LoginMatch, error) {
+	l := s.loginOf(state, session)
+	m, err := state.MatchLogin(l)
+	switch {
+	case err != nil:
+		return l, m, explainLogin(err, state, l, m.Name)
+	case !l.Role.Person():
+		return l, m, denyLogin("invalid role %q", session.Role)
+	case state.BindsIdentities() && !l.Identity.Valid():
+		return l, m, denyLogin("invalid ID token: its subject (claim sub) must have 1 to %d bytes", fsm.MaxIdentityText)
+	case m.User == nil && (l.Name == "*" || strings.ContainsFunc(l.Name, unicode.IsControl)):
+		return l, m, denyLogin("invalid user name %q: it must not be * or contain control characters", l.Name)
+	}
+	return l, m, nil
+}
+
+func denyLogin(format string, args ...any) error {
+	return &fsm.Refusal{Code: fsm.CodeInvalid, Message: fmt.Sprintf(format, args...)}
+}
+
+// explainLogin explains the refusal of a login, and adds the commands that would permit it.
+func explainLogin(err error, state *fsm.State, l fsm.Login, name string) error {
+	refused, ok := errors.AsType[*fsm.Refusal](err)
+	if !ok {
 		return err
 	}
-	if session.User == "*" { // in a list of users it would match everybody
-		return Refuse(fsm.UserInvalid, session.User)
+	switch refused.Message {
+	case fsm.UserNotLinked, fsm.UserIsAdministrator, fsm.UserOtherIdentity, fsm.UserReplaced:
+		return denyLogin("%v. If both are the same person, an administrator can run: %s", Explain(err, name),
+			linkCommands(state, name, l.Identity))
+	case fsm.UserLastAdmin:
+		return denyLogin("the provider now grants only the role %s, but %v", l.Role, Explain(err, name))
 	}
-	groups := s.fittingGroups(session)
+	return Explain(err, name)
+}
+
+// linkCommands returns the shell commands that link an identity to a name.
+func linkCommands(state *fsm.State, name string, id fsm.Identity) string {
+	var commands []string
+	if !state.BindsIdentities() {
+		commands = append(commands, "clusterctl masters finish-upgrade")
+	}
+	if _, managed := state.User(name); !managed {
+		role := fsm.RoleNone
+		for k := range state.TokensOf(name) {
+			if k.Check(time.Now().UnixMilli()) == nil {
+				role = max(role, k.Role)
+			}
+		}
+		if role == fsm.RoleNone {
+			role = fsm.RoleSubmitter
+		}
+		commands = append(commands, fmt.Sprintf("clusterctl users add %s --role %s", shell.Quote(name), role))
+	}
+	return strings.Join(append(commands, fmt.Sprintf("clusterctl users link %s --subject %s", shell.Quote(name),
+		shell.Quote(id.Subject))), " && ")
+}
+
+// record commits a login, unless that would change nothing or must not create a user.
+func (s *Server) record(ctx context.Context, session access.Session, cliToken *fsm.Token) error {
 	if err := s.deps.ReadBarrier(ctx); err != nil {
 		return fmt.Errorf("record the login: %w", err)
 	}
-	if u, ok := s.deps.State().User(session.User); ok && cliToken == nil && u.OIDC &&
-		(u.Role == role || !u.ProviderRole) && slices.Equal(u.ProviderGroups, groups) {
+	state := s.deps.State()
+	l, m, err := s.match(state, session)
+	// The first user would keep stock Spark Workers from registering, which a web login must not decide.
+	stockWorkers := s.deps.Settings.Auth.Enabled() && !s.deps.Settings.NoSparkWorkers
+	switch {
+	case err != nil:
+		return err
+	case m.Unmanaged && cliToken != nil:
+		return explainLogin(&fsm.Refusal{Code: fsm.CodeInvalid, Message: fsm.UserNotLinked}, state, l, m.Name)
+	case m.Unmanaged, m.User == nil && stockWorkers && cliToken == nil:
 		return nil
 	}
-	origin := history.Origin{Via: history.ViaWeb}
+	groups := s.fittingGroups(session)
+	var command fsm.Command = &fsm.LoginIdentity{Login: l, Groups: groups, Secret: s.newSecret(), Token: cliToken}
+	unchanged := m.User != nil && m.User.Bound() && m.User.LoginRole == l.Role
+	if !state.BindsIdentities() {
+		role, err := roleBeforeIdentities(state, l, m, cliToken != nil)
+		if err != nil {
+			return err
+		}
+		command = &fsm.LoginUser{Name: m.Name, Role: role, Groups: groups, Secret: s.newSecret(), Token: cliToken,
+			At: l.At}
+		unchanged = m.User != nil && m.User.Role == role
+	}
+	if unchanged && cliToken == nil && m.User.OIDC && slices.Equal(m.User.ProviderGroups, groups) {
+		return nil
+	}
+	origin := history.Origin{}
 	if o := history.OriginOf(ctx); o != nil {
 		origin = *o
 	}
-	origin.User, origin.Checked = session.User, true
-	err = s.deps.Propose(history.WithOrigin(ctx, &origin), &fsm.LoginUser{Name: session.User, Role: role,
-		Groups: groups, Secret: s.newSecret(), Token: cliToken, At: time.Now().UnixMilli()}, nil)
-	if err != nil {
-		return Explain(err, session.User)
+	origin.User, origin.Checked, origin.Via = m.Name, true, history.ViaWeb // see fsm.Token.FromLogin
+	if err := s.deps.Propose(history.WithOrigin(ctx, &origin), command, nil); err != nil {
+		return explainLogin(err, state, l, m.Name)
 	}
 	return s.deps.ReadBarrier(ctx)
+}
+
+// roleBeforeIdentities returns the role that the user has after a login in state format 4. There, a new
+// role changes every token of the user, and a CLI token always grants the user's role. So the role stays if
+// the user has issued tokens or is the last administrator, and a login with a lower role gets no token.
+func roleBeforeIdentities(state *fsm.State, l fsm.Login, m fsm.LoginMatch, cli bool) (fsm.Role, error) {
+	u := m.User
+	if u == nil {
+		return l.Role, nil
+	}
+	keep := !u.ProviderRole || len(issuedTokens(state, u.Name, l.At)) > 0 ||
+		u.Role == fsm.RoleAdministrator && !hasOtherAdministrator(state, u.Name, l.At)
+	switch {
+	case !keep:
+		return l.Role, nil
+	case cli && m.Role < u.Role:
+		return 0, denyLogin("a CLI login for user %s is not available until the cluster's upgrade is finished, since "+
+			"the provider grants a lower role: an administrator must run clusterctl masters finish-upgrade", u.Name)
+	}
+	return u.Role, nil
+}
+
+func hasOtherAdministrator(state *fsm.State, name string, at int64) bool {
+	for k := range state.Tokens() {
+		if role, _, _ := state.Grants(k); role == fsm.RoleAdministrator && k.User != name && k.Check(at) == nil {
+			return true
+		}
+	}
+	return false
 }
 
 // fittingGroups returns as many of a user's groups as a record holds, sorted. Those in the ACLs are

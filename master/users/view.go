@@ -5,18 +5,43 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/security/access"
 )
 
+var linkNames = map[fsm.Link]string{fsm.LinkedAtCreation: view.LinkLogin, fsm.LinkedByName: view.LinkName,
+	fsm.LinkedByAdministrator: view.LinkAdministrator, fsm.Unlinked: view.LinkUnlinked}
+
+// issuedTokens returns the IDs of a user's valid tokens that an administrator issued.
+func issuedTokens(state *fsm.State, name string, at int64) (ids []string) {
+	for k := range state.TokensOf(name) {
+		if k.Check(at) == nil && !k.FromLogin() {
+			ids = append(ids, k.ID)
+		}
+	}
+	return ids
+}
+
 // views returns users with their tokens and their live work.
 func (s *Server) views(state *fsm.State, users ...*fsm.User) []*clusterpb.UserView {
 	views, byName := make([]*clusterpb.UserView, len(users)), map[string]*clusterpb.UserView{}
+	now := time.Now().UnixMilli()
 	for i, u := range users {
 		views[i] = &clusterpb.UserView{Name: u.Name, Number: uint32(u.Number), Role: u.Role.String(),
 			Groups: u.Groups(), ProviderGroups: u.ProviderGroups, Oidc: u.OIDC, ProviderRole: u.ProviderRole,
 			SecretGeneration: int32(u.Generation), CreatedMs: u.Created, UpdatedMs: u.Updated, RemovedMs: u.Removed,
 			SecretMissing: u.Removed == 0 && s.deps.Secrets.OfUser(state, u.Name, u.Generation) == ""}
+		views[i].Issuer, views[i].Subject = u.Identity.Issuer, u.Identity.Subject
+		if u.OIDC || u.Link != fsm.NotLinked {
+			views[i].Link = linkNames[state.LinkOf(u)]
+		}
+		for k := range state.TokensOf(u.Name) {
+			if k.Check(now) == nil {
+				views[i].Tokens = append(views[i].Tokens, k.ID)
+			}
+		}
+		views[i].IssuedTokens = issuedTokens(state, u.Name, now)
 		byName[u.Name] = views[i]
 	}
 	each := func(owners []string, add func(*clusterpb.UserView)) {
@@ -25,12 +50,6 @@ func (s *Server) views(state *fsm.State, users ...*fsm.User) []*clusterpb.UserVi
 			if v, ok := byName[name]; ok {
 				add(v)
 			}
-		}
-	}
-	now := time.Now().UnixMilli()
-	for k := range state.Tokens() {
-		if v, ok := byName[k.User]; ok && k.Check(now) == nil {
-			v.Tokens = append(v.Tokens, k.ID)
 		}
 	}
 	for a := range state.Apps() {

@@ -45,9 +45,17 @@ type UserView struct {
 	// 0 unless the user was removed.
 	RemovedMs int64 `protobuf:"varint,12,opt,name=removed_ms,json=removedMs,proto3" json:"removed_ms,omitempty"`
 	// IDs of the user's valid tokens, live applications and live drivers.
-	Tokens        []string `protobuf:"bytes,13,rep,name=tokens,proto3" json:"tokens,omitempty"`
-	Apps          []string `protobuf:"bytes,14,rep,name=apps,proto3" json:"apps,omitempty"`
-	Drivers       []string `protobuf:"bytes,15,rep,name=drivers,proto3" json:"drivers,omitempty"`
+	Tokens  []string `protobuf:"bytes,13,rep,name=tokens,proto3" json:"tokens,omitempty"`
+	Apps    []string `protobuf:"bytes,14,rep,name=apps,proto3" json:"apps,omitempty"`
+	Drivers []string `protobuf:"bytes,15,rep,name=drivers,proto3" json:"drivers,omitempty"`
+	// The provider account that logs in as this user; empty until a login or a link has set it.
+	Issuer  string `protobuf:"bytes,16,opt,name=issuer,proto3" json:"issuer,omitempty"`
+	Subject string `protobuf:"bytes,17,opt,name=subject,proto3" json:"subject,omitempty"`
+	// Why it may: "login" (a login created the user), "name" or "administrator". "unlinked" if an administrator has
+	// removed the link; empty if there never was one.
+	Link string `protobuf:"bytes,18,opt,name=link,proto3" json:"link,omitempty"`
+	// IDs of the valid tokens that an administrator issued, as opposed to an SSO login.
+	IssuedTokens  []string `protobuf:"bytes,19,rep,name=issued_tokens,json=issuedTokens,proto3" json:"issued_tokens,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -187,6 +195,34 @@ func (x *UserView) GetDrivers() []string {
 	return nil
 }
 
+func (x *UserView) GetIssuer() string {
+	if x != nil {
+		return x.Issuer
+	}
+	return ""
+}
+
+func (x *UserView) GetSubject() string {
+	if x != nil {
+		return x.Subject
+	}
+	return ""
+}
+
+func (x *UserView) GetLink() string {
+	if x != nil {
+		return x.Link
+	}
+	return ""
+}
+
+func (x *UserView) GetIssuedTokens() []string {
+	if x != nil {
+		return x.IssuedTokens
+	}
+	return nil
+}
+
 type ListUsersRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Include removed users. Those with live work are always included.
@@ -233,8 +269,10 @@ func (x *ListUsersRequest) GetAll() bool {
 }
 
 type ListUsersReply struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Users         []*UserView            `protobuf:"bytes,1,rep,name=users,proto3" json:"users,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Users []*UserView            `protobuf:"bytes,1,rep,name=users,proto3" json:"users,omitempty"`
+	// See SetLinkByName.
+	LinkByName    bool `protobuf:"varint,2,opt,name=link_by_name,json=linkByName,proto3" json:"link_by_name,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -274,6 +312,13 @@ func (x *ListUsersReply) GetUsers() []*UserView {
 		return x.Users
 	}
 	return nil
+}
+
+func (x *ListUsersReply) GetLinkByName() bool {
+	if x != nil {
+		return x.LinkByName
+	}
+	return false
 }
 
 type GetUserRequest struct {
@@ -658,6 +703,209 @@ func (x *RemoveUserRequest) GetKill() bool {
 	return false
 }
 
+type LinkUserRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// The account's claim "sub". Empty: the next account that logs in with the user's name.
+	Subject string `protobuf:"bytes,2,opt,name=subject,proto3" json:"subject,omitempty"`
+	// Empty: spark.firesteel.ui.oidc.issuer.
+	Issuer        string `protobuf:"bytes,3,opt,name=issuer,proto3" json:"issuer,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LinkUserRequest) Reset() {
+	*x = LinkUserRequest{}
+	mi := &file_rpc_clusterpb_users_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LinkUserRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LinkUserRequest) ProtoMessage() {}
+
+func (x *LinkUserRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_rpc_clusterpb_users_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LinkUserRequest.ProtoReflect.Descriptor instead.
+func (*LinkUserRequest) Descriptor() ([]byte, []int) {
+	return file_rpc_clusterpb_users_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *LinkUserRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *LinkUserRequest) GetSubject() string {
+	if x != nil {
+		return x.Subject
+	}
+	return ""
+}
+
+func (x *LinkUserRequest) GetIssuer() string {
+	if x != nil {
+		return x.Issuer
+	}
+	return ""
+}
+
+type UnlinkUserRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UnlinkUserRequest) Reset() {
+	*x = UnlinkUserRequest{}
+	mi := &file_rpc_clusterpb_users_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UnlinkUserRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UnlinkUserRequest) ProtoMessage() {}
+
+func (x *UnlinkUserRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_rpc_clusterpb_users_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UnlinkUserRequest.ProtoReflect.Descriptor instead.
+func (*UnlinkUserRequest) Descriptor() ([]byte, []int) {
+	return file_rpc_clusterpb_users_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *UnlinkUserRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+type SetLinkByNameRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Enabled       bool                   `protobuf:"varint,1,opt,name=enabled,proto3" json:"enabled,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetLinkByNameRequest) Reset() {
+	*x = SetLinkByNameRequest{}
+	mi := &file_rpc_clusterpb_users_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetLinkByNameRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetLinkByNameRequest) ProtoMessage() {}
+
+func (x *SetLinkByNameRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_rpc_clusterpb_users_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetLinkByNameRequest.ProtoReflect.Descriptor instead.
+func (*SetLinkByNameRequest) Descriptor() ([]byte, []int) {
+	return file_rpc_clusterpb_users_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *SetLinkByNameRequest) GetEnabled() bool {
+	if x != nil {
+		return x.Enabled
+	}
+	return false
+}
+
+type SetLinkByNameReply struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Enabled bool                   `protobuf:"varint,1,opt,name=enabled,proto3" json:"enabled,omitempty"`
+	// The users who are linked by name alone. They cannot log in through SSO while the setting is off.
+	Users         []string `protobuf:"bytes,2,rep,name=users,proto3" json:"users,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetLinkByNameReply) Reset() {
+	*x = SetLinkByNameReply{}
+	mi := &file_rpc_clusterpb_users_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetLinkByNameReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetLinkByNameReply) ProtoMessage() {}
+
+func (x *SetLinkByNameReply) ProtoReflect() protoreflect.Message {
+	mi := &file_rpc_clusterpb_users_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetLinkByNameReply.ProtoReflect.Descriptor instead.
+func (*SetLinkByNameReply) Descriptor() ([]byte, []int) {
+	return file_rpc_clusterpb_users_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *SetLinkByNameReply) GetEnabled() bool {
+	if x != nil {
+		return x.Enabled
+	}
+	return false
+}
+
+func (x *SetLinkByNameReply) GetUsers() []string {
+	if x != nil {
+		return x.Users
+	}
+	return nil
+}
+
 type GetSparkSettingsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The caller wants to use Spark Connect, which needs no Spark secret: a missing one is only a warning.
@@ -668,7 +916,7 @@ type GetSparkSettingsRequest struct {
 
 func (x *GetSparkSettingsRequest) Reset() {
 	*x = GetSparkSettingsRequest{}
-	mi := &file_rpc_clusterpb_users_proto_msgTypes[9]
+	mi := &file_rpc_clusterpb_users_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -680,7 +928,7 @@ func (x *GetSparkSettingsRequest) String() string {
 func (*GetSparkSettingsRequest) ProtoMessage() {}
 
 func (x *GetSparkSettingsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_users_proto_msgTypes[9]
+	mi := &file_rpc_clusterpb_users_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -693,7 +941,7 @@ func (x *GetSparkSettingsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSparkSettingsRequest.ProtoReflect.Descriptor instead.
 func (*GetSparkSettingsRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_users_proto_rawDescGZIP(), []int{9}
+	return file_rpc_clusterpb_users_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *GetSparkSettingsRequest) GetConnect() bool {
@@ -721,7 +969,7 @@ type SparkSettings struct {
 
 func (x *SparkSettings) Reset() {
 	*x = SparkSettings{}
-	mi := &file_rpc_clusterpb_users_proto_msgTypes[10]
+	mi := &file_rpc_clusterpb_users_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -733,7 +981,7 @@ func (x *SparkSettings) String() string {
 func (*SparkSettings) ProtoMessage() {}
 
 func (x *SparkSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_users_proto_msgTypes[10]
+	mi := &file_rpc_clusterpb_users_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -746,7 +994,7 @@ func (x *SparkSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SparkSettings.ProtoReflect.Descriptor instead.
 func (*SparkSettings) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_users_proto_rawDescGZIP(), []int{10}
+	return file_rpc_clusterpb_users_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *SparkSettings) GetClusterId() string {
@@ -795,7 +1043,7 @@ var File_rpc_clusterpb_users_proto protoreflect.FileDescriptor
 
 const file_rpc_clusterpb_users_proto_rawDesc = "" +
 	"\n" +
-	"\x19rpc/clusterpb/users.proto\x12\x14firesteel.cluster.v1\"\xbb\x03\n" +
+	"\x19rpc/clusterpb/users.proto\x12\x14firesteel.cluster.v1\"\xa6\x04\n" +
 	"\bUserView\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\rR\x06number\x12\x12\n" +
@@ -815,11 +1063,17 @@ const file_rpc_clusterpb_users_proto_rawDesc = "" +
 	"removed_ms\x18\f \x01(\x03R\tremovedMs\x12\x16\n" +
 	"\x06tokens\x18\r \x03(\tR\x06tokens\x12\x12\n" +
 	"\x04apps\x18\x0e \x03(\tR\x04apps\x12\x18\n" +
-	"\adrivers\x18\x0f \x03(\tR\adrivers\"$\n" +
+	"\adrivers\x18\x0f \x03(\tR\adrivers\x12\x16\n" +
+	"\x06issuer\x18\x10 \x01(\tR\x06issuer\x12\x18\n" +
+	"\asubject\x18\x11 \x01(\tR\asubject\x12\x12\n" +
+	"\x04link\x18\x12 \x01(\tR\x04link\x12#\n" +
+	"\rissued_tokens\x18\x13 \x03(\tR\fissuedTokens\"$\n" +
 	"\x10ListUsersRequest\x12\x10\n" +
-	"\x03all\x18\x01 \x01(\bR\x03all\"F\n" +
+	"\x03all\x18\x01 \x01(\bR\x03all\"h\n" +
 	"\x0eListUsersReply\x124\n" +
-	"\x05users\x18\x01 \x03(\v2\x1e.firesteel.cluster.v1.UserViewR\x05users\"$\n" +
+	"\x05users\x18\x01 \x03(\v2\x1e.firesteel.cluster.v1.UserViewR\x05users\x12 \n" +
+	"\flink_by_name\x18\x02 \x01(\bR\n" +
+	"linkByName\"$\n" +
 	"\x0eGetUserRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"\xd8\x01\n" +
 	"\tUserReply\x122\n" +
@@ -846,7 +1100,18 @@ const file_rpc_clusterpb_users_proto_rawDesc = "" +
 	"\x06ttl_ms\x18\x02 \x01(\x03R\x05ttlMs\";\n" +
 	"\x11RemoveUserRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
-	"\x04kill\x18\x02 \x01(\bR\x04kill\"3\n" +
+	"\x04kill\x18\x02 \x01(\bR\x04kill\"W\n" +
+	"\x0fLinkUserRequest\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
+	"\asubject\x18\x02 \x01(\tR\asubject\x12\x16\n" +
+	"\x06issuer\x18\x03 \x01(\tR\x06issuer\"'\n" +
+	"\x11UnlinkUserRequest\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\"0\n" +
+	"\x14SetLinkByNameRequest\x12\x18\n" +
+	"\aenabled\x18\x01 \x01(\bR\aenabled\"D\n" +
+	"\x12SetLinkByNameReply\x12\x18\n" +
+	"\aenabled\x18\x01 \x01(\bR\aenabled\x12\x14\n" +
+	"\x05users\x18\x02 \x03(\tR\x05users\"3\n" +
 	"\x17GetSparkSettingsRequest\x12\x18\n" +
 	"\aconnect\x18\x01 \x01(\bR\aconnect\"\xc6\x02\n" +
 	"\rSparkSettings\x12\x1d\n" +
@@ -862,7 +1127,7 @@ const file_rpc_clusterpb_users_proto_rawDesc = "" +
 	"\x14connect_certificates\x18\x06 \x01(\tR\x13connectCertificates\x1a=\n" +
 	"\x0fPropertiesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x012\xf6\x04\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x012\x89\a\n" +
 	"\x05Users\x12Y\n" +
 	"\tListUsers\x12&.firesteel.cluster.v1.ListUsersRequest\x1a$.firesteel.cluster.v1.ListUsersReply\x12P\n" +
 	"\aGetUser\x12$.firesteel.cluster.v1.GetUserRequest\x1a\x1f.firesteel.cluster.v1.UserReply\x12P\n" +
@@ -872,7 +1137,11 @@ const file_rpc_clusterpb_users_proto_rawDesc = "" +
 	"\n" +
 	"RotateUser\x12'.firesteel.cluster.v1.RotateUserRequest\x1a\x1f.firesteel.cluster.v1.UserReply\x12V\n" +
 	"\n" +
-	"RemoveUser\x12'.firesteel.cluster.v1.RemoveUserRequest\x1a\x1f.firesteel.cluster.v1.UserReply\x12f\n" +
+	"RemoveUser\x12'.firesteel.cluster.v1.RemoveUserRequest\x1a\x1f.firesteel.cluster.v1.UserReply\x12R\n" +
+	"\bLinkUser\x12%.firesteel.cluster.v1.LinkUserRequest\x1a\x1f.firesteel.cluster.v1.UserReply\x12V\n" +
+	"\n" +
+	"UnlinkUser\x12'.firesteel.cluster.v1.UnlinkUserRequest\x1a\x1f.firesteel.cluster.v1.UserReply\x12e\n" +
+	"\rSetLinkByName\x12*.firesteel.cluster.v1.SetLinkByNameRequest\x1a(.firesteel.cluster.v1.SetLinkByNameReply\x12f\n" +
 	"\x10GetSparkSettings\x12-.firesteel.cluster.v1.GetSparkSettingsRequest\x1a#.firesteel.cluster.v1.SparkSettingsB.Z,github.com/firesteel/firesteel/rpc/clusterpbb\x06proto3"
 
 var (
@@ -887,7 +1156,7 @@ func file_rpc_clusterpb_users_proto_rawDescGZIP() []byte {
 	return file_rpc_clusterpb_users_proto_rawDescData
 }
 
-var file_rpc_clusterpb_users_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
+var file_rpc_clusterpb_users_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
 var file_rpc_clusterpb_users_proto_goTypes = []any{
 	(*UserView)(nil),                // 0: firesteel.cluster.v1.UserView
 	(*ListUsersRequest)(nil),        // 1: firesteel.cluster.v1.ListUsersRequest
@@ -898,30 +1167,40 @@ var file_rpc_clusterpb_users_proto_goTypes = []any{
 	(*UpdateUserRequest)(nil),       // 6: firesteel.cluster.v1.UpdateUserRequest
 	(*RotateUserRequest)(nil),       // 7: firesteel.cluster.v1.RotateUserRequest
 	(*RemoveUserRequest)(nil),       // 8: firesteel.cluster.v1.RemoveUserRequest
-	(*GetSparkSettingsRequest)(nil), // 9: firesteel.cluster.v1.GetSparkSettingsRequest
-	(*SparkSettings)(nil),           // 10: firesteel.cluster.v1.SparkSettings
-	nil,                             // 11: firesteel.cluster.v1.SparkSettings.PropertiesEntry
+	(*LinkUserRequest)(nil),         // 9: firesteel.cluster.v1.LinkUserRequest
+	(*UnlinkUserRequest)(nil),       // 10: firesteel.cluster.v1.UnlinkUserRequest
+	(*SetLinkByNameRequest)(nil),    // 11: firesteel.cluster.v1.SetLinkByNameRequest
+	(*SetLinkByNameReply)(nil),      // 12: firesteel.cluster.v1.SetLinkByNameReply
+	(*GetSparkSettingsRequest)(nil), // 13: firesteel.cluster.v1.GetSparkSettingsRequest
+	(*SparkSettings)(nil),           // 14: firesteel.cluster.v1.SparkSettings
+	nil,                             // 15: firesteel.cluster.v1.SparkSettings.PropertiesEntry
 }
 var file_rpc_clusterpb_users_proto_depIdxs = []int32{
 	0,  // 0: firesteel.cluster.v1.ListUsersReply.users:type_name -> firesteel.cluster.v1.UserView
 	0,  // 1: firesteel.cluster.v1.UserReply.user:type_name -> firesteel.cluster.v1.UserView
-	11, // 2: firesteel.cluster.v1.SparkSettings.properties:type_name -> firesteel.cluster.v1.SparkSettings.PropertiesEntry
+	15, // 2: firesteel.cluster.v1.SparkSettings.properties:type_name -> firesteel.cluster.v1.SparkSettings.PropertiesEntry
 	1,  // 3: firesteel.cluster.v1.Users.ListUsers:input_type -> firesteel.cluster.v1.ListUsersRequest
 	3,  // 4: firesteel.cluster.v1.Users.GetUser:input_type -> firesteel.cluster.v1.GetUserRequest
 	5,  // 5: firesteel.cluster.v1.Users.AddUser:input_type -> firesteel.cluster.v1.AddUserRequest
 	6,  // 6: firesteel.cluster.v1.Users.UpdateUser:input_type -> firesteel.cluster.v1.UpdateUserRequest
 	7,  // 7: firesteel.cluster.v1.Users.RotateUser:input_type -> firesteel.cluster.v1.RotateUserRequest
 	8,  // 8: firesteel.cluster.v1.Users.RemoveUser:input_type -> firesteel.cluster.v1.RemoveUserRequest
-	9,  // 9: firesteel.cluster.v1.Users.GetSparkSettings:input_type -> firesteel.cluster.v1.GetSparkSettingsRequest
-	2,  // 10: firesteel.cluster.v1.Users.ListUsers:output_type -> firesteel.cluster.v1.ListUsersReply
-	4,  // 11: firesteel.cluster.v1.Users.GetUser:output_type -> firesteel.cluster.v1.UserReply
-	4,  // 12: firesteel.cluster.v1.Users.AddUser:output_type -> firesteel.cluster.v1.UserReply
-	4,  // 13: firesteel.cluster.v1.Users.UpdateUser:output_type -> firesteel.cluster.v1.UserReply
-	4,  // 14: firesteel.cluster.v1.Users.RotateUser:output_type -> firesteel.cluster.v1.UserReply
-	4,  // 15: firesteel.cluster.v1.Users.RemoveUser:output_type -> firesteel.cluster.v1.UserReply
-	10, // 16: firesteel.cluster.v1.Users.GetSparkSettings:output_type -> firesteel.cluster.v1.SparkSettings
-	10, // [10:17] is the sub-list for method output_type
-	3,  // [3:10] is the sub-list for method input_type
+	9,  // 9: firesteel.cluster.v1.Users.LinkUser:input_type -> firesteel.cluster.v1.LinkUserRequest
+	10, // 10: firesteel.cluster.v1.Users.UnlinkUser:input_type -> firesteel.cluster.v1.UnlinkUserRequest
+	11, // 11: firesteel.cluster.v1.Users.SetLinkByName:input_type -> firesteel.cluster.v1.SetLinkByNameRequest
+	13, // 12: firesteel.cluster.v1.Users.GetSparkSettings:input_type -> firesteel.cluster.v1.GetSparkSettingsRequest
+	2,  // 13: firesteel.cluster.v1.Users.ListUsers:output_type -> firesteel.cluster.v1.ListUsersReply
+	4,  // 14: firesteel.cluster.v1.Users.GetUser:output_type -> firesteel.cluster.v1.UserReply
+	4,  // 15: firesteel.cluster.v1.Users.AddUser:output_type -> firesteel.cluster.v1.UserReply
+	4,  // 16: firesteel.cluster.v1.Users.UpdateUser:output_type -> firesteel.cluster.v1.UserReply
+	4,  // 17: firesteel.cluster.v1.Users.RotateUser:output_type -> firesteel.cluster.v1.UserReply
+	4,  // 18: firesteel.cluster.v1.Users.RemoveUser:output_type -> firesteel.cluster.v1.UserReply
+	4,  // 19: firesteel.cluster.v1.Users.LinkUser:output_type -> firesteel.cluster.v1.UserReply
+	4,  // 20: firesteel.cluster.v1.Users.UnlinkUser:output_type -> firesteel.cluster.v1.UserReply
+	12, // 21: firesteel.cluster.v1.Users.SetLinkByName:output_type -> firesteel.cluster.v1.SetLinkByNameReply
+	14, // 22: firesteel.cluster.v1.Users.GetSparkSettings:output_type -> firesteel.cluster.v1.SparkSettings
+	13, // [13:23] is the sub-list for method output_type
+	3,  // [3:13] is the sub-list for method input_type
 	3,  // [3:3] is the sub-list for extension type_name
 	3,  // [3:3] is the sub-list for extension extendee
 	0,  // [0:3] is the sub-list for field type_name
@@ -938,7 +1217,7 @@ func file_rpc_clusterpb_users_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_rpc_clusterpb_users_proto_rawDesc), len(file_rpc_clusterpb_users_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   12,
+			NumMessages:   16,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -29,6 +29,9 @@ const (
 	Users_UpdateUser_FullMethodName       = "/firesteel.cluster.v1.Users/UpdateUser"
 	Users_RotateUser_FullMethodName       = "/firesteel.cluster.v1.Users/RotateUser"
 	Users_RemoveUser_FullMethodName       = "/firesteel.cluster.v1.Users/RemoveUser"
+	Users_LinkUser_FullMethodName         = "/firesteel.cluster.v1.Users/LinkUser"
+	Users_UnlinkUser_FullMethodName       = "/firesteel.cluster.v1.Users/UnlinkUser"
+	Users_SetLinkByName_FullMethodName    = "/firesteel.cluster.v1.Users/SetLinkByName"
 	Users_GetSparkSettings_FullMethodName = "/firesteel.cluster.v1.Users/GetSparkSettings"
 )
 
@@ -48,6 +51,13 @@ type UsersClient interface {
 	RotateUser(ctx context.Context, in *RotateUserRequest, opts ...grpc.CallOption) (*UserReply, error)
 	// RemoveUser revokes all access. It may be repeated, for example to kill the user's work later.
 	RemoveUser(ctx context.Context, in *RemoveUserRequest, opts ...grpc.CallOption) (*UserReply, error)
+	// LinkUser lets an account at the OIDC provider log in as the user, with the user's role. It replaces any other link.
+	// Like UnlinkUser and SetLinkByName, it returns FAILED_PRECONDITION until state format 5 is effective.
+	LinkUser(ctx context.Context, in *LinkUserRequest, opts ...grpc.CallOption) (*UserReply, error)
+	// UnlinkUser ends the user's SSO sessions, revokes the tokens from SSO logins, and denies new logins.
+	UnlinkUser(ctx context.Context, in *UnlinkUserRequest, opts ...grpc.CallOption) (*UserReply, error)
+	// SetLinkByName sets whether an SSO login may reach a local user of the same name without a link.
+	SetLinkByName(ctx context.Context, in *SetLinkByNameRequest, opts ...grpc.CallOption) (*SetLinkByNameReply, error)
 	// GetSparkSettings returns what the caller's Spark clients need, including the caller's secret.
 	GetSparkSettings(ctx context.Context, in *GetSparkSettingsRequest, opts ...grpc.CallOption) (*SparkSettings, error)
 }
@@ -120,6 +130,36 @@ func (c *usersClient) RemoveUser(ctx context.Context, in *RemoveUserRequest, opt
 	return out, nil
 }
 
+func (c *usersClient) LinkUser(ctx context.Context, in *LinkUserRequest, opts ...grpc.CallOption) (*UserReply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(UserReply)
+	err := c.cc.Invoke(ctx, Users_LinkUser_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *usersClient) UnlinkUser(ctx context.Context, in *UnlinkUserRequest, opts ...grpc.CallOption) (*UserReply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(UserReply)
+	err := c.cc.Invoke(ctx, Users_UnlinkUser_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *usersClient) SetLinkByName(ctx context.Context, in *SetLinkByNameRequest, opts ...grpc.CallOption) (*SetLinkByNameReply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(SetLinkByNameReply)
+	err := c.cc.Invoke(ctx, Users_SetLinkByName_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *usersClient) GetSparkSettings(ctx context.Context, in *GetSparkSettingsRequest, opts ...grpc.CallOption) (*SparkSettings, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(SparkSettings)
@@ -146,6 +186,13 @@ type UsersServer interface {
 	RotateUser(context.Context, *RotateUserRequest) (*UserReply, error)
 	// RemoveUser revokes all access. It may be repeated, for example to kill the user's work later.
 	RemoveUser(context.Context, *RemoveUserRequest) (*UserReply, error)
+	// LinkUser lets an account at the OIDC provider log in as the user, with the user's role. It replaces any other link.
+	// Like UnlinkUser and SetLinkByName, it returns FAILED_PRECONDITION until state format 5 is effective.
+	LinkUser(context.Context, *LinkUserRequest) (*UserReply, error)
+	// UnlinkUser ends the user's SSO sessions, revokes the tokens from SSO logins, and denies new logins.
+	UnlinkUser(context.Context, *UnlinkUserRequest) (*UserReply, error)
+	// SetLinkByName sets whether an SSO login may reach a local user of the same name without a link.
+	SetLinkByName(context.Context, *SetLinkByNameRequest) (*SetLinkByNameReply, error)
 	// GetSparkSettings returns what the caller's Spark clients need, including the caller's secret.
 	GetSparkSettings(context.Context, *GetSparkSettingsRequest) (*SparkSettings, error)
 	mustEmbedUnimplementedUsersServer()
@@ -175,6 +222,15 @@ func (UnimplementedUsersServer) RotateUser(context.Context, *RotateUserRequest) 
 }
 func (UnimplementedUsersServer) RemoveUser(context.Context, *RemoveUserRequest) (*UserReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method RemoveUser not implemented")
+}
+func (UnimplementedUsersServer) LinkUser(context.Context, *LinkUserRequest) (*UserReply, error) {
+	return nil, status.Error(codes.Unimplemented, "method LinkUser not implemented")
+}
+func (UnimplementedUsersServer) UnlinkUser(context.Context, *UnlinkUserRequest) (*UserReply, error) {
+	return nil, status.Error(codes.Unimplemented, "method UnlinkUser not implemented")
+}
+func (UnimplementedUsersServer) SetLinkByName(context.Context, *SetLinkByNameRequest) (*SetLinkByNameReply, error) {
+	return nil, status.Error(codes.Unimplemented, "method SetLinkByName not implemented")
 }
 func (UnimplementedUsersServer) GetSparkSettings(context.Context, *GetSparkSettingsRequest) (*SparkSettings, error) {
 	return nil, status.Error(codes.Unimplemented, "method GetSparkSettings not implemented")
@@ -308,6 +364,60 @@ func _Users_RemoveUser_Handler(srv interface{}, ctx context.Context, dec func(in
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Users_LinkUser_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(LinkUserRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(UsersServer).LinkUser(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Users_LinkUser_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(UsersServer).LinkUser(ctx, req.(*LinkUserRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Users_UnlinkUser_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(UnlinkUserRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(UsersServer).UnlinkUser(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Users_UnlinkUser_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(UsersServer).UnlinkUser(ctx, req.(*UnlinkUserRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Users_SetLinkByName_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SetLinkByNameRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(UsersServer).SetLinkByName(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Users_SetLinkByName_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(UsersServer).SetLinkByName(ctx, req.(*SetLinkByNameRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Users_GetSparkSettings_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(GetSparkSettingsRequest)
 	if err := dec(in); err != nil {
@@ -356,6 +466,18 @@ var Users_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "RemoveUser",
 			Handler:    _Users_RemoveUser_Handler,
+		},
+		{
+			MethodName: "LinkUser",
+			Handler:    _Users_LinkUser_Handler,
+		},
+		{
+			MethodName: "UnlinkUser",
+			Handler:    _Users_UnlinkUser_Handler,
+		},
+		{
+			MethodName: "SetLinkByName",
+			Handler:    _Users_SetLinkByName_Handler,
 		},
 		{
 			MethodName: "GetSparkSettings",

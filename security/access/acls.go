@@ -19,11 +19,13 @@ type ACLs struct {
 type Users struct {
 	Names, Groups []string
 	submitted     int64 // of the work that lists them, in ms since the epoch; 0 for other lists
+	// owner and generation identify the secret of that work.
+	owner      string
+	generation int
 }
 
 func (u Users) has(c *Caller) bool {
-	named := slices.Contains(u.Names, c.User) && (u.submitted == 0 || u.submitted >= c.nameSince)
-	return named || slices.Contains(u.Names, "*") || slices.Contains(u.Groups, "*") ||
+	return c.isNamedIn(u) || slices.Contains(u.Names, "*") || slices.Contains(u.Groups, "*") ||
 		slices.ContainsFunc(c.Groups, func(group string) bool { return slices.Contains(u.Groups, group) })
 }
 

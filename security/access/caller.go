@@ -25,19 +25,27 @@ type Caller struct {
 	hidden   bool // spark.ui.view.acls: the caller may not look at the cluster
 	endsAll  bool // spark.modify.acls: the caller may end what belongs to others
 	readsAll bool // spark.admin.acls: the caller may read what belongs to others
-	// nameSince is when a name that was removed was added again. Earlier work means its earlier holder.
-	nameSince int64
+	// holder is the record under the caller's name, or nil. It is that of a removed user if the caller's
+	// token was issued after the removal.
+	holder *fsm.User
 	// credential is set on a worker, for Remote.CheckRead.
 	credential  string
 	workersOnly bool // see Session.WorkersOnly
 }
 
-// nameSince returns Caller.nameSince for a name.
-func nameSince(s *fsm.State, name string) int64 {
-	if u, ok := s.User(name); ok && u.Readded {
-		return u.Created
+// isNamedIn reports whether work lists the caller's name and means the caller by it, not a removed user.
+func (c *Caller) isNamedIn(u Users) bool {
+	switch {
+	case !slices.Contains(u.Names, c.User):
+		return false
+	case c.holder == nil || u.submitted == 0:
+		return true
+	case c.holder.Removed > 0:
+		return u.submitted > c.holder.Removed
+	case u.owner == c.User:
+		return c.holder.Owns(u.generation, u.submitted)
 	}
-	return 0
+	return c.holder.Owns(0, u.submitted)
 }
 
 // unrestricted returns the caller on a cluster without authentication.
@@ -73,8 +81,19 @@ func CallerOf(ctx context.Context) *Caller {
 var ErrNotYours = errors.New("permission denied: only the owner or an operator can do this")
 
 // CheckEnd returns why the caller of a context may not end an application or a driver that belongs
-// to one of the owners; nil if they may.
+// to one of the owners; nil if they may. It compares names only, which is enough for live work: a name
+// gets no new holder while it has any. For work that may have completed, use CheckEndDriver.
 func CheckEnd(ctx context.Context, owners ...string) error {
+	return checkEnd(ctx, Users{Names: owners})
+}
+
+// CheckEndDriver is CheckEnd for a live or completed driver. It denies the new holder of a removed user's name.
+func CheckEndDriver(ctx context.Context, d *fsm.Driver) error {
+	return checkEnd(ctx, Users{Names: OwnersOfDriver(d), submitted: d.Submitted, owner: d.Owner,
+		generation: d.SecretGeneration})
+}
+
+func checkEnd(ctx context.Context, owners Users) error {
 	c := CallerOf(ctx)
 	if c == nil || c.mayEnd(owners) {
 		return nil
@@ -98,9 +117,9 @@ func (c *Caller) Authenticated() bool { return c.Role.Person() && !c.Unrestricte
 // Operates reports whether the caller is an operator or an administrator.
 func (c *Caller) Operates() bool { return c.Role.Person() && c.Role >= fsm.RoleOperator }
 
-func (c *Caller) mayEnd(owners []string) bool {
+func (c *Caller) mayEnd(owners Users) bool {
 	return c.mayEndAll() ||
-		c.Role == fsm.RoleSubmitter && c.User != "" && slices.Contains(owners, c.User)
+		c.Role == fsm.RoleSubmitter && c.User != "" && c.isNamedIn(owners)
 }
 
 // OwnersOfDriver returns to whom a driver belongs: the account whose secret it has, and the user who
@@ -121,6 +140,18 @@ func OwnersOfApp(s *fsm.State, a *fsm.App) []string {
 		owners = append(owners, OwnersOfDriver(d)...)
 	}
 	return owners
+}
+
+// UniqueName returns a name that distinguishes a user from removed users of the same name, for keys of what
+// outlives a user. It is the name itself for the first holder.
+func UniqueName(s *fsm.State, name string) string {
+	switch u, known := s.UserRecord(name); {
+	case known && u.Removed > 0: // an administrator has issued a token after the removal
+		return fmt.Sprintf("%s\x00after %d", name, u.Number)
+	case known && u.Readded:
+		return fmt.Sprintf("%s\x00%d", name, u.Number)
+	}
+	return name
 }
 
 // CheckedUser returns the user who has made a request, as their credential has proved to this master or

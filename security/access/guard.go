@@ -185,11 +185,12 @@ func (p *People) Identify(ctx context.Context, credential string) (*Caller, erro
 // IdentifyForWorker is Identify for a credential that was shown to a worker.
 func (p *People) IdentifyForWorker(ctx context.Context, credential string) (*Caller, error) {
 	c, err := p.identify(credential)
-	if errors.Is(err, token.ErrUnknown) {
-		if !p.catchUp(ctx) {
+	if unknown := errors.Is(err, token.ErrUnknown); unknown || errors.Is(err, errUnlinked) {
+		if p.catchUp(ctx) {
+			c, err = p.identify(credential)
+		} else if unknown {
 			return nil, ErrUnchecked
 		}
-		c, err = p.identify(credential)
 	}
 	if err != nil {
 		return nil, err
@@ -229,7 +230,8 @@ func callerOfToken(s *fsm.State, k *fsm.Token) (*Caller, error) {
 	if role == fsm.RoleNone {
 		return nil, fsm.ErrTokenRevoked
 	}
-	return &Caller{Role: role, User: k.User, Groups: groups, Managed: managed, nameSince: nameSince(s, k.User)}, nil
+	holder, _ := s.UserRecord(k.User)
+	return &Caller{Role: role, User: k.User, Groups: groups, Managed: managed, holder: holder}, nil
 }
 
 // machineRoles maps the role in a certificate to that of a caller. An unknown one is RoleNone.

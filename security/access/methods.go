@@ -81,6 +81,9 @@ var methods = map[string]rule{
 	"Users/UpdateUser":       administrators,
 	"Users/RotateUser":       administrators,
 	"Users/RemoveUser":       administrators,
+	"Users/LinkUser":         administrators,
+	"Users/UnlinkUser":       administrators,
+	"Users/SetLinkByName":    administrators,
 	"Users/GetSparkSettings": submitters,
 
 	"Queues/ListQueues":    viewers,

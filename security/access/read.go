@@ -15,14 +15,14 @@ var ErrPrivate = errors.New("permission denied: only the owner, users it is shar
 // ReadersOfDriver returns the owners of a driver and the users and groups that it is shared with.
 func ReadersOfDriver(d *fsm.Driver) Users {
 	return Users{Names: append(OwnersOfDriver(d), d.Admission.ViewUsers...), Groups: d.Admission.ViewGroups,
-		submitted: d.Submitted}
+		submitted: d.Submitted, owner: d.Owner, generation: d.SecretGeneration}
 }
 
 // ReadersOfApp returns the owners of an application and the users and groups that it is shared with,
 // including those of its cluster-mode driver.
 func ReadersOfApp(s *fsm.State, a *fsm.App) Users {
 	readers := Users{Names: append([]string{a.Owner}, a.Admission.ViewUsers...), Groups: a.Admission.ViewGroups,
-		submitted: a.Submitted}
+		submitted: a.Submitted, owner: a.Owner, generation: a.SecretGeneration}
 	if a.DriverID == "" {
 		return readers
 	}

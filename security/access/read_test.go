@@ -6,6 +6,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/fsmtest"
+	"github.com/firesteel/firesteel/fsm/history"
 )
 
 func TestReaddedNameReadsOnlyItsOwnWork(t *testing.T) {
@@ -34,5 +35,43 @@ func TestReaddedNameReadsOnlyItsOwnWork(t *testing.T) {
 	add("t2", 40)
 	if earlier, later := reads("t2", 25), reads("t2", 45); earlier || !later {
 		t.Errorf("the new holder of the name reads earlier work: %v; later work: %v", earlier, later)
+	}
+
+	m.Do(&fsm.CreateToken{Token: fsm.Token{ID: "t3", Hash: bytes.Repeat([]byte("3"), 32), User: "ana",
+		Role: fsm.RoleSubmitter}}, nil)
+	ends := func(token string, d fsm.Driver) bool {
+		k, _ := m.State().Token(token)
+		c, err := callerOfToken(m.State(), k)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return CheckEndDriver(WithCaller(t.Context(), c), &d) == nil
+	}
+	by := &history.Origin{User: "ana", Checked: true}
+	for _, c := range []struct {
+		name   string
+		driver fsm.Driver
+		want   bool
+	}{
+		{"earlier", fsm.Driver{Owner: "ana", Submitted: 25}, false},
+		{"earlier, by token", fsm.Driver{SubmittedBy: by, Submitted: 25}, false},
+		{"earlier, by a fast clock", fsm.Driver{Owner: "ana", SecretGeneration: 1, Submitted: 45}, false},
+		{"own", fsm.Driver{Owner: "ana", SecretGeneration: 2, Submitted: 45}, true},
+		{"own, by a slow clock", fsm.Driver{Owner: "ana", SecretGeneration: 2, Submitted: 35}, true},
+	} {
+		if ends("t2", c.driver) != c.want || ends("t3", c.driver) != c.want {
+			t.Errorf("%s: the new holder may end the driver: %v", c.name, !c.want)
+		}
+	}
+
+	second := UniqueName(m.State(), "ana")
+	m.Do(&fsm.RemoveUser{Name: "ana", At: 50}, nil)
+	m.Do(&fsm.CreateToken{Token: fsm.Token{ID: "t4", Hash: bytes.Repeat([]byte("4"), 32), User: "ana",
+		Role: fsm.RoleSubmitter}}, nil)
+	if ends("t4", fsm.Driver{Owner: "ana", Submitted: 45}) || !ends("t4", fsm.Driver{SubmittedBy: by, Submitted: 55}) {
+		t.Error("a token that was issued after a removal must own exactly the later work")
+	}
+	if third := UniqueName(m.State(), "ana"); second == "ana" || third == "ana" || third == second {
+		t.Errorf("the holders of a name share a key: %q, %q", second, third)
 	}
 }

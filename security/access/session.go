@@ -6,6 +6,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -25,6 +26,9 @@ type Session struct {
 	Expires int64    `json:"expires"` // ms since the epoch
 	// Generation is that of the user's record at a login without a token; 0 if there was no record.
 	Generation int `json:"generation,omitempty"`
+	// Issuer and Subject identify the provider account of a login without a token. Role is that account's own.
+	Issuer  string `json:"iss,omitempty"`
+	Subject string `json:"sub,omitempty"`
 	// WorkersOnly marks a master's session for the pages of workers. Masters do not accept it, since
 	// every worker is sent one.
 	WorkersOnly bool `json:"workers_only,omitempty"`
@@ -100,25 +104,40 @@ func (p *People) callerOfSession(credential string, now time.Time) (*Caller, err
 	if s.WorkersOnly {
 		return c, nil
 	}
-	return followRecord(p.State(), c, s.Generation)
+	return followRecord(p.State(), c, s.Login(now), s.Generation)
+}
+
+// Login returns the login of a single sign-on session.
+func (s Session) Login(now time.Time) fsm.Login {
+	role, _ := fsm.ParseRole(s.Role) // RoleNone if it is invalid
+	return fsm.Login{Name: s.User, Identity: fsm.Identity{Issuer: s.Issuer, Subject: s.Subject}, Role: role,
+		At: now.UnixMilli()}
 }
 
 // followRecord gives the caller of a single sign-on session the present role and groups of their record.
-// The session ends when the user is rotated or removed.
-func followRecord(s *fsm.State, c *Caller, generation int) (*Caller, error) {
-	c.Managed, c.nameSince = s.ManagesUsers(), nameSince(s, c.User)
+// The session ends when the user is rotated or removed, and when its login would no longer reach the user.
+func followRecord(s *fsm.State, c *Caller, login fsm.Login, generation int) (*Caller, error) {
 	u, known := s.UserRecord(c.User)
-	switch {
-	case !known && generation == 0: // the login could not be recorded
-		return c, nil
-	case !known || generation > u.Generation:
+	if generation > 0 && (!known || generation > u.Generation) {
 		return nil, token.ErrUnknown // this master may be behind
-	case u.Removed > 0 || max(generation, 1) != u.Generation:
+	}
+	c.Managed, c.holder = s.ManagesUsers(), u
+	m, err := s.MatchLogin(login)
+	switch {
+	case err != nil || m.Name != c.User || known && u.Link != fsm.NotLinked && !u.Bound():
+		return nil, errUnlinked
+	case !known: // the login was not recorded
+		return c, nil
+	case max(generation, 1) != u.Generation:
 		return nil, ErrSession
 	}
-	c.Role, c.Groups = u.Role, u.Groups()
+	c.Role, c.Groups = m.Role, u.Groups()
 	return c, nil
 }
+
+// errUnlinked ends a session whose login does not reach its user. The link may be newer than this master's
+// state, so the session is checked again after a read barrier.
+var errUnlinked = fmt.Errorf("%w", ErrSession)
 
 // pageSession bounds how long a master's request to the pages of a worker could be repeated by
 // an eavesdropper.

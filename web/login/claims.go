@@ -116,7 +116,8 @@ func sessionOf(s config.OIDC, claims map[string]any) (access.Session, error) {
 	if best == fsm.RoleNone {
 		return access.Session{}, fmt.Errorf("%s %w. %s", user, errNoRole, describeGroups(s, claims, groups))
 	}
-	return access.Session{User: user, Role: best.String(), Groups: groups}, nil
+	subject, _ := claims["sub"].(string)
+	return access.Session{User: user, Role: best.String(), Groups: groups, Issuer: s.Issuer, Subject: subject}, nil
 }
 
 // describeGroups reports which groups have arrived, or why there are none.

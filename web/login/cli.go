@@ -63,6 +63,9 @@ func (s *Server) issueCLI(w http.ResponseWriter, r *http.Request, session access
 		s.refuse(w, r, http.StatusForbidden, err)
 		return
 	}
+	if users, ok := s.deps.Users.(interface{ NameOf(access.Session) string }); ok {
+		session.User = users.NameOf(session) // the provider may have renamed the account
+	}
 	s.writeCLI(w, r, cliPage{User: session.User, Command: command, Expires: expires.UTC().Format(time.DateOnly)})
 }
 

@@ -26,7 +26,7 @@ func holderOf(ctx context.Context) string {
 }
 
 // ticket returns the ticket for the pages of an application or worker: MAC, or MAC.HOLDER. It becomes
-// invalid when the ID is reused, and when its holder is removed, updated or rotated.
+// invalid when the ID is reused, and when its holder is removed, updated, rotated or unlinked.
 func ticket(key []byte, s *fsm.State, id, holder string, at time.Time) string {
 	mac := hmac.New(sha256.New, key)
 	fmt.Fprintf(mac, "proxy\n%d\n%q %q", at.Unix()/int64(ticketDay/time.Second), id, holder)
@@ -35,6 +35,9 @@ func ticket(key []byte, s *fsm.State, id, holder string, at time.Time) string {
 	}
 	if u, ok := s.UserRecord(holder); ok {
 		fmt.Fprintf(mac, "\nuser %d %d %d %q", u.Generation, u.Removed, u.Role, u.Groups())
+		if u.Link != fsm.NotLinked {
+			fmt.Fprintf(mac, "\nidentity %q", u.Identity)
+		}
 	}
 	text := base64.RawURLEncoding.EncodeToString(mac.Sum(nil)[:16])
 	if holder != "" {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/history"
+	"github.com/firesteel/firesteel/security/access"
 	"github.com/firesteel/firesteel/web"
 	"github.com/firesteel/firesteel/web/layout"
 )
@@ -166,6 +167,9 @@ func (v *view) clusterFacts() []fact {
 		}
 	}
 	saved := fact{Name: "Last backup", Text: "none; run clusterctl snapshot save FILE"}
+	if c := access.CallerOf(v.ctx); c != nil && c.Authenticated() { // disaster recovery needs the cluster's keys
+		saved.Text = "none; run clusterctl snapshot save --keys FILE"
+	}
 	last := history.AuditFilter{Actions: []string{fsm.ActionSaveSnapshot}, Limit: 1}
 	for _, e := range v.state.History().Audit(last) {
 		saved.Text, saved.Time = layout.Clock(e.Origin.At, v.Now)+" "+asked(&e.Origin), e.Origin.At

@@ -26,6 +26,12 @@ func (a *api) addUsers(users clusterpb.UsersServer) {
 		summary: "Replace a user's tokens and Spark secret"}, u.rotate)
 	register(a, route{pattern: "DELETE /v1/users/{name}", id: "removeUser", rpc: "Users/RemoveUser",
 		summary: "Revoke all access of a user"}, u.remove)
+	register(a, route{pattern: "PUT /v1/users/{name}/link", id: "linkUser", rpc: "Users/LinkUser",
+		summary: "Let an account at the OIDC provider log in as a user"}, u.link)
+	register(a, route{pattern: "DELETE /v1/users/{name}/link", id: "unlinkUser", rpc: "Users/UnlinkUser",
+		summary: "End and deny the SSO logins of a user"}, u.unlink)
+	register(a, route{pattern: "PUT /v1/sso", id: "setLinkByName", rpc: "Users/SetLinkByName",
+		summary: "Set whether an SSO login reaches a local user of the same name"}, u.setLinkByName)
 }
 
 // ByUser is the parameter of operations on one user.
@@ -125,6 +131,38 @@ func (u usersAPI) rotate(ctx context.Context, in *rotateUserInput) (*view.UserCh
 	}
 	reply, err := u.users.RotateUser(ctx, &clusterpb.RotateUserRequest{Name: in.Name, TtlMs: ttl})
 	return view.UserChangeOf(reply), err
+}
+
+type userLink struct {
+	Subject string `json:"subject,omitempty" doc:"The claim sub. Default: the next account to log in with the name."`
+	Issuer  string `json:"issuer,omitempty" doc:"Default: spark.firesteel.ui.oidc.issuer."`
+}
+
+type linkUserInput struct {
+	ByUser
+	Body userLink
+}
+
+func (u usersAPI) link(ctx context.Context, in *linkUserInput) (*view.UserChange, error) {
+	reply, err := u.users.LinkUser(ctx, &clusterpb.LinkUserRequest{Name: in.Name, Subject: in.Body.Subject,
+		Issuer: in.Body.Issuer})
+	return view.UserChangeOf(reply), err
+}
+
+func (u usersAPI) unlink(ctx context.Context, in *ByUser) (*view.UserChange, error) {
+	reply, err := u.users.UnlinkUser(ctx, &clusterpb.UnlinkUserRequest{Name: in.Name})
+	return view.UserChangeOf(reply), err
+}
+
+type ssoSettings struct {
+	LinkByName bool `json:"linkByName"`
+}
+
+type ssoInput struct{ Body ssoSettings }
+
+func (u usersAPI) setLinkByName(ctx context.Context, in *ssoInput) (*view.NameLinking, error) {
+	reply, err := u.users.SetLinkByName(ctx, &clusterpb.SetLinkByNameRequest{Enabled: in.Body.LinkByName})
+	return view.NameLinkingOf(reply), err
 }
 
 type removeUserInput struct {

@@ -50,6 +50,9 @@ func Examine(ctx context.Context, cl *client.Client, o Options) (*Report, error)
 	if role < fsm.RoleOperator {
 		out.add(skipped("machines", fsm.RoleOperator))
 	} else {
+		if s.Leader != "" {
+			out.add(d.singleSignOn(ctx)...)
+		}
 		d.examineMachines(ctx, out)
 	}
 	switch {

@@ -38,7 +38,7 @@ func Usage(t *output.Table, r *view.UsageReport) {
 	}
 	var rows [][]string
 	for _, row := range r.Rows {
-		rows = append(rows, append(groupCells(r, row.User, row.Queue), hourCells(row.UsageHours, 2)...))
+		rows = append(rows, append(groupCells(r, row.UserLabel(), row.Queue), hourCells(row.UsageHours, 2)...))
 	}
 	total := groupCells(r, "", "")
 	total[0] = "(total)"
@@ -51,7 +51,8 @@ func Usage(t *output.Table, r *view.UsageReport) {
 func WriteCSV(w io.Writer, r *view.UsageReport) error {
 	rows := [][]string{append(groupCells(r, "user", "queue"), "coreHours", "memoryGibHours", "gpuHours")}
 	for _, row := range r.Rows {
-		rows = append(rows, append(groupCells(r, asText(row.User), row.Queue), hourCells(row.UsageHours, 6)...))
+		cells := groupCells(r, asText(row.UserLabel()), row.Queue)
+		rows = append(rows, append(cells, hourCells(row.UsageHours, 6)...))
 	}
 	return csv.NewWriter(w).WriteAll(rows)
 }

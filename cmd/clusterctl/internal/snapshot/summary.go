@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
+	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/backup"
 	"github.com/firesteel/firesteel/internal/snapfile"
 	"github.com/firesteel/firesteel/internal/util/units"
@@ -35,6 +36,10 @@ type countsOf struct {
 	WaitingDrivers   int `json:"waitingDrivers"`
 	CompletedApps    int `json:"completedApps"`
 	CompletedDrivers int `json:"completedDrivers"`
+	Users            int `json:"users"`    // active managed users
+	SSOUsers         int `json:"ssoUsers"` // those of them who log in through SSO
+	Queues           int `json:"queues"`
+	Uploads          int `json:"uploads"` // uploaded files that live drivers need
 }
 
 type sizeJSON struct {
@@ -64,11 +69,37 @@ func Inspect(path string, f *snapfile.File) *Summary {
 	for range s.CompletedDrivers() {
 		out.Holds.CompletedDrivers++
 	}
+	out.Holds.countTeam(s)
 	for _, size := range s.RecordSizes() {
 		out.Sizes = append(out.Sizes, sizeJSON{size.Records, size.Count, size.Bytes})
 	}
 	slices.SortStableFunc(out.Sizes, func(a, b sizeJSON) int { return int(b.Bytes - a.Bytes) })
 	return out
+}
+
+// countTeam counts the users, queues and uploads.
+func (c *countsOf) countTeam(s *fsm.State) {
+	for u := range s.Users() {
+		if u.Removed > 0 {
+			continue
+		}
+		if c.Users++; u.OIDC || u.Bound() {
+			c.SSOUsers++
+		}
+	}
+	if config := s.QueueConfig(); config != nil {
+		c.Queues = len(config.Queues)
+	}
+	uploads := map[[2]string]bool{}
+	for d := range s.Drivers() {
+		if d.Uploads == nil {
+			continue
+		}
+		for _, digest := range d.Uploads.SHA256 {
+			uploads[[2]string{d.Uploads.Owner, digest}] = true
+		}
+	}
+	c.Uploads = len(uploads)
 }
 
 func (s *Summary) Table(t *output.Table) {
@@ -80,6 +111,9 @@ func (s *Summary) Table(t *output.Table) {
 		s.Holds.CompletedApps)
 	t.Line("Drivers   %d live, %d of them pending, %d completed", s.Holds.Drivers, s.Holds.WaitingDrivers,
 		s.Holds.CompletedDrivers)
+	t.Line("Users     %d, %d of them with SSO", s.Holds.Users, s.Holds.SSOUsers)
+	t.Line("Queues    %d", s.Holds.Queues)
+	t.Line("Uploads   %s of live drivers", units.Plural(s.Holds.Uploads, "file"))
 	switch {
 	case s.Keys:
 		t.Line("Keys      included: anyone who can read this file has administrator access")

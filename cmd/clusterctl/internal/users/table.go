@@ -21,10 +21,10 @@ func Table(t *output.Table, list *view.UserList) {
 	for _, u := range list.Users {
 		rows = append(rows, []string{u.Name, u.Role, strings.Join(u.Groups, ","), u.State, strconv.Itoa(len(u.Apps)),
 			strconv.Itoa(len(u.Drivers)), note(u), output.YesNo(u.OIDC), strconv.Itoa(len(u.Tokens)),
-			t.Clock(u.Created)})
+			t.Clock(u.Created), u.Link, u.Subject})
 	}
-	t.Rows([]string{"USER", "ROLE", "GROUPS", "STATE", "APPS", "DRIVERS", "NOTE", "|", "OIDC", "TOKENS", "CREATED"},
-		rows)
+	t.Rows([]string{"USER", "ROLE", "GROUPS", "STATE", "APPS", "DRIVERS", "NOTE", "|", "OIDC", "TOKENS", "CREATED",
+		"LINK", "SUBJECT"}, rows)
 }
 
 // note returns what an administrator has to do about a user, if anything.
@@ -34,7 +34,7 @@ func note(u view.User) string {
 		return "still has work: clusterctl users remove --kill"
 	case u.SecretMissing:
 		return "no Spark secret: clusterctl users rotate"
-	case u.Removed == 0 && len(u.Tokens) == 0 && !u.OIDC:
+	case u.Removed == 0 && len(u.Tokens) == 0 && !u.OIDC && u.Link != view.LinkAdministrator:
 		return "no valid token: clusterctl users rotate"
 	}
 	return ""
@@ -54,6 +54,9 @@ func Details(t *output.Table, u view.User) {
 	t.Line("State         %s", u.State)
 	t.Line("Role          %s", role)
 	t.Line("Groups        %s", list(u.Groups))
+	if u.Link != "" {
+		t.Line("SSO           %s", describeLink(u))
+	}
 	if u.OIDC {
 		t.Line("OIDC groups   %s", list(u.ProviderGroups))
 	}

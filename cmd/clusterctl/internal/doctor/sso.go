@@ -1,0 +1,57 @@
+package doctor
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/firesteel/firesteel/internal/diagnose"
+	"github.com/firesteel/firesteel/internal/util/shell"
+	"github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+)
+
+// singleSignOn returns the SSO users whom only a name connects to what an administrator has granted.
+func (d *doctor) singleSignOn(ctx context.Context) []diagnose.Finding {
+	reply, err := clusterpb.NewUsersClient(d.cl).ListUsers(ctx, &clusterpb.ListUsersRequest{})
+	switch status.Code(err) {
+	case codes.OK:
+		return ssoFindings(view.UserListOf(reply))
+	case codes.FailedPrecondition, codes.Unimplemented: // the cluster has no managed users
+		return nil
+	}
+	return []diagnose.Finding{{Check: "sso", Level: diagnose.Warning,
+		Text: "users not checked: " + status.Convert(err).Message()}}
+}
+
+func ssoFindings(list *view.UserList) (out []diagnose.Finding) {
+	used := false
+	for _, u := range list.Users {
+		used = used || u.OIDC
+		if !u.OIDC || u.Removed != 0 || u.Link == view.LinkAdministrator {
+			continue
+		}
+		text := "a provider account reaches this local user by name alone"
+		if len(u.IssuedTokens) > 0 {
+			text = "this SSO user holds tokens that an administrator issued: " + strings.Join(u.IssuedTokens, ", ")
+		} else if u.Link != view.LinkName {
+			continue
+		}
+		name := shell.Quote(u.Name)
+		link := "clusterctl users link " + name
+		if u.Subject != "" {
+			link += " --subject " + shell.Quote(u.Subject)
+		}
+		out = append(out, diagnose.Finding{Check: "sso", Level: diagnose.Warning, Where: "user " + u.Name, Text: text,
+			Advice: fmt.Sprintf("if both are the same person, run %s; otherwise run clusterctl users unlink %s, "+
+				"then clusterctl users rotate %[2]s", link, name)})
+	}
+	if used && list.LinkByName {
+		out = append(out, diagnose.Finding{Check: "sso", Level: diagnose.Warning,
+			Text:   "linking by name is on: a provider account can log in as a local user of the same name",
+			Advice: "link the users who need it, then run clusterctl users link-by-name off"})
+	}
+	return out
+}

@@ -1,0 +1,197 @@
+package master
+
+import (
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/fsm/history"
+	"github.com/firesteel/firesteel/master/users"
+	"github.com/firesteel/firesteel/rpc"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"github.com/firesteel/firesteel/security/access"
+	"github.com/firesteel/firesteel/security/authority"
+	"github.com/firesteel/firesteel/security/token"
+)
+
+// openInFormat4 returns a master of a cluster whose upgrade is not finished.
+func openInFormat4(t *testing.T) *guarded {
+	t.Helper()
+	data := filepath.Join(t.TempDir(), "m1")
+	if err := os.CopyFS(data, os.DirFS(filepath.Join(keptDir(4), "data"))); err != nil {
+		t.Fatal(err)
+	}
+	return openGuarded(t, withSparkSecret, func(cfg *Config) { cfg.DataDir = data })
+}
+
+func (g *guarded) finishUpgrade() {
+	g.Helper()
+	g.must(g.quorum.FinishUpgrade(g.Context()))
+}
+
+func ssoAccount(name, subject, role string) access.Session {
+	return access.Session{User: name, Role: role, Issuer: "https://id.example", Subject: subject,
+		Expires: time.Now().Add(time.Hour).UnixMilli()}
+}
+
+// webLogin returns the cookie of a login that must succeed.
+func (g *guarded) webLogin(account access.Session) string {
+	g.Helper()
+	session, err := g.users.Login(g.Context(), account)
+	g.must(nil, err)
+	cookie, err := g.people.Sign(session)
+	g.must(nil, err)
+	return cookie
+}
+
+// cliLogin returns the token of a login that must succeed.
+func (g *guarded) cliLogin(account access.Session) string {
+	g.Helper()
+	command, _, err := g.users.CLILogin(g.Context(), account)
+	g.must(nil, err)
+	return token.Pattern.FindString(command)
+}
+
+func (g *guarded) wantCLIDenied(account access.Session, want string) {
+	g.Helper()
+	if _, _, err := g.users.CLILogin(g.Context(), account); err == nil || !strings.Contains(err.Error(), want) {
+		g.Errorf("CLI login of %s: %v, want %q", account.User, err, want)
+	}
+}
+
+func (g *guarded) wantDenied(account access.Session, want string) {
+	g.Helper()
+	if _, err := g.users.Login(g.Context(), account); err == nil || !strings.Contains(err.Error(), want) {
+		g.Errorf("web login of %s: %v, want %q", account.User, err, want)
+	}
+	g.wantCLIDenied(account, want)
+}
+
+// wantCaller checks whom a credential identifies, or why it is rejected.
+func (g *guarded) wantCaller(credential, want string) {
+	g.Helper()
+	c, err := g.people.Identify(g.Context(), credential)
+	if err != nil && !strings.Contains(err.Error(), want) || err == nil && c.String() != want {
+		g.Errorf("the credential is that of %v (%v), want %s", c, err, want)
+	}
+}
+
+// An upgraded cluster protects what administrators have assigned, even before the upgrade is finished.
+func TestLoginsInAnUpgradedCluster(t *testing.T) {
+	t.Parallel()
+	g := openInFormat4(t)
+	first, ana := g.token("admin", fsm.RoleAdministrator), g.token("ana", fsm.RoleSubmitter)
+	admin := clusterpb.NewUsersClient(g.conn(first))
+	g.must(admin.AddUser(t.Context(), &clusterpb.AddUserRequest{Name: "ben", Role: "operator"}))
+	g.must(admin.AddUser(t.Context(), &clusterpb.AddUserRequest{Name: "root", Role: "administrator"}))
+	g.webLogin(ssoAccount("cy", "c", "submitter"))
+	cy := g.token("cy", fsm.RoleSubmitter)
+	ben := ssoAccount("ben", "b", "submitter")
+	check := func() {
+		t.Helper()
+		g.wantDenied(ssoAccount("admin", "x", "viewer"), "not linked to the administrator admin")
+		g.wantDenied(ssoAccount("root", "y", "administrator"), "clusterctl users link root --subject y")
+		g.wantCaller(first, "admin (administrator)")
+
+		g.wantCaller(g.webLogin(ssoAccount("ana", "a", "viewer")), "ana (viewer)")
+		g.wantCLIDenied(ssoAccount("ana", "a", "submitter"), "clusterctl users add ana --role submitter")
+		g.wantCaller(ana, "ana (submitter)")
+		if _, managed := g.fsm.State().UserRecord("ana"); managed {
+			t.Error("a login has created a user, who has another Unix account, for the name of a token")
+		}
+
+		g.wantCaller(g.webLogin(ben), "ben (submitter)")
+		g.wantCaller(g.webLogin(ssoAccount("cy", "c", "viewer")), "cy (viewer)")
+		g.wantCaller(cy, "cy (submitter)")
+	}
+	check()
+	g.wantCLIDenied(ben, "finish-upgrade")
+	g.finishUpgrade()
+	check()
+	cookie, text := g.webLogin(ben), g.cliLogin(ben)
+	g.wantCaller(text, "ben (submitter)")
+	g.wantDenied(ssoAccount("ben", "other", "operator"), "linked to another provider account")
+
+	reply, err := admin.SetLinkByName(t.Context(), &clusterpb.SetLinkByNameRequest{})
+	if got := reply.GetUsers(); err != nil || len(got) != 1 || got[0] != "ben" {
+		t.Errorf("turning linking by name off affects %v, %v", got, err)
+	}
+	g.wantCaller(cookie, "log in again")
+	g.wantCaller(text, "revoked")
+	g.wantDenied(ben, "not linked to the local user ben")
+	g.wantDenied(ssoAccount("ana", "a", "viewer"), "not linked to the local user ana")
+	g.wantCaller(g.webLogin(ssoAccount("cy-renamed", "c", "submitter")), "cy (submitter)")
+}
+
+// In format 4, a login named like the first token demoted the only administrator.
+func TestLockedOutClusterIsRecovered(t *testing.T) {
+	t.Parallel()
+	for name, finished := range map[string]bool{"during the upgrade": false, "after the upgrade": true} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			g := openInFormat4(t)
+			first, account := g.token("admin", fsm.RoleAdministrator), ssoAccount("admin", "x", "viewer")
+			text, record, err := token.New(token.Spec{Role: fsm.RoleViewer, Fingerprint: g.authority.Fingerprint(),
+				At: time.Now()})
+			g.must(nil, err)
+			g.must(propose[none](history.WithOrigin(t.Context(), &history.Origin{Via: history.ViaWeb}), g.Master,
+				&fsm.LoginUser{Name: "admin", Role: fsm.RoleViewer, Token: &record, At: record.Created,
+					Secret: fsm.UserSecret{Salt: make([]byte, 16), KeyID: "key"}}))
+			cookie, err := g.people.Sign(access.Session{User: "admin", Role: "viewer", Generation: 1,
+				Expires: account.Expires})
+			g.must(nil, err)
+			g.wantCaller(first, "admin (viewer)")
+			if finished {
+				g.finishUpgrade()
+			}
+
+			conn, err := rpc.NewConnTo(credentialsOf(t, g.authority, authority.Master, "m1").Dial, g.RPCAddr())
+			g.must(nil, err)
+			defer conn.Close()
+			g.must(nil, users.Reclaim(t.Context(), conn, "admin", io.Discard))
+			reset, err := clusterpb.NewAccessClient(conn).CreateToken(t.Context(),
+				&clusterpb.CreateTokenRequest{Role: "administrator", User: "admin", Replace: true})
+			g.must(nil, err)
+			for range 2 {
+				g.wantDenied(account, "not linked")
+				g.wantCaller(reset.GetText(), "admin (administrator)")
+				g.wantCaller(text, "revoked")
+				g.wantCaller(cookie, "log in again")
+				g.finishUpgrade()
+			}
+		})
+	}
+}
+
+// A login that could not be recorded gains nothing from a user who is added later.
+func TestUnrecordedSessionIsNotPromoted(t *testing.T) {
+	t.Parallel()
+	g := openGuarded(t, withSparkSecret, func(cfg *Config) { cfg.Spark.NoSparkWorkers = false })
+	cookie := g.webLogin(ssoAccount("ana", "a", "viewer"))
+	g.wantCaller(cookie, "ana (viewer)")
+	g.must(g.usersAdmin().AddUser(t.Context(), &clusterpb.AddUserRequest{Name: "ana", Role: "operator"}))
+	g.wantCaller(cookie, "log in again")
+}
+
+func TestSpellingsOfANameAreOneUser(t *testing.T) {
+	t.Parallel()
+	const composed, decomposed = "jos\u00e9", "jose\u0301"
+	g := openGuarded(t, withSparkSecret)
+	admin := g.usersAdmin()
+	g.addSubmitter(admin, decomposed)
+	_, err := admin.AddUser(t.Context(), &clusterpb.AddUserRequest{Name: composed, Role: "viewer"})
+	if err == nil || !strings.Contains(err.Error(), "already exists") {
+		t.Errorf("adding the other spelling: %v", err)
+	}
+	g.wantDenied(ssoAccount(composed, "j", "viewer"), "not linked to the local user")
+	g.wantDenied(ssoAccount("ben\x002", "b", "viewer"), "invalid user name")
+	g.wantDenied(ssoAccount("ben", "", "viewer"), "claim sub")
+	reply, err := admin.RemoveUser(t.Context(), &clusterpb.RemoveUserRequest{Name: composed})
+	if err != nil || reply.GetUser().GetName() != decomposed {
+		t.Errorf("removing by the other spelling: %v, %v", reply, err)
+	}
+}
