@@ -16,6 +16,8 @@ import (
 	"github.com/firesteel/firesteel/security/access"
 	"github.com/firesteel/firesteel/security/authority"
 	"github.com/firesteel/firesteel/security/token"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 )
 
 // openInFormat4 returns a master of a cluster whose upgrade is not finished.
@@ -194,4 +196,26 @@ func TestSpellingsOfANameAreOneUser(t *testing.T) {
 	if err != nil || reply.GetUser().GetName() != decomposed {
 		t.Errorf("removing by the other spelling: %v, %v", reply, err)
 	}
+}
+
+func TestNewHolderCannotRemoveEarlierJobs(t *testing.T) {
+	t.Parallel()
+	g := openGuarded(t, withSparkSecret)
+	admin := g.usersAdmin()
+	submit := func() (clusterpb.JobsClient, *clusterpb.JobRef) {
+		text, _ := g.addSubmitter(admin, "ben")
+		jobs := clusterpb.NewJobsClient(g.conn(text))
+		g.must(jobs.UploadRequest(t.Context(), &clusterpb.UploadRequestChunk{Upload: "same", Data: []byte("x")}))
+		reply, err := jobs.SubmitJob(t.Context(), &clusterpb.SubmitJobRequest{Upload: "same", Chunks: 1})
+		g.must(nil, err)
+		g.must(propose[none](t.Context(), g.Master, &fsm.KillDriver{ID: reply.GetId(), At: now(), Retained: 10}))
+		return jobs, &clusterpb.JobRef{Id: reply.GetId()}
+	}
+	_, earlier := submit()
+	g.must(admin.RemoveUser(t.Context(), &clusterpb.RemoveUserRequest{Name: "ben"}))
+	jobs, own := submit()
+	if _, err := jobs.RemoveJob(t.Context(), earlier); status.Code(err) != codes.PermissionDenied {
+		t.Errorf("removing the job of the earlier holder: %v", err)
+	}
+	g.must(jobs.RemoveJob(t.Context(), own))
 }

@@ -72,6 +72,7 @@ var withdrawals = map[fsm.Withdrawal]string{
 	fsm.WithdrawnUnplaced: "the cluster had no capacity for the server or its first executor",
 	fsm.WithdrawnYielded:  "the spare server yielded its capacity to other work",
 	fsm.WithdrawnObsolete: "the spare server was no longer needed or usable",
+	fsm.WithdrawnRestored: "the cluster was restored from a snapshot; the next request starts a new server",
 }
 
 // driverException returns why a driver ended, if that is known.

@@ -83,7 +83,7 @@ const (
 // UploadRequest implements clusterpb.JobsServer.
 func (s *Server) UploadRequest(ctx context.Context, r *clusterpb.UploadRequestChunk) (*clusterpb.JobReply, error) {
 	return &clusterpb.JobReply{}, s.replicate(ctx, &clusterpb.ChunkCopy{
-		Folder: folderOf(access.CheckedUser(ctx), r.GetUpload()), Data: r.GetData(),
+		Folder: folderOf(s.uploader(ctx), r.GetUpload()), Data: r.GetData(),
 		Name: &clusterpb.ChunkName{File: clusterpb.JobFile_JOB_FILE_REQUEST, Number: r.GetNumber()},
 	})
 }
@@ -113,7 +113,7 @@ func (s *Server) SubmitJob(ctx context.Context, r *clusterpb.SubmitJobRequest) (
 		return nil, err
 	}
 	owner := access.CheckedUser(ctx)
-	job := &fsm.Job{Folder: folderOf(owner, r.GetUpload()), RequestChunks: r.GetChunks(),
+	job := &fsm.Job{Folder: folderOf(s.uploader(ctx), r.GetUpload()), RequestChunks: r.GetChunks(),
 		TaskMemoryMB: int(r.GetTaskMemoryMb()), After: r.GetAfter()}
 	var done fsm.DriverSubmittedResult
 	err = s.propose(ctx, &fsm.SubmitDriver{ID: id, Key: "job:" + job.Folder, KeepMS: time.Hour.Milliseconds(),
@@ -268,7 +268,7 @@ func (s *Server) findOwn(ctx context.Context, id string) (record, error) {
 		return record{}, status.Errorf(codes.NotFound, "detached job %.100s not found; jobs are retained for a week "+
 			"after they complete (see clusterctl driver list)", id)
 	}
-	if access.CheckEnd(ctx, access.OwnersOfDriver(r.Driver)...) != nil {
+	if access.CheckEndDriver(ctx, r.Driver) != nil {
 		return record{}, status.Errorf(codes.PermissionDenied, "job %s belongs to another user", r.Driver.ID)
 	}
 	return r, nil
