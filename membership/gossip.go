@@ -16,6 +16,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/firesteel/firesteel/internal/util/resolve"
 	"github.com/firesteel/firesteel/internal/util/transient"
 	"github.com/hashicorp/memberlist"
@@ -291,23 +292,22 @@ func (g *Gossip) Join(addrs []string) {
 }
 
 func (g *Gossip) joinLoop() {
-	retry := firstRetry
+	backoff := delay.Backoff{First: firstRetry, Max: maxRetry}
 	for {
 		others, alive, lost := g.table.peers()
 		pause := rejoinInterval
 		if others == 0 {
 			var err error
 			if others, err = g.contact(g.candidates(alive, lost)); others == 0 {
-				if err != nil && retry == maxRetry {
+				if pause = backoff.Next(); err != nil && pause == maxRetry {
 					g.log.Warn("no other member reached by gossip yet", "error", err)
 				}
-				pause, retry = retry, min(2*retry, maxRetry)
 			}
 		} else if candidates := g.candidates(alive, lost); len(candidates) > 0 {
 			_, _ = g.contact(candidates[rand.N(len(candidates)):][:1]) // tried again later
 		}
 		if others > 0 {
-			retry = firstRetry
+			backoff.Reset()
 			g.joinOnce.Do(func() { close(g.joined) })
 		}
 		if !g.pause(pause/2 + rand.N(pause)) {

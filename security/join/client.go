@@ -73,7 +73,7 @@ func (i Invitation) Join(ctx context.Context, id string, report func(error)) (*a
 		return nil, err
 	}
 	dial := authority.WithoutCertificate(i.parsed.Fingerprint).Dial
-	for pause := firstPause; ; pause = min(2*pause, maxPause) {
+	for backoff := (delay.Backoff{First: firstPause, Max: maxPause}); ; {
 		for _, addr := range rpc.ReachableFirst(ctx, i.Masters) {
 			reply, err := ask(ctx, dial, addr, func(ctx context.Context, c clusterpb.CertificatesClient) (
 				*clusterpb.CertificateReply, error) {
@@ -92,7 +92,7 @@ func (i Invitation) Join(ctx context.Context, id string, report func(error)) (*a
 			}
 			report(err)
 		}
-		if !delay.For(ctx, pause) {
+		if !backoff.Wait(ctx) {
 			return nil, fmt.Errorf("join the cluster: %w", context.Cause(ctx))
 		}
 	}
