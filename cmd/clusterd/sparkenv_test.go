@@ -60,7 +60,7 @@ func TestSparkEnvThatExits(t *testing.T) {
 	p := startCommand(t, "env", "SPARK_CONF_DIR="+writeConf(t, "exit 0"), "clusterd", "worker", "spark://127.0.0.1:1")
 	<-p.ended
 	p.find(`clusterd: load .*/spark-env.sh: the script has called (exit)`)
-	if code := p.cmd.ProcessState.ExitCode(); code != exitFailed {
+	if code := p.cmd.ProcessState.ExitCode(); code != exitConfig {
 		t.Errorf("exit code %d", code)
 	}
 }

@@ -34,9 +34,9 @@ type handover struct {
 
 // enterProgram sources the file $1, whose name for messages is $2, and executes $3 with the remaining
 // arguments. They are copied first, because the script may change them. The verbs are the advice for a
-// failure, handoverVariable and its descriptor.
+// failure, handoverVariable and its descriptor. The exit code is clusterd's for an invalid configuration.
 const enterProgram = `_firesteel=("$@")
-trap 'echo "clusterd: load ${_firesteel[1]}: the script has called exit (exit status $?); %[1]s" >&2; exit 1' EXIT
+trap 'echo "clusterd: load ${_firesteel[1]}: the script has called exit (exit status $?); %[1]s" >&2; exit 6' EXIT
 set -a; . "$1" %[3]d<&-; set +ax
 %[2]s=%[3]d exec -a "${_firesteel[3]}" "${_firesteel[2]}" "${_firesteel[@]:4}"`
 

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"os/exec"
 	"strings"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/internal/util/textfile"
+	"github.com/firesteel/firesteel/internal/util/transient"
 	"github.com/firesteel/firesteel/worker/internal/helper"
 	"github.com/firesteel/firesteel/worker/process"
 )
@@ -40,7 +42,8 @@ func Discover(ctx context.Context, file string, requests []config.ResourceReques
 		}
 	}
 	for _, req := range requests {
-		if _, ok := found[req.Name]; !ok {
+		_, listed := found[req.Name]
+		if !listed {
 			addresses, err := runDiscovery(ctx, req, discoveryTimeout)
 			if err != nil {
 				return nil, err
@@ -48,9 +51,13 @@ func Discover(ctx context.Context, file string, requests []config.ResourceReques
 			found[req.Name] = addresses
 		}
 		if have := found[req.Name]; len(have) < req.Amount {
-			return nil, fmt.Errorf("%w: %s has addresses [%s], which is less than the %d that "+
+			err := fmt.Errorf("%w: %s has addresses [%s], which is less than the %d that "+
 				"spark.worker.resource.%s.amount asks for",
 				ErrDiscovery, req.Name, strings.Join(have, ","), req.Amount, req.Name)
+			if !listed {
+				err = transient.Mark(err) // devices may still be appearing
+			}
+			return nil, err
 		}
 	}
 	for name, addresses := range found {
@@ -152,7 +159,11 @@ func runDiscovery(ctx context.Context, req config.ResourceRequest, limit time.Du
 		err = fmt.Errorf("%w: %s", err, strings.TrimSpace(stderr.String()))
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%w: discovery script %s for %s: %w", ErrDiscovery, req.DiscoveryScript, req.Name, err)
+		err = fmt.Errorf("%w: discovery script %s for %s: %w", ErrDiscovery, req.DiscoveryScript, req.Name, err)
+		if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) || errors.Is(err, exec.ErrNotFound) {
+			return nil, err
+		}
+		return nil, transient.Mark(err) // the device's driver may not be loaded yet
 	}
 	var info struct {
 		Name      string      `json:"name"`

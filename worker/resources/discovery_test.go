@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/util/transient"
 	"github.com/firesteel/firesteel/worker/internal/workertest"
 	"go.uber.org/goleak"
 )
@@ -109,6 +110,9 @@ func TestDiscoverResourcesRefusals(t *testing.T) {
 		_, err := Discover(context.Background(), c.file, []config.ResourceRequest{c.req})
 		if !errors.Is(err, ErrDiscovery) || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: got %v, want %q", name, err, c.want)
+		}
+		if want := name == "fails" || name == "endless output" || name == "script's few"; transient.Is(err) != want {
+			t.Errorf("%s: transient is not %t: %v", name, want, err)
 		}
 	}
 }
