@@ -26,17 +26,6 @@ const (
 	OwnerLabel = "owner"
 )
 
-// Properties returns the spark.eventLog properties among JVM options. The last of equal keys wins.
-func Properties(javaOptions []string) map[string]string {
-	found := map[string]string{}
-	for _, option := range javaOptions {
-		if key, value, ok := strings.Cut(option, "="); ok && strings.HasPrefix(key, "-D"+Prefix) {
-			found[strings.TrimPrefix(key, "-D")] = value
-		}
-	}
-	return found
-}
-
 // DefaultsApply reports whether an application with these properties leaves event logging to the cluster:
 // it neither disables it nor names a directory.
 func DefaultsApply(properties map[string]string) bool {

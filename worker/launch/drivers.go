@@ -15,7 +15,7 @@ import (
 type DriversConfig struct {
 	Config
 	LocalDirs []string // scratch directories, see config.Worker.LocalDirs
-	EventLogs bool     // drivers write event logs by default, see withEventLog
+	EventLogs bool     // drivers write event logs by default, see logEvents
 	// MaxBackOff is the longest wait before a supervised driver is restarted; default 60 s (Spark:
 	// unlimited).
 	MaxBackOff time.Duration

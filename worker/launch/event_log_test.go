@@ -27,24 +27,24 @@ func TestDefaultEventLog(t *testing.T) {
 		var before DriverSpec
 		before.Command.JavaOpts = strings.Fields(c.options)
 		if strings.Contains(c.options, inherited) {
-			before.Command.Arguments = []string{"--conf", inherited}
+			before.Command.Arguments = submitArguments("--conf", inherited)
 		}
-		spec, err := before.withEventLog(dir, c.enabled)
-		if err != nil {
+		p := preparationOf(t, before, DriversConfig{EventLogs: c.enabled}, dir)
+		if err := logEvents(p); err != nil {
 			t.Fatal(err)
 		}
 		if !c.logs {
-			if !slices.Equal(spec.Command.JavaOpts, before.Command.JavaOpts) || isDir(dir) {
-				t.Errorf("%+v: got %q", c, spec.Command.JavaOpts)
+			if !slices.Equal(p.command.JavaOpts, before.Command.JavaOpts) || isDir(dir) {
+				t.Errorf("%+v: got %q", c, p.command.JavaOpts)
 			}
 			continue
 		}
-		got := eventlog.Properties(spec.Command.JavaOpts)
+		got := p.command.Properties()
 		run, _ := eventlog.RunOf(got[eventlog.DirKey])
 		if run != "driver 1" || got[eventlog.EnabledKey] != "true" || !isDir(filepath.Join(dir, eventlog.WorkerDir)) ||
 			(got["spark.eventLog.compress"] == "false") != strings.Contains(c.options, "compress") ||
-			len(spec.Command.Arguments) > 0 {
-			t.Errorf("%+v: got %v and %q", c, got, spec.Command.Arguments)
+			slices.Contains(p.command.Arguments, "--conf") {
+			t.Errorf("%+v: got %v and %q", c, got, p.command.Arguments)
 		}
 	}
 }

@@ -36,6 +36,7 @@ var steps = []step{
 	{kinds: sparkDrivers, prepare: localizeUploads, cleanUp: removeUploads},
 	{kinds: sparkDrivers, prepare: addUIFilter},
 	{kinds: sparkDrivers, prepare: unpackArchives},
+	{kinds: sparkDrivers, prepare: logEvents},
 }
 
 // processKind is a set of kinds of processes.
