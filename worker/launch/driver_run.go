@@ -152,9 +152,6 @@ func (r *driverRun) build(dir string) (line CommandLine, err error) {
 	if spec, err = r.withDependencies(spec, dir); err != nil {
 		return line, err
 	}
-	if spec, err = spec.withService(dir); err != nil {
-		return line, err
-	}
 	return DriverCommandLine(spec, r.prep.userJar, r.prep.commandConfig())
 }
 

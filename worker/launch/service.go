@@ -4,11 +4,9 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"maps"
 	"net"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -42,36 +40,26 @@ const (
 	servicePortPoll = 25 * time.Millisecond
 )
 
-// withService returns the spec of a server with its launcher and environment, and writes the launcher into
-// the driver's directory. Other drivers are unchanged.
-func (s DriverSpec) withService(dir string) (DriverSpec, error) {
-	if s.Service == nil {
-		return s, nil
-	}
-	program, ok := servicejar.Programs[s.Service.Kind]
+// prepareServer gives an on-demand server its launcher and environment.
+func prepareServer(p *preparation) error {
+	s, c := p.driver.spec.Service, &p.command
+	program, ok := servicejar.Programs[s.Kind]
 	switch {
 	case !ok:
-		return s, fmt.Errorf("unknown kind of server %q: upgrade this worker", s.Service.Kind)
-	case s.Service.Token == "":
-		return s, fmt.Errorf("the master sent no token for the %s server", s.Service.Kind)
+		return fmt.Errorf("unknown kind of server %q: upgrade this worker", s.Kind)
+	case s.Token == "":
+		return fmt.Errorf("the master sent no token for the %s server", s.Kind)
 	}
-	jar := filepath.Join(dir, serviceJarFile)
-	if err := os.WriteFile(jar, program.Jar.Bytes(), 0o600); err != nil {
-		return s, fmt.Errorf("write the launcher of the server: %w", err)
+	c.SetEnv(servicejar.HostVariable, s.Bind)
+	if s.Credentials != nil {
+		c.SetEnv(servicejar.HostVariable, serviceLoopback)
 	}
-	env := map[string]string{}
-	maps.Copy(env, s.Command.Environment)
-	env[servicejar.HostVariable] = s.Service.Bind
-	if s.Service.Credentials != nil {
-		env[servicejar.HostVariable] = serviceLoopback
-	}
-	env[servicejar.PortFileVariable] = filepath.Join(dir, servicePortFile)
-	env[servicejar.TokenVariable] = s.Service.Token
+	c.SetEnv(servicejar.PortFileVariable, filepath.Join(p.dir, servicePortFile))
+	c.SetEnv(servicejar.TokenVariable, s.Token)
 	if program.TokenVariable != "" {
-		env[program.TokenVariable] = s.Service.Token
+		c.SetEnv(program.TokenVariable, s.Token)
 	}
-	s.Command.Environment, s.Command.ClassPath = env, append(slices.Clone(s.Command.ClassPath), jar)
-	return s, nil
+	return p.addJar(serviceJarFile, program.Jar)
 }
 
 // watchService reports the port of a server once it accepts connections, and relays to it if necessary,

@@ -19,8 +19,9 @@ func TestServerGetsItsTokenOnlyInTheEnvironment(t *testing.T) {
 			Credentials: credentials}}
 		spec.Command.Environment = map[string]string{servicejar.HostVariable: "0.0.0.0"} // from the submitter
 		dir := t.TempDir()
-		got, err := spec.withService(dir)
-		c := got.Command
+		p := preparationOf(t, spec, DriversConfig{}, dir)
+		err := prepareServer(p)
+		c := p.command
 		if err != nil || c.Environment[servicejar.HostVariable] != host ||
 			c.Environment["SPARK_CONNECT_AUTHENTICATE_TOKEN"] != "t0ken" ||
 			strings.Contains(strings.Join(slices.Concat(c.JavaOpts, c.Arguments), " "), "t0ken") ||
@@ -29,7 +30,7 @@ func TestServerGetsItsTokenOnlyInTheEnvironment(t *testing.T) {
 		}
 	}
 	for _, service := range []ServiceSpec{{Kind: "connect"}, {Kind: "future", Token: "t"}} {
-		if _, err := (DriverSpec{Service: &service}).withService(t.TempDir()); err == nil {
+		if prepareServer(preparationOf(t, DriverSpec{Service: &service}, DriversConfig{}, t.TempDir())) == nil {
 			t.Errorf("%+v is launched", service)
 		}
 	}

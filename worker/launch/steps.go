@@ -37,6 +37,7 @@ var steps = []step{
 	{kinds: sparkDrivers, prepare: addUIFilter},
 	{kinds: sparkDrivers, prepare: unpackArchives},
 	{kinds: sparkDrivers, prepare: logEvents},
+	{kinds: server, prepare: prepareServer},
 }
 
 // processKind is a set of kinds of processes.
