@@ -157,7 +157,7 @@ func (r *restorer) addDriver(d *Driver) {
 	if r.ofPredecessor(d.Owner, d.SecretGeneration, d.Submitted) {
 		return
 	}
-	if d.Service != nil { // its token would not be valid; another one starts on demand
+	if d.Workload() == WorkloadServer { // its token would not be valid; another one starts on demand
 		r.endService(d)
 		return
 	}
