@@ -35,7 +35,8 @@ func TestJarsMatchSources(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if sum, err := fs.ReadFile(archive, jar.SourceSum()); string(sum) != fmt.Sprintf("%x", sha256.Sum256(source)) {
+			sum, err := fs.ReadFile(archive, jar.SourceSum())
+			if string(sum) != fmt.Sprintf("%x", sha256.Sum256(source)) {
 				t.Errorf("%s has changed (%v): go run ./chaos/internal/genjars %s", jar.Source, err, jar.File)
 			}
 			for _, name := range strings.Fields(jar.Class + " " + jar.JakartaClass) {

@@ -132,7 +132,8 @@ func (r *canaryRun) runCommand(ctx context.Context) diagnose.Finding {
 }
 
 func (r *canaryRun) submit(ctx context.Context, jar string) error {
-	request := &clusterpb.SubmitDriverRequest{AppResource: jar, MainClass: jars.Canary.Class, Properties: canarySettings,
+	request := &clusterpb.SubmitDriverRequest{AppResource: jar, MainClass: jars.Canary.Class,
+		Properties:   canarySettings,
 		SparkVersion: r.version, IdempotencyKey: "doctor-" + rand.Text()}
 	reply, err := r.cl.Admin().SubmitDriver(ctx, request)
 	r.out.Driver = reply.GetDriverId()
