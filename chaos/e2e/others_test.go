@@ -22,6 +22,7 @@ func TestDev(t *testing.T) {
 	dev, err := f.Cluster.Run.Start(proc.Config{Name: "dev", Path: suite.binary, Env: env,
 		Args: []string{"dev", "--spark-home", r.Home, "--memory", "2g"}})
 	f.must(err)
+	t.Cleanup(func() { _ = dev.Signal(syscall.SIGTERM); <-dev.Done() }) // or later tests would find it left behind
 	line, err := dev.WaitFor(f.ctx, regexp.MustCompile(`Spark URL:\s+(spark://\S+)`))
 	f.must(err)
 	j := f.launch(r, spark.JobConfig{Program: "pi", Python: true, Master: line.Match[1]})

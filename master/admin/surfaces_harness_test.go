@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	chaoscluster "github.com/firesteel/firesteel/chaos/cluster"
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/fsmtest"
 	"github.com/firesteel/firesteel/master/admin"
@@ -53,9 +54,9 @@ const logTail = "last line of stderr"
 
 func buildClusterctl(t *testing.T) string {
 	t.Helper()
-	path := filepath.Join(t.TempDir(), "clusterctl")
-	if out, err := exec.Command("go", "build", "-o", path, "../../cmd/clusterctl").CombinedOutput(); err != nil {
-		t.Fatalf("build clusterctl: %v\n%s", err, out)
+	path, err := chaoscluster.BuildControl(t.Context(), t.TempDir())
+	if err != nil {
+		t.Fatal(err)
 	}
 	return path
 }
