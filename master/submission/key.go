@@ -8,6 +8,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/driverspec"
+	"github.com/firesteel/firesteel/security/access"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/spark/wire"
 )
@@ -28,7 +29,8 @@ func (k requestKey) of(user string) requestKey {
 }
 
 // in returns the key under which a user's submission is remembered. That is k.of(user), unless the
-// same user submitted a driver with k under a release whose keys were shared by all users.
+// same user submitted a driver with k under a release whose keys were shared by all users. The
+// new holder of a removed user's name has keys of their own.
 func (k requestKey) in(s *fsm.State, user string) requestKey {
 	if id, ok := s.SubmittedAs(k.text); ok {
 		d, found := s.Driver(id)
@@ -39,7 +41,7 @@ func (k requestKey) in(s *fsm.State, user string) requestKey {
 			return k
 		}
 	}
-	return k.of(user)
+	return k.of(access.UniqueName(s, user))
 }
 
 const (

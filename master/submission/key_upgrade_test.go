@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/fsm/fsmtest"
 	"github.com/firesteel/firesteel/fsm/history"
 	"github.com/firesteel/firesteel/internal/driverspec"
 )
@@ -22,6 +23,20 @@ func TestKeyOfEarlierRelease(t *testing.T) {
 		if got := key.in(m.State(), user); got != want {
 			t.Errorf("%s: got %v, want %v", user, got, want)
 		}
+	}
+}
+
+func TestKeyOfRemovedUserIsNotInherited(t *testing.T) {
+	m := fsmtest.New(t)
+	m.Do(&fsm.RaiseFormat{To: fsm.NewestFormat()}, nil)
+	keyOfNewUser := func(token string) requestKey {
+		m.Do(&fsm.AddUser{Name: "ana", Role: fsm.RoleSubmitter, Secret: fsm.UserSecret{Salt: make([]byte, 16)},
+			Token: fsm.Token{ID: token, Hash: make([]byte, 32)}}, nil)
+		defer m.Do(&fsm.RemoveUser{Name: "ana"}, nil)
+		return userKey("nightly").in(m.State(), "ana")
+	}
+	if first, second := keyOfNewUser("t1"), keyOfNewUser("t2"); first == second {
+		t.Errorf("both holders of the name have the key %v", first)
 	}
 }
 

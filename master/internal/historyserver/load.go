@@ -106,7 +106,8 @@ func (h *History) check(a *fsm.App) error {
 			h.advice())
 	case a.EventLogDir == "":
 		return proxy.NoEventLog("Its driver ran in client mode without spark.eventLog.enabled=true. " + h.advice())
-	case a.SecretGeneration > 0 && (!managed || u.Created > a.Submitted+maxClockSkewMS):
+	case a.SecretGeneration > 0 && (!managed || u.Created > a.Submitted+maxClockSkewMS),
+		managed && !u.Owns(a.SecretGeneration, a.Submitted):
 		return fmt.Errorf("its owner %s was removed, and a History Server runs only under the owner's account",
 			a.Owner)
 	}
@@ -136,12 +137,14 @@ func (h *History) findStored(ctx context.Context, a *fsm.App, runID string) (*cl
 }
 
 // belongsTo reports whether a stored log is from a driver of the application's owner. An application can
-// claim any directory, and with spark.master.useAppNameAsAppId.enabled any ID.
+// claim any directory, and with spark.master.useAppNameAsAppId.enabled any ID. The log's label is only a
+// name, so it proves nothing if a removed user had that name too.
 func (h *History) belongsTo(a *fsm.App, file *clusterpb.StoredFile, runID string) bool {
-	if owner, known := file.GetLabels()[eventlog.OwnerLabel]; known {
+	s := h.deps.State()
+	u, managed := s.UserRecord(a.Owner)
+	if owner, known := file.GetLabels()[eventlog.OwnerLabel]; known && !(managed && u.Readded) {
 		return owner == a.Owner && a.DriverID != ""
 	}
-	s := h.deps.State()
 	d, ok := s.Driver(runID)
 	if !ok {
 		d, ok = s.CompletedDriver(runID)
