@@ -218,6 +218,10 @@ func (c *FinishApplication) apply(t *txn) (any, *Refusal) {
 	if c.DriverGone {
 		a = driverGone(a)
 	}
+	if c.State == AppFinished && t.driverIsBeingKilled(a) {
+		t.endApp(driverGone(a), AppKilled, c.Message, c.At, c.Retained)
+		return nil, nil
+	}
 	if c.State == AppFinished {
 		t.settleFailedStarts(a, c)
 	}

@@ -3,6 +3,8 @@ package fsm
 import (
 	"slices"
 	"testing"
+
+	"github.com/firesteel/firesteel/fsm/history"
 )
 
 // An application unregisters in Spark's shutdown hook, before its worker reports how the driver exited.
@@ -49,6 +51,34 @@ func TestLostRunAmendsOnlyItsOwnApplication(t *testing.T) {
 		h.do(&DriverLost{ID: id, Reason: "lost", At: 30}, nil)
 		if got := h.lastApp().App.State; got != want {
 			t.Errorf("run started at %d: %s, want %s", started, got, want)
+		}
+	}
+}
+
+func TestApplicationEndsOnce(t *testing.T) {
+	t.Parallel()
+	for end, want := range map[DriverState][]string{
+		DriverKilled: {"KILLED"}, DriverFailed: {"FINISHED", "corrected to FAILED"},
+	} {
+		h := newHarness(t)
+		h.worker("w1")
+		id := h.driver()
+		h.do(&ApplyPlan{At: 10, Drivers: []DriverPlacement{{DriverID: id, WorkerID: "w1"}}}, nil)
+		a := h.app(1, func(a *App) { a.DriverID = id })
+		if end == DriverKilled {
+			h.do(&KillDriver{ID: id, At: 15}, nil)
+		}
+		h.do(&FinishApplication{AppID: a.ID, State: AppFinished, At: 20}, nil)
+		h.do(&DriverStateChanged{ID: id, State: end, At: 30}, nil)
+		var got []string
+		for _, e := range h.m.State().History().Events(history.EventFilter{Kinds: []history.Kind{history.AppEnded}}) {
+			if e.Corrected {
+				e.State = "corrected to " + e.State
+			}
+			got = append(got, e.State)
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("driver %s: events %q, want %q", end, got, want)
 		}
 	}
 }

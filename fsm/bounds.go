@@ -91,3 +91,15 @@ func clipTo(s string, limit int) string {
 	}
 	return s
 }
+
+// keepsEndOfReasons shortens a long reason in the middle, since a wrapped error ends with its cause.
+const keepsEndOfReasons behaviour = "long reasons keep their end"
+
+// clipReason returns a reason of at most limit bytes.
+func (t *txn) clipReason(s string, limit int) string {
+	if len(s) <= limit || !t.does(keepsEndOfReasons) {
+		return clipTo(s, limit)
+	}
+	start := clipTo(s, limit/2) + "..."
+	return start + strings.ToValidUTF8(s[len(s)-limit+len(start):], "")
+}

@@ -121,7 +121,7 @@ func (t *txn) queueDriver(d *Driver, reason string, at int64) {
 	t.note(history.Event{Kind: history.DriverRelaunching, At: at, Driver: d.ID, Worker: d.WorkerID, Reason: reason})
 	if d.HoldMS == 0 {
 		if !t.noHistory {
-			d.endedRun(reason, at)
+			d.endedRun(t.clipReason(reason, maxRunReason), at)
 		}
 		d.Resources, d.WorkerID, d.WorkerAddr = nil, "", ""
 		t.endAppsOf(d, AppFailed, fmt.Sprintf("run %s of its driver has ended: %s", d.RunID, reason), at)

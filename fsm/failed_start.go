@@ -67,7 +67,7 @@ func (d *Driver) FailedToStartOn(w *Worker) bool { return failedOn(d.FailedOn, w
 // once: the driver's jar may be larger than the free space of a disk on which everything else
 // starts well.
 func (t *txn) recordFailedDriverStart(d *Driver, c *DriverStateChanged) *Driver {
-	failed := FailedStart{WorkerID: d.WorkerID, Reason: clipTo(c.Exception, maxFailedStartReason), At: c.At}
+	failed := FailedStart{WorkerID: d.WorkerID, Reason: t.clipReason(c.Exception, maxFailedStartReason), At: c.At}
 	if w, ok := t.worker(d.WorkerID); ok {
 		failed.Incarnation = w.Incarnation
 		if !c.UserFault {
@@ -111,7 +111,7 @@ func (t *txn) recordStart(e *Executor, c *ExecutorStateChanged) {
 		return
 	}
 	failed := FailedStart{
-		WorkerID: w.ID, Incarnation: w.Incarnation, Reason: clipTo(c.Message, maxFailedStartReason),
+		WorkerID: w.ID, Incarnation: w.Incarnation, Reason: t.clipReason(c.Message, maxFailedStartReason),
 		Ran:     e.State != ExecutorLaunching,
 		Settled: c.WorkerFault || c.UserFault || c.State == ExecutorLost, // a refused launch is not counted
 		At:      c.At,

@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 )
 
@@ -205,5 +206,20 @@ func TestDriverThatItsWorkerCannotStart(t *testing.T) {
 	cannot(asked)
 	if d := h.lastDriver(); d.ID != asked || d.State != DriverError {
 		t.Errorf("one whose end was asked for: %+v", d)
+	}
+}
+
+func TestLongReasonKeepsItsCause(t *testing.T) {
+	t.Parallel()
+	h := newHarness(t)
+	h.worker("w")
+	h.failsToStart(h.app(1), "w", func(c *ExecutorStateChanged) {
+		c.WorkerFault, c.Message = true, "mkdir /"+strings.Repeat("é", 200)+": no space left on device"
+	})
+	w, _ := h.m.State().Worker("w")
+	got := w.Health().FailedStartReason
+	if len(got) > maxFailedStartReason || !strings.HasPrefix(got, "mkdir /é") ||
+		!strings.HasSuffix(got, "é: no space left on device") {
+		t.Errorf("reason of %d bytes: %s", len(got), got)
 	}
 }

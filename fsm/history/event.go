@@ -35,6 +35,8 @@ type Event struct {
 	// Queue and Priority are those of App or Driver after it was moved, held or resumed.
 	Queue    string `cbor:"45,keyasint,omitempty" json:"queue,omitempty"`
 	Priority int    `cbor:"46,keyasint,omitempty" json:"priority,omitempty"`
+	// Corrected is set for an AppEnded that replaces the state of an earlier one. Text renders it.
+	Corrected bool `cbor:"70,keyasint,omitempty" json:"-"`
 	// Origin says who asked for it; nil if no client did.
 	Origin *Origin `cbor:"12,keyasint,omitempty" json:"origin,omitempty"`
 }
@@ -226,6 +228,9 @@ func (e *Event) what() string {
 	case AppRegistered:
 		return "application " + e.App + " registered" + after(" from driver ", e.Driver)
 	case AppEnded:
+		if e.Corrected {
+			return "the state of application " + e.App + " was corrected to " + e.State
+		}
 		return "application " + e.App + " ended, " + e.State
 	case DriverUnreachable:
 		return e.executors() + " cannot connect to the driver" + after(" from worker ", e.Worker)
