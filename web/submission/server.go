@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/internal/driverspec"
+	"github.com/firesteel/firesteel/internal/util/textfile"
 	"github.com/firesteel/firesteel/security/access"
 	"github.com/firesteel/firesteel/web/sparkjson"
 )
@@ -204,6 +205,9 @@ func (h *Handler) create(r *http.Request, _ string) answer {
 	if len(body) > maxBody {
 		return h.refuse(http.StatusBadRequest, fmt.Sprintf("Malformed request: its body has more than %d bytes",
 			maxBody))
+	}
+	if body, err = textfile.Unicode(body); err != nil {
+		return h.refuse(http.StatusBadRequest, "Malformed request: "+err.Error())
 	}
 	req, err := ParseRequest(body)
 	if err != nil {
