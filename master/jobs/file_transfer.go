@@ -39,12 +39,15 @@ func (s *Server) putFile(ctx context.Context, r fileRecord, content io.Reader) (
 		err = status.Errorf(codes.InvalidArgument, "checksum mismatch: the content has SHA-256 %s, not %.64s; the "+
 			"file may have changed during the transfer", digest, r.SHA256)
 	}
+	r.Name, r.SHA256 = cmp.Or(r.Name, digest), digest
+	if err == nil && kindOf(r.Folder) == upload {
+		err = s.confirmUpload(ctx, r)
+	}
 	if err != nil {
 		// What a master misses here is removed as abandoned.
 		_ = onMajority(ctx, s, clusterpb.JobsServer.DiscardFile, clusterpb.JobsClient.DiscardFile, r.proto())
 		return nil, finalIfFull(err)
 	}
-	r.Name, r.SHA256 = cmp.Or(r.Name, digest), digest
 	replaced, _ := s.files.find(r.key())
 	r.UsedMS = max(time.Now().UnixMilli(), replaced.UsedMS+1) // the clock of another master may be ahead
 	err = onMajority(ctx, s, clusterpb.JobsServer.PutFileRecord, clusterpb.JobsClient.PutFileRecord, r.proto())

@@ -346,6 +346,32 @@ func TestUploadLimits(t *testing.T) {
 	c.expect(x.reserve(fileRecord{}, retentionPolicy{}), codes.FailedPrecondition, "disabled")
 }
 
+func TestHugeUploadIsRejectedUnread(t *testing.T) {
+	t.Parallel()
+	c := newTrio(t, config.DefaultFiles)
+	_, err := c.client().Upload(t.Context(), nil, 5<<30, func(int64) {}) // reading it would panic
+	c.expect(err, codes.FailedPrecondition, "more than the whole limit of 4")
+}
+
+func TestQuotaCoversUploadsToOtherMasters(t *testing.T) {
+	t.Parallel()
+	const mib = 1 << 20
+	c := newTrio(t, config.Files{UploadBytes: 9 * mib, UploadQuota: 3 * mib, UploadRetention: time.Hour})
+	transfer, send := io.Pipe()
+	defer transfer.Close()
+	go func() {
+		_, _ = send.Write([]byte{0}) // returns when the second master has admitted the transfer
+		_, err := c.upload("ana", 2*mib)
+		if err == nil {
+			_, err = send.Write(content(2*mib - 1))
+		}
+		send.CloseWithError(err)
+	}()
+	_, err := c.servers[1].PutUpload(c.as("ana"), &clusterpb.StoredFile{Size: 2 * mib}, transfer)
+	c.expect(err, codes.FailedPrecondition, "upload quota exceeded")
+	c.expectSizes(1, 0, 2*mib)
+}
+
 // Whatever is stored: uploads in use stay, nothing else exceeds a limit, and a master that applies the rules to the
 // result removes nothing more.
 func TestRetentionPolicy(t *testing.T) {

@@ -1,6 +1,7 @@
 package jobs
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"slices"
@@ -8,7 +9,6 @@ import (
 
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/util/units"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/security/access"
 	"google.golang.org/grpc"
@@ -16,13 +16,8 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-const (
-	// maxArriving is the number of uploads that a master receives from one user at a time. Each holds a chunk in
-	// memory.
-	maxArriving = 32
-	// leaderTimeout bounds the wait for a leader before an upload.
-	leaderTimeout = 10 * time.Second
-)
+// leaderTimeout bounds the wait for a leader before an upload.
+const leaderTimeout = 10 * time.Second
 
 // uploader returns the owner of the caller's uploads. A managed user does not inherit those of a removed user
 // with the same name.
@@ -54,54 +49,11 @@ func (s *Server) PutUpload(
 	return s.putFile(ctx, r, content)
 }
 
-// reserve admits an upload if it fits beside those that cannot be evicted.
-func (x *fileIndex) reserve(r fileRecord, p retentionPolicy) error {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	var all, own, transfers int64
-	count := func(other fileRecord) {
-		if all += other.charge(); other.Owner == r.Owner {
-			own += other.charge()
-		}
-	}
-	for _, other := range x.records {
-		if p.inUse(other) {
-			count(other)
-		}
-	}
-	for _, other := range x.arriving {
-		if count(other); other.Owner == r.Owner {
-			transfers++
-		}
-	}
-	const full = "%s: the file has %s, and %s of %s are in use by drivers or were submitted in the last %d minutes; " +
-		"retry later, or raise %s"
-	minutes := uploadGrace / time.Minute
-	switch limits := p.limits; {
-	case limits.UploadBytes == 0 || limits.UploadQuota == 0:
-		return status.Errorf(codes.FailedPrecondition, "uploads are disabled: %s or %s is 0", config.KeyUploadsMaxSize,
-			config.KeyUploadsQuota)
-	case r.charge() > limits.UploadQuota-own:
-		return status.Errorf(codes.FailedPrecondition, full, "upload quota exceeded", units.Bytes(r.Size),
-			units.Bytes(own), units.Bytes(limits.UploadQuota), minutes, config.KeyUploadsQuota)
-	case r.charge() > limits.UploadBytes-all:
-		return status.Errorf(codes.FailedPrecondition, full, "upload store is full", units.Bytes(r.Size),
-			units.Bytes(all), units.Bytes(limits.UploadBytes), minutes, config.KeyUploadsMaxSize)
-	case transfers >= maxArriving:
-		return status.Errorf(codes.Unavailable, "too many concurrent uploads: the limit is %d per user", maxArriving)
-	}
-	x.arriving[r.Folder] = r
-	return nil
-}
-
-func (x *fileIndex) release(r fileRecord) {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	delete(x.arriving, r.Folder)
-}
-
 // UseUpload implements clusterpb.JobsServer.
 func (s *Server) UseUpload(ctx context.Context, request *clusterpb.ReadFileRequest) (*clusterpb.StoredFile, error) {
+	if size := request.GetSize(); size > 0 && request.GetName() == "" {
+		return nil, cmp.Or(checkUploadSize(s.deps.Limits, size), status.Error(codes.NotFound, "the size is allowed"))
+	}
 	r, err := s.findFile(ctx, fileKey{upload, s.uploader(ctx), request.GetName()}, majority)
 	// A recent file stays long enough without a renewal, which would fail while a master still copies it.
 	if now := time.Now(); err == nil && r.age(now) > uploadGrace/2 {
