@@ -39,7 +39,11 @@ func main() {
 		slog.Warn("running as process 1 without reaping zombies", "error", err)
 	}
 	app := newApp()
-	if err := app.RunContext(context.Background(), sparkArguments(app, os.Args)); err != nil {
+	args := sparkArguments(app, os.Args)
+	for _, warning := range usage.Repeated(app, args) {
+		slog.Warn("repeated flag", "detail", warning)
+	}
+	if err := app.RunContext(context.Background(), args); err != nil {
 		fail(err)
 	}
 }
