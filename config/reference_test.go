@@ -71,6 +71,9 @@ spark.firesteel.ui.oidc.userClaim: claim that contains the user name
 spark.firesteel.ui.protectDrivers: on a cluster with certificates, the UI of a cluster-mode driver accepts only the masters' proxy
 spark.firesteel.ui.hosts: additional hostnames that browsers use for this host's web UI
 spark.firesteel.worker.allowRoot: allow executors and drivers to run as root
+spark.firesteel.worker.archives.maxCount: maximum number of archives in a driver's spark.archives
+spark.firesteel.worker.archives.maxFiles: maximum number of files in one archive of a driver
+spark.firesteel.worker.archives.maxSize: maximum unpacked size of one archive of a driver
 spark.firesteel.worker.classData.dir: directory for class data archives, which workers on one host can share; default: below the work directory
 spark.firesteel.worker.classData.enabled: build [class data archives](../operations/fast-starts.md), which make executors and drivers start faster
 spark.firesteel.worker.classData.maxSize: maximum total size of class data archives

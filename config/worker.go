@@ -58,6 +58,7 @@ type Worker struct {
 	RetainedDrivers        int
 	Cleanup                Cleanup
 	Shuffle                Shuffle
+	Archives               ArchiveLimits
 	ClassData              ClassData
 	Python                 PythonEnvironments
 	DriverTerminateTimeout time.Duration
@@ -163,6 +164,7 @@ func LoadWorker(flags WorkerFlags, env Env) (Worker, error) {
 	w.retention(r)
 	w.shuffle(r)
 	w.caches(r, env)
+	w.Archives = r.archiveLimits()
 	w.Logs = r.logRolling()
 	w.EventLogBytes = r.workerEventLogBytes()
 	w.ResourcesFile = r.str("", "spark.worker.resourcesFile")

@@ -326,7 +326,7 @@ func (w *Worker) openRegistries() (err error) {
 		return err
 	}
 	drivers := launch.DriversConfig{
-		Config: common, LocalDirs: spark.LocalDirs, MaxBackOff: spark.DriverMaxBackOff,
+		Config: common, LocalDirs: spark.LocalDirs, MaxBackOff: spark.DriverMaxBackOff, Archives: spark.Archives,
 		OnReport: w.reportDriver, Lease: w.lease, EventLogs: spark.EventLogBytes > 0,
 		Fetch: fetch.New(fetch.Config{
 			Worker: w.id, Properties: spark.Conf.Raw, PropertyKeys: spark.Conf.Keys(),

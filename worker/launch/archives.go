@@ -14,13 +14,19 @@ import (
 	"github.com/firesteel/firesteel/internal/util/unpack"
 )
 
-// archiveLimits bound what one archive of a driver can expand to.
-var archiveLimits = unpack.Limits{Bytes: 64 << 30, Files: 2_000_000}
-
 // unpackArchives unpacks spark.archives into the driver's directory.
 func unpackArchives(p *preparation) error {
-	for _, archive := range config.SplitList(p.command.Get("spark.archives")) {
-		if err := p.unpackArchive(archive); err != nil {
+	archives, limits := config.SplitList(p.command.Get("spark.archives")), p.driver.cfg.Archives
+	if len(archives) > limits.Count {
+		return fmt.Errorf("too many archives: spark.archives has %d, and the worker's %s is %d", len(archives),
+			config.KeyArchivesMaxCount, limits.Count)
+	}
+	for _, archive := range archives {
+		err := p.unpackArchive(archive, unpack.Limits{Bytes: limits.Bytes, Files: limits.Files})
+		if errors.Is(err, unpack.ErrTooLarge) {
+			err = fmt.Errorf("%w; see the worker's %s and %s", err, config.KeyArchivesMaxSize, config.KeyArchivesMaxFiles)
+		}
+		if err != nil {
 			return fmt.Errorf("failed to unpack archive %s: %w", redact.URL(archive), err)
 		}
 	}
@@ -29,7 +35,7 @@ func unpackArchives(p *preparation) error {
 
 // unpackArchive unpacks URL#NAME to NAME, as YARN does before it starts a driver. Spark unpacks it only
 // when the SparkContext starts, and into another directory.
-func (p *preparation) unpackArchive(archive string) error {
+func (p *preparation) unpackArchive(archive string, limits unpack.Limits) error {
 	resource, alias, _ := strings.Cut(archive, "#")
 	path, local := resource, true
 	if u, err := url.Parse(resource); err == nil && u.Scheme != "" {
@@ -67,7 +73,7 @@ func (p *preparation) unpackArchive(archive string) error {
 		return err
 	}
 	unpacked := filepath.Join(staging, "unpacked")
-	if err := unpack.File(p.ctx, path, unpacked, archiveLimits); err != nil {
+	if err := unpack.File(p.ctx, path, unpacked, limits); err != nil {
 		return err
 	}
 	if err := os.MkdirAll(filepath.Dir(dest), 0o755); err != nil {

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/util/lease"
 )
@@ -16,6 +17,8 @@ type DriversConfig struct {
 	Config
 	LocalDirs []string // scratch directories, see config.Worker.LocalDirs
 	EventLogs bool     // drivers write event logs by default, see logEvents
+	// Archives bounds spark.archives; default config.DefaultArchiveLimits.
+	Archives config.ArchiveLimits
 	// MaxBackOff is the longest wait before a supervised driver is restarted; default 60 s (Spark:
 	// unlimited).
 	MaxBackOff time.Duration
@@ -53,6 +56,7 @@ func NewDrivers(cfg DriversConfig) (*Drivers, error) {
 	}
 	cfg.setDefaults()
 	cfg.MaxBackOff = max(cmp.Or(cfg.MaxBackOff, time.Minute), firstBackOff)
+	cfg.Archives = cmp.Or(cfg.Archives, config.DefaultArchiveLimits)
 	return &Drivers{
 		registry: newRegistry[string, DriverSpec](&cfg.Config, DriverKey, cfg.OnReport),
 		cfg:      cfg, log: cfg.Logger,
