@@ -25,11 +25,12 @@ const (
 )
 
 func (r *reader) submissionLimits() SubmissionLimits {
+	const notNegative = "The value should not be negative."
 	def := DefaultSubmissionLimits
 	return SubmissionLimits{
 		ValueBytes:          r.sizeLimit(def.ValueBytes, KeyMaxValueSize),
 		Bytes:               r.sizeLimit(def.Bytes, KeyMaxSubmissionSize),
-		PendingPerUser:      r.atLeast(0, def.PendingPerUser, "The value should not be negative.", KeyMaxPendingPerUser),
+		PendingPerUser:      r.atLeast(0, def.PendingPerUser, notNegative, KeyMaxPendingPerUser),
 		PendingBytesPerUser: r.sizeLimit(def.PendingBytesPerUser, KeyMaxPendingSizePerUser),
 		PendingBytes:        r.sizeLimit(def.PendingBytes, KeyMaxPendingSize),
 	}

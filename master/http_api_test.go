@@ -282,7 +282,8 @@ func TestAPIReadsBodiesAsEditorsSaveThem(t *testing.T) {
 	ana := apiCaller{t, g.WebURL(), g.token("ana", fsm.RoleSubmitter)}
 	ana.expect("POST /v1/drivers", "\ufeff"+apiSubmission("café"), 201, "driver-")
 	ana.expect("POST /v1/drivers", strings.Replace(apiSubmission("café"), "é", "\xe9", 1), 400, "UTF-8")
-	if list := apiResult[driverNames](ana, "GET /v1/drivers", "").Drivers; len(list) != 1 || list[0].AppName != "café" {
+	list := apiResult[driverNames](ana, "GET /v1/drivers", "").Drivers
+	if len(list) != 1 || list[0].AppName != "café" {
 		t.Errorf("got %+v", list)
 	}
 }

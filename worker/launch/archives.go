@@ -24,7 +24,8 @@ func unpackArchives(p *preparation) error {
 	for _, archive := range archives {
 		err := p.unpackArchive(archive, unpack.Limits{Bytes: limits.Bytes, Files: limits.Files})
 		if errors.Is(err, unpack.ErrTooLarge) {
-			err = fmt.Errorf("%w; see the worker's %s and %s", err, config.KeyArchivesMaxSize, config.KeyArchivesMaxFiles)
+			err = fmt.Errorf("%w; see the worker's %s and %s", err, config.KeyArchivesMaxSize,
+				config.KeyArchivesMaxFiles)
 		}
 		if err != nil {
 			return fmt.Errorf("failed to unpack archive %s: %w", redact.URL(archive), err)

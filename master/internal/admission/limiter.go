@@ -124,7 +124,8 @@ func (l *Limiter) explain(err error, d fsm.Demand) error {
 	switch refusal.Message {
 	case fsm.RefusalPendingPerUser:
 		return reject(fmt.Errorf("too many pending submissions: user %q has reached the limit of %s pending drivers "+
-			"and applications; %s %s", d.User, units.Count(l.limits.PendingPerUser), advice, config.KeyMaxPendingPerUser))
+			"and applications; %s %s", d.User, units.Count(l.limits.PendingPerUser), advice,
+			config.KeyMaxPendingPerUser))
 	case fsm.RefusalPendingBytesPerUser:
 		return reject(fmt.Errorf("too many pending submissions: the pending drivers and applications of user %q "+
 			"would exceed %s; %s %s", d.User, units.Bytes(l.limits.PendingBytesPerUser), advice,
@@ -138,8 +139,8 @@ func (l *Limiter) explain(err error, d fsm.Demand) error {
 			has = strings.Join(names, ", ")
 		}
 		return reject(fmt.Errorf("too many Spark Connect servers: user %q has %s, and "+
-			"spark.firesteel.connect.maxServersPerUser is %d; use one of them, or stop one with clusterctl connect stop",
-			d.Server.User, has, l.limits.ServersPerUser))
+			"spark.firesteel.connect.maxServersPerUser is %d; use one of them, or stop one with "+
+			"clusterctl connect stop", d.Server.User, has, l.limits.ServersPerUser))
 	}
 	return err
 }

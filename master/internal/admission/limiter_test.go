@@ -71,7 +71,8 @@ func TestLimitsHoldUnderConcurrency(t *testing.T) {
 							Name: fmt.Sprint(master, "-", i)}}
 					}
 					all.Go(func() {
-						if err := propose(t.Context(), cmd, nil); err != nil && !strings.Contains(err.Error(), c.message) {
+						err := propose(t.Context(), cmd, nil)
+						if err != nil && !strings.Contains(err.Error(), c.message) {
 							t.Errorf("%+v: got %v", c, err)
 						}
 					})
