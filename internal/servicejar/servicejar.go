@@ -21,10 +21,12 @@ type Program struct {
 	Jar jars.Jar
 	// TokenVariable is another variable that gets the token, if Spark itself checks it.
 	TokenVariable string
+	// Loopback makes the ports that Spark opens listen only on loopback. The server must have no executors.
+	Loopback bool
 }
 
 // Programs has the programs by fsm.ServiceKind.
 var Programs = map[string]Program{
 	"connect": {Jar: jars.Connect, TokenVariable: "SPARK_CONNECT_AUTHENTICATE_TOKEN"},
-	"history": {Jar: jars.History},
+	"history": {Jar: jars.History, Loopback: true},
 }

@@ -59,6 +59,9 @@ func prepareServer(p *preparation) error {
 	if program.TokenVariable != "" {
 		c.SetEnv(program.TokenVariable, s.Token)
 	}
+	if program.Loopback {
+		c.SetEnv("SPARK_LOCAL_IP", serviceLoopback)
+	}
 	return p.addJar(serviceJarFile, program.Jar)
 }
 

@@ -46,7 +46,6 @@ func (h *History) specFor(a *fsm.App) services.Spec {
 			"spark.driver.extraJavaOptions": "-XX:+ExitOnOutOfMemoryError",
 			eventlog.EnabledKey:             "false",
 		},
-		Environment: map[string]string{"SPARK_LOCAL_IP": "127.0.0.1"}, // of Spark's HTTP ports
 	}
 }
 
