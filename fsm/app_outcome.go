@@ -13,7 +13,8 @@ const appsEndOnce behaviour = "applications end once"
 // driverIsBeingKilled reports whether an application unregisters because its driver is being killed.
 func (t *txn) driverIsBeingKilled(a *App) bool {
 	d, ok := t.driver(a.DriverID)
-	return ok && t.does(appsEndOnce) && d.Workload() != WorkloadJob && (d.KillRequested || d.EvictRequested && !d.Supervise)
+	return ok && t.does(appsEndOnce) && d.Workload() != WorkloadJob &&
+		(d.KillRequested || d.EvictRequested && !d.Supervise)
 }
 
 // amendLastApp changes the state of the last application of a driver's present run from FINISHED to s.
