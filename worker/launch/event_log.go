@@ -2,12 +2,14 @@ package launch
 
 import (
 	"fmt"
+	"log/slog"
 	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
 
 	"github.com/firesteel/firesteel/internal/eventlog"
+	"github.com/firesteel/firesteel/internal/util/trusted"
 )
 
 // eventLogDefaults are the properties of a log that the worker uploads. Small rolled files let it bound a
@@ -34,7 +36,8 @@ func logEvents(p *preparation) error {
 	}
 	given := c.Properties()
 	_, asked := given[eventlog.EnabledKey]
-	if !eventlog.DefaultsApply(given) || !inherited && (!p.driver.cfg.EventLogs || asked && isDir(sparkEventLogDir)) {
+	if !eventlog.DefaultsApply(given) ||
+		!inherited && (!p.driver.cfg.EventLogs || asked && usableLogDir(sparkEventLogDir, p.driver.log)) {
 		return nil
 	}
 	logs := filepath.Join(p.dir, eventlog.WorkerDir)
@@ -46,4 +49,13 @@ func logEvents(p *preparation) error {
 	}
 	c.SetDefault(eventlog.DirKey, (&url.URL{Scheme: "file", Path: logs}).String())
 	return nil
+}
+
+// usableLogDir reports whether a directory exists, and no other account has planted it to read the logs.
+func usableLogDir(dir string, log *slog.Logger) bool {
+	if err := trusted.Check(dir); err != nil {
+		log.Warn("default event log directory not used", "error", err)
+		return false
+	}
+	return isDir(dir)
 }

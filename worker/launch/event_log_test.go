@@ -1,6 +1,9 @@
 package launch
 
 import (
+	"errors"
+	"log/slog"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -46,5 +49,23 @@ func TestDefaultEventLog(t *testing.T) {
 			slices.Contains(p.command.Arguments, "--conf") {
 			t.Errorf("%+v: got %v and %q", c, got, p.command.Arguments)
 		}
+	}
+}
+
+func TestPlantedEventLogDirectory(t *testing.T) {
+	t.Parallel()
+	if os.Geteuid() != 0 {
+		t.Skip("only root can create files for other accounts")
+	}
+	tmp, log := t.TempDir(), slog.New(slog.DiscardHandler)
+	dir := tmp + "/spark-events"
+	if err := errors.Join(os.Chmod(tmp, 0o777|os.ModeSticky), os.Mkdir(dir, 0o777)); err != nil {
+		t.Fatal(err)
+	}
+	if !usableLogDir(dir, log) {
+		t.Error("the administrator's directory is not used")
+	}
+	if err := os.Chown(dir, 70123, 70123); err != nil || usableLogDir(dir, log) {
+		t.Errorf("another account's directory is used (%v)", err)
 	}
 }

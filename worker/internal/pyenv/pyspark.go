@@ -107,8 +107,8 @@ func (e entry) reportSkipped(r *Request) {
 			fmt.Fprintf(r.Output, "Requirement %s is installed only for its extras: the application runs with %s. "+
 				"List the packages of the extras instead.\n", requirement, used)
 		} else {
-			fmt.Fprintf(r.Output, "Skipped requirement %s: the application runs with %s. Select another release "+
-				"with --spark-version.\n", requirement, used)
+			fmt.Fprintf(r.Output, "Skipped requirement %s: the application runs with %s. The installer got at "+
+				"most an empty placeholder. Select another release with --spark-version.\n", requirement, used)
 		}
 	}
 }
