@@ -6,6 +6,7 @@ import (
 	"io"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/util/shell"
 	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/grpc"
@@ -51,6 +52,10 @@ func Reclaim(ctx context.Context, conn grpc.ClientConnInterface, name string, ou
 	if err == nil {
 		fmt.Fprintf(out, "An SSO login had the name %s with the role %s. The user is now a local administrator, and "+
 			"all of its earlier tokens, sessions and Spark secrets are revoked.\n", name, u.GetRole())
+	}
+	if err == nil && cluster.GetFormat() < identityFormat {
+		fmt.Fprintf(out, "Its SSO logins are denied. After clusterctl masters finish-upgrade, make that permanent "+
+			"with: clusterctl users unlink %s\n", shell.Quote(name))
 	}
 	return err
 }
