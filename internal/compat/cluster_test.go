@@ -30,20 +30,14 @@ type cluster struct {
 // startCluster runs a cluster of the program clusterd until the test ends.
 func startCluster(t *testing.T, clusterd string) *cluster {
 	t.Helper()
-	check := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	version := spark.DefaultVersions[len(spark.DefaultVersions)-1]
 	cache, err := spark.CacheDir()
-	check(err)
+	check(t, err)
 	testtool.File(t, filepath.Join(cache, "spark-"+version))
 	release, err := spark.Find(version)
-	check(err)
+	check(t, err)
 	numbers, err := proc.Ports(6)
-	check(err)
+	check(t, err)
 	port := func(i int) string { return strconv.Itoa(numbers[i]) }
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	t.Cleanup(cancel)
@@ -54,14 +48,14 @@ func startCluster(t *testing.T, clusterd string) *cluster {
 	t.Cleanup(c.transport.CloseIdleConnections)
 
 	run, err := proc.NewRun(t.TempDir())
-	check(err)
+	check(t, err)
 	t.Cleanup(func() { run.Sweep() })
 	env, err := spark.Environment(run.Dir)
-	check(err)
+	check(t, err)
 	env = append(env, "SPARK_MASTER_OPTS=-Dspark.decommission.enabled=true") // for POST /workers/kill
 	start := func(args ...string) {
 		p, err := run.Start(proc.Config{Name: args[0], Path: clusterd, Args: args, Env: env})
-		check(err)
+		check(t, err)
 		t.Cleanup(func() {
 			if t.Failed() && !p.Running() {
 				t.Log(p.Tail(10))
@@ -73,7 +67,7 @@ func startCluster(t *testing.T, clusterd string) *cluster {
 		"--bootstrap-expect", "1", "--disk-reserve", "0")
 	start("worker", "--id", workerID, "--host", host, "--webui-port", port(5), "--cores", "1", "--memory", "256m",
 		"--work-dir", "work", "--spark-home", release.Home, "spark://"+master)
-	check(client.Poll(ctx, "the worker's registration", func(ctx context.Context) error {
+	check(t, client.Poll(ctx, "the worker's registration", func(ctx context.Context) error {
 		s, err := client.ReadMaster(ctx, web)
 		if err == nil && s.AliveWorkers == 0 {
 			err = errors.New("no worker is ALIVE")
@@ -82,12 +76,12 @@ func startCluster(t *testing.T, clusterd string) *cluster {
 	}))
 
 	app, err := client.NewApp(client.AppConfig{Cores: 1})
-	check(err)
+	check(t, err)
 	t.Cleanup(func() { _ = app.Close() })
 	c.app, _, err = app.Register(ctx, "etl", []string{master}, time.Second)
-	check(err)
+	check(t, err)
 	c.driver, err = client.Submit(ctx, rest, client.Submission{Version: version, MainClass: "Etl",
 		Resource: fmt.Sprintf("file:%s/etl.jar", run.Dir)}, "")
-	check(err)
+	check(t, err)
 	return c
 }

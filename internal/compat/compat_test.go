@@ -75,9 +75,9 @@ func covered(entry string) *regexp.Regexp {
 
 // expectOnlyAccepted fails for each incompatible change that the lists of its kind do not accept, and
 // for each entry in the release's own list that accepts nothing.
-func expectOnlyAccepted(t *testing.T, kind, commit string, changes []string) {
+func expectOnlyAccepted(t *testing.T, kind string, r release, changes []string) {
 	t.Helper()
-	list := kind + "-" + commit + ".txt"
+	list := kind + "-" + string(r) + ".txt"
 	left := slices.Sorted(slices.Values(changes))
 	accept := func(entry string) bool {
 		before := len(left)
@@ -94,6 +94,6 @@ func expectOnlyAccepted(t *testing.T, kind, commit string, changes []string) {
 	}
 	if len(left) > 0 {
 		t.Errorf("incompatible changes since %s; restore these, or list them with a reason in testdata/%s:\n%s",
-			commit, list, strings.Join(left, "\n"))
+			r, list, strings.Join(left, "\n"))
 	}
 }

@@ -5,30 +5,29 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/firesteel/firesteel/internal/released"
 )
 
 // TestCommandsAndFlags compares what the programs list in their help.
 func TestCommandsAndFlags(t *testing.T) {
 	begin(t)
-	programs := []string{"clusterd", "clusterctl"}
-	today := set{}
-	for _, name := range programs {
-		readHelp(t, today, program(t, name), []string{name})
-	}
-	eachRelease(t, func(t *testing.T, commit, _ string) {
-		old := set{}
-		for _, name := range programs {
-			readHelp(t, old, released.Program(t, commit, "./cmd/"+name), []string{name})
+	help := func(t *testing.T, program func(*testing.T, string) string) set {
+		found := set{}
+		for _, name := range []string{"clusterd", "clusterctl"} {
+			readHelp(t, found, program(t, name), []string{name})
 		}
-		expectOnlyAccepted(t, "flags", commit, removed(t, old, today))
+		return found
+	}
+	today := help(t, program)
+	eachRelease(t, func(t *testing.T, r release) {
+		old := recorded(t, r, "flags", func() set { return help(t, r.program) })
+		expectOnlyAccepted(t, "flags", r, removed(t, old, today))
 	})
 }
 
 var (
-	// helpEntry matches the first line of a command or flag: its names, then its description.
-	helpEntry = regexp.MustCompile(`^   (\S.*?)(  .*)?$`)
+	// helpEntry matches the first line of a command or flag: its names, then its description. A command
+	// in a category is indented further.
+	helpEntry = regexp.MustCompile(`^   (?:  )?(\S.*?)(  .*)?$`)
 	flagName  = regexp.MustCompile(`(?:^|, )(--?[\w-]+)( [^\s\[]| \[\w)?`)
 	variable  = regexp.MustCompile(`\[\$(\w+)\]`)
 )

@@ -13,8 +13,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/firesteel/firesteel/internal/released"
 )
 
 // TestHTTP sends the same requests to a master and a worker of a release and of this tree, and
@@ -22,27 +20,35 @@ import (
 // The paths are all those that the release's source code or docs mention.
 func TestHTTP(t *testing.T) {
 	begin(t)
-	eachRelease(t, func(t *testing.T, commit, source string) {
-		paths := mentionedPaths(t, source)
-		old := startCluster(t, released.Program(t, commit, "./cmd/clusterd")).survey(t, paths)
-		today := startCluster(t, program(t, "clusterd")).survey(t, paths)
+	eachRelease(t, func(t *testing.T, r release) {
+		old := recorded(t, r, "http", func() httpManifest {
+			paths := mentionedPaths(t, r.source(t))
+			return httpManifest{paths, startCluster(t, r.program(t, "clusterd")).survey(t, paths)}
+		})
+		today := startCluster(t, program(t, "clusterd")).survey(t, old.Paths)
 		optional := set{}
-		for _, keys := range jsonStructs(t, source) {
+		for _, keys := range r.jsonStructs(t) {
 			for key, omitted := range keys {
 				optional[key] = optional[key] || omitted
 			}
 		}
 		offered, kept := set{}, set{}
-		for route, was := range old {
+		for route, was := range old.Routes {
 			is := today[route]
-			offered[route+" ("+was.kind+")"], kept[route+" ("+is.kind+")"] = true, true
-			for name, kind := range was.elements {
+			offered[route+" ("+was.Kind+")"], kept[route+" ("+is.Kind+")"] = true, true
+			for name, kind := range was.Elements {
 				offered[route+": "+name] = true
 				kept[route+": "+name] = is.provides(name, kind, optional)
 			}
 		}
-		expectOnlyAccepted(t, "http", commit, removed(t, offered, kept))
+		expectOnlyAccepted(t, "http", r, removed(t, offered, kept))
 	})
+}
+
+// httpManifest has the paths that were requested from a release, and its responses.
+type httpManifest struct {
+	Paths  []string
+	Routes map[string]response
 }
 
 // mentionedPaths returns everything that looks like a URL path in a release. Most of it is not one.
@@ -83,9 +89,9 @@ const submissions = "/v1/submissions/"
 // response is what clients can rely on in a response.
 type response struct {
 	status   int
-	kind     string            // status code and media type
+	Kind     string            // status code and media type
 	title    string            // of an HTML page
-	elements map[string]string // the JSON type at each path of keys; "metric" for each metric
+	Elements map[string]string // the JSON type at each path of keys; "metric" for each metric
 }
 
 // survey requests each path from each port. It returns the responses that differ from that to an
@@ -104,7 +110,7 @@ func (c *cluster) survey(t *testing.T, paths []string) map[string]response {
 				// An action rejects a POST request without arguments, which shows that it exists.
 				served := r.status < http.StatusBadRequest || method == http.MethodPost && port == webPort &&
 					r.status != http.StatusNotFound && r.status != http.StatusMethodNotAllowed
-				if served && (path == "/" || r.kind != unknown.kind || r.title != unknown.title) {
+				if served && (path == "/" || r.Kind != unknown.Kind || r.title != unknown.title) {
 					routes[method+" "+path+" on the "+port] = r
 				}
 			}
@@ -144,18 +150,18 @@ func (c *cluster) request(t *testing.T, method, port, path string) response {
 		t.Fatalf("%s %s: %v", method, url, err)
 	}
 	media, _, _ := strings.Cut(reply.Header.Get("Content-Type"), ";")
-	r := response{status: reply.StatusCode, kind: fmt.Sprint(reply.StatusCode), title: string(htmlTitle.Find(body)),
-		elements: map[string]string{}}
+	r := response{status: reply.StatusCode, Kind: fmt.Sprint(reply.StatusCode), title: string(htmlTitle.Find(body)),
+		Elements: map[string]string{}}
 	if reply.StatusCode != http.StatusOK {
 		return r
 	}
-	r.kind += " " + cmp.Or(media, "empty")
+	r.Kind += " " + cmp.Or(media, "empty")
 	var value any
 	if json.Unmarshal(body, &value) == nil {
-		addKeys(r.elements, "", value)
+		addKeys(r.Elements, "", value)
 	}
 	for _, name := range sparkMetric.FindAllString(string(body), -1) {
-		r.elements[digits.ReplaceAllString(name, "0")] = "metric"
+		r.Elements[digits.ReplaceAllString(name, "0")] = "metric"
 	}
 	return r
 }
@@ -181,13 +187,13 @@ func addKeys(into map[string]string, path string, value any) {
 // provides reports whether r has an element of that type, or lacks it only because of the state of
 // the cluster: it is within an optional key, a null or an empty array.
 func (r response) provides(name, kind string, optional set) bool {
-	if own, ok := r.elements[name]; ok {
+	if own, ok := r.Elements[name]; ok {
 		return own == kind || own == "null" || kind == "null"
 	}
 	for i := strings.LastIndex(name, "/"); i >= 0; i = strings.LastIndex(name, "/") {
 		key := name[i+1:]
 		name = name[:i]
-		if parent, ok := r.elements[name]; ok {
+		if parent, ok := r.Elements[name]; ok {
 			return parent == "null" || optional[key] || key == "[]" && parent == "[]interface {}"
 		}
 	}

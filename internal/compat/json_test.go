@@ -17,9 +17,9 @@ import (
 func TestJSONKeys(t *testing.T) {
 	begin(t)
 	today := jsonStructs(t, root)
-	eachRelease(t, func(t *testing.T, commit, source string) {
+	eachRelease(t, func(t *testing.T, r release) {
 		old, kept := set{}, set{}
-		for name, keys := range jsonStructs(t, source) {
+		for name, keys := range r.jsonStructs(t) {
 			successor, ok := today[name]
 			if !ok {
 				successor = mostSimilar(today, keys)
@@ -29,7 +29,16 @@ func TestJSONKeys(t *testing.T) {
 				old[name+": key "+key] = true
 			}
 		}
-		expectOnlyAccepted(t, "json", commit, removed(t, old, kept))
+		expectOnlyAccepted(t, "json", r, removed(t, old, kept))
+	})
+}
+
+// jsonStructs returns the release's structs that have keys.
+func (r release) jsonStructs(t *testing.T) map[string]jsonKeys {
+	return recorded(t, r, "json", func() map[string]jsonKeys {
+		structs := jsonStructs(t, r.source(t))
+		maps.DeleteFunc(structs, func(_ string, keys jsonKeys) bool { return len(keys) == 0 })
+		return structs
 	})
 }
 

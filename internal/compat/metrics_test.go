@@ -1,11 +1,10 @@
 package compat
 
 import (
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
+	"github.com/firesteel/firesteel/internal/released"
 	"github.com/firesteel/firesteel/metrics"
 )
 
@@ -24,14 +23,17 @@ func TestMetrics(t *testing.T) {
 	for _, m := range append(master, worker...) {
 		add(today, m.Name, m.Type, m.Labels)
 	}
-	eachRelease(t, func(t *testing.T, commit, source string) {
-		if _, err := os.Stat(filepath.Join(source, "metrics")); os.IsNotExist(err) {
+	eachRelease(t, func(t *testing.T, r release) {
+		if r == release(released.Short(released.Commits()[0])) {
 			return // the first release had no metrics
 		}
-		old := set{}
-		for _, row := range referenceRows(t, source, "metrics.md") {
-			add(old, row[0], row[1], strings.Fields(strings.ReplaceAll(row[2], ",", " ")))
-		}
-		expectOnlyAccepted(t, "metrics", commit, removed(t, old, today))
+		old := recorded(t, r, "metrics", func() set {
+			old := set{}
+			for _, row := range referenceRows(t, r.source(t), "metrics.md") {
+				add(old, row[0], row[1], strings.Fields(strings.ReplaceAll(row[2], ",", " ")))
+			}
+			return old
+		})
+		expectOnlyAccepted(t, "metrics", r, removed(t, old, today))
 	})
 }

@@ -25,8 +25,11 @@ func TestProtos(t *testing.T) {
 		rules        = `{"version": "v2", "breaking": {"use": ["FILE"]}}`
 		foundChanges = 100 // exit code
 	)
-	eachRelease(t, func(t *testing.T, commit, source string) {
-		report := run(t, root, []string{buf, "breaking", ".", "--against", source, "--config", rules,
+	eachRelease(t, func(t *testing.T, r release) {
+		image := tempFile(t, "image.binpb", r.manifest(t, "proto.binpb", func() []byte {
+			return []byte(run(t, r.source(t), []string{buf, "build", "--exclude-source-info", "-o", "-"}))
+		}))
+		report := run(t, root, []string{buf, "breaking", ".", "--against", image, "--config", rules,
 			"--error-format", "json"}, foundChanges)
 		var changes []string
 		for _, line := range lines(report) {
@@ -36,6 +39,6 @@ func TestProtos(t *testing.T) {
 			}
 			changes = append(changes, change.Message)
 		}
-		expectOnlyAccepted(t, "proto", commit, changes)
+		expectOnlyAccepted(t, "proto", r, changes)
 	})
 }

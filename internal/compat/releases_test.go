@@ -1,16 +1,16 @@
 package compat
 
 import (
-	"fmt"
+	"context"
+	"errors"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/released"
+	realcluster "github.com/firesteel/firesteel/chaos/cluster"
 )
 
 // programDir receives the programs built from this tree.
@@ -25,33 +25,20 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// begin starts a long, parallel test that needs the git history.
+// begin starts a long, parallel test.
 func begin(t *testing.T) {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("long test")
 	}
 	t.Parallel()
-	released.Source(t, released.Latest())
 	files(t, root, ".go") // go test caches a result until a directory that the test has listed changes
 }
 
-// eachRelease runs a subtest for each release, with the directory of its source code.
-func eachRelease(t *testing.T, test func(t *testing.T, commit, source string)) {
-	for _, commit := range released.Commits() {
-		commit = released.Short(commit)
-		t.Run(commit, func(t *testing.T) { test(t, commit, released.Source(t, commit)) })
-	}
-}
-
 var buildPrograms = sync.OnceValue(func() error {
-	cmd := exec.Command("go", "build", "-trimpath", "-ldflags=-w", "-o", programDir,
-		"./cmd/clusterd", "./cmd/clusterctl")
-	cmd.Dir = root
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("go build: %w\n%s", err, out)
-	}
-	return nil
+	_, errServer := realcluster.BuildProgram(context.Background(), programDir, "./cmd/clusterd")
+	_, errControl := realcluster.BuildProgram(context.Background(), programDir, "./cmd/clusterctl")
+	return errors.Join(errServer, errControl)
 })
 
 // program returns the path of clusterd or clusterctl, built from this tree.

@@ -14,7 +14,8 @@ func TestSettings(t *testing.T) {
 		return names
 	}
 	today := settings(root, ".") // a name may move to any package
-	eachRelease(t, func(t *testing.T, commit, source string) {
-		expectOnlyAccepted(t, "settings", commit, removed(t, settings(source, "^(config|cmd)/"), today))
+	eachRelease(t, func(t *testing.T, r release) {
+		old := recorded(t, r, "settings", func() set { return settings(r.source(t), "^(config|cmd)/") })
+		expectOnlyAccepted(t, "settings", r, removed(t, old, today))
 	})
 }

@@ -1,0 +1,69 @@
+package compat
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/firesteel/firesteel/internal/released"
+)
+
+// TestFrozenFormats compares what pins the state formats in the tests of fsm and master: the lists of stored
+// texts, and the recorded logs and data directories. Those tests would accept a rewritten file.
+func TestFrozenFormats(t *testing.T) {
+	t.Parallel()
+	const frozenTexts = "released-texts.txt"
+	pins := func(t *testing.T, source string) set {
+		return recordedStates(t, source, storedTexts(t, source, frozenTexts, "reason-codes.txt"))
+	}
+	// A release has the formats of all earlier ones.
+	r := release(released.Short(released.Latest()))
+	old := recorded(t, r, "formats", func() set { return pins(t, r.source(t)) })
+	changes := removed(t, old, pins(t, root))
+	for text := range storedTexts(t, root, frozenTexts) {
+		if !old[text] {
+			changes = append(changes, text+": added to "+frozenTexts)
+		}
+	}
+	expectOnlyAccepted(t, "formats", r, changes)
+}
+
+// storedTexts returns the texts in lists of fsm/testdata, without the declarations, which may be renamed.
+func storedTexts(t *testing.T, source string, lists ...string) set {
+	t.Helper()
+	texts := set{}
+	for _, name := range lists {
+		list, err := os.ReadFile(filepath.Join(source, "fsm", "testdata", name))
+		check(t, err)
+		for _, line := range lines(string(list)) {
+			if _, quoted, _ := strings.Cut(line, " "); !strings.HasPrefix(line, "#") {
+				texts["stored text "+quoted] = true
+			}
+		}
+	}
+	return texts
+}
+
+var recordedState = regexp.MustCompile(`^(fsm|master)/testdata/(format|legacy)-`)
+
+// recordedStates adds the names and digests of the files with recorded states to a set, and returns it.
+func recordedStates(t *testing.T, source string, into set) set {
+	t.Helper()
+	tree := os.DirFS(source)
+	for _, dir := range []string{"fsm/testdata", "master/testdata"} {
+		check(t, fs.WalkDir(tree, dir, func(name string, d fs.DirEntry, err error) error {
+			if err != nil || d.IsDir() || !recordedState.MatchString(name) {
+				return err
+			}
+			content, err := fs.ReadFile(tree, name)
+			into[fmt.Sprintf("%s with SHA-256 %x", name, sha256.Sum256(content))] = true
+			return err
+		}))
+	}
+	return into
+}
