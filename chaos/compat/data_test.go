@@ -31,8 +31,7 @@ func TestReleasedDataOpens(t *testing.T) {
 }
 
 func testDataOpens(t *testing.T, old, current version) {
-	f := newFixture(t, old, cluster.Config{Workers: 3, Secure: old.secure,
-		MasterArgs: []string{"--snapshot-threshold", "20", "--snapshot-interval", "100ms"}})
+	f := newFixture(t, old, cluster.Config{Workers: 3, Secure: old.secure, MasterArgs: frequentSnapshots})
 	kept, lost, revoked := f.Workers[0], f.Workers[1], f.Workers[2]
 	f.startMasters(0)
 	lostLog := f.loseWorkerWithLog(old, lost)

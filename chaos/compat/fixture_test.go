@@ -24,7 +24,10 @@ import (
 )
 
 // testTimeout is far more than any test takes on a busy machine.
-const testTimeout = 5 * time.Minute
+const testTimeout = 10 * time.Minute
+
+// frequentSnapshots are the flags with which masters keep their state in both snapshots and the log.
+var frequentSnapshots = []string{"--snapshot-threshold", "20", "--snapshot-interval", "100ms"}
 
 // binDir holds the programs of the current source.
 var binDir string
@@ -95,9 +98,12 @@ func newFixture(t *testing.T, v version, cfg cluster.Config) *fixture {
 	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	t.Cleanup(cancel)
 	f := &fixture{T: t, ctx: ctx}
-	releases, err := spark.Chosen()
-	f.must(err)
-	f.spark = releases[0]
+	if cfg.Homes == nil {
+		releases, err := spark.Chosen()
+		f.must(err)
+		cfg.Homes = releases[:1]
+	}
+	f.spark = cfg.Homes[0]
 	run, err := proc.NewRun("")
 	f.must(err)
 	t.Cleanup(func() {
@@ -111,7 +117,7 @@ func newFixture(t *testing.T, v version, cfg cluster.Config) *fixture {
 	f.link, f.home = filepath.Join(run.Dir, "clusterd"), filepath.Join(run.Dir, "home")
 	f.must(os.Mkdir(f.home, 0o755))
 	f.install(v)
-	cfg.Binary, cfg.Run, cfg.Homes, cfg.Cores = f.link, run, []spark.Release{f.spark}, 8
+	cfg.Binary, cfg.Run, cfg.Cores = f.link, run, 8
 	cfg.Env = []string{"XDG_CONFIG_HOME=" + filepath.Join(run.Dir, "daemon-config")}
 	f.Cluster, err = cluster.New(cfg)
 	f.must(err)
@@ -161,6 +167,23 @@ func (f *fixture) startWorker(w *cluster.Worker) {
 	f.Helper()
 	f.must(w.Start())
 	f.waitWorker(w, "ALIVE")
+}
+
+// reload gives a worker an agent of the installed version, and checks that its supervisor stays that of the
+// old one.
+func (f *fixture) reload(w *cluster.Worker, old, installed version) {
+	f.Helper()
+	supervisor := w.Process().PID()
+	f.sh(installed, "clusterctl worker reload "+w.ID)
+	agent, err := w.AgentPID(f.ctx)
+	f.must(err)
+	for pid, want := range map[int]string{supervisor: old.clusterd, agent: installed.clusterd} {
+		running, err := os.Stat(fmt.Sprintf("/proc/%d/exe", pid))
+		f.must(err)
+		if program, err := os.Stat(want); err != nil || !os.SameFile(running, program) {
+			f.Errorf("process %d of %s does not run %s (%v)", pid, w.ID, want, err)
+		}
+	}
 }
 
 // userEnv returns the environment of the user, who is the administrator.

@@ -19,13 +19,13 @@ import (
 )
 
 // The masters are upgraded from the latest release one by one, rolled back, and upgraded for good.
-// A Spark job, a Go program and a detached job of that release run throughout, on its worker.
+// A Spark job, a Go program and a detached job of that release run throughout, on its worker, which is
+// reloaded at the end.
 func TestRollingUpgradeAndRollback(t *testing.T) {
 	t.Parallel()
 	old, current := versions(t, released.Latest())
 	program := released.UserProgram(t, released.Latest(), "testdata/squares/main.go")
-	f := newFixture(t, old, cluster.Config{Workers: 2, Secure: true,
-		MasterArgs: []string{"--snapshot-threshold", "20", "--snapshot-interval", "100ms"}})
+	f := newFixture(t, old, cluster.Config{Workers: 2, Secure: true, MasterArgs: frequentSnapshots})
 	f.startMasters(0)
 	f.startWorker(f.Workers[0])
 	load := f.startLoad(old, program)
@@ -44,6 +44,8 @@ func TestRollingUpgradeAndRollback(t *testing.T) {
 
 	f.roll(current, old, load)
 	f.sh(old, "clusterctl masters finish-upgrade")
+	load.progress()
+	f.reload(f.Workers[0], old, current)
 	load.progress()
 	f.check(current, s)
 	load.finish(old)

@@ -149,16 +149,27 @@ func (f *fixture) listing(v version, command string) (out any) {
 	return out
 }
 
+// checkListings waits until the clusterctl of a version shows all that is in the listings, except the values
+// of some keys.
+func (f *fixture) checkListings(v version, listings map[string]any, ignore ...string) {
+	f.Helper()
+	for command, before := range listings {
+		// The certificate of a daemon is listed once it has reconnected.
+		what := "clusterctl " + command + " of " + v.name + " to show what was stored"
+		ctx, cancel := context.WithTimeout(f.ctx, time.Minute)
+		err := client.Poll(ctx, what, func(context.Context) error {
+			return layouttest.Contains(f.listing(v, command), before, append(ignore, volatile...)...)
+		})
+		if cancel(); err != nil {
+			f.Error(err)
+		}
+	}
+}
+
 // check reads all that was stored with the clusterctl of a version.
 func (f *fixture) check(v version, s *stored) {
 	f.Helper()
-	for command, before := range s.listings {
-		// The certificate of a daemon is listed once it has reconnected.
-		what := "clusterctl " + command + " of " + v.name + " to show what " + s.by.name + " stored"
-		f.must(client.Poll(f.ctx, what, func(context.Context) error {
-			return layouttest.Contains(f.listing(v, command), before, volatile...)
-		}))
-	}
+	f.checkListings(v, s.listings)
 	name := s.by.name
 	if again := f.submit(s.waiting, "SUBMITTED"); again != s.waitID {
 		f.Errorf("the idempotency key of driver %s made driver %s", s.waitID, again)
