@@ -126,7 +126,7 @@ func (a *Authenticator) SecretOf(
 // SecretsFile is a file with a user and a secret on each line. It is read again when it has changed.
 type SecretsFile struct {
 	secrets  *reread.Value[[]Secret]
-	unlisted sync.Map // the users that SharesSecret has warned about
+	unlisted *sync.Map // the users that SharesSecret has warned about
 }
 
 const (
@@ -142,7 +142,7 @@ func OpenSecrets(path string) (*SecretsFile, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &SecretsFile{secrets: secrets}, nil
+	return &SecretsFile{secrets: secrets, unlisted: new(sync.Map)}, nil
 }
 
 func readSecrets(path string) ([]Secret, error) {
