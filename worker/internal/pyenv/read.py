@@ -13,19 +13,19 @@ import ssl
 import sys
 import urllib.parse
 import urllib.request
-from typing import IO, Optional
+from typing import IO
 
 TIMEOUT_SECONDS = 60
 
 
-def credentials(url: urllib.parse.SplitResult) -> Optional[str]:
+def credentials(url: urllib.parse.SplitResult) -> str:
     if url.username is not None:
         return urllib.parse.unquote(f"{url.username}:{url.password or ''}")
     try:
         found = netrc.netrc(os.environ.get("NETRC")).authenticators(url.hostname or "")
     except (OSError, netrc.NetrcParseError):
-        return None
-    return f"{found[0]}:{found[2]}" if found else None
+        return ""
+    return f"{found[0]}:{found[2]}" if found else ""
 
 
 def open_place(place: str) -> IO[bytes]:
