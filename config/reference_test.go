@@ -176,7 +176,7 @@ spark.worker.idPattern: Java format string for worker IDs; its arguments are the
 spark.worker.resource.<name>.amount: amount of a custom resource, such as gpu, on this worker
 spark.worker.resource.<name>.discoveryScript: script that prints the addresses of the resource
 spark.worker.resourcesFile: JSON file with the addresses of all custom resources
-spark.worker.timeout: time without a heartbeat after which a stock Spark Worker is marked DEAD
+spark.worker.timeout: time without a heartbeat after which a stock Spark Worker is marked DEAD; also the longest time that the agent of a Firesteel worker may take to restart
 spark.worker.ui.port: worker web UI port
 spark.worker.ui.retainedDrivers: number of completed drivers that the worker web UI lists
 spark.worker.ui.retainedExecutors: number of completed executors that the worker web UI lists
@@ -217,6 +217,9 @@ Firesteel does not use.
 ## Masters
 
 ` + table(masters, false) + `
+` + "`spark.firesteel.connect.default.PROPERTY`" + ` sets the default of a Spark property for all
+[Spark Connect servers](../operations/connect.md).
+
 ## Workers
 
 ` + table(workers, false) + `
@@ -306,6 +309,12 @@ func plain(def any) string {
 		}{{24 * time.Hour, "d"}, {time.Hour, "h"}, {time.Minute, "min"}, {time.Second, "s"}} {
 			if v >= unit.length && v%unit.length == 0 {
 				return fmt.Sprintf("`%d%s`", v/unit.length, unit.suffix)
+			}
+		}
+	case int64: // a size in bytes
+		for i, suffix := range []string{"g", "m", "k"} {
+			if unit := int64(1) << (30 - 10*i); v >= 1<<16 && v%unit == 0 {
+				return fmt.Sprintf("`%d%s`", v/unit, suffix)
 			}
 		}
 	case int:
