@@ -54,8 +54,9 @@ func usersCommand() *cli.Command {
 			},
 			{
 				Name: "link", Usage: "let an account at the SSO provider log in as a user", ArgsUsage: "USER",
-				Description: "The account gets the user's role, Spark secret and Unix account. A denied login shows its\n" +
-					"subject. Without --subject, the next account that logs in with the user's name is linked.",
+				Description: "The account gets the user's role, Spark secret and Unix account.\n" +
+					"A denied login shows its subject. Without --subject, the next account that logs in\n" +
+					"with the user's name is linked.",
 				Flags: []cli.Flag{&cli.StringFlag{Name: "subject", Usage: "the account's `SUBJECT` (OIDC claim sub)"},
 					&cli.StringFlag{Name: "issuer", Usage: "the provider's `URL` (default: the masters' issuer)"}},
 				Action: runUsersLink,
@@ -68,8 +69,8 @@ func usersCommand() *cli.Command {
 			{
 				Name: "link-by-name", Usage: "show or set whether an SSO login reaches a local user of the same name",
 				ArgsUsage: "[on|off]",
-				Description: "It is off in a new cluster, and on after an upgrade. It never applies to administrators, and\n" +
-					"never grants more than the login's own role.",
+				Description: "It is off in a new cluster, and on after an upgrade. It never applies to\n" +
+					"administrators, and never grants more than the login's own role.",
 				Action: runUsersLinkByName,
 			},
 			{

@@ -87,7 +87,8 @@ func CheckEnd(ctx context.Context, owners ...string) error {
 	return checkEnd(ctx, Users{Names: owners})
 }
 
-// CheckEndDriver is CheckEnd for a live or completed driver. It denies the new holder of a removed user's name.
+// CheckEndDriver is CheckEnd for a live or completed driver. It denies the new holder of a
+// removed user's name.
 func CheckEndDriver(ctx context.Context, d *fsm.Driver) error {
 	return checkEnd(ctx, Users{Names: OwnersOfDriver(d), submitted: d.Submitted, owner: d.Owner,
 		generation: d.SecretGeneration})
