@@ -5,6 +5,8 @@ package httpserver
 
 import (
 	"cmp"
+	"context"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -71,6 +73,7 @@ func Protect(cfg Config) http.Handler {
 		_ = crossOrigin.AddTrustedOrigin(proxy.Scheme + "://" + proxy.Host) // fails only without a scheme
 	}
 	accepted := func(host string) bool { return cfg.Authenticated || ownName(host, names) }
+	turns := make(chan struct{}, largeBodies)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if needsOwnName(r) && !accepted(r.Host) {
 			refuseHost(w, r.Host)
@@ -94,6 +97,9 @@ func Protect(cfg Config) http.Handler {
 		}
 		if cfg.Memory != nil && r.Body != http.NoBody {
 			body := newBody(w, r, cfg.Memory)
+			if r.Method == http.MethodPost && strings.HasPrefix(r.URL.Path, "/v1/") { // not uploads or proxies
+				body.turns = turns
+			}
 			defer body.release()
 			r.Body = body
 		}
@@ -145,16 +151,28 @@ func ownName(host string, names []string) bool {
 	})
 }
 
+// A server handles at most largeBodies API requests of more than largeBody bytes at once, because decoding
+// one takes many times its size. A request waits for its turn only when its body has arrived, so slow
+// clients delay no others.
+const largeBody, largeBodies = 64 << 10, 2
+
 // body counts what is read of a request as memory in use until the request has been answered.
 type body struct {
 	io.ReadCloser
 	share *limits.Share
 	held  int64
+
+	evicted context.Context // ends when the memory is needed for others, or the client has disconnected
+	evict   context.CancelFunc
+	turns   chan struct{} // nil if the request needs no turn
+	hasTurn bool
 }
 
 func newBody(w http.ResponseWriter, r *http.Request, memory *limits.Memory) *body {
 	control := http.NewResponseController(w)
-	return &body{ReadCloser: r.Body, share: memory.Share(peer(r), func() {
+	evicted, evict := context.WithCancel(r.Context())
+	return &body{ReadCloser: r.Body, evicted: evicted, evict: evict, share: memory.Share(peer(r), func() {
+		evict()
 		_ = control.SetReadDeadline(time.Unix(1, 0)) // fails only for a connection that has ended
 	})}
 }
@@ -173,7 +191,21 @@ func (b *body) Read(p []byte) (int, error) {
 	if full := b.share.Take(int64(n)); full != nil {
 		return 0, full
 	}
+	if errors.Is(err, io.EOF) && b.turns != nil && b.held > largeBody && !b.hasTurn {
+		select {
+		case b.turns <- struct{}{}:
+			b.hasTurn = true
+		case <-b.evicted.Done():
+			return 0, limits.ErrMemory
+		}
+	}
 	return n, err
 }
 
-func (b *body) release() { b.share.Give(b.held) }
+func (b *body) release() {
+	b.evict()
+	b.share.Give(b.held)
+	if b.hasTurn {
+		<-b.turns
+	}
+}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
+	"github.com/firesteel/firesteel/internal/util/limits"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 )
@@ -41,6 +42,9 @@ func init() {
 		}
 		var details []string
 		for _, cause := range causes {
+			if errors.Is(cause, limits.ErrMemory) {
+				status = http.StatusServiceUnavailable
+			}
 			var detail *huma.ErrorDetail
 			if errors.As(cause, &detail) { // without its value, which may be a whole body with secrets
 				details = append(details, strings.TrimPrefix(detail.Location+": "+detail.Message, ": "))
