@@ -20,7 +20,7 @@ import (
 )
 
 // TestCommands runs all commands of README.md and docs, or those of some pages by a name such as
-// TestCommands/(masters|workers|history). It starts this program again as process 1 of new
+// TestCommands/(masters|workers|events). It starts this program again as process 1 of new
 // namespaces, whose end is the end of everything that the commands have started.
 func TestCommands(t *testing.T) {
 	if os.Getpid() != 1 {
