@@ -11,7 +11,6 @@ import (
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/driverspec"
-	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/worker/internal/pyenv"
 	"github.com/firesteel/firesteel/worker/internal/workertest"
 )
@@ -71,11 +70,12 @@ func TestFailedInstallIsNotTheWorkersFault(t *testing.T) {
 
 func TestSetProperty(t *testing.T) {
 	t.Parallel()
-	given := messages.Command{JavaOpts: []string{"-Dspark.a=old"},
-		Arguments: []string{"url", "jar", sparkSubmitClass, "--conf", "spark.a=old", "app.py", "--conf", "spark.b=own"}}
+	given := driverspec.Command{JavaOpts: []string{"-Dspark.a=old"},
+		Arguments: []string{"url", "jar", driverspec.SparkSubmit, "--conf", "spark.a=old",
+			"app.py", "--conf", "spark.b=own"}}
 	c := given
-	setProperty(&c, "spark.a", "1")
-	setProperty(&c, "spark.b", "2")
+	c.Set("spark.a", "1")
+	c.Set("spark.b", "2")
 	want := []string{"--conf", "spark.a=1", "--conf", "spark.b=2", "app.py", "--conf", "spark.b=own"}
 	if !slices.Equal(c.Arguments[3:], want) || !slices.Equal(c.JavaOpts, []string{"-Dspark.a=1", "-Dspark.b=2"}) {
 		t.Errorf("got %+v", c)

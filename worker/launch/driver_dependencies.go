@@ -18,13 +18,11 @@ const (
 	mainArgument = 2
 )
 
-// withDependencies prepares a driver's Python requirements and Maven packages in its directory,
+// withDependencies prepares a driver's Maven packages in its directory,
 // and returns the spec that uses them. It is called with the file permissions of the driver's account.
 func (r *driverRun) withDependencies(spec DriverSpec, dir string) (DriverSpec, error) {
-	properties := sparkProperties(spec.Command.JavaOpts)
-	spec, err := r.withRequirements(spec, dir)
-	if err != nil || strings.TrimSpace(properties["spark.jars.packages"]) == "" {
-		return spec, err
+	if strings.TrimSpace(sparkProperties(spec.Command.JavaOpts)["spark.jars.packages"]) == "" {
+		return spec, nil
 	}
 	return spec.withPackagesForExecutors(dir)
 }
@@ -49,24 +47,4 @@ func (s DriverSpec) withPackagesForExecutors(dir string) (DriverSpec, error) {
 // runsSparkSubmit reports whether a driver is a spark-submit in client mode, as for Python and R.
 func runsSparkSubmit(c *messages.Command) bool {
 	return len(c.Arguments) > mainArgument && c.Arguments[mainArgument] == sparkSubmitClass
-}
-
-// setProperty sets a Spark property of a driver, also among the arguments of its spark-submit.
-func setProperty(c *messages.Command, key, value string) {
-	setting := key + "=" + value
-	c.JavaOpts = append(slices.DeleteFunc(slices.Clone(c.JavaOpts), func(option string) bool {
-		return strings.HasPrefix(option, "-D"+key+"=")
-	}), "-D"+setting)
-	if !runsSparkSubmit(c) {
-		return
-	}
-	c.Arguments = slices.Clone(c.Arguments)
-	i := mainArgument + 1
-	for ; i+1 < len(c.Arguments) && c.Arguments[i] == "--conf"; i += 2 {
-		if strings.HasPrefix(c.Arguments[i+1], key+"=") {
-			c.Arguments[i+1] = setting
-			return
-		}
-	}
-	c.Arguments = slices.Insert(c.Arguments, i, "--conf", setting)
 }

@@ -223,7 +223,8 @@ func (r *executorRun) start() (*child, error) {
 	if spec := r.spec; p.kind == taskExecutor {
 		title = "Executor Command"
 		line, release, err = spec.Native.command(p, r.cfg.Programs)
-	} else if spec, err = r.withRequirements(p.dir); err == nil {
+	} else {
+		spec.Command = messages.Command(p.command)
 		err = p.runAs.Do(func() error { line, err = ExecutorCommandLine(spec, p.commandConfig()); return err })
 	}
 	if err != nil {

@@ -36,6 +36,7 @@ var steps = []step{
 	{kinds: sparkDrivers, prepare: localizeUploads, cleanUp: removeUploads},
 	{kinds: sparkDrivers, prepare: addUIFilter},
 	{kinds: sparkDrivers, prepare: unpackArchives},
+	{kinds: jvms, prepare: installRequirements},
 	{kinds: sparkDrivers, prepare: logEvents},
 	{kinds: server, prepare: prepareServer},
 }
