@@ -140,19 +140,11 @@ func (r *driverRun) prepare(context.Context, DriverSpec) (runOnce func() (code i
 	}
 	var line CommandLine
 	if err = p.prepare(); err == nil && p.kind != jobDriver {
-		err = p.runAs.Do(func() error { line, err = r.build(dir); return err })
+		spec := r.spec
+		spec.Command = messages.Command(p.command)
+		err = p.runAs.Do(func() error { line, err = DriverCommandLine(spec, p.userJar, p.commandConfig()); return err })
 	}
 	return func() (int, error) { return r.runProcess(line) }, err
-}
-
-// build returns the driver's command line.
-func (r *driverRun) build(dir string) (line CommandLine, err error) {
-	spec := r.spec
-	spec.Command = messages.Command(r.prep.command)
-	if spec, err = r.withDependencies(spec, dir); err != nil {
-		return line, err
-	}
-	return DriverCommandLine(spec, r.prep.userJar, r.prep.commandConfig())
 }
 
 // supervise runs the driver's process. A supervised driver is restarted until it exits with 0 or

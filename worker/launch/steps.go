@@ -37,6 +37,7 @@ var steps = []step{
 	{kinds: sparkDrivers, prepare: addUIFilter},
 	{kinds: sparkDrivers, prepare: unpackArchives},
 	{kinds: jvms, prepare: installRequirements},
+	{kinds: sparkDrivers, prepare: sendPackages},
 	{kinds: sparkDrivers, prepare: logEvents},
 	{kinds: server, prepare: prepareServer},
 }
