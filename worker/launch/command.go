@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/driverspec"
 	"github.com/firesteel/firesteel/internal/util/processtag"
 	"github.com/firesteel/firesteel/security/token"
 	"github.com/firesteel/firesteel/spark/auth"
@@ -233,36 +234,22 @@ func isDir(path string) bool {
 // javaOpts inserts the ids and removes the RPC secret and the passwords of its TLS: a command line can
 // be read by everybody on the machine, an environment cannot.
 func (b commandBuilder) javaOpts() (opts []string, secret string) {
+	const secretKey, useNodeLocal = "spark.authenticate.secret", "spark.ssl.useNodeLocalConf"
+	c := driverspec.Command{JavaOpts: b.Command.JavaOpts}
+	if c.Get(useNodeLocal) == "true" { // Spark: Worker.maybeUpdateSSLSettings
+		c.DeleteFunc(func(key, _ string) bool { return strings.HasPrefix(key, "spark.ssl.") })
+		for _, key := range slices.Sorted(maps.Keys(b.cfg.NodeSSL)) {
+			c.Set(key, b.cfg.NodeSSL[key])
+		}
+		c.Set(useNodeLocal, "true")
+	}
+	secret = c.Get(secretKey)
+	c.DeleteFunc(func(key, _ string) bool { return key == secretKey || auth.IsTLSPassword(driverspec.Option(key, "")) })
 	ids := strings.NewReplacer(b.within...)
-	for _, opt := range b.nodeSSL(b.Command.JavaOpts) {
-		if s, ok := strings.CutPrefix(opt, auth.SecretOption); ok {
-			secret = s
-			continue
-		}
-		if auth.IsTLSPassword(opt) {
-			continue
-		}
+	for _, opt := range c.JavaOpts {
 		opts = append(opts, ids.Replace(opt))
 	}
 	return opts, secret
-}
-
-// nodeSSL does the same as Spark's Worker.maybeUpdateSSLSettings.
-func (b commandBuilder) nodeSSL(opts []string) []string {
-	const useNodeLocal = "-Dspark.ssl.useNodeLocalConf"
-	if !slices.Contains(opts, useNodeLocal+"=true") {
-		return opts
-	}
-	var out []string
-	for _, opt := range opts {
-		if !strings.HasPrefix(opt, "-Dspark.ssl.") {
-			out = append(out, opt)
-		}
-	}
-	for _, key := range slices.Sorted(maps.Keys(b.cfg.NodeSSL)) {
-		out = append(out, "-D"+key+"="+b.cfg.NodeSSL[key])
-	}
-	return append(out, useNodeLocal+"=true")
 }
 
 // arguments replaces placeholders that are a whole argument (ExecutorRunner.substituteVariables).
@@ -328,16 +315,4 @@ func (b commandBuilder) libraryPath() string {
 		paths = append(paths, v)
 	}
 	return strings.Join(paths, ":")
-}
-
-// sparkProperties returns the Spark properties among a command's JVM options, as SparkConf of that
-// JVM reads them. The last of equal keys wins.
-func sparkProperties(javaOpts []string) map[string]string {
-	found := map[string]string{}
-	for _, option := range javaOpts {
-		if key, value, ok := strings.Cut(option, "="); ok && strings.HasPrefix(key, "-Dspark.") {
-			found[strings.TrimPrefix(key, "-D")] = value
-		}
-	}
-	return found
 }

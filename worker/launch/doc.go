@@ -3,6 +3,7 @@
 //
 // [Executors] and [Drivers] are the registries: an id is launched at most once, and each launch
 // ends in one final report, which stays in the list until the master has acknowledged it.
+// Every process is prepared by the list of steps in steps.go. After that,
 // [ExecutorCommandLine] and [DriverCommandLine] build the command line and environment;
 // [SparkHomes] finds the Spark installation for an application's release.
 //

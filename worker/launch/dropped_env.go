@@ -10,7 +10,7 @@ import (
 // droppedEnvNotice returns the paragraph of a driver's log that names the submitter's variables that the
 // master dropped, or "" if there are none.
 func (s DriverSpec) droppedEnvNotice() string {
-	names := sparkProperties(s.Command.JavaOpts)[driverspec.DroppedEnvKey]
+	names := driverspec.CommandOf(&s.Command).Get(driverspec.DroppedEnvKey)
 	if names == "" {
 		return ""
 	}

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/driverspec"
 	"github.com/firesteel/firesteel/spark/messages"
 )
 
@@ -33,11 +34,11 @@ func TestMigrationOptionsAreDefaults(t *testing.T) {
 		cfg := CommandConfig{Env: config.Env{"JAVA_HOME": home}, Migrate: tc.migrate}
 		command := messages.Command{MainClass: "Main", JavaOpts: tc.own}
 		executor, err := ExecutorCommandLine(ExecutorSpec{Command: command, SparkHome: home}, cfg)
-		if got := sparkProperties(executor.Args)[storage]; err != nil || got != tc.want {
+		if got := (&driverspec.Command{JavaOpts: executor.Args}).Get(storage); err != nil || got != tc.want {
 			t.Errorf("%+v: the executor has %q, error %v", tc, got, err)
 		}
 		driver, err := DriverCommandLine(DriverSpec{Command: command, SparkHome: home}, "", cfg)
-		if got := sparkProperties(driver.Args)[ignore]; err != nil || got != tc.want {
+		if got := (&driverspec.Command{JavaOpts: driver.Args}).Get(ignore); err != nil || got != tc.want {
 			t.Errorf("%+v: the driver has %q, error %v", tc, got, err)
 		}
 	}
