@@ -12,6 +12,7 @@ import (
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/fsmtest"
+	"github.com/firesteel/firesteel/internal/driverspec"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/spark/releases"
 )
@@ -115,7 +116,7 @@ func TestSizeOfSubmissions(t *testing.T) {
 		"<nil>":                           {Arguments: append(many[:14:14], text)},
 		"an argument has 131,073 bytes":   {Arguments: []string{"a", text + "x"}},
 		`property "spark.app.name" has`:   {JavaOpts: []string{"-Dspark.app.name=" + text}},
-		`property "spark.a" has`:          {Arguments: []string{"--conf", "spark.a=" + text}},
+		`property "spark.a" has`:          {Arguments: []string{"", "", driverspec.SparkSubmit, "-c", "spark.a=" + text}},
 		`environment variable "DATA" has`: {Environment: map[string]string{"DATA": text}},
 		config.KeyMaxSubmissionSize:       {Arguments: many},
 	} {

@@ -2,10 +2,10 @@ package admission
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/driverspec"
 	"github.com/firesteel/firesteel/internal/util/units"
 	"github.com/firesteel/firesteel/spark/javaser"
 	"github.com/firesteel/firesteel/spark/messages"
@@ -70,21 +70,17 @@ func (v *value) add(name string, size int) {
 
 // addCommand adds the strings that the process of a command is started with.
 func (v *value) addCommand(c messages.Command) {
+	driverspec.CommandOf(&c).DeleteFunc(func(key, text string) bool {
+		v.add(fmt.Sprintf("property %.80q", key), len(driverspec.Option(key, text)))
+		return true
+	})
 	for _, option := range c.JavaOpts {
-		if name, _, ok := strings.Cut(option, "="); ok && strings.HasPrefix(name, "-D") {
-			v.add(fmt.Sprintf("property %.80q", name[len("-D"):]), len(option))
-		} else {
-			v.add("a JVM option", len(option))
-		}
+		v.add("a JVM option", len(option))
 	}
 	for name, text := range c.Environment {
 		v.add(fmt.Sprintf("environment variable %.80q", name), len(name)+len("=")+len(text))
 	}
-	for i, argument := range c.Arguments {
-		if name, _, ok := strings.Cut(argument, "="); ok && i > 0 && c.Arguments[i-1] == "--conf" {
-			v.add(fmt.Sprintf("property %.80q", name), len(argument))
-		} else {
-			v.add("an argument", len(argument))
-		}
+	for _, argument := range c.Arguments {
+		v.add("an argument", len(argument))
 	}
 }
