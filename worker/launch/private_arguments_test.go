@@ -78,7 +78,7 @@ func TestRequirementsStayOffTheCommandLine(t *testing.T) {
 		"-Dspark.jars=https://s3kr1t@h/a.jar":                            false,
 		"-Dspark.firesteel.python.requirements=git+https://s3kr1t@h/a":   false,
 		"-Dspark.firesteel.python.requirements.secret.A=s3kr1t":          false,
-		"-Dspark.executorEnv.FIRESTEEL_REQUIREMENTS_SECRET_A=s3kr1t":     false,
+		"-Dspark.executorEnv.FIRESTEEL_REQUIREMENTS_SECRET_NAME=s3kr1t":  false,
 		"-Dspark.firesteel.python.requirements=-i https://h/s3kr1t":      true,
 		"-Dspark.executorEnv.FIRESTEEL_REQUIREMENTS=-i https://h/s3kr1t": true,
 	} {
