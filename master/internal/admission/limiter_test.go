@@ -113,10 +113,11 @@ func TestSizeOfSubmissions(t *testing.T) {
 		many = append(many, fmt.Sprint(i, text[10:]))
 	}
 	for want, command := range map[string]messages.Command{
-		"<nil>":                           {Arguments: append(many[:14:14], text)},
-		"an argument has 131,073 bytes":   {Arguments: []string{"a", text + "x"}},
-		`property "spark.app.name" has`:   {JavaOpts: []string{"-Dspark.app.name=" + text}},
-		`property "spark.a" has`:          {Arguments: []string{"", "", driverspec.SparkSubmit, "-c", "spark.a=" + text}},
+		"<nil>":                         {Arguments: append(many[:14:14], text)},
+		"an argument has 131,073 bytes": {Arguments: []string{"a", text + "x"}},
+		`property "spark.app.name" has`: {JavaOpts: []string{"-Dspark.app.name=" + text}},
+		`property "spark.a" has`: {Arguments: []string{"", "", driverspec.SparkSubmit,
+			"-c", "spark.a=" + text}},
 		`environment variable "DATA" has`: {Environment: map[string]string{"DATA": text}},
 		config.KeyMaxSubmissionSize:       {Arguments: many},
 	} {
