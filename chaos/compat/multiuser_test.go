@@ -143,7 +143,7 @@ func (m *multiUser) connect(code string) string {
 		"\nos._exit(0)"
 	m.must(os.WriteFile(filepath.Join(m.home, "client.py"), []byte(program), 0o644))
 	return as("ana", `eval "$(clusterctl env)"; unset SPARK_HOME PYTHONPATH
-		export SPARK_REMOTE="sc://`+m.gateway+`/;${SPARK_REMOTE#sc://127.0.0.1:*/;};`+session+`"
+		export SPARK_REMOTE="sc://`+m.gateway+`/;use_ssl=true;`+session+`"
 		no_grpc_proxy=127.0.0.1 `+shell.Quote(m.python)+" -u client.py")
 }
 
