@@ -39,7 +39,7 @@ func DefaultPropertiesFile(env Env) string {
 
 // ReadPropertiesFile parses path and keeps every key, spark.* or not.
 func ReadPropertiesFile(path string) (map[string]string, error) {
-	if err := sparkenv.BrokenLink(path); err != nil {
+	if err := sparkenv.CheckDefects(path); err != nil {
 		return nil, err
 	}
 	f, err := os.Open(path)

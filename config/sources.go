@@ -51,7 +51,7 @@ func ownProperties(env Env) (map[string]string, error) {
 		return nil, nil
 	}
 	path := filepath.Join(dir, defaultPropertiesFile)
-	if err := sparkenv.BrokenLink(path); err != nil {
+	if err := sparkenv.CheckDefects(path); err != nil {
 		return nil, err
 	}
 	raw, err := sparkenv.ReadConfFile(path)

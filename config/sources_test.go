@@ -138,3 +138,14 @@ func TestDefectsOfFurtherHomes(t *testing.T) {
 		t.Errorf("directories in place of the files: %v", err)
 	}
 }
+
+func TestSecurityPropertiesAreNeverSkipped(t *testing.T) {
+	t.Parallel()
+	for _, key := range []string{"spark.master.rest.host", "spark.ui.strictTransportSecurity",
+		"spark.firesteel.worker.uidBase", "spark.firesteel.worker.runAs", "spark.ui.view.acls"} {
+		_, err := LoadMaster(MasterFlags{}, Env{"JAVA_TOOL_OPTIONS": "-Downer=o'brien -D" + key + "=1"})
+		if err == nil || !strings.Contains(err.Error(), "because it sets "+key) {
+			t.Errorf("%s: got %v", key, err)
+		}
+	}
+}

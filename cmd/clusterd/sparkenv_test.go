@@ -178,6 +178,13 @@ func TestBrokenConfStopsTheDaemon(t *testing.T) {
 	for _, name := range confLinks {
 		causes["FIRESTEEL_CONF_DIR="+brokenLinkConf(t, name)] = name + " is a broken symbolic link to gone"
 	}
+	for _, name := range []string{"spark-env.sh", "spark-defaults.conf"} { // Docker's bind mount of a missing file
+		dir := t.TempDir()
+		if err := os.Mkdir(filepath.Join(dir, name), 0o755); err != nil {
+			t.Fatal(err)
+		}
+		causes["FIRESTEEL_CONF_DIR="+dir] = name + " is a directory"
+	}
 	for setting, cause := range causes {
 		p := startCommand(t, "env", append([]string{setting, "clusterd"}, masterArgs("m1", "d")...)...)
 		p.find("(" + cause + ")")

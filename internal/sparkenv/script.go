@@ -90,9 +90,13 @@ func Missing(path string) bool {
 	return true
 }
 
-// BrokenLink returns an error if a file, or its directory, is a symbolic link whose target does not exist.
-// It is for the files that Spark does not skip: those of OwnDirVariable and of --properties-file.
-func BrokenLink(path string) error {
+// CheckDefects returns an error for what [Missing] only warns of: a broken symbolic link or a directory. It is
+// for the files that Spark does not skip: those of OwnDirVariable and of --properties-file.
+func CheckDefects(path string) error {
+	if info, err := os.Stat(path); err == nil && info.IsDir() {
+		return fmt.Errorf("cannot read the Spark configuration: %s is a directory; if it is a bind mount, check "+
+			"that the source file exists", path)
+	}
 	if link, target := brokenLink(path); link != "" {
 		return fmt.Errorf("cannot read the Spark configuration: %s is a broken symbolic link to %s; restore "+
 			"its target, or remove the link", link, target)
@@ -139,7 +143,7 @@ func findOwn(env Env, home string) (*script, error) {
 	if dir == "" || spark != "" && absolute(dir) == absolute(spark) {
 		return nil, nil
 	}
-	if err := BrokenLink(filepath.Join(dir, scriptName)); err != nil {
+	if err := CheckDefects(filepath.Join(dir, scriptName)); err != nil {
 		return nil, err
 	}
 	return open(dir, env, "fix it, or unset "+OwnDirVariable+" to start without it")

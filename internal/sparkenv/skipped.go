@@ -13,7 +13,8 @@ import (
 
 var (
 	securityProperty = regexp.MustCompile(`spark\.[\w.]*(?i:auth|secret|ssl|crypt|sasl|acls|filters|oidc|redaction|` +
-		`runAs|isolateUsers|allowedAppResource|killEnabled|rest\.enabled|allow\.mode|ui\.hosts|protectDrivers)[\w.]*`)
+		`runAs|isolateUsers|uidBase|allowedAppResource|killEnabled|rest\.(?:enabled|host)|allow\.mode|ui\.hosts|` +
+		`protectDrivers|security)[\w.]*`)
 	// securityStatement matches what protects a daemon, and what loads settings from another place.
 	securityStatement = regexp.MustCompile(`(?m)\b(_SPARK_AUTH_SECRET|_SPARK_SSL_\w+|FIRESTEEL_\w*(?:TOKEN|KEY)\w*|` +
 		`(?:SPARK|FIRESTEEL)_CONF_DIR)=|(?:^|[;&|{]|\b(?:then|else|do)\s)\s*(umask|source|eval|\.)\s`)
