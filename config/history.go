@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/firesteel/firesteel/internal/util/redact"
 )
 
 const (
@@ -46,8 +48,8 @@ func (r *reader) eventLogDir() string {
 		u, err = &url.URL{Scheme: "file", Path: path.Clean(text)}, nil
 	}
 	if err != nil || u.Scheme == "" || u.Opaque+u.RawQuery+u.Fragment != "" || u.Scheme == "file" && u.Host != "" {
-		r.refuse(keyEventLogDir, text, "The value should be an absolute path, or a URI such as file:///mnt/events, "+
-			"hdfs://namenode/events or s3a://bucket/events.")
+		r.refuse(keyEventLogDir, redact.URL(text), "The value should be an absolute path, or a URI such as "+
+			"file:///mnt/events, hdfs://namenode/events or s3a://bucket/events.")
 		return ""
 	}
 	if _, ok := u.User.Password(); ok {

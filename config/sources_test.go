@@ -149,3 +149,13 @@ func TestSecurityPropertiesAreNeverSkipped(t *testing.T) {
 		}
 	}
 }
+
+func TestRejectedEventLogDirShowsNoSecret(t *testing.T) {
+	t.Parallel()
+	for _, dir := range []string{"s3a://key:hush/hush@bucket/events", "wasbs://logs@host/events?sig=hush"} {
+		_, err := LoadMaster(MasterFlags{}, Env{"SPARK_MASTER_OPTS": "-D" + keyEventLogDir + "=" + dir})
+		if err == nil || !strings.Contains(err.Error(), keyEventLogDir) || strings.Contains(err.Error(), "hush") {
+			t.Errorf("%s: got %v", dir, err)
+		}
+	}
+}
