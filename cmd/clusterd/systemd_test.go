@@ -87,3 +87,16 @@ func TestUnitsAreNotRestartedInVain(t *testing.T) {
 		}
 	}
 }
+
+// What these targets provide would otherwise be missing at boot, and the unit would stay failed.
+func TestUnitsStartAfterMountsAndAccounts(t *testing.T) {
+	t.Parallel()
+	for role, targets := range map[string]string{
+		"master": "remote-fs.target", "worker": "remote-fs.target nss-user-lookup.target",
+	} {
+		unit, err := os.ReadFile("../../packaging/firesteel-" + role + ".service")
+		if !regexp.MustCompile(`(?m)^After=.*` + targets).Match(unit) {
+			t.Errorf("the %s's unit is not ordered after %s: %v", role, targets, err)
+		}
+	}
+}
