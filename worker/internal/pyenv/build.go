@@ -54,6 +54,7 @@ func (c *Cache) build(ctx context.Context, e entry, r *Request) error {
 		return fmt.Errorf("%w: %w", ErrInstall, err)
 	}
 	fmt.Fprintf(r.Output, "Installing Python requirements with %s into %s\n", installer, e.path("env"))
+	run.reportWithheld()
 	if err := run.run(ctx, r.Python, "-I", "-c", createScript, e.path("env"), installer); err != nil {
 		return fmt.Errorf("%w: create a virtual environment with %s: %w", ErrInstall, r.Python, err)
 	}

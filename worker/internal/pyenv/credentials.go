@@ -22,7 +22,7 @@ var (
 
 // credentials has what was removed from URLs.
 type credentials struct {
-	git   []string // settings for git, as KEY=VALUE
+	git   []gitLogin
 	netrc string
 }
 
@@ -57,14 +57,13 @@ func (c *credentials) add(u *url.URL, index, only bool) bool {
 	user := u.User.Username()
 	password, _ := u.User.Password()
 	if scheme, ok := strings.CutPrefix(u.Scheme, "git+"); ok {
-		scope := scheme + "://" + u.Host // includes submodules
-		if !only {
-			repository, _, _ := strings.Cut(u.EscapedPath(), "@")
-			scope += repository
+		path, _, _ := strings.Cut(u.EscapedPath(), "@")
+		host := scheme + "://" + u.Host
+		login := gitLogin{repository: host + path, scope: host + path, user: user, password: password}
+		if only {
+			login.scope = host // includes submodules
 		}
-		key := "http." + scope + ".extraHeader="
-		c.git = append(c.git, key, // an empty value clears the list
-			key+"Authorization: Basic "+base64.StdEncoding.EncodeToString([]byte(user+":"+password)))
+		c.git = append(c.git, login)
 		return true
 	}
 	if !index || !only || !netrcWord.MatchString(user) || !netrcWord.MatchString(password) {
@@ -74,8 +73,32 @@ func (c *credentials) add(u *url.URL, index, only bool) bool {
 	return true
 }
 
-// gitParameters returns the value of GIT_CONFIG_PARAMETERS, in which git -c passes settings on.
-// GIT_CONFIG_COUNT needs git 2.31.
-func (c *credentials) gitParameters() string {
-	return "'" + strings.Join(c.git, "' '") + "'" // webURL excludes quotes
+// gitLogin has the credentials of a repository's URL.
+type gitLogin struct {
+	repository, scope string // URLs without credentials; git uses the login for those below scope
+	user, password    string
+}
+
+// asHeader returns the settings, as KEY=VALUE, that make git send the login with every request.
+func (l gitLogin) asHeader() []string {
+	key := "http." + l.scope + ".extraHeader="
+	return []string{key, // an empty value clears the list
+		key + "Authorization: Basic " + base64.StdEncoding.EncodeToString([]byte(l.user+":"+l.password))}
+}
+
+// asAccount returns the settings that make git look up the user's password if the server requires one.
+func (l gitLogin) asAccount() []string {
+	return []string{"credential." + l.scope + ".username=" + l.user}
+}
+
+// gitVariable is the variable in which git -c passes settings on. GIT_CONFIG_COUNT needs git 2.31.
+const gitVariable = "GIT_CONFIG_PARAMETERS"
+
+// gitParameters returns the value of gitVariable.
+func gitParameters(settings []string) string {
+	quoted := make([]string, len(settings))
+	for i, setting := range settings {
+		quoted[i] = "'" + strings.ReplaceAll(setting, "'", `'\''`) + "'"
+	}
+	return strings.Join(quoted, " ")
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -16,6 +17,7 @@ import (
 	"testing"
 
 	"github.com/firesteel/firesteel/chaos/spark"
+	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/internal/testtool"
 	"github.com/firesteel/firesteel/worker/internal/workertest"
 )
@@ -195,6 +197,47 @@ func TestTokenReachesTheRepositoryButNoCommandLine(t *testing.T) {
 			t.Errorf("requests %q from the calls\n%s%v", i.seen, calls, err)
 		}
 	})
+}
+
+// Bitbucket and Azure Repos put the name of an account into the URLs that they show.
+func TestUserNameOfARepositoryIsNoToken(t *testing.T) {
+	eachInstaller(t, func(t *testing.T, f *fixture, i *index) {
+		create := exec.Command("sh", "-ec", "git init -q x; cd x; git -c user.name=a -c user.email=a@b commit -q "+
+			"--allow-empty -m a; git update-server-info; mv .git ../x.git")
+		create.Dir = i.dir
+		if out, err := create.CombinedOutput(); err != nil {
+			t.Fatalf("%v: %s", err, out)
+		}
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if user, password, _ := r.BasicAuth(); user != "ana" || password != "stored" {
+				w.Header().Set("WWW-Authenticate", `Basic realm="git"`)
+				w.WriteHeader(http.StatusUnauthorized)
+				return
+			}
+			http.FileServer(http.Dir(i.dir)).ServeHTTP(w, r)
+		}))
+		defer server.Close()
+		r := f.request("app-1", "--no-index\nx @ git+"+strings.Replace(server.URL, "://", "://ana@", 1)+"/x.git")
+		maps.Copy(r.Env, config.Env{"GIT_TERMINAL_PROMPT": "0", "GIT_CONFIG_COUNT": "1",
+			"GIT_CONFIG_KEY_0": "credential.helper", "GIT_CONFIG_VALUE_0": "!f() { echo password=stored; }; f"})
+		// The repository is empty, so this error shows that it was cloned.
+		if _, err := f.Ensure(t.Context(), r); !strings.Contains(fmt.Sprint(err), "pyproject.toml") {
+			t.Errorf("got %v", err)
+		}
+	})
+}
+
+func TestWithheldVariablesAreNamed(t *testing.T) {
+	f := newFixture(t, "pip")
+	f.cfg.InstallerEnv = "LISTED"
+	var log bytes.Buffer
+	r := f.request("app-1", "one")
+	r.Output, r.Python = &log, "/bin/false"
+	maps.Copy(r.Env, config.Env{"AWS_PROFILE": "hush", "LISTED": "1", "GIT_SSL_CERT": "/c", "GIT_TOKEN": "hush"})
+	if _, err := f.Ensure(t.Context(), r); !errors.Is(err, ErrInstall) || strings.Contains(log.String(), "hush") ||
+		!strings.Contains(log.String(), "not passed to the installer: AWS_PROFILE, GIT_TOKEN. ") {
+		t.Errorf("got %v after %q", err, &log)
+	}
 }
 
 func TestIndexCredentials(t *testing.T) {

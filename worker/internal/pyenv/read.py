@@ -2,8 +2,8 @@
 
 Usage: read.py PLACE_FILE MAX_BYTES
 
-PLACE_FILE contains the path or URL, which may have credentials. Proxies, CA certificates and .netrc apply as
-they do for the installers.
+PLACE_FILE contains the path or URL, which may have credentials. The variables for proxies and CA certificates
+apply, and so does .netrc. The configuration files of the installers do not.
 """
 
 import base64

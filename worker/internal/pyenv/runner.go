@@ -1,12 +1,12 @@
 package pyenv
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	_ "embed"
 	"encoding/hex"
 	"errors"
+	"fmt"
 	"io"
 	"maps"
 	"os"
@@ -19,6 +19,7 @@ import (
 
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/internal/driverspec"
+	"github.com/firesteel/firesteel/internal/machine"
 	"github.com/firesteel/firesteel/internal/util/trusted"
 	"github.com/firesteel/firesteel/worker/internal/helper"
 )
@@ -31,7 +32,8 @@ var readScript string
 var installerVariable = regexp.MustCompile(`^(PATH|HOME|USER|LOGNAME|LANG|TZ|NETRC|SSH_AUTH_SOCK|PYTHONHOME|` +
 	`(?i:(https?|all|no)_proxy)|(REQUESTS|CURL)_CA_BUNDLE|XDG_CONFIG_(HOME|DIRS)|(JAVA|CUDA|CARGO|RUSTUP)_HOME|` +
 	`CC|CXX|FC|(C|CPP|CXX|F|LD|MAKE)FLAGS|CPATH|(LD_LIBRARY|LIBRARY|PKG_CONFIG|C_INCLUDE|CPLUS_INCLUDE)_PATH|` +
-	`GIT_(SSH|SSH_COMMAND|ASKPASS|SSL_CAINFO|CONFIG_GLOBAL|CONFIG_SYSTEM)|(LC|PIP|UV|SSL|CMAKE|PYENV)_\w+)$`)
+	`GIT_(SSH|ASKPASS|EXEC_PATH|TERMINAL_PROMPT|CONFIG_(GLOBAL|SYSTEM|NOSYSTEM|COUNT|(KEY|VALUE)_\d+))|` +
+	`PYTHON_KEYRING_BACKEND|(LC|PIP|UV|SSL|CMAKE|PYENV|GIT_SSH|GIT_SSL|GIT_PROXY)_\w+)$`)
 
 // installerEnv returns the environment of the processes that build an entry.
 func (c *Cache) installerEnv(e entry, worker config.Env) config.Env {
@@ -56,6 +58,19 @@ type runner struct {
 	request *Request
 	env     config.Env
 	hide    func(string) string // removes secrets from their output
+}
+
+// reportWithheld names the worker's variables that the installer does not get. The application inherits
+// them, so the names are no secret to its owner.
+func (r *runner) reportWithheld() {
+	withheld := slices.DeleteFunc(slices.Sorted(maps.Keys(r.request.Env)), func(name string) bool {
+		_, passed := r.env[name]
+		return passed
+	})
+	if len(withheld) > 0 {
+		fmt.Fprintf(r.request.Output, "Worker variables not passed to the installer: %s. If it needs any, list them "+
+			"in spark.firesteel.worker.python.installerEnv on the workers.\n", strings.Join(withheld, ", "))
+	}
 }
 
 // run runs a command, and copies its output to the request's.
@@ -84,9 +99,7 @@ func (r *runner) writeRequirements(ctx context.Context) (skipped []string, err e
 	files := map[string]string{}
 	lines, skipped := withoutPySpark(resolved.Requirements, r.entry.path("tmp"), files)
 	lines, credentials := withoutCredentials(lines)
-	if len(credentials.git) > 0 {
-		r.env["GIT_CONFIG_PARAMETERS"] = credentials.gitParameters()
-	}
+	r.configureGit(ctx, credentials.git)
 	if credentials.netrc != "" {
 		own, _ := r.read(ctx, cmp.Or(r.env["NETRC"], filepath.Join(r.env["HOME"], ".netrc"))) // usually missing
 		files["netrc"], r.env["NETRC"] = string(own)+"\n"+credentials.netrc, r.entry.path("tmp", "netrc")
@@ -102,6 +115,33 @@ func (r *runner) writeRequirements(ctx context.Context) (skipped []string, err e
 	return skipped, r.entry.writeFiles(r.request, files)
 }
 
+// configureGit passes the credentials of repositories to the installer's git. A user name without a password
+// is sent as a token, unless the repository can be read only if it is not: it is then an account, of which
+// the worker may have the password, or the repository is public.
+func (r *runner) configureGit(ctx context.Context, logins []gitLogin) {
+	var settings []string
+	for _, login := range logins {
+		chosen := login.asHeader()
+		if login.password == "" && !r.canRead(ctx, login.repository, chosen) &&
+			r.canRead(ctx, login.repository, login.asAccount()) {
+			chosen = login.asAccount()
+		}
+		settings = append(settings, chosen...)
+	}
+	if len(settings) > 0 {
+		r.env[gitVariable] = gitParameters(settings)
+	}
+}
+
+// canRead reports whether git can read a repository with the given settings.
+func (r *runner) canRead(ctx context.Context, repository string, settings []string) bool {
+	probe := *r
+	probe.env = maps.Clone(r.env)
+	probe.env[gitVariable] = gitParameters(settings)
+	git, err := machine.LookPath(r.env, "git")
+	return err == nil && probe.runTo(ctx, nil, git, "ls-remote", repository, "HEAD") == nil
+}
+
 // read returns an included file. A process of the account reads it, so that a requirement reaches only
 // the files and hosts that its application can.
 func (r *runner) read(ctx context.Context, place string) ([]byte, error) {
@@ -109,26 +149,15 @@ func (r *runner) read(ctx context.Context, place string) ([]byte, error) {
 	if err := r.entry.writeFiles(r.request, map[string]string{placeFile: place}); err != nil {
 		return nil, err
 	}
-	out := &boundedBuffer{max: 3 * driverspec.MaxIncludedRequirements}
+	out := &helper.Output{Limit: 3 * driverspec.MaxIncludedRequirements, Head: true}
 	if err := r.runTo(ctx, out, r.request.Python, "-I", "-c", readScript, placeFile,
 		strconv.Itoa(driverspec.MaxIncludedRequirements)); err != nil {
 		return nil, err
 	}
-	_, content, ok := bytes.Cut(out.data, []byte("\ncontent:"))
+	_, content, ok := strings.Cut(out.String(), "\ncontent:")
 	if !ok {
 		return nil, errors.New("no output from " + r.request.Python)
 	}
-	content, _, _ = bytes.Cut(content, []byte("\n"))
-	return hex.AppendDecode(nil, content)
-}
-
-// boundedBuffer retains the beginning of what is written to it.
-type boundedBuffer struct {
-	data []byte
-	max  int
-}
-
-func (b *boundedBuffer) Write(p []byte) (int, error) {
-	b.data = append(b.data, p[:min(len(p), b.max-len(b.data))]...)
-	return len(p), nil
+	content, _, _ = strings.Cut(content, "\n")
+	return hex.DecodeString(content)
 }
