@@ -164,12 +164,21 @@ func (t *txn) checkLink(u *User, link Link, l Login) *Refusal {
 			return refuseUser(UserNotLinked)
 		}
 	case LinkedAtCreation:
-		if !u.Bound() && (!u.ProviderRole && u.Role == RoleAdministrator ||
-			l.Role < RoleAdministrator && t.hasIssuedAdminToken(u.Name, l.At)) {
+		if !u.Bound() && t.mayHaveTakenAdminName(u, l) {
 			return refuseUser(UserIsAdministrator)
 		}
 	}
 	return nil
+}
+
+// mayHaveTakenAdminName reports whether a user whom a login created in format 4 may share the name with a
+// local administrator. Without an issued token there is none. For an assigned role, an invalid token counts
+// too, so that the denial after clusterd token reset outlasts that token.
+func (t *txn) mayHaveTakenAdminName(u *User, l Login) bool {
+	if !u.ProviderRole && u.Role == RoleAdministrator {
+		return slices.ContainsFunc(t.tokensOf(u.Name), func(k *Token) bool { return !k.FromLogin() })
+	}
+	return l.Role < RoleAdministrator && t.hasIssuedAdminToken(u.Name, l.At)
 }
 
 // LinkOf returns the link that a user has, or that the next login would make if it is accepted.

@@ -109,6 +109,8 @@ func TestExistingUsersBind(t *testing.T) {
 	}
 	h.do(&UpdateUser{Name: "promoted", Role: RoleOperator}, nil)
 	h.do(&UpdateUser{Name: "made-admin", Role: RoleAdministrator}, nil)
+	h.token("issued", withRole(RoleAdministrator), func(k *Token) { k.User = "made-admin" })
+	h.do(&RevokeToken{ID: "issued", At: 13}, nil)
 	h.do(&RaiseFormat{NewestFormat()}, nil)
 
 	h.refusedFor(UserIsAdministrator, loginAs("root", "1", RoleAdministrator))
@@ -123,6 +125,24 @@ func TestExistingUsersBind(t *testing.T) {
 	h.logIn(loginAs("promoted", "4", RoleViewer), "t2")
 	h.wantGrants(map[string]string{"t1": ErrTokenRevoked.Error(), "t2": "operator []"})
 	h.refusedFor(UserOtherIdentity, loginAs("promoted", "5", RoleViewer))
+}
+
+// An SSO user who was promoted to administrator, and shares the name with nobody, is not locked out.
+func TestPromotedAdministratorBinds(t *testing.T) {
+	h := inFormat4(t)
+	login := &LoginUser{Name: "ana", Role: RoleViewer, Secret: testSecret("a"), Token: new(testToken("t1")), At: 12}
+	asked := Request{Origin: &history.Origin{User: "ana", Via: history.ViaWeb, Checked: true}}
+	if err := h.apply(asked.Encode(login), login, nil); err != nil {
+		t.Fatal(err)
+	}
+	h.do(&UpdateUser{Name: "ana", Role: RoleAdministrator}, nil)
+	if m, err := h.m.State().MatchLogin(loginAs("ana", "1", RoleViewer).Login); m.Role != RoleAdministrator {
+		t.Errorf("a login during the upgrade gets the role %s: %v", m.Role, err)
+	}
+	h.do(&RaiseFormat{NewestFormat()}, nil)
+	h.logIn(loginAs("ana", "1", RoleViewer), "t2")
+	h.wantGrants(map[string]string{"t1": "administrator []", "t2": "administrator []"})
+	h.refusedFor(UserOtherIdentity, loginAs("ana", "2", RoleAdministrator))
 }
 
 func TestIdentitiesAreRestored(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/diagnose"
 	"github.com/firesteel/firesteel/internal/util/shell"
 	"github.com/firesteel/firesteel/internal/view"
@@ -33,10 +34,15 @@ func ssoFindings(list *view.UserList) (out []diagnose.Finding) {
 		if !u.OIDC || u.Removed != 0 || u.Link == view.LinkAdministrator {
 			continue
 		}
-		text := "a provider account reaches this local user by name alone"
-		if len(u.IssuedTokens) > 0 {
+		var text string
+		switch {
+		case len(u.IssuedTokens) > 0:
 			text = "this SSO user holds tokens that an administrator issued: " + strings.Join(u.IssuedTokens, ", ")
-		} else if u.Link != view.LinkName {
+		case u.Link == view.LinkName:
+			text = "a provider account reaches this local user by name alone"
+		case u.Subject == "" && !u.ProviderRole && u.Role == fsm.RoleAdministrator.String():
+			text = "this SSO user was made an administrator, and is not bound to a provider account yet"
+		default:
 			continue
 		}
 		name := shell.Quote(u.Name)

@@ -13,13 +13,15 @@ func TestSSOFindings(t *testing.T) {
 		{Name: "sso", OIDC: true, Link: view.LinkLogin, Tokens: []string{"t2"}},
 		{Name: "admin", OIDC: true, Link: view.LinkLogin, IssuedTokens: []string{"t3"}},
 		{Name: "by-name", OIDC: true, Link: view.LinkName},
+		{Name: "promoted", OIDC: true, Link: view.LinkLogin, Role: "administrator"},
+		{Name: "bound", OIDC: true, Link: view.LinkLogin, Role: "administrator", Subject: "1"},
 		{Name: "linked", OIDC: true, Link: view.LinkAdministrator, IssuedTokens: []string{"t4"}},
 	}}
 	var got []string
 	for _, f := range ssoFindings(list) {
 		got = append(got, f.Where)
 	}
-	if want := []string{"user admin", "user by-name", ""}; !slices.Equal(got, want) {
+	if want := []string{"user admin", "user by-name", "user promoted", ""}; !slices.Equal(got, want) {
 		t.Errorf("findings for %q, want %q", got, want)
 	}
 	list.Users = list.Users[:1]
