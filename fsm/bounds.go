@@ -58,15 +58,18 @@ func checkText(what string, texts ...string) error {
 }
 
 func checkProfiles(profiles []Profile) error {
-	sum := 0
-	for i := range profiles {
-		sum += 64 + needsSize(profiles[i].Resources)
-	}
-	if sum > maxProfiles {
+	if sum := profilesSize(profiles); sum > maxProfiles {
 		return fmt.Errorf("%d resource profiles take %d bytes, of which at most %d are taken", len(profiles), sum,
 			maxProfiles)
 	}
 	return nil
+}
+
+func profilesSize(profiles []Profile) (sum int) {
+	for i := range profiles {
+		sum += 64 + needsSize(profiles[i].Resources)
+	}
+	return sum
 }
 
 func needsSize(needs []ResourceAmount) (sum int) {

@@ -48,7 +48,7 @@ func (d *Driver) backlog() Backlog {
 
 func (a *App) backlog() Backlog {
 	size := len(a.Description) + len(a.DriverRef) + len(a.Name) + len(a.User) + len(a.UIURL) + len(a.Build)
-	return Backlog{1, int64(recordOverhead + size + a.Admission.size())}
+	return Backlog{1, int64(recordOverhead + size + profilesSize(a.Profiles) + a.Admission.size())}
 }
 
 // Demand is what a command would add to the state.

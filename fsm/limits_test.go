@@ -1,6 +1,9 @@
 package fsm
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 func submissionOf(user string, size int, l Limits) *SubmitDriver {
 	return &SubmitDriver{ID: driverIDs, Limits: l, Driver: Driver{Cores: 1, MemoryMB: 512, Build: testBuild,
@@ -63,6 +66,21 @@ func TestBacklogHasDriversAndApplications(t *testing.T) {
 		h.place(a, "w")
 	}
 	h.do(app, nil)
+}
+
+// The resource names of a native application are not part of its description.
+func TestBacklogCountsResourceProfiles(t *testing.T) {
+	t.Parallel()
+	h := newHarness(t)
+	const size = 100 << 10
+	register := func(session string) *RegisterNative {
+		return &RegisterNative{ID: appIDs, Limits: Limits{PendingBytesPerUser: 2 * size},
+			App: testNative(session, func(a *App) {
+				a.Profiles[0].Resources = []ResourceAmount{{Name: strings.Repeat("x", size), Amount: 1}}
+			})}
+	}
+	h.do(register("first"), nil)
+	h.refusedFor(RefusalPendingBytesPerUser, register("second"))
 }
 
 func TestServerLimitCoversSpares(t *testing.T) {
