@@ -98,6 +98,18 @@ func TestEquivalentFiles(t *testing.T) {
 	}
 }
 
+func TestNamesFromAProviderCanContainCommas(t *testing.T) {
+	t.Parallel()
+	c := mustParse(t, "queues:\n- name: a\n  users: ['Doe, Jane']\n  groups:\n  - CN=Spark,DC=example")
+	q := c.Queues[0]
+	if !q.Admits("Doe, Jane", nil) || !q.Admits("ana", []string{"CN=Spark,DC=example"}) {
+		t.Errorf("got the users %q and the groups %q", q.Users, q.Groups)
+	}
+	if again := mustParse(t, Format(c)); !reflect.DeepEqual(again, c) {
+		t.Errorf("the exported file is read as\n%s", Format(again))
+	}
+}
+
 func TestInvalidFiles(t *testing.T) {
 	t.Parallel()
 	const q = "queues:\n  - name: a\n    "

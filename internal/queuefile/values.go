@@ -102,11 +102,13 @@ var (
 		}
 		return name.read(p, n, path)
 	}}
-	// principal is the name of a user or a group.
+	// principal is the name of a user or a group. Those of an OIDC provider can contain commas, so a comma is
+	// a mistake only in an unquoted name that is not an LDAP distinguished name.
 	principal = kind[string]{format: formatName, read: func(p *parser, n *yaml.Node, path string) (string, error) {
 		switch text, err := name.read(p, n, path); {
-		case strings.Contains(text, ","):
-			return "", fmt.Errorf("%.40q contains a comma: write one name per item, as in [first, second]", text)
+		case strings.Contains(text, ",") && n.Style == 0 && !strings.Contains(text, "="):
+			return "", fmt.Errorf("%.40q contains a comma: write one name per item, as in [first, second], or quote "+
+				"the name", text)
 		case strings.HasPrefix(text, "@"):
 			return "", fmt.Errorf(`%.40q begins with "@": list groups under "groups", without "@"`, text)
 		default:
