@@ -15,7 +15,12 @@ func TestOwnSettingsWin(t *testing.T) {
 		"-Dspark.eventLog.dir=hdfs:/own":  false,
 		"-Dspark.eventLog.enabled=true -Dspark.eventLog.enabled=false": false,
 	} {
-		if got := DefaultsApply(Properties(strings.Fields(options))); got != want {
+		properties := map[string]string{}
+		for option := range strings.FieldsSeq(options) {
+			key, value, _ := strings.Cut(strings.TrimPrefix(option, "-D"), "=")
+			properties[key] = value
+		}
+		if got := DefaultsApply(properties); got != want {
 			t.Errorf("%q: %v", options, got)
 		}
 	}

@@ -207,7 +207,7 @@ func TestUsersFileAsEditorsSaveIt(t *testing.T) {
 		}
 		s := Settings{Users: file}
 		if s.Newest("josé") != ofAlice || s.Newest("bob") != ofBob || s.Newest("") != newer {
-			t.Errorf("%s: got %q", form, s.configured())
+			t.Errorf("%s: got %+v", form, s.configured())
 		}
 	}
 }
