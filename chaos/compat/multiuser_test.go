@@ -78,7 +78,7 @@ func as(user, script string) string {
 }
 
 const queueFile = `queues:
-  - {name: etl, weight: 3, groups: [staff], max: {cores: 6}}
+  - {name: etl, weight: 3, users: [bob], max: {cores: 4}}
   - {name: default}
 `
 
@@ -108,7 +108,7 @@ func (m *multiUser) store(v version) {
 	m.sh(v, m.connect(`spark.conf.set("stored.by", "`+v.name+`")`))
 
 	// Bob's first driver takes all that the queue allows, so the second can be held before it starts.
-	first := m.submitAsBob(v, "first", "--driver-cores 6")
+	first := m.submitAsBob(v, "first", "--driver-cores 4")
 	m.waitDriver(first, "RUNNING")
 	m.held = m.submitAsBob(v, "held", "", "exit 0")
 	m.sh(v, "clusterctl app hold "+m.held+"; clusterctl driver kill "+first)
