@@ -11,11 +11,12 @@ type Files struct {
 	UploadQuota     int64         // for those of one user
 	UploadRetention time.Duration // after the last submission of a file
 	EventLogBytes   int64         // 0: event logs are not stored
+	JobQuota        int64         // for the detached jobs of one user; 0 is no limit
 }
 
 // DefaultFiles are the default limits.
 var DefaultFiles = Files{UploadBytes: 20 << 30, UploadQuota: 4 << 30, UploadRetention: 24 * time.Hour,
-	EventLogBytes: 2 << 30}
+	EventLogBytes: 2 << 30, JobQuota: 20 << 30}
 
 // Settings that errors refer to.
 const (
@@ -23,6 +24,7 @@ const (
 	KeyUploadsQuota     = "spark.firesteel.uploads.quota"
 	KeyUploadsRetention = "spark.firesteel.uploads.retention"
 	KeyEventLogMaxSize  = "spark.firesteel.eventLog.maxSize"
+	KeyJobsQuota        = "spark.firesteel.jobs.quota"
 )
 
 func (r *reader) files() Files {
@@ -32,6 +34,7 @@ func (r *reader) files() Files {
 		UploadQuota:     r.diskSize(def.UploadQuota, KeyUploadsQuota),
 		UploadRetention: r.between(10*time.Minute, 365*24*time.Hour, def.UploadRetention, KeyUploadsRetention),
 		EventLogBytes:   r.diskSize(def.EventLogBytes, KeyEventLogMaxSize),
+		JobQuota:        r.diskSize(def.JobQuota, KeyJobsQuota),
 	}
 }
 

@@ -53,6 +53,7 @@ spark.firesteel.submission.maxPendingSize: maximum total size of all pending dri
 spark.firesteel.submission.maxPendingSizePerUser: maximum total size of one user's pending drivers and applications; 0 means unlimited
 spark.firesteel.submission.maxSize: maximum size of a submission's arguments, properties and environment; 0 means unlimited
 spark.firesteel.submission.maxValueSize: maximum size of one argument, property or environment variable in a submission; 0 means unlimited
+spark.firesteel.jobs.quota: disk space on each master for one user's detached jobs, above which new ones are rejected; 0 is unlimited
 spark.firesteel.uploads.maxSize: disk space on each master for the uploaded files of all users; 0 disables uploads
 spark.firesteel.uploads.quota: disk space on each master for the uploaded files of one user
 spark.firesteel.uploads.retention: how long an uploaded file is retained after it was last submitted

@@ -51,36 +51,40 @@ func (s *Server) recordEnds(ctx context.Context) {
 
 func (s *Server) maintain(ctx context.Context, now time.Time) {
 	state := s.deps.State()
-	wanted := map[string]bool{}
+	wanted := map[string]*fsm.Driver{} // by folder
 	for d := range state.CompletedDrivers() {
 		if d.Workload() == fsm.WorkloadJob && !expired(d, now) {
 			if err := s.remember(record{Driver: d}); err != nil {
 				s.deps.Log.Warn("end of job not recorded", "driver", d.ID, "error", err)
 			}
-			wanted[d.Job.Folder] = true
+			wanted[d.Job.Folder] = d
 		}
 	}
 	for d := range state.Drivers() {
 		if d.Workload() == fsm.WorkloadJob {
-			wanted[d.Job.Folder] = true
+			wanted[d.Job.Folder] = d
 			s.repair(ctx, d.Job)
 		}
 	}
 	for _, r := range s.unexpired(now) {
-		wanted[r.Driver.Job.Folder] = true
-		if !r.Removed {
+		wanted[r.Driver.Job.Folder] = r.Driver
+		if r.Removed {
+			delete(s.sizes, r.Driver.Job.Folder)
+		} else {
 			s.repair(ctx, r.Driver.Job)
 		}
 	}
-	maps.DeleteFunc(s.complete, func(f file, _ uint32) bool { return !wanted[f.folder] })
+	maps.DeleteFunc(s.complete, func(f file, _ uint32) bool { return wanted[f.folder] == nil })
+	maps.DeleteFunc(s.sizes, func(folder string, _ int64) bool { return wanted[folder] == nil })
+	s.quota.update(wanted, s.sizes, now)
 	s.removeOthers(ctx, wanted, now)
 }
 
 // removeOthers removes old folders that are not wanted. A master that has just started has an old state,
 // so the newest one decides.
-func (s *Server) removeOthers(ctx context.Context, wanted map[string]bool, now time.Time) {
+func (s *Server) removeOthers(ctx context.Context, wanted map[string]*fsm.Driver, now time.Time) {
 	old := slices.DeleteFunc(s.store.folders(), func(folder string) bool {
-		if wanted[folder] {
+		if wanted[folder] != nil {
 			return true
 		}
 		info, err := os.Stat(s.store.path(folder, ""))
@@ -149,17 +153,19 @@ func chunkCounts(job *fsm.Job) map[file]uint32 {
 	return chunks
 }
 
-// repair fetches the chunks of a job that this master lacks.
+// repair fetches the chunks of a job that this master lacks, and adds new chunks to its size.
 func (s *Server) repair(ctx context.Context, job *fsm.Job) {
 	for f, count := range chunkCounts(job) {
 		for ; s.complete[f] < count; s.complete[f]++ {
 			n := &clusterpb.ChunkName{File: f.kind, Writer: f.writer, Number: s.complete[f]}
-			if s.store.has(f.folder, n) {
-				continue
+			if !s.store.has(f.folder, n) {
+				_, _ = s.fetch(ctx, f.folder, n) // a failure shows below
 			}
-			if _, err := s.fetch(ctx, f.folder, n); err != nil || !s.store.has(f.folder, n) {
+			info, err := os.Stat(s.store.path(f.folder, fileOf(n)))
+			if err != nil {
 				return // until the next time
 			}
+			s.sizes[f.folder] += info.Size()
 		}
 	}
 }

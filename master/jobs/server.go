@@ -52,7 +52,9 @@ type Server struct {
 	clusterpb.UnimplementedJobsServer
 	deps     Deps
 	store    store
-	complete map[file]uint32 // how many chunks from the first one on are here; only Run uses it
+	complete map[file]uint32  // how many chunks from the first one on are here; only Run uses it
+	sizes    map[string]int64 // of these chunks in bytes, by folder; only Run uses it
+	quota    jobQuota
 	files    *fileIndex
 	added    chan struct{} // capacity 1: a file was added
 
@@ -62,7 +64,7 @@ type Server struct {
 
 // New returns a Server with the jobs that are on the disk.
 func New(d Deps) *Server {
-	s := &Server{deps: d, store: store{d.MasterID, d.Dir, d.MinFree},
+	s := &Server{deps: d, store: store{d.MasterID, d.Dir, d.MinFree}, sizes: map[string]int64{},
 		complete: map[file]uint32{}, ended: map[string]record{}, added: make(chan struct{}, 1)}
 	for _, folder := range s.store.folders() {
 		if r, ok := s.store.readRecord(folder); ok {
@@ -82,8 +84,12 @@ const (
 
 // UploadRequest implements clusterpb.JobsServer.
 func (s *Server) UploadRequest(ctx context.Context, r *clusterpb.UploadRequestChunk) (*clusterpb.JobReply, error) {
+	folder, size := folderOf(s.uploader(ctx), r.GetUpload()), int64(len(r.GetData()))
+	if err := s.quota.admit(access.CheckedUser(ctx), folder, size, s.deps.Limits.JobQuota); err != nil {
+		return nil, err
+	}
 	return &clusterpb.JobReply{}, s.replicate(ctx, &clusterpb.ChunkCopy{
-		Folder: folderOf(s.uploader(ctx), r.GetUpload()), Data: r.GetData(),
+		Folder: folder, Data: r.GetData(),
 		Name: &clusterpb.ChunkName{File: clusterpb.JobFile_JOB_FILE_REQUEST, Number: r.GetNumber()},
 	})
 }
