@@ -2,6 +2,7 @@ package pyenv
 
 import (
 	"bytes"
+	"encoding/pem"
 	"errors"
 	"fmt"
 	"maps"
@@ -182,6 +183,30 @@ func TestVariables(t *testing.T) {
 			t.Errorf("the index got %q", i.seen)
 		}
 	})
+}
+
+func TestIncludedURLUsesTheConnectionSettingsOfPip(t *testing.T) {
+	t.Parallel()
+	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprintln(w, "${REACHED}") // ends the build before an installer starts
+	}))
+	defer server.Close()
+	f, dir := newFixture(t, "pip"), workertest.PublicDir(t)
+	workertest.WriteFile(t, dir+"/ca.pem",
+		string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})), 0o644)
+	for i, c := range []struct{ option, setting, want string }{
+		{"", "", "CERTIFICATE_VERIFY_FAILED"},
+		{"--trusted-host other.example", "", "CERTIFICATE_VERIFY_FAILED"},
+		{"--trusted-host 127.0.0.1", "", "variable REACHED is not set"},
+		{"", "cert = " + dir + "/ca.pem", "variable REACHED is not set"},
+	} {
+		workertest.WriteFile(t, dir+"/pip.conf", "[global]\n"+c.setting+"\n", 0o644)
+		r := f.request("app-1", fmt.Sprintf("%s\n-r %s/%d.txt", c.option, server.URL, i))
+		r.Env["PIP_CONFIG_FILE"] = dir + "/pip.conf"
+		if _, err := f.Ensure(t.Context(), r); !strings.Contains(fmt.Sprint(err), c.want) {
+			t.Errorf("%+v: %v", c, err)
+		}
+	}
 }
 
 func TestTokenReachesTheRepositoryButNoCommandLine(t *testing.T) {

@@ -2,14 +2,16 @@
 
 Usage: read.py PLACE_FILE MAX_BYTES
 
-PLACE_FILE contains the path or URL, which may have credentials. The variables for proxies and CA certificates
-apply, and so does .netrc. The configuration files of the installers do not.
+PLACE_FILE contains the path or URL, which may have credentials, and then one trusted host on each line. The
+variables for proxies and CA certificates apply, and so do .netrc and pip's settings for connections.
 """
 
+import ast
 import base64
 import netrc
 import os
 import ssl
+import subprocess
 import sys
 import urllib.parse
 import urllib.request
@@ -28,7 +30,34 @@ def credentials(url: urllib.parse.SplitResult) -> str:
     return f"{found[0]}:{found[2]}" if found else ""
 
 
-def open_place(place: str) -> IO[bytes]:
+def pip_settings() -> "dict[str, str]":
+    """Returns the options that pip install would get from pip.conf and PIP_ variables; none without pip."""
+    command = [sys.executable, "-I", "-m", "pip", "config", "list"]
+    listed = subprocess.run(command, capture_output=True, text=True, check=False).stdout.splitlines()
+    settings = {}
+    for section in ("global.", "install.", ":env:."):
+        for line in listed:
+            if line.startswith(section):
+                name, _, value = line[len(section) :].partition("=")
+                settings[name] = ast.literal_eval(value)
+    return settings
+
+
+def tls_context(url: urllib.parse.SplitResult, pip: "dict[str, str]", trusted: "list[str]") -> ssl.SSLContext:
+    context = ssl.create_default_context()
+    for file in (pip.get("cert"), os.environ.get("REQUESTS_CA_BUNDLE"), os.environ.get("CURL_CA_BUNDLE")):
+        if file and os.path.isfile(file):
+            context.load_verify_locations(file)
+    if pip.get("client-cert"):
+        context.load_cert_chain(pip["client-cert"])
+    trusted = trusted + pip.get("trusted-host", "").split() + os.environ.get("UV_INSECURE_HOST", "").split()
+    if url.hostname in trusted or f"{url.hostname}:{url.port or 443}" in trusted:
+        context.check_hostname = False
+        context.verify_mode = ssl.CERT_NONE
+    return context
+
+
+def open_place(place: str, *trusted: str) -> IO[bytes]:
     url = urllib.parse.urlsplit(place)
     if url.scheme not in ("http", "https"):
         return open(urllib.parse.unquote(url.path) if url.scheme == "file" else place, "rb")
@@ -37,16 +66,17 @@ def open_place(place: str) -> IO[bytes]:
     login = credentials(url)
     if login:
         request.add_unredirected_header("Authorization", "Basic " + base64.b64encode(login.encode()).decode())
-    context = ssl.create_default_context()
-    for name in ("PIP_CERT", "REQUESTS_CA_BUNDLE", "CURL_CA_BUNDLE"):
-        if os.path.isfile(os.environ.get(name, "")):
-            context.load_verify_locations(os.environ[name])
-    response: IO[bytes] = urllib.request.urlopen(request, timeout=TIMEOUT_SECONDS, context=context)
+    pip = pip_settings()
+    opener = urllib.request.build_opener(
+        urllib.request.HTTPSHandler(context=tls_context(url, pip, list(trusted))),
+        urllib.request.ProxyHandler({url.scheme: pip["proxy"]} if pip.get("proxy") else None),
+    )
+    response: IO[bytes] = opener.open(request, timeout=TIMEOUT_SECONDS)
     return response
 
 
 try:
-    with open(sys.argv[1], encoding="utf-8") as place_file, open_place(place_file.read()) as file:
+    with open(sys.argv[1], encoding="utf-8") as place_file, open_place(*place_file.read().split("\n")) as file:
         print("\ncontent:" + file.read(int(sys.argv[2]) + 1).hex())
 except (OSError, ValueError) as error:
     sys.exit(str(error))

@@ -142,10 +142,16 @@ func (r *runner) canRead(ctx context.Context, repository string, settings []stri
 	return err == nil && probe.runTo(ctx, nil, git, "ls-remote", repository, "HEAD") == nil
 }
 
+// trustedHost matches the option of a requirements file that turns off certificate checks for a host.
+var trustedHost = regexp.MustCompile(`(?m)^(?:-[^#\n]*\s)?\s*--trusted-host[= \t]+(\S+)`)
+
 // read returns an included file. A process of the account reads it, so that a requirement reaches only
 // the files and hosts that its application can.
 func (r *runner) read(ctx context.Context, place string) ([]byte, error) {
 	const placeFile = "included-place"
+	for _, option := range trustedHost.FindAllStringSubmatch(r.request.Requirements, -1) {
+		place += "\n" + option[1]
+	}
 	if err := r.entry.writeFiles(r.request, map[string]string{placeFile: place}); err != nil {
 		return nil, err
 	}
