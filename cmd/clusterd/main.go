@@ -139,7 +139,7 @@ func stopSignals(ctx context.Context, but ...syscall.Signal) (context.Context, c
 // noArguments returns an error if there are arguments after the flags.
 func noArguments(c *cli.Context) error {
 	if c.NArg() > 0 {
-		return usage.Errorf(c, "%s takes no arguments; got %q", c.Command.Name, c.Args().First())
+		return usage.Errorf(c, "%s takes no arguments; got %q", usage.Name(c), c.Args().First())
 	}
 	return nil
 }

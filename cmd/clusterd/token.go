@@ -40,6 +40,9 @@ func tokenCommand() *cli.Command {
 	return &cli.Command{Name: "token", Usage: "manage the administrator token", HideHelpCommand: true,
 		Subcommands: []*cli.Command{reset},
 		Action: func(c *cli.Context) error {
+			if c.NArg() > 0 {
+				return usage.NoCommand(c)
+			}
 			return usage.Errorf(c, "token needs a command: clusterd token reset")
 		}}
 }

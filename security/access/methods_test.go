@@ -114,9 +114,9 @@ func TestReference(t *testing.T) {
 		}
 		return reference.Table(rows)
 	}
-	reference.Check(t, "../../docs/reference/access.md", reference.Note+`# Who may do what
+	reference.Check(t, "../../docs/reference/access.md", reference.Note+`# Access reference
 
-On a cluster with authentication. Each role may do what those before it may: viewer, submitter, operator,
+This page lists the minimum role on a cluster with authentication. Each role includes those before it: viewer, submitter, operator,
 administrator. Masters may do everything. [Managing users](../operations/users.md) explains tokens and roles.
 
 ## gRPC, port 7078

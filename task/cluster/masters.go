@@ -48,7 +48,7 @@ func NewMasters(c MastersConfig) *Masters {
 	c.Log = cmp.Or(c.Log, slog.Default())
 	failover := client.Config{Addresses: c.Addresses, Open: c.Open, Timeout: c.Timeout}
 	if c.Run == nil {
-		failover.Advice = "check " + userlogin.AddressVariable
+		failover.Advice = "check the masters' address (--address or " + userlogin.AddressVariable + ")"
 	} else {
 		failover.AlsoRetry = []codes.Code{codes.Unauthenticated} // a master that is behind does not know the run yet
 	}

@@ -28,6 +28,7 @@ func NoCommand(c *cli.Context) error {
 
 // showHelp prints the help of a subcommand of the running command, as its --help does.
 func showHelp(c *cli.Context, names []string) error {
+	names = slices.DeleteFunc(names, func(name string) bool { return name == "help" || strings.HasPrefix(name, "-") })
 	command := c.Command
 	for i, name := range names {
 		if command = command.Command(name); command == nil {
