@@ -144,7 +144,7 @@ func (a Access) RevokeToken(ctx context.Context, r *clusterpb.RevokeTokenRequest
 func tokenView(s *fsm.State, k *fsm.Token) *clusterpb.TokenView {
 	v := &clusterpb.TokenView{Id: k.ID, Role: k.Role.String(), User: k.User, Note: k.Note,
 		CreatedBy: view.OriginView(k.CreatedBy), CreatedMs: k.Created, ExpiresMs: k.Expires, Uses: int32(k.Uses),
-		Used: int32(k.Used)}
+		Used: int32(k.Used), IssuedRole: k.Role.String()}
 	v.Groups = k.Groups
 	if role, groups, managed := s.Grants(k); managed && k.Check(now()) == nil {
 		v.Role, v.Groups = role.String(), groups

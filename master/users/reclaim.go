@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/util/shell"
@@ -31,6 +32,12 @@ func Reclaim(ctx context.Context, conn grpc.ClientConnInterface, name string, ou
 	if err != nil || u.GetRole() == administrator || u.GetRemovedMs() > 0 ||
 		!u.GetOidc() && u.GetLink() != view.LinkUnlinked {
 		return err
+	}
+	tokens, err := clusterpb.NewAccessClient(conn).ListTokens(ctx, &clusterpb.ListTokensRequest{All: true})
+	if !slices.ContainsFunc(tokens.GetTokens(), func(t *clusterpb.TokenView) bool {
+		return t.GetUser() == u.GetName() && t.GetIssuedRole() == administrator
+	}) {
+		return err // the name was never an administrator's
 	}
 	cluster, err := clusterpb.NewAdminClient(conn).Status(ctx, &clusterpb.ClusterStatusRequest{})
 	if err != nil {

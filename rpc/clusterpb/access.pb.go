@@ -400,7 +400,9 @@ type TokenView struct {
 	Uses      int32 `protobuf:"varint,9,opt,name=uses,proto3" json:"uses,omitempty"`
 	Used      int32 `protobuf:"varint,10,opt,name=used,proto3" json:"used,omitempty"`
 	// Why it is not valid; empty if it is.
-	Invalid       string `protobuf:"bytes,11,opt,name=invalid,proto3" json:"invalid,omitempty"`
+	Invalid string `protobuf:"bytes,11,opt,name=invalid,proto3" json:"invalid,omitempty"`
+	// The role that it was created with. A managed user's role may have lowered it since.
+	IssuedRole    string `protobuf:"bytes,12,opt,name=issued_role,json=issuedRole,proto3" json:"issued_role,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -508,6 +510,13 @@ func (x *TokenView) GetUsed() int32 {
 func (x *TokenView) GetInvalid() string {
 	if x != nil {
 		return x.Invalid
+	}
+	return ""
+}
+
+func (x *TokenView) GetIssuedRole() string {
+	if x != nil {
+		return x.IssuedRole
 	}
 	return ""
 }
@@ -716,7 +725,7 @@ const file_rpc_clusterpb_access_proto_rawDesc = "" +
 	"\areplace\x18\a \x01(\bR\areplace\"]\n" +
 	"\x10CreateTokenReply\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x125\n" +
-	"\x05token\x18\x02 \x01(\v2\x1f.firesteel.cluster.v1.TokenViewR\x05token\"\xac\x02\n" +
+	"\x05token\x18\x02 \x01(\v2\x1f.firesteel.cluster.v1.TokenViewR\x05token\"\xcd\x02\n" +
 	"\tTokenView\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04role\x18\x02 \x01(\tR\x04role\x12\x12\n" +
@@ -732,7 +741,9 @@ const file_rpc_clusterpb_access_proto_rawDesc = "" +
 	"\x04uses\x18\t \x01(\x05R\x04uses\x12\x12\n" +
 	"\x04used\x18\n" +
 	" \x01(\x05R\x04used\x12\x18\n" +
-	"\ainvalid\x18\v \x01(\tR\ainvalid\"%\n" +
+	"\ainvalid\x18\v \x01(\tR\ainvalid\x12\x1f\n" +
+	"\vissued_role\x18\f \x01(\tR\n" +
+	"issuedRole\"%\n" +
 	"\x11ListTokensRequest\x12\x10\n" +
 	"\x03all\x18\x01 \x01(\bR\x03all\"J\n" +
 	"\x0fListTokensReply\x127\n" +
