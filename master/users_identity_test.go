@@ -154,6 +154,9 @@ func TestLockedOutClusterIsRecovered(t *testing.T) {
 			conn, err := rpc.NewConnTo(credentialsOf(t, g.authority, authority.Master, "m1").Dial, g.RPCAddr())
 			g.must(nil, err)
 			defer conn.Close()
+			bob := g.cliLogin(ssoAccount("bob", "b", "submitter"))
+			g.must(nil, users.Reclaim(t.Context(), conn, "bob", io.Discard))
+			g.wantCaller(bob, "bob (submitter)")
 			g.must(nil, users.Reclaim(t.Context(), conn, "admin", io.Discard))
 			reset, err := clusterpb.NewAccessClient(conn).CreateToken(t.Context(),
 				&clusterpb.CreateTokenRequest{Role: "administrator", User: "admin", Replace: true})
@@ -190,7 +193,9 @@ func TestSpellingsOfANameAreOneUser(t *testing.T) {
 		t.Errorf("adding the other spelling: %v", err)
 	}
 	g.wantDenied(ssoAccount(composed, "j", "viewer"), "not linked to the local user")
-	g.wantDenied(ssoAccount("ben\x002", "b", "viewer"), "invalid user name")
+	for _, name := range []string{"ben\x002", "ben ", " ben", "b\u200ben", "@ben"} {
+		g.wantDenied(ssoAccount(name, "b", "viewer"), "invalid user name")
+	}
 	g.wantDenied(ssoAccount("ben", "", "viewer"), "claim sub")
 	reply, err := admin.RemoveUser(t.Context(), &clusterpb.RemoveUserRequest{Name: composed})
 	if err != nil || reply.GetUser().GetName() != decomposed {

@@ -104,10 +104,18 @@ func (s *Server) match(state *fsm.State, session access.Session) (fsm.Login, fsm
 		return l, m, denyLogin("invalid role %q", session.Role)
 	case state.BindsIdentities() && !l.Identity.Valid():
 		return l, m, denyLogin("invalid ID token: its subject (claim sub) must have 1 to %d bytes", fsm.MaxIdentityText)
-	case m.User == nil && (l.Name == "*" || strings.ContainsFunc(l.Name, unicode.IsControl)):
-		return l, m, denyLogin("invalid user name %q: it must not be * or contain control characters", l.Name)
+	case m.User == nil && isConfusable(l.Name):
+		return l, m, denyLogin("invalid user name %q: it must not be *, begin with @, begin or end with a space, or "+
+			"contain invisible characters", l.Name)
 	}
 	return l, m, nil
+}
+
+// isConfusable reports whether a name could pass for another user, a group or the wildcard. Unlike checkName, it
+// allows commas and a leading dash, which the IDs of providers can have.
+func isConfusable(name string) bool {
+	return name == "*" || strings.HasPrefix(name, "@") || name != strings.TrimSpace(name) ||
+		strings.ContainsFunc(name, func(r rune) bool { return !unicode.IsGraphic(r) })
 }
 
 func denyLogin(format string, args ...any) error {
