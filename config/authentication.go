@@ -52,8 +52,9 @@ func (r *reader) authentication(env Env) auth.Settings {
 	s.OnlyGCM = s.NoDigest && method >= auth.GCM1
 	if path := r.str("", keyUsersFile); path != "" {
 		var err error
-		s.Users, err = auth.OpenSecrets(path)
-		r.fail(err)
+		if s.Users, err = auth.OpenSecrets(path); err != nil {
+			r.fail(fmt.Errorf("%s: %w", keyUsersFile, err))
+		}
 	}
 	secret := r.authSecret(env)
 	if secret == "" {

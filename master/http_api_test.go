@@ -299,6 +299,6 @@ func TestAPISubmissionsAreLimited(t *testing.T) {
 	for range 2 {
 		ana.expect("POST /v1/drivers", apiSubmission("first"), 201, "driver-", "Idempotency-Key", "first")
 	}
-	ana.expect("POST /v1/drivers", apiSubmission("second"), 400, config.KeyMaxPendingPerUser)
+	ana.expect("POST /v1/drivers", apiSubmission("second"), 409, config.KeyMaxPendingPerUser)
 	as("bob").expect("POST /v1/drivers", apiSubmission("first"), 201, "driver-")
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/driverspec"
 	"github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/master/internal/admission"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/security/access"
 	"google.golang.org/grpc/codes"
@@ -27,6 +28,8 @@ func (a *Server) SubmitDriver(ctx context.Context, r *clusterpb.SubmitDriverRequ
 	switch {
 	case errors.Is(err, driverspec.ErrUnavailable):
 		return nil, status.Error(codes.Unavailable, err.Error())
+	case admission.IsBacklogFull(err):
+		return nil, status.Error(codes.FailedPrecondition, err.Error())
 	case err != nil:
 		return nil, status.Error(codes.InvalidArgument, driverspec.Explain(err))
 	}

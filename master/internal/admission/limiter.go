@@ -123,16 +123,16 @@ func (l *Limiter) explain(err error, d fsm.Demand) error {
 	const advice = "wait until some have started, kill some, or ask an administrator to raise"
 	switch refusal.Message {
 	case fsm.RefusalPendingPerUser:
-		return reject(fmt.Errorf("too many pending submissions: user %q has reached the limit of %s pending drivers "+
-			"and applications; %s %s", d.User, units.Count(l.limits.PendingPerUser), advice,
+		return backlogFull(fmt.Errorf("too many pending submissions: user %q has reached the limit of %s pending "+
+			"drivers and applications; %s %s", d.User, units.Count(l.limits.PendingPerUser), advice,
 			config.KeyMaxPendingPerUser))
 	case fsm.RefusalPendingBytesPerUser:
-		return reject(fmt.Errorf("too many pending submissions: the pending drivers and applications of user %q "+
+		return backlogFull(fmt.Errorf("too many pending submissions: the pending drivers and applications of user %q "+
 			"would exceed %s; %s %s", d.User, units.Bytes(l.limits.PendingBytesPerUser), advice,
 			config.KeyMaxPendingSizePerUser))
 	case fsm.RefusalPendingBytes:
-		return reject(fmt.Errorf("too many pending submissions: the pending drivers and applications of all users "+
-			"would exceed %s; %s %s", units.Bytes(l.limits.PendingBytes), advice, config.KeyMaxPendingSize))
+		return backlogFull(fmt.Errorf("too many pending submissions: the pending drivers and applications of all "+
+			"users would exceed %s; %s %s", units.Bytes(l.limits.PendingBytes), advice, config.KeyMaxPendingSize))
 	case fsm.RefusalServersPerUser:
 		has := "reached the limit"
 		if names := l.state().ServersBeside(d.Server); len(names) >= l.limits.ServersPerUser {
@@ -144,3 +144,13 @@ func (l *Limiter) explain(err error, d fsm.Demand) error {
 	}
 	return err
 }
+
+// backlogError is the refusal of a valid submission that a limit on pending work does not admit now.
+type backlogError struct{ error }
+
+func (e backlogError) Unwrap() error { return e.error }
+
+func backlogFull(err error) error { return backlogError{reject(err)} }
+
+// IsBacklogFull reports whether a submission was rejected by a limit on pending work.
+func IsBacklogFull(err error) bool { return errors.As(err, new(backlogError)) }

@@ -50,8 +50,9 @@ func checkSize(limits config.SubmissionLimits, c fsm.Submission) error {
 		return fmt.Errorf("submission too large: %s has %s bytes, and the limit for one value is %s; %s %s",
 			largest.name, units.Count(largest.size), units.Bytes(limits.ValueBytes), advice, config.KeyMaxValueSize)
 	case limits.Bytes > 0 && int64(total) > limits.Bytes:
-		return fmt.Errorf("submission too large: its arguments, properties and environment have %s bytes, and the "+
-			"limit is %s; %s %s", units.Count(total), units.Bytes(limits.Bytes), advice, config.KeyMaxSubmissionSize)
+		return fmt.Errorf("submission too large: its arguments, properties and environment have %s bytes as "+
+			"stored, and the limit is %s; %s %s", units.Count(total), units.Bytes(limits.Bytes), advice,
+			config.KeyMaxSubmissionSize)
 	}
 	return nil
 }
