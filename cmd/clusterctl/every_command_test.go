@@ -77,6 +77,9 @@ func notFoundCode(command string) int {
 	if command == "run attach" {
 		return exit.JobError // lower codes count failed tasks
 	}
+	if command == "events" || command == "audit" {
+		return exit.OK // with a warning, since the object may have expired or may appear later
+	}
 	return exit.NotFound
 }
 

@@ -186,7 +186,6 @@ func TestVariables(t *testing.T) {
 }
 
 func TestIncludedURLUsesTheConnectionSettingsOfPip(t *testing.T) {
-	t.Parallel()
 	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprintln(w, "${REACHED}") // ends the build before an installer starts
 	}))
