@@ -31,7 +31,9 @@ func TestReleasedDataOpens(t *testing.T) {
 }
 
 func testDataOpens(t *testing.T, old, current version) {
-	f := newFixture(t, old, cluster.Config{Workers: 3, Secure: old.secure, MasterArgs: frequentSnapshots})
+	// A revocation covers all workers with the same hostname, so the revoked one has its own.
+	f := newFixture(t, old, cluster.Config{Workers: 3, Secure: old.secure, MasterArgs: frequentSnapshots,
+		WorkerHosts: []string{"127.0.0.1", "127.0.0.1", "localhost"}})
 	kept, lost, revoked := f.Workers[0], f.Workers[1], f.Workers[2]
 	f.startMasters(0)
 	lostLog := f.loseWorkerWithLog(old, lost)
@@ -62,7 +64,8 @@ func testDataOpens(t *testing.T, old, current version) {
 	f.check(current, s)
 	if old.secure {
 		f.expect(current, "clusterctl logs "+lostLog, "^output of lost$")
-		f.expect(current, "clusterctl certs list -o json", `(?s)"revoked".*"worker `+revoked.ID)
+		// Releases before 496b9635 store the name as it was typed.
+		f.expect(current, "clusterctl certs list -o json", `(?s)"revoked".*"worker (localhost|`+revoked.ID+`)`)
 	}
 	f.must(process.Send("exit 0"))
 	f.waitDriver(running, "FINISHED")
