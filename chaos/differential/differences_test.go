@@ -7,7 +7,8 @@ package differential
 // "INSTALLATION/OBSERVATION: STOCK => FIRESTEEL".
 var differences = map[string]string{
 	"Submitter's environment": `^flags and spark-submit/(RPC|submit by REST): (java|env (JAVA_HOME|HADOOP_CONF_DIR|` +
-		`SPARK_CONF_DIR|SPARK_LOCAL_DIRS)|option (-cp|-Dfrom.file|-Dspark.master.rest.enabled)): `,
+		`SPARK_CONF_DIR|SPARK_LOCAL_DIRS)|option (-cp|-Dfrom.file|-Dspark.master.rest.enabled)): |` +
+		`: option -Dspark\.firesteel\.droppedEnv: none => `,
 	"Daemon options":   `: env SPARK_(DAEMON_JAVA|MASTER|WORKER)_OPTS: .* => none$`,
 	"Script variables": `: env SPARK_(SCALA_VERSION|BEELINE_OPTS): .* => none$`,
 	"Process identity": `: (env FIRESTEEL_\w+|option -Dspark\.executorEnv\.FIRESTEEL_\S+): none => `,

@@ -73,14 +73,9 @@ func ReadConfFile(path string) ([]byte, error) {
 }
 
 // Missing reports whether a file of a conf directory does not exist. As in Spark, that includes a broken
-// symbolic link and a directory in its place, for which it logs a warning.
+// symbolic link, for which it logs a warning.
 func Missing(path string) bool {
-	info, err := os.Stat(path)
-	if err == nil && info.IsDir() { // Docker creates one for the bind mount of a missing file
-		WarnOnce("directory in place of a Spark configuration file, ignored", "path", path)
-		return true
-	}
-	if !errors.Is(err, fs.ErrNotExist) {
+	if _, err := os.Stat(path); !errors.Is(err, fs.ErrNotExist) {
 		return false
 	}
 	if link, target := brokenLink(path); link != "" {
@@ -90,8 +85,8 @@ func Missing(path string) bool {
 	return true
 }
 
-// CheckDefects returns an error for what [Missing] only warns of: a broken symbolic link or a directory. It is
-// for the files that Spark does not skip: those of OwnDirVariable and of --properties-file.
+// CheckDefects returns an error for a directory, and for a broken symbolic link, of which [Missing] only
+// warns. It is for the files that Spark does not skip: those of OwnDirVariable and of --properties-file.
 func CheckDefects(path string) error {
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
 		return fmt.Errorf("cannot read the Spark configuration: %s is a directory; if it is a bind mount, check "+
