@@ -128,14 +128,14 @@ func TestDefectsOfFurtherHomes(t *testing.T) {
 		}
 	}
 	before, daemon := Env{"PATH": os.Getenv("PATH")}, Env{"SITE": "eu"}
-	for home, starts := range map[string]bool{exits: true, mounted: true, private: false} {
+	for home, starts := range map[string]bool{exits: true, mounted: false, private: false} {
 		setups, err := LoadHomeSetups(t.Context(), before, daemon, []string{first, home})
 		if starts != (err == nil) || starts && setups[home].Env["SITE"] != "eu" {
 			t.Errorf("%s: got %v, %v", home, setups[home].Env, err)
 		}
 	}
-	if _, err := loadDaemon(Env{"SPARK_HOME": mounted}, "", "SPARK_MASTER_OPTS"); err != nil {
-		t.Errorf("directories in place of the files: %v", err)
+	if _, err := loadDaemon(Env{"SPARK_HOME": mounted}, "", "SPARK_MASTER_OPTS"); err == nil {
+		t.Error("directories in place of the files are accepted")
 	}
 }
 
