@@ -79,7 +79,7 @@ func (e *explainer) workersFor(n *fsm.Shape) Wait {
 }
 
 // retriesStart returns the reason of a request that is pending only because its last start failed, and ""
-// for any other. The cause of the failure is left out, since not every viewer may read it.
+// for any other. It quotes nothing from the record, which may be private or the cause of a Fault.
 func (e *explainer) retriesStart(r *request) string {
 	var failed []fsm.FailedStart
 	if r.driver != nil {
@@ -93,7 +93,7 @@ func (e *explainer) retriesStart(r *request) string {
 	for w := range e.state.Workers() {
 		if free := unreservedRoom(w); w.State == fsm.WorkerAlive && suits(w, &r.Shape) &&
 			free.holds(&r.Shape, r.Cores) && (e.exclude == nil || !e.exclude(w.ID)) {
-			return "retrying after a failed start on worker " + failed[len(failed)-1].WorkerID
+			return "retrying after a failed start"
 		}
 	}
 	return ""

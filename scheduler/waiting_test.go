@@ -98,7 +98,7 @@ func TestFailedStartIsNoLackOfCapacity(t *testing.T) {
 	id := c.driver(smallDriver())
 	c.pass()
 	c.apply(&fsm.DriverStateChanged{ID: id, State: fsm.DriverError, WorkerFault: true, MaxRetries: 10}, nil)
-	if x := c.explain(id); x.Reason != "retrying after a failed start on worker w1" {
+	if x := c.explain(id); x.Reason != "retrying after a failed start" {
 		t.Errorf("explained: %+v", x.Wait)
 	}
 }
