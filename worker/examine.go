@@ -3,6 +3,7 @@ package worker
 import (
 	"github.com/firesteel/firesteel/internal/machine"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"github.com/firesteel/firesteel/worker/cleanup"
 	"github.com/firesteel/firesteel/worker/launch"
 )
 
@@ -29,7 +30,7 @@ func (w commands) ExamineMachine(r *clusterpb.ExamineMachine) {
 
 // machine says what to examine here.
 func (w *Worker) machine() *machine.Config {
-	c := &machine.Config{Env: w.cfg.Env, ClassData: w.classData.Status,
+	c := &machine.Config{Env: w.cfg.Env, ClassData: w.classData.Status, SavedTables: w.savedTables,
 		Dirs: []machine.Dir{{Purpose: "work directory", Path: w.cfg.Spark.WorkDir}},
 	}
 	for _, dir := range w.cfg.Spark.LocalDirs {
@@ -42,4 +43,15 @@ func (w *Worker) machine() *machine.Config {
 		c.Homes = append(c.Homes, &clusterpb.InstalledSpark{Version: home.Version, Scala: home.Scala, Dir: home.Dir})
 	}
 	return c
+}
+
+func (w *Worker) savedTables() []string {
+	if w.records == nil { // nothing is cleaned up
+		return nil
+	}
+	tables, err := cleanup.Tables(w.records)
+	if err != nil {
+		w.log.Warn("saved tables not listed", "error", err)
+	}
+	return tables
 }

@@ -88,7 +88,7 @@ func Machines(all []*Machine, targets []Target) []Finding {
 		return out
 	}
 	checks := []check{{"release", release}, {"clocks", clocks}, {"disk", disks}, {"java", java}, {"python", python},
-		{"spark", sparkHomes}, {"classes", classData}, {"limits", limits},
+		{"spark", sparkHomes}, {"classes", classData}, {"limits", limits}, {"tables", savedTables},
 		{"network", func(all []*Machine) (string, []Finding) { return network(all, targets) }}}
 	for _, c := range checks {
 		summary, found := c.look(there)

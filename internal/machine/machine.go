@@ -4,6 +4,7 @@ import (
 	"context"
 	"os"
 	"runtime"
+	"strings"
 	"sync"
 	"time"
 
@@ -23,12 +24,17 @@ type Config struct {
 	NeedsPython bool
 	// ServesConnect is set on a master with a Spark Connect gateway.
 	ServesConnect bool
+	// SavedTables returns the warehouses and metastores in a worker's work directory; nil on masters.
+	SavedTables func() []string
 	// ClassData returns the state of a worker's class data archives; nil on masters.
 	ClassData func() []*clusterpb.ClassDataArchive
 }
 
 // Dir is a directory in use, and what for.
 type Dir struct{ Purpose, Path string }
+
+// maxSavedTables is the number of warehouses and metastores that a report names.
+const maxSavedTables = 20
 
 // Timeout bounds everything that is examined together.
 const Timeout = 10 * time.Second
@@ -60,6 +66,13 @@ func (c *Config) resources(out *clusterpb.MachineReport) {
 	out.Homes, out.Cores = c.Homes, int32(runtime.NumCPU())
 	if c.ClassData != nil {
 		out.ClassData = c.ClassData()
+	}
+	if c.SavedTables != nil {
+		all := c.SavedTables()
+		out.SavedTablesCount = int32(len(all))
+		for _, dir := range all[:min(len(all), maxSavedTables)] {
+			out.SavedTables = append(out.SavedTables, strings.ToValidUTF8(dir, "?")) // an application has named it
+		}
 	}
 	for _, d := range c.Dirs {
 		out.Disks = append(out.Disks, examineDisk(d))

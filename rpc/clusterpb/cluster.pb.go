@@ -5156,8 +5156,11 @@ type MachineReport struct {
 	ServesConnect bool `protobuf:"varint,30,opt,name=serves_connect,json=servesConnect,proto3" json:"serves_connect,omitempty"`
 	// The packages that Python UDFs of Spark Connect clients need, and that the worker's Python lacks.
 	MissingPythonPackages []string `protobuf:"bytes,31,rep,name=missing_python_packages,json=missingPythonPackages,proto3" json:"missing_python_packages,omitempty"`
-	unknownFields         protoimpl.UnknownFields
-	sizeCache             protoimpl.SizeCache
+	// Warehouses and metastores that completed drivers have left in the work directory: the oldest, and their number.
+	SavedTables      []string `protobuf:"bytes,32,rep,name=saved_tables,json=savedTables,proto3" json:"saved_tables,omitempty"`
+	SavedTablesCount int32    `protobuf:"varint,33,opt,name=saved_tables_count,json=savedTablesCount,proto3" json:"saved_tables_count,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *MachineReport) Reset() {
@@ -5321,6 +5324,20 @@ func (x *MachineReport) GetMissingPythonPackages() []string {
 		return x.MissingPythonPackages
 	}
 	return nil
+}
+
+func (x *MachineReport) GetSavedTables() []string {
+	if x != nil {
+		return x.SavedTables
+	}
+	return nil
+}
+
+func (x *MachineReport) GetSavedTablesCount() int32 {
+	if x != nil {
+		return x.SavedTablesCount
+	}
+	return 0
 }
 
 // ClassDataArchive is the state of a worker's class data sharing archive for one Spark home, JDK and heap layout.
@@ -6062,7 +6079,7 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\x0eExamineMachine\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04dial\x18\x02 \x03(\tR\x04dial\x12\x1b\n" +
-	"\tdial_only\x18\x03 \x01(\bR\bdialOnly\"\xf1\x05\n" +
+	"\tdial_only\x18\x03 \x01(\bR\bdialOnly\"\xc2\x06\n" +
 	"\rMachineReport\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x1a\n" +
 	"\bhostname\x18\x02 \x01(\tR\bhostname\x12\x19\n" +
@@ -6085,7 +6102,9 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\n" +
 	"class_data\x18\x11 \x03(\v2&.firesteel.cluster.v1.ClassDataArchiveR\tclassData\x12%\n" +
 	"\x0eserves_connect\x18\x1e \x01(\bR\rservesConnect\x126\n" +
-	"\x17missing_python_packages\x18\x1f \x03(\tR\x15missingPythonPackages\"\xbf\x01\n" +
+	"\x17missing_python_packages\x18\x1f \x03(\tR\x15missingPythonPackages\x12!\n" +
+	"\fsaved_tables\x18  \x03(\tR\vsavedTables\x12,\n" +
+	"\x12saved_tables_count\x18! \x01(\x05R\x10savedTablesCount\"\xbf\x01\n" +
 	"\x10ClassDataArchive\x12#\n" +
 	"\rspark_version\x18\x01 \x01(\tR\fsparkVersion\x12!\n" +
 	"\fjava_version\x18\x02 \x01(\tR\vjavaVersion\x12\x1d\n" +

@@ -20,6 +20,8 @@ import (
 //     files are not deleted by name: a program may have written its results to any file;
 //   - whole directories in which nothing has changed for spark.worker.cleanup.appDataTtl;
 //   - the same earlier if the disk is nearly full, see freeDiskSpace.
+//
+// It never deletes [Tables].
 type Cleaner struct {
 	Records  *workdir.Records
 	Settings config.Cleanup
@@ -133,6 +135,9 @@ func (c *Cleaner) removeOld(ctx context.Context, unused []workdir.Entry, before 
 		if ctx.Err() != nil {
 			break
 		}
+		if tables, others, _ := splitTables(e); len(tables) > 0 && len(others) == 0 {
+			continue // it was cleaned before
+		}
 		fresh, err := changedSince(e.Dir, before)
 		if err == nil && !fresh {
 			c.Log.Info("removing old directory", "dir", e.Dir, "released", e.Released)
@@ -143,8 +148,16 @@ func (c *Cleaner) removeOld(ctx context.Context, unused []workdir.Entry, before 
 	return errors.Join(errs...)
 }
 
-// remove deletes a directory.
+// remove deletes a directory, except for its tables.
 func (c *Cleaner) remove(e workdir.Entry) error {
+	tables, others, err := splitTables(e)
+	if err != nil {
+		return err
+	}
+	if len(tables) > 0 {
+		c.Log.Warn("saved tables retained in the work directory", "dirs", tables)
+		return c.strip(e, others)
+	}
 	return c.counted([]string{e.Dir}, func() error { return c.Records.Remove(e) })
 }
 

@@ -76,6 +76,10 @@ func (c *Cleaner) reliefSteps(ended []workdir.Entry, now, before time.Time) []re
 			continue
 		}
 		all, ofData := allocated(e.Dir), int64(0)
+		tables, _, _ := splitTables(e)
+		for _, p := range tables {
+			all -= allocated(p)
+		}
 		if paths, err := allButLogs(e); err == nil {
 			for _, p := range paths {
 				ofData += allocated(p)
@@ -102,7 +106,7 @@ func (c *Cleaner) removeAllButLogs(e workdir.Entry) error {
 }
 
 // allButLogs returns the files and directories at the top of an executor's or driver's directory,
-// except logs.
+// except logs and tables.
 func allButLogs(e workdir.Entry) ([]string, error) {
 	dirs := []string{e.Dir}
 	if e.Kind == workdir.Application {
@@ -124,8 +128,9 @@ func allButLogs(e workdir.Entry) ([]string, error) {
 			return nil, err
 		}
 		for _, f := range files {
-			if !logs.IsLog(f) {
-				paths = append(paths, filepath.Join(dir, f.Name()))
+			path := filepath.Join(dir, f.Name())
+			if !logs.IsLog(f) && !(e.Kind == workdir.Driver && holdsTables(path, f)) {
+				paths = append(paths, path)
 			}
 		}
 	}

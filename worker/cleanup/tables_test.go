@@ -1,0 +1,46 @@
+package cleanup
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/firesteel/firesteel/worker/workdir"
+)
+
+func TestTablesAreNeverDeleted(t *testing.T) {
+	t.Parallel()
+	for name, cause := range map[string]func(*cleaning){
+		"age":       func(*cleaning) { pass(9 * 24 * time.Hour) },
+		"full disk": func(c *cleaning) { c.fill(93); pass(time.Hour) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				c := newCleaning(t, nil)
+				c.make(workdir.Driver, "driver-1", "spark-warehouse/t/part-0", "metastore_db/seg0/c10.dat",
+					"catalog/service.properties", "env/bin/python", "stderr")
+				c.make(workdir.Driver, "driver-2", "spark-warehouse/dropped", "data", "stderr")
+				if err := os.Remove(filepath.Join(c.Dir, "driver-2/spark-warehouse/dropped")); err != nil {
+					t.Fatal(err)
+				}
+				touchAll(t, filepath.Join(c.Dir, "driver-2"), time.Now())
+				c.setRunning("driver-1", false)
+				c.setRunning("driver-2", false)
+				c.start()
+				cause(c)
+				c.has("afterwards", map[string]bool{"driver-1/spark-warehouse/t/part-0": true,
+					"driver-1/metastore_db/seg0/c10.dat": true, "driver-1/catalog/service.properties": true,
+					"driver-1/env": false, "driver-1/stderr": false, "driver-2": false})
+				dir := filepath.Join(c.Dir, "driver-1")
+				want := []string{dir + "/catalog", dir + "/metastore_db", dir + "/spark-warehouse"}
+				if got, err := Tables(c.Records); err != nil || !slices.Equal(got, want) {
+					t.Errorf("listed %q, %v", got, err)
+				}
+			})
+		})
+	}
+}
