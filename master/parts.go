@@ -121,7 +121,7 @@ func (m *Master) serveSpark(p *ports) component {
 	m.env = rpcenv.New(rpcenv.Config{
 		Address: wire.Address{Host: m.cfg.Spark.Host, Port: m.sparkPort}, Memory: m.memory, Logger: m.log,
 		Endpoints: map[string]rpcenv.Endpoint{"Master": m.endpoint}, Auth: auth.New(m.cfg.Spark.Auth),
-		Refused: func() { m.metrics.Refused("spark") },
+		Refused: func() { m.metrics.Refused("spark") }, Bulk: sparkrpc.BulkMessages(),
 	})
 	m.env.Serve(p.spark)
 	m.prober = &workers.Prober{Log: m.log,

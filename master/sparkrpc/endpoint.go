@@ -102,7 +102,7 @@ func (e *Endpoint) Receive(p *rpcenv.Peer, msg messages.Message) {
 		return
 	}
 	e.deps.Peers.Add(p)
-	switch msg := msg.(type) { // those that need no context of the connection, of which one costs a goroutine
+	switch msg := msg.(type) { // those that need no context of the connection
 	case *messages.RegisterApplication:
 		e.log(msg, p, e.registerApplication(p, msg))
 		return
@@ -249,10 +249,7 @@ func contextOf(parent context.Context, p *rpcenv.Peer) context.Context {
 		return ctx
 	}
 	ctx, cancel := context.WithCancel(parent)
-	go func() {
-		<-p.Done()
-		cancel()
-	}()
+	p.AfterDone(cancel)
 	p.Note = ctx
 	return ctx
 }

@@ -18,6 +18,18 @@ import (
 var errSparkWorkerWithUsers = errors.New("stock Spark Workers do not support the per-user secrets of this cluster: " +
 	"start clusterd worker instead")
 
+// BulkMessages returns the classes of the messages that all stock Spark Workers may send at once, for
+// example after a failover, and of those that all drivers are sent when many workers fail.
+func BulkMessages() (classes []string) {
+	for _, m := range []messages.Message{
+		&messages.RegisterWorker{}, &messages.WorkerLatestState{}, &messages.WorkerSchedulerStateResponse{},
+		&messages.Heartbeat{}, &messages.ExecutorStateChanged{}, &messages.ExecutorUpdated{}, &messages.WorkerRemoved{},
+	} {
+		classes = append(classes, m.ClassName())
+	}
+	return classes
+}
+
 // registerWorker takes RegisterWorker. Spark's own Worker registers with every master that it
 // knows; the leader answers.
 func (e *Endpoint) registerWorker(ctx context.Context, p *rpcenv.Peer, msg *messages.RegisterWorker) error {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/convert"
+	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/firesteel/firesteel/internal/util/mailbox"
 	"github.com/firesteel/firesteel/internal/util/tasks"
 	"github.com/firesteel/firesteel/internal/view"
@@ -42,28 +43,30 @@ type goWorkerConn struct {
 var _ dispatch.Conn = (*goWorkerConn)(nil)
 
 func newGoWorkerConn(ctx context.Context, term uint64, log *slog.Logger, stream sessionStream) *goWorkerConn {
-	c := &goWorkerConn{term: term, box: mailbox.New[*clusterpb.MasterMessage](), end: make(chan struct{})}
-	go func() {
-		for {
-			msgs, ok := c.box.Take(ctx, c.end)
-			if !ok {
+	c := &goWorkerConn{term: term, end: make(chan struct{})}
+	c.box = mailbox.NewServed(func(msgs []*clusterpb.MasterMessage) {
+		if ctx.Err() != nil || delay.Closed(c.end) {
+			return
+		}
+		for _, msg := range msgs {
+			if err := sendOrSkip(log, stream, msg); err != nil {
+				log.Debug("worker session ended while sending", "error", err)
+				c.Close()
 				return
 			}
-			for _, msg := range msgs {
-				var err error
-				func() { // a message that cannot be encoded is left out
-					defer tasks.Recover(log, fmt.Sprintf("%T", msg.GetMessage()))
-					err = stream.Send(msg)
-				}()
-				if err != nil {
-					log.Debug("worker session ended while sending", "error", err)
-					c.Close()
-					return
-				}
-			}
+		}
+	})
+	return c
+}
+
+// sendOrSkip sends a message, or skips it if its encoding panics.
+func sendOrSkip(log *slog.Logger, stream sessionStream, msg *clusterpb.MasterMessage) error {
+	defer func() {
+		if p := recover(); p != nil {
+			tasks.Report(log, fmt.Sprintf("%T", msg.GetMessage()), p)
 		}
 	}()
-	return c
+	return stream.Send(msg)
 }
 
 func (c *goWorkerConn) send(m *clusterpb.MasterMessage) {

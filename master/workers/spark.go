@@ -2,20 +2,14 @@ package workers
 
 import (
 	"context"
-	"log/slog"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/driverspec"
-	"github.com/firesteel/firesteel/internal/util/mailbox"
-	"github.com/firesteel/firesteel/internal/util/tasks"
+	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/firesteel/firesteel/master/dispatch"
 	"github.com/firesteel/firesteel/master/peers"
-	"github.com/firesteel/firesteel/spark/auth"
-	"github.com/firesteel/firesteel/spark/javaser"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/spark/releases"
 	"github.com/firesteel/firesteel/spark/rpcenv"
@@ -63,6 +57,28 @@ func (m *Manager) announce(w *fsm.Worker, takeover bool) {
 	})
 }
 
+const (
+	// A new leader tells unpacedWorkers stock Spark Workers of itself at once, and then one every
+	// announceInterval.
+	unpacedWorkers   = 100
+	announceInterval = 2 * time.Millisecond
+)
+
+// announceTakeover tells the stock Spark Workers of a new leader. Most register again by themselves
+// before their turn, unless the previous leader is still running or its host is unreachable.
+func (m *Manager) announceTakeover(s *fsm.State) {
+	announced := 0
+	for w := range s.Workers() {
+		if w.Kind != fsm.WorkerJVM || w.State == fsm.WorkerDead || m.deps.Monitor.HasSession(w.ID) {
+			continue
+		}
+		m.announce(w, true)
+		if announced++; announced >= unpacedWorkers && !delay.For(m.ctx, announceInterval) {
+			return
+		}
+	}
+}
+
 // dialTimeout bounds how long a connection to a worker takes.
 const dialTimeout = 3 * time.Second
 
@@ -82,17 +98,8 @@ func (m *Manager) connect(ctx context.Context, w *fsm.Worker) (*rpcenv.Peer, err
 	if err != nil {
 		return nil, err
 	}
-	started := m.deps.Tasks.Go(func() {
-		select {
-		case <-m.ctx.Done():
-			p.Close()
-		case <-p.Done():
-		}
-	})
-	if !started {
-		p.Close()
-		return nil, context.Cause(m.ctx)
-	}
+	forget := context.AfterFunc(m.ctx, p.Close)
+	p.AfterDone(func() { forget() })
 	return p, nil
 }
 
@@ -196,121 +203,3 @@ func (m *Manager) HeardOfExecutor(appID string, id int) {
 		}
 	}
 }
-
-// sparkWorkerConn is a connection to one of Spark's own workers.
-type sparkWorkerConn struct {
-	url  string // of this master
-	log  *slog.Logger
-	peer *rpcenv.Peer
-	box  *mailbox.Box[messages.Message]
-	end  chan struct{}
-	stop func()
-
-	nameAfterDriver bool              // see nameAfterDriver
-	route           map[string]string // see routeOf
-	releases        []string          // labels of the worker's release
-}
-
-var _ dispatch.Conn = (*sparkWorkerConn)(nil)
-
-// newSparkWorkerConn starts the one goroutine of a worker. If the peer's connection ends while it is in
-// use, that calls broken after the last message from the worker has been handled.
-func newSparkWorkerConn(
-	ctx context.Context, log *slog.Logger, p *rpcenv.Peer, url string, broken func(),
-) *sparkWorkerConn {
-	ctx, cancel := context.WithCancel(ctx)
-	c := &sparkWorkerConn{url: url, log: log, peer: p, box: mailbox.New[messages.Message](), stop: cancel,
-		end: make(chan struct{})}
-	go func() {
-		defer cancel()
-		c.sendAll(ctx)
-		select {
-		case <-p.Served():
-			broken()
-		case <-ctx.Done():
-		}
-	}()
-	return c
-}
-
-// sendAll sends messages until ctx or the connection ends.
-func (c *sparkWorkerConn) sendAll(ctx context.Context) {
-	defer close(c.end)
-	for {
-		msgs, ok := c.box.Take(ctx, c.peer.Done())
-		if !ok {
-			return
-		}
-		for _, msg := range msgs {
-			err := tasks.Catch(c.log, msg.ClassName(), func() error { return c.peer.Send(peers.Worker, msg) })
-			if err != nil {
-				c.log.Warn("message not sent to Spark worker", "message", msg.ClassName(), "error", err)
-			}
-		}
-	}
-}
-
-// LaunchExecutor implements dispatch.Conn.
-func (c *sparkWorkerConn) LaunchExecutor(a *fsm.App, e *fsm.Executor) {
-	d, err := messages.DecodeApplicationDescription(a.Description, javaser.DefaultLimits())
-	if err != nil {
-		c.log.Error("stored application description cannot be read", "app", a.ID, "error", err)
-		return
-	}
-	c.box.Put(&messages.LaunchExecutor{
-		MasterURL: c.url, AppID: e.AppID, ExecID: e.ID, RPID: e.Profile, App: d, Cores: e.Cores, MemoryMB: e.MemoryMB,
-		Resources: e.Resources,
-	})
-}
-
-// OmitsFinished implements dispatch.Conn. WorkerLatestState and WorkerSchedulerStateResponse list
-// only what runs.
-func (c *sparkWorkerConn) OmitsFinished() bool { return true }
-
-// KillExecutor implements dispatch.Conn.
-func (c *sparkWorkerConn) KillExecutor(k fsm.ExecutorKey) {
-	c.box.Put(&messages.KillExecutor{MasterURL: c.url, AppID: k.AppID, ExecID: k.ID})
-}
-
-// LaunchDriver implements dispatch.Conn.
-func (c *sparkWorkerConn) LaunchDriver(d *fsm.Driver) {
-	desc, err := messages.DecodeDriverDescription(d.Description, javaser.DefaultLimits())
-	if err != nil {
-		c.log.Error("stored driver description cannot be read", "driver", d.ID, "error", err)
-		return
-	}
-	label := d.Build
-	if label == releases.AnySpark && len(c.releases) > 0 {
-		label = c.releases[0]
-	}
-	// Spark's Worker gives a driver no module options. The first of them makes a JVM without
-	// modules ignore the others.
-	desc.Command.JavaOpts = slices.Concat(releases.ModuleOptions(label), desc.Command.JavaOpts,
-		[]string{releases.DriverRunOption(d.RunID)})
-	command := driverspec.CommandOf(&desc.Command)
-	if command.Get("spark.authenticate") == "true" {
-		// Spark's Worker takes the option off the command line (SPARK-25078).
-		const variable = "JAVA_TOOL_OPTIONS"
-		command.SetEnv(variable, strings.TrimSpace(command.Environment[variable]+" "+auth.SecretPlaceholder))
-	}
-	if c.nameAfterDriver {
-		nameAfterDriver(desc, d.ID)
-	}
-	command.RouteMasters(c.route)
-	desc.Tree = nil // encoded from the fields
-	c.box.Put(&messages.LaunchDriver{DriverID: d.RunID, Driver: desc, Resources: d.Resources})
-}
-
-// KillDriver implements dispatch.Conn.
-func (c *sparkWorkerConn) KillDriver(runID string) { c.box.Put(&messages.KillDriver{DriverID: runID}) }
-
-// ApplicationFinished implements dispatch.Conn.
-func (c *sparkWorkerConn) ApplicationFinished(appID string) {
-	c.box.Put(&messages.ApplicationFinished{AppID: appID})
-}
-
-// Close implements dispatch.Conn.
-func (c *sparkWorkerConn) Close() { c.stop() }
-
-// Done implements dispatch.Conn.
-func (c *sparkWorkerConn) Done() <-chan struct{} { return c.end }

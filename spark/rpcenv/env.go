@@ -36,7 +36,10 @@ type Config struct {
 	// releases.ProbeClass in its release, which it returns when asked. 0: every question is
 	// answered as if the number were right.
 	ProbeSUID int64
-	Logger    *slog.Logger
+	// Bulk lists the classes of messages that thousands of peers may send or be sent at once. Each class
+	// is decoded and encoded in its own limits.Lane.
+	Bulk   []string
+	Logger *slog.Logger
 }
 
 // defaultMaxFrame is the largest message that could be decoded, with room for its envelope.
@@ -53,6 +56,7 @@ type Env struct {
 	server    *wire.Server
 	questions questions
 	onRefused func()
+	lanes     map[string]*limits.Lane // by class; see Config.Bulk
 }
 
 // New returns an environment. Serve accepts connections; Dial works without it.
@@ -61,7 +65,10 @@ func New(cfg Config) *Env {
 		cfg.Logger = slog.Default()
 	}
 	e := &Env{address: cfg.Address, endpoints: cfg.Endpoints, probe: cfg.ProbeSUID, log: cfg.Logger,
-		onRefused: cfg.Refused}
+		onRefused: cfg.Refused, lanes: map[string]*limits.Lane{}}
+	for _, class := range cfg.Bulk {
+		e.lanes[class] = limits.NewLane()
+	}
 	e.wire = wire.Config{Handler: handler{e}, MaxFrame: cmp.Or(cfg.MaxFrame, defaultMaxFrame), Memory: cfg.Memory,
 		Auth: cfg.Auth, Refused: e.refused}
 	return e
@@ -108,7 +115,9 @@ func (e *Env) Dial(ctx context.Context, addr wire.Address, d Dialect) (*Peer, er
 }
 
 func newPeer(e *Env, c *wire.Conn, d Dialect) *Peer {
-	return &Peer{env: e, conn: c, dialect: d, served: make(chan struct{})}
+	p := &Peer{env: e, conn: c, dialect: d}
+	p.serving, p.served = context.WithCancel(context.Background())
+	return p
 }
 
 // handler implements wire.Handler for an Env.
@@ -187,7 +196,7 @@ func (h handler) Send(c *wire.Conn, env wire.Envelope) {
 
 func (h handler) Closed(c *wire.Conn, err error) {
 	p := c.Value.(*Peer)
-	defer close(p.served)
+	defer p.served()
 	for name, ep := range h.e.endpoints {
 		if w, ok := ep.(Watcher); ok {
 			h.disconnected(w, name, p, err)
@@ -202,6 +211,10 @@ func (h handler) disconnected(w Watcher, endpoint string, p *Peer, err error) {
 
 // decode decodes a message. The first one also determines the peer's dialect.
 func (e *Env) decode(p *Peer, env wire.Envelope) (messages.Message, error) {
+	if lane, ok := e.lanes[string(javaser.PeekClass(env.Payload))]; ok {
+		lane.Enter()
+		defer lane.Leave()
+	}
 	defer limits.Turn(len(env.Payload))()
 	tree, err := javaser.Decode(env.Payload, javaser.DefaultLimits())
 	if err != nil {

@@ -29,8 +29,10 @@ type Peer struct {
 
 	mu      sync.Mutex
 	dialect Dialect
-	served  chan struct{}
 	unnamed bool // see HideAddress
+
+	serving context.Context // ends after the last message
+	served  context.CancelFunc
 
 	// Note is for the endpoint's own use. Only its methods access it, which are called one at a
 	// time.
@@ -76,7 +78,13 @@ func (p *Peer) Done() <-chan struct{} { return p.conn.Done() }
 
 // Served returns a channel that is closed when the connection has ended and its last message has
 // been handled.
-func (p *Peer) Served() <-chan struct{} { return p.served }
+func (p *Peer) Served() <-chan struct{} { return p.serving.Done() }
+
+// AfterDone calls f in its own goroutine when Done is closed, unless stop is called before.
+func (p *Peer) AfterDone(f func()) (stop func() bool) { return p.conn.AfterDone(f) }
+
+// AfterServed calls f in its own goroutine when Served is closed, unless stop is called before.
+func (p *Peer) AfterServed(f func()) (stop func() bool) { return context.AfterFunc(p.serving, f) }
 
 // HideAddress omits our address from everything that is sent to the peer, as processes without a
 // server do. A Spark process takes the end of a connection for the end of the sender that it names,
@@ -87,7 +95,15 @@ func (p *Peer) HideAddress() { p.unnamed = true }
 // Close ends the connection.
 func (p *Peer) Close() { p.conn.Close() }
 
-func (p *Peer) encode(m messages.Message) ([]byte, error) { return Encode(m, p.Dialect()) }
+func (p *Peer) encode(m messages.Message) ([]byte, error) {
+	if m != nil { // otherwise Encode returns the error
+		if lane, ok := p.env.lanes[m.ClassName()]; ok {
+			lane.Enter()
+			defer lane.Leave()
+		}
+	}
+	return Encode(m, p.Dialect())
+}
 
 // Encode returns the object stream of a message in a dialect.
 func Encode(m messages.Message, d Dialect) ([]byte, error) {

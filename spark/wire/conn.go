@@ -80,7 +80,9 @@ type Conn struct {
 
 	peer  atomic.Pointer[Address] // as it announces itself
 	inbox *inbox
-	done  chan struct{}
+	open  context.Context // ends with the connection
+	close context.CancelFunc
+	done  <-chan struct{} // of open
 	once  sync.Once
 	err   error // why it ended; set before done is closed
 
@@ -117,9 +119,11 @@ var keepAlive = net.KeepAliveConfig{Enable: true, Idle: 15 * time.Second, Interv
 func newConn(tcp net.Conn, in *bufio.Reader, cfg Config, dial bool) *Conn {
 	c := &Conn{
 		cfg: cfg, tcp: tcp, in: frameReader{in: in, max: cfg.maxFrame(), tcp: tcp}, dial: dial,
-		inbox: newInbox(queued, cfg.maxFrame()), done: make(chan struct{}),
+		inbox:   newInbox(queued, cfg.maxFrame()),
 		writing: make(chan struct{}, 1), asks: map[int64]chan frame{},
 	}
+	c.open, c.close = context.WithCancel(context.Background())
+	c.done = c.open.Done()
 	c.in.memory = cfg.Memory.Share(tcp.RemoteAddr(), func() { c.end(limits.ErrMemory) })
 	return c
 }
@@ -158,6 +162,9 @@ func (c *Conn) RemoteAddr() net.Addr { return c.tcp.RemoteAddr() }
 // Done returns a channel that is closed when the connection has ended. Err returns the reason then.
 func (c *Conn) Done() <-chan struct{} { return c.done }
 
+// AfterDone calls f in its own goroutine when the connection has ended, unless stop is called before.
+func (c *Conn) AfterDone(f func()) (stop func() bool) { return context.AfterFunc(c.open, f) }
+
 // Err returns why the connection ended, or nil while it is open.
 func (c *Conn) Err() error {
 	select {
@@ -174,7 +181,7 @@ func (c *Conn) Close() { c.end(ErrClosed) }
 func (c *Conn) end(err error) {
 	c.once.Do(func() {
 		c.err = err
-		close(c.done)
+		c.close()
 		c.tcp.Close()
 		c.mu.Lock()
 		defer c.mu.Unlock()

@@ -16,11 +16,21 @@ type Box[T any] struct {
 	items []T
 	wake  chan struct{}
 	taken chan struct{} // for WaitBelow
+
+	serve   func([]T) // see NewServed
+	serving bool      // a goroutine is calling serve
 }
 
 // New returns an empty Box.
 func New[T any]() *Box[T] {
 	return &Box[T]{wake: make(chan struct{}, 1), taken: make(chan struct{}, 1)}
+}
+
+// NewServed returns an empty Box that passes its items to serve, in order and one call at a time. It has
+// a goroutine only while it has items, so thousands of idle peers cost no stacks. Take and Wait must not
+// be called.
+func NewServed[T any](serve func(items []T)) *Box[T] {
+	return &Box[T]{taken: make(chan struct{}, 1), serve: serve}
 }
 
 // WaitBelow waits until the box holds fewer than limit items, or until done is closed. One
@@ -60,10 +70,17 @@ func (b *Box[T]) Len() int {
 func (b *Box[T]) Put(v T) {
 	b.mu.Lock()
 	b.items = append(b.items, v)
+	if b.serve != nil && !b.serving {
+		b.serving = true
+		go b.serveAll()
+	}
 	b.mu.Unlock()
-	select {
-	case b.wake <- struct{}{}:
-	default:
+	signal(b.wake)
+}
+
+func (b *Box[T]) serveAll() {
+	for items := b.takeAll(); len(items) > 0; items = b.takeAll() {
+		b.serve(items)
 	}
 }
 
@@ -71,14 +88,7 @@ func (b *Box[T]) Put(v T) {
 // then keeps its items.
 func (b *Box[T]) Take(ctx context.Context, done <-chan struct{}) (items []T, ok bool) {
 	for ctx.Err() == nil && !delay.Closed(done) {
-		b.mu.Lock()
-		items, b.items = b.items, nil
-		b.mu.Unlock()
-		if len(items) > 0 {
-			select {
-			case b.taken <- struct{}{}:
-			default:
-			}
+		if items = b.takeAll(); len(items) > 0 {
 			return items, true
 		}
 		select {
@@ -88,4 +98,24 @@ func (b *Box[T]) Take(ctx context.Context, done <-chan struct{}) (items []T, ok 
 		}
 	}
 	return nil, false
+}
+
+// takeAll empties the box. If it was empty, the next Put starts a new goroutine for serve.
+func (b *Box[T]) takeAll() (items []T) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	items, b.items = b.items, nil
+	if len(items) == 0 {
+		b.serving = false
+		return nil
+	}
+	signal(b.taken)
+	return items
+}
+
+func signal(c chan<- struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
+	}
 }
