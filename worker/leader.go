@@ -31,6 +31,9 @@ func (w *Worker) followLeader() {
 			return
 		}
 		opened, err := w.runSession(addr)
+		if opened && !w.leaving.Load() && !join.IsRevoked(err) {
+			w.session.AwaitReconnect(w.ctx)
+		}
 		if w.leaving.Load() {
 			return
 		}

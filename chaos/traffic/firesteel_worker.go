@@ -100,6 +100,9 @@ func (w *FiresteelWorker) followLeader(ctx context.Context) {
 			opened = true
 			registered()
 		})
+		if opened {
+			s.AwaitReconnect(ctx)
+		}
 		search.Result(addr, opened, err)
 	}
 }

@@ -38,6 +38,7 @@ func New(d Deps, s Settings) *Monitor {
 	m := &Monitor{
 		deps: d, timeout: s.timeout, flapping: s.flapping, termStart: time.Now(),
 		workers: map[string]*workerHealth{}, probeSlots: make(chan struct{}, maxConcurrentProbes),
+		lossSlots: make(chan struct{}, maxConcurrentLosses),
 	}
 	m.guard = newMassFailureGuard(&m.deps, s.massFailure)
 	m.inherit()

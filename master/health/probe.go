@@ -65,12 +65,12 @@ func (p probePolicy) maxSilence(heartbeatInterval, workerTimeout time.Duration) 
 	return max(maxGoSilence, heartbeatInterval+heartbeatMargin)
 }
 
-// maxHeartbeatInterval keeps the age of a utilization sample, which a heartbeat carries, below the
-// 6 s that the detection of idle servers assumes.
-const maxHeartbeatInterval = 3500 * time.Millisecond
+// maxHeartbeatInterval keeps the age of a utilization sample, which a heartbeat carries, below the 10 s
+// for which preemption uses it.
+const maxHeartbeatInterval = 8 * time.Second
 
 // HeartbeatInterval returns how often Firesteel workers send heartbeats: every 500 ms, and less often
-// in clusters of more than 500 workers, so that up to 3,500 workers send 1,000 a second.
+// in clusters of more than 500 workers, so that up to 8,000 workers send 1,000 a second.
 func HeartbeatInterval(workers int) time.Duration {
 	return min(max(time.Duration(workers)*time.Millisecond, 500*time.Millisecond), maxHeartbeatInterval)
 }
@@ -126,9 +126,23 @@ func (m *Monitor) probeTwice(ctx context.Context, w *fsm.Worker, h *workerHealth
 	return err
 }
 
-// probe probes a worker once, after waiting for one of maxConcurrentProbes. The result is not valid
-// if this process stood still meanwhile.
+// probeDelay gives a probe its turn, and returns the time until then.
+func (m *Monitor) probeDelay(now time.Time) time.Duration {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if oldest := now.Add(-maxConcurrentProbes * probeInterval); m.lastProbe.Before(oldest) {
+		m.lastProbe = oldest
+	}
+	m.lastProbe = m.lastProbe.Add(probeInterval)
+	return m.lastProbe.Sub(now)
+}
+
+// probe probes a worker once, after waiting for its turn and for one of maxConcurrentProbes. The result
+// is not valid if this process stood still meanwhile.
 func (m *Monitor) probe(ctx context.Context, w *fsm.Worker, timeout time.Duration) (valid bool, err error) {
+	if wait := m.probeDelay(time.Now()); wait > 0 && !delay.For(ctx, wait) {
+		return false, ctx.Err()
+	}
 	select {
 	case m.probeSlots <- struct{}{}:
 		defer func() { <-m.probeSlots }()

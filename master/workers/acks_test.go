@@ -64,7 +64,7 @@ func TestHeartbeatsStayWellWithinTheDriverLease(t *testing.T) {
 	for _, c := range []struct {
 		workers         int
 		leaseMS, wantMS int64
-	}{{3, 300_000, 500}, {2000, 300_000, 2000}, {9000, 300_000, 3500}, {9000, 0, 3500}, {9000, 20_000, 2000},
+	}{{3, 300_000, 500}, {2000, 300_000, 2000}, {9000, 300_000, 8000}, {9000, 0, 8000}, {9000, 20_000, 2000},
 		{9000, 2000, 1000}} {
 		got := heartbeatInterval(&clusterpb.Hello{DriverLeaseMs: c.leaseMS}, c.workers)
 		if got.Milliseconds() != c.wantMS {

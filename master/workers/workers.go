@@ -84,11 +84,7 @@ func (m *Manager) Run() {
 // Adopt takes over what there is when the term begins. Go workers connect by themselves; Spark's
 // own are told of this master.
 func (m *Manager) Adopt(s *fsm.State) {
-	for w := range s.Workers() {
-		if w.Kind == fsm.WorkerJVM && w.State != fsm.WorkerDead {
-			m.announce(w, true)
-		}
-	}
+	m.deps.Tasks.GoRecord("workers", func() { m.announceTakeover(s) })
 	for d := range s.HeldDrivers() {
 		m.holdDriver(d)
 	}

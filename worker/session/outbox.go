@@ -37,5 +37,11 @@ func (o *Outbox) Take() []*clusterpb.WorkerMessage {
 	return out
 }
 
+func (o *Outbox) empty() bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return len(o.items) == 0
+}
+
 // Wake returns a channel with a signal after new messages.
 func (o *Outbox) Wake() <-chan struct{} { return o.wake }

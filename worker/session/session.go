@@ -57,6 +57,8 @@ type Session struct {
 	Usage func() *clusterpb.WorkerUsage
 	// Agent is nil for a worker without a supervisor.
 	Agent Agent
+
+	reconnectWindow time.Duration // after the last session that was open
 }
 
 // Agent is what a session needs of a worker that has a supervisor.
@@ -111,10 +113,15 @@ func (t *Terms) Highest() uint64 {
 // connectTimeout bounds the time from the dial to the welcome.
 const connectTimeout = 5 * time.Second
 
+// receiveWindow is the size of the HTTP/2 windows in bytes. To adapt them, grpc-go would send a ping
+// after each message from the leader, and so double the cost of heartbeats.
+const receiveWindow = 1 << 20
+
 // Run runs a session with the master at addr until it ends. It calls welcomed once the session is
 // open.
 func (s *Session) Run(ctx context.Context, addr string, welcomed func(*clusterpb.Welcome, uint64)) error {
-	conn, err := rpc.NewConnTo(s.Dial, addr)
+	conn, err := rpc.NewConnTo(s.Dial, addr,
+		grpc.WithStaticStreamWindowSize(receiveWindow), grpc.WithStaticConnWindowSize(receiveWindow))
 	if err != nil {
 		return err
 	}
@@ -169,6 +176,7 @@ func (s *Session) RunWith(ctx context.Context, client clusterpb.WorkersClient, a
 	err = s.receive(stream, heartbeat)
 	cancel(err)
 	<-sent
+	s.reconnectWindow = reconnectWindow(heartbeat.wantedMS.Load())
 	return s.reason(ctx, stream, addr, err)
 }
 
@@ -216,7 +224,7 @@ func (s *Session) receive(stream clientStream, heartbeat *heartbeatTicker) error
 			s.Worker.DriverAcknowledged(m.DriverAck.GetRunId())
 		case *clusterpb.MasterMessage_HeartbeatAck:
 			s.Lease.Acknowledged(m.HeartbeatAck.GetSequence())
-			heartbeat.wantedMS.Store(m.HeartbeatAck.GetHeartbeatMs())
+			heartbeat.want(m.HeartbeatAck.GetHeartbeatMs())
 		case *clusterpb.MasterMessage_Decommission:
 			s.Worker.Decommission()
 		case *clusterpb.MasterMessage_Recommission:
@@ -233,6 +241,13 @@ func (s *Session) receive(stream clientStream, heartbeat *heartbeatTicker) error
 	}
 }
 
+func (s *Session) usage() *clusterpb.WorkerUsage {
+	if s.Usage == nil {
+		return nil
+	}
+	return s.Usage()
+}
+
 // send writes reports and heartbeats until the session ends. What it does not send is in the next
 // hello.
 func (s *Session) send(ctx context.Context, stream clientStream, heartbeat *heartbeatTicker) {
@@ -243,16 +258,15 @@ func (s *Session) send(ctx context.Context, stream clientStream, heartbeat *hear
 		case <-s.Outbox.wake:
 			msgs = s.Outbox.Take()
 		case <-heartbeat.C:
-			heartbeat.ticked()
+			usage := s.usage()
+			heartbeat.ticked(usage)
 			if s.awaitSupervisor(ctx) != nil {
 				return
 			}
 			s.Lease.HeartbeatSent(sequence)
 			m := &clusterpb.Heartbeat{Sequence: sequence}
-			if s.Usage != nil {
-				if u := s.Usage(); u != told {
-					m.Usage, told = u, u
-				}
+			if usage != told {
+				m.Usage, told = usage, usage
 			}
 			msgs = []*clusterpb.WorkerMessage{{Message: &clusterpb.WorkerMessage_Heartbeat{Heartbeat: m}}}
 			sequence++

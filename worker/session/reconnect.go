@@ -1,0 +1,36 @@
+package session
+
+import (
+	"context"
+	"math/rand/v2"
+	"time"
+
+	"github.com/firesteel/firesteel/internal/util/delay"
+)
+
+// smallClusterHeartbeat is the heartbeat interval that the leader specifies for up to 500 workers. It
+// adds a millisecond for each further worker.
+const smallClusterHeartbeat = 500 * time.Millisecond
+
+// reconnectWindow returns the time over which the workers of a cluster with this heartbeat interval spread
+// their next sessions: none in a small cluster, and otherwise so long that about 350 arrive in a second.
+func reconnectWindow(heartbeatMS uint32) time.Duration {
+	return 3 * max(0, time.Duration(heartbeatMS)*time.Millisecond-smallClusterHeartbeat)
+}
+
+// AwaitReconnect waits for this worker's turn after a session has ended. Thousands of workers that
+// connected at once would keep a new leader from sending its heartbeats. A worker with something to
+// report does not wait.
+func (s *Session) AwaitReconnect(ctx context.Context) {
+	if s.reconnectWindow == 0 {
+		return
+	}
+	turn, cancel := context.WithTimeout(ctx, rand.N(s.reconnectWindow))
+	defer cancel()
+	for s.Outbox.empty() && !delay.Closed(turn.Done()) {
+		select {
+		case <-s.Outbox.wake:
+		case <-turn.Done():
+		}
+	}
+}
