@@ -155,7 +155,7 @@ func (d *driverNotifier) current(s *fsm.State) (*fsm.App, bool) {
 
 // serve uses one connection until it breaks. done reports whether there is nothing left to say.
 func (d *driverNotifier) serve(ctx context.Context, conn driverConn) (done bool) {
-	live, err := d.synchronize(conn)
+	live, err := d.synchronize(ctx, conn)
 	if !live {
 		d.tellEnded(ctx, conn)
 		return true
@@ -247,7 +247,7 @@ func (d *driverNotifier) replaced() bool {
 
 // synchronize tells the driver what the present state has. live is false if the application has
 // ended.
-func (d *driverNotifier) synchronize(conn driverConn) (live bool, err error) {
+func (d *driverNotifier) synchronize(ctx context.Context, conn driverConn) (live bool, err error) {
 	s := d.state()
 	a, ok := d.current(s)
 	if !ok {
@@ -260,8 +260,14 @@ func (d *driverNotifier) synchronize(conn driverConn) (live bool, err error) {
 	executors := executorsToRepeat(s, a)
 	urgent := slices.ContainsFunc(executors, func(e *fsm.Executor) bool { return e.State != fsm.ExecutorRunning })
 	for _, e := range executors {
+		if d.pacer.omits(e) {
+			continue
+		}
 		if d.pacer != nil && !urgent && d.notices.Len() == 0 {
 			d.pacer.wait(d.notices, conn.done())
+		}
+		if err := ctx.Err(); err != nil { // the next term waits for this one, and repeats everything
+			return true, err
 		}
 		if err := conn.send(executorAdded(e)); err != nil {
 			return true, err

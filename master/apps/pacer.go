@@ -5,14 +5,18 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/util/mailbox"
 )
 
 const (
 	// A new leader repeats unpacedExecutors running executors to their drivers at once, and then one
 	// every repeatInterval.
-	unpacedExecutors = 1000
-	repeatInterval   = 200 * time.Microsecond
+	unpacedExecutors = 200
+	repeatInterval   = time.Millisecond
+	// recentStarts is how long before the election an executor may have started and still be worth a turn.
+	// The previous leader has had the time to announce older ones.
+	recentStarts = 10 * time.Second
 )
 
 // pacer spreads the messages with which a new leader repeats running executors. Drivers only log them, and
@@ -22,6 +26,12 @@ type pacer struct {
 	term     context.Context
 	began    time.Time
 	repeated atomic.Int64
+}
+
+// omits reports whether an executor is not repeated at all. p may be nil.
+func (p *pacer) omits(e *fsm.Executor) bool {
+	return p != nil && p.repeated.Load() >= unpacedExecutors && e.State == fsm.ExecutorRunning &&
+		e.Changed < p.began.Add(-recentStarts).UnixMilli()
 }
 
 // wait returns when the next executor may be repeated, when the driver has another notice, or when the

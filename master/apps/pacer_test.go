@@ -70,3 +70,38 @@ func TestPacingDoesNotDelayOtherMessages(t *testing.T) {
 		driverHeard(t, d, "added 0 on host-w1:7000", "updated 0 RUNNING", "updated 0 EXITED")
 	})
 }
+
+// adoptRunning lets a new leader, which has used up its unpaced repeats, adopt two running executors.
+func (x *drivers) adoptRunning(age time.Duration) *driverSide {
+	d, a := x.arrives(), x.App(1)
+	x.Place(a, "w1", "w2")
+	x.Report(a, 0, fsm.ExecutorRunning)
+	time.Sleep(age)
+	x.Report(a, 1, fsm.ExecutorRunning)
+	x.Events()
+	p := &pacer{term: x.ctx, began: time.Now()}
+	p.repeated.Store(unpacedExecutors)
+	x.n.start(a, usedHosts{}, p)
+	synctest.Wait()
+	d.heard()
+	return d
+}
+
+func TestLargeTakeoverRepeatsOnlyRecentStarts(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		x := newDrivers(t)
+		defer x.endTerm()
+		d := x.adoptRunning(recentStarts + time.Second)
+		time.Sleep(time.Second)
+		driverHeard(t, d, "added 1 on host-w2:7000", "updated 1 RUNNING")
+	})
+}
+
+func TestRepeatsStopWithTheTerm(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		x := newDrivers(t)
+		d := x.adoptRunning(0)
+		x.endTerm()
+		driverHeard(t, d)
+	})
+}
