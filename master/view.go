@@ -29,8 +29,13 @@ func (v view) DriverReach(ctx context.Context, a *fsm.App) *web.DriverReach {
 
 func (v view) History() usage.History { return v.m.history.Samples() }
 
-func (m *Master) cluster() web.Cluster {
-	c := m.quorum.Cluster()
+// Masters serves the discovery of workers; see web.ClusterHandler.
+func (v view) Masters() web.Cluster { return v.m.answered(v.m.quorum.Masters()) }
+
+func (m *Master) cluster() web.Cluster { return m.answered(m.quorum.Cluster()) }
+
+// answered adds what describes the master that answers.
+func (m *Master) answered(c web.Cluster) web.Cluster {
 	c.Insecure, c.AnsweredBy, c.RPCOnSparkPort = m.cfg.Insecure, m.cfg.ID, m.rpcOnSparkPort()
 	return c
 }

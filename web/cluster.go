@@ -55,13 +55,22 @@ func WorkerHealthOf(s *fsm.State, at time.Time) WorkerHealth {
 	return view.NewReader(s, scheduler.Settings{}, at).WorkerHealth()
 }
 
-// ClusterHandler serves GET /v1/cluster.
+// mastersLister is a Master that can return Cluster without the workers' health, which takes time and
+// space for each worker.
+type mastersLister interface{ Masters() Cluster }
+
+// ClusterHandler serves GET /v1/cluster. With workers=false, which every worker asks after a failover, it
+// omits the workers' health.
 func ClusterHandler(m Master) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json;charset=utf-8")
 		w.Header().Set("Cache-Control", "no-cache, no-store, must-revalidate")
+		cluster := m.Cluster
+		if l, ok := m.(mastersLister); ok && r.URL.Query().Get("workers") == "false" {
+			cluster = l.Masters
+		}
 		e := json.NewEncoder(w)
 		e.SetIndent("", "  ")
-		_ = e.Encode(m.Cluster()) // fails only if the client has disconnected
+		_ = e.Encode(cluster()) // fails only if the client has disconnected
 	})
 }

@@ -16,9 +16,16 @@ import (
 	"github.com/firesteel/firesteel/web"
 )
 
-// Cluster returns the masters: what Raft knows (members and votes), what gossip knows (who is up,
-// and where), and what the leader knows of their health.
+// Cluster returns Masters with the health of the workers.
 func (m *Member) Cluster() web.Cluster {
+	c := m.Masters()
+	c.WorkerHealth = web.WorkerHealthOf(m.fsm.State(), time.Now())
+	return c
+}
+
+// Masters returns the masters: what Raft knows (members and votes), what gossip knows (who is up,
+// and where), and what the leader knows of their health.
+func (m *Member) Masters() web.Cluster {
 	term, leader := m.node.Term(), m.node.LeaderID()
 	if leader == m.cfg.ID && !m.node.IsLeader() {
 		leader = "" // it has just stepped down: it must not be seen to lead in its successor's term
@@ -66,7 +73,6 @@ func (m *Member) Cluster() web.Cluster {
 	if leader == "" {
 		out.Problem = m.node.ElectionProblem()
 	}
-	out.WorkerHealth = web.WorkerHealthOf(m.fsm.State(), time.Now())
 	sortByID(out.Masters)
 	addHealth(&out, list)
 	if out.Problem == "" && !out.Healthy {

@@ -127,7 +127,7 @@ func requestView(
 
 func requestViewFrom(ctx context.Context, client *http.Client, addr string) (answer, error) {
 	var v answer
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+addr+"/v1/cluster", nil)
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+addr+"/v1/cluster?workers=false", nil)
 	if err != nil {
 		return v, fmt.Errorf("ask %s: %w", addr, err)
 	}

@@ -48,7 +48,7 @@ func TestParseMasterURL(t *testing.T) {
 
 func saying(text string) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.Path != "/v1/cluster" {
+		if r.URL.RequestURI() != "/v1/cluster?workers=false" {
 			http.NotFound(w, r)
 			return
 		}
