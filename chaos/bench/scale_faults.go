@@ -35,12 +35,13 @@ func measureFaults(ctx context.Context, b *Bench, f *fleet) ([]Line, error) {
 	if err := f.drivers.AddApps(ctx, fleetApps, executorsOfEach); err != nil {
 		return nil, err
 	}
-	placed := func(t *clusterpb.WorkerTotals) bool { return t.GetCoresUsed() == fleetApps*executorsOfEach }
-	if err := f.waitTotals(ctx, placed); err != nil {
-		return nil, err
+	for f.drivers.Started() < fleetApps*executorsOfEach {
+		if err := sleep(ctx, requestPause); err != nil {
+			return nil, fmt.Errorf("only %d executors are running: %w", f.drivers.Started(), err)
+		}
 	}
 	b.Say("    executors placed")
-	if err := sleep(ctx, b.Measure); err != nil { // workers report them as running
+	if err := sleep(ctx, b.Measure); err != nil { // the followers catch up, and snapshots are written
 		return nil, err
 	}
 	lines, err := f.footprint(ctx, 0)

@@ -38,6 +38,7 @@ type App struct {
 	closed  bool
 	dialled []*rpcenv.Peer
 	placed  []Placement
+	started int // reports of RUNNING executors
 	answer  *messages.RegisteredApplication
 	others  []string     // ids of later answers that are not the first one's
 	master  *rpcenv.Peer // the connection that the last answer or MasterChanged came on
@@ -205,6 +206,13 @@ func (a *App) Placements() []Placement {
 	return slices.Clone(a.placed)
 }
 
+// Started returns how often an executor was reported as RUNNING. A new leader repeats these reports.
+func (a *App) Started() int {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.started
+}
+
 var errNotRegistered = errors.New("the application is not registered")
 
 // Unregister ends the application.
@@ -265,6 +273,7 @@ func (e endpoint) Receive(p *rpcenv.Peer, m messages.Message) {
 		e.a.placed = append(e.a.placed, Placement{WorkerID: m.WorkerID, At: time.Now()})
 	case *messages.ExecutorUpdated:
 		if m.State == messages.ExecutorRunning {
+			e.a.started++
 			e.a.runOnce.Do(func() { close(e.a.running) })
 		}
 	}

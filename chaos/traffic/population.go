@@ -86,6 +86,16 @@ func (p *Population) addApp(ctx context.Context, executors int) error {
 	return nil
 }
 
+// Started returns the sum of client.App.Started over the applications of AddApps.
+func (p *Population) Started() (n int) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, a := range p.apps {
+		n += a.Started()
+	}
+	return n
+}
+
 // Close ends all of them without notice to the masters, as a loss of power does.
 func (p *Population) Close() {
 	var wg sync.WaitGroup

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net/netip"
 	"os"
+	"runtime/debug"
 	"strings"
 	"time"
 
@@ -33,6 +34,8 @@ func main() {
 	flag.IntVar(&config.Port, "port", 0, "`PORT` on which each worker listens")
 	flag.Parse()
 	_ = priority.Raise() // as real workers do, if they may; otherwise busy masters starve them
+	// Collecting the garbage of thousands of workers in one heap would stall all of them at once.
+	debug.SetGCPercent(400)
 	var err error
 	if config.Table, err = traffic.TableOf(*scala); err == nil {
 		err = startAll(config, *stock, *first, *count)
