@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 
 	"github.com/firesteel/firesteel/fsm"
 )
@@ -116,12 +117,20 @@ func ObstacleOf(w *fsm.Worker, at int64) Obstacle {
 // Explain returns why a live application or driver waits: one explanation for a driver, and one for
 // each resource profile of an application that lacks executors. There is none if nothing is lacking.
 // ok is false if there is no live application or driver with the id.
-func (x Explainer) Explain(id string) (out []Explanation, ok bool) { return x.explain(id, true) }
+func (x Explainer) Explain(id string) (out []Explanation, ok bool) {
+	return x.explain(id, true, x.faults)
+}
 
 // Diagnose is Explain without the advice on capacity and limits, which takes most of its time.
-func (x Explainer) Diagnose(id string) (out []Explanation, ok bool) { return x.explain(id, false) }
+func (x Explainer) Diagnose(id string) (out []Explanation, ok bool) { return x.Diagnoser()(id) }
 
-func (x Explainer) explain(id string, advise bool) (out []Explanation, ok bool) {
+// Diagnoser returns a Diagnose for many calls, which share one trial of the scheduler's pass.
+func (x Explainer) Diagnoser() func(id string) (out []Explanation, ok bool) {
+	faults := sync.OnceValue(x.faults)
+	return func(id string) ([]Explanation, bool) { return x.explain(id, false, faults) }
+}
+
+func (x Explainer) explain(id string, advise bool, faults func() []Fault) (out []Explanation, ok bool) {
 	d, isDriver := x.State.Driver(id)
 	a, isApp := x.State.App(id)
 	if !isDriver && !isApp {
@@ -129,7 +138,7 @@ func (x Explainer) explain(id string, advise bool) (out []Explanation, ok bool) 
 	}
 	e := x.begin()
 	e.advises, e.trials = advise, trialsFor(x.State)
-	for _, w := range e.faults() {
+	for _, w := range e.setAside(faults()) {
 		if w.AppID+w.DriverID == id {
 			return []Explanation{{Wait: w}}, true
 		}

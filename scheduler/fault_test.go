@@ -65,3 +65,20 @@ func TestFaults(t *testing.T) {
 		})
 	}
 }
+
+func TestDiagnoserReportsEachRecordByItself(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, settings())
+	c.workers(2, 4, 4096)
+	damaged, large := c.app(fsm.Profile{Cores: 1, MemoryMB: 100, Target: 1}, 1),
+		c.app(fsm.Profile{Cores: 8, MemoryMB: 100, Target: 1}, 8)
+	a, _ := c.state().App(damaged)
+	bomb.Text(&a.Build)
+	diagnose := scheduler.Explainer{State: c.state(), Settings: c.set}.Diagnoser()
+	for _, id := range []string{large, damaged, large, damaged} {
+		got, _ := diagnose(id)
+		if len(got) != 1 || got[0].AppID != id || (got[0].Cause == scheduler.SetAside) != (id == damaged) {
+			t.Errorf("%s: %+v", id, got)
+		}
+	}
+}

@@ -49,7 +49,7 @@ func (x Explainer) begin() *explainer {
 // none. It looks at the workers once for each kind of need.
 func (x Explainer) Waiting() []Wait {
 	e := x.begin()
-	out := e.faults()
+	out := e.setAside(x.faults())
 	for d := range x.State.WaitingDrivers() {
 		if !e.skip[d.ID] {
 			out = append(out, e.wait(e.driverRequest(d)))
@@ -62,7 +62,7 @@ func (x Explainer) Waiting() []Wait {
 // computing the others. The function is not safe for concurrent use.
 func (x Explainer) WaitingByID() func(id string) []Wait {
 	e := x.begin()
-	faults := e.faults()
+	faults := e.setAside(x.faults())
 	return func(id string) (out []Wait) {
 		for _, w := range faults {
 			if w.AppID+w.DriverID == id {
@@ -119,8 +119,13 @@ func ExplainDriver(s *fsm.State, set Settings, d *fsm.Driver) Wait {
 }
 
 // faults returns the records that a pass skips.
-func (e *explainer) faults() (out []Wait) {
-	for _, f := range Plan(e.state, e.settings, Input{At: e.at, Exclude: e.exclude}).Faults {
+func (x Explainer) faults() []Fault {
+	return Plan(x.State, x.Settings, Input{At: x.At, Exclude: x.Exclude}).Faults
+}
+
+// setAside notes the records of faults as skipped, and returns them.
+func (e *explainer) setAside(faults []Fault) (out []Wait) {
+	for _, f := range faults {
 		if id := f.AppID + f.DriverID; id != "" {
 			put(&e.skip, id, true)
 			out = append(out, Wait{AppID: f.AppID, DriverID: f.DriverID, Cause: SetAside, Reason: f.Reason()})

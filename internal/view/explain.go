@@ -60,7 +60,10 @@ func (r *Reader) Diagnose(id string) []Explanation {
 	if _, isDriver := r.FindDriver(id); !isApp && !isDriver {
 		return nil
 	}
-	all, _ := r.explainer(r.unavailable).Diagnose(id)
+	if r.diagnose == nil {
+		r.diagnose = r.explainer(r.unavailable).Diagnoser()
+	}
+	all, _ := r.diagnose(id)
 	return each(all, r.explanation)
 }
 

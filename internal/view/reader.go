@@ -22,6 +22,8 @@ type Reader struct {
 	waitsByID func(id string) []scheduler.Wait // see waitsFor
 	available string                           // see availableReleases
 
+	diagnose func(id string) ([]scheduler.Explanation, bool) // see Diagnose
+
 	lastBuilds, lastReleases []string // see releasesOf
 
 	completed   map[string]*fsm.App        // by ID

@@ -90,7 +90,12 @@ func printArray(b *strings.Builder, n int, element func(int)) {
 // printString escapes what Jackson escapes, and no more. Bytes that are not UTF-8 become U+FFFD.
 func printString(b *strings.Builder, s string) {
 	b.WriteByte('"')
-	for _, r := range s {
+	plain := 0
+	for plain < len(s) && ' ' <= s[plain] && s[plain] <= '~' && s[plain] != '"' && s[plain] != '\\' {
+		plain++
+	}
+	b.WriteString(s[:plain])
+	for _, r := range s[plain:] {
 		switch r {
 		case '"', '\\':
 			b.WriteByte('\\')
