@@ -44,7 +44,7 @@ func (b commandBuilder) withClassData(java string, classPath, options, env []str
 	}
 	front, jars, rest := b.splitClassPath(classPath)
 	archive = b.cfg.ClassData.Options(classdata.JVM{Home: b.SparkHome, Java: java, Front: front, Jars: jars,
-		Options: options, Env: config.EnvOf(env), Restarts: b.restarts, Cores: b.cores})
+		Options: options, Env: config.EnvOf(env), Restarts: b.restarts, Cores: b.cores, Server: b.server})
 	if archive == nil {
 		return nil, classPath
 	}

@@ -17,7 +17,7 @@ import (
 func DriverCommandLine(spec DriverSpec, userJar string, cfg CommandConfig) (CommandLine, error) {
 	c := JVM{
 		Command: spec.Command, SparkHome: spec.SparkHome, MemoryMiB: spec.MemoryMiB,
-		archived: true, restarts: spec.Supervise, cores: spec.Cores,
+		archived: true, restarts: spec.Supervise, server: spec.Service != nil, cores: spec.Cores,
 		placeholders: map[string]string{"{{WORKER_URL}}": cfg.Identity.WorkerURL, "{{USER_JAR}}": userJar},
 		Env: map[string]string{
 			"SPARK_DRIVER_LOG_URL_STDOUT": cfg.Identity.DriverLogURL(spec.RunID, "stdout"),

@@ -80,6 +80,9 @@ type JVM struct {
 	Env         map[string]string
 	// Restarts is set if the command line is used again later, so that the JVM must verify the archive.
 	Restarts bool
+	// Server is set for an on-demand server. Its short queries run in code that is only ever warm, so it
+	// gets no compilerOptions.
+	Server bool
 }
 
 // Options returns the JVM options for a fast start, or nil if no archive can be used now. With them, the
@@ -126,8 +129,11 @@ func (c *Cache) options(j JVM) ([]string, error) {
 		return nil, err
 	}
 	go cachedir.Touch(e.dir) // on another thread, which has the worker's permissions
-	return append(archiveOptions(filepath.Join(e.dir, archiveFile), t.jdk, given, j.Restarts),
-		compilerOptions(j.Cores, given)...), nil
+	options := archiveOptions(filepath.Join(e.dir, archiveFile), t.jdk, given, j.Restarts)
+	if j.Server {
+		return options, nil
+	}
+	return append(options, compilerOptions(j.Cores, given)...), nil
 }
 
 func (e entry) checkMovable(classPath []string) error {

@@ -104,6 +104,13 @@ func TestLifeOfAnArchive(t *testing.T) {
 	f.buildFor(small)
 	f.hasState(machine.ClassDataReady, "")
 	f.starts(small)
+	for _, server := range []bool{false, true} {
+		j := small
+		j.Server = server
+		if options := strings.Join(f.Options(j), " "); options == "" || strings.Contains(options, "Tier4") == server {
+			t.Errorf("server %t: options %q, want compiler thresholds except for a server", server, options)
+		}
+	}
 
 	f.buildFor(large)
 	f.starts(large)
