@@ -207,11 +207,12 @@ func (e *explainer) explain(r *request, since int64) Explanation {
 	return x
 }
 
-// same counts the other drivers, or profiles of applications, that wait for the same shape.
+// same counts the other drivers, or profiles of applications, that wait for the same shape. It does
+// not read records that are set aside.
 func (e *explainer) same(r *request) (n int) {
 	if r.driver != nil {
 		for other := range e.state.WaitingDrivers() {
-			if other != r.driver && sameShape(other.Shape(), r.driver.Shape()) {
+			if other != r.driver && !e.skip[other.ID] && sameShape(other.Shape(), r.driver.Shape()) {
 				n++
 			}
 		}
@@ -219,6 +220,9 @@ func (e *explainer) same(r *request) (n int) {
 	}
 	own := &r.app.Profiles[r.profile]
 	for other := range e.state.AppsWantingExecutors() {
+		if e.skip[other.ID] {
+			continue
+		}
 		for i := range other.Profiles {
 			if p := &other.Profiles[i]; p != own && p.Live < p.Target && sameShape(other.Shape(p), r.app.Shape(own)) {
 				n++

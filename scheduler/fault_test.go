@@ -81,4 +81,7 @@ func TestDiagnoserReportsEachRecordByItself(t *testing.T) {
 			t.Errorf("%s: %+v", id, got)
 		}
 	}
+	if x := c.explain(large); x.Same != 0 {
+		t.Errorf("with advice: %+v", x)
+	}
 }
