@@ -51,15 +51,22 @@ func (d *leader) reclaimCores(ctx context.Context) error {
 	return nil
 }
 
-// preemptionDeps returns what the parts of package preempt need of this term.
+// preemptionDeps returns what the parts of package preempt need of this term. Nothing is taken away
+// while free workers may still be reconnecting.
 func (d *leader) preemptionDeps(activity *preempt.Activity) preempt.Deps {
 	return preempt.Deps{
 		Log: d.log, State: d.m.fsm.State, Propose: d.m.quorum.ProposeLocal, Activity: activity,
 		Plan: func(s *fsm.State, at int64, since func(string) int64) []fsm.Claim {
+			if d.health.Reconnecting() {
+				return nil
+			}
 			in := scheduler.PreemptInput{At: at, Exclude: d.excluded, Since: since}
 			return scheduler.Preempt(s, d.m.scheduling, in)
 		},
 		ServersToStop: func(s *fsm.State, at int64) []*fsm.Driver {
+			if d.health.Reconnecting() {
+				return nil
+			}
 			return scheduler.ServersToStop(s, d.m.scheduling, scheduler.PreemptInput{At: at, Exclude: d.excluded})
 		},
 		RetainedDrivers: d.m.cfg.Spark.RetainedDrivers,

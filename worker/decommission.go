@@ -130,8 +130,9 @@ func (w *Worker) drainBeforeStop() {
 	w.mu.Lock()
 	open := w.welcome != nil
 	w.mu.Unlock()
+	reconnects := w.awaitingTurn.Load() // the request then opens the session that the goodbye needs, too
 	granted := w.requestDrain()
-	if !open || len(w.executors.Running())+len(w.drivers.Running()) == 0 {
+	if !reconnects && (!open || len(w.executors.Running())+len(w.drivers.Running()) == 0) {
 		return
 	}
 	select {

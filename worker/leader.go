@@ -32,7 +32,9 @@ func (w *Worker) followLeader() {
 		}
 		opened, err := w.runSession(addr)
 		if opened && !w.leaving.Load() && !join.IsRevoked(err) {
+			w.awaitingTurn.Store(true)
 			w.session.AwaitReconnect(w.ctx)
+			w.awaitingTurn.Store(false)
 		}
 		if w.leaving.Load() {
 			return

@@ -124,6 +124,8 @@ type Worker struct {
 	leaving   atomic.Bool   // the goodbye has been sent, no session is opened any more
 	examining chan struct{} // full while maxExaminations run
 
+	awaitingTurn atomic.Bool // between two sessions of a large cluster; any message ends the wait
+
 	mu      sync.Mutex
 	welcome *clusterpb.Welcome // of the open session; nil if there is none
 	cluster string             // id from the last welcome

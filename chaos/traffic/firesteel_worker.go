@@ -91,7 +91,7 @@ func (w *FiresteelWorker) followLeader(ctx context.Context) {
 	}, client.DiscardLog)
 	s := &session.Session{
 		Log: client.DiscardLog, Worker: firesteelCommands{w}, Terms: &w.terms, Outbox: w.outbox,
-		Lease: lease.New(time.Minute, func(time.Duration) {}), Usage: w.measure,
+		Lease: lease.New(5*time.Minute, func(time.Duration) {}), Usage: w.measure,
 	}
 	registered := sync.OnceFunc(func() { close(w.registered) })
 	for addr, ok := search.Next(ctx); ok; addr, ok = search.Next(ctx) {

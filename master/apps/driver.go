@@ -266,7 +266,7 @@ func (d *driverNotifier) synchronize(ctx context.Context, conn driverConn) (live
 		if d.pacer != nil && !urgent && d.notices.Len() == 0 {
 			d.pacer.wait(d.notices, conn.done())
 		}
-		if err := ctx.Err(); err != nil { // the next term waits for this one, and repeats everything
+		if err := ctx.Err(); err != nil { // the next term waits for this one to stop
 			return true, err
 		}
 		if err := conn.send(executorAdded(e)); err != nil {

@@ -2,6 +2,7 @@ package health
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -36,12 +37,12 @@ func TestLargeClusterHasMoreTimeToReconnect(t *testing.T) {
 		c.locked(func() { clear(c.sessions) })
 		c.begin()
 		time.Sleep(1000*reconnectTime - time.Millisecond)
-		if n := c.probeCount(); n != 0 {
-			t.Errorf("%d probes while the workers reconnect", n)
+		if n := c.probeCount(); n != 0 || !c.monitor.Reconnecting() {
+			t.Errorf("%d probes while the workers reconnect (%t)", n, c.monitor.Reconnecting())
 		}
 		time.Sleep(2*checkInterval + 1000*probeInterval)
-		if n := c.probeCount(); n < 1000 {
-			t.Errorf("%d probes afterwards, want one for each worker", n)
+		if n := c.probeCount(); n < 1000 || c.monitor.Reconnecting() {
+			t.Errorf("%d probes afterwards (%t), want one for each worker", n, c.monitor.Reconnecting())
 		}
 	})
 }
@@ -57,6 +58,9 @@ func TestProbesArePacedAfterABurst(t *testing.T) {
 		time.Sleep(100*probeInterval + probeInterval/2)
 		if n, want := c.probeCount(), maxConcurrentProbes+100; n != want {
 			t.Errorf("%d probes, want %d", n, want)
+		}
+		if time.Sleep(2 * slowProbe); slices.ContainsFunc(ids, c.monitor.Avoided) {
+			t.Error("a worker is suspected because its probe had to wait")
 		}
 	})
 }
@@ -76,10 +80,45 @@ func TestFewLossesAreCommittedAtATime(t *testing.T) {
 		for _, id := range ids[:40] {
 			c.monitor.CheckID(c.ctx, id)
 		}
-		for _, want := range []int{maxConcurrentLosses, 2 * maxConcurrentLosses, 40} {
-			if time.Sleep(900 * time.Millisecond); len(c.allLosses()) != want {
-				t.Errorf("%d losses, want %d", len(c.allLosses()), want)
-			}
+		time.Sleep(refusedRetryDelay + 100*time.Millisecond)
+		c.locked(func() { c.answer = func() error { return nil } })
+		time.Sleep(5 * time.Second)
+		if n := len(c.allLosses()); n != maxConcurrentLosses {
+			t.Errorf("%d losses, want only the %d that began before the workers recovered", n, maxConcurrentLosses)
+		}
+	})
+}
+
+func TestWorkerHasItsTurnToReconnectDespiteAShortTimeout(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		ids := workerIDs(1000)
+		c := newTestCluster(t, ids...)
+		defer c.stop()
+		c.monitor.timeout = time.Second
+		c.heartbeat(ids...)
+		time.Sleep(1000 * reconnectTime)
+		c.locked(func() { c.sessions[ids[0]] = false })
+		if time.Sleep(1000*reconnectTime - time.Millisecond); len(c.allLosses()) != 0 {
+			t.Errorf("lost before its turn: %v", c.allLosses())
+		}
+		time.Sleep(3 * noSessionRecheckDelay)
+		c.onlyLoss()
+	})
+}
+
+func TestInheritedPauseLastsWhileWorkersAreNotProbed(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		c := newTestCluster(t, workerIDs(2000)...)
+		defer c.stop()
+		c.locked(func() { clear(c.sessions); c.answer = func() error { return errRefused } })
+		pause := fsm.RemovalPause{Since: now() - 1000, Until: now() + 14_000, Suspects: 2000, Workers: 2000}
+		c.monitor.guard.inherit(pause)
+		c.begin()
+		time.Sleep(2000*reconnectTime + silenceGrace + checkInterval)
+		c.monitor.guard.mu.Lock()
+		defer c.monitor.guard.mu.Unlock()
+		if got := c.monitor.guard.pause; got.Since != pause.Since {
+			t.Errorf("pause %+v, want the inherited %+v", got, pause)
 		}
 	})
 }

@@ -90,6 +90,9 @@ func (m *Monitor) extended(timeout time.Duration) time.Duration {
 // probeTwice probes a worker until it answers, at most twice, and returns the error of the last
 // probe. The worker is suspected as soon as an answer is late.
 func (m *Monitor) probeTwice(ctx context.Context, w *fsm.Worker, h *workerHealth) error {
+	if !m.awaitProbeTurn(ctx) { // before the timer: this wait says nothing about the worker
+		return ctx.Err()
+	}
 	finished := false
 	late := time.AfterFunc(slowProbe, func() {
 		m.mu.Lock()
@@ -118,7 +121,7 @@ func (m *Monitor) probeTwice(ctx context.Context, w *fsm.Worker, h *workerHealth
 			m.mu.Lock()
 			m.probeFailed(ctx, w, h, err)
 			m.mu.Unlock()
-			if errors.Is(err, syscall.ECONNREFUSED) && !delay.For(ctx, refusedRetryDelay) {
+			if errors.Is(err, syscall.ECONNREFUSED) && !delay.For(ctx, refusedRetryDelay) || !m.awaitProbeTurn(ctx) {
 				return ctx.Err()
 			}
 		}
@@ -126,23 +129,21 @@ func (m *Monitor) probeTwice(ctx context.Context, w *fsm.Worker, h *workerHealth
 	return err
 }
 
-// probeDelay gives a probe its turn, and returns the time until then.
-func (m *Monitor) probeDelay(now time.Time) time.Duration {
+// awaitProbeTurn waits until a probe may start, and returns false if ctx ends before.
+func (m *Monitor) awaitProbeTurn(ctx context.Context) bool {
 	m.mu.Lock()
-	defer m.mu.Unlock()
-	if oldest := now.Add(-maxConcurrentProbes * probeInterval); m.lastProbe.Before(oldest) {
+	if oldest := time.Now().Add(-maxConcurrentProbes * probeInterval); m.lastProbe.Before(oldest) {
 		m.lastProbe = oldest
 	}
 	m.lastProbe = m.lastProbe.Add(probeInterval)
-	return m.lastProbe.Sub(now)
+	wait := time.Until(m.lastProbe)
+	m.mu.Unlock()
+	return wait <= 0 || delay.For(ctx, wait)
 }
 
-// probe probes a worker once, after waiting for its turn and for one of maxConcurrentProbes. The result
-// is not valid if this process stood still meanwhile.
+// probe probes a worker once, after waiting for one of maxConcurrentProbes. The result is not valid
+// if this process stood still meanwhile.
 func (m *Monitor) probe(ctx context.Context, w *fsm.Worker, timeout time.Duration) (valid bool, err error) {
-	if wait := m.probeDelay(time.Now()); wait > 0 && !delay.For(ctx, wait) {
-		return false, ctx.Err()
-	}
 	select {
 	case m.probeSlots <- struct{}{}:
 		defer func() { <-m.probeSlots }()

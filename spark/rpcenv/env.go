@@ -211,11 +211,11 @@ func (h handler) disconnected(w Watcher, endpoint string, p *Peer, err error) {
 
 // decode decodes a message. The first one also determines the peer's dialect.
 func (e *Env) decode(p *Peer, env wire.Envelope) (messages.Message, error) {
+	defer limits.Turn(len(env.Payload))()
 	if lane, ok := e.lanes[string(javaser.PeekClass(env.Payload))]; ok {
 		lane.Enter()
 		defer lane.Leave()
 	}
-	defer limits.Turn(len(env.Payload))()
 	tree, err := javaser.Decode(env.Payload, javaser.DefaultLimits())
 	if err != nil {
 		return nil, err

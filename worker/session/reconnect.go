@@ -13,9 +13,10 @@ import (
 const smallClusterHeartbeat = 500 * time.Millisecond
 
 // reconnectWindow returns the time over which the workers of a cluster with this heartbeat interval spread
-// their next sessions: none in a small cluster, and otherwise so long that about 350 arrive in a second.
-func reconnectWindow(heartbeatMS uint32) time.Duration {
-	return 3 * max(0, time.Duration(heartbeatMS)*time.Millisecond-smallClusterHeartbeat)
+// their next sessions: none in a small cluster, and otherwise so long that about 350 arrive in a second. It
+// leaves most of the driver lease for the connection, and is shorter than reconnectTime of master/health allows.
+func reconnectWindow(heartbeatMS uint32, leaseLeft time.Duration) time.Duration {
+	return max(0, min(3*(time.Duration(heartbeatMS)*time.Millisecond-smallClusterHeartbeat), leaseLeft/4))
 }
 
 // AwaitReconnect waits for this worker's turn after a session has ended. Thousands of workers that

@@ -11,7 +11,7 @@ import (
 func TestReconnectionsAreSpreadOnlyInLargeClusters(t *testing.T) {
 	for heartbeatMS, window := range map[uint32]time.Duration{100: 0, 500: 0, 5000: 13500 * time.Millisecond} {
 		synctest.Test(t, func(t *testing.T) {
-			s := &Session{Outbox: NewOutbox(), reconnectWindow: reconnectWindow(heartbeatMS)}
+			s := &Session{Outbox: NewOutbox(), reconnectWindow: reconnectWindow(heartbeatMS, time.Hour)}
 			shortest, longest := time.Hour, time.Duration(0)
 			for range 200 {
 				began := time.Now()
@@ -36,4 +36,12 @@ func TestWorkerWithAReportReconnectsAtOnce(t *testing.T) {
 			t.Errorf("waited for %s, want only until the report", waited)
 		}
 	})
+}
+
+func TestReconnectionLeavesMostOfTheDriverLease(t *testing.T) {
+	for left, want := range map[time.Duration]time.Duration{20 * time.Second: 5 * time.Second, -time.Second: 0} {
+		if got := reconnectWindow(8000, left); got != want {
+			t.Errorf("%s left: window %s, want %s", left, got, want)
+		}
+	}
 }

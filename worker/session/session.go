@@ -176,7 +176,7 @@ func (s *Session) RunWith(ctx context.Context, client clusterpb.WorkersClient, a
 	err = s.receive(stream, heartbeat)
 	cancel(err)
 	<-sent
-	s.reconnectWindow = reconnectWindow(heartbeat.wantedMS.Load())
+	s.reconnectWindow = reconnectWindow(heartbeat.wantedMS.Load(), s.Lease.Left())
 	return s.reason(ctx, stream, addr, err)
 }
 
