@@ -454,3 +454,16 @@ func TestListsSayWhenSomethingWasSubmitted(t *testing.T) {
 		}
 	}
 }
+
+func TestOverviewReportsAMassFailure(t *testing.T) {
+	t.Parallel()
+	f := newMaster(t)
+	f.do(&fsm.RegisterWorker{Worker: fsm.Worker{ID: "w1", Host: "vm", Port: 1, Cores: 2, MemoryMB: 1024}}, nil)
+	for _, until := range []int64{now + 1000, now - 1} {
+		f.do(&fsm.SetRemovalPause{Pause: fsm.RemovalPause{Since: now - 5000, Until: until}}, nil)
+		page := visible(t, newServer(f, config.Master{}), "/")
+		if strings.Contains(page, "their removal is paused") != (until > now) {
+			t.Errorf("pause until %d ms from now: %s", until-now, page)
+		}
+	}
+}

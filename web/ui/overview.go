@@ -198,6 +198,9 @@ func (v *view) someWorkers() workerList {
 		}
 	}
 	out.Counts = strings.Join(parts, ", ")
+	if v.state.RemovalPause().Until > v.Now {
+		out.Counts += ". Many workers failed at once: their removal is paused"
+	}
 	for _, w := range v.workersByName() {
 		class, problem := v.workerClass(w)
 		if out.All > allWorkers {
