@@ -16,7 +16,6 @@ func TestOnlyBulkMessagesWaitForTheirLane(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		env := New(Config{Bulk: []string{bulk.ClassName()}, Logger: slog.New(slog.DiscardHandler)})
 		p := newPeer(env, nil, Dialect{Table: tab})
-		defer p.served()
 		lane, places := env.lanes[bulk.ClassName()], max(1, runtime.GOMAXPROCS(0)/2)
 		for range places {
 			lane.Enter()

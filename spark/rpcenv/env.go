@@ -115,9 +115,8 @@ func (e *Env) Dial(ctx context.Context, addr wire.Address, d Dialect) (*Peer, er
 }
 
 func newPeer(e *Env, c *wire.Conn, d Dialect) *Peer {
-	p := &Peer{env: e, conn: c, dialect: d}
-	p.serving, p.served = context.WithCancel(context.Background())
-	return p
+	serving, served := context.WithCancel(context.Background())
+	return &Peer{env: e, conn: c, dialect: d, serving: serving, served: &served}
 }
 
 // handler implements wire.Handler for an Env.
@@ -196,7 +195,7 @@ func (h handler) Send(c *wire.Conn, env wire.Envelope) {
 
 func (h handler) Closed(c *wire.Conn, err error) {
 	p := c.Value.(*Peer)
-	defer p.served()
+	defer (*p.served)()
 	for name, ep := range h.e.endpoints {
 		if w, ok := ep.(Watcher); ok {
 			h.disconnected(w, name, p, err)

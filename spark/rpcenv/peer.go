@@ -31,8 +31,8 @@ type Peer struct {
 	dialect Dialect
 	unnamed bool // see HideAddress
 
-	serving context.Context // ends after the last message
-	served  context.CancelFunc
+	serving context.Context     // ends after the last message
+	served  *context.CancelFunc // a pointer, so that Peer stays comparable
 
 	// Note is for the endpoint's own use. Only its methods access it, which are called one at a
 	// time.
