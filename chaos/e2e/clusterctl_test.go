@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -212,7 +213,16 @@ func TestAllDisksLost(t *testing.T) {
 		!strings.Contains(said, "--foreign") {
 		t.Errorf("a snapshot of another cluster: exit code %d, %s", code, said)
 	}
+	refused := make([]int, len(f.Workers))
+	for i, w := range f.Workers {
+		refused[i] = w.Process().Mark()
+	}
 	o.do(0, "snapshot", "restore", "--yes", "--foreign", saved)
+	// The first worker causes an election, in which a driver's last message could be lost.
+	for i, w := range f.Workers {
+		_, err = w.Process().WaitNext(f.ctx, refused[i], regexp.MustCompile("session open"))
+		f.must(err)
+	}
 	_, err = f.WaitWhole(f.ctx)
 	f.must(err)
 	f.atRound(jobs, mark)
