@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"net"
@@ -140,6 +141,10 @@ func serveMaster(ctx context.Context, cfg master.Config, untilAddress bool) (aga
 	opened := extendStartTimeout(ctx)
 	m, err := master.Open(ctx, cfg)
 	opened()
+	if ctx.Err() != nil && errors.Is(err, context.Canceled) {
+		slog.Info("stopped while starting", "master", cfg.ID)
+		return false, nil
+	}
 	if err != nil {
 		return false, startError(fmt.Errorf("start master %s: %w", cfg.ID, explainBusyPort(&cfg, err)), cfg.DataDir)
 	}
