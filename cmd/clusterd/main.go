@@ -136,6 +136,11 @@ func stopSignals(ctx context.Context, but ...syscall.Signal) (context.Context, c
 	return ctx, stop
 }
 
+// stoppedWhileStarting reports whether a start has failed because a stop signal has ended ctx.
+func stoppedWhileStarting(ctx context.Context, err error) bool {
+	return ctx.Err() != nil && (errors.Is(err, ctx.Err()) || errors.Is(err, context.Cause(ctx)))
+}
+
 // noArguments returns an error if there are arguments after the flags.
 func noArguments(c *cli.Context) error {
 	if c.NArg() > 0 {

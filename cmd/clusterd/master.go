@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"net"
@@ -141,7 +140,7 @@ func serveMaster(ctx context.Context, cfg master.Config, untilAddress bool) (aga
 	opened := extendStartTimeout(ctx)
 	m, err := master.Open(ctx, cfg)
 	opened()
-	if ctx.Err() != nil && errors.Is(err, context.Canceled) {
+	if stoppedWhileStarting(ctx, err) {
 		slog.Info("stopped while starting", "master", cfg.ID)
 		return false, nil
 	}

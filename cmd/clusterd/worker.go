@@ -101,6 +101,10 @@ func runAgent(c *cli.Context) error {
 	ctx, stop := stopSignals(c.Context, draining)
 	defer stop()
 	w, err := worker.Open(ctx, cfg)
+	if stoppedWhileStarting(ctx, err) && !supervisor.Resumed() { // a later agent has processes to end
+		slog.Info("stopped while starting")
+		return nil
+	}
 	if err != nil {
 		return startError(fmt.Errorf("start the worker: %w", err), cfg.DataDir)
 	}
