@@ -1,21 +1,37 @@
 package worker
 
 import (
+	"log/slog"
+	"math"
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/firesteel/firesteel/internal/util/lease"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/worker/internal/workertest"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 )
+
+// logEvent reports each log line that contains text as an event.
+type logEvent struct {
+	events seen
+	text   string
+}
+
+func (l logEvent) Write(line []byte) (int, error) {
+	if strings.Contains(string(line), l.text) {
+		l.events <- l.text
+	}
+	return len(line), nil
+}
 
 func TestWorkerThatAwaitsItsTurnIsDrainedAndSaysGoodbye(t *testing.T) {
 	t.Parallel()
 	s := make(seen, 100)
 	lead := startLeader(t, func(x *served) error {
 		x.send(1, &clusterpb.MasterMessage{Message: &clusterpb.MasterMessage_Welcome{
-			Welcome: &clusterpb.Welcome{LeaderId: "m1", HeartbeatMs: 8000, ClusterId: "c"}}})
+			Welcome: &clusterpb.Welcome{LeaderId: "m1", HeartbeatMs: math.MaxUint32, ClusterId: "c"}}})
 		if !x.hello.GetDecommissionRequested() {
 			return status.Error(codes.Unavailable, "the leader of a large cluster has stopped")
 		}
@@ -30,12 +46,12 @@ func TestWorkerThatAwaitsItsTurnIsDrainedAndSaysGoodbye(t *testing.T) {
 			}
 		}
 	})
-	w := newWorker(t, "exit 0", startCluster(t, lead.addr))
-	for began := time.Now(); !w.awaitingTurn.Load(); time.Sleep(time.Millisecond) {
-		if time.Since(began) > workertest.Patience {
-			t.Fatal("the worker does not wait for its turn")
-		}
-	}
+	// With this heartbeat interval and lease, the worker's turn is months away.
+	w := newWorker(t, "exit 0", startCluster(t, lead.addr), func(w *Worker) {
+		w.session.Lease = lease.New(100_000*time.Hour, nil)
+		w.session.Log = slog.New(slog.NewTextHandler(logEvent{s, "delaying the reconnection"}, nil))
+	})
+	s.want(t, "delaying the reconnection")
 	if err := w.Close(); err != nil {
 		t.Error(err)
 	}

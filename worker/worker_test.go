@@ -64,7 +64,7 @@ func (c *cluster) is(masters ...string) {
 }
 
 // newWorker returns a worker of a fake cluster, whose JVMs are a script.
-func newWorker(t *testing.T, script string, c *cluster) *Worker {
+func newWorker(t *testing.T, script string, c *cluster, adjust ...func(*Worker)) *Worker {
 	t.Helper()
 	w := &Worker{
 		log: workertest.Silent(), id: "w1", incarnation: rand.Text(), outbox: session.NewOutbox(),
@@ -82,6 +82,9 @@ func newWorker(t *testing.T, script string, c *cluster) *Worker {
 		Lease: lease.New(time.Minute, nil)}
 	w.ctx, w.cancel = context.WithCancelCause(context.Background())
 	w.close = sync.OnceValue(w.closeAll)
+	for _, f := range adjust {
+		f(w)
+	}
 	w.wg.Go(w.followLeader)
 	t.Cleanup(func() {
 		if err := w.Close(); err != nil {

@@ -26,7 +26,9 @@ func (s *Session) AwaitReconnect(ctx context.Context) {
 	if s.reconnectWindow == 0 {
 		return
 	}
-	turn, cancel := context.WithTimeout(ctx, rand.N(s.reconnectWindow))
+	wait := rand.N(s.reconnectWindow)
+	s.Log.Info("delaying the reconnection to a large cluster", "delay", wait.Round(time.Millisecond))
+	turn, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
 	for s.Outbox.empty() && !delay.Closed(turn.Done()) {
 		select {

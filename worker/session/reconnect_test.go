@@ -5,13 +5,16 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/firesteel/firesteel/worker/internal/workertest"
+
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 
 func TestReconnectionsAreSpreadOnlyInLargeClusters(t *testing.T) {
 	for heartbeatMS, window := range map[uint32]time.Duration{100: 0, 500: 0, 5000: 13500 * time.Millisecond} {
 		synctest.Test(t, func(t *testing.T) {
-			s := &Session{Outbox: NewOutbox(), reconnectWindow: reconnectWindow(heartbeatMS, time.Hour)}
+			s := &Session{Log: workertest.Silent(), Outbox: NewOutbox(),
+				reconnectWindow: reconnectWindow(heartbeatMS, time.Hour)}
 			shortest, longest := time.Hour, time.Duration(0)
 			for range 200 {
 				began := time.Now()
@@ -27,7 +30,8 @@ func TestReconnectionsAreSpreadOnlyInLargeClusters(t *testing.T) {
 
 func TestWorkerWithAReportReconnectsAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := &Session{Outbox: NewOutbox(), reconnectWindow: 100_000 * time.Hour}
+		s := &Session{Log: workertest.Silent(), Outbox: NewOutbox(),
+			reconnectWindow: 100_000 * time.Hour}
 		began := time.Now()
 		time.AfterFunc(time.Microsecond, func() { s.Outbox.Put(&clusterpb.WorkerMessage{}) })
 		s.AwaitReconnect(t.Context())
