@@ -31,8 +31,11 @@ func TestHostsWithMostConnectionsLoseSome(t *testing.T) {
 	var closed []string
 	l := Listen(&fakeListener{}, 4, "test", quiet).(*listener)
 	open := func(host string, port int) *conn {
-		added, excess := l.add(fakeConn{from: from(host, port), closed: &closed})
+		added, excess, limit := l.add(fakeConn{from: from(host, port), closed: &closed})
 		if excess != nil {
+			if limit.String() != "limit=4" {
+				t.Errorf("the reason is %v", limit)
+			}
 			_ = excess.Conn.Close()
 		}
 		return added
@@ -82,8 +85,11 @@ func TestUnansweredConnectionsOfAHost(t *testing.T) {
 		l := c.listen(&fakeListener{}, 1000, "test", quiet).(*listener)
 		l.perHost = minPerHost
 		for port := range 2 * minPerHost {
-			added, excess := l.add(fakeConn{from: from("10.0.0.1", port), closed: &closed})
+			added, excess, limit := l.add(fakeConn{from: from("10.0.0.1", port), closed: &closed})
 			if excess != nil {
+				if !limit.Equal(slog.Int("limit_per_host", minPerHost)) {
+					t.Errorf("%s: the reason is %v", name, limit)
+				}
 				_ = excess.Conn.Close()
 			}
 			c.answer(added)

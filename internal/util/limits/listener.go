@@ -105,15 +105,16 @@ func (l *listener) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	added, excess := l.add(c)
+	added, excess, limit := l.add(c)
 	if excess != nil {
-		l.log.Warn("connection limit reached, connection closed", "port", l.what, "limit", l.max, "host", excess.host)
+		l.log.Warn("connection limit reached, connection closed", "port", l.what, limit, "host", excess.host)
 		excess.Conn.Close() // it may be the one that is returned: reads from it fail then
 	}
 	return added, nil
 }
 
-func (l *listener) add(inner net.Conn) (added, excess *conn) {
+// add counts a new connection. If that exceeds a limit, it returns the connection to close, and the limit.
+func (l *listener) add(inner net.Conn) (added, excess *conn, limit slog.Attr) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	added = &conn{Conn: inner, from: l, host: hostOf(inner.RemoteAddr())}
@@ -128,10 +129,10 @@ func (l *listener) add(inner net.Conn) (added, excess *conn) {
 	if first := busiest.unanswered.Front(); busiest.unanswered.Len() > l.perHost {
 		excess = first.Value.(*conn)
 		l.forget(excess)
-		return added, excess
+		return added, excess, slog.Int("limit_per_host", l.perHost)
 	}
 	if l.open <= l.max {
-		return added, nil
+		return added, nil, slog.Attr{}
 	}
 	for _, other := range l.hosts {
 		if other.count() > busiest.count() {
@@ -140,7 +141,7 @@ func (l *listener) add(inner net.Conn) (added, excess *conn) {
 	}
 	excess = busiest.excess()
 	l.forget(excess)
-	return added, excess
+	return added, excess, slog.Int("limit", l.max)
 }
 
 // forget removes a connection from the counts. The caller holds mu.
