@@ -17,7 +17,7 @@ func (m *Master) newMetrics() *metrics.Master {
 	return metrics.NewMaster(metrics.MasterDeps{
 		State: m.state, Leading: m.Leading, Ready: m.ready,
 		Raft:       func() raftnode.Stats { return m.node.Stats() },
-		Cluster:    func() web.Cluster { return m.quorum.Cluster() },
+		Cluster:    func() web.Cluster { return m.quorum.Masters() },
 		Scheduling: func() scheduler.Settings { return m.scheduling },
 	})
 }
@@ -35,7 +35,7 @@ func (m *Master) ready(ctx context.Context) error {
 	if err == nil {
 		return nil
 	}
-	cluster := m.quorum.Cluster()
+	cluster := m.quorum.Masters()
 	if cluster.Leader != "" {
 		return fmt.Errorf("leader %s is not responding: %w", cluster.Leader, err)
 	}

@@ -76,7 +76,7 @@ func (m *Master) openAdmin() component {
 			_, err := m.quorum.Server().TransferLeadership(ctx, &clusterpb.TransferLeadershipRequest{Id: id})
 			return err
 		},
-		Cluster: m.cluster, Outsiders: m.quorum.Outsiders, RefusedWorkers: m.quorum.RefusedWorkers,
+		Cluster: view{m}.Masters, Outsiders: m.quorum.Outsiders, RefusedWorkers: m.quorum.RefusedWorkers,
 		Status: m.quorum.Status, Submission: m.submission, KeptLog: m.logs.Newest, Machines: examiner,
 		Drivers: m.drivers, PageSession: m.workerSession(), BackupFiles: m.backupFiles,
 		Usage: func(ctx context.Context) *usage.Snapshot { return m.usage.Snapshot(ctx) },

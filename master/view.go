@@ -18,7 +18,7 @@ func (v view) State() *fsm.State                     { return v.m.fsm.State() }
 func (v view) ReadBarrier(ctx context.Context) error { return v.m.quorum.ReadBarrier(ctx) }
 func (v view) Leading() bool                         { return v.m.Leading() }
 func (v view) URL() string                           { return v.m.URL() }
-func (v view) Cluster() web.Cluster                  { return v.m.cluster() }
+func (v view) Cluster() web.Cluster                  { return v.m.answered(v.m.quorum.Cluster()) }
 func (v view) Scheduling() scheduler.Settings        { return v.m.scheduling }
 
 func (v view) Usage(ctx context.Context) *usage.Snapshot { return v.m.usage.Snapshot(ctx) }
@@ -29,10 +29,8 @@ func (v view) DriverReach(ctx context.Context, a *fsm.App) *web.DriverReach {
 
 func (v view) History() usage.History { return v.m.history.Samples() }
 
-// Masters serves the discovery of workers; see web.ClusterHandler.
+// Masters is Cluster without the health of the workers, which takes a pass over all of them.
 func (v view) Masters() web.Cluster { return v.m.answered(v.m.quorum.Masters()) }
-
-func (m *Master) cluster() web.Cluster { return m.answered(m.quorum.Cluster()) }
 
 // answered adds what describes the master that answers.
 func (m *Master) answered(c web.Cluster) web.Cluster {

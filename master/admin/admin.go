@@ -53,7 +53,7 @@ type Deps struct {
 	HasLeader func() bool
 	// TransferLeadership makes another master the leader; an empty id is any one.
 	TransferLeadership func(ctx context.Context, id string) error
-	Cluster            func() web.Cluster           // as GET /v1/cluster
+	Cluster            func() web.Cluster           // as GET /v1/cluster?workers=false
 	Outsiders          func() []*clusterpb.Outsider // masters that are not members, as the leader has them
 	Status             func(error) error            // of an error of Raft
 	// Usage returns what the workers have measured; may be nil.
