@@ -120,6 +120,10 @@ func (h *handovers) round(ctx context.Context, c *cluster.Cluster) error {
 	if err != nil {
 		return err
 	}
+	// The leader of the previous round has just restarted, and may still be applying its log.
+	if err := c.WaitSameState(ctx); err != nil {
+		return err
+	}
 	var masters []string
 	for _, m := range c.Masters {
 		masters = append(masters, m.Spark())
