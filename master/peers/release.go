@@ -22,6 +22,10 @@ import (
 // several releases share, so they are asked (rpcenv.Peer.AskRelease). The answer is committed with
 // the registration, as the labels that the scheduler matches: no later leader has to ask again.
 type Identifier struct {
+	// AwaitCaughtUp returns when the state has all that was committed before this master started. It precedes
+	// the choice of a label that depends on the workers' releases. It may be nil.
+	AwaitCaughtUp func(context.Context) error
+
 	log   *slog.Logger
 	state func() *fsm.State
 	cache releaseCache
@@ -96,6 +100,13 @@ func (i *Identifier) Ask(ctx context.Context, p *rpcenv.Peer, endpoint string, b
 // announced returns the labels of the ALIVE workers.
 func (i *Identifier) announced() []string { return slices.Collect(i.state().Builds()) }
 
+func (i *Identifier) awaitCaughtUp(ctx context.Context) error {
+	if i.AwaitCaughtUp == nil {
+		return nil
+	}
+	return i.AwaitCaughtUp(ctx)
+}
+
 // askTasks returns the task classes of a peer, or the zero value if it does not tell.
 func (i *Identifier) askTasks(ctx context.Context, p *rpcenv.Peer, endpoint string, b releases.Build,
 	probe int64) (releases.TaskSUIDs, error) {
@@ -162,6 +173,9 @@ func (i *Identifier) DriverLabel(ctx context.Context, p *rpcenv.Peer, msg *messa
 	if err != nil {
 		return "", err
 	}
+	if err := i.awaitCaughtUp(ctx); err != nil {
+		return "", err
+	}
 	label, tasks, err := i.featureLabel(ctx, p, Driver, build, probe, msg.App.Command)
 	if err != nil {
 		return "", err
@@ -197,6 +211,9 @@ func (i *Identifier) featureLabel(ctx context.Context, p *rpcenv.Peer, endpoint 
 		return Label(b, probe, c), tasks, nil
 	}
 	if releases.Ambiguous(b, probe) {
+		if err := i.awaitCaughtUp(ctx); err != nil {
+			return "", tasks, err
+		}
 		tasks, err = i.askTasks(ctx, p, endpoint, b, probe)
 	}
 	return withWish(releases.LabelAmong(b, probe, tasks, i.announced()), c), tasks, err

@@ -45,14 +45,23 @@ func (m *Member) request(ctx context.Context, id string) fsm.Request {
 // catchUp returns when this master has all that was committed before it started.
 func (m *Member) catchUp() {
 	for {
-		if _, err := m.node.ReadBarrier(m.ctx); err == nil {
-			m.caughtUp.Store(true)
-			return
-		}
-		if !delay.For(m.ctx, membershipInterval) {
+		if m.AwaitCaughtUp(m.ctx) == nil || !delay.For(m.ctx, membershipInterval) {
 			return
 		}
 	}
+}
+
+// AwaitCaughtUp is ReadBarrier until that has succeeded once. A master serves requests before it has applied
+// its log, when its state is still that of an old snapshot, or empty.
+func (m *Member) AwaitCaughtUp(ctx context.Context) error {
+	if m.caughtUp.Load() {
+		return nil
+	}
+	if err := m.ReadBarrier(ctx); err != nil {
+		return err
+	}
+	m.caughtUp.Store(true)
+	return nil
 }
 
 // errForgotten is the cause if a request was held so long, under so much load, that its outcome is

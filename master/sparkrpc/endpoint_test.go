@@ -118,6 +118,39 @@ func TestDriverRestartsWhileAFollowerIsBehind(t *testing.T) {
 	}
 }
 
+// The label of an application depends on the workers' releases, which a master that has just started does not know.
+func TestRestartedMasterRegistersAnApplicationAfterItHasCaughtUp(t *testing.T) {
+	t.Parallel()
+	m := fsmtest.New(t)
+	e := newEndpoint(t, m, true)
+	steps := make(chan string, 10)
+	e.deps.Identifier.AwaitCaughtUp = func(context.Context) error { steps <- "catch up"; return nil }
+	e.deps.Propose = func(context.Context, fsm.Command, any) error { steps <- "register"; return nil }
+	tables := releases.Tables()
+	table := tables[len(tables)-1]
+	driver, driverAddr := serve(t, peers.Driver, silent{}, table.Newest().ProbeSUID)
+	_, master := serve(t, "Master", e, 0)
+	p, err := driver.Dial(t.Context(), master, rpcenv.Dialect{Table: table})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer p.Close()
+	if err := p.Send("Master", &messages.RegisterApplication{
+		Driver: messages.Ref{Name: peers.Driver, Host: driverAddr.Host, Port: driverAddr.Port},
+		App:    &messages.ApplicationDescription{Name: "job", User: "tester"},
+	}); err != nil {
+		t.Fatal(err)
+	}
+	select {
+	case first := <-steps:
+		if first != "catch up" {
+			t.Errorf("the first step is to %s", first)
+		}
+	case <-time.After(time.Minute):
+		t.Fatal("the registration is not handled")
+	}
+}
+
 // Spark's shutdown hook unregisters the application of a driver that is killed.
 func TestApplicationOfAKilledDriverIsKilled(t *testing.T) {
 	t.Parallel()

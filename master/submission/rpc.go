@@ -75,6 +75,9 @@ func (s *Server) clientLabel(ctx context.Context, p *rpcenv.Peer, build releases
 		return "", nil, err
 	}
 	if app := releases.AppOf(label); app.Release == "" && app.ProbeSUID == 0 {
+		if err := s.awaitCaughtUp(ctx); err != nil {
+			return "", nil, err
+		}
 		label = s.buildLabel(app)
 	}
 	if wish := driverspec.CommandOf(&c).Get("spark.executorEnv." + releases.HomeWish); wish != "" &&

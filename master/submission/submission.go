@@ -37,6 +37,8 @@ type Deps struct {
 
 	State       func() *fsm.State
 	ReadBarrier func(ctx context.Context) error // returns when State has all that was committed before the call
+	// AwaitCaughtUp returns when State has all that was committed before this master started. It may be nil.
+	AwaitCaughtUp func(ctx context.Context) error
 	// Propose has a command committed by the leader and fills result, which may be nil. ProposeOnce
 	// does so at most once for all commands with the same request id.
 	Propose     func(ctx context.Context, c fsm.Command, result any) error
@@ -103,6 +105,10 @@ func (s *Server) create(ctx context.Context, r *driverspec.Request, key string) 
 	if err != nil {
 		return done, "", err
 	}
+	if err := s.awaitCaughtUp(ctx); err != nil {
+		s.deps.Submitted(false, err)
+		return done, "", err
+	}
 	label, table := chooseRelease(s.deps.State(), clientOf(r, d))
 	_, user := submitterOf(d)
 	done, err = s.submit(ctx, submittedDriver{driver: d, label: label, table: table, key: repeatable,
@@ -145,6 +151,9 @@ type submittedDriver struct {
 // submit admits and commits a driver from REST, RPC or gRPC.
 func (s *Server) submit(ctx context.Context, q submittedDriver) (done fsm.DriverSubmittedResult, err error) {
 	defer func() { s.deps.Submitted(done.Duplicate, err) }()
+	if err := s.awaitCaughtUp(ctx); err != nil {
+		return done, err
+	}
 	user := access.CheckedUser(ctx)
 	q.key = q.key.in(s.deps.State(), user)
 	cmd, err := s.driverCommand(q)
@@ -291,4 +300,12 @@ func (s *Server) Ready(ctx context.Context) error {
 // readBarrier returns when the state has all that was committed before the call.
 func (s *Server) readBarrier(ctx context.Context) error {
 	return unavailable(s.deps.ReadBarrier(ctx))
+}
+
+// awaitCaughtUp precedes the choice of a driver's release, owner, key and queue, which are read from the state.
+func (s *Server) awaitCaughtUp(ctx context.Context) error {
+	if s.deps.AwaitCaughtUp == nil {
+		return nil
+	}
+	return unavailable(s.deps.AwaitCaughtUp(ctx))
 }
