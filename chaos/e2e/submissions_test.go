@@ -6,8 +6,10 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -118,6 +120,31 @@ func TestSubmissionsAcrossLeaderKills(t *testing.T) {
 		id, _, err := client.SubmitWithRetry(c.ctx, bases, n, waitingDriver, fmt.Sprint("submission ", n))
 		if c.must(err); id != ids[n] {
 			t.Errorf("submission %d was %s, and is %s", n, ids[n], id)
+		}
+	}
+}
+
+// TestSubmissionToAMasterThatHasJustRestarted: the driver gets its client's Spark release, although the
+// workers that have it are in the part of the log that the master has yet to apply.
+func TestSubmissionToAMasterThatHasJustRestarted(t *testing.T) {
+	t.Parallel()
+	c := newMasters(t, cluster.Config{Workers: 1, Cores: 1, Homes: suite.releases[:1]})
+	c.must(c.Start())
+	driver := waitingDriver.With("spark.driver.cores", "2")
+	driver.Version = suite.releases[0].Version
+	want := "@" + driver.Version[:strings.LastIndex(driver.Version, ".")]
+	submitted := regexp.MustCompile(`"driver submitted".* build=(\S+)`)
+	for round := range 3 {
+		_, err := c.WaitWhole(c.ctx)
+		c.must(err)
+		m := c.follower()
+		c.must(m.Kill())
+		c.must(m.Start())
+		_, _, err = client.SubmitWithRetry(c.ctx, []string{m.REST()}, 0, driver, fmt.Sprint("round ", round))
+		c.must(err)
+		line, err := m.Process().WaitFor(c.ctx, submitted)
+		if c.must(err); !strings.HasSuffix(line.Match[1], want) {
+			t.Errorf("a driver of Spark %s runs with %s", driver.Version, line.Match[1])
 		}
 	}
 }
