@@ -5,9 +5,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/firesteel/firesteel/worker/internal/workertest"
-
 	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"github.com/firesteel/firesteel/worker/internal/workertest"
 )
 
 func TestReconnectionsAreSpreadOnlyInLargeClusters(t *testing.T) {
