@@ -11,5 +11,6 @@
 //
 // Files in reading order: store.go opens and checks a directory; checkedlog.go is the log, with
 // checksum.go and boltcheck.go; snapshots.go and partial.go are the snapshots; diskspace.go and
-// stall.go watch the disk; readonly.go reads the directory of a node that does not run.
+// stall.go watch the disk; readonly.go reads the directory of a node that does not run, and
+// salvage.go its log file if that is corrupt.
 package storage

@@ -25,6 +25,21 @@ type ReadOnly struct {
 // OpenReadOnly opens a data directory and changes nothing there. A damaged log file is read as far
 // as possible. ErrInUse means that the node runs.
 func OpenReadOnly(dir string) (*ReadOnly, error) {
+	store, err := openIntactLog(dir)
+	damaged := errors.Is(err, ErrCorrupt)
+	if damaged {
+		store, err = openCorruptLog(dir)
+	}
+	if err != nil {
+		return nil, err
+	}
+	log := &checkedLog{store: store, dir: dir}
+	return &ReadOnly{Logs: log, Snapshots: SnapshotFiles{dir}, Damaged: damaged, log: log}, nil
+}
+
+// openIntactLog opens the log file for reading. It returns ErrCorrupt if the structure of the file
+// is damaged; the checksums of its records are verified when they are read.
+func openIntactLog(dir string) (boltStore, error) {
 	path := filepath.Join(dir, LogFile)
 	f, err := os.Open(path)
 	if err != nil {
@@ -32,16 +47,53 @@ func OpenReadOnly(dir string) (*ReadOnly, error) {
 	}
 	_, err = checkLogFile(dir, f)
 	_ = f.Close() // it was only read
-	damaged := errors.Is(err, ErrCorrupt)
-	if err != nil && !damaged {
+	if err != nil {
 		return nil, err
 	}
 	bolt, err := openBolt(path, bbolt.Options{Timeout: lockTimeout, ReadOnly: true})
 	if err != nil {
 		return nil, err
 	}
-	log := &checkedLog{store: bolt, dir: dir}
-	return &ReadOnly{Logs: log, Snapshots: SnapshotFiles{dir}, Damaged: damaged, log: log}, nil
+	if err := recoverFaults(func() error { return checkEnds(bolt) }); err != nil {
+		return nil, errors.Join(Corruptf(dir, "%s: %v", LogFile, err), bolt.Close())
+	}
+	return bolt, nil
+}
+
+// checkEnds checks that the first and the last key are the indexes of their entries. Readers visit
+// every index between the two, and a corrupt key can be any number.
+func checkEnds(logs raft.LogStore) error {
+	first, err := logs.FirstIndex()
+	if err != nil {
+		return err
+	}
+	last, err := logs.LastIndex()
+	if err != nil || last == 0 {
+		return err
+	}
+	for _, index := range []uint64{first, last} {
+		var entry raft.Log
+		if err := logs.GetLog(index, &entry); err != nil {
+			return err
+		}
+		if entry.Index != index {
+			return fmt.Errorf("entry %d has the key %d", entry.Index, index)
+		}
+	}
+	return nil
+}
+
+func openCorruptLog(dir string) (boltStore, error) {
+	path := filepath.Join(dir, LogFile)
+	file, err := os.ReadFile(path)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrDataDir, err)
+	}
+	store, err := salvageLog(file)
+	if err != nil {
+		return nil, fmt.Errorf("%w: open %s: %w", ErrDataDir, path, err)
+	}
+	return store, nil
 }
 
 // Close implements io.Closer.
