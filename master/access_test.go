@@ -58,7 +58,7 @@ func (g *guarded) conn(text string) *grpc.ClientConn {
 	if text != "" {
 		options = append(options, rpc.WithToken(text))
 	}
-	conn, err := rpc.NewConnTo(authority.WithoutCertificate(g.authority.Fingerprint()).Dial, g.RPCAddr(), options...)
+	conn, err := patientConn(authority.WithoutCertificate(g.authority.Fingerprint()).Dial, g.RPCAddr(), options...)
 	if err != nil {
 		g.Fatal(err)
 	}
@@ -74,7 +74,7 @@ func TestMethodsRefuseOtherRoles(t *testing.T) {
 	for _, role := range []fsm.Role{fsm.RoleViewer, fsm.RoleSubmitter, fsm.RoleOperator, fsm.RoleAdministrator} {
 		callers[role] = g.conn(g.token("a-"+role.String(), role))
 	}
-	worker, err := rpc.NewConnTo(credentialsOf(t, g.authority, authority.Worker, "w1").Dial, g.RPCAddr())
+	worker, err := patientConn(credentialsOf(t, g.authority, authority.Worker, "w1").Dial, g.RPCAddr())
 	if err != nil {
 		t.Fatal(err)
 	}

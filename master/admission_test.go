@@ -10,7 +10,6 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/master/peers"
-	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/spark/wire"
@@ -172,7 +171,7 @@ func TestAdmissionOfAllKinds(t *testing.T) {
 	m := follower(t, masters)
 	eventually(t, m, "queues", func(s *fsm.State) bool { return s.QueueConfig() != nil })
 	conn := func() *grpc.ClientConn {
-		conn, err := rpc.NewConn(m.RPCAddr())
+		conn, err := patientConn(nil, m.RPCAddr())
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -57,7 +57,7 @@ func TestMastersWithCredentials(t *testing.T) {
 		{"one that expects another cluster", authority.WithoutCertificate(other.Fingerprint()).Dial, codes.Unavailable,
 			"does not match the fingerprint"},
 	} {
-		conn, err := rpc.NewConnTo(c.dial, first.RPCAddr())
+		conn, err := patientConn(c.dial, first.RPCAddr())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -175,7 +175,7 @@ func TestMachineCannotTakeAWorkersPlace(t *testing.T) {
 	holder := join("a.example")
 	open := func(machine rpc.Dial, incarnation string) (grpc.BidiStreamingClient[clusterpb.WorkerMessage,
 		clusterpb.MasterMessage], error) {
-		conn, err := rpc.NewConnTo(machine, g.RPCAddr())
+		conn, err := patientConn(machine, g.RPCAddr())
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -8,7 +8,10 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/rpc"
 	"go.uber.org/goleak"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/backoff"
 )
 
 // TestMain looks for goroutines that are left: for longer than goleak does by itself, since a probe
@@ -38,4 +41,12 @@ type none struct{}
 func propose[R any](ctx context.Context, m *Master, c fsm.Command) (result R, err error) {
 	err = m.propose(ctx, c, &result)
 	return result, err
+}
+
+// patientConn is rpc.NewConnTo for tests that make each call once. The cluster's own clients abandon a
+// connection attempt after a second and try again; on a busy machine a handshake can take longer.
+func patientConn(dial rpc.Dial, addr string, options ...grpc.DialOption) (*grpc.ClientConn, error) {
+	retry := backoff.Config{BaseDelay: 20 * time.Millisecond, Multiplier: 1.6, MaxDelay: 500 * time.Millisecond}
+	patience := grpc.WithConnectParams(grpc.ConnectParams{Backoff: retry, MinConnectTimeout: time.Minute})
+	return rpc.NewConnTo(dial, addr, append([]grpc.DialOption{patience}, options...)...)
 }

@@ -8,7 +8,6 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/history"
 	"github.com/firesteel/firesteel/master/peers"
-	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/spark/wire"
@@ -24,7 +23,7 @@ func TestHistoryOfTheCluster(t *testing.T) {
 	_, _, byCall := startJob(t, f, 1)
 	post(t, f, "/app/kill/", url.Values{"id": {byWeb}, "terminate": {"true"}})
 
-	conn, err := rpc.NewConn(f.RPCAddr())
+	conn, err := patientConn(nil, f.RPCAddr())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/history"
-	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/security/authority"
 	"github.com/firesteel/firesteel/security/join"
@@ -41,7 +40,7 @@ func TestRevokedMachineStaysOut(t *testing.T) {
 	old := invite(time.Now().Add(-time.Minute))
 	machine, err := old.Join(ctx, "w1", func(error) {})
 	g.must(nil, err)
-	conn, err := rpc.NewConnTo(machine.Dial, g.RPCAddr())
+	conn, err := patientConn(machine.Dial, g.RPCAddr())
 	g.must(nil, err)
 	defer conn.Close()
 	worker := clusterpb.NewCertificatesClient(conn)

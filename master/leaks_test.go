@@ -12,7 +12,6 @@ import (
 	"testing"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/security/authority"
 	"github.com/firesteel/firesteel/security/token"
@@ -40,7 +39,7 @@ func (g *guarded) read(client *http.Client, url, credential string) (int, string
 // addWorker registers a worker whose pages are at a URL, and returns its connection.
 func (g *guarded) addWorker(id, pages string) *grpc.ClientConn {
 	g.Helper()
-	conn, err := rpc.NewConnTo(credentialsOf(g.T, g.authority, authority.Worker, id).Dial, g.RPCAddr())
+	conn, err := patientConn(credentialsOf(g.T, g.authority, authority.Worker, id).Dial, g.RPCAddr())
 	g.must(nil, err)
 	g.Cleanup(func() { conn.Close() })
 	stream, err := clusterpb.NewWorkersClient(conn).Session(g.Context())

@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/task/cluster"
 	"google.golang.org/grpc"
 )
@@ -15,7 +14,7 @@ func TestBacklogLimitCoversAllKinds(t *testing.T) {
 	t.Parallel()
 	m := follower(t, openThree(t, func(c *Config) { c.Spark.Submissions.PendingPerUser = 1 }))
 	conn := func() *grpc.ClientConn {
-		conn, err := rpc.NewConn(m.RPCAddr())
+		conn, err := patientConn(nil, m.RPCAddr())
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -15,7 +15,6 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/util/delay"
-	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/security/authority"
 	"google.golang.org/grpc/codes"
@@ -118,7 +117,7 @@ func TestRevokeResolvesNames(t *testing.T) {
 // addWorkerAs registers a worker with the name of a certificate, and keeps its session alive.
 func (g *guarded) addWorkerAs(certificate, id, host string) {
 	g.Helper()
-	conn, err := rpc.NewConnTo(credentialsOf(g.T, g.authority, authority.Worker, certificate).Dial, g.RPCAddr())
+	conn, err := patientConn(credentialsOf(g.T, g.authority, authority.Worker, certificate).Dial, g.RPCAddr())
 	g.must(nil, err)
 	g.Cleanup(func() { conn.Close() })
 	stream, err := clusterpb.NewWorkersClient(conn).Session(g.Context())

@@ -4,7 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 
@@ -14,7 +13,7 @@ func TestMasterReportsItsConnections(t *testing.T) {
 	const clients = 5
 	var admin clusterpb.AdminClient
 	for range clients {
-		conn, err := rpc.NewConn(m.RPCAddr())
+		conn, err := patientConn(nil, m.RPCAddr())
 		if err != nil {
 			t.Fatal(err)
 		}

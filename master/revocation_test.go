@@ -12,7 +12,6 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/history"
 	"github.com/firesteel/firesteel/raftnode"
-	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/security/access"
 	"github.com/firesteel/firesteel/security/authority"
@@ -62,7 +61,7 @@ func TestRevocationsThatAMasterHasMissed(t *testing.T) {
 	text := leader.token("eve", fsm.RoleAdministrator)
 	eve := clusterpb.NewAccessClient(behind.conn(text))
 	leader.must(eve.WhoAmI(t.Context(), &clusterpb.WhoAmIRequest{}))
-	machine, err := rpc.NewConnTo(credentialsOf(t, a, authority.Master, "old").Dial, behind.RPCAddr())
+	machine, err := patientConn(credentialsOf(t, a, authority.Master, "old").Dial, behind.RPCAddr())
 	leader.must(nil, err)
 	defer machine.Close()
 	keys := clusterpb.NewCertificatesClient(machine)

@@ -37,7 +37,7 @@ func TestSparkPortAcceptsGRPC(t *testing.T) {
 		{"no encryption", secure, nil, false},
 		{"a port that only spark.authenticate protects", secretOnly, nil, false},
 	} {
-		conn, err := rpc.NewConnTo(c.dial, strings.TrimPrefix(c.master.URL(), "spark://"))
+		conn, err := patientConn(c.dial, strings.TrimPrefix(c.master.URL(), "spark://"))
 		if err != nil {
 			t.Fatal(err)
 		}

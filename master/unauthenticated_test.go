@@ -45,7 +45,7 @@ func TestUnauthenticatedPeersAreRefused(t *testing.T) {
 		"a master of another cluster":              credentialsOf(t, other, authority.Master, "m1").Dial,
 		"a program that expects another authority": authority.WithoutCertificate(other.Fingerprint()).Dial,
 	} {
-		conn, err := rpc.NewConnTo(dial, m.RPCAddr())
+		conn, err := patientConn(dial, m.RPCAddr())
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -11,7 +11,6 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/history"
 	"github.com/firesteel/firesteel/master/users"
-	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/security/access"
 	"github.com/firesteel/firesteel/security/authority"
@@ -151,7 +150,7 @@ func TestLockedOutClusterIsRecovered(t *testing.T) {
 				g.finishUpgrade()
 			}
 
-			conn, err := rpc.NewConnTo(credentialsOf(t, g.authority, authority.Master, "m1").Dial, g.RPCAddr())
+			conn, err := patientConn(credentialsOf(t, g.authority, authority.Master, "m1").Dial, g.RPCAddr())
 			g.must(nil, err)
 			defer conn.Close()
 			bob := g.cliLogin(ssoAccount("bob", "b", "submitter"))
