@@ -89,6 +89,16 @@ func (p *Page) Do(actions ...chromedp.Action[chromedp.Void]) {
 	}
 }
 
+// Follow runs actions that lead to another page, such as a click on a submit button, and waits until
+// that page is loaded. Until then, queries find the previous page, and Navigate may be aborted.
+func (p *Page) Follow(actions ...chromedp.Action[chromedp.Void]) {
+	p.t.Helper()
+	p.Do(chromedp.Func(func(ctx context.Context, _ *chromedp.Target) error {
+		_, err := chromedp.RunResponse(ctx, actions...)
+		return err
+	}))
+}
+
 // Get runs an action that returns a value, such as chromedp.Title() or chromedp.Evaluate.
 func Get[T any](p *Page, action chromedp.Action[T]) T {
 	p.t.Helper()

@@ -5,7 +5,7 @@
 //	b := browser.Start(t)
 //	p := b.Open(master.Web() + "/")
 //	p.WaitText("h1", "Firesteel")
-//	p.Do(chromedp.Click(chromedp.CSS("#apps a")))
+//	p.Follow(chromedp.Click(chromedp.CSS("#apps a")))
 //	p.CheckProblems()
 //
 // It uses the chromium or google-chrome of the machine; see package testtool for machines without.

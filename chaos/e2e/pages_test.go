@@ -140,10 +140,11 @@ func (w *webFixture) withoutScripts() {
 	p := w.browser.Open("about:blank")
 	p.Scripts(false)
 	driver := w.follower().Web() + "/driver/?driverId=" + w.waiting
-	p.Do(chromedp.Navigate(driver), chromedp.Click(chromedp.CSS(`[data-dialog="kill-driver"]`)),
-		chromedp.Click(chromedp.CSS(".page-ask a.btn"))) // "Keep it queued" leads back
-	p.Do(chromedp.Click(chromedp.CSS(`[data-dialog="kill-driver"]`)),
-		chromedp.Click(chromedp.CSS(".page-ask button.danger")))
+	const kill, keep, confirm = `[data-dialog="kill-driver"]`, ".page-ask a.btn", ".page-ask button.danger"
+	p.Do(chromedp.Navigate(driver))
+	for _, button := range []string{kill, keep, kill, confirm} { // "Keep it queued" leads back
+		p.Follow(chromedp.Click(chromedp.CSS(button)))
+	}
 	if state := p.Text("#facts .s"); state != "KILLED" {
 		w.Errorf("the driver is %s after it was killed", state)
 	}
@@ -174,7 +175,7 @@ func (w *webFixture) actions() {
 			w.Errorf("%s: Enter does not close the question", key)
 		}
 		ask()
-		p.Do(chromedp.Click(chromedp.CSS(`dialog[open] :is(button.danger, button.go)`)))
+		p.Follow(chromedp.Click(chromedp.CSS(`dialog[open] :is(button.danger, button.go)`)))
 		p.WaitText("main", shows)
 	}
 	act("/app/?appId="+w.app, "kill-app", "KILLED")
