@@ -167,6 +167,10 @@ func (c *boltCheck) elements(page []byte, bucket string, depth int) (first, last
 	if flags != branchPage && flags != leafPage || flags == branchPage && count == 0 {
 		return nil, nil, fmt.Errorf("flags %#x with %d elements", flags, count)
 	}
+	// A count that is too small would hide the newest entries, and no checksum covers it.
+	if space := elementSpace(page); space != count*pageElement {
+		return nil, nil, fmt.Errorf("%d elements in %d bytes", count, space)
+	}
 	for i := range count {
 		at := pageHeader + i*pageElement
 		var key, greatest []byte
@@ -187,6 +191,18 @@ func (c *boltCheck) elements(page []byte, bucket string, depth int) (first, last
 		last = greatest
 	}
 	return first, last, nil
+}
+
+// elementSpace returns the number of bytes between a page's header and its first key, which bbolt
+// writes directly after the last element. In an empty page, only zeros follow the header.
+func elementSpace(page []byte) int {
+	if len(page) < pageHeader+pageElement {
+		return 0
+	}
+	if order.Uint16(page[8:]) == branchPage {
+		return int(order.Uint32(page[pageHeader:]))
+	}
+	return int(order.Uint32(page[pageHeader+4:]))
 }
 
 // branch returns an element's key and the greatest one below it.

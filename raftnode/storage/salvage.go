@@ -78,10 +78,11 @@ func (s *salvage) elements(data []byte, bucket string) {
 	if len(data) < pageHeader {
 		return
 	}
-	flags, count := order.Uint16(data[8:]), int(order.Uint16(data[10:]))
-	for i := range min(count, (len(data)-pageHeader)/pageElement) {
+	// Either number may be corrupt. The next page may be a free one, so the elements end before it.
+	count := max(int(order.Uint16(data[10:])), elementSpace(data)/pageElement)
+	for i := range min(count, (min(len(data), int(s.pageSize))-pageHeader)/pageElement) {
 		element := data[pageHeader+i*pageElement:]
-		switch flags {
+		switch order.Uint16(data[8:]) {
 		case branchPage:
 			s.walk(order.Uint64(element[8:]), bucket)
 		case leafPage:

@@ -4,11 +4,14 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"log/slog"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
 	"testing"
 
+	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 )
 
@@ -66,9 +69,12 @@ func (f sampleFile) link(element int) []byte {
 	return f.page(f.branch)[pageHeader+element*pageElement+8:][:8]
 }
 
-// keys returns the keys of the leaf that an element of the branch page refers to.
+// leaf returns the page that an element of the branch page refers to.
+func (f sampleFile) leaf(element int) []byte { return f.page(order.Uint64(f.link(element))) }
+
+// keys returns the keys of that page.
 func (f sampleFile) keys(element int) (keys [][]byte) {
-	leaf := f.page(order.Uint64(f.link(element)))
+	leaf := f.leaf(element)
 	for i := range int(order.Uint16(leaf[10:])) {
 		e := leaf[pageHeader+i*pageElement:]
 		keys = append(keys, e[order.Uint32(e[4:]):][:8])
@@ -84,13 +90,54 @@ func (f sampleFile) redirect(element int, to uint64) [][]byte {
 	return keys
 }
 
-func (f sampleFile) open(t *testing.T) (*ReadOnly, error) {
+// dir returns a new data directory with the file.
+func (f sampleFile) dir(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, LogFile), f.data, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	return OpenReadOnly(dir)
+	return dir
+}
+
+func sampleConfig(dir string) Config {
+	return Config{Dir: dir, Reserve: -1, Logger: slog.New(slog.DiscardHandler), Raft: hclog.NewNullLogger()}
+}
+
+// The check of the pages accepts all that bbolt writes while the log grows, shrinks and becomes empty.
+func TestIntactLogIsNeverCorrupt(t *testing.T) {
+	t.Parallel()
+	path := filepath.Join(t.TempDir(), LogFile)
+	options := writable
+	options.NoSync = true
+	bolt, err := openBolt(path, options)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer bolt.Close()
+	random := rand.New(rand.NewPCG(1, 3))
+	next := uint64(1)
+	for step := range 200 {
+		switch cut := next - random.Uint64N(min(next, 300)); random.IntN(6) {
+		case 0:
+			err = bolt.DeleteRange(0, cut)
+		case 1:
+			err, next = bolt.DeleteRange(cut, next), cut
+		case 2:
+			err = bolt.DeleteRange(0, next)
+		default:
+			var entries []*raft.Log
+			for size := 1 << random.IntN(14); len(entries) == 0 || random.IntN(60) > 0; next++ {
+				entries = append(entries, &raft.Log{Index: next, Data: make([]byte, random.IntN(size))})
+			}
+			err = bolt.StoreLogs(entries)
+		}
+		file, readErr := os.ReadFile(path)
+		_, checkErr := checkBolt(bytes.NewReader(file), int64(len(file)))
+		if err := errors.Join(err, readErr, checkErr, checkEnds(bolt)); err != nil {
+			t.Fatalf("step %d: %v", step, err)
+		}
+	}
 }
 
 func TestCorruptLogIsReadAsFarAsPossible(t *testing.T) {
@@ -106,7 +153,10 @@ func TestCorruptLogIsReadAsFarAsPossible(t *testing.T) {
 		"huge last key":        func(f sampleFile) [][]byte { f.keys(-1)[len(f.keys(-1))-1][0] = 0x40; return nil },
 		"first key":            func(f sampleFile) [][]byte { f.keys(0)[0][7] = 0; return nil },
 		"page number":          func(f sampleFile) [][]byte { f.page(f.branch)[3] ^= 1; return nil },
-		"element count":        func(f sampleFile) [][]byte { f.page(f.branch)[11] ^= 0x80; return nil },
+		"too many branches":    func(f sampleFile) [][]byte { f.page(f.branch)[11] ^= 0x80; return nil },
+		"too few branches":     func(f sampleFile) [][]byte { f.page(f.branch)[10]--; return nil },
+		"too few entries":      func(f sampleFile) [][]byte { f.leaf(-1)[10]--; return nil },
+		"no entries":           func(f sampleFile) [][]byte { f.leaf(-1)[10] = 0; return nil },
 		"first root":           func(f sampleFile) [][]byte { f.page(0)[40] ^= 1; return nil },
 		"second root":          func(f sampleFile) [][]byte { f.page(1)[40] ^= 1; return nil },
 		"name of the bucket": func(f sampleFile) [][]byte {
@@ -118,7 +168,10 @@ func TestCorruptLogIsReadAsFarAsPossible(t *testing.T) {
 			t.Parallel()
 			f := newSampleFile(t)
 			lost := damage(f)
-			r, err := f.open(t)
+			if _, err := Open(sampleConfig(f.dir(t))); !errors.Is(err, ErrCorrupt) {
+				t.Errorf("a node that starts gets %v", err)
+			}
+			r, err := OpenReadOnly(f.dir(t))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -155,7 +208,7 @@ func TestLogWithoutAnIntactRootIsRejected(t *testing.T) {
 	f := newSampleFile(t)
 	f.page(0)[40] ^= 1
 	f.page(1)[40] ^= 1
-	if _, err := f.open(t); !errors.Is(err, errNoRoot) || !errors.Is(err, ErrDataDir) {
+	if _, err := OpenReadOnly(f.dir(t)); !errors.Is(err, errNoRoot) || !errors.Is(err, ErrDataDir) {
 		t.Errorf("got %v", err)
 	}
 }
@@ -167,9 +220,9 @@ func TestConflictingEntriesAreNotSalvaged(t *testing.T) {
 	index, _ := uint64From(f.keys(3)[0])
 	free := uint64(len(f.data)) / f.pageSize
 	term := func(n byte) []byte { return append([]byte("Term"), n) }
-	f.data = append(f.data, bytes.Replace(f.page(order.Uint64(f.link(3))), term(sampleTerm), term(sampleTerm-1), 1)...)
+	f.data = append(f.data, bytes.Replace(f.leaf(3), term(sampleTerm), term(sampleTerm-1), 1)...)
 	f.redirect(1, free)
-	r, err := f.open(t)
+	r, err := OpenReadOnly(f.dir(t))
 	if err != nil {
 		t.Fatal(err)
 	}
