@@ -15,6 +15,7 @@ import (
 
 	"github.com/firesteel/firesteel/raftnode/storage"
 	"github.com/hashicorp/raft"
+	"go.etcd.io/bbolt"
 )
 
 // writtenDir is the data directory of a node that has taken commands and snapshots.
@@ -34,6 +35,40 @@ func writtenDir(t *testing.T) string {
 		t.Fatal(err)
 	}
 	return dir
+}
+
+// eraseFreePages overwrites the free pages of the log file with zeros. A corrupt page number that leads
+// to an earlier version of its page is not detected (see Limits in DESIGN.md), and which pages are free
+// differs between runs.
+func eraseFreePages(t *testing.T, dir string) {
+	t.Helper()
+	path := filepath.Join(dir, storage.LogFile)
+	data, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	db, err := bbolt.Open(path, 0o600, &bbolt.Options{ReadOnly: true, PreLoadFreelist: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	size := db.Info().PageSize
+	err = db.View(func(tx *bbolt.Tx) error {
+		for id := 2; id < int(tx.Size())/size; id++ {
+			page, err := tx.Page(id)
+			if err != nil {
+				return err
+			}
+			if page.Type == "free" {
+				clear(data[id*size:][:size])
+			} else {
+				id += page.OverflowCount
+			}
+		}
+		return nil
+	})
+	if err := errors.Join(err, db.Close(), os.WriteFile(path, data, 0o600)); err != nil {
+		t.Fatal(err)
+	}
 }
 
 // contents opens the data directory and returns all that raft would read there.
@@ -98,6 +133,7 @@ func TestFlippedBits(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	eraseFreePages(t, dir)
 	files := map[string][]byte{}
 	var names []string
 	err = filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {

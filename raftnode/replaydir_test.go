@@ -114,6 +114,7 @@ func TestReplayDamagedDir(t *testing.T) {
 func TestReplayDirWithFlippedBits(t *testing.T) {
 	t.Parallel()
 	dir := writtenDir(t)
+	eraseFreePages(t, dir)
 	path := filepath.Join(dir, storage.LogFile)
 	good, err := os.ReadFile(path)
 	if err != nil {

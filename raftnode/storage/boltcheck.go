@@ -32,6 +32,14 @@ const (
 	maxPageSize  = 64 << 10
 )
 
+// Offsets in a meta page, after its header.
+const (
+	metaPageSize    = 8
+	metaRoot        = 16
+	metaPages       = 40
+	metaTransaction = 48
+)
+
 var order = binary.NativeEndian
 
 // boltCheck reads all pages of bbolt's file from the disk and trusts nothing in it. bbolt itself
@@ -80,7 +88,7 @@ func checkRoots(file io.ReaderAt) (root, pages uint64, pageSize int64, err error
 	if err != nil {
 		return 0, 0, 0, fmt.Errorf("root page 0: %w", err)
 	}
-	pageSize = int64(order.Uint32(first[8:]))
+	pageSize = int64(order.Uint32(first[metaPageSize:]))
 	if pageSize < 512 || pageSize > maxPageSize || pageSize&(pageSize-1) != 0 {
 		return 0, 0, 0, fmt.Errorf("root page 0: a page size of %d", pageSize)
 	}
@@ -89,10 +97,10 @@ func checkRoots(file io.ReaderAt) (root, pages uint64, pageSize int64, err error
 		return 0, 0, 0, fmt.Errorf("root page 1: %w", err)
 	}
 	newest := first
-	if order.Uint64(second[48:]) > order.Uint64(first[48:]) {
+	if order.Uint64(second[metaTransaction:]) > order.Uint64(first[metaTransaction:]) {
 		newest = second
 	}
-	return order.Uint64(newest[16:]), order.Uint64(newest[40:]), pageSize, nil
+	return order.Uint64(newest[metaRoot:]), order.Uint64(newest[metaPages:]), pageSize, nil
 }
 
 var errRootSum = errors.New("its checksum is wrong")

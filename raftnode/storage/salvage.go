@@ -18,7 +18,8 @@ type salvage struct {
 	file     []byte
 	pageSize uint64
 	seen     map[uint64]bool
-	entries  map[uint64]*raft.Log // nil where two different entries have the same index
+	entries  map[uint64]*raft.Log // nil where entries of two terms have the same index
+	corrupt  map[uint64]bool      // keys of records that are not entries with that index
 	store    salvagedStore
 }
 
@@ -28,17 +29,18 @@ type salvagedStore struct{ *raft.InmemStore }
 // Close implements io.Closer.
 func (salvagedStore) Close() error { return nil }
 
-var errNoRoot = errors.New("both root pages are corrupt")
+var errNoMeta = errors.New("both meta pages are corrupt: use another master's data directory, or a backup")
 
-// salvageLog returns the records that can be reached from the newest intact root of a log file.
+// salvageLog returns the records that can be reached from the newest intact meta page of a file.
 func salvageLog(file []byte) (boltStore, error) {
-	meta := newestIntactRoot(file)
+	meta := newestIntactMeta(file)
 	if meta == nil {
-		return nil, errNoRoot
+		return nil, errNoMeta
 	}
-	s := &salvage{file: file, pageSize: uint64(order.Uint32(meta[8:])), seen: map[uint64]bool{},
-		entries: map[uint64]*raft.Log{}, store: salvagedStore{raft.NewInmemStore()}}
-	s.walk(order.Uint64(meta[16:]), "")
+	s := &salvage{file: file, pageSize: uint64(order.Uint32(meta[metaPageSize:])), seen: map[uint64]bool{},
+		entries: map[uint64]*raft.Log{}, corrupt: map[uint64]bool{}, store: salvagedStore{raft.NewInmemStore()}}
+	s.walk(order.Uint64(meta[metaRoot:]), "")
+	s.addCorrupt()
 	// InmemStore takes the first entry that it receives for the oldest.
 	for _, index := range slices.Sorted(maps.Keys(s.entries)) {
 		if entry := s.entries[index]; entry != nil {
@@ -48,19 +50,19 @@ func salvageLog(file []byte) (boltStore, error) {
 	return s.store, nil
 }
 
-// newestIntactRoot returns the contents of a meta page, or nil if both are corrupt.
-func newestIntactRoot(file []byte) (newest []byte) {
+// newestIntactMeta returns the contents of a meta page, or nil if both are corrupt.
+func newestIntactMeta(file []byte) (newest []byte) {
 	at := int64(0)
 	for range 2 {
 		meta, err := readRoot(bytes.NewReader(file), at)
-		if err != nil || order.Uint32(meta[8:]) == 0 {
+		if err != nil || order.Uint32(meta[metaPageSize:]) == 0 {
 			at = int64(os.Getpagesize()) // bbolt's default
 			continue
 		}
-		if newest == nil || order.Uint64(meta[48:]) > order.Uint64(newest[48:]) {
+		if newest == nil || order.Uint64(meta[metaTransaction:]) > order.Uint64(newest[metaTransaction:]) {
 			newest = meta
 		}
-		at = int64(order.Uint32(meta[8:]))
+		at = int64(order.Uint32(meta[metaPageSize:]))
 	}
 	return newest
 }
@@ -98,10 +100,8 @@ func (s *salvage) leaf(data []byte, bucket string) {
 	if err != nil || len(key) == 0 {
 		return
 	}
-	value, err := cut(data, int(pos), keySize, valueSize)
-	if err != nil {
-		return
-	}
+	value := data[int(pos)+len(key):]
+	value = value[:min(len(value), int(valueSize))] // an entry is decoded despite bytes after it
 	switch bucket {
 	case "":
 		s.bucket(string(key), value)
@@ -125,13 +125,11 @@ func (s *salvage) bucket(name string, value []byte) {
 
 // entry keeps a log entry if its key or its checksum confirms its index.
 func (s *salvage) entry(key, value []byte) {
+	index, _ := uint64From(key) // 0 is the index of no entry
 	entry := new(raft.Log)
-	if codec.NewDecoderBytes(value, new(codec.MsgpackHandle)).Decode(entry) != nil { // as raft-boltdb does
-		return
-	}
-	verified := *entry // verifyEntry removes the checksum
-	if !bytes.Equal(key, uint64Bytes(entry.Index)) &&
-		(len(entry.Extensions) == 0 || verifyEntry(entry.Index, &verified) != nil) {
+	err := codec.NewDecoderBytes(value, new(codec.MsgpackHandle)).Decode(entry) // as raft-boltdb does
+	if err != nil || entry.Index == 0 || entry.Index != index && !hasValidChecksum(*entry) {
+		s.corrupt[index] = true
 		return
 	}
 	// A wrong page number can lead to a free page, with entries that a later leader has replaced.
@@ -139,5 +137,27 @@ func (s *salvage) entry(key, value []byte) {
 		s.entries[entry.Index] = entry
 	} else if other != nil && other.Term != entry.Term {
 		s.entries[entry.Index] = nil
+	}
+}
+
+func hasValidChecksum(entry raft.Log) bool {
+	return len(entry.Extensions) > 0 && verifyEntry(entry.Index, &entry) == nil
+}
+
+// addCorrupt adds an entry with a wrong checksum for each corrupt record next to a known entry, so
+// that readers report it even at an end of the log. Any other key may be corrupt itself.
+func (s *salvage) addCorrupt() {
+	add := func(index uint64) bool {
+		if _, known := s.entries[index]; known || index == 0 || !s.corrupt[index] {
+			return false
+		}
+		s.entries[index] = &raft.Log{Index: index, Extensions: []byte{checksumFormat}}
+		return true
+	}
+	for _, known := range slices.Collect(maps.Keys(s.entries)) {
+		for index := known - 1; add(index); index-- {
+		}
+		for index := known + 1; add(index); index++ {
+		}
 	}
 }

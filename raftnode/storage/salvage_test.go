@@ -40,7 +40,7 @@ func newSampleFile(t testing.TB) sampleFile {
 		entries = append(entries, &raft.Log{Index: index, Term: sampleTerm, Data: sampleData(index)})
 	}
 	log := &checkedLog{store: bolt}
-	// The last write changes nothing, so both roots lead to all records.
+	// The last write changes nothing, so both meta pages lead to all records.
 	term := func() error { return log.SetUint64([]byte("CurrentTerm"), sampleTerm) }
 	if err := errors.Join(log.StoreLogs(entries), term(), term(), log.Close()); err != nil {
 		t.Fatal(err)
@@ -156,9 +156,10 @@ func TestCorruptLogIsReadAsFarAsPossible(t *testing.T) {
 		"too many branches":    func(f sampleFile) [][]byte { f.page(f.branch)[11] ^= 0x80; return nil },
 		"too few branches":     func(f sampleFile) [][]byte { f.page(f.branch)[10]--; return nil },
 		"too few entries":      func(f sampleFile) [][]byte { f.leaf(-1)[10]--; return nil },
+		"value size":           func(f sampleFile) [][]byte { f.leaf(3)[pageHeader+14] ^= 0x10; return nil },
 		"no entries":           func(f sampleFile) [][]byte { f.leaf(-1)[10] = 0; return nil },
-		"first root":           func(f sampleFile) [][]byte { f.page(0)[40] ^= 1; return nil },
-		"second root":          func(f sampleFile) [][]byte { f.page(1)[40] ^= 1; return nil },
+		"first meta page":      func(f sampleFile) [][]byte { f.page(0)[40] ^= 1; return nil },
+		"second meta page":     func(f sampleFile) [][]byte { f.page(1)[40] ^= 1; return nil },
 		"name of the bucket": func(f sampleFile) [][]byte {
 			copy(f.data, bytes.ReplaceAll(f.data, []byte(logBucket), []byte("lofs")))
 			return nil
@@ -203,12 +204,60 @@ func TestCorruptLogIsReadAsFarAsPossible(t *testing.T) {
 	}
 }
 
-func TestLogWithoutAnIntactRootIsRejected(t *testing.T) {
+// Such an entry can then be named in an error, and skipped on request.
+func TestUndecodableEntriesAtTheEndsStayInTheLog(t *testing.T) {
+	t.Parallel()
+	f := newSampleFile(t)
+	last := f.keys(-1)
+	for _, key := range [][]byte{f.keys(0)[0], f.keys(0)[1], last[len(last)-1]} {
+		key[:9][8] ^= 0x40 // the first byte of the value
+	}
+	r, err := OpenReadOnly(f.dir(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer r.Close()
+	oldest, _ := r.Logs.FirstIndex()
+	newest, _ := r.Logs.LastIndex()
+	if oldest != 1 || newest != sampleEntries {
+		t.Errorf("the log is from %d to %d", oldest, newest)
+	}
+	for _, index := range []uint64{1, 2, sampleEntries} {
+		if err := r.Logs.GetLog(index, new(raft.Log)); !errors.Is(err, ErrCorrupt) {
+			t.Errorf("entry %d: %v", index, err)
+		}
+	}
+}
+
+// A free page can have entries that were deleted, with valid checksums.
+func TestElementCountDoesNotLeadIntoTheNextPage(t *testing.T) {
+	t.Parallel()
+	f := newSampleFile(t)
+	deleted := f.leaf(-1)
+	end, _ := uint64From(f.keys(-1)[0])
+	// The branch loses its last element. A copy of that leaf follows the one before it in the file.
+	f.page(f.branch)[10]--
+	order.PutUint32(f.page(f.branch)[pageHeader:], uint32(f.page(f.branch)[10])*pageElement)
+	moved := uint64(len(f.data)) / f.pageSize
+	f.data = slices.Concat(f.data, f.leaf(-1), deleted)
+	f.redirect(-1, moved)
+	f.leaf(-1)[11] ^= 0x80
+	r, err := OpenReadOnly(f.dir(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer r.Close()
+	if last, err := r.Logs.LastIndex(); err != nil || last != end-1 {
+		t.Errorf("the log ends with %d, want %d (%v)", last, end-1, err)
+	}
+}
+
+func TestLogWithoutAnIntactMetaPageIsRejected(t *testing.T) {
 	t.Parallel()
 	f := newSampleFile(t)
 	f.page(0)[40] ^= 1
 	f.page(1)[40] ^= 1
-	if _, err := OpenReadOnly(f.dir(t)); !errors.Is(err, errNoRoot) || !errors.Is(err, ErrDataDir) {
+	if _, err := OpenReadOnly(f.dir(t)); !errors.Is(err, errNoMeta) || !errors.Is(err, ErrDataDir) {
 		t.Errorf("got %v", err)
 	}
 }
