@@ -193,10 +193,18 @@ func (i *Identifier) unsupported(ctx context.Context, p *rpcenv.Peer, endpoint s
 }
 
 // ClientLabel returns the label of the release of a submission client, which sends the command c.
+// Like DriverLabel, it waits for AwaitCaughtUp.
 func (i *Identifier) ClientLabel(ctx context.Context, p *rpcenv.Peer, b releases.Build,
 	c messages.Command) (string, error) {
 	probe, err := i.Ask(ctx, p, SubmissionClient, b, 0)
 	if err != nil {
+		return "", err
+	}
+	// The client must be able to read the response also if the wait fails.
+	if table, ok := releases.ForBuild(releases.AppOf(Label(b, probe, c)).Build); ok {
+		p.Adopt(rpcenv.Dialect{Table: table})
+	}
+	if err := i.awaitCaughtUp(ctx); err != nil {
 		return "", err
 	}
 	label, _, err := i.featureLabel(ctx, p, SubmissionClient, b, probe, c)
@@ -211,9 +219,6 @@ func (i *Identifier) featureLabel(ctx context.Context, p *rpcenv.Peer, endpoint 
 		return Label(b, probe, c), tasks, nil
 	}
 	if releases.Ambiguous(b, probe) {
-		if err := i.awaitCaughtUp(ctx); err != nil {
-			return "", tasks, err
-		}
 		tasks, err = i.askTasks(ctx, p, endpoint, b, probe)
 	}
 	return withWish(releases.LabelAmong(b, probe, tasks, i.announced()), c), tasks, err

@@ -51,8 +51,9 @@ func (m *Member) catchUp() {
 	}
 }
 
-// AwaitCaughtUp is ReadBarrier until that has succeeded once. A master serves requests before it has applied
-// its log, when its state is still that of an old snapshot, or empty.
+// AwaitCaughtUp returns nil when the state has all that was committed before this master started.
+// Until then it is that of an old snapshot, or empty. It fails like ReadBarrier, without a leader;
+// after its first success it returns at once.
 func (m *Member) AwaitCaughtUp(ctx context.Context) error {
 	if m.caughtUp.Load() {
 		return nil

@@ -98,7 +98,7 @@ type Member struct {
 	ctx      context.Context
 	cancel   context.CancelFunc
 	tasks    sync.WaitGroup
-	caughtUp atomic.Bool // see request
+	caughtUp atomic.Bool // AwaitCaughtUp has succeeded
 }
 
 // Open starts the Raft member and gossip.

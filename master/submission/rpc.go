@@ -75,9 +75,6 @@ func (s *Server) clientLabel(ctx context.Context, p *rpcenv.Peer, build releases
 		return "", nil, err
 	}
 	if app := releases.AppOf(label); app.Release == "" && app.ProbeSUID == 0 {
-		if err := s.awaitCaughtUp(ctx); err != nil {
-			return "", nil, err
-		}
 		label = s.buildLabel(app)
 	}
 	if wish := driverspec.CommandOf(&c).Get("spark.executorEnv." + releases.HomeWish); wish != "" &&
@@ -164,6 +161,8 @@ func (s *Server) DriverStatus(ctx context.Context, msg *messages.RequestDriverSt
 // KillAllDrivers answers RequestKillAllDrivers (Spark 4.0). refused is as for SubmitDriver.
 func (s *Server) KillAllDrivers(ctx context.Context, p *rpcenv.Peer, msg *messages.RequestKillAllDrivers,
 	refused error) (messages.Message, error) {
+	ctx, cancel := s.Bound(ctx)
+	defer cancel()
 	answer := &messages.KillAllDriversResponse{Master: s.deps.Ref(), Message: rest.KillAllSubmitted}
 	err := cmp.Or(s.identifyClient(ctx, p, msg), refused)
 	if err == nil {

@@ -151,9 +151,6 @@ type submittedDriver struct {
 // submit admits and commits a driver from REST, RPC or gRPC.
 func (s *Server) submit(ctx context.Context, q submittedDriver) (done fsm.DriverSubmittedResult, err error) {
 	defer func() { s.deps.Submitted(done.Duplicate, err) }()
-	if err := s.awaitCaughtUp(ctx); err != nil {
-		return done, err
-	}
 	user := access.CheckedUser(ctx)
 	q.key = q.key.in(s.deps.State(), user)
 	cmd, err := s.driverCommand(q)
@@ -302,7 +299,8 @@ func (s *Server) readBarrier(ctx context.Context) error {
 	return unavailable(s.deps.ReadBarrier(ctx))
 }
 
-// awaitCaughtUp precedes the choice of a driver's release, owner, key and queue, which are read from the state.
+// awaitCaughtUp precedes the choice of a driver's release, owner, key and queue, which are read from
+// the state. For a submission by Spark's RPC, Identifier.ClientLabel waits instead.
 func (s *Server) awaitCaughtUp(ctx context.Context) error {
 	if s.deps.AwaitCaughtUp == nil {
 		return nil
