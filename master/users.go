@@ -9,6 +9,7 @@ import (
 func (m *Master) acceptUserSecrets() {
 	if m.cfg.Credentials != nil && m.cfg.Spark.Auth.Enabled() {
 		m.cfg.Spark.Auth.Managed = (&users.Keyring{State: m.state, Secrets: m.secrets()}).All
+		m.cfg.Spark.Auth.AwaitManaged = m.awaitCaughtUp
 	}
 }
 

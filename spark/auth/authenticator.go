@@ -10,6 +10,7 @@ import (
 	"os"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/firesteel/firesteel/internal/util/limits"
@@ -28,6 +29,9 @@ type Settings struct {
 	// Managed returns the secrets of the users whom the cluster manages; nil: there can be none. It does
 	// not enable authentication.
 	Managed func() []Secret
+	// AwaitManaged returns nil when Managed has all users, which a master that has just started has yet
+	// to learn. Until then a peer with an unknown secret waits. nil: Managed always has them.
+	AwaitManaged func(context.Context) error
 	// Method is tried first with a peer that has not connected to us before.
 	Method Method
 	// SkipProbe dials as Spark's programs do, without a check that the peer understands Method. It is
@@ -51,6 +55,7 @@ func (s Settings) Enabled() bool { return len(s.Secrets) > 0 || s.Users != nil |
 // they are.
 type Authenticator struct {
 	settings Settings
+	complete atomic.Bool // Settings.AwaitManaged has succeeded
 
 	mu    sync.Mutex
 	known map[string]Credential // by the address that a peer announces
@@ -93,6 +98,8 @@ type refusedAsk struct {
 const (
 	errSecret = Refusal("this cluster does not know the secret (spark.authenticate.secret); if yours was " +
 		"rotated, log in again and run clusterctl env")
+	errStarting = Refusal("this master has just started and does not know all users yet: try again, or use " +
+		"another master")
 	errPlain = Refusal("this cluster authenticates its peers: set spark.authenticate=true and " +
 		"spark.authenticate.secret")
 	errNoCTR = Refusal("this cluster accepts AES/GCM only: set spark.network.crypto.cipher=AES/GCM/NoPadding")
@@ -107,7 +114,9 @@ const (
 	// what a refused peer may still do: it closes the connection, or tries the other handshake.
 	handshakeTimeout = 10 * time.Second
 	refusedTimeout   = 2 * time.Second
-	maxTries         = 3
+	// managedTimeout is the part of handshakeTimeout in which a peer waits for Settings.AwaitManaged.
+	managedTimeout = 8 * time.Second
+	maxTries       = 3
 	// maxKnown bounds how many peers are remembered.
 	maxKnown = 1 << 14
 )
@@ -187,6 +196,26 @@ func (a *Authenticator) acceptOnce(p *peeked, handshake byte) (net.Conn, Credent
 		return nil, Credential{}, refusedAsk{first.id, errNoDigest}
 	}
 	return a.acceptDigest(p, first)
+}
+
+// findSecret calls try, which returns errSecret if the peer has none of the known secrets. If users may
+// have been missing, it waits for them and calls try again. A refusal answers the ask with this id.
+func (a *Authenticator) findSecret(p *peeked, id uint64, try func() error) error {
+	complete := a.settings.AwaitManaged == nil || a.complete.Load()
+	err := try()
+	if !complete && errors.Is(err, errSecret) {
+		ctx, cancel := context.WithDeadline(context.Background(), p.opened.Add(managedTimeout))
+		defer cancel()
+		if a.settings.AwaitManaged(ctx) != nil {
+			return refusedAsk{id, errStarting}
+		}
+		a.complete.Store(true)
+		err = try()
+	}
+	if errors.Is(err, errSecret) {
+		return refusedAsk{id, errSecret}
+	}
+	return err
 }
 
 // Dial returns an authenticated connection to a peer, which open connects to. A peer that is known,

@@ -132,10 +132,12 @@ func (a *Authenticator) acceptDigest(p *peeked, first frame) (net.Conn, Credenti
 	if err != nil {
 		return nil, Credential{}, err
 	}
-	d, secret, err := a.verify(p.RemoteAddr(), nonce, token)
-	if errors.Is(err, errSecret) {
-		err = refusedAsk{second.id, errSecret}
-	}
+	var d digest
+	var secret Secret
+	err = a.findSecret(p, second.id, func() (err error) {
+		d, secret, err = a.verify(p.RemoteAddr(), nonce, token)
+		return err
+	})
 	if err != nil {
 		return nil, Credential{}, err
 	}

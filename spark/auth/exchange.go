@@ -8,7 +8,6 @@ import (
 	"crypto/hkdf"
 	"crypto/rand"
 	"crypto/sha256"
-	"errors"
 	"fmt"
 	"net"
 	"slices"
@@ -134,10 +133,13 @@ func (s session) ctr(version int) (block cipher.Block, toServer, toClient []byte
 }
 
 func (a *Authenticator) acceptExchange(p *peeked, request frame) (net.Conn, Credential, error) {
-	s, secret, answer, err := a.respond(p.RemoteAddr(), request.body)
-	if errors.Is(err, errSecret) {
-		err = refusedAsk{request.id, errSecret}
-	}
+	var s session
+	var secret Secret
+	var answer []byte
+	err := a.findSecret(p, request.id, func() (err error) {
+		s, secret, answer, err = a.respond(p.RemoteAddr(), request.body)
+		return err
+	})
 	if err != nil {
 		return nil, Credential{}, err
 	}

@@ -8,6 +8,7 @@ import (
 	"io"
 	"math/rand/v2"
 	"net"
+	"time"
 )
 
 // Types of frames, and the first byte of the body of a handshake's ask ("Handshake frames"). The
@@ -36,12 +37,13 @@ var errFrame = errors.New("not a frame of a handshake")
 // peeked is a connection whose next bytes can be looked at.
 type peeked struct {
 	net.Conn
-	in *bufio.Reader
+	in     *bufio.Reader
+	opened time.Time
 }
 
 // newPeeked uses a small buffer: unauthenticated clients may open many connections, and larger
 // reads bypass it.
-func newPeeked(c net.Conn) *peeked { return &peeked{c, bufio.NewReaderSize(c, 512)} }
+func newPeeked(c net.Conn) *peeked { return &peeked{c, bufio.NewReaderSize(c, 512), time.Now()} }
 
 func (p *peeked) Read(b []byte) (int, error) { return p.in.Read(b) }
 

@@ -7,6 +7,7 @@ import (
 	"net"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 )
@@ -53,6 +54,45 @@ func TestRevokedSecretIsNotTriedAgain(t *testing.T) {
 	users = users[1:]
 	if n := trials(a, nil, revoked); n != 0 {
 		t.Errorf("a revoked secret is tried in place %d", n)
+	}
+}
+
+// A master that has just started learns its users from its log.
+func TestUnknownSecretWaitsForTheManagedUsers(t *testing.T) {
+	t.Parallel()
+	for _, method := range []Method{GCM2, Digest} {
+		var users atomic.Pointer[[]Secret]
+		var hasLeader atomic.Bool
+		var waits atomic.Int32
+		ana := []Secret{{User: "ana", Value: "the-secret-of-ana"}}
+		users.Store(new([]Secret))
+		server := newPeer(t, Settings{Secrets: []string{secret}, Managed: func() []Secret { return *users.Load() },
+			AwaitManaged: func(context.Context) error {
+				if waits.Add(1); !hasLeader.Load() {
+					return errors.New("no leader")
+				}
+				users.Store(&ana)
+				return nil
+			}})
+		check := func(value string, want error, wantWaits int32) {
+			t.Helper()
+			conn, err := server.open(t.Context())
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer conn.Close()
+			_, err = (&Authenticator{settings: Settings{SkipProbe: true}}).dial(t.Context(), conn,
+				Credential{Method: method, Secret: Secret{Value: value}})
+			if !errors.Is(err, want) || waits.Load() != wantWaits {
+				t.Errorf("%v, %s: %v after %d waits, want %v after %d", method, value, err, waits.Load(), want,
+					wantWaits)
+			}
+		}
+		check(secret, nil, 0)
+		check(ana[0].Value, errStarting, 1)
+		hasLeader.Store(true)
+		check(ana[0].Value, nil, 2)
+		check("wrong", errSecret, 2)
 	}
 }
 
