@@ -61,8 +61,8 @@ func (r *replay) into(ctx context.Context, m Machine) error {
 		return fmt.Errorf("read the log of %s: %w", r.id, err)
 	}
 	if first > snapshot+1 {
-		return fmt.Errorf("%w: the log of %s begins with entry %d, the snapshot that can be read ends with %d",
-			ErrCorrupt, r.id, first, snapshot)
+		return fmt.Errorf("%w: the log of %s begins with entry %d, the snapshot that can be read ends with %d; "+
+			"use another master's data directory, or a backup", ErrCorrupt, r.id, first, snapshot)
 	}
 	for index := snapshot + 1; index <= last; index++ {
 		if err := ctx.Err(); err != nil {

@@ -29,7 +29,7 @@ type salvagedStore struct{ *raft.InmemStore }
 // Close implements io.Closer.
 func (salvagedStore) Close() error { return nil }
 
-var errNoMeta = errors.New("both meta pages are corrupt: use another master's data directory, or a backup")
+var errNoMeta = errors.New("it has no intact meta page: use another master's data directory, or a backup")
 
 // salvageLog returns the records that can be reached from the newest intact meta page of a file.
 func salvageLog(file []byte) (boltStore, error) {

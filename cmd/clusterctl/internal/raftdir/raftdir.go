@@ -76,6 +76,7 @@ type Log struct {
 	FirstIndex uint64          `json:"firstIndex"` // of the whole log
 	LastIndex  uint64          `json:"lastIndex"`
 	Entries    []raftEntryJSON `json:"entries"`
+	Notes      []string        `json:"notes"` // what is wrong with the directory
 }
 
 type raftEntryJSON struct {
@@ -134,6 +135,9 @@ func (r *Log) Table(t *output.Table) {
 	}
 	t.Rows([]string{"INDEX", "TERM", "APPENDED", "TYPE", "DETAILS"}, rows)
 	t.Line("%s", fmt.Sprintf("The log has entries %d to %d.", r.FirstIndex, r.LastIndex))
+	for _, note := range r.Notes {
+		t.Line("Note: %s.", note)
+	}
 }
 
 // Inspect summarizes a data directory.
@@ -144,13 +148,19 @@ func Inspect(dir string) (*Info, error) {
 	}
 	out := &Info{Master: d.NodeID, ClusterID: d.ClusterID, Format: d.Format, Term: d.Term, VotedFor: d.VotedFor,
 		VotedTerm: d.VotedTerm, FirstIndex: d.FirstIndex, LastIndex: d.LastIndex, MembersIndex: d.MembersIndex,
-		Snapshots: []raftSnapshotJSON{}, Members: []raftMemberJSON{}, Notes: []string{}}
+		Snapshots: []raftSnapshotJSON{}, Members: []raftMemberJSON{}, Notes: notesOf(d)}
 	for _, s := range d.Snapshots {
 		out.Snapshots = append(out.Snapshots, raftSnapshotJSON{s.ID, s.Index, s.Term, s.Problem})
 	}
 	for _, m := range d.Members {
 		out.Members = append(out.Members, raftMemberJSON{m.ID, m.Address, m.Voter})
 	}
+	return out, nil
+}
+
+// notesOf describes what is wrong with a data directory.
+func notesOf(d *raftnode.DirInfo) []string {
+	notes := []string{}
 	for _, note := range []struct {
 		holds bool
 		text  string
@@ -160,10 +170,10 @@ func Inspect(dir string) (*Info, error) {
 		{d.Discard, "its state diverged from the other masters, and is discarded at the next start"},
 	} {
 		if note.holds {
-			out.Notes = append(out.Notes, note.text)
+			notes = append(notes, note.text)
 		}
 	}
-	return out, nil
+	return notes
 }
 
 // ReadLog returns count entries from an index, or the newest if that is nil.
@@ -180,7 +190,7 @@ func ReadLog(ctx context.Context, dir string, first *uint64, count uint64) (*Log
 	if last < from {
 		last = math.MaxUint64
 	}
-	out := &Log{FirstIndex: d.FirstIndex, LastIndex: d.LastIndex, Entries: []raftEntryJSON{}}
+	out := &Log{FirstIndex: d.FirstIndex, LastIndex: d.LastIndex, Entries: []raftEntryJSON{}, Notes: notesOf(d)}
 	if err := raftnode.ReadDirLog(ctx, dir, from, last, func(e *raftnode.DirEntry) error {
 		out.Entries = append(out.Entries, raftEntryOf(e))
 		return nil

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"slices"
+	"strings"
 	"time"
 
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
@@ -49,8 +49,8 @@ func SaveOffline(ctx context.Context, dir, path string, skip []uint64, keys bool
 	salvage := fsm.NewSalvage(at)
 	read, err := raftnode.ReplayDir(ctx, dir, skip, offlineMachine{salvage})
 	if bad, ok := errors.AsType[*raftnode.EntryError](err); ok {
-		return nil, fmt.Errorf("%w; try another master's data directory, or skip the entry with --without-entry %d",
-			err, bad.Index)
+		return nil, fmt.Errorf("%w; try another master's data directory, or skip the entry with --without-entry %d "+
+			"(repeat the flag for several entries)", err, bad.Index)
 	}
 	if err != nil {
 		return nil, err
@@ -59,6 +59,10 @@ func SaveOffline(ctx context.Context, dir, path string, skip []uint64, keys bool
 	if err != nil {
 		return nil, cmp.Or(tooOld(err), fmt.Errorf("cannot read the state; use the same version of clusterctl as "+
 			"the masters: %w", err))
+	}
+	leftOut := append(append([]string{}, read.LeftOut...), salvage.Skipped...) // never null in JSON
+	if state.ClusterID() == "" && len(leftOut) > 0 {
+		return nil, fmt.Errorf("no state can be read from %s; skipped: %s", dir, strings.Join(leftOut, "; "))
 	}
 	if state.ClusterID() == "" {
 		return nil, fmt.Errorf("nothing to save: %s has not joined a cluster", dir)
@@ -76,5 +80,5 @@ func SaveOffline(ctx context.Context, dir, path string, skip []uint64, keys bool
 	if err != nil {
 		return nil, err
 	}
-	return &Salvaged{Summary: f, LeftOut: slices.Concat([]string{}, read.LeftOut, salvage.Skipped)}, nil
+	return &Salvaged{Summary: f, LeftOut: leftOut}, nil
 }
