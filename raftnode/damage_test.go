@@ -15,7 +15,6 @@ import (
 
 	"github.com/firesteel/firesteel/raftnode/storage"
 	"github.com/hashicorp/raft"
-	"go.etcd.io/bbolt"
 )
 
 // writtenDir is the data directory of a node that has taken commands and snapshots.
@@ -37,38 +36,13 @@ func writtenDir(t *testing.T) string {
 	return dir
 }
 
-// eraseFreePages overwrites the free pages of the log file with zeros. A corrupt page number that leads
-// to an earlier version of its page is not detected (see Limits in DESIGN.md), and which pages are free
-// differs between runs.
-func eraseFreePages(t *testing.T, dir string) {
-	t.Helper()
-	path := filepath.Join(dir, storage.LogFile)
-	data, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	db, err := bbolt.Open(path, 0o600, &bbolt.Options{ReadOnly: true, PreLoadFreelist: true})
-	if err != nil {
-		t.Fatal(err)
-	}
-	size := db.Info().PageSize
-	err = db.View(func(tx *bbolt.Tx) error {
-		for id := 2; id < int(tx.Size())/size; id++ {
-			page, err := tx.Page(id)
-			if err != nil {
-				return err
-			}
-			if page.Type == "free" {
-				clear(data[id*size:][:size])
-			} else {
-				id += page.OverflowCount
-			}
-		}
-		return nil
-	})
-	if err := errors.Join(err, db.Close(), os.WriteFile(path, data, 0o600)); err != nil {
-		t.Fatal(err)
-	}
+// isPageNumber reports whether a byte of the log file is the lowest of a page number, in a branch
+// page or after the name of the log's bucket. A change that leads to another intact page is not
+// always detected (see Limits in DESIGN.md). The tests of package storage change page numbers.
+func isPageNumber(file []byte, at int) bool {
+	offset := at % os.Getpagesize()
+	inBranch := file[at-offset+8] == 1 && offset > 16 && offset%16 == 8
+	return inBranch || bytes.HasSuffix(file[:at], []byte("logs"))
 }
 
 // contents opens the data directory and returns all that raft would read there.
@@ -133,7 +107,6 @@ func TestFlippedBits(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	eraseFreePages(t, dir)
 	files := map[string][]byte{}
 	var names []string
 	err = filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
@@ -156,6 +129,9 @@ func TestFlippedBits(t *testing.T) {
 		data := files[path]
 		used := len(bytes.TrimRight(data, "\x00"))
 		bit := rng.IntN(8 * used)
+		if filepath.Base(path) == storage.LogFile && isPageNumber(data, bit/8) {
+			continue
+		}
 		damaged := bytes.Clone(data)
 		damaged[bit/8] ^= 1 << (bit % 8)
 		if err := os.WriteFile(path, damaged, 0o600); err != nil {

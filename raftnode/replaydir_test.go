@@ -114,7 +114,6 @@ func TestReplayDamagedDir(t *testing.T) {
 func TestReplayDirWithFlippedBits(t *testing.T) {
 	t.Parallel()
 	dir := writtenDir(t)
-	eraseFreePages(t, dir)
 	path := filepath.Join(dir, storage.LogFile)
 	good, err := os.ReadFile(path)
 	if err != nil {
@@ -124,6 +123,9 @@ func TestReplayDirWithFlippedBits(t *testing.T) {
 	for range 200 {
 		bad := bytes.Clone(good)
 		at := random.IntN(len(bad)/4096)*4096 + random.IntN(400) // mostly where pages begin, with what leads to others
+		if isPageNumber(good, at) {
+			continue
+		}
 		bad[at] ^= 1 << random.IntN(8)
 		if err := os.WriteFile(path, bad, 0o600); err != nil {
 			t.Fatal(err)

@@ -104,7 +104,7 @@ func sampleConfig(dir string) Config {
 	return Config{Dir: dir, Reserve: -1, Logger: slog.New(slog.DiscardHandler), Raft: hclog.NewNullLogger()}
 }
 
-// The check of the pages accepts all that bbolt writes while the log grows, shrinks and becomes empty.
+// The check of the pages accepts all that bbolt writes while the log grows and shrinks.
 func TestIntactLogIsNeverCorrupt(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), LogFile)
@@ -262,7 +262,7 @@ func TestLogWithoutAnIntactMetaPageIsRejected(t *testing.T) {
 	}
 }
 
-// A leaf in a free page has entries of an earlier term. Nothing tells which version is the valid one.
+// A leaf in a free page has entries of an earlier term. Either version may be the valid one.
 func TestConflictingEntriesAreNotSalvaged(t *testing.T) {
 	t.Parallel()
 	f := newSampleFile(t)
