@@ -43,7 +43,7 @@ func propose[R any](ctx context.Context, m *Master, c fsm.Command) (result R, er
 	return result, err
 }
 
-// patientConn is rpc.NewConnTo for tests that make each call once. The cluster's own clients abandon a
+// patientConn is rpc.NewConnTo for tests that make each call once. Other clients abandon a
 // connection attempt after a second and try again; on a busy machine a handshake can take longer.
 func patientConn(dial rpc.Dial, addr string, options ...grpc.DialOption) (*grpc.ClientConn, error) {
 	retry := backoff.Config{BaseDelay: 20 * time.Millisecond, Multiplier: 1.6, MaxDelay: 500 * time.Millisecond}

@@ -89,8 +89,8 @@ func (p *Page) Do(actions ...chromedp.Action[chromedp.Void]) {
 	}
 }
 
-// Follow runs actions that lead to another page, such as a click on a submit button, and waits until
-// that page is loaded. Until then, queries find the previous page, and Navigate may be aborted.
+// Follow runs actions that lead to another page, such as a click on a submit button, and waits
+// until it is loaded. Before that, queries find the previous page, and Navigate may be aborted.
 func (p *Page) Follow(actions ...chromedp.Action[chromedp.Void]) {
 	p.t.Helper()
 	p.Do(chromedp.Func(func(ctx context.Context, _ *chromedp.Target) error {

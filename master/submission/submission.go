@@ -299,8 +299,8 @@ func (s *Server) readBarrier(ctx context.Context) error {
 	return unavailable(s.deps.ReadBarrier(ctx))
 }
 
-// awaitCaughtUp precedes the choice of a driver's release, owner, key and queue, which are read from
-// the state. For a submission by Spark's RPC, Identifier.ClientLabel waits instead.
+// awaitCaughtUp precedes the choice of a driver's release, owner, key and queue, which are read
+// from the state. For a submission by Spark's RPC, Identifier.ClientLabel waits instead.
 func (s *Server) awaitCaughtUp(ctx context.Context) error {
 	if s.deps.AwaitCaughtUp == nil {
 		return nil

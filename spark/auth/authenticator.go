@@ -29,8 +29,8 @@ type Settings struct {
 	// Managed returns the secrets of the users whom the cluster manages; nil: there can be none. It does
 	// not enable authentication.
 	Managed func() []Secret
-	// AwaitManaged returns nil when Managed has all users, which a master that has just started has yet
-	// to learn. Until then a peer with an unknown secret waits. nil: Managed always has them.
+	// AwaitManaged returns nil when Managed has all users, which a starting master has yet to
+	// learn. Until then a peer with an unknown secret waits. nil: Managed always has them.
 	AwaitManaged func(context.Context) error
 	// Method is tried first with a peer that has not connected to us before.
 	Method Method
@@ -114,7 +114,7 @@ const (
 	// what a refused peer may still do: it closes the connection, or tries the other handshake.
 	handshakeTimeout = 10 * time.Second
 	refusedTimeout   = 2 * time.Second
-	// managedTimeout is the part of handshakeTimeout in which a peer waits for Settings.AwaitManaged.
+	// managedTimeout is the part of handshakeTimeout in which a peer waits for AwaitManaged.
 	managedTimeout = 8 * time.Second
 	maxTries       = 3
 	// maxKnown bounds how many peers are remembered.
@@ -198,8 +198,8 @@ func (a *Authenticator) acceptOnce(p *peeked, handshake byte) (net.Conn, Credent
 	return a.acceptDigest(p, first)
 }
 
-// findSecret calls try, which returns errSecret if the peer has none of the known secrets. If users may
-// have been missing, it waits for them and calls try again. A refusal answers the ask with this id.
+// findSecret calls try, which returns errSecret if the peer has none of the known secrets. If users
+// may be missing, it waits for them and calls try again. A refusal answers the ask with this id.
 func (a *Authenticator) findSecret(p *peeked, id uint64, try func() error) error {
 	complete := a.settings.AwaitManaged == nil || a.complete.Load()
 	err := try()
