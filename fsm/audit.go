@@ -76,7 +76,7 @@ func (c *RemoveMaster) action(any) (action, subject string)      { return "maste
 
 func (c *SubmitDriver) action(result any) (action, subject string) {
 	done, _ := result.(DriverSubmittedResult)
-	if done.Duplicate {
+	if done.Duplicate || c.Step != nil { // runs would displace what users have done
 		return "", ""
 	}
 	return "driver submit", strings.TrimSpace(done.DriverID + " " + c.Driver.Program)

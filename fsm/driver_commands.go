@@ -16,6 +16,8 @@ type SubmitDriver struct {
 	Key    string `cbor:"3,keyasint,omitempty"`
 	KeepMS int64  `cbor:"4,keyasint,omitempty"`
 	Limits Limits `cbor:"130,keyasint,omitempty"`
+	// Step is set if a schedule submits the driver.
+	Step *ScheduleStep `cbor:"230,keyasint,omitempty"`
 }
 
 // DriverSubmittedResult is the result of SubmitDriver.
@@ -62,6 +64,10 @@ func (c *SubmitDriver) apply(t *txn) (any, *Refusal) {
 	if refusal := t.checkLimits(c.Limits, c.demand(t)); refusal != nil {
 		return nil, refusal
 	}
+	schedule, refusal := c.Step.checkSubmission(t)
+	if refusal != nil {
+		return nil, refusal
+	}
 	t.nameOrigin(in.User)
 	t.counters.DriverSeq++
 	d := &Driver{
@@ -76,6 +82,9 @@ func (c *SubmitDriver) apply(t *txn) (any, *Refusal) {
 	d.Admission = t.queued(d.QueueUser(), d.Admission)
 	d.ID = t.nextDriverID(c.ID)
 	d.RunID = d.ID
+	if schedule != nil {
+		c.Step.attachDriver(t, schedule, d)
+	}
 	t.keepKey(c.Key, d.ID, in.Submitted+c.KeepMS)
 	t.drivers.Insert([]byte(d.ID), d)
 	t.indexService(d)
@@ -131,11 +140,18 @@ type DriverKillResult struct {
 }
 
 // apply follows Master.receiveAndReply(RequestKillDriver). A driver that is held (Driver.HoldMS)
-// ends at once, too: its old worker ends the process by itself.
+// ends at once, too: its old worker ends the process by itself. A leased one ends with its hold.
 func (c *KillDriver) apply(t *txn) (any, *Refusal) {
 	d, ok := t.driver(c.ID)
 	if !ok {
 		return nil, refuse(CodeUnknownDriver, "driver %s has already finished or does not exist", c.ID)
+	}
+	if d.Leased() && d.HoldMS > 0 {
+		d = copyDriver(d)
+		d.KillRequested, d.KilledBy = true, cmp.Or(d.KilledBy, t.origin)
+		t.drivers.Insert([]byte(d.ID), d)
+		t.enqueue(d)
+		return DriverKillResult{}, nil
 	}
 	if d.Waiting() {
 		d = copyDriver(d)
@@ -217,6 +233,7 @@ func (t *txn) endDriver(d *Driver, s DriverState, exception string, at int64, re
 	d.State, d.Exception, d.Ended, d.Resources, d.HoldMS, d.HeldIncarnation = s, clip(exception), at, nil, 0, ""
 	d.FailedOn = nil
 	t.keepDriver(d, retained)
+	t.endAttempt(d)
 	t.emit(Event{Kind: DriverChanged, Driver: d})
 }
 

@@ -91,9 +91,11 @@ func (t *txn) unplaceDriver(d *Driver, at int64) *Driver {
 
 // loseDriver ends a run that was lost through no fault of the driver (Master.removeWorker). A
 // supervised driver is queued again; any other ends in ERROR, or KILLED if that was requested.
-// holdMS is how long the lost run may still be alive.
+// holdMS is how long the lost run may still be alive. A leased driver is held for that time in any case.
 func (t *txn) loseDriver(d *Driver, reason string, holdMS, at int64, retained int) {
+	_, known := t.worker(d.WorkerID)
 	switch {
+	case d.Leased() && known && holdMS > 0:
 	case d.KillRequested:
 		t.endDriver(d, DriverKilled, "", at, retained)
 		return
@@ -193,8 +195,13 @@ func (c *ReleaseDriver) apply(t *txn) (any, *Refusal) {
 	return nil, nil
 }
 
-// endHold lets a held driver be placed again: its last run has ended.
+// endHold lets a held driver be placed again: its last run has ended. A driver that was held only for
+// its lease ends.
 func (t *txn) endHold(d *Driver, reason string, at int64) {
+	if d.Leased() && (d.KillRequested || !d.Supervise) {
+		t.loseDriver(d, reason, 0, at, keepAll)
+		return
+	}
 	d = copyDriver(d)
 	d.HoldMS, d.HeldIncarnation = 0, ""
 	t.queueDriver(d, reason, at)

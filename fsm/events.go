@@ -38,6 +38,10 @@ const (
 	PrivateFilesNoted
 	// DriverRestarted: the supervised driver has failed, and its worker restarts it in place.
 	DriverRestarted
+	// SchedulesChanged: a schedule or one of its runs has changed.
+	SchedulesChanged
+	// WebhooksChanged: a webhook has a new URL or a new notice.
+	WebhooksChanged
 )
 
 // Event is one consequence of a command that the leader acts on. Its records are those of the new

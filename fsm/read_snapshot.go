@@ -132,6 +132,12 @@ func (t *txn) restore(kind byte, body []byte) error {
 		})
 	case recordRequest:
 		return restoreAs(body, t.restoreRequest)
+	case recordSchedule:
+		return restoreAs(body, t.readSchedule)
+	case recordWebhook:
+		return restoreAs(body, t.readWebhook)
+	case recordNotice:
+		return restoreAs(body, t.readNotice)
 	case recordUsage:
 		return restoreAs(body, t.restoreUsage)
 	case recordEvent:

@@ -14,6 +14,7 @@ import "fmt"
 //   - What has completed in either is remembered.
 //   - The queue and pool configurations are taken only by a cluster that has never had one.
 //   - Tokens and users are as they are now; unknown ones are added, and so are revocations.
+//   - Schedules and webhooks are as they are now; unknown ones are added.
 //   - Live work of a removed user is not added if the name has a new holder.
 //   - The events and the audit trail of another cluster are put before this cluster's, once.
 //     Its usage is added, once.
@@ -55,9 +56,11 @@ func (r *restorer) run() {
 	for w := range r.from.Workers() {
 		r.addWorker(w)
 	}
+	schedules := r.restoreSchedules()
 	for d := range r.from.Drivers() {
 		r.addDriver(d)
 	}
+	r.failRestoredRuns(schedules)
 	for a := range r.from.Apps() {
 		r.addApp(a)
 	}

@@ -32,6 +32,9 @@ const (
 	recordRevoked         = 15
 	recordUser            = 30
 	recordUsage           = 40
+	recordSchedule        = 60
+	recordWebhook         = 61
+	recordNotice          = 62
 	recordEnd             = 255
 )
 
@@ -98,6 +101,9 @@ func (s *State) records(visit func(kind byte, record any) error) error {
 		func() error { return visitTree(s.keysByExpiry, recordSubmissionKey, visit) },
 		func() error { return s.visitLedger(visit) },
 		func() error { return s.visitHistory(visit) },
+		func() error { return visitTree(s.schedules, recordSchedule, visit) },
+		func() error { return visitTree(s.webhooks, recordWebhook, visit) },
+		func() error { return visitTree(s.notices, recordNotice, visit) },
 		func() error { return visitTree(s.tokens, recordToken, visit) },
 		func() error { return visitTree(s.revoked, recordRevoked, visit) },
 		func() error { return visitTree(s.users, recordUser, visit) },

@@ -51,6 +51,10 @@ type State struct {
 
 	userIndex userIndex
 
+	schedules tree[*Schedule] // by ScheduleKey
+	webhooks  tree[*Webhook]  // by name
+	notices   tree[*Notice]   // by webhook and number
+
 	requests []rememberedRequest // see requests.go
 
 	history history.Log
@@ -86,6 +90,9 @@ func emptyState() *State {
 		queuedDrivers:    newTree[*Driver](),
 		heldDrivers:      newTree[*Driver](),
 		driversOn:        newTree[*Driver](),
+		schedules:        newTree[*Schedule](),
+		webhooks:         newTree[*Webhook](),
+		notices:          newTree[*Notice](),
 		services:         newTree[string](),
 		backlogs:         newTree[Backlog](),
 		completedApps:    newTree[*CompletedApp](),
@@ -202,7 +209,10 @@ func (s *State) CompletedDriver(id string) (found *Driver, ok bool) {
 			found = d // the newest, if the id pattern has produced duplicates
 		}
 	}
-	return found, found != nil
+	if found == nil {
+		return s.scheduleDriver(id)
+	}
+	return found, true
 }
 
 // DriverOf returns the live driver of cluster mode that registered an application.

@@ -34,6 +34,9 @@ type txn struct {
 	queuedDrivers    edit[*Driver]
 	heldDrivers      edit[*Driver]
 	driversOn        edit[*Driver]
+	schedules        edit[*Schedule]
+	webhooks         edit[*Webhook]
+	notices          edit[*Notice]
 	backlogs         edit[Backlog]
 	backlog          Backlog
 	completedApps    edit[*CompletedApp]
@@ -87,6 +90,9 @@ func (s *State) begin() *txn {
 		queuedDrivers:    editOf(s.queuedDrivers),
 		heldDrivers:      editOf(s.heldDrivers),
 		driversOn:        editOf(s.driversOn),
+		schedules:        editOf(s.schedules),
+		webhooks:         editOf(s.webhooks),
+		notices:          editOf(s.notices),
 		backlogs:         editOf(s.backlogs),
 		backlog:          s.backlog,
 		completedApps:    editOf(s.completedApps),
@@ -131,6 +137,9 @@ func (t *txn) commit() *State {
 		queuedDrivers:    t.queuedDrivers.commit(),
 		heldDrivers:      t.heldDrivers.commit(),
 		driversOn:        t.driversOn.commit(),
+		schedules:        t.schedules.commit(),
+		webhooks:         t.webhooks.commit(),
+		notices:          t.notices.commit(),
 		backlogs:         t.backlogs.commit(),
 		backlog:          t.backlog,
 		completedApps:    t.completedApps.commit(),

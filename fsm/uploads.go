@@ -10,3 +10,18 @@ type Uploads struct {
 
 // StoresFiles reports whether the format in force has uploads, and so all masters have the store for them.
 func (s *State) StoresFiles() bool { return s.Format() >= 4 }
+
+// PinnedUploads returns the uploads that must be retained: those of live drivers and of schedules.
+func (s *State) PinnedUploads() (pinned []*Uploads) {
+	for d := range s.Drivers() {
+		if d.Uploads != nil {
+			pinned = append(pinned, d.Uploads)
+		}
+	}
+	for sc := range s.Schedules() {
+		if sc.Uploads != nil {
+			pinned = append(pinned, sc.Uploads)
+		}
+	}
+	return pinned
+}

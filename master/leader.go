@@ -170,6 +170,8 @@ func (d *leader) parts() components {
 		{run: d.peaks.Run},
 		d.spareServers(),
 		d.workerPools(),
+		d.recurringRuns(),
+		d.webhooks(),
 		{run: d.m.services.WithdrawUnplaced},
 		{run: d.m.services.StopFormerMembers},
 		{run: d.waiting.Run},

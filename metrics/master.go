@@ -89,7 +89,8 @@ func NewMaster(d MasterDeps) *Master {
 		m.agents.WithLabelValues(cause.String())
 	}
 	r.MustRegister(newRaftReadings(r, d), newClusterReadings(r, d), newQueueReadings(r, d),
-		newServerReadings(r, d), newPoolReadings(r, d), newCertificateReadings(r, d.Credentials))
+		newServerReadings(r, d), newPoolReadings(r, d), newScheduleReadings(r, d),
+		newCertificateReadings(r, d.Credentials))
 	return m
 }
 

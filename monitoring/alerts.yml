@@ -114,6 +114,26 @@ groups:
         annotations:
           summary: A worker pool is failing
           description: "Pool {{ $labels.pool }} cannot start or stop workers. `clusterctl pools list` shows the error."
+      - alert: FiresteelScheduleFailing
+        expr: max by (job, owner, schedule) (firesteel_schedule_failing) == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: A schedule has a failed or missed run
+          description: "Schedule {{ $labels.schedule }} of {{ $labels.owner }}: `clusterctl schedule show` has the reason."
+      - alert: FiresteelScheduleOverdue
+        expr: max by (job, owner, schedule) (firesteel_schedule_overdue_seconds) > 6 * 3600
+        labels: {severity: warning}
+        annotations:
+          summary: A schedule has not succeeded for six hours after a due time
+          description: "Schedule {{ $labels.schedule }} of {{ $labels.owner }} is pending, hung or failing."
+      - alert: FiresteelWebhookBacklog
+        expr: max by (job, webhook) (firesteel_webhook_pending_messages) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: A webhook accepts no messages
+          description: "`clusterctl webhook list` shows the error of {{ $labels.webhook }}."
       - alert: FiresteelRemovalsPaused
         expr: firesteel_worker_removals_paused == 1
         for: 30s

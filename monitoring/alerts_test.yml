@@ -96,6 +96,9 @@ tests:
       - {series: 'firesteel_workers{job="f", instance="m1", state="dead"}', values: 2x400}
       - {series: 'firesteel_worker_removals_paused{job="f", instance="m1"}', values: 1x400}
       - {series: 'firesteel_pool_failing{job="f", instance="m1", pool="burst"}', values: 1x400}
+      - {series: 'firesteel_schedule_failing{job="f", instance="m1", owner="ana", schedule="nightly"}', values: 1x400}
+      - {series: 'firesteel_schedule_overdue_seconds{job="f", instance="m1", owner="ana", schedule="nightly"}', values: 20000+15x400}
+      - {series: 'firesteel_webhook_pending_messages{job="f", instance="m1", webhook="chat"}', values: 2x400}
       - {series: 'firesteel_worker_connected{job="f", instance="w1"}', values: 0x400}
       - {series: 'firesteel_worker_disk_free_bytes{job="f", instance="w1"}', values: 4x400}
       - {series: 'firesteel_worker_disk_size_bytes{job="f", instance="w1"}', values: 100x400}
@@ -117,6 +120,9 @@ tests:
           - {labels: '{alertname="FiresteelWorkersDead"}', value: 1}
           - {labels: '{alertname="FiresteelRemovalsPaused"}', value: 1}
           - {labels: '{alertname="FiresteelPoolFailing"}', value: 1}
+          - {labels: '{alertname="FiresteelScheduleFailing"}', value: 1}
+          - {labels: '{alertname="FiresteelScheduleOverdue"}', value: 1}
+          - {labels: '{alertname="FiresteelWebhookBacklog"}', value: 1}
           - {labels: '{alertname="FiresteelWorkerDisconnected"}', value: 1}
           - {labels: '{alertname="FiresteelWorkerDiskLow"}', value: 1}
           - {labels: '{alertname="FiresteelWaitsForNothing"}', value: 2}

@@ -80,6 +80,7 @@ func withOriginOfCall(ctx context.Context, method string) context.Context {
 	case clusterpb.Admin_ServiceDesc.ServiceName, clusterpb.Quorum_ServiceDesc.ServiceName,
 		clusterpb.Access_ServiceDesc.ServiceName, clusterpb.Applications_ServiceDesc.ServiceName,
 		clusterpb.Certificates_ServiceDesc.ServiceName, clusterpb.Queues_ServiceDesc.ServiceName,
+		clusterpb.Schedules_ServiceDesc.ServiceName,
 		clusterpb.Jobs_ServiceDesc.ServiceName, clusterpb.Users_ServiceDesc.ServiceName,
 		clusterpb.Pools_ServiceDesc.ServiceName:
 	default:

@@ -29,6 +29,7 @@ type ServerConfig struct {
 	Access       clusterpb.AccessServer
 	Users        clusterpb.UsersServer
 	Queues       clusterpb.QueuesServer
+	Schedules    clusterpb.SchedulesServer
 	Pools        clusterpb.PoolsServer
 	Applications clusterpb.ApplicationsServer
 	Jobs         clusterpb.JobsServer
@@ -125,6 +126,9 @@ func NewServer(cfg ServerConfig) *Server {
 	}
 	if cfg.Queues != nil {
 		clusterpb.RegisterQueuesServer(s.grpc, cfg.Queues)
+	}
+	if cfg.Schedules != nil {
+		clusterpb.RegisterSchedulesServer(s.grpc, cfg.Schedules)
 	}
 	if cfg.Pools != nil {
 		clusterpb.RegisterPoolsServer(s.grpc, cfg.Pools)

@@ -210,7 +210,7 @@ func (w *Worker) driverSpec(l *clusterpb.LaunchDriver) (launch.DriverSpec, error
 		Program: l.GetProgram(), AppName: l.GetAppName(), User: l.GetUser(), Owner: l.GetOwner(),
 		Resource: d.JarURL, Cores: d.Cores, MemoryMiB: d.MemoryMB, Supervise: d.Supervise, Command: d.Command,
 		Resources: convert.FromProtoResources(l.GetResources()), SparkHome: home.Dir, ModuleOptions: home.ModuleOptions,
-		UIToken: w.driverUIToken(l), Service: w.serviceSpec(l), NonHeap: nonHeap,
+		UIToken: w.driverUIToken(l), Service: w.serviceSpec(l), NonHeap: nonHeap, Leased: l.GetLeased(),
 	}, nil
 }
 

@@ -62,7 +62,8 @@ func newApp() *cli.App {
 		Flags:                     append(common(userlogin.AddressVariable), credentialsFlag()),
 		Commands: slices.Concat(
 			group("Applications", appCommand(), driverCommand(), runCommand(), connectCommand(), logsCommand(),
-				waitCommand(), envCommand(), storageCommand()),
+				waitCommand(), envCommand(), storageCommand(),
+				scheduleCommand(), webhookCommand()),
 			group("Cluster", statusCommand(), mastersCommand(), workerCommand(), poolsCommand(), queuesCommand(),
 				usageCommand(), settingsCommand(), snapshotCommand()),
 			group("Diagnostics", explainCommand(), eventsCommand(), topCommand(), doctorCommand(), debugCommand(),

@@ -89,12 +89,21 @@ func uploadLocal(c *cli.Context, cl *client.Client, req *clusterpb.SubmitDriverR
 	if err != nil {
 		return usage.Errorf(c, "--upload-local: %v", err)
 	}
+	return sendUploads(c, cl, uploads)
+}
+
+func sendUploads(c *cli.Context, cl *client.Client, all ...*submit.Uploads) error {
 	cl.Discover(c.Context)
 	report := c.App.ErrWriter
 	if !printer(c).Tabular() {
 		report = io.Discard
 	}
-	return uploads.Send(c.Context, filestore.Client{Masters: cl}, report)
+	for _, uploads := range all {
+		if err := uploads.Send(c.Context, filestore.Client{Masters: cl}, report); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // awaitSubmitted waits for a new driver, and returns its result.

@@ -21,11 +21,12 @@ type Origin struct {
 // Values of Origin.Via.
 const (
 	ViaClusterctl = "clusterctl"
-	ViaGRPC       = "grpc"  // another gRPC client
-	ViaWeb        = "web"   // the web pages
-	ViaHTTP       = "http"  // the HTTP API
-	ViaREST       = "rest"  // Spark's REST protocol for submissions
-	ViaSpark      = "spark" // Spark's RPC: spark-submit
+	ViaGRPC       = "grpc"     // another gRPC client
+	ViaWeb        = "web"      // the web pages
+	ViaHTTP       = "http"     // the HTTP API
+	ViaREST       = "rest"     // Spark's REST protocol for submissions
+	ViaSpark      = "spark"    // Spark's RPC: spark-submit
+	ViaSchedule   = "schedule" // the leader, for the owner of a schedule
 )
 
 // Who returns the user, or the interface if the user is not known.

@@ -17,15 +17,13 @@ const (
 )
 
 // omittedFiles returns a function that reports whether a directory is left out of the backup of a state. Event logs
-// and uploads may take gigabytes, so it has only the uploads of drivers that have not completed.
+// and uploads may take gigabytes, so it has only the uploads of live drivers and of schedules.
 func omittedFiles(dataDir fs.FS, state *fsm.State) func(dir string) bool {
 	type upload struct{ Owner, SHA256 string }
 	needed := map[upload]bool{}
-	for d := range state.Drivers() {
-		if d.Uploads != nil {
-			for _, digest := range d.Uploads.SHA256 {
-				needed[upload{d.Uploads.Owner, digest}] = true
-			}
+	for _, uploads := range state.PinnedUploads() {
+		for _, digest := range uploads.SHA256 {
+			needed[upload{uploads.Owner, digest}] = true
 		}
 	}
 	return func(dir string) bool {

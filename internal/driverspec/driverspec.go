@@ -13,6 +13,7 @@ import (
 
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/spark/releases"
+	"google.golang.org/protobuf/proto"
 )
 
 // exactVersion matches the version of one release, not of a feature release.
@@ -44,3 +45,30 @@ func Complete(r *clusterpb.SubmitDriverRequest) error {
 	}
 	return nil
 }
+
+// Reduce returns a copy of a request without what Complete adds.
+func Reduce(r *clusterpb.SubmitDriverRequest) *clusterpb.SubmitDriverRequest {
+	r = proto.CloneOf(cmp.Or(r, &clusterpb.SubmitDriverRequest{}))
+	resource, properties := r.GetAppResource(), r.Properties
+	if properties["spark.app.name"] == cmp.Or(r.GetMainClass(), path.Base(resource)) {
+		delete(properties, "spark.app.name")
+	}
+	if properties["spark.submit.deployMode"] == "cluster" {
+		delete(properties, "spark.submit.deployMode")
+	}
+	if others, own := strings.CutSuffix(","+properties["spark.jars"], ","+resource); own && others == "" {
+		delete(properties, "spark.jars")
+	} else if own {
+		properties["spark.jars"] = others[1:]
+	}
+	if r.Environment[releases.HomeWish] == r.GetSparkVersion() && exactVersion.MatchString(r.GetSparkVersion()) {
+		delete(r.Environment, releases.HomeWish)
+	}
+	return r
+}
+
+// scheme matches the scheme of a URL (RFC 3986), but not one letter, which is a drive.
+var scheme = regexp.MustCompile(`^[a-zA-Z][a-zA-Z0-9+.-]+:`)
+
+// IsURL reports whether a resource is a URL, and not a path.
+func IsURL(resource string) bool { return scheme.MatchString(resource) }

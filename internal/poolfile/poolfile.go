@@ -39,20 +39,10 @@ func Default() fsm.PoolSpec {
 // requiredKeys have no default.
 var requiredKeys = []string{"name", "provider", "max", "worker.cores", "worker.memory"}
 
-// omitZero returns a kind whose zero value is not exported.
-func omitZero[V comparable](k yamlfile.Kind[V]) yamlfile.Kind[V] {
-	return yamlfile.Kind[V]{Read: k.Read, Format: func(v V) string {
-		if v == *new(V) {
-			return ""
-		}
-		return k.Format(v)
-	}}
-}
-
 var workerFields = []yamlfile.Field[fsm.PoolWorker]{
 	yamlfile.Bind("cores", yamlfile.Positive(yamlfile.Count), func(w *fsm.PoolWorker) *int { return &w.Cores }),
 	yamlfile.Bind("memory", yamlfile.Positive(yamlfile.Memory), func(w *fsm.PoolWorker) *int { return &w.MemoryMB }),
-	yamlfile.Bind("gpus", omitZero(yamlfile.Count), func(w *fsm.PoolWorker) *int { return &w.GPUs }),
+	yamlfile.Bind("gpus", yamlfile.OmitZero(yamlfile.Count), func(w *fsm.PoolWorker) *int { return &w.GPUs }),
 	yamlfile.Bind("spark", yamlfile.Names(yamlfile.Name), func(w *fsm.PoolWorker) *[]string { return &w.Spark }),
 	yamlfile.Bind("scala", yamlfile.Name, func(w *fsm.PoolWorker) *string { return &w.Scala }),
 	yamlfile.Bind("labels", yamlfile.Names(yamlfile.Label), func(w *fsm.PoolWorker) *[]string { return &w.Labels }),
@@ -63,7 +53,7 @@ var worker = yamlfile.Kind[fsm.PoolWorker]{
 		err = yamlfile.ReadMapping(p, n, path, workerFields, &w)
 		return w, err
 	},
-	Format: func(w fsm.PoolWorker) string { return yamlfile.Flow(pairs(workerFields, &w)) },
+	Format: func(w fsm.PoolWorker) string { return yamlfile.Flow(yamlfile.Pairs(workerFields, &w)) },
 }
 
 var poolFields = []yamlfile.Field[fsm.PoolSpec]{
@@ -78,7 +68,7 @@ var poolFields = []yamlfile.Field[fsm.PoolSpec]{
 	yamlfile.Bind("idleAfter", yamlfile.Duration, func(p *fsm.PoolSpec) *int64 { return &p.IdleAfterMS }),
 	yamlfile.Bind("dataAfter", yamlfile.Duration, func(p *fsm.PoolSpec) *int64 { return &p.DataAfterMS }),
 	yamlfile.Bind("startTimeout", yamlfile.Duration, func(p *fsm.PoolSpec) *int64 { return &p.StartTimeoutMS }),
-	yamlfile.Bind("queueTimeout", omitZero(yamlfile.Duration), func(p *fsm.PoolSpec) *int64 {
+	yamlfile.Bind("queueTimeout", yamlfile.OmitZero(yamlfile.Duration), func(p *fsm.PoolSpec) *int64 {
 		return &p.QueueTimeoutMS
 	}),
 }
@@ -227,17 +217,7 @@ func Format(pools []fsm.PoolSpec) string {
 	}
 	text := "pools:\n"
 	for i := range pools {
-		text += "  - " + strings.Join(pairs(poolFields, &pools[i]), "\n    ") + "\n"
+		text += "  - " + strings.Join(yamlfile.Pairs(poolFields, &pools[i]), "\n    ") + "\n"
 	}
 	return text
-}
-
-// pairs returns "key: value" for the fields that are set.
-func pairs[T any](fields []yamlfile.Field[T], from *T) (out []string) {
-	for _, f := range fields {
-		if value := f.Format(from); value != "" && value != `""` {
-			out = append(out, f.Key+": "+value)
-		}
-	}
-	return out
 }

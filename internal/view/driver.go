@@ -47,6 +47,8 @@ type Driver struct {
 	Restarts      int32  `json:"restarts"`
 	RestartReason string `json:"restartReason"` // of the last one
 	Restarted     Time   `json:"restarted"`
+	// Schedule has submitted it: OWNER/NAME, or NAME without authentication.
+	Schedule string `json:"schedule"`
 	FormerDriverKeys
 }
 
@@ -76,6 +78,9 @@ func (r *Reader) Driver(d *fsm.Driver) *clusterpb.DriverView {
 	}
 	if !d.State.Ends() {
 		v.HeldBy = holders[d.Admission.Hold]
+	}
+	if d.Scheduled != nil {
+		v.Schedule = d.Scheduled.Key.String()
 	}
 	if last := d.Restarts; last != nil {
 		v.Restarts, v.RestartReason, v.RestartedMs = int32(last.Count), last.Reason, last.At
@@ -112,7 +117,7 @@ func DriverOf(d *clusterpb.DriverView) Driver {
 		Worker: d.GetWorkerId(), Host: d.GetWorkerHost(), Exception: d.GetException(),
 		KillRequested: d.GetKillRequested(), FormerDriverKeys: FormerDriverKeys{d.GetKillRequested()},
 		Restarts: d.GetRestarts(), RestartReason: d.GetRestartReason(), Restarted: Time(d.GetRestartedMs()),
-		WaitsFor: d.GetWaitsFor(), Service: serviceOf(d.GetService()),
+		WaitsFor: d.GetWaitsFor(), Service: serviceOf(d.GetService()), Schedule: d.GetSchedule(),
 		Apps: list(d.GetApps()), Release: d.GetRelease(), Program: d.GetProgram(), AppName: d.GetAppName(),
 		Admission: admissionOf(d), SubmittedBy: originOf(d.GetSubmittedBy()), KilledBy: originOf(d.GetKilledBy()),
 		MemoryPeaks: peaksOf(d.GetMemoryPeaks()), MemoryAdvice: d.GetMemoryAdvice(), NonHeap: nonHeapOf(d.GetNonHeap()),
@@ -129,6 +134,9 @@ func (d Driver) Condition() string { return condition(d.State, qualifier{"held",
 // Attributes returns the attributes that do not have their default value.
 func (d Driver) Attributes() []Attribute {
 	all := d.NonHeap.addTo(d.Admission.Attributes(), "")
+	if d.Schedule != "" {
+		all = append(all, Attribute{Label: "Schedule", Value: d.Schedule})
+	}
 	if d.Restarts > 0 {
 		all = append(all, Attribute{Label: "Restarts", Value: d.RestartText()})
 	}

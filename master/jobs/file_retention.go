@@ -32,7 +32,7 @@ func (r fileRecord) age(now time.Time) time.Duration { return now.Sub(time.UnixM
 // retentionPolicy decides which files are kept. It is the same on all masters, so they need not agree on removals.
 type retentionPolicy struct {
 	limits config.Files
-	pinned map[fileKey]bool // the uploads of drivers that have not completed
+	pinned map[fileKey]bool // the uploads of live drivers and of schedules
 	now    time.Time
 }
 
@@ -42,11 +42,9 @@ func (s *Server) policy(now time.Time) retentionPolicy {
 
 func pinnedUploads(state *fsm.State) map[fileKey]bool {
 	pinned := map[fileKey]bool{}
-	for d := range state.Drivers() {
-		if d.Uploads != nil {
-			for _, digest := range d.Uploads.SHA256 {
-				pinned[fileKey{upload, d.Uploads.Owner, digest}] = true
-			}
+	for _, uploads := range state.PinnedUploads() {
+		for _, digest := range uploads.SHA256 {
+			pinned[fileKey{upload, uploads.Owner, digest}] = true
 		}
 	}
 	return pinned

@@ -97,23 +97,34 @@ func (s *Server) create(ctx context.Context, r *driverspec.Request, key string) 
 	done fsm.DriverSubmittedResult, label string, err error) {
 	ctx, cancel := s.Bound(ctx)
 	defer cancel()
-	repeatable := restKey(key, r) // the same on masters with different defaults
-	if r, err = s.withSiteDefaults(r); err != nil {
-		return done, "", err
+	q, err := s.driverOf(ctx, r)
+	if errors.Is(err, driverspec.ErrUnavailable) {
+		s.deps.Submitted(false, err)
 	}
-	d, err := s.describe(r, inheritedByREST(r.Properties))
 	if err != nil {
 		return done, "", err
 	}
+	q.key = restKey(key, r) // without the site's defaults, which may differ between masters
+	done, err = s.submit(ctx, q)
+	return done, q.label, err
+}
+
+// driverOf returns the driver of a request by the caller of a context, without a key.
+func (s *Server) driverOf(ctx context.Context, r *driverspec.Request) (q submittedDriver, err error) {
+	if r, err = s.withSiteDefaults(r); err != nil {
+		return q, err
+	}
+	d, err := s.describe(r, inheritedByREST(r.Properties))
+	if err != nil {
+		return q, err
+	}
 	if err := s.awaitCaughtUp(ctx); err != nil {
-		s.deps.Submitted(false, err)
-		return done, "", err
+		return q, err
 	}
 	label, table := chooseRelease(s.deps.State(), clientOf(r, d))
 	_, user := submitterOf(d)
-	done, err = s.submit(ctx, submittedDriver{driver: d, label: label, table: table, key: repeatable,
-		owner: s.ownerOf(ctx), by: admission.SubmitterOf(ctx, user)})
-	return done, label, err
+	return submittedDriver{driver: d, label: label, table: table, owner: s.ownerOf(ctx),
+		by: admission.SubmitterOf(ctx, user)}, nil
 }
 
 // describe returns the driver of a client's request. inherited is as for driverEnvironment.
@@ -151,20 +162,12 @@ type submittedDriver struct {
 // submit admits and commits a driver from REST, RPC or gRPC.
 func (s *Server) submit(ctx context.Context, q submittedDriver) (done fsm.DriverSubmittedResult, err error) {
 	defer func() { s.deps.Submitted(done.Duplicate, err) }()
-	user := access.CheckedUser(ctx)
-	q.key = q.key.in(s.deps.State(), user)
+	q.key = q.key.in(s.deps.State(), access.CheckedUser(ctx))
 	cmd, err := s.driverCommand(q)
 	if err != nil {
 		return done, err
 	}
-	cmd.Driver.User = cmp.Or(user, cmd.Driver.User) // a client can send any name
-	gate := admission.Gate{State: s.deps.State, ReadBarrier: s.deps.ReadBarrier, Auth: s.deps.Settings.Auth}
-	request := admission.FromSettings(driverspec.CommandOf(&q.driver.Command).Get)
-	cmd.Driver.Admission, err = gate.Admit(ctx, q.by, request)
-	if err == nil {
-		cmd.Driver.Uploads, err = s.pinUploads(ctx, q.driver)
-	}
-	if err != nil {
+	if err := s.admit(ctx, q, cmd); err != nil {
 		if id, ok := s.deps.State().SubmittedAs(q.key.text); ok && q.key.text != "" { // before its queue changed
 			return fsm.DriverSubmittedResult{DriverID: id, Duplicate: true}, nil
 		}
@@ -178,6 +181,18 @@ func (s *Server) submit(ctx context.Context, q submittedDriver) (done fsm.Driver
 			"name", cmd.Driver.AppName, "build", q.label, "cores", cmd.Driver.Cores, "memory", cmd.Driver.MemoryMB)
 	}
 	return done, nil
+}
+
+// admit adds the user and the admission to the command of a driver, and its uploads unless it has them.
+func (s *Server) admit(ctx context.Context, q submittedDriver, cmd *fsm.SubmitDriver) (err error) {
+	cmd.Driver.User = cmp.Or(access.CheckedUser(ctx), cmd.Driver.User) // a client can send any name
+	gate := admission.Gate{State: s.deps.State, ReadBarrier: s.deps.ReadBarrier, Auth: s.deps.Settings.Auth}
+	request := admission.FromSettings(driverspec.CommandOf(&q.driver.Command).Get)
+	cmd.Driver.Admission, err = gate.Admit(ctx, q.by, request)
+	if err == nil && cmd.Driver.Uploads == nil {
+		cmd.Driver.Uploads, err = s.pinUploads(ctx, q.driver)
+	}
+	return err
 }
 
 // driverCommand makes the command of a submission.

@@ -131,7 +131,7 @@ func (c *goWorkerConn) LaunchDriver(d *fsm.Driver) {
 		OwnerNumber: c.ownerNumber(d.Owner, d.SecretGeneration, d.Submitted),
 		OwnerGroups: c.ownerGroups(d.Owner, d.Admission),
 	}
-	l.SeveralHosts = c.severalHosts(l.OwnerGroups)
+	l.SeveralHosts, l.Leased = c.severalHosts(l.OwnerGroups), d.Leased()
 	if d.Workload() == fsm.WorkloadServer {
 		l.AppName = view.ServerName(d.Service.Key)
 		l.Service, l.ServiceSecret = string(d.Service.Key.Kind), c.secrets.OfService(c.state(), d)

@@ -3057,6 +3057,8 @@ type DriverView struct {
 	Restarts      int32  `protobuf:"varint,200,opt,name=restarts,proto3" json:"restarts,omitempty"`
 	RestartReason string `protobuf:"bytes,201,opt,name=restart_reason,json=restartReason,proto3" json:"restart_reason,omitempty"`
 	RestartedMs   int64  `protobuf:"varint,202,opt,name=restarted_ms,json=restartedMs,proto3" json:"restarted_ms,omitempty"`
+	// The schedule that has submitted it, as OWNER/NAME or NAME.
+	Schedule      string `protobuf:"bytes,330,opt,name=schedule,proto3" json:"schedule,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3349,6 +3351,13 @@ func (x *DriverView) GetRestartedMs() int64 {
 		return x.RestartedMs
 	}
 	return 0
+}
+
+func (x *DriverView) GetSchedule() string {
+	if x != nil {
+		return x.Schedule
+	}
+	return ""
 }
 
 type ServiceView struct {
@@ -6064,7 +6073,8 @@ const file_rpc_clusterpb_admin_proto_rawDesc = "" +
 	"\x05stale\x18\x01 \x01(\bR\x05stale\"d\n" +
 	"\x10ListDriversReply\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12:\n" +
-	"\adrivers\x18\x02 \x03(\v2 .firesteel.cluster.v1.DriverViewR\adrivers\"\xf1\t\n" +
+	"\adrivers\x18\x02 \x03(\v2 .firesteel.cluster.v1.DriverViewR\adrivers\"\x8e\n" +
+	"\n" +
 	"\n" +
 	"DriverView\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x15\n" +
@@ -6109,7 +6119,8 @@ const file_rpc_clusterpb_admin_proto_rawDesc = "" +
 	"\bnon_heap\x18\xbe\x01 \x01(\v2#.firesteel.cluster.v1.NonHeapMemoryR\anonHeap\x12\x1b\n" +
 	"\brestarts\x18\xc8\x01 \x01(\x05R\brestarts\x12&\n" +
 	"\x0erestart_reason\x18\xc9\x01 \x01(\tR\rrestartReason\x12\"\n" +
-	"\frestarted_ms\x18\xca\x01 \x01(\x03R\vrestartedMs\"\x84\x01\n" +
+	"\frestarted_ms\x18\xca\x01 \x01(\x03R\vrestartedMs\x12\x1b\n" +
+	"\bschedule\x18\xca\x02 \x01(\tR\bschedule\"\x84\x01\n" +
 	"\vServiceView\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04user\x12\x12\n" +

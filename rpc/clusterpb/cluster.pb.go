@@ -5143,7 +5143,9 @@ type LaunchDriver struct {
 	Service       string `protobuf:"bytes,100,opt,name=service,proto3" json:"service,omitempty"`
 	ServiceSecret []byte `protobuf:"bytes,101,opt,name=service_secret,json=serviceSecret,proto3" json:"service_secret,omitempty"`
 	// As in LaunchExecutor.
-	NonHeap       *NonHeapMemory `protobuf:"bytes,190,opt,name=non_heap,json=nonHeap,proto3" json:"non_heap,omitempty"`
+	NonHeap *NonHeapMemory `protobuf:"bytes,190,opt,name=non_heap,json=nonHeap,proto3" json:"non_heap,omitempty"`
+	// The run is stopped when the worker's lease expires, even if it is not supervised.
+	Leased        bool `protobuf:"varint,330,opt,name=leased,proto3" json:"leased,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5316,6 +5318,13 @@ func (x *LaunchDriver) GetNonHeap() *NonHeapMemory {
 		return x.NonHeap
 	}
 	return nil
+}
+
+func (x *LaunchDriver) GetLeased() bool {
+	if x != nil {
+		return x.Leased
+	}
+	return false
 }
 
 type KillDriver struct {
@@ -6794,7 +6803,7 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"executorId\x129\n" +
 	"\x05state\x18\x03 \x01(\x0e2#.firesteel.cluster.v1.ExecutorStateR\x05state\"\x14\n" +
 	"\x12DecommissionWorker\"\x14\n" +
-	"\x12RecommissionWorker\"\xaf\x06\n" +
+	"\x12RecommissionWorker\"\xc8\x06\n" +
 	"\fLaunchDriver\x12\x1b\n" +
 	"\tdriver_id\x18\x01 \x01(\tR\bdriverId\x12\x15\n" +
 	"\x06run_id\x18\x02 \x01(\tR\x05runId\x12\x18\n" +
@@ -6816,7 +6825,8 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\rseveral_hosts\x18\x97\x01 \x01(\bR\fseveralHosts\x12\x18\n" +
 	"\aservice\x18d \x01(\tR\aservice\x12%\n" +
 	"\x0eservice_secret\x18e \x01(\fR\rserviceSecret\x12?\n" +
-	"\bnon_heap\x18\xbe\x01 \x01(\v2#.firesteel.cluster.v1.NonHeapMemoryR\anonHeap\x1a]\n" +
+	"\bnon_heap\x18\xbe\x01 \x01(\v2#.firesteel.cluster.v1.NonHeapMemoryR\anonHeap\x12\x17\n" +
+	"\x06leased\x18\xca\x02 \x01(\bR\x06leased\x1a]\n" +
 	"\x0eResourcesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x125\n" +
 	"\x05value\x18\x02 \x01(\v2\x1f.firesteel.cluster.v1.AddressesR\x05value:\x028\x01\"#\n" +

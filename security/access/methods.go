@@ -90,6 +90,20 @@ var methods = map[string]rule{
 	"Users/SetLinkByName":    administrators,
 	"Users/GetSparkSettings": submitters,
 
+	"Schedules/ListSchedules": readers,
+	"Schedules/ShowSchedule":  readers,
+	"Schedules/PutSchedules":  submitters,
+	// Submitters may control what is theirs: see CheckControlSchedule.
+	"Schedules/ExportSchedules": submitters.reading(),
+	"Schedules/PauseSchedule":   submitters,
+	"Schedules/RunSchedule":     submitters,
+	"Schedules/RemoveSchedule":  submitters,
+	"Schedules/ListWebhooks":    submitters.reading(),
+	// The masters send requests to webhooks.
+	"Schedules/SetWebhook":    administrators,
+	"Schedules/TestWebhook":   administrators,
+	"Schedules/RemoveWebhook": administrators,
+
 	"Queues/ListQueues":    viewers,
 	"Queues/ShowQueue":     viewers,
 	"Queues/ExportQueues":  viewers,

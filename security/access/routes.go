@@ -92,6 +92,9 @@ var masterPages = map[string]rule{
 	"GET /live/app/{$}":    readers,
 	"GET /live/driver/{$}": readers,
 
+	"GET /schedule/{$}":      readers,
+	"GET /live/schedule/{$}": readers,
+
 	// The caller's own work, and the confirmation of an action on it.
 	"GET /me/{$}":           readers,
 	"GET /live/me/{$}":      readers,
@@ -108,6 +111,8 @@ var masterPages = map[string]rule{
 	"GET /v1/apps/":        readers,
 	"GET /v1/drivers":      readers,
 	"GET /v1/drivers/":     readers,
+	"GET /v1/schedules":    readers,
+	"GET /v1/schedules/":   readers,
 	"GET /v1/openapi.json": readers,
 	"POST /v1/":            submitters,
 	"PUT /v1/":             submitters,

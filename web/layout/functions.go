@@ -59,17 +59,17 @@ func Sign(state string) string {
 		if !qualified {
 			return "run"
 		}
-	case "RUNNING", "READY", "SPARE":
+	case "RUNNING", "READY", "SPARE", "ACTIVE":
 		return "run"
-	case "WAITING", "SUBMITTED", "RELAUNCHING", "LAUNCHING", "PENDING", "STARTING", "WARMING":
+	case "WAITING", "SUBMITTED", "RELAUNCHING", "LAUNCHING", "PENDING", "STARTING", "WARMING", "RETRYING":
 		return "wait"
-	case "FINISHED", "EXITED", "RELEASED":
+	case "FINISHED", "EXITED", "RELEASED", "SUCCEEDED":
 		return "done"
-	case "KILLED", "STOPPING", "STOPPED":
+	case "KILLED", "STOPPING", "STOPPED", "PAUSED":
 		return "stop"
 	case "DECOMMISSIONED":
 		return "drain"
-	case "FAILED", "ERROR", "LOST", "DEAD":
+	case "FAILED", "ERROR", "LOST", "DEAD", "FAILING", "MISSED":
 		return "fail"
 	}
 	return "doubt"

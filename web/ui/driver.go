@@ -67,6 +67,9 @@ func (v *view) driverFacts(d *fsm.Driver) []fact {
 		facts = append(facts, f)
 	}
 	facts = append(facts, attributeFacts(shown.Attributes())...)
+	if i := slices.IndexFunc(facts, func(f fact) bool { return f.Name == "Schedule" }); i >= 0 {
+		facts[i].Links = []Link{v.link("schedule/", "name", shown.Schedule, shown.Schedule)}
+	}
 	if d.WorkerID != "" {
 		facts = append(facts, fact{Name: "Worker", Links: []Link{v.workerLink(d.WorkerID)}})
 	}

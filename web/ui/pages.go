@@ -10,6 +10,8 @@ var pages = map[string]pageFunc{
 	"/apps/":        applications,
 	"/drivers/":     drivers,
 	"/workers/":     workers,
+	"/schedules/":   schedules,
+	"/schedule/":    schedule,
 	"/pools/":       pools,
 	"/queues/":      queues,
 	"/queue/":       queue,

@@ -247,6 +247,9 @@ func (v *view) nav(current string) []layout.Link {
 		{Text: "Workers", URL: "workers/", Count: layout.Count(v.state.WorkerCount())},
 		{Text: "Masters", URL: "masters/", Count: layout.Count(members)}, {Text: "Events", URL: "events/"},
 	}
+	if v.state.ScheduleCount() > 0 || current == "schedules/" {
+		links = slices.Insert(links, 4, layout.Link{Text: "Schedules", URL: "schedules/"})
+	}
 	if len(v.state.Pools()) > 0 || current == "pools/" {
 		links = slices.Insert(links, len(links)-2, layout.Link{Text: "Pools", URL: "pools/"})
 	}

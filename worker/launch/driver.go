@@ -25,6 +25,7 @@ type DriverSpec struct {
 	MemoryMiB int // JVM heap
 	NonHeap   fsm.NonHeap
 	Supervise bool // restart it here if it exits with another code than 0
+	Leased    bool // stop it when the lease expires, like a supervised one
 	Command   messages.Command
 	Resources map[string][]string // addresses assigned to this driver, by resource name
 	SparkHome string              // of the driver's release, see SparkHomes

@@ -198,7 +198,7 @@ func (r *driverRun) runProcess(line CommandLine) (code int, err error) {
 	quoted := quoteArgs(RedactArgs(r.cfg.Redaction, line.Args))
 	r.log.Info("launching driver", "command", quoted, "run_as", runAs)
 	start := process.Start
-	if r.spec.Supervise {
+	if r.spec.fenced() {
 		start = process.StartSupervised
 	}
 	p, err := r.cfg.start(launchRequest{
@@ -206,7 +206,7 @@ func (r *driverRun) runProcess(line CommandLine) (code int, err error) {
 		heapMiB: r.spec.MemoryMiB, heap: r.prep.heap, cores: r.spec.Cores, runAs: runAs, start: start,
 		header: launchHeader("Launch Command", quoted) + r.spec.droppedEnvNotice() + r.prep.notice,
 		keep:   true, // of the process before a restart
-		key:    DriverKey(r.spec.RunID), supervised: r.spec.Supervise, driver: note,
+		key:    DriverKey(r.spec.RunID), supervised: r.spec.fenced(), driver: note,
 		temporary: r.prep.name, view: r.prep.view, nonHeap: r.prep.nonHeap(),
 	}, r.log)
 	if err != nil {

@@ -85,7 +85,7 @@ func (d *Drivers) Start(spec DriverSpec) {
 		d.Adopt(spec)
 		return
 	}
-	if spec.Supervise && d.leaseExpired() {
+	if spec.fenced() && d.leaseExpired() {
 		d.log.Warn("driver not launched, lease expired", "driver", spec.ID, "run", spec.RunID)
 		d.cfg.OnReport(DriverReport{
 			RunID: spec.RunID, State: fsm.DriverRelaunching, Message: ErrLeaseExpired.Error(), At: time.Now(),
@@ -124,7 +124,7 @@ func (d *Drivers) start(spec DriverSpec) {
 		return
 	}
 	ent := d.add(spec.RunID, spec, first)
-	if spec.Supervise && d.leaseExpired() {
+	if spec.fenced() && d.leaseExpired() {
 		d.stopEntry(ent, ErrLeaseExpired)
 	}
 	for _, e := range earlier {
@@ -199,11 +199,14 @@ func (d *Drivers) run(ent *driverEntry, adopted *child) {
 	})
 }
 
-// ExpireLease ends the supervised drivers, because a master may launch them elsewhere now. Others
-// keep running: they are never launched again.
+// fenced reports whether the driver must not outlive the worker's lease.
+func (s DriverSpec) fenced() bool { return s.Supervise || s.Leased }
+
+// ExpireLease ends the supervised and leased drivers, because a master may launch them, or their successors,
+// elsewhere now. Others keep running: they are never launched again.
 func (d *Drivers) ExpireLease() {
 	for _, info := range d.Running() {
-		if info.Spec.Supervise {
+		if info.Spec.fenced() {
 			d.log.Warn("lease expired, ending driver", "driver", info.Spec.ID, "run", info.Spec.RunID)
 			d.stop(info.Spec.RunID, ErrLeaseExpired)
 		}

@@ -69,6 +69,9 @@ func (l *Limiter) Wrap(propose Propose) Propose {
 	}
 }
 
+// CheckSize returns an error if a submission, or one of its values, is too large.
+func (l *Limiter) CheckSize(c fsm.Submission) error { return checkSize(l.settings, c) }
+
 // check rejects what Apply would refuse, so that it takes no space in the log.
 func (l *Limiter) check(ctx context.Context, c fsm.Submission) error {
 	if s := l.state(); s.CheckLimits(l.limits, s.DemandOf(c)) == nil {

@@ -25,10 +25,11 @@ import (
 
 // Deps is what the API needs from a master.
 type Deps struct {
-	Admin  clusterpb.AdminServer
-	Users  clusterpb.UsersServer
-	Queues clusterpb.QueuesServer
-	Pools  clusterpb.PoolsServer
+	Admin     clusterpb.AdminServer
+	Schedules clusterpb.SchedulesServer
+	Users     clusterpb.UsersServer
+	Queues    clusterpb.QueuesServer
+	Pools     clusterpb.PoolsServer
 	// Views returns a reader of what the caller may see, or a gRPC status. With stale, it needs no leader.
 	Views func(ctx context.Context, stale bool) (*view.Reader, error)
 	// FindWorker returns the worker with an ID or a hostname, or a gRPC status.
@@ -67,6 +68,8 @@ func newAPI(deps Deps) *api {
 	})
 	a.addApps()
 	a.addDrivers()
+	a.addSchedules()
+	a.addWebhooks()
 	a.addUploads()
 	a.addWorkers()
 	a.addUsers(deps.Users)

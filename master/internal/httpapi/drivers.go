@@ -68,18 +68,20 @@ type submission struct {
 	IdempotencyKey string            `json:"idempotencyKey,omitempty" doc:"Requests with one key create one driver."`
 }
 
+// request returns the submission without its idempotency key.
+func (s submission) request() *clusterpb.SubmitDriverRequest {
+	return &clusterpb.SubmitDriverRequest{AppResource: s.AppResource, MainClass: s.MainClass, Args: s.Args,
+		Properties: s.Properties, Environment: s.Environment, SparkVersion: s.SparkVersion}
+}
+
 type submitInput struct {
 	Key  string `header:"Idempotency-Key" doc:"The default of idempotencyKey."`
 	Body submission
 }
 
 func (a *api) submitDriver(ctx context.Context, in *submitInput) (*view.Submitted, error) {
-	s := in.Body
-	request := &clusterpb.SubmitDriverRequest{
-		AppResource: s.AppResource, MainClass: s.MainClass, Args: s.Args, Properties: s.Properties,
-		Environment: s.Environment, SparkVersion: s.SparkVersion,
-		IdempotencyKey: cmp.Or(s.IdempotencyKey, in.Key, "http-"+rand.Text()),
-	}
+	request := in.Body.request()
+	request.IdempotencyKey = cmp.Or(in.Body.IdempotencyKey, in.Key, "http-"+rand.Text())
 	if err := driverspec.Complete(request); err != nil {
 		return nil, newError(http.StatusBadRequest, "mainClass: "+err.Error())
 	}

@@ -26,12 +26,12 @@ func (a *api) exportPools(ctx context.Context, _ *struct{}) (*view.PoolFile, err
 	return &view.PoolFile{File: reply.GetFile()}, err
 }
 
-type poolFileInput struct {
+type fileInput struct {
 	DryRun  bool   `query:"dryRun" doc:"Check the file and report the differences, and change nothing."`
 	RawBody []byte `contentType:"application/yaml"`
 }
 
-func (a *api) applyPools(ctx context.Context, in *poolFileInput) (*view.Results, error) {
+func (a *api) applyPools(ctx context.Context, in *fileInput) (*view.Results, error) {
 	reply, err := a.Pools.ApplyPools(ctx, &clusterpb.ApplyPoolsRequest{File: in.RawBody, DryRun: in.DryRun})
 	return view.PoolsApplied(reply, in.DryRun), err
 }

@@ -8,9 +8,9 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-// stopsAtArgument lists commands whose flags end at the first argument: what follows belongs to a
-// program.
-var stopsAtArgument = []string{"submit"}
+// flagsEndAt has the commands whose flags end at an argument, with its position from 1. What follows it belongs
+// to a program.
+var flagsEndAt = map[string]int{"driver submit": 1, "schedule create": 2}
 
 // FlagsFirst moves a command's flags before its arguments: users write them after, and package flag
 // does not look there.
@@ -19,6 +19,7 @@ func FlagsFirst(app *cli.App, args []string) []string {
 		return append(FlagsFirst(app, args[:last]), completionFlag)
 	}
 	flags, commands := app.Flags, app.Commands
+	var path []string
 	for i := 1; i < len(args); i++ {
 		if name, isFlag := flagName(args[i]); isFlag {
 			if takesValue(flags, name) && !strings.Contains(args[i], "=") {
@@ -31,29 +32,29 @@ func FlagsFirst(app *cli.App, args []string) []string {
 			return args
 		}
 		cmd := commands[at]
-		if cmd.Name == "run" {
+		if path = append(path, cmd.Name); path[0] == "run" {
 			return slices.Concat(args[:i+1], runArguments(cmd, args[i+1:]))
 		}
 		flags, commands = cmd.Flags, cmd.Subcommands
 		if len(commands) == 0 {
 			return append(slices.Clone(args[:i+1]),
-				permute(flags, args[i+1:], slices.Contains(stopsAtArgument, cmd.Name))...)
+				permute(flags, args[i+1:], flagsEndAt[strings.Join(path, " ")])...)
 		}
 	}
 	return args
 }
 
 // permute also replaces aliases by the flag's name: package flag refuses two forms of one flag,
-// such as -c and --conf.
-func permute(flags []cli.Flag, args []string, stop bool) []string {
+// such as -c and --conf. last is as in flagsEndAt, or 0.
+func permute(flags []cli.Flag, args []string, last int) []string {
 	var front, back []string
 	for i := 0; i < len(args); i++ {
 		name, isFlag := flagName(args[i])
 		switch {
 		case args[i] == "--":
 			return append(append(front, "--"), append(back, args[i+1:]...)...)
-		case !isFlag && stop:
-			return append(front, args[i:]...)
+		case !isFlag && len(back)+1 == last:
+			return slices.Concat(front, back, args[i:])
 		case !isFlag:
 			back = append(back, args[i])
 		default:

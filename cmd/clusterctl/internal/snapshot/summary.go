@@ -91,12 +91,9 @@ func (c *countsOf) countTeam(s *fsm.State) {
 		c.Queues = len(config.Queues)
 	}
 	uploads := map[[2]string]bool{}
-	for d := range s.Drivers() {
-		if d.Uploads == nil {
-			continue
-		}
-		for _, digest := range d.Uploads.SHA256 {
-			uploads[[2]string{d.Uploads.Owner, digest}] = true
+	for _, pinned := range s.PinnedUploads() {
+		for _, digest := range pinned.SHA256 {
+			uploads[[2]string{pinned.Owner, digest}] = true
 		}
 	}
 	c.Uploads = len(uploads)
@@ -113,7 +110,7 @@ func (s *Summary) Table(t *output.Table) {
 		s.Holds.CompletedDrivers)
 	t.Line("Users     %d, %d of them with SSO", s.Holds.Users, s.Holds.SSOUsers)
 	t.Line("Queues    %d", s.Holds.Queues)
-	t.Line("Uploads   %s of live drivers", units.Plural(s.Holds.Uploads, "file"))
+	t.Line("Uploads   %s of live drivers and schedules", units.Plural(s.Holds.Uploads, "file"))
 	switch {
 	case s.Keys:
 		t.Line("Keys      included: anyone who can read this file has administrator access")

@@ -6,7 +6,6 @@ import (
 	"crypto/rand"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"unicode"
 
@@ -47,6 +46,11 @@ var asFiles = []struct{ flag, property, usage string }{
 
 // Request returns the request for a command line.
 func Request(c *cli.Context) (*clusterpb.SubmitDriverRequest, error) {
+	return RequestFor(c, c.Args().Slice())
+}
+
+// RequestFor returns the request for the flags of a command line, and an application with its arguments.
+func RequestFor(c *cli.Context, command []string) (*clusterpb.SubmitDriverRequest, error) {
 	if mode := c.String("deploy-mode"); mode != "cluster" {
 		return nil, usage.Errorf(c,
 			"invalid --deploy-mode %s: clusterctl supports only cluster mode; use spark-submit for client mode", mode)
@@ -59,12 +63,12 @@ func Request(c *cli.Context) (*clusterpb.SubmitDriverRequest, error) {
 	if err != nil {
 		return nil, err
 	}
-	resource, err := resolve(c.Args().First())
+	resource, err := resolve(command[0])
 	if err != nil {
 		return nil, usage.Errorf(c, "%v", err)
 	}
 	r := &clusterpb.SubmitDriverRequest{
-		AppResource: resource, MainClass: c.String("class"), Args: c.Args().Tail(), Properties: properties,
+		AppResource: resource, MainClass: c.String("class"), Args: command[1:], Properties: properties,
 		Environment: env, SparkVersion: c.String("spark-version"),
 		IdempotencyKey: cmp.Or(c.String("idempotency-key"), "clusterctl-"+rand.Text()),
 	}
@@ -158,12 +162,9 @@ func pairs(c *cli.Context, name string) (map[string]string, error) {
 	return out, nil
 }
 
-// scheme matches the scheme of a URL (RFC 3986), but not one letter, which is a drive.
-var scheme = regexp.MustCompile(`^[a-zA-Z][a-zA-Z0-9+.-]+:`)
-
 // resolve returns the URL of a path (Utils.resolveURI), and a URL as it is.
 func resolve(name string) (string, error) {
-	if scheme.MatchString(name) {
+	if driverspec.IsURL(name) {
 		return name, nil
 	}
 	file, fragment, has := strings.Cut(name, "#")

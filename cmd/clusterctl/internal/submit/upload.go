@@ -28,7 +28,22 @@ type Uploads struct {
 }
 
 // FindUploads returns the local files of a request, after checking that all of them can be read.
-func FindUploads(r *clusterpb.SubmitDriverRequest) (*Uploads, error) {
+func FindUploads(r *clusterpb.SubmitDriverRequest) (*Uploads, error) { return find(r, localFiles) }
+
+// FindPaths is FindUploads for a request from a file. Paths are local and relative to dir, and URLs are not.
+func FindPaths(r *clusterpb.SubmitDriverRequest, dir string) (*Uploads, error) {
+	return find(r, func(resource string) ([]localFile, error) {
+		if driverspec.IsURL(resource) {
+			return nil, nil
+		}
+		if !filepath.IsAbs(resource) {
+			resource = filepath.Join(dir, resource)
+		}
+		return localFiles("file:" + resource)
+	})
+}
+
+func find(r *clusterpb.SubmitDriverRequest, filesOf func(resource string) ([]localFile, error)) (*Uploads, error) {
 	u := &Uploads{request: r, files: map[string][]localFile{}}
 	urls := []string{r.GetAppResource()}
 	for _, key := range driverspec.FileLists {
@@ -39,7 +54,7 @@ func FindUploads(r *clusterpb.SubmitDriverRequest) (*Uploads, error) {
 		if _, known := u.files[resource]; known {
 			continue
 		}
-		files, err := localFiles(resource)
+		files, err := filesOf(resource)
 		if err != nil {
 			return nil, err
 		}

@@ -1,0 +1,77 @@
+package main
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/objects"
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
+	"github.com/firesteel/firesteel/internal/client"
+	"github.com/firesteel/firesteel/internal/util/textfile"
+	"github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"github.com/urfave/cli/v2"
+)
+
+func webhookCommand() *cli.Command {
+	return &cli.Command{
+		Name: "webhook", Aliases: []string{"webhooks"}, Usage: "manage the destinations of messages about schedules",
+		Subcommands: []*cli.Command{
+			{Name: "set", Usage: "add a webhook, or change its URL (- reads it from stdin)", ArgsUsage: "NAME URL",
+				Action: runWebhookSet},
+			{Name: "list", Aliases: []string{"ls"}, Usage: "list webhooks with their pending messages and last error",
+				Flags: []cli.Flag{staleFlag()}, Action: runWebhookList},
+			{Name: "test", Usage: "send a test message", ArgsUsage: "NAME", Action: runWebhookTest},
+			{Name: "remove", Aliases: []string{"rm"}, Usage: "remove a webhook that no schedule notifies",
+				ArgsUsage: "NAME", Action: runWebhookRemove},
+		},
+	}
+}
+
+func runWebhookSet(c *cli.Context) error {
+	return with(c, 2, 2, "a name and a URL", func(ctx context.Context, cl *client.Client) error {
+		r := &clusterpb.SetWebhookRequest{Name: c.Args().First(), Url: c.Args().Get(1)}
+		if r.Url == "-" {
+			raw, err := readConfigFile(c, "-")
+			if err != nil {
+				return fmt.Errorf("read the URL: %w", err)
+			}
+			r.Url = textfile.Decode(raw)
+		}
+		if _, err := clusterpb.NewSchedulesClient(cl).SetWebhook(ctx, r); err != nil {
+			return err
+		}
+		return showResults(c, view.ResultsOf(view.Result{ID: r.GetName(), Done: "set"}))
+	})
+}
+
+func runWebhookList(c *cli.Context) error {
+	return with(c, 0, 0, "", func(ctx context.Context, cl *client.Client) error {
+		reply, err := clusterpb.NewSchedulesClient(cl).ListWebhooks(ctx,
+			&clusterpb.ListWebhooksRequest{Stale: c.Bool("stale")})
+		if err != nil {
+			return err
+		}
+		return show(c, output.With(view.WebhookListOf(reply), objects.Webhooks))
+	})
+}
+
+func runWebhookTest(c *cli.Context) error {
+	return with(c, 1, 1, "the name of a webhook", func(ctx context.Context, cl *client.Client) error {
+		if _, err := clusterpb.NewSchedulesClient(cl).TestWebhook(ctx,
+			&clusterpb.TestWebhookRequest{Name: c.Args().First()}); err != nil {
+			return err
+		}
+		return showResults(c, view.WebhookTestResult(c.Args().First()))
+	})
+}
+
+func runWebhookRemove(c *cli.Context) error {
+	return with(c, 1, 1, "the name of a webhook", func(ctx context.Context, cl *client.Client) error {
+		if _, err := clusterpb.NewSchedulesClient(cl.Once()).RemoveWebhook(ctx,
+			&clusterpb.RemoveWebhookRequest{Name: c.Args().First()}); err != nil {
+			return err
+		}
+		return showResults(c, view.ResultsOf(view.Result{ID: c.Args().First(), Done: "removed"}))
+	})
+}

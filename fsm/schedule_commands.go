@@ -1,0 +1,177 @@
+package fsm
+
+import "strings"
+
+// Reason codes, which are the messages of refusals about schedules and webhooks.
+const (
+	ScheduleNotFound     = "schedule-not-found"
+	ScheduleExists       = "schedule-exists"
+	ScheduleInvalid      = "schedule-invalid"
+	ScheduleLimit        = "schedule-limit"
+	ScheduleOwnerRemoved = "schedule-owner-removed"
+	// ScheduleChanged refuses a command of the leader that was planned for another version of the schedule.
+	ScheduleChanged  = "schedule-changed"
+	ScheduleRunLimit = "schedule-run-limit"
+
+	WebhookNotFound = "webhook-not-found"
+	WebhookInUse    = "webhook-in-use"
+	WebhookLimit    = "webhook-limit"
+)
+
+func refuseSchedule(reason string) *Refusal { return &Refusal{Code: CodeInvalid, Message: reason} }
+
+// PutSchedules creates or replaces schedules of one owner: all of them, or none.
+type PutSchedules struct {
+	Owner     string        `cbor:"1,keyasint,omitempty"`
+	Schedules []NewSchedule `cbor:"2,keyasint"`
+	Replace   bool          `cbor:"3,keyasint,omitempty"` // otherwise a name with another definition is refused
+	At        int64         `cbor:"4,keyasint"`
+}
+
+// NewSchedule has the fields of a Schedule that its owner decides.
+type NewSchedule struct {
+	Name      string        `cbor:"1,keyasint"`
+	Spec      *ScheduleSpec `cbor:"2,keyasint"`
+	Admission Admission     `cbor:"3,keyasint,omitempty"`
+	Uploads   *Uploads      `cbor:"4,keyasint,omitempty"`
+}
+
+func (c *PutSchedules) apply(t *txn) (any, *Refusal) {
+	if refusal := c.check(t); refusal != nil {
+		return nil, refusal
+	}
+	generation, _ := t.secretOfDriver(c.Owner)
+	for _, in := range c.Schedules {
+		key := ScheduleKey{c.Owner, in.Name}
+		sc, missing := t.editSchedule(key)
+		if missing != nil {
+			sc = &Schedule{Key: key, Created: c.At, Generation: generation, Through: c.At, Since: c.At}
+		} else if sc.Spec.Cron != in.Spec.Cron || sc.Spec.TimeZone != in.Spec.TimeZone {
+			sc.Through, sc.Since = max(sc.Through, c.At), c.At // the new expression has no past
+		}
+		sc.Spec, sc.Admission, sc.Uploads = in.Spec, in.Admission, in.Uploads
+		t.putSchedule(sc)
+	}
+	return nil, nil
+}
+
+// CheckSchedules returns the *Refusal that a command would get, or nil.
+func (s *State) CheckSchedules(c *PutSchedules) error {
+	if refusal := c.check(s.begin()); refusal != nil {
+		return refusal
+	}
+	return nil
+}
+
+func (c *PutSchedules) check(t *txn) *Refusal {
+	if _, removed := t.secretOfDriver(c.Owner); removed != nil {
+		return refuseSchedule(ScheduleOwnerRemoved)
+	}
+	added := 0
+	for _, in := range c.Schedules {
+		if in.Name == "" || len(in.Name) > maxID || !in.Spec.valid() || !in.Admission.bounded() {
+			return refuseSchedule(ScheduleInvalid)
+		}
+		for _, name := range in.Spec.Notify {
+			if _, known := t.webhooks.Get([]byte(name)); !known {
+				return refuseSchedule(WebhookNotFound)
+			}
+		}
+		switch old, exists := t.schedules.Get(ScheduleKey{c.Owner, in.Name}.bytes()); {
+		case !exists:
+			added++
+		case t.ownerRemoved(old):
+			return refuseSchedule(ScheduleOwnerRemoved)
+		case !c.Replace && !old.Spec.Equal(in.Spec):
+			return refuseSchedule(ScheduleExists)
+		}
+	}
+	if added > 0 && (len(list(&t.schedules, nil))+added > MaxSchedules ||
+		c.Owner != "" && len(list(&t.schedules, namePrefix(c.Owner)))+added > MaxSchedulesPerUser) {
+		return refuseSchedule(ScheduleLimit)
+	}
+	return nil
+}
+
+// PauseSchedule pauses or resumes a schedule. Due times during a pause are neither started nor missed.
+type PauseSchedule struct {
+	Key    ScheduleKey `cbor:"1,keyasint"`
+	Paused bool        `cbor:"2,keyasint,omitempty"`
+	At     int64       `cbor:"3,keyasint"`
+}
+
+func (c *PauseSchedule) apply(t *txn) (any, *Refusal) {
+	sc, refusal := t.editSchedule(c.Key)
+	if refusal != nil || sc.Paused == c.Paused {
+		return nil, refusal
+	}
+	sc.Paused, sc.Through, sc.Since = c.Paused, max(sc.Through, c.At), c.At
+	t.putSchedule(sc)
+	return nil, nil
+}
+
+// RemoveSchedule removes a schedule and its runs. A driver that it has submitted keeps running.
+type RemoveSchedule struct {
+	Key ScheduleKey `cbor:"1,keyasint"`
+}
+
+func (c *RemoveSchedule) apply(t *txn) (any, *Refusal) {
+	if _, ok := t.schedules.Delete(c.Key.bytes()); !ok {
+		return nil, refuseSchedule(ScheduleNotFound)
+	}
+	t.emit(Event{Kind: SchedulesChanged})
+	return nil, nil
+}
+
+// RequestRun adds a run that a user has asked for. The leader starts it like any other.
+type RequestRun struct {
+	Key ScheduleKey `cbor:"1,keyasint"`
+	Due int64       `cbor:"2,keyasint"` // see ScheduleRun
+	At  int64       `cbor:"3,keyasint"`
+}
+
+// RunRequested is the result of RequestRun.
+type RunRequested struct {
+	Number uint64 `cbor:"1,keyasint"`
+}
+
+func (c *RequestRun) apply(t *txn) (any, *Refusal) {
+	sc, refusal := t.editSchedule(c.Key)
+	switch {
+	case refusal != nil:
+		return nil, refusal
+	case t.ownerRemoved(sc):
+		return nil, refuseSchedule(ScheduleOwnerRemoved)
+	case sc.countRuns(func(r *ScheduleRun) bool { return !r.State.Ends() }) >= MaxWaitingRuns:
+		return nil, refuseSchedule(ScheduleRunLimit)
+	}
+	done := RunRequested{sc.addRun(ScheduleRun{Due: c.Due, Requested: c.At, State: RunWaiting}).Number}
+	t.putSchedule(sc)
+	return done, nil
+}
+
+func (c *PutSchedules) action(any) (action, subject string) {
+	var names []string
+	for _, in := range c.Schedules {
+		names = append(names, in.Name)
+	}
+	if c.Replace {
+		return auditAction("schedule", "apply"), strings.Join(names, " ")
+	}
+	return auditAction("schedule", "create"), strings.Join(names, " ")
+}
+
+func (c *PauseSchedule) action(any) (action, subject string) {
+	if c.Paused {
+		return auditAction("schedule", "pause"), c.Key.String()
+	}
+	return auditAction("schedule", "resume"), c.Key.String()
+}
+
+func (c *RemoveSchedule) action(any) (action, subject string) {
+	return auditAction("schedule", "remove"), c.Key.String()
+}
+
+func (c *RequestRun) action(any) (action, subject string) {
+	return auditAction("schedule", "run"), c.Key.String()
+}

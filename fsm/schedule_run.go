@@ -1,0 +1,315 @@
+package fsm
+
+import "slices"
+
+// ScheduleRun is the work of a schedule for one due time, or a series of missed due times.
+type ScheduleRun struct {
+	Number uint64 `cbor:"1,keyasint"` // within its schedule, from 1
+	// Due is the time that the run is for, whenever it starts.
+	Due   int64    `cbor:"2,keyasint"`
+	State RunState `cbor:"3,keyasint"`
+	// Requested is when a user asked for it; 0 if it was due.
+	Requested int64 `cbor:"4,keyasint,omitempty"`
+	// Attempts has the driver ID of each attempt; it is empty for an attempt whose submission was rejected.
+	Attempts []string `cbor:"5,keyasint,omitempty"`
+	Started  int64    `cbor:"6,keyasint,omitempty"` // of the last attempt
+	Ended    int64    `cbor:"7,keyasint,omitempty"` // of the last attempt that has ended
+	// Cause and Detail say why it was missed, or why its last attempt has failed.
+	Cause  RunCause `cbor:"8,keyasint,omitempty"`
+	Detail string   `cbor:"9,keyasint,omitempty"`
+	// Missed is the number of missed due times, from Due to LastDue.
+	Missed  int   `cbor:"10,keyasint,omitempty"`
+	LastDue int64 `cbor:"11,keyasint,omitempty"`
+}
+
+// RunState is the state of a ScheduleRun. The numbers are stored.
+type RunState uint8
+
+const (
+	// RunWaiting means that it waits for its first attempt, or for a retry.
+	RunWaiting RunState = iota + 1
+	// RunActive means that the driver of its last attempt is live.
+	RunActive
+	// RunSucceeded, RunFailed and RunMissed are final.
+	RunSucceeded
+	RunFailed
+	RunMissed
+)
+
+// Ends reports whether the state is final.
+func (s RunState) Ends() bool { return s >= RunSucceeded }
+
+// RunCause is why an attempt has failed, or a due time was missed. The numbers are stored.
+type RunCause uint8
+
+const (
+	// CauseDriver means that the driver has failed or was lost; Detail is its reason.
+	CauseDriver RunCause = iota + 1
+	// CauseRejected means that the submission was rejected; Detail is the error.
+	CauseRejected
+	// CauseTimeLimit means that the driver was killed at the time limit.
+	CauseTimeLimit
+	// CauseKilled means that the user in Detail has killed the driver. There is no retry.
+	CauseKilled
+	// CauseRestored means that it may have run after the backup that the schedule was restored from.
+	CauseRestored
+	// CauseOverlap means that an earlier run lasted until a later due time.
+	CauseOverlap
+	// CauseOutage means that no leader saw the due time before a later one.
+	CauseOutage
+	// CauseOwnerRemoved means that the owner was removed while the run was waiting.
+	CauseOwnerRemoved
+)
+
+// maxRunDetail is the maximum size of ScheduleRun.Detail in bytes.
+const maxRunDetail = 500
+
+// DriverID returns the driver of the last attempt, or "".
+func (r *ScheduleRun) DriverID() string {
+	if len(r.Attempts) == 0 {
+		return ""
+	}
+	return r.Attempts[len(r.Attempts)-1]
+}
+
+// InProgress reports whether the run has had an attempt and has not completed.
+func (r *ScheduleRun) InProgress() bool { return len(r.Attempts) > 0 && !r.State.Ends() }
+
+// Blocked reports whether no further run may begin now.
+func (sc *Schedule) Blocked() bool {
+	inProgress := sc.countRuns((*ScheduleRun).InProgress)
+	return inProgress > 0 && !sc.Spec.AllowOverlap || inProgress >= MaxWaitingRuns
+}
+
+// Run returns the retained run with a number, or nil.
+func (sc *Schedule) Run(number uint64) *ScheduleRun {
+	if i := slices.IndexFunc(sc.Runs, func(r ScheduleRun) bool { return r.Number == number }); i >= 0 {
+		return &sc.Runs[i]
+	}
+	return nil
+}
+
+func (sc *Schedule) countRuns(match func(*ScheduleRun) bool) (n int) {
+	for i := range sc.Runs {
+		if match(&sc.Runs[i]) {
+			n++
+		}
+	}
+	return n
+}
+
+func (sc *Schedule) addRun(r ScheduleRun) *ScheduleRun {
+	r.Number = 1
+	if n := len(sc.Runs); n > 0 {
+		r.Number += sc.Runs[n-1].Number
+	}
+	sc.Runs = append(sc.Runs, r)
+	return &sc.Runs[len(sc.Runs)-1]
+}
+
+// trimRuns drops the oldest completed runs that exceed MaxRetainedRuns.
+func (sc *Schedule) trimRuns() {
+	excess := sc.countRuns(func(r *ScheduleRun) bool { return r.State.Ends() }) - MaxRetainedRuns
+	sc.Runs = slices.DeleteFunc(sc.Runs, func(r ScheduleRun) bool {
+		if drop := excess > 0 && r.State.Ends(); drop {
+			excess--
+			return true
+		}
+		return false
+	})
+}
+
+// ScheduledBy refers from a driver to the run that it is an attempt of. States share it, so it never changes.
+type ScheduledBy struct {
+	Key ScheduleKey `cbor:"1,keyasint"`
+	Run uint64      `cbor:"2,keyasint"`
+	// Leased is set if runs must not overlap.
+	Leased bool `cbor:"3,keyasint,omitempty"`
+}
+
+// Leased reports whether a driver has the lease of a supervised one, although it need not be supervised. Its
+// worker stops it when the lease expires, and it stays live until then if that worker is lost.
+func (d *Driver) Leased() bool { return d.Scheduled != nil && d.Scheduled.Leased }
+
+// ScheduleStep is the leader's decision about a schedule. As part of SubmitDriver, it records a due time and
+// submits its driver in one command.
+type ScheduleStep struct {
+	Key     ScheduleKey `cbor:"1,keyasint"`
+	Version uint64      `cbor:"2,keyasint"`
+	// Through is the new Schedule.Through.
+	Through int64 `cbor:"3,keyasint"`
+	// Missed is a series of due times to record as missed, with Due, LastDue, Missed and Cause; may be nil.
+	Missed *ScheduleRun `cbor:"4,keyasint,omitempty"`
+	// Run is the waiting run to attempt, or else Due the due time of a new one. Both are 0 if nothing starts.
+	Run uint64 `cbor:"5,keyasint,omitempty"`
+	Due int64  `cbor:"6,keyasint,omitempty"`
+}
+
+// Starts reports whether the step begins an attempt.
+func (s *ScheduleStep) Starts() bool { return s.Run != 0 || s.Due != 0 }
+
+// check returns a copy of the step's schedule, unless the step is outdated.
+func (s *ScheduleStep) check(t *txn) (*Schedule, *Refusal) {
+	sc, refusal := t.editSchedule(s.Key)
+	if refusal != nil || sc.Version != s.Version {
+		return nil, refuseSchedule(ScheduleChanged)
+	}
+	run := sc.Run(s.Run)
+	if s.Run != 0 && (run == nil || run.State != RunWaiting) ||
+		s.Starts() && (run == nil || !run.InProgress()) && sc.Blocked() {
+		return nil, refuseSchedule(ScheduleChanged)
+	}
+	return sc, nil
+}
+
+// checkSubmission is check for the step of a SubmitDriver. It returns no schedule if the step is nil.
+func (s *ScheduleStep) checkSubmission(t *txn) (*Schedule, *Refusal) {
+	if s == nil {
+		return nil, nil
+	}
+	sc, refusal := s.check(t)
+	if refusal == nil && t.ownerRemoved(sc) {
+		return nil, refuseSchedule(ScheduleChanged)
+	}
+	return sc, refusal
+}
+
+// take changes a copy of a schedule. It returns the run to which it has added an attempt, or nil.
+func (s *ScheduleStep) take(t *txn, sc *Schedule, driverID string, at int64) *ScheduleRun {
+	sc.Through = s.Through
+	if s.Missed != nil {
+		t.recordMissed(sc, s.Missed, at)
+	}
+	if !s.Starts() {
+		return nil
+	}
+	run := sc.Run(s.Run)
+	if run == nil {
+		run = sc.addRun(ScheduleRun{Due: s.Due})
+	}
+	run.State, run.Started, run.Cause, run.Detail = RunActive, at, 0, ""
+	run.Attempts = append(slices.Clip(run.Attempts), driverID)
+	return run
+}
+
+// recordMissed adds missed due times to the runs. Consecutive ones with the same cause are one entry.
+func (t *txn) recordMissed(sc *Schedule, in *ScheduleRun, at int64) {
+	missed := ScheduleRun{State: RunMissed, Due: in.Due, LastDue: in.LastDue, Missed: in.Missed, Cause: in.Cause,
+		Ended: at}
+	if n := len(sc.Runs); n > 0 && sc.Runs[n-1].State == RunMissed && sc.Runs[n-1].Cause == in.Cause &&
+		sc.Runs[n-1].LastDue < in.Due {
+		last := &sc.Runs[n-1]
+		last.LastDue, last.Missed, last.Ended, missed.Number = in.LastDue, last.Missed+in.Missed, at, last.Number
+	} else {
+		missed = *sc.addRun(missed)
+	}
+	sc.Failing = true
+	t.notify(sc, &missed, at)
+}
+
+// attachDriver makes a new driver the next attempt of a step's run. sc is the result of checkSubmission.
+func (s *ScheduleStep) attachDriver(t *txn, sc *Schedule, d *Driver) {
+	if run := s.take(t, sc, d.ID, d.Submitted); run != nil {
+		d.Scheduled = &ScheduledBy{Key: sc.Key, Run: run.Number, Leased: !sc.Spec.AllowOverlap}
+	}
+	t.putSchedule(sc)
+}
+
+// AdvanceSchedule takes a step without a driver. If the step starts an attempt, that attempt fails at once.
+type AdvanceSchedule struct {
+	Step ScheduleStep `cbor:"1,keyasint"`
+	// Rejection is why the attempt's submission was rejected.
+	Rejection string `cbor:"2,keyasint,omitempty"`
+	At        int64  `cbor:"3,keyasint"`
+}
+
+func (c *AdvanceSchedule) apply(t *txn) (any, *Refusal) {
+	sc, refusal := c.Step.check(t)
+	if refusal != nil {
+		return nil, refusal
+	}
+	if run := c.Step.take(t, sc, "", c.At); run != nil && t.ownerRemoved(sc) {
+		t.failAttempt(sc, run, CauseOwnerRemoved, "", c.At)
+	} else if run != nil {
+		t.failAttempt(sc, run, CauseRejected, c.Rejection, c.At)
+	}
+	t.putSchedule(sc)
+	return nil, nil
+}
+
+// ExpireRun kills the driver of an attempt that has exceeded the time limit.
+type ExpireRun struct {
+	Kill KillDriver `cbor:"1,keyasint"`
+}
+
+func (c *ExpireRun) apply(t *txn) (any, *Refusal) {
+	d, live := t.driver(c.Kill.ID)
+	if !live {
+		return nil, refuseSchedule(ScheduleChanged)
+	}
+	sc, run := t.editRunOf(d)
+	if run == nil {
+		return nil, refuseSchedule(ScheduleChanged)
+	}
+	run.Cause = CauseTimeLimit
+	t.putSchedule(sc)
+	if d.KillRequested { // keeps who asked for it
+		return nil, nil
+	}
+	return c.Kill.apply(t)
+}
+
+// editRunOf returns a copy of a driver's schedule, and the active run in it whose attempt the driver is, or nil.
+func (t *txn) editRunOf(d *Driver) (*Schedule, *ScheduleRun) {
+	if d.Scheduled == nil {
+		return nil, nil
+	}
+	sc, missing := t.editSchedule(d.Scheduled.Key)
+	if missing != nil {
+		return nil, nil
+	}
+	if run := sc.Run(d.Scheduled.Run); run != nil && run.State == RunActive && run.DriverID() == d.ID {
+		return sc, run
+	}
+	return nil, nil
+}
+
+// endAttempt records the result of a completed driver in its schedule, if it has one.
+func (t *txn) endAttempt(d *Driver) {
+	sc, run := t.editRunOf(d)
+	switch {
+	case run == nil:
+		return
+	case d.State == DriverFinished && !d.KillRequested: // a killed program may exit with 0
+		t.completeRun(sc, run, RunSucceeded, d.Ended)
+	case d.KilledBy != nil:
+		t.failAttempt(sc, run, CauseKilled, d.KilledBy.Who(), d.Ended)
+	case run.Cause == CauseTimeLimit:
+		t.failAttempt(sc, run, CauseTimeLimit, "", d.Ended)
+	default:
+		t.failAttempt(sc, run, CauseDriver, d.Exception, d.Ended)
+	}
+	retained := copyDriver(d)
+	retained.Description = nil
+	sc.Drivers = append(slices.Clone(sc.Drivers[max(0, len(sc.Drivers)+1-MaxRetainedScheduleDrivers):]), retained)
+	t.putSchedule(sc)
+}
+
+// failAttempt lets a run wait for a retry, or fails it.
+func (t *txn) failAttempt(sc *Schedule, run *ScheduleRun, cause RunCause, detail string, at int64) {
+	run.State, run.Cause, run.Detail, run.Ended = RunWaiting, cause, clipTo(detail, maxRunDetail), at
+	if len(run.Attempts) > sc.Spec.Retries || cause == CauseKilled || cause == CauseOwnerRemoved {
+		t.completeRun(sc, run, RunFailed, at)
+	}
+}
+
+// completeRun gives a run its result, and notifies of a failure or of the first success after one.
+func (t *txn) completeRun(sc *Schedule, run *ScheduleRun, result RunState, at int64) {
+	run.State, run.Ended = result, at
+	if result == RunFailed || sc.Failing {
+		t.notify(sc, run, at)
+	}
+	if sc.Failing = result == RunFailed; !sc.Failing {
+		sc.LastSuccess = at
+	}
+}

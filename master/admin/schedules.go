@@ -1,0 +1,300 @@
+package admin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/driverspec"
+	"github.com/firesteel/firesteel/internal/schedulefile"
+	"github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"github.com/firesteel/firesteel/security/access"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+)
+
+// Schedules serves clusterpb.Schedules.
+type Schedules struct {
+	clusterpb.UnimplementedSchedulesServer
+	*Server
+	// CheckSize returns an error if a submission exceeds a limit on its size.
+	CheckSize func(fsm.Submission) error
+}
+
+var _ clusterpb.SchedulesServer = Schedules{}
+
+// scheduleRefusals has the statuses for the reason codes of fsm.
+var scheduleRefusals = map[string]error{
+	fsm.ScheduleNotFound: status.Error(codes.NotFound, "schedule not found: see clusterctl schedule list"),
+	fsm.ScheduleExists: status.Error(codes.AlreadyExists,
+		"schedule exists with another definition: use --replace, or another name"),
+	fsm.ScheduleLimit: status.Errorf(codes.FailedPrecondition,
+		"too many schedules: the limits are %d for each user and %d for the cluster", fsm.MaxSchedulesPerUser,
+		fsm.MaxSchedules),
+	fsm.ScheduleOwnerRemoved: status.Error(codes.FailedPrecondition,
+		"schedule belongs to a removed user: an operator can export and remove it"),
+	fsm.ScheduleRunLimit: status.Errorf(codes.FailedPrecondition,
+		"too many requested runs: the limit is %d; wait until some have completed", fsm.MaxWaitingRuns),
+	fsm.WebhookNotFound: status.Error(codes.NotFound, "webhook not found: see clusterctl webhook list"),
+	fsm.WebhookInUse: status.Error(codes.FailedPrecondition,
+		"webhook in use: remove it from the schedules that notify it; see clusterctl schedule list"),
+	fsm.WebhookLimit: status.Errorf(codes.FailedPrecondition, "too many webhooks: the limit is %d", fsm.MaxWebhooks),
+}
+
+// change has a command about schedules committed. The error is a gRPC status.
+func (a Schedules) change(ctx context.Context, c fsm.Command, result any) error {
+	if _, err := a.writable(ctx); err != nil {
+		return err
+	}
+	return a.refusal(a.deps.Propose(ctx, c, result))
+}
+
+func (a Schedules) refusal(err error) error {
+	if err == nil {
+		return nil
+	}
+	if known := scheduleRefusals[refusalText(err)]; known != nil {
+		return known
+	}
+	return a.status(err)
+}
+
+// writable returns the newest state, if its format has schedules.
+func (a Schedules) writable(ctx context.Context) (*fsm.State, error) {
+	s, err := a.read(ctx, false)
+	if err == nil && !s.HasSchedules() {
+		return nil, status.Error(codes.FailedPrecondition, "schedules and webhooks require state format 6: upgrade "+
+			"every master, then run clusterctl masters finish-upgrade")
+	}
+	return s, err
+}
+
+func (a Schedules) find(ctx context.Context, s *fsm.State, name string) (*fsm.Schedule, error) {
+	sc, ok := a.views(ctx, s).FindSchedule(view.ScheduleKeyOf(name, callerName(ctx)))
+	if !ok {
+		return nil, status.Errorf(codes.NotFound, "schedule %.100q not found: see clusterctl schedule list, and "+
+			"write OWNER/NAME for another user's schedule", name)
+	}
+	return sc, nil
+}
+
+// callerName returns the owner of the caller's schedules; "" on a cluster without authentication.
+func callerName(ctx context.Context) string {
+	if c := access.CallerOf(ctx); c != nil && c.Authenticated() {
+		return c.User
+	}
+	return ""
+}
+
+// control returns a schedule that the caller may change.
+func (a Schedules) control(ctx context.Context, name string) (*fsm.Schedule, error) {
+	s, err := a.read(ctx, false)
+	if err != nil {
+		return nil, err
+	}
+	sc, err := a.find(ctx, s, name)
+	if err != nil {
+		return nil, err
+	}
+	return sc, a.refusal(access.CheckControlSchedule(ctx, sc))
+}
+
+// ListSchedules implements clusterpb.SchedulesServer.
+func (a Schedules) ListSchedules(ctx context.Context, r *clusterpb.ListSchedulesRequest) (
+	*clusterpb.ListSchedulesReply, error) {
+	views, err := a.Views(ctx, r.GetStale())
+	if err != nil {
+		return nil, err
+	}
+	return views.ListSchedules(), nil
+}
+
+// ShowSchedule implements clusterpb.SchedulesServer.
+func (a Schedules) ShowSchedule(ctx context.Context, r *clusterpb.ShowScheduleRequest) (
+	*clusterpb.ShowScheduleReply, error) {
+	s, err := a.read(ctx, r.GetStale())
+	if err != nil {
+		return nil, err
+	}
+	sc, err := a.find(ctx, s, r.GetName())
+	if err != nil {
+		return nil, err
+	}
+	return &clusterpb.ShowScheduleReply{Index: s.Index(), Schedule: a.views(ctx, s).Schedule(sc)}, nil
+}
+
+// PutSchedules implements clusterpb.SchedulesServer.
+func (a Schedules) PutSchedules(ctx context.Context, r *clusterpb.PutSchedulesRequest) (
+	*clusterpb.PutSchedulesReply, error) {
+	s, err := a.writable(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if len(r.GetSchedules()) > fsm.MaxSchedulesPerUser {
+		return nil, scheduleRefusals[fsm.ScheduleLimit]
+	}
+	command := &fsm.PutSchedules{Owner: callerName(ctx), Replace: r.GetReplace()}
+	for _, d := range r.GetSchedules() {
+		if slices.ContainsFunc(command.Schedules, func(in fsm.NewSchedule) bool { return in.Name == d.GetName() }) {
+			return nil, status.Errorf(codes.InvalidArgument, "duplicate schedule %q", d.GetName())
+		}
+		in, err := a.admit(ctx, s, d)
+		if errors.Is(err, driverspec.ErrUnavailable) {
+			return nil, status.Error(codes.Unavailable, err.Error())
+		} else if err != nil {
+			return nil, status.Errorf(codes.InvalidArgument, "schedule %.70q: %s", d.GetName(), driverspec.Explain(err))
+		}
+		command.Schedules = append(command.Schedules, in)
+	}
+	command.At = now()
+	if err := s.CheckSchedules(command); err != nil {
+		return nil, a.refusal(err)
+	}
+	reply := a.preview(ctx, s, command)
+	if r.GetDryRun() || len(command.Schedules) == 0 {
+		return reply, nil
+	}
+	return reply, a.refusal(a.deps.Propose(ctx, command, nil))
+}
+
+// admit checks a definition as the submission of a run would be checked now.
+func (a Schedules) admit(ctx context.Context, s *fsm.State, d *clusterpb.ScheduleDefinition) (
+	in fsm.NewSchedule, err error) {
+	spec, _, err := schedulefile.Spec(d)
+	if err != nil {
+		return in, err
+	}
+	for _, name := range spec.Notify {
+		if _, known := s.Webhook(name); !known {
+			return in, fmt.Errorf("webhook %.70q not found: see clusterctl webhook list; an administrator can add one "+
+				"with clusterctl webhook set", name)
+		}
+	}
+	if !driverspec.IsURL(spec.AppResource) {
+		return in, fmt.Errorf("invalid application %.100q: use a URL, such as that of an upload", spec.AppResource)
+	}
+	request, err := schedulefile.Request(spec, schedulefile.In(spec.TimeZone, now()))
+	if err != nil {
+		return in, err
+	}
+	driver, err := a.deps.Submission.Prepare(ctx, driverspec.FromProto(request), nil)
+	if err != nil {
+		return in, err
+	}
+	return fsm.NewSchedule{Name: d.GetName(), Spec: spec, Admission: driver.Driver.Admission,
+		Uploads: driver.Driver.Uploads}, a.CheckSize(driver)
+}
+
+func (a Schedules) preview(ctx context.Context, s *fsm.State, c *fsm.PutSchedules) *clusterpb.PutSchedulesReply {
+	reply, next := &clusterpb.PutSchedulesReply{}, s.Assume(c)
+	for _, in := range c.Schedules {
+		key, action := fsm.ScheduleKey{Owner: c.Owner, Name: in.Name}, "created"
+		if old, exists := s.Schedule(key); exists && old.Spec.Equal(in.Spec) {
+			action = "unchanged"
+		} else if exists {
+			action = "changed"
+		}
+		sc, _ := next.Schedule(key)
+		v := a.views(ctx, next).Schedule(sc)
+		v.Runs = nil
+		reply.Changes = append(reply.Changes,
+			&clusterpb.ScheduleChange{Action: action, Schedule: v, Warnings: schedulefile.Warnings(in.Spec)})
+	}
+	return reply
+}
+
+// ExportSchedules implements clusterpb.SchedulesServer.
+func (a Schedules) ExportSchedules(ctx context.Context, r *clusterpb.ExportSchedulesRequest) (
+	*clusterpb.ExportSchedulesReply, error) {
+	s, err := a.read(ctx, false)
+	if err != nil {
+		return nil, err
+	}
+	var selected []*fsm.Schedule
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(r.GetNames()))) {
+		sc, err := a.control(ctx, name)
+		if err != nil {
+			return nil, err
+		}
+		selected = append(selected, sc)
+	}
+	for sc := range s.Schedules() {
+		if len(r.GetNames()) == 0 && sc.Key.Owner == callerName(ctx) && !s.OwnerRemoved(sc) {
+			selected = append(selected, sc)
+		}
+	}
+	return &clusterpb.ExportSchedulesReply{File: schedulefile.Format(selected)}, nil
+}
+
+// PauseSchedule implements clusterpb.SchedulesServer.
+func (a Schedules) PauseSchedule(ctx context.Context, r *clusterpb.PauseScheduleRequest) (
+	*clusterpb.PauseScheduleReply, error) {
+	sc, err := a.control(ctx, r.GetName())
+	if err != nil {
+		return nil, err
+	}
+	if r.GetResume() && a.deps.State().OwnerRemoved(sc) {
+		return nil, scheduleRefusals[fsm.ScheduleOwnerRemoved]
+	}
+	return &clusterpb.PauseScheduleReply{},
+		a.change(ctx, &fsm.PauseSchedule{Key: sc.Key, Paused: !r.GetResume(), At: now()}, nil)
+}
+
+// RunSchedule implements clusterpb.SchedulesServer.
+func (a Schedules) RunSchedule(ctx context.Context, r *clusterpb.RunScheduleRequest) (
+	*clusterpb.RunScheduleReply, error) {
+	sc, err := a.control(ctx, r.GetName())
+	if err != nil {
+		return nil, err
+	}
+	due, err := requestedTime(sc.Spec, strings.TrimSpace(r.GetDate()))
+	if err != nil {
+		return nil, status.Error(codes.InvalidArgument, err.Error())
+	}
+	var done fsm.RunRequested
+	if err := a.change(ctx, &fsm.RequestRun{Key: sc.Key, Due: due.UnixMilli(), At: now()}, &done); err != nil {
+		return nil, err
+	}
+	return &clusterpb.RunScheduleReply{Number: done.Number, Due: due.Format(time.RFC3339)}, nil
+}
+
+// requestedTime returns the time that a manual run is for. It may be later today, for today's date.
+func requestedTime(spec *fsm.ScheduleSpec, date string) (time.Time, error) {
+	current := schedulefile.In(spec.TimeZone, now()).Truncate(time.Second)
+	if date == "" {
+		return current, nil
+	}
+	times, err := schedulefile.Times(spec)
+	if err != nil {
+		return current, err
+	}
+	due, err := times.At(date)
+	if err == nil && due.After(current) && date != current.Format(time.DateOnly) {
+		err = fmt.Errorf("invalid date %q: it is in the future", date)
+	}
+	return due, err
+}
+
+// RemoveSchedule implements clusterpb.SchedulesServer.
+func (a Schedules) RemoveSchedule(ctx context.Context, r *clusterpb.RemoveScheduleRequest) (
+	*clusterpb.RemoveScheduleReply, error) {
+	sc, err := a.control(ctx, r.GetName())
+	if err != nil {
+		return nil, err
+	}
+	if err := a.change(ctx, &fsm.RemoveSchedule{Key: sc.Key}, nil); err != nil {
+		return nil, err
+	}
+	reply := &clusterpb.RemoveScheduleReply{}
+	for d := range a.deps.State().Drivers() {
+		if d.Scheduled != nil && d.Scheduled.Key == sc.Key {
+			reply.Drivers = append(reply.Drivers, d.ID)
+		}
+	}
+	return reply, nil
+}

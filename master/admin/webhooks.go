@@ -1,0 +1,49 @@
+package admin
+
+import (
+	"context"
+	"net/url"
+	"strings"
+
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/schedulefile"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+)
+
+// ListWebhooks implements clusterpb.SchedulesServer.
+func (a Schedules) ListWebhooks(ctx context.Context, r *clusterpb.ListWebhooksRequest) (
+	*clusterpb.ListWebhooksReply, error) {
+	views, err := a.Views(ctx, r.GetStale())
+	if err != nil {
+		return nil, err
+	}
+	return views.ListWebhooks(), nil
+}
+
+// SetWebhook implements clusterpb.SchedulesServer.
+func (a Schedules) SetWebhook(ctx context.Context, r *clusterpb.SetWebhookRequest) (*clusterpb.SetWebhookReply, error) {
+	if err := schedulefile.CheckName(r.GetName()); err != nil {
+		return nil, status.Error(codes.InvalidArgument, err.Error())
+	}
+	address := strings.TrimSpace(r.GetUrl())
+	if u, err := url.Parse(address); err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Hostname() == "" ||
+		len(address) > fsm.MaxWebhookURL || strings.Contains(address, " ") {
+		return nil, status.Errorf(codes.InvalidArgument,
+			"invalid webhook URL: use one https or http URL of at most %d bytes", fsm.MaxWebhookURL)
+	}
+	return &clusterpb.SetWebhookReply{}, a.change(ctx, &fsm.PutWebhook{Name: r.GetName(), URL: address}, nil)
+}
+
+// TestWebhook implements clusterpb.SchedulesServer.
+func (a Schedules) TestWebhook(ctx context.Context, r *clusterpb.TestWebhookRequest) (
+	*clusterpb.TestWebhookReply, error) {
+	return &clusterpb.TestWebhookReply{}, a.change(ctx, &fsm.TestWebhook{Name: r.GetName(), At: now()}, nil)
+}
+
+// RemoveWebhook implements clusterpb.SchedulesServer.
+func (a Schedules) RemoveWebhook(ctx context.Context, r *clusterpb.RemoveWebhookRequest) (
+	*clusterpb.RemoveWebhookReply, error) {
+	return &clusterpb.RemoveWebhookReply{}, a.change(ctx, &fsm.RemoveWebhook{Name: r.GetName()}, nil)
+}

@@ -1,0 +1,186 @@
+// Package schedules is the leader's part of schedules: it starts their runs, and delivers their notices.
+//
+// It keeps nothing that a failover could lose. Each decision is one command for one version of a schedule, so a
+// repeated or outdated one is refused.
+package schedules
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"time"
+
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/fsm/history"
+	"github.com/firesteel/firesteel/internal/driverspec"
+	"github.com/firesteel/firesteel/internal/schedulefile"
+	"github.com/firesteel/firesteel/internal/util/tasks"
+	"github.com/firesteel/firesteel/security/access"
+	"golang.org/x/sync/errgroup"
+)
+
+// Deps is what a Controller needs.
+type Deps struct {
+	Log   *slog.Logger
+	Now   func() time.Time
+	State func() *fsm.State
+	// Propose has a command committed, within the limits of submissions.
+	Propose func(ctx context.Context, c fsm.Command, result any) error
+	// Prepare returns the command of a submission by the caller of ctx, which has these uploads. An error other
+	// than driverspec.ErrUnavailable is a rejection.
+	Prepare func(ctx context.Context, r *driverspec.Request, uploads *fsm.Uploads) (*fsm.SubmitDriver, error)
+	// Secured is set if the cluster has authentication.
+	Secured         bool
+	RetainedDrivers int
+}
+
+// Controller starts the runs of all schedules during one leader term.
+type Controller struct {
+	deps Deps
+	wake chan struct{}
+	idle map[fsm.ScheduleKey]idle // as of the last pass
+}
+
+// idle is a period in which a version of a schedule needs no decision.
+type idle struct {
+	version     uint64
+	from, until int64
+}
+
+// New returns a Controller.
+func New(d Deps) *Controller { return &Controller{deps: d, wake: make(chan struct{}, 1)} }
+
+// Handle receives the events of the state machine.
+func (c *Controller) Handle(ev fsm.Event) {
+	if ev.Kind == fsm.SchedulesChanged {
+		signal(c.wake)
+	}
+}
+
+func signal(wake chan struct{}) {
+	select {
+	case wake <- struct{}{}:
+	default: // a pass is due already
+	}
+}
+
+const (
+	// maxSleep bounds how late a jump of the wall clock is noticed, and a failed proposal repeated.
+	maxSleep = time.Second
+	// proposalsAtOnce is enough for the log to commit the runs of one minute in few batches.
+	proposalsAtOnce = 256
+)
+
+// Run returns when ctx ends.
+func (c *Controller) Run(ctx context.Context) {
+	for ctx.Err() == nil {
+		var due <-chan time.Time
+		if next := c.pass(ctx); c.deps.State().ScheduleCount() > 0 {
+			due = time.After(time.Duration(min(next-c.deps.Now().UnixMilli(), maxSleep.Milliseconds())) *
+				time.Millisecond)
+		}
+		select {
+		case <-ctx.Done():
+		case <-c.wake:
+		case <-due:
+		}
+	}
+}
+
+// pass carries out one decision for each schedule that needs one. It returns when the next is due.
+func (c *Controller) pass(ctx context.Context) (next int64) {
+	s, now := c.deps.State(), c.deps.Now().UnixMilli()
+	before := c.idle
+	c.idle, next = make(map[fsm.ScheduleKey]idle, len(before)), never
+	var proposals errgroup.Group
+	proposals.SetLimit(proposalsAtOnce)
+	for sc := range s.Schedules() {
+		period, known := before[sc.Key]
+		if !known || period.version != sc.Version || now < period.from || now >= period.until {
+			d := c.decide(s, sc, now)
+			if d.step != nil || d.expired != "" {
+				proposals.Go(func() error { c.carryOut(ctx, s, sc, d); return nil })
+				continue
+			}
+			period = idle{sc.Version, now, d.next}
+		}
+		c.idle[sc.Key], next = period, min(next, period.until)
+	}
+	_ = proposals.Wait() // no proposal returns an error
+	return next
+}
+
+func (c *Controller) decide(s *fsm.State, sc *fsm.Schedule, now int64) decision {
+	p, d := planner{Schedule: sc, now: now}, decision{next: never}
+	defer tasks.Recover(c.deps.Log, "schedule "+sc.Key.String())
+	if !sc.Paused && !s.OwnerRemoved(sc) {
+		var err error
+		if p.times, err = schedulefile.Times(sc.Spec); err != nil {
+			c.deps.Log.Error("schedule not evaluated", "schedule", sc.Key.String(), "error", err)
+		}
+	}
+	d = p.decide()
+	return d
+}
+
+// carryOut proposes a decision. After a failure, a later pass decides again.
+func (c *Controller) carryOut(ctx context.Context, s *fsm.State, sc *fsm.Schedule, d decision) {
+	defer tasks.Recover(c.deps.Log, "schedule "+sc.Key.String())
+	var err error
+	switch at := c.deps.Now().UnixMilli(); {
+	case d.expired != "":
+		err = c.deps.Propose(ctx,
+			&fsm.ExpireRun{Kill: fsm.KillDriver{ID: d.expired, At: at, Retained: c.deps.RetainedDrivers}}, nil)
+	case !d.step.Starts() || s.OwnerRemoved(sc):
+		err = c.deps.Propose(ctx, &fsm.AdvanceSchedule{Step: *d.step, At: at}, nil)
+	default:
+		var rejection error
+		if rejection, err = c.submit(ctx, s, sc, d); rejection != nil {
+			c.deps.Log.Warn("scheduled run rejected", "schedule", sc.Key.String(), "error", rejection)
+			err = c.deps.Propose(ctx,
+				&fsm.AdvanceSchedule{Step: *d.step, Rejection: driverspec.Explain(rejection), At: at}, nil)
+		}
+	}
+	if err != nil && !outdated(err) && ctx.Err() == nil {
+		c.deps.Log.Warn("schedule not advanced, will retry", "schedule", sc.Key.String(), "error", err)
+	}
+}
+
+func outdated(err error) bool {
+	refusal, ok := errors.AsType[*fsm.Refusal](err)
+	return ok && refusal.Message == fsm.ScheduleChanged
+}
+
+// submit submits the driver of a step as the schedule's owner would now. It returns why the submission is
+// rejected, or else an error that may pass.
+func (c *Controller) submit(ctx context.Context, s *fsm.State, sc *fsm.Schedule, d decision) (rejection, err error) {
+	origin := &history.Origin{User: sc.Admission.Principal, Via: history.ViaSchedule}
+	if c.deps.Secured {
+		owner, rejection := access.OwnerOfSchedule(s, sc, c.deps.Now())
+		if rejection != nil {
+			return rejection, nil
+		}
+		origin.User, origin.Checked = owner.User, true
+		ctx = access.WithCaller(ctx, owner)
+	}
+	ctx = history.WithOrigin(ctx, origin)
+	request, rejection := schedulefile.Request(sc.Spec, schedulefile.In(sc.Spec.TimeZone, d.due))
+	if rejection != nil {
+		return rejection, nil
+	}
+	command, err := c.deps.Prepare(ctx, driverspec.FromProto(request), sc.Uploads)
+	if errors.Is(err, driverspec.ErrUnavailable) {
+		return nil, err
+	} else if err != nil {
+		return err, nil
+	}
+	command.Step, command.Driver.Submitted = d.step, c.deps.Now().UnixMilli()
+	var done fsm.DriverSubmittedResult
+	switch err = c.deps.Propose(ctx, command, &done); {
+	case err == nil:
+		c.deps.Log.Info("scheduled run submitted", "schedule", sc.Key.String(), "driver", done.DriverID)
+	case fsm.RefusalCode(err) == fsm.CodeInvalid && !outdated(err):
+		return err, nil
+	}
+	return nil, err
+}

@@ -1,0 +1,254 @@
+package schedules
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/driverspec"
+	"github.com/firesteel/firesteel/internal/view"
+)
+
+// world is a controller with a state machine and a clock of its own. The first argument of each driver is {{time}}.
+type world struct {
+	*testing.T
+	machine    *fsm.Machine
+	controller *Controller
+	now        time.Time
+	reject     error                                 // of Prepare
+	intercept  func(fsm.Command, func() error) error // around each proposal; may be nil
+
+	mu        sync.Mutex
+	index     uint64
+	submitted map[string][]string // the arguments of the drivers, by schedule
+}
+
+func newWorld(t *testing.T) *world {
+	w := &world{T: t, now: time.Date(2026, time.January, 1, 0, 0, 30, 0, time.UTC), submitted: map[string][]string{},
+		machine: fsm.New(fsm.Config{Fatal: func(err error) { t.Error(err) }})}
+	w.do(&fsm.RaiseFormat{To: fsm.NewestFormat()})
+	w.do(&fsm.PutWebhook{Name: "chat"})
+	w.do(&fsm.RegisterWorker{Worker: fsm.Worker{ID: "w", Host: "h", Port: 1, Cores: 100, MemoryMB: 100,
+		Kind: fsm.WorkerGo, Builds: []string{"b"}, Incarnation: "1"}})
+	w.elect()
+	return w
+}
+
+func (w *world) apply(_ context.Context, c fsm.Command, result any) error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.index++
+	err := fsm.DecodeResult(w.machine.Apply(w.index, 1, [][]byte{fsm.Encode(c, "")})[0], result)
+	if submit, ok := c.(*fsm.SubmitDriver); ok && err == nil {
+		w.submitted[submit.Step.Key.Name] = append(w.submitted[submit.Step.Key.Name], submit.Driver.AppName)
+	}
+	return err
+}
+
+func (w *world) do(c fsm.Command) {
+	w.Helper()
+	if err := w.apply(w.Context(), c, nil); err != nil {
+		w.Fatalf("%T: %v", c, err)
+	}
+}
+
+// elect replaces the controller, as a failover does.
+func (w *world) elect() {
+	w.controller = New(Deps{Log: slog.New(slog.DiscardHandler), Now: func() time.Time { return w.now },
+		State: w.machine.State,
+		Propose: func(ctx context.Context, c fsm.Command, result any) error {
+			if w.intercept == nil {
+				return w.apply(ctx, c, result)
+			}
+			return w.intercept(c, func() error { return w.apply(ctx, c, result) })
+		},
+		Prepare: func(_ context.Context, r *driverspec.Request, _ *fsm.Uploads) (*fsm.SubmitDriver, error) {
+			return &fsm.SubmitDriver{ID: fsm.IDPattern{Prefix: "d"},
+				Driver: fsm.Driver{Cores: 1, MemoryMB: 1, Build: "b", AppName: r.Args[0]}}, w.reject
+		}})
+}
+
+func (w *world) create(name string, spec fsm.ScheduleSpec) {
+	if spec.TimeZone == "" {
+		spec.TimeZone = "UTC"
+	}
+	spec.AppResource, spec.Args, spec.Notify = "local:/a.py", []string{"{{time}}"}, []string{"chat"}
+	w.do(&fsm.PutSchedules{Schedules: []fsm.NewSchedule{{Name: name, Spec: &spec}}, At: w.now.UnixMilli()})
+}
+
+// after advances the clock, and lets the controller act until it changes nothing.
+func (w *world) after(d time.Duration) {
+	w.now = w.now.Add(d)
+	for before := uint64(0); before != w.index; {
+		before = w.index
+		w.controller.pass(w.Context())
+	}
+}
+
+// end ends all drivers.
+func (w *world) end(state fsm.DriverState) {
+	for d := range w.machine.State().Drivers() {
+		w.do(&fsm.ApplyPlan{Drivers: []fsm.DriverPlacement{{DriverID: d.ID, WorkerID: "w"}}})
+		w.do(&fsm.DriverStateChanged{ID: d.ID, State: state, Exception: "exit code 1", At: w.now.UnixMilli()})
+	}
+}
+
+// want compares the runs of the schedule "s", oldest first.
+func (w *world) want(runs ...string) {
+	w.Helper()
+	sc, _ := w.machine.State().Schedule(fsm.ScheduleKey{Name: "s"})
+	var got []string
+	for _, r := range slices.Backward(view.ScheduleOf(view.Lookup(w.machine.State()).Schedule(sc)).Runs) {
+		got = append(got, strings.TrimSpace(fmt.Sprintf("%s %s %d %.12s",
+			time.UnixMilli(int64(r.Due)).UTC().Format("15:04"), r.State, max(r.Attempts, r.Missed), r.Reason)))
+	}
+	if err := w.machine.State().Invariants(); !slices.Equal(got, runs) || err != nil {
+		w.Fatalf("the runs are %q, want %q: %v", got, runs, err)
+	}
+}
+
+func TestOnlyTheLatestTimeStartsAfterAnOutage(t *testing.T) {
+	w := newWorld(t)
+	w.create("s", fsm.ScheduleSpec{Cron: "* * * * *"})
+	w.after(5 * time.Minute)
+	w.want("00:01 MISSED 4 the masters", "00:05 RUNNING 1")
+	w.end(fsm.DriverFinished)
+	w.after(50 * 365 * 24 * time.Hour)
+	if got := w.submitted["s"]; len(got) != 2 || got[1] != w.now.Truncate(time.Minute).Format(time.RFC3339) {
+		t.Errorf("submitted %v", got)
+	}
+}
+
+func TestRunsDoNotOverlap(t *testing.T) {
+	w := newWorld(t)
+	w.create("s", fsm.ScheduleSpec{Cron: "* * * * *"})
+	w.create("overlapping", fsm.ScheduleSpec{Cron: "* * * * *", AllowOverlap: true})
+	for range 4 {
+		w.after(time.Minute)
+	}
+	w.want("00:01 RUNNING 1", "00:02 MISSED 2 an earlier r")
+	w.end(fsm.DriverFinished)
+	w.after(0)
+	w.want("00:01 SUCCEEDED 1", "00:02 MISSED 2 an earlier r", "00:04 RUNNING 1")
+	if got := w.submitted["overlapping"]; len(got) != 4 {
+		t.Errorf("submitted %v", got)
+	}
+}
+
+func TestRetriesBackOff(t *testing.T) {
+	w := newWorld(t)
+	w.create("s", fsm.ScheduleSpec{Cron: "@hourly", Retries: 2, RetryDelayMS: 60_000, TimeLimitMS: 10_000})
+	w.after(time.Hour)
+	w.end(fsm.DriverFailed)
+	w.after(59 * time.Second)
+	w.want("01:00 RETRYING 1 exit code 1")
+	w.after(time.Second)
+	w.after(9 * time.Second)
+	w.want("01:00 RUNNING 2")
+	w.after(time.Second)
+	w.after(119 * time.Second)
+	w.want("01:00 RETRYING 2 killed at th")
+	if _, notified := w.machine.State().NextNotice("chat"); notified {
+		t.Error("a failure is reported before the last attempt")
+	}
+	w.reject = errors.New("queue not found")
+	w.after(time.Second)
+	w.want("01:00 FAILED 3 submission r")
+}
+
+func TestPauseAndManualRuns(t *testing.T) {
+	w := newWorld(t)
+	key := fsm.ScheduleKey{Name: "s"}
+	w.create("s", fsm.ScheduleSpec{Cron: "@hourly"})
+	w.do(&fsm.PauseSchedule{Key: key, Paused: true, At: w.now.UnixMilli()})
+	for _, hours := range []time.Duration{3, 2} {
+		w.do(&fsm.RequestRun{Key: key, Due: w.now.Add(-hours * time.Hour).UnixMilli(), At: w.now.UnixMilli()})
+	}
+	w.after(3 * time.Hour)
+	w.want("21:00 RUNNING 1", "22:00 WAITING 0")
+	w.do(&fsm.PauseSchedule{Key: key, At: w.now.UnixMilli()})
+	for range 2 {
+		w.end(fsm.DriverFinished)
+		w.after(30 * time.Minute)
+	}
+	w.want("21:00 SUCCEEDED 1", "22:00 SUCCEEDED 1", "04:00 RUNNING 1")
+}
+
+func TestClockJumps(t *testing.T) {
+	w := newWorld(t)
+	w.create("s", fsm.ScheduleSpec{Cron: "@hourly"})
+	for _, hours := range []time.Duration{1, 1, -2, 1, 1, 4, -4, 1, 1, 1, 1, 1} {
+		w.after(hours * time.Hour)
+		w.end(fsm.DriverFinished)
+	}
+	var got []string
+	for _, due := range w.submitted["s"] {
+		got = append(got, due[11:13])
+	}
+	if strings.Join(got, " ") != "01 02 06 03 04 05 07" {
+		t.Errorf("the runs were for the hours %v, want each once", got)
+	}
+}
+
+// TestYearWithLeaderFaults has a leader fail at 1,000 of its proposals: before the commit, after it, or with a
+// command that is committed only after the next leader has acted.
+func TestYearWithLeaderFaults(t *testing.T) {
+	w := newWorld(t)
+	w.create("hourly", fsm.ScheduleSpec{Cron: "30 * * * *", TimeZone: "Europe/Berlin"})
+	w.create("nightly", fsm.ScheduleSpec{Cron: "30 2 * * *", TimeZone: "Europe/Berlin"})
+	random, faults := rand.New(rand.NewPCG(46, 0)), 0
+	var mu sync.Mutex
+	var late []func() error
+	failed := false
+	w.intercept = func(_ fsm.Command, commit func() error) error {
+		mu.Lock()
+		defer mu.Unlock()
+		if faults == 1000 || random.IntN(8) != 0 {
+			return commit()
+		}
+		faults, failed = faults+1, true
+		switch random.IntN(3) {
+		case 0:
+			_ = commit()
+		case 1:
+			late = append(late, commit)
+		}
+		return errors.New("leadership lost")
+	}
+	for range 365 * 24 {
+		w.now = w.now.Truncate(time.Hour).Add(90 * time.Minute)
+		for w.after(0); failed; {
+			failed = false
+			w.elect()
+			w.after(time.Duration(random.Int64N(int64(time.Minute))))
+		}
+		w.end(fsm.DriverFinished)
+		for _, commit := range late {
+			_ = commit()
+		}
+		late = nil
+	}
+	hours := map[int64]bool{}
+	for _, due := range w.submitted["hourly"] {
+		at, _ := time.Parse(time.RFC3339, due)
+		hours[at.Unix()] = true
+	}
+	days := map[string]bool{}
+	for _, due := range w.submitted["nightly"] {
+		days[due[:10]] = true
+	}
+	// The first pass is at 01:30, so 00:30 is missed.
+	if faults != 1000 || len(hours) != 365*24 || len(w.submitted["hourly"]) != 365*24 || len(days) != 365 ||
+		len(w.submitted["nightly"]) != 365 {
+		t.Errorf("%d faults: %d runs for %d hours, %d runs for %d days", faults, len(w.submitted["hourly"]), len(hours),
+			len(w.submitted["nightly"]), len(days))
+	}
+}

@@ -1,0 +1,73 @@
+package schedules
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/view"
+)
+
+type roundTrip func(*http.Request) (*http.Response, error)
+
+func (f roundTrip) RoundTrip(r *http.Request) (*http.Response, error) { return f(r) }
+
+func TestNoticeIsRetriedUntilItIsAccepted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.do(&fsm.PutWebhook{Name: "chat", URL: "https://chat.invalid/T0KEN"})
+		w.create("s", fsm.ScheduleSpec{Cron: "@hourly"})
+		w.reject = errors.New("<!channel> ```")
+		w.after(time.Hour)
+
+		began, statuses := time.Now(), []int{0, 429, 302, 200, 200}
+		var requests []string
+		var message view.Message
+		transport := roundTrip(func(r *http.Request) (*http.Response, error) {
+			hook, _ := w.machine.State().Webhook("chat")
+			requests = append(requests, fmt.Sprint(time.Since(began), " ", hook.Error))
+			status := statuses[len(requests)-1]
+			if err := json.NewDecoder(r.Body).Decode(&message); err != nil || status == 0 {
+				return nil, errors.Join(err, errors.New("refused"))
+			}
+			response := &http.Response{StatusCode: status, Body: http.NoBody, Header: http.Header{"Location": {"/x"}}}
+			if status == 429 {
+				response.Header.Set("Retry-After", "30")
+			}
+			return response, nil
+		})
+		// The first leader fails after the delivery, before it can record that.
+		for term := range 2 {
+			ctx, end := context.WithTimeout(t.Context(), time.Hour)
+			NewNotifier(NotifierDeps{Log: slog.New(slog.DiscardHandler), State: w.machine.State, Transport: transport,
+				WebURL: func() string { return "https://m1:8080" },
+				Propose: func(ctx context.Context, c fsm.Command, result any) error {
+					if term == 0 && c.(*fsm.NoteDelivery).Error == "" {
+						end()
+						return ctx.Err()
+					}
+					return w.apply(ctx, c, result)
+				}}).Run(ctx)
+			end()
+		}
+
+		const want = "0s |1s refused|31s HTTP status 429 Too Many Requests|35s HTTP status 302 Found|" +
+			"35s HTTP status 302 Found"
+		if hook, _ := w.machine.State().Webhook("chat"); strings.Join(requests, "|") != want || hook.Pending != 0 {
+			t.Errorf("the requests were %q, and the webhook is %+v", requests, hook)
+		}
+		const text = "Schedule `s` failed for 2026-01-01 01:00 UTC after 1 attempt.\n```\n" +
+			"submission rejected: &lt;!channel&gt; '''\n```\nhttps://m1:8080/schedule/?name=s"
+		if message.Text != text || message.Event != "failed" || message.Due != "2026-01-01T01:00:00Z" {
+			t.Errorf("the message is %+v", message)
+		}
+	})
+}

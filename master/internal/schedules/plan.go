@@ -1,0 +1,154 @@
+package schedules
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/util/crontime"
+)
+
+// never is the time of the next decision about a schedule that waits for a change.
+const never = math.MaxInt64
+
+// decision is what to do about a schedule. Times are in milliseconds since the epoch.
+type decision struct {
+	expired string            // the ID of a driver that has exceeded the time limit
+	step    *fsm.ScheduleStep // nil if there is none to take
+	due     int64             // of the run that the step starts
+	next    int64             // when to decide again if there is nothing to do
+}
+
+// planner decides about one schedule at one time.
+type planner struct {
+	*fsm.Schedule
+	times *crontime.Times // nil if no due time is to start
+	now   int64
+}
+
+func (p planner) decide() decision {
+	d := decision{next: never}
+	step := &fsm.ScheduleStep{Key: p.Key, Version: p.Version, Through: p.Through}
+	var waiting *fsm.ScheduleRun // the first that can be attempted
+	for i := range p.Runs {
+		switch run, at := &p.Runs[i], p.deadline(&p.Runs[i]); {
+		case at > p.now:
+			d.next = min(d.next, at)
+		case run.State == fsm.RunActive:
+			return decision{expired: run.DriverID()}
+		case waiting == nil:
+			waiting = run
+		}
+	}
+	if p.times != nil && p.clockReturned() {
+		step.Through = p.now
+		return decision{step: step}
+	}
+	latest := p.takeDueTimes(step, &d)
+	switch {
+	case waiting != nil && (latest == 0 || waiting.InProgress() || waiting.Requested <= latest):
+		step.Run, d.due = waiting.Number, waiting.Due
+	case latest != 0 && !p.Blocked():
+		step.Due, step.Through, d.due = latest, latest, latest
+	case step.Missed == nil:
+		return d
+	}
+	d.step = step
+	return d
+}
+
+// deadline returns when an active run reaches the time limit, or when a waiting one can be attempted.
+func (p planner) deadline(run *fsm.ScheduleRun) int64 {
+	switch {
+	case run.State == fsm.RunActive && p.Spec.TimeLimitMS > 0 && run.Cause != fsm.CauseTimeLimit:
+		return run.Started + p.Spec.TimeLimitMS
+	case run.State != fsm.RunWaiting:
+		return never
+	case run.InProgress() && run.Ended <= p.now+clockTolerance.Milliseconds():
+		return run.Ended + p.Spec.RetryDelayAfter(len(run.Attempts))
+	case run.InProgress() || !p.Blocked():
+		return 0
+	}
+	return never
+}
+
+// clockTolerance is how far a recorded time may be in the future before the clock counts as set back.
+const clockTolerance = time.Minute
+
+// clockReturned reports whether the clock is back among due times that were recorded as missed when it jumped
+// forward. Those have not run, so the schedule can continue with them. Any other jump back repeats nothing.
+func (p planner) clockReturned() bool {
+	if p.Through <= p.now+clockTolerance.Milliseconds() {
+		return false
+	}
+	next := p.after(p.now)
+	return slices.ContainsFunc(p.Runs, func(r fsm.ScheduleRun) bool {
+		return r.State == fsm.RunMissed && r.Cause != fsm.CauseRestored && r.Due <= next && next <= r.LastDue
+	})
+}
+
+// after returns the first due time after t that has not been started.
+func (p planner) after(t int64) int64 {
+	for {
+		due := p.times.Next(time.UnixMilli(t))
+		if due.IsZero() {
+			return never
+		}
+		t = due.UnixMilli()
+		if !slices.ContainsFunc(p.Runs, func(r fsm.ScheduleRun) bool {
+			return r.Due == t && r.Requested == 0 && r.State != fsm.RunMissed
+		}) {
+			return t
+		}
+	}
+}
+
+// maxCounted is the number of missed due times after which the count skips to the last week, so that a jump
+// of the clock by decades takes no time.
+const maxCounted = 10_000
+
+// takeDueTimes returns the latest due time that can start, or 0. It adds all earlier ones to the step as missed.
+func (p planner) takeDueTimes(step *fsm.ScheduleStep, d *decision) (latest int64) {
+	if p.times == nil {
+		return 0
+	}
+	miss := func(due int64) {
+		if step.Missed == nil {
+			step.Missed = &fsm.ScheduleRun{Due: due, Cause: p.missedCause(due)}
+		}
+		step.Missed.LastDue, step.Through = due, due
+		step.Missed.Missed++
+	}
+	due := p.after(p.Through)
+	for count := 1; due <= p.now; count++ {
+		if latest != 0 {
+			miss(latest)
+		}
+		latest, due = due, p.after(due)
+		if count == maxCounted {
+			if recent := p.after(p.now - (7 * 24 * time.Hour).Milliseconds()); recent <= p.now {
+				due = max(due, recent)
+			}
+		}
+	}
+	d.next = min(d.next, due)
+	if latest != 0 && latest <= p.Restored {
+		miss(latest)
+		return 0
+	}
+	return latest
+}
+
+func (p planner) missedCause(due int64) fsm.RunCause {
+	overlaps := func(r fsm.ScheduleRun) bool {
+		return r.InProgress() || len(r.Attempts) > 0 && r.Ended > due
+	}
+	switch {
+	case due <= p.Restored:
+		return fsm.CauseRestored
+	case p.Blocked() || !p.Spec.AllowOverlap && slices.ContainsFunc(p.Runs, overlaps):
+		return fsm.CauseOverlap
+	}
+	return fsm.CauseOutage
+}
