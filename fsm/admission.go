@@ -21,6 +21,8 @@ type Admission struct {
 	ViewUsers  []string `cbor:"6,keyasint,omitempty"`
 	ViewGroups []string `cbor:"7,keyasint,omitempty"`
 	Hold       Hold     `cbor:"45,keyasint,omitempty"`
+	// Secrets has VARIABLE=REFERENCE for each secret that its processes get; sorted.
+	Secrets []string `cbor:"210,keyasint,omitempty"`
 }
 
 // Hold says who has put an application or a driver on hold. It gets no resources until it is resumed.
@@ -51,7 +53,7 @@ func (a *Admission) bounded() bool {
 
 func (a *Admission) size() int {
 	size := len(a.Principal) + len(a.Queue)
-	for _, list := range [][]string{a.Groups, a.Labels, a.ViewUsers, a.ViewGroups} {
+	for _, list := range [][]string{a.Groups, a.Labels, a.ViewUsers, a.ViewGroups, a.Secrets} {
 		for _, s := range list {
 			size += len(s) + 4
 		}

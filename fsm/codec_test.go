@@ -132,6 +132,8 @@ func commands() []Command {
 		&ReserveNumbers{User: 1, App: 2, Driver: 3}, &RecordUptime{At: 4},
 		&NoteRestarts{"driver-0000", "w", 1, "exit code 1", 3},
 		&NotePrivateFiles{"app", PrivateFiles{"w", "/tmp/out", "etl"}},
+		&SetSecret{Secret{SecretID{"", "etl", "db"}, "key", []byte("sealed"), 3, "ana"}},
+		&RemoveSecret{SecretID{"ana", "", "db"}},
 		&WaiveNonHeap{[]Waiver{{1, 1, "driver-0000", true}}, 3},
 		&SetLoans{[]WorkerLoans{{"w", []Loan{{Borrower{"app-0000", 1, "driver-0000"}, 128}}}}},
 		&ConfigurePools{[]PoolSpec{{"p", "slurm", map[string]string{"time": "4"},
@@ -210,7 +212,9 @@ func TestCommandsRoundTrip(t *testing.T) {
 func TestCommandNumbersNeverChange(t *testing.T) {
 	t.Parallel()
 	want := []uint16{1, 2, 3, 4, 5, 6, 110, 160,
-		7, 8, 9, 15, 75, 76, 78, 65, 66, 67, 77, 170, 100, 102, 140, 141, 210, 211, 220, 195, 190, 175, 180, 181, 182,
+		7, 8, 9, 15, 75, 76, 78, 65, 66, 67, 77, 170, 100, 102, 140, 141, 210, 211, 220, 195,
+		230, 231,
+		190, 175, 180, 181, 182,
 		183, 184, 185, 186, 101,
 		10, 11, 12, 13, 14, 20, 30, 31, 32, 33,
 		34, 35, 40, 48, 41, 42, 43, 47, 44, 45, 46, 49, 50, 60, 61, 62, 63, 64,

@@ -11,7 +11,7 @@ func (d *Driver) Shape() Shape {
 	if d.Workload() == WorkloadJob {
 		s.MemoryMB += d.Job.TaskMemoryMB
 	}
-	if d.Workload() == WorkloadServer || d.Uploads != nil {
+	if d.Workload() == WorkloadServer || d.Uploads != nil || len(d.Admission.Secrets) > 0 {
 		s.Labels = append([]string{firesteelWorkerLabel}, s.Labels...) // it sorts before all valid labels
 	}
 	return s

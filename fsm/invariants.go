@@ -13,7 +13,7 @@ import (
 // disagrees with the records.
 func (s *State) Invariants() error {
 	return errors.Join(s.checkFormat(), errors.Join(slices.Concat(s.checkWorkers(), s.checkApps(), s.checkDrivers(),
-		s.checkLedger(), s.checkIndexes(), s.checkAccess(), s.checkNative(), s.checkPools())...))
+		s.checkLedger(), s.checkIndexes(), s.checkAccess(), s.checkSecrets(), s.checkNative(), s.checkPools())...))
 }
 
 // usage is the sum of what executors and drivers use on a worker.

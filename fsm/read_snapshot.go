@@ -142,6 +142,8 @@ func (t *txn) restore(kind byte, body []byte) error {
 		return restoreAs(body, t.history.RestoreFailover)
 	case recordUser:
 		return restoreAs(body, t.restoreUser)
+	case recordSecret:
+		return restoreAs(body, t.restoreSecret)
 	case recordToken:
 		return restoreAs(body, t.restoreToken)
 	case recordRevoked:

@@ -196,7 +196,7 @@ func recordName(kind byte, body []byte) string {
 		recordWorker: "worker", recordApp: "application", recordExecutor: "executor of application",
 		recordDriver: "driver", recordCompletedApp: "completed application",
 		recordCompletedDriver: "completed driver", recordSubmissionKey: "key of a submission",
-		recordToken: "token", recordUser: "user", recordRevoked: "revoked certificate",
+		recordToken: "token", recordUser: "user", recordRevoked: "revoked certificate", recordSecret: "secret",
 	}[kind]
 	if name == "" {
 		name = fmt.Sprintf("record of kind %d", kind)

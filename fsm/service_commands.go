@@ -122,6 +122,9 @@ func (t *txn) appsOf(d *Driver) (apps []*App) {
 // mayAssign reports whether a server is a usable spare with the account and secret that a new one would get.
 func (t *txn) mayAssign(d *Driver, c *AssignSpare) bool {
 	generation, revoked := t.secretOfDriver(c.Owner)
+	if len(c.Admission.Secrets)+len(d.Admission.Secrets) > 0 { // a process gets its secrets at launch
+		return false
+	}
 	return d.Service.Key.Spare() && d.Service.Key.Kind == c.Key.Kind && d.State == DriverRunning && !d.Ending() &&
 		d.Admission.Hold == NotHeld && d.Owner == c.Owner && revoked == nil && d.SecretGeneration == generation
 }

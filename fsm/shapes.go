@@ -23,8 +23,12 @@ type wanted struct {
 
 // Shape returns what an executor of a profile of the application needs from a worker.
 func (a *App) Shape(p *Profile) Shape {
-	return Shape{Build: a.Build, Cores: max(p.Cores, 1), MemoryMB: p.MemoryMB, Resources: p.Resources,
+	s := Shape{Build: a.Build, Cores: max(p.Cores, 1), MemoryMB: p.MemoryMB, Resources: p.Resources,
 		Labels: a.Admission.Labels}
+	if len(a.Admission.Secrets) > 0 {
+		s.Labels = append([]string{firesteelWorkerLabel}, s.Labels...)
+	}
+	return s
 }
 
 // key returns a unique key. Texts and lists are preceded by their length, so no key is a prefix of

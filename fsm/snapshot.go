@@ -32,6 +32,7 @@ const (
 	recordRevoked         = 15
 	recordUser            = 30
 	recordUsage           = 40
+	recordSecret          = 50
 	recordEnd             = 255
 )
 
@@ -101,6 +102,7 @@ func (s *State) records(visit func(kind byte, record any) error) error {
 		func() error { return visitTree(s.tokens, recordToken, visit) },
 		func() error { return visitTree(s.revoked, recordRevoked, visit) },
 		func() error { return visitTree(s.users, recordUser, visit) },
+		func() error { return visitTree(s.secrets, recordSecret, visit) },
 	)
 }
 

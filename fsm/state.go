@@ -51,6 +51,8 @@ type State struct {
 
 	userIndex userIndex
 
+	secrets tree[*Secret] // by owner and name
+
 	requests []rememberedRequest // see requests.go
 
 	history history.Log
@@ -93,6 +95,7 @@ func emptyState() *State {
 		tokens:           newTree[*Token](),
 		users:            newTree[*User](),
 		userIndex:        newUserIndex(),
+		secrets:          newTree[*Secret](),
 		revoked:          newTree[*RevokedCertificate](),
 	}
 }

@@ -39,6 +39,7 @@ type txn struct {
 	completedApps    edit[*CompletedApp]
 	completedDrivers edit[*Driver]
 	tokens           edit[*Token]
+	secrets          edit[*Secret]
 	users            edit[*User]
 	userIndex        userIndexEdit
 	revoked          edit[*RevokedCertificate]
@@ -92,6 +93,7 @@ func (s *State) begin() *txn {
 		completedApps:    editOf(s.completedApps),
 		completedDrivers: editOf(s.completedDrivers),
 		tokens:           editOf(s.tokens),
+		secrets:          editOf(s.secrets),
 		users:            editOf(s.users),
 		userIndex:        s.userIndex.begin(),
 		revoked:          editOf(s.revoked),
@@ -136,6 +138,7 @@ func (t *txn) commit() *State {
 		completedApps:    t.completedApps.commit(),
 		completedDrivers: t.completedDrivers.commit(),
 		tokens:           t.tokens.commit(),
+		secrets:          t.secrets.commit(),
 		users:            t.users.commit(),
 		userIndex:        t.userIndex.commit(),
 		revoked:          t.revoked.commit(),

@@ -244,6 +244,9 @@ func (t *txn) changeUser(c userChange) *Refusal {
 		u.Updated = c.at
 		t.note(history.Event{Kind: c.event, At: c.at, User: u.Name})
 	}
+	if u.Removed > 0 {
+		t.removeSecretsOf(u.Name)
+	}
 	t.putUser(u)
 	return nil
 }

@@ -27,7 +27,7 @@ func (m *Master) webHandler() http.Handler {
 	other.Handle("/t/", m.proxy)
 	other.Handle("/v1/", httpapi.New(httpapi.Deps{Admin: m.admin, Users: m.users, Queues: admin.Queues{Server: m.admin},
 		FindWorker: m.admin.FindWorker, PutUpload: m.jobs.PutUpload, Views: m.admin.Views, Actions: forms,
-		Pools: m.poolsServer(), Status: other}))
+		Pools: m.poolsServer(), Secrets: m.secretsServer(), Status: other}))
 	m.addLogin(other)
 	var pages *ui.Server
 	logs.New(logs.Deps{MasterID: m.cfg.ID, Own: m.cfg.OwnLog, State: m.fsm.State, Read: m.admin.ReadLogHere,

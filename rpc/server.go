@@ -28,6 +28,7 @@ type ServerConfig struct {
 	Certificates clusterpb.CertificatesServer
 	Access       clusterpb.AccessServer
 	Users        clusterpb.UsersServer
+	Secrets      clusterpb.SecretsServer
 	Queues       clusterpb.QueuesServer
 	Pools        clusterpb.PoolsServer
 	Applications clusterpb.ApplicationsServer
@@ -122,6 +123,9 @@ func NewServer(cfg ServerConfig) *Server {
 	}
 	if cfg.Users != nil {
 		clusterpb.RegisterUsersServer(s.grpc, cfg.Users)
+	}
+	if cfg.Secrets != nil {
+		clusterpb.RegisterSecretsServer(s.grpc, cfg.Secrets)
 	}
 	if cfg.Queues != nil {
 		clusterpb.RegisterQueuesServer(s.grpc, cfg.Queues)

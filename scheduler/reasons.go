@@ -67,7 +67,7 @@ func (e *explainer) workersFor(n *fsm.Shape) fit {
 			alive)
 	case labelled == 0 && onlyStock:
 		u.Cause, u.Reason = NoLabels, "all suitable workers are stock Spark Workers, which cannot run Spark Connect "+
-			"servers, History Servers or drivers with uploads"
+			"servers, History Servers, drivers with uploads, or work with secrets"
 		u.Advice = "start a worker with clusterd worker"
 	case labelled == 0:
 		labels := strings.Join(requested, ",")

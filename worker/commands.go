@@ -35,7 +35,7 @@ func (w commands) Hello() *clusterpb.Hello {
 		Labels: w.cfg.Spark.Labels, HighestUserNumber: w.userNumbers.get(),
 		Decommissioned: drained, DecommissionRequested: requested,
 		SeenTerm: w.terms.Highest(), ClusterId: cluster, DriverLeaseMs: w.leasePromise().Milliseconds(),
-		DiskPressure: validText(w.disks.Pressure()), ShuffleService: w.shuffle != nil,
+		DiskPressure: validText(w.disks.Pressure()), ShuffleService: w.shuffle != nil, DeliversSecrets: true,
 	}
 	if problem := w.accounts.IsolationProblem(); problem != nil {
 		h.IsolationProblem = problem.Error()
@@ -104,6 +104,7 @@ func (w commands) LaunchExecutor(l *clusterpb.LaunchExecutor) {
 	w.owners.Store(spec.AppID, spec.Owner)
 	spec.OwnerSecret, spec.OwnerNumber = l.GetOwnerSecret(), l.GetOwnerNumber()
 	spec.OwnerGroups, spec.SeveralHosts = l.GetOwnerGroups(), l.GetSeveralHosts()
+	spec.Secrets = l.GetSecretVariables()
 	w.secrets.add(workKey{appID: spec.AppID}, spec.Owner, spec.OwnerSecret, l.GetOwnerSecretGeneration())
 	w.recordUserNumber(spec.OwnerNumber)
 	w.executors.Start(spec)
@@ -185,6 +186,7 @@ func (w commands) LaunchDriver(l *clusterpb.LaunchDriver) {
 	}
 	spec.OwnerSecret, spec.OwnerNumber = l.GetOwnerSecret(), l.GetOwnerNumber()
 	spec.OwnerGroups, spec.SeveralHosts = l.GetOwnerGroups(), l.GetSeveralHosts()
+	spec.Secrets = l.GetSecretVariables()
 	w.secrets.add(workKey{runID: spec.RunID}, spec.Owner, spec.OwnerSecret, l.GetOwnerSecretGeneration())
 	w.recordUserNumber(spec.OwnerNumber)
 	w.drivers.Start(spec)

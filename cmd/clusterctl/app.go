@@ -68,7 +68,7 @@ func newApp() *cli.App {
 			group("Diagnostics", explainCommand(), eventsCommand(), topCommand(), doctorCommand(), debugCommand(),
 				raftCommand()),
 			group("Security", loginCommand(), logoutCommand(), whoamiCommand(), usersCommand(), tokensCommand(),
-				certsCommand(), keyringCommand(), auditCommand()),
+				secretsCommand(), certsCommand(), keyringCommand(), auditCommand()),
 			group("Utilities", versionCommand(), completionCommand())),
 		Action:         usage.NoCommand,
 		OnUsageError:   usage.BadFlag,

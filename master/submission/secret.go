@@ -9,6 +9,7 @@ import (
 
 	"github.com/firesteel/firesteel/internal/driverspec"
 	"github.com/firesteel/firesteel/internal/jars"
+	"github.com/firesteel/firesteel/internal/secretref"
 	"github.com/firesteel/firesteel/security/access"
 	"github.com/firesteel/firesteel/security/token"
 	"github.com/firesteel/firesteel/spark/auth"
@@ -29,6 +30,11 @@ var agentWithToken = regexp.MustCompile(`http\.agent=["']?fs-`)
 func hideSecret(c *messages.Command) {
 	delete(c.Environment, auth.SecretVariable)
 	delete(c.Environment, token.Variable) // spark-submit sends its whole environment
+	// A driver that submits another one would send the values of its own secrets.
+	for name := range strings.SplitSeq(c.Environment[secretref.NamesVariable], ",") {
+		delete(c.Environment, name)
+	}
+	delete(c.Environment, secretref.NamesVariable)
 	maps.DeleteFunc(c.Environment, func(name, value string) bool {
 		return strings.HasPrefix(name, "_SPARK_SSL_RPC_") || agentWithToken.MatchString(value) ||
 			token.InConnectVariable(name, value)

@@ -53,7 +53,7 @@ func (s *Server) SubmitServer(ctx context.Context, q ServerRequest) (done fsm.Dr
 func (s *Server) Admit(ctx context.Context, by admission.Submitter, properties map[string]string) (
 	fsm.Admission, error) {
 	gate := admission.Gate{State: s.deps.State, ReadBarrier: s.deps.ReadBarrier, Auth: s.deps.Settings.Auth}
-	a, err := gate.Admit(ctx, by, admission.FromSettings(func(key string) string { return properties[key] }))
+	a, err := gate.Admit(ctx, by, admission.FromProperties(properties))
 	return a, unavailable(err)
 }
 

@@ -159,7 +159,7 @@ func (s *Server) submit(ctx context.Context, q submittedDriver) (done fsm.Driver
 	}
 	cmd.Driver.User = cmp.Or(user, cmd.Driver.User) // a client can send any name
 	gate := admission.Gate{State: s.deps.State, ReadBarrier: s.deps.ReadBarrier, Auth: s.deps.Settings.Auth}
-	request := admission.FromSettings(driverspec.CommandOf(&q.driver.Command).Get)
+	request := admission.FromProperties(driverspec.CommandOf(&q.driver.Command).Properties())
 	cmd.Driver.Admission, err = gate.Admit(ctx, q.by, request)
 	if err == nil {
 		cmd.Driver.Uploads, err = s.pinUploads(ctx, q.driver)

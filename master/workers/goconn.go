@@ -34,6 +34,11 @@ type goWorkerConn struct {
 	secrets         access.Secrets
 	anySpark        string // see substituteForAny
 
+	// deliversSecrets is set if the worker supports secrets. The functions commit a launch as failed.
+	deliversSecrets bool
+	failExecutor    func(*fsm.Executor, error)
+	failDriver      func(*fsm.Driver, error)
+
 	generation uint32 // of the agent; 0 for a worker without a supervisor
 	reload     reloadRequest
 
@@ -90,6 +95,11 @@ func (c *goWorkerConn) LaunchExecutor(a *fsm.App, e *fsm.Executor) {
 		l.OwnerSecret = c.secrets.OfUser(c.state(), a.Owner, a.SecretGeneration)
 		l.OwnerSecretGeneration = int32(a.SecretGeneration)
 	}
+	var err error
+	if l.SecretVariables, err = c.secretVariables(a.Owner, a.Admission); err != nil {
+		c.failExecutor(e, err)
+		return
+	}
 	c.send(&clusterpb.MasterMessage{Message: &clusterpb.MasterMessage_LaunchExecutor{LaunchExecutor: l}})
 }
 
@@ -145,6 +155,14 @@ func (c *goWorkerConn) LaunchDriver(d *fsm.Driver) {
 		l.Secret = c.secrets.OfDriverUI(c.state(), d)
 		l.OwnerSecret = c.secrets.OfUser(c.state(), d.Owner, d.SecretGeneration)
 		l.OwnerSecretGeneration = int32(d.SecretGeneration)
+	}
+	values, err := c.secretVariables(d.Owner, d.Admission)
+	if err != nil {
+		c.failDriver(d, err)
+		return
+	}
+	if !native { // the driver of a job runs no program of the user
+		l.SecretVariables = values
 	}
 	c.send(&clusterpb.MasterMessage{Message: &clusterpb.MasterMessage_LaunchDriver{LaunchDriver: l}})
 }

@@ -96,6 +96,7 @@ func (m *Manager) serve(stream sessionStream, hello *clusterpb.Hello) error {
 	conn.machine, conn.state, conn.secrets = machine, m.deps.State, m.deps.Secrets
 	conn.nameAfterDriver, conn.anySpark = m.deps.Settings.UseDriverIDAsAppName, substituteForAny(hello)
 	conn.generation = hello.GetAgent().GetGeneration()
+	conn.deliversSecrets, conn.failExecutor, conn.failDriver = hello.GetDeliversSecrets(), m.failExecutor, m.failDriver
 	interval := heartbeatInterval(hello, m.deps.State().WorkerCount())
 	conn.heartbeatInterval = interval
 	masters, mastersChanged := m.masters.get()

@@ -289,8 +289,10 @@ type AdmissionRequest struct {
 	// Labels that its workers must have.
 	Labels []string `protobuf:"bytes,3,rep,name=labels,proto3" json:"labels,omitempty"`
 	// Users and groups that may read its logs and output.
-	ViewUsers     []string `protobuf:"bytes,4,rep,name=view_users,json=viewUsers,proto3" json:"view_users,omitempty"`
-	ViewGroups    []string `protobuf:"bytes,5,rep,name=view_groups,json=viewGroups,proto3" json:"view_groups,omitempty"`
+	ViewUsers  []string `protobuf:"bytes,4,rep,name=view_users,json=viewUsers,proto3" json:"view_users,omitempty"`
+	ViewGroups []string `protobuf:"bytes,5,rep,name=view_groups,json=viewGroups,proto3" json:"view_groups,omitempty"`
+	// Secrets that its executors get, each as VARIABLE=NAME or VARIABLE=GROUP/NAME.
+	Secrets       []string `protobuf:"bytes,300,rep,name=secrets,proto3" json:"secrets,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -356,6 +358,13 @@ func (x *AdmissionRequest) GetViewUsers() []string {
 func (x *AdmissionRequest) GetViewGroups() []string {
 	if x != nil {
 		return x.ViewGroups
+	}
+	return nil
+}
+
+func (x *AdmissionRequest) GetSecrets() []string {
+	if x != nil {
+		return x.Secrets
 	}
 	return nil
 }
@@ -1342,7 +1351,7 @@ const file_rpc_clusterpb_applications_proto_rawDesc = "" +
 	"\x06groups\x18Q \x03(\tR\x06groups\x1a<\n" +
 	"\x0eResourcesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x05R\x05value:\x028\x01\"\x9c\x01\n" +
+	"\x05value\x18\x02 \x01(\x05R\x05value:\x028\x01\"\xb7\x01\n" +
 	"\x10AdmissionRequest\x12\x14\n" +
 	"\x05queue\x18\x01 \x01(\tR\x05queue\x12\x1a\n" +
 	"\bpriority\x18\x02 \x01(\x05R\bpriority\x12\x16\n" +
@@ -1350,7 +1359,8 @@ const file_rpc_clusterpb_applications_proto_rawDesc = "" +
 	"\n" +
 	"view_users\x18\x04 \x03(\tR\tviewUsers\x12\x1f\n" +
 	"\vview_groups\x18\x05 \x03(\tR\n" +
-	"viewGroups\">\n" +
+	"viewGroups\x12\x19\n" +
+	"\asecrets\x18\xac\x02 \x03(\tR\asecrets\">\n" +
 	"\rRunCredential\x12\x15\n" +
 	"\x06run_id\x18\x01 \x01(\tR\x05runId\x12\x16\n" +
 	"\x06secret\x18\x02 \x01(\fR\x06secret\"\xc4\x01\n" +

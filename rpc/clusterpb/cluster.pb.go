@@ -3354,8 +3354,10 @@ type Hello struct {
 	ShuffleService bool `protobuf:"varint,180,opt,name=shuffle_service,json=shuffleService,proto3" json:"shuffle_service,omitempty"`
 	// The highest number of a managed user whose work it has ever launched. A restored state may not have that user.
 	HighestUserNumber uint32 `protobuf:"varint,210,opt,name=highest_user_number,json=highestUserNumber,proto3" json:"highest_user_number,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// It gives processes the secret_variables of their launch commands.
+	DeliversSecrets bool `protobuf:"varint,300,opt,name=delivers_secrets,json=deliversSecrets,proto3" json:"delivers_secrets,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Hello) Reset() {
@@ -3575,6 +3577,13 @@ func (x *Hello) GetHighestUserNumber() uint32 {
 		return x.HighestUserNumber
 	}
 	return 0
+}
+
+func (x *Hello) GetDeliversSecrets() bool {
+	if x != nil {
+		return x.DeliversSecrets
+	}
+	return false
 }
 
 // NoShuffleFiles follows the exit of an application's last executor on a worker with a shuffle service, if that has no
@@ -4654,9 +4663,11 @@ type LaunchExecutor struct {
 	// Set with owner_groups if the cluster has several worker hosts, so a local directory cannot be shared.
 	SeveralHosts bool `protobuf:"varint,151,opt,name=several_hosts,json=severalHosts,proto3" json:"several_hosts,omitempty"`
 	// In addition to memory_mb, which is the heap. Not set before state format 6.
-	NonHeap       *NonHeapMemory `protobuf:"bytes,190,opt,name=non_heap,json=nonHeap,proto3" json:"non_heap,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	NonHeap *NonHeapMemory `protobuf:"bytes,190,opt,name=non_heap,json=nonHeap,proto3" json:"non_heap,omitempty"`
+	// The values of the secrets that the application refers to, by environment variable.
+	SecretVariables map[string][]byte `protobuf:"bytes,300,rep,name=secret_variables,json=secretVariables,proto3" json:"secret_variables,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *LaunchExecutor) Reset() {
@@ -4797,6 +4808,13 @@ func (x *LaunchExecutor) GetSeveralHosts() bool {
 func (x *LaunchExecutor) GetNonHeap() *NonHeapMemory {
 	if x != nil {
 		return x.NonHeap
+	}
+	return nil
+}
+
+func (x *LaunchExecutor) GetSecretVariables() map[string][]byte {
+	if x != nil {
+		return x.SecretVariables
 	}
 	return nil
 }
@@ -5143,9 +5161,11 @@ type LaunchDriver struct {
 	Service       string `protobuf:"bytes,100,opt,name=service,proto3" json:"service,omitempty"`
 	ServiceSecret []byte `protobuf:"bytes,101,opt,name=service_secret,json=serviceSecret,proto3" json:"service_secret,omitempty"`
 	// As in LaunchExecutor.
-	NonHeap       *NonHeapMemory `protobuf:"bytes,190,opt,name=non_heap,json=nonHeap,proto3" json:"non_heap,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	NonHeap *NonHeapMemory `protobuf:"bytes,190,opt,name=non_heap,json=nonHeap,proto3" json:"non_heap,omitempty"`
+	// As in LaunchExecutor. The driver of a detached job gets none.
+	SecretVariables map[string][]byte `protobuf:"bytes,300,rep,name=secret_variables,json=secretVariables,proto3" json:"secret_variables,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *LaunchDriver) Reset() {
@@ -5314,6 +5334,13 @@ func (x *LaunchDriver) GetServiceSecret() []byte {
 func (x *LaunchDriver) GetNonHeap() *NonHeapMemory {
 	if x != nil {
 		return x.NonHeap
+	}
+	return nil
+}
+
+func (x *LaunchDriver) GetSecretVariables() map[string][]byte {
+	if x != nil {
+		return x.SecretVariables
 	}
 	return nil
 }
@@ -6639,7 +6666,7 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\rdisk_pressure\x18\xa0\x01 \x01(\v2\".firesteel.cluster.v1.DiskPressureH\x00R\fdiskPressure\x12Q\n" +
 	"\x10no_shuffle_files\x18\xb4\x01 \x01(\v2$.firesteel.cluster.v1.NoShuffleFilesH\x00R\x0enoShuffleFiles\x12?\n" +
 	"\astorage\x18\xc8\x01 \x01(\v2\".firesteel.cluster.v1.StorageReplyH\x00R\astorageB\t\n" +
-	"\amessage\"\xfe\b\n" +
+	"\amessage\"\xaa\t\n" +
 	"\x05Hello\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x12\n" +
@@ -6670,7 +6697,8 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\x0ereload_problem\x18o \x01(\tR\rreloadProblem\x12$\n" +
 	"\rdisk_pressure\x18\xa0\x01 \x01(\tR\fdiskPressure\x12(\n" +
 	"\x0fshuffle_service\x18\xb4\x01 \x01(\bR\x0eshuffleService\x12/\n" +
-	"\x13highest_user_number\x18\xd2\x01 \x01(\rR\x11highestUserNumber\x1a]\n" +
+	"\x13highest_user_number\x18\xd2\x01 \x01(\rR\x11highestUserNumber\x12*\n" +
+	"\x10delivers_secrets\x18\xac\x02 \x01(\bR\x0fdeliversSecrets\x1a]\n" +
 	"\x0eResourcesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x125\n" +
 	"\x05value\x18\x02 \x01(\v2\x1f.firesteel.cluster.v1.AddressesR\x05value:\x028\x01J\x04\b\f\x10\r\"'\n" +
@@ -6751,7 +6779,7 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\n" +
 	"cluster_id\x18\x05 \x01(\tR\tclusterId\x12:\n" +
 	"\amasters\x18\x06 \x01(\v2 .firesteel.cluster.v1.MasterListR\amasters\x12#\n" +
-	"\rrestored_from\x18\a \x01(\tR\frestoredFrom\"\xe3\x05\n" +
+	"\rrestored_from\x18\a \x01(\tR\frestoredFrom\"\x93\a\n" +
 	"\x0eLaunchExecutor\x12\x15\n" +
 	"\x06app_id\x18\x01 \x01(\tR\x05appId\x12\x1f\n" +
 	"\vexecutor_id\x18\x02 \x01(\x05R\n" +
@@ -6770,10 +6798,14 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\fowner_number\x18P \x01(\rR\vownerNumber\x12\"\n" +
 	"\fowner_groups\x18\x96\x01 \x03(\tR\vownerGroups\x12$\n" +
 	"\rseveral_hosts\x18\x97\x01 \x01(\bR\fseveralHosts\x12?\n" +
-	"\bnon_heap\x18\xbe\x01 \x01(\v2#.firesteel.cluster.v1.NonHeapMemoryR\anonHeap\x1a]\n" +
+	"\bnon_heap\x18\xbe\x01 \x01(\v2#.firesteel.cluster.v1.NonHeapMemoryR\anonHeap\x12j\n" +
+	"\x10secret_variables\x18\xac\x02 \x03(\v29.firesteel.cluster.v1.LaunchExecutor.SecretVariablesEntryB\x03\x80\x01\x01R\x0fsecretVariables\x1a]\n" +
 	"\x0eResourcesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x125\n" +
-	"\x05value\x18\x02 \x01(\v2\x1f.firesteel.cluster.v1.AddressesR\x05value:\x028\x01\"\xa1\x01\n" +
+	"\x05value\x18\x02 \x01(\v2\x1f.firesteel.cluster.v1.AddressesR\x05value:\x028\x01\x1aB\n" +
+	"\x14SecretVariablesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\fR\x05value:\x028\x01\"\xa1\x01\n" +
 	"\rNonHeapMemory\x12\x1e\n" +
 	"\voff_heap_mb\x18\x01 \x01(\x05R\toffHeapMb\x12\x1f\n" +
 	"\voverhead_mb\x18\x02 \x01(\x05R\n" +
@@ -6794,7 +6826,7 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"executorId\x129\n" +
 	"\x05state\x18\x03 \x01(\x0e2#.firesteel.cluster.v1.ExecutorStateR\x05state\"\x14\n" +
 	"\x12DecommissionWorker\"\x14\n" +
-	"\x12RecommissionWorker\"\xaf\x06\n" +
+	"\x12RecommissionWorker\"\xdd\a\n" +
 	"\fLaunchDriver\x12\x1b\n" +
 	"\tdriver_id\x18\x01 \x01(\tR\bdriverId\x12\x15\n" +
 	"\x06run_id\x18\x02 \x01(\tR\x05runId\x12\x18\n" +
@@ -6816,10 +6848,14 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\rseveral_hosts\x18\x97\x01 \x01(\bR\fseveralHosts\x12\x18\n" +
 	"\aservice\x18d \x01(\tR\aservice\x12%\n" +
 	"\x0eservice_secret\x18e \x01(\fR\rserviceSecret\x12?\n" +
-	"\bnon_heap\x18\xbe\x01 \x01(\v2#.firesteel.cluster.v1.NonHeapMemoryR\anonHeap\x1a]\n" +
+	"\bnon_heap\x18\xbe\x01 \x01(\v2#.firesteel.cluster.v1.NonHeapMemoryR\anonHeap\x12h\n" +
+	"\x10secret_variables\x18\xac\x02 \x03(\v27.firesteel.cluster.v1.LaunchDriver.SecretVariablesEntryB\x03\x80\x01\x01R\x0fsecretVariables\x1a]\n" +
 	"\x0eResourcesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x125\n" +
-	"\x05value\x18\x02 \x01(\v2\x1f.firesteel.cluster.v1.AddressesR\x05value:\x028\x01\"#\n" +
+	"\x05value\x18\x02 \x01(\v2\x1f.firesteel.cluster.v1.AddressesR\x05value:\x028\x01\x1aB\n" +
+	"\x14SecretVariablesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\fR\x05value:\x028\x01\"#\n" +
 	"\n" +
 	"KillDriver\x12\x15\n" +
 	"\x06run_id\x18\x01 \x01(\tR\x05runId\"\"\n" +
@@ -6972,7 +7008,7 @@ func file_rpc_clusterpb_cluster_proto_rawDescGZIP() []byte {
 }
 
 var file_rpc_clusterpb_cluster_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_rpc_clusterpb_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 89)
+var file_rpc_clusterpb_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 91)
 var file_rpc_clusterpb_cluster_proto_goTypes = []any{
 	(ExecutorState)(0),                // 0: firesteel.cluster.v1.ExecutorState
 	(DriverState)(0),                  // 1: firesteel.cluster.v1.DriverState
@@ -7065,17 +7101,19 @@ var file_rpc_clusterpb_cluster_proto_goTypes = []any{
 	(*Dialed)(nil),                    // 88: firesteel.cluster.v1.Dialed
 	nil,                               // 89: firesteel.cluster.v1.Hello.ResourcesEntry
 	nil,                               // 90: firesteel.cluster.v1.LaunchExecutor.ResourcesEntry
-	nil,                               // 91: firesteel.cluster.v1.LaunchDriver.ResourcesEntry
-	(*Restarting)(nil),                // 92: firesteel.cluster.v1.Restarting
-	(*ReloadRefused)(nil),             // 93: firesteel.cluster.v1.ReloadRefused
-	(*StorageReply)(nil),              // 94: firesteel.cluster.v1.StorageReply
-	(*Agent)(nil),                     // 95: firesteel.cluster.v1.Agent
-	(*WorkerUsage)(nil),               // 96: firesteel.cluster.v1.WorkerUsage
-	(*ReloadAgent)(nil),               // 97: firesteel.cluster.v1.ReloadAgent
-	(*StorageCommand)(nil),            // 98: firesteel.cluster.v1.StorageCommand
-	(*StorageUser)(nil),               // 99: firesteel.cluster.v1.StorageUser
-	(*StorageUsage)(nil),              // 100: firesteel.cluster.v1.StorageUsage
-	(*StorageWrites)(nil),             // 101: firesteel.cluster.v1.StorageWrites
+	nil,                               // 91: firesteel.cluster.v1.LaunchExecutor.SecretVariablesEntry
+	nil,                               // 92: firesteel.cluster.v1.LaunchDriver.ResourcesEntry
+	nil,                               // 93: firesteel.cluster.v1.LaunchDriver.SecretVariablesEntry
+	(*Restarting)(nil),                // 94: firesteel.cluster.v1.Restarting
+	(*ReloadRefused)(nil),             // 95: firesteel.cluster.v1.ReloadRefused
+	(*StorageReply)(nil),              // 96: firesteel.cluster.v1.StorageReply
+	(*Agent)(nil),                     // 97: firesteel.cluster.v1.Agent
+	(*WorkerUsage)(nil),               // 98: firesteel.cluster.v1.WorkerUsage
+	(*ReloadAgent)(nil),               // 99: firesteel.cluster.v1.ReloadAgent
+	(*StorageCommand)(nil),            // 100: firesteel.cluster.v1.StorageCommand
+	(*StorageUser)(nil),               // 101: firesteel.cluster.v1.StorageUser
+	(*StorageUsage)(nil),              // 102: firesteel.cluster.v1.StorageUsage
+	(*StorageWrites)(nil),             // 103: firesteel.cluster.v1.StorageWrites
 }
 var file_rpc_clusterpb_cluster_proto_depIdxs = []int32{
 	7,   // 0: firesteel.cluster.v1.PromiseRequest.servers:type_name -> firesteel.cluster.v1.Server
@@ -7096,18 +7134,18 @@ var file_rpc_clusterpb_cluster_proto_depIdxs = []int32{
 	63,  // 15: firesteel.cluster.v1.WorkerMessage.goodbye:type_name -> firesteel.cluster.v1.Goodbye
 	62,  // 16: firesteel.cluster.v1.WorkerMessage.driver:type_name -> firesteel.cluster.v1.DriverReport
 	80,  // 17: firesteel.cluster.v1.WorkerMessage.machine:type_name -> firesteel.cluster.v1.MachineReport
-	92,  // 18: firesteel.cluster.v1.WorkerMessage.restarting:type_name -> firesteel.cluster.v1.Restarting
-	93,  // 19: firesteel.cluster.v1.WorkerMessage.reload_refused:type_name -> firesteel.cluster.v1.ReloadRefused
+	94,  // 18: firesteel.cluster.v1.WorkerMessage.restarting:type_name -> firesteel.cluster.v1.Restarting
+	95,  // 19: firesteel.cluster.v1.WorkerMessage.reload_refused:type_name -> firesteel.cluster.v1.ReloadRefused
 	59,  // 20: firesteel.cluster.v1.WorkerMessage.disk_pressure:type_name -> firesteel.cluster.v1.DiskPressure
 	55,  // 21: firesteel.cluster.v1.WorkerMessage.no_shuffle_files:type_name -> firesteel.cluster.v1.NoShuffleFiles
-	94,  // 22: firesteel.cluster.v1.WorkerMessage.storage:type_name -> firesteel.cluster.v1.StorageReply
+	96,  // 22: firesteel.cluster.v1.WorkerMessage.storage:type_name -> firesteel.cluster.v1.StorageReply
 	56,  // 23: firesteel.cluster.v1.Hello.homes:type_name -> firesteel.cluster.v1.SparkHome
 	89,  // 24: firesteel.cluster.v1.Hello.resources:type_name -> firesteel.cluster.v1.Hello.ResourcesEntry
 	58,  // 25: firesteel.cluster.v1.Hello.executors:type_name -> firesteel.cluster.v1.ExecutorReport
 	62,  // 26: firesteel.cluster.v1.Hello.drivers:type_name -> firesteel.cluster.v1.DriverReport
-	95,  // 27: firesteel.cluster.v1.Hello.agent:type_name -> firesteel.cluster.v1.Agent
+	97,  // 27: firesteel.cluster.v1.Hello.agent:type_name -> firesteel.cluster.v1.Agent
 	0,   // 28: firesteel.cluster.v1.ExecutorReport.state:type_name -> firesteel.cluster.v1.ExecutorState
-	96,  // 29: firesteel.cluster.v1.Heartbeat.usage:type_name -> firesteel.cluster.v1.WorkerUsage
+	98,  // 29: firesteel.cluster.v1.Heartbeat.usage:type_name -> firesteel.cluster.v1.WorkerUsage
 	1,   // 30: firesteel.cluster.v1.DriverReport.state:type_name -> firesteel.cluster.v1.DriverState
 	67,  // 31: firesteel.cluster.v1.MasterMessage.welcome:type_name -> firesteel.cluster.v1.Welcome
 	68,  // 32: firesteel.cluster.v1.MasterMessage.launch_executor:type_name -> firesteel.cluster.v1.LaunchExecutor
@@ -7122,79 +7160,81 @@ var file_rpc_clusterpb_cluster_proto_depIdxs = []int32{
 	74,  // 41: firesteel.cluster.v1.MasterMessage.recommission:type_name -> firesteel.cluster.v1.RecommissionWorker
 	65,  // 42: firesteel.cluster.v1.MasterMessage.masters:type_name -> firesteel.cluster.v1.MasterList
 	79,  // 43: firesteel.cluster.v1.MasterMessage.examine:type_name -> firesteel.cluster.v1.ExamineMachine
-	97,  // 44: firesteel.cluster.v1.MasterMessage.reload:type_name -> firesteel.cluster.v1.ReloadAgent
-	98,  // 45: firesteel.cluster.v1.MasterMessage.storage:type_name -> firesteel.cluster.v1.StorageCommand
+	99,  // 44: firesteel.cluster.v1.MasterMessage.reload:type_name -> firesteel.cluster.v1.ReloadAgent
+	100, // 45: firesteel.cluster.v1.MasterMessage.storage:type_name -> firesteel.cluster.v1.StorageCommand
 	66,  // 46: firesteel.cluster.v1.MasterList.masters:type_name -> firesteel.cluster.v1.MasterAddress
 	65,  // 47: firesteel.cluster.v1.Welcome.masters:type_name -> firesteel.cluster.v1.MasterList
 	90,  // 48: firesteel.cluster.v1.LaunchExecutor.resources:type_name -> firesteel.cluster.v1.LaunchExecutor.ResourcesEntry
 	69,  // 49: firesteel.cluster.v1.LaunchExecutor.non_heap:type_name -> firesteel.cluster.v1.NonHeapMemory
-	0,   // 50: firesteel.cluster.v1.ExecutorAck.state:type_name -> firesteel.cluster.v1.ExecutorState
-	91,  // 51: firesteel.cluster.v1.LaunchDriver.resources:type_name -> firesteel.cluster.v1.LaunchDriver.ResourcesEntry
-	69,  // 52: firesteel.cluster.v1.LaunchDriver.non_heap:type_name -> firesteel.cluster.v1.NonHeapMemory
-	99,  // 53: firesteel.cluster.v1.ExamineMachine.storage_users:type_name -> firesteel.cluster.v1.StorageUser
-	86,  // 54: firesteel.cluster.v1.MachineReport.disks:type_name -> firesteel.cluster.v1.Disk
-	87,  // 55: firesteel.cluster.v1.MachineReport.java:type_name -> firesteel.cluster.v1.Program
-	87,  // 56: firesteel.cluster.v1.MachineReport.python:type_name -> firesteel.cluster.v1.Program
-	85,  // 57: firesteel.cluster.v1.MachineReport.homes:type_name -> firesteel.cluster.v1.InstalledSpark
-	88,  // 58: firesteel.cluster.v1.MachineReport.dialed:type_name -> firesteel.cluster.v1.Dialed
-	84,  // 59: firesteel.cluster.v1.MachineReport.class_data:type_name -> firesteel.cluster.v1.ClassDataArchive
-	82,  // 60: firesteel.cluster.v1.MachineReport.storage:type_name -> firesteel.cluster.v1.StorageReport
-	83,  // 61: firesteel.cluster.v1.MachineReport.protections:type_name -> firesteel.cluster.v1.Protection
-	81,  // 62: firesteel.cluster.v1.MachineReport.ports:type_name -> firesteel.cluster.v1.PortConnections
-	100, // 63: firesteel.cluster.v1.MachineReport.storage_usage:type_name -> firesteel.cluster.v1.StorageUsage
-	101, // 64: firesteel.cluster.v1.MachineReport.storage_writes:type_name -> firesteel.cluster.v1.StorageWrites
-	57,  // 65: firesteel.cluster.v1.Hello.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
-	57,  // 66: firesteel.cluster.v1.LaunchExecutor.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
-	57,  // 67: firesteel.cluster.v1.LaunchDriver.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
-	11,  // 68: firesteel.cluster.v1.Peers.Relay:input_type -> firesteel.cluster.v1.RelayRequest
-	13,  // 69: firesteel.cluster.v1.Peers.PeerGone:input_type -> firesteel.cluster.v1.PeerGoneRequest
-	3,   // 70: firesteel.cluster.v1.Quorum.Propose:input_type -> firesteel.cluster.v1.ProposeRequest
-	5,   // 71: firesteel.cluster.v1.Quorum.ReadIndex:input_type -> firesteel.cluster.v1.ReadIndexRequest
-	8,   // 72: firesteel.cluster.v1.Quorum.Promise:input_type -> firesteel.cluster.v1.PromiseRequest
-	16,  // 73: firesteel.cluster.v1.Quorum.Membership:input_type -> firesteel.cluster.v1.MembershipRequest
-	18,  // 74: firesteel.cluster.v1.Quorum.Standing:input_type -> firesteel.cluster.v1.StandingRequest
-	20,  // 75: firesteel.cluster.v1.Quorum.Position:input_type -> firesteel.cluster.v1.PositionRequest
-	22,  // 76: firesteel.cluster.v1.Quorum.Progress:input_type -> firesteel.cluster.v1.ProgressRequest
-	24,  // 77: firesteel.cluster.v1.Quorum.ElectionState:input_type -> firesteel.cluster.v1.ElectionStateRequest
-	28,  // 78: firesteel.cluster.v1.Quorum.Digest:input_type -> firesteel.cluster.v1.DigestRequest
-	30,  // 79: firesteel.cluster.v1.Quorum.Discard:input_type -> firesteel.cluster.v1.DiscardRequest
-	32,  // 80: firesteel.cluster.v1.Quorum.Invite:input_type -> firesteel.cluster.v1.InviteRequest
-	38,  // 81: firesteel.cluster.v1.Quorum.ListMasters:input_type -> firesteel.cluster.v1.ListMastersRequest
-	43,  // 82: firesteel.cluster.v1.Quorum.RemoveMaster:input_type -> firesteel.cluster.v1.RemoveMasterRequest
-	45,  // 83: firesteel.cluster.v1.Quorum.TransferLeadership:input_type -> firesteel.cluster.v1.TransferLeadershipRequest
-	48,  // 84: firesteel.cluster.v1.Quorum.GetAutopilot:input_type -> firesteel.cluster.v1.GetAutopilotRequest
-	49,  // 85: firesteel.cluster.v1.Quorum.SetAutopilot:input_type -> firesteel.cluster.v1.SetAutopilotRequest
-	34,  // 86: firesteel.cluster.v1.Quorum.Version:input_type -> firesteel.cluster.v1.VersionRequest
-	36,  // 87: firesteel.cluster.v1.Quorum.FinishUpgrade:input_type -> firesteel.cluster.v1.FinishUpgradeRequest
-	51,  // 88: firesteel.cluster.v1.Reachability.Reach:input_type -> firesteel.cluster.v1.ReachRequest
-	53,  // 89: firesteel.cluster.v1.Workers.Session:input_type -> firesteel.cluster.v1.WorkerMessage
-	12,  // 90: firesteel.cluster.v1.Peers.Relay:output_type -> firesteel.cluster.v1.RelayReply
-	14,  // 91: firesteel.cluster.v1.Peers.PeerGone:output_type -> firesteel.cluster.v1.PeerGoneReply
-	4,   // 92: firesteel.cluster.v1.Quorum.Propose:output_type -> firesteel.cluster.v1.ProposeReply
-	6,   // 93: firesteel.cluster.v1.Quorum.ReadIndex:output_type -> firesteel.cluster.v1.ReadIndexReply
-	9,   // 94: firesteel.cluster.v1.Quorum.Promise:output_type -> firesteel.cluster.v1.PromiseReply
-	17,  // 95: firesteel.cluster.v1.Quorum.Membership:output_type -> firesteel.cluster.v1.MembershipReply
-	19,  // 96: firesteel.cluster.v1.Quorum.Standing:output_type -> firesteel.cluster.v1.StandingReply
-	27,  // 97: firesteel.cluster.v1.Quorum.Position:output_type -> firesteel.cluster.v1.PositionReply
-	23,  // 98: firesteel.cluster.v1.Quorum.Progress:output_type -> firesteel.cluster.v1.ProgressReply
-	25,  // 99: firesteel.cluster.v1.Quorum.ElectionState:output_type -> firesteel.cluster.v1.ElectionStateReply
-	29,  // 100: firesteel.cluster.v1.Quorum.Digest:output_type -> firesteel.cluster.v1.DigestReply
-	31,  // 101: firesteel.cluster.v1.Quorum.Discard:output_type -> firesteel.cluster.v1.DiscardReply
-	33,  // 102: firesteel.cluster.v1.Quorum.Invite:output_type -> firesteel.cluster.v1.InviteReply
-	39,  // 103: firesteel.cluster.v1.Quorum.ListMasters:output_type -> firesteel.cluster.v1.ListMastersReply
-	44,  // 104: firesteel.cluster.v1.Quorum.RemoveMaster:output_type -> firesteel.cluster.v1.RemoveMasterReply
-	46,  // 105: firesteel.cluster.v1.Quorum.TransferLeadership:output_type -> firesteel.cluster.v1.TransferLeadershipReply
-	50,  // 106: firesteel.cluster.v1.Quorum.GetAutopilot:output_type -> firesteel.cluster.v1.AutopilotReply
-	50,  // 107: firesteel.cluster.v1.Quorum.SetAutopilot:output_type -> firesteel.cluster.v1.AutopilotReply
-	35,  // 108: firesteel.cluster.v1.Quorum.Version:output_type -> firesteel.cluster.v1.VersionReply
-	37,  // 109: firesteel.cluster.v1.Quorum.FinishUpgrade:output_type -> firesteel.cluster.v1.FinishUpgradeReply
-	52,  // 110: firesteel.cluster.v1.Reachability.Reach:output_type -> firesteel.cluster.v1.ReachReply
-	64,  // 111: firesteel.cluster.v1.Workers.Session:output_type -> firesteel.cluster.v1.MasterMessage
-	90,  // [90:112] is the sub-list for method output_type
-	68,  // [68:90] is the sub-list for method input_type
-	68,  // [68:68] is the sub-list for extension type_name
-	68,  // [68:68] is the sub-list for extension extendee
-	0,   // [0:68] is the sub-list for field type_name
+	91,  // 50: firesteel.cluster.v1.LaunchExecutor.secret_variables:type_name -> firesteel.cluster.v1.LaunchExecutor.SecretVariablesEntry
+	0,   // 51: firesteel.cluster.v1.ExecutorAck.state:type_name -> firesteel.cluster.v1.ExecutorState
+	92,  // 52: firesteel.cluster.v1.LaunchDriver.resources:type_name -> firesteel.cluster.v1.LaunchDriver.ResourcesEntry
+	69,  // 53: firesteel.cluster.v1.LaunchDriver.non_heap:type_name -> firesteel.cluster.v1.NonHeapMemory
+	93,  // 54: firesteel.cluster.v1.LaunchDriver.secret_variables:type_name -> firesteel.cluster.v1.LaunchDriver.SecretVariablesEntry
+	101, // 55: firesteel.cluster.v1.ExamineMachine.storage_users:type_name -> firesteel.cluster.v1.StorageUser
+	86,  // 56: firesteel.cluster.v1.MachineReport.disks:type_name -> firesteel.cluster.v1.Disk
+	87,  // 57: firesteel.cluster.v1.MachineReport.java:type_name -> firesteel.cluster.v1.Program
+	87,  // 58: firesteel.cluster.v1.MachineReport.python:type_name -> firesteel.cluster.v1.Program
+	85,  // 59: firesteel.cluster.v1.MachineReport.homes:type_name -> firesteel.cluster.v1.InstalledSpark
+	88,  // 60: firesteel.cluster.v1.MachineReport.dialed:type_name -> firesteel.cluster.v1.Dialed
+	84,  // 61: firesteel.cluster.v1.MachineReport.class_data:type_name -> firesteel.cluster.v1.ClassDataArchive
+	82,  // 62: firesteel.cluster.v1.MachineReport.storage:type_name -> firesteel.cluster.v1.StorageReport
+	83,  // 63: firesteel.cluster.v1.MachineReport.protections:type_name -> firesteel.cluster.v1.Protection
+	81,  // 64: firesteel.cluster.v1.MachineReport.ports:type_name -> firesteel.cluster.v1.PortConnections
+	102, // 65: firesteel.cluster.v1.MachineReport.storage_usage:type_name -> firesteel.cluster.v1.StorageUsage
+	103, // 66: firesteel.cluster.v1.MachineReport.storage_writes:type_name -> firesteel.cluster.v1.StorageWrites
+	57,  // 67: firesteel.cluster.v1.Hello.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
+	57,  // 68: firesteel.cluster.v1.LaunchExecutor.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
+	57,  // 69: firesteel.cluster.v1.LaunchDriver.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
+	11,  // 70: firesteel.cluster.v1.Peers.Relay:input_type -> firesteel.cluster.v1.RelayRequest
+	13,  // 71: firesteel.cluster.v1.Peers.PeerGone:input_type -> firesteel.cluster.v1.PeerGoneRequest
+	3,   // 72: firesteel.cluster.v1.Quorum.Propose:input_type -> firesteel.cluster.v1.ProposeRequest
+	5,   // 73: firesteel.cluster.v1.Quorum.ReadIndex:input_type -> firesteel.cluster.v1.ReadIndexRequest
+	8,   // 74: firesteel.cluster.v1.Quorum.Promise:input_type -> firesteel.cluster.v1.PromiseRequest
+	16,  // 75: firesteel.cluster.v1.Quorum.Membership:input_type -> firesteel.cluster.v1.MembershipRequest
+	18,  // 76: firesteel.cluster.v1.Quorum.Standing:input_type -> firesteel.cluster.v1.StandingRequest
+	20,  // 77: firesteel.cluster.v1.Quorum.Position:input_type -> firesteel.cluster.v1.PositionRequest
+	22,  // 78: firesteel.cluster.v1.Quorum.Progress:input_type -> firesteel.cluster.v1.ProgressRequest
+	24,  // 79: firesteel.cluster.v1.Quorum.ElectionState:input_type -> firesteel.cluster.v1.ElectionStateRequest
+	28,  // 80: firesteel.cluster.v1.Quorum.Digest:input_type -> firesteel.cluster.v1.DigestRequest
+	30,  // 81: firesteel.cluster.v1.Quorum.Discard:input_type -> firesteel.cluster.v1.DiscardRequest
+	32,  // 82: firesteel.cluster.v1.Quorum.Invite:input_type -> firesteel.cluster.v1.InviteRequest
+	38,  // 83: firesteel.cluster.v1.Quorum.ListMasters:input_type -> firesteel.cluster.v1.ListMastersRequest
+	43,  // 84: firesteel.cluster.v1.Quorum.RemoveMaster:input_type -> firesteel.cluster.v1.RemoveMasterRequest
+	45,  // 85: firesteel.cluster.v1.Quorum.TransferLeadership:input_type -> firesteel.cluster.v1.TransferLeadershipRequest
+	48,  // 86: firesteel.cluster.v1.Quorum.GetAutopilot:input_type -> firesteel.cluster.v1.GetAutopilotRequest
+	49,  // 87: firesteel.cluster.v1.Quorum.SetAutopilot:input_type -> firesteel.cluster.v1.SetAutopilotRequest
+	34,  // 88: firesteel.cluster.v1.Quorum.Version:input_type -> firesteel.cluster.v1.VersionRequest
+	36,  // 89: firesteel.cluster.v1.Quorum.FinishUpgrade:input_type -> firesteel.cluster.v1.FinishUpgradeRequest
+	51,  // 90: firesteel.cluster.v1.Reachability.Reach:input_type -> firesteel.cluster.v1.ReachRequest
+	53,  // 91: firesteel.cluster.v1.Workers.Session:input_type -> firesteel.cluster.v1.WorkerMessage
+	12,  // 92: firesteel.cluster.v1.Peers.Relay:output_type -> firesteel.cluster.v1.RelayReply
+	14,  // 93: firesteel.cluster.v1.Peers.PeerGone:output_type -> firesteel.cluster.v1.PeerGoneReply
+	4,   // 94: firesteel.cluster.v1.Quorum.Propose:output_type -> firesteel.cluster.v1.ProposeReply
+	6,   // 95: firesteel.cluster.v1.Quorum.ReadIndex:output_type -> firesteel.cluster.v1.ReadIndexReply
+	9,   // 96: firesteel.cluster.v1.Quorum.Promise:output_type -> firesteel.cluster.v1.PromiseReply
+	17,  // 97: firesteel.cluster.v1.Quorum.Membership:output_type -> firesteel.cluster.v1.MembershipReply
+	19,  // 98: firesteel.cluster.v1.Quorum.Standing:output_type -> firesteel.cluster.v1.StandingReply
+	27,  // 99: firesteel.cluster.v1.Quorum.Position:output_type -> firesteel.cluster.v1.PositionReply
+	23,  // 100: firesteel.cluster.v1.Quorum.Progress:output_type -> firesteel.cluster.v1.ProgressReply
+	25,  // 101: firesteel.cluster.v1.Quorum.ElectionState:output_type -> firesteel.cluster.v1.ElectionStateReply
+	29,  // 102: firesteel.cluster.v1.Quorum.Digest:output_type -> firesteel.cluster.v1.DigestReply
+	31,  // 103: firesteel.cluster.v1.Quorum.Discard:output_type -> firesteel.cluster.v1.DiscardReply
+	33,  // 104: firesteel.cluster.v1.Quorum.Invite:output_type -> firesteel.cluster.v1.InviteReply
+	39,  // 105: firesteel.cluster.v1.Quorum.ListMasters:output_type -> firesteel.cluster.v1.ListMastersReply
+	44,  // 106: firesteel.cluster.v1.Quorum.RemoveMaster:output_type -> firesteel.cluster.v1.RemoveMasterReply
+	46,  // 107: firesteel.cluster.v1.Quorum.TransferLeadership:output_type -> firesteel.cluster.v1.TransferLeadershipReply
+	50,  // 108: firesteel.cluster.v1.Quorum.GetAutopilot:output_type -> firesteel.cluster.v1.AutopilotReply
+	50,  // 109: firesteel.cluster.v1.Quorum.SetAutopilot:output_type -> firesteel.cluster.v1.AutopilotReply
+	35,  // 110: firesteel.cluster.v1.Quorum.Version:output_type -> firesteel.cluster.v1.VersionReply
+	37,  // 111: firesteel.cluster.v1.Quorum.FinishUpgrade:output_type -> firesteel.cluster.v1.FinishUpgradeReply
+	52,  // 112: firesteel.cluster.v1.Reachability.Reach:output_type -> firesteel.cluster.v1.ReachReply
+	64,  // 113: firesteel.cluster.v1.Workers.Session:output_type -> firesteel.cluster.v1.MasterMessage
+	92,  // [92:114] is the sub-list for method output_type
+	70,  // [70:92] is the sub-list for method input_type
+	70,  // [70:70] is the sub-list for extension type_name
+	70,  // [70:70] is the sub-list for extension extendee
+	0,   // [0:70] is the sub-list for field type_name
 }
 
 func init() { file_rpc_clusterpb_cluster_proto_init() }
@@ -7243,7 +7283,7 @@ func file_rpc_clusterpb_cluster_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_rpc_clusterpb_cluster_proto_rawDesc), len(file_rpc_clusterpb_cluster_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   89,
+			NumMessages:   91,
 			NumExtensions: 0,
 			NumServices:   4,
 		},

@@ -90,6 +90,11 @@ var methods = map[string]rule{
 	"Users/SetLinkByName":    administrators,
 	"Users/GetSparkSettings": submitters,
 
+	// The handlers check whose secret it is.
+	"Secrets/ListSecrets":  submitters.reading(),
+	"Secrets/SetSecret":    submitters,
+	"Secrets/RemoveSecret": submitters,
+
 	"Queues/ListQueues":    viewers,
 	"Queues/ShowQueue":     viewers,
 	"Queues/ExportQueues":  viewers,

@@ -115,6 +115,7 @@ var masterPages = map[string]rule{
 	"DELETE /v1/":          submitters,
 	"GET /v1/users":        operators,
 	"GET /v1/users/":       operators,
+	"GET /v1/secrets":      submitters,
 
 	"GET /audit/":       operators,
 	"GET /v1/audit":     operators,

@@ -36,20 +36,29 @@ func keyID(key string) string {
 // UserSecret derives the Spark secret of a user from the key with an id. It returns "" if the bundle
 // does not have that key.
 func (b Bundle) UserSecret(id, user string, salt []byte) string {
+	key, ok := b.derivationKey(id)
+	if !ok {
+		return ""
+	}
+	const size = 24 // bytes
+	secret, err := hkdf.Key(sha256.New, key, salt, "firesteel spark secret of "+user, size)
+	if err != nil {
+		return ""
+	}
+	return hex.EncodeToString(secret)
+}
+
+// derivationKey returns the key with an ID.
+func (b Bundle) derivationKey(id string) ([]byte, bool) {
 	keys := slices.Clip(b.DerivationKeys)
 	for _, authorityKey := range b.Keys {
 		keys = append(keys, newDerivationKey(authorityKey, 0))
 	}
 	i := slices.IndexFunc(keys, func(k DerivationKey) bool { return keyID(k.Key) == id })
 	if i < 0 {
-		return ""
+		return nil, false
 	}
-	const size = 24 // bytes
-	secret, err := hkdf.Key(sha256.New, []byte(keys[i].Key), salt, "firesteel spark secret of "+user, size)
-	if err != nil {
-		return ""
-	}
-	return hex.EncodeToString(secret)
+	return []byte(keys[i].Key), true
 }
 
 // keepingKeyOf returns the derivation keys including that of a CA which is being replaced; a cluster of

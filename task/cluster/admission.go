@@ -16,10 +16,13 @@ type Admission struct {
 	Labels []string
 	// ViewUsers and ViewGroups may read its logs, like its owner.
 	ViewUsers, ViewGroups []string
+	// Secrets become environment variables of its executors. Each is VARIABLE=NAME or VARIABLE=GROUP/NAME.
+	Secrets []string
 }
 
 // Proto returns the admission as it is sent to the masters.
 func (a Admission) Proto() *clusterpb.AdmissionRequest {
 	return &clusterpb.AdmissionRequest{Queue: a.Queue, Labels: a.Labels, ViewUsers: a.ViewUsers,
-		ViewGroups: a.ViewGroups, Priority: int32(min(max(a.Priority, math.MinInt32), math.MaxInt32))}
+		ViewGroups: a.ViewGroups, Secrets: a.Secrets,
+		Priority: int32(min(max(a.Priority, math.MinInt32), math.MaxInt32))}
 }

@@ -40,6 +40,8 @@ type DriverSpec struct {
 	OwnerGroups []string
 	// SeveralHosts is set with OwnerGroups if the cluster has several worker hosts.
 	SeveralHosts bool
+	// Secrets are added to the environment of its process.
+	Secrets SecretVariables
 	// UIToken is the bearer token that the driver's web UI requires; "" leaves it open.
 	UIToken string
 	// Service is nil unless the driver is an on-demand server.

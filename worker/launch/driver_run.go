@@ -202,7 +202,7 @@ func (r *driverRun) runProcess(line CommandLine) (code int, err error) {
 		start = process.StartSupervised
 	}
 	p, err := r.cfg.start(launchRequest{
-		name: r.spec.RunID, line: line, privacy: r.prep.privacy(), dir: dir,
+		name: r.spec.RunID, line: line, privacy: r.prep.privacy(), dir: dir, secrets: r.spec.Secrets,
 		heapMiB: r.spec.MemoryMiB, heap: r.prep.heap, cores: r.spec.Cores, runAs: runAs, start: start,
 		header: launchHeader("Launch Command", quoted) + r.spec.droppedEnvNotice() + r.prep.notice,
 		keep:   true, // of the process before a restart

@@ -11,7 +11,8 @@ import (
 // driverLogs follows the logs of a driver, which its restarts append to.
 type driverLogs struct{ stdout, stderr logFollower }
 
-// newOutput returns the ends of what a driver has printed since the last call.
+// newOutput returns the ends of what a driver has printed since the last call, without the values of
+// its secrets.
 func (r *driverRun) newOutput() (stdout, stderr []byte) {
 	l := &r.logs
 	l.stdout.path, l.stderr.path = filepath.Join(r.prep.dir, "stdout"), filepath.Join(r.prep.dir, "stderr")
@@ -19,7 +20,7 @@ func (r *driverRun) newOutput() (stdout, stderr []byte) {
 		stdout, stderr = l.stdout.read(), l.stderr.read()
 		return nil
 	})
-	return stdout, stderr
+	return r.spec.Secrets.redact(stdout), r.spec.Secrets.redact(stderr)
 }
 
 // exception returns the uncaught exception of a driver's last process; "" if it has printed none.

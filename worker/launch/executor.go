@@ -41,6 +41,8 @@ type ExecutorSpec struct {
 	OwnerGroups []string
 	// SeveralHosts is set with OwnerGroups if the cluster has several worker hosts.
 	SeveralHosts bool
+	// Secrets are added to the environment of its process.
+	Secrets SecretVariables
 }
 
 // AppDescription is what the worker's pages show of an application.

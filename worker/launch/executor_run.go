@@ -276,6 +276,6 @@ func (r *executorRun) start() (*child, error) {
 	return r.cfg.start(launchRequest{
 		name: p.name, line: line, privacy: p.privacy(), heapMiB: p.memoryMiB, cores: r.spec.Cores, dir: p.dir,
 		header: launchHeader(title, quoted) + p.notice, runAs: p.runAs, start: process.Start, key: r.entry.key,
-		temporary: p.name, view: p.view, heap: p.heap, nonHeap: p.nonHeap(),
+		temporary: p.name, view: p.view, heap: p.heap, nonHeap: p.nonHeap(), secrets: r.spec.Secrets,
 	}, r.log)
 }

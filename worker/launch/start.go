@@ -25,6 +25,7 @@ type launchRequest struct {
 	name    string // for people
 	line    CommandLine
 	privacy privacy
+	secrets SecretVariables
 	heapMiB int // as requested
 	heap    heapPlan
 	nonHeap fsm.NonHeap
@@ -64,11 +65,11 @@ func (c *Config) start(r launchRequest, log *slog.Logger) (*child, error) {
 			return nil, fmt.Errorf("write the argument file: %w", err)
 		}
 	}
-	files, err := logs.Open(r.dir, r.header, c.Logs, r.keep, r.runAs.Do, log)
+	files, err := logs.Open(r.dir, r.header+r.secrets.notice(), c.Logs, r.keep, r.runAs.Do, log)
 	if err != nil {
 		return nil, err
 	}
-	cmd := &exec.Cmd{Env: r.line.Env, Dir: r.dir, Stdout: files.Stdout, Stderr: files.Stderr}
+	cmd := &exec.Cmd{Env: r.secrets.addTo(r.line.Env), Dir: r.dir, Stdout: files.Stdout, Stderr: files.Stderr}
 	cmd.Path, cmd.Args = r.line.Exec()
 	p, memory, err := c.startLimited(r, cmd, files)
 	files.CloseChildEnds() // otherwise Drain would wait for more text

@@ -1,6 +1,6 @@
 // Package admission is the one step that every submission passes: Spark applications, native applications,
 // cluster-mode drivers and detached jobs. It determines the principal and its groups, and checks the
-// requested queue, priority, labels and readers.
+// requested queue, priority, labels, readers and secrets.
 package admission
 
 import (
@@ -14,6 +14,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/history"
+	"github.com/firesteel/firesteel/master/internal/secrets"
 	"github.com/firesteel/firesteel/security/access"
 	"github.com/firesteel/firesteel/spark/auth"
 )
@@ -57,16 +58,24 @@ func (g Gate) Admit(ctx context.Context, by Submitter, r Request) (fsm.Admission
 	if err != nil {
 		return a, reject(err)
 	}
-	admitted, err := g.State().Admit(a)
-	if err != nil && g.ReadBarrier != nil { // the queue or the group may be newer than this master's state
+	admitted, err := admit(g.State(), by, a, r.Secrets)
+	if err != nil && g.ReadBarrier != nil { // the queue, group or secret may be newer than this master's state
 		if err := g.ReadBarrier(ctx); err != nil {
 			return a, fmt.Errorf("check the queue: %w", err)
 		}
 		s := g.State()
 		a.Principal, a.Groups = g.principal(s, by)
-		admitted, err = s.Admit(a)
+		admitted, err = admit(s, by, a, r.Secrets)
 	}
 	return admitted, reject(err)
+}
+
+// admit completes an admission with what a state allows.
+func admit(s *fsm.State, by Submitter, a fsm.Admission, bindings []string) (_ fsm.Admission, err error) {
+	if a.Secrets, err = secrets.Admit(s, by.User, bindings); err != nil {
+		return a, err
+	}
+	return s.Admit(a)
 }
 
 // Inherit returns the admission of an application that a cluster-mode driver starts. The driver was admitted

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/secretref"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/spark/messages"
 )
@@ -17,12 +18,13 @@ type Request struct {
 	Priority              string // an integer, as the user has written it
 	Labels                []string
 	ViewUsers, ViewGroups []string
+	Secrets               []string // each as VARIABLE=REFERENCE
 }
 
 // FromProto returns the request of a native application or a detached job.
 func FromProto(r *clusterpb.AdmissionRequest) Request {
 	return Request{Queue: r.GetQueue(), Priority: strconv.Itoa(int(r.GetPriority())), Labels: r.GetLabels(),
-		ViewUsers: r.GetViewUsers(), ViewGroups: r.GetViewGroups()}
+		ViewUsers: r.GetViewUsers(), ViewGroups: r.GetViewGroups(), Secrets: r.GetSecrets()}
 }
 
 const executorEnv = "spark.executorEnv."
@@ -47,7 +49,14 @@ func FromExecutorCommand(c messages.Command) Request {
 	})
 }
 
-// FromSettings returns the request in the Spark settings of a cluster-mode driver. setting returns "" for
+// FromProperties returns the request in the Spark properties of a cluster-mode driver.
+func FromProperties(properties map[string]string) Request {
+	r := FromSettings(func(key string) string { return properties[key] })
+	r.Secrets = append(r.Secrets, secretref.FromProperties(properties)...)
+	return r
+}
+
+// FromSettings returns the request in the Spark settings that have fixed names. setting returns "" for
 // one that is not set.
 func FromSettings(setting func(key string) string) Request {
 	get := func(key string) string { return strings.TrimSpace(setting(key)) }
@@ -61,5 +70,6 @@ func FromSettings(setting func(key string) string) Request {
 		Labels:     config.SplitList(cmp.Or(get("spark.firesteel.labels"), get(executorEnv+"FIRESTEEL_LABELS"))),
 		ViewUsers:  both("spark.ui.view.acls", executorEnv+"FIRESTEEL_VIEW_USERS"),
 		ViewGroups: both("spark.ui.view.acls.groups", executorEnv+"FIRESTEEL_VIEW_GROUPS"),
+		Secrets:    config.SplitList(get(secretref.ListProperty)),
 	}
 }

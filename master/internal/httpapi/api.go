@@ -29,6 +29,8 @@ type Deps struct {
 	Users  clusterpb.UsersServer
 	Queues clusterpb.QueuesServer
 	Pools  clusterpb.PoolsServer
+	// Secrets stores the secrets of users and groups.
+	Secrets clusterpb.SecretsServer
 	// Views returns a reader of what the caller may see, or a gRPC status. With stale, it needs no leader.
 	Views func(ctx context.Context, stale bool) (*view.Reader, error)
 	// FindWorker returns the worker with an ID or a hostname, or a gRPC status.
@@ -70,6 +72,7 @@ func newAPI(deps Deps) *api {
 	a.addUploads()
 	a.addWorkers()
 	a.addUsers(deps.Users)
+	a.addSecrets()
 	a.addQueues()
 	a.addPools()
 	a.addLogs()

@@ -9,12 +9,14 @@ import (
 	"path"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/firesteel/firesteel/cmd/internal/usage"
 	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/secretref"
 	"github.com/firesteel/firesteel/task/cluster"
 	"github.com/firesteel/firesteel/task/command/job"
 	"github.com/urfave/cli/v2"
@@ -40,6 +42,7 @@ func All() []cli.Flag {
 			"task's input"),
 		repeatable("collect", "download the files that match `PATTERN` from the task's working directory"),
 		repeatable("env", "set an environment variable: `NAME=VALUE`, or NAME to pass its local value"),
+		repeatable("secret", "set an environment variable from a secret, as `VARIABLE=[GROUP/]NAME`"),
 		repeatable("resource", "request a custom resource for each task, as `NAME=N`, such as gpu=1"),
 		repeatable("label", "run only on workers that have `LABEL`"),
 		repeatable("share-with", "let a `USER`, or @GROUP, read the logs and the output"),
@@ -123,7 +126,7 @@ func Spec(c *cli.Context) (*job.Spec, error) {
 	// Not the arguments, nor a shell's assignment: everybody sees the name, and they may have a secret.
 	program := s.Args[0][:strings.IndexAny(s.Args[0]+" ", " =\n")]
 	s.Name = fmt.Sprintf("%.200s", strings.ToValidUTF8(cmp.Or(c.String("name"), path.Base(program)), "?"))
-	if err := cmp.Or(checkRunFlags(c), readAmounts(c, s), readEnv(c, s)); err != nil {
+	if err := cmp.Or(checkRunFlags(c), readAmounts(c, s), readEnv(c, s), readSecrets(c, s)); err != nil {
 		return nil, usage.Errorf(c, "%v", err)
 	}
 	return s, nil
@@ -226,6 +229,20 @@ func readEnv(c *cli.Context, s *job.Spec) error {
 			return fmt.Errorf("invalid --env %s: use NAME=VALUE, or the name of a variable that is set locally", name)
 		}
 		s.Env = append(s.Env, name+"="+value)
+	}
+	return nil
+}
+
+func readSecrets(c *cli.Context, s *job.Spec) error {
+	bindings, err := secretref.ParseAll(c.StringSlice("secret"))
+	if err != nil {
+		return fmt.Errorf("--secret: %w", err)
+	}
+	for _, b := range bindings {
+		if slices.ContainsFunc(s.Env, func(pair string) bool { return strings.HasPrefix(pair, b.Variable+"=") }) {
+			return fmt.Errorf("--secret cannot be combined with --env for the same variable, %s", b.Variable)
+		}
+		s.Admission.Secrets = append(s.Admission.Secrets, b.String())
 	}
 	return nil
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/firesteel/firesteel/cmd/internal/usage"
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/internal/driverspec"
+	"github.com/firesteel/firesteel/internal/secretref"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/urfave/cli/v2"
 )
@@ -106,6 +107,13 @@ func properties(c *cli.Context) (map[string]string, error) {
 	}
 	if err := addRequirements(c, out); err != nil {
 		return nil, err
+	}
+	bindings, err := secretref.ParseAll(c.StringSlice("secret"))
+	if err != nil {
+		return nil, usage.Errorf(c, "--secret: %v", err)
+	}
+	for _, b := range bindings {
+		out[secretref.PropertyPrefix+b.Variable] = b.Reference()
 	}
 	if c.Bool("supervise") {
 		out["spark.driver.supervise"] = "true"
@@ -207,6 +215,8 @@ func Flags() []cli.Flag {
 				"take precedence"},
 		&cli.StringSliceFlag{Name: "env", KeepSpace: true,
 			Usage: "set an environment variable for the driver, as `NAME=VALUE` (repeatable)"},
+		&cli.StringSliceFlag{Name: "secret", Usage: "set an environment variable of the driver and its executors " +
+			"from a secret, as `VARIABLE=[GROUP/]NAME` (repeatable)"},
 		&cli.StringFlag{Name: "spark-version", Usage: "Spark `VERSION`: 3.5 for any 3.5.x, 3.5.7 for exactly that " +
 			"version (default: the newest on any worker)"},
 		&cli.StringFlag{Name: "deploy-mode", Usage: "deploy `MODE`; only cluster is supported", Value: "cluster"},

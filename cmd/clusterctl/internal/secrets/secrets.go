@@ -1,0 +1,88 @@
+// Package secrets reads the value of a secret, and renders lists of secrets.
+package secrets
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"os"
+
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
+	"github.com/firesteel/firesteel/internal/util/textfile"
+	"github.com/firesteel/firesteel/internal/view"
+	"golang.org/x/term"
+)
+
+// ReadValue reads a value from a file, or from in if path is "" or "-". On a terminal it writes a
+// prompt, and reads one line without echo.
+func ReadValue(ctx context.Context, path string, in io.Reader, prompt io.Writer) (value []byte, err error) {
+	if path != "" && path != "-" {
+		value, err = textfile.ReadRaw(path)
+	} else if f, ok := in.(*os.File); ok && term.IsTerminal(int(f.Fd())) {
+		value, err = readHidden(ctx, int(f.Fd()), prompt)
+	} else {
+		value, err = textfile.ReadAll(in)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read the secret value: %w", err)
+	}
+	return normalize(value), nil
+}
+
+// readHidden reads a line from a terminal, and turns the echo on again if it is interrupted.
+func readHidden(ctx context.Context, fd int, prompt io.Writer) ([]byte, error) {
+	state, err := term.GetState(fd)
+	if err != nil {
+		return nil, err
+	}
+	_, _ = fmt.Fprint(prompt, "Value (one line, not shown): ")
+	defer func() { _, _ = fmt.Fprintln(prompt) }()
+	var line []byte
+	done := make(chan error, 1)
+	go func() {
+		var err error
+		line, err = term.ReadPassword(fd)
+		done <- err
+	}()
+	select {
+	case err := <-done:
+		return line, err
+	case <-ctx.Done():
+		_ = term.Restore(fd, state)
+		return nil, ctx.Err()
+	}
+}
+
+// normalize removes what echo and editors add to a value: a byte order mark, the UTF-16 encoding
+// that it announces, and the line ending of a single line. Several lines, as in a PEM key, keep their
+// line endings.
+func normalize(raw []byte) []byte {
+	for _, mark := range []string{"\xef\xbb\xbf", "\xff\xfe", "\xfe\xff"} {
+		if bytes.HasPrefix(raw, []byte(mark)) {
+			raw = textfile.Unmark(raw)
+			break
+		}
+	}
+	if line, rest, found := bytes.Cut(raw, []byte("\n")); found && len(rest) == 0 {
+		return bytes.TrimSuffix(line, []byte("\r"))
+	}
+	return raw
+}
+
+// Table renders a list of secrets.
+func Table(t *output.Table, list *view.SecretList) {
+	if len(list.Secrets) == 0 {
+		t.Line("No secrets. Add one with: clusterctl secrets set NAME")
+		return
+	}
+	var rows [][]string
+	for _, s := range list.Secrets {
+		note := ""
+		if s.KeyMissing {
+			note = "encryption key missing: set it again"
+		}
+		rows = append(rows, []string{s.Reference, t.Clock(s.Updated), s.UpdatedBy, note})
+	}
+	t.Rows([]string{"SECRET", "UPDATED", "BY", "NOTE"}, rows)
+}

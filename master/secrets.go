@@ -1,0 +1,9 @@
+package master
+
+import "github.com/firesteel/firesteel/master/internal/secrets"
+
+// secretsServer returns the service that stores the secrets of users and groups.
+func (m *Master) secretsServer() *secrets.Server {
+	return &secrets.Server{Keys: m.cfg.Credentials, State: m.fsm.State, ReadBarrier: m.quorum.ReadBarrier,
+		Propose: m.quorum.Propose, Status: m.quorum.Status}
+}
