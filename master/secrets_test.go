@@ -189,8 +189,13 @@ func TestSecretsSurviveRotationAndRestore(t *testing.T) {
 	from.must(nil, from.setSecret(ana, "db", password))
 	saved := from.fsm.State()
 	restore := func(g *guarded) *guarded {
+		before := g.leader.Load()
 		_, _, err := g.admin.Restore(t.Context(), saved, &clusterpb.RestoreOptions{Foreign: true})
 		g.must(nil, err)
+		eventually(t, g.Master, "it leads again", func(*fsm.State) bool {
+			now := g.leader.Load()
+			return now != nil && now != before
+		})
 		return g
 	}
 
@@ -198,8 +203,8 @@ func TestSecretsSurviveRotationAndRestore(t *testing.T) {
 	then := time.Now().Add(-time.Hour)
 	keys, err := from.cfg.Credentials.Bundle().ReplaceAuthority(then, time.Minute)
 	from.must(nil, err)
-	for range 2 {
-		keys, _ = keys.Advance(time.Now())
+	for step := range 3 {
+		keys, _ = keys.Advance(then.Add(time.Duration(step+1) * time.Minute))
 	}
 	ca, err := keys.Authority()
 	if err != nil || len(keys.Keys) != 1 || ca.Fingerprint() == from.authority.Fingerprint() {
