@@ -237,7 +237,8 @@ func TestSecretsNeedASecuredAndUpgradedCluster(t *testing.T) {
 	_, err := m.secretsServer().SetSecret(t.Context(), &clusterpb.SetSecretRequest{Name: "db", Value: []byte("x")})
 	g.wantErrorWith(err, "secured cluster")
 	_, err = m.admin.SubmitDriver(t.Context(), &clusterpb.SubmitDriverRequest{AppResource: "file:/x/app.jar",
-		MainClass: "Main", Properties: map[string]string{"spark.app.name": "job", secretref.PropertyPrefix + "A": "db"}})
+		MainClass:  "Main",
+		Properties: map[string]string{"spark.app.name": "job", secretref.PropertyPrefix + "A": "db"}})
 	g.wantErrorWith(err, "secured cluster")
 }
 

@@ -176,7 +176,7 @@ func (a agent) replayDriver(l *clusterpb.LaunchDriver) {
 	if a.drivers.Inherited(l.GetRunId()) { // its Spark home is gone
 		a.drivers.Adopt(launch.DriverSpec{ID: l.GetDriverId(), RunID: l.GetRunId(), Attempt: int(l.GetAttempt()),
 			Program: l.GetProgram(), AppName: l.GetAppName(), User: l.GetUser(), Owner: l.GetOwner(),
-			MemoryMiB: int(l.GetMemoryMb()), Supervise: isSupervised(l)})
+			MemoryMiB: int(l.GetMemoryMb()), Supervise: isSupervised(l), Secrets: l.GetSecretVariables()})
 	}
 }
 

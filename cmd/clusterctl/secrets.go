@@ -23,9 +23,9 @@ func secretsCommand() *cli.Command {
 		Subcommands: []*cli.Command{
 			{
 				Name: "set", Usage: "add or replace a secret, with a value from standard input or a file",
-				ArgsUsage: "[GROUP/]NAME",
+				ArgsUsage: "[GROUP/]SECRET",
 				Description: "A value of one line is stored without its line ending. No command shows a value.\n" +
-					"To use it, pass --secret VARIABLE=NAME to clusterctl driver submit or clusterctl run.",
+					"To use it, pass --secret VARIABLE=SECRET to clusterctl driver submit or clusterctl run.",
 				Flags: []cli.Flag{group(),
 					&cli.StringFlag{Name: "from-file", Usage: "read the value from `FILE` (default: standard input)"}},
 				Action: runSecretsSet,
@@ -48,8 +48,8 @@ func withSecret(c *cli.Context, run func(ctx context.Context, cl *client.Client,
 	if err := secretref.CheckName(name); err != nil && c.NArg() == 1 {
 		return usage.Errorf(c, "%v", err)
 	}
-	if c.IsSet("group") && (group != "" || c.String("group") == "") {
-		return usage.Errorf(c, "invalid --group: give one group, either with --group or as GROUP/NAME")
+	if group != "" && c.String("group") != "" {
+		return usage.Errorf(c, "--group cannot be combined with a name of the form GROUP/NAME")
 	}
 	return with(c, 1, 1, "a secret name", func(ctx context.Context, cl *client.Client) error {
 		return run(ctx, cl, cmp.Or(group, c.String("group")), name)

@@ -59,7 +59,7 @@ func (s *Server) caller(ctx context.Context) (caller, error) {
 // manages reports whether the caller may list, replace and remove a secret.
 func (c caller) manages(id fsm.SecretID) bool {
 	if id.Group == "" {
-		return c.user != nil && id.User == c.name
+		return id.User == c.name
 	}
 	return c.administrator || c.user != nil && slices.Contains(c.user.Groups(), id.Group)
 }
@@ -124,9 +124,12 @@ func (s *Server) SetSecret(ctx context.Context, r *clusterpb.SetSecretRequest) (
 // RemoveSecret implements clusterpb.SecretsServer.
 func (s *Server) RemoveSecret(ctx context.Context, r *clusterpb.RemoveSecretRequest) (
 	*clusterpb.RemoveSecretReply, error) {
-	_, id, err := s.target(ctx, r.GetGroup(), r.GetName())
+	c, id, err := s.target(ctx, r.GetGroup(), r.GetName())
 	if err != nil {
 		return nil, err
+	}
+	if _, found := c.state.Secret(id); !found {
+		return nil, s.status(&fsm.Refusal{Message: fsm.SecretNotFound}, id)
 	}
 	if err := s.Propose(ctx, &fsm.RemoveSecret{ID: id}, nil); err != nil {
 		return nil, s.status(err, id)
