@@ -35,6 +35,7 @@ const (
 	recordSchedule        = 60
 	recordWebhook         = 61
 	recordNotice          = 62
+	recordSecret          = 50
 	recordEnd             = 255
 )
 
@@ -107,6 +108,7 @@ func (s *State) records(visit func(kind byte, record any) error) error {
 		func() error { return visitTree(s.tokens, recordToken, visit) },
 		func() error { return visitTree(s.revoked, recordRevoked, visit) },
 		func() error { return visitTree(s.users, recordUser, visit) },
+		func() error { return visitTree(s.secrets, recordSecret, visit) },
 	)
 }
 

@@ -55,6 +55,8 @@ type State struct {
 	webhooks  tree[*Webhook]  // by name
 	notices   tree[*Notice]   // by webhook and number
 
+	secrets tree[*Secret] // by owner and name
+
 	requests []rememberedRequest // see requests.go
 
 	history history.Log
@@ -100,6 +102,7 @@ func emptyState() *State {
 		tokens:           newTree[*Token](),
 		users:            newTree[*User](),
 		userIndex:        newUserIndex(),
+		secrets:          newTree[*Secret](),
 		revoked:          newTree[*RevokedCertificate](),
 	}
 }

@@ -42,6 +42,7 @@ type txn struct {
 	completedApps    edit[*CompletedApp]
 	completedDrivers edit[*Driver]
 	tokens           edit[*Token]
+	secrets          edit[*Secret]
 	users            edit[*User]
 	userIndex        userIndexEdit
 	revoked          edit[*RevokedCertificate]
@@ -98,6 +99,7 @@ func (s *State) begin() *txn {
 		completedApps:    editOf(s.completedApps),
 		completedDrivers: editOf(s.completedDrivers),
 		tokens:           editOf(s.tokens),
+		secrets:          editOf(s.secrets),
 		users:            editOf(s.users),
 		userIndex:        s.userIndex.begin(),
 		revoked:          editOf(s.revoked),
@@ -145,6 +147,7 @@ func (t *txn) commit() *State {
 		completedApps:    t.completedApps.commit(),
 		completedDrivers: t.completedDrivers.commit(),
 		tokens:           t.tokens.commit(),
+		secrets:          t.secrets.commit(),
 		users:            t.users.commit(),
 		userIndex:        t.userIndex.commit(),
 		revoked:          t.revoked.commit(),

@@ -104,6 +104,11 @@ var methods = map[string]rule{
 	"Schedules/TestWebhook":   administrators,
 	"Schedules/RemoveWebhook": administrators,
 
+	// The handlers check whose secret it is.
+	"Secrets/ListSecrets":  submitters.reading(),
+	"Secrets/SetSecret":    submitters,
+	"Secrets/RemoveSecret": submitters,
+
 	"Queues/ListQueues":    viewers,
 	"Queues/ShowQueue":     viewers,
 	"Queues/ExportQueues":  viewers,
