@@ -36,6 +36,7 @@ func (w commands) Hello() *clusterpb.Hello {
 		Decommissioned: drained, DecommissionRequested: requested,
 		SeenTerm: w.terms.Highest(), ClusterId: cluster, DriverLeaseMs: w.leasePromise().Milliseconds(),
 		DiskPressure: validText(w.disks.Pressure()), ShuffleService: w.shuffle != nil, DeliversSecrets: true,
+		LeasesDrivers: true,
 	}
 	if problem := w.accounts.IsolationProblem(); problem != nil {
 		h.IsolationProblem = problem.Error()

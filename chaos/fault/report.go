@@ -74,6 +74,9 @@ func (s *scenario) printTraffic(out io.Writer, r Report) {
 	for _, series := range s.probes {
 		fmt.Fprintf(out, "  %-11s %s\n", series.Name+"s", probeSummary(series.Stop()))
 	}
+	if s.minutely != nil {
+		fmt.Fprintf(out, "  schedule    %s\n", s.minutely.summary)
+	}
 	if s.connect != nil {
 		fmt.Fprintf(out, "  Connect     %d queries succeeded, %d failed\n", len(s.connect.Find(spark.Round)),
 			len(s.connect.Find(badRound)))

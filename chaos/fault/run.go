@@ -115,6 +115,7 @@ type scenario struct {
 	connect     *proc.Process // the Spark Connect client
 	pool        *proc.Process // runs the pool's instances
 	probes      []*probe.Series
+	minutely *minutely // nil if the tested programs have no schedules
 
 	observer *observer
 	history  history
@@ -167,6 +168,9 @@ func (s *scenario) injectAll(ctx context.Context) error {
 		if err := s.record("upgrade", func() (string, error) { return s.upgrade(ctx) }); err != nil {
 			return err
 		}
+	}
+	if err := s.startSchedule(ctx); err != nil {
+		return fmt.Errorf("create a schedule: %w", err)
 	}
 	until := time.Now().Add(s.For)
 	for ctx.Err() == nil && (time.Now().Before(until) || s.EachKind && len(s.faults.first) > 0) {

@@ -37,6 +37,9 @@ func (s *scenario) settle(ctx context.Context) error {
 	s.say("complete, and the leader agrees with the workers; stopping the traffic")
 	s.drivers.Stop()
 	s.submissions.Stop()
+	if err := s.finishSchedule(ctx); err != nil {
+		return fmt.Errorf("the schedule: %w", err)
+	}
 	rounds, err := s.jobs.Finish(ctx)
 	s.rounds = rounds
 	if err != nil {
@@ -157,6 +160,9 @@ func (s *scenario) close() error {
 	errs = append(errs, s.cluster.Stop(ctx))
 	if s.submissions != nil {
 		errs = append(errs, s.submissions.Close())
+	}
+	if s.minutely != nil {
+		errs = append(errs, s.minutely.close())
 	}
 	return errors.Join(errs...)
 }

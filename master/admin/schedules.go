@@ -12,6 +12,7 @@ import (
 	"github.com/firesteel/firesteel/internal/driverspec"
 	"github.com/firesteel/firesteel/internal/schedulefile"
 	"github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/master/submission"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/security/access"
 	"google.golang.org/grpc/codes"
@@ -169,6 +170,7 @@ func (a Schedules) admit(ctx context.Context, s *fsm.State, d *clusterpb.Schedul
 	if err != nil {
 		return in, err
 	}
+	submission.HideCredentials(spec.Properties, spec.Environment)
 	for _, name := range spec.Notify {
 		if _, known := s.Webhook(name); !known {
 			return in, fmt.Errorf("webhook %.70q not found: see clusterctl webhook list; an administrator can add one "+

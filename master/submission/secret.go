@@ -44,6 +44,15 @@ func hideSecret(c *messages.Command) {
 	})
 }
 
+// HideCredentials applies hideSecret to the properties and variables of a request that is stored.
+func HideCredentials(properties, environment map[string]string) {
+	hideSecret(&messages.Command{Environment: environment})
+	maps.DeleteFunc(properties, func(key, _ string) bool { return setByWorker(key) })
+	for key, value := range properties {
+		properties[key] = hideInProperty(key, value)
+	}
+}
+
 // setByWorker reports whether a property is one that only the driver's worker may set: a TLS password,
 // or the id of the driver's run. A driver that submits another one with its own settings sends that id.
 func setByWorker(key string) bool {

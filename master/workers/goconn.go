@@ -34,6 +34,8 @@ type goWorkerConn struct {
 	secrets         access.Secrets
 	anySpark        string // see substituteForAny
 
+	leasesDrivers bool // the worker supports fsm.Driver.Leased
+
 	// deliversSecrets is set if the worker supports secrets. The functions commit a launch as failed.
 	deliversSecrets bool
 	failExecutor    func(*fsm.Executor, error)
@@ -157,6 +159,9 @@ func (c *goWorkerConn) LaunchDriver(d *fsm.Driver) {
 		l.OwnerSecretGeneration = int32(d.SecretGeneration)
 	}
 	values, err := c.secretVariables(d.Owner, d.Admission)
+	if d.Leased() && !c.leasesDrivers {
+		err = fmt.Errorf("schedules are %w", errWorkerTooOld)
+	}
 	if err != nil {
 		c.failDriver(d, err)
 		return

@@ -2,6 +2,7 @@ package workers
 
 import (
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
@@ -12,7 +13,7 @@ import (
 // A process whose secrets are unavailable is not launched. The scheduler keeps such work off stock
 // Spark Workers, but only its hello reveals that a Firesteel worker is too old.
 
-var errWorkerTooOld = errors.New("secrets are not supported by this worker's version: upgrade the worker")
+var errWorkerTooOld = errors.New("not supported by this worker's version: upgrade the worker")
 
 // secretVariables returns the values of the secrets that a process gets, by variable.
 func (c *goWorkerConn) secretVariables(owner string, a fsm.Admission) (map[string][]byte, error) {
@@ -20,7 +21,7 @@ func (c *goWorkerConn) secretVariables(owner string, a fsm.Admission) (map[strin
 	case len(a.Secrets) == 0:
 		return nil, nil
 	case !c.deliversSecrets:
-		return nil, errWorkerTooOld
+		return nil, fmt.Errorf("secrets are %w", errWorkerTooOld)
 	}
 	return secrets.Values(c.state(), c.secrets.Credentials, owner, a)
 }

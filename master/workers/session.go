@@ -97,6 +97,7 @@ func (m *Manager) serve(stream sessionStream, hello *clusterpb.Hello) error {
 	conn.nameAfterDriver, conn.anySpark = m.deps.Settings.UseDriverIDAsAppName, substituteForAny(hello)
 	conn.generation = hello.GetAgent().GetGeneration()
 	conn.deliversSecrets, conn.failExecutor, conn.failDriver = hello.GetDeliversSecrets(), m.failExecutor, m.failDriver
+	conn.leasesDrivers = hello.GetLeasesDrivers()
 	interval := heartbeatInterval(hello, m.deps.State().WorkerCount())
 	conn.heartbeatInterval = interval
 	masters, mastersChanged := m.masters.get()
