@@ -34,7 +34,7 @@ func (c *SubmitDriver) apply(t *txn) (any, *Refusal) {
 		return nil, refuse(CodeInvalid, "an idempotency key of %d bytes, of which at most %d are taken", len(c.Key),
 			MaxDriverKey)
 	}
-	if in.Cores < 0 || in.Cores == 0 && in.Job == nil || in.MemoryMB <= 0 {
+	if in.Cores < 0 || in.Cores == 0 && in.Job == nil && in.Client == nil || in.MemoryMB <= 0 {
 		return nil, refuse(CodeInvalid, "a driver with %d cores and %d MiB: both must be positive", in.Cores,
 			in.MemoryMB)
 	}
@@ -44,6 +44,9 @@ func (c *SubmitDriver) apply(t *txn) (any, *Refusal) {
 	if err := cmp.Or(checkText("a driver", in.MainClass, in.Build, in.Owner),
 		checkProfiles([]Profile{{Resources: in.Needs}}), c.ID.check()); err != nil {
 		return nil, refuse(CodeInvalid, "%v", err)
+	}
+	if in.Client != nil && !in.Client.ServiceKey().valid() {
+		return nil, &Refusal{CodeInvalid, RefusalInvalidService}
 	}
 	generation, revoked := t.secretOfDriver(in.Owner)
 	if revoked != nil {
@@ -70,7 +73,7 @@ func (c *SubmitDriver) apply(t *txn) (any, *Refusal) {
 		Description: in.Description, Build: intern(in.Build), Submitted: in.Submitted, State: DriverSubmitted,
 		Program: clip(in.Program), AppName: clip(in.AppName), User: clip(in.User), SubmittedBy: t.origin,
 		Owner: in.Owner, SecretGeneration: generation, Job: in.Job, Admission: in.Admission, Service: service,
-		Uploads: in.Uploads,
+		Uploads: in.Uploads, Client: in.Client,
 	}
 	d.NonHeap, d.MemoryMB = in.NonHeap.admitted(in.MemoryMB)
 	d.Admission = t.queued(d.QueueUser(), d.Admission)

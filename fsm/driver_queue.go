@@ -11,7 +11,9 @@ func (d *Driver) Shape() Shape {
 	if d.Workload() == WorkloadJob {
 		s.MemoryMB += d.Job.TaskMemoryMB
 	}
-	if d.Workload() == WorkloadServer || d.Uploads != nil {
+	if d.Client != nil {
+		s.Labels = append([]string{connectClientLabel}, s.Labels...)
+	} else if d.Workload() == WorkloadServer || d.Uploads != nil {
 		s.Labels = append([]string{firesteelWorkerLabel}, s.Labels...) // it sorts before all valid labels
 	}
 	return s

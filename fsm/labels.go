@@ -44,7 +44,8 @@ func (s *Shape) RequestedLabels() []string {
 // HasLabels reports whether the worker has all the labels.
 func (w *Worker) HasLabels(labels []string) bool {
 	for _, l := range labels {
-		if _, ok := slices.BinarySearch(w.Labels, l); !ok && (l != firesteelWorkerLabel || w.Kind != WorkerGo) {
+		internal := l == firesteelWorkerLabel || l == connectClientLabel
+		if _, ok := slices.BinarySearch(w.Labels, l); !ok && (!internal || w.Kind != WorkerGo) {
 			return false
 		}
 	}

@@ -56,11 +56,14 @@ type Holdings struct {
 	Drivers Amount // the part of Used that cluster-mode drivers hold, except for idle servers
 	// Apps counts those drivers, and applications with executors that no cluster-mode driver has started.
 	Apps int
+	// Clients is what Connect clients hold. It is not part of Used, and limits only other clients.
+	Clients Amount
 }
 
 // Plus returns h + n*o.
 func (h Holdings) Plus(n int, o Holdings) Holdings {
-	return Holdings{h.Used.Plus(n, o.Used), h.Drivers.Plus(n, o.Drivers), h.Apps + n*o.Apps}
+	return Holdings{h.Used.Plus(n, o.Used), h.Drivers.Plus(n, o.Drivers), h.Apps + n*o.Apps,
+		h.Clients.Plus(n, o.Clients)}
 }
 
 // Holdings returns what the application adds to the holdings of its queue.
@@ -89,6 +92,9 @@ func (a *App) Growth(p *Profile, cores int) Holdings {
 // its loan, which is never reclaimed.
 func (d *Driver) Holdings() Holdings {
 	used := AmountOf(d.CoresHeld(), d.MemoryMB+d.LoanMB, d.Needs)
+	if d.Client != nil {
+		return Holdings{Clients: used}
+	}
 	if d.Idle() {
 		return Holdings{Used: used}
 	}
@@ -122,6 +128,8 @@ const (
 func (q *QueueSpec) Exceeded(st *Standing, more Holdings) Limit {
 	queueMax, userMax := q.Max.Of(st.Capacity), q.MaxPerUser.Of(st.Capacity)
 	switch {
+	case more.Clients != Amount{}:
+		return q.exceededByClients(st, more.Clients)
 	case more.Apps > 0 && q.MaxAppsPerUser > 0 && st.User.Apps+more.Apps > q.MaxAppsPerUser:
 		return LimitUserApps
 	case !st.User.Used.fits(more.Used, userMax):

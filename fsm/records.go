@@ -326,6 +326,8 @@ type Driver struct {
 	Admission Admission `cbor:"36,keyasint,omitempty"`
 	// Service is nil unless the masters run the driver as an on-demand server.
 	Service *Service `cbor:"100,keyasint,omitempty"`
+	// Client is nil unless the driver is a client of a Spark Connect server.
+	Client *ConnectClient `cbor:"220,keyasint,omitempty"`
 	// NonHeap is part of MemoryMB if it is counted.
 	NonHeap NonHeap `cbor:"190,keyasint,omitempty"`
 	// LoanMB repeats its entry in Worker.Loans, for Holdings.

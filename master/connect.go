@@ -22,7 +22,8 @@ func (m *Master) serveConnect(ln net.Listener) component {
 		return component{}
 	}
 	gateway := connect.New(m.ctx, connect.Deps{Log: m.log, Guard: m.guard, Servers: m.services, State: m.fsm.State,
-		Prepare: m.services.NewStorage().Open, ReadBarrier: m.quorum.ReadBarrier})
+		Prepare: m.services.NewStorage().Open, ReadBarrier: m.quorum.ReadBarrier, Runs: m.services,
+		Secrets: m.secrets()})
 	server := gateway.Server()
 	m.serveOn(ln, m.connectCertificates().TLS(), server)
 	m.log.Info("serving Spark Connect", "remote", m.ConnectURL())

@@ -118,7 +118,8 @@ func (m *Master) newLeader(ctx context.Context, term uint64) *leader {
 		Reschedule: func() { d.scheduling.trigger() },
 		Peers:      m.peers, Prober: m.prober, Usage: d.usage, Measured: d.measured,
 		AgentReplaced: m.metrics.AgentReplaced,
-		Master:        workers.Master{ID: m.cfg.ID, URL: m.URL(), WebUIURL: m.browserURL(), Ref: m.ref()},
+		Master: workers.Master{ID: m.cfg.ID, URL: m.URL(), WebUIURL: m.browserURL(), Ref: m.ref(),
+			ConnectPort: m.connectPort},
 	})
 	d.apps = apps.New(ctx, apps.Deps{
 		Log: d.log, State: state, Propose: m.quorum.ProposeLocal, Retained: m.cfg.Spark.RetainedApplications,

@@ -148,9 +148,25 @@ func (e *explainer) describe(r *request, cause Cause) (reason, advice string) {
 	return e.describeLimit(r, cause), ""
 }
 
+// describeClientLimit is describeLimit for a Connect client.
+func describeClientLimit(u *userAccount, cause Cause) string {
+	q, key := u.queue, "max"
+	if cause == DriverShare {
+		return fmt.Sprintf("Spark Connect clients have reached the driver share of queue %s (driverShare %g%%): they "+
+			"hold %d MiB there, of which user %s holds %d MiB", q.Name, q.DriverShare, q.held.Clients.MemoryMB, u.name,
+			u.held.Clients.MemoryMB)
+	} else if cause == UserMax {
+		key = "maxPerUser"
+	}
+	return fmt.Sprintf("it requests more than the %s of queue %s", key, q.Name)
+}
+
 // describeLimit returns the reason for a limit of a queue. Its advice takes trials, see advise.
 func (e *explainer) describeLimit(r *request, cause Cause) string {
 	u, q, need := r.user, r.user.queue, r.growth(r.Cores).Used
+	if r.driver != nil && r.driver.Client != nil {
+		return describeClientLimit(u, cause)
+	}
 	switch cause {
 	case UserMaxApps:
 		return fmt.Sprintf("user %s has reached the limit of %s in queue %s (maxAppsPerUser)", u.name,

@@ -35,7 +35,7 @@ func (w commands) Hello() *clusterpb.Hello {
 		Labels: w.cfg.Spark.Labels, HighestUserNumber: w.userNumbers.get(),
 		Decommissioned: drained, DecommissionRequested: requested,
 		SeenTerm: w.terms.Highest(), ClusterId: cluster, DriverLeaseMs: w.leasePromise().Milliseconds(),
-		DiskPressure: validText(w.disks.Pressure()), ShuffleService: w.shuffle != nil,
+		DiskPressure: validText(w.disks.Pressure()), ShuffleService: w.shuffle != nil, RunsConnectClients: true,
 	}
 	if problem := w.accounts.IsolationProblem(); problem != nil {
 		h.IsolationProblem = problem.Error()
@@ -210,7 +210,7 @@ func (w *Worker) driverSpec(l *clusterpb.LaunchDriver) (launch.DriverSpec, error
 		Program: l.GetProgram(), AppName: l.GetAppName(), User: l.GetUser(), Owner: l.GetOwner(),
 		Resource: d.JarURL, Cores: d.Cores, MemoryMiB: d.MemoryMB, Supervise: d.Supervise, Command: d.Command,
 		Resources: convert.FromProtoResources(l.GetResources()), SparkHome: home.Dir, ModuleOptions: home.ModuleOptions,
-		UIToken: w.driverUIToken(l), Service: w.serviceSpec(l), NonHeap: nonHeap,
+		UIToken: w.driverUIToken(l), Service: w.serviceSpec(l), Client: w.clientSpec(l), NonHeap: nonHeap,
 	}, nil
 }
 

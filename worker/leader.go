@@ -76,6 +76,7 @@ func (w *Worker) runSession(addr string) (opened bool, err error) {
 		opened = true
 		w.mu.Lock()
 		w.welcome, w.ended, w.cluster = welcome, ended, welcome.GetClusterId()
+		w.leaderAddr = addr
 		w.drain.welcomed()
 		w.mu.Unlock()
 		if err := w.masters.Restored(welcome.GetClusterId(), welcome.GetRestoredFrom()); err != nil {

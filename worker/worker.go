@@ -140,7 +140,9 @@ type Worker struct {
 	mu      sync.Mutex
 	welcome *clusterpb.Welcome // of the open session; nil if there is none
 	cluster string             // id from the last welcome
-	ended   chan struct{}      // closed when the open session ends
+
+	leaderAddr string        // gRPC address of the last session
+	ended      chan struct{} // closed when the open session ends
 
 	ctx    context.Context
 	cancel context.CancelCauseFunc

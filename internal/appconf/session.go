@@ -121,3 +121,14 @@ func Spelling(key string) (name string, ok bool) {
 	}
 	return "", false
 }
+
+// ofConnectClient configure the process of a driver that is a Connect client, or who may read its logs.
+var ofConnectClient names = strings.Fields(`
+	spark.master spark.submit.deployMode spark.driver.cores spark.driver.memory spark.driver.memoryOverhead
+	spark.driver.memoryOverheadFactor spark.driver.resource. spark.driver.supervise spark.driver.extraLibraryPath
+	spark.pyspark.driver.python spark.ui.view.acls spark.ui.view.acls. spark.executorEnv.FIRESTEEL_VIEW_USERS
+	spark.executorEnv.FIRESTEEL_VIEW_GROUPS spark.firesteel.connect.client spark.firesteel.driverEnv.
+	spark.firesteel.droppedEnv spark.firesteel.submission. spark.firesteel.token`)
+
+// IsOfConnectClient reports whether a property of a Connect client's submission is not meant for its server.
+func IsOfConnectClient(key string) bool { return ofConnectClient.has(key) }

@@ -22,7 +22,7 @@ func (s *Server) withSiteDefaults(r *driverspec.Request) (*driverspec.Request, e
 				Message: fmt.Sprintf("invalid %s %.40q: use true or false", config.KeySparkDefaults, own)}
 		}
 	}
-	if !apply {
+	if _, client := r.Properties[driverspec.ConnectClientKey]; !apply || client { // a client's server has them
 		return r, nil
 	}
 	merged := *r

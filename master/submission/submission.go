@@ -34,6 +34,8 @@ type Deps struct {
 	Settings   config.Master
 	Scheduling scheduler.Settings
 	Hold       time.Duration // how long a request is held at most, instead of submissionHold and readyHold; for tests
+	// ServesConnect is set if this master has a Spark Connect gateway, and RequiresTokens if that authenticates.
+	ServesConnect, RequiresTokens bool
 
 	State       func() *fsm.State
 	ReadBarrier func(ctx context.Context) error // returns when State has all that was committed before the call
@@ -188,13 +190,20 @@ func (s *Server) driverCommand(q submittedDriver) (*fsm.SubmitDriver, error) {
 				q.driver.MemoryMB)}
 	}
 	driver := *q.driver
+	q.driver = &driver
+	client, err := s.connectClient(&q)
+	if err != nil {
+		return nil, err
+	}
 	command := driverspec.CommandOf(&driver.Command)
 	// spark-submit sends its whole environment. If a driver submits this one, that has the tag by
 	// which the processes of the submitting driver are found and ended.
 	driver.Command.Environment = maps.Clone(driver.Command.Environment)
 	delete(driver.Command.Environment, processtag.Variable)
 	hideSecret(&driver.Command)
-	s.useSharedEventLog(command)
+	if client == nil {
+		s.useSharedEventLog(command)
+	}
 	description, err := messages.EncodeDriverDescription(&driver, messages.Env{Classes: q.table})
 	if err != nil {
 		return nil, fmt.Errorf("keep the description of driver %q: %w", command.ApplicationClass(), err)
@@ -209,6 +218,9 @@ func (s *Server) driverCommand(q submittedDriver) (*fsm.SubmitDriver, error) {
 		Program: programOf(q.driver), AppName: appName, User: user, Owner: q.owner,
 		NonHeap: fsm.NonHeap{OverheadMB: command.OverheadMB(), Counted: s.deps.Settings.CountNonHeapMemory},
 	}}
+	if client != nil {
+		cmd.Driver.Client, cmd.Driver.Cores = client, driver.Cores
+	}
 	cmd.ID, err = s.deps.NextDriverID()
 	return cmd, err
 }

@@ -32,7 +32,8 @@ type goWorkerConn struct {
 	nameAfterDriver bool // see nameAfterDriver
 	state           func() *fsm.State
 	secrets         access.Secrets
-	anySpark        string // see substituteForAny
+	anySpark        string            // see substituteForAny
+	rejectClient    func(*fsm.Driver) // see clientRejection
 
 	generation uint32 // of the agent; 0 for a worker without a supervisor
 	reload     reloadRequest
@@ -120,6 +121,10 @@ func (c *goWorkerConn) KillExecutor(k fsm.ExecutorKey) {
 
 // LaunchDriver implements dispatch.Conn.
 func (c *goWorkerConn) LaunchDriver(d *fsm.Driver) {
+	if d.Client != nil && c.rejectClient != nil {
+		c.rejectClient(d)
+		return
+	}
 	native := d.Workload() == fsm.WorkloadJob
 	if c.nameAfterDriver && !native {
 		d = namedAfterDriver(d)
@@ -135,6 +140,9 @@ func (c *goWorkerConn) LaunchDriver(d *fsm.Driver) {
 	if d.Workload() == fsm.WorkloadServer {
 		l.AppName = view.ServerName(d.Service.Key)
 		l.Service, l.ServiceSecret = string(d.Service.Key.Kind), c.secrets.OfService(c.state(), d)
+	}
+	if d.Client != nil {
+		l.ConnectToken = c.secrets.OfConnectClient(c.state(), d)
 	}
 	if d.Build == releases.AnySpark && c.anySpark != "" {
 		l.Build = c.anySpark

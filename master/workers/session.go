@@ -95,6 +95,7 @@ func (m *Manager) serve(stream sessionStream, hello *clusterpb.Hello) error {
 	conn := newGoWorkerConn(m.ctx, m.deps.Term, log, stream)
 	conn.machine, conn.state, conn.secrets = machine, m.deps.State, m.deps.Secrets
 	conn.nameAfterDriver, conn.anySpark = m.deps.Settings.UseDriverIDAsAppName, substituteForAny(hello)
+	conn.rejectClient = m.clientRejection(hello)
 	conn.generation = hello.GetAgent().GetGeneration()
 	interval := heartbeatInterval(hello, m.deps.State().WorkerCount())
 	conn.heartbeatInterval = interval
@@ -102,7 +103,7 @@ func (m *Manager) serve(stream sessionStream, hello *clusterpb.Hello) error {
 	conn.send(&clusterpb.MasterMessage{Message: &clusterpb.MasterMessage_Welcome{Welcome: &clusterpb.Welcome{
 		LeaderId: m.deps.Master.ID, MasterUrl: m.deps.Master.URL, MasterWebUiUrl: m.deps.Master.WebUIURL,
 		HeartbeatMs: uint32(interval.Milliseconds()), ClusterId: m.deps.State().ClusterID(), Masters: masters,
-		RestoredFrom: m.deps.State().RestoredFrom(),
+		RestoredFrom: m.deps.State().RestoredFrom(), ConnectPort: int32(m.deps.Master.ConnectPort),
 	}}})
 	defer func() {
 		conn.Close()

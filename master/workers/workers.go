@@ -68,6 +68,7 @@ type Deps struct {
 type Master struct {
 	ID, URL, WebUIURL string
 	Ref               messages.Ref
+	ConnectPort       int // of its Spark Connect gateway; 0 for none
 }
 
 // New returns the Manager of the term that ctx stands for.

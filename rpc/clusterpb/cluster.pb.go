@@ -3354,8 +3354,10 @@ type Hello struct {
 	ShuffleService bool `protobuf:"varint,180,opt,name=shuffle_service,json=shuffleService,proto3" json:"shuffle_service,omitempty"`
 	// The highest number of a managed user whose work it has ever launched. A restored state may not have that user.
 	HighestUserNumber uint32 `protobuf:"varint,210,opt,name=highest_user_number,json=highestUserNumber,proto3" json:"highest_user_number,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// It understands LaunchDriver.connect_token.
+	RunsConnectClients bool `protobuf:"varint,310,opt,name=runs_connect_clients,json=runsConnectClients,proto3" json:"runs_connect_clients,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *Hello) Reset() {
@@ -3575,6 +3577,13 @@ func (x *Hello) GetHighestUserNumber() uint32 {
 		return x.HighestUserNumber
 	}
 	return 0
+}
+
+func (x *Hello) GetRunsConnectClients() bool {
+	if x != nil {
+		return x.RunsConnectClients
+	}
+	return false
 }
 
 // NoShuffleFiles follows the exit of an application's last executor on a worker with a shuffle service, if that has no
@@ -4544,7 +4553,9 @@ type Welcome struct {
 	ClusterId      string      `protobuf:"bytes,5,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
 	Masters        *MasterList `protobuf:"bytes,6,opt,name=masters,proto3" json:"masters,omitempty"`
 	// The cluster whose backup this cluster has restored; empty if none. The worker does not return to it.
-	RestoredFrom  string `protobuf:"bytes,7,opt,name=restored_from,json=restoredFrom,proto3" json:"restored_from,omitempty"`
+	RestoredFrom string `protobuf:"bytes,7,opt,name=restored_from,json=restoredFrom,proto3" json:"restored_from,omitempty"`
+	// The port of the leader's Spark Connect gateway; 0 if it has none.
+	ConnectPort   int32 `protobuf:"varint,310,opt,name=connect_port,json=connectPort,proto3" json:"connect_port,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4626,6 +4637,13 @@ func (x *Welcome) GetRestoredFrom() string {
 		return x.RestoredFrom
 	}
 	return ""
+}
+
+func (x *Welcome) GetConnectPort() int32 {
+	if x != nil {
+		return x.ConnectPort
+	}
+	return 0
 }
 
 type LaunchExecutor struct {
@@ -5143,7 +5161,9 @@ type LaunchDriver struct {
 	Service       string `protobuf:"bytes,100,opt,name=service,proto3" json:"service,omitempty"`
 	ServiceSecret []byte `protobuf:"bytes,101,opt,name=service_secret,json=serviceSecret,proto3" json:"service_secret,omitempty"`
 	// As in LaunchExecutor.
-	NonHeap       *NonHeapMemory `protobuf:"bytes,190,opt,name=non_heap,json=nonHeap,proto3" json:"non_heap,omitempty"`
+	NonHeap *NonHeapMemory `protobuf:"bytes,190,opt,name=non_heap,json=nonHeap,proto3" json:"non_heap,omitempty"`
+	// Of a Spark Connect client: the bearer token with which this run reaches its server through a gateway.
+	ConnectToken  string `protobuf:"bytes,310,opt,name=connect_token,json=connectToken,proto3" json:"connect_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5316,6 +5336,13 @@ func (x *LaunchDriver) GetNonHeap() *NonHeapMemory {
 		return x.NonHeap
 	}
 	return nil
+}
+
+func (x *LaunchDriver) GetConnectToken() string {
+	if x != nil {
+		return x.ConnectToken
+	}
+	return ""
 }
 
 type KillDriver struct {
@@ -6639,7 +6666,7 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\rdisk_pressure\x18\xa0\x01 \x01(\v2\".firesteel.cluster.v1.DiskPressureH\x00R\fdiskPressure\x12Q\n" +
 	"\x10no_shuffle_files\x18\xb4\x01 \x01(\v2$.firesteel.cluster.v1.NoShuffleFilesH\x00R\x0enoShuffleFiles\x12?\n" +
 	"\astorage\x18\xc8\x01 \x01(\v2\".firesteel.cluster.v1.StorageReplyH\x00R\astorageB\t\n" +
-	"\amessage\"\xfe\b\n" +
+	"\amessage\"\xb1\t\n" +
 	"\x05Hello\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x12\n" +
@@ -6670,7 +6697,8 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\x0ereload_problem\x18o \x01(\tR\rreloadProblem\x12$\n" +
 	"\rdisk_pressure\x18\xa0\x01 \x01(\tR\fdiskPressure\x12(\n" +
 	"\x0fshuffle_service\x18\xb4\x01 \x01(\bR\x0eshuffleService\x12/\n" +
-	"\x13highest_user_number\x18\xd2\x01 \x01(\rR\x11highestUserNumber\x1a]\n" +
+	"\x13highest_user_number\x18\xd2\x01 \x01(\rR\x11highestUserNumber\x121\n" +
+	"\x14runs_connect_clients\x18\xb6\x02 \x01(\bR\x12runsConnectClients\x1a]\n" +
 	"\x0eResourcesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x125\n" +
 	"\x05value\x18\x02 \x01(\v2\x1f.firesteel.cluster.v1.AddressesR\x05value:\x028\x01J\x04\b\f\x10\r\"'\n" +
@@ -6741,7 +6769,7 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05spark\x18\x02 \x01(\tR\x05spark\x12\x10\n" +
 	"\x03rpc\x18\x03 \x01(\tR\x03rpc\x12\x16\n" +
-	"\x06gossip\x18\x04 \x01(\tR\x06gossip\"\x93\x02\n" +
+	"\x06gossip\x18\x04 \x01(\tR\x06gossip\"\xb7\x02\n" +
 	"\aWelcome\x12\x1b\n" +
 	"\tleader_id\x18\x01 \x01(\tR\bleaderId\x12\x1d\n" +
 	"\n" +
@@ -6751,7 +6779,8 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\n" +
 	"cluster_id\x18\x05 \x01(\tR\tclusterId\x12:\n" +
 	"\amasters\x18\x06 \x01(\v2 .firesteel.cluster.v1.MasterListR\amasters\x12#\n" +
-	"\rrestored_from\x18\a \x01(\tR\frestoredFrom\"\xe3\x05\n" +
+	"\rrestored_from\x18\a \x01(\tR\frestoredFrom\x12\"\n" +
+	"\fconnect_port\x18\xb6\x02 \x01(\x05R\vconnectPort\"\xe3\x05\n" +
 	"\x0eLaunchExecutor\x12\x15\n" +
 	"\x06app_id\x18\x01 \x01(\tR\x05appId\x12\x1f\n" +
 	"\vexecutor_id\x18\x02 \x01(\x05R\n" +
@@ -6794,7 +6823,7 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"executorId\x129\n" +
 	"\x05state\x18\x03 \x01(\x0e2#.firesteel.cluster.v1.ExecutorStateR\x05state\"\x14\n" +
 	"\x12DecommissionWorker\"\x14\n" +
-	"\x12RecommissionWorker\"\xaf\x06\n" +
+	"\x12RecommissionWorker\"\xd5\x06\n" +
 	"\fLaunchDriver\x12\x1b\n" +
 	"\tdriver_id\x18\x01 \x01(\tR\bdriverId\x12\x15\n" +
 	"\x06run_id\x18\x02 \x01(\tR\x05runId\x12\x18\n" +
@@ -6816,7 +6845,8 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\rseveral_hosts\x18\x97\x01 \x01(\bR\fseveralHosts\x12\x18\n" +
 	"\aservice\x18d \x01(\tR\aservice\x12%\n" +
 	"\x0eservice_secret\x18e \x01(\fR\rserviceSecret\x12?\n" +
-	"\bnon_heap\x18\xbe\x01 \x01(\v2#.firesteel.cluster.v1.NonHeapMemoryR\anonHeap\x1a]\n" +
+	"\bnon_heap\x18\xbe\x01 \x01(\v2#.firesteel.cluster.v1.NonHeapMemoryR\anonHeap\x12$\n" +
+	"\rconnect_token\x18\xb6\x02 \x01(\tR\fconnectToken\x1a]\n" +
 	"\x0eResourcesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x125\n" +
 	"\x05value\x18\x02 \x01(\v2\x1f.firesteel.cluster.v1.AddressesR\x05value:\x028\x01\"#\n" +

@@ -13,6 +13,8 @@ import (
 type ConnectCall struct {
 	Method, From string // for the log
 	Token        string
+	// Identify returns the caller with Token, if that is the token of a driver's run; otherwise it is nil.
+	Identify func() (*Caller, error)
 	// Private is set if the connection is encrypted or does not leave this host.
 	Private bool
 	// Continues is set if the call only continues earlier work. It is checked against this master's
@@ -58,6 +60,8 @@ func (g *Guard) connectCaller(ctx context.Context, call ConnectCall) (*Caller, e
 		err = errors.New("the token was sent without TLS")
 	case isSession(call.Token):
 		err = errSessionElsewhere
+	case call.Identify != nil:
+		caller, err = call.Identify()
 	default:
 		caller, err = g.deps.Identify(ctx, call.Token)
 	}

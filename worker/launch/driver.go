@@ -6,6 +6,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/convert"
+	"github.com/firesteel/firesteel/internal/driverspec"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/task/command/detached"
@@ -44,6 +45,8 @@ type DriverSpec struct {
 	UIToken string
 	// Service is nil unless the driver is an on-demand server.
 	Service *ServiceSpec
+	// Client is nil unless the driver is a client of a Spark Connect server.
+	Client *ClientSpec
 	// Job is set for the driver of a detached job, in place of a command and a Spark home. It is called
 	// at each start of the process, since the masters may have changed.
 	Job func() detached.Identity
@@ -67,6 +70,8 @@ func (s DriverSpec) validate() error {
 	case s.Job != nil:
 	case s.Command.MainClass == "":
 		return fmt.Errorf("driver %s has no main class to run", s.RunID)
+	case s.Client == nil && driverspec.CommandOf(&s.Command).Get(driverspec.ConnectClientKey) != "":
+		return fmt.Errorf("the master sent no token for the Spark Connect client %s", s.RunID)
 	case s.SparkHome == "":
 		return fmt.Errorf("driver %s has no Spark home chosen", s.RunID)
 	}

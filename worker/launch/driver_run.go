@@ -34,6 +34,7 @@ type driverRun struct {
 	logs    driverLogs
 	// scriptStopped is set once the driver's Python or R script has been sent SIGTERM.
 	scriptStopped bool
+	gatewayRelay  string // host:port that a Connect client dials
 
 	setProcess func(*child) // notes the driver's process; nil when it has ended
 	// setServicePort reports that an on-demand server is ready.
@@ -93,6 +94,8 @@ func (r *driverRun) newPreparation() *preparation {
 		kind = jobDriver
 	} else if s.Service != nil {
 		kind = server
+	} else if s.Client != nil {
+		kind = connectClient
 	}
 	return &preparation{ctx: r.ctx, cfg: &r.cfg.Config, log: r.log, kind: kind, driver: r, name: s.RunID,
 		owner: s.Owner, ownerSecret: s.OwnerSecret, sparkHome: s.SparkHome, memoryMiB: s.MemoryMiB,
@@ -100,8 +103,12 @@ func (r *driverRun) newPreparation() *preparation {
 }
 
 func (r *driverRun) prepareAndRun() (code int, err error) {
-	if r.adopted != nil {
+	stopRelay, err := r.relayToGateway()
+	defer stopRelay()
+	if r.adopted != nil { // its process is supervised even without a relay
 		return r.supervise(r.resume())
+	} else if err != nil {
+		return 0, err
 	}
 	prepare := r.cfg.Prepare
 	if prepare == nil {
@@ -152,7 +159,9 @@ func (r *driverRun) prepare(context.Context, DriverSpec) (runOnce func() (code i
 		return nil, err
 	}
 	var line CommandLine
-	if err = p.prepare(); err == nil && p.kind != jobDriver {
+	if err = p.prepare(); err == nil && p.kind == connectClient {
+		err = p.runAs.Do(func() error { line, err = p.clientCommandLine(); return err })
+	} else if err == nil && p.kind != jobDriver {
 		spec := r.spec
 		spec.Command, spec.MemoryMiB = messages.Command(p.command), p.heap.maxMiB(p.memoryMiB)
 		err = p.runAs.Do(func() error { line, err = DriverCommandLine(spec, p.userJar, p.commandConfig()); return err })

@@ -23,7 +23,9 @@ const (
 func (r *driverRun) terminate(p *child) error {
 	grace := r.cfg.killGrace(r.ctx)
 	deadline := time.Now().Add(grace)
-	if grace > 0 && driverspec.CommandOf(&r.spec.Command).RunsSparkSubmit() {
+	if r.spec.Client != nil { // the script is the process
+		r.scriptStopped = true
+	} else if grace > 0 && driverspec.CommandOf(&r.spec.Command).RunsSparkSubmit() {
 		scripts := signalScripts(p.PID())
 		r.scriptStopped = len(scripts) > 0
 		for slices.ContainsFunc(scripts, procstat.Alive) && time.Until(deadline) > grace/10 {

@@ -28,7 +28,7 @@ var (
 
 // outOfMemory returns which memory of an exited JVM ran out according to its logs, and what to raise; "" if none.
 func (p *preparation) outOfMemory(m *memoryLimit) string {
-	if p.kind&jvms == 0 {
+	if p.kind&jvms == 0 || p.kind == connectClient { // a client's log has the errors of its server
 		return ""
 	}
 	var log []byte

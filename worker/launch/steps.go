@@ -38,20 +38,21 @@ var steps = []step{
 	{kinds: taskExecutor, prepare: makeTaskScratch, cleanUp: removeTaskScratch},
 	{kinds: sparkDrivers, prepare: makeDriverScratch, asWorker: true, cleanUp: removeDriverScratch},
 	{kinds: jvms, prepare: writeResources},
-	{kinds: jvms, prepare: keepCollector},
+	{kinds: jvms &^ connectClient, prepare: keepCollector},
 	{kinds: sparkDrivers, prepare: fetchApplication},
 	{kinds: sparkDrivers, prepare: localizeUploads, cleanUp: removeUploads},
-	{kinds: sparkDrivers, prepare: addUIFilter},
+	{kinds: sparkDrivers &^ connectClient, prepare: addUIFilter},
 	{kinds: sparkDrivers, prepare: unpackArchives},
 	{kinds: jvms, prepare: installRequirements},
 	{kinds: executors | sparkDrivers, prepare: shareGroupFiles},
 	{kinds: sparkDrivers, prepare: sendPackages},
-	{kinds: sparkDrivers, prepare: logEvents},
+	{kinds: sparkDrivers &^ connectClient, prepare: logEvents},
 	{kinds: server, prepare: prepareServer},
+	{kinds: connectClient, prepare: prepareClient},
 	{kinds: jvms, prepare: setLocalHost, asWorker: true},
 	{kinds: sparkDrivers, prepare: keepArgumentText},
 	{kinds: server, prepare: addStorage},
-	{kinds: jvms, prepare: planHeap},
+	{kinds: jvms &^ connectClient, prepare: planHeap},
 	{kinds: executors | sparkDrivers | jobDriver, prepare: chooseTemporary, cleanUp: removeTemporary},
 	{kinds: executors | sparkDrivers | jobDriver, prepare: choosePrivateView},
 }
@@ -65,9 +66,10 @@ const (
 	sparkDriver
 	server
 	jobDriver
+	connectClient // it is prepared like a Spark driver, but Python takes the place of the JVM
 
 	executors    = sparkExecutor | taskExecutor
-	sparkDrivers = sparkDriver | server
+	sparkDrivers = sparkDriver | server | connectClient
 	jvms         = sparkExecutor | sparkDrivers
 )
 

@@ -8,8 +8,10 @@ import (
 	"net/netip"
 	"strings"
 
+	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/history"
 	"github.com/firesteel/firesteel/security/access"
+	"github.com/firesteel/firesteel/security/token"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 )
@@ -20,9 +22,10 @@ const via = "connect"
 // tokenAdvice tells a user how to authenticate.
 const tokenAdvice = `run eval "$(clusterctl env)", or add ;use_ssl=true;token=TOKEN to the sc:// URL`
 
-// admit returns the context of a call with its caller, or the error that rejects it. end is called if the
-// token is revoked or expires during the call.
-func (g *Gateway) admit(ctx context.Context, r *http.Request, name string, end func(error)) (context.Context, error) {
+// admit returns the context of a call with its caller, or the error that rejects it. run is nil unless the token
+// is that of a driver. end is called if the token is revoked or expires during the call.
+func (g *Gateway) admit(ctx context.Context, r *http.Request, name string, end func(error)) (
+	_ context.Context, run *fsm.Driver, err error) {
 	from := remoteAddr(r)
 	call := access.ConnectCall{From: from.IP.String(), Method: "unknown", Continues: methods[name].continues,
 		Token:   strings.TrimSpace(strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer ")),
@@ -30,16 +33,24 @@ func (g *Gateway) admit(ctx context.Context, r *http.Request, name string, end f
 	if _, ok := methods[name]; ok {
 		call.Method = name
 	}
+	if strings.HasPrefix(call.Token, token.RunPrefix) {
+		if run, err = g.runOf(ctx, call.Token); err != nil {
+			return nil, nil, err
+		}
+		call.Identify = func() (*access.Caller, error) {
+			return g.deps.Secrets.CallerOfConnectClient(g.deps.State(), call.Token)
+		}
+	}
 	var caller *access.Caller
-	err := g.withLeader(ctx, func(ctx context.Context) (err error) {
+	err = g.withLeader(ctx, func(ctx context.Context) (err error) {
 		caller, err = g.deps.Guard.Connect(ctx, call)
 		return err
 	})
 	if err != nil {
-		return nil, denied(err)
+		return nil, nil, denied(err)
 	}
 	origin := history.Origin{Via: via, Address: call.From, User: caller.User, Checked: !caller.Unrestricted}
-	return history.WithOrigin(access.WithCaller(ctx, caller), access.RequestOrigin(origin)), nil
+	return history.WithOrigin(access.WithCaller(ctx, caller), access.RequestOrigin(origin)), run, nil
 }
 
 // denied returns the error for a client that the guard has rejected.

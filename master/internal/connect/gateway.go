@@ -35,11 +35,19 @@ type Servers interface {
 	Properties(services.Server) map[string]string
 }
 
+// Runs is the part of services.Manager that the gateway uses for drivers that are Connect clients.
+type Runs interface {
+	AwaitRunEnd(context.Context, *fsm.Driver) error
+	ReleaseSession(ctx context.Context, server services.Server, user, id string) error
+}
+
 // Deps is what a Gateway needs of its master.
 type Deps struct {
 	Log     *slog.Logger
 	Guard   *access.Guard
 	Servers Servers
+	Runs    Runs
+	Secrets access.Secrets
 	State   func() *fsm.State
 	// ReadBarrier returns when State has all that was committed before the call.
 	ReadBarrier func(context.Context) error
@@ -70,6 +78,7 @@ type Gateway struct {
 	patience time.Duration
 	memory   *limits.Memory
 	sessions sessions
+	runs     runs
 
 	mu       sync.Mutex
 	backends map[string]*backend // by server ID
@@ -79,7 +88,7 @@ type Gateway struct {
 // New returns a gateway that works until ctx ends.
 func New(ctx context.Context, d Deps) *Gateway {
 	return &Gateway{deps: d, ctx: ctx, patience: defaultPatience, memory: limits.NewMemory(prefixMemory, d.Log),
-		backends: map[string]*backend{}}
+		backends: map[string]*backend{}, runs: runs{sessions: map[string]map[runSession]bool{}}}
 }
 
 // Wait returns when the gateway's goroutines have exited. Its context must have ended.
@@ -126,7 +135,7 @@ func (g *Gateway) serve(out *response, r *http.Request) error {
 	}
 	ctx, cancel := context.WithCancelCause(r.Context())
 	defer cancel(nil)
-	ctx, err := g.admit(ctx, r, name, cancel)
+	ctx, run, err := g.admit(ctx, r, name, cancel)
 	if err != nil {
 		return err
 	}
@@ -143,11 +152,18 @@ func (g *Gateway) serve(out *response, r *http.Request) error {
 	if req.url, err = takeParameters(r.Header); err != nil {
 		return err
 	}
+	sessionUser := req.user
+	if req, err = confine(req, run); err != nil {
+		return err
+	}
 	server, err := g.route(ctx, req)
 	switch {
 	case errors.Is(err, errNothingToRelease):
 		return out.reply(appendString(nil, 1, req.session)) // session_id
 	case err == nil:
+		if run != nil {
+			g.track(run, runSession{server: server, user: sessionUser, id: req.session})
+		}
 		if name == executePlan {
 			go g.failIfStarved(ctx, server, cancel)
 		}

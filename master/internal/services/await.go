@@ -40,7 +40,7 @@ func (m *Manager) Await(ctx context.Context, server Server) (Server, error) {
 				out.New = server.New
 				return out, nil
 			}
-			if b.lasted(grace(s)) {
+			if b.expired(s, d, 0) {
 				m.withdrawUnplaced(ctx, d, b.reason())
 				return server, &UnplacedError{Kind: server.Key.Kind, Reason: b.reason()}
 			}

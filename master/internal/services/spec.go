@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -48,15 +47,13 @@ func (s Spec) standard() bool {
 	return len(s.Properties)+len(s.Environment)+len(s.Args) == 0 && s.Idle == 0
 }
 
-var nameSyntax = regexp.MustCompile(`^[A-Za-z0-9._-]{1,64}$`)
-
 func printable(s string) bool {
 	return utf8.ValidString(s) && !strings.ContainsFunc(s, unicode.IsControl)
 }
 
 func (s Spec) check() error {
 	switch key := s.Key(); {
-	case !s.System && !nameSyntax.MatchString(key.Name):
+	case !s.System && !driverspec.ServerName.MatchString(key.Name):
 		return reject("invalid server name %.70q: use 1 to 64 letters, digits, '.', '_' or '-'", key.Name)
 	case len(key.User) > fsm.MaxServiceText || !printable(key.User):
 		return reject("invalid user name %.40q: must be at most %d bytes of printable text", key.User,

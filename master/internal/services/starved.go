@@ -40,7 +40,7 @@ func (m *Manager) Starved(ctx context.Context, server Server) error {
 		default:
 			b = blockage{}
 		}
-		if launched = n; b.lasted(grace(s)) {
+		if launched = n; b.expired(s, d, 0) {
 			return fmt.Errorf("cannot run the query: %s %s has no executor, and none can be placed: %s",
 				kinds[server.Key.Kind].title, server.ID, b.wait.Reason)
 		}

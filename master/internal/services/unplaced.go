@@ -34,7 +34,7 @@ func (m *Manager) WithdrawUnplaced(ctx context.Context) {
 			}
 			b := m.check(s, d, last[d.ID])
 			starting[d.ID], started[d.ID] = b, !b.blocked && ready(d)
-			if b.lasted(grace(s) + unplacedMargin) {
+			if b.expired(s, d, unplacedMargin) {
 				m.withdrawUnplaced(ctx, d, b.reason())
 				s = m.deps.State() // the others may get its capacity
 			}

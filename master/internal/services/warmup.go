@@ -94,21 +94,28 @@ type session struct {
 	response []byte // the last one
 }
 
-// inSession calls f with a new session, and releases that afterwards.
-func (m *Manager) inSession(ctx context.Context, server Server, f func(*session) error) error {
+// openSession returns the session whose requests begin with prefix. The caller closes its connection.
+func (m *Manager) openSession(ctx context.Context, server Server, prefix []byte) (*session, error) {
 	conn, err := grpc.NewClient("passthrough:///"+server.ID, grpc.WithTransportCredentials(insecure.NewCredentials()),
 		grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) { return m.Dial(ctx, server) }),
 		grpc.WithDefaultCallOptions(grpc.ForceCodec(rawCodec{}), grpc.WaitForReady(true)))
 	if err != nil {
+		return nil, err
+	}
+	ctx = metadata.NewOutgoingContext(ctx, metadata.Pairs("authorization", "Bearer "+server.Token))
+	return &session{ctx: ctx, conn: conn, prefix: prefix}, nil
+}
+
+// inSession calls f with a new session, and releases that afterwards.
+func (m *Manager) inSession(ctx context.Context, server Server, f func(*session) error) error {
+	c, err := m.openSession(ctx, server, slices.Concat(text(1, uuid.NewString()), field(2, text(1, "firesteel"))))
+	if err != nil {
 		return err
 	}
-	defer conn.Close()
-	ctx = metadata.NewOutgoingContext(ctx, metadata.Pairs("authorization", "Bearer "+server.Token))
-	prefix := slices.Concat(text(1, uuid.NewString()), field(2, text(1, "firesteel")))
-	c := &session{ctx: ctx, conn: conn, prefix: prefix}
+	defer c.conn.Close()
 	err = f(c)
 	var cancel context.CancelFunc
-	c.ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), releaseTimeout)
+	c.ctx, cancel = context.WithTimeout(context.WithoutCancel(c.ctx), releaseTimeout)
 	defer cancel()
 	if _, live := m.deps.State().Driver(server.ID); live {
 		_ = c.call("ReleaseSession") // otherwise it expires

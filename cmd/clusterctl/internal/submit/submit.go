@@ -68,6 +68,11 @@ func Request(c *cli.Context) (*clusterpb.SubmitDriverRequest, error) {
 		Environment: env, SparkVersion: c.String("spark-version"),
 		IdempotencyKey: cmp.Or(c.String("idempotency-key"), "clusterctl-"+rand.Text()),
 	}
+	if server, set := properties[driverspec.ConnectClientKey]; set {
+		if err := driverspec.CheckConnectClient(resource, server); err != nil {
+			return nil, usage.Errorf(c, "--connect: %v", err)
+		}
+	}
 	if err := driverspec.Complete(r); err != nil {
 		return nil, usage.Errorf(c, "--class: %v", err)
 	}
@@ -106,6 +111,11 @@ func properties(c *cli.Context) (map[string]string, error) {
 	}
 	if err := addRequirements(c, out); err != nil {
 		return nil, err
+	}
+	if c.IsSet("connect-server") {
+		out[driverspec.ConnectClientKey] = c.String("connect-server")
+	} else if c.Bool("connect") {
+		out[driverspec.ConnectClientKey] = cmp.Or(out[driverspec.ConnectClientKey], "default")
 	}
 	if c.Bool("supervise") {
 		out["spark.driver.supervise"] = "true"
@@ -199,6 +209,9 @@ func Flags() []cli.Flag {
 		&cli.StringFlag{Name: "requirements",
 			Usage: "install the Python packages of a local requirements `FILE` for the driver and its executors"},
 		&cli.StringSliceFlag{Name: "label", Usage: "run only on workers that have `LABEL` (repeatable)"},
+		&cli.BoolFlag{Name: "connect", Usage: "run a Python script as a client of your Spark Connect server, with " +
+			"its tables and without a JVM"},
+		&cli.StringFlag{Name: "connect-server", Usage: "like --connect, with the server `NAME` instead of default"},
 		&cli.BoolFlag{Name: "supervise", Usage: "restart the driver if it fails or its worker is lost"},
 		&cli.StringSliceFlag{Name: "conf", Aliases: []string{"c"}, KeepSpace: true,
 			Usage: "set a Spark property, as `KEY=VALUE` (repeatable)"},

@@ -12,7 +12,7 @@ import (
 
 // Warnings returns a message for each property that works on YARN, but not on a standalone cluster.
 func Warnings(properties map[string]string) (warnings []string) {
-	if properties["spark.executor.instances"] != "" &&
+	if properties["spark.executor.instances"] != "" && properties[driverspec.ConnectClientKey] == "" &&
 		!strings.EqualFold(properties["spark.dynamicAllocation.enabled"], "true") {
 		warnings = append(warnings, "--num-executors (spark.executor.instances) has no effect unless dynamic "+
 			"allocation is enabled; set --total-executor-cores and --executor-cores instead")

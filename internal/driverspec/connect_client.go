@@ -1,0 +1,42 @@
+package driverspec
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// ConnectClientKey makes a driver run its Python script as a client of its owner's Spark Connect server. The
+// value is the name of the server.
+const ConnectClientKey = "spark.firesteel.connect.client"
+
+// ServerName matches the names of Spark Connect servers.
+var ServerName = regexp.MustCompile(`^[A-Za-z0-9._-]{1,64}$`)
+
+// CheckConnectClient returns why a resource cannot run as a client of a server.
+func CheckConnectClient(resource, server string) error {
+	if !ServerName.MatchString(server) {
+		return fmt.Errorf("invalid server name %.70q: use 1 to 64 letters, digits, '.', '_' or '-'", server)
+	}
+	if !strings.HasSuffix(resource, ".py") {
+		return errors.New("only a Python script can run as a Spark Connect client; submit a jar or an R script " +
+			"as a classic application")
+	}
+	return nil
+}
+
+// ScriptArguments returns the arguments of the driver's script. ok is false unless the command runs its resource
+// with SparkSubmit, and has no options but properties.
+func (c *Command) ScriptArguments() (args []string, ok bool) {
+	if !c.RunsSparkSubmit() {
+		return nil, false
+	}
+	options, rest := c.submitOptions()
+	if len(rest) == 0 || rest[0] != userJar ||
+		slices.ContainsFunc(options, func(option []string) bool { return option[0] != "--conf" }) {
+		return nil, false
+	}
+	return rest[1:], true
+}

@@ -1,0 +1,86 @@
+package submission
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/driverspec"
+	"github.com/firesteel/firesteel/spark/releases"
+)
+
+const (
+	// clientMemoryMB is the default memory of a Connect client, which has no JVM.
+	clientMemoryMB = 512
+	// oldestClientSpark is the first version that has a Spark Connect server.
+	oldestClientSpark = "4.0"
+)
+
+// connectClient adapts a submission that runs as a client of a Spark Connect server, and returns its record. It
+// returns nil for any other driver. q.driver must be a copy.
+func (s *Server) connectClient(q *submittedDriver) (*fsm.ConnectClient, error) {
+	command := driverspec.CommandOf(&q.driver.Command)
+	properties := command.Properties()
+	server, set := properties[driverspec.ConnectClientKey]
+	if !set {
+		return nil, nil
+	}
+	client := &fsm.ConnectClient{User: cmp.Or(q.by.User, q.by.Claimed, "anonymous"), Server: server,
+		Verified: q.by.User != ""}
+	err := s.checkConnectClient(q, client)
+	if err == nil {
+		q.label, err = clientRelease(s.deps.State(), q, client)
+	}
+	if err != nil {
+		return nil, &fsm.Refusal{Code: fsm.CodeInvalid,
+			Message: fmt.Sprintf("cannot run a Spark Connect client (%s): %v", driverspec.ConnectClientKey, err)}
+	}
+	q.table = tableOfLabel(q.label)
+	if _, set := properties["spark.driver.memory"]; !set {
+		q.driver.MemoryMB = clientMemoryMB
+	}
+	if _, set := properties["spark.driver.cores"]; !set {
+		q.driver.Cores = 0
+	}
+	// Python functions need the same minor version of Python in the client and on the server.
+	const python, variable = "spark.pyspark.python", "PYSPARK_PYTHON"
+	settings := s.deps.Settings
+	if path := cmp.Or(settings.ConnectServers.Properties[python], settings.Site.Properties[python]); path != "" {
+		command.SetEnv(variable, cmp.Or(command.Environment[variable], path))
+	}
+	return client, nil
+}
+
+func (s *Server) checkConnectClient(q *submittedDriver, client *fsm.ConnectClient) error {
+	if err := driverspec.CheckConnectClient(q.driver.JarURL, client.Server); err != nil {
+		return err
+	}
+	switch _, plain := driverspec.CommandOf(&q.driver.Command).ScriptArguments(); {
+	case !plain:
+		return errors.New("the arguments have options of spark-submit; set them as properties")
+	case !s.deps.ServesConnect:
+		return errors.New("the Spark Connect gateway is not enabled; start all masters with --connect-port")
+	case s.deps.RequiresTokens && !client.Verified:
+		return errors.New("the submission does not identify the server's user; submit it with a token")
+	case !s.deps.State().RunsConnectClients():
+		return errors.New("an upgrade is in progress; upgrade every master, then run clusterctl masters finish-upgrade")
+	}
+	return nil
+}
+
+// clientRelease returns the label of the release whose PySpark a client uses: the requested one, else that of its
+// server, since the gateway rejects a newer client.
+func clientRelease(s *fsm.State, q *submittedDriver, client *fsm.ConnectClient) (string, error) {
+	if version := releases.AppOf(q.label); version.Wish != "" ||
+		q.driver.Command.Environment[releases.PreferredVersion] != "" && !version.Any {
+		if requested := versionOf(s, q.label); releases.CompareVersions(requested, oldestClientSpark) < 0 {
+			return "", fmt.Errorf("it requests Spark %s, but %s or later is required", requested, oldestClientSpark)
+		}
+		return q.label, nil
+	}
+	if server, ok := s.Service(client.ServiceKey()); ok {
+		return server.Build, nil
+	}
+	return ServiceRelease(s, "", oldestClientSpark)
+}

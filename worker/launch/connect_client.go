@@ -1,0 +1,138 @@
+package launch
+
+import (
+	"cmp"
+	"context"
+	_ "embed"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"net"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/appconf"
+	"github.com/firesteel/firesteel/internal/driverspec"
+	"github.com/firesteel/firesteel/internal/machine"
+	"github.com/firesteel/firesteel/internal/util/redact"
+	"github.com/firesteel/firesteel/spark/auth"
+)
+
+// ClientSpec describes a driver that runs its Python script as a client of a Spark Connect server.
+type ClientSpec struct {
+	Token string // with which this run reaches its server
+	// DialGateway connects to a Spark Connect gateway. The connection must be closed when ended is.
+	DialGateway func(context.Context) (conn net.Conn, ended <-chan struct{}, err error)
+}
+
+// Files in the directory of a Connect client.
+const (
+	clientLauncherFile = ".firesteel-client.py"
+	clientPlanFile     = ".firesteel-client.json"
+)
+
+//go:embed connect_client.py
+var clientLauncher []byte
+
+// clientPlan is the input of connect_client.py. It is a file, because every account can read a command line.
+type clientPlan struct {
+	Script    string            `json:"script"`
+	Args      []string          `json:"args"`
+	Settings  map[string]string `json:"settings"`
+	Artifacts []clientArtifact  `json:"artifacts"`
+}
+
+// clientArtifact is a local file that each session of a client uploads to its server.
+type clientArtifact struct {
+	Property string `json:"property"` // one of driverspec.FileLists
+	Path     string `json:"path"`
+	Alias    string `json:"alias,omitempty"`
+}
+
+// prepareClient writes the launcher of a Connect client and its plan.
+func prepareClient(p *preparation) (err error) {
+	submitted := driverspec.CommandOf(&p.driver.spec.Command)
+	args, ok := submitted.ScriptArguments()
+	if !ok {
+		return errors.New("the Spark Connect client has no Python script")
+	}
+	plan := clientPlan{Script: p.userJar, Args: args, Settings: sessionSettings(submitted.Properties())}
+	if plan.Artifacts, err = p.clientArtifacts(); err != nil {
+		return err
+	}
+	encoded, err := json.Marshal(plan)
+	p.notice += fmt.Sprintf("Running %s as a client of the Spark Connect server %s.\n\n", filepath.Base(p.userJar),
+		submitted.Get(driverspec.ConnectClientKey))
+	return cmp.Or(err, os.WriteFile(filepath.Join(p.dir, clientPlanFile), encoded, 0o600),
+		os.WriteFile(filepath.Join(p.dir, clientLauncherFile), clientLauncher, 0o600))
+}
+
+// sessionSettings returns the properties of a submission that the script's session builder gets. The gateway
+// applies them to the session or to a new server, or else warns of them.
+func sessionSettings(properties map[string]string) map[string]string {
+	maps.DeleteFunc(properties, func(key, _ string) bool {
+		return slices.Contains(driverspec.FileLists, key) || appconf.IsOfConnectClient(key)
+	})
+	return properties
+}
+
+// clientArtifacts returns the files of a submission, and downloads those that are not local.
+func (p *preparation) clientArtifacts() (all []clientArtifact, err error) {
+	for _, key := range driverspec.FileLists {
+		for _, item := range config.SplitList(p.command.Get(key)) {
+			resource, alias, _ := strings.Cut(item, "#")
+			a := clientArtifact{Property: key, Path: resource, Alias: alias}
+			if u, invalid := url.Parse(resource); invalid == nil && (u.Scheme == "file" || u.Scheme == "local") {
+				a.Path = u.Path
+			} else if invalid == nil && u.Scheme != "" {
+				dir := filepath.Join(p.dir, uploadsDir, strconv.Itoa(len(all))) // removeUploads removes it
+				if err = os.MkdirAll(dir, 0o700); err == nil {
+					a.Path, err = p.fetch(resource, dir)
+				}
+			}
+			if err == nil {
+				_, err = os.Stat(a.Path)
+			}
+			if err != nil {
+				return nil, fmt.Errorf("cannot read %s of %s: %w", redact.URL(resource), key, err)
+			}
+			all = append(all, a)
+		}
+	}
+	return all, nil
+}
+
+// clientCommandLine returns the command line and environment of a prepared Connect client.
+func (p *preparation) clientCommandLine() (CommandLine, error) {
+	const driverPython = "PYSPARK_DRIVER_PYTHON"
+	b, c := p.builder(), &p.command
+	b.cfg.AuthSecret, b.cfg.TLSPasswords = "", nil // a client does not use Spark's RPC
+	env := config.EnvOf(b.environment(""))
+	name := cmp.Or(c.Get("spark.pyspark.driver.python"), c.Get("spark.pyspark.python"), c.Environment[driverPython],
+		c.Environment[pythonVariable], env[driverPython], env[pythonVariable], pathPython)
+	if strings.Contains(name, "/") && !filepath.IsAbs(name) { // in an unpacked archive
+		name = filepath.Join(p.dir, name)
+	}
+	python, err := machine.LookPath(env, name)
+	if err != nil {
+		return CommandLine{}, fmt.Errorf("Python not found on the worker: %w", err) //nolint:staticcheck // a name
+	}
+	// PySpark rejects MASTER beside SPARK_REMOTE, and would use TLS with a token in its own variable.
+	for _, name := range []string{"MASTER", "SPARK_CONNECT_AUTHENTICATE_TOKEN", auth.SecretVariable} {
+		delete(env, name)
+	}
+	libraries, _ := filepath.Glob(filepath.Join(p.sparkHome, "python", "lib", "*.zip"))
+	env["PYTHONPATH"] = strings.Join(append(libraries, filepath.SplitList(env["PYTHONPATH"])...), ":")
+	env["PYTHONUNBUFFERED"] = "YES"
+	env["no_grpc_proxy"] = strings.Trim(cmp.Or(env["no_grpc_proxy"], env["no_proxy"])+","+serviceLoopback, ",")
+	env["SPARK_REMOTE"] = "sc://" + p.driver.gatewayRelay + "/;authorization=Bearer%20" +
+		url.PathEscape(p.driver.spec.Client.Token)
+	return CommandLine{Args: []string{python, filepath.Join(p.dir, clientLauncherFile)},
+		Env: slices.Sorted(slices.Values(env.List())), limits: limitsCommand(b.cfg.Homes[p.sparkHome])}, nil
+}

@@ -1,0 +1,65 @@
+"""Runs a Python script as a Spark Connect client, with the settings and files of its submission."""
+
+import importlib
+import importlib.util
+import json
+import os
+import runpy
+import sys
+from typing import Any
+
+# The arguments of SparkSession.addArtifacts for the files of each property.
+KINDS = {"spark.submit.pyFiles": {"pyfile": True}, "spark.files": {"file": True}, "spark.archives": {"archive": True}}
+
+
+def import_session() -> Any:
+    """Imports the Spark installation's PySpark, from its directory: its zip file has no compiled modules."""
+    home = os.environ["SPARK_HOME"]
+    for package in (os.path.join(home, "python", "pyspark"), home):  # a distribution, or an installation by pip
+        source = os.path.join(package, "__init__.py")
+        spec = importlib.util.spec_from_file_location("pyspark", source)
+        if spec and spec.loader and os.path.exists(source):
+            sys.modules["pyspark"] = importlib.util.module_from_spec(spec)
+            spec.loader.exec_module(sys.modules["pyspark"])
+            break
+    return importlib.import_module("pyspark.sql.connect.session").SparkSession
+
+
+def configure(builder: Any, plan: dict[str, Any]) -> None:
+    """Gives each new session the submission's files and settings. As in Spark, the script's own take precedence."""
+    create = builder.create
+
+    def create_configured(self: Any) -> Any:
+        self.config(map={key: value for key, value in plan["settings"].items() if key not in self._options})
+        session = create(self)
+        for artifact in plan["artifacts"] or []:
+            path = os.path.abspath(artifact["path"])
+            if artifact["property"] == "spark.archives" and "alias" in artifact:
+                path += "#" + artifact["alias"]
+            session.addArtifacts(path, **KINDS.get(artifact["property"], {}))
+        return session
+
+    builder.create = create_configured
+
+
+def main() -> None:
+    with open(os.path.splitext(__file__)[0] + ".json", encoding="utf-8") as file:
+        plan = json.load(file)
+    del sys.path[0]  # the script's directory, whose files must not hide the modules that PySpark imports
+    try:
+        session = import_session()
+    except ImportError as error:
+        raise ImportError(
+            f"Spark Connect client packages not found in {sys.executable}: install pandas, pyarrow, grpcio, "
+            "grpcio-status, googleapis-common-protos and zstandard on the workers, or list them in --requirements "
+            f"({' '.join(str(error).split())})"
+        ) from None
+    configure(session.Builder, plan)
+    modules = [a["path"] for a in plan["artifacts"] or [] if a["property"] == "spark.submit.pyFiles"]
+    sys.path[:0] = [os.path.dirname(path) if path.endswith(".py") else path for path in [plan["script"], *modules]]
+    sys.argv = [plan["script"], *(plan["args"] or [])]
+    runpy.run_path(plan["script"], run_name="__main__")
+
+
+if __name__ == "__main__":
+    main()
