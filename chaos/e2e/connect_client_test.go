@@ -1,0 +1,130 @@
+//go:build realspark
+
+package e2e
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/firesteel/firesteel/chaos/client"
+	"github.com/firesteel/firesteel/chaos/spark"
+)
+
+// salesNotebook saves a table, and counts its rows again when the file "appended" exists.
+const salesNotebook = withSession + `import os, time
+spark.range(100).write.saveAsTable("sales")
+print("SAVED", flush=True)
+while not os.path.exists("appended"):
+    time.sleep(0.05)
+spark.sql("REFRESH TABLE sales")
+print("ROWS", spark.table("sales").count(), flush=True)
+`
+
+const appendSales = withSession + `import os, sys, helper
+from pyspark.sql.functions import udf
+spark.range(5).write.mode("append").saveAsTable("sales")
+name = spark.range(0, 1, 1, 1).select(udf(lambda _: helper.name())("id")).first()[0]
+print("JOB", spark.table("sales").count(), sys.argv[1:], os.environ["REGION"], name,
+      spark.conf.get("spark.sql.shuffle.partitions"))
+`
+
+// endlessQuery has a task that locks the file "lock" in a directory. It makes another call after the file "proceed".
+const endlessQuery = withSession + `import fcntl, os, sys, threading, time
+from pyspark.sql.functions import udf
+def hold(_, dir=sys.argv[1]):
+    with open(dir + "/lock", "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        os.chmod(lock.name, 0o644)
+        os.mkdir(dir + "/locked")
+        time.sleep(3600)
+query = threading.Thread(target=spark.range(0, 1, 1, 1).select(udf(hold)("id")).collect)
+query.start()
+while not os.path.exists(sys.argv[1] + "/proceed"):
+    time.sleep(0.05)
+print("CONNECTED", spark.sql("SHOW TABLES").collect()[0].tableName, query.is_alive())
+query.join()
+`
+
+// connectRelease returns the Spark release of Connect servers.
+func (u *tenant) connectRelease() spark.Release {
+	u.Helper()
+	connect, err := spark.FindConnectClient()
+	u.must(err)
+	return connect.Server
+}
+
+// connectJob submits a script with --connect on the reference deployment, and returns its driver's ID and the
+// output of clusterctl.
+func (u *tenant) connectJob(script, flags, args string) (id, output string) {
+	u.Helper()
+	u.login.Write("job.py", script)
+	output, _ = u.sh(u.connectRelease(), "clusterctl driver submit --connect --upload-local "+flags+" job.py "+args)
+	if id = driverID.FindString(output); id == "" {
+		u.Fatalf("no driver was submitted:\n%s", output)
+	}
+	return id, output
+}
+
+// TestConnectJobs: jobs with --connect extend a notebook's table, report their exception, and outlast a failover and
+// a reload of their worker. A kill cancels the query.
+func TestConnectJobs(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long test")
+	}
+	s := onReference(t, 2)
+	ana := s.admin.tenantOf(s.site.Ana)
+	release := ana.connectRelease()
+
+	// This job starts the server.
+	id, _ := ana.connectJob(withSession+"spark.table('sales').count()\n", "--wait --total-executor-cores 1", "")
+	ana.wantFailure(release, id, "TABLE_OR_VIEW_NOT_FOUND")
+
+	ana.login.Write("notebook.py", salesNotebook)
+	notebook, err := ana.login.Start(release, `eval "$(clusterctl env --connect)"; exec python3 notebook.py`)
+	s.must(err)
+	s.said(notebook, regexp.MustCompile(`^SAVED$`))
+	ana.login.Write("helper.py", "def name():\n    return 'module'\n")
+	began := time.Now()
+	id, _ = ana.connectJob(appendSales, "--wait --py-files helper.py --env REGION=eu --executor-memory 3g "+
+		"--conf spark.sql.shuffle.partitions=7", "--date 2026-12-28")
+	t.Logf("the job took %.1f s", time.Since(began).Seconds())
+	logs := ana.mustSh(release, "clusterctl logs "+id+"; clusterctl logs --stderr "+id)
+	for _, want := range []string{"JOB 105 ['--date', '2026-12-28'] eu module 7",
+		"Settings not applied: spark.executor.memory."} {
+		if !strings.Contains(logs, want) || strings.Contains(logs, "fs-run-") {
+			t.Errorf("want %q and no token in the logs:\n%s", want, logs)
+		}
+	}
+	ana.login.Write("appended", "")
+	s.said(notebook, regexp.MustCompile(`^ROWS 105$`))
+
+	dir := s.exchangeDir()
+	id, _ = ana.connectJob(endlessQuery, "", dir)
+	s.must(client.Poll(s.ctx, "the task", func(context.Context) error {
+		_, err := os.Stat(filepath.Join(dir, "locked"))
+		return err
+	}))
+	s.failover()
+	s.admin.do(0, "worker", "reload", "--all")
+	s.must(os.WriteFile(filepath.Join(dir, "proceed"), nil, 0o644))
+	s.admin.until("CONNECTED sales True", "logs", id)
+	lock, err := os.Open(filepath.Join(dir, "lock"))
+	s.must(err)
+	defer lock.Close()
+	tryLock := func(context.Context) error { return syscall.Flock(int(lock.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) }
+	if tryLock(s.ctx) == nil {
+		t.Fatal("the task has ended before the kill")
+	}
+	ana.mustSh(release, "clusterctl driver kill "+id)
+	soon, cancel := context.WithTimeout(s.ctx, time.Minute) // Spark abandons a query after five
+	defer cancel()
+	s.must(client.Poll(soon, "the end of the task", tryLock))
+	s.admin.until("KILLED", "driver", "show", id)
+	s.connectServers(1)
+}

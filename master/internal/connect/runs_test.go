@@ -1,0 +1,89 @@
+package connect
+
+import (
+	"context"
+	"strings"
+	"testing"
+
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/fsm/fsmtest"
+	"github.com/firesteel/firesteel/master/internal/services"
+	"github.com/firesteel/firesteel/security/authority"
+	"google.golang.org/grpc/codes"
+)
+
+// testRuns has drivers in a real state, and records the sessions that the gateway releases.
+type testRuns struct {
+	*fsmtest.Machine
+	*services.Manager
+	released chan runSession
+}
+
+func (r testRuns) ReleaseSession(_ context.Context, server services.Server, user, id string) error {
+	r.released <- runSession{server, user, id}
+	return nil
+}
+
+func (c *testCluster) withRuns() testRuns {
+	m := fsmtest.New(c.T)
+	m.Do(&fsm.RaiseFormat{To: fsm.NewestFormat()}, nil)
+	m.Do(&fsm.SetTicketKey{Key: []byte("0123456789abcdef")}, nil)
+	m.Worker("w")
+	r := testRuns{m, services.New(services.Deps{State: m.State, Subscribe: m.Subscribe}), make(chan runSession, 10)}
+	c.gateway.deps.State, c.gateway.deps.Runs = m.State, r
+	return r
+}
+
+// run starts a Connect client, and returns its ID and token.
+func (r testRuns) run(g *Gateway, client fsm.ConnectClient) (id, token string) {
+	var done fsm.DriverSubmittedResult
+	r.Do(&fsm.SubmitDriver{ID: fsm.IDPattern{Prefix: "job-"},
+		Driver: fsm.Driver{MemoryMB: 1, Submitted: 1, Build: fsmtest.Build, Client: &client}}, &done)
+	r.Do(&fsm.ApplyPlan{Drivers: []fsm.DriverPlacement{{DriverID: done.DriverID, WorkerID: "w"}}}, nil)
+	d, _ := r.State().Driver(done.DriverID)
+	return d.ID, g.deps.Secrets.OfConnectClient(r.State(), d)
+}
+
+func TestTokenOfARunReachesOnlyItsServerWhileItLasts(t *testing.T) {
+	ca, err := authority.New()
+	if err != nil {
+		t.Fatal(err)
+	}
+	master, err := ca.Credentials(authority.Master, "m1")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, secured := range map[string]*authority.Credentials{"secured": master, "open": nil} {
+		t.Run(name, func(t *testing.T) {
+			c := newTestCluster(t, secured)
+			runs := c.withRuns()
+			as := func(token string) testClient { return c.client().with("authorization", "Bearer "+token) }
+			id, token := runs.run(c.gateway, fsm.ConnectClient{User: "bob", Server: "etl", Verified: true})
+			other, unverified := runs.run(c.gateway, fsm.ConnectClient{User: "bob", Server: "etl"})
+
+			as(token).ok(executePlan, query) // the message claims to be ana's
+			as(token).with("server", "etl").ok(executePlan, query)
+			as(token).with("server", "default").fails(executePlan, query, codes.PermissionDenied, "only the server etl")
+			as(strings.Replace(token, id, other, 1)).fails(executePlan, query, codes.Unauthenticated, "running driver")
+			if secured != nil {
+				as(unverified).fails(executePlan, query, codes.Unauthenticated, "submitted without a token")
+			}
+			all := c.all()
+			if len(all) != 1 || all[0].Key != (fsm.ServiceKey{Kind: fsm.ServiceConnect, User: "bob", Name: "etl"}) ||
+				(all[0].spec.By.User == "bob") != (secured != nil) {
+				t.Fatalf("%d servers, the first for %+v", len(all), all[0].spec)
+			}
+
+			runs.Do(&fsm.KillDriver{ID: id, Retained: 10}, nil)
+			as(token).ok(executePlan, query) // the script may handle SIGTERM
+			if len(runs.released) != 0 {
+				t.Fatal("a session was released during its run")
+			}
+			runs.Do(&fsm.DriverStateChanged{ID: id, State: fsm.DriverKilled, Retained: 10}, nil)
+			if got, want := <-runs.released, (runSession{all[0].Server, "ana", sessionID}); got != want {
+				t.Errorf("released %+v, want %+v", got, want)
+			}
+			as(token).fails(reattachExecute, query, codes.Unauthenticated, "not that of a running driver")
+		})
+	}
+}

@@ -1,0 +1,66 @@
+package scheduler_test
+
+import (
+	"testing"
+
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/scheduler"
+)
+
+func (c *shared) submitClient(user string, memoryMB int) string {
+	return c.driver(fsm.Driver{MemoryMB: memoryMB, Admission: fsm.Admission{Principal: user},
+		Client: &fsm.ConnectClient{User: user, Server: "default"}})
+}
+
+func (c *shared) isRunning(id string) bool {
+	d, ok := c.state().Driver(id)
+	return ok && d.State == fsm.DriverRunning
+}
+
+// Each limit admits exactly one server with one executor. The clients have the server's size, and come first.
+func TestConnectClientsNeverBlockTheirServer(t *testing.T) {
+	cores, memoryMB := 2, 2048
+	for name, limit := range map[string]func(*fsm.QueueSpec){
+		"maxAppsPerUser":    func(q *fsm.QueueSpec) { q.MaxAppsPerUser = 1 },
+		"maxPerUser cores":  func(q *fsm.QueueSpec) { q.MaxPerUser.Cores = &cores },
+		"maxPerUser memory": func(q *fsm.QueueSpec) { q.MaxPerUser.MemoryMB = &memoryMB },
+		"max":               func(q *fsm.QueueSpec) { q.Max.Cores, q.Max.MemoryMB = &cores, &memoryMB },
+		"driverShare":       func(q *fsm.QueueSpec) { q.DriverShare = 1 },
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newShared(t, 1, 2, queue("default", limit))
+			var clients []string
+			for range 10 { // more than the worker's memory
+				clients = append(clients, c.submitClient("ana", 1024))
+			}
+			c.place()
+			server, app := c.notebook("ana", 1024)
+			if !c.isRunning(clients[0]) || !c.isRunning(server) {
+				t.Fatalf("client running: %v, server running: %v", c.isRunning(clients[0]), c.isRunning(server))
+			}
+			c.wantCores([]string{app}, 1)
+			c.wantExplained(clients[9], scheduler.DriverShare, "Spark Connect clients have reached the driver share")
+		})
+	}
+}
+
+func TestConnectClientsTakeTurnsWithinTheMaximum(t *testing.T) {
+	c := newShared(t, 1, 4)
+	c.limitUsers(2048)
+	large, first, second := c.submitClient("ana", 2049), c.submitClient("ana", 1024), c.submitClient("ana", 1024)
+	c.place()
+	c.wantExplained(large, scheduler.UserMax, "it requests more than the maxPerUser of queue default")
+	c.wantExplained(second, scheduler.DriverShare, "user ana holds 1024 MiB")
+	c.apply(&fsm.DriverStateChanged{ID: first, State: fsm.DriverFinished, Retained: 10}, nil)
+	if c.place(); !c.isRunning(second) {
+		t.Error("the second client does not run after the first")
+	}
+}
+
+func TestConnectClientsNeedAFiresteelWorker(t *testing.T) {
+	shape := (&fsm.Driver{Client: &fsm.ConnectClient{}}).Shape()
+	if !(&fsm.Worker{Kind: fsm.WorkerGo}).HasLabels(shape.Labels) || len(shape.RequestedLabels()) != 0 ||
+		(&fsm.Worker{Kind: fsm.WorkerJVM}).HasLabels(shape.Labels) {
+		t.Errorf("labels %q", shape.Labels)
+	}
+}

@@ -1,0 +1,134 @@
+package launch
+
+import (
+	"context"
+	"io"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/driverspec"
+	"github.com/firesteel/firesteel/worker/internal/workertest"
+)
+
+// recordingSession has the part of PySpark's session that the launcher uses. chaos/e2e runs the real one.
+const recordingSession = `class SparkSession:
+    class Builder:
+        def __init__(self):
+            self._options = {"spark.sql.a": "script"}
+        def config(self, map):
+            self._options.update(map)
+        def create(self):
+            print(sorted(self._options.items()))
+            return SparkSession()
+    def addArtifacts(self, path, **kind):
+        print(path.rsplit("/", 1)[1], kind)
+`
+
+const importSession = "from pyspark.sql.connect.session import SparkSession\n"
+
+// clientOf returns a Connect client with a script, and a Spark home with the source of its session module.
+func clientOf(t *testing.T, script, session string, properties map[string]string, args ...string) DriverSpec {
+	spec, path := driverSpec(t), filepath.Join(t.TempDir(), "etl.py")
+	workertest.WriteFile(t, path, script, 0o644)
+	pyspark := filepath.Join(spec.SparkHome, "python", "pyspark")
+	if err := os.MkdirAll(filepath.Join(pyspark, "sql", "connect"), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	workertest.WriteFile(t, filepath.Join(pyspark, "__init__.py"), "", 0o644)
+	workertest.WriteFile(t, filepath.Join(pyspark, "sql", "connect", "session.py"), session, 0o644)
+	d, err := (&driverspec.Request{AppResource: "file:" + path, Args: args, Properties: properties}).Describe("m", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	spec.Resource, spec.Command, spec.Client = d.JarURL, d.Command, &ClientSpec{Token: "t0ken"}
+	driverspec.CommandOf(&spec.Command).Set(driverspec.ConnectClientKey, "etl")
+	return spec
+}
+
+func TestConnectClientRunsItsScriptWithoutJava(t *testing.T) {
+	t.Parallel()
+	f, helper := newDrivers(t, "exit 9", nil), filepath.Join(t.TempDir(), "helper.py")
+	workertest.WriteFile(t, helper, "NAME = 'module'", 0o644)
+	spec := clientOf(t, importSession+`import helper, os, sys
+SparkSession.Builder().create()
+print(__name__, sys.argv[1:], helper.NAME, os.environ["SPARK_REMOTE"].split("/;")[1], "MASTER" in os.environ)
+`, recordingSession, map[string]string{"spark.submit.pyFiles": "file:" + helper, "spark.sql.a": "submission",
+		"spark.executor.memory": "2g", "spark.driver.memory": "64m", "spark.ui.view.acls": "bob"}, "--conf", "private")
+	spec.Command.Environment["MASTER"] = "spark://m:7077"
+	f.Start(spec)
+	f.expect(fsm.DriverRunning)
+	f.expect(fsm.DriverFinished)
+	want := "[('spark.executor.memory', '2g'), ('spark.sql.a', 'script')]\nhelper.py {'pyfile': True}\n" +
+		"__main__ ['--conf', 'private'] module authorization=Bearer%20t0ken False\n"
+	if got := workertest.ReadFile(t, filepath.Join(f.work, spec.RunID, "stdout")); got != want {
+		t.Errorf("got\n%swant\n%s", got, want)
+	}
+	if header := workertest.ReadFile(t, filepath.Join(f.work, spec.RunID, "stderr")); strings.Contains(header, "t0ken") ||
+		strings.Contains(header, "private") || !strings.Contains(header, "client of the Spark Connect server etl") {
+		t.Errorf("stderr is %q", header)
+	}
+}
+
+func TestConnectClientFailsWithItsCause(t *testing.T) {
+	t.Parallel()
+	withoutToken := clientOf(t, "", recordingSession, nil)
+	withoutToken.Client = nil
+	for want, c := range map[string]struct {
+		spec  DriverSpec
+		state fsm.DriverState
+	}{
+		"exit code 1: KeyError: 'day'":            {clientOf(t, "{}['day']", recordingSession, nil), fsm.DriverFailed},
+		"Spark Connect client packages not found": {clientOf(t, "", "import no_grpc", nil), fsm.DriverFailed},
+		"the master sent no token":                {withoutToken, fsm.DriverError},
+		"cannot read file:/no/a.jar of spark.jars": {
+			clientOf(t, "", recordingSession, map[string]string{"spark.jars": "file:/no/a.jar"}), fsm.DriverError},
+	} {
+		f := newDrivers(t, "exit 9", nil)
+		f.Start(c.spec)
+		f.expect(fsm.DriverRunning)
+		if r := f.expect(c.state); !strings.Contains(r.Message, want) {
+			t.Errorf("got %q, want %q", r.Message, want)
+		}
+	}
+}
+
+// The script reconnects when the leader's session ends, and exits with 0 on SIGTERM.
+func TestConnectClientFollowsTheLeaderUntilItIsKilled(t *testing.T) {
+	t.Parallel()
+	f, spec := newDrivers(t, "exit 9", nil), clientOf(t, `import os, signal, socket, sys, urllib.parse
+signal.signal(signal.SIGTERM, lambda *_: sys.exit(0))
+url = urllib.parse.urlparse(os.environ["SPARK_REMOTE"])
+while True:
+    with socket.create_connection((url.hostname, url.port)) as relay:
+        relay.send(b"hello")
+        relay.recv(1)
+`, recordingSession, nil)
+	type gateway struct {
+		net.Conn
+		ended chan struct{}
+	}
+	dialed := make(chan gateway, 10)
+	spec.Client.DialGateway = func(context.Context) (net.Conn, <-chan struct{}, error) {
+		near, far := net.Pipe()
+		ended := make(chan struct{})
+		dialed <- gateway{far, ended}
+		return near, ended, nil
+	}
+	f.Start(spec)
+	f.expect(fsm.DriverRunning)
+	for leader := range 2 {
+		g, got := <-dialed, make([]byte, 5)
+		if _, err := io.ReadFull(g, got); err != nil || string(got) != "hello" {
+			t.Fatalf("leader %d got %q: %v", leader, got, err)
+		}
+		if leader == 0 {
+			close(g.ended)
+		}
+	}
+	f.Kill(spec.RunID, StopRequested)
+	f.expect(fsm.DriverKilled)
+}
