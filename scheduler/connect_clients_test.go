@@ -64,3 +64,15 @@ func TestConnectClientsNeedAFiresteelWorker(t *testing.T) {
 		t.Errorf("labels %q", shape.Labels)
 	}
 }
+
+func TestConnectClientsStartWithoutAFreeCore(t *testing.T) {
+	withAndWithoutQueues(t, func(t *testing.T, c *shared) {
+		app := c.submit("bob", executorsOf(6, 20*1024))
+		c.place()
+		c.wantCores([]string{app}, 6)
+		first, second, third := c.submitClient("ana", 2048), c.submitClient("ana", 2048), c.submitClient("ana", 2048)
+		if c.place(); !c.isRunning(first) || !c.isRunning(second) || c.isRunning(third) {
+			t.Errorf("running in 4 GiB: %v, %v, %v", c.isRunning(first), c.isRunning(second), c.isRunning(third))
+		}
+	})
+}
