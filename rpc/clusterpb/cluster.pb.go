@@ -3356,8 +3356,12 @@ type Hello struct {
 	HighestUserNumber uint32 `protobuf:"varint,210,opt,name=highest_user_number,json=highestUserNumber,proto3" json:"highest_user_number,omitempty"`
 	// It gives processes the secret_variables of their launch commands.
 	DeliversSecrets bool `protobuf:"varint,300,opt,name=delivers_secrets,json=deliversSecrets,proto3" json:"delivers_secrets,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// It obeys LaunchDriver.leased.
+	LeasesDrivers bool `protobuf:"varint,330,opt,name=leases_drivers,json=leasesDrivers,proto3" json:"leases_drivers,omitempty"`
+	// It understands LaunchDriver.connect_token.
+	RunsConnectClients bool `protobuf:"varint,310,opt,name=runs_connect_clients,json=runsConnectClients,proto3" json:"runs_connect_clients,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *Hello) Reset() {
@@ -3582,6 +3586,20 @@ func (x *Hello) GetHighestUserNumber() uint32 {
 func (x *Hello) GetDeliversSecrets() bool {
 	if x != nil {
 		return x.DeliversSecrets
+	}
+	return false
+}
+
+func (x *Hello) GetLeasesDrivers() bool {
+	if x != nil {
+		return x.LeasesDrivers
+	}
+	return false
+}
+
+func (x *Hello) GetRunsConnectClients() bool {
+	if x != nil {
+		return x.RunsConnectClients
 	}
 	return false
 }
@@ -4553,7 +4571,9 @@ type Welcome struct {
 	ClusterId      string      `protobuf:"bytes,5,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
 	Masters        *MasterList `protobuf:"bytes,6,opt,name=masters,proto3" json:"masters,omitempty"`
 	// The cluster whose backup this cluster has restored; empty if none. The worker does not return to it.
-	RestoredFrom  string `protobuf:"bytes,7,opt,name=restored_from,json=restoredFrom,proto3" json:"restored_from,omitempty"`
+	RestoredFrom string `protobuf:"bytes,7,opt,name=restored_from,json=restoredFrom,proto3" json:"restored_from,omitempty"`
+	// The port of the leader's Spark Connect gateway; 0 if it has none.
+	ConnectPort   int32 `protobuf:"varint,310,opt,name=connect_port,json=connectPort,proto3" json:"connect_port,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4635,6 +4655,13 @@ func (x *Welcome) GetRestoredFrom() string {
 		return x.RestoredFrom
 	}
 	return ""
+}
+
+func (x *Welcome) GetConnectPort() int32 {
+	if x != nil {
+		return x.ConnectPort
+	}
+	return 0
 }
 
 type LaunchExecutor struct {
@@ -5166,8 +5193,10 @@ type LaunchDriver struct {
 	Leased bool `protobuf:"varint,330,opt,name=leased,proto3" json:"leased,omitempty"`
 	// As in LaunchExecutor. The driver of a detached job gets none.
 	SecretVariables map[string][]byte `protobuf:"bytes,300,rep,name=secret_variables,json=secretVariables,proto3" json:"secret_variables,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// Of a Spark Connect client: the bearer token with which this run reaches its server through a gateway.
+	ConnectToken  string `protobuf:"bytes,310,opt,name=connect_token,json=connectToken,proto3" json:"connect_token,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *LaunchDriver) Reset() {
@@ -5352,6 +5381,13 @@ func (x *LaunchDriver) GetSecretVariables() map[string][]byte {
 		return x.SecretVariables
 	}
 	return nil
+}
+
+func (x *LaunchDriver) GetConnectToken() string {
+	if x != nil {
+		return x.ConnectToken
+	}
+	return ""
 }
 
 type KillDriver struct {
@@ -6675,7 +6711,8 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\rdisk_pressure\x18\xa0\x01 \x01(\v2\".firesteel.cluster.v1.DiskPressureH\x00R\fdiskPressure\x12Q\n" +
 	"\x10no_shuffle_files\x18\xb4\x01 \x01(\v2$.firesteel.cluster.v1.NoShuffleFilesH\x00R\x0enoShuffleFiles\x12?\n" +
 	"\astorage\x18\xc8\x01 \x01(\v2\".firesteel.cluster.v1.StorageReplyH\x00R\astorageB\t\n" +
-	"\amessage\"\xaa\t\n" +
+	"\amessage\"\x85\n" +
+	"\n" +
 	"\x05Hello\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x12\n" +
@@ -6707,7 +6744,9 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\rdisk_pressure\x18\xa0\x01 \x01(\tR\fdiskPressure\x12(\n" +
 	"\x0fshuffle_service\x18\xb4\x01 \x01(\bR\x0eshuffleService\x12/\n" +
 	"\x13highest_user_number\x18\xd2\x01 \x01(\rR\x11highestUserNumber\x12*\n" +
-	"\x10delivers_secrets\x18\xac\x02 \x01(\bR\x0fdeliversSecrets\x1a]\n" +
+	"\x10delivers_secrets\x18\xac\x02 \x01(\bR\x0fdeliversSecrets\x12&\n" +
+	"\x0eleases_drivers\x18\xca\x02 \x01(\bR\rleasesDrivers\x121\n" +
+	"\x14runs_connect_clients\x18\xb6\x02 \x01(\bR\x12runsConnectClients\x1a]\n" +
 	"\x0eResourcesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x125\n" +
 	"\x05value\x18\x02 \x01(\v2\x1f.firesteel.cluster.v1.AddressesR\x05value:\x028\x01J\x04\b\f\x10\r\"'\n" +
@@ -6778,7 +6817,7 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05spark\x18\x02 \x01(\tR\x05spark\x12\x10\n" +
 	"\x03rpc\x18\x03 \x01(\tR\x03rpc\x12\x16\n" +
-	"\x06gossip\x18\x04 \x01(\tR\x06gossip\"\x93\x02\n" +
+	"\x06gossip\x18\x04 \x01(\tR\x06gossip\"\xb7\x02\n" +
 	"\aWelcome\x12\x1b\n" +
 	"\tleader_id\x18\x01 \x01(\tR\bleaderId\x12\x1d\n" +
 	"\n" +
@@ -6788,7 +6827,8 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\n" +
 	"cluster_id\x18\x05 \x01(\tR\tclusterId\x12:\n" +
 	"\amasters\x18\x06 \x01(\v2 .firesteel.cluster.v1.MasterListR\amasters\x12#\n" +
-	"\rrestored_from\x18\a \x01(\tR\frestoredFrom\"\x93\a\n" +
+	"\rrestored_from\x18\a \x01(\tR\frestoredFrom\x12\"\n" +
+	"\fconnect_port\x18\xb6\x02 \x01(\x05R\vconnectPort\"\x93\a\n" +
 	"\x0eLaunchExecutor\x12\x15\n" +
 	"\x06app_id\x18\x01 \x01(\tR\x05appId\x12\x1f\n" +
 	"\vexecutor_id\x18\x02 \x01(\x05R\n" +
@@ -6835,7 +6875,7 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"executorId\x129\n" +
 	"\x05state\x18\x03 \x01(\x0e2#.firesteel.cluster.v1.ExecutorStateR\x05state\"\x14\n" +
 	"\x12DecommissionWorker\"\x14\n" +
-	"\x12RecommissionWorker\"\xf6\a\n" +
+	"\x12RecommissionWorker\"\x9c\b\n" +
 	"\fLaunchDriver\x12\x1b\n" +
 	"\tdriver_id\x18\x01 \x01(\tR\bdriverId\x12\x15\n" +
 	"\x06run_id\x18\x02 \x01(\tR\x05runId\x12\x18\n" +
@@ -6859,7 +6899,8 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\x0eservice_secret\x18e \x01(\fR\rserviceSecret\x12?\n" +
 	"\bnon_heap\x18\xbe\x01 \x01(\v2#.firesteel.cluster.v1.NonHeapMemoryR\anonHeap\x12\x17\n" +
 	"\x06leased\x18\xca\x02 \x01(\bR\x06leased\x12h\n" +
-	"\x10secret_variables\x18\xac\x02 \x03(\v27.firesteel.cluster.v1.LaunchDriver.SecretVariablesEntryB\x03\x80\x01\x01R\x0fsecretVariables\x1a]\n" +
+	"\x10secret_variables\x18\xac\x02 \x03(\v27.firesteel.cluster.v1.LaunchDriver.SecretVariablesEntryB\x03\x80\x01\x01R\x0fsecretVariables\x12$\n" +
+	"\rconnect_token\x18\xb6\x02 \x01(\tR\fconnectToken\x1a]\n" +
 	"\x0eResourcesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x125\n" +
 	"\x05value\x18\x02 \x01(\v2\x1f.firesteel.cluster.v1.AddressesR\x05value:\x028\x01\x1aB\n" +
