@@ -159,7 +159,7 @@ func commands() []Command {
 			true, true},
 		&ApplyPlan{[]ExecutorPlacement{{1, 0, "w", 1}}, []DriverPlacement{{"driver-0000", "w"}}, 4},
 		&SubmitDriver{Driver{Cores: 1, MemoryMB: 2, Supervise: true, Needs: []ResourceAmount{{"gpu", 1}}}, driverIDs,
-			"key", 5, Limits{1000, 1 << 20, 1 << 30, 5}},
+			"key", 5, Limits{1000, 1 << 20, 1 << 30, 5}, nil},
 		&KillDriver{"driver-0000", 3, 10}, &DriverStateChanged{"driver-0000", DriverFailed, "e", 3, 10, "w", true, 10,
 			testFlapPenalty(), true},
 		&ClearCompleted{}, &DriverLost{"driver-0000", "w", "r", 3, 10}, &ReleaseDriver{"driver-0000", 4, 2},

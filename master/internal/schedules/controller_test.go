@@ -202,6 +202,7 @@ func TestClockJumps(t *testing.T) {
 // command that is committed only after the next leader has acted.
 func TestYearWithLeaderFaults(t *testing.T) {
 	w := newWorld(t)
+	w.now = w.now.Add(30 * time.Minute)
 	w.create("hourly", fsm.ScheduleSpec{Cron: "30 * * * *", TimeZone: "Europe/Berlin"})
 	w.create("nightly", fsm.ScheduleSpec{Cron: "30 2 * * *", TimeZone: "Europe/Berlin"})
 	random, faults := rand.New(rand.NewPCG(46, 0)), 0
@@ -245,7 +246,6 @@ func TestYearWithLeaderFaults(t *testing.T) {
 	for _, due := range w.submitted["nightly"] {
 		days[due[:10]] = true
 	}
-	// The first pass is at 01:30, so 00:30 is missed.
 	if faults != 1000 || len(hours) != 365*24 || len(w.submitted["hourly"]) != 365*24 || len(days) != 365 ||
 		len(w.submitted["nightly"]) != 365 {
 		t.Errorf("%d faults: %d runs for %d hours, %d runs for %d days", faults, len(w.submitted["hourly"]), len(hours),
