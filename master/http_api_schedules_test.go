@@ -53,8 +53,9 @@ func TestAPISchedules(t *testing.T) {
 	ana.expect("POST /v1/schedules", strings.Replace(definition, "0 0", "1 0", 1), 409, "--replace")
 	file := apiResult[views.ScheduleFile](ana, "GET /v1/schedule-file", "").File
 	ana.expect("PUT /v1/schedule-file", file, 200, "unchanged", "Content-Type", "application/yaml")
-	for _, request := range []string{"POST /v1/schedules/nightly/run?owner=ana", "DELETE /v1/schedules/nightly?owner=ana",
-		"POST /v1/schedules/nightly/pause?owner=ana", "GET /v1/schedule-file?names=ana/nightly"} {
+	for _, request := range []string{"POST /v1/schedules/nightly/run?owner=ana",
+		"DELETE /v1/schedules/nightly?owner=ana", "POST /v1/schedules/nightly/pause?owner=ana",
+		"GET /v1/schedule-file?names=ana/nightly"} {
 		bob.expect(request, "", 403, "permission denied")
 	}
 	page(bob, "/v1/schedules/nightly?owner=ana", "hunter2", false)

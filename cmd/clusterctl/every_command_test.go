@@ -33,6 +33,8 @@ func TestEveryCommand(t *testing.T) {
 			add(name, c.Subcommands)
 			lines := []string{""}
 			switch {
+			case name == "schedule create", name == "webhook set": // their NAME is a new one
+				continue
 			case strings.HasPrefix(c.ArgsUsage, "master|worker"):
 				lines = []string{"master no..body", "worker no..body"}
 			case namesAnObject.MatchString(c.ArgsUsage):

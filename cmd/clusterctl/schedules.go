@@ -37,11 +37,12 @@ func scheduleCommand() *cli.Command {
 			{Name: "show", Usage: "show a schedule with its recent runs", ArgsUsage: "NAME",
 				Flags: []cli.Flag{staleFlag()}, Action: runScheduleShow},
 			{Name: "run", Usage: "run a schedule now, or again for a past date", ArgsUsage: "NAME",
-				Action: runScheduleRun, Flags: []cli.Flag{&cli.StringFlag{Name: "date",
+				Action: runScheduleRun, Flags: []cli.Flag{&cli.StringFlag{Name: "date", Value: "now",
 					Usage: "run for a past `DATE` in the schedule's time zone, such as 2026-03-01 or 2026-03-01T14:30"}}},
 			{Name: "pause", Usage: "stop starting runs at due times", ArgsUsage: "NAME", Action: pauseSchedule(false)},
 			{Name: "resume", Usage: "continue with the next due time", ArgsUsage: "NAME", Action: pauseSchedule(true)},
-			{Name: "remove", Aliases: []string{"rm"}, Usage: "remove a schedule and its history; its driver keeps running",
+			{Name: "remove", Aliases: []string{"rm"},
+				Usage:     "remove a schedule and its history; its driver keeps running",
 				ArgsUsage: "NAME", Action: runScheduleRemove},
 			{Name: "apply", Usage: "create or replace the schedules of a YAML or JSON file (- for stdin)",
 				ArgsUsage: "FILE", Action: runScheduleApply, Flags: []cli.Flag{&cli.BoolFlag{Name: "dry-run",
@@ -82,7 +83,8 @@ func scheduleDefinition(c *cli.Context) (d *clusterpb.ScheduleDefinition, err er
 		Retries: int32(retries), AllowOverlap: c.Bool("allow-overlap"), Notify: c.StringSlice("notify")}
 	for flag, ms := range map[string]*int64{"retry-delay": &d.RetryDelayMs, "time-limit": &d.TimeLimitMs} {
 		var ok bool
-		if *ms, ok = yamlfile.ParseDuration(c.String(flag)); c.IsSet(flag) && (!ok || *ms < time.Second.Milliseconds()) {
+		*ms, ok = yamlfile.ParseDuration(c.String(flag))
+		if c.String(flag) != "" && (!ok || *ms < time.Second.Milliseconds()) {
 			return nil, usage.Errorf(c, "invalid --%s %q: use a duration such as 30s, 5m or 1h", flag, c.String(flag))
 		}
 	}
@@ -177,7 +179,7 @@ func runScheduleShow(c *cli.Context) error {
 
 func runScheduleRun(c *cli.Context) error {
 	return with(c, 1, 1, aSchedule, func(ctx context.Context, cl *client.Client) error {
-		if c.IsSet("date") && c.String("date") == "" {
+		if c.String("date") == "" { // such as an unset shell variable
 			return usage.Errorf(c, "--date is empty")
 		}
 		reply, err := clusterpb.NewSchedulesClient(cl.Once()).RunSchedule(ctx,

@@ -48,7 +48,8 @@ func Request(s *fsm.ScheduleSpec, due time.Time) (*clusterpb.SubmitDriverRequest
 
 // Warnings returns the likely mistakes in a valid definition.
 func Warnings(s *fsm.ScheduleSpec) (warnings []string) {
-	texts := slices.Concat(s.Args, slices.Collect(maps.Values(s.Properties)), slices.Collect(maps.Values(s.Environment)))
+	texts := slices.Concat(s.Args, slices.Collect(maps.Values(s.Properties)),
+		slices.Collect(maps.Values(s.Environment)))
 	for _, text := range texts {
 		for _, m := range placeholder.FindAllStringSubmatch(text, -1) {
 			if placeholders[m[1]] == nil {

@@ -268,7 +268,7 @@ func (a Schedules) RunSchedule(ctx context.Context, r *clusterpb.RunScheduleRequ
 // requestedTime returns the time that a manual run is for. It may be later today, for today's date.
 func requestedTime(spec *fsm.ScheduleSpec, date string) (time.Time, error) {
 	current := schedulefile.In(spec.TimeZone, now()).Truncate(time.Second)
-	if date == "" {
+	if date == "" || date == "now" {
 		return current, nil
 	}
 	times, err := schedulefile.Times(spec)

@@ -39,11 +39,24 @@ func (a Schedules) SetWebhook(ctx context.Context, r *clusterpb.SetWebhookReques
 // TestWebhook implements clusterpb.SchedulesServer.
 func (a Schedules) TestWebhook(ctx context.Context, r *clusterpb.TestWebhookRequest) (
 	*clusterpb.TestWebhookReply, error) {
-	return &clusterpb.TestWebhookReply{}, a.change(ctx, &fsm.TestWebhook{Name: r.GetName(), At: now()}, nil)
+	return &clusterpb.TestWebhookReply{},
+		a.changeWebhook(ctx, r.GetName(), &fsm.TestWebhook{Name: r.GetName(), At: now()})
 }
 
 // RemoveWebhook implements clusterpb.SchedulesServer.
 func (a Schedules) RemoveWebhook(ctx context.Context, r *clusterpb.RemoveWebhookRequest) (
 	*clusterpb.RemoveWebhookReply, error) {
-	return &clusterpb.RemoveWebhookReply{}, a.change(ctx, &fsm.RemoveWebhook{Name: r.GetName()}, nil)
+	return &clusterpb.RemoveWebhookReply{}, a.changeWebhook(ctx, r.GetName(), &fsm.RemoveWebhook{Name: r.GetName()})
+}
+
+// changeWebhook is change for a command about an existing webhook.
+func (a Schedules) changeWebhook(ctx context.Context, name string, c fsm.Command) error {
+	s, err := a.writable(ctx)
+	if err != nil {
+		return err
+	}
+	if _, known := s.Webhook(name); !known {
+		return status.Errorf(codes.NotFound, "webhook %.100q not found: see clusterctl webhook list", name)
+	}
+	return a.refusal(a.deps.Propose(ctx, c, nil))
 }

@@ -45,7 +45,8 @@ func OwnerOfSchedule(s *fsm.State, sc *fsm.Schedule, now time.Time) (*Caller, er
 	var newest *fsm.Token
 	for k := range s.TokensOf(name) {
 		role, _, _ := s.Grants(k)
-		if k.Check(now.UnixMilli()) == nil && role >= fsm.RoleSubmitter && (newest == nil || k.Created > newest.Created) {
+		if k.Check(now.UnixMilli()) == nil && role >= fsm.RoleSubmitter &&
+			(newest == nil || k.Created > newest.Created) {
 			newest = k
 		}
 	}
