@@ -21,7 +21,8 @@ func (m *Manager) clientRejection(hello *clusterpb.Hello) func(*fsm.Driver) {
 	return func(d *fsm.Driver) {
 		m.deps.Tasks.Go(func() {
 			err := m.commitDriverEnd(workerID, &clusterpb.DriverReport{RunId: d.RunID,
-				State: clusterpb.DriverState_DRIVER_STATE_ERROR, Message: "cannot run a Spark Connect client: " + reason})
+				State:   clusterpb.DriverState_DRIVER_STATE_ERROR,
+				Message: "cannot run a Spark Connect client: " + reason})
 			if err != nil { // the next leader dispatches it again
 				m.deps.Log.Warn("failure of driver not committed", "driver", d.ID, "error", err)
 			}

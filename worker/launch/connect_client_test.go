@@ -67,8 +67,9 @@ print(__name__, sys.argv[1:], helper.NAME, os.environ["SPARK_REMOTE"].split("/;"
 	if got := workertest.ReadFile(t, filepath.Join(f.work, spec.RunID, "stdout")); got != want {
 		t.Errorf("got\n%swant\n%s", got, want)
 	}
-	if header := workertest.ReadFile(t, filepath.Join(f.work, spec.RunID, "stderr")); strings.Contains(header, "t0ken") ||
-		strings.Contains(header, "private") || !strings.Contains(header, "client of the Spark Connect server etl") {
+	header := workertest.ReadFile(t, filepath.Join(f.work, spec.RunID, "stderr"))
+	if strings.Contains(header, "t0ken") || strings.Contains(header, "private") ||
+		!strings.Contains(header, "client of the Spark Connect server etl") {
 		t.Errorf("stderr is %q", header)
 	}
 }
