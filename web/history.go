@@ -27,6 +27,8 @@ type Events struct {
 type Event struct {
 	history.Event
 	Text string `json:"text"`
+	// PoolName is Pool, which the stored event leaves out of its JSON.
+	PoolName string `json:"pool,omitempty"`
 }
 
 // Audit has the changes that people and programs asked for.
@@ -50,7 +52,7 @@ type Failover struct {
 func eventsOf(ctx context.Context, s *fsm.State, f history.EventFilter) []Event {
 	out := []Event{}
 	for _, e := range view.Lookup(s).For(ctx).Events(f) {
-		out = append(out, Event{e, e.Text()})
+		out = append(out, Event{Event: e, Text: e.Text(), PoolName: e.Pool})
 	}
 	return out
 }

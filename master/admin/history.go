@@ -100,12 +100,7 @@ func eventsReply(ctx context.Context, s *fsm.State, f history.EventFilter, limit
 	newest, earlier := view.Lookup(s).For(ctx).LastEvents(f, limit)
 	out := &clusterpb.ListEventsReply{Index: s.Index(), Earlier: int32(earlier)}
 	for _, e := range newest {
-		out.Events = append(out.Events, &clusterpb.EventView{
-			Seq: e.Seq, AtMs: e.At, Kind: e.Kind.String(), MasterId: e.Master, WorkerId: e.Worker,
-			AppId: e.App, DriverId: e.Driver, Executors: int32(e.Executors), ExecutorId: int32(e.Executor),
-			State: e.State, Reason: e.Reason, Origin: view.OriginView(e.Origin), Text: e.Text(),
-			ExitStatus: int32(e.ExitStatus),
-		})
+		out.Events = append(out.Events, view.EventView(&e))
 	}
 	return out
 }

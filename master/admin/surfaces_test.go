@@ -257,7 +257,7 @@ func TestSurfacesAgree(t *testing.T) {
 	for name, test := range map[string]func(*surfaces){
 		"workers": checkWorkers, "drained executor": checkDrainedExecutor, "preempted executor": checkPreemptedExecutor,
 		"large sizes": checkLargeSizes, "privacy": checkPrivacy, "view ACLs": checkViewACLs,
-		"memory advice": checkMemoryAdvice,
+		"memory advice": checkMemoryAdvice, "events": checkEvents,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -511,6 +511,24 @@ func checkPreemptedExecutor(s *surfaces) {
 	s.checkActiveExecutor(victim, "0 DECOMMISSIONED (preempted)",
 		"preempted for "+claimant+" of user ana in queue etl: it has a higher priority")
 	s.contains("/v1/apps", s.get("/v1/apps/"+victim), `"preempted":"priority"`, `"preemptedExecutors":1`)
+}
+
+func checkEvents(s *surfaces) {
+	s.Worker("w")
+	victim, _ := preempt(s)
+	s.Do(&fsm.MoveWork{ID: victim, Priority: new(3), At: now()}, nil)
+	type events struct {
+		Events []struct {
+			Queue    string
+			Priority int
+		}
+	}
+	for surface, text := range map[string]string{"/v1/events": s.get("/v1/events?kind=APP_MOVED"),
+		"clusterctl": s.cli("events", "--kind", "APP_MOVED", "-o", "json")} {
+		if got := decode[events](s, text).Events; len(got) != 1 || got[0].Queue != "etl" || got[0].Priority != 3 {
+			s.t.Errorf("%s: got %s, want one event with queue etl and priority 3", surface, text)
+		}
+	}
 }
 
 func checkLargeSizes(s *surfaces) {

@@ -4553,7 +4553,14 @@ type EventView struct {
 	// All of it as a sentence.
 	Text string `protobuf:"bytes,13,opt,name=text,proto3" json:"text,omitempty"`
 	// Of an executor's process, if its state is EXITED.
-	ExitStatus    int32 `protobuf:"varint,14,opt,name=exit_status,json=exitStatus,proto3" json:"exit_status,omitempty"`
+	ExitStatus int32 `protobuf:"varint,14,opt,name=exit_status,json=exitStatus,proto3" json:"exit_status,omitempty"`
+	// The subject of a USER_* event.
+	User string `protobuf:"bytes,320,opt,name=user,proto3" json:"user,omitempty"`
+	// The queue and the priority of an application or driver after it was moved, held or released.
+	Queue    string `protobuf:"bytes,321,opt,name=queue,proto3" json:"queue,omitempty"`
+	Priority int32  `protobuf:"varint,322,opt,name=priority,proto3" json:"priority,omitempty"`
+	// The name of a worker pool.
+	Pool          string `protobuf:"bytes,323,opt,name=pool,proto3" json:"pool,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4684,6 +4691,34 @@ func (x *EventView) GetExitStatus() int32 {
 		return x.ExitStatus
 	}
 	return 0
+}
+
+func (x *EventView) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *EventView) GetQueue() string {
+	if x != nil {
+		return x.Queue
+	}
+	return ""
+}
+
+func (x *EventView) GetPriority() int32 {
+	if x != nil {
+		return x.Priority
+	}
+	return 0
+}
+
+func (x *EventView) GetPool() string {
+	if x != nil {
+		return x.Pool
+	}
+	return ""
 }
 
 type ListAuditRequest struct {
@@ -6196,7 +6231,7 @@ const file_rpc_clusterpb_admin_proto_rawDesc = "" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x127\n" +
 	"\x06events\x18\x02 \x03(\v2\x1f.firesteel.cluster.v1.EventViewR\x06events\x12\x18\n" +
 	"\aearlier\x18\x03 \x01(\x05R\aearlier\x12\x1a\n" +
-	"\bwarnings\x18\x04 \x03(\tR\bwarnings\"\x8c\x03\n" +
+	"\bwarnings\x18\x04 \x03(\tR\bwarnings\"\xea\x03\n" +
 	"\tEventView\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x13\n" +
 	"\x05at_ms\x18\x02 \x01(\x03R\x04atMs\x12\x12\n" +
@@ -6214,7 +6249,11 @@ const file_rpc_clusterpb_admin_proto_rawDesc = "" +
 	"\x06origin\x18\f \x01(\v2\x1c.firesteel.cluster.v1.OriginR\x06origin\x12\x12\n" +
 	"\x04text\x18\r \x01(\tR\x04text\x12\x1f\n" +
 	"\vexit_status\x18\x0e \x01(\x05R\n" +
-	"exitStatus\"\xb3\x01\n" +
+	"exitStatus\x12\x13\n" +
+	"\x04user\x18\xc0\x02 \x01(\tR\x04user\x12\x15\n" +
+	"\x05queue\x18\xc1\x02 \x01(\tR\x05queue\x12\x1b\n" +
+	"\bpriority\x18\xc2\x02 \x01(\x05R\bpriority\x12\x13\n" +
+	"\x04pool\x18\xc3\x02 \x01(\tR\x04pool\"\xb3\x01\n" +
 	"\x10ListAuditRequest\x12\x14\n" +
 	"\x05since\x18\x01 \x01(\x04R\x05since\x12\x18\n" +
 	"\aactions\x18\x02 \x03(\tR\aactions\x12\x16\n" +

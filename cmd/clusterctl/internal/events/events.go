@@ -29,22 +29,8 @@ type List struct {
 	Warnings []string `json:"-"` // for standard error
 }
 
-type Event struct {
-	Seq        uint64    `json:"seq"` // the same on all masters
-	At         view.Time `json:"at"`
-	Kind       string    `json:"kind"`
-	Text       string    `json:"text"`
-	Master     string    `json:"master"`
-	Worker     string    `json:"worker"`
-	App        string    `json:"app"`
-	Driver     string    `json:"driver"`
-	Executor   *int32    `json:"executor"` // the first one; null: it is not about executors
-	Executors  int32     `json:"executors"`
-	State      string    `json:"state"`
-	ExitStatus int32     `json:"exitStatus"`
-	Reason     string    `json:"reason"`
-	Origin     *Origin   `json:"origin"` // who asked for it; null: no client did
-}
+// Event renders a view.Event.
+type Event view.Event
 
 type Origin struct {
 	User    string    `json:"user"`
@@ -65,15 +51,7 @@ func OriginOf(o *clusterpb.Origin) *Origin {
 func eventsOf(r *clusterpb.ListEventsReply) *List {
 	out := &List{Index: r.GetIndex(), Events: []Event{}, NotListed: r.GetEarlier(), Warnings: r.GetWarnings()}
 	for _, e := range r.GetEvents() {
-		event := Event{Seq: e.GetSeq(), At: view.Time(e.GetAtMs()), Kind: e.GetKind(), Text: e.GetText(),
-			Master: e.GetMasterId(), Worker: e.GetWorkerId(), App: e.GetAppId(), Driver: e.GetDriverId(),
-			Executors: e.GetExecutors(), State: e.GetState(), ExitStatus: e.GetExitStatus(), Reason: e.GetReason(),
-			Origin: OriginOf(e.GetOrigin())}
-		if event.Executors > 0 {
-			id := e.GetExecutorId()
-			event.Executor = &id
-		}
-		out.Events = append(out.Events, event)
+		out.Events = append(out.Events, Event(view.EventOf(e)))
 	}
 	return out
 }
