@@ -207,6 +207,10 @@ func (n *newCluster) print(w io.Writer) {
 		"After logging in, each user sets up spark-submit and pyspark with: eval \"$(clusterctl env)\"\n"+
 		"To run them with the shared secret instead, use a copy of %s.\n",
 		filepath.Join(dir, "spark-defaults.conf"))
+	fmt.Fprint(w, "\nNotebooks can use Spark Connect, without Java: eval \"$(clusterctl env --connect)\"\n"+
+		"It requires masters with --connect-port 15002, which the package sets.\n"+
+		"With several worker hosts, saving tables requires shared storage: mount one file system on all workers,\n"+
+		"and set spark.firesteel.storage.dir to a directory in it (docs/user-guide/storage.md).\n")
 }
 
 // printMaster prints how to start a master. The first master has no invitation.

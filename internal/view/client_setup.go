@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/storage"
 	"github.com/firesteel/firesteel/internal/util/shell"
 	"github.com/firesteel/firesteel/security/access"
 	"github.com/firesteel/firesteel/spark/releases"
@@ -40,7 +41,28 @@ func (r *Reader) ClientSetup(e Endpoints, user string) (steps []SetupStep) {
 	if secured {
 		classic.Lines = []string{`eval "$(clusterctl env)"`, "pyspark"}
 	}
-	return append(steps, r.connectSetup(e.Connect, user, secured), classic)
+	job := SetupStep{"Submit a job", "The driver runs on a worker, so your host needs neither Spark nor Java.",
+		[]string{"clusterctl driver submit --upload-local --follow job.py"}}
+	steps = append(steps, r.connectSetup(e.Connect, user, secured), classic, job)
+	if secured {
+		steps = append(steps, r.storageSetup(caller.User))
+	}
+	return steps
+}
+
+// storageSetup lists a user's directories. Only workers know the path of the storage directory.
+func (r *Reader) storageSetup(user string) SetupStep {
+	note := "Spark Connect saves your tables and relative paths in " +
+		storage.ServerDir(access.UniqueName(r.state, user), "default") + "."
+	if u, managed := r.state.User(user); managed && len(u.Groups()) > 0 {
+		var dirs []string
+		for _, group := range u.Groups() {
+			dirs = append(dirs, storage.GroupDir(group))
+		}
+		note += " You share " + strings.Join(dirs, ", ") + " with your colleagues."
+	}
+	return SetupStep{"Find your files", note + " These paths are in the workers' storage directory, which the " +
+		"command prints.", []string{"clusterctl storage usage"}}
 }
 
 func (r *Reader) connectSetup(gateway, user string, secured bool) SetupStep {

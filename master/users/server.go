@@ -15,6 +15,7 @@ import (
 
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/storage"
 	"github.com/firesteel/firesteel/internal/util/shell"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/security/access"
@@ -242,10 +243,12 @@ func (s *Server) RotateUser(ctx context.Context, r *clusterpb.RotateUserRequest)
 // RemoveUser implements clusterpb.UsersServer. Access is revoked first, so that no new work appears.
 func (s *Server) RemoveUser(ctx context.Context, r *clusterpb.RemoveUserRequest) (*clusterpb.UserReply, error) {
 	name := KnownName(s.deps.State(), r.GetName())
+	retained := retainedFiles(s.deps.State(), name)
 	reply, err := s.commit(ctx, name, &fsm.RemoveUser{Name: name, At: time.Now().UnixMilli()})
 	if err != nil {
 		return nil, err
 	}
+	reply.Warnings = append(reply.Warnings, retained...)
 	s.deps.Log.Info("user removed", "user", r.GetName(), "kill", r.GetKill())
 	if !r.GetKill() {
 		return reply, nil
@@ -257,8 +260,17 @@ func (s *Server) RemoveUser(ctx context.Context, r *clusterpb.RemoveUserRequest)
 	if reply, err = s.GetUser(ctx, &clusterpb.GetUserRequest{Name: r.GetName()}); err != nil {
 		return nil, err
 	}
-	reply.Killed = killed
+	reply.Killed, reply.Warnings = killed, append(reply.Warnings, retained...)
 	return reply, nil
+}
+
+// retainedFiles returns the warning of the directory that an active user's removal leaves behind.
+func retainedFiles(state *fsm.State, name string) []string {
+	if _, active := state.User(name); !active {
+		return nil
+	}
+	return []string{"saved tables and files are retained: if the storage directory has " + storage.Users + "/" +
+		storage.Name(access.UniqueName(state, name)) + ", archive or delete it as root"}
 }
 
 // kill kills the work of a user and returns its ids. Drivers come first, since a supervised one would be
