@@ -2,6 +2,7 @@
 //
 //	users/USER/SERVER/   working directory of a Spark Connect server, with spark-warehouse and metastore_db
 //	groups/GROUP/        files that the members of a group share
+//	catalogs/NAME/       settings and JDBC driver of a team catalog, which only its group can read
 //
 // Users' directories are created by the users' own processes. A worker writes below users/ only with a
 // user's account.
@@ -34,9 +35,13 @@ const (
 
 // Directories at the top of the storage directory.
 const (
-	Users  = "users"
-	Groups = "groups"
+	Users    = "users"
+	Groups   = "groups"
+	Catalogs = "catalogs"
 )
+
+// CatalogProperty is the Spark property that selects a team catalog, see TeamCatalog.java.
+const CatalogProperty = "spark.firesteel.catalog"
 
 // maxName is the longest result of Name, below the 255 bytes that file systems allow.
 const maxName = 200

@@ -1,15 +1,12 @@
 package launch
 
 import (
-	_ "embed"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"time"
 
 	"github.com/firesteel/firesteel/internal/storage"
-	"github.com/firesteel/firesteel/internal/util/shell"
 	"github.com/firesteel/firesteel/worker/account"
 	"github.com/firesteel/firesteel/worker/internal/mountcall"
 	"github.com/firesteel/firesteel/worker/internal/storagedir"
@@ -65,11 +62,8 @@ func (p *preparation) join(groups []string, severalHosts bool) (err error) {
 	return err
 }
 
-//go:embed groups_chmod.sh
-var chmodScript string
-
-// shareGroupFiles puts groups_chmod.sh first on the PATH of a member of a group. Tasks get it too, since they
-// can run Spark in local mode.
+// shareGroupFiles puts a wrapper of chmod first on the PATH of a member of a group. Tasks get it
+// too, since they can run Spark in local mode.
 func shareGroupFiles(p *preparation) error {
 	if p.groupsDir == "" {
 		return nil
@@ -78,10 +72,6 @@ func shareGroupFiles(p *preparation) error {
 		func() (string, error) { return filepath.EvalSymlinks(p.groupsDir) }) // Hadoop passes canonical paths
 	if err != nil {
 		return nil //nolint:nilerr // joinGroups has logged the cause
-	}
-	chmod, err := exec.LookPath("chmod")
-	if err != nil {
-		chmod = "/bin/chmod"
 	}
 	bin := filepath.Join(p.dir, ".firesteel-bin")
 	path, set := p.command.Environment["PATH"]
@@ -96,6 +86,5 @@ func shareGroupFiles(p *preparation) error {
 	if err := os.MkdirAll(bin, 0o700); err != nil {
 		return err
 	}
-	script := strings.NewReplacer("@GROUPS@", shell.Quote(groups), "@CHMOD@", shell.Quote(chmod)).Replace(chmodScript)
-	return os.WriteFile(filepath.Join(bin, "chmod"), []byte(script), 0o700)
+	return os.WriteFile(filepath.Join(bin, "chmod"), storage.ChmodWrapper(groups), 0o700)
 }
