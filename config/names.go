@@ -22,6 +22,7 @@ var furtherNames = []string{
 	"spark.firesteel.queue", "spark.firesteel.priority", "spark.firesteel.labels", "spark.firesteel.droppedEnv",
 	"spark.firesteel.driverEnv.<name>", connectDefaultPrefix + "<property>",
 	"spark.firesteel.python.requirements", "spark.firesteel.python.requirements.secret.<name>",
+	"spark.firesteel.catalog",
 	"spark.firesteel.storage.notices", // of Spark Connect sessions, see docs/user-guide/storage.md
 }
 

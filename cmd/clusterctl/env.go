@@ -5,11 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"time"
 
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/sparkconf"
 	"github.com/firesteel/firesteel/cmd/internal/usage"
 	"github.com/firesteel/firesteel/internal/client"
+	"github.com/firesteel/firesteel/internal/storage"
 	"github.com/firesteel/firesteel/internal/userlogin"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/urfave/cli/v2"
@@ -81,7 +83,22 @@ func sparkVariables(ctx context.Context, c *cli.Context, cl *client.Client) (spa
 	if err != nil {
 		return nil, err
 	}
+	if err := sparkconf.InstallCatalogs(variables, settings, catalogStorage(ctx, cl, settings)); err != nil {
+		return nil, err
+	}
 	return variables, remote.AddTo(variables, settings)
+}
+
+// catalogStorage returns the storage directory if it has team catalogs, which only workers know. It returns ""
+// after any error, since only an application that selects a catalog needs it, and that reports the lack.
+func catalogStorage(ctx context.Context, cl *client.Client, settings *clusterpb.SparkSettings) string {
+	if settings.GetUser() == "" || !sparkconf.HasJava() {
+		return ""
+	}
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
+	defer cancel()
+	reply, _ := clusterpb.NewAdminClient(cl.Once()).ListStorage(ctx, &clusterpb.StorageRequest{Path: storage.Catalogs})
+	return reply.GetListing().GetDir()
 }
 
 // tokenInUse returns the token that a secured cluster has accepted, or "" if a certificate was shown.

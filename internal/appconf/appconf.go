@@ -26,7 +26,7 @@ var ofDaemons names = strings.Fields(`
 // ofApplications are the exceptions from ofDaemons.
 var ofApplications names = strings.Fields(`
 	spark.firesteel.queue spark.firesteel.priority spark.firesteel.labels spark.firesteel.driverEnv.
-	spark.firesteel.python.`)
+	spark.firesteel.python. spark.firesteel.catalog`)
 
 // ofSubmission specify which application runs, and on which cluster.
 var ofSubmission names = strings.Fields(

@@ -20,6 +20,8 @@ type Jar struct {
 var (
 	// Canary is the application that clusterctl doctor submits.
 	Canary = Jar{File: "canary.jar", Source: "Canary.java", Class: "Canary"}
+	// Catalog is the Spark plugin that connects a driver to a team catalog.
+	Catalog = Jar{File: "catalog.jar", Source: "TeamCatalog.java", Class: "firesteel.TeamCatalog"}
 	// Connect runs Spark's Connect server on demand.
 	Connect = Jar{File: "connect.jar", Source: "ConnectServer.java", Class: "firesteel.ConnectServer", Spark4: true}
 	// HadoopFetch reads a file with the Hadoop libraries of a Spark home.
@@ -42,7 +44,7 @@ var (
 		JakartaClass: "firesteel.jakarta.TokenFilter"}
 
 	// All lists the jars for the generator and the test.
-	All = []Jar{Canary, Connect, HadoopFetch, History, Loan, Packages, Storage, Training, UIFilter}
+	All = []Jar{Canary, Catalog, Connect, HadoopFetch, History, Loan, Packages, Storage, Training, UIFilter}
 )
 
 //go:embed *.jar

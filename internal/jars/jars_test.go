@@ -13,11 +13,13 @@ import (
 
 	"github.com/firesteel/firesteel/internal/jars"
 	"github.com/firesteel/firesteel/internal/servicejar"
+	"github.com/firesteel/firesteel/internal/storage"
 	"github.com/firesteel/firesteel/internal/uifilter"
 )
 
 // sharedNames are the variables and properties that a class and the Go code must spell alike.
 var sharedNames = map[jars.Jar][]string{
+	jars.Catalog:  {storage.CatalogProperty, storage.Catalogs, storage.Variable, storage.NoticeVariable},
 	jars.Connect:  {servicejar.HostVariable, servicejar.PortFileVariable, servicejar.IdleProperty},
 	jars.History:  {servicejar.HostVariable, servicejar.PortFileVariable, servicejar.TokenVariable},
 	jars.UIFilter: {uifilter.Variable, uifilter.ClientLabel},

@@ -34,7 +34,8 @@ func hideSecret(c *messages.Command) {
 			token.InConnectVariable(name, value)
 	})
 	driverspec.CommandOf(c).Rewrite(func(key, value string) (string, bool) {
-		return hideInProperty(key, value), !setByWorker(key) && !isUIFilter(key, value)
+		return hideInProperty(key, value), !setByWorker(key) && !isUIFilter(key, value) &&
+			!isCatalogPlugin(key, value)
 	})
 }
 
@@ -48,6 +49,11 @@ func setByWorker(key string) bool {
 // mode. Only a worker knows whether the driver has that class.
 func isUIFilter(key, value string) bool {
 	return key == "spark.ui.filters" && jars.UIFilter.HasClass(value)
+}
+
+// isCatalogPlugin is isUIFilter for the plugin that selects a team catalog.
+func isCatalogPlugin(key, value string) bool {
+	return key == "spark.plugins.defaultList" && jars.Catalog.HasClass(value)
 }
 
 // hideInProperty returns the value of a property without the secret. It may be a line of JVM options.

@@ -53,6 +53,7 @@ const (
 func (r *driverRun) run() DriverReport {
 	r.prep = r.newPreparation()
 	code, err := r.prepareAndRun()
+	r.prep.warnOfStrayTables()
 	r.prep.cleanUp()
 	cause := context.Cause(r.ctx)
 	switch {

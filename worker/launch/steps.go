@@ -45,6 +45,7 @@ var steps = []step{
 	{kinds: sparkDrivers, prepare: unpackArchives},
 	{kinds: jvms, prepare: installRequirements},
 	{kinds: executors | sparkDrivers, prepare: shareGroupFiles},
+	{kinds: sparkDrivers, prepare: addCatalogPlugin},
 	{kinds: sparkDrivers, prepare: sendPackages},
 	{kinds: sparkDrivers, prepare: logEvents},
 	{kinds: server, prepare: prepareServer},

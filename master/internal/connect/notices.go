@@ -25,6 +25,9 @@ func (g *Gateway) prepare(ctx context.Context, r request, server services.Server
 			return e, startFailure(err)
 		}
 	}
+	if err := checkCatalog(r, g.deps.Servers.Properties, server); err != nil {
+		return e, err
+	}
 	if !r.warns {
 		return e, nil
 	}

@@ -87,6 +87,20 @@ func TestSingleSettingsWithoutEffectAreReported(t *testing.T) {
 	}
 }
 
+func TestSessionCannotChangeTheCatalog(t *testing.T) {
+	const key = "spark.firesteel.catalog"
+	c := newAcceptingCluster(t)
+	client := c.client()
+	if got := client.warnings(setRequest(true, key, "sales")); got != "" || c.all()[0].spec.Properties[key] != "sales" {
+		t.Errorf("started with %v and the warnings %q", c.all()[0].spec.Properties, got)
+	}
+	client.fails(configure, setRequest(true, key, "other"), codes.FailedPrecondition, "team catalog not selected")
+
+	private := newAcceptingCluster(t).client()
+	private.ok(executePlan, query)
+	private.fails(configure, setRequest(false, key, "sales"), codes.FailedPrecondition, "team catalog not selected")
+}
+
 func TestURLConfiguresAServer(t *testing.T) {
 	c := newAcceptingCluster(t)
 	client := c.client().with("spark.driver.maxResultSize", "2g", "conf", "fs.defaultFS:hdfs://a:1",

@@ -21,7 +21,7 @@ firesteel_merge() (
     link=$dir/${file##*/}
     [[ $link == */spark-defaults.conf || -L $link ]] || ln -s "$file" "$dir" 2>/dev/null || [[ -L $link ]] || exit
   done
-  # Spark puts this directory on the driver's class path, so the driver finds the classes of the UI filter.
+  # Spark puts this directory on the driver's class path, so the driver finds Firesteel's classes.
   link=$dir/firesteel
   [[ ! -d $cluster/firesteel || -L $link ]] || ln -s "$cluster/firesteel" "$dir" 2>/dev/null || [[ -L $link ]] || exit
   partial=$(mktemp "$dir/.partial-XXXXXX") || exit
@@ -50,6 +50,17 @@ firesteel_protect_ui() {
   export SPARK_SUBMIT_OPTS="-Dspark.ui.filters=firesteel.$package.TokenFilter ${SPARK_SUBMIT_OPTS-}"
 }
 
+# firesteel_offer_catalogs CLUSTER ARGUMENT... adds the plugin that reads spark.firesteel.catalog to a client-mode
+# driver. On a cluster with users it is always added, because an application can set the property in its code.
+firesteel_offer_catalogs() {
+  local cluster=$1 elsewhere=' ((--master[ =]|--conf[ =]spark.master=)(yarn |k8s://)|--deploy-mode[ =]cluster )'
+  [[ ! " $* " =~ $elsewhere && -f $SPARK_CONF_DIR/firesteel/TeamCatalog.class ]] || return 0
+  [[ -f $cluster/storage-dir || $* == *spark.firesteel.catalog* ]] || return 0
+  export SPARK_SUBMIT_OPTS="-Dspark.plugins.defaultList=firesteel.TeamCatalog ${SPARK_SUBMIT_OPTS-}"
+  [[ ! -s $cluster/storage-dir ]] || export FIRESTEEL_STORAGE_DIR=${FIRESTEEL_STORAGE_DIR:-$(<"$cluster/storage-dir")}
+  [[ ! -x $cluster/bin/chmod ]] || export PATH=$cluster/bin:$PATH
+}
+
 # firesteel_select CLUSTER ARGUMENT... applies the cluster's settings to a Spark command.
 firesteel_select() {
   local cluster=$1 merged argument master secret options
@@ -63,6 +74,7 @@ firesteel_select() {
   fi
   SPARK_CONF_DIR=$merged
   firesteel_protect_ui "$@"
+  firesteel_offer_catalogs "$@"
   # With --properties-file, Spark does not read spark-defaults.conf.
   for argument in "$@"; do
     if [[ $argument == --properties-file || $argument == --properties-file=* ]]; then
@@ -101,5 +113,5 @@ if [[ ${BASH_SOURCE[1]-} == */load-spark-env.sh && ${1-} != org.apache.spark.dep
   firesteel_select "$firesteel_cluster" "$@"
 fi
 [[ -n $SPARK_CONF_DIR ]] || unset SPARK_CONF_DIR
-unset -f firesteel_merge firesteel_protect_ui firesteel_select firesteel_remote
+unset -f firesteel_merge firesteel_protect_ui firesteel_offer_catalogs firesteel_select firesteel_remote
 unset firesteel_cluster

@@ -3,6 +3,7 @@ package sparkconf
 import (
 	"archive/zip"
 	"bytes"
+	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -12,21 +13,24 @@ import (
 	"github.com/firesteel/firesteel/internal/util/atomicfile"
 )
 
-// filterPackage is the top directory of the UI filter's classes.
-const filterPackage = "firesteel"
-
 // installUIFilter stores the classes of the UI filter in dir, or removes them. spark-env.sh enables the
 // filter if it finds them.
 func installUIFilter(dir string, enabled bool) error {
 	if !enabled {
-		return os.RemoveAll(filepath.Join(dir, filterPackage))
+		return errors.Join(os.RemoveAll(filepath.Join(dir, "firesteel", "javax")),
+			os.RemoveAll(filepath.Join(dir, "firesteel", "jakarta")))
 	}
-	content := jars.UIFilter.Bytes()
+	return installClasses(dir, jars.UIFilter)
+}
+
+// installClasses unpacks an embedded jar into dir, which Spark puts on a driver's class path.
+func installClasses(dir string, embedded jars.Jar) error {
+	content := embedded.Bytes()
 	jar, err := zip.NewReader(bytes.NewReader(content), int64(len(content)))
 	if err != nil {
 		return err
 	}
-	for _, class := range []string{jars.UIFilter.Class, jars.UIFilter.JakartaClass} {
+	for _, class := range strings.Fields(embedded.Class + " " + embedded.JakartaClass) {
 		name := strings.ReplaceAll(class, ".", "/") + ".class"
 		code, err := fs.ReadFile(jar, name)
 		if err != nil {

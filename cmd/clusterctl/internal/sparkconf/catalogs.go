@@ -1,0 +1,46 @@
+package sparkconf
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/firesteel/firesteel/internal/jars"
+	"github.com/firesteel/firesteel/internal/storage"
+	"github.com/firesteel/firesteel/internal/util/atomicfile"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+)
+
+// storageFile exists on a cluster with users. It has the storage directory, if that is known to have catalogs.
+const storageFile = "storage-dir"
+
+// InstallCatalogs adds what a client-mode driver needs for a team catalog to the directory that Install has
+// selected. If storageDir is "", an earlier value remains: the cluster may have no worker at the moment.
+func InstallCatalogs(v Variables, s *clusterpb.SparkSettings, storageDir string) error {
+	dir := v[confVariable]
+	err := installClasses(dir, jars.Catalog)
+	if path := filepath.Join(dir, storageFile); err == nil && s.GetUser() != "" {
+		earlier, _ := os.ReadFile(path)
+		err = atomicfile.Write(path, []byte(cmp.Or(storageDir, string(earlier))), 0o600)
+	}
+	if err == nil && storageDir != "" {
+		err = installChmod(filepath.Join(dir, "bin"), storageDir)
+	}
+	if err != nil {
+		return fmt.Errorf("store the settings for team catalogs: %w", err)
+	}
+	return nil
+}
+
+// installChmod lets executors write to the directories that the driver creates in a group's warehouse.
+func installChmod(bin, storageDir string) error {
+	groups, err := filepath.EvalSymlinks(filepath.Join(storageDir, storage.Groups))
+	if err != nil {
+		return nil //nolint:nilerr // this host does not mount the storage
+	}
+	if err := os.MkdirAll(bin, 0o700); err != nil {
+		return err
+	}
+	return atomicfile.Write(filepath.Join(bin, "chmod"), storage.ChmodWrapper(groups), 0o700)
+}

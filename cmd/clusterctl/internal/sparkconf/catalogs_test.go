@@ -1,0 +1,46 @@
+package sparkconf
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/firesteel/firesteel/internal/storage"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+)
+
+func TestCatalogsInClientMode(t *testing.T) {
+	u := newUser(t)
+	t.Setenv(storage.Variable, "")
+	t.Setenv("SPARK_SUBMIT_OPTS", "")
+	u.write("storage/groups/sales/file", "")
+	shared := u.path("storage")
+	for _, c := range []struct {
+		user, reported, args string
+		plugin               bool
+		dir                  string
+	}{
+		{args: "job.py"},
+		{args: "--conf spark.firesteel.catalog=sales job.py", plugin: true},
+		{user: "ana", args: "job.py", plugin: true},
+		{user: "ana", reported: shared, args: "job.py", plugin: true, dir: shared},
+		{user: "ana", args: "--properties-file job.conf job.py", plugin: true, dir: shared}, // without a worker
+		{user: "ana", reported: shared, args: "--deploy-mode cluster job.jar"},
+		{user: "ana", reported: shared, args: "--master yarn job.py"},
+	} {
+		settings := &clusterpb.SparkSettings{User: c.user}
+		v, err := Install(settings)
+		u.must(err)
+		u.must(InstallCatalogs(v, settings, c.reported))
+		t.Setenv(confVariable, v[confVariable])
+		env, _ := u.start(strings.Fields(c.args)...)
+		plugin := strings.Contains(env["SPARK_SUBMIT_OPTS"], "-Dspark.plugins.defaultList=firesteel.TeamCatalog ")
+		wrapped := strings.HasPrefix(env["PATH"], v[confVariable]+"/bin:")
+		if plugin != c.plugin || env[storage.Variable] != c.dir || wrapped != (c.dir != "") {
+			t.Errorf("%+v: got plugin %t, storage %q, chmod wrapper %t", c, plugin, env[storage.Variable], wrapped)
+		}
+		_, err = os.Stat(filepath.Join(env[confVariable], "firesteel/TeamCatalog.class"))
+		u.must(err)
+	}
+}

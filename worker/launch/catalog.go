@@ -1,0 +1,90 @@
+package launch
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/jars"
+	"github.com/firesteel/firesteel/internal/storage"
+)
+
+// addCatalogPlugin adds the plugin that reads storage.CatalogProperty, see TeamCatalog.java. An application can
+// set the property in its code, so every driver gets the plugin if the cluster can have team catalogs.
+func addCatalogPlugin(p *preparation) error {
+	const key = "spark.plugins.defaultList"
+	c, service := &p.command, p.driver.spec.Service
+	if service != nil && service.Kind != string(fsm.ServiceConnect) ||
+		p.cfg.StorageDir == "" && p.groupsDir == "" && c.Get(storage.CatalogProperty) == "" {
+		return nil
+	}
+	if p.groupsDir == "" { // otherwise shareGroupFiles has set it
+		c.SetEnv(storage.Variable, p.cfg.StorageDir)
+	}
+	plugins := config.SplitList(c.Get(key))
+	if !slices.Contains(plugins, jars.Catalog.Class) {
+		plugins = append(plugins, jars.Catalog.Class)
+	}
+	c.Replace(key, strings.Join(plugins, ","))
+	c.SetOption(key, strings.Join(plugins, ","))
+	return p.addJar(".firesteel-catalog.jar", jars.Catalog)
+}
+
+// strayTablesWarning has the layout of Spark's log lines, so that it is not read as a part of a traceback.
+const strayTablesWarning = "\n%s WARN Firesteel: Tables saved in the driver's work directory: %q. Notebooks and " +
+	"later drivers do not find them. To use the tables of your notebook, submit a Python script with clusterctl " +
+	"driver submit --connect. To use a team catalog, set " + storage.CatalogProperty + "=NAME. " +
+	"See docs/user-guide/storage.md.\n"
+
+// warnOfStrayTables appends a warning to the stderr log of a completed driver that has saved tables in its
+// directory. The driver's report has no warning, because spark-submit treats a message in it as a failure.
+func (p *preparation) warnOfStrayTables() {
+	if p.kind != sparkDriver || p.dir == "" {
+		return
+	}
+	err := p.runAs.Do(func() error {
+		warehouse := findWarehouse(p.dir)
+		if warehouse == "" {
+			return nil
+		}
+		const flags = os.O_WRONLY | os.O_APPEND | syscall.O_NOFOLLOW | syscall.O_NONBLOCK // the driver owns the path
+		f, err := os.OpenFile(filepath.Join(p.dir, "stderr"), flags, 0)
+		if err != nil {
+			return err
+		}
+		_, err = fmt.Fprintf(f, strayTablesWarning, time.Now().Format("06/01/02 15:04:05"), warehouse)
+		return errors.Join(err, f.Close())
+	})
+	if err != nil {
+		p.log.Warn("driver not warned of tables in its work directory", "error", err)
+	}
+}
+
+// findWarehouse returns a warehouse with tables in a driver's directory, or "". Spark creates an empty one for
+// many applications that save nothing. Under another name than the default, it must have committed output.
+func findWarehouse(dir string) string {
+	entries, _ := os.ReadDir(dir)
+	for _, e := range entries {
+		if !e.IsDir() || !strings.Contains(strings.ToLower(e.Name()), "warehouse") {
+			continue
+		}
+		patterns, path := []string{"*/_SUCCESS", "*.db/*/_SUCCESS"}, filepath.Join(dir, e.Name())
+		if e.Name() == "spark-warehouse" {
+			patterns = []string{"*/*"}
+		}
+		for _, pattern := range patterns {
+			if found, _ := fs.Glob(os.DirFS(path), pattern); len(found) > 0 {
+				return path
+			}
+		}
+	}
+	return ""
+}
