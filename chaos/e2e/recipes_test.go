@@ -204,8 +204,18 @@ func (r *recipes) dbt(u *tenant) {
 	r.succeeds(u, r.block("dbt", "sh"))
 }
 
+// manualSession selects a team catalog without spark.firesteel.catalog.
+const manualSession = `storage = "/mnt/shared/firesteel"
+spark = (
+    SparkSession.builder.remote(os.environ["FIRESTEEL_CONNECT_URL"] + ";server=analytics")
+    .config("spark.driver.extraClassPath", f"{storage}/catalogs/analytics:{storage}/jars/postgresql/*")
+    .config("spark.sql.warehouse.dir", f"{storage}/groups/analytics/warehouse")
+    .getOrCreate()
+)`
+
 // TestRecipeTeamCatalog: on two worker hosts, two members of a group use one table from dbt and from notebooks.
-// They find it again after all servers were stopped and the leader was killed. Others are denied.
+// They find it again after all servers were stopped and the leader was killed. Others are denied. The catalog
+// was set up by hand, and is then completed by clusterd create-catalog.
 func TestRecipeTeamCatalog(t *testing.T) {
 	network, err := netns.New()
 	if err != nil {
@@ -216,8 +226,14 @@ func TestRecipeTeamCatalog(t *testing.T) {
 	r.placeholders = append(r.placeholders, "db.example:5432", address)
 	r.succeeds(r.ana, "clusterctl run -- true") // creates the group's directory
 	const heading = "A team catalog in PostgreSQL"
-	r.succeeds(r.administrator(),
-		fmt.Sprintf("export %s SPARK_HOME=%s\n%s", superuser, r.release.Home, r.block(heading, "sh")))
+	manual, err := os.ReadFile("testdata/manual-catalog.sh")
+	r.must(err)
+	r.succeeds(r.administrator(), fmt.Sprintf("export %s SPARK_HOME=%s\n%s", superuser, r.release.Home,
+		strings.NewReplacer(r.placeholders...).Replace(string(manual))))
+	r.notebook(r.ana, manualSession, `spark.range(3).write.saveAsTable("earlier")`)
+	r.stopServers("analytics", r.ana)
+	r.succeeds(r.administrator(), fmt.Sprintf("PATH=%s:$PATH SPARK_HOME=%s\n%s", filepath.Dir(suite.binary),
+		r.release.Home, r.block(heading, "sh")))
 	session := r.block(heading, "python")
 	const appendRow = `spark.sql("INSERT INTO shop.orders VALUES ('notebook')")`
 
@@ -226,7 +242,7 @@ func TestRecipeTeamCatalog(t *testing.T) {
 	r.notebook(r.ana, session, appendRow, `spark.range(5).write.saveAsTable("shop.draft")`,
 		`spark.sql("CREATE TABLE shop.by_day (n INT) PARTITIONED BY (day STRING) STORED AS PARQUET")`,
 		`spark.sql("INSERT INTO shop.by_day PARTITION (day = 'mon') VALUES (1), (2)")`)
-	r.notebook(r.bob, session, appendRow, `assert count("shop.orders") == 4`,
+	r.notebook(r.bob, session, appendRow, `assert count("shop.orders") == 4 and count("earlier") == 3`,
 		`spark.sql("INSERT OVERWRITE shop.by_day PARTITION (day = 'mon') VALUES (3)")`)
 
 	r.stopServers("analytics", r.ana, r.bob)
@@ -247,7 +263,7 @@ func TestRecipeTeamCatalog(t *testing.T) {
 			t.Errorf("%s lists the warehouse or the catalog's settings: %s", u.account, out)
 		}
 	}
-	r.notebook(r.eve, session, `assert spark.range(3).count() == 3`, `denied(lambda: count("shop.orders"))`,
+	r.notebook(r.eve, manualSession, `assert spark.range(3).count() == 3`, `denied(lambda: count("shop.orders"))`,
 		`denied(lambda: spark.read.parquet("`+warehouse+`/orders").count())`,
 		`denied(lambda: spark.range(1).write.mode("append").parquet("`+warehouse+`/orders"))`)
 }

@@ -110,7 +110,7 @@ func newApp() *cli.App {
 		Before:                 setUpLogging,
 		Commands: []*cli.Command{
 			masterCommand(), workerCommand(), devCommand(), initCommand(), keygenCommand(),
-			tokenCommand(), restoreCommand(), prepareStorageCommand(),
+			tokenCommand(), restoreCommand(), prepareStorageCommand(), createCatalogCommand(),
 		},
 		Action:         usage.NoCommand,
 		OnUsageError:   usage.BadFlag,

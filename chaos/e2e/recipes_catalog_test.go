@@ -1,0 +1,180 @@
+//go:build realspark && recipes
+
+package e2e
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/firesteel/firesteel/chaos/internal/reference"
+	"github.com/firesteel/firesteel/chaos/spark"
+)
+
+// catalogScript appends its first argument to a table, and prints the table. A second argument names a catalog.
+const catalogScript = `import sys
+from pyspark.sql import SparkSession
+
+builder = SparkSession.builder
+if sys.argv[2:]:
+    builder = builder.config("spark.firesteel.catalog", sys.argv[2])
+spark = builder.getOrCreate()
+spark.sql("SELECT :mode AS mode", {"mode": sys.argv[1]}).write.mode("append").saveAsTable("modes")
+print("MODES", *sorted(row.mode for row in spark.table("modes").collect()))
+`
+
+// catalogClass exits with an error unless it finds two rows, and then appends its own.
+const catalogClass = `public class Append {
+  public static void main(String[] args) {
+    org.apache.spark.sql.SparkSession spark = org.apache.spark.sql.SparkSession.builder().getOrCreate();
+    if (spark.table("modes").count() != 2) {
+      throw new IllegalStateException("rows are missing");
+    }
+    spark.sql("INSERT INTO modes VALUES ('java')");
+    spark.stop();
+  }
+}`
+
+const (
+	submitScript   = "clusterctl driver submit --upload-local --follow --total-executor-cores 1 "
+	selectCatalog  = "--conf spark.firesteel.catalog=analytics "
+	strayTables    = "Tables saved in the driver's work directory"
+	catalogDenied  = "permission denied for team catalog analytics"
+	catalogHeading = "A team catalog in PostgreSQL"
+)
+
+// catalogSite is the reference deployment with a PostgreSQL server.
+type catalogSite struct {
+	*recipes
+	old, new spark.Release
+	output   strings.Builder // of all commands
+}
+
+// TestRecipeCatalogInEveryMode: after one command, two users extend one table through Spark Connect, in cluster
+// mode and in client mode, with two Spark versions. The password appears only in the catalog's own file.
+func TestRecipeCatalogInEveryMode(t *testing.T) {
+	c := newCatalogSite(t)
+	ana, bob := c.site.Ana, c.site.Bob
+	c.prints(ana, c.new, true, "clusterctl storage usage", "groups/analytics") // creates the group's directory
+	create := c.block(catalogHeading, "sh")
+	c.asRoot("w1", create, "Created team catalog analytics")
+
+	const connect = `eval "$(clusterctl env --connect)"; `
+	c.prints(ana, c.new, true, connect+"python3 append.py connect analytics", "MODES connect\n")
+	c.prints(ana, c.new, false, connect+"python3 append.py lost other", "team catalog not selected")
+	c.prints(ana, c.new, true, "clusterctl connect stop default")
+	c.asRoot("w1", create, "Team catalog analytics exists")
+
+	c.prints(bob, c.new, true, submitScript+"--conf spark.redaction.regex=secret --conf spark.eventLog.compress=false "+
+		"append.py cluster analytics", "MODES cluster connect\n")
+	jar := filepath.Join(c.exchangeDir(), "append.jar")
+	c.must(spark.WriteJar(c.ctx, jar, "sum", nil, spark.Class{Name: "Append", Source: catalogClass, Release: c.old}))
+	c.must(os.Chmod(jar, 0o644))
+	c.prints(ana, c.old, true, useCluster+"spark-submit --deploy-mode cluster --total-executor-cores 1 --conf "+
+		"spark.standalone.submit.waitAppCompletion=true --class Append "+selectCatalog+jar)
+
+	client := useCluster + "spark-submit --total-executor-cores 1 "
+	c.prints(ana, c.old, false, client+selectCatalog+"append.py lost", catalogDenied, "login account ana")
+	c.asRoot("login", c.block("Team catalogs in client mode", "sh"), "")
+	c.prints(ana, c.new, true, client+"append.py client analytics", "MODES client cluster connect java\n")
+	c.prints(bob, c.new, true, connect+`SPARK_REMOTE="$SPARK_REMOTE;spark.firesteel.catalog=analytics" `+
+		"python3 append.py url; clusterctl connect stop default", "MODES client cluster connect java url\n")
+	if strings.Contains(c.output.String(), strayTables) {
+		t.Error("a driver with a team catalog was warned of tables in its work directory")
+	}
+
+	c.prints(ana, c.new, false, submitScript+"append.py lost analysts", "team catalog analysts not found")
+	c.do(0, "users", "update", "bob", "--remove-group", "analytics")
+	c.prints(bob, c.new, false, submitScript+selectCatalog+"append.py lost", catalogDenied)
+	c.prints(bob, c.new, false, connect+"python3 append.py lost analytics", catalogDenied)
+	c.prints(bob, c.new, true, submitScript+"append.py stray", "MODES stray\n", strayTables, "--connect",
+		"spark.firesteel.catalog=NAME")
+	c.checkPasswordIsPrivate()
+}
+
+func newCatalogSite(t *testing.T) *catalogSite {
+	s := onReference(t, 2)
+	if !s.site.Isolated() {
+		t.Fatal("the test needs root")
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), 6*testTimeout) // JVMs start one after the other
+	t.Cleanup(cancel)
+	s.admin.ctx = ctx
+	c := &catalogSite{recipes: &recipes{operator: s.admin}, old: suite.releases[0],
+		new: suite.releases[len(suite.releases)-1]}
+	address, superuser := c.startPostgres(s.site.TestIP())
+	c.succeeds(c.administrator(), superuser+` psql -c "ALTER ROLE postgres PASSWORD 'superuser'"`)
+	jars := c.exchangeDir()
+	c.must(os.CopyFS(jars, os.DirFS(filepath.Join(filepath.Dir(c.new.Venv), "storage-recipes/jars/postgresql"))))
+	c.placeholders = []string{"/mnt/shared/firesteel/jars/postgresql", jars, "db.example:5432", address,
+		"/mnt/shared", s.site.Shared()}
+	s.site.Ana.Write("append.py", catalogScript)
+	s.site.Bob.Write("append.py", catalogScript)
+	return c
+}
+
+// asRoot runs a script of the administrator on a host.
+func (c *catalogSite) asRoot(host, script, want string) {
+	c.Helper()
+	h := c.site.Host(host)
+	out, err := h.Sudo("root", "env", "PGPASSWORD=superuser", "SPARK_HOME="+h.SparkHome(c.new), "sh", "-ec", script).
+		CombinedOutput()
+	if c.output.Write(out); err != nil || !bytes.Contains(out, []byte(want)) {
+		c.Fatalf("%s: %v; want %q in:\n%s", script, err, want, out)
+	}
+}
+
+// prints runs a user's script on the login host, and checks whether it succeeds and what it prints.
+func (c *catalogSite) prints(u *reference.User, r spark.Release, succeeds bool, script string, want ...string) {
+	c.Helper()
+	began := time.Now()
+	out, ok := c.tenantOf(u).sh(r, script)
+	c.output.WriteString(out)
+	c.Logf("%s, %.0f s: %s", u.Name, time.Since(began).Seconds(), script)
+	tail := out[max(0, len(out)-6000):]
+	if ok != succeeds {
+		c.Errorf("success: %t, want %t:\n%s", ok, succeeds, tail)
+	}
+	for _, text := range want {
+		if !strings.Contains(out, text) {
+			c.Errorf("the output lacks %q:\n%s", text, tail)
+		}
+	}
+}
+
+// checkPasswordIsPrivate searches the output of all commands and the files of all hosts, which include the
+// Raft log, event logs, and the logs of daemons and drivers with their command lines.
+func (c *catalogSite) checkPasswordIsPrivate() {
+	own := filepath.Join(c.site.SharedOutside(), "firesteel/catalogs/analytics/hive-site.xml")
+	settings, err := os.ReadFile(own)
+	c.must(err)
+	password := regexp.MustCompile(`ConnectionPassword" value="(\w+)"`).FindSubmatch(settings)[1]
+	if strings.Contains(c.output.String(), string(password)) {
+		c.Error("a command has printed the password")
+	}
+	var found []string
+	var redacted bool
+	c.must(filepath.WalkDir(c.Cluster.Run.Dir, func(path string, entry fs.DirEntry, err error) error {
+		if err == nil && entry.Type().IsRegular() { // running processes delete files
+			content, _ := os.ReadFile(path)
+			if bytes.Contains(content, password) {
+				found = append(found, path)
+			}
+			redacted = redacted || bytes.Contains(content, []byte(`ConnectionPassword":"*********(redacted)"`))
+		}
+		return nil
+	}))
+	if !redacted {
+		c.Error("no event log with the redacted password was searched")
+	}
+	if fmt.Sprint(found) != fmt.Sprint([]string{own}) {
+		c.Errorf("the password is in %v, want only %s", found, own)
+	}
+}
