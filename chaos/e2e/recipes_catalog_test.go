@@ -10,10 +10,12 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/firesteel/firesteel/chaos/client"
 	"github.com/firesteel/firesteel/chaos/internal/reference"
 	"github.com/firesteel/firesteel/chaos/spark"
 )
@@ -30,14 +32,11 @@ spark.sql("SELECT :mode AS mode", {"mode": sys.argv[1]}).write.mode("append").sa
 print("MODES", *sorted(row.mode for row in spark.table("modes").collect()))
 `
 
-// catalogClass exits with an error unless it finds two rows, and then appends its own.
+// catalogClass appends its argument to the table, which must exist.
 const catalogClass = `public class Append {
   public static void main(String[] args) {
     org.apache.spark.sql.SparkSession spark = org.apache.spark.sql.SparkSession.builder().getOrCreate();
-    if (spark.table("modes").count() != 2) {
-      throw new IllegalStateException("rows are missing");
-    }
-    spark.sql("INSERT INTO modes VALUES ('java')");
+    spark.sql("INSERT INTO modes VALUES ('" + args[0] + "')");
     spark.stop();
   }
 }`
@@ -50,9 +49,12 @@ const (
 	catalogHeading = "A team catalog in PostgreSQL"
 )
 
+var stackFrames = regexp.MustCompile(`(?m)^(\tat |\S+ \S+ INFO ).*\n`)
+
 // catalogSite is the reference deployment with a PostgreSQL server.
 type catalogSite struct {
 	*recipes
+	rest     *driverFixture // submits as bob
 	old, new spark.Release
 	output   strings.Builder // of all commands
 }
@@ -64,6 +66,9 @@ func TestRecipeCatalogInEveryMode(t *testing.T) {
 	ana, bob := c.site.Ana, c.site.Bob
 	c.prints(ana, c.new, true, "clusterctl storage usage", "groups/analytics") // creates the group's directory
 	create := c.block(catalogHeading, "sh")
+	c.asRoot("w1", "! "+strings.Replace(create, " analytics", " --group analytics postgres", 1),
+		"PostgreSQL already has a role called postgres")
+	c.asRoot("w1", "! JAVA_HOME=/missing "+create, "schema not created") // after the role and the database
 	c.asRoot("w1", create, "Created team catalog analytics")
 
 	const connect = `eval "$(clusterctl env --connect)"; `
@@ -78,14 +83,21 @@ func TestRecipeCatalogInEveryMode(t *testing.T) {
 	c.must(spark.WriteJar(c.ctx, jar, "sum", nil, spark.Class{Name: "Append", Source: catalogClass, Release: c.old}))
 	c.must(os.Chmod(jar, 0o644))
 	c.prints(ana, c.old, true, useCluster+"spark-submit --deploy-mode cluster --total-executor-cores 1 --conf "+
-		"spark.standalone.submit.waitAppCompletion=true --class Append "+selectCatalog+jar)
+		"spark.standalone.submit.waitAppCompletion=true --class Append "+selectCatalog+jar+" java")
+	rest := c.rest.submit(0, client.Submission{Version: c.new.Version, Resource: "file://" + jar, MainClass: "Append",
+		Args: []string{"rest"}}.With("spark.firesteel.catalog", "analytics").With("spark.cores.max", "1"))
+	c.rest.waitDriver(rest, "FINISHED")
 
-	client := useCluster + "spark-submit --total-executor-cores 1 "
-	c.prints(ana, c.old, false, client+selectCatalog+"append.py lost", catalogDenied, "login account ana")
+	submit := useCluster + "spark-submit --total-executor-cores 1 "
+	c.prints(ana, c.old, false, submit+selectCatalog+"append.py lost", catalogDenied, "login account ana")
 	c.asRoot("login", c.block("Team catalogs in client mode", "sh"), "")
-	c.prints(ana, c.new, true, client+"append.py client analytics", "MODES client cluster connect java\n")
+	c.prints(ana, c.new, true, submit+"append.py client analytics", "MODES client cluster connect java rest\n")
+	for _, r := range []spark.Release{c.old, c.new} {
+		c.prints(ana, r, true, useCluster+"spark-sql --total-executor-cores 1 "+selectCatalog+
+			`-e "SELECT concat('ROWS ', count(*)) FROM modes"`, "ROWS 5")
+	}
 	c.prints(bob, c.new, true, connect+`SPARK_REMOTE="$SPARK_REMOTE;spark.firesteel.catalog=analytics" `+
-		"python3 append.py url; clusterctl connect stop default", "MODES client cluster connect java url\n")
+		"python3 append.py url; clusterctl connect stop default", "MODES client cluster connect java rest url\n")
 	if strings.Contains(c.output.String(), strayTables) {
 		t.Error("a driver with a team catalog was warned of tables in its work directory")
 	}
@@ -94,8 +106,10 @@ func TestRecipeCatalogInEveryMode(t *testing.T) {
 	c.do(0, "users", "update", "bob", "--remove-group", "analytics")
 	c.prints(bob, c.new, false, submitScript+selectCatalog+"append.py lost", catalogDenied)
 	c.prints(bob, c.new, false, connect+"python3 append.py lost analytics", catalogDenied)
-	c.prints(bob, c.new, true, submitScript+"append.py stray", "MODES stray\n", strayTables, "--connect",
-		"spark.firesteel.catalog=NAME")
+	c.prints(bob, c.new, true, submitScript+"--conf spark.master=local[1] append.py stray", "MODES stray\n",
+		strayTables, "driver submit --connect", "spark.firesteel.catalog=NAME")
+	// This write fails if the executor is on another host than the driver.
+	c.prints(bob, c.new, true, submitScript+"append.py stray || true", strayTables)
 	c.checkPasswordIsPrivate()
 }
 
@@ -107,8 +121,9 @@ func newCatalogSite(t *testing.T) *catalogSite {
 	ctx, cancel := context.WithTimeout(t.Context(), 6*testTimeout) // JVMs start one after the other
 	t.Cleanup(cancel)
 	s.admin.ctx = ctx
-	c := &catalogSite{recipes: &recipes{operator: s.admin}, old: suite.releases[0],
+	c := &catalogSite{recipes: &recipes{operator: s.admin}, rest: s.driverFixture, old: suite.releases[0],
 		new: suite.releases[len(suite.releases)-1]}
+	c.rest.bases = s.site.RESTServers(s.site.Bob.Token)
 	address, superuser := c.startPostgres(s.site.TestIP())
 	c.succeeds(c.administrator(), superuser+` psql -c "ALTER ROLE postgres PASSWORD 'superuser'"`)
 	jars := c.exchangeDir()
@@ -138,14 +153,10 @@ func (c *catalogSite) prints(u *reference.User, r spark.Release, succeeds bool, 
 	out, ok := c.tenantOf(u).sh(r, script)
 	c.output.WriteString(out)
 	c.Logf("%s, %.0f s: %s", u.Name, time.Since(began).Seconds(), script)
-	tail := out[max(0, len(out)-6000):]
-	if ok != succeeds {
-		c.Errorf("success: %t, want %t:\n%s", ok, succeeds, tail)
-	}
-	for _, text := range want {
-		if !strings.Contains(out, text) {
-			c.Errorf("the output lacks %q:\n%s", text, tail)
-		}
+	missing := slices.DeleteFunc(want, func(text string) bool { return strings.Contains(out, text) })
+	if ok != succeeds || len(missing) > 0 {
+		c.Errorf("success: %t, want %t; the output lacks %q:\n%s", ok, succeeds, missing,
+			stackFrames.ReplaceAllString(out, ""))
 	}
 }
 

@@ -43,6 +43,9 @@ public final class TeamCatalog implements SparkPlugin, DriverPlugin {
   private static final String DRIVER = "javax.jdo.option.ConnectionDriverName";
   private static final String WAREHOUSE = "firesteel.catalog.warehouse";
 
+  /** A worker sets this variable for every driver that it starts. */
+  private static final boolean CLIENT_MODE = System.getenv("SPARK_DRIVER_LOG_URL_STDOUT") == null;
+
   private static boolean driverRegistered;
 
   @Override
@@ -83,26 +86,44 @@ public final class TeamCatalog implements SparkPlugin, DriverPlugin {
     if (!conf.get(IMPLEMENTATION, "hive").equals("hive")) {
       throw failure(PROPERTY + " cannot be combined with " + IMPLEMENTATION + "=" + conf.get(IMPLEMENTATION));
     }
-    if (ClassLoader.getSystemResource("org/apache/hadoop/hive/conf/HiveConf.class") == null) {
-      throw failure("team catalog " + name + " not available: this Spark installation has no Hive support");
-    }
     String root = System.getenv(STORAGE);
     if (root == null || root.isEmpty()) {
-      throw failure("team catalog " + name + " not found: the driver has no storage directory with catalogs. In "
-          + "client mode, run clusterctl env again while a worker is running");
+      throw failure("team catalog " + name + " not found: " + (CLIENT_MODE
+          ? "clusterctl env has found no catalogs; if there are any, run it again while a worker is running"
+          : "the driver has no storage directory; it needs shared storage, and its user a group"));
     }
     Path dir = Paths.get(root, "catalogs", name);
     Configuration site = read(name, dir);
-    hadoop.set("hive.metastore.uris", ""); // a metastore of the site would take precedence
+    if (site.get("hive.metastore.uris") == null) {
+      site.set("hive.metastore.uris", ""); // a metastore of the cluster's would take precedence
+    }
+    registerDriver(name, dir.resolve("postgresql.jar"), site);
+    Configuration shell = sqlShellConfiguration();
     for (Map.Entry<String, String> entry : site) {
       hadoop.set(entry.getKey(), entry.getValue());
+      if (shell != null) {
+        shell.set(entry.getKey(), entry.getValue());
+      }
     }
-    registerDriver(name, dir.resolve("postgresql.jar"), hadoop);
     Path warehouse = Paths.get(root).resolve(site.get(WAREHOUSE, "groups/" + name + "/warehouse"));
     conf.set("spark.sql.warehouse.dir", "file:" + warehouse).set(IMPLEMENTATION, "hive");
     // The Spark UI and the event log list Hadoop's properties. Spark's default pattern covers the password.
     if (conf.contains(REDACTION) && !Pattern.compile(conf.get(REDACTION)).matcher(PASSWORD).find()) {
       conf.set(REDACTION, "ConnectionPassword|" + conf.get(REDACTION));
+    }
+  }
+
+  /**
+   * Returns the Hive configuration that spark-sql has created before its SparkContext, or null in other
+   * applications. It uses reflection, because this class must load in a Spark installation without Hive.
+   */
+  private static Configuration sqlShellConfiguration() {
+    try {
+      Class<?> type = Class.forName("org.apache.hadoop.hive.ql.session.SessionState");
+      Object session = type.getMethod("get").invoke(null);
+      return session == null ? null : (Configuration) type.getMethod("getConf").invoke(session);
+    } catch (ReflectiveOperationException e) {
+      throw failure("team catalog not available: this Spark installation has no usable Hive support (" + e + ")");
     }
   }
 
@@ -113,13 +134,13 @@ public final class TeamCatalog implements SparkPlugin, DriverPlugin {
       site.addResource(new ByteArrayInputStream(Files.readAllBytes(dir.resolve("hive-site.xml"))));
     } catch (NoSuchFileException e) {
       throw failure("team catalog " + name + " not found in " + dir.getParent() + ": correct " + PROPERTY
-          + ", or ask an administrator to run clusterd create-catalog. In client mode, this host must mount that "
-          + "directory");
+          + ", or ask an administrator to run clusterd create-catalog"
+          + (CLIENT_MODE ? ". This host must mount that directory" : ""));
     } catch (AccessDeniedException e) {
-      String notice = System.getenv("FIRESTEEL_STORAGE_NOTICE");
-      throw failure("permission denied for team catalog " + name + ": only members of its group can use it. "
-          + (notice != null ? notice : "Ask an administrator to add you. In client mode, the login account "
-              + System.getProperty("user.name") + " must be in the Unix group of " + dir));
+      String remedy = CLIENT_MODE
+          ? "The login account " + System.getProperty("user.name") + " must be in the Unix group of " + dir
+          : System.getenv().getOrDefault("FIRESTEEL_STORAGE_NOTICE", "Ask an administrator to add you");
+      throw failure("permission denied for team catalog " + name + ": only members of its group can use it. " + remedy);
     } catch (IOException e) {
       throw failure("team catalog " + name + " not readable: " + e);
     }
@@ -130,8 +151,8 @@ public final class TeamCatalog implements SparkPlugin, DriverPlugin {
   }
 
   /** Makes the catalog's JDBC driver available to Hive, unless the class path has one. */
-  private static synchronized void registerDriver(String name, Path jar, Configuration hadoop) {
-    String driver = hadoop.get(DRIVER, "");
+  private static synchronized void registerDriver(String name, Path jar, Configuration site) {
+    String driver = site.get(DRIVER, "");
     if (driver.isEmpty() || ClassLoader.getSystemResource(driver.replace('.', '/') + ".class") != null) {
       return;
     }
@@ -148,6 +169,6 @@ public final class TeamCatalog implements SparkPlugin, DriverPlugin {
           + "): ask an administrator to run clusterd create-catalog again");
     }
     // Hive's connection pool only instantiates this class, and then asks DriverManager.
-    hadoop.set(DRIVER, TeamCatalog.class.getName());
+    site.set(DRIVER, TeamCatalog.class.getName());
   }
 }

@@ -40,9 +40,9 @@ func addCatalogPlugin(p *preparation) error {
 
 // strayTablesWarning has the layout of Spark's log lines, so that it is not read as a part of a traceback.
 const strayTablesWarning = "\n%s WARN Firesteel: Tables saved in the driver's work directory: %q. Notebooks and " +
-	"later drivers do not find them. To use the tables of your notebook, submit a Python script with clusterctl " +
-	"driver submit --connect. To use a team catalog, set " + storage.CatalogProperty + "=NAME. " +
-	"See docs/user-guide/storage.md.\n"
+	"later drivers do not find them, and executors on other hosts cannot write there. To use the tables of your " +
+	"notebook, submit a Python script with clusterctl driver submit --connect. To use a team catalog, set " +
+	storage.CatalogProperty + "=NAME. See docs/user-guide/storage.md.\n"
 
 // warnOfStrayTables appends a warning to the stderr log of a completed driver that has saved tables in its
 // directory. The driver's report has no warning, because spark-submit treats a message in it as a failure.
@@ -78,7 +78,7 @@ func findWarehouse(dir string) string {
 		}
 		patterns, path := []string{"*/_SUCCESS", "*.db/*/_SUCCESS"}, filepath.Join(dir, e.Name())
 		if e.Name() == "spark-warehouse" {
-			patterns = []string{"*/*"}
+			patterns = []string{"*"} // a write that has failed on another host leaves an empty table directory
 		}
 		for _, pattern := range patterns {
 			if found, _ := fs.Glob(os.DirFS(path), pattern); len(found) > 0 {

@@ -62,7 +62,7 @@ func TestWarningOfStrayTables(t *testing.T) {
 	const trace = "Traceback (most recent call last):\n  File \"job.py\", line 1, in <module>\nKeyError: 'day'\n"
 	for file, warned := range map[string]bool{
 		"spark-warehouse/sales/part-0": true, "my_warehouse/shop.db/sales/_SUCCESS": true,
-		"Warehouse/sales/_SUCCESS": true, "spark-warehouse/empty": false, "metastore_db/seg0/c10.dat": false,
+		"Warehouse/sales/_SUCCESS": true, "spark-warehouse": false, "metastore_db/seg0/c10.dat": false,
 		"warehouse_tools/etl/__init__.py": false, "out/sales/_SUCCESS": false,
 	} {
 		p := driverWithFile(t, file)

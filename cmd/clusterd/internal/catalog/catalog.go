@@ -190,11 +190,14 @@ func protectedDir(dir string, mode fs.FileMode, gid int) (fs.FileInfo, error) {
 		return nil, err
 	}
 	info, err := os.Lstat(dir)
-	if err == nil && (!info.IsDir() || info.Mode()&0o022 != 0 || int(info.Sys().(*syscall.Stat_t).Uid) != os.Geteuid()) {
-		err = fmt.Errorf("%s is not a directory that only this account can change: correct its owner and mode, or "+
-			"move it away", dir)
+	if err != nil {
+		return nil, err
 	}
-	return info, err
+	if !info.IsDir() || info.Mode()&0o022 != 0 || int(info.Sys().(*syscall.Stat_t).Uid) != os.Geteuid() {
+		return nil, fmt.Errorf("%s is not a directory that only this account can change: correct its owner and "+
+			"mode, or move it away", dir)
+	}
+	return info, nil
 }
 
 // site is the content of a hive-site.xml.
