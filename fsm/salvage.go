@@ -197,6 +197,7 @@ func recordName(kind byte, body []byte) string {
 		recordDriver: "driver", recordCompletedApp: "completed application",
 		recordCompletedDriver: "completed driver", recordSubmissionKey: "key of a submission",
 		recordToken: "token", recordUser: "user", recordRevoked: "revoked certificate", recordSecret: "secret",
+		recordSchedule: "schedule", recordWebhook: "webhook", recordNotice: "message of webhook",
 	}[kind]
 	if name == "" {
 		name = fmt.Sprintf("record of kind %d", kind)

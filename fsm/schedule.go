@@ -162,7 +162,10 @@ func (t *txn) putSchedule(sc *Schedule) {
 func (r *restorer) restoreSchedules() (added []ScheduleKey) {
 	for w := range r.from.Webhooks() {
 		if _, known := r.webhooks.Get([]byte(w.Name)); !known {
-			r.webhooks.Insert([]byte(w.Name), &Webhook{Name: w.Name, URL: w.URL})
+			r.webhooks.Insert([]byte(w.Name), w)
+			for n := range prefixed(r.from.notices, namePrefix(w.Name)) {
+				r.notices.Insert(noticeKey(n.Webhook, n.Number), n)
+			}
 		}
 	}
 	for saved := range r.from.Schedules() {
@@ -176,10 +179,16 @@ func (r *restorer) restoreSchedules() (added []ScheduleKey) {
 	return added
 }
 
-// failRestoredRuns fails the restored runs that have no live driver, since they may have run after the backup.
+// failRestoredRuns fails the restored runs that have no running driver, since they may have run after the backup.
 func (r *restorer) failRestoredRuns(added []ScheduleKey) {
 	for _, key := range added {
 		sc, _ := r.editSchedule(key)
+		for _, run := range sc.Runs {
+			if d, live := r.driver(run.DriverID()); run.State == RunActive && live && d.Waiting() {
+				r.endDriver(d, DriverError, "", r.c.At, keepAll)
+			}
+		}
+		sc, _ = r.editSchedule(key)
 		for i := range sc.Runs {
 			run := &sc.Runs[i]
 			if _, live := r.driver(run.DriverID()); run.State == RunWaiting || run.State == RunActive && !live {

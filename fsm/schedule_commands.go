@@ -12,6 +12,8 @@ const (
 	// ScheduleChanged refuses a command of the leader that was planned for another version of the schedule.
 	ScheduleChanged  = "schedule-changed"
 	ScheduleRunLimit = "schedule-run-limit"
+	// ScheduleStillRunning refuses the name of a removed schedule whose driver its runs could overlap.
+	ScheduleStillRunning = "schedule-still-running"
 
 	WebhookNotFound = "webhook-not-found"
 	WebhookInUse    = "webhook-in-use"
@@ -34,6 +36,8 @@ type NewSchedule struct {
 	Spec      *ScheduleSpec `cbor:"2,keyasint"`
 	Admission Admission     `cbor:"3,keyasint,omitempty"`
 	Uploads   *Uploads      `cbor:"4,keyasint,omitempty"`
+	// Outstanding is as in PauseSchedule, for the definition that is replaced.
+	Outstanding int64 `cbor:"5,keyasint,omitempty"`
 }
 
 func (c *PutSchedules) apply(t *txn) (any, *Refusal) {
@@ -47,7 +51,7 @@ func (c *PutSchedules) apply(t *txn) (any, *Refusal) {
 		if missing != nil {
 			sc = &Schedule{Key: key, Created: c.At, Generation: generation, Through: c.At, Since: c.At}
 		} else if sc.Spec.Cron != in.Spec.Cron || sc.Spec.TimeZone != in.Spec.TimeZone {
-			sc.Through, sc.Since = max(sc.Through, c.At), c.At // the new expression has no past
+			t.skipUntil(sc, in.Outstanding, c.At) // the new expression has no past
 		}
 		sc.Spec, sc.Admission, sc.Uploads = in.Spec, in.Admission, in.Uploads
 		t.putSchedule(sc)
@@ -67,7 +71,12 @@ func (c *PutSchedules) check(t *txn) *Refusal {
 	if _, removed := t.secretOfDriver(c.Owner); removed != nil {
 		return refuseSchedule(ScheduleOwnerRemoved)
 	}
-	added := 0
+	added, running := 0, map[ScheduleKey]bool{}
+	for _, d := range list(&t.drivers, nil) {
+		if d.Leased() {
+			running[d.Scheduled.Key] = true
+		}
+	}
 	for _, in := range c.Schedules {
 		if in.Name == "" || len(in.Name) > maxID || !in.Spec.valid() || !in.Admission.bounded() {
 			return refuseSchedule(ScheduleInvalid)
@@ -78,6 +87,8 @@ func (c *PutSchedules) check(t *txn) *Refusal {
 			}
 		}
 		switch old, exists := t.schedules.Get(ScheduleKey{c.Owner, in.Name}.bytes()); {
+		case !exists && running[ScheduleKey{c.Owner, in.Name}] && !in.Spec.AllowOverlap:
+			return refuseSchedule(ScheduleStillRunning)
 		case !exists:
 			added++
 		case t.ownerRemoved(old):
@@ -98,6 +109,8 @@ type PauseSchedule struct {
 	Key    ScheduleKey `cbor:"1,keyasint"`
 	Paused bool        `cbor:"2,keyasint,omitempty"`
 	At     int64       `cbor:"3,keyasint"`
+	// Outstanding is a due time that has passed and is waiting to start, or 0. It is recorded as missed.
+	Outstanding int64 `cbor:"4,keyasint,omitempty"`
 }
 
 func (c *PauseSchedule) apply(t *txn) (any, *Refusal) {
@@ -105,7 +118,10 @@ func (c *PauseSchedule) apply(t *txn) (any, *Refusal) {
 	if refusal != nil || sc.Paused == c.Paused {
 		return nil, refusal
 	}
-	sc.Paused, sc.Through, sc.Since = c.Paused, max(sc.Through, c.At), c.At
+	t.skipUntil(sc, c.Outstanding, c.At)
+	if sc.Paused = c.Paused; !c.Paused {
+		sc.Through = c.At // also if a wrong clock has left it in the future
+	}
 	t.putSchedule(sc)
 	return nil, nil
 }

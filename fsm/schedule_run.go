@@ -20,6 +20,8 @@ type ScheduleRun struct {
 	// Missed is the number of missed due times, from Due to LastDue.
 	Missed  int   `cbor:"10,keyasint,omitempty"`
 	LastDue int64 `cbor:"11,keyasint,omitempty"`
+	// Reported is the LastDue of its last notice.
+	Reported int64 `cbor:"12,keyasint,omitempty"`
 }
 
 // RunState is the state of a ScheduleRun. The numbers are stored.
@@ -57,8 +59,10 @@ const (
 	CauseOverlap
 	// CauseOutage means that no leader saw the due time before a later one.
 	CauseOutage
-	// CauseOwnerRemoved means that the owner was removed while the run was waiting.
+	// CauseOwnerRemoved means that the owner was removed before the run could start.
 	CauseOwnerRemoved
+	// CauseChanged means that the schedule was paused, or got other times, before the run could start.
+	CauseChanged
 )
 
 // maxRunDetail is the maximum size of ScheduleRun.Detail in bytes.
@@ -107,15 +111,26 @@ func (sc *Schedule) addRun(r ScheduleRun) *ScheduleRun {
 	return &sc.Runs[len(sc.Runs)-1]
 }
 
-// trimRuns drops the oldest completed runs that exceed MaxRetainedRuns.
+// trimRuns drops the oldest completed runs that exceed MaxRetainedRuns. It spares what the leader needs after a
+// jump of the clock: the last series of missed times, and the runs that were started before their time.
 func (sc *Schedule) trimRuns() {
-	excess := sc.countRuns(func(r *ScheduleRun) bool { return r.State.Ends() }) - MaxRetainedRuns
-	sc.Runs = slices.DeleteFunc(sc.Runs, func(r ScheduleRun) bool {
-		if drop := excess > 0 && r.State.Ends(); drop {
-			excess--
-			return true
+	var lastOutage uint64
+	for i := range sc.Runs {
+		if sc.Runs[i].Cause == CauseOutage {
+			lastOutage = sc.Runs[i].Number
 		}
-		return false
+	}
+	ordinary := func(r *ScheduleRun) bool {
+		early := r.Requested == 0 && r.State != RunMissed && r.Due > sc.Through
+		return r.State.Ends() && !early && r.Number != lastOutage
+	}
+	excess := sc.countRuns(ordinary) - MaxRetainedRuns
+	sc.Runs = slices.DeleteFunc(sc.Runs, func(r ScheduleRun) bool {
+		if excess <= 0 || !ordinary(&r) {
+			return false
+		}
+		excess--
+		return true
 	})
 }
 
@@ -183,6 +198,7 @@ func (s *ScheduleStep) take(t *txn, sc *Schedule, driverID string, at int64) *Sc
 	if !s.Starts() {
 		return nil
 	}
+	t.reportMissed(sc, at)
 	run := sc.Run(s.Run)
 	if run == nil {
 		run = sc.addRun(ScheduleRun{Due: s.Due})
@@ -192,19 +208,41 @@ func (s *ScheduleStep) take(t *txn, sc *Schedule, driverID string, at int64) *Sc
 	return run
 }
 
+// missedNoticeMS is the least distance between the notices of a series of missed due times that continues.
+const missedNoticeMS = 3_600_000
+
 // recordMissed adds missed due times to the runs. Consecutive ones with the same cause are one entry.
 func (t *txn) recordMissed(sc *Schedule, in *ScheduleRun, at int64) {
-	missed := ScheduleRun{State: RunMissed, Due: in.Due, LastDue: in.LastDue, Missed: in.Missed, Cause: in.Cause,
-		Ended: at}
+	var run *ScheduleRun
 	if n := len(sc.Runs); n > 0 && sc.Runs[n-1].State == RunMissed && sc.Runs[n-1].Cause == in.Cause &&
 		sc.Runs[n-1].LastDue < in.Due {
-		last := &sc.Runs[n-1]
-		last.LastDue, last.Missed, last.Ended, missed.Number = in.LastDue, last.Missed+in.Missed, at, last.Number
+		run = &sc.Runs[n-1]
 	} else {
-		missed = *sc.addRun(missed)
+		run = sc.addRun(ScheduleRun{State: RunMissed, Due: in.Due, Cause: in.Cause})
 	}
-	sc.Failing = true
-	t.notify(sc, &missed, at)
+	run.LastDue, run.Missed, run.Ended, sc.Failing = in.LastDue, run.Missed+in.Missed, at, true
+	if run.Reported == 0 || run.LastDue-run.Reported >= missedNoticeMS {
+		t.reportMissed(sc, at)
+	}
+}
+
+// reportMissed notifies of all missed due times that have had no notice.
+func (t *txn) reportMissed(sc *Schedule, at int64) {
+	for i := range sc.Runs {
+		if run := &sc.Runs[i]; run.State == RunMissed && run.Reported != run.LastDue {
+			run.Reported = run.LastDue
+			t.notify(sc, run, at)
+		}
+	}
+}
+
+// skipUntil makes a schedule ignore the due times up to at. outstanding is one that was waiting to start, or 0.
+func (t *txn) skipUntil(sc *Schedule, outstanding, at int64) {
+	if outstanding > sc.Through && !sc.Paused {
+		t.recordMissed(sc, &ScheduleRun{Due: outstanding, LastDue: outstanding, Missed: 1, Cause: CauseChanged}, at)
+	}
+	t.reportMissed(sc, at)
+	sc.Through, sc.Since = max(sc.Through, at), at
 }
 
 // attachDriver makes a new driver the next attempt of a step's run. sc is the result of checkSubmission.
@@ -229,6 +267,7 @@ func (c *AdvanceSchedule) apply(t *txn) (any, *Refusal) {
 		return nil, refusal
 	}
 	if run := c.Step.take(t, sc, "", c.At); run != nil && t.ownerRemoved(sc) {
+		sc.Paused = true // so that this is reported once
 		t.failAttempt(sc, run, CauseOwnerRemoved, "", c.At)
 	} else if run != nil {
 		t.failAttempt(sc, run, CauseRejected, c.Rejection, c.At)
@@ -280,7 +319,7 @@ func (t *txn) endAttempt(d *Driver) {
 	switch {
 	case run == nil:
 		return
-	case d.State == DriverFinished && !d.KillRequested: // a killed program may exit with 0
+	case d.State == DriverFinished && !d.Ending(): // a killed program may exit with 0
 		t.completeRun(sc, run, RunSucceeded, d.Ended)
 	case d.KilledBy != nil:
 		t.failAttempt(sc, run, CauseKilled, d.KilledBy.Who(), d.Ended)
@@ -298,13 +337,18 @@ func (t *txn) endAttempt(d *Driver) {
 // failAttempt lets a run wait for a retry, or fails it.
 func (t *txn) failAttempt(sc *Schedule, run *ScheduleRun, cause RunCause, detail string, at int64) {
 	run.State, run.Cause, run.Detail, run.Ended = RunWaiting, cause, clipTo(detail, maxRunDetail), at
-	if len(run.Attempts) > sc.Spec.Retries || cause == CauseKilled || cause == CauseOwnerRemoved {
+	if cause == CauseDriver && run.Started <= sc.Restored && sc.Restored > 0 { // it may have succeeded since
+		run.Cause, run.Detail = CauseRestored, ""
+	}
+	final := run.Cause == CauseKilled || run.Cause == CauseOwnerRemoved || run.Cause == CauseRestored
+	if final || len(run.Attempts) > sc.Spec.Retries {
 		t.completeRun(sc, run, RunFailed, at)
 	}
 }
 
 // completeRun gives a run its result, and notifies of a failure or of the first success after one.
 func (t *txn) completeRun(sc *Schedule, run *ScheduleRun, result RunState, at int64) {
+	t.reportMissed(sc, at)
 	run.State, run.Ended = result, at
 	if result == RunFailed || sc.Failing {
 		t.notify(sc, run, at)

@@ -98,16 +98,24 @@ func TestNoticesOfFailureAndRecovery(t *testing.T) {
 
 func TestRestoredScheduleRepeatsNoRun(t *testing.T) {
 	t.Parallel()
-	old := withSchedule(t, 1)
-	old.do(&DriverStateChanged{ID: old.startRun(100), State: DriverFailed}, nil) // it waits for its retry
-	h := newHarness(t)
-	h.restore(old.snapshot(), func(c *RestoreState) { c.At = 900 })
-	sc := h.schedule()
-	if run := sc.Runs[0]; run.State != RunFailed || run.Cause != CauseRestored || sc.Restored != 900 {
-		t.Errorf("the schedule is %+v", sc)
-	}
-	if _, ok := h.m.State().NextNotice("chat"); !ok || len(h.m.State().PinnedUploads()) != 1 {
-		t.Error("its webhook has no notice, or its uploads are not retained")
+	for name, atBackup := range map[string]func(*harness){
+		"pending":  func(h *harness) { h.do(h.runFor(100), nil) },
+		"running":  func(h *harness) { h.startRun(100) },
+		"retrying": func(h *harness) { h.do(&DriverStateChanged{ID: h.startRun(100), State: DriverFailed}, nil) },
+	} {
+		old := withSchedule(t, 1)
+		old.do(&TestWebhook{Name: "chat"}, nil)
+		atBackup(old)
+		h := newHarness(t)
+		h.restore(old.snapshot(), func(c *RestoreState) { c.At = 900 })
+		h.do(&WorkerLost{ID: "w"}, nil)
+		s, sc := h.m.State(), h.schedule()
+		if run := sc.Runs[0]; run.State != RunFailed || run.Cause != CauseRestored || s.DriverCount() != 0 {
+			t.Errorf("%s: the schedule is %+v", name, sc)
+		}
+		if w, _ := s.Webhook("chat"); w.Pending != 2 || len(s.PinnedUploads()) != 1 {
+			t.Errorf("%s: the webhook is %+v, and the uploads are %v", name, w, s.PinnedUploads())
+		}
 	}
 }
 
@@ -123,5 +131,30 @@ func TestScheduleOfARemovedUser(t *testing.T) {
 	h.refusedFor(ScheduleChanged, planned)
 	h.refusedFor(ScheduleOwnerRemoved, &RequestRun{Key: nightly})
 	h.refusedFor(ScheduleOwnerRemoved, &PutSchedules{Owner: "ana", Replace: true,
+		Schedules: []NewSchedule{{Name: "nightly", Spec: &ScheduleSpec{}}}})
+}
+
+func TestStoppedRunThatExitsWithZeroIsRetried(t *testing.T) {
+	t.Parallel()
+	h := withSchedule(t, 1)
+	id := h.startRun(100)
+	h.do(&DecommissionWorkers{IDs: []string{"w"}}, nil)
+	h.do(&EvictWorkers{IDs: []string{"w"}}, nil)
+	h.do(&DriverStateChanged{ID: id, State: DriverFinished}, nil)
+	if run := h.schedule().Runs[0]; run.State != RunWaiting {
+		t.Errorf("the run is %+v", run)
+	}
+}
+
+func TestPauseRecordsAWaitingDueTime(t *testing.T) {
+	t.Parallel()
+	h := withSchedule(t, 0)
+	h.startRun(100)
+	h.do(&PauseSchedule{Key: nightly, Paused: true, At: 250, Outstanding: 200}, nil)
+	if n, ok := h.m.State().NextNotice("chat"); !ok || n.Run.State != RunMissed || n.Run.Due != 200 {
+		t.Errorf("the notice is %+v", n)
+	}
+	h.do(&RemoveSchedule{nightly}, nil)
+	h.refusedFor(ScheduleStillRunning, &PutSchedules{Owner: "ana",
 		Schedules: []NewSchedule{{Name: "nightly", Spec: &ScheduleSpec{}}}})
 }

@@ -16,7 +16,8 @@ func newScheduleReadings(r *registry, d MasterDeps) *readings {
 			"Time since the first due time after a schedule's last success; 0 if there is none, or if it is paused.",
 			"owner", "schedule")
 		failing = s.gauge("schedule_failing",
-			"1 if a schedule that is not paused has had no success since a failed or missed run.", "owner", "schedule")
+			"1 if a schedule is FAILING (no success since a failed or missed run) or STOPPED (its owner was removed).",
+			"owner", "schedule")
 		pending = s.gauge("webhook_pending_messages", "Messages that a webhook has not accepted yet.", "webhook")
 	)
 	s.read = func(out chan<- prometheus.Metric) {
@@ -28,7 +29,8 @@ func newScheduleReadings(r *registry, d MasterDeps) *readings {
 		for sc := range state.Schedules() {
 			lastSuccess.set(out, float64(sc.LastSuccess)/1000, sc.Key.Owner, sc.Key.Name)
 			overdue.set(out, views.ScheduleOverdue(sc).Seconds(), sc.Key.Owner, sc.Key.Name)
-			failing.set(out, flag(view.ScheduleState(state, sc) == view.ScheduleFailing), sc.Key.Owner, sc.Key.Name)
+			is := view.ScheduleState(state, sc)
+			failing.set(out, flag(is == view.ScheduleFailing || is == view.ScheduleStopped), sc.Key.Owner, sc.Key.Name)
 		}
 		for w := range state.Webhooks() {
 			pending.set(out, float64(w.Pending), w.Name)

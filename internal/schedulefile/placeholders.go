@@ -5,6 +5,7 @@ import (
 	"maps"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
@@ -57,6 +58,10 @@ func Warnings(s *fsm.ScheduleSpec) (warnings []string) {
 					"{{yesterday}} or {{time}}", m[0]))
 			}
 		}
+	}
+	if strings.EqualFold(s.Properties["spark.driver.supervise"], "true") {
+		warnings = append(warnings, "a supervised driver is restarted until it succeeds, so its failures are neither "+
+			"retried nor reported: use --retries instead, or set --time-limit")
 	}
 	slices.Sort(warnings)
 	return slices.Compact(warnings)

@@ -83,11 +83,14 @@ func ScheduleState(s *fsm.State, sc *fsm.Schedule) string {
 }
 
 // ScheduleOverdue returns the time since the first due time after the last success, creation or pause; 0 if
-// there is none, or if the schedule starts no runs.
+// there is none, or if the schedule starts no runs. If the clock was set back, it returns how long no run will start.
 func (r *Reader) ScheduleOverdue(sc *fsm.Schedule) time.Duration {
 	times, err := schedulefile.Times(sc.Spec)
 	if err != nil || sc.Paused || r.state.OwnerRemoved(sc) {
 		return 0
+	}
+	if ahead := time.Duration(sc.Through-r.now) * time.Millisecond; ahead > time.Minute { // the clock was set back
+		return ahead
 	}
 	due := times.Next(time.UnixMilli(max(sc.LastSuccess, sc.Since)))
 	if due.IsZero() {
@@ -155,7 +158,9 @@ func runReason(run *fsm.ScheduleRun) string {
 	case fsm.CauseOutage:
 		return "the masters were unavailable, or their clock jumped"
 	case fsm.CauseOwnerRemoved:
-		return "the owner was removed"
+		return "the owner was removed, so the schedule has stopped"
+	case fsm.CauseChanged:
+		return "the schedule was paused or changed before the run could start"
 	}
 	return ""
 }

@@ -39,6 +39,8 @@ var scheduleRefusals = map[string]error{
 		fsm.MaxSchedules),
 	fsm.ScheduleOwnerRemoved: status.Error(codes.FailedPrecondition,
 		"schedule belongs to a removed user: an operator can export and remove it"),
+	fsm.ScheduleStillRunning: status.Error(codes.FailedPrecondition, "a removed schedule of this name is still "+
+		"running: wait for its driver, or kill it; see clusterctl driver list"),
 	fsm.ScheduleRunLimit: status.Errorf(codes.FailedPrecondition,
 		"too many requested runs: the limit is %d; wait until some have completed", fsm.MaxWaitingRuns),
 	fsm.WebhookNotFound: status.Error(codes.NotFound, "webhook not found: see clusterctl webhook list"),
@@ -150,6 +152,9 @@ func (a Schedules) PutSchedules(ctx context.Context, r *clusterpb.PutSchedulesRe
 		} else if err != nil {
 			return nil, status.Errorf(codes.InvalidArgument, "schedule %.70q: %s", d.GetName(), driverspec.Explain(err))
 		}
+		if old, exists := s.Schedule(fsm.ScheduleKey{Owner: command.Owner, Name: in.Name}); exists {
+			in.Outstanding = outstanding(old)
+		}
 		command.Schedules = append(command.Schedules, in)
 	}
 	command.At = now()
@@ -244,7 +249,20 @@ func (a Schedules) PauseSchedule(ctx context.Context, r *clusterpb.PauseSchedule
 		return nil, scheduleRefusals[fsm.ScheduleOwnerRemoved]
 	}
 	return &clusterpb.PauseScheduleReply{},
-		a.change(ctx, &fsm.PauseSchedule{Key: sc.Key, Paused: !r.GetResume(), At: now()}, nil)
+		a.change(ctx, &fsm.PauseSchedule{Key: sc.Key, Paused: !r.GetResume(), At: now(),
+			Outstanding: outstanding(sc)}, nil)
+}
+
+// outstanding returns the due time of a schedule that has passed and has not started, or 0.
+func outstanding(sc *fsm.Schedule) int64 {
+	times, err := schedulefile.Times(sc.Spec)
+	if err != nil {
+		return 0
+	}
+	if due := times.Next(time.UnixMilli(sc.Through)); !due.IsZero() && due.Before(time.Now()) {
+		return due.UnixMilli()
+	}
+	return 0
 }
 
 // RunSchedule implements clusterpb.SchedulesServer.
@@ -265,7 +283,7 @@ func (a Schedules) RunSchedule(ctx context.Context, r *clusterpb.RunScheduleRequ
 	return &clusterpb.RunScheduleReply{Number: done.Number, Due: due.Format(time.RFC3339)}, nil
 }
 
-// requestedTime returns the time that a manual run is for. It may be later today, for today's date.
+// requestedTime returns the time that a manual run is for.
 func requestedTime(spec *fsm.ScheduleSpec, date string) (time.Time, error) {
 	current := schedulefile.In(spec.TimeZone, now()).Truncate(time.Second)
 	if date == "" || date == "now" {
@@ -276,8 +294,9 @@ func requestedTime(spec *fsm.ScheduleSpec, date string) (time.Time, error) {
 		return current, err
 	}
 	due, err := times.At(date)
-	if err == nil && due.After(current) && date != current.Format(time.DateOnly) {
-		err = fmt.Errorf("invalid date %q: it is in the future", date)
+	if err == nil && due.After(current) {
+		err = fmt.Errorf("invalid date %q: %s is in the future; to run now, omit the date", date,
+			due.Format(time.RFC3339))
 	}
 	return due, err
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/url"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/schedulefile"
@@ -29,7 +30,7 @@ func (a Schedules) SetWebhook(ctx context.Context, r *clusterpb.SetWebhookReques
 	}
 	address := strings.TrimSpace(r.GetUrl())
 	if u, err := url.Parse(address); err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Hostname() == "" ||
-		len(address) > fsm.MaxWebhookURL || strings.Contains(address, " ") {
+		len(address) > fsm.MaxWebhookURL || strings.Contains(address, " ") || !utf8.ValidString(u.Host) {
 		return nil, status.Errorf(codes.InvalidArgument,
 			"invalid webhook URL: use one https or http URL of at most %d bytes", fsm.MaxWebhookURL)
 	}

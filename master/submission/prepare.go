@@ -7,8 +7,8 @@ import (
 	"github.com/firesteel/firesteel/internal/driverspec"
 )
 
-// Prepare returns the command with which the caller of a context would submit a request now, and commits
-// nothing. pinned are the request's uploads if the state already retains them, and otherwise nil.
+// Prepare returns the command with which the caller of a context would submit a schedule's request now, and
+// commits nothing. pinned are the request's uploads if the state already retains them, and otherwise nil.
 func (s *Server) Prepare(ctx context.Context, r *driverspec.Request, pinned *fsm.Uploads) (*fsm.SubmitDriver, error) {
 	ctx, cancel := s.Bound(ctx)
 	defer cancel()
@@ -21,6 +21,9 @@ func (s *Server) Prepare(ctx context.Context, r *driverspec.Request, pinned *fsm
 	}
 	cmd, err := s.driverCommand(q)
 	if err != nil {
+		return nil, err
+	}
+	if err := s.checkScheduledCatalog(cmd.Driver.Client, r); err != nil {
 		return nil, err
 	}
 	cmd.Driver.Uploads = pinned

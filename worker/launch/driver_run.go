@@ -57,10 +57,12 @@ func (r *driverRun) run() DriverReport {
 	r.prep.warnOfStrayTables()
 	r.prep.cleanUp()
 	cause := context.Cause(r.ctx)
+	// A script that handles SIGTERM may exit with 0, which must not complete the run of a schedule.
+	unfinished := err != nil || code != 0 || r.spec.Leased
 	switch {
-	case errors.Is(cause, ErrLeaseExpired) && (err != nil || code != 0), errors.Is(err, process.ErrLeaseExpired):
+	case errors.Is(cause, ErrLeaseExpired) && unfinished, errors.Is(err, process.ErrLeaseExpired):
 		return DriverReport{State: fsm.DriverRelaunching, Message: ErrLeaseExpired.Error()}
-	case errors.Is(cause, errShutdown) && r.spec.Supervise && (err != nil || code != 0):
+	case errors.Is(cause, errShutdown) && r.spec.fenced() && unfinished:
 		// A new leader may get this in the worker's list before the worker has left.
 		return DriverReport{State: fsm.DriverRelaunching, Message: cause.Error()}
 	case err != nil && cause != nil:

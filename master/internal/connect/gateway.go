@@ -88,7 +88,8 @@ type Gateway struct {
 // New returns a gateway that works until ctx ends.
 func New(ctx context.Context, d Deps) *Gateway {
 	return &Gateway{deps: d, ctx: ctx, patience: defaultPatience, memory: limits.NewMemory(prefixMemory, d.Log),
-		backends: map[string]*backend{}, runs: runs{sessions: map[string]map[runSession]bool{}}}
+		backends: map[string]*backend{},
+		runs:     runs{sessions: map[string]map[runSession]bool{}, leased: map[string]leasedRun{}}}
 }
 
 // Wait returns when the gateway's goroutines have exited. Its context must have ended.
@@ -154,6 +155,9 @@ func (g *Gateway) serve(out *response, r *http.Request) error {
 	}
 	sessionUser := req.user
 	if req, err = confine(req, run); err != nil {
+		return err
+	}
+	if err := g.awaitEarlierRuns(ctx, run); err != nil {
 		return err
 	}
 	server, err := g.route(ctx, req)

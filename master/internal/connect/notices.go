@@ -25,7 +25,7 @@ func (g *Gateway) prepare(ctx context.Context, r request, server services.Server
 			return e, startFailure(err)
 		}
 	}
-	if err := checkCatalog(r, g.deps.Servers.Properties, server); err != nil {
+	if err := g.checkCatalog(r, server); err != nil {
 		return e, err
 	}
 	if !r.warns {

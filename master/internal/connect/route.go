@@ -61,7 +61,7 @@ func (g *Gateway) route(ctx context.Context, r request) (services.Server, error)
 			return server, err
 		}
 	}
-	g.sessions.update(key, func(s *session) { *s = session{server: server, told: s.told} })
+	g.sessions.update(key, func(s *session) { *s = session{server: server, told: s.told, catalogErr: s.catalogErr} })
 	return server, nil
 }
 

@@ -2,6 +2,8 @@ package connect
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"sync"
 
 	"github.com/firesteel/firesteel/fsm"
@@ -24,6 +26,36 @@ type runSession struct {
 type runs struct {
 	mu       sync.Mutex
 	sessions map[string]map[runSession]bool
+	// leased has the runs of schedules without overlap, until their sessions have been released.
+	leased map[string]leasedRun
+}
+
+type leasedRun struct {
+	schedule fsm.ScheduleKey
+	seq      uint64 // of its driver
+	released chan struct{}
+}
+
+// awaitEarlierRuns returns when the sessions of the earlier runs of a driver's schedule have been released, so
+// that their queries do not overlap its own.
+func (g *Gateway) awaitEarlierRuns(ctx context.Context, run *fsm.Driver) error {
+	if run == nil || !run.Leased() {
+		return nil
+	}
+	g.runs.mu.Lock()
+	all := slices.Collect(maps.Values(g.runs.leased))
+	g.runs.mu.Unlock()
+	for _, other := range all {
+		if other.schedule != run.Scheduled.Key || other.seq >= run.Seq {
+			continue
+		}
+		select {
+		case <-other.released:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	return nil
 }
 
 // runOf returns the driver with a run's token. It reads the newest state before it rejects one.
@@ -72,7 +104,17 @@ func (g *Gateway) track(run *fsm.Driver, session runSession) {
 		}
 		sessions = map[runSession]bool{}
 		g.runs.sessions[run.RunID] = sessions
-		g.watchers.Go(func() { g.releaseAfter(run) })
+		released := make(chan struct{})
+		if run.Leased() {
+			g.runs.leased[run.RunID] = leasedRun{run.Scheduled.Key, run.Seq, released}
+		}
+		g.watchers.Go(func() {
+			defer close(released)
+			g.releaseAfter(run)
+			g.runs.mu.Lock()
+			defer g.runs.mu.Unlock()
+			delete(g.runs.leased, run.RunID)
+		})
 	}
 	if len(sessions) < maxSessionsOfRun {
 		sessions[session] = true

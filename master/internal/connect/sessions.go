@@ -25,6 +25,8 @@ type sessionKey struct {
 type session struct {
 	server services.Server // has no ID until a call has reached one
 	told   []string        // the notices that it has received
+	// catalogErr is why its server lacks the team catalog that it has selected.
+	catalogErr error
 	// startErr is why its last attempt to start a server failed.
 	startErr error
 	// hiddenAt is when a probe, whose errors the client ignores, got startErr; zero if the user has seen it.

@@ -99,6 +99,7 @@ func TestSessionCannotChangeTheCatalog(t *testing.T) {
 	private := newAcceptingCluster(t).client()
 	private.ok(executePlan, query)
 	private.fails(configure, setRequest(false, key, "sales"), codes.FailedPrecondition, "team catalog not selected")
+	private.fails(executePlan, query, codes.FailedPrecondition, "team catalog not selected")
 }
 
 func TestURLConfiguresAServer(t *testing.T) {

@@ -97,7 +97,7 @@ func (c *Controller) pass(ctx context.Context) (next int64) {
 	for sc := range s.Schedules() {
 		period, known := before[sc.Key]
 		if !known || period.version != sc.Version || now < period.from || now >= period.until {
-			d := c.decide(s, sc, now)
+			d := c.decide(sc, now)
 			if d.step != nil || d.expired != "" {
 				proposals.Go(func() error { c.carryOut(ctx, s, sc, d); return nil })
 				continue
@@ -110,10 +110,10 @@ func (c *Controller) pass(ctx context.Context) (next int64) {
 	return next
 }
 
-func (c *Controller) decide(s *fsm.State, sc *fsm.Schedule, now int64) decision {
+func (c *Controller) decide(sc *fsm.Schedule, now int64) decision {
 	p, d := planner{Schedule: sc, now: now}, decision{next: never}
 	defer tasks.Recover(c.deps.Log, "schedule "+sc.Key.String())
-	if !sc.Paused && !s.OwnerRemoved(sc) {
+	if !sc.Paused {
 		var err error
 		if p.times, err = schedulefile.Times(sc.Spec); err != nil {
 			c.deps.Log.Error("schedule not evaluated", "schedule", sc.Key.String(), "error", err)

@@ -198,6 +198,41 @@ func TestClockJumps(t *testing.T) {
 	}
 }
 
+func TestClockJumpsBeyondTheHistory(t *testing.T) {
+	w := newWorld(t)
+	w.create("s", fsm.ScheduleSpec{Cron: "* * * * *"})
+	run := func(minutes int) {
+		for range minutes {
+			w.after(time.Minute)
+			w.end(fsm.DriverFinished)
+		}
+	}
+	w.now = w.now.Add(200 * time.Minute)
+	run(fsm.MaxRetainedRuns)
+	w.after(-300 * time.Minute)
+	run(310)
+	if got := w.submitted["s"]; len(got) != 310 || len(slices.Compact(slices.Sorted(slices.Values(got)))) != 310 {
+		t.Errorf("%d runs in 310 minutes: %v", len(got), got)
+	}
+}
+
+func TestHungRunIsReportedHourly(t *testing.T) {
+	w := newWorld(t)
+	w.create("s", fsm.ScheduleSpec{Cron: "* * * * *"})
+	for range 100 {
+		w.after(time.Minute)
+	}
+	w.end(fsm.DriverFinished)
+	var got []int
+	for n, ok := w.machine.State().NextNotice("chat"); ok; n, ok = w.machine.State().NextNotice("chat") {
+		got = append(got, n.Run.Missed)
+		w.do(&fsm.NoteDelivery{Webhook: "chat", Number: n.Number})
+	}
+	if !slices.Equal(got, []int{1, 61, 98, 0}) {
+		t.Errorf("the messages have %v missed times, want the first, an hour's, all, and the recovery", got)
+	}
+}
+
 // TestYearWithLeaderFaults has a leader fail at 1,000 of its proposals: before the commit, after it, or with a
 // command that is committed only after the next leader has acted.
 func TestYearWithLeaderFaults(t *testing.T) {
