@@ -280,6 +280,19 @@ func TestOnlySupervisedDriversEndWithTheLease(t *testing.T) {
 	}
 }
 
+func TestLeasedDriverThatIsStoppedHasNotFinished(t *testing.T) {
+	t.Parallel()
+	ready, next := workertest.PIDs(t)
+	f := newDrivers(t, `trap 'exit 0' TERM; echo $$ >`+ready+`; while :; do sleep 0.05; done`, nil)
+	s := driverSpec(t)
+	s.Leased = true
+	f.Start(s)
+	f.expect(fsm.DriverRunning)
+	next()
+	f.ExpireLease()
+	f.expect(fsm.DriverRelaunching)
+}
+
 // The logs of a restarted driver contain both runs.
 func TestSupervisedDriverIsRunAgainInItsDirectory(t *testing.T) {
 	t.Parallel()

@@ -87,3 +87,35 @@ func TestTokenOfARunReachesOnlyItsServerWhileItLasts(t *testing.T) {
 		})
 	}
 }
+
+func TestRunOfAScheduleWaitsForTheQueriesOfThePreviousOne(t *testing.T) {
+	c := newTestCluster(t, nil)
+	runs, key := c.withRuns(), fsm.ScheduleKey{Name: "nightly"}
+	runs.released = make(chan runSession) // a release lasts until the test receives it
+	c.gateway.deps.Runs = runs
+	runs.Do(&fsm.PutSchedules{Schedules: []fsm.NewSchedule{{Name: key.Name, Spec: &fsm.ScheduleSpec{}}}}, nil)
+	start := func(due int64) *fsm.Driver {
+		sc, _ := runs.State().Schedule(key)
+		var done fsm.DriverSubmittedResult
+		runs.Do(&fsm.SubmitDriver{ID: fsm.IDPattern{Prefix: "job-"},
+			Step:   &fsm.ScheduleStep{Key: key, Version: sc.Version, Due: due, Through: due},
+			Driver: fsm.Driver{MemoryMB: 1, Build: fsmtest.Build, Client: &fsm.ConnectClient{User: "u", Server: "s"}},
+		}, &done)
+		runs.Do(&fsm.ApplyPlan{Drivers: []fsm.DriverPlacement{{DriverID: done.DriverID, WorkerID: "w"}}}, nil)
+		d, _ := runs.State().Driver(done.DriverID)
+		return d
+	}
+	first := start(1)
+	c.gateway.track(first, runSession{id: sessionID})
+	runs.Do(&fsm.DriverStateChanged{ID: first.ID, State: fsm.DriverKilled}, nil)
+	second := start(2)
+	impatient, cancel := context.WithCancel(t.Context())
+	cancel()
+	if c.gateway.awaitEarlierRuns(impatient, second) == nil {
+		t.Error("the second run proceeds before the session of the first is released")
+	}
+	<-runs.released
+	if err := c.gateway.awaitEarlierRuns(t.Context(), second); err != nil {
+		t.Error(err)
+	}
+}
