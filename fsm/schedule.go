@@ -27,8 +27,13 @@ type Schedule struct {
 	Restored    int64         `cbor:"10,keyasint,omitempty"`
 	Runs        []ScheduleRun `cbor:"11,keyasint,omitempty"` // oldest first
 	LastSuccess int64         `cbor:"12,keyasint,omitempty"`
-	// Failing is set from a failed or missed run until the next success.
-	Failing bool `cbor:"13,keyasint,omitempty"`
+	// Failing is set from a failed or missed run until a run for FailedDue, or for a later time, succeeds.
+	Failing   bool  `cbor:"13,keyasint,omitempty"`
+	FailedDue int64 `cbor:"16,keyasint,omitempty"`
+	// Unreported sums up the missed due times that have had no notice; nil if there are none. MissedNotice is
+	// when the last notice of that kind was queued.
+	Unreported   *ScheduleRun `cbor:"17,keyasint,omitempty"`
+	MissedNotice int64        `cbor:"18,keyasint,omitempty"`
 	// Since is when it was created or resumed, or got its cron expression.
 	Since int64 `cbor:"15,keyasint"`
 	// Drivers are its last completed drivers, without their descriptions. Their logs can thus be found after

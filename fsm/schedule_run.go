@@ -20,8 +20,6 @@ type ScheduleRun struct {
 	// Missed is the number of missed due times, from Due to LastDue.
 	Missed  int   `cbor:"10,keyasint,omitempty"`
 	LastDue int64 `cbor:"11,keyasint,omitempty"`
-	// Reported is the LastDue of its last notice.
-	Reported int64 `cbor:"12,keyasint,omitempty"`
 }
 
 // RunState is the state of a ScheduleRun. The numbers are stored.
@@ -198,7 +196,6 @@ func (s *ScheduleStep) take(t *txn, sc *Schedule, driverID string, at int64) *Sc
 	if !s.Starts() {
 		return nil
 	}
-	t.reportMissed(sc, at)
 	run := sc.Run(s.Run)
 	if run == nil {
 		run = sc.addRun(ScheduleRun{Due: s.Due})
@@ -208,7 +205,7 @@ func (s *ScheduleStep) take(t *txn, sc *Schedule, driverID string, at int64) *Sc
 	return run
 }
 
-// missedNoticeMS is the least distance between the notices of a series of missed due times that continues.
+// missedNoticeMS is the least distance between the notices of missed due times while a schedule is failing.
 const missedNoticeMS = 3_600_000
 
 // recordMissed adds missed due times to the runs. Consecutive ones with the same cause are one entry.
@@ -220,21 +217,27 @@ func (t *txn) recordMissed(sc *Schedule, in *ScheduleRun, at int64) {
 	} else {
 		run = sc.addRun(ScheduleRun{State: RunMissed, Due: in.Due, Cause: in.Cause})
 	}
-	run.LastDue, run.Missed, run.Ended, sc.Failing = in.LastDue, run.Missed+in.Missed, at, true
-	if run.Reported == 0 || run.LastDue-run.Reported >= missedNoticeMS {
+	run.LastDue, run.Missed, run.Ended = in.LastDue, run.Missed+in.Missed, at
+	unreported := *run
+	unreported.Due, unreported.Missed = in.Due, in.Missed
+	if earlier := sc.Unreported; earlier != nil {
+		unreported.Due, unreported.Missed = earlier.Due, earlier.Missed+in.Missed
+	}
+	if sc.Unreported = &unreported; !sc.Failing || at < sc.MissedNotice || at-sc.MissedNotice >= missedNoticeMS {
 		t.reportMissed(sc, at)
+	}
+	sc.fail(in.LastDue)
+}
+
+// reportMissed notifies of the missed due times that have had no notice.
+func (t *txn) reportMissed(sc *Schedule, at int64) {
+	if sc.Unreported != nil {
+		t.notify(sc, sc.Unreported, at)
+		sc.Unreported, sc.MissedNotice = nil, at
 	}
 }
 
-// reportMissed notifies of all missed due times that have had no notice.
-func (t *txn) reportMissed(sc *Schedule, at int64) {
-	for i := range sc.Runs {
-		if run := &sc.Runs[i]; run.State == RunMissed && run.Reported != run.LastDue {
-			run.Reported = run.LastDue
-			t.notify(sc, run, at)
-		}
-	}
-}
+func (sc *Schedule) fail(due int64) { sc.Failing, sc.FailedDue = true, max(sc.FailedDue, due) }
 
 // skipUntil makes a schedule ignore the due times up to at. outstanding is one that was waiting to start, or 0.
 func (t *txn) skipUntil(sc *Schedule, outstanding, at int64) {
@@ -346,14 +349,21 @@ func (t *txn) failAttempt(sc *Schedule, run *ScheduleRun, cause RunCause, detail
 	}
 }
 
-// completeRun gives a run its result, and notifies of a failure or of the first success after one.
+// completeRun gives a run its result, and notifies of a failure or of a recovery. The success of a run for an
+// earlier time than the failure is no recovery.
 func (t *txn) completeRun(sc *Schedule, run *ScheduleRun, result RunState, at int64) {
-	t.reportMissed(sc, at)
 	run.State, run.Ended = result, at
-	if result == RunFailed || sc.Failing {
+	// Through is earlier than FailedDue if the clock was set back.
+	recovered := result == RunSucceeded && sc.Failing && run.Due >= min(sc.FailedDue, sc.Through)
+	if result == RunFailed || recovered {
+		t.reportMissed(sc, at)
 		t.notify(sc, run, at)
 	}
-	if sc.Failing = result == RunFailed; !sc.Failing {
-		sc.LastSuccess = at
+	if result == RunFailed {
+		sc.fail(run.Due)
+		return
+	}
+	if sc.LastSuccess = at; recovered {
+		sc.Failing, sc.FailedDue = false, 0
 	}
 }

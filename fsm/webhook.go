@@ -46,10 +46,17 @@ func (s *State) Webhooks() iter.Seq[*Webhook] { return all(s.webhooks) }
 // Webhook returns the webhook with a name.
 func (s *State) Webhook(name string) (*Webhook, bool) { return s.webhooks.Get([]byte(name)) }
 
-// NextNotice returns the oldest notice that a webhook has not accepted.
+// Notices returns the notices that a webhook has not accepted, oldest first.
+func (s *State) Notices(webhook string) iter.Seq[*Notice] {
+	return prefixed(s.notices, namePrefix(webhook))
+}
+
+// NextNotice returns the first of Notices.
 func (s *State) NextNotice(webhook string) (*Notice, bool) {
-	_, n, ok := s.notices.sorted().ascending(namePrefix(webhook)).Next()
-	return n, ok
+	for n := range s.Notices(webhook) {
+		return n, true
+	}
+	return nil, false
 }
 
 // editWebhook stores a copy of a webhook, and returns it for changes.

@@ -60,8 +60,9 @@ func TestAPISchedules(t *testing.T) {
 	}
 	page(bob, "/v1/schedules/nightly?owner=ana", "hunter2", false)
 
-	ana.expect("POST /v1/schedules/nightly/run?date=2999-01-01", "", 400, "future")
-	ana.expect("POST /v1/schedules/nightly/run?date=2024-02-29", "", 200, "2024-02-29T00:00:00Z")
+	ana.expect("POST /v1/schedules/nightly/run", `{"date": "2999-01-01"}`, 400, "future")
+	ana.expect("POST /v1/schedules/nightly/run", `{"date": "2024-02-29"}`, 200, "2024-02-29T00:00:00Z")
+	ana.expect("POST /v1/schedules/nightly/run", `{"day": "2024-02-29"}`, 400, "day")
 	var d *fsm.Driver
 	agree(t, []*Master{g.Master}, "the driver", func(s *fsm.State) bool {
 		for d = range s.Drivers() {

@@ -81,7 +81,7 @@ func TestNightlyJob(t *testing.T) {
 		s.failover()
 	}
 	ana.mustSh(release, "clusterctl schedule pause minutely")
-	ana.mustSh(release, "while clusterctl schedule show minutely | grep -q RUNNING; do sleep 0.2; done")
+	ana.mustSh(release, "while clusterctl schedule show minutely | grep -qE 'PENDING|RUNNING'; do sleep 0.2; done")
 	shown := show()
 	t.Log(ana.mustSh(release, "clusterctl schedule show minutely"))
 	berlin, err := time.LoadLocation("Europe/Berlin")

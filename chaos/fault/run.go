@@ -115,7 +115,7 @@ type scenario struct {
 	connect     *proc.Process // the Spark Connect client
 	pool        *proc.Process // runs the pool's instances
 	probes      []*probe.Series
-	minutely *minutely // nil if the tested programs have no schedules
+	minutely    *minutely // nil if the tested programs have no schedules
 
 	observer *observer
 	history  history

@@ -142,7 +142,7 @@ func (s *scenario) awaitRuns(ctx context.Context) ([]scheduleRun, error) {
 		if err := json.Unmarshal([]byte(out), &shown); err != nil {
 			return nil, err
 		}
-		live := func(r scheduleRun) bool { return r.State == "RUNNING" || r.State == "WAITING" }
+		live := func(r scheduleRun) bool { return slices.Contains([]string{"WAITING", "PENDING", "RUNNING"}, r.State) }
 		if !slices.ContainsFunc(shown.Runs, live) {
 			return shown.Runs, nil
 		}

@@ -38,7 +38,8 @@ func scheduleCommand() *cli.Command {
 				Flags: []cli.Flag{staleFlag()}, Action: runScheduleShow},
 			{Name: "run", Usage: "run a schedule now, or again for a past date", ArgsUsage: "NAME",
 				Action: runScheduleRun, Flags: []cli.Flag{&cli.StringFlag{Name: "date", Value: "now",
-					Usage: "run for a past `DATE` in the schedule's time zone, such as 2026-03-01 or 2026-03-01T14:30"}}},
+					Usage: "run for a past `DATE` in the schedule's time zone, such as 2026-03-01 or " +
+						"2026-03-01T14:30"}}},
 			{Name: "pause", Usage: "stop starting runs at due times", ArgsUsage: "NAME", Action: pauseSchedule(false)},
 			{Name: "resume", Usage: "continue with the next due time", ArgsUsage: "NAME", Action: pauseSchedule(true)},
 			{Name: "remove", Aliases: []string{"rm"},

@@ -13,8 +13,7 @@ import (
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 
-// placeholder matches lowercase names only: uppercase ones, such as {{APP_ID}}, are Spark's.
-var placeholder = regexp.MustCompile(`\{\{ *([a-z][a-z_]*) *\}\}`)
+var placeholder = regexp.MustCompile(`\{\{ *([A-Za-z_]+) *\}\}`)
 
 var placeholders = map[string]func(due time.Time) string{
 	"date": func(due time.Time) string { return due.Format(time.DateOnly) },
@@ -47,16 +46,26 @@ func Request(s *fsm.ScheduleSpec, due time.Time) (*clusterpb.SubmitDriverRequest
 	return r, driverspec.Complete(r)
 }
 
+// ownFlags are flags of clusterctl that are easily put after the application by mistake.
+var ownFlags = []string{"--notify", "--retries", "--time-zone", "--time-limit", "--secret", "--connect"}
+
 // Warnings returns the likely mistakes in a valid definition.
 func Warnings(s *fsm.ScheduleSpec) (warnings []string) {
 	texts := slices.Concat(s.Args, slices.Collect(maps.Values(s.Properties)),
 		slices.Collect(maps.Values(s.Environment)))
 	for _, text := range texts {
 		for _, m := range placeholder.FindAllStringSubmatch(text, -1) {
-			if placeholders[m[1]] == nil {
+			// Other uppercase names, such as {{APP_ID}}, are Spark's.
+			if placeholders[m[1]] == nil && (m[1] != strings.ToUpper(m[1]) ||
+				placeholders[strings.ToLower(m[1])] != nil) {
 				warnings = append(warnings, fmt.Sprintf("unknown placeholder %.40q is passed unchanged: use {{date}}, "+
 					"{{yesterday}} or {{time}}", m[0]))
 			}
+		}
+	}
+	for _, arg := range s.Args {
+		if flag, _, _ := strings.Cut(arg, "="); slices.Contains(ownFlags, flag) {
+			warnings = append(warnings, flag+" is passed to the application: a flag of the schedule must precede it")
 		}
 	}
 	if strings.EqualFold(s.Properties["spark.driver.supervise"], "true") {

@@ -24,6 +24,7 @@ const (
 // The states of a schedule's run.
 const (
 	RunWaiting   = "WAITING"
+	RunPending   = "PENDING"
 	RunRunning   = "RUNNING"
 	RunRetrying  = "RETRYING"
 	RunSucceeded = "SUCCEEDED"
@@ -54,7 +55,7 @@ func (r *Reader) ListSchedules() *clusterpb.ListSchedulesReply {
 	out := &clusterpb.ListSchedulesReply{Index: r.state.Index()}
 	for sc := range r.state.Schedules() {
 		if r.seesSchedule(sc) {
-			out.Schedules = append(out.Schedules, r.schedule(sc, 1, 1))
+			out.Schedules = append(out.Schedules, r.schedule(sc, false))
 		}
 	}
 	slices.SortFunc(out.Schedules, func(a, b *clusterpb.ScheduleView) int {
@@ -65,9 +66,7 @@ func (r *Reader) ListSchedules() *clusterpb.ListSchedulesReply {
 }
 
 // Schedule returns the view of a schedule with its next three due times and all retained runs.
-func (r *Reader) Schedule(sc *fsm.Schedule) *clusterpb.ScheduleView {
-	return r.schedule(sc, 3, len(sc.Runs))
-}
+func (r *Reader) Schedule(sc *fsm.Schedule) *clusterpb.ScheduleView { return r.schedule(sc, true) }
 
 // ScheduleState returns ScheduleActive, ScheduleFailing, SchedulePaused or ScheduleStopped.
 func ScheduleState(s *fsm.State, sc *fsm.Schedule) string {
@@ -99,7 +98,11 @@ func (r *Reader) ScheduleOverdue(sc *fsm.Schedule) time.Duration {
 	return max(0, time.UnixMilli(r.now).Sub(due))
 }
 
-func (r *Reader) schedule(sc *fsm.Schedule, dueTimes, runs int) *clusterpb.ScheduleView {
+func (r *Reader) schedule(sc *fsm.Schedule, detailed bool) *clusterpb.ScheduleView {
+	dueTimes, runs := 1, 1
+	if detailed {
+		dueTimes, runs = 3, len(sc.Runs)
+	}
 	v := &clusterpb.ScheduleView{Definition: schedulefile.Definition(sc.Key.Name, sc.Spec), Owner: sc.Key.Owner,
 		State: ScheduleState(r.state, sc), Program: schedulefile.Program(sc.Spec), CreatedMs: sc.Created,
 		LastSuccessMs: sc.LastSuccess}
@@ -113,7 +116,13 @@ func (r *Reader) schedule(sc *fsm.Schedule, dueTimes, runs int) *clusterpb.Sched
 	}
 	mayRead := access.CheckRead(r.ctx, access.ReadersOfSchedule(sc)) == nil
 	for _, run := range slices.Backward(sc.Runs[max(0, len(sc.Runs)-runs):]) {
-		v.Runs = append(v.Runs, runView(&run, mayRead))
+		shown := runView(&run, mayRead)
+		if d, live := r.state.Driver(run.DriverID()); run.State == fsm.RunActive && live && d.Waiting() {
+			if shown.State = RunPending; detailed { // the reason is too expensive for a list
+				shown.Reason = r.DriverReason(d)
+			}
+		}
+		v.Runs = append(v.Runs, shown)
 	}
 	return v
 }
@@ -313,7 +322,7 @@ func SchedulePausedResult(name string, resumed bool) *Results {
 	if resumed {
 		return ResultsOf(Result{ID: name, Done: "resumed", Note: "due times during the pause do not run"})
 	}
-	return ResultsOf(Result{ID: name, Done: "paused", Note: "a run in progress continues"})
+	return ResultsOf(Result{ID: name, Done: "paused", Note: "any run in progress continues"})
 }
 
 // ScheduleRunResult returns the result of a request for a run.

@@ -117,6 +117,8 @@ func syntaxError(text string, err error) error {
 		cause += `; write "*" in quotes`
 	case strings.Contains(cause, "cannot start any token") && strings.Contains(text, "\t"):
 		cause += "; indent with spaces, not tabs"
+	case strings.Contains(cause, "cannot start any token") && strings.Contains(text, ": @"):
+		cause += `; write a value that begins with "@" in quotes`
 	case strings.Contains(cause, "did not find expected"):
 		cause += "; check the indentation and brackets from this line on"
 	}

@@ -33,7 +33,7 @@ var _ clusterpb.SchedulesServer = Schedules{}
 var scheduleRefusals = map[string]error{
 	fsm.ScheduleNotFound: status.Error(codes.NotFound, "schedule not found: see clusterctl schedule list"),
 	fsm.ScheduleExists: status.Error(codes.AlreadyExists,
-		"schedule exists with another definition: use --replace, or another name"),
+		"schedule exists with another definition: use another name, or --replace (replace=true over HTTP)"),
 	fsm.ScheduleLimit: status.Errorf(codes.FailedPrecondition,
 		"too many schedules: the limits are %d for each user and %d for the cluster", fsm.MaxSchedulesPerUser,
 		fsm.MaxSchedules),

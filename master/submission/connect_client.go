@@ -75,7 +75,8 @@ func clientRelease(s *fsm.State, q *submittedDriver, client *fsm.ConnectClient) 
 	if version := releases.AppOf(q.label); version.Wish != "" ||
 		q.driver.Command.Environment[releases.PreferredVersion] != "" && !version.Any {
 		if requested := versionOf(s, q.label); releases.CompareVersions(requested, oldestClientSpark) < 0 {
-			return "", fmt.Errorf("it requests Spark %s, but %s or later is required", requested, oldestClientSpark)
+			return "", fmt.Errorf("it requests Spark %s, but %s or later is required", featureOf(requested),
+				oldestClientSpark)
 		}
 		return q.label, nil
 	}

@@ -247,7 +247,7 @@ type ScheduleRunView struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Number uint64                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`
 	DueMs  int64                  `protobuf:"varint,2,opt,name=due_ms,json=dueMs,proto3" json:"due_ms,omitempty"`
-	// WAITING, RUNNING, RETRYING, SUCCEEDED, FAILED or MISSED.
+	// WAITING (for an earlier run), PENDING (its driver is), RUNNING, RETRYING, SUCCEEDED, FAILED or MISSED.
 	State string `protobuf:"bytes,3,opt,name=state,proto3" json:"state,omitempty"`
 	// Set if a user has requested it.
 	Manual   bool  `protobuf:"varint,4,opt,name=manual,proto3" json:"manual,omitempty"`

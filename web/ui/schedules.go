@@ -115,6 +115,7 @@ func (r *scheduleRun) lasted() string {
 
 func scheduleRunColumns() []column[scheduleRun] {
 	return []column[scheduleRun]{
+		textColumn("", "Run", "p2", func(r *scheduleRun) string { return strconv.FormatUint(r.Number, 10) }),
 		textColumn("", "For", "w", func(r *scheduleRun) string { return r.due }),
 		stateColumn(func(r *scheduleRun) string { return r.State }),
 		textColumn("", "Attempts", "n p2", func(r *scheduleRun) string { return units.Count(r.Attempts) }),

@@ -3,6 +3,7 @@ package launch
 import (
 	"bytes"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -65,5 +66,33 @@ func (v SecretVariables) redact(output []byte) []byte {
 	for _, line := range lines {
 		pairs = append(pairs, string(line), redact.Mark)
 	}
-	return []byte(strings.NewReplacer(pairs...).Replace(string(output)))
+	output = []byte(strings.NewReplacer(pairs...).Replace(string(output)))
+	for _, line := range lines {
+		if escaped := escapedForms(line); escaped != nil {
+			output = escaped.ReplaceAllLiteral(output, []byte(redact.Mark))
+		}
+	}
+	return output
+}
+
+// maxEscaped is the length in bytes up to which escaped forms of a line are searched for.
+const maxEscaped = 1 << 10
+
+// anyEscape matches one character as URLs, XML, JSON and the string literals of Python and Java escape it.
+const anyEscape = `\+|(?:%(?:25)?[[:xdigit:]]{2}){1,4}|(?:\\+[uUx][[:xdigit:]]{2,8}){1,4}|\\+[a-z]|&#?\w{1,8};`
+
+var punctuation = regexp.MustCompile(`[^[:alnum:]]`)
+
+// escapedForms matches a text in which any characters other than letters and digits are escaped. It is nil
+// if there are none, or so many that ordinary text would match.
+func escapedForms(text []byte) *regexp.Regexp {
+	plain := len(punctuation.ReplaceAll(text, nil))
+	if len(text) > maxEscaped || plain == len(text) || plain < minRedacted {
+		return nil
+	}
+	pattern := punctuation.ReplaceAllStringFunc(string(text), func(c string) string {
+		return `(?:` + anyEscape + `|\\*` + regexp.QuoteMeta(c) + `)`
+	})
+	forms, _ := regexp.Compile(pattern) // nil if the text is not UTF-8
+	return forms
 }

@@ -23,3 +23,17 @@ func TestRestartsHaveSecretsAndReasonsDoNot(t *testing.T) {
 	}
 	f.expect(fsm.DriverFinished)
 }
+
+func TestEscapedSecretsAreRedacted(t *testing.T) {
+	t.Parallel()
+	for _, c := range [][2]string{
+		{`k9\Zq7xLm2Pw`, `k9\\Zq7xLm2Pw`}, {`k9'Zq"7xLm2Pw`, `k9\'Zq"7xLm2Pw`}, {`a<b&c1`, `a&lt;b&amp;c1`},
+		{`wJalr/K7MD+bPx RfiCY=`, `wJalr/K7MD%2BbPx%20RfiCY%3D`}, {`two words`, `two+words`},
+		{`päd5"Long1`, `p\u00e4d5\"Long1`}, {`päd5"Long1`, `p\xc3\xa4d5"Long1`}, {"\xff-latin", "\xff-latin"},
+	} {
+		got := SecretVariables{"P": []byte(c[0])}.redact([]byte("for " + c[1] + " at db"))
+		if string(got) != "for "+redact.Mark+" at db" {
+			t.Errorf("%q is shown as %q", c[0], got)
+		}
+	}
+}

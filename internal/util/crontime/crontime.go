@@ -46,15 +46,23 @@ func parse(expression string) (*cron.SpecSchedule, error) {
 	case len(expression) > maxExpression:
 		return nil, fmt.Errorf("it is longer than %d bytes", maxExpression)
 	case strings.Contains(expression, "TZ="):
-		return nil, errors.New("the time zone is a separate setting")
+		return nil, errors.New("the time zone is a separate setting: use --time-zone, or timeZone in a file")
 	case len(fields) == 5:
 		fields[4] = sundayAsZero(fields[4])
 	case len(fields) != 1 || fields[0][0] != '@':
 		return nil, errors.New(usage)
 	}
 	parsed, err := cron.ParseStandard("TZ=UTC " + strings.Join(fields, " "))
-	if err != nil {
+	if err != nil && strings.Contains(err.Error(), "Atoi") {
+		return nil, errors.New("a field has numbers, or three-letter names of months and days, with * , - and /; " +
+			"L, W and # are not supported")
+	} else if err != nil {
 		return nil, fmt.Errorf("%w; %s", err, usage)
+	}
+	for i, size := range []int{60, 24}[:min(len(fields)-1, 2)] { // */90 does not mean every 90 minutes
+		if step, _ := strconv.Atoi(strings.TrimPrefix(fields[i], "*/")); step > size {
+			return nil, fmt.Errorf("a step of %d exceeds its field, which starts again after %d", step, size)
+		}
 	}
 	wall, ok := parsed.(*cron.SpecSchedule)
 	// Next looks five years ahead, which includes a leap year.
@@ -143,20 +151,36 @@ func offsetAt(t time.Time) time.Duration {
 // At returns the time that a user means by a date or a time in the zone. A date means its first due time, or
 // its beginning if it has none.
 func (c *Times) At(text string) (time.Time, error) {
-	if day, err := time.ParseInLocation(time.DateOnly, text, c.zone); err == nil {
-		if day.Format(time.DateOnly) != text { // a daylight saving change skips midnight
-			_, day = day.ZoneBounds()
-		}
+	if wall, err := time.Parse(time.DateOnly, text); err == nil {
+		day := c.first(wall)
 		if due := c.Next(day.Add(-time.Second)); due.Format(time.DateOnly) == text {
 			return due, nil
 		}
 		return day, nil
 	}
-	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04:05", "2006-01-02T15:04"} {
-		if t, err := time.ParseInLocation(layout, strings.Replace(text, " ", "T", 1), c.zone); err == nil {
-			return t.In(c.zone), nil
+	iso := strings.Replace(text, " ", "T", 1)
+	if t, err := time.Parse(time.RFC3339, iso); err == nil {
+		return t.In(c.zone), nil
+	}
+	for _, layout := range []string{"2006-01-02T15:04:05", "2006-01-02T15:04"} {
+		if wall, err := time.Parse(layout, iso); err == nil {
+			return c.first(wall), nil
 		}
 	}
 	return time.Time{}, fmt.Errorf("invalid date %.40q: use a date or a time such as 2026-03-01 or 2026-03-01T14:30",
 		text)
+}
+
+// first returns when the wall clock first reaches a time, which is given in UTC.
+func (c *Times) first(wall time.Time) time.Time {
+	before := wall.Add(-24 * time.Hour).In(c.zone)
+	t := wall.Add(-offsetAt(before)).In(c.zone)
+	if offsetAt(t) == offsetAt(before) {
+		return t
+	}
+	change, _ := t.ZoneBounds()
+	if t = wall.Add(-offsetAt(t)).In(c.zone); t.Before(change) { // the change has skipped it
+		return change
+	}
+	return t
 }

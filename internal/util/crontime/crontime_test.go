@@ -68,10 +68,21 @@ func TestDailyTimeIsDueOnceOnEveryDay(t *testing.T) {
 	}
 }
 
+func TestTimeOfARerunOnTheDayOfAChange(t *testing.T) {
+	times := mustParse(t, "30 2 * * *", "Europe/Berlin")
+	for text, want := range map[string]string{"2026-03-29T02:30": "03:00+02", "2026-10-25 02:30": "02:30+02",
+		"2026-10-25T03:00": "03:00+01", "2026-10-25T02:30:00+01:00": "02:30+01"} {
+		if at, err := times.At(text); err != nil || at.Format("15:04-07") != want {
+			t.Errorf("%s is %v, want %s: %v", text, at, want, err)
+		}
+	}
+}
+
 var invalid = map[string]string{
 	"": "five fields", "* * * *": "five fields", "0 0 12 * * ?": "five fields", "61 * * * *": "above maximum",
 	"0 0 30 2 *": "no date", "@every 1s": "five fields", "@reboot": "@daily", "TZ=UTC": "separate",
-	"CRON_TZ=Asia/Tokyo 0 0 * *": "separate", "0 0 L * *": "five fields", "*/0 * * * *": "positive",
+	"CRON_TZ=Asia/Tokyo 0 0 * *": "separate", "0 0 L * *": "not supported",
+	"*/90 * * * *": "step of 90", "*/0 * * * *": "positive",
 	", * * * *": "no date", strings.Repeat("1,", 300) + "1 * * * *": "longer",
 }
 

@@ -140,7 +140,9 @@ func register[In, Out any](a *api, r route, call func(context.Context, *In) (Out
 		a.huma.OpenAPI().Paths[op.Path].Put.RequestBody = fileBody()
 	}
 	if body, ok := reflect.TypeFor[In]().FieldByName("Body"); ok {
-		a.bodies[body.Type] = true
+		if a.bodies[body.Type] = true; body.Type.Kind() == reflect.Pointer { // an optional body
+			a.bodies[body.Type.Elem()] = true
+		}
 	}
 }
 

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 
@@ -99,13 +100,18 @@ func (a *api) pauseSchedule(resume bool) func(context.Context, *BySchedule) (*vi
 	}
 }
 
+type runRequest struct {
+	Date string `json:"date,omitempty" doc:"A past date or time in the schedule's time zone. The default is now."`
+}
+
 type runScheduleInput struct {
 	BySchedule
-	Date string `query:"date" doc:"A past date or time in the schedule's time zone. The default is now."`
+	Body *runRequest
 }
 
 func (a *api) runSchedule(ctx context.Context, in *runScheduleInput) (*view.Results, error) {
-	reply, err := a.Schedules.RunSchedule(ctx, &clusterpb.RunScheduleRequest{Name: in.fullName(), Date: in.Date})
+	date := cmp.Or(in.Body, &runRequest{}).Date
+	reply, err := a.Schedules.RunSchedule(ctx, &clusterpb.RunScheduleRequest{Name: in.fullName(), Date: date})
 	return view.ScheduleRunResult(in.fullName(), reply), err
 }
 

@@ -110,8 +110,9 @@ func (c *Controller) pass(ctx context.Context) (next int64) {
 	return next
 }
 
-func (c *Controller) decide(sc *fsm.Schedule, now int64) decision {
-	p, d := planner{Schedule: sc, now: now}, decision{next: never}
+func (c *Controller) decide(sc *fsm.Schedule, now int64) (d decision) {
+	d.next = never // the result after a panic
+	p := planner{Schedule: sc, now: now}
 	defer tasks.Recover(c.deps.Log, "schedule "+sc.Key.String())
 	if !sc.Paused {
 		var err error
@@ -119,8 +120,7 @@ func (c *Controller) decide(sc *fsm.Schedule, now int64) decision {
 			c.deps.Log.Error("schedule not evaluated", "schedule", sc.Key.String(), "error", err)
 		}
 	}
-	d = p.decide()
-	return d
+	return p.decide()
 }
 
 // carryOut proposes a decision. After a failure, a later pass decides again.

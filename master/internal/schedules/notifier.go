@@ -31,8 +31,8 @@ type NotifierDeps struct {
 	Transport http.RoundTripper
 }
 
-// Notifier delivers the notices of all webhooks during one leader term. Each webhook gets its notices in order
-// and at least once, and a slow one delays no other.
+// Notifier delivers the notices of all webhooks during one leader term. Each webhook gets its notices at
+// least once, and a slow one delays no other.
 type Notifier struct {
 	deps   NotifierDeps
 	client *http.Client
@@ -91,8 +91,8 @@ func (n *Notifier) serve(ctx context.Context, name string, wake <-chan struct{})
 		s := n.deps.State()
 		w, _ := s.Webhook(name)
 		// A new URL, or a test, clears the error and thus ends the backoff.
-		if notice, pending := s.NextNotice(name); pending && (retry == nil || w.Error == "") {
-			wait, err := n.deliver(ctx, s, w, notice)
+		if _, pending := s.NextNotice(name); pending && (retry == nil || w.Error == "") {
+			wait, err := n.deliverOne(ctx, s, w)
 			if retry = nil; err == nil {
 				backoff.Reset()
 				continue
@@ -107,6 +107,24 @@ func (n *Notifier) serve(ctx context.Context, name string, wake <-chan struct{})
 			retry = nil
 		}
 	}
+}
+
+// errRejected means that the receiver works, but does not accept one message.
+var errRejected = errors.New("message rejected")
+
+// maxRejected is how many rejected notices a later one can overtake.
+const maxRejected = 10
+
+// deliverOne delivers the oldest notice that the receiver does not reject.
+func (n *Notifier) deliverOne(ctx context.Context, s *fsm.State, w *fsm.Webhook) (wait time.Duration, err error) {
+	tried := 0
+	for notice := range s.Notices(w.Name) {
+		wait, err = n.deliver(ctx, s, w, notice)
+		if tried++; !errors.Is(err, errRejected) || tried > maxRejected {
+			break
+		}
+	}
+	return wait, err
 }
 
 // deliver sends a notice and records the result. After a failure, wait is what the receiver has asked for.
@@ -146,10 +164,14 @@ func (n *Notifier) post(ctx context.Context, to string, m view.Message) (wait ti
 	}
 	defer response.Body.Close()
 	_, _ = io.Copy(io.Discard, io.LimitReader(response.Body, 64<<10)) // lets the connection be reused
-	if response.StatusCode/100 == 2 {
+	err = fmt.Errorf("HTTP status %d %s", response.StatusCode, http.StatusText(response.StatusCode))
+	switch code := response.StatusCode; {
+	case code/100 == 2:
 		return 0, nil
+	case code == http.StatusBadRequest, code == http.StatusRequestEntityTooLarge,
+		code == http.StatusUnprocessableEntity:
+		return 0, fmt.Errorf("%w: %w", errRejected, err)
 	}
 	seconds, _ := strconv.ParseInt(response.Header.Get("Retry-After"), 10, 32) // a date is ignored
-	return time.Duration(seconds) * time.Second,
-		fmt.Errorf("HTTP status %d %s", response.StatusCode, http.StatusText(response.StatusCode))
+	return time.Duration(seconds) * time.Second, err
 }

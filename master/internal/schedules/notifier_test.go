@@ -71,3 +71,27 @@ func TestNoticeIsRetriedUntilItIsAccepted(t *testing.T) {
 		}
 	})
 }
+
+func TestRejectedNoticeBlocksNoLaterOne(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.do(&fsm.PutWebhook{Name: "chat", URL: "https://chat.invalid"})
+		w.do(&fsm.TestWebhook{Name: "chat", At: 1})
+		w.do(&fsm.TestWebhook{Name: "chat", At: 2})
+		ctx, end := context.WithTimeout(t.Context(), time.Minute)
+		defer end()
+		NewNotifier(NotifierDeps{Log: slog.New(slog.DiscardHandler), State: w.machine.State, Propose: w.apply,
+			WebURL: func() string { return "" },
+			Transport: roundTrip(func(r *http.Request) (*http.Response, error) {
+				var m view.Message
+				if _ = json.NewDecoder(r.Body).Decode(&m); strings.HasSuffix(m.ID, "-1") {
+					return &http.Response{StatusCode: 400, Body: http.NoBody}, nil
+				}
+				return &http.Response{StatusCode: 204, Body: http.NoBody}, nil
+			})}).Run(ctx)
+		hook, _ := w.machine.State().Webhook("chat")
+		if n, _ := w.machine.State().NextNotice("chat"); hook.Pending != 1 || n.Number != 1 || hook.Error == "" {
+			t.Errorf("the webhook is %+v, and %+v is pending", hook, n)
+		}
+	})
+}

@@ -53,6 +53,8 @@ func permute(flags []cli.Flag, args []string, last int) []string {
 		switch {
 		case args[i] == "--":
 			return append(append(front, "--"), append(back, args[i+1:]...)...)
+		case args[i] == "--help" && len(back) > 0: // urfave/cli would take the argument for a help topic
+			return []string{"--help"}
 		case !isFlag && len(back)+1 == last:
 			return slices.Concat(front, back, args[i:])
 		case !isFlag:
