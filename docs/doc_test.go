@@ -100,7 +100,7 @@ func TestNamedTestsExist(t *testing.T) {
 			for _, m := range definition.FindAllStringSubmatch(read(t, file), -1) {
 				defined[m[1]] = true
 			}
-		case path.Ext(file) == ".md":
+		case path.Ext(file) == ".md" && file != "docs/reference/access.md": // that page names gRPC methods
 			for _, m := range name.FindAllString(read(t, file), -1) {
 				named[m] = file
 			}

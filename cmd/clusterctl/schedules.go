@@ -28,7 +28,7 @@ func scheduleCommand() *cli.Command {
 		Subcommands: []*cli.Command{
 			{Name: "create", Usage: "create a schedule, and print its next three times",
 				ArgsUsage: "NAME APP.jar|APP.py|URL [ARGUMENT...]", Flags: scheduleFlags(), Action: runScheduleCreate,
-				Description: "It accepts the flags of driver submit. Arguments after the application are passed to it.\n" +
+				Description: "It accepts the flags of driver submit. Arguments after APP are passed to it.\n" +
 					"In arguments and in the values of --conf and --env, {{date}}, {{yesterday}} and {{time}}\n" +
 					"stand for the time that a run is for. Local files are uploaded once, now; local:PATH is a\n" +
 					"file on the worker."},
