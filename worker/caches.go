@@ -2,13 +2,16 @@ package worker
 
 import (
 	"cmp"
+	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"time"
 
-	"github.com/firesteel/firesteel/worker/internal/classdata"
+	"github.com/firesteel/firesteel/internal/classdata"
+	"github.com/firesteel/firesteel/worker/internal/helper"
 	"github.com/firesteel/firesteel/worker/internal/pyenv"
 	"github.com/firesteel/firesteel/worker/launch"
 	"github.com/firesteel/firesteel/worker/workdir"
@@ -31,7 +34,7 @@ func (w *Worker) openCaches(c *launch.Config) {
 		Enabled: spark.ClassData.Enabled, Dir: cmp.Or(spark.ClassData.Dir, filepath.Join(caches, "class-data")),
 		MaxBytes: spark.ClassData.MaxBytes, Delay: classDataDelay, Log: w.log,
 		Homes: w.homes.ClassDataHomes(w.cfg.Env, w.cfg.HomeSetups),
-		Start: w.startInBackground,
+		Run:   func(ctx context.Context, cmd *exec.Cmd) error { return helper.Run(ctx, w.startInBackground, cmd, nil) },
 	})
 	python := pyenv.New(pyenv.Config{PythonEnvironments: spark.Python, Dir: filepath.Join(caches, "python"),
 		Running: w.runningDirs, Scope: scope, Log: w.log})

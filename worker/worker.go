@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/classdata"
 	"github.com/firesteel/firesteel/internal/util/lease"
 	"github.com/firesteel/firesteel/internal/util/limits"
 	"github.com/firesteel/firesteel/internal/util/ownlog"
@@ -32,7 +33,6 @@ import (
 	"github.com/firesteel/firesteel/worker/discovery"
 	"github.com/firesteel/firesteel/worker/fetch"
 	"github.com/firesteel/firesteel/worker/guard"
-	"github.com/firesteel/firesteel/worker/internal/classdata"
 	"github.com/firesteel/firesteel/worker/internal/diskguard"
 	"github.com/firesteel/firesteel/worker/internal/eventlogs"
 	"github.com/firesteel/firesteel/worker/launch"

@@ -10,12 +10,12 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/classdata"
 	"github.com/firesteel/firesteel/internal/driverspec"
 	"github.com/firesteel/firesteel/internal/util/processtag"
 	"github.com/firesteel/firesteel/security/token"
 	"github.com/firesteel/firesteel/spark/auth"
 	"github.com/firesteel/firesteel/spark/messages"
-	"github.com/firesteel/firesteel/worker/internal/classdata"
 )
 
 // CommandConfig is what a worker adds to a command.

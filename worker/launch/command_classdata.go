@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/worker/internal/classdata"
+	"github.com/firesteel/firesteel/internal/classdata"
 )
 
 // ClassDataHomes describes the homes for their class data archives. env is the environment of homes without

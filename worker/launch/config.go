@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/classdata"
 	"github.com/firesteel/firesteel/spark/auth"
 	"github.com/firesteel/firesteel/worker/account"
-	"github.com/firesteel/firesteel/worker/internal/classdata"
 	"github.com/firesteel/firesteel/worker/internal/pyenv"
 	"github.com/firesteel/firesteel/worker/internal/supervisor"
 	"github.com/firesteel/firesteel/worker/process"

@@ -12,9 +12,9 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/classdata"
 	"github.com/firesteel/firesteel/internal/driverspec"
 	"github.com/firesteel/firesteel/internal/util/cgroup"
-	"github.com/firesteel/firesteel/worker/internal/classdata"
 )
 
 const (

@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/cachedir"
 	"github.com/firesteel/firesteel/internal/machine"
 	"github.com/firesteel/firesteel/internal/util/units"
-	"github.com/firesteel/firesteel/worker/internal/cachedir"
 	"golang.org/x/sys/unix"
 )
 

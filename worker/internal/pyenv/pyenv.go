@@ -29,9 +29,9 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/cachedir"
 	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/firesteel/firesteel/worker/account"
-	"github.com/firesteel/firesteel/worker/internal/cachedir"
 	"github.com/firesteel/firesteel/worker/internal/helper"
 )
 

@@ -13,8 +13,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/firesteel/firesteel/internal/cachedir"
 	"github.com/firesteel/firesteel/internal/util/redact"
-	"github.com/firesteel/firesteel/worker/internal/cachedir"
 )
 
 const (

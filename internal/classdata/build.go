@@ -18,7 +18,6 @@ import (
 	"github.com/firesteel/firesteel/internal/jars"
 	"github.com/firesteel/firesteel/internal/util/diskspace"
 	"github.com/firesteel/firesteel/internal/util/units"
-	"github.com/firesteel/firesteel/worker/internal/helper"
 )
 
 const (
@@ -33,8 +32,8 @@ var trainingSum = sync.OnceValue(func() [sha256.Size]byte { return sha256.Sum256
 // builder builds one entry.
 type builder struct {
 	target
-	start helper.Start
-	dir   string // private to the worker
+	run Runner
+	dir string // private to this account
 }
 
 // build builds the entry of a target, unless another worker has done so.
@@ -47,7 +46,7 @@ func (c *Cache) build(ctx context.Context, t target) error {
 	if _, err := c.store.open(t); err == nil {
 		return nil
 	}
-	b := builder{target: t, start: c.cfg.Start, dir: filepath.Join(c.store.dir, buildDir)}
+	b := builder{target: t, run: c.cfg.Run, dir: filepath.Join(c.store.dir, buildDir)}
 	defer os.RemoveAll(b.dir) // the next build removes what remains
 	if err := errors.Join(os.RemoveAll(b.dir), c.store.removeReplaced(t)); err != nil {
 		return err
@@ -157,5 +156,5 @@ func (b *builder) java(ctx context.Context, args ...string) error {
 		}
 	}
 	cmd := &exec.Cmd{Path: b.jdk.java(), Args: append([]string{b.jdk.java()}, args...), Env: env, Dir: b.dir}
-	return helper.Run(ctx, b.start, cmd, nil)
+	return b.run(ctx, cmd)
 }

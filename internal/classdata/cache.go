@@ -5,14 +5,14 @@ import (
 	"errors"
 	"log/slog"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"sync"
 	"time"
 
+	"github.com/firesteel/firesteel/internal/cachedir"
 	"github.com/firesteel/firesteel/internal/util/delay"
-	"github.com/firesteel/firesteel/worker/internal/cachedir"
-	"github.com/firesteel/firesteel/worker/internal/helper"
 )
 
 const (
@@ -24,6 +24,10 @@ const (
 	maxRequests = 64
 )
 
+// Runner runs a command of a build as the cache's own account, at low priority. It returns when the command
+// has exited or the context has ended, and leaves none of its descendants running.
+type Runner func(context.Context, *exec.Cmd) error
+
 // Config configures a Cache.
 type Config struct {
 	Enabled  bool
@@ -33,7 +37,7 @@ type Config struct {
 	// that start down.
 	Delay time.Duration
 	Homes []Home
-	Start helper.Start // starts a process as the worker's own account, at low priority
+	Run   Runner
 	Log   *slog.Logger
 }
 

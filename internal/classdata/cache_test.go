@@ -13,9 +13,6 @@ import (
 
 	"github.com/firesteel/firesteel/internal/machine"
 	"github.com/firesteel/firesteel/internal/testtool"
-	"github.com/firesteel/firesteel/worker/internal/helper"
-	"github.com/firesteel/firesteel/worker/internal/workertest"
-	"github.com/firesteel/firesteel/worker/process"
 )
 
 // tinySubmit stands for Spark, whose archive takes a minute to build. It prints two resources.
@@ -43,20 +40,18 @@ func newFixture(t *testing.T) *fixture {
 	dir, java := t.TempDir(), testtool.Path(t, "java")
 	f := &fixture{t: t, home: Home{Dir: dir, Version: "4.0.0", Java: java, Front: []string{dir + "/conf/"},
 		Jars: []string{dir + "/jars/*"}}}
-	workertest.WriteFile(t, dir+"/SparkSubmit.java", tinySubmit, 0o644)
-	workertest.WriteFile(t, dir+"/conf/site.xml", "conf", 0o644)
+	writeFile(t, dir+"/SparkSubmit.java", tinySubmit, 0o644)
+	writeFile(t, dir+"/conf/site.xml", "conf", 0o644)
 	if out, err := exec.Command(java, "-XX:TieredStopAtLevel=1", "-m", "jdk.compiler/com.sun.tools.javac.Main",
 		dir+"/SparkSubmit.java").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	workertest.WriteZip(t, dir+"/jars/core.jar", map[string]string{"in-jar.xml": "jar",
-		"org/apache/spark/deploy/SparkSubmit.class": workertest.ReadFile(t, dir+"/SparkSubmit.class")})
-	launcher := process.NewLauncher(nil)
-	t.Cleanup(launcher.Close)
+	writeZip(t, dir+"/jars/core.jar", map[string]string{"in-jar.xml": "jar",
+		"org/apache/spark/deploy/SparkSubmit.class": readFile(t, dir+"/SparkSubmit.class")})
 	f.Cache = New(Config{Enabled: true, Dir: filepath.Join(t.TempDir(), "cache"), MaxBytes: 1 << 30,
-		Homes: []Home{f.home}, Log: workertest.Silent(), Start: func(cmd *exec.Cmd) (helper.Process, error) {
+		Homes: []Home{f.home}, Log: silent, Run: func(_ context.Context, cmd *exec.Cmd) error {
 			f.started.Add(1)
-			return process.Start(launcher, cmd)
+			return cmd.Run()
 		}})
 	return f
 }
@@ -123,7 +118,7 @@ func TestLifeOfAnArchive(t *testing.T) {
 	}
 
 	override := f.home.Front[0] + "in-jar.xml"
-	workertest.WriteFile(t, override, "conf", 0o644)
+	writeFile(t, override, "conf", 0o644)
 	if options := f.Options(small); options != nil {
 		t.Errorf("the conf directory would lose its precedence: %v", options)
 	}
@@ -133,7 +128,7 @@ func TestLifeOfAnArchive(t *testing.T) {
 	}
 
 	archive := strings.TrimPrefix(f.Options(small)[0], "-XX:SharedArchiveFile=")
-	content := []byte(workertest.ReadFile(t, archive))
+	content := []byte(readFile(t, archive))
 	content[len(content)/2]++
 	if err := errors.Join(os.Chmod(archive, 0o644), os.WriteFile(archive, content, 0)); err != nil {
 		t.Fatal(err)
@@ -142,7 +137,7 @@ func TestLifeOfAnArchive(t *testing.T) {
 	f.buildFor(small)
 	f.starts(small)
 
-	workertest.WriteZip(t, f.home.Dir+"/jars/added.jar", map[string]string{"a": ""})
+	writeZip(t, f.home.Dir+"/jars/added.jar", map[string]string{"a": ""})
 	f.buildFor(small)
 	f.starts(small)
 	if entries := f.store.entries(); len(entries) != 1 {
@@ -170,7 +165,8 @@ func TestSizeLimitAndRetry(t *testing.T) {
 
 func TestNoBuild(t *testing.T) {
 	t.Parallel()
-	wrapper := filepath.Join(workertest.FakeJava(t, ""), "bin", "java")
+	wrapper := filepath.Join(t.TempDir(), "bin", "java")
+	writeFile(t, wrapper, "#!/bin/sh\n", 0o755)
 	home := Home{Dir: t.TempDir(), Java: testtool.Path(t, "java")}
 	for name, c := range map[string]struct {
 		enabled   bool
@@ -182,7 +178,7 @@ func TestNoBuild(t *testing.T) {
 	} {
 		home.Java = c.own
 		cache := New(Config{Enabled: c.enabled, Dir: filepath.Join(t.TempDir(), "cache"), Homes: []Home{home},
-			Log: workertest.Silent()})
+			Log: silent})
 		if cache.Options(JVM{Home: home.Dir, Java: c.used}) != nil || len(cache.requests) > 0 {
 			t.Errorf("%s: a build is requested", name)
 		}

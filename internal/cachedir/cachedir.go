@@ -1,5 +1,5 @@
-// Package cachedir has what the caches of a worker have in common: a directory that all accounts can read
-// and only the worker can change, locks between the workers that share it, and entries that are ordered by
+// Package cachedir has what the caches of workers and clients have in common: a directory that all accounts can read
+// and only its owner can change, locks between the processes that share it, and entries that are ordered by
 // their last use.
 package cachedir
 
@@ -41,7 +41,7 @@ func Check(dir string) error {
 		return err
 	}
 	if !trusted.OnlyWritableBy(info, os.Geteuid()) {
-		return fmt.Errorf("insecure directory %s: it must be owned by the worker's account, and writable by no other",
+		return fmt.Errorf("insecure directory %s: it must be owned by this account, and writable by no other",
 			dir)
 	}
 	return cmp.Or(trusted.Check(dir), trusted.CheckStable(dir))

@@ -5,8 +5,6 @@ import (
 	"os"
 	"strings"
 	"testing"
-
-	"github.com/firesteel/firesteel/worker/internal/workertest"
 )
 
 func TestNoArchiveForLargeHeapsOfJava11(t *testing.T) {
@@ -16,7 +14,7 @@ func TestNoArchiveForLargeHeapsOfJava11(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, name := range []string{"bin/java", "lib/modules", "lib/server/libjvm.so", "release"} {
-		workertest.WriteFile(t, home+"/"+name, `JAVA_VERSION="11.0.30"`, 0o644)
+		writeFile(t, home+"/"+name, `JAVA_VERSION="11.0.30"`, 0o644)
 	}
 	if _, err := newTarget(&Home{}, home+"/bin/java", false); err != nil {
 		t.Errorf("a small heap: %v", err)

@@ -3,8 +3,6 @@ package classdata
 import (
 	"strings"
 	"testing"
-
-	"github.com/firesteel/firesteel/worker/internal/workertest"
 )
 
 func TestJVMOptions(t *testing.T) {
@@ -57,10 +55,10 @@ func TestMovableEntries(t *testing.T) {
 		"patch/service.jar": {"META-INF/services/S": ""},
 		"patch/more.jar":    {"META-INF/MANIFEST.MF": "Class-Path: class.jar\n"},
 	} {
-		workertest.WriteZip(t, dir+"/"+jar, files)
+		writeZip(t, dir+"/"+jar, files)
 	}
-	workertest.WriteFile(t, dir+"/conf/org/a/site.xml", "", 0o644)
-	workertest.WriteFile(t, dir+"/nested/org/a/defaults.xml", "", 0o644)
+	writeFile(t, dir+"/conf/org/a/site.xml", "", 0o644)
+	writeFile(t, dir+"/nested/org/a/defaults.xml", "", 0o644)
 	index, err := indexJars([]string{dir + "/spark.jar"}, func(string) {})
 	if err != nil {
 		t.Fatal(err)
