@@ -34,7 +34,9 @@ func (w *Worker) openCaches(c *launch.Config) {
 		Enabled: spark.ClassData.Enabled, Dir: cmp.Or(spark.ClassData.Dir, filepath.Join(caches, "class-data")),
 		MaxBytes: spark.ClassData.MaxBytes, Delay: classDataDelay, Log: w.log,
 		Homes: w.homes.ClassDataHomes(w.cfg.Env, w.cfg.HomeSetups),
-		Run:   func(ctx context.Context, cmd *exec.Cmd) error { return helper.Run(ctx, w.startInBackground, cmd, nil) },
+		Run: func(ctx context.Context, cmd *exec.Cmd) error {
+			return helper.Run(ctx, w.startInBackground, cmd, nil)
+		},
 	})
 	python := pyenv.New(pyenv.Config{PythonEnvironments: spark.Python, Dir: filepath.Join(caches, "python"),
 		Running: w.runningDirs, Scope: scope, Log: w.log})

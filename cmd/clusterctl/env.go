@@ -25,7 +25,9 @@ func envCommand() *cli.Command {
 			"SPARK_CONF_DIR. The files of your own Spark conf directory still apply.\n\n" +
 			"If the cluster serves Spark Connect, the variables for your token and the cluster's CA are set\n" +
 			"too. With --connect, SPARK_REMOTE makes Python programs use Spark Connect; the spark-submit and\n" +
-			"pyspark commands still use the master URL, unless you pass --remote.",
+			"pyspark commands still use the master URL, unless you pass --remote.\n\n" +
+			"On Linux, client-mode drivers start faster with a class data archive, which is built in the\n" +
+			"background after the first application. Set FIRESTEEL_CLASS_DATA=false to turn that off.",
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "shell", Value: "sh", Usage: "`SHELL` syntax: sh (also bash and zsh) or fish"},
 			&cli.BoolFlag{Name: "connect", Usage: "set SPARK_REMOTE", DefaultText: "true if Java is not installed"},

@@ -16,6 +16,7 @@ import (
 
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/cmdline"
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/exit"
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/faststart"
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
 	"github.com/firesteel/firesteel/cmd/internal/usage"
 	"github.com/firesteel/firesteel/fsm/history"
@@ -42,6 +43,9 @@ func run() int {
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), ending...)
 	defer stop()
+	if len(os.Args) > 1 && os.Args[1] == faststart.Command {
+		return faststart.Main(ctx, os.Args[2:])
+	}
 	ctx = history.WithOrigin(ctx, &history.Origin{User: userName(), Via: history.ViaClusterctl})
 	app := newApp()
 	args := cmdline.FlagsFirst(app, os.Args)

@@ -41,7 +41,7 @@ type Config struct {
 	Log   *slog.Logger
 }
 
-// Cache has the archives of a worker. A nil Cache has none.
+// Cache has the archives of a worker or of a user. A nil Cache has none.
 type Cache struct {
 	cfg      Config
 	store    *store
@@ -89,19 +89,32 @@ type JVM struct {
 	Server bool
 }
 
-// Options returns the JVM options for a fast start, or nil if no archive can be used now. With them, the
-// class path must have Front after Jars. If the archive is missing, a build is requested.
+// Options returns the JVM options for a fast start, or the reason why no archive can be used now. With them,
+// the class path must have Front after Jars. If the archive is missing, a build is requested. A disabled
+// cache returns neither options nor a reason.
 //
 // It may be called with the file permissions of the JVM's account.
-func (c *Cache) Options(j JVM) []string {
+func (c *Cache) Options(j JVM) ([]string, error) {
 	if c == nil || !c.cfg.Enabled {
-		return nil
+		return nil, nil
 	}
 	options, err := c.options(j)
 	if err != nil {
 		c.cfg.Log.Debug("starting without a class data archive", "spark_home", j.Home, "reason", err)
 	}
-	return options
+	return options, err
+}
+
+// NeedsBuild reports whether an error of Options means that a build would help.
+func NeedsBuild(err error) bool { return errors.Is(err, errMissing) || errors.Is(err, errCorrupt) }
+
+// Build builds the archive for a home's own Java, unless it exists. It is for a process that does not call Run.
+func (c *Cache) Build(ctx context.Context, home Home, largeHeap bool) error {
+	t, err := newTarget(&home, home.Java, largeHeap)
+	if err != nil {
+		return err
+	}
+	return c.build(ctx, t)
 }
 
 func (c *Cache) options(j JVM) ([]string, error) {
@@ -125,14 +138,16 @@ func (c *Cache) options(j JVM) ([]string, error) {
 		return nil, err
 	}
 	e, err := c.store.open(t)
-	c.needed(t, errors.Is(err, errMissing) || errors.Is(err, errCorrupt))
+	c.needed(t, NeedsBuild(err))
 	if err != nil {
 		return nil, err
 	}
-	if err := e.checkMovable(j.Front); err != nil {
+	if err := e.checkMovable(j.Front, j.Jars); err != nil {
 		return nil, err
 	}
-	go cachedir.Touch(e.dir) // on another thread, which has the worker's permissions
+	var touch sync.WaitGroup
+	touch.Go(func() { cachedir.Touch(e.dir) }) // on another thread, which has the worker's permissions
+	touch.Wait()
 	options := archiveOptions(filepath.Join(e.dir, archiveFile), t.jdk, given, j.Restarts)
 	if j.Server {
 		return options, nil
@@ -140,12 +155,12 @@ func (c *Cache) options(j JVM) ([]string, error) {
 	return append(options, compilerOptions(j.Cores, given)...), nil
 }
 
-func (e entry) checkMovable(classPath []string) error {
+func (e entry) checkMovable(classPath, jars []string) error {
 	index, err := os.ReadFile(filepath.Join(e.dir, namesFile))
 	if err != nil {
 		return err
 	}
-	return nameIndex(index).checkMovable(classPath)
+	return nameIndex(index).checkMovable(classPath, jars)
 }
 
 // needed records that a start has needed an archive, and requests its build if asked to.

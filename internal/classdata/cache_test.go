@@ -56,6 +56,12 @@ func newFixture(t *testing.T) *fixture {
 	return f
 }
 
+// optionsOf returns the options of a JVM, without the reason for their absence.
+func optionsOf(c *Cache, j JVM) []string {
+	options, _ := c.Options(j)
+	return options
+}
+
 func (f *fixture) jvm(options ...string) JVM {
 	return JVM{Home: f.home.Dir, Java: f.home.Java, Front: f.home.Front, Jars: f.home.Jars, Options: options}
 }
@@ -63,7 +69,7 @@ func (f *fixture) jvm(options ...string) JVM {
 // buildFor checks that a JVM gets no archive and causes one build, and runs that.
 func (f *fixture) buildFor(j JVM) {
 	f.t.Helper()
-	if options := append(f.Options(j), f.Options(j)...); options != nil || len(f.requests) != 1 {
+	if options := append(optionsOf(f.Cache, j), optionsOf(f.Cache, j)...); options != nil || len(f.requests) != 1 {
 		f.t.Fatalf("got %v and %d requests, want one build", options, len(f.requests))
 	}
 	f.runBuild(f.t.Context(), <-f.requests)
@@ -72,7 +78,7 @@ func (f *fixture) buildFor(j JVM) {
 // starts checks that a JVM loads its main class from the archive, and finds its resources.
 func (f *fixture) starts(j JVM) {
 	f.t.Helper()
-	options := f.Options(j)
+	options := optionsOf(f.Cache, j)
 	out, err := exec.Command(j.Java, slices.Concat(options, j.Options, []string{"-Xlog:class+load", "-cp",
 		strings.Join(slices.Concat(j.Jars, j.Front), ":"), submitClass})...).CombinedOutput()
 	for _, want := range []string{submitClass + " source: shared objects file", "\njar\n", "\nconf\n"} {
@@ -102,7 +108,7 @@ func TestLifeOfAnArchive(t *testing.T) {
 	for _, server := range []bool{false, true} {
 		j := small
 		j.Server = server
-		if options := strings.Join(f.Options(j), " "); options == "" || strings.Contains(options, "Tier4") == server {
+		if options := strings.Join(optionsOf(f.Cache, j), " "); options == "" || strings.Contains(options, "Tier4") == server {
 			t.Errorf("server %t: options %q, want compiler thresholds except for a server", server, options)
 		}
 	}
@@ -113,13 +119,13 @@ func TestLifeOfAnArchive(t *testing.T) {
 		t.Errorf("%d processes for one training and two dumps", n)
 	}
 	other := New(f.cfg)
-	if other.Options(small) == nil {
+	if optionsOf(other, small) == nil {
 		t.Error("another worker does not use the archive")
 	}
 
 	override := f.home.Front[0] + "in-jar.xml"
 	writeFile(t, override, "conf", 0o644)
-	if options := f.Options(small); options != nil {
+	if options := optionsOf(f.Cache, small); options != nil {
 		t.Errorf("the conf directory would lose its precedence: %v", options)
 	}
 	f.hasState(machine.ClassDataUnavailable, "in-jar.xml")
@@ -127,7 +133,7 @@ func TestLifeOfAnArchive(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	archive := strings.TrimPrefix(f.Options(small)[0], "-XX:SharedArchiveFile=")
+	archive := strings.TrimPrefix(optionsOf(f.Cache, small)[0], "-XX:SharedArchiveFile=")
 	content := []byte(readFile(t, archive))
 	content[len(content)/2]++
 	if err := errors.Join(os.Chmod(archive, 0o644), os.WriteFile(archive, content, 0)); err != nil {
@@ -144,7 +150,7 @@ func TestLifeOfAnArchive(t *testing.T) {
 		t.Errorf("stale archives are retained: %v", entries)
 	}
 
-	if err := os.Chmod(f.cfg.Dir, 0o777); err != nil || f.Options(small) != nil {
+	if err := os.Chmod(f.cfg.Dir, 0o777); err != nil || optionsOf(f.Cache, small) != nil {
 		t.Errorf("an archive that others can replace is used (%v)", err)
 	}
 	f.hasState(machine.ClassDataFailed, "insecure directory")
@@ -155,7 +161,7 @@ func TestSizeLimitAndRetry(t *testing.T) {
 	f.store.maxBytes = 1 << 20
 	f.buildFor(f.jvm())
 	f.hasState(machine.ClassDataFailed, "classData.maxSize")
-	if f.Options(f.jvm()) != nil || len(f.requests) > 0 {
+	if optionsOf(f.Cache, f.jvm()) != nil || len(f.requests) > 0 {
 		t.Error("a failed build is repeated at once")
 	}
 	if left, _ := os.ReadDir(f.cfg.Dir); len(left) != 1 {
@@ -179,7 +185,7 @@ func TestNoBuild(t *testing.T) {
 		home.Java = c.own
 		cache := New(Config{Enabled: c.enabled, Dir: filepath.Join(t.TempDir(), "cache"), Homes: []Home{home},
 			Log: silent})
-		if cache.Options(JVM{Home: home.Dir, Java: c.used}) != nil || len(cache.requests) > 0 {
+		if optionsOf(cache, JVM{Home: home.Dir, Java: c.used}) != nil || len(cache.requests) > 0 {
 			t.Errorf("%s: a build is requested", name)
 		}
 		ctx, cancel := context.WithCancel(t.Context())

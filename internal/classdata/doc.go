@@ -1,5 +1,5 @@
 // Package classdata builds class data sharing (CDS) archives of Spark's classes, and adds them to the
-// command lines of executors and drivers.
+// command lines of executors and drivers. Workers use it, and clusterctl for client-mode drivers.
 //
 // An archive belongs to one Spark home, one JDK and one heap layout. It is built after the first start
 // that could have used it: FiresteelTraining.java lists the classes that a driver and an executor load,
@@ -7,10 +7,10 @@
 //
 // A JVM accepts an archive only if its class path begins with the archived jars. Spark puts the conf
 // directory and extraClassPath before them. These entries are moved after the jars if none of their files
-// has the name of a file in the jars, because the order then has no effect. Otherwise the JVM starts
-// without an archive.
+// overrides a file in the jars, because the order then has no effect. Otherwise the JVM starts without
+// an archive.
 //
-// Several workers of one account can share the directory:
+// Several processes of one account can share the directory:
 //
 //	lock                            locked (flock) while a worker builds or deletes
 //	.firesteel-build/               the current build

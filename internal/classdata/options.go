@@ -36,6 +36,9 @@ func (j JVM) EffectiveOptions() []string {
 		variable("_JAVA_OPTIONS"))
 }
 
+// LargeHeap reports whether the JVM needs the archive for large heaps.
+func (j JVM) LargeHeap() bool { return hasLargeHeap(j.EffectiveOptions()) }
+
 // checkOptions returns an error for the first option that rules out the archive.
 func checkOptions(options []string) error {
 	for _, option := range options {

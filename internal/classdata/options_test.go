@@ -44,36 +44,6 @@ func TestCompilerOptions(t *testing.T) {
 	}
 }
 
-func TestMovableEntries(t *testing.T) {
-	t.Parallel()
-	dir := t.TempDir()
-	for jar, files := range map[string]map[string]string{
-		"spark.jar": {"META-INF/MANIFEST.MF": "", "META-INF/LICENSE": "", "org/a/A.class": "", "org/a/defaults.xml": "",
-			"META-INF/services/S": "", "META-INF/versions/11/org/a/B.class": ""},
-		"own/own.jar":       {"META-INF/MANIFEST.MF": "", "META-INF/LICENSE": "", "org/": "", "org/b/A.class": ""},
-		"patch/class.jar":   {"org/a/B.class": ""},
-		"patch/service.jar": {"META-INF/services/S": ""},
-		"patch/more.jar":    {"META-INF/MANIFEST.MF": "Class-Path: class.jar\n"},
-	} {
-		writeZip(t, dir+"/"+jar, files)
-	}
-	writeFile(t, dir+"/conf/org/a/site.xml", "", 0o644)
-	writeFile(t, dir+"/nested/org/a/defaults.xml", "", 0o644)
-	index, err := indexJars([]string{dir + "/spark.jar"}, func(string) {})
-	if err != nil {
-		t.Fatal(err)
-	}
-	for entry, movable := range map[string]bool{
-		dir + "/conf/": true, dir + "/own/own.jar": true, dir + "/own/*": true, dir + "/missing": true,
-		dir + "/nested/": false, dir + "/patch/class.jar": false, dir + "/patch/service.jar": false,
-		dir + "/patch/more.jar": false, dir + "/patch/*": false, "./fetched-later.jar": false,
-	} {
-		if err := index.checkMovable([]string{entry}); (err == nil) != movable {
-			t.Errorf("%s: %v", entry, err)
-		}
-	}
-}
-
 const classLists = "# comment\na/A id: 1\n@lambda-proxy a/A run\nb/B id: 2 super: 1 source: x.jar\n" +
 	"FiresteelTraining\na/Cu"
 

@@ -53,7 +53,7 @@ func (c *Cache) status(home *Home, java string, largeHeap bool,
 	}
 	e, err := c.store.open(t)
 	if err == nil {
-		out.Bytes, err = e.bytes, e.checkMovable(home.Front)
+		out.Bytes, err = e.bytes, e.checkMovable(home.Front, home.Jars)
 	}
 	switch s := builds[key]; {
 	case err == nil:

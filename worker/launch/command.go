@@ -57,6 +57,7 @@ type CommandLine struct {
 	Env  []string // KEY=VALUE, sorted
 
 	limits []string // see limitsCommand
+	notice string   // lines for the beginning of stderr
 }
 
 // JVM describes a Java process: what the command lines of executors, drivers and the shuffle
@@ -132,13 +133,14 @@ func (c JVM) CommandLine(cfg CommandConfig) (CommandLine, error) {
 	}
 	options = slices.Concat(options, c.first, opts)
 	env := b.environment(secret)
-	archive, classPath := b.withClassData(java, classPath, slices.Concat(confOpts, options), env)
+	archive, classPath, notice := b.withClassData(java, classPath, slices.Concat(confOpts, options), env)
 
 	args := slices.Concat([]string{java}, archive, confOpts, []string{"-cp", strings.Join(classPath, ":")}, options)
 	main := len(args)
 	args = append(args, c.Command.MainClass)
 	args = append(args, b.arguments()...)
-	return CommandLine{Args: args, Main: main, Env: env, limits: limitsCommand(cfg.Homes[c.SparkHome])}, nil
+	return CommandLine{Args: args, Main: main, Env: env, notice: notice,
+		limits: limitsCommand(cfg.Homes[c.SparkHome])}, nil
 }
 
 type commandBuilder struct {

@@ -1,6 +1,7 @@
 package launch
 
 import (
+	"fmt"
 	"path/filepath"
 	"slices"
 
@@ -37,16 +38,21 @@ func (b commandBuilder) splitClassPath(classPath []string) (front, jars, rest []
 }
 
 // withClassData returns the options that select a class data archive, and the class path to use with them.
-// Without an archive the class path is unchanged.
-func (b commandBuilder) withClassData(java string, classPath, options, env []string) (archive, path []string) {
+// Without an archive the class path is unchanged, and notice has the reason for the process's log.
+func (b commandBuilder) withClassData(
+	java string, classPath, options, env []string,
+) (archive, path []string, notice string) {
 	if !b.archived {
-		return nil, classPath
+		return nil, classPath, ""
 	}
 	front, jars, rest := b.splitClassPath(classPath)
-	archive = b.cfg.ClassData.Options(classdata.JVM{Home: b.SparkHome, Java: java, Front: front, Jars: jars,
+	archive, err := b.cfg.ClassData.Options(classdata.JVM{Home: b.SparkHome, Java: java, Front: front, Jars: jars,
 		Options: options, Env: config.EnvOf(env), Restarts: b.restarts, Cores: b.cores, Server: b.server})
-	if archive == nil {
-		return nil, classPath
+	if err != nil {
+		notice = fmt.Sprintf("Starting without a class data archive: %v.\n", err)
 	}
-	return archive, slices.Concat(jars, front, rest)
+	if archive == nil {
+		return nil, classPath, notice
+	}
+	return archive, slices.Concat(jars, front, rest), ""
 }

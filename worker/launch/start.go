@@ -65,7 +65,7 @@ func (c *Config) start(r launchRequest, log *slog.Logger) (*child, error) {
 			return nil, fmt.Errorf("write the argument file: %w", err)
 		}
 	}
-	files, err := logs.Open(r.dir, r.header+r.secrets.notice(), c.Logs, r.keep, r.runAs.Do, log)
+	files, err := logs.Open(r.dir, r.header+r.line.notice+r.secrets.notice(), c.Logs, r.keep, r.runAs.Do, log)
 	if err != nil {
 		return nil, err
 	}

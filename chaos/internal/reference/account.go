@@ -41,8 +41,8 @@ func (a *Account) Write(name, text string) { a.Host.Write(filepath.Join(a.home, 
 
 // command returns the command line of a shell script that runs in the home directory.
 func (a *Account) command(script string) []string {
-	return a.Host.command(slices.Concat([]string{"HOME=" + a.Host.Path(a.home)}, a.Host.as(a.Name),
-		[]string{"bash", "-ec", "cd; " + script, "bash"})...)
+	return a.Host.command(slices.Concat([]string{"HOME=" + a.Host.Path(a.home), "FIRESTEEL_CLASS_DATA=false"},
+		a.Host.as(a.Name), []string{"bash", "-ec", "cd; " + script, "bash"})...)
 }
 
 // Command returns a shell script that runs in the home directory, with a Spark release on the PATH.

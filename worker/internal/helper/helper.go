@@ -8,17 +8,15 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"os/exec"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
+	"github.com/firesteel/firesteel/internal/util/priority"
 	"github.com/firesteel/firesteel/internal/util/redact"
 	"github.com/firesteel/firesteel/worker/process"
-	"golang.org/x/sys/unix"
 )
 
 const (
@@ -26,8 +24,6 @@ const (
 	tailBytes = 2000
 	// drainTimeout bounds the wait for output after a program has exited.
 	drainTimeout = 5 * time.Second
-	// backgroundNice leaves a program about a tenth of a core that another thread wants.
-	backgroundNice = 10
 )
 
 // Process is a running program that leads its own process group.
@@ -143,11 +139,7 @@ func InBackground(start Start) Start {
 		if err != nil {
 			return nil, err
 		}
-		proc := "/proc/" + strconv.Itoa(p.PID())
-		_ = unix.Setpriority(unix.PRIO_PGRP, p.PID(), backgroundNice)
-		// With autogroups, a thread's nice value applies only within its session (sched(7)).
-		_ = os.WriteFile(proc+"/autogroup", []byte(strconv.Itoa(backgroundNice)), 0)
-		_ = os.WriteFile(proc+"/oom_score_adj", []byte("1000"), 0)
+		priority.Background(p.PID())
 		return p, nil
 	}
 }

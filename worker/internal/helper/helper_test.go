@@ -49,7 +49,7 @@ func TestInBackground(t *testing.T) {
 		t.Fatal(err)
 	}
 	priority, err := unix.Getpriority(unix.PRIO_PROCESS, p.PID()) // 20 - nice
-	if err := errors.Join(err, p.Terminate(0)); err != nil || 20-priority < backgroundNice {
+	if err := errors.Join(err, p.Terminate(0)); err != nil || 20-priority < 10 {
 		t.Errorf("nice %d, %v", 20-priority, err)
 	}
 }

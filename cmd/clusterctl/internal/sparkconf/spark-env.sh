@@ -61,6 +61,19 @@ firesteel_offer_catalogs() {
   [[ ! -x $cluster/bin/chmod ]] || export PATH=$cluster/bin:$PATH
 }
 
+# firesteel_start_fast CLUSTER lets a client-mode driver use a class data archive. Only spark-class knows the
+# driver's command line. If another script has loaded this file, as pyspark does, spark-class will not load it again.
+firesteel_start_fast() {
+  [[ -f $1/fast-start.sh && ! ${FIRESTEEL_CLASS_DATA-} =~ ^(0|[fF]|false|False|FALSE)$ ]] || return 0
+  if [[ ${0##*/} == spark-class ]]; then
+    . "$1/fast-start.sh"
+  elif [[ ${0##*/} == pyspark && -z ${FIRESTEEL_FAST_START-} ]]; then
+    # Bash expands BASH_ENV, so the path is in another variable.
+    # shellcheck disable=SC2016
+    export FIRESTEEL_FAST_START=$1/fast-start.sh FIRESTEEL_USER_BASH_ENV=${BASH_ENV-} BASH_ENV='$FIRESTEEL_FAST_START'
+  fi
+}
+
 # firesteel_select CLUSTER ARGUMENT... applies the cluster's settings to a Spark command.
 firesteel_select() {
   local cluster=$1 merged argument master secret options
@@ -75,6 +88,7 @@ firesteel_select() {
   SPARK_CONF_DIR=$merged
   firesteel_protect_ui "$@"
   firesteel_offer_catalogs "$@"
+  firesteel_start_fast "$cluster"
   # With --properties-file, Spark does not read spark-defaults.conf.
   for argument in "$@"; do
     if [[ $argument == --properties-file || $argument == --properties-file=* ]]; then
@@ -114,4 +128,5 @@ if [[ ${BASH_SOURCE[1]-} == */load-spark-env.sh && ${1-} != org.apache.spark.dep
 fi
 [[ -n $SPARK_CONF_DIR ]] || unset SPARK_CONF_DIR
 unset -f firesteel_merge firesteel_protect_ui firesteel_offer_catalogs firesteel_select firesteel_remote
+unset -f firesteel_start_fast
 unset firesteel_cluster

@@ -78,7 +78,8 @@ func Install(s *clusterpb.SparkSettings) (Variables, error) {
 	}
 	if err = trusted.MkdirAll(dir, 0o700); err == nil {
 		err = cmp.Or(write(markerFile, nil), write(scriptFile, script), write(settingsFile, bashSettings(s)),
-			write(defaultsFile, config.FormatProperties(s.GetProperties())), installUIFilter(dir, s.GetProtectUi()))
+			write(defaultsFile, config.FormatProperties(s.GetProperties())), installUIFilter(dir, s.GetProtectUi()),
+			installFastStart(dir))
 	}
 	if err != nil {
 		return nil, fmt.Errorf("store the Spark settings: %w", err)
@@ -129,7 +130,7 @@ func bashSettings(s *clusterpb.SparkSettings) []byte {
 }
 
 // withoutSecrets has the files that a logout keeps.
-var withoutSecrets = []string{scriptFile, markerFile, rootsFile}
+var withoutSecrets = []string{scriptFile, fastStartFile, markerFile, rootsFile}
 
 // RemoveSecrets deletes the stored settings of all clusters. The scripts stay, so that a shell which
 // still selects one of the directories falls back to the user's own settings.

@@ -1,0 +1,37 @@
+package sparkconf
+
+import (
+	_ "embed"
+	"os"
+	"path/filepath"
+	"runtime"
+	"strings"
+
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/faststart"
+	"github.com/firesteel/firesteel/internal/util/atomicfile"
+	"github.com/firesteel/firesteel/internal/util/shell"
+)
+
+const fastStartFile = "fast-start.sh"
+
+//go:embed fast-start.sh
+var fastStartScript string
+
+// installFastStart stores the script that passes a driver's command line through this program. spark-env.sh
+// uses it if it finds it.
+func installFastStart(dir string) error {
+	if runtime.GOOS != "linux" {
+		return nil
+	}
+	program, err := os.Executable()
+	if err != nil { // without /proc, which a build needs too
+		return nil
+	}
+	return writeFastStart(dir, program)
+}
+
+func writeFastStart(dir, program string) error {
+	text := strings.NewReplacer("@CLUSTERCTL@", shell.Quote(program), "@COMMAND@", faststart.Command).
+		Replace(fastStartScript)
+	return atomicfile.Write(filepath.Join(dir, fastStartFile), []byte(text), 0o600)
+}
