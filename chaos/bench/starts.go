@@ -73,6 +73,7 @@ type startTimes struct{ total, executor, query Samples }
 // startBench has a Firesteel cluster whose archive is built, and a stock one unless it is left out.
 type startBench struct {
 	*Bench
+	cluster     *cluster.Cluster
 	sides       []startSide // Firesteel first
 	script, jar string
 	javaOptions string
@@ -96,24 +97,32 @@ func startAppRow(ctx context.Context, b *Bench) (lines []Line, err error) {
 			startExecutorGoal)...)
 		t, err := s.measureClientMode(ctx, min(b.Jobs, startRounds))
 		if err == nil {
-			lines = append(lines, s.compare("PySpark in client mode, spark-submit -> exit", t[0], t[1], 0)...)
+			lines = append(lines, s.compare("PySpark in client mode, spark-submit -> exit", t[0], t[1],
+				startAppGoal)...)
 		}
 		return err
 	})
 	return lines, err
 }
 
-// measureClientMode runs the PySpark application with spark-submit on the sides in turn. Only its executors
-// can use the archive.
+// measureClientMode runs the PySpark application with spark-submit on the sides in turn, on Firesteel after
+// clusterctl env.
 func (s *startBench) measureClientMode(ctx context.Context, rounds int) (times [2]Samples, err error) {
+	prepared, err := s.clusterctlEnv(ctx, s.cluster)
+	if err != nil {
+		return times, err
+	}
 	for range rounds {
 		for i, side := range s.sides {
-			env, err := spark.Environment(side.run.Dir)
-			if err != nil {
-				return times, err
+			env := prepared
+			if i > 0 {
+				if env, err = spark.Environment(side.run.Dir); err != nil {
+					return times, err
+				}
+				env = append(env, s.Release.Env()...)
 			}
 			began := time.Now()
-			p, err := side.run.Start(proc.Config{Name: "client-mode", Env: append(env, s.Release.Env()...),
+			p, err := side.run.Start(proc.Config{Name: "client-mode", Env: env,
 				Path: filepath.Join(s.Release.Home, "bin", "spark-submit"),
 				Args: []string{"--master", side.url, "--conf", "spark.cores.max=2", "--conf",
 					"spark.driver.host=127.0.0.1", "--conf", "spark.sql.warehouse.dir=" + side.run.Dir, s.script}})
@@ -122,6 +131,9 @@ func (s *startBench) measureClientMode(ctx context.Context, rounds int) (times [
 			}
 			if code, err := p.Wait(ctx); err != nil || code != 0 {
 				return times, errors.Join(fmt.Errorf("%s: exit code %d:\n%s", side.name, code, p.Tail(20)), err)
+			}
+			if lines := p.Find(withoutArchive); len(lines) > 0 {
+				return times, errors.New(lines[0].Text)
 			}
 			times[i] = append(times[i], time.Since(began))
 			s.Say("    %s, client mode: %s ms", side.name, millis(time.Since(began)))
@@ -155,7 +167,7 @@ func (b *Bench) withStartBench(ctx context.Context, f func(*startBench) error) e
 	}
 	cfg := cluster.Config{Workers: 1, Cores: 3, Homes: []spark.Release{b.Release}, Properties: properties}
 	return b.withCluster(ctx, cfg, func(c *cluster.Cluster) error {
-		s := &startBench{Bench: b, sides: []startSide{{ours, c.Masters[0].REST(), c.URL(), c.Run}}}
+		s := &startBench{Bench: b, cluster: c, sides: []startSide{{ours, c.Masters[0].REST(), c.URL(), c.Run}}}
 		if err := s.writeApplications(ctx, c.Run.Dir); err != nil {
 			return err
 		}

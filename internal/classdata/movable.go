@@ -31,7 +31,7 @@ var (
 		// Descriptions of their own jar.
 		`module-info\.class`, `META-INF/(MANIFEST\.MF|INDEX\.LIST|maven/.*)`, `OSGI-INF/MANIFEST\.MF`,
 		`(META-INF/([\w-]+-)?)?(LICENSE|NOTICE|README|DEPENDENCIES)(\.txt|\.md)?`, `META-INF/licenses?/.*`,
-		`META-INF/io\.netty\.versions\.properties`, `arrow-git\.properties`,
+		`META-INF/io\.netty\.versions\.properties`, `arrow-git\.properties`, `about\.html`,
 		// Input of build tools, and annotations for static analysis.
 		`META-INF/(proguard/.*|native-image/.*|jandex\.idx)`, `parquet\.thrift`,
 		`codegen/(config\.fmpp|data/\w+\.tdd|includes/\w+\.ftl|templates/\w+\.java)`,
