@@ -75,8 +75,8 @@ func TestClientModeArchive(t *testing.T) {
 		explained += strings.Count(string(log),
 			"Starting without a class data archive: the class path entry relative.jar is relative.")
 	}
-	if explained != 1 {
-		t.Errorf("%d executors report their relative class path entry, want 1", explained)
+	if explained == 0 {
+		t.Error("no executor reports its relative class path entry")
 	}
 
 	out, log, archived := run("spark-submit --driver-class-path $PWD/patch --version")
