@@ -41,8 +41,8 @@ func TestClientModeArchive(t *testing.T) {
 	run := func(script string) (stdout, stderr string, archived bool) {
 		t.Helper()
 		var log strings.Builder
-		cmd := ana.Command(s.ctx, r, "unset FIRESTEEL_CLASS_DATA; rm -f classes.log*; export SPARK_CONF_DIR=conf; "+
-			useCluster+script)
+		cmd := ana.Command(s.ctx, r, "unset FIRESTEEL_CLASS_DATA; rm -f classes.log*; "+
+			"export SPARK_CONF_DIR=conf PYTHONWARNINGS=ignore; "+useCluster+script)
 		cmd.Stderr = &log
 		out, err := cmd.Output()
 		if err != nil {
@@ -59,8 +59,8 @@ func TestClientModeArchive(t *testing.T) {
 		banner bool
 	}{
 		{script: "spark-submit --conf spark.executor.extraClassPath=relative.jar job.py"},
-		{script: "pyspark <job.py", banner: true},
-		{script: `PYTHONPATH=$SPARK_HOME/python:$(echo "$SPARK_HOME"/python/lib/py4j-*.zip) python3 job.py`},
+		{script: "PYSPARK_DRIVER_PYTHON=" + r.Python + " pyspark <job.py", banner: true},
+		{script: r.Python + " job.py"},
 	} {
 		out, log, archived := run(c.script)
 		if !archived || !strings.Contains(out, result) || out != result && !c.banner ||

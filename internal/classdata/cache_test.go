@@ -108,7 +108,8 @@ func TestLifeOfAnArchive(t *testing.T) {
 	for _, server := range []bool{false, true} {
 		j := small
 		j.Server = server
-		if options := strings.Join(optionsOf(f.Cache, j), " "); options == "" || strings.Contains(options, "Tier4") == server {
+		options := strings.Join(optionsOf(f.Cache, j), " ")
+		if options == "" || strings.Contains(options, "Tier4") == server {
 			t.Errorf("server %t: options %q, want compiler thresholds except for a server", server, options)
 		}
 	}

@@ -21,6 +21,8 @@ var conflicting = []string{
 	"-Djava.system.class.loader", "-Djava.class.path", "-cp", "-classpath", "--class-path",
 	"-XX:ObjectAlignmentInBytes", "-XX:-UseCompressedClassPointers", "-XX:+UseCompactObjectHeaders",
 	"-XX:-CompactStrings",
+	// With an agent that transforms classes, JDK 17 crashes when it loads some classes from the archive.
+	"-javaagent", "-agentlib", "-agentpath", "-Xrun",
 	"@", "-XX:Flags", "-XX:VMOptionsFile",
 }
 

@@ -11,7 +11,9 @@ func TestJVMOptions(t *testing.T) {
 		options, tool, last string
 		large, conflict     bool
 	}{
-		{options: "-Xmx1024M -XX:+UseParallelGC -javaagent:a.jar"},
+		{options: "-Xmx1024M -XX:+UseParallelGC -Xlog:gc"},
+		{options: "-javaagent:a.jar", conflict: true},
+		{tool: "-agentpath:/lib/profiler.so", conflict: true},
 		{options: "-Xmx32736M"},
 		{options: "-Xmx32768M", large: true},
 		{options: "-Xmx1024M -XX:+UseZGC", large: true},

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/internal/classdata"
@@ -45,6 +46,9 @@ func (b commandBuilder) withClassData(
 	if !b.archived {
 		return nil, classPath, ""
 	}
+	options = slices.DeleteFunc(slices.Clone(options), func(option string) bool {
+		return strings.HasPrefix(option, "-javaagent:"+loanAgentFile+"=") // it transforms no classes
+	})
 	front, jars, rest := b.splitClassPath(classPath)
 	archive, err := b.cfg.ClassData.Options(classdata.JVM{Home: b.SparkHome, Java: java, Front: front, Jars: jars,
 		Options: options, Env: config.EnvOf(env), Restarts: b.restarts, Cores: b.cores, Server: b.server})

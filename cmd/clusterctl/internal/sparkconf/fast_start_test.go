@@ -43,7 +43,8 @@ func TestFastStartScript(t *testing.T) {
 		program("spark/bin/pyspark", `. "$SPARK_HOME/bin/load-spark-env.sh"
 			bash -c 'exec 3>&1; printf kept >&3' # other scripts have the builtin exec
 			exec "$SPARK_HOME/bin/spark-class" "$@"`)
-		program("spark/java", `printf '[%s]' "$@"; printf %s "${BASH_ENV-}${SOURCED-}"; declare -F`)
+		program("spark/java", `printf '[%s]' "$@"; printf %s "${BASH_ENV-}${SOURCED-}"
+			printf %s "${FIRESTEEL_FAST_START-}${FIRESTEEL_USER_BASH_ENV-}"; declare -F # none of ours are left`)
 		if c.clusterctl != "" {
 			program("clusterctl", c.clusterctl)
 		}
