@@ -13,9 +13,6 @@ import (
 
 	"github.com/firesteel/firesteel/internal/machine"
 	"github.com/firesteel/firesteel/internal/testtool"
-	"github.com/firesteel/firesteel/worker/internal/helper"
-	"github.com/firesteel/firesteel/worker/internal/workertest"
-	"github.com/firesteel/firesteel/worker/process"
 )
 
 // tinySubmit stands for Spark, whose archive takes a minute to build. It prints two resources.
@@ -43,22 +40,26 @@ func newFixture(t *testing.T) *fixture {
 	dir, java := t.TempDir(), testtool.Path(t, "java")
 	f := &fixture{t: t, home: Home{Dir: dir, Version: "4.0.0", Java: java, Front: []string{dir + "/conf/"},
 		Jars: []string{dir + "/jars/*"}}}
-	workertest.WriteFile(t, dir+"/SparkSubmit.java", tinySubmit, 0o644)
-	workertest.WriteFile(t, dir+"/conf/site.xml", "conf", 0o644)
+	writeFile(t, dir+"/SparkSubmit.java", tinySubmit, 0o644)
+	writeFile(t, dir+"/conf/site.xml", "conf", 0o644)
 	if out, err := exec.Command(java, "-XX:TieredStopAtLevel=1", "-m", "jdk.compiler/com.sun.tools.javac.Main",
 		dir+"/SparkSubmit.java").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	workertest.WriteZip(t, dir+"/jars/core.jar", map[string]string{"in-jar.xml": "jar",
-		"org/apache/spark/deploy/SparkSubmit.class": workertest.ReadFile(t, dir+"/SparkSubmit.class")})
-	launcher := process.NewLauncher(nil)
-	t.Cleanup(launcher.Close)
+	writeZip(t, dir+"/jars/core.jar", map[string]string{"in-jar.xml": "jar",
+		"org/apache/spark/deploy/SparkSubmit.class": readFile(t, dir+"/SparkSubmit.class")})
 	f.Cache = New(Config{Enabled: true, Dir: filepath.Join(t.TempDir(), "cache"), MaxBytes: 1 << 30,
-		Homes: []Home{f.home}, Log: workertest.Silent(), Start: func(cmd *exec.Cmd) (helper.Process, error) {
+		Homes: []Home{f.home}, Log: silent, Run: func(_ context.Context, cmd *exec.Cmd) error {
 			f.started.Add(1)
-			return process.Start(launcher, cmd)
+			return cmd.Run()
 		}})
 	return f
+}
+
+// optionsOf returns the options of a JVM, without the reason for their absence.
+func optionsOf(c *Cache, j JVM) []string {
+	options, _ := c.Options(j)
+	return options
 }
 
 func (f *fixture) jvm(options ...string) JVM {
@@ -68,7 +69,7 @@ func (f *fixture) jvm(options ...string) JVM {
 // buildFor checks that a JVM gets no archive and causes one build, and runs that.
 func (f *fixture) buildFor(j JVM) {
 	f.t.Helper()
-	if options := append(f.Options(j), f.Options(j)...); options != nil || len(f.requests) != 1 {
+	if options := append(optionsOf(f.Cache, j), optionsOf(f.Cache, j)...); options != nil || len(f.requests) != 1 {
 		f.t.Fatalf("got %v and %d requests, want one build", options, len(f.requests))
 	}
 	f.runBuild(f.t.Context(), <-f.requests)
@@ -77,7 +78,7 @@ func (f *fixture) buildFor(j JVM) {
 // starts checks that a JVM loads its main class from the archive, and finds its resources.
 func (f *fixture) starts(j JVM) {
 	f.t.Helper()
-	options := f.Options(j)
+	options := optionsOf(f.Cache, j)
 	out, err := exec.Command(j.Java, slices.Concat(options, j.Options, []string{"-Xlog:class+load", "-cp",
 		strings.Join(slices.Concat(j.Jars, j.Front), ":"), submitClass})...).CombinedOutput()
 	for _, want := range []string{submitClass + " source: shared objects file", "\njar\n", "\nconf\n"} {
@@ -107,7 +108,8 @@ func TestLifeOfAnArchive(t *testing.T) {
 	for _, server := range []bool{false, true} {
 		j := small
 		j.Server = server
-		if options := strings.Join(f.Options(j), " "); options == "" || strings.Contains(options, "Tier4") == server {
+		options := strings.Join(optionsOf(f.Cache, j), " ")
+		if options == "" || strings.Contains(options, "Tier4") == server {
 			t.Errorf("server %t: options %q, want compiler thresholds except for a server", server, options)
 		}
 	}
@@ -118,13 +120,13 @@ func TestLifeOfAnArchive(t *testing.T) {
 		t.Errorf("%d processes for one training and two dumps", n)
 	}
 	other := New(f.cfg)
-	if other.Options(small) == nil {
+	if optionsOf(other, small) == nil {
 		t.Error("another worker does not use the archive")
 	}
 
 	override := f.home.Front[0] + "in-jar.xml"
-	workertest.WriteFile(t, override, "conf", 0o644)
-	if options := f.Options(small); options != nil {
+	writeFile(t, override, "conf", 0o644)
+	if options := optionsOf(f.Cache, small); options != nil {
 		t.Errorf("the conf directory would lose its precedence: %v", options)
 	}
 	f.hasState(machine.ClassDataUnavailable, "in-jar.xml")
@@ -132,8 +134,8 @@ func TestLifeOfAnArchive(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	archive := strings.TrimPrefix(f.Options(small)[0], "-XX:SharedArchiveFile=")
-	content := []byte(workertest.ReadFile(t, archive))
+	archive := strings.TrimPrefix(optionsOf(f.Cache, small)[0], "-XX:SharedArchiveFile=")
+	content := []byte(readFile(t, archive))
 	content[len(content)/2]++
 	if err := errors.Join(os.Chmod(archive, 0o644), os.WriteFile(archive, content, 0)); err != nil {
 		t.Fatal(err)
@@ -142,14 +144,14 @@ func TestLifeOfAnArchive(t *testing.T) {
 	f.buildFor(small)
 	f.starts(small)
 
-	workertest.WriteZip(t, f.home.Dir+"/jars/added.jar", map[string]string{"a": ""})
+	writeZip(t, f.home.Dir+"/jars/added.jar", map[string]string{"a": ""})
 	f.buildFor(small)
 	f.starts(small)
 	if entries := f.store.entries(); len(entries) != 1 {
 		t.Errorf("stale archives are retained: %v", entries)
 	}
 
-	if err := os.Chmod(f.cfg.Dir, 0o777); err != nil || f.Options(small) != nil {
+	if err := os.Chmod(f.cfg.Dir, 0o777); err != nil || optionsOf(f.Cache, small) != nil {
 		t.Errorf("an archive that others can replace is used (%v)", err)
 	}
 	f.hasState(machine.ClassDataFailed, "insecure directory")
@@ -160,7 +162,7 @@ func TestSizeLimitAndRetry(t *testing.T) {
 	f.store.maxBytes = 1 << 20
 	f.buildFor(f.jvm())
 	f.hasState(machine.ClassDataFailed, "classData.maxSize")
-	if f.Options(f.jvm()) != nil || len(f.requests) > 0 {
+	if optionsOf(f.Cache, f.jvm()) != nil || len(f.requests) > 0 {
 		t.Error("a failed build is repeated at once")
 	}
 	if left, _ := os.ReadDir(f.cfg.Dir); len(left) != 1 {
@@ -170,7 +172,8 @@ func TestSizeLimitAndRetry(t *testing.T) {
 
 func TestNoBuild(t *testing.T) {
 	t.Parallel()
-	wrapper := filepath.Join(workertest.FakeJava(t, ""), "bin", "java")
+	wrapper := filepath.Join(t.TempDir(), "bin", "java")
+	writeFile(t, wrapper, "#!/bin/sh\n", 0o755)
 	home := Home{Dir: t.TempDir(), Java: testtool.Path(t, "java")}
 	for name, c := range map[string]struct {
 		enabled   bool
@@ -182,8 +185,8 @@ func TestNoBuild(t *testing.T) {
 	} {
 		home.Java = c.own
 		cache := New(Config{Enabled: c.enabled, Dir: filepath.Join(t.TempDir(), "cache"), Homes: []Home{home},
-			Log: workertest.Silent()})
-		if cache.Options(JVM{Home: home.Dir, Java: c.used}) != nil || len(cache.requests) > 0 {
+			Log: silent})
+		if optionsOf(cache, JVM{Home: home.Dir, Java: c.used}) != nil || len(cache.requests) > 0 {
 			t.Errorf("%s: a build is requested", name)
 		}
 		ctx, cancel := context.WithCancel(t.Context())

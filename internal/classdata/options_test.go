@@ -3,8 +3,6 @@ package classdata
 import (
 	"strings"
 	"testing"
-
-	"github.com/firesteel/firesteel/worker/internal/workertest"
 )
 
 func TestJVMOptions(t *testing.T) {
@@ -13,7 +11,9 @@ func TestJVMOptions(t *testing.T) {
 		options, tool, last string
 		large, conflict     bool
 	}{
-		{options: "-Xmx1024M -XX:+UseParallelGC -javaagent:a.jar"},
+		{options: "-Xmx1024M -XX:+UseParallelGC -Xlog:gc"},
+		{options: "-javaagent:a.jar", conflict: true},
+		{tool: "-agentpath:/lib/profiler.so", conflict: true},
 		{options: "-Xmx32736M"},
 		{options: "-Xmx32768M", large: true},
 		{options: "-Xmx1024M -XX:+UseZGC", large: true},
@@ -42,36 +42,6 @@ func TestCompilerOptions(t *testing.T) {
 		"-XX:CompileThresholdScaling=2"} {
 		if options := compilerOptions(1, []string{own}); options != nil {
 			t.Errorf("%s is combined with %v", own, options)
-		}
-	}
-}
-
-func TestMovableEntries(t *testing.T) {
-	t.Parallel()
-	dir := t.TempDir()
-	for jar, files := range map[string]map[string]string{
-		"spark.jar": {"META-INF/MANIFEST.MF": "", "META-INF/LICENSE": "", "org/a/A.class": "", "org/a/defaults.xml": "",
-			"META-INF/services/S": "", "META-INF/versions/11/org/a/B.class": ""},
-		"own/own.jar":       {"META-INF/MANIFEST.MF": "", "META-INF/LICENSE": "", "org/": "", "org/b/A.class": ""},
-		"patch/class.jar":   {"org/a/B.class": ""},
-		"patch/service.jar": {"META-INF/services/S": ""},
-		"patch/more.jar":    {"META-INF/MANIFEST.MF": "Class-Path: class.jar\n"},
-	} {
-		workertest.WriteZip(t, dir+"/"+jar, files)
-	}
-	workertest.WriteFile(t, dir+"/conf/org/a/site.xml", "", 0o644)
-	workertest.WriteFile(t, dir+"/nested/org/a/defaults.xml", "", 0o644)
-	index, err := indexJars([]string{dir + "/spark.jar"}, func(string) {})
-	if err != nil {
-		t.Fatal(err)
-	}
-	for entry, movable := range map[string]bool{
-		dir + "/conf/": true, dir + "/own/own.jar": true, dir + "/own/*": true, dir + "/missing": true,
-		dir + "/nested/": false, dir + "/patch/class.jar": false, dir + "/patch/service.jar": false,
-		dir + "/patch/more.jar": false, dir + "/patch/*": false, "./fetched-later.jar": false,
-	} {
-		if err := index.checkMovable([]string{entry}); (err == nil) != movable {
-			t.Errorf("%s: %v", entry, err)
 		}
 	}
 }

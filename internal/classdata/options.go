@@ -21,6 +21,8 @@ var conflicting = []string{
 	"-Djava.system.class.loader", "-Djava.class.path", "-cp", "-classpath", "--class-path",
 	"-XX:ObjectAlignmentInBytes", "-XX:-UseCompressedClassPointers", "-XX:+UseCompactObjectHeaders",
 	"-XX:-CompactStrings",
+	// With an agent that transforms classes, JDK 17 crashes when it loads some classes from the archive.
+	"-javaagent", "-agentlib", "-agentpath", "-Xrun",
 	"@", "-XX:Flags", "-XX:VMOptionsFile",
 }
 
@@ -35,6 +37,9 @@ func (j JVM) EffectiveOptions() []string {
 	return slices.Concat(variable("JAVA_TOOL_OPTIONS"), variable("JDK_JAVA_OPTIONS"), j.Options,
 		variable("_JAVA_OPTIONS"))
 }
+
+// LargeHeap reports whether the JVM needs the archive for large heaps.
+func (j JVM) LargeHeap() bool { return hasLargeHeap(j.EffectiveOptions()) }
 
 // checkOptions returns an error for the first option that rules out the archive.
 func checkOptions(options []string) error {
