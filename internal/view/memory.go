@@ -92,6 +92,7 @@ type memoryUse struct {
 	fsm.MemoryPeaks
 	subject, setting  string
 	requestMB         int // the heap
+	cores             int // of the largest executor; 0 for a driver
 	nonHeap           fsm.NonHeap
 	workerMB, queueMB int // see Reader.memoryBounds
 	shortage          shortage
@@ -108,6 +109,10 @@ const (
 	// A smaller request has twice the live heap, plus what Spark reserves for itself, and is at least Spark's
 	// default. Spark's pool, 60% of the rest, then still holds all live data.
 	sparkReservedMB, sparkDefaultMB = 300, 1024
+	// sparkPoolPercent is the default of spark.memory.fraction.
+	sparkPoolPercent = 60
+	// Below scarcePerCoreMB of Spark's pool for each core, the advice is a heap that gives advisedPerCoreMB.
+	scarcePerCoreMB, advisedPerCoreMB = 64, 128
 )
 
 // advice returns one line with the setting to use, or "".
@@ -119,7 +124,8 @@ func (u memoryUse) advice() string {
 		// The heap grew only when it was full, and a larger request also enlarges Spark's pool.
 		grown += grown / 2
 	}
-	enough := roundRequest(max(2*u.LiveMB+sparkReservedMB+u.unallocatedMB(), sparkDefaultMB))
+	enough := roundRequest(max(2*u.LiveMB+sparkReservedMB+u.unallocatedMB(), sparkDefaultMB,
+		u.heapFor(advisedPerCoreMB)))
 	switch {
 	case u.shortage == heapShortage:
 		return u.set("ran out of heap", roundRequest(max(2*u.requestMB, grown)))
@@ -128,10 +134,28 @@ func (u memoryUse) advice() string {
 			"Overhead, or ask an operator to raise spark.firesteel.worker.memoryOverhead"
 	case u.BorrowedMB > 0:
 		return u.set("borrowed "+units.MiB(u.BorrowedMB)+", which a full worker cannot lend", roundRequest(grown))
+	case u.shortage == noShortage && u.Worked && u.requestMB < u.heapFor(scarcePerCoreMB):
+		return u.set(fmt.Sprintf("have only %s of execution memory for each of %d cores, so tasks may spill",
+			units.MiB(u.poolMB()/u.cores), u.cores), roundRequest(u.heapFor(advisedPerCoreMB)))
 	case u.shortage == noShortage && u.complete && u.Worked && u.LiveMB > 0 && 2*enough <= u.requestMB:
 		return u.set("needed far less than the requested "+units.MiB(u.requestMB), enough)
 	}
 	return ""
+}
+
+// poolMB returns the memory that the tasks of an executor share. Borrowing does not enlarge it.
+func (u memoryUse) poolMB() int {
+	return max(u.requestMB-sparkReservedMB, 0)*sparkPoolPercent/100 + u.nonHeap.OffHeapMB
+}
+
+// heapFor returns the heap with which Spark's pool has a size for each core. It returns 0 if off-heap memory
+// suffices, or if there are no cores that compete for the pool.
+func (u memoryUse) heapFor(perCoreMB int) int {
+	needed := u.cores*perCoreMB - u.nonHeap.OffHeapMB
+	if u.cores < 2 || needed <= 0 {
+		return 0
+	}
+	return sparkReservedMB + needed*100/sparkPoolPercent
 }
 
 // unallocatedMB returns the memory outside the heap for which only the heap's request makes room on a worker.
@@ -205,6 +229,7 @@ func (r *Reader) executorAdvice(a *fsm.App) string {
 			continue
 		}
 		u.requestMB, u.nonHeap, u.shortage = e.HeapMB(), e.NonHeap, max(u.shortage, shortageOf(e.ExitStatus, e.Message))
+		u.cores = max(u.cores, e.Cores)
 		until := r.now
 		if e.State.Finished() {
 			until = e.Changed

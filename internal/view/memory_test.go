@@ -85,6 +85,44 @@ func TestExecutorMemoryAdvice(t *testing.T) {
 	}
 }
 
+func TestAdviceOnMemoryPerCore(t *testing.T) {
+	t.Parallel()
+	busy := fsm.MemoryPeaks{LiveMB: 256, Worked: true}
+	for name, c := range map[string]struct {
+		cores, heapMB, offHeapMB int
+		peaks                    fsm.MemoryPeaks
+		want                     string
+	}{
+		"default heap on a large worker": {cores: 32, heapMB: 1024, peaks: busy, want: "executors have only 13 MiB " +
+			"of execution memory for each of 32 cores, so tasks may spill: set spark.executor.memory=7g"},
+		"advice followed": {cores: 32, heapMB: 7168, peaks: busy},
+		"few cores":       {cores: 4, heapMB: 1024, peaks: busy},
+		"mostly idle":     {cores: 32, heapMB: 1024, peaks: fsm.MemoryPeaks{LiveMB: 256}},
+		"off-heap":        {cores: 32, heapMB: 1024, offHeapMB: 2048, peaks: busy},
+		"a smaller request keeps enough": {cores: 32, heapMB: 16384, peaks: busy,
+			want: "executors needed far less than the requested 16 GiB: set spark.executor.memory=7g"},
+	} {
+		m := fsmtest.New(t)
+		m.Do(&fsm.RaiseFormat{To: fsm.NewestFormat()}, nil)
+		w := *m.Worker("small")
+		w.ID, w.Port, w.Cores, w.MemoryMB = "w", w.Port+1, 32, 1<<15
+		m.Do(&fsm.RegisterWorker{Worker: w}, nil)
+		request := m.AppRequest(1)
+		profile := &request.App.Profiles[0]
+		profile.Cores, profile.MemoryMB, profile.NonHeap.OffHeapMB = c.cores, c.heapMB, c.offHeapMB
+		m.Do(request, nil)
+		a := Lookup(m.State()).Apps()[0]
+		m.Do(&fsm.ApplyPlan{Executors: []fsm.ExecutorPlacement{{AppSeq: a.Seq, WorkerID: "w", Cores: c.cores}}}, nil)
+		m.Report(a, 0, fsm.ExecutorRunning)
+		m.Do(&fsm.RecordMemoryPeaks{Processes: []fsm.ProcessPeaks{{AppSeq: a.Seq, Peaks: c.peaks}}}, nil)
+		m.Finish(a, fsm.AppFinished)
+		r := NewReader(m.State(), scheduler.Settings{}, time.Now())
+		if got := r.executorAdvice(r.Apps()[0]); got != c.want {
+			t.Errorf("%s: advice %q, want %q", name, got, c.want)
+		}
+	}
+}
+
 func TestDriverMemoryAdvice(t *testing.T) {
 	t.Parallel()
 	service := func(kind fsm.ServiceKind) *fsm.Service { return &fsm.Service{Key: fsm.ServiceKey{Kind: kind}} }
