@@ -85,11 +85,17 @@ func (r *recipes) administrator() *tenant {
 // block returns the first code block of a language after a heading of the page.
 func (r *recipes) block(heading, language string) string {
 	r.Helper()
-	page, err := os.ReadFile(recipesPage)
+	return r.blockOf(recipesPage, heading, language)
+}
+
+// blockOf is block for any page.
+func (r *recipes) blockOf(path, heading, language string) string {
+	r.Helper()
+	page, err := os.ReadFile(path)
 	r.must(err)
 	found := regexp.MustCompile("(?s)# " + heading + "\n.*?```" + language + "\n(.*?)```").FindSubmatch(page)
 	if found == nil {
-		r.Fatalf("%s has no %s block under %q", recipesPage, language, heading)
+		r.Fatalf("%s has no %s block under %q", path, language, heading)
 	}
 	return strings.NewReplacer(r.placeholders...).Replace(string(found[1]))
 }
