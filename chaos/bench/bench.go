@@ -30,6 +30,9 @@ type Options struct {
 	Passes    int           // schedule passes of each kind and size
 	JDKs      string        // comma-separated home directories, for the rows that compare JDKs; "" is JDK 17
 	Trace     string        // file with a SWIM trace, for pools-trace
+
+	TPCHScale  float64 // scale factor of the tpch rows
+	TPCHRounds int     // rounds in each application of tpch-late and tpch-options
 }
 
 // Full returns the options for the figures in the documentation. All rows take several hours.
@@ -37,6 +40,7 @@ func Full() Options {
 	return Options{
 		Kills: 50, Losses: 20, Jobs: 5, Original: true, Originals: 2, Turns: 40,
 		Measure: 15 * time.Second, Busy: 10 * time.Minute, Settle: 150 * time.Second, Passes: 100,
+		TPCHScale: 1, TPCHRounds: 4,
 	}
 }
 
@@ -45,6 +49,7 @@ func Quick() Options {
 	return Options{
 		Kills: 4, Losses: 2, Jobs: 1, Original: true, Originals: 1, Turns: 3,
 		Measure: 4 * time.Second, Busy: 20 * time.Second, Settle: 10 * time.Second, Passes: 10,
+		TPCHScale: 0.01, TPCHRounds: 2,
 	}
 }
 
@@ -165,6 +170,9 @@ func (o Options) Check() error {
 	if o.Kills < 1 || o.Losses < 1 || o.Jobs < 1 || o.Originals < 1 || o.Passes < 1 || o.Measure <= 0 ||
 		o.Busy <= 0 || o.Settle < 0 {
 		return fmt.Errorf("%w: every number of rounds and every duration must be positive: %+v", ErrOptions, o)
+	}
+	if !(o.TPCHScale >= 0.01) || o.TPCHRounds < 2 { // also rejects NaN
+		return fmt.Errorf("%w: -tpch-scale must be at least 0.01, and -tpch-rounds at least 2", ErrOptions)
 	}
 	return nil
 }

@@ -10,7 +10,8 @@ import (
 // All returns all rows. Those that load the machine most come last.
 func All() []Row {
 	return slices.Concat(taskRows(), connectRows(), reloadRows(), preemptionRows(), clusterRows(), queueRows(),
-		quorumRows(), diskRows(), startRows(), neighborRows(), elasticRows(), scaleRows(), poolRows(), scheduleRows())
+		quorumRows(), diskRows(), startRows(), neighborRows(), elasticRows(), scaleRows(), poolRows(), scheduleRows(),
+		tpchRows())
 }
 
 func clusterRows() []Row {

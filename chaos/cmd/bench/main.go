@@ -78,13 +78,17 @@ func parse(args []string, usage io.Writer) (config, error) {
 	f.IntVar(&c.Kills, "kills", c.Kills, "`ROUNDS` of each fault of a leader; ten times as many for quorum-tail")
 	f.IntVar(&c.Losses, "losses", c.Losses, "`ROUNDS` of each fault of a worker, and of quorum-rolling")
 	f.IntVar(&c.Jobs, "jobs", c.Jobs,
-		"number of small jobs without a fault, and of as many at a kill; rounds of quorum-gray and quorum-far")
+		"number of small jobs without a fault, and of as many at a kill; rounds of quorum-gray and quorum-far;\n"+
+			"runs of each variant of the tpch rows")
 	f.IntVar(&c.Originals, "originals", c.Originals,
 		"`ROUNDS` of failovers of Spark's own Master with ZooKeeper, up to a minute each")
 	f.IntVar(&c.Passes, "passes", c.Passes, "schedule passes of each kind and size")
 	f.StringVar(&c.JDKs, "jdks", "",
 		"comma-separated `HOMES` of the JDKs for elastic-cpu and elastic-return (default: JDK 17)")
 	f.StringVar(&c.Trace, "trace", "", "`FILE` with a SWIM trace, for pools-trace")
+	f.Float64Var(&c.TPCHScale, "tpch-scale", c.TPCHScale, "scale `FACTOR` of the tpch rows")
+	f.IntVar(&c.TPCHRounds, "tpch-rounds", c.TPCHRounds,
+		"`ROUNDS` of queries in each application of tpch-late and tpch-options; the second half counts as late")
 	f.DurationVar(&c.Measure, "measure", c.Measure, "how long each churn is measured, after a warm-up of the same time")
 	f.DurationVar(&c.Busy, "busy", c.Busy, "how long the cores are kept busy, DNS is down, or packets are delayed")
 	f.DurationVar(&c.Settle, "settle", c.Settle, "how long processes are idle before their memory is read")

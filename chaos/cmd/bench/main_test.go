@@ -30,7 +30,8 @@ func TestParse(t *testing.T) {
 
 func TestParseRefuses(t *testing.T) {
 	t.Parallel()
-	for _, args := range [][]string{{"-only", "nothing"}, {"-kills", "0"}, {"kill"}, {"-busy", "-1s"}} {
+	for _, args := range [][]string{{"-only", "nothing"}, {"-kills", "0"}, {"kill"}, {"-busy", "-1s"},
+		{"-tpch-scale", "0"}, {"-tpch-rounds", "1"}} {
 		if _, err := parse(args, io.Discard); !errors.Is(err, bench.ErrOptions) {
 			t.Errorf("%v: %v", args, err)
 		}
