@@ -36,15 +36,16 @@ def describe(pid: int) -> dict[str, Any]:
     }
 
 
-def executors(app_id: str) -> list[int]:
+def executors(driver_port: str) -> list[int]:
+    """Finds executors by their driver's URL, since two clusters on one host can assign the same application ID."""
     pids = [int(name) for name in os.listdir("/proc") if name.isdigit()]
-    return [pid for pid in pids if f"\0--app-id\0{app_id}\0" in read(pid, "cmdline")]
+    return [pid for pid in pids if f":{driver_port}\0--executor-id\0" in read(pid, "cmdline")]
 
 
-def run_query(spark: SparkSession, data: Path, number: int) -> dict[str, Any]:
+def run_query(spark: SparkSession, data: Path, driver_port: str, number: int) -> dict[str, Any]:
     text = (data / f"q{number}.sql").read_text()
-    app_id, driver = spark.sparkContext.applicationId, os.getppid()
-    before = {pid: cpu(pid) for pid in [driver, *executors(app_id)]}
+    driver = os.getppid()
+    before = {pid: cpu(pid) for pid in [driver, *executors(driver_port)]}
     began = time.monotonic_ns()
     frame = spark.sql(text)
     rows = frame.collect()
@@ -55,7 +56,7 @@ def run_query(spark: SparkSession, data: Path, number: int) -> dict[str, Any]:
         "number": number,
         "wall": wall,
         "driverCPU": driver_cpu,
-        "executorCPU": sum(cpu(pid) - before.get(pid, 0) for pid in executors(app_id)),
+        "executorCPU": sum(cpu(pid) - before.get(pid, 0) for pid in executors(driver_port)),
         "comet": re.search(r"\bComet(HashAggregate|Filter|Project)\b", plan) is not None,
         "rows": [[str(value) for value in row] for row in rows],
     }
@@ -65,13 +66,13 @@ def main(data: Path, output: Path, rounds: int, queries: list[int]) -> None:
     spark = SparkSession.builder.appName("tpch").getOrCreate()
     for table in sorted(data.glob("*.parquet")):
         spark.read.parquet(table.as_uri()).createOrReplaceTempView(table.stem)
-    app_id = spark.sparkContext.applicationId
+    driver_port = str(spark.conf.get("spark.driver.port"))
     result = {
-        "appID": app_id,
+        "appID": spark.sparkContext.applicationId,
         "ready": time.time_ns(),
-        "rounds": [[run_query(spark, data, number) for number in queries] for _ in range(rounds)],
+        "rounds": [[run_query(spark, data, driver_port, number) for number in queries] for _ in range(rounds)],
         "driver": describe(os.getppid()),
-        "executors": [describe(pid) for pid in executors(app_id)],
+        "executors": [describe(pid) for pid in executors(driver_port)],
     }
     output.write_text(json.dumps(result))
     spark.stop()
