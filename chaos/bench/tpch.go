@@ -21,7 +21,8 @@ const (
 	tpchCometGoal = 0.5
 )
 
-// appQueries are a scan with an aggregation, a join, and a join that spills. All are in tpch.Tuning.
+// appQueries are a scan with an aggregation, a join, and a join that spills. All are in
+// tpch.Tuning.
 var appQueries = []int{1, 3, 18}
 
 func tpchRows() []Row {
@@ -113,7 +114,8 @@ func tpchCometRow(ctx context.Context, b *Bench) (lines []Line, err error) {
 	return lines, err
 }
 
-// writeCometRecipe writes the manual's properties to a file, and returns the sum of their heap and off-heap sizes.
+// writeCometRecipe writes the manual's properties to a file, and returns the sum of their heap and
+// off-heap sizes.
 func writeCometRecipe(dir string) (path string, totalMiB int, err error) {
 	page, err := os.ReadFile(tpch.CometPage) // scripts/bench runs in the root of the source tree
 	if err != nil {

@@ -43,7 +43,8 @@ type tpchRun struct {
 	start, total time.Duration
 }
 
-// tpchBench has a Firesteel cluster whose archives are built, and a stock one unless it is left out.
+// tpchBench has a Firesteel cluster whose archives are built, and a stock one unless it is left
+// out.
 type tpchBench struct {
 	*Bench
 	release          spark.Release
@@ -52,8 +53,8 @@ type tpchBench struct {
 	warmUp           tpchRun // on Firesteel, with the default options
 }
 
-// withTPCH calls f with clusters that have run the application once. Firesteel has the memory settings of a first
-// installation.
+// withTPCH calls f with clusters that have run the application once. Firesteel has the memory
+// settings of a first installation.
 func (b *Bench) withTPCH(ctx context.Context, release spark.Release, stock bool, f func(*tpchBench) error) error {
 	b.Say("    preparing the data of scale factor %v", b.TPCHScale)
 	workload, errLoad := tpch.Load(ctx, b.TPCHScale)
@@ -91,7 +92,8 @@ func (b *Bench) withTPCH(ctx context.Context, release spark.Release, stock bool,
 	})
 }
 
-// prepareFiresteel runs clusterctl env and a first application, and waits for the archive builds that they cause.
+// prepareFiresteel runs clusterctl env and a first application, and waits for the archive builds
+// that they cause.
 func (t *tpchBench) prepareFiresteel(ctx context.Context, c *cluster.Cluster) error {
 	control, errBuild := cluster.BuildControl(ctx, t.Dir)
 	env, err := spark.ClassDataEnvironment(c.Run.Dir)
@@ -120,7 +122,8 @@ func (t *tpchBench) prepareFiresteel(ctx context.Context, c *cluster.Cluster) er
 	return c.Run.WaitGone(ctx, func(p proc.Info) bool { return strings.Contains(p.Command, "clusterctl ") })
 }
 
-// bothSides returns a variant with default options for Firesteel, and then one for stock Spark if it is measured.
+// bothSides returns a variant with default options for Firesteel, and then one for stock Spark if
+// it is measured.
 func (t *tpchBench) bothSides() []*tpchVariant {
 	variants := []*tpchVariant{{name: ours, side: t.firesteel, check: executorUsedArchive}}
 	if t.stock != nil {
@@ -136,8 +139,8 @@ func executorUsedArchive(r *tpch.Result) error {
 	return nil
 }
 
-// measure runs the variants in turn, Options.Jobs times. Each turn begins with the next variant, so that a drift
-// in the host's speed favors none.
+// measure runs the variants in turn, Options.Jobs times. Each turn begins with the next variant, so
+// that a drift in the host's speed favors none.
 func (t *tpchBench) measure(ctx context.Context, variants []*tpchVariant, rounds int, queries []int) error {
 	for turn := range t.Jobs {
 		for i := range variants {
@@ -185,8 +188,8 @@ func (t *tpchBench) run(ctx context.Context, v *tpchVariant, rounds int, queries
 	return run, side.run.WaitGone(ctx, cluster.IsExecutor)
 }
 
-// checkOneExecutor returns an error if the application ran in local mode or lost its first executor, whose CPU
-// time would then be missing.
+// checkOneExecutor returns an error if the application ran in local mode or lost its first
+// executor, whose CPU time would then be missing.
 func checkOneExecutor(r *tpch.Result) error {
 	if len(r.Executors) != 1 || !strings.Contains(r.Executors[0].Command, " --executor-id 0 ") {
 		return fmt.Errorf("application %s did not run on one executor throughout", r.AppID)

@@ -26,8 +26,8 @@ func wholeApplication(goal float64) tpchMetrics {
 	}
 }
 
-// queryTimes returns the wall time, the executor's CPU time and the driver's CPU time of some queries. Each is a
-// sum over all rounds but the skipped first ones.
+// queryTimes returns the wall time, the executor's CPU time and the driver's CPU time of some
+// queries. Each is a sum over all rounds but the skipped first ones.
 func queryTimes(name string, skip int, queries []int, goal float64) tpchMetrics {
 	sum := func(of func(tpch.Query) time.Duration) func(tpchRun) time.Duration {
 		return func(r tpchRun) (total time.Duration) {

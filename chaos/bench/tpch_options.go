@@ -17,7 +17,8 @@ const (
 	loanAgentOption = "-javaagent:"
 )
 
-// heapOption matches the options that a worker gives to an elastic heap, except its agent and Spark's pool size.
+// heapOption matches the options that a worker gives to an elastic heap, except its agent and
+// Spark's pool size.
 var heapOption = regexp.MustCompile(`^-Xm[sx]|^-XX:(GCTimeRatio|M..HeapFreeRatio|MaxDirectMemorySize)=`)
 
 func tpchOptionsRow(ctx context.Context, b *Bench) (lines []Line, err error) {
@@ -35,7 +36,8 @@ func tpchOptionsRow(ctx context.Context, b *Bench) (lines []Line, err error) {
 	return lines, err
 }
 
-// optionVariants returns variants that each differ from the defaults in one respect, and then the defaults.
+// optionVariants returns variants that each differ from the defaults in one respect, and then the
+// defaults.
 func (t *tpchBench) optionVariants() ([]*tpchVariant, error) {
 	command := t.warmUp.Executors[0].Command
 	if !strings.Contains(command, loanAgentOption) {
@@ -55,7 +57,8 @@ func (t *tpchBench) optionVariants() ([]*tpchVariant, error) {
 		variant("fixed heap", executorOptions(thresholdOption, "GCTimeRatio"),
 			"spark.executorEnv.FIRESTEEL_MEMORY_BURST=1"),
 	}
-	// A worker adds no heap option to a JVM that has its own, so these variants repeat the worker's other options.
+	// A worker adds no heap option to a JVM that has its own, so these variants repeat the worker's
+	// other options.
 	for _, omitted := range []string{"-Xms", "GCTimeRatio", "HeapFreeRatio"} {
 		if !strings.Contains(command, omitted) {
 			continue
@@ -67,8 +70,8 @@ func (t *tpchBench) optionVariants() ([]*tpchVariant, error) {
 		variant("defaults", executorOptions(thresholdOption, "UseTransparentHugePages"))), nil
 }
 
-// heapOptionsWithout returns the heap options of a command that do not contain a text. Spark rejects -Xmx, so
-// that option gets its other name.
+// heapOptionsWithout returns the heap options of a command that do not contain a text. Spark
+// rejects -Xmx, so that option gets its other name.
 func heapOptionsWithout(command, omitted string) string {
 	options := slices.DeleteFunc(strings.Fields(command), func(option string) bool {
 		return !heapOption.MatchString(option) || strings.Contains(option, omitted)
@@ -76,7 +79,8 @@ func heapOptionsWithout(command, omitted string) string {
 	return strings.ReplaceAll(strings.Join(options, " "), "-Xmx", "-XX:MaxHeapSize=")
 }
 
-// executorOptions returns a check that the executor has an archive and one option, and lacks another.
+// executorOptions returns a check that the executor has an archive and one option, and lacks
+// another.
 func executorOptions(with, without string) func(*tpch.Result) error {
 	return func(r *tpch.Result) error {
 		command := r.Executors[0].Command

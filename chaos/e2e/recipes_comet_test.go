@@ -16,8 +16,8 @@ import (
 	"github.com/firesteel/firesteel/chaos/spark"
 )
 
-// TestRecipeComet runs the page on Comet on a secured cluster. The queries have DuckDB's answers without and with
-// Comet, their plans use it, and the masters allocate its off-heap memory.
+// TestRecipeComet runs the page on Comet on a secured cluster. The queries have DuckDB's answers
+// without and with Comet, their plans use it, and the masters allocate its off-heap memory.
 func TestRecipeComet(t *testing.T) {
 	const pagePath = "../../" + tpch.CometPage
 	release, errRelease := spark.Find(tpch.CometSpark)

@@ -111,7 +111,8 @@ const (
 	sparkReservedMB, sparkDefaultMB = 300, 1024
 	// sparkPoolPercent is the default of spark.memory.fraction.
 	sparkPoolPercent = 60
-	// Below scarcePerCoreMB of Spark's pool for each core, the advice is a heap that gives advisedPerCoreMB.
+	// Below scarcePerCoreMB of Spark's pool for each core, the advice is a heap that gives
+	// advisedPerCoreMB.
 	scarcePerCoreMB, advisedPerCoreMB = 64, 128
 )
 
@@ -148,8 +149,8 @@ func (u memoryUse) poolMB() int {
 	return max(u.requestMB-sparkReservedMB, 0)*sparkPoolPercent/100 + u.nonHeap.OffHeapMB
 }
 
-// heapFor returns the heap with which Spark's pool has a size for each core. It returns 0 if off-heap memory
-// suffices, or if there are no cores that compete for the pool.
+// heapFor returns the heap with which Spark's pool has a size for each core. It returns 0 if
+// off-heap memory suffices, or if there are no cores that compete for the pool.
 func (u memoryUse) heapFor(perCoreMB int) int {
 	needed := u.cores*perCoreMB - u.nonHeap.OffHeapMB
 	if u.cores < 2 || needed <= 0 {

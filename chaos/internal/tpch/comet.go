@@ -7,7 +7,8 @@ import (
 )
 
 const (
-	// CometPage is the manual's page with the Comet recipe, relative to the root of the source tree.
+	// CometPage is the manual's page with the Comet recipe, relative to the root of the source
+	// tree.
 	CometPage = "docs/user-guide/comet.md"
 	// CometSpark is the Spark version of the recipe.
 	CometSpark = "4.1.4"
@@ -18,7 +19,8 @@ const (
 
 var propertiesBlock = regexp.MustCompile("(?s)```properties\n(.*?)```")
 
-// CometRecipe returns the properties file in the text of CometPage, with the path of the installed jar.
+// CometRecipe returns the properties file in the text of CometPage, with the path of the installed
+// jar.
 func CometRecipe(page string) (string, error) {
 	block := propertiesBlock.FindStringSubmatch(page)
 	if block == nil || !strings.Contains(block[1], cometJarDir+cometJar) {

@@ -11,7 +11,8 @@ import (
 // ErrWrongAnswer means that an answer is missing, or differs from DuckDB's.
 var ErrWrongAnswer = errors.New("wrong answer")
 
-// Result is what the application reports. It finds executors in /proc, so it measures only those on its own host.
+// Result is what the application reports. It finds executors in /proc, so it measures only those on
+// its own host.
 type Result struct {
 	AppID     string
 	Ready     int64 // when the tables were registered, in Unix nanoseconds
@@ -36,8 +37,8 @@ type JVM struct {
 	CPU          time.Duration // since its start
 }
 
-// Result returns the result of a job that has exited. It returns ErrWrongAnswer unless every query of every
-// round has the expected answer.
+// Result returns the result of a job that has exited. It returns ErrWrongAnswer unless every query
+// of every round has the expected answer.
 func (j *Job) Result() (*Result, error) {
 	var r Result
 	if err := readJSON(j.output, &r); err != nil {

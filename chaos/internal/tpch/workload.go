@@ -23,7 +23,8 @@ var (
 	answersProgram string
 )
 
-// Sets of queries, by their numbers. Options are chosen with Tuning, so HeldOut shows whether a choice generalizes.
+// Sets of queries, by their numbers. Options are chosen with Tuning, so HeldOut shows whether a
+// choice generalizes.
 var (
 	Tuning  = []int{1, 3, 5, 7, 9, 11, 13, 15, 17, 18, 19}
 	HeldOut = []int{2, 4, 6, 8, 10, 12, 14, 16, 20, 21, 22}
@@ -49,8 +50,8 @@ func tool(name string) (string, error) {
 	return path, nil
 }
 
-// Load returns the workload of a scale factor, which it generates in the cache directory on first use. At scale
-// factor 1, the tables have about 350 MB.
+// Load returns the workload of a scale factor, which it generates in the cache directory on first
+// use.
 func Load(ctx context.Context, scale float64) (*Workload, error) {
 	cache, err := spark.CacheDir()
 	if err != nil {
@@ -69,7 +70,8 @@ func Load(ctx context.Context, scale float64) (*Workload, error) {
 	return w, nil
 }
 
-// generate creates a directory with the tables and answers. The directory appears only when it is complete.
+// generate creates a directory with the tables and answers. The directory appears only when it is
+// complete.
 func generate(ctx context.Context, dir, factor string) error {
 	generator, errGenerator := tool("python/bin/tpchgen-cli")
 	python, errPython := tool("python/bin/python")
@@ -118,8 +120,8 @@ type Job struct {
 	queries  []int
 }
 
-// NewJob prepares a run that repeats the queries in rounds. Its script and its result are in a new directory
-// below parent, which the driver can write to under any account.
+// NewJob prepares a run that repeats the queries in rounds. Its script and its result are in a new
+// directory below parent, which the driver can write to under any account.
 func (w *Workload) NewJob(parent string, rounds int, queries []int) (*Job, error) {
 	dir, err := os.MkdirTemp(parent, "tpch-")
 	if err != nil {
