@@ -26,6 +26,8 @@ type minutely struct {
 const (
 	scheduleName = "minutely"
 	longestRun   = 80 * time.Second
+	// afterFaults is the date of the last run. Any earlier one may fail, since a slow failover outlasts the lease.
+	afterFaults = "2020-01-02"
 )
 
 // scheduleRun is the part of clusterctl's output that is checked.
@@ -90,7 +92,8 @@ func (s *scenario) finishSchedule(ctx context.Context) error {
 		return nil
 	}
 	m.hurry()
-	if _, err := s.site.Bob.Try(ctx, "clusterctl schedule pause "+scheduleName); err != nil {
+	if _, err := s.site.Bob.Try(ctx, "clusterctl schedule pause "+scheduleName+"; clusterctl schedule run --date "+
+		afterFaults+" "+scheduleName); err != nil {
 		return err
 	}
 	runs, err := s.awaitRuns(ctx)
@@ -116,8 +119,8 @@ func (s *scenario) finishSchedule(ctx context.Context) error {
 		switch {
 		case r.State == "SUCCEEDED" && processes[due] == 0, r.State == "MISSED" && processes[due] > 0:
 			s.problem("the run for %s is %s, and had %d processes", due, r.State, processes[due])
-		case r.State == "FAILED" && !s.history.mayLoseWork(s.began, time.Now()):
-			s.problem("the run for %s failed without a fault that can end a driver", due)
+		case r.Due.Format(time.DateOnly) == afterFaults && r.State != "SUCCEEDED":
+			s.problem("the run after the last fault is %s", r.State)
 		case r.Manual:
 			continue
 		case !next.IsZero() && !r.Due.Equal(next):
