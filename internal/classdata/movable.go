@@ -23,6 +23,7 @@ const (
 	maxTextFile = 1 << 20
 
 	servicesDir = "META-INF/services/"
+	jdbcDrivers = servicesDir + "java.sql.Driver"
 )
 
 var (
@@ -50,6 +51,8 @@ type comparison struct {
 	index nameIndex
 	// shared has the resources in the entries' jars whose names are also in Spark's jars.
 	shared []resource
+	// withDriver is one of those jars that registers a JDBC driver; "" if none does.
+	withDriver string
 }
 
 // resource is a file in a jar.
@@ -146,7 +149,11 @@ func (c *comparison) checkJar(path string) (more []string, err error) {
 			if more, err = manifestEntries(path, f); err != nil {
 				return nil, fmt.Errorf("check the manifest of %s: %w", path, err)
 			}
-		case !c.collides(name) || c.isUnorderedService(f):
+		case !c.collides(name):
+		case c.isUnorderedService(f):
+			if f.Name == jdbcDrivers {
+				c.withDriver = path
+			}
 		case strings.HasSuffix(name, ".class"): // even an identical class has another location and signer
 			return nil, overrides(name, path)
 		default:
@@ -172,7 +179,7 @@ func (c *comparison) isUnorderedService(f *zip.File) bool {
 	switch f.Name {
 	case servicesDir + "org.apache.spark.sql.sources.DataSourceRegister": // Spark compares all short names
 		return true
-	case servicesDir + "java.sql.Driver": // the first that accepts a URL is used
+	case jdbcDrivers: // the first that accepts a URL is used
 		ordered = rivalDriver.MatchString
 	case servicesDir + "com.fasterxml.jackson.databind.Module", servicesDir + "com.fasterxml.jackson.core.ObjectCodec",
 		servicesDir + "com.fasterxml.jackson.core.JsonFactory":
@@ -181,18 +188,31 @@ func (c *comparison) isUnorderedService(f *zip.File) bool {
 	default:
 		return false
 	}
+	return listsNone(f, ordered)
+}
+
+// listsNone reports whether a service file is readable and has no provider that matches.
+func listsNone(f *zip.File, match func(provider string) bool) bool {
 	text, err := readText(f)
 	for line := range strings.Lines(text) {
-		if line, _, _ = strings.Cut(line, "#"); slices.ContainsFunc(strings.Fields(line), ordered) {
+		if line, _, _ = strings.Cut(line, "#"); slices.ContainsFunc(strings.Fields(line), match) {
 			return false
 		}
 	}
 	return err == nil
 }
 
-// checkShared returns an error unless each shared resource is identical to all its copies in Spark's jars.
+// hasSiteDriver reports whether a jar in Spark's directory registers a JDBC driver that Spark does not ship. It
+// may accept the same URLs as the user's.
+func hasSiteDriver(r *zip.Reader) bool {
+	i := slices.IndexFunc(r.File, func(f *zip.File) bool { return f.Name == jdbcDrivers })
+	return i >= 0 && !listsNone(r.File[i], func(provider string) bool { return !rivalDriver.MatchString(provider) })
+}
+
+// checkShared returns an error unless each shared resource is identical to all its copies in Spark's jars, and
+// the order of JDBC drivers has no effect.
 func (c *comparison) checkShared(classPath []string) error {
-	if len(c.shared) == 0 {
+	if len(c.shared) == 0 && c.withDriver == "" {
 		return nil
 	}
 	byName := map[string][]resource{}
@@ -208,7 +228,11 @@ func (c *comparison) checkShared(classPath []string) error {
 		if err != nil {
 			return err
 		}
+		rival := c.withDriver != "" && hasSiteDriver(&r.Reader)
 		r.Close() // its directory has been read
+		if rival {
+			return fmt.Errorf("the JDBC driver in %s may override that in %s", c.withDriver, jar)
+		}
 		for _, f := range r.File {
 			name := f.Name
 			if strings.HasPrefix(name, "META-INF/versions/") {

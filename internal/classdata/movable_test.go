@@ -62,4 +62,8 @@ func TestMovableEntries(t *testing.T) {
 			t.Errorf("%s: got %v, want %q", entry, err, reason)
 		}
 	}
+	writeZip(t, dir+"/spark/site.jar", map[string]string{drivers: "com.mysql.cj.jdbc.Driver"})
+	if err := index.checkMovable([]string{dir + "/own/oracle.jar"}, []string{dir + "/spark/*"}); err == nil {
+		t.Error("a JDBC driver is moved after one that the site has added to Spark's jars")
+	}
 }

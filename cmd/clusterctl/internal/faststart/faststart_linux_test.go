@@ -204,7 +204,8 @@ func TestStartsWithoutABuild(t *testing.T) {
 	c.refuses(0, append([]string{"env", "JAVA_TOOL_OPTIONS=-Xshare:on"}, c.command()...), "-Xshare is set")
 	c.refuses(0, []string{c.java, "-cp", "/other/jars/*", submitClass}, "the class path does not have")
 	c.refuses(0, []string{c.java, submitClass}, "no class path")
-	for _, other := range [][]string{{""}, {"env", "A=b"}, {"env", "A=b", "python3", submitClass}} {
+	for _, other := range [][]string{{""}, {"env", "A=b"}, {"env", "A=b", "python3", submitClass},
+		append(c.command(), "--version")} {
 		if changed, notice := c.launch(0, other); changed != nil || notice != "" {
 			t.Errorf("%q: got %q and the notice %q", other, changed, notice)
 		}

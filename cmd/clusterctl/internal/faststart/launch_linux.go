@@ -61,7 +61,9 @@ func launch(pid string) error {
 		return err
 	}
 	archive, err := newCache(dir, d.home, nil).Options(d.jvm)
-	if classdata.NeedsBuild(err) {
+	if classdata.NeedsBuild(err) && !d.startsApplication() {
+		return nil
+	} else if classdata.NeedsBuild(err) {
 		b := build{Dir: dir, Home: d.home, LargeHeap: d.jvm.LargeHeap()}
 		b.Driver, _ = strconv.Atoi(pid) // without it, the build starts at once
 		return fmt.Errorf("%w; %s; %s=false turns archives off", err, b.request(), config.ClassDataVariable)
@@ -85,6 +87,15 @@ type driver struct {
 	rest            []string // the class path entries after Spark's jars
 	home            classdata.Home
 	jvm             classdata.JVM
+}
+
+// startsApplication reports whether the command may run a driver on this host. It does not tell Spark's
+// options from the application's: a mistake only defers a build.
+func (d *driver) startsApplication() bool {
+	line := " " + strings.Join(d.words, " ") + " "
+	return !slices.ContainsFunc([]string{" --version ", " --help ", " --status ", " --kill ",
+		" --deploy-mode cluster "},
+		func(option string) bool { return strings.Contains(line, option) })
 }
 
 // parseDriver parses "[env NAME=VALUE...] JAVA OPTION... -cp PATH OPTION... CLASS ARGUMENT...". It returns

@@ -15,6 +15,9 @@ func TestCatalogsInClientMode(t *testing.T) {
 	t.Setenv(storage.Variable, "")
 	t.Setenv("SPARK_SUBMIT_OPTS", "")
 	u.write("storage/groups/sales/file", "")
+	t.Chdir(u.home)
+	u.write("yarn.conf", "spark.master = yarn\r\n")
+	u.write("sales.conf", " spark.firesteel.catalog\tsales")
 	shared := u.path("storage")
 	for _, c := range []struct {
 		user, reported, args string
@@ -23,11 +26,16 @@ func TestCatalogsInClientMode(t *testing.T) {
 	}{
 		{args: "job.py"},
 		{args: "--conf spark.firesteel.catalog=sales job.py", plugin: true},
+		{args: "--properties-file=sales.conf job.py", plugin: true},
 		{user: "ana", args: "job.py", plugin: true},
 		{user: "ana", reported: shared, args: "job.py", plugin: true, dir: shared},
 		{user: "ana", args: "--properties-file job.conf job.py", plugin: true, dir: shared}, // without a worker
 		{user: "ana", reported: shared, args: "--deploy-mode cluster job.jar"},
 		{user: "ana", reported: shared, args: "--master yarn job.py"},
+		{user: "ana", reported: shared, args: "-v -c spark.master=yarn job.py"},
+		{user: "ana", reported: shared, args: "--master spark://stock:7077 --conf=spark.submit.deployMode=cluster a.jar"},
+		{user: "ana", reported: shared, args: "--properties-file yarn.conf job.py"},
+		{user: "ana", reported: shared, args: "job.py --deploy-mode cluster", plugin: true, dir: shared},
 	} {
 		settings := &clusterpb.SparkSettings{User: c.user}
 		v, err := Install(settings)

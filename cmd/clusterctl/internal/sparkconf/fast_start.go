@@ -2,10 +2,12 @@ package sparkconf
 
 import (
 	_ "embed"
+	"fmt"
 	"os"
 	"path/filepath"
 	"runtime"
 	"strings"
+	"syscall"
 
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/faststart"
 	"github.com/firesteel/firesteel/internal/util/atomicfile"
@@ -31,7 +33,15 @@ func installFastStart(dir string) error {
 }
 
 func writeFastStart(dir, program string) error {
-	text := strings.NewReplacer("@CLUSTERCTL@", shell.Quote(program), "@COMMAND@", faststart.Command).
-		Replace(fastStartScript)
+	var paths []string
+	owners := ""
+	for path := program; path != filepath.Dir(path); path = filepath.Dir(path) {
+		if info, err := os.Lstat(path); err == nil {
+			owners += fmt.Sprintf("%d,", info.Sys().(*syscall.Stat_t).Uid)
+		}
+		paths = append(paths, shell.Quote(path))
+	}
+	text := strings.NewReplacer("@CLUSTERCTL@", shell.Quote(program), "@COMMAND@", faststart.Command,
+		"@PATHS@", strings.Join(paths, " "), "@OWNERS@", shell.Quote(owners)).Replace(fastStartScript)
 	return atomicfile.Write(filepath.Join(dir, fastStartFile), []byte(text), 0o600)
 }

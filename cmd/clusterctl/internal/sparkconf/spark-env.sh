@@ -40,25 +40,70 @@ firesteel_merge() (
   } >|"$partial" && mv -f "$partial" "$dir/spark-defaults.conf" && printf %s "$dir"
 )
 
-# firesteel_protect_ui ARGUMENT... closes the UI of a client-mode driver to all but the masters' proxy. A system
-# property has the lowest precedence, so the user's own spark.ui.filters applies instead.
+# firesteel_setting NAME ARGUMENT... prints the value that a Spark command gives a property: by an option before the
+# application, or else in its properties file.
+firesteel_setting() (
+  set +eu
+  name=$1 value='' own_flag='' file=$SPARK_CONF_DIR/spark-defaults.conf
+  shift
+  [[ $1 != org.apache.* ]] || shift
+  [[ $1 != *-shell-main ]] || shift
+  while [[ $1 == -* ]]; do
+    case $1 in
+      -v | -h | --verbose | --help | --version | --supervise | --load-spark-defaults) shift && continue ;;
+      --*=*) option=${1%%=*} argument=${1#*=} ;;
+      *) option=$1 argument=$2 && shift ;;
+    esac
+    shift
+    case $option:$name in
+      --master:spark.master | --deploy-mode:spark.submit.deployMode) own_flag=$argument ;;
+      --conf:* | -c:*) [[ $argument != "$name="* ]] || value=${argument#*=} ;;
+      --properties-file:*) file=$argument ;;
+    esac
+  done
+  value=${own_flag:-$value}
+  # A pipe can be read only once, and Spark needs it.
+  [[ -n $value || ! -f $file ]] ||
+    value=$(sed -n "s/^[[:space:]]*${name//./\\.}[[:space:]=:]\{1,\}\([^[:space:]]*\).*/\1/p" "$file" | tail -n 1)
+  printf %s "$value"
+)
+
+# firesteel_protect_ui closes the UI of a client-mode driver to all but the masters' proxy. A system property has
+# the lowest precedence, so the user's own spark.ui.filters applies instead.
 firesteel_protect_ui() {
-  local package=jakarta other_cluster=' (--master[ =]|--conf[ =]spark.master=)(yarn |k8s://)'
-  [[ ! " $* " =~ $other_cluster ]] || return 0 # a driver there would not have the class
+  local package=jakarta
   ! (cd "${SPARK_HOME-}/jars" && compgen -G 'spark-core_*-3.*.jar') &>/dev/null || package=javax
   [[ -f $SPARK_CONF_DIR/firesteel/$package/TokenFilter.class ]] || return 0
   export SPARK_SUBMIT_OPTS="-Dspark.ui.filters=firesteel.$package.TokenFilter ${SPARK_SUBMIT_OPTS-}"
 }
 
-# firesteel_offer_catalogs CLUSTER ARGUMENT... adds the plugin that reads spark.firesteel.catalog to a client-mode
+# firesteel_offer_catalogs CLUSTER CATALOG adds the plugin that reads spark.firesteel.catalog to a client-mode
 # driver. On a cluster with users it is always added, because an application can set the property in its code.
 firesteel_offer_catalogs() {
-  local cluster=$1 elsewhere=' ((--master[ =]|--conf[ =]spark.master=)(yarn |k8s://)|--deploy-mode[ =]cluster )'
-  [[ ! " $* " =~ $elsewhere && -f $SPARK_CONF_DIR/firesteel/TeamCatalog.class ]] || return 0
-  [[ -f $cluster/storage-dir || $* == *spark.firesteel.catalog* ]] || return 0
+  local cluster=$1
+  [[ -f $SPARK_CONF_DIR/firesteel/TeamCatalog.class && (-f $cluster/storage-dir || -n $2) ]] || return 0
   export SPARK_SUBMIT_OPTS="-Dspark.plugins.defaultList=firesteel.TeamCatalog ${SPARK_SUBMIT_OPTS-}"
   [[ ! -s $cluster/storage-dir ]] || export FIRESTEEL_STORAGE_DIR=${FIRESTEEL_STORAGE_DIR:-$(<"$cluster/storage-dir")}
   [[ ! -x $cluster/bin/chmod ]] || export PATH=$cluster/bin:$PATH
+}
+
+# firesteel_add_classes CLUSTER ARGUMENT... selects Firesteel's classes, but only for a driver that has them: one
+# that runs on this host, for a standalone cluster.
+firesteel_add_classes() {
+  local cluster=$1 master mode catalog plugins
+  shift
+  master=$(firesteel_setting spark.master "$@")
+  mode=$(firesteel_setting spark.submit.deployMode "$@")
+  catalog=$(firesteel_setting spark.firesteel.catalog "$@")
+  if [[ $master == yarn || $master == k8s://* ]]; then
+    [[ -z $catalog ]] || echo "clusterctl: spark.firesteel.catalog is not applied with the master $master" >&2
+  elif [[ ${mode:-${DEPLOY_MODE-}} != cluster ]]; then
+    firesteel_protect_ui
+    firesteel_offer_catalogs "$cluster" "$catalog"
+    [[ -z $catalog ]] || plugins=$(firesteel_setting spark.plugins.defaultList "$@")
+    [[ ${plugins:-firesteel.TeamCatalog} == *firesteel.TeamCatalog* ]] ||
+      echo "clusterctl: spark.firesteel.catalog is not applied: add firesteel.TeamCatalog to spark.plugins.defaultList" >&2
+  fi
 }
 
 # firesteel_start_fast CLUSTER lets a client-mode driver use a class data archive. Only spark-class knows the
@@ -86,8 +131,7 @@ firesteel_select() {
     exit 1
   fi
   SPARK_CONF_DIR=$merged
-  firesteel_protect_ui "$@"
-  firesteel_offer_catalogs "$@"
+  firesteel_add_classes "$@"
   firesteel_start_fast "$cluster"
   # With --properties-file, Spark does not read spark-defaults.conf.
   for argument in "$@"; do
@@ -128,5 +172,5 @@ if [[ ${BASH_SOURCE[1]-} == */load-spark-env.sh && ${1-} != org.apache.spark.dep
 fi
 [[ -n $SPARK_CONF_DIR ]] || unset SPARK_CONF_DIR
 unset -f firesteel_merge firesteel_protect_ui firesteel_offer_catalogs firesteel_select firesteel_remote
-unset -f firesteel_start_fast
+unset -f firesteel_start_fast firesteel_setting firesteel_add_classes
 unset firesteel_cluster
