@@ -33,7 +33,7 @@ func TestCatalogsInClientMode(t *testing.T) {
 		{user: "ana", reported: shared, args: "--deploy-mode cluster job.jar"},
 		{user: "ana", reported: shared, args: "--master yarn job.py"},
 		{user: "ana", reported: shared, args: "-v -c spark.master=yarn job.py"},
-		{user: "ana", reported: shared, args: "--master spark://stock:7077 --conf=spark.submit.deployMode=cluster a.jar"},
+		{user: "ana", reported: shared, args: "--master spark://b:7077 --conf=spark.submit.deployMode=cluster a.jar"},
 		{user: "ana", reported: shared, args: "--properties-file yarn.conf job.py"},
 		{user: "ana", reported: shared, args: "job.py --deploy-mode cluster", plugin: true, dir: shared},
 	} {
