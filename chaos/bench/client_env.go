@@ -53,11 +53,16 @@ func (b *Bench) clusterctlEnv(ctx context.Context, c *cluster.Cluster) ([]string
 	return env, b.awaitClientArchive(ctx, c.Run, env)
 }
 
-// awaitClientArchive starts Spark until it uses an archive. The first start causes the build.
+// awaitClientArchive starts Spark until it uses an archive. The first start causes the build. It runs an empty
+// application, because a command such as --version neither requests a build nor reports a missing archive.
 func (b *Bench) awaitClientArchive(ctx context.Context, run *proc.Run, env []string) error {
+	script := filepath.Join(run.Dir, "empty.py")
+	if err := os.WriteFile(script, nil, 0o644); err != nil {
+		return err
+	}
 	for {
 		p, err := run.Start(proc.Config{Name: "client-archive", Env: env,
-			Path: filepath.Join(b.Release.Home, "bin", "spark-submit"), Args: []string{"--version"}})
+			Path: filepath.Join(b.Release.Home, "bin", "spark-submit"), Args: []string{script}})
 		if err != nil {
 			return err
 		}
