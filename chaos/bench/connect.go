@@ -85,7 +85,14 @@ func connectRow(ctx context.Context, b *Bench) (lines []Line, err error) {
 }
 
 // classic returns the times from spark-submit to the first result on stock Spark.
-func (c connectBench) classic(ctx context.Context) (s Samples, err error) {
+func (c connectBench) classic(ctx context.Context) (Samples, error) {
+	return c.onStock(ctx, func(_ *spark.Job, result time.Time) (time.Time, error) { return result, nil })
+}
+
+// onStock returns the times of a small application on stock Spark, from spark-submit to the time that end returns
+// after its first result.
+func (c connectBench) onStock(ctx context.Context, end func(j *spark.Job, result time.Time) (time.Time, error)) (
+	s Samples, err error) {
 	if !c.Original {
 		return nil, nil
 	}
@@ -102,7 +109,11 @@ func (c connectBench) classic(ctx context.Context) (s Samples, err error) {
 			if err != nil {
 				return err
 			}
-			s = append(s, line.At.Sub(j.Started))
+			at, err := end(j, line.At)
+			if err != nil {
+				return err
+			}
+			s = append(s, at.Sub(j.Started))
 		}
 		return nil
 	})

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/chaos/cluster"
-	"github.com/firesteel/firesteel/chaos/original"
 	"github.com/firesteel/firesteel/chaos/spark"
 )
 
@@ -45,30 +44,11 @@ func measureConnectJob(ctx context.Context, b *Bench) (lines []Line, err error) 
 }
 
 // stockJobs returns the times of spark-submit on stock Spark, which runs Python only in client mode.
-func (c connectBench) stockJobs(ctx context.Context) (s Samples, err error) {
-	if !c.Original {
-		return nil, nil
-	}
-	stock := *c.Bench
-	stock.Release = c.client.Server
-	err = stock.withOriginal(ctx, original.Config{Workers: 1}, func(o *original.Cluster) error {
-		for range min(c.Jobs, 3) {
-			j, err := spark.Start(o.Run, spark.JobConfig{Release: stock.Release, Program: "first_result",
-				Master: o.URL(), Conf: map[string]string{"spark.cores.max": "1"}})
-			if err != nil {
-				return err
-			}
-			if _, err := j.WaitResult(ctx); err != nil {
-				return err
-			}
-			if _, err := j.Wait(ctx); err != nil {
-				return err
-			}
-			s = append(s, time.Since(j.Started))
-		}
-		return nil
+func (c connectBench) stockJobs(ctx context.Context) (Samples, error) {
+	return c.onStock(ctx, func(j *spark.Job, _ time.Time) (time.Time, error) {
+		_, err := j.Wait(ctx)
+		return time.Now(), err
 	})
-	return s, err
 }
 
 // connectJobs returns the times of clusterctl driver submit --wait. The first job starts the server.
