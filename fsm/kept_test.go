@@ -179,7 +179,7 @@ func writeKeptLogs(t *testing.T, path string) {
 	restore := keptLog{Name: "restore"}
 	restore.add(fresh.log)
 
-	logs := []keptLog{random, every, restore}
+	logs := []keptLog{random, every, restore, keptSchedules(t)}
 	for i := range logs {
 		m := New(Config{})
 		for j := range logs[i].Entries {
@@ -199,4 +199,31 @@ func writeKeptLogs(t *testing.T, path string) {
 	if err != nil {
 		t.Fatal(err)
 	}
+}
+
+// keptSchedules returns a log in which runs of a schedule end in every way, and a secret is set and removed.
+func keptSchedules(t *testing.T) keptLog {
+	h := firstFormat(t)
+	h.do(&RaiseFormat{NewestFormat()}, nil)
+	h.addSchedule(0)
+	for i, state := range []DriverState{DriverFinished, DriverFailed, DriverFinished} {
+		h.do(&DriverStateChanged{ID: h.startRun(int64(100 + i)), State: state, At: int64(500 + i), Retained: 1}, nil)
+	}
+	expired := h.startRun(200)
+	h.do(&ExpireRun{KillDriver{ID: expired, At: 600}}, nil)
+	h.do(&DriverStateChanged{ID: expired, State: DriverKilled, At: 601, Retained: 1}, nil)
+	h.do(&AdvanceSchedule{Step: *h.runFor(300).Step, Rejection: "rejected", At: 700}, nil)
+	lost := h.startRun(400)
+	h.do(&WorkerLost{ID: "w", MayStillRun: true}, nil)
+	h.do(&ReleaseDriver{ID: lost, Hold: 1}, nil)
+	h.do(&RequestRun{Key: nightly, Due: 1, At: 800}, nil)
+	h.do(&TestWebhook{Name: "chat", At: 900}, nil)
+	notice, _ := h.m.State().NextNotice("chat")
+	h.do(&NoteDelivery{Webhook: "chat", Number: notice.Number}, nil)
+	secret := Secret{ID: SecretID{Group: "etl", Name: "db"}, KeyID: "key", Ciphertext: []byte("sealed"), Updated: 1}
+	h.do(&SetSecret{secret}, nil)
+	h.do(&RemoveSecret{secret.ID}, nil)
+	l := keptLog{Name: "schedules and secrets"}
+	l.add(h.log)
+	return l
 }

@@ -9,12 +9,17 @@ var nightly = ScheduleKey{"ana", "nightly"}
 
 func withSchedule(t *testing.T, retries int) *harness {
 	h := newHarness(t)
+	h.addSchedule(retries)
+	return h
+}
+
+// addSchedule adds the schedule nightly, its webhook and a worker.
+func (h *harness) addSchedule(retries int) {
 	h.worker("w", func(w *Worker) { w.Kind, w.DriverLeaseMS = WorkerGo, 5000 })
 	h.do(&PutWebhook{Name: "chat", URL: "http://chat"}, nil)
 	h.do(&PutSchedules{Owner: "ana", At: 1, Schedules: []NewSchedule{{Name: "nightly",
 		Spec:    &ScheduleSpec{Retries: retries, Notify: []string{"chat"}},
 		Uploads: &Uploads{"ana", []string{"ab"}}}}}, nil)
-	return h
 }
 
 func (h *harness) schedule() *Schedule {
