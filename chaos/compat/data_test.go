@@ -14,14 +14,23 @@ import (
 	"github.com/firesteel/firesteel/chaos/client"
 	"github.com/firesteel/firesteel/chaos/cluster"
 	"github.com/firesteel/firesteel/internal/compat/released"
+	"github.com/firesteel/firesteel/internal/testing/testtool"
 )
 
 // betweenReleases is a commit with format versions but without commands 48 to 50.
 const betweenReleases = "0b6b6e7243694bd9339fff8cd4c88c358fae3e09"
 
-// Every release stores all that it can. After a full stop and start, the current source has it all.
+// The latest release stores all that it can. After a full stop and start, the current source has it all.
+func TestLatestReleasedDataOpens(t *testing.T) {
+	t.Parallel()
+	old, current := versions(t, released.Latest())
+	testDataOpens(t, old, current)
+}
+
+// TestReleasedDataOpens is TestLatestReleasedDataOpens for every earlier release.
 func TestReleasedDataOpens(t *testing.T) {
-	for _, commit := range append(released.Commits(), betweenReleases) {
+	all := released.Commits()
+	for _, commit := range testtool.Part(t, append(all[:len(all)-1], betweenReleases)) {
 		t.Run(released.Short(commit), func(t *testing.T) {
 			t.Parallel()
 			old, current := versions(t, commit)

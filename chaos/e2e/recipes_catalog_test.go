@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/chaos/client"
+	"github.com/firesteel/firesteel/chaos/internal/postgres"
 	"github.com/firesteel/firesteel/chaos/internal/reference"
 	"github.com/firesteel/firesteel/chaos/spark"
 )
@@ -124,7 +125,7 @@ func newCatalogSite(t *testing.T) *catalogSite {
 	c := &catalogSite{recipes: &recipes{operator: s.admin}, rest: s.driverFixture, old: suite.releases[0],
 		new: suite.releases[len(suite.releases)-1]}
 	c.rest.bases = s.site.RESTServers(s.site.Bob.Token)
-	address, superuser := c.startPostgres(s.site.TestIP())
+	address, superuser := postgres.Start(t, s.site.TestIP())
 	c.succeeds(c.administrator(), superuser+` psql -c "ALTER ROLE postgres PASSWORD 'superuser'"`)
 	jars := c.exchangeDir()
 	c.must(os.CopyFS(jars, os.DirFS(filepath.Join(filepath.Dir(c.new.Venv), "storage-recipes/jars/postgresql"))))

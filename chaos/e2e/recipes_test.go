@@ -15,12 +15,12 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/firesteel/firesteel/chaos/client"
 	"github.com/firesteel/firesteel/chaos/cluster"
+	"github.com/firesteel/firesteel/chaos/internal/postgres"
 	"github.com/firesteel/firesteel/chaos/netns"
 	"github.com/firesteel/firesteel/chaos/proc"
 	"github.com/firesteel/firesteel/chaos/spark"
@@ -174,31 +174,6 @@ func (r *recipes) stopServers(name string, users ...*tenant) {
 	r.awaitServers(0)
 }
 
-// startPostgres starts a server that requires passwords from the network, and returns its address and the
-// variables with which psql connects as the superuser.
-func (r *recipes) startPostgres(host string) (address, variables string) {
-	r.Helper()
-	found, _ := filepath.Glob("/usr/lib/postgresql/*/bin")
-	if len(found) == 0 {
-		r.Fatal("PostgreSQL not found: run scripts/setup --storage")
-	}
-	bin, dir, uid := found[0], openTempDir(r.T), account(r.T, "nobody")
-	ports, err := proc.Ports(1)
-	r.must(errors.Join(err, os.Chown(dir, uid, uid)))
-	server := exec.CommandContext(r.ctx, "sh", "-ec", fmt.Sprintf(`%[1]s/initdb -N -U postgres -A trust data
-		printf 'local all all trust\nhost all all all scram-sha-256\n' >data/pg_hba.conf
-		exec %[1]s/postgres -F -D data -k "$PWD" -h %s -p %d`, bin, host, ports[0]))
-	server.Dir, server.Env = dir, []string{"PATH=/usr/bin:/bin"}
-	server.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: uint32(uid), Gid: uint32(uid)}}
-	server.Cancel = func() error { return server.Process.Signal(syscall.SIGQUIT) }
-	r.must(server.Start())
-	r.Cleanup(func() { _ = server.Wait() }) // the context has ended by then
-	r.must(client.Poll(r.ctx, "PostgreSQL", func(ctx context.Context) error {
-		return exec.CommandContext(ctx, bin+"/pg_isready", "-h", dir, "-p", strconv.Itoa(ports[0])).Run()
-	}))
-	return fmt.Sprint(host, ":", ports[0]), fmt.Sprintf("PGHOST=%s PGPORT=%d PGUSER=postgres", dir, ports[0])
-}
-
 // dbt runs a project with a view and a table that has one more row in each run.
 func (r *recipes) dbt(u *tenant) {
 	r.Helper()
@@ -228,7 +203,7 @@ func TestRecipeTeamCatalog(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := newRecipes(t, network)
-	address, superuser := r.startPostgres(network.Outside().IP.String())
+	address, superuser := postgres.Start(t, network.Outside().IP.String())
 	r.placeholders = append(r.placeholders, "db.example:5432", address)
 	r.succeeds(r.ana, "clusterctl run -- true") // creates the group's directory
 	const heading = "A team catalog in PostgreSQL"

@@ -1,0 +1,27 @@
+package testtool
+
+import (
+	"fmt"
+	"os"
+	"testing"
+)
+
+// partVariable divides the cases of a long test between slices of scripts/test, as in 2/6.
+const partVariable = "FIRESTEEL_PART"
+
+// Part returns the cases that belong to the current slice of the tests, or all of them outside a slice.
+func Part[T any](t testing.TB, cases []T) (selected []T) {
+	t.Helper()
+	text := os.Getenv(partVariable)
+	if text == "" {
+		return cases
+	}
+	var part, parts int
+	if _, err := fmt.Sscanf(text, "%d/%d", &part, &parts); err != nil || part < 1 || part > parts {
+		t.Fatalf("invalid %s %q: want a part and the number of parts, such as 2/6", partVariable, text)
+	}
+	for i := part - 1; i < len(cases); i += parts {
+		selected = append(selected, cases[i])
+	}
+	return selected
+}
