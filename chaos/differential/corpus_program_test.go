@@ -35,7 +35,7 @@ var (
 	directive      = regexp.MustCompile(`(?m)^# ([a-z-]+): (.*)$`)
 	directiveForms = map[string]string{"modes": `((client|cluster|connect) ?)+`, "hosts": "one", "spark": "4",
 		"args": ".+", "conf": `(\S+=\S+ ?)+`, "submit": ".+", "setup": ".+", "exit": `\d+`, "supervise": "yes",
-		"stop-after": ".+"}
+		"stop-after": ".+", "may-fail": "(client|connect)"}
 )
 
 func readCorpus(t *testing.T) (corpus []program) {
@@ -66,6 +66,8 @@ func (p program) exitStatus() string        { return cmp.Or(p.directives["exit"]
 func (p program) runsIn(m mode) bool {
 	return !p.has("modes") || slices.Contains(strings.Fields(p.directives["modes"]), string(m))
 }
+
+func (p program) mayFailIn(m mode) bool { return p.directives["may-fail"] == string(m) }
 
 func (p program) release(m mode, releases []spark.Release) spark.Release {
 	if m == connectMode || p.has("spark") {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/firesteel/firesteel/chaos/internal/reference"
 	"github.com/firesteel/firesteel/chaos/spark"
+	"github.com/firesteel/firesteel/internal/testing/testtool"
 )
 
 // The size of the oracle's worker. The sites have 4 cores in all, since they also run drivers.
@@ -34,6 +35,7 @@ func TestCorpus(t *testing.T) {
 	releases, err := spark.Default()
 	check(t, err)
 	corpus, stock, unused := readCorpus(t), newOracle(t, releases), slices.Clone(sample)
+	part := testtool.Part(t, corpus)
 	for _, name := range []string{"two-workers", "one-worker"} {
 		config := reference.Config{Releases: releases, Cores: 2, GPUs: workerGPUs}
 		if name == "one-worker" {
@@ -47,13 +49,15 @@ func TestCorpus(t *testing.T) {
 				}
 				id := name + "/" + string(m) + "/" + p.name
 				unused = slices.DeleteFunc(unused, func(s string) bool { return s == id })
-				if os.Getenv("FIRESTEEL_FULL") != "" || slices.Contains(sample, id) {
+				inPart := slices.ContainsFunc(part, func(other program) bool { return other.name == p.name })
+				if inPart && (os.Getenv("FIRESTEEL_FULL") != "" || slices.Contains(sample, id)) {
 					selected[m] = append(selected[m], p)
 				}
 			}
 		}
 		t.Run(name, func(t *testing.T) {
 			s := &site{Deployment: reference.Start(t, config), releases: releases}
+			s.EnableClientArchives(s.Ana.Account)
 			for _, m := range modes {
 				for _, p := range selected[m] {
 					t.Run(string(m)+"/"+p.name, func(t *testing.T) { s.compare(t, p, m, stock.result(t, p, m)) })
@@ -73,7 +77,7 @@ type site struct {
 	serverURL string // the parameters of her Connect server's URL
 }
 
-// A program that works on the oracle may fail with one of these errors, which name their cause.
+// A program with the directive may-fail can fail with one of these errors, which name their cause.
 var (
 	// barrierRejected is explained under "Barrier stages" in docs/user-guide/connect.md.
 	barrierRejected = regexp.MustCompile(`Barrier execution mode does not support dynamic resource allocation`)
@@ -83,20 +87,26 @@ var (
 	appID      = regexp.MustCompile(`app-\d+-\d+`)
 )
 
+var withoutArchive = regexp.MustCompile(`without a class data archive.*`)
+
 func (s *site) compare(t *testing.T, p program, m mode, stock observations) {
 	ours, stderr := s.prepare(t, p, m).observe(t)
 	if m == clusterMode {
 		ours[exitStatus] = driverStatus(p, ours[exitStatus], stderr)
 	}
+	if reason := withoutArchive.FindString(stderr); m == clientMode && reason != "" {
+		t.Errorf("the driver has started %s", reason)
+	}
 	differences := compare(p.name, stock, ours)
 	if len(differences) == 0 {
 		return
 	}
-	if cause := barrierRejected.FindString(stderr); m == connectMode && ours[exitStatus] != "0" && cause != "" {
+	excused := p.mayFailIn(m) && ours[exitStatus] != "0"
+	if cause := barrierRejected.FindString(stderr); excused && m == connectMode && cause != "" {
 		t.Log("fails with a named cause:", cause)
 		return
 	}
-	if app := appID.FindString(stderr); m == clientMode && ours[exitStatus] != "0" && app != "" {
+	if app := appID.FindString(stderr); excused && m == clientMode && app != "" {
 		if cause := deniedPath.FindString(s.Ana.Output("clusterctl app show " + app)); cause != "" {
 			t.Logf("fails with a named cause (in the driver's log too: %t): %s", deniedPath.MatchString(stderr), cause)
 			return

@@ -11,8 +11,8 @@
 //
 // TestCorpus runs the programs in testdata/corpus on the reference deployment, with two workers and with
 // one. Their output, exit status and files in $OUT and /tmp/firesteel-corpus must be those on stock
-// Spark, or they must fail with an error that names the cause. A new program is one file, with optional
-// directives:
+// Spark. Client mode uses a class data archive, as it does for users. A new program is one file, with
+// optional directives:
 //
 //	# modes: client cluster    the modes that apply; by default also connect
 //	# hosts: one               it uses a local path, which stock Spark supports only on one host
@@ -22,6 +22,7 @@
 //	# submit: --files a.json   further flags of spark-submit and clusterctl driver submit
 //	# setup: COMMAND           a shell command that runs in its directory first (repeatable)
 //	# exit: 3                  its exit status on stock Spark, if not 0
+//	# may-fail: client         in this mode, it may fail with a documented error that names the cause
 //	# supervise: yes           it fails once, and is restarted
 //	# stop-after: TEXT         it is stopped gracefully when a line of its output begins with TEXT
 package differential

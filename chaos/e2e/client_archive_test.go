@@ -4,7 +4,6 @@ package e2e
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -24,11 +23,8 @@ print("RESULT", sc.parallelize(range(100), 2).sum(), site, sc._jvm.java.lang.Sys
 func TestClientModeArchive(t *testing.T) {
 	s := onReference(t, 1)
 	ana, r := s.site.Ana, suite.releases[len(suite.releases)-1]
-	ana.Output("mkdir -p .cache/firesteel/class-data conf patch")
-	if out, err := exec.Command("sh", "-ec", `cp -r "$0"/*-small "$1"; chown -R --reference "$1" "$1"`,
-		s.site.ClassDataDir(), filepath.Join(ana.Home(), ".cache/firesteel/class-data")).CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	s.site.EnableClientArchives(ana.Account)
+	ana.Output("mkdir conf patch")
 	ana.Write("job.py", archiveProgram)
 	ana.Write("conf/hive-site.xml", "<configuration/>\n")
 	ana.Write("conf/log4j2.properties", "rootLogger.level=info\nrootLogger.appenderRef.a.ref=a\n"+
@@ -41,7 +37,7 @@ func TestClientModeArchive(t *testing.T) {
 	run := func(script string) (stdout, stderr string, archived bool) {
 		t.Helper()
 		var log strings.Builder
-		cmd := ana.Command(s.ctx, r, "unset FIRESTEEL_CLASS_DATA; rm -f classes.log*; "+
+		cmd := ana.Command(s.ctx, r, "rm -f classes.log*; "+
 			"export SPARK_CONF_DIR=conf PYTHONWARNINGS=ignore; "+useCluster+script)
 		cmd.Stderr = &log
 		out, err := cmd.Output()

@@ -17,7 +17,8 @@ type Account struct {
 	Name string
 	Host *Host
 
-	home string
+	home      string
+	classData bool // see Deployment.EnableClientArchives
 }
 
 // AddAccount creates an account with a private home directory.
@@ -41,8 +42,11 @@ func (a *Account) Write(name, text string) { a.Host.Write(filepath.Join(a.home, 
 
 // command returns the command line of a shell script that runs in the home directory.
 func (a *Account) command(script string) []string {
-	return a.Host.command(slices.Concat([]string{"HOME=" + a.Host.Path(a.home), "FIRESTEEL_CLASS_DATA=false"},
-		a.Host.as(a.Name), []string{"bash", "-ec", "cd; " + script, "bash"})...)
+	env := []string{"HOME=" + a.Host.Path(a.home)}
+	if !a.classData {
+		env = append(env, "FIRESTEEL_CLASS_DATA=false")
+	}
+	return a.Host.command(slices.Concat(env, a.Host.as(a.Name), []string{"bash", "-ec", "cd; " + script, "bash"})...)
 }
 
 // Command returns a shell script that runs in the home directory, with a Spark release on the PATH.

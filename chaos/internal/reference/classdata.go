@@ -2,6 +2,7 @@ package reference
 
 import (
 	"context"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"time"
@@ -36,4 +37,16 @@ func (d *Deployment) AwaitClassData() {
 			}
 		}
 	}
+}
+
+// EnableClientArchives gives an account the archives for client mode that its first applications would
+// have built, and lets it use them.
+func (d *Deployment) EnableClientArchives(a *Account) {
+	d.t.Helper()
+	d.AwaitClassData()
+	const cache = ".cache/firesteel/class-data"
+	a.Output("mkdir -p " + cache)
+	d.output("sh", "-ec", `cp -r "$0"/*-small "$1"; chown -R --reference "$1" "$1"`, d.ClassDataDir(),
+		filepath.Join(a.Home(), cache))
+	a.classData = true
 }

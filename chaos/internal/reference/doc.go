@@ -20,7 +20,7 @@
 //   - Shared storage is a bind mount, because an NFS server needs a kernel module.
 //   - The workers keep their class data archives in the test cache, because a build takes minutes.
 //   - Users set FIRESTEEL_CLASS_DATA=false, because each would build an archive for client mode in a new
-//     home directory. TestClientModeArchive in chaos/e2e unsets it.
+//     home directory. The corpus and TestClientModeArchive give them copies of the workers' archives instead.
 //   - The workers have the IDs w1 and w2 instead of generated IDs, so that tests can refer to them.
 //   - The web UI has no TLS, which needs a certificate that browsers trust.
 //   - Every host sees the run's directory, through which tests synchronize with their programs.

@@ -1,5 +1,6 @@
 """A daily job whose first argument is an option, and which writes a partitioned report."""
 # args: --date 2026-12-28 --output "$OUT" --label 'two words' --label '' --label '$HOME;"x"'
+# may-fail: client
 
 import argparse
 

@@ -1,5 +1,6 @@
 """Fits a pipeline, saves it, and predicts with the loaded model."""
 # args: "$OUT"
+# may-fail: client
 
 import sys
 

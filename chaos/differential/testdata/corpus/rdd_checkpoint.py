@@ -1,6 +1,7 @@
 """An iteration that cuts its lineage with checkpoints in /tmp."""
 # modes: client cluster
 # hosts: one
+# may-fail: client
 
 from pyspark import SparkContext
 

@@ -1,5 +1,6 @@
 """Saves files under a relative path, and a table in the default warehouse."""
 # hosts: one
+# may-fail: client
 
 from pyspark.sql import SparkSession
 

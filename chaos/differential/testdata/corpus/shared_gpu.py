@@ -1,6 +1,7 @@
 """Two barrier tasks share one GPU, so they need two cores in one executor."""
 # conf: spark.executor.resource.gpu.amount=1 spark.task.resource.gpu.amount=0.5
 # spark: 4
+# may-fail: connect
 
 import pyarrow as pa
 from pyspark.sql import SparkSession

@@ -1,5 +1,6 @@
 """An incremental aggregation, whose second query continues from the state in the checkpoint."""
 # args: "$OUT"
+# may-fail: client
 
 import sys
 

@@ -1,6 +1,7 @@
 """A round trip through tempfile's directory, as in the examples of PySpark's API reference."""
 # modes: client cluster
 # hosts: one
+# may-fail: client
 
 import tempfile
 

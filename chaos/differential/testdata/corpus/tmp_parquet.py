@@ -1,5 +1,6 @@
 """Writes to /tmp, and reads the files back with a schema, which hides missing files."""
 # hosts: one
+# may-fail: client
 
 from pyspark.sql import SparkSession
 
