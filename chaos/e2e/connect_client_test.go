@@ -77,7 +77,7 @@ func TestConnectJobs(t *testing.T) {
 	if testing.Short() {
 		t.Skip("long test")
 	}
-	s := onReference(t, 2)
+	s := onSharedReference(t)
 	ana := s.admin.tenantOf(s.site.Ana)
 	release := ana.connectRelease()
 

@@ -54,11 +54,18 @@ func TestElasticMemory(t *testing.T) {
 
 	last := len(suite.releases) - 1
 	for _, r := range suite.releases[:last] {
-		out := c.ana.mustSh(r, useCluster+"spark-submit"+elasticSettings+program+" collect_list pool")
-		c.wantCommand(out, 1, "ok")
-		c.wantCommand(out, 2, fmt.Sprint("ok ", pinnedPool, "$"))
+		c.borrowInClientMode(r)
 	}
 	c.borrowInClusterMode(suite.releases[last], program)
+}
+
+// borrowInClientMode runs a job that needs more than the heap that it has requested.
+func (c *team) borrowInClientMode(r spark.Release) {
+	program, err := spark.ProgramPath(c.Cluster.Run, "elastic")
+	c.must(err)
+	out := c.ana.mustSh(r, useCluster+"spark-submit"+elasticSettings+program+" collect_list pool")
+	c.wantCommand(out, 1, "ok")
+	c.wantCommand(out, 2, fmt.Sprint("ok ", pinnedPool, "$"))
 }
 
 func (c *team) borrowInClusterMode(r spark.Release, program string) {

@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/signal"
@@ -85,7 +86,7 @@ func runAll(m *testing.M) (int, error) {
 		return 1, err
 	}
 	code := m.Run()
-	return code, endCluster(code != 0)
+	return code, errors.Join(stopSharedSiteAtExit(), endCluster(code != 0))
 }
 
 // shareClassData builds the missing class data archives, which the workers of all tests then use.

@@ -20,7 +20,12 @@ import (
 // The test must not be parallel: the hosts would hold on to the mounts of other tests.
 func onReference(t *testing.T, cores int) *secureCluster {
 	t.Helper()
-	site := reference.Start(t, reference.Config{Releases: suite.releases, Cores: cores})
+	stopSharedSite(t)
+	return onSite(t, reference.Start(t, reference.Config{Releases: suite.releases, Cores: cores}))
+}
+
+func onSite(t *testing.T, site *reference.Deployment) *secureCluster {
+	t.Helper()
 	site.AwaitClassData()
 	f := newFixture(t, site.Cluster)
 	ctx, cancel := context.WithTimeout(t.Context(), 3*testTimeout) // JVMs start one after the other

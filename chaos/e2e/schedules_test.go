@@ -50,12 +50,13 @@ func (s *secureCluster) chatServer() (url string, messages <-chan view.Message) 
 }
 
 // TestNightlyJob: a schedule that needs a secret extends a notebook's table every minute while leaders are killed,
-// and a colleague finds each minute once. A broken version of its script reports its exception to a webhook.
+// and a colleague finds each minute once. On a new server, a broken version of its script reports its exception to
+// a webhook, and the repaired version finds the table.
 func TestNightlyJob(t *testing.T) {
 	if testing.Short() {
 		t.Skip("long test")
 	}
-	s := onReference(t, 2)
+	s := onSharedReference(t)
 	ana, bob := s.admin.tenantOf(s.site.Ana), s.admin.tenantOf(s.site.Bob)
 	release, table := ana.connectRelease(), path.Join(s.site.Shared(), "firesteel/groups", reference.Group, "minutes")
 	const python = `eval "$(clusterctl env --connect)"; python3 `
@@ -98,6 +99,8 @@ func TestNightlyJob(t *testing.T) {
 		t.Errorf("bob finds %q, want %q", got, want)
 	}
 
+	ana.mustSh(release, "clusterctl connect stop default\n"+
+		"while clusterctl connect list | grep -q default; do sleep 0.2; done")
 	for _, version := range []struct{ script, event, reason string }{
 		{strings.Replace(appendMinute, "INTO minutes", "INTO mintues", 1), "failed", "TABLE_OR_VIEW_NOT_FOUND"},
 		{appendMinute, "recovered", ""},

@@ -34,6 +34,7 @@ func TestTeamCluster(t *testing.T) {
 		{"uploads, a failover and a stopped worker", c.uploadLocal},
 		{"Spark Connect, class data, a reload and preemption", c.shareWithSession},
 		{"Python requirements and the Spark UI after a crash", c.sparkUIAfterDriverCrash},
+		{"a heap that borrows memory", func() { c.borrowInClientMode(suite.releases[0]) }},
 		{"the reason of a supervised driver's restarts", c.restartsSayWhy},
 	} {
 		began := time.Now()
