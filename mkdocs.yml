@@ -92,6 +92,7 @@ nav:
       - raftnode/DESIGN.md
       - membership/DESIGN.md
       - docs/internals/reliability.md
+      - docs/internals/claims.md
       - docs/internals/scheduling.md
       - docs/internals/benchmarks.md
       - docs/internals/spark-protocol.md

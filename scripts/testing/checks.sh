@@ -71,8 +71,9 @@ need_linter() { # in CI, a missing one is an error
 
 phase_shellcheck() { # ShellCheck
   need_linter shellcheck
-  git grep -lE '^#!.*\b(ba)?sh$' -- ':!*.go' ':!*.md' ':!*.txt' ':!*.txtar' | without older-than-linters |
-    xargs shellcheck --external-sources --check-sourced
+  # The files that scripts/test sources are checked with it.
+  { git grep -lE '^#!.*\b(ba)?sh$' -- ':!*.go' ':!*.md' ':!*.txt' ':!*.txtar'; git ls-files '*.sh' ':!scripts/testing'; } |
+    sort -u | without older-than-linters | xargs shellcheck --external-sources --check-sourced
 }
 
 python_files() { git ls-files '*.py' | without older-than-linters; }

@@ -18,7 +18,7 @@ directories() { git grep -lE "$1" -- '*_test.go' | xargs dirname; } # of the tes
 pattern() { echo "^($(entries "$@" | paste -sd '|'))\$"; }           # for -run and -skip
 packages_with() { directories "^func ($(entries "$@" | paste -sd '|'))\("; }
 
-phase_groups() { # every group of scripts/testing/groups.txt is used, and its entries exist
+phase_groups() { # every group of scripts/testing/groups.txt is used, its entries exist, and the gate tests every claim
   local entry stale=()
   while read -r entry _; do
     case "$entry" in
@@ -29,4 +29,5 @@ phase_groups() { # every group of scripts/testing/groups.txt is used, and its en
     esac
   done <scripts/testing/groups.txt
   [ ${#stale[@]} -eq 0 ] || die "listed in scripts/testing/groups.txt, but not found: ${stale[*]}"
+  testplan check
 }

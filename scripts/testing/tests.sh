@@ -28,6 +28,10 @@ with_spark() { # with_spark RELEASES FLAGS...: chaos/e2e with some releases, old
   FIRESTEEL_SPARK_RELEASES="$1" tests standard-verbose ./chaos/e2e -tags realspark -count=1 -timeout 60m -parallel 3 "${@:2}"
 }
 
+listed_tests() { # listed_tests PACKAGE TAGS PATTERN: tests that plan.txt lists
+  tests standard-verbose "$1" -tags "$2" -run "$3" -count=1 -timeout 60m -parallel 3
+}
+
 phase_reference() { # the reference deployment, and its class data archives if they are missing
   tests standard-verbose ./chaos/internal/reference -tags realspark -count=1 -timeout 60m
 }
@@ -69,6 +73,16 @@ phase_interfaces() { # the interfaces of earlier releases still exist
   tests standard-quiet "$(packages interfaces)" -count=1 -timeout 60m
 }
 
+phase_compile() { # compile the unit tests, and clusterd with the next state format, ahead of their phases
+  compiler list -export -deps -tags nextformat ./cmd/clusterd >/dev/null
+  compiler list -export -test -deps ./... >/dev/null
+}
+
+phase_compile-race() { # compile the tests of race-core ahead of their phase
+  # shellcheck disable=SC2046 # a list of packages
+  compiler list -export -test -deps -race $(packages race-core) >/dev/null
+}
+
 phase_compile-long() { # compile the variants of clusterd, and the unit tests with -race, ahead of their phases
   compiler list -export -deps -tags nextformat ./cmd/clusterd >/dev/null
   compiler list -export -deps -tags applypanic ./cmd/clusterd ./cmd/clusterctl >/dev/null
@@ -93,7 +107,7 @@ phase_next-format() { # fsm with one more format version
   tests standard-quiet ./fsm -tags nextformat -run Format
 }
 
-phase_e2e() { # the tests of chaos/e2e that CI runs, with real Spark
+phase_e2e() { # the tests of chaos/e2e that --long runs, with real Spark
   [ "$mode" = e2e ] || test_flags=(-skip "$(pattern extended)")
   with_spark "" "${test_flags[@]}"
 }
@@ -144,8 +158,12 @@ phase_clusterctl() { # cmd/clusterctl, with -race
   unit_tests "$(packages clusterctl)" -race -skip "$(pattern slow no-race)"
 }
 
+phase_race-core() { # Raft, membership and failure detection, with -race
+  unit_tests "$(packages race-core)" -race -skip "$(pattern slow no-race)"
+}
+
 phase_race() { # all other unit tests, with -race
-  unit_tests "$(packages_except daemons sequential clockless clusterctl interfaces commands)" \
+  unit_tests "$(packages_except daemons sequential clockless race-core clusterctl interfaces commands | xargs -n 1 | in_part | xargs)" \
     -race -skip "$(pattern slow no-race)"
 }
 
@@ -160,6 +178,11 @@ phase_spark-3() { # jobs and faults with Spark 3.4 and 3.5
 
 phase_spark-4() { # jobs and faults with Spark 4.0 and 4.1
   FIRESTEEL_LONG=yes with_spark 4.0.5,4.1.4 -run "$(pattern other-versions)"
+}
+
+# Its workers have no class data archives, which would take longer to build than they save.
+phase_other-version() { # jobs and faults with the two versions in FIRESTEEL_SPARK_RELEASES, which take turns
+  FIRESTEEL_CLASS_DATA=false with_spark "${FIRESTEEL_SPARK_RELEASES:-}" -run "$(pattern other-versions)"
 }
 
 phase_spark-all() { # all Spark releases on one cluster
