@@ -36,6 +36,7 @@ func TestTeamCluster(t *testing.T) {
 		{"Python requirements and the Spark UI after a crash", c.sparkUIAfterDriverCrash},
 		{"a heap that borrows memory", func() { c.borrowInClientMode(suite.releases[0]) }},
 		{"the reason of a supervised driver's restarts", c.restartsSayWhy},
+		{"a queue's limit, the pending reason and the audit log", c.waitInQueue},
 	} {
 		began := time.Now()
 		step.run()
@@ -82,6 +83,22 @@ func (c *team) shareWithSession() {
 	}
 	c.exits(session, 0)
 	c.do(0, "connect", "stop", "--user", "bob", "default")
+}
+
+// waitInQueue: bob's command waits for the limit of its queue, and runs when an administrator has raised it.
+func (c *team) waitInQueue() {
+	limit := func(memory string) {
+		c.site.Admin.Write("queues.yaml", "queues: [{name: default}, {name: etl, maxPerUser: {memory: "+memory+"}}]")
+		c.site.Admin.Output("clusterctl queues apply queues.yaml")
+	}
+	limit("512m")
+	wait := c.bob.background(suite.releases[0], "clusterctl run --queue etl --memory 1g -- id -un")
+	c.until("user bob in queue etl holds 0 of at most 512 MiB", "status")
+	limit("1g")
+	if out := wait(); !strings.Contains(out, c.bob.account) {
+		c.Errorf("bob's command has printed %q, want his account %s", out, c.bob.account)
+	}
+	c.until("queues apply", "audit")
 }
 
 // connectSession starts connect_steps.py. query runs a step and checks its result.

@@ -30,4 +30,7 @@ phase_groups() { # every group of scripts/testing/groups.txt is used, its entrie
   done <scripts/testing/groups.txt
   [ ${#stale[@]} -eq 0 ] || die "listed in scripts/testing/groups.txt, but not found: ${stale[*]}"
   testplan check
+  for entry in $(sed -n 's/^phase //p' scripts/testing/plan.txt | xargs); do
+    declare -F "phase_$entry" >/dev/null || die "listed in scripts/testing/plan.txt, but not found: phase $entry"
+  done
 }

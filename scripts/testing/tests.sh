@@ -180,6 +180,10 @@ phase_spark-4() { # jobs and faults with Spark 4.0 and 4.1
   FIRESTEEL_LONG=yes with_spark 4.0.5,4.1.4 -run "$(pattern other-versions)"
 }
 
+phase_spark-4.2() { # jobs and faults with Spark 4.2 and 4.3
+  FIRESTEEL_LONG=yes with_spark 4.2.1,4.3.0 -run "$(pattern other-versions)"
+}
+
 # Its workers have no class data archives, which would take longer to build than they save.
 phase_other-version() { # jobs and faults with the two versions in FIRESTEEL_SPARK_RELEASES, which take turns
   FIRESTEEL_CLASS_DATA=false with_spark "${FIRESTEEL_SPARK_RELEASES:-}" -run "$(pattern other-versions)"
