@@ -23,7 +23,7 @@ var furtherNames = []string{
 	"spark.firesteel.driverEnv.<name>", connectDefaultPrefix + "<property>",
 	"spark.firesteel.python.requirements", "spark.firesteel.python.requirements.secret.<name>",
 	"spark.firesteel.secret.<name>",
-	"spark.firesteel.catalog", "spark.firesteel.connect.client",
+	"spark.firesteel.catalog", "spark.firesteel.connect.client", "spark.firesteel.replaceAfter",
 	"spark.firesteel.storage.notices", // of Spark Connect sessions, see docs/user-guide/storage.md
 }
 

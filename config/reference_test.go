@@ -99,6 +99,7 @@ spark.worker.preferConfiguredMasterAddress: try the address in the master URL be
 spark.firesteel.worker.driverMaxBackOff: maximum delay before a failed supervised driver is restarted
 spark.firesteel.worker.massLoss.hold: how long worker removals pause after a mass failure
 spark.firesteel.worker.massLoss.share: a mass failure is the loss of more than this fraction of the workers, and more than 3
+spark.firesteel.worker.replaceAfter: silence of a worker after which its executors [may be replaced](masters.md#unresponsive-workers); spark.worker.timeout or more disables early replacement
 spark.firesteel.worker.cpuLimit: hard [CPU limit](../operations/workers.md#cpu-and-process-limits) of each executor and driver, as a percentage of its cores, such as 100%
 spark.firesteel.worker.cpuWeights: executors and drivers share CPU time in proportion to their cores, if the worker has cgroups
 spark.firesteel.worker.maxProcesses: processes and threads of each executor and driver: a number, unlimited, or auto for up to 4,096 per core
@@ -189,7 +190,7 @@ spark.worker.idPattern: Java format string for worker IDs; its arguments are the
 spark.worker.resource.<name>.amount: amount of a custom resource, such as gpu, on this worker
 spark.worker.resource.<name>.discoveryScript: script that prints the addresses of the resource
 spark.worker.resourcesFile: JSON file with the addresses of all custom resources
-spark.worker.timeout: time without a heartbeat after which a stock Spark Worker is marked DEAD; also the longest time that the agent of a Firesteel worker may take to restart
+spark.worker.timeout: how long a silent worker keeps its drivers and tasks before it is marked DEAD; also the longest time that the agent of a Firesteel worker may take to restart
 spark.worker.ui.port: worker web UI port
 spark.worker.ui.retainedDrivers: number of completed drivers that the worker web UI lists
 spark.worker.ui.retainedExecutors: number of completed executors that the worker web UI lists

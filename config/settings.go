@@ -123,5 +123,6 @@ func (m *Master) effective() map[string]string {
 		keyMassLossHold:          seconds(m.Failures.MassLossHold),
 		keyQuarantine:            strconv.FormatBool(m.Failures.Quarantine),
 		keyMaxQuarantine:         seconds(m.Failures.MaxQuarantine),
+		keyReplaceAfter:          seconds(m.Failures.ReplaceAfter),
 	}
 }

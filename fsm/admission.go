@@ -23,6 +23,9 @@ type Admission struct {
 	Hold       Hold     `cbor:"45,keyasint,omitempty"`
 	// Secrets has VARIABLE=REFERENCE for each secret that its processes get; sorted.
 	Secrets []string `cbor:"210,keyasint,omitempty"`
+	// ReplaceAfterMS is how long a worker must be silent before the executors there are replaced, if
+	// that is longer than the cluster's setting.
+	ReplaceAfterMS int64 `cbor:"60,keyasint,omitempty"`
 }
 
 // Hold says who has put an application or a driver on hold. It gets no resources until it is resumed.
@@ -147,14 +150,19 @@ func (c *QueueConfig) choices(a *Admission) string {
 }
 
 // admitApp completes the admission of a new application. One that a cluster-mode driver has started
-// inherits the driver's, and may add viewers only where the driver has none.
+// inherits the driver's, and may add viewers only where the driver has none. The longer
+// ReplaceAfterMS of the two applies.
 func (t *txn) admitApp(a *App) {
 	own := a.Admission
-	if d, ok := t.drivers.Get([]byte(a.DriverID)); ok && (d.Admission.Principal != "" || d.Admission.Queue != "") {
+	d, ok := t.drivers.Get([]byte(a.DriverID))
+	if ok && (d.Admission.Principal != "" || d.Admission.Queue != "") {
 		a.Admission = d.Admission
 		if len(d.Admission.ViewUsers)+len(d.Admission.ViewGroups) == 0 {
 			a.Admission.ViewUsers, a.Admission.ViewGroups = own.ViewUsers, own.ViewGroups
 		}
+	}
+	if ok {
+		a.Admission.ReplaceAfterMS = max(own.ReplaceAfterMS, d.Admission.ReplaceAfterMS)
 	}
 	a.Admission = t.queued(a.QueueUser(), a.Admission)
 }

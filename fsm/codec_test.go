@@ -156,7 +156,7 @@ func commands() []Command {
 			1, 1},
 		&KillExecutors{"app-0000", []int{0, 7}, 3, 1},
 		&ExecutorStateChanged{"app-0000", 0, ExecutorExited, "m", &exit, 3, 10, 200, "w", true, testFlapPenalty(),
-			true, true},
+			true, true, true},
 		&ApplyPlan{[]ExecutorPlacement{{1, 0, "w", 1}}, []DriverPlacement{{"driver-0000", "w"}}, 4},
 		&SubmitDriver{Driver{Cores: 1, MemoryMB: 2, Supervise: true, Needs: []ResourceAmount{{"gpu", 1}}}, driverIDs,
 			"key", 5, Limits{1000, 1 << 20, 1 << 30, 5}, nil},

@@ -36,6 +36,8 @@ type ExecutorStateChanged struct {
 	// UserFault is set if the executor could not start because the worker lacks something for its
 	// owner only, such as a secret. It never counts against the worker.
 	UserFault bool `cbor:"80,keyasint,omitempty"`
+	// HostLost is set if the leader gives the executor up because its worker is unreachable.
+	HostLost bool `cbor:"60,keyasint,omitempty"`
 }
 
 // apply is Master.receiveAndReply(ExecutorStateChanged).
@@ -108,7 +110,7 @@ func (t *txn) finishExecutor(e *Executor, c *ExecutorStateChanged) {
 		e = copyExecutor(e)
 		e.WorkerFault = true
 	}
-	t.endExecutor(e, c.State, c.Message, c.ExitStatus, c.At, false)
+	t.endExecutor(e, c.State, c.Message, c.ExitStatus, c.At, c.HostLost && c.State == ExecutorLost)
 	failed := c.countsAsFailure()
 	if t.legacy { // KILLED and LOST counted too
 		failed = c.ExitStatus == nil || *c.ExitStatus != 0

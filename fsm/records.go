@@ -228,8 +228,8 @@ type Executor struct {
 	Changed    int64               `cbor:"13,keyasint"`
 	Message    string              `cbor:"14,keyasint,omitempty"`
 	ExitStatus *int                `cbor:"15,keyasint,omitempty"`
-	// HostLost is set if the whole worker was lost. The driver then drops the shuffle output of
-	// that host.
+	// HostLost is set if the whole worker was lost or is unreachable. The driver then drops the
+	// shuffle output of that host.
 	HostLost bool `cbor:"16,keyasint,omitempty"`
 	// WorkerFault is set if it ended through a fault of its worker, see ExecutorStateChanged.
 	WorkerFault bool `cbor:"17,keyasint,omitempty"`

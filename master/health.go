@@ -25,7 +25,9 @@ func (d *leader) newMonitor() *health.Monitor {
 		Probe:          m.prober.Probe,
 		Ping:           func(ctx context.Context, w *fsm.Worker) error { return d.workers.Ping(ctx, w) },
 		Inspect:        inspector.Inspect,
+		AskWitness:     d.askWitness,
 		MarkLost:       d.markLost,
+		LoseExecutor:   d.loseExecutor,
 		SaveSuspect:    func(ctx context.Context, c *fsm.SuspectWorker) error { return propose(ctx, c) },
 		SaveRestarting: func(ctx context.Context, c *fsm.SetRestarting) error { return propose(ctx, c) },
 		SaveRemovalPause: func(ctx context.Context, p fsm.RemovalPause) error {

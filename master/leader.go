@@ -128,6 +128,7 @@ func (m *Master) newLeader(ctx context.Context, term uint64) *leader {
 			return peers.Relays{Pool: m.pool}.Send(ctx, master, driver, peers.Driver, payloads)
 		},
 		OtherMasters: m.quorum.OtherMasters, MayLackAnswer: m.endpoint.MayLackAnswer,
+		WorkerTimeout: m.cfg.Spark.WorkerTimeout,
 	})
 	d.native = native.New(ctx, native.Deps{
 		Log: d.log, Settings: m.cfg.Spark, Health: m.health, State: state,

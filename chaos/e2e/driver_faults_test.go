@@ -23,9 +23,12 @@ import (
 	"github.com/firesteel/firesteel/internal/util/delay"
 )
 
-// driverLease is that of TestDriverLease's workers. A worker can come back within it on a busy
-// machine.
-const driverLease = 12 * time.Second
+// driverLease is that of TestDriverLease's workers. A worker can be marked DEAD after
+// leaseWorkerTimeout, and still come back within the lease on a busy machine.
+const (
+	driverLease        = 16 * time.Second
+	leaseWorkerTimeout = 7 * time.Second
+)
 
 // TestDriverLease: two processes of a supervised driver never run at the same time, also if its
 // worker is cut off from all masters or frozen. The driver continues if the worker comes back
@@ -158,7 +161,7 @@ func leaseCluster(t *testing.T) (*driverFixture, *netns.Net) {
 		Binary: suite.binary, Run: run, Workers: 3, Cores: 4, Homes: suite.releases, Net: network,
 		Properties: map[string]string{
 			"spark.firesteel.worker.driverLease": driverLease.String(), "spark.worker.driverTerminateTimeout": "1s",
-			"spark.firesteel.worker.quarantine.enabled": "false",
+			"spark.firesteel.worker.quarantine.enabled": "false", "spark.worker.timeout": leaseWorkerTimeout.String(),
 		},
 	})
 	if err != nil {

@@ -43,12 +43,22 @@ func (s *scenario) startProbes(ctx context.Context) {
 func (s *scenario) checkLiveness() {
 	for _, series := range s.probes {
 		for _, r := range series.Stop() {
-			if s.history.violatedBy(r) {
+			if s.history.violatedBy(r) && !s.history.stranded(r) {
 				s.problem("liveness: the %s of %.1fs failed, during %v: %.500v", series.Name,
 					r.Start.Sub(s.began).Seconds(), s.history.during(r.Start, r.End), r.Err)
 			}
 		}
 	}
+}
+
+// stranded reports whether a probe has run out of time because a long fault of a worker began under it. A
+// command on a silent worker is not started again before spark.worker.timeout.
+func (h history) stranded(r probe.Result) bool {
+	return r.Took() >= livenessBound && !errors.Is(r.Err, probe.ErrWrongOutput) &&
+		slices.ContainsFunc(h, func(e episode) bool {
+			return kinds[e.kind].worker && e.start.After(r.Start) && e.start.Before(r.End) &&
+				e.end.Sub(e.start) >= livenessBound/2
+		})
 }
 
 // episode is a fault that has been injected, or the upgrade.

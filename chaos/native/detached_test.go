@@ -4,6 +4,7 @@ import (
 	"os"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/firesteel/firesteel/chaos/cluster"
 )
@@ -60,13 +61,27 @@ func TestDetachedGoesOnFromItsJournal(t *testing.T) {
 
 // The driver on a frozen worker is not launched again before its lease has expired, and attach says so.
 func TestDetachedOnAFrozenWorker(t *testing.T) {
-	u := newUser(t, cluster.Config{})
+	u := newUser(t, cluster.Config{Properties: map[string]string{"spark.worker.timeout": "8s"}})
 	id := u.sh(`run --detach --each 1..20 --shell -- "echo {}; until test -e $PWD/go; do sleep 0.2; done"`)
 	worker := u.workerOf(id)
 	u.must(worker.Stop())
 	u.sh(`clusterctl run attach ` + id + ` 2>said >/dev/null & await 'grep "may be alive" said'; kill $!; touch go`)
 	u.must(worker.Cont())
 	u.must(EachOnce(u.sh(`run attach `+id+` 2>/dev/null`), 20))
+}
+
+// A command may not be safe to run twice, so a worker that returns within the timeout keeps its tasks.
+func TestTasksOfAFrozenWorkerRunOnce(t *testing.T) {
+	u := newUser(t, cluster.Config{})
+	id := u.sh(`run --detach --each 1..4 --shell -- "echo {} >>$PWD/ran; until test -e $PWD/go; do sleep 0.2; done"`)
+	u.sh(`await 'test $(wc -l <ran) = 4'`)
+	worker := u.workerOf(id)
+	u.must(worker.Stop())
+	u.sh(`await 'clusterctl driver list | grep "RUNNING (unreachable)"'`)
+	time.Sleep(8 * time.Second) // longer than a new leader takes to replace the executors of Spark
+	u.must(worker.Cont())
+	u.sh(`touch go; run attach ` + id + ` 2>/dev/null`)
+	u.must(EachOnce(u.sh(`cat ran`), 4))
 }
 
 // workerOf waits until a job has executors, and returns the worker of its driver.

@@ -107,10 +107,10 @@ func TestSignalToStoppingExecutor(t *testing.T) {
 
 // A job goes on after SIGHUP under nohup, and after it was stopped for so long that its application ended.
 func TestUserIsAway(t *testing.T) {
-	if testing.Short() { // a master takes 30 s to give up on a stopped client
+	if testing.Short() { // a master takes 20 s and the timeout to give up on a stopped client
 		t.Skip("long test")
 	}
-	u := newUser(t, cluster.Config{})
+	u := newUser(t, cluster.Config{Properties: map[string]string{"spark.worker.timeout": "10s"}})
 	u.expect(`nohup clusterctl run --shell -- "touch $PWD/began; test -e $PWD/go || sleep 1000; echo done" 2>err &
 		await 'test -e began'; kill -HUP $!; kill -STOP $!
 		until clusterctl app list --all | grep -q FAILED; do sleep 1; done

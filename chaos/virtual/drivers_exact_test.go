@@ -155,6 +155,7 @@ func lateLaunch(f *fleet) {
 func staleAcks(f *fleet) {
 	k := f.placed()
 	leader := f.c.leader()
+	f.impatient.Store(true) // no witness finds the next leader in time, and a late loss would hide the violation
 	leader.raftWakesAfter = 300 * time.Millisecond
 	for _, m := range f.c.all() {
 		if m != leader {

@@ -2,6 +2,7 @@ package virtual
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"syscall"
 	"time"
@@ -41,6 +42,9 @@ func (f *fleet) startTerm(ctx context.Context, p *process, term uint64, s *fsm.S
 		WorkerTimeout: time.Minute, RetainedDrivers: keepAll, RetainedApplications: keepAll, MaxExecutorRetries: 10,
 	}
 	settings := health.NewSettings(spark)
+	if f.impatient.Load() {
+		settings = health.NewSettings(sparkconfig.Master{WorkerTimeout: time.Second})
+	}
 	t.health = t.newHealth(settings)
 	t.workers = workers.New(ctx, workers.Deps{
 		Log: discard, Term: term, Settings: spark, Health: settings, State: t.state, Propose: t.propose,
@@ -168,6 +172,16 @@ func (t *leaderTerm) ask(w *fsm.Worker) reply {
 	return greets
 }
 
+// askWitness reports every address as silent, as if a worker that is cut off from the leader were cut off from
+// all hosts. That is the worst case for fencing.
+func (t *leaderTerm) askWitness(_ context.Context, _ string, addresses []string, _ time.Duration) map[string]bool {
+	responds := map[string]bool{}
+	for _, address := range addresses {
+		responds[address] = false
+	}
+	return responds
+}
+
 func (t *leaderTerm) newHealth(settings health.Settings) *health.Monitor {
 	return health.New(health.Deps{
 		Log:        discard,
@@ -185,8 +199,10 @@ func (t *leaderTerm) newHealth(settings health.Settings) *health.Monitor {
 			}
 			return nil
 		},
-		Ping:    func(context.Context, *fsm.Worker) error { return health.ErrNoPing },
-		Inspect: func(context.Context, []string) health.Inspection { return health.Inspection{} },
+		Ping:         func(context.Context, *fsm.Worker) error { return health.ErrNoPing },
+		Inspect:      func(context.Context, []string) health.Inspection { return health.Inspection{} },
+		AskWitness:   t.askWitness,
+		LoseExecutor: func(context.Context, *fsm.Executor, string) error { return errors.ErrUnsupported }, // none run
 		MarkLost: func(ctx context.Context, w *fsm.Worker, f health.Failure, flap *fsm.FlapPenalty) error {
 			return t.propose(ctx, &fsm.WorkerLost{ID: w.ID, Incarnation: w.Incarnation, Reason: f.Reason,
 				MayStillRun: f.MayStillRun, At: now(), Retained: keepAll, FlapPenalty: flap}, nil)

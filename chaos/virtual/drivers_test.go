@@ -7,6 +7,7 @@ import (
 	"math/rand"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -24,6 +25,8 @@ type fleet struct {
 	tasks   sync.WaitGroup
 	broken  string        // what is deliberately broken
 	runTime time.Duration // of every run; 0 means random
+	// impatient gives the next leaders a spark.worker.timeout of a second.
+	impatient atomic.Bool
 
 	mu      sync.Mutex
 	workers map[string][]*driverWorker // by worker id, the oldest incarnation first

@@ -49,6 +49,8 @@ type Driver struct {
 	Restarted     Time   `json:"restarted"`
 	// Schedule has submitted it: OWNER/NAME, or NAME without authentication.
 	Schedule string `json:"schedule"`
+	// Unreachable is since when the worker of a running driver has been suspect.
+	Unreachable Time `json:"unreachableSince"`
 	FormerDriverKeys
 }
 
@@ -78,6 +80,9 @@ func (r *Reader) Driver(d *fsm.Driver) *clusterpb.DriverView {
 	}
 	if !d.State.Ends() {
 		v.HeldBy = holders[d.Admission.Hold]
+	}
+	if w, ok := r.state.Worker(d.WorkerID); ok && d.State == fsm.DriverRunning {
+		v.UnreachableMs = w.Health().SuspectedSince
 	}
 	if d.Scheduled != nil {
 		v.Schedule = d.Scheduled.Key.String()
@@ -118,7 +123,8 @@ func DriverOf(d *clusterpb.DriverView) Driver {
 		KillRequested: d.GetKillRequested(), FormerDriverKeys: FormerDriverKeys{d.GetKillRequested()},
 		Restarts: d.GetRestarts(), RestartReason: d.GetRestartReason(), Restarted: Time(d.GetRestartedMs()),
 		WaitsFor: d.GetWaitsFor(), Service: serviceOf(d.GetService()), Schedule: d.GetSchedule(),
-		Apps: list(d.GetApps()), Release: d.GetRelease(), Program: d.GetProgram(), AppName: d.GetAppName(),
+		Unreachable: Time(d.GetUnreachableMs()),
+		Apps:        list(d.GetApps()), Release: d.GetRelease(), Program: d.GetProgram(), AppName: d.GetAppName(),
 		Admission: admissionOf(d), SubmittedBy: OriginOf(d.GetSubmittedBy()), KilledBy: OriginOf(d.GetKilledBy()),
 		MemoryPeaks: peaksOf(d.GetMemoryPeaks()), MemoryAdvice: d.GetMemoryAdvice(), NonHeap: nonHeapOf(d.GetNonHeap()),
 		EndedRuns: each(d.GetEndedRuns(), func(r *clusterpb.DriverRunView) DriverRun {
@@ -129,7 +135,9 @@ func DriverOf(d *clusterpb.DriverView) Driver {
 }
 
 // Condition returns the state with what restricts the driver: "SUBMITTED", "SUBMITTED (held)".
-func (d Driver) Condition() string { return condition(d.State, qualifier{"held", d.HeldBy != ""}) }
+func (d Driver) Condition() string {
+	return condition(d.State, qualifier{"held", d.HeldBy != ""}, qualifier{"unreachable", d.Unreachable != 0})
+}
 
 // Attributes returns the attributes that do not have their default value.
 func (d Driver) Attributes() []Attribute {

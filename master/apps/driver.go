@@ -23,7 +23,7 @@ import (
 
 const (
 	// driverGrace is how long a driver is waited for that cannot be reached and does not refuse
-	// either.
+	// either, unless spark.worker.timeout is longer.
 	driverGrace = 60 * time.Second
 	dialTimeout = 3 * time.Second
 	// recentEnds is how far back a new leader repeats what has ended, since the previous one may
@@ -73,6 +73,7 @@ type driverNotifier struct {
 	// it was looked for.
 	commitGone    func(ctx context.Context, a *fsm.App, reason string, searched uint64) error
 	mayLackAnswer func() bool // see Deps.MayLackAnswer
+	workerTimeout time.Duration
 
 	announcedAt   time.Time
 	answeredIndex uint64   // the last App.RegisteredAgain that has been answered
@@ -96,6 +97,7 @@ func (n *Notifier) newDriverNotifier(a *fsm.App, takeover bool) *driverNotifier 
 		takeover:    takeover, notices: mailbox.New[notice](), relayLost: make(chan struct{}, 1), state: n.deps.State,
 		master: n.deps.Master, relay: n.relayThrough, answeredIndex: a.RegisteredAgain,
 		mayLackAnswer: func() bool { return n.deps.MayLackAnswer(a) },
+		workerTimeout: n.deps.WorkerTimeout,
 		commitGone: func(ctx context.Context, a *fsm.App, reason string, searched uint64) error {
 			return n.deps.Propose(ctx, vanished(n.deps.State(), a, reason, searched, n.deps.Retained), nil)
 		},
@@ -394,7 +396,7 @@ func (d *driverNotifier) connect(ctx context.Context) (conn driverConn, reason s
 		if resolve.OutOfResources(err) {
 			since = time.Now() // the driver was not dialed
 		}
-		if silent := time.Since(since); silent >= driverGrace {
+		if silent := time.Since(since); silent >= max(driverGrace, d.workerTimeout) {
 			return nil, fmt.Sprintf("its driver at %s cannot be reached for %d s: %v", d.driver,
 				int(silent.Seconds()), err)
 		}

@@ -35,6 +35,8 @@ type Deps struct {
 	Propose func(ctx context.Context, c fsm.Command, result any) error // as the leader; fails when the term has ended
 	// applications that have ended and are remembered
 	Retained int
+	// WorkerTimeout is spark.worker.timeout. A silent driver is waited for at least as long.
+	WorkerTimeout time.Duration
 
 	Master func() (ref messages.Ref, webUIURL string) // this master
 	Peers  *peers.Registry

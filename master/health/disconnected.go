@@ -38,8 +38,8 @@ func (m *Monitor) SetHandling(workerID string, handling bool) {
 	}
 }
 
-// Disconnected reports whether a worker has been disconnected for so long that its unacknowledged
-// launches should be abandoned.
+// Disconnected reports whether a worker has been disconnected or unreachable for so long that its
+// unacknowledged launches should be abandoned.
 func (m *Monitor) Disconnected(workerID string) bool {
 	if !m.Avoided(workerID) {
 		return false
@@ -47,7 +47,13 @@ func (m *Monitor) Disconnected(workerID string) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	h, ok := m.workers[workerID]
-	return ok && !h.handling && h.disconnection.observed >= abandonLaunchesAfter
+	if !ok || h.handling {
+		return false
+	}
+	if h.published.unresponsive && !m.inWideOutage(h) && m.silence(h) >= max(abandonLaunchesAfter, m.replaceAfter) {
+		return true
+	}
+	return h.disconnection.observed >= abandonLaunchesAfter
 }
 
 // observeDisconnection records the response to a probe that began at the given time, and reports

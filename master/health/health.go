@@ -9,7 +9,8 @@ import (
 	"golang.org/x/time/rate"
 )
 
-// Deps is what a Monitor needs from the leader. All functions must be set.
+// Deps is what a Monitor needs from the leader. All functions must be set, except that
+// nothing is given up before spark.worker.timeout without AskWitness and LoseExecutor.
 type Deps struct {
 	Log        *slog.Logger
 	State      func() *fsm.State
@@ -22,9 +23,13 @@ type Deps struct {
 	Ping  func(ctx context.Context, w *fsm.Worker) error
 	// Inspect checks whether this master still leads, and which masters reach the workers.
 	Inspect func(ctx context.Context, workerIDs []string) Inspection
+	// AskWitness has a worker probe addresses, each for at most timeout, and returns whether a process
+	// responds there. An address is missing if that is unknown.
+	AskWitness func(ctx context.Context, workerID string, addresses []string, timeout time.Duration) map[string]bool
 
 	// These commit a command. MarkLost gets a nil penalty if the loss is not a failure.
 	MarkLost         func(ctx context.Context, w *fsm.Worker, f Failure, penalty *fsm.FlapPenalty) error
+	LoseExecutor     func(ctx context.Context, e *fsm.Executor, reason string) error
 	SaveSuspect      func(ctx context.Context, c *fsm.SuspectWorker) error
 	SaveRestarting   func(ctx context.Context, c *fsm.SetRestarting) error
 	SaveRemovalPause func(ctx context.Context, p fsm.RemovalPause) error
@@ -37,7 +42,7 @@ type Deps struct {
 // New returns the monitor of one term. It starts from what the previous leader had committed.
 func New(d Deps, s Settings) *Monitor {
 	m := &Monitor{
-		deps: d, timeout: s.timeout, flapping: s.flapping, termStart: time.Now(),
+		deps: d, timeout: s.timeout, replaceAfter: s.replaceAfter, flapping: s.flapping, termStart: time.Now(),
 		workers: map[string]*workerHealth{}, probeSlots: make(chan struct{}, maxConcurrentProbes),
 		lossSlots:  make(chan struct{}, maxConcurrentLosses),
 		probeTurns: rate.NewLimiter(rate.Every(probeInterval), maxConcurrentProbes),

@@ -31,20 +31,15 @@ const (
 	pingTimeout = 1500 * time.Millisecond
 	// singleProbeTimeout limits ProbeOnce.
 	singleProbeTimeout = time.Second
-	// maxGossipScore is the highest gossip score that counts. It is soon reached: in a small
-	// cluster a frozen worker is asked to help with probes, and its silence counts against us.
-	maxGossipScore = 2
 )
 
 // probePolicy says how workers of one kind are probed. A frozen worker is detected
 //
 //   - if it is a Go worker: suspected after at most 1.4 s (1.2 s of silence, checked every 0.2 s),
-//     lost after 2.8 s (probes of 0.5 and 0.9 s);
+//     unreachable after 2.8 s (probes of 0.5 and 0.9 s);
 //   - if it is one of Spark's own: suspected after 2.7 s (a ping that takes up to 1.5 s every second,
-//     checked every 0.2 s; less often in large clusters), lost after 6.7 s (probes of 1.5 and 2.5 s,
-//     since a full garbage collection may stop a JVM for that long).
-//
-// If this leader's own gossip fails, the probes may take up to half as long again.
+//     checked every 0.2 s; less often in large clusters), unreachable after 6.7 s (probes of 1.5 and
+//     2.5 s, since a full garbage collection may stop a JVM for that long).
 type probePolicy struct {
 	timeouts [2]time.Duration // of the two probes that decide
 	pings    bool             // pinged all the time, since its heartbeats are rare
@@ -82,12 +77,6 @@ func (m *Monitor) pingInterval() time.Duration {
 	return min(max(time.Duration(len(m.workers))*10*time.Millisecond, time.Second), 15*time.Second)
 }
 
-// extended returns a probe's timeout, longer if this master's own gossip fails: it may be the one
-// that is slow.
-func (m *Monitor) extended(timeout time.Duration) time.Duration {
-	return timeout + timeout*time.Duration(min(m.deps.GossipScore(), maxGossipScore))/4
-}
-
 // probeTwice probes a worker until it answers, at most twice, and returns the error of the last
 // probe. The worker is suspected as soon as an answer is late.
 func (m *Monitor) probeTwice(ctx context.Context, w *fsm.Worker, h *workerHealth) error {
@@ -112,7 +101,7 @@ func (m *Monitor) probeTwice(ctx context.Context, w *fsm.Worker, h *workerHealth
 	timeouts := probePolicyOf(w.Kind).timeouts
 	for failed := 0; failed < len(timeouts); {
 		var valid bool
-		valid, err = m.probe(ctx, w, m.extended(timeouts[failed]))
+		valid, err = m.probe(ctx, w, timeouts[failed])
 		if Answered(err) || resolve.NotAttempted(err) || ctx.Err() != nil {
 			return err
 		}

@@ -87,7 +87,7 @@ func TestHostFailsDuringARestart(t *testing.T) {
 		fail  func(*testCluster)
 		limit time.Duration
 	}{
-		"hung": {func(c *testCluster) { c.freeze("w") }, 2800 * time.Millisecond},
+		"hung": {func(c *testCluster) { c.freeze("w") }, time.Minute + checkCycle},
 		"gone": {func(c *testCluster) { c.locked(func() { c.answer = func() error { return errRefused } }) },
 			600 * time.Millisecond},
 	} {

@@ -7,11 +7,12 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 )
 
-// Settings say when removals of workers pause, and how workers are quarantined.
+// Settings say when silent workers are given up, when removals pause, and how workers are quarantined.
 type Settings struct {
-	massFailure massFailureRules
-	flapping    flapping
-	timeout     time.Duration // spark.worker.timeout
+	massFailure  massFailureRules
+	flapping     flapping
+	timeout      time.Duration // spark.worker.timeout
+	replaceAfter time.Duration // spark.firesteel.worker.replaceAfter
 }
 
 // NewSettings returns the settings of a master. One that config.LoadMaster has not made has the defaults.
@@ -20,6 +21,7 @@ func NewSettings(m config.Master) Settings {
 		m.Failures = config.DefaultFailures
 	}
 	s := Settings{massFailure: defaultMassFailureRules, flapping: defaultFlapping, timeout: m.WorkerTimeout}
+	s.replaceAfter = m.Failures.ReplaceAfter
 	s.massFailure.share, s.massFailure.pause = m.Failures.MassLossShare, m.Failures.MassLossHold
 	s.massFailure.maxSpare = max(m.WorkerTimeout, s.massFailure.pause)
 	s.flapping.disabled, s.flapping.maxQuarantine = !m.Failures.Quarantine, m.Failures.MaxQuarantine

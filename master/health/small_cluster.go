@@ -16,10 +16,6 @@ import (
 // askTimeout bounds the wait for other masters. It is a little longer than their probes.
 const askTimeout = 1800 * time.Millisecond
 
-// undecidedPatience is how long a leader that may be cut off keeps its workers if a master has not
-// responded, or has not accepted the leadership. That master may be recovering from a fault of its own.
-const undecidedPatience = 15 * time.Second
-
 // isSmall reports whether a majority of the workers may be too few for a mass failure. The caller holds mu.
 func (m *Monitor) isSmall() bool { return m.counts.live < 2*m.guard.rules.min }
 
@@ -67,7 +63,7 @@ func (m *Monitor) cutOff() (reached int, ok bool) {
 }
 
 // sparedByOthers reports whether a silent worker is kept: because this leader is cut off and another master has
-// taken over or may do so, or because the worker was heard from since began.
+// taken over, or because the worker was heard from since began.
 func (m *Monitor) sparedByOthers(
 	ctx context.Context, workerID string, began time.Time, inspect func() Inspection,
 ) bool {
@@ -76,13 +72,7 @@ func (m *Monitor) sparedByOthers(
 	}
 	found := inspect()
 	reached, cut := m.cutOff()
-	heard := m.LastHeard(workerID)
-	if heard.After(began) || cut && m.yieldToBetter(ctx, found, reached) || ctx.Err() != nil {
-		return true
-	}
-	_, most := found.bestMaster()
-	undecided := most > reached || len(found.SilentMasters) > 0
-	return cut && undecided && time.Since(heard) < undecidedPatience
+	return m.LastHeard(workerID).After(began) || cut && m.yieldToBetter(ctx, found, reached) || ctx.Err() != nil
 }
 
 // yieldToBetter transfers the leadership to a master that reaches more than a number of workers, and reports

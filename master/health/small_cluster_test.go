@@ -22,9 +22,9 @@ func TestLeaderOfASmallClusterYieldsToAMasterThatDoesBetter(t *testing.T) {
 		"only worker":     {workers: all[:1], cut: all[:1], reachedByOther: all[:1], transfers: 1},
 		"all workers":     {workers: all, cut: all, reachedByOther: all, transfers: 1},
 		"most workers":    {workers: all, cut: all[:2], reachedByOther: all, transfers: 1},
-		"a minority":      {workers: all, cut: all[:1], reachedByOther: all, losses: 1},
-		"workers failed":  {workers: all, cut: all, losses: 3},
-		"other no better": {workers: all, cut: all[:2], reachedByOther: all[:1], losses: 2},
+		"a minority":      {workers: all, cut: all[:1], reachedByOther: all, losses: 1, lateLosses: 1},
+		"workers failed":  {workers: all, cut: all, lateLosses: 3},
+		"other no better": {workers: all, cut: all[:2], reachedByOther: all[:1], lateLosses: 2},
 		"transfer fails": {workers: all[:1], cut: all[:1], reachedByOther: all[:1], transferErr: errors.New("full"),
 			transfers: 1, lateLosses: 1},
 		"a master is silent": {workers: all, cut: all, silentMasters: []string{"m3"}, lateLosses: 3},
@@ -56,14 +56,14 @@ func TestLeaderOfASmallClusterYieldsToAMasterThatDoesBetter(t *testing.T) {
 				c.monitor.CheckID(c.ctx, "w1")
 				time.Sleep(time.Second)
 				c.freeze(x.cut...)
-				time.Sleep(3200 * time.Millisecond)
+				time.Sleep(3400 * time.Millisecond)
 				var early int
 				c.locked(func() { early = transfers })
 				if early != x.transfers || len(c.allLosses()) != x.losses {
 					t.Errorf("%d transfers, losses %v", early, c.allLosses())
 				}
 				if x.lateLosses > 0 {
-					if time.Sleep(undecidedPatience); len(c.allLosses()) != x.lateLosses {
+					if time.Sleep(time.Minute); len(c.allLosses()) != x.lateLosses {
 						t.Errorf("later losses %v", c.allLosses())
 					}
 				}

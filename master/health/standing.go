@@ -4,16 +4,23 @@ package health
 // date for each worker, so that a change takes the same time in a cluster of any size.
 type standing struct {
 	live         bool // not just marked lost
+	suspected    bool
 	unresponsive bool // a suspect that has failed a probe
 	avoided      bool // see Monitor.Avoided
 }
 
 // counts are the numbers of workers with a standing.
-type counts struct{ live, unresponsive int }
+type counts struct{ live, suspected, unresponsive int }
+
+// most reports whether a number of workers is more than half of all.
+func (c counts) most(workers int) bool { return 2*workers > c.live }
 
 func (c *counts) add(s standing, n int) {
 	if s.live {
 		c.live += n
+	}
+	if s.suspected {
+		c.suspected += n
 	}
 	if s.unresponsive {
 		c.unresponsive += n
@@ -31,8 +38,9 @@ func (m *Monitor) publish(h *workerHealth) {
 func (h *workerHealth) standing() standing {
 	live := h.incarnation != ""
 	return standing{
-		live: live, unresponsive: live && h.suspicion != nil && h.suspicion.probeFailed,
-		avoided: h.suspicion != nil || h.quarantined || !h.restartingSince.IsZero(),
+		live: live, suspected: live && h.suspicion != nil,
+		unresponsive: live && h.suspicion != nil && h.suspicion.probeFailed,
+		avoided:      h.suspicion != nil || h.quarantined || !h.restartingSince.IsZero(),
 	}
 }
 

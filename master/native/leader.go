@@ -2,13 +2,16 @@ package native
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/util/delay"
+	"github.com/firesteel/firesteel/internal/util/resolve"
 	"github.com/firesteel/firesteel/master/health"
 	"github.com/firesteel/firesteel/master/ids"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
@@ -16,7 +19,8 @@ import (
 )
 
 const (
-	// driverGrace is how long a driver may be without a connection before its application has failed.
+	// driverGrace is how long a driver may be without a connection before it is looked for. Its application
+	// then fails if its port refuses connections, and otherwise after spark.worker.timeout.
 	driverGrace = 10 * time.Second
 	// electionGrace is the same for the drivers that a new leader has not heard of yet.
 	electionGrace = 30 * time.Second
@@ -53,8 +57,9 @@ type Leader struct {
 // driver is the driver of a live application.
 type driver struct {
 	conn *conn // nil while it has none
-	// goneAt is when the application fails unless the driver connects before.
-	goneAt  time.Time
+	// Without a connection, it has been away since a time, and is not looked for during grace.
+	since   time.Time
+	grace   time.Duration
 	tunnels map[string]*tunnel // by id
 }
 
@@ -78,7 +83,7 @@ func (l *Leader) expect(a *fsm.App, grace time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.drivers[a.Seq] == nil {
-		l.drivers[a.Seq] = &driver{goneAt: time.Now().Add(grace)}
+		l.drivers[a.Seq] = &driver{since: time.Now(), grace: grace}
 	}
 }
 
@@ -129,7 +134,7 @@ func (l *Leader) disconnected(c *conn) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if d := l.drivers[c.app]; d != nil && d.conn == c {
-		d.conn, d.goneAt = nil, time.Now().Add(driverGrace)
+		d.conn, d.since, d.grace = nil, time.Now(), driverGrace
 	}
 }
 
@@ -137,24 +142,56 @@ func (l *Leader) disconnected(c *conn) {
 func (l *Leader) Run() {
 	for delay.For(l.ctx, checkInterval) {
 		s := l.deps.State() // before the look: a driver that connects later has a later index
-		for _, seq := range l.gone() {
+		for _, seq := range l.gone(s) {
 			l.endAbandoned(s, seq)
 		}
 		l.tellWaiting(s)
 	}
 }
 
-// gone returns the applications whose drivers have been away for too long.
-func (l *Leader) gone() (apps []uint64) {
+// away returns how long each driver has had no connection, by App.Seq, if its grace has passed.
+func (l *Leader) away() map[uint64]time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	now := time.Now()
+	away := map[uint64]time.Duration{}
 	for seq, d := range l.drivers {
-		if d.conn == nil && now.After(d.goneAt) {
-			apps = append(apps, seq)
+		if d.conn == nil && time.Since(d.since) > d.grace {
+			away[seq] = time.Since(d.since)
 		}
 	}
+	return away
+}
+
+// gone returns the applications whose drivers have exited, or have been away for spark.worker.timeout.
+func (l *Leader) gone(s *fsm.State) (apps []uint64) {
+	var mu sync.Mutex
+	var all sync.WaitGroup
+	for seq, away := range l.away() {
+		all.Go(func() {
+			a, live := s.AppWithSeq(seq)
+			if !live || away >= l.deps.Settings.WorkerTimeout || l.refuses(a) {
+				mu.Lock()
+				defer mu.Unlock()
+				apps = append(apps, seq)
+			}
+		})
+	}
+	all.Wait()
 	return apps
+}
+
+// refuses reports whether nothing listens at the address of an application's driver.
+func (l *Leader) refuses(a *fsm.App) bool {
+	if a.DriverHost == "" {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(l.ctx, checkInterval)
+	defer cancel()
+	conn, err := resolve.Dial(ctx, config.HostPort(a.DriverHost, a.DriverPort))
+	if err == nil {
+		conn.Close()
+	}
+	return errors.Is(err, syscall.ECONNREFUSED)
 }
 
 func (l *Leader) endAbandoned(s *fsm.State, seq uint64) {

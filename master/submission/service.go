@@ -52,7 +52,8 @@ func (s *Server) SubmitServer(ctx context.Context, q ServerRequest) (done fsm.Dr
 // Admit returns the admission of a server with these properties.
 func (s *Server) Admit(ctx context.Context, by admission.Submitter, properties map[string]string) (
 	fsm.Admission, error) {
-	gate := admission.Gate{State: s.deps.State, ReadBarrier: s.deps.ReadBarrier, Auth: s.deps.Settings.Auth}
+	gate := admission.Gate{State: s.deps.State, ReadBarrier: s.deps.ReadBarrier, Auth: s.deps.Settings.Auth,
+		WorkerTimeout: s.deps.Settings.WorkerTimeout}
 	a, err := gate.Admit(ctx, by, admission.FromProperties(properties))
 	return a, unavailable(err)
 }

@@ -188,7 +188,8 @@ func (s *Server) submit(ctx context.Context, q submittedDriver) (done fsm.Driver
 // admit adds the user and the admission to the command of a driver, and its uploads unless it has them.
 func (s *Server) admit(ctx context.Context, q submittedDriver, cmd *fsm.SubmitDriver) (err error) {
 	cmd.Driver.User = cmp.Or(access.CheckedUser(ctx), cmd.Driver.User) // a client can send any name
-	gate := admission.Gate{State: s.deps.State, ReadBarrier: s.deps.ReadBarrier, Auth: s.deps.Settings.Auth}
+	gate := admission.Gate{State: s.deps.State, ReadBarrier: s.deps.ReadBarrier, Auth: s.deps.Settings.Auth,
+		WorkerTimeout: s.deps.Settings.WorkerTimeout}
 	request := admission.FromProperties(driverspec.CommandOf(&q.driver.Command).Properties())
 	cmd.Driver.Admission, err = gate.Admit(ctx, q.by, request)
 	if err == nil && cmd.Driver.Uploads == nil {

@@ -37,7 +37,7 @@ func (m *Manager) Examine(ctx context.Context, workerID string, r *clusterpb.Exa
 	defer m.examinations.take(id)
 	sent := time.Now()
 	request := &clusterpb.ExamineMachine{Id: id, Dial: r.GetDial(), DialOnly: r.GetDialOnly(),
-		MeasureStorage: r.GetMeasureStorage()}
+		MeasureStorage: r.GetMeasureStorage(), ResponseTimeoutMs: r.GetResponseTimeoutMs()}
 	if s := session.state(); !r.GetDialOnly() {
 		request.StorageUsers, request.SeveralHosts = testUsers(s), severalHosts(s)
 	}

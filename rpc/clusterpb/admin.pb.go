@@ -3058,7 +3058,9 @@ type DriverView struct {
 	RestartReason string `protobuf:"bytes,201,opt,name=restart_reason,json=restartReason,proto3" json:"restart_reason,omitempty"`
 	RestartedMs   int64  `protobuf:"varint,202,opt,name=restarted_ms,json=restartedMs,proto3" json:"restarted_ms,omitempty"`
 	// The schedule that has submitted it, as OWNER/NAME or NAME.
-	Schedule      string `protobuf:"bytes,330,opt,name=schedule,proto3" json:"schedule,omitempty"`
+	Schedule string `protobuf:"bytes,330,opt,name=schedule,proto3" json:"schedule,omitempty"`
+	// Since when the worker of a running driver has been suspect; 0 if it is not.
+	UnreachableMs int64 `protobuf:"varint,60,opt,name=unreachable_ms,json=unreachableMs,proto3" json:"unreachable_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3358,6 +3360,13 @@ func (x *DriverView) GetSchedule() string {
 		return x.Schedule
 	}
 	return ""
+}
+
+func (x *DriverView) GetUnreachableMs() int64 {
+	if x != nil {
+		return x.UnreachableMs
+	}
+	return 0
 }
 
 type ServiceView struct {
@@ -6108,7 +6117,7 @@ const file_rpc_clusterpb_admin_proto_rawDesc = "" +
 	"\x05stale\x18\x01 \x01(\bR\x05stale\"d\n" +
 	"\x10ListDriversReply\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12:\n" +
-	"\adrivers\x18\x02 \x03(\v2 .firesteel.cluster.v1.DriverViewR\adrivers\"\x8e\n" +
+	"\adrivers\x18\x02 \x03(\v2 .firesteel.cluster.v1.DriverViewR\adrivers\"\xb5\n" +
 	"\n" +
 	"\n" +
 	"DriverView\x12\x0e\n" +
@@ -6155,7 +6164,8 @@ const file_rpc_clusterpb_admin_proto_rawDesc = "" +
 	"\brestarts\x18\xc8\x01 \x01(\x05R\brestarts\x12&\n" +
 	"\x0erestart_reason\x18\xc9\x01 \x01(\tR\rrestartReason\x12\"\n" +
 	"\frestarted_ms\x18\xca\x01 \x01(\x03R\vrestartedMs\x12\x1b\n" +
-	"\bschedule\x18\xca\x02 \x01(\tR\bschedule\"\x84\x01\n" +
+	"\bschedule\x18\xca\x02 \x01(\tR\bschedule\x12%\n" +
+	"\x0eunreachable_ms\x18< \x01(\x03R\runreachableMs\"\x84\x01\n" +
 	"\vServiceView\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04user\x12\x12\n" +

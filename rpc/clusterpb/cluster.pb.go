@@ -5544,10 +5544,13 @@ type ExamineMachine struct {
 	// Measures shared storage too. Storage on one of the worker's own disks is always measured.
 	MeasureStorage bool `protobuf:"varint,4,opt,name=measure_storage,json=measureStorage,proto3" json:"measure_storage,omitempty"`
 	// Set by the leader: the users as whom a worker tries to write, and whether the cluster has several worker hosts.
-	StorageUsers  []*StorageUser `protobuf:"bytes,5,rep,name=storage_users,json=storageUsers,proto3" json:"storage_users,omitempty"`
-	SeveralHosts  bool           `protobuf:"varint,6,opt,name=several_hosts,json=severalHosts,proto3" json:"several_hosts,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	StorageUsers []*StorageUser `protobuf:"bytes,5,rep,name=storage_users,json=storageUsers,proto3" json:"storage_users,omitempty"`
+	SeveralHosts bool           `protobuf:"varint,6,opt,name=several_hosts,json=severalHosts,proto3" json:"several_hosts,omitempty"`
+	// If set, the time within which the process at each address must react to the connection. Without it, a
+	// connection that the kernel accepts for a hung process counts as a success.
+	ResponseTimeoutMs uint32 `protobuf:"varint,60,opt,name=response_timeout_ms,json=responseTimeoutMs,proto3" json:"response_timeout_ms,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *ExamineMachine) Reset() {
@@ -5620,6 +5623,13 @@ func (x *ExamineMachine) GetSeveralHosts() bool {
 		return x.SeveralHosts
 	}
 	return false
+}
+
+func (x *ExamineMachine) GetResponseTimeoutMs() uint32 {
+	if x != nil {
+		return x.ResponseTimeoutMs
+	}
+	return 0
 }
 
 // MachineReport is what a machine has that Spark and Firesteel need. A problem is empty where there is none.
@@ -6422,9 +6432,11 @@ type Dialed struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Address string                 `protobuf:"bytes,1,opt,name=address,proto3" json:"address,omitempty"`
 	// What its name resolved to.
-	Ips           []string `protobuf:"bytes,2,rep,name=ips,proto3" json:"ips,omitempty"`
-	TookUs        int64    `protobuf:"varint,3,opt,name=took_us,json=tookUs,proto3" json:"took_us,omitempty"`
-	Problem       string   `protobuf:"bytes,4,opt,name=problem,proto3" json:"problem,omitempty"`
+	Ips     []string `protobuf:"bytes,2,rep,name=ips,proto3" json:"ips,omitempty"`
+	TookUs  int64    `protobuf:"varint,3,opt,name=took_us,json=tookUs,proto3" json:"took_us,omitempty"`
+	Problem string   `protobuf:"bytes,4,opt,name=problem,proto3" json:"problem,omitempty"`
+	// Set if response_timeout_ms was given, a connection was attempted, and no process reacted in time.
+	Silent        bool `protobuf:"varint,60,opt,name=silent,proto3" json:"silent,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6485,6 +6497,13 @@ func (x *Dialed) GetProblem() string {
 		return x.Problem
 	}
 	return ""
+}
+
+func (x *Dialed) GetSilent() bool {
+	if x != nil {
+		return x.Silent
+	}
+	return false
 }
 
 var File_rpc_clusterpb_cluster_proto protoreflect.FileDescriptor
@@ -6914,14 +6933,15 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\x06run_id\x18\x01 \x01(\tR\x05runId\"M\n" +
 	"\fHeartbeatAck\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12!\n" +
-	"\fheartbeat_ms\x18\x02 \x01(\rR\vheartbeatMs\"\xe7\x01\n" +
+	"\fheartbeat_ms\x18\x02 \x01(\rR\vheartbeatMs\"\x97\x02\n" +
 	"\x0eExamineMachine\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04dial\x18\x02 \x03(\tR\x04dial\x12\x1b\n" +
 	"\tdial_only\x18\x03 \x01(\bR\bdialOnly\x12'\n" +
 	"\x0fmeasure_storage\x18\x04 \x01(\bR\x0emeasureStorage\x12F\n" +
 	"\rstorage_users\x18\x05 \x03(\v2!.firesteel.cluster.v1.StorageUserR\fstorageUsers\x12#\n" +
-	"\rseveral_hosts\x18\x06 \x01(\bR\fseveralHosts\"\xe5\t\n" +
+	"\rseveral_hosts\x18\x06 \x01(\bR\fseveralHosts\x12.\n" +
+	"\x13response_timeout_ms\x18< \x01(\rR\x11responseTimeoutMs\"\xe5\t\n" +
 	"\rMachineReport\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x1a\n" +
 	"\bhostname\x18\x02 \x01(\tR\bhostname\x12\x19\n" +
@@ -6995,12 +7015,13 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\aProgram\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\tR\aversion\x12\x18\n" +
-	"\aproblem\x18\x03 \x01(\tR\aproblem\"g\n" +
+	"\aproblem\x18\x03 \x01(\tR\aproblem\"\x7f\n" +
 	"\x06Dialed\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\tR\aaddress\x12\x10\n" +
 	"\x03ips\x18\x02 \x03(\tR\x03ips\x12\x17\n" +
 	"\atook_us\x18\x03 \x01(\x03R\x06tookUs\x12\x18\n" +
-	"\aproblem\x18\x04 \x01(\tR\aproblem*\xf6\x01\n" +
+	"\aproblem\x18\x04 \x01(\tR\aproblem\x12\x16\n" +
+	"\x06silent\x18< \x01(\bR\x06silent*\xf6\x01\n" +
 	"\rExecutorState\x12\x1e\n" +
 	"\x1aEXECUTOR_STATE_UNSPECIFIED\x10\x00\x12\x1c\n" +
 	"\x18EXECUTOR_STATE_LAUNCHING\x10\x01\x12\x1a\n" +

@@ -26,7 +26,7 @@ type Config struct {
 	// IdleTimeout is described at task.Config.
 	IdleTimeout time.Duration
 	// Heartbeat is how often executors report. One that is silent for Timeout is lost. Zero: 1 s
-	// and 30 s.
+	// and 2 min, as spark.network.timeout. The masters report a lost worker sooner.
 	Heartbeat, Timeout time.Duration
 }
 
@@ -61,7 +61,7 @@ func Open(ctx context.Context, cfg Config) (*Driver, error) {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
 	if cfg.Heartbeat == 0 {
-		cfg.Heartbeat, cfg.Timeout = time.Second, 30*time.Second
+		cfg.Heartbeat, cfg.Timeout = time.Second, 2*time.Minute
 	}
 	d := &Driver{
 		cfg: cfg, log: cfg.Log, registered: make(chan struct{}), scheduler: schedule.New(schedule.Defaults),

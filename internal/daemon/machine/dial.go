@@ -38,7 +38,8 @@ func CheckDials(addresses []string) error {
 var ErrRequest = errors.New("invalid addresses to dial")
 
 // dialAll connects to every address and closes the connection at once.
-func dialAll(ctx context.Context, addresses []string) []*clusterpb.Dialed {
+func dialAll(ctx context.Context, r *clusterpb.ExamineMachine) []*clusterpb.Dialed {
+	addresses, response := r.GetDial(), time.Duration(r.GetResponseTimeoutMs())*time.Millisecond
 	out := make([]*clusterpb.Dialed, len(addresses))
 	slots := make(chan struct{}, dialsAtOnce)
 	var all sync.WaitGroup
@@ -46,7 +47,11 @@ func dialAll(ctx context.Context, addresses []string) []*clusterpb.Dialed {
 		all.Go(func() {
 			slots <- struct{}{}
 			defer func() { <-slots }()
-			out[i] = dial(ctx, a)
+			if response > 0 {
+				out[i] = probe(ctx, a, response)
+			} else {
+				out[i] = dial(ctx, a)
+			}
 		})
 	}
 	all.Wait()

@@ -52,7 +52,7 @@ func (c *Config) Examine(ctx context.Context, r *clusterpb.ExamineMachine) *clus
 	out := &clusterpb.MachineReport{Id: r.GetId(), Version: version.String(), ServesConnect: c.ServesConnect}
 	out.Hostname, _ = os.Hostname() // only shown
 	var all sync.WaitGroup
-	all.Go(func() { out.Dialed = dialAll(ctx, r.GetDial()) })
+	all.Go(func() { out.Dialed = dialAll(ctx, r) })
 	if !r.GetDialOnly() {
 		all.Go(func() { out.Java = c.findJava(ctx) })
 		all.Go(func() {

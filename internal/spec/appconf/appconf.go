@@ -26,7 +26,7 @@ var ofDaemons names = strings.Fields(`
 // ofApplications are the exceptions from ofDaemons.
 var ofApplications names = strings.Fields(`
 	spark.firesteel.queue spark.firesteel.priority spark.firesteel.labels spark.firesteel.driverEnv.
-	spark.firesteel.python. spark.firesteel.catalog`)
+	spark.firesteel.python. spark.firesteel.catalog spark.firesteel.replaceAfter`)
 
 // ofSubmission specify which application runs, and on which cluster.
 var ofSubmission names = strings.Fields(
@@ -61,7 +61,8 @@ func IsSharedWithDaemons(key string) bool { return sharedWithDaemons.has(key) }
 // ofPlacement are read by the masters before a driver has a worker.
 var ofPlacement names = strings.Fields(`
 	spark.driver.memory spark.driver.cores spark.driver.resource. spark.driver.supervise spark.firesteel.queue
-	spark.firesteel.priority spark.firesteel.labels spark.executorEnv.FIRESTEEL_SPARK_VERSION`)
+	spark.firesteel.priority spark.firesteel.labels spark.firesteel.replaceAfter
+	spark.executorEnv.FIRESTEEL_SPARK_VERSION`)
 
 // AffectsPlacement reports whether a property comes too late once its driver has a worker.
 func AffectsPlacement(key string) bool { return ofPlacement.has(key) }

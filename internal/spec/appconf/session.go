@@ -110,7 +110,7 @@ var common names = strings.Fields(`
 	spark.firesteel.labels spark.firesteel.priority spark.firesteel.python.requirements spark.firesteel.queue
 	spark.hadoop.fs.defaultFS spark.hadoop.fs.s3a.endpoint spark.hadoop.hive.metastore.uris hive.metastore.uris
 	spark.sql.ansi.enabled spark.sql.catalog.spark_catalog spark.sql.defaultCatalog spark.sql.session.timeZone
-	spark.sql.shuffle.partitions spark.firesteel.catalog`)
+	spark.sql.shuffle.partitions spark.firesteel.catalog spark.firesteel.replaceAfter`)
 
 // Spelling returns the name of a well-known property that equals key if case is ignored.
 func Spelling(key string) (name string, ok bool) {

@@ -5,13 +5,16 @@ package admission
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/history"
 	"github.com/firesteel/firesteel/master/internal/secrets"
@@ -49,6 +52,8 @@ type Gate struct {
 	// ReadBarrier returns when State has all that was committed before the call. It may be nil.
 	ReadBarrier func(context.Context) error
 	Auth        auth.Settings
+	// WorkerTimeout is spark.worker.timeout, which bounds Request.ReplaceAfter.
+	WorkerTimeout time.Duration
 }
 
 // Admit returns the admission of a submission. A rejection is an *fsm.Refusal with a message for the
@@ -79,9 +84,10 @@ func admit(s *fsm.State, by Submitter, a fsm.Admission, bindings []string) (_ fs
 }
 
 // Inherit returns the admission of an application that a cluster-mode driver starts. The driver was admitted
-// for it, so only its readers count, and fsm adds the rest from the driver.
+// for it, so only its readers and ReplaceAfter count, and fsm adds the rest from the driver.
 func (g Gate) Inherit(by Submitter, r Request) (fsm.Admission, error) {
-	a, err := g.requested(g.State(), by, Request{ViewUsers: r.ViewUsers, ViewGroups: r.ViewGroups})
+	a, err := g.requested(g.State(), by,
+		Request{ViewUsers: r.ViewUsers, ViewGroups: r.ViewGroups, ReplaceAfter: r.ReplaceAfter})
 	return a, reject(err)
 }
 
@@ -104,11 +110,35 @@ func (g Gate) requested(s *fsm.State, by Submitter, r Request) (a fsm.Admission,
 				fsm.LowestPriority, fsm.HighestPriority)
 		}
 	}
+	a.ReplaceAfterMS, err = g.replaceAfter(s, r.ReplaceAfter)
+	if err != nil {
+		return a, err
+	}
 	if a.ViewUsers, err = readers("user", r.ViewUsers); err != nil {
 		return a, err
 	}
 	a.ViewGroups, err = readers("group", r.ViewGroups)
 	return a, err
+}
+
+// replaceAfterFormat is the first state format that stores fsm.Admission.ReplaceAfterMS.
+const replaceAfterFormat = 7
+
+// replaceAfter returns the milliseconds of a Request.ReplaceAfter, or why they cannot be applied.
+func (g Gate) replaceAfter(s *fsm.State, text string) (int64, error) {
+	if text == "" {
+		return 0, nil
+	}
+	d, err := config.ParseTime(text, time.Second)
+	if err != nil || d < time.Second || d > g.WorkerTimeout {
+		return 0, fmt.Errorf("invalid spark.firesteel.replaceAfter %.40q: must be a time between 1s and the "+
+			"cluster's spark.worker.timeout, %.0fs", text, g.WorkerTimeout.Seconds())
+	}
+	if s.Format() < replaceAfterFormat {
+		return 0, errors.New("spark.firesteel.replaceAfter is unavailable until the upgrade is finished: " +
+			"run clusterctl masters finish-upgrade")
+	}
+	return d.Milliseconds(), nil
 }
 
 // unverified marks a claimed name that belongs to a user who has credentials.

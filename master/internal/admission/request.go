@@ -19,6 +19,7 @@ type Request struct {
 	Labels                []string
 	ViewUsers, ViewGroups []string
 	Secrets               []string // each as VARIABLE=REFERENCE
+	ReplaceAfter          string   // a time, as the user has written it
 }
 
 // FromProto returns the request of a native application or a detached job.
@@ -71,5 +72,7 @@ func FromSettings(setting func(key string) string) Request {
 		ViewUsers:  both("spark.ui.view.acls", executorEnv+"FIRESTEEL_VIEW_USERS"),
 		ViewGroups: both("spark.ui.view.acls.groups", executorEnv+"FIRESTEEL_VIEW_GROUPS"),
 		Secrets:    config.SplitList(get(secretref.ListProperty)),
+
+		ReplaceAfter: cmp.Or(get("spark.firesteel.replaceAfter"), get(executorEnv+"FIRESTEEL_REPLACE_AFTER")),
 	}
 }

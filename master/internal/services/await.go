@@ -74,10 +74,16 @@ type blockage struct {
 func (m *Manager) check(s *fsm.State, d *fsm.Driver, last blockage) blockage {
 	b := blockage{since: last.since}
 	b.wait, b.blocked = m.waitOf(s, d)
-	if !b.blocked || b.since.IsZero() || relieved(s, b.wait) {
+	if !b.blocked || b.since.IsZero() || relieved(s, b.wait) || unreachable(s, d) {
 		b.since = time.Now()
 	}
 	return b
+}
+
+// unreachable reports whether a server's worker is suspect. Failure detection decides about such a server.
+func unreachable(s *fsm.State, d *fsm.Driver) bool {
+	w, ok := s.Worker(d.WorkerID)
+	return ok && w.Health().SuspectedSince != 0
 }
 
 // relieved reports whether capacity is being freed or started for a request.

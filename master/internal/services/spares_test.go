@@ -111,6 +111,16 @@ func TestSpareIsAssignedAndReplaced(t *testing.T) {
 	}
 }
 
+func TestSpareOnAnUnreachableWorkerIsNotAssigned(t *testing.T) {
+	t.Parallel()
+	l := newLeader(t, 1, 8)
+	id := l.warm()
+	l.Do(&fsm.SuspectWorker{ID: "w", Since: now(), Reason: "silent"}, nil)
+	if l.start(connectSpec("ana")).ID == id {
+		t.Error("the spare was assigned")
+	}
+}
+
 func TestSparesYieldOnlyWhatHelps(t *testing.T) {
 	t.Parallel()
 	l := newLeader(t, 3, 5)

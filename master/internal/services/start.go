@@ -107,7 +107,7 @@ func (m *Manager) assignSpare(ctx context.Context, q submission.ServerRequest) (
 	spares := slices.DeleteFunc(sparesOf(m.deps.State()), func(d *fsm.Driver) bool {
 		key := d.Service.Key
 		return key.Kind != q.Key.Kind || d.Owner != q.Owner || d.Build != q.Build || d.Waiting() || d.Ending() ||
-			groupsChanged(m.deps.State(), d)
+			groupsChanged(m.deps.State(), d) || unreachable(m.deps.State(), d)
 	})
 	for _, d := range spares {
 		cmd := &fsm.AssignSpare{ID: d.ID, Key: q.Key, Owner: q.Owner, Admission: q.Admission, At: now()}

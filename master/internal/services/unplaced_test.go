@@ -56,3 +56,24 @@ func TestLeaderWithdrawsServersWithoutClient(t *testing.T) {
 		}
 	})
 }
+
+func TestServerOnAnUnreachableWorkerIsNotWithdrawn(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, config.ConnectServers{})
+		c.worker("w", 1, "4.3")
+		server := c.start(connectSpec("ana"))
+		c.launch(server.ID, 1024, 4000)
+		c.Do(&fsm.SuspectWorker{ID: "w", Since: now(), Reason: "silent"}, nil)
+		go c.WithdrawUnplaced(t.Context())
+		time.Sleep(40 * time.Second)
+		if end := c.LastEnd(server.Key); end != nil {
+			t.Errorf("during the outage: %v", end)
+		}
+		c.Do(&fsm.SuspectWorker{ID: "w"}, nil)
+		time.Sleep(2 * placementGrace)
+		if c.LastEnd(server.Key) == nil {
+			t.Error("not withdrawn although no executor fits after the outage")
+		}
+	})
+}
