@@ -73,6 +73,7 @@ func (c *Cleaner) Run(ctx context.Context) {
 }
 
 // touchRecords shows workers on other machines, which cannot see this one's lock, that it is alive.
+// Nothing is deleted, so it also drops ended uses from memory.
 func (c *Cleaner) touchRecords(ctx context.Context) {
 	ticker := time.NewTicker(checkInterval)
 	defer ticker.Stop()
@@ -81,7 +82,9 @@ func (c *Cleaner) touchRecords(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case now := <-ticker.C:
-			if err := c.Records.Touch(now); err != nil {
+			_, err := c.Records.ReleaseUnused(c.InUse, now, now)
+			c.Records.ForgetReleased()
+			if err := errors.Join(err, c.Records.Touch(now)); err != nil {
 				c.Log.Warn("records in the work directory not written", "error", err)
 			}
 		}

@@ -352,3 +352,22 @@ func TestCleanupAfterARestart(t *testing.T) {
 		c.has("and old", map[string]bool{"driver-1": false})
 	})
 }
+
+func TestDisabledCleanupForgetsEndedUses(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := newCleaning(t, func(s *config.Cleanup) { s.Enabled = false })
+		for name, running := range map[string]bool{"driver-1": false, "driver-2": true} {
+			c.make(workdir.Driver, name, "stdout")
+			c.setRunning(name, running)
+		}
+		c.start()
+		pass(2 * checkInterval)
+		now := time.Now()
+		remembered, err := c.Records.ReleaseUnused(c.InUse, now, now)
+		if got := c.Records.Claimed(workdir.Driver); remembered || err != nil || len(got) != 1 || got[0] != "driver-2" {
+			t.Errorf("claimed: %v, ended uses are remembered: %v, %v", got, remembered, err)
+		}
+		c.has("without cleanup", map[string]bool{"driver-1/stdout": true})
+	})
+}

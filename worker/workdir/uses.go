@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -163,6 +164,13 @@ func (r *Records) ReleaseUnused(inUse func(name string) bool, now, due time.Time
 		pending = pending || !released.IsZero() && !released.After(due)
 	}
 	return pending, errors.Join(errs...)
+}
+
+// ForgetReleased drops released directories from memory, for a worker that never deletes them. Their records stay.
+func (r *Records) ForgetReleased() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	maps.DeleteFunc(r.uses, func(_ string, released time.Time) bool { return !released.IsZero() })
 }
 
 func removeFile(path string) error {
