@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/util/atomicfile"
 	"github.com/firesteel/firesteel/internal/util/datadir"
 )
 
@@ -65,9 +66,10 @@ func (w *Worker) chooseID() (string, error) {
 	if id, err = checkID(cmp.Or(w.cfg.ID, id)); err != nil || w.cfg.DataDir == "" {
 		return id, err
 	}
-	if err := os.WriteFile(path, []byte(id+"\n"), 0o644); err != nil {
+	if err := atomicfile.Write(path, []byte(id+"\n"), 0o644); err != nil {
 		return "", fmt.Errorf("save the worker's id: %w", err)
 	}
+	_ = atomicfile.SyncDir(filepath.Join(w.cfg.DataDir, "..")) // the directory may be new; its parent may be unreadable
 	return id, nil
 }
 
