@@ -24,20 +24,32 @@ func (t *txn) amendLastApp(d *Driver, s AppState, message string, at int64) {
 	if !t.does(appsFollowDriver) || s == AppFinished || d.Workload() == WorkloadJob || d.Started == 0 {
 		return
 	}
+	if done := t.lastAppOf(d); done != nil && done.App.State == AppFinished {
+		t.amendApp(done, s, message, at)
+	}
+}
+
+// lastAppOf returns the application of a driver's present run that has completed last, or nil.
+func (t *txn) lastAppOf(d *Driver) *CompletedApp {
 	it := t.completedApps.sorted().descending()
 	for _, done, ok := it.Next(); ok; _, done, ok = it.Next() {
 		if done.App.DriverID != d.ID {
 			continue
 		}
-		if done.App.State != AppFinished || done.App.Ended < d.Started {
-			return
+		if done.App.Ended < d.Started {
+			return nil
 		}
-		amended := *done
-		amended.App = driverGone(done.App)
-		amended.App.State, amended.App.Message = s, clip(message)
-		t.completedApps.Insert(seqKey(done.EndSeq), &amended)
-		t.note(history.Event{Kind: history.AppEnded, At: at, App: done.App.ID, Driver: d.ID, State: s.String(),
-			Reason: amended.App.Message, Corrected: t.does(appsEndOnce)})
-		return
+		return done
 	}
+	return nil
+}
+
+// amendApp replaces the outcome of a completed application.
+func (t *txn) amendApp(done *CompletedApp, s AppState, message string, at int64) {
+	amended := *done
+	amended.App = driverGone(done.App)
+	amended.App.State, amended.App.Message = s, clip(message)
+	t.completedApps.Insert(seqKey(done.EndSeq), &amended)
+	t.note(history.Event{Kind: history.AppEnded, At: at, App: done.App.ID, Driver: done.App.DriverID,
+		State: s.String(), Reason: amended.App.Message, Corrected: t.does(appsEndOnce)})
 }

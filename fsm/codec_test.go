@@ -161,7 +161,7 @@ func commands() []Command {
 		&SubmitDriver{Driver{Cores: 1, MemoryMB: 2, Supervise: true, Needs: []ResourceAmount{{"gpu", 1}}}, driverIDs,
 			"key", 5, Limits{1000, 1 << 20, 1 << 30, 5}, nil},
 		&KillDriver{"driver-0000", 3, 10}, &DriverStateChanged{"driver-0000", DriverFailed, "e", 3, 10, "w", true, 10,
-			testFlapPenalty(), true},
+			testFlapPenalty(), true, true},
 		&ClearCompleted{}, &DriverLost{"driver-0000", "w", "r", 3, 10}, &ReleaseDriver{"driver-0000", 4, 2},
 		&SetCluster{"c", 3, 0}, &SetTicketKey{[]byte("0123456789abcdef")},
 		&SetAutopilot{Autopilot{Voters: 3, StabilizationMs: 1, DeadAfterMs: 2, Off: true}}, &RemoveMaster{"m1", 5},

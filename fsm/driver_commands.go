@@ -192,11 +192,16 @@ type DriverStateChanged struct {
 	// UserFault: see ExecutorStateChanged. The driver is placed again, until it fails on a worker for
 	// the second time.
 	UserFault bool `cbor:"80,keyasint,omitempty"`
+	// Unsignaled is set if the worker knows that the process exited before it was asked to.
+	Unsignaled bool `cbor:"65,keyasint,omitempty"`
 }
 
 func (c *DriverStateChanged) apply(t *txn) (any, *Refusal) {
 	if !c.State.Ends() {
 		return nil, refuse(CodeInvalid, "received unexpected state update for driver %s: %s", c.ID, c.State)
+	}
+	if c.decides() && c.applyExit(t) {
+		return nil, nil
 	}
 	d, ok := t.run(c.ID, c.WorkerID)
 	if !ok || d.State != DriverRunning && d.HoldMS == 0 {

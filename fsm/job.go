@@ -47,9 +47,13 @@ type CommitJournal struct {
 	Part  JournalPart `cbor:"2,keyasint"`
 }
 
+// acceptsLateJournals: a run that was given up can extend its part of the journal until the next run is placed.
+const acceptsLateJournals behaviour = "journals of lost runs are accepted"
+
 func (c *CommitJournal) apply(t *txn) (any, *Refusal) {
 	d, ok := t.driver(c.RunID)
-	if !ok || d.Workload() != WorkloadJob || d.RunID != c.RunID || d.State != DriverRunning {
+	late := ok && d.State == DriverRelaunching && c.Part.Entries > 0 && t.does(acceptsLateJournals)
+	if !ok || d.Workload() != WorkloadJob || d.RunID != c.RunID || d.State != DriverRunning && !late {
 		return nil, refuse(CodeUnknownDriver, "%s is not the present run of a job", c.RunID)
 	}
 	parts := slices.Clone(d.Job.Journal)
@@ -71,6 +75,10 @@ func (c *CommitJournal) apply(t *txn) (any, *Refusal) {
 	d = copyDriver(d)
 	d.Job = &job
 	t.drivers.Insert([]byte(d.ID), d)
-	t.driversOn.Insert(driverOnKey(d), d)
+	if late {
+		t.enqueue(d)
+	} else {
+		t.driversOn.Insert(driverOnKey(d), d)
+	}
 	return nil, nil
 }

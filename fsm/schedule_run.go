@@ -322,7 +322,7 @@ func (t *txn) endAttempt(d *Driver) {
 	switch {
 	case run == nil:
 		return
-	case d.State == DriverFinished && !d.Ending(): // a killed program may exit with 0
+	case d.State == DriverFinished && !d.Ending(): // see applyExit: a killed program may exit with 0
 		t.completeRun(sc, run, RunSucceeded, d.Ended)
 	case d.KilledBy != nil:
 		t.failAttempt(sc, run, CauseKilled, d.KilledBy.Who(), d.Ended)

@@ -78,3 +78,39 @@ func TestEvictedDriverNamesTheDrain(t *testing.T) {
 		return ok && d.Exception == "its worker was drained and the time limit has passed"
 	})
 }
+
+// A worker without a data directory returns with another ID, at the same address.
+func TestEarlierExitsPrecedeTheRegistration(t *testing.T) {
+	t.Parallel()
+	for _, next := range []string{"worker-1", "worker-2"} {
+		t.Run(next, func(t *testing.T) {
+			t.Parallel()
+			m := openOne(t)
+			side := workerSideAt(t, "127.0.0.1:0", "inc-2")
+			w := session(t, m, side, helloOf(side, "worker-1"))
+			w.welcome()
+			eventually(t, m, "the worker is used", attached(m, "worker-1"))
+			id := restOf(t, m).ask("POST", "create", submissionBody("spark.driver.supervise", "true")).SubmissionID
+			if launch := w.next().GetLaunchDriver(); launch.GetRunId() != id {
+				t.Fatalf("launched: %v, not %s", launch, id)
+			}
+			hello := helloOf(side, next)
+			hello.Incarnation = "inc-2"
+			for _, run := range []string{id, "unknown"} {
+				hello.EarlierExits = append(hello.EarlierExits, &clusterpb.DriverReport{RunId: run,
+					WorkerId: "worker-1", State: clusterpb.DriverState_DRIVER_STATE_FINISHED, Unsignaled: true})
+			}
+			w = session(t, m, side, hello)
+			w.welcome()
+			for _, run := range []string{id, "unknown"} {
+				if ack := w.next().GetDriverAck(); ack.GetRunId() != run {
+					t.Errorf("acknowledged: %v, not %s", ack, run)
+				}
+			}
+			eventually(t, m, "the driver has finished", func(s *fsm.State) bool {
+				d, ok := s.CompletedDriver(id)
+				return ok && d.State == fsm.DriverFinished && d.Attempt == 1
+			})
+		})
+	}
+}

@@ -36,7 +36,7 @@ func (w commands) Hello() *clusterpb.Hello {
 		Decommissioned: drained, DecommissionRequested: requested,
 		SeenTerm: w.terms.Highest(), ClusterId: cluster, DriverLeaseMs: w.leasePromise().Milliseconds(),
 		DiskPressure: validText(w.disks.Pressure()), ShuffleService: w.shuffle != nil, DeliversSecrets: true,
-		LeasesDrivers: true, RunsConnectClients: true,
+		LeasesDrivers: true, RunsConnectClients: true, EarlierExits: w.exits.Earlier(),
 	}
 	if problem := w.accounts.IsolationProblem(); problem != nil {
 		h.IsolationProblem = problem.Error()
@@ -227,4 +227,5 @@ func (w commands) KillDriver(runID string) {
 func (w commands) DriverAcknowledged(runID string) {
 	w.secrets.remove(workKey{runID: runID})
 	w.drivers.Acknowledge(runID)
+	w.exits.Acknowledge(runID)
 }

@@ -15,6 +15,7 @@
 //	fetch      downloads a driver's jar
 //	resources  custom resources such as GPUs
 //	shuffle    Spark's external shuffle service
+//	exitstore  keeps the exits of drivers on the disk until a leader has them
 //	workdir    records which directories belong to which worker, for the cleanup
 //	cleanup    deletes them when they are old
 //	programs   programs of native drivers

@@ -32,6 +32,7 @@ func (w *Worker) followLeader() {
 		if !ok {
 			return
 		}
+		w.deliverJournals()
 		opened, err := w.runSession(addr)
 		if opened && !w.leaving.Load() && !join.IsRevoked(err) {
 			w.awaitingTurn.Store(true)
@@ -83,6 +84,7 @@ func (w *Worker) runSession(addr string) (opened bool, err error) {
 			w.log.Warn("learned masters not saved", "error", err)
 		}
 		commands{w}.LearnMasters(welcome.GetMasters())
+		w.abandonJournals()
 		if w.cfg.Spark.Shuffle.Enabled { // the last session may have ended before these reports were sent
 			go func() {
 				for _, app := range w.executors.Applications() {

@@ -49,19 +49,26 @@ func (w *Worker) jobSpec(l *clusterpb.LaunchDriver) launch.DriverSpec {
 		ID: l.GetDriverId(), RunID: l.GetRunId(), Attempt: int(l.GetAttempt()), MemoryMiB: int(l.GetMemoryMb()),
 		Program: l.GetProgram(), AppName: l.GetAppName(), User: l.GetUser(), Owner: l.GetOwner(), Supervise: true,
 		Job: func() detached.Identity {
-			return detached.Identity{RunID: l.GetRunId(), Secret: l.GetSecret(), Masters: w.describeMasters()}
+			return detached.Identity{RunID: l.GetRunId(), Secret: l.GetSecret(), Masters: w.describeMasters(),
+				Lease: w.leasePromise()}
 		},
 	}
 }
 
 // describeMasters returns how native programs reach the masters.
-func (w *Worker) describeMasters() (masters dial.Masters) {
+func (w *Worker) describeMasters() dial.Masters {
+	var addresses []string
 	for _, m := range w.masters.All() {
 		if m.GetRpc() != "" {
-			masters.Addresses = append(masters.Addresses, m.GetRpc())
+			addresses = append(addresses, m.GetRpc())
 		}
 	}
-	masters.Addresses = w.masters.Routes.RPCAddresses(masters.Addresses)
+	return w.mastersAt(addresses)
+}
+
+// mastersAt is describeMasters for the masters that advertise these gRPC addresses.
+func (w *Worker) mastersAt(addresses []string) (masters dial.Masters) {
+	masters.Addresses = w.masters.Routes.RPCAddresses(addresses)
 	masters.Resolved = resolve.Export(masters.Addresses)
 	if w.cfg.Credentials != nil {
 		for _, a := range w.cfg.Credentials.Authorities() {

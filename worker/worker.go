@@ -35,6 +35,7 @@ import (
 	"github.com/firesteel/firesteel/worker/guard"
 	"github.com/firesteel/firesteel/worker/internal/diskguard"
 	"github.com/firesteel/firesteel/worker/internal/eventlogs"
+	"github.com/firesteel/firesteel/worker/internal/exitstore"
 	"github.com/firesteel/firesteel/worker/launch"
 	"github.com/firesteel/firesteel/worker/logupload"
 	"github.com/firesteel/firesteel/worker/measure"
@@ -134,6 +135,8 @@ type Worker struct {
 	storageDevice   atomic.Uint64 // of the shared storage, when it was last examined
 
 	userNumbers userNumbers
+	exits       *exitstore.Store
+	journals    sync.Map // has the IDs of runs with undelivered tasks, see deliverJournals
 
 	awaitingTurn atomic.Bool // between two sessions of a large cluster; any message ends the wait
 
@@ -235,6 +238,7 @@ func (w *Worker) open(ctx context.Context) error {
 	if err := w.openWorkDir(); err != nil {
 		return err
 	}
+	w.openExits()
 	if err := w.openAccounts(w.address); err != nil {
 		return err
 	}
@@ -369,7 +373,8 @@ func (w *Worker) openRegistries() (err error) {
 	drivers := launch.DriversConfig{
 		Config: common, LocalDirs: spark.LocalDirs, MaxBackOff: spark.DriverMaxBackOff, Archives: spark.Archives,
 		OnReport: func(r launch.DriverReport) { w.noteReport(r.WorkerFault); w.reportDriver(r) },
-		Lease:    w.lease, EventLogs: spark.EventLogBytes > 0,
+		OnExit:   w.storeExit, OnJobStopped: w.jobStopped,
+		Lease: w.lease, EventLogs: spark.EventLogBytes > 0,
 		Fetch: fetch.New(fetch.Config{
 			Worker: w.id, Properties: spark.Conf.Raw, PropertyKeys: spark.Conf.Keys(),
 			SystemProperties: spark.Conf.JVMProperties(), Env: w.cfg.Env, Auth: w.auth, ReadUpload: w.readUpload,
@@ -427,6 +432,7 @@ func (w *Worker) closeAll() error {
 	}
 	w.cancel(errors.New("the worker is stopping"))
 	w.wg.Wait()
+	w.exits.Flush()
 	if w.pool != nil {
 		w.pool.Close()
 	}

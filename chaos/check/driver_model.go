@@ -69,7 +69,9 @@ func (s driverState) see(drivers []Driver) (bool, any) {
 	}
 	s.id = d.ID
 	if d.Ended {
-		ok := s.end == d.State || s.phase == active && s.reasons&reasonFor(d.State) != 0
+		// A worker's late report corrects what the masters have assumed.
+		corrected := (s.end == "ERROR" || s.end == "KILLED") && (d.State == "FINISHED" || d.State == "FAILED")
+		ok := s.end == d.State || (s.phase == active || corrected) && s.reasons&reasonFor(d.State) != 0
 		s.phase, s.end = ended, d.State
 		return ok, s
 	}

@@ -35,7 +35,7 @@ type Event struct {
 	// Queue and Priority are those of App or Driver after it was moved, held or resumed.
 	Queue    string `cbor:"45,keyasint,omitempty" json:"queue,omitempty"`
 	Priority int    `cbor:"46,keyasint,omitempty" json:"priority,omitempty"`
-	// Corrected is set for an AppEnded that replaces the state of an earlier one. Text renders it.
+	// Corrected is set for an AppEnded or DriverEnded that replaces the state of an earlier one. Text renders it.
 	Corrected bool `cbor:"70,keyasint,omitempty" json:"-"`
 	// RequestedMB is the memory request of a MemoryBorrowed or MemoryWaived event. Text renders it.
 	RequestedMB int `cbor:"170,keyasint,omitempty" json:"-"`
@@ -276,6 +276,9 @@ func (e *Event) what() string {
 	case DriverRestarted:
 		return "driver " + e.Driver + " has failed, and is restarted"
 	case DriverEnded:
+		if e.Corrected {
+			return "the state of driver " + e.Driver + " was corrected to " + e.State
+		}
 		return "driver " + e.Driver + " " + e.outcome()
 	case UserAdded:
 		return "user " + e.User + " was added"

@@ -125,7 +125,8 @@ func (s *Server) unexpired(now time.Time) []record {
 	return slices.Collect(maps.Values(s.ended))
 }
 
-// remember keeps the record of a job that has ended. That of a removed job replaces its files.
+// remember keeps the record of a job that has ended. That of a removed job replaces its files. A worker's
+// late report can change the state.
 func (s *Server) remember(r record) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -133,7 +134,7 @@ func (s *Server) remember(r record) error {
 		if err := s.store.remove(r.Driver.Job.Folder); err != nil {
 			return err
 		}
-	} else if _, known := s.ended[r.Driver.Job.Folder]; known {
+	} else if old, known := s.ended[r.Driver.Job.Folder]; known && (old.Removed || old.Driver.State == r.Driver.State) {
 		return nil
 	}
 	if err := s.store.writeRecord(r); err != nil {

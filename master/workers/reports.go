@@ -15,6 +15,9 @@ import (
 // not acknowledged, and what runs.
 func (m *Manager) takeInventory(h *clusterpb.Hello, conn *goWorkerConn) (inv dispatch.Inventory, err error) {
 	report := &fsm.WorkerReport{ID: h.GetId(), Incarnation: h.GetIncarnation(), At: now()}
+	for _, r := range h.GetEarlierExits() { // see commitEarlierExits
+		conn.acknowledgeDriver(r.GetRunId())
+	}
 	for _, r := range h.GetDrivers() {
 		if r.GetState() != clusterpb.DriverState_DRIVER_STATE_RUNNING {
 			if err := m.driverReported(h.GetId(), r, conn); err != nil {
@@ -108,9 +111,13 @@ func (m *Manager) driverReported(workerID string, r *clusterpb.DriverReport, con
 		m.deps.Log.Info("driver report changes nothing", "worker", workerID, "run", r.GetRunId(),
 			"state", r.GetState(), "reason", err)
 	}
-	conn.send(&clusterpb.MasterMessage{Message: &clusterpb.MasterMessage_DriverAck{DriverAck: &clusterpb.DriverAck{
-		RunId: r.GetRunId()}}})
+	conn.acknowledgeDriver(r.GetRunId())
 	return nil
+}
+
+func (c *goWorkerConn) acknowledgeDriver(runID string) {
+	c.send(&clusterpb.MasterMessage{Message: &clusterpb.MasterMessage_DriverAck{DriverAck: &clusterpb.DriverAck{
+		RunId: runID}}})
 }
 
 // restartsReported commits the restarts of a supervised driver, if there are new ones.
@@ -132,12 +139,12 @@ func (m *Manager) commitDriverEnd(workerID string, r *clusterpb.DriverReport) er
 	if d, ok := m.deps.State().Driver(r.GetRunId()); ok && state == fsm.DriverKilled && d.EvictRequested &&
 		!d.KillRequested { // the worker is not told why it has to kill a driver
 		message = "its worker was drained and the time limit has passed"
-	} else if ok && d.KillRequested {
+	} else if ok && d.KillRequested && !r.GetUnsignaled() {
 		message = cmp.Or(diskStopOf(m.deps.State(), d.ID), message)
 	}
 	return m.deps.Propose(m.ctx, &fsm.DriverStateChanged{
 		ID: r.GetRunId(), State: state, Exception: message, At: now(),
-		Retained: m.deps.Settings.RetainedDrivers, WorkerID: workerID,
+		Retained: m.deps.Settings.RetainedDrivers, WorkerID: workerID, Unsignaled: r.GetUnsignaled(),
 		WorkerFault: r.GetWorkerFault(), MaxRetries: m.deps.Settings.MaxExecutorRetries,
 		FlapPenalty: m.deps.Health.FailedStart(),
 		UserFault:   r.GetUserFault() || r.GetWorkerFault() && m.diskFull(workerID), // no quarantine for a full disk

@@ -78,6 +78,9 @@ func (m *Manager) serve(stream sessionStream, hello *clusterpb.Hello) error {
 	if err := m.checkGeneration(hello); err != nil {
 		return err
 	}
+	if err := m.commitEarlierExits(hello, machine); err != nil {
+		return err
+	}
 	if err := m.register(hello); err != nil {
 		return err
 	}

@@ -3360,8 +3360,11 @@ type Hello struct {
 	LeasesDrivers bool `protobuf:"varint,330,opt,name=leases_drivers,json=leasesDrivers,proto3" json:"leases_drivers,omitempty"`
 	// It understands LaunchDriver.connect_token.
 	RunsConnectClients bool `protobuf:"varint,310,opt,name=runs_connect_clients,json=runsConnectClients,proto3" json:"runs_connect_clients,omitempty"`
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// Ends of drivers that earlier worker processes have stored on this disk, and that no leader has acknowledged. The
+	// leader commits them before it registers this worker, and responds to each with a DriverAck.
+	EarlierExits  []*DriverReport `protobuf:"bytes,65,rep,name=earlier_exits,json=earlierExits,proto3" json:"earlier_exits,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Hello) Reset() {
@@ -3602,6 +3605,13 @@ func (x *Hello) GetRunsConnectClients() bool {
 		return x.RunsConnectClients
 	}
 	return false
+}
+
+func (x *Hello) GetEarlierExits() []*DriverReport {
+	if x != nil {
+		return x.EarlierExits
+	}
+	return nil
 }
 
 // NoShuffleFiles follows the exit of an application's last executor on a worker with a shuffle service, if that has no
@@ -4019,7 +4029,12 @@ type DriverReport struct {
 	// Of a running on-demand server: the port at which masters reach it; 0 until it accepts connections.
 	ServicePort int32 `protobuf:"varint,100,opt,name=service_port,json=servicePort,proto3" json:"service_port,omitempty"`
 	// Of a running supervised driver: how often this run was restarted in place. message has the last reason.
-	Restarts      int32 `protobuf:"varint,200,opt,name=restarts,proto3" json:"restarts,omitempty"`
+	Restarts int32 `protobuf:"varint,200,opt,name=restarts,proto3" json:"restarts,omitempty"`
+	// Of FINISHED and FAILED: the process exited before the worker signaled it. Earlier releases also report FINISHED for
+	// a process that handled SIGTERM and exited with 0.
+	Unsignaled bool `protobuf:"varint,65,opt,name=unsignaled,proto3" json:"unsignaled,omitempty"`
+	// Of Hello.earlier_exits: the worker that ran it. A worker without a data directory has a new ID after a restart.
+	WorkerId      string `protobuf:"bytes,66,opt,name=worker_id,json=workerId,proto3" json:"worker_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4101,6 +4116,20 @@ func (x *DriverReport) GetRestarts() int32 {
 		return x.Restarts
 	}
 	return 0
+}
+
+func (x *DriverReport) GetUnsignaled() bool {
+	if x != nil {
+		return x.Unsignaled
+	}
+	return false
+}
+
+func (x *DriverReport) GetWorkerId() string {
+	if x != nil {
+		return x.WorkerId
+	}
+	return ""
 }
 
 // Goodbye means that the worker stops and has ended everything that it ran.
@@ -6711,7 +6740,7 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\rdisk_pressure\x18\xa0\x01 \x01(\v2\".firesteel.cluster.v1.DiskPressureH\x00R\fdiskPressure\x12Q\n" +
 	"\x10no_shuffle_files\x18\xb4\x01 \x01(\v2$.firesteel.cluster.v1.NoShuffleFilesH\x00R\x0enoShuffleFiles\x12?\n" +
 	"\astorage\x18\xc8\x01 \x01(\v2\".firesteel.cluster.v1.StorageReplyH\x00R\astorageB\t\n" +
-	"\amessage\"\x85\n" +
+	"\amessage\"\xce\n" +
 	"\n" +
 	"\x05Hello\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12 \n" +
@@ -6746,7 +6775,8 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\x13highest_user_number\x18\xd2\x01 \x01(\rR\x11highestUserNumber\x12*\n" +
 	"\x10delivers_secrets\x18\xac\x02 \x01(\bR\x0fdeliversSecrets\x12&\n" +
 	"\x0eleases_drivers\x18\xca\x02 \x01(\bR\rleasesDrivers\x121\n" +
-	"\x14runs_connect_clients\x18\xb6\x02 \x01(\bR\x12runsConnectClients\x1a]\n" +
+	"\x14runs_connect_clients\x18\xb6\x02 \x01(\bR\x12runsConnectClients\x12G\n" +
+	"\rearlier_exits\x18A \x03(\v2\".firesteel.cluster.v1.DriverReportR\fearlierExits\x1a]\n" +
 	"\x0eResourcesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x125\n" +
 	"\x05value\x18\x02 \x01(\v2\x1f.firesteel.cluster.v1.AddressesR\x05value:\x028\x01J\x04\b\f\x10\r\"'\n" +
@@ -6777,7 +6807,7 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\tHeartbeat\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x127\n" +
 	"\x05usage\x18\x02 \x01(\v2!.firesteel.cluster.v1.WorkerUsageR\x05usage\"\x11\n" +
-	"\x0fDecommissioning\"\xfa\x01\n" +
+	"\x0fDecommissioning\"\xb7\x02\n" +
 	"\fDriverReport\x12\x15\n" +
 	"\x06run_id\x18\x01 \x01(\tR\x05runId\x127\n" +
 	"\x05state\x18\x02 \x01(\x0e2!.firesteel.cluster.v1.DriverStateR\x05state\x12\x18\n" +
@@ -6786,7 +6816,11 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\n" +
 	"user_fault\x18P \x01(\bR\tuserFault\x12!\n" +
 	"\fservice_port\x18d \x01(\x05R\vservicePort\x12\x1b\n" +
-	"\brestarts\x18\xc8\x01 \x01(\x05R\brestarts\"!\n" +
+	"\brestarts\x18\xc8\x01 \x01(\x05R\brestarts\x12\x1e\n" +
+	"\n" +
+	"unsignaled\x18A \x01(\bR\n" +
+	"unsignaled\x12\x1b\n" +
+	"\tworker_id\x18B \x01(\tR\bworkerId\"!\n" +
 	"\aGoodbye\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\"\xea\b\n" +
 	"\rMasterMessage\x12\x12\n" +
@@ -7195,97 +7229,98 @@ var file_rpc_clusterpb_cluster_proto_depIdxs = []int32{
 	58,  // 25: firesteel.cluster.v1.Hello.executors:type_name -> firesteel.cluster.v1.ExecutorReport
 	62,  // 26: firesteel.cluster.v1.Hello.drivers:type_name -> firesteel.cluster.v1.DriverReport
 	97,  // 27: firesteel.cluster.v1.Hello.agent:type_name -> firesteel.cluster.v1.Agent
-	0,   // 28: firesteel.cluster.v1.ExecutorReport.state:type_name -> firesteel.cluster.v1.ExecutorState
-	98,  // 29: firesteel.cluster.v1.Heartbeat.usage:type_name -> firesteel.cluster.v1.WorkerUsage
-	1,   // 30: firesteel.cluster.v1.DriverReport.state:type_name -> firesteel.cluster.v1.DriverState
-	67,  // 31: firesteel.cluster.v1.MasterMessage.welcome:type_name -> firesteel.cluster.v1.Welcome
-	68,  // 32: firesteel.cluster.v1.MasterMessage.launch_executor:type_name -> firesteel.cluster.v1.LaunchExecutor
-	70,  // 33: firesteel.cluster.v1.MasterMessage.kill_executor:type_name -> firesteel.cluster.v1.KillExecutor
-	71,  // 34: firesteel.cluster.v1.MasterMessage.application_finished:type_name -> firesteel.cluster.v1.ApplicationFinished
-	72,  // 35: firesteel.cluster.v1.MasterMessage.executor_ack:type_name -> firesteel.cluster.v1.ExecutorAck
-	73,  // 36: firesteel.cluster.v1.MasterMessage.decommission:type_name -> firesteel.cluster.v1.DecommissionWorker
-	75,  // 37: firesteel.cluster.v1.MasterMessage.launch_driver:type_name -> firesteel.cluster.v1.LaunchDriver
-	76,  // 38: firesteel.cluster.v1.MasterMessage.kill_driver:type_name -> firesteel.cluster.v1.KillDriver
-	77,  // 39: firesteel.cluster.v1.MasterMessage.driver_ack:type_name -> firesteel.cluster.v1.DriverAck
-	78,  // 40: firesteel.cluster.v1.MasterMessage.heartbeat_ack:type_name -> firesteel.cluster.v1.HeartbeatAck
-	74,  // 41: firesteel.cluster.v1.MasterMessage.recommission:type_name -> firesteel.cluster.v1.RecommissionWorker
-	65,  // 42: firesteel.cluster.v1.MasterMessage.masters:type_name -> firesteel.cluster.v1.MasterList
-	79,  // 43: firesteel.cluster.v1.MasterMessage.examine:type_name -> firesteel.cluster.v1.ExamineMachine
-	99,  // 44: firesteel.cluster.v1.MasterMessage.reload:type_name -> firesteel.cluster.v1.ReloadAgent
-	100, // 45: firesteel.cluster.v1.MasterMessage.storage:type_name -> firesteel.cluster.v1.StorageCommand
-	66,  // 46: firesteel.cluster.v1.MasterList.masters:type_name -> firesteel.cluster.v1.MasterAddress
-	65,  // 47: firesteel.cluster.v1.Welcome.masters:type_name -> firesteel.cluster.v1.MasterList
-	90,  // 48: firesteel.cluster.v1.LaunchExecutor.resources:type_name -> firesteel.cluster.v1.LaunchExecutor.ResourcesEntry
-	69,  // 49: firesteel.cluster.v1.LaunchExecutor.non_heap:type_name -> firesteel.cluster.v1.NonHeapMemory
-	91,  // 50: firesteel.cluster.v1.LaunchExecutor.secret_variables:type_name -> firesteel.cluster.v1.LaunchExecutor.SecretVariablesEntry
-	0,   // 51: firesteel.cluster.v1.ExecutorAck.state:type_name -> firesteel.cluster.v1.ExecutorState
-	92,  // 52: firesteel.cluster.v1.LaunchDriver.resources:type_name -> firesteel.cluster.v1.LaunchDriver.ResourcesEntry
-	69,  // 53: firesteel.cluster.v1.LaunchDriver.non_heap:type_name -> firesteel.cluster.v1.NonHeapMemory
-	93,  // 54: firesteel.cluster.v1.LaunchDriver.secret_variables:type_name -> firesteel.cluster.v1.LaunchDriver.SecretVariablesEntry
-	101, // 55: firesteel.cluster.v1.ExamineMachine.storage_users:type_name -> firesteel.cluster.v1.StorageUser
-	86,  // 56: firesteel.cluster.v1.MachineReport.disks:type_name -> firesteel.cluster.v1.Disk
-	87,  // 57: firesteel.cluster.v1.MachineReport.java:type_name -> firesteel.cluster.v1.Program
-	87,  // 58: firesteel.cluster.v1.MachineReport.python:type_name -> firesteel.cluster.v1.Program
-	85,  // 59: firesteel.cluster.v1.MachineReport.homes:type_name -> firesteel.cluster.v1.InstalledSpark
-	88,  // 60: firesteel.cluster.v1.MachineReport.dialed:type_name -> firesteel.cluster.v1.Dialed
-	84,  // 61: firesteel.cluster.v1.MachineReport.class_data:type_name -> firesteel.cluster.v1.ClassDataArchive
-	82,  // 62: firesteel.cluster.v1.MachineReport.storage:type_name -> firesteel.cluster.v1.StorageReport
-	83,  // 63: firesteel.cluster.v1.MachineReport.protections:type_name -> firesteel.cluster.v1.Protection
-	81,  // 64: firesteel.cluster.v1.MachineReport.ports:type_name -> firesteel.cluster.v1.PortConnections
-	102, // 65: firesteel.cluster.v1.MachineReport.storage_usage:type_name -> firesteel.cluster.v1.StorageUsage
-	103, // 66: firesteel.cluster.v1.MachineReport.storage_writes:type_name -> firesteel.cluster.v1.StorageWrites
-	57,  // 67: firesteel.cluster.v1.Hello.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
-	57,  // 68: firesteel.cluster.v1.LaunchExecutor.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
-	57,  // 69: firesteel.cluster.v1.LaunchDriver.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
-	11,  // 70: firesteel.cluster.v1.Peers.Relay:input_type -> firesteel.cluster.v1.RelayRequest
-	13,  // 71: firesteel.cluster.v1.Peers.PeerGone:input_type -> firesteel.cluster.v1.PeerGoneRequest
-	3,   // 72: firesteel.cluster.v1.Quorum.Propose:input_type -> firesteel.cluster.v1.ProposeRequest
-	5,   // 73: firesteel.cluster.v1.Quorum.ReadIndex:input_type -> firesteel.cluster.v1.ReadIndexRequest
-	8,   // 74: firesteel.cluster.v1.Quorum.Promise:input_type -> firesteel.cluster.v1.PromiseRequest
-	16,  // 75: firesteel.cluster.v1.Quorum.Membership:input_type -> firesteel.cluster.v1.MembershipRequest
-	18,  // 76: firesteel.cluster.v1.Quorum.Standing:input_type -> firesteel.cluster.v1.StandingRequest
-	20,  // 77: firesteel.cluster.v1.Quorum.Position:input_type -> firesteel.cluster.v1.PositionRequest
-	22,  // 78: firesteel.cluster.v1.Quorum.Progress:input_type -> firesteel.cluster.v1.ProgressRequest
-	24,  // 79: firesteel.cluster.v1.Quorum.ElectionState:input_type -> firesteel.cluster.v1.ElectionStateRequest
-	28,  // 80: firesteel.cluster.v1.Quorum.Digest:input_type -> firesteel.cluster.v1.DigestRequest
-	30,  // 81: firesteel.cluster.v1.Quorum.Discard:input_type -> firesteel.cluster.v1.DiscardRequest
-	32,  // 82: firesteel.cluster.v1.Quorum.Invite:input_type -> firesteel.cluster.v1.InviteRequest
-	38,  // 83: firesteel.cluster.v1.Quorum.ListMasters:input_type -> firesteel.cluster.v1.ListMastersRequest
-	43,  // 84: firesteel.cluster.v1.Quorum.RemoveMaster:input_type -> firesteel.cluster.v1.RemoveMasterRequest
-	45,  // 85: firesteel.cluster.v1.Quorum.TransferLeadership:input_type -> firesteel.cluster.v1.TransferLeadershipRequest
-	48,  // 86: firesteel.cluster.v1.Quorum.GetAutopilot:input_type -> firesteel.cluster.v1.GetAutopilotRequest
-	49,  // 87: firesteel.cluster.v1.Quorum.SetAutopilot:input_type -> firesteel.cluster.v1.SetAutopilotRequest
-	34,  // 88: firesteel.cluster.v1.Quorum.Version:input_type -> firesteel.cluster.v1.VersionRequest
-	36,  // 89: firesteel.cluster.v1.Quorum.FinishUpgrade:input_type -> firesteel.cluster.v1.FinishUpgradeRequest
-	51,  // 90: firesteel.cluster.v1.Reachability.Reach:input_type -> firesteel.cluster.v1.ReachRequest
-	53,  // 91: firesteel.cluster.v1.Workers.Session:input_type -> firesteel.cluster.v1.WorkerMessage
-	12,  // 92: firesteel.cluster.v1.Peers.Relay:output_type -> firesteel.cluster.v1.RelayReply
-	14,  // 93: firesteel.cluster.v1.Peers.PeerGone:output_type -> firesteel.cluster.v1.PeerGoneReply
-	4,   // 94: firesteel.cluster.v1.Quorum.Propose:output_type -> firesteel.cluster.v1.ProposeReply
-	6,   // 95: firesteel.cluster.v1.Quorum.ReadIndex:output_type -> firesteel.cluster.v1.ReadIndexReply
-	9,   // 96: firesteel.cluster.v1.Quorum.Promise:output_type -> firesteel.cluster.v1.PromiseReply
-	17,  // 97: firesteel.cluster.v1.Quorum.Membership:output_type -> firesteel.cluster.v1.MembershipReply
-	19,  // 98: firesteel.cluster.v1.Quorum.Standing:output_type -> firesteel.cluster.v1.StandingReply
-	27,  // 99: firesteel.cluster.v1.Quorum.Position:output_type -> firesteel.cluster.v1.PositionReply
-	23,  // 100: firesteel.cluster.v1.Quorum.Progress:output_type -> firesteel.cluster.v1.ProgressReply
-	25,  // 101: firesteel.cluster.v1.Quorum.ElectionState:output_type -> firesteel.cluster.v1.ElectionStateReply
-	29,  // 102: firesteel.cluster.v1.Quorum.Digest:output_type -> firesteel.cluster.v1.DigestReply
-	31,  // 103: firesteel.cluster.v1.Quorum.Discard:output_type -> firesteel.cluster.v1.DiscardReply
-	33,  // 104: firesteel.cluster.v1.Quorum.Invite:output_type -> firesteel.cluster.v1.InviteReply
-	39,  // 105: firesteel.cluster.v1.Quorum.ListMasters:output_type -> firesteel.cluster.v1.ListMastersReply
-	44,  // 106: firesteel.cluster.v1.Quorum.RemoveMaster:output_type -> firesteel.cluster.v1.RemoveMasterReply
-	46,  // 107: firesteel.cluster.v1.Quorum.TransferLeadership:output_type -> firesteel.cluster.v1.TransferLeadershipReply
-	50,  // 108: firesteel.cluster.v1.Quorum.GetAutopilot:output_type -> firesteel.cluster.v1.AutopilotReply
-	50,  // 109: firesteel.cluster.v1.Quorum.SetAutopilot:output_type -> firesteel.cluster.v1.AutopilotReply
-	35,  // 110: firesteel.cluster.v1.Quorum.Version:output_type -> firesteel.cluster.v1.VersionReply
-	37,  // 111: firesteel.cluster.v1.Quorum.FinishUpgrade:output_type -> firesteel.cluster.v1.FinishUpgradeReply
-	52,  // 112: firesteel.cluster.v1.Reachability.Reach:output_type -> firesteel.cluster.v1.ReachReply
-	64,  // 113: firesteel.cluster.v1.Workers.Session:output_type -> firesteel.cluster.v1.MasterMessage
-	92,  // [92:114] is the sub-list for method output_type
-	70,  // [70:92] is the sub-list for method input_type
-	70,  // [70:70] is the sub-list for extension type_name
-	70,  // [70:70] is the sub-list for extension extendee
-	0,   // [0:70] is the sub-list for field type_name
+	62,  // 28: firesteel.cluster.v1.Hello.earlier_exits:type_name -> firesteel.cluster.v1.DriverReport
+	0,   // 29: firesteel.cluster.v1.ExecutorReport.state:type_name -> firesteel.cluster.v1.ExecutorState
+	98,  // 30: firesteel.cluster.v1.Heartbeat.usage:type_name -> firesteel.cluster.v1.WorkerUsage
+	1,   // 31: firesteel.cluster.v1.DriverReport.state:type_name -> firesteel.cluster.v1.DriverState
+	67,  // 32: firesteel.cluster.v1.MasterMessage.welcome:type_name -> firesteel.cluster.v1.Welcome
+	68,  // 33: firesteel.cluster.v1.MasterMessage.launch_executor:type_name -> firesteel.cluster.v1.LaunchExecutor
+	70,  // 34: firesteel.cluster.v1.MasterMessage.kill_executor:type_name -> firesteel.cluster.v1.KillExecutor
+	71,  // 35: firesteel.cluster.v1.MasterMessage.application_finished:type_name -> firesteel.cluster.v1.ApplicationFinished
+	72,  // 36: firesteel.cluster.v1.MasterMessage.executor_ack:type_name -> firesteel.cluster.v1.ExecutorAck
+	73,  // 37: firesteel.cluster.v1.MasterMessage.decommission:type_name -> firesteel.cluster.v1.DecommissionWorker
+	75,  // 38: firesteel.cluster.v1.MasterMessage.launch_driver:type_name -> firesteel.cluster.v1.LaunchDriver
+	76,  // 39: firesteel.cluster.v1.MasterMessage.kill_driver:type_name -> firesteel.cluster.v1.KillDriver
+	77,  // 40: firesteel.cluster.v1.MasterMessage.driver_ack:type_name -> firesteel.cluster.v1.DriverAck
+	78,  // 41: firesteel.cluster.v1.MasterMessage.heartbeat_ack:type_name -> firesteel.cluster.v1.HeartbeatAck
+	74,  // 42: firesteel.cluster.v1.MasterMessage.recommission:type_name -> firesteel.cluster.v1.RecommissionWorker
+	65,  // 43: firesteel.cluster.v1.MasterMessage.masters:type_name -> firesteel.cluster.v1.MasterList
+	79,  // 44: firesteel.cluster.v1.MasterMessage.examine:type_name -> firesteel.cluster.v1.ExamineMachine
+	99,  // 45: firesteel.cluster.v1.MasterMessage.reload:type_name -> firesteel.cluster.v1.ReloadAgent
+	100, // 46: firesteel.cluster.v1.MasterMessage.storage:type_name -> firesteel.cluster.v1.StorageCommand
+	66,  // 47: firesteel.cluster.v1.MasterList.masters:type_name -> firesteel.cluster.v1.MasterAddress
+	65,  // 48: firesteel.cluster.v1.Welcome.masters:type_name -> firesteel.cluster.v1.MasterList
+	90,  // 49: firesteel.cluster.v1.LaunchExecutor.resources:type_name -> firesteel.cluster.v1.LaunchExecutor.ResourcesEntry
+	69,  // 50: firesteel.cluster.v1.LaunchExecutor.non_heap:type_name -> firesteel.cluster.v1.NonHeapMemory
+	91,  // 51: firesteel.cluster.v1.LaunchExecutor.secret_variables:type_name -> firesteel.cluster.v1.LaunchExecutor.SecretVariablesEntry
+	0,   // 52: firesteel.cluster.v1.ExecutorAck.state:type_name -> firesteel.cluster.v1.ExecutorState
+	92,  // 53: firesteel.cluster.v1.LaunchDriver.resources:type_name -> firesteel.cluster.v1.LaunchDriver.ResourcesEntry
+	69,  // 54: firesteel.cluster.v1.LaunchDriver.non_heap:type_name -> firesteel.cluster.v1.NonHeapMemory
+	93,  // 55: firesteel.cluster.v1.LaunchDriver.secret_variables:type_name -> firesteel.cluster.v1.LaunchDriver.SecretVariablesEntry
+	101, // 56: firesteel.cluster.v1.ExamineMachine.storage_users:type_name -> firesteel.cluster.v1.StorageUser
+	86,  // 57: firesteel.cluster.v1.MachineReport.disks:type_name -> firesteel.cluster.v1.Disk
+	87,  // 58: firesteel.cluster.v1.MachineReport.java:type_name -> firesteel.cluster.v1.Program
+	87,  // 59: firesteel.cluster.v1.MachineReport.python:type_name -> firesteel.cluster.v1.Program
+	85,  // 60: firesteel.cluster.v1.MachineReport.homes:type_name -> firesteel.cluster.v1.InstalledSpark
+	88,  // 61: firesteel.cluster.v1.MachineReport.dialed:type_name -> firesteel.cluster.v1.Dialed
+	84,  // 62: firesteel.cluster.v1.MachineReport.class_data:type_name -> firesteel.cluster.v1.ClassDataArchive
+	82,  // 63: firesteel.cluster.v1.MachineReport.storage:type_name -> firesteel.cluster.v1.StorageReport
+	83,  // 64: firesteel.cluster.v1.MachineReport.protections:type_name -> firesteel.cluster.v1.Protection
+	81,  // 65: firesteel.cluster.v1.MachineReport.ports:type_name -> firesteel.cluster.v1.PortConnections
+	102, // 66: firesteel.cluster.v1.MachineReport.storage_usage:type_name -> firesteel.cluster.v1.StorageUsage
+	103, // 67: firesteel.cluster.v1.MachineReport.storage_writes:type_name -> firesteel.cluster.v1.StorageWrites
+	57,  // 68: firesteel.cluster.v1.Hello.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
+	57,  // 69: firesteel.cluster.v1.LaunchExecutor.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
+	57,  // 70: firesteel.cluster.v1.LaunchDriver.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
+	11,  // 71: firesteel.cluster.v1.Peers.Relay:input_type -> firesteel.cluster.v1.RelayRequest
+	13,  // 72: firesteel.cluster.v1.Peers.PeerGone:input_type -> firesteel.cluster.v1.PeerGoneRequest
+	3,   // 73: firesteel.cluster.v1.Quorum.Propose:input_type -> firesteel.cluster.v1.ProposeRequest
+	5,   // 74: firesteel.cluster.v1.Quorum.ReadIndex:input_type -> firesteel.cluster.v1.ReadIndexRequest
+	8,   // 75: firesteel.cluster.v1.Quorum.Promise:input_type -> firesteel.cluster.v1.PromiseRequest
+	16,  // 76: firesteel.cluster.v1.Quorum.Membership:input_type -> firesteel.cluster.v1.MembershipRequest
+	18,  // 77: firesteel.cluster.v1.Quorum.Standing:input_type -> firesteel.cluster.v1.StandingRequest
+	20,  // 78: firesteel.cluster.v1.Quorum.Position:input_type -> firesteel.cluster.v1.PositionRequest
+	22,  // 79: firesteel.cluster.v1.Quorum.Progress:input_type -> firesteel.cluster.v1.ProgressRequest
+	24,  // 80: firesteel.cluster.v1.Quorum.ElectionState:input_type -> firesteel.cluster.v1.ElectionStateRequest
+	28,  // 81: firesteel.cluster.v1.Quorum.Digest:input_type -> firesteel.cluster.v1.DigestRequest
+	30,  // 82: firesteel.cluster.v1.Quorum.Discard:input_type -> firesteel.cluster.v1.DiscardRequest
+	32,  // 83: firesteel.cluster.v1.Quorum.Invite:input_type -> firesteel.cluster.v1.InviteRequest
+	38,  // 84: firesteel.cluster.v1.Quorum.ListMasters:input_type -> firesteel.cluster.v1.ListMastersRequest
+	43,  // 85: firesteel.cluster.v1.Quorum.RemoveMaster:input_type -> firesteel.cluster.v1.RemoveMasterRequest
+	45,  // 86: firesteel.cluster.v1.Quorum.TransferLeadership:input_type -> firesteel.cluster.v1.TransferLeadershipRequest
+	48,  // 87: firesteel.cluster.v1.Quorum.GetAutopilot:input_type -> firesteel.cluster.v1.GetAutopilotRequest
+	49,  // 88: firesteel.cluster.v1.Quorum.SetAutopilot:input_type -> firesteel.cluster.v1.SetAutopilotRequest
+	34,  // 89: firesteel.cluster.v1.Quorum.Version:input_type -> firesteel.cluster.v1.VersionRequest
+	36,  // 90: firesteel.cluster.v1.Quorum.FinishUpgrade:input_type -> firesteel.cluster.v1.FinishUpgradeRequest
+	51,  // 91: firesteel.cluster.v1.Reachability.Reach:input_type -> firesteel.cluster.v1.ReachRequest
+	53,  // 92: firesteel.cluster.v1.Workers.Session:input_type -> firesteel.cluster.v1.WorkerMessage
+	12,  // 93: firesteel.cluster.v1.Peers.Relay:output_type -> firesteel.cluster.v1.RelayReply
+	14,  // 94: firesteel.cluster.v1.Peers.PeerGone:output_type -> firesteel.cluster.v1.PeerGoneReply
+	4,   // 95: firesteel.cluster.v1.Quorum.Propose:output_type -> firesteel.cluster.v1.ProposeReply
+	6,   // 96: firesteel.cluster.v1.Quorum.ReadIndex:output_type -> firesteel.cluster.v1.ReadIndexReply
+	9,   // 97: firesteel.cluster.v1.Quorum.Promise:output_type -> firesteel.cluster.v1.PromiseReply
+	17,  // 98: firesteel.cluster.v1.Quorum.Membership:output_type -> firesteel.cluster.v1.MembershipReply
+	19,  // 99: firesteel.cluster.v1.Quorum.Standing:output_type -> firesteel.cluster.v1.StandingReply
+	27,  // 100: firesteel.cluster.v1.Quorum.Position:output_type -> firesteel.cluster.v1.PositionReply
+	23,  // 101: firesteel.cluster.v1.Quorum.Progress:output_type -> firesteel.cluster.v1.ProgressReply
+	25,  // 102: firesteel.cluster.v1.Quorum.ElectionState:output_type -> firesteel.cluster.v1.ElectionStateReply
+	29,  // 103: firesteel.cluster.v1.Quorum.Digest:output_type -> firesteel.cluster.v1.DigestReply
+	31,  // 104: firesteel.cluster.v1.Quorum.Discard:output_type -> firesteel.cluster.v1.DiscardReply
+	33,  // 105: firesteel.cluster.v1.Quorum.Invite:output_type -> firesteel.cluster.v1.InviteReply
+	39,  // 106: firesteel.cluster.v1.Quorum.ListMasters:output_type -> firesteel.cluster.v1.ListMastersReply
+	44,  // 107: firesteel.cluster.v1.Quorum.RemoveMaster:output_type -> firesteel.cluster.v1.RemoveMasterReply
+	46,  // 108: firesteel.cluster.v1.Quorum.TransferLeadership:output_type -> firesteel.cluster.v1.TransferLeadershipReply
+	50,  // 109: firesteel.cluster.v1.Quorum.GetAutopilot:output_type -> firesteel.cluster.v1.AutopilotReply
+	50,  // 110: firesteel.cluster.v1.Quorum.SetAutopilot:output_type -> firesteel.cluster.v1.AutopilotReply
+	35,  // 111: firesteel.cluster.v1.Quorum.Version:output_type -> firesteel.cluster.v1.VersionReply
+	37,  // 112: firesteel.cluster.v1.Quorum.FinishUpgrade:output_type -> firesteel.cluster.v1.FinishUpgradeReply
+	52,  // 113: firesteel.cluster.v1.Reachability.Reach:output_type -> firesteel.cluster.v1.ReachReply
+	64,  // 114: firesteel.cluster.v1.Workers.Session:output_type -> firesteel.cluster.v1.MasterMessage
+	93,  // [93:115] is the sub-list for method output_type
+	71,  // [71:93] is the sub-list for method input_type
+	71,  // [71:71] is the sub-list for extension type_name
+	71,  // [71:71] is the sub-list for extension extendee
+	0,   // [0:71] is the sub-list for field type_name
 }
 
 func init() { file_rpc_clusterpb_cluster_proto_init() }

@@ -93,6 +93,8 @@ type DriverReport struct {
 	At          time.Time // of the last change
 	ServicePort int       // at which masters reach an on-demand server; 0 until it is ready
 	Restarts    int       // in place, while it is RUNNING; Message has the reason of the last one
+	// Unsignaled is set for FINISHED and FAILED if the process exited before the worker asked it to.
+	Unsignaled bool
 }
 
 // Final reports whether the run has ended.
@@ -103,5 +105,6 @@ func (r DriverReport) Proto() *clusterpb.DriverReport {
 	return &clusterpb.DriverReport{
 		RunId: r.RunID, State: convert.ToProtoDriverState(r.State), Message: r.Message, WorkerFault: r.WorkerFault,
 		UserFault: r.UserFault, ServicePort: int32(r.ServicePort), Restarts: int32(r.Restarts),
+		Unsignaled: r.Unsignaled,
 	}
 }

@@ -32,9 +32,9 @@ type driverRun struct {
 	// none.
 	problem string
 	logs    driverLogs
-	// scriptStopped is set once the driver's Python or R script has been sent SIGTERM.
-	scriptStopped bool
-	gatewayRelay  string // host:port that a Connect client dials
+	// signaled is set once the driver's process or its script has been sent SIGTERM, by any agent.
+	signaled     bool
+	gatewayRelay string // host:port that a Connect client dials
 
 	setProcess func(*child) // notes the driver's process; nil when it has ended
 	// setServicePort reports that an on-demand server is ready.
@@ -50,33 +50,36 @@ const (
 	goodRun = 5 * time.Second
 )
 
-// run returns the final state, without id and time.
+// run returns the final state, without id and time. The caller cleans up.
 func (r *driverRun) run() DriverReport {
 	r.prep = r.newPreparation()
 	code, err := r.prepareAndRun()
-	r.prep.warnOfStrayTables()
-	r.prep.cleanUp()
 	cause := context.Cause(r.ctx)
-	// A script that handles SIGTERM may exit with 0, which must not complete the run of a schedule.
-	unfinished := err != nil || code != 0 || r.spec.Leased
 	switch {
-	case errors.Is(cause, ErrLeaseExpired) && unfinished, errors.Is(err, process.ErrLeaseExpired):
+	case err == nil && code == 0: // see exitCode
+		return DriverReport{State: fsm.DriverFinished, Unsignaled: true}
+	case err == nil && r.failedByItself(code):
+		return DriverReport{State: fsm.DriverFailed, Message: r.failure(code), Unsignaled: true}
+	case errors.Is(cause, ErrLeaseExpired), errors.Is(err, process.ErrLeaseExpired):
 		return DriverReport{State: fsm.DriverRelaunching, Message: ErrLeaseExpired.Error()}
-	case errors.Is(cause, errShutdown) && r.spec.fenced() && unfinished:
+	case errors.Is(cause, errShutdown) && r.spec.fenced():
 		// A new leader may get this in the worker's list before the worker has left.
 		return DriverReport{State: fsm.DriverRelaunching, Message: cause.Error()}
-	case err != nil && cause != nil:
-		return DriverReport{State: fsm.DriverKilled, Message: cause.Error()}
-	case err != nil:
-		worker, user := blame(err, r.prep.runAs)
-		r.log.Error("driver not started", "error", err, "worker_fault", worker)
-		return DriverReport{State: fsm.DriverError, Message: err.Error(), WorkerFault: worker, UserFault: user}
-	case code == 0:
-		return DriverReport{State: fsm.DriverFinished}
 	case cause != nil:
 		return DriverReport{State: fsm.DriverKilled, Message: cause.Error()}
+	case err == nil:
+		return DriverReport{State: fsm.DriverFailed, Message: r.failure(code)}
 	}
-	return DriverReport{State: fsm.DriverFailed, Message: r.failure(code)}
+	worker, user := blame(err, r.prep.runAs)
+	r.log.Error("driver not started", "error", err, "worker_fault", worker)
+	return DriverReport{State: fsm.DriverError, Message: err.Error(), WorkerFault: worker, UserFault: user}
+}
+
+// failedByItself reports whether an exit code other than 0 ends the driver regardless of a later request to stop.
+// For a fenced driver, SIGKILL may have come from the guard at the end of the lease.
+func (r *driverRun) failedByItself(code int) bool {
+	byGuard := code == killedCode && r.spec.fenced()
+	return !r.signaled && !byGuard && (!r.spec.Supervise || r.jobFailed(code))
 }
 
 // failure returns why the driver's last process has exited with a code other than 0.
@@ -121,7 +124,11 @@ func (r *driverRun) prepareAndRun() (code int, err error) {
 	if err != nil {
 		return 0, err
 	}
-	return r.supervise(runOnce)
+	code, err = r.supervise(runOnce)
+	if r.cfg.Prepare != nil { // it stops its own processes
+		r.signaled = r.ctx.Err() != nil
+	}
+	return code, err
 }
 
 // resume is prepare for a driver that has an adopted process. The first call of runOnce waits for that.
@@ -237,7 +244,7 @@ func (r *driverRun) await(p *child, dir string) (code int) {
 	r.waitOrKill(p)
 	memoryProblem := p.ended(r.log)
 	r.problem = cmp.Or(memoryProblem, p.processProblem)
-	failed := p.ExitCode() != 0 && r.ctx.Err() == nil
+	failed := p.ExitCode() != 0 && !r.signaled
 	if r.problem == "" && failed {
 		r.problem = cmp.Or(r.prep.outOfMemory(p.memory), r.prep.accessProblem(r.ctx))
 	}
@@ -253,6 +260,11 @@ func (r *driverRun) waitOrKill(p *child) {
 	select {
 	case <-p.Exited():
 	case <-r.ctx.Done():
+		if hasExited(p) {
+			<-p.Exited()
+			return
+		}
+		r.signaled = true
 		r.log.Info("killing driver", "reason", context.Cause(r.ctx))
 		if err := r.terminate(p); err != nil {
 			r.log.Warn("signal to driver failed", "error", err)

@@ -1,11 +1,15 @@
 package launch
 
 import (
+	"errors"
+	"fmt"
+	"os"
 	"slices"
 	"syscall"
 	"time"
 
 	"github.com/firesteel/firesteel/internal/spec/driverspec"
+	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/firesteel/firesteel/internal/util/procstat"
 	"github.com/prometheus/procfs"
 )
@@ -17,17 +21,31 @@ const (
 	scriptPoll = 50 * time.Millisecond
 )
 
+// hasExited reports whether a process has exited, even if its descendants are still being killed or the supervisor's
+// message is still on its way.
+func hasExited(p *child) bool {
+	if delay.Closed(p.Exited()) || errors.Is(syscall.Kill(p.PID(), 0), syscall.ESRCH) {
+		return true
+	}
+	s, err := procstat.Read(p.PID())
+	return err == nil && !s.Alive() && !hasOtherThreads(p.PID())
+}
+
+// hasOtherThreads reports whether a process has threads besides its first one, which is a zombie if it exits early.
+func hasOtherThreads(pid int) bool {
+	threads, _ := os.ReadDir(fmt.Sprintf("/proc/%d/task", pid)) // none if it has been reaped
+	return len(threads) > 1
+}
+
 // terminate stops a driver within its grace period. A Python or R script gets SIGTERM before the JVM,
 // which its handler needs in order to finish a batch or stop a query. The last tenth of the period
 // is reserved for the JVM's shutdown hooks.
 func (r *driverRun) terminate(p *child) error {
 	grace := r.cfg.killGrace(r.ctx)
 	deadline := time.Now().Add(grace)
-	if r.spec.Client != nil { // the script is the process
-		r.scriptStopped = true
-	} else if grace > 0 && driverspec.CommandOf(&r.spec.Command).RunsSparkSubmit() {
+	isScript := r.spec.Client != nil
+	if !isScript && grace > 0 && driverspec.CommandOf(&r.spec.Command).RunsSparkSubmit() {
 		scripts := signalScripts(p.PID())
-		r.scriptStopped = len(scripts) > 0
 		for slices.ContainsFunc(scripts, procstat.Alive) && time.Until(deadline) > grace/10 {
 			time.Sleep(scriptPoll)
 		}
@@ -56,10 +74,10 @@ func runsScript(pid int) bool {
 	return slices.ContainsFunc(args, driverspec.IsScript) && !slices.Contains(args, driverspec.DriverWrapper)
 }
 
-// exitCode returns the exit code of the driver's process. A script that exits cleanly on SIGTERM has not
+// exitCode returns the exit code of the driver's process. A program that exits cleanly on SIGTERM has not
 // finished its work: it counts as killed, and a supervised driver is relaunched if its worker stops.
 func (r *driverRun) exitCode(p *child) int {
-	if r.scriptStopped && p.ExitCode() == 0 {
+	if r.signaled && p.ExitCode() == 0 {
 		return terminatedCode
 	}
 	return p.ExitCode()

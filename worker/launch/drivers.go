@@ -27,6 +27,11 @@ type DriversConfig struct {
 	Fetch func(ctx context.Context, url, dir string, properties map[string]string) (path string, err error)
 	// OnReport receives all reports, in order for each driver. It must not call Start. Required.
 	OnReport func(DriverReport)
+	// OnExit receives the final report as soon as the last process has exited, before the cleanup and OnReport. It is
+	// not called for a driver that the worker's shutdown has stopped. It may be nil.
+	OnExit func(DriverReport)
+	// OnJobStopped is called before the final report of a detached job's run is listed or sent. It may be nil.
+	OnJobStopped func(runID string)
 	// Lease expires when the leader may launch supervised drivers elsewhere; nil if it never does.
 	// Watch calls ExpireLease then.
 	Lease *lease.Lease
@@ -124,19 +129,21 @@ func (d *Drivers) start(spec DriverSpec) {
 		return
 	}
 	ent := d.add(spec.RunID, spec, first)
+	signaled := ent.saved.cause() != nil // by an earlier agent
 	if spec.fenced() && d.leaseExpired() {
 		d.stopEntry(ent, ErrLeaseExpired)
 	}
 	for _, e := range earlier {
 		d.stopEntry(e, errSuperseded)
 	}
-	ended := ent.info.Report.Final()
-	if !ended {
+	inherited := ent.info.Report
+	if !inherited.Final() {
 		ent.info.Report.ServicePort = ent.saved.ServicePort
 		ent.info.Report.Restarts, ent.info.Report.Message = ent.saved.Restarts, ent.saved.RestartReason
 	}
 	d.mu.Unlock()
-	if ended { // under an earlier agent
+	if inherited.Final() { // the earlier agent may not have stored it
+		d.exited(spec, inherited, true)
 		d.finish(ent)
 		return
 	}
@@ -147,7 +154,7 @@ func (d *Drivers) start(spec DriverSpec) {
 			<-e.done
 		}
 		d.report(ent, always)
-		d.run(ent, adopted)
+		d.run(ent, adopted, signaled)
 	}()
 }
 
@@ -167,14 +174,14 @@ func (d *Drivers) otherRuns(spec DriverSpec) (earlier []*driverEntry, superseded
 	return earlier, superseded
 }
 
-func (d *Drivers) run(ent *driverEntry, adopted *child) {
+func (d *Drivers) run(ent *driverEntry, adopted *child, signaled bool) {
 	spec := ent.info.Spec
 	r := &driverRun{spec: spec, cfg: &d.cfg, ctx: ent.ctx, log: d.log.With("driver", spec.ID, "run", spec.RunID)}
 	r.setProcess = func(p *child) {
 		d.setScratchDirs(ent, r.prep.localDirs)
 		d.setProcess(ent, p)
 	}
-	r.adopted = adopted
+	r.adopted, r.signaled = adopted, signaled
 	r.setServicePort = func(port int) {
 		d.report(ent, func(rep *DriverReport) bool {
 			rep.ServicePort, ent.saved.ServicePort = port, port
@@ -191,12 +198,26 @@ func (d *Drivers) run(ent *driverEntry, adopted *child) {
 		})
 	}
 	end := r.run()
+	end.RunID, end.At = spec.RunID, time.Now()
+	// What becomes of the drivers that a worker's shutdown stops is decided by the leader.
+	decided := end.Unsignaled || !errors.Is(context.Cause(ent.ctx), errShutdown)
+	d.exited(spec, end, decided)
+	r.prep.warnOfStrayTables()
+	r.prep.cleanUp()
 	d.report(ent, func(rep *DriverReport) bool {
-		end.RunID, end.At = rep.RunID, time.Now()
 		*rep = end
-		// What becomes of the drivers of a worker that shuts down is decided by the leader.
-		return !errors.Is(context.Cause(ent.ctx), errShutdown) || end.State == fsm.DriverFinished
+		return decided
 	})
+}
+
+// exited calls the hooks for the end of a run.
+func (d *Drivers) exited(spec DriverSpec, end DriverReport, decided bool) {
+	if decided && d.cfg.OnExit != nil {
+		d.cfg.OnExit(end)
+	}
+	if spec.Job != nil && d.cfg.OnJobStopped != nil {
+		d.cfg.OnJobStopped(spec.RunID)
+	}
 }
 
 // fenced reports whether the driver must not outlive the worker's lease.

@@ -137,11 +137,11 @@ func TestFetchedFileOfADriverIsRecorded(t *testing.T) {
 
 func TestDriverIsKilled(t *testing.T) {
 	t.Parallel()
-	// The second script ignores SIGTERM. The third exits with 0 after it, which counts as FINISHED.
+	// The second script ignores SIGTERM. The third exits with 0 after it, which is no success.
 	for script, want := range map[string]fsm.DriverState{
 		"echo up; exec sleep 1000":                                  fsm.DriverKilled,
 		"trap '' TERM; echo up; while :; do sleep 0.05; done":       fsm.DriverKilled,
-		"trap 'exit 0' TERM; echo up; while :; do sleep 0.05; done": fsm.DriverFinished,
+		"trap 'exit 0' TERM; echo up; while :; do sleep 0.05; done": fsm.DriverKilled,
 	} {
 		f := newDrivers(t, script, nil)
 		f.Start(driverSpec(t))

@@ -13,6 +13,7 @@
 //	dirs/<name>/<incarnation>        that process uses the directory; if it contains a time, until then
 //	dirs/<name>/fetched              the file that the worker has fetched into it: name, inode, size and time
 //	dirs/<name>/stripped             fetched files have been deleted
+//	exits/                           unreported exits of drivers, see Exits
 //	trash/                           what is being deleted is moved here first, in one step
 //	lock                             shared while a directory is claimed, exclusive while one is deleted
 //

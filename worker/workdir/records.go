@@ -24,6 +24,9 @@ const recordsDir = ".firesteel"
 // Programs returns the directory for programs that drivers supply, below a work directory.
 func Programs(work string) string { return filepath.Join(work, recordsDir, "programs") }
 
+// Exits returns the directory for unreported exits of workers without a data directory, below a work directory.
+func Exits(work string) string { return filepath.Join(work, recordsDir, "exits") }
+
 // Records are the records of a work directory, as one worker process uses them. The methods may be
 // called from any goroutine.
 type Records struct {

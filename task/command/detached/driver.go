@@ -34,6 +34,8 @@ type Identity struct {
 	RunID   string
 	Secret  []byte
 	Masters dial.Masters
+	// Lease is the time without a leader after which the worker stops the driver.
+	Lease time.Duration
 }
 
 // Env returns the variable to start the process with, as NAME=value.
@@ -43,7 +45,8 @@ func (id Identity) Env() string {
 }
 
 const (
-	// driverPatience is how long a driver waits for the masters before it starts again.
+	// driverPatience is how long a driver waits for the masters before it starts again, unless its
+	// lease is longer.
 	driverPatience = 5 * time.Minute
 	// pollEvery is the time between two questions about a job.
 	pollEvery = 250 * time.Millisecond
@@ -82,17 +85,39 @@ func permanent(err error) bool {
 		errors.Is(err, errNewer) || code == codes.DataLoss || code == codes.ResourceExhausted
 }
 
+// connect returns the job of a run. The caller closes its Masters.
+func connect(ctx context.Context, id Identity, patience time.Duration) remote {
+	run := &clusterpb.RunCredential{RunId: id.RunID, Secret: id.Secret}
+	dialer := id.Masters.Dial()
+	masters := cluster.NewMasters(cluster.MastersConfig{Addresses: id.Masters.Addresses, Run: run,
+		Open: func(address string) (*grpc.ClientConn, error) { return rpc.NewConnTo(dialer, address) }})
+	return remote{Client{masters, patience}, ctx, &clusterpb.JobRef{Run: run}}
+}
+
+// resumeSpool opens the spool in the working directory, and delivers what the previous process has left there. It
+// returns no spool if the disk has no room for one.
+func resumeSpool(r remote, masters dial.Masters) (*spool, error) {
+	s, err := createSpool(".")
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "completed tasks cannot be stored on this worker:", err)
+		return nil, nil
+	}
+	if err := s.deliver(r.ctx, masters, r.Patience); errors.Is(err, cluster.ErrUnavailable) {
+		s.close()
+		return nil, err
+	} else if err != nil {
+		fmt.Fprintln(os.Stderr, "the last completed tasks were not delivered, and run again:", err)
+	}
+	return s, nil
+}
+
 // drive runs the tasks that are not in the journal yet.
 func drive(id Identity) error {
 	if len(id.Masters.Addresses) == 0 {
 		return errors.New("the worker has no master address")
 	}
-	run := &clusterpb.RunCredential{RunId: id.RunID, Secret: id.Secret}
-	connect := id.Masters.Dial()
-	masters := cluster.NewMasters(cluster.MastersConfig{Addresses: id.Masters.Addresses, Run: run,
-		Open: func(address string) (*grpc.ClientConn, error) { return rpc.NewConnTo(connect, address) }})
-	defer masters.Close()
-	r := remote{Client{masters, driverPatience}, context.Background(), &clusterpb.JobRef{Run: run}}
+	r := connect(context.Background(), id, max(driverPatience, id.Lease))
+	defer r.Masters.Close()
 	if s, err := r.status(); status.Code(err) == codes.PermissionDenied {
 		return fmt.Errorf("%w: the masters rejected its secret, as after a snapshot restore; submit it again",
 			errFailed)
@@ -101,10 +126,15 @@ func drive(id Identity) error {
 	} else if s.GetAfterFailed() != "" {
 		return fmt.Errorf("%w: %s", errFailed, s.GetAfterFailed())
 	}
-	j, err := openJournal(r)
+	local, err := resumeSpool(r, id.Masters)
 	if err != nil {
 		return err
 	}
+	j, err := openJournal(r, local)
+	if err != nil {
+		return err
+	}
+	go j.keepSaving(r.ctx) // until the process exits
 	source, err := j.recover()
 	if err != nil {
 		return err

@@ -37,3 +37,18 @@ func FuzzFiles(f *testing.F) {
 		}
 	})
 }
+
+// FuzzManifest reads bytes as the manifest of a spool.
+func FuzzManifest(f *testing.F) {
+	f.Add([]byte(`{"version":1,"run":"r","writer":7,"entries":{"uploaded":1,"chunks":2,"tail":"dA=="}}`))
+	f.Add([]byte(`{"version":1,"run":"r","results":{"chunks":4294967295}}`))
+	f.Add(bytes.Repeat([]byte(`{"entries":`), 1_000_000))
+	f.Fuzz(func(t *testing.T, data []byte) {
+		m, err := parseManifest(data)
+		for _, file := range []spoolFile{m.Entries, m.Results} {
+			if err == nil && int64(file.Chunks)-int64(file.Uploaded) > maxBacklogChunks {
+				t.Errorf("accepted %+v", m)
+			}
+		}
+	})
+}

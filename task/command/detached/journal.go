@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/internal/util/delay"
+	"github.com/firesteel/firesteel/internal/util/mailbox"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/task/command/job"
 )
@@ -30,41 +31,82 @@ type entry struct {
 }
 
 // Commits are a twentieth of the job's time apart, within these bounds. What has ended since the last
-// one runs again if the driver is lost.
+// one runs again if the driver's worker is lost, and does not return before the job is relaunched.
 const (
 	minCommitInterval = 250 * time.Millisecond
 	maxCommitInterval = 5 * time.Second
 )
 
-// journal is the job.Sink of a driver on the cluster. It writes one part.
-type journal struct {
+const (
+	// saveInterval is the least time between two manifests that are written for completed tasks.
+	saveInterval = 100 * time.Millisecond
+	// maxBacklog is the number of bytes in the spool above which further results wait for the masters.
+	maxBacklog = 256 << 20
+)
+
+// partWriter writes one part of a journal to the masters.
+type partWriter struct {
 	remote
-	writer   uint64
+	writer uint64
+}
+
+func (w partWriter) writeChunk(file clusterpb.JobFile, number uint32, data []byte) error {
+	_, err := call(w.ctx, w.Client, clusterpb.JobsClient.WriteChunk, &clusterpb.JobChunk{
+		Job: w.ref, Name: &clusterpb.ChunkName{File: file, Writer: w.writer, Number: number}, Data: data})
+	return err
+}
+
+func (w partWriter) commitPart(entries, results uint32) error {
+	_, err := call(w.ctx, w.Client, clusterpb.JobsClient.CommitJournal, &clusterpb.CommitJournalRequest{
+		Run: w.ref.GetRun(), Part: &clusterpb.JournalPart{Writer: w.writer, Entries: entries, Results: results},
+	})
+	return err
+}
+
+// journal is the job.Sink of a driver on the cluster. It writes one part: first to the spool, so that completed
+// tasks do not depend on the masters, and directly to the masters if the disk is full.
+type journal struct {
+	partWriter
+	spool    *spool // nil if there is none
 	total    int
 	running  atomic.Int64
 	messages chan string
+	added    chan struct{} // capacity 1
+
+	committing sync.Mutex // taken before mu
 
 	mu               sync.Mutex
 	entries, results chunkWriter
-	committed        uint32 // chunks of entries
-	noted            int    // running, in the last entry with counts
-	failed           int    // tasks
-	err              error  // after it the files may end within an entry
+	committed        manifest // without tails
+	backlog          int64    // bytes of uncommitted results
+	noted            int      // running, in the last entry with counts
+	failed           int      // tasks
+	err              error    // after it the files may end within an entry
 }
 
-// openJournal begins a part. Earlier processes of the driver cannot commit any more.
-func openJournal(r remote) (*journal, error) {
-	j := &journal{remote: r, writer: rand.Uint64(), noted: -1, messages: make(chan string, 100)}
+// openJournal begins a part, and empties the spool. Earlier processes of the driver cannot commit any more.
+func openJournal(r remote, s *spool) (*journal, error) {
+	j := &journal{partWriter: partWriter{r, rand.Uint64()}, spool: s, noted: -1, messages: make(chan string, 100),
+		added: make(chan struct{}, 1)}
 	j.entries.store = j.storing(clusterpb.JobFile_JOB_FILE_ENTRIES)
 	j.results.store = j.storing(clusterpb.JobFile_JOB_FILE_RESULTS)
-	return j, j.commitStored()
+	if err := j.commitPart(0, 0); err != nil || s == nil {
+		return j, err
+	}
+	return j, s.clear()
 }
 
 func (j *journal) storing(file clusterpb.JobFile) func(uint32, []byte) error {
 	return func(number uint32, data []byte) error {
-		_, err := call(j.ctx, j.Client, clusterpb.JobsClient.WriteChunk, &clusterpb.JobChunk{
-			Job: j.ref, Name: &clusterpb.ChunkName{File: file, Writer: j.writer, Number: number}, Data: data})
-		return err
+		if j.spool != nil {
+			if j.spool.write(chunkFile(file, number), data) == nil {
+				return nil
+			}
+			if err := j.spool.invalidate(); err != nil { // see spoolFile
+				return err
+			}
+		}
+		return j.writeChunk(file, number, data)
 	}
 }
 
@@ -80,14 +122,20 @@ func (j *journal) note(message string) {
 
 func (j *journal) Add(r *job.Result, output, files io.Reader) error {
 	j.mu.Lock()
-	defer j.mu.Unlock()
 	if r.Outcome.Failed() {
 		j.failed++
 	}
 	j.add(entry{Result: r})
 	j.do(func() error { _, err := io.CopyN(&j.entries, output, r.OutputSize); return err })
 	j.do(func() error { _, err := io.CopyN(&j.results, files, r.FilesSize); return err })
-	return j.err
+	j.backlog += r.OutputSize + r.FilesSize
+	full, err := j.backlog > maxBacklog, j.err
+	j.mu.Unlock()
+	if full {
+		return j.commit()
+	}
+	mailbox.Signal(j.added)
+	return err
 }
 
 // do calls f unless an earlier step has failed. The caller holds mu.
@@ -99,8 +147,39 @@ func (j *journal) do(f func() error) {
 
 func (j *journal) add(e entry) { j.do(func() error { return writeValue(&j.entries, e) }) }
 
-// commit makes all that was added a part of the journal.
-func (j *journal) commit() error {
+// save returns the manifest of all that was added, and stores it if there is room. The caller holds mu.
+func (j *journal) save() manifest {
+	m := manifest{RunID: j.ref.GetRun().GetRunId(), Secret: j.ref.GetRun().GetSecret(), Writer: j.writer,
+		Entries: spoolFile{Uploaded: j.committed.Entries.Chunks, Chunks: j.entries.stored, Tail: j.entries.buffer},
+		Results: spoolFile{Uploaded: j.committed.Results.Chunks, Chunks: j.results.stored, Tail: j.results.buffer}}
+	if j.err == nil && j.spool != nil && j.hasUncommitted() && j.spool.save(m) != nil {
+		j.err = j.spool.invalidate() // see spoolFile
+	}
+	return m
+}
+
+// hasUncommitted reports whether entries were added since the last commit. The caller holds mu.
+func (j *journal) hasUncommitted() bool {
+	return j.entries.stored > j.committed.Entries.Chunks || len(j.entries.buffer) > 0
+}
+
+// keepSaving makes completed tasks durable, also while a commit waits for the masters, until the context ends.
+func (j *journal) keepSaving(ctx context.Context) {
+	for {
+		select {
+		case <-j.added:
+		case <-ctx.Done():
+			return
+		}
+		j.mu.Lock()
+		j.save()
+		j.mu.Unlock()
+		delay.For(ctx, saveInterval)
+	}
+}
+
+// seal ends the chunks of both files, and returns their manifest with the bytes of its uncommitted results.
+func (j *journal) seal() (m manifest, backlog int64, _ error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	for len(j.messages) > 0 {
@@ -112,19 +191,32 @@ func (j *journal) commit() error {
 	}
 	j.do(j.results.flush)
 	j.do(j.entries.flush)
-	if j.entries.stored > j.committed {
-		j.do(j.commitStored)
-	}
-	return j.err
+	m = j.save()
+	return m, j.backlog, j.err
 }
 
-func (j *journal) commitStored() error {
-	j.committed = j.entries.stored
-	_, err := call(j.ctx, j.Client, clusterpb.JobsClient.CommitJournal, &clusterpb.CommitJournalRequest{
-		Run:  j.ref.GetRun(),
-		Part: &clusterpb.JournalPart{Writer: j.writer, Entries: j.entries.stored, Results: j.results.stored},
-	})
-	return err
+// commit makes all that was added a part of the journal.
+func (j *journal) commit() error {
+	mailbox.Signal(j.added) // in case an earlier commit is still waiting
+	j.committing.Lock()
+	defer j.committing.Unlock()
+	m, backlog, err := j.seal()
+	if err != nil || m.Entries.Chunks == m.Entries.Uploaded {
+		return err
+	}
+	err = j.spool.commit(j.partWriter, m)
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if err != nil {
+		j.save() // the last chance for what was added in the meantime
+		j.err = cmp.Or(j.err, err)
+		return j.err
+	}
+	j.committed, j.backlog = m, j.backlog-backlog
+	if j.spool != nil && !j.hasUncommitted() {
+		_ = j.spool.invalidate() // otherwise it is delivered again, which changes nothing
+	}
+	return j.err
 }
 
 // keepCommitting commits from time to time, until that fails or the context ends.

@@ -1,0 +1,25 @@
+package workers
+
+import (
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"github.com/firesteel/firesteel/security/authority"
+)
+
+// commitEarlierExits commits how drivers ended under earlier processes of a worker. It must precede the
+// registration, which counts those drivers as lost.
+func (m *Manager) commitEarlierExits(h *clusterpb.Hello, machine authority.Identity) error {
+	for _, r := range h.GetEarlierExits() {
+		// A machine may report for any worker whose ID it could register with.
+		if r.GetWorkerId() == "" || m.checkMachine(r.GetWorkerId(), machine) != nil {
+			continue
+		}
+		if err := m.commitDriverEnd(r.GetWorkerId(), r); fsm.RefusalCode(err) != fsm.CodeOK {
+			m.deps.Log.Info("driver report changes nothing", "worker", r.GetWorkerId(), "run", r.GetRunId(),
+				"state", r.GetState(), "reason", err)
+		} else if err != nil {
+			return err
+		}
+	}
+	return nil
+}

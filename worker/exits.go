@@ -1,0 +1,28 @@
+package worker
+
+import (
+	"path/filepath"
+
+	"github.com/firesteel/firesteel/worker/internal/exitstore"
+	"github.com/firesteel/firesteel/worker/launch"
+	"github.com/firesteel/firesteel/worker/workdir"
+)
+
+// openExits reads what earlier worker processes could not report.
+func (w *Worker) openExits() {
+	dir := workdir.Exits(w.cfg.Spark.WorkDir)
+	if w.cfg.DataDir != "" { // it is more likely to outlast a reboot
+		dir = filepath.Join(w.cfg.DataDir, "exits")
+	}
+	w.exits = exitstore.Open(dir, w.log)
+	if !w.cfg.Supervisor.Resumed() {
+		w.findJournals()
+	}
+}
+
+// storeExit keeps the outcome of a run until a leader has committed it.
+func (w *Worker) storeExit(r launch.DriverReport) {
+	report := r.Proto()
+	report.WorkerId, report.Message = w.id, validText(r.Message)
+	w.exits.Put(report)
+}
