@@ -16,8 +16,8 @@ import (
 // stopped before that, the worker delivers them. It does so before it reports the end of the run, and before it
 // registers, because both let the leader launch a driver that would repeat those tasks.
 
-// leaderPoll is the interval at which a worker with undelivered tasks looks for a leader.
-const leaderPoll = 100 * time.Millisecond
+// deliveryPoll is the first interval at which a worker with undelivered tasks looks for a leader.
+const deliveryPoll = 100 * time.Millisecond
 
 // findJournals notes the undelivered tasks of earlier worker processes.
 func (w *Worker) findJournals() {
@@ -77,7 +77,7 @@ func (w *Worker) deliverJournals() {
 
 // awaitLeader returns the first view of the cluster that has a leader; ok is false if the worker stops before.
 func (w *Worker) awaitLeader() (view discovery.ClusterView, ok bool) {
-	for backoff := (delay.Backoff{First: leaderPoll, Max: 10 * leaderPoll}); ; {
+	for backoff := (delay.Backoff{First: deliveryPoll, Max: 10 * deliveryPoll}); ; {
 		if view, err := w.findMasters(w.ctx); err == nil && view.Leader != "" {
 			return view, true
 		}
