@@ -19,8 +19,10 @@ func (d *leader) newMonitor() *health.Monitor {
 	}
 	inspector := reachability.Inspector{OtherMasters: m.quorum.OtherMasters, Conn: m.pool.Conn,
 		VerifyLeader: func(ctx context.Context) error { return m.node.VerifyLeader(ctx, d.term) }}
+	const longestFailover = 5 * time.Second
 	return health.New(health.Deps{
 		Log: d.log, State: m.fsm.State,
+		AfterOutage:    time.Since(m.node.LeaderChange(0).LastContact) > longestFailover, // also if there was none
 		HasSession:     func(id string) bool { _, ok := d.dispatcher.Conn(id); return ok },
 		Probe:          m.prober.Probe,
 		Ping:           func(ctx context.Context, w *fsm.Worker) error { return d.workers.Ping(ctx, w) },

@@ -27,6 +27,9 @@ type Deps struct {
 	// responds there. An address is missing if that is unknown.
 	AskWitness func(ctx context.Context, workerID string, addresses []string, timeout time.Duration) map[string]bool
 
+	// AfterOutage is set if the term follows a time without a leader that was longer than a failover.
+	AfterOutage bool
+
 	// These commit a command. MarkLost gets a nil penalty if the loss is not a failure.
 	MarkLost         func(ctx context.Context, w *fsm.Worker, f Failure, penalty *fsm.FlapPenalty) error
 	LoseExecutor     func(ctx context.Context, e *fsm.Executor, reason string) error
