@@ -403,6 +403,10 @@ type counters struct {
 	UserNumberFloor int `cbor:"121,keyasint,omitempty"`
 	// Uptime has the times of RecordUptime, in ascending order. States share it, so it is replaced.
 	Uptime []int64 `cbor:"122,keyasint,omitempty"`
+	// Revert is nil if none was noticed.
+	Revert *Revert `cbor:"75,keyasint,omitempty"`
+	// ConfirmedTerm is the last term with a ConfirmHistory, or in which user numbers were skipped without one.
+	ConfirmedTerm uint64 `cbor:"76,keyasint,omitempty"`
 	// TicketKey is secret, see SetTicketKey.
 	TicketKey []byte `cbor:"13,keyasint,omitempty"`
 	// RestoredFrom is the id of the last other cluster whose snapshot was restored.

@@ -120,7 +120,7 @@ func TestRestoreClassifiesEveryCounter(t *testing.T) {
 		reflect.TypeFor[counters](): {
 			skipped:  "ExecutorID UserNumberFloor",
 			timed:    "AppNumber DriverNum",
-			fresh:    "ClusterID Index Term Quorum RemovalPause Format TicketKey RestoredFrom Uptime",
+			fresh:    "ClusterID Index Term Quorum RemovalPause Format TicketKey RestoredFrom Uptime Revert ConfirmedTerm",
 			internal: "AppSeq DriverSeq EndSeq RequestSeq",
 			repeated: "NameLinking Queues Pools",
 			plain:    "UsageSince UsageHoursSince Next",

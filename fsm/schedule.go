@@ -23,7 +23,9 @@ type Schedule struct {
 	Paused  bool   `cbor:"8,keyasint,omitempty"`
 	// Through is the time up to which due times have been started or recorded as missed.
 	Through int64 `cbor:"9,keyasint"`
-	// Restored is when it was restored from a backup. Earlier due times may have run in the other cluster.
+	// LastDue is the last of those due times; may be nil.
+	LastDue *WallTime `cbor:"75,keyasint,omitempty"`
+	// Restored is when it was restored from a backup, or reverted. Earlier due times may have run before that.
 	Restored    int64         `cbor:"10,keyasint,omitempty"`
 	Runs        []ScheduleRun `cbor:"11,keyasint,omitempty"` // oldest first
 	LastSuccess int64         `cbor:"12,keyasint,omitempty"`
@@ -39,6 +41,14 @@ type Schedule struct {
 	// Drivers are its last completed drivers, without their descriptions. Their logs can thus be found after
 	// more frequent work has displaced them from the completed drivers.
 	Drivers []*Driver `cbor:"14,keyasint,omitempty"`
+}
+
+// WallTime is a time with its wall clock reading, which depends on a master's time zone data. States share it, so
+// it never changes.
+type WallTime struct {
+	At       int64  `cbor:"1,keyasint"`
+	TimeZone string `cbor:"2,keyasint"`
+	Offset   int    `cbor:"3,keyasint,omitempty"` // seconds east of UTC
 }
 
 // ScheduleKey identifies a schedule. Owner is empty on a cluster without authentication.

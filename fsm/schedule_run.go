@@ -156,6 +156,8 @@ type ScheduleStep struct {
 	// Run is the waiting run to attempt, or else Due the due time of a new one. Both are 0 if nothing starts.
 	Run uint64 `cbor:"5,keyasint,omitempty"`
 	Due int64  `cbor:"6,keyasint,omitempty"`
+	// LastDue is the new Schedule.LastDue.
+	LastDue *WallTime `cbor:"75,keyasint,omitempty"`
 }
 
 // Starts reports whether the step begins an attempt.
@@ -189,7 +191,7 @@ func (s *ScheduleStep) checkSubmission(t *txn) (*Schedule, *Refusal) {
 
 // take changes a copy of a schedule. It returns the run to which it has added an attempt, or nil.
 func (s *ScheduleStep) take(t *txn, sc *Schedule, driverID string, at int64) *ScheduleRun {
-	sc.Through = s.Through
+	sc.Through, sc.LastDue = s.Through, s.LastDue
 	if s.Missed != nil {
 		t.recordMissed(sc, s.Missed, at)
 	}

@@ -65,6 +65,10 @@ func (t *txn) newUser(name string, secret UserSecret, at int64) (*User, *Refusal
 		secret.Generation = t.nextGeneration(old.Generation)
 	}
 	last := max(t.userIndex.lastNumber, t.counters.UserNumberFloor)
+	if t.unconfirmed() {
+		last = t.afterGap(unconfirmedGap, secret.Salt)
+		secret.Generation = max(secret.Generation, last+1)
+	}
 	if t.userIndex.active >= MaxUsers || last >= MaxUserNumber {
 		return nil, refuseUser(UserLimit)
 	}
@@ -247,6 +251,7 @@ func (t *txn) changeUser(c userChange) *Refusal {
 	if u.Removed > 0 {
 		t.removeSecretsOf(u.Name)
 	}
+	t.noteGap(u)
 	t.putUser(u)
 	return nil
 }

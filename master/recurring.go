@@ -7,11 +7,16 @@ import (
 	"github.com/firesteel/firesteel/master/internal/schedules"
 )
 
+// clockWait bounds how long overdue runs wait for the clocks of the other masters.
+const clockWait = 30 * time.Second
+
 // recurringRuns returns the part of a term that starts the runs of schedules.
 func (d *leader) recurringRuns() component {
-	m := d.m
+	m, clock, began := d.m, d.m.quorum.Clock(), time.Now()
 	c := schedules.New(schedules.Deps{
-		Log: d.log, Now: time.Now, State: m.fsm.State, Propose: m.limiter.Wrap(m.quorum.ProposeLocal),
+		Log: d.log, Now: clock.Now, Elapsed: func() time.Duration { return time.Since(began) },
+		Informed: func() bool { return d.workers.Heard() && (clock.Known() || time.Since(began) >= clockWait) },
+		State:    m.fsm.State, Propose: m.limiter.Wrap(m.quorum.ProposeLocal),
 		Prepare: m.submission.Prepare, Secured: !m.guard.Open(), RetainedDrivers: m.cfg.Spark.RetainedDrivers,
 	})
 	return component{handle: c.Handle, run: c.Run}
@@ -25,5 +30,5 @@ func (d *leader) webhooks() component {
 }
 
 func (m *Master) schedulesServer() admin.Schedules {
-	return admin.Schedules{Admin: m.admin, CheckSize: m.limiter.CheckSize}
+	return admin.Schedules{Admin: m.admin, CheckSize: m.limiter.CheckSize, Now: m.quorum.Clock().Now}
 }

@@ -33,6 +33,7 @@ type Node struct {
 	stream         *streamLayer // nil in tests without sockets
 	store          io.Closer
 	disk           storage.Store // as it was opened, for Replay
+	logs           raft.LogStore // with its cache
 	stall          *storage.StallDetector
 	space          *storage.DiskSpace // nil: not watched
 	joining        atomic.Bool        // see Joining
@@ -157,6 +158,7 @@ func start(cfg Config, p parts) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
+	n.logs = logs
 	machine := &fsm{machine: cfg.Machine, applied: n.applied, fatal: cfg.Fatal, growth: newLogGrowth(&cfg)}
 	n.raft, err = raft.NewRaft(n.raftConfig(p.logger), machine, logs, n.stall.TimeStable(p.storage.Stable),
 		p.storage.Snapshots, n.trans)

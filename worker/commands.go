@@ -32,7 +32,7 @@ func (w commands) Hello() *clusterpb.Hello {
 		Host: w.cfg.Spark.Host, Port: int32(w.port), WebUiUrl: w.identity.WebUIURL(),
 		Cores: int32(w.cfg.Spark.Cores), MemoryMb: int32(min(w.cfg.Spark.MemoryMiB, math.MaxInt32)),
 		Resources: convert.ToProtoResources(w.resources), Applications: w.executors.Applications(),
-		Labels: w.cfg.Spark.Labels, HighestUserNumber: w.userNumbers.get(),
+		Labels: w.cfg.Spark.Labels, HighestUserNumber: w.userNumbers.get(), LogMark: w.logMark.last.Load(),
 		Decommissioned: drained, DecommissionRequested: requested,
 		SeenTerm: w.terms.Highest(), ClusterId: cluster, DriverLeaseMs: w.leasePromise().Milliseconds(),
 		DiskPressure: validText(w.disks.Pressure()), ShuffleService: w.shuffle != nil, DeliversSecrets: true,
@@ -190,6 +190,7 @@ func (w commands) LaunchDriver(l *clusterpb.LaunchDriver) {
 	spec.Secrets = l.GetSecretVariables()
 	w.secrets.add(workKey{runID: spec.RunID}, spec.Owner, spec.OwnerSecret, l.GetOwnerSecretGeneration())
 	w.recordUserNumber(spec.OwnerNumber)
+	w.saveLogMark()
 	w.drivers.Start(spec)
 }
 

@@ -95,6 +95,9 @@ func (w *Worker) runSession(addr string) (opened bool, err error) {
 	w.mu.Lock()
 	w.welcome = nil
 	w.mu.Unlock()
+	if opened {
+		w.saveLogMark()
+	}
 	if opened && w.ctx.Err() == nil && !w.leaving.Load() {
 		w.log.Info("session ended", "error", err)
 	}

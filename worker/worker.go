@@ -134,6 +134,7 @@ type Worker struct {
 	storageDevice   atomic.Uint64 // of the shared storage, when it was last examined
 
 	userNumbers userNumbers
+	logMark     logMark
 
 	awaitingTurn atomic.Bool // between two sessions of a large cluster; any message ends the wait
 
@@ -204,6 +205,9 @@ func (w *Worker) open(ctx context.Context) error {
 	if err := w.userNumbers.load(w.cfg.DataDir); err != nil {
 		w.log.Warn("highest user number not read", "path", w.userNumbers.path, "error", err)
 	}
+	if err := w.logMark.load(w.cfg.DataDir); err != nil {
+		w.log.Warn("log mark not read", "path", w.logMark.path, "error", err)
+	}
 	w.checkSparkHomes(ctx)
 	warnOfPlugins(w.log, spark.UnsupportedPlugins)
 	go warnOfMissingStorage(w.log, spark.StorageDir) // a hung mount must delay neither the start nor Close
@@ -272,7 +276,8 @@ func (w *Worker) open(ctx context.Context) error {
 	w.openUploader()
 	w.openEventLogs()
 	w.session = &session.Session{Log: w.log, Worker: commands{w}, Terms: &w.terms, Outbox: w.outbox, Lease: w.lease,
-		Usage: w.meter.Last, Dial: dial, LeaderTerm: w.leaderTerm, Storage: w.storageCommand}
+		Usage: w.meter.Last, Dial: dial, LeaderTerm: w.leaderTerm, Storage: w.storageCommand,
+		Marked: w.logMark.last.Store}
 	return w.becomeAgent(ctx)
 }
 

@@ -68,6 +68,8 @@ const (
 	// RemovalsResumed ends it.
 	RemovalsPaused  Kind = 7
 	RemovalsResumed Kind = 8
+	// StateReverted: Worker has revealed that all masters were reverted to an earlier state.
+	StateReverted Kind = 200
 
 	// WorkerRegistered: a worker has started, or has come back after it was DEAD.
 	WorkerRegistered Kind = 20
@@ -132,7 +134,7 @@ var kindNames = map[Kind]string{
 	DriverKillRequested: "DRIVER_KILL_REQUESTED", DriverRelaunching: "DRIVER_RELAUNCHING", DriverEnded: "DRIVER_ENDED",
 	DriverRestarted: "DRIVER_RESTARTED",
 	UserAdded:       "USER_ADDED", UserUpdated: "USER_UPDATED", UserRotated: "USER_ROTATED",
-	UserRemoved: "USER_REMOVED",
+	UserRemoved: "USER_REMOVED", StateReverted: "STATE_REVERTED",
 }
 
 // String returns the kind's name in the HTTP and gRPC interfaces.
@@ -218,6 +220,8 @@ func (e *Event) what() string {
 		return "the upgrade was finalized"
 	case StateRestored:
 		return "a snapshot was restored"
+	case StateReverted:
+		return "worker " + e.Worker + " revealed that the masters were reverted to an earlier state"
 	case RemovalsPaused:
 		return "worker removal is paused, because many workers are unresponsive"
 	case RemovalsResumed:

@@ -109,7 +109,7 @@ func (r *Reader) schedule(sc *fsm.Schedule, detailed bool) *clusterpb.ScheduleVi
 	v.Definition.Driver = nil // its arguments and properties may have passwords
 	times, err := schedulefile.Times(sc.Spec)
 	if err == nil && (v.State == ScheduleActive || v.State == ScheduleFailing) {
-		t := times.Next(time.UnixMilli(max(r.now, sc.Through)))
+		t := times.Next(time.UnixMilli(max(r.now, schedulefile.Through(sc, times))))
 		for ; len(v.NextMs) < dueTimes && !t.IsZero(); t = times.Next(t) {
 			v.NextMs = append(v.NextMs, t.UnixMilli())
 		}
@@ -161,7 +161,7 @@ func runReason(run *fsm.ScheduleRun) string {
 	case fsm.CauseKilled:
 		return "killed by " + run.Detail
 	case fsm.CauseRestored:
-		return "the schedule was restored from a backup, and may have run after that backup"
+		return "the schedule was restored from a backup or VM snapshot, and may have run after that backup"
 	case fsm.CauseOverlap:
 		return "an earlier run had not completed"
 	case fsm.CauseOutage:

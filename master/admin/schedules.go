@@ -26,6 +26,15 @@ type Schedules struct {
 	Admin *Server
 	// CheckSize returns an error if a submission exceeds a limit on its size.
 	CheckSize func(fsm.Submission) error
+	// Now returns the time by which runs start; nil means this master's clock.
+	Now func() time.Time
+}
+
+func (a Schedules) now() int64 {
+	if a.Now == nil {
+		return now()
+	}
+	return a.Now().UnixMilli()
 }
 
 var _ clusterpb.SchedulesServer = Schedules{}
@@ -154,11 +163,11 @@ func (a Schedules) PutSchedules(ctx context.Context, r *clusterpb.PutSchedulesRe
 			return nil, status.Errorf(codes.InvalidArgument, "schedule %.70q: %s", d.GetName(), driverspec.Explain(err))
 		}
 		if old, exists := s.Schedule(fsm.ScheduleKey{Owner: command.Owner, Name: in.Name}); exists {
-			in.Outstanding = outstanding(old)
+			in.Outstanding = outstanding(old, a.now())
 		}
 		command.Schedules = append(command.Schedules, in)
 	}
-	command.At = now()
+	command.At = a.now()
 	if err := s.CheckSchedules(command); err != nil {
 		return nil, a.refusal(err)
 	}
@@ -250,17 +259,17 @@ func (a Schedules) PauseSchedule(ctx context.Context, r *clusterpb.PauseSchedule
 		return nil, scheduleRefusals[fsm.ScheduleOwnerRemoved]
 	}
 	return &clusterpb.PauseScheduleReply{},
-		a.change(ctx, &fsm.PauseSchedule{Key: sc.Key, Paused: !r.GetResume(), At: now(),
-			Outstanding: outstanding(sc)}, nil)
+		a.change(ctx, &fsm.PauseSchedule{Key: sc.Key, Paused: !r.GetResume(), At: a.now(),
+			Outstanding: outstanding(sc, a.now())}, nil)
 }
 
 // outstanding returns the due time of a schedule that has passed and has not started, or 0.
-func outstanding(sc *fsm.Schedule) int64 {
+func outstanding(sc *fsm.Schedule, at int64) int64 {
 	times, err := schedulefile.Times(sc.Spec)
 	if err != nil {
 		return 0
 	}
-	if due := times.Next(time.UnixMilli(sc.Through)); !due.IsZero() && due.Before(time.Now()) {
+	if due := times.Next(time.UnixMilli(schedulefile.Through(sc, times))); !due.IsZero() && due.UnixMilli() < at {
 		return due.UnixMilli()
 	}
 	return 0

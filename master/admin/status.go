@@ -28,7 +28,7 @@ func (a *Server) Status(ctx context.Context, r *clusterpb.ClusterStatusRequest) 
 	out := a.views(ctx, s).Status()
 	out.Stale, out.StaleReason, out.AnsweredBy = stale, staleReason, a.deps.MasterID
 	a.addMasters(out)
-	out.Problem = withUnsupportedSpark(out.Problem, s, time.Now())
+	out.Problem = withUnsupportedSpark(withRevert(out.Problem, s, time.Now()), s, time.Now())
 	out.RefusedWorkers = a.deps.RefusedWorkers()
 	return out, nil
 }

@@ -174,7 +174,8 @@ func (q Server) ListMasters(ctx context.Context, r *clusterpb.ListMastersRequest
 			Id: s.ID, RaftAddress: s.Addr, Voter: s.Voter, Leader: s.Leader, Healthy: s.Healthy,
 			SinceMs:       s.Since.UnixMilli(),
 			LastContactMs: s.LastContact.Milliseconds() - negative(s.LastContact), LastTerm: s.LastTerm,
-			LastIndex: s.LastIndex, Lag: s.Lag, Problem: cmp.Or(s.Problem, d.stateCheck.problem(s.ID)),
+			LastIndex: s.LastIndex, Lag: s.Lag,
+			Problem: cmp.Or(s.Problem, d.stateCheck.problem(s.ID), q.m.clock.Problem(s.ID)),
 		})
 	}
 	return out, nil

@@ -23,15 +23,15 @@ const maxTermJump = 1 << 40
 // rejectNewerTerm refuses a worker that has seen a higher term than ours.
 //
 // Usually this master has been deposed and does not know it yet. If a quorum still confirms it, the
-// masters must have lost their data. If the state knows the worker, it was restored from a
-// snapshot, and the term is raised above the worker's.
+// masters must have lost their data. If the worker belongs to this cluster, the state was restored
+// or reverted, and the term is raised above the worker's.
 func (m *Manager) rejectNewerTerm(h *clusterpb.Hello) error {
-	refusal := status.Errorf(codes.FailedPrecondition, "term %d has ended: the worker has seen term %d", m.deps.Term,
-		h.GetSeenTerm())
+	refusal := m.termEnded(h)
 	if err := m.deps.ConfirmLead(m.ctx); err != nil {
 		return refusal
 	}
-	if _, known := m.deps.State().Worker(h.GetId()); !known {
+	s := m.deps.State()
+	if _, known := s.Worker(h.GetId()); !known && !servedThisCluster(s, h) {
 		if m.refused.add(h.GetId(), "they have seen a higher term than this cluster ever had: "+restoreHint) {
 			m.deps.Log.Warn("worker refused, it has seen a higher term than this cluster ever had", "worker", h.GetId(),
 				"worker_term", h.GetSeenTerm(), "hint", restoreHint)
@@ -47,6 +47,11 @@ func (m *Manager) rejectNewerTerm(h *clusterpb.Hello) error {
 		m.deps.Log.Warn("term not raised", "error", err)
 	}
 	return refusal
+}
+
+func (m *Manager) termEnded(h *clusterpb.Hello) error {
+	return status.Errorf(codes.FailedPrecondition, "term %d has ended: the worker has seen term %d", m.deps.Term,
+		h.GetSeenTerm())
 }
 
 // checkCluster refuses a worker that runs processes of another cluster: to accept it would end

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
@@ -41,6 +42,9 @@ type goWorkerConn struct {
 	deliversSecrets bool
 	failExecutor    func(*fsm.Executor, error)
 	failDriver      func(*fsm.Driver, error)
+
+	marks    *logMarks // may be nil
+	sentMark atomic.Pointer[clusterpb.LogMark]
 
 	generation uint32 // of the agent; 0 for a worker without a supervisor
 	reload     reloadRequest
@@ -79,6 +83,7 @@ func sendOrSkip(log *slog.Logger, stream sessionStream, msg *clusterpb.MasterMes
 
 func (c *goWorkerConn) send(m *clusterpb.MasterMessage) {
 	m.Term = c.term
+	c.addMark(m)
 	c.box.Put(m)
 }
 

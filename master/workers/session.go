@@ -8,6 +8,7 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/daemon/pools"
 	"github.com/firesteel/firesteel/internal/spec/convert"
+	"github.com/firesteel/firesteel/internal/util/mailbox"
 	"github.com/firesteel/firesteel/internal/util/tasks"
 	"github.com/firesteel/firesteel/master/health"
 	"github.com/firesteel/firesteel/rpc"
@@ -44,6 +45,9 @@ func (s *Server) Session(stream sessionStream) error {
 	}
 	m.deps.Monitor.AddBusySessions(1)
 	defer m.deps.Monitor.AddBusySessions(-1)
+	if err := m.checkRevert(hello); err != nil {
+		return err
+	}
 	if hello.GetSeenTerm() > m.deps.Term {
 		return m.rejectNewerTerm(hello)
 	}
@@ -78,10 +82,13 @@ func (m *Manager) serve(stream sessionStream, hello *clusterpb.Hello) error {
 	if err := m.checkGeneration(hello); err != nil {
 		return err
 	}
-	if err := m.register(hello); err != nil {
+	if err := m.reserveUserNumber(hello); err != nil { // first: a registered worker's number would be evidence
 		return err
 	}
-	if err := m.reserveUserNumber(hello); err != nil {
+	if s := m.deps.State(); servedThisCluster(s, hello) || !s.EverConfirmed() {
+		mailbox.Signal(m.witness)
+	}
+	if err := m.register(hello); err != nil {
 		return err
 	}
 	if err := m.recordDiskPressure(hello, hello.GetDiskPressure()); err != nil {
@@ -99,6 +106,7 @@ func (m *Manager) serve(stream sessionStream, hello *clusterpb.Hello) error {
 	conn.generation = hello.GetAgent().GetGeneration()
 	conn.deliversSecrets, conn.failExecutor, conn.failDriver = hello.GetDeliversSecrets(), m.failExecutor, m.failDriver
 	conn.leasesDrivers = hello.GetLeasesDrivers()
+	conn.marks = &m.marks
 	interval := heartbeatInterval(hello, m.deps.State().WorkerCount())
 	conn.heartbeatInterval = interval
 	masters, mastersChanged := m.masters.get()
@@ -113,6 +121,9 @@ func (m *Manager) serve(stream sessionStream, hello *clusterpb.Hello) error {
 	}()
 	inventory, err := m.takeInventory(hello, conn)
 	if err != nil {
+		return err
+	}
+	if err := m.endForgottenDrivers(hello.GetId(), inventory.Drivers); err != nil {
 		return err
 	}
 	m.deps.Monitor.SessionStarted(hello.GetId(), hello.GetIncarnation(), interval)

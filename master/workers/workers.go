@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/firesteel/firesteel/config"
@@ -25,6 +26,11 @@ type Manager struct {
 	acks    *heartbeatAcks
 	masters *masterList
 	refused refusedWorkers // see fencing.go
+	marks   logMarks       // see revert.go
+
+	began   time.Time
+	heard   atomic.Bool   // see Heard
+	witness chan struct{} // signalled by each worker that could reveal a revert
 
 	examinations    requests[*clusterpb.MachineReport]
 	storageCommands requests[*clusterpb.StorageReply]
@@ -48,6 +54,7 @@ type Deps struct {
 	// asks a majority whether this master leads in this term
 	ConfirmLead func(ctx context.Context) error
 	RaiseTerm   func(ctx context.Context, term uint64) error
+	RaftLog     RaftLog // may be nil
 
 	Tasks      *tasks.Group
 	Dispatcher *dispatch.Dispatcher
@@ -74,13 +81,15 @@ type Master struct {
 // New returns the Manager of the term that ctx stands for.
 func New(ctx context.Context, d Deps) *Manager {
 	return &Manager{deps: d, ctx: ctx, acks: newHeartbeatAcks(d.ConfirmLead),
-		masters: newMasterList(&clusterpb.MasterList{})}
+		masters: newMasterList(&clusterpb.MasterList{}), marks: logMarks{log: d.RaftLog, state: d.State},
+		began: time.Now(), witness: make(chan struct{}, 1)}
 }
 
 // Run works until the term ends.
 func (m *Manager) Run() {
 	m.deps.Tasks.Go(m.watchLaunches)
 	m.deps.Tasks.Go(m.watchDisconnected)
+	m.deps.Tasks.Go(m.confirmHistory)
 	m.acks.run(m.ctx)
 }
 

@@ -3360,8 +3360,10 @@ type Hello struct {
 	LeasesDrivers bool `protobuf:"varint,330,opt,name=leases_drivers,json=leasesDrivers,proto3" json:"leases_drivers,omitempty"`
 	// It understands LaunchDriver.connect_token.
 	RunsConnectClients bool `protobuf:"varint,310,opt,name=runs_connect_clients,json=runsConnectClients,proto3" json:"runs_connect_clients,omitempty"`
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// The last one that it has received, also before a restart.
+	LogMark       *LogMark `protobuf:"bytes,75,opt,name=log_mark,json=logMark,proto3" json:"log_mark,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Hello) Reset() {
@@ -3604,6 +3606,83 @@ func (x *Hello) GetRunsConnectClients() bool {
 	return false
 }
 
+func (x *Hello) GetLogMark() *LogMark {
+	if x != nil {
+		return x.LogMark
+	}
+	return nil
+}
+
+// LogMark identifies a committed log entry. A leader that lacks the entry learns that the masters were reverted.
+type LogMark struct {
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	ClusterId string                 `protobuf:"bytes,1,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
+	Index     uint64                 `protobuf:"varint,2,opt,name=index,proto3" json:"index,omitempty"`
+	Checksum  uint32                 `protobuf:"fixed32,3,opt,name=checksum,proto3" json:"checksum,omitempty"`
+	// When the leader made the mark.
+	TimeMs        int64 `protobuf:"varint,4,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LogMark) Reset() {
+	*x = LogMark{}
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[52]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LogMark) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LogMark) ProtoMessage() {}
+
+func (x *LogMark) ProtoReflect() protoreflect.Message {
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[52]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LogMark.ProtoReflect.Descriptor instead.
+func (*LogMark) Descriptor() ([]byte, []int) {
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{52}
+}
+
+func (x *LogMark) GetClusterId() string {
+	if x != nil {
+		return x.ClusterId
+	}
+	return ""
+}
+
+func (x *LogMark) GetIndex() uint64 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
+func (x *LogMark) GetChecksum() uint32 {
+	if x != nil {
+		return x.Checksum
+	}
+	return 0
+}
+
+func (x *LogMark) GetTimeMs() int64 {
+	if x != nil {
+		return x.TimeMs
+	}
+	return 0
+}
+
 // NoShuffleFiles follows the exit of an application's last executor on a worker with a shuffle service, if that has no
 // files of the application.
 type NoShuffleFiles struct {
@@ -3615,7 +3694,7 @@ type NoShuffleFiles struct {
 
 func (x *NoShuffleFiles) Reset() {
 	*x = NoShuffleFiles{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[52]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3627,7 +3706,7 @@ func (x *NoShuffleFiles) String() string {
 func (*NoShuffleFiles) ProtoMessage() {}
 
 func (x *NoShuffleFiles) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[52]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3640,7 +3719,7 @@ func (x *NoShuffleFiles) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoShuffleFiles.ProtoReflect.Descriptor instead.
 func (*NoShuffleFiles) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{52}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *NoShuffleFiles) GetAppId() string {
@@ -3660,7 +3739,7 @@ type SparkHome struct {
 
 func (x *SparkHome) Reset() {
 	*x = SparkHome{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[53]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3672,7 +3751,7 @@ func (x *SparkHome) String() string {
 func (*SparkHome) ProtoMessage() {}
 
 func (x *SparkHome) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[53]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3685,7 +3764,7 @@ func (x *SparkHome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SparkHome.ProtoReflect.Descriptor instead.
 func (*SparkHome) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{53}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *SparkHome) GetVersion() string {
@@ -3711,7 +3790,7 @@ type Addresses struct {
 
 func (x *Addresses) Reset() {
 	*x = Addresses{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[54]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3723,7 +3802,7 @@ func (x *Addresses) String() string {
 func (*Addresses) ProtoMessage() {}
 
 func (x *Addresses) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[54]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3736,7 +3815,7 @@ func (x *Addresses) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Addresses.ProtoReflect.Descriptor instead.
 func (*Addresses) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{54}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Addresses) GetAddresses() []string {
@@ -3769,7 +3848,7 @@ type ExecutorReport struct {
 
 func (x *ExecutorReport) Reset() {
 	*x = ExecutorReport{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[55]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3781,7 +3860,7 @@ func (x *ExecutorReport) String() string {
 func (*ExecutorReport) ProtoMessage() {}
 
 func (x *ExecutorReport) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[55]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3794,7 +3873,7 @@ func (x *ExecutorReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecutorReport.ProtoReflect.Descriptor instead.
 func (*ExecutorReport) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{55}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ExecutorReport) GetAppId() string {
@@ -3878,7 +3957,7 @@ type DiskPressure struct {
 
 func (x *DiskPressure) Reset() {
 	*x = DiskPressure{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[56]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3890,7 +3969,7 @@ func (x *DiskPressure) String() string {
 func (*DiskPressure) ProtoMessage() {}
 
 func (x *DiskPressure) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[56]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3903,7 +3982,7 @@ func (x *DiskPressure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiskPressure.ProtoReflect.Descriptor instead.
 func (*DiskPressure) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{56}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *DiskPressure) GetReason() string {
@@ -3925,7 +4004,7 @@ type Heartbeat struct {
 
 func (x *Heartbeat) Reset() {
 	*x = Heartbeat{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[57]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3937,7 +4016,7 @@ func (x *Heartbeat) String() string {
 func (*Heartbeat) ProtoMessage() {}
 
 func (x *Heartbeat) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[57]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3950,7 +4029,7 @@ func (x *Heartbeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Heartbeat.ProtoReflect.Descriptor instead.
 func (*Heartbeat) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{57}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *Heartbeat) GetSequence() uint64 {
@@ -3976,7 +4055,7 @@ type Decommissioning struct {
 
 func (x *Decommissioning) Reset() {
 	*x = Decommissioning{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[58]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3988,7 +4067,7 @@ func (x *Decommissioning) String() string {
 func (*Decommissioning) ProtoMessage() {}
 
 func (x *Decommissioning) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[58]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4001,7 +4080,7 @@ func (x *Decommissioning) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Decommissioning.ProtoReflect.Descriptor instead.
 func (*Decommissioning) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{58}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{59}
 }
 
 // DriverReport is the state of one run of a driver. A driver has a run for each time that it was placed, each with its
@@ -4026,7 +4105,7 @@ type DriverReport struct {
 
 func (x *DriverReport) Reset() {
 	*x = DriverReport{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[59]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4038,7 +4117,7 @@ func (x *DriverReport) String() string {
 func (*DriverReport) ProtoMessage() {}
 
 func (x *DriverReport) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[59]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4051,7 +4130,7 @@ func (x *DriverReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DriverReport.ProtoReflect.Descriptor instead.
 func (*DriverReport) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{59}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *DriverReport) GetRunId() string {
@@ -4113,7 +4192,7 @@ type Goodbye struct {
 
 func (x *Goodbye) Reset() {
 	*x = Goodbye{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[60]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4125,7 +4204,7 @@ func (x *Goodbye) String() string {
 func (*Goodbye) ProtoMessage() {}
 
 func (x *Goodbye) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[60]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4138,7 +4217,7 @@ func (x *Goodbye) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Goodbye.ProtoReflect.Descriptor instead.
 func (*Goodbye) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{60}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *Goodbye) GetReason() string {
@@ -4169,14 +4248,16 @@ type MasterMessage struct {
 	//	*MasterMessage_Examine
 	//	*MasterMessage_Reload
 	//	*MasterMessage_Storage
-	Message       isMasterMessage_Message `protobuf_oneof:"message"`
+	Message isMasterMessage_Message `protobuf_oneof:"message"`
+	// Replaces the mark that the worker reports in Hello, if it is set.
+	LogMark       *LogMark `protobuf:"bytes,75,opt,name=log_mark,json=logMark,proto3" json:"log_mark,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *MasterMessage) Reset() {
 	*x = MasterMessage{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[61]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4188,7 +4269,7 @@ func (x *MasterMessage) String() string {
 func (*MasterMessage) ProtoMessage() {}
 
 func (x *MasterMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[61]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4201,7 +4282,7 @@ func (x *MasterMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MasterMessage.ProtoReflect.Descriptor instead.
 func (*MasterMessage) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{61}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *MasterMessage) GetTerm() uint64 {
@@ -4353,6 +4434,13 @@ func (x *MasterMessage) GetStorage() *StorageCommand {
 	return nil
 }
 
+func (x *MasterMessage) GetLogMark() *LogMark {
+	if x != nil {
+		return x.LogMark
+	}
+	return nil
+}
+
 type isMasterMessage_Message interface {
 	isMasterMessage_Message()
 }
@@ -4457,7 +4545,7 @@ type MasterList struct {
 
 func (x *MasterList) Reset() {
 	*x = MasterList{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[62]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4469,7 +4557,7 @@ func (x *MasterList) String() string {
 func (*MasterList) ProtoMessage() {}
 
 func (x *MasterList) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[62]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4482,7 +4570,7 @@ func (x *MasterList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MasterList.ProtoReflect.Descriptor instead.
 func (*MasterList) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{62}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *MasterList) GetMasters() []*MasterAddress {
@@ -4505,7 +4593,7 @@ type MasterAddress struct {
 
 func (x *MasterAddress) Reset() {
 	*x = MasterAddress{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[63]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4517,7 +4605,7 @@ func (x *MasterAddress) String() string {
 func (*MasterAddress) ProtoMessage() {}
 
 func (x *MasterAddress) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[63]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4530,7 +4618,7 @@ func (x *MasterAddress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MasterAddress.ProtoReflect.Descriptor instead.
 func (*MasterAddress) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{63}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *MasterAddress) GetId() string {
@@ -4580,7 +4668,7 @@ type Welcome struct {
 
 func (x *Welcome) Reset() {
 	*x = Welcome{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[64]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4592,7 +4680,7 @@ func (x *Welcome) String() string {
 func (*Welcome) ProtoMessage() {}
 
 func (x *Welcome) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[64]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4605,7 +4693,7 @@ func (x *Welcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Welcome.ProtoReflect.Descriptor instead.
 func (*Welcome) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{64}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *Welcome) GetLeaderId() string {
@@ -4699,7 +4787,7 @@ type LaunchExecutor struct {
 
 func (x *LaunchExecutor) Reset() {
 	*x = LaunchExecutor{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[65]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4711,7 +4799,7 @@ func (x *LaunchExecutor) String() string {
 func (*LaunchExecutor) ProtoMessage() {}
 
 func (x *LaunchExecutor) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[65]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4724,7 +4812,7 @@ func (x *LaunchExecutor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LaunchExecutor.ProtoReflect.Descriptor instead.
 func (*LaunchExecutor) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{65}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *LaunchExecutor) GetAppId() string {
@@ -4862,7 +4950,7 @@ type NonHeapMemory struct {
 
 func (x *NonHeapMemory) Reset() {
 	*x = NonHeapMemory{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[66]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4874,7 +4962,7 @@ func (x *NonHeapMemory) String() string {
 func (*NonHeapMemory) ProtoMessage() {}
 
 func (x *NonHeapMemory) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[66]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4887,7 +4975,7 @@ func (x *NonHeapMemory) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NonHeapMemory.ProtoReflect.Descriptor instead.
 func (*NonHeapMemory) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{66}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *NonHeapMemory) GetOffHeapMb() int32 {
@@ -4935,7 +5023,7 @@ type KillExecutor struct {
 
 func (x *KillExecutor) Reset() {
 	*x = KillExecutor{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[67]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4947,7 +5035,7 @@ func (x *KillExecutor) String() string {
 func (*KillExecutor) ProtoMessage() {}
 
 func (x *KillExecutor) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[67]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4960,7 +5048,7 @@ func (x *KillExecutor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KillExecutor.ProtoReflect.Descriptor instead.
 func (*KillExecutor) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{67}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *KillExecutor) GetAppId() string {
@@ -4986,7 +5074,7 @@ type ApplicationFinished struct {
 
 func (x *ApplicationFinished) Reset() {
 	*x = ApplicationFinished{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[68]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4998,7 +5086,7 @@ func (x *ApplicationFinished) String() string {
 func (*ApplicationFinished) ProtoMessage() {}
 
 func (x *ApplicationFinished) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[68]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5011,7 +5099,7 @@ func (x *ApplicationFinished) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplicationFinished.ProtoReflect.Descriptor instead.
 func (*ApplicationFinished) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{68}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *ApplicationFinished) GetAppId() string {
@@ -5033,7 +5121,7 @@ type ExecutorAck struct {
 
 func (x *ExecutorAck) Reset() {
 	*x = ExecutorAck{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[69]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5045,7 +5133,7 @@ func (x *ExecutorAck) String() string {
 func (*ExecutorAck) ProtoMessage() {}
 
 func (x *ExecutorAck) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[69]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5058,7 +5146,7 @@ func (x *ExecutorAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecutorAck.ProtoReflect.Descriptor instead.
 func (*ExecutorAck) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{69}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *ExecutorAck) GetAppId() string {
@@ -5090,7 +5178,7 @@ type DecommissionWorker struct {
 
 func (x *DecommissionWorker) Reset() {
 	*x = DecommissionWorker{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[70]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5102,7 +5190,7 @@ func (x *DecommissionWorker) String() string {
 func (*DecommissionWorker) ProtoMessage() {}
 
 func (x *DecommissionWorker) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[70]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5115,7 +5203,7 @@ func (x *DecommissionWorker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecommissionWorker.ProtoReflect.Descriptor instead.
 func (*DecommissionWorker) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{70}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{71}
 }
 
 // RecommissionWorker ends a decommission: the worker gets work again.
@@ -5127,7 +5215,7 @@ type RecommissionWorker struct {
 
 func (x *RecommissionWorker) Reset() {
 	*x = RecommissionWorker{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[71]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5139,7 +5227,7 @@ func (x *RecommissionWorker) String() string {
 func (*RecommissionWorker) ProtoMessage() {}
 
 func (x *RecommissionWorker) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[71]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5152,7 +5240,7 @@ func (x *RecommissionWorker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecommissionWorker.ProtoReflect.Descriptor instead.
 func (*RecommissionWorker) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{71}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{72}
 }
 
 // LaunchDriver starts a run of a driver. A later attempt ends an earlier one before it starts.
@@ -5201,7 +5289,7 @@ type LaunchDriver struct {
 
 func (x *LaunchDriver) Reset() {
 	*x = LaunchDriver{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[72]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5213,7 +5301,7 @@ func (x *LaunchDriver) String() string {
 func (*LaunchDriver) ProtoMessage() {}
 
 func (x *LaunchDriver) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[72]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5226,7 +5314,7 @@ func (x *LaunchDriver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LaunchDriver.ProtoReflect.Descriptor instead.
 func (*LaunchDriver) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{72}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *LaunchDriver) GetDriverId() string {
@@ -5399,7 +5487,7 @@ type KillDriver struct {
 
 func (x *KillDriver) Reset() {
 	*x = KillDriver{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[73]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5411,7 +5499,7 @@ func (x *KillDriver) String() string {
 func (*KillDriver) ProtoMessage() {}
 
 func (x *KillDriver) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[73]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5424,7 +5512,7 @@ func (x *KillDriver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KillDriver.ProtoReflect.Descriptor instead.
 func (*KillDriver) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{73}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *KillDriver) GetRunId() string {
@@ -5444,7 +5532,7 @@ type DriverAck struct {
 
 func (x *DriverAck) Reset() {
 	*x = DriverAck{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[74]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5456,7 +5544,7 @@ func (x *DriverAck) String() string {
 func (*DriverAck) ProtoMessage() {}
 
 func (x *DriverAck) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[74]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5469,7 +5557,7 @@ func (x *DriverAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DriverAck.ProtoReflect.Descriptor instead.
 func (*DriverAck) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{74}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *DriverAck) GetRunId() string {
@@ -5491,7 +5579,7 @@ type HeartbeatAck struct {
 
 func (x *HeartbeatAck) Reset() {
 	*x = HeartbeatAck{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[75]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5503,7 +5591,7 @@ func (x *HeartbeatAck) String() string {
 func (*HeartbeatAck) ProtoMessage() {}
 
 func (x *HeartbeatAck) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[75]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5516,7 +5604,7 @@ func (x *HeartbeatAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeartbeatAck.ProtoReflect.Descriptor instead.
 func (*HeartbeatAck) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{75}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *HeartbeatAck) GetSequence() uint64 {
@@ -5552,7 +5640,7 @@ type ExamineMachine struct {
 
 func (x *ExamineMachine) Reset() {
 	*x = ExamineMachine{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[76]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5564,7 +5652,7 @@ func (x *ExamineMachine) String() string {
 func (*ExamineMachine) ProtoMessage() {}
 
 func (x *ExamineMachine) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[76]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5577,7 +5665,7 @@ func (x *ExamineMachine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExamineMachine.ProtoReflect.Descriptor instead.
 func (*ExamineMachine) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{76}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *ExamineMachine) GetId() uint64 {
@@ -5672,7 +5760,7 @@ type MachineReport struct {
 
 func (x *MachineReport) Reset() {
 	*x = MachineReport{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[77]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5684,7 +5772,7 @@ func (x *MachineReport) String() string {
 func (*MachineReport) ProtoMessage() {}
 
 func (x *MachineReport) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[77]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5697,7 +5785,7 @@ func (x *MachineReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MachineReport.ProtoReflect.Descriptor instead.
 func (*MachineReport) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{77}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *MachineReport) GetId() uint64 {
@@ -5911,7 +5999,7 @@ type PortConnections struct {
 
 func (x *PortConnections) Reset() {
 	*x = PortConnections{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[78]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5923,7 +6011,7 @@ func (x *PortConnections) String() string {
 func (*PortConnections) ProtoMessage() {}
 
 func (x *PortConnections) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[78]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5936,7 +6024,7 @@ func (x *PortConnections) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PortConnections.ProtoReflect.Descriptor instead.
 func (*PortConnections) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{78}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *PortConnections) GetPort() string {
@@ -5985,7 +6073,7 @@ type StorageReport struct {
 
 func (x *StorageReport) Reset() {
 	*x = StorageReport{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[79]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5997,7 +6085,7 @@ func (x *StorageReport) String() string {
 func (*StorageReport) ProtoMessage() {}
 
 func (x *StorageReport) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[79]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6010,7 +6098,7 @@ func (x *StorageReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StorageReport.ProtoReflect.Descriptor instead.
 func (*StorageReport) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{79}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *StorageReport) GetDir() string {
@@ -6062,7 +6150,7 @@ type Protection struct {
 
 func (x *Protection) Reset() {
 	*x = Protection{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[80]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6074,7 +6162,7 @@ func (x *Protection) String() string {
 func (*Protection) ProtoMessage() {}
 
 func (x *Protection) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[80]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6087,7 +6175,7 @@ func (x *Protection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Protection.ProtoReflect.Descriptor instead.
 func (*Protection) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{80}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *Protection) GetName() string {
@@ -6130,7 +6218,7 @@ type ClassDataArchive struct {
 
 func (x *ClassDataArchive) Reset() {
 	*x = ClassDataArchive{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[81]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6142,7 +6230,7 @@ func (x *ClassDataArchive) String() string {
 func (*ClassDataArchive) ProtoMessage() {}
 
 func (x *ClassDataArchive) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[81]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6155,7 +6243,7 @@ func (x *ClassDataArchive) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClassDataArchive.ProtoReflect.Descriptor instead.
 func (*ClassDataArchive) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{81}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *ClassDataArchive) GetSparkVersion() string {
@@ -6213,7 +6301,7 @@ type InstalledSpark struct {
 
 func (x *InstalledSpark) Reset() {
 	*x = InstalledSpark{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[82]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6225,7 +6313,7 @@ func (x *InstalledSpark) String() string {
 func (*InstalledSpark) ProtoMessage() {}
 
 func (x *InstalledSpark) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[82]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6238,7 +6326,7 @@ func (x *InstalledSpark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InstalledSpark.ProtoReflect.Descriptor instead.
 func (*InstalledSpark) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{82}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *InstalledSpark) GetVersion() string {
@@ -6280,7 +6368,7 @@ type Disk struct {
 
 func (x *Disk) Reset() {
 	*x = Disk{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[83]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6292,7 +6380,7 @@ func (x *Disk) String() string {
 func (*Disk) ProtoMessage() {}
 
 func (x *Disk) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[83]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6305,7 +6393,7 @@ func (x *Disk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Disk.ProtoReflect.Descriptor instead.
 func (*Disk) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{83}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *Disk) GetPurpose() string {
@@ -6368,7 +6456,7 @@ type Program struct {
 
 func (x *Program) Reset() {
 	*x = Program{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[84]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6380,7 +6468,7 @@ func (x *Program) String() string {
 func (*Program) ProtoMessage() {}
 
 func (x *Program) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[84]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6393,7 +6481,7 @@ func (x *Program) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Program.ProtoReflect.Descriptor instead.
 func (*Program) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{84}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *Program) GetPath() string {
@@ -6431,7 +6519,7 @@ type Dialed struct {
 
 func (x *Dialed) Reset() {
 	*x = Dialed{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[85]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6443,7 +6531,7 @@ func (x *Dialed) String() string {
 func (*Dialed) ProtoMessage() {}
 
 func (x *Dialed) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[85]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6456,7 +6544,7 @@ func (x *Dialed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Dialed.ProtoReflect.Descriptor instead.
 func (*Dialed) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{85}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *Dialed) GetAddress() string {
@@ -6711,7 +6799,7 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\rdisk_pressure\x18\xa0\x01 \x01(\v2\".firesteel.cluster.v1.DiskPressureH\x00R\fdiskPressure\x12Q\n" +
 	"\x10no_shuffle_files\x18\xb4\x01 \x01(\v2$.firesteel.cluster.v1.NoShuffleFilesH\x00R\x0enoShuffleFiles\x12?\n" +
 	"\astorage\x18\xc8\x01 \x01(\v2\".firesteel.cluster.v1.StorageReplyH\x00R\astorageB\t\n" +
-	"\amessage\"\x85\n" +
+	"\amessage\"\xbf\n" +
 	"\n" +
 	"\x05Hello\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12 \n" +
@@ -6746,10 +6834,17 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\x13highest_user_number\x18\xd2\x01 \x01(\rR\x11highestUserNumber\x12*\n" +
 	"\x10delivers_secrets\x18\xac\x02 \x01(\bR\x0fdeliversSecrets\x12&\n" +
 	"\x0eleases_drivers\x18\xca\x02 \x01(\bR\rleasesDrivers\x121\n" +
-	"\x14runs_connect_clients\x18\xb6\x02 \x01(\bR\x12runsConnectClients\x1a]\n" +
+	"\x14runs_connect_clients\x18\xb6\x02 \x01(\bR\x12runsConnectClients\x128\n" +
+	"\blog_mark\x18K \x01(\v2\x1d.firesteel.cluster.v1.LogMarkR\alogMark\x1a]\n" +
 	"\x0eResourcesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x125\n" +
-	"\x05value\x18\x02 \x01(\v2\x1f.firesteel.cluster.v1.AddressesR\x05value:\x028\x01J\x04\b\f\x10\r\"'\n" +
+	"\x05value\x18\x02 \x01(\v2\x1f.firesteel.cluster.v1.AddressesR\x05value:\x028\x01J\x04\b\f\x10\r\"s\n" +
+	"\aLogMark\x12\x1d\n" +
+	"\n" +
+	"cluster_id\x18\x01 \x01(\tR\tclusterId\x12\x14\n" +
+	"\x05index\x18\x02 \x01(\x04R\x05index\x12\x1a\n" +
+	"\bchecksum\x18\x03 \x01(\aR\bchecksum\x12\x17\n" +
+	"\atime_ms\x18\x04 \x01(\x03R\x06timeMs\"'\n" +
 	"\x0eNoShuffleFiles\x12\x15\n" +
 	"\x06app_id\x18\x01 \x01(\tR\x05appId\";\n" +
 	"\tSparkHome\x12\x18\n" +
@@ -6788,7 +6883,7 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\fservice_port\x18d \x01(\x05R\vservicePort\x12\x1b\n" +
 	"\brestarts\x18\xc8\x01 \x01(\x05R\brestarts\"!\n" +
 	"\aGoodbye\x12\x16\n" +
-	"\x06reason\x18\x01 \x01(\tR\x06reason\"\xea\b\n" +
+	"\x06reason\x18\x01 \x01(\tR\x06reason\"\xa4\t\n" +
 	"\rMasterMessage\x12\x12\n" +
 	"\x04term\x18\x01 \x01(\x04R\x04term\x129\n" +
 	"\awelcome\x18\x02 \x01(\v2\x1d.firesteel.cluster.v1.WelcomeH\x00R\awelcome\x12O\n" +
@@ -6808,7 +6903,8 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\amasters\x18\r \x01(\v2 .firesteel.cluster.v1.MasterListH\x00R\amasters\x12@\n" +
 	"\aexamine\x18\x14 \x01(\v2$.firesteel.cluster.v1.ExamineMachineH\x00R\aexamine\x12;\n" +
 	"\x06reload\x18n \x01(\v2!.firesteel.cluster.v1.ReloadAgentH\x00R\x06reload\x12A\n" +
-	"\astorage\x18\xc8\x01 \x01(\v2$.firesteel.cluster.v1.StorageCommandH\x00R\astorageB\t\n" +
+	"\astorage\x18\xc8\x01 \x01(\v2$.firesteel.cluster.v1.StorageCommandH\x00R\astorage\x128\n" +
+	"\blog_mark\x18K \x01(\v2\x1d.firesteel.cluster.v1.LogMarkR\alogMarkB\t\n" +
 	"\amessage\"K\n" +
 	"\n" +
 	"MasterList\x12=\n" +
@@ -7059,7 +7155,7 @@ func file_rpc_clusterpb_cluster_proto_rawDescGZIP() []byte {
 }
 
 var file_rpc_clusterpb_cluster_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_rpc_clusterpb_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 91)
+var file_rpc_clusterpb_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 92)
 var file_rpc_clusterpb_cluster_proto_goTypes = []any{
 	(ExecutorState)(0),                // 0: firesteel.cluster.v1.ExecutorState
 	(DriverState)(0),                  // 1: firesteel.cluster.v1.DriverState
@@ -7116,55 +7212,56 @@ var file_rpc_clusterpb_cluster_proto_goTypes = []any{
 	(*ReachReply)(nil),                // 52: firesteel.cluster.v1.ReachReply
 	(*WorkerMessage)(nil),             // 53: firesteel.cluster.v1.WorkerMessage
 	(*Hello)(nil),                     // 54: firesteel.cluster.v1.Hello
-	(*NoShuffleFiles)(nil),            // 55: firesteel.cluster.v1.NoShuffleFiles
-	(*SparkHome)(nil),                 // 56: firesteel.cluster.v1.SparkHome
-	(*Addresses)(nil),                 // 57: firesteel.cluster.v1.Addresses
-	(*ExecutorReport)(nil),            // 58: firesteel.cluster.v1.ExecutorReport
-	(*DiskPressure)(nil),              // 59: firesteel.cluster.v1.DiskPressure
-	(*Heartbeat)(nil),                 // 60: firesteel.cluster.v1.Heartbeat
-	(*Decommissioning)(nil),           // 61: firesteel.cluster.v1.Decommissioning
-	(*DriverReport)(nil),              // 62: firesteel.cluster.v1.DriverReport
-	(*Goodbye)(nil),                   // 63: firesteel.cluster.v1.Goodbye
-	(*MasterMessage)(nil),             // 64: firesteel.cluster.v1.MasterMessage
-	(*MasterList)(nil),                // 65: firesteel.cluster.v1.MasterList
-	(*MasterAddress)(nil),             // 66: firesteel.cluster.v1.MasterAddress
-	(*Welcome)(nil),                   // 67: firesteel.cluster.v1.Welcome
-	(*LaunchExecutor)(nil),            // 68: firesteel.cluster.v1.LaunchExecutor
-	(*NonHeapMemory)(nil),             // 69: firesteel.cluster.v1.NonHeapMemory
-	(*KillExecutor)(nil),              // 70: firesteel.cluster.v1.KillExecutor
-	(*ApplicationFinished)(nil),       // 71: firesteel.cluster.v1.ApplicationFinished
-	(*ExecutorAck)(nil),               // 72: firesteel.cluster.v1.ExecutorAck
-	(*DecommissionWorker)(nil),        // 73: firesteel.cluster.v1.DecommissionWorker
-	(*RecommissionWorker)(nil),        // 74: firesteel.cluster.v1.RecommissionWorker
-	(*LaunchDriver)(nil),              // 75: firesteel.cluster.v1.LaunchDriver
-	(*KillDriver)(nil),                // 76: firesteel.cluster.v1.KillDriver
-	(*DriverAck)(nil),                 // 77: firesteel.cluster.v1.DriverAck
-	(*HeartbeatAck)(nil),              // 78: firesteel.cluster.v1.HeartbeatAck
-	(*ExamineMachine)(nil),            // 79: firesteel.cluster.v1.ExamineMachine
-	(*MachineReport)(nil),             // 80: firesteel.cluster.v1.MachineReport
-	(*PortConnections)(nil),           // 81: firesteel.cluster.v1.PortConnections
-	(*StorageReport)(nil),             // 82: firesteel.cluster.v1.StorageReport
-	(*Protection)(nil),                // 83: firesteel.cluster.v1.Protection
-	(*ClassDataArchive)(nil),          // 84: firesteel.cluster.v1.ClassDataArchive
-	(*InstalledSpark)(nil),            // 85: firesteel.cluster.v1.InstalledSpark
-	(*Disk)(nil),                      // 86: firesteel.cluster.v1.Disk
-	(*Program)(nil),                   // 87: firesteel.cluster.v1.Program
-	(*Dialed)(nil),                    // 88: firesteel.cluster.v1.Dialed
-	nil,                               // 89: firesteel.cluster.v1.Hello.ResourcesEntry
-	nil,                               // 90: firesteel.cluster.v1.LaunchExecutor.ResourcesEntry
-	nil,                               // 91: firesteel.cluster.v1.LaunchExecutor.SecretVariablesEntry
-	nil,                               // 92: firesteel.cluster.v1.LaunchDriver.ResourcesEntry
-	nil,                               // 93: firesteel.cluster.v1.LaunchDriver.SecretVariablesEntry
-	(*Restarting)(nil),                // 94: firesteel.cluster.v1.Restarting
-	(*ReloadRefused)(nil),             // 95: firesteel.cluster.v1.ReloadRefused
-	(*StorageReply)(nil),              // 96: firesteel.cluster.v1.StorageReply
-	(*Agent)(nil),                     // 97: firesteel.cluster.v1.Agent
-	(*WorkerUsage)(nil),               // 98: firesteel.cluster.v1.WorkerUsage
-	(*ReloadAgent)(nil),               // 99: firesteel.cluster.v1.ReloadAgent
-	(*StorageCommand)(nil),            // 100: firesteel.cluster.v1.StorageCommand
-	(*StorageUser)(nil),               // 101: firesteel.cluster.v1.StorageUser
-	(*StorageUsage)(nil),              // 102: firesteel.cluster.v1.StorageUsage
-	(*StorageWrites)(nil),             // 103: firesteel.cluster.v1.StorageWrites
+	(*LogMark)(nil),                   // 55: firesteel.cluster.v1.LogMark
+	(*NoShuffleFiles)(nil),            // 56: firesteel.cluster.v1.NoShuffleFiles
+	(*SparkHome)(nil),                 // 57: firesteel.cluster.v1.SparkHome
+	(*Addresses)(nil),                 // 58: firesteel.cluster.v1.Addresses
+	(*ExecutorReport)(nil),            // 59: firesteel.cluster.v1.ExecutorReport
+	(*DiskPressure)(nil),              // 60: firesteel.cluster.v1.DiskPressure
+	(*Heartbeat)(nil),                 // 61: firesteel.cluster.v1.Heartbeat
+	(*Decommissioning)(nil),           // 62: firesteel.cluster.v1.Decommissioning
+	(*DriverReport)(nil),              // 63: firesteel.cluster.v1.DriverReport
+	(*Goodbye)(nil),                   // 64: firesteel.cluster.v1.Goodbye
+	(*MasterMessage)(nil),             // 65: firesteel.cluster.v1.MasterMessage
+	(*MasterList)(nil),                // 66: firesteel.cluster.v1.MasterList
+	(*MasterAddress)(nil),             // 67: firesteel.cluster.v1.MasterAddress
+	(*Welcome)(nil),                   // 68: firesteel.cluster.v1.Welcome
+	(*LaunchExecutor)(nil),            // 69: firesteel.cluster.v1.LaunchExecutor
+	(*NonHeapMemory)(nil),             // 70: firesteel.cluster.v1.NonHeapMemory
+	(*KillExecutor)(nil),              // 71: firesteel.cluster.v1.KillExecutor
+	(*ApplicationFinished)(nil),       // 72: firesteel.cluster.v1.ApplicationFinished
+	(*ExecutorAck)(nil),               // 73: firesteel.cluster.v1.ExecutorAck
+	(*DecommissionWorker)(nil),        // 74: firesteel.cluster.v1.DecommissionWorker
+	(*RecommissionWorker)(nil),        // 75: firesteel.cluster.v1.RecommissionWorker
+	(*LaunchDriver)(nil),              // 76: firesteel.cluster.v1.LaunchDriver
+	(*KillDriver)(nil),                // 77: firesteel.cluster.v1.KillDriver
+	(*DriverAck)(nil),                 // 78: firesteel.cluster.v1.DriverAck
+	(*HeartbeatAck)(nil),              // 79: firesteel.cluster.v1.HeartbeatAck
+	(*ExamineMachine)(nil),            // 80: firesteel.cluster.v1.ExamineMachine
+	(*MachineReport)(nil),             // 81: firesteel.cluster.v1.MachineReport
+	(*PortConnections)(nil),           // 82: firesteel.cluster.v1.PortConnections
+	(*StorageReport)(nil),             // 83: firesteel.cluster.v1.StorageReport
+	(*Protection)(nil),                // 84: firesteel.cluster.v1.Protection
+	(*ClassDataArchive)(nil),          // 85: firesteel.cluster.v1.ClassDataArchive
+	(*InstalledSpark)(nil),            // 86: firesteel.cluster.v1.InstalledSpark
+	(*Disk)(nil),                      // 87: firesteel.cluster.v1.Disk
+	(*Program)(nil),                   // 88: firesteel.cluster.v1.Program
+	(*Dialed)(nil),                    // 89: firesteel.cluster.v1.Dialed
+	nil,                               // 90: firesteel.cluster.v1.Hello.ResourcesEntry
+	nil,                               // 91: firesteel.cluster.v1.LaunchExecutor.ResourcesEntry
+	nil,                               // 92: firesteel.cluster.v1.LaunchExecutor.SecretVariablesEntry
+	nil,                               // 93: firesteel.cluster.v1.LaunchDriver.ResourcesEntry
+	nil,                               // 94: firesteel.cluster.v1.LaunchDriver.SecretVariablesEntry
+	(*Restarting)(nil),                // 95: firesteel.cluster.v1.Restarting
+	(*ReloadRefused)(nil),             // 96: firesteel.cluster.v1.ReloadRefused
+	(*StorageReply)(nil),              // 97: firesteel.cluster.v1.StorageReply
+	(*Agent)(nil),                     // 98: firesteel.cluster.v1.Agent
+	(*WorkerUsage)(nil),               // 99: firesteel.cluster.v1.WorkerUsage
+	(*ReloadAgent)(nil),               // 100: firesteel.cluster.v1.ReloadAgent
+	(*StorageCommand)(nil),            // 101: firesteel.cluster.v1.StorageCommand
+	(*StorageUser)(nil),               // 102: firesteel.cluster.v1.StorageUser
+	(*StorageUsage)(nil),              // 103: firesteel.cluster.v1.StorageUsage
+	(*StorageWrites)(nil),             // 104: firesteel.cluster.v1.StorageWrites
 }
 var file_rpc_clusterpb_cluster_proto_depIdxs = []int32{
 	7,   // 0: firesteel.cluster.v1.PromiseRequest.servers:type_name -> firesteel.cluster.v1.Server
@@ -7179,113 +7276,115 @@ var file_rpc_clusterpb_cluster_proto_depIdxs = []int32{
 	47,  // 9: firesteel.cluster.v1.SetAutopilotRequest.settings:type_name -> firesteel.cluster.v1.AutopilotSettings
 	47,  // 10: firesteel.cluster.v1.AutopilotReply.settings:type_name -> firesteel.cluster.v1.AutopilotSettings
 	54,  // 11: firesteel.cluster.v1.WorkerMessage.hello:type_name -> firesteel.cluster.v1.Hello
-	58,  // 12: firesteel.cluster.v1.WorkerMessage.executor:type_name -> firesteel.cluster.v1.ExecutorReport
-	60,  // 13: firesteel.cluster.v1.WorkerMessage.heartbeat:type_name -> firesteel.cluster.v1.Heartbeat
-	61,  // 14: firesteel.cluster.v1.WorkerMessage.decommissioning:type_name -> firesteel.cluster.v1.Decommissioning
-	63,  // 15: firesteel.cluster.v1.WorkerMessage.goodbye:type_name -> firesteel.cluster.v1.Goodbye
-	62,  // 16: firesteel.cluster.v1.WorkerMessage.driver:type_name -> firesteel.cluster.v1.DriverReport
-	80,  // 17: firesteel.cluster.v1.WorkerMessage.machine:type_name -> firesteel.cluster.v1.MachineReport
-	94,  // 18: firesteel.cluster.v1.WorkerMessage.restarting:type_name -> firesteel.cluster.v1.Restarting
-	95,  // 19: firesteel.cluster.v1.WorkerMessage.reload_refused:type_name -> firesteel.cluster.v1.ReloadRefused
-	59,  // 20: firesteel.cluster.v1.WorkerMessage.disk_pressure:type_name -> firesteel.cluster.v1.DiskPressure
-	55,  // 21: firesteel.cluster.v1.WorkerMessage.no_shuffle_files:type_name -> firesteel.cluster.v1.NoShuffleFiles
-	96,  // 22: firesteel.cluster.v1.WorkerMessage.storage:type_name -> firesteel.cluster.v1.StorageReply
-	56,  // 23: firesteel.cluster.v1.Hello.homes:type_name -> firesteel.cluster.v1.SparkHome
-	89,  // 24: firesteel.cluster.v1.Hello.resources:type_name -> firesteel.cluster.v1.Hello.ResourcesEntry
-	58,  // 25: firesteel.cluster.v1.Hello.executors:type_name -> firesteel.cluster.v1.ExecutorReport
-	62,  // 26: firesteel.cluster.v1.Hello.drivers:type_name -> firesteel.cluster.v1.DriverReport
-	97,  // 27: firesteel.cluster.v1.Hello.agent:type_name -> firesteel.cluster.v1.Agent
-	0,   // 28: firesteel.cluster.v1.ExecutorReport.state:type_name -> firesteel.cluster.v1.ExecutorState
-	98,  // 29: firesteel.cluster.v1.Heartbeat.usage:type_name -> firesteel.cluster.v1.WorkerUsage
-	1,   // 30: firesteel.cluster.v1.DriverReport.state:type_name -> firesteel.cluster.v1.DriverState
-	67,  // 31: firesteel.cluster.v1.MasterMessage.welcome:type_name -> firesteel.cluster.v1.Welcome
-	68,  // 32: firesteel.cluster.v1.MasterMessage.launch_executor:type_name -> firesteel.cluster.v1.LaunchExecutor
-	70,  // 33: firesteel.cluster.v1.MasterMessage.kill_executor:type_name -> firesteel.cluster.v1.KillExecutor
-	71,  // 34: firesteel.cluster.v1.MasterMessage.application_finished:type_name -> firesteel.cluster.v1.ApplicationFinished
-	72,  // 35: firesteel.cluster.v1.MasterMessage.executor_ack:type_name -> firesteel.cluster.v1.ExecutorAck
-	73,  // 36: firesteel.cluster.v1.MasterMessage.decommission:type_name -> firesteel.cluster.v1.DecommissionWorker
-	75,  // 37: firesteel.cluster.v1.MasterMessage.launch_driver:type_name -> firesteel.cluster.v1.LaunchDriver
-	76,  // 38: firesteel.cluster.v1.MasterMessage.kill_driver:type_name -> firesteel.cluster.v1.KillDriver
-	77,  // 39: firesteel.cluster.v1.MasterMessage.driver_ack:type_name -> firesteel.cluster.v1.DriverAck
-	78,  // 40: firesteel.cluster.v1.MasterMessage.heartbeat_ack:type_name -> firesteel.cluster.v1.HeartbeatAck
-	74,  // 41: firesteel.cluster.v1.MasterMessage.recommission:type_name -> firesteel.cluster.v1.RecommissionWorker
-	65,  // 42: firesteel.cluster.v1.MasterMessage.masters:type_name -> firesteel.cluster.v1.MasterList
-	79,  // 43: firesteel.cluster.v1.MasterMessage.examine:type_name -> firesteel.cluster.v1.ExamineMachine
-	99,  // 44: firesteel.cluster.v1.MasterMessage.reload:type_name -> firesteel.cluster.v1.ReloadAgent
-	100, // 45: firesteel.cluster.v1.MasterMessage.storage:type_name -> firesteel.cluster.v1.StorageCommand
-	66,  // 46: firesteel.cluster.v1.MasterList.masters:type_name -> firesteel.cluster.v1.MasterAddress
-	65,  // 47: firesteel.cluster.v1.Welcome.masters:type_name -> firesteel.cluster.v1.MasterList
-	90,  // 48: firesteel.cluster.v1.LaunchExecutor.resources:type_name -> firesteel.cluster.v1.LaunchExecutor.ResourcesEntry
-	69,  // 49: firesteel.cluster.v1.LaunchExecutor.non_heap:type_name -> firesteel.cluster.v1.NonHeapMemory
-	91,  // 50: firesteel.cluster.v1.LaunchExecutor.secret_variables:type_name -> firesteel.cluster.v1.LaunchExecutor.SecretVariablesEntry
-	0,   // 51: firesteel.cluster.v1.ExecutorAck.state:type_name -> firesteel.cluster.v1.ExecutorState
-	92,  // 52: firesteel.cluster.v1.LaunchDriver.resources:type_name -> firesteel.cluster.v1.LaunchDriver.ResourcesEntry
-	69,  // 53: firesteel.cluster.v1.LaunchDriver.non_heap:type_name -> firesteel.cluster.v1.NonHeapMemory
-	93,  // 54: firesteel.cluster.v1.LaunchDriver.secret_variables:type_name -> firesteel.cluster.v1.LaunchDriver.SecretVariablesEntry
-	101, // 55: firesteel.cluster.v1.ExamineMachine.storage_users:type_name -> firesteel.cluster.v1.StorageUser
-	86,  // 56: firesteel.cluster.v1.MachineReport.disks:type_name -> firesteel.cluster.v1.Disk
-	87,  // 57: firesteel.cluster.v1.MachineReport.java:type_name -> firesteel.cluster.v1.Program
-	87,  // 58: firesteel.cluster.v1.MachineReport.python:type_name -> firesteel.cluster.v1.Program
-	85,  // 59: firesteel.cluster.v1.MachineReport.homes:type_name -> firesteel.cluster.v1.InstalledSpark
-	88,  // 60: firesteel.cluster.v1.MachineReport.dialed:type_name -> firesteel.cluster.v1.Dialed
-	84,  // 61: firesteel.cluster.v1.MachineReport.class_data:type_name -> firesteel.cluster.v1.ClassDataArchive
-	82,  // 62: firesteel.cluster.v1.MachineReport.storage:type_name -> firesteel.cluster.v1.StorageReport
-	83,  // 63: firesteel.cluster.v1.MachineReport.protections:type_name -> firesteel.cluster.v1.Protection
-	81,  // 64: firesteel.cluster.v1.MachineReport.ports:type_name -> firesteel.cluster.v1.PortConnections
-	102, // 65: firesteel.cluster.v1.MachineReport.storage_usage:type_name -> firesteel.cluster.v1.StorageUsage
-	103, // 66: firesteel.cluster.v1.MachineReport.storage_writes:type_name -> firesteel.cluster.v1.StorageWrites
-	57,  // 67: firesteel.cluster.v1.Hello.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
-	57,  // 68: firesteel.cluster.v1.LaunchExecutor.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
-	57,  // 69: firesteel.cluster.v1.LaunchDriver.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
-	11,  // 70: firesteel.cluster.v1.Peers.Relay:input_type -> firesteel.cluster.v1.RelayRequest
-	13,  // 71: firesteel.cluster.v1.Peers.PeerGone:input_type -> firesteel.cluster.v1.PeerGoneRequest
-	3,   // 72: firesteel.cluster.v1.Quorum.Propose:input_type -> firesteel.cluster.v1.ProposeRequest
-	5,   // 73: firesteel.cluster.v1.Quorum.ReadIndex:input_type -> firesteel.cluster.v1.ReadIndexRequest
-	8,   // 74: firesteel.cluster.v1.Quorum.Promise:input_type -> firesteel.cluster.v1.PromiseRequest
-	16,  // 75: firesteel.cluster.v1.Quorum.Membership:input_type -> firesteel.cluster.v1.MembershipRequest
-	18,  // 76: firesteel.cluster.v1.Quorum.Standing:input_type -> firesteel.cluster.v1.StandingRequest
-	20,  // 77: firesteel.cluster.v1.Quorum.Position:input_type -> firesteel.cluster.v1.PositionRequest
-	22,  // 78: firesteel.cluster.v1.Quorum.Progress:input_type -> firesteel.cluster.v1.ProgressRequest
-	24,  // 79: firesteel.cluster.v1.Quorum.ElectionState:input_type -> firesteel.cluster.v1.ElectionStateRequest
-	28,  // 80: firesteel.cluster.v1.Quorum.Digest:input_type -> firesteel.cluster.v1.DigestRequest
-	30,  // 81: firesteel.cluster.v1.Quorum.Discard:input_type -> firesteel.cluster.v1.DiscardRequest
-	32,  // 82: firesteel.cluster.v1.Quorum.Invite:input_type -> firesteel.cluster.v1.InviteRequest
-	38,  // 83: firesteel.cluster.v1.Quorum.ListMasters:input_type -> firesteel.cluster.v1.ListMastersRequest
-	43,  // 84: firesteel.cluster.v1.Quorum.RemoveMaster:input_type -> firesteel.cluster.v1.RemoveMasterRequest
-	45,  // 85: firesteel.cluster.v1.Quorum.TransferLeadership:input_type -> firesteel.cluster.v1.TransferLeadershipRequest
-	48,  // 86: firesteel.cluster.v1.Quorum.GetAutopilot:input_type -> firesteel.cluster.v1.GetAutopilotRequest
-	49,  // 87: firesteel.cluster.v1.Quorum.SetAutopilot:input_type -> firesteel.cluster.v1.SetAutopilotRequest
-	34,  // 88: firesteel.cluster.v1.Quorum.Version:input_type -> firesteel.cluster.v1.VersionRequest
-	36,  // 89: firesteel.cluster.v1.Quorum.FinishUpgrade:input_type -> firesteel.cluster.v1.FinishUpgradeRequest
-	51,  // 90: firesteel.cluster.v1.Reachability.Reach:input_type -> firesteel.cluster.v1.ReachRequest
-	53,  // 91: firesteel.cluster.v1.Workers.Session:input_type -> firesteel.cluster.v1.WorkerMessage
-	12,  // 92: firesteel.cluster.v1.Peers.Relay:output_type -> firesteel.cluster.v1.RelayReply
-	14,  // 93: firesteel.cluster.v1.Peers.PeerGone:output_type -> firesteel.cluster.v1.PeerGoneReply
-	4,   // 94: firesteel.cluster.v1.Quorum.Propose:output_type -> firesteel.cluster.v1.ProposeReply
-	6,   // 95: firesteel.cluster.v1.Quorum.ReadIndex:output_type -> firesteel.cluster.v1.ReadIndexReply
-	9,   // 96: firesteel.cluster.v1.Quorum.Promise:output_type -> firesteel.cluster.v1.PromiseReply
-	17,  // 97: firesteel.cluster.v1.Quorum.Membership:output_type -> firesteel.cluster.v1.MembershipReply
-	19,  // 98: firesteel.cluster.v1.Quorum.Standing:output_type -> firesteel.cluster.v1.StandingReply
-	27,  // 99: firesteel.cluster.v1.Quorum.Position:output_type -> firesteel.cluster.v1.PositionReply
-	23,  // 100: firesteel.cluster.v1.Quorum.Progress:output_type -> firesteel.cluster.v1.ProgressReply
-	25,  // 101: firesteel.cluster.v1.Quorum.ElectionState:output_type -> firesteel.cluster.v1.ElectionStateReply
-	29,  // 102: firesteel.cluster.v1.Quorum.Digest:output_type -> firesteel.cluster.v1.DigestReply
-	31,  // 103: firesteel.cluster.v1.Quorum.Discard:output_type -> firesteel.cluster.v1.DiscardReply
-	33,  // 104: firesteel.cluster.v1.Quorum.Invite:output_type -> firesteel.cluster.v1.InviteReply
-	39,  // 105: firesteel.cluster.v1.Quorum.ListMasters:output_type -> firesteel.cluster.v1.ListMastersReply
-	44,  // 106: firesteel.cluster.v1.Quorum.RemoveMaster:output_type -> firesteel.cluster.v1.RemoveMasterReply
-	46,  // 107: firesteel.cluster.v1.Quorum.TransferLeadership:output_type -> firesteel.cluster.v1.TransferLeadershipReply
-	50,  // 108: firesteel.cluster.v1.Quorum.GetAutopilot:output_type -> firesteel.cluster.v1.AutopilotReply
-	50,  // 109: firesteel.cluster.v1.Quorum.SetAutopilot:output_type -> firesteel.cluster.v1.AutopilotReply
-	35,  // 110: firesteel.cluster.v1.Quorum.Version:output_type -> firesteel.cluster.v1.VersionReply
-	37,  // 111: firesteel.cluster.v1.Quorum.FinishUpgrade:output_type -> firesteel.cluster.v1.FinishUpgradeReply
-	52,  // 112: firesteel.cluster.v1.Reachability.Reach:output_type -> firesteel.cluster.v1.ReachReply
-	64,  // 113: firesteel.cluster.v1.Workers.Session:output_type -> firesteel.cluster.v1.MasterMessage
-	92,  // [92:114] is the sub-list for method output_type
-	70,  // [70:92] is the sub-list for method input_type
-	70,  // [70:70] is the sub-list for extension type_name
-	70,  // [70:70] is the sub-list for extension extendee
-	0,   // [0:70] is the sub-list for field type_name
+	59,  // 12: firesteel.cluster.v1.WorkerMessage.executor:type_name -> firesteel.cluster.v1.ExecutorReport
+	61,  // 13: firesteel.cluster.v1.WorkerMessage.heartbeat:type_name -> firesteel.cluster.v1.Heartbeat
+	62,  // 14: firesteel.cluster.v1.WorkerMessage.decommissioning:type_name -> firesteel.cluster.v1.Decommissioning
+	64,  // 15: firesteel.cluster.v1.WorkerMessage.goodbye:type_name -> firesteel.cluster.v1.Goodbye
+	63,  // 16: firesteel.cluster.v1.WorkerMessage.driver:type_name -> firesteel.cluster.v1.DriverReport
+	81,  // 17: firesteel.cluster.v1.WorkerMessage.machine:type_name -> firesteel.cluster.v1.MachineReport
+	95,  // 18: firesteel.cluster.v1.WorkerMessage.restarting:type_name -> firesteel.cluster.v1.Restarting
+	96,  // 19: firesteel.cluster.v1.WorkerMessage.reload_refused:type_name -> firesteel.cluster.v1.ReloadRefused
+	60,  // 20: firesteel.cluster.v1.WorkerMessage.disk_pressure:type_name -> firesteel.cluster.v1.DiskPressure
+	56,  // 21: firesteel.cluster.v1.WorkerMessage.no_shuffle_files:type_name -> firesteel.cluster.v1.NoShuffleFiles
+	97,  // 22: firesteel.cluster.v1.WorkerMessage.storage:type_name -> firesteel.cluster.v1.StorageReply
+	57,  // 23: firesteel.cluster.v1.Hello.homes:type_name -> firesteel.cluster.v1.SparkHome
+	90,  // 24: firesteel.cluster.v1.Hello.resources:type_name -> firesteel.cluster.v1.Hello.ResourcesEntry
+	59,  // 25: firesteel.cluster.v1.Hello.executors:type_name -> firesteel.cluster.v1.ExecutorReport
+	63,  // 26: firesteel.cluster.v1.Hello.drivers:type_name -> firesteel.cluster.v1.DriverReport
+	98,  // 27: firesteel.cluster.v1.Hello.agent:type_name -> firesteel.cluster.v1.Agent
+	55,  // 28: firesteel.cluster.v1.Hello.log_mark:type_name -> firesteel.cluster.v1.LogMark
+	0,   // 29: firesteel.cluster.v1.ExecutorReport.state:type_name -> firesteel.cluster.v1.ExecutorState
+	99,  // 30: firesteel.cluster.v1.Heartbeat.usage:type_name -> firesteel.cluster.v1.WorkerUsage
+	1,   // 31: firesteel.cluster.v1.DriverReport.state:type_name -> firesteel.cluster.v1.DriverState
+	68,  // 32: firesteel.cluster.v1.MasterMessage.welcome:type_name -> firesteel.cluster.v1.Welcome
+	69,  // 33: firesteel.cluster.v1.MasterMessage.launch_executor:type_name -> firesteel.cluster.v1.LaunchExecutor
+	71,  // 34: firesteel.cluster.v1.MasterMessage.kill_executor:type_name -> firesteel.cluster.v1.KillExecutor
+	72,  // 35: firesteel.cluster.v1.MasterMessage.application_finished:type_name -> firesteel.cluster.v1.ApplicationFinished
+	73,  // 36: firesteel.cluster.v1.MasterMessage.executor_ack:type_name -> firesteel.cluster.v1.ExecutorAck
+	74,  // 37: firesteel.cluster.v1.MasterMessage.decommission:type_name -> firesteel.cluster.v1.DecommissionWorker
+	76,  // 38: firesteel.cluster.v1.MasterMessage.launch_driver:type_name -> firesteel.cluster.v1.LaunchDriver
+	77,  // 39: firesteel.cluster.v1.MasterMessage.kill_driver:type_name -> firesteel.cluster.v1.KillDriver
+	78,  // 40: firesteel.cluster.v1.MasterMessage.driver_ack:type_name -> firesteel.cluster.v1.DriverAck
+	79,  // 41: firesteel.cluster.v1.MasterMessage.heartbeat_ack:type_name -> firesteel.cluster.v1.HeartbeatAck
+	75,  // 42: firesteel.cluster.v1.MasterMessage.recommission:type_name -> firesteel.cluster.v1.RecommissionWorker
+	66,  // 43: firesteel.cluster.v1.MasterMessage.masters:type_name -> firesteel.cluster.v1.MasterList
+	80,  // 44: firesteel.cluster.v1.MasterMessage.examine:type_name -> firesteel.cluster.v1.ExamineMachine
+	100, // 45: firesteel.cluster.v1.MasterMessage.reload:type_name -> firesteel.cluster.v1.ReloadAgent
+	101, // 46: firesteel.cluster.v1.MasterMessage.storage:type_name -> firesteel.cluster.v1.StorageCommand
+	55,  // 47: firesteel.cluster.v1.MasterMessage.log_mark:type_name -> firesteel.cluster.v1.LogMark
+	67,  // 48: firesteel.cluster.v1.MasterList.masters:type_name -> firesteel.cluster.v1.MasterAddress
+	66,  // 49: firesteel.cluster.v1.Welcome.masters:type_name -> firesteel.cluster.v1.MasterList
+	91,  // 50: firesteel.cluster.v1.LaunchExecutor.resources:type_name -> firesteel.cluster.v1.LaunchExecutor.ResourcesEntry
+	70,  // 51: firesteel.cluster.v1.LaunchExecutor.non_heap:type_name -> firesteel.cluster.v1.NonHeapMemory
+	92,  // 52: firesteel.cluster.v1.LaunchExecutor.secret_variables:type_name -> firesteel.cluster.v1.LaunchExecutor.SecretVariablesEntry
+	0,   // 53: firesteel.cluster.v1.ExecutorAck.state:type_name -> firesteel.cluster.v1.ExecutorState
+	93,  // 54: firesteel.cluster.v1.LaunchDriver.resources:type_name -> firesteel.cluster.v1.LaunchDriver.ResourcesEntry
+	70,  // 55: firesteel.cluster.v1.LaunchDriver.non_heap:type_name -> firesteel.cluster.v1.NonHeapMemory
+	94,  // 56: firesteel.cluster.v1.LaunchDriver.secret_variables:type_name -> firesteel.cluster.v1.LaunchDriver.SecretVariablesEntry
+	102, // 57: firesteel.cluster.v1.ExamineMachine.storage_users:type_name -> firesteel.cluster.v1.StorageUser
+	87,  // 58: firesteel.cluster.v1.MachineReport.disks:type_name -> firesteel.cluster.v1.Disk
+	88,  // 59: firesteel.cluster.v1.MachineReport.java:type_name -> firesteel.cluster.v1.Program
+	88,  // 60: firesteel.cluster.v1.MachineReport.python:type_name -> firesteel.cluster.v1.Program
+	86,  // 61: firesteel.cluster.v1.MachineReport.homes:type_name -> firesteel.cluster.v1.InstalledSpark
+	89,  // 62: firesteel.cluster.v1.MachineReport.dialed:type_name -> firesteel.cluster.v1.Dialed
+	85,  // 63: firesteel.cluster.v1.MachineReport.class_data:type_name -> firesteel.cluster.v1.ClassDataArchive
+	83,  // 64: firesteel.cluster.v1.MachineReport.storage:type_name -> firesteel.cluster.v1.StorageReport
+	84,  // 65: firesteel.cluster.v1.MachineReport.protections:type_name -> firesteel.cluster.v1.Protection
+	82,  // 66: firesteel.cluster.v1.MachineReport.ports:type_name -> firesteel.cluster.v1.PortConnections
+	103, // 67: firesteel.cluster.v1.MachineReport.storage_usage:type_name -> firesteel.cluster.v1.StorageUsage
+	104, // 68: firesteel.cluster.v1.MachineReport.storage_writes:type_name -> firesteel.cluster.v1.StorageWrites
+	58,  // 69: firesteel.cluster.v1.Hello.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
+	58,  // 70: firesteel.cluster.v1.LaunchExecutor.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
+	58,  // 71: firesteel.cluster.v1.LaunchDriver.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
+	11,  // 72: firesteel.cluster.v1.Peers.Relay:input_type -> firesteel.cluster.v1.RelayRequest
+	13,  // 73: firesteel.cluster.v1.Peers.PeerGone:input_type -> firesteel.cluster.v1.PeerGoneRequest
+	3,   // 74: firesteel.cluster.v1.Quorum.Propose:input_type -> firesteel.cluster.v1.ProposeRequest
+	5,   // 75: firesteel.cluster.v1.Quorum.ReadIndex:input_type -> firesteel.cluster.v1.ReadIndexRequest
+	8,   // 76: firesteel.cluster.v1.Quorum.Promise:input_type -> firesteel.cluster.v1.PromiseRequest
+	16,  // 77: firesteel.cluster.v1.Quorum.Membership:input_type -> firesteel.cluster.v1.MembershipRequest
+	18,  // 78: firesteel.cluster.v1.Quorum.Standing:input_type -> firesteel.cluster.v1.StandingRequest
+	20,  // 79: firesteel.cluster.v1.Quorum.Position:input_type -> firesteel.cluster.v1.PositionRequest
+	22,  // 80: firesteel.cluster.v1.Quorum.Progress:input_type -> firesteel.cluster.v1.ProgressRequest
+	24,  // 81: firesteel.cluster.v1.Quorum.ElectionState:input_type -> firesteel.cluster.v1.ElectionStateRequest
+	28,  // 82: firesteel.cluster.v1.Quorum.Digest:input_type -> firesteel.cluster.v1.DigestRequest
+	30,  // 83: firesteel.cluster.v1.Quorum.Discard:input_type -> firesteel.cluster.v1.DiscardRequest
+	32,  // 84: firesteel.cluster.v1.Quorum.Invite:input_type -> firesteel.cluster.v1.InviteRequest
+	38,  // 85: firesteel.cluster.v1.Quorum.ListMasters:input_type -> firesteel.cluster.v1.ListMastersRequest
+	43,  // 86: firesteel.cluster.v1.Quorum.RemoveMaster:input_type -> firesteel.cluster.v1.RemoveMasterRequest
+	45,  // 87: firesteel.cluster.v1.Quorum.TransferLeadership:input_type -> firesteel.cluster.v1.TransferLeadershipRequest
+	48,  // 88: firesteel.cluster.v1.Quorum.GetAutopilot:input_type -> firesteel.cluster.v1.GetAutopilotRequest
+	49,  // 89: firesteel.cluster.v1.Quorum.SetAutopilot:input_type -> firesteel.cluster.v1.SetAutopilotRequest
+	34,  // 90: firesteel.cluster.v1.Quorum.Version:input_type -> firesteel.cluster.v1.VersionRequest
+	36,  // 91: firesteel.cluster.v1.Quorum.FinishUpgrade:input_type -> firesteel.cluster.v1.FinishUpgradeRequest
+	51,  // 92: firesteel.cluster.v1.Reachability.Reach:input_type -> firesteel.cluster.v1.ReachRequest
+	53,  // 93: firesteel.cluster.v1.Workers.Session:input_type -> firesteel.cluster.v1.WorkerMessage
+	12,  // 94: firesteel.cluster.v1.Peers.Relay:output_type -> firesteel.cluster.v1.RelayReply
+	14,  // 95: firesteel.cluster.v1.Peers.PeerGone:output_type -> firesteel.cluster.v1.PeerGoneReply
+	4,   // 96: firesteel.cluster.v1.Quorum.Propose:output_type -> firesteel.cluster.v1.ProposeReply
+	6,   // 97: firesteel.cluster.v1.Quorum.ReadIndex:output_type -> firesteel.cluster.v1.ReadIndexReply
+	9,   // 98: firesteel.cluster.v1.Quorum.Promise:output_type -> firesteel.cluster.v1.PromiseReply
+	17,  // 99: firesteel.cluster.v1.Quorum.Membership:output_type -> firesteel.cluster.v1.MembershipReply
+	19,  // 100: firesteel.cluster.v1.Quorum.Standing:output_type -> firesteel.cluster.v1.StandingReply
+	27,  // 101: firesteel.cluster.v1.Quorum.Position:output_type -> firesteel.cluster.v1.PositionReply
+	23,  // 102: firesteel.cluster.v1.Quorum.Progress:output_type -> firesteel.cluster.v1.ProgressReply
+	25,  // 103: firesteel.cluster.v1.Quorum.ElectionState:output_type -> firesteel.cluster.v1.ElectionStateReply
+	29,  // 104: firesteel.cluster.v1.Quorum.Digest:output_type -> firesteel.cluster.v1.DigestReply
+	31,  // 105: firesteel.cluster.v1.Quorum.Discard:output_type -> firesteel.cluster.v1.DiscardReply
+	33,  // 106: firesteel.cluster.v1.Quorum.Invite:output_type -> firesteel.cluster.v1.InviteReply
+	39,  // 107: firesteel.cluster.v1.Quorum.ListMasters:output_type -> firesteel.cluster.v1.ListMastersReply
+	44,  // 108: firesteel.cluster.v1.Quorum.RemoveMaster:output_type -> firesteel.cluster.v1.RemoveMasterReply
+	46,  // 109: firesteel.cluster.v1.Quorum.TransferLeadership:output_type -> firesteel.cluster.v1.TransferLeadershipReply
+	50,  // 110: firesteel.cluster.v1.Quorum.GetAutopilot:output_type -> firesteel.cluster.v1.AutopilotReply
+	50,  // 111: firesteel.cluster.v1.Quorum.SetAutopilot:output_type -> firesteel.cluster.v1.AutopilotReply
+	35,  // 112: firesteel.cluster.v1.Quorum.Version:output_type -> firesteel.cluster.v1.VersionReply
+	37,  // 113: firesteel.cluster.v1.Quorum.FinishUpgrade:output_type -> firesteel.cluster.v1.FinishUpgradeReply
+	52,  // 114: firesteel.cluster.v1.Reachability.Reach:output_type -> firesteel.cluster.v1.ReachReply
+	65,  // 115: firesteel.cluster.v1.Workers.Session:output_type -> firesteel.cluster.v1.MasterMessage
+	94,  // [94:116] is the sub-list for method output_type
+	72,  // [72:94] is the sub-list for method input_type
+	72,  // [72:72] is the sub-list for extension type_name
+	72,  // [72:72] is the sub-list for extension extendee
+	0,   // [0:72] is the sub-list for field type_name
 }
 
 func init() { file_rpc_clusterpb_cluster_proto_init() }
@@ -7310,8 +7409,8 @@ func file_rpc_clusterpb_cluster_proto_init() {
 		(*WorkerMessage_NoShuffleFiles)(nil),
 		(*WorkerMessage_Storage)(nil),
 	}
-	file_rpc_clusterpb_cluster_proto_msgTypes[55].OneofWrappers = []any{}
-	file_rpc_clusterpb_cluster_proto_msgTypes[61].OneofWrappers = []any{
+	file_rpc_clusterpb_cluster_proto_msgTypes[56].OneofWrappers = []any{}
+	file_rpc_clusterpb_cluster_proto_msgTypes[62].OneofWrappers = []any{
 		(*MasterMessage_Welcome)(nil),
 		(*MasterMessage_LaunchExecutor)(nil),
 		(*MasterMessage_KillExecutor)(nil),
@@ -7334,7 +7433,7 @@ func file_rpc_clusterpb_cluster_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_rpc_clusterpb_cluster_proto_rawDesc), len(file_rpc_clusterpb_cluster_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   91,
+			NumMessages:   92,
 			NumExtensions: 0,
 			NumServices:   4,
 		},

@@ -22,7 +22,7 @@ var kinds = []struct {
 	{"failures", nil}, // those with a sign
 	{"masters", []history.Kind{history.LeaderChanged, history.MasterRemoved, history.MasterReadmitted,
 		history.AutopilotSet, history.FormatRaised, history.StateRestored, history.RemovalsPaused,
-		history.RemovalsResumed}},
+		history.RemovalsResumed, history.StateReverted}},
 	{"workers", []history.Kind{history.WorkerRegistered, history.WorkerSuspected, history.WorkerAnswers,
 		history.WorkerQuarantined, history.WorkerDrained, history.WorkerUndrained, history.WorkerEvicted,
 		history.WorkerLost, history.WorkerRestarting, history.WorkerReloaded, history.WorkerReloadFailed,

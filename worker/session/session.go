@@ -62,6 +62,8 @@ type Session struct {
 	// LeaderTerm asks the masters for the term of the current leader, and returns 0 if none is known.
 	// It is called while heartbeats are not acknowledged. Optional.
 	LeaderTerm func(ctx context.Context) uint64
+	// Marked receives each log mark before the message that carries it. Optional.
+	Marked func(*clusterpb.LogMark)
 
 	reconnectWindow time.Duration // after the last session that was open
 }
@@ -166,6 +168,7 @@ func (s *Session) RunWith(ctx context.Context, client clusterpb.WorkersClient, a
 	if welcome == nil || !s.Terms.Accept(first.GetTerm()) {
 		return fmt.Errorf("session with %s: %w", addr, ErrStaleLeader)
 	}
+	s.takeMark(first)
 	s.Lease.SessionStarted(helloSent)
 	welcomed(welcome, first.GetTerm())
 	if s.Agent != nil {
@@ -214,6 +217,7 @@ func (s *Session) receive(stream clientStream, heartbeat *heartbeatTicker) error
 		if !s.Terms.Accept(m.GetTerm()) {
 			return ErrStaleLeader
 		}
+		s.takeMark(m)
 		switch m := m.GetMessage().(type) {
 		case *clusterpb.MasterMessage_LaunchExecutor:
 			s.Worker.LaunchExecutor(m.LaunchExecutor)
@@ -250,6 +254,12 @@ func (s *Session) receive(stream clientStream, heartbeat *heartbeatTicker) error
 				s.Agent.Reload(m.Reload)
 			}
 		}
+	}
+}
+
+func (s *Session) takeMark(m *clusterpb.MasterMessage) {
+	if mark := m.GetLogMark(); mark != nil && s.Marked != nil {
+		s.Marked(mark)
 	}
 }
 

@@ -11,12 +11,10 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/spec/driverspec"
-	"github.com/firesteel/firesteel/internal/util/crontime"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 
@@ -94,34 +92,3 @@ func Definition(name string, s *fsm.ScheduleSpec) *clusterpb.ScheduleDefinition 
 
 // Program returns the main class, or the file name of a Python or R program.
 func Program(s *fsm.ScheduleSpec) string { return cmp.Or(s.MainClass, path.Base(s.AppResource)) }
-
-// zones caches valid time zones by name, since loading one reads a file.
-var zones sync.Map
-
-func zone(name string) (*time.Location, error) {
-	if cached, ok := zones.Load(name); ok {
-		return cached.(*time.Location), nil
-	}
-	loaded, err := crontime.Zone(name)
-	if err == nil && name == path.Clean(name) { // other spellings are countless
-		zones.Store(name, loaded)
-	}
-	return loaded, err
-}
-
-// In returns a time in milliseconds since the epoch in a schedule's time zone, or in UTC if this host lacks that.
-func In(timeZone string, ms int64) time.Time {
-	if z, err := zone(timeZone); err == nil {
-		return time.UnixMilli(ms).In(z)
-	}
-	return time.UnixMilli(ms).UTC()
-}
-
-// Times returns the due times of a schedule.
-func Times(s *fsm.ScheduleSpec) (*crontime.Times, error) {
-	z, err := zone(s.TimeZone)
-	if err != nil {
-		return nil, err
-	}
-	return crontime.Parse(s.Cron, z)
-}

@@ -143,6 +143,24 @@ func (c *Times) Next(t time.Time) time.Time {
 	}
 }
 
+// Local returns t in the time zone.
+func (c *Times) Local(t time.Time) time.Time { return t.In(c.zone) }
+
+// Translate returns the time from which to continue after a due time that was computed with other time zone
+// data, and has that data's offset. No later due time repeats its wall clock time or an earlier one. An
+// expression that matches every hour does not go back for wall clock times that the new data skips.
+func (c *Times) Translate(due time.Time) time.Time {
+	wall := due.Add(offsetAt(due))
+	same := wall.Add(-offsetAt(c.Local(due)))
+	if later := wall.Add(-offsetAt(c.Local(same))); later.After(same) { // the offset changes between them
+		same = later
+	}
+	if c.hourly && same.Before(due) {
+		return due
+	}
+	return same
+}
+
 func offsetAt(t time.Time) time.Duration {
 	_, seconds := t.Zone()
 	return time.Duration(seconds) * time.Second

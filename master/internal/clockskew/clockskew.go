@@ -1,5 +1,5 @@
 // Package clockskew compares a master's clock with those of the other voters. A master whose clock is wrong
-// would issue certificates that nobody accepts, and expire tokens and files early.
+// would issue certificates that nobody accepts, expire tokens and files early, and start or kill scheduled runs.
 package clockskew
 
 import (
@@ -41,6 +41,8 @@ type Deps struct {
 // clock shows at once.
 type reading struct{ theirs, received time.Time }
 
+func (r reading) current() time.Time { return r.theirs.Add(time.Since(r.received)) }
+
 // Monitor has the latest readings of the other voters' clocks.
 type Monitor struct {
 	deps Deps
@@ -48,6 +50,7 @@ type Monitor struct {
 	mu       sync.Mutex
 	voters   []string
 	readings map[string]reading
+	agreed   reading // the last time of a majority; see Now
 }
 
 // New returns a Monitor without readings.
@@ -91,6 +94,7 @@ func (m *Monitor) measure(ctx context.Context) {
 		})
 	}
 	requests.Wait()
+	m.majorityOffset() // remembers an agreement, in case a voter fails
 }
 
 // offsets returns how far this master's clock is ahead of each known voter's, in ascending order.
@@ -105,7 +109,7 @@ func (m *Monitor) offsets() (offsets []time.Duration, majority int) {
 		case ok && r.theirs.IsZero():
 			earlier++
 		case ok:
-			offsets = append(offsets, m.deps.Now().Sub(r.theirs.Add(time.Since(r.received))))
+			offsets = append(offsets, m.deps.Now().Sub(r.current()))
 		}
 	}
 	if !slices.ContainsFunc(offsets, disagrees) { // they cannot settle a disagreement

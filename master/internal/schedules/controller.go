@@ -22,9 +22,15 @@ import (
 
 // Deps is what a Controller needs.
 type Deps struct {
-	Log   *slog.Logger
-	Now   func() time.Time
-	State func() *fsm.State
+	Log *slog.Logger
+	// Now returns the time of the majority of the masters.
+	Now func() time.Time
+	// Elapsed returns the age of the term, by a monotonic clock. If it is nil, durations follow Now.
+	Elapsed func() time.Duration
+	// Informed reports whether the leader has heard its workers and the other clocks, or has given up. Until
+	// then, what was due before the term waits. It may be nil.
+	Informed func() bool
+	State    func() *fsm.State
 	// Propose has a command committed, within the limits of submissions.
 	Propose func(ctx context.Context, c fsm.Command, result any) error
 	// Prepare returns the command of a submission by the caller of ctx, which has these uploads. An error other
@@ -39,13 +45,16 @@ type Deps struct {
 type Controller struct {
 	deps Deps
 	wake chan struct{}
-	idle map[fsm.ScheduleKey]idle // as of the last pass
+	// As of the last pass:
+	idle     map[fsm.ScheduleKey]idle
+	attempts map[fsm.ScheduleKey]attempts
 }
 
 // idle is a period in which a version of a schedule needs no decision.
 type idle struct {
 	version     uint64
 	from, until int64
+	waiting     bool // for Deps.Informed
 }
 
 // New returns a Controller.
@@ -63,6 +72,12 @@ const (
 	maxSleep = time.Second
 	// proposalsAtOnce is enough for the log to commit the runs of one minute in few batches.
 	proposalsAtOnce = 256
+	// maxIdle bounds how late a change of the time zone data is noticed.
+	maxIdle = 30 * time.Second
+	// waitInterval is how often an overdue action checks whether the leader is informed.
+	waitInterval = 100 * time.Millisecond
+	// waitMargin is how long before the next due time it stops waiting, so that the wait misses no run.
+	waitMargin = 5 * time.Second
 )
 
 // Run returns when ctx ends.
@@ -83,22 +98,39 @@ func (c *Controller) Run(ctx context.Context) {
 
 // pass carries out one decision for each schedule that needs one. It returns when the next is due.
 func (c *Controller) pass(ctx context.Context) (next int64) {
-	s, now := c.deps.State(), c.deps.Now().UnixMilli()
-	before := c.idle
+	informed := c.deps.Informed == nil || c.deps.Informed() // first, so that the state has what was heard
+	s, now, elapsed := c.deps.State(), c.deps.Now().UnixMilli(), int64(0)
+	if c.deps.Elapsed != nil {
+		elapsed = c.deps.Elapsed().Milliseconds()
+	}
+	before, observed := c.idle, c.attempts
 	c.idle, next = make(map[fsm.ScheduleKey]idle, len(before)), never
+	c.attempts = make(map[fsm.ScheduleKey]attempts, len(observed))
 	var proposals errgroup.Group
 	proposals.SetLimit(proposalsAtOnce)
 	for sc := range s.Schedules() {
+		c.attempts[sc.Key] = observed[sc.Key]
 		period, known := before[sc.Key]
-		if !known || period.version != sc.Version || now < period.from || now >= period.until {
-			d := c.decide(sc, now)
-			if d.step != nil || d.expired != "" {
-				proposals.Go(func() error { c.carryOut(ctx, s, sc, d); return nil })
-				continue
+		if !known || period.version != sc.Version || now < period.from || now >= period.until ||
+			period.waiting && informed {
+			if c.deps.Elapsed != nil {
+				sc, c.attempts[sc.Key] = observed[sc.Key].observe(sc, now, elapsed)
 			}
-			period = idle{sc.Version, now, d.next}
+			d := c.decide(sc, now)
+			period = idle{version: sc.Version, from: now, until: min(d.next, now+maxIdle.Milliseconds())}
+			if d.step != nil || d.expired != "" {
+				lastChance := d.next - waitMargin.Milliseconds()
+				if informed || d.since > now-elapsed || now >= lastChance {
+					proposals.Go(func() error { c.carryOut(ctx, s, sc, d); return nil })
+					continue
+				}
+				period.until, period.waiting = min(period.until, lastChance), true
+			}
 		}
 		c.idle[sc.Key], next = period, min(next, period.until)
+		if period.waiting {
+			next = min(next, now+waitInterval.Milliseconds())
+		}
 	}
 	_ = proposals.Wait() // no proposal returns an error
 	return next
@@ -158,7 +190,7 @@ func (c *Controller) submit(ctx context.Context, s *fsm.State, sc *fsm.Schedule,
 		ctx = access.WithCaller(ctx, owner)
 	}
 	ctx = history.WithOrigin(ctx, origin)
-	request, rejection := schedulefile.Request(sc.Spec, schedulefile.In(sc.Spec.TimeZone, d.due))
+	request, rejection := schedulefile.Request(sc.Spec, wallTime(sc, d))
 	if rejection != nil {
 		return rejection, nil
 	}
@@ -177,4 +209,13 @@ func (c *Controller) submit(ctx context.Context, s *fsm.State, sc *fsm.Schedule,
 		return err, nil
 	}
 	return nil, err
+}
+
+// wallTime returns the time that a run is for. A retry has that of the first attempt, also if the time zone
+// data has changed.
+func wallTime(sc *fsm.Schedule, d decision) time.Time {
+	if last := d.step.LastDue; last != nil && last.At == d.due && last.TimeZone == sc.Spec.TimeZone {
+		return time.UnixMilli(d.due).In(time.FixedZone("", last.Offset))
+	}
+	return schedulefile.In(sc.Spec.TimeZone, d.due)
 }

@@ -23,6 +23,7 @@ type world struct {
 	machine    *fsm.Machine
 	controller *Controller
 	now        time.Time
+	adjust     func(*Deps)                           // applied by elect; may be nil
 	reject     error                                 // of Prepare
 	intercept  func(fsm.Command, func() error) error // around each proposal; may be nil
 
@@ -62,7 +63,7 @@ func (w *world) do(c fsm.Command) {
 
 // elect replaces the controller, as a failover does.
 func (w *world) elect() {
-	w.controller = New(Deps{Log: slog.New(slog.DiscardHandler), Now: func() time.Time { return w.now },
+	deps := Deps{Log: slog.New(slog.DiscardHandler), Now: func() time.Time { return w.now },
 		State: w.machine.State,
 		Propose: func(ctx context.Context, c fsm.Command, result any) error {
 			if w.intercept == nil {
@@ -73,7 +74,11 @@ func (w *world) elect() {
 		Prepare: func(_ context.Context, r *driverspec.Request, _ *fsm.Uploads) (*fsm.SubmitDriver, error) {
 			return &fsm.SubmitDriver{ID: fsm.IDPattern{Prefix: "d"},
 				Driver: fsm.Driver{Cores: 1, MemoryMB: 1, Build: "b", AppName: r.Args[0]}}, w.reject
-		}})
+		}}
+	if w.adjust != nil {
+		w.adjust(&deps)
+	}
+	w.controller = New(deps)
 }
 
 func (w *world) create(name string, spec fsm.ScheduleSpec) {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/files/schedulefile"
 	"github.com/firesteel/firesteel/internal/util/crontime"
 )
 
@@ -17,6 +18,7 @@ type decision struct {
 	expired string            // the ID of a driver that has exceeded the time limit
 	step    *fsm.ScheduleStep // nil if there is none to take
 	due     int64             // of the run that the step starts
+	since   int64             // when the action became due
 	next    int64             // when to decide again if there is nothing to do
 }
 
@@ -29,30 +31,38 @@ type planner struct {
 
 func (p planner) decide() decision {
 	d := decision{next: never}
-	step := &fsm.ScheduleStep{Key: p.Key, Version: p.Version, Through: p.Through}
+	step := &fsm.ScheduleStep{Key: p.Key, Version: p.Version, Through: p.Through, LastDue: p.LastDue}
 	var waiting *fsm.ScheduleRun // the first that can be attempted
 	for i := range p.Runs {
 		switch run, at := &p.Runs[i], p.deadline(&p.Runs[i]); {
 		case at > p.now:
 			d.next = min(d.next, at)
 		case run.State == fsm.RunActive:
-			return decision{expired: run.DriverID()}
+			return decision{expired: run.DriverID(), since: at, next: never}
 		case waiting == nil:
 			waiting = run
 		}
 	}
 	if p.times != nil && p.clockReturned() {
 		step.Through = p.now
-		return decision{step: step}
+		return decision{step: step, next: never}
 	}
 	latest := p.takeDueTimes(step, &d)
+	d.since = latest
 	switch {
 	case waiting != nil && (latest == 0 || waiting.InProgress() || waiting.Requested <= latest):
-		step.Run, d.due = waiting.Number, waiting.Due
+		step.Run, d.due, d.since = waiting.Number, waiting.Due, max(waiting.Requested, p.deadline(waiting))
 	case latest != 0 && !p.Blocked():
 		step.Due, step.Through, d.due = latest, latest, latest
 	case step.Missed == nil:
 		return d
+	}
+	if step.Missed != nil {
+		d.since = min(d.since, step.Missed.Due)
+	}
+	if step.Due != 0 || step.Missed != nil {
+		_, offset := p.times.Local(time.UnixMilli(step.Through)).Zone()
+		step.LastDue = &fsm.WallTime{At: step.Through, TimeZone: p.Spec.TimeZone, Offset: offset}
 	}
 	d.step = step
 	return d
@@ -97,47 +107,61 @@ func (p planner) after(t int64) int64 {
 		}
 		t = due.UnixMilli()
 		if !slices.ContainsFunc(p.Runs, func(r fsm.ScheduleRun) bool {
-			return r.Due == t && r.Requested == 0 && r.State != fsm.RunMissed
+			return r.Due == t && p.startedEarly(&r)
 		}) {
 			return t
 		}
 	}
 }
 
-// maxCounted is the number of missed due times after which the count skips to the last week, so that a jump
-// of the clock by decades takes no time.
-const maxCounted = 10_000
+// startedEarly reports whether a run was started for a time to which the schedule has since returned.
+func (p planner) startedEarly(r *fsm.ScheduleRun) bool {
+	return r.Requested == 0 && r.State != fsm.RunMissed && r.Due > p.Through
+}
 
 // takeDueTimes returns the latest due time that can start, or 0. It adds all earlier ones to the step as missed.
 func (p planner) takeDueTimes(step *fsm.ScheduleStep, d *decision) (latest int64) {
 	if p.times == nil {
 		return 0
 	}
-	miss := func(due int64) {
+	miss := func(first, last int64, count int) {
 		if step.Missed == nil {
-			step.Missed = &fsm.ScheduleRun{Due: due, Cause: p.missedCause(due)}
+			step.Missed = &fsm.ScheduleRun{Due: first, Cause: p.missedCause(first)}
 		}
-		step.Missed.LastDue, step.Through = due, due
-		step.Missed.Missed++
+		step.Missed.LastDue, step.Through = last, last
+		step.Missed.Missed += count
 	}
-	due := p.after(p.Through)
-	for count := 1; due <= p.now; count++ {
+	due := p.after(schedulefile.Through(p.Schedule, p.times))
+	for due <= p.now {
 		if latest != 0 {
-			miss(latest)
+			miss(latest, latest, 1)
 		}
-		latest, due = due, p.after(due)
-		if count == maxCounted {
-			if recent := p.after(p.now - (7 * 24 * time.Hour).Milliseconds()); recent <= p.now {
-				due = max(due, recent)
-			}
+		latest = p.endOfSeries(due)
+		if n, last := p.times.Count(time.UnixMilli(due-1), time.UnixMilli(latest-1)); n > 0 {
+			miss(due, last.UnixMilli(), n)
 		}
+		due = p.after(latest)
 	}
 	d.next = min(d.next, due)
 	if latest != 0 && latest <= p.Restored {
-		miss(latest)
+		miss(latest, latest, 1)
 		return 0
 	}
 	return latest
+}
+
+// endOfSeries returns the last of the due times from first on that have passed, up to one that was started.
+func (p planner) endOfSeries(first int64) int64 {
+	until := p.now
+	for i := range p.Runs {
+		if r := &p.Runs[i]; r.Due > first && p.startedEarly(r) {
+			until = min(until, r.Due-1)
+		}
+	}
+	if n, last := p.times.Count(time.UnixMilli(first), time.UnixMilli(until)); n > 0 {
+		return last.UnixMilli()
+	}
+	return first
 }
 
 func (p planner) missedCause(due int64) fsm.RunCause {

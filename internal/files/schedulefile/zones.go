@@ -1,0 +1,68 @@
+package schedulefile
+
+import (
+	"path"
+	"sync"
+	"time"
+
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/util/crontime"
+)
+
+// zoneMaxAge is how long a time zone is used before it is read again, since the host's data can be updated.
+const zoneMaxAge = 5 * time.Second
+
+// zones has a cachedZone for each valid name, since loading one reads a file.
+var zones sync.Map
+
+type cachedZone struct {
+	location *time.Location
+	loaded   time.Time
+}
+
+func zone(name string) (*time.Location, error) {
+	entry, _ := zones.Load(name)
+	cached, known := entry.(cachedZone)
+	if known && time.Since(cached.loaded).Abs() < zoneMaxAge {
+		return cached.location, nil
+	}
+	location, err := crontime.Zone(name)
+	if err != nil && known { // the file is being replaced
+		location, err = cached.location, nil
+	}
+	if err == nil && name == path.Clean(name) { // other spellings are countless
+		zones.Store(name, cachedZone{location: location, loaded: time.Now()})
+	}
+	return location, err
+}
+
+// In returns a time in milliseconds since the epoch in a schedule's time zone, or in UTC if this host lacks that.
+func In(timeZone string, ms int64) time.Time {
+	if z, err := zone(timeZone); err == nil {
+		return time.UnixMilli(ms).In(z)
+	}
+	return time.UnixMilli(ms).UTC()
+}
+
+// Times returns the due times of a schedule.
+func Times(s *fsm.ScheduleSpec) (*crontime.Times, error) {
+	z, err := zone(s.TimeZone)
+	if err != nil {
+		return nil, err
+	}
+	return crontime.Parse(s.Cron, z)
+}
+
+// Through returns the time after which the next due time of a schedule comes. That is Schedule.Through, unless
+// the last due time was computed with other time zone data: the schedule then continues from its wall clock time.
+func Through(sc *fsm.Schedule, times *crontime.Times) int64 {
+	last := sc.LastDue
+	if last == nil || last.TimeZone != sc.Spec.TimeZone || last.At > sc.Through {
+		return sc.Through
+	}
+	same := times.Translate(time.UnixMilli(last.At).In(time.FixedZone("", last.Offset))).UnixMilli()
+	if last.At == sc.Through {
+		return same
+	}
+	return max(same, sc.Through)
+}
