@@ -118,9 +118,10 @@ func TestRestoreClassifiesEveryCounter(t *testing.T) {
 	)
 	for record, classes := range map[reflect.Type]map[string]string{
 		reflect.TypeFor[counters](): {
-			skipped:  "ExecutorID UserNumberFloor",
-			timed:    "AppNumber DriverNum",
-			fresh:    "ClusterID Index Term Quorum RemovalPause Format TicketKey RestoredFrom Uptime Revert ConfirmedTerm",
+			skipped: "ExecutorID UserNumberFloor",
+			timed:   "AppNumber DriverNum",
+			fresh: "ClusterID Index Term Quorum RemovalPause Format TicketKey RestoredFrom Uptime " +
+				"Revert ConfirmedTerm",
 			internal: "AppSeq DriverSeq EndSeq RequestSeq",
 			repeated: "NameLinking Queues Pools",
 			plain:    "UsageSince UsageHoursSince Next",

@@ -119,7 +119,7 @@ func (m *Manager) endForgottenDrivers(workerID string, listed []string) error {
 			continue
 		}
 		err := m.deps.Propose(m.ctx, &fsm.DriverStateChanged{ID: d.RunID, State: fsm.DriverError, WorkerID: workerID,
-			Exception: "result unknown: the masters were restored to an earlier state, and its worker is not running it",
+			Exception: "result unknown: the masters returned to an earlier state, and its worker is not running it",
 			At:        now(), Retained: m.deps.Settings.RetainedDrivers}, nil)
 		if err != nil && fsm.RefusalCode(err) == fsm.CodeOK {
 			return err
