@@ -10,7 +10,9 @@ func TestRevertIsHandledOnceForAllWorkers(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t)
 	app := h.app(4000)
-	h.do(&CreateToken{Token: testToken("t1", func(k *Token) { k.Role, k.Uses = RoleWorker, 2 })}, nil)
+	h.do(&CreateToken{Token: testToken("t1", func(k *Token) {
+		k.Role, k.Uses, k.User, k.Groups = RoleWorker, 2, "", nil
+	})}, nil)
 	for _, c := range []*NoteRevert{{"w1", 50, 100}, {"w2", 60, 101}, {"w3", 0, 102}, {"w4", 40, 1 << 30}} {
 		h.do(c, nil)
 	}
