@@ -44,7 +44,7 @@ func isLocal(addr netip.Addr) bool {
 
 // FullName returns this host's name with its domain, as hostname -f does. While DNS is slow or failing it
 // returns the last known result, or else the name itself after at most a second.
-func FullName(name string) string { return system.fullName(name, net.DefaultResolver.LookupCNAME) }
+func FullName(name string) string { return system.fullName(name, lookUpCanonicalName) }
 
 func (r *resolver) fullName(name string, lookUp func(context.Context, string) (string, error)) string {
 	known := func() string {

@@ -25,8 +25,9 @@ const (
 const (
 	// timely is how long a look-up may take before the last known addresses are returned in its place.
 	timely = 250 * time.Millisecond
-	// lookupTimeout bounds a look-up, which continues after its callers have given up.
-	lookupTimeout = 15 * time.Second
+	// lookupTimeout bounds a look-up, which continues after its callers have given up. It outlasts
+	// a slow server for each of several search domains.
+	lookupTimeout = time.Minute
 	// The result of a look-up that took longer than slow is reused for slowResultTTL.
 	slow          = 500 * time.Millisecond
 	slowResultTTL = 10 * time.Second
@@ -49,7 +50,7 @@ type resolver struct {
 	store     store
 }
 
-var system = resolver{lookUp: net.DefaultResolver.LookupNetIP, lookups: map[string]*lookup{}}
+var system = resolver{lookUp: lookUpAddrs, lookups: map[string]*lookup{}}
 
 // Host returns the addresses of a hostname or IP address, IPv4 first. The limit counts from the start of
 // the look-up, which an earlier caller may have begun. An error is a [*net.DNSError], or the error of ctx.
