@@ -18,6 +18,10 @@ const (
 	// CBOR.
 	flagOrigin = 0x02
 	// 0x04 and 0x08 are in legacy.go.
+
+	// flagAttempt marks a command with an Attempt behind the origin: its length (4 bytes, big-endian)
+	// and CBOR. It needs the format of RecordReply.
+	flagAttempt = 0x10
 )
 
 // Command is one change of the state. The table in format.go has all of them.
@@ -72,6 +76,8 @@ type Request struct {
 	Dated bool
 	// Origin says who asked for the command; nil if no client did.
 	Origin *history.Origin
+	// Attempt is set if the client's request has an idempotency key. It needs the format of RecordReply.
+	Attempt *Attempt
 }
 
 // Encode is the function Encode for a request.
@@ -88,8 +94,13 @@ func (r Request) Encode(c Command) []byte {
 		flags |= flagOrigin
 		origin = marshal(r.Origin.Bounded())
 	}
+	var attempt []byte
+	if r.Attempt != nil {
+		flags |= flagAttempt
+		attempt = marshal(r.Attempt)
+	}
 	body := marshal(c)
-	out := make([]byte, 0, headerSize+len(r.ID)+sinceSize+2+len(origin)+len(body))
+	out := make([]byte, 0, headerSize+len(r.ID)+sinceSize+2+len(origin)+4+len(attempt)+len(body))
 	out = binary.BigEndian.AppendUint16(out, numberOf(c))
 	out = append(out, flags, byte(len(r.ID)))
 	out = append(out, r.ID...)
@@ -99,6 +110,10 @@ func (r Request) Encode(c Command) []byte {
 	if r.Origin != nil {
 		out = binary.BigEndian.AppendUint16(out, uint16(len(origin)))
 		out = append(out, origin...)
+	}
+	if r.Attempt != nil {
+		out = binary.BigEndian.AppendUint32(out, uint32(len(attempt)))
+		out = append(out, attempt...)
 	}
 	return append(out, body...)
 }
@@ -136,6 +151,12 @@ func decode(b []byte, format int) (decoded, error) {
 		}
 		d.Origin, body = withoutLaterKeys(o.Bounded(), format), body[end:]
 	}
+	if flags&flagAttempt != 0 {
+		var err error
+		if d.Attempt, body, err = decodeAttempt(body, format); err != nil {
+			return decoded{}, err
+		}
+	}
 	c, ok := known.commands[number]
 	switch {
 	case (!ok || c.since > format) && flags&flagIgnorable != 0:
@@ -151,6 +172,21 @@ func decode(b []byte, format int) (decoded, error) {
 	}
 	d.cmd = withoutLaterKeys(d.cmd, format)
 	return d, nil
+}
+
+// decodeAttempt reads the attempt at the start of b.
+func decodeAttempt(b []byte, format int) (a *Attempt, rest []byte, err error) {
+	if format < known.commands[numberOf(&RecordReply{})].since {
+		return nil, nil, fmt.Errorf("%w (it has an idempotency key)", ErrNotInForce)
+	}
+	if len(b) < 4 || uint64(len(b)-4) < uint64(binary.BigEndian.Uint32(b)) {
+		return nil, nil, fmt.Errorf("%w: an idempotency key is cut short", ErrMalformed)
+	}
+	a, end := new(Attempt), 4+int(binary.BigEndian.Uint32(b))
+	if err := unmarshal(b[4:end], a); err != nil {
+		return nil, nil, fmt.Errorf("%w: %w", ErrMalformed, err)
+	}
+	return a, b[end:], nil
 }
 
 // Check returns why Apply could not carry out a command. Since such a command stops every master,

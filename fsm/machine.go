@@ -88,7 +88,7 @@ func (t *txn) applyOnce(d decoded) []byte {
 	}
 	t.origin = d.Origin
 	if d.ID == "" {
-		return t.apply(d.cmd)
+		return t.applyAttempt(d.cmd, d.Attempt)
 	}
 	if result, ok := t.rememberedResult(d.ID); ok {
 		return result
@@ -97,7 +97,7 @@ func (t *txn) applyOnce(d decoded) []byte {
 		return encodeResult(nil, refuse(CodeRequestExpired,
 			"the request waited too long: whether it was carried out is no longer known"))
 	}
-	result := t.apply(d.cmd)
+	result := t.applyAttempt(d.cmd, d.Attempt)
 	t.remember(d.ID, result)
 	return result
 }

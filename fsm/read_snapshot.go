@@ -132,6 +132,8 @@ func (t *txn) restore(kind byte, body []byte) error {
 		})
 	case recordRequest:
 		return restoreAs(body, t.restoreRequest)
+	case recordKeyedRequest:
+		return restoreAs(body, t.keyed.restore)
 	case recordSchedule:
 		return restoreAs(body, t.readSchedule)
 	case recordWebhook:

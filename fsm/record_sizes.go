@@ -30,4 +30,5 @@ var recordNames = map[byte]string{
 	recordCompletedApp: "completed apps", recordCompletedDriver: "completed drivers", recordRequest: "requests",
 	recordSubmissionKey: "driver keys", recordStaged: "a restore that has begun",
 	recordEvent: "events", recordAudit: "audit trail", recordFailover: "failovers",
+	recordKeyedRequest: "idempotency keys",
 }

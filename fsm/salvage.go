@@ -136,7 +136,7 @@ func (s *Salvage) newFilter() *salvageFilter {
 
 // add takes a record or leaves it out. An error means that nothing can be made of the state.
 func (s *salvageFilter) add(kind byte, body []byte) error {
-	if !s.replayed && (kind == recordRequest || kind == recordStaged) {
+	if !s.replayed && (kind == recordRequest || kind == recordKeyedRequest || kind == recordStaged) {
 		return nil // their clients no longer wait
 	}
 	err := recoverPanic(func() error {

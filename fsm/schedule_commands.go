@@ -149,6 +149,7 @@ type RequestRun struct {
 // RunRequested is the result of RequestRun.
 type RunRequested struct {
 	Number uint64 `cbor:"1,keyasint"`
+	Due    int64  `cbor:"70,keyasint,omitempty"` // for a retry, which would compute a later time
 }
 
 func (c *RequestRun) apply(t *txn) (any, *Refusal) {
@@ -161,7 +162,8 @@ func (c *RequestRun) apply(t *txn) (any, *Refusal) {
 	case sc.countRuns(func(r *ScheduleRun) bool { return !r.State.Ends() }) >= MaxWaitingRuns:
 		return nil, refuseSchedule(ScheduleRunLimit)
 	}
-	done := RunRequested{sc.addRun(ScheduleRun{Due: c.Due, Requested: c.At, State: RunWaiting}).Number}
+	done := RunRequested{Number: sc.addRun(ScheduleRun{Due: c.Due, Requested: c.At, State: RunWaiting}).Number,
+		Due: c.Due}
 	t.putSchedule(sc)
 	return done, nil
 }

@@ -36,6 +36,7 @@ const (
 	recordWebhook         = 61
 	recordNotice          = 62
 	recordSecret          = 50
+	recordKeyedRequest    = 70
 	recordEnd             = 255
 )
 
@@ -98,6 +99,7 @@ func (s *State) records(visit func(kind byte, record any) error) error {
 		func() error { return visitTree(s.completedApps, recordCompletedApp, visit) },
 		func() error { return visitTree(s.completedDrivers, recordCompletedDriver, visit) },
 		func() error { return s.visitRequests(visit) },
+		func() error { return visitTree(s.keyed.byExpiry, recordKeyedRequest, visit) },
 		func() error { return s.visitStaged(visit) },
 		func() error { return visitTree(s.keysByExpiry, recordSubmissionKey, visit) },
 		func() error { return s.visitLedger(visit) },

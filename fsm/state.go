@@ -58,6 +58,7 @@ type State struct {
 	secrets tree[*Secret] // by owner and name
 
 	requests []rememberedRequest // see requests.go
+	keyed    keyedRequests
 
 	history history.Log
 	ledger  ledger
@@ -68,7 +69,7 @@ type State struct {
 
 func emptyState() *State {
 	return &State{
-		counters: counters{Format: 1}, ledger: newLedger(), queues: newQueueIndex(),
+		counters: counters{Format: 1}, ledger: newLedger(), queues: newQueueIndex(), keyed: newKeyedRequests(),
 
 		workers:          newTree[*Worker](),
 		liveAddresses:    newTree[string](),

@@ -48,6 +48,7 @@ type txn struct {
 	revoked          edit[*RevokedCertificate]
 	requests         []rememberedRequest
 	requestIndex     requestIndex
+	keyed            keyedRequestsEdit
 	staged           *staged
 
 	completedAppCount, completedDriverCount, submissionKeyCount, tokenCount int
@@ -65,7 +66,7 @@ type txn struct {
 
 func (s *State) begin() *txn {
 	return &txn{
-		counters: s.counters, requests: s.requests, staged: s.staged,
+		counters: s.counters, requests: s.requests, staged: s.staged, keyed: s.keyed.begin(),
 		history: s.history, notedBefore: s.history.LastSeq(), ledger: s.ledger.begin(), queues: s.queues.begin(),
 
 		workers:          editOf(s.workers),
@@ -114,7 +115,7 @@ func (s *State) begin() *txn {
 func (t *txn) commit() *State {
 	return &State{
 		counters: t.counters, requests: t.requests, staged: t.staged, history: t.history, ledger: t.ledger.commit(),
-		queues: t.queues.commit(t.counters.Queues),
+		queues: t.queues.commit(t.counters.Queues), keyed: t.keyed.commit(),
 
 		workers:          t.workers.commit(),
 		liveAddresses:    t.liveAddresses.commit(),

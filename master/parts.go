@@ -18,6 +18,7 @@ import (
 	"github.com/firesteel/firesteel/internal/util/limits"
 	"github.com/firesteel/firesteel/master/admin"
 	"github.com/firesteel/firesteel/master/internal/httpapi"
+	"github.com/firesteel/firesteel/master/internal/replay"
 	"github.com/firesteel/firesteel/master/machines"
 	"github.com/firesteel/firesteel/master/peers"
 	"github.com/firesteel/firesteel/master/reachability"
@@ -40,6 +41,7 @@ func (m *Master) parts(p *ports) []func() component {
 		m.quorumMember,
 		m.openProgressCheck,
 		m.openGuard,
+		m.openReplies,
 		m.openLogs,
 		m.openJobs,
 		m.openAdmin,
@@ -66,6 +68,13 @@ func (m *Master) quorumMember() component {
 	}
 }
 
+// openReplies opens the store that makes retries safe.
+func (m *Master) openReplies() component {
+	m.replies = &replay.Store{Log: m.log, Keys: m.cfg.Credentials, State: m.fsm.State,
+		ReadBarrier: m.quorum.ReadBarrier, Propose: m.quorum.Propose, Status: m.quorum.Status}
+	return component{}
+}
+
 // openAdmin opens the service for operators.
 func (m *Master) openAdmin() component {
 	examiner := m.machines()
@@ -77,12 +86,13 @@ func (m *Master) openAdmin() component {
 		Propose: m.quorum.Propose, ProposeOnce: m.quorum.ProposeOnce, Scheduling: m.scheduling,
 		HasLeader: func() bool { return m.node.LeaderID() != "" },
 		TransferLeadership: func(ctx context.Context, id string) error {
-			_, err := m.quorum.Server().TransferLeadership(ctx, &clusterpb.TransferLeadershipRequest{Id: id})
+			_, err := replay.Do(ctx, m.quorum.Server().TransferLeadership,
+				&clusterpb.TransferLeadershipRequest{Id: id})
 			return err
 		},
 		Cluster: view{m}.Masters, Outsiders: m.quorum.Outsiders, RefusedWorkers: m.quorum.RefusedWorkers,
 		Status: m.quorum.Status, Submission: m.submission, KeptLog: m.logs.Newest, Machines: examiner,
-		Drivers: m.drivers, PageSession: m.workerSession(), BackupFiles: m.backupFiles,
+		Drivers: m.drivers, PageSession: m.workerSession(), BackupFiles: m.backupFiles, Replies: m.replies,
 		Usage: func(ctx context.Context) *usage.Snapshot { return m.usage.Snapshot(ctx) },
 	})
 	return component{wait: m.drivers.Wait}
@@ -148,6 +158,7 @@ func (m *Master) serveGRPC(p *ports) component {
 			NotLeader: func() error { return m.quorum.NotLeader().GRPCStatus().Err() }},
 		Certificates: m.certificates.Server(), Guard: m.guard, Access: m.accessServer(), Applications: m.applications(),
 		Pools: m.poolsServer(), SparkURL: m.URL(), Memory: limits.NewMemory(messageMemory, m.log),
+		Intercept: m.replies.Intercept,
 	})
 	server.Serve(p.grpc, m.node.MemberListener())
 	return component{close: server.Close}
@@ -179,8 +190,8 @@ func (m *Master) serveHTTP(p *ports) component {
 
 // httpServer returns a server that closeHTTP closes.
 func (m *Master) httpServer(h http.Handler) *http.Server {
-	s := httpserver.New(httpserver.Config{Handler: h, Hosts: []string{m.cfg.Spark.Host, m.cfg.Spark.PublicHost,
-		m.cfg.Spark.UI.Hosts}, Memory: m.memory, Logger: m.log, UI: m.cfg.Spark.UI,
+	s := httpserver.New(httpserver.Config{Handler: m.replies.Handler(h), Hosts: []string{m.cfg.Spark.Host,
+		m.cfg.Spark.PublicHost, m.cfg.Spark.UI.Hosts}, Memory: m.memory, Logger: m.log, UI: m.cfg.Spark.UI,
 		Authenticated: !m.guard.Open()})
 	m.pages = append(m.pages, s)
 	return s

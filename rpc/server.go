@@ -38,6 +38,8 @@ type ServerConfig struct {
 	// Guard decides who may call what. nil: only machines may call, and everybody where connections are
 	// not encrypted.
 	Guard *access.Guard
+	// Intercept wraps the unary calls that Guard has admitted; may be nil.
+	Intercept grpc.UnaryServerInterceptor
 	// SparkURL is the address for Spark's programs and HTTP clients. HTTP clients that connect here
 	// are told.
 	SparkURL string
@@ -82,10 +84,14 @@ const (
 
 // NewServer returns a server; Serve starts it.
 func NewServer(cfg ServerConfig) *Server {
+	unary := []grpc.UnaryServerInterceptor{recoverCall, admitter{cfg.Guard}.call, takeOrigin}
+	if cfg.Intercept != nil {
+		unary = append(unary, cfg.Intercept)
+	}
 	s := &Server{grpc: grpc.NewServer(
 		grpc.ForceServerCodecV2(newCodec()),
 		grpc.Creds(newMetering(cfg)), grpc.UnaryInterceptor(takeUnary), grpc.StreamInterceptor(takeStream),
-		grpc.ChainUnaryInterceptor(recoverCall, admitter{cfg.Guard}.call, takeOrigin),
+		grpc.ChainUnaryInterceptor(unary...),
 		grpc.ChainStreamInterceptor(recoverStream, admitter{cfg.Guard}.stream, takeOriginOfStream),
 		grpc.WaitForHandlers(true), grpc.MaxRecvMsgSize(maxRequest), grpc.MaxSendMsgSize(maxReply),
 		grpc.MaxHeaderListSize(maxHeaders), grpc.ReadBufferSize(readBuffer), grpc.WriteBufferSize(writeBuffer),

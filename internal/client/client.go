@@ -11,6 +11,7 @@ package client
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"slices"
 	"sync"
@@ -79,8 +80,8 @@ func (c *Client) Within(timeout time.Duration) *Client {
 	return &derived
 }
 
-// Once returns a client for requests that are not idempotent. It waits for a slow master instead of
-// sending the request to a second master too.
+// Once returns a client that waits for a slow master instead of sending the request to a second master
+// too. It is for large transfers, and for changes that older masters would apply twice.
 func (c *Client) Once() *Client {
 	derived := *c
 	derived.sequential = true
@@ -101,8 +102,10 @@ func (c *Client) Admin() clusterpb.AdminClient { return clusterpb.NewAdminClient
 // Quorum returns the Quorum service, with failover.
 func (c *Client) Quorum() clusterpb.QuorumClient { return clusterpb.NewQuorumClient(c) }
 
-// Invoke implements [grpc.ClientConnInterface] with [Do].
+// Invoke implements [grpc.ClientConnInterface] with [Do]. All attempts carry one idempotency key, so a
+// change takes effect once.
 func (c *Client) Invoke(ctx context.Context, method string, request, reply any, options ...grpc.CallOption) error {
+	ctx = rpc.WithIdempotencyKey(ctx, rand.Text())
 	into := reply.(proto.Message)
 	kind := into.ProtoReflect().Type()
 	var sent atomic.Bool

@@ -7,6 +7,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/master/internal/replay"
 	"github.com/firesteel/firesteel/master/users"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/security/access"
@@ -97,11 +98,13 @@ func (a Access) CreateToken(ctx context.Context, r *clusterpb.CreateTokenRequest
 			record.UserNumber = u.Number
 		}
 	}
+	reply := &clusterpb.CreateTokenReply{Text: text, Token: tokenView(state, &record)}
+	replay.Expect(ctx, reply)
 	if err := a.deps.Propose(ctx, &fsm.CreateToken{Token: record, Replace: r.GetReplace()}, nil); err != nil {
 		return nil, a.status(err)
 	}
 	a.deps.Log.Info("token created", "token", record.ID, "role", role, "user", record.User)
-	return &clusterpb.CreateTokenReply{Text: text, Token: tokenView(a.deps.State(), &record)}, nil
+	return reply, nil
 }
 
 func byMaster(ctx context.Context) bool {

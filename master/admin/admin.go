@@ -8,6 +8,7 @@ import (
 
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/master/internal/replay"
 	"github.com/firesteel/firesteel/master/machines"
 	"github.com/firesteel/firesteel/master/submission"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
@@ -68,6 +69,8 @@ type Deps struct {
 	PageSession func() string
 	Machines    *machines.Examiner
 	Drivers     *machines.Drivers
+	// Replies makes the retry of a restore safe; may be nil.
+	Replies *replay.Store
 	// BackupFiles returns what a backup of a state holds besides it, the cluster's keys if they are requested.
 	BackupFiles func(ctx context.Context, s *fsm.State, keys bool) (func(add func(string, []byte) error) error, error)
 }
@@ -147,6 +150,7 @@ func (a *Server) KillApp(ctx context.Context, r *clusterpb.KillAppRequest) (*clu
 	if err := access.CheckEnd(ctx, access.OwnersOfApp(s, app)...); err != nil {
 		return nil, a.status(err)
 	}
+	replay.Expect(ctx, &clusterpb.KillAppReply{})
 	err = a.deps.Propose(ctx, &fsm.FinishApplication{
 		AppID: app.ID, State: fsm.AppKilled, Message: "killed by an operator", At: now(),
 		Retained: a.deps.Settings.RetainedApplications,

@@ -11,6 +11,7 @@ import (
 	"github.com/firesteel/firesteel/internal/util/mailbox"
 	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/master/internal/admission"
+	"github.com/firesteel/firesteel/master/internal/replay"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/security/access"
 	"google.golang.org/grpc/codes"
@@ -55,6 +56,7 @@ func (a *Server) KillDriver(ctx context.Context, r *clusterpb.KillDriverRequest)
 	if err := access.CheckEnd(ctx, access.OwnersOfDriver(d)...); err != nil {
 		return nil, a.status(err)
 	}
+	replay.Expect(ctx, &clusterpb.KillDriverReply{WasWaiting: d.Waiting()})
 	var done fsm.DriverKillResult
 	if err := a.deps.Propose(ctx, &fsm.KillDriver{ID: d.ID, At: now(), Retained: a.deps.Settings.RetainedDrivers},
 		&done); err != nil {

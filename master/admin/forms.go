@@ -2,8 +2,10 @@ package admin
 
 import (
 	"context"
+	"strings"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/master/internal/replay"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/security/access"
 	"github.com/firesteel/firesteel/web"
@@ -28,12 +30,14 @@ func (a *Server) Forms() web.Actions {
 func (f forms) DecommissionHosts(ctx context.Context, hosts []string) (int, error) {
 	ctx, cancel := f.deps.Submission.Bound(ctx)
 	defer cancel()
-	var done fsm.WorkersDecommissioned
-	if err := f.deps.Propose(ctx, &fsm.DecommissionWorkers{Hosts: hosts, At: now()}, &done); err != nil {
-		return 0, err
-	}
-	f.deps.Log.Info("workers decommissioned through the web UI", "hosts", hosts, "workers", done.Workers)
-	return done.Workers, nil
+	return replay.Action(ctx, "decommission", strings.Join(hosts, "\n"), func(ctx context.Context) (int, error) {
+		var done fsm.WorkersDecommissioned
+		if err := f.deps.Propose(ctx, &fsm.DecommissionWorkers{Hosts: hosts, At: now()}, &done); err != nil {
+			return 0, err
+		}
+		f.deps.Log.Info("workers decommissioned through the web UI", "hosts", hosts, "workers", done.Workers)
+		return done.Workers, nil
+	})
 }
 
 func (f forms) KillApp(ctx context.Context, id string) error {
@@ -71,14 +75,14 @@ func (f forms) KillDriver(ctx context.Context, id string) error {
 func (f forms) DrainWorker(ctx context.Context, id string) error {
 	ctx, cancel := f.deps.Submission.Bound(ctx)
 	defer cancel()
-	_, err := f.DrainWorkers(ctx, &clusterpb.DrainWorkersRequest{Ids: []string{id}})
+	_, err := replay.Do(ctx, f.DrainWorkers, &clusterpb.DrainWorkersRequest{Ids: []string{id}})
 	return err
 }
 
 func (f forms) UndrainWorker(ctx context.Context, id string) error {
 	ctx, cancel := f.deps.Submission.Bound(ctx)
 	defer cancel()
-	_, err := f.Server.UndrainWorker(ctx, &clusterpb.UndrainWorkerRequest{Id: id})
+	_, err := replay.Do(ctx, f.Server.UndrainWorker, &clusterpb.UndrainWorkerRequest{Id: id})
 	return err
 }
 
@@ -94,19 +98,19 @@ type queueForms struct{ queues Queues }
 func (f queueForms) HoldApp(ctx context.Context, r *clusterpb.HoldAppRequest) (*clusterpb.AppQueueReply, error) {
 	ctx, cancel := f.queues.deps.Submission.Bound(ctx)
 	defer cancel()
-	return f.queues.HoldApp(ctx, r)
+	return replay.Do(ctx, f.queues.HoldApp, r)
 }
 
 func (f queueForms) ResumeApp(ctx context.Context, r *clusterpb.ResumeAppRequest) (*clusterpb.AppQueueReply, error) {
 	ctx, cancel := f.queues.deps.Submission.Bound(ctx)
 	defer cancel()
-	return f.queues.ResumeApp(ctx, r)
+	return replay.Do(ctx, f.queues.ResumeApp, r)
 }
 
 func (f queueForms) MoveApp(ctx context.Context, r *clusterpb.MoveAppRequest) (*clusterpb.AppQueueReply, error) {
 	ctx, cancel := f.queues.deps.Submission.Bound(ctx)
 	defer cancel()
-	return f.queues.MoveApp(ctx, r)
+	return replay.Do(ctx, f.queues.MoveApp, r)
 }
 
 // done ignores refusals, as the forms of Spark's pages do: what should be killed has ended.

@@ -8,6 +8,7 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/daemon/pools"
 	"github.com/firesteel/firesteel/internal/files/poolfile"
+	"github.com/firesteel/firesteel/master/internal/replay"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -61,6 +62,7 @@ func (p Pools) ApplyPools(ctx context.Context, r *clusterpb.ApplyPoolsRequest) (
 	if r.GetDryRun() {
 		return reply, nil
 	}
+	replay.Expect(ctx, reply)
 	if err := p.deps.Propose(ctx, command, nil); err != nil {
 		return nil, p.status(err)
 	}
@@ -91,6 +93,8 @@ func (p Pools) StartPoolWorker(ctx context.Context, r *clusterpb.StartPoolWorker
 	if keep := r.GetKeepMs(); keep > 0 {
 		command.KeptUntil = command.At + min(keep, maxKeep.Milliseconds())
 	}
+	reply := &clusterpb.StartPoolWorkerReply{Worker: command.Name}
+	replay.Expect(ctx, reply)
 	switch err := p.deps.Propose(ctx, command, nil); {
 	case refusedWith(err, fsm.RefusalPoolFull):
 		return nil, status.Errorf(codes.FailedPrecondition, "pool %s is at its maximum of %d: raise max, or try "+
@@ -98,7 +102,7 @@ func (p Pools) StartPoolWorker(ctx context.Context, r *clusterpb.StartPoolWorker
 	case err != nil:
 		return nil, p.status(err)
 	}
-	return &clusterpb.StartPoolWorkerReply{Worker: command.Name}, nil
+	return reply, nil
 }
 
 // StopPoolWorker implements clusterpb.PoolsServer. A worker that has stopped already is no error.
@@ -148,6 +152,7 @@ func (p Pools) ForgetPoolWorker(ctx context.Context, r *clusterpb.ForgetPoolWork
 	}
 	forget := &fsm.MoveInstance{Name: in.Name, From: in.State, To: fsm.InstanceGone, At: now(),
 		Detail: "an administrator has removed its record"}
+	replay.Expect(ctx, &clusterpb.ForgetPoolWorkerReply{})
 	if err := p.deps.Propose(ctx, forget, nil); err != nil && !refusedWith(err, fsm.RefusalInstanceChanged) {
 		return nil, p.status(err)
 	}

@@ -3,9 +3,11 @@ package admin
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/files/queuefile"
+	"github.com/firesteel/firesteel/master/internal/replay"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -86,18 +88,14 @@ func (q Queues) ApplyQueues(ctx context.Context, r *clusterpb.ApplyQueuesRequest
 	if err != nil {
 		return nil, status.Errorf(codes.InvalidArgument, "invalid queue file: %v", err)
 	}
-	reply, err := q.configure(ctx, r.GetDryRun(), func(*fsm.QueueConfig) *fsm.QueueConfig { return config })
-	if err == nil {
-		reply.Warnings = append(warnings, reply.Warnings...)
-	}
-	return reply, err
+	return q.configure(ctx, r.GetDryRun(), func(*fsm.QueueConfig) *fsm.QueueConfig { return config }, warnings...)
 }
 
 // configure enables the configuration that choose returns for the stored one, or disables queues if that
 // is nil. If another request changes the configuration meanwhile, it begins again, so that enabling
 // cannot undo that change and the reply has the true differences.
-func (q Queues) configure(ctx context.Context, dryRun bool, choose func(stored *fsm.QueueConfig) *fsm.QueueConfig) (
-	*clusterpb.QueuesChangedReply, error) {
+func (q Queues) configure(ctx context.Context, dryRun bool, choose func(stored *fsm.QueueConfig) *fsm.QueueConfig,
+	warnings ...string) (*clusterpb.QueuesChangedReply, error) {
 	for {
 		s, err := q.read(ctx, false)
 		if err != nil {
@@ -110,18 +108,20 @@ func (q Queues) configure(ctx context.Context, dryRun bool, choose func(stored *
 			command.Config = *next
 		}
 		reply := q.views(ctx, s).PreviewQueues(next)
+		reply.Warnings = slices.Concat(warnings, reply.Warnings)
 		if reply.Changed && s.CanWrite(command) != nil {
 			return nil, errQueuesNeedUpgrade
 		}
 		if reply.DryRun = dryRun; dryRun || !reply.Changed {
 			return reply, nil
 		}
+		reply.Revision = stored.Revision + 1
+		replay.Expect(ctx, reply)
 		var done fsm.QueuesConfigured
 		switch err := q.deps.Propose(ctx, command, &done); {
 		case err == nil:
 			q.deps.Log.Info("queues configured", "enabled", reply.Enabled, "revision", done.Revision,
 				"moved", done.Moved)
-			reply.Revision = done.Revision
 			return reply, nil
 		case !refusedWith(err, fsm.RefusalQueuesChanged):
 			return nil, q.status(err)

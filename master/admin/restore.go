@@ -12,6 +12,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/daemon/snapfile"
+	"github.com/firesteel/firesteel/master/internal/replay"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
@@ -66,18 +67,35 @@ func (a *Server) RestoreSnapshot(stream restoreStream) error {
 	if !opts.GetConfirmed() {
 		return stream.SendAndClose(&clusterpb.RestoreSnapshotReply{})
 	}
+	ctx := stream.Context()
+	if a.deps.Replies != nil {
+		ctx = a.deps.Replies.ForStream(ctx)
+	}
+	reply, err := replay.Do(ctx, func(ctx context.Context, _ *clusterpb.RestoreSnapshotRequest) (
+		*clusterpb.RestoreSnapshotReply, error) {
+		return a.restoreFile(ctx, f, opts)
+	}, &clusterpb.RestoreSnapshotRequest{Message: &clusterpb.RestoreSnapshotRequest_Piece{ // stands for the stream
+		Piece: fmt.Append(nil, f.State.Digest(), opts.GetKeep())}})
+	if err != nil {
+		return err
+	}
+	return stream.SendAndClose(reply)
+}
+
+func (a *Server) restoreFile(ctx context.Context, f *snapfile.File, opts *clusterpb.RestoreOptions) (
+	*clusterpb.RestoreSnapshotReply, error) {
 	a.deps.Log.Warn("restoring snapshot for operator", "cluster", f.ClusterID, "index", f.Index,
 		"saved", time.UnixMilli(f.SavedMS), "keep", opts.GetKeep())
-	done, index, err := a.Restore(stream.Context(), f.State, opts)
+	done, index, err := a.Restore(ctx, f.State, opts)
 	if err != nil {
-		return a.status(err)
+		return nil, a.status(err)
 	}
 	a.deps.Log.Warn("snapshot restored", "index", index, "result", fmt.Sprintf("%+v", done))
-	return stream.SendAndClose(&clusterpb.RestoreSnapshotReply{
+	return &clusterpb.RestoreSnapshotReply{
 		Index: index, Workers: int32(done.Workers), Apps: int32(done.Apps), Drivers: int32(done.Drivers),
 		EndedApps: int32(done.EndedApps), EndedDrivers: int32(done.EndedDrivers),
 		CompletedApps: int32(done.CompletedApps), CompletedDrivers: int32(done.CompletedDrivers),
-	})
+	}, nil
 }
 
 // uploadReader reads the file that a client sends.
@@ -115,7 +133,7 @@ func (a *Server) Restore(ctx context.Context, s *fsm.State, opts *clusterpb.Rest
 	id := ""
 	for range restoreTries {
 		id = rand.Text() // two masters may be asked at once, and the refusal of a request is remembered
-		if err = a.stage(ctx, id, raw.Bytes()); err == nil {
+		if err = a.stage(replay.Without(ctx), id, raw.Bytes()); err == nil {
 			sum := sha256.Sum256(raw.Bytes())
 			cmd := &fsm.RestoreState{
 				ID: id, Size: int64(raw.Len()), SHA256: sum[:], At: now(), Keep: opts.GetKeep(),
@@ -127,8 +145,8 @@ func (a *Server) Restore(ctx context.Context, s *fsm.State, opts *clusterpb.Rest
 			break
 		}
 	}
-	if err != nil {
-		a.unstage(ctx, id)
+	if err != nil || replay.RequestID(ctx) != "" { // a retry gets the first result, and leaves its pieces
+		a.unstage(replay.Without(ctx), id)
 	}
 	return done, index, err
 }

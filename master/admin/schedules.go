@@ -12,6 +12,7 @@ import (
 	"github.com/firesteel/firesteel/internal/files/schedulefile"
 	"github.com/firesteel/firesteel/internal/spec/driverspec"
 	"github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/master/internal/replay"
 	"github.com/firesteel/firesteel/master/submission"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/security/access"
@@ -166,6 +167,7 @@ func (a Schedules) PutSchedules(ctx context.Context, r *clusterpb.PutSchedulesRe
 	if r.GetDryRun() || len(command.Schedules) == 0 {
 		return reply, nil
 	}
+	replay.Expect(ctx, reply)
 	return reply, a.refusal(a.Admin.deps.Propose(ctx, command, nil))
 }
 
@@ -281,6 +283,9 @@ func (a Schedules) RunSchedule(ctx context.Context, r *clusterpb.RunScheduleRequ
 	if err := a.change(ctx, &fsm.RequestRun{Key: sc.Key, Due: due.UnixMilli(), At: now()}, &done); err != nil {
 		return nil, err
 	}
+	if done.Due != 0 {
+		due = time.UnixMilli(done.Due).In(due.Location())
+	}
 	return &clusterpb.RunScheduleReply{Number: done.Number, Due: due.Format(time.RFC3339)}, nil
 }
 
@@ -309,14 +314,20 @@ func (a Schedules) RemoveSchedule(ctx context.Context, r *clusterpb.RemoveSchedu
 	if err != nil {
 		return nil, err
 	}
+	replay.Expect(ctx, a.removed(sc))
 	if err := a.change(ctx, &fsm.RemoveSchedule{Key: sc.Key}, nil); err != nil {
 		return nil, err
 	}
+	return a.removed(sc), nil
+}
+
+// removed returns the reply to the removal of a schedule, which lists its live drivers.
+func (a Schedules) removed(sc *fsm.Schedule) *clusterpb.RemoveScheduleReply {
 	reply := &clusterpb.RemoveScheduleReply{}
 	for d := range a.Admin.deps.State().Drivers() {
 		if d.Scheduled != nil && d.Scheduled.Key == sc.Key {
 			reply.Drivers = append(reply.Drivers, d.ID)
 		}
 	}
-	return reply, nil
+	return reply
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/files/schedulefile"
+	"github.com/firesteel/firesteel/master/internal/replay"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -47,6 +48,7 @@ func (a Schedules) TestWebhook(ctx context.Context, r *clusterpb.TestWebhookRequ
 // RemoveWebhook implements clusterpb.SchedulesServer.
 func (a Schedules) RemoveWebhook(ctx context.Context, r *clusterpb.RemoveWebhookRequest) (
 	*clusterpb.RemoveWebhookReply, error) {
+	replay.Expect(ctx, &clusterpb.RemoveWebhookReply{})
 	return &clusterpb.RemoveWebhookReply{}, a.changeWebhook(ctx, r.GetName(), &fsm.RemoveWebhook{Name: r.GetName()})
 }
 

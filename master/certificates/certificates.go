@@ -11,6 +11,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/util/delay"
+	"github.com/firesteel/firesteel/master/internal/replay"
 	"github.com/firesteel/firesteel/raftnode"
 	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
@@ -74,7 +75,7 @@ func New(deps Deps) *Manager {
 
 		UseToken: m.useToken, Ready: m.ready, Gossip: m.gossipAddresses, Record: m.record,
 		Distribute: m.distributeKeys, CheckSparkSecret: m.checkSparkSecret,
-		Resolve: m.resolve, Revoked: m.revoked, CheckClock: deps.CheckClock,
+		Resolve: m.resolve, Revoked: m.revoked, CheckClock: deps.CheckClock, RequestID: replay.RequestID,
 	}
 	if deps.Credentials != nil {
 		m.server.ApplyRevocations()

@@ -10,6 +10,7 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/master/internal/replay"
 )
 
 // now returns the time that a command carries, in milliseconds since the epoch.
@@ -28,8 +29,14 @@ func (m *Member) ProposeOnce(ctx context.Context, request string, c fsm.Command,
 	if err := m.mayPropose(ctx, c); err != nil {
 		return 0, err
 	}
-	answer, index, err := m.node.Propose(ctx, m.request(ctx, request).Encode(c))
-	return index, decode(c, answer, err, result)
+	err = replay.Commit(ctx, c, func(attempt *fsm.Attempt) error {
+		r := m.request(ctx, request)
+		r.Attempt = attempt
+		answer, at, err := m.node.Propose(ctx, r.Encode(c))
+		index = at
+		return decode(c, answer, err, result)
+	})
+	return index, err
 }
 
 // mayPropose returns why this master cannot propose a command. Commands carry its time, by which the state
@@ -76,7 +83,7 @@ func (m *Member) AwaitCaughtUp(ctx context.Context) error {
 }
 
 // errForgotten is the cause if a request was held so long, under so much load, that its outcome is
-// unknown.
+// unknown, or if another attempt at it has replied.
 var errForgotten = errors.New("the outcome is unknown; check whether the request took effect, or retry it")
 
 // ProposeLocal is Propose for the leader's own work: it is not forwarded, since that work ends with
@@ -85,8 +92,10 @@ func (m *Member) ProposeLocal(ctx context.Context, c fsm.Command, result any) er
 	if err := m.mayPropose(ctx, c); err != nil {
 		return err
 	}
-	answer, _, err := m.node.ApplyLocal(ctx, fsm.Request{Origin: m.originOf(ctx)}.Encode(c))
-	return decode(c, answer, err, result)
+	return replay.Commit(ctx, c, func(attempt *fsm.Attempt) error {
+		answer, _, err := m.node.ApplyLocal(ctx, fsm.Request{Origin: m.originOf(ctx), Attempt: attempt}.Encode(c))
+		return decode(c, answer, err, result)
+	})
 }
 
 // decode fills result from the result of Apply. It translates the frozen text of a refusal, so that

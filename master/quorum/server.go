@@ -10,6 +10,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/history"
+	"github.com/firesteel/firesteel/master/internal/replay"
 	"github.com/firesteel/firesteel/raftnode"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/grpc/codes"
@@ -214,7 +215,8 @@ func (q Server) RemoveMaster(ctx context.Context, r *clusterpb.RemoveMasterReque
 		}
 	}
 	if id == q.m.cfg.ID { // a leader that takes itself out could not see it done
-		if _, err := q.TransferLeadership(ctx, &clusterpb.TransferLeadershipRequest{Here: true}); err != nil {
+		_, err := q.TransferLeadership(replay.Without(ctx), &clusterpb.TransferLeadershipRequest{Here: true})
+		if err != nil {
 			return nil, err
 		}
 		return atLeader(ctx, q.m, false, forward)
@@ -266,14 +268,17 @@ func (q Server) TransferLeadership(ctx context.Context,
 		}
 		err = q.m.node.TransferLeadershipTo(ctx, r.GetId())
 	}
-	q.m.recordAction(ctx, actionTransfer, r.GetId(), err)
 	if err != nil {
+		q.m.recordAction(ctx, actionTransfer, r.GetId(), err)
 		return nil, q.m.Status(err)
 	}
+	defer q.m.recordAction(ctx, actionTransfer, r.GetId(), nil) // with the reply, if that is known by then
 	for {
 		changed := q.m.node.Watch()
 		if id := q.m.node.LeaderID(); id != "" && id != q.m.cfg.ID {
-			return &clusterpb.TransferLeadershipReply{LeaderId: id}, nil
+			reply := &clusterpb.TransferLeadershipReply{LeaderId: id}
+			replay.Expect(ctx, reply)
+			return reply, nil
 		}
 		select {
 		case <-changed:

@@ -17,12 +17,15 @@ import (
 	"github.com/firesteel/firesteel/internal/spec/driverspec"
 	"github.com/firesteel/firesteel/internal/util/processtag"
 	"github.com/firesteel/firesteel/master/internal/admission"
+	"github.com/firesteel/firesteel/master/internal/replay"
 	"github.com/firesteel/firesteel/master/peers"
 	"github.com/firesteel/firesteel/raftnode"
 	"github.com/firesteel/firesteel/scheduler"
 	"github.com/firesteel/firesteel/security/access"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/spark/releases"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 )
 
 // Server takes drivers. Its methods can be called on any master.
@@ -242,7 +245,28 @@ func (s *Server) driverCommand(q submittedDriver) (*fsm.SubmitDriver, error) {
 
 // Kill ends a driver, which is named by its ID or that of one of its runs.
 func (s *Server) Kill(ctx context.Context, id string) (found bool, err error) {
-	return s.kill(ctx, id, rand.Text())
+	n, err := s.once(ctx, "kill", id, func(ctx context.Context) (int, error) {
+		if found, err := s.kill(ctx, id, rand.Text()); !found {
+			return 0, err
+		}
+		return 1, nil
+	})
+	return n > 0, err
+}
+
+// once is replay.Action within the time limit of a request, and with the errors of this package.
+func (s *Server) once(ctx context.Context, name, argument string, handle func(context.Context) (int, error)) (
+	int, error) {
+	ctx, cancel := s.Bound(ctx)
+	defer cancel()
+	n, err := replay.Action(ctx, name, argument, handle)
+	switch e, isStatus := status.FromError(err); {
+	case err == nil || !isStatus:
+		return n, err
+	case e.Code() == codes.InvalidArgument:
+		return 0, errors.New(e.Message())
+	}
+	return 0, unavailable(err)
 }
 
 // kill is Kill for a client that may send the same request to several masters, which then give the
@@ -284,8 +308,13 @@ const killsAtOnce = 64
 
 // KillAll ends every driver that exists when the request comes.
 func (s *Server) KillAll(ctx context.Context) error {
-	ctx, cancel := s.Bound(ctx)
-	defer cancel()
+	_, err := s.once(ctx, "killall", "", func(ctx context.Context) (int, error) {
+		return 0, s.killAll(replay.Without(ctx))
+	})
+	return err
+}
+
+func (s *Server) killAll(ctx context.Context) error {
 	if err := s.readBarrier(ctx); err != nil {
 		return err
 	}
@@ -310,9 +339,10 @@ func (s *Server) KillAll(ctx context.Context) error {
 
 // Clear empties the lists of completed drivers and applications.
 func (s *Server) Clear(ctx context.Context) error {
-	ctx, cancel := s.Bound(ctx)
-	defer cancel()
-	return unavailable(s.deps.Propose(ctx, &fsm.ClearCompleted{}, nil))
+	_, err := s.once(ctx, "clear", "", func(ctx context.Context) (int, error) {
+		return 0, unavailable(s.deps.Propose(ctx, &fsm.ClearCompleted{}, nil))
+	})
+	return err
 }
 
 // Ready returns why no request can be served now, or nil. A follower is ready: it forwards.

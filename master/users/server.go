@@ -17,6 +17,7 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/spec/storage"
 	"github.com/firesteel/firesteel/internal/util/shell"
+	"github.com/firesteel/firesteel/master/internal/replay"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/security/access"
 	"github.com/firesteel/firesteel/security/token"
@@ -98,6 +99,15 @@ func (s *Server) commit(ctx context.Context, name string, c fsm.Command) (*clust
 	return s.GetUser(ctx, &clusterpb.GetUserRequest{Name: name})
 }
 
+// preview returns the reply that commit is expected to return.
+func (s *Server) preview(name string, c fsm.Command) *clusterpb.UserReply {
+	reply, next := &clusterpb.UserReply{}, s.deps.State().Assume(c)
+	if u, ok := next.UserRecord(name); ok {
+		reply.User = s.views(next, u)[0]
+	}
+	return reply
+}
+
 // ListUsers implements clusterpb.UsersServer.
 func (s *Server) ListUsers(ctx context.Context, r *clusterpb.ListUsersRequest) (*clusterpb.ListUsersReply, error) {
 	state, err := s.read(ctx)
@@ -138,8 +148,10 @@ func (s *Server) AddUser(ctx context.Context, r *clusterpb.AddUserRequest) (*clu
 		return nil, err
 	}
 	name := KnownName(state, r.GetName())
-	reply, err := s.commit(ctx, name, &fsm.AddUser{Name: name, Role: role, Groups: knownGroups(state, r.GetGroups()),
-		Secret: s.newSecret(), Token: record, At: record.Created})
+	c := &fsm.AddUser{Name: name, Role: role, Groups: knownGroups(state, r.GetGroups()), Secret: s.newSecret(),
+		Token: record, At: record.Created}
+	replay.Expect(ctx, s.withLogin(s.preview(name, c), text, record))
+	reply, err := s.commit(ctx, name, c)
 	if err != nil {
 		return nil, err
 	}
@@ -231,8 +243,9 @@ func (s *Server) RotateUser(ctx context.Context, r *clusterpb.RotateUserRequest)
 		return nil, err
 	}
 	name := KnownName(s.deps.State(), r.GetName())
-	reply, err := s.commit(ctx, name, &fsm.RotateUser{Name: name, Secret: s.newSecret(), Token: record,
-		At: record.Created})
+	c := &fsm.RotateUser{Name: name, Secret: s.newSecret(), Token: record, At: record.Created}
+	replay.Expect(ctx, s.withLogin(s.preview(name, c), text, record))
+	reply, err := s.commit(ctx, name, c)
 	if err != nil {
 		return nil, err
 	}
@@ -253,7 +266,7 @@ func (s *Server) RemoveUser(ctx context.Context, r *clusterpb.RemoveUserRequest)
 	if !r.GetKill() {
 		return reply, nil
 	}
-	killed, err := s.kill(ctx, reply.GetUser())
+	killed, err := s.kill(replay.Without(ctx), reply.GetUser())
 	if err != nil {
 		return nil, err
 	}

@@ -2,6 +2,7 @@ package access
 
 import (
 	"context"
+	"maps"
 	"net/http"
 	"path"
 	"slices"
@@ -10,7 +11,8 @@ import (
 
 // Routes has the rules of an HTTP port by the patterns of http.ServeMux.
 type Routes struct {
-	mux *http.ServeMux
+	mux      *http.ServeMux
+	patterns []string
 	// filtered: a credential that is not ours is checked by the port's own filter, see
 	// spark.master.rest.filters.
 	filtered bool
@@ -23,12 +25,15 @@ type routeRule struct{ rule }
 func (routeRule) ServeHTTP(http.ResponseWriter, *http.Request) {}
 
 func newRoutes(rules map[string]rule) *Routes {
-	r := &Routes{mux: http.NewServeMux()}
+	r := &Routes{mux: http.NewServeMux(), patterns: slices.Sorted(maps.Keys(rules))}
 	for pattern, rule := range rules {
 		r.mux.Handle(pattern, routeRule{rule})
 	}
 	return r
 }
+
+// Patterns returns the patterns that have a rule, in order.
+func (r *Routes) Patterns() []string { return slices.Clone(r.patterns) }
 
 // find returns the rule for a request and the pattern that it stands under. A request that is in no
 // pattern is refused to all but administrators. Where a path has encoded slashes, some handlers take

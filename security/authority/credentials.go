@@ -302,7 +302,7 @@ func (m *material) rootsFor(chain []*x509.Certificate) (*x509.CertPool, error) {
 // among those shown.
 func withSuccessors(authority *x509.Certificate, shown []*x509.Certificate) *x509.CertPool {
 	roots := x509.NewCertPool()
-	for range maxRetired + 2 { // two are trusted during a replacement
+	for range maxRetired + maxKeys {
 		roots.AddCert(authority)
 		next := slices.IndexFunc(shown, func(c *x509.Certificate) bool {
 			return c.IsCA && !c.Equal(authority) && c.CheckSignatureFrom(authority) == nil

@@ -57,6 +57,8 @@ type Bundle struct {
 
 	AuthorityReplacement Replacement `json:"authority_replacement,omitzero"`
 	GossipReplacement    Replacement `json:"gossip_replacement,omitzero"`
+	// LastRequest identifies the request that made the last change, so that its retry makes none.
+	LastRequest string `json:"last_request,omitempty"`
 }
 
 // SparkSecrets returns the secrets that are accepted of Spark's programs, the newest first.
@@ -64,7 +66,7 @@ func (b Bundle) SparkSecrets() []string { return append([]string{b.SparkSecret},
 
 // ForWorker returns the part of a bundle that workers get.
 func (b Bundle) ForWorker() Bundle {
-	b.Keys, b.DerivationKeys, b.Retired = nil, nil, nil
+	b.Keys, b.DerivationKeys, b.Retired, b.LastRequest = nil, nil, nil, ""
 	return b
 }
 

@@ -29,12 +29,27 @@ const (
 	// MinStep is the shortest time between two steps.
 	MinStep = 5 * time.Second
 
+	maxKeys       = 4 // of one kind, if replacements supersede each other
 	maxRetired    = 8 // authorities whose tokens can still be used
 	maxOldSecrets = 3 // each may cost a handshake with a driver
 )
 
 // ErrReplacing means that a key is being replaced already.
-var ErrReplacing = errors.New("the previous rotation has not finished: see clusterctl certs list")
+var ErrReplacing = errors.New("the previous rotation has not finished")
+
+// unfinished returns ErrReplacing with the end of the replacement and what to do.
+func (r Replacement) unfinished(advice string) error {
+	return fmt.Errorf("%w: it ends at %s; %s", ErrReplacing, time.UnixMilli(r.Drop).UTC().Format(time.RFC3339), advice)
+}
+
+// inUse returns the keys that remain when another replacement supersedes r: all but a new one that is
+// not used yet.
+func (r Replacement) inUse(keys []string) []string {
+	if r.Step == 1 && len(keys) > 1 {
+		keys = keys[:len(keys)-1]
+	}
+	return slices.Clone(keys)
+}
 
 func newReplacement(now time.Time, use, drop time.Duration) Replacement {
 	return Replacement{Step: 1, Use: now.Add(use).UnixMilli(), Drop: now.Add(use + drop).UnixMilli()}
@@ -44,12 +59,22 @@ func newReplacement(now time.Time, use, drop time.Duration) Replacement {
 // steps; 0 is a day, and then MachineValidity. A machine that is off during all of the first time
 // has to join again.
 func (b Bundle) ReplaceAuthority(now time.Time, step time.Duration) (Bundle, error) {
+	if r := b.AuthorityReplacement; r.Step != 0 {
+		return b, r.unfinished("if a CA key may be compromised, supersede it with clusterctl certs rotate --quick")
+	}
+	return b.SupersedeAuthority(now, step)
+}
+
+// SupersedeAuthority is ReplaceAuthority, even if a replacement is under way. Whoever has the old key
+// may have that replacement's key too, so the last step drops both.
+func (b Bundle) SupersedeAuthority(now time.Time, step time.Duration) (Bundle, error) {
 	old, err := b.Authority()
 	if err != nil {
 		return b, err
 	}
-	if b.AuthorityReplacement.Step != 0 {
-		return b, ErrReplacing
+	previous := b.AuthorityReplacement
+	if len(previous.inUse(b.Keys)) >= maxKeys {
+		return b, previous.unfinished("try again then")
 	}
 	next, err := newAuthority(old.Cluster(), old)
 	if err != nil {
@@ -59,24 +84,32 @@ func (b Bundle) ReplaceAuthority(now time.Time, step time.Duration) (Bundle, err
 	if err != nil {
 		return b, err
 	}
-	b.Trusted = append(slices.Clone(b.Trusted), certificateText(next.cert.Raw))
-	b.Keys = append(slices.Clone(b.Keys), key)
+	b.Trusted = append(previous.inUse(b.Trusted), certificateText(next.cert.Raw))
+	b.Keys = append(previous.inUse(b.Keys), key)
 	b.AuthorityReplacement = newReplacement(now, 24*time.Hour, MachineValidity)
 	if step > 0 {
 		b.AuthorityReplacement = newReplacement(now, step, step)
 	}
-	b.DerivationKeys = append(b.keepingKeyOf(b.Keys[0], b.AuthorityReplacement.Use),
-		newDerivationKey(key, b.AuthorityReplacement.Use))
+	use := b.AuthorityReplacement.Use
+	b.DerivationKeys = b.keepingKeyOf(b.Keys[0], use)
+	for i, k := range b.DerivationKeys {
+		if k.Since > now.UnixMilli() { // it never comes into force, but secrets of users may name it
+			b.DerivationKeys[i].Since = use
+		}
+	}
+	b.DerivationKeys = append(b.DerivationKeys, newDerivationKey(key, use))
 	b.Revision = b.nextRevision(now)
 	return b, nil
 }
 
-// ReplaceGossipKey begins to replace the key of gossip by another one.
+// ReplaceGossipKey begins to replace the key of gossip by another one. It supersedes a replacement
+// that is under way.
 func (b Bundle) ReplaceGossipKey(now time.Time, key string, step time.Duration) (Bundle, error) {
-	if b.GossipReplacement.Step != 0 {
-		return b, ErrReplacing
+	keys := b.GossipReplacement.inUse(b.GossipKeys)
+	if len(keys) >= maxKeys {
+		return b, b.GossipReplacement.unfinished("try again then")
 	}
-	b.GossipKeys = append(slices.Clone(b.GossipKeys), key)
+	b.GossipKeys = append(keys, key)
 	b.GossipReplacement = newReplacement(now, step, step)
 	b.Revision = b.nextRevision(now)
 	return b, nil
@@ -113,7 +146,9 @@ func (b Bundle) Advance(now time.Time) (Bundle, bool) {
 	before := b.Revision
 	if step := b.AuthorityReplacement.advance(now); step != 0 {
 		if step == 3 {
-			b.Retired = slices.Concat(b.Retired, b.Trusted[1:])
+			dropped := slices.Clone(b.Trusted[1:])
+			slices.Reverse(dropped) // the oldest first
+			b.Retired = slices.Concat(b.Retired, dropped)
 			b.Retired = b.Retired[max(len(b.Retired)-maxRetired, 0):]
 		}
 		b.Trusted, b.Keys = move(b.Trusted, step), move(b.Keys, step)

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"io"
 	"net"
+	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -120,5 +122,76 @@ func TestConnectionsEndWithTrust(t *testing.T) {
 				t.Errorf("%s, and the connection stays open", name)
 			}
 		})
+	}
+}
+
+// An emergency rotation ends the trust in every earlier key within two steps, and locks nobody out.
+func TestEmergencyRotationSupersedesARoutineOne(t *testing.T) {
+	t.Parallel()
+	for name, elapsed := range map[string]time.Duration{"first day": time.Hour, "later": 48 * time.Hour} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				first := valueOf(New())
+				routine := valueOf(valueOf(first.Bundle()).ReplaceAuthority(time.Now(), 0))
+				time.Sleep(elapsed) // virtual
+				routine, _ = routine.Advance(time.Now())
+				_, err := routine.ReplaceAuthority(time.Now(), 0)
+				if !errors.Is(err, ErrReplacing) || !strings.Contains(err.Error(), "--quick") {
+					t.Errorf("a second routine rotation: %v", err)
+				}
+				keyID, sealed, err := routine.Seal([]byte("secret"), nil, time.Now())
+				if err != nil {
+					t.Fatal(err)
+				}
+				issuer := valueOf(routine.Authority())
+				b := valueOf(routine.SupersedeAuthority(time.Now(), QuickStep))
+				for step := range 3 {
+					master := valueOf(valueOf(b.Authority()).CredentialsWith(b, Master, "m1"))
+					for _, a := range []*Authority{first, issuer} {
+						worker := valueOf(a.CredentialsWith(b, Worker, "w1"))
+						if err := master.Accepts(worker); (err == nil) != (step < 2) {
+							t.Errorf("step %d: an earlier certificate gets %v", step, err)
+						}
+						if err := WithoutCertificate(a.Fingerprint()).Accepts(master); err != nil {
+							t.Errorf("step %d: an earlier token gets %v", step, err)
+						}
+					}
+					if old := valueOf(b.AuthorityForClients()).Fingerprint() == first.Fingerprint(); old != (step < 2) {
+						t.Errorf("step %d: clients get the first authority: %t", step, old)
+					}
+					time.Sleep(QuickStep) // virtual
+					b, _ = b.Advance(time.Now())
+				}
+				if len(b.Keys) != 1 || slices.Contains(routine.Keys, b.Keys[0]) {
+					t.Errorf("%d keys remain, or an earlier one", len(b.Keys))
+				}
+				for _, later := range []time.Duration{0, 48 * time.Hour} {
+					if _, known := routine.derivationKey(b.UserKeyID(time.Now().Add(later))); known {
+						t.Errorf("after %s, secrets are derived from an earlier key", later)
+					}
+				}
+				if _, err := b.Open(keyID, sealed, nil); err != nil {
+					t.Errorf("a stored secret is lost: %v", err)
+				}
+			})
+		})
+	}
+}
+
+func TestGossipRotationSupersedesAnother(t *testing.T) {
+	t.Parallel()
+	now := time.Now()
+	b := valueOf(Bundle{GossipKeys: []string{"a"}}.ReplaceGossipKey(now, "unused", time.Hour))
+	for _, key := range []string{"b", "c", "d"} {
+		b, _ = valueOf(b.ReplaceGossipKey(now, key, QuickStep)).Advance(now.Add(QuickStep))
+	}
+	if got := strings.Join(b.GossipKeys, " "); got != "d c b a" {
+		t.Errorf("the keys are %s", got)
+	}
+	if _, err := b.ReplaceGossipKey(now, "e", QuickStep); !errors.Is(err, ErrReplacing) {
+		t.Errorf("a fifth key: %v", err)
+	}
+	if b, _ = b.Advance(now.Add(2 * QuickStep)); !slices.Equal(b.GossipKeys, []string{"d"}) {
+		t.Errorf("%v remain", b.GossipKeys)
 	}
 }

@@ -42,8 +42,9 @@ func (a *Authority) ServerCertificate(hosts []string) (*tls.Certificate, error) 
 // AuthorityForClients returns the CA that issues server certificates. Clients do not follow a rotation by
 // themselves, so it is the old CA for as long as that is trusted.
 func (b Bundle) AuthorityForClients() (*Authority, error) {
-	if b.AuthorityReplacement.Step == 2 && len(b.Keys) > 1 && len(b.Trusted) > 1 {
-		b.Keys, b.Trusted = b.Keys[1:], b.Trusted[1:]
+	oldest := len(b.AuthorityReplacement.inUse(b.Keys)) - 1
+	if b.AuthorityReplacement.Step != 0 && oldest > 0 && oldest < len(b.Trusted) {
+		b.Keys, b.Trusted = b.Keys[oldest:], b.Trusted[oldest:]
 	}
 	return b.Authority()
 }

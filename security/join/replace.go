@@ -26,6 +26,9 @@ func (s *Server) ReplaceKey(ctx context.Context, r *clusterpb.ReplaceKeyRequest)
 			step = cmp.Or(step, authority.QuickStep)
 		}
 		b, err := s.change(ctx, "certs rotate", func(b authority.Bundle) (authority.Bundle, error) {
+			if r.GetQuick() {
+				return b.SupersedeAuthority(now, step)
+			}
 			return b.ReplaceAuthority(now, step)
 		})
 		return replyOf(b.AuthorityReplacement), err
@@ -78,8 +81,16 @@ func (s *Server) change(
 		return next, status.Errorf(codes.FailedPrecondition, "nothing was changed: %v", err)
 	}
 	s.ApplyRevocations() // a master that was revoked just now must not be sent the change
+	request := rand.Text()
+	if s.RequestID != nil {
+		request = cmp.Or(s.RequestID(ctx), request)
+	}
 	err = s.Credentials.Change(func(b authority.Bundle) (_ authority.Bundle, err error) {
-		next, err = f(b)
+		next = b
+		if b.LastRequest != request {
+			next, err = f(b)
+			next.LastRequest = request
+		}
 		return next, err
 	})
 	if err != nil {

@@ -48,6 +48,8 @@ type Server struct {
 	// Distribute exchanges keys with the other masters: both sides keep the newer ones. It fails
 	// unless a majority has taken part.
 	Distribute func(ctx context.Context) error
+	// RequestID returns a text that is the same for all attempts at a request, or ""; may be nil.
+	RequestID func(ctx context.Context) string
 	// CheckSparkSecret returns why the secret of Spark's programs cannot be replaced; nil if it can.
 	CheckSparkSecret func() error
 	// Resolve returns the identities of the certificates that an operator means by a name, or a status

@@ -136,6 +136,9 @@ func register[In, Out any](a *api, r route, call func(context.Context, *In) (Out
 		}
 		return &response[Out]{out}, nil
 	})
+	if op.Method != http.MethodGet && !r.streams { // a stream names a file by its content
+		documentKey(a.huma.OpenAPI().Paths[op.Path], op.OperationID)
+	}
 	if r.streams { // afterwards, since huma would read a body that it knows of
 		a.huma.OpenAPI().Paths[op.Path].Put.RequestBody = fileBody()
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/master/internal/replay"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 
@@ -60,6 +61,6 @@ func (a *api) listExecutors(ctx context.Context, in *executorsInput) (*view.Exec
 }
 
 func (a *api) killApp(ctx context.Context, in *ByID) (*view.Results, error) {
-	_, err := a.Admin.KillApp(ctx, &clusterpb.KillAppRequest{Id: in.ID})
+	_, err := replay.Do(ctx, a.Admin.KillApp, &clusterpb.KillAppRequest{Id: in.ID})
 	return view.ResultsOf(view.AppKilled(in.ID)), err
 }

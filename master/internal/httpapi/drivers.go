@@ -10,6 +10,7 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/spec/driverspec"
 	"github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/master/internal/replay"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 
@@ -54,7 +55,7 @@ func (a *api) getDriver(ctx context.Context, in *getInput) (*view.DriverDetail, 
 }
 
 func (a *api) killDriver(ctx context.Context, in *ByID) (*view.Results, error) {
-	reply, err := a.Admin.KillDriver(ctx, &clusterpb.KillDriverRequest{Id: in.ID})
+	reply, err := replay.Do(ctx, a.Admin.KillDriver, &clusterpb.KillDriverRequest{Id: in.ID})
 	return view.ResultsOf(view.DriverKilled(in.ID, reply)), err
 }
 

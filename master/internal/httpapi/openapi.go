@@ -12,6 +12,7 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/history"
 	"github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/master/internal/replay"
 	"github.com/firesteel/firesteel/scheduler"
 	"github.com/firesteel/firesteel/security/access"
 )
@@ -64,6 +65,18 @@ func (r route) operation() huma.Operation {
 	least := slices.IndexFunc(roles, func(role fsm.Role) bool { return access.MayCall(r.rpc, role) })
 	return huma.Operation{Method: method, Path: path, OperationID: r.id, Summary: r.summary, Tags: []string{tag},
 		DefaultStatus: r.status, Extensions: map[string]any{roleExtension: roles[least].String()}}
+}
+
+// documentKey adds the idempotency key to the parameters of an operation, unless it declares its own.
+func documentKey(item *huma.PathItem, id string) {
+	isKey := func(p *huma.Param) bool { return p.Name == replay.Header }
+	for _, op := range []*huma.Operation{item.Post, item.Put, item.Patch, item.Delete} {
+		if op != nil && op.OperationID == id && !slices.ContainsFunc(op.Parameters, isKey) {
+			op.Parameters = append(op.Parameters, &huma.Param{Name: replay.Header, In: "header",
+				Description: "A retry with the same key within a day gets the first response, and changes nothing.",
+				Schema:      &huma.Schema{Type: huma.TypeString}})
+		}
+	}
 }
 
 // addDocument serves the OpenAPI document. It must be called after all operations were added.

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/master/internal/replay"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 
@@ -32,6 +33,6 @@ type fileInput struct {
 }
 
 func (a *api) applyPools(ctx context.Context, in *fileInput) (*view.Results, error) {
-	reply, err := a.Pools.ApplyPools(ctx, &clusterpb.ApplyPoolsRequest{File: in.RawBody, DryRun: in.DryRun})
+	reply, err := replay.Do(ctx, a.Pools.ApplyPools, &clusterpb.ApplyPoolsRequest{File: in.RawBody, DryRun: in.DryRun})
 	return view.PoolsApplied(reply, in.DryRun), err
 }

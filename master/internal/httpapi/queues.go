@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/master/internal/replay"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 
@@ -57,12 +58,12 @@ type Preview struct {
 }
 
 func (a *api) enableQueues(ctx context.Context, in *Preview) (*view.QueuesChanged, error) {
-	reply, err := a.Queues.EnableQueues(ctx, &clusterpb.EnableQueuesRequest{DryRun: in.DryRun})
+	reply, err := replay.Do(ctx, a.Queues.EnableQueues, &clusterpb.EnableQueuesRequest{DryRun: in.DryRun})
 	return view.QueuesChangedOf(reply), err
 }
 
 func (a *api) disableQueues(ctx context.Context, in *Preview) (*view.QueuesChanged, error) {
-	reply, err := a.Queues.DisableQueues(ctx, &clusterpb.DisableQueuesRequest{DryRun: in.DryRun})
+	reply, err := replay.Do(ctx, a.Queues.DisableQueues, &clusterpb.DisableQueuesRequest{DryRun: in.DryRun})
 	return view.QueuesChangedOf(reply), err
 }
 
@@ -77,7 +78,8 @@ type applyInput struct {
 }
 
 func (a *api) applyQueues(ctx context.Context, in *applyInput) (*view.QueuesChanged, error) {
-	reply, err := a.Queues.ApplyQueues(ctx, &clusterpb.ApplyQueuesRequest{File: in.RawBody, DryRun: in.DryRun})
+	reply, err := replay.Do(ctx, a.Queues.ApplyQueues,
+		&clusterpb.ApplyQueuesRequest{File: in.RawBody, DryRun: in.DryRun})
 	return view.QueuesChangedOf(reply), err
 }
 
@@ -92,18 +94,18 @@ type moveInput struct {
 }
 
 func (a *api) moveApp(ctx context.Context, in *moveInput) (*view.Results, error) {
-	reply, err := a.Queues.MoveApp(ctx,
+	reply, err := replay.Do(ctx, a.Queues.MoveApp,
 		&clusterpb.MoveAppRequest{Id: in.ID, Queue: in.Body.Queue, Priority: in.Body.Priority})
 	return view.ResultsOf(view.AppMoved(in.ID, reply)), err
 }
 
 func (a *api) holdApp(ctx context.Context, in *ByID) (*view.Results, error) {
-	reply, err := a.Queues.HoldApp(ctx, &clusterpb.HoldAppRequest{Id: in.ID})
+	reply, err := replay.Do(ctx, a.Queues.HoldApp, &clusterpb.HoldAppRequest{Id: in.ID})
 	return view.ResultsOf(view.AppHeld(in.ID, reply)), err
 }
 
 func (a *api) resumeApp(ctx context.Context, in *ByID) (*view.Results, error) {
-	_, err := a.Queues.ResumeApp(ctx, &clusterpb.ResumeAppRequest{Id: in.ID})
+	_, err := replay.Do(ctx, a.Queues.ResumeApp, &clusterpb.ResumeAppRequest{Id: in.ID})
 	return view.ResultsOf(view.AppResumed(in.ID)), err
 }
 

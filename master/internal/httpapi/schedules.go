@@ -7,6 +7,7 @@ import (
 
 	"github.com/firesteel/firesteel/internal/files/schedulefile"
 	"github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/master/internal/replay"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 
@@ -81,7 +82,7 @@ func (a *api) createSchedule(ctx context.Context, in *createScheduleInput) (*vie
 	if s.Driver.IdempotencyKey != "" {
 		return nil, newError(http.StatusBadRequest, "idempotencyKey cannot be combined with a schedule")
 	}
-	reply, err := a.Schedules.PutSchedules(ctx, &clusterpb.PutSchedulesRequest{Replace: in.Replace,
+	reply, err := replay.Do(ctx, a.Schedules.PutSchedules, &clusterpb.PutSchedulesRequest{Replace: in.Replace,
 		Schedules: []*clusterpb.ScheduleDefinition{{Name: s.Name, Cron: s.Cron, TimeZone: s.TimeZone,
 			Retries: s.Retries, RetryDelayMs: s.RetryDelayMS, TimeLimitMs: s.TimeLimitMS,
 			AllowOverlap: s.AllowOverlap, Notify: s.Notify, Driver: s.Driver.request()}}})
@@ -89,13 +90,14 @@ func (a *api) createSchedule(ctx context.Context, in *createScheduleInput) (*vie
 }
 
 func (a *api) removeSchedule(ctx context.Context, in *BySchedule) (*view.Results, error) {
-	reply, err := a.Schedules.RemoveSchedule(ctx, &clusterpb.RemoveScheduleRequest{Name: in.fullName()})
+	reply, err := replay.Do(ctx, a.Schedules.RemoveSchedule, &clusterpb.RemoveScheduleRequest{Name: in.fullName()})
 	return view.ScheduleRemovedResult(in.fullName(), reply), err
 }
 
 func (a *api) pauseSchedule(resume bool) func(context.Context, *BySchedule) (*view.Results, error) {
 	return func(ctx context.Context, in *BySchedule) (*view.Results, error) {
-		_, err := a.Schedules.PauseSchedule(ctx, &clusterpb.PauseScheduleRequest{Name: in.fullName(), Resume: resume})
+		_, err := replay.Do(ctx, a.Schedules.PauseSchedule,
+			&clusterpb.PauseScheduleRequest{Name: in.fullName(), Resume: resume})
 		return view.SchedulePausedResult(in.fullName(), resume), err
 	}
 }
@@ -111,7 +113,8 @@ type runScheduleInput struct {
 
 func (a *api) runSchedule(ctx context.Context, in *runScheduleInput) (*view.Results, error) {
 	date := cmp.Or(in.Body, &runRequest{}).Date
-	reply, err := a.Schedules.RunSchedule(ctx, &clusterpb.RunScheduleRequest{Name: in.fullName(), Date: date})
+	reply, err := replay.Do(ctx, a.Schedules.RunSchedule,
+		&clusterpb.RunScheduleRequest{Name: in.fullName(), Date: date})
 	return view.ScheduleRunResult(in.fullName(), reply), err
 }
 
@@ -129,7 +132,7 @@ func (a *api) applySchedules(ctx context.Context, in *fileInput) (*view.Schedule
 	if err != nil {
 		return nil, newError(http.StatusBadRequest, "invalid schedule file: "+err.Error())
 	}
-	reply, err := a.Schedules.PutSchedules(ctx,
+	reply, err := replay.Do(ctx, a.Schedules.PutSchedules,
 		&clusterpb.PutSchedulesRequest{Schedules: all, Replace: true, DryRun: in.DryRun})
 	return view.ScheduleChangesOf(reply, in.DryRun), err
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/master/internal/replay"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 
@@ -34,12 +35,12 @@ type secretInput struct {
 }
 
 func (a *api) setSecret(ctx context.Context, in *secretInput) (view.Result, error) {
-	reply, err := a.Secrets.SetSecret(ctx,
+	reply, err := replay.Do(ctx, a.Secrets.SetSecret,
 		&clusterpb.SetSecretRequest{Name: in.Name, Group: in.Group, Value: in.RawBody})
 	return view.SecretSet(in.Group, in.Name, reply), err
 }
 
 func (a *api) removeSecret(ctx context.Context, in *BySecret) (view.Result, error) {
-	_, err := a.Secrets.RemoveSecret(ctx, &clusterpb.RemoveSecretRequest{Name: in.Name, Group: in.Group})
+	_, err := replay.Do(ctx, a.Secrets.RemoveSecret, &clusterpb.RemoveSecretRequest{Name: in.Name, Group: in.Group})
 	return view.SecretRemoved(in.Group, in.Name), err
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/master/internal/replay"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 
@@ -95,7 +96,7 @@ func (u usersAPI) add(ctx context.Context, in *addUserInput) (*view.UserChange, 
 	if err != nil {
 		return nil, err
 	}
-	reply, err := u.users.AddUser(ctx, &clusterpb.AddUserRequest{Name: in.Body.Name, Role: in.Body.Role,
+	reply, err := replay.Do(ctx, u.users.AddUser, &clusterpb.AddUserRequest{Name: in.Body.Name, Role: in.Body.Role,
 		Groups: in.Body.Groups, TtlMs: ttl})
 	return view.UserChangeOf(reply), err
 }
@@ -114,7 +115,7 @@ type updateUserInput struct {
 
 func (u usersAPI) update(ctx context.Context, in *updateUserInput) (*view.UserChange, error) {
 	b := in.Body
-	reply, err := u.users.UpdateUser(ctx, &clusterpb.UpdateUserRequest{Name: in.Name, Role: b.Role,
+	reply, err := replay.Do(ctx, u.users.UpdateUser, &clusterpb.UpdateUserRequest{Name: in.Name, Role: b.Role,
 		ClearGroups: b.Groups != nil, AddGroups: append(b.Groups, b.AddGroups...), RemoveGroups: b.RemoveGroups})
 	return view.UserChangeOf(reply), err
 }
@@ -129,7 +130,7 @@ func (u usersAPI) rotate(ctx context.Context, in *rotateUserInput) (*view.UserCh
 	if err != nil {
 		return nil, err
 	}
-	reply, err := u.users.RotateUser(ctx, &clusterpb.RotateUserRequest{Name: in.Name, TtlMs: ttl})
+	reply, err := replay.Do(ctx, u.users.RotateUser, &clusterpb.RotateUserRequest{Name: in.Name, TtlMs: ttl})
 	return view.UserChangeOf(reply), err
 }
 
@@ -144,13 +145,13 @@ type linkUserInput struct {
 }
 
 func (u usersAPI) link(ctx context.Context, in *linkUserInput) (*view.UserChange, error) {
-	reply, err := u.users.LinkUser(ctx, &clusterpb.LinkUserRequest{Name: in.Name, Subject: in.Body.Subject,
+	reply, err := replay.Do(ctx, u.users.LinkUser, &clusterpb.LinkUserRequest{Name: in.Name, Subject: in.Body.Subject,
 		Issuer: in.Body.Issuer})
 	return view.UserChangeOf(reply), err
 }
 
 func (u usersAPI) unlink(ctx context.Context, in *ByUser) (*view.UserChange, error) {
-	reply, err := u.users.UnlinkUser(ctx, &clusterpb.UnlinkUserRequest{Name: in.Name})
+	reply, err := replay.Do(ctx, u.users.UnlinkUser, &clusterpb.UnlinkUserRequest{Name: in.Name})
 	return view.UserChangeOf(reply), err
 }
 
@@ -161,7 +162,7 @@ type ssoSettings struct {
 type ssoInput struct{ Body ssoSettings }
 
 func (u usersAPI) setLinkByName(ctx context.Context, in *ssoInput) (*view.NameLinking, error) {
-	reply, err := u.users.SetLinkByName(ctx, &clusterpb.SetLinkByNameRequest{Enabled: in.Body.LinkByName})
+	reply, err := replay.Do(ctx, u.users.SetLinkByName, &clusterpb.SetLinkByNameRequest{Enabled: in.Body.LinkByName})
 	return view.NameLinkingOf(reply), err
 }
 
@@ -171,6 +172,6 @@ type removeUserInput struct {
 }
 
 func (u usersAPI) remove(ctx context.Context, in *removeUserInput) (*view.UserChange, error) {
-	reply, err := u.users.RemoveUser(ctx, &clusterpb.RemoveUserRequest{Name: in.Name, Kill: in.Kill})
+	reply, err := replay.Do(ctx, u.users.RemoveUser, &clusterpb.RemoveUserRequest{Name: in.Name, Kill: in.Kill})
 	return view.UserChangeOf(reply), err
 }

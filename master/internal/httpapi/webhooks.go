@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/master/internal/replay"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 
@@ -37,16 +38,16 @@ type setWebhookInput struct {
 }
 
 func (a *api) setWebhook(ctx context.Context, in *setWebhookInput) (*view.Results, error) {
-	_, err := a.Schedules.SetWebhook(ctx, &clusterpb.SetWebhookRequest{Name: in.Name, Url: in.Body.URL})
+	_, err := replay.Do(ctx, a.Schedules.SetWebhook, &clusterpb.SetWebhookRequest{Name: in.Name, Url: in.Body.URL})
 	return view.ResultsOf(view.Result{ID: in.Name, Done: "set"}), err
 }
 
 func (a *api) testWebhook(ctx context.Context, in *webhookInput) (*view.Results, error) {
-	_, err := a.Schedules.TestWebhook(ctx, &clusterpb.TestWebhookRequest{Name: in.Name})
+	_, err := replay.Do(ctx, a.Schedules.TestWebhook, &clusterpb.TestWebhookRequest{Name: in.Name})
 	return view.WebhookTestResult(in.Name), err
 }
 
 func (a *api) removeWebhook(ctx context.Context, in *webhookInput) (*view.Results, error) {
-	_, err := a.Schedules.RemoveWebhook(ctx, &clusterpb.RemoveWebhookRequest{Name: in.Name})
+	_, err := replay.Do(ctx, a.Schedules.RemoveWebhook, &clusterpb.RemoveWebhookRequest{Name: in.Name})
 	return view.ResultsOf(view.Result{ID: in.Name, Done: "removed"}), err
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/master/internal/replay"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 
@@ -65,7 +66,7 @@ func (a *api) getWorker(ctx context.Context, in *getInput) (*workerDetail, error
 }
 
 func (a *api) drainWorker(ctx context.Context, in *ByID) (*view.Results, error) {
-	reply, err := a.Admin.DrainWorkers(ctx, &clusterpb.DrainWorkersRequest{Ids: []string{in.ID}})
+	reply, err := replay.Do(ctx, a.Admin.DrainWorkers, &clusterpb.DrainWorkersRequest{Ids: []string{in.ID}})
 	return view.WorkersDrained(reply.GetWorkers()), err
 }
 
@@ -77,11 +78,11 @@ func (a *api) evictWorker(ctx context.Context, in *ByID) (*view.Results, error) 
 	if worker.State == fsm.WorkerAlive {
 		return nil, newError(http.StatusConflict, fmt.Sprintf("worker %s is not drained: drain it first", in.ID))
 	}
-	reply, err := a.Admin.EvictWorkers(ctx, &clusterpb.EvictWorkersRequest{Ids: []string{worker.ID}})
+	reply, err := replay.Do(ctx, a.Admin.EvictWorkers, &clusterpb.EvictWorkersRequest{Ids: []string{worker.ID}})
 	return view.ResultsOf(view.WorkerEvicted(worker.ID, reply)), err
 }
 
 func (a *api) undrainWorker(ctx context.Context, in *ByID) (*view.Results, error) {
-	_, err := a.Admin.UndrainWorker(ctx, &clusterpb.UndrainWorkerRequest{Id: in.ID})
+	_, err := replay.Do(ctx, a.Admin.UndrainWorker, &clusterpb.UndrainWorkerRequest{Id: in.ID})
 	return view.ResultsOf(view.WorkerUndrained(in.ID)), err
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/spec/secretref"
+	"github.com/firesteel/firesteel/master/internal/replay"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/security/access"
 	"github.com/firesteel/firesteel/security/authority"
@@ -114,11 +115,13 @@ func (s *Server) SetSecret(ctx context.Context, r *clusterpb.SetSecretRequest) (
 	if secret.KeyID, secret.Ciphertext, err = s.Keys.Bundle().Seal(r.GetValue(), label(id), now); err != nil {
 		return nil, status.Errorf(codes.Internal, "encrypt the secret: %v", err)
 	}
+	_, replaced := c.state.Secret(id)
+	reply := &clusterpb.SetSecretReply{Replaced: replaced}
+	replay.Expect(ctx, reply)
 	if err := s.Propose(ctx, &fsm.SetSecret{Secret: secret}, nil); err != nil {
 		return nil, s.status(err, id)
 	}
-	_, replaced := c.state.Secret(id)
-	return &clusterpb.SetSecretReply{Replaced: replaced}, nil
+	return reply, nil
 }
 
 // RemoveSecret implements clusterpb.SecretsServer.
@@ -131,6 +134,7 @@ func (s *Server) RemoveSecret(ctx context.Context, r *clusterpb.RemoveSecretRequ
 	if _, found := c.state.Secret(id); !found {
 		return nil, s.status(&fsm.Refusal{Message: fsm.SecretNotFound}, id)
 	}
+	replay.Expect(ctx, &clusterpb.RemoveSecretReply{})
 	if err := s.Propose(ctx, &fsm.RemoveSecret{ID: id}, nil); err != nil {
 		return nil, s.status(err, id)
 	}
