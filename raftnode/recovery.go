@@ -207,7 +207,8 @@ func (e electorate) problem() string {
 			text += "; " + group.what + " " + strings.Join(group.ids, ", ")
 		}
 	}
-	const byHand = "save the state (clusterctl snapshot save --stale) and restore it on new masters"
+	const byHand = "stop a surviving master, save its state as root on its host (clusterctl snapshot save --keys " +
+		"--data-dir DIR FILE), and run clusterd restore with that file on every master"
 	switch {
 	case !e.needsRecovery() && len(e.able) == 1 && len(e.silent) == e.voters-1:
 		return text + ". If these masters are running, check this master's network. Otherwise, start them with " +

@@ -18,7 +18,8 @@ const productionPage, recoveryPage = "docs/operations/production.md", "docs/oper
 // productionPages are the pages of TestProduction. All others belong to TestTutorial.
 var productionPages = []string{productionPage, recoveryPage}
 
-// TestProduction installs three masters and a worker, and restores the masters from a backup.
+// TestProduction installs three masters and a worker, and restores the masters from a backup and
+// after a quorum loss.
 func TestProduction(t *testing.T) {
 	t.Parallel()
 	r := newReader(t)
@@ -41,6 +42,7 @@ func TestProduction(t *testing.T) {
 	r.run(r.admin, r.find(printed, `(clusterctl login .*)`))
 	r.awaitCluster(1)
 	r.restore()
+	r.recoverQuorum()
 	r.checkAllRun(func(page string) bool { return slices.Contains(productionPages, page) })
 }
 
@@ -56,7 +58,30 @@ func (r *reader) restore() {
 	before := r.find(r.run(r.admin, "clusterctl users add ana"), userToken)
 	r.run(r.admin, r.block(recoveryPage, "snapshot save").Text)
 	after := r.find(r.run(r.admin, "clusterctl users add bob"), userToken)
-	backup, err := os.ReadFile(filepath.Join(r.admin.Home(), "backup.snap"))
+	r.restoreFrom(filepath.Join(r.admin.Home(), "backup.snap"))
+	r.expect(r.whoami(before), `^ana, submitter`)
+	r.expect(r.whoami(after), `^$`)
+}
+
+// recoverQuorum checks that the state of the last master survives the loss of the other two disks.
+func (r *reader) recoverQuorum() {
+	token := r.find(r.run(r.admin, "clusterctl users add cy"), userToken)
+	r.run(r.admin, "clusterctl schedule create nightly --cron '0 0 29 2 *' local:/etl.py")
+	survivor := r.awaitCluster(1) // the leader has every change
+	for _, host := range masters {
+		if host != survivor {
+			r.run(r.root(host), "sudo systemctl stop firesteel-master\n"+
+				"find /var/lib/firesteel/master -mindepth 1 -delete")
+		}
+	}
+	r.run(r.root(survivor), r.block(recoveryPage, "--keys --data-dir /var/lib/firesteel/master backup.snap").Text)
+	r.expect(r.restoreFrom(r.site.Host(survivor).Outside("/root/backup.snap")), `/nightly +\(0 0 29 2 \*`)
+	r.expect(r.whoami(token), `^cy, submitter`)
+}
+
+// restoreFrom restores all masters from a file, and returns what the commands have printed.
+func (r *reader) restoreFrom(file string) (printed string) {
+	backup, err := os.ReadFile(file)
 	scope.Must(r, err)
 	for _, host := range masters {
 		r.site.Host(host).Write("/root/backup.snap", string(backup), 0o600)
@@ -64,10 +89,9 @@ func (r *reader) restore() {
 	// The page finishes each command on all hosts before the next one.
 	for command := range strings.Lines(r.block(recoveryPage, "systemctl stop").Text) {
 		for _, host := range masters {
-			r.run(r.root(host), command)
+			printed += r.run(r.root(host), command)
 		}
 	}
 	r.awaitCluster(1)
-	r.expect(r.whoami(before), `^ana, submitter`)
-	r.expect(r.whoami(after), `^$`)
+	return printed
 }

@@ -151,11 +151,16 @@ func runRestore(c *cli.Context) error {
 		if err := cl.AwaitLeader(ctx); err != nil {
 			return err
 		}
+		notice, err := snapshot.ScheduleNotice(ctx, cl, f)
+		if err != nil {
+			return err
+		}
 		opts := &clusterpb.RestoreOptions{Confirmed: yes, Foreign: c.Bool("foreign"), Keep: c.Bool("keep")}
 		out, err := snapshot.Restore(ctx, forTransfer(c, cl), path, f, opts)
 		if err != nil {
 			return err
 		}
+		fmt.Fprint(c.App.ErrWriter, notice)
 		if yes && c.Bool("foreign") && backup.NeedsKeys(f) {
 			fmt.Fprintln(c.App.ErrWriter, "Tokens and certificates that were revoked after this snapshot may be "+
 				"valid again: see clusterctl tokens list and clusterctl certs list.")

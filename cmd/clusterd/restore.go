@@ -12,6 +12,7 @@ import (
 
 	"github.com/firesteel/firesteel/cmd/internal/usage"
 	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/daemon/backup"
 	"github.com/firesteel/firesteel/internal/util/datadir"
 	"github.com/firesteel/firesteel/master"
@@ -23,9 +24,16 @@ const (
 	defaultGossipPort = 7946
 )
 
-// afterRestore lists the changes of access that a backup cannot know of.
-const afterRestore = `Tokens and certificates that were revoked after the backup are valid: revoke them again.
-Repeat each of these commands that was run after the backup:
+// A backup cannot know of later changes. repeatCommands lists those of every cluster, and
+// repeatAccessCommands those of a cluster with authentication.
+const (
+	repeatCommands = `Repeat each of these commands that was run after the backup:
+  clusterctl schedule create|apply|pause|resume|remove
+  clusterctl webhook set|remove NAME
+  clusterctl queues apply|enable|disable
+  clusterctl pools apply FILE
+`
+	repeatAccessCommands = `  clusterctl secrets set|remove NAME    (until then, jobs get the old value)
   clusterctl tokens revoke ID
   clusterctl certs revoke --force worker|master NAME    (also for a removed master)
   clusterctl users remove|rotate|unlink|link|update NAME
@@ -33,11 +41,20 @@ Repeat each of these commands that was run after the backup:
   clusterctl certs rotate
   clusterctl keyring rotate [--spark]
   clusterctl keyring revoke
-  clusterctl queues apply FILE
-  clusterctl pools apply FILE
   clusterd token reset
+Tokens and certificates that were revoked after the backup are valid: revoke them again.
 Before you add users, wait for the workers to reconnect, and take a new backup.
 `
+)
+
+// afterRestore returns what the administrator must know and do after the restore of a state.
+func afterRestore(s *fsm.State, secured bool) string {
+	text := backup.ScheduleNotice(s, func(fsm.ScheduleKey) bool { return false }) + repeatCommands
+	if secured {
+		text += repeatAccessCommands
+	}
+	return text
+}
 
 func restoreCommand() *cli.Command {
 	return &cli.Command{
@@ -91,9 +108,7 @@ func runRestore(c *cli.Context) error {
 	}
 	fmt.Fprintf(w, "Start this master. The cluster is restored when these masters are running: %s.\n",
 		strings.Join(masters, ", "))
-	if backup.NeedsKeys(done.File) {
-		fmt.Fprint(w, afterRestore)
-	}
+	fmt.Fprint(w, afterRestore(done.State, backup.NeedsKeys(done.File)))
 	return nil
 }
 

@@ -1,26 +1,36 @@
 package main
 
 import (
-	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/fsm/fsmtest"
 )
 
-func TestGossipAddresses(t *testing.T) {
+func TestRestoreListsSchedulesAndCommands(t *testing.T) {
 	t.Parallel()
-	for args, want := range map[string]string{
-		"m1 m2:8000 10.0.0.3":     "[m1:7946 m2:8000 10.0.0.3:7946]",
-		"::1 [::2] [::3]:1":       "[[::1]:7946 [::2]:7946 [::3]:1]",
-		"":                        "got 0 hosts",
-		"m1 m2":                   "got 2 hosts",
-		"m1 m2 m1:7946":           "listed twice",
-		"m1,m2,m3":                "not a valid HOST",
-		"m1:7077":                 "give the gossip port",
-		"m1:70000":                "not a valid HOST",
-		"m1 --keys-dir somewhere": "flags go before FILE",
+	m := fsmtest.New(t)
+	spec := &fsm.ScheduleSpec{Cron: "30 2 * * *", TimeZone: "Europe/Oslo", AppResource: "file:/etl.py"}
+	for _, c := range []fsm.Command{
+		&fsm.PutSchedules{Owner: "ana", At: 1,
+			Schedules: []fsm.NewSchedule{{Name: "nightly", Spec: spec}, {Name: "retired", Spec: spec}}},
+		&fsm.PauseSchedule{Key: fsm.ScheduleKey{Owner: "ana", Name: "retired"}, Paused: true, At: 2},
 	} {
-		if got, err := gossipAddresses(strings.Fields(args)); !strings.Contains(fmt.Sprint(got, err), want) {
-			t.Errorf("%q: %v, %v; want %s", args, got, err, want)
+		if err := m.Try(c, nil); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, secured := range []bool{false, true} {
+		text := afterRestore(m.State(), secured)
+		for part, want := range map[string]bool{
+			"ana/nightly  (30 2 * * *, Europe/Oslo)": true, "retired": false, "clusterctl schedule ": true,
+			"clusterctl webhook ": true, "clusterctl queues ": true, "clusterctl secrets ": secured,
+			"clusterctl tokens revoke": secured,
+		} {
+			if strings.Contains(text, part) != want {
+				t.Errorf("secured: %t; %q in the text is not %t:\n%s", secured, part, want, text)
+			}
 		}
 	}
 }

@@ -110,8 +110,8 @@ func chooseKeys(f *snapfile.File, attached *authority.Bundle, o Options) (*autho
 				return p.Keys, nil
 			}
 			return nil, fmt.Errorf("keys not found: the cluster uses authentication, and %w; use a backup of "+
-				"clusterctl snapshot save --keys, or give --keys-dir with a copy of a master's %s directory",
-				err, CredentialsDir)
+				"clusterctl snapshot save --keys, or give --keys-dir with a copy of a master's %s directory, "+
+				"which a restore moves into %sTIME", err, CredentialsDir, previousPrefix)
 		}
 		if err != nil {
 			return nil, err

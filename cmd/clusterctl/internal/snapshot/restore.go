@@ -2,15 +2,19 @@ package snapshot
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
+	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/client"
+	"github.com/firesteel/firesteel/internal/daemon/backup"
 	"github.com/firesteel/firesteel/internal/daemon/snapfile"
 	"github.com/firesteel/firesteel/internal/util/units"
+	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/grpc"
 )
@@ -19,11 +23,25 @@ import (
 func Restore(
 	ctx context.Context, cl *client.Client, path string, f *snapfile.File, opts *clusterpb.RestoreOptions,
 ) (*Restored, error) {
-	reply, err := client.Do(ctx, cl.Once(),
+	reply, err := client.Do(rpc.WithIdempotencyKey(ctx, rand.Text()), cl.Once(),
 		func(ctx context.Context, conn *grpc.ClientConn) (*clusterpb.RestoreSnapshotReply, error) {
 			return restore(ctx, conn, path, opts)
 		})
 	return restoredOf(f, opts.GetConfirmed(), reply), err
+}
+
+// ScheduleNotice returns a text about the schedules that a restore of f would add and run, or "".
+func ScheduleNotice(ctx context.Context, cl *client.Client, f *snapfile.File) (string, error) {
+	kept := map[fsm.ScheduleKey]bool{}
+	notice := func() string { return backup.ScheduleNotice(f.State, func(k fsm.ScheduleKey) bool { return kept[k] }) }
+	if notice() == "" { // older masters do not have the method
+		return "", nil
+	}
+	list, err := clusterpb.NewSchedulesClient(cl).ListSchedules(ctx, &clusterpb.ListSchedulesRequest{})
+	for _, sc := range list.GetSchedules() {
+		kept[fsm.ScheduleKey{Owner: sc.GetOwner(), Name: sc.GetDefinition().GetName()}] = true
+	}
+	return notice(), err
 }
 
 // restore sends a file.
