@@ -130,7 +130,8 @@ func (s *State) KeyedRequest(key string, now int64) (*KeyedRequest, bool) {
 // earlier result, or a refusal if there is a reply to return instead.
 func (t *txn) applyAttempt(c Command, a *Attempt) []byte {
 	if a == nil {
-		return t.apply(c)
+		result, _ := t.apply(c)
+		return result
 	}
 	r, refusal := t.keyedRequest(a)
 	if refusal != nil {
@@ -140,8 +141,8 @@ func (t *txn) applyAttempt(c Command, a *Attempt) []byte {
 	if i := slices.IndexFunc(r.Steps, func(s requestStep) bool { return s.Command == number }); i >= 0 {
 		return r.Steps[i].Result
 	}
-	result := t.apply(c)
-	if DecodeResult(result, nil) == nil { // a refused command has no effect, and may succeed later
+	result, accepted := t.apply(c)
+	if accepted { // a refused command has no effect, and may succeed later
 		r.Steps = append(slices.Clip(r.Steps), requestStep{Command: number, Result: result})
 		t.putKeyedRequest(r, a)
 	}

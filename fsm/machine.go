@@ -102,13 +102,14 @@ func (t *txn) applyOnce(d decoded) []byte {
 	return result
 }
 
-func (t *txn) apply(c Command) []byte {
+// apply returns the encoded result of a command, and whether it was accepted.
+func (t *txn) apply(c Command) (result []byte, accepted bool) {
 	body, refusal := c.apply(t)
 	if refusal != nil {
 		refusal.Message = t.wording(refusal.Message)
 	}
 	t.audit(c, body, refusal)
-	return encodeResult(withoutLaterKeys(body, t.counters.Format), refusal)
+	return encodeResult(withoutLaterKeys(body, t.counters.Format), refusal), refusal == nil
 }
 
 // SetCluster sets the cluster's id, once, and the number of its masters that vote.
