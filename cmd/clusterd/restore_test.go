@@ -13,6 +13,7 @@ func TestRestoreListsSchedulesAndCommands(t *testing.T) {
 	m := fsmtest.New(t)
 	spec := &fsm.ScheduleSpec{Cron: "30 2 * * *", TimeZone: "Europe/Oslo", AppResource: "file:/etl.py"}
 	for _, c := range []fsm.Command{
+		&fsm.RaiseFormat{To: fsm.NewestFormat()},
 		&fsm.PutSchedules{Owner: "ana", At: 1,
 			Schedules: []fsm.NewSchedule{{Name: "nightly", Spec: spec}, {Name: "retired", Spec: spec}}},
 		&fsm.PauseSchedule{Key: fsm.ScheduleKey{Owner: "ana", Name: "retired"}, Paused: true, At: 2},
