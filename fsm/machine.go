@@ -88,7 +88,7 @@ func (t *txn) applyOnce(d decoded) []byte {
 	}
 	t.origin = d.Origin
 	if d.ID == "" {
-		return t.apply(d.cmd)
+		return t.applyAttempt(d.cmd, d.Attempt)
 	}
 	if result, ok := t.rememberedResult(d.ID); ok {
 		return result
@@ -97,18 +97,19 @@ func (t *txn) applyOnce(d decoded) []byte {
 		return encodeResult(nil, refuse(CodeRequestExpired,
 			"the request waited too long: whether it was carried out is no longer known"))
 	}
-	result := t.apply(d.cmd)
+	result := t.applyAttempt(d.cmd, d.Attempt)
 	t.remember(d.ID, result)
 	return result
 }
 
-func (t *txn) apply(c Command) []byte {
+// apply returns the encoded result of a command, and whether it was accepted.
+func (t *txn) apply(c Command) (result []byte, accepted bool) {
 	body, refusal := c.apply(t)
 	if refusal != nil {
 		refusal.Message = t.wording(refusal.Message)
 	}
 	t.audit(c, body, refusal)
-	return encodeResult(withoutLaterKeys(body, t.counters.Format), refusal)
+	return encodeResult(withoutLaterKeys(body, t.counters.Format), refusal), refusal == nil
 }
 
 // SetCluster sets the cluster's id, once, and the number of its masters that vote.
