@@ -4,11 +4,10 @@ import (
 	"github.com/firesteel/firesteel/internal/daemon/machine"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/worker/cleanup"
-	"github.com/firesteel/firesteel/worker/launch"
 )
 
 // maxExaminations bounds the examinations of this machine at the same time. Others are dropped:
-// each may start two programs and a hundred connections.
+// each may start several programs and a hundred connections.
 const maxExaminations = 4
 
 // ExamineMachine reports what this machine has and reaches. It does not hold up other commands.
@@ -44,7 +43,7 @@ func (w *Worker) machine() *machine.Config {
 		c.Dirs = append(c.Dirs, machine.Dir{Purpose: "local directory", Path: dir})
 	}
 	if len(w.homes.List()) > 0 {
-		c.NeedsPython, c.Java = true, func() (string, error) { return launch.FindJava(w.cfg.Env) }
+		c.NeedsPython, c.Java = true, w.javaOf
 	}
 	for _, home := range w.homes.List() {
 		c.Homes = append(c.Homes, &clusterpb.InstalledSpark{Version: home.Version, Scala: home.Scala, Dir: home.Dir})

@@ -6,17 +6,21 @@ import (
 	"os"
 	"slices"
 
+	"github.com/firesteel/firesteel/internal/util/jdk"
 	"github.com/firesteel/firesteel/spark/releases"
 	"github.com/firesteel/firesteel/worker/account"
+	"github.com/firesteel/firesteel/worker/launch"
 )
 
 // checkSparkHomes logs at startup what would make every Spark application fail on this worker: a
-// version that is too old, or an account without a name. The worker can still run native programs.
+// version that is too old, an unsuitable Java, or an account without a name. The worker can still run
+// native programs.
 func (w *Worker) checkSparkHomes(ctx context.Context) {
 	usable := false
 	for _, home := range w.homes.List() {
 		if releases.Supported(home.Version) {
 			usable = true
+			w.checkJava(home)
 			continue
 		}
 		w.log.Error("Spark home ignored", "dir", home.Dir, "error", &releases.UnsupportedError{Version: home.Version})
@@ -37,5 +41,26 @@ func (w *Worker) checkSparkHomes(ctx context.Context) {
 				w.log.Error("account in spark.firesteel.worker.runAs cannot run Spark", "error", err)
 			}
 		}
+	}
+}
+
+// javaOf returns the java of a Spark home's processes, or the worker's own for "".
+func (w *Worker) javaOf(home string) (string, error) {
+	if setup, ok := w.cfg.HomeSetups[home]; ok {
+		return launch.FindJava(setup.Env)
+	}
+	return launch.FindJava(w.cfg.Env)
+}
+
+// checkJava warns if a home's Spark does not support its Java, or if that is known to corrupt data.
+// It does not run java, so only doctor identifies the Java behind a wrapper script.
+func (w *Worker) checkJava(home releases.Home) {
+	path, _ := w.javaOf(home.Dir) // the worker does not start without one
+	java, _ := jdk.Find(path)     // an unknown runtime has no problems
+	if p := java.CheckSpark(path, home.Version); p != nil {
+		w.log.Warn("Java version not supported by Spark", "dir", home.Dir, "problem", p.Text, "advice", p.Advice)
+	}
+	if p := java.CheckDefects(path); p != nil {
+		w.log.Warn("Java version can corrupt data", "dir", home.Dir, "problem", p.Text, "advice", p.Advice)
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+
+	"github.com/firesteel/firesteel/internal/util/jdk"
 )
 
 // keepCollector keeps a JVM that is limited to one CPU from counting one processor, with which it would choose
@@ -20,6 +22,10 @@ func keepCollector(p *preparation) error {
 		if strings.Contains(p.command.Environment[name]+p.cfg.Env[name], option) {
 			return nil
 		}
+	}
+	java, _ := p.builder().java() // the start reports a missing one
+	if found, _ := jdk.Find(java); found.OpenJ9 || found.HasFaultyG1() {
+		return nil // it has no G1, or is safer without
 	}
 	p.command.JavaOpts = slices.Concat([]string{option + "2"}, p.command.JavaOpts)
 	return nil

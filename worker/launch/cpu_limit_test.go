@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 
@@ -82,5 +83,20 @@ func TestCPULimitsKeepProcessorsAndCollector(t *testing.T) {
 	_, collector, _ := strings.Cut(want, "\n")
 	if !strings.HasSuffix(got, collector) || runtime.NumCPU() == 2 && got != want {
 		t.Errorf("with a limit of one CPU:\n%s\nwithout:\n%s", got, want)
+	}
+}
+
+func TestCPULimitSelectsOnlyASoundG1(t *testing.T) {
+	t.Parallel()
+	limits := cpuLimited(t, memlimit.Config{CPULimit: 1})
+	for version, selected := range map[string]bool{"25.0.3": runtime.NumCPU() > 1, "25.0.2": false, openJ9: false} {
+		e, s := &Executors{cfg: ExecutorsConfig{Config: testConfig(t, t.TempDir(), "")}}, spec(t, 0)
+		e.cfg.Memory, s.Cores = limits, 1
+		setJavaVersion(t, &e.cfg.Config, version)
+		p := (&executorRun{Executors: e, entry: &executorEntry{}, spec: s}).newPreparation()
+		err := keepCollector(p)
+		if err != nil || slices.Contains(p.command.JavaOpts, "-XX:ActiveProcessorCount=2") != selected {
+			t.Errorf("Java %q: got %q, %v", version, p.command.JavaOpts, err)
+		}
 	}
 }

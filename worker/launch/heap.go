@@ -15,6 +15,7 @@ import (
 	"github.com/firesteel/firesteel/internal/jvm/classdata"
 	"github.com/firesteel/firesteel/internal/spec/driverspec"
 	"github.com/firesteel/firesteel/internal/util/cgroup"
+	"github.com/firesteel/firesteel/internal/util/jdk"
 )
 
 const (
@@ -164,8 +165,14 @@ func (p *preparation) checkElasticJVM() (given []string, err error) {
 }
 
 func checkElasticJava(java string) error {
-	if major := classdata.JavaMajor(java); major < minElasticJava || major > maxElasticJava {
+	found, _ := jdk.Find(java) // a wrapper has no version
+	switch {
+	case found.Major() < minElasticJava || found.Major() > maxElasticJava:
 		return fmt.Errorf("JAVA_HOME is not an installation of Java %d to %d", minElasticJava, maxElasticJava)
+	case found.OpenJ9:
+		return errors.New("borrowing requires a HotSpot JVM, and JAVA_HOME is OpenJ9")
+	case found.HasFaultyG1():
+		return fmt.Errorf("borrowing requires G1, which can corrupt data on %v", found.Runtime)
 	}
 	return nil
 }

@@ -20,6 +20,9 @@ func lending(t *testing.T, c *Config) {
 	setJavaVersion(t, c, "17.0.9")
 }
 
+// openJ9 is a version for setJavaVersion that adds a line to the release file.
+const openJ9 = "17.0.9\"\nJVM_VARIANT=\"Openj9"
+
 func setJavaVersion(t *testing.T, c *Config, version string) {
 	workertest.WriteFile(t, filepath.Join(c.Env["JAVA_HOME"], "release"), `JAVA_VERSION="`+version+`"`, 0o644)
 }
@@ -75,7 +78,9 @@ func TestHeapCeiling(t *testing.T) {
 		"G1 by default": {variable("JDK_JAVA_OPTIONS", "-XX:ActiveProcessorCount=2"), 4096, ""},
 		"off-heap":      {func(_ *testing.T, _ *Config, s *ExecutorSpec) { s.NonHeap.OffHeapMB = 98 << 10 }, 2048, ""},
 		"Java 11":       {java("11.0.2"), 0, "Java 17 to 25"},
-		"Java 25":       {java("25"), 4096, ""},
+		"Java 25":       {java("25.0.3"), 4096, ""},
+		"faulty G1":     {java("25.0.2"), 0, "can corrupt data on Java 25.0.2"},
+		"OpenJ9":        {java(openJ9), 0, "OpenJ9"},
 		"Java 26":       {java("26"), 0, "Java 17 to 25"},
 		"release is a pipe": {func(t *testing.T, _ *Config, s *ExecutorSpec) {
 			home := workertest.FakeJava(t, "")
@@ -163,7 +168,8 @@ func TestCheckElasticJava(t *testing.T) {
 	c := &Config{Env: config.Env{"JAVA_HOME": t.TempDir()}}
 	workertest.WriteFile(t, filepath.Join(c.Env["JAVA_HOME"], "bin", "java"), "#!/bin/sh\n", 0o755)
 	homes := &SparkHomes{list: []releases.Home{{Dir: "/spark"}}}
-	for version, borrows := range map[string]bool{"11.0.2": false, "17.0.9": true, "25": true, "26": false} {
+	for version, borrows := range map[string]bool{"11.0.2": false, "17.0.9": true, "25": false, "25.0.3": true,
+		"26": false} {
 		setJavaVersion(t, c, version)
 		if err := homes.CheckElasticJava(c.Env, nil); (err == nil) != borrows {
 			t.Errorf("Java %s: %v", version, err)

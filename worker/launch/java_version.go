@@ -7,13 +7,12 @@ import (
 	"log/slog"
 	"os"
 	"os/exec"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
 
+	"github.com/firesteel/firesteel/internal/util/jdk"
 	"github.com/firesteel/firesteel/internal/util/subprocess"
 	"github.com/firesteel/firesteel/worker/internal/helper"
 )
@@ -27,9 +26,6 @@ const (
 	// maxJavaOutput is the number of bytes of the output of java -version that are read.
 	maxJavaOutput = 64 << 10
 )
-
-// javaVersionLine matches `openjdk version "17.0.13" 2024-10-15` and `java version "1.8.0_392"`.
-var javaVersionLine = regexp.MustCompile(`(?m)^\w+ version "(?:1\.)?(\d{1,4})`)
 
 // javaOptionVariables add options to every JVM. Agents and heap sizes in them are meant for Spark.
 var javaOptionVariables = []string{"JAVA_TOOL_OPTIONS", "_JAVA_OPTIONS", "JDK_JAVA_OPTIONS"}
@@ -74,11 +70,10 @@ func (c *Config) javaMajor(r launchRequest) (int, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), javaVersionTimeout)
 	defer cancel()
 	err = helper.Run(ctx, c.helperStart(r, func(string) {}), cmd, nil)
-	m := javaVersionLine.FindStringSubmatch(output.String())
-	if m == nil {
+	major := jdk.ParseVersion(output.String()).Major()
+	if major == 0 {
 		return 0, errors.Join(err, fmt.Errorf("no version in the output of java -version: %.200q", output))
 	}
-	major, _ := strconv.Atoi(m[1]) // at most four digits
 	javaVersions.Store(key, major)
 	time.AfterFunc(javaVersionTTL, func() { javaVersions.Delete(key) })
 	return major, nil

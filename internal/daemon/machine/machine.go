@@ -15,9 +15,10 @@ import (
 
 // Config says what there is to examine on this machine.
 type Config struct {
-	Dirs  []Dir
-	Env   config.Env                    // of the processes that are started here
-	Java  func() (path string, _ error) // finds the java of executors; nil: none is needed
+	Dirs []Dir
+	Env  config.Env // of the processes that are started here
+	// Java finds the java of a Spark home's processes, or that of Env for "". It is nil if none is needed.
+	Java  func(home string) (path string, _ error)
 	Homes []*clusterpb.InstalledSpark
 	// NeedsPython is set where PySpark may run.
 	NeedsPython bool
@@ -54,7 +55,7 @@ func (c *Config) Examine(ctx context.Context, r *clusterpb.ExamineMachine) *clus
 	var all sync.WaitGroup
 	all.Go(func() { out.Dialed = dialAll(ctx, r.GetDial()) })
 	if !r.GetDialOnly() {
-		all.Go(func() { out.Java = c.findJava(ctx) })
+		all.Go(func() { out.Java, out.Homes = c.findJavas(ctx) })
 		all.Go(func() {
 			if out.Python = c.findPython(ctx); out.Python.GetVersion() != "" {
 				out.MissingPythonPackages = c.missingPackages(ctx, out.Python.GetPath(), udfPackages)
@@ -68,7 +69,7 @@ func (c *Config) Examine(ctx context.Context, r *clusterpb.ExamineMachine) *clus
 }
 
 func (c *Config) resources(out *clusterpb.MachineReport) {
-	out.Homes, out.Cores, out.Protections = c.Homes, int32(runtime.NumCPU()), c.Protections
+	out.Cores, out.Protections = int32(runtime.NumCPU()), c.Protections
 	if c.ClassData != nil {
 		out.ClassData = c.ClassData()
 	}

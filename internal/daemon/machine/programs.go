@@ -10,26 +10,52 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/util/jdk"
 	"github.com/firesteel/firesteel/internal/util/subprocess"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"google.golang.org/protobuf/proto"
 )
 
-// javaVersion matches the first line of java -version: openjdk version "17.0.13" 2024-10-15.
-var javaVersion = regexp.MustCompile(`version "([^"]+)"`)
-
-func (c *Config) findJava(ctx context.Context) *clusterpb.Program {
+// findJavas returns the Java of this machine, and the Spark homes with their own Java if that differs.
+func (c *Config) findJavas(ctx context.Context) (java *clusterpb.Program, homes []*clusterpb.InstalledSpark) {
 	if c.Java == nil {
-		return nil
+		return nil, c.Homes
 	}
-	path, err := c.Java()
-	if err != nil {
-		return &clusterpb.Program{Problem: err.Error()}
+	byPath := map[string]*clusterpb.Program{}
+	find := func(home string) *clusterpb.Program {
+		path, err := c.Java(home)
+		if err != nil {
+			return &clusterpb.Program{Problem: err.Error()}
+		}
+		if byPath[path] == nil {
+			byPath[path] = c.run(ctx, readJava, path, "-version")
+		}
+		return byPath[path]
 	}
-	return c.run(ctx, javaVersion, path, "-version")
+	java = find("")
+	for _, home := range c.Homes {
+		home = proto.CloneOf(home)
+		if own := find(home.GetDir()); !proto.Equal(own, java) {
+			home.Java = own
+		}
+		homes = append(homes, home)
+	}
+	return java, homes
+}
+
+func readJava(output string, p *clusterpb.Program) {
+	found := jdk.ParseVersion(output)
+	p.Version, p.Openj9 = found.Version, found.OpenJ9
 }
 
 // pythonVersion matches the output of python3 --version.
 var pythonVersion = regexp.MustCompile(`Python (\S+)`)
+
+func readPython(output string, p *clusterpb.Program) {
+	if found := pythonVersion.FindStringSubmatch(output); found != nil {
+		p.Version = found[1]
+	}
+}
 
 // findPython looks for what PySpark starts on this machine: PYSPARK_PYTHON, else python3.
 func (c *Config) findPython(ctx context.Context) *clusterpb.Program {
@@ -41,7 +67,7 @@ func (c *Config) findPython(ctx context.Context) *clusterpb.Program {
 	if err != nil {
 		return &clusterpb.Program{Problem: err.Error()}
 	}
-	return c.run(ctx, pythonVersion, path, "--version")
+	return c.run(ctx, readPython, path, "--version")
 }
 
 // udfPackages are the packages that Python functions of Spark Connect clients need on a worker. UDFs need the
@@ -92,14 +118,14 @@ func LookPath(env config.Env, name string) (string, error) {
 // maxOutput limits the output of a program, in bytes.
 const maxOutput = 1 << 20
 
-// run asks a program for its version.
-func (c *Config) run(ctx context.Context, version *regexp.Regexp, path, flag string) *clusterpb.Program {
+// run asks a program for its version, which read takes from the output.
+func (c *Config) run(ctx context.Context, read func(string, *clusterpb.Program), path, flag string) *clusterpb.Program {
 	out := &clusterpb.Program{Path: path}
 	cmd, said := subprocess.Command(ctx, path, flag), &subprocess.Output{Limit: maxOutput, Head: true}
 	cmd.Env, cmd.Stdout, cmd.Stderr = c.Env.List(), said, said
 	err := cmd.Run()
-	if found := version.FindStringSubmatch(said.String()); found != nil {
-		out.Version = found[1]
+	read(said.String(), out)
+	if out.GetVersion() != "" {
 		return out
 	}
 	line, _, _ := strings.Cut(strings.TrimSpace(said.String()), "\n")

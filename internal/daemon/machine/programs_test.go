@@ -31,8 +31,8 @@ func TestProgramThatHangs(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	done := make(chan *clusterpb.Program, 1)
-	c := &Config{Java: func() (string, error) { return java, nil }}
-	go func() { done <- c.findJava(ctx) }()
+	c := &Config{Java: func(string) (string, error) { return java, nil }}
+	go func() { done <- c.Examine(ctx, nil).GetJava() }()
 	child := childOf(t, pid)
 	cancel()
 	select {
@@ -44,6 +44,25 @@ func TestProgramThatHangs(t *testing.T) {
 		t.Error("the report waits for a program that hangs")
 	}
 	_ = child.Kill()
+}
+
+func TestJavaOfEachHome(t *testing.T) {
+	dir := t.TempDir()
+	for name, output := range map[string]string{"default": `openjdk version "17.0.9"`,
+		"own": "openjdk version \"21.0.5\"\nEclipse OpenJ9 VM"} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\necho '"+output+"'"), 0o755); err != nil {
+			t.Fatal(err)
+		}
+	}
+	javas := map[string]string{"": "default", "/spark3": "default", "/spark4": "own"}
+	c := &Config{Homes: []*clusterpb.InstalledSpark{{Dir: "/spark3"}, {Dir: "/spark4"}},
+		Java: func(home string) (string, error) { return filepath.Join(dir, javas[home]), nil }}
+	got := c.Examine(t.Context(), nil)
+	own := got.GetHomes()[1].GetJava()
+	if got.GetJava().GetVersion() != "17.0.9" || got.GetJava().GetOpenj9() || got.GetHomes()[0].GetJava() != nil ||
+		own.GetVersion() != "21.0.5" || !own.GetOpenj9() {
+		t.Errorf("got %v and %v", got.GetJava(), got.GetHomes())
+	}
 }
 
 func TestMissingPythonPackages(t *testing.T) {

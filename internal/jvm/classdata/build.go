@@ -148,13 +148,13 @@ func (b *builder) train(ctx context.Context) (string, error) {
 
 // java runs a JVM in the build directory, without the site's Spark settings and JVM options.
 func (b *builder) java(ctx context.Context, args ...string) error {
-	env := []string{"JAVA_HOME=" + b.jdk.home, "HOME=" + b.dir, "SPARK_HOME=" + b.dir, "SPARK_LOCAL_DIRS=" + b.dir,
+	env := []string{"JAVA_HOME=" + b.jdk.Home, "HOME=" + b.dir, "SPARK_HOME=" + b.dir, "SPARK_LOCAL_DIRS=" + b.dir,
 		"SPARK_SCALA_VERSION=" + b.home.Scala, "SPARK_LOCAL_IP=127.0.0.1", "SPARK_LOCAL_HOSTNAME=127.0.0.1"}
 	for _, name := range []string{"PATH", "LANG", "LC_ALL", "LD_LIBRARY_PATH", "SPARK_DIST_CLASSPATH"} {
 		if value := b.home.Env[name]; value != "" {
 			env = append(env, name+"="+value)
 		}
 	}
-	cmd := &exec.Cmd{Path: b.jdk.java(), Args: append([]string{b.jdk.java()}, args...), Env: env, Dir: b.dir}
+	cmd := &exec.Cmd{Path: b.jdk.Java(), Args: append([]string{b.jdk.Java()}, args...), Env: env, Dir: b.dir}
 	return b.run(ctx, cmd)
 }

@@ -220,7 +220,7 @@ func (c *Cache) prune(ctx context.Context) {
 }
 
 func (c *Cache) runBuild(ctx context.Context, t target) {
-	log := c.cfg.Log.With("spark_home", t.home.Dir, "java", t.jdk.version, "large_heap", t.largeHeap)
+	log := c.cfg.Log.With("spark_home", t.home.Dir, "java", t.jdk.Version, "large_heap", t.largeHeap)
 	log.Info("building class data archive")
 	began := time.Now()
 	err := c.build(ctx, t)

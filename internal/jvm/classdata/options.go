@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/util/jdk"
 )
 
 // MaxSmallHeapMiB is the largest heap for which G1 uses compressed object pointers: 32 GiB less one region.
@@ -79,7 +80,7 @@ func hasLargeHeap(options []string) bool {
 
 // archiveOptions returns the options that select an archive. A JVM that rejects it starts without it, and
 // would say so on the application's stdout.
-func archiveOptions(file string, java jdk, given []string, restarts bool) []string {
+func archiveOptions(file string, java jdk.Installation, given []string, restarts bool) []string {
 	options := []string{"-XX:SharedArchiveFile=" + file, "-Xshare:auto"}
 	if restarts {
 		options = append(options, "-XX:+VerifySharedSpaces")
@@ -88,7 +89,7 @@ func archiveOptions(file string, java jdk, given []string, restarts bool) []stri
 		return options
 	}
 	const firstWithAOTLog = 25
-	if java.major >= firstWithAOTLog {
+	if java.Major() >= firstWithAOTLog {
 		return append(options, "-Xlog:cds*=off,aot*=off")
 	}
 	return append(options, "-Xlog:cds*=off")

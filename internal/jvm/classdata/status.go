@@ -32,7 +32,7 @@ func (c *Cache) Status() (all []*clusterpb.ClassDataArchive) {
 		delete(builds, key)
 	}
 	for _, s := range builds {
-		status, _ := c.status(s.target.home, s.target.jdk.java(), s.target.largeHeap, builds)
+		status, _ := c.status(s.target.home, s.target.jdk.Java(), s.target.largeHeap, builds)
 		all = append(all, status)
 	}
 	slices.SortStableFunc(all, func(a, b *clusterpb.ClassDataArchive) int {
@@ -46,7 +46,7 @@ func (c *Cache) status(home *Home, java string, largeHeap bool,
 	builds map[buildKey]buildState) (*clusterpb.ClassDataArchive, buildKey) {
 	t, err := newTarget(home, java, largeHeap)
 	key := buildKey{t.slot, largeHeap}
-	out := &clusterpb.ClassDataArchive{SparkVersion: home.Version, JavaVersion: t.jdk.version, LargeHeap: largeHeap}
+	out := &clusterpb.ClassDataArchive{SparkVersion: home.Version, JavaVersion: t.jdk.Version, LargeHeap: largeHeap}
 	if err != nil {
 		out.State, out.Problem = machine.ClassDataUnavailable, err.Error()
 		return out, key

@@ -4,15 +4,13 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
-	"strconv"
 	"strings"
 	"syscall"
 
+	"github.com/firesteel/firesteel/internal/util/jdk"
 	"github.com/firesteel/firesteel/internal/util/trusted"
 )
 
@@ -35,48 +33,18 @@ type Home struct {
 	Env           map[string]string // the worker's environment for this home
 }
 
-// jdk is a Java installation.
-type jdk struct {
-	home, version string
-	major         int
-}
-
-func (j jdk) java() string { return filepath.Join(j.home, "bin", "java") }
-
-// release returns the beginning of the installation's release file; nil if it cannot be read. An application
-// can choose the installation, so it may be a pipe or a device.
-func (j jdk) release() []byte {
-	f, err := os.OpenFile(filepath.Join(j.home, "release"), os.O_RDONLY|syscall.O_NONBLOCK, 0)
-	if err != nil {
-		return nil
+// findJDK returns the installation of a java executable, and an error if it cannot use archives.
+func findJDK(java string) (jdk.Installation, error) {
+	found, err := jdk.Find(java)
+	switch {
+	case err != nil:
+		return found, fmt.Errorf("%w; set JAVA_HOME to Java %d or later", err, minJava)
+	case found.OpenJ9:
+		return found, errors.New("archives require a HotSpot JVM, and this is OpenJ9")
+	case found.Major() < minJava:
+		return found, fmt.Errorf("archives require Java %d or later", minJava)
 	}
-	defer f.Close()
-	if info, err := f.Stat(); err != nil || !info.Mode().IsRegular() {
-		return nil
-	}
-	text, _ := io.ReadAll(io.LimitReader(f, 64<<10)) // the caller reports a missing version
-	return text
-}
-
-var releaseVersion = regexp.MustCompile(`(?m)^JAVA_VERSION="((\d{1,4})[^"]*)"`)
-
-// findJDK returns the installation of a java executable, without running it.
-func findJDK(java string) (jdk, error) {
-	path, err := filepath.EvalSymlinks(java)
-	if err != nil {
-		return jdk{}, err
-	}
-	j := jdk{home: filepath.Dir(filepath.Dir(path))}
-	m := releaseVersion.FindSubmatch(j.release())
-	if m == nil || path != j.java() {
-		return j, fmt.Errorf("%s is a wrapper, or not part of a Java installation; set JAVA_HOME to Java %d or later",
-			java, minJava)
-	}
-	j.version = string(m[1])
-	if j.major, _ = strconv.Atoi(string(m[2])); j.major < minJava {
-		return j, fmt.Errorf("archives require Java %d or later", minJava)
-	}
-	return j, nil
+	return found, nil
 }
 
 // systemJava returns the real path of a java executable that only root can change. The worker builds with
@@ -100,7 +68,7 @@ func systemJava(java string) (string, error) {
 // target identifies an archive.
 type target struct {
 	home        *Home
-	jdk         jdk
+	jdk         jdk.Installation
 	largeHeap   bool
 	slot, state string
 }
@@ -111,7 +79,7 @@ func newTarget(home *Home, java string, largeHeap bool) (t target, err error) {
 	if t.jdk, err = findJDK(java); err != nil {
 		return t, err
 	}
-	if largeHeap && t.jdk.major < minLargeHeapJava {
+	if largeHeap && t.jdk.Major() < minLargeHeapJava {
 		return t, fmt.Errorf("archives for large heaps require Java %d or later", minLargeHeapJava)
 	}
 	jars, err := expand(home.Jars)
@@ -119,9 +87,9 @@ func newTarget(home *Home, java string, largeHeap bool) (t target, err error) {
 		return t, err
 	}
 	state := sha256.New()
-	fmt.Fprintln(state, layoutVersion, trainingSum(), t.jdk.version)
-	jvm := []string{filepath.Join(t.jdk.home, "lib", "modules"),
-		filepath.Join(t.jdk.home, "lib", "server", "libjvm.so")}
+	fmt.Fprintln(state, layoutVersion, trainingSum(), t.jdk.Version)
+	jvm := []string{filepath.Join(t.jdk.Home, "lib", "modules"),
+		filepath.Join(t.jdk.Home, "lib", "server", "libjvm.so")}
 	for _, path := range append(jvm, jars...) {
 		info, err := os.Stat(path)
 		if err != nil {
@@ -129,7 +97,7 @@ func newTarget(home *Home, java string, largeHeap bool) (t target, err error) {
 		}
 		fmt.Fprintln(state, path, info.Size(), info.ModTime().UnixNano())
 	}
-	slot := sha256.Sum256([]byte(home.Dir + "\x00" + t.jdk.home))
+	slot := sha256.Sum256([]byte(home.Dir + "\x00" + t.jdk.Home))
 	t.slot, t.state = fmt.Sprintf("%x", slot[:8]), fmt.Sprintf("%x", state.Sum(nil)[:8])
 	return t, nil
 }
@@ -173,10 +141,4 @@ func listDir(dir string) ([]string, error) {
 	}
 	defer f.Close()
 	return f.Readdirnames(-1)
-}
-
-// JavaMajor returns the feature release of a java executable without running it; 0 for a wrapper.
-func JavaMajor(java string) int {
-	j, _ := findJDK(java) // also fails for a Java that is too old for archives
-	return j.major
 }

@@ -66,8 +66,16 @@ func TestFindings(t *testing.T) {
 			"java", "worker w2", "no java"},
 		"java too old": {func(_, w2 *clusterpb.MachineReport) { w2.Java.Version = "1.8.0_392" }, Problem, "java",
 			"worker w2", "Spark 4.1.4 needs Java 17 or newer, and /usr/bin/java is Java 8"},
-		"java too new": {func(_, w2 *clusterpb.MachineReport) { w2.Java.Version = "25" }, Warning, "java", "worker w2",
+		"java too new": {func(_, w2 *clusterpb.MachineReport) { w2.Java.Version = "21" }, Warning, "java", "worker w2",
 			"Spark 3.5.9 supports"},
+		"java of one home": {func(_, w2 *clusterpb.MachineReport) {
+			w2.Homes[0].Java = &clusterpb.Program{Path: "/opt/java", Version: "25.0.3"}
+		}, Warning, "java", "worker w2", "Spark 4.1.4 supports Java 17 and 21, and /opt/java is Java 25"},
+		"java corrupts data": {func(w1, w2 *clusterpb.MachineReport) {
+			w1.Homes = []*clusterpb.InstalledSpark{{Version: "4.2.1"}, {Version: "4.3.0"}}
+			w2.Homes = w1.Homes
+			w1.Java.Version, w2.Java.Version, w1.Java.Openj9 = "25.0.2", "25.0.2", true
+		}, Warning, "java", "worker w2", "/usr/bin/java is Java 25.0.2, whose default garbage collector G1"},
 		"spark too old": {func(w1, _ *clusterpb.MachineReport) {
 			w1.Homes = []*clusterpb.InstalledSpark{{Version: "3.3.4", Dir: "/opt/spark"}}
 		}, Problem, "spark", "worker w1", "/opt/spark: unsupported Spark version 3.3.4: Firesteel requires Spark 3.4"},

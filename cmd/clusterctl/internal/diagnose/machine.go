@@ -1,13 +1,14 @@
 package diagnose
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
+	"github.com/firesteel/firesteel/internal/util/jdk"
 	"github.com/firesteel/firesteel/internal/util/units"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/spark/releases"
@@ -107,65 +108,38 @@ func freeText(d *clusterpb.Disk) string {
 	return fmt.Sprintf("%s of %s are free", units.Bytes(d.GetFreeBytes()), units.Bytes(d.GetTotalBytes()))
 }
 
-// java checks that each worker's Java runs the Spark releases that are installed there.
+// java checks that the Java of each Spark home can run it, and is not known to corrupt data.
 func java(all []*Machine) (string, []Finding) {
 	var out []Finding
 	by := map[string][]string{}
 	for _, m := range all {
-		p := m.Report.GetJava()
-		if p == nil {
-			continue
-		}
-		if p.GetProblem() != "" {
-			out = append(out, Finding{Level: Problem, Where: m.Name(),
-				Text:   strings.TrimSpace(p.GetPath() + " " + p.GetProblem()),
-				Advice: "install a Java runtime, and restart the worker with JAVA_HOME or PATH set"})
-			continue
-		}
-		by["Java "+p.GetVersion()] = append(by["Java "+p.GetVersion()], m.Name())
 		for _, home := range m.Report.GetHomes() {
-			if f, ok := javaFor(home.GetVersion(), p); !ok {
-				f.Where = m.Name()
-				out = append(out, f)
+			p := cmp.Or(home.GetJava(), m.Report.GetJava())
+			runtime := jdk.Runtime{Version: p.GetVersion(), OpenJ9: p.GetOpenj9()}
+			if name := runtime.String(); runtime.Version != "" && !slices.Contains(by[name], m.Name()) {
+				by[name] = append(by[name], m.Name())
+			}
+			problems := []*jdk.Problem{runtime.CheckSpark(p.GetPath(), home.GetVersion()),
+				runtime.CheckDefects(p.GetPath())}
+			if p.GetProblem() != "" {
+				problems = []*jdk.Problem{{Fatal: true, Text: strings.TrimSpace(p.GetPath() + " " + p.GetProblem()),
+					Advice: "install a Java runtime, and restart the worker with JAVA_HOME or PATH set"}}
+			}
+			for _, problem := range problems {
+				if problem == nil {
+					continue
+				}
+				f := Finding{Level: Warning, Where: m.Name(), Text: problem.Text, Advice: problem.Advice}
+				if problem.Fatal {
+					f.Level = Problem
+				}
+				if !slices.Contains(out, f) { // homes can share a Java
+					out = append(out, f)
+				}
 			}
 		}
 	}
 	return groups(by), out
-}
-
-// javaFor reports whether a release of Spark supports a Java ("Spark runs on Java ..." in its
-// documentation).
-func javaFor(spark string, p *clusterpb.Program) (Finding, bool) {
-	major := javaMajor(p.GetVersion())
-	switch {
-	case major == 0:
-	case sparkMajor(spark) >= 4 && major < 17:
-		return Finding{Level: Problem,
-			Text:   fmt.Sprintf("Spark %s needs Java 17 or newer, and %s is Java %d", spark, p.GetPath(), major),
-			Advice: "install a newer Java version and set JAVA_HOME"}, false
-	case sparkMajor(spark) == 3 && major > 17:
-		return Finding{Level: Warning,
-			Text:   fmt.Sprintf("Spark %s supports Java 8, 11 and 17, and %s is Java %d", spark, p.GetPath(), major),
-			Advice: "install Java 17 and set JAVA_HOME"}, false
-	}
-	return Finding{}, true
-}
-
-func sparkMajor(version string) int {
-	first, _, _ := strings.Cut(version, ".")
-	n, _ := strconv.Atoi(first) // 0: unknown
-	return n
-}
-
-// javaMajor returns 8 for 1.8.0_392 and 17 for 17.0.13, 0 if it is not known.
-func javaMajor(version string) int {
-	version = strings.TrimPrefix(version, "1.")
-	end := strings.IndexFunc(version, func(r rune) bool { return r < '0' || r > '9' })
-	if end >= 0 {
-		version = version[:end]
-	}
-	n, _ := strconv.Atoi(version)
-	return n
 }
 
 // python compares the minor versions: PySpark refuses executors whose Python differs from the
