@@ -2,6 +2,8 @@
 #
 #   docker build -t firesteel --build-arg SPARK_VERSION=4.3.0 .
 FROM docker.io/library/golang:1.26-bookworm AS build
+# The image sets "local", so a cached one would build without the security fixes of go.mod's toolchain.
+ENV GOTOOLCHAIN=auto
 WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download

@@ -13,7 +13,7 @@ var log4j []byte
 
 const classDataVariable = "FIRESTEEL_CLASS_DATA"
 
-// Environment returns the environment of all Spark processes of a test: loopback, Java 17, logs
+// Environment returns the environment of all Spark processes of a test: loopback, one JDK, logs
 // with milliseconds, and all temporary files under dir.
 func Environment(dir string) ([]string, error) {
 	java, err := JavaHome()

@@ -7,10 +7,11 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/firesteel/firesteel/internal/util/jdk"
 )
 
 // Release is a Spark release in the cache. scripts/setup installs them.
@@ -88,8 +89,8 @@ func All() ([]Release, error) {
 var DefaultVersions = []string{"3.5.9", "4.3.0"}
 
 // AllVersions are one of every feature release that Firesteel is tested with (scripts/test
-// --all-releases): each has a build or a ProbeClass of its own (package spark/releases).
-var AllVersions = []string{"3.4.4", "3.5.9", "4.0.5", "4.1.4", "4.3.0"}
+// --all-releases).
+var AllVersions = []string{"3.4.4", "3.5.9", "4.0.5", "4.1.4", "4.2.1", "4.3.0"}
 
 // ChoiceVariable names the releases to test with, such as "3.4.4,4.1.4", oldest first; "all" is
 // AllVersions.
@@ -136,28 +137,39 @@ func (r Release) numbers() []int {
 	return n
 }
 
-var java17 = regexp.MustCompile(`version "17[.+"]`)
+// preferredJavas are the Java versions that a Spark version supports. Those that run more Spark
+// versions come first.
+var preferredJavas = []int{17, 21, 25, 11, 8}
 
-// JavaHome finds a JDK 17 as scripts/setup does: $JAVA_HOME, the java on $PATH, then where Debian
-// puts it.
+// JavaHome finds the JDK of the tests as scripts/setup does: of $JAVA_HOME, the java on $PATH and
+// those in /usr/lib/jvm, the first with the most preferred version.
 func JavaHome() (string, error) {
-	var homes []string
+	homes := []string{os.Getenv("JAVA_HOME")}
 	if java, err := exec.LookPath("java"); err == nil {
 		if real, err := filepath.EvalSymlinks(java); err == nil {
 			homes = append(homes, filepath.Dir(filepath.Dir(real)))
 		}
 	}
-	debian, _ := filepath.Glob("/usr/lib/jvm/*17*")
-	homes = append(homes, debian...)
-	for _, home := range append([]string{os.Getenv("JAVA_HOME")}, homes...) {
-		if home == "" {
+	installed, _ := filepath.Glob("/usr/lib/jvm/*") // the pattern is valid
+	if home := preferredJava(append(homes, installed...)); home != "" {
+		return home, nil
+	}
+	return "", fmt.Errorf("no JDK that Spark supports in JAVA_HOME (%s), on PATH or in /usr/lib/jvm; run scripts/setup",
+		cmp.Or(os.Getenv("JAVA_HOME"), "not set"))
+}
+
+// preferredJava returns the first of the homes with the most preferred version, or "".
+func preferredJava(homes []string) (best string) {
+	bestRank := len(preferredJavas)
+	for _, home := range homes {
+		if home == "" || bestRank == 0 {
 			continue
 		}
 		out, err := exec.Command(filepath.Join(home, "bin", "java"), "-version").CombinedOutput()
-		if err == nil && java17.Match(out) {
-			return home, nil
+		rank := slices.Index(preferredJavas, jdk.ParseVersion(string(out)).Major())
+		if err == nil && rank >= 0 && rank < bestRank {
+			best, bestRank = home, rank
 		}
 	}
-	return "", fmt.Errorf("no JDK 17 in JAVA_HOME (%s), on PATH or in /usr/lib/jvm; run scripts/setup",
-		cmp.Or(os.Getenv("JAVA_HOME"), "not set"))
+	return best
 }

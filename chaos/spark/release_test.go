@@ -3,9 +3,12 @@ package spark
 import (
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/firesteel/firesteel/internal/util/jdk"
 )
 
 // The releases that scripts/setup installs are those that the tests look for.
@@ -23,10 +26,47 @@ func TestReleasesOfSetup(t *testing.T) {
 	}
 }
 
+// scripts/setup accepts the JDKs that workers accept, and prefers the same ones as the tests.
+func TestJavasOfSetup(t *testing.T) {
+	t.Parallel()
+	const functions = `source <(sed -n '/^spark_javas() {/,/^}/p; /^preferred_javas=/p' ../../scripts/setup)
+echo "[${preferred_javas[*]}]"
+for version; do echo "[$(spark_javas "$version")]"; done`
+	want := fmt.Sprintln(preferredJavas)
+	for _, version := range AllVersions {
+		want += fmt.Sprintln(jdk.SupportedBy(version))
+	}
+	out, err := exec.Command("bash", append([]string{"-ec", functions, "bash"}, AllVersions...)...).CombinedOutput()
+	if err != nil || string(out) != want {
+		t.Errorf("%v; got:\n%swant:\n%s", err, out, want)
+	}
+}
+
+func TestPreferredJava(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	for _, version := range []string{"11.0.2", "17.0.9", "21.0.5", "21.0.6", "25", "26"} {
+		script := "#!/bin/sh\necho 'openjdk version \"" + version + "\"' >&2\n"
+		if err := writeProgram(filepath.Join(dir, version, "bin", "java"), script); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for installed, want := range map[string]string{"25 17.0.9": "17.0.9", "25 21.0.6 21.0.5": "21.0.6",
+		"missing 11.0.2 25": "25", "26 11.0.2": "11.0.2", "26": "."} {
+		var homes []string
+		for name := range strings.FieldsSeq(installed) {
+			homes = append(homes, filepath.Join(dir, name))
+		}
+		if got := filepath.Base(preferredJava(homes)); got != want {
+			t.Errorf("of %s: got %s, want %s", installed, got, want)
+		}
+	}
+}
+
 func TestChosen(t *testing.T) {
 	cache := t.TempDir()
 	t.Setenv("FIRESTEEL_CACHE", cache)
-	for _, v := range append([]string{"4.2.1"}, AllVersions...) {
+	for _, v := range AllVersions {
 		home := filepath.Join(cache, "spark-"+v, "lib", "python3.11", "site-packages", "pyspark")
 		if err := os.MkdirAll(home, 0o755); err != nil {
 			t.Fatal(err)
