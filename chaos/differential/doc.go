@@ -24,4 +24,30 @@
 //	# exit: 3                  its exit status on stock Spark, if not 0
 //	# supervise: yes           it fails once, and is restarted
 //	# stop-after: TEXT         it is stopped gracefully when a line of its output begins with TEXT
+//
+// # The fault matrix
+//
+// Each test whose name begins with TestFault injects one kind of fault into the reference deployment,
+// under real jobs, and needs root. Its subtests are the durations: 2, 10 and 40 s, or 4 minutes for
+// TestFaultMastersLongDown. TestFaultOutage is the 10 s row of TestFaultMastersCut.
+//
+//	MastersCut                            the masters are cut from all workers
+//	ClientCut                             the login host is cut from the masters
+//	MastersPaused, MastersDown            all masters get SIGSTOP, or SIGKILL and a restart
+//	DriverHostCut, DriverHostPaused       the worker that has the cluster-mode drivers
+//	ExecutorHostCut, ExecutorHostPaused   the worker that has the Spark executors
+//
+// All jobs share the fault; package trial has them. A test logs a table with each job's outcome,
+// executions, lost executors and delay. A cell fails in these cases:
+//
+//   - A client-mode application, a cluster-mode or supervised driver, or a stream fails or runs again,
+//     but does not under the same fault on stock Spark's Master and Workers.
+//   - A Spark Connect job, a scheduled run, or an attached or detached task array fails or runs again.
+//     Only the tasks of an array may repeat, and only after a fault of a worker.
+//   - A job loses an executor although only the masters were unreachable, for up to 40 s.
+//
+// A job that has survived must also succeed when it is told to stop. Stock Spark runs only if a verdict
+// depends on it, or if FIRESTEEL_STOCK is set:
+//
+//	FIRESTEEL_STOCK=yes go test -tags realspark -timeout 1h -v -run TestFaultMastersDown/10s ./chaos/differential
 package differential

@@ -1,0 +1,200 @@
+//go:build realspark
+
+package differential
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"text/tabwriter"
+	"time"
+
+	"github.com/firesteel/firesteel/chaos/internal/trial"
+	"github.com/firesteel/firesteel/chaos/netns"
+	"github.com/firesteel/firesteel/chaos/spark"
+)
+
+const (
+	blip, outage, longOutage = 2 * time.Second, 10 * time.Second, 40 * time.Second
+
+	// stockVariable runs stock Spark for every row, and not only if a verdict depends on it.
+	stockVariable = "FIRESTEEL_STOCK"
+)
+
+var durations = []time.Duration{blip, outage, longOutage}
+
+// TestFaultOutage is the row of TestFaultMastersCut that the gate runs.
+func TestFaultOutage(t *testing.T) { runRows(t, trial.MastersCut, outage) }
+
+func TestFaultMastersCut(t *testing.T)         { runRows(t, trial.MastersCut, blip, longOutage) }
+func TestFaultClientCut(t *testing.T)          { runRows(t, trial.ClientCut, durations...) }
+func TestFaultMastersPaused(t *testing.T)      { runRows(t, trial.MastersPaused, durations...) }
+func TestFaultMastersDown(t *testing.T)        { runRows(t, trial.MastersDown, durations...) }
+func TestFaultMastersLongDown(t *testing.T)    { runRows(t, trial.MastersDown, 4*time.Minute) }
+func TestFaultDriverHostCut(t *testing.T)      { runRows(t, trial.DriverHostCut, durations...) }
+func TestFaultDriverHostPaused(t *testing.T)   { runRows(t, trial.DriverHostPaused, durations...) }
+func TestFaultExecutorHostCut(t *testing.T)    { runRows(t, trial.ExecutorHostCut, durations...) }
+func TestFaultExecutorHostPaused(t *testing.T) { runRows(t, trial.ExecutorHostPaused, durations...) }
+
+// runRows injects a fault for each duration in turn. The jobs start again only if a fault has ended
+// or moved one.
+func runRows(t *testing.T, f trial.Fault, durations ...time.Duration) {
+	if testing.Short() {
+		t.Skip("long test")
+	}
+	if netns.Available() != nil {
+		t.Skip("separate hosts and accounts require root")
+	}
+	releases, err := spark.Default()
+	check(t, err)
+	m := &matrix{fault: f, config: trial.Config{Release: releases[len(releases)-1], Workloads: trial.Workloads}}
+	defer func() { t.Logf("%s, %v:\n%s", f.Name, m.config.Release, m.table()) }()
+	var site *trial.Site
+	for i, duration := range durations {
+		if site == nil {
+			site = trial.StartFiresteel(t, m.config)
+			m.expect(t, "no fault", site.Baseline, trial.Running)
+		}
+		t.Run(fmt.Sprintf("%.0fs", duration.Seconds()), func(t *testing.T) { m.runRow(t, site, duration) })
+		if i == len(durations)-1 || site.Check() != nil {
+			results, err := site.Finish(t.Context())
+			check(t, err)
+			m.expect(t, "the end", results, trial.Succeeded)
+			site.Close()
+			site = nil
+		}
+	}
+}
+
+// matrix has the cells of one kind of fault.
+type matrix struct {
+	fault  trial.Fault
+	config trial.Config
+	cells  []cell
+}
+
+// cell is one job in one row.
+type cell struct {
+	row     string
+	ours    trial.Result
+	stock   *trial.Result // nil if stock Spark has not run
+	problem string        // "" if it has passed
+}
+
+func (m *matrix) add(t *testing.T, c cell) {
+	t.Helper()
+	m.cells = append(m.cells, c)
+	if c.problem != "" {
+		t.Errorf("%s, job %s: %s", c.row, c.ours.Name, c.problem)
+	}
+}
+
+// expect adds a row without a fault, in which nothing may go wrong.
+func (m *matrix) expect(t *testing.T, row string, results []trial.Result, outcome string) {
+	t.Helper()
+	for _, r := range results {
+		c := cell{row: row, ours: r}
+		if r.Outcome != outcome || r.Executions > 1 || r.ExecutorsLost > 0 {
+			c.problem = "disrupted without a fault"
+		}
+		m.add(t, c)
+	}
+}
+
+func (m *matrix) runRow(t *testing.T, site *trial.Site, duration time.Duration) {
+	ours, err := site.Endure(t.Context(), m.fault, duration)
+	check(t, err)
+	var stock []trial.Result
+	needsStock := func(r trial.Result) bool { return r.OnStock && (r.Failed() || r.Executions > 1) }
+	if os.Getenv(stockVariable) != "" || slices.ContainsFunc(ours, needsStock) {
+		stock, err = trial.StartStock(t, m.config).Endure(t.Context(), m.fault, duration)
+		check(t, err)
+	}
+	for _, r := range ours {
+		c := cell{row: duration.String(), ours: r}
+		if i := slices.IndexFunc(stock, func(s trial.Result) bool { return s.Name == r.Name }); i >= 0 {
+			c.stock = &stock[i]
+		}
+		c.problem = judge(m.fault, duration, c.ours, c.stock)
+		m.add(t, c)
+	}
+}
+
+// judge returns why a cell fails, or "".
+func judge(f trial.Fault, duration time.Duration, ours trial.Result, stock *trial.Result) string {
+	oracle, name := trial.Result{Outcome: trial.Running, Executions: 1}, "without the fault"
+	if stock != nil {
+		oracle, name = *stock, "on stock Spark"
+	}
+	taskMayRepeat := ours.Tasks > 0 && f.OfWorker // like a Spark task whose executor is replaced
+	switch {
+	case ours.Failed() && !oracle.Failed():
+		return "fails, but not " + name
+	case ours.Executions > oracle.Executions && !oracle.Failed() && !taskMayRepeat:
+		return "runs again, but not " + name
+	case ours.ExecutorsLost > 0 && !f.OfWorker && duration <= longOutage:
+		return "loses executors although only the masters were unreachable"
+	}
+	return ""
+}
+
+func (m *matrix) table() string {
+	columns := func(r *trial.Result) string {
+		if r == nil {
+			return "-\t\t\t"
+		}
+		delay := fmt.Sprintf("%.1f s", r.Delay.Seconds())
+		if r.Failed() {
+			delay = "-"
+		}
+		return fmt.Sprintf("%s\t%d\t%d\t%s", r.Outcome, r.Executions, r.ExecutorsLost, delay)
+	}
+	var text strings.Builder
+	w := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
+	const measures = "\tEXECUTIONS\tEXECUTORS LOST\tDELAY"
+	fmt.Fprintln(w, "FAULT\tJOB\tFIRESTEEL"+measures+"\tSTOCK SPARK"+measures+"\tVERDICT")
+	for _, c := range m.cells {
+		verdict := "ok"
+		if c.problem != "" {
+			verdict = "FAIL"
+		}
+		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\n", c.row, c.ours.Name, columns(&c.ours), columns(c.stock), verdict)
+	}
+	w.Flush()
+	return text.String()
+}
+
+func TestVerdictOfACell(t *testing.T) {
+	healthy := trial.Result{Outcome: trial.Running, Executions: 1}
+	failed := trial.Result{Outcome: "driver ERROR", Executions: 1, ExecutorsLost: 1}
+	repeated := trial.Result{Outcome: trial.Running, Executions: 2, ExecutorsLost: 1}
+	replaced := trial.Result{Outcome: trial.Running, Executions: 1, ExecutorsLost: 1}
+	tasks := repeated
+	tasks.Tasks = 2
+	for i, c := range []struct {
+		fault    trial.Fault
+		duration time.Duration
+		ours     trial.Result
+		stock    *trial.Result
+		passes   bool
+	}{
+		{trial.MastersCut, outage, healthy, nil, true},
+		{trial.DriverHostCut, outage, failed, nil, false},
+		{trial.DriverHostCut, outage, failed, &healthy, false},
+		{trial.DriverHostCut, outage, failed, &repeated, false},
+		{trial.DriverHostCut, outage, failed, &failed, true},
+		{trial.DriverHostCut, outage, repeated, &healthy, false},
+		{trial.DriverHostCut, outage, repeated, &repeated, true},
+		{trial.ExecutorHostCut, outage, replaced, nil, true},
+		{trial.ExecutorHostCut, outage, tasks, nil, true},
+		{trial.MastersCut, longOutage, replaced, &replaced, false},
+		{trial.MastersDown, 4 * time.Minute, replaced, nil, true},
+		{trial.MastersDown, 4 * time.Minute, tasks, nil, false},
+	} {
+		if problem := judge(c.fault, c.duration, c.ours, c.stock); (problem == "") != c.passes {
+			t.Errorf("case %d: got the problem %q", i, problem)
+		}
+	}
+}
