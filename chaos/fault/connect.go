@@ -11,7 +11,10 @@ import (
 	"github.com/firesteel/firesteel/chaos/spark"
 )
 
-var badRound = regexp.MustCompile(`^ROUND \d+ (wrong|failed)`)
+var (
+	anyRound = regexp.MustCompile(`^ROUND \d+ (ok|wrong|failed)`)
+	badRound = regexp.MustCompile(`^ROUND \d+ (wrong|failed)`)
+)
 
 // startConnect starts bob's Spark Connect client if the workers have its release, and waits for a result.
 func (s *scenario) startConnect(ctx context.Context) error {
@@ -41,8 +44,12 @@ func (s *scenario) finishConnect(ctx context.Context) error {
 	if _, err := s.connect.WaitNext(ctx, s.connect.Mark(), spark.Round); err != nil {
 		return err
 	}
-	for _, l := range s.connect.Find(badRound) {
-		if l.Match[1] == "wrong" || !s.history.mayLoseWork(l.At.Add(-jobTimeout), l.At) {
+	lastSuccess := s.began
+	for _, l := range s.connect.Find(anyRound) {
+		switch outcome := l.Match[1]; {
+		case outcome == "ok":
+			lastSuccess = l.At
+		case outcome == "wrong" || !s.history.justifiesLoss(lastSuccess, l.At):
 			s.problem("Spark Connect: %.500s", l.Text)
 		}
 	}

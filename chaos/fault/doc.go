@@ -14,6 +14,10 @@
 //     and workers, no process left behind, the results of the jobs, the probes' liveness, and the
 //     daemons' resource usage.
 //
+// A driver, a scheduled run or a Spark Connect query may fail or run again only because of an injected
+// fault: its process or worker was killed, a worker was silent for about spark.worker.timeout, or the
+// fault could have outlasted its lease. The real client-mode jobs must always succeed.
+//
 // The same seed gives the same faults at the same intervals. How processes interleave is not
 // determined, so a failure often recurs with its seed, but not always.
 package fault

@@ -68,38 +68,39 @@ type properties struct {
 	device        string     // a file that it needs
 	noQuorum      bool       // it leaves no majority of the masters
 	worker        bool       // it can end the processes on a worker
+	harm          harm       // the most that it may do to a driver
 	gray          gray.Fault // injects it, if it is a gray failure
 	weight        int        // how often it is drawn, relative to the others
 }
 
 var kinds = map[Kind]properties{
 	KillLeader:         {weight: 4},
-	KillFollower:       {weight: 2},
-	KillWorker:         {worker: true, weight: 1},
+	KillFollower:       {harm: harmless, weight: 2},
+	KillWorker:         {worker: true, harm: destroys, weight: 1},
 	StopLeader:         {weight: 4},
-	StopFollower:       {weight: 2},
-	StopWorker:         {worker: true, weight: 1},
+	StopFollower:       {harm: harmless, weight: 2},
+	StopWorker:         {worker: true, harm: silences, weight: 1},
 	TermLeader:         {weight: 3},
-	TermFollower:       {weight: 1},
-	TermWorker:         {worker: true, weight: 1},
+	TermFollower:       {harm: harmless, weight: 1},
+	TermWorker:         {worker: true, harm: destroys, weight: 1},
 	KillTwo:            {noQuorum: true, weight: 1},
 	KillAll:            {noQuorum: true, weight: 1},
 	Bounce:             {noQuorum: true, weight: 2}, // the previous leader may still be starting
-	KillExecutor:       {jobs: true, weight: 2},
-	KillDriver:         {jobs: true, weight: 1},
-	KillSubmitted:      {weight: 2},
-	LoseWorker:         {worker: true, weight: 1},
+	KillExecutor:       {jobs: true, harm: harmless, weight: 2},
+	KillDriver:         {jobs: true, harm: harmless, weight: 1},
+	KillSubmitted:      {harm: harmless, weight: 2},
+	LoseWorker:         {worker: true, harm: silences, weight: 1},
 	KillAgent:          {weight: 3},
 	KillAgentAndLeader: {weight: 1},
 	ReloadWorker:       {weight: 2},
 	CutLeader:          {network: true, weight: 4},
-	CutFollower:        {network: true, weight: 2},
+	CutFollower:        {network: true, harm: harmless, weight: 2},
 	IsolateLeader:      {network: true, weight: 3},
 	LeaderCutIn:        {network: true, weight: 2},
 	LeaderCutOut:       {network: true, weight: 2},
-	CutWorker:          {worker: true, network: true, weight: 2},
-	SplitFollowers:     {network: true, weight: 1},
-	PartWorker:         {worker: true, network: true, weight: 1},
+	CutWorker:          {worker: true, network: true, harm: silences, weight: 2},
+	SplitFollowers:     {network: true, harm: harmless, weight: 1},
+	PartWorker:         {worker: true, network: true, harm: silences, weight: 1},
 
 	SilentDNSServer: {gray: (*gray.Site).SilenceDNSServer, network: true, weight: 2},
 	SilentDNS:       {gray: (*gray.Site).SilenceDNS, network: true, weight: 2},
@@ -108,9 +109,9 @@ var kinds = map[Kind]properties{
 	BlackHole:       {gray: (*gray.Site).BlackHole, network: true, weight: 2},
 	BlackHoleIn:     {gray: (*gray.Site).InboundBlackHole, network: true, weight: 1},
 	BlackHoleBoth:   {gray: (*gray.Site).TwoWayBlackHole, network: true, weight: 1},
-	CutFromWorkers:  {gray: (*gray.Site).CutFromWorkers, network: true, weight: 2},
-	FirewallWorkers: {gray: (*gray.Site).FirewallWorkers, network: true, weight: 2},
-	FirewallWorker:  {gray: (*gray.Site).FirewallOneWorker, network: true, worker: true, weight: 1},
+	CutFromWorkers:  {gray: (*gray.Site).CutFromWorkers, network: true, harm: silences, weight: 2},
+	FirewallWorkers: {gray: (*gray.Site).FirewallWorkers, network: true, harm: silences, weight: 2},
+	FirewallWorker:  {gray: (*gray.Site).FirewallOneWorker, network: true, worker: true, harm: silences, weight: 1},
 	FirewallRPC:     {gray: (*gray.Site).FirewallRPC, network: true, weight: 2},
 	NoDescriptors:   {gray: (*gray.Site).ExhaustDescriptors, weight: 2},
 	WrongDate:       {gray: (*gray.Site).WrongDate, weight: 2},

@@ -79,11 +79,6 @@ func (h history) violatedBy(r probe.Result) bool {
 	return errors.Is(r.Err, probe.ErrWrongOutput) || r.Err != nil && !noQuorum
 }
 
-// mayLoseWork reports whether a fault in a period can end a driver.
-func (h history) mayLoseWork(from, to time.Time) bool {
-	return slices.ContainsFunc(h.during(from, to), func(k Kind) bool { return kinds[k].noQuorum || kinds[k].worker })
-}
-
 // probeSummary returns the number and the durations of a command's runs.
 func probeSummary(results []probe.Result) string {
 	var took []time.Duration

@@ -26,15 +26,15 @@ type minutely struct {
 const (
 	scheduleName = "minutely"
 	longestRun   = 80 * time.Second
-	// afterFaults is the date of the last run. Any earlier one may fail, since a slow failover outlasts the lease.
+	// afterFaults is the date of the last run. No fault excuses its failure.
 	afterFaults = "2020-01-02"
 )
 
 // scheduleRun is the part of clusterctl's output that is checked.
 type scheduleRun struct {
-	Due, LastDue time.Time
-	State        string
-	Manual       bool
+	Due, LastDue, Started, Ended time.Time
+	State, Reason                string
+	Manual                       bool
 }
 
 // startSchedule creates the schedule and requests a run, so that even the first fault meets one.
@@ -116,6 +116,9 @@ func (s *scenario) finishSchedule(ctx context.Context) error {
 	for _, r := range slices.Backward(runs) {
 		due := r.Due.UTC().Format(time.RFC3339)
 		states[r.State]++
+		if r.State != "SUCCEEDED" && !r.Started.IsZero() {
+			s.checkCause(fmt.Sprintf("the run for %s is %s: %q", due, r.State, r.Reason), true, r.Started, r.Ended)
+		}
 		switch {
 		case r.State == "SUCCEEDED" && processes[due] == 0, r.State == "MISSED" && processes[due] > 0:
 			s.problem("the run for %s is %s, and had %d processes", due, r.State, processes[due])

@@ -64,6 +64,9 @@ func (s *scenario) verify(ctx context.Context) error {
 	for _, o := range s.submissions.Overlaps() {
 		s.problem("two processes of one driver ran at the same time: %s", o)
 	}
+	for _, d := range s.submissions.Disruptions() {
+		s.checkCause("driver "+d.Description, d.Supervised, d.From, d.To)
+	}
 	for _, w := range s.workers {
 		if n, cores := w.Running(); n > 0 {
 			s.problem("worker %s still runs %d executors on %d cores, which the masters do not have", w.ID, n, cores)

@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"syscall"
 	"time"
@@ -31,8 +32,18 @@ type Submissions struct {
 	wg    sync.WaitGroup
 	stop  context.CancelFunc
 
-	mu       sync.Mutex
-	attempts int
+	mu          sync.Mutex
+	attempts    int
+	sabotaged   map[string]bool // the drivers of KillProcess, by name
+	disruptions []Disruption
+}
+
+// Disruption is a driver that has failed or run again although neither its plan nor
+// [Submissions.KillProcess] caused that.
+type Disruption struct {
+	Description string
+	Supervised  bool
+	From, To    time.Time // its submission and its completion
 }
 
 const (
@@ -45,7 +56,8 @@ const (
 // StartSubmissions submits drivers continuously. Its files are in dir. The program that calls it
 // must call [scripted.RunIfRequested] first.
 func StartSubmissions(ctx context.Context, t Target, dir string, r spark.Release) (*Submissions, error) {
-	s := &Submissions{Target: t, rng: t.random(5), limit: make(chan struct{}, maxSubmissions)}
+	s := &Submissions{Target: t, rng: t.random(5), limit: make(chan struct{}, maxSubmissions),
+		sabotaged: map[string]bool{}}
 	java, err := scripted.JavaHome(dir)
 	if err != nil {
 		return nil, err
@@ -122,6 +134,7 @@ type submission struct {
 func (s *submission) run(ctx context.Context) error {
 	limit, cancel := context.WithTimeout(context.WithoutCancel(ctx), submissionTimeout)
 	defer cancel()
+	began := time.Now()
 	if err := s.submit(limit); err != nil {
 		return err
 	}
@@ -129,10 +142,23 @@ func (s *submission) run(ctx context.Context) error {
 		s.failures = 0
 	}
 	delay.For(ctx, s.lifetime)
+	complete, want, planned := s.finish, "FINISHED", 1+s.failures
 	if s.killed {
-		return s.kill(limit)
+		complete, want, planned = s.kill, "KILLED", 1
 	}
-	return s.finish(limit)
+	final, err := complete(limit)
+	if err != nil {
+		return err
+	}
+	processes := len(s.controller.Processes(s.name))
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !s.sabotaged[s.name] && (final.DriverState != want || processes > planned) {
+		s.disruptions = append(s.disruptions, Disruption{Supervised: s.supervised, From: began, To: time.Now(),
+			Description: fmt.Sprintf("%s (%s) is %s after %d processes, instead of %s after %d: %q", s.name, s.id,
+				final.DriverState, processes, want, planned, final.Exception())})
+	}
+	return nil
 }
 
 func (s *submission) submit(ctx context.Context) error {
@@ -169,7 +195,7 @@ func (s *submission) submitByRPC(ctx context.Context, d client.Submission) (id s
 }
 
 // kill asks the masters in turn to kill the driver until one accepts, and waits for the end.
-func (s *submission) kill(ctx context.Context) error {
+func (s *submission) kill(ctx context.Context) (client.SubmissionResponse, error) {
 	s.Recorder.DriverMayEnd(s.name, "KILLED")
 	for n := s.n; ; n++ {
 		_, err := client.KillDriver(ctx, s.rest[n%len(s.rest)], s.id)
@@ -177,17 +203,16 @@ func (s *submission) kill(ctx context.Context) error {
 			break
 		}
 		if !delay.For(ctx, 50*time.Millisecond) {
-			return fmt.Errorf("kill %s: %w", s.id, err)
+			return client.SubmissionResponse{}, fmt.Errorf("kill %s: %w", s.id, err)
 		}
 	}
 	// A fault may have ended it before.
-	_, err := client.WaitDriverStatus(ctx, s.rest, s.id, client.InState("KILLED", "ERROR", "FAILED"))
-	return err
+	return client.WaitDriverStatus(ctx, s.rest, s.id, client.InState("KILLED", "ERROR", "FAILED"))
 }
 
 // finish makes the driver's processes exit, those of the planned failures first, and waits for the
 // end.
-func (s *submission) finish(ctx context.Context) error {
+func (s *submission) finish(ctx context.Context) (client.SubmissionResponse, error) {
 	s.Recorder.DriverMayEnd(s.name, "FINISHED")
 	ctx, ended := context.WithCancel(ctx)
 	defer ended()
@@ -206,9 +231,9 @@ func (s *submission) finish(ctx context.Context) error {
 			_ = p.Send(fmt.Sprintf("exit %d", code)) // a process that was killed is followed by another, or by the end
 		}
 	})
-	_, err := client.WaitDriverStatus(ctx, s.rest, s.id, client.InState("FINISHED", "ERROR", "FAILED"))
+	final, err := client.WaitDriverStatus(ctx, s.rest, s.id, client.InState("FINISHED", "ERROR", "FAILED"))
 	ended()
-	return err
+	return final, err
 }
 
 // KillProcess kills a driver's process by SIGKILL and describes it. It reports false if none runs.
@@ -223,6 +248,9 @@ func (s *Submissions) KillProcess(pick int) (killed string, ok bool, err error) 
 		return "", false, nil
 	}
 	p := running[pick%len(running)]
+	s.mu.Lock()
+	s.sabotaged[p.Name] = true
+	s.mu.Unlock()
 	s.Recorder.DriverMayEnd(p.Name, "FAILED")
 	s.Recorder.DriverMayEnd(p.Name, "KILLED") // if a client kills it at the same time
 	if err := syscall.Kill(p.PID, syscall.SIGKILL); err != nil && !errors.Is(err, syscall.ESRCH) {
@@ -234,6 +262,13 @@ func (s *Submissions) KillProcess(pick int) (killed string, ok bool, err error) 
 // Overlaps describes the pairs of processes of one driver that ran at the same time. A correct
 // cluster causes none.
 func (s *Submissions) Overlaps() []string { return s.controller.Overlaps() }
+
+// Disruptions returns those of the completed drivers. Each needs a fault that justifies it.
+func (s *Submissions) Disruptions() []Disruption {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Clone(s.disruptions)
+}
 
 // Summary returns how often drivers were submitted, and how many runs and processes they had.
 func (s *Submissions) Summary() (attempts, runs, processes int) {
