@@ -67,6 +67,10 @@ func clusterRows() []Row {
 			Goal: "p99 <= 4 s; no new executor on it after 2 s", Limit: 20 * time.Minute, Run: workerDropRow,
 		},
 		{
+			Name: "host-loss", Title: "the host of a job's executor dies silently -> the job's delay",
+			Goal: "<= 0.2x stock Spark's", Limit: time.Hour, Run: hostLossRow,
+		},
+		{
 			Name: "job", Title: "a small job submitted at the instant of a SIGKILL of the leader, against a calm one",
 			Goal: "<= 0.5 s longer, medians", Limit: 20 * time.Minute, Run: jobRow,
 		},
