@@ -122,7 +122,8 @@ func (g *guarded) addWorkerAs(certificate, id, host string) {
 	g.Cleanup(func() { conn.Close() })
 	stream, err := clusterpb.NewWorkersClient(conn).Session(g.Context())
 	g.must(nil, err)
-	hello := helloOf(workerSide(g.T), id)
+	// It must listen at its own address: after a late heartbeat, a refused probe would remove it.
+	hello := helloOf(workerSideAt(g.T, host+":0", "inc-1"), id)
 	hello.Host, hello.WebUiUrl = host, ""
 	g.must(nil, stream.Send(&clusterpb.WorkerMessage{Message: &clusterpb.WorkerMessage_Hello{Hello: hello}}))
 	g.must(stream.Recv())
