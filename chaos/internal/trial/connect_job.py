@@ -7,8 +7,8 @@ from pathlib import Path
 
 from pyspark.sql import SparkSession
 
-PLACE = """SELECT concat(java_method('java.net.InetAddress', 'getLocalHost'),
-java_method('java.lang.System', 'getProperty', 'user.dir')) FROM range(0, 1, 1, 1)"""
+PLACE = """SELECT concat(java_method('java.net.InetAddress', 'getLocalHost'), '/',
+java_method('java.lang.ProcessHandle', 'current')) FROM range(0, 1, 1, 1)"""
 
 
 def record(event: str, place: str) -> None:

@@ -131,7 +131,10 @@ func driver(mode string, supervised bool) func(*Site, string) status {
 		}
 		ctx, cancel := context.WithTimeout(s.t.Context(), startTimeout)
 		defer cancel()
-		id, _, err := client.SubmitWithRetry(ctx, s.rest, 0, d, name)
+		body, err := d.JSON()
+		s.must(err)
+		// A retry after a timeout would create a second driver on stock Spark.
+		id, err := client.NewRESTClient(s.rest[0], true).Submit(ctx, body, "")
 		s.must(err)
 		return s.driverStatus(id)
 	}
