@@ -106,12 +106,17 @@ func (m *matrix) expect(t *testing.T, row string, results []trial.Result, outcom
 func (m *matrix) runRow(t *testing.T, site *trial.Site, duration time.Duration) {
 	ours, err := site.Endure(t.Context(), m.fault, duration)
 	check(t, err)
+	earlier := len(m.cells)
+	for _, r := range ours { // the table shows them even if stock Spark cannot run
+		m.cells = append(m.cells, cell{row: duration.String(), ours: r, problem: "not judged"})
+	}
 	var stock []trial.Result
 	needsStock := func(r trial.Result) bool { return r.OnStock && (r.Failed() || r.Executions > 1) }
 	if os.Getenv(stockVariable) != "" || slices.ContainsFunc(ours, needsStock) {
 		stock, err = trial.StartStock(t, m.config).Endure(t.Context(), m.fault, duration)
 		check(t, err)
 	}
+	m.cells = m.cells[:earlier]
 	for _, r := range ours {
 		c := cell{row: duration.String(), ours: r}
 		if i := slices.IndexFunc(stock, func(s trial.Result) bool { return s.Name == r.Name }); i >= 0 {
