@@ -17,7 +17,7 @@ import (
 // Go's resolver reads only /etc/resolv.conf, and uses only port 53. So the test runs again in namespaces
 // of its own.
 func TestShortNameWithDeadServers(t *testing.T) {
-	const variable = "FIRESTEEL_TEST_NAMESPACES"
+	const variable = "RESOLVE_TEST_IN_NAMESPACES"
 	if os.Getenv(variable) == "" {
 		t.Parallel()
 		cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$")
