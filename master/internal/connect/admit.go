@@ -28,8 +28,7 @@ func (g *Gateway) admit(ctx context.Context, r *http.Request, name string, end f
 	_ context.Context, run *fsm.Driver, err error) {
 	from := remoteAddr(r)
 	call := access.ConnectCall{From: from.IP.String(), Method: "unknown", Continues: methods[name].continues,
-		Token:   strings.TrimSpace(strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer ")),
-		Private: r.TLS != nil || from.IP.IsLoopback(), End: func(err error) { end(denied(err)) }}
+		Token: tokenOf(r), Private: r.TLS != nil || from.IP.IsLoopback(), End: func(err error) { end(denied(err)) }}
 	if _, ok := methods[name]; ok {
 		call.Method = name
 	}
@@ -51,6 +50,10 @@ func (g *Gateway) admit(ctx context.Context, r *http.Request, name string, end f
 	}
 	origin := history.Origin{Via: via, Address: call.From, User: caller.User, Checked: !caller.Unrestricted}
 	return history.WithOrigin(access.WithCaller(ctx, caller), access.RequestOrigin(origin)), run, nil
+}
+
+func tokenOf(r *http.Request) string {
+	return strings.TrimSpace(strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer "))
 }
 
 // denied returns the error for a client that the guard has rejected.

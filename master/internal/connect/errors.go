@@ -19,12 +19,21 @@ type callError struct {
 	code  codes.Code
 	text  string
 	class string // Spark's error class, to which clients react; may be empty
+	// outage is set if the call has not reached the server, and may succeed when a fault has ended.
+	outage bool
 }
 
 func (e *callError) Error() string { return e.text }
 
 func failure(code codes.Code, format string, args ...any) *callError {
 	return &callError{code: code, text: fmt.Sprintf(format, args...)}
+}
+
+// outage returns the error of a call that has waited in vain for a leader or for its server.
+func outage(format string, args ...any) *callError {
+	e := failure(codes.FailedPrecondition, format, args...)
+	e.outage = true
+	return e
 }
 
 // Spark's error classes.

@@ -133,8 +133,7 @@ func (g *Gateway) send(
 		}
 		if time.Now().After(deadline) {
 			g.deps.Log.Warn("Spark Connect server unreachable", "driver", server.ID, "error", err)
-			return nil, failure(codes.FailedPrecondition, "Spark Connect server %s is unreachable from this master: %v",
-				server.ID, err)
+			return nil, outage("Spark Connect server %s is unreachable from this master: %v", server.ID, err)
 		}
 	}
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/firesteel/firesteel/internal/util/tasks"
 	"github.com/firesteel/firesteel/master/internal/services"
 	"github.com/firesteel/firesteel/security/access"
+	"github.com/firesteel/firesteel/security/token"
 	"google.golang.org/grpc/codes"
 )
 
@@ -124,7 +125,12 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	w.Header().Set("Content-Type", "application/grpc")
 	out := &response{w: w}
-	if err := g.serve(out, r); err != nil {
+	err := g.serve(out, r)
+	// A user is told of an outage. A job must outlast it, and its client retries UNAVAILABLE for ten minutes.
+	if e, ok := errors.AsType[*callError](err); ok && e.outage && strings.HasPrefix(tokenOf(r), token.RunPrefix) {
+		err = failure(codes.Unavailable, "%s", e.text)
+	}
+	if err != nil {
 		out.fail(err)
 	}
 }
@@ -176,7 +182,7 @@ func (g *Gateway) serve(out *response, r *http.Request) error {
 	if err != nil && ctx.Err() != nil {
 		err = context.Cause(ctx)
 	}
-	if e, ok := errors.AsType[*callError](err); ok && req.probe != "" {
+	if e, ok := errors.AsType[*callError](err); ok && req.probe != "" && !e.outage {
 		return failure(e.code, "%s", e.text) // the session stays open, so that its next call shows the error
 	}
 	return err
@@ -242,8 +248,7 @@ func (g *Gateway) withLeader(ctx context.Context, f func(context.Context) error)
 			return ctx.Err()
 		}
 		if time.Now().After(deadline) {
-			return failure(codes.FailedPrecondition, "the cluster has no leader, or this master cannot reach it: see "+
-				"clusterctl status (%v)", err)
+			return outage("the cluster has no leader, or this master cannot reach it: see clusterctl status (%v)", err)
 		}
 	}
 }

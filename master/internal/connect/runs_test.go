@@ -88,6 +88,17 @@ func TestTokenOfARunReachesOnlyItsServerWhileItLasts(t *testing.T) {
 	}
 }
 
+func TestJobRetriesDuringAnOutage(t *testing.T) {
+	c := newTestCluster(t, nil)
+	_, token := c.withRuns().run(c.gateway, fsm.ConnectClient{User: "bob", Server: "etl"})
+	job := c.client().with("authorization", "Bearer "+token)
+	c.noLeader.Store(true)
+	job.fails(executePlan, query, codes.Unavailable, "no leader")
+	c.noLeader.Store(false)
+	c.unreachable.Store(true)
+	job.fails(executePlan, query, codes.Unavailable, "unreachable from this master")
+}
+
 func TestRunOfAScheduleWaitsForTheQueriesOfThePreviousOne(t *testing.T) {
 	c := newTestCluster(t, nil)
 	runs, key := c.withRuns(), fsm.ScheduleKey{Name: "nightly"}
