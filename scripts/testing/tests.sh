@@ -139,7 +139,7 @@ phase_wine() { # the Windows build of clusterctl, under Wine
 
 phase_programs() { # the other tests with real programs: earlier releases, stock Spark's daemons, containers
   tests standard-verbose "$(directories '^//go:build realspark$' | without own-phase commands | as_packages)" \
-    -tags realspark -count=1 -timeout 30m -p 1
+    -tags realspark -count=1 -timeout 30m -p 1 -skip '^TestFault' # the fault matrix is in slices
 }
 
 phase_commands() { # the commands in README.md and docs, and the Debian package
