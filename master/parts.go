@@ -158,7 +158,7 @@ func (m *Master) serveGRPC(p *ports) component {
 			NotLeader: func() error { return m.quorum.NotLeader().GRPCStatus().Err() }},
 		Certificates: m.certificates.Server(), Guard: m.guard, Access: m.accessServer(), Applications: m.applications(),
 		Pools: m.poolsServer(), SparkURL: m.URL(), Memory: limits.NewMemory(messageMemory, m.log),
-		Intercept: m.replies.Intercept,
+		Interceptor: m.replies,
 	})
 	server.Serve(p.grpc, m.node.MemberListener())
 	return component{close: server.Close}

@@ -38,8 +38,10 @@ type ServerConfig struct {
 	// Guard decides who may call what. nil: only machines may call, and everybody where connections are
 	// not encrypted.
 	Guard *access.Guard
-	// Intercept wraps the unary calls that Guard has admitted; may be nil.
-	Intercept grpc.UnaryServerInterceptor
+	// Interceptor wraps the unary calls that Guard has admitted; may be nil.
+	Interceptor interface {
+		Intercept(context.Context, any, *grpc.UnaryServerInfo, grpc.UnaryHandler) (any, error)
+	}
 	// SparkURL is the address for Spark's programs and HTTP clients. HTTP clients that connect here
 	// are told.
 	SparkURL string
@@ -85,8 +87,8 @@ const (
 // NewServer returns a server; Serve starts it.
 func NewServer(cfg ServerConfig) *Server {
 	unary := []grpc.UnaryServerInterceptor{recoverCall, admitter{cfg.Guard}.call, takeOrigin}
-	if cfg.Intercept != nil {
-		unary = append(unary, cfg.Intercept)
+	if cfg.Interceptor != nil {
+		unary = append(unary, cfg.Interceptor.Intercept)
 	}
 	s := &Server{grpc: grpc.NewServer(
 		grpc.ForceServerCodecV2(newCodec()),

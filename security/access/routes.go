@@ -12,7 +12,7 @@ import (
 // Routes has the rules of an HTTP port by the patterns of http.ServeMux.
 type Routes struct {
 	mux      *http.ServeMux
-	patterns []string
+	patterns *[]string // a pointer, so that Routes stays comparable
 	// filtered: a credential that is not ours is checked by the port's own filter, see
 	// spark.master.rest.filters.
 	filtered bool
@@ -25,7 +25,7 @@ type routeRule struct{ rule }
 func (routeRule) ServeHTTP(http.ResponseWriter, *http.Request) {}
 
 func newRoutes(rules map[string]rule) *Routes {
-	r := &Routes{mux: http.NewServeMux(), patterns: slices.Sorted(maps.Keys(rules))}
+	r := &Routes{mux: http.NewServeMux(), patterns: new(slices.Sorted(maps.Keys(rules)))}
 	for pattern, rule := range rules {
 		r.mux.Handle(pattern, routeRule{rule})
 	}
@@ -33,7 +33,7 @@ func newRoutes(rules map[string]rule) *Routes {
 }
 
 // Patterns returns the patterns that have a rule, in order.
-func (r *Routes) Patterns() []string { return slices.Clone(r.patterns) }
+func (r *Routes) Patterns() []string { return slices.Clone(*r.patterns) }
 
 // find returns the rule for a request and the pattern that it stands under. A request that is in no
 // pattern is refused to all but administrators. Where a path has encoded slashes, some handlers take
