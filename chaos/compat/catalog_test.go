@@ -43,7 +43,8 @@ func TestTeamCatalogSurvivesAnUpgrade(t *testing.T) {
 		}
 	}
 	address, superuser := postgres.Start(t, site.TestIP())
-	expect(exec.CommandContext(ctx, "sh", "-c", superuser+` psql -c "ALTER ROLE postgres PASSWORD 'superuser'"`), "ALTER")
+	const setPassword = ` psql -c "ALTER ROLE postgres PASSWORD 'superuser'"`
+	expect(exec.CommandContext(ctx, "sh", "-c", superuser+setPassword), "ALTER")
 	jars := filepath.Join(site.Run.Dir, "jars")
 	scope.Must(t, os.CopyFS(jars, os.DirFS(filepath.Join(filepath.Dir(r.Venv), "storage-recipes/jars/postgresql"))))
 	create := func(want string) {

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Runs the gate and the slices of plan.txt for scripts/test.
 
-testplan() { go run ./internal/testing/testtool/testplan "$@"; }
+testplan() { go run ./chaos/internal/testplan "$@"; }
 
 # By the name of a lane or the number of a slice: its phases and its title. By phase: its arguments of scripts/setup.
 declare -A steps=() titles=() needs=()

@@ -47,8 +47,8 @@ func checkClaims(tree fs.FS, p *plan) error {
 		}
 		for _, t := range tests {
 			if !inGate[t[1]] {
-				problems = append(problems, fmt.Errorf("test of a claim is not in the gate: %s (%s); add it to %s", t[1],
-					claim, planFile))
+				problems = append(problems, fmt.Errorf("test of a claim is not in the gate: %s (%s); add it to %s",
+					t[1], claim, planFile))
 			}
 		}
 	}
