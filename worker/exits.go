@@ -15,9 +15,7 @@ func (w *Worker) openExits() {
 		dir = filepath.Join(w.cfg.DataDir, "exits")
 	}
 	w.exits = exitstore.Open(dir, w.log)
-	if !w.cfg.Supervisor.Resumed() {
-		w.findJournals()
-	}
+	w.findJournals()
 }
 
 // storeExit keeps the outcome of a run until a leader has committed it.

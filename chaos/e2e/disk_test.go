@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -535,13 +536,19 @@ func TestWorkerDisks(t *testing.T) {
 	s.must(master.Start())
 	_, err := s.WaitWhole(s.ctx) // the new leader has the worker as ALIVE
 	s.must(err)
-	mark := time.Now().Add(12 * time.Second) // a silent worker is lost after 10 s
+	mark := time.Now().Add(12 * time.Second) // a silent worker would be a suspect by then
 	for time.Now().Before(mark) {
 		if b, err := client.ReadMaster(s.ctx, master.Web()); err != nil || b.AliveWorkers != 1 {
 			t.Fatalf("the worker is lost while a disk hangs: %v, %v", b, err)
 		}
 		time.Sleep(200 * time.Millisecond) // between two looks: that nothing changes has no event
 	}
+	s.must(client.Poll(s.ctx, "a responsive worker", func(context.Context) error {
+		if w := s.operator().workers()[0]; w.Suspected != 0 {
+			return fmt.Errorf("it is %s", w.Condition())
+		}
+		return nil
+	}))
 	s.must(local.Clear())
 	s.must(app.WaitRunning(s.ctx))
 	if s.Workers[0].Process().PID() != pid {

@@ -2,6 +2,7 @@ package health
 
 import (
 	"fmt"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -20,7 +21,7 @@ func TestWorkerThatMayHoldAnExitIsAwaitedAfterAnOutage(t *testing.T) {
 			inVirtualTime(t, func(t *testing.T) {
 				c := newTestCluster(t, "w")
 				defer c.stop()
-				driver := c.runDriver("w", x.supervised)
+				driver, a := c.runDriver("w", x.supervised), c.run(nil, "w")
 				c.monitor.deps.AfterOutage = x.afterOutage
 				if w, _ := c.State().Worker("w"); x.reported {
 					c.monitor.SessionStarted("w", w.Incarnation, goHeartbeat)
@@ -28,8 +29,8 @@ func TestWorkerThatMayHoldAnExitIsAwaitedAfterAnOutage(t *testing.T) {
 				c.locked(func() { c.sessions["w"], c.answer = false, func() error { return syscall.ECONNREFUSED } })
 				c.begin()
 				time.Sleep(59 * time.Second)
-				if kept := c.driverState(driver) == fsm.DriverRunning; kept != x.awaited {
-					t.Errorf("before the timeout: driver %s, losses %v", c.driverState(driver), c.allLosses())
+				if kept := c.driverState(driver) == fsm.DriverRunning; kept != x.awaited || c.running(a) > 0 {
+					t.Errorf("before the timeout: driver %s, %d executors", c.driverState(driver), c.running(a))
 				}
 				time.Sleep(5 * time.Second)
 				if c.state("w") != fsm.WorkerDead {
@@ -38,4 +39,24 @@ func TestWorkerThatMayHoldAnExitIsAwaitedAfterAnOutage(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The host reboots during a partition, and the network returns before the worker does.
+func TestUnreachableWorkerThatRefusesIsAwaited(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		c := newBusyCluster(t, "w")
+		defer c.stop()
+		driver := c.runDriver("w", true)
+		c.freeze("w")
+		time.Sleep(30 * time.Second)
+		c.locked(func() { c.sessions["w"], c.refusing = false, true })
+		time.Sleep(25 * time.Second)
+		if state := c.driverState(driver); state != fsm.DriverRunning {
+			t.Errorf("before the timeout, the driver is %s", state)
+		}
+		time.Sleep(10 * time.Second)
+		if loss := c.onlyLoss(); !strings.Contains(loss.reason, "its process is gone") {
+			t.Errorf("after the timeout: %+v", loss)
+		}
+	})
 }

@@ -15,15 +15,10 @@ func (m *Monitor) replaceable(s *fsm.State, w *fsm.Worker, silence time.Duration
 	for d := range s.DriversOn(w.ID) {
 		all = all && heldIfLost(d, w)
 	}
-	users := s.ShuffleUsers(w)
-	needs := map[uint64][]int{} // the profiles of its executors here, by App.Seq
-	for e := range s.ExecutorsOn(w.ID) {
-		a, ok := s.AppWithSeq(e.AppSeq)
-		if ok && !slices.Contains(users, a) {
+	users, needs := executorUsers(s, w) // first, since only some drivers are probed at a time
+	for _, a := range s.ShuffleUsers(w) {
+		if needs[a.Seq] == nil {
 			users = append(users, a)
-		}
-		if !slices.Contains(needs[e.AppSeq], e.Profile) {
-			needs[e.AppSeq] = append(needs[e.AppSeq], e.Profile)
 		}
 	}
 	for _, a := range users {
@@ -32,6 +27,20 @@ func (m *Monitor) replaceable(s *fsm.State, w *fsm.Worker, silence time.Duration
 		}
 	}
 	return apps, all && len(apps) == len(users)
+}
+
+// executorUsers returns the applications with executors on a worker, and the profiles of those by App.Seq.
+func executorUsers(s *fsm.State, w *fsm.Worker) (apps []*fsm.App, profiles map[uint64][]int) {
+	profiles = map[uint64][]int{}
+	for e := range s.ExecutorsOn(w.ID) {
+		if a, ok := s.AppWithSeq(e.AppSeq); ok && profiles[e.AppSeq] == nil {
+			apps = append(apps, a)
+		}
+		if !slices.Contains(profiles[e.AppSeq], e.Profile) {
+			profiles[e.AppSeq] = append(profiles[e.AppSeq], e.Profile)
+		}
+	}
+	return apps, profiles
 }
 
 // heldIfLost reports whether the loss of its worker ends nothing of a driver: it is held for the worker's

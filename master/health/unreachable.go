@@ -18,6 +18,11 @@ const checkCycle = 2 * time.Second
 
 // judgeSilent gives up what is due on a worker that has responded to no probe since began.
 func (m *Monitor) judgeSilent(ctx context.Context, w *fsm.Worker, h *workerHealth, f Failure, began time.Time) {
+	m.mu.Lock()
+	if h.suspicion != nil {
+		h.suspicion.unreachable = true
+	}
+	m.mu.Unlock()
 	// Also before anything is due: this is how the guard learns of a mass failure.
 	if !m.guard.allowRemoval(w.ID, m.countsWith(h)) {
 		return

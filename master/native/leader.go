@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"net"
 	"sync"
 	"syscall"
 	"time"
@@ -182,7 +183,8 @@ func (l *Leader) gone(s *fsm.State) (apps []uint64) {
 
 // refuses reports whether nothing listens at the address of an application's driver.
 func (l *Leader) refuses(a *fsm.App) bool {
-	if a.DriverHost == "" {
+	// On a cluster of several hosts, a loopback address may be that of a client behind an SSH tunnel.
+	if a.DriverHost == "" || isLoopback(a.DriverHost) && !isLoopback(l.deps.Settings.Host) {
 		return false
 	}
 	ctx, cancel := context.WithTimeout(l.ctx, checkInterval)
@@ -193,6 +195,8 @@ func (l *Leader) refuses(a *fsm.App) bool {
 	}
 	return errors.Is(err, syscall.ECONNREFUSED)
 }
+
+func isLoopback(host string) bool { return host == "localhost" || net.ParseIP(host).IsLoopback() }
 
 func (l *Leader) endAbandoned(s *fsm.State, seq uint64) {
 	a, ok := s.AppWithSeq(seq)

@@ -24,7 +24,7 @@ func TestDisconnectedDriverIsGoneAfterARefusalOrTheTimeout(t *testing.T) {
 	r.App.DriverHost, r.App.DriverRef, r.App.Session = "127.0.0.1", nil, fsm.SessionHash("session")
 	var app fsm.NativeRegistered
 	m.Do(&fsm.RegisterNative{App: r.App, ID: r.ID}, &app)
-	l := New(t.Context(), Deps{Settings: config.Master{WorkerTimeout: time.Minute}})
+	l := New(t.Context(), Deps{Settings: config.Master{Host: "127.0.0.1", WorkerTimeout: time.Minute}})
 	check := func(what string, away time.Duration, want bool) {
 		l.drivers[app.Seq] = &driver{since: time.Now().Add(-away), grace: driverGrace}
 		if got := slices.Contains(l.gone(m.State()), app.Seq); got != want {
@@ -36,4 +36,6 @@ func TestDisconnectedDriverIsGoneAfterARefusalOrTheTimeout(t *testing.T) {
 	ln.Close()
 	check("exited", time.Second, false)
 	check("exited", driverGrace+time.Second, true)
+	l.deps.Settings.Host = "m1.example"
+	check("behind a tunnel", 40*time.Second, false)
 }
