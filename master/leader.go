@@ -113,7 +113,7 @@ func (m *Master) newLeader(ctx context.Context, term uint64) *leader {
 	d.workers = workers.New(ctx, workers.Deps{
 		Log: d.log, Term: term, Settings: m.cfg.Spark, Health: m.health, State: state, Propose: m.quorum.ProposeLocal,
 		ConfirmLead: func(ctx context.Context) error { return m.node.VerifyLeader(ctx, term) },
-		RaiseTerm:   m.node.RaiseTerm, RaftLog: m.node, Secrets: m.secrets(),
+		RaiseTerm:   m.node.RaiseTerm, RaftLog: m.node, Now: m.quorum.Clock().Now, Secrets: m.secrets(),
 		Tasks: d.tasks, Dispatcher: d.dispatcher, Monitor: d.health,
 		Reschedule: func() { d.scheduling.trigger() },
 		Peers:      m.peers, Prober: m.prober, Usage: d.usage, Measured: d.measured,

@@ -205,6 +205,8 @@ func TestEvidenceOfARevert(t *testing.T) {
 		"a higher user number": {&clusterpb.Hello{ClusterId: own, HighestUserNumber: 7}, 1},
 		"a restarted worker":   {&clusterpb.Hello{LogMark: &clusterpb.LogMark{ClusterId: own, Index: 999}}, 1},
 		"a new worker":         {&clusterpb.Hello{HighestUserNumber: 7}, 0},
+		"a number, and a mark that is not lost": {&clusterpb.Hello{HighestUserNumber: 7,
+			LogMark: &clusterpb.LogMark{ClusterId: own}}, 0},
 		"another cluster": {&clusterpb.Hello{HighestUserNumber: 7,
 			LogMark: &clusterpb.LogMark{ClusterId: "other", Index: 999}}, 0},
 	} {

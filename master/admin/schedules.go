@@ -284,12 +284,13 @@ func (a Schedules) RunSchedule(ctx context.Context, r *clusterpb.RunScheduleRequ
 	if err != nil {
 		return nil, err
 	}
-	due, err := requestedTime(sc.Spec, strings.TrimSpace(r.GetDate()))
+	at := a.now()
+	due, err := requestedTime(sc.Spec, strings.TrimSpace(r.GetDate()), at)
 	if err != nil {
 		return nil, status.Error(codes.InvalidArgument, err.Error())
 	}
 	var done fsm.RunRequested
-	if err := a.change(ctx, &fsm.RequestRun{Key: sc.Key, Due: due.UnixMilli(), At: now()}, &done); err != nil {
+	if err := a.change(ctx, &fsm.RequestRun{Key: sc.Key, Due: due.UnixMilli(), At: at}, &done); err != nil {
 		return nil, err
 	}
 	if done.Due != 0 {
@@ -299,8 +300,8 @@ func (a Schedules) RunSchedule(ctx context.Context, r *clusterpb.RunScheduleRequ
 }
 
 // requestedTime returns the time that a manual run is for.
-func requestedTime(spec *fsm.ScheduleSpec, date string) (time.Time, error) {
-	current := schedulefile.In(spec.TimeZone, now()).Truncate(time.Second)
+func requestedTime(spec *fsm.ScheduleSpec, date string, at int64) (time.Time, error) {
+	current := schedulefile.In(spec.TimeZone, at).Truncate(time.Second)
 	if date == "" || date == "now" {
 		return current, nil
 	}

@@ -28,6 +28,7 @@ type RaftLog interface {
 type logMarks struct {
 	log   RaftLog
 	state func() *fsm.State
+	now   func() time.Time
 	last  atomic.Pointer[clusterpb.LogMark]
 }
 
@@ -41,7 +42,7 @@ func (l *logMarks) current() *clusterpb.LogMark {
 	if !found {
 		return last
 	}
-	mark := &clusterpb.LogMark{ClusterId: s.ClusterID(), Index: s.Index(), Checksum: sum, TimeMs: now()}
+	mark := &clusterpb.LogMark{ClusterId: s.ClusterID(), Index: s.Index(), Checksum: sum, TimeMs: l.now().UnixMilli()}
 	l.last.Store(mark)
 	return mark
 }
@@ -78,7 +79,8 @@ func (m *Manager) evidenceOfRevert(h *clusterpb.Hello) (evidence string, seen in
 		return "a lost log entry", mark.GetTimeMs()
 	case h.GetSeenTerm() > m.deps.Term && h.GetSeenTerm()-m.deps.Term <= maxTermJump:
 		return "a higher term", 0
-	case s.ShouldReserveUser(int(h.GetHighestUserNumber())):
+	// The number may be from another cluster. A mark that the log has proves that nothing was lost.
+	case mark.GetClusterId() != s.ClusterID() && s.ShouldReserveUser(int(h.GetHighestUserNumber())):
 		return "a higher user number", 0
 	}
 	return "", 0
@@ -96,7 +98,7 @@ func (m *Manager) checkRevert(h *clusterpb.Hello) error {
 	}
 	m.deps.Log.Error("masters were reverted to an earlier state, acknowledged commands are lost",
 		"worker", h.GetId(), "evidence", evidence)
-	at, settings := time.Now(), m.deps.Settings
+	at, settings := m.marks.now(), m.deps.Settings
 	for _, c := range []fsm.Command{
 		&fsm.NoteRevert{Worker: h.GetId(), Seen: seen, At: at.UnixMilli()},
 		&fsm.ReserveNumbers{User: int(h.GetHighestUserNumber()), App: ids.FirstFree(settings.AppIDPattern, at),

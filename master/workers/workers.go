@@ -55,6 +55,8 @@ type Deps struct {
 	ConfirmLead func(ctx context.Context) error
 	RaiseTerm   func(ctx context.Context, term uint64) error
 	RaftLog     RaftLog // may be nil
+	// Now returns the time that schedules use; nil is this host's.
+	Now func() time.Time
 
 	Tasks      *tasks.Group
 	Dispatcher *dispatch.Dispatcher
@@ -80,8 +82,11 @@ type Master struct {
 
 // New returns the Manager of the term that ctx stands for.
 func New(ctx context.Context, d Deps) *Manager {
+	if d.Now == nil {
+		d.Now = time.Now
+	}
 	return &Manager{deps: d, ctx: ctx, acks: newHeartbeatAcks(d.ConfirmLead),
-		masters: newMasterList(&clusterpb.MasterList{}), marks: logMarks{log: d.RaftLog, state: d.State},
+		masters: newMasterList(&clusterpb.MasterList{}), marks: logMarks{log: d.RaftLog, state: d.State, now: d.Now},
 		began: time.Now(), witness: make(chan struct{}, 1)}
 }
 
