@@ -25,7 +25,7 @@ func checkNotices(t *testing.T, goos string, programs ...string) {
 		return string(out)
 	}
 	notices := output("../scripts/licenses")
-	list := []string{"list", "-deps", "-f", "{{with .Module}}{{if not .Main}}{{.}}{{end}}{{end}}"}
+	list := []string{"list", "-deps", "-f", "{{with .Module}}{{if not .Main}}{{or .Replace .}}{{end}}{{end}}"}
 	modules := output("go", append(list, programs...)...)
 	for module := range strings.Lines(modules) {
 		if name := strings.Join(strings.Fields(module), "@"); !strings.Contains(notices, "==== "+name+": ") {
