@@ -57,6 +57,7 @@ type Config struct {
 	forwardDelay   time.Duration // for tests: another one than forwardDelay
 	drainTimeout   time.Duration // for tests: instead of the constant
 	submissionHold time.Duration // for tests: instead of submissionHold and readyHold
+	stallLimit     time.Duration // for tests: see raftnode.Config.StallLimit
 
 	progressDeps func(*progress.Deps) // for tests: injects faults
 	beforeStep   func(progress.Cause) // for tests: called in each step of a leader's loops

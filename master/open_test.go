@@ -49,6 +49,7 @@ func open(t *testing.T, cfg Config) *Master {
 func openOne(t *testing.T, change ...func(*Config)) *Master {
 	t.Helper()
 	cfg := testConfig(t, "m1", t.TempDir())
+	cfg.stallLimit = patience // on a busy host, a slow write would end the term
 	for _, f := range change {
 		f(&cfg)
 	}

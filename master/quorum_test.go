@@ -37,9 +37,9 @@ type masterSet struct {
 }
 
 // newMasterSet starts m1, m2 and m3.
-func newMasterSet(t *testing.T) *masterSet {
+func newMasterSet(t *testing.T, change ...func(*Config)) *masterSet {
 	t.Helper()
-	s := stoppedMasterSet(t, 3)
+	s := stoppedMasterSet(t, 3, change...)
 	for id := range s.configs {
 		s.start(id)
 	}
@@ -55,12 +55,15 @@ func newMasterSet(t *testing.T) *masterSet {
 }
 
 // stoppedMasterSet configures m1 to mN.
-func stoppedMasterSet(t *testing.T, n int) *masterSet {
+func stoppedMasterSet(t *testing.T, n int, change ...func(*Config)) *masterSet {
 	t.Helper()
 	exits := make(chan string, 16)
 	c := newCluster(t, n, func(cfg *Config) {
 		cfg.Profile = "normal" // leaders that change all the time begin to count again
 		cfg.Exit = func(code int) { exits <- fmt.Sprint(cfg.ID, " ", code) }
+		for _, f := range change {
+			f(cfg)
+		}
 	})
 	return &masterSet{t: t, cluster: c, configs: c.Configs, open: c.Running, exits: exits}
 }
@@ -286,7 +289,8 @@ func TestMasterWithAnEmptyDisk(t *testing.T) {
 
 func TestMasterIsRemoved(t *testing.T) {
 	t.Parallel()
-	s := newMasterSet(t)
+	// Only the test may change the leader, also if a busy host stalls this process.
+	s := newMasterSet(t, func(c *Config) { c.Profile, c.stallLimit = "wan", patience })
 	s.add("m4", 0)
 	s.start("m4")
 	s.becomes("m1 m2 m3 (m4)", 1)

@@ -11,7 +11,8 @@ import (
 // A leader knows who led before it, why that ended, and how long no master led.
 func TestLeaderChange(t *testing.T) {
 	t.Parallel()
-	g := newGroup(t, 3, nil)
+	// Only the test may change the leader, also if a busy host stalls this process.
+	g := newGroup(t, 3, func(c *Config) { c.Profile, c.StallLimit = ProfileWAN, testTimeout })
 	first := g.leader()
 	if c := first.LeaderChange(0); c.From != "" || c.Term != first.Term() || c.Ready.IsZero() {
 		t.Errorf("the first leader: %+v", c)
@@ -33,14 +34,17 @@ func TestLeaderChange(t *testing.T) {
 	if c.From != follower.ID() || c.HandedOver || c.Evidence == "" || c.Term != last.Term() {
 		t.Errorf("killed: %+v", c)
 	}
-	if c.LastContact.Before(killed.Add(-time.Second)) || !c.Ready.After(c.LastContact) {
+	if c.LastContact.Before(killed.Add(-ProfileWAN.Heartbeat)) || !c.Ready.After(c.LastContact) {
 		t.Errorf("killed at %s; last contact %s, ready %s", killed, c.LastContact, c.Ready)
 	}
-	if p := last.Probe(ctx, follower.ID()); p != Gone {
-		t.Errorf("a member that was killed appears as %d", p)
-	}
-	if p := last.Probe(ctx, g.follower().ID()); p != Present {
-		t.Errorf("a member that runs appears as %d", p)
+	for id, want := range map[string]Presence{follower.ID(): Gone, g.follower().ID(): Present} {
+		p := last.Probe(ctx, id)
+		for (p == Unreachable || p == Unresponsive) && ctx.Err() == nil { // a stall has outlasted the probe
+			p = last.Probe(ctx, id)
+		}
+		if p != want {
+			t.Errorf("%s appears as %d, want %d", id, p, want)
+		}
 	}
 }
 

@@ -50,6 +50,7 @@ type Config struct {
 	Credentials *authority.Credentials
 	DiskReserve int64 // see raftnode.Config.Reserve
 	Snapshots   Snapshots
+	StallLimit  time.Duration // see raftnode.Config.StallLimit
 
 	// Lead does the leader's work in one term. It is called after the term's barrier, and returns
 	// when ctx ends.
@@ -191,7 +192,7 @@ func (m *Member) startRaft(ctx context.Context) error {
 		ElectionState:     m.askElectionState,
 		Seen:              m.seenMasters,
 		SnapshotThreshold: m.cfg.Snapshots.Threshold, SnapshotInterval: m.cfg.Snapshots.Interval,
-		TrailingLogs: m.cfg.Snapshots.Trailing,
+		TrailingLogs: m.cfg.Snapshots.Trailing, StallLimit: m.cfg.StallLimit,
 	})
 	if err != nil {
 		return errors.Join(err, m.cfg.Listener.Close())
