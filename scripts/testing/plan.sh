@@ -30,16 +30,20 @@ run_section() { run ${steps[$1]}; }
 
 # The tests with real Spark often wait, so they start first. Compilers and linters use the CPU time that they leave.
 run_gate() {
-  local lane_name
+  local lane_name compilers
   run "${quick_checks[@]}"
   background at_low_priority compile "${slow_checks[@]}" compile-race
+  compilers=$lane lanes=()
   run_section archives
   for lane_name in "${gate_lanes[@]}"; do
     case "$lane_name" in archives | unit) ;; *) background run_section "$lane_name" ;; esac
   done
   await_background
+  run daemons
+  lanes=("$compilers")
+  await_background
   # These have in-process masters, which would lose their leases beside daemons.
-  run daemons interfaces unit race-core
+  run interfaces unit race-core
   run_section unit
 }
 
