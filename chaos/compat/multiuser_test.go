@@ -120,6 +120,8 @@ func (m *multiUser) store(v version) {
 
 	const usage = "usage --user bob --by user,queue"
 	m.expect(v, "clusterctl -o json "+usage, `"queue": "etl",\s+"coreHours": [0-9.]*[1-9]`)
+	// An idle server releases its core, and each check waits for that state.
+	m.until(v, `clusterctl -o json queues list >queues.json; ! grep -q '"running": 1' queues.json`)
 	m.listings = map[string]any{}
 	for _, command := range []string{"users list --all", "tokens list --all", "queues list", usage, "connect list",
 		"driver list --all", "app list --all", "audit -n 1000", "events -n 5000"} {
@@ -182,7 +184,7 @@ func (m *multiUser) showsSparkUI() {
 // check reads all that was stored, and uses the servers that were started before.
 func (m *multiUser) check(v version) {
 	m.Helper()
-	m.checkListings(v, m.listings, "since", "until", "idle")
+	m.checkListings(v, m.listings, "since", "until", "idle", "idleSince")
 	m.expect(v, as("ana", "clusterctl whoami"), "^ana, submitter, groups? staff")
 	m.expect(v, as("carol", "! clusterctl whoami 2>&1"), "revoked|removed")
 	m.expect(v, as("bob", "! clusterctl logs "+m.historyServer+" 2>&1"), "(?i)permission denied")
