@@ -44,7 +44,7 @@ jobs:
       - id: list
         shell: bash
         run: |
-          slices=$(./scripts/test --slices | awk '{ printf ", \"--slice %s\"", $1 }')
+          slices=$(go run ./chaos/internal/testplan list | awk '{ printf ", \"--slice %s\"", $1 }')
           echo "options=[\"--gate\"$slices]" >>"$GITHUB_OUTPUT"
 
   every-slice:

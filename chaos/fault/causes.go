@@ -2,14 +2,13 @@ package fault
 
 import "time"
 
-// harm is what a kind of fault may do to a driver.
+// harm is what a kind of fault may do to a driver. The zero value means that a worker may be without a
+// leader for longer than the run's short lease.
 type harm int
 
 const (
-	// interrupts means that a worker may be without a leader for longer than the run's short lease.
-	interrupts harm = iota
 	// harmless means that workers keep their leader.
-	harmless
+	harmless harm = iota + 1
 	// silences means that the leader may not hear a worker at all while the fault lasts.
 	silences
 	// destroys means that the processes on a worker end.
