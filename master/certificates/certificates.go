@@ -70,9 +70,11 @@ func New(deps Deps) *Manager {
 	m.server = &join.Server{
 		Log: deps.Log, Credentials: deps.Credentials, State: deps.State, Leading: deps.Leading, Refused: deps.Refused,
 		Barrier: deps.Quorum.ReadBarrier, Status: deps.Quorum.Status,
-		// A retry may resolve a name to other certificates, and a repeated revocation is harmless.
 		Propose: func(ctx context.Context, c fsm.Command) error {
-			return deps.Quorum.Propose(replay.Without(ctx), c, nil)
+			if revoke, ok := c.(*fsm.RevokeCertificate); ok { // a retry may resolve a name to other certificates
+				ctx = replay.ForItem(ctx, revoke.Certificate.Subject)
+			}
+			return deps.Quorum.Propose(ctx, c, nil)
 		},
 		NotLeader: func() error { return deps.Quorum.NotLeader().GRPCStatus().Err() },
 

@@ -48,6 +48,18 @@ func Without(ctx context.Context) context.Context {
 	return context.WithValue(ctx, scopeKey{}, clientKey{})
 }
 
+// ForItem returns a context for the commands about one item of a loop. Each item takes effect once, with
+// whichever item a retry begins.
+func ForItem(ctx context.Context, item string) context.Context {
+	a, ok := ctx.Value(scopeKey{}).(*attempt)
+	if !ok {
+		return ctx
+	}
+	own := &attempt{Attempt: a.Attempt, store: a.store, digest: a.digest}
+	own.Key += "/" + item
+	return context.WithValue(ctx, scopeKey{}, own)
+}
+
 // RequestID returns a text that is the same for all attempts at the request of ctx, or "" if it has no
 // idempotency key. It is for a handler that changes something outside the state.
 func RequestID(ctx context.Context) string {
