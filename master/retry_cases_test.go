@@ -229,7 +229,7 @@ func (r *retrier) changeWorkers() {
 	r.http("POST /v1/workers/{id}/undrain", "w1", "")
 	r.http("POST /worker/drain", "", "id=w1")
 	r.http("POST /worker/undrain", "", "id=w1")
-	r.call("Admin/DrainWorker", &pb.DrainWorkerRequest{Id: "w1"}) //lint:ignore SA1019 it is still served
+	r.call("Admin/DrainWorker", &pb.DrainWorkerRequest{Id: "w1"})
 	r.http("POST /workers/kill", "", "host=127.0.0.1")
 	r.call("Certificates/RevokeCertificates", &pb.RevokeCertificatesRequest{Identity: "worker w1"})
 }
