@@ -38,6 +38,7 @@ nav:
       - docs/user-guide/schedules.md
       - docs/user-guide/secrets.md
       - docs/user-guide/airflow.md
+      - docs/user-guide/other-tools.md
       - docs/user-guide/drivers.md
       - docs/user-guide/fetching.md
       - docs/user-guide/dependencies.md

@@ -31,7 +31,8 @@ func (b Block) String() string { return fmt.Sprintf("%s:%d", b.Page, b.Line) }
 var (
 	fence          = regexp.MustCompile("^( *)```(\\w*)$")
 	marker         = regexp.MustCompile(`^ *<!-- (not run|goes on, after|runs on): (.+) -->$`)
-	otherLanguages = []string{"text", "ini", "properties", "sql", "json", "yaml", "go", "python", "mermaid", "nginx"}
+	otherLanguages = []string{"text", "ini", "properties", "sql", "json", "yaml", "go", "python", "java", "mermaid",
+		"nginx"}
 )
 
 // Parse returns the blocks of commands in a page. It rejects indented blocks and blocks without a
