@@ -67,8 +67,7 @@ func newLakeSite(t *testing.T, versions []string, sets ...string) *lakeSite {
 		releases = append(releases, libraryhome.With(t, r, append(sets, "s3", "postgresql")...))
 	}
 	stopSharedSite(t)
-	// After the loss of a worker, the other one's driver share must hold a History Server and a Connect server.
-	s := onSite(t, reference.Start(t, reference.Config{Releases: releases, NoStorage: true, Cores: 4}))
+	s := onSite(t, reference.Start(t, reference.Config{Releases: releases, NoStorage: true}))
 	if !s.site.Isolated() {
 		t.Fatal("the test needs root")
 	}

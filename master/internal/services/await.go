@@ -14,6 +14,9 @@ const (
 	// placementGrace is how long a server, or its first executor, may find no capacity. It covers a failover
 	// and the time in which the leader notices that a spare must yield.
 	placementGrace = 4 * time.Second
+	// historyGrace is how long a server waits for a History Server to become idle and release its core. That takes
+	// 10 s after the last request, and a few more for its worker's report.
+	historyGrace = 20 * time.Second
 	// recheck is the interval at which a starting server's placement is checked.
 	recheck = 250 * time.Millisecond
 )
@@ -68,16 +71,32 @@ type blockage struct {
 	blocked bool           // it has no worker, or no executor although it wants one
 	wait    scheduler.Wait // why
 	since   time.Time      // the last check at which it was not blocked or capacity was being freed, else the first
+	began   time.Time      // the last check at which it was not blocked, else the first
 }
 
 // check returns the blockage that follows last.
 func (m *Manager) check(s *fsm.State, d *fsm.Driver, last blockage) blockage {
-	b := blockage{since: last.since}
+	b := last
 	b.wait, b.blocked = m.waitOf(s, d)
-	if !b.blocked || b.since.IsZero() || relieved(s, b.wait) || unreachable(s, d) {
+	if !b.blocked || b.began.IsZero() {
+		b.began, b.since = time.Now(), time.Now()
+	} else if relieved(s, b.wait) || unreachable(s, d) || b.awaitsHistoryServer(s, d) {
 		b.since = time.Now()
 	}
 	return b
+}
+
+// awaitsHistoryServer reports whether another server that a page view has woken may soon release its core.
+func (b blockage) awaitsHistoryServer(s *fsm.State, d *fsm.Driver) bool {
+	if time.Since(b.began) >= historyGrace || b.wait.Cause.NeedsOtherWorkers() {
+		return false
+	}
+	for other := range s.Services() {
+		if other.Service.Key.Kind == fsm.ServiceHistory && other.ID != d.ID && !other.Waiting() && !other.Idle() {
+			return true
+		}
+	}
+	return false
 }
 
 // unreachable reports whether a server's worker is suspect. Failure detection decides about such a server.

@@ -77,3 +77,32 @@ func TestServerOnAnUnreachableWorkerIsNotWithdrawn(t *testing.T) {
 		}
 	})
 }
+
+func TestServerWaitsForAHistoryServerToBecomeIdle(t *testing.T) {
+	t.Parallel()
+	for _, becomesIdle := range []bool{true, false} {
+		synctest.Test(t, func(t *testing.T) {
+			c := newCluster(t, config.ConnectServers{})
+			c.worker("w", 1, "4.3")
+			spec := connectSpec("ana")
+			spec.Kind, spec.System = fsm.ServiceHistory, true
+			history := c.start(spec)
+			c.schedule()
+			c.Do(&fsm.ReportService{ID: history.ID, Port: 4000}, nil)
+			notebook := c.start(connectSpec("ana"))
+			go c.WithdrawUnplaced(t.Context())
+			time.Sleep(historyGrace - 2*time.Second)
+			if becomesIdle {
+				c.Do(&fsm.SetServiceIdle{ID: history.ID, Idle: true, At: now()}, nil)
+			}
+			time.Sleep(placementGrace) // the leader may need that long to stop it for its memory
+			if end := c.LastEnd(notebook.Key); end != nil {
+				t.Fatalf("within the grace period: %v", end)
+			}
+			time.Sleep(2 * placementGrace)
+			if end := c.LastEnd(notebook.Key); end == nil || end.Withdrawn != fsm.WithdrawnUnplaced {
+				t.Errorf("after the grace period: %v", end)
+			}
+		})
+	}
+}
