@@ -13,9 +13,11 @@ import (
 
 	"github.com/firesteel/firesteel/chaos/client"
 	"github.com/firesteel/firesteel/chaos/cluster"
+	"github.com/firesteel/firesteel/chaos/internal/libraryhome"
 	"github.com/firesteel/firesteel/chaos/original"
 	"github.com/firesteel/firesteel/chaos/proc"
 	"github.com/firesteel/firesteel/chaos/spark"
+	"github.com/firesteel/firesteel/internal/testing/testtool/scope"
 	"github.com/firesteel/firesteel/spark/releases"
 )
 
@@ -25,6 +27,9 @@ const (
 	startExecutorGoal = 0.55
 	startLongGoal     = 1.02 // not slower, within the noise of a few runs
 )
+
+// startLibrariesGoal is a ratio to a Spark home without library sets.
+const startLibrariesGoal = 1.1
 
 const (
 	smallRows = "10000"
@@ -56,6 +61,11 @@ func startRows() []Row {
 			Name: "start-long", Title: "a long query in cluster mode, with a class data archive",
 			Goal: "not slower than stock Spark", Limit: 20 * time.Minute, Run: startLongRow,
 		},
+		{
+			Name: "start-libraries", Title: "the small PySpark application with the S3, Delta Lake and PostgreSQL sets",
+			Goal:  fmt.Sprintf("<= %vx of a Spark home without sets", startLibrariesGoal),
+			Limit: 30 * time.Minute, Run: startLibrariesRow,
+		},
 	}
 }
 
@@ -63,6 +73,7 @@ func startRows() []Row {
 type startSide struct {
 	name, rest, url string
 	run             *proc.Run
+	stock           bool
 }
 
 // startTimes are the measurements of one application on one side.
@@ -149,6 +160,31 @@ func startLongRow(ctx context.Context, b *Bench) (lines []Line, err error) {
 	return lines, err
 }
 
+// startLibrariesRow alternates between two Firesteel clusters. It needs scripts/setup --storage.
+func startLibrariesRow(ctx context.Context, b *Bench) (lines []Line, err error) {
+	plain, extended := *b, *b
+	plain.Original, extended.Original = false, false
+	if failures := scope.Run(ctx, func(line string) { b.Say("    %s", line) }, func(t scope.T) {
+		extended.Release = libraryhome.With(t, b.Release, "s3", "delta", "postgresql")
+	}); len(failures) > 0 {
+		return nil, errors.Join(failures...)
+	}
+	err = plain.withStartBench(ctx, func(without *startBench) error {
+		return extended.withStartBench(ctx, func(s *startBench) error {
+			s.sides = append(s.sides, without.sides...)
+			s.sides[0].name, s.sides[1].name = "with the sets", "without sets"
+			t, err := s.measure(ctx, s.python, b.Jobs)
+			if err == nil {
+				lines = []Line{t[0].total.Line(s.sides[0].name, Bounds{}), t[1].total.Line(s.sides[1].name, Bounds{}),
+					Most("ratio of medians", "ratio", "x", ms(t[0].total.Median())/ms(t[1].total.Median()),
+						startLibrariesGoal, b.Jobs)}
+			}
+			return err
+		})
+	})
+	return lines, err
+}
+
 // cachedClassData returns the properties of workers whose class data archives are built once for all runs.
 func cachedClassData() (map[string]string, error) {
 	cache, err := spark.CacheDir()
@@ -165,7 +201,8 @@ func (b *Bench) withStartBench(ctx context.Context, f func(*startBench) error) e
 	}
 	cfg := cluster.Config{Workers: 1, Cores: 3, Homes: []spark.Release{b.Release}, Properties: properties}
 	return b.withCluster(ctx, cfg, func(c *cluster.Cluster) error {
-		s := &startBench{Bench: b, cluster: c, sides: []startSide{{ours, c.Masters[0].REST(), c.URL(), c.Run}}}
+		s := &startBench{Bench: b, cluster: c,
+			sides: []startSide{{name: ours, rest: c.Masters[0].REST(), url: c.URL(), run: c.Run}}}
 		if err := s.writeApplications(ctx, c.Run.Dir); err != nil {
 			return err
 		}
@@ -176,7 +213,7 @@ func (b *Bench) withStartBench(ctx context.Context, f func(*startBench) error) e
 			return f(s)
 		}
 		return b.withOriginal(ctx, original.Config{Workers: 1, Cores: 3, REST: true}, func(o *original.Cluster) error {
-			stock := startSide{b.Release.String(), o.Master.REST(), o.URL(), o.Run}
+			stock := startSide{name: b.Release.String(), rest: o.Master.REST(), url: o.URL(), run: o.Run, stock: true}
 			s.sides = append(s.sides, stock)
 			if _, err := s.run(ctx, stock, s.java(smallRows)(stock), &startTimes{}); err != nil { // warm-up
 				return err
@@ -252,7 +289,7 @@ func (s *startBench) measure(ctx context.Context, app func(startSide) client.Sub
 			if err != nil {
 				return times, err
 			}
-			if usesArchive(log) != (i == 0) {
+			if usesArchive(log) == side.stock {
 				return times, fmt.Errorf("%s: only Firesteel's drivers must have an archive:\n%.2000s", side.name, log)
 			}
 			s.Say("    %s: %s ms", side.name, millis(times[i].total[len(times[i].total)-1]))
