@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/cmdline"
 	"github.com/firesteel/firesteel/cmd/internal/location"
 	"github.com/firesteel/firesteel/cmd/internal/usage"
 	"github.com/urfave/cli/v2"
@@ -37,7 +38,7 @@ func snapshotSource(c *cli.Context) (*location.File, error) {
 
 func locationError(c *cli.Context, err error) error {
 	switch {
-	case errors.Is(err, location.ErrExists) && c.Command.Name != "without":
+	case errors.Is(err, location.ErrExists) && cmdline.FindFlag(c.Command.Flags, "force") != nil:
 		return usage.Errorf(c, "%v; use --force to overwrite it", err)
 	case errors.Is(err, location.ErrExists), errors.Is(err, location.ErrInvalid):
 		return usage.Errorf(c, "%v", err)

@@ -16,6 +16,8 @@ import (
 	"os/exec"
 	"regexp"
 	"strings"
+
+	"github.com/firesteel/firesteel/internal/spec/teamcatalog"
 )
 
 // ErrUsed means that a role or a database has the name of a new catalog.
@@ -29,16 +31,12 @@ type Database struct {
 	Comment  string // marks a new role; may be empty
 }
 
-var (
-	namePattern    = regexp.MustCompile(`^[A-Za-z][\w-]{0,62}$`)
-	addressPattern = regexp.MustCompile(`^(?:(\w[\w.-]*)|\[([0-9A-Fa-f:.]+)\]):(\d{1,5})$`)
-)
+var addressPattern = regexp.MustCompile(`^(?:(\w[\w.-]*)|\[([0-9A-Fa-f:.]+)\]):(\d{1,5})$`)
 
 // Validate returns an error if the name or the address is invalid.
 func (d Database) Validate() error {
-	if !namePattern.MatchString(d.Name) {
-		return fmt.Errorf("invalid catalog name %q: use up to 63 letters, digits, dashes and underscores, beginning "+
-			"with a letter; --group names any group", d.Name)
+	if err := teamcatalog.CheckName(d.Name); err != nil {
+		return fmt.Errorf("%w; --group names any group", err)
 	}
 	if !addressPattern.MatchString(d.Address) {
 		return errors.New("invalid --database: use HOST:PORT, such as db.example:5432") // a URL may have a password

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -57,9 +56,6 @@ func (s Spec) standard() bool {
 	return len(s.Properties)+len(s.Environment)+len(s.Args) == 0 && s.Idle == 0
 }
 
-// catalogName matches the values that TeamCatalog.java accepts.
-var catalogName = regexp.MustCompile(`^\s*([A-Za-z][\w-]{0,62})?\s*$`)
-
 func printable(s string) bool {
 	return utf8.ValidString(s) && !strings.ContainsFunc(s, unicode.IsControl)
 }
@@ -68,7 +64,7 @@ func (s Spec) check() error {
 	switch key := s.Key(); {
 	case !s.System && !driverspec.ServerName.MatchString(cmp.Or(s.Name, DefaultName)):
 		return reject("invalid server name %.70q: use 1 to 64 letters, digits, '.', '_' or '-'", s.Name)
-	case !catalogName.MatchString(s.Properties[storage.CatalogProperty]):
+	case catalogOf(s.Properties) != "" && teamcatalog.CheckName(catalogOf(s.Properties)) != nil:
 		return reject("invalid %s %.70q: use the name of a team catalog",
 			storage.CatalogProperty, s.Properties[storage.CatalogProperty])
 	case len(key.User) > fsm.MaxServiceText || !printable(key.User):

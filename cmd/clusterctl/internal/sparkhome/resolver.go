@@ -12,12 +12,12 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/internal/jvm/jars"
 	"github.com/firesteel/firesteel/internal/spec/libraries"
+	"github.com/firesteel/firesteel/internal/util/redact"
 	"github.com/firesteel/firesteel/internal/util/sparkenv"
 )
 
@@ -29,8 +29,6 @@ const (
 	// shownLines is the number of the resolver's last lines in an error.
 	shownLines = 30
 )
-
-var urlPassword = regexp.MustCompile(`://[^/@\s]+@`)
 
 // resolver is a JVM that downloads jars as spark-submit does for --packages.
 type resolver struct {
@@ -111,7 +109,7 @@ func (r *resolver) resolve(j libraries.Jar) (string, error) {
 			return path, nil
 		}
 		if line != "" && !strings.HasPrefix(line, "at ") {
-			log = append(log, urlPassword.ReplaceAllString(line, "://***@"))
+			log = append(log, redact.URLs(line))
 		}
 	}
 	return "", fmt.Errorf("cannot download %s: check spark.jars.repositories and spark.jars.ivySettings in "+
