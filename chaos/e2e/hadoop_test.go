@@ -35,7 +35,7 @@ func TestFetchWithHadoop(t *testing.T) {
 		t.Skip("long test")
 	}
 	dir := t.TempDir()
-	f := newFixture(t, suite.cluster)
+	f := begin(t)
 	oldest, newest := suite.releases[0], suite.releases[len(suite.releases)-1]
 	jar, err := spark.DriverJar(f.ctx, dir, oldest)
 	f.must(err)

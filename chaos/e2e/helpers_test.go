@@ -18,6 +18,7 @@ import (
 	"github.com/firesteel/firesteel/chaos/internal/reference"
 	"github.com/firesteel/firesteel/chaos/proc"
 	"github.com/firesteel/firesteel/chaos/spark"
+	"github.com/firesteel/firesteel/internal/testing/testtool/scope"
 )
 
 // fixture is a test and its cluster.
@@ -34,7 +35,9 @@ const testTimeout = 5 * time.Minute
 // begin returns the shared cluster, complete and idle.
 func begin(t *testing.T) *fixture {
 	t.Helper()
-	if err := repair(t.Context()); err != nil {
+	if suite.cluster == nil {
+		scope.Must(t, freshCluster(t.Context()))
+	} else if err := repair(t.Context()); err != nil {
 		if !suite.failed.Swap(true) { // a test that has failed may leave anything behind
 			t.Error("the shared cluster has not recovered from the previous test")
 		}

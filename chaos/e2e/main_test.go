@@ -27,7 +27,7 @@ var suite struct {
 	control   string // clusterctl
 	releases  []spark.Release
 	classData string // the directory of the class data archives
-	cluster   *cluster.Cluster
+	cluster   *cluster.Cluster // nil until a test has needed it, see begin
 	failed    atomic.Bool // a test has failed, so the logs are kept
 }
 
@@ -77,12 +77,6 @@ func runAll(m *testing.M) (int, error) {
 		return 1, err
 	}
 	if err := shareClassData(); err != nil {
-		return 1, err
-	}
-	if err := freshCluster(context.Background()); err != nil {
-		if suite.cluster != nil {
-			suite.cluster.Run.Sweep()
-		}
 		return 1, err
 	}
 	code := m.Run()
@@ -144,6 +138,9 @@ func endCluster(keep bool) error {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	c := suite.cluster
+	if c == nil {
+		return nil
+	}
 	if err := c.Stop(ctx); err != nil {
 		return fmt.Errorf("end the cluster (logs in %s): %w", c.Run.Dir, err)
 	}
