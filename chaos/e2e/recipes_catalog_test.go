@@ -75,7 +75,7 @@ func TestRecipeCatalogInEveryMode(t *testing.T) {
 
 	const connect = `eval "$(clusterctl env --connect)"; `
 	c.prints(ana, c.new, true, connect+"python3 append.py connect analytics", "MODES connect\n")
-	c.prints(ana, c.new, false, connect+"python3 append.py lost other", "team catalog not selected")
+	c.prints(ana, c.new, false, connect+"python3 append.py lost other", "team catalog other not found")
 	c.prints(ana, c.new, true, "clusterctl connect stop default")
 	// Earlier releases have created this column, which a repeated command widens.
 	c.succeeds(c.administrator(), c.psql+` analytics -c 'ALTER TABLE "COLUMNS_V2" ALTER "COMMENT" TYPE varchar(256)'`)
