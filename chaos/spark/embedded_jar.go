@@ -3,12 +3,12 @@ package spark
 import (
 	"archive/zip"
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"fmt"
 	"io/fs"
 	"os"
-	"path"
 	"path/filepath"
 	"strings"
 )
@@ -33,14 +33,18 @@ func WriteJar(ctx context.Context, file, sumName string, source []byte, classes 
 		manifest += "Premain-Class: " + classes[0].Name + "\r\n"
 	}
 	entries := [][2]string{{"META-INF/MANIFEST.MF", manifest + "\r\n"}}
-	for _, c := range classes {
-		name := strings.ReplaceAll(c.Name, ".", "/")
-		java := filepath.Join(dir, path.Base(name)+".java")
-		if err := os.WriteFile(java, []byte(c.Source), 0o600); err != nil {
+	for _, c := range classes { // they may refer to each other
+		java := filepath.Join(dir, strings.ReplaceAll(c.Name, ".", "/")+".java")
+		err := cmp.Or(os.MkdirAll(filepath.Dir(java), 0o700), os.WriteFile(java, []byte(c.Source), 0o600))
+		if err != nil {
 			return err
 		}
+	}
+	for _, c := range classes {
+		name := strings.ReplaceAll(c.Name, ".", "/")
 		// Java 8 is the oldest that a supported Spark runs on.
-		if err := compile(ctx, c.Release, c.Library, dir, "--release", "8", java); err != nil {
+		if err := compile(ctx, c.Release, c.Library, dir, filepath.Join(dir, name+".java"), "--release", "8",
+			"-sourcepath", dir); err != nil {
 			return err
 		}
 		nested, _ := fs.Glob(os.DirFS(dir), name+"$*.class") // the pattern is valid

@@ -1,9 +1,12 @@
-"""Makes a Python process of a Spark Connect server start in the user's lasting directory."""
+"""Prepares a Python process of a Spark Connect server or of its executors."""
 
 import importlib.machinery
 import importlib.util
+import marshal
 import os
 import sys
+import types
+import zipimport
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 
@@ -16,6 +19,41 @@ def enter_storage() -> None:
             os.chdir(file.read())
 
 
+def cache_spark_modules() -> None:
+    """Keeps the compiled modules of Spark's archives. Each process would compile their sources twice."""
+    compile_source = getattr(zipimport, "_compile_source", None)
+    archives = os.path.join(os.environ.get("SPARK_HOME", HERE), "python", "lib", "")
+    if compile_source is None:
+        return
+
+    def compile_once(path: str, source: bytes) -> types.CodeType:
+        code: types.CodeType
+        if not path.startswith(archives):
+            code = compile_source(path, source)
+            return code
+        digest = importlib.util.source_hash(os.fsencode(path) + source)  # it depends on Python's version
+        cached = os.path.join(HERE, f"{digest.hex()}.{sys.flags.optimize}")
+        try:
+            with open(cached, "rb") as file:
+                code = marshal.load(file)
+        except (OSError, EOFError, ValueError):
+            code = compile_source(path, source)
+            store(cached, marshal.dumps(code))
+        return code
+
+    vars(zipimport)["_compile_source"] = compile_once
+
+
+def store(path: str, content: bytes) -> None:
+    """Writes a file of the cache. Other processes see all of it or nothing."""
+    try:
+        with open(f"{path}.{os.getpid()}", "wb") as file:
+            file.write(content)
+        os.replace(file.name, path)
+    except OSError:
+        pass  # such as a full disk; the next process compiles the module again
+
+
 def run_hidden_module() -> None:
     """Runs the installation's own sitecustomize, which this module hides."""
     spec = importlib.machinery.PathFinder.find_spec(__name__, [path for path in sys.path if path != HERE])
@@ -25,4 +63,5 @@ def run_hidden_module() -> None:
 
 
 enter_storage()
+cache_spark_modules()
 run_hidden_module()

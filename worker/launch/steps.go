@@ -58,6 +58,7 @@ var steps = []step{
 	{kinds: jvms, prepare: setLocalHost, asWorker: true},
 	{kinds: sparkDrivers, prepare: keepArgumentText},
 	{kinds: server, prepare: addStorage},
+	{kinds: sparkExecutor, prepare: prepareConnectExecutor},
 	{kinds: jvms &^ connectClient, prepare: planHeap},
 	{kinds: executors | sparkDrivers | jobDriver, prepare: chooseTemporary, cleanUp: removeTemporary},
 	{kinds: executors | sparkDrivers | jobDriver, prepare: choosePrivateView},

@@ -18,9 +18,12 @@ import (
 // Files in the directory of a Spark Connect server.
 const (
 	storageJarFile = ".firesteel-storage.jar"
-	// storagePythonDir has siteCustomize, and the path that ServerStorage.java writes for it.
+	// storagePythonDir has siteCustomize, its cache, and the path that ServerStorage.java writes for it.
 	storagePythonDir = ".firesteel-python"
 )
+
+// connectExecutorVariable marks the executors of a Spark Connect server.
+const connectExecutorVariable = "FIRESTEEL_CONNECT_EXECUTOR"
 
 // storageTimeout bounds a call into the storage directory during a launch.
 const storageTimeout = 10 * time.Second
@@ -55,11 +58,25 @@ func addStorage(p *preparation) error {
 	if c.Delete(storage.Setting); p.cfg.StorageDir != "" {
 		c.Set(storage.Setting, p.cfg.StorageDir)
 	}
+	c.Set("spark.executorEnv."+connectExecutorVariable, "true")
+	return cmp.Or(p.customizePython(), p.addJar(storageJarFile, jars.Storage))
+}
+
+// prepareConnectExecutor gives the executors of a Spark Connect server a cache of compiled Python modules. Each
+// session starts Python processes of its own.
+func prepareConnectExecutor(p *preparation) error {
+	if p.command.Environment[connectExecutorVariable] == "" {
+		return nil
+	}
+	return p.customizePython()
+}
+
+// customizePython makes the Python processes of a JVM run siteCustomize.
+func (p *preparation) customizePython() error {
 	python := filepath.Join(p.dir, storagePythonDir)
-	c.SetEnv("PYTHONPATH", strings.TrimSuffix(python+":"+p.builder().getenv("PYTHONPATH"), ":"))
+	p.command.SetEnv("PYTHONPATH", strings.TrimSuffix(python+":"+p.builder().getenv("PYTHONPATH"), ":"))
 	return cmp.Or(os.MkdirAll(python, 0o700),
-		os.WriteFile(filepath.Join(python, "sitecustomize.py"), siteCustomize, 0o600),
-		p.addJar(storageJarFile, jars.Storage))
+		os.WriteFile(filepath.Join(python, "sitecustomize.py"), siteCustomize, 0o600))
 }
 
 // storageRoot prepares and returns the shared storage directory, else the local one, else "". Only missing

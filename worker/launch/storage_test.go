@@ -65,3 +65,32 @@ func TestPythonOfAServerStartsInItsStorage(t *testing.T) {
 		}
 	}
 }
+
+func TestPythonOfAnExecutorCachesOnlySparksModules(t *testing.T) {
+	t.Parallel()
+	p, home := connectServerOn(t, Config{}), t.TempDir()
+	p.command.SetEnv(connectExecutorVariable, "true")
+	if err := prepareConnectExecutor(p); err != nil {
+		t.Fatal(err)
+	}
+	const program = `import os, sys, zipfile
+os.makedirs("python/lib", exist_ok=True)
+for name, archive in ("spark", "python/lib/spark.zip"), ("own", "own.zip"):
+    with zipfile.ZipFile(archive, "w") as z:
+        z.writestr(name + ".py", "print(end='%s ')" % sys.argv[1])
+    sys.path.append(os.path.abspath(archive))
+    __import__(name)`
+	for _, c := range []struct {
+		source string
+		cached int
+	}{{"first", 1}, {"first", 1}, {"changed", 2}} {
+		python := exec.CommandContext(t.Context(), "python3", "-B", "-c", program, c.source)
+		python.Dir = home
+		python.Env = []string{"PYTHONPATH=" + p.command.Environment["PYTHONPATH"], "SPARK_HOME=" + home}
+		out, err := python.CombinedOutput()
+		files, _ := filepath.Glob(filepath.Join(p.dir, storagePythonDir, "*.0"))
+		if err != nil || string(out) != c.source+" "+c.source+" " || len(files) != c.cached {
+			t.Errorf("%+v: got %q, %v, and the files %v", c, out, err, files)
+		}
+	}
+}

@@ -46,6 +46,14 @@ func build(ctx context.Context, jar jars.Jar) error {
 		jakarta := strings.NewReplacer("firesteel.javax", "firesteel.jakarta", "javax.servlet", "jakarta.servlet")
 		classes = append(classes, spark.Class{Name: jar.JakartaClass, Source: jakarta.Replace(string(source))})
 	}
+	for _, file := range jar.Sources()[1:] {
+		helper, err := os.ReadFile(filepath.Join(dir, file))
+		if err != nil {
+			return err
+		}
+		name := jar.Class[:strings.LastIndex(jar.Class, ".")+1] + strings.TrimSuffix(file, ".java")
+		classes, source = append(classes, spark.Class{Name: name, Source: string(helper)}), append(source, helper...)
+	}
 	for i, class := range classes {
 		version := spark.DefaultVersions[0]
 		if jar.Spark4 || class.Name == jar.JakartaClass {

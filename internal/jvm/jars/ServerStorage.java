@@ -16,6 +16,7 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Arrays;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.fs.FileSystem;
@@ -43,6 +44,7 @@ public final class ServerStorage implements SparkPlugin, DriverPlugin, ExecutorP
   private static final String SETTING = "spark.firesteel.storage.dir";
   private static final String PLACE = "spark.firesteel.storage.place";
   private static final String NOTICES = "spark.firesteel.storage.notices";
+  private static final String WARM_UP = "spark.firesteel.service.warmUp";
   private static final String WAREHOUSE = "spark.sql.warehouse.dir";
   private static final String CATALOG = "spark.sql.catalogImplementation";
   private static final String MANUAL = " See docs/user-guide/storage.md.";
@@ -66,12 +68,13 @@ public final class ServerStorage implements SparkPlugin, DriverPlugin, ExecutorP
   private static volatile String directory = "";
 
   /** Set only in an executor. */
-  private PluginContext executor;
+  private static volatile PluginContext executor;
 
   /** Runs the server. The arguments are its jar, its main class and its own arguments. */
   public static void main(String[] args) throws Throwable {
     SQLConf$.MODULE$.buildConf(PLACE).internal().stringConf().transform(ServerStorage::open).createOptional();
     SQLConf$.MODULE$.buildConf(NOTICES).internal().stringConf().createWithDefaultFunction(notices::toString);
+    SQLConf$.MODULE$.buildConf(WARM_UP).internal().stringConf().createWithDefaultFunction(WarmUp::run);
     append("spark.jars", ServerStorage.class.getProtectionDomain().getCodeSource().getLocation().toString());
     append("spark.plugins.defaultList", ServerStorage.class.getName());
     try {
@@ -97,10 +100,25 @@ public final class ServerStorage implements SparkPlugin, DriverPlugin, ExecutorP
     return this;
   }
 
-  /** Responds to an executor's request for the directory. */
+  /** Responds to an executor's request for the directory, or to its call of files. */
   @Override
+  @SuppressWarnings("unchecked")
   public Object receive(Object request) {
+    if (request instanceof Object[]) {
+      return MemoryFiles.serve((Map<String, byte[]>) ((Object[]) request)[0], (String) ((Object[]) request)[1]);
+    }
     return directory;
+  }
+
+  /** Calls MemoryFiles.serve in the driver. */
+  @SuppressWarnings("unchecked")
+  static TreeMap<String, byte[]> files(Map<String, byte[]> changes, String prefix) throws IOException {
+    try {
+      return executor == null ? MemoryFiles.serve(changes, prefix)
+          : (TreeMap<String, byte[]>) executor.ask(new Object[] {changes, prefix});
+    } catch (Exception e) {
+      throw new IOException(e);
+    }
   }
 
   @Override
@@ -161,6 +179,7 @@ public final class ServerStorage implements SparkPlugin, DriverPlugin, ExecutorP
         tell("", groups + "." + MANUAL);
       }
       try {
+        WarmUp.stop();
         redirect(directory(hosts, parts[1]));
       } catch (IOException | InterruptedException e) {
         throw new IllegalStateException("storage not opened: " + e, e);
@@ -306,7 +325,7 @@ public final class ServerStorage implements SparkPlugin, DriverPlugin, ExecutorP
     }
   }
 
-  private static boolean hasHive() {
+  static boolean hasHive() {
     return ClassLoader.getSystemResource("org/apache/spark/sql/hive/HiveSessionStateBuilder.class") != null
         && ClassLoader.getSystemResource("org/apache/hadoop/hive/conf/HiveConf.class") != null;
   }

@@ -5,7 +5,10 @@
 //	go run ./chaos/internal/genjars history.jar
 package jars
 
-import "embed"
+import (
+	"embed"
+	"strings"
+)
 
 // Jar describes one embedded jar.
 type Jar struct {
@@ -17,6 +20,8 @@ type Jar struct {
 	JakartaClass string
 	// Library, if set, is the jar of a library set that is needed to compile the source.
 	Library string
+	// Helpers has the names of further classes in the package of Class, separated by spaces. Each has a source.
+	Helpers string
 }
 
 var (
@@ -38,9 +43,10 @@ var (
 	Packages = Jar{File: "packages.jar", Source: "FiresteelPackages.java", Class: "FiresteelPackages"}
 	// Resolver downloads Maven artifacts with the Ivy of a Spark home.
 	Resolver = Jar{File: "resolver.jar", Source: "FiresteelResolver.java", Class: "FiresteelResolver"}
-	// Storage moves the relative paths of a Connect server to its user's lasting directory. Its arguments are
-	// those of Packages.
-	Storage = Jar{File: "storage.jar", Source: "ServerStorage.java", Class: "firesteel.ServerStorage", Spark4: true}
+	// Storage moves the relative paths of a Connect server to its user's lasting directory, and warms up a
+	// spare. Its arguments are those of Packages.
+	Storage = Jar{File: "storage.jar", Source: "ServerStorage.java", Class: "firesteel.ServerStorage", Spark4: true,
+		Helpers: "MemoryFiles WarmUp"}
 	// Training loads the classes that go into a class data archive.
 	Training = Jar{File: "training.jar", Source: "FiresteelTraining.java", Class: "FiresteelTraining"}
 	// UIFilter is the servlet filter that protects the web UI of a cluster-mode driver.
@@ -69,5 +75,14 @@ func (j Jar) HasClass(name string) bool {
 	return name != "" && (name == j.Class || name == j.JakartaClass)
 }
 
-// SourceSum returns the name of the jar entry that has the SHA-256 of the source.
+// Sources returns Source and the sources of Helpers.
+func (j Jar) Sources() []string {
+	all := []string{j.Source}
+	for helper := range strings.FieldsSeq(j.Helpers) {
+		all = append(all, helper+".java")
+	}
+	return all
+}
+
+// SourceSum returns the name of the jar entry that has the SHA-256 of the concatenated Sources.
 func (j Jar) SourceSum() string { return j.Source + ".sha256" }

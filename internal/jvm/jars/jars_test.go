@@ -23,6 +23,7 @@ var sharedNames = map[jars.Jar][]string{
 	jars.Connect: {servicejar.HostVariable, servicejar.PortFileVariable, servicejar.IdleProperty,
 		servicejar.HoldProperty, servicejar.InUseProperty, servicejar.ControlUser},
 	jars.History:  {servicejar.HostVariable, servicejar.PortFileVariable, servicejar.TokenVariable},
+	jars.Storage:  {servicejar.WarmUpProperty},
 	jars.UIFilter: {uifilter.Variable, uifilter.ClientLabel},
 }
 
@@ -30,9 +31,13 @@ func TestJarsMatchSources(t *testing.T) {
 	t.Parallel()
 	for _, jar := range jars.All {
 		t.Run(jar.File, func(t *testing.T) {
-			source, err := os.ReadFile(jar.Source)
-			if err != nil {
-				t.Fatal(err)
+			var source []byte
+			for _, name := range jar.Sources() {
+				text, err := os.ReadFile(name)
+				if err != nil {
+					t.Fatal(err)
+				}
+				source = append(source, text...)
 			}
 			archive, err := zip.NewReader(bytes.NewReader(jar.Bytes()), int64(len(jar.Bytes())))
 			if err != nil {
@@ -65,7 +70,11 @@ func checkClass(t *testing.T, archive fs.FS, name string, reads []string) {
 
 func TestTableListsEveryFile(t *testing.T) {
 	t.Parallel()
-	if files, err := filepath.Glob("*.ja*"); err != nil || len(files) != 2*len(jars.All) {
+	want := 0
+	for _, jar := range jars.All {
+		want += 1 + len(jar.Sources())
+	}
+	if files, err := filepath.Glob("*.ja*"); err != nil || len(files) != want {
 		t.Errorf("jars.All has %d entries for the sources and jars %v (%v)", len(jars.All), files, err)
 	}
 }

@@ -39,6 +39,10 @@ const (
 	ControlUser = "(firesteel)"
 )
 
+// WarmUpProperty makes a spare load the code for tables when it is read, see WarmUp.java. Its value is the version
+// of the server's Python, a space, and "pandas" if that has pandas and PyArrow.
+const WarmUpProperty = "spark.firesteel.service.warmUp"
+
 // Program is what runs one kind of server.
 type Program struct {
 	Jar jars.Jar

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
@@ -70,6 +71,7 @@ func (m *Manager) tend(ctx context.Context, s *fsm.State, d *fsm.Driver) {
 func (m *Manager) warmUp(ctx context.Context, server Server) error {
 	ctx, cancel := context.WithTimeout(ctx, warmUpTimeout)
 	defer cancel()
+	python := m.warmUpTables(ctx, server)
 	for range warmUpRounds {
 		err := m.inSession(ctx, server, func(c *session) error {
 			for _, query := range warmUpQueries {
@@ -83,7 +85,46 @@ func (m *Manager) warmUp(ctx context.Context, server Server) error {
 			return err
 		}
 	}
+	m.warmUpPython(ctx, server, python)
 	return m.deps.Propose(ctx, &fsm.ReportService{ID: server.ID, Warm: true}, nil)
+}
+
+// warmUpTables returns the value of servicejar.WarmUpProperty, or "" if the server's worker has an earlier version.
+func (m *Manager) warmUpTables(ctx context.Context, server Server) (python string) {
+	err := m.inSession(ctx, server, func(c *session) (err error) {
+		python, err = c.get(servicejar.WarmUpProperty)
+		return err
+	})
+	if err != nil {
+		m.deps.Log.Debug("tables of spare server not warmed up", "driver", server.ID, "error", err)
+		return ""
+	}
+	return python
+}
+
+// Values of PySpark's PythonEvalType.
+const batchedUDF, pandasUDF = 100, 200
+
+// identityUDF is the pickle of (operator.pos, LongType()).
+const identityUDF = "(coperator\npos\ncpyspark.sql.types\nLongType\n(tRt."
+
+// warmUpPython runs a Python function, which also fills the executor's cache of compiled modules. The spare is useful
+// even if its executor's host lacks that Python.
+func (m *Manager) warmUpPython(ctx context.Context, server Server, python string) {
+	version, kind, known := strings.Cut(python, " ")
+	if !known {
+		return
+	}
+	evalType := uint64(batchedUDF)
+	if kind == "pandas" {
+		evalType = pandasUDF
+	}
+	udf := field(4, field(1, field(7)), number(2, evalType), text(3, identityUDF), text(4, version)) // python_udf
+	call := field(15, text(1, "warm_up"), number(2, 1), field(3, field(2, text(1, "id"))), udf)      // on the column id
+	project := field(3, field(1, sql("SELECT * FROM range(0, 1000, 1, 1)")), field(3, call))
+	if err := m.inSession(ctx, server, func(c *session) error { return c.execute(rootPlan(project)) }); err != nil {
+		m.deps.Log.Info("Python of spare server not warmed up", "driver", server.ID, "error", err)
+	}
 }
 
 // session is a Spark Connect session of the leader.

@@ -1,0 +1,244 @@
+package firesteel;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.lang.reflect.Field;
+import java.lang.reflect.Proxy;
+import java.nio.charset.StandardCharsets;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.apache.hadoop.conf.Configuration;
+import org.apache.hadoop.fs.FileSystem;
+import org.apache.hadoop.fs.Path;
+import org.apache.hadoop.hive.metastore.ObjectStore;
+import org.apache.spark.SparkConf;
+import org.apache.spark.SparkContext;
+import org.apache.spark.api.java.JavaSparkContext;
+import org.apache.spark.scheduler.LiveListenerBus;
+import org.apache.spark.scheduler.SparkListenerInterface;
+import org.apache.spark.sql.classic.SparkSession;
+import org.apache.spark.sql.hive.HiveUtils;
+import org.apache.spark.sql.internal.SharedState;
+import org.apache.spark.ui.WebUITab;
+import org.apache.spark.util.SerializableConfiguration;
+import scala.Option;
+import scala.Tuple2;
+import scala.collection.immutable.Map$;
+import scala.jdk.javaapi.CollectionConverters;
+
+/**
+ * Loads and compiles the code for tables in a spare Spark Connect server and its executor.
+ *
+ * <p>It saves a table in the server's format, but in a session with a catalog and a warehouse of its own, which are
+ * both in memory. So it neither opens nor changes the user's. It runs at most once, and never after stop.
+ */
+final class WarmUp {
+  private static final String WAREHOUSE = "spark.sql.warehouse.dir";
+  private static final String IMPLEMENTATION = "spark.sql.catalogImplementation";
+  private static final String DEFAULT_CATALOG = "spark.sql.defaultCatalog";
+  private static final String CATALOGS = "spark.sql.catalog.";
+  private static final String DELTA_CATALOG = "org.apache.spark.sql.delta.catalog.DeltaCatalog";
+  private static final String DERBY = "jdbc:derby:memory:warm_up";
+  private static final String DESCRIBE_PYTHON = "import sys; from importlib.util import find_spec as has; "
+      + "print('%d.%d' % sys.version_info[:2], 'pandas' if has('pandas') and has('pyarrow') else 'plain')";
+
+  private static Thread thread;
+  /** Set when the server has a user. */
+  private static volatile boolean stopped;
+  /** Set while jobs and queries are kept out of the event log and the Spark UI. */
+  private static volatile boolean hidden;
+  private static volatile String python = "";
+
+  private WarmUp() {}
+
+  /** Warms the server up. It returns the version of its Python, and "pandas" or "plain"; or "" if that is unknown. */
+  static String run() {
+    synchronized (WarmUp.class) {
+      if (stopped) {
+        return "";
+      } else if (thread == null) {
+        thread = new Thread(WarmUp::runSteps, "firesteel-warm-up"); // Hive keeps its client in the thread
+        thread.start();
+      }
+    }
+    try {
+      thread.join();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    return python;
+  }
+
+  /** Ends the warm-up, and returns when the user's work can begin. */
+  static synchronized void stop() throws InterruptedException {
+    stopped = true;
+    for (; thread != null && thread.isAlive(); thread.join(100)) {
+      SparkSession.active().sparkContext().cancelAllJobs();
+    }
+    hidden = false;
+  }
+
+  private interface Step {
+    void run(SparkSession server) throws Exception;
+  }
+
+  private static void runSteps() {
+    SparkSession server = SparkSession.active();
+    for (Step step : new Step[] {WarmUp::hideJobs, WarmUp::findPython, WarmUp::saveTables, WarmUp::reachWarehouse}) {
+      try {
+        if (!stopped) {
+          step.run(server);
+        }
+      } catch (Exception | LinkageError e) { // the user's first table then only takes longer
+        System.err.println("Step of the warm-up not completed: " + e);
+      }
+    }
+  }
+
+  /** Puts a filter before the listeners that write the event log and feed the Spark UI. */
+  private static void hideJobs(SparkSession server) {
+    hidden = true;
+    LiveListenerBus bus = server.sparkContext().listenerBus();
+    for (SparkListenerInterface listener : bus.listeners()) {
+      String name = listener.getClass().getSimpleName();
+      if (!name.matches("EventLoggingListener|(SQL)?AppStatusListener|SparkConnectServerListener")) {
+        continue;
+      }
+      bus.addToQueue((SparkListenerInterface) Proxy.newProxyInstance(SparkListenerInterface.class.getClassLoader(),
+          new Class<?>[] {SparkListenerInterface.class}, (proxy, method, args) ->
+              hidden && method.getName().matches("on(Job|Stage|Task|Speculative|Unpersist|OtherEvent).*")
+                  ? null : method.invoke(listener, args)),
+          name.equals("EventLoggingListener") ? "eventLog" : "appStatus");
+      bus.removeListener(listener);
+    }
+  }
+
+  private static void findPython(SparkSession server) throws IOException, InterruptedException {
+    Map<String, String> env = System.getenv();
+    String program = env.getOrDefault("PYSPARK_PYTHON", env.getOrDefault("PYSPARK_DRIVER_PYTHON", "python3"));
+    Process process = new ProcessBuilder(program, "-c", DESCRIBE_PYTHON).start();
+    try (BufferedReader out =
+        new BufferedReader(new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8))) {
+      if (process.waitFor(10, TimeUnit.SECONDS) && process.exitValue() == 0) {
+        python = out.readLine();
+      }
+    } finally {
+      process.destroyForcibly();
+    }
+  }
+
+  private static void saveTables(SparkSession server) throws Exception {
+    SharedState state = newState(server.sparkContext());
+    SparkSession session = new SparkSession(server.sparkContext(), Option.apply(state), Option.empty(),
+        server.extensions(), Map$.MODULE$.empty(), Map$.MODULE$.empty());
+    SparkSession.setActiveSession(session);
+    try {
+      if (!MemoryFiles.SCHEME.equals(state.externalCatalog().getDatabase("default").locationUri().getScheme())) {
+        throw new IllegalStateException("the site's settings do not allow a catalog in memory");
+      }
+      for (int round = 0; round < 2 && !stopped; round++) {
+        String table = "default.sample" + round;
+        session.range(0, 1000, 1, 1).selectExpr("id", "id % 7 AS k", "string(id) AS s", "id / 3 AS d")
+            .write().saveAsTable(table);
+        if (!stopped) {
+          session.sql("SELECT k, count(*), max(s), sum(d) FROM " + table + " WHERE id > 0 GROUP BY k").collect();
+        }
+      }
+    } finally {
+      SparkSession.clearActiveSession();
+      if (state.conf().get(IMPLEMENTATION).equals("hive")) {
+        forgetMetastore();
+      }
+    }
+  }
+
+  /** Returns a state like the server's, but with its catalog and warehouse in memory. */
+  private static SharedState newState(SparkContext context) {
+    SharedState state = new SharedState(context, Map$.MODULE$.empty());
+    context.removeSparkListener(state.statusStore().listener().get());
+    if (context.ui().isDefined()) { // the state has added a second SQL tab
+      context.ui().get().detachTab((WebUITab) context.ui().get().getTabs().last());
+    }
+    SparkConf conf = state.conf();
+    boolean iceberg = conf.get(CATALOGS + conf.get(DEFAULT_CATALOG, ""), "").startsWith("org.apache.iceberg.");
+    for (Tuple2<String, String> setting : conf.getAll()) {
+      if (setting._1().startsWith(CATALOGS) && !setting._2().equals(DELTA_CATALOG)) {
+        conf.remove(setting._1());
+      }
+    }
+    conf.remove(DEFAULT_CATALOG).remove("spark.sql.queryExecutionListeners");
+    if (iceberg) {
+      conf.set(DEFAULT_CATALOG, "warm_up").set(CATALOGS + "warm_up", "org.apache.iceberg.spark.SparkCatalog")
+          .set(CATALOGS + "warm_up.type", "hadoop").set(CATALOGS + "warm_up.warehouse", MemoryFiles.ROOT + "iceberg");
+    }
+    // Another version of Hive would be loaded anew for the server's own catalog.
+    boolean hive = conf.get(IMPLEMENTATION, "hive").equals("hive") && ServerStorage.hasHive()
+        && conf.get("spark.sql.hive.metastore.jars", "builtin").equals("builtin");
+    Map<String, String> settings = hive ? metastoreInMemory() : new HashMap<>();
+    settings.put(IMPLEMENTATION, hive ? "hive" : "in-memory");
+    settings.put(WAREHOUSE, MemoryFiles.ROOT + "warehouse");
+    settings.put("hive.metastore.warehouse.dir", MemoryFiles.ROOT + "warehouse");
+    settings.put("fs." + MemoryFiles.SCHEME + ".impl", MemoryFiles.class.getName());
+    settings.put("spark.delta.logStore." + MemoryFiles.SCHEME + ".impl", "io.delta.storage.S3SingleDriverLogStore");
+    settings.put("spark.sql.artifact.isolation.enabled", "false"); // tasks then find the executor's ServerStorage
+    settings.put("spark.sql.shuffle.partitions", "1"); // more would make dynamic allocation add executors
+    settings.put("spark.databricks.delta.snapshotPartitions", "1");
+    settings.put("spark.databricks.delta.snapshotCache.storageLevel", "NONE");
+    settings.forEach(conf::set);
+    settings.forEach(state.hadoopConf()::set);
+    return state;
+  }
+
+  private static Map<String, String> metastoreInMemory() {
+    Map<String, String> settings =
+        new HashMap<>(CollectionConverters.asJava(HiveUtils.newTemporaryConfiguration(true)));
+    settings.put("javax.jdo.option.ConnectionURL", DERBY + ";create=true");
+    settings.put("hive.metastore.client.factory.class", "");
+    settings.put("datanucleus.connectionPoolingType", "None"); // a pool would start Derby again
+    return settings;
+  }
+
+  /** Leaves Derby and Hive as if they had not run. Derby reads its home directory only when it starts. */
+  private static void forgetMetastore() throws ReflectiveOperationException {
+    for (String url : new String[] {DERBY + ";drop=true", "jdbc:derby:;shutdown=true;deregister=false"}) {
+      try {
+        DriverManager.getConnection(url).close();
+      } catch (SQLException e) {
+        // Derby reports the success of both with an exception.
+      }
+    }
+    Field down = Class.forName("org.apache.derby.iapi.jdbc.AutoloadedDriver").getDeclaredField("_engineForcedDown");
+    down.setAccessible(true);
+    down.set(null, false); // otherwise DriverManager.getDriver ignores Derby's URLs
+    ObjectStore.setSchemaVerified(false);
+  }
+
+  /** Makes the driver and the executor ask a remote warehouse whether it exists. */
+  private static void reachWarehouse(SparkSession server) throws IOException {
+    SparkConf conf = server.sharedState().conf();
+    String warehouse = conf.get(CATALOGS + conf.get(DEFAULT_CATALOG, "") + ".warehouse", conf.get(WAREHOUSE));
+    if (!warehouse.contains("://") || warehouse.startsWith("file:")) {
+      return;
+    }
+    Configuration hadoop = new Configuration(server.sharedState().hadoopConf());
+    hadoop.set("fs.s3a.attempts.maximum", "1"); // a user who arrives waits for this step
+    hadoop.set("fs.s3a.retry.limit", "1");
+    hadoop.set("ipc.client.connect.max.retries", "1");
+    SerializableConfiguration shipped = new SerializableConfiguration(hadoop);
+    probe(warehouse, shipped);
+    JavaSparkContext.fromSparkContext(server.sparkContext()).parallelize(Collections.singletonList(warehouse), 1)
+        .foreach(path -> probe(path, shipped));
+  }
+
+  /** Uses a client of its own, since Hadoop would give a cached one to the user's sessions despite their keys. */
+  private static void probe(String path, SerializableConfiguration hadoop) throws IOException {
+    try (FileSystem files = FileSystem.newInstance(new Path(path).toUri(), hadoop.value())) {
+      files.exists(new Path(path));
+    }
+  }
+}
