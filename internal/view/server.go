@@ -28,9 +28,10 @@ func (r *Reader) Server(d *fsm.Driver) Server {
 	return s
 }
 
-// Condition returns the server's state with what restricts it: "READY (idle)".
+// Condition returns the server's state with what restricts it: "READY (idle)", "STARTING (opening its port)".
 func (s Server) Condition() string {
-	return condition(s.Service.State, qualifier{"held", s.HeldBy != ""}, qualifier{"idle", s.Service.Idle()})
+	return condition(s.Service.State, qualifier{"held", s.HeldBy != ""}, qualifier{"idle", s.Service.Idle()},
+		qualifier{s.Service.Step, s.Service.Step != ""})
 }
 
 // ServerOf returns the driver of the server that an application belongs to, if there is one.

@@ -34,6 +34,8 @@ type Service struct {
 	IdleSince Time `json:"idleSince"`
 	// Jobs are the drivers of the Connect jobs that have a session on it.
 	Jobs []string `json:"jobs"`
+	// Step is what a starting server is doing; empty once it can run a query.
+	Step string `json:"step"`
 }
 
 // Idle reports whether the server is idle. It then holds memory, but no core.
@@ -77,7 +79,8 @@ func (r *Reader) serviceView(d *fsm.Driver) *clusterpb.ServiceView {
 		return nil
 	}
 	k := d.Service.Key
-	v := &clusterpb.ServiceView{Kind: string(k.Kind), User: k.User, Name: k.Name, State: ServerState(d)}
+	v := &clusterpb.ServiceView{Kind: string(k.Kind), User: k.User, Name: k.Name, State: ServerState(d),
+		Step: r.stepOf(d)}
 	if v.GetState() == ServerReady {
 		v.IdleSinceMs = d.Service.IdleSince
 	}
@@ -87,12 +90,36 @@ func (r *Reader) serviceView(d *fsm.Driver) *clusterpb.ServiceView {
 	return v
 }
 
+// stepOf returns what keeps a server that has a worker from running its first query, or "".
+func (r *Reader) stepOf(d *fsm.Driver) string {
+	if d.State != fsm.DriverRunning || d.Ending() {
+		return ""
+	}
+	var app *fsm.App
+	for a := range r.state.AppsOfDriver(d) {
+		app = a
+	}
+	switch {
+	case d.Service.Port == 0 && app == nil:
+		return "loading libraries and starting its JVM"
+	case d.Service.Port == 0:
+		return "opening its port"
+	case app != nil && app.Started == 0 && app.Cores > 0:
+		return "starting its first executor"
+	case app != nil && app.Started == 0 && len(app.Profiles) > 0 && app.Profiles[0].Target > 0:
+		return "waiting for capacity for its first executor"
+	case ServerState(d) == ServerWarming:
+		return "running warm-up queries"
+	}
+	return ""
+}
+
 func serviceOf(v *clusterpb.ServiceView) *Service {
 	if v == nil {
 		return nil
 	}
 	return &Service{Kind: v.GetKind(), User: v.GetUser(), Name: v.GetName(), State: v.GetState(),
-		IdleSince: Time(v.GetIdleSinceMs()), Jobs: list(v.GetJobs())}
+		IdleSince: Time(v.GetIdleSinceMs()), Jobs: list(v.GetJobs()), Step: v.GetStep()}
 }
 
 // Label returns the name to show for the server.

@@ -3399,7 +3399,9 @@ type ServiceView struct {
 	// When a READY server was found to be idle; 0 unless it is idle.
 	IdleSinceMs int64 `protobuf:"varint,140,opt,name=idle_since_ms,json=idleSinceMs,proto3" json:"idle_since_ms,omitempty"`
 	// The drivers of the Connect jobs that have a session on it.
-	Jobs          []string `protobuf:"bytes,141,rep,name=jobs,proto3" json:"jobs,omitempty"`
+	Jobs []string `protobuf:"bytes,141,rep,name=jobs,proto3" json:"jobs,omitempty"`
+	// What a starting server is doing, such as "starting its first executor"; empty once it can run a query.
+	Step          string `protobuf:"bytes,142,opt,name=step,proto3" json:"step,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3474,6 +3476,13 @@ func (x *ServiceView) GetJobs() []string {
 		return x.Jobs
 	}
 	return nil
+}
+
+func (x *ServiceView) GetStep() string {
+	if x != nil {
+		return x.Step
+	}
+	return ""
 }
 
 type ShowDriverRequest struct {
@@ -6193,14 +6202,15 @@ const file_rpc_clusterpb_admin_proto_rawDesc = "" +
 	"\bschedule\x18\xca\x02 \x01(\tR\bschedule\x12%\n" +
 	"\x0eunreachable_ms\x18< \x01(\x03R\runreachableMs\x12\x17\n" +
 	"\x06server\x18\xd4\x02 \x01(\tR\x06server\x12\x1c\n" +
-	"\tserver_id\x18\xd5\x02 \x01(\tR\bserverId\"\x99\x01\n" +
+	"\tserver_id\x18\xd5\x02 \x01(\tR\bserverId\"\xae\x01\n" +
 	"\vServiceView\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04user\x12\x12\n" +
 	"\x04name\x18\x03 \x01(\tR\x04name\x12\x14\n" +
 	"\x05state\x18\x04 \x01(\tR\x05state\x12#\n" +
 	"\ridle_since_ms\x18\x8c\x01 \x01(\x03R\vidleSinceMs\x12\x13\n" +
-	"\x04jobs\x18\x8d\x01 \x03(\tR\x04jobs\"9\n" +
+	"\x04jobs\x18\x8d\x01 \x03(\tR\x04jobs\x12\x13\n" +
+	"\x04step\x18\x8e\x01 \x01(\tR\x04step\"9\n" +
 	"\x11ShowDriverRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05stale\x18\x02 \x01(\bR\x05stale\"\x81\x01\n" +

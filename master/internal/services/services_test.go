@@ -12,6 +12,7 @@ import (
 
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/view"
 )
 
 func TestRacingCallersShareOneServer(t *testing.T) {
@@ -185,4 +186,33 @@ func TestRejectedServers(t *testing.T) {
 	if n := c.State().DriverCount(); n != 1 {
 		t.Errorf("%d drivers", n)
 	}
+}
+
+func TestStepsOfAStartingServer(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, config.ConnectServers{})
+	c.worker("w", 2, "4.3")
+	id := c.start(connectSpec("ana")).ID
+	want := func(condition string) {
+		t.Helper()
+		d, _ := c.State().Driver(id)
+		if got := view.NewReader(c.State(), c.deps.Scheduling, time.Now()).Server(d).Condition(); got != condition {
+			t.Errorf("got %q, want %q", got, condition)
+		}
+	}
+	want("PENDING")
+	c.schedule()
+	want("STARTING (loading libraries and starting its JVM)")
+	register := c.AppRequest(1)
+	register.App.DriverID, register.App.Profiles = id, []fsm.Profile{{Cores: 1, MemoryMB: 1024, Target: 1}}
+	c.Do(register, nil)
+	want("STARTING (opening its port)")
+	c.Do(&fsm.ReportService{ID: id, Port: 4000}, nil)
+	want("READY (waiting for capacity for its first executor)")
+	c.schedule()
+	want("READY (starting its first executor)")
+	for a := range c.State().Apps() {
+		c.Do(&fsm.ExecutorStateChanged{AppID: a.ID, WorkerID: "w", State: fsm.ExecutorRunning, At: now()}, nil)
+	}
+	want("READY")
 }

@@ -27,7 +27,7 @@ func ListConnectServers(ctx context.Context, cl *client.Client, stale bool, f vi
 func ServerTable(t *output.Table, list *view.ServerList) {
 	var rows [][]string
 	for _, d := range list.Servers {
-		note := driverNote(d)
+		note := cmp.Or(driverNote(d), d.Service.Step)
 		if d.Service.Idle() {
 			note = "idle for " + t.Age(d.Service.IdleSince)
 		} else if len(d.Service.Jobs) > 0 {
