@@ -13,6 +13,10 @@ type ConnectServers struct {
 	WarmUsers   []string      // users for each of whom one spare server is kept
 	IdleTimeout time.Duration // after which an unused server stops
 	MaxPerUser  int           // servers of one user
+	// MaxAutoWarm limits the spares for Connect jobs that are due soon, and for users who were active within
+	// AutoWarmPeriod.
+	MaxAutoWarm    int
+	AutoWarmPeriod time.Duration
 	// Properties are the default Spark properties of servers.
 	Properties map[string]string
 }
@@ -20,6 +24,8 @@ type ConnectServers struct {
 const (
 	keyConnectWarm       = "spark.firesteel.connect.warm"
 	keyConnectWarmUsers  = "spark.firesteel.connect.warmUsers"
+	keyConnectAutoMax    = "spark.firesteel.connect.autoWarm.max"
+	keyConnectAutoPeriod = "spark.firesteel.connect.autoWarm.period"
 	keyConnectIdle       = "spark.firesteel.connect.idleTimeout"
 	keyConnectMaxPerUser = "spark.firesteel.connect.maxServersPerUser"
 	connectDefaultPrefix = "spark.firesteel.connect.default."
@@ -34,6 +40,9 @@ func (r *reader) connectServers(warm *int) ConnectServers {
 		WarmUsers:   slices.Compact(slices.Sorted(slices.Values(SplitList(r.str("", keyConnectWarmUsers))))),
 		IdleTimeout: r.between(5*time.Second, 30*24*time.Hour, time.Hour, keyConnectIdle),
 		MaxPerUser:  r.atLeast(1, 5, "The value should be positive.", keyConnectMaxPerUser),
+		MaxAutoWarm: r.atLeast(0, 0, "The value should not be negative.", keyConnectAutoMax),
+		// The default covers a long weekend.
+		AutoWarmPeriod: r.between(time.Hour, 30*24*time.Hour, 96*time.Hour, keyConnectAutoPeriod),
 	}
 	name := keyConnectWarm
 	if warm != nil {

@@ -48,7 +48,7 @@ func TestMasterDefaults(t *testing.T) {
 		DeadWorkerPersistence: 15,
 		DecommissionAllowMode: "LOCAL", REST: REST{Enabled: true, Port: 6066}, PortMaxRetries: 16, foundHost: true,
 		Failures:       DefaultFailures,
-		ConnectServers: ConnectServers{IdleTimeout: time.Hour, MaxPerUser: 5},
+		ConnectServers: ConnectServers{IdleTimeout: time.Hour, MaxPerUser: 5, AutoWarmPeriod: 96 * time.Hour},
 		History:        History{MemoryMiB: 1024, IdleTimeout: 15 * time.Minute},
 		Files:          DefaultFiles,
 		Submissions:    DefaultSubmissionLimits,

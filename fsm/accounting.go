@@ -29,11 +29,17 @@ type allocation struct {
 }
 
 func executorAllocation(a *App, e *Executor) allocation {
+	if a.Admission.Uncharged {
+		return allocation{}
+	}
 	return allocation{appAccount(a), e.Cores, e.MemoryMB, len(e.Resources["gpu"]), max(e.Launched, a.ChargedUntil),
 		e.Peaks.unusedMB(e.MemoryMB, e.NonHeap)}
 }
 
 func driverAllocation(d *Driver) allocation {
+	if d.Admission.Uncharged {
+		return allocation{}
+	}
 	return allocation{driverAccount(d), d.CoresHeld(), d.MemoryMB, len(d.Resources["gpu"]),
 		max(d.Started, d.ChargedUntil), d.Peaks.unusedMB(d.MemoryMB, d.NonHeap)}
 }

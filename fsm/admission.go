@@ -28,6 +28,8 @@ type Admission struct {
 	ReplaceAfterMS int64 `cbor:"60,keyasint,omitempty"`
 	// Catalog is the stored team catalog that a Spark driver has selected, or gets by default.
 	Catalog string `cbor:"80,keyasint,omitempty"`
+	// Uncharged is set for a spare server that nobody has asked for. It is not part of any usage report.
+	Uncharged bool `cbor:"90,keyasint,omitempty"`
 }
 
 // Hold says who has put an application or a driver on hold. It gets no resources until it is resumed.
@@ -165,6 +167,7 @@ func (t *txn) admitApp(a *App) {
 	}
 	if ok {
 		a.Admission.ReplaceAfterMS = max(own.ReplaceAfterMS, d.Admission.ReplaceAfterMS)
+		a.Admission.Uncharged = d.Admission.Uncharged
 	}
 	a.Admission = t.queued(a.QueueUser(), a.Admission)
 }

@@ -228,6 +228,7 @@ func keptSchedules(t *testing.T) keptLog {
 	h.do(putCatalog("b", "etl", true, 0), nil)
 	h.do(&SetDefaultCatalog{"cy", DefaultCatalog{Name: "a"}}, nil)
 	h.do(&RemoveCatalog{"a"}, nil)
+	h.do(&NoteConnectUse{ConnectUse{"cy", 1}}, nil)
 	l := keptLog{Name: "schedules and secrets"}
 	l.add(h.log)
 	return l

@@ -409,6 +409,8 @@ type counters struct {
 	Revert *Revert `cbor:"75,keyasint,omitempty"`
 	// ConfirmedTerm is the last term with a ConfirmHistory, or in which user numbers were skipped without one.
 	ConfirmedTerm uint64 `cbor:"76,keyasint,omitempty"`
+	// ConnectUses is shared by States, so it is replaced. See NoteConnectUse.
+	ConnectUses []ConnectUse `cbor:"90,keyasint,omitempty"`
 	// TicketKey is secret, see SetTicketKey.
 	TicketKey []byte `cbor:"13,keyasint,omitempty"`
 	// RestoredFrom is the id of the last other cluster whose snapshot was restored.

@@ -26,9 +26,9 @@ var suite struct {
 	binary    string // clusterd
 	control   string // clusterctl
 	releases  []spark.Release
-	classData string // the directory of the class data archives
+	classData string           // the directory of the class data archives
 	cluster   *cluster.Cluster // nil until a test has needed it, see begin
-	failed    atomic.Bool // a test has failed, so the logs are kept
+	failed    atomic.Bool      // a test has failed, so the logs are kept
 }
 
 const (

@@ -7,6 +7,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/spec/eventlog"
+	"github.com/firesteel/firesteel/master/internal/admission"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/security/access"
 	"google.golang.org/grpc/codes"
@@ -29,6 +30,9 @@ func (s *Server) GetSparkSettings(
 	out.Properties["spark.master"] = s.deps.MastersURL()
 	if s.deps.Connect != nil {
 		out.ConnectUrl, out.ConnectCertificates = s.deps.Connect()
+	}
+	if r.GetConnect() && out.ConnectUrl != "" && s.deps.NoteConnectUse != nil {
+		s.deps.NoteConnectUse(ctx, admission.SubmitterOf(ctx, "").User)
 	}
 	maps.Copy(out.Properties, eventlog.Shared(s.deps.Settings.History.EventLogDir, s.deps.Settings.UseAppNameAsAppID))
 	if settings.TLS != nil && !settings.TLS.Optional {

@@ -31,7 +31,7 @@ func (p *preparation) describeClient() (check driverspec.ClientCheck, maySelect 
 	mentions := func(text string) bool { return bytes.Contains(source, []byte(text)) }
 	submitted := driverspec.CommandOf(&p.driver.spec.Command)
 	hasOtherCode := submitted.Get(pyFilesKey) != "" || err != nil
-	return driverspec.ClientCheck{Settings: sessionSettings(submitted.Properties()),
+	return driverspec.ClientCheck{Settings: driverspec.SessionSettings(submitted.Properties()),
 		Functions: hasOtherCode || pythonFunction.Match(source),
 		Complete:  !hasOtherCode && mentions("builder") && !mentions("config(")}, mentions(storage.CatalogProperty)
 }

@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"net"
 	"net/url"
 	"os"
@@ -18,7 +17,6 @@ import (
 
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/internal/daemon/machine"
-	"github.com/firesteel/firesteel/internal/spec/appconf"
 	"github.com/firesteel/firesteel/internal/spec/driverspec"
 	"github.com/firesteel/firesteel/internal/util/redact"
 	"github.com/firesteel/firesteel/spark/auth"
@@ -62,7 +60,7 @@ func prepareClient(p *preparation) (err error) {
 	if !ok {
 		return errors.New("the Spark Connect client has no Python script")
 	}
-	plan := clientPlan{Script: p.userJar, Args: args, Settings: sessionSettings(submitted.Properties())}
+	plan := clientPlan{Script: p.userJar, Args: args, Settings: driverspec.SessionSettings(submitted.Properties())}
 	if plan.Artifacts, err = p.clientArtifacts(); err != nil {
 		return err
 	}
@@ -71,15 +69,6 @@ func prepareClient(p *preparation) (err error) {
 		submitted.Get(driverspec.ConnectClientKey))
 	return cmp.Or(err, os.WriteFile(filepath.Join(p.dir, clientPlanFile), encoded, 0o600),
 		os.WriteFile(filepath.Join(p.dir, clientLauncherFile), clientLauncher, 0o600))
-}
-
-// sessionSettings returns the properties of a submission that the script's session builder gets. The gateway
-// applies them to the session or to a new server, or else warns of them.
-func sessionSettings(properties map[string]string) map[string]string {
-	maps.DeleteFunc(properties, func(key, _ string) bool {
-		return slices.Contains(driverspec.FileLists, key) || appconf.IsOfConnectClient(key)
-	})
-	return properties
 }
 
 // clientArtifacts returns the files of a submission, and downloads those that are not local.

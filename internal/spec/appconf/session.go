@@ -1,6 +1,7 @@
 package appconf
 
 import (
+	"maps"
 	"slices"
 	"strings"
 )
@@ -132,3 +133,15 @@ var ofConnectClient names = strings.Fields(`
 
 // IsOfConnectClient reports whether a property of a Connect client's submission is not meant for its server.
 func IsOfConnectClient(key string) bool { return ofConnectClient.has(key) }
+
+// ServerSettings returns the properties with which a session's settings start a server. The others stay in
+// the session, so they neither reach later sessions nor rule out a warm server.
+func ServerSettings(settings map[string]string) map[string]string {
+	out := map[string]string{}
+	for _, key := range slices.Sorted(maps.Keys(settings)) { // spark.hadoop.hive.x replaces hive.x
+		if scope := ScopeOf(key); scope == Server || scope == Other {
+			out[ServerKey(key)] = settings[key]
+		}
+	}
+	return out
+}

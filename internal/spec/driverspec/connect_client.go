@@ -3,9 +3,12 @@ package driverspec
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/firesteel/firesteel/internal/spec/appconf"
 )
 
 // ConnectClientKey makes a driver run its Python script as a client of its owner's Spark Connect server. The
@@ -55,4 +58,13 @@ func (c *Command) ScriptArguments() (args []string, ok bool) {
 		return nil, false
 	}
 	return rest[1:], true
+}
+
+// SessionSettings reduces the properties of a submission to those that the script's session builder gets. The gateway
+// applies them to the session or to a new server, or else warns of them.
+func SessionSettings(properties map[string]string) map[string]string {
+	maps.DeleteFunc(properties, func(key, _ string) bool {
+		return slices.Contains(FileLists, key) || appconf.IsOfConnectClient(key)
+	})
+	return properties
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/firesteel/firesteel/internal/spec/appconf"
 	"github.com/firesteel/firesteel/master/internal/services"
 	"google.golang.org/protobuf/encoding/protowire"
 )
@@ -103,7 +104,7 @@ func TestServerSettings(t *testing.T) {
 	want := map[string]string{"spark.executor.memory": "2g", "spark.sql.extensions": "E"}
 	all := map[string]string{"spark.sql.shuffle.partitions": "4", "spark.app.name": "a", "fs.s3a.endpoint": "e"}
 	maps.Copy(all, want)
-	if got := serverSettings(all); !maps.Equal(got, want) {
+	if got := appconf.ServerSettings(all); !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }

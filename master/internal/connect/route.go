@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/spec/appconf"
 	"github.com/firesteel/firesteel/internal/spec/storage"
 	"github.com/firesteel/firesteel/master/internal/admission"
 	"github.com/firesteel/firesteel/master/internal/services"
@@ -110,7 +111,7 @@ func (g *Gateway) find(ctx context.Context, r request, spec services.Spec, last 
 func specOf(ctx context.Context, r request) services.Spec {
 	properties := map[string]string{}
 	if r.builder {
-		properties = serverSettings(r.settings)
+		properties = appconf.ServerSettings(r.settings)
 	}
 	maps.Copy(properties, r.url.properties())
 	user := cmp.Or(r.user, "anonymous")

@@ -10,18 +10,6 @@ import (
 	"github.com/firesteel/firesteel/master/internal/services"
 )
 
-// serverSettings returns the properties with which a session's settings start a server. The others stay in
-// the session, so they neither reach later sessions nor rule out a warm server.
-func serverSettings(settings map[string]string) map[string]string {
-	out := map[string]string{}
-	for _, key := range slices.Sorted(maps.Keys(settings)) { // spark.hadoop.hive.x replaces hive.x
-		if scope := appconf.ScopeOf(key); scope == appconf.Server || scope == appconf.Other {
-			out[appconf.ServerKey(key)] = settings[key]
-		}
-	}
-	return out
-}
-
 // warningsField is the field number of ConfigResponse.warnings.
 const warningsField = 3
 

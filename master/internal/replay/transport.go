@@ -69,7 +69,7 @@ func needsNoReplay(request any) bool {
 	case *clusterpb.ReadFileRequest:
 		return true // it names a file by its content
 	case *clusterpb.GetSparkSettingsRequest:
-		return true // it changes nothing
+		return true // it only notes the time
 	}
 	return false
 }

@@ -36,7 +36,7 @@ func TestPrecedenceOfServerProperties(t *testing.T) {
 	if d, _ := c.State().Driver(server.ID); d.MemoryMB != 2048 {
 		t.Errorf("the driver has %d MiB", d.MemoryMB)
 	}
-	if c.request(spareSpec("")).Properties["spark.a"] != "site" || spares.checksum() == before {
+	if c.request(wish{}.spec()).Properties["spark.a"] != "site" || spares.checksum() == before {
 		t.Error("spares do not follow the site's defaults")
 	}
 	if _, set := c.request(Spec{Kind: fsm.ServiceHistory}).Properties["spark.a"]; set {

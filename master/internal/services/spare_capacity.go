@@ -88,6 +88,21 @@ func (p *Spares) hasRoom(s *fsm.State, spec Spec) bool {
 	return (forBoth || forDriver > 0 && forExecutor > 0 && forEither > 1) && p.placeable(s) == 0
 }
 
+// displaced returns the least important automatic spare, if another one would fit without those; else nil.
+func (p *Spares) displaced(s *fsm.State, spec Spec, lesser []wish) *fsm.Driver {
+	var spares []*fsm.Driver
+	for _, w := range lesser {
+		if w.automatic && w.spare != nil {
+			spares = append(spares, w.spare)
+		}
+	}
+	if len(spares) == 0 || slices.ContainsFunc(sparesOf(s), (*fsm.Driver).Ending) ||
+		!p.hasRoom(s.WithoutDrivers(spares), spec) {
+		return nil
+	}
+	return spares[len(spares)-1]
+}
+
 func count(b bool) int {
 	if b {
 		return 1

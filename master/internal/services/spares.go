@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"hash/crc32"
-	"maps"
 	"slices"
 	"strconv"
 	"sync"
@@ -14,7 +13,6 @@ import (
 	"github.com/firesteel/firesteel/internal/spec/teamcatalog"
 	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/firesteel/firesteel/internal/util/mailbox"
-	"github.com/firesteel/firesteel/master/internal/admission"
 	"github.com/firesteel/firesteel/master/internal/catalogs"
 )
 
@@ -43,12 +41,13 @@ type Spares struct {
 
 	known  map[string]*spare // by driver ID
 	owners map[string]pause
+	jobs   map[fsm.ScheduleKey]nextJob
 }
 
 // spare is what the leader remembers of a live spare.
 type spare struct {
 	defaultCatalog string
-	owner          string
+	wish           wish
 	warm           bool
 	outdated       bool // it has other settings than this leader's
 	blockedSince   time.Time
@@ -74,7 +73,7 @@ func (p *Spares) Handle(fsm.Event) { mailbox.Signal(p.wake) }
 func (p *Spares) Run(ctx context.Context) {
 	defer p.tenders.Wait()
 	settings := p.m.deps.Settings.ConnectServers
-	for settings.Warm+len(settings.WarmUsers)+len(p.known)+len(sparesOf(p.m.deps.State())) > 0 {
+	for settings.Warm+len(settings.WarmUsers)+settings.MaxAutoWarm+len(p.known)+len(sparesOf(p.m.deps.State())) > 0 {
 		if err := p.pass(ctx, time.Now()); err != nil && ctx.Err() == nil {
 			p.m.deps.Log.Warn("spare servers not updated", "error", err)
 		}
@@ -94,11 +93,18 @@ func (p *Spares) pass(ctx context.Context, at time.Time) error {
 	s := p.m.deps.State()
 	live := slices.DeleteFunc(sparesOf(s), (*fsm.Driver).Ending)
 	p.follow(ctx, s, live, at)
-	missing := p.wanted()
+	for d := range s.Services() {
+		if serves(d) && !d.Idle() {
+			p.m.NoteUse(ctx, d.Owner)
+		}
+	}
+	wanted := p.wanted(s, at)
 	for _, d := range live {
-		if missing[d.Owner]--; missing[d.Owner] < 0 || p.obsolete(s, d) {
+		i := slices.IndexFunc(wanted, func(w wish) bool { return w.spare == nil && w.key() == p.known[d.ID].wish.key() })
+		if i < 0 || p.obsolete(s, d) {
 			return p.withdraw(ctx, fsm.WithdrawnObsolete, d)
 		}
+		wanted[i].spare = d
 		if since := p.known[d.ID].blockedSince; !since.IsZero() && at.Sub(since) >= spareBlocked {
 			return p.withdraw(ctx, fsm.WithdrawnYielded, d)
 		}
@@ -106,26 +112,14 @@ func (p *Spares) pass(ctx context.Context, at time.Time) error {
 	if needed := p.mustYield(s, live); len(needed) > 0 {
 		return p.withdraw(ctx, fsm.WithdrawnYielded, needed...)
 	}
-	for _, owner := range slices.Sorted(maps.Keys(missing)) {
-		if missing[owner] > 0 && !at.Before(p.owners[owner].until) {
-			if started, err := p.start(ctx, s, owner, at); started || err != nil {
+	for i, w := range wanted {
+		if w.spare == nil && !at.Before(p.owners[w.owner].until) {
+			if acted, err := p.start(ctx, s, w, wanted[i+1:], at); acted || err != nil {
 				return err
 			}
 		}
 	}
 	return nil
-}
-
-// wanted returns the number of spares by owner. A user without an account of their own uses the shared ones.
-func (p *Spares) wanted() map[string]int {
-	settings := p.m.deps.Settings.ConnectServers
-	wanted := map[string]int{"": settings.Warm}
-	for _, user := range settings.WarmUsers {
-		if owner := p.m.deps.Submission.OwnerFor(user); owner != "" {
-			wanted[owner] = 1
-		}
-	}
-	return wanted
 }
 
 // follow brings known up to date, and tends the spares that are ready.
@@ -139,13 +133,13 @@ func (p *Spares) follow(ctx context.Context, s *fsm.State, live []*fsm.Driver, a
 		}
 		delete(p.known, id)
 		d, running := s.Driver(id)
-		p.pause(k.owner, k.warm || running && d.Service.Assigned != 0, at)
+		p.pause(k.wish.owner, k.warm || running && d.Service.Assigned != 0, at)
 	}
 	for _, d := range live {
 		k := p.known[d.ID]
 		if k == nil {
 			properties := p.m.Properties(Server{ID: d.ID})
-			k = &spare{owner: d.Owner, outdated: properties[settingsProperty] != p.checksum(),
+			k = &spare{wish: p.m.wishOf(d), outdated: properties[settingsProperty] != p.checksum(),
 				defaultCatalog: properties[teamcatalog.DefaultProperty]}
 			p.known[d.ID] = k
 		}
@@ -180,7 +174,7 @@ func (p *Spares) obsolete(s *fsm.State, d *fsm.Driver) bool {
 	if u, managed := s.User(d.Owner); managed && u.Generation != d.SecretGeneration || groupsChanged(s, d) {
 		return true
 	}
-	spec := p.m.withDecidedCatalog(s, spareSpec(d.Owner))
+	spec := p.m.withDecidedCatalog(s, p.known[d.ID].wish.spec())
 	if spec.defaultCatalog != p.known[d.ID].defaultCatalog || catalogs.ChangedSince(s, d) {
 		return true
 	}
@@ -198,33 +192,33 @@ func (p *Spares) withdraw(ctx context.Context, reason fsm.Withdrawal, spares ...
 	return nil
 }
 
-// spareSpec returns the spec of an owner's spare. It keeps an executor, without which no first result is fast.
-func spareSpec(owner string) Spec {
-	return Spec{Kind: fsm.ServiceConnect, By: admission.Submitter{User: owner}, System: true,
-		Properties: map[string]string{"spark.dynamicAllocation.minExecutors": "1"}}
-}
-
 func (p *Spares) checksum() string {
-	text := fmt.Sprint(p.m.request(spareSpec("")).Properties) // sorted by key
+	text := fmt.Sprint(p.m.request(wish{}.spec()).Properties) // sorted by key
 	return strconv.FormatUint(uint64(crc32.ChecksumIEEE([]byte(text))), 16)
 }
 
-// start submits a spare if there is capacity that nothing else needs.
-func (p *Spares) start(ctx context.Context, s *fsm.State, owner string, at time.Time) (started bool, err error) {
-	spec := p.m.withDecidedCatalog(s, spareSpec(owner))
-	if spec.Build, err = p.m.releaseOf(s, spec); err != nil ||
-		s.CanWrite(&fsm.ReportService{}) != nil || !p.hasRoom(s, spec) {
+// start submits a spare if there is capacity that nothing else needs. Otherwise it withdraws one of the less important
+// automatic spares, if they have that capacity.
+func (p *Spares) start(ctx context.Context, s *fsm.State, w wish, lesser []wish, at time.Time) (acted bool, err error) {
+	spec := p.m.withDecidedCatalog(s, w.spec())
+	if spec.Build, err = p.m.releaseOf(s, spec); err != nil || s.CanWrite(&fsm.ReportService{}) != nil {
 		return false, nil //nolint:nilerr // a suitable worker may register later
+	}
+	if !p.hasRoom(s, spec) {
+		if d := p.displaced(s, spec, lesser); d != nil {
+			return true, p.withdraw(ctx, fsm.WithdrawnYielded, d)
+		}
+		return false, nil
 	}
 	spec.Properties[settingsProperty] = p.checksum()
 	q, err := p.m.submissionOf(ctx, spec)
 	if err == nil {
-		q.Key.Name = ""
+		q.Key.Name, q.Admission.Uncharged = "", w.automatic
 		_, err = p.m.deps.Submission.SubmitServer(ctx, q)
 	}
 	if err != nil {
-		p.pause(owner, false, at)
-		return false, fmt.Errorf("start a spare for %q: %w", owner, err)
+		p.pause(w.owner, false, at)
+		return false, fmt.Errorf("start a spare for %q: %w", w.owner, err)
 	}
 	return true, nil
 }

@@ -25,7 +25,11 @@ type leader struct {
 }
 
 func newLeader(t *testing.T, warm, cores int) *leader {
-	l := &leader{cluster: newCluster(t, config.ConnectServers{Warm: warm, IdleTimeout: time.Hour}), at: time.Now()}
+	return leaderWith(t, config.ConnectServers{Warm: warm, IdleTimeout: time.Hour}, cores)
+}
+
+func leaderWith(t *testing.T, settings config.ConnectServers, cores int) *leader {
+	l := &leader{cluster: newCluster(t, settings), at: time.Now()}
 	l.worker("w", cores, "4.3")
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -40,7 +40,7 @@ type Spec struct {
 
 	Version string // the client's Spark version, see submission.ServiceRelease; may be empty
 	Build   string // the label of a release; replaces Version
-	// A spare is assigned only if Properties, Environment, Args and Idle are all empty.
+	// A spare is assigned only if Environment, Args and Idle are empty, and Properties are a job's or empty.
 	Properties, Environment map[string]string
 	Args                    []string
 	Idle                    time.Duration // after which an unused server exits; 0 for the default
@@ -52,8 +52,8 @@ func (s Spec) Key() fsm.ServiceKey {
 		Name: cmp.Or(s.Name, DefaultName) + s.variant}
 }
 
-func (s Spec) standard() bool {
-	return len(s.Properties)+len(s.Environment)+len(s.Args) == 0 && s.Idle == 0
+func (s Spec) acceptsSpare() bool {
+	return len(s.Environment)+len(s.Args) == 0 && s.Idle == 0 && (len(s.Properties) == 0 || s.Job != nil)
 }
 
 func printable(s string) bool {

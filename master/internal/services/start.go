@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/firesteel/firesteel/fsm"
@@ -35,8 +36,8 @@ func (m *Manager) Start(ctx context.Context, spec Spec) (Server, error) {
 		return Server{}, err
 	}
 	var done fsm.DriverSubmittedResult
-	if spec.standard() {
-		done, err = m.assignSpare(ctx, q)
+	if spec.acceptsSpare() {
+		done, err = m.assignSpare(ctx, q, spec.Properties)
 	}
 	if err == nil && done.DriverID == "" {
 		done, err = m.deps.Submission.SubmitServer(ctx, q)
@@ -106,14 +107,15 @@ func (m *Manager) releaseOf(s *fsm.State, spec Spec) (label string, err error) {
 	return submission.ServiceRelease(s, spec.Version, oldest)
 }
 
-// assignSpare takes the best spare for a submission. The result has no driver if none is usable.
-func (m *Manager) assignSpare(ctx context.Context, q submission.ServerRequest) (
+// assignSpare takes the best spare for a submission with these settings. The result has no driver if none is usable.
+func (m *Manager) assignSpare(ctx context.Context, q submission.ServerRequest, settings map[string]string) (
 	done fsm.DriverSubmittedResult, err error) {
 	spares := slices.DeleteFunc(sparesOf(m.deps.State()), func(d *fsm.Driver) bool {
 		key := d.Service.Key
 		return key.Kind != q.Key.Kind || d.Owner != q.Owner || d.Build != q.Build || d.Waiting() || d.Ending() ||
 			groupsChanged(m.deps.State(), d) || unreachable(m.deps.State(), d) ||
-			d.Admission.Catalog != q.Admission.Catalog || catalogs.ChangedSince(m.deps.State(), d)
+			d.Admission.Catalog != q.Admission.Catalog || catalogs.ChangedSince(m.deps.State(), d) ||
+			!maps.Equal(m.wishOf(d).settings, settings)
 	})
 	for _, d := range spares {
 		cmd := &fsm.AssignSpare{ID: d.ID, Key: q.Key, Owner: q.Owner, Admission: q.Admission, At: now()}

@@ -1,0 +1,57 @@
+//go:build realspark
+
+package e2e
+
+import (
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/firesteel/firesteel/chaos/internal/reference"
+	"github.com/firesteel/firesteel/chaos/spark"
+	"github.com/firesteel/firesteel/internal/view"
+)
+
+// TestSpareOfARecentUser: clusterctl env --connect starts a spare, whose warm-up leaves nothing that its user can see.
+func TestSpareOfARecentUser(t *testing.T) {
+	stopSharedSite(t)
+	s := onSite(t, reference.Start(t, reference.Config{Releases: suite.releases,
+		Properties: "spark.firesteel.connect.autoWarm.max 1\n"}))
+	ana := s.site.Ana
+	path, err := spark.ConnectClient{}.Program(s.Cluster.Run, "first_cells")
+	s.must(err)
+	cells, err := os.ReadFile(path)
+	s.must(err)
+	ana.Write("cells.py", string(cells))
+
+	ana.Output("clusterctl env --connect")
+	s.admin.until("running warm-up queries", "connect", "list")
+	s.admin.until(view.ServerSpare, "connect", "list")
+	spare := s.listedServers(view.ServerSpare)[0]
+	if log := ana.Output("clusterctl logs --stderr " + spare.ID); strings.Contains(log, "warm-up not completed") ||
+		!strings.Contains(log, "sample1") {
+		t.Errorf("the spare has not saved its tables:\n%s", regexp.MustCompile(`.*not completed.*`).FindString(log))
+	}
+	for _, what := range []string{"usage", "storage usage"} {
+		if out := s.admin.do(0, strings.Fields(what)...); regexp.MustCompile(`\bana\b`).MatchString(out) {
+			t.Errorf("ana has %s:\n%s", what, out)
+		}
+	}
+
+	ana.Write("tables.py", `from pyspark.sql import SparkSession
+print(*[table.name[:7] for table in SparkSession.builder.getOrCreate().catalog.listTables()], end="")`)
+	out := ana.Output(`eval "$(clusterctl env --connect)"; python3 cells.py "$SPARK_REMOTE"; python3 tables.py`)
+	if t.Log(out); !strings.HasSuffix(out, "\norders_") {
+		t.Error("ana has other tables than her own")
+	}
+	if servers := s.listedServers(view.ServerReady); len(servers) != 1 || servers[0].ID != spare.ID {
+		t.Fatalf("want only the spare %s: %+v", spare.ID, servers)
+	}
+	app := regexp.MustCompile(`app-[\d-]+`).FindString(ana.Output("clusterctl connect list -o wide"))
+	api := s.leader().Master.Web() + "/proxy/" + app + "/api/v1/applications/" + app
+	_, jobs := s.admin.tenantOf(ana).loaded(api + "/jobs")
+	if !strings.Contains(jobs, "SUCCEEDED") || regexp.MustCompile(`WarmUp|\(firesteel\)`).MatchString(jobs) {
+		t.Errorf("want only ana's jobs in the Spark UI: %.2000s", jobs)
+	}
+}

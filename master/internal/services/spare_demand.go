@@ -1,0 +1,185 @@
+package services
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/files/schedulefile"
+	"github.com/firesteel/firesteel/internal/jvm/servicejar"
+	"github.com/firesteel/firesteel/internal/spec/appconf"
+	"github.com/firesteel/firesteel/internal/spec/driverspec"
+	"github.com/firesteel/firesteel/internal/spec/secretref"
+	"github.com/firesteel/firesteel/master/internal/admission"
+)
+
+const (
+	// useResolution is how old the record of an owner's use must be before it is replaced.
+	useResolution = 10 * time.Minute
+	// useTimeout bounds the delay of clusterctl env by that record.
+	useTimeout = 2 * time.Second
+	// jobLead is how long before a due time the spare of a Connect job starts. jobHold is how long after it the
+	// spare waits for the job's session.
+	jobLead, jobHold = 2 * time.Minute, 2 * time.Minute
+)
+
+// wish describes a wanted spare.
+type wish struct {
+	owner    string
+	settings map[string]string // with which a job starts its server; empty for the defaults
+	// automatic is set unless the administrator has asked for the spare. Its owner is then not charged for it.
+	automatic bool
+	spare     *fsm.Driver // the live spare that fulfills it; may be nil
+}
+
+// key is equal for the wishes that one spare can fulfill.
+func (w wish) key() string { return fmt.Sprintf("%q %q", w.owner, w.settings) } // sorted by key
+
+// spec returns the spec of the spare. It keeps an executor, without which no first result is fast.
+func (w wish) spec() Spec {
+	properties := map[string]string{"spark.dynamicAllocation.minExecutors": "1"}
+	if maps.Copy(properties, w.settings); len(w.settings) > 0 {
+		properties[servicejar.GivenProperty] = strings.Join(slices.Sorted(maps.Keys(w.settings)), ",")
+		properties[servicejar.ByJobProperty] = "true"
+	}
+	return Spec{Kind: fsm.ServiceConnect, By: admission.Submitter{User: w.owner}, System: true, Properties: properties}
+}
+
+// wishOf returns the wish that a live server fulfills, or would if it were a spare.
+func (m *Manager) wishOf(d *fsm.Driver) wish {
+	started := m.Properties(Server{ID: d.ID})
+	w := wish{owner: d.Owner, settings: map[string]string{}}
+	for _, key := range givenKeys(started) {
+		w.settings[key] = started[key]
+	}
+	return w
+}
+
+// NoteUse records that a user is using Spark Connect, or is about to. user is empty without authentication. A failure
+// costs only a spare, so it is logged.
+func (m *Manager) NoteUse(ctx context.Context, user string) {
+	s, owner := m.deps.State(), m.deps.Submission.OwnerFor(user)
+	c := &fsm.NoteConnectUse{Use: fsm.ConnectUse{Owner: owner, At: now()}}
+	if m.deps.Settings.ConnectServers.MaxAutoWarm == 0 || s.CanWrite(c) != nil ||
+		slices.ContainsFunc(s.ConnectUses(), func(u fsm.ConnectUse) bool {
+			return u.Owner == owner && time.Since(time.UnixMilli(u.At)).Abs() < useResolution
+		}) {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, useTimeout)
+	defer cancel()
+	if err := m.commit(ctx, c); err != nil {
+		m.deps.Log.Debug("use of Spark Connect not recorded", "user", user, "error", err)
+	}
+}
+
+// serves reports whether a server is, or will be, available to the notebooks of its owner.
+func serves(d *fsm.Driver) bool {
+	return d.Service.Key.Kind == fsm.ServiceConnect && !d.Service.Key.Spare() && !d.Ending()
+}
+
+// wanted returns the spares that should exist, the most important first. A user without an account of their own uses
+// the shared ones.
+func (p *Spares) wanted(s *fsm.State, at time.Time) (all []wish) {
+	settings := p.m.deps.Settings.ConnectServers
+	all = slices.Repeat([]wish{{}}, settings.Warm)
+	for _, user := range settings.WarmUsers {
+		if owner := p.m.deps.Submission.OwnerFor(user); owner != "" {
+			all = append(all, wish{owner: owner})
+		}
+	}
+	if settings.MaxAutoWarm == 0 || s.CanWrite(&fsm.NoteConnectUse{}) != nil {
+		return all
+	}
+	limit := len(all) + settings.MaxAutoWarm
+	for _, w := range slices.Concat(p.dueJobs(s, at), p.recentUsers(s, at)) {
+		if len(all) < limit && !slices.ContainsFunc(all, func(other wish) bool { return other.key() == w.key() }) {
+			w.automatic = true
+			all = append(all, w)
+		}
+	}
+	return all
+}
+
+// recentUsers returns a wish for each owner who has used Spark Connect recently, and has no server.
+func (p *Spares) recentUsers(s *fsm.State, at time.Time) (wishes []wish) {
+	served := map[string]bool{}
+	for d := range s.Services() {
+		served[d.Owner] = served[d.Owner] || serves(d) && !ofJobs(d)
+	}
+	for _, u := range s.ConnectUses() {
+		if at.Sub(time.UnixMilli(u.At)) < p.m.deps.Settings.ConnectServers.AutoWarmPeriod && !served[u.Owner] &&
+			p.m.deps.Submission.OwnerFor(u.Owner) == u.Owner { // else the user was removed
+			wishes = append(wishes, wish{owner: u.Owner})
+		}
+	}
+	return wishes
+}
+
+// nextJob is the next run of one version of a schedule.
+type nextJob struct {
+	version uint64
+	due     time.Time // zero if no run can use a spare
+	server  string
+	wish    wish
+}
+
+// dueJobs returns a wish for each Connect job that is about to start, and has no server.
+func (p *Spares) dueJobs(s *fsm.State, at time.Time) (wishes []wish) {
+	before := p.jobs
+	p.jobs = make(map[fsm.ScheduleKey]nextJob, len(before))
+	for sc := range s.Schedules() {
+		job, known := before[sc.Key]
+		if !known || job.version != sc.Version || !job.due.IsZero() && at.Sub(job.due) >= jobHold {
+			job = nextJobOf(sc, at)
+		}
+		p.jobs[sc.Key] = job
+		if job.due.IsZero() || job.due.Sub(at) > jobLead || s.OwnerRemoved(sc) {
+			continue
+		}
+		job.wish.owner = p.m.deps.Submission.OwnerFor(sc.Key.Owner)
+		if !p.hasServer(s, job) {
+			wishes = append(wishes, job.wish)
+		}
+	}
+	return wishes
+}
+
+func nextJobOf(sc *fsm.Schedule, at time.Time) nextJob {
+	job := nextJob{version: sc.Version}
+	server, connects := sc.Spec.Properties[driverspec.ConnectClientKey]
+	if !connects || sc.Paused {
+		return job
+	}
+	times, err := schedulefile.Times(sc.Spec)
+	if err != nil { // the schedule's controller logs it
+		return job
+	}
+	due := times.Next(at.Add(-jobHold))
+	r, err := schedulefile.Request(sc.Spec, schedulefile.In(sc.Spec.TimeZone, due.UnixMilli()))
+	if err != nil {
+		return job
+	}
+	job.server, job.wish.settings = server, appconf.ServerSettings(driverspec.SessionSettings(r.GetProperties()))
+	for key := range job.wish.settings {
+		if strings.HasPrefix(key, secretref.PropertyPrefix) { // a spare with secrets cannot be assigned
+			return job
+		}
+	}
+	job.due = due
+	return job
+}
+
+func (p *Spares) hasServer(s *fsm.State, job nextJob) bool {
+	for d := range s.Services() {
+		if serves(d) && d.Owner == job.wish.owner && d.Service.Key.Base().Name == job.server &&
+			p.m.wishOf(d).key() == job.wish.key() {
+			return true
+		}
+	}
+	return false
+}

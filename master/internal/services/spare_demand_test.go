@@ -1,0 +1,111 @@
+package services
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/spec/driverspec"
+)
+
+var automaticSpares = config.ConnectServers{MaxAutoWarm: 2, AutoWarmPeriod: 96 * time.Hour, IdleTimeout: time.Hour}
+
+func TestRecentUserHasASpareOrAServer(t *testing.T) {
+	t.Parallel()
+	l := leaderWith(t, automaticSpares, 8)
+	if ids := l.pass(0); len(ids) != 0 {
+		t.Fatalf("before any use: %v", ids)
+	}
+	l.NoteUse(t.Context(), "")
+	l.elect()
+	id := l.warm()
+	uncharged := func() (n int) {
+		d, _ := l.State().Driver(id)
+		for a := range l.State().AppsOfDriver(d) {
+			n += count(a.Admission.Uncharged)
+		}
+		return n + count(d.Admission.Uncharged)
+	}
+	if uncharged() != 2 {
+		t.Error("the spare or its application is charged")
+	}
+	if server := l.start(connectSpec("ana")); server.ID != id || uncharged() != 0 {
+		t.Errorf("got %s, want the spare %s, and charges for it", server.ID, id)
+	}
+	l.pass(0)
+	if ids := l.pass(sparePause); len(ids) != 0 {
+		t.Errorf("beside the user's server: %v", ids)
+	}
+	l.Do(&fsm.DriverStateChanged{ID: id, State: fsm.DriverFinished, Retained: 10}, nil)
+	if ids := l.pass(0); len(ids) != 1 {
+		t.Errorf("after the server has stopped: %v", ids)
+	}
+	if ids := l.pass(automaticSpares.AutoWarmPeriod); len(ids) != 0 {
+		t.Errorf("after the period: %v", ids)
+	}
+}
+
+// scheduleJob creates a daily Connect job with a server setting, which is due in about an hour.
+func (l *leader) scheduleJob(name, memory string) (due time.Time) {
+	due = l.at.UTC().Add(time.Hour).Truncate(time.Minute)
+	l.Do(&fsm.PutSchedules{At: l.at.UnixMilli(), Schedules: []fsm.NewSchedule{{Name: name, Spec: &fsm.ScheduleSpec{
+		Cron: fmt.Sprintf("%d %d * * *", due.Minute(), due.Hour()), TimeZone: "UTC", AppResource: "/job.py",
+		Properties: map[string]string{driverspec.ConnectClientKey: DefaultName, "spark.executor.memory": memory,
+			"spark.sql.shuffle.partitions": "4"}}}}}, nil)
+	return due
+}
+
+func TestDueJobTakesThePlaceOfAUsersSpare(t *testing.T) {
+	t.Parallel()
+	l := leaderWith(t, automaticSpares, 2)
+	due := l.scheduleJob("nightly", "768m")
+	l.NoteUse(t.Context(), "")
+	users := l.warm()
+	if ids := l.pass(due.Sub(l.at) - jobLead - time.Second); len(ids) != 1 || ids[0] != users {
+		t.Fatalf("before the job's lead time: %v", ids)
+	}
+	if ids := l.pass(time.Second); len(ids) != 0 {
+		t.Fatalf("the user's spare has not yielded: %v", ids)
+	}
+	l.Do(&fsm.DriverStateChanged{ID: users, State: fsm.DriverKilled, Retained: 10}, nil)
+	l.pass(0)
+	l.pass(sparePause)
+	jobs := l.warm()
+	l.pass(due.Sub(l.at) + time.Second)
+	spec := connectSpec("ana")
+	spec.Job, spec.Properties = &Job{}, map[string]string{"spark.executor.memory": "1g"}
+	for _, other := range []Spec{spec, connectSpec("bob")} {
+		if l.start(other).ID == jobs {
+			t.Fatalf("the spare was assigned to %v", other.Properties)
+		}
+	}
+	spec.Name, spec.Properties = "job", map[string]string{"spark.executor.memory": "768m"}
+	if got := l.start(spec); got.ID != jobs {
+		t.Errorf("got %s, want the spare %s", got.ID, jobs)
+	}
+}
+
+func TestAutomaticSparesAreLimited(t *testing.T) {
+	t.Parallel()
+	l := leaderWith(t, automaticSpares, 8)
+	l.NoteUse(t.Context(), "")
+	l.scheduleJob("a", "512m")
+	l.scheduleJob("b", "512m")
+	l.scheduleJob("c", "640m")
+	due := l.scheduleJob("d", "768m")
+	for at, want := range map[time.Time]string{
+		due:              "map[spark.executor.memory:512m]map[spark.executor.memory:640m]",
+		due.Add(jobHold): "map[]",
+	} {
+		l.elect()
+		got := ""
+		for _, w := range l.spares.wanted(l.State(), at) {
+			got += fmt.Sprint(w.settings)
+		}
+		if got != want {
+			t.Errorf("at %v: got %s, want %s", at, got, want)
+		}
+	}
+}
