@@ -1,0 +1,278 @@
+package bench
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/firesteel/firesteel/chaos/client"
+	"github.com/firesteel/firesteel/chaos/internal/libraryhome"
+	"github.com/firesteel/firesteel/chaos/internal/objectstore"
+	"github.com/firesteel/firesteel/chaos/internal/postgres"
+	"github.com/firesteel/firesteel/chaos/internal/reference"
+	"github.com/firesteel/firesteel/chaos/original"
+	"github.com/firesteel/firesteel/chaos/proc"
+	"github.com/firesteel/firesteel/chaos/spark"
+	"github.com/firesteel/firesteel/internal/spec/teamcatalog"
+	"github.com/firesteel/firesteel/internal/testing/testtool/scope"
+	"github.com/firesteel/firesteel/internal/view"
+)
+
+// Goals of a first result. All but the last are ratios to stock Spark, including the start of its server.
+const (
+	returningUserGoal = 0.13
+	newServerGoal     = 0.5
+	nightlyJobGoal    = 0.15
+	spareDelayGoal    = time.Second
+)
+
+// nightlyJob prints when it has its first result.
+const nightlyJob = `import time
+from pyspark.sql import SparkSession
+
+assert SparkSession.builder.getOrCreate().range(2000).selectExpr("sum(id)").collect()[0][0] == 1999000
+print("AT", int(time.time() * 1000))
+`
+
+func firstResultRows() []Row {
+	row := func(name, title, goal string, sets []string, measure func(*notebookBench)) Row {
+		return Row{Name: name, Title: title, Goal: goal, Limit: time.Hour,
+			Run: func(ctx context.Context, b *Bench) ([]Line, error) { return b.onNotebookSite(ctx, sets, measure) }}
+	}
+	goal := fmt.Sprintf("<= %vx of stock Spark for a returning user, <= %vx on a new server", returningUserGoal,
+		newServerGoal)
+	return []Row{
+		row("first-result", "a notebook's first three cells, with the private catalog", goal, nil,
+			(*notebookBench).cells),
+		row("first-result-s3", "a notebook's first three cells, with a team catalog and Delta Lake on S3", goal,
+			[]string{"s3", "delta", "postgresql"}, func(n *notebookBench) { n.createCatalog(); n.cells() }),
+		row("first-result-job", "a scheduled job with --connect, from its due time to its first result",
+			fmt.Sprintf("<= %vx of stock Spark", nightlyJobGoal), nil, (*notebookBench).jobs),
+		row("first-result-yield", "the delay of other work by a spare server",
+			fmt.Sprint("p95 <= ", spareDelayGoal), nil, (*notebookBench).yield),
+	}
+}
+
+// notebookBench measures ana's sessions on the reference deployment, and those of a stock Spark Connect server.
+type notebookBench struct {
+	*Bench
+	t             scope.T
+	site          *reference.Deployment
+	client        spark.ConnectClient
+	stockSettings map[string]string
+	lines         []Line
+}
+
+func (b *Bench) onNotebookSite(ctx context.Context, sets []string, measure func(*notebookBench)) ([]Line, error) {
+	own := *b
+	n := &notebookBench{Bench: &own, stockSettings: map[string]string{"spark.sql.catalogImplementation": "hive"}}
+	failures := scope.Run(ctx, func(line string) { b.Say("    %s", line) }, func(t scope.T) {
+		var err error
+		n.client, err = spark.FindConnectClient()
+		scope.Must(t, err)
+		if n.t, n.Release = t, n.client.Server; len(sets) > 0 {
+			n.Release = libraryhome.With(t, n.Release, sets...)
+		}
+		n.site = reference.Start(t, reference.Config{Releases: []spark.Release{n.Release}, Clusterd: b.Binary,
+			Keep: b.Keep, NoStorage: len(sets) > 0, Properties: "spark.firesteel.connect.autoWarm.max 4\n"})
+		measure(n)
+	})
+	return n.lines, errors.Join(failures...)
+}
+
+// run runs a script of ana's that must succeed.
+func (n *notebookBench) run(script string) string {
+	out, err := n.site.Ana.Try(n.t.Context(), script)
+	scope.Must(n.t, err)
+	return out
+}
+
+// createCatalog gives ana a default catalog, and stock Spark its settings.
+func (n *notebookBench) createCatalog() {
+	store := objectstore.Start(n.t, objectstore.Config{IP: n.site.TestIP(),
+		Buckets: map[string][]string{reference.Group: {"lake"}}})
+	address, superuser := postgres.Start(n.t, n.site.TestIP())
+	keys := store.Keys[reference.Group]
+	create := n.site.Admin.Command(n.t.Context(), n.Release, fmt.Sprintf(`%s psql -c "ALTER ROLE postgres PASSWORD 'x'"
+		PGPASSWORD=x AWS_ACCESS_KEY_ID=%s AWS_SECRET_ACCESS_KEY=%s clusterctl catalog create lake --group %s \
+		--database %s --warehouse s3a://lake/tables --endpoint %s --secret AWS_ACCESS_KEY_ID \
+		--secret AWS_SECRET_ACCESS_KEY --format delta --default`,
+		superuser, keys.ID, keys.Secret, reference.Group, address, store.Endpoint))
+	if out, err := create.CombinedOutput(); err != nil {
+		n.t.Fatalf("create the catalog: %v\n%s", err, out)
+	}
+	var catalog struct{ Properties, Secrets map[string]string }
+	scope.Must(n.t, json.Unmarshal([]byte(n.run("clusterctl catalog show -o json lake")), &catalog))
+	n.stockSettings = catalog.Properties
+	for variable, secret := range catalog.Secrets {
+		value := strings.TrimSpace(n.run(fmt.Sprintf("clusterctl run --secret V=%s/%s -- printenv V", reference.Group,
+			strings.TrimPrefix(secret, reference.Group+"/"))))
+		for key, text := range n.stockSettings {
+			n.stockSettings[key] = strings.ReplaceAll(text, teamcatalog.Reference(variable), value)
+		}
+	}
+}
+
+// cellTimes has samples by cell, and their sums as "total".
+type cellTimes map[string]Samples
+
+// add adds the output of first_cells.py. The first cell also waits for the server.
+func (c cellTimes) add(output string, server time.Duration) {
+	total := server
+	for line := range strings.Lines(output) {
+		if m := connectTime.FindStringSubmatch(strings.TrimSpace(line)); m != nil {
+			took, _ := time.ParseDuration(m[2] + "ms") // digits
+			c[m[1]], total, server = append(c[m[1]], server+took), total+took, 0
+		}
+	}
+	c["total"] = append(c["total"], total)
+}
+
+// cells alternates between a spare, a server that has to start, and stock Spark. Ana has used her catalog before. The
+// new server has another name, so it creates its private catalog, as stock Spark does.
+func (n *notebookBench) cells() {
+	path, err := n.client.Program(n.site.Cluster.Run, "first_cells")
+	scope.Must(n.t, err)
+	source, err := os.ReadFile(path)
+	scope.Must(n.t, err)
+	n.site.Ana.Write("cells.py", string(source))
+	session := func(options string) string {
+		return n.run(`eval "$(clusterctl env --connect)"; python3 cells.py "$SPARK_REMOTE` + options + `"`)
+	}
+	session("")
+	n.run("clusterctl connect stop default")
+	returning, fresh, stock := cellTimes{}, cellTimes{}, cellTimes{}
+	for round := range n.Jobs {
+		n.awaitSpare()
+		returning.add(session(""), 0)
+		fresh.add(session(fmt.Sprint(";server=new", round)), 0)
+		n.run(fmt.Sprint("clusterctl connect stop new", round))
+		n.onStock(stock)
+		n.run("clusterctl connect stop default")
+	}
+	for _, cell := range []string{"query", "table", "udf", "total"} {
+		n.lines = append(n.lines, returning[cell].Line("returning user, "+cell, Bounds{}),
+			fresh[cell].Line("new server, "+cell, Bounds{}))
+		if n.Original {
+			n.lines = append(n.lines, stock[cell].Line("stock Spark, "+cell, Bounds{}))
+		}
+	}
+	n.compare("returning user", returning["total"], stock["total"], returningUserGoal)
+	n.compare("new server", fresh["total"], stock["total"], newServerGoal)
+}
+
+func (n *notebookBench) compare(subject string, own, stock Samples, goal float64) {
+	if len(stock) > 0 {
+		n.lines = append(n.lines, Most(subject+" against stock Spark (medians)", "ratio", "x",
+			ms(own.Median())/ms(stock.Median()), goal, len(own)))
+	}
+}
+
+// awaitSpare returns when ana has a warm spare, and its JVMs have compiled their code.
+func (n *notebookBench) awaitSpare() {
+	scope.Must(n.t, client.Poll(n.t.Context(), "a warm spare", func(ctx context.Context) error {
+		list := n.run("clusterctl connect list")
+		if strings.Contains(list, view.ServerSpare) {
+			return sleep(ctx, 3*time.Second)
+		}
+		return errors.Join(errors.New(list), sleep(ctx, time.Second))
+	}))
+}
+
+var stockServerStarted = regexp.MustCompile("Spark Connect server started")
+
+// onStock starts Spark's own Connect server on Spark's own daemons, and runs the cells.
+func (n *notebookBench) onStock(into cellTimes) {
+	if !n.Original {
+		return
+	}
+	ctx := n.t.Context()
+	scope.Must(n.t, n.withOriginal(ctx, original.Config{Workers: 1}, func(o *original.Cluster) error {
+		ports, errPorts := proc.Ports(1)
+		env, errEnv := spark.Environment(o.Run.Dir)
+		if err := errors.Join(errPorts, errEnv); err != nil {
+			return err
+		}
+		args := []string{"--master", o.URL(), "--class", "org.apache.spark.sql.connect.service.SparkConnectServer",
+			"--conf", "spark.connect.grpc.binding.address=127.0.0.1", "--conf", "spark.driver.host=127.0.0.1",
+			"--conf", fmt.Sprint("spark.connect.grpc.binding.port=", ports[0])}
+		for key, value := range n.stockSettings {
+			args = append(args, "--conf", key+"="+value)
+		}
+		began := time.Now()
+		server, err := o.Run.Start(proc.Config{Name: "connect-server", Dir: o.Run.Dir,
+			Path: filepath.Join(n.Release.Home, "bin", "spark-submit"), Args: append(args, "spark-internal"),
+			Env: append(append(env, n.Release.Env()...), "PYSPARK_PYTHON="+n.client.Python)})
+		if err != nil {
+			return err
+		}
+		started, err := server.WaitFor(ctx, stockServerStarted)
+		if err != nil {
+			return err
+		}
+		cells, err := n.client.Start(o.Run, "first_cells", fmt.Sprint("sc://127.0.0.1:", ports[0]))
+		if err != nil {
+			return err
+		}
+		if code, err := cells.Wait(ctx); code != 0 || err != nil {
+			return errors.Join(err, errors.New(cells.Tail(30)))
+		}
+		into.add(cells.Tail(100), started.At.Sub(began))
+		return server.Signal(syscall.SIGKILL)
+	}))
+}
+
+// jobs measures a schedule with a server setting of its own, whose owner has no server.
+func (n *notebookBench) jobs() {
+	n.site.Ana.Write("job.py", nightlyJob)
+	var jobs Samples
+	stock := cellTimes{}
+	for round := range n.Jobs {
+		due := time.Now().UTC().Add(2 * time.Minute).Truncate(time.Minute)
+		n.run(fmt.Sprintf("clusterctl schedule create job%d --cron '%d %d * * *' --time-zone UTC --connect "+
+			"--conf spark.executor.memory=768m job.py", round, due.Minute(), due.Hour()))
+		scope.Must(n.t, sleep(n.t.Context(), time.Until(due)+time.Second))
+		_, printed, _ := strings.Cut(n.run(fmt.Sprint("clusterctl logs --follow job", round)), "AT ")
+		at, err := strconv.ParseInt(strings.TrimSpace(printed), 10, 64)
+		scope.Must(n.t, err)
+		jobs = append(jobs, time.UnixMilli(at).Sub(due))
+		n.onStock(stock)
+		n.run(fmt.Sprintf("clusterctl schedule remove job%d; clusterctl connect stop default", round))
+	}
+	n.lines = append(n.lines, jobs.Line("due time -> first result", Bounds{}))
+	if n.Original {
+		n.lines = append(n.lines, stock["query"].Line("stock Spark, start of the server -> first result", Bounds{}))
+	}
+	n.compare("scheduled job", jobs, stock["query"], nightlyJobGoal)
+}
+
+// yield measures when the last of the tasks starts that fill the cluster, with a spare and right after its end.
+func (n *notebookBench) yield() {
+	fill := func() time.Duration {
+		began, last := time.Now(), int64(0)
+		out := n.site.Bob.Output("clusterctl run --each 1..4 -- sh -c 'date +%s%3N; sleep 3; : {}'")
+		for _, text := range strings.Fields(out) {
+			at, err := strconv.ParseInt(text, 10, 64)
+			scope.Must(n.t, err)
+			last = max(last, at)
+		}
+		return time.UnixMilli(last).Sub(began)
+	}
+	n.run("clusterctl env --connect")
+	var delays Samples
+	for range n.Jobs {
+		n.awaitSpare()
+		with := fill()
+		delays = append(delays, max(0, with-fill()))
+	}
+	n.lines = append(n.lines, delays.Line("delay by a spare", Bounds{}),
+		Most("delay by a spare, p95", "p95_ms", "ms", ms(delays.Percentile(95)), ms(spareDelayGoal), len(delays)))
+}
