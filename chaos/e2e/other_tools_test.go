@@ -40,7 +40,9 @@ spark.sql("SELECT :day AS day, :orders AS orders", row).write.saveAsTable("sales
 print("SAVED", helper.ORDERS)
 `
 	// jdkTools provides the commands that Debian's headless JRE has only as modules. These expand no wildcards.
-	jdkTools = `javac() { java -m jdk.compiler/com.sun.tools.javac.Main "$@" -cp "$(printf %s: "$SPARK_HOME"/jars/*.jar)"; }
+	jdkTools = `javac() {
+  java -m jdk.compiler/com.sun.tools.javac.Main "$@" -cp "$(printf %s: "$SPARK_HOME"/jars/*.jar)"
+}
 jar() { java -m jdk.jartool/sun.tools.jar.Main "$@"; }
 `
 	brokerProperties = `process.roles=broker,controller

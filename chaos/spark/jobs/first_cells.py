@@ -4,7 +4,7 @@ import sys
 import time
 import uuid
 
-import pandas as pd
+import pandas as pd  # type: ignore[import-untyped]
 from pyspark.sql import SparkSession
 from pyspark.sql.functions import pandas_udf
 

@@ -100,7 +100,8 @@ func (p *Spares) pass(ctx context.Context, at time.Time) error {
 	}
 	wanted := p.wanted(s, at)
 	for _, d := range live {
-		i := slices.IndexFunc(wanted, func(w wish) bool { return w.spare == nil && w.key() == p.known[d.ID].wish.key() })
+		key := p.known[d.ID].wish.key()
+		i := slices.IndexFunc(wanted, func(w wish) bool { return w.spare == nil && w.key() == key })
 		if i < 0 || p.obsolete(s, d) {
 			return p.withdraw(ctx, fsm.WithdrawnObsolete, d)
 		}
