@@ -34,19 +34,26 @@ const (
 // MaxConnectWarm is the maximum of ConnectServers.Warm.
 const MaxConnectWarm = 100
 
-func (r *reader) connectServers(warm *int) ConnectServers {
+// newClusterAutoWarm is the default of ConnectServers.MaxAutoWarm in a first installation.
+const newClusterAutoWarm = 4
+
+func (r *reader) connectServers(flags MasterFlags) ConnectServers {
+	autoWarm := 0
+	if flags.NewCluster {
+		autoWarm = newClusterAutoWarm
+	}
 	c := ConnectServers{
 		Warm:        r.integer(0, keyConnectWarm),
 		WarmUsers:   slices.Compact(slices.Sorted(slices.Values(SplitList(r.str("", keyConnectWarmUsers))))),
 		IdleTimeout: r.between(5*time.Second, 30*24*time.Hour, time.Hour, keyConnectIdle),
 		MaxPerUser:  r.atLeast(1, 5, "The value should be positive.", keyConnectMaxPerUser),
-		MaxAutoWarm: r.atLeast(0, 0, "The value should not be negative.", keyConnectAutoMax),
+		MaxAutoWarm: r.atLeast(0, autoWarm, "The value should not be negative.", keyConnectAutoMax),
 		// The default covers a long weekend.
 		AutoWarmPeriod: r.between(time.Hour, 30*24*time.Hour, 96*time.Hour, keyConnectAutoPeriod),
 	}
 	name := keyConnectWarm
-	if warm != nil {
-		c.Warm, name = *warm, "--connect-warm"
+	if flags.ConnectWarm != nil {
+		c.Warm, name = *flags.ConnectWarm, "--connect-warm"
 	}
 	if c.Warm < 0 || c.Warm > MaxConnectWarm {
 		r.refuse(name, strconv.Itoa(c.Warm), "The value should be between 0 and "+strconv.Itoa(MaxConnectWarm)+".")

@@ -120,7 +120,7 @@ func LoadMaster(flags MasterFlags, env Env) (Master, error) {
 	m.Failures, m.OIDC, m.ACLs = r.failures(), r.oidc(), r.acls()
 	m.History = r.history()
 	m.Files, m.Submissions = r.files(), r.submissionLimits()
-	m.ConnectServers = r.connectServers(flags.ConnectWarm)
+	m.ConnectServers = r.connectServers(flags)
 	m.Site = r.siteDefaults(flags, m.Redaction)
 	r.fail(conf.checkSecurity())
 	r.checkNames()

@@ -60,7 +60,7 @@ spark.firesteel.storage.dir: directory that all workers mount, in which users' t
 spark.firesteel.uploads.maxSize: disk space on each master for the uploaded files of all users; 0 disables uploads
 spark.firesteel.uploads.quota: disk space on each master for the uploaded files of one user
 spark.firesteel.uploads.retention: how long an uploaded file is retained after it was last submitted
-spark.firesteel.connect.autoWarm.max: maximum number of spare Spark Connect servers for recently active users and for jobs that are due soon
+spark.firesteel.connect.autoWarm.max: maximum number of spare Spark Connect servers for recently active users and for jobs that are due soon; 4 in new installations
 spark.firesteel.connect.autoWarm.period: how long after their last use of Spark Connect a user gets a spare server
 spark.firesteel.connect.idleTimeout: time without requests, executions or streaming queries after which a Spark Connect server stops
 spark.firesteel.connect.maxServersPerUser: maximum number of Spark Connect servers of one user

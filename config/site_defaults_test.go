@@ -102,3 +102,17 @@ func TestOnlyNewClustersGiveSiteDefaultsToDrivers(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyNewClustersKeepSparesUnasked(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		newCluster bool
+		options    string
+		want       int
+	}{{false, "", 0}, {true, "", 4}, {true, "-D" + keyConnectAutoMax + "=0", 0}} {
+		m := siteOf(t, MasterFlags{NewCluster: c.newCluster}, Env{"SPARK_MASTER_OPTS": c.options})
+		if got := m.ConnectServers.MaxAutoWarm; got != c.want {
+			t.Errorf("%+v: got %d", c, got)
+		}
+	}
+}

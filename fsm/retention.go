@@ -22,11 +22,33 @@ func (t *txn) keepDriver(d *Driver, retained int) {
 	if len(d.Description) > maxRetainedDescription && t.does(boundsCompleted) {
 		d.Description = nil
 	}
+	if d.Admission.Uncharged {
+		t.dropUnusedSpares(d.Owner)
+	}
 	t.counters.EndSeq++
 	d.EndSeq = t.counters.EndSeq
 	t.completedDriverCount -= trim(&t.completedDrivers, t.completedDriverCount, retained)
 	t.completedDrivers.Insert(seqKey(d.EndSeq), d)
 	t.completedDriverCount++
+}
+
+// dropUnusedSpares drops the completed spares that were started for an owner unasked, and their applications. On a
+// busy cluster, they would otherwise displace the records of real work.
+func (t *txn) dropUnusedSpares(owner string) {
+	dropped := map[string]bool{}
+	for _, d := range list(&t.completedDrivers, nil) {
+		if d.Admission.Uncharged && d.Owner == owner {
+			t.completedDrivers.Delete(seqKey(d.EndSeq))
+			t.completedDriverCount--
+			dropped[d.ID] = true
+		}
+	}
+	for _, c := range list(&t.completedApps, nil) {
+		if dropped[c.App.DriverID] {
+			t.completedApps.Delete(seqKey(c.EndSeq))
+			t.completedAppCount--
+		}
+	}
 }
 
 // defaultRetained applies to commands without a setting (spark.deploy.retainedApplications,

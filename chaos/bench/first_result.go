@@ -5,9 +5,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strconv"
 	"strings"
 	"syscall"
@@ -82,7 +82,7 @@ func (b *Bench) onNotebookSite(ctx context.Context, sets []string, measure func(
 			n.Release = libraryhome.With(t, n.Release, sets...)
 		}
 		n.site = reference.Start(t, reference.Config{Releases: []spark.Release{n.Release}, Clusterd: b.Binary,
-			Keep: b.Keep, NoStorage: len(sets) > 0, Properties: "spark.firesteel.connect.autoWarm.max 4\n"})
+			Keep: b.Keep, NoStorage: len(sets) > 0})
 		measure(n)
 	})
 	return n.lines, errors.Join(failures...)
@@ -187,8 +187,6 @@ func (n *notebookBench) awaitSpare() {
 	}))
 }
 
-var stockServerStarted = regexp.MustCompile("Spark Connect server started")
-
 // onStock starts Spark's own Connect server on Spark's own daemons, and runs the cells.
 func (n *notebookBench) onStock(into cellTimes) {
 	if !n.Original {
@@ -214,20 +212,34 @@ func (n *notebookBench) onStock(into cellTimes) {
 		if err != nil {
 			return err
 		}
-		started, err := server.WaitFor(ctx, stockServerStarted)
-		if err != nil {
+		address := fmt.Sprint("127.0.0.1:", ports[0])
+		if err := awaitPort(ctx, server, address); err != nil {
 			return err
 		}
-		cells, err := n.client.Start(o.Run, "first_cells", fmt.Sprint("sc://127.0.0.1:", ports[0]))
+		starting := time.Since(began)
+		cells, err := n.client.Start(o.Run, "first_cells", "sc://"+address)
 		if err != nil {
 			return err
 		}
 		if code, err := cells.Wait(ctx); code != 0 || err != nil {
 			return errors.Join(err, errors.New(cells.Tail(30)))
 		}
-		into.add(cells.Tail(100), started.At.Sub(began))
+		into.add(cells.Tail(100), starting)
 		return server.Signal(syscall.SIGKILL)
 	}))
+}
+
+func awaitPort(ctx context.Context, server *proc.Process, address string) error {
+	return client.Poll(ctx, address, func(ctx context.Context) error {
+		if !server.Running() {
+			return fmt.Errorf("%w: %s", client.ErrImpossible, server.Tail(30))
+		}
+		conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+		if err != nil {
+			return err
+		}
+		return conn.Close()
+	})
 }
 
 // jobs measures a schedule with a server setting of its own, whose owner has no server.

@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -174,10 +175,11 @@ func (s *jobTable) prepare() (wheels string) {
 	return wheels
 }
 
+// servers returns the servers other than spares.
 func (s *jobTable) servers() []view.Driver {
 	var list view.ServerList
 	s.must(json.Unmarshal([]byte(s.admin.do(0, "connect", "list", "-o", "json")), &list))
-	return list.Servers
+	return slices.DeleteFunc(list.Servers, func(d view.Driver) bool { return d.Service.Name == "" })
 }
 
 func (s *jobTable) stopServers() {

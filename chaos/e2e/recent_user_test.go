@@ -5,20 +5,30 @@ package e2e
 import (
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
-	"github.com/firesteel/firesteel/chaos/internal/reference"
 	"github.com/firesteel/firesteel/chaos/spark"
 	"github.com/firesteel/firesteel/internal/view"
 )
 
 // TestSpareOfARecentUser: clusterctl env --connect starts a spare, whose warm-up leaves nothing that its user can see.
+// It yields, and is not assigned after a change of the worker's configuration.
 func TestSpareOfARecentUser(t *testing.T) {
-	stopSharedSite(t)
-	s := onSite(t, reference.Start(t, reference.Config{Releases: suite.releases,
-		Properties: "spark.firesteel.connect.autoWarm.max 1\n"}))
-	ana := s.site.Ana
+	s := onReference(t, 2)
+	ana, logs := s.site.Ana, s.exchangeDir()
+	addDefaults := func(lines string) {
+		for _, name := range []string{"w1", "w2"} {
+			s.must(s.site.Host(name).Sudo("root", "sh", "-c", `echo "$0" >>/etc/firesteel/spark-defaults.conf`, lines).Run())
+		}
+	}
+	addDefaults("spark.eventLog.enabled true\nspark.eventLog.dir " + logs)
+	eventLogs := func() []os.DirEntry {
+		entries, err := os.ReadDir(logs)
+		s.must(err)
+		return entries
+	}
 	path, err := spark.ConnectClient{}.Program(s.Cluster.Run, "first_cells")
 	s.must(err)
 	cells, err := os.ReadFile(path)
@@ -27,6 +37,15 @@ func TestSpareOfARecentUser(t *testing.T) {
 
 	ana.Output("clusterctl env --connect")
 	s.admin.until("running warm-up queries", "connect", "list")
+	before := eventLogs()
+	s.site.Bob.Output("clusterctl run --each 1..2 --cores 2 -- sh -c 'sleep 3; : {}'")
+	s.listedServers("yielded its capacity")
+	if after := eventLogs(); len(before) != 1 || slices.ContainsFunc(after, func(e os.DirEntry) bool {
+		return e.Name() == before[0].Name()
+	}) {
+		t.Errorf("the event logs are %v with a spare, and %v after it has yielded", before, after)
+	}
+
 	s.admin.until(view.ServerSpare, "connect", "list")
 	spare := s.listedServers(view.ServerSpare)[0]
 	if log := ana.Output("clusterctl logs --stderr " + spare.ID); strings.Contains(log, "warm-up not completed") ||
@@ -53,5 +72,17 @@ print(*[table.name[:7] for table in SparkSession.builder.getOrCreate().catalog.l
 	_, jobs := s.admin.tenantOf(ana).loaded(api + "/jobs")
 	if !strings.Contains(jobs, "SUCCEEDED") || regexp.MustCompile(`WarmUp|\(firesteel\)`).MatchString(jobs) {
 		t.Errorf("want only ana's jobs in the Spark UI: %.2000s", jobs)
+	}
+
+	ana.Output("clusterctl connect stop default")
+	s.admin.until("running warm-up queries", "connect", "list")
+	if !slices.ContainsFunc(eventLogs(), func(e os.DirEntry) bool { return strings.Contains(e.Name(), app) }) {
+		t.Errorf("the event log of ana's %s is not among %v", app, eventLogs())
+	}
+	addDefaults("spark.shop.mode changed")
+	ana.Write("mode.py", `from pyspark.sql import SparkSession
+print(SparkSession.builder.getOrCreate().conf.get("spark.shop.mode", None), end="")`)
+	if out := ana.Output(`eval "$(clusterctl env --connect)"; python3 mode.py`); out != "changed" {
+		t.Errorf("a setting that is newer than the spare is %q", out)
 	}
 }

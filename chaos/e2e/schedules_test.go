@@ -108,7 +108,7 @@ func TestNightlyJob(t *testing.T) {
 	}
 
 	ana.mustSh(release, "clusterctl connect stop default\n"+
-		"while clusterctl connect list | grep -q '^ana '; do sleep 0.2; done")
+		"while clusterctl connect list | grep -q '^ana  *default '; do sleep 0.2; done")
 	for _, version := range []struct{ script, event, reason string }{
 		{strings.Replace(appendMinute, "INTO minutes", "INTO mintues", 1), "failed", "TABLE_OR_VIEW_NOT_FOUND"},
 		{appendMinute, "recovered", ""},

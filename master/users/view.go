@@ -30,7 +30,7 @@ func (s *Server) List(state *fsm.State, all bool) []*clusterpb.UserView {
 	})
 }
 
-// views returns users with their tokens and their live work.
+// views returns users with their tokens and their live work. A spare that nobody has asked for is not work.
 func (s *Server) views(state *fsm.State, users ...*fsm.User) []*clusterpb.UserView {
 	views, byName := make([]*clusterpb.UserView, len(users)), map[string]*clusterpb.UserView{}
 	now := time.Now().UnixMilli()
@@ -60,10 +60,14 @@ func (s *Server) views(state *fsm.State, users ...*fsm.User) []*clusterpb.UserVi
 		}
 	}
 	for a := range state.Apps() {
-		each(access.OwnersOfApp(state, a), func(v *clusterpb.UserView) { v.Apps = append(v.Apps, a.ID) })
+		if !a.Admission.Uncharged {
+			each(access.OwnersOfApp(state, a), func(v *clusterpb.UserView) { v.Apps = append(v.Apps, a.ID) })
+		}
 	}
 	for d := range state.Drivers() {
-		each(access.OwnersOfDriver(d), func(v *clusterpb.UserView) { v.Drivers = append(v.Drivers, d.ID) })
+		if !d.Admission.Uncharged {
+			each(access.OwnersOfDriver(d), func(v *clusterpb.UserView) { v.Drivers = append(v.Drivers, d.ID) })
+		}
 	}
 	return views
 }

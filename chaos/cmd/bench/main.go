@@ -123,8 +123,8 @@ func (c config) run(ctx context.Context, out io.Writer) error {
 	if err != nil {
 		return fmt.Errorf("make a directory for the runs: %w", err)
 	}
-	// For temporary files of all child processes.
-	if err := os.Setenv("TMPDIR", dir); err != nil {
+	// For temporary files of all child processes, some of which have other accounts.
+	if err := errors.Join(os.Chmod(dir, 0o711), os.Setenv("TMPDIR", dir)); err != nil {
 		return fmt.Errorf("make a directory for the runs: %w", err)
 	}
 	say("building clusterd")

@@ -46,7 +46,7 @@ var (
 	// Storage moves the relative paths of a Connect server to its user's lasting directory, and warms up a
 	// spare. Its arguments are those of Packages.
 	Storage = Jar{File: "storage.jar", Source: "ServerStorage.java", Class: "firesteel.ServerStorage", Spark4: true,
-		Helpers: "MemoryFiles WarmUp"}
+		Helpers: "MemoryFiles Spare WarmUp"}
 	// Training loads the classes that go into a class data archive.
 	Training = Jar{File: "training.jar", Source: "FiresteelTraining.java", Class: "FiresteelTraining"}
 	// UIFilter is the servlet filter that protects the web UI of a cluster-mode driver.

@@ -23,7 +23,7 @@ var sharedNames = map[jars.Jar][]string{
 	jars.Connect: {servicejar.HostVariable, servicejar.PortFileVariable, servicejar.IdleProperty,
 		servicejar.HoldProperty, servicejar.InUseProperty, servicejar.ControlUser},
 	jars.History:  {servicejar.HostVariable, servicejar.PortFileVariable, servicejar.TokenVariable},
-	jars.Storage:  {servicejar.WarmUpProperty},
+	jars.Storage:  {servicejar.WarmUpProperty, servicejar.OutdatedProperty},
 	jars.UIFilter: {uifilter.Variable, uifilter.ClientLabel},
 }
 

@@ -43,6 +43,9 @@ const (
 // of the server's Python, a space, and "pandas" if that has pandas and PyArrow.
 const WarmUpProperty = "spark.firesteel.service.warmUp"
 
+// OutdatedProperty reads "true" in a spare whose jars or configuration files have changed, see Spare.java.
+const OutdatedProperty = "spark.firesteel.service.outdated"
+
 // Program is what runs one kind of server.
 type Program struct {
 	Jar jars.Jar

@@ -2,6 +2,7 @@ package services
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -44,6 +45,34 @@ func TestRecentUserHasASpareOrAServer(t *testing.T) {
 	}
 	if ids := l.pass(automaticSpares.AutoWarmPeriod); len(ids) != 0 {
 		t.Errorf("after the period: %v", ids)
+	}
+}
+
+func TestUnusedSparesDoNotDisplaceCompletedWork(t *testing.T) {
+	t.Parallel()
+	l := leaderWith(t, automaticSpares, 8)
+	l.NoteUse(t.Context(), "")
+	end := func(id string) {
+		l.Do(&fsm.DriverStateChanged{ID: id, State: fsm.DriverKilled, Retained: 3}, nil)
+		l.pass(0)
+		l.pass(maxSparePause)
+	}
+	used, last := l.warm(), ""
+	l.start(connectSpec("ana"))
+	end(used)
+	for range 4 {
+		last = l.warm()
+		end(last)
+	}
+	var drivers, ofApps []string
+	for d := range l.State().CompletedDrivers() {
+		drivers = append(drivers, d.ID)
+	}
+	for c := range l.State().CompletedApps() {
+		ofApps = append(ofApps, c.App.DriverID)
+	}
+	if want := []string{used, last}; !slices.Equal(drivers, want) || !slices.Equal(ofApps, want) {
+		t.Errorf("got the drivers %v and the applications of %v, want %v", drivers, ofApps, want)
 	}
 }
 

@@ -27,7 +27,7 @@ const (
 	spareBlocked = 2 * time.Second
 )
 
-// settingsProperty has a checksum of the settings that a spare was started with.
+// settingsProperty has a checksum of the settings that a spare was started with. Spare.java also reads it.
 const settingsProperty = "spark.firesteel.service.settings"
 
 // Spares keeps spare Connect servers warm during one leader term. A spare runs with the account and secret of

@@ -118,6 +118,9 @@ func (m *Manager) assignSpare(ctx context.Context, q submission.ServerRequest, s
 			!maps.Equal(m.wishOf(d).settings, settings)
 	})
 	for _, d := range spares {
+		if m.withdrawIfOutdated(ctx, m.deps.State(), d) {
+			continue
+		}
 		cmd := &fsm.AssignSpare{ID: d.ID, Key: q.Key, Owner: q.Owner, Admission: q.Admission, At: now()}
 		switch err := m.deps.Propose(ctx, cmd, &done); {
 		case err == nil:

@@ -41,6 +41,8 @@ const (
 	// keepAliveQuery needs no executor.
 	keepAliveQuery = "VALUES (1)"
 	releaseTimeout = 2 * time.Second
+	// checkTimeout bounds the delay of a session by withdrawIfOutdated.
+	checkTimeout = 2 * time.Second
 )
 
 // tend warms a spare up, and then keeps it from stopping as idle, until ctx ends. So the server need not
@@ -59,13 +61,36 @@ func (m *Manager) tend(ctx context.Context, s *fsm.State, d *fsm.Driver) {
 		m.deps.Log.Info("spare server warm", "driver", d.ID, "took", time.Since(began).Round(time.Millisecond))
 	}
 	interval := max(m.deps.Settings.ConnectServers.IdleTimeout/4, time.Second)
-	for ok := true; ok; ok = delay.For(ctx, interval) {
+	for ok := true; ok && !m.withdrawIfOutdated(ctx, s, d); ok = delay.For(ctx, interval) {
 		request, cancel := context.WithTimeout(ctx, warmUpTimeout)
 		err := m.inSession(request, server, func(c *session) error { return c.execute(rootPlan(sql(keepAliveQuery))) })
 		if cancel(); err != nil && ctx.Err() == nil {
 			m.deps.Log.Warn("spare server not reached", "driver", d.ID, "error", err)
 		}
 	}
+}
+
+// withdrawIfOutdated reports whether a spare has other jars or configuration files than a new server would have. One
+// that does not respond, or whose worker has an earlier version, counts as current.
+func (m *Manager) withdrawIfOutdated(ctx context.Context, s *fsm.State, d *fsm.Driver) bool {
+	if !ready(d) {
+		return false
+	}
+	check, cancel := context.WithTimeout(ctx, checkTimeout)
+	defer cancel()
+	var outdated string
+	err := m.inSession(check, m.serverOf(s, d), func(c *session) (err error) {
+		outdated, err = c.get(servicejar.OutdatedProperty)
+		return err
+	})
+	if err != nil || outdated != "true" {
+		return false
+	}
+	m.deps.Log.Info("files of spare server changed, withdrawing it", "driver", d.ID)
+	if err := m.withdraw(ctx, d, fsm.WithdrawnObsolete); err != nil {
+		m.deps.Log.Warn("server not withdrawn", "driver", d.ID, "error", err)
+	}
+	return true
 }
 
 func (m *Manager) warmUp(ctx context.Context, server Server) error {
