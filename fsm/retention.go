@@ -22,7 +22,7 @@ func (t *txn) keepDriver(d *Driver, retained int) {
 	if len(d.Description) > maxRetainedDescription && t.does(boundsCompleted) {
 		d.Description = nil
 	}
-	if d.Admission.Uncharged {
+	if d.Admission.Uncharged && retained != keepAll {
 		t.dropUnusedSpares(d.Owner)
 	}
 	t.counters.EndSeq++

@@ -77,14 +77,3 @@ func (m *Master) checkPoolWorker(name string) error {
 	}
 	return nil
 }
-
-// excludedForSpares reports whether a worker gets no spare server, which would keep a pool above its minimum.
-func (d *leader) excludedForSpares(workerID string) bool {
-	s := d.m.fsm.State()
-	if in := s.Instance(workerID); in != nil {
-		if p := s.Pool(in.PoolID); p.Retired || p.Running > p.Spec.Min {
-			return true
-		}
-	}
-	return d.excluded(workerID)
-}

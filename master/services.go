@@ -26,7 +26,7 @@ func (m *Master) openServices() component {
 
 // spareServers returns the part of a term that keeps spare Connect servers warm.
 func (d *leader) spareServers() component {
-	spares := d.m.services.NewSpares(d.excludedForSpares)
+	spares := d.m.services.NewSpares(d.excluded)
 	return component{handle: spares.Handle, run: spares.Run}
 }
 

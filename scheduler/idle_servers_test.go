@@ -2,6 +2,7 @@ package scheduler_test
 
 import (
 	"slices"
+	"strconv"
 	"testing"
 	"time"
 
@@ -163,6 +164,27 @@ func TestHistoryServerPreemptsNoTask(t *testing.T) {
 	c.apply(&fsm.SetActivity{AppID: job, Activity: fsm.AppIdle}, nil)
 	if victims := c.round(); len(victims) != 1 || c.state().WaitingDriverCount() != 0 {
 		t.Fatalf("preempted of an idle application: %+v", victims)
+	}
+}
+
+func TestPreemptionCountsOnTheCapacityOfSpares(t *testing.T) {
+	for cores, want := range map[int]int{2: 0, 3: 1, 4: 2} { // of a driver, and its victims
+		t.Run(strconv.Itoa(cores), func(t *testing.T) {
+			c := newShared(t, 1, 4)
+			c.configure(func(config *fsm.QueueConfig) {
+				config.Queues = []fsm.QueueSpec{queue("default", func(q *fsm.QueueSpec) { q.DriverShare = 100 })}
+			})
+			spare := &fsm.Service{Key: fsm.ServiceKey{Kind: fsm.ServiceConnect}}
+			c.driver(fsm.Driver{Cores: 2, MemoryMB: 1024, Service: spare})
+			c.place()
+			job := c.submit("ana", executorsOf(1, 1024))
+			c.place()
+			c.apply(&fsm.SetActivity{AppID: job, Activity: fsm.AppIdle}, nil)
+			c.driver(fsm.Driver{Cores: cores, MemoryMB: 1024, Admission: fsm.Admission{Principal: "ben"}})
+			if victims := c.round(); len(victims) != want {
+				t.Errorf("got %+v, want %d victims", victims, want)
+			}
+		})
 	}
 }
 

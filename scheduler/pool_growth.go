@@ -71,7 +71,7 @@ func PlanPools(s *fsm.State, set Settings, in PoolInput) PoolPlan {
 		}
 	}
 	// Overdue instances stay in the provider's queue, but only for work that no other pool takes.
-	blocked, assumed := blockedPools(s, in.At), g.arrive(g.place(s), starting)
+	blocked, assumed := blockedPools(s, in.At), g.arrive(g.place(withoutSpares(s)), starting)
 	for _, p := range open {
 		if !blocked[p.ID] {
 			assumed = g.grow(s, assumed, p)

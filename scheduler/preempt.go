@@ -30,9 +30,11 @@ const maxClaims = 10_000
 // The claims of observe mode are those of enforce mode: the caller must only record them.
 //
 // Loans are reclaimed in every mode, and no executor is preempted to make up for the loan of another.
+// The capacity of spare servers counts as free, since they yield once that is enough.
 func Preempt(s *fsm.State, set Settings, in PreemptInput) []fsm.Claim {
 	returned := s
 	if hasRequests(s) {
+		s = withoutSpares(s)
 		returned = withoutExecutorLoans(s)
 	}
 	claims := preempt(returned, set, in)

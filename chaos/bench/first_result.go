@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -101,11 +102,13 @@ func (n *notebookBench) createCatalog() {
 		Buckets: map[string][]string{reference.Group: {"lake"}}})
 	address, superuser := postgres.Start(n.t, n.site.TestIP())
 	keys := store.Keys[reference.Group]
-	create := n.site.Admin.Command(n.t.Context(), n.Release, fmt.Sprintf(`%s psql -c "ALTER ROLE postgres PASSWORD 'x'"
+	scope.Must(n.t, exec.CommandContext(n.t.Context(), "sh", "-c",
+		superuser+` psql -c "ALTER ROLE postgres PASSWORD 'x'"`).Run())
+	create := n.site.Admin.Command(n.t.Context(), n.Release, fmt.Sprintf(`
 		PGPASSWORD=x AWS_ACCESS_KEY_ID=%s AWS_SECRET_ACCESS_KEY=%s clusterctl catalog create lake --group %s \
 		--database %s --warehouse s3a://lake/tables --endpoint %s --secret AWS_ACCESS_KEY_ID \
 		--secret AWS_SECRET_ACCESS_KEY --format delta --default`,
-		superuser, keys.ID, keys.Secret, reference.Group, address, store.Endpoint))
+		keys.ID, keys.Secret, reference.Group, address, store.Endpoint))
 	if out, err := create.CombinedOutput(); err != nil {
 		n.t.Fatalf("create the catalog: %v\n%s", err, out)
 	}

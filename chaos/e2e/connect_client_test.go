@@ -141,5 +141,8 @@ func TestConnectJobs(t *testing.T) {
 	defer cancel()
 	s.must(client.Poll(soon, "the end of the task", tryLock))
 	s.admin.until("KILLED", "driver", "show", id)
-	s.connectServers(1)
+	list := ana.mustSh(release, "clusterctl connect list")
+	if !regexp.MustCompile(`ana +default .*READY`).MatchString(list) {
+		t.Errorf("the server has not outlived the job:\n%s", list)
+	}
 }

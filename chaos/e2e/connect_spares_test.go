@@ -5,6 +5,7 @@ package e2e
 import (
 	"encoding/json"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -29,6 +30,13 @@ func (s *secureCluster) listedServers(text string) []view.Driver {
 		out = append(out, view.Driver{ID: d.ID, State: d.State, Service: d.Service})
 	}
 	return out
+}
+
+// namedServers returns the live Connect servers other than spares.
+func (o *operator) namedServers() []view.Driver {
+	var list view.ServerList
+	o.must(json.Unmarshal([]byte(o.do(0, "connect", "list", "-o", "json")), &list))
+	return slices.DeleteFunc(list.Servers, func(d view.Driver) bool { return d.Service.Name == "" })
 }
 
 // TestConnectSpares: the spare of a managed user is warmed through the relay, survives a reload of its worker, and

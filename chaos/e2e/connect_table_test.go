@@ -10,7 +10,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -175,16 +174,9 @@ func (s *jobTable) prepare() (wheels string) {
 	return wheels
 }
 
-// servers returns the servers other than spares.
-func (s *jobTable) servers() []view.Driver {
-	var list view.ServerList
-	s.must(json.Unmarshal([]byte(s.admin.do(0, "connect", "list", "-o", "json")), &list))
-	return slices.DeleteFunc(list.Servers, func(d view.Driver) bool { return d.Service.Name == "" })
-}
-
 func (s *jobTable) stopServers() {
 	s.must(client.Poll(s.ctx, "the end of all servers", func(context.Context) error {
-		for _, d := range s.servers() {
+		for _, d := range s.admin.namedServers() {
 			s.admin.try("driver", "kill", d.ID)
 			return fmt.Errorf("%s is %s", d.ID, d.State)
 		}
@@ -219,15 +211,15 @@ func (s *jobTable) enter(state string, onTeamCatalog bool) {
 	case "idle", "other settings": // the second has exited without spark.stop()
 		s.admin.until("idle for", "connect", "list")
 	case "stopping":
-		s.admin.do(0, "driver", "kill", s.servers()[0].ID)
+		s.admin.do(0, "driver", "kill", s.admin.namedServers()[0].ID)
 	}
 }
 
 func (s *jobTable) wantRejected(kind jobKind) {
-	before := s.servers()[0].ID
+	before := s.admin.namedServers()[0].ID
 	id, out := s.ana.connectJob(tableJob, "--follow "+kind.flags, s.exchangeDir())
 	if s.Log(out); strings.Contains(out, "STARTED") || !strings.Contains(out, "server in use with other settings") ||
-		!strings.Contains(out, "clusterctl connect stop "+before) || s.servers()[0].ID != before {
+		!strings.Contains(out, "clusterctl connect stop "+before) || s.admin.namedServers()[0].ID != before {
 		s.Errorf("want %s to fail before its script, and server %s to keep running", id, before)
 	}
 }

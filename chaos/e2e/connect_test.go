@@ -75,8 +75,9 @@ func TestSparkConnect(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := secureClusterOf(t, cluster.Config{Cores: 4, Homes: []spark.Release{client.Server}, Properties: oneAccount,
-		MasterArgs: cluster.ConnectArgs})
+	s := secureClusterOf(t, cluster.Config{Cores: 4, Homes: []spark.Release{client.Server},
+		MasterArgs: cluster.ConnectArgs, // a spare would count as a server
+		Properties: merged(oneAccount, map[string]string{"spark.firesteel.connect.autoWarm.max": "0"})})
 	s.whole()
 	gateways, err := s.ConnectBalancer(s.ctx)
 	s.must(err)

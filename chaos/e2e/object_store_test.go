@@ -178,10 +178,10 @@ func (l *lakeSite) week(format, metadata string) {
 
 // loseWorkerOfServer kills the worker that runs the only Connect server.
 func (l *lakeSite) loseWorkerOfServer() {
-	servers := l.do(0, "connect", "list", "-o", "json")
-	i := slices.IndexFunc(l.Workers, func(w *cluster.Worker) bool { return strings.Contains(servers, `"`+w.ID+`"`) })
+	servers := l.namedServers()
+	i := slices.IndexFunc(l.Workers, func(w *cluster.Worker) bool { return len(servers) > 0 && w.ID == servers[0].Worker })
 	if i < 0 {
-		l.Fatalf("no worker has a Connect server:\n%s", servers)
+		l.Fatalf("no worker has a Connect server: %v", servers)
 	}
 	l.must(l.Workers[i].Kill())
 }

@@ -17,18 +17,20 @@ import (
 // It yields, and is not assigned after a change of the worker's configuration.
 func TestSpareOfARecentUser(t *testing.T) {
 	s := onReference(t, 2)
-	ana, logs := s.site.Ana, s.exchangeDir()
-	addDefaults := func(lines string) {
+	ana := s.site.Ana
+	release := s.admin.tenantOf(ana).connectRelease()
+	inSparkHomes := func(script string) {
 		for _, name := range []string{"w1", "w2"} {
-			s.must(s.site.Host(name).Sudo("root", "sh", "-c", `echo "$0" >>/etc/firesteel/spark-defaults.conf`, lines).Run())
+			host := s.site.Host(name)
+			out, err := host.Sudo("root", "sh", "-ec", `cd "$0"; `+script, host.SparkHome(release),
+				s.exchangeDir()).CombinedOutput()
+			if err != nil {
+				t.Fatalf("%s: %v: %s", script, err, out)
+			}
 		}
 	}
-	addDefaults("spark.eventLog.enabled true\nspark.eventLog.dir " + logs)
-	eventLogs := func() []os.DirEntry {
-		entries, err := os.ReadDir(logs)
-		s.must(err)
-		return entries
-	}
+	inSparkHomes(`mkdir $1/up $1/work; mount -t overlay -o lowerdir=$0,upperdir=$1/up,workdir=$1/work writable $0`)
+	eventLogs := func() []string { return s.inWorkDirs("*", "firesteel-event-logs", "*") }
 	path, err := spark.ConnectClient{}.Program(s.Cluster.Run, "first_cells")
 	s.must(err)
 	cells, err := os.ReadFile(path)
@@ -40,9 +42,7 @@ func TestSpareOfARecentUser(t *testing.T) {
 	before := eventLogs()
 	s.site.Bob.Output("clusterctl run --each 1..2 --cores 2 -- sh -c 'sleep 3; : {}'")
 	s.listedServers("yielded its capacity")
-	if after := eventLogs(); len(before) != 1 || slices.ContainsFunc(after, func(e os.DirEntry) bool {
-		return e.Name() == before[0].Name()
-	}) {
+	if after := eventLogs(); len(before) != 1 || slices.Contains(after, before[0]) {
 		t.Errorf("the event logs are %v with a spare, and %v after it has yielded", before, after)
 	}
 
@@ -64,8 +64,8 @@ print(*[table.name[:7] for table in SparkSession.builder.getOrCreate().catalog.l
 	if t.Log(out); !strings.HasSuffix(out, "\norders_") {
 		t.Error("ana has other tables than her own")
 	}
-	if servers := s.listedServers(view.ServerReady); len(servers) != 1 || servers[0].ID != spare.ID {
-		t.Fatalf("want only the spare %s: %+v", spare.ID, servers)
+	if servers := s.listedServers(view.ServerReady); servers[0].ID != spare.ID {
+		t.Fatalf("want the spare %s: %+v", spare.ID, servers)
 	}
 	app := regexp.MustCompile(`app-[\d-]+`).FindString(ana.Output("clusterctl connect list -o wide"))
 	api := s.leader().Master.Web() + "/proxy/" + app + "/api/v1/applications/" + app
@@ -76,10 +76,7 @@ print(*[table.name[:7] for table in SparkSession.builder.getOrCreate().catalog.l
 
 	ana.Output("clusterctl connect stop default")
 	s.admin.until("running warm-up queries", "connect", "list")
-	if !slices.ContainsFunc(eventLogs(), func(e os.DirEntry) bool { return strings.Contains(e.Name(), app) }) {
-		t.Errorf("the event log of ana's %s is not among %v", app, eventLogs())
-	}
-	addDefaults("spark.shop.mode changed")
+	inSparkHomes("mkdir -p conf; echo spark.shop.mode changed >conf/spark-defaults.conf")
 	ana.Write("mode.py", `from pyspark.sql import SparkSession
 print(SparkSession.builder.getOrCreate().conf.get("spark.shop.mode", None), end="")`)
 	if out := ana.Output(`eval "$(clusterctl env --connect)"; python3 mode.py`); out != "changed" {

@@ -46,6 +46,7 @@ func newRecipes(t *testing.T, network *netns.Net) *recipes {
 	s := newMasters(t, cluster.Config{Secure: true, Workers: 2, Cores: 6, Memory: 16384, Net: network,
 		Homes: []spark.Release{r.release}, Binary: reachableBinary(t), MasterArgs: cluster.ConnectArgs,
 		Properties: map[string]string{storage.Setting: r.storage, // the others save CPU time
+			"spark.firesteel.connect.autoWarm.max":                         "0",
 			"spark.firesteel.connect.default.spark.cores.max":              "1",
 			"spark.firesteel.connect.default.spark.sql.shuffle.partitions": "1"}})
 	ownCluster(t, s.Cluster, network)

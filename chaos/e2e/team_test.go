@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -12,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/firesteel/firesteel/chaos/client"
 	"github.com/firesteel/firesteel/chaos/proc"
 	"github.com/firesteel/firesteel/chaos/spark"
 	"github.com/firesteel/firesteel/internal/util/shell"
@@ -50,12 +52,15 @@ func TestTeamCluster(t *testing.T) {
 func (c *team) shareWithSession() {
 	session, query := c.bob.connectSession(3)
 	query(0)
-	servers, err := c.ConnectServers()
-	c.must(err)
-	executors := c.executorPIDs()
-	if len(servers) != 1 || len(executors) != 1 {
-		c.Fatalf("want one server and one executor, got %v and %v", servers, executors)
-	}
+	var servers []proc.Info
+	var executors []int
+	c.must(client.Poll(c.ctx, "one server and one executor", func(context.Context) (err error) {
+		servers, err = c.ConnectServers() // a spare that came too late may still be stopping
+		if executors = c.executorPIDs(); err == nil && (len(servers) != 1 || len(executors) != 1) {
+			err = fmt.Errorf("got %v and %v", servers, executors)
+		}
+		return err
+	}))
 	for _, pid := range []int{servers[0].PID, executors[0]} {
 		mapped, err := os.ReadFile(fmt.Sprintf("/proc/%d/maps", pid))
 		c.must(err)

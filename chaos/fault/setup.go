@@ -62,6 +62,7 @@ spark.firesteel.worker.driverLease %v
 spark.worker.driverTerminateTimeout %v
 spark.firesteel.authenticate.sparkWorkers %t
 spark.firesteel.worker.privateView false
+spark.firesteel.connect.autoWarm.max 0
 `, retainedApps, driverLease, driverTerminateTimeout, !s.ManagedUsers)
 }
 

@@ -53,7 +53,7 @@ func (r *team) moveApplication() {
 		Priority          int
 	}
 	type list struct{ Apps []app }
-	id := query(r.reader, "app list", func(l list) bool { return len(l.Apps) == 1 }).Apps[0].ID
+	id := r.find(r.run(r.admin, "clusterctl connect list -o wide"), `(?m)^ana +default .*(app-[-\d]+)`)
 	commands := slices.Collect(strings.Lines(r.block(page, "app move").Text))
 	holders := []string{"", "operator", ""}
 	if len(commands) != len(holders) {

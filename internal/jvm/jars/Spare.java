@@ -2,11 +2,13 @@ package firesteel;
 
 import java.io.File;
 import java.io.IOException;
+import java.lang.reflect.Field;
 import java.util.Set;
 import java.util.TreeSet;
 import org.apache.hadoop.fs.Path;
 import org.apache.spark.SparkContext;
 import org.apache.spark.SparkContext$;
+import org.apache.spark.scheduler.EventLoggingListener;
 import org.apache.spark.util.ShutdownHookManager;
 import scala.Option;
 import scala.runtime.BoxedUnit;
@@ -69,11 +71,15 @@ final class Spare {
       return;
     }
     SparkContext context = active.get();
-    Path log = new Path(context.eventLogger().get().logWriter().logPath());
-    context.stop();
-    try {
+    EventLoggingListener logger = context.eventLogger().get();
+    Path log = new Path(logger.logWriter().logPath());
+    try { // the SparkContext would close the log long before it has stopped, and the worker would upload it
+      Field field = SparkContext.class.getDeclaredField("_eventLogger");
+      field.setAccessible(true);
+      field.set(context, Option.empty());
+      logger.stop();
       log.getFileSystem(context.hadoopConfiguration()).delete(log, true);
-    } catch (IOException e) {
+    } catch (IOException | ReflectiveOperationException e) {
       System.err.println("Event log of the spare server not removed: " + e);
     }
   }

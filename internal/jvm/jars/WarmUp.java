@@ -12,9 +12,9 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.fs.FileSystem;
 import org.apache.hadoop.fs.Path;
+import org.apache.hadoop.hive.conf.HiveConf.ConfVars;
 import org.apache.hadoop.hive.metastore.ObjectStore;
 import org.apache.spark.SparkConf;
 import org.apache.spark.SparkContext;
@@ -22,14 +22,12 @@ import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.scheduler.LiveListenerBus;
 import org.apache.spark.scheduler.SparkListenerInterface;
 import org.apache.spark.sql.classic.SparkSession;
-import org.apache.spark.sql.hive.HiveUtils;
 import org.apache.spark.sql.internal.SharedState;
 import org.apache.spark.ui.WebUITab;
 import org.apache.spark.util.SerializableConfiguration;
 import scala.Option;
 import scala.Tuple2;
 import scala.collection.immutable.Map$;
-import scala.jdk.javaapi.CollectionConverters;
 
 /**
  * Loads and compiles the code for tables in a spare Spark Connect server and its executor.
@@ -46,6 +44,7 @@ final class WarmUp {
   private static final String DERBY = "jdbc:derby:memory:warm_up";
   private static final String DESCRIBE_PYTHON = "import sys; from importlib.util import find_spec as has; "
       + "print('%d.%d' % sys.version_info[:2], 'pandas' if has('pandas') and has('pyarrow') else 'plain')";
+  private static final int PROBE_MILLIS = 30_000;
 
   private static Thread thread;
   /** Set when the server has a user. */
@@ -195,8 +194,15 @@ final class WarmUp {
   }
 
   private static Map<String, String> metastoreInMemory() {
-    Map<String, String> settings =
-        new HashMap<>(CollectionConverters.asJava(HiveUtils.newTemporaryConfiguration(true)));
+    Map<String, String> settings = new HashMap<>();
+    for (ConfVars setting : ConfVars.values()) { // Hive's defaults replace all of the site's metastore settings
+      if (setting.varname.matches("(javax.jdo|datanucleus|hive.metastore)\\..*") && setting.getDefaultExpr() != null) {
+        settings.put(setting.varname, setting.getDefaultExpr());
+      }
+    }
+    settings.put("datanucleus.rdbms.datastoreAdapterClassName", "org.datanucleus.store.rdbms.adapter.DerbyAdapter");
+    settings.put("datanucleus.schema.autoCreateAll", "true");
+    settings.put("hive.metastore.schema.verification", "false");
     settings.put("javax.jdo.option.ConnectionURL", DERBY + ";create=true");
     settings.put("hive.metastore.client.factory.class", "");
     settings.put("datanucleus.connectionPoolingType", "None"); // a pool would start Derby again
@@ -219,26 +225,41 @@ final class WarmUp {
   }
 
   /** Makes the driver and the executor ask a remote warehouse whether it exists. */
-  private static void reachWarehouse(SparkSession server) throws IOException {
+  private static void reachWarehouse(SparkSession server) throws InterruptedException {
     SparkConf conf = server.sharedState().conf();
     String warehouse = conf.get(CATALOGS + conf.get(DEFAULT_CATALOG, "") + ".warehouse", conf.get(WAREHOUSE));
     if (!warehouse.contains("://") || warehouse.startsWith("file:")) {
       return;
     }
-    Configuration hadoop = new Configuration(server.sharedState().hadoopConf());
-    hadoop.set("fs.s3a.attempts.maximum", "1"); // a user who arrives waits for this step
-    hadoop.set("fs.s3a.retry.limit", "1");
-    hadoop.set("ipc.client.connect.max.retries", "1");
-    SerializableConfiguration shipped = new SerializableConfiguration(hadoop);
-    probe(warehouse, shipped);
-    JavaSparkContext.fromSparkContext(server.sparkContext()).parallelize(Collections.singletonList(warehouse), 1)
-        .foreach(path -> probe(path, shipped));
+    SerializableConfiguration hadoop = new SerializableConfiguration(server.sharedState().hadoopConf());
+    probe(warehouse, hadoop);
+    if (!stopped) {
+      server.sparkContext().setInterruptOnCancel(true);
+      JavaSparkContext.fromSparkContext(server.sparkContext()).parallelize(Collections.singletonList(warehouse), 1)
+          .foreach(path -> probe(path, hadoop));
+    }
   }
 
-  /** Uses a client of its own, since Hadoop would give a cached one to the user's sessions despite their keys. */
-  private static void probe(String path, SerializableConfiguration hadoop) throws IOException {
-    try (FileSystem files = FileSystem.newInstance(new Path(path).toUri(), hadoop.value())) {
-      files.exists(new Path(path));
+  /**
+   * Uses a client of its own, since Hadoop would give a cached one to the user's sessions despite their keys. A store
+   * that does not respond delays neither the warm-up nor a user.
+   */
+  private static void probe(String path, SerializableConfiguration hadoop) throws InterruptedException {
+    Thread request = new Thread(() -> {
+      try (FileSystem files = FileSystem.newInstance(new Path(path).toUri(), hadoop.value())) {
+        files.exists(new Path(path));
+      } catch (IOException | RuntimeException e) {
+        System.err.println("Step of the warm-up not completed: " + e);
+      }
+    }, "firesteel-warm-up-probe");
+    request.setDaemon(true);
+    request.start();
+    try {
+      for (int waited = 0; request.isAlive() && !stopped && waited < PROBE_MILLIS; waited += 100) {
+        request.join(100);
+      }
+    } finally {
+      request.interrupt();
     }
   }
 }

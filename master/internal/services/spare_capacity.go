@@ -78,7 +78,7 @@ func (p *Spares) hasRoom(s *fsm.State, spec Spec) bool {
 	var forDriver, forExecutor, forEither int
 	var forBoth bool
 	for w := range s.Workers() {
-		if w.State != fsm.WorkerAlive || !w.Runs(spec.Build) || p.exclude(w.ID) {
+		if w.State != fsm.WorkerAlive || !w.Runs(spec.Build) || p.exclude(w.ID) || mayBeStopped(s, w.ID) {
 			continue
 		}
 		d, e := w.Kind == fsm.WorkerGo && fits(w, driver), fits(w, executor)
@@ -86,6 +86,28 @@ func (p *Spares) hasRoom(s *fsm.State, spec Spec) bool {
 		forDriver, forExecutor, forEither = forDriver+count(d), forExecutor+count(e), forEither+count(d || e)
 	}
 	return (forBoth || forDriver > 0 && forExecutor > 0 && forEither > 1) && p.placeable(s) == 0
+}
+
+// mayBeStopped reports whether a worker belongs to a pool that is retired or above its minimum.
+func mayBeStopped(s *fsm.State, workerID string) bool {
+	in := s.Instance(workerID)
+	if in == nil {
+		return false
+	}
+	pool := s.Pool(in.PoolID)
+	return pool.Retired || pool.Running > pool.Spec.Min
+}
+
+// holdsPool reports whether the driver or an executor of a spare is on a worker that its pool may stop.
+func holdsPool(s *fsm.State, d *fsm.Driver) bool {
+	for a := range s.AppsOfDriver(d) {
+		for e := range s.Executors(a) {
+			if !e.State.Finished() && mayBeStopped(s, e.WorkerID) {
+				return true
+			}
+		}
+	}
+	return mayBeStopped(s, d.WorkerID)
 }
 
 // displaced returns the least important automatic spare, if another one would fit without those; else nil.

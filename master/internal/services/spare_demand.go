@@ -25,6 +25,8 @@ const (
 	// jobLead is how long before a due time the spare of a Connect job starts. jobHold is how long after it the
 	// spare waits for the job's session.
 	jobLead, jobHold = 2 * time.Minute, 2 * time.Minute
+
+	labelsProperty = "spark.firesteel.labels"
 )
 
 // wish describes a wanted spare.
@@ -77,6 +79,21 @@ func (m *Manager) NoteUse(ctx context.Context, user string) {
 	}
 }
 
+// renewUses keeps the active users active while their servers are busy. It adds none, since jobs also use servers.
+func (p *Spares) renewUses(ctx context.Context, s *fsm.State) {
+	for d := range s.Services() {
+		if serves(d) && !d.Idle() && !ofJobs(d) && slices.ContainsFunc(s.ConnectUses(), func(u fsm.ConnectUse) bool {
+			return u.Owner == d.Owner && p.isRecent(u, time.Now())
+		}) {
+			p.m.NoteUse(ctx, d.Owner)
+		}
+	}
+}
+
+func (p *Spares) isRecent(u fsm.ConnectUse, at time.Time) bool {
+	return at.Sub(time.UnixMilli(u.At)) < p.m.deps.Settings.ConnectServers.AutoWarmPeriod
+}
+
 // serves reports whether a server is, or will be, available to the notebooks of its owner.
 func serves(d *fsm.Driver) bool {
 	return d.Service.Key.Kind == fsm.ServiceConnect && !d.Service.Key.Spare() && !d.Ending()
@@ -112,8 +129,8 @@ func (p *Spares) recentUsers(s *fsm.State, at time.Time) (wishes []wish) {
 		served[d.Owner] = served[d.Owner] || serves(d) && !ofJobs(d)
 	}
 	for _, u := range s.ConnectUses() {
-		if at.Sub(time.UnixMilli(u.At)) < p.m.deps.Settings.ConnectServers.AutoWarmPeriod && !served[u.Owner] &&
-			p.m.deps.Submission.OwnerFor(u.Owner) == u.Owner { // else the user was removed
+		exists := p.m.deps.Submission.OwnerFor(u.Owner) == u.Owner
+		if exists && p.isRecent(u, at) && !served[u.Owner] {
 			wishes = append(wishes, wish{owner: u.Owner})
 		}
 	}
@@ -166,7 +183,7 @@ func nextJobOf(sc *fsm.Schedule, at time.Time) nextJob {
 	}
 	job.server, job.wish.settings = server, appconf.ServerSettings(driverspec.SessionSettings(r.GetProperties()))
 	for key := range job.wish.settings {
-		if strings.HasPrefix(key, secretref.PropertyPrefix) { // a spare with secrets cannot be assigned
+		if strings.HasPrefix(key, secretref.PropertyPrefix) || key == labelsProperty { // see fsm.AssignSpare
 			return job
 		}
 	}

@@ -76,6 +76,20 @@ func TestUnusedSparesDoNotDisplaceCompletedWork(t *testing.T) {
 	}
 }
 
+func TestOnlyANotebookMakesItsUserActive(t *testing.T) {
+	t.Parallel()
+	l := leaderWith(t, automaticSpares, 8)
+	job := connectSpec("ana")
+	job.Job = &Job{}
+	l.launch(l.start(job).ID, 1024, l.port)
+	if l.pass(0); len(l.State().ConnectUses()) != 0 {
+		t.Errorf("after a job: %v", l.State().ConnectUses())
+	}
+	if l.start(connectSpec("bob")); len(l.State().ConnectUses()) != 1 {
+		t.Errorf("after a session: %v", l.State().ConnectUses())
+	}
+}
+
 // scheduleJob creates a daily Connect job with a server setting, which is due in about an hour.
 func (l *leader) scheduleJob(name, memory string) (due time.Time) {
 	due = l.at.UTC().Add(time.Hour).Truncate(time.Minute)

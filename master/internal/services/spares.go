@@ -93,11 +93,6 @@ func (p *Spares) pass(ctx context.Context, at time.Time) error {
 	s := p.m.deps.State()
 	live := slices.DeleteFunc(sparesOf(s), (*fsm.Driver).Ending)
 	p.follow(ctx, s, live, at)
-	for d := range s.Services() {
-		if serves(d) && !d.Idle() {
-			p.m.NoteUse(ctx, d.Owner)
-		}
-	}
 	wanted := p.wanted(s, at)
 	for _, d := range live {
 		key := p.known[d.ID].wish.key()
@@ -113,6 +108,7 @@ func (p *Spares) pass(ctx context.Context, at time.Time) error {
 	if needed := p.mustYield(s, live); len(needed) > 0 {
 		return p.withdraw(ctx, fsm.WithdrawnYielded, needed...)
 	}
+	p.renewUses(ctx, s)
 	for i, w := range wanted {
 		if w.spare == nil && !at.Before(p.owners[w.owner].until) {
 			if acted, err := p.start(ctx, s, w, wanted[i+1:], at); acted || err != nil {
@@ -167,9 +163,9 @@ func (p *Spares) pause(owner string, useful bool, at time.Time) {
 	p.owners[owner] = pause{until: at.Add(length), next: delay.Backoff{Max: maxSparePause}.After(length)}
 }
 
-// obsolete reports whether a spare would not be assigned any more, or delays the drain of its worker.
+// obsolete reports whether a spare would not be assigned any more, or delays the end of a worker.
 func (p *Spares) obsolete(s *fsm.State, d *fsm.Driver) bool {
-	if w, ok := s.Worker(d.WorkerID); ok && w.State != fsm.WorkerAlive {
+	if w, ok := s.Worker(d.WorkerID); ok && w.State != fsm.WorkerAlive || holdsPool(s, d) {
 		return true
 	}
 	if u, managed := s.User(d.Owner); managed && u.Generation != d.SecretGeneration || groupsChanged(s, d) {

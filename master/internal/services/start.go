@@ -48,6 +48,9 @@ func (m *Manager) Start(ctx context.Context, spec Spec) (Server, error) {
 	if err != nil {
 		return Server{}, err
 	}
+	if spec.Kind == fsm.ServiceConnect && spec.Job == nil {
+		m.NoteUse(ctx, spec.By.User)
+	}
 	server, s := Server{ID: done.DriverID, Key: q.Key}, m.deps.State()
 	if d, ok := s.Driver(done.DriverID); ok {
 		server = m.serverOf(s, d)

@@ -15,8 +15,10 @@ import (
 	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/google/uuid"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
@@ -42,7 +44,7 @@ const (
 	keepAliveQuery = "VALUES (1)"
 	releaseTimeout = 2 * time.Second
 	// checkTimeout bounds the delay of a session by withdrawIfOutdated.
-	checkTimeout = 2 * time.Second
+	checkTimeout = 15 * time.Second
 )
 
 // tend warms a spare up, and then keeps it from stopping as idle, until ctx ends. So the server need not
@@ -70,8 +72,8 @@ func (m *Manager) tend(ctx context.Context, s *fsm.State, d *fsm.Driver) {
 	}
 }
 
-// withdrawIfOutdated reports whether a spare has other jars or configuration files than a new server would have. One
-// that does not respond, or whose worker has an earlier version, counts as current.
+// withdrawIfOutdated reports whether a spare has other jars or configuration files than a new server would have, or
+// does not respond. One whose worker has an earlier version counts as current.
 func (m *Manager) withdrawIfOutdated(ctx context.Context, s *fsm.State, d *fsm.Driver) bool {
 	if !ready(d) {
 		return false
@@ -83,10 +85,10 @@ func (m *Manager) withdrawIfOutdated(ctx context.Context, s *fsm.State, d *fsm.D
 		outdated, err = c.get(servicejar.OutdatedProperty)
 		return err
 	})
-	if err != nil || outdated != "true" {
+	if ctx.Err() != nil || outdated != "true" && status.Code(err) != codes.DeadlineExceeded {
 		return false
 	}
-	m.deps.Log.Info("files of spare server changed, withdrawing it", "driver", d.ID)
+	m.deps.Log.Info("withdrawing outdated spare server", "driver", d.ID, "error", err)
 	if err := m.withdraw(ctx, d, fsm.WithdrawnObsolete); err != nil {
 		m.deps.Log.Warn("server not withdrawn", "driver", d.ID, "error", err)
 	}
