@@ -51,7 +51,7 @@ func firstResultRows() []Row {
 	goal := fmt.Sprintf("<= %vx of stock Spark for a returning user, <= %vx on a new server", returningUserGoal,
 		newServerGoal)
 	return []Row{
-		row("first-result", "a notebook's first three cells, with the private catalog", goal, nil,
+		row("first-result-private", "a notebook's first three cells, with the private catalog", goal, nil,
 			(*notebookBench).cells),
 		row("first-result-s3", "a notebook's first three cells, with a team catalog and Delta Lake on S3", goal,
 			[]string{"s3", "delta", "postgresql"}, func(n *notebookBench) { n.createCatalog(); n.cells() }),

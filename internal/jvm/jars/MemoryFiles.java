@@ -150,6 +150,11 @@ public final class MemoryFiles extends FileSystem {
   }
 
   @Override
+  public String getScheme() {
+    return SCHEME;
+  }
+
+  @Override
   public URI getUri() {
     return URI.create(ROOT);
   }

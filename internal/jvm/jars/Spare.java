@@ -3,6 +3,8 @@ package firesteel;
 import java.io.File;
 import java.io.IOException;
 import java.lang.reflect.Field;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import org.apache.hadoop.fs.Path;
@@ -43,20 +45,33 @@ final class Spare {
 
   /** Reports whether a new server would have other jars or configuration files. */
   static boolean outdated() {
-    return filesAtStart != null && !filesAtStart.equals(installedFiles());
+    if (filesAtStart == null) {
+      return false;
+    }
+    Set<String> files = installedFiles();
+    boolean changed = !files.equals(filesAtStart);
+    if (changed) {
+      files.removeAll(filesAtStart);
+      System.err.println("Files have changed since the spare server started; new or modified: " + files);
+    }
+    return changed;
   }
 
   /** Describes the jars and configuration files in the directories of the class path, except the server's own. */
   private static Set<String> installedFiles() {
-    Set<File> dirs = new TreeSet<>();
+    Map<File, String> dirs = new HashMap<>(); // the values match the names that count
     for (String entry : System.getProperty("java.class.path").split(File.pathSeparator)) {
       File file = new File(entry).getAbsoluteFile();
-      dirs.add(entry.endsWith(".jar") ? file.getParentFile() : file);
+      if (entry.endsWith(".jar")) {
+        dirs.putIfAbsent(file.getParentFile(), ".*\\.jar");
+      } else {
+        dirs.put(file, ".*\\.(jar|xml|conf|properties|sh)");
+      }
     }
     dirs.remove(new File("").getAbsoluteFile());
     Set<String> described = new TreeSet<>();
-    for (File dir : dirs) {
-      File[] files = dir.listFiles((parent, name) -> name.matches(".*\\.(jar|xml|conf|properties|sh)"));
+    for (File dir : dirs.keySet()) {
+      File[] files = dir.listFiles((parent, name) -> name.matches(dirs.get(dir)));
       for (File file : files == null ? new File[0] : files) {
         described.add(file + " " + file.length() + " " + file.lastModified());
       }

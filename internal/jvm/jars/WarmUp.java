@@ -22,6 +22,7 @@ import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.scheduler.LiveListenerBus;
 import org.apache.spark.scheduler.SparkListenerInterface;
 import org.apache.spark.sql.classic.SparkSession;
+import org.apache.spark.sql.internal.SQLConf;
 import org.apache.spark.sql.internal.SharedState;
 import org.apache.spark.ui.WebUITab;
 import org.apache.spark.util.SerializableConfiguration;
@@ -41,6 +42,8 @@ final class WarmUp {
   private static final String DEFAULT_CATALOG = "spark.sql.defaultCatalog";
   private static final String CATALOGS = "spark.sql.catalog.";
   private static final String DELTA_CATALOG = "org.apache.spark.sql.delta.catalog.DeltaCatalog";
+  /** Delta Lake reads it only from the SparkContext. */
+  private static final String DELTA_LOG_STORE = "spark.delta.logStore." + MemoryFiles.SCHEME + ".impl";
   private static final String DERBY = "jdbc:derby:memory:warm_up";
   private static final String DESCRIBE_PYTHON = "import sys; from importlib.util import find_spec as has; "
       + "print('%d.%d' % sys.version_info[:2], 'pandas' if has('pandas') and has('pyarrow') else 'plain')";
@@ -136,12 +139,14 @@ final class WarmUp {
     SparkSession session = new SparkSession(server.sparkContext(), Option.apply(state), Option.empty(),
         server.extensions(), Map$.MODULE$.empty(), Map$.MODULE$.empty());
     SparkSession.setActiveSession(session);
+    server.sparkContext().conf().set(DELTA_LOG_STORE, "io.delta.storage.S3SingleDriverLogStore");
     try {
+      String catalog = isolate(session);
       if (!MemoryFiles.SCHEME.equals(state.externalCatalog().getDatabase("default").locationUri().getScheme())) {
         throw new IllegalStateException("the site's settings do not allow a catalog in memory");
       }
       for (int round = 0; round < 2 && !stopped; round++) {
-        String table = "default.sample" + round;
+        String table = catalog + ".default.sample" + round;
         session.range(0, 1000, 1, 1).selectExpr("id", "id % 7 AS k", "string(id) AS s", "id / 3 AS d")
             .write().saveAsTable(table);
         if (!stopped) {
@@ -150,6 +155,7 @@ final class WarmUp {
       }
     } finally {
       SparkSession.clearActiveSession();
+      server.sparkContext().conf().remove(DELTA_LOG_STORE);
       if (state.conf().get(IMPLEMENTATION).equals("hive")) {
         forgetMetastore();
       }
@@ -163,18 +169,7 @@ final class WarmUp {
     if (context.ui().isDefined()) { // the state has added a second SQL tab
       context.ui().get().detachTab((WebUITab) context.ui().get().getTabs().last());
     }
-    SparkConf conf = state.conf();
-    boolean iceberg = conf.get(CATALOGS + conf.get(DEFAULT_CATALOG, ""), "").startsWith("org.apache.iceberg.");
-    for (Tuple2<String, String> setting : conf.getAll()) {
-      if (setting._1().startsWith(CATALOGS) && !setting._2().equals(DELTA_CATALOG)) {
-        conf.remove(setting._1());
-      }
-    }
-    conf.remove(DEFAULT_CATALOG).remove("spark.sql.queryExecutionListeners");
-    if (iceberg) {
-      conf.set(DEFAULT_CATALOG, "warm_up").set(CATALOGS + "warm_up", "org.apache.iceberg.spark.SparkCatalog")
-          .set(CATALOGS + "warm_up.type", "hadoop").set(CATALOGS + "warm_up.warehouse", MemoryFiles.ROOT + "iceberg");
-    }
+    SparkConf conf = state.conf().remove("spark.sql.queryExecutionListeners");
     // Another version of Hive would be loaded anew for the server's own catalog.
     boolean hive = conf.get(IMPLEMENTATION, "hive").equals("hive") && ServerStorage.hasHive()
         && conf.get("spark.sql.hive.metastore.jars", "builtin").equals("builtin");
@@ -183,14 +178,35 @@ final class WarmUp {
     settings.put(WAREHOUSE, MemoryFiles.ROOT + "warehouse");
     settings.put("hive.metastore.warehouse.dir", MemoryFiles.ROOT + "warehouse");
     settings.put("fs." + MemoryFiles.SCHEME + ".impl", MemoryFiles.class.getName());
-    settings.put("spark.delta.logStore." + MemoryFiles.SCHEME + ".impl", "io.delta.storage.S3SingleDriverLogStore");
-    settings.put("spark.sql.artifact.isolation.enabled", "false"); // tasks then find the executor's ServerStorage
-    settings.put("spark.sql.shuffle.partitions", "1"); // more would make dynamic allocation add executors
-    settings.put("spark.databricks.delta.snapshotPartitions", "1");
-    settings.put("spark.databricks.delta.snapshotCache.storageLevel", "NONE");
     settings.forEach(conf::set);
     settings.forEach(state.hadoopConf()::set);
     return state;
+  }
+
+  /**
+   * Removes the site's catalogs from a session, which takes them from the SparkContext whatever its state has. Returns
+   * the catalog in memory that is most like the site's default.
+   */
+  private static String isolate(SparkSession session) {
+    SparkConf site = session.sparkContext().conf();
+    SQLConf conf = session.sessionState().conf();
+    for (Tuple2<String, String> setting : site.getAll()) {
+      if (setting._1().startsWith(CATALOGS) && !setting._2().equals(DELTA_CATALOG)) {
+        conf.unsetConf(setting._1());
+      }
+    }
+    conf.unsetConf(DEFAULT_CATALOG);
+    conf.setConfString("spark.sql.artifact.isolation.enabled", "false"); // tasks then find the executor's ServerStorage
+    conf.setConfString("spark.sql.shuffle.partitions", "1"); // more would make dynamic allocation add executors
+    conf.setConfString("spark.databricks.delta.snapshotPartitions", "1");
+    conf.setConfString("spark.databricks.delta.snapshotCache.storageLevel", "NONE");
+    if (!site.get(CATALOGS + site.get(DEFAULT_CATALOG, "spark_catalog"), "").startsWith("org.apache.iceberg.")) {
+      return "spark_catalog";
+    }
+    conf.setConfString(CATALOGS + "warm_up", "org.apache.iceberg.spark.SparkCatalog");
+    conf.setConfString(CATALOGS + "warm_up.type", "hadoop");
+    conf.setConfString(CATALOGS + "warm_up.warehouse", MemoryFiles.ROOT + "iceberg");
+    return "warm_up";
   }
 
   private static Map<String, String> metastoreInMemory() {
