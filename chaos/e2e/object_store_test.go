@@ -179,7 +179,9 @@ func (l *lakeSite) week(format, metadata string) {
 // loseWorkerOfServer kills the worker that runs the only Connect server.
 func (l *lakeSite) loseWorkerOfServer() {
 	servers := l.namedServers()
-	i := slices.IndexFunc(l.Workers, func(w *cluster.Worker) bool { return len(servers) > 0 && w.ID == servers[0].Worker })
+	i := slices.IndexFunc(l.Workers, func(w *cluster.Worker) bool {
+		return len(servers) > 0 && w.ID == servers[0].Worker
+	})
 	if i < 0 {
 		l.Fatalf("no worker has a Connect server: %v", servers)
 	}
