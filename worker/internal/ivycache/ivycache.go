@@ -70,7 +70,7 @@ func (c *Cache) entry(u Use) string {
 
 // Restore adds the retained packages, if there are any, to an Ivy home.
 func (c *Cache) Restore(u Use) error {
-	if _, err := os.Lstat(c.entry(u)); errors.Is(err, fs.ErrNotExist) {
+	if _, err := os.Lstat(filepath.Join(c.entry(u), "cache")); errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	if err := cachedir.Check(c.Dir); err != nil {
