@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/firesteel/firesteel/chaos/cluster"
 	"github.com/firesteel/firesteel/chaos/internal/gray"
@@ -62,8 +63,21 @@ spark.firesteel.worker.driverLease %v
 spark.worker.driverTerminateTimeout %v
 spark.firesteel.authenticate.sparkWorkers %t
 spark.firesteel.worker.privateView false
-spark.firesteel.connect.autoWarm.max 0
 `, retainedApps, driverLease, driverTerminateTimeout, !s.ManagedUsers)
+}
+
+// withoutSpares returns the setting that disables automatic spares, if the package of p enables them.
+// Earlier versions reject that setting.
+func (s *scenario) withoutSpares(p programs) string {
+	const key = "spark.firesteel.connect.autoWarm.max"
+	if p.source != "" {
+		postinst, err := os.ReadFile(filepath.Join(p.source, "packaging", "postinst"))
+		scope.Must(s.t, err)
+		if !strings.Contains(string(postinst), key) {
+			return ""
+		}
+	}
+	return key + " 0\n"
 }
 
 // queueFile has no preemption, so that only a fault or an application can end an executor.
@@ -87,8 +101,8 @@ func (s *scenario) start(ctx context.Context) (err error) {
 		first = s.programsOf(released.Latest())
 	}
 	s.site = gray.On(s.t, reference.Start(s.t, reference.Config{Releases: s.Releases, Cores: realWorkerCores,
-		Clusterd: first.clusterd, Clusterctl: first.clusterctl, Source: first.source, Properties: s.properties(),
-		Loopback: s.Network == Off, TokensOnly: !s.ManagedUsers}))
+		Clusterd: first.clusterd, Clusterctl: first.clusterctl, Source: first.source,
+		Properties: s.properties() + s.withoutSpares(first), Loopback: s.Network == Off, TokensOnly: !s.ManagedUsers}))
 	s.cluster, s.run, s.net = s.site.Cluster, s.site.Run, s.site.Net()
 	s.t.Cleanup(s.finish) // before the deployment decides whether to keep its logs
 	s.site.Admin.Write("queues.yaml", queueFile)
