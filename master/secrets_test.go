@@ -81,7 +81,7 @@ func (g *guarded) wantErrorWith(err error, want string) {
 
 func TestSecretsAreStoredAsCiphertext(t *testing.T) {
 	t.Parallel()
-	g := openGuarded(t, withSparkSecret)
+	g := openGuarded(t, withSparkSecret, withSmallDiskReserve)
 	ana := g.managedToken("ana")
 	g.must(nil, g.setSecret(ana, "stored-name", password))
 	g.wantLaunchWith(g.connectWorker(true), ana, "stored-name", password)

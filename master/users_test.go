@@ -84,10 +84,14 @@ func ownerBySecret(t *testing.T, m *Master, secret string) string {
 	return app.Owner
 }
 
+// withSmallDiskReserve is for tests that read the whole data directory. With -race, copies of the default
+// reserve file take about 1 GiB and cannot be preempted, so a garbage collection stops all other tests.
+func withSmallDiskReserve(cfg *Config) { cfg.DiskReserve = 4 << 10 }
+
 // A secret is neither in the log nor in a snapshot, even if its user puts it into a description.
 func TestUserSecretsAreNotStored(t *testing.T) {
 	t.Parallel()
-	g := openGuarded(t, withSparkSecret)
+	g := openGuarded(t, withSparkSecret, withSmallDiskReserve)
 	text, secret := g.addSubmitter(g.usersAdmin(), "ana")
 	option := "-Dspark.authenticate.secret=" + secret
 	driver := driverWithSecret(t, secret)
