@@ -3,7 +3,6 @@ package master
 import (
 	"testing"
 
-	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -14,12 +13,12 @@ import (
 func TestForwardedCommandThatCannotBeDecoded(t *testing.T) {
 	t.Parallel()
 	m := openOne(t)
-	pool := rpc.NewPool()
-	defer pool.Close()
-	c, err := pool.Quorum(m.node.Addr())
+	conn, err := patientConn(nil, m.node.Addr())
 	if err != nil {
 		t.Fatal(err)
 	}
+	defer conn.Close()
+	c := clusterpb.NewQuorumClient(conn)
 	if _, err = c.Propose(t.Context(), &clusterpb.ProposeRequest{Command: []byte("no command")}); status.Code(err) !=
 		codes.InvalidArgument {
 		t.Errorf("%v (%s)", err, status.Code(err))

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/testing/grpctest"
 	"github.com/firesteel/firesteel/rpc"
 	"go.uber.org/goleak"
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/backoff"
 )
 
 // TestMain looks for goroutines that are left: for longer than goleak does by itself, since a probe
@@ -43,10 +43,7 @@ func propose[R any](ctx context.Context, m *Master, c fsm.Command) (result R, er
 	return result, err
 }
 
-// patientConn is rpc.NewConnTo for tests that make each call once. Other clients abandon a
-// connection attempt after a second and try again; on a busy machine a handshake can take longer.
+// patientConn is rpc.NewConnTo for tests that make each call once.
 func patientConn(dial rpc.Dial, addr string, options ...grpc.DialOption) (*grpc.ClientConn, error) {
-	retry := backoff.Config{BaseDelay: 20 * time.Millisecond, Multiplier: 1.6, MaxDelay: 500 * time.Millisecond}
-	patience := grpc.WithConnectParams(grpc.ConnectParams{Backoff: retry, MinConnectTimeout: time.Minute})
-	return rpc.NewConnTo(dial, addr, append([]grpc.DialOption{patience}, options...)...)
+	return rpc.NewConnTo(dial, addr, append([]grpc.DialOption{grpctest.Patient()}, options...)...)
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/firesteel/firesteel/chaos/cluster"
 	"github.com/firesteel/firesteel/chaos/proc"
 	"github.com/firesteel/firesteel/chaos/spark"
+	"github.com/firesteel/firesteel/internal/testing/grpctest"
 	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
@@ -301,7 +302,7 @@ func (f *draining) drainByWeb(host string) {
 // admin returns a client of the leader's admin service.
 func (f *draining) admin() clusterpb.AdminClient {
 	f.Helper()
-	conn, err := rpc.NewConn(f.leader().Master.RPC())
+	conn, err := rpc.NewConn(f.leader().Master.RPC(), grpctest.Patient())
 	f.must(err)
 	f.Cleanup(func() { conn.Close() })
 	return clusterpb.NewAdminClient(conn)

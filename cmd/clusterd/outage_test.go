@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/testing/grpctest"
 	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/security/authority"
@@ -90,7 +91,8 @@ func TestClusterStartsAfterAYear(t *testing.T) {
 	m.find(`reserving user numbers.*highest=(1500)`)
 
 	fingerprint := expired["plain"].Authorities()[0].Fingerprint
-	admin, err := rpc.NewConnTo(authority.WithoutCertificate(fingerprint).Dial, address, rpc.WithToken(cluster.admin))
+	admin, err := rpc.NewConnTo(authority.WithoutCertificate(fingerprint).Dial, address, rpc.WithToken(cluster.admin),
+		grpctest.Patient())
 	must(nil, err)
 	defer admin.Close()
 	must(clusterpb.NewCertificatesClient(admin).RevokeCertificates(ctx, // this prunes old revocations
@@ -99,7 +101,7 @@ func TestClusterStartsAfterAYear(t *testing.T) {
 	worker("retired").find(`(certificate expired) at .*new token`)
 
 	for id, credentials := range expired {
-		conn, err := rpc.NewConnTo(credentials.Trusting(fingerprint).Dial, address)
+		conn, err := rpc.NewConnTo(credentials.Trusting(fingerprint).Dial, address, grpctest.Patient())
 		must(nil, err)
 		defer conn.Close()
 		_, err = clusterpb.NewCertificatesClient(conn).Renew(ctx, &clusterpb.RenewRequest{})
@@ -123,7 +125,7 @@ func TestClusterStartsAfterAYear(t *testing.T) {
 			return nil, err
 		}
 		return expired["plain"].Client(ctx, conn)
-	}, address)
+	}, address, grpctest.Patient())
 	must(nil, err)
 	defer copied.Close()
 	must(clusterpb.NewCertificatesClient(copied).Renew(ctx, &clusterpb.RenewRequest{}))

@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/firesteel/firesteel/internal/testing/grpctest"
 	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/security/authority"
@@ -82,8 +83,9 @@ func TestRevokedMachinesStop(t *testing.T) {
 	must(nil, err)
 	pool := rpc.NewPoolTo(credentials.Dial)
 	defer pool.Close()
-	conn, err := pool.Conn(first)
+	conn, err := rpc.NewConnTo(credentials.Dial, first, grpctest.Patient())
 	must(nil, err)
+	defer conn.Close()
 	newToken := func(role string) string {
 		r, err := clusterpb.NewAccessClient(conn).CreateToken(ctx, &clusterpb.CreateTokenRequest{Role: role})
 		must(nil, err)
@@ -120,7 +122,7 @@ func TestRevokedMachinesStop(t *testing.T) {
 	must(clusterpb.NewQuorumClient(conn).RemoveMaster(ctx, &clusterpb.RemoveMasterRequest{Id: "m2", Force: true}))
 	removed, err := authority.Load(credentialsDir(filepath.Join(dir, "m2")))
 	must(nil, err)
-	asRemoved, err := rpc.NewConnTo(removed.Dial, first)
+	asRemoved, err := rpc.NewConnTo(removed.Dial, first, grpctest.Patient())
 	must(nil, err)
 	defer asRemoved.Close()
 	_, err = clusterpb.NewAccessClient(asRemoved).ListTokens(ctx, &clusterpb.ListTokensRequest{})

@@ -19,6 +19,7 @@ import (
 	chaoscluster "github.com/firesteel/firesteel/chaos/cluster"
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/fsmtest"
+	"github.com/firesteel/firesteel/internal/testing/grpctest"
 	"github.com/firesteel/firesteel/master/admin"
 	"github.com/firesteel/firesteel/master/internal/httpapi"
 	"github.com/firesteel/firesteel/master/machines"
@@ -102,7 +103,7 @@ func (s *surfaces) serveGRPC(server *admin.Server) {
 	go func() { _ = g.Serve(listener) }() // ends with Stop
 	s.t.Cleanup(g.Stop)
 	s.address = listener.Addr().String()
-	conn, err := rpc.NewConn(s.address)
+	conn, err := rpc.NewConn(s.address, grpctest.Patient())
 	s.must(err)
 	s.t.Cleanup(func() { _ = conn.Close() })
 	s.grpc = clusterpb.NewAdminClient(conn)
