@@ -1,5 +1,8 @@
 package driverspec
 
+// PythonPrefix begins the names of Firesteel's properties that select a Python environment.
+const PythonPrefix = "spark.firesteel.python."
+
 // Properties that select a Python environment, in addition to RequirementsKey.
 const (
 	// InterpreterKey is Spark's property for the interpreter. It takes precedence over PythonVersionKey.

@@ -46,6 +46,7 @@ type Servers interface {
 // Runs is the part of services.Manager that the gateway uses for drivers that are Connect clients.
 type Runs interface {
 	SettingsOf(run *fsm.Driver) map[string]string
+	Check(context.Context, services.Spec, driverspec.ClientCheck) error
 	Hold(context.Context, services.Server, services.Job) (held bool, err error)
 	Warn(ctx context.Context, job services.Job, warnings []string) error
 	SecretNotices(services.Server) []services.Notice
@@ -130,7 +131,7 @@ func (g *Gateway) Server() *http.Server {
 // ServeHTTP implements http.Handler.
 func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.URL.Path == driverspec.ClientCheckPath {
-		w.WriteHeader(http.StatusNoContent)
+		g.serveCheck(w, r)
 		return
 	}
 	if r.ProtoMajor != 2 || r.Method != http.MethodPost ||

@@ -7,6 +7,7 @@ import (
 
 	"github.com/firesteel/firesteel/internal/jvm/servicejar"
 	"github.com/firesteel/firesteel/internal/spec/appconf"
+	"github.com/firesteel/firesteel/internal/spec/driverspec"
 	"github.com/firesteel/firesteel/internal/spec/secretref"
 	"github.com/firesteel/firesteel/master/internal/connectpb"
 	"github.com/firesteel/firesteel/master/internal/services"
@@ -85,7 +86,7 @@ func withoutRejections(warnings []string, settings map[string]string) (out []str
 	for _, warning := range warnings {
 		if rest, ok := strings.CutPrefix(warning, "Failed to set "); ok {
 			key, _, _ := strings.Cut(rest, " ")
-			ofSession := appconf.ScopeOf(key) == appconf.Session || strings.HasPrefix(key, "spark.firesteel.python.")
+			ofSession := appconf.ScopeOf(key) == appconf.Session || strings.HasPrefix(key, driverspec.PythonPrefix)
 			if _, set := settings[key]; set && !ofSession {
 				rejected[key] = true
 				continue

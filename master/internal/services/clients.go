@@ -31,6 +31,8 @@ type Job struct {
 	User, Session string // Spark's key of the session
 	// WorkerPort is that of driverspec.ClientPortParameter, or 0.
 	WorkerPort int
+	// partial is set by Check if the script may still add settings.
+	partial bool
 }
 
 func (j Job) hasSecret(binding string) bool {

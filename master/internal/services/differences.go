@@ -43,7 +43,7 @@ func (m *Manager) compare(s *fsm.State, p profile, spec Spec) differences {
 			diff[level] = append(diff[level], name)
 		}
 	}
-	if p.audience != nextRequest && !recordsSessions(s) { // an older master would not find a variant
+	if !p.key.Spare() && !recordsSessions(s) { // an older master would not find a variant
 		return diff
 	}
 	requested, wanted := spec.given(p.sessionPython), m.request(spec).Properties
@@ -53,7 +53,7 @@ func (m *Manager) compare(s *fsm.State, p profile, spec Spec) differences {
 	note(p.filesChanged, minor, "its libraries")
 
 	switch {
-	case p.audience == nextRequest:
+	case p.key.Spare(): // it must equal the server that the request would start
 		build, err := m.releaseOf(s, spec)
 		note(err == nil && build != p.build, blocking, "Spark "+p.version)
 		note(p.owner != m.deps.Submission.OwnerFor(spec.By.User) || p.ownerSecretChanged, blocking, "its account")
@@ -62,7 +62,7 @@ func (m *Manager) compare(s *fsm.State, p profile, spec Spec) differences {
 		note(!maps.Equal(p.given, requested), blocking, "its settings")
 		return diff
 	case spec.Job == nil:
-		note(p.audience == onlyJobs, blocking, "the settings of jobs")
+		note(!p.servesNotebooks(spec.Key()), blocking, "the settings of jobs")
 	default:
 		note(!sameFeature(p.version, spec.Version), blocking, "Spark "+p.version)
 		note(p.groupsChanged, minor, "the user's groups")
@@ -93,6 +93,8 @@ func severityOf(key string, p profile, requested map[string]string, job *Job) se
 	case job == nil, !isRequested && scope == appconf.Tuning:
 		return irrelevant
 	case !isRequested && job.isOn(p.id) && !appconf.SelectsTables(key): // another of its processes may have set it
+		return irrelevant
+	case !isRequested && job.partial:
 		return irrelevant
 	case scope == appconf.Tuning, isSecret && !isRequested:
 		return minor

@@ -26,7 +26,7 @@ import (
 // so it needs no migration.
 type profile struct {
 	*start
-	audience       audience
+	key            fsm.ServiceKey
 	id, owner      string
 	build, version string // of Spark
 
@@ -39,16 +39,13 @@ func (p profile) outdated() bool {
 	return p.catalogChanged || p.filesChanged || len(p.replacedSecrets) > 0
 }
 
-// audience is who can get a server.
-type audience int
-
-const (
-	allSessions audience = iota
-	// onlyJobs is a server that was started for the settings of jobs, beside that of their user's notebooks.
-	onlyJobs
-	// nextRequest is a spare. It is assigned only if it equals the server that the request would start.
-	nextRequest
-)
+// servesNotebooks reports whether a server has a key under which a notebook would start it. Any other server was
+// started for the settings of jobs.
+func (p profile) servesNotebooks(requested fsm.ServiceKey) bool {
+	withCatalog := requested
+	withCatalog.Name += catalogVariant(p.catalog)
+	return p.key == requested || p.key == withCatalog
+}
 
 // start is how a driver was started. It is decoded once.
 type start struct {
@@ -69,22 +66,10 @@ type start struct {
 
 func (m *Manager) profileOf(s *fsm.State, d *fsm.Driver) profile {
 	user, managed := s.User(d.Owner)
-	return profile{start: m.startOf(d), audience: m.audienceOf(d), id: d.ID, owner: d.Owner, build: d.Build,
+	return profile{start: m.startOf(d), key: d.Service.Key, id: d.ID, owner: d.Owner, build: d.Build,
 		version: submission.VersionOf(s, d), catalogChanged: dependents.CatalogChanged(s, d),
 		filesChanged: m.filesChanged(d), groupsChanged: groupsChanged(s, d),
 		ownerSecretChanged: managed && user.Generation != d.SecretGeneration, replacedSecrets: replacedSecrets(s, d)}
-}
-
-// audienceOf gives all sessions the servers that have a key under which a notebook would start them.
-func (m *Manager) audienceOf(d *fsm.Driver) audience {
-	key := d.Service.Key
-	switch base := key.Base().Name; {
-	case key.Spare():
-		return nextRequest
-	case key.Name == base, key.Name == base+catalogVariant(m.startOf(d).catalog):
-		return allSessions
-	}
-	return onlyJobs
 }
 
 func (m *Manager) startOf(d *fsm.Driver) *start {

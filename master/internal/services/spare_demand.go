@@ -81,7 +81,7 @@ func serves(d *fsm.Driver) bool {
 }
 
 func (p *Spares) servesNotebooks(d *fsm.Driver) bool {
-	return serves(d) && p.m.audienceOf(d) == allSessions
+	return serves(d) && p.m.profileOf(p.m.deps.State(), d).servesNotebooks(d.Service.Key.Base())
 }
 
 // wanted returns the spares that should exist, the most important first. A user without an account of their own uses

@@ -13,7 +13,9 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/jvm/servicejar"
 	"github.com/firesteel/firesteel/internal/spec/appconf"
+	"github.com/firesteel/firesteel/internal/spec/driverspec"
 	"github.com/firesteel/firesteel/internal/spec/storage"
+	"github.com/firesteel/firesteel/master/internal/admission"
 	"github.com/firesteel/firesteel/master/internal/catalogs"
 )
 
@@ -180,6 +182,23 @@ func (m *Manager) unused(ctx context.Context, s *fsm.State, d *fsm.Driver) bool 
 	return stopped || idle
 }
 
+// Check returns an *fsm.Refusal if a job could not get a server now. It starts and stops nothing.
+func (m *Manager) Check(ctx context.Context, spec Spec, check driverspec.ClientCheck) error {
+	s := m.deps.State()
+	if !recordsSessions(s) {
+		return nil
+	}
+	job := *spec.Job
+	job.partial, spec.Job = !check.Complete, &job
+	c, err := m.choose(ctx, spec)
+	if d, live := s.Driver(c.use.ID); live && check.Functions {
+		if missing := m.compare(s, m.profileOf(s, d), spec)[forFunctions]; len(missing) > 0 {
+			return conflict(d, spec, missing)
+		}
+	}
+	return err
+}
+
 // startSuitable is Start for a Connect server. It attaches a job to the server.
 func (m *Manager) startSuitable(ctx context.Context, spec Spec) (server Server, err error) {
 	if !recordsSessions(m.deps.State()) {
@@ -245,7 +264,8 @@ func (m *Manager) Locate(ctx context.Context, base fsm.ServiceKey, user, id stri
 		}
 	}
 	if len(all) == 1 && all[0].Service.Key == base && !catalogs.MayHaveDefault(s, base.User) {
-		if m.compare(s, m.profileOf(s, all[0]), Spec{Kind: base.Kind}).none() {
+		notebook := Spec{Kind: base.Kind, By: admission.Submitter{Claimed: base.User}, Name: base.Name}
+		if m.compare(s, m.profileOf(s, all[0]), notebook).none() {
 			return Server{}, false, nil
 		}
 	}

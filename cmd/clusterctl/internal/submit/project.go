@@ -56,7 +56,7 @@ func updateProject(c *cli.Context, stored, changes map[string]string) error {
 	}
 	if c.IsSet("project") {
 		ofProject = newProject
-		maps.DeleteFunc(stored, func(key, _ string) bool { return strings.HasPrefix(key, "spark.firesteel.python.") })
+		maps.DeleteFunc(stored, func(key, _ string) bool { return strings.HasPrefix(key, driverspec.PythonPrefix) })
 	} else if c.IsSet("requirements") {
 		return usage.Errorf(c, "the schedule has a project, which lists its dependencies: update it with --project, "+
 			"or remove it with --project ''")
