@@ -202,6 +202,7 @@ func (w *Worker) driverSpec(l *clusterpb.LaunchDriver) (launch.DriverSpec, error
 	return launch.DriverSpec{
 		ID: l.GetDriverId(), RunID: l.GetRunId(), Attempt: int(l.GetAttempt()),
 		Program: l.GetProgram(), AppName: l.GetAppName(), User: l.GetUser(), Owner: l.GetOwner(),
+		UserDir:  l.GetUserDir(),
 		Resource: d.JarURL, Cores: d.Cores, MemoryMiB: d.MemoryMB, Supervise: d.Supervise, Command: d.Command,
 		Resources: convert.FromProtoResources(l.GetResources()), Build: l.GetBuild(),
 		UIToken: w.driverUIToken(l), Service: w.serviceSpec(l), Client: w.clientSpec(l), NonHeap: nonHeap,

@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -120,8 +121,8 @@ func TestOwnPython(t *testing.T) {
 	}
 	ana.mustSh(release, "clusterctl connect stop default")
 
-	wantOutput(ana, inProject+"clusterctl driver submit --follow --project . --driver-java-options -Duser.dir="+
-		site.Shared()+"/firesteel/groups/"+reference.Group+" jobs/etl.py", "RESULT "+foxes+" and "+foxes)
+	wantOutput(ana, inProject+"clusterctl driver submit --follow --project . jobs/etl.py",
+		"RESULT "+foxes+" and "+foxes)
 	bob.login.Write("plain.py", plainClient)
 	wantOutput(bob, `eval "$(clusterctl env --connect)"; venv/bin/python plain.py`, "RESULT 3.13 True 3.13 False 3")
 	bob.login.Write("again.py", sessionAfterAStop)
@@ -178,5 +179,29 @@ func TestOldestAndNewestPython(t *testing.T) {
 		if !strings.Contains(out, "RESULT "+version+".") {
 			t.Errorf("want Python %s on Spark %s:\n%s", version, sparkVersion, out)
 		}
+	}
+}
+
+// relativePaths reads a file of its project with Spark, and passes files between Spark and Python.
+const relativePaths = withSession + `import glob, pathlib
+pathlib.Path("data/more.txt").write_text("b")
+spark.read.text("data").coalesce(1).write.text("out")
+print("RESULT", sorted(open(glob.glob("out/part-*")[0]).read().split()))
+`
+
+// TestRelativePathsOfAProject: the driver fills one worker, so its executor is on the other host.
+func TestRelativePathsOfAProject(t *testing.T) {
+	stopSharedSite(t)
+	site := reference.Start(t, reference.Config{Releases: suite.releases, Cores: 1})
+	site.UseMirrors(pythons.Find(t))
+	site.Ana.Output("mkdir -p etl/data; echo a >etl/data/in.txt; touch etl/requirements.txt")
+	site.Ana.Write("etl/etl.py", relativePaths)
+	out := site.Ana.Output(". venv/bin/activate; cd etl; clusterctl driver submit --follow --project . etl.py")
+	if !strings.Contains(out, "RESULT ['a', 'b']") {
+		t.Errorf("want both lines:\n%s", out)
+	}
+	retained, _ := filepath.Glob(site.SharedOutside() + "/firesteel/users/ana/@runs/*/*/[a-z]*.txt")
+	if len(retained) != 2 {
+		t.Errorf("retained files = %q, want data/more.txt and Spark's output", retained)
 	}
 }

@@ -1,6 +1,7 @@
 package workers
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/spec/convert"
+	"github.com/firesteel/firesteel/internal/spec/storage"
 	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/firesteel/firesteel/internal/util/mailbox"
 	"github.com/firesteel/firesteel/internal/util/tasks"
@@ -154,6 +156,7 @@ func (c *goWorkerConn) LaunchDriver(d *fsm.Driver) {
 		Program: d.Program, AppName: d.AppName, User: d.User, Owner: d.Owner,
 		OwnerNumber: c.ownerNumber(d.Owner, d.SecretGeneration, d.Submitted),
 		OwnerGroups: c.ownerGroups(d.Owner, d.Admission),
+		UserDir:     storage.UserDir(access.UniqueName(c.state(), cmp.Or(d.Owner, d.Admission.Principal, "anonymous"))),
 	}
 	l.SeveralHosts, l.Leased = c.severalHosts(l.OwnerGroups), d.Leased()
 	if e := extensionOf(d); e.Max > 0 {

@@ -3,7 +3,6 @@ package workers
 import (
 	"context"
 	"maps"
-	"path"
 	"slices"
 	"strings"
 
@@ -40,7 +39,7 @@ func (m *Manager) accessStorageAt(ctx context.Context, worker storageWorker, use
 	c := &clusterpb.StorageCommand{Request: r, Remove: remove, User: &clusterpb.StorageUser{Name: user},
 		SharedOnly: r.GetWorkerId() == "" && workersOnSeveralHosts(s)}
 	if user != "" {
-		c.UserDir = path.Join(storage.Users, storage.Name(access.UniqueName(s, user)))
+		c.UserDir = storage.UserDir(access.UniqueName(s, user))
 	}
 	if u, ok := s.User(user); ok {
 		c.User = storageUser(u)

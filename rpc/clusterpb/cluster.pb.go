@@ -11,11 +11,12 @@
 package clusterpb
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -5477,7 +5478,9 @@ type LaunchDriver struct {
 	// The team catalogs that the driver can select. Their settings refer to secret_variables.
 	Catalogs []*TeamCatalog `protobuf:"bytes,85,rep,name=catalogs,proto3" json:"catalogs,omitempty"`
 	// The name of the one that it has selected, or gets by default.
-	Catalog       string `protobuf:"bytes,86,opt,name=catalog,proto3" json:"catalog,omitempty"`
+	Catalog string `protobuf:"bytes,86,opt,name=catalog,proto3" json:"catalog,omitempty"`
+	// The submitter's directory, relative to the storage directory.
+	UserDir       string `protobuf:"bytes,87,opt,name=user_dir,json=userDir,proto3" json:"user_dir,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5697,6 +5700,13 @@ func (x *LaunchDriver) GetCatalogs() []*TeamCatalog {
 func (x *LaunchDriver) GetCatalog() string {
 	if x != nil {
 		return x.Catalog
+	}
+	return ""
+}
+
+func (x *LaunchDriver) GetUserDir() string {
+	if x != nil {
+		return x.UserDir
 	}
 	return ""
 }
@@ -7384,7 +7394,7 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"executorId\x129\n" +
 	"\x05state\x18\x03 \x01(\x0e2#.firesteel.cluster.v1.ExecutorStateR\x05state\"\x14\n" +
 	"\x12DecommissionWorker\"\x14\n" +
-	"\x12RecommissionWorker\"\xca\t\n" +
+	"\x12RecommissionWorker\"\xe5\t\n" +
 	"\fLaunchDriver\x12\x1b\n" +
 	"\tdriver_id\x18\x01 \x01(\tR\bdriverId\x12\x15\n" +
 	"\x06run_id\x18\x02 \x01(\tR\x05runId\x12\x18\n" +
@@ -7413,7 +7423,8 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\x10secret_variables\x18\xac\x02 \x03(\v27.firesteel.cluster.v1.LaunchDriver.SecretVariablesEntryB\x03\x80\x01\x01R\x0fsecretVariables\x12$\n" +
 	"\rconnect_token\x18\xb6\x02 \x01(\tR\fconnectToken\x12=\n" +
 	"\bcatalogs\x18U \x03(\v2!.firesteel.cluster.v1.TeamCatalogR\bcatalogs\x12\x18\n" +
-	"\acatalog\x18V \x01(\tR\acatalog\x1a]\n" +
+	"\acatalog\x18V \x01(\tR\acatalog\x12\x19\n" +
+	"\buser_dir\x18W \x01(\tR\auserDir\x1a]\n" +
 	"\x0eResourcesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x125\n" +
 	"\x05value\x18\x02 \x01(\v2\x1f.firesteel.cluster.v1.AddressesR\x05value:\x028\x01\x1aB\n" +

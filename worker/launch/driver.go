@@ -38,6 +38,8 @@ type DriverSpec struct {
 	ModuleOptions []string
 	// Owner is the user who has submitted it; "" if all programs have one secret.
 	Owner string
+	// UserDir is the submitter's directory, relative to the storage directory; "" from a master before 0.7.0.
+	UserDir string
 	// OwnerSecret is the Spark secret of a managed user; empty for other owners.
 	OwnerSecret string
 	// OwnerNumber is the number of a managed user; 0 for other owners.

@@ -52,7 +52,7 @@ func (p *preparation) runInProject(root string) error {
 		return fmt.Errorf("project not found in spark.archives; submit it again with --project: %w", err)
 	}
 	for _, e := range entries {
-		if strings.HasPrefix(e.Name(), "stdout") || strings.HasPrefix(e.Name(), "stderr") {
+		if isLogName(e.Name()) {
 			continue
 		}
 		err := os.Symlink(filepath.Join(root, e.Name()), filepath.Join(p.dir, e.Name()))
@@ -73,4 +73,8 @@ func (p *preparation) runInProject(root string) error {
 	}
 	p.userJar = script
 	return nil
+}
+
+func isLogName(name string) bool {
+	return strings.HasPrefix(name, "stdout") || strings.HasPrefix(name, "stderr")
 }

@@ -52,6 +52,7 @@ var steps = []step{
 	{kinds: sparkDrivers, prepare: unpackArchives},
 	{kinds: jvms, prepare: installRequirements},
 	{kinds: jvms &^ server, prepare: enterProject},
+	{kinds: sparkDriver, prepare: shareProject, cleanUp: removeSharedProject},
 	{kinds: executors | sparkDrivers, prepare: shareGroupFiles},
 	{kinds: sparkDrivers, prepare: addCatalogPlugin},
 	{kinds: ivyUsers, prepare: restorePackages, cleanUp: removePackages},

@@ -18,7 +18,8 @@ import (
 // Files in the directory of a Spark Connect server.
 const (
 	storageJarFile = ".firesteel-storage.jar"
-	// storagePythonDir has siteCustomize, its cache, and the path that ServerStorage.java writes for it.
+	// storagePythonDir has siteCustomize, its cache, and the working directory for it, which ServerStorage.java or
+	// shareProject writes.
 	storagePythonDir = ".firesteel-python"
 )
 
@@ -59,7 +60,7 @@ func addStorage(p *preparation) error {
 		c.Set(storage.Setting, p.cfg.StorageDir)
 	}
 	c.Set("spark.executorEnv."+connectExecutorVariable, "true")
-	return cmp.Or(p.customizePython(), p.addJar(storageJarFile, jars.Storage))
+	return cmp.Or(p.customizePython(), p.offerSessionPython(), p.addJar(storageJarFile, jars.Storage))
 }
 
 // prepareConnectExecutor gives the executors of a Spark Connect server a cache of compiled Python modules. Each
@@ -68,15 +69,15 @@ func prepareConnectExecutor(p *preparation) error {
 	if p.command.Environment[connectExecutorVariable] == "" {
 		return nil
 	}
-	return p.customizePython()
+	return cmp.Or(p.customizePython(), p.offerSessionPython())
 }
 
-// customizePython makes the Python processes of a JVM run siteCustomize, and lets it request environments.
+// customizePython makes the Python processes of a JVM run siteCustomize.
 func (p *preparation) customizePython() error {
 	python := filepath.Join(p.dir, storagePythonDir)
 	p.command.SetEnv("PYTHONPATH", strings.TrimSuffix(python+":"+p.builder().getenv("PYTHONPATH"), ":"))
 	return cmp.Or(os.MkdirAll(python, 0o700),
-		os.WriteFile(filepath.Join(python, "sitecustomize.py"), siteCustomize, 0o600), p.offerSessionPython())
+		os.WriteFile(filepath.Join(python, "sitecustomize.py"), siteCustomize, 0o600))
 }
 
 // storageRoot prepares and returns the shared storage directory, else the local one, else "". Only missing

@@ -1,6 +1,7 @@
 // Package storage defines the layout of the directory in which users' tables and files outlive their servers:
 //
 //	users/USER/SERVER/   working directory of a Spark Connect server, with spark-warehouse and metastore_db
+//	users/USER/@runs/ID/ working directory of a cluster-mode driver with a project
 //	groups/GROUP/        files that the members of a group share
 //	catalogs/NAME/       settings and JDBC driver of a team catalog, which only its group can read
 //
@@ -72,9 +73,15 @@ func Name(name string) string {
 	return b.String()
 }
 
-// ServerDir returns the working directory of a server, relative to the storage directory. user is the result
-// of access.UniqueName.
-func ServerDir(user, server string) string { return path.Join(Users, Name(user), Name(server)) }
+// UserDir returns the directory of a user, relative to the storage directory. user is the result of access.UniqueName.
+func UserDir(user string) string { return path.Join(Users, Name(user)) }
+
+// ServerDir returns the working directory of a server, which is in UserDir.
+func ServerDir(user, server string) string { return path.Join(UserDir(user), Name(server)) }
+
+// Runs is the directory in UserDir that has the working directories of cluster-mode drivers with a project. No server
+// can have this name.
+const Runs = "@runs"
 
 // GroupDir returns the directory of a group, relative to the storage directory.
 func GroupDir(group string) string { return path.Join(Groups, Name(group)) }

@@ -181,7 +181,7 @@ func (sel *Selector) hasPrivateCatalog(ctx context.Context, user string) (bool, 
 		}
 		return reply.GetListing().GetEntries(), err == nil, err
 	}
-	servers, _, err := list(path.Join(storage.Users, storage.Name(access.UniqueName(sel.State(), user))))
+	servers, _, err := list(storage.UserDir(access.UniqueName(sel.State(), user)))
 	for _, server := range servers {
 		if !server.GetDirectory() && !server.GetPartial() {
 			continue
