@@ -5,7 +5,7 @@ FROM docker.io/library/golang:1.26-bookworm AS build
 # The image sets "local", so a cached one would build without the security fixes of go.mod's toolchain.
 ENV GOTOOLCHAIN=auto
 WORKDIR /src
-COPY go.mod go.sum ./
+COPY go.mod go.sum go.work go.work.sum ./
 RUN go mod download
 COPY . .
 # What --version reports. The default is that of a source build without its commit, such as 1.2.3-dev.

@@ -104,16 +104,16 @@ func TestScriptsOverrideGoSettingsOfOtherProjects(t *testing.T) {
 	}
 	const script = `mkdir -p checkout/scripts
 go work init
-cp "$1"/go.{mod,sum} checkout/
+cp "$1"/go.{mod,sum,work,work.sum} checkout/
 cp "$1"/scripts/go-path.sh checkout/scripts/
 cd checkout
-export GOFLAGS=-mod=vendor GO111MODULE=off
+export GOFLAGS=-mod=vendor GO111MODULE=off GOWORK=off
 source scripts/go-path.sh
 find_go
-go list github.com/hashicorp/raft`
+go list -f '{{.Module.Replace.Version}}' github.com/hashicorp/memberlist`
 	cmd := exec.CommandContext(t.Context(), "env", "-u", "GOWORK", "bash", "-euc", script, "bash", source)
 	cmd.Dir = t.TempDir()
-	if out, err := cmd.CombinedOutput(); err != nil || string(out) != "github.com/hashicorp/raft\n" {
+	if out, err := cmd.CombinedOutput(); err != nil || string(out) != "v0.7.0\n" {
 		t.Errorf("%v:\n%s", err, out)
 	}
 }

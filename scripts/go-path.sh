@@ -35,7 +35,7 @@ go_commands() {
 use_modules() {
   local flags
   export GO111MODULE=on
-  [ -e "$go_checkout/go.work" ] || export GOWORK="${GOWORK:-off}"
+  unset GOWORK # the checkout's own go.work selects security fixes
   flags=$(go env GOFLAGS)
   [[ $flags != *-mod=vendor* || -d $go_checkout/vendor ]] || export GOFLAGS="$flags -mod=readonly"
 }

@@ -4,7 +4,7 @@
 staticcheck=honnef.co/go/tools/cmd/staticcheck@v0.8.2
 govulncheck=golang.org/x/vuln/cmd/govulncheck@v1.9.0
 actionlint=github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
-test_tags=realspark,originalspark,recipes,providers,wine,coverage
+test_tags=realspark,originalspark,recipes,providers,wine,goinstall,coverage
 
 phase_format() { # gofmt
   local unformatted
