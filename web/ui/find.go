@@ -59,7 +59,7 @@ func (v *view) search(q string) []found {
 		return len(out) <= maxFound
 	}
 	for w := range v.state.Workers() {
-		if !add(v.foundWorker(w), w.Host) {
+		if !add(v.foundWorker(w), w.Host, w.Hostname) {
 			return out
 		}
 	}

@@ -235,6 +235,8 @@ type endedRow struct {
 	User                       Link
 	Kind, State, Ended, Lasted string
 	Why                        []Link
+	// Times counts the equal failures for which the row stands. It describes the latest.
+	Times int
 }
 
 type endedList struct {
@@ -262,22 +264,35 @@ func (v *view) completed(w views.Work, user string, most int) endedList {
 			r = v.endedApp(job.App)
 		}
 		r.Ended = layout.Clock(job.Ended, v.Now)
-		out.Rows = append(out.Rows, r)
+		if i := slices.IndexFunc(out.Rows, r.repeats); i >= 0 {
+			out.Rows[i].Times++
+		} else {
+			r.Times = 1
+			out.Rows = append(out.Rows, r)
+		}
 	}
 	return out
+}
+
+// repeats reports whether two rows show the same failure of the same work.
+func (r *endedRow) repeats(other *endedRow) bool {
+	failed := r.State == fsm.DriverFailed.String() || r.State == fsm.DriverError.String()
+	sameWork := r.Text == other.Text && r.Kind == other.Kind && r.User == other.User
+	return failed && sameWork && r.State == other.State &&
+		slices.EqualFunc(r.Why, other.Why, func(a, b Link) bool { return a.Text == b.Text })
 }
 
 func (v *view) endedApp(a *fsm.App) *endedRow {
 	item := v.read.AppItem(a)
 	return &endedRow{Link: v.applicationLink(a), Kind: item.Kind, User: v.userLink(item.User), State: a.State.String(),
 		Lasted: layout.Lasted(a.Ended - a.Submitted),
-		Why:    append(endedWhy(v.app(a).Message, a.EndedBy), v.lastFailure(a)...)}
+		Why:    append(endedWhy(firstSentence(v.app(a).Message), a.EndedBy), v.lastFailure(a)...)}
 }
 
 func (v *view) endedDriver(d *fsm.Driver) *endedRow {
 	item := v.read.DriverItem(d)
 	r := &endedRow{Link: v.driverLink(d), Kind: item.Kind, User: v.userLink(item.User), State: d.State.String(),
-		Why: endedWhy(v.driver(d).Exception, d.KilledBy)}
+		Why: endedWhy(firstSentence(v.driver(d).Exception), d.KilledBy)}
 	if d.Started != 0 {
 		r.Lasted = layout.Lasted(d.Ended - d.Started)
 	}

@@ -78,7 +78,7 @@ func (v *view) failingSchedules(match func(*fsm.Schedule) bool) part {
 		sc, _ := v.state.Schedule(fsm.ScheduleKey{Owner: s.Owner, Name: s.Name})
 		for _, run := range v.read.RecentRuns(sc, stripRuns) {
 			if run.State == views.RunFailed || run.State == views.RunMissed {
-				return s.DueText(run) + ": " + run.Reason
+				return s.DueText(run) + ": " + firstSentence(run.Reason)
 			}
 		}
 		return ""
@@ -165,7 +165,12 @@ func scheduleRunColumns() []column[scheduleRun] {
 		textColumn("", "Attempts", "n p2", func(r *scheduleRun) string { return units.Count(r.Attempts) }),
 		textColumn("", "Duration", "n p2", (*scheduleRun).lasted),
 		{Title: "Driver", Class: "id w p2", Cell: func(r *scheduleRun) cell { return linkCell(r.driver, "") }},
-		textColumn("", "Reason", "t", func(r *scheduleRun) string { return r.Reason }),
+		textColumn("", "Reason", "t", func(r *scheduleRun) string {
+			if r.driver.URL == "" { // no other page has the whole reason
+				return r.Reason
+			}
+			return firstSentence(r.Reason)
+		}),
 		{Title: "Logs", Cell: func(r *scheduleRun) cell { return cell{Special: &specialCell{Logs: r.logs}} }},
 		{Title: "Actions", Class: "acts", Cell: func(r *scheduleRun) cell {
 			return cell{Special: &specialCell{Asks: r.asks}}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"net"
 	"net/http"
 	"net/url"
 	"regexp"
@@ -77,7 +78,7 @@ func (s *Server) view(r *http.Request, root string, query url.Values) *view {
 	}
 	for w := range v.state.Workers() {
 		if w.State != fsm.WorkerDead {
-			v.hosts[w.Host]++
+			v.hosts[hostName(w)]++
 		}
 	}
 	return v
@@ -169,13 +170,25 @@ func webURL(s string) string {
 var madeID = regexp.MustCompile(`^worker-\d{14}-`)
 
 // workerName is the id that an operator chose for a worker, as events and clusterctl have it; else
-// its host, with the port where others run on the same host.
+// its hostName, or its address if another worker has that name.
 func (v *view) workerName(w *fsm.Worker) string {
 	if !madeID.MatchString(w.ID) {
 		return w.ID
 	}
-	if v.hosts[w.Host] > 1 || w.State == fsm.WorkerDead && v.hosts[w.Host] > 0 {
+	others := v.hosts[hostName(w)]
+	if w.State != fsm.WorkerDead {
+		others--
+	}
+	if others > 0 {
 		return config.HostPort(w.Host, w.Port)
+	}
+	return hostName(w)
+}
+
+// hostName returns the name that a worker advertises, or else the name of its host, or else its IP address.
+func hostName(w *fsm.Worker) string {
+	if isAddress := net.ParseIP(config.Unbracket(w.Host)) != nil; isAddress && w.Hostname != "" {
+		return w.Hostname
 	}
 	return w.Host
 }
