@@ -26,6 +26,7 @@ func common(env ...string) []cli.Flag {
 				userlogin.DefaultPort},
 		&cli.StringFlag{Name: "output", Aliases: []string{"o"}, Value: "table",
 			Usage: "output `FORMAT`: table, wide, json or yaml"},
+		jsonFlag(),
 		&cli.DurationFlag{Name: "timeout", Value: defaultTimeout,
 			Usage: "request timeout, including retries, as a `DURATION`"},
 		&cli.StringFlag{Name: "token-file",
@@ -61,8 +62,8 @@ func newApp() *cli.App {
 		DisableSliceFlagSeparator: true,
 		Flags:                     append(common(userlogin.AddressVariable), credentialsFlag()),
 		Commands: slices.Concat(
-			group("Applications", appCommand(), driverCommand(), runCommand(), connectCommand(), logsCommand(),
-				waitCommand(), envCommand(), storageCommand(), catalogCommand(),
+			group("Applications", quickSubmitCommand(), appCommand(), driverCommand(), runCommand(), connectCommand(),
+				logsCommand(), waitCommand(), envCommand(), storageCommand(), catalogCommand(),
 				scheduleCommand(), webhookCommand()),
 			group("Cluster", statusCommand(), mastersCommand(), workerCommand(), poolsCommand(), queuesCommand(),
 				usageCommand(), settingsCommand(), snapshotCommand()),
@@ -96,6 +97,7 @@ func prepare(parent string, commands []*cli.Command) {
 			cmd.OnUsageError = usage.BadFlag
 		}
 		cmd.HideHelpCommand = true
+		addUsualVerbs(cmd)
 		prepare(cmd.Name+" ", cmd.Subcommands)
 		if cmd.Action == nil {
 			cmd.Action = usage.NoCommand
@@ -105,7 +107,11 @@ func prepare(parent string, commands []*cli.Command) {
 			cmd.Flags, cmd.Action = append(cmd.Flags, watchFlags()...), watched(cmd.Action)
 		}
 		cmd.BashComplete = completeIDs(parent + cmd.Name)
+		hasOwnOutput := cmdline.FindFlag(cmd.Flags, "output") != nil // a path, which --json must not set
 		for _, f := range common() {
+			if hasOwnOutput && f.Names()[0] == "json" {
+				continue
+			}
 			if cmdline.FindFlag(cmd.Flags, f.Names()[0]) == nil {
 				cmd.Flags = append(cmd.Flags, f)
 			}

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/exit"
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/objects"
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
 	"github.com/firesteel/firesteel/cmd/internal/usage"
@@ -10,6 +11,8 @@ import (
 	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/urfave/cli/v2"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 )
 
 func appCommand() *cli.Command {
@@ -90,6 +93,11 @@ func runAppExecutors(c *cli.Context) error {
 func runAppKill(c *cli.Context) error {
 	return each(c, "an application ID", func(ctx context.Context, cl *client.Client, id string) (view.Result, error) {
 		_, err := cl.Admin().KillApp(ctx, &clusterpb.KillAppRequest{Id: id})
+		if status.Code(err) == codes.NotFound {
+			if _, missing := cl.Admin().ShowDriver(ctx, &clusterpb.ShowDriverRequest{Id: id}); missing == nil {
+				err = exit.Errorf(exit.NotFound, "%s is a driver, not an application: use clusterctl driver kill", id)
+			}
+		}
 		return view.AppKilled(id), err
 	})
 }

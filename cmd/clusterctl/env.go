@@ -141,6 +141,5 @@ func tokenInUse(c *cli.Context) (string, error) {
 	if token, err := userlogin.Token(tokenFile(c)); token != "" || err != nil {
 		return token, err
 	}
-	login, err := userlogin.Read()
-	return login.Token, err
+	return storedToken(c)
 }

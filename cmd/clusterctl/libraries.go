@@ -25,7 +25,8 @@ func librariesCommand() *cli.Command {
 			Usage: "`DIR` of the Spark distribution or pyspark package (default: SPARK_HOME, or the installed Spark)"})
 	}
 	return &cli.Command{
-		Name: "libraries", Usage: "manage the connectors and table formats in a Spark home on this host",
+		Name: "libraries", Aliases: []string{"library"},
+		Usage: "manage the connectors and table formats in a Spark home on this host",
 		Description: "The sets are " + strings.Join(libraries.Names(), ", ") + ". Each has tested versions for\n" +
 			"the home's Spark. Add the same sets on all workers and on the hosts of client-mode drivers.",
 		Subcommands: []*cli.Command{
@@ -76,7 +77,7 @@ func openHomeWithSets(c *cli.Context) (*sparkhome.Home, []libraries.Set, error) 
 	if err != nil {
 		return nil, nil, err
 	}
-	sets, err := home.Sets(c.Args().Slice())
+	sets, err := home.Sets(libraries.Normalize(c.Args().Slice()))
 	return home, sets, err
 }
 
@@ -126,7 +127,7 @@ func runLibrariesRemove(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	removed, err := home.Remove(c.Args().Slice())
+	removed, err := home.Remove(libraries.Normalize(c.Args().Slice()))
 	if err != nil {
 		return err
 	}
@@ -135,7 +136,7 @@ func runLibrariesRemove(c *cli.Context) error {
 			"doctor tries each catalog.")
 	}
 	var all view.Results
-	for _, name := range c.Args().Slice() {
+	for _, name := range libraries.Normalize(c.Args().Slice()) {
 		r := view.Result{ID: name, Done: "removed from " + home.Dir}
 		if !slices.Contains(removed, name) {
 			r.Done = "not installed as a set in " + home.Dir

@@ -7,19 +7,18 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
-	"path/filepath"
 	"strings"
 
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/sparkconf"
+	"github.com/firesteel/firesteel/cmd/internal/usage"
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/client"
 	"github.com/firesteel/firesteel/internal/client/userlogin"
-	"github.com/firesteel/firesteel/internal/util/resolve"
 	"github.com/firesteel/firesteel/internal/util/textfile"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"github.com/firesteel/firesteel/security/token"
 	"github.com/urfave/cli/v2"
 	"golang.org/x/term"
 )
@@ -30,7 +29,10 @@ func loginCommand() *cli.Command {
 		Description: "Without TOKEN, the token is read from --token-file, FIRESTEEL_TOKEN or standard input.\n" +
 			"It is verified, and stored with the master addresses in your configuration directory, where\n" +
 			"only you can read it. Later commands update the addresses when masters are added, moved or\n" +
-			"removed.",
+			"removed.\n\n" +
+			"Each cluster has its own login, which --address selects. The latest login is the default.",
+		Flags: []cli.Flag{&cli.BoolFlag{Name: "switch",
+			Usage: "make the stored login of --address the default, instead of reading a token"}},
 		Action: runLogin,
 	}
 }
@@ -88,7 +90,12 @@ func runLogin(c *cli.Context) error {
 		return err
 	}
 	text, err := c.Args().First(), error(nil)
-	if text == "" {
+	if text == "" && c.Bool("switch") {
+		text, err = storedToken(c)
+		if err == nil && text == "" {
+			err = errors.New("no stored login for this address: omit --switch")
+		}
+	} else if text == "" {
 		text, err = userlogin.Token(tokenFile(c))
 	}
 	if err == nil && text == "" {
@@ -96,6 +103,10 @@ func runLogin(c *cli.Context) error {
 	}
 	if err != nil {
 		return err
+	}
+	if t, err := token.Parse(strings.Split(text, "@")[0]); err == nil && t.Role.Machine() {
+		return fmt.Errorf("this token joins a %s, with clusterd setup --join: a login needs a token that begins "+
+			"with fs-user", t.Role)
 	}
 	cl, err := connect(c)
 	if err != nil {
@@ -113,7 +124,7 @@ func runLogin(c *cli.Context) error {
 	}
 	login := userlogin.Login{Masters: cl.Addresses(), Token: text}
 	login.Discover(c.Context, config.Open)
-	path, err := userlogin.Write(login)
+	path, err := userlogin.Add(login)
 	if err != nil {
 		return err
 	}
@@ -157,13 +168,34 @@ func runLogout(c *cli.Context) error {
 	if err := arguments(c, 0, 0, ""); err != nil {
 		return err
 	}
-	path, err := userlogin.Path()
+	masters, err := givenMasters(c)
 	if err != nil {
 		return err
 	}
-	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("delete the stored token: %w", err)
+	remaining, err := userlogin.Remove(masters)
+	if err != nil {
+		return err
 	}
-	_ = os.Remove(filepath.Join(filepath.Dir(path), resolve.File)) // it is not read without a login
+	for _, login := range remaining {
+		warn(c, "still logged in with --address %s", strings.Join(login.Masters, ","))
+	}
 	return sparkconf.RemoveSecrets()
+}
+
+// givenMasters returns the masters of --address, or nil if it is not set.
+func givenMasters(c *cli.Context) ([]string, error) {
+	if address := usage.GivenIn(c, "address"); address.IsSet("address") {
+		return userlogin.ParseAddresses(address.String("address"))
+	}
+	return nil, nil
+}
+
+// storedToken returns the token of the login that --address selects, or "".
+func storedToken(c *cli.Context) (string, error) {
+	masters, err := givenMasters(c)
+	if err != nil {
+		return "", err
+	}
+	login, err := userlogin.For(masters)
+	return login.Token, err
 }

@@ -42,7 +42,7 @@ func runLogs(c *cli.Context) error {
 		if err != nil {
 			return err
 		}
-		if r.DriverId, err = resolveDriver(ctx, cl, r.GetDriverId()); err != nil {
+		if r.DriverId, err = resolveDriver(ctx, cl, r.GetDriverId(), false); err != nil {
 			return err
 		}
 		return logs.Print(ctx, cl, r, c.App.Writer, logs.Options{Tail: c.Int64("tail"), Follow: c.Bool("follow"),
@@ -52,13 +52,13 @@ func runLogs(c *cli.Context) error {
 
 // resolveDriver returns the ID of the driver that an argument means: itself, a server's, or else that of a
 // schedule's latest run.
-func resolveDriver(ctx context.Context, cl *client.Client, name string) (string, error) {
+func resolveDriver(ctx context.Context, cl *client.Client, name string, stale bool) (string, error) {
 	if name == "" {
 		return "", nil
 	}
-	id, err := objects.ResolveServer(ctx, cl, name, false)
-	if err == nil && id != name {
-		return id, nil
+	id, err := objects.ResolveServer(ctx, cl, name, stale)
+	if isServer := err == nil && id != name; isServer || stale { // schedules are read from a leader
+		return id, err
 	} else if err == nil { // the IDs of drivers follow a pattern of the site's
 		_, missing := cl.Admin().ShowDriver(ctx, &clusterpb.ShowDriverRequest{Id: name, Stale: true})
 		if status.Code(missing) != codes.NotFound {

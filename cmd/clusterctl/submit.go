@@ -5,8 +5,10 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"strings"
 	"syscall"
 
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/cmdline"
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/exit"
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/logs"
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
@@ -42,6 +44,18 @@ func submitCommand() *cli.Command {
 	}
 }
 
+// quickSubmitCommand is driver submit with the defaults for a file on this host.
+func quickSubmitCommand() *cli.Command {
+	command := submitCommand()
+	command.Usage = "upload an application, run it, and print its output"
+	command.Description = "This is driver submit with --upload-local and --follow. Arguments after the application\n" +
+		"are passed to it. With --follow=false, it prints only the driver's ID."
+	for _, name := range []string{"upload-local", "follow"} {
+		cmdline.FindFlag(command.Flags, name).(*cli.BoolFlag).Value = true
+	}
+	return command
+}
+
 func runSubmit(c *cli.Context) error {
 	return with(c, 1, -1, "an application jar or Python file", func(ctx context.Context, cl *client.Client) error {
 		req, err := submit.Request(c)
@@ -65,8 +79,14 @@ func runSubmit(c *cli.Context) error {
 			}
 		} else if err := submit.CheckWorkerPaths(req); err != nil {
 			return usage.Errorf(c, "%v", err)
-		} else if waits {
-			cl.Discover(c.Context)
+		} else {
+			if local := submit.LocalPaths(req); len(local) > 0 {
+				warn(c, "not uploaded, so every worker must have the same path: %s. To upload from this host, use "+
+					"clusterctl submit or --upload-local", strings.Join(local, ", "))
+			}
+			if waits {
+				cl.Discover(c.Context)
+			}
 		}
 		reply, err := cl.Admin().SubmitDriver(ctx, req)
 		if err != nil {

@@ -80,7 +80,7 @@ func tokenOf(v *clusterpb.TokenView) tokenJSON {
 func (k *tokenJSON) Table(t *output.Table) { t.Line("%s", k.Text) }
 
 func runTokensCreate(c *cli.Context) error {
-	role := c.String("role")
+	role := roleFlag(c)
 	machine := role == "worker" || role == "master"
 	switch {
 	case role == "":

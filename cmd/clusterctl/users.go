@@ -130,7 +130,7 @@ func runUsersAdd(c *cli.Context) error {
 	}
 	return withUser(c, func(ctx context.Context, cl *client.Client, name string) error {
 		reply, err := clusterpb.NewUsersClient(cl.Once()).AddUser(ctx,
-			&clusterpb.AddUserRequest{Name: name, Role: c.String("role"), Groups: commaList(c, "group"), TtlMs: ttl})
+			&clusterpb.AddUserRequest{Name: name, Role: roleFlag(c), Groups: commaList(c, "group"), TtlMs: ttl})
 		if err != nil {
 			return err
 		}
@@ -175,7 +175,7 @@ func runUsersShow(c *cli.Context) error {
 
 func runUsersUpdate(c *cli.Context) error {
 	return withUser(c, func(ctx context.Context, cl *client.Client, name string) error {
-		r := &clusterpb.UpdateUserRequest{Name: name, Role: c.String("role"), ClearGroups: c.IsSet("group"),
+		r := &clusterpb.UpdateUserRequest{Name: name, Role: roleFlag(c), ClearGroups: c.IsSet("group"),
 			AddGroups:    append(commaList(c, "group"), commaList(c, "add-group")...),
 			RemoveGroups: commaList(c, "remove-group")}
 		if r.Role == "" && !r.ClearGroups && len(r.AddGroups)+len(r.RemoveGroups) == 0 {

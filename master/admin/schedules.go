@@ -366,6 +366,8 @@ func requestedTimes(spec *fsm.ScheduleSpec, date string, at int64) ([]time.Time,
 	if err != nil {
 		return nil, err
 	}
+	date = strings.NewReplacer("today", current.Format(time.DateOnly),
+		"yesterday", current.AddDate(0, 0, -1).Format(time.DateOnly)).Replace(date)
 	all := make([]time.Time, 1)
 	if from, to, isRange := strings.Cut(date, ".."); !isRange {
 		all[0], err = times.At(date)

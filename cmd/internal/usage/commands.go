@@ -19,7 +19,7 @@ func NoCommand(c *cli.Context) error {
 	case c.Args().First() == "help":
 		return showHelp(c, c.Args().Tail())
 	case c.NArg() > 0:
-		return Errorf(c, "unknown command %q", c.Args().First())
+		return Errorf(c, "unknown command %q%s", c.Args().First(), suggestCommands(c, c.Command, c.Args().First()))
 	case c.Command.Name != c.App.Name:
 		return Errorf(c, "%s requires a subcommand", Name(c))
 	}
@@ -31,9 +31,10 @@ func showHelp(c *cli.Context, names []string) error {
 	names = slices.DeleteFunc(names, func(name string) bool { return name == "help" || strings.HasPrefix(name, "-") })
 	command := c.Command
 	for i, name := range names {
-		if command = command.Command(name); command == nil {
-			return Errorf(c, "unknown command %q", strings.Join(names[:i+1], " "))
+		if command.Command(name) == nil {
+			return Errorf(c, "unknown command %q%s", strings.Join(names[:i+1], " "), suggestCommands(c, command, name))
 		}
+		command = command.Command(name)
 	}
 	return c.App.RunContext(c.Context, slices.Concat(strings.Fields(c.Command.HelpName), names, []string{"--help"}))
 }

@@ -46,7 +46,8 @@ func BadFlag(c *cli.Context, err error, _ bool) error {
 	if errors.Is(err, flag.ErrHelp) { // -h, where it is not the short form of another flag
 		return cli.ShowSubcommandHelp(c)
 	}
-	return Errorf(c, "%s", explainParseError(c, oneDash.ReplaceAllString(err.Error(), "$1--$2")))
+	return Errorf(c, "%s%s", explainParseError(c, oneDash.ReplaceAllString(err.Error(), "$1--$2")),
+		suggestFlags(c, err))
 }
 
 // explainParseError replaces the flag package's "parse error" for a duration with the expected form.

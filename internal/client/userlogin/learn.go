@@ -1,6 +1,7 @@
 package userlogin
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"net"
@@ -23,6 +24,8 @@ type Master struct {
 	// Advertised is the gRPC address that the master advertises. If the user has given another one, such
 	// as that of a port forwarder, this is the fallback.
 	Advertised string `json:"advertised"`
+	// Spark is the address in the master's spark:// URL.
+	Spark string `json:"spark,omitempty"`
 }
 
 // Learn updates the addresses from the status that masters have returned, by the address at which
@@ -53,7 +56,8 @@ func (l *Login) Learn(replies map[string]*clusterpb.ClusterStatusReply) {
 		})
 		switch {
 		case i >= 0:
-			l.Known[addr] = Master{ID: members[i].GetId(), Advertised: members[i].GetRpc()}
+			l.Known[addr] = Master{ID: members[i].GetId(), Advertised: members[i].GetRpc(),
+				Spark: members[i].GetSpark()}
 		case identified && current && !answered:
 			continue
 		case identified:
@@ -63,15 +67,21 @@ func (l *Login) Learn(replies map[string]*clusterpb.ClusterStatusReply) {
 	}
 	for _, m := range members {
 		if !slices.ContainsFunc(kept, func(addr string) bool { return l.Known[addr].Advertised == m.GetRpc() }) {
-			kept, l.Known[m.GetRpc()] = append(kept, m.GetRpc()), Master{ID: m.GetId(), Advertised: m.GetRpc()}
+			kept = append(kept, m.GetRpc())
+			l.Known[m.GetRpc()] = Master{ID: m.GetId(), Advertised: m.GetRpc(), Spark: m.GetSpark()}
 		}
 	}
-	l.Masters = kept
+	l.Masters, l.Cluster = kept, cmp.Or(newest.GetClusterId(), l.Cluster)
 }
 
 // has reports whether an address is that of one of the login's masters.
 func (l *Login) has(addr string) bool {
-	return slices.ContainsFunc(l.Masters, func(m string) bool { return m == addr || l.Known[m].Advertised == addr })
+	return slices.ContainsFunc(l.Masters, func(m string) bool {
+		known := l.Known[m]
+		host, _, _ := net.SplitHostPort(m)
+		_, sparkPort, _ := net.SplitHostPort(known.Spark)
+		return slices.Contains([]string{m, known.Advertised, known.Spark, net.JoinHostPort(host, sparkPort)}, addr)
+	})
 }
 
 // statusTimeout bounds the request by which a login learns addresses.
@@ -157,14 +167,15 @@ func refresh(ctx context.Context, conn *grpc.ClientConn, addr, token string) {
 	if err != nil {
 		return
 	}
-	stored, err := Read() // the user may have logged out or in meanwhile
-	if err != nil || stored.Token != token || !ownFile() {
+	all, err := readAll() // the user may have logged out or in meanwhile
+	i := slices.IndexFunc(all, func(l Login) bool { return l.Token == token })
+	if err != nil || i < 0 || !ownFile() {
 		return
 	}
-	next := stored
-	next.Learn(map[string]*clusterpb.ClusterStatusReply{addr: s})
-	if !reflect.DeepEqual(next, stored) {
-		_, _ = Write(next)
+	stored := all[i]
+	all[i].Learn(map[string]*clusterpb.ClusterStatusReply{addr: s})
+	if !reflect.DeepEqual(all[i], stored) {
+		_, _ = writeAll(all)
 	}
 }
 

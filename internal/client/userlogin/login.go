@@ -41,7 +41,7 @@ func Find(given []string, tokenFile string) (open Open, masters []string, err er
 	if err != nil {
 		return nil, nil, err
 	}
-	l, err := Read()
+	l, err := For(given)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -53,11 +53,10 @@ func Find(given []string, tokenFile string) (open Open, masters []string, err er
 	default:
 		masters = []string{DefaultAddress}
 	}
-	sameCluster := slices.ContainsFunc(masters, l.has)
-	if sameCluster {
+	if len(l.Masters) > 0 {
 		l.useAddressCache()
 	}
-	if text == "" && l.Token != "" && sameCluster {
+	if text == "" && l.Token != "" {
 		if tokenFile != "" { // the stored login may have a higher role
 			return nil, nil, fmt.Errorf("--token-file: %s is empty; omit the flag to use the stored login", tokenFile)
 		}
@@ -101,6 +100,10 @@ type Login struct {
 	Token   string   `json:"token"`
 	// Known identifies the entries of Masters, by address. Older versions neither write nor read it.
 	Known map[string]Master `json:"known,omitempty"`
+	// Cluster is the cluster's ID. A login of a version before 0.7.0 gets it at its next use.
+	Cluster string `json:"cluster,omitempty"`
+	// Others are the logins of other clusters, the latest first. Only the default login has them.
+	Others []Login `json:"others,omitempty"`
 }
 
 // Path returns the file of the login, in the user's folder for settings.
@@ -132,7 +135,7 @@ func configDir(system string) (string, error) {
 	return filepath.Join(home, ".config"), err
 }
 
-// Read returns the stored login; an empty one if there is none.
+// Read returns the default login; an empty one if there is none.
 func Read() (l Login, err error) {
 	path, err := Path()
 	if err != nil {
@@ -197,9 +200,11 @@ func WithToken(text string) (Open, error) {
 func ParseAddresses(list string) ([]string, error) {
 	var out []string
 	for part := range strings.SplitSeq(list, ",") {
-		part = strings.TrimSpace(part)
+		// The port of a Spark URL also serves gRPC.
+		part = strings.TrimSuffix(strings.TrimPrefix(strings.TrimSpace(part), "spark://"), "/")
 		if strings.Contains(part, "://") {
-			return nil, fmt.Errorf("%q: use a master's gRPC host:port (%s), not a URL", part, DefaultPort)
+			return nil, fmt.Errorf("%q: use a master's host:port (%s) or spark://HOST:PORT, not a URL of another kind",
+				part, DefaultPort)
 		}
 		host, port, err := net.SplitHostPort(part)
 		if err != nil {

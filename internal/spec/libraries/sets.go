@@ -3,6 +3,7 @@
 package libraries
 
 import (
+	"cmp"
 	_ "embed"
 	"fmt"
 	"slices"
@@ -70,6 +71,19 @@ func Names() (names []string) {
 		names = append(names, s.Name)
 	}
 	return slices.Compact(names)
+}
+
+// otherNames has the usual other names of sets.
+var otherNames = map[string]string{"postgres": "postgresql", "s3a": "s3", "delta-lake": "delta", "deltalake": "delta"}
+
+// Normalize returns the distinct sets that arguments such as "S3,postgres" name. An unknown name is kept.
+func Normalize(args []string) (names []string) {
+	for _, name := range strings.Fields(strings.ReplaceAll(strings.ToLower(strings.Join(args, " ")), ",", " ")) {
+		if name = cmp.Or(otherNames[name], name); !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 // CheckName returns an error unless a set of that name exists for some Spark version.

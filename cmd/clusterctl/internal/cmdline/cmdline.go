@@ -10,7 +10,7 @@ import (
 
 // flagsEndAt has the commands whose flags end at an argument, with its position from 1. What follows it belongs
 // to a program.
-var flagsEndAt = map[string]int{"driver submit": 1, "schedule create": 2, "schedule update": 2}
+var flagsEndAt = map[string]int{"submit": 1, "driver submit": 1, "schedule create": 2, "schedule update": 2}
 
 // FlagsFirst moves a command's flags before its arguments: users write them after, and package flag
 // does not look there.

@@ -79,15 +79,30 @@ func CheckWorkerPaths(r *clusterpb.SubmitDriverRequest) error {
 	if !onWindows {
 		return nil
 	}
-	urls := []string{r.GetAppResource()}
-	for _, key := range driverspec.FileLists {
-		urls = append(urls, config.SplitList(r.GetProperties()[key])...)
-	}
-	for _, resource := range urls {
+	for _, resource := range resourcesOf(r) {
 		scheme, rest, _ := strings.Cut(resource, ":")
 		if name := windowsPath(rest); strings.EqualFold(scheme, "file") && filepath.VolumeName(name) != "" {
 			return fmt.Errorf("workers cannot read %s: add --upload-local", filepath.Clean(name))
 		}
 	}
 	return nil
+}
+
+// LocalPaths returns the files of a request that exist on this host.
+func LocalPaths(r *clusterpb.SubmitDriverRequest) (paths []string) {
+	for _, resource := range resourcesOf(r) {
+		files, _ := localFiles(resource) // a missing file may exist on the workers
+		for _, file := range files {
+			paths = append(paths, file.path)
+		}
+	}
+	return paths
+}
+
+func resourcesOf(r *clusterpb.SubmitDriverRequest) []string {
+	urls := []string{r.GetAppResource()}
+	for _, key := range driverspec.FileLists {
+		urls = append(urls, config.SplitList(r.GetProperties()[key])...)
+	}
+	return urls
 }
