@@ -82,6 +82,7 @@ nav:
       - docs/reference/access.md
       - docs/reference/masters.md
       - docs/reference/workers.md
+      - docs/reference/installation.md
       - docs/reference/startup.md
       - docs/reference/security.md
       - docs/reference/submission.md

@@ -101,7 +101,12 @@ type PagesTLS struct {
 	Port int
 	// PortOptional is set if Port is only the default. The daemon then starts even if it cannot open it.
 	PortOptional bool
+	// FromClusterCA makes a master set Server, with a certificate from the cluster CA. Workers ignore it.
+	FromClusterCA bool
 }
+
+// KeyClusterCertificate is the setting of PagesTLS.FromClusterCA.
+const KeyClusterCertificate = "spark.firesteel.ssl.clusterCertificate"
 
 // Scheme returns that of the pages' URLs.
 func (t PagesTLS) Scheme() string {
@@ -116,8 +121,14 @@ func (r *reader) pagesTLS(uiPort int) PagesTLS {
 	const prefix = "spark.ssl.standalone."
 	required := r.boolean(false, r.about(keyRESTTLSRequired,
 		"reject REST requests without TLS, which includes those of spark-submit"))
+	fromCA := r.boolean(false, r.about(KeyClusterCertificate,
+		"masters use TLS for the web UI and REST with a certificate from the cluster CA, unless "+prefix+
+			"enabled is set; clusterd setup sets it"))
 	if !r.boolean(false, r.about(prefix+"enabled", "use TLS for the web UI and REST; default: spark.ssl.enabled"),
 		"spark.ssl.enabled") {
+		if fromCA && r.str("", prefix+"enabled") == "" {
+			return PagesTLS{FromClusterCA: true, RESTRequired: required}
+		}
 		if required {
 			r.fail(fmt.Errorf("%s needs %senabled=true: %w", keyRESTTLSRequired, prefix, ErrInvalid))
 		}

@@ -36,8 +36,11 @@ func (m *Master) connectHosts() []string {
 }
 
 func (m *Master) connectCertificates() connect.Certificates {
-	return connect.Certificates{WebUI: m.cfg.Spark.UI.TLS.Server, Credentials: m.cfg.Credentials,
-		Hosts: m.connectHosts()}
+	c := connect.Certificates{Credentials: m.cfg.Credentials, Hosts: m.connectHosts()}
+	if ui := m.cfg.Spark.UI.TLS; !ui.FromClusterCA {
+		c.WebUI = ui.Server
+	}
+	return c
 }
 
 // ConnectURL returns the sc:// URL of the Spark Connect gateway, or "" if this master has none.

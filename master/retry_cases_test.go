@@ -27,7 +27,7 @@ var notRetried = map[string]string{
 	"Logs/ReadKeptLog": changesNothing, "Reachability/Reach": changesNothing, "Jobs/GetCopy": changesNothing,
 	"Jobs/ListFileRecords": changesNothing, "Quorum/ReadIndex": changesNothing, "Quorum/Membership": changesNothing,
 	"Quorum/Standing": changesNothing, "Quorum/Progress": changesNothing, "Quorum/ElectionState": changesNothing,
-	"Quorum/Digest": changesNothing, "Quorum/Version": changesNothing,
+	"Quorum/Digest": changesNothing, "Quorum/Version": changesNothing, "Certificates/CheckJoin": changesNothing,
 
 	"Workers/Session": ownProtocol, "Applications/Drive": ownProtocol, "Applications/Tunnel": ownProtocol,
 	"Peers/Relay": ownProtocol, "Peers/PeerGone": ownProtocol,

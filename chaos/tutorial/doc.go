@@ -3,7 +3,7 @@
 // tag realspark.
 //
 // Such a block follows the comment <!-- runs on: reference deployment -->, and a test fails if it
-// has not run one. TestProduction installs and restores a cluster as the operations guides
+// has not run one. TestManualInstallation installs and restores a cluster as the operations guides
 // describe. TestTutorial follows the tutorial, whose bold phrases select the hosts and accounts,
 // and then runs the blocks of all other pages on that cluster.
 //

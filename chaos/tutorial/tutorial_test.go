@@ -49,7 +49,7 @@ func TestTutorial(t *testing.T) {
 	r.linkUser()
 	r.changeUser()
 	r.addUsers()
-	r.checkAllRun(func(page string) bool { return !slices.Contains(productionPages, page) })
+	r.checkAllRun(func(page string) bool { return page != productionPage && !slices.Contains(manualPages, page) })
 }
 
 // newTeam provides the hosts of "Before you begin".
@@ -73,8 +73,8 @@ func newTeam(t *testing.T) *team {
 }
 
 func (r *team) installCluster() {
-	r.next("dpkg -i")
-	printed := r.next("clusterd init")
+	r.next("apt install")
+	printed := r.next("clusterd setup m1")
 	r.variables["MASTER_TOKEN"] = r.find(printed, `(fs-master-[-\w]+)@m1\.example`)
 	r.variables["WORKER_TOKEN"] = r.find(printed, `(fs-worker-[-\w]+)@m1\.example`)
 	r.variables["ADMIN_TOKEN"] = r.find(printed, `clusterctl login .* (\S+)\n`)

@@ -70,12 +70,6 @@ func adoptAddress(cfg *master.Config, insecure bool) error {
 	return checkExposure(cfg, insecure)
 }
 
-// isMisleadingLoopback reports whether a host is a name that looks reachable from other hosts but resolves
-// to loopback, as this host's own name does with Debian's default /etc/hosts.
-func isMisleadingLoopback(ctx context.Context, host string) bool {
-	return !config.IsExplicitLoopback(host) && resolve.IsLoopback(ctx, config.Unbracket(host))
-}
-
 // warnOfUnreachableWorker warns if masters on other hosts cannot connect to a worker.
 func warnOfUnreachableWorker(ctx context.Context, w *config.Worker, masters []string) {
 	listening := w.Listener.Bind

@@ -9,14 +9,14 @@ import (
 
 // sparkArguments rewrites a command line for a master or worker from the syntax of Spark's daemons to
 // that of package cli. Spark accepts flags after the master URL, and several names of one flag, of
-// which the last counts: its start scripts append the user's flags to their own.
+// which the last counts: its start scripts append the user's flags to their own. setup has the same syntax.
 func sparkArguments(app *cli.App, args []string) []string {
 	at := 1
 	for at < len(args) && isFlag(args[at]) {
 		_, length := canonicalFlag(app.Flags, args[at])
 		at += length
 	}
-	if at >= len(args) || args[at] != "master" && args[at] != "worker" {
+	if at >= len(args) || !slices.Contains([]string{"master", "worker", "setup"}, args[at]) {
 		return args
 	}
 	flags := app.Command(args[at]).Flags

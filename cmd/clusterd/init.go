@@ -12,6 +12,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/firesteel/firesteel/cmd/clusterd/internal/ownhost"
+	"github.com/firesteel/firesteel/cmd/clusterd/internal/setup"
 	"github.com/firesteel/firesteel/cmd/internal/usage"
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
@@ -21,9 +23,6 @@ import (
 	"github.com/firesteel/firesteel/security/token"
 	"github.com/urfave/cli/v2"
 )
-
-// firstTokenTTL is how long machines can join by the tokens that init prints.
-const firstTokenTTL = 24 * time.Hour
 
 // Paths of the Debian package.
 const (
@@ -56,15 +55,35 @@ func initCommand() *cli.Command {
 
 func runInit(c *cli.Context) error {
 	hosts := c.Args().Slice()
-	if len(hosts)%2 == 0 {
-		return usage.Errorf(c, "expected the hostnames of one, three or five masters, starting with this host; got %d",
-			len(hosts))
+	if err := checkMasterHosts(c, hosts); err != nil {
+		return err
 	}
 	if c.String("data-dir") == "" {
 		return usage.Errorf(c, "--data-dir is required")
 	}
-	if !idPattern.MatchString(c.String("id")) {
+	if !setup.IDPattern.MatchString(c.String("id")) {
 		return usage.Errorf(c, "--id %q: use up to 63 letters, digits, dots, dashes and underscores", c.String("id"))
+	}
+	n := newCluster{dataDir: c.String("data-dir"), id: c.String("id"), user: c.String("user"), hosts: hosts}
+	defer returnToOwner(n.dataDir)
+	if err := n.make(); err != nil {
+		return fmt.Errorf("create the cluster: %w", explainAccess(err, n.dataDir))
+	}
+	_, err := os.Stat(masterUnit)
+	n.packaged = err == nil && filepath.Clean(n.dataDir) == packageDataDir
+	n.print(c.App.Writer)
+	if ownhost.IsMisleadingLoopback(c.Context, hosts[0]) {
+		fmt.Fprintf(c.App.ErrWriter, "\nWarning: %s resolves to a loopback address on this host, so other hosts "+
+			"cannot reach the master.\nBefore you start it, map the name to this host's network address in "+
+			"/etc/hosts.\n", hosts[0])
+	}
+	return nil
+}
+
+func checkMasterHosts(c *cli.Context, hosts []string) error {
+	if len(hosts)%2 == 0 {
+		return usage.Errorf(c, "expected the hostnames of one, three or five masters, starting with this host; got %d",
+			len(hosts))
 	}
 	for _, host := range hosts {
 		if net.ParseIP(host) == nil && !hostPattern.MatchString(host) {
@@ -75,19 +94,6 @@ func runInit(c *cli.Context) error {
 			return usage.Errorf(c, "%v", err)
 		}
 	}
-	n := newCluster{dataDir: c.String("data-dir"), id: c.String("id"), user: c.String("user"), hosts: hosts}
-	defer returnToOwner(n.dataDir)
-	if err := n.make(); err != nil {
-		return fmt.Errorf("create the cluster: %w", explainAccess(err, n.dataDir))
-	}
-	_, err := os.Stat(masterUnit)
-	n.packaged = err == nil && filepath.Clean(n.dataDir) == packageDataDir
-	n.print(c.App.Writer)
-	if isMisleadingLoopback(c.Context, hosts[0]) {
-		fmt.Fprintf(c.App.ErrWriter, "\nWarning: %s resolves to a loopback address on this host, so other hosts "+
-			"cannot reach the master.\nBefore you start it, map the name to this host's network address in "+
-			"/etc/hosts.\n", hosts[0])
-	}
 	return nil
 }
 
@@ -95,6 +101,7 @@ func runInit(c *cli.Context) error {
 type newCluster struct {
 	dataDir, id, user string
 	hosts             []string // of the masters
+	site              string   // see authority.Bundle.Setup
 	packaged          bool     // the first master is the service of the Debian package
 
 	admin, master, worker string // texts of tokens; master is empty if there is one master only
@@ -118,7 +125,7 @@ func (n *newCluster) make() error {
 	}
 	bundle.GossipKeys = []string{membership.GenerateKey()}
 	bundle.SparkSecret = authority.NewSparkSecret()
-	bundle.Masters = len(n.hosts)
+	bundle.Masters, bundle.Setup = len(n.hosts), n.site
 	_, err = os.Stat(filepath.Join(n.dataDir, storage.LogFile)) // of a cluster that had no certificates
 	bundle.NewCluster = errors.Is(err, fs.ErrNotExist)
 	credentials, err := issuer.CredentialsWith(bundle, authority.Master, n.id)
@@ -139,12 +146,13 @@ func (n *newCluster) makeTokens(fingerprint string) error {
 	specs := []token.Spec{
 		{Role: fsm.RoleAdministrator, User: n.user, Note: "made by clusterd init", Fingerprint: fingerprint,
 			At: now},
-		{Role: fsm.RoleWorker, Note: "made by clusterd init", Fingerprint: fingerprint, At: now, TTL: firstTokenTTL},
+		{Role: fsm.RoleWorker, Note: "made by clusterd init", Fingerprint: fingerprint, At: now,
+			TTL: setup.FirstTokenTTL},
 	}
 	texts := []*string{&n.admin, &n.worker}
 	if others := len(n.hosts) - 1; others > 0 {
 		specs = append(specs, token.Spec{Role: fsm.RoleMaster, Note: "made by clusterd init", Fingerprint: fingerprint,
-			At: now, TTL: firstTokenTTL, Uses: others})
+			At: now, TTL: setup.FirstTokenTTL, Uses: others})
 		texts = append(texts, &n.master)
 	}
 	var records []fsm.Token

@@ -109,7 +109,7 @@ func newApp() *cli.App {
 		Flags:                  loggingFlags([]string{"FIRESTEEL_LOG_LEVEL"}, []string{"FIRESTEEL_LOG_FORMAT"}),
 		Before:                 setUpLogging,
 		Commands: []*cli.Command{
-			masterCommand(), workerCommand(), devCommand(), initCommand(), keygenCommand(),
+			setupCommand(), masterCommand(), workerCommand(), devCommand(), initCommand(), keygenCommand(),
 			tokenCommand(), restoreCommand(), prepareStorageCommand(), createCatalogCommand(),
 		},
 		Action:         usage.NoCommand,

@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
-	"regexp"
 	"runtime"
 	"slices"
 	"syscall"
 	"time"
 
+	"github.com/firesteel/firesteel/cmd/clusterd/internal/setup"
 	"github.com/firesteel/firesteel/cmd/internal/usage"
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/internal/daemon/pools"
@@ -112,6 +112,7 @@ func runMaster(c *cli.Context) error {
 		return startError(err, c.String("data-dir"))
 	}
 	abortOnPanic()
+	warnOfMissingFixes()
 	reportIgnored(cfg.Spark.Ignored())
 	needsAddress := cfg.Spark.Listener.NoAddress && awaitAddressFor(c.Context, cfg.Join)
 	movable := needsAddress || mayLeaveLoopback(&cfg, c.Bool("insecure"))
@@ -301,9 +302,6 @@ func sizeOrNone(c *cli.Context, flag string) (int64, error) {
 	return n, nil
 }
 
-// idPattern matches valid ids of masters, which are used in logs, metrics, gossip and file names.
-var idPattern = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
-
 // checkMasterFlags checks what needs nothing but the flags.
 func checkMasterFlags(c *cli.Context) error {
 	for _, name := range []string{"id", "data-dir"} {
@@ -311,7 +309,7 @@ func checkMasterFlags(c *cli.Context) error {
 			return usage.Errorf(c, "--%s is required", name)
 		}
 	}
-	if !idPattern.MatchString(c.String("id")) {
+	if !setup.IDPattern.MatchString(c.String("id")) {
 		return usage.Errorf(c, "--id %q: use up to 63 letters, digits, dots, dashes and underscores, starting with a "+
 			"letter or digit", c.String("id"))
 	}

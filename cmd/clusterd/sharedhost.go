@@ -8,9 +8,9 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
-	"net/netip"
 	"slices"
 
+	"github.com/firesteel/firesteel/cmd/clusterd/internal/ownhost"
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/master"
 	"github.com/firesteel/firesteel/membership"
@@ -28,22 +28,11 @@ func leaveRPCPort(ctx context.Context, w *config.Worker, masters []string) {
 	if w.Port != defaultRPCPort || w.PortMaxRetries == 0 {
 		return
 	}
-	if i := slices.IndexFunc(resolveHosts(ctx, masters), isThisHost); i >= 0 {
+	if i := slices.IndexFunc(resolveHosts(ctx, masters), ownhost.HasAny); i >= 0 {
 		w.Port++
 		slog.Warn("worker port is reserved for the master on this host, using the next one", "master", masters[i],
 			"reserved", defaultRPCPort, "port", w.Port)
 	}
-}
-
-// isThisHost reports whether any of a host's addresses belongs to this machine.
-func isThisHost(ips []netip.Addr) bool {
-	own, _ := net.InterfaceAddrs() // without them, only loopback counts
-	return slices.ContainsFunc(ips, func(ip netip.Addr) bool {
-		return ip.IsLoopback() || ip.IsUnspecified() || slices.ContainsFunc(own, func(a net.Addr) bool {
-			network, ok := a.(*net.IPNet)
-			return ok && network.IP.Equal(ip.AsSlice())
-		})
-	})
 }
 
 // isAlone reports whether a master is a cluster of its own, as in a batch job: nobody has been told its

@@ -107,6 +107,7 @@ func runAgent(c *cli.Context) error {
 	if err != nil {
 		return startError(err, c.String("data-dir"))
 	}
+	warnOfMissingFixes()
 	reportIgnored(cfg.Spark.Ignored())
 	draining := drainSignal(cfg.Spark)
 	cfg.Supervisor, cfg.DrainSignal = supervisor, draining

@@ -79,7 +79,7 @@ func New(deps Deps) *Manager {
 		NotLeader: func() error { return deps.Quorum.NotLeader().GRPCStatus().Err() },
 
 		UseToken: m.useToken, Ready: m.ready, Gossip: m.gossipAddresses, Record: m.record,
-		Distribute: m.distributeKeys, CheckSparkSecret: m.checkSparkSecret,
+		Distribute: m.distributeKeys, CheckSparkSecret: m.checkSparkSecret, Masters: deps.Quorum.MasterAddresses,
 		Resolve: m.resolve, Revoked: m.revoked, CheckClock: deps.CheckClock, RequestID: replay.RequestID,
 	}
 	if deps.Credentials != nil {

@@ -11,11 +11,12 @@
 package clusterpb
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -557,6 +558,122 @@ func (x *JoinRequest) GetCertificateRequest() []byte {
 	return nil
 }
 
+type CheckJoinRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Token         string                 `protobuf:"bytes,1,opt,name=token,proto3" json:"token,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CheckJoinRequest) Reset() {
+	*x = CheckJoinRequest{}
+	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CheckJoinRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CheckJoinRequest) ProtoMessage() {}
+
+func (x *CheckJoinRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CheckJoinRequest.ProtoReflect.Descriptor instead.
+func (*CheckJoinRequest) Descriptor() ([]byte, []int) {
+	return file_rpc_clusterpb_certificates_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *CheckJoinRequest) GetToken() string {
+	if x != nil {
+		return x.Token
+	}
+	return ""
+}
+
+type CheckJoinReply struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The master's clock, in milliseconds since the epoch.
+	TimeMs int64 `protobuf:"varint,1,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
+	// See authority.Bundle.Setup.
+	Setup string `protobuf:"bytes,2,opt,name=setup,proto3" json:"setup,omitempty"`
+	// The members of the quorum. One that is down has no rpc address.
+	Masters []*MasterAddress `protobuf:"bytes,3,rep,name=masters,proto3" json:"masters,omitempty"`
+	// The hosts of the workers that are not DEAD.
+	WorkerHosts   []string `protobuf:"bytes,4,rep,name=worker_hosts,json=workerHosts,proto3" json:"worker_hosts,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CheckJoinReply) Reset() {
+	*x = CheckJoinReply{}
+	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CheckJoinReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CheckJoinReply) ProtoMessage() {}
+
+func (x *CheckJoinReply) ProtoReflect() protoreflect.Message {
+	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CheckJoinReply.ProtoReflect.Descriptor instead.
+func (*CheckJoinReply) Descriptor() ([]byte, []int) {
+	return file_rpc_clusterpb_certificates_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *CheckJoinReply) GetTimeMs() int64 {
+	if x != nil {
+		return x.TimeMs
+	}
+	return 0
+}
+
+func (x *CheckJoinReply) GetSetup() string {
+	if x != nil {
+		return x.Setup
+	}
+	return ""
+}
+
+func (x *CheckJoinReply) GetMasters() []*MasterAddress {
+	if x != nil {
+		return x.Masters
+	}
+	return nil
+}
+
+func (x *CheckJoinReply) GetWorkerHosts() []string {
+	if x != nil {
+		return x.WorkerHosts
+	}
+	return nil
+}
+
 type RenewRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Empty: only the cluster's keys are wanted.
@@ -571,7 +688,7 @@ type RenewRequest struct {
 
 func (x *RenewRequest) Reset() {
 	*x = RenewRequest{}
-	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[9]
+	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -583,7 +700,7 @@ func (x *RenewRequest) String() string {
 func (*RenewRequest) ProtoMessage() {}
 
 func (x *RenewRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[9]
+	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -596,7 +713,7 @@ func (x *RenewRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewRequest.ProtoReflect.Descriptor instead.
 func (*RenewRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_certificates_proto_rawDescGZIP(), []int{9}
+	return file_rpc_clusterpb_certificates_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *RenewRequest) GetCertificateRequest() []byte {
@@ -632,7 +749,7 @@ type CertificateReply struct {
 
 func (x *CertificateReply) Reset() {
 	*x = CertificateReply{}
-	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[10]
+	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -644,7 +761,7 @@ func (x *CertificateReply) String() string {
 func (*CertificateReply) ProtoMessage() {}
 
 func (x *CertificateReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[10]
+	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -657,7 +774,7 @@ func (x *CertificateReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CertificateReply.ProtoReflect.Descriptor instead.
 func (*CertificateReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_certificates_proto_rawDescGZIP(), []int{10}
+	return file_rpc_clusterpb_certificates_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *CertificateReply) GetCertificate() []byte {
@@ -687,7 +804,7 @@ type ListCertificatesReply_Authority struct {
 
 func (x *ListCertificatesReply_Authority) Reset() {
 	*x = ListCertificatesReply_Authority{}
-	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[11]
+	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -699,7 +816,7 @@ func (x *ListCertificatesReply_Authority) String() string {
 func (*ListCertificatesReply_Authority) ProtoMessage() {}
 
 func (x *ListCertificatesReply_Authority) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[11]
+	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -748,7 +865,7 @@ type ListCertificatesReply_Machine struct {
 
 func (x *ListCertificatesReply_Machine) Reset() {
 	*x = ListCertificatesReply_Machine{}
-	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[12]
+	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -760,7 +877,7 @@ func (x *ListCertificatesReply_Machine) String() string {
 func (*ListCertificatesReply_Machine) ProtoMessage() {}
 
 func (x *ListCertificatesReply_Machine) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[12]
+	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -807,7 +924,7 @@ type ListCertificatesReply_Revoked struct {
 
 func (x *ListCertificatesReply_Revoked) Reset() {
 	*x = ListCertificatesReply_Revoked{}
-	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[13]
+	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -819,7 +936,7 @@ func (x *ListCertificatesReply_Revoked) String() string {
 func (*ListCertificatesReply_Revoked) ProtoMessage() {}
 
 func (x *ListCertificatesReply_Revoked) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[13]
+	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -853,7 +970,7 @@ var File_rpc_clusterpb_certificates_proto protoreflect.FileDescriptor
 
 const file_rpc_clusterpb_certificates_proto_rawDesc = "" +
 	"\n" +
-	" rpc/clusterpb/certificates.proto\x12\x14firesteel.cluster.v1\"\x19\n" +
+	" rpc/clusterpb/certificates.proto\x12\x14firesteel.cluster.v1\x1a\x1brpc/clusterpb/cluster.proto\"\x19\n" +
 	"\x17ListCertificatesRequest\"\xf5\x04\n" +
 	"\x15ListCertificatesReply\x12W\n" +
 	"\vauthorities\x18\x01 \x03(\v25.firesteel.cluster.v1.ListCertificatesReply.AuthorityR\vauthorities\x12O\n" +
@@ -903,16 +1020,24 @@ const file_rpc_clusterpb_certificates_proto_rawDesc = "" +
 	"\vJoinRequest\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\tR\x05token\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12/\n" +
-	"\x13certificate_request\x18\x03 \x01(\fR\x12certificateRequest\"~\n" +
+	"\x13certificate_request\x18\x03 \x01(\fR\x12certificateRequest\"-\n" +
+	"\x10CheckJoinRequest\x12\x19\n" +
+	"\x05token\x18\x01 \x01(\tB\x03\x80\x01\x01R\x05token\"\xa1\x01\n" +
+	"\x0eCheckJoinReply\x12\x17\n" +
+	"\atime_ms\x18\x01 \x01(\x03R\x06timeMs\x12\x14\n" +
+	"\x05setup\x18\x02 \x01(\tR\x05setup\x12=\n" +
+	"\amasters\x18\x03 \x03(\v2#.firesteel.cluster.v1.MasterAddressR\amasters\x12!\n" +
+	"\fworker_hosts\x18\x04 \x03(\tR\vworkerHosts\"~\n" +
 	"\fRenewRequest\x12/\n" +
 	"\x13certificate_request\x18\x01 \x01(\fR\x12certificateRequest\x12\x16\n" +
 	"\x06bundle\x18\x02 \x01(\fR\x06bundle\x12%\n" +
 	"\x0eafter_revision\x18\x03 \x01(\x03R\rafterRevision\"L\n" +
 	"\x10CertificateReply\x12 \n" +
 	"\vcertificate\x18\x01 \x01(\fR\vcertificate\x12\x16\n" +
-	"\x06bundle\x18\x02 \x01(\fR\x06bundle2\xe1\x04\n" +
+	"\x06bundle\x18\x02 \x01(\fR\x06bundle2\xbc\x05\n" +
 	"\fCertificates\x12Q\n" +
-	"\x04Join\x12!.firesteel.cluster.v1.JoinRequest\x1a&.firesteel.cluster.v1.CertificateReply\x12S\n" +
+	"\x04Join\x12!.firesteel.cluster.v1.JoinRequest\x1a&.firesteel.cluster.v1.CertificateReply\x12Y\n" +
+	"\tCheckJoin\x12&.firesteel.cluster.v1.CheckJoinRequest\x1a$.firesteel.cluster.v1.CheckJoinReply\x12S\n" +
 	"\x05Renew\x12\".firesteel.cluster.v1.RenewRequest\x1a&.firesteel.cluster.v1.CertificateReply\x12n\n" +
 	"\x10ListCertificates\x12-.firesteel.cluster.v1.ListCertificatesRequest\x1a+.firesteel.cluster.v1.ListCertificatesReply\x12t\n" +
 	"\x12RevokeCertificates\x12/.firesteel.cluster.v1.RevokeCertificatesRequest\x1a-.firesteel.cluster.v1.RevokeCertificatesReply\x12\\\n" +
@@ -933,7 +1058,7 @@ func file_rpc_clusterpb_certificates_proto_rawDescGZIP() []byte {
 }
 
 var file_rpc_clusterpb_certificates_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_rpc_clusterpb_certificates_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
+var file_rpc_clusterpb_certificates_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
 var file_rpc_clusterpb_certificates_proto_goTypes = []any{
 	(ReplaceKeyRequest_Key)(0),              // 0: firesteel.cluster.v1.ReplaceKeyRequest.Key
 	(*ListCertificatesRequest)(nil),         // 1: firesteel.cluster.v1.ListCertificatesRequest
@@ -945,34 +1070,40 @@ var file_rpc_clusterpb_certificates_proto_goTypes = []any{
 	(*RevokeSecretsRequest)(nil),            // 7: firesteel.cluster.v1.RevokeSecretsRequest
 	(*RevokeSecretsReply)(nil),              // 8: firesteel.cluster.v1.RevokeSecretsReply
 	(*JoinRequest)(nil),                     // 9: firesteel.cluster.v1.JoinRequest
-	(*RenewRequest)(nil),                    // 10: firesteel.cluster.v1.RenewRequest
-	(*CertificateReply)(nil),                // 11: firesteel.cluster.v1.CertificateReply
-	(*ListCertificatesReply_Authority)(nil), // 12: firesteel.cluster.v1.ListCertificatesReply.Authority
-	(*ListCertificatesReply_Machine)(nil),   // 13: firesteel.cluster.v1.ListCertificatesReply.Machine
-	(*ListCertificatesReply_Revoked)(nil),   // 14: firesteel.cluster.v1.ListCertificatesReply.Revoked
+	(*CheckJoinRequest)(nil),                // 10: firesteel.cluster.v1.CheckJoinRequest
+	(*CheckJoinReply)(nil),                  // 11: firesteel.cluster.v1.CheckJoinReply
+	(*RenewRequest)(nil),                    // 12: firesteel.cluster.v1.RenewRequest
+	(*CertificateReply)(nil),                // 13: firesteel.cluster.v1.CertificateReply
+	(*ListCertificatesReply_Authority)(nil), // 14: firesteel.cluster.v1.ListCertificatesReply.Authority
+	(*ListCertificatesReply_Machine)(nil),   // 15: firesteel.cluster.v1.ListCertificatesReply.Machine
+	(*ListCertificatesReply_Revoked)(nil),   // 16: firesteel.cluster.v1.ListCertificatesReply.Revoked
+	(*MasterAddress)(nil),                   // 17: firesteel.cluster.v1.MasterAddress
 }
 var file_rpc_clusterpb_certificates_proto_depIdxs = []int32{
-	12, // 0: firesteel.cluster.v1.ListCertificatesReply.authorities:type_name -> firesteel.cluster.v1.ListCertificatesReply.Authority
-	13, // 1: firesteel.cluster.v1.ListCertificatesReply.machines:type_name -> firesteel.cluster.v1.ListCertificatesReply.Machine
-	14, // 2: firesteel.cluster.v1.ListCertificatesReply.revoked:type_name -> firesteel.cluster.v1.ListCertificatesReply.Revoked
+	14, // 0: firesteel.cluster.v1.ListCertificatesReply.authorities:type_name -> firesteel.cluster.v1.ListCertificatesReply.Authority
+	15, // 1: firesteel.cluster.v1.ListCertificatesReply.machines:type_name -> firesteel.cluster.v1.ListCertificatesReply.Machine
+	16, // 2: firesteel.cluster.v1.ListCertificatesReply.revoked:type_name -> firesteel.cluster.v1.ListCertificatesReply.Revoked
 	0,  // 3: firesteel.cluster.v1.ReplaceKeyRequest.key:type_name -> firesteel.cluster.v1.ReplaceKeyRequest.Key
-	9,  // 4: firesteel.cluster.v1.Certificates.Join:input_type -> firesteel.cluster.v1.JoinRequest
-	10, // 5: firesteel.cluster.v1.Certificates.Renew:input_type -> firesteel.cluster.v1.RenewRequest
-	1,  // 6: firesteel.cluster.v1.Certificates.ListCertificates:input_type -> firesteel.cluster.v1.ListCertificatesRequest
-	3,  // 7: firesteel.cluster.v1.Certificates.RevokeCertificates:input_type -> firesteel.cluster.v1.RevokeCertificatesRequest
-	5,  // 8: firesteel.cluster.v1.Certificates.ReplaceKey:input_type -> firesteel.cluster.v1.ReplaceKeyRequest
-	7,  // 9: firesteel.cluster.v1.Certificates.RevokeSecrets:input_type -> firesteel.cluster.v1.RevokeSecretsRequest
-	11, // 10: firesteel.cluster.v1.Certificates.Join:output_type -> firesteel.cluster.v1.CertificateReply
-	11, // 11: firesteel.cluster.v1.Certificates.Renew:output_type -> firesteel.cluster.v1.CertificateReply
-	2,  // 12: firesteel.cluster.v1.Certificates.ListCertificates:output_type -> firesteel.cluster.v1.ListCertificatesReply
-	4,  // 13: firesteel.cluster.v1.Certificates.RevokeCertificates:output_type -> firesteel.cluster.v1.RevokeCertificatesReply
-	6,  // 14: firesteel.cluster.v1.Certificates.ReplaceKey:output_type -> firesteel.cluster.v1.ReplaceKeyReply
-	8,  // 15: firesteel.cluster.v1.Certificates.RevokeSecrets:output_type -> firesteel.cluster.v1.RevokeSecretsReply
-	10, // [10:16] is the sub-list for method output_type
-	4,  // [4:10] is the sub-list for method input_type
-	4,  // [4:4] is the sub-list for extension type_name
-	4,  // [4:4] is the sub-list for extension extendee
-	0,  // [0:4] is the sub-list for field type_name
+	17, // 4: firesteel.cluster.v1.CheckJoinReply.masters:type_name -> firesteel.cluster.v1.MasterAddress
+	9,  // 5: firesteel.cluster.v1.Certificates.Join:input_type -> firesteel.cluster.v1.JoinRequest
+	10, // 6: firesteel.cluster.v1.Certificates.CheckJoin:input_type -> firesteel.cluster.v1.CheckJoinRequest
+	12, // 7: firesteel.cluster.v1.Certificates.Renew:input_type -> firesteel.cluster.v1.RenewRequest
+	1,  // 8: firesteel.cluster.v1.Certificates.ListCertificates:input_type -> firesteel.cluster.v1.ListCertificatesRequest
+	3,  // 9: firesteel.cluster.v1.Certificates.RevokeCertificates:input_type -> firesteel.cluster.v1.RevokeCertificatesRequest
+	5,  // 10: firesteel.cluster.v1.Certificates.ReplaceKey:input_type -> firesteel.cluster.v1.ReplaceKeyRequest
+	7,  // 11: firesteel.cluster.v1.Certificates.RevokeSecrets:input_type -> firesteel.cluster.v1.RevokeSecretsRequest
+	13, // 12: firesteel.cluster.v1.Certificates.Join:output_type -> firesteel.cluster.v1.CertificateReply
+	11, // 13: firesteel.cluster.v1.Certificates.CheckJoin:output_type -> firesteel.cluster.v1.CheckJoinReply
+	13, // 14: firesteel.cluster.v1.Certificates.Renew:output_type -> firesteel.cluster.v1.CertificateReply
+	2,  // 15: firesteel.cluster.v1.Certificates.ListCertificates:output_type -> firesteel.cluster.v1.ListCertificatesReply
+	4,  // 16: firesteel.cluster.v1.Certificates.RevokeCertificates:output_type -> firesteel.cluster.v1.RevokeCertificatesReply
+	6,  // 17: firesteel.cluster.v1.Certificates.ReplaceKey:output_type -> firesteel.cluster.v1.ReplaceKeyReply
+	8,  // 18: firesteel.cluster.v1.Certificates.RevokeSecrets:output_type -> firesteel.cluster.v1.RevokeSecretsReply
+	12, // [12:19] is the sub-list for method output_type
+	5,  // [5:12] is the sub-list for method input_type
+	5,  // [5:5] is the sub-list for extension type_name
+	5,  // [5:5] is the sub-list for extension extendee
+	0,  // [0:5] is the sub-list for field type_name
 }
 
 func init() { file_rpc_clusterpb_certificates_proto_init() }
@@ -980,13 +1111,14 @@ func file_rpc_clusterpb_certificates_proto_init() {
 	if File_rpc_clusterpb_certificates_proto != nil {
 		return
 	}
+	file_rpc_clusterpb_cluster_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_rpc_clusterpb_certificates_proto_rawDesc), len(file_rpc_clusterpb_certificates_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   14,
+			NumMessages:   16,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -12,6 +12,7 @@ package clusterpb
 
 import (
 	context "context"
+
 	grpc "google.golang.org/grpc"
 	codes "google.golang.org/grpc/codes"
 	status "google.golang.org/grpc/status"
@@ -24,6 +25,7 @@ const _ = grpc.SupportPackageIsVersion9
 
 const (
 	Certificates_Join_FullMethodName               = "/firesteel.cluster.v1.Certificates/Join"
+	Certificates_CheckJoin_FullMethodName          = "/firesteel.cluster.v1.Certificates/CheckJoin"
 	Certificates_Renew_FullMethodName              = "/firesteel.cluster.v1.Certificates/Renew"
 	Certificates_ListCertificates_FullMethodName   = "/firesteel.cluster.v1.Certificates/ListCertificates"
 	Certificates_RevokeCertificates_FullMethodName = "/firesteel.cluster.v1.Certificates/RevokeCertificates"
@@ -40,6 +42,9 @@ type CertificatesClient interface {
 	// Join returns a machine's first certificate. The token in the request authorizes it. PERMISSION_DENIED if that
 	// is not valid.
 	Join(ctx context.Context, in *JoinRequest, opts ...grpc.CallOption) (*CertificateReply, error)
+	// CheckJoin describes the cluster to a host that is about to join, without using its token. PERMISSION_DENIED if
+	// that is not valid.
+	CheckJoin(ctx context.Context, in *CheckJoinRequest, opts ...grpc.CallOption) (*CheckJoinReply, error)
 	// Renew returns a new certificate for the calling machine, and the cluster's keys as they are now.
 	Renew(ctx context.Context, in *RenewRequest, opts ...grpc.CallOption) (*CertificateReply, error)
 	// ListCertificates returns the authorities that are trusted, and the machines that are connected. Leader only.
@@ -66,6 +71,16 @@ func (c *certificatesClient) Join(ctx context.Context, in *JoinRequest, opts ...
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(CertificateReply)
 	err := c.cc.Invoke(ctx, Certificates_Join_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *certificatesClient) CheckJoin(ctx context.Context, in *CheckJoinRequest, opts ...grpc.CallOption) (*CheckJoinReply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(CheckJoinReply)
+	err := c.cc.Invoke(ctx, Certificates_CheckJoin_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -131,6 +146,9 @@ type CertificatesServer interface {
 	// Join returns a machine's first certificate. The token in the request authorizes it. PERMISSION_DENIED if that
 	// is not valid.
 	Join(context.Context, *JoinRequest) (*CertificateReply, error)
+	// CheckJoin describes the cluster to a host that is about to join, without using its token. PERMISSION_DENIED if
+	// that is not valid.
+	CheckJoin(context.Context, *CheckJoinRequest) (*CheckJoinReply, error)
 	// Renew returns a new certificate for the calling machine, and the cluster's keys as they are now.
 	Renew(context.Context, *RenewRequest) (*CertificateReply, error)
 	// ListCertificates returns the authorities that are trusted, and the machines that are connected. Leader only.
@@ -155,6 +173,9 @@ type UnimplementedCertificatesServer struct{}
 
 func (UnimplementedCertificatesServer) Join(context.Context, *JoinRequest) (*CertificateReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method Join not implemented")
+}
+func (UnimplementedCertificatesServer) CheckJoin(context.Context, *CheckJoinRequest) (*CheckJoinReply, error) {
+	return nil, status.Error(codes.Unimplemented, "method CheckJoin not implemented")
 }
 func (UnimplementedCertificatesServer) Renew(context.Context, *RenewRequest) (*CertificateReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method Renew not implemented")
@@ -206,6 +227,24 @@ func _Certificates_Join_Handler(srv interface{}, ctx context.Context, dec func(i
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(CertificatesServer).Join(ctx, req.(*JoinRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Certificates_CheckJoin_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(CheckJoinRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(CertificatesServer).CheckJoin(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Certificates_CheckJoin_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(CertificatesServer).CheckJoin(ctx, req.(*CheckJoinRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -310,6 +349,10 @@ var Certificates_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Join",
 			Handler:    _Certificates_Join_Handler,
+		},
+		{
+			MethodName: "CheckJoin",
+			Handler:    _Certificates_CheckJoin_Handler,
 		},
 		{
 			MethodName: "Renew",

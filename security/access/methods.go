@@ -196,6 +196,7 @@ var methods = map[string]rule{
 	"Peers/PeerGone":     masters,
 
 	// The token for joining is in the request.
+	"Certificates/CheckJoin":          public,
 	"Certificates/Join":               public,
 	"Certificates/Renew":              {workers: true, expiredWorkers: true},
 	"Certificates/ListCertificates":   viewers,

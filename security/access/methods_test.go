@@ -64,7 +64,7 @@ func TestViewersChangeNothing(t *testing.T) {
 		`Queues/(ListQueues|ShowQueue|ExportQueues|ReportUsage)|Pools/ListPools|Schedules/(List|Show)Schedules?|` +
 		`Quorum/(ListMasters|GetAutopilot)|Usage/GetUsage|Certificates/\w+)$`)
 	// The credential is in the request.
-	byRequest := []string{"Certificates/Join", "Applications/Drive", "Applications/Tunnel",
+	byRequest := []string{"Certificates/CheckJoin", "Certificates/Join", "Applications/Drive", "Applications/Tunnel",
 		"Jobs/ShowJob", "Jobs/ReadChunk", "Jobs/WriteChunk", "Jobs/CommitJournal"}
 	for m := range methods {
 		if MayCall(m, fsm.RoleViewer) && !slices.Contains(byRequest, m) && !reads.MatchString(m) {

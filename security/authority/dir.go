@@ -2,6 +2,7 @@ package authority
 
 import (
 	"crypto/ecdsa"
+	"crypto/sha256"
 	"crypto/x509"
 	"encoding/json"
 	"encoding/pem"
@@ -10,6 +11,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"syscall"
 
 	"github.com/firesteel/firesteel/internal/util/atomicfile"
@@ -51,6 +53,8 @@ type Bundle struct {
 	Masters int `json:"masters"`
 	// NewCluster is set if clusterd init has created the cluster with the defaults of a first installation.
 	NewCluster bool `json:"new_cluster,omitempty"`
+	// Setup is what clusterd setup has chosen for all hosts, in JSON. It is empty after clusterd init.
+	Setup string `json:"setup,omitempty"`
 	// Seeds are the gossip addresses of masters when this machine got the bundle; empty on the first
 	// master.
 	Seeds []string `json:"seeds,omitempty"`
@@ -87,6 +91,15 @@ func (b Bundle) Authority() (*Authority, error) {
 		return nil, errors.New("the CA key does not match the CA certificate")
 	}
 	return &Authority{cert, key}, nil
+}
+
+// Trusts reports whether a trusted authority has a fingerprint.
+func (b Bundle) Trusts(fingerprint string) bool {
+	all, _ := b.trusted() // a corrupt bundle trusts none
+	return slices.ContainsFunc(all, func(der []byte) bool {
+		return fmt.Sprintf("%x",
+			sha256.Sum256(der)) == fingerprint
+	})
 }
 
 // trusted returns the certificates of the trusted authorities.

@@ -57,6 +57,8 @@ type Server struct {
 	Resolve func(ctx context.Context, role authority.Role, name string) ([]string, error)
 	// Revoked is called on the leader after the revocation of an identity is committed; may be nil.
 	Revoked func(ctx context.Context, identity string)
+	// Masters returns the members of the quorum; may be nil.
+	Masters func() *clusterpb.MasterList
 	// CheckClock returns an error while this master must not issue certificates or rotate keys; may be nil.
 	CheckClock func(ctx context.Context) error
 

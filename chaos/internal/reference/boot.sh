@@ -17,6 +17,7 @@ for dir in etc home mnt opt root run tmp usr/local/bin var/lib var/tmp; do
   mkdir -p "$dir"
   mount --no-canonicalize --rbind "$dir" "/$dir"
 done
+mkdir -p /run/systemd/system
 chmod 1777 /tmp /var/tmp
 mount -t tmpfs tmpfs /dev/shm
 mount --make-rshared / # as systemd does

@@ -22,8 +22,9 @@ const (
 	// Group is the group of all managed users.
 	Group = "analytics"
 
-	workerAccount = "firesteel-worker"
-	startTimeout  = 3 * time.Minute
+	workerAccount          = "firesteel-worker"
+	masterUnit, workerUnit = "firesteel-master", "firesteel-worker"
+	startTimeout           = 3 * time.Minute
 )
 
 // Config describes the site.
@@ -57,7 +58,7 @@ type Deployment struct {
 	*Network
 	// MasterNames are the masters' DNS names.
 	MasterNames []string
-	// Admin has logged in with the token that clusterd init printed.
+	// Admin has logged in with the token that clusterd setup printed.
 	Admin    *Account
 	Ana, Bob *User
 
@@ -78,10 +79,16 @@ type User struct {
 func Start(t scope.T, c Config) *Deployment {
 	t.Helper()
 	d := newDeployment(t, c)
-	masters, printed := d.installMasters()
-	workers := d.installWorkers(findToken(printed, "worker"))
+	masters, workers := d.addMasters(), d.addWorkers()
+	var printed string
+	if d.usesSetup() {
+		printed = d.setUp(masters, workers)
+	} else {
+		printed = d.configureByHand(masters, workers)
+	}
 	var err error
-	d.Cluster, err = cluster.OfServices(d.run, masters, workers, printed)
+	d.Cluster, err = cluster.OfServices(d.run, servicesOf(masters, masterUnit, MasterDataDir),
+		servicesOf(workers, workerUnit, "/var/lib/firesteel/worker/work"), printed)
 	d.must(err)
 	d.must(d.Cluster.Start())
 	ctx, cancel := context.WithTimeout(t.Context(), startTimeout)
@@ -96,7 +103,9 @@ func Start(t scope.T, c Config) *Deployment {
 	}
 	d.Admin = login.AddAccount("cluster-admin")
 	d.Admin.Output(regexp.MustCompile(`.*clusterctl .*login.*`).FindString(printed))
-	d.Admin.Output("clusterctl queues enable")
+	if !d.usesSetup() {
+		d.Admin.Output("clusterctl queues enable")
+	}
 	d.Ana, d.Bob = d.addUser(1, "ana"), d.addUser(2, "bob")
 	return d
 }
@@ -121,38 +130,26 @@ func findToken(text, kind string) string {
 	return regexp.MustCompile("fs-" + kind + `-[-\w]+`).FindString(text)
 }
 
-// installMasters also returns the output of clusterd init.
-func (d *Deployment) installMasters() (services []cluster.Service, printed string) {
+func servicesOf(hosts []*Host, unit, dir string) (all []cluster.Service) {
+	for _, h := range hosts {
+		all = append(all, cluster.Service{IP: h.IP, Host: h.link, Dir: h.Outside(dir), Member: h.service(unit).Member})
+	}
+	return all
+}
+
+func (d *Deployment) addMasters() []*Host {
 	hosts := []*Host{d.AddHost("m1"), d.AddHost("m2"), d.AddHost("m3")}
 	for _, h := range hosts {
 		d.install(h)
 		d.publish(h)
 		d.MasterNames = append(d.MasterNames, h.DNSName)
-	}
-	printed = d.output(hosts[0].Sudo(MasterAccount,
-		append([]string{"clusterd", "init", "--data-dir", hosts[0].Path(MasterDataDir)}, d.MasterNames...)...).Args...)
-	for i, h := range hosts {
-		conf := "FIRESTEEL_MASTER_ID=" + h.Name + "\nSPARK_MASTER_HOST=" + d.MasterNames[i] + "\n"
-		if i > 0 {
-			conf += "FIRESTEEL_TOKEN=" + findToken(printed, "master") + "@" + d.MasterNames[0] + "\n"
-		}
-		if !d.Isolated() {
-			conf += "MASTER_FLAGS=--provider-dir=" + h.Path(confDir) + "/providers\n"
-		}
-		h.appendTo(confDir+"/master.conf", conf)
 		h.appendTo(confDir+"/spark-defaults.conf", d.config.Properties)
-		services = append(services, cluster.Service{IP: h.IP, Host: h.link, Dir: h.Outside(MasterDataDir),
-			Process: h.service("firesteel-master", "")})
 	}
-	return services, printed
+	return hosts
 }
 
-func (d *Deployment) installWorkers(token string) (services []cluster.Service) {
+func (d *Deployment) addWorkers() []*Host {
 	d.must(os.Mkdir(filepath.Join(d.SharedOutside(), "firesteel"), 0o755))
-	dropIn := documentedCapabilities.FindString(d.readSource("docs/operations/security.md"))
-	if dropIn == "" {
-		d.t.Fatal("the workers' capabilities were not found in docs/operations/security.md")
-	}
 	hosts := []*Host{d.AddHost("w1")}
 	if !d.config.OneWorker {
 		w2 := d.AddHost("w2")
@@ -161,31 +158,17 @@ func (d *Deployment) installWorkers(token string) (services []cluster.Service) {
 	}
 	for _, h := range hosts {
 		d.install(h)
-		d.configureWorker(h, token)
-		services = append(services, cluster.Service{IP: h.IP, Host: h.link,
-			Dir: h.Outside("/var/lib/firesteel/worker/work"), Process: h.service("firesteel-worker", dropIn)})
-	}
-	return services
-}
-
-func (d *Deployment) configureWorker(h *Host, token string) {
-	var homes []string
-	for _, r := range d.releases {
-		homes = append(homes, h.SparkHome(r))
-	}
-	h.appendTo(confDir+"/worker.conf", fmt.Sprintf(`MASTERS=spark://%s:7077
-SPARK_HOMES=%s
-FIRESTEEL_TOKEN=%s@%s
-SPARK_WORKER_CORES=%d
+		h.appendTo(confDir+"/worker.conf", fmt.Sprintf(`SPARK_WORKER_CORES=%d
 SPARK_WORKER_MEMORY=8g
 WORKER_FLAGS="--id %s"
-`, strings.Join(d.MasterNames, ":7077,"), strings.Join(homes, ","), token, d.MasterNames[0],
-		cmp.Or(d.config.Cores, 2), h.Name))
-	d.shareClassData(h)
-	if !d.config.NoStorage {
-		h.appendTo(confDir+"/spark-defaults.conf", "spark.firesteel.storage.dir "+d.Shared()+"/firesteel\n")
+`, cmp.Or(d.config.Cores, 2), h.Name))
+		d.shareClassData(h)
+		if !d.config.NoStorage {
+			h.appendTo(confDir+"/spark-defaults.conf", "spark.firesteel.storage.dir "+d.Shared()+"/firesteel\n")
+		}
+		h.appendTo(confDir+"/spark-defaults.conf", h.AddGPUs(d.config.GPUs)+d.config.Properties)
 	}
-	h.appendTo(confDir+"/spark-defaults.conf", h.AddGPUs(d.config.GPUs)+d.config.Properties)
+	return hosts
 }
 
 // shareClassData makes a host's worker keep its class data archives in the test cache.
@@ -223,6 +206,9 @@ func (d *Deployment) addUser(number int, name string) *User {
 	if d.config.TokensOnly {
 		token := findToken(d.Admin.Output("clusterctl tokens create --role submitter --user "+name), "user")
 		u := &User{Account: d.Admin.Host.AddAccount(name), Token: token, RunsAs: workerAccount}
+		if d.usesSetup() {
+			u.RunsAs = "nobody"
+		}
 		u.Output("echo " + token + " | clusterctl login --address " + strings.Join(d.MasterNames, ","))
 		return u
 	}

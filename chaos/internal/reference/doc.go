@@ -1,5 +1,5 @@
 // Package reference builds the reference deployment: the cluster of docs/operations/production.md,
-// installed from the package's own files. Tests on it get no help that a user does not have.
+// installed from the package's own files with clusterd setup. Tests on it get no help that a user does not have.
 //
 // It has three secured masters, two workers and a login host, each with its own network, hostname,
 // /etc, /tmp and /var/lib. The daemons run under the service accounts, and the workers have the
@@ -22,7 +22,8 @@
 //   - Users set FIRESTEEL_CLASS_DATA=false, because each would build an archive for client mode in a new
 //     home directory. The corpus and TestClientModeArchive give them copies of the workers' archives instead.
 //   - The workers have the IDs w1 and w2 instead of generated IDs, so that tests can refer to them.
-//   - The web UI has no TLS, which needs a certificate that browsers trust.
+//   - The web UI has no TLS, because the tests' browser and HTTP clients do not trust the cluster CA. A [Site] has it.
+//   - The hosts already have Java, Python and Spark, because tests have no internet access.
 //   - Every host sees the run's directory, through which tests synchronize with their programs.
 //   - The test process and its browser are outside the DNS domain, and use IP addresses.
 //   - Without root there are no namespaces. Everything then runs under one account on loopback
@@ -31,10 +32,10 @@
 // # Following a page
 //
 // A [Site] has the same hosts, but empty: a test runs the commands of a page on them. It sets
-// neither the workers' IDs nor their cores and memory. Three programs are stand-ins, which fail the
+// neither the workers' IDs nor their cores and memory. These programs are stand-ins, which fail the
 // test if they get arguments other than these:
 //
-//   - dpkg -i firesteel_*.deb installs the files of packaging/nfpm.yaml and runs the package's
+//   - apt install or dpkg -i of firesteel_*.deb installs the files of packaging/nfpm.yaml and runs the package's
 //     postinst. No package is built or read; TestPackage in packaging does that.
 //   - systemctl enable --now, stop, restart, kill --signal=SIGKILL and daemon-reload manage the
 //     unit's process as described above. The first start reads the unit with its drop-ins, and each

@@ -26,17 +26,18 @@ type Host struct {
 	Name, IP string
 	DNSName  string // only masters have one; without root it is the IP address
 
-	network *Network
-	link    *netns.Host   // nil without root
-	root    string        // has the host's own directories
-	enter   []string      // the command that enters its namespaces
-	ready   chan struct{} // receives when its service notifies systemd
+	network  *Network
+	link     *netns.Host                // nil without root
+	root     string                     // has the host's own directories
+	enter    []string                   // the command that enters its namespaces
+	services map[string]*managedService // by unit
 }
 
 // AddHost boots a host.
 func (n *Network) AddHost(name string) *Host {
 	n.t.Helper()
-	h := &Host{Name: name, network: n, root: filepath.Join(n.run.Dir, "hosts", name)}
+	h := &Host{Name: name, network: n, root: filepath.Join(n.run.Dir, "hosts", name),
+		services: map[string]*managedService{}}
 	n.hosts[name] = h
 	h.setPython(n.python)
 	n.must(os.Symlink(filepath.Join(n.java, "bin", "java"), h.Outside(binDir+"/java")))

@@ -40,9 +40,36 @@ func (h *Host) readUnit(name, dropIn string) directives {
 	return u
 }
 
-// service returns the process that systemd would start for an installed unit and a drop-in.
-func (h *Host) service(name, dropIn string) proc.Config {
-	n, u := h.network, h.readUnit(name, dropIn)
+// managedService is a unit that a host has loaded.
+type managedService struct {
+	*proc.Member
+	unit  directives
+	ready chan struct{} // receives when it notifies systemd
+}
+
+// service returns a service of the host. The first call reads its unit and drop-ins.
+func (h *Host) service(unit string) *managedService {
+	if service := h.services[unit]; service != nil {
+		return service
+	}
+	files, err := filepath.Glob(h.Outside("/etc/systemd/system/" + unit + ".service.d/*.conf"))
+	h.network.must(err)
+	var dropIns string
+	for _, file := range files {
+		dropIns += h.network.read(file) + "\n"
+	}
+	name := h.Name
+	if len(h.services) > 0 {
+		name += "-" + unit
+	}
+	service := &managedService{unit: h.readUnit(unit, dropIns), ready: make(chan struct{}, 1)}
+	service.Member, h.services[unit] = h.network.run.NewMember(h.process(name, service)), service
+	return service
+}
+
+// process returns the process that systemd would start.
+func (h *Host) process(name string, service *managedService) proc.Config {
+	n, u := h.network, service.unit
 	account, state := u.get("User"), h.Path("/var/lib/"+u.get("StateDirectory"))
 	h.makeDir(state, account, cmp.Or(u.get("StateDirectoryMode"), "755"))
 	nice, err := strconv.Atoi(u.get("LimitNICE"))
@@ -54,7 +81,7 @@ func (h *Host) service(name, dropIn string) proc.Config {
 		fallback = fmt.Sprintf("renice --priority %d -p $$ >/dev/null 2>&1 || true", nice)
 	}
 	script := []string{"cd /", "set -a", "HOME=" + Quote(state), u.get("Environment"),
-		"NOTIFY_SOCKET=" + Quote(h.listenForNotifications()),
+		"NOTIFY_SOCKET=" + Quote(n.listenForNotifications(name, service.ready)),
 		fmt.Sprintf("prlimit --pid $$ --nice=%d 2>/dev/null || %s", 20-nice, fallback),
 		"prlimit --pid $$ --nofile=" + u.get("LimitNOFILE") + " 2>/dev/null || true"}
 	for _, file := range u["EnvironmentFile"] {
@@ -67,26 +94,24 @@ func (h *Host) service(name, dropIn string) proc.Config {
 	}
 	script = append(script, "exec "+Quote(h.as(account, u.privileges()...)...)+" "+u.get("ExecStart"))
 	line := h.command("sh", "-ec", strings.Join(script, "\n"))
-	return proc.Config{Name: h.Name, Path: line[0], Args: line[1:], Piped: true}
+	return proc.Config{Name: name, Path: line[0], Args: line[1:], Piped: true}
 }
 
-// listenForNotifications serves sd_notify for the host's service, and returns the path of the socket.
-func (h *Host) listenForNotifications() string {
-	n := h.network
-	path := filepath.Join(n.run.Dir, h.Name+".notify")
+// listenForNotifications serves sd_notify for a service, and returns the path of the socket.
+func (n *Network) listenForNotifications(name string, ready chan struct{}) string {
+	path := filepath.Join(n.run.Dir, name+".notify")
 	socket, err := net.ListenPacket("unixgram", path)
 	n.must(err)
 	n.t.Cleanup(func() { socket.Close() })
 	n.must(os.Chmod(path, 0o666))
-	h.ready = make(chan struct{}, 1)
 	go func() {
 		for message := make([]byte, 4096); ; {
 			size, _, err := socket.ReadFrom(message)
 			if err != nil {
 				return
 			}
-			if strings.Contains(string(message[:size]), "READY=1") && len(h.ready) == 0 {
-				h.ready <- struct{}{}
+			if strings.Contains(string(message[:size]), "READY=1") && len(ready) == 0 {
+				ready <- struct{}{}
 			}
 		}
 	}()
@@ -98,17 +123,18 @@ func (d *Deployment) Restart(m *cluster.Master) {
 	ctx, cancel := context.WithTimeout(d.t.Context(), startTimeout)
 	defer cancel()
 	d.must(m.Term(ctx))
-	d.Host(m.ID).startUntilReady(ctx, m.Member)
+	h := d.Host(m.ID)
+	h.startUntilReady(ctx, h.service(masterUnit))
 }
 
-// startUntilReady starts the host's service, and waits for its notification.
-func (h *Host) startUntilReady(ctx context.Context, m *proc.Member) {
-	if len(h.ready) > 0 {
-		<-h.ready // from an earlier process
+// startUntilReady starts a service, and waits for its notification.
+func (h *Host) startUntilReady(ctx context.Context, m *managedService) {
+	if len(m.ready) > 0 {
+		<-m.ready // from an earlier process
 	}
 	h.network.must(m.Start())
 	select {
-	case <-h.ready:
+	case <-m.ready:
 		return
 	case <-m.Process().Done():
 	case <-ctx.Done():

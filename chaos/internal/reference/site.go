@@ -24,7 +24,6 @@ type Site struct {
 	*Network
 
 	deployment *Deployment // has the package, but no cluster
-	services   map[*Host]*managedService
 }
 
 // NewSite returns a site without hosts. It skips the test if hosts cannot be isolated.
@@ -34,16 +33,20 @@ func NewSite(t scope.T, releases []spark.Release) *Site {
 	if !d.Isolated() {
 		t.Skip("separate hosts and accounts require root")
 	}
-	return &Site{Network: d.Network, deployment: d, services: map[*Host]*managedService{}}
+	return &Site{Network: d.Network, deployment: d}
 }
 
 // AddHost boots a host that has the stand-ins.
 func (s *Site) AddHost(name string) *Host {
 	h := s.Network.AddHost(name)
-	for _, program := range []string{"dpkg", "sudo", "systemctl"} {
+	h.addStandIns()
+	return h
+}
+
+func (h *Host) addStandIns() {
+	for _, program := range []string{"apt", "dpkg", "sudo", "systemctl"} {
 		h.Write(standInDir+"/"+program, standInScript, 0o755)
 	}
-	return h
 }
 
 // AddMasterHost is AddHost for a host that has a DNS name.

@@ -1,5 +1,5 @@
 #!/bin/sh
-# The stand-in for sudo, dpkg and systemctl, which is installed under each name. For the last two,
+# The stand-in for sudo, apt, dpkg and systemctl, which is installed under each name. Except as sudo,
 # it sends its command line to the test process on descriptor 3, and awaits the response on 4.
 set -eu
 name=${0##*/}

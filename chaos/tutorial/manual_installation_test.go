@@ -13,21 +13,21 @@ import (
 	"github.com/firesteel/firesteel/internal/testing/testtool/scope"
 )
 
-const productionPage, recoveryPage = "docs/operations/production.md", "docs/operations/disaster-recovery.md"
+const manualPage, recoveryPage = "docs/reference/installation.md", "docs/operations/disaster-recovery.md"
 
-// productionPages are the pages of TestProduction. All others belong to TestTutorial.
-var productionPages = []string{productionPage, recoveryPage}
+// manualPages are the pages of TestManualInstallation.
+var manualPages = []string{manualPage, recoveryPage}
 
-// TestProduction installs three masters and a worker, and restores the masters from a backup and
+// TestManualInstallation installs three masters and a worker, and restores the masters from a backup and
 // after a quorum loss.
-func TestProduction(t *testing.T) {
+func TestManualInstallation(t *testing.T) {
 	t.Parallel()
 	r := newReader(t)
 	r.site.AddWorkerHost("w1")
 	for _, host := range append(slices.Clone(masters), "w1") {
 		r.run(r.root(host), "sudo dpkg -i firesteel_*.deb")
 	}
-	printed := r.run(r.root("m1"), r.block(productionPage, "clusterd init").Text)
+	printed := r.run(r.root("m1"), r.block(manualPage, "clusterd init").Text)
 	for i, host := range masters {
 		settings := fmt.Sprintf("FIRESTEEL_MASTER_ID=%s\nSPARK_MASTER_HOST=%[1]s.example\n", host)
 		if i > 0 {
@@ -43,14 +43,14 @@ func TestProduction(t *testing.T) {
 	r.awaitCluster(1)
 	r.restore()
 	r.recoverQuorum()
-	r.checkAllRun(func(page string) bool { return slices.Contains(productionPages, page) })
+	r.checkAllRun(func(page string) bool { return slices.Contains(manualPages, page) })
 }
 
 // startService edits the configuration of a master or worker, and starts it.
 func (r *reader) startService(host, kind, settings string) {
 	r.Helper()
 	r.runWithInput(r.root(host), "cat >>/etc/firesteel/"+kind+".conf\n"+
-		r.block(productionPage, "enable --now firesteel-"+kind).Text, settings)
+		r.block(manualPage, "enable --now firesteel-"+kind).Text, settings)
 }
 
 // restore checks that a restored cluster has the users of the backup, and no later user.

@@ -1,0 +1,159 @@
+//go:build realspark
+
+package tutorial
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/firesteel/firesteel/chaos/internal/reference"
+	"github.com/firesteel/firesteel/internal/testing/testtool/scope"
+	"github.com/firesteel/firesteel/raftnode/storage"
+	"github.com/firesteel/firesteel/security/authority"
+)
+
+const (
+	productionPage = "docs/operations/production.md"
+	masterToken    = `--join '?(fs-master-[^\s']+)`
+	// hostState prints all that setup can change, except for the files of running services.
+	hostState = "find /etc/firesteel /etc/systemd/system /var/lib/firesteel/setup.json -printf '%p %T@\n' 2>&1; " +
+		"find /var/lib/firesteel -name security; true"
+)
+
+// newSetupReader installs the package on three hosts. They have no internet access, and so need the returned flag.
+func newSetupReader(t *testing.T) (r *reader, sparkHome string) {
+	r = newReader(t)
+	for _, host := range masters {
+		r.run(r.root(host), r.block(productionPage, "apt install").Text)
+	}
+	r.admin = r.root("m1")
+	return r, " --spark-home " + r.site.Host("m1").SparkHome(r.release)
+}
+
+// unchanged runs a script as root, which must leave its host as it is.
+func (r *reader) unchanged(host, script string, want ...string) {
+	r.Helper()
+	state := func() string { return r.root(host).Output("set +e; " + hostState) }
+	before := state()
+	r.run(r.root(host), script, want...)
+	if after := state(); after != before {
+		r.Errorf("%s has changed %s from:\n%s\nto:\n%s", script, host, before, after)
+	}
+}
+
+// TestSetup follows the production page to a Python function from a laptop. Each host has Debian's 127.0.1.1.
+func TestSetup(t *testing.T) {
+	t.Parallel()
+	r, sparkHome := newSetupReader(t)
+	first := strings.TrimSpace(r.block(productionPage, "setup m1 m2 m3").Text) + sparkHome
+	r.unchanged("m1", first+" --dry-run", `Plan for master m1 and a worker at `+r.site.Host("m1").IP, `share this host`)
+	for args, want := range map[string]string{
+		"m1 m2 m9":                      `unknown host m9`,
+		"m1 m2 m2.example":              `m2 and m2.example are the same host`,
+		"m1 m1.example m2":              `the same host`,
+		"m2":                            `not among the masters`,
+		"localhost m2 m3":               `cannot reach localhost`,
+		"m1 --libraries comet":          `not available for Spark`,
+		"m1 --worker --from /mnt":       `not found in /mnt`,
+		"m1 --worker --spark-home /mnt": `invalid Spark home`,
+	} {
+		r.unchanged("m1", "! clusterd setup "+args, want)
+	}
+	printed := r.run(r.root("m1"), first, `(?m)^canary +ok`, `separate accounts`, `Storage for tables`)
+	token := r.find(printed, masterToken)
+	join := "TOKEN=" + token + "\n" + strings.TrimSpace(r.block(productionPage, "setup --join").Text) + " --no-canary"
+	r.rejectMistakes("clusterd setup --join " + token)
+
+	// The token has two uses, so no failed attempt has spent one.
+	r.run(r.root("m2"), "echo FIRESTEEL_MASTER_ID=second >>/etc/firesteel/master.conf\n"+join)
+	r.run(r.root("m3"), join)
+	r.awaitCluster(3)
+	r.run(r.admin, "clusterctl masters list; clusterctl queues list", `(?m)^second `, `(?m)^m3 `, `(?m)^default `)
+	r.unchanged("m1", first, `Nothing to change`)
+	r.unchanged("m3", join, `Nothing to change`)
+	r.checkWebCertificate(r.site.Host("m3"))
+
+	ana := r.site.AddHostWithoutJava("laptop").AddAccount("ana")
+	r.run(ana, r.find(r.run(r.admin, r.block(productionPage, "users add").Text), `(FIRESTEEL_TOKEN=.*)`))
+	r.run(ana, "clusterctl whoami --address spark://"+r.site.Host("m2").IP+":7077", `ana, submitter`)
+	ana.Write("udf.py", `import os
+from pyspark.sql import SparkSession, functions
+spark = SparkSession.builder.getOrCreate()
+reads = functions.udf(lambda _: str(os.access("/var/lib/firesteel/worker/security", os.R_OK)))
+print("READS KEYS", spark.range(0, 1, 1, 1).select(reads("id")).first()[0])
+`)
+	r.run(ana, `eval "$(clusterctl env --connect)"; python3 udf.py`, `READS KEYS False`)
+	r.run(r.admin, "clusterctl run -- id -un", `(?m)^nobody$`)
+	r.checkAllRun(func(page string) bool { return page == productionPage })
+}
+
+// rejectMistakes tries those of an administrator on the second host.
+func (r *reader) rejectMistakes(join string) {
+	r.unchanged("m2", "! clusterd setup m1 m2 m3", `m1 already serves port 7078`)
+	r.unchanged("m2", `! python3 -c 'import socket, subprocess, sys
+with socket.create_server(("", 8080)):
+    sys.exit(subprocess.call(sys.argv[1:]))' `+join, `port 8080 is not available.*SPARK_MASTER_WEBUI_PORT`)
+	withData := func(size, prepare string) string {
+		return fmt.Sprintf("! unshare --mount sh -c 'mount -t tmpfs -o size=%s none %s; cd %[2]s; %s; %s'", size,
+			reference.MasterDataDir, prepare, join)
+	}
+	r.unchanged("m2", withData("10m", "true"), `insufficient disk space`)
+	r.unchanged("m2", withData("2g", "touch "+storage.LogFile), `has data that setup has not created`)
+	expired := r.admin.Output("clusterctl tokens create --role master --ttl 1ms")
+	r.unchanged("m2", "! clusterd setup --join "+expired+"@m1", `join token rejected.*expired`)
+}
+
+// checkWebCertificate checks that the cluster CA has issued it, and that a browser's exception would last.
+func (r *reader) checkWebCertificate(h *reference.Host) {
+	credentials, err := authority.Load(h.Outside(reference.MasterDataDir + "/security"))
+	scope.Must(r, err)
+	trusted, serials := x509.NewCertPool(), map[string]bool{}
+	trusted.AppendCertsFromPEM([]byte(credentials.Bundle().Trusted[0]))
+	for _, name := range []string{h.IP, h.Name} {
+		conn, err := tls.Dial("tcp", h.IP+":8080", &tls.Config{RootCAs: trusted, ServerName: name})
+		scope.Must(r, err)
+		serials[conn.ConnectionState().PeerCertificates[0].SerialNumber.String()] = true
+		conn.Close()
+	}
+	if len(serials) != 1 {
+		r.Errorf("the web UI has shown %d certificates, want 1", len(serials))
+	}
+}
+
+// TestSetupGrows kills setup in each of its steps, while a cluster of one host grows to three.
+func TestSetupGrows(t *testing.T) {
+	t.Parallel()
+	r, sparkHome := newSetupReader(t)
+	r.setUpWithKills("m1", "m1.example --worker"+sparkHome, 8)
+	r.run(r.admin, "clusterctl run -- echo alone; clusterctl queues disable", `alone`)
+	join := "--join " + r.admin.Output("clusterctl tokens create --role master --uses 2") + "@m1.example"
+	r.setUpWithKills("m2", join+" --worker", 6)
+	r.run(r.root("m3"), "echo FIRESTEEL_MASTER_ID=m2 >>/etc/firesteel/master.conf")
+	r.unchanged("m3", "! clusterd setup "+join, `duplicate master ID: m2`)
+	r.run(r.root("m3"), "sed -i '$d' /etc/firesteel/master.conf; clusterd setup "+join)
+	r.awaitCluster(2)
+	r.run(r.root("m3"), "clusterd setup --worker --no-canary", `\[3/3\] Start firesteel-worker`)
+	r.awaitCluster(3)
+	r.unchanged("m1", "clusterd setup m1.example --worker", `Nothing to change`)
+	r.run(r.admin, "clusterctl queues list || true", `disabled`)
+}
+
+// setUpWithKills runs setup once for each step of its plan, and kills it when it reports that step. A last run must
+// succeed.
+func (r *reader) setUpWithKills(host, args string, steps int) {
+	command := "clusterd setup --no-canary " + args
+	titles := regexp.MustCompile(`(?m)^ +\d+\. (.*)`).FindAllStringSubmatch(r.run(r.root(host), command+" --dry-run"),
+		-1)
+	if len(titles) != steps {
+		r.Fatalf("the plan has the steps %q, want %d", titles, steps)
+	}
+	for _, title := range titles {
+		r.run(r.root(host), fmt.Sprintf(`exec 5< <(exec %s); ! grep -qF -- %s <&5 || kill -KILL $!; cat <&5`, command,
+			reference.Quote("] "+title[1])))
+	}
+	r.run(r.root(host), command, `This host is set up`)
+}

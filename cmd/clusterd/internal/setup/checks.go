@@ -1,0 +1,168 @@
+package setup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"path/filepath"
+	"regexp"
+	"time"
+
+	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/util/diskspace"
+	"github.com/firesteel/firesteel/internal/util/units"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"github.com/firesteel/firesteel/security/join"
+)
+
+const (
+	gossipPort  = "7946"
+	dialTimeout = 3 * time.Second
+	// clusterTimeout bounds the wait for a leader, and for this host's admission.
+	clusterTimeout = 30 * time.Second
+	// maxClockOffset is the offset that clusterctl doctor reports as a problem.
+	maxClockOffset = time.Minute
+
+	// These are the free bytes that the services need, and that the installation needs with its temporary files.
+	dataSpace     = 1 << 30
+	softwareSpace = 4 << 30
+)
+
+// checkCluster checks the token, the clock and the connections to the masters.
+func (h *host) checkCluster(invitation join.Invitation) (*clusterpb.CheckJoinReply, error) {
+	ctx, cancel := context.WithTimeout(h.ctx, clusterTimeout)
+	defer cancel()
+	cluster, err := invitation.Check(ctx)
+	if err != nil {
+		return nil, err
+	}
+	problems := []error{checkClock(time.Now(), time.UnixMilli(cluster.GetTimeMs()))}
+	for _, m := range cluster.GetMasters() {
+		if m.GetRpc() == "" { // it is down
+			continue
+		}
+		for _, address := range []string{m.GetSpark(), m.GetRpc(), m.GetGossip()} {
+			if err := reachable(h.ctx, address); err != nil {
+				problems = append(problems, fmt.Errorf("master %s is unreachable: %w; check its name and the firewall",
+					m.GetId(), err))
+			}
+		}
+	}
+	return cluster, errors.Join(problems...)
+}
+
+func checkClock(own, master time.Time) error {
+	if offset := own.Sub(master).Abs(); offset > maxClockOffset {
+		return fmt.Errorf("clocks differ by %s: this host has %s, and the master has %s; synchronize both with NTP",
+			offset.Round(time.Second), own.UTC().Format(time.RFC3339), master.UTC().Format(time.RFC3339))
+	}
+	return nil
+}
+
+func reachable(ctx context.Context, address string) error {
+	conn, err := (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, "tcp", address)
+	if err != nil {
+		return err
+	}
+	return conn.Close()
+}
+
+// These match the flags that would override what setup relies on.
+var (
+	masterOverride = regexp.MustCompile(`--(data-dir|id|host|bind|(\w+-)?port|bootstrap-expect|token)\b`)
+	workerOverride = regexp.MustCompile(`--(data-dir|spark-home|token)\b`)
+)
+
+func (h *host) checkFlags() error {
+	const text = "setup does not support %s in %s: remove it, or see " + manualDir + "/reference/installation.md"
+	if flag := masterOverride.FindString(h.masterConf.get("MASTER_FLAGS")); flag != "" && h.addsMaster() {
+		return fmt.Errorf(text, flag, h.masterConf.path)
+	}
+	if flag := workerOverride.FindString(h.workerConf.get("WORKER_FLAGS")); flag != "" && h.addsWorker() {
+		return fmt.Errorf(text, flag, h.workerConf.path)
+	}
+	return nil
+}
+
+func (h *host) sparkPort() string { return cmp.Or(h.masterConf.get("SPARK_MASTER_PORT"), "7077") }
+
+// checkPorts checks the fixed ports of a new master. A worker takes the next free ports.
+func (h *host) checkPorts() error {
+	if !h.addsMaster() {
+		return nil
+	}
+	connectConf, _ := readEnvFile(confDir+"/connect.conf", nil) // the file is optional
+	const connect, web = "FIRESTEEL_CONNECT_PORT", "SPARK_MASTER_WEBUI_PORT"
+	var problems []error
+	for _, p := range []struct{ network, port, variable string }{
+		{network: "tcp", port: h.sparkPort(), variable: "SPARK_MASTER_PORT"},
+		{network: "tcp", port: cmp.Or(h.masterConf.get(web), "8080"), variable: web},
+		{network: "tcp", port: cmp.Or(h.masterConf.get(connect), connectConf.get(connect), "off"), variable: connect},
+		{network: "tcp", port: join.DefaultPort},
+		{network: "tcp", port: gossipPort},
+		{network: "udp", port: gossipPort},
+	} {
+		if p.port == "off" {
+			continue
+		}
+		remedy := "stop the program that ss -tulpn shows for it"
+		if p.variable != "" {
+			remedy += ", or set " + p.variable + " in " + h.masterConf.path
+		}
+		if err := tryListen(p.network, h.at(p.port)); err != nil {
+			problems = append(problems, fmt.Errorf("port %s is not available: %w; %s", p.port, err, remedy))
+		}
+	}
+	return errors.Join(problems...)
+}
+
+// at returns the host:port of a port of this host.
+func (h *host) at(port string) string {
+	return net.JoinHostPort(config.Unbracket(h.record.Address), port)
+}
+
+func tryListen(network, address string) (err error) {
+	var socket io.Closer
+	if network == "udp" {
+		socket, err = net.ListenPacket(network, address)
+	} else {
+		socket, err = net.Listen(network, address)
+	}
+	if err != nil {
+		return err
+	}
+	return socket.Close()
+}
+
+func (h *host) checkDisks(s software) (err error) {
+	if h.addsMaster() {
+		err = checkSpace(masterDir, dataSpace)
+	}
+	if h.addsWorker() {
+		err = errors.Join(err, checkSpace(workerDir, dataSpace))
+	}
+	if s.installsSpark {
+		return errors.Join(err, checkSpace(softwareDir, softwareSpace))
+	}
+	if s.installsPython {
+		return errors.Join(err, checkSpace(softwareDir, dataSpace))
+	}
+	return err
+}
+
+// checkSpace checks the file system in which a directory is, or would be created.
+func checkSpace(dir string, needed int64) error {
+	existing := dir
+	for !exists(existing) {
+		existing = filepath.Dir(existing)
+	}
+	space, err := diskspace.Of(existing)
+	if err == nil && space.Free < needed {
+		return fmt.Errorf("insufficient disk space: %s needs %s, and has %s", dir, units.Bytes(needed),
+			units.Bytes(space.Free))
+	}
+	return err
+}

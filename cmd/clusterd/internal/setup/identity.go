@@ -1,0 +1,212 @@
+package setup
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/firesteel/firesteel/cmd/clusterd/internal/ownhost"
+	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"github.com/firesteel/firesteel/security/authority"
+	"github.com/firesteel/firesteel/security/join"
+	"github.com/firesteel/firesteel/security/token"
+)
+
+// identify decides the host's cluster, services, address and ID.
+func (h *host) identify() error {
+	r := &h.record
+	r.Master, r.Worker = h.hasMaster, h.hasWorker || h.Worker || r.isPending(startWorker)
+	if h.isMember() && h.Host != "" && h.Host != r.Address {
+		h.note("--host is not applied, because this host has joined as %s.", r.Address)
+	}
+	switch {
+	case h.Join != "":
+		return h.identifyJoining()
+	case h.isMember() && len(h.Masters) > 0 && !slices.Equal(h.Masters, r.Named):
+		return errors.New("this host already belongs to a cluster, which was not created here with these names. To " +
+			"add masters, run clusterd setup --join on them; clusterd setup without arguments shows how")
+	case h.isMember() && len(h.Masters) == 0, h.hasMaster:
+		return nil
+	case len(h.Masters) == 0:
+		return errors.New("no cluster specified: list the masters of a new one, as in clusterd setup m1 m2 m3 " +
+			"--worker, or use --join")
+	case h.hasWorker:
+		return errors.New("the master's data is missing, but this host's worker belongs to a cluster: use --join " +
+			"with a new master token, or see " + manualDir + "/operations/disaster-recovery.md")
+	}
+	return h.identifyFirst()
+}
+
+func (h *host) identifyFirst() error {
+	r := &h.record
+	r.Master, r.Named = true, h.Masters
+	self, err := findSelf(h.ctx, h.Masters)
+	if err != nil {
+		return err
+	}
+	if self < 0 {
+		return fmt.Errorf("this host is not among the masters %s: run this command on one of them, and use names or "+
+			"addresses of their own network interfaces. This host has %s", strings.Join(h.Masters, ", "),
+			config.LocalHost(nil))
+	}
+	others := slices.Delete(slices.Clone(h.Masters), self, self+1)
+	for _, other := range others {
+		if reachable(h.ctx, net.JoinHostPort(config.Unbracket(other), join.DefaultPort)) == nil {
+			return fmt.Errorf("%s already serves port %s: if it is a master, join its cluster with the command that "+
+				"clusterd setup prints there", other, join.DefaultPort)
+		}
+	}
+	if err := h.chooseAddress(h.Masters[self], others); err != nil {
+		return err
+	}
+	r.Site = site{Masters: append([]string{r.Address}, others...), SparkHomes: h.SparkHomes, Libraries: h.Libraries,
+		Pins: pinned}
+	r.SparkAddresses = h.sparkAddresses(r.Site.Masters)
+	return h.chooseID(h.Masters[self], others, nil)
+}
+
+func (h *host) identifyJoining() error {
+	text, _, _ := strings.Cut(h.Join, "@")
+	t, err := token.Parse(text)
+	if err != nil {
+		return fmt.Errorf("--join: %w", err)
+	}
+	invitation, err := join.ParseInvitation(h.Join, authority.Role(t.Role.String()))
+	if err != nil {
+		return fmt.Errorf("--join: %w", err)
+	}
+	r := &h.record
+	if h.isMember() && t.Fingerprint != r.Fingerprint && !h.trusts(t.Fingerprint) {
+		return errors.New("this host already belongs to another cluster than that of the token")
+	}
+	r.Master, r.Worker = r.Master || t.Role == fsm.RoleMaster, r.Worker || t.Role == fsm.RoleWorker
+	needsToken := h.addsMaster() || !h.isMember()
+	if !needsToken {
+		return nil
+	}
+	cluster, err := h.checkCluster(invitation)
+	if err != nil {
+		return err
+	}
+	r.Site, r.Named, r.Fingerprint = site{}, nil, t.Fingerprint
+	if err := json.Unmarshal([]byte(cmp.Or(cluster.GetSetup(), "{}")), &r.Site); err != nil {
+		return fmt.Errorf("read the cluster's setup: %w", err)
+	}
+	return h.placeAmong(cluster)
+}
+
+// trusts reports whether the host's credentials have a CA, which a rotation may have added since the host joined.
+func (h *host) trusts(fingerprint string) bool {
+	for _, dir := range []string{masterDir, workerDir} {
+		if credentials, err := authority.Load(credentialsIn(dir)); err == nil {
+			return credentials.Bundle().Trusts(fingerprint)
+		}
+	}
+	return false
+}
+
+// placeAmong decides the address and the ID of a host that joins.
+func (h *host) placeAmong(cluster *clusterpb.CheckJoinReply) error {
+	r, name := &h.record, ""
+	others := slices.Clone(r.Site.Masters)
+	if i := slices.IndexFunc(others, func(m string) bool { return isOwn(h.ctx, m) }); i >= 0 {
+		name = others[i]
+		others = slices.Delete(others, i, i+1)
+	}
+	var peers, addresses []string
+	for _, m := range cluster.GetMasters() {
+		if m.GetSpark() != "" {
+			peers, addresses = append(peers, hostOf(m.GetSpark())), append(addresses, m.GetSpark())
+		}
+	}
+	if err := h.chooseAddress(name, peers); err != nil {
+		return err
+	}
+	if isForming := len(cluster.GetMasters()) < len(r.Site.Masters); isForming {
+		addresses = append(addresses, h.sparkAddresses(others)...)
+	}
+	if r.Master {
+		addresses = append(addresses, h.sparkAddresses([]string{r.Address})...)
+	}
+	r.SparkAddresses = slices.Compact(slices.Sorted(slices.Values(addresses)))
+	if h.addsWorker() && slices.Contains(cluster.GetWorkerHosts(), r.Address) {
+		return fmt.Errorf("duplicate worker: the cluster already has a live worker at %s", r.Address)
+	}
+	if !r.Master {
+		return nil
+	}
+	return h.chooseID(name, others, cluster.GetMasters())
+}
+
+func (h *host) sparkAddresses(hosts []string) (all []string) {
+	for _, name := range hosts {
+		all = append(all, net.JoinHostPort(config.Unbracket(name), h.sparkPort()))
+	}
+	return all
+}
+
+// chooseAddress decides what this host advertises. listed is its name among the masters, or "".
+func (h *host) chooseAddress(listed string, peers []string) error {
+	file, variable := h.masterConf, "SPARK_MASTER_HOST"
+	if !h.record.Master {
+		file, variable = h.workerConf, "SPARK_LOCAL_HOSTNAME"
+	}
+	chosen, err := file.choose(variable, "--host", h.Host)
+	if err != nil {
+		return err
+	}
+	address := cmp.Or(chosen, listed)
+	switch {
+	case address == "":
+		address = addressTowards(h.ctx, peers)
+	case !isOwn(h.ctx, address):
+		return fmt.Errorf("invalid address %q: it does not resolve to a network interface of this host", address)
+	case ownhost.IsMisleadingLoopback(h.ctx, address) && file.edited(variable) != "":
+		return fmt.Errorf("%s in %s resolves to a loopback address: remove it, or correct /etc/hosts", variable,
+			file.path)
+	case ownhost.IsMisleadingLoopback(h.ctx, address):
+		name := address
+		address = addressTowards(h.ctx, peers)
+		h.note("%s resolves to a loopback address here, so this host uses %s. Keep that address fixed.", name, address)
+	}
+	if config.IsExplicitLoopback(address) && len(peers) > 0 {
+		return fmt.Errorf("other hosts cannot reach %s: use a name or an address of this host's network", address)
+	}
+	h.record.Address = address
+	return nil
+}
+
+// chooseID decides the ID of this host's master, and checks that no running master has it.
+func (h *host) chooseID(listed string, others []string, members []*clusterpb.MasterAddress) error {
+	hostname, err := os.Hostname()
+	if err != nil {
+		return err
+	}
+	var running []string
+	for _, m := range members {
+		if m.GetRpc() != "" {
+			running = append(running, m.GetId())
+		}
+	}
+	id := h.masterConf.edited("FIRESTEEL_MASTER_ID")
+	switch {
+	case id == "":
+		id = deriveID(listed, hostname, h.record.Address, slices.Concat(others, running))
+	case !IDPattern.MatchString(id):
+		return fmt.Errorf("invalid FIRESTEEL_MASTER_ID %q in %s: use up to 63 letters, digits, dots, dashes and "+
+			"underscores", id, h.masterConf.path)
+	}
+	if slices.Contains(running, id) {
+		return fmt.Errorf("duplicate master ID: %s is already running; change FIRESTEEL_MASTER_ID in %s", id,
+			h.masterConf.path)
+	}
+	h.record.ID = id
+	return nil
+}

@@ -1,0 +1,78 @@
+package setup
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/firesteel/firesteel/internal/util/atomicfile"
+)
+
+const recordFile = dataDir + "/setup.json"
+
+// site is what the first host has chosen for all hosts. Masters store it, and send it to a host that is about to join.
+// It is empty for a cluster that clusterd init has created.
+type site struct {
+	Masters    []string `json:"masters"`
+	SparkHomes []string `json:"sparkHomes,omitempty"`
+	Libraries  []string `json:"libraries,omitempty"`
+	Pins       pins     `json:"pins"`
+}
+
+// record is what setup has decided and done on this host. Only root can read it.
+type record struct {
+	Site site `json:"site"`
+	// Named has Config.Masters on the host that has created the cluster.
+	Named []string `json:"named,omitempty"`
+	// Fingerprint is that of the cluster's CA when this host joined.
+	Fingerprint string `json:"fingerprint"`
+
+	Master  bool   `json:"master"`
+	Worker  bool   `json:"worker"`
+	ID      string `json:"id,omitempty"` // of the master
+	Address string `json:"address"`
+	// SparkAddresses has the host:port at which this host's worker reaches each master.
+	SparkAddresses []string `json:"sparkAddresses"`
+
+	// Pending has the names of the planned steps that have not completed.
+	Pending []string `json:"pending,omitempty"`
+	// Written has each NAME=VALUE that setup has put into a configuration file, and so may replace.
+	Written []string `json:"written,omitempty"`
+
+	Tokens  Tokens    `json:"tokens,omitzero"`
+	Created time.Time `json:"created,omitzero"` // of Tokens
+}
+
+// readRecord returns the zero value if setup has not run.
+func readRecord() (r record, err error) {
+	text, err := os.ReadFile(recordFile)
+	if errors.Is(err, fs.ErrNotExist) {
+		return r, nil
+	}
+	if err == nil {
+		err = json.Unmarshal(text, &r)
+	}
+	if err != nil {
+		return r, fmt.Errorf("read %s: %w", recordFile, err)
+	}
+	return r, nil
+}
+
+func (r record) save() error {
+	text, err := json.MarshalIndent(r, "", "  ")
+	if err == nil {
+		err = os.MkdirAll(dataDir, 0o755)
+	}
+	if err != nil {
+		return err
+	}
+	return atomicfile.Write(recordFile, append(text, '\n'), 0o600)
+}
+
+func (r record) isPending(step string) bool { return slices.Contains(r.Pending, step) }
+
+func (r record) isFirst() bool { return len(r.Named) > 0 }

@@ -1,0 +1,107 @@
+package setup
+
+import (
+	"strings"
+	"time"
+
+	"github.com/firesteel/firesteel/internal/util/shell"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+)
+
+// FirstTokenTTL is how long hosts can join with the first tokens of a cluster.
+const FirstTokenTTL = 24 * time.Hour
+
+const sharedHostRisk = "A master and a worker share this host. Users' code then runs beside the cluster's CA key, " +
+	"under other accounts,\nand can capture web UI sessions. " +
+	"Unless you trust all users, give the masters their own hosts."
+
+func (h *host) printPlan(plan []step) {
+	var roles []string
+	if h.record.Master {
+		roles = append(roles, "master "+h.record.ID)
+	}
+	if h.record.Worker {
+		roles = append(roles, "a worker")
+	}
+	subject := strings.Join(roles, " and ") + " at " + h.record.Address
+	if len(plan) == 0 {
+		h.printf("Nothing to change: this host has %s.\n", subject)
+	} else {
+		h.printf("The checks have passed. Plan for %s:\n", subject)
+	}
+	for i, s := range plan {
+		h.printf("%4d. %s\n", i+1, s.title)
+	}
+	for _, note := range h.notes {
+		h.printf("Note: %s\n", note)
+	}
+	if h.record.Master && h.record.Worker {
+		h.printf("Warning: %s\n", sharedHostRisk)
+	}
+	h.printf("\n")
+}
+
+// report runs the checks of clusterctl doctor, and prints what remains to be done. Their findings do not fail setup,
+// because they include the hosts that have yet to join.
+func (h *host) report(changed bool) {
+	if !h.record.Master {
+		h.printf("\nThis host is set up. A worker's certificate cannot examine the cluster, so run the checks on the " +
+			"first master:\n\n    sudo clusterctl doctor\n")
+		return
+	}
+	doctor := h.asMaster("doctor")
+	if h.NoCanary || !changed || !h.record.Worker {
+		doctor.Args = append(doctor.Args, "--no-canary")
+	}
+	h.printf("\nChecking the cluster with clusterctl doctor:\n")
+	if err := h.show(doctor); err != nil {
+		h.printf("\nThis host is set up, but the cluster still has the problems above.\n")
+	} else {
+		h.printf("\nThis host is set up.\n")
+	}
+	status, _ := h.status() // doctor has reported an error
+	h.printf("\nWhat remains (%s/operations/production.md):\n"+
+		"  - Storage for tables: with several workers, mount a shared file system, or create a team catalog.\n"+
+		"  - A backup of the cluster's keys: clusterctl snapshot save --keys FILE\n", manualDir)
+	if own := members(status)[h.record.ID]; own != nil {
+		h.printf("  - A certificate that browsers trust, unless you have configured one, for the web UI at %s\n",
+			own.GetWeb())
+	}
+	h.printNextCommands(status)
+}
+
+func (h *host) printNextCommands(status *clusterpb.ClusterStatusReply) {
+	r := h.record
+	isFresh := r.isFirst() && time.Since(r.Created) < FirstTokenTTL
+	expiry := r.Created.Add(FirstTokenTTL).UTC().Format("2006-01-02 15:04 MST")
+	if isFresh && len(members(status)) < len(r.Site.Masters) {
+		h.printf("\nOn %s, run this before %s:\n\n    %s\n", strings.Join(r.Site.Masters[1:], " and "), expiry,
+			h.joinCommand(r.Tokens.Master, r.Worker))
+	} else {
+		h.printf("\nTo add a master or a worker, get a TOKEN from clusterctl tokens create --role master or --role "+
+			"worker.\nThen run on the new host:\n\n    %s\n", h.joinCommand("TOKEN", r.Worker))
+	}
+	if !isFresh {
+		return
+	}
+	h.printf("\nOn each host that is only a worker, run this before %s:\n\n    %s\n", expiry,
+		h.joinCommand(r.Tokens.Worker, true))
+	h.printf("\nOn this host, add each user, including yourself. That prints the user's login command:\n\n"+
+		"    sudo clusterctl users add NAME\n\nTo manage the cluster from another host:\n\n"+
+		"    clusterctl login --address %s %s\n", shell.Quote(strings.Join(r.Site.Masters, ",")), r.Tokens.Admin)
+}
+
+func (h *host) joinCommand(token string, withWorker bool) string {
+	command := "sudo clusterd setup --join " + shell.Quote(token+"@"+h.record.Address)
+	if !withWorker {
+		return command
+	}
+	command += " --worker"
+	if h.IndexURL != "" {
+		command += " --index-url " + shell.Quote(h.IndexURL)
+	}
+	if h.From != "" {
+		command += " --from " + shell.Quote(h.From)
+	}
+	return command
+}

@@ -1,0 +1,109 @@
+package main
+
+import (
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/firesteel/firesteel/cmd/clusterd/internal/setup"
+	"github.com/firesteel/firesteel/cmd/internal/usage"
+	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/spec/libraries"
+	"github.com/firesteel/firesteel/security/token"
+	"github.com/urfave/cli/v2"
+)
+
+func setupCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "setup",
+		Usage:     "install, configure and start a master or worker on a host with the package",
+		ArgsUsage: "[HOST...]",
+		Description: "" +
+			"On the first host, list the hosts of all masters (one, three or five). That prints the command for\n" +
+			"the other hosts, which has --join. A worker gets Java, Spark, PySpark's Python packages and uv.\n\n" +
+			"Run it as root. It checks the host before any change, retains edited settings, and asks no questions.\n" +
+			"Running it again changes nothing, or continues after an interruption.",
+		HideHelpCommand: true,
+		Flags: []cli.Flag{
+			&cli.StringFlag{Name: "join", EnvVars: []string{"FIRESTEEL_JOIN"},
+				Usage: "join a cluster with `TOKEN@HOST`; the token decides between a master and a worker"},
+			&cli.BoolFlag{Name: "worker", Usage: "run a worker on this host, also if it has a master"},
+			&cli.StringFlag{Name: "host",
+				Usage: "`HOST` to advertise (default: its name among the masters, or the address that reaches them)"},
+			&cli.StringSliceFlag{Name: "libraries", Usage: "add library `SETS`, such as s3,delta"},
+			&cli.StringSliceFlag{Name: "spark-home", Usage: "use the Spark in `DIRS` instead of downloading it"},
+			&cli.StringFlag{Name: "index-url", Usage: "download from the mirror of PyPI at `URL`"},
+			&cli.StringFlag{Name: "from", Usage: "install from `DIR`, which --download has filled"},
+			&cli.StringFlag{Name: "download", Usage: "only save the software in `DIR`, for hosts without a network"},
+			&cli.BoolFlag{Name: "no-canary", Usage: "skip the test job of the final checks"},
+			&cli.BoolFlag{Name: "dry-run", Usage: "run the checks and show the plan, without a change"},
+		},
+		Action: runSetup,
+	}
+}
+
+func runSetup(c *cli.Context) error {
+	workDir, err := os.Getwd()
+	if err != nil {
+		return err
+	}
+	absolute := func(path string) string {
+		if path != "" && !filepath.IsAbs(path) {
+			return filepath.Join(workDir, path)
+		}
+		return path
+	}
+	cfg := setup.Config{Masters: config.SplitList(strings.Join(c.Args().Slice(), ",")),
+		Join: strings.TrimSpace(c.String("join")), Worker: c.Bool("worker"), Host: c.String("host"),
+		Libraries: libraries.Normalize(c.StringSlice("libraries")), IndexURL: c.String("index-url"),
+		From: absolute(c.String("from")), DryRun: c.Bool("dry-run"), NoCanary: c.Bool("no-canary"),
+		Out: c.App.Writer, Create: createForSetup}
+	for _, home := range c.StringSlice("spark-home") {
+		cfg.SparkHomes = append(cfg.SparkHomes, filepath.Clean(absolute(home)))
+	}
+	if err := checkSetupFlags(c, cfg); err != nil {
+		return err
+	}
+	if dir := c.String("download"); dir != "" {
+		return setup.Download(c.Context, cfg, absolute(dir))
+	}
+	return setup.Run(c.Context, cfg)
+}
+
+func checkSetupFlags(c *cli.Context, cfg setup.Config) error {
+	index, err := url.Parse(cfg.IndexURL)
+	changesHost := c.NArg() > 0 ||
+		slices.ContainsFunc([]string{"join", "worker", "host", "spark-home", "from", "dry-run"}, c.IsSet)
+	switch {
+	case c.IsSet("download") && changesHost:
+		return usage.Errorf(c, "--download can be combined only with --libraries and --index-url")
+	case cfg.Join != "" && c.NArg() > 0:
+		return usage.Errorf(c, "--join cannot be combined with the hosts of a new cluster")
+	case err != nil, cfg.IndexURL != "" && !index.IsAbs():
+		return usage.Errorf(c, "invalid --index-url: use a URL such as https://pypi.example/simple")
+	case index.User != nil:
+		return usage.Errorf(c, "--index-url has credentials, which all applications could read: put the index into "+
+			"/root/.config/pip/pip.conf instead")
+	case slices.ContainsFunc(cfg.Masters, token.Pattern.MatchString):
+		return usage.Errorf(c, "a token must follow --join")
+	}
+	for _, name := range cfg.Libraries {
+		if err := libraries.CheckName(name); err != nil {
+			return usage.Errorf(c, "--libraries: %v", err)
+		}
+	}
+	if c.NArg() == 0 {
+		return nil
+	}
+	return checkMasterHosts(c, cfg.Masters)
+}
+
+// createForSetup implements setup.Config.Create.
+func createForSetup(dir, id string, masters []string, site string) (setup.Tokens, error) {
+	defer returnToOwner(dir)
+	n := newCluster{dataDir: dir, id: id, user: "admin", hosts: masters, site: site}
+	err := n.make()
+	return setup.Tokens{Admin: n.admin, Master: n.master, Worker: n.worker}, err
+}
