@@ -220,6 +220,8 @@ func (c *Conf) Bytes(def, unit int64, keys ...string) (value int64, err error) {
 // reader reads many settings in a row and keeps every error, so that an
 // operator sees all of them at once.
 type reader struct {
+	fromSetup bool // see MasterFlags.FromSetup
+
 	conf *Conf
 	errs []error
 }

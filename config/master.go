@@ -34,6 +34,8 @@ type MasterFlags struct {
 	Keyring func() []string
 	// NewCluster selects the defaults that would change the applications of an upgraded cluster.
 	NewCluster bool
+	// FromSetup selects the defaults of a cluster that clusterd setup has created.
+	FromSetup bool
 }
 
 // Master holds Spark's settings of a Master. Defaults are those of Spark 4.1.
@@ -149,6 +151,7 @@ func (m *Master) addresses(r *reader, flags MasterFlags, env Env) {
 	r.fail(err)
 	m.PublicHost = PublicHost(env, m.Host)
 	m.Port = r.port(env, flags.Port, "SPARK_MASTER_PORT", "master port", defaultMasterPort)
+	r.fromSetup = flags.FromSetup
 	m.UI = r.ui(r.uiPort(env, flags.WebUIPort, "SPARK_MASTER_WEBUI_PORT", r.about("spark.master.ui.port",
 		"master web UI port"), 8080))
 	m.UITitle = r.str("", r.about("spark.master.ui.title", "cluster name shown in the web UI"))

@@ -121,9 +121,9 @@ func (r *reader) pagesTLS(uiPort int) PagesTLS {
 	const prefix = "spark.ssl.standalone."
 	required := r.boolean(false, r.about(keyRESTTLSRequired,
 		"reject REST requests without TLS, which includes those of spark-submit"))
-	fromCA := r.boolean(false, r.about(KeyClusterCertificate,
+	fromCA := r.boolean(r.fromSetup, r.about(KeyClusterCertificate,
 		"masters use TLS for the web UI and REST with a certificate from the cluster CA, unless "+prefix+
-			"enabled is set; clusterd setup sets it"))
+			"enabled is set; default: true in a cluster from clusterd setup"))
 	if !r.boolean(false, r.about(prefix+"enabled", "use TLS for the web UI and REST; default: spark.ssl.enabled"),
 		"spark.ssl.enabled") {
 		if fromCA && r.str("", prefix+"enabled") == "" {

@@ -22,6 +22,7 @@ func (m *Master) useClusterCertificate() {
 	hostname, _ := os.Hostname() // the certificate omits an invalid name
 	c := &webCertificate{credentials: m.cfg.Credentials,
 		hosts: []string{m.cfg.Spark.PublicHost, m.cfg.Spark.Host, hostname, "localhost", "127.0.0.1", "::1"}}
+	c.hosts = append(c.hosts, config.SplitList(m.cfg.Spark.UI.Hosts)...)
 	if m.cfg.Connect != nil {
 		c.hosts = append(c.hosts, m.cfg.Connect.Hosts...)
 	}

@@ -15,3 +15,6 @@ scrape_configs:
     # With authentication, give this job and each url above the token of a viewer. The service discovery of
     # Prometheus 2.42 needs the type:
     # authorization: {type: Bearer, credentials_file: /etc/prometheus/firesteel.token}
+    # After clusterd setup, begin each url with https://, and add "scheme: https" to this job. Give this job and each
+    # url a copy of a master's /etc/firesteel/ca.crt. Workers are still scraped without TLS:
+    # tls_config: {ca_file: /etc/prometheus/firesteel-ca.crt}

@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
+	"os"
 	"regexp"
 	"strings"
 	"testing"
@@ -13,7 +14,6 @@ import (
 	"github.com/firesteel/firesteel/chaos/internal/reference"
 	"github.com/firesteel/firesteel/internal/testing/testtool/scope"
 	"github.com/firesteel/firesteel/raftnode/storage"
-	"github.com/firesteel/firesteel/security/authority"
 )
 
 const (
@@ -76,8 +76,11 @@ func TestSetup(t *testing.T) {
 	r.unchanged("m1", first, `Nothing to change`)
 	r.unchanged("m3", join, `Nothing to change`)
 	r.checkWebCertificate(r.site.Host("m3"))
+	r.run(r.admin, "curl -sS --cacert /etc/firesteel/ca.crt --oauth2-bearer "+r.find(printed, `(fs-user-\S+)`)+
+		" https://m2:8080/metrics/targets", `:8081"\],"labels":{"__scheme__":"http"}.*:8080"\],.*"https"`)
 
 	ana := r.site.AddHostWithoutJava("laptop").AddAccount("ana")
+	r.run(r.root("laptop"), "apt install ./firesteel_*.deb") // for clusterctl; TestOwnPython installs the wheel
 	r.run(ana, r.find(r.run(r.admin, r.block(productionPage, "users add").Text), `(FIRESTEEL_TOKEN=.*)`))
 	r.run(ana, "clusterctl whoami --address spark://"+r.site.Host("m2").IP+":7077", `ana, submitter`)
 	ana.Write("udf.py", `import os
@@ -109,10 +112,10 @@ with socket.create_server(("", 8080)):
 
 // checkWebCertificate checks that the cluster CA has issued it, and that a browser's exception would last.
 func (r *reader) checkWebCertificate(h *reference.Host) {
-	credentials, err := authority.Load(h.Outside(reference.MasterDataDir + "/security"))
+	ca, err := os.ReadFile(h.Outside("/etc/firesteel/ca.crt"))
 	scope.Must(r, err)
 	trusted, serials := x509.NewCertPool(), map[string]bool{}
-	trusted.AppendCertsFromPEM([]byte(credentials.Bundle().Trusted[0]))
+	trusted.AppendCertsFromPEM(ca)
 	for _, name := range []string{h.IP, h.Name} {
 		conn, err := tls.Dial("tcp", h.IP+":8080", &tls.Config{RootCAs: trusted, ServerName: name})
 		scope.Must(r, err)
@@ -128,14 +131,16 @@ func (r *reader) checkWebCertificate(h *reference.Host) {
 func TestSetupGrows(t *testing.T) {
 	t.Parallel()
 	r, sparkHome := newSetupReader(t)
-	r.setUpWithKills("m1", "m1.example --worker"+sparkHome, 8)
+	r.setUpWithKills("m1", "m1.example --worker"+sparkHome, 9)
 	r.run(r.admin, "clusterctl run -- echo alone; clusterctl queues disable", `alone`)
 	join := "--join " + r.admin.Output("clusterctl tokens create --role master --uses 2") + "@m1.example"
-	r.setUpWithKills("m2", join+" --worker", 6)
+	r.setUpWithKills("m2", join+" --worker", 7)
 	r.run(r.root("m3"), "echo FIRESTEEL_MASTER_ID=m2 >>/etc/firesteel/master.conf")
 	r.unchanged("m3", "! clusterd setup "+join, `duplicate master ID: m2`)
 	r.run(r.root("m3"), "sed -i '$d' /etc/firesteel/master.conf; clusterd setup "+join)
 	r.awaitCluster(2)
+	r.unchanged("m3", "! unshare --mount sh -c 'mount -t tmpfs none "+reference.MasterDataDir+"; clusterd setup m3'",
+		`master's data not found`)
 	r.run(r.root("m3"), "clusterd setup --worker --no-canary", `\[3/3\] Start firesteel-worker`)
 	r.awaitCluster(3)
 	r.unchanged("m1", "clusterd setup m1.example --worker", `Nothing to change`)

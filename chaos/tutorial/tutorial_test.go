@@ -80,6 +80,9 @@ func (r *team) installCluster() {
 	r.variables["ADMIN_TOKEN"] = r.find(printed, `clusterctl login .* (\S+)\n`)
 	r.next("$MASTER_TOKEN")
 	r.next("mkdir")
+	for _, host := range []string{"w1", "w2"} { // they have no internet access
+		r.run(r.root(host), "echo SPARK_HOMES="+r.site.Host(host).SparkHome(r.release)+" >>/etc/firesteel/worker.conf")
+	}
 	r.next("$WORKER_TOKEN")
 	r.next("$ADMIN_TOKEN", `(?m)^m1 `, `(?m)^m2 `, `(?m)^m3 `, `(?m)^m\d +leader`, `Workers +2 alive`)
 	r.run(r.admin, "clusterctl doctor --no-canary", `in effect:.*separate accounts`, `in effect:.*hidden processes`)

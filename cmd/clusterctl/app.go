@@ -62,7 +62,7 @@ func newApp() *cli.App {
 		DisableSliceFlagSeparator: true,
 		Flags:                     append(common(userlogin.AddressVariable), credentialsFlag()),
 		Commands: slices.Concat(
-			group("Applications", quickSubmitCommand(), appCommand(), driverCommand(), runCommand(), connectCommand(),
+			group("Applications", appCommand(), driverCommand(), quickSubmitCommand(), runCommand(), connectCommand(),
 				logsCommand(), waitCommand(), envCommand(), storageCommand(), catalogCommand(),
 				scheduleCommand(), webhookCommand()),
 			group("Cluster", statusCommand(), mastersCommand(), workerCommand(), poolsCommand(), queuesCommand(),

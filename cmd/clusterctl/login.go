@@ -176,10 +176,12 @@ func runLogout(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	var clusters []string
 	for _, login := range remaining {
+		clusters = append(clusters, login.Cluster)
 		warn(c, "still logged in with --address %s", strings.Join(login.Masters, ","))
 	}
-	return sparkconf.RemoveSecrets()
+	return sparkconf.RemoveSecrets(clusters...)
 }
 
 // givenMasters returns the masters of --address, or nil if it is not set.

@@ -2,8 +2,6 @@ package reference
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
 	"strings"
 
 	"github.com/firesteel/firesteel/config"
@@ -11,7 +9,7 @@ import (
 
 // usesSetup reports whether clusterd setup can run. It needs root, and releases before 0.7.0 lack it.
 func (d *Deployment) usesSetup() bool {
-	_, err := os.Stat(filepath.Join(d.source, "cmd/clusterd/setup.go"))
+	_, err := tryOutput(d.t.Context(), []string{d.program("clusterd"), "setup", "--help"})
 	return d.Isolated() && err == nil
 }
 

@@ -40,7 +40,9 @@ func (s *Site) systemctl(ctx context.Context, h *Host, verb string, service *man
 			h.startUntilReady(ctx, service)
 		}
 	case "stop":
-		s.must(service.Term(ctx))
+		if service.Running() {
+			s.must(service.Term(ctx))
+		}
 	case "restart":
 		s.must(service.Term(ctx))
 		h.startUntilReady(ctx, service)

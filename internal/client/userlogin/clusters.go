@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/firesteel/firesteel/internal/util/resolve"
 	"github.com/firesteel/firesteel/security/token"
@@ -64,9 +65,11 @@ func (l *Login) isOfSameCluster(other Login) bool {
 // the next command cannot change another cluster by surprise. It returns the logins that remain.
 func Remove(masters []string) (remaining []Login, err error) {
 	all, unreadable := readAll()
-	if i := indexFor(all, masters); i >= 0 {
-		all[i] = Login{}
+	i := indexFor(all, masters)
+	if i < 0 && len(all) > 1 {
+		return nil, fmt.Errorf("no stored login has the address %s", strings.Join(masters, ","))
 	}
+	all[max(i, 0)] = Login{} // a single login is deleted whatever the address, as in earlier versions
 	remaining = slices.DeleteFunc(slices.Clone(all), func(l Login) bool { return l.Token == "" })
 	if unreadable == nil && len(remaining) > 0 {
 		_, err := writeAll(all)

@@ -58,7 +58,7 @@ func installCopy(parent string, s *clusterpb.SparkSettings) (Variables, error) {
 	}
 	files[batchFile] = []byte(strings.NewReplacer("\r\n", "\r\n", "\n", "\r\n").Replace(batch))
 	files[defaultsFile] = mergeDefaults(textfile.Decode(files[defaultsFile]), s.GetProperties())
-	files[markerFile] = nil
+	files[markerFile] = []byte(s.GetClusterId())
 	id := sha256.Sum256(fmt.Appendf(nil, "%q %q %q", s.GetClusterId(), s.GetUser(), source))
 	dir := filepath.Join(parent, fmt.Sprintf("%x", id[:8]))
 	if err := replaceFiles(dir, files); err != nil {

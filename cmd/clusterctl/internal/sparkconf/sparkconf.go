@@ -82,7 +82,8 @@ func Install(s *clusterpb.SparkSettings) (Variables, error) {
 		return atomicfile.Write(filepath.Join(dir, name), content, 0o600)
 	}
 	if err = trusted.MkdirAll(dir, 0o700); err == nil {
-		err = cmp.Or(write(markerFile, nil), write(scriptFile, script), write(settingsFile, bashSettings(s)),
+		err = cmp.Or(write(markerFile, []byte(s.GetClusterId())), write(scriptFile, script),
+			write(settingsFile, bashSettings(s)),
 			write(defaultsFile, config.FormatProperties(s.GetProperties())), installUIFilter(dir, s.GetProtectUi()),
 			installFastStart(dir))
 	}
@@ -137,14 +138,18 @@ func bashSettings(s *clusterpb.SparkSettings) []byte {
 // withoutSecrets has the files that a logout keeps.
 var withoutSecrets = []string{scriptFile, batchFile, fastStartFile, markerFile, rootsFile}
 
-// RemoveSecrets deletes the stored settings of all clusters. The scripts stay, so that a shell which
-// still selects one of the directories falls back to the user's own settings.
-func RemoveSecrets() error {
+// RemoveSecrets deletes the stored settings of all clusters but those with the given IDs. The scripts stay, so that
+// a shell which still selects one of the directories falls back to the user's own settings.
+func RemoveSecrets(except ...string) error {
 	parent, err := root()
 	if err != nil {
 		return err
 	}
 	err = filepath.WalkDir(parent, func(path string, entry fs.DirEntry, err error) error {
+		cluster, _ := os.ReadFile(filepath.Join(path, markerFile)) // it is empty before 0.7.0
+		if len(cluster) > 0 && slices.Contains(except, string(cluster)) {
+			return fs.SkipDir
+		}
 		if err != nil || !entry.Type().IsRegular() || slices.Contains(withoutSecrets, entry.Name()) {
 			return err
 		}

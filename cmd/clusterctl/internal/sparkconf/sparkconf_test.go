@@ -1,6 +1,7 @@
 package sparkconf
 
 import (
+	"errors"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -183,6 +184,19 @@ func TestScriptsQuoteValues(t *testing.T) {
 		env := sparkenv.Parse(strings.Split(string(out), "\x00"))
 		if _, kept := env["UNSET"]; err != nil || env["SET"] != awkward || kept {
 			t.Errorf("%s: %s sets %q, keeps UNSET: %t, error %v", name, script, env["SET"], kept, err)
+		}
+	}
+}
+
+func TestLogoutRetainsTheSettingsOfOtherClusters(t *testing.T) {
+	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
+	for cluster, retained := range map[string]bool{"prod": true, "test": false} {
+		variables, err := Install(&clusterpb.SparkSettings{ClusterId: cluster})
+		if err := errors.Join(err, RemoveSecrets("prod")); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := os.Stat(filepath.Join(variables[confVariable], defaultsFile)); (err == nil) != retained {
+			t.Errorf("settings of %s: %v, want retained = %t", cluster, err, retained)
 		}
 	}
 }

@@ -19,8 +19,9 @@ import (
 )
 
 const (
-	gossipPort  = "7946"
-	dialTimeout = 3 * time.Second
+	defaultSparkPort = "7077"
+	gossipPort       = "7946"
+	dialTimeout      = 3 * time.Second
 	// clusterTimeout bounds the wait for a leader, and for this host's admission.
 	clusterTimeout = 30 * time.Second
 	// maxClockOffset is the offset that clusterctl doctor reports as a problem.
@@ -87,7 +88,9 @@ func (h *host) checkFlags() error {
 	return nil
 }
 
-func (h *host) sparkPort() string { return cmp.Or(h.masterConf.get("SPARK_MASTER_PORT"), "7077") }
+func (h *host) sparkPort() string {
+	return cmp.Or(h.masterConf.get("SPARK_MASTER_PORT"), defaultSparkPort)
+}
 
 // checkPorts checks the fixed ports of a new master. A worker takes the next free ports.
 func (h *host) checkPorts() error {

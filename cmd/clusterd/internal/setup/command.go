@@ -24,10 +24,18 @@ func (h *host) command(program string, args ...string) *exec.Cmd {
 	return cmd
 }
 
+// clusterctl returns the program beside this one, or else its name for a search of the PATH.
+func clusterctl() string {
+	if self, err := os.Executable(); err == nil && exists(filepath.Join(filepath.Dir(self), "clusterctl")) {
+		return filepath.Join(filepath.Dir(self), "clusterctl")
+	}
+	return "clusterctl"
+}
+
 // asMaster returns a clusterctl command that authenticates with the certificate of this host's master.
 func (h *host) asMaster(args ...string) *exec.Cmd {
 	flags := []string{"--credentials", credentialsIn(masterDir), "--address", h.at(join.DefaultPort)}
-	return h.command("clusterctl", append(flags, args...)...)
+	return h.command(clusterctl(), append(flags, args...)...)
 }
 
 // show runs a command whose output is its progress.

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -37,9 +38,10 @@ func (h *host) identify() error {
 	case len(h.Masters) == 0:
 		return errors.New("no cluster specified: list the masters of a new one, as in clusterd setup m1 m2 m3 " +
 			"--worker, or use --join")
-	case h.hasWorker:
-		return errors.New("the master's data is missing, but this host's worker belongs to a cluster: use --join " +
-			"with a new master token, or see " + manualDir + "/operations/disaster-recovery.md")
+	case h.hasWorker, r.Fingerprint != "" && !r.isPending(createStep):
+		return fmt.Errorf("master's data not found: this host has been set up for a cluster, but %s has no "+
+			"certificate. Mount its disk, or use --join with a new master token. To create another cluster, stop the "+
+			"services and move %s away", masterDir, dataDir)
 	}
 	return h.identifyFirst()
 }
@@ -147,40 +149,59 @@ func (h *host) placeAmong(cluster *clusterpb.CheckJoinReply) error {
 
 func (h *host) sparkAddresses(hosts []string) (all []string) {
 	for _, name := range hosts {
-		all = append(all, net.JoinHostPort(config.Unbracket(name), h.sparkPort()))
+		port := defaultSparkPort
+		if name == h.record.Address {
+			port = h.sparkPort()
+		}
+		all = append(all, net.JoinHostPort(config.Unbracket(name), port))
 	}
 	return all
 }
 
 // chooseAddress decides what this host advertises. listed is its name among the masters, or "".
 func (h *host) chooseAddress(listed string, peers []string) error {
-	file, variable := h.masterConf, "SPARK_MASTER_HOST"
+	file, edited := h.masterConf, cmp.Or(h.masterConf.edited("SPARK_MASTER_HOST"), editedAddress(h.masterConf))
 	if !h.record.Master {
-		file, variable = h.workerConf, "SPARK_LOCAL_HOSTNAME"
+		file, edited = h.workerConf, editedAddress(h.workerConf)
 	}
-	chosen, err := file.choose(variable, "--host", h.Host)
-	if err != nil {
-		return err
-	}
-	address := cmp.Or(chosen, listed)
+	address := cmp.Or(h.Host, edited, listed)
 	switch {
+	case edited != "" && edited != address:
+		return fmt.Errorf("conflicting settings: --host is %q, but %s has the address %q; remove one of them", h.Host,
+			file.path, edited)
+	case config.IsWildcard(address):
+		return fmt.Errorf("invalid address %s: other hosts need one name or address of this host", address)
 	case address == "":
 		address = addressTowards(h.ctx, peers)
 	case !isOwn(h.ctx, address):
 		return fmt.Errorf("invalid address %q: it does not resolve to a network interface of this host", address)
-	case ownhost.IsMisleadingLoopback(h.ctx, address) && file.edited(variable) != "":
-		return fmt.Errorf("%s in %s resolves to a loopback address: remove it, or correct /etc/hosts", variable,
+	case ownhost.IsMisleadingLoopback(h.ctx, address) && edited != "":
+		return fmt.Errorf("%s in %s resolves to a loopback address: remove it, or correct /etc/hosts", edited,
 			file.path)
 	case ownhost.IsMisleadingLoopback(h.ctx, address):
-		name := address
-		address = addressTowards(h.ctx, peers)
-		h.note("%s resolves to a loopback address here, so this host uses %s. Keep that address fixed.", name, address)
+		h.loopbackName, address = address, addressTowards(h.ctx, peers)
+		h.note("%s resolves to a loopback address here, so this host uses %s. Keep that address fixed.",
+			h.loopbackName, address)
 	}
 	if config.IsExplicitLoopback(address) && len(peers) > 0 {
 		return fmt.Errorf("other hosts cannot reach %s: use a name or an address of this host's network", address)
 	}
 	h.record.Address = address
 	return nil
+}
+
+var hostFlag = regexp.MustCompile(`--host[= ]+(\S+)`)
+
+// editedAddress returns the address that the administrator has given a service in its file, or "".
+func editedAddress(file *envFile) string {
+	address := cmp.Or(file.edited("SPARK_LOCAL_HOSTNAME"), file.edited("SPARK_LOCAL_IP"))
+	if m := hostFlag.FindStringSubmatch(file.get("WORKER_FLAGS")); m != nil {
+		address = m[1]
+	}
+	if config.IsWildcard(address) { // the service then advertises its default
+		return ""
+	}
+	return address
 }
 
 // chooseID decides the ID of this host's master, and checks that no running master has it.

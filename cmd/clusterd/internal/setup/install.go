@@ -94,7 +94,7 @@ func (i installer) pip(requirements string, args ...string) error {
 
 // libraries runs a command of clusterctl libraries with the worker's Java.
 func (i installer) libraries(verb, home string, sets []string, flag string) error {
-	cmd := i.command("clusterctl", slices.Concat([]string{"libraries", verb, "--spark-home", home, flag}, sets)...)
+	cmd := i.command(clusterctl(), slices.Concat([]string{"libraries", verb, "--spark-home", home, flag}, sets)...)
 	if java := i.workerConf.get("JAVA_HOME"); java != "" {
 		cmd.Env = append(cmd.Env, "JAVA_HOME="+java)
 	}

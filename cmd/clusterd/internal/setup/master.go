@@ -10,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/internal/daemon/backup"
 	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/firesteel/firesteel/rpc"
@@ -20,7 +19,12 @@ import (
 	"github.com/firesteel/firesteel/security/token"
 )
 
-const masterAccount = "firesteel"
+const (
+	masterAccount = "firesteel"
+	masterUnit    = "firesteel-master"
+	createStep    = "create"
+	caFile        = confDir + "/ca.crt"
+)
 
 func (h *host) masterSteps() []step {
 	if !h.record.Master {
@@ -30,14 +34,20 @@ func (h *host) masterSteps() []step {
 	configure := step{name: "configure master", needed: isNew, run: h.configureMaster,
 		title: "Configure the master in " + h.masterConf.path}
 	start := step{name: "start master", needed: isNew, title: "Start firesteel-master",
-		run: func() error { return h.start("firesteel-master") }}
+		run: func() error { return h.start(masterUnit) }}
+	saved, _ := os.ReadFile(caFile)
+	current, _ := trustedCAs() // a new master has neither
+	saveCA := step{name: "save CA", needed: isNew || string(saved) != current, run: saveTrustedCAs,
+		title: "Save the certificate of the cluster CA in " + caFile}
 	if !h.record.isFirst() {
-		return []step{configure, start, {name: "quorum", needed: isNew, title: "Join the quorum", run: h.joinQuorum}}
+		return []step{configure, start, saveCA,
+			{name: "quorum", needed: isNew, title: "Join the quorum", run: h.joinQuorum}}
 	}
 	return []step{
 		configure,
-		{name: "create", needed: isNew, title: "Create the cluster's CA, keys and tokens", run: h.createCluster},
+		{name: createStep, needed: isNew, title: "Create the cluster's CA, keys and tokens", run: h.createCluster},
 		start,
+		saveCA,
 		{name: "queues", needed: isNew, title: "Enable queues, which share the cluster equally between users",
 			run: func() error { return quietly(h.asMaster("queues", "enable")) }},
 		{name: "login", needed: isNew, title: "Log in root as the administrator", run: h.logIn},
@@ -45,14 +55,13 @@ func (h *host) masterSteps() []step {
 }
 
 func (h *host) configureMaster() error {
-	// All masters must use the same scheme, and those from clusterd init have no TLS by default.
-	if createdBySetup := len(h.record.Site.Masters) > 0; createdBySetup {
-		const comment = "A master's web UI has a certificate from the cluster CA, until you set spark.ssl.*."
-		if err := addDefault(comment, config.KeyClusterCertificate, "true"); err != nil {
+	if h.loopbackName != "" {
+		const comment = "The web UI's certificate has this name too."
+		if err := addDefault(comment, "spark.firesteel.ui.hosts", h.loopbackName); err != nil {
 			return err
 		}
 	}
-	return h.configure(h.masterConf.path,
+	return h.configure(masterUnit, h.masterConf.path,
 		map[string]string{"FIRESTEEL_MASTER_ID": h.record.ID, "SPARK_MASTER_HOST": h.record.Address}, h.Join)
 }
 
@@ -92,9 +101,25 @@ func (h *host) createCluster() error {
 	return errors.Join(move(backup.CredentialsDir), os.Remove(staged))
 }
 
+func trustedCAs() (string, error) {
+	credentials, err := authority.Load(credentialsIn(masterDir))
+	if err != nil {
+		return "", err
+	}
+	return strings.Join(credentials.Bundle().Trusted, ""), nil
+}
+
+func saveTrustedCAs() error {
+	certificates, err := trustedCAs()
+	if err != nil {
+		return err
+	}
+	return replaceFile(caFile, certificates)
+}
+
 func (h *host) logIn() error {
 	return h.await(func() error { // the leader stores the first tokens after its election
-		cmd := h.command("clusterctl", "login", "--address", h.at(join.DefaultPort))
+		cmd := h.command(clusterctl(), "login", "--address", h.at(join.DefaultPort))
 		cmd.Stdin = strings.NewReader(h.record.Tokens.Admin + "\n")
 		return quietly(cmd)
 	})

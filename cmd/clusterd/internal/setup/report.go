@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"errors"
 	"strings"
 	"time"
 
@@ -48,6 +49,14 @@ func (h *host) report(changed bool) {
 		h.printf("\nThis host is set up. A worker's certificate cannot examine the cluster, so run the checks on the " +
 			"first master:\n\n    sudo clusterctl doctor\n")
 		return
+	}
+	if changed && h.record.Worker { // a worker is ready before it has registered; doctor reports if none does
+		_ = h.await(func() error {
+			if s, _ := h.status(); s.GetWorkers().GetAlive() == 0 {
+				return errors.New("no worker")
+			}
+			return nil
+		})
 	}
 	doctor := h.asMaster("doctor")
 	if h.NoCanary || !changed || !h.record.Worker {

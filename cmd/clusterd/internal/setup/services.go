@@ -26,10 +26,15 @@ func (h *host) noteEdits(file *envFile, values map[string]string) {
 }
 
 // configure sets the variables of a service that the administrator has not set, and its join token.
-func (h *host) configure(path string, values map[string]string, invitation string) error {
+func (h *host) configure(unit, path string, values map[string]string, invitation string) error {
 	file, err := readEnvFile(path, h.record.Written) // it may have been edited during the downloads
 	if err != nil {
 		return err
+	}
+	if file.get(token.Variable) != "" { // the service may still be trying to join with the earlier values
+		if err := quietly(h.command("systemctl", "stop", unit)); err != nil {
+			return err
+		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		if file.edited(name) == "" {

@@ -65,6 +65,8 @@ type host struct {
 	masterConf, workerConf *envFile
 	// hasMaster and hasWorker are set if that service had its certificate at the start of this run.
 	hasMaster, hasWorker bool
+	// loopbackName is the host's name if it advertises an address instead.
+	loopbackName string
 	// notes are shown with the plan.
 	notes []string
 }

@@ -97,7 +97,7 @@ func TestSparkWithAnotherChecksumIsNotInstalled(t *testing.T) {
 	var out strings.Builder
 	i := installer{dir: t.TempDir(), pins: pins{Spark: pinned.Spark, SHA256: pinned.SHA256},
 		host: &host{ctx: t.Context(),
-		Config: Config{From: t.TempDir(), Out: &out}, workerConf: &envFile{}}}
+			Config: Config{From: t.TempDir(), Out: &out}, workerConf: &envFile{}}}
 	i.workerConf.set("PATH", os.Getenv("PATH"))
 	archive := filepath.Join(i.From, "pyspark-"+pinned.Spark+".tar.gz")
 	if err := errors.Join(os.WriteFile(archive, []byte("other"), 0o600), i.installPython()); err != nil {
@@ -105,5 +105,14 @@ func TestSparkWithAnotherChecksumIsNotInstalled(t *testing.T) {
 	}
 	if err := i.installSpark(); err == nil || exists(i.sparkHome()) || !strings.Contains(out.String(), "DO NOT MATCH") {
 		t.Errorf("error = %v, want a rejected checksum:\n%s", err, &out)
+	}
+}
+
+func TestEditedAddress(t *testing.T) {
+	for text, want := range map[string]string{"SPARK_LOCAL_IP=10.0.0.2": "10.0.0.2", "SPARK_LOCAL_IP=0.0.0.0": "",
+		"SPARK_LOCAL_HOSTNAME=a\nWORKER_FLAGS=\"--host w1.example\"": "w1.example"} {
+		if got := editedAddress(&envFile{text: text}); got != want {
+			t.Errorf("%q: address = %q, want %q", text, got, want)
+		}
 	}
 }

@@ -56,7 +56,8 @@ func (h *host) chooseSoftware() (s software, err error) {
 		jars := releases.Jars{Dir: filepath.Join(home, "jars"), Version: s.pins.Spark, Scala: pinnedScala}
 		if home != s.sparkHome() {
 			if jars, err = releases.FindJars(jars.Dir); err != nil {
-				return s, fmt.Errorf("invalid Spark home %s: %w; install Spark there, or use --spark-home", home, err)
+				return s, fmt.Errorf("invalid Spark home %s: %w; install Spark there, or download it with "+
+					"--spark-home %s", home, err, s.sparkHome())
 			}
 		}
 		if s.missingSets[home], err = missingSets(jars, sets); err != nil {
@@ -151,8 +152,20 @@ func (h *host) program(name string) string {
 	return ""
 }
 
+const recentPython = "import sys; assert sys.version_info >= (3, 11)"
+
+// python returns the worker's interpreter, or a newer one that is installed beside an old python3. It is "" if there
+// is none.
 func (h *host) python() string {
-	return h.program(cmp.Or(h.workerConf.get("PYSPARK_PYTHON"), "python3"))
+	if chosen := h.workerConf.get("PYSPARK_PYTHON"); chosen != "" {
+		return h.program(chosen)
+	}
+	for _, name := range []string{"python3", "python3.13", "python3.12", "python3.11"} {
+		if path := h.program(name); h.command(path, "-IBc", recentPython).Run() == nil {
+			return path
+		}
+	}
+	return h.program("python3")
 }
 
 func (h *host) pythonAccepts(code string, args ...string) bool {
@@ -175,9 +188,9 @@ func (h *host) missingSystemPackages(sparkVersions []string, installsPython bool
 	if h.program("ps") == "" { // Spark's scripts run it
 		missing = append(missing, "procps")
 	}
-	if installsPython && h.python() != "" && !h.pythonAccepts("import sys; assert sys.version_info >= (3, 11)") {
-		return nil, fmt.Errorf("unsupported Python: %s is older than 3.11; install a newer one, and set "+
-			"PYSPARK_PYTHON in %s to its path", h.python(), h.workerConf.path)
+	if installsPython && h.python() != "" && !h.pythonAccepts(recentPython) {
+		return nil, fmt.Errorf("unsupported Python: %s is older than 3.11; install python3.11 or later, "+
+			"with its module venv", h.python())
 	}
 	if installsPython && !h.pythonAccepts("import ensurepip, venv") {
 		missing = append(missing, "python3-venv (>= 3.11)", "ca-certificates")

@@ -13,6 +13,7 @@ import (
 )
 
 const (
+	workerUnit     = "firesteel-worker"
 	startWorker    = "start worker"
 	privilegesFile = "/etc/systemd/system/firesteel-worker.service.d/privileges.conf"
 	privileges     = `# The worker runs each user under a separate account, and hides their processes from each other.
@@ -36,7 +37,7 @@ func (h *host) workerSteps(s software) []step {
 		{name: "configure worker", needed: isNew, title: "Configure the worker in " + h.workerConf.path,
 			run: func() error { return h.configureWorker(values) }},
 		{name: startWorker, needed: isNew, title: "Start firesteel-worker",
-			run: func() error { return h.start("firesteel-worker") }},
+			run: func() error { return h.start(workerUnit) }},
 	}
 }
 
@@ -46,7 +47,9 @@ func (h *host) workerVariables(s software) map[string]string {
 	// A worker finds its default address at each start, so it needs a setting only for another address.
 	ips, _ := lookUp(h.ctx, h.record.Address)
 	usual, _ := netip.ParseAddr(config.Unbracket(config.LocalHost(nil)))
-	if h.Host != "" || !slices.Contains(ips, usual) {
+	isOther := h.Host != "" || !slices.Contains(ips, usual)
+	hasOutdated := h.workerConf.get("SPARK_LOCAL_HOSTNAME") != "" // from an incomplete run
+	if needed := isOther || hasOutdated; needed && editedAddress(h.workerConf) == "" {
 		values["SPARK_LOCAL_HOSTNAME"] = h.record.Address
 	}
 	if s.ownsPython {
@@ -83,5 +86,5 @@ func (h *host) configureWorker(values map[string]string) error {
 		}
 		invitation = text + "@" + h.at(join.DefaultPort)
 	}
-	return h.configure(h.workerConf.path, values, invitation)
+	return h.configure(workerUnit, h.workerConf.path, values, invitation)
 }
