@@ -51,10 +51,14 @@ func TestSetup(t *testing.T) {
 	r, sparkHome := newSetupReader(t)
 	first := strings.TrimSpace(r.block(productionPage, "setup m1 m2 m3").Text) + sparkHome
 	r.unchanged("m1", first+" --dry-run", `Plan for master m1 and a worker at `+r.site.Host("m1").IP, `share this host`)
+	r.run(r.root("m1"), "mkdir -m 700 /opt/private; ln -s /opt/spark-* /opt/private/spark")
 	for args, want := range map[string]string{
-		"m1 m2 m9":                      `unknown host m9`,
-		"m1 m2 m2.example":              `m2 and m2.example are the same host`,
-		"m1 m1.example m2":              `the same host`,
+		"m1 m2 m9":          `unknown host m9`,
+		"m1 m2 m2.example":  `m2 and m2.example are the same host`,
+		"m1 m1.example m2":  `the same host`,
+		"m1 --host 0.0.0.0": `invalid address`,
+		"m1 --worker --spark-home /opt/private/spark":  `other accounts cannot read`,
+		"m1 --worker --from /mnt --libraries postgres": `postgresql-.*jar not found`,
 		"m2":                            `not among the masters`,
 		"localhost m2 m3":               `cannot reach localhost`,
 		"m1 --libraries comet":          `not available for Spark`,
@@ -82,7 +86,7 @@ func TestSetup(t *testing.T) {
 	ana := r.site.AddHostWithoutJava("laptop").AddAccount("ana")
 	r.run(r.root("laptop"), "apt install ./firesteel_*.deb") // for clusterctl; TestOwnPython installs the wheel
 	r.run(ana, r.find(r.run(r.admin, r.block(productionPage, "users add").Text), `(FIRESTEEL_TOKEN=.*)`))
-	r.run(ana, "clusterctl whoami --address spark://"+r.site.Host("m2").IP+":7077", `ana, submitter`)
+	r.run(ana, "clusterctl whoami --address spark://m2:7077", `ana, submitter`)
 	ana.Write("udf.py", `import os
 from pyspark.sql import SparkSession, functions
 spark = SparkSession.builder.getOrCreate()

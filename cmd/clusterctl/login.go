@@ -129,7 +129,7 @@ func runLogin(c *cli.Context) error {
 		return err
 	}
 	login.CacheAddresses(c.Context, path)
-	progress(c)("Login stored in %s", path)
+	progress(c)("Login stored in %s\nThe default cluster is now %s", path, strings.Join(login.Masters, ","))
 	if p.Role != fsm.RoleViewer.String() {
 		_, command := shellOfSystem()
 		progress(c)("To use spark-submit and pyspark, run in each shell: %s", command)

@@ -121,7 +121,7 @@ func uploadLocal(c *cli.Context, cl *client.Client, req *clusterpb.SubmitDriverR
 	}
 	uploads, err := submit.FindUploads(req)
 	if err != nil {
-		return usage.Errorf(c, "--upload-local: %v", err)
+		return usage.Errorf(c, "upload: %v", err)
 	}
 	return sendUploads(c, cl, uploads)
 }

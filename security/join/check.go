@@ -68,8 +68,8 @@ func (i Invitation) Check(ctx context.Context) (*clusterpb.CheckJoinReply, error
 				return nil, fmt.Errorf("the master at %s is older than 0.7.0: upgrade the masters first", addr)
 			default:
 				if failure == nil || ctx.Err() == nil {
-					failure = fmt.Errorf("cluster unreachable at %s: %s; check the name, the firewall and this "+
-						"host's clock", addr, s.Message())
+					failure = fmt.Errorf("cluster unreachable at %s: %s; check the name, the port (%s), the firewall "+
+						"and this host's clock", addr, s.Message(), DefaultPort)
 				}
 			}
 		}

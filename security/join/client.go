@@ -46,7 +46,7 @@ func ParseInvitation(text string, role authority.Role) (Invitation, error) {
 		return Invitation{}, fmt.Errorf("this token is for a %s, not for a %s", parsed.Role, role)
 	}
 	i := Invitation{Token: secret, parsed: parsed}
-	for _, host := range config.SplitList(hosts) {
+	for _, host := range config.SplitList(strings.TrimPrefix(hosts, "spark://")) {
 		if _, _, err := net.SplitHostPort(host); err != nil {
 			host = net.JoinHostPort(config.Unbracket(host), DefaultPort)
 		}

@@ -29,7 +29,7 @@ func suggestCommands(c *cli.Context, parent *cli.Command, typed string) string {
 			below = append(below, command.Name+" "+typed)
 		}
 	}
-	return cmp.Or(didYouMean(below), didYouMean(closest(typed, names)))
+	return cmp.Or(didYouMean(closest(typed, names)), didYouMean(below))
 }
 
 // suggestFlags returns the end of an error of package flag, if that is about an unknown flag.
@@ -51,7 +51,7 @@ func suggestFlags(c *cli.Context, err error) string {
 // name's end may be missing.
 func closest(typed string, names map[string]string) (found []string) {
 	typed = strings.ToLower(typed)
-	best := (len(typed) + 1) / 3
+	best := len(typed) / 3
 	for name, value := range names {
 		distance := smetrics.WagnerFischer(typed, name, 1, 1, 1)
 		if strings.HasPrefix(name, typed) || sortedLetters(name) == sortedLetters(typed) {

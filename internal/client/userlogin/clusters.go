@@ -1,9 +1,11 @@
 package userlogin
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -30,7 +32,29 @@ func writeAll(all []Login) (path string, err error) {
 
 // indexFor returns the index of the login that has one of some masters, or -1. Without masters it is the default.
 func indexFor(all []Login, masters []string) int {
-	return slices.IndexFunc(all, func(l Login) bool { return len(masters) == 0 || slices.ContainsFunc(masters, l.has) })
+	if len(masters) == 0 {
+		return 0
+	}
+	matches := func(l Login) bool { return slices.ContainsFunc(masters, l.has) }
+	hasLogin := len(all) > 1 || all[0].Token != ""
+	if hasLogin && !slices.ContainsFunc(all, matches) { // the masters may advertise the IP addresses of these names
+		masters = resolved(masters)
+	}
+	return slices.IndexFunc(all, matches)
+}
+
+// resolved returns each host:port with the IP addresses of its host.
+func resolved(addresses []string) (all []string) {
+	hosts, ports := make([]string, len(addresses)), make([]string, len(addresses))
+	for i, address := range addresses {
+		hosts[i], ports[i], _ = net.SplitHostPort(address) // an empty host does not resolve
+	}
+	for i, ips := range resolve.All(context.Background(), hosts) {
+		for _, ip := range ips {
+			all = append(all, net.JoinHostPort(ip.String(), ports[i]))
+		}
+	}
+	return all
 }
 
 // For returns the stored login of the cluster that has one of some masters, or the default login if none is given. It

@@ -29,17 +29,18 @@ func TestOneLoginForEachCluster(t *testing.T) {
 			t.Errorf("token for %q = %q (%v), want %q", masters, got.Token, err, want)
 		}
 	}
-	prod, test := logIn("prod", "a"), logIn("test", "b")
+	prod, test := logIn("127.0.0.1", "a"), logIn("127.0.0.2", "b")
 	expect(test)
-	expect(prod, "prod:7078")
-	expect(prod, "prod:7077")
-	expect("", "other:7078")
-	expect(logIn("prod", "c")) // after a rotation of its CA
+	expect(prod, "localhost:7078")
+	expect(prod, "127.0.0.1:7078")
+	expect(prod, "127.0.0.1:7077")
+	expect("", "127.0.0.3:7078")
+	expect(logIn("127.0.0.1", "c")) // after a rotation of its CA
 
 	if remaining, err := Remove(nil); len(remaining) != 1 || err != nil {
 		t.Errorf("%d logins remain (%v), want 1", len(remaining), err)
 	}
 	expect("")
-	expect("", "prod:7078")
-	expect(test, "test:7078")
+	expect("", "127.0.0.1:7078")
+	expect(test, "127.0.0.2:7078")
 }

@@ -9,6 +9,7 @@ import (
 	"net"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"time"
 
 	"github.com/firesteel/firesteel/config"
@@ -36,6 +37,7 @@ const (
 func (h *host) checkCluster(invitation join.Invitation) (*clusterpb.CheckJoinReply, error) {
 	ctx, cancel := context.WithTimeout(h.ctx, clusterTimeout)
 	defer cancel()
+	h.printf("Contacting %s, for up to %s.\n", strings.Join(invitation.Masters, ", "), clusterTimeout)
 	cluster, err := invitation.Check(ctx)
 	if err != nil {
 		return nil, err

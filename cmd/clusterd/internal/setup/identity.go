@@ -186,6 +186,9 @@ func (h *host) chooseAddress(listed string, peers []string) error {
 	if config.IsExplicitLoopback(address) && len(peers) > 0 {
 		return fmt.Errorf("other hosts cannot reach %s: use a name or an address of this host's network", address)
 	}
+	if config.IsExplicitLoopback(address) {
+		h.note("Only this host can reach %s, so no other host can join or use this cluster.", address)
+	}
 	h.record.Address = address
 	return nil
 }

@@ -2,7 +2,7 @@
 //
 // A run first examines the host and the cluster, without a change. It then stores the names of the steps that are
 // needed, and removes each name when its step has completed. Every step can be repeated, so the next run continues an
-// interrupted one. A service that has its certificate is never configured again.
+// interrupted one. A service that has joined and started is never configured again.
 package setup
 
 import (
@@ -13,6 +13,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"syscall"
 
 	"github.com/firesteel/firesteel/internal/daemon/backup"
@@ -65,6 +66,8 @@ type host struct {
 	masterConf, workerConf *envFile
 	// hasMaster and hasWorker are set if that service had its certificate at the start of this run.
 	hasMaster, hasWorker bool
+	// keepsWorker is hasWorker, unless this run corrects the Spark homes of a worker that has failed to start.
+	keepsWorker bool
 	// loopbackName is the host's name if it advertises an address instead.
 	loopbackName string
 	// notes are shown with the plan.
@@ -73,7 +76,7 @@ type host struct {
 
 func (h *host) isMember() bool   { return h.hasMaster || h.hasWorker }
 func (h *host) addsMaster() bool { return h.record.Master && !h.hasMaster }
-func (h *host) addsWorker() bool { return h.record.Worker && !h.hasWorker }
+func (h *host) addsWorker() bool { return h.record.Worker && !h.keepsWorker }
 
 func (h *host) note(format string, args ...any) {
 	h.notes = append(h.notes, fmt.Sprintf(format, args...))
@@ -170,6 +173,9 @@ func (h *host) load() (err error) {
 	if h.hasWorker, err = hasCertificate(workerDir); err != nil {
 		return err
 	}
+	hasOtherHomes := len(h.SparkHomes) > 0 && strings.Join(h.SparkHomes, ",") != h.workerConf.get("SPARK_HOMES")
+	isCorrection := hasOtherHomes && h.record.isPending(startWorker)
+	h.keepsWorker = h.hasWorker && !isCorrection
 	hasLog := exists(filepath.Join(masterDir, storage.LogFile))
 	hasWork := h.hasWorker || exists(workerDir+"/work")
 	switch {

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/internal/spec/driverspec"
@@ -60,7 +61,11 @@ func (h *host) chooseSoftware() (s software, err error) {
 					"--spark-home %s", home, err, s.sparkHome())
 			}
 		}
-		if s.missingSets[home], err = missingSets(jars, sets); err != nil {
+		if h.addsWorker() && exists(jars.Dir) && !h.isPublic(jars.Dir) {
+			return s, fmt.Errorf("other accounts cannot read %s: move it to /opt, or let them enter it and its parents",
+				home)
+		}
+		if s.missingSets[home], err = h.missingSets(jars, sets); err != nil {
 			return s, err
 		}
 		versions = append(versions, jars.Version)
@@ -95,7 +100,7 @@ func (h *host) checkWithoutWorker() error {
 // chooseHomes returns the worker's Spark homes. downloaded is where setup installs Spark.
 func (h *host) chooseHomes(downloaded string) ([]string, error) {
 	const variable = "SPARK_HOMES"
-	if h.hasWorker {
+	if h.keepsWorker {
 		homes := config.SplitList(h.workerConf.get(variable))
 		if len(h.SparkHomes) > 0 && !slices.Equal(h.SparkHomes, homes) {
 			h.note("--spark-home is not applied to an existing worker. Change %s in %s.", variable, h.workerConf.path)
@@ -124,15 +129,28 @@ func (h *host) chooseHomes(downloaded string) ([]string, error) {
 	return []string{downloaded}, nil
 }
 
-// missingSets returns the library sets that a Spark home lacks, or an error if one does not exist for it.
-func missingSets(jars releases.Jars, sets []string) (missing []string, err error) {
+// isPublic reports whether an account without privileges can list a directory.
+func (h *host) isPublic(dir string) bool {
+	const nobody = 65534
+	list := h.command("ls", dir)
+	list.SysProcAttr.Credential = &syscall.Credential{Uid: nobody, Gid: nobody}
+	return list.Run() == nil
+}
+
+// missingSets returns the library sets that a Spark home lacks, or an error if one is not available.
+func (h *host) missingSets(jars releases.Jars, sets []string) (missing []string, err error) {
 	installed, _ := libraries.Inspect(jars.Dir, jars.Version, jars.Scala)
 	for _, name := range sets {
 		if installed[name] != "" {
 			continue
 		}
-		if _, err := libraries.For(name, jars.Version, jars.Scala); err != nil {
+		set, err := libraries.For(name, jars.Version, jars.Scala)
+		if err != nil {
 			return nil, err
+		}
+		if file := set.Jars[0].File(); h.From != "" && !exists(filepath.Join(h.From, file)) {
+			return nil, fmt.Errorf("%s not found in %s: add --libraries %s to clusterd setup --download", file, h.From,
+				name)
 		}
 		missing = append(missing, name)
 	}
