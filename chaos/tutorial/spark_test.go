@@ -19,7 +19,7 @@ const connectPage = "docs/user-guide/connect.md"
 func (r *team) desktop() (ana *reference.Account, useSpark string) {
 	if r.site.Host("desktop") == nil {
 		r.accounts["ana@desktop"] = r.site.AddHost("desktop").AddAccount("ana")
-		r.run(r.root("desktop"), r.block(tutorialPage, "dpkg -i").Text)
+		r.run(r.root("desktop"), r.block(tutorialPage, "apt install").Text)
 		r.run(r.accounts["ana@desktop"], r.withVariables(r.block(tutorialPage, "$USER_TOKEN").Text, "ana"))
 	}
 	ana = r.accounts["ana@desktop"]
