@@ -64,9 +64,10 @@ func (c *team) sparkUIAfterDriverCrash() {
 	c.must(os.WriteFile(requirements, []byte("--no-index\n-f "+dir+"\ntiny\n"), 0o644))
 	driver, ok := ana.sh(r, "clusterctl driver submit --spark-version "+r.Version+" --total-executor-cores 1 "+
 		"--requirements "+requirements+" "+program+" crash")
-	if driver = strings.TrimSpace(driver); !ok {
+	if !ok {
 		t.Fatal(driver)
 	}
+	driver = driverID.FindString(driver) // the output also has a note about the local file
 	printed := admin.until("completed app-", "logs", driver)
 	if !strings.Contains(printed, "from the wheel") {
 		t.Errorf("the driver has not imported its requirement: %s", printed)

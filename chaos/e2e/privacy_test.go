@@ -114,7 +114,7 @@ func TestPrivacyOfManagedUsers(t *testing.T) {
 		return out
 	}
 
-	driver := strings.TrimSpace(must(ana, first, true, "clusterctl driver submit --priority 3 --spark-version "+
+	driver := driverID.FindString(must(ana, first, true, "clusterctl driver submit --priority 3 --spark-version "+
 		first.Version+" --total-executor-cores 1 --conf spark.ui.view.acls.groups=audit --conf spark.ui.port="+
 		strconv.Itoa(ports[0])+" --conf spark.executor.extraJavaOptions=-Dteam="+privateSetting+
 		" --env PYSPARK_PYTHON="+first.Python+" "+program+" "+stop))
