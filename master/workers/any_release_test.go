@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/fsm/fsmtest"
 	"github.com/firesteel/firesteel/internal/util/mailbox"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/spark/releases"
@@ -24,7 +25,8 @@ func TestDriverOfAnyReleaseRunsOnAnEarlierWorker(t *testing.T) {
 		if w := workerOf(hello); !w.Runs(releases.AnySpark) {
 			t.Errorf("a worker with %q is not offered the driver", w.Builds)
 		}
-		conn := &goWorkerConn{box: mailbox.New[*clusterpb.MasterMessage](), anySpark: substituteForAny(hello)}
+		conn := &goWorkerConn{box: mailbox.New[*clusterpb.MasterMessage](), anySpark: substituteForAny(hello),
+			state: fsmtest.New(t).State}
 		conn.LaunchDriver(&fsm.Driver{ID: "d", Build: releases.AnySpark})
 		sent, _ := conn.box.Take(t.Context(), nil)
 		if got := sent[0].GetLaunchDriver().GetBuild(); got != want {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/fsm/fsmtest"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/spark/javaser"
 	"github.com/firesteel/firesteel/spark/messages"
@@ -38,7 +39,7 @@ func TestApplicationNamedAfterDriver(t *testing.T) {
 			sent <- m.GetLaunchDriver()
 			return nil
 		}})
-		conn.nameAfterDriver = true
+		conn.nameAfterDriver, conn.state = true, fsmtest.New(t).State
 		conn.LaunchDriver(&fsm.Driver{ID: "driver-1", RunID: "driver-1-2", Description: description})
 		launch := <-sent
 		conn.Close()

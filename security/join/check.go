@@ -20,7 +20,7 @@ func (s *Server) CheckJoin(ctx context.Context, r *clusterpb.CheckJoinRequest) (
 	t, err := token.Parse(r.GetToken())
 	switch {
 	case err != nil, !t.Role.Machine():
-		return nil, status.Error(codes.InvalidArgument, "invalid join token")
+		return nil, status.Error(codes.PermissionDenied, "invalid join token")
 	case s.Credentials == nil:
 		return nil, errNoAuthority
 	}
