@@ -41,6 +41,7 @@ func TestManualInstallation(t *testing.T) {
 	r.admin = r.site.Host("w1").AddAccount("cluster-admin")
 	r.run(r.admin, r.find(printed, `(clusterctl login .*)`))
 	r.awaitCluster(1)
+	r.unchanged("m2", "! clusterd setup", `has data that setup has not created`)
 	r.restore()
 	r.recoverQuorum()
 	r.checkAllRun(func(page string) bool { return slices.Contains(manualPages, page) })

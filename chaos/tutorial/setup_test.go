@@ -166,3 +166,34 @@ func (r *reader) setUpWithKills(host, args string, steps int) {
 	}
 	r.run(r.root(host), command, `This host is set up`)
 }
+
+// TestSetupAfterARestore restores a cluster of one master on three hosts, of which two are new, and adds workers.
+func TestSetupAfterARestore(t *testing.T) {
+	t.Parallel()
+	r, sparkHome := newSetupReader(t)
+	r.run(r.admin, "clusterd setup m1.example"+sparkHome+"\n"+r.block(recoveryPage, "snapshot save").Text)
+	backup, err := os.ReadFile(r.site.Host("m1").Outside("/root/backup.snap"))
+	scope.Must(r, err)
+	for _, name := range masters[1:] {
+		r.site.Host(name).Write("/root/backup.snap", string(backup), 0o600)
+		r.runWithInput(r.root(name), "cat >>/etc/firesteel/master.conf",
+			fmt.Sprintf("FIRESTEEL_MASTER_ID=%s\nSPARK_MASTER_HOST=%s\n", name, r.site.Host(name).IP))
+	}
+	for command := range strings.Lines(r.block(recoveryPage, "systemctl stop").Text) {
+		for _, name := range masters {
+			r.run(r.root(name), command)
+		}
+		if strings.Contains(command, "clusterd restore") {
+			r.unchanged("m2", "! clusterd setup m1 m2 m3", `restore in progress`)
+		}
+	}
+	r.awaitCluster(0)
+	for _, name := range []string{"m1", "m2"} {
+		r.run(r.root(name), "clusterd setup --worker --no-canary", `Plan for master `+name+` and a worker`)
+		r.run(r.root(name), "grep ^MASTERS= /etc/firesteel/worker.conf", r.site.Host("m3").IP+`:7077`)
+	}
+	r.awaitCluster(2)
+	r.run(r.admin, "clusterctl run -- echo restored", `(?m)^restored$`)
+	r.run(r.root("m3"), "clusterd setup; curl -fsS --cacert /etc/firesteel/ca.crt https://m1.example:8080/readyz")
+	r.unchanged("m2", "clusterd setup --worker", `Nothing to change`)
+}

@@ -144,6 +144,9 @@ func (h *host) plan() ([]step, error) {
 	if err := h.identify(); err != nil {
 		return nil, err
 	}
+	if err := h.updateSparkAddresses(); err != nil {
+		return nil, err
+	}
 	software, err := h.chooseSoftware()
 	if err != nil {
 		return nil, err
@@ -179,12 +182,14 @@ func (h *host) load() (err error) {
 	hasLog := exists(filepath.Join(masterDir, storage.LogFile))
 	hasWork := h.hasWorker || exists(workerDir+"/work")
 	switch {
-	case hasLog && !h.hasMaster, h.hasMaster && !h.record.Master:
+	case hasLog && !h.hasMaster:
 		return errForeignData(masterDir)
 	case hasWork && !h.record.Worker:
 		return errForeignData(workerDir)
+	case h.hasMaster:
+		return h.loadMaster()
 	}
-	return nil
+	return checkNoRestore()
 }
 
 func errForeignData(dir string) error {
