@@ -46,8 +46,8 @@ func ServerTable(t *output.Table, list *view.ServerList) {
 }
 
 // soleVariant returns the name of the only variant that a user has of a server, such as etl@sales for etl, and
-// otherwise the name itself.
-func soleVariant(list *view.ServerList, user, name string) string {
+// otherwise the name itself. It is an error if there are several, and none has exactly that name.
+func soleVariant(list *view.ServerList, user, name string) (string, error) {
 	variants := map[string]bool{}
 	for _, d := range list.Servers {
 		key := fsm.ServiceKey{Kind: fsm.ServiceConnect, Name: d.Service.Name}
@@ -55,15 +55,23 @@ func soleVariant(list *view.ServerList, user, name string) string {
 			variants[key.Name] = true
 		}
 	}
-	if all := slices.Collect(maps.Keys(variants)); len(all) == 1 {
-		return all[0]
+	all := slices.Sorted(maps.Keys(variants))
+	switch {
+	case len(all) == 0 || variants[name]:
+		return name, nil
+	case len(all) == 1:
+		return all[0], nil
 	}
-	return name
+	return "", exit.Errorf(exit.NotFound, "Spark Connect server %q of user %q is ambiguous; specify one of %s", name,
+		user, strings.Join(all, ", "))
 }
 
 // FindServer returns the driver ID of the server that a user calls name. name may also be a driver ID.
 func FindServer(list *view.ServerList, user, name string) (id string, err error) {
-	name = soleVariant(list, user, name)
+	name, err = soleVariant(list, user, name)
+	if err != nil {
+		return "", err
+	}
 	var others []string
 	for _, d := range list.Servers {
 		switch s := d.Service; {
@@ -103,7 +111,11 @@ func ResolveServer(ctx context.Context, cl *client.Client, arg string, stale boo
 // latestServer returns the driver ID of the server USER/NAME: the active one, else the one that stopped last.
 func latestServer(list *view.ServerList, name string) (id string, err error) {
 	if i := strings.LastIndexByte(name, '/'); i >= 0 {
-		name = name[:i+1] + soleVariant(list, name[:i], name[i+1:])
+		variant, err := soleVariant(list, name[:i], name[i+1:])
+		if err != nil {
+			return "", err
+		}
+		name = name[:i+1] + variant
 	}
 	var ended view.Time
 	for _, d := range list.Servers {

@@ -30,6 +30,26 @@ func TestFindServer(t *testing.T) {
 	}
 }
 
+func TestAmbiguousServerNameListsItsVariants(t *testing.T) {
+	t.Parallel()
+	reply := &clusterpb.ListDriversReply{}
+	for _, name := range []string{"etl@sales", "etl@ads"} {
+		reply.Drivers = append(reply.Drivers, &clusterpb.DriverView{Id: "driver of " + name,
+			Service: &clusterpb.ServiceView{Kind: "connect", User: "ana", Name: name, State: "READY"}})
+	}
+	list := view.ConnectServersOf(reply, view.Filter{})
+	_, findErr := FindServer(list, "ana", "etl")
+	_, latestErr := latestServer(list, "ana/etl")
+	for _, err := range []error{findErr, latestErr} {
+		if err == nil || !strings.Contains(err.Error(), "one of etl@ads, etl@sales") {
+			t.Errorf("error = %v, want both variants", err)
+		}
+	}
+	if id, err := FindServer(list, "ana", "etl@ads"); id != "driver of etl@ads" {
+		t.Errorf("server = %q, %v; want the driver of etl@ads", id, err)
+	}
+}
+
 func TestLatestServer(t *testing.T) {
 	t.Parallel()
 	server := func(id, user, name, state string, ended int64) *clusterpb.DriverView {

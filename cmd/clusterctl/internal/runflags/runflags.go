@@ -46,7 +46,7 @@ func All() []cli.Flag {
 		repeatable("resource", "request a custom resource for each task, as `NAME=N`, such as gpu=1"),
 		repeatable("label", "run only on workers that have `LABEL`"),
 		repeatable("share-with", "let a `USER`, or @GROUP, read the logs and the output"),
-		&cli.StringFlag{Name: "queue", Usage: "`QUEUE` to run in (default: the first that admits you)"},
+		&cli.StringFlag{Name: "queue", Usage: "`QUEUE` to run in (default: yours, else one that is open to all)"},
 		&cli.IntFlag{Name: "priority", Usage: "priority `N` within the queue; higher is served first"},
 		repeatable("prefer-host", "prefer to run tasks on `HOST`, if the job has executors there"),
 		&cli.StringFlag{Name: "workdir", Usage: "working directory `DIR` on the worker (default: a new directory)"},

@@ -28,7 +28,7 @@ var asProperty = []struct{ flag, property, usage string }{
 	{"executor-cores", "spark.executor.cores", "`N` cores per executor"},
 	{"total-executor-cores", "spark.cores.max", "`N` cores for all executors in total"},
 	{"num-executors", "spark.executor.instances", "start with `N` executors if dynamic allocation is enabled"},
-	{"queue", "spark.firesteel.queue", "`QUEUE` to run in (default: the first that admits you)"},
+	{"queue", "spark.firesteel.queue", "`QUEUE` to run in (default: yours, else one that is open to all)"},
 	{"priority", "spark.firesteel.priority", "priority `N` within the queue; higher is served first"},
 	{"packages", "spark.jars.packages", "Maven `COORDINATES`, comma-separated"},
 	{"exclude-packages", "spark.jars.excludes", "`GROUP:ARTIFACT` pairs to exclude, comma-separated"},
