@@ -110,5 +110,7 @@ nav:
       - docs/internals/spark-protocol.md
       - docs/internals/spark-authentication.md
       - CONTRIBUTING.md
+      - docs/internals/testing.md
+      - docs/internals/releasing.md
       - CHANGELOG.md
       - SECURITY.md

@@ -29,13 +29,17 @@
 //     machine. read.go and confirm.go: linearizable reads. compaction.go bounds the log in bytes.
 //   - leader.go, lead.go: which node leads, and the work of a leader. leaderwatch.go, silence.go,
 //     splitvote.go and stranded.go call elections earlier than raft would; diskfull.go defers them.
+//     transfer.go hands the leadership over, and slowdisks.go keeps it if all disks are slow.
 //     failover.go measures a change of the leader.
 //   - transport.go, stream.go, slowlink.go, handshake.go, addresses.go: connections between members.
-//     redial.go, followers.go and blackhole.go handle their failures.
+//     redial.go, followers.go, blackhole.go and largepackets.go handle their failures.
 //   - cluster.go, bootstrap.go, autopilot.go, autopilot_plan.go: which nodes are members, and which
 //     of them vote.
 //   - joining.go, setback.go, recovery.go: members that have lost their data or were set back by a
-//     backup. raiseterm.go, replay.go and replaydir.go: what operators need to restore a cluster.
+//     backup; checksum.go detects a lost entry. raiseterm.go, readdir.go, replay.go and
+//     replaydir.go: what operators need to inspect and restore a cluster.
+//   - legacy.go and mixed.go: data directories and members of the first release. deprecated.go has
+//     the names of earlier releases.
 //   - stats.go, logging.go, futures.go are helpers; simulation.go replaces disk and network.
 //
 // DESIGN.md in this directory has the flows and the reasons.

@@ -93,7 +93,7 @@ func (r *team) addUsers() {
 	r.run(r.admin, "clusterctl users remove ana --kill\nclusterctl queues disable\nclusterctl -o json queues list",
 		`"enabled": false`)
 	add("README.md", "ana")
-	r.run(r.admin, "clusterctl -o json queues list", `"enabled": true`)
+	r.run(r.admin, "clusterctl queues enable\nclusterctl -o json queues list", `"enabled": true`)
 	add("docs/user-guide/airflow.md", "airflow")
 	r.run(r.admin, "clusterctl tokens list", `airflow +submitter +- `) // no expiry
 }
