@@ -2,6 +2,7 @@ package launch
 
 import (
 	"encoding/json"
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -23,7 +24,7 @@ func TestSessionsOfOneProcessHaveTheirOwnPackages(t *testing.T) {
 		PythonEnvironments: config.PythonEnvironments{Installer: "auto", Timeout: time.Hour, MaxBytes: 1 << 30},
 		Running:            func() func(string) bool { return func(string) bool { return true } }})
 	p := &preparation{ctx: t.Context(), cfg: &cfg, log: workertest.Silent(), kind: server, dir: t.TempDir(), name: "d"}
-	if err := p.customizePython(); err != nil {
+	if err := errors.Join(p.customizePython(), p.offerSessionPython()); err != nil {
 		t.Fatal(err)
 	}
 	wheels, dir := workertest.Wheels(t, "one", "two"), p.command.Environment[sessionPythonVariable]
@@ -39,7 +40,11 @@ func TestSessionsOfOneProcessHaveTheirOwnPackages(t *testing.T) {
 	first := make(chan string)
 	go func() { first <- run("one") }()
 	for len(p.pendingAttempts()) == 0 {
-		time.Sleep(time.Millisecond)
+		select {
+		case out := <-first:
+			t.Fatalf("the script has exited without a request: %s", out)
+		case <-time.After(time.Millisecond):
+		}
 	}
 	defer p.serveSessionPython(nil, "d")()
 	if got := <-first + ", " + run("two"); got != "one, two" {
