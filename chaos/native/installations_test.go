@@ -7,6 +7,7 @@ import (
 
 	"github.com/firesteel/firesteel/chaos/cluster"
 	"github.com/firesteel/firesteel/chaos/spark"
+	"github.com/firesteel/firesteel/internal/testing/testtool"
 )
 
 // recordingJava stands in for the JVM, and is broken while a file says so. A driver records its name and its Spark
@@ -24,14 +25,26 @@ const submitFunction = `touch app.jar
 submit() { clusterctl driver submit --class Main --env OUT=$PWD --env NAME="$@" local:$PWD/app.jar >/dev/null; }
 `
 
-// withLinkedHome starts workers whose JDK is $OPT, and whose Spark home $OPT/spark is a link to $OPT/old. A driver
-// fails at the first launch that counts.
-func withLinkedHome(t *testing.T) *user {
-	releases, err := spark.Default()
+// newestSpark returns the only Spark release that scripts/test installs without options.
+func newestSpark(t *testing.T) spark.Release {
+	t.Helper()
+	version := spark.DefaultVersions[len(spark.DefaultVersions)-1]
+	cache, err := spark.CacheDir()
 	if err != nil {
 		t.Fatal(err)
 	}
-	opt, release := t.TempDir(), releases[len(releases)-1]
+	testtool.File(t, filepath.Join(cache, "spark-"+version))
+	release, err := spark.Find(version)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return release
+}
+
+// withLinkedHome starts workers whose JDK is $OPT, and whose Spark home $OPT/spark is a link to $OPT/old. A driver
+// fails at the first launch that counts.
+func withLinkedHome(t *testing.T) *user {
+	opt, release := t.TempDir(), newestSpark(t)
 	setup := &user{T: t, ctx: t.Context(), dir: opt, env: append(os.Environ(), "JARS="+release.Home+"/jars")}
 	setup.expect(`mkdir -p bin old/jars; ln -s "$JARS"/*.jar old/jars; ln -s old spark`, "")
 	writeProgram(t, filepath.Join(opt, "bin", "java"), recordingJava)

@@ -11,16 +11,12 @@ import (
 
 // newUserWithStubJava returns the user of a cluster whose drivers run stubJava.
 func newUserWithStubJava(t *testing.T, properties map[string]string) *user {
-	releases, err := spark.Default()
-	java := t.TempDir()
-	if err == nil {
-		err = os.Mkdir(filepath.Join(java, "bin"), 0o755)
-	}
-	if err != nil {
+	homes, java := []spark.Release{newestSpark(t)}, t.TempDir()
+	if err := os.Mkdir(filepath.Join(java, "bin"), 0o755); err != nil {
 		t.Fatal(err)
 	}
 	writeProgram(t, filepath.Join(java, "bin", "java"), stubJava)
-	return newUser(t, cluster.Config{Homes: releases[:1], Cores: 4, Env: []string{"JAVA_HOME=" + java},
+	return newUser(t, cluster.Config{Homes: homes, Cores: 4, Env: []string{"JAVA_HOME=" + java},
 		Properties: properties})
 }
 

@@ -3,6 +3,7 @@ package native
 import (
 	"cmp"
 	"context"
+	"errors"
 	"log"
 	"os"
 	"os/exec"
@@ -86,11 +87,15 @@ await() { until eval "$1" >/dev/null 2>&1; do sleep 0.05; done; }
 // waitNotice matches what is printed on a busy machine only.
 var waitNotice = regexp.MustCompile(`.*(waiting for executors|is SUBMITTED).*\n`)
 
-// sh returns all that a script prints.
+// sh returns all that a script prints. The test fails if the script is still waiting at the time limit.
 func (u *user) sh(script string) string {
+	u.Helper()
 	cmd := exec.CommandContext(u.ctx, "bash", "-c", prelude+script)
 	cmd.Dir, cmd.Env, cmd.WaitDelay = u.dir, u.env, time.Second
 	out, _ := cmd.CombinedOutput() // scripts print the exit codes that matter
+	if errors.Is(u.ctx.Err(), context.DeadlineExceeded) {
+		u.Errorf("time limit exceeded:\n%s\nprinted:\n%.2000s", script, out)
+	}
 	return strings.TrimSpace(waitNotice.ReplaceAllString(string(out), ""))
 }
 
