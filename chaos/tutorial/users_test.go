@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/internal/testing/testtool/scope"
+	"github.com/firesteel/firesteel/internal/view"
 )
 
 const usersPage = "docs/operations/users.md"
@@ -76,6 +77,10 @@ func (r *team) changeUser() {
 			r.expect(r.whoami(token), `^ana, operator`)
 		case "remove":
 			r.expect(r.whoami(token), `^$`)
+			// The name can be added again only after the killed drivers have exited.
+			query(r.reader, "users show ana", func(u view.User) bool {
+				return u.Name == "ana" && len(u.Apps)+len(u.Drivers) == 0
+			})
 		default:
 			r.Errorf("no check for %s", command)
 		}
