@@ -30,6 +30,12 @@ with_spark() { # with_spark RELEASES FLAGS...: chaos/e2e with some releases, old
 
 listed_tests() { # listed_tests PACKAGE TAGS PATTERN: tests that plan.txt lists
   tests standard-verbose "$1" -tags "$2" -run "$3" -count=1 -timeout 60m -parallel 3
+  # go test succeeds if a build tag has excluded a test.
+  local name
+  for name in ${3//[^[:alnum:]_]/ }; do
+    grep -qF "\"Test\":\"$name\"" "$logs/$phase.json" ||
+      die "test not run: $name; add its build tag to setupOptions in chaos/internal/testplan"
+  done
 }
 
 phase_reference() { # the reference deployment, and its class data archives if they are missing

@@ -17,6 +17,7 @@ import (
 // scripts/setup that each needs beyond that of its section.
 var setupOptions = map[string]string{
 	"realspark": "", "originalspark": "", "recipes": "--storage", "providers": "--providers", "wine": "--wine",
+	"goinstall": "",
 }
 
 // test is a top-level test function.
