@@ -60,6 +60,7 @@ type consumer struct {
 // scan is a measurement in progress.
 type scan struct {
 	*task
+	walked  atomic.Bool // only the files that are found through its processes remain
 	mu      sync.Mutex
 	found   measurement
 	entries map[string]time.Time // see claims.find
@@ -82,6 +83,17 @@ func (c *consumer) estimate(dev uint64, resource int) (used, freeable int64) {
 	defer c.scan.mu.Unlock()
 	found := c.scan.found[dev]
 	return max(last.used[resource], found.used[resource]), max(last.freeable[resource], found.freeable[resource])
+}
+
+// awaitsEstimate reports whether the consumer is running, and its scan has read neither all its
+// directories nor a batch of their entries.
+func (c *consumer) awaitsEstimate() bool {
+	if !c.Running || c.scan == nil || c.scan.walked.Load() {
+		return false
+	}
+	c.scan.mu.Lock()
+	defer c.scan.mu.Unlock()
+	return c.scan.found.total()[inodes] < batchSize
 }
 
 // refresh updates the list of consumers.
@@ -114,6 +126,7 @@ func (g *Guard) startScan(ctx context.Context, c *consumer, now time.Time) {
 		known := claims.find(target.Temporary, nil)
 		w.temporary(target, known)
 		s.publish(w.found)
+		s.walked.Store(true)
 		var pids []int
 		for _, root := range target.PIDs {
 			pids = append(pids, processes()[root]...)

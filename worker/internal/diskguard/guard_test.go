@@ -257,6 +257,28 @@ func TestWaitsForTheSpaceOfAStoppedConsumer(t *testing.T) {
 	h.wantStopped("other", "disk almost full")
 }
 
+// The scan of the largest consumer is delayed, as on a busy host, while a neighbor is known to be growing.
+func TestWaitsForAnEstimateOfEachConsumer(t *testing.T) {
+	h := newHost(t, config.Disk{})
+	h.add("other")
+	hog := *h.add("hog")
+	for i := range batchSize {
+		write(t, fmt.Sprint(h.work, "/hog/", i), 0)
+	}
+	h.measureAll()
+	write(t, h.work+"/other/data", 20*mib)
+	write(t, h.work+"/hog/data", 79*mib)
+	delayed := &scan{task: &task{began: time.Now()}, found: measurement{}}
+	h.consumers["hog"].scan = delayed
+	h.settle()
+	h.wantStopped("", "")
+
+	// The scan has not ended, but the disk is too full to wait for that.
+	delayed.publish(newWalk(t.Context(), delayed.publish).directories(hog))
+	h.settle()
+	h.wantStopped("hog", "disk almost full")
+}
+
 // Spark spreads its files over all local directories, so they fill at the same time.
 func TestOneStopRelievesAllDisks(t *testing.T) {
 	h := newHost(t, config.Disk{})

@@ -57,14 +57,16 @@ func (g *Guard) relieve(ctx context.Context, d *disk, now time.Time) {
 	if !r.open {
 		return
 	}
-	complete := !r.cleanup.runningAt(d.at)
+	complete, estimated := !r.cleanup.runningAt(d.at), true
 	for _, c := range g.consumers {
 		if c.measured.Before(r.began) {
 			complete = false
 			g.startScan(ctx, c, now)
+			estimated = estimated && !c.awaitsEstimate()
 		}
 	}
-	urgent := d.free[resource] < d.threshold(resource)/2
+	// Without an estimate for each running consumer, the one whose scan runs first would appear to be the largest.
+	urgent := estimated && d.free[resource] < d.threshold(resource)/2
 	if short && (complete || urgent) {
 		c, use := g.choose(d, resource, complete)
 		if resource == space && g.relieveByLogs(d, g.logsToTrim(d, c, use)) {
