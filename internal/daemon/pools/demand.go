@@ -23,8 +23,8 @@ type Activity interface {
 // pass has a new response.
 const askInterval = 400 * time.Millisecond
 
-// keepWorkersVariable, in the environment of an application's executors, exempts it from idleness.
-const keepWorkersVariable = "FIRESTEEL_KEEP_WORKERS"
+// KeepWorkersVariable, in the environment of an application's executors, exempts it from idleness.
+const KeepWorkersVariable = "FIRESTEEL_KEEP_WORKERS"
 
 // trackedApp is what this leader remembers of a Spark application.
 type trackedApp struct {
@@ -59,7 +59,7 @@ func (c *Controller) watchApps(ctx context.Context, s *fsm.State) map[uint64]sch
 // reports no stage until it has enough executors.
 func keepsWorkers(a *fsm.App) bool {
 	d, err := messages.DecodeApplicationDescription(a.Description, javaser.DefaultLimits())
-	return err == nil && strings.EqualFold(strings.TrimSpace(d.Command.Environment[keepWorkersVariable]), "true")
+	return err == nil && strings.EqualFold(strings.TrimSpace(d.Command.Environment[KeepWorkersVariable]), "true")
 }
 
 // appsOfPools returns the Spark applications that want executors, or have executors or files on the workers of

@@ -14,6 +14,7 @@ import (
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/diagnose"
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/overview"
+	"github.com/firesteel/firesteel/internal/daemon/pools"
 	"github.com/firesteel/firesteel/internal/jvm/canary"
 	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/firesteel/firesteel/internal/util/units"
@@ -162,6 +163,8 @@ func (r *canaryRun) submit(ctx context.Context, webURL string) error {
 	if r.shuffleCores > 0 {
 		request.Args = []string{"shuffle"}
 		delete(request.Properties, "spark.executor.cores") // one executor on each worker
+		// The first executor runs no task until the last one has registered, and must not be drained as idle.
+		request.Properties["spark.executorEnv."+pools.KeepWorkersVariable] = "true"
 		maps.Copy(request.Properties, map[string]string{
 			"spark.cores.max": strconv.Itoa(r.shuffleCores), "spark.default.parallelism": strconv.Itoa(r.shuffleCores),
 			"spark.scheduler.minRegisteredResourcesRatio":       "1",
