@@ -85,11 +85,14 @@ func (c *consumer) estimate(dev uint64, resource int) (used, freeable int64) {
 	return max(last.used[resource], found.used[resource]), max(last.freeable[resource], found.freeable[resource])
 }
 
-// awaitsEstimate reports whether the consumer is running, and its scan has read neither all its
-// directories nor a batch of their entries.
-func (c *consumer) awaitsEstimate() bool {
-	if !c.Running || c.scan == nil || c.scan.walked.Load() {
+// awaitsEstimate reports whether the consumer is running, and its scan does not yet indicate its size
+// since a time. A scan does so when it has read all directories, or a batch of their entries.
+func (c *consumer) awaitsEstimate(since time.Time) bool {
+	if !c.Running || c.scan == nil {
 		return false
+	}
+	if c.scan.walked.Load() {
+		return c.scan.began.Before(since)
 	}
 	c.scan.mu.Lock()
 	defer c.scan.mu.Unlock()

@@ -279,6 +279,23 @@ func TestWaitsForAnEstimateOfEachConsumer(t *testing.T) {
 	h.wantStopped("hog", "disk almost full")
 }
 
+func TestHungScanDelaysAStopOnlyBriefly(t *testing.T) {
+	h := newHost(t, config.Disk{})
+	h.add("other")
+	h.add("hog")
+	h.measureAll()
+	write(t, h.work+"/hog/data", 99*mib)
+	h.consumers["other"].scan = &scan{task: &task{began: time.Now()}}
+	h.settle()
+	h.wantStopped("", "")
+	for _, d := range h.disks {
+		d.relief.began = d.relief.began.Add(-estimateTimeout)
+	}
+	h.consumers["other"].measured = time.Time{}
+	h.settle()
+	h.wantStopped("hog", "disk almost full")
+}
+
 // Spark spreads its files over all local directories, so they fill at the same time.
 func TestOneStopRelievesAllDisks(t *testing.T) {
 	h := newHost(t, config.Disk{})

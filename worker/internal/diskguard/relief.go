@@ -13,6 +13,8 @@ import (
 const (
 	// retryInterval is the time until a disk that stays nearly full is examined again.
 	retryInterval = time.Minute
+	// estimateTimeout bounds the wait of an urgent relief for a scan that makes no progress.
+	estimateTimeout = 5 * time.Second
 	// stopTimeout bounds the wait for a stopped consumer before the next one is chosen.
 	stopTimeout = 20 * time.Second
 	// releaseTimeout bounds the wait for its space. Btrfs, XFS and ZFS free deleted files in the background.
@@ -62,11 +64,12 @@ func (g *Guard) relieve(ctx context.Context, d *disk, now time.Time) {
 		if c.measured.Before(r.began) {
 			complete = false
 			g.startScan(ctx, c, now)
-			estimated = estimated && !c.awaitsEstimate()
+			estimated = estimated && !c.awaitsEstimate(r.began)
 		}
 	}
 	// Without an estimate for each running consumer, the one whose scan runs first would appear to be the largest.
-	urgent := estimated && d.free[resource] < d.threshold(resource)/2
+	mayChoose := estimated || now.Sub(r.began) >= estimateTimeout
+	urgent := mayChoose && d.free[resource] < d.threshold(resource)/2
 	if short && (complete || urgent) {
 		c, use := g.choose(d, resource, complete)
 		if resource == space && g.relieveByLogs(d, g.logsToTrim(d, c, use)) {
