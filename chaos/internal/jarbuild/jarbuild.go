@@ -34,13 +34,14 @@ func Main(files ...string) {
 		if len(files) > 0 && !slices.Contains(files, jar.File) {
 			continue
 		}
-		if err := build(context.Background(), jar); err != nil {
+		if err := build(context.Background(), jar, filepath.Join(dir, jar.File)); err != nil {
 			log.Fatalf("cannot build %s: %v", jar.File, err)
 		}
 	}
 }
 
-func build(ctx context.Context, jar jars.Jar) error {
+// build compiles a jar into the file target.
+func build(ctx context.Context, jar jars.Jar, target string) error {
 	source, err := os.ReadFile(filepath.Join(dir, jar.Source))
 	if err != nil {
 		return fmt.Errorf("%w: run this command at the top of the repository", err)
@@ -70,15 +71,14 @@ func build(ctx context.Context, jar jars.Jar) error {
 	if jar.Library != "" {
 		library := filepath.Join(filepath.Dir(classes[0].Release.Venv), "libraries", jar.Library)
 		if _, err := os.Stat(library); err != nil {
-			return fmt.Errorf("%w: run scripts/setup --storage", err)
+			return fmt.Errorf("%w: run scripts/setup --jars", err)
 		}
 		classes[0].Library = library
 	}
-	file := filepath.Join(dir, jar.File)
-	if err := spark.WriteJar(ctx, file, jar.SourceSum(), source, classes...); err != nil || jar.Table == "" {
+	if err := spark.WriteJar(ctx, target, jar.SourceSum(), source, classes...); err != nil || jar.Table == "" {
 		return err
 	}
-	return addEntry(file, jars.TableEntry, jar.Table)
+	return addEntry(target, jars.TableEntry, jar.Table)
 }
 
 // addEntry adds a resource to a jar.
