@@ -9,6 +9,9 @@ import (
 
 // Whatever arrives over the network, the state fits into a snapshot that can be read.
 func TestRecordsStaySmall(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long test")
+	}
 	t.Parallel()
 	h := newHarness(t)
 	huge := strings.Repeat("x", 14<<20)

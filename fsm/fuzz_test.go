@@ -34,6 +34,9 @@ func cborHead(major byte, length uint64) []byte {
 // Hostile lengths and depths in commands, results and snapshot records use memory in proportion to
 // the bytes received.
 func TestBombs(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long test")
+	}
 	const million = 1_000_000
 	bodies := map[string][]byte{
 		"a depth of a million arrays": bytes.Repeat([]byte{0x81}, million),

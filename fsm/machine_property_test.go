@@ -261,6 +261,9 @@ func (r *randomMachine) check(t *rapid.T) {
 // For any commands in any order the invariants hold, results and state agree with the model, events
 // lead to the state, and two machines stay equal, one of which is restored from snapshots.
 func TestRandomCommands(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long test")
+	}
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		r := newRandomMachine(t)

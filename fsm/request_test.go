@@ -51,6 +51,9 @@ func TestRequestIDsInOneEntry(t *testing.T) {
 }
 
 func TestRequestsAreBounded(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long test")
+	}
 	t.Parallel()
 	m := New(Config{Fatal: func(err error) { t.Fatal(err) }})
 	var batch [][]byte
@@ -73,6 +76,9 @@ func TestRequestsAreBounded(t *testing.T) {
 
 // A request whose result has been dropped is not carried out twice, under any load.
 func TestForgottenRequestIsNotRepeated(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long test")
+	}
 	t.Parallel()
 	h := newHarness(t)
 	submit := func(id string, since uint64) error {

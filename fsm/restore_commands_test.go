@@ -312,6 +312,9 @@ func TestRestoreSurvivesASnapshotInBetween(t *testing.T) {
 // Any snapshot can be restored into any cluster, its own future or another one with the same ids.
 // The state is consistent, equal on two masters, and usable.
 func TestRestoreOfRandomSnapshots(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long test")
+	}
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		a, b := newRandomMachine(t), newRandomMachine(t)

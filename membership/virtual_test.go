@@ -23,6 +23,9 @@ import (
 // members in virtual time: silent failures are suspected and detected at these times, and no other
 // member counts as failed. FIRESTEEL_LONG=1 takes pools of 1,000 members, which need a minute each.
 func TestProfilesInVirtualTime(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long test")
+	}
 	n := 150
 	if os.Getenv("FIRESTEEL_LONG") != "" {
 		n = 1000

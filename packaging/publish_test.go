@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/firesteel/firesteel/internal/testing/testtool"
 )
 
 // publishable makes a tagged repository with the release 1.2.3-rc.1. Its gh prints the request
@@ -23,6 +25,7 @@ git init -q && commit && git tag v1.2.3-rc.1
 `
 
 func TestPublish(t *testing.T) {
+	testtool.Path(t, "git")
 	t.Parallel()
 	source, err := filepath.Abs("..")
 	if err != nil {

@@ -61,6 +61,9 @@ func TestDetachedGoesOnFromItsJournal(t *testing.T) {
 
 // The driver on a frozen worker is not launched again before its lease has expired, and attach says so.
 func TestDetachedOnAFrozenWorker(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long test")
+	}
 	u := newUser(t, cluster.Config{Properties: map[string]string{"spark.worker.timeout": "8s"}})
 	id := u.sh(`run --detach --each 1..20 --shell -- "echo {}; until test -e $PWD/go; do sleep 0.2; done"`)
 	worker := u.workerOf(id)

@@ -21,6 +21,9 @@ type diskTest struct {
 }
 
 func TestUserFillsTheWorkersDisk(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long test")
+	}
 	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), 6*time.Minute)
 	defer cancel()

@@ -51,7 +51,7 @@ func TestSetupExplainsItsChoiceOfJava(t *testing.T) {
 	}
 	java, err := JavaHome()
 	if err != nil {
-		t.Fatal(err)
+		t.Skip(err)
 	}
 	for variable, want := range map[string]string{
 		"JAVA_HOME=/missing":          "instead of JAVA_HOME, because /missing/bin/java does not exist",

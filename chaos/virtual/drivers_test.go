@@ -499,6 +499,9 @@ func TestDriverRuns(t *testing.T) {
 
 // TestDriverSabotage breaks one part at a time, which a check must detect.
 func TestDriverSabotage(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long test")
+	}
 	for broken, x := range map[string]struct{ caught, only string }{
 		noHold:              {"two runs", ""},
 		leaseIgnored:        {"two runs", ""},

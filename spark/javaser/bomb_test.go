@@ -10,6 +10,9 @@ import (
 // TestBombs: a length of 2^62, a depth of a million and a million handles are refused under the
 // default limits, for memory in proportion to the bytes that really came.
 func TestBombs(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long test")
+	}
 	const ser, million = FlagSerializable, 1_000_000
 	deep := stream().bytes(tcArray).plain("[Ljava.lang.Object;", ser).u32(1)
 	for range million {

@@ -11,6 +11,9 @@ import (
 
 // TestStoresOfKeytool reads stores in the orders and formats that keytool gives them.
 func TestStoresOfKeytool(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long test")
+	}
 	t.Parallel()
 	dir := t.TempDir()
 	const pass = "changeit"

@@ -11,6 +11,9 @@ import (
 
 // TestBombs: a false length, of a frame or of a part of it, costs no memory.
 func TestBombs(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long test")
+	}
 	frame := func(n uint64, rest ...byte) []byte { return append(binary.BigEndian.AppendUint64(nil, n), rest...) }
 	for name, in := range map[string][]byte{
 		"a frame of 2^62":    frame(1<<62, 3),

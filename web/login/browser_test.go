@@ -16,6 +16,9 @@ var shots = flag.String("shots", "", "write pictures of the page to this folder"
 
 // The login page is in order for everybody, and a person gets through it.
 func TestLoginInABrowser(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long test")
+	}
 	t.Parallel()
 	b, axe := browser.Start(t), browser.LoadAxe(t)
 	s := newSite(t, config.OIDC{Issuer: "https://id.example", ClientID: "web"})

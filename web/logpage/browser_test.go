@@ -63,6 +63,9 @@ func (l *writtenLog) read(_ context.Context, r Request) (Piece, error) {
 // Follow shows what is written, and neither loses nor repeats text when a log is rolled or truncated,
 // a request fails, or the worker ends.
 func TestFollowInABrowser(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long test")
+	}
 	t.Parallel()
 	log := &writtenLog{}
 	log.add("first\nsecond é\n")

@@ -49,6 +49,9 @@ const read = async (url, options) => { const r = await fetch(url, options); retu
 
 // Pages that come through a master have its address, and yet cannot press its buttons.
 func TestPageOfAProgramInABrowser(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long test")
+	}
 	t.Parallel()
 	var mu sync.Mutex
 	cookies := ""

@@ -22,6 +22,9 @@ import (
 // TestPagesInABrowser checks that every page is in order for everybody: the browser reports nothing,
 // axe finds nothing in light and dark colours, and the page fits on a phone.
 func TestPagesInABrowser(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long test")
+	}
 	t.Parallel()
 	b, axe := browser.Start(t), browser.LoadAxe(t)
 	serve := func(f *fakeMaster) http.Handler { return newServer(f, config.Master{UITitle: "etl-prod"}) }
@@ -79,6 +82,9 @@ func (m moves) MoveApp(_ context.Context, r *clusterpb.MoveAppRequest) (*cluster
 
 // Enter in the dialog sends its inputs, although the dialog's first button is Cancel.
 func TestMoveDialog(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long test")
+	}
 	t.Parallel()
 	c, m := team(t), moves{requests: make(chan *clusterpb.MoveAppRequest, 1)}
 	cfg := newServer(c.fakeMaster, config.Master{}).cfg

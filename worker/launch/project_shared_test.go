@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"testing/fstest"
+
+	"github.com/firesteel/firesteel/internal/testing/testtool"
 )
 
 // projectDriver returns a driver whose project and whose file of --files are in its work directory.
@@ -36,7 +38,7 @@ func TestSharedProjectRetainsOnlyWhatItsDriverWrites(t *testing.T) {
 		if err := errors.Join(shareProject(interrupted), shareProject(p)); err != nil {
 			t.Fatal(err)
 		}
-		python := exec.CommandContext(t.Context(), "python3", "-c", script)
+		python := exec.CommandContext(t.Context(), testtool.Path(t, "python3"), "-c", script)
 		python.Dir, python.Env = p.dir, []string{"PYTHONPATH=" + p.command.Environment["PYTHONPATH"]}
 		if out, err := python.CombinedOutput(); err != nil {
 			t.Fatalf("%s: %v: %s", script, err, out)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/firesteel/firesteel/internal/spec/driverspec"
 	"github.com/firesteel/firesteel/internal/spec/storage"
+	"github.com/firesteel/firesteel/internal/testing/testtool"
 	"github.com/firesteel/firesteel/spark/messages"
 )
 
@@ -58,7 +59,8 @@ func TestPythonOfAServerStartsInItsStorage(t *testing.T) {
 		t.Fatal(err)
 	}
 	for from, want := range map[string]string{p.dir: saved, other: other} {
-		python := exec.CommandContext(t.Context(), "python3", "-c", "import os; print(end=os.getcwd())")
+		python := exec.CommandContext(t.Context(), testtool.Path(t, "python3"), "-c",
+			"import os; print(end=os.getcwd())")
 		python.Dir, python.Env = from, []string{"PYTHONPATH=" + p.command.Environment["PYTHONPATH"]}
 		if out, err := python.CombinedOutput(); err != nil || string(out) != "site "+want {
 			t.Errorf("started in %s: got %q, %v", from, out, err)
@@ -84,7 +86,7 @@ for name, archive in ("spark", "python/lib/spark.zip"), ("own", "own.zip"):
 		source string
 		cached int
 	}{{"first", 1}, {"first", 1}, {"changed", 2}} {
-		python := exec.CommandContext(t.Context(), "python3", "-B", "-c", program, c.source)
+		python := exec.CommandContext(t.Context(), testtool.Path(t, "python3"), "-B", "-c", program, c.source)
 		python.Dir = home
 		python.Env = []string{"PYTHONPATH=" + p.command.Environment["PYTHONPATH"], "SPARK_HOME=" + home}
 		out, err := python.CombinedOutput()
@@ -115,7 +117,7 @@ for name in "first", "added":
         sys.addaudithook(lambda event, args: event == "open" and args[0] == archive and opened.append(args))
         importlib.invalidate_caches()
         print(len(opened), end=" ")`
-	python := exec.CommandContext(t.Context(), "python3", "-B", "-c", program)
+	python := exec.CommandContext(t.Context(), testtool.Path(t, "python3"), "-B", "-c", program)
 	python.Dir = home
 	python.Env = []string{"PYTHONPATH=" + p.command.Environment["PYTHONPATH"], "SPARK_HOME=" + home}
 	if out, err := python.CombinedOutput(); err != nil || string(out) != "first 0 added " {

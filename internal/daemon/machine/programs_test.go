@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/testing/testtool"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"golang.org/x/sys/unix"
 )
@@ -81,7 +82,8 @@ func TestJavaThatRejectsItsOptions(t *testing.T) {
 func TestMissingPythonPackages(t *testing.T) {
 	t.Parallel()
 	c := &Config{Env: config.Env{"PATH": os.Getenv("PATH")}}
-	got := c.missingPackages(t.Context(), "python3", []string{"json", "not_installed", "os.path", "no.parent"})
+	got := c.missingPackages(t.Context(), testtool.Path(t, "python3"),
+		[]string{"json", "not_installed", "os.path", "no.parent"})
 	if !slices.Equal(got, []string{"not_installed", "no.parent"}) {
 		t.Errorf("missing: %q", got)
 	}

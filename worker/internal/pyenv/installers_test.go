@@ -187,6 +187,9 @@ func TestVariables(t *testing.T) {
 }
 
 func TestIncludedURLUsesTheConnectionSettingsOfPip(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long test")
+	}
 	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprintln(w, "${REACHED}") // ends the build before an installer starts
 	}))

@@ -71,6 +71,9 @@ func (f *fixture) imports(dir, module string) bool {
 }
 
 func TestBuiltOnceAndEvicted(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long test")
+	}
 	f := newFixture(t, "pip")
 	f.running.Store("app-1", true)
 	var dirs [3]string

@@ -33,6 +33,9 @@ func logged(t *testing.T, level slog.Level, f func(log *slog.Logger)) (lines []s
 
 // One master that is down for a day: raft says so four times a second.
 func TestADayOfTheSameWarning(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long test")
+	}
 	t.Parallel()
 	const times = 24 * 3600 * 4
 	lines := logged(t, slog.LevelInfo, func(log *slog.Logger) {
