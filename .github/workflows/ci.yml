@@ -32,12 +32,12 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2 # for SeaweedFS
       - run: .ci/run
 
-  list-slices:
+  list-suites:
     if: github.event_name == 'schedule'
     runs-on: ubuntu-24.04
     container: golang:1.26-bookworm
     outputs:
-      options: ${{ steps.list.outputs.options }}
+      suites: ${{ steps.list.outputs.suites }}
     steps:
       - uses: actions/checkout@v6
         with:
@@ -45,17 +45,17 @@ jobs:
       - id: list
         shell: bash
         run: |
-          slices=$(go run ./chaos/internal/testplan list | awk '{ printf ", \"--slice %s\"", $1 }')
-          echo "options=[\"--gate\"$slices]" >>"$GITHUB_OUTPUT"
+          names=$(go run ./chaos/internal/testplan list | awk '!/\(manual\)$/ { print "\"" $1 "\"" }' | paste -sd ,)
+          echo "suites=[$names]" >>"$GITHUB_OUTPUT"
 
-  every-slice:
-    needs: list-slices
+  every-suite:
+    needs: list-suites
     strategy:
       fail-fast: false
       matrix:
-        options: ${{ fromJSON(needs.list-slices.outputs.options) }}
+        suite: ${{ fromJSON(needs.list-suites.outputs.suites) }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 240
     container:
       image: golang:1.26-bookworm
       options: --privileged --init
@@ -66,7 +66,7 @@ jobs:
           persist-credentials: false
       - run: .github/prepare-container
       - uses: mamba-org/setup-micromamba@v2 # for SeaweedFS
-      - run: ./scripts/test ${{ matrix.options }}
+      - run: ./scripts/test ${{ matrix.suite }}
         env:
           FIRESTEEL_REQUIRE_TOOLS: "yes"
           FIRESTEEL_SEED: ${{ github.run_number }}

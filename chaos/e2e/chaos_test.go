@@ -21,6 +21,12 @@ func TestChaos(t *testing.T) {
 	runChaos(t, fault.Config{ManagedUsers: true, Upgrade: true, Jobs: true, For: 20 * time.Second})
 }
 
+// TestChaosWithLeaderKills is the chaos run of the gate. Its applications are simulated, which keeps it short.
+func TestChaosWithLeaderKills(t *testing.T) {
+	runChaos(t, fault.Config{ManagedUsers: true, Rate: 3, For: 15 * time.Second, EachKind: true,
+		Faults: []fault.Kind{fault.KillLeader, fault.Bounce, fault.KillAgentAndLeader}})
+}
+
 func TestGrayFailures(t *testing.T) {
 	runChaos(t, fault.Config{ManagedUsers: true, Rate: 3, For: time.Second, EachKind: true, Faults: []fault.Kind{
 		fault.SilentDNS, fault.BlockLog, fault.CloseLog, fault.BlackHole, fault.CutFromWorkers, fault.FirewallWorkers,

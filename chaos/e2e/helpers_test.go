@@ -49,7 +49,7 @@ func begin(t *testing.T) *fixture {
 	return newFixture(t, suite.cluster)
 }
 
-// exhaustive is set by scripts/test --all-releases: tests then run every combination.
+// exhaustive is set by scripts/test exhaustive: tests then run every combination.
 var exhaustive = os.Getenv("FIRESTEEL_LONG") != ""
 
 // oneRelease returns a single release for tests in which the releases take turns, or all releases

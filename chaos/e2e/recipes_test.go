@@ -22,7 +22,7 @@ import (
 	"github.com/firesteel/firesteel/internal/spec/storage"
 )
 
-// These tests run the code blocks of the page on storage. scripts/test --storage installs what they need.
+// These tests run the code blocks of the page on storage. scripts/setup --storage installs what they need.
 const recipesPage = "../../docs/user-guide/storage.md"
 
 // recipes is a secured cluster with shared storage. ana and bob are in the group analytics, and eve is not.

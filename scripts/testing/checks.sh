@@ -4,7 +4,8 @@
 staticcheck=honnef.co/go/tools/cmd/staticcheck@v0.8.2
 govulncheck=golang.org/x/vuln/cmd/govulncheck@v1.9.0
 actionlint=github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
-test_tags=realspark,originalspark,recipes,providers,wine,goinstall,coverage
+
+linted_tags() { echo "$(testplan tags),coverage"; }
 
 phase_format() { # gofmt
   local unformatted
@@ -21,14 +22,14 @@ phase_purity() { # fsm and scheduler have no clock, randomness, I/O or goroutine
 
 phase_vet() { # go vet
   local code=0
-  compiler vet -tags "$test_tags" ./... || code=1
+  compiler vet -tags "$(linted_tags)" ./... || code=1
   compiler vet -tags nextformat ./fsm || code=1
   compiler vet -tags applypanic ./fsm || code=1
   return "$code"
 }
 
 phase_staticcheck() { # staticcheck
-  compiler run "$staticcheck" -tags "$test_tags" ./...
+  compiler run "$staticcheck" -tags "$(linted_tags)" ./...
 }
 
 go_files() { go list -deps -f '{{if .Module}}{{if .Module.Main}}{{.Dir}} {{join .GoFiles " "}}{{end}}{{end}}' ./cmd/clusterctl | sort; }

@@ -27,7 +27,7 @@ enable_coverage() {
 
 phase_coverage() { # report the coverage, and write it to dist/coverage
   local out=dist/coverage
-  [ -n "$counters" ] || die "the phase coverage requires --coverage or --full"
+  [ -n "$counters" ] || die "the phase coverage requires --coverage"
   mkdir -p "$out"
   profile "$counters/unit" "$out/unit.out"
   profile "$counters/programs" "$out/programs.out"

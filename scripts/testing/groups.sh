@@ -18,7 +18,7 @@ directories() { git grep -lE "$1" -- '*_test.go' | xargs dirname; } # of the tes
 pattern() { echo "^($(entries "$@" | paste -sd '|'))\$"; }           # for -run and -skip
 packages_with() { directories "^func ($(entries "$@" | paste -sd '|'))\("; }
 
-phase_groups() { # every group of scripts/testing/groups.txt is used, its entries exist, and the gate tests every claim
+phase_groups() { # groups.txt and plan.txt are complete and current, and the gate tests every claim
   local entry stale=()
   while read -r entry _; do
     case "$entry" in
@@ -30,7 +30,4 @@ phase_groups() { # every group of scripts/testing/groups.txt is used, its entrie
   done <scripts/testing/groups.txt
   [ ${#stale[@]} -eq 0 ] || die "listed in scripts/testing/groups.txt, but not found: ${stale[*]}"
   testplan check
-  for entry in $(sed -n 's/^phase //p' scripts/testing/plan.txt | xargs); do
-    declare -F "phase_$entry" >/dev/null || die "listed in scripts/testing/plan.txt, but not found: phase $entry"
-  done
 }

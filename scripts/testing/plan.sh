@@ -1,42 +1,73 @@
 # shellcheck shell=bash
-# Runs the gate and the slices of plan.txt for scripts/test.
+# Runs the gate and the suites of plan.txt for scripts/test.
 
-testplan() { go run ./chaos/internal/testplan "$@"; }
+testplan() { "$logs/testplan" "$@"; }
 
-# By the name of a lane or the number of a slice: its phases and its title. By phase: its arguments of scripts/setup.
-declare -A steps=() titles=() needs=()
-gate_lanes=() ci_slice="" ci_seed=""
+selected=() # suites, in the order in which they run; a lane of the gate is gate/LANE
+declare -A steps_of=() # by suite
+declare -A variables_of=() command_of=() rerun_of=() # by step
 
-load_plan() { # fills the variables above, and defines the phases
-  local definitions
-  definitions=$(testplan phases)
-  eval "$definitions"
+# select_steps NAME... fills the variables above, and adds to the arguments of the set-up.
+select_steps() {
+  local suite step needs variables command rerun options
+  testplan steps "$@" >"$logs/steps"
+  while IFS=';' read -r suite step needs variables command rerun; do
+    case "$step" in setup | build) continue ;; esac # these two always run
+    [ -n "${steps_of[$suite]:-}" ] || selected+=("$suite")
+    steps_of[$suite]+=" $step" variables_of[$step]=$variables command_of[$step]=$command rerun_of[$step]=$rerun
+    read -ra options <<<"$needs"
+    setup_flags+=("${options[@]}")
+  done <"$logs/steps"
 }
 
-# shellcheck disable=SC2206 # lists of words
-need_phases() { # need_phases PHASE...: adds to the arguments of the set-up
-  local name
-  for name; do setup_flags+=(${needs[$name]:-}); done
+print_steps() {
+  local suite step
+  for suite in "${selected[@]}"; do
+    for step in ${steps_of[$suite]}; do
+      echo "$step: ${variables_of[$step]:+${variables_of[$step]} }${command_of[$step]}"
+    done
+  done
 }
 
-# shellcheck disable=SC2086 # a list of phases
-need_sections() { # need_sections LANE-OR-SLICE...
-  local section
-  for section; do need_phases ${steps[$section]}; done
+run_step() { # run_step NAME: a selected step, or else a phase
+  local exported words
+  read -ra exported <<<"${variables_of[$1]:-}"
+  read -ra words <<<"${command_of[$1]:-phase_$1}"
+  if [ ${#exported[@]} -gt 0 ]; then
+    echo "with ${exported[*]}"
+    export "${exported[@]}"
+  fi
+  "${words[@]}"
 }
 
-# shellcheck disable=SC2086 # a list of phases
-run_section() { run ${steps[$1]}; }
+# shellcheck disable=SC2086 # a list of steps
+run_suite() { run ${steps_of[$1]}; }
+
+run_selected() {
+  local suite began
+  for suite in "${selected[@]}"; do
+    began=$SECONDS
+    case "$suite" in
+      gate/archives) run_gate ;;
+      gate/*) continue ;;
+      *) run_suite "$suite" ;;
+    esac
+    say "${suite%/*} took $(((SECONDS - began + 59) / 60)) min"
+  done
+}
 
 # The tests with real Spark often wait, so they start first. Compilers and linters use the CPU time that they leave.
 run_gate() {
-  local lane_name compilers
+  local suite compilers
   run "${quick_checks[@]}"
   background at_low_priority compile "${slow_checks[@]}" compile-race
   compilers=$lane lanes=()
-  run_section archives
-  for lane_name in "${gate_lanes[@]}"; do
-    case "$lane_name" in archives | unit) ;; *) background run_section "$lane_name" ;; esac
+  run_suite gate/archives
+  for suite in "${selected[@]}"; do
+    case "$suite" in
+      gate/archives | gate/unit) ;;
+      gate/*) background run_suite "$suite" ;;
+    esac
   done
   await_background
   run daemons
@@ -44,15 +75,7 @@ run_gate() {
   await_background
   # These have in-process masters, which would lose their leases beside daemons.
   run interfaces unit race-core
-  run_section unit
-}
-
-run_slice() { # run_slice NUMBER
-  local began=$SECONDS
-  local -x FIRESTEEL_SEED="${FIRESTEEL_SEED:-$ci_seed}"
-  say "slice $1 with seed $FIRESTEEL_SEED: ${titles[$1]}"
-  run_section "$1"
-  say "slice $1 took $((SECONDS - began)) s. To repeat it: FIRESTEEL_SEED=$FIRESTEEL_SEED scripts/test --slice $1"
+  run_suite gate/unit
 }
 
 in_part() { # filters lines by FIRESTEEL_PART, as testtool.Part does

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
-# Runs the phases of scripts/test, and reports their results. The phase NAME is the function phase_NAME, and the comment after
-# its brace is its description in --list.
+# Runs the phases of scripts/test, and reports their results. A phase is a step of plan.txt, or a function phase_NAME whose
+# description is the comment after its brace.
 
 say() { printf '\n== %s\n' "$*"; }
 die() { echo "test: $*" >&2; exit 1; }
@@ -19,9 +19,9 @@ run_phase() {
   phase="$1" began=$SECONDS idle=$(idle_seconds) TIMEFORMAT='%0U + %0S'
   say "$phase"
   set +e
-  { time { (set -e; "phase_$phase") 2>&3 3>&-; }; } 3>&2 2>"$logs/$phase.cpu"
+  { time { (set -e; run_step "$phase") 2>&3 3>&-; }; } 3>&2 2>"$logs/$phase.cpu"
   case $? in 0) result=ok ;; "$skipped") result=skipped ;; *) result=FAILED ;; esac
-  printf '%-15s %-8s %6d s %6d s %6d s%s\n' "$phase" "$result" $((SECONDS - began)) $(($(tail -1 "$logs/$phase.cpu"))) \
+  printf '%-28s %-8s %6d s %6d s %6d s%s\n' "$phase" "$result" $((SECONDS - began)) $(($(tail -1 "$logs/$phase.cpu"))) \
     $(($(idle_seconds) - idle)) "${in_background:+  in the background}" | tee -a "$logs/results"
 }
 
@@ -58,7 +58,6 @@ stop_background() {
   local group
   for group in $(jobs -pr); do kill -- "-$group" 2>/dev/null || true; done
 }
-await_phase() { while ! grep -q "^$1 " "$logs/results" && kill -0 "$lane" 2>/dev/null; do sleep 1; done; } # of the last lane
 
 # Compilers, linters and some tests have no time limits, so they use the CPU time that the others leave while they wait.
 at_low_priority() { # at_low_priority PHASE...
@@ -75,19 +74,23 @@ report_tests() { # report_tests JSON...: the slowest and the skipped tests; fail
     go run "$gotestsum" tool slowest --threshold 5s --num 15 --jsonfile "$json" || true
   done
   say "skipped tests"
-  go run ./internal/testing/testtool/skips ${FIRESTEEL_REQUIRE_TOOLS:+-strict} "${skips_flags[@]}" scripts/testing/allowed-skips.txt "$@"
+  go run ./internal/testing/testtool/skips ${FIRESTEEL_REQUIRE_TOOLS:+-strict} -short scripts/testing/allowed-skips.txt "$@"
 }
 
 # summary reports everything that has failed, and exits.
 summary() {
-  local jsons=("$logs"/*.json) problems unstable failed not_run elapsed
+  local jsons=("$logs"/*.json) problems unstable failed not_run elapsed name
   mapfile -t problems <"$logs/problems"
   [ ${#jsons[@]} -eq 0 ] || report_tests "${jsons[@]}" || problems+=("the check of skipped tests")
+  if [ -e "$logs/choice" ]; then
+    say "suites"
+    cat "$logs/choice"
+  fi
   say "phases"
-  printf '%-15s %-8s %8s %8s %8s\n' phase result elapsed CPU idle
+  printf '%-28s %-8s %8s %8s %8s\n' phase result elapsed CPU idle
   cat "$logs/results"
   elapsed=$SECONDS
-  printf '%-24s %6d s %6d s %6d s  on %d cores\n' "the whole machine" "$elapsed" \
+  printf '%-37s %6d s %6d s %6d s  on %d cores\n' "the whole machine" "$elapsed" \
     $((elapsed * $(nproc) - $(idle_seconds) + idle_at_start)) $(($(idle_seconds) - idle_at_start)) "$(nproc)"
 
   failed=$(with_result FAILED) not_run=$(with_result skipped)
@@ -100,7 +103,7 @@ summary() {
   fi
   if [ -n "$failed" ]; then
     sed -nE 's/.*"Action":"fail","Package":"([^"]*)"(,"Test":"([^"]*)")?.*/failed at least once: \1 \3/p' /dev/null "${jsons[@]}" | sort -u
-    problems+=("$failed; rerun with: scripts/test --phase $failed")
+    for name in $failed; do problems+=("$name; rerun with: scripts/test ${rerun_of[$name]:-$name}"); done
   fi
   if [ -n "$unstable" ] || [ ${#problems[@]} -gt 0 ]; then echo "the output of the tests is in $logs"; else rm -rf "$logs"; fi
   if [ ${#problems[@]} -gt 0 ]; then

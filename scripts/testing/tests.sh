@@ -25,21 +25,17 @@ unit_tests() { # unit_tests PACKAGES FLAGS...
 }
 
 with_spark() { # with_spark RELEASES FLAGS...: chaos/e2e with some releases, oldest first; at most three clusters are busy at once
-  FIRESTEEL_SPARK_RELEASES="$1" tests standard-verbose ./chaos/e2e -tags realspark -count=1 -timeout 60m -parallel 3 "${@:2}"
+  FIRESTEEL_SPARK_RELEASES="$1" tests standard-verbose ./chaos/e2e -tags realspark -count=1 -timeout 6h -parallel 3 "${@:2}"
 }
 
-listed_tests() { # listed_tests PACKAGE TAGS PATTERN: tests that plan.txt lists
-  tests standard-verbose "$1" -tags "$2" -run "$3" -count=1 -timeout 60m -parallel 3
+listed_tests() { # listed_tests PACKAGE -tags=TAGS -timeout=DURATION TEST...
+  local name listed=("${@:4}")
+  tests standard-verbose "$1" "$2" "$3" -run "^($(IFS='|' && echo "${listed[*]}"))\$" -count=1 -parallel 3
   # go test succeeds if a build tag has excluded a test.
-  local name
-  for name in ${3//[^[:alnum:]_]/ }; do
+  for name in "${listed[@]}"; do
     grep -qF "\"Test\":\"$name\"" "$logs/$phase.json" ||
       die "test not run: $name; add its build tag to setupOptions in chaos/internal/testplan"
   done
-}
-
-phase_reference() { # the reference deployment, and its class data archives if they are missing
-  tests standard-verbose ./chaos/internal/reference -tags realspark -count=1 -timeout 60m
 }
 
 phase_class-data() { # the class data archives that the workers of chaos/e2e share, if they are missing
@@ -50,29 +46,18 @@ phase_failover() { # the demo's story: a real Spark application continues while 
   tests standard-verbose ./chaos/demo -tags realspark -count=1 -run TestDemoWithoutTerminal
 }
 
-on_reference() { # on_reference PATTERN; the reference deployment has its own class data archives
-  FIRESTEEL_CLASS_DATA=false with_spark "${FIRESTEEL_SPARK_RELEASES:-}" -run "$1"
-}
-
-phase_capabilities() { # one path with real Spark through each capability for users
-  on_reference "$(pattern capabilities)"
-}
-
-phase_availability() { # failover, a rolling upgrade and disaster recovery, with real Spark
-  on_reference "$(pattern availability)"
-}
-
 phase_unit() { # the short unit tests that start no daemons
-  unit_tests "$(packages_except daemons interfaces)" -short -skip "$(pattern slow external)" "${cover_flags[@]}"
+  unit_tests "$(packages_except daemons)" -short "${cover_flags[@]}"
 }
 
-phase_unit-long() { # all unit tests that start no daemons, without -race; --full runs them for their coverage
+phase_unit-long() { # all unit tests that start no daemons, without -race, for their coverage
+  ./scripts/setup --long
   unit_tests "$(packages_except daemons interfaces commands)" "${cover_flags[@]}"
 }
 
 # chaos/native does not import the programs that it runs, so go test would report a cached result after they have changed.
 phase_daemons() { # the short tests of clusterd and of native tasks
-  unit_tests "$(packages daemons)" -count=1 -short -skip "$(pattern slow)" "${cover_flags[@]}"
+  unit_tests "$(packages daemons)" -count=1 -short "${cover_flags[@]}"
 }
 
 phase_interfaces() { # the interfaces of earlier releases still exist
@@ -89,90 +74,51 @@ phase_compile-race() { # compile the tests of race-core ahead of their phase
   compiler list -export -test -deps -race $(packages race-core) >/dev/null
 }
 
-phase_compile-long() { # compile the variants of clusterd, and the unit tests with -race, ahead of their phases
-  compiler list -export -deps -tags nextformat ./cmd/clusterd >/dev/null
-  compiler list -export -deps -tags applypanic ./cmd/clusterd ./cmd/clusterctl >/dev/null
-  # shellcheck disable=SC2046 # a list of packages
-  compiler list -export -test -deps -race $(packages_except sequential interfaces daemons) ./cmd/clusterd >/dev/null
-}
-
 phase_sequential() { # the packages without goroutines
   tests standard-quiet "$(packages sequential)" -timeout 60m
 }
 
 phase_slow() { # the tests that are too slow for -race
-  FIRESTEEL_CLASS_DATA=false tests standard-quiet "$(packages_with slow no-race | without sequential | as_packages)" \
-    -run "$(pattern slow no-race)" -timeout 60m
+  FIRESTEEL_CLASS_DATA=false tests standard-quiet "$(packages_with no-race | without sequential | as_packages)" \
+    -run "$(pattern no-race)" -timeout 60m
 }
 
 phase_clockless() { # the packages without a real clock, with -race
-  tests standard-quiet "$(packages clockless)" -race -skip "$(pattern slow no-race)" -timeout 60m
+  tests standard-quiet "$(packages clockless)" -race -skip "$(pattern no-race)" -timeout 60m
 }
 
 phase_next-format() { # fsm with one more format version
   tests standard-quiet ./fsm -tags nextformat -run Format
 }
 
-phase_e2e() { # the tests of chaos/e2e that --long runs, with real Spark
-  [ "$mode" = e2e ] || test_flags=(-skip "$(pattern extended)")
+phase_e2e() { # all of chaos/e2e, or the tests that the flags of --e2e select
+  ./scripts/setup --long
   with_spark "" "${test_flags[@]}"
-}
-
-phase_e2e-extended() { # the other tests of chaos/e2e
-  with_spark "" -run "$(pattern extended)"
 }
 
 phase_tour() { # scripts/demo --tour
   ./scripts/demo --tour </dev/null
 }
 
-phase_corpus() { # every ordinary program in every mode, compared with stock Spark
-  FIRESTEEL_FULL=yes go test -vet=off -tags realspark -count=1 -timeout 4h -v -run '^TestCorpus$' ./chaos/differential
-}
-
-phase_storage() { # the storage recipes, with dbt, PostgreSQL, Delta Lake and S3, and the Comet recipe
-  tests standard-verbose "./chaos/internal/objectstore ./chaos/internal/writers ./chaos/internal/libraryhome" \
-    -tags realspark,recipes -count=1 -timeout 60m -p 1 || return
-  with_spark "" -tags realspark,recipes -run '^TestRecipe'
-}
-
-phase_providers() { # worker pools on Slurm, moto and Kubernetes
-  tests standard-verbose "./chaos/e2e ./chaos/containers" -tags realspark,providers -count=1 -timeout 30m -p 1 \
-    -run '^TestProvider'
-}
-
-phase_wine() { # the Windows build of clusterctl, under Wine
-  tests standard-verbose ./chaos/windows -tags wine -count=1 -timeout 30m
-}
-
-phase_programs() { # the other tests with real programs: earlier releases, stock Spark's daemons, containers
-  tests standard-verbose "$(directories '^//go:build realspark$' | without own-phase commands | as_packages)" \
-    -tags realspark -count=1 -timeout 30m -p 1 -skip '^TestFault' # the fault matrix is in slices
-}
-
-phase_commands() { # the commands in README.md and docs, and the Debian package
-  tests standard-verbose "$(packages commands)" -tags realspark -short -count=1 -timeout 20m -p 2
-}
-
 phase_native() { # native tasks on real daemons, which are built without -race
-  unit_tests ./chaos/native -count=1 -skip "$(pattern slow no-race)" -parallel 3
+  unit_tests ./chaos/native -count=1 -skip "$(pattern no-race)" -parallel 3
 }
 
 phase_clusterd() { # cmd/clusterd, with -race
-  unit_tests ./cmd/clusterd -race -skip "$(pattern slow no-race)"
+  unit_tests ./cmd/clusterd -race -skip "$(pattern no-race)"
 }
 
 phase_clusterctl() { # cmd/clusterctl, with -race
-  unit_tests "$(packages clusterctl)" -race -skip "$(pattern slow no-race)"
+  unit_tests "$(packages clusterctl)" -race -skip "$(pattern no-race)"
 }
 
 phase_race-core() { # Raft, membership and failure detection, with -race
-  unit_tests "$(packages race-core)" -race -skip "$(pattern slow no-race)"
+  unit_tests "$(packages race-core)" -race -skip "$(pattern no-race)"
 }
 
 phase_race() { # all other unit tests, with -race
   unit_tests "$(packages_except daemons sequential clockless race-core clusterctl interfaces commands | xargs -n 1 | in_part | xargs)" \
-    -race -skip "$(pattern slow no-race)"
+    -race -skip "$(pattern no-race)"
 }
 
 phase_e2e-exhaustive() { # chaos/e2e with every combination
@@ -206,14 +152,6 @@ phase_spark-all() { # all Spark releases on one cluster
   FIRESTEEL_LONG=yes with_spark all -run '^TestMixedCluster$'
 }
 
-phase_original() { # jobs on stock Spark's daemons
-  tests standard-verbose ./chaos/original -tags originalspark -count=1 -timeout 30m
-}
-
-phase_release() { # the Debian package and a release, as they are published
-  tests standard-verbose ./packaging -tags realspark -count=1 -timeout 30m
-}
-
 phase_properties() { # property tests with a random seed
   RAPID_SEED=0 go test -count=1 ./fsm/... ./scheduler
 }
@@ -227,4 +165,14 @@ phase_cgroup-v2() { # memory limits with cgroup v2, in QEMU
     skip "it is for a machine with cgroup v1 and QEMU"
   fi
   go test -count=1 -p 1 -exec "$PWD/scripts/in-cgroup-v2" ./worker/memlimit ./worker/launch -run 'Limit|Memory|Left'
+}
+
+phase_vm() { # the package under systemd, clusterd setup, NFS and the start of an EC2 worker, in QEMU
+  local scenario code=0
+  for scenario in scenario setup nfs ec2; do scripts/vm/test --scenario "$scenario" || code=1; done
+  return "$code"
+}
+
+phase_kubelet() { # the Helm chart on a kubelet, in QEMU
+  scripts/kubelet/test
 }

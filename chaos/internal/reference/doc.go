@@ -15,7 +15,7 @@
 //     virtual machines. The workers' cores and memory are therefore set, the programs are in
 //     /usr/local/bin, and dpkg is not used.
 //   - systemd does not run. The units' commands, accounts, variables, limits and cgroup delegation
-//     apply, but not ProtectSystem, ProtectHome and PrivateTmp; scripts/test --vm covers those. A limit
+//     apply, but not ProtectSystem, ProtectHome and PrivateTmp; scripts/vm/test covers those. A limit
 //     stays lower if the test may not raise it. A daemon is not restarted, so that a crash fails the test.
 //   - Shared storage is a bind mount, because an NFS server needs a kernel module.
 //   - The workers keep their class data archives in the test cache, because a build takes minutes.

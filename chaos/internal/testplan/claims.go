@@ -32,10 +32,8 @@ func checkClaims(tree fs.FS, p *plan) error {
 		return fmt.Errorf(`table of %s or section "Features" of README.md not found`, claimsFile)
 	}
 	inGate := map[string]bool{}
-	for _, lane := range p.gate {
-		for _, t := range lane.tests {
-			inGate[t.name] = true
-		}
+	for _, t := range testsOf(p.gate...) {
+		inGate[t.name] = true
 	}
 	var problems []error
 	claimed := map[string]bool{}

@@ -1,86 +1,92 @@
-// Command testplan selects the tests of the gate and of each slice for scripts/test. It runs in the
-// root of the source tree.
+// Command testplan selects tests for scripts/test. It runs in the root of the source tree.
 //
-//	testplan phases     print the plan as bash functions and variables
-//	testplan list       print the slices
-//	testplan check      check the plan, and that the test of every claim is in the gate
-//	testplan advance    select the next slice and seed for CI
+//	testplan steps NAME...    print the steps of suites, tests and phases, for scripts/testing/plan.sh
+//	testplan changed [BASE]   print the names of the suites that a change touches
+//	testplan ci [BASE]        print those that fit into CI's time
+//	testplan list             describe the suites
+//	testplan tags             print the build tags of tests
+//	testplan check            check that the plan is complete and current
 //
-// scripts/testing/plan.txt describes its own format.
+// changed and ci explain their choice on standard error. scripts/testing/plan.txt describes its own
+// format.
 package main
 
 import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
+	"maps"
 	"os"
+	"slices"
+	"strings"
 )
 
 const (
-	planFile   = "scripts/testing/plan.txt"
-	turnFile   = ".ci/slice"
-	claimsFile = "docs/internals/claims.md"
+	planFile    = "scripts/testing/plan.txt"
+	aliasesFile = "scripts/testing/aliases.txt"
+	claimsFile  = "docs/internals/claims.md"
 )
 
-var errUsage = errors.New("usage: testplan phases|list|check|advance")
+var errUsage = errors.New("usage: testplan steps NAME... | changed [BASE] | ci [BASE] | list | tags | check")
 
 func main() {
-	if err := run(os.Stdout, os.DirFS("."), os.Args[1:]); err != nil {
-		fmt.Fprintln(os.Stderr, "testplan:", err)
+	if err := run(os.Stdout, os.Stderr, ".", os.Args[1:]); err != nil {
+		fmt.Fprintln(os.Stderr, "test:", err)
 		os.Exit(1)
 	}
 }
 
-func run(w io.Writer, tree fs.FS, args []string) error {
-	if len(args) != 1 {
+func run(out, report io.Writer, root string, args []string) error {
+	if len(args) == 0 {
 		return errUsage
 	}
+	tree := os.DirFS(root)
 	p, err := readPlan(tree)
 	if err != nil {
 		return err
 	}
-	now, err := readTurn(tree)
-	if err != nil {
-		return err
-	}
-	switch args[0] {
-	case "phases":
-		p.writeShell(w, now)
+	switch command, args := args[0], args[1:]; command {
+	case "steps":
+		steps, err := p.resolve(args)
+		if err != nil {
+			return err
+		}
+		p.writeSteps(out, steps)
+	case "changed", "ci":
+		if len(args) > 1 {
+			return errUsage
+		}
+		c, err := readChange(root, strings.Join(args, ""))
+		if err != nil {
+			return err
+		}
+		minutes := unlimited
+		if command == "ci" {
+			minutes = ciMinutes - p.gateMinutes()
+		}
+		fmt.Fprintln(out, strings.Join(p.choose(report, c, minutes), " "))
 	case "list":
-		for _, s := range p.slices {
-			fmt.Fprintf(w, "%2s  %s\n", s.name, s.title)
-		}
+		p.writeList(out)
+	case "tags":
+		fmt.Fprintln(out, strings.Join(slices.Sorted(maps.Keys(setupOptions)), ","))
 	case "check":
-		if now.slice > len(p.slices) {
-			return fmt.Errorf("%s: slice %d not found; there are %d", turnFile, now.slice, len(p.slices))
-		}
-		return checkClaims(tree, p)
-	case "advance":
-		next := now.next(len(p.slices))
-		fmt.Fprintf(w, "CI now runs slice %d with seed %d: %s\n", next.slice, next.seed, p.slices[next.slice-1].title)
-		return os.WriteFile(turnFile, fmt.Appendf(nil, turnFormat, next.slice, next.seed), 0o644)
+		return errors.Join(p.check(tree), checkClaims(tree, p))
 	default:
 		return errUsage
 	}
 	return nil
 }
 
-// turn is the slice that CI runs, and the seed of its random faults.
-type turn struct{ slice, seed int }
-
-const turnFormat = "slice %d\nseed %d\n"
-
-func readTurn(tree fs.FS) (turn, error) {
-	var t turn
-	text, err := fs.ReadFile(tree, turnFile)
-	if err != nil {
-		return t, err
+func (p *plan) writeList(w io.Writer) {
+	fmt.Fprintf(w, suiteRow, gateName, p.gateMinutes(), "What CI runs for every change")
+	for _, s := range p.suites {
+		title := s.title
+		if s.manual {
+			title += " (manual)"
+		}
+		fmt.Fprintf(w, suiteRow, s.name, s.minutes, title)
 	}
-	if _, err := fmt.Sscanf(string(text), turnFormat, &t.slice, &t.seed); err != nil || t.slice < 1 || t.seed < 1 {
-		return t, fmt.Errorf(`%s: want the lines "slice N" and "seed N", with positive numbers`, turnFile)
-	}
-	return t, nil
 }
 
-func (t turn) next(slices int) turn { return turn{slice: t.slice%slices + 1, seed: t.seed + 1} }
+// suiteRow formats the name of a suite, its minutes and a remark.
+const suiteRow = "%-17s %3d min  %s\n"

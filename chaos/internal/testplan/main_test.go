@@ -1,94 +1,144 @@
 package main
 
 import (
-	"os/exec"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
-	"testing/fstest"
 )
 
 const samplePlan = `# A comment.
 [gate waiting] Tests that wait
+minutes 30
 FIRESTEEL_SPARK_RELEASES=4.3.0
 setup --archives
-e2e TestNightly
+test e2e TestNightly
 
-[slice] Recipes
-e2e TestRecipe TestOther
+[recipes] Recipes
+minutes 8
+guards worker
+setup --long
+test e2e TestRecipe
+  TestOther
+FIRESTEEL_FULL=yes
+phase tour tour
+
+[corpus] The corpus
+minutes 30
+guards worker config/
+test e2e TestCorpus
+
+[launch] Launches
+minutes 4
+guards worker/launch
 phase tour
 
-[slice in 2 parts] The corpus
-e2e TestCorpus
-
-[manual] Needs a cloud
-e2e TestCloud
+[cloud] Needs a cloud
+minutes 1
+manual
+guards config
+test e2e TestCloud
 `
 
-func sampleTree() fstest.MapFS {
-	tree := fstest.MapFS{}
-	for name, text := range map[string]string{
-		planFile:    samplePlan,
-		turnFile:    "slice 4\nseed 9\n",
-		claimsFile:  "| Claim | Test |\n|---|---|\n| Schedules | `TestNightly` |\n",
-		"README.md": "# F\n\n## Features\n\n- [schedules](docs/schedules.md)\n\n## Other\n\n[page](page.md)\n",
-		"e2e/a_test.go": "//go:build realspark\n\npackage e2e\nfunc TestMain(m *M) {}\nfunc TestNightly(t *T) {}\n" +
-			"func TestOther(t *T) {}\nfunc TestCorpus(t *T) {}\nfunc TestNew(t *T) {}\nfunc TestCloud(t *T) {}\n" +
-			"const source = `\nfunc TestInAString(t *T) {}`\n",
-		"e2e/b_test.go":          "//go:build realspark && recipes\n\npackage e2e\nfunc TestRecipe(t *T) {}\n",
-		"e2e/testdata/c_test.go": "//go:build realspark\n\npackage c\nfunc TestData(t *T) {}\n",
-		"unit/a_test.go":         "package unit\nfunc TestUnit(t *T) {}\n",
-		"unit/b_test.go":         "//go:build !realspark\n\npackage unit\nfunc TestWithoutSpark(t *T) {}\n",
-	} {
-		tree[name] = &fstest.MapFile{Data: []byte(text)}
-	}
-	return tree
+var sampleFiles = map[string]string{
+	planFile:    samplePlan,
+	aliasesFile: "--storage recipes\n1 FIRESTEEL_PART=1/2 corpus\n2 FIRESTEEL_PART=2/2 corpus\n",
+	claimsFile:  "| Claim | Test |\n|---|---|\n| Schedules | `TestNightly` |\n",
+	"README.md": "# F\n\n## Features\n\n- [schedules](docs/schedules.md)\n\n## Other\n\n[page](page.md)\n",
+	"e2e/a_test.go": "//go:build realspark\n\npackage e2e\nfunc TestMain(m *M) {}\nfunc TestNightly(t *T) {}\n" +
+		"func TestOther(t *T) {}\nfunc TestCorpus(t *T) {}\nfunc TestCloud(t *T) {}\n" +
+		"const source = `\nfunc TestInAString(t *T) {}`\n",
+	"e2e/b_test.go":            "//go:build realspark && recipes\n\npackage e2e\nfunc TestRecipe(t *T) {}\n",
+	"e2e/testdata/c_test.go":   "//go:build realspark\n\npackage c\nfunc TestData(t *T) {}\n",
+	"config/a_test.go":         "package config\nfunc TestUnit(t *T) {}\n",
+	"config/b_test.go":         "//go:build !realspark\n\npackage config\nfunc TestWithoutSpark(t *T) {}\n",
+	"worker/launch/a.go":       "package launch\n",
+	"scripts/testing/tests.sh": "phase_tour() { echo tour; }\nphase_vet() { echo vet; }\n",
 }
 
-func output(t *testing.T, tree fstest.MapFS, command string) string {
-	t.Helper()
-	var out strings.Builder
-	if err := run(&out, tree, []string{command}); err != nil {
-		t.Fatal(err)
-	}
-	return out.String()
+// sample is a source tree.
+type sample struct {
+	*testing.T
+	root string
 }
 
-func TestUnlistedTestGetsASlice(t *testing.T) {
-	const want = " 1  Recipes\n 2  The corpus, part 1 of 2\n 3  The corpus, part 2 of 2\n" +
-		" 4  e2e TestNew, which is not in scripts/testing/plan.txt\n"
-	tree := sampleTree()
-	crlf := sampleTree()
-	for _, file := range crlf {
-		file.Data = []byte(strings.ReplaceAll(string(file.Data), "\n", "\r\n"))
+func newSample(t *testing.T) sample {
+	s := sample{t, t.TempDir()}
+	for name, text := range sampleFiles {
+		s.write(name, text)
 	}
-	for _, tree := range []fstest.MapFS{tree, crlf} {
-		if got := output(t, tree, "check") + output(t, tree, "list"); got != want {
-			t.Errorf("the slices are\n%swant\n%s", got, want)
+	return s
+}
+
+func (s sample) write(name, text string) {
+	s.Helper()
+	file := filepath.Join(s.root, name)
+	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
+		s.Fatal(err)
+	}
+	if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
+		s.Fatal(err)
+	}
+}
+
+// wantOutput checks the output of a command, and returns its report.
+func (s sample) wantOutput(command, want string) string {
+	s.Helper()
+	var out, report strings.Builder
+	err := run(&out, &report, s.root, strings.Fields(command))
+	if got := strings.TrimSpace(out.String()); err != nil || got != want {
+		s.Errorf("%s printed\n%s\n(%v), want\n%s", command, got, err, want)
+	}
+	return report.String()
+}
+
+func (s sample) wantError(command, want string) {
+	s.Helper()
+	err := run(s.Output(), s.Output(), s.root, strings.Fields(command))
+	if err == nil || !strings.Contains(err.Error(), want) {
+		s.Errorf("%s: got the error %v, want %q", command, err, want)
+	}
+}
+
+func TestNamesSelectSteps(t *testing.T) {
+	const (
+		e2e     = "listed_tests ./e2e -tags=realspark"
+		nightly = e2e + " -timeout=90m TestNightly"
+		corpus  = e2e + " -timeout=90m TestCorpus"
+		gate    = "gate/waiting;waiting-e2e;--archives 4.3.0;FIRESTEEL_SPARK_RELEASES=4.3.0;" + nightly + ";waiting-e2e"
+		recipes = "recipes;recipes-e2e;--long --storage;;" + e2e +
+			",recipes -timeout=60m TestRecipe TestOther;recipes-e2e\n" +
+			"recipes;recipes-tour;--long;FIRESTEEL_FULL=yes;phase_tour;recipes-tour\n" +
+			"recipes;recipes-tour-2;--long;FIRESTEEL_FULL=yes;phase_tour;recipes-tour-2"
+		spark3 = "FIRESTEEL_SPARK_RELEASES=3.4.4,3.5.9"
+	)
+	clean, windows := newSample(t), newSample(t)
+	for name, text := range sampleFiles {
+		windows.write(name, strings.ReplaceAll(text, "\n", "\r\n"))
+	}
+	windows.write(planFile, "\ufeff"+strings.ReplaceAll(samplePlan, "\n", " \r\n"))
+	for _, s := range []sample{clean, windows} {
+		s.wantOutput("check", "")
+		for _, c := range []struct{ names, want string }{
+			{"gate", gate},
+			{"recipes", recipes},
+			{"--storage recipes", recipes},
+			{"all", gate + "\n" + recipes + "\ncorpus;corpus-e2e;;;" + corpus + ";corpus-e2e\n" +
+				"launch;launch-tour;;;phase_tour;launch-tour"},
+			{"recipes-tour-2", "recipes-tour-2;recipes-tour-2;--long;FIRESTEEL_FULL=yes;phase_tour;recipes-tour-2"},
+			{"tour vet", "tour;tour;--long;;phase_tour;tour\nvet;vet;;;phase_vet;vet"},
+			{"TestOther", "TestOther;TestOther;--long;;" + e2e + " -timeout=60m TestOther;TestOther"},
+			{"TestUnit", "TestUnit;TestUnit;;;listed_tests ./config -tags= -timeout=60m TestUnit;TestUnit"},
+			{"1 2-e2e", "corpus;corpus-e2e;;FIRESTEEL_PART=1/2;" + corpus + ";FIRESTEEL_PART=1/2 corpus-e2e\n" +
+				"corpus;corpus-e2e-2;;FIRESTEEL_PART=2/2;" + corpus + ";FIRESTEEL_PART=2/2 corpus-e2e"},
+			{spark3 + " TestNightly", "TestNightly;TestNightly;--archives 3.4.4 3.5.9;" +
+				"FIRESTEEL_SPARK_RELEASES=4.3.0 " + spark3 + ";" + nightly + ";" + spark3 + " TestNightly"},
+		} {
+			s.wantOutput("steps "+c.names, c.want)
 		}
 	}
-}
-
-func TestPhasesRunInBash(t *testing.T) {
-	script := "declare -A steps needs titles\n" + output(t, sampleTree(), "phases") + `
-listed_tests() { echo "$* [$FIRESTEEL_SPARK_RELEASES$FIRESTEEL_PART]"; }
-phase_tour() { echo tour; }
-for section in "${gate_lanes[@]}" 1 3 "$ci_slice"; do
-  for name in ${steps[$section]}; do echo "$name (${needs[$name]}): $("phase_$name")"; done
-done
-echo "$ci_seed ${titles[1]}"`
-	cmd := exec.Command("bash", "-ec", script)
-	cmd.Env = []string{}
-	got, err := cmd.CombinedOutput()
-	const want = `waiting-e2e (--archives 4.3.0): ./e2e realspark ^(TestNightly)$ [4.3.0]
-1-e2e (--long --storage): ./e2e realspark,recipes ^(TestRecipe|TestOther)$ []
-1-tour (--long): tour
-3-e2e (--long): ./e2e realspark ^(TestCorpus)$ [2/2]
-4-e2e (--long): ./e2e realspark ^(TestNew)$ []
-9 Recipes
-`
-	if err != nil || string(got) != want {
-		t.Errorf("bash printed\n%s(%v), want\n%s", got, err, want)
-	}
+	clean.wantError("steps corpus recipe", `unknown suite or test "recipe"`)
+	clean.wantError("steps corpus FIRESTEEL_SEED=2", "must precede")
 }
 
 func TestCheckFindsMistakes(t *testing.T) {
@@ -97,24 +147,21 @@ func TestCheckFindsMistakes(t *testing.T) {
 		{claimsFile, "`TestNightly`", "none", "claim without a test: Schedules"},
 		{"README.md", "- ", "- [secrets](s.md), ", "is not in docs/internals/claims.md: secrets"},
 		{"README.md", "## Features", "## Functions", `section "Features" of README.md not found`},
-		{planFile, "TestOther", "TestRenamed", "plan.txt:8: test not found: e2e TestRenamed"},
-		{planFile, "[slice]", "[slices]", "plan.txt:7: invalid header"},
-		{planFile, "[slice]", "[gate waiting]", "duplicate lane waiting"},
-		{planFile, "# A comment.", "e2e TestOther", "entry outside a section"},
-		{planFile, "phase tour", "TestOther", `invalid entry "TestOther"`},
-		{turnFile, "slice 4", "slice 5", "slice 5 not found; there are 4"},
-		{turnFile, "seed 9", "seed", "want the lines"},
+		{planFile, "TestOther", "TestRenamed", "plan.txt:12: test not found: e2e TestRenamed"},
+		{planFile, "TestOther", "", "test is in no suite: e2e TestOther"},
+		{planFile, "  TestOther", "TestOther", `plan.txt:13: invalid entry "TestOther"`},
+		{planFile, "[recipes]", "[my recipes]", "plan.txt:8: invalid header"},
+		{planFile, "[launch]", "[corpus]", "duplicate name corpus"},
+		{planFile, "[launch]", "[vet]", "more than one suite, step, phase or alias: vet"},
+		{planFile, "# A comment.", "test e2e TestOther", "entry outside a suite"},
+		{planFile, "phase tour", "phase trip", "phase not found: trip"},
+		{planFile, "minutes 8", "minutes 7.5", `invalid minutes "7.5"`},
+		{planFile, "minutes 8", "", "suite recipes requires minutes"},
+		{planFile, "worker/launch", "worker/start", "guarded path of suite launch not found: worker/start"},
+		{aliasesFile, "recipes", "gone", `--storage: unknown suite or test "gone"`},
 	} {
-		tree := sampleTree()
-		tree[c.file].Data = []byte(strings.Replace(string(tree[c.file].Data), c.old, c.new, 1))
-		if err := run(t.Output(), tree, []string{"check"}); err == nil || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("%s with %q: got %v, want %q", c.file, c.new, err, c.want)
-		}
-	}
-}
-
-func TestTurnsCycleWithNewSeeds(t *testing.T) {
-	if got, want := (turn{slice: 3, seed: 9}).next(4).next(4), (turn{slice: 1, seed: 11}); got != want {
-		t.Errorf("got %+v, want %+v", got, want)
+		s := newSample(t)
+		s.write(c.file, strings.Replace(sampleFiles[c.file], c.old, c.new, 1))
+		s.wantError("check", c.want)
 	}
 }

@@ -1,11 +1,10 @@
 package main
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
+	"path"
 	"regexp"
 	"slices"
 	"strconv"
@@ -14,130 +13,208 @@ import (
 
 // plan says when each test runs.
 type plan struct {
-	gate, slices []*section
-	tags         map[test][]string // of every test in the tree
+	gate, suites []*suite
+	aliases      map[string][]string
+	tests        map[test]declaration // every test in the tree
+	phases       []string             // every phase that the scripts define
 }
 
-// section is a lane of the gate, or a slice.
-type section struct {
-	name   string // of a lane, or the number of a slice
-	title  string
-	env    []string // NAME=VALUE
-	setup  []string // options of scripts/setup
-	tests  []test
-	phases []string // of scripts/test
+// suite is a named list of steps, or a lane of the gate.
+type suite struct {
+	name, title string
+	minutes     int
+	manual      bool
+	guards      []string
+	steps       []step
+
+	env, setup []string // for the next step that is added
 }
 
-const (
-	gateKind, manualKind = "gate", "manual"
+// step is a phase of scripts/test, or one run of go test.
+type step struct {
+	name    string
+	suite   string
+	minutes int      // of its suite
+	env     []string // NAME=VALUE; a later one takes precedence
+	setup   []string // options of scripts/setup
+	rerun   []string // the arguments of scripts/test that select only this step
+	phase   string
+	tests   []test // of one package
+}
 
-	// partVariable tells a test or a phase which part of its cases to run, as in 2/6.
-	partVariable = "FIRESTEEL_PART"
-)
+const gateName = "gate"
 
 var (
-	header     = regexp.MustCompile(`^\[(?:(gate) ([a-z]+)|(slice)(?: in ([1-9]\d?) parts)?|(manual))\] +(\S.*)$`)
-	assignment = regexp.MustCompile(`^[A-Z_]+=\S*$`)
+	header        = regexp.MustCompile(`^\[(gate )?([a-z][a-z0-9-]*)\] (.+)$`)
+	assignment    = regexp.MustCompile(`^[A-Z_]+=[^\s;]*$`)
+	phaseFunction = regexp.MustCompile(`(?m)^phase_(\S+)\(\)`)
 )
 
-func newSection(name, title string) *section {
-	return &section{name: name, title: title, setup: []string{"--long"}}
+func readPlan(tree fs.FS) (p *plan, err error) {
+	p = &plan{aliases: map[string][]string{}}
+	if p.tests, err = findTests(tree); err != nil {
+		return nil, err
+	}
+	if p.phases, err = findPhases(tree); err != nil {
+		return nil, err
+	}
+	var current *suite
+	err = readEntries(tree, planFile, func(words []string) (err error) {
+		if strings.HasPrefix(words[0], "[") {
+			current, err = p.begin(strings.Join(words, " "))
+			return err
+		}
+		if current == nil {
+			return errors.New("entry outside a suite")
+		}
+		return p.add(current, words[0], words[1:])
+	})
+	if err != nil {
+		return nil, err
+	}
+	return p, readEntries(tree, aliasesFile, func(words []string) error {
+		p.aliases[words[0]] = words[1:]
+		return nil
+	})
 }
 
-// readPlan reads planFile, and adds a slice for each test that only runs if it is listed, but is not.
-func readPlan(tree fs.FS) (*plan, error) {
-	text, err := fs.ReadFile(tree, planFile)
-	if err != nil {
-		return nil, err
-	}
-	p := &plan{}
-	p.tags, err = findTests(tree)
-	if err != nil {
-		return nil, err
-	}
-	unlisted := maps.Clone(p.tags)
-	var current []*section // all parts of a slice
-	for i, line := range strings.Split(string(text), "\n") {
-		line = strings.TrimSpace(line)
-		switch {
-		case line == "" || line[0] == '#':
-		case line[0] == '[':
-			current, err = p.begin(line)
-		case current == nil:
-			err = errors.New("entry outside a section")
-		default:
-			for _, s := range current {
-				err = p.add(s, strings.Fields(line), unlisted)
-			}
-		}
+func findPhases(tree fs.FS) (phases []string, err error) {
+	scripts, err := fs.Glob(tree, "scripts/testing/*.sh")
+	for _, script := range scripts {
+		text, err := fs.ReadFile(tree, script)
 		if err != nil {
-			return nil, fmt.Errorf("%s:%d: %w", planFile, i+1, err)
+			return nil, err
+		}
+		for _, m := range phaseFunction.FindAllSubmatch(text, -1) {
+			phases = append(phases, string(m[1]))
 		}
 	}
-	byName := func(a, b test) int { return cmp.Compare(a.String(), b.String()) }
-	for _, t := range slices.SortedFunc(maps.Keys(unlisted), byName) {
-		if len(p.tags[t]) > 0 {
-			p.addSlice(t.String() + ", which is not in " + planFile).tests = []test{t}
+	return phases, err
+}
+
+// readEntries calls read with the words of each line of a file, and of the indented lines after it.
+func readEntries(tree fs.FS, file string, read func(words []string) error) error {
+	text, err := fs.ReadFile(tree, file)
+	if err != nil {
+		return err
+	}
+	type entry struct {
+		line  int
+		words []string
+	}
+	var entries []*entry
+	for i, line := range strings.Split(strings.TrimPrefix(string(text), "\ufeff"), "\n") {
+		line, _, _ = strings.Cut(line, "#")
+		words := strings.Fields(line)
+		if len(words) == 0 {
+			continue
 		}
-	}
-	return p, nil
-}
-
-func (p *plan) addSlice(title string) *section {
-	s := newSection(strconv.Itoa(len(p.slices)+1), title)
-	p.slices = append(p.slices, s)
-	return s
-}
-
-// begin returns the sections that a header begins.
-func (p *plan) begin(line string) (begun []*section, err error) {
-	m := header.FindStringSubmatch(line)
-	if m == nil {
-		return nil, errors.New("invalid header: want [gate NAME], [slice], [slice in N parts] or [manual], and a title")
-	}
-	kind, lane, title := m[1]+m[3]+m[5], m[2], m[6]
-	parts, _ := strconv.Atoi(m[4]) // 0 for a whole slice
-	switch {
-	case kind == manualKind:
-		return []*section{newSection(kind, title)}, nil
-	case kind == gateKind:
-		if slices.ContainsFunc(p.gate, func(s *section) bool { return s.name == lane }) {
-			return nil, fmt.Errorf("duplicate lane %s", lane)
+		if indented := !strings.HasPrefix(line, words[0]); !indented || entries == nil {
+			entries = append(entries, &entry{line: i + 1})
 		}
-		p.gate = append(p.gate, newSection(lane, title))
-		return p.gate[len(p.gate)-1:], nil
-	case parts == 0:
-		return []*section{p.addSlice(title)}, nil
+		last := entries[len(entries)-1]
+		last.words = append(last.words, words...)
 	}
-	for part := 1; part <= parts; part++ {
-		s := p.addSlice(fmt.Sprintf("%s, part %d of %d", title, part, parts))
-		s.env = []string{fmt.Sprintf("%s=%d/%d", partVariable, part, parts)}
-		begun = append(begun, s)
-	}
-	return begun, nil
-}
-
-// add adds an entry to a section, and removes its tests from unlisted.
-func (p *plan) add(s *section, words []string, unlisted map[test][]string) error {
-	first, rest := words[0], words[1:]
-	switch {
-	case first == "setup":
-		s.setup = rest
-	case len(rest) == 0 && assignment.MatchString(first):
-		s.env = append(s.env, first)
-	case len(rest) == 0:
-		return fmt.Errorf("invalid entry %q", first)
-	case first == "phase":
-		s.phases = append(s.phases, rest...)
-	default:
-		for _, name := range rest {
-			t := test{first, name}
-			if _, exists := p.tags[t]; !exists {
-				return fmt.Errorf("test not found: %s", t)
-			}
-			s.tests = append(s.tests, t)
-			delete(unlisted, t)
+	for _, e := range entries {
+		if err := read(e.words); err != nil {
+			return fmt.Errorf("%s:%d: %w", file, e.line, err)
 		}
 	}
 	return nil
+}
+
+// begin adds the suite or the lane that a header begins.
+func (p *plan) begin(line string) (*suite, error) {
+	m := header.FindStringSubmatch(line)
+	if m == nil {
+		return nil, errors.New("invalid header: want [NAME] or [gate NAME] in lower case, and a title")
+	}
+	isLane, s := m[1] != "", &suite{name: m[2], title: m[3]}
+	if slices.ContainsFunc(p.lanesAndSuites(), func(other *suite) bool { return other.name == s.name }) {
+		return nil, fmt.Errorf("duplicate name %s", s.name)
+	}
+	if isLane {
+		p.gate = append(p.gate, s)
+	} else {
+		p.suites = append(p.suites, s)
+	}
+	return s, nil
+}
+
+// add adds an entry to a suite.
+func (p *plan) add(s *suite, keyword string, args []string) (err error) {
+	switch {
+	case keyword == "minutes" && len(args) == 1:
+		if s.minutes, err = strconv.Atoi(args[0]); err != nil || s.minutes < 1 {
+			return fmt.Errorf("invalid minutes %q: want a positive integer", args[0])
+		}
+	case keyword == "manual" && len(args) == 0:
+		s.manual = true
+	case keyword == "guards":
+		for _, guard := range args {
+			s.guards = append(s.guards, path.Clean(guard))
+		}
+	case keyword == "setup":
+		s.setup = args
+	case assignment.MatchString(keyword) && len(args) == 0:
+		s.env = append(s.env, keyword)
+	case keyword == "phase":
+		for _, name := range args {
+			if !slices.Contains(p.phases, name) {
+				return fmt.Errorf("phase not found: %s", name)
+			}
+			s.addStep(name, step{phase: name})
+		}
+	case keyword == "test" && len(args) > 1:
+		var tests []test
+		for _, name := range args[1:] {
+			t := test{path.Clean(args[0]), name}
+			if _, exists := p.tests[t]; !exists {
+				return fmt.Errorf("test not found: %s", t)
+			}
+			tests = append(tests, t)
+		}
+		s.addStep(path.Base(args[0]), step{tests: tests})
+	default:
+		return fmt.Errorf("invalid entry %q: the top of the file describes the format", keyword)
+	}
+	return nil
+}
+
+func (s *suite) addStep(subject string, next step) {
+	next.name, next.suite, next.minutes = unusedName(s.steps, s.name+"-"+subject), s.name, s.minutes
+	next.env, next.setup, next.rerun = slices.Clone(s.env), s.setup, []string{next.name}
+	s.steps = append(s.steps, next)
+}
+
+// unusedName returns a name, with a number if one of the steps already has it.
+func unusedName(steps []step, base string) string {
+	name := base
+	for n := 2; slices.ContainsFunc(steps, func(s step) bool { return s.name == name }); n++ {
+		name = fmt.Sprintf("%s-%d", base, n)
+	}
+	return name
+}
+
+func (p *plan) lanesAndSuites() []*suite { return slices.Concat(p.gate, p.suites) }
+
+func (p *plan) gateMinutes() (sum int) {
+	for _, lane := range p.gate {
+		sum += lane.minutes
+	}
+	return sum
+}
+
+func stepsOf(suites ...*suite) (steps []step) {
+	for _, s := range suites {
+		steps = append(steps, s.steps...)
+	}
+	return steps
+}
+
+func testsOf(suites ...*suite) (tests []test) {
+	for _, s := range stepsOf(suites...) {
+		tests = append(tests, s.tests...)
+	}
+	return tests
 }

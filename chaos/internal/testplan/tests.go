@@ -14,7 +14,7 @@ import (
 )
 
 // setupOptions has the build tags that keep a test out of the unit tests, with the option of
-// scripts/setup that each needs beyond that of its section.
+// scripts/setup that each needs beyond that of its suite.
 var setupOptions = map[string]string{
 	"realspark": "", "originalspark": "", "recipes": "--storage", "providers": "--providers", "wine": "--wine",
 	"goinstall": "",
@@ -25,10 +25,15 @@ type test struct{ dir, name string }
 
 func (t test) String() string { return t.dir + " " + t.name }
 
-// findTests returns all tests of a source tree, each with those of its build tags that are in
-// setupOptions.
-func findTests(tree fs.FS) (map[test][]string, error) {
-	tests := map[test][]string{}
+// declaration is where a test is defined.
+type declaration struct {
+	file string
+	tags []string // those of the file that are in setupOptions
+}
+
+// findTests returns all tests of a source tree.
+func findTests(tree fs.FS) (map[test]declaration, error) {
+	tests := map[test]declaration{}
 	err := fs.WalkDir(tree, ".", func(file string, d fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
@@ -50,9 +55,9 @@ func findTests(tree fs.FS) (map[test][]string, error) {
 		if err != nil {
 			return fmt.Errorf("%s: %w", file, err)
 		}
-		for _, declaration := range parsed.Decls {
-			if f, ok := declaration.(*ast.FuncDecl); ok && isTest(f) {
-				tests[test{path.Dir(file), f.Name.Name}] = tags
+		for _, decl := range parsed.Decls {
+			if f, ok := decl.(*ast.FuncDecl); ok && isTest(f) {
+				tests[test{path.Dir(file), f.Name.Name}] = declaration{file, tags}
 			}
 		}
 		return nil

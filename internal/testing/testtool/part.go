@@ -6,10 +6,10 @@ import (
 	"testing"
 )
 
-// partVariable divides the cases of a long test between slices of scripts/test, as in 2/6.
+// partVariable selects a part of the cases of a long test, as in 2/6.
 const partVariable = "FIRESTEEL_PART"
 
-// Part returns the cases that belong to the current slice of the tests, or all of them outside a slice.
+// Part returns the cases of the part that FIRESTEEL_PART selects, or all of them if it is not set.
 func Part[T any](t testing.TB, cases []T) (selected []T) {
 	t.Helper()
 	text := os.Getenv(partVariable)

@@ -21,7 +21,7 @@ import (
 
 const (
 	module = "github.com/firesteel/firesteel/"
-	// longTest is the message with which tests leave themselves to the slices and scripts/test --long.
+	// longTest is the message with which tests leave themselves to the suites of scripts/test.
 	longTest = "long test"
 )
 

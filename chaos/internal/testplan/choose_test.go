@@ -1,0 +1,109 @@
+package main
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/firesteel/firesteel/internal/testing/testtool"
+)
+
+func newRepository(t *testing.T) sample {
+	testtool.Path(t, "git")
+	t.Setenv("GIT_CONFIG_GLOBAL", os.DevNull)
+	s := newSample(t)
+	s.git("init --initial-branch main")
+	s.commitOn(1)
+	return s
+}
+
+func (s sample) git(command string, more ...string) {
+	s.Helper()
+	args := strings.Fields("-c user.name=Test -c user.email=test@example.com " + command)
+	if _, err := repository(s.root).git(append(args, more...)...); err != nil {
+		s.Fatal(err)
+	}
+}
+
+func (s sample) commitOn(day int) {
+	s.Setenv("GIT_COMMITTER_DATE", fmt.Sprintf("2020-01-%02dT12:00:00Z", day))
+	s.git("add --all")
+	s.git("commit --message change")
+}
+
+func (s sample) edit(file string) { s.write(file, sampleFiles[file]+"// edited\n") }
+
+func TestChangedFilesSelectSuites(t *testing.T) {
+	for _, c := range []struct{ files, changed, ci string }{
+		{"README.md workers/a.go", "", ""},
+		{"worker/ü.go", "recipes corpus", "recipes"},
+		{"worker/launch/a.go", "launch recipes corpus", "launch"},
+		{"worker/launch/a.go e2e/b_test.go", "recipes launch corpus", "recipes"},
+		{"config/a_test.go", "", ""},
+		{"e2e/b_test.go", "recipes", "recipes"},
+		{"config/a.go e2e/testdata/job.py", "corpus recipes", "recipes"},
+	} {
+		t.Run(c.files, func(t *testing.T) {
+			s := newRepository(t)
+			for file := range strings.FieldsSeq(c.files) {
+				s.edit(file)
+			}
+			s.wantOutput("changed", c.changed)
+			s.wantOutput("ci", c.ci)
+		})
+	}
+}
+
+func TestSuitesThatAreLeftOutAreReported(t *testing.T) {
+	s := newRepository(t)
+	s.git("mv worker/launch/a.go config")
+	s.commitOn(5)
+	const want = `Files changed in HEAD and the commits of the 24 hours before it: 2
+Touched suites that are selected:
+  launch              4 min  worker/launch/a.go
+Touched suites that are left out; run one with "scripts/test SUITE":
+  recipes             8 min  worker/launch/a.go
+  corpus             30 min  config/a.go
+  cloud               1 min  config/a.go (manual)
+`
+	if got := s.wantOutput("ci", "launch"); got != want {
+		t.Errorf("the report is\n%swant\n%s", got, want)
+	}
+}
+
+func TestClonesMakeTheSameChoice(t *testing.T) {
+	s := newRepository(t)
+	everywhere := func(want string) {
+		t.Helper()
+		s.wantOutput("changed", want)
+		clone := sample{t, t.TempDir()}
+		s.git("clone .", clone.root)
+		clone.wantOutput("changed", want)
+		clone.git("checkout --detach")
+		clone.wantOutput("changed", want)
+	}
+	s.edit("config/a.go")
+	s.commitOn(5)
+	s.edit("README.md")
+	s.commitOn(5)
+	everywhere("corpus")
+
+	s.git("checkout -b topic")
+	s.edit("e2e/b_test.go")
+	s.commitOn(10)
+	s.edit("notes.md")
+	s.commitOn(15)
+	s.git("checkout main")
+	s.edit("worker/launch/a.go")
+	s.commitOn(15)
+	s.git("checkout topic")
+	everywhere("recipes")
+	s.wantOutput("changed HEAD~1", "")
+	s.wantError("changed unknown", "cannot find the changed files")
+
+	s.git("checkout main")
+	s.git("merge --no-commit topic")
+	s.commitOn(20)
+	everywhere("recipes")
+}
