@@ -21,7 +21,7 @@ import (
 	"github.com/firesteel/firesteel/config"
 )
 
-func TestClusterctl(t *testing.T) {
+func TestClusterctlOnWindows(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Minute)
 	defer cancel()
 	run, err := proc.NewRun("")
