@@ -67,18 +67,25 @@ func TestSetup(t *testing.T) {
 	} {
 		r.unchanged("m1", "! clusterd setup "+args, want)
 	}
+	r.unchanged("m2", "! clusterd setup m1 m2 m3", `not the first in the list: run this command on m1`)
 	printed := r.run(r.root("m1"), first, `(?m)^canary +ok`, `separate accounts`, `Storage for tables`)
 	token := r.find(printed, masterToken)
 	join := "TOKEN=" + token + "\n" + strings.TrimSpace(r.block(productionPage, "setup --join").Text) + " --no-canary"
 	r.rejectMistakes("clusterd setup --join " + token)
 
 	// The token has two uses, so no failed attempt has spent one.
-	r.run(r.root("m2"), "echo FIRESTEEL_MASTER_ID=second >>/etc/firesteel/master.conf\n"+join)
+	r.run(r.root("m2"), "cd /etc/firesteel; echo FIRESTEEL_MASTER_ID=second >>master.conf; echo site CA >ca.crt\n"+
+		join+"\ncat ca.crt", `Your /etc/firesteel/ca.crt is retained`, `(?m)^site CA$`)
 	r.run(r.root("m3"), join)
 	r.awaitCluster(3)
 	r.run(r.admin, "clusterctl masters list; clusterctl queues list", `(?m)^second `, `(?m)^m3 `, `(?m)^default `)
 	r.unchanged("m1", first, `Nothing to change`)
-	r.unchanged("m3", join, `Nothing to change`)
+	r.unchanged("m3", join, `Nothing to change: .*\nWarning`)
+	if repeated := r.run(r.admin, first); strings.Contains(repeated, "fs-user-") {
+		r.Errorf("a repetition has printed the administrator's token:\n%s", repeated)
+	}
+	r.run(r.root("m3"), "rm /etc/systemd/system/multi-user.target.wants/firesteel-worker.service") // as apt remove does
+	r.unchanged("m3", join, `firesteel-worker is disabled`)
 	r.checkWebCertificate(r.site.Host("m3"))
 	r.run(r.admin, "curl -sS --cacert /etc/firesteel/ca.crt --oauth2-bearer "+r.find(printed, `(fs-user-\S+)`)+
 		" https://m2:8080/metrics/targets", `:8081"\],"labels":{"__scheme__":"http"}.*:8080"\],.*"https"`)
@@ -141,7 +148,14 @@ func TestSetupGrows(t *testing.T) {
 	r.setUpWithKills("m2", join+" --worker", 7)
 	r.run(r.root("m3"), "echo FIRESTEEL_MASTER_ID=m2 >>/etc/firesteel/master.conf")
 	r.unchanged("m3", "! clusterd setup "+join, `duplicate master ID: m2`)
-	r.run(r.root("m3"), "sed -i '$d' /etc/firesteel/master.conf; clusterd setup "+join)
+	r.run(r.root("m3"), "sed -i '$d' /etc/firesteel/master.conf; echo MASTERS=spark://m1.example:1 "+
+		">>/etc/firesteel/worker.conf")
+	r.unchanged("m3", "! clusterd setup --join "+r.admin.Output("clusterctl tokens create --role worker")+
+		"@m1.example", `no master is reachable at MASTERS`)
+	// The administrator interrupts setup after its warning, and repeats it without the worker.
+	r.run(r.root("m3"), "sed -i '$d' /etc/firesteel/worker.conf")
+	r.killAt("m3", "clusterd setup --worker "+join, "Start firesteel-master")
+	r.run(r.root("m3"), "clusterd setup "+join, `Plan for master m3 at`)
 	r.awaitCluster(2)
 	r.unchanged("m3", "! unshare --mount sh -c 'mount -t tmpfs none "+reference.MasterDataDir+"; clusterd setup m3'",
 		`master's data not found`)
@@ -161,10 +175,15 @@ func (r *reader) setUpWithKills(host, args string, steps int) {
 		r.Fatalf("the plan has the steps %q, want %d", titles, steps)
 	}
 	for _, title := range titles {
-		r.run(r.root(host), fmt.Sprintf(`exec 5< <(exec %s); ! grep -qF -- %s <&5 || kill -KILL $!; cat <&5`, command,
-			reference.Quote("] "+title[1])))
+		r.killAt(host, command, title[1])
 	}
 	r.run(r.root(host), command, `This host is set up`)
+}
+
+// killAt runs setup, and kills it when it reports a step.
+func (r *reader) killAt(host, command, title string) {
+	r.run(r.root(host), fmt.Sprintf(`exec 5< <(exec %s); ! grep -qF -- %s <&5 || kill -KILL $!; cat <&5`, command,
+		reference.Quote("] "+title)))
 }
 
 // TestSetupAfterARestore restores a cluster of one master on three hosts, of which two are new, and adds workers.

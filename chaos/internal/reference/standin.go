@@ -27,10 +27,18 @@ func (s *Site) serve(ctx context.Context, h *Host, command string) {
 		s.deployment.install(h)
 		s.deployment.shareClassData(h)
 	case m != nil:
+		if m[1] == "enable --now" {
+			h.enable(m[2])
+		}
 		s.systemctl(ctx, h, m[1], h.service(m[2]))
 	case command != "systemctl daemon-reload":
 		s.t.Fatalf("unsupported command for a stand-in on %s: %s", h.Name, command)
 	}
+}
+
+// enable creates a file in place of the link with which systemd starts a unit at boot.
+func (h *Host) enable(unit string) {
+	h.Write("/etc/systemd/system/multi-user.target.wants/"+unit+".service", "", 0o644)
 }
 
 func (s *Site) systemctl(ctx context.Context, h *Host, verb string, service *managedService) {

@@ -90,6 +90,29 @@ func (h *host) checkFlags() error {
 	return nil
 }
 
+// checkEditedMasters checks the administrator's list of masters on a host that will only be a worker. A worker starts
+// without a master, so no later step would fail.
+func (h *host) checkEditedMasters() error {
+	edited := h.workerConf.edited("MASTERS")
+	if edited == "" || h.record.Master || !h.addsWorker() {
+		return nil
+	}
+	var problems []error
+	for _, address := range config.SplitList(edited) {
+		address = strings.TrimPrefix(address, "spark://")
+		if _, _, err := net.SplitHostPort(address); err != nil {
+			address = net.JoinHostPort(config.Unbracket(address), defaultSparkPort)
+		}
+		err := reachable(h.ctx, address)
+		if err == nil {
+			return nil
+		}
+		problems = append(problems, err)
+	}
+	return fmt.Errorf("no master is reachable at MASTERS in %s: correct or remove it (%w)", h.workerConf.path,
+		errors.Join(problems...))
+}
+
 func (h *host) sparkPort() string {
 	return cmp.Or(h.masterConf.get("SPARK_MASTER_PORT"), defaultSparkPort)
 }

@@ -27,7 +27,7 @@ func checkNoRestore() error {
 // or restored it on a host that has no record.
 func (h *host) loadMaster() error {
 	r := &h.record
-	r.ID = cmp.Or(h.masterConf.get("FIRESTEEL_MASTER_ID"), r.ID)
+	r.ID = cmp.Or(h.masterConf.edited("FIRESTEEL_MASTER_ID"), r.ID, h.masterConf.get("FIRESTEEL_MASTER_ID"))
 	r.Address = cmp.Or(h.masterConf.get("SPARK_MASTER_HOST"), editedAddress(h.masterConf), r.Address,
 		config.LocalHost(nil))
 	if r.Master {

@@ -23,7 +23,7 @@ import (
 // identify decides the host's cluster, services, address and ID.
 func (h *host) identify() error {
 	r := &h.record
-	r.Master, r.Worker = h.hasMaster, h.hasWorker || h.Worker || r.isPending(startWorker)
+	r.Master, r.Worker = h.hasMaster, h.hasWorker || h.Worker
 	if h.isMember() && h.Host != "" && h.Host != r.Address {
 		h.note("--host is not applied, because this host has joined as %s.", r.Address)
 	}
@@ -54,7 +54,7 @@ func (h *host) identifyFirst() error {
 		return err
 	}
 	if self < 0 {
-		return fmt.Errorf("this host is not among the masters %s: run this command on one of them, and use names or "+
+		return fmt.Errorf("this host is not among the masters %s: run this command on the first, and use names or "+
 			"addresses of their own network interfaces. This host has %s", strings.Join(h.Masters, ", "),
 			config.LocalHost(nil))
 	}
@@ -64,6 +64,10 @@ func (h *host) identifyFirst() error {
 			return fmt.Errorf("%s already serves port %s: if it is a master, join its cluster with the command that "+
 				"clusterd setup prints there", other, join.DefaultPort)
 		}
+	}
+	if self > 0 { // automation that runs one command on all hosts would otherwise create a cluster on each
+		return fmt.Errorf("this host is not the first in the list: run this command on %s, and then the command that "+
+			"it prints on this host", h.Masters[0])
 	}
 	if err := h.chooseAddress(h.Masters[self], others); err != nil {
 		return err

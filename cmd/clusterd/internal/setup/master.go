@@ -23,7 +23,7 @@ const (
 	masterAccount = "firesteel"
 	masterUnit    = "firesteel-master"
 	createStep    = "create"
-	caFile        = confDir + "/ca.crt"
+	loginStep     = "login"
 )
 
 func (h *host) masterSteps() []step {
@@ -35,10 +35,7 @@ func (h *host) masterSteps() []step {
 		title: "Configure the master in " + h.masterConf.path}
 	start := step{name: "start master", needed: isNew, title: "Start firesteel-master",
 		run: func() error { return h.start(masterUnit) }}
-	saved, _ := os.ReadFile(caFile)
-	current, _ := trustedCAs() // a new master has neither
-	saveCA := step{name: "save CA", needed: isNew || string(saved) != current, run: saveTrustedCAs,
-		title: "Save the certificate of the cluster CA in " + caFile}
+	saveCA := h.saveCAStep()
 	if !h.record.isFirst() {
 		return []step{configure, start, saveCA,
 			{name: "quorum", needed: isNew, title: "Join the quorum", run: h.joinQuorum}}
@@ -50,7 +47,7 @@ func (h *host) masterSteps() []step {
 		saveCA,
 		{name: "queues", needed: isNew, title: "Enable queues, which share the cluster equally between users",
 			run: func() error { return quietly(h.asMaster("queues", "enable")) }},
-		{name: "login", needed: isNew, title: "Log in root as the administrator", run: h.logIn},
+		{name: loginStep, needed: isNew, title: "Log in root as the administrator", run: h.logIn},
 	}
 }
 
@@ -99,22 +96,6 @@ func (h *host) createCluster() error {
 		return err
 	}
 	return errors.Join(move(backup.CredentialsDir), os.Remove(staged))
-}
-
-func trustedCAs() (string, error) {
-	credentials, err := authority.Load(credentialsIn(masterDir))
-	if err != nil {
-		return "", err
-	}
-	return strings.Join(credentials.Bundle().Trusted, ""), nil
-}
-
-func saveTrustedCAs() error {
-	certificates, err := trustedCAs()
-	if err != nil {
-		return err
-	}
-	return replaceFile(caFile, certificates)
 }
 
 func (h *host) logIn() error {

@@ -2,6 +2,7 @@ package setup
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"time"
 
@@ -15,6 +16,9 @@ const FirstTokenTTL = 24 * time.Hour
 const sharedHostRisk = "A master and a worker share this host. Users' code then runs beside the cluster's CA key, " +
 	"under other accounts,\nand can capture web UI sessions. " +
 	"Unless you trust all users, give the masters their own hosts."
+
+const remainingStorage = "  - Storage for tables: with several workers, mount a shared file system, or create a " +
+	"team catalog.\n"
 
 func (h *host) printPlan(plan []step) {
 	var roles []string
@@ -44,10 +48,12 @@ func (h *host) printPlan(plan []step) {
 
 // report runs the checks of clusterctl doctor, and prints what remains to be done. Their findings do not fail setup,
 // because they include the hosts that have yet to join.
-func (h *host) report(changed bool) {
+func (h *host) report(done []step) {
+	changed := len(done) > 0
 	if !h.record.Master {
-		h.printf("\nThis host is set up. A worker's certificate cannot examine the cluster, so run the checks on the " +
-			"first master:\n\n    sudo clusterctl doctor\n")
+		h.printf("\nThis host is set up. A worker's certificate cannot examine the cluster, so run the checks on the "+
+			"first master:\n\n    sudo clusterctl doctor\n\nWhat remains (%s/operations/production.md):\n%s", manualDir,
+			remainingStorage)
 		return
 	}
 	if changed && h.record.Worker { // a worker is ready before it has registered; doctor reports if none does
@@ -69,14 +75,19 @@ func (h *host) report(changed bool) {
 		h.printf("\nThis host is set up.\n")
 	}
 	status, _ := h.status() // doctor has reported an error
-	h.printf("\nWhat remains (%s/operations/production.md):\n"+
-		"  - Storage for tables: with several workers, mount a shared file system, or create a team catalog.\n"+
-		"  - A backup of the cluster's keys: clusterctl snapshot save --keys FILE\n", manualDir)
+	h.printf("\nWhat remains (%s/operations/production.md):\n%s"+
+		"  - A backup of the cluster's keys: clusterctl snapshot save --keys FILE\n", manualDir, remainingStorage)
 	if own := members(status)[h.record.ID]; own != nil {
 		h.printf("  - A certificate that browsers trust, unless you have configured one, for the web UI at %s\n",
 			own.GetWeb())
 	}
 	h.printNextCommands(status)
+	// This token does not expire, so a repetition keeps it out of the logs of automation.
+	if slices.ContainsFunc(done, func(s step) bool { return s.name == loginStep }) {
+		h.printf("\nTo manage the cluster from another host, store this command, which is shown only once:\n\n"+
+			"    clusterctl login --address %s %s\n", shell.Quote(strings.Join(h.record.Site.Masters, ",")),
+			h.record.Tokens.Admin)
+	}
 }
 
 func (h *host) printNextCommands(status *clusterpb.ClusterStatusReply) {
@@ -95,9 +106,8 @@ func (h *host) printNextCommands(status *clusterpb.ClusterStatusReply) {
 	}
 	h.printf("\nOn each host that is only a worker, run this before %s:\n\n    %s\n", expiry,
 		h.joinCommand(r.Tokens.Worker, true))
-	h.printf("\nOn this host, add each user, including yourself. That prints the user's login command:\n\n"+
-		"    sudo clusterctl users add NAME\n\nTo manage the cluster from another host:\n\n"+
-		"    clusterctl login --address %s %s\n", shell.Quote(strings.Join(r.Site.Masters, ",")), r.Tokens.Admin)
+	h.printf("\nOn this host, add each user, including yourself. That prints the user's login command:\n\n" +
+		"    sudo clusterctl users add NAME\n")
 }
 
 func (h *host) joinCommand(token string, withWorker bool) string {
@@ -106,6 +116,13 @@ func (h *host) joinCommand(token string, withWorker bool) string {
 		return command
 	}
 	command += " --worker"
+	// Only the cluster's first command reaches the other hosts by itself.
+	if len(h.SparkHomes) > 0 && !slices.Equal(h.SparkHomes, h.record.Site.SparkHomes) {
+		command += " --spark-home " + shell.Quote(strings.Join(h.SparkHomes, ","))
+	}
+	if len(h.Libraries) > 0 && !slices.Equal(h.Libraries, h.record.Site.Libraries) {
+		command += " --libraries " + shell.Quote(strings.Join(h.Libraries, ","))
+	}
 	if h.IndexURL != "" {
 		command += " --index-url " + shell.Quote(h.IndexURL)
 	}

@@ -25,6 +25,20 @@ func (h *host) noteEdits(file *envFile, values map[string]string) {
 	}
 }
 
+// noteDisabledUnits reports the services that have joined but do not start at boot, as after a reinstallation of the
+// package. Setup does not enable them, because the administrator may have retired them.
+func (h *host) noteDisabledUnits() {
+	for _, service := range []struct {
+		unit      string
+		hasJoined bool
+	}{{unit: masterUnit, hasJoined: h.hasMaster}, {unit: workerUnit, hasJoined: h.hasWorker}} {
+		_, err := os.Lstat("/etc/systemd/system/multi-user.target.wants/" + service.unit + ".service")
+		if service.hasJoined && err != nil && len(h.record.Pending) == 0 {
+			h.note("%s is disabled. To start it, run systemctl enable --now %[1]s.", service.unit)
+		}
+	}
+}
+
 // configure sets the variables of a service that the administrator has not set, and its join token.
 func (h *host) configure(unit, path string, values map[string]string, invitation string) error {
 	file, err := readEnvFile(path, h.record.Written) // it may have been edited during the downloads

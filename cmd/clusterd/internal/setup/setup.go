@@ -111,7 +111,7 @@ func Run(ctx context.Context, cfg Config) error {
 	if err := h.apply(plan); err != nil {
 		return errors.Join(err, errors.New("setup is incomplete: the same command continues it"))
 	}
-	h.report(len(plan) > 0)
+	h.report(plan)
 	return nil
 }
 
@@ -151,9 +151,11 @@ func (h *host) plan() ([]step, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := errors.Join(h.checkFlags(), h.checkPorts(), h.checkDisks(software)); err != nil {
+	if err := errors.Join(h.checkFlags(), h.checkEditedMasters(), h.checkPorts(),
+		h.checkDisks(software)); err != nil {
 		return nil, err
 	}
+	h.noteDisabledUnits()
 	// The downloads are first, because they fail most often, and the token is still unused then.
 	all := slices.Concat(h.softwareSteps(software), h.masterSteps(), h.workerSteps(software))
 	return slices.DeleteFunc(all, func(s step) bool { return !s.needed && !h.record.isPending(s.name) }), nil
@@ -214,7 +216,7 @@ func exists(path string) bool {
 }
 
 func (h *host) apply(plan []step) error {
-	if len(plan) == 0 {
+	if len(plan)+len(h.record.Pending) == 0 {
 		return nil
 	}
 	h.record.Pending = nil

@@ -108,6 +108,17 @@ func TestSparkWithAnotherChecksumIsNotInstalled(t *testing.T) {
 	}
 }
 
+func TestJoinCommandHasTheSoftwareThatTheFirstCommandLacked(t *testing.T) {
+	h := &host{record: record{Address: "m1", Site: site{Libraries: []string{"s3"}}}}
+	const plain = "sudo clusterd setup --join T@m1 --worker"
+	for sets, want := range map[string]string{"s3": plain, "delta,s3": plain + " --libraries delta,s3"} {
+		h.Libraries = strings.Split(sets, ",")
+		if got := h.joinCommand("T", true); got != want {
+			t.Errorf("command after --libraries %s = %q, want %q", sets, got, want)
+		}
+	}
+}
+
 func TestEditedAddress(t *testing.T) {
 	for text, want := range map[string]string{"SPARK_LOCAL_IP=10.0.0.2": "10.0.0.2", "SPARK_LOCAL_IP=0.0.0.0": "",
 		"SPARK_LOCAL_HOSTNAME=a\nWORKER_FLAGS=\"--host w1.example\"": "w1.example"} {
