@@ -54,7 +54,7 @@ type Completed struct {
 // failureVisibleMS is for how long later jobs do not displace a failure.
 const failureVisibleMS = 7 * 24 * 3_600_000
 
-// LastCompleted returns the n jobs of some work that have completed last, and up to n earlier ones that have
+// LastCompleted returns the n jobs of some work that have completed last, and the earlier ones that have
 // failed within a week, the newest first. A driver stands for its applications.
 func (r *Reader) LastCompleted(w Work, n int) []Completed {
 	var all []Completed
@@ -77,5 +77,5 @@ func (r *Reader) LastCompleted(w Work, n int) []Completed {
 	failures := slices.DeleteFunc(all[n:], func(c Completed) bool {
 		return !c.failed || r.now-c.Ended > failureVisibleMS
 	})
-	return all[:n+min(len(failures), n)]
+	return all[:n+len(failures)]
 }

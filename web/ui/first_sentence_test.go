@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -29,13 +30,13 @@ func TestOverviewGroupsFailuresAndNamesHosts(t *testing.T) {
 	f.do(&fsm.RaiseFormat{To: fsm.NewestFormat()}, nil)
 	f.do(&fsm.RegisterWorker{Worker: fsm.Worker{ID: "worker-20260101000000-10.0.0.2-7000", Host: "10.0.0.2", Port: 7000,
 		Hostname: "rack7", Cores: 1, MemoryMB: 1, Kind: fsm.WorkerGo, Incarnation: "1"}}, nil)
-	for _, reason := range []string{"server in use. Stop it", "other cause", "server in use. Stop it"} {
+	for _, reason := range append([]string{"other cause"}, slices.Repeat([]string{"server in use. Stop it"}, 40)...) {
 		last = f.driver("Etl", false, 1000, worker)
-		f.do(&fsm.DriverStateChanged{ID: last, State: fsm.DriverError, Exception: reason, At: now, Retained: 10}, nil)
+		f.do(&fsm.DriverStateChanged{ID: last, State: fsm.DriverError, Exception: reason, At: now, Retained: 99}, nil)
 	}
 	s := newServer(f, config.Master{})
 	overview := get(t, s, "/").Body.String()
-	for text, want := range map[string]int{"Server in use.": 1, "2 times": 1, "Other cause.": 1, "Stop it": 0,
+	for text, want := range map[string]int{"Server in use.": 1, "40 times": 1, "Other cause.": 1, "Stop it": 0,
 		">rack7<": 1} {
 		if got := strings.Count(overview, text); got != want {
 			t.Errorf("the overview has %q %d times, want %d", text, got, want)

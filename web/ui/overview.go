@@ -244,7 +244,8 @@ type endedList struct {
 	Rows []*endedRow
 }
 
-// completed returns what has ended last of some work. user is empty for the work of all users.
+// completed returns what has ended last of some work, and as many earlier failures. user is empty for the
+// work of all users.
 func (v *view) completed(w views.Work, user string, most int) endedList {
 	var out endedList
 	for _, list := range []Link{{"apps/", "All applications"}, {"drivers/", "All drivers"}} {
@@ -266,7 +267,7 @@ func (v *view) completed(w views.Work, user string, most int) endedList {
 		r.Ended = layout.Clock(job.Ended, v.Now)
 		if i := slices.IndexFunc(out.Rows, r.repeats); i >= 0 {
 			out.Rows[i].Times++
-		} else {
+		} else if len(out.Rows) < 2*most {
 			r.Times = 1
 			out.Rows = append(out.Rows, r)
 		}
