@@ -27,7 +27,7 @@ func appCommand() *cli.Command {
 				ArgsUsage: "ID", Flags: []cli.Flag{staleFlag(), allFlag()}, Action: runAppExecutors},
 			{Name: "kill", Usage: "kill applications and notify their drivers", ArgsUsage: "ID...",
 				Action: runAppKill},
-			appMoveCommand(), appHoldCommand(), appResumeCommand(),
+			appMoveCommand(), appHoldCommand(), appResumeCommand(), logsAlias(),
 		},
 	}
 }

@@ -27,6 +27,7 @@ func driverCommand() *cli.Command {
 				Description: waitDescription,
 				Flags:       []cli.Flag{waitTimeoutFlag()}, Action: runDriverWait,
 			},
+			logsAlias(),
 		},
 	}
 }

@@ -33,6 +33,13 @@ func addUsualVerbs(noun *cli.Command) {
 	}
 }
 
+// logsAlias is clusterctl logs as a subcommand of a noun.
+func logsAlias() *cli.Command {
+	alias := logsCommand()
+	alias.Hidden = true
+	return alias
+}
+
 // roleFlag returns the value of --role, as the masters spell it.
 func roleFlag(c *cli.Context) string {
 	role := strings.ToLower(c.String("role"))

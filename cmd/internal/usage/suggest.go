@@ -12,7 +12,7 @@ import (
 const maxSuggestions = 3
 
 // suggestCommands returns the end of the error for an unknown subcommand: similar names beside it, or else the commands
-// that have its name elsewhere, such as logs for app logs.
+// that have its name elsewhere, such as logs for worker logs.
 func suggestCommands(c *cli.Context, parent *cli.Command, typed string) string {
 	names := map[string]string{}
 	for _, command := range parent.VisibleCommands() {

@@ -9,7 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/firesteel/firesteel/internal/util/resolve"
 	"github.com/firesteel/firesteel/security/token"
@@ -85,15 +84,13 @@ func (l *Login) isOfSameCluster(other Login) bool {
 	return sameID || own.Fingerprint == theirs.Fingerprint
 }
 
-// Remove deletes the login that For returns, or a file that is not readable. No other login becomes the default, so
-// the next command cannot change another cluster by surprise. It returns the logins that remain.
+// Remove deletes the login that For returns, if any, or a file that is not readable. No other login becomes the
+// default, so the next command cannot change another cluster by surprise. It returns the logins that remain.
 func Remove(masters []string) (remaining []Login, err error) {
 	all, unreadable := readAll()
-	i := indexFor(all, masters)
-	if i < 0 && len(all) > 1 {
-		return nil, fmt.Errorf("no stored login has the address %s", strings.Join(masters, ","))
+	if i := indexFor(all, masters); i >= 0 {
+		all[i] = Login{}
 	}
-	all[max(i, 0)] = Login{} // a single login is deleted whatever the address, as in earlier versions
 	remaining = slices.DeleteFunc(slices.Clone(all), func(l Login) bool { return l.Token == "" })
 	if unreadable == nil && len(remaining) > 0 {
 		_, err := writeAll(all)

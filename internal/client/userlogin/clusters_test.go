@@ -43,4 +43,10 @@ func TestOneLoginForEachCluster(t *testing.T) {
 	expect("")
 	expect("", "127.0.0.1:7078")
 	expect(test, "127.0.0.2:7078")
+
+	only := logIn("127.0.0.2", "b")
+	if remaining, err := Remove([]string{"127.0.0.1:7078"}); len(remaining) != 1 || err != nil {
+		t.Errorf("%d logins remain after a repeated logout (%v), want 1", len(remaining), err)
+	}
+	expect(only)
 }
