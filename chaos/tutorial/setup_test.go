@@ -51,6 +51,8 @@ func TestSetup(t *testing.T) {
 	r, sparkHome := newSetupReader(t)
 	first := strings.TrimSpace(r.block(productionPage, "setup m1 m2 m3").Text) + sparkHome
 	r.unchanged("m1", first+" --dry-run", `Plan for master m1 and a worker at `+r.site.Host("m1").IP, `share this host`)
+	r.unchanged("m1", "ip address add 192.0.2.7/32 dev lo; clusterd setup m1 --dry-run; ip address del 192.0.2.7/32 "+
+		"dev lo", `also has 192\.0\.2\.7.*--host`)
 	r.run(r.root("m1"), "mkdir -m 700 /opt/private; ln -s /opt/spark-* /opt/private/spark")
 	for args, want := range map[string]string{
 		"m1 m2 m9":          `unknown host m9`,
@@ -76,7 +78,8 @@ func TestSetup(t *testing.T) {
 	// The token has two uses, so no failed attempt has spent one.
 	r.run(r.root("m2"), "cd /etc/firesteel; echo FIRESTEEL_MASTER_ID=second >>master.conf; echo site CA >ca.crt\n"+
 		join+"\ncat ca.crt", `Your /etc/firesteel/ca.crt is retained`, `(?m)^site CA$`)
-	r.run(r.root("m3"), join)
+	r.run(r.root("m3"), join, `(?m)^masters +ok`)
+	r.run(r.admin, "env -u HOME clusterctl whoami", `administrator`) // as under cloud-init
 	r.awaitCluster(3)
 	r.run(r.admin, "clusterctl masters list; clusterctl queues list", `(?m)^second `, `(?m)^m3 `, `(?m)^default `)
 	r.unchanged("m1", first, `Nothing to change`)

@@ -21,7 +21,11 @@ func NoCommand(c *cli.Context) error {
 	case c.NArg() > 0:
 		return Errorf(c, "unknown command %q%s", c.Args().First(), suggestCommands(c, c.Command, c.Args().First()))
 	case c.Command.Name != c.App.Name:
-		return Errorf(c, "%s requires a subcommand", Name(c))
+		var names []string
+		for _, command := range c.Command.VisibleCommands() {
+			names = append(names, command.Name)
+		}
+		return Errorf(c, "%s requires a subcommand: %s", Name(c), strings.Join(names, ", "))
 	}
 	return cli.ShowAppHelp(c)
 }

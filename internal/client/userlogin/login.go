@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"net"
 	"os"
+	"os/user"
 	"path/filepath"
 	"runtime"
 	"slices"
@@ -119,8 +120,6 @@ func Path() (string, error) {
 // has a space in its name, which Spark's scripts do not support. That of Windows roams to other hosts.
 func configDir(system string) (string, error) {
 	switch dir := os.Getenv("XDG_CONFIG_HOME"); {
-	case system == "linux":
-		return os.UserConfigDir()
 	case filepath.IsAbs(dir):
 		return dir, nil
 	case dir != "":
@@ -131,8 +130,14 @@ func configDir(system string) (string, error) {
 		}
 		return dir, nil
 	}
-	home, err := os.UserHomeDir()
-	return filepath.Join(home, ".config"), err
+	if home, err := os.UserHomeDir(); err == nil {
+		return filepath.Join(home, ".config"), nil
+	}
+	account, err := user.Current() // cloud-init and systemd set no HOME
+	if err != nil {
+		return "", fmt.Errorf("HOME is not defined: %w", err)
+	}
+	return filepath.Join(account.HomeDir, ".config"), nil
 }
 
 // Read returns the default login; an empty one if there is none.

@@ -25,7 +25,8 @@ func (h *host) identify() error {
 	r := &h.record
 	r.Master, r.Worker = h.hasMaster, h.hasWorker || h.Worker
 	if h.isMember() && h.Host != "" && h.Host != r.Address {
-		h.note("--host is not applied, because this host has joined as %s.", r.Address)
+		h.note("--host is not applied, because this host has joined as %s. See \"Change addresses\" in %s.", r.Address,
+			manualDir+"/operations/masters.md")
 	}
 	switch {
 	case h.Join != "":
@@ -186,6 +187,11 @@ func (h *host) chooseAddress(listed string, peers []string) error {
 		h.loopbackName, address = address, addressTowards(h.ctx, peers)
 		h.note("%s resolves to a loopback address here, so this host uses %s. Keep that address fixed.",
 			h.loopbackName, address)
+		// Without a peer, no route shows which network the other hosts will be in.
+		if others := otherAddresses(address); len(peers) == 0 && len(others) > 0 {
+			h.note("This host also has %s. If other hosts reach it there, interrupt setup, and repeat it with --host.",
+				strings.Join(others, ", "))
+		}
 	}
 	if config.IsExplicitLoopback(address) && len(peers) > 0 {
 		return fmt.Errorf("other hosts cannot reach %s: use a name or an address of this host's network", address)

@@ -78,5 +78,17 @@ func addressTowards(ctx context.Context, peers []string) string {
 	return config.LocalHost(nil)
 }
 
+// otherAddresses returns this host's IPv4 addresses on networks, except for one.
+func otherAddresses(except string) (all []string) {
+	own, _ := net.InterfaceAddrs() // they are only for a note
+	for _, a := range own {
+		network, ok := a.(*net.IPNet)
+		if ok && network.IP.To4() != nil && network.IP.IsGlobalUnicast() && network.IP.String() != except {
+			all = append(all, network.IP.String())
+		}
+	}
+	return all
+}
+
 // hostOf returns the host of a host:port. An IPv6 address keeps its brackets.
 func hostOf(address string) string { return address[:max(strings.LastIndex(address, ":"), 0)] }

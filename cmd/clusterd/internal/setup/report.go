@@ -56,13 +56,8 @@ func (h *host) report(done []step) {
 			remainingStorage)
 		return
 	}
-	if changed && h.record.Worker { // a worker is ready before it has registered; doctor reports if none does
-		_ = h.await(func() error {
-			if s, _ := h.status(); s.GetWorkers().GetAlive() == 0 {
-				return errors.New("no worker")
-			}
-			return nil
-		})
+	if changed {
+		_ = h.await(h.checkSettled) // doctor reports a problem that lasts
 	}
 	doctor := h.asMaster("doctor")
 	if h.NoCanary || !changed || !h.record.Worker {
@@ -88,6 +83,21 @@ func (h *host) report(done []step) {
 			"    clusterctl login --address %s %s\n", shell.Quote(strings.Join(h.record.Site.Masters, ",")),
 			h.record.Tokens.Admin)
 	}
+}
+
+// checkSettled returns an error until the leader regards this master as healthy, and a worker has registered if this
+// host has one. Both services are ready before that.
+func (h *host) checkSettled() error {
+	s, err := h.status()
+	switch {
+	case err != nil:
+		return err
+	case !members(s)[h.record.ID].GetHealthy():
+		return errors.New("master is not healthy")
+	case h.record.Worker && s.GetWorkers().GetAlive() == 0:
+		return errors.New("no worker")
+	}
+	return nil
 }
 
 func (h *host) printNextCommands(status *clusterpb.ClusterStatusReply) {
