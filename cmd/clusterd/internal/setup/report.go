@@ -85,8 +85,8 @@ func (h *host) report(done []step) {
 	}
 }
 
-// checkSettled returns an error until the leader regards this master as healthy, and a worker has registered if this
-// host has one. Both services are ready before that.
+// checkSettled returns an error until this master is healthy, a quorum of three has all its voters, and a worker has
+// registered if this host has one. Both services are ready before that.
 func (h *host) checkSettled() error {
 	s, err := h.status()
 	switch {
@@ -94,6 +94,8 @@ func (h *host) checkSettled() error {
 		return err
 	case !members(s)[h.record.ID].GetHealthy():
 		return errors.New("master is not healthy")
+	case len(members(s)) >= 3 && s.GetFailureTolerance() == 0:
+		return errors.New("the new masters do not vote yet")
 	case h.record.Worker && s.GetWorkers().GetAlive() == 0:
 		return errors.New("no worker")
 	}
