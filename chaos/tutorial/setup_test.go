@@ -52,7 +52,7 @@ func TestSetup(t *testing.T) {
 	first := strings.TrimSpace(r.block(productionPage, "setup m1 m2 m3").Text) + sparkHome
 	r.unchanged("m1", first+" --dry-run", `Plan for master m1 and a worker at `+r.site.Host("m1").IP, `share this host`)
 	r.unchanged("m1", "ip address add 192.0.2.7/32 dev lo; clusterd setup m1 --dry-run; ip address del 192.0.2.7/32 "+
-		"dev lo", `also has 192\.0\.2\.7.*--host`)
+		"dev lo", `192\.0\.2\.7`, r.site.Host("m1").IP, `also has .*--host`)
 	r.run(r.root("m1"), "mkdir -m 700 /opt/private; ln -s /opt/spark-* /opt/private/spark")
 	for args, want := range map[string]string{
 		"m1 m2 m9":          `unknown host m9`,
