@@ -66,6 +66,10 @@ phase_interfaces() { # the interfaces of earlier releases still exist
 
 phase_compile() { # compile the unit tests, and clusterd with the next state format, ahead of their phases
   compiler list -export -deps -tags nextformat ./cmd/clusterd >/dev/null
+  phase_compile-unit
+}
+
+phase_compile-unit() { # compile the unit tests ahead of their phase
   compiler list -export -test -deps ./... >/dev/null
 }
 
