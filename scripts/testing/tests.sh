@@ -70,6 +70,7 @@ phase_compile() { # compile the unit tests, and clusterd with the next state for
 }
 
 phase_compile-unit() { # compile the unit tests ahead of their phase
+  [ -z "$coverage" ] || return 0 # go test compiles instrumented packages instead
   compiler list -export -test -deps ./... >/dev/null
 }
 
