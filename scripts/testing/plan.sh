@@ -3,6 +3,8 @@
 
 testplan() { "$logs/testplan" "$@"; }
 
+gate_unit_phases=(interfaces unit race-core)
+
 selected=() # suites, in the order in which they run; a lane of the gate is gate/LANE
 declare -A steps_of=() # by suite
 declare -A variables_of=() command_of=() rerun_of=() # by step
@@ -18,11 +20,25 @@ select_steps() {
     read -ra options <<<"$needs"
     setup_flags+=("${options[@]}")
   done <"$logs/steps"
+  report_replaced_variables
+}
+
+# report_replaced_variables warns of each variable of the caller to which a step gives another value.
+report_replaced_variables() {
+  local step assignment name
+  for step in "${!variables_of[@]}"; do
+    for assignment in ${variables_of[$step]}; do
+      name=${assignment%%=*}
+      [[ -v $name && " ${variables_of[$step]} " != *" $name=${!name} "* ]] || continue
+      echo "test: the plan replaces your $name with ${assignment#*=}; to override the plan, run: scripts/test $name=${!name} NAME"
+    done
+  done | sort -u >&2
 }
 
 print_steps() {
   local suite step
   for suite in "${selected[@]}"; do
+    [ "$suite" != gate/archives ] || echo "gate: ${quick_checks[*]} ${slow_checks[*]} daemons ${gate_unit_phases[*]}, and these steps:"
     for step in ${steps_of[$suite]}; do
       echo "$step: ${variables_of[$step]:+${variables_of[$step]} }${command_of[$step]}"
     done
@@ -74,7 +90,7 @@ run_gate() {
   lanes=("$compilers")
   await_background
   # These have in-process masters, which would lose their leases beside daemons.
-  run interfaces unit race-core
+  run "${gate_unit_phases[@]}"
   run_suite gate/unit
 }
 

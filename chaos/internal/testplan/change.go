@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"os/exec"
 	"slices"
@@ -15,38 +16,64 @@ type change struct {
 	files       []string
 }
 
+var errShallow = errors.New(`cannot find the changed files in a shallow clone; run "git fetch --unshallow"`)
+
 // readChange returns the difference between the working tree and the commit at which it left base, or
-// by default the main branch. If the default yields nothing, as on that branch itself, it returns the
-// latest commits. The result depends on neither the clock nor a CI service.
+// by default the main branch. In an unmodified checkout of that branch, the default is its latest
+// commits. The result depends on neither the clock nor a CI service.
 func readChange(root, base string) (change, error) {
 	repo := repository(root)
-	if base != "" {
-		return repo.changeSince(base)
-	}
-	refs, err := repo.git("for-each-ref", "--format=%(refname)", "refs/heads/main", "refs/remotes/*/main")
+	uncommitted, err := repo.changeSince("HEAD")
 	if err != nil {
 		return change{}, err
 	}
-	bases := strings.Fields(refs)
-	if len(bases) == 0 {
-		bases = []string{"HEAD"}
+	if base != "" {
+		if _, err := repo.git("rev-parse", "--verify", "--end-of-options", base); err != nil {
+			return change{}, fmt.Errorf("cannot find the changed files: %q is not a branch or commit", base)
+		}
+		return repo.changeSince(base)
 	}
-	if c, err := repo.changeSince(bases...); err != nil || len(c.files) > 0 {
-		return c, err
+	// The branch that is checked out is not a base, because it would hide its own unpushed commits.
+	bases, errBases := repo.mainBranches("--format=%(if)%(HEAD)%(then)%(else)%(refname)%(end)")
+	withHead, errWithHead := repo.mainBranches("--format=%(refname)", "--contains=HEAD")
+	if err := errors.Join(errBases, errWithHead); err != nil {
+		return change{}, err
 	}
-	return repo.latestCommits()
+	onTopicBranch := len(bases) > 0 && len(withHead) == 0
+	switch {
+	case !onTopicBranch && len(uncommitted.files) == 0:
+		return repo.latestCommits()
+	case len(bases) == 0:
+		return uncommitted, nil
+	}
+	return repo.changeSince(bases...)
 }
 
 // repository is the directory of a git checkout.
 type repository string
 
+// mainBranches lists the local and the remote main branches, with options of git for-each-ref.
+func (r repository) mainBranches(options ...string) ([]string, error) {
+	refs, err := r.git(append([]string{"for-each-ref", "refs/heads/main", "refs/remotes/*/main"}, options...)...)
+	return strings.Fields(refs), err
+}
+
+// isShallow reports whether the clone lacks a part of the history.
+func (r repository) isShallow() bool {
+	answer, err := r.git("rev-parse", "--is-shallow-repository")
+	return err == nil && answer == "true"
+}
+
 // changeSince compares the working tree with the newest commit that HEAD shares with one of the bases.
 func (r repository) changeSince(bases ...string) (change, error) {
 	fork, err := r.git(append([]string{"merge-base", "--end-of-options", "HEAD"}, bases...)...)
 	if err != nil {
+		if r.isShallow() {
+			return change{}, errShallow
+		}
 		return change{}, err
 	}
-	edited, err := r.git("diff", "--name-only", "--no-renames", "-z", fork, "--")
+	edited, err := r.git("diff", "--name-only", "--no-renames", "--relative", "-z", fork, "--")
 	if err != nil {
 		return change{}, err
 	}
@@ -56,6 +83,9 @@ func (r repository) changeSince(bases ...string) (change, error) {
 
 // latestCommits returns the change of HEAD and of the day before it, because a push can have many commits.
 func (r repository) latestCommits() (change, error) {
+	if r.isShallow() { // its oldest commit would appear to add every file
+		return change{}, errShallow
+	}
 	text, err := r.git("log", "--no-show-signature", "-1", "--format=%ct")
 	if err != nil {
 		return change{}, err
@@ -66,7 +96,7 @@ func (r repository) latestCommits() (change, error) {
 	}
 	since := time.Unix(committed, 0).Add(-24 * time.Hour).Format(time.RFC3339)
 	files, err := r.git("log", "--no-show-signature", "--first-parent", "-m", "--since="+since, "--format=",
-		"--name-only", "--no-renames", "-z")
+		"--name-only", "--no-renames", "--relative", "-z")
 	return newChange("in HEAD and the commits of the 24 hours before it", files), err
 }
 

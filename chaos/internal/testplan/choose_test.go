@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -77,8 +78,7 @@ func TestClonesMakeTheSameChoice(t *testing.T) {
 	everywhere := func(want string) {
 		t.Helper()
 		s.wantOutput("changed", want)
-		clone := sample{t, t.TempDir()}
-		s.git("clone .", clone.root)
+		clone := s.clone("")
 		clone.wantOutput("changed", want)
 		clone.git("checkout --detach")
 		clone.wantOutput("changed", want)
@@ -106,4 +106,60 @@ func TestClonesMakeTheSameChoice(t *testing.T) {
 	s.git("merge --no-commit topic")
 	s.commitOn(20)
 	everywhere("recipes")
+}
+
+func (s sample) clone(options string) sample {
+	clone := sample{s.T, s.TempDir()}
+	s.git("clone "+options, "file://"+s.root, clone.root)
+	return clone
+}
+
+func TestUntrackedFileDoesNotHideUnpushedCommits(t *testing.T) {
+	s := newRepository(t).clone("")
+	s.edit("config/a.go")
+	s.commitOn(5)
+	s.edit("notes.md")
+	s.wantOutput("changed", "corpus")
+}
+
+func TestRevertedChangeTouchesNoSuite(t *testing.T) {
+	s := newRepository(t)
+	s.git("checkout -b topic")
+	s.edit("config/a.go")
+	s.commitOn(5)
+	s.git("revert --no-edit HEAD")
+	s.wantOutput("changed", "")
+}
+
+func TestTreeInsideAnotherRepository(t *testing.T) {
+	outer := newRepository(t)
+	s := sample{t, filepath.Join(outer.root, "firesteel")}
+	for name, text := range sampleFiles {
+		s.write(name, text)
+	}
+	s.commitOn(2)
+	s.edit("e2e/b_test.go")
+	s.wantOutput("changed", "recipes")
+	s.commitOn(5)
+	s.wantOutput("changed", "recipes")
+}
+
+func TestMissingHistoryIsReported(t *testing.T) {
+	s := newRepository(t)
+	s.git("checkout -b topic")
+	s.edit("config/a.go")
+	s.commitOn(5)
+	archive := newSample(t)
+	t.Setenv("GIT_CEILING_DIRECTORIES", filepath.Dir(archive.root))
+	for tree, reason := range map[sample]string{
+		s.clone("--depth 1"):                    "git fetch --unshallow",
+		s.clone("--depth 1 --no-single-branch"): "git fetch --unshallow",
+		archive:                                 "cannot find the changed files",
+	} {
+		tree.wantError("changed", reason)
+		if report := tree.wantOutput("ci", ""); !strings.Contains(report, reason) {
+			t.Errorf("the report is %q, want it to contain %q", report, reason)
+		}
+	}
+	s.wantError("ci corpus", `"corpus" is not a branch or commit`)
 }

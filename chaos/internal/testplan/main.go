@@ -57,6 +57,11 @@ func run(out, report io.Writer, root string, args []string) error {
 			return errUsage
 		}
 		c, err := readChange(root, strings.Join(args, ""))
+		if err != nil && command == "ci" && len(args) == 0 {
+			// The gate also runs in a source archive or a shallow clone.
+			fmt.Fprintf(report, "Only the gate runs: %v\n", err)
+			return nil
+		}
 		if err != nil {
 			return err
 		}

@@ -70,7 +70,8 @@ func (p *plan) find(name string) ([]step, error) {
 		}
 		return steps, nil
 	}
-	return nil, fmt.Errorf(`unknown suite or test %q; "scripts/test --suites" lists the suites`, name)
+	return nil, fmt.Errorf(`unknown suite or test %q; "scripts/test --suites" lists the suites, `+
+		`and "go test" runs a package or a subtest`, name)
 }
 
 // gateSteps returns the steps of all lanes. Their suite is gate/LANE.
