@@ -46,8 +46,9 @@ phase_failover() { # the demo's story: a real Spark application continues while 
   tests standard-verbose ./chaos/demo -tags realspark -count=1 -run TestDemoWithoutTerminal
 }
 
+# go test starts packages in the given order, and each only once. master takes longest, and mostly waits, so it starts first.
 phase_unit() { # the short unit tests that start no daemons
-  unit_tests "$(packages_except daemons)" -short "${cover_flags[@]}"
+  unit_tests "./master $(packages_except daemons)" -short "${cover_flags[@]}"
 }
 
 phase_unit-long() { # all unit tests that start no daemons, without -race, for their coverage
