@@ -18,6 +18,7 @@ type grayHost struct {
 	*progress.Checker
 	fault      atomic.Pointer[grayFault]
 	overloaded atomic.Bool   // each step waits for a processor most of the time
+	starved    atomic.Bool   // two threads wait for a processor all the time
 	connected  atomic.Uint64 // the last term in which workers connected
 }
 
@@ -71,6 +72,9 @@ func (p *process) checkProgress(ctx context.Context, tasks *sync.WaitGroup) {
 		OutOfDescriptors: func() bool { return p.suffers(progress.Descriptors) },
 		SampleWorkers:    func(n int) []string { return make([]string, n) },
 		CPUWait: func() time.Duration {
+			if h.starved.Load() {
+				return 2 * time.Since(began)
+			}
 			if h.overloaded.Load() {
 				return time.Since(began) * 9 / 10
 			}
@@ -293,6 +297,24 @@ func TestOverloadAndDelayCauseNoElection(t *testing.T) {
 		n := electionsWithin(leader, overloadMinutes*time.Minute)
 		if n > 0 || slices.ContainsFunc(c.all(), func(m *master) bool { return m.host().Fault() != nil }) {
 			t.Errorf("%d elections, fault %v", n, leader.host().Fault())
+		}
+	})
+}
+
+func TestStarvedLeaderHandsOverOnlyAfterALongPartition(t *testing.T) {
+	withProgressChecks(t, func(t *testing.T, _ *cluster, leader *master, _ []*master) {
+		leader.host().starved.Store(true)
+		for range 3 {
+			leader.suffer(progress.Workers)
+			during := electionsWithin(leader, 5500*time.Millisecond)
+			leader.host().fault.Store(nil)
+			if n := during + electionsWithin(leader, 5*time.Second); n > 0 {
+				t.Fatalf("%d elections after a short partition from the workers, want none", n)
+			}
+		}
+		leader.suffer(progress.Workers)
+		if n := electionsWithin(leader, 15*time.Second); n == 0 {
+			t.Error("the leader stays, although only the other masters have reached the workers for 15 s")
 		}
 	})
 }

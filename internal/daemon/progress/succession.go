@@ -15,6 +15,8 @@ import (
 
 const (
 	sampleSize = 9
+	// starvedSurveys is how many consecutive surveys must agree if the leader waited for a CPU during them.
+	starvedSurveys = 3
 
 	// The timeouts of a survey's probes. The leader gets more time than the masters that may replace it.
 	firstProbe = 200 * time.Millisecond
@@ -49,6 +51,8 @@ type tenure struct {
 	// inherited is a fault that has moved here with the leadership, and would move on with it.
 	inherited Cause
 	retry     time.Duration // the pause after the last failed transfer
+	// lostSurveys counts the consecutive surveys in which another master has reached more workers.
+	lostSurveys int
 }
 
 // superviseLeader replaces this master whenever it leads and another one does better.
@@ -80,13 +84,13 @@ func (c *Checker) superviseLeader(ctx context.Context) {
 			f, successors = c.newFault(Sessions), c.lockoutSuccessors(ctx)
 			c.setCutOff(f, successors)
 		case leads && f == nil && c.deps.Isolated():
-			f, successors = c.newFault(Workers), c.survey(ctx)
+			f, successors = c.newFault(Workers), c.partitionSuccessors(ctx, &t)
 			c.setCutOff(f, successors)
 		default:
 			if c.deps.Node.LeaderID() != "" { // a former leader has its fault until a successor reaches it
 				c.cutOff.Store(nil)
 			}
-			pause, t.retry = interval, 0
+			pause, t.retry, t.lostSurveys = interval, 0, 0
 			continue
 		}
 		pause = retryInterval
@@ -188,31 +192,45 @@ func (c *Checker) successors(ctx context.Context, cause Cause, t *tenure) []cand
 	return reaching(all, 1)
 }
 
+// partitionSuccessors returns the candidates to replace a leader that does not reach its workers. One
+// survey of a starved leader proves nothing. It must not stay indefinitely, however, because it would
+// remove workers that the other masters reach.
+func (c *Checker) partitionSuccessors(ctx context.Context, t *tenure) []candidate {
+	better, starved := c.survey(ctx)
+	if len(better) == 0 {
+		t.lostSurveys = 0
+		return nil
+	}
+	t.lostSurveys++
+	if starved && t.lostSurveys < starvedSurveys {
+		c.deps.Log.Warn("worker probes failed during CPU starvation, retrying", "attempt", t.lostSurveys)
+		return nil
+	}
+	return better
+}
+
 // survey returns the masters that reach most of a sample of the workers, and more than this one does both
 // before and after them. So workers that have paused or failed cause no election, and the leadership does not move
-// back and forth.
-func (c *Checker) survey(ctx context.Context) []candidate {
+// back and forth. starved reports whether this process was short of CPU time during its last probes.
+func (c *Checker) survey(ctx context.Context) (better []candidate, starved bool) {
 	own, workers := c.deps.Node.ID(), c.deps.SampleWorkers(sampleSize)
 	if len(workers) == 0 || len(c.otherVoters()) == 0 {
-		return nil
+		return nil, false
 	}
 	reached := c.deps.Reach(ctx, own, workers, firstProbe)
 	if reached == len(workers) {
-		return nil
+		return nil, false
 	}
-	better := reaching(c.candidates(ctx, workers), max(reached, len(workers)/2)+1)
+	better = reaching(c.candidates(ctx, workers), max(reached, len(workers)/2)+1)
 	if len(better) == 0 {
-		return nil
+		return nil, false
 	}
 	began, waited := time.Now(), c.deps.CPUWait()
 	better = reaching(better, c.deps.Reach(ctx, own, workers, lastProbe)+1)
 	if !c.deps.Isolated() {
-		return nil
+		return nil, false
 	}
-	if time.Since(began) > lastProbe+interval || c.deps.CPUWait()-waited > lastProbe {
-		return nil // this process was starved, so its probes prove nothing
-	}
-	return better
+	return better, time.Since(began) > lastProbe+interval || c.deps.CPUWait()-waited > lastProbe
 }
 
 func reaching(all []candidate, workers int) []candidate {
