@@ -37,7 +37,7 @@ func TestProviderKubernetesValues(t *testing.T) {
 		k.awaitPools()
 		l.shell(fmt.Sprintf(`(?s)max: %d\n.*name: other`, workers), "clusterctl pools export")
 	}
-	for _, setting := range []string{`defaultCores +9`, `retainedDrivers +2000000`, `jobs.quota +2048m`,
+	for _, setting := range []string{`defaultCores +9`, `retainedDrivers +2000000`, `jobs.quota +2g `,
 		`oidc.clientId +firesteel`, `oidc.clientSecret`} {
 		l.shell(setting, "clusterctl settings")
 	}
