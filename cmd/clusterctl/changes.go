@@ -38,9 +38,7 @@ func (a affected) schedules() affected {
 
 // print writes to standard error. effect says what the change means for the work.
 func (a affected) print(c *cli.Context, effect string) {
-	switch status.Code(a.err) {
-	case codes.OK, codes.PermissionDenied, codes.Unimplemented: // the last is from a master of an earlier version
-	default:
+	if a.err != nil && status.Code(a.err) != codes.PermissionDenied && !client.Unsupported(a.err) {
 		warn(c, "warning: the work that depends on %s is unknown: %v", a.record, a.err)
 	}
 	if len(a.work) == 0 {

@@ -81,7 +81,7 @@ func followRun(c *cli.Context, cl *client.Client, name string, number uint64) (r
 // latestDriver returns the driver of the latest attempt of a schedule. found is false if there is no such schedule.
 func latestDriver(ctx context.Context, cl *client.Client, name string) (id string, found bool, err error) {
 	s, err := showSchedule(ctx, cl, name)
-	if code := status.Code(err); code == codes.NotFound || code == codes.Unimplemented {
+	if status.Code(err) == codes.NotFound || client.Unsupported(err) {
 		return "", false, nil
 	} else if err != nil {
 		return "", true, err

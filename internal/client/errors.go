@@ -32,6 +32,15 @@ func (e notSentError) Unwrap() error { return e.error }
 // that it certainly had no effect.
 func NotSent(err error) bool { return errors.As(err, new(notSentError)) }
 
+// unsupportedError marks an [ErrUnavailable] of a request that no reachable master implements.
+type unsupportedError struct{ error }
+
+func (e unsupportedError) Unwrap() error { return e.error }
+
+// Unsupported reports whether a request failed because every master that responded is too old to have
+// its method. Such an error is an [ErrUnavailable], and does not have the gRPC code Unimplemented.
+func Unsupported(err error) bool { return errors.As(err, new(unsupportedError)) }
+
 // Failure is the reason why one master did not serve a request.
 type Failure struct {
 	Address string
@@ -57,6 +66,9 @@ func (f *Failure) hasCause() bool {
 	return !f.unreachable && !notLeader && status.Code(f.Err) == codes.Unavailable
 }
 
+// tooOld reports whether the master does not have the method.
+func (f *Failure) tooOld() bool { return status.Code(f.Err) == codes.Unimplemented }
+
 // needsLogin reports whether the master rejected a plaintext connection. The error then says what to do.
 func (f *Failure) needsLogin() bool { return strings.HasPrefix(f.Text(), "not logged in") }
 
@@ -75,7 +87,7 @@ func (all Failures) Error() string {
 // have the method.
 func (all Failures) Hopeless() bool {
 	return !slices.ContainsFunc(all, func(f *Failure) bool {
-		return !f.unreachable && status.Code(f.Err) != codes.Unimplemented
+		return !f.unreachable && !f.tooOld()
 	})
 }
 
@@ -117,11 +129,16 @@ func (c *Client) Unavailable(failed Failures, waited time.Duration) error {
 	if waited > 0 {
 		within = " within " + waited.String()
 	}
+	anyTooOld := slices.ContainsFunc(failed, (*Failure).tooOld)
 	switch text := failed.Error(); {
 	case strings.Contains(text, access.ErrUnchecked.Error()):
 		advice = "see the master logs for why there is no leader"
-	case slices.ContainsFunc(failed, func(f *Failure) bool { return status.Code(f.Err) == codes.Unimplemented }):
+	case anyTooOld:
 		advice = "a master runs an older version that does not support this request"
 	}
-	return fmt.Errorf("%w%s: %s", ErrUnavailable, within, strings.Trim(failed.Error()+"; "+advice, "; "))
+	err := fmt.Errorf("%w%s: %s", ErrUnavailable, within, strings.Trim(failed.Error()+"; "+advice, "; "))
+	if anyTooOld && failed.Hopeless() {
+		return unsupportedError{err}
+	}
+	return err
 }

@@ -14,8 +14,6 @@ import (
 	"github.com/firesteel/firesteel/internal/client"
 	"github.com/firesteel/firesteel/internal/spec/dependents"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 )
 
 // passwordSource is where the password of a database comes from.
@@ -181,7 +179,7 @@ func (c *Change) earlierPassword(ctx context.Context, cl *client.Client) (string
 func (c *Change) checkNotRunning(ctx context.Context, cl *client.Client) error {
 	reply, err := cl.Admin().ListDependents(ctx,
 		&clusterpb.ListDependentsRequest{Kind: string(dependents.Catalog), Name: c.Catalog.GetName()})
-	if status.Code(err) == codes.Unimplemented {
+	if client.Unsupported(err) {
 		err = nil // a master of an earlier version
 	}
 	var running []string

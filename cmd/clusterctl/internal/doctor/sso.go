@@ -7,6 +7,7 @@ import (
 
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/diagnose"
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/client"
 	"github.com/firesteel/firesteel/internal/util/shell"
 	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
@@ -17,10 +18,10 @@ import (
 // singleSignOn returns the SSO users whom only a name connects to what an administrator has granted.
 func (d *doctor) singleSignOn(ctx context.Context) []diagnose.Finding {
 	reply, err := clusterpb.NewUsersClient(d.cl).ListUsers(ctx, &clusterpb.ListUsersRequest{})
-	switch status.Code(err) {
-	case codes.OK:
+	switch {
+	case err == nil:
 		return ssoFindings(view.UserListOf(reply))
-	case codes.FailedPrecondition, codes.Unimplemented: // the cluster has no managed users
+	case status.Code(err) == codes.FailedPrecondition, client.Unsupported(err): // the cluster has no managed users
 		return nil
 	}
 	return []diagnose.Finding{{Check: "sso", Level: diagnose.Warning,
