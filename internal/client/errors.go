@@ -37,8 +37,8 @@ type unsupportedError struct{ error }
 
 func (e unsupportedError) Unwrap() error { return e.error }
 
-// Unsupported reports whether a request failed because every master that responded is too old to have
-// its method. Such an error is an [ErrUnavailable], and does not have the gRPC code Unimplemented.
+// Unsupported reports whether a request failed because every master that was reachable in the last round
+// is too old to have its method. Such an error is an [ErrUnavailable], without the gRPC code Unimplemented.
 func Unsupported(err error) bool { return errors.As(err, new(unsupportedError)) }
 
 // Failure is the reason why one master did not serve a request.

@@ -15,7 +15,7 @@ import (
 
 const (
 	sampleSize = 9
-	// starvedSurveys is how many consecutive surveys must agree if the leader waited for a CPU during them.
+	// starvedSurveys is how many consecutive surveys must agree if the leader waited for a CPU during the last.
 	starvedSurveys = 3
 
 	// The timeouts of a survey's probes. The leader gets more time than the masters that may replace it.
@@ -193,8 +193,8 @@ func (c *Checker) successors(ctx context.Context, cause Cause, t *tenure) []cand
 }
 
 // partitionSuccessors returns the candidates to replace a leader that does not reach its workers. One
-// survey of a starved leader proves nothing. It must not stay indefinitely, however, because it would
-// remove workers that the other masters reach.
+// survey of a starved leader proves nothing. Such a leader must not stay indefinitely, however, because
+// it would remove workers that the other masters reach.
 func (c *Checker) partitionSuccessors(ctx context.Context, t *tenure) []candidate {
 	better, starved := c.survey(ctx)
 	if len(better) == 0 {
