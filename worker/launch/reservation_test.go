@@ -105,7 +105,7 @@ func TestPeriodicCollectionLastsAsLongAsTheLoan(t *testing.T) {
 	if testing.Short() {
 		t.Skip("long test")
 	}
-	java, p := testtool.Path(t, "java"), &preparation{dir: t.TempDir(), memoryMiB: 128}
+	java, p := testtool.Path(t, "java"), &preparation{cfg: &Config{}, dir: t.TempDir(), memoryMiB: 128}
 	option, err := p.periodicCollection(java)
 	if err == nil {
 		err = os.WriteFile(filepath.Join(p.dir, "Borrower.java"), []byte(borrower), 0o600)
