@@ -204,7 +204,9 @@ func drawOrigin(t *rapid.T) *history.Origin {
 
 // raiseFormat brings the newest format into force.
 func (r *randomMachine) raiseFormat() {
-	entry := [][]byte{Encode(&RaiseFormat{NewestFormat()}, "")}
+	raise := &RaiseFormat{NewestFormat()}
+	r.model.apply(raise)
+	entry := [][]byte{Encode(raise, "")}
 	r.log = append(r.log, entry)
 	r.index++
 	r.plain.Apply(r.index, 1, entry)

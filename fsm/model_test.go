@@ -14,7 +14,11 @@ type model struct {
 	drivers                 []*modelDriver
 	appNumber, driverNumber int
 	maxRetries              int
+	format                  int // zero until it is raised
 }
+
+// holdsUntilStopped reports whether a hold outlasts a kill of the driver and keeps its worker listed.
+func (m *model) holdsUntilStopped() bool { return m.format >= 8 }
 
 type modelWorker struct {
 	id, host, incarnation string
@@ -204,8 +208,9 @@ func (m *model) endDecommissioned(w *modelWorker) {
 
 func (m *model) loseDriver(d *modelDriver, held bool) {
 	held = held && d.supervise
+	killWaits := held && m.holdsUntilStopped()
 	switch {
-	case d.killRequested && !held:
+	case d.killRequested && !killWaits:
 		m.endDriver(d, DriverKilled)
 	case d.supervise:
 		d.state, d.held = DriverRelaunching, true
@@ -234,6 +239,8 @@ func (m *model) endApp(a *modelApp, s AppState) {
 // apply carries out a command and returns the expected code.
 func (m *model) apply(c Command) Code {
 	switch c := c.(type) {
+	case *RaiseFormat:
+		m.format = max(m.format, c.To)
 	case *RegisterWorker:
 		return m.registerWorker(c)
 	case *WorkerLost:
@@ -269,7 +276,8 @@ func (m *model) apply(c Command) Code {
 	case *PruneWorkers:
 		m.workers = slices.DeleteFunc(m.workers, func(w *modelWorker) bool {
 			held := slices.ContainsFunc(m.drivers, func(d *modelDriver) bool { return d.held && d.worker == w.id })
-			return w.state == WorkerDead && !held
+			staysListed := held && m.holdsUntilStopped()
+			return w.state == WorkerDead && !staysListed
 		})
 	case *SuspectWorker:
 		if w := m.worker(c.ID); w == nil || w.state == WorkerDead {
@@ -322,7 +330,9 @@ func (m *model) apply(c Command) Code {
 		switch {
 		case d == nil:
 			return CodeUnknownDriver
-		case d.waits() && !d.held:
+		case d.held && m.holdsUntilStopped():
+			d.killRequested = true
+		case d.waits():
 			m.endDriver(d, DriverKilled)
 		default:
 			d.killRequested = true
