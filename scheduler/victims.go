@@ -214,8 +214,8 @@ func (p *planner) reason(t *taking, c *candidate) fsm.PreemptReason {
 	case q != t.user.queue:
 		return p.queueYields(t.request, gain, q, t.loss(func(a *appAccount) bool { return a.user.queue == q }))
 	case q.Order == fsm.OrderFair && giver.user != t.user:
-		yields = p.userYields(t.request, gain, giver.user,
-			t.loss(func(a *appAccount) bool { return a.user == giver.user }))
+		loss := t.loss(func(a *appAccount) bool { return a.user == giver.user })
+		yields = p.userYields(t.request, gain, giver.user, loss) && !p.takesBackOnlyExecutor(t.request, giver, loss)
 	case giver.Admission.Priority < t.priority:
 		return fsm.PreemptPriority
 	case q.Order == fsm.OrderFair && giver.Admission.Priority == t.priority:
@@ -287,6 +287,25 @@ func keepsExecutor(h fsm.Holdings, loss fsm.Amount) bool {
 func (p *planner) userYields(r *request, gain fsm.Amount, u *userAccount, loss fsm.Amount) bool {
 	return narrows(changeOf(u.held.Used, -1, loss, p.capacity), changeOf(r.user.held.Used, 1, gain, p.capacity),
 		r.isFirstOf(r.user.held) && keepsExecutor(u.held, loss))
+}
+
+// takesBackOnlyExecutor reports whether a loss leaves the giver's user without an executor, although the request's
+// user has yielded to the giver. The giver would claim its first executor again, and the two would take turns.
+func (p *planner) takesBackOnlyExecutor(r *request, giver *givingApp, loss fsm.Amount) bool {
+	if r.isFirstOf(r.user.held) || keepsExecutor(giver.user.held, loss) {
+		return false
+	}
+	for a := range p.state.Apps() {
+		if a.Admission.Queue != r.user.queue.Name || a.QueueUser() != r.user.name {
+			continue
+		}
+		for e := range p.state.Executors(a) {
+			if x := e.Preemption; x != nil && x.Reason == fsm.PreemptFairShare && x.For.AppID == giver.ID {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // queueYields returns the reason for which a queue must give up an amount; 0 if there is none. It goes
