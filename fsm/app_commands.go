@@ -306,9 +306,11 @@ func (c *RequestExecutors) apply(t *txn) (any, *Refusal) {
 	}
 	for _, want := range c.Targets {
 		if i, ok := known[want.ID]; ok {
+			a.Yielded = a.Yielded && want.Target <= a.Profiles[i].Target
 			a.Profiles[i].Target = want.Target
 			continue
 		}
+		a.Yielded = false
 		known[want.ID] = len(a.Profiles)
 		// ApplicationInfo.createResourceDescForResourceProfile: cores and memory are inherited from
 		// the default profile, custom resources are not.

@@ -79,7 +79,7 @@ func (c *SubmitDriver) apply(t *txn) (any, *Refusal) {
 		Description: in.Description, Build: intern(in.Build), Submitted: in.Submitted, State: DriverSubmitted,
 		Program: clip(in.Program), AppName: clip(in.AppName), User: clip(in.User), SubmittedBy: t.origin,
 		Owner: in.Owner, SecretGeneration: generation, Job: in.Job, Admission: in.Admission, Service: service,
-		Uploads: in.Uploads, Client: in.Client,
+		Uploads: in.Uploads, Client: in.Client, Requires: in.Requires,
 	}
 	d.NonHeap, d.MemoryMB = in.NonHeap.admitted(in.MemoryMB)
 	d.Admission = t.queued(d.QueueUser(), d.Admission)

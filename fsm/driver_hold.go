@@ -26,6 +26,23 @@ func (t *txn) heldFor(workerID string) []*Driver {
 	return list(&t.heldDrivers, workerExecPrefix(workerID))
 }
 
+// NoteHoldEnd records Driver.HeldUntil. Each leader waits for the whole hold again, so only it knows the time.
+type NoteHoldEnd struct {
+	Run   string `cbor:"1,keyasint"`
+	Hold  int    `cbor:"2,keyasint"` // see Driver.Holds
+	Until int64  `cbor:"3,keyasint"`
+}
+
+func (c *NoteHoldEnd) apply(t *txn) (any, *Refusal) {
+	if d, ok := t.run(c.Run, ""); ok && d.HoldMS > 0 && d.Holds == c.Hold {
+		d = copyDriver(d)
+		d.HeldUntil = c.Until
+		t.drivers.Insert([]byte(d.ID), d)
+		t.enqueue(d)
+	}
+	return nil, nil
+}
+
 // maxLeaseExtensionMS bounds how long a lost host blocks a schedule that is rarely due.
 const maxLeaseExtensionMS = 24 * 3_600_000
 

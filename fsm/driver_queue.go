@@ -34,6 +34,7 @@ func (t *txn) enqueue(d *Driver) {
 	}
 	if d.requestsPlacement() {
 		t.queues.requests.Insert(driverRequestKey(d), d)
+		t.countStarting(d.Admission.Queue, 1)
 	}
 }
 
@@ -51,6 +52,7 @@ func (t *txn) dequeue(seq uint64) {
 	}
 	if d.requestsPlacement() {
 		t.queues.requests.Delete(driverRequestKey(d))
+		t.countStarting(d.Admission.Queue, -1)
 	}
 }
 

@@ -110,7 +110,7 @@ func (t *txn) loseDriver(d *Driver, reason string, holdMS, at int64, retained in
 	d = t.unplaceDriver(d, at)
 	d.State = DriverRelaunching
 	if w, ok := t.worker(d.WorkerID); ok && holdMS > 0 {
-		d.HoldMS, d.HeldIncarnation = holdMS, w.Incarnation
+		d.HoldMS, d.HeldIncarnation, d.HeldUntil = holdMS, w.Incarnation, 0
 		d.Holds++
 		t.notifyOfLongHold(d, reason, at)
 	}

@@ -170,6 +170,7 @@ func (a *App) uncount(e *Executor, before ExecutorState) {
 		return
 	}
 	a.Cores -= e.Cores
+	a.Yielded = false // a preemption sets it afterwards
 	if before == ExecutorRunning {
 		a.Running--
 	}

@@ -54,6 +54,7 @@ func (t *txn) putActivity(a *App, activity Activity, at int64) {
 	if (a.Activity == AppActive) != (activity == AppActive) && t.does(timesActivity) {
 		a.ActivitySince = at
 	}
+	a.Yielded = false
 	if a.Activity = activity; a.Activity != AppActive {
 		a.Preempted = nil
 	}

@@ -11,7 +11,8 @@ import (
 //
 //  1. PreemptExecutors sets it to DECOMMISSIONED. Its driver gives it no new tasks; it finishes the
 //     running tasks, migrates its blocks and exits.
-//  2. If it is still running after the grace period, StopPreempted has its worker kill it.
+//  2. If it is still running after the grace period and its capacity is still needed, StopPreempted has its
+//     worker kill it.
 //  3. The worker reports that the process has exited. Only then is its capacity free, and reserved
 //     for the claimant (see Reservation).
 //
@@ -67,8 +68,8 @@ type Victim struct {
 }
 
 // Claim is the capacity for one executor or driver of a claimant on one worker, with the executors
-// on that worker that must be preempted to free it. There may be none. A claim without a claimant only
-// preempts its victims, see PreemptHold.
+// that must be preempted to free it. There may be none. Victims on other workers free capacity below the maximum
+// of a queue, see State.ClaimsAcrossWorkers. A claim without a claimant only preempts its victims, see PreemptHold.
 type Claim struct {
 	For       Claimant         `cbor:"1,keyasint"`
 	WorkerID  string           `cbor:"2,keyasint"`
@@ -153,7 +154,7 @@ func (t *txn) victimsOf(c Claim) (victims []*Executor, ok bool) {
 		return nil, false
 	}
 	for _, v := range c.Victims {
-		e, ok := t.executorOn(w.ID, v.AppID, v.ID)
+		e, ok := t.victim(w.ID, v)
 		if !ok || e.State == ExecutorDecommissioned || slices.Contains(victims, e) {
 			return nil, false
 		}
@@ -163,6 +164,15 @@ func (t *txn) victimsOf(c Claim) (victims []*Executor, ok bool) {
 		victims = append(victims, e)
 	}
 	return victims, true
+}
+
+// victim returns the record of an executor that has not finished, for a claim on a worker.
+func (t *txn) victim(workerID string, v Victim) (*Executor, bool) {
+	if a, ok := t.app(v.AppID); ok && t.does(ordersPreemption) {
+		e, ok := t.executors.Get(execKey(a.Seq, v.ID))
+		return e, ok && !e.State.Finished()
+	}
+	return t.executorOn(workerID, v.AppID, v.ID)
 }
 
 // Waits reports whether the claimant, which app or driver looks up, still wants capacity.
@@ -186,6 +196,7 @@ func (t *txn) preempt(e *Executor, p *Preemption) {
 	a, _ := t.app(e.AppID)
 	a = copyApp(a)
 	a.uncount(e, before)
+	a.Yielded = t.does(ordersPreemption)
 	disrupts := before == ExecutorRunning && p.Reason != PreemptIdle && p.Reason != PreemptHold &&
 		p.Reason != PreemptLoan
 	if disrupts && !slices.Contains(a.Preempted, p.At) {
@@ -211,7 +222,7 @@ type StopPreempted struct {
 	Executors []ExecutorKey `cbor:"1,keyasint"`
 	At        int64         `cbor:"2,keyasint"`
 	// Abandon marks executors as LOST whose worker has not confirmed an earlier kill, which frees
-	// their capacity.
+	// their capacity. Only the logs of earlier versions have it, since it says that their processes have ended.
 	Abandon bool `cbor:"3,keyasint,omitempty"`
 }
 

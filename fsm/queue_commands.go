@@ -105,6 +105,10 @@ func (t *txn) setQueues(settings *QueueSettings, at int64) (moved int) {
 		if next = t.queued(a.QueueUser(), next); next.Queue != a.Admission.Queue {
 			t.readmitApp(a, next, at)
 			moved++
+		} else if a.Yielded {
+			a = copyApp(a)
+			a.Yielded = false
+			t.putApp(a)
 		}
 	}
 	t.reindexQueues() // the keys depend on the queues' orders
@@ -113,7 +117,7 @@ func (t *txn) setQueues(settings *QueueSettings, at int64) (moved int) {
 
 func (t *txn) readmitApp(a *App, next Admission, at int64) *App {
 	a = t.settleApp(a, at)
-	a.Admission = next
+	a.Admission, a.Yielded = next, false
 	t.putApp(a)
 	return a
 }

@@ -16,6 +16,7 @@ type queueIndex struct {
 	holdings tree[Holdings] // by queue, and by queue and user
 	requests tree[any]      // *App and *Driver, see appRequestKey and driverRequestKey
 	reserved tree[*Worker]  // ALIVE workers with reservations, by id
+	starting tree[int]      // by queue, see State.HasStartingWork
 }
 
 type queueTotals struct {
@@ -31,19 +32,21 @@ type queueEdit struct {
 	holdings edit[Holdings]
 	requests edit[any]
 	reserved edit[*Worker]
+	starting edit[int]
 }
 
 func newQueueIndex() queueIndex {
-	return queueIndex{holdings: newTree[Holdings](), requests: newTree[any](), reserved: newTree[*Worker]()}
+	return queueIndex{holdings: newTree[Holdings](), requests: newTree[any](), reserved: newTree[*Worker](),
+		starting: newTree[int]()}
 }
 
 func (x *queueIndex) begin() queueEdit {
-	return queueEdit{x.queueTotals, editOf(x.holdings), editOf(x.requests), editOf(x.reserved)}
+	return queueEdit{x.queueTotals, editOf(x.holdings), editOf(x.requests), editOf(x.reserved), editOf(x.starting)}
 }
 
 func (e *queueEdit) commit(settings *QueueSettings) queueIndex {
 	e.follow(settings.effective())
-	return queueIndex{e.queueTotals, e.holdings.commit(), e.requests.commit(), e.reserved.commit()}
+	return queueIndex{e.queueTotals, e.holdings.commit(), e.requests.commit(), e.reserved.commit(), e.starting.commit()}
 }
 
 func (x *queueTotals) follow(c *QueueConfig) {
@@ -120,12 +123,37 @@ func (t *txn) indexQueuedApp(old, a *App) {
 	if key != nil {
 		t.queues.requests.Insert(key, a)
 	}
+	if oldKey != nil && old.Cores == 0 {
+		t.countStarting(oldAt.queue, -1)
+	}
+	if key != nil && a.Cores == 0 {
+		t.countStarting(at.queue, 1)
+	}
 	if oldAt == at {
 		t.addHoldings(at, 1, after.Plus(-1, before))
 		return
 	}
 	t.addHoldings(oldAt, -1, before)
 	t.addHoldings(at, 1, after)
+}
+
+func (t *txn) countStarting(queue string, n int) {
+	key := queuePrefix(queue)
+	if count, _ := t.queues.starting.Get(key); count+n == 0 {
+		t.queues.starting.Delete(key)
+	} else {
+		t.queues.starting.Insert(key, count+n)
+	}
+}
+
+// HasStartingWork reports whether a queue has a driver that may be placed, or an application that wants its first
+// executor.
+func (s *State) HasStartingWork(queue string) bool {
+	if s.queues.starting.Len() == 0 {
+		return false
+	}
+	_, ok := s.queues.starting.Get(queuePrefix(queue))
+	return ok
 }
 
 // countDriver adds (n = 1) or removes (n = -1) what a running driver holds.
@@ -179,6 +207,7 @@ func (w *Worker) capacity() Amount { return Amount{w.Cores, w.MemoryMB, len(w.Re
 // reindexQueues builds holdings and requests anew.
 func (t *txn) reindexQueues() {
 	t.queues.all, t.queues.holdings, t.queues.requests = Holdings{}, editOf(newTree[Holdings]()), editOf(newTree[any]())
+	t.queues.starting = editOf(newTree[int]())
 	for _, a := range list(&t.apps, nil) {
 		t.indexQueuedApp(nil, a)
 	}
@@ -187,6 +216,7 @@ func (t *txn) reindexQueues() {
 			t.countDriver(d, 1)
 		} else if d.requestsPlacement() {
 			t.queues.requests.Insert(driverRequestKey(d), d)
+			t.countStarting(d.Admission.Queue, 1)
 		}
 	}
 }
@@ -327,7 +357,8 @@ func (s *State) checkQueueIndex() (errs []error) {
 	t.reindexQueues()
 	got, want := s.queues, t.queues.commit(s.counters.Queues)
 	if got.capacity != want.capacity || got.all != want.all || !sameTree(got.holdings, want.holdings) ||
-		!sameTree(got.requests, want.requests) || !sameTree(got.reserved, want.reserved) {
+		!sameTree(got.requests, want.requests) || !sameTree(got.reserved, want.reserved) ||
+		!sameTree(got.starting, want.starting) {
 		errs = append(errs, fmt.Errorf("the index of queues does not follow from the records: "+
 			"capacity %+v, want %+v; holdings %+v, want %+v; %d requests, want %d", got.capacity, want.capacity,
 			got.all, want.all, got.requests.Len(), want.requests.Len()))

@@ -157,6 +157,9 @@ type App struct {
 	// Preempted has the times of its last rounds of preemption since it was last idle, oldest first.
 	// States share it, so it is replaced.
 	Preempted []int64 `cbor:"55,keyasint,omitempty"`
+	// Yielded is set by a preemption. It is cleared when the application requests more executors, changes its
+	// activity, queue or priority, or loses an executor in another way, and when the queues are configured.
+	Yielded bool `cbor:"390,keyasint,omitempty"`
 	// Activity says whether it is idle.
 	Activity Activity `cbor:"56,keyasint,omitempty"`
 	// ActivitySince is when it last became idle or stopped being idle; 0 if that is not known.
@@ -293,6 +296,8 @@ type Driver struct {
 	// still be alive. It is placed again when the leader has waited for this many milliseconds
 	// (ReleaseDriver), or when the worker reports that the run has ended.
 	HoldMS int64 `cbor:"22,keyasint,omitempty"`
+	// HeldUntil is when the leader will end the present hold, for display; 0 if that is not known.
+	HeldUntil int64 `cbor:"391,keyasint,omitempty"`
 	// WorkerAddr is host:port of the worker of the present or last run.
 	WorkerAddr string `cbor:"23,keyasint,omitempty"`
 	// Holds is the number of holds so far. If a worker is lost repeatedly, the same run is held
@@ -347,6 +352,8 @@ type Driver struct {
 	Restarts *Restarts `cbor:"200,keyasint,omitempty"`
 	// Notes may be nil, or about an earlier run; see RunNotes.
 	Notes *RunNotes `cbor:"370,keyasint,omitempty"`
+	// Requires is what the submission declares, see Requirements. States share it.
+	Requires []Requirement `cbor:"390,keyasint,omitempty"`
 	// Scheduled is nil unless a schedule has submitted it.
 	Scheduled *ScheduledBy `cbor:"230,keyasint,omitempty"`
 }

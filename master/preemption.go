@@ -74,6 +74,9 @@ func (d *leader) preemptionDeps() preempt.Deps {
 			}
 			return scheduler.ServersToStop(s, d.m.scheduling, scheduler.PreemptInput{At: at, Exclude: d.excluded})
 		},
+		Responds: func(w *fsm.Worker) bool {
+			return d.health.HasSession(w.ID) && w.Health().SuspectedSince == 0
+		},
 		RetainedDrivers: d.m.cfg.Spark.RetainedDrivers,
 		Reschedule:      d.scheduling.trigger,
 		Count:           func(a preempt.Action, r fsm.PreemptReason) { d.m.metrics.Preempted(string(a), r.String()) },

@@ -30,7 +30,8 @@ func newScheduleReadings(r *registry, d MasterDeps) *readings {
 			lastSuccess.set(out, float64(sc.LastSuccess)/1000, sc.Key.Owner, sc.Key.Name)
 			overdue.set(out, views.ScheduleOverdue(sc).Seconds(), sc.Key.Owner, sc.Key.Name)
 			is := view.ScheduleState(state, sc)
-			failing.set(out, flag(is == view.ScheduleFailing || is == view.ScheduleStopped), sc.Key.Owner, sc.Key.Name)
+			isFailing := sc.Failing && is != view.SchedulePaused // it may be BLOCKED as well
+			failing.set(out, flag(isFailing || is == view.ScheduleStopped), sc.Key.Owner, sc.Key.Name)
 		}
 		for w := range state.Webhooks() {
 			pending.set(out, float64(w.Pending), w.Name)

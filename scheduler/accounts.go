@@ -1,7 +1,6 @@
 package scheduler
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/firesteel/firesteel/fsm"
@@ -22,6 +21,23 @@ type accounts struct {
 	apps     map[uint64]*appAccount // by App.Seq
 	started  map[string]bool        // waiting drivers that are served
 	promises []promise
+
+	driverPlaces
+}
+
+// driverPlaces is the part of accounts that the admission of drivers needs.
+type driverPlaces struct {
+	seats     map[*fsm.Driver]string   // the workers of the waiting drivers that are served or have a reservation
+	seated    map[string][]*fsm.Driver // the reverse of seats, with outdated entries
+	completed map[*fsm.Driver]bool     // running drivers that an outlook leaves out
+
+	lastMatch *fsm.Worker // see anyWorker
+
+	admissions map[admissionKey]*admission
+	admitting  struct { // the last of them that was used
+		request   *request
+		admission *admission
+	}
 }
 
 type queueAccount struct {
@@ -150,9 +166,10 @@ func (b *accounts) add(u *userAccount, n int, h fsm.Holdings) {
 }
 
 // serve charges a request that is placed or gets a reservation.
-func (b *accounts) serve(r *request, cores int) {
+func (b *accounts) serve(r *request, w *fsm.Worker, cores int) {
 	b.charge(r, cores, 1)
 	if r.driver != nil {
+		b.seat(r.driver, w)
 		put(&b.started, r.driver.ID, true)
 	}
 }
@@ -176,6 +193,8 @@ func (b *accounts) chargePromise(p promise, n int) {
 	if p.app != nil {
 		p.app.promised += n * p.cores
 		p.app.profiles[p.profile].promised += n
+	} else {
+		b.seat(p.driver, p.worker)
 	}
 }
 
@@ -196,50 +215,4 @@ func (b *accounts) claimantOf(reserved *fsm.Reservation) *request {
 		}
 	}
 	return nil
-}
-
-// rank is the place of a queue in the order of placement. Lower ranks are served first.
-type rank struct {
-	guaranteed bool // the queue is below its guarantee
-	// value is the used part of the guarantee if it is, and otherwise the share divided by the weight.
-	value float64
-}
-
-func (a rank) compare(b rank) int {
-	switch {
-	case a.guaranteed == b.guaranteed:
-		return compareShares(a.value, b.value)
-	case a.guaranteed:
-		return -1
-	}
-	return 1
-}
-
-// compareShares ignores rounding errors, so that 0.3/3 equals 0.1.
-func compareShares(a, b float64) int {
-	if d := a - b; max(d, -d) <= 1e-12*max(a, b) {
-		return 0
-	}
-	return cmp.Compare(a, b)
-}
-
-// rankOf returns the rank of a queue whose next request is for an amount. Counting half of that amount
-// rounds each queue to the number of executors nearest to its entitlement. A queue that holds nothing
-// goes first.
-func (b *accounts) rankOf(q *queueAccount, next fsm.Amount) rank {
-	switch used := q.held.Used; {
-	case q.belowGuarantee(used, next.GPUs > 0 || next == fsm.Amount{}):
-		return rank{true, used.Share(q.guarantee)}
-	case used.Cores == 0:
-		return rank{}
-	default:
-		return rank{false, (q.share + used.Plus(1, next).Share(b.capacity)) / 2 / q.Weight}
-	}
-}
-
-// belowGuarantee reports whether an amount is less than the queue's guarantee. A guarantee of GPUs alone
-// counts only if GPUs are at stake.
-func (q *queueAccount) belowGuarantee(used fsm.Amount, gpus bool) bool {
-	g := q.guarantee
-	return (g.Cores > 0 || g.MemoryMB > 0 || g.GPUs > 0 && gpus) && used.Share(g) < 1
 }

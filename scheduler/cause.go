@@ -55,6 +55,10 @@ const (
 	PoolFailing
 	// CrashLoop: the executors of an application keep crashing, and the next one is delayed.
 	CrashLoop
+	// NoRoomForExecutor: a driver fits, but would leave no room for a first executor.
+	NoRoomForExecutor
+	// Deadlocked: drivers hold the capacity that their first executors need, see Deadlock.
+	Deadlocked
 )
 
 var causes = [...]string{
@@ -65,6 +69,7 @@ var causes = [...]string{
 	NoLabels: "NO_LABELS", Held: "HELD", QueueMax: "QUEUE_MAX", UserMax: "USER_MAX", UserMaxApps: "USER_MAX_APPS",
 	DriverShare: "DRIVER_SHARE", Reserved: "RESERVED", Headroom: "HEADROOM", Idle: "IDLE",
 	DiskFull: "DISK_FULL", WaitsForPool: "WAITS_FOR_POOL", PoolFailing: "POOL_FAILING", CrashLoop: "CRASH_LOOP",
+	NoRoomForExecutor: "NO_ROOM_FOR_EXECUTOR", Deadlocked: "DEADLOCK",
 }
 
 // Causes returns all causes.

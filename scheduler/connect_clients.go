@@ -8,7 +8,8 @@ import (
 
 // placeClients returns placements for the Connect clients that need no core and that a plan leaves waiting. A pass
 // visits only workers with a free core, and a client's own server may hold them all.
-func placeClients(s *fsm.State, set Settings, in Input, plan *fsm.ApplyPlan) (placed []fsm.DriverPlacement) {
+func placeClients(s *fsm.State, set Settings, in Input, plan *fsm.ApplyPlan, kept *keeping) (
+	placed []fsm.DriverPlacement) {
 	if len(waitingClients(s)) == 0 {
 		return nil
 	}
@@ -17,7 +18,11 @@ func placeClients(s *fsm.State, set Settings, in Input, plan *fsm.ApplyPlan) (pl
 	var rooms []room
 	for w := range s.Workers() {
 		if w.State == fsm.WorkerAlive && !closed[w.ID] && (in.Exclude == nil || !in.Exclude(w.ID)) {
-			rooms = append(rooms, unreservedRoom(w))
+			free := unreservedRoom(w)
+			if kept != nil && kept.worker.ID == w.ID {
+				free.subtract(0, kept.MemoryMB, kept.Resources, 1)
+			}
+			rooms = append(rooms, free)
 		}
 	}
 	for _, q := range waitingClients(s) {
@@ -26,13 +31,16 @@ func placeClients(s *fsm.State, set Settings, in Input, plan *fsm.ApplyPlan) (pl
 			if r.driver.Cores > 0 || b.blocker(r) != permitted {
 				continue
 			}
-			free := mostMemory(rooms, r)
-			if free == nil {
+			free, fits := b.mostMemory(rooms, r)
+			if !fits {
 				break
+			} else if free == nil {
+				continue
 			}
 			free.subtract(0, r.MemoryMB, r.Resources, 1)
 			if b.drivers++; r.user != nil {
 				b.add(r.user, 1, r.driver.Holdings())
+				b.seat(r.driver, free.w)
 			}
 			placed = append(placed, fsm.DriverPlacement{DriverID: r.driver.ID, WorkerID: free.w.ID})
 		}
@@ -49,13 +57,18 @@ func waitingClients(s *fsm.State) []fsm.DriverQueue {
 	return slices.DeleteFunc(queues, func(q fsm.DriverQueue) bool { return !ok || q.First.Client == nil })
 }
 
-// mostMemory returns the worker with the most free memory that can run a request without a core, or nil.
-func mostMemory(rooms []room, r *request) (best *room) {
+// mostMemory returns the worker with the most free memory that can run a request without a core and admits it, or nil.
+// fits reports whether any worker has the capacity.
+func (b *accounts) mostMemory(rooms []room, r *request) (best *room, fits bool) {
 	for i := range rooms {
-		if c := &rooms[i]; c.holds(&r.Shape, 0) && suits(c.w, &r.Shape) && !r.failedToStartOn(c.w) &&
-			(best == nil || c.memory > best.memory) {
+		c := &rooms[i]
+		if !c.holds(&r.Shape, 0) || !suits(c.w, &r.Shape) || r.failedToStartOn(c.w) {
+			continue
+		}
+		fits = true
+		if isBetter := best == nil || c.memory > best.memory; isBetter && b.admits(r, c.w) {
 			best = c
 		}
 	}
-	return best
+	return best, fits
 }

@@ -199,9 +199,14 @@ func (e *explainer) explain(r *request, since int64) Explanation {
 	x.Same = e.same(r)
 	e.addWorkers(&x)
 	switch x.Cause {
-	case WaitsForRoom, QueueMax, UserMax, UserMaxApps, DriverShare, TooManyDrivers:
+	case WaitsForRoom, QueueMax, UserMax, UserMaxApps, DriverShare, TooManyDrivers, NoRoomForExecutor:
 		if e.advises {
 			e.advise(r, &x)
+		}
+	case Deadlocked:
+		x.Advice, x.AnonymousAdvice = e.deadlock().Advice(), deadlockAdvice
+		for _, d := range e.deadlock().Stop {
+			x.Blockers = append(x.Blockers, d.ID)
 		}
 	}
 	return x
@@ -234,12 +239,12 @@ func (e *explainer) same(r *request) (n int) {
 
 // appSince returns since when a profile of an application lacks executors: since the last one ended,
 // since the application stopped being idle, or since it registered.
-func (e *explainer) appSince(a *fsm.App, profile int) int64 {
+func (b *accounts) appSince(a *fsm.App, profile int) int64 {
 	since := a.Submitted
 	if a.Activity == fsm.AppActive {
 		since = max(since, a.ActivitySince)
 	}
-	for x := range e.state.Executors(a) {
+	for x := range b.state.Executors(a) {
 		if x.Profile == profile && x.State.Finished() {
 			since = max(since, x.Changed)
 		}

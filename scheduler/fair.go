@@ -12,12 +12,19 @@ import (
 func (p *pass) placeFairly() {
 	p.loadPromises()
 	p.redeemPromises()
-	if p.state.FreeWorkerCount() == 0 {
+	p.beforeClients = len(waitingClients(p.state)) > 0
+	if p.state.FreeWorkerCount() == 0 && !p.beforeClients {
 		return
 	}
 	drivers, mayFit := p.driversThatMayFit()
 	if mayFit {
 		p.capacityByID()
+	}
+	noDriverFits := func(v *view) bool {
+		if drivers == nil {
+			return !mayFit
+		}
+		return !slices.ContainsFunc(drivers, func(q fsm.DriverQueue) bool { return !v.cannotFit(&q.Shape) })
 	}
 	o := newOrder(&p.accounts, mayFit)
 	for e := o.first(); e != nil; e = o.first() {
@@ -32,11 +39,16 @@ func (p *pass) placeFairly() {
 			} else if cause == CrashLoop {
 				p.planPassAt(crashLoopOf(p.state, e.request.app.App).until)
 			}
+			r := e.request
 			o.refuse(e, cause)
+			if cause == QueueMax || cause == UserMax || cause == DriverShare {
+				p.keepFor(r, o)
+			}
 			continue
 		}
 		v := p.capacity()
-		if v.sort(); v.empty() {
+		v.sort()
+		if v.empty() && !p.beforeClients {
 			break
 		}
 		failures := v.failures
@@ -44,10 +56,15 @@ func (p *pass) placeFairly() {
 			o.served(e)
 			continue
 		}
-		o.drop(e, WaitsForRoom)
+		r := e.request
+		if v.cannotFit(&r.Shape) {
+			o.drop(e, WaitsForRoom)
+		} else { // the drivers behind it may need smaller executors
+			o.drop(e, NoRoomForExecutor)
+		}
+		p.keepFor(r, o)
 		p.look(nil)
-		if v.failures > failures && p.nothingFits(v) && (!mayFit || drivers != nil && !slices.ContainsFunc(drivers,
-			func(q fsm.DriverQueue) bool { return !v.cannotFit(&q.Shape) })) {
+		if v.failures > failures && !p.beforeClients && p.nothingFits(v) && noDriverFits(v) {
 			break
 		}
 	}
@@ -82,7 +99,10 @@ func (p *pass) driversThatMayFit() (shapes []fsm.DriverQueue, mayFit bool) {
 		return nil, true
 	}
 	shapes, ok := p.state.DriverQueues(maxShapes)
-	shapes = slices.DeleteFunc(shapes, func(q fsm.DriverQueue) bool { return !p.mayFit(&q.Shape) })
+	shapes = slices.DeleteFunc(shapes, func(q fsm.DriverQueue) bool {
+		mayKeepCapacity := p.at-q.First.WaitingSince() >= overdueMS && p.state.WantedShapeCount() > 0
+		return !mayKeepCapacity && !p.mayFit(&q.Shape)
+	})
 	return shapes, !ok || len(shapes) > 0
 }
 
@@ -123,7 +143,7 @@ type placed struct{ drivers, executors int }
 
 // grant adds a placement to the plan.
 func (p *pass) grant(r *request, w *fsm.Worker, cores int) {
-	p.serve(r, cores)
+	p.serve(r, w, cores)
 	plan := &p.out.Plan
 	if r.driver != nil {
 		plan.Drivers = append(plan.Drivers, fsm.DriverPlacement{DriverID: r.driver.ID, WorkerID: w.ID})
@@ -139,13 +159,14 @@ func (p *pass) place(v *view, e *entry) bool {
 		return false
 	}
 	if e.driver != nil {
-		w, ok := p.takeForDriver(e.driver, &e.Shape)
+		i, ok := p.slotForDriver(v, e.request)
 		if ok {
-			p.grant(e.request, w, e.Cores)
+			p.grant(e.request, v.slots[i].w, e.Cores)
+			v.take(i, e.driver.Cores, e.driver.MemoryMB, e.Resources, 1) // less than its shape for a job, see fsm.Job
 		}
 		return ok
 	}
-	i, ok := e.spread.pick(v, e.request, p.settings.SpreadOutApps)
+	i, ok := e.spread.pick(v, e.request, p.settings.SpreadOutApps, p.avoided)
 	if ok {
 		s := &v.slots[i]
 		cores := p.coresIn(e.request, &s.room)
@@ -165,9 +186,9 @@ type spread struct {
 const maxRound = 64
 
 // pick returns the slot for the next executor: the first fitting one in the policy's order that has not
-// had its turn, or the last one again if executors are consolidated. Workers on which the application
-// failed to start are the last resort.
-func (s *spread) pick(v *view, r *request, spreadOut bool) (slot int32, ok bool) {
+// had its turn, or the last one again if executors are consolidated. The avoided worker, and then those on
+// which the application failed to start, are the last resort.
+func (s *spread) pick(v *view, r *request, spreadOut bool, avoided string) (slot int32, ok bool) {
 	q := v.search(&r.Shape)
 	if !spreadOut && len(s.used) > 0 && q.fits(&v.slots[s.used[0]]) {
 		return s.used[0], true
@@ -192,6 +213,8 @@ func (s *spread) pick(v *view, r *request, spreadOut bool) (slot int32, ok bool)
 			if failed < 0 {
 				failed = i
 			}
+		case v.slots[i].w.ID == avoided:
+			failed = i
 		case !slices.Contains(s.used, i):
 			s.used = append(s.used, i)
 			return i, true

@@ -45,14 +45,18 @@ type skipped struct {
 	oneByOne bool
 }
 
-// plan makes a pass. After a panic it begins again without the record that it was looking at.
+// plan makes a pass. After a panic it begins again without the record that it was looking at. It also begins
+// again once it knows on which worker capacity is kept.
 func plan(s *fsm.State, set Settings, in Input) *pass {
 	var faults []Fault
 	var skip skipped
+	var avoided string
 	for {
-		p := &pass{accounts: newAccounts(s, set, in.At), in: in, skip: skip}
+		p := &pass{accounts: newAccounts(s, set, in.At), in: in, skip: skip, avoided: avoided}
 		f := p.attempt()
 		switch {
+		case f == nil && avoided == "" && p.kept != nil && !p.out.Empty():
+			avoided = p.kept.worker.ID
 		case f == nil:
 			p.out.Faults = faults
 			return p

@@ -7,8 +7,7 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 )
 
-// order yields requests in the order in which they are served while queues are enabled: the queue with
-// the lowest rank, in it the user with the lowest share, and that user's first request. It reads the
+// order yields requests by their positions, which rank.go defines, and equal ones by age. It reads the
 // users of a queue, and the requests of a user, only when their turn comes.
 type order struct {
 	*accounts
@@ -18,7 +17,7 @@ type order struct {
 
 type queueLine struct {
 	*queueAccount
-	rank  rank
+	rank  queueRank
 	open  bool // users is loaded
 	users heap[*userLine]
 }
@@ -26,6 +25,7 @@ type queueLine struct {
 type userLine struct {
 	*userAccount
 	entries heap[*entry]
+	rank    userRank // of its first entry
 }
 
 // entry is a request in a userLine, with the way to those behind it.
@@ -40,7 +40,7 @@ func newOrder(b *accounts, drivers bool) *order {
 	o := &order{accounts: b, drivers: drivers, queues: heap[*queueLine]{compare: compareQueues}}
 	for spec := range b.state.RequestingQueues() {
 		q := b.queue(spec.Name)
-		o.queues.items = append(o.queues.items, &queueLine{queueAccount: q, rank: b.rankOf(q, fsm.Amount{})})
+		o.queues.items = append(o.queues.items, &queueLine{queueAccount: q, rank: b.earliestRank(q)})
 	}
 	o.queues.init()
 	return o
@@ -64,21 +64,19 @@ func compareQueues(a, b *queueLine) int {
 func (q *queueLine) first() *entry { return q.users.top().entries.top() }
 
 func compareUsers(a, b *userLine) int {
+	x, y := a.entries.top(), b.entries.top()
 	if a.queue.Order == fsm.OrderFIFO {
-		return compareEntries(a.entries.top(), b.entries.top())
+		return compareEntries(x, y)
 	}
-	if c := compareShares(a.share, b.share); c != 0 {
+	if c := a.rank.compare(b.rank); c != 0 {
 		return c
 	}
-	return compareAges(a.entries.top(), b.entries.top())
+	return compareAges(x, y)
 }
 
 func compareEntries(a, b *entry) int {
-	if a.priority != b.priority {
-		return b.priority - a.priority
-	}
-	if a.user.queue.Order == fsm.OrderFair && a.held() != b.held() {
-		return a.held() - b.held()
+	if c := a.appRank(loss{}).compare(b.appRank(loss{})); c != 0 {
+		return c
 	}
 	return compareAges(a, b)
 }
@@ -130,6 +128,7 @@ func (o *order) open(q *queueLine) {
 			u.entries.push(&entry{request: o.driverRequest(drivers[i].First), drivers: &drivers[i]})
 		}
 		if !u.entries.empty() {
+			o.rerankUser(u)
 			q.users.items = append(q.users.items, u)
 		}
 	}
@@ -181,7 +180,7 @@ func (o *order) refuse(e *entry, cause Cause) {
 
 // drop is refuse for the first request and the drivers behind it only.
 func (o *order) drop(e *entry, cause Cause) {
-	if e.driver == nil || cause == WaitsForPredecessor {
+	if e.driver == nil || cause == WaitsForPredecessor || cause == NoRoomForExecutor {
 		o.skip(e)
 	} else {
 		o.settleEntry(true)
@@ -197,7 +196,11 @@ func (o *order) settleEntry(remove bool) {
 }
 
 func (o *order) settleUser(remove bool) {
-	o.queues.top().users.settle(remove)
+	users := &o.queues.top().users
+	if !remove {
+		o.rerankUser(users.top())
+	}
+	users.settle(remove)
 	o.settleQueue(false)
 }
 
@@ -209,13 +212,15 @@ func (o *order) settleQueue(remove bool) {
 	o.queues.settle(remove)
 }
 
+func (o *order) rerankUser(u *userLine) { u.rank = o.userRankOf(u.entries.top().request, loss{}) }
+
 // rerank sets the rank of a queue. Until the queue is open, that is a lower bound.
 func (o *order) rerank(q *queueLine) {
-	var next fsm.Amount
 	if q.open {
-		next = q.first().growth(q.first().typicalCores()).Used
+		q.rank = o.queueRankOf(q.first().request, q.first().typicalCores(), loss{})
+	} else {
+		q.rank = o.earliestRank(q.queueAccount)
 	}
-	q.rank = o.rankOf(q.queueAccount, next)
 }
 
 // reorder restores the order after the holdings of any user have changed.
@@ -227,6 +232,7 @@ func (o *order) reorder(changed *userAccount) {
 		for _, u := range q.users.items {
 			if u.userAccount == changed {
 				u.entries.init()
+				o.rerankUser(u)
 			}
 		}
 		q.users.init()

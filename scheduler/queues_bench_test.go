@@ -70,4 +70,35 @@ func BenchmarkContendedCluster(b *testing.B) {
 			scheduler.Plan(c.state(), c.set, scheduler.Input{})
 		}
 	})
+	c.app(fsm.Profile{Cores: 16, MemoryMB: 4096, Target: fsm.Unlimited}, fsm.Unlimited, func(a *fsm.App) {
+		a.Admission = fsm.Admission{Principal: "newcomer", Queue: "q0"}
+	})
+	const hour = 3_600_000
+	b.Run("overdue request", func(b *testing.B) {
+		for b.Loop() {
+			scheduler.Plan(c.state(), c.set, scheduler.Input{At: hour})
+		}
+	})
+	b.Run("claim workers", func(b *testing.B) {
+		for b.Loop() {
+			scheduler.Preempt(c.state(), c.set, scheduler.PreemptInput{At: hour})
+		}
+	})
+}
+
+// BenchmarkAdmission measures passes for drivers whose executors need a whole worker.
+func BenchmarkAdmission(b *testing.B) {
+	for _, drivers := range []int{1, 1000} {
+		b.Run(fmt.Sprint("drivers=", drivers), func(b *testing.B) {
+			c, _ := largeShared(b, true)
+			for user := range drivers {
+				c.driver(fsm.Driver{Cores: 1, MemoryMB: 1024,
+					Requires:  []fsm.Requirement{{Cores: 16, HeapMB: 4096}},
+					Admission: fsm.Admission{Principal: fmt.Sprint("user", user), Queue: fmt.Sprint("q", user%100)}})
+			}
+			for b.Loop() {
+				scheduler.Plan(c.state(), c.set, scheduler.Input{})
+			}
+		})
+	}
 }

@@ -237,7 +237,8 @@ func (c *randomCluster) checkExplained() {
 }
 
 // Users who want everything arrive one after the other. In the end each queue holds its entitlement, and
-// the users of a queue equal parts, within one executor.
+// the users of a queue equal parts, within one executor. First executors precede weights, so the former holds only if
+// each user is entitled to one.
 func TestSharesConverge(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
@@ -260,13 +261,18 @@ func TestSharesConverge(t *testing.T) {
 			c.settle()
 		}
 		executor := float64(size)/float64(c.m.State().Capacity().Cores) + 1e-6
-		for _, q := range scheduler.Shares(c.m.State()) {
-			if math.Abs(q.Share-q.Entitlement) > executor {
+		shares := scheduler.Shares(c.m.State())
+		isAmple := !slices.ContainsFunc(shares, func(q scheduler.QueueShare) bool {
+			return len(q.Users) > 1 && q.Users[0].Entitlement < executor-2e-6
+		})
+		for _, q := range shares {
+			if isAmple && math.Abs(q.Share-q.Entitlement) > executor {
 				t.Fatalf("queue %s holds %.3f, and is entitled to %.3f; an executor is %.3f", q.Name, q.Share,
 					q.Entitlement, executor)
 			}
 			for _, u := range q.Users {
-				if math.Abs(u.Share-u.Entitlement) > executor || q.Users[0].Share-u.Share > executor {
+				isOff := isAmple && math.Abs(u.Share-u.Entitlement) > executor
+				if isOff || q.Users[0].Share-u.Share > executor {
 					t.Fatalf("users of %s: %+v; an executor is %.3f", q.Name, q.Users, executor)
 				}
 			}

@@ -120,8 +120,8 @@ func (e *explainer) workersFor(n *fsm.Shape) fit {
 func (e *explainer) describe(r *request, cause Cause) (reason, advice string) {
 	switch d := r.driver; cause {
 	case LastRunMayLive:
-		return describeHold(d), "if the host is certainly down, an operator can run clusterctl worker confirm-down " +
-			d.WorkerID
+		return e.describeHold(d),
+			"if the host is certainly down, an operator can run clusterctl worker confirm-down " + d.WorkerID
 	case WaitsForPredecessor:
 		return "it runs when " + d.Job.After + " has finished", ""
 	case TooManyDrivers:
@@ -241,10 +241,17 @@ func needsText(n *fsm.Shape) string {
 func seconds(ms int64) string { return fmt.Sprintf("%d s", (ms+999)/1000) }
 
 // describeHold returns why a driver is held.
-func describeHold(d *fsm.Driver) string {
+func (e *explainer) describeHold(d *fsm.Driver) string {
 	limit := fmt.Sprintf("within %d s", (d.HoldMS+999)/1000)
 	if d.LeaseExtension().MaxMS > 0 {
 		limit += " or, if that is later, when its retry or the next run is due"
+	}
+	if d.HeldUntil != 0 && e.at != 0 {
+		limit = "within " + seconds(max(d.HeldUntil-e.at, 0))
+	}
+	if w, ok := e.state.Worker(d.WorkerID); ok && w.State != fsm.WorkerDead && w.Incarnation != d.HeldIncarnation {
+		return fmt.Sprintf("its run %s may be alive at %s, and stops by itself %s; worker %s has registered again "+
+			"from another address, which does not prove that the first host is down", d.RunID, d.WorkerAddr, limit, w.ID)
 	}
 	consequence := "it is not restarted before then, so that it never runs twice"
 	if d.KillRequested || !d.Supervise {

@@ -17,9 +17,8 @@ type request struct {
 	driver *fsm.Driver
 
 	app     *appAccount
-	profile int   // index in App.Profiles
-	reach   reach // set by the planner
-	sliced  bool  // the scheduler chooses the number of cores, a multiple of Shape.Cores
+	profile int  // index in App.Profiles
+	sliced  bool // the scheduler chooses the number of cores, a multiple of Shape.Cores
 
 	withoutDriver map[string]bool // see workersWithoutDriver
 }

@@ -50,6 +50,8 @@ type Outcome struct {
 	// Again is the time at which another pass may place more although nothing else changes, in
 	// milliseconds since the Unix epoch; 0 if there is none.
 	Again int64
+	// KeptFor is the ID of the overdue application or driver for which the pass has kept free capacity, if any.
+	KeptFor string
 }
 
 // Empty reports whether there is nothing to propose.

@@ -22,7 +22,7 @@ func Turns(s *fsm.State, set Settings, at int64) (ids []string) {
 	for e := o.first(); e != nil; e = o.first() {
 		if e.driver != nil || e.held() == 0 && e.missing() > 0 {
 			ids = append(ids, e.id())
-			b.serve(e.request, e.Cores)
+			b.charge(e.request, e.Cores, 1)
 		}
 		o.skip(e)
 	}

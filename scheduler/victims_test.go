@@ -22,8 +22,8 @@ func TestOnlyExecutorOfAUserIsNotTakenBack(t *testing.T) {
 	}
 }
 
-// A user's only executor is not protected from a user who has not yielded to it.
-func TestOnlyExecutorOfAUserYieldsToOthers(t *testing.T) {
+// Ben's share is the larger one, but every user who can have an executor keeps one.
+func TestOnlyExecutorOfAUserStays(t *testing.T) {
 	c := newShared(t, 1, 8)
 	c.driver(fsm.Driver{Cores: 3, MemoryMB: 1024, Admission: fsm.Admission{Principal: "ben"}})
 	ben := c.submit("ben", executorsOf(4, 1024))
@@ -32,5 +32,5 @@ func TestOnlyExecutorOfAUserYieldsToOthers(t *testing.T) {
 	c.place()
 	c.wantCores([]string{ana, ben}, 1, 4)
 	c.round()
-	c.wantCores([]string{ana, ben}, 5, 0)
+	c.wantCores([]string{ana, ben}, 1, 4)
 }

@@ -148,6 +148,15 @@ func (v *view) at(place int) (i int32, ok bool) {
 	return v.order[place], true
 }
 
+// slotOf returns the slot of a worker, if that still has free capacity.
+func (v *view) slotOf(w *fsm.Worker) (i int32, ok bool) {
+	for place := 0; ; place++ {
+		if i, ok = v.at(place); !ok || v.slots[i].w.ID == w.ID {
+			return i, ok
+		}
+	}
+}
+
 // headBefore reports whether the next worker of the source precedes a slot in the policy's order.
 func (v *view) headBefore(i int32) bool {
 	if d := v.policy.key(v.head.CoresFree(), v.head.MemoryFreeMB()) - v.slots[i].key; d != 0 {

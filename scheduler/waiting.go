@@ -1,6 +1,10 @@
 package scheduler
 
-import "github.com/firesteel/firesteel/fsm"
+import (
+	"sync"
+
+	"github.com/firesteel/firesteel/fsm"
+)
 
 // Wait is something that waits, and why. It has either AppID and Profile, or DriverID.
 type Wait struct {
@@ -40,11 +44,15 @@ type explainer struct {
 	trials   int // how many forecasts are left
 
 	borrowers []*fsm.Driver // see driverLoans
+	deadlock  func() *Deadlock
+	kept      func() *keeping // see pass.kept
 }
 
 func (x Explainer) begin() *explainer {
 	e := &explainer{accounts: newAccounts(x.State, x.Settings, x.At), closed: closedWorkers(x.State)}
 	e.exclude = excluding(e.closed, x.Exclude)
+	e.deadlock = sync.OnceValue(func() *Deadlock { return FindDeadlock(x.State) })
+	e.kept = sync.OnceValue(func() *keeping { return plan(x.State, x.Settings, Input{At: x.At, Exclude: e.exclude}).kept })
 	e.loadPromises()
 	for _, p := range e.promises {
 		put(&e.reserved, p.id(), p.worker)
@@ -201,12 +209,19 @@ func (e *explainer) wait(r *request) Wait {
 	if !own && e.reserved[r.id()] != nil {
 		cause = Reserved
 	}
-	if own || cause != permitted && !w.Cause.NeedsOtherWorkers() {
+	fits := w.Cause == WaitsForRoom && offered.free
+	if !own && e.isDeadlocked(r) {
+		w.Cause, w.Reason, w.Advice = Deadlocked, e.describeDeadlock(r), ""
+	} else if own || cause != permitted && !w.Cause.NeedsOtherWorkers() {
 		w.Cause = cause
 		w.Reason, w.Advice = e.describe(r, cause)
-	} else if w.Cause == WaitsForRoom && offered.free && r.hasFailedToStart() {
+	} else if fits && e.isRefused(r) {
+		w.Cause, w.Reason = NoRoomForExecutor, e.describeRefusal(r)
+	} else if fits && r.user != nil && e.kept() != nil && e.kept().id() != r.id() {
+		w.Reason = "free capacity on worker " + e.kept().worker.ID + " is kept for a larger request that has waited longer"
+	} else if fits && r.hasFailedToStart() {
 		w.Reason = "retrying after a failed start"
-	} else if w.Cause == WaitsForRoom && offered.free {
+	} else if fits {
 		w.Reason = ReasonNotPlacedYet
 		return w
 	}

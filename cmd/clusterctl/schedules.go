@@ -1,15 +1,19 @@
 package main
 
 import (
+	"cmp"
 	"context"
+	"crypto/rand"
 	"fmt"
 	"io"
+	"net/url"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
 	"time"
 
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/exit"
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/objects"
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/submit"
@@ -17,7 +21,9 @@ import (
 	"github.com/firesteel/firesteel/internal/client"
 	"github.com/firesteel/firesteel/internal/files/schedulefile"
 	"github.com/firesteel/firesteel/internal/files/yamlfile"
+	"github.com/firesteel/firesteel/internal/util/shell"
 	"github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/urfave/cli/v2"
 )
@@ -45,6 +51,8 @@ func scheduleCommand() *cli.Command {
 				Action: runScheduleRun, Flags: []cli.Flag{
 					&cli.StringFlag{Name: "date", Value: "now", Usage: "run for a past `DATE` in the schedule's time " +
 						"zone, such as 2026-03-01 or 2026-03-01T14:30, or for a range: 2026-03-01..2026-03-07"},
+					&cli.StringFlag{Name: "idempotency-key",
+						Usage: "request the runs only once if the command is repeated with the same `KEY`"},
 					&cli.BoolFlag{Name: "follow", Aliases: []string{"f"},
 						Usage: "print the output of the runs, and exit with their result"}}},
 			{Name: "pause", Usage: "stop starting runs at due times", ArgsUsage: "NAME", Action: pauseSchedule(false)},
@@ -233,8 +241,14 @@ func runScheduleRun(c *cli.Context) error {
 		if c.String("date") == "" { // such as an unset shell variable
 			return usage.Errorf(c, "--date is empty")
 		}
+		key := cmp.Or(c.String("idempotency-key"), rand.Text())
+		ctx = rpc.WithIdempotencyKey(ctx, url.QueryEscape(key))
 		reply, err := clusterpb.NewSchedulesClient(cl.Once()).RunSchedule(ctx,
 			&clusterpb.RunScheduleRequest{Name: c.Args().First(), Date: c.String("date")})
+		if exit.Code(err) == exit.Unavailable && !client.NotSent(err) {
+			return exit.Errorf(exit.Unavailable, "%s; the run may have been requested: retry with --idempotency-key %s",
+				output.ErrorText(err), shell.Quote(key))
+		}
 		if err != nil {
 			return err
 		}

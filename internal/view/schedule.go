@@ -19,6 +19,7 @@ import (
 // The states of a schedule.
 const (
 	ScheduleActive  = "ACTIVE"
+	ScheduleBlocked = "BLOCKED"
 	ScheduleFailing = "FAILING"
 	SchedulePaused  = "PAUSED"
 	ScheduleStopped = "STOPPED"
@@ -80,27 +81,41 @@ func (r *Reader) RecentRuns(sc *fsm.Schedule, n int) (runs []ScheduleRun) {
 	return runs
 }
 
-// FailingSchedules returns the FAILING schedules that the caller may see and that match.
+// FailingSchedules returns the FAILING and BLOCKED schedules that the caller may see and that match.
 func (r *Reader) FailingSchedules(match func(*fsm.Schedule) bool) (all []Schedule) {
 	for sc := range r.state.Schedules() {
-		if sc.Failing && ScheduleState(r.state, sc) == ScheduleFailing && r.seesSchedule(sc) && match(sc) {
+		state := ScheduleState(r.state, sc)
+		needsAttention := state == ScheduleFailing || state == ScheduleBlocked
+		if needsAttention && r.seesSchedule(sc) && match(sc) {
 			all = append(all, ScheduleOf(r.schedule(sc, false)))
 		}
 	}
 	return all
 }
 
-// ScheduleState returns ScheduleActive, ScheduleFailing, SchedulePaused or ScheduleStopped.
+// ScheduleState returns one of the states of a schedule.
 func ScheduleState(s *fsm.State, sc *fsm.Schedule) string {
 	switch {
 	case s.OwnerRemoved(sc):
 		return ScheduleStopped
 	case sc.Paused:
 		return SchedulePaused
+	case blockingDriver(s, sc) != nil:
+		return ScheduleBlocked
 	case sc.Failing:
 		return ScheduleFailing
 	}
 	return ScheduleActive
+}
+
+// blockingDriver returns the driver that may be alive on a lost worker, so that no other run can start; or nil.
+func blockingDriver(s *fsm.State, sc *fsm.Schedule) *fsm.Driver {
+	for d := range s.HeldDrivers() {
+		if d.Scheduled != nil && d.Scheduled.Key == sc.Key && !sc.Spec.AllowOverlap {
+			return d
+		}
+	}
+	return nil
 }
 
 // ScheduleOverdue returns the time since the first due time after the last success, creation or pause; 0 if
@@ -130,13 +145,17 @@ func (r *Reader) schedule(sc *fsm.Schedule, detailed bool) *clusterpb.ScheduleVi
 		LastSuccessMs: sc.LastSuccess, Catalog: dependents.NextCatalog(r.state, sc), CatalogSource: catalogSource(sc)}
 	v.Definition.Driver = nil // its arguments and properties may have passwords
 	times, err := schedulefile.Times(sc.Spec)
-	if err == nil && (v.State == ScheduleActive || v.State == ScheduleFailing) {
+	if err == nil && v.State != SchedulePaused && v.State != ScheduleStopped {
 		t := times.Next(time.UnixMilli(max(r.now, schedulefile.Through(sc, times))))
 		for ; len(v.NextMs) < dueTimes && !t.IsZero(); t = times.Next(t) {
 			v.NextMs = append(v.NextMs, t.UnixMilli())
 		}
 	}
 	mayRead := access.CheckRead(r.ctx, access.ReadersOfSchedule(sc)) == nil
+	if d := blockingDriver(r.state, sc); d != nil {
+		wait := r.explainer(r.unavailable).Driver(d)
+		v.Blocked, v.BlockedUntilMs = wait.Reason+"; "+wait.Advice, d.HeldUntil
+	}
 	if sc.Failing {
 		v.FailedDueMs = sc.FailedDue
 	}
@@ -238,6 +257,9 @@ type Schedule struct {
 	Warnings      []string `json:"warnings"` // as Args
 	// FailedDue is set after a failure, until a run for this time or a later one has succeeded.
 	FailedDue Time `json:"failedDue"`
+	// Blocked says why no run can start before BlockedUntil, and is empty otherwise.
+	Blocked      string `json:"blocked"`
+	BlockedUntil Time   `json:"blockedUntil"`
 }
 
 // ScheduleRun is a run of a schedule, or a series of missed due times, in JSON.
@@ -270,7 +292,7 @@ func ScheduleOf(v *clusterpb.ScheduleView) Schedule {
 		Next: each(v.GetNextMs(), func(ms int64) Time { return Time(ms) }), Runs: each(v.GetRuns(), runOf),
 		Group: d.GetGroup(), Args: list(v.GetArgs()), Warnings: list(v.GetWarnings()),
 		Catalog: v.GetCatalog(), CatalogSource: v.GetCatalogSource(),
-		FailedDue: Time(v.GetFailedDueMs())}
+		FailedDue: Time(v.GetFailedDueMs()), Blocked: v.GetBlocked(), BlockedUntil: Time(v.GetBlockedUntilMs())}
 }
 
 func runOf(v *clusterpb.ScheduleRunView) ScheduleRun {
@@ -318,6 +340,14 @@ func (s Schedule) Failure() string {
 	}
 	return "The run for " + s.Clock(s.FailedDue) + " has failed or was missed. The schedule recovers when a run for " +
 		"that time, or a later one, succeeds."
+}
+
+// StateText returns the state, with the end of a blockage.
+func (s Schedule) StateText() string {
+	if s.State == ScheduleBlocked && s.BlockedUntil != 0 {
+		return s.State + " until " + s.Clock(s.BlockedUntil)
+	}
+	return s.State
 }
 
 // DueText returns the due time of a run, or the range of missed ones.

@@ -82,7 +82,7 @@ func (r *WaitReporter) Run(ctx context.Context) {
 func (r *WaitReporter) report(now web.Waiting) {
 	still := map[waitingKey]string{}
 	for _, w := range now.Waiting {
-		if !w.Nowhere && w.Cause != driverUnreachable {
+		if !w.Nowhere && w.Cause != driverUnreachable && w.Cause != scheduler.Deadlocked.String() {
 			continue
 		}
 		key := waitingKeyOf(w)
@@ -94,6 +94,9 @@ func (r *WaitReporter) report(now web.Waiting) {
 		case w.Cause == driverUnreachable:
 			r.log.Warn("executors cannot reach their driver", "app", w.App, "name", w.Name, "reason", w.Reason)
 			r.tell(w.App, "executors cannot connect to this driver: "+w.Reason)
+		case w.Cause == scheduler.Deadlocked.String():
+			r.log.Warn("drivers are deadlocked", "app", w.App, "name", w.Name, "reason", w.Reason)
+			r.tell(w.App, "waiting: "+w.Reason)
 		default:
 			r.log.Warn("no worker can run application", "app", w.App, "name", w.Name, "profile", w.Profile,
 				"needs", w.Release, "reason", w.Reason)

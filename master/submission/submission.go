@@ -238,7 +238,8 @@ func (s *Server) driverCommand(q submittedDriver) (*fsm.SubmitDriver, error) {
 		Needs:     convert.FromSparkRequirements(q.driver.ResourceReqs),
 		MainClass: command.ApplicationClass(), Description: description, Build: q.label, Submitted: now(),
 		Program: programOf(q.driver), AppName: appName, User: user, Owner: q.owner,
-		NonHeap: fsm.NonHeap{OverheadMB: command.OverheadMB(), Counted: s.deps.Settings.CountNonHeapMemory},
+		NonHeap:  fsm.NonHeap{OverheadMB: command.OverheadMB(), Counted: s.deps.Settings.CountNonHeapMemory},
+		Requires: s.requirements(command.Properties(), client != nil),
 	}}
 	if client != nil {
 		cmd.Driver.Client, cmd.Driver.Cores = client, driver.Cores

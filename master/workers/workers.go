@@ -114,7 +114,7 @@ func (m *Manager) Handle(ev fsm.Event) {
 		m.announce(ev.Worker, false)
 	case ev.Kind == fsm.WorkerRemoved:
 		m.dialed.Delete(ev.Worker.ID)
-	case ev.Kind == fsm.DriverChanged:
+	case ev.Kind == fsm.DriverChanged && ev.Driver.HeldUntil == 0: // otherwise its hold is being timed already
 		m.holdDriver(ev.Driver)
 	}
 }

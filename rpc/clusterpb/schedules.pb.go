@@ -152,13 +152,14 @@ type ScheduleView struct {
 	// Without its driver.
 	Definition *ScheduleDefinition `protobuf:"bytes,1,opt,name=definition,proto3" json:"definition,omitempty"`
 	Owner      string              `protobuf:"bytes,2,opt,name=owner,proto3" json:"owner,omitempty"`
-	// ACTIVE, FAILING (since a failed or missed run), PAUSED, or STOPPED (its owner was removed).
+	// ACTIVE, BLOCKED (a run may be alive on a lost worker), FAILING (since a failed or missed run),
+	// PAUSED, or STOPPED (its owner was removed).
 	State string `protobuf:"bytes,3,opt,name=state,proto3" json:"state,omitempty"`
 	// The main class, or the file name of a Python or R program.
 	Program       string `protobuf:"bytes,4,opt,name=program,proto3" json:"program,omitempty"`
 	CreatedMs     int64  `protobuf:"varint,5,opt,name=created_ms,json=createdMs,proto3" json:"created_ms,omitempty"`
 	LastSuccessMs int64  `protobuf:"varint,6,opt,name=last_success_ms,json=lastSuccessMs,proto3" json:"last_success_ms,omitempty"`
-	// The next due times; none unless it is ACTIVE or FAILING.
+	// The next due times; none if it is PAUSED or STOPPED.
 	NextMs []int64 `protobuf:"varint,7,rep,packed,name=next_ms,json=nextMs,proto3" json:"next_ms,omitempty"`
 	// Newest first.
 	Runs []*ScheduleRunView `protobuf:"bytes,8,rep,name=runs,proto3" json:"runs,omitempty"`
@@ -173,8 +174,11 @@ type ScheduleView struct {
 	// What decides that: selected (by its definition), stored (at its creation), default (its owner's, which it follows),
 	// or settings (which say where its tables are).
 	CatalogSource string `protobuf:"bytes,13,opt,name=catalog_source,json=catalogSource,proto3" json:"catalog_source,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// Why no run can start, and when that ends at the latest (0 if unknown). Both can be set while it is PAUSED too.
+	Blocked        string `protobuf:"bytes,14,opt,name=blocked,proto3" json:"blocked,omitempty"`
+	BlockedUntilMs int64  `protobuf:"varint,15,opt,name=blocked_until_ms,json=blockedUntilMs,proto3" json:"blocked_until_ms,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ScheduleView) Reset() {
@@ -296,6 +300,20 @@ func (x *ScheduleView) GetCatalogSource() string {
 		return x.CatalogSource
 	}
 	return ""
+}
+
+func (x *ScheduleView) GetBlocked() string {
+	if x != nil {
+		return x.Blocked
+	}
+	return ""
+}
+
+func (x *ScheduleView) GetBlockedUntilMs() int64 {
+	if x != nil {
+		return x.BlockedUntilMs
+	}
+	return 0
 }
 
 type ScheduleRunView struct {
@@ -1764,7 +1782,7 @@ const file_rpc_clusterpb_schedules_proto_rawDesc = "" +
 	"\x06notify\x18\b \x03(\tR\x06notify\x12A\n" +
 	"\x06driver\x18\t \x01(\v2).firesteel.cluster.v1.SubmitDriverRequestR\x06driver\x12\x14\n" +
 	"\x05group\x18\n" +
-	" \x01(\tR\x05group\"\xce\x03\n" +
+	" \x01(\tR\x05group\"\x92\x04\n" +
 	"\fScheduleView\x12H\n" +
 	"\n" +
 	"definition\x18\x01 \x01(\v2(.firesteel.cluster.v1.ScheduleDefinitionR\n" +
@@ -1782,7 +1800,9 @@ const file_rpc_clusterpb_schedules_proto_rawDesc = "" +
 	" \x01(\x03R\vfailedDueMs\x12\x1a\n" +
 	"\bwarnings\x18\v \x03(\tR\bwarnings\x12\x18\n" +
 	"\acatalog\x18\f \x01(\tR\acatalog\x12%\n" +
-	"\x0ecatalog_source\x18\r \x01(\tR\rcatalogSource\"\xae\x02\n" +
+	"\x0ecatalog_source\x18\r \x01(\tR\rcatalogSource\x12\x18\n" +
+	"\ablocked\x18\x0e \x01(\tR\ablocked\x12(\n" +
+	"\x10blocked_until_ms\x18\x0f \x01(\x03R\x0eblockedUntilMs\"\xae\x02\n" +
 	"\x0fScheduleRunView\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x15\n" +
 	"\x06due_ms\x18\x02 \x01(\x03R\x05dueMs\x12\x14\n" +

@@ -20,7 +20,7 @@ func (d *Driver) allocate(now time.Time) (request func()) {
 		d.requested, d.allocated = wanted, now
 	}
 	idle := d.scheduler.IdleSince(now.Add(-d.cfg.IdleTimeout))
-	idle = idle[:min(len(idle), max(len(d.executors)-d.requested, 0))]
+	idle = idle[:min(len(idle), max(d.counted()-d.requested, 0))]
 	for _, id := range idle {
 		delete(d.executors, id) // its connection stays until its worker ends it
 		d.gone[id] = "no longer needed"
@@ -35,4 +35,15 @@ func (d *Driver) allocate(now time.Time) (request func()) {
 			d.session.Kill(idle...)
 		}
 	}
+}
+
+// counted returns the number of executors that the masters count against the request. They have replaced those that
+// are leaving, and would replace each replacement that is released. The caller holds mu.
+func (d *Driver) counted() (n int) {
+	for _, x := range d.executors {
+		if x.leaving == "" && x.ended == nil {
+			n++
+		}
+	}
+	return n
 }

@@ -150,7 +150,13 @@ func (s *Scheduler) Demand(now time.Time) int {
 	for _, set := range s.sets {
 		tasks += min(set.unfinished, cmp.Or(set.MaxParallel, set.unfinished))
 	}
-	return tasks + min(tasks, len(s.order)-s.usable(now))
+	excluded := 0
+	for _, e := range s.order {
+		if !e.leaving && e.isExcluded(now) { // the masters do not count those that are leaving
+			excluded++
+		}
+	}
+	return tasks + min(tasks, excluded)
 }
 
 // IdleSince returns the executors that have had no task since a time.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	views "github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/scheduler"
 	"github.com/firesteel/firesteel/web/layout"
 )
 
@@ -108,4 +109,13 @@ func asks(cores, memoryMB int, needs []fsm.ResourceAmount) string {
 		text += ", " + r
 	}
 	return text
+}
+
+// deadlockNote reports drivers that wait for each other.
+func (v *view) deadlockNote() note {
+	n := note{ID: "deadlock"}
+	if deadlock := scheduler.FindDeadlock(v.state); deadlock != nil {
+		n.add(sentence(deadlock.Reason()), sentence(deadlock.Advice()))
+	}
+	return n
 }

@@ -22,7 +22,7 @@ func schedules(v *view) page {
 		if v.caller != nil && s.Owner != v.caller.User {
 			n += 2
 		}
-		if s.State != views.ScheduleFailing {
+		if s.State != views.ScheduleFailing && s.State != views.ScheduleBlocked {
 			n++
 		}
 		return n
@@ -75,6 +75,9 @@ func (v *view) failingSchedules(match func(*fsm.Schedule) bool) part {
 	all := v.read.FailingSchedules(match)
 	rows := pointers(all[:min(len(all), newest)])
 	columns := append(v.scheduleColumns()[:4], textColumn("", "Reason", "t", func(s *views.Schedule) string {
+		if s.Blocked != "" {
+			return s.StateText() + ": " + s.Blocked
+		}
 		sc, _ := v.state.Schedule(fsm.ScheduleKey{Owner: s.Owner, Name: s.Name})
 		for _, run := range v.read.RecentRuns(sc, stripRuns) {
 			if run.State == views.RunFailed || run.State == views.RunMissed {
@@ -107,6 +110,9 @@ func schedule(v *view) page {
 	runs := v.scheduleRuns(sc, s)
 	header, doubts := objectHeader{List: "Schedules", ListURL: v.Root + "schedules/", Name: s.Name}, note{ID: "failure"}
 	header.Asks, header.Why = v.asks(v.scheduleQuestions(sc)...)
+	if s.Blocked != "" {
+		doubts.add(s.StateText()+".", sentence(s.Blocked))
+	}
 	if failure := s.Failure(); failure != "" {
 		doubts.add("Failing.", failure)
 	}

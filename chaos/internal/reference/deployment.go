@@ -38,6 +38,8 @@ type Config struct {
 	Cores int
 	// GPUs is the number of each worker.
 	GPUs int
+	// OneGPUWorker leaves w2 without GPUs.
+	OneGPUWorker bool
 	// Clusterd and Clusterctl are the paths of the programs; "" builds one from the source tree.
 	Clusterd, Clusterctl string
 	// Source is the source tree that has the package's files; "" is the current one.
@@ -166,7 +168,10 @@ WORKER_FLAGS="--id %s"
 		if !d.config.NoStorage {
 			h.appendTo(confDir+"/spark-defaults.conf", "spark.firesteel.storage.dir "+d.Shared()+"/firesteel\n")
 		}
-		h.appendTo(confDir+"/spark-defaults.conf", h.AddGPUs(d.config.GPUs)+d.config.Properties)
+		if h == hosts[0] || !d.config.OneGPUWorker {
+			h.appendTo(confDir+"/spark-defaults.conf", h.AddGPUs(d.config.GPUs))
+		}
+		h.appendTo(confDir+"/spark-defaults.conf", d.config.Properties)
 	}
 	return hosts
 }

@@ -44,6 +44,8 @@ type Deps struct {
 	// ServersToStop returns the idle servers whose memory other work needs.
 	ServersToStop   func(s *fsm.State, at int64) []*fsm.Driver
 	RetainedDrivers int // spark.deploy.retainedDrivers
+	// Responds reports whether failure detection is hearing from a worker.
+	Responds func(w *fsm.Worker) bool
 	// Reschedule requests a placement pass.
 	Reschedule func()
 	// Count counts one executor for the metrics.
@@ -151,6 +153,11 @@ func (c *Controller) enforce(ctx context.Context, s *fsm.State, claims []fsm.Cla
 	c.skipUselessGrace(s, claims)
 	for _, claim := range claims { // before the commit, whose outcome may remain unknown
 		c.watch(claim.WorkerID)
+		for _, v := range claim.Victims {
+			if e, ok := executor(s, v.AppID, v.ID); ok {
+				c.watch(e.WorkerID)
+			}
+		}
 	}
 	round := &fsm.PreemptExecutors{Claims: claims, At: time.Now().UnixMilli()}
 	if !c.commit(ctx, round) {
@@ -162,7 +169,7 @@ func (c *Controller) enforce(ctx context.Context, s *fsm.State, claims []fsm.Cla
 		for _, v := range claim.Victims {
 			if e, ok := executor(s, v.AppID, v.ID); ok && e.Preemption != nil && e.Preemption.At == round.At {
 				c.deps.Count(Preempted, v.Reason)
-				c.deps.Log.Info("preempting executor", "app", v.AppID, "executor", v.ID, "worker", claim.WorkerID,
+				c.deps.Log.Info("preempting executor", "app", v.AppID, "executor", v.ID, "worker", e.WorkerID,
 					"reason", v.Reason.String(), "claimant", claim.For.ID())
 			}
 		}

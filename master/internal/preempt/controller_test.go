@@ -89,7 +89,55 @@ func TestUnconfirmedKillFreesTheCapacity(t *testing.T) {
 		claimant := w.contest()
 		w.pass(defaults.grace + killTimeout + 2*time.Second)
 		w.expect("after the timeout", claimant, 4, 0, 0)
+		for e := range w.State().Executors(w.giver) {
+			if e.State.Finished() && !e.MayStillRun {
+				t.Errorf("executor %d counts as stopped, so its tasks could run twice at once", e.ID)
+			}
+		}
 	})
+}
+
+func TestSilentWorkerIsLeftToFailureDetection(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.contest()
+		w.pass(defaults.grace)
+		worker, _ := w.State().Worker("w")
+		w.Do(&fsm.SuspectWorker{ID: "w", Incarnation: worker.Incarnation, Since: 1, At: 1}, nil)
+		w.pass(10 * killTimeout)
+		w.expect("while it is silent", w.giver, 4, 0, 4)
+		if left := w.reservations(); len(left) > 0 {
+			t.Errorf("the claimant still waits for the silent worker: %+v", left)
+		}
+		w.Do(&fsm.SuspectWorker{ID: "w", Incarnation: worker.Incarnation, At: 2}, nil)
+		w.pass(killTimeout / 2)
+		for e := range w.State().Executors(w.giver) {
+			if e.State.Finished() {
+				t.Errorf("executor %d is %s while the kill is on its way", e.ID, e.State)
+			}
+		}
+	})
+}
+
+func TestSparedExecutorsAreKilledForAReason(t *testing.T) {
+	for name, c := range map[string]struct {
+		change                  func(w *world)
+		running, decommissioned int
+	}{
+		"another claimant":  {change: func(w *world) { w.submit("cy") }, running: 4},
+		"hold":              {change: func(w *world) { w.Do(&fsm.HoldWork{ID: w.giver.ID}, nil) }, decommissioned: 4},
+		"busy for too long": {change: func(w *world) { w.pass(maxSparing - time.Minute) }, running: 4},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inWorld(t, func(w *world) {
+				w.Finish(w.contest(), fsm.AppFinished)
+				w.pass(time.Minute - time.Second)
+				w.expect("without a claimant", w.giver, 4, 4, 0)
+				c.change(w)
+				w.pass(claimWait)
+				w.expect("after the change", w.giver, c.running, c.decommissioned, 4)
+			})
+		})
+	}
 }
 
 func TestReservationsAreReleased(t *testing.T) {
@@ -105,8 +153,14 @@ func TestReservationsAreReleased(t *testing.T) {
 				if left := w.reservations(); len(left) > 0 {
 					t.Errorf("still reserved: %+v", left)
 				}
-				w.pass(defaults.grace)
-				w.expect("after the grace period", w.giver, 4, 0, 4) // a driver cannot undo decommissioning
+				w.failOver()
+				w.pass(10 * defaults.grace)
+				w.expect("after the grace period", w.giver, 4, 4, 0)
+				w.shows = func(e *fsm.Executor) *clusterpb.ExecutorActivity {
+					return &clusterpb.ExecutorActivity{Used: true, Busy: !e.Preempting()}
+				}
+				w.pass(time.Second)
+				w.expect("after their tasks", w.giver, 4, 0, 4) // a driver cannot undo decommissioning
 				w.exit()
 				w.pass(time.Second)
 				w.expect("after the exit", w.giver, 8, 0, 0)

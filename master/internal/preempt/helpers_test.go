@@ -113,12 +113,14 @@ func (w *world) failOver() {
 			return err
 		},
 		Plan: func(s *fsm.State, at int64, since func(string) int64) []fsm.Claim {
-			return scheduler.Preempt(s, scheduler.Settings{}, scheduler.PreemptInput{At: at, Since: since})
+			return scheduler.Preempt(s, scheduler.Settings{}, scheduler.PreemptInput{At: at, Since: since,
+				Exclude: scheduler.Obstructed(s, at)})
 		},
 		ServersToStop: func(s *fsm.State, at int64) []*fsm.Driver {
 			return scheduler.ServersToStop(s, scheduler.Settings{}, scheduler.PreemptInput{At: at})
 		},
-		Count: func(a Action, _ fsm.PreemptReason) { w.locked(func() { w.counted[a]++ }) },
+		Responds: func(w *fsm.Worker) bool { return w.Health().SuspectedSince == 0 },
+		Count:    func(a Action, _ fsm.PreemptReason) { w.locked(func() { w.counted[a]++ }) },
 	}
 	ctx, cancel := context.WithCancel(w.t.Context())
 	var parts sync.WaitGroup

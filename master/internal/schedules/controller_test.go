@@ -15,6 +15,7 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/spec/driverspec"
 	"github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/scheduler"
 )
 
 // world is a controller with a state machine and a clock of its own. The first argument of each driver is {{time}}.
@@ -315,6 +316,35 @@ func TestRangeRunsInOrderDespiteOverlap(t *testing.T) {
 		for d := range w.machine.State().Drivers() {
 			w.do(&fsm.KillDriver{ID: d.ID})
 		}
+	}
+}
+
+func TestScheduleIsBlockedUntilTheEndOfAHold(t *testing.T) {
+	w := newWorld(t)
+	w.create("s", fsm.ScheduleSpec{Cron: "1 0 * * *"})
+	w.after(30 * time.Second)
+	w.do(&fsm.ApplyPlan{Drivers: []fsm.DriverPlacement{{DriverID: "d0", WorkerID: "w"}}})
+	w.do(&fsm.WorkerLost{ID: "w", MayStillRun: true, At: w.now.UnixMilli()})
+	until := w.now.Add(time.Hour).UnixMilli()
+	w.do(&fsm.NoteHoldEnd{Run: "d0", Hold: 1, Until: until})
+	shown := func() view.Schedule {
+		reader := view.NewReader(w.machine.State(), scheduler.DefaultSettings(), w.now)
+		return view.ScheduleListOf(reader.ListSchedules()).Schedules[0]
+	}
+	wantBlocked := func(reason string) {
+		t.Helper()
+		if s := shown(); s.State != view.ScheduleBlocked || int64(s.BlockedUntil) != until ||
+			!strings.Contains(s.Blocked, reason) || !strings.Contains(s.Blocked, "confirm-down w") {
+			t.Errorf("schedule is %s: %s; want BLOCKED for an hour, with %q", s.StateText(), s.Blocked, reason)
+		}
+	}
+	wantBlocked("is unresponsive and stops the run by itself within 3600 s")
+	w.do(&fsm.RegisterWorker{PreviousMayRun: true, Worker: fsm.Worker{ID: "w", Host: "moved", Port: 1, Cores: 1,
+		MemoryMB: 1024, Kind: fsm.WorkerGo, Incarnation: "restarted"}})
+	wantBlocked("has registered again from another address")
+	w.do(&fsm.ConfirmDown{ID: "w", At: w.now.UnixMilli()})
+	if s := shown(); s.State != view.ScheduleFailing || s.Blocked != "" {
+		t.Errorf("schedule is %s after confirm-down, want FAILING", s.StateText())
 	}
 }
 

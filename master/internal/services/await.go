@@ -80,7 +80,7 @@ func (m *Manager) check(s *fsm.State, d *fsm.Driver, last blockage) blockage {
 	b.wait, b.blocked = m.waitOf(s, d)
 	if !b.blocked || b.began.IsZero() {
 		b.began, b.since = time.Now(), time.Now()
-	} else if relieved(s, b.wait) || unreachable(s, d) || b.awaitsHistoryServer(s, d) || b.awaitsOtherRun(s, d) {
+	} else if relieved(s, b.wait) || unreachable(s, d) || b.awaitsHistoryServer(s, d) || b.awaitsOtherWork(s, d) {
 		b.since = time.Now()
 	}
 	return b

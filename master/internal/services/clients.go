@@ -25,16 +25,14 @@ func (b blockage) expired(s *fsm.State, d *fsm.Driver, margin time.Duration) boo
 	return b.lasted(grace(s)+margin) && (b.lasted(clientGrace+margin) || !s.HasRunningClient(d.Service.Key))
 }
 
-// awaitsOtherRun reports whether the server of a run may get the capacity with which another run is working.
-func (b blockage) awaitsOtherRun(s *fsm.State, d *fsm.Driver) bool {
+// awaitsOtherWork reports whether the server of a run may get the capacity with which others are working.
+func (b blockage) awaitsOtherWork(s *fsm.State, d *fsm.Driver) bool {
 	if !endsWithRun(d) || outlivesRun(s, d) || b.wait.Cause.NeedsOtherWorkers() {
 		return false
 	}
-	for other := range s.Services() {
-		for a := range s.AppsOfDriver(other) {
-			if endsWithRun(other) && a.Cores > 0 {
-				return true
-			}
+	for a := range s.Apps() {
+		if a.Cores > 0 && a.Activity == fsm.AppActive {
+			return true
 		}
 	}
 	return false

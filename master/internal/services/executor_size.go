@@ -9,6 +9,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/jvm/servicejar"
+	"github.com/firesteel/firesteel/internal/spec/driverspec"
 	"github.com/firesteel/firesteel/master/submission"
 )
 
@@ -28,7 +29,7 @@ func (m *Manager) sizeExecutors(s *fsm.State, q submission.ServerRequest) {
 	}
 	z := m.newSizing(properties)
 	if z.addWorkers(s, q); len(z.workers) == 0 { // non-heap memory that fits no worker is not allocated
-		z.executor = sizeOf(properties, "spark.executor.")
+		z.executor = driverspec.ExecutorSize(properties, false).Amount()
 		z.addWorkers(s, q)
 	}
 	z.applyQueue(s, q)

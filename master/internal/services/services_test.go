@@ -66,7 +66,7 @@ func TestServerWithoutCapacityIsWithdrawn(t *testing.T) {
 	}{
 		"large driver":   {"64g", 4, 0, "its driver cannot be placed: asks for 1 core and 65536 MiB"},
 		"large executor": {"1g", 4, 65536, "its first executor cannot be placed: asks for"},
-		"last core":      {"1g", 1, 1024, "its first executor cannot be placed: insufficient free capacity"},
+		"last core":      {"1g", 1, 1024, "its first executor cannot be placed: deadlock"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -1,11 +1,8 @@
 package services
 
 import (
-	"cmp"
 	"slices"
-	"strconv"
 
-	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/spec/driverspec"
 	"github.com/firesteel/firesteel/scheduler"
@@ -140,23 +137,7 @@ func count(b bool) int {
 
 // sizes returns what is allocated to a server's driver and to each of its executors.
 func (m *Manager) sizes(properties map[string]string) (driver, executor fsm.Amount) {
-	driver, executor = sizeOf(properties, "spark.driver."), sizeOf(properties, "spark.executor.")
-	if m.deps.Settings.CountNonHeapMemory {
-		driver.MemoryMB += driverspec.SizeMB(properties["spark.driver.memoryOverhead"])
-		executor.MemoryMB += driverspec.SizeMB(properties["spark.executor.memoryOverhead"]) +
-			driverspec.SizeMB(properties["spark.executor.pyspark.memory"])
-		if on, _ := strconv.ParseBool(properties["spark.memory.offHeap.enabled"]); on {
-			offHeap, _ := config.ParseMemoryMiB(properties["spark.memory.offHeap.size"])
-			executor.MemoryMB += offHeap
-		}
-	}
-	return driver, executor
-}
-
-// sizeOf returns the size of a driver or an executor. Invalid values count as Spark's defaults; the
-// submission or the server reports them.
-func sizeOf(properties map[string]string, prefix string) fsm.Amount {
-	cores, _ := strconv.Atoi(properties[prefix+"cores"])
-	memory, _ := config.ParseMemoryMiB(properties[prefix+"memory"])
-	return fsm.Amount{Cores: max(cores, 1), MemoryMB: cmp.Or(memory, 1024)}
+	countNonHeap := m.deps.Settings.CountNonHeapMemory
+	return driverspec.DriverSize(properties, countNonHeap).Amount(),
+		driverspec.ExecutorSize(properties, countNonHeap).Amount()
 }

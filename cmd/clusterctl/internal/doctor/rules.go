@@ -9,6 +9,7 @@ import (
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/util/units"
+	"github.com/firesteel/firesteel/scheduler"
 )
 
 // quorum returns what is wrong with the masters as a whole.
@@ -98,6 +99,8 @@ func (d *doctor) workerStates(canGrow bool) []diagnose.Finding {
 		if id := cmp.Or(w.Driver, w.App); w.Nowhere {
 			add(diagnose.Warning, "", id+" is pending and fits on no worker: "+w.Reason,
 				"clusterctl explain "+id)
+		} else if w.Cause == scheduler.Deadlocked.String() {
+			add(diagnose.Problem, id, w.Reason, "clusterctl explain "+id)
 		}
 	}
 	if len(out) == 0 {

@@ -24,7 +24,7 @@ func Schedules(t *output.Table, list *view.ScheduleList) {
 		if len(s.Runs) > 0 {
 			last = s.Runs[0].State + " " + s.Clock(s.Runs[0].Due)
 		}
-		rows = append(rows, []string{s.FullName(), s.State, s.Cron, next, last, strings.Join(s.Notify, ",")})
+		rows = append(rows, []string{s.FullName(), s.StateText(), s.Cron, next, last, strings.Join(s.Notify, ",")})
 	}
 	t.Rows([]string{"SCHEDULE", "STATE", "CRON", "NEXT", "LATEST RUN", "NOTIFY"}, rows)
 }
@@ -32,9 +32,12 @@ func Schedules(t *output.Table, list *view.ScheduleList) {
 // Schedule renders a schedule with its runs.
 func Schedule(t *output.Table, s view.Schedule) {
 	t.Line("%-11s %s", "Schedule", s.FullName())
-	t.Line("%-11s %s", "State", s.State)
+	t.Line("%-11s %s", "State", s.StateText())
 	for _, a := range s.Attributes() {
 		t.Line("%-11s %s", a.Label, a.Value)
+	}
+	if s.Blocked != "" {
+		t.Line("%-11s %s", "Blocked", s.Blocked)
 	}
 	if failure := s.Failure(); failure != "" {
 		t.Line("%-11s %s", "Failure", failure)

@@ -1,0 +1,262 @@
+package scheduler
+
+import (
+	"cmp"
+	"iter"
+	"slices"
+	"strings"
+
+	"github.com/firesteel/firesteel/fsm"
+)
+
+// lot is the executors of one application that are interchangeable in the order.
+type lot struct {
+	lotKey
+	// request is the request to get one of them back.
+	request *request
+	amount  fsm.Amount
+	// position is that of the request after the loss of one executor, see planner.rerank.
+	position position
+	// executors has the oldest first. It is set by planner.load.
+	executors []*fsm.Executor
+}
+
+type lotKey struct {
+	appSeq         uint64
+	profile, cores int
+	spared         bool // see Spared
+}
+
+func (l *lot) isIdle() bool { return l.request.app.Activity != fsm.AppActive }
+
+// candidate is an executor that may be preempted.
+type candidate struct {
+	*fsm.Executor
+	*lot
+}
+
+// queueLots has the lots of the active applications of a queue, so that a search skips at once a queue that holds too
+// little to give anything.
+type queueLots struct {
+	*queueAccount
+	lots   []*lot
+	latest queueRank // of its lots
+	stale  bool      // its holdings have changed since the lots were ordered
+}
+
+// site is a usable worker.
+type site struct {
+	// room is the capacity that is free once the preempted executors have exited.
+	room
+	candidates []candidate
+	vacating   bool
+	tried      int // the last search that has looked at it
+}
+
+// isLive reports whether an executor counts for its application.
+func isLive(e *fsm.Executor) bool {
+	return e.State == fsm.ExecutorLaunching || e.State == fsm.ExecutorRunning
+}
+
+// fateOf reports whether an executor is about to exit, or else whether it may be preempted.
+func (p *planner) fateOf(a *appAccount, e *fsm.Executor) (exits, isCandidate bool) {
+	preemptible := a.user.queue.Preemptible && p.preempts
+	switch {
+	case p.taken[e]:
+		return true, false
+	case isLive(e) && a.Admission.Hold != fsm.NotHeld:
+		return a.user.queue.Preemptible, false
+	case isLive(e), p.spared(e):
+		return false, preemptible
+	}
+	return e.Preempting(), false
+}
+
+func keyOf(e *fsm.Executor) lotKey { return lotKey{e.AppSeq, e.Profile, e.Cores, e.Preempting()} }
+
+func (p *planner) lotOf(a *appAccount, e *fsm.Executor) *lot {
+	key := keyOf(e)
+	l, ok := p.lots[key]
+	if !ok {
+		profile := slices.IndexFunc(a.Profiles, func(p fsm.Profile) bool { return p.ID == e.Profile })
+		r := p.executorRequest(a.App, profile)
+		l = &lot{lotKey: key, request: r, amount: r.growth(e.Cores).Used}
+		p.rerank(l)
+		put(&p.lots, key, l)
+	}
+	return l
+}
+
+func (p *planner) rerank(l *lot) {
+	l.position = p.positionOf(l.request, l.cores, loss{queue: l.amount, user: l.amount, appCores: l.cores})
+}
+
+// site returns nil for a worker that gets no work.
+func (p *planner) site(workerID string) *site {
+	s, known := p.sites[workerID]
+	if known {
+		return s
+	}
+	if w, _ := p.state.Worker(workerID); p.in.uses(w) {
+		s = &site{room: unreservedRoom(w)}
+		for e := range p.state.ExecutorsOn(workerID) {
+			record, live := p.state.AppWithSeq(e.AppSeq)
+			if !live || p.skip[record.ID] {
+				continue
+			}
+			a := p.app(record)
+			if exits, isCandidate := p.fateOf(a, e); exits {
+				p.vacate(s, e)
+			} else if isCandidate {
+				s.candidates = append(s.candidates, candidate{e, p.lotOf(a, e)})
+			}
+		}
+	}
+	put(&p.sites, workerID, s)
+	return s
+}
+
+func (p *planner) vacate(s *site, e *fsm.Executor) {
+	s.vacate(e, 1)
+	if !s.vacating {
+		s.vacating, p.vacating = true, append(p.vacating, s)
+	}
+}
+
+// load reads the executors of an application into lots.
+func (p *planner) load(record *fsm.App) {
+	if p.skip[record.ID] {
+		return
+	}
+	a := p.app(record)
+	var l *lot
+	for e := range p.state.Executors(record) {
+		if e.State.Finished() {
+			continue
+		}
+		exits, isCandidate := p.fateOf(a, e)
+		if exits {
+			p.site(e.WorkerID) // it becomes one of planner.vacating
+		}
+		if !isCandidate {
+			continue
+		}
+		if l == nil || l.lotKey != keyOf(e) {
+			l = p.lotOf(a, e)
+		}
+		if len(l.executors) == 0 {
+			p.list(l)
+		}
+		l.executors = append(l.executors, e)
+		if l.spared { // the state no longer counts it, but its application must not claim a second one for it
+			p.charge(l.request, e.Cores, 1)
+		}
+	}
+}
+
+func (p *planner) list(l *lot) {
+	if l.isIdle() {
+		p.idle = append(p.idle, l)
+		return
+	}
+	account := l.request.user.queue
+	q, ok := p.lotsOf[account]
+	if !ok {
+		q = &queueLots{queueAccount: account}
+		put(&p.lotsOf, account, q)
+		p.busy = append(p.busy, q)
+	}
+	q.lots = append(q.lots, l)
+	p.changed(account)
+}
+
+// changed notes that the holdings of a queue have changed.
+func (p *planner) changed(account *queueAccount) {
+	if q, ok := p.lotsOf[account]; ok {
+		q.stale, p.stale = true, true
+	}
+}
+
+// sortLots restores the reverse order of placement.
+func (p *planner) sortLots() {
+	if !p.stale {
+		return
+	}
+	for _, q := range p.busy {
+		if !q.stale {
+			continue
+		}
+		q.stale, q.latest = false, queueRank{}
+		for _, l := range q.lots {
+			p.rerank(l)
+			if l.position.queue.compare(q.latest) > 0 {
+				q.latest = l.position.queue
+			}
+		}
+		slices.SortFunc(q.lots, compareLots)
+	}
+	slices.SortStableFunc(p.busy, func(a, b *queueLots) int { return b.latest.compare(a.latest) })
+	p.stale = false
+}
+
+// compareLots orders the lots of one queue. The first to yield are those of the richest user, and of that user's
+// application with the lowest priority, then the largest, then the youngest.
+func compareLots(a, b *lot) int {
+	x, y := &a.position, &b.position
+	if x.owner != y.owner && x.owner.queue.Order == fsm.OrderFair {
+		if c := cmp.Or(compareBools(x.user == 0, y.user == 0), compareShares(y.owner.share, x.owner.share)); c != 0 {
+			return c
+		}
+		return strings.Compare(x.owner.name, y.owner.name)
+	}
+	return cmp.Or(y.app.compare(x.app), cmp.Compare(b.appSeq, a.appSeq), b.profile-a.profile,
+		compareBools(b.spared, a.spared))
+}
+
+// compareCandidates puts idle executors first, and the others in the reverse order of placement.
+func compareCandidates(a, b candidate) int {
+	if c := compareBools(b.isIdle(), a.isIdle()); c != 0 {
+		return c
+	}
+	if x, y := a.request.user.queue, b.request.user.queue; x != y {
+		return cmp.Or(cmp.Compare(b.position.queue.tier, a.position.queue.tier),
+			compareShares(y.share/y.Weight, x.share/x.Weight), strings.Compare(x.Name, y.Name))
+	}
+	return cmp.Or(compareLots(a.lot, b.lot), b.ID-a.ID)
+}
+
+// candidates yields the executors of idle applications, and then those that a proposal's position precedes, in the
+// reverse order of placement.
+func (p *planner) candidates(x *proposal) iter.Seq[candidate] {
+	claimant := x.position
+	return func(yield func(candidate) bool) {
+		each := func(l *lot) bool {
+			for n := len(l.executors); n > 0 && p.taken[l.executors[n-1]]; n-- {
+				l.executors = l.executors[:n-1]
+			}
+			for _, e := range slices.Backward(l.executors) {
+				if c := (candidate{e, l}); p.mayTake(x, c) && !yield(c) {
+					return false
+				}
+			}
+			return true
+		}
+		for _, l := range p.idle {
+			if !each(l) {
+				return
+			}
+		}
+		for _, q := range p.busy {
+			mayGive := x.how.replace || q.queueAccount == x.user.queue || claimant.queue.compare(q.latest) < 0
+			if !mayGive || x.how.idle {
+				continue
+			}
+			for _, l := range q.lots {
+				isLater := claimant.precedes(l.position) || x.mayReplace(l)
+				if isLater && !each(l) {
+					return
+				}
+			}
+		}
+	}
+}

@@ -1,0 +1,246 @@
+package scheduler
+
+import (
+	"iter"
+	"slices"
+
+	"github.com/firesteel/firesteel/fsm"
+)
+
+// seat is a driver on a worker.
+type seat struct {
+	driver *fsm.Driver
+	worker *fsm.Worker
+}
+
+// driverSet is the drivers that hold capacity: those that are running, placed by the pass or reserved, with some
+// changes. Executors are left out, since they complete or yield by themselves. Drivers do neither until their
+// requirements are met.
+type driverSet struct {
+	*accounts
+	added seat // may be empty; without a worker, it counts only against limits
+	alone bool // there is no driver but the added one
+
+	removed        map[*fsm.Driver]bool
+	removedOfUser  map[*userAccount]fsm.Amount
+	removedOfQueue map[*queueAccount]fsm.Amount
+}
+
+// holdsCapacity reports whether a running driver stays for as long as it has work.
+func holdsCapacity(d *fsm.Driver) bool {
+	isSpare := d.Service != nil && d.Service.Key.Spare()
+	return !isSpare && !d.Ending()
+}
+
+func (x *driverSet) has(d *fsm.Driver) bool {
+	if d == x.added.driver {
+		return !x.removed[d]
+	}
+	return !x.alone && !x.removed[d] && !x.completed[d] && holdsCapacity(d)
+}
+
+// on yields the drivers on a worker.
+func (x *driverSet) on(w *fsm.Worker) iter.Seq[*fsm.Driver] {
+	return func(yield func(*fsm.Driver) bool) {
+		offer := func(d *fsm.Driver) bool { return d == x.added.driver || !x.has(d) || yield(d) }
+		for d := range x.state.DriversOn(w.ID) {
+			if !offer(d) {
+				return
+			}
+		}
+		for _, d := range x.seated[w.ID] {
+			if x.seats[d] == w.ID && !offer(d) {
+				return
+			}
+		}
+		if x.added.worker != nil && x.added.worker.ID == w.ID && x.has(x.added.driver) {
+			yield(x.added.driver)
+		}
+	}
+}
+
+// roomOn returns what a worker has beside its drivers.
+func (x *driverSet) roomOn(w *fsm.Worker) room {
+	free := room{w: w, cores: w.Cores, memory: w.MemoryMB}
+	for name, addresses := range w.Resources {
+		put(&free.taken, name, w.ResourcesFree(name)-len(addresses))
+	}
+	for d := range x.on(w) {
+		free.subtract(d.CoresHeld(), d.MemoryMB+d.LoanMB, d.Needs, 1)
+	}
+	return free
+}
+
+func (x *driverSet) remove(d *fsm.Driver) {
+	put(&x.removed, d, true)
+	if u := x.user(d.Admission.Queue, d.QueueUser()); u != nil {
+		held := d.Holdings().Drivers
+		put(&x.removedOfUser, u, x.removedOfUser[u].Plus(1, held))
+		put(&x.removedOfQueue, u.queue, x.removedOfQueue[u.queue].Plus(1, held))
+	}
+}
+
+// needs is the processes that must run at the same time as a driver.
+type needs struct {
+	user    *userAccount // nil without queues
+	shapes  []fsm.Shape  // without non-heap memory, which is waived if it is in the way
+	total   fsm.Amount
+	drivers int // among the shapes
+}
+
+// needsOf returns what a driver's application requests or, until it has one, what its submission declares.
+func (b *accounts) needsOf(d *fsm.Driver) needs {
+	n := needs{user: b.user(d.Admission.Queue, d.QueueUser())}
+	hasServer := d.Client != nil && b.state.Live(d.Client.ServerID)
+	if d.Idle() || hasServer {
+		return n
+	}
+	for a := range b.state.AppsOfDriver(d) {
+		lacking := slices.IndexFunc(a.Profiles, func(p fsm.Profile) bool { return p.Live == 0 && p.Target > 0 })
+		r := b.executorRequest(a, max(lacking, 0))
+		n.total = r.growth(r.Cores).Used
+		r.MemoryMB = a.Profiles[r.profile].HeapMB()
+		n.shapes = []fsm.Shape{r.Shape}
+		return n
+	}
+	for _, process := range d.Requirements() {
+		shape := fsm.Shape{Build: d.Build, Cores: process.Cores, MemoryMB: process.HeapMB, Resources: process.Resources,
+			Labels: d.Admission.Labels}
+		n.shapes = append(n.shapes, shape.In(b.state.Queue(d.Admission.Queue)))
+		n.total = n.total.Plus(1, process.Amount())
+	}
+	n.drivers = max(len(n.shapes)-1, 0)
+	return n
+}
+
+// needsKey is equal for needs that the same drivers block.
+type needsKey struct {
+	user   *userAccount
+	shapes string
+	total  fsm.Amount
+}
+
+func (n needs) key() needsKey {
+	key, scratch := needsKey{user: n.user, total: n.total}, view{}
+	for i := range n.shapes {
+		key.shapes += string(scratch.signature(&n.shapes[i]))
+	}
+	return key
+}
+
+// meets reports whether needs can be met beside the drivers.
+func (x *driverSet) meets(n needs) bool {
+	if len(n.shapes) == 0 {
+		return true
+	}
+	return x.allows(n) && x.fit(n.shapes, nil)
+}
+
+// allows reports whether needs are within all limits beside the drivers.
+func (x *driverSet) allows(n needs) bool {
+	drivers := -len(x.removed)
+	var st fsm.Standing
+	if !x.alone {
+		drivers += x.drivers
+	}
+	_, isCharged := x.seats[x.added.driver]
+	adds := x.added.driver != nil
+	if isCharged && !x.alone {
+		adds = false
+	}
+	if adds {
+		drivers++
+	}
+	if most := x.settings.MaxDrivers; n.drivers > 0 && most > 0 && drivers+n.drivers > most {
+		return false
+	}
+	u := n.user
+	if u == nil {
+		return true
+	}
+	if !x.alone {
+		st.User.Used = u.held.Drivers.Plus(-1, x.removedOfUser[u])
+		st.Queue.Used = u.queue.held.Drivers.Plus(-1, x.removedOfQueue[u.queue])
+	}
+	if d := x.added.driver; adds && d.Admission.Queue == u.queue.Name {
+		st.Queue.Used = st.Queue.Used.Plus(1, d.Holdings().Drivers)
+		if d.QueueUser() == u.name {
+			st.User.Used = st.User.Used.Plus(1, d.Holdings().Drivers)
+		}
+	}
+	st.Capacity = x.grown
+	return u.queue.Exceeded(&st, fsm.Holdings{Used: n.total}) == fsm.WithinLimits
+}
+
+// fit reports whether shapes fit on the workers at the same time. used has the rooms that earlier shapes have changed.
+func (x *driverSet) fit(shapes []fsm.Shape, used []room) bool {
+	if len(shapes) == 0 {
+		return true
+	}
+	shape, rest := &shapes[0], shapes[1:]
+	if !x.fit(rest, used) {
+		return false
+	}
+	canGrow := func(p *fsm.Pool) bool { return p.Running < p.Spec.Max }
+	if slices.ContainsFunc(poolsFor(x.state, shape), canGrow) {
+		return true
+	}
+	return x.anyWorker(func(w *fsm.Worker) bool {
+		if !largeEnough(w, shape) || !w.Runs(shape.Build) || !w.HasLabels(shape.Labels) {
+			return false
+		}
+		free := x.roomOn(w)
+		for _, changed := range used {
+			if changed.w == w {
+				free = changed.clone()
+			}
+		}
+		if !free.holds(shape, shape.Cores) {
+			return false
+		}
+		free.subtract(shape.Cores, shape.MemoryMB, shape.Resources, 1)
+		return len(rest) == 0 || x.fit(rest, append(slices.Clip(used), free))
+	})
+}
+
+// anyWorker reports whether an ALIVE worker meets a condition. It begins with the last worker that has met one, so
+// that successive drivers do not each visit all workers.
+func (b *accounts) anyWorker(condition func(*fsm.Worker) bool) bool {
+	if b.lastMatch != nil && condition(b.lastMatch) {
+		return true
+	}
+	for w := range b.state.Workers() {
+		if w.State == fsm.WorkerAlive && condition(w) {
+			b.lastMatch = w
+			return true
+		}
+	}
+	return false
+}
+
+// deadlocked removes each driver whose needs can be met, since it can complete, until there is none. It returns the
+// drivers that remain. This is the banker's algorithm.
+func (x *driverSet) deadlocked(needsOf func(*fsm.Driver) needs) (remaining []*fsm.Driver) {
+	for d := range x.state.Drivers() {
+		_, isSeated := x.seats[d]
+		hasPlace := !d.Waiting() || isSeated || d == x.added.driver
+		if hasPlace && x.has(d) {
+			remaining = append(remaining, d)
+		}
+	}
+	for before := -1; len(remaining) != before; {
+		before = len(remaining)
+		unmet := map[needsKey]bool{}
+		remaining = slices.DeleteFunc(remaining, func(d *fsm.Driver) bool {
+			n := needsOf(d)
+			isKnown := len(unmet) > 0 && unmet[n.key()]
+			if isKnown || !x.meets(n) {
+				unmet[n.key()] = true
+				return false
+			}
+			x.remove(d)
+			return true
+		})
+	}
+	return remaining
+}

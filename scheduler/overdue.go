@@ -1,0 +1,268 @@
+package scheduler
+
+import (
+	"cmp"
+	"iter"
+	"slices"
+	"strings"
+
+	"github.com/firesteel/firesteel/fsm"
+)
+
+// A request that does not fit does not block smaller ones, so a supply of them could keep it waiting for ever. Once
+// it is overdue, the capacity that becomes free on one worker is therefore kept for it. That would be wasted beside
+// work that never ends, so everything in its way must be preemptible or recent: started in the second half of its
+// wait. Work that stays ceases to be recent, and jobs of any bounded length become recent as the wait grows.
+
+const (
+	// overdueMS is how long a driver, or a profile without executors, waits before it is overdue.
+	overdueMS = 60_000
+	// maxOverdue is the number of overdue requests for which a pass tries to keep capacity.
+	maxOverdue = 8
+	// keepRecheckMS is how often a pass checks whether capacity is still to be kept.
+	keepRecheckMS = 10_000
+)
+
+func (b *accounts) waitingSince(r *request) int64 {
+	if r.driver != nil {
+		return r.driver.WaitingSince()
+	}
+	return b.appSince(r.app.App, r.app.Profiles[r.profile].ID)
+}
+
+// isStarting reports whether a request is for a driver or the first executor of a profile, and is not served.
+func (b *accounts) isStarting(r *request) bool {
+	hasExecutor := r.app != nil && r.app.profiles[r.profile].live > 0
+	return !hasExecutor && !b.isServed(r)
+}
+
+func (b *accounts) isOverdue(r *request) bool {
+	return b.isStarting(r) && !r.takesOnlyIdle() && b.at-b.waitingSince(r) >= overdueMS
+}
+
+// keeping is capacity that is kept for an overdue request.
+type keeping struct {
+	promise
+	// awaited are the requests of the drivers that must complete first. They may use the capacity.
+	awaited []*request
+}
+
+// keepFor keeps capacity for a request that the pass cannot serve, from all later requests. A pass does so for one
+// request at most.
+func (p *pass) keepFor(r *request, o *order) {
+	if p.kept != nil || len(p.overdue) == maxOverdue || !p.isOverdue(r) || !p.couldUseClaim(r) {
+		return
+	}
+	isAlike := func(tried *request) bool { return tried.user == r.user && sameShape(tried.Shape, r.Shape) }
+	isReserved := func(x promise) bool { return x.id() == r.id() }
+	if slices.ContainsFunc(p.overdue, isAlike) || slices.ContainsFunc(p.promises, isReserved) {
+		return
+	}
+	p.overdue = append(p.overdue, r)
+	w, recent := p.workerToKeep(r)
+	if w == nil {
+		return
+	}
+	v := p.capacity()
+	v.sort()
+	p.kept = &keeping{promise{request: r, worker: w, cores: r.Cores}, p.awaitedRequests(recent)}
+	p.out.KeptFor = r.id()
+	for _, first := range p.kept.awaited {
+		mayFit := first.driver == nil || p.mayFit(&first.Shape)
+		if mayFit && p.isStarting(first) && p.blocker(first) == permitted && p.place(v, &entry{request: first}) {
+			o.reorder(first.user)
+		}
+	}
+	p.add(r.user, 1, r.growth(r.Cores))
+	o.reorder(r.user)
+	if i, ok := v.slotOf(w); ok {
+		v.take(i, r.Cores, r.MemoryMB, r.Resources, 1)
+	}
+	p.planPassAt(p.at + keepRecheckMS)
+}
+
+// keep is keepFor for preemption.
+func (p *planner) keep(kept *keeping, o *order) {
+	for _, first := range kept.awaited {
+		if !p.isStarting(first) {
+			continue
+		}
+		if x := p.find(first); x != nil {
+			p.commit(x)
+			o.reorder(first.user)
+			x.reorderVictims(o)
+		}
+	}
+	p.site(kept.worker.ID).subtract(kept.cores, kept.MemoryMB, kept.Resources, 1)
+	p.add(kept.user, 1, kept.growth(kept.cores))
+	p.changed(kept.user.queue)
+	o.reorder(kept.user)
+}
+
+// awaitedRequests returns what some drivers may need in order to complete: executors, and the servers of clients.
+func (p *pass) awaitedRequests(drivers []*fsm.Driver) (out []*request) {
+	clients := map[string]bool{} // by user
+	for _, d := range drivers {
+		if d.Client != nil {
+			clients[d.Client.User] = true
+		}
+	}
+	var servers []*request
+	for d := range p.state.Services() {
+		if clients[d.Service.Key.User] && d.Waiting() {
+			servers = append(servers, p.driverRequest(d))
+		} else if clients[d.Service.Key.User] {
+			drivers = append(drivers, d)
+		}
+	}
+	for _, d := range drivers {
+		for a := range p.state.AppsOfDriver(d) {
+			for i := range a.Profiles {
+				out = append(out, p.executorRequest(a, i))
+			}
+		}
+	}
+	return slices.DeleteFunc(append(out, servers...), func(r *request) bool { return p.skip.records[r.id()] })
+}
+
+// workerToKeep returns the worker that lacks least among those on which a request could be served after the recent
+// work has completed, and the drivers of that work. The worker is nil if there is none.
+func (p *pass) workerToKeep(r *request) (*fsm.Worker, []*fsm.Driver) {
+	workers := p.nearestWorkers(r)
+	if len(workers) == 0 {
+		return nil, nil
+	}
+	b := newAccounts(p.state, p.settings, p.at)
+	b.loadPromises()
+	future := outlook{planner: newPlanner(&b, PreemptInput{At: p.at, Exclude: p.in.Exclude}, p.skip.records),
+		recentAfter: p.at - (p.at-p.waitingSince(r))/2}
+	future.spared = func(*fsm.Executor) bool { return false } // they exit after their tasks
+	future.preempts = future.config.Mode == fsm.PreemptionEnforce
+	if r.driver != nil {
+		future.request = b.driverRequest(r.driver)
+	} else {
+		future.request = b.executorRequest(r.app.App, r.profile)
+	}
+	var ofQueue []*fsm.Driver
+	if b.blocker(future.request) != permitted {
+		ofQueue = future.completeQueue(r.user.queue.Name)
+	}
+	for _, w := range workers {
+		s, recent := future.completeExecutorsOn(w), slices.Clip(ofQueue)
+		// Connect clients are awaited only if their memory is needed, since their servers may use the worker.
+		for _, clients := range []bool{false, true} {
+			recent = append(recent, future.completeDriversOn(s, clients)...)
+			if future.search(future.request, true, s) != nil {
+				return w, recent
+			}
+		}
+	}
+	return nil, nil
+}
+
+// nearestWorkers returns some of the suitable workers with free capacity: those that lack least for a request.
+func (p *pass) nearestWorkers(r *request) (out []*fsm.Worker) {
+	var ranked []rankedWorker
+	in := PreemptInput{Exclude: p.in.Exclude}
+	for w := range p.contestedWorkers() {
+		if largeEnough(w, &r.Shape) && suits(w, &r.Shape) {
+			free := unreservedRoom(w)
+			next := rankedWorker{w: w, now: lackOf(&r.Shape, free.cores, free.memory, free.free)}
+			next.rank(&r.Shape)
+			ranked = append(ranked, next)
+		}
+	}
+	slices.SortFunc(ranked, func(a, b rankedWorker) int {
+		return cmp.Or(a.nowShare-b.nowShare, strings.Compare(a.w.ID, b.w.ID))
+	})
+	for _, next := range ranked {
+		if len(out) < maxProbes && in.uses(next.w) {
+			out = append(out, next.w)
+		}
+	}
+	return out
+}
+
+// contestedWorkers yields the workers on which something could be placed.
+func (p *pass) contestedWorkers() iter.Seq[*fsm.Worker] {
+	if p.beforeClients {
+		return p.state.Workers()
+	}
+	return func(yield func(*fsm.Worker) bool) {
+		free := p.state.FreeWorkersByCores(true)
+		for w, ok := free.Next(); ok && yield(w); {
+			w, ok = free.Next()
+		}
+	}
+}
+
+// outlook is a planner for the time at which recent work has completed.
+type outlook struct {
+	*planner
+	request     *request
+	recentAfter int64
+}
+
+// completeQueue removes the recent work of a queue, and returns its drivers.
+func (x *outlook) completeQueue(name string) (recent []*fsm.Driver) {
+	var apps []*fsm.App
+	for a := range x.state.Apps() {
+		if a.Admission.Queue == name {
+			apps = append(apps, a)
+			for e := range x.state.Executors(a) {
+				x.completeExecutor(e)
+			}
+		}
+	}
+	for d := range x.state.Drivers() {
+		if d.Admission.Queue == name && d.Client == nil && x.completeDriver(d) {
+			recent = append(recent, d)
+		}
+	}
+	for _, a := range apps {
+		x.load(a)
+	}
+	return recent
+}
+
+// completeExecutorsOn returns a worker without its recent executors.
+func (x *outlook) completeExecutorsOn(w *fsm.Worker) *site {
+	for e := range x.state.ExecutorsOn(w.ID) {
+		x.completeExecutor(e)
+	}
+	delete(x.sites, w.ID)
+	return x.site(w.ID)
+}
+
+// completeDriversOn removes the recent Connect clients of a worker, or its other recent drivers, and returns them.
+func (x *outlook) completeDriversOn(s *site, clients bool) (recent []*fsm.Driver) {
+	for d := range x.state.DriversOn(s.w.ID) {
+		if (d.Client != nil) == clients && x.completeDriver(d) {
+			s.subtract(-d.CoresHeld(), -d.MemoryMB-d.LoanMB, d.Needs, -1)
+			recent = append(recent, d)
+		}
+	}
+	return recent
+}
+
+func (x *outlook) completeExecutor(e *fsm.Executor) {
+	a, live := x.state.AppWithSeq(e.AppSeq)
+	if live && isLive(e) && e.Launched > x.recentAfter && !x.taken[e] && a.ID != x.request.id() && !x.skip[a.ID] {
+		put(&x.taken, e, true)
+		x.charge(x.lotOf(x.app(a), e).request, e.Cores, -1)
+	}
+}
+
+// completeDriver reports whether a driver is recent.
+func (x *outlook) completeDriver(d *fsm.Driver) bool {
+	isOwn := x.request.app != nil && x.request.app.DriverID == d.ID
+	if d.Waiting() || d.Idle() || isOwn || d.Started <= x.recentAfter {
+		return false
+	}
+	if !x.completed[d] {
+		put(&x.completed, d, true)
+		x.forgetAdmissions()
+		x.charge(x.driverRequest(d), 0, -1)
+	}
+	return true
+}

@@ -1,0 +1,161 @@
+package scheduler
+
+import "github.com/firesteel/firesteel/fsm"
+
+// proposal is a way to serve a request on one worker.
+type proposal struct {
+	*request
+	how      tactic
+	position position
+	site     *site
+	cores    int
+	victims  []candidate
+	// replacement is a smaller executor on the same worker for an application among the victims, which
+	// could not give anything otherwise; nil if there is none.
+	replacement *request
+}
+
+func (x *proposal) busyVictims() (n int) {
+	for _, v := range x.victims {
+		if !v.isIdle() {
+			n++
+		}
+	}
+	return n
+}
+
+// isMilderThan compares two proposals, each of which may be nil.
+func (x *proposal) isMilderThan(other *proposal) bool {
+	if x == nil || other == nil {
+		return x != nil
+	}
+	return x.busyVictims() < other.busyVictims()
+}
+
+// isDisruptive reports whether the executor may have shuffle output that a running stage needs. Native
+// executors yield between tasks.
+func (c candidate) isDisruptive() bool {
+	return c.State == fsm.ExecutorRunning && !c.isIdle() && c.request.app.Workload().Stateful()
+}
+
+// takesOnlyIdle reports whether a request is not worth a task: a History Server, or an idle application, which would
+// lose the executor again.
+func (r *request) takesOnlyIdle() bool {
+	if r.driver != nil {
+		return isHistoryServer(r.driver)
+	}
+	return r.app.Activity != fsm.AppActive
+}
+
+// mayTake applies the exceptions that protect an executor whatever its position.
+func (p *planner) mayTake(x *proposal, c candidate) bool {
+	switch giver := c.request.app; {
+	case giver == x.app || p.taken[c.Executor]:
+		return false
+	case x.how.idle:
+		return giver.Activity == fsm.AppIdle
+	case c.isIdle():
+		return true
+	case x.takesOnlyIdle():
+		return false
+	case c.isDisruptive():
+		return x.how.disrupt && mayDisrupt(p.config, giver.App, x.request, p.at)
+	}
+	return true
+}
+
+// mayReplace reports whether an executor of a lot could be replaced by a smaller one.
+func (x *proposal) mayReplace(l *lot) bool {
+	r := l.request
+	return x.how.replace && x.replacement == nil && r.sliced && r.Cores < l.cores && !l.isIdle() && !l.spared &&
+		r.missing() >= 0
+}
+
+// lossOf returns what the queue, the user and the application of a request lose by the proposal.
+func (x *proposal) lossOf(r *request) (lost loss) {
+	add := func(of *request, n int, amount fsm.Amount) {
+		if of.user.queue == r.user.queue {
+			lost.queue = lost.queue.Plus(n, amount)
+		}
+		if of.user == r.user {
+			lost.user = lost.user.Plus(n, amount)
+		}
+		if of.app == r.app {
+			lost.appCores += n * amount.Cores
+		}
+	}
+	for _, v := range x.victims {
+		add(v.request, 1, v.amount)
+	}
+	if smaller := x.replacement; smaller != nil {
+		add(smaller, -1, smaller.growth(smaller.Cores).Used)
+	}
+	return lost
+}
+
+// followsOrder reports whether placement, without the victims, would serve the claimant before it gave any of them
+// back. An idle application wants nothing back, except for one executor on which new work can show.
+func (p *planner) followsOrder(x *proposal) bool {
+	var checked *lot
+	for _, v := range x.victims {
+		giver := v.request.app
+		if v.lot == checked || giver.Activity == fsm.AppIdle {
+			continue
+		}
+		checked = v.lot
+		lost := x.lossOf(v.request)
+		var yields bool
+		if giver.Activity == fsm.AppIdleUnobserved {
+			hasWork := x.driver != nil || !x.takesOnlyIdle()
+			isStarting := hasWork && x.held() == 0
+			yields = giver.cores > lost.appCores || isStarting
+		} else {
+			yields = x.position.precedes(p.positionOf(v.request, v.cores, lost))
+		}
+		if !yields {
+			return false
+		}
+	}
+	return true
+}
+
+// reason names the level of the order at which a victim has lost.
+func (x *proposal) reason(v candidate) fsm.PreemptReason {
+	giver := v.request
+	sameQueue := giver.user.queue == x.user.queue
+	sharesPriorities := giver.user == x.user || x.user.queue.Order == fsm.OrderFIFO
+	switch {
+	case v.isIdle():
+		return fsm.PreemptIdle
+	case !sameQueue && x.position.queue.isBelowGuarantee():
+		return fsm.PreemptGuarantee
+	case sameQueue && sharesPriorities && giver.priority < x.priority:
+		return fsm.PreemptPriority
+	}
+	return fsm.PreemptFairShare
+}
+
+// suffices reports whether the request fits on the worker and within its limits without the victims.
+func (p *planner) suffices(x *proposal) bool { return p.makesRoom(x) && p.liftsLimits(x) }
+
+func (p *planner) makesRoom(x *proposal) bool {
+	free, usable := x.site.clone(), max(p.aboveHeadroom(x.request), 0)
+	for _, v := range x.victims {
+		usable += v.amount.Cores
+		if v.WorkerID == x.site.w.ID {
+			free.vacate(v.Executor, 1)
+		}
+	}
+	if r := x.replacement; r != nil {
+		free.subtract(r.Cores, r.MemoryMB, r.Resources, 1)
+		if !free.hasResources(r.Resources, 0) {
+			return false
+		}
+	}
+	return x.cores <= usable && free.holds(&x.Shape, x.cores)
+}
+
+func (p *planner) liftsLimits(x *proposal) bool {
+	lost := x.lossOf(x.request)
+	return p.limit(x.user, x.growth(x.cores), lost.queue, lost.user) == permitted
+}

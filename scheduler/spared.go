@@ -1,0 +1,133 @@
+package scheduler
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/firesteel/firesteel/fsm"
+)
+
+// Spared returns a function that reports whether a preempted executor may finish its tasks after the grace period,
+// because its claimant has left or has been served otherwise. A new claim for its capacity ends that. The function is
+// not safe for concurrent use.
+func Spared(s *fsm.State) func(*fsm.Executor) bool { return (&sparing{state: s}).isSpared }
+
+type sparing struct {
+	state    *fsm.State
+	accounts *accounts
+	wanted   map[string][]promise       // by worker ID
+	needed   map[string][]*fsm.Executor // by worker ID
+}
+
+func (x *sparing) isSpared(e *fsm.Executor) bool {
+	if !x.isOptional(e) {
+		return false
+	}
+	if x.accounts == nil {
+		x.loadWanted()
+	}
+	needed, known := x.needed[e.WorkerID]
+	if !known {
+		needed = x.neededOn(e.WorkerID)
+		put(&x.needed, e.WorkerID, needed)
+	}
+	return !slices.Contains(needed, e) && !x.exceedsMaximum(e)
+}
+
+// isOptional reports whether an executor may have tasks, and is to exit only for the sake of a claimant.
+func (x *sparing) isOptional(e *fsm.Executor) bool {
+	if !e.Preempting() || e.Stopping() || e.Preemption.For.ID() == "" || e.Preemption.Reason == fsm.PreemptIdle {
+		return false
+	}
+	a, live := x.state.App(e.AppID)
+	return live && a.Admission.Hold == fsm.NotHeld
+}
+
+// loadWanted finds the reservations that their claimants would use.
+func (x *sparing) loadWanted() {
+	b := newAccounts(x.state, Settings{}, 0)
+	x.accounts = &b
+	for w := range x.state.ReservedWorkers() {
+		for i := range w.Reservations {
+			r, cores := b.claimantOf(&w.Reservations[i]), w.Reservations[i].Cores
+			if r == nil || r.user == nil || b.isServed(r) {
+				continue
+			}
+			// Whether the other causes last depends on the time.
+			if cause := b.blocker(r); cause == permitted || cause == Headroom || cause == CrashLoop {
+				b.serve(r, w, cores)
+				put(&x.wanted, w.ID, append(x.wanted[w.ID], promise{r, w, cores}))
+			}
+		}
+	}
+}
+
+// neededOn returns the preempted executors without whose exit the reservations of a worker cannot be used.
+func (x *sparing) neededOn(workerID string) (needed []*fsm.Executor) {
+	wanted := x.wanted[workerID]
+	if len(wanted) == 0 {
+		return nil
+	}
+	free := freeRoom(wanted[0].worker)
+	for _, p := range wanted {
+		free.subtract(p.cores, p.MemoryMB, p.Resources, 1)
+	}
+	var optional []*fsm.Executor
+	for e := range x.state.ExecutorsOn(workerID) {
+		if e.Preempting() {
+			free.vacate(e, 1)
+		}
+		if x.isOptional(e) {
+			optional = append(optional, e)
+		}
+	}
+	isAwaited := func(e *fsm.Executor) bool {
+		return slices.ContainsFunc(wanted, func(p promise) bool { return p.id() == e.Preemption.For.ID() })
+	}
+	ofClaimant := func(e *fsm.Executor) bool {
+		return slices.ContainsFunc(wanted, func(p promise) bool { return p.id() == e.AppID })
+	}
+	slices.SortStableFunc(optional, func(a, b *fsm.Executor) int { // the first have the best chance
+		return cmp.Or(compareBools(isAwaited(a), isAwaited(b)), compareBools(ofClaimant(b), ofClaimant(a)))
+	})
+	for _, e := range optional {
+		rest := free.clone()
+		rest.vacate(e, -1)
+		isShort := func(p promise) bool { return rest.cores < 0 || rest.memory < 0 || !rest.hasResources(p.Resources, 0) }
+		ofOthers := func(p promise) bool { return p.id() != e.AppID }
+		switch {
+		case !slices.ContainsFunc(wanted, isShort):
+			free = rest
+		case slices.ContainsFunc(wanted, ofOthers):
+			needed = append(needed, e)
+		default:
+			return nil // an executor is not killed for its own replacement
+		}
+	}
+	return needed
+}
+
+// exceedsMaximum reports whether the claimant of an executor has taken its place below the maximum of their queue or
+// user.
+func (x *sparing) exceedsMaximum(e *fsm.Executor) bool {
+	a, live := x.state.App(e.AppID)
+	claimant := e.Preemption.For
+	if !live || a.Admission.Queue != claimant.Queue || !x.state.Live(claimant.ID()) {
+		return false
+	}
+	u := x.accounts.app(a).user
+	if u == nil {
+		return false
+	}
+	var exiting fsm.Holdings
+	for other := range x.state.Executors(a) {
+		if profile, ok := a.Profile(other.Profile); ok && other.Preempting() && other.ID <= e.ID {
+			exiting.Used = exiting.Used.Plus(1, fsm.AmountOf(other.Cores, other.MemoryMB, profile.Resources))
+		}
+	}
+	var ignored fsm.Amount
+	if claimant.User != u.name {
+		ignored = exiting.Used // the maximum per user is not what the claimant needs
+	}
+	return x.accounts.limit(u, exiting, fsm.Amount{}, ignored) != permitted
+}
