@@ -13,8 +13,8 @@ type Requirement struct {
 // Amount returns what the process adds to the holdings of its queue.
 func (r Requirement) Amount() Amount { return AmountOf(r.Cores, r.HeapMB+r.NonHeapMB, r.Resources) }
 
-// Requirements returns the processes that must run at the same time as the driver. There are none if its
-// submission did not declare them, as before format 9.
+// Requirements returns the processes that must run at the same time as the driver. A Spark driver that was
+// submitted before format 9 has none.
 func (d *Driver) Requirements() []Requirement {
 	switch {
 	case d.Job != nil:

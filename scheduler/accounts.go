@@ -31,7 +31,10 @@ type driverPlaces struct {
 	seated    map[string][]*fsm.Driver // the reverse of seats, with outdated entries
 	completed map[*fsm.Driver]bool     // running drivers that an outlook leaves out
 
-	lastMatch *fsm.Worker // see anyWorker
+	hosts map[string]*hosts // by the signature of a shape
+	keys  view              // only its scratch space is used
+	// expectsRepairs counts workers with a full disk or a broken installation, and failing pools.
+	expectsRepairs bool
 
 	admissions map[admissionKey]*admission
 	admitting  struct { // the last of them that was used

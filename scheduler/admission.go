@@ -47,7 +47,7 @@ func (b *accounts) admits(r *request, w *fsm.Worker) bool {
 
 func (b *accounts) admissionOf(r *request) *admission {
 	a := &admission{accounts: b, request: r, needs: b.needsOf(r.driver)}
-	key := admissionKey{a.needs.key(), string(new(view).signature(&r.Shape)), r.driver.Client != nil}
+	key := admissionKey{a.needs.key(), string(b.keys.signature(&r.Shape)), r.driver.Client != nil}
 	if known, ok := b.admissions[key]; ok {
 		return known
 	}
@@ -121,9 +121,7 @@ func (b *accounts) isLastWithoutDrivers(w *fsm.Worker) bool {
 	for name, addresses := range w.Resources {
 		whole.Resources = append(whole.Resources, fsm.ResourceAmount{Name: name, Amount: len(addresses)})
 	}
-	return !b.anyWorker(func(other *fsm.Worker) bool {
-		return other.ID != w.ID && largeEnough(other, &whole) && isFree(other)
-	})
+	return !b.anyWorker(&whole, func(other *fsm.Worker) bool { return other.ID != w.ID && isFree(other) })
 }
 
 // drawback ranks the workers that admit a driver. 0 is best.

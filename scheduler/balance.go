@@ -33,6 +33,29 @@ func (s *shift) direction() int {
 	return slices.CompareFunc(s.after, s.before, level.compare)
 }
 
+// balanced reports whether a proposal improves the balance. If necessary, it adds as many executors of the claimant as
+// make up for a larger victim.
+func (p *planner) balanced(x *proposal) bool {
+	for n := 1; ; n++ {
+		scaled, all := *x.request, *x
+		scaled.MemoryMB, scaled.Resources = n*x.MemoryMB, slices.Clone(x.Resources)
+		for i := range scaled.Resources {
+			scaled.Resources[i].Amount *= n
+		}
+		all.request, all.cores = &scaled, n*x.cores
+		if n > x.missing() || all.cores > x.coresLeft() || !p.suffices(&all) {
+			return false
+		}
+		if p.improvesBalance(&all) {
+			x.further = n - 1
+			return true
+		}
+		if len(x.victims) == 0 {
+			return false
+		}
+	}
+}
+
 // improvesBalance reports whether the cluster is fairer after a proposal for an executor. The first of these that
 // changes decides: the number of users with an executor, and the lowest levels of guarantees, queues, users and
 // applications. Idle applications do not take back what they lose, so their losses are left out.

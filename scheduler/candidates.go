@@ -72,7 +72,9 @@ func (p *planner) fateOf(a *appAccount, e *fsm.Executor) (exits, isCandidate boo
 	return e.Preempting(), false
 }
 
-func keyOf(e *fsm.Executor) lotKey { return lotKey{e.AppSeq, e.Profile, e.Cores, e.Preempting()} }
+func keyOf(e *fsm.Executor) lotKey {
+	return lotKey{appSeq: e.AppSeq, profile: e.Profile, cores: e.Cores, spared: e.Preempting()}
+}
 
 func (p *planner) lotOf(a *appAccount, e *fsm.Executor) *lot {
 	key := keyOf(e)
@@ -97,7 +99,7 @@ func (p *planner) site(workerID string) *site {
 	if known {
 		return s
 	}
-	if w, _ := p.state.Worker(workerID); p.in.uses(w) {
+	if w, _ := p.state.Worker(workerID); getsWork(w, p.in.Exclude) {
 		s = &site{room: unreservedRoom(w)}
 		for e := range p.state.ExecutorsOn(workerID) {
 			record, live := p.state.AppWithSeq(e.AppSeq)

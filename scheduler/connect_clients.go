@@ -17,7 +17,7 @@ func placeClients(s *fsm.State, set Settings, in Input, plan *fsm.ApplyPlan, kep
 	b, closed := newAccounts(s, set, in.At), closedWorkers(s)
 	var rooms []room
 	for w := range s.Workers() {
-		if w.State == fsm.WorkerAlive && !closed[w.ID] && (in.Exclude == nil || !in.Exclude(w.ID)) {
+		if !closed[w.ID] && getsWork(w, in.Exclude) {
 			free := unreservedRoom(w)
 			if kept != nil && kept.worker.ID == w.ID {
 				free.subtract(0, kept.MemoryMB, kept.Resources, 1)

@@ -21,6 +21,7 @@ type Deadlock struct {
 // out those that could not run on an empty cluster either.
 func FindDeadlock(s *fsm.State) *Deadlock {
 	b := newAccounts(s, Settings{}, 0)
+	b.expectsRepairs = true
 	unmet := b.unmetNeeds()
 	if len(unmet) == 0 {
 		return nil
@@ -72,7 +73,7 @@ func (x *Deadlock) Reason() string {
 }
 
 // deadlockAdvice is the part of the advice that names nobody's work.
-const deadlockAdvice = "add a worker or raise the queue's maximum, or stop a driver and submit it again " +
+const deadlockAdvice = "add a worker or raise any limit in the way, or stop a driver and submit it again " +
 	"later or with smaller executors"
 
 // Advice says how to end the deadlock.
@@ -109,11 +110,12 @@ func (e *explainer) describeDeadlock(r *request) string {
 
 // isRefused reports whether a request is a driver that no worker with free capacity admits.
 func (e *explainer) isRefused(r *request) bool {
-	if r.driver == nil || r.user == nil {
+	if r.driver == nil || r.user == nil || len(e.needsOf(r.driver).shapes) == 0 {
 		return false
 	}
-	in := PreemptInput{Exclude: e.exclude}
-	return !e.anyWorker(func(w *fsm.Worker) bool { return Fits(w, r.Shape) && in.uses(w) && e.admits(r, w) })
+	return !e.anyWorker(&r.Shape, func(w *fsm.Worker) bool {
+		return Fits(w, r.Shape) && getsWork(w, e.exclude) && e.admits(r, w)
+	})
 }
 
 func (e *explainer) describeRefusal(r *request) string {

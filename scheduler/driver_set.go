@@ -181,14 +181,14 @@ func (x *driverSet) fit(shapes []fsm.Shape, used []room) bool {
 	if !x.fit(rest, used) {
 		return false
 	}
-	canGrow := func(p *fsm.Pool) bool { return p.Running < p.Spec.Max }
+	canGrow := func(p *fsm.Pool) bool {
+		works := p.Failures == 0 || x.expectsRepairs
+		return works && p.Running < p.Spec.Max
+	}
 	if slices.ContainsFunc(poolsFor(x.state, shape), canGrow) {
 		return true
 	}
-	return x.anyWorker(func(w *fsm.Worker) bool {
-		if !largeEnough(w, shape) || !w.Runs(shape.Build) || !w.HasLabels(shape.Labels) {
-			return false
-		}
+	return x.anyWorker(shape, func(w *fsm.Worker) bool {
 		free := x.roomOn(w)
 		for _, changed := range used {
 			if changed.w == w {
@@ -203,19 +203,60 @@ func (x *driverSet) fit(shapes []fsm.Shape, used []room) bool {
 	})
 }
 
-// anyWorker reports whether an ALIVE worker meets a condition. It begins with the last worker that has met one, so
-// that successive drivers do not each visit all workers.
-func (b *accounts) anyWorker(condition func(*fsm.Worker) bool) bool {
-	if b.lastMatch != nil && condition(b.lastMatch) {
+// hosts remembers the searches for a shape, so that successive drivers do not each visit all workers.
+type hosts struct {
+	lastMatch *fsm.Worker
+	// suitable has all workers that could run the shape, once a long search has made it worth listing them.
+	suitable iter.Seq[*fsm.Worker]
+}
+
+// anyWorker reports whether a worker that could run a shape meets a condition. A shape without a build needs none.
+func (b *accounts) anyWorker(shape *fsm.Shape, condition func(*fsm.Worker) bool) bool {
+	key := b.keys.signature(shape)
+	known, ok := b.hosts[string(key)]
+	if !ok {
+		known = &hosts{}
+		put(&b.hosts, string(key), known)
+	}
+	if known.lastMatch != nil && condition(known.lastMatch) {
 		return true
 	}
-	for w := range b.state.Workers() {
-		if w.State == fsm.WorkerAlive && condition(w) {
-			b.lastMatch = w
-			return true
+	visited := 0
+	workers := known.suitable
+	if workers == nil {
+		workers = func(yield func(*fsm.Worker) bool) {
+			for w := range b.state.Workers() {
+				visited++
+				if b.couldRun(w, shape) && !yield(w) {
+					return
+				}
+			}
 		}
 	}
-	return false
+	found := false
+	for w := range workers {
+		if found = condition(w); found {
+			known.lastMatch = w
+			break
+		}
+	}
+	if visited > maxProbes {
+		known.suitable = slices.Values(slices.Collect(workers))
+	}
+	return found
+}
+
+// couldRun reports whether a worker could run a shape if it were empty.
+func (b *accounts) couldRun(w *fsm.Worker, shape *fsm.Shape) bool {
+	switch {
+	case w.State != fsm.WorkerAlive || !largeEnough(w, shape) || !w.HasLabels(shape.Labels):
+		return false
+	case b.expectsRepairs:
+		return w.Runs(shape.Build)
+	case w.DiskFull():
+		return false
+	}
+	return shape.Build == "" || w.CanStart(shape.Build)
 }
 
 // deadlocked removes each driver whose needs can be met, since it can complete, until there is none. It returns the

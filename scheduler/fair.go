@@ -20,6 +20,7 @@ func (p *pass) placeFairly() {
 	if mayFit {
 		p.capacityByID()
 	}
+	p.movePromises()
 	noDriverFits := func(v *view) bool {
 		if drivers == nil {
 			return !mayFit
@@ -136,6 +137,30 @@ func (p *pass) redeemPromises() {
 	}
 	p.redeemed = placed{len(p.out.Plan.Drivers), len(p.out.Plan.Executors)}
 	p.look(nil)
+}
+
+// movePromises serves from free capacity the claimants that want no more than their reservations, which spares their
+// victims.
+func (p *pass) movePromises() {
+	p.promises = slices.DeleteFunc(p.promises, func(x promise) bool {
+		p.look(x.request)
+		if x.app == nil || p.skip.records[x.id()] || p.isServed(x.request) || x.wantsMoreThanReserved() {
+			return false
+		}
+		p.chargePromise(x, -1)
+		v := p.capacity()
+		v.sort()
+		if p.blocker(x.request) == permitted && p.place(v, &entry{request: x.request}) {
+			return true
+		}
+		p.chargePromise(x, 1)
+		return false
+	})
+	p.look(nil)
+}
+
+func (r *request) wantsMoreThanReserved() bool {
+	return r.missing() > r.app.profiles[r.profile].promised && r.coresLeft()-r.app.promised >= r.Cores
 }
 
 // placed is a number of placements of each kind.

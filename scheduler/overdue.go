@@ -17,8 +17,8 @@ import (
 const (
 	// overdueMS is how long a driver, or a profile without executors, waits before it is overdue.
 	overdueMS = 60_000
-	// maxOverdue is the number of overdue requests for which a pass tries to keep capacity.
-	maxOverdue = 8
+	// maxOutlooks is the number of workers that a pass examines for all overdue requests together.
+	maxOutlooks = 1024
 	// keepRecheckMS is how often a pass checks whether capacity is still to be kept.
 	keepRecheckMS = 10_000
 )
@@ -50,16 +50,20 @@ type keeping struct {
 // keepFor keeps capacity for a request that the pass cannot serve, from all later requests. A pass does so for one
 // request at most.
 func (p *pass) keepFor(r *request, o *order) {
-	if p.kept != nil || len(p.overdue) == maxOverdue || !p.isOverdue(r) || !p.couldUseClaim(r) {
+	if p.kept != nil || p.outlooks >= maxOutlooks || !p.isOverdue(r) || !p.couldUseClaim(r) {
 		return
 	}
-	isAlike := func(tried *request) bool { return tried.user == r.user && sameShape(tried.Shape, r.Shape) }
+	kind := claimKind{user: r.user, shape: string(p.keys.signature(&r.Shape))}
 	isReserved := func(x promise) bool { return x.id() == r.id() }
-	if slices.ContainsFunc(p.overdue, isAlike) || slices.ContainsFunc(p.promises, isReserved) {
+	if p.overdue[kind] || slices.ContainsFunc(p.promises, isReserved) {
 		return
 	}
-	p.overdue = append(p.overdue, r)
-	w, recent := p.workerToKeep(r)
+	put(&p.overdue, kind, true)
+	if _, known := p.nearest[kind.shape]; !known {
+		put(&p.nearest, kind.shape, p.nearestWorkers(r))
+	}
+	p.outlooks += len(p.nearest[kind.shape])
+	w, recent := p.workerToKeep(r, p.nearest[kind.shape])
 	if w == nil {
 		return
 	}
@@ -125,10 +129,9 @@ func (p *pass) awaitedRequests(drivers []*fsm.Driver) (out []*request) {
 	return slices.DeleteFunc(append(out, servers...), func(r *request) bool { return p.skip.records[r.id()] })
 }
 
-// workerToKeep returns the worker that lacks least among those on which a request could be served after the recent
+// workerToKeep returns the first of some workers on which a request could be served after the recent
 // work has completed, and the drivers of that work. The worker is nil if there is none.
-func (p *pass) workerToKeep(r *request) (*fsm.Worker, []*fsm.Driver) {
-	workers := p.nearestWorkers(r)
+func (p *pass) workerToKeep(r *request, workers []*fsm.Worker) (*fsm.Worker, []*fsm.Driver) {
 	if len(workers) == 0 {
 		return nil, nil
 	}
@@ -163,7 +166,6 @@ func (p *pass) workerToKeep(r *request) (*fsm.Worker, []*fsm.Driver) {
 // nearestWorkers returns some of the suitable workers with free capacity: those that lack least for a request.
 func (p *pass) nearestWorkers(r *request) (out []*fsm.Worker) {
 	var ranked []rankedWorker
-	in := PreemptInput{Exclude: p.in.Exclude}
 	for w := range p.contestedWorkers() {
 		if largeEnough(w, &r.Shape) && suits(w, &r.Shape) {
 			free := unreservedRoom(w)
@@ -176,7 +178,7 @@ func (p *pass) nearestWorkers(r *request) (out []*fsm.Worker) {
 		return cmp.Or(a.nowShare-b.nowShare, strings.Compare(a.w.ID, b.w.ID))
 	})
 	for _, next := range ranked {
-		if len(out) < maxProbes && in.uses(next.w) {
+		if len(out) < maxProbes && getsWork(next.w, p.in.Exclude) {
 			out = append(out, next.w)
 		}
 	}
@@ -253,10 +255,15 @@ func (x *outlook) completeExecutor(e *fsm.Executor) {
 	}
 }
 
-// completeDriver reports whether a driver is recent.
+// completeDriver reports whether a driver is recent, or is a server that would be stopped for the request.
 func (x *outlook) completeDriver(d *fsm.Driver) bool {
 	isOwn := x.request.app != nil && x.request.app.DriverID == d.ID
-	if d.Waiting() || d.Idle() || isOwn || d.Started <= x.recentAfter {
+	leaves := d.Started > x.recentAfter || !holdsCapacity(d)
+	if d.Idle() { // see ServersToStop
+		isLongIdle := !isProtected(x.state, d) && d.Service.IdleSince <= x.at-longIdleMS
+		leaves = isHistoryServer(d) || isLongIdle
+	}
+	if d.Waiting() || isOwn || !leaves {
 		return false
 	}
 	if !x.completed[d] {

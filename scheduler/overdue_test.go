@@ -28,7 +28,7 @@ func TestCapacityIsKeptOnlyBehindRecentWork(t *testing.T) {
 	late := c.single("di", 1)
 	c.round()
 	c.wantCores([]string{large, late}, 0, 0)
-	c.wantExplained(late, scheduler.WaitsForRoom, "worker w1 is kept for a larger request")
+	c.wantExplained(late, scheduler.WaitsForRoom, "worker w1 is kept for an overdue request")
 
 	for again := c.place().Again; again != 0; again = c.place().Again {
 		c.at = again

@@ -121,7 +121,8 @@ type growth struct {
 
 // place returns the state after the placement of pending work.
 func (g *growth) place(s *fsm.State) *fsm.State {
-	plan := planWithPools(s, g.set, Input{At: g.in.At, Exclude: Obstructed(s, g.in.At)}, g.limit).Plan
+	out, _ := planWithPools(s, g.set, Input{At: g.in.At, Exclude: Obstructed(s, g.in.At)}, g.limit)
+	plan := out.Plan
 	for _, e := range plan.Executors {
 		g.used[e.WorkerID] = true
 	}

@@ -9,7 +9,7 @@ import (
 
 // planWithPools places work on static workers first, and packs the rest onto the workers of pools, so that
 // some of these become empty. There, an application gets at most limit cores in total.
-func planWithPools(s *fsm.State, set Settings, in Input, limit func(*fsm.App) int) Outcome {
+func planWithPools(s *fsm.State, set Settings, in Input, limit func(*fsm.App) int) (Outcome, *keeping) {
 	in.Exclude = excluding(closedWorkers(s), in.Exclude)
 	only := func(pooled bool) Input {
 		stage := in
@@ -19,13 +19,16 @@ func planWithPools(s *fsm.State, set Settings, in Input, limit func(*fsm.App) in
 		}
 		return stage
 	}
-	out := plan(s, set, only(false)).out
+	static := plan(s, set, only(false))
+	out := static.out
 	set.SpreadOutApps, set.SpreadOutDrivers, set.WorkerSelectionPolicy = false, false, CoresFreeAsc
-	packed := plan(s.Assume(&out.Plan).WithCoreLimits(limit), set, only(true)).out
+	pooled := plan(s.Assume(&out.Plan).WithCoreLimits(limit), set, only(true))
+	packed := pooled.out
 	out.Plan.Drivers = append(out.Plan.Drivers, packed.Plan.Drivers...)
 	out.Plan.Executors = append(out.Plan.Executors, packed.Plan.Executors...)
 	out.Again = min(cmp.Or(out.Again, packed.Again), cmp.Or(packed.Again, out.Again))
-	return out
+	out.KeptFor = cmp.Or(out.KeptFor, packed.KeptFor)
+	return out, cmp.Or(static.kept, pooled.kept)
 }
 
 // usableCores returns a function with the number of cores that an application can use. Without that limit, an

@@ -13,6 +13,8 @@ type proposal struct {
 	// replacement is a smaller executor on the same worker for an application among the victims, which
 	// could not give anything otherwise; nil if there is none.
 	replacement *request
+	// further is the number of additional executors of the claimant that are reserved, see planner.balanced.
+	further int
 }
 
 func (x *proposal) busyVictims() (n int) {

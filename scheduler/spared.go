@@ -39,6 +39,9 @@ func (x *sparing) isOptional(e *fsm.Executor) bool {
 	if !e.Preempting() || e.Stopping() || e.Preemption.For.ID() == "" || e.Preemption.Reason == fsm.PreemptIdle {
 		return false
 	}
+	if w, ok := x.state.Worker(e.WorkerID); ok && w.LoanOf(e.Borrower()) > 0 {
+		return false // reclaimLoans could not preempt it again
+	}
 	a, live := x.state.App(e.AppID)
 	return live && a.Admission.Hold == fsm.NotHeld
 }
@@ -56,7 +59,7 @@ func (x *sparing) loadWanted() {
 			// Whether the other causes last depends on the time.
 			if cause := b.blocker(r); cause == permitted || cause == Headroom || cause == CrashLoop {
 				b.serve(r, w, cores)
-				put(&x.wanted, w.ID, append(x.wanted[w.ID], promise{r, w, cores}))
+				put(&x.wanted, w.ID, append(x.wanted[w.ID], promise{request: r, worker: w, cores: cores}))
 			}
 		}
 	}

@@ -218,7 +218,7 @@ func (e *explainer) wait(r *request) Wait {
 	} else if fits && e.isRefused(r) {
 		w.Cause, w.Reason = NoRoomForExecutor, e.describeRefusal(r)
 	} else if fits && r.user != nil && e.kept() != nil && e.kept().id() != r.id() {
-		w.Reason = "free capacity on worker " + e.kept().worker.ID + " is kept for a larger request that has waited longer"
+		w.Reason = "free capacity on worker " + e.kept().worker.ID + " is kept for an overdue request"
 	} else if fits && r.hasFailedToStart() {
 		w.Reason = "retrying after a failed start"
 	} else if fits {

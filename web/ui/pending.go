@@ -115,7 +115,13 @@ func asks(cores, memoryMB int, needs []fsm.ResourceAmount) string {
 func (v *view) deadlockNote() note {
 	n := note{ID: "deadlock"}
 	if deadlock := scheduler.FindDeadlock(v.state); deadlock != nil {
-		n.add(sentence(deadlock.Reason()), sentence(deadlock.Advice()))
+		advice := sentence(deadlock.Advice())
+		for _, d := range deadlock.Stop {
+			if _, isVisible := v.read.FindDriver(d.ID); !isVisible {
+				advice = "Ask an operator to run clusterctl doctor."
+			}
+		}
+		n.add(sentence(deadlock.Reason()), advice)
 	}
 	return n
 }

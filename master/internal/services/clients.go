@@ -10,6 +10,7 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/history"
 	"github.com/firesteel/firesteel/internal/spec/driverspec"
+	"github.com/firesteel/firesteel/scheduler"
 )
 
 const (
@@ -27,11 +28,19 @@ func (b blockage) expired(s *fsm.State, d *fsm.Driver, margin time.Duration) boo
 
 // awaitsOtherWork reports whether the server of a run may get the capacity with which others are working.
 func (b blockage) awaitsOtherWork(s *fsm.State, d *fsm.Driver) bool {
-	if !endsWithRun(d) || outlivesRun(s, d) || b.wait.Cause.NeedsOtherWorkers() {
+	cause := b.wait.Cause
+	if !endsWithRun(d) || outlivesRun(s, d) || cause.NeedsOtherWorkers() || cause == scheduler.Deadlocked {
 		return false
 	}
 	for a := range s.Apps() {
-		if a.Cores > 0 && a.Activity == fsm.AppActive {
+		competes := true
+		switch sameQueue := a.Admission.Queue == d.Admission.Queue; cause {
+		case scheduler.QueueMax:
+			competes = sameQueue
+		case scheduler.UserMax:
+			competes = sameQueue && a.QueueUser() == d.QueueUser()
+		}
+		if competes && a.Cores > 0 && a.Activity == fsm.AppActive {
 			return true
 		}
 	}

@@ -178,6 +178,9 @@ func (c *cluster) desertsOf(r request) (out []deserts) {
 		out = append(out, deserts{guarantee: "starvation", who: party, within: firstExecutorWithin})
 	}
 	ofOtherQueues := func(removed []group) bool {
+		if a, ok := s.App(r.id); ok && len(a.Preempted) > 0 && !eachKeepsOne(removed) {
+			return false // the exception for an application that has been preempted
+		}
 		return !slices.ContainsFunc(removed, func(g group) bool { return g.queue == r.queue })
 	}
 	if !r.headroom && c.isGuaranteed(r.queue, used, r.amount) && c.canClear(r, ofOtherQueues) &&
