@@ -251,7 +251,8 @@ func (e *explainer) describeHold(d *fsm.Driver) string {
 	}
 	if w, ok := e.state.Worker(d.WorkerID); ok && w.State != fsm.WorkerDead && w.Incarnation != d.HeldIncarnation {
 		return fmt.Sprintf("its run %s may be alive at %s, and stops by itself %s; worker %s has registered again "+
-			"from another address, which does not prove that the first host is down", d.RunID, d.WorkerAddr, limit, w.ID)
+			"from another address, which does not prove that the first host is down",
+			d.RunID, d.WorkerAddr, limit, w.ID)
 	}
 	consequence := "it is not restarted before then, so that it never runs twice"
 	if d.KillRequested || !d.Supervise {

@@ -96,7 +96,9 @@ func (x *sparing) neededOn(workerID string) (needed []*fsm.Executor) {
 	for _, e := range optional {
 		rest := free.clone()
 		rest.vacate(e, -1)
-		isShort := func(p promise) bool { return rest.cores < 0 || rest.memory < 0 || !rest.hasResources(p.Resources, 0) }
+		isShort := func(p promise) bool {
+			return rest.cores < 0 || rest.memory < 0 || !rest.hasResources(p.Resources, 0)
+		}
 		ofOthers := func(p promise) bool { return p.id() != e.AppID }
 		switch {
 		case !slices.ContainsFunc(wanted, isShort):

@@ -52,7 +52,9 @@ func (x Explainer) begin() *explainer {
 	e := &explainer{accounts: newAccounts(x.State, x.Settings, x.At), closed: closedWorkers(x.State)}
 	e.exclude = excluding(e.closed, x.Exclude)
 	e.deadlock = sync.OnceValue(func() *Deadlock { return FindDeadlock(x.State) })
-	e.kept = sync.OnceValue(func() *keeping { return plan(x.State, x.Settings, Input{At: x.At, Exclude: e.exclude}).kept })
+	e.kept = sync.OnceValue(func() *keeping {
+		return plan(x.State, x.Settings, Input{At: x.At, Exclude: e.exclude}).kept
+	})
 	e.loadPromises()
 	for _, p := range e.promises {
 		put(&e.reserved, p.id(), p.worker)

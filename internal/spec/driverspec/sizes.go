@@ -50,7 +50,8 @@ func ExecutorSize(properties map[string]string, countNonHeap bool) fsm.Requireme
 func sizeOf(properties map[string]string, prefix string) fsm.Requirement {
 	const defaultHeapMB = 1024
 	heap, _ := config.ParseMemoryMiB(plainSize(properties[prefix+"memory"]))
-	return fsm.Requirement{Cores: max(countOf(properties[prefix+"cores"]), 1), HeapMB: cmp.Or(max(heap, 0), defaultHeapMB)}
+	return fsm.Requirement{Cores: max(countOf(properties[prefix+"cores"]), 1),
+		HeapMB: cmp.Or(max(heap, 0), defaultHeapMB)}
 }
 
 // countOf returns 0 if a value is not an integer of 32 bits.

@@ -133,11 +133,13 @@ func (c *cluster) requests() (out []request) {
 	for a := range s.AppsWantingExecutors() {
 		p := a.Profiles[0]
 		out = append(out, request{id: a.ID, queue: a.Admission.Queue, user: a.QueueUser(),
-			amount: fsm.AmountOf(max(p.Cores, 1), p.MemoryMB, p.Resources), headroom: a.Cores > 0 && c.recentRounds(a) > 0})
+			amount:   fsm.AmountOf(max(p.Cores, 1), p.MemoryMB, p.Resources),
+			headroom: a.Cores > 0 && c.recentRounds(a) > 0})
 	}
 	for d := range s.WaitingDrivers() {
 		if s.DriverCount() == 1 && d.Client == nil && d.Requires[0].Amount() == d.Holdings().Used {
-			out = append(out, request{id: d.ID, queue: d.Admission.Queue, user: d.QueueUser(), amount: d.Holdings().Used})
+			out = append(out, request{id: d.ID, queue: d.Admission.Queue, user: d.QueueUser(),
+				amount: d.Holdings().Used})
 		}
 	}
 	return out

@@ -190,7 +190,8 @@ func largerCase(choose choices) (w workload) {
 		w.workers = append(w.workers, pick(choose, small, large, size{cores: 6, gib: 12, gpus: 2}))
 	}
 	for i := range 1 + choose(3) {
-		q := queue(fmt.Sprint("q", i), pick(choose, 0., 0, 15, 30), pick(choose, 0., 0, 0, 60), pick(choose, 0., 0, 0, 50))
+		q := queue(fmt.Sprint("q", i), pick(choose, 0., 0, 15, 30), pick(choose, 0., 0, 0, 60),
+			pick(choose, 0., 0, 0, 50))
 		q.Weight, q.Order = float64(1+choose(3)), pick(choose, fsm.OrderFair, fsm.OrderFair, fsm.OrderFIFO)
 		w.queues = append(w.queues, q)
 	}
