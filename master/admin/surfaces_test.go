@@ -135,6 +135,10 @@ var appCases = []surfaceCase{
 	limited("QUEUE_MAX", func(q *fsm.QueueSpec) { q.Max.Cores = &oneCore }),
 	limited("USER_MAX", func(q *fsm.QueueSpec) { q.MaxPerUser.Cores = &oneCore }),
 	limited("USER_MAX_APPS", func(q *fsm.QueueSpec) { q.MaxAppsPerUser = 1 }),
+	{"WAITING", "DEADLOCK", 0, func(s *surfaces) string {
+		driver := s.driver("w")
+		return s.app(cores(8), func(a *fsm.App) { a.DriverID = driver }).ID
+	}},
 	{"WAITING", "RESERVED", 0, func(s *surfaces) string {
 		_, claimant := preempt(s)
 		return claimant
@@ -192,6 +196,13 @@ var driverCases = []surfaceCase{
 		d.FailedOn = []fsm.FailedStart{{WorkerID: "w"}}
 		bomb.Text(&d.FailedOn[0].WorkerID) // the scheduler panics when it reads this
 		return id
+	}},
+	{"SUBMITTED", "NO_ROOM_FOR_EXECUTOR", 0, func(s *surfaces) string {
+		s.Do(&fsm.RaiseFormat{To: fsm.NewestFormat()}, nil)
+		s.queue(unlimited)
+		wide := func(d *fsm.Driver) { d.Requires = []fsm.Requirement{{Cores: 7, HeapMB: 128}} }
+		s.driver("w", wide)
+		return s.driver("", wide)
 	}},
 	{"SUBMITTED", "DRIVER_SHARE", 0, func(s *surfaces) string {
 		s.queue(unlimited)
