@@ -83,6 +83,18 @@ var allSettings = sync.OnceValue(func() catalog {
 	}
 })
 
+// daemonsByKey says which daemons read a property, by its name and by each alternative.
+var daemonsByKey = sync.OnceValue(func() map[string]Scope {
+	scopes := map[string]Scope{}
+	for _, key := range allKeys(allSettings().masters) {
+		scopes[key] = Scope{Masters: true}
+	}
+	for _, key := range allKeys(allSettings().workers) {
+		scopes[key] = Scope{Masters: scopes[key].Masters, Workers: true}
+	}
+	return scopes
+})
+
 const catalogHost = "localhost"
 
 // formatValue returns a value as a properties file would have it.

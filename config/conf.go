@@ -23,6 +23,10 @@ type Conf struct {
 	env     Env
 	read    *readSettings
 	keyring func() []string // see MasterFlags
+
+	layers      Layers
+	newDefaults []string  // the names in layers.Defaults that come from NewDefaults
+	rejected    []Ignored // see loadStored
 }
 
 // NewConf makes a Conf of values and keeps only keys that start with "spark.".

@@ -37,14 +37,7 @@ const (
 // MaxConnectWarm is the maximum of ConnectServers.Warm.
 const MaxConnectWarm = 100
 
-// newClusterAutoWarm is the default of ConnectServers.MaxAutoWarm in a first installation.
-const newClusterAutoWarm = 4
-
 func (r *reader) connectServers(flags MasterFlags) ConnectServers {
-	autoWarm := 0
-	if flags.NewCluster {
-		autoWarm = newClusterAutoWarm
-	}
 	c := ConnectServers{
 		Warm: r.integer(0, r.about(keyConnectWarm,
 			"number of spare Spark Connect servers for users who share the cluster's account; --connect-warm "+
@@ -56,9 +49,9 @@ func (r *reader) connectServers(flags MasterFlags) ConnectServers {
 			"time without requests, executions or streaming queries after which a Spark Connect server stops")),
 		MaxPerUser: r.atLeast(1, 5, "The value should be positive.", r.about(keyConnectMaxPerUser,
 			"maximum number of Spark Connect servers of one user")),
-		MaxAutoWarm: r.atLeast(0, autoWarm, "The value should not be negative.", r.about(keyConnectAutoMax,
+		MaxAutoWarm: r.atLeast(0, 0, "The value should not be negative.", r.about(keyConnectAutoMax,
 			"maximum number of spare Spark Connect servers for recently active users and for jobs that are "+
-				"due soon; 4 in new installations")),
+				"due soon")),
 		// The default covers a long weekend.
 		AutoWarmPeriod: r.between(time.Hour, 30*24*time.Hour, 96*time.Hour, r.about(keyConnectAutoPeriod,
 			"how long after their last use of Spark Connect a user gets a spare server")),

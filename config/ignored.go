@@ -62,7 +62,7 @@ func (m *Master) Ignored() []Ignored {
 	return slices.Concat(
 		m.Conf.ignoredEnvironment(ip, false), sinks,
 		m.Conf.ignoredOptions("SPARK_MASTER_OPTS", func(string) string { return noJVM }),
-		m.Conf.ignoredKeys("spark.worker."), m.Site.withheld)
+		m.Conf.ignoredKeys("spark.worker."), m.Site.withheld, m.Conf.rejected)
 }
 
 // Ignored returns the settings that were given to a worker and have no effect.
@@ -71,7 +71,7 @@ func (w *Worker) Ignored() []Ignored {
 		reason: "each process is one worker; start several processes, each with its own --data-dir"}
 	_, sinks := w.metricsSinks()
 	return slices.Concat(
-		w.Conf.ignoredEnvironment(instances, w.Shuffle.Enabled), sinks,
+		w.Conf.rejected, w.Conf.ignoredEnvironment(instances, w.Shuffle.Enabled), sinks,
 		w.Conf.ignoredOptions("SPARK_WORKER_OPTS", workerProperty),
 		w.Conf.ignoredKeys("spark.deploy.", "spark.master.", keyWorkerTimeout, resourcePrefix))
 }

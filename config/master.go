@@ -32,8 +32,10 @@ type MasterFlags struct {
 	// Keyring returns the secrets of Spark's programs, the newest first. It switches authentication on,
 	// unless the settings say otherwise; nil: there is none.
 	Keyring func() []string
-	// NewCluster selects the defaults that would change the applications of an upgraded cluster.
+	// NewCluster selects NewDefaults.
 	NewCluster bool
+	// DataDir has the copy of the cluster's settings, see SaveStored; it may be empty.
+	DataDir string
 	// FromSetup selects the defaults of a cluster that clusterd setup has created.
 	FromSetup bool
 }
@@ -109,23 +111,28 @@ func LoadMaster(flags MasterFlags, env Env) (Master, error) {
 		return Master{}, err
 	}
 	conf.useKeyring(flags.Keyring)
-	r := &reader{conf: conf}
-	m := r.master(flags, env)
-	r.checkNames()
-	if err := r.err(); err != nil {
-		return Master{}, err
-	}
-	return m, nil
+	conf.newDefaults = conf.addDefaults(newDefaultsOf(allSettings().masters, flags.NewCluster))
+	return loadStored(conf, flags.DataDir, isForMasters, func(conf *Conf) (Master, error) {
+		r := &reader{conf: conf}
+		m := r.master(flags, env)
+		r.checkNames()
+		if err := r.err(); err != nil {
+			return Master{}, err
+		}
+		return m, nil
+	})
 }
+
+// HasKeyring reports whether the master belongs to a cluster with certificates.
+func (m *Master) HasKeyring() bool { return m.Conf != nil && m.Conf.keyring != nil }
 
 // master reads all settings of a master.
 func (r *reader) master(flags MasterFlags, env Env) Master {
 	m := Master{Conf: r.conf, PortMaxRetries: r.portRetries(), Redaction: r.redaction()}
 	m.addresses(r, flags, env)
 	m.scheduling(r)
-	m.CountNonHeapMemory = r.boolean(flags.NewCluster, r.about("spark.firesteel.submission.countNonHeapMemory",
-		"count explicit [off-heap, overhead and PySpark sizes](../user-guide/memory.md) in placement and "+
-			"queues; true in new installations"))
+	m.CountNonHeapMemory = r.boolean(false, r.about(keyCountNonHeap,
+		"count explicit [off-heap, overhead and PySpark sizes](../user-guide/memory.md) in placement and queues"))
 	m.ids(r)
 	m.retention(r)
 	m.Auth = r.authentication(env)

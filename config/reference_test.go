@@ -16,7 +16,7 @@ import (
 func TestReference(t *testing.T) {
 	masters, workers := config.AllSettings()
 	table := func(settings map[string]config.Described, common bool) string {
-		rows := [][]string{{"Setting", "Default", "Description"}}
+		rows := [][]string{{"Setting", "Default", "Scope", "Description"}}
 		for _, name := range slices.Sorted(maps.Keys(settings)) {
 			s := settings[name]
 			if s.Description == "" {
@@ -32,9 +32,17 @@ func TestReference(t *testing.T) {
 			if s.Default != "" && s.Default != "unlimited" {
 				s.Default = "`" + s.Default + "`"
 			}
-			rows = append(rows, []string{"`" + name + "`", s.Default, s.Description})
+			scope := "cluster"
+			if config.ScopeOf(name) == (config.Scope{}) {
+				scope = "host"
+			}
+			rows = append(rows, []string{"`" + name + "`", s.Default, scope, s.Description})
 		}
 		return reference.Table(rows)
+	}
+	newDefaults := [][]string{{"Setting", "Value", "Effect"}}
+	for _, d := range config.NewDefaults() {
+		newDefaults = append(newDefaults, []string{"`" + d.Name + "`", "`" + d.Value + "`", d.Reason})
 	}
 	page := reference.Note + `# Settings
 
@@ -45,6 +53,15 @@ Properties that are not listed here belong to applications; see Spark's document
 [Compatibility with Spark standalone](spark-compatibility.md#settings) lists the daemon settings of Spark that
 Firesteel does not use.
 
+A setting with the scope *cluster* can be [stored in the cluster](../operations/settings.md). One with the scope *host*
+is read only from each host's own files.
+
+## Defaults of new clusters
+
+A cluster that ` + "`clusterd setup`, `clusterd init` or `clusterd dev`" + ` creates has these defaults in place of those
+below, whether it runs from a package, an archive or Helm. An upgrade never adds them.
+
+` + reference.Table(newDefaults) + `
 ## Masters
 
 ` + table(masters, false) + `

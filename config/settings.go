@@ -17,6 +17,8 @@ type Setting struct {
 	Given bool // in any way; otherwise Value is the default
 	// Description is one line of text; for a property that masters do not read, it is empty or says why.
 	Description string
+	// Stored is set if Value is the cluster's.
+	Stored bool
 }
 
 var markdownLink = regexp.MustCompile(`\[([^]]*)\]\([^)]*\)`)
@@ -65,7 +67,8 @@ func (m *Master) Settings() []Setting {
 		}
 	}
 	for _, ignored := range m.Ignored() {
-		if s, given := all[ignored.Name]; given && s.Description == "" {
+		s, given := all[ignored.Name]
+		if given && s.Description == "" && !slices.Contains(conf.layers.FromCluster, s.Name) {
 			s.Description = "ignored: " + ignored.Reason
 			all[s.Name] = s
 		}
@@ -73,6 +76,10 @@ func (m *Master) Settings() []Setting {
 	secret := (&reader{conf: conf}).redaction()
 	var out []Setting
 	for _, s := range all {
+		s.Stored = slices.Contains(conf.layers.FromCluster, s.Name)
+		if !s.Stored && slices.Contains(conf.newDefaults, s.Name) {
+			s.Given = false
+		}
 		if _, own := allSettings().masters[s.Name]; !own && secretWords.MatchString(s.Name) {
 			s.Value = Redacted // such as the key of an object store
 		}

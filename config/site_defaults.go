@@ -40,9 +40,9 @@ func ReadSiteDefaults(path string) (map[string]string, error) {
 // siteDefaults reads the files in the order of the daemon's own precedence. Options and a properties file with
 // another name are private to the daemon.
 func (r *reader) siteDefaults(flags MasterFlags, redaction *regexp.Regexp) SiteDefaults {
-	s := SiteDefaults{ForDrivers: r.boolean(flags.NewCluster, r.about(KeySparkDefaults,
+	s := SiteDefaults{ForDrivers: r.boolean(false, r.about(KeySparkDefaults,
 		"give drivers from REST and clusterctl the [site "+
-			"defaults](../operations/connect.md#site-defaults); true in new clusters"))}
+			"defaults](../operations/connect.md#site-defaults)"))}
 	s.add(DefaultPropertiesFile(r.conf.env), redaction, nil)
 	if dir := r.conf.env.Get(sparkenv.OwnDirVariable); dir != "" {
 		s.add(filepath.Join(dir, defaultPropertiesFile), redaction, appconf.IsSharedWithDaemons)

@@ -12,8 +12,8 @@ import (
 
 const daemonOptions = "SPARK_DAEMON_JAVA_OPTS"
 
-// initialPropertiesFile, in FIRESTEEL_CONF_DIR, has the defaults that the package writes at a first
-// installation and never at an upgrade.
+// initialPropertiesFile, in FIRESTEEL_CONF_DIR, has the defaults that the package and clusterd setup write for
+// a host. Before 0.8.0, it had NewDefaults too.
 const initialPropertiesFile = "initial-defaults.conf"
 
 // loadDaemon reads the properties of a master or worker, whose own JVM options are in variable. The
@@ -56,13 +56,17 @@ func loadDaemon(env Env, path, variable string, noInitial ...string) (*Conf, err
 	return c, nil
 }
 
-// addDefaults sets the properties that are not set yet.
-func (c *Conf) addDefaults(defaults map[string]string) {
+// addDefaults sets the properties that are not set yet, and returns their names.
+func (c *Conf) addDefaults(defaults map[string]string) (added []string) {
+	if c.layers.Defaults == nil {
+		c.layers.Defaults = map[string]string{}
+	}
 	for key, value := range defaults {
 		if _, set := c.values[key]; !set {
-			c.values[key] = value
+			c.values[key], c.layers.Defaults[key], added = value, value, append(added, key)
 		}
 	}
+	return added
 }
 
 // ownProperties reads a properties file of FIRESTEEL_CONF_DIR, if it exists.
@@ -88,11 +92,14 @@ func ownProperties(env Env, name string) (map[string]string, error) {
 
 // Properties is what a daemon has read from its properties files and -D options. Agents of other versions
 // read it: do not rename the fields.
-type Properties struct{ Spark, System map[string]string }
+type Properties struct {
+	Spark, System map[string]string
+	Layers        Layers
+}
 
 // Properties returns a copy of the settings, with unresolved references.
 func (c *Conf) Properties() Properties {
-	return Properties{Spark: maps.Clone(c.values), System: maps.Clone(c.system)}
+	return Properties{Spark: maps.Clone(c.values), System: maps.Clone(c.system), Layers: c.layers}
 }
 
 func (f WorkerFlags) loadConf(env Env) (*Conf, error) {
@@ -104,6 +111,6 @@ func (f WorkerFlags) loadConf(env Env) (*Conf, error) {
 		return loadDaemon(env, f.PropertiesFile, "SPARK_WORKER_OPTS", noInitial...)
 	}
 	c := NewConf(f.Properties.Spark, env)
-	c.system = maps.Clone(f.Properties.System)
+	c.system, c.layers = maps.Clone(f.Properties.System), f.Properties.Layers
 	return c, nil
 }

@@ -3,6 +3,7 @@ package config
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"math"
 	"os"
 	"path/filepath"
@@ -37,13 +38,15 @@ type WorkerFlags struct {
 	// Keyring returns the secrets of Spark's programs, the newest first. It switches authentication on,
 	// unless the settings say otherwise; nil: there is none.
 	Keyring func() []string
-	// LendMemory selects the defaults of a first installation for memoryLimit and memoryBurst.
+	// LendMemory selects only the NewDefaults of memoryLimit and memoryBurst. The daemons do not use it.
 	LendMemory bool
 	// Ephemeral is set for the worker of a pool. It does not use the package's default scratch directory,
 	// which belongs to the host's static worker.
 	Ephemeral bool
-	// NewCluster selects the defaults that would change the applications of an upgraded cluster.
+	// NewCluster selects NewDefaults.
 	NewCluster bool
+	// DataDir has the copy of the cluster's settings, see SaveStored. If it is empty, the work directory has it.
+	DataDir string
 }
 
 // Worker holds Spark's settings of a Worker. Defaults are those of Spark 4.1.
@@ -165,16 +168,25 @@ func LoadWorker(flags WorkerFlags, env Env) (Worker, error) {
 		return Worker{}, err
 	}
 	conf.useKeyring(flags.Keyring)
-	if flags.LendMemory {
-		conf.addDefaults(map[string]string{keyMemoryLimit: "auto", KeyMemoryBurst: "4"})
+	defaults := newDefaultsOf(allSettings().workers, flags.NewCluster || flags.LendMemory)
+	maps.DeleteFunc(defaults, func(name, _ string) bool {
+		return !flags.NewCluster && name != keyMemoryLimit && name != KeyMemoryBurst
+	})
+	conf.addDefaults(defaults)
+	load := func(conf *Conf) (Worker, error) {
+		r := &reader{conf: conf}
+		w := r.worker(flags, env)
+		r.checkNames()
+		if err := r.err(); err != nil {
+			return Worker{}, err
+		}
+		return w, nil
 	}
-	r := &reader{conf: conf}
-	w := r.worker(flags, env)
-	r.checkNames()
-	if err := r.err(); err != nil {
-		return Worker{}, err
+	w, err := load(conf)
+	if err != nil || flags.Properties != nil { // those include the stored settings
+		return w, err
 	}
-	return w, nil
+	return loadStored(conf, cmp.Or(flags.DataDir, w.WorkDir), isForWorkers, load)
 }
 
 // worker reads all settings of a worker.
@@ -186,7 +198,7 @@ func (r *reader) worker(flags WorkerFlags, env Env) Worker {
 	w.labels(r, flags)
 	w.retention(r)
 	w.shuffle(r)
-	w.caches(r, env, flags.NewCluster)
+	w.caches(r, env)
 	w.Archives = r.archiveLimits()
 	w.StorageDir = r.storageDir()
 	w.Logs = r.logRolling()

@@ -43,7 +43,7 @@ type PythonEnvironments struct {
 	Downloads bool
 }
 
-func (w *Worker) caches(r *reader, env Env, newCluster bool) {
+func (w *Worker) caches(r *reader, env Env) {
 	enabled := true
 	if text := env.Get(ClassDataVariable); text != "" {
 		var err error
@@ -80,9 +80,9 @@ func (w *Worker) caches(r *reader, env Env, newCluster bool) {
 			"total size of virtual environments above which unused environments are deleted")),
 		InstallerEnv: r.str("", r.about(keyPythonInstallerEnv,
 			"additional worker variables for the installer, comma-separated")),
-		Downloads: r.boolean(newCluster, r.about(keyPythonDownloads,
+		Downloads: r.boolean(false, r.about(keyPythonDownloads,
 			"download the [Python version](../reference/python.md#interpreters) of a Spark Connect client, and the "+
-				"packages that PySpark needs, without a user's request; true in a first installation")),
+				"packages that PySpark needs, without a user's request")),
 	}
 	if i := w.Python.Installer; i != "auto" && i != "uv" && i != "pip" {
 		r.refuse(keyPythonInstaller, i, "The value should be auto, uv or pip.")

@@ -42,6 +42,8 @@ const (
 	SchedulesChanged
 	// WebhooksChanged: a webhook has a new URL or a new notice.
 	WebhooksChanged
+	// SettingsChanged: the stored settings have a new revision.
+	SettingsChanged
 )
 
 // Event is one consequence of a command that the leader acts on. Its records are those of the new

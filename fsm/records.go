@@ -52,6 +52,8 @@ type Worker struct {
 	// OnePython is set if a Connect server and its executors get one Python environment there, at their start. Read it
 	// through State.HasSessionPython.
 	OnePython bool `cbor:"96,keyasint,omitempty"`
+	// SettingsDigest identifies the stored settings with which it has started, see config.WorkerDigest.
+	SettingsDigest string `cbor:"392,keyasint,omitempty"`
 	// IsolatesUsers is set if it runs each managed user under a separate Unix account. IsolationProblem is
 	// why it does not, if it has reported that.
 	IsolatesUsers    bool   `cbor:"80,keyasint,omitempty"`
@@ -429,6 +431,8 @@ type counters struct {
 	ConfirmedTerm uint64 `cbor:"76,keyasint,omitempty"`
 	// ConnectUses is shared by States, so it is replaced. See NoteConnectUse.
 	ConnectUses []ConnectUse `cbor:"90,keyasint,omitempty"`
+	// Settings is nil until one has been stored.
+	Settings *SiteSettings `cbor:"392,keyasint,omitempty"`
 	// CreatedFormat is the format with which the cluster was created, and decides its defaults; 0 before format 9.
 	CreatedFormat int `cbor:"91,keyasint,omitempty"`
 	// TicketKey is secret, see SetTicketKey.

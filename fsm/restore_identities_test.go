@@ -123,7 +123,7 @@ func TestRestoreClassifiesEveryCounter(t *testing.T) {
 			fresh: "ClusterID Index Term Quorum RemovalPause Format TicketKey RestoredFrom Uptime " +
 				"Revert ConfirmedTerm",
 			internal: "AppSeq DriverSeq EndSeq RequestSeq",
-			repeated: "NameLinking Queues Pools",
+			repeated: "NameLinking Queues Pools Settings",
 			plain:    "UsageSince UsageHoursSince Next ConnectUses CreatedFormat",
 		},
 		reflect.TypeFor[poolState](): {fresh: "Instances", internal: "LastID", repeated: "Pools"},

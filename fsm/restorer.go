@@ -12,7 +12,7 @@ import "fmt"
 //   - What is live in the snapshot and unknown now is added as it was, if its worker has room for
 //     it. Whether its processes exist is found out as after a failover.
 //   - What has completed in either is remembered.
-//   - The queue and pool configurations are taken only by a cluster that has never had one.
+//   - The stored settings, and the queue and pool configurations, are taken only by a cluster that has never had any.
 //   - Tokens and users are as they are now; unknown ones are added, and so are revocations.
 //   - Schedules, webhooks and team catalogs are as they are now; unknown ones are added.
 //   - Secrets are as they are now; unknown ones are added, unless their user was removed.
@@ -66,6 +66,7 @@ func (r *restorer) run() {
 	for a := range r.from.Apps() {
 		r.addApp(a)
 	}
+	r.restoreSettings()
 	r.restoreQueues()
 	r.restorePools()
 	r.addCompleted()

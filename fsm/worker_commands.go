@@ -103,8 +103,8 @@ func (c *RegisterWorker) apply(t *txn) (any, *Refusal) {
 		Registered: in.Registered, State: WorkerAlive, Since: in.Registered, HealthRecord: past.endSuspicion(),
 		DriverLeaseMS: max(in.DriverLeaseMS, 0), Version: in.Version, Hostname: in.Hostname,
 		Labels: sortedSet(in.Labels), IsolatesUsers: in.IsolatesUsers, IsolationProblem: in.IsolationProblem,
-		OnePython: in.OnePython,
-		Agent:     registeredAgent(&in), ShuffleService: in.ShuffleService,
+		OnePython: in.OnePython, SettingsDigest: clip(in.SettingsDigest),
+		Agent: registeredAgent(&in), ShuffleService: in.ShuffleService,
 	}
 	if c.startsDrained(old) {
 		w.State = WorkerDecommissioned

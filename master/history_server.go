@@ -6,7 +6,7 @@ import "github.com/firesteel/firesteel/master/internal/historyserver"
 func (m *Master) openHistoryServers() component {
 	m.sparkUIs = historyserver.New(m.ctx, historyserver.Deps{
 		Log: m.log, Settings: m.cfg.Spark.History, State: m.fsm.State, Servers: m.services, Store: m.jobs,
-		SiteDefaults: []map[string]string{m.cfg.Spark.Site.Properties, m.cfg.Spark.ConnectServers.Properties},
+		Site: m.cfg.Spark,
 	})
 	return component{wait: m.sparkUIs.Wait}
 }

@@ -40,6 +40,7 @@ func (m *Master) parts(p *ports) []func() component {
 	return []func() component{
 		m.quorumMember,
 		m.openProgressCheck,
+		m.followSettings,
 		m.openGuard,
 		m.openReplies,
 		m.openLogs,

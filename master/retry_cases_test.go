@@ -28,6 +28,7 @@ var notRetried = map[string]string{
 	"Jobs/ListFileRecords": changesNothing, "Quorum/ReadIndex": changesNothing, "Quorum/Membership": changesNothing,
 	"Quorum/Standing": changesNothing, "Quorum/Progress": changesNothing, "Quorum/ElectionState": changesNothing,
 	"Quorum/Digest": changesNothing, "Quorum/Version": changesNothing, "Certificates/CheckJoin": changesNothing,
+	"Certificates/CheckMember": changesNothing,
 
 	"Workers/Session": ownProtocol, "Applications/Drive": ownProtocol, "Applications/Tunnel": ownProtocol,
 	"Peers/Relay": ownProtocol, "Peers/PeerGone": ownProtocol,
@@ -99,6 +100,7 @@ func (r *retrier) changeSchedules() {
 	file := r.once("Schedules/ExportSchedules", &pb.ExportSchedulesRequest{}).(*pb.ExportSchedulesReply).GetFile()
 	r.http("DELETE /v1/schedules/{name}", "nightly", "")
 	r.http("PUT /v1/schedule-file", "", string(file))
+	r.call("Admin/ChangeSettings", &pb.ChangeSettingsRequest{Set: map[string]string{"spark.sql.ansi.enabled": "false"}})
 	r.call("Schedules/RunSchedule", &pb.RunScheduleRequest{Name: "nightly"})
 	r.http("POST /v1/schedules/{name}/run", "nightly", "{}")
 	for _, verb := range []string{"run", "pause", "resume"} {

@@ -35,6 +35,7 @@ func (v view) Masters() web.Cluster { return v.m.answered(v.m.quorum.Masters()) 
 // answered adds what describes the master that answers.
 func (m *Master) answered(c web.Cluster) web.Cluster {
 	c.Insecure, c.AnsweredBy, c.RPCOnSparkPort = m.cfg.Insecure, m.cfg.ID, m.rpcOnSparkPort()
+	c.SettingsProblem = m.settingsProblem()
 	return c
 }
 

@@ -66,6 +66,9 @@ type Meta struct {
 	Hostname string `cbor:"17,keyasint,omitempty"`
 	// ConnectPort is the port of a master's Spark Connect gateway. Versions before 0.8.0 do not announce it.
 	ConnectPort uint16 `cbor:"18,keyasint,omitempty"`
+	// Settings is a digest of a master's effective settings at a revision of the stored ones.
+	Settings         string `cbor:"19,keyasint,omitempty"`
+	SettingsRevision uint64 `cbor:"20,keyasint,omitempty"`
 }
 
 var metaDecoding = func() cbor.DecMode {

@@ -37,6 +37,7 @@ func (w commands) Hello() *clusterpb.Hello {
 		DiskPressure: validtext.Of(w.disks.Pressure()), ShuffleService: w.shuffle != nil, DeliversSecrets: true,
 		LeasesDrivers: true, RunsConnectClients: true, AppliesCatalogs: true, EarlierExits: w.exits.Earlier(),
 		Installations: withNativeBuilds(w.installations.Report()), SessionPython: true,
+		SettingsDigest: w.settingsDigest(),
 	}
 	if problem := w.isolation.Accounts.IsolationProblem(); problem != nil {
 		h.IsolationProblem = problem.Error()

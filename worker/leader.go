@@ -163,8 +163,9 @@ func highestTerm(ctx context.Context, masters []string, cluster string, seen uin
 // the request, and must not wait for a hung leader during the election.
 const laterTermWait = 250 * time.Millisecond
 
-// LearnMasters takes the leader's list of masters, at the start of a session and after each change.
+// LearnMasters takes the leader's list of masters and settings, at the start of a session and after each change.
 func (w commands) LearnMasters(list *clusterpb.MasterList) {
+	w.learnSettings(list.GetSettings())
 	if len(list.GetMasters()) == 0 {
 		return
 	}

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -94,6 +95,7 @@ type Worker struct {
 	examiner  *examine.Examiner
 
 	installations *installation.Set // the current state of homes
+	hasSettings   atomic.Bool       // see learnSettings
 
 	// The processes.
 	executors *launch.Executors

@@ -2,13 +2,22 @@ package main
 
 import (
 	"context"
+	"fmt"
+	"strings"
 
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/settings"
+	"github.com/firesteel/firesteel/cmd/internal/usage"
+	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/internal/client"
+	"github.com/firesteel/firesteel/internal/files/yamlfile"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/urfave/cli/v2"
 )
 
 func settingsCommand() *cli.Command {
+	dryRun := func() []cli.Flag {
+		return []cli.Flag{&cli.BoolFlag{Name: "dry-run", Usage: "check and show the change without making it"}}
+	}
 	return &cli.Command{
 		Name: "settings", Usage: "show the effective settings of the masters, and any differences between them",
 		Description: "Without arguments, shows only explicitly configured settings. With names or --all, also " +
@@ -16,6 +25,14 @@ func settingsCommand() *cli.Command {
 		ArgsUsage: "[NAME...]",
 		Flags:     []cli.Flag{&cli.BoolFlag{Name: "all", Usage: "include defaults"}},
 		Action:    runSettings,
+		Subcommands: []*cli.Command{
+			{Name: "set", Usage: "store settings in the cluster, for all hosts", ArgsUsage: "PROPERTY=VALUE...",
+				Flags: dryRun(), Action: runSettingsSet},
+			{Name: "unset", Usage: "remove stored settings", ArgsUsage: "NAME...", Flags: dryRun(),
+				Action: runSettingsUnset},
+			{Name: "import", Usage: "store the properties of a spark-defaults.conf (- for stdin), and list the rest",
+				ArgsUsage: "FILE", Flags: dryRun(), Action: runSettingsImport},
+		},
 	}
 }
 
@@ -30,4 +47,56 @@ func runSettings(c *cli.Context) error {
 		}
 		return show(c, out)
 	})
+}
+
+func runSettingsSet(c *cli.Context) error {
+	return with(c, 1, -1, "PROPERTY=VALUE", func(ctx context.Context, cl *client.Client) error {
+		set := map[string]string{}
+		for i, arg := range c.Args().Slice() {
+			name, value, ok := strings.Cut(arg, "=")
+			if !ok {
+				return usage.Errorf(c, "argument %d is not of the form PROPERTY=VALUE", i+1)
+			}
+			name, value = strings.TrimSpace(name), strings.TrimSpace(value)
+			if err := config.CheckStored(name, value); err != nil { // a secret does not leave this host
+				return err
+			}
+			set[name] = value
+		}
+		return changeSettings(ctx, c, cl, &clusterpb.ChangeSettingsRequest{Set: set}, nil)
+	})
+}
+
+func runSettingsUnset(c *cli.Context) error {
+	return with(c, 1, -1, "the name of a setting", func(ctx context.Context, cl *client.Client) error {
+		return changeSettings(ctx, c, cl, &clusterpb.ChangeSettingsRequest{Unset: c.Args().Slice()}, nil)
+	})
+}
+
+func runSettingsImport(c *cli.Context) error {
+	return with(c, 1, 1, "a properties file", func(ctx context.Context, cl *client.Client) error {
+		text, err := readConfigFile(c, c.Args().First())
+		if err != nil {
+			return fmt.Errorf("read the properties file: %w", err)
+		}
+		if len(text) > yamlfile.MaxSize {
+			return fmt.Errorf("properties file too large: the limit is %d MiB", yamlfile.MaxSize>>20)
+		}
+		set, skipped, err := settings.ParseFile(text)
+		if err != nil {
+			return fmt.Errorf("invalid properties file: %w", err)
+		}
+		return changeSettings(ctx, c, cl, &clusterpb.ChangeSettingsRequest{Set: set}, skipped)
+	})
+}
+
+func changeSettings(ctx context.Context, c *cli.Context, cl *client.Client, request *clusterpb.ChangeSettingsRequest,
+	skipped []string) error {
+	request.DryRun = c.Bool("dry-run")
+	out, err := settings.Apply(ctx, cl, request)
+	if err != nil {
+		return err
+	}
+	out.Skipped = append(out.Skipped, skipped...)
+	return show(c, out)
 }

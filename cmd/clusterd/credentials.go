@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/cmd/internal/usage"
+	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/internal/daemon/backup"
 	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/firesteel/firesteel/membership"
@@ -168,6 +169,14 @@ func joinBy(
 	}
 	own := credentials.Identity()
 	slog.Info("joined the cluster", "cluster", own.Cluster, "identity", own.String())
+	// The daemon also learns the settings later, but a master then needs a restart.
+	cluster, err := join.CheckMember(ctx, credentials, invitation.Masters, "")
+	if err == nil {
+		err = config.SaveStored(c.String("data-dir"), cluster.GetSettings().GetValues())
+	}
+	if err != nil {
+		slog.Info("starting without the settings of the cluster", "error", err)
+	}
 	return credentials, nil
 }
 

@@ -141,6 +141,7 @@ func (d *devCluster) startMaster(ctx context.Context, i int) (*master.Master, er
 	spark, err := config.LoadMaster(config.MasterFlags{
 		Host: &host, Port: &port, WebUIPort: &pages, RESTPort: &anyPort, PropertiesFile: d.c.String("properties-file"),
 		SparkHome: firstHome(d.homes), ConnectWarm: given(d.c, "connect-warm", d.c.Int), NewCluster: true,
+		DataDir: filepath.Join(d.dir, id),
 	}, d.env)
 	if err != nil {
 		return nil, err
@@ -170,7 +171,7 @@ func (d *devCluster) startWorker(ctx context.Context, i int, masters []string) (
 	host, anyPort, dir, memory := devHost, 0, filepath.Join(d.dir, id, "work"), d.c.String("memory")
 	spark, err := config.LoadWorker(config.WorkerFlags{
 		Host: &host, Port: &anyPort, WebUIPort: &anyPort, Cores: given(d.c, "cores", d.c.Int), Memory: &memory,
-		WorkDir: &dir, LendMemory: true, NewCluster: true,
+		WorkDir: &dir, NewCluster: true,
 		PropertiesFile: d.c.String("properties-file"), SparkHome: firstHome(d.homes),
 	}, d.env)
 	if err != nil {

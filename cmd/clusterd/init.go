@@ -128,6 +128,7 @@ func (n *newCluster) make() error {
 	bundle.Masters, bundle.Setup = len(n.hosts), n.site
 	_, err = os.Stat(filepath.Join(n.dataDir, storage.LogFile)) // of a cluster that had no certificates
 	bundle.NewCluster = errors.Is(err, fs.ErrNotExist)
+	bundle.NewWorkers = bundle.NewCluster
 	credentials, err := issuer.CredentialsWith(bundle, authority.Master, n.id)
 	if err != nil {
 		return err

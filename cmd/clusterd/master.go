@@ -199,7 +199,7 @@ func masterConfig(c *cli.Context) (master.Config, error) {
 		RESTPort: given(c, "rest-port", c.Int), PropertiesFile: c.String("properties-file"),
 		Keyring: keyringOf(credentials), Bind: c.String("bind"), ConnectWarm: given(c, "connect-warm", c.Int),
 		NewCluster: credentials != nil && credentials.Bundle().NewCluster,
-		FromSetup:  credentials != nil && credentials.Bundle().Setup != "",
+		FromSetup:  credentials != nil && credentials.Bundle().Setup != "", DataDir: c.String("data-dir"),
 	}, env)
 	if err != nil {
 		return master.Config{}, err

@@ -32,6 +32,7 @@ const (
   clusterctl webhook set|remove NAME
   clusterctl queues apply|enable|disable
   clusterctl pools apply FILE
+  clusterctl settings set|unset|import
 `
 	repeatAccessCommands = `  clusterctl secrets set|remove NAME    (until then, jobs get the old value)
   clusterctl catalog create|update|remove|use NAME
@@ -97,6 +98,9 @@ func runRestore(c *cli.Context) error {
 	})
 	if errors.Is(err, datadir.ErrInUse) {
 		return fmt.Errorf("a master is running in %s: stop all masters before a restore", c.String("data-dir"))
+	}
+	if err == nil {
+		err = config.SaveStored(c.String("data-dir"), done.State.Settings().Values)
 	}
 	returnToOwner(c.String("data-dir"))
 	if err != nil {

@@ -232,7 +232,8 @@ func workerConfig(c *cli.Context) (worker.Config, error) {
 		PropertiesFile: c.String("properties-file"), SparkHome: firstHome(homes),
 		Properties: worker.InheritedProperties(supervisor),
 		Keyring:    keyringOf(credentials), Bind: c.String("bind"), Labels: given(c, "labels", c.String),
-		Ephemeral: c.Bool("ephemeral"),
+		Ephemeral: c.Bool("ephemeral"), DataDir: c.String("data-dir"),
+		NewCluster: credentials != nil && credentials.Bundle().NewWorkers,
 	}, env)
 	if err != nil {
 		return worker.Config{}, err

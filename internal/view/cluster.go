@@ -27,6 +27,8 @@ type Cluster struct {
 	// Problem is why there is no leader, or what the masters lost when they were restored from
 	// backups.
 	Problem string `json:"problem,omitempty"`
+	// SettingsProblem is set if two masters would treat a submission or a user differently.
+	SettingsProblem string `json:"settingsProblem,omitempty"`
 	// WorkerHealth lists suspected and quarantined workers.
 	WorkerHealth WorkerHealth `json:"workerHealth"`
 	// NoProgress is why the leader fails its progress check. Problem then has the same text.

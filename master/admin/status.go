@@ -44,6 +44,7 @@ func (a *Server) addMasters(out *clusterpb.ClusterStatusReply) {
 	c := a.deps.Cluster()
 	out.LeaderId, out.Term, out.Healthy, out.Problem = c.Leader, c.Term, c.Healthy, c.Problem
 	out.FailureTolerance, out.Voters, out.Insecure = int32(c.FailureTolerance), int32(c.Voters), c.Insecure
+	out.SettingsProblem = c.SettingsProblem
 	for _, m := range c.Masters {
 		out.Masters = append(out.Masters, &clusterpb.MasterView{
 			Id: m.ID, Spark: m.Spark, Web: m.Web, Rest: m.REST, Rpc: m.RPC, Leader: m.Leader, Alive: m.Alive,
@@ -63,14 +64,4 @@ func (a *Server) addMasters(out *clusterpb.ClusterStatusReply) {
 func (a *Server) ExamineMachine(ctx context.Context, r *clusterpb.ExamineMachineRequest) (*clusterpb.MachineReport,
 	error) {
 	return a.deps.Machines.ExamineMachine(ctx, r)
-}
-
-// ListSettings implements clusterpb.AdminServer.
-func (a *Server) ListSettings(context.Context, *clusterpb.ListSettingsRequest) (*clusterpb.ListSettingsReply, error) {
-	out := &clusterpb.ListSettingsReply{MasterId: a.deps.MasterID}
-	for _, s := range a.deps.Settings.Settings() {
-		out.Settings = append(out.Settings, &clusterpb.Setting{Name: s.Name, Value: s.Value, Given: s.Given,
-			Description: s.Description})
-	}
-	return out, nil
 }

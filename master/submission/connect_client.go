@@ -46,8 +46,7 @@ func (s *Server) connectClient(q *submittedDriver) (*fsm.ConnectClient, error) {
 	}
 	// Python functions need the same minor version of Python in the client and on the server.
 	const python, variable = "spark.pyspark.python", "PYSPARK_PYTHON"
-	settings := s.deps.Settings
-	if path := cmp.Or(settings.ConnectServers.Properties[python], settings.Site.Properties[python]); path != "" {
+	if path := s.deps.Settings.ServerDefaults(s.deps.State().Settings().Values)[python]; path != "" {
 		command.SetEnv(variable, cmp.Or(command.Environment[variable], path))
 	}
 	return client, nil

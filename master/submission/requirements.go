@@ -13,9 +13,7 @@ func (s *Server) requirements(properties map[string]string, isClient bool) []fsm
 	if !isClient {
 		return []fsm.Requirement{driverspec.ExecutorSize(properties, settings.CountNonHeapMemory)}
 	}
-	ofServer := map[string]string{}
-	maps.Copy(ofServer, settings.Site.Properties)
-	maps.Copy(ofServer, settings.ConnectServers.Properties)
+	ofServer := settings.ServerDefaults(s.deps.State().Settings().Values)
 	server := driverspec.DriverSize(ofServer, settings.CountNonHeapMemory) // the client's own size is not passed on
 	maps.Copy(ofServer, properties)
 	return []fsm.Requirement{server, driverspec.ExecutorSize(ofServer, settings.CountNonHeapMemory)}

@@ -118,14 +118,12 @@ func (s *Server) create(ctx context.Context, r *driverspec.Request, key string) 
 
 // driverOf returns the driver of a request by the caller of a context, without a key.
 func (s *Server) driverOf(ctx context.Context, r *driverspec.Request) (q submittedDriver, err error) {
+	notReady := s.awaitCaughtUp(ctx) // the state has the stored settings
 	if r, err = s.withSiteDefaults(r); err != nil {
 		return q, err
 	}
 	d, err := s.describe(r, inheritedByREST(r.Properties))
-	if err != nil {
-		return q, err
-	}
-	if err := s.awaitCaughtUp(ctx); err != nil {
+	if err := cmp.Or(err, notReady); err != nil {
 		return q, err
 	}
 	label, table := chooseRelease(s.deps.State(), clientOf(r, d))

@@ -3,11 +3,13 @@ package workers
 import (
 	"sync"
 
+	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/protobuf/proto"
 )
 
-// masterList holds the masters that Go workers are told of.
+// masterList holds the masters and the settings that Go workers are told of.
 type masterList struct {
 	mu      sync.Mutex
 	list    *clusterpb.MasterList
@@ -25,8 +27,20 @@ func (l *masterList) get() (list *clusterpb.MasterList, changed <-chan struct{})
 }
 
 func (l *masterList) set(list *clusterpb.MasterList) {
+	l.update(func(next *clusterpb.MasterList) { next.Masters = list.GetMasters() })
+}
+
+func (l *masterList) setSettings(s *fsm.State) {
+	l.update(func(next *clusterpb.MasterList) {
+		next.Settings = &clusterpb.StoredSettings{Values: config.StoredForWorkers(s.Settings().Values)}
+	})
+}
+
+func (l *masterList) update(change func(*clusterpb.MasterList)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	list := proto.CloneOf(l.list)
+	change(list)
 	if proto.Equal(l.list, list) {
 		return
 	}

@@ -205,7 +205,7 @@ func workerOf(h *clusterpb.Hello) fsm.Worker {
 		IsolatesUsers: h.GetIsolatesUsers(), IsolationProblem: h.GetIsolationProblem(),
 		OnePython: !h.GetSessionPython() && h.GetInstallations() == nil,
 		Resources: convert.FromProtoResources(h.GetResources()), Labels: h.GetLabels(), Agent: agentOf(h),
-		ShuffleService: h.GetShuffleService(),
+		ShuffleService: h.GetShuffleService(), SettingsDigest: h.GetSettingsDigest(),
 	}
 	for _, home := range h.GetHomes() {
 		w.Builds = append(w.Builds, home.GetBuild())

@@ -101,6 +101,7 @@ func (m *Manager) Run() {
 // Adopt takes over what there is when the term begins. Go workers connect by themselves; Spark's
 // own are told of this master.
 func (m *Manager) Adopt(s *fsm.State) {
+	m.masters.setSettings(s)
 	m.deps.Tasks.GoRecord("workers", func() { m.announceTakeover(s) })
 	for d := range s.HeldDrivers() {
 		m.holdDriver(d)
@@ -112,6 +113,8 @@ func (m *Manager) Handle(ev fsm.Event) {
 	switch {
 	case ev.Kind == fsm.WorkerChanged && ev.Worker.Kind == fsm.WorkerJVM && ev.Registered:
 		m.announce(ev.Worker, false)
+	case ev.Kind == fsm.SettingsChanged:
+		m.masters.setSettings(m.deps.State())
 	case ev.Kind == fsm.WorkerRemoved:
 		m.dialed.Delete(ev.Worker.ID)
 	case ev.Kind == fsm.DriverChanged && ev.Driver.HeldUntil == 0: // otherwise its hold is being timed already

@@ -139,9 +139,16 @@ type ListSettingsReply struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	MasterId string                 `protobuf:"bytes,1,opt,name=master_id,json=masterId,proto3" json:"master_id,omitempty"`
 	// By name.
-	Settings      []*Setting `protobuf:"bytes,2,rep,name=settings,proto3" json:"settings,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Settings []*Setting `protobuf:"bytes,2,rep,name=settings,proto3" json:"settings,omitempty"`
+	// What the cluster stores.
+	Stored map[string]string `protobuf:"bytes,3,rep,name=stored,proto3" json:"stored,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// The stored settings that this master applies at its next start, and those that its own files replace.
+	AwaitingRestart []string `protobuf:"bytes,4,rep,name=awaiting_restart,json=awaitingRestart,proto3" json:"awaiting_restart,omitempty"`
+	Overridden      []string `protobuf:"bytes,5,rep,name=overridden,proto3" json:"overridden,omitempty"`
+	// The live workers that have started with other stored settings.
+	OutdatedWorkers []string `protobuf:"bytes,6,rep,name=outdated_workers,json=outdatedWorkers,proto3" json:"outdated_workers,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *ListSettingsReply) Reset() {
@@ -188,6 +195,208 @@ func (x *ListSettingsReply) GetSettings() []*Setting {
 	return nil
 }
 
+func (x *ListSettingsReply) GetStored() map[string]string {
+	if x != nil {
+		return x.Stored
+	}
+	return nil
+}
+
+func (x *ListSettingsReply) GetAwaitingRestart() []string {
+	if x != nil {
+		return x.AwaitingRestart
+	}
+	return nil
+}
+
+func (x *ListSettingsReply) GetOverridden() []string {
+	if x != nil {
+		return x.Overridden
+	}
+	return nil
+}
+
+func (x *ListSettingsReply) GetOutdatedWorkers() []string {
+	if x != nil {
+		return x.OutdatedWorkers
+	}
+	return nil
+}
+
+type ChangeSettingsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Set           map[string]string      `protobuf:"bytes,1,rep,name=set,proto3" json:"set,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	Unset         []string               `protobuf:"bytes,2,rep,name=unset,proto3" json:"unset,omitempty"`
+	DryRun        bool                   `protobuf:"varint,3,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ChangeSettingsRequest) Reset() {
+	*x = ChangeSettingsRequest{}
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChangeSettingsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChangeSettingsRequest) ProtoMessage() {}
+
+func (x *ChangeSettingsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChangeSettingsRequest.ProtoReflect.Descriptor instead.
+func (*ChangeSettingsRequest) Descriptor() ([]byte, []int) {
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *ChangeSettingsRequest) GetSet() map[string]string {
+	if x != nil {
+		return x.Set
+	}
+	return nil
+}
+
+func (x *ChangeSettingsRequest) GetUnset() []string {
+	if x != nil {
+		return x.Unset
+	}
+	return nil
+}
+
+func (x *ChangeSettingsRequest) GetDryRun() bool {
+	if x != nil {
+		return x.DryRun
+	}
+	return false
+}
+
+type ChangeSettingsReply struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Changes       []*SettingChange       `protobuf:"bytes,1,rep,name=changes,proto3" json:"changes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ChangeSettingsReply) Reset() {
+	*x = ChangeSettingsReply{}
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChangeSettingsReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChangeSettingsReply) ProtoMessage() {}
+
+func (x *ChangeSettingsReply) ProtoReflect() protoreflect.Message {
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChangeSettingsReply.ProtoReflect.Descriptor instead.
+func (*ChangeSettingsReply) Descriptor() ([]byte, []int) {
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *ChangeSettingsReply) GetChanges() []*SettingChange {
+	if x != nil {
+		return x.Changes
+	}
+	return nil
+}
+
+type SettingChange struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// set, unset or unchanged.
+	Action   string `protobuf:"bytes,2,opt,name=action,proto3" json:"action,omitempty"`
+	Previous string `protobuf:"bytes,3,opt,name=previous,proto3" json:"previous,omitempty"`
+	// When it takes effect.
+	Effect        string `protobuf:"bytes,4,opt,name=effect,proto3" json:"effect,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SettingChange) Reset() {
+	*x = SettingChange{}
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SettingChange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SettingChange) ProtoMessage() {}
+
+func (x *SettingChange) ProtoReflect() protoreflect.Message {
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SettingChange.ProtoReflect.Descriptor instead.
+func (*SettingChange) Descriptor() ([]byte, []int) {
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *SettingChange) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *SettingChange) GetAction() string {
+	if x != nil {
+		return x.Action
+	}
+	return ""
+}
+
+func (x *SettingChange) GetPrevious() string {
+	if x != nil {
+		return x.Previous
+	}
+	return ""
+}
+
+func (x *SettingChange) GetEffect() string {
+	if x != nil {
+		return x.Effect
+	}
+	return ""
+}
+
 // Setting is a setting as it is in force.
 type Setting struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -197,14 +406,16 @@ type Setting struct {
 	// Otherwise the value is the default.
 	Given bool `protobuf:"varint,3,opt,name=given,proto3" json:"given,omitempty"`
 	// Empty for a property that masters do not read.
-	Description   string `protobuf:"bytes,4,opt,name=description,proto3" json:"description,omitempty"`
+	Description string `protobuf:"bytes,4,opt,name=description,proto3" json:"description,omitempty"`
+	// The value is the cluster's.
+	Stored        bool `protobuf:"varint,5,opt,name=stored,proto3" json:"stored,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Setting) Reset() {
 	*x = Setting{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[3]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -216,7 +427,7 @@ func (x *Setting) String() string {
 func (*Setting) ProtoMessage() {}
 
 func (x *Setting) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[3]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -229,7 +440,7 @@ func (x *Setting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Setting.ProtoReflect.Descriptor instead.
 func (*Setting) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{3}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Setting) GetName() string {
@@ -260,6 +471,13 @@ func (x *Setting) GetDescription() string {
 	return ""
 }
 
+func (x *Setting) GetStored() bool {
+	if x != nil {
+		return x.Stored
+	}
+	return false
+}
+
 type ClusterStatusRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Answer at once from what this master has applied, which may be behind.
@@ -270,7 +488,7 @@ type ClusterStatusRequest struct {
 
 func (x *ClusterStatusRequest) Reset() {
 	*x = ClusterStatusRequest{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[4]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -282,7 +500,7 @@ func (x *ClusterStatusRequest) String() string {
 func (*ClusterStatusRequest) ProtoMessage() {}
 
 func (x *ClusterStatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[4]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -295,7 +513,7 @@ func (x *ClusterStatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterStatusRequest.ProtoReflect.Descriptor instead.
 func (*ClusterStatusRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{4}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ClusterStatusRequest) GetStale() bool {
@@ -352,14 +570,16 @@ type ClusterStatusReply struct {
 	// does not serve Spark Connect, or is older than 0.8.0.
 	DnsName *string `protobuf:"bytes,81,opt,name=dns_name,json=dnsName,proto3,oneof" json:"dns_name,omitempty"`
 	// Names the users whose logins expire within two weeks. Only administrators get it.
-	LoginWarning  string `protobuf:"bytes,82,opt,name=login_warning,json=loginWarning,proto3" json:"login_warning,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	LoginWarning string `protobuf:"bytes,82,opt,name=login_warning,json=loginWarning,proto3" json:"login_warning,omitempty"`
+	// Set if two masters would treat a submission or a user differently.
+	SettingsProblem string `protobuf:"bytes,83,opt,name=settings_problem,json=settingsProblem,proto3" json:"settings_problem,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *ClusterStatusReply) Reset() {
 	*x = ClusterStatusReply{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[5]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -371,7 +591,7 @@ func (x *ClusterStatusReply) String() string {
 func (*ClusterStatusReply) ProtoMessage() {}
 
 func (x *ClusterStatusReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[5]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -384,7 +604,7 @@ func (x *ClusterStatusReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterStatusReply.ProtoReflect.Descriptor instead.
 func (*ClusterStatusReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{5}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ClusterStatusReply) GetClusterId() string {
@@ -578,6 +798,13 @@ func (x *ClusterStatusReply) GetLoginWarning() string {
 	return ""
 }
 
+func (x *ClusterStatusReply) GetSettingsProblem() string {
+	if x != nil {
+		return x.SettingsProblem
+	}
+	return ""
+}
+
 // WorkerVersion are the workers of one release that are not DEAD.
 type WorkerVersion struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -590,7 +817,7 @@ type WorkerVersion struct {
 
 func (x *WorkerVersion) Reset() {
 	*x = WorkerVersion{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[6]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -602,7 +829,7 @@ func (x *WorkerVersion) String() string {
 func (*WorkerVersion) ProtoMessage() {}
 
 func (x *WorkerVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[6]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -615,7 +842,7 @@ func (x *WorkerVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerVersion.ProtoReflect.Descriptor instead.
 func (*WorkerVersion) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{6}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *WorkerVersion) GetVersion() string {
@@ -660,7 +887,7 @@ type MasterView struct {
 
 func (x *MasterView) Reset() {
 	*x = MasterView{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[7]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -672,7 +899,7 @@ func (x *MasterView) String() string {
 func (*MasterView) ProtoMessage() {}
 
 func (x *MasterView) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[7]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -685,7 +912,7 @@ func (x *MasterView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MasterView.ProtoReflect.Descriptor instead.
 func (*MasterView) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{7}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *MasterView) GetId() string {
@@ -803,7 +1030,7 @@ type WorkerTotals struct {
 
 func (x *WorkerTotals) Reset() {
 	*x = WorkerTotals{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[8]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -815,7 +1042,7 @@ func (x *WorkerTotals) String() string {
 func (*WorkerTotals) ProtoMessage() {}
 
 func (x *WorkerTotals) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[8]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -828,7 +1055,7 @@ func (x *WorkerTotals) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerTotals.ProtoReflect.Descriptor instead.
 func (*WorkerTotals) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{8}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *WorkerTotals) GetAlive() int32 {
@@ -899,7 +1126,7 @@ type AppTotals struct {
 
 func (x *AppTotals) Reset() {
 	*x = AppTotals{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[9]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -911,7 +1138,7 @@ func (x *AppTotals) String() string {
 func (*AppTotals) ProtoMessage() {}
 
 func (x *AppTotals) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[9]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -924,7 +1151,7 @@ func (x *AppTotals) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppTotals.ProtoReflect.Descriptor instead.
 func (*AppTotals) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{9}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *AppTotals) GetRunning() int32 {
@@ -959,7 +1186,7 @@ type DriverTotals struct {
 
 func (x *DriverTotals) Reset() {
 	*x = DriverTotals{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[10]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -971,7 +1198,7 @@ func (x *DriverTotals) String() string {
 func (*DriverTotals) ProtoMessage() {}
 
 func (x *DriverTotals) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[10]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -984,7 +1211,7 @@ func (x *DriverTotals) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DriverTotals.ProtoReflect.Descriptor instead.
 func (*DriverTotals) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{10}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *DriverTotals) GetRunning() int32 {
@@ -1027,7 +1254,7 @@ type WaitingView struct {
 
 func (x *WaitingView) Reset() {
 	*x = WaitingView{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[11]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1039,7 +1266,7 @@ func (x *WaitingView) String() string {
 func (*WaitingView) ProtoMessage() {}
 
 func (x *WaitingView) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[11]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1052,7 +1279,7 @@ func (x *WaitingView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitingView.ProtoReflect.Descriptor instead.
 func (*WaitingView) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{11}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *WaitingView) GetAppId() string {
@@ -1129,7 +1356,7 @@ type WorkerHealth struct {
 
 func (x *WorkerHealth) Reset() {
 	*x = WorkerHealth{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[12]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1141,7 +1368,7 @@ func (x *WorkerHealth) String() string {
 func (*WorkerHealth) ProtoMessage() {}
 
 func (x *WorkerHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[12]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1154,7 +1381,7 @@ func (x *WorkerHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerHealth.ProtoReflect.Descriptor instead.
 func (*WorkerHealth) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{12}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *WorkerHealth) GetWorkerId() string {
@@ -1223,7 +1450,7 @@ type ListWorkersRequest struct {
 
 func (x *ListWorkersRequest) Reset() {
 	*x = ListWorkersRequest{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[13]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1235,7 +1462,7 @@ func (x *ListWorkersRequest) String() string {
 func (*ListWorkersRequest) ProtoMessage() {}
 
 func (x *ListWorkersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[13]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1248,7 +1475,7 @@ func (x *ListWorkersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListWorkersRequest.ProtoReflect.Descriptor instead.
 func (*ListWorkersRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{13}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ListWorkersRequest) GetStale() bool {
@@ -1268,7 +1495,7 @@ type ListWorkersReply struct {
 
 func (x *ListWorkersReply) Reset() {
 	*x = ListWorkersReply{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[14]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1280,7 +1507,7 @@ func (x *ListWorkersReply) String() string {
 func (*ListWorkersReply) ProtoMessage() {}
 
 func (x *ListWorkersReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[14]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1293,7 +1520,7 @@ func (x *ListWorkersReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListWorkersReply.ProtoReflect.Descriptor instead.
 func (*ListWorkersReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{14}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ListWorkersReply) GetIndex() uint64 {
@@ -1355,7 +1582,7 @@ type WorkerView struct {
 
 func (x *WorkerView) Reset() {
 	*x = WorkerView{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[15]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1367,7 +1594,7 @@ func (x *WorkerView) String() string {
 func (*WorkerView) ProtoMessage() {}
 
 func (x *WorkerView) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[15]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1380,7 +1607,7 @@ func (x *WorkerView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerView.ProtoReflect.Descriptor instead.
 func (*WorkerView) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{15}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *WorkerView) GetId() string {
@@ -1568,7 +1795,7 @@ type DrainWorkerRequest struct {
 
 func (x *DrainWorkerRequest) Reset() {
 	*x = DrainWorkerRequest{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[16]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1580,7 +1807,7 @@ func (x *DrainWorkerRequest) String() string {
 func (*DrainWorkerRequest) ProtoMessage() {}
 
 func (x *DrainWorkerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[16]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1593,7 +1820,7 @@ func (x *DrainWorkerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainWorkerRequest.ProtoReflect.Descriptor instead.
 func (*DrainWorkerRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{16}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *DrainWorkerRequest) GetId() string {
@@ -1614,7 +1841,7 @@ type DrainWorkerReply struct {
 
 func (x *DrainWorkerReply) Reset() {
 	*x = DrainWorkerReply{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[17]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1626,7 +1853,7 @@ func (x *DrainWorkerReply) String() string {
 func (*DrainWorkerReply) ProtoMessage() {}
 
 func (x *DrainWorkerReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[17]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1639,7 +1866,7 @@ func (x *DrainWorkerReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainWorkerReply.ProtoReflect.Descriptor instead.
 func (*DrainWorkerReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{17}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *DrainWorkerReply) GetExecutors() int32 {
@@ -1666,7 +1893,7 @@ type DrainWorkersRequest struct {
 
 func (x *DrainWorkersRequest) Reset() {
 	*x = DrainWorkersRequest{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[18]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1678,7 +1905,7 @@ func (x *DrainWorkersRequest) String() string {
 func (*DrainWorkersRequest) ProtoMessage() {}
 
 func (x *DrainWorkersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[18]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1691,7 +1918,7 @@ func (x *DrainWorkersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainWorkersRequest.ProtoReflect.Descriptor instead.
 func (*DrainWorkersRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{18}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *DrainWorkersRequest) GetIds() []string {
@@ -1711,7 +1938,7 @@ type DrainWorkersReply struct {
 
 func (x *DrainWorkersReply) Reset() {
 	*x = DrainWorkersReply{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[19]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1723,7 +1950,7 @@ func (x *DrainWorkersReply) String() string {
 func (*DrainWorkersReply) ProtoMessage() {}
 
 func (x *DrainWorkersReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[19]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1736,7 +1963,7 @@ func (x *DrainWorkersReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainWorkersReply.ProtoReflect.Descriptor instead.
 func (*DrainWorkersReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{19}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *DrainWorkersReply) GetWorkers() []*DrainedWorker {
@@ -1762,7 +1989,7 @@ type DrainedWorker struct {
 
 func (x *DrainedWorker) Reset() {
 	*x = DrainedWorker{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[20]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1774,7 +2001,7 @@ func (x *DrainedWorker) String() string {
 func (*DrainedWorker) ProtoMessage() {}
 
 func (x *DrainedWorker) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[20]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1787,7 +2014,7 @@ func (x *DrainedWorker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainedWorker.ProtoReflect.Descriptor instead.
 func (*DrainedWorker) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{20}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *DrainedWorker) GetId() string {
@@ -1835,7 +2062,7 @@ type EvictWorkersRequest struct {
 
 func (x *EvictWorkersRequest) Reset() {
 	*x = EvictWorkersRequest{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[21]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1847,7 +2074,7 @@ func (x *EvictWorkersRequest) String() string {
 func (*EvictWorkersRequest) ProtoMessage() {}
 
 func (x *EvictWorkersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[21]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1860,7 +2087,7 @@ func (x *EvictWorkersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EvictWorkersRequest.ProtoReflect.Descriptor instead.
 func (*EvictWorkersRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{21}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *EvictWorkersRequest) GetIds() []string {
@@ -1881,7 +2108,7 @@ type EvictWorkersReply struct {
 
 func (x *EvictWorkersReply) Reset() {
 	*x = EvictWorkersReply{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[22]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1893,7 +2120,7 @@ func (x *EvictWorkersReply) String() string {
 func (*EvictWorkersReply) ProtoMessage() {}
 
 func (x *EvictWorkersReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[22]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1906,7 +2133,7 @@ func (x *EvictWorkersReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EvictWorkersReply.ProtoReflect.Descriptor instead.
 func (*EvictWorkersReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{22}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *EvictWorkersReply) GetExecutors() int32 {
@@ -1932,7 +2159,7 @@ type UndrainWorkerRequest struct {
 
 func (x *UndrainWorkerRequest) Reset() {
 	*x = UndrainWorkerRequest{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[23]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1944,7 +2171,7 @@ func (x *UndrainWorkerRequest) String() string {
 func (*UndrainWorkerRequest) ProtoMessage() {}
 
 func (x *UndrainWorkerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[23]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1957,7 +2184,7 @@ func (x *UndrainWorkerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndrainWorkerRequest.ProtoReflect.Descriptor instead.
 func (*UndrainWorkerRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{23}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *UndrainWorkerRequest) GetId() string {
@@ -1975,7 +2202,7 @@ type UndrainWorkerReply struct {
 
 func (x *UndrainWorkerReply) Reset() {
 	*x = UndrainWorkerReply{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[24]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1987,7 +2214,7 @@ func (x *UndrainWorkerReply) String() string {
 func (*UndrainWorkerReply) ProtoMessage() {}
 
 func (x *UndrainWorkerReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[24]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2000,7 +2227,7 @@ func (x *UndrainWorkerReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndrainWorkerReply.ProtoReflect.Descriptor instead.
 func (*UndrainWorkerReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{24}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{27}
 }
 
 type ConfirmWorkerDownRequest struct {
@@ -2012,7 +2239,7 @@ type ConfirmWorkerDownRequest struct {
 
 func (x *ConfirmWorkerDownRequest) Reset() {
 	*x = ConfirmWorkerDownRequest{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[25]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2024,7 +2251,7 @@ func (x *ConfirmWorkerDownRequest) String() string {
 func (*ConfirmWorkerDownRequest) ProtoMessage() {}
 
 func (x *ConfirmWorkerDownRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[25]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2037,7 +2264,7 @@ func (x *ConfirmWorkerDownRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmWorkerDownRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmWorkerDownRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{25}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ConfirmWorkerDownRequest) GetId() string {
@@ -2055,7 +2282,7 @@ type ConfirmWorkerDownReply struct {
 
 func (x *ConfirmWorkerDownReply) Reset() {
 	*x = ConfirmWorkerDownReply{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[26]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2067,7 +2294,7 @@ func (x *ConfirmWorkerDownReply) String() string {
 func (*ConfirmWorkerDownReply) ProtoMessage() {}
 
 func (x *ConfirmWorkerDownReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[26]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2080,7 +2307,7 @@ func (x *ConfirmWorkerDownReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmWorkerDownReply.ProtoReflect.Descriptor instead.
 func (*ConfirmWorkerDownReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{26}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{29}
 }
 
 type ListDependentsRequest struct {
@@ -2095,7 +2322,7 @@ type ListDependentsRequest struct {
 
 func (x *ListDependentsRequest) Reset() {
 	*x = ListDependentsRequest{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[27]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2107,7 +2334,7 @@ func (x *ListDependentsRequest) String() string {
 func (*ListDependentsRequest) ProtoMessage() {}
 
 func (x *ListDependentsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[27]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2120,7 +2347,7 @@ func (x *ListDependentsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDependentsRequest.ProtoReflect.Descriptor instead.
 func (*ListDependentsRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{27}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ListDependentsRequest) GetKind() string {
@@ -2146,7 +2373,7 @@ type ListDependentsReply struct {
 
 func (x *ListDependentsReply) Reset() {
 	*x = ListDependentsReply{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[28]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2158,7 +2385,7 @@ func (x *ListDependentsReply) String() string {
 func (*ListDependentsReply) ProtoMessage() {}
 
 func (x *ListDependentsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[28]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2171,7 +2398,7 @@ func (x *ListDependentsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDependentsReply.ProtoReflect.Descriptor instead.
 func (*ListDependentsReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{28}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ListDependentsReply) GetDependents() []*Dependent {
@@ -2200,7 +2427,7 @@ type Dependent struct {
 
 func (x *Dependent) Reset() {
 	*x = Dependent{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[29]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2212,7 +2439,7 @@ func (x *Dependent) String() string {
 func (*Dependent) ProtoMessage() {}
 
 func (x *Dependent) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[29]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2225,7 +2452,7 @@ func (x *Dependent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Dependent.ProtoReflect.Descriptor instead.
 func (*Dependent) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{29}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Dependent) GetKind() string {
@@ -2286,7 +2513,7 @@ type ListAppsRequest struct {
 
 func (x *ListAppsRequest) Reset() {
 	*x = ListAppsRequest{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[30]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2298,7 +2525,7 @@ func (x *ListAppsRequest) String() string {
 func (*ListAppsRequest) ProtoMessage() {}
 
 func (x *ListAppsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[30]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2311,7 +2538,7 @@ func (x *ListAppsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAppsRequest.ProtoReflect.Descriptor instead.
 func (*ListAppsRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{30}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ListAppsRequest) GetStale() bool {
@@ -2331,7 +2558,7 @@ type ListAppsReply struct {
 
 func (x *ListAppsReply) Reset() {
 	*x = ListAppsReply{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[31]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2343,7 +2570,7 @@ func (x *ListAppsReply) String() string {
 func (*ListAppsReply) ProtoMessage() {}
 
 func (x *ListAppsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[31]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2356,7 +2583,7 @@ func (x *ListAppsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAppsReply.ProtoReflect.Descriptor instead.
 func (*ListAppsReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{31}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ListAppsReply) GetIndex() uint64 {
@@ -2429,7 +2656,7 @@ type AppView struct {
 
 func (x *AppView) Reset() {
 	*x = AppView{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[32]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2441,7 +2668,7 @@ func (x *AppView) String() string {
 func (*AppView) ProtoMessage() {}
 
 func (x *AppView) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[32]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2454,7 +2681,7 @@ func (x *AppView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppView.ProtoReflect.Descriptor instead.
 func (*AppView) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{32}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *AppView) GetId() string {
@@ -2669,7 +2896,7 @@ type MemoryPeaks struct {
 
 func (x *MemoryPeaks) Reset() {
 	*x = MemoryPeaks{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[33]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2681,7 +2908,7 @@ func (x *MemoryPeaks) String() string {
 func (*MemoryPeaks) ProtoMessage() {}
 
 func (x *MemoryPeaks) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[33]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2694,7 +2921,7 @@ func (x *MemoryPeaks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemoryPeaks.ProtoReflect.Descriptor instead.
 func (*MemoryPeaks) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{33}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *MemoryPeaks) GetResidentMb() int32 {
@@ -2735,7 +2962,7 @@ type ShowAppRequest struct {
 
 func (x *ShowAppRequest) Reset() {
 	*x = ShowAppRequest{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[34]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2747,7 +2974,7 @@ func (x *ShowAppRequest) String() string {
 func (*ShowAppRequest) ProtoMessage() {}
 
 func (x *ShowAppRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[34]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2760,7 +2987,7 @@ func (x *ShowAppRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowAppRequest.ProtoReflect.Descriptor instead.
 func (*ShowAppRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{34}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ShowAppRequest) GetId() string {
@@ -2792,7 +3019,7 @@ type ShowAppReply struct {
 
 func (x *ShowAppReply) Reset() {
 	*x = ShowAppReply{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[35]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2804,7 +3031,7 @@ func (x *ShowAppReply) String() string {
 func (*ShowAppReply) ProtoMessage() {}
 
 func (x *ShowAppReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[35]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2817,7 +3044,7 @@ func (x *ShowAppReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowAppReply.ProtoReflect.Descriptor instead.
 func (*ShowAppReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{35}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ShowAppReply) GetIndex() uint64 {
@@ -2879,7 +3106,7 @@ type ExecutorView struct {
 
 func (x *ExecutorView) Reset() {
 	*x = ExecutorView{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[36]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2891,7 +3118,7 @@ func (x *ExecutorView) String() string {
 func (*ExecutorView) ProtoMessage() {}
 
 func (x *ExecutorView) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[36]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2904,7 +3131,7 @@ func (x *ExecutorView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecutorView.ProtoReflect.Descriptor instead.
 func (*ExecutorView) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{36}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ExecutorView) GetId() int32 {
@@ -3007,7 +3234,7 @@ type KillAppRequest struct {
 
 func (x *KillAppRequest) Reset() {
 	*x = KillAppRequest{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[37]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3019,7 +3246,7 @@ func (x *KillAppRequest) String() string {
 func (*KillAppRequest) ProtoMessage() {}
 
 func (x *KillAppRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[37]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3032,7 +3259,7 @@ func (x *KillAppRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KillAppRequest.ProtoReflect.Descriptor instead.
 func (*KillAppRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{37}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *KillAppRequest) GetId() string {
@@ -3050,7 +3277,7 @@ type KillAppReply struct {
 
 func (x *KillAppReply) Reset() {
 	*x = KillAppReply{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[38]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3062,7 +3289,7 @@ func (x *KillAppReply) String() string {
 func (*KillAppReply) ProtoMessage() {}
 
 func (x *KillAppReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[38]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3075,7 +3302,7 @@ func (x *KillAppReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KillAppReply.ProtoReflect.Descriptor instead.
 func (*KillAppReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{38}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{41}
 }
 
 // SubmitDriverRequest is a CreateSubmissionRequest of Spark's REST protocol.
@@ -3098,7 +3325,7 @@ type SubmitDriverRequest struct {
 
 func (x *SubmitDriverRequest) Reset() {
 	*x = SubmitDriverRequest{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[39]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3110,7 +3337,7 @@ func (x *SubmitDriverRequest) String() string {
 func (*SubmitDriverRequest) ProtoMessage() {}
 
 func (x *SubmitDriverRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[39]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3123,7 +3350,7 @@ func (x *SubmitDriverRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitDriverRequest.ProtoReflect.Descriptor instead.
 func (*SubmitDriverRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{39}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *SubmitDriverRequest) GetAppResource() string {
@@ -3184,7 +3411,7 @@ type SubmitDriverReply struct {
 
 func (x *SubmitDriverReply) Reset() {
 	*x = SubmitDriverReply{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[40]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3196,7 +3423,7 @@ func (x *SubmitDriverReply) String() string {
 func (*SubmitDriverReply) ProtoMessage() {}
 
 func (x *SubmitDriverReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[40]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3209,7 +3436,7 @@ func (x *SubmitDriverReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitDriverReply.ProtoReflect.Descriptor instead.
 func (*SubmitDriverReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{40}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *SubmitDriverReply) GetDriverId() string {
@@ -3228,7 +3455,7 @@ type ListDriversRequest struct {
 
 func (x *ListDriversRequest) Reset() {
 	*x = ListDriversRequest{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[41]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3240,7 +3467,7 @@ func (x *ListDriversRequest) String() string {
 func (*ListDriversRequest) ProtoMessage() {}
 
 func (x *ListDriversRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[41]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3253,7 +3480,7 @@ func (x *ListDriversRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDriversRequest.ProtoReflect.Descriptor instead.
 func (*ListDriversRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{41}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ListDriversRequest) GetStale() bool {
@@ -3273,7 +3500,7 @@ type ListDriversReply struct {
 
 func (x *ListDriversReply) Reset() {
 	*x = ListDriversReply{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[42]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3285,7 +3512,7 @@ func (x *ListDriversReply) String() string {
 func (*ListDriversReply) ProtoMessage() {}
 
 func (x *ListDriversReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[42]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3298,7 +3525,7 @@ func (x *ListDriversReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDriversReply.ProtoReflect.Descriptor instead.
 func (*ListDriversReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{42}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ListDriversReply) GetIndex() uint64 {
@@ -3392,7 +3619,7 @@ type DriverView struct {
 
 func (x *DriverView) Reset() {
 	*x = DriverView{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[43]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3404,7 +3631,7 @@ func (x *DriverView) String() string {
 func (*DriverView) ProtoMessage() {}
 
 func (x *DriverView) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[43]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3417,7 +3644,7 @@ func (x *DriverView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DriverView.ProtoReflect.Descriptor instead.
 func (*DriverView) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{43}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *DriverView) GetId() string {
@@ -3742,7 +3969,7 @@ type ServiceView struct {
 
 func (x *ServiceView) Reset() {
 	*x = ServiceView{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[44]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3754,7 +3981,7 @@ func (x *ServiceView) String() string {
 func (*ServiceView) ProtoMessage() {}
 
 func (x *ServiceView) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[44]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3767,7 +3994,7 @@ func (x *ServiceView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServiceView.ProtoReflect.Descriptor instead.
 func (*ServiceView) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{44}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ServiceView) GetKind() string {
@@ -3850,7 +4077,7 @@ type ShowDriverRequest struct {
 
 func (x *ShowDriverRequest) Reset() {
 	*x = ShowDriverRequest{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[45]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3862,7 +4089,7 @@ func (x *ShowDriverRequest) String() string {
 func (*ShowDriverRequest) ProtoMessage() {}
 
 func (x *ShowDriverRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[45]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3875,7 +4102,7 @@ func (x *ShowDriverRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowDriverRequest.ProtoReflect.Descriptor instead.
 func (*ShowDriverRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{45}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ShowDriverRequest) GetId() string {
@@ -3904,7 +4131,7 @@ type ShowDriverReply struct {
 
 func (x *ShowDriverReply) Reset() {
 	*x = ShowDriverReply{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[46]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3916,7 +4143,7 @@ func (x *ShowDriverReply) String() string {
 func (*ShowDriverReply) ProtoMessage() {}
 
 func (x *ShowDriverReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[46]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3929,7 +4156,7 @@ func (x *ShowDriverReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowDriverReply.ProtoReflect.Descriptor instead.
 func (*ShowDriverReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{46}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ShowDriverReply) GetIndex() uint64 {
@@ -3962,7 +4189,7 @@ type KillDriverRequest struct {
 
 func (x *KillDriverRequest) Reset() {
 	*x = KillDriverRequest{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[47]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3974,7 +4201,7 @@ func (x *KillDriverRequest) String() string {
 func (*KillDriverRequest) ProtoMessage() {}
 
 func (x *KillDriverRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[47]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3987,7 +4214,7 @@ func (x *KillDriverRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KillDriverRequest.ProtoReflect.Descriptor instead.
 func (*KillDriverRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{47}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *KillDriverRequest) GetId() string {
@@ -4007,7 +4234,7 @@ type KillDriverReply struct {
 
 func (x *KillDriverReply) Reset() {
 	*x = KillDriverReply{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[48]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4019,7 +4246,7 @@ func (x *KillDriverReply) String() string {
 func (*KillDriverReply) ProtoMessage() {}
 
 func (x *KillDriverReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[48]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4032,7 +4259,7 @@ func (x *KillDriverReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KillDriverReply.ProtoReflect.Descriptor instead.
 func (*KillDriverReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{48}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *KillDriverReply) GetWasWaiting() bool {
@@ -4051,7 +4278,7 @@ type WatchDriverRequest struct {
 
 func (x *WatchDriverRequest) Reset() {
 	*x = WatchDriverRequest{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[49]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4063,7 +4290,7 @@ func (x *WatchDriverRequest) String() string {
 func (*WatchDriverRequest) ProtoMessage() {}
 
 func (x *WatchDriverRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[49]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4076,7 +4303,7 @@ func (x *WatchDriverRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchDriverRequest.ProtoReflect.Descriptor instead.
 func (*WatchDriverRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{49}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *WatchDriverRequest) GetId() string {
@@ -4095,7 +4322,7 @@ type WatchDriverReply struct {
 
 func (x *WatchDriverReply) Reset() {
 	*x = WatchDriverReply{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[50]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4107,7 +4334,7 @@ func (x *WatchDriverReply) String() string {
 func (*WatchDriverReply) ProtoMessage() {}
 
 func (x *WatchDriverReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[50]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4120,7 +4347,7 @@ func (x *WatchDriverReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchDriverReply.ProtoReflect.Descriptor instead.
 func (*WatchDriverReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{50}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *WatchDriverReply) GetDriver() *DriverView {
@@ -4150,7 +4377,7 @@ type ReadLogRequest struct {
 
 func (x *ReadLogRequest) Reset() {
 	*x = ReadLogRequest{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[51]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4162,7 +4389,7 @@ func (x *ReadLogRequest) String() string {
 func (*ReadLogRequest) ProtoMessage() {}
 
 func (x *ReadLogRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[51]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4175,7 +4402,7 @@ func (x *ReadLogRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadLogRequest.ProtoReflect.Descriptor instead.
 func (*ReadLogRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{51}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *ReadLogRequest) GetDriverId() string {
@@ -4252,7 +4479,7 @@ type ReadLogReply struct {
 
 func (x *ReadLogReply) Reset() {
 	*x = ReadLogReply{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[52]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4264,7 +4491,7 @@ func (x *ReadLogReply) String() string {
 func (*ReadLogReply) ProtoMessage() {}
 
 func (x *ReadLogReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[52]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4277,7 +4504,7 @@ func (x *ReadLogReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadLogReply.ProtoReflect.Descriptor instead.
 func (*ReadLogReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{52}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *ReadLogReply) GetStart() int64 {
@@ -4360,7 +4587,7 @@ type SaveSnapshotRequest struct {
 
 func (x *SaveSnapshotRequest) Reset() {
 	*x = SaveSnapshotRequest{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[53]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4372,7 +4599,7 @@ func (x *SaveSnapshotRequest) String() string {
 func (*SaveSnapshotRequest) ProtoMessage() {}
 
 func (x *SaveSnapshotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[53]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4385,7 +4612,7 @@ func (x *SaveSnapshotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SaveSnapshotRequest.ProtoReflect.Descriptor instead.
 func (*SaveSnapshotRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{53}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *SaveSnapshotRequest) GetStale() bool {
@@ -4404,7 +4631,7 @@ type SaveSnapshotReply struct {
 
 func (x *SaveSnapshotReply) Reset() {
 	*x = SaveSnapshotReply{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[54]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4416,7 +4643,7 @@ func (x *SaveSnapshotReply) String() string {
 func (*SaveSnapshotReply) ProtoMessage() {}
 
 func (x *SaveSnapshotReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[54]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4429,7 +4656,7 @@ func (x *SaveSnapshotReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SaveSnapshotReply.ProtoReflect.Descriptor instead.
 func (*SaveSnapshotReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{54}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *SaveSnapshotReply) GetPiece() []byte {
@@ -4452,7 +4679,7 @@ type RestoreSnapshotRequest struct {
 
 func (x *RestoreSnapshotRequest) Reset() {
 	*x = RestoreSnapshotRequest{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[55]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4464,7 +4691,7 @@ func (x *RestoreSnapshotRequest) String() string {
 func (*RestoreSnapshotRequest) ProtoMessage() {}
 
 func (x *RestoreSnapshotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[55]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4477,7 +4704,7 @@ func (x *RestoreSnapshotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreSnapshotRequest.ProtoReflect.Descriptor instead.
 func (*RestoreSnapshotRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{55}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *RestoreSnapshotRequest) GetMessage() isRestoreSnapshotRequest_Message {
@@ -4535,7 +4762,7 @@ type RestoreOptions struct {
 
 func (x *RestoreOptions) Reset() {
 	*x = RestoreOptions{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[56]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4547,7 +4774,7 @@ func (x *RestoreOptions) String() string {
 func (*RestoreOptions) ProtoMessage() {}
 
 func (x *RestoreOptions) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[56]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4560,7 +4787,7 @@ func (x *RestoreOptions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreOptions.ProtoReflect.Descriptor instead.
 func (*RestoreOptions) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{56}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *RestoreOptions) GetConfirmed() bool {
@@ -4603,7 +4830,7 @@ type RestoreSnapshotReply struct {
 
 func (x *RestoreSnapshotReply) Reset() {
 	*x = RestoreSnapshotReply{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[57]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4615,7 +4842,7 @@ func (x *RestoreSnapshotReply) String() string {
 func (*RestoreSnapshotReply) ProtoMessage() {}
 
 func (x *RestoreSnapshotReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[57]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4628,7 +4855,7 @@ func (x *RestoreSnapshotReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreSnapshotReply.ProtoReflect.Descriptor instead.
 func (*RestoreSnapshotReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{57}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *RestoreSnapshotReply) GetIndex() uint64 {
@@ -4707,7 +4934,7 @@ type Origin struct {
 
 func (x *Origin) Reset() {
 	*x = Origin{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[58]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4719,7 +4946,7 @@ func (x *Origin) String() string {
 func (*Origin) ProtoMessage() {}
 
 func (x *Origin) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[58]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4732,7 +4959,7 @@ func (x *Origin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Origin.ProtoReflect.Descriptor instead.
 func (*Origin) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{58}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *Origin) GetUser() string {
@@ -4797,7 +5024,7 @@ type ListEventsRequest struct {
 
 func (x *ListEventsRequest) Reset() {
 	*x = ListEventsRequest{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[59]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4809,7 +5036,7 @@ func (x *ListEventsRequest) String() string {
 func (*ListEventsRequest) ProtoMessage() {}
 
 func (x *ListEventsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[59]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4822,7 +5049,7 @@ func (x *ListEventsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListEventsRequest.ProtoReflect.Descriptor instead.
 func (*ListEventsRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{59}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *ListEventsRequest) GetSince() uint64 {
@@ -4882,7 +5109,7 @@ type ListEventsReply struct {
 
 func (x *ListEventsReply) Reset() {
 	*x = ListEventsReply{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[60]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4894,7 +5121,7 @@ func (x *ListEventsReply) String() string {
 func (*ListEventsReply) ProtoMessage() {}
 
 func (x *ListEventsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[60]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4907,7 +5134,7 @@ func (x *ListEventsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListEventsReply.ProtoReflect.Descriptor instead.
 func (*ListEventsReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{60}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *ListEventsReply) GetIndex() uint64 {
@@ -4975,7 +5202,7 @@ type EventView struct {
 
 func (x *EventView) Reset() {
 	*x = EventView{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[61]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4987,7 +5214,7 @@ func (x *EventView) String() string {
 func (*EventView) ProtoMessage() {}
 
 func (x *EventView) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[61]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5000,7 +5227,7 @@ func (x *EventView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventView.ProtoReflect.Descriptor instead.
 func (*EventView) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{61}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *EventView) GetSeq() uint64 {
@@ -5149,7 +5376,7 @@ type ListAuditRequest struct {
 
 func (x *ListAuditRequest) Reset() {
 	*x = ListAuditRequest{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[62]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5161,7 +5388,7 @@ func (x *ListAuditRequest) String() string {
 func (*ListAuditRequest) ProtoMessage() {}
 
 func (x *ListAuditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[62]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5174,7 +5401,7 @@ func (x *ListAuditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditRequest.ProtoReflect.Descriptor instead.
 func (*ListAuditRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{62}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *ListAuditRequest) GetSince() uint64 {
@@ -5241,7 +5468,7 @@ type ListAuditReply struct {
 
 func (x *ListAuditReply) Reset() {
 	*x = ListAuditReply{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[63]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5253,7 +5480,7 @@ func (x *ListAuditReply) String() string {
 func (*ListAuditReply) ProtoMessage() {}
 
 func (x *ListAuditReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[63]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5266,7 +5493,7 @@ func (x *ListAuditReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditReply.ProtoReflect.Descriptor instead.
 func (*ListAuditReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{63}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *ListAuditReply) GetIndex() uint64 {
@@ -5314,7 +5541,7 @@ type AuditEntryView struct {
 
 func (x *AuditEntryView) Reset() {
 	*x = AuditEntryView{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[64]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5326,7 +5553,7 @@ func (x *AuditEntryView) String() string {
 func (*AuditEntryView) ProtoMessage() {}
 
 func (x *AuditEntryView) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[64]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5339,7 +5566,7 @@ func (x *AuditEntryView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditEntryView.ProtoReflect.Descriptor instead.
 func (*AuditEntryView) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{64}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *AuditEntryView) GetSeq() uint64 {
@@ -5386,7 +5613,7 @@ type ListFailoversRequest struct {
 
 func (x *ListFailoversRequest) Reset() {
 	*x = ListFailoversRequest{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[65]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5398,7 +5625,7 @@ func (x *ListFailoversRequest) String() string {
 func (*ListFailoversRequest) ProtoMessage() {}
 
 func (x *ListFailoversRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[65]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5411,7 +5638,7 @@ func (x *ListFailoversRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFailoversRequest.ProtoReflect.Descriptor instead.
 func (*ListFailoversRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{65}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *ListFailoversRequest) GetStale() bool {
@@ -5432,7 +5659,7 @@ type ListFailoversReply struct {
 
 func (x *ListFailoversReply) Reset() {
 	*x = ListFailoversReply{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[66]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5444,7 +5671,7 @@ func (x *ListFailoversReply) String() string {
 func (*ListFailoversReply) ProtoMessage() {}
 
 func (x *ListFailoversReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[66]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5457,7 +5684,7 @@ func (x *ListFailoversReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFailoversReply.ProtoReflect.Descriptor instead.
 func (*ListFailoversReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{66}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *ListFailoversReply) GetIndex() uint64 {
@@ -5498,7 +5725,7 @@ type FailoverView struct {
 
 func (x *FailoverView) Reset() {
 	*x = FailoverView{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[67]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5510,7 +5737,7 @@ func (x *FailoverView) String() string {
 func (*FailoverView) ProtoMessage() {}
 
 func (x *FailoverView) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[67]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5523,7 +5750,7 @@ func (x *FailoverView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FailoverView.ProtoReflect.Descriptor instead.
 func (*FailoverView) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{67}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *FailoverView) GetTerm() uint64 {
@@ -5604,7 +5831,7 @@ type DriverRunView struct {
 
 func (x *DriverRunView) Reset() {
 	*x = DriverRunView{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[68]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5616,7 +5843,7 @@ func (x *DriverRunView) String() string {
 func (*DriverRunView) ProtoMessage() {}
 
 func (x *DriverRunView) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[68]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5629,7 +5856,7 @@ func (x *DriverRunView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DriverRunView.ProtoReflect.Descriptor instead.
 func (*DriverRunView) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{68}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *DriverRunView) GetId() string {
@@ -5685,7 +5912,7 @@ type ExplainRequest struct {
 
 func (x *ExplainRequest) Reset() {
 	*x = ExplainRequest{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[69]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5697,7 +5924,7 @@ func (x *ExplainRequest) String() string {
 func (*ExplainRequest) ProtoMessage() {}
 
 func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[69]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5710,7 +5937,7 @@ func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainRequest.ProtoReflect.Descriptor instead.
 func (*ExplainRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{69}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *ExplainRequest) GetId() string {
@@ -5740,7 +5967,7 @@ type ExplainReply struct {
 
 func (x *ExplainReply) Reset() {
 	*x = ExplainReply{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[70]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5752,7 +5979,7 @@ func (x *ExplainReply) String() string {
 func (*ExplainReply) ProtoMessage() {}
 
 func (x *ExplainReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[70]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5765,7 +5992,7 @@ func (x *ExplainReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainReply.ProtoReflect.Descriptor instead.
 func (*ExplainReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{70}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *ExplainReply) GetIndex() uint64 {
@@ -5802,7 +6029,7 @@ type DriverReach struct {
 
 func (x *DriverReach) Reset() {
 	*x = DriverReach{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[71]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5814,7 +6041,7 @@ func (x *DriverReach) String() string {
 func (*DriverReach) ProtoMessage() {}
 
 func (x *DriverReach) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[71]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5827,7 +6054,7 @@ func (x *DriverReach) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DriverReach.ProtoReflect.Descriptor instead.
 func (*DriverReach) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{71}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *DriverReach) GetAddress() string {
@@ -5862,7 +6089,7 @@ type DriverDial struct {
 
 func (x *DriverDial) Reset() {
 	*x = DriverDial{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[72]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5874,7 +6101,7 @@ func (x *DriverDial) String() string {
 func (*DriverDial) ProtoMessage() {}
 
 func (x *DriverDial) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[72]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5887,7 +6114,7 @@ func (x *DriverDial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DriverDial.ProtoReflect.Descriptor instead.
 func (*DriverDial) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{72}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *DriverDial) GetWorkerId() string {
@@ -5929,7 +6156,7 @@ type Explanation struct {
 
 func (x *Explanation) Reset() {
 	*x = Explanation{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[73]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5941,7 +6168,7 @@ func (x *Explanation) String() string {
 func (*Explanation) ProtoMessage() {}
 
 func (x *Explanation) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[73]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5954,7 +6181,7 @@ func (x *Explanation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Explanation.ProtoReflect.Descriptor instead.
 func (*Explanation) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{73}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *Explanation) GetWaiting() *WaitingView {
@@ -6031,7 +6258,7 @@ type Capacity struct {
 
 func (x *Capacity) Reset() {
 	*x = Capacity{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[74]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6043,7 +6270,7 @@ func (x *Capacity) String() string {
 func (*Capacity) ProtoMessage() {}
 
 func (x *Capacity) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[74]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6056,7 +6283,7 @@ func (x *Capacity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Capacity.ProtoReflect.Descriptor instead.
 func (*Capacity) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{74}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *Capacity) GetCores() int32 {
@@ -6097,7 +6324,7 @@ type NearbyWorker struct {
 
 func (x *NearbyWorker) Reset() {
 	*x = NearbyWorker{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[75]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6109,7 +6336,7 @@ func (x *NearbyWorker) String() string {
 func (*NearbyWorker) ProtoMessage() {}
 
 func (x *NearbyWorker) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[75]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6122,7 +6349,7 @@ func (x *NearbyWorker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NearbyWorker.ProtoReflect.Descriptor instead.
 func (*NearbyWorker) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{75}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *NearbyWorker) GetWorkerId() string {
@@ -6175,7 +6402,7 @@ type Holder struct {
 
 func (x *Holder) Reset() {
 	*x = Holder{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[76]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6187,7 +6414,7 @@ func (x *Holder) String() string {
 func (*Holder) ProtoMessage() {}
 
 func (x *Holder) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[76]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6200,7 +6427,7 @@ func (x *Holder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Holder.ProtoReflect.Descriptor instead.
 func (*Holder) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{76}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *Holder) GetAppId() string {
@@ -6248,17 +6475,41 @@ const file_rpc_clusterpb_admin_proto_rawDesc = "" +
 	"\tworker_id\x18\x02 \x01(\tR\bworkerId\x12>\n" +
 	"\aexamine\x18\x03 \x01(\v2$.firesteel.cluster.v1.ExamineMachineR\aexamine\x12\x12\n" +
 	"\x04here\x18\x04 \x01(\bR\x04here\"\x15\n" +
-	"\x13ListSettingsRequest\"k\n" +
+	"\x13ListSettingsRequest\"\xe9\x02\n" +
 	"\x11ListSettingsReply\x12\x1b\n" +
 	"\tmaster_id\x18\x01 \x01(\tR\bmasterId\x129\n" +
-	"\bsettings\x18\x02 \x03(\v2\x1d.firesteel.cluster.v1.SettingR\bsettings\"k\n" +
+	"\bsettings\x18\x02 \x03(\v2\x1d.firesteel.cluster.v1.SettingR\bsettings\x12K\n" +
+	"\x06stored\x18\x03 \x03(\v23.firesteel.cluster.v1.ListSettingsReply.StoredEntryR\x06stored\x12)\n" +
+	"\x10awaiting_restart\x18\x04 \x03(\tR\x0fawaitingRestart\x12\x1e\n" +
+	"\n" +
+	"overridden\x18\x05 \x03(\tR\n" +
+	"overridden\x12)\n" +
+	"\x10outdated_workers\x18\x06 \x03(\tR\x0foutdatedWorkers\x1a9\n" +
+	"\vStoredEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xcb\x01\n" +
+	"\x15ChangeSettingsRequest\x12K\n" +
+	"\x03set\x18\x01 \x03(\v24.firesteel.cluster.v1.ChangeSettingsRequest.SetEntryB\x03\x80\x01\x01R\x03set\x12\x14\n" +
+	"\x05unset\x18\x02 \x03(\tR\x05unset\x12\x17\n" +
+	"\adry_run\x18\x03 \x01(\bR\x06dryRun\x1a6\n" +
+	"\bSetEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"T\n" +
+	"\x13ChangeSettingsReply\x12=\n" +
+	"\achanges\x18\x01 \x03(\v2#.firesteel.cluster.v1.SettingChangeR\achanges\"o\n" +
+	"\rSettingChange\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
+	"\x06action\x18\x02 \x01(\tR\x06action\x12\x1a\n" +
+	"\bprevious\x18\x03 \x01(\tR\bprevious\x12\x16\n" +
+	"\x06effect\x18\x04 \x01(\tR\x06effect\"\x83\x01\n" +
 	"\aSetting\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value\x12\x14\n" +
 	"\x05given\x18\x03 \x01(\bR\x05given\x12 \n" +
-	"\vdescription\x18\x04 \x01(\tR\vdescription\",\n" +
+	"\vdescription\x18\x04 \x01(\tR\vdescription\x12\x16\n" +
+	"\x06stored\x18\x05 \x01(\bR\x06stored\",\n" +
 	"\x14ClusterStatusRequest\x12\x14\n" +
-	"\x05stale\x18\x01 \x01(\bR\x05stale\"\xca\t\n" +
+	"\x05stale\x18\x01 \x01(\bR\x05stale\"\xf5\t\n" +
 	"\x12ClusterStatusReply\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x12\x1b\n" +
@@ -6289,7 +6540,8 @@ const file_rpc_clusterpb_admin_proto_rawDesc = "" +
 	"\x16verdicts_held_until_ms\x18\x18 \x01(\x03B\x02\x18\x01R\x13verdictsHeldUntilMs\x12+\n" +
 	"\x11isolation_warning\x18P \x01(\tR\x10isolationWarning\x12\x1e\n" +
 	"\bdns_name\x18Q \x01(\tH\x00R\adnsName\x88\x01\x01\x12#\n" +
-	"\rlogin_warning\x18R \x01(\tR\floginWarningB\v\n" +
+	"\rlogin_warning\x18R \x01(\tR\floginWarning\x12)\n" +
+	"\x10settings_problem\x18S \x01(\tR\x0fsettingsProblemB\v\n" +
 	"\t_dns_name\"H\n" +
 	"\rWorkerVersion\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\tR\aversion\x12\x1d\n" +
@@ -6785,7 +7037,7 @@ const file_rpc_clusterpb_admin_proto_rawDesc = "" +
 	"\tdriver_id\x18\x02 \x01(\tR\bdriverId\x122\n" +
 	"\x04uses\x18\x03 \x01(\v2\x1e.firesteel.cluster.v1.CapacityR\x04uses\x12\x12\n" +
 	"\x04name\x18\x04 \x01(\tR\x04name\x12\x12\n" +
-	"\x04user\x18\x05 \x01(\tR\x04user2\xee\x16\n" +
+	"\x04user\x18\x05 \x01(\tR\x04user2\xd8\x17\n" +
 	"\x05Admin\x12^\n" +
 	"\x06Status\x12*.firesteel.cluster.v1.ClusterStatusRequest\x1a(.firesteel.cluster.v1.ClusterStatusReply\x12_\n" +
 	"\vListWorkers\x12(.firesteel.cluster.v1.ListWorkersRequest\x1a&.firesteel.cluster.v1.ListWorkersReply\x12b\n" +
@@ -6817,7 +7069,8 @@ const file_rpc_clusterpb_admin_proto_rawDesc = "" +
 	"\x14SaveSnapshotWithKeys\x12).firesteel.cluster.v1.SaveSnapshotRequest\x1a'.firesteel.cluster.v1.SaveSnapshotReply0\x01\x12m\n" +
 	"\x0fRestoreSnapshot\x12,.firesteel.cluster.v1.RestoreSnapshotRequest\x1a*.firesteel.cluster.v1.RestoreSnapshotReply(\x01\x12b\n" +
 	"\x0eExamineMachine\x12+.firesteel.cluster.v1.ExamineMachineRequest\x1a#.firesteel.cluster.v1.MachineReport\x12b\n" +
-	"\fListSettings\x12).firesteel.cluster.v1.ListSettingsRequest\x1a'.firesteel.cluster.v1.ListSettingsReply\x12W\n" +
+	"\fListSettings\x12).firesteel.cluster.v1.ListSettingsRequest\x1a'.firesteel.cluster.v1.ListSettingsReply\x12h\n" +
+	"\x0eChangeSettings\x12+.firesteel.cluster.v1.ChangeSettingsRequest\x1a).firesteel.cluster.v1.ChangeSettingsReply\x12W\n" +
 	"\vListStorage\x12$.firesteel.cluster.v1.StorageRequest\x1a\".firesteel.cluster.v1.StorageReply\x12Y\n" +
 	"\rRemoveStorage\x12$.firesteel.cluster.v1.StorageRequest\x1a\".firesteel.cluster.v1.StorageReplyB.Z,github.com/firesteel/firesteel/rpc/clusterpbb\x06proto3"
 
@@ -6833,224 +7086,234 @@ func file_rpc_clusterpb_admin_proto_rawDescGZIP() []byte {
 	return file_rpc_clusterpb_admin_proto_rawDescData
 }
 
-var file_rpc_clusterpb_admin_proto_msgTypes = make([]protoimpl.MessageInfo, 82)
+var file_rpc_clusterpb_admin_proto_msgTypes = make([]protoimpl.MessageInfo, 87)
 var file_rpc_clusterpb_admin_proto_goTypes = []any{
 	(*ExamineMachineRequest)(nil),    // 0: firesteel.cluster.v1.ExamineMachineRequest
 	(*ListSettingsRequest)(nil),      // 1: firesteel.cluster.v1.ListSettingsRequest
 	(*ListSettingsReply)(nil),        // 2: firesteel.cluster.v1.ListSettingsReply
-	(*Setting)(nil),                  // 3: firesteel.cluster.v1.Setting
-	(*ClusterStatusRequest)(nil),     // 4: firesteel.cluster.v1.ClusterStatusRequest
-	(*ClusterStatusReply)(nil),       // 5: firesteel.cluster.v1.ClusterStatusReply
-	(*WorkerVersion)(nil),            // 6: firesteel.cluster.v1.WorkerVersion
-	(*MasterView)(nil),               // 7: firesteel.cluster.v1.MasterView
-	(*WorkerTotals)(nil),             // 8: firesteel.cluster.v1.WorkerTotals
-	(*AppTotals)(nil),                // 9: firesteel.cluster.v1.AppTotals
-	(*DriverTotals)(nil),             // 10: firesteel.cluster.v1.DriverTotals
-	(*WaitingView)(nil),              // 11: firesteel.cluster.v1.WaitingView
-	(*WorkerHealth)(nil),             // 12: firesteel.cluster.v1.WorkerHealth
-	(*ListWorkersRequest)(nil),       // 13: firesteel.cluster.v1.ListWorkersRequest
-	(*ListWorkersReply)(nil),         // 14: firesteel.cluster.v1.ListWorkersReply
-	(*WorkerView)(nil),               // 15: firesteel.cluster.v1.WorkerView
-	(*DrainWorkerRequest)(nil),       // 16: firesteel.cluster.v1.DrainWorkerRequest
-	(*DrainWorkerReply)(nil),         // 17: firesteel.cluster.v1.DrainWorkerReply
-	(*DrainWorkersRequest)(nil),      // 18: firesteel.cluster.v1.DrainWorkersRequest
-	(*DrainWorkersReply)(nil),        // 19: firesteel.cluster.v1.DrainWorkersReply
-	(*DrainedWorker)(nil),            // 20: firesteel.cluster.v1.DrainedWorker
-	(*EvictWorkersRequest)(nil),      // 21: firesteel.cluster.v1.EvictWorkersRequest
-	(*EvictWorkersReply)(nil),        // 22: firesteel.cluster.v1.EvictWorkersReply
-	(*UndrainWorkerRequest)(nil),     // 23: firesteel.cluster.v1.UndrainWorkerRequest
-	(*UndrainWorkerReply)(nil),       // 24: firesteel.cluster.v1.UndrainWorkerReply
-	(*ConfirmWorkerDownRequest)(nil), // 25: firesteel.cluster.v1.ConfirmWorkerDownRequest
-	(*ConfirmWorkerDownReply)(nil),   // 26: firesteel.cluster.v1.ConfirmWorkerDownReply
-	(*ListDependentsRequest)(nil),    // 27: firesteel.cluster.v1.ListDependentsRequest
-	(*ListDependentsReply)(nil),      // 28: firesteel.cluster.v1.ListDependentsReply
-	(*Dependent)(nil),                // 29: firesteel.cluster.v1.Dependent
-	(*ListAppsRequest)(nil),          // 30: firesteel.cluster.v1.ListAppsRequest
-	(*ListAppsReply)(nil),            // 31: firesteel.cluster.v1.ListAppsReply
-	(*AppView)(nil),                  // 32: firesteel.cluster.v1.AppView
-	(*MemoryPeaks)(nil),              // 33: firesteel.cluster.v1.MemoryPeaks
-	(*ShowAppRequest)(nil),           // 34: firesteel.cluster.v1.ShowAppRequest
-	(*ShowAppReply)(nil),             // 35: firesteel.cluster.v1.ShowAppReply
-	(*ExecutorView)(nil),             // 36: firesteel.cluster.v1.ExecutorView
-	(*KillAppRequest)(nil),           // 37: firesteel.cluster.v1.KillAppRequest
-	(*KillAppReply)(nil),             // 38: firesteel.cluster.v1.KillAppReply
-	(*SubmitDriverRequest)(nil),      // 39: firesteel.cluster.v1.SubmitDriverRequest
-	(*SubmitDriverReply)(nil),        // 40: firesteel.cluster.v1.SubmitDriverReply
-	(*ListDriversRequest)(nil),       // 41: firesteel.cluster.v1.ListDriversRequest
-	(*ListDriversReply)(nil),         // 42: firesteel.cluster.v1.ListDriversReply
-	(*DriverView)(nil),               // 43: firesteel.cluster.v1.DriverView
-	(*ServiceView)(nil),              // 44: firesteel.cluster.v1.ServiceView
-	(*ShowDriverRequest)(nil),        // 45: firesteel.cluster.v1.ShowDriverRequest
-	(*ShowDriverReply)(nil),          // 46: firesteel.cluster.v1.ShowDriverReply
-	(*KillDriverRequest)(nil),        // 47: firesteel.cluster.v1.KillDriverRequest
-	(*KillDriverReply)(nil),          // 48: firesteel.cluster.v1.KillDriverReply
-	(*WatchDriverRequest)(nil),       // 49: firesteel.cluster.v1.WatchDriverRequest
-	(*WatchDriverReply)(nil),         // 50: firesteel.cluster.v1.WatchDriverReply
-	(*ReadLogRequest)(nil),           // 51: firesteel.cluster.v1.ReadLogRequest
-	(*ReadLogReply)(nil),             // 52: firesteel.cluster.v1.ReadLogReply
-	(*SaveSnapshotRequest)(nil),      // 53: firesteel.cluster.v1.SaveSnapshotRequest
-	(*SaveSnapshotReply)(nil),        // 54: firesteel.cluster.v1.SaveSnapshotReply
-	(*RestoreSnapshotRequest)(nil),   // 55: firesteel.cluster.v1.RestoreSnapshotRequest
-	(*RestoreOptions)(nil),           // 56: firesteel.cluster.v1.RestoreOptions
-	(*RestoreSnapshotReply)(nil),     // 57: firesteel.cluster.v1.RestoreSnapshotReply
-	(*Origin)(nil),                   // 58: firesteel.cluster.v1.Origin
-	(*ListEventsRequest)(nil),        // 59: firesteel.cluster.v1.ListEventsRequest
-	(*ListEventsReply)(nil),          // 60: firesteel.cluster.v1.ListEventsReply
-	(*EventView)(nil),                // 61: firesteel.cluster.v1.EventView
-	(*ListAuditRequest)(nil),         // 62: firesteel.cluster.v1.ListAuditRequest
-	(*ListAuditReply)(nil),           // 63: firesteel.cluster.v1.ListAuditReply
-	(*AuditEntryView)(nil),           // 64: firesteel.cluster.v1.AuditEntryView
-	(*ListFailoversRequest)(nil),     // 65: firesteel.cluster.v1.ListFailoversRequest
-	(*ListFailoversReply)(nil),       // 66: firesteel.cluster.v1.ListFailoversReply
-	(*FailoverView)(nil),             // 67: firesteel.cluster.v1.FailoverView
-	(*DriverRunView)(nil),            // 68: firesteel.cluster.v1.DriverRunView
-	(*ExplainRequest)(nil),           // 69: firesteel.cluster.v1.ExplainRequest
-	(*ExplainReply)(nil),             // 70: firesteel.cluster.v1.ExplainReply
-	(*DriverReach)(nil),              // 71: firesteel.cluster.v1.DriverReach
-	(*DriverDial)(nil),               // 72: firesteel.cluster.v1.DriverDial
-	(*Explanation)(nil),              // 73: firesteel.cluster.v1.Explanation
-	(*Capacity)(nil),                 // 74: firesteel.cluster.v1.Capacity
-	(*NearbyWorker)(nil),             // 75: firesteel.cluster.v1.NearbyWorker
-	(*Holder)(nil),                   // 76: firesteel.cluster.v1.Holder
-	nil,                              // 77: firesteel.cluster.v1.WorkerView.ResourcesEntry
-	nil,                              // 78: firesteel.cluster.v1.WorkerView.ResourcesUsedEntry
-	nil,                              // 79: firesteel.cluster.v1.SubmitDriverRequest.PropertiesEntry
-	nil,                              // 80: firesteel.cluster.v1.SubmitDriverRequest.EnvironmentEntry
-	nil,                              // 81: firesteel.cluster.v1.Capacity.ResourcesEntry
-	(*ExamineMachine)(nil),           // 82: firesteel.cluster.v1.ExamineMachine
-	(*RefusedWorkers)(nil),           // 83: firesteel.cluster.v1.RefusedWorkers
-	(*AgentView)(nil),                // 84: firesteel.cluster.v1.AgentView
-	(*NonHeapMemory)(nil),            // 85: firesteel.cluster.v1.NonHeapMemory
-	(*Addresses)(nil),                // 86: firesteel.cluster.v1.Addresses
-	(*ReloadWorkerRequest)(nil),      // 87: firesteel.cluster.v1.ReloadWorkerRequest
-	(*StorageRequest)(nil),           // 88: firesteel.cluster.v1.StorageRequest
-	(*ReloadWorkerReply)(nil),        // 89: firesteel.cluster.v1.ReloadWorkerReply
-	(*MachineReport)(nil),            // 90: firesteel.cluster.v1.MachineReport
-	(*StorageReply)(nil),             // 91: firesteel.cluster.v1.StorageReply
+	(*ChangeSettingsRequest)(nil),    // 3: firesteel.cluster.v1.ChangeSettingsRequest
+	(*ChangeSettingsReply)(nil),      // 4: firesteel.cluster.v1.ChangeSettingsReply
+	(*SettingChange)(nil),            // 5: firesteel.cluster.v1.SettingChange
+	(*Setting)(nil),                  // 6: firesteel.cluster.v1.Setting
+	(*ClusterStatusRequest)(nil),     // 7: firesteel.cluster.v1.ClusterStatusRequest
+	(*ClusterStatusReply)(nil),       // 8: firesteel.cluster.v1.ClusterStatusReply
+	(*WorkerVersion)(nil),            // 9: firesteel.cluster.v1.WorkerVersion
+	(*MasterView)(nil),               // 10: firesteel.cluster.v1.MasterView
+	(*WorkerTotals)(nil),             // 11: firesteel.cluster.v1.WorkerTotals
+	(*AppTotals)(nil),                // 12: firesteel.cluster.v1.AppTotals
+	(*DriverTotals)(nil),             // 13: firesteel.cluster.v1.DriverTotals
+	(*WaitingView)(nil),              // 14: firesteel.cluster.v1.WaitingView
+	(*WorkerHealth)(nil),             // 15: firesteel.cluster.v1.WorkerHealth
+	(*ListWorkersRequest)(nil),       // 16: firesteel.cluster.v1.ListWorkersRequest
+	(*ListWorkersReply)(nil),         // 17: firesteel.cluster.v1.ListWorkersReply
+	(*WorkerView)(nil),               // 18: firesteel.cluster.v1.WorkerView
+	(*DrainWorkerRequest)(nil),       // 19: firesteel.cluster.v1.DrainWorkerRequest
+	(*DrainWorkerReply)(nil),         // 20: firesteel.cluster.v1.DrainWorkerReply
+	(*DrainWorkersRequest)(nil),      // 21: firesteel.cluster.v1.DrainWorkersRequest
+	(*DrainWorkersReply)(nil),        // 22: firesteel.cluster.v1.DrainWorkersReply
+	(*DrainedWorker)(nil),            // 23: firesteel.cluster.v1.DrainedWorker
+	(*EvictWorkersRequest)(nil),      // 24: firesteel.cluster.v1.EvictWorkersRequest
+	(*EvictWorkersReply)(nil),        // 25: firesteel.cluster.v1.EvictWorkersReply
+	(*UndrainWorkerRequest)(nil),     // 26: firesteel.cluster.v1.UndrainWorkerRequest
+	(*UndrainWorkerReply)(nil),       // 27: firesteel.cluster.v1.UndrainWorkerReply
+	(*ConfirmWorkerDownRequest)(nil), // 28: firesteel.cluster.v1.ConfirmWorkerDownRequest
+	(*ConfirmWorkerDownReply)(nil),   // 29: firesteel.cluster.v1.ConfirmWorkerDownReply
+	(*ListDependentsRequest)(nil),    // 30: firesteel.cluster.v1.ListDependentsRequest
+	(*ListDependentsReply)(nil),      // 31: firesteel.cluster.v1.ListDependentsReply
+	(*Dependent)(nil),                // 32: firesteel.cluster.v1.Dependent
+	(*ListAppsRequest)(nil),          // 33: firesteel.cluster.v1.ListAppsRequest
+	(*ListAppsReply)(nil),            // 34: firesteel.cluster.v1.ListAppsReply
+	(*AppView)(nil),                  // 35: firesteel.cluster.v1.AppView
+	(*MemoryPeaks)(nil),              // 36: firesteel.cluster.v1.MemoryPeaks
+	(*ShowAppRequest)(nil),           // 37: firesteel.cluster.v1.ShowAppRequest
+	(*ShowAppReply)(nil),             // 38: firesteel.cluster.v1.ShowAppReply
+	(*ExecutorView)(nil),             // 39: firesteel.cluster.v1.ExecutorView
+	(*KillAppRequest)(nil),           // 40: firesteel.cluster.v1.KillAppRequest
+	(*KillAppReply)(nil),             // 41: firesteel.cluster.v1.KillAppReply
+	(*SubmitDriverRequest)(nil),      // 42: firesteel.cluster.v1.SubmitDriverRequest
+	(*SubmitDriverReply)(nil),        // 43: firesteel.cluster.v1.SubmitDriverReply
+	(*ListDriversRequest)(nil),       // 44: firesteel.cluster.v1.ListDriversRequest
+	(*ListDriversReply)(nil),         // 45: firesteel.cluster.v1.ListDriversReply
+	(*DriverView)(nil),               // 46: firesteel.cluster.v1.DriverView
+	(*ServiceView)(nil),              // 47: firesteel.cluster.v1.ServiceView
+	(*ShowDriverRequest)(nil),        // 48: firesteel.cluster.v1.ShowDriverRequest
+	(*ShowDriverReply)(nil),          // 49: firesteel.cluster.v1.ShowDriverReply
+	(*KillDriverRequest)(nil),        // 50: firesteel.cluster.v1.KillDriverRequest
+	(*KillDriverReply)(nil),          // 51: firesteel.cluster.v1.KillDriverReply
+	(*WatchDriverRequest)(nil),       // 52: firesteel.cluster.v1.WatchDriverRequest
+	(*WatchDriverReply)(nil),         // 53: firesteel.cluster.v1.WatchDriverReply
+	(*ReadLogRequest)(nil),           // 54: firesteel.cluster.v1.ReadLogRequest
+	(*ReadLogReply)(nil),             // 55: firesteel.cluster.v1.ReadLogReply
+	(*SaveSnapshotRequest)(nil),      // 56: firesteel.cluster.v1.SaveSnapshotRequest
+	(*SaveSnapshotReply)(nil),        // 57: firesteel.cluster.v1.SaveSnapshotReply
+	(*RestoreSnapshotRequest)(nil),   // 58: firesteel.cluster.v1.RestoreSnapshotRequest
+	(*RestoreOptions)(nil),           // 59: firesteel.cluster.v1.RestoreOptions
+	(*RestoreSnapshotReply)(nil),     // 60: firesteel.cluster.v1.RestoreSnapshotReply
+	(*Origin)(nil),                   // 61: firesteel.cluster.v1.Origin
+	(*ListEventsRequest)(nil),        // 62: firesteel.cluster.v1.ListEventsRequest
+	(*ListEventsReply)(nil),          // 63: firesteel.cluster.v1.ListEventsReply
+	(*EventView)(nil),                // 64: firesteel.cluster.v1.EventView
+	(*ListAuditRequest)(nil),         // 65: firesteel.cluster.v1.ListAuditRequest
+	(*ListAuditReply)(nil),           // 66: firesteel.cluster.v1.ListAuditReply
+	(*AuditEntryView)(nil),           // 67: firesteel.cluster.v1.AuditEntryView
+	(*ListFailoversRequest)(nil),     // 68: firesteel.cluster.v1.ListFailoversRequest
+	(*ListFailoversReply)(nil),       // 69: firesteel.cluster.v1.ListFailoversReply
+	(*FailoverView)(nil),             // 70: firesteel.cluster.v1.FailoverView
+	(*DriverRunView)(nil),            // 71: firesteel.cluster.v1.DriverRunView
+	(*ExplainRequest)(nil),           // 72: firesteel.cluster.v1.ExplainRequest
+	(*ExplainReply)(nil),             // 73: firesteel.cluster.v1.ExplainReply
+	(*DriverReach)(nil),              // 74: firesteel.cluster.v1.DriverReach
+	(*DriverDial)(nil),               // 75: firesteel.cluster.v1.DriverDial
+	(*Explanation)(nil),              // 76: firesteel.cluster.v1.Explanation
+	(*Capacity)(nil),                 // 77: firesteel.cluster.v1.Capacity
+	(*NearbyWorker)(nil),             // 78: firesteel.cluster.v1.NearbyWorker
+	(*Holder)(nil),                   // 79: firesteel.cluster.v1.Holder
+	nil,                              // 80: firesteel.cluster.v1.ListSettingsReply.StoredEntry
+	nil,                              // 81: firesteel.cluster.v1.ChangeSettingsRequest.SetEntry
+	nil,                              // 82: firesteel.cluster.v1.WorkerView.ResourcesEntry
+	nil,                              // 83: firesteel.cluster.v1.WorkerView.ResourcesUsedEntry
+	nil,                              // 84: firesteel.cluster.v1.SubmitDriverRequest.PropertiesEntry
+	nil,                              // 85: firesteel.cluster.v1.SubmitDriverRequest.EnvironmentEntry
+	nil,                              // 86: firesteel.cluster.v1.Capacity.ResourcesEntry
+	(*ExamineMachine)(nil),           // 87: firesteel.cluster.v1.ExamineMachine
+	(*RefusedWorkers)(nil),           // 88: firesteel.cluster.v1.RefusedWorkers
+	(*AgentView)(nil),                // 89: firesteel.cluster.v1.AgentView
+	(*NonHeapMemory)(nil),            // 90: firesteel.cluster.v1.NonHeapMemory
+	(*Addresses)(nil),                // 91: firesteel.cluster.v1.Addresses
+	(*ReloadWorkerRequest)(nil),      // 92: firesteel.cluster.v1.ReloadWorkerRequest
+	(*StorageRequest)(nil),           // 93: firesteel.cluster.v1.StorageRequest
+	(*ReloadWorkerReply)(nil),        // 94: firesteel.cluster.v1.ReloadWorkerReply
+	(*MachineReport)(nil),            // 95: firesteel.cluster.v1.MachineReport
+	(*StorageReply)(nil),             // 96: firesteel.cluster.v1.StorageReply
 }
 var file_rpc_clusterpb_admin_proto_depIdxs = []int32{
-	82, // 0: firesteel.cluster.v1.ExamineMachineRequest.examine:type_name -> firesteel.cluster.v1.ExamineMachine
-	3,  // 1: firesteel.cluster.v1.ListSettingsReply.settings:type_name -> firesteel.cluster.v1.Setting
-	7,  // 2: firesteel.cluster.v1.ClusterStatusReply.masters:type_name -> firesteel.cluster.v1.MasterView
-	8,  // 3: firesteel.cluster.v1.ClusterStatusReply.workers:type_name -> firesteel.cluster.v1.WorkerTotals
-	9,  // 4: firesteel.cluster.v1.ClusterStatusReply.apps:type_name -> firesteel.cluster.v1.AppTotals
-	10, // 5: firesteel.cluster.v1.ClusterStatusReply.drivers:type_name -> firesteel.cluster.v1.DriverTotals
-	11, // 6: firesteel.cluster.v1.ClusterStatusReply.waiting:type_name -> firesteel.cluster.v1.WaitingView
-	12, // 7: firesteel.cluster.v1.ClusterStatusReply.unhealthy_workers:type_name -> firesteel.cluster.v1.WorkerHealth
-	6,  // 8: firesteel.cluster.v1.ClusterStatusReply.worker_versions:type_name -> firesteel.cluster.v1.WorkerVersion
-	83, // 9: firesteel.cluster.v1.ClusterStatusReply.refused_workers:type_name -> firesteel.cluster.v1.RefusedWorkers
-	12, // 10: firesteel.cluster.v1.ClusterStatusReply.doubts:type_name -> firesteel.cluster.v1.WorkerHealth
-	15, // 11: firesteel.cluster.v1.ListWorkersReply.workers:type_name -> firesteel.cluster.v1.WorkerView
-	12, // 12: firesteel.cluster.v1.WorkerView.health:type_name -> firesteel.cluster.v1.WorkerHealth
-	77, // 13: firesteel.cluster.v1.WorkerView.resources:type_name -> firesteel.cluster.v1.WorkerView.ResourcesEntry
-	78, // 14: firesteel.cluster.v1.WorkerView.resources_used:type_name -> firesteel.cluster.v1.WorkerView.ResourcesUsedEntry
-	12, // 15: firesteel.cluster.v1.WorkerView.doubt:type_name -> firesteel.cluster.v1.WorkerHealth
-	84, // 16: firesteel.cluster.v1.WorkerView.agent:type_name -> firesteel.cluster.v1.AgentView
-	20, // 17: firesteel.cluster.v1.DrainWorkersReply.workers:type_name -> firesteel.cluster.v1.DrainedWorker
-	29, // 18: firesteel.cluster.v1.ListDependentsReply.dependents:type_name -> firesteel.cluster.v1.Dependent
-	32, // 19: firesteel.cluster.v1.ListAppsReply.apps:type_name -> firesteel.cluster.v1.AppView
-	58, // 20: firesteel.cluster.v1.AppView.ended_by:type_name -> firesteel.cluster.v1.Origin
-	33, // 21: firesteel.cluster.v1.AppView.memory_peaks:type_name -> firesteel.cluster.v1.MemoryPeaks
-	85, // 22: firesteel.cluster.v1.AppView.non_heap:type_name -> firesteel.cluster.v1.NonHeapMemory
-	32, // 23: firesteel.cluster.v1.ShowAppReply.app:type_name -> firesteel.cluster.v1.AppView
-	36, // 24: firesteel.cluster.v1.ShowAppReply.executors:type_name -> firesteel.cluster.v1.ExecutorView
-	11, // 25: firesteel.cluster.v1.ShowAppReply.waiting:type_name -> firesteel.cluster.v1.WaitingView
-	33, // 26: firesteel.cluster.v1.ExecutorView.memory_peaks:type_name -> firesteel.cluster.v1.MemoryPeaks
-	79, // 27: firesteel.cluster.v1.SubmitDriverRequest.properties:type_name -> firesteel.cluster.v1.SubmitDriverRequest.PropertiesEntry
-	80, // 28: firesteel.cluster.v1.SubmitDriverRequest.environment:type_name -> firesteel.cluster.v1.SubmitDriverRequest.EnvironmentEntry
-	43, // 29: firesteel.cluster.v1.ListDriversReply.drivers:type_name -> firesteel.cluster.v1.DriverView
-	68, // 30: firesteel.cluster.v1.DriverView.ended_runs:type_name -> firesteel.cluster.v1.DriverRunView
-	58, // 31: firesteel.cluster.v1.DriverView.submitted_by:type_name -> firesteel.cluster.v1.Origin
-	58, // 32: firesteel.cluster.v1.DriverView.killed_by:type_name -> firesteel.cluster.v1.Origin
-	44, // 33: firesteel.cluster.v1.DriverView.service:type_name -> firesteel.cluster.v1.ServiceView
-	33, // 34: firesteel.cluster.v1.DriverView.memory_peaks:type_name -> firesteel.cluster.v1.MemoryPeaks
-	85, // 35: firesteel.cluster.v1.DriverView.non_heap:type_name -> firesteel.cluster.v1.NonHeapMemory
-	43, // 36: firesteel.cluster.v1.ShowDriverReply.driver:type_name -> firesteel.cluster.v1.DriverView
-	43, // 37: firesteel.cluster.v1.WatchDriverReply.driver:type_name -> firesteel.cluster.v1.DriverView
-	56, // 38: firesteel.cluster.v1.RestoreSnapshotRequest.options:type_name -> firesteel.cluster.v1.RestoreOptions
-	61, // 39: firesteel.cluster.v1.ListEventsReply.events:type_name -> firesteel.cluster.v1.EventView
-	58, // 40: firesteel.cluster.v1.EventView.origin:type_name -> firesteel.cluster.v1.Origin
-	64, // 41: firesteel.cluster.v1.ListAuditReply.entries:type_name -> firesteel.cluster.v1.AuditEntryView
-	58, // 42: firesteel.cluster.v1.AuditEntryView.origin:type_name -> firesteel.cluster.v1.Origin
-	67, // 43: firesteel.cluster.v1.ListFailoversReply.failovers:type_name -> firesteel.cluster.v1.FailoverView
-	73, // 44: firesteel.cluster.v1.ExplainReply.explanations:type_name -> firesteel.cluster.v1.Explanation
-	71, // 45: firesteel.cluster.v1.ExplainReply.driver:type_name -> firesteel.cluster.v1.DriverReach
-	72, // 46: firesteel.cluster.v1.DriverReach.tried:type_name -> firesteel.cluster.v1.DriverDial
-	11, // 47: firesteel.cluster.v1.Explanation.waiting:type_name -> firesteel.cluster.v1.WaitingView
-	74, // 48: firesteel.cluster.v1.Explanation.needs:type_name -> firesteel.cluster.v1.Capacity
-	75, // 49: firesteel.cluster.v1.Explanation.nearest:type_name -> firesteel.cluster.v1.NearbyWorker
-	81, // 50: firesteel.cluster.v1.Capacity.resources:type_name -> firesteel.cluster.v1.Capacity.ResourcesEntry
-	74, // 51: firesteel.cluster.v1.NearbyWorker.lacks:type_name -> firesteel.cluster.v1.Capacity
-	74, // 52: firesteel.cluster.v1.NearbyWorker.lacks_empty:type_name -> firesteel.cluster.v1.Capacity
-	76, // 53: firesteel.cluster.v1.NearbyWorker.holders:type_name -> firesteel.cluster.v1.Holder
-	74, // 54: firesteel.cluster.v1.Holder.uses:type_name -> firesteel.cluster.v1.Capacity
-	86, // 55: firesteel.cluster.v1.WorkerView.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
-	86, // 56: firesteel.cluster.v1.WorkerView.ResourcesUsedEntry.value:type_name -> firesteel.cluster.v1.Addresses
-	4,  // 57: firesteel.cluster.v1.Admin.Status:input_type -> firesteel.cluster.v1.ClusterStatusRequest
-	13, // 58: firesteel.cluster.v1.Admin.ListWorkers:input_type -> firesteel.cluster.v1.ListWorkersRequest
-	18, // 59: firesteel.cluster.v1.Admin.DrainWorkers:input_type -> firesteel.cluster.v1.DrainWorkersRequest
-	21, // 60: firesteel.cluster.v1.Admin.EvictWorkers:input_type -> firesteel.cluster.v1.EvictWorkersRequest
-	23, // 61: firesteel.cluster.v1.Admin.UndrainWorker:input_type -> firesteel.cluster.v1.UndrainWorkerRequest
-	25, // 62: firesteel.cluster.v1.Admin.ConfirmWorkerDown:input_type -> firesteel.cluster.v1.ConfirmWorkerDownRequest
-	27, // 63: firesteel.cluster.v1.Admin.ListDependents:input_type -> firesteel.cluster.v1.ListDependentsRequest
-	87, // 64: firesteel.cluster.v1.Admin.ReloadWorker:input_type -> firesteel.cluster.v1.ReloadWorkerRequest
-	16, // 65: firesteel.cluster.v1.Admin.DrainWorker:input_type -> firesteel.cluster.v1.DrainWorkerRequest
-	30, // 66: firesteel.cluster.v1.Admin.ListApps:input_type -> firesteel.cluster.v1.ListAppsRequest
-	34, // 67: firesteel.cluster.v1.Admin.ShowApp:input_type -> firesteel.cluster.v1.ShowAppRequest
-	37, // 68: firesteel.cluster.v1.Admin.KillApp:input_type -> firesteel.cluster.v1.KillAppRequest
-	39, // 69: firesteel.cluster.v1.Admin.SubmitDriver:input_type -> firesteel.cluster.v1.SubmitDriverRequest
-	41, // 70: firesteel.cluster.v1.Admin.ListDrivers:input_type -> firesteel.cluster.v1.ListDriversRequest
-	45, // 71: firesteel.cluster.v1.Admin.ShowDriver:input_type -> firesteel.cluster.v1.ShowDriverRequest
-	47, // 72: firesteel.cluster.v1.Admin.KillDriver:input_type -> firesteel.cluster.v1.KillDriverRequest
-	49, // 73: firesteel.cluster.v1.Admin.WatchDriver:input_type -> firesteel.cluster.v1.WatchDriverRequest
-	51, // 74: firesteel.cluster.v1.Admin.ReadLog:input_type -> firesteel.cluster.v1.ReadLogRequest
-	59, // 75: firesteel.cluster.v1.Admin.ListEvents:input_type -> firesteel.cluster.v1.ListEventsRequest
-	59, // 76: firesteel.cluster.v1.Admin.WatchEvents:input_type -> firesteel.cluster.v1.ListEventsRequest
-	62, // 77: firesteel.cluster.v1.Admin.ListAudit:input_type -> firesteel.cluster.v1.ListAuditRequest
-	65, // 78: firesteel.cluster.v1.Admin.ListFailovers:input_type -> firesteel.cluster.v1.ListFailoversRequest
-	69, // 79: firesteel.cluster.v1.Admin.Explain:input_type -> firesteel.cluster.v1.ExplainRequest
-	53, // 80: firesteel.cluster.v1.Admin.SaveSnapshot:input_type -> firesteel.cluster.v1.SaveSnapshotRequest
-	53, // 81: firesteel.cluster.v1.Admin.SaveSnapshotWithKeys:input_type -> firesteel.cluster.v1.SaveSnapshotRequest
-	55, // 82: firesteel.cluster.v1.Admin.RestoreSnapshot:input_type -> firesteel.cluster.v1.RestoreSnapshotRequest
-	0,  // 83: firesteel.cluster.v1.Admin.ExamineMachine:input_type -> firesteel.cluster.v1.ExamineMachineRequest
-	1,  // 84: firesteel.cluster.v1.Admin.ListSettings:input_type -> firesteel.cluster.v1.ListSettingsRequest
-	88, // 85: firesteel.cluster.v1.Admin.ListStorage:input_type -> firesteel.cluster.v1.StorageRequest
-	88, // 86: firesteel.cluster.v1.Admin.RemoveStorage:input_type -> firesteel.cluster.v1.StorageRequest
-	5,  // 87: firesteel.cluster.v1.Admin.Status:output_type -> firesteel.cluster.v1.ClusterStatusReply
-	14, // 88: firesteel.cluster.v1.Admin.ListWorkers:output_type -> firesteel.cluster.v1.ListWorkersReply
-	19, // 89: firesteel.cluster.v1.Admin.DrainWorkers:output_type -> firesteel.cluster.v1.DrainWorkersReply
-	22, // 90: firesteel.cluster.v1.Admin.EvictWorkers:output_type -> firesteel.cluster.v1.EvictWorkersReply
-	24, // 91: firesteel.cluster.v1.Admin.UndrainWorker:output_type -> firesteel.cluster.v1.UndrainWorkerReply
-	26, // 92: firesteel.cluster.v1.Admin.ConfirmWorkerDown:output_type -> firesteel.cluster.v1.ConfirmWorkerDownReply
-	28, // 93: firesteel.cluster.v1.Admin.ListDependents:output_type -> firesteel.cluster.v1.ListDependentsReply
-	89, // 94: firesteel.cluster.v1.Admin.ReloadWorker:output_type -> firesteel.cluster.v1.ReloadWorkerReply
-	17, // 95: firesteel.cluster.v1.Admin.DrainWorker:output_type -> firesteel.cluster.v1.DrainWorkerReply
-	31, // 96: firesteel.cluster.v1.Admin.ListApps:output_type -> firesteel.cluster.v1.ListAppsReply
-	35, // 97: firesteel.cluster.v1.Admin.ShowApp:output_type -> firesteel.cluster.v1.ShowAppReply
-	38, // 98: firesteel.cluster.v1.Admin.KillApp:output_type -> firesteel.cluster.v1.KillAppReply
-	40, // 99: firesteel.cluster.v1.Admin.SubmitDriver:output_type -> firesteel.cluster.v1.SubmitDriverReply
-	42, // 100: firesteel.cluster.v1.Admin.ListDrivers:output_type -> firesteel.cluster.v1.ListDriversReply
-	46, // 101: firesteel.cluster.v1.Admin.ShowDriver:output_type -> firesteel.cluster.v1.ShowDriverReply
-	48, // 102: firesteel.cluster.v1.Admin.KillDriver:output_type -> firesteel.cluster.v1.KillDriverReply
-	50, // 103: firesteel.cluster.v1.Admin.WatchDriver:output_type -> firesteel.cluster.v1.WatchDriverReply
-	52, // 104: firesteel.cluster.v1.Admin.ReadLog:output_type -> firesteel.cluster.v1.ReadLogReply
-	60, // 105: firesteel.cluster.v1.Admin.ListEvents:output_type -> firesteel.cluster.v1.ListEventsReply
-	60, // 106: firesteel.cluster.v1.Admin.WatchEvents:output_type -> firesteel.cluster.v1.ListEventsReply
-	63, // 107: firesteel.cluster.v1.Admin.ListAudit:output_type -> firesteel.cluster.v1.ListAuditReply
-	66, // 108: firesteel.cluster.v1.Admin.ListFailovers:output_type -> firesteel.cluster.v1.ListFailoversReply
-	70, // 109: firesteel.cluster.v1.Admin.Explain:output_type -> firesteel.cluster.v1.ExplainReply
-	54, // 110: firesteel.cluster.v1.Admin.SaveSnapshot:output_type -> firesteel.cluster.v1.SaveSnapshotReply
-	54, // 111: firesteel.cluster.v1.Admin.SaveSnapshotWithKeys:output_type -> firesteel.cluster.v1.SaveSnapshotReply
-	57, // 112: firesteel.cluster.v1.Admin.RestoreSnapshot:output_type -> firesteel.cluster.v1.RestoreSnapshotReply
-	90, // 113: firesteel.cluster.v1.Admin.ExamineMachine:output_type -> firesteel.cluster.v1.MachineReport
-	2,  // 114: firesteel.cluster.v1.Admin.ListSettings:output_type -> firesteel.cluster.v1.ListSettingsReply
-	91, // 115: firesteel.cluster.v1.Admin.ListStorage:output_type -> firesteel.cluster.v1.StorageReply
-	91, // 116: firesteel.cluster.v1.Admin.RemoveStorage:output_type -> firesteel.cluster.v1.StorageReply
-	87, // [87:117] is the sub-list for method output_type
-	57, // [57:87] is the sub-list for method input_type
-	57, // [57:57] is the sub-list for extension type_name
-	57, // [57:57] is the sub-list for extension extendee
-	0,  // [0:57] is the sub-list for field type_name
+	87, // 0: firesteel.cluster.v1.ExamineMachineRequest.examine:type_name -> firesteel.cluster.v1.ExamineMachine
+	6,  // 1: firesteel.cluster.v1.ListSettingsReply.settings:type_name -> firesteel.cluster.v1.Setting
+	80, // 2: firesteel.cluster.v1.ListSettingsReply.stored:type_name -> firesteel.cluster.v1.ListSettingsReply.StoredEntry
+	81, // 3: firesteel.cluster.v1.ChangeSettingsRequest.set:type_name -> firesteel.cluster.v1.ChangeSettingsRequest.SetEntry
+	5,  // 4: firesteel.cluster.v1.ChangeSettingsReply.changes:type_name -> firesteel.cluster.v1.SettingChange
+	10, // 5: firesteel.cluster.v1.ClusterStatusReply.masters:type_name -> firesteel.cluster.v1.MasterView
+	11, // 6: firesteel.cluster.v1.ClusterStatusReply.workers:type_name -> firesteel.cluster.v1.WorkerTotals
+	12, // 7: firesteel.cluster.v1.ClusterStatusReply.apps:type_name -> firesteel.cluster.v1.AppTotals
+	13, // 8: firesteel.cluster.v1.ClusterStatusReply.drivers:type_name -> firesteel.cluster.v1.DriverTotals
+	14, // 9: firesteel.cluster.v1.ClusterStatusReply.waiting:type_name -> firesteel.cluster.v1.WaitingView
+	15, // 10: firesteel.cluster.v1.ClusterStatusReply.unhealthy_workers:type_name -> firesteel.cluster.v1.WorkerHealth
+	9,  // 11: firesteel.cluster.v1.ClusterStatusReply.worker_versions:type_name -> firesteel.cluster.v1.WorkerVersion
+	88, // 12: firesteel.cluster.v1.ClusterStatusReply.refused_workers:type_name -> firesteel.cluster.v1.RefusedWorkers
+	15, // 13: firesteel.cluster.v1.ClusterStatusReply.doubts:type_name -> firesteel.cluster.v1.WorkerHealth
+	18, // 14: firesteel.cluster.v1.ListWorkersReply.workers:type_name -> firesteel.cluster.v1.WorkerView
+	15, // 15: firesteel.cluster.v1.WorkerView.health:type_name -> firesteel.cluster.v1.WorkerHealth
+	82, // 16: firesteel.cluster.v1.WorkerView.resources:type_name -> firesteel.cluster.v1.WorkerView.ResourcesEntry
+	83, // 17: firesteel.cluster.v1.WorkerView.resources_used:type_name -> firesteel.cluster.v1.WorkerView.ResourcesUsedEntry
+	15, // 18: firesteel.cluster.v1.WorkerView.doubt:type_name -> firesteel.cluster.v1.WorkerHealth
+	89, // 19: firesteel.cluster.v1.WorkerView.agent:type_name -> firesteel.cluster.v1.AgentView
+	23, // 20: firesteel.cluster.v1.DrainWorkersReply.workers:type_name -> firesteel.cluster.v1.DrainedWorker
+	32, // 21: firesteel.cluster.v1.ListDependentsReply.dependents:type_name -> firesteel.cluster.v1.Dependent
+	35, // 22: firesteel.cluster.v1.ListAppsReply.apps:type_name -> firesteel.cluster.v1.AppView
+	61, // 23: firesteel.cluster.v1.AppView.ended_by:type_name -> firesteel.cluster.v1.Origin
+	36, // 24: firesteel.cluster.v1.AppView.memory_peaks:type_name -> firesteel.cluster.v1.MemoryPeaks
+	90, // 25: firesteel.cluster.v1.AppView.non_heap:type_name -> firesteel.cluster.v1.NonHeapMemory
+	35, // 26: firesteel.cluster.v1.ShowAppReply.app:type_name -> firesteel.cluster.v1.AppView
+	39, // 27: firesteel.cluster.v1.ShowAppReply.executors:type_name -> firesteel.cluster.v1.ExecutorView
+	14, // 28: firesteel.cluster.v1.ShowAppReply.waiting:type_name -> firesteel.cluster.v1.WaitingView
+	36, // 29: firesteel.cluster.v1.ExecutorView.memory_peaks:type_name -> firesteel.cluster.v1.MemoryPeaks
+	84, // 30: firesteel.cluster.v1.SubmitDriverRequest.properties:type_name -> firesteel.cluster.v1.SubmitDriverRequest.PropertiesEntry
+	85, // 31: firesteel.cluster.v1.SubmitDriverRequest.environment:type_name -> firesteel.cluster.v1.SubmitDriverRequest.EnvironmentEntry
+	46, // 32: firesteel.cluster.v1.ListDriversReply.drivers:type_name -> firesteel.cluster.v1.DriverView
+	71, // 33: firesteel.cluster.v1.DriverView.ended_runs:type_name -> firesteel.cluster.v1.DriverRunView
+	61, // 34: firesteel.cluster.v1.DriverView.submitted_by:type_name -> firesteel.cluster.v1.Origin
+	61, // 35: firesteel.cluster.v1.DriverView.killed_by:type_name -> firesteel.cluster.v1.Origin
+	47, // 36: firesteel.cluster.v1.DriverView.service:type_name -> firesteel.cluster.v1.ServiceView
+	36, // 37: firesteel.cluster.v1.DriverView.memory_peaks:type_name -> firesteel.cluster.v1.MemoryPeaks
+	90, // 38: firesteel.cluster.v1.DriverView.non_heap:type_name -> firesteel.cluster.v1.NonHeapMemory
+	46, // 39: firesteel.cluster.v1.ShowDriverReply.driver:type_name -> firesteel.cluster.v1.DriverView
+	46, // 40: firesteel.cluster.v1.WatchDriverReply.driver:type_name -> firesteel.cluster.v1.DriverView
+	59, // 41: firesteel.cluster.v1.RestoreSnapshotRequest.options:type_name -> firesteel.cluster.v1.RestoreOptions
+	64, // 42: firesteel.cluster.v1.ListEventsReply.events:type_name -> firesteel.cluster.v1.EventView
+	61, // 43: firesteel.cluster.v1.EventView.origin:type_name -> firesteel.cluster.v1.Origin
+	67, // 44: firesteel.cluster.v1.ListAuditReply.entries:type_name -> firesteel.cluster.v1.AuditEntryView
+	61, // 45: firesteel.cluster.v1.AuditEntryView.origin:type_name -> firesteel.cluster.v1.Origin
+	70, // 46: firesteel.cluster.v1.ListFailoversReply.failovers:type_name -> firesteel.cluster.v1.FailoverView
+	76, // 47: firesteel.cluster.v1.ExplainReply.explanations:type_name -> firesteel.cluster.v1.Explanation
+	74, // 48: firesteel.cluster.v1.ExplainReply.driver:type_name -> firesteel.cluster.v1.DriverReach
+	75, // 49: firesteel.cluster.v1.DriverReach.tried:type_name -> firesteel.cluster.v1.DriverDial
+	14, // 50: firesteel.cluster.v1.Explanation.waiting:type_name -> firesteel.cluster.v1.WaitingView
+	77, // 51: firesteel.cluster.v1.Explanation.needs:type_name -> firesteel.cluster.v1.Capacity
+	78, // 52: firesteel.cluster.v1.Explanation.nearest:type_name -> firesteel.cluster.v1.NearbyWorker
+	86, // 53: firesteel.cluster.v1.Capacity.resources:type_name -> firesteel.cluster.v1.Capacity.ResourcesEntry
+	77, // 54: firesteel.cluster.v1.NearbyWorker.lacks:type_name -> firesteel.cluster.v1.Capacity
+	77, // 55: firesteel.cluster.v1.NearbyWorker.lacks_empty:type_name -> firesteel.cluster.v1.Capacity
+	79, // 56: firesteel.cluster.v1.NearbyWorker.holders:type_name -> firesteel.cluster.v1.Holder
+	77, // 57: firesteel.cluster.v1.Holder.uses:type_name -> firesteel.cluster.v1.Capacity
+	91, // 58: firesteel.cluster.v1.WorkerView.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
+	91, // 59: firesteel.cluster.v1.WorkerView.ResourcesUsedEntry.value:type_name -> firesteel.cluster.v1.Addresses
+	7,  // 60: firesteel.cluster.v1.Admin.Status:input_type -> firesteel.cluster.v1.ClusterStatusRequest
+	16, // 61: firesteel.cluster.v1.Admin.ListWorkers:input_type -> firesteel.cluster.v1.ListWorkersRequest
+	21, // 62: firesteel.cluster.v1.Admin.DrainWorkers:input_type -> firesteel.cluster.v1.DrainWorkersRequest
+	24, // 63: firesteel.cluster.v1.Admin.EvictWorkers:input_type -> firesteel.cluster.v1.EvictWorkersRequest
+	26, // 64: firesteel.cluster.v1.Admin.UndrainWorker:input_type -> firesteel.cluster.v1.UndrainWorkerRequest
+	28, // 65: firesteel.cluster.v1.Admin.ConfirmWorkerDown:input_type -> firesteel.cluster.v1.ConfirmWorkerDownRequest
+	30, // 66: firesteel.cluster.v1.Admin.ListDependents:input_type -> firesteel.cluster.v1.ListDependentsRequest
+	92, // 67: firesteel.cluster.v1.Admin.ReloadWorker:input_type -> firesteel.cluster.v1.ReloadWorkerRequest
+	19, // 68: firesteel.cluster.v1.Admin.DrainWorker:input_type -> firesteel.cluster.v1.DrainWorkerRequest
+	33, // 69: firesteel.cluster.v1.Admin.ListApps:input_type -> firesteel.cluster.v1.ListAppsRequest
+	37, // 70: firesteel.cluster.v1.Admin.ShowApp:input_type -> firesteel.cluster.v1.ShowAppRequest
+	40, // 71: firesteel.cluster.v1.Admin.KillApp:input_type -> firesteel.cluster.v1.KillAppRequest
+	42, // 72: firesteel.cluster.v1.Admin.SubmitDriver:input_type -> firesteel.cluster.v1.SubmitDriverRequest
+	44, // 73: firesteel.cluster.v1.Admin.ListDrivers:input_type -> firesteel.cluster.v1.ListDriversRequest
+	48, // 74: firesteel.cluster.v1.Admin.ShowDriver:input_type -> firesteel.cluster.v1.ShowDriverRequest
+	50, // 75: firesteel.cluster.v1.Admin.KillDriver:input_type -> firesteel.cluster.v1.KillDriverRequest
+	52, // 76: firesteel.cluster.v1.Admin.WatchDriver:input_type -> firesteel.cluster.v1.WatchDriverRequest
+	54, // 77: firesteel.cluster.v1.Admin.ReadLog:input_type -> firesteel.cluster.v1.ReadLogRequest
+	62, // 78: firesteel.cluster.v1.Admin.ListEvents:input_type -> firesteel.cluster.v1.ListEventsRequest
+	62, // 79: firesteel.cluster.v1.Admin.WatchEvents:input_type -> firesteel.cluster.v1.ListEventsRequest
+	65, // 80: firesteel.cluster.v1.Admin.ListAudit:input_type -> firesteel.cluster.v1.ListAuditRequest
+	68, // 81: firesteel.cluster.v1.Admin.ListFailovers:input_type -> firesteel.cluster.v1.ListFailoversRequest
+	72, // 82: firesteel.cluster.v1.Admin.Explain:input_type -> firesteel.cluster.v1.ExplainRequest
+	56, // 83: firesteel.cluster.v1.Admin.SaveSnapshot:input_type -> firesteel.cluster.v1.SaveSnapshotRequest
+	56, // 84: firesteel.cluster.v1.Admin.SaveSnapshotWithKeys:input_type -> firesteel.cluster.v1.SaveSnapshotRequest
+	58, // 85: firesteel.cluster.v1.Admin.RestoreSnapshot:input_type -> firesteel.cluster.v1.RestoreSnapshotRequest
+	0,  // 86: firesteel.cluster.v1.Admin.ExamineMachine:input_type -> firesteel.cluster.v1.ExamineMachineRequest
+	1,  // 87: firesteel.cluster.v1.Admin.ListSettings:input_type -> firesteel.cluster.v1.ListSettingsRequest
+	3,  // 88: firesteel.cluster.v1.Admin.ChangeSettings:input_type -> firesteel.cluster.v1.ChangeSettingsRequest
+	93, // 89: firesteel.cluster.v1.Admin.ListStorage:input_type -> firesteel.cluster.v1.StorageRequest
+	93, // 90: firesteel.cluster.v1.Admin.RemoveStorage:input_type -> firesteel.cluster.v1.StorageRequest
+	8,  // 91: firesteel.cluster.v1.Admin.Status:output_type -> firesteel.cluster.v1.ClusterStatusReply
+	17, // 92: firesteel.cluster.v1.Admin.ListWorkers:output_type -> firesteel.cluster.v1.ListWorkersReply
+	22, // 93: firesteel.cluster.v1.Admin.DrainWorkers:output_type -> firesteel.cluster.v1.DrainWorkersReply
+	25, // 94: firesteel.cluster.v1.Admin.EvictWorkers:output_type -> firesteel.cluster.v1.EvictWorkersReply
+	27, // 95: firesteel.cluster.v1.Admin.UndrainWorker:output_type -> firesteel.cluster.v1.UndrainWorkerReply
+	29, // 96: firesteel.cluster.v1.Admin.ConfirmWorkerDown:output_type -> firesteel.cluster.v1.ConfirmWorkerDownReply
+	31, // 97: firesteel.cluster.v1.Admin.ListDependents:output_type -> firesteel.cluster.v1.ListDependentsReply
+	94, // 98: firesteel.cluster.v1.Admin.ReloadWorker:output_type -> firesteel.cluster.v1.ReloadWorkerReply
+	20, // 99: firesteel.cluster.v1.Admin.DrainWorker:output_type -> firesteel.cluster.v1.DrainWorkerReply
+	34, // 100: firesteel.cluster.v1.Admin.ListApps:output_type -> firesteel.cluster.v1.ListAppsReply
+	38, // 101: firesteel.cluster.v1.Admin.ShowApp:output_type -> firesteel.cluster.v1.ShowAppReply
+	41, // 102: firesteel.cluster.v1.Admin.KillApp:output_type -> firesteel.cluster.v1.KillAppReply
+	43, // 103: firesteel.cluster.v1.Admin.SubmitDriver:output_type -> firesteel.cluster.v1.SubmitDriverReply
+	45, // 104: firesteel.cluster.v1.Admin.ListDrivers:output_type -> firesteel.cluster.v1.ListDriversReply
+	49, // 105: firesteel.cluster.v1.Admin.ShowDriver:output_type -> firesteel.cluster.v1.ShowDriverReply
+	51, // 106: firesteel.cluster.v1.Admin.KillDriver:output_type -> firesteel.cluster.v1.KillDriverReply
+	53, // 107: firesteel.cluster.v1.Admin.WatchDriver:output_type -> firesteel.cluster.v1.WatchDriverReply
+	55, // 108: firesteel.cluster.v1.Admin.ReadLog:output_type -> firesteel.cluster.v1.ReadLogReply
+	63, // 109: firesteel.cluster.v1.Admin.ListEvents:output_type -> firesteel.cluster.v1.ListEventsReply
+	63, // 110: firesteel.cluster.v1.Admin.WatchEvents:output_type -> firesteel.cluster.v1.ListEventsReply
+	66, // 111: firesteel.cluster.v1.Admin.ListAudit:output_type -> firesteel.cluster.v1.ListAuditReply
+	69, // 112: firesteel.cluster.v1.Admin.ListFailovers:output_type -> firesteel.cluster.v1.ListFailoversReply
+	73, // 113: firesteel.cluster.v1.Admin.Explain:output_type -> firesteel.cluster.v1.ExplainReply
+	57, // 114: firesteel.cluster.v1.Admin.SaveSnapshot:output_type -> firesteel.cluster.v1.SaveSnapshotReply
+	57, // 115: firesteel.cluster.v1.Admin.SaveSnapshotWithKeys:output_type -> firesteel.cluster.v1.SaveSnapshotReply
+	60, // 116: firesteel.cluster.v1.Admin.RestoreSnapshot:output_type -> firesteel.cluster.v1.RestoreSnapshotReply
+	95, // 117: firesteel.cluster.v1.Admin.ExamineMachine:output_type -> firesteel.cluster.v1.MachineReport
+	2,  // 118: firesteel.cluster.v1.Admin.ListSettings:output_type -> firesteel.cluster.v1.ListSettingsReply
+	4,  // 119: firesteel.cluster.v1.Admin.ChangeSettings:output_type -> firesteel.cluster.v1.ChangeSettingsReply
+	96, // 120: firesteel.cluster.v1.Admin.ListStorage:output_type -> firesteel.cluster.v1.StorageReply
+	96, // 121: firesteel.cluster.v1.Admin.RemoveStorage:output_type -> firesteel.cluster.v1.StorageReply
+	91, // [91:122] is the sub-list for method output_type
+	60, // [60:91] is the sub-list for method input_type
+	60, // [60:60] is the sub-list for extension type_name
+	60, // [60:60] is the sub-list for extension extendee
+	0,  // [0:60] is the sub-list for field type_name
 }
 
 func init() { file_rpc_clusterpb_admin_proto_init() }
@@ -7061,9 +7324,9 @@ func file_rpc_clusterpb_admin_proto_init() {
 	file_rpc_clusterpb_cluster_proto_init()
 	file_rpc_clusterpb_reload_proto_init()
 	file_rpc_clusterpb_storage_proto_init()
-	file_rpc_clusterpb_admin_proto_msgTypes[5].OneofWrappers = []any{}
-	file_rpc_clusterpb_admin_proto_msgTypes[36].OneofWrappers = []any{}
-	file_rpc_clusterpb_admin_proto_msgTypes[55].OneofWrappers = []any{
+	file_rpc_clusterpb_admin_proto_msgTypes[8].OneofWrappers = []any{}
+	file_rpc_clusterpb_admin_proto_msgTypes[39].OneofWrappers = []any{}
+	file_rpc_clusterpb_admin_proto_msgTypes[58].OneofWrappers = []any{
 		(*RestoreSnapshotRequest_Options)(nil),
 		(*RestoreSnapshotRequest_Piece)(nil),
 	}
@@ -7073,7 +7336,7 @@ func file_rpc_clusterpb_admin_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_rpc_clusterpb_admin_proto_rawDesc), len(file_rpc_clusterpb_admin_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   82,
+			NumMessages:   87,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -55,6 +55,7 @@ const (
 	Admin_RestoreSnapshot_FullMethodName      = "/firesteel.cluster.v1.Admin/RestoreSnapshot"
 	Admin_ExamineMachine_FullMethodName       = "/firesteel.cluster.v1.Admin/ExamineMachine"
 	Admin_ListSettings_FullMethodName         = "/firesteel.cluster.v1.Admin/ListSettings"
+	Admin_ChangeSettings_FullMethodName       = "/firesteel.cluster.v1.Admin/ChangeSettings"
 	Admin_ListStorage_FullMethodName          = "/firesteel.cluster.v1.Admin/ListStorage"
 	Admin_RemoveStorage_FullMethodName        = "/firesteel.cluster.v1.Admin/RemoveStorage"
 )
@@ -123,6 +124,8 @@ type AdminClient interface {
 	ExamineMachine(ctx context.Context, in *ExamineMachineRequest, opts ...grpc.CallOption) (*MachineReport, error)
 	// ListSettings returns the settings of the master that is asked, without secrets.
 	ListSettings(ctx context.Context, in *ListSettingsRequest, opts ...grpc.CallOption) (*ListSettingsReply, error)
+	// ChangeSettings changes the settings that the cluster stores: all of them, or none.
+	ChangeSettings(ctx context.Context, in *ChangeSettingsRequest, opts ...grpc.CallOption) (*ChangeSettingsReply, error)
 	// ListStorage and RemoveStorage access the storage directory with the Unix account of the caller's tasks. They start no
 	// process, and so work on a worker whose disk is full.
 	ListStorage(ctx context.Context, in *StorageRequest, opts ...grpc.CallOption) (*StorageReply, error)
@@ -457,6 +460,16 @@ func (c *adminClient) ListSettings(ctx context.Context, in *ListSettingsRequest,
 	return out, nil
 }
 
+func (c *adminClient) ChangeSettings(ctx context.Context, in *ChangeSettingsRequest, opts ...grpc.CallOption) (*ChangeSettingsReply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ChangeSettingsReply)
+	err := c.cc.Invoke(ctx, Admin_ChangeSettings_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *adminClient) ListStorage(ctx context.Context, in *StorageRequest, opts ...grpc.CallOption) (*StorageReply, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(StorageReply)
@@ -541,6 +554,8 @@ type AdminServer interface {
 	ExamineMachine(context.Context, *ExamineMachineRequest) (*MachineReport, error)
 	// ListSettings returns the settings of the master that is asked, without secrets.
 	ListSettings(context.Context, *ListSettingsRequest) (*ListSettingsReply, error)
+	// ChangeSettings changes the settings that the cluster stores: all of them, or none.
+	ChangeSettings(context.Context, *ChangeSettingsRequest) (*ChangeSettingsReply, error)
 	// ListStorage and RemoveStorage access the storage directory with the Unix account of the caller's tasks. They start no
 	// process, and so work on a worker whose disk is full.
 	ListStorage(context.Context, *StorageRequest) (*StorageReply, error)
@@ -638,6 +653,9 @@ func (UnimplementedAdminServer) ExamineMachine(context.Context, *ExamineMachineR
 }
 func (UnimplementedAdminServer) ListSettings(context.Context, *ListSettingsRequest) (*ListSettingsReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method ListSettings not implemented")
+}
+func (UnimplementedAdminServer) ChangeSettings(context.Context, *ChangeSettingsRequest) (*ChangeSettingsReply, error) {
+	return nil, status.Error(codes.Unimplemented, "method ChangeSettings not implemented")
 }
 func (UnimplementedAdminServer) ListStorage(context.Context, *StorageRequest) (*StorageReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method ListStorage not implemented")
@@ -1131,6 +1149,24 @@ func _Admin_ListSettings_Handler(srv interface{}, ctx context.Context, dec func(
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Admin_ChangeSettings_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ChangeSettingsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AdminServer).ChangeSettings(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Admin_ChangeSettings_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AdminServer).ChangeSettings(ctx, req.(*ChangeSettingsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Admin_ListStorage_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(StorageRequest)
 	if err := dec(in); err != nil {
@@ -1265,6 +1301,10 @@ var Admin_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "ListSettings",
 			Handler:    _Admin_ListSettings_Handler,
+		},
+		{
+			MethodName: "ChangeSettings",
+			Handler:    _Admin_ChangeSettings_Handler,
 		},
 		{
 			MethodName: "ListStorage",

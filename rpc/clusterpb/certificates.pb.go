@@ -601,6 +601,131 @@ func (x *CheckJoinRequest) GetToken() string {
 	return ""
 }
 
+type CheckMemberRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The worker to describe, if any.
+	WorkerId      string `protobuf:"bytes,1,opt,name=worker_id,json=workerId,proto3" json:"worker_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CheckMemberRequest) Reset() {
+	*x = CheckMemberRequest{}
+	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CheckMemberRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CheckMemberRequest) ProtoMessage() {}
+
+func (x *CheckMemberRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CheckMemberRequest.ProtoReflect.Descriptor instead.
+func (*CheckMemberRequest) Descriptor() ([]byte, []int) {
+	return file_rpc_clusterpb_certificates_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *CheckMemberRequest) GetWorkerId() string {
+	if x != nil {
+		return x.WorkerId
+	}
+	return ""
+}
+
+type MemberWorker struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Host  string                 `protobuf:"bytes,1,opt,name=host,proto3" json:"host,omitempty"`
+	// The leader is not hearing from it.
+	Silent bool `protobuf:"varint,2,opt,name=silent,proto3" json:"silent,omitempty"`
+	// It runs executors or drivers, other than spare servers.
+	Busy bool `protobuf:"varint,3,opt,name=busy,proto3" json:"busy,omitempty"`
+	// Why it gets no Spark work; empty if it does.
+	Problem string `protobuf:"bytes,4,opt,name=problem,proto3" json:"problem,omitempty"`
+	// It has started with other stored settings.
+	Outdated      bool `protobuf:"varint,5,opt,name=outdated,proto3" json:"outdated,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MemberWorker) Reset() {
+	*x = MemberWorker{}
+	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MemberWorker) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MemberWorker) ProtoMessage() {}
+
+func (x *MemberWorker) ProtoReflect() protoreflect.Message {
+	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MemberWorker.ProtoReflect.Descriptor instead.
+func (*MemberWorker) Descriptor() ([]byte, []int) {
+	return file_rpc_clusterpb_certificates_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *MemberWorker) GetHost() string {
+	if x != nil {
+		return x.Host
+	}
+	return ""
+}
+
+func (x *MemberWorker) GetSilent() bool {
+	if x != nil {
+		return x.Silent
+	}
+	return false
+}
+
+func (x *MemberWorker) GetBusy() bool {
+	if x != nil {
+		return x.Busy
+	}
+	return false
+}
+
+func (x *MemberWorker) GetProblem() string {
+	if x != nil {
+		return x.Problem
+	}
+	return ""
+}
+
+func (x *MemberWorker) GetOutdated() bool {
+	if x != nil {
+		return x.Outdated
+	}
+	return false
+}
+
 type CheckJoinReply struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The master's clock, in milliseconds since the epoch.
@@ -612,14 +737,18 @@ type CheckJoinReply struct {
 	// The hosts of the workers that are not DEAD.
 	WorkerHosts []string `protobuf:"bytes,4,rep,name=worker_hosts,json=workerHosts,proto3" json:"worker_hosts,omitempty"`
 	// The name by which clients reach all masters, if there is one.
-	DnsName       string `protobuf:"bytes,5,opt,name=dns_name,json=dnsName,proto3" json:"dns_name,omitempty"`
+	DnsName string `protobuf:"bytes,5,opt,name=dns_name,json=dnsName,proto3" json:"dns_name,omitempty"`
+	// The stored settings that the caller's role needs. Unset until the state format can store any.
+	Settings *StoredSettings `protobuf:"bytes,6,opt,name=settings,proto3" json:"settings,omitempty"`
+	// Unset if it is DEAD or unknown.
+	Worker        *MemberWorker `protobuf:"bytes,7,opt,name=worker,proto3" json:"worker,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CheckJoinReply) Reset() {
 	*x = CheckJoinReply{}
-	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[10]
+	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -631,7 +760,7 @@ func (x *CheckJoinReply) String() string {
 func (*CheckJoinReply) ProtoMessage() {}
 
 func (x *CheckJoinReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[10]
+	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -644,7 +773,7 @@ func (x *CheckJoinReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckJoinReply.ProtoReflect.Descriptor instead.
 func (*CheckJoinReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_certificates_proto_rawDescGZIP(), []int{10}
+	return file_rpc_clusterpb_certificates_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *CheckJoinReply) GetTimeMs() int64 {
@@ -682,6 +811,20 @@ func (x *CheckJoinReply) GetDnsName() string {
 	return ""
 }
 
+func (x *CheckJoinReply) GetSettings() *StoredSettings {
+	if x != nil {
+		return x.Settings
+	}
+	return nil
+}
+
+func (x *CheckJoinReply) GetWorker() *MemberWorker {
+	if x != nil {
+		return x.Worker
+	}
+	return nil
+}
+
 type RenewRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Empty: only the cluster's keys are wanted.
@@ -696,7 +839,7 @@ type RenewRequest struct {
 
 func (x *RenewRequest) Reset() {
 	*x = RenewRequest{}
-	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[11]
+	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -708,7 +851,7 @@ func (x *RenewRequest) String() string {
 func (*RenewRequest) ProtoMessage() {}
 
 func (x *RenewRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[11]
+	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -721,7 +864,7 @@ func (x *RenewRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewRequest.ProtoReflect.Descriptor instead.
 func (*RenewRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_certificates_proto_rawDescGZIP(), []int{11}
+	return file_rpc_clusterpb_certificates_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *RenewRequest) GetCertificateRequest() []byte {
@@ -757,7 +900,7 @@ type CertificateReply struct {
 
 func (x *CertificateReply) Reset() {
 	*x = CertificateReply{}
-	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[12]
+	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -769,7 +912,7 @@ func (x *CertificateReply) String() string {
 func (*CertificateReply) ProtoMessage() {}
 
 func (x *CertificateReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[12]
+	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -782,7 +925,7 @@ func (x *CertificateReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CertificateReply.ProtoReflect.Descriptor instead.
 func (*CertificateReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_certificates_proto_rawDescGZIP(), []int{12}
+	return file_rpc_clusterpb_certificates_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *CertificateReply) GetCertificate() []byte {
@@ -812,7 +955,7 @@ type ListCertificatesReply_Authority struct {
 
 func (x *ListCertificatesReply_Authority) Reset() {
 	*x = ListCertificatesReply_Authority{}
-	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[13]
+	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -824,7 +967,7 @@ func (x *ListCertificatesReply_Authority) String() string {
 func (*ListCertificatesReply_Authority) ProtoMessage() {}
 
 func (x *ListCertificatesReply_Authority) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[13]
+	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -873,7 +1016,7 @@ type ListCertificatesReply_Machine struct {
 
 func (x *ListCertificatesReply_Machine) Reset() {
 	*x = ListCertificatesReply_Machine{}
-	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[14]
+	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -885,7 +1028,7 @@ func (x *ListCertificatesReply_Machine) String() string {
 func (*ListCertificatesReply_Machine) ProtoMessage() {}
 
 func (x *ListCertificatesReply_Machine) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[14]
+	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -932,7 +1075,7 @@ type ListCertificatesReply_Revoked struct {
 
 func (x *ListCertificatesReply_Revoked) Reset() {
 	*x = ListCertificatesReply_Revoked{}
-	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[15]
+	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -944,7 +1087,7 @@ func (x *ListCertificatesReply_Revoked) String() string {
 func (*ListCertificatesReply_Revoked) ProtoMessage() {}
 
 func (x *ListCertificatesReply_Revoked) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[15]
+	mi := &file_rpc_clusterpb_certificates_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1030,23 +1173,34 @@ const file_rpc_clusterpb_certificates_proto_rawDesc = "" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12/\n" +
 	"\x13certificate_request\x18\x03 \x01(\fR\x12certificateRequest\"-\n" +
 	"\x10CheckJoinRequest\x12\x19\n" +
-	"\x05token\x18\x01 \x01(\tB\x03\x80\x01\x01R\x05token\"\xbc\x01\n" +
+	"\x05token\x18\x01 \x01(\tB\x03\x80\x01\x01R\x05token\"1\n" +
+	"\x12CheckMemberRequest\x12\x1b\n" +
+	"\tworker_id\x18\x01 \x01(\tR\bworkerId\"\x84\x01\n" +
+	"\fMemberWorker\x12\x12\n" +
+	"\x04host\x18\x01 \x01(\tR\x04host\x12\x16\n" +
+	"\x06silent\x18\x02 \x01(\bR\x06silent\x12\x12\n" +
+	"\x04busy\x18\x03 \x01(\bR\x04busy\x12\x18\n" +
+	"\aproblem\x18\x04 \x01(\tR\aproblem\x12\x1a\n" +
+	"\boutdated\x18\x05 \x01(\bR\boutdated\"\xba\x02\n" +
 	"\x0eCheckJoinReply\x12\x17\n" +
 	"\atime_ms\x18\x01 \x01(\x03R\x06timeMs\x12\x14\n" +
 	"\x05setup\x18\x02 \x01(\tR\x05setup\x12=\n" +
 	"\amasters\x18\x03 \x03(\v2#.firesteel.cluster.v1.MasterAddressR\amasters\x12!\n" +
 	"\fworker_hosts\x18\x04 \x03(\tR\vworkerHosts\x12\x19\n" +
-	"\bdns_name\x18\x05 \x01(\tR\adnsName\"~\n" +
+	"\bdns_name\x18\x05 \x01(\tR\adnsName\x12@\n" +
+	"\bsettings\x18\x06 \x01(\v2$.firesteel.cluster.v1.StoredSettingsR\bsettings\x12:\n" +
+	"\x06worker\x18\a \x01(\v2\".firesteel.cluster.v1.MemberWorkerR\x06worker\"~\n" +
 	"\fRenewRequest\x12/\n" +
 	"\x13certificate_request\x18\x01 \x01(\fR\x12certificateRequest\x12\x16\n" +
 	"\x06bundle\x18\x02 \x01(\fR\x06bundle\x12%\n" +
 	"\x0eafter_revision\x18\x03 \x01(\x03R\rafterRevision\"L\n" +
 	"\x10CertificateReply\x12 \n" +
 	"\vcertificate\x18\x01 \x01(\fR\vcertificate\x12\x16\n" +
-	"\x06bundle\x18\x02 \x01(\fR\x06bundle2\xbc\x05\n" +
+	"\x06bundle\x18\x02 \x01(\fR\x06bundle2\x9b\x06\n" +
 	"\fCertificates\x12Q\n" +
 	"\x04Join\x12!.firesteel.cluster.v1.JoinRequest\x1a&.firesteel.cluster.v1.CertificateReply\x12Y\n" +
-	"\tCheckJoin\x12&.firesteel.cluster.v1.CheckJoinRequest\x1a$.firesteel.cluster.v1.CheckJoinReply\x12S\n" +
+	"\tCheckJoin\x12&.firesteel.cluster.v1.CheckJoinRequest\x1a$.firesteel.cluster.v1.CheckJoinReply\x12]\n" +
+	"\vCheckMember\x12(.firesteel.cluster.v1.CheckMemberRequest\x1a$.firesteel.cluster.v1.CheckJoinReply\x12S\n" +
 	"\x05Renew\x12\".firesteel.cluster.v1.RenewRequest\x1a&.firesteel.cluster.v1.CertificateReply\x12n\n" +
 	"\x10ListCertificates\x12-.firesteel.cluster.v1.ListCertificatesRequest\x1a+.firesteel.cluster.v1.ListCertificatesReply\x12t\n" +
 	"\x12RevokeCertificates\x12/.firesteel.cluster.v1.RevokeCertificatesRequest\x1a-.firesteel.cluster.v1.RevokeCertificatesReply\x12\\\n" +
@@ -1067,7 +1221,7 @@ func file_rpc_clusterpb_certificates_proto_rawDescGZIP() []byte {
 }
 
 var file_rpc_clusterpb_certificates_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_rpc_clusterpb_certificates_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
+var file_rpc_clusterpb_certificates_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
 var file_rpc_clusterpb_certificates_proto_goTypes = []any{
 	(ReplaceKeyRequest_Key)(0),              // 0: firesteel.cluster.v1.ReplaceKeyRequest.Key
 	(*ListCertificatesRequest)(nil),         // 1: firesteel.cluster.v1.ListCertificatesRequest
@@ -1080,39 +1234,46 @@ var file_rpc_clusterpb_certificates_proto_goTypes = []any{
 	(*RevokeSecretsReply)(nil),              // 8: firesteel.cluster.v1.RevokeSecretsReply
 	(*JoinRequest)(nil),                     // 9: firesteel.cluster.v1.JoinRequest
 	(*CheckJoinRequest)(nil),                // 10: firesteel.cluster.v1.CheckJoinRequest
-	(*CheckJoinReply)(nil),                  // 11: firesteel.cluster.v1.CheckJoinReply
-	(*RenewRequest)(nil),                    // 12: firesteel.cluster.v1.RenewRequest
-	(*CertificateReply)(nil),                // 13: firesteel.cluster.v1.CertificateReply
-	(*ListCertificatesReply_Authority)(nil), // 14: firesteel.cluster.v1.ListCertificatesReply.Authority
-	(*ListCertificatesReply_Machine)(nil),   // 15: firesteel.cluster.v1.ListCertificatesReply.Machine
-	(*ListCertificatesReply_Revoked)(nil),   // 16: firesteel.cluster.v1.ListCertificatesReply.Revoked
-	(*MasterAddress)(nil),                   // 17: firesteel.cluster.v1.MasterAddress
+	(*CheckMemberRequest)(nil),              // 11: firesteel.cluster.v1.CheckMemberRequest
+	(*MemberWorker)(nil),                    // 12: firesteel.cluster.v1.MemberWorker
+	(*CheckJoinReply)(nil),                  // 13: firesteel.cluster.v1.CheckJoinReply
+	(*RenewRequest)(nil),                    // 14: firesteel.cluster.v1.RenewRequest
+	(*CertificateReply)(nil),                // 15: firesteel.cluster.v1.CertificateReply
+	(*ListCertificatesReply_Authority)(nil), // 16: firesteel.cluster.v1.ListCertificatesReply.Authority
+	(*ListCertificatesReply_Machine)(nil),   // 17: firesteel.cluster.v1.ListCertificatesReply.Machine
+	(*ListCertificatesReply_Revoked)(nil),   // 18: firesteel.cluster.v1.ListCertificatesReply.Revoked
+	(*MasterAddress)(nil),                   // 19: firesteel.cluster.v1.MasterAddress
+	(*StoredSettings)(nil),                  // 20: firesteel.cluster.v1.StoredSettings
 }
 var file_rpc_clusterpb_certificates_proto_depIdxs = []int32{
-	14, // 0: firesteel.cluster.v1.ListCertificatesReply.authorities:type_name -> firesteel.cluster.v1.ListCertificatesReply.Authority
-	15, // 1: firesteel.cluster.v1.ListCertificatesReply.machines:type_name -> firesteel.cluster.v1.ListCertificatesReply.Machine
-	16, // 2: firesteel.cluster.v1.ListCertificatesReply.revoked:type_name -> firesteel.cluster.v1.ListCertificatesReply.Revoked
+	16, // 0: firesteel.cluster.v1.ListCertificatesReply.authorities:type_name -> firesteel.cluster.v1.ListCertificatesReply.Authority
+	17, // 1: firesteel.cluster.v1.ListCertificatesReply.machines:type_name -> firesteel.cluster.v1.ListCertificatesReply.Machine
+	18, // 2: firesteel.cluster.v1.ListCertificatesReply.revoked:type_name -> firesteel.cluster.v1.ListCertificatesReply.Revoked
 	0,  // 3: firesteel.cluster.v1.ReplaceKeyRequest.key:type_name -> firesteel.cluster.v1.ReplaceKeyRequest.Key
-	17, // 4: firesteel.cluster.v1.CheckJoinReply.masters:type_name -> firesteel.cluster.v1.MasterAddress
-	9,  // 5: firesteel.cluster.v1.Certificates.Join:input_type -> firesteel.cluster.v1.JoinRequest
-	10, // 6: firesteel.cluster.v1.Certificates.CheckJoin:input_type -> firesteel.cluster.v1.CheckJoinRequest
-	12, // 7: firesteel.cluster.v1.Certificates.Renew:input_type -> firesteel.cluster.v1.RenewRequest
-	1,  // 8: firesteel.cluster.v1.Certificates.ListCertificates:input_type -> firesteel.cluster.v1.ListCertificatesRequest
-	3,  // 9: firesteel.cluster.v1.Certificates.RevokeCertificates:input_type -> firesteel.cluster.v1.RevokeCertificatesRequest
-	5,  // 10: firesteel.cluster.v1.Certificates.ReplaceKey:input_type -> firesteel.cluster.v1.ReplaceKeyRequest
-	7,  // 11: firesteel.cluster.v1.Certificates.RevokeSecrets:input_type -> firesteel.cluster.v1.RevokeSecretsRequest
-	13, // 12: firesteel.cluster.v1.Certificates.Join:output_type -> firesteel.cluster.v1.CertificateReply
-	11, // 13: firesteel.cluster.v1.Certificates.CheckJoin:output_type -> firesteel.cluster.v1.CheckJoinReply
-	13, // 14: firesteel.cluster.v1.Certificates.Renew:output_type -> firesteel.cluster.v1.CertificateReply
-	2,  // 15: firesteel.cluster.v1.Certificates.ListCertificates:output_type -> firesteel.cluster.v1.ListCertificatesReply
-	4,  // 16: firesteel.cluster.v1.Certificates.RevokeCertificates:output_type -> firesteel.cluster.v1.RevokeCertificatesReply
-	6,  // 17: firesteel.cluster.v1.Certificates.ReplaceKey:output_type -> firesteel.cluster.v1.ReplaceKeyReply
-	8,  // 18: firesteel.cluster.v1.Certificates.RevokeSecrets:output_type -> firesteel.cluster.v1.RevokeSecretsReply
-	12, // [12:19] is the sub-list for method output_type
-	5,  // [5:12] is the sub-list for method input_type
-	5,  // [5:5] is the sub-list for extension type_name
-	5,  // [5:5] is the sub-list for extension extendee
-	0,  // [0:5] is the sub-list for field type_name
+	19, // 4: firesteel.cluster.v1.CheckJoinReply.masters:type_name -> firesteel.cluster.v1.MasterAddress
+	20, // 5: firesteel.cluster.v1.CheckJoinReply.settings:type_name -> firesteel.cluster.v1.StoredSettings
+	12, // 6: firesteel.cluster.v1.CheckJoinReply.worker:type_name -> firesteel.cluster.v1.MemberWorker
+	9,  // 7: firesteel.cluster.v1.Certificates.Join:input_type -> firesteel.cluster.v1.JoinRequest
+	10, // 8: firesteel.cluster.v1.Certificates.CheckJoin:input_type -> firesteel.cluster.v1.CheckJoinRequest
+	11, // 9: firesteel.cluster.v1.Certificates.CheckMember:input_type -> firesteel.cluster.v1.CheckMemberRequest
+	14, // 10: firesteel.cluster.v1.Certificates.Renew:input_type -> firesteel.cluster.v1.RenewRequest
+	1,  // 11: firesteel.cluster.v1.Certificates.ListCertificates:input_type -> firesteel.cluster.v1.ListCertificatesRequest
+	3,  // 12: firesteel.cluster.v1.Certificates.RevokeCertificates:input_type -> firesteel.cluster.v1.RevokeCertificatesRequest
+	5,  // 13: firesteel.cluster.v1.Certificates.ReplaceKey:input_type -> firesteel.cluster.v1.ReplaceKeyRequest
+	7,  // 14: firesteel.cluster.v1.Certificates.RevokeSecrets:input_type -> firesteel.cluster.v1.RevokeSecretsRequest
+	15, // 15: firesteel.cluster.v1.Certificates.Join:output_type -> firesteel.cluster.v1.CertificateReply
+	13, // 16: firesteel.cluster.v1.Certificates.CheckJoin:output_type -> firesteel.cluster.v1.CheckJoinReply
+	13, // 17: firesteel.cluster.v1.Certificates.CheckMember:output_type -> firesteel.cluster.v1.CheckJoinReply
+	15, // 18: firesteel.cluster.v1.Certificates.Renew:output_type -> firesteel.cluster.v1.CertificateReply
+	2,  // 19: firesteel.cluster.v1.Certificates.ListCertificates:output_type -> firesteel.cluster.v1.ListCertificatesReply
+	4,  // 20: firesteel.cluster.v1.Certificates.RevokeCertificates:output_type -> firesteel.cluster.v1.RevokeCertificatesReply
+	6,  // 21: firesteel.cluster.v1.Certificates.ReplaceKey:output_type -> firesteel.cluster.v1.ReplaceKeyReply
+	8,  // 22: firesteel.cluster.v1.Certificates.RevokeSecrets:output_type -> firesteel.cluster.v1.RevokeSecretsReply
+	15, // [15:23] is the sub-list for method output_type
+	7,  // [7:15] is the sub-list for method input_type
+	7,  // [7:7] is the sub-list for extension type_name
+	7,  // [7:7] is the sub-list for extension extendee
+	0,  // [0:7] is the sub-list for field type_name
 }
 
 func init() { file_rpc_clusterpb_certificates_proto_init() }
@@ -1127,7 +1288,7 @@ func file_rpc_clusterpb_certificates_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_rpc_clusterpb_certificates_proto_rawDesc), len(file_rpc_clusterpb_certificates_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   16,
+			NumMessages:   18,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

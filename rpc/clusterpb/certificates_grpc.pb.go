@@ -12,7 +12,6 @@ package clusterpb
 
 import (
 	context "context"
-
 	grpc "google.golang.org/grpc"
 	codes "google.golang.org/grpc/codes"
 	status "google.golang.org/grpc/status"
@@ -26,6 +25,7 @@ const _ = grpc.SupportPackageIsVersion9
 const (
 	Certificates_Join_FullMethodName               = "/firesteel.cluster.v1.Certificates/Join"
 	Certificates_CheckJoin_FullMethodName          = "/firesteel.cluster.v1.Certificates/CheckJoin"
+	Certificates_CheckMember_FullMethodName        = "/firesteel.cluster.v1.Certificates/CheckMember"
 	Certificates_Renew_FullMethodName              = "/firesteel.cluster.v1.Certificates/Renew"
 	Certificates_ListCertificates_FullMethodName   = "/firesteel.cluster.v1.Certificates/ListCertificates"
 	Certificates_RevokeCertificates_FullMethodName = "/firesteel.cluster.v1.Certificates/RevokeCertificates"
@@ -45,6 +45,8 @@ type CertificatesClient interface {
 	// CheckJoin describes the cluster to a host that is about to join, without using its token. PERMISSION_DENIED if
 	// that is not valid.
 	CheckJoin(ctx context.Context, in *CheckJoinRequest, opts ...grpc.CallOption) (*CheckJoinReply, error)
+	// CheckMember is CheckJoin for a host that has a certificate.
+	CheckMember(ctx context.Context, in *CheckMemberRequest, opts ...grpc.CallOption) (*CheckJoinReply, error)
 	// Renew returns a new certificate for the calling machine, and the cluster's keys as they are now.
 	Renew(ctx context.Context, in *RenewRequest, opts ...grpc.CallOption) (*CertificateReply, error)
 	// ListCertificates returns the authorities that are trusted, and the machines that are connected. Leader only.
@@ -81,6 +83,16 @@ func (c *certificatesClient) CheckJoin(ctx context.Context, in *CheckJoinRequest
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(CheckJoinReply)
 	err := c.cc.Invoke(ctx, Certificates_CheckJoin_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *certificatesClient) CheckMember(ctx context.Context, in *CheckMemberRequest, opts ...grpc.CallOption) (*CheckJoinReply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(CheckJoinReply)
+	err := c.cc.Invoke(ctx, Certificates_CheckMember_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -149,6 +161,8 @@ type CertificatesServer interface {
 	// CheckJoin describes the cluster to a host that is about to join, without using its token. PERMISSION_DENIED if
 	// that is not valid.
 	CheckJoin(context.Context, *CheckJoinRequest) (*CheckJoinReply, error)
+	// CheckMember is CheckJoin for a host that has a certificate.
+	CheckMember(context.Context, *CheckMemberRequest) (*CheckJoinReply, error)
 	// Renew returns a new certificate for the calling machine, and the cluster's keys as they are now.
 	Renew(context.Context, *RenewRequest) (*CertificateReply, error)
 	// ListCertificates returns the authorities that are trusted, and the machines that are connected. Leader only.
@@ -176,6 +190,9 @@ func (UnimplementedCertificatesServer) Join(context.Context, *JoinRequest) (*Cer
 }
 func (UnimplementedCertificatesServer) CheckJoin(context.Context, *CheckJoinRequest) (*CheckJoinReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method CheckJoin not implemented")
+}
+func (UnimplementedCertificatesServer) CheckMember(context.Context, *CheckMemberRequest) (*CheckJoinReply, error) {
+	return nil, status.Error(codes.Unimplemented, "method CheckMember not implemented")
 }
 func (UnimplementedCertificatesServer) Renew(context.Context, *RenewRequest) (*CertificateReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method Renew not implemented")
@@ -245,6 +262,24 @@ func _Certificates_CheckJoin_Handler(srv interface{}, ctx context.Context, dec f
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(CertificatesServer).CheckJoin(ctx, req.(*CheckJoinRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Certificates_CheckMember_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(CheckMemberRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(CertificatesServer).CheckMember(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Certificates_CheckMember_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(CertificatesServer).CheckMember(ctx, req.(*CheckMemberRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -353,6 +388,10 @@ var Certificates_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "CheckJoin",
 			Handler:    _Certificates_CheckJoin_Handler,
+		},
+		{
+			MethodName: "CheckMember",
+			Handler:    _Certificates_CheckMember_Handler,
 		},
 		{
 			MethodName: "Renew",

@@ -3382,6 +3382,8 @@ type Hello struct {
 	// It gives each session of a Connect server its own Python environment. Workers of 0.7.0 do that without saying so,
 	// and were the first to send installations.
 	SessionPython bool `protobuf:"varint,96,opt,name=session_python,json=sessionPython,proto3" json:"session_python,omitempty"`
+	// Identifies the stored settings with which it has started.
+	SettingsDigest string `protobuf:"bytes,97,opt,name=settings_digest,json=settingsDigest,proto3" json:"settings_digest,omitempty"`
 	// Ends of drivers that earlier worker processes have stored on this disk, and that no leader has acknowledged. The
 	// leader commits them before it registers this worker, and responds to each with a DriverAck.
 	EarlierExits []*DriverReport `protobuf:"bytes,65,rep,name=earlier_exits,json=earlierExits,proto3" json:"earlier_exits,omitempty"`
@@ -3650,6 +3652,13 @@ func (x *Hello) GetSessionPython() bool {
 		return x.SessionPython
 	}
 	return false
+}
+
+func (x *Hello) GetSettingsDigest() string {
+	if x != nil {
+		return x.SettingsDigest
+	}
+	return ""
 }
 
 func (x *Hello) GetEarlierExits() []*DriverReport {
@@ -4735,8 +4744,10 @@ func (*MasterMessage_Storage) isMasterMessage_Message() {}
 
 // MasterList has the addresses of all masters. It is sent in Welcome, and again when it changes.
 type MasterList struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Masters       []*MasterAddress       `protobuf:"bytes,1,rep,name=masters,proto3" json:"masters,omitempty"`
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Masters []*MasterAddress       `protobuf:"bytes,1,rep,name=masters,proto3" json:"masters,omitempty"`
+	// In a worker's session, the stored settings of workers. The list is sent again when they change.
+	Settings      *StoredSettings `protobuf:"bytes,2,opt,name=settings,proto3" json:"settings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4778,6 +4789,57 @@ func (x *MasterList) GetMasters() []*MasterAddress {
 	return nil
 }
 
+func (x *MasterList) GetSettings() *StoredSettings {
+	if x != nil {
+		return x.Settings
+	}
+	return nil
+}
+
+type StoredSettings struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Values        map[string]string      `protobuf:"bytes,1,rep,name=values,proto3" json:"values,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StoredSettings) Reset() {
+	*x = StoredSettings{}
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[65]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StoredSettings) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StoredSettings) ProtoMessage() {}
+
+func (x *StoredSettings) ProtoReflect() protoreflect.Message {
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[65]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StoredSettings.ProtoReflect.Descriptor instead.
+func (*StoredSettings) Descriptor() ([]byte, []int) {
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{65}
+}
+
+func (x *StoredSettings) GetValues() map[string]string {
+	if x != nil {
+		return x.Values
+	}
+	return nil
+}
+
 // MasterAddress has the addresses of a master, each as host:port; empty if unknown.
 type MasterAddress struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -4791,7 +4853,7 @@ type MasterAddress struct {
 
 func (x *MasterAddress) Reset() {
 	*x = MasterAddress{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[65]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4803,7 +4865,7 @@ func (x *MasterAddress) String() string {
 func (*MasterAddress) ProtoMessage() {}
 
 func (x *MasterAddress) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[65]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4816,7 +4878,7 @@ func (x *MasterAddress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MasterAddress.ProtoReflect.Descriptor instead.
 func (*MasterAddress) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{65}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *MasterAddress) GetId() string {
@@ -4866,7 +4928,7 @@ type Welcome struct {
 
 func (x *Welcome) Reset() {
 	*x = Welcome{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[66]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4878,7 +4940,7 @@ func (x *Welcome) String() string {
 func (*Welcome) ProtoMessage() {}
 
 func (x *Welcome) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[66]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4891,7 +4953,7 @@ func (x *Welcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Welcome.ProtoReflect.Descriptor instead.
 func (*Welcome) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{66}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *Welcome) GetLeaderId() string {
@@ -4985,7 +5047,7 @@ type LaunchExecutor struct {
 
 func (x *LaunchExecutor) Reset() {
 	*x = LaunchExecutor{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[67]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4997,7 +5059,7 @@ func (x *LaunchExecutor) String() string {
 func (*LaunchExecutor) ProtoMessage() {}
 
 func (x *LaunchExecutor) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[67]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5010,7 +5072,7 @@ func (x *LaunchExecutor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LaunchExecutor.ProtoReflect.Descriptor instead.
 func (*LaunchExecutor) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{67}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *LaunchExecutor) GetAppId() string {
@@ -5148,7 +5210,7 @@ type NonHeapMemory struct {
 
 func (x *NonHeapMemory) Reset() {
 	*x = NonHeapMemory{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[68]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5160,7 +5222,7 @@ func (x *NonHeapMemory) String() string {
 func (*NonHeapMemory) ProtoMessage() {}
 
 func (x *NonHeapMemory) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[68]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5173,7 +5235,7 @@ func (x *NonHeapMemory) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NonHeapMemory.ProtoReflect.Descriptor instead.
 func (*NonHeapMemory) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{68}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *NonHeapMemory) GetOffHeapMb() int32 {
@@ -5221,7 +5283,7 @@ type KillExecutor struct {
 
 func (x *KillExecutor) Reset() {
 	*x = KillExecutor{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[69]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5233,7 +5295,7 @@ func (x *KillExecutor) String() string {
 func (*KillExecutor) ProtoMessage() {}
 
 func (x *KillExecutor) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[69]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5246,7 +5308,7 @@ func (x *KillExecutor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KillExecutor.ProtoReflect.Descriptor instead.
 func (*KillExecutor) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{69}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *KillExecutor) GetAppId() string {
@@ -5272,7 +5334,7 @@ type ApplicationFinished struct {
 
 func (x *ApplicationFinished) Reset() {
 	*x = ApplicationFinished{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[70]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5284,7 +5346,7 @@ func (x *ApplicationFinished) String() string {
 func (*ApplicationFinished) ProtoMessage() {}
 
 func (x *ApplicationFinished) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[70]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5297,7 +5359,7 @@ func (x *ApplicationFinished) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplicationFinished.ProtoReflect.Descriptor instead.
 func (*ApplicationFinished) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{70}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *ApplicationFinished) GetAppId() string {
@@ -5319,7 +5381,7 @@ type ExecutorAck struct {
 
 func (x *ExecutorAck) Reset() {
 	*x = ExecutorAck{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[71]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5331,7 +5393,7 @@ func (x *ExecutorAck) String() string {
 func (*ExecutorAck) ProtoMessage() {}
 
 func (x *ExecutorAck) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[71]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5344,7 +5406,7 @@ func (x *ExecutorAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecutorAck.ProtoReflect.Descriptor instead.
 func (*ExecutorAck) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{71}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *ExecutorAck) GetAppId() string {
@@ -5376,7 +5438,7 @@ type DecommissionWorker struct {
 
 func (x *DecommissionWorker) Reset() {
 	*x = DecommissionWorker{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[72]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5388,7 +5450,7 @@ func (x *DecommissionWorker) String() string {
 func (*DecommissionWorker) ProtoMessage() {}
 
 func (x *DecommissionWorker) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[72]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5401,7 +5463,7 @@ func (x *DecommissionWorker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecommissionWorker.ProtoReflect.Descriptor instead.
 func (*DecommissionWorker) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{72}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{73}
 }
 
 // RecommissionWorker ends a decommission: the worker gets work again.
@@ -5413,7 +5475,7 @@ type RecommissionWorker struct {
 
 func (x *RecommissionWorker) Reset() {
 	*x = RecommissionWorker{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[73]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5425,7 +5487,7 @@ func (x *RecommissionWorker) String() string {
 func (*RecommissionWorker) ProtoMessage() {}
 
 func (x *RecommissionWorker) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[73]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5438,7 +5500,7 @@ func (x *RecommissionWorker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecommissionWorker.ProtoReflect.Descriptor instead.
 func (*RecommissionWorker) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{73}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{74}
 }
 
 // LaunchDriver starts a run of a driver. A later attempt ends an earlier one before it starts.
@@ -5496,7 +5558,7 @@ type LaunchDriver struct {
 
 func (x *LaunchDriver) Reset() {
 	*x = LaunchDriver{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[74]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5508,7 +5570,7 @@ func (x *LaunchDriver) String() string {
 func (*LaunchDriver) ProtoMessage() {}
 
 func (x *LaunchDriver) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[74]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5521,7 +5583,7 @@ func (x *LaunchDriver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LaunchDriver.ProtoReflect.Descriptor instead.
 func (*LaunchDriver) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{74}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *LaunchDriver) GetDriverId() string {
@@ -5729,7 +5791,7 @@ type KillDriver struct {
 
 func (x *KillDriver) Reset() {
 	*x = KillDriver{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[75]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5741,7 +5803,7 @@ func (x *KillDriver) String() string {
 func (*KillDriver) ProtoMessage() {}
 
 func (x *KillDriver) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[75]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5754,7 +5816,7 @@ func (x *KillDriver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KillDriver.ProtoReflect.Descriptor instead.
 func (*KillDriver) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{75}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *KillDriver) GetRunId() string {
@@ -5774,7 +5836,7 @@ type DriverAck struct {
 
 func (x *DriverAck) Reset() {
 	*x = DriverAck{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[76]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5786,7 +5848,7 @@ func (x *DriverAck) String() string {
 func (*DriverAck) ProtoMessage() {}
 
 func (x *DriverAck) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[76]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5799,7 +5861,7 @@ func (x *DriverAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DriverAck.ProtoReflect.Descriptor instead.
 func (*DriverAck) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{76}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *DriverAck) GetRunId() string {
@@ -5821,7 +5883,7 @@ type HeartbeatAck struct {
 
 func (x *HeartbeatAck) Reset() {
 	*x = HeartbeatAck{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[77]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5833,7 +5895,7 @@ func (x *HeartbeatAck) String() string {
 func (*HeartbeatAck) ProtoMessage() {}
 
 func (x *HeartbeatAck) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[77]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5846,7 +5908,7 @@ func (x *HeartbeatAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeartbeatAck.ProtoReflect.Descriptor instead.
 func (*HeartbeatAck) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{77}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *HeartbeatAck) GetSequence() uint64 {
@@ -5885,7 +5947,7 @@ type ExamineMachine struct {
 
 func (x *ExamineMachine) Reset() {
 	*x = ExamineMachine{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[78]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5897,7 +5959,7 @@ func (x *ExamineMachine) String() string {
 func (*ExamineMachine) ProtoMessage() {}
 
 func (x *ExamineMachine) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[78]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5910,7 +5972,7 @@ func (x *ExamineMachine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExamineMachine.ProtoReflect.Descriptor instead.
 func (*ExamineMachine) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{78}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *ExamineMachine) GetId() uint64 {
@@ -6014,7 +6076,7 @@ type MachineReport struct {
 
 func (x *MachineReport) Reset() {
 	*x = MachineReport{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[79]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6026,7 +6088,7 @@ func (x *MachineReport) String() string {
 func (*MachineReport) ProtoMessage() {}
 
 func (x *MachineReport) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[79]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6039,7 +6101,7 @@ func (x *MachineReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MachineReport.ProtoReflect.Descriptor instead.
 func (*MachineReport) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{79}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *MachineReport) GetId() uint64 {
@@ -6259,7 +6321,7 @@ type LibraryReport struct {
 
 func (x *LibraryReport) Reset() {
 	*x = LibraryReport{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[80]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6271,7 +6333,7 @@ func (x *LibraryReport) String() string {
 func (*LibraryReport) ProtoMessage() {}
 
 func (x *LibraryReport) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[80]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6284,7 +6346,7 @@ func (x *LibraryReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LibraryReport.ProtoReflect.Descriptor instead.
 func (*LibraryReport) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{80}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *LibraryReport) GetHomes() []*HomeLibraries {
@@ -6322,7 +6384,7 @@ type HomeLibraries struct {
 
 func (x *HomeLibraries) Reset() {
 	*x = HomeLibraries{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[81]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6334,7 +6396,7 @@ func (x *HomeLibraries) String() string {
 func (*HomeLibraries) ProtoMessage() {}
 
 func (x *HomeLibraries) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[81]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6347,7 +6409,7 @@ func (x *HomeLibraries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HomeLibraries.ProtoReflect.Descriptor instead.
 func (*HomeLibraries) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{81}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *HomeLibraries) GetSpark() *InstalledSpark {
@@ -6386,7 +6448,7 @@ type PortConnections struct {
 
 func (x *PortConnections) Reset() {
 	*x = PortConnections{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[82]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6398,7 +6460,7 @@ func (x *PortConnections) String() string {
 func (*PortConnections) ProtoMessage() {}
 
 func (x *PortConnections) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[82]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6411,7 +6473,7 @@ func (x *PortConnections) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PortConnections.ProtoReflect.Descriptor instead.
 func (*PortConnections) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{82}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *PortConnections) GetPort() string {
@@ -6460,7 +6522,7 @@ type StorageReport struct {
 
 func (x *StorageReport) Reset() {
 	*x = StorageReport{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[83]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6472,7 +6534,7 @@ func (x *StorageReport) String() string {
 func (*StorageReport) ProtoMessage() {}
 
 func (x *StorageReport) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[83]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6485,7 +6547,7 @@ func (x *StorageReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StorageReport.ProtoReflect.Descriptor instead.
 func (*StorageReport) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{83}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *StorageReport) GetDir() string {
@@ -6537,7 +6599,7 @@ type Protection struct {
 
 func (x *Protection) Reset() {
 	*x = Protection{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[84]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6549,7 +6611,7 @@ func (x *Protection) String() string {
 func (*Protection) ProtoMessage() {}
 
 func (x *Protection) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[84]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6562,7 +6624,7 @@ func (x *Protection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Protection.ProtoReflect.Descriptor instead.
 func (*Protection) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{84}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *Protection) GetName() string {
@@ -6605,7 +6667,7 @@ type ClassDataArchive struct {
 
 func (x *ClassDataArchive) Reset() {
 	*x = ClassDataArchive{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[85]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6617,7 +6679,7 @@ func (x *ClassDataArchive) String() string {
 func (*ClassDataArchive) ProtoMessage() {}
 
 func (x *ClassDataArchive) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[85]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6630,7 +6692,7 @@ func (x *ClassDataArchive) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClassDataArchive.ProtoReflect.Descriptor instead.
 func (*ClassDataArchive) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{85}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *ClassDataArchive) GetSparkVersion() string {
@@ -6690,7 +6752,7 @@ type InstalledSpark struct {
 
 func (x *InstalledSpark) Reset() {
 	*x = InstalledSpark{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[86]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6702,7 +6764,7 @@ func (x *InstalledSpark) String() string {
 func (*InstalledSpark) ProtoMessage() {}
 
 func (x *InstalledSpark) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[86]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6715,7 +6777,7 @@ func (x *InstalledSpark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InstalledSpark.ProtoReflect.Descriptor instead.
 func (*InstalledSpark) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{86}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *InstalledSpark) GetVersion() string {
@@ -6764,7 +6826,7 @@ type Disk struct {
 
 func (x *Disk) Reset() {
 	*x = Disk{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[87]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6776,7 +6838,7 @@ func (x *Disk) String() string {
 func (*Disk) ProtoMessage() {}
 
 func (x *Disk) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[87]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6789,7 +6851,7 @@ func (x *Disk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Disk.ProtoReflect.Descriptor instead.
 func (*Disk) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{87}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *Disk) GetPurpose() string {
@@ -6854,7 +6916,7 @@ type Program struct {
 
 func (x *Program) Reset() {
 	*x = Program{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[88]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6866,7 +6928,7 @@ func (x *Program) String() string {
 func (*Program) ProtoMessage() {}
 
 func (x *Program) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[88]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6879,7 +6941,7 @@ func (x *Program) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Program.ProtoReflect.Descriptor instead.
 func (*Program) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{88}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *Program) GetPath() string {
@@ -6926,7 +6988,7 @@ type Dialed struct {
 
 func (x *Dialed) Reset() {
 	*x = Dialed{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[89]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6938,7 +7000,7 @@ func (x *Dialed) String() string {
 func (*Dialed) ProtoMessage() {}
 
 func (x *Dialed) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[89]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6951,7 +7013,7 @@ func (x *Dialed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Dialed.ProtoReflect.Descriptor instead.
 func (*Dialed) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{89}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *Dialed) GetAddress() string {
@@ -7214,7 +7276,7 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\rinstallations\x18_ \x01(\v2#.firesteel.cluster.v1.InstallationsH\x00R\rinstallations\x12Q\n" +
 	"\x10no_shuffle_files\x18\xb4\x01 \x01(\v2$.firesteel.cluster.v1.NoShuffleFilesH\x00R\x0enoShuffleFiles\x12?\n" +
 	"\astorage\x18\xc8\x01 \x01(\v2\".firesteel.cluster.v1.StorageReplyH\x00R\astorageB\t\n" +
-	"\amessage\"\xa5\f\n" +
+	"\amessage\"\xce\f\n" +
 	"\x05Hello\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x12\n" +
@@ -7251,7 +7313,8 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\x0eleases_drivers\x18\xca\x02 \x01(\bR\rleasesDrivers\x121\n" +
 	"\x14runs_connect_clients\x18\xb6\x02 \x01(\bR\x12runsConnectClients\x12)\n" +
 	"\x10applies_catalogs\x18U \x01(\bR\x0fappliesCatalogs\x12%\n" +
-	"\x0esession_python\x18` \x01(\bR\rsessionPython\x12G\n" +
+	"\x0esession_python\x18` \x01(\bR\rsessionPython\x12'\n" +
+	"\x0fsettings_digest\x18a \x01(\tR\x0esettingsDigest\x12G\n" +
 	"\rearlier_exits\x18A \x03(\v2\".firesteel.cluster.v1.DriverReportR\fearlierExits\x128\n" +
 	"\blog_mark\x18K \x01(\v2\x1d.firesteel.cluster.v1.LogMarkR\alogMark\x1a]\n" +
 	"\x0eResourcesEntry\x12\x10\n" +
@@ -7338,10 +7401,16 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\x06reload\x18n \x01(\v2!.firesteel.cluster.v1.ReloadAgentH\x00R\x06reload\x12A\n" +
 	"\astorage\x18\xc8\x01 \x01(\v2$.firesteel.cluster.v1.StorageCommandH\x00R\astorage\x128\n" +
 	"\blog_mark\x18K \x01(\v2\x1d.firesteel.cluster.v1.LogMarkR\alogMarkB\t\n" +
-	"\amessage\"K\n" +
+	"\amessage\"\x8d\x01\n" +
 	"\n" +
 	"MasterList\x12=\n" +
-	"\amasters\x18\x01 \x03(\v2#.firesteel.cluster.v1.MasterAddressR\amasters\"_\n" +
+	"\amasters\x18\x01 \x03(\v2#.firesteel.cluster.v1.MasterAddressR\amasters\x12@\n" +
+	"\bsettings\x18\x02 \x01(\v2$.firesteel.cluster.v1.StoredSettingsR\bsettings\"\x95\x01\n" +
+	"\x0eStoredSettings\x12H\n" +
+	"\x06values\x18\x01 \x03(\v20.firesteel.cluster.v1.StoredSettings.ValuesEntryR\x06values\x1a9\n" +
+	"\vValuesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"_\n" +
 	"\rMasterAddress\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05spark\x18\x02 \x01(\tR\x05spark\x12\x10\n" +
@@ -7610,7 +7679,7 @@ func file_rpc_clusterpb_cluster_proto_rawDescGZIP() []byte {
 }
 
 var file_rpc_clusterpb_cluster_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_rpc_clusterpb_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 96)
+var file_rpc_clusterpb_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 98)
 var file_rpc_clusterpb_cluster_proto_goTypes = []any{
 	(ExecutorState)(0),                // 0: firesteel.cluster.v1.ExecutorState
 	(DriverState)(0),                  // 1: firesteel.cluster.v1.DriverState
@@ -7680,48 +7749,50 @@ var file_rpc_clusterpb_cluster_proto_goTypes = []any{
 	(*Goodbye)(nil),                   // 65: firesteel.cluster.v1.Goodbye
 	(*MasterMessage)(nil),             // 66: firesteel.cluster.v1.MasterMessage
 	(*MasterList)(nil),                // 67: firesteel.cluster.v1.MasterList
-	(*MasterAddress)(nil),             // 68: firesteel.cluster.v1.MasterAddress
-	(*Welcome)(nil),                   // 69: firesteel.cluster.v1.Welcome
-	(*LaunchExecutor)(nil),            // 70: firesteel.cluster.v1.LaunchExecutor
-	(*NonHeapMemory)(nil),             // 71: firesteel.cluster.v1.NonHeapMemory
-	(*KillExecutor)(nil),              // 72: firesteel.cluster.v1.KillExecutor
-	(*ApplicationFinished)(nil),       // 73: firesteel.cluster.v1.ApplicationFinished
-	(*ExecutorAck)(nil),               // 74: firesteel.cluster.v1.ExecutorAck
-	(*DecommissionWorker)(nil),        // 75: firesteel.cluster.v1.DecommissionWorker
-	(*RecommissionWorker)(nil),        // 76: firesteel.cluster.v1.RecommissionWorker
-	(*LaunchDriver)(nil),              // 77: firesteel.cluster.v1.LaunchDriver
-	(*KillDriver)(nil),                // 78: firesteel.cluster.v1.KillDriver
-	(*DriverAck)(nil),                 // 79: firesteel.cluster.v1.DriverAck
-	(*HeartbeatAck)(nil),              // 80: firesteel.cluster.v1.HeartbeatAck
-	(*ExamineMachine)(nil),            // 81: firesteel.cluster.v1.ExamineMachine
-	(*MachineReport)(nil),             // 82: firesteel.cluster.v1.MachineReport
-	(*LibraryReport)(nil),             // 83: firesteel.cluster.v1.LibraryReport
-	(*HomeLibraries)(nil),             // 84: firesteel.cluster.v1.HomeLibraries
-	(*PortConnections)(nil),           // 85: firesteel.cluster.v1.PortConnections
-	(*StorageReport)(nil),             // 86: firesteel.cluster.v1.StorageReport
-	(*Protection)(nil),                // 87: firesteel.cluster.v1.Protection
-	(*ClassDataArchive)(nil),          // 88: firesteel.cluster.v1.ClassDataArchive
-	(*InstalledSpark)(nil),            // 89: firesteel.cluster.v1.InstalledSpark
-	(*Disk)(nil),                      // 90: firesteel.cluster.v1.Disk
-	(*Program)(nil),                   // 91: firesteel.cluster.v1.Program
-	(*Dialed)(nil),                    // 92: firesteel.cluster.v1.Dialed
-	nil,                               // 93: firesteel.cluster.v1.Hello.ResourcesEntry
-	nil,                               // 94: firesteel.cluster.v1.LaunchExecutor.ResourcesEntry
-	nil,                               // 95: firesteel.cluster.v1.LaunchExecutor.SecretVariablesEntry
-	nil,                               // 96: firesteel.cluster.v1.LaunchDriver.ResourcesEntry
-	nil,                               // 97: firesteel.cluster.v1.LaunchDriver.SecretVariablesEntry
-	nil,                               // 98: firesteel.cluster.v1.HomeLibraries.VersionsEntry
-	(*Restarting)(nil),                // 99: firesteel.cluster.v1.Restarting
-	(*ReloadRefused)(nil),             // 100: firesteel.cluster.v1.ReloadRefused
-	(*StorageReply)(nil),              // 101: firesteel.cluster.v1.StorageReply
-	(*Agent)(nil),                     // 102: firesteel.cluster.v1.Agent
-	(*WorkerUsage)(nil),               // 103: firesteel.cluster.v1.WorkerUsage
-	(*ReloadAgent)(nil),               // 104: firesteel.cluster.v1.ReloadAgent
-	(*StorageCommand)(nil),            // 105: firesteel.cluster.v1.StorageCommand
-	(*TeamCatalog)(nil),               // 106: firesteel.cluster.v1.TeamCatalog
-	(*StorageUser)(nil),               // 107: firesteel.cluster.v1.StorageUser
-	(*StorageUsage)(nil),              // 108: firesteel.cluster.v1.StorageUsage
-	(*StorageWrites)(nil),             // 109: firesteel.cluster.v1.StorageWrites
+	(*StoredSettings)(nil),            // 68: firesteel.cluster.v1.StoredSettings
+	(*MasterAddress)(nil),             // 69: firesteel.cluster.v1.MasterAddress
+	(*Welcome)(nil),                   // 70: firesteel.cluster.v1.Welcome
+	(*LaunchExecutor)(nil),            // 71: firesteel.cluster.v1.LaunchExecutor
+	(*NonHeapMemory)(nil),             // 72: firesteel.cluster.v1.NonHeapMemory
+	(*KillExecutor)(nil),              // 73: firesteel.cluster.v1.KillExecutor
+	(*ApplicationFinished)(nil),       // 74: firesteel.cluster.v1.ApplicationFinished
+	(*ExecutorAck)(nil),               // 75: firesteel.cluster.v1.ExecutorAck
+	(*DecommissionWorker)(nil),        // 76: firesteel.cluster.v1.DecommissionWorker
+	(*RecommissionWorker)(nil),        // 77: firesteel.cluster.v1.RecommissionWorker
+	(*LaunchDriver)(nil),              // 78: firesteel.cluster.v1.LaunchDriver
+	(*KillDriver)(nil),                // 79: firesteel.cluster.v1.KillDriver
+	(*DriverAck)(nil),                 // 80: firesteel.cluster.v1.DriverAck
+	(*HeartbeatAck)(nil),              // 81: firesteel.cluster.v1.HeartbeatAck
+	(*ExamineMachine)(nil),            // 82: firesteel.cluster.v1.ExamineMachine
+	(*MachineReport)(nil),             // 83: firesteel.cluster.v1.MachineReport
+	(*LibraryReport)(nil),             // 84: firesteel.cluster.v1.LibraryReport
+	(*HomeLibraries)(nil),             // 85: firesteel.cluster.v1.HomeLibraries
+	(*PortConnections)(nil),           // 86: firesteel.cluster.v1.PortConnections
+	(*StorageReport)(nil),             // 87: firesteel.cluster.v1.StorageReport
+	(*Protection)(nil),                // 88: firesteel.cluster.v1.Protection
+	(*ClassDataArchive)(nil),          // 89: firesteel.cluster.v1.ClassDataArchive
+	(*InstalledSpark)(nil),            // 90: firesteel.cluster.v1.InstalledSpark
+	(*Disk)(nil),                      // 91: firesteel.cluster.v1.Disk
+	(*Program)(nil),                   // 92: firesteel.cluster.v1.Program
+	(*Dialed)(nil),                    // 93: firesteel.cluster.v1.Dialed
+	nil,                               // 94: firesteel.cluster.v1.Hello.ResourcesEntry
+	nil,                               // 95: firesteel.cluster.v1.StoredSettings.ValuesEntry
+	nil,                               // 96: firesteel.cluster.v1.LaunchExecutor.ResourcesEntry
+	nil,                               // 97: firesteel.cluster.v1.LaunchExecutor.SecretVariablesEntry
+	nil,                               // 98: firesteel.cluster.v1.LaunchDriver.ResourcesEntry
+	nil,                               // 99: firesteel.cluster.v1.LaunchDriver.SecretVariablesEntry
+	nil,                               // 100: firesteel.cluster.v1.HomeLibraries.VersionsEntry
+	(*Restarting)(nil),                // 101: firesteel.cluster.v1.Restarting
+	(*ReloadRefused)(nil),             // 102: firesteel.cluster.v1.ReloadRefused
+	(*StorageReply)(nil),              // 103: firesteel.cluster.v1.StorageReply
+	(*Agent)(nil),                     // 104: firesteel.cluster.v1.Agent
+	(*WorkerUsage)(nil),               // 105: firesteel.cluster.v1.WorkerUsage
+	(*ReloadAgent)(nil),               // 106: firesteel.cluster.v1.ReloadAgent
+	(*StorageCommand)(nil),            // 107: firesteel.cluster.v1.StorageCommand
+	(*TeamCatalog)(nil),               // 108: firesteel.cluster.v1.TeamCatalog
+	(*StorageUser)(nil),               // 109: firesteel.cluster.v1.StorageUser
+	(*StorageUsage)(nil),              // 110: firesteel.cluster.v1.StorageUsage
+	(*StorageWrites)(nil),             // 111: firesteel.cluster.v1.StorageWrites
 }
 var file_rpc_clusterpb_cluster_proto_depIdxs = []int32{
 	7,   // 0: firesteel.cluster.v1.PromiseRequest.servers:type_name -> firesteel.cluster.v1.Server
@@ -7741,119 +7812,121 @@ var file_rpc_clusterpb_cluster_proto_depIdxs = []int32{
 	63,  // 14: firesteel.cluster.v1.WorkerMessage.decommissioning:type_name -> firesteel.cluster.v1.Decommissioning
 	65,  // 15: firesteel.cluster.v1.WorkerMessage.goodbye:type_name -> firesteel.cluster.v1.Goodbye
 	64,  // 16: firesteel.cluster.v1.WorkerMessage.driver:type_name -> firesteel.cluster.v1.DriverReport
-	82,  // 17: firesteel.cluster.v1.WorkerMessage.machine:type_name -> firesteel.cluster.v1.MachineReport
-	99,  // 18: firesteel.cluster.v1.WorkerMessage.restarting:type_name -> firesteel.cluster.v1.Restarting
-	100, // 19: firesteel.cluster.v1.WorkerMessage.reload_refused:type_name -> firesteel.cluster.v1.ReloadRefused
+	83,  // 17: firesteel.cluster.v1.WorkerMessage.machine:type_name -> firesteel.cluster.v1.MachineReport
+	101, // 18: firesteel.cluster.v1.WorkerMessage.restarting:type_name -> firesteel.cluster.v1.Restarting
+	102, // 19: firesteel.cluster.v1.WorkerMessage.reload_refused:type_name -> firesteel.cluster.v1.ReloadRefused
 	61,  // 20: firesteel.cluster.v1.WorkerMessage.disk_pressure:type_name -> firesteel.cluster.v1.DiskPressure
 	60,  // 21: firesteel.cluster.v1.WorkerMessage.installations:type_name -> firesteel.cluster.v1.Installations
 	56,  // 22: firesteel.cluster.v1.WorkerMessage.no_shuffle_files:type_name -> firesteel.cluster.v1.NoShuffleFiles
-	101, // 23: firesteel.cluster.v1.WorkerMessage.storage:type_name -> firesteel.cluster.v1.StorageReply
+	103, // 23: firesteel.cluster.v1.WorkerMessage.storage:type_name -> firesteel.cluster.v1.StorageReply
 	57,  // 24: firesteel.cluster.v1.Hello.homes:type_name -> firesteel.cluster.v1.SparkHome
-	93,  // 25: firesteel.cluster.v1.Hello.resources:type_name -> firesteel.cluster.v1.Hello.ResourcesEntry
+	94,  // 25: firesteel.cluster.v1.Hello.resources:type_name -> firesteel.cluster.v1.Hello.ResourcesEntry
 	59,  // 26: firesteel.cluster.v1.Hello.executors:type_name -> firesteel.cluster.v1.ExecutorReport
 	64,  // 27: firesteel.cluster.v1.Hello.drivers:type_name -> firesteel.cluster.v1.DriverReport
-	102, // 28: firesteel.cluster.v1.Hello.agent:type_name -> firesteel.cluster.v1.Agent
+	104, // 28: firesteel.cluster.v1.Hello.agent:type_name -> firesteel.cluster.v1.Agent
 	60,  // 29: firesteel.cluster.v1.Hello.installations:type_name -> firesteel.cluster.v1.Installations
 	64,  // 30: firesteel.cluster.v1.Hello.earlier_exits:type_name -> firesteel.cluster.v1.DriverReport
 	55,  // 31: firesteel.cluster.v1.Hello.log_mark:type_name -> firesteel.cluster.v1.LogMark
 	0,   // 32: firesteel.cluster.v1.ExecutorReport.state:type_name -> firesteel.cluster.v1.ExecutorState
-	103, // 33: firesteel.cluster.v1.Heartbeat.usage:type_name -> firesteel.cluster.v1.WorkerUsage
+	105, // 33: firesteel.cluster.v1.Heartbeat.usage:type_name -> firesteel.cluster.v1.WorkerUsage
 	1,   // 34: firesteel.cluster.v1.DriverReport.state:type_name -> firesteel.cluster.v1.DriverState
-	69,  // 35: firesteel.cluster.v1.MasterMessage.welcome:type_name -> firesteel.cluster.v1.Welcome
-	70,  // 36: firesteel.cluster.v1.MasterMessage.launch_executor:type_name -> firesteel.cluster.v1.LaunchExecutor
-	72,  // 37: firesteel.cluster.v1.MasterMessage.kill_executor:type_name -> firesteel.cluster.v1.KillExecutor
-	73,  // 38: firesteel.cluster.v1.MasterMessage.application_finished:type_name -> firesteel.cluster.v1.ApplicationFinished
-	74,  // 39: firesteel.cluster.v1.MasterMessage.executor_ack:type_name -> firesteel.cluster.v1.ExecutorAck
-	75,  // 40: firesteel.cluster.v1.MasterMessage.decommission:type_name -> firesteel.cluster.v1.DecommissionWorker
-	77,  // 41: firesteel.cluster.v1.MasterMessage.launch_driver:type_name -> firesteel.cluster.v1.LaunchDriver
-	78,  // 42: firesteel.cluster.v1.MasterMessage.kill_driver:type_name -> firesteel.cluster.v1.KillDriver
-	79,  // 43: firesteel.cluster.v1.MasterMessage.driver_ack:type_name -> firesteel.cluster.v1.DriverAck
-	80,  // 44: firesteel.cluster.v1.MasterMessage.heartbeat_ack:type_name -> firesteel.cluster.v1.HeartbeatAck
-	76,  // 45: firesteel.cluster.v1.MasterMessage.recommission:type_name -> firesteel.cluster.v1.RecommissionWorker
+	70,  // 35: firesteel.cluster.v1.MasterMessage.welcome:type_name -> firesteel.cluster.v1.Welcome
+	71,  // 36: firesteel.cluster.v1.MasterMessage.launch_executor:type_name -> firesteel.cluster.v1.LaunchExecutor
+	73,  // 37: firesteel.cluster.v1.MasterMessage.kill_executor:type_name -> firesteel.cluster.v1.KillExecutor
+	74,  // 38: firesteel.cluster.v1.MasterMessage.application_finished:type_name -> firesteel.cluster.v1.ApplicationFinished
+	75,  // 39: firesteel.cluster.v1.MasterMessage.executor_ack:type_name -> firesteel.cluster.v1.ExecutorAck
+	76,  // 40: firesteel.cluster.v1.MasterMessage.decommission:type_name -> firesteel.cluster.v1.DecommissionWorker
+	78,  // 41: firesteel.cluster.v1.MasterMessage.launch_driver:type_name -> firesteel.cluster.v1.LaunchDriver
+	79,  // 42: firesteel.cluster.v1.MasterMessage.kill_driver:type_name -> firesteel.cluster.v1.KillDriver
+	80,  // 43: firesteel.cluster.v1.MasterMessage.driver_ack:type_name -> firesteel.cluster.v1.DriverAck
+	81,  // 44: firesteel.cluster.v1.MasterMessage.heartbeat_ack:type_name -> firesteel.cluster.v1.HeartbeatAck
+	77,  // 45: firesteel.cluster.v1.MasterMessage.recommission:type_name -> firesteel.cluster.v1.RecommissionWorker
 	67,  // 46: firesteel.cluster.v1.MasterMessage.masters:type_name -> firesteel.cluster.v1.MasterList
-	81,  // 47: firesteel.cluster.v1.MasterMessage.examine:type_name -> firesteel.cluster.v1.ExamineMachine
-	104, // 48: firesteel.cluster.v1.MasterMessage.reload:type_name -> firesteel.cluster.v1.ReloadAgent
-	105, // 49: firesteel.cluster.v1.MasterMessage.storage:type_name -> firesteel.cluster.v1.StorageCommand
+	82,  // 47: firesteel.cluster.v1.MasterMessage.examine:type_name -> firesteel.cluster.v1.ExamineMachine
+	106, // 48: firesteel.cluster.v1.MasterMessage.reload:type_name -> firesteel.cluster.v1.ReloadAgent
+	107, // 49: firesteel.cluster.v1.MasterMessage.storage:type_name -> firesteel.cluster.v1.StorageCommand
 	55,  // 50: firesteel.cluster.v1.MasterMessage.log_mark:type_name -> firesteel.cluster.v1.LogMark
-	68,  // 51: firesteel.cluster.v1.MasterList.masters:type_name -> firesteel.cluster.v1.MasterAddress
-	67,  // 52: firesteel.cluster.v1.Welcome.masters:type_name -> firesteel.cluster.v1.MasterList
-	94,  // 53: firesteel.cluster.v1.LaunchExecutor.resources:type_name -> firesteel.cluster.v1.LaunchExecutor.ResourcesEntry
-	71,  // 54: firesteel.cluster.v1.LaunchExecutor.non_heap:type_name -> firesteel.cluster.v1.NonHeapMemory
-	95,  // 55: firesteel.cluster.v1.LaunchExecutor.secret_variables:type_name -> firesteel.cluster.v1.LaunchExecutor.SecretVariablesEntry
-	0,   // 56: firesteel.cluster.v1.ExecutorAck.state:type_name -> firesteel.cluster.v1.ExecutorState
-	96,  // 57: firesteel.cluster.v1.LaunchDriver.resources:type_name -> firesteel.cluster.v1.LaunchDriver.ResourcesEntry
-	71,  // 58: firesteel.cluster.v1.LaunchDriver.non_heap:type_name -> firesteel.cluster.v1.NonHeapMemory
-	97,  // 59: firesteel.cluster.v1.LaunchDriver.secret_variables:type_name -> firesteel.cluster.v1.LaunchDriver.SecretVariablesEntry
-	106, // 60: firesteel.cluster.v1.LaunchDriver.catalogs:type_name -> firesteel.cluster.v1.TeamCatalog
-	107, // 61: firesteel.cluster.v1.ExamineMachine.storage_users:type_name -> firesteel.cluster.v1.StorageUser
-	90,  // 62: firesteel.cluster.v1.MachineReport.disks:type_name -> firesteel.cluster.v1.Disk
-	91,  // 63: firesteel.cluster.v1.MachineReport.java:type_name -> firesteel.cluster.v1.Program
-	91,  // 64: firesteel.cluster.v1.MachineReport.python:type_name -> firesteel.cluster.v1.Program
-	89,  // 65: firesteel.cluster.v1.MachineReport.homes:type_name -> firesteel.cluster.v1.InstalledSpark
-	92,  // 66: firesteel.cluster.v1.MachineReport.dialed:type_name -> firesteel.cluster.v1.Dialed
-	88,  // 67: firesteel.cluster.v1.MachineReport.class_data:type_name -> firesteel.cluster.v1.ClassDataArchive
-	86,  // 68: firesteel.cluster.v1.MachineReport.storage:type_name -> firesteel.cluster.v1.StorageReport
-	87,  // 69: firesteel.cluster.v1.MachineReport.protections:type_name -> firesteel.cluster.v1.Protection
-	85,  // 70: firesteel.cluster.v1.MachineReport.ports:type_name -> firesteel.cluster.v1.PortConnections
-	108, // 71: firesteel.cluster.v1.MachineReport.storage_usage:type_name -> firesteel.cluster.v1.StorageUsage
-	109, // 72: firesteel.cluster.v1.MachineReport.storage_writes:type_name -> firesteel.cluster.v1.StorageWrites
-	83,  // 73: firesteel.cluster.v1.MachineReport.libraries:type_name -> firesteel.cluster.v1.LibraryReport
-	84,  // 74: firesteel.cluster.v1.LibraryReport.homes:type_name -> firesteel.cluster.v1.HomeLibraries
-	89,  // 75: firesteel.cluster.v1.HomeLibraries.spark:type_name -> firesteel.cluster.v1.InstalledSpark
-	98,  // 76: firesteel.cluster.v1.HomeLibraries.versions:type_name -> firesteel.cluster.v1.HomeLibraries.VersionsEntry
-	91,  // 77: firesteel.cluster.v1.InstalledSpark.java:type_name -> firesteel.cluster.v1.Program
-	58,  // 78: firesteel.cluster.v1.Hello.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
-	58,  // 79: firesteel.cluster.v1.LaunchExecutor.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
-	58,  // 80: firesteel.cluster.v1.LaunchDriver.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
-	11,  // 81: firesteel.cluster.v1.Peers.Relay:input_type -> firesteel.cluster.v1.RelayRequest
-	13,  // 82: firesteel.cluster.v1.Peers.PeerGone:input_type -> firesteel.cluster.v1.PeerGoneRequest
-	3,   // 83: firesteel.cluster.v1.Quorum.Propose:input_type -> firesteel.cluster.v1.ProposeRequest
-	5,   // 84: firesteel.cluster.v1.Quorum.ReadIndex:input_type -> firesteel.cluster.v1.ReadIndexRequest
-	8,   // 85: firesteel.cluster.v1.Quorum.Promise:input_type -> firesteel.cluster.v1.PromiseRequest
-	16,  // 86: firesteel.cluster.v1.Quorum.Membership:input_type -> firesteel.cluster.v1.MembershipRequest
-	18,  // 87: firesteel.cluster.v1.Quorum.Standing:input_type -> firesteel.cluster.v1.StandingRequest
-	20,  // 88: firesteel.cluster.v1.Quorum.Position:input_type -> firesteel.cluster.v1.PositionRequest
-	22,  // 89: firesteel.cluster.v1.Quorum.Progress:input_type -> firesteel.cluster.v1.ProgressRequest
-	24,  // 90: firesteel.cluster.v1.Quorum.ElectionState:input_type -> firesteel.cluster.v1.ElectionStateRequest
-	28,  // 91: firesteel.cluster.v1.Quorum.Digest:input_type -> firesteel.cluster.v1.DigestRequest
-	30,  // 92: firesteel.cluster.v1.Quorum.Discard:input_type -> firesteel.cluster.v1.DiscardRequest
-	32,  // 93: firesteel.cluster.v1.Quorum.Invite:input_type -> firesteel.cluster.v1.InviteRequest
-	38,  // 94: firesteel.cluster.v1.Quorum.ListMasters:input_type -> firesteel.cluster.v1.ListMastersRequest
-	43,  // 95: firesteel.cluster.v1.Quorum.RemoveMaster:input_type -> firesteel.cluster.v1.RemoveMasterRequest
-	45,  // 96: firesteel.cluster.v1.Quorum.TransferLeadership:input_type -> firesteel.cluster.v1.TransferLeadershipRequest
-	48,  // 97: firesteel.cluster.v1.Quorum.GetAutopilot:input_type -> firesteel.cluster.v1.GetAutopilotRequest
-	49,  // 98: firesteel.cluster.v1.Quorum.SetAutopilot:input_type -> firesteel.cluster.v1.SetAutopilotRequest
-	34,  // 99: firesteel.cluster.v1.Quorum.Version:input_type -> firesteel.cluster.v1.VersionRequest
-	36,  // 100: firesteel.cluster.v1.Quorum.FinishUpgrade:input_type -> firesteel.cluster.v1.FinishUpgradeRequest
-	51,  // 101: firesteel.cluster.v1.Reachability.Reach:input_type -> firesteel.cluster.v1.ReachRequest
-	53,  // 102: firesteel.cluster.v1.Workers.Session:input_type -> firesteel.cluster.v1.WorkerMessage
-	12,  // 103: firesteel.cluster.v1.Peers.Relay:output_type -> firesteel.cluster.v1.RelayReply
-	14,  // 104: firesteel.cluster.v1.Peers.PeerGone:output_type -> firesteel.cluster.v1.PeerGoneReply
-	4,   // 105: firesteel.cluster.v1.Quorum.Propose:output_type -> firesteel.cluster.v1.ProposeReply
-	6,   // 106: firesteel.cluster.v1.Quorum.ReadIndex:output_type -> firesteel.cluster.v1.ReadIndexReply
-	9,   // 107: firesteel.cluster.v1.Quorum.Promise:output_type -> firesteel.cluster.v1.PromiseReply
-	17,  // 108: firesteel.cluster.v1.Quorum.Membership:output_type -> firesteel.cluster.v1.MembershipReply
-	19,  // 109: firesteel.cluster.v1.Quorum.Standing:output_type -> firesteel.cluster.v1.StandingReply
-	27,  // 110: firesteel.cluster.v1.Quorum.Position:output_type -> firesteel.cluster.v1.PositionReply
-	23,  // 111: firesteel.cluster.v1.Quorum.Progress:output_type -> firesteel.cluster.v1.ProgressReply
-	25,  // 112: firesteel.cluster.v1.Quorum.ElectionState:output_type -> firesteel.cluster.v1.ElectionStateReply
-	29,  // 113: firesteel.cluster.v1.Quorum.Digest:output_type -> firesteel.cluster.v1.DigestReply
-	31,  // 114: firesteel.cluster.v1.Quorum.Discard:output_type -> firesteel.cluster.v1.DiscardReply
-	33,  // 115: firesteel.cluster.v1.Quorum.Invite:output_type -> firesteel.cluster.v1.InviteReply
-	39,  // 116: firesteel.cluster.v1.Quorum.ListMasters:output_type -> firesteel.cluster.v1.ListMastersReply
-	44,  // 117: firesteel.cluster.v1.Quorum.RemoveMaster:output_type -> firesteel.cluster.v1.RemoveMasterReply
-	46,  // 118: firesteel.cluster.v1.Quorum.TransferLeadership:output_type -> firesteel.cluster.v1.TransferLeadershipReply
-	50,  // 119: firesteel.cluster.v1.Quorum.GetAutopilot:output_type -> firesteel.cluster.v1.AutopilotReply
-	50,  // 120: firesteel.cluster.v1.Quorum.SetAutopilot:output_type -> firesteel.cluster.v1.AutopilotReply
-	35,  // 121: firesteel.cluster.v1.Quorum.Version:output_type -> firesteel.cluster.v1.VersionReply
-	37,  // 122: firesteel.cluster.v1.Quorum.FinishUpgrade:output_type -> firesteel.cluster.v1.FinishUpgradeReply
-	52,  // 123: firesteel.cluster.v1.Reachability.Reach:output_type -> firesteel.cluster.v1.ReachReply
-	66,  // 124: firesteel.cluster.v1.Workers.Session:output_type -> firesteel.cluster.v1.MasterMessage
-	103, // [103:125] is the sub-list for method output_type
-	81,  // [81:103] is the sub-list for method input_type
-	81,  // [81:81] is the sub-list for extension type_name
-	81,  // [81:81] is the sub-list for extension extendee
-	0,   // [0:81] is the sub-list for field type_name
+	69,  // 51: firesteel.cluster.v1.MasterList.masters:type_name -> firesteel.cluster.v1.MasterAddress
+	68,  // 52: firesteel.cluster.v1.MasterList.settings:type_name -> firesteel.cluster.v1.StoredSettings
+	95,  // 53: firesteel.cluster.v1.StoredSettings.values:type_name -> firesteel.cluster.v1.StoredSettings.ValuesEntry
+	67,  // 54: firesteel.cluster.v1.Welcome.masters:type_name -> firesteel.cluster.v1.MasterList
+	96,  // 55: firesteel.cluster.v1.LaunchExecutor.resources:type_name -> firesteel.cluster.v1.LaunchExecutor.ResourcesEntry
+	72,  // 56: firesteel.cluster.v1.LaunchExecutor.non_heap:type_name -> firesteel.cluster.v1.NonHeapMemory
+	97,  // 57: firesteel.cluster.v1.LaunchExecutor.secret_variables:type_name -> firesteel.cluster.v1.LaunchExecutor.SecretVariablesEntry
+	0,   // 58: firesteel.cluster.v1.ExecutorAck.state:type_name -> firesteel.cluster.v1.ExecutorState
+	98,  // 59: firesteel.cluster.v1.LaunchDriver.resources:type_name -> firesteel.cluster.v1.LaunchDriver.ResourcesEntry
+	72,  // 60: firesteel.cluster.v1.LaunchDriver.non_heap:type_name -> firesteel.cluster.v1.NonHeapMemory
+	99,  // 61: firesteel.cluster.v1.LaunchDriver.secret_variables:type_name -> firesteel.cluster.v1.LaunchDriver.SecretVariablesEntry
+	108, // 62: firesteel.cluster.v1.LaunchDriver.catalogs:type_name -> firesteel.cluster.v1.TeamCatalog
+	109, // 63: firesteel.cluster.v1.ExamineMachine.storage_users:type_name -> firesteel.cluster.v1.StorageUser
+	91,  // 64: firesteel.cluster.v1.MachineReport.disks:type_name -> firesteel.cluster.v1.Disk
+	92,  // 65: firesteel.cluster.v1.MachineReport.java:type_name -> firesteel.cluster.v1.Program
+	92,  // 66: firesteel.cluster.v1.MachineReport.python:type_name -> firesteel.cluster.v1.Program
+	90,  // 67: firesteel.cluster.v1.MachineReport.homes:type_name -> firesteel.cluster.v1.InstalledSpark
+	93,  // 68: firesteel.cluster.v1.MachineReport.dialed:type_name -> firesteel.cluster.v1.Dialed
+	89,  // 69: firesteel.cluster.v1.MachineReport.class_data:type_name -> firesteel.cluster.v1.ClassDataArchive
+	87,  // 70: firesteel.cluster.v1.MachineReport.storage:type_name -> firesteel.cluster.v1.StorageReport
+	88,  // 71: firesteel.cluster.v1.MachineReport.protections:type_name -> firesteel.cluster.v1.Protection
+	86,  // 72: firesteel.cluster.v1.MachineReport.ports:type_name -> firesteel.cluster.v1.PortConnections
+	110, // 73: firesteel.cluster.v1.MachineReport.storage_usage:type_name -> firesteel.cluster.v1.StorageUsage
+	111, // 74: firesteel.cluster.v1.MachineReport.storage_writes:type_name -> firesteel.cluster.v1.StorageWrites
+	84,  // 75: firesteel.cluster.v1.MachineReport.libraries:type_name -> firesteel.cluster.v1.LibraryReport
+	85,  // 76: firesteel.cluster.v1.LibraryReport.homes:type_name -> firesteel.cluster.v1.HomeLibraries
+	90,  // 77: firesteel.cluster.v1.HomeLibraries.spark:type_name -> firesteel.cluster.v1.InstalledSpark
+	100, // 78: firesteel.cluster.v1.HomeLibraries.versions:type_name -> firesteel.cluster.v1.HomeLibraries.VersionsEntry
+	92,  // 79: firesteel.cluster.v1.InstalledSpark.java:type_name -> firesteel.cluster.v1.Program
+	58,  // 80: firesteel.cluster.v1.Hello.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
+	58,  // 81: firesteel.cluster.v1.LaunchExecutor.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
+	58,  // 82: firesteel.cluster.v1.LaunchDriver.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
+	11,  // 83: firesteel.cluster.v1.Peers.Relay:input_type -> firesteel.cluster.v1.RelayRequest
+	13,  // 84: firesteel.cluster.v1.Peers.PeerGone:input_type -> firesteel.cluster.v1.PeerGoneRequest
+	3,   // 85: firesteel.cluster.v1.Quorum.Propose:input_type -> firesteel.cluster.v1.ProposeRequest
+	5,   // 86: firesteel.cluster.v1.Quorum.ReadIndex:input_type -> firesteel.cluster.v1.ReadIndexRequest
+	8,   // 87: firesteel.cluster.v1.Quorum.Promise:input_type -> firesteel.cluster.v1.PromiseRequest
+	16,  // 88: firesteel.cluster.v1.Quorum.Membership:input_type -> firesteel.cluster.v1.MembershipRequest
+	18,  // 89: firesteel.cluster.v1.Quorum.Standing:input_type -> firesteel.cluster.v1.StandingRequest
+	20,  // 90: firesteel.cluster.v1.Quorum.Position:input_type -> firesteel.cluster.v1.PositionRequest
+	22,  // 91: firesteel.cluster.v1.Quorum.Progress:input_type -> firesteel.cluster.v1.ProgressRequest
+	24,  // 92: firesteel.cluster.v1.Quorum.ElectionState:input_type -> firesteel.cluster.v1.ElectionStateRequest
+	28,  // 93: firesteel.cluster.v1.Quorum.Digest:input_type -> firesteel.cluster.v1.DigestRequest
+	30,  // 94: firesteel.cluster.v1.Quorum.Discard:input_type -> firesteel.cluster.v1.DiscardRequest
+	32,  // 95: firesteel.cluster.v1.Quorum.Invite:input_type -> firesteel.cluster.v1.InviteRequest
+	38,  // 96: firesteel.cluster.v1.Quorum.ListMasters:input_type -> firesteel.cluster.v1.ListMastersRequest
+	43,  // 97: firesteel.cluster.v1.Quorum.RemoveMaster:input_type -> firesteel.cluster.v1.RemoveMasterRequest
+	45,  // 98: firesteel.cluster.v1.Quorum.TransferLeadership:input_type -> firesteel.cluster.v1.TransferLeadershipRequest
+	48,  // 99: firesteel.cluster.v1.Quorum.GetAutopilot:input_type -> firesteel.cluster.v1.GetAutopilotRequest
+	49,  // 100: firesteel.cluster.v1.Quorum.SetAutopilot:input_type -> firesteel.cluster.v1.SetAutopilotRequest
+	34,  // 101: firesteel.cluster.v1.Quorum.Version:input_type -> firesteel.cluster.v1.VersionRequest
+	36,  // 102: firesteel.cluster.v1.Quorum.FinishUpgrade:input_type -> firesteel.cluster.v1.FinishUpgradeRequest
+	51,  // 103: firesteel.cluster.v1.Reachability.Reach:input_type -> firesteel.cluster.v1.ReachRequest
+	53,  // 104: firesteel.cluster.v1.Workers.Session:input_type -> firesteel.cluster.v1.WorkerMessage
+	12,  // 105: firesteel.cluster.v1.Peers.Relay:output_type -> firesteel.cluster.v1.RelayReply
+	14,  // 106: firesteel.cluster.v1.Peers.PeerGone:output_type -> firesteel.cluster.v1.PeerGoneReply
+	4,   // 107: firesteel.cluster.v1.Quorum.Propose:output_type -> firesteel.cluster.v1.ProposeReply
+	6,   // 108: firesteel.cluster.v1.Quorum.ReadIndex:output_type -> firesteel.cluster.v1.ReadIndexReply
+	9,   // 109: firesteel.cluster.v1.Quorum.Promise:output_type -> firesteel.cluster.v1.PromiseReply
+	17,  // 110: firesteel.cluster.v1.Quorum.Membership:output_type -> firesteel.cluster.v1.MembershipReply
+	19,  // 111: firesteel.cluster.v1.Quorum.Standing:output_type -> firesteel.cluster.v1.StandingReply
+	27,  // 112: firesteel.cluster.v1.Quorum.Position:output_type -> firesteel.cluster.v1.PositionReply
+	23,  // 113: firesteel.cluster.v1.Quorum.Progress:output_type -> firesteel.cluster.v1.ProgressReply
+	25,  // 114: firesteel.cluster.v1.Quorum.ElectionState:output_type -> firesteel.cluster.v1.ElectionStateReply
+	29,  // 115: firesteel.cluster.v1.Quorum.Digest:output_type -> firesteel.cluster.v1.DigestReply
+	31,  // 116: firesteel.cluster.v1.Quorum.Discard:output_type -> firesteel.cluster.v1.DiscardReply
+	33,  // 117: firesteel.cluster.v1.Quorum.Invite:output_type -> firesteel.cluster.v1.InviteReply
+	39,  // 118: firesteel.cluster.v1.Quorum.ListMasters:output_type -> firesteel.cluster.v1.ListMastersReply
+	44,  // 119: firesteel.cluster.v1.Quorum.RemoveMaster:output_type -> firesteel.cluster.v1.RemoveMasterReply
+	46,  // 120: firesteel.cluster.v1.Quorum.TransferLeadership:output_type -> firesteel.cluster.v1.TransferLeadershipReply
+	50,  // 121: firesteel.cluster.v1.Quorum.GetAutopilot:output_type -> firesteel.cluster.v1.AutopilotReply
+	50,  // 122: firesteel.cluster.v1.Quorum.SetAutopilot:output_type -> firesteel.cluster.v1.AutopilotReply
+	35,  // 123: firesteel.cluster.v1.Quorum.Version:output_type -> firesteel.cluster.v1.VersionReply
+	37,  // 124: firesteel.cluster.v1.Quorum.FinishUpgrade:output_type -> firesteel.cluster.v1.FinishUpgradeReply
+	52,  // 125: firesteel.cluster.v1.Reachability.Reach:output_type -> firesteel.cluster.v1.ReachReply
+	66,  // 126: firesteel.cluster.v1.Workers.Session:output_type -> firesteel.cluster.v1.MasterMessage
+	105, // [105:127] is the sub-list for method output_type
+	83,  // [83:105] is the sub-list for method input_type
+	83,  // [83:83] is the sub-list for extension type_name
+	83,  // [83:83] is the sub-list for extension extendee
+	0,   // [0:83] is the sub-list for field type_name
 }
 
 func init() { file_rpc_clusterpb_cluster_proto_init() }
@@ -7904,7 +7977,7 @@ func file_rpc_clusterpb_cluster_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_rpc_clusterpb_cluster_proto_rawDesc), len(file_rpc_clusterpb_cluster_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   96,
+			NumMessages:   98,
 			NumExtensions: 0,
 			NumServices:   4,
 		},

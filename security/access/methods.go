@@ -70,6 +70,7 @@ var methods = map[string]rule{
 	"Admin/ListDependents": submitters.reading(),
 	"Admin/ReloadWorker":   operators,
 	"Admin/ListAudit":      operators.reading(),
+	"Admin/ChangeSettings": administrators,
 	"Admin/ListSettings":   operators.reading(),
 	"Admin/ExamineMachine": operators.reading(),
 	// A snapshot has what programs were started with, passwords included.
@@ -198,6 +199,7 @@ var methods = map[string]rule{
 
 	// The token for joining is in the request.
 	"Certificates/CheckJoin":          public,
+	"Certificates/CheckMember":        {workers: true},
 	"Certificates/Join":               public,
 	"Certificates/Renew":              {workers: true, expiredWorkers: true},
 	"Certificates/ListCertificates":   viewers,

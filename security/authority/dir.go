@@ -51,8 +51,10 @@ type Bundle struct {
 	OldSparkSecrets []string `json:"old_spark_secrets,omitempty"`
 	// Masters is how many masters clusterd init was told of: as many get a vote.
 	Masters int `json:"masters"`
-	// NewCluster is set if clusterd init has created the cluster with the defaults of a first installation.
+	// NewCluster is set if the cluster's masters have config.NewDefaults, and NewWorkers if its workers have them too.
+	// Before 0.8.0, workers got them from a file of the package.
 	NewCluster bool `json:"new_cluster,omitempty"`
+	NewWorkers bool `json:"new_workers,omitempty"`
 	// Setup is what clusterd setup has chosen for all hosts, in JSON. It is empty after clusterd init.
 	Setup string `json:"setup,omitempty"`
 	// Seeds are the gossip addresses of masters when this machine got the bundle; empty on the first

@@ -2,9 +2,11 @@ package join
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
+	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/firesteel/firesteel/rpc"
@@ -40,7 +42,49 @@ func (s *Server) CheckJoin(ctx context.Context, r *clusterpb.CheckJoinRequest) (
 			"%v: create a new one with clusterctl tokens create --role %s",
 			invalid, t.Role)
 	}
-	reply := &clusterpb.CheckJoinReply{TimeMs: now, Setup: s.Credentials.Bundle().Setup, DnsName: s.DNSName}
+	return s.describe(state, authority.Role(t.Role.String())), nil
+}
+
+// CheckMember implements clusterpb.CertificatesServer.
+func (s *Server) CheckMember(ctx context.Context, r *clusterpb.CheckMemberRequest) (*clusterpb.CheckJoinReply, error) {
+	caller, err := rpc.PeerIdentity(ctx)
+	if err != nil {
+		return nil, status.Error(codes.Unauthenticated, err.Error())
+	}
+	if err := s.checkNotRevoked(ctx, caller); err != nil {
+		return nil, err
+	}
+	state := s.State()
+	reply := s.describe(state, caller.Role)
+	if w, ok := state.Worker(r.GetWorkerId()); ok && w.State != fsm.WorkerDead {
+		reply.Worker = &clusterpb.MemberWorker{Host: w.Host, Silent: w.Health().SuspectedSince != 0,
+			Busy: isBusy(state, w), Problem: w.Broken.Reason,
+			Outdated: w.SettingsDigest != config.WorkerDigest(state.Settings().Values)}
+	}
+	return reply, nil
+}
+
+func isBusy(s *fsm.State, w *fsm.Worker) bool {
+	var spares []*fsm.Driver
+	for d := range s.Services() {
+		if d.Service.Key.Spare() {
+			spares = append(spares, d)
+		}
+	}
+	w, _ = s.WithoutDrivers(spares).Worker(w.ID)
+	return w.CoresUsed+w.MemoryUsedMB > 0
+}
+
+// describe returns what a host with a role may know of the cluster.
+func (s *Server) describe(state *fsm.State, role authority.Role) *clusterpb.CheckJoinReply {
+	reply := &clusterpb.CheckJoinReply{TimeMs: time.Now().UnixMilli(), Setup: s.Credentials.Bundle().Setup,
+		DnsName: s.DNSName}
+	if state.CanWrite(&fsm.ChangeSettings{}) == nil {
+		reply.Settings = &clusterpb.StoredSettings{Values: state.Settings().Values}
+		if role != authority.Master {
+			reply.Settings.Values = config.StoredForWorkers(state.Settings().Values)
+		}
+	}
 	if s.Masters != nil {
 		reply.Masters = s.Masters().GetMasters()
 	}
@@ -49,7 +93,34 @@ func (s *Server) CheckJoin(ctx context.Context, r *clusterpb.CheckJoinRequest) (
 			reply.WorkerHosts = append(reply.WorkerHosts, w.Host)
 		}
 	}
-	return reply, nil
+	return reply
+}
+
+// CheckMember returns the description of the cluster from the first of some masters that gives one to a member.
+// If none does, a rejection of the certificate takes precedence over other errors.
+func CheckMember(ctx context.Context, own *authority.Credentials, masters []string, workerID string) (
+	*clusterpb.CheckJoinReply, error) {
+	failure := errors.New("no master is known")
+	for _, addr := range rpc.ReachableFirst(ctx, masters) {
+		reply, err := checkMemberAt(ctx, own, addr, workerID)
+		if code := status.Code(err); code == codes.OK || code == codes.Unauthenticated || code == codes.Unimplemented {
+			return reply, err
+		}
+		failure = fmt.Errorf("%s: %s", addr, status.Convert(err).Message())
+	}
+	return nil, failure
+}
+
+func checkMemberAt(ctx context.Context, own *authority.Credentials, addr, workerID string) (
+	*clusterpb.CheckJoinReply, error) {
+	conn, err := rpc.NewConnTo(own.Dial, addr)
+	if err != nil {
+		return nil, err
+	}
+	defer conn.Close()
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	return clusterpb.NewCertificatesClient(conn).CheckMember(ctx, &clusterpb.CheckMemberRequest{WorkerId: workerID})
 }
 
 // Check returns a description of the cluster if it would accept the token, which remains unused. It tries the masters

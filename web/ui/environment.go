@@ -29,7 +29,7 @@ func environment(v *view) page {
 	}}
 	spark := settingTable{Title: "Configured settings", None: "None. All settings have their default values."}
 	usual := settingTable{Title: "Defaults"}
-	for _, s := range v.server.cfg.Settings.Settings() {
+	for _, s := range v.server.cfg.Settings.SettingsWith(v.state.Settings().Values) {
 		s.Value = redact.Text(s.Value)
 		if s.Given {
 			spark.Described = append(spark.Described, s)

@@ -30,7 +30,7 @@ func overview(v *view) page {
 	return page{Title: title, Class: "over", Parts: []part{
 		{"title", "title", !trouble.Show && (!none || v.Cluster.Leader == "")},
 		{"trouble", "trouble", trouble},
-		{"deadlock", "note", v.deadlockNote()},
+		{"problems", "note", v.problemsNote()},
 		v.failingSchedules(func(*fsm.Schedule) bool { return true }),
 		{"first", "first", first{v.Root, none && v.Cluster.Leader != "", v.masters(), v.Cluster.GossipKey}},
 		{"url", "url", first{v.Root, !none, v.masters(), false}},

@@ -47,8 +47,8 @@ type Deps struct {
 	State    func() *fsm.State
 	Servers  Servers
 	Store    Store
-	// SiteDefaults are the properties that Spark Connect servers get, in ascending order of precedence.
-	SiteDefaults []map[string]string
+	// Site has the properties that Spark Connect servers get.
+	Site config.Master
 }
 
 const (

@@ -44,10 +44,8 @@ func (h *History) specsFor(a *fsm.App) []services.Spec {
 	}
 	s := h.deps.State()
 	driver := commandOf(s, a)
-	given := map[string]string{}
-	for _, properties := range append(slices.Clip(h.deps.SiteDefaults), driver.Properties()) {
-		maps.Copy(given, properties)
-	}
+	given := h.deps.Site.ServerDefaults(s.Settings().Values)
+	maps.Copy(given, driver.Properties())
 	own := plain
 	own.Properties = storageProperties(given, slices.Contains(builtIn, u.Scheme))
 	own.Environment = maps.Clone(driver.Environment)

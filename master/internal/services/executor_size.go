@@ -64,8 +64,8 @@ func (m *Manager) newSizing(properties map[string]string) *sizing {
 	if strings.EqualFold(strings.TrimSpace(properties["spark.dynamicAllocation.enabled"]), "true") {
 		z.maxExecutors = cmp.Or(number(executorLimit), math.MaxInt)
 		// The administrator's limit for all servers is meant to leave cores to other users.
-		if limit := number(executorLimit); limit > 0 &&
-			properties[executorLimit] == m.deps.Settings.ConnectServers.Properties[executorLimit] {
+		forAll := m.deps.Settings.ConnectDefaults(m.deps.State().Settings().Values)[executorLimit]
+		if limit := number(executorLimit); limit > 0 && properties[executorLimit] == forAll {
 			z.maxCores = min(z.maxCores, limit*z.executor.Cores)
 		}
 	}

@@ -123,8 +123,7 @@ func (m *Manager) request(spec Spec) *driverspec.Request {
 	if settings := m.deps.Settings.ConnectServers; spec.Kind == fsm.ServiceConnect {
 		idle = cmp.Or(spec.Idle, settings.IdleTimeout, defaultIdle)
 		properties[config.KeySparkDefaults] = "true"
-		maps.Copy(properties, m.deps.Settings.Site.Properties)
-		maps.Copy(properties, settings.Properties)
+		maps.Copy(properties, m.deps.Settings.ServerDefaults(m.deps.State().Settings().Values))
 	}
 	maps.Copy(properties, spec.spareProperties)
 	sessionPython := m.deps.State().HasSessionPython()

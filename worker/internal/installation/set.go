@@ -60,8 +60,9 @@ type Set struct {
 	deps     Deps
 	checkers []*checker
 
-	mu      sync.Mutex
-	current []Installation
+	mu       sync.Mutex
+	current  []Installation
+	required func(releases.Home) error // see Require
 }
 
 // New returns a Set of homes that have just been inspected.
@@ -86,6 +87,23 @@ func (s *Set) Run(ctx context.Context) {
 		})
 	}
 	polling.Wait()
+}
+
+// Require makes the later checks report a home as unusable if check returns an error for it.
+func (s *Set) Require(check func(releases.Home) error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.required = check
+}
+
+func (s *Set) withRequirement(in Installation) Installation {
+	s.mu.Lock()
+	check := s.required
+	s.mu.Unlock()
+	if check != nil && in.Problem == nil {
+		in.Problem = check(in.Home)
+	}
+	return in
 }
 
 // List returns the results of the last checks.
@@ -179,7 +197,7 @@ func (s *Set) check(ctx context.Context, i int, runJava bool) Installation {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		if !c.checkedSince(requested, runJava) {
-			s.publish(i, c.check(runJava))
+			s.publish(i, s.withRequirement(c.check(runJava)))
 		}
 	}()
 	select {

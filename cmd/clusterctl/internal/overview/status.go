@@ -31,6 +31,7 @@ type Status struct {
 	RefusedWorkers   []refusedJSON     `json:"refusedWorkers"`   // that run and are not accepted
 	IsolationWarning string            `json:"isolationWarning"` // workers that cannot isolate users
 	LoginWarning     string            `json:"loginWarning"`     // logins that expire soon
+	SettingsProblem  string            `json:"settingsProblem"`  // masters that differ
 	deprecatedStatusKeys
 }
 
@@ -124,6 +125,7 @@ func statusOf(s *clusterpb.ClusterStatusReply) *Status {
 		out.WorkerVersions = append(out.WorkerVersions,
 			versionsJSON{v.GetVersion(), append([]string{}, v.GetWorkerIds()...)})
 	}
+	out.SettingsProblem = s.GetSettingsProblem()
 	out.IsolationWarning, out.RefusedWorkers = s.GetIsolationWarning(), []refusedJSON{}
 	for _, r := range s.GetRefusedWorkers() {
 		out.RefusedWorkers = append(out.RefusedWorkers,

@@ -29,6 +29,9 @@ func (s *Status) Table(t *output.Table) {
 	if s.Problem != "" {
 		t.Line("Problem   %s", output.Cell(s.Problem))
 	}
+	if s.SettingsProblem != "" {
+		t.Line("Problem   %s", output.Cell(s.SettingsProblem))
+	}
 	if s.Stale && s.Leader != "" {
 		t.Line("Stale     showing the possibly outdated state of %s%s", s.AnsweredBy, output.Because(s.StaleReason))
 	}

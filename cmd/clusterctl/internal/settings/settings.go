@@ -10,6 +10,7 @@ import (
 
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/exit"
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
+	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/internal/client"
 	"github.com/firesteel/firesteel/internal/util/units"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
@@ -21,6 +22,9 @@ type Report struct {
 	NotListed int       `json:"notListed"` // defaults, without --all
 	Differ    []string  `json:"differ"`    // names of settings that are not the same on all masters
 	Silent    []string  `json:"notAnswered"`
+	// Stored has NAME=VALUE for each setting that the cluster stores, whether or not it is effective yet.
+	Stored []string `json:"stored"`
+	Pending
 
 	described bool // the table has the descriptions
 }
@@ -33,6 +37,7 @@ type Setting struct {
 	Masters []string `json:"masters"`
 	// Description is empty for a property that masters do not read.
 	Description string `json:"description"`
+	Stored      bool   `json:"stored"` // the value is the cluster's
 }
 
 func (s *Report) Table(t *output.Table) {
@@ -43,7 +48,9 @@ func (s *Report) Table(t *output.Table) {
 	var rows [][]string
 	for _, each := range s.Settings {
 		source := "default"
-		if each.Given {
+		if each.Stored {
+			source = "cluster"
+		} else if each.Given {
 			source = "configured"
 		}
 		if strings.HasPrefix(each.Description, "ignored: ") {
@@ -57,9 +64,10 @@ func (s *Report) Table(t *output.Table) {
 		t.Line("%s not shown; use clusterctl settings --all", units.Plural(s.NotListed, "default setting"))
 	}
 	if len(s.Differ) > 0 {
-		t.Line("Masters differ in %s: the leader's value applies, so behaviour may change after a failover",
+		t.Line("Masters differ in %s: a result can depend on the master that a client reaches",
 			strings.Join(s.Differ, ", "))
 	}
+	s.lines(t)
 	for _, addr := range s.Silent {
 		t.Line("%s did not respond", addr)
 	}
@@ -67,7 +75,8 @@ func (s *Report) Table(t *output.Table) {
 
 // ofOneMaster are settings that differ between masters because each has its own machine.
 var ofOneMaster = map[string]bool{"SPARK_MASTER_HOST": true, "SPARK_PUBLIC_DNS": true, "SPARK_MASTER_PORT": true,
-	"spark.master.ui.port": true, "spark.master.rest.port": true}
+	"spark.master.ui.port": true, "spark.master.rest.port": true, "spark.master.rest.host": true,
+	"spark.firesteel.ui.hosts": true}
 
 // Fetch asks every master for its settings.
 func Fetch(ctx context.Context, cl *client.Client) (*Report, error) {
@@ -96,32 +105,53 @@ func mergeSettings(replies []*clusterpb.ListSettingsReply) *Report {
 	slices.SortFunc(replies, func(a, b *clusterpb.ListSettingsReply) int {
 		return cmp.Compare(a.GetMasterId(), b.GetMasterId())
 	})
-	out := &Report{Settings: []Setting{}, Differ: []string{}, Silent: []string{}}
+	out := &Report{Settings: []Setting{}, Differ: []string{}, Silent: []string{}, Stored: []string{},
+		Pending: pendingOf(replies)}
 	for _, r := range replies {
+		for name, value := range r.GetStored() {
+			out.Stored = append(out.Stored, name+"="+value)
+		}
 		for _, s := range r.GetSettings() {
 			i := slices.IndexFunc(out.Settings, func(o Setting) bool {
-				return o.Name == s.GetName() && o.Value == s.GetValue() && o.Given == s.GetGiven()
+				return o.Name == s.GetName() && o.Value == s.GetValue() && o.Given == s.GetGiven() &&
+					o.Stored == s.GetStored()
 			})
 			if i < 0 {
 				i = len(out.Settings)
 				out.Settings = append(out.Settings, Setting{Name: s.GetName(), Value: s.GetValue(),
-					Given: s.GetGiven()})
+					Given: s.GetGiven(), Stored: s.GetStored()})
 			}
 			out.Settings[i].Description = cmp.Or(out.Settings[i].Description, s.GetDescription())
 			out.Settings[i].Masters = append(out.Settings[i].Masters, r.GetMasterId())
 		}
 	}
+	slices.Sort(out.Stored)
+	out.Stored = slices.Compact(out.Stored)
 	slices.SortStableFunc(out.Settings, func(a, b Setting) int { return cmp.Compare(a.Name, b.Name) })
 	for _, s := range out.Settings {
-		// A master of an earlier version lists fewer defaults.
-		same := len(s.Masters) == len(replies) || !s.Given && !slices.ContainsFunc(out.Settings, func(o Setting) bool {
-			return o.Name == s.Name && o.Value != s.Value
-		})
-		if !same && !ofOneMaster[s.Name] && !slices.Contains(out.Differ, s.Name) {
+		if out.differs(s, len(replies)) && !slices.Contains(out.Differ, s.Name) {
 			out.Differ = append(out.Differ, s.Name)
 		}
 	}
 	return out
+}
+
+// differs reports whether some of a number of masters have another value of a setting that should be the same.
+func (r *Report) differs(s Setting, masters int) bool {
+	isOnlyForWorkers := config.OnlyWorkersRead(s.Name) // a master may share its host's files with a worker
+	if ofOneMaster[s.Name] || isOnlyForWorkers {
+		return false
+	}
+	for _, other := range r.Settings {
+		if other.Name != s.Name {
+			continue
+		}
+		if other.Value != s.Value {
+			return true
+		}
+		masters -= len(other.Masters)
+	}
+	return s.Given && masters > 0 // a master of an earlier version lists fewer defaults
 }
 
 // Select narrows the report to the named settings. Without names, it hides the defaults unless all is set.

@@ -1,0 +1,153 @@
+package config
+
+import (
+	"fmt"
+	"maps"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/firesteel/firesteel/internal/spec/appconf"
+	"github.com/firesteel/firesteel/internal/spec/libraries"
+	"github.com/firesteel/firesteel/internal/spec/storage"
+	"github.com/firesteel/firesteel/internal/util/redact"
+)
+
+// These stored settings tell clusterd setup what each worker needs.
+const (
+	KeySparkVersions = setupPrefix + "sparkVersions"
+	KeyLibraries     = setupPrefix + "libraries"
+	KeyNFSExport     = setupPrefix + "nfsExport"
+
+	setupPrefix = "spark.firesteel.setup."
+)
+
+// clusterWide are the prefixes of the daemons' settings that the cluster may store. All others belong to a host, so a
+// new setting is safe until it is listed here. List no address, resource, key, account or program, and nothing that
+// isolates users or that a quorum needs in order to start.
+var clusterWide = strings.Fields(`
+	spark.acls. spark.admin.acls spark.modify.acls spark.ui.view.acls spark.ui.killEnabled spark.ui.reverseProxy
+	spark.ui.strictTransportSecurity spark.dead. spark.deploy. spark.decommission.enabled spark.master.use
+	spark.master.ui.title spark.master.ui.historyServerUrl spark.master.ui.decommission. spark.worker.timeout
+	spark.firesteel.connect. spark.firesteel.eventLog. spark.firesteel.history. spark.firesteel.jobs.
+	spark.firesteel.submission. spark.firesteel.uploads. spark.firesteel.ui.oidc. spark.firesteel.storage.dir
+	spark.firesteel.worker.massLoss. spark.firesteel.worker.quarantine. spark.firesteel.worker.replaceAfter
+	spark.executor.logs.rolling. spark.storage.cleanupFiles spark.worker.cleanup. spark.worker.driverTerminateTimeout
+	spark.worker.ui.retained spark.firesteel.worker.archives. spark.firesteel.worker.cleanup.
+	spark.firesteel.worker.classData.enabled spark.firesteel.worker.classData.maxSize spark.firesteel.worker.disk.
+	spark.firesteel.worker.driverLease spark.firesteel.worker.driverMaxBackOff spark.firesteel.worker.eventLog.
+	spark.firesteel.worker.memoryBurst spark.firesteel.worker.migrateBlocks spark.firesteel.worker.packages.
+	spark.firesteel.worker.python.downloads spark.firesteel.worker.python.installTimeout
+	spark.firesteel.worker.python.maxSize spark.firesteel.worker.restoreTimeout`)
+
+// Scope says who reads a stored setting. The zero value means that the setting cannot be stored.
+type Scope struct {
+	Masters, Workers bool // at their start or reload
+	Drivers          bool // at their submission
+	Setup            bool
+}
+
+// ScopeOf returns the scope of a property.
+func ScopeOf(name string) Scope {
+	if property, forServers := strings.CutPrefix(name, connectDefaultPrefix); forServers {
+		return Scope{Drivers: appconf.IsSiteDefault(property, "")}
+	}
+	daemons := daemonsByKey()[name]
+	switch isListed := func(prefix string) bool { return strings.HasPrefix(name, prefix) }; {
+	case name == KeySparkVersions, name == KeyLibraries, name == KeyNFSExport:
+		return Scope{Setup: true}
+	case daemons == Scope{}:
+		isSecurity := strings.HasPrefix(name, "spark.network.crypto.") // it must match that of the daemons
+		return Scope{Drivers: appconf.IsSiteDefault(name, "") && !isSecurity}
+	case slices.ContainsFunc(clusterWide, isListed):
+		return daemons
+	}
+	return Scope{}
+}
+
+// OnlyWorkersRead reports whether a property configures workers, and not masters.
+func OnlyWorkersRead(name string) bool { return daemonsByKey()[name] == Scope{Workers: true} }
+
+// selected returns the stored settings of some readers, without any that this version would not have stored.
+func selected(stored map[string]string, reads func(Scope) bool) map[string]string {
+	values := maps.Clone(stored)
+	maps.DeleteFunc(values, func(name, value string) bool {
+		return !reads(ScopeOf(name)) || CheckStored(name, value) != nil
+	})
+	return values
+}
+
+// StoredForWorkers returns the stored settings that the host of a worker needs.
+func StoredForWorkers(stored map[string]string) map[string]string {
+	values := maps.Clone(stored)
+	maps.DeleteFunc(values, func(name, _ string) bool { return !ScopeOf(name).Workers && !ScopeOf(name).Setup })
+	return values
+}
+
+var (
+	storedName = regexp.MustCompile(`^spark\.[^\s=\p{C}]{1,250}$`)
+	// secretName leaves out names such as fs.s3a.aws.credentials.provider.
+	secretName = regexp.MustCompile(`(?i)(secret|password|passwd|pwd|token|credentials?|` +
+		`(secret|access|api|private|encryption|account)[._-]?key([._-]?id)?)$|\.account\.key\.|\.client\.secret\.|` +
+		`\.sas\.(fixed|[^.]+\.[^.]+\.blob)\.`)
+	inlineSecret = regexp.MustCompile(`(?i)(secret|password|pwd|token)\w*=[^$\s]`)
+	// secretReference has the syntax of Spark or of Hadoop.
+	secretReference = regexp.MustCompile(`^\$\{env[:.]\w+\}$`)
+	nfsExport       = regexp.MustCompile(`^(\w[\w.-]*|\[[[:xdigit:]:]+\]):/[\w./@+-]*$`)
+	// systemDirs cannot hold the storage directory, in which a privileged worker gives directories to users.
+	systemDirs = regexp.MustCompile(
+		`^/((bin|boot|dev|etc|lib\w*|proc|root|run|sbin|sys|usr|opt/firesteel|var/(run|spool|lib/firesteel))(/|$)|$)`)
+)
+
+// CheckStored returns an error if the cluster cannot store a property, whatever the other settings are. The error never
+// has the value of a secret.
+func CheckStored(name, value string) error {
+	scope := ScopeOf(name)
+	isKnown := func(own string) bool { return matchesName(own, name) }
+	isSecret := secretName.MatchString(name) || inlineSecret.MatchString(value) || redact.URLs(value) != value
+	isHarmless := slices.Contains([]string{"", "true", "false"}, value) || secretReference.MatchString(value)
+	isControl := func(r rune) bool { return unicode.IsControl(r) && !unicode.IsSpace(r) }
+	switch {
+	case !storedName.MatchString(name):
+		return fmt.Errorf("invalid name %.80q: use the name of a Spark property, such as spark.sql.session.timeZone", name)
+	case strings.HasPrefix(name, ownPrefix) && !slices.ContainsFunc(ownNames(), isKnown):
+		return fmt.Errorf("unknown setting %s: did you mean %s?", name, nearestName(name))
+	case scope == Scope{}:
+		return fmt.Errorf("%s cannot be stored: it belongs to a host or to one application, or has no effect", name)
+	case !utf8.ValidString(value) || strings.ContainsFunc(value, isControl):
+		return fmt.Errorf("invalid value of %s: it has control characters, or is not UTF-8", name)
+	case isSecret && !isHarmless:
+		return fmt.Errorf("%s cannot be stored: it seems to be a secret; store a reference such as ${env:NAME}, or use "+
+			"clusterctl secrets", name)
+	case !scope.Drivers && !isSecret && strings.Contains(value, "${"):
+		return fmt.Errorf("%s cannot be stored: a reference could reveal the keys of a host", name)
+	case name == storage.Setting && systemDirs.MatchString(filepath.Clean(value)):
+		return fmt.Errorf("%s cannot be stored: %s is a system directory", name, value)
+	}
+	if err := checkSetupSetting(name, value); err != nil {
+		return fmt.Errorf("invalid value of %s: %w", name, err)
+	}
+	return nil
+}
+
+func checkSetupSetting(name, value string) error {
+	if name == KeyNFSExport && !nfsExport.MatchString(value) {
+		return fmt.Errorf("%.80q is not of the form HOST:/PATH", value)
+	}
+	for _, item := range SplitList(value) {
+		var err error
+		switch name {
+		case KeySparkVersions:
+			_, err = libraries.FindSpark(item)
+		case KeyLibraries:
+			err = libraries.CheckName(item)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,169 @@
+package config
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/firesteel/firesteel/internal/util/atomicfile"
+)
+
+// storedFile is a daemon's copy of the cluster's settings, with which it starts before it has reached a leader.
+const storedFile = "cluster-settings.json"
+
+// ReadStored returns the copy of the cluster's settings in a directory; nil if there is none.
+func ReadStored(dir string) (stored map[string]string, err error) {
+	if dir == "" {
+		return nil, nil
+	}
+	path := filepath.Join(dir, storedFile)
+	text, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	if err == nil {
+		err = json.Unmarshal(text, &stored)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read %s: %w", path, err)
+	}
+	return stored, nil
+}
+
+// SaveStored updates the copy of the cluster's settings in a directory.
+func SaveStored(dir string, stored map[string]string) error {
+	if saved, err := ReadStored(dir); err == nil && maps.Equal(saved, stored) {
+		return nil
+	}
+	text, err := json.MarshalIndent(stored, "", "  ")
+	if err != nil {
+		return err
+	}
+	return atomicfile.Write(filepath.Join(dir, storedFile), append(text, '\n'), 0o600)
+}
+
+// Digest returns a short text that is equal for equal settings; "" if there are none.
+func Digest(values map[string]string) string {
+	if len(values) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%.6x", sha256.Sum256(fmt.Appendf(nil, "%q", values))) // sorted by key
+}
+
+// WorkerDigest returns the Digest of the stored settings that a worker reads at its start.
+func WorkerDigest(stored map[string]string) string { return Digest(selected(stored, isForWorkers)) }
+
+func isForMasters(s Scope) bool { return s.Masters }
+func isForWorkers(s Scope) bool { return s.Workers }
+
+// Layers records which values of a daemon are not those of its host. Agents of other versions read it: do not rename
+// the fields.
+type Layers struct {
+	// Stored are the cluster's settings with which the daemon has started, including those that it has not applied.
+	Stored map[string]string
+	// FromCluster has the names of the values that come from Stored, and Defaults those from initial-defaults.conf and
+	// NewDefaults, over which Stored takes precedence.
+	FromCluster []string
+	Defaults    map[string]string
+}
+
+// SetByHost reports whether a property has a value that takes precedence over the cluster's.
+func (c *Conf) SetByHost(name string) bool {
+	keys := []string{name}
+	if s, known := allSettings().masters[name]; known {
+		keys = s.keys
+	}
+	return slices.ContainsFunc(keys, func(key string) bool {
+		_, isSet := c.values[key]
+		_, isDefault := c.layers.Defaults[key]
+		return isSet && !isDefault && !slices.Contains(c.layers.FromCluster, key)
+	})
+}
+
+// Stored returns the cluster's settings with which the daemon has started.
+func (c *Conf) Stored() map[string]string { return c.layers.Stored }
+
+// withStored returns a copy that has other stored settings between the host's values and the defaults.
+func (c *Conf) withStored(stored map[string]string) *Conf {
+	next := &Conf{values: maps.Clone(c.values), system: c.system, env: c.env, read: &readSettings{}, keyring: c.keyring,
+		newDefaults: c.newDefaults, layers: Layers{Stored: stored, Defaults: c.layers.Defaults}}
+	for _, name := range c.layers.FromCluster {
+		delete(next.values, name)
+	}
+	maps.Copy(next.values, c.layers.Defaults)
+	for name, value := range stored {
+		if !c.SetByHost(name) {
+			next.values[name], next.layers.FromCluster = value, append(next.layers.FromCluster, name)
+		}
+	}
+	return next
+}
+
+// loadStored reads a daemon's settings with those that the cluster has stored in dir. No stored value may keep a daemon
+// from starting, so those that this host rejects are left out, and reported by Ignored.
+func loadStored[T any](host *Conf, dir string, reads func(Scope) bool, load func(*Conf) (T, error)) (T, error) {
+	var rejected []Ignored
+	stored, err := ReadStored(dir)
+	if err != nil {
+		rejected = append(rejected, Ignored{storedFile, err.Error()})
+	}
+	stored = selected(stored, reads)
+	for applied := maps.Clone(stored); ; {
+		conf := host.withStored(applied)
+		conf.layers.Stored, conf.rejected = stored, rejected
+		daemon, err := load(conf)
+		if err == nil || len(conf.layers.FromCluster) == 0 {
+			return daemon, err
+		}
+		for _, name := range blamed(conf.layers.FromCluster, err) {
+			delete(applied, name)
+			rejected = append(rejected, Ignored{name, "the cluster's value is not applied: " + err.Error()})
+		}
+	}
+}
+
+// blamed returns the names that an error mentions, or else those of the same feature, or else all.
+func blamed(names []string, err error) []string {
+	feature := func(name string) string { return name[:strings.LastIndexByte(name, '.')+1] }
+	for _, part := range []func(string) string{strings.Clone, feature} {
+		mentioned := slices.DeleteFunc(slices.Clone(names), func(name string) bool {
+			return !strings.Contains(err.Error(), part(name))
+		})
+		if len(mentioned) > 0 {
+			return mentioned
+		}
+	}
+	return names
+}
+
+// MaxStoredBytes limits the total size of the names and values of the stored settings.
+const MaxStoredBytes = 64 << 10
+
+// CheckAllStored returns an error unless a new master and a new worker would accept stored settings. Each must have
+// passed CheckStored.
+func CheckAllStored(stored map[string]string) error {
+	size := 0
+	for name, value := range stored {
+		size += len(name) + len(value)
+	}
+	if size > MaxStoredBytes {
+		return fmt.Errorf("settings too large: they have %d bytes, and the limit is %d", size, MaxStoredBytes)
+	}
+	env := Env{"SPARK_LOCAL_HOSTNAME": catalogHost}
+	master := &reader{conf: NewConf(selected(stored, isForMasters), env)}
+	master.master(MasterFlags{Host: new(catalogHost)}, env)
+	if err := master.err(); err != nil {
+		return err
+	}
+	worker := &reader{conf: NewConf(selected(stored, isForWorkers), env)}
+	worker.conf.addDefaults(newDefaultsOf(allSettings().workers, true))
+	worker.worker(WorkerFlags{Host: new(catalogHost)}, env)
+	return worker.err()
+}

@@ -1,0 +1,158 @@
+package admin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/spec/driverspec"
+	"github.com/firesteel/firesteel/internal/spec/storage"
+	"github.com/firesteel/firesteel/master/internal/replay"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+)
+
+// ListSettings implements clusterpb.AdminServer. It also responds without a leader.
+func (a *Server) ListSettings(ctx context.Context, _ *clusterpb.ListSettingsRequest) (
+	*clusterpb.ListSettingsReply, error) {
+	if a.deps.HasLeader() {
+		held, cancel := context.WithTimeout(ctx, statusTimeout)
+		defer cancel()
+		_ = a.deps.ReadBarrier(held) // otherwise the reply has what this master knows
+	}
+	state, own := a.deps.State(), &a.deps.Settings
+	stored := state.Settings().Values
+	out := &clusterpb.ListSettingsReply{MasterId: a.deps.MasterID, Stored: stored,
+		AwaitingRestart: own.AwaitingRestart(stored)}
+	for _, s := range own.SettingsWith(stored) {
+		out.Settings = append(out.Settings, &clusterpb.Setting{Name: s.Name, Value: s.Value, Given: s.Given,
+			Description: s.Description, Stored: s.Stored})
+	}
+	for _, name := range slices.Sorted(maps.Keys(stored)) {
+		if own.Overrides(name) {
+			out.Overridden = append(out.Overridden, name)
+		}
+	}
+	digest := config.WorkerDigest(stored)
+	for w := range state.Workers() {
+		if w.State != fsm.WorkerDead && w.SettingsDigest != digest {
+			out.OutdatedWorkers = append(out.OutdatedWorkers, w.ID)
+		}
+	}
+	return out, nil
+}
+
+// ChangeSettings implements clusterpb.AdminServer.
+func (a *Server) ChangeSettings(ctx context.Context, r *clusterpb.ChangeSettingsRequest) (
+	*clusterpb.ChangeSettingsReply, error) {
+	s, err := a.read(ctx, false)
+	if err != nil {
+		return nil, err
+	}
+	if s.CanWrite(&fsm.ChangeSettings{}) != nil {
+		return nil, status.Error(codes.FailedPrecondition, "stored settings are unavailable until the upgrade is "+
+			"finished: run clusterctl masters finish-upgrade")
+	}
+	current := s.Settings()
+	change, reply, err := planSettings(current, r)
+	if err != nil {
+		return nil, err
+	}
+	if err := a.checkSettings(change.Applied(current.Values)); err != nil {
+		return nil, status.Error(codes.InvalidArgument, err.Error())
+	}
+	if r.GetDryRun() || len(change.Set)+len(change.Unset) == 0 {
+		return reply, nil
+	}
+	replay.Expect(ctx, reply)
+	switch err := a.deps.Propose(ctx, change, nil); {
+	case fsm.RefusalCode(err) == fsm.CodeInvalid:
+		return nil, status.Error(codes.FailedPrecondition, "the settings were changed at the same time: try again")
+	case err != nil:
+		return nil, a.status(err)
+	}
+	return reply, nil
+}
+
+// maxChanges limits the settings of one request.
+const maxChanges = 2000
+
+// planSettings returns the command for a request, without the values that are stored already.
+func planSettings(current fsm.SiteSettings, r *clusterpb.ChangeSettingsRequest) (
+	*fsm.ChangeSettings, *clusterpb.ChangeSettingsReply, error) {
+	if len(r.GetSet())+len(r.GetUnset()) > maxChanges {
+		return nil, nil, status.Errorf(codes.InvalidArgument, "too many settings: the limit is %d", maxChanges)
+	}
+	change := &fsm.ChangeSettings{IfRevision: current.Revision, Set: map[string]string{}}
+	reply := &clusterpb.ChangeSettingsReply{}
+	report := func(name, action, effect string) {
+		reply.Changes = append(reply.Changes, &clusterpb.SettingChange{Name: name, Action: action, Effect: effect,
+			Previous: current.Values[name]})
+	}
+	for _, name := range slices.Sorted(maps.Keys(r.GetSet())) {
+		value := r.GetSet()[name]
+		if err := config.CheckStored(name, value); err != nil {
+			return nil, nil, status.Error(codes.InvalidArgument, err.Error())
+		}
+		if before, isStored := current.Values[name]; isStored && before == value {
+			report(name, "unchanged", "")
+			continue
+		}
+		change.Set[name] = value
+		report(name, "set", effectOf(name))
+	}
+	for _, name := range r.GetUnset() {
+		if _, isStored := current.Values[name]; !isStored {
+			return nil, nil, status.Errorf(codes.NotFound, "setting %.250s not found: the cluster does not store it", name)
+		}
+		change.Unset = append(change.Unset, name)
+		report(name, "unset", effectOf(name))
+	}
+	return change, reply, nil
+}
+
+// effectOf says when a change of a stored setting takes effect.
+func effectOf(name string) string {
+	var when []string
+	scope := config.ScopeOf(name)
+	if scope.Drivers {
+		when = append(when, "for drivers and Connect servers that are submitted from now on")
+	}
+	if scope.Masters {
+		when = append(when, "when each master restarts")
+	}
+	if scope.Workers {
+		when = append(when, "when each worker reloads")
+	}
+	if scope.Setup {
+		when = append(when, "when clusterd setup runs on each worker")
+	}
+	text := strings.Join(when, ", and ")
+	if name == storage.Setting || name == config.KeyLibraries {
+		text += "; until then, a worker that differs gets no new Spark work"
+	}
+	return text
+}
+
+// checkSettings returns an error for stored settings that a daemon or every submission would reject.
+func (a *Server) checkSettings(stored map[string]string) error {
+	if err := config.CheckAllStored(stored); err != nil {
+		return err
+	}
+	if stored["spark.firesteel.ui.oidc.issuer"] != "" && !a.deps.Settings.HasKeyring() {
+		return errors.New("single sign-on needs a cluster with certificates (clusterd init)")
+	}
+	var newHost config.Master
+	for _, properties := range []map[string]string{newHost.DriverDefaults(stored, true), newHost.ServerDefaults(stored)} {
+		if err := driverspec.CheckResources(properties); err != nil {
+			return fmt.Errorf("invalid default for drivers: %w", err)
+		}
+	}
+	return nil
+}
