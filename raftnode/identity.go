@@ -188,3 +188,13 @@ func writeIdentity(dir string, id identity) error {
 	}
 	return nil
 }
+
+// ClusterIDOf returns the cluster of a data directory, also while its node runs; "" if that is not known.
+func ClusterIDOf(dir string) string {
+	var found identity
+	data, err := os.ReadFile(filepath.Join(dir, identityFile))
+	if err != nil || json.Unmarshal(data, &found) != nil || found.Forming || found.Sum != found.sum() {
+		return ""
+	}
+	return found.ClusterID
+}

@@ -61,16 +61,16 @@ func TestSetup(t *testing.T) {
 		"m1 --host 0.0.0.0": `invalid address`,
 		"m1 --worker --spark-home /opt/private/spark":  `other accounts cannot read`,
 		"m1 --worker --from /mnt --libraries postgres": `postgresql-.*jar not found`,
-		"m2":                            `not among the masters`,
-		"localhost m2 m3":               `cannot reach localhost`,
-		"m1 --libraries comet":          `not available for Spark`,
-		"m1 --worker --from /mnt":       `not found in /mnt`,
-		"m1 --worker --spark-home /mnt": `invalid Spark home`,
+		"m2":              `not among the masters`,
+		"localhost m2 m3": `cannot reach localhost`,
+		"m1 --libraries comet --spark-version 4.3": `not available for Spark`,
+		"m1 --worker --from /mnt":                  `not found in /mnt`,
+		"m1 --worker --spark-home /mnt":            `invalid Spark home`,
 	} {
 		r.unchanged("m1", "! clusterd setup "+args, want)
 	}
 	r.unchanged("m2", "! clusterd setup m1 m2 m3", `not the first in the list: run this command on m1`)
-	printed := r.run(r.root("m1"), first, `(?m)^canary +ok`, `separate accounts`, `Storage for tables`)
+	printed := r.run(r.root("m1"), first, `(?m)^canary +ok`, `separate accounts`, `(?m)^storage +ok`)
 	token := r.find(printed, masterToken)
 	join := "TOKEN=" + token + "\n" + strings.TrimSpace(r.block(productionPage, "setup --join").Text) + " --no-canary"
 	r.rejectMistakes("clusterd setup --join " + token)

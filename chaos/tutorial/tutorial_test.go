@@ -79,7 +79,6 @@ func (r *team) installCluster() {
 	r.variables["WORKER_TOKEN"] = r.find(printed, `(fs-worker-[-\w]+)@m1\.example`)
 	r.variables["ADMIN_TOKEN"] = r.find(printed, `clusterctl login .* (\S+)\n`)
 	r.next("$MASTER_TOKEN")
-	r.next("mkdir")
 	for _, host := range []string{"w1", "w2"} { // they have no internet access
 		r.run(r.root(host), "echo SPARK_HOMES="+r.site.Host(host).SparkHome(r.release)+" >>/etc/firesteel/worker.conf")
 	}

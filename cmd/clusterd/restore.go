@@ -99,9 +99,6 @@ func runRestore(c *cli.Context) error {
 	if errors.Is(err, datadir.ErrInUse) {
 		return fmt.Errorf("a master is running in %s: stop all masters before a restore", c.String("data-dir"))
 	}
-	if err == nil {
-		err = config.SaveStored(c.String("data-dir"), done.State.Settings().Values)
-	}
 	returnToOwner(c.String("data-dir"))
 	if err != nil {
 		return fmt.Errorf("restore %s: %w", c.Args().First(), explainAccess(err, c.String("data-dir")))

@@ -141,11 +141,19 @@ func runAgent(c *cli.Context) error {
 		}
 	case grpcstatus.Code(err) == codes.InvalidArgument: // the leader rejects what this worker offers
 		err = configError{err}
+	case isCopy(err): // a restart during a network interruption would take the identity from the original
+		err = configError{fmt.Errorf("%w; if this host is a clone, run clusterd setup --join on it", err)}
 	}
 	if closing := w.Close(); err == nil {
 		err = closing
 	}
 	return err
+}
+
+// isCopy reports whether the leader has reached another process with this worker's ID. Masters of all versions report
+// that by the text alone.
+func isCopy(err error) bool {
+	return grpcstatus.Code(err) == codes.AlreadyExists && strings.Contains(err.Error(), "is held by a live worker at ")
 }
 
 func workerMasters(c *cli.Context) ([]string, error) {

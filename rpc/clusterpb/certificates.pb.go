@@ -651,7 +651,7 @@ type MemberWorker struct {
 	Host  string                 `protobuf:"bytes,1,opt,name=host,proto3" json:"host,omitempty"`
 	// The leader is not hearing from it.
 	Silent bool `protobuf:"varint,2,opt,name=silent,proto3" json:"silent,omitempty"`
-	// It runs executors or drivers, other than spare servers.
+	// A restart would stop executors or drivers other than spare servers, or could discard shuffle files.
 	Busy bool `protobuf:"varint,3,opt,name=busy,proto3" json:"busy,omitempty"`
 	// Why it gets no Spark work; empty if it does.
 	Problem string `protobuf:"bytes,4,opt,name=problem,proto3" json:"problem,omitempty"`
@@ -741,7 +741,9 @@ type CheckJoinReply struct {
 	// The stored settings that the caller's role needs. Unset until the state format can store any.
 	Settings *StoredSettings `protobuf:"bytes,6,opt,name=settings,proto3" json:"settings,omitempty"`
 	// Unset if it is DEAD or unknown.
-	Worker        *MemberWorker `protobuf:"bytes,7,opt,name=worker,proto3" json:"worker,omitempty"`
+	Worker *MemberWorker `protobuf:"bytes,7,opt,name=worker,proto3" json:"worker,omitempty"`
+	// A restore changes it.
+	ClusterId     string `protobuf:"bytes,8,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -823,6 +825,13 @@ func (x *CheckJoinReply) GetWorker() *MemberWorker {
 		return x.Worker
 	}
 	return nil
+}
+
+func (x *CheckJoinReply) GetClusterId() string {
+	if x != nil {
+		return x.ClusterId
+	}
+	return ""
 }
 
 type RenewRequest struct {
@@ -1181,7 +1190,7 @@ const file_rpc_clusterpb_certificates_proto_rawDesc = "" +
 	"\x06silent\x18\x02 \x01(\bR\x06silent\x12\x12\n" +
 	"\x04busy\x18\x03 \x01(\bR\x04busy\x12\x18\n" +
 	"\aproblem\x18\x04 \x01(\tR\aproblem\x12\x1a\n" +
-	"\boutdated\x18\x05 \x01(\bR\boutdated\"\xba\x02\n" +
+	"\boutdated\x18\x05 \x01(\bR\boutdated\"\xd9\x02\n" +
 	"\x0eCheckJoinReply\x12\x17\n" +
 	"\atime_ms\x18\x01 \x01(\x03R\x06timeMs\x12\x14\n" +
 	"\x05setup\x18\x02 \x01(\tR\x05setup\x12=\n" +
@@ -1189,7 +1198,9 @@ const file_rpc_clusterpb_certificates_proto_rawDesc = "" +
 	"\fworker_hosts\x18\x04 \x03(\tR\vworkerHosts\x12\x19\n" +
 	"\bdns_name\x18\x05 \x01(\tR\adnsName\x12@\n" +
 	"\bsettings\x18\x06 \x01(\v2$.firesteel.cluster.v1.StoredSettingsR\bsettings\x12:\n" +
-	"\x06worker\x18\a \x01(\v2\".firesteel.cluster.v1.MemberWorkerR\x06worker\"~\n" +
+	"\x06worker\x18\a \x01(\v2\".firesteel.cluster.v1.MemberWorkerR\x06worker\x12\x1d\n" +
+	"\n" +
+	"cluster_id\x18\b \x01(\tR\tclusterId\"~\n" +
 	"\fRenewRequest\x12/\n" +
 	"\x13certificate_request\x18\x01 \x01(\fR\x12certificateRequest\x12\x16\n" +
 	"\x06bundle\x18\x02 \x01(\fR\x06bundle\x12%\n" +

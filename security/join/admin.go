@@ -91,6 +91,16 @@ func (s *Server) RevokeCertificates(
 // Revoke revokes the certificates of all machines that joined with an identity until a time. When it
 // returns, every master that is reachable rejects them. The error is a status.
 func (s *Server) Revoke(ctx context.Context, identity string, until time.Time) error {
+	if err := s.commitRevocation(ctx, identity, until); err != nil {
+		return err
+	}
+	if s.Revoked != nil {
+		s.Revoked(ctx, identity)
+	}
+	return nil
+}
+
+func (s *Server) commitRevocation(ctx context.Context, identity string, until time.Time) error {
 	serial := make([]byte, 16) // of the record: it ends all certificates of the machine
 	_, _ = rand.Read(serial)   // never fails
 	err := s.Propose(ctx, &fsm.RevokeCertificate{Certificate: fsm.RevokedCertificate{
@@ -104,9 +114,6 @@ func (s *Server) Revoke(ctx context.Context, identity string, until time.Time) e
 		return s.Status(err)
 	}
 	s.ApplyRevocations()
-	if s.Revoked != nil {
-		s.Revoked(ctx, identity)
-	}
 	return nil
 }
 

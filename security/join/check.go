@@ -64,6 +64,7 @@ func (s *Server) CheckMember(ctx context.Context, r *clusterpb.CheckMemberReques
 	return reply, nil
 }
 
+// isBusy reports whether a restart of a worker could lose work.
 func isBusy(s *fsm.State, w *fsm.Worker) bool {
 	var spares []*fsm.Driver
 	for d := range s.Services() {
@@ -71,14 +72,20 @@ func isBusy(s *fsm.State, w *fsm.Worker) bool {
 			spares = append(spares, d)
 		}
 	}
-	w, _ = s.WithoutDrivers(spares).Worker(w.ID)
+	s = s.WithoutDrivers(spares)
+	if w.ShuffleService {
+		for range s.Apps() { // the state does not record whose files the service has
+			return true
+		}
+	}
+	w, _ = s.Worker(w.ID)
 	return w.CoresUsed+w.MemoryUsedMB > 0
 }
 
 // describe returns what a host with a role may know of the cluster.
 func (s *Server) describe(state *fsm.State, role authority.Role) *clusterpb.CheckJoinReply {
 	reply := &clusterpb.CheckJoinReply{TimeMs: time.Now().UnixMilli(), Setup: s.Credentials.Bundle().Setup,
-		DnsName: s.DNSName}
+		DnsName: s.DNSName, ClusterId: state.ClusterID()}
 	if state.CanWrite(&fsm.ChangeSettings{}) == nil {
 		reply.Settings = &clusterpb.StoredSettings{Values: state.Settings().Values}
 		if role != authority.Master {
@@ -89,15 +96,15 @@ func (s *Server) describe(state *fsm.State, role authority.Role) *clusterpb.Chec
 		reply.Masters = s.Masters().GetMasters()
 	}
 	for w := range state.Workers() {
-		if w.State != fsm.WorkerDead {
+		if w.State != fsm.WorkerDead && w.Health().SuspectedSince == 0 {
 			reply.WorkerHosts = append(reply.WorkerHosts, w.Host)
 		}
 	}
 	return reply
 }
 
-// CheckMember returns the description of the cluster from the first of some masters that gives one to a member.
-// If none does, a rejection of the certificate takes precedence over other errors.
+// CheckMember returns the description of the cluster from the first of some masters that responds. The error has the
+// code Unauthenticated if that master rejects the certificate, and Unimplemented if it is older than 0.8.0.
 func CheckMember(ctx context.Context, own *authority.Credentials, masters []string, workerID string) (
 	*clusterpb.CheckJoinReply, error) {
 	failure := errors.New("no master is known")

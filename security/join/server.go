@@ -113,6 +113,9 @@ func (s *Server) Join(ctx context.Context, r *clusterpb.JoinRequest) (*clusterpb
 	if err != nil {
 		return nil, s.Status(err)
 	}
+	if err := s.revokePredecessor(ctx, machine, t.ID); err != nil {
+		return nil, err
+	}
 	// The certificate of a pool's worker has the name of its instance, and ends with that.
 	instances := s.State().Instances()
 	if i := slices.IndexFunc(instances, func(in fsm.Instance) bool { return in.TokenID == t.ID }); i >= 0 {
@@ -124,6 +127,25 @@ func (s *Server) Join(ctx context.Context, r *clusterpb.JoinRequest) (*clusterpb
 	s.Record(history.WithOrigin(ctx, &origin), "audit "+request, "join", machine.String())
 	log.Info("machine joined")
 	return reply, nil
+}
+
+// revokePredecessor revokes the certificate of a lost master whose ID another host takes. Otherwise the lost host could
+// return, and take the seat during a restart of its successor. The revocation ends before the creation of the token,
+// which therefore remains valid for a retry.
+func (s *Server) revokePredecessor(ctx context.Context, successor authority.Identity, tokenID string) error {
+	if successor.Role != authority.Master || s.Masters == nil {
+		return nil
+	}
+	isLost := func(m *clusterpb.MasterAddress) bool { return m.GetId() == successor.ID && m.GetRpc() == "" }
+	record, known := s.State().Token(tokenID)
+	if !known || !slices.ContainsFunc(s.Masters().GetMasters(), isLost) {
+		return nil
+	}
+	until := time.UnixMilli(record.Created - 1)
+	if !s.RevokedUntil(successor.String()).Before(until) {
+		return nil
+	}
+	return s.commitRevocation(ctx, successor.String(), until)
 }
 
 // use counts the use of a token by a machine. A refusal is a *fsm.Refusal.

@@ -3,8 +3,10 @@ package reference
 import (
 	"context"
 	_ "embed"
+	"os"
 	"regexp"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/firesteel/firesteel/internal/util/delay"
@@ -13,11 +15,15 @@ import (
 //go:embed standin.sh
 var standInScript string
 
-const standInDir = "/opt/stand-ins"
+const (
+	standInDir  = "/opt/stand-ins"
+	wantedUnits = "/etc/systemd/system/multi-user.target.wants/"
+)
 
 var (
 	dpkgInstall = regexp.MustCompile(`^(dpkg -i |apt install \./)firesteel_\S+\.deb$`)
-	unitCommand = regexp.MustCompile(`^systemctl (enable --now|stop|restart|try-restart|kill --signal=SIGKILL) (\S+)$`)
+	unitCommand = regexp.MustCompile(
+		`^systemctl (enable --now|disable --now|stop|reload|restart|try-restart|kill --signal=SIGKILL) (\S+)$`)
 )
 
 // serve executes the command line of a stand-in.
@@ -27,8 +33,11 @@ func (s *Site) serve(ctx context.Context, h *Host, command string) {
 		s.deployment.install(h)
 		s.deployment.shareClassData(h)
 	case m != nil:
-		if m[1] == "enable --now" {
+		switch m[1] {
+		case "enable --now":
 			h.enable(m[2])
+		case "disable --now":
+			s.must(os.RemoveAll(h.Outside(wantedUnits + m[2] + ".service")))
 		}
 		s.systemctl(ctx, h, m[1], h.service(m[2]))
 	case command != "systemctl daemon-reload":
@@ -38,7 +47,7 @@ func (s *Site) serve(ctx context.Context, h *Host, command string) {
 
 // enable creates a file in place of the link with which systemd starts a unit at boot.
 func (h *Host) enable(unit string) {
-	h.Write("/etc/systemd/system/multi-user.target.wants/"+unit+".service", "", 0o644)
+	h.Write(wantedUnits+unit+".service", "", 0o644)
 }
 
 func (s *Site) systemctl(ctx context.Context, h *Host, verb string, service *managedService) {
@@ -47,7 +56,9 @@ func (s *Site) systemctl(ctx context.Context, h *Host, verb string, service *man
 		if !service.Running() {
 			h.startUntilReady(ctx, service)
 		}
-	case "stop":
+	case "reload":
+		s.must(service.Process().Signal(syscall.SIGUSR1))
+	case "stop", "disable --now":
 		if service.Running() {
 			s.must(service.Term(ctx))
 		}

@@ -23,7 +23,7 @@ func checkMasterDir(dir string) error {
 			master = true
 		case name == "worker-id" || name == "masters.json":
 			worker, other = true, name
-		case !strings.HasPrefix(name, ".") && !staysInPlace(name):
+		case !strings.HasPrefix(name, ".") && !StaysInPlace(name):
 			other = name
 		}
 	}
@@ -33,9 +33,12 @@ func checkMasterDir(dir string) error {
 	return nil
 }
 
-// staysInPlace reports whether a restore leaves an entry of the data directory where it is.
-func staysInPlace(name string) bool {
-	return name == "lost+found" || strings.HasPrefix(name, previousPrefix)
+// RejoinPrefix begins the names of directories to which clusterd setup has moved an earlier identity.
+const RejoinPrefix = "before-rejoin-"
+
+// StaysInPlace reports whether an entry of a data directory stays there when the others are moved aside.
+func StaysInPlace(name string) bool {
+	return name == "lost+found" || strings.HasPrefix(name, previousPrefix) || strings.HasPrefix(name, RejoinPrefix)
 }
 
 // checkSameCluster returns an error if a data directory has the certificate of another cluster than the

@@ -13,6 +13,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/internal/daemon/snapfile"
 	"github.com/firesteel/firesteel/internal/util/atomicfile"
 	"github.com/firesteel/firesteel/internal/util/datadir"
@@ -28,6 +29,8 @@ type Options struct {
 	Masters []string // gossip addresses of all masters of the new cluster
 	// KeysDir has the credentials of a master, for a backup without keys. Default: those in DataDir.
 	KeysDir string
+	// Setup replaces authority.Bundle.Setup, unless it is empty.
+	Setup string
 }
 
 // Prepared is the result of Prepare.
@@ -66,26 +69,42 @@ func Prepare(in io.Reader, o Options) (Prepared, error) {
 	return Prepared{f, previous}, err
 }
 
-// unpack writes the contents of the new data directory into dir.
-func unpack(in io.Reader, dir string, o Options) (*snapfile.File, error) {
+// Inspect returns the backup and the keys that Prepare would restore, and changes nothing. The keys are nil for a
+// cluster without authentication.
+func Inspect(in io.Reader, o Options) (*snapfile.File, *authority.Bundle, error) {
+	return read(in, o, func(string, []byte) error { return nil })
+}
+
+// read is Inspect, and gives the backup's data files to a function.
+func read(in io.Reader, o Options, save func(name string, data []byte) error) (
+	*snapfile.File, *authority.Bundle, error) {
 	var keys *authority.Bundle
 	f, err := snapfile.ReadWith(in, func(name string, data []byte) error {
 		switch {
 		case name == keysFile:
 			return json.Unmarshal(data, &keys)
 		case isDataFile(name):
-			return writeFile(dir, name, data)
+			return save(name, data)
 		}
 		return fmt.Errorf("the backup is from a newer release: it contains %.200q; restore it with that release", name)
 	})
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	if keys, err = chooseKeys(f, keys, o); err != nil {
+		return nil, nil, err
+	}
+	return f, keys, checkSameCluster(o.DataDir, keys)
+}
+
+// unpack writes the contents of the new data directory into dir.
+func unpack(in io.Reader, dir string, o Options) (*snapfile.File, error) {
+	f, keys, err := read(in, o, func(name string, data []byte) error { return writeFile(dir, name, data) })
+	if err != nil {
 		return nil, err
 	}
-	if err := checkSameCluster(o.DataDir, keys); err != nil {
-		return nil, err
+	if keys != nil && o.Setup != "" {
+		keys.Setup = o.Setup
 	}
 	plan, err := json.Marshal(Pending{Version: pendingVersion, ClusterID: f.ClusterID, Masters: o.Masters, Keys: keys})
 	if err != nil {
@@ -95,7 +114,8 @@ func unpack(in io.Reader, dir string, o Options) (*snapfile.File, error) {
 	if err := snapfile.Write(&state, f.Meta, f.State); err != nil {
 		return nil, err
 	}
-	return f, errors.Join(writeFile(dir, stateFile, state.Bytes()), writeFile(dir, planFile, plan))
+	return f, errors.Join(writeFile(dir, stateFile, state.Bytes()), writeFile(dir, planFile, plan),
+		config.SaveStored(dir, f.State.Settings().Values))
 }
 
 // chooseKeys returns the keys of the restored cluster; nil for a cluster without authentication.
@@ -155,7 +175,7 @@ func swap(dataDir, staging string) (previous string, err error) {
 		return "", err
 	}
 	old = slices.DeleteFunc(old, func(e fs.DirEntry) bool {
-		return e.Name() == filepath.Base(staging) || staysInPlace(e.Name())
+		return e.Name() == filepath.Base(staging) || StaysInPlace(e.Name())
 	})
 	if len(old) > 0 {
 		previous, err = os.MkdirTemp(dataDir, previousPrefix+time.Now().UTC().Format("20060102T150405-"))

@@ -21,7 +21,26 @@ func Check(dir string) error {
 		return fmt.Errorf("%w: %s (%w); mount it on this worker, or correct %s", ErrMissing, dir, errors.Unwrap(err),
 			Setting)
 	}
+	if IsUnmounted(dir) {
+		return fmt.Errorf("%w: %s is not mounted; see systemctl status %[2]s on this worker", ErrMissing, dir)
+	}
 	return nil
+}
+
+// UnmountedMarker is a file that clusterd setup puts into a mount point, where the mount hides it.
+const UnmountedMarker = ".firesteel-unmounted"
+
+// IsUnmounted reports whether a directory shows its UnmountedMarker.
+func IsUnmounted(dir string) bool {
+	_, err := os.Lstat(filepath.Join(dir, UnmountedMarker))
+	return err == nil
+}
+
+// IsInUse reports whether ID or Prepare has succeeded for a directory, on any host.
+func IsInUse(dir string) bool {
+	_, noID := os.Lstat(filepath.Join(dir, idFile))
+	_, noUsers := os.Lstat(filepath.Join(dir, Users))
+	return noID == nil || noUsers == nil
 }
 
 // usersMode lets every account create its own directory, but neither list nor rename those of others.

@@ -17,16 +17,16 @@ const caFile = confDir + "/ca.crt"
 
 // saveCAStep returns the step that writes caFile, for clients of the web UI. It is needed again after a rotation.
 func (h *host) saveCAStep() step {
-	saved, err := os.ReadFile(caFile)
+	saved, err := os.ReadFile(h.path(caFile))
 	isReplaceable := errors.Is(err, fs.ErrNotExist) || (err == nil && hasOnlyClusterCAs(saved))
-	save := step{name: "save CA", title: "Save the certificate of the cluster CA in " + caFile, run: saveTrustedCAs}
+	save := step{name: "save CA", title: "Save the certificate of the cluster CA in " + caFile, run: h.saveTrustedCAs}
 	if !isReplaceable {
 		h.note("Your %s is retained. To get the certificate of the cluster CA there, move it away and repeat setup.",
 			caFile)
 		save.run = func() error { return nil } // an interrupted run may have planned the step
 		return save
 	}
-	current, _ := trustedCAs() // a new master has none
+	current, _ := h.trustedCAs() // a new master has none
 	save.needed = h.addsMaster() || string(saved) != current
 	return save
 }
@@ -46,18 +46,18 @@ func hasOnlyClusterCAs(text []byte) bool {
 	return true
 }
 
-func trustedCAs() (string, error) {
-	credentials, err := authority.Load(credentialsIn(masterDir))
+func (h *host) trustedCAs() (string, error) {
+	credentials, err := authority.Load(h.credentialsIn(masterDir))
 	if err != nil {
 		return "", err
 	}
 	return strings.Join(credentials.Bundle().Trusted, ""), nil
 }
 
-func saveTrustedCAs() error {
-	certificates, err := trustedCAs()
+func (h *host) saveTrustedCAs() error {
+	certificates, err := h.trustedCAs()
 	if err != nil {
 		return err
 	}
-	return replaceFile(caFile, certificates)
+	return replaceFile(h.path(caFile), certificates)
 }

@@ -23,8 +23,9 @@ const (
 	defaultSparkPort = "7077"
 	gossipPort       = "7946"
 	dialTimeout      = 3 * time.Second
-	// clusterTimeout bounds the wait for a leader, and for this host's admission.
+	// clusterTimeout bounds the wait for a leader, and memberTimeout that for this host's admission.
 	clusterTimeout = 30 * time.Second
+	memberTimeout  = time.Minute
 	// maxClockOffset is the offset that clusterctl doctor reports as a problem.
 	maxClockOffset = time.Minute
 
@@ -34,11 +35,11 @@ const (
 )
 
 // checkCluster checks the token, the clock and the connections to the masters.
-func (h *host) checkCluster(invitation join.Invitation) (*clusterpb.CheckJoinReply, error) {
+func (h *host) checkCluster() (*clusterpb.CheckJoinReply, error) {
 	ctx, cancel := context.WithTimeout(h.ctx, clusterTimeout)
 	defer cancel()
-	h.printf("Contacting %s, for up to %s.\n", strings.Join(invitation.Masters, ", "), clusterTimeout)
-	cluster, err := invitation.Check(ctx)
+	h.printf("Contacting %s, for up to %s.\n", strings.Join(h.invitation.Masters, ", "), clusterTimeout)
+	cluster, err := h.checkJoin(h.invitation, ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -48,7 +49,7 @@ func (h *host) checkCluster(invitation join.Invitation) (*clusterpb.CheckJoinRep
 			continue
 		}
 		for _, address := range []string{m.GetSpark(), m.GetRpc(), m.GetGossip()} {
-			if err := reachable(h.ctx, address); err != nil {
+			if err := h.reachable(h.ctx, address); err != nil {
 				problems = append(problems, fmt.Errorf("master %s is unreachable: %w; check its name and the firewall",
 					m.GetId(), err))
 			}
@@ -104,7 +105,7 @@ func (h *host) checkEditedMasters() error {
 		if _, _, err := net.SplitHostPort(address); err != nil {
 			address = net.JoinHostPort(config.Unbracket(address), defaultSparkPort)
 		}
-		err := reachable(h.ctx, address)
+		err := h.reachable(h.ctx, address)
 		if err == nil {
 			return nil
 		}
@@ -120,7 +121,8 @@ func (h *host) sparkPort() string {
 
 // checkPorts checks the fixed ports of a new master. A worker takes the next free ports.
 func (h *host) checkPorts() error {
-	if !h.addsMaster() {
+	hasPredecessor := h.replacesMaster || h.master.unusable != "" // it may hold the ports until it is stopped
+	if !h.addsMaster() || hasPredecessor {
 		return nil
 	}
 	const web = "SPARK_MASTER_WEBUI_PORT"
@@ -140,7 +142,7 @@ func (h *host) checkPorts() error {
 		if p.variable != "" {
 			remedy += ", or set " + p.variable + " in " + h.masterConf.path
 		}
-		if err := tryListen(p.network, h.at(p.port)); err != nil {
+		if err := h.tryListen(p.network, h.at(p.port)); err != nil {
 			problems = append(problems, fmt.Errorf("port %s is not available: %w; %s", p.port, err, remedy))
 		}
 	}
@@ -167,16 +169,16 @@ func tryListen(network, address string) (err error) {
 
 func (h *host) checkDisks(s software) (err error) {
 	if h.addsMaster() {
-		err = checkSpace(masterDir, dataSpace)
+		err = checkSpace(h.path(masterDir), dataSpace)
 	}
 	if h.addsWorker() {
-		err = errors.Join(err, checkSpace(workerDir, dataSpace))
+		err = errors.Join(err, checkSpace(h.path(workerDir), dataSpace))
 	}
-	if s.installsSpark {
-		return errors.Join(err, checkSpace(softwareDir, softwareSpace))
+	if len(s.downloads) > 0 {
+		return errors.Join(err, checkSpace(s.dir, softwareSpace))
 	}
 	if s.installsPython {
-		return errors.Join(err, checkSpace(softwareDir, dataSpace))
+		return errors.Join(err, checkSpace(s.dir, dataSpace))
 	}
 	return err
 }

@@ -34,7 +34,7 @@ func clusterctl() string {
 
 // asMaster returns a clusterctl command that authenticates with the certificate of this host's master.
 func (h *host) asMaster(args ...string) *exec.Cmd {
-	flags := []string{"--credentials", credentialsIn(masterDir), "--address", h.at(join.DefaultPort)}
+	flags := []string{"--credentials", h.credentialsIn(masterDir), "--address", h.at(join.DefaultPort)}
 	return h.command(clusterctl(), append(flags, args...)...)
 }
 

@@ -2,7 +2,6 @@ package setup
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -25,7 +24,7 @@ const (
 
 // connectSetting returns a variable of the master's service that connect.conf may have.
 func (h *host) connectSetting(name string) string {
-	connectConf, _ := readEnvFile(confDir+"/connect.conf", nil) // the file is optional
+	connectConf, _ := readEnvFile(h.path(confDir, "connect.conf"), nil) // the file is optional
 	return cmp.Or(h.masterConf.get(name), connectConf.get(name))
 }
 
@@ -44,7 +43,7 @@ func (h *host) chooseDNSName() error {
 		return fmt.Errorf("--dns-name cannot be applied: %s", obstacle)
 	case obstacle == "":
 		r.DNSName = name
-		if !isOwn(h.ctx, name) {
+		if !h.isOwn(name) {
 			h.note("%s does not resolve to this host. Unless it is a load balancer, add %s to it in DNS.", name,
 				r.Address)
 		}
@@ -77,25 +76,10 @@ func (h *host) dnsNameSteps() []step {
 	return []step{
 		{name: dnsNameStep, needed: name != "", run: h.storeDNSName,
 			title: "Add the cluster's DNS name to the master's certificates and URLs"},
-		{name: "restart master", needed: name != "" && h.hasMaster, title: "Restart firesteel-master",
-			run: h.restartMaster},
+		{name: "restart master", needed: name != "" && h.master.joined && !h.hasMoved(),
+			title: "Restart firesteel-master",
+			run:   h.restartMaster},
 	}
-}
-
-// restartMaster restarts a running master, unless a quorum of several masters cannot spare it.
-func (h *host) restartMaster() error {
-	err := h.await(func() error {
-		s, _ := h.status() // a master that does not respond is of no use to the quorum
-		if s.GetVoters() >= 3 && s.GetFailureTolerance() == 0 {
-			return errors.New("master not restarted, because the cluster has no failure tolerance: see " +
-				"clusterctl masters list")
-		}
-		return nil
-	})
-	if err != nil {
-		return err
-	}
-	return quietly(h.command("systemctl", "try-restart", masterUnit))
 }
 
 func (h *host) storeDNSName() error {
@@ -109,7 +93,7 @@ func (h *host) storeDNSName() error {
 	}
 	file.set(connectHostVariable, name)
 	h.record.Written = append(h.record.Written, connectHostVariable+"="+name)
-	if err := h.record.save(); err != nil {
+	if err := h.saveRecord(); err != nil {
 		return err
 	}
 	return replaceFile(file.path, file.text)

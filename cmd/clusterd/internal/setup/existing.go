@@ -2,26 +2,60 @@ package setup
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/internal/daemon/backup"
+	"github.com/firesteel/firesteel/raftnode/storage"
 	"github.com/firesteel/firesteel/security/authority"
 )
 
-// checkNoRestore returns an error if clusterd restore has prepared a master that has not started. Such a master has no
-// certificate yet, so its host would look like a new one.
-func checkNoRestore() error {
-	pending, err := backup.ReadPending(masterDir)
-	if pending != nil {
-		return errors.New("restore in progress: when clusterd restore has completed on all masters, run systemctl " +
-			"enable --now " + masterUnit + " on each. Then clusterd setup --worker can add a worker")
+// load reads what the host has.
+func (h *host) load() (err error) {
+	r := &h.record
+	if *r, err = readRecord(h.path(recordFile)); err != nil {
+		return err
 	}
+	if h.masterConf, err = readEnvFile(h.path(confDir, "master.conf"), r.Written); err != nil {
+		return err
+	}
+	if h.workerConf, err = readEnvFile(h.path(confDir, "worker.conf"), r.Written); err != nil {
+		return err
+	}
+	h.master = service{role: authority.Master, unit: masterUnit, dir: masterDir}
+	h.worker = service{role: authority.Worker, unit: workerUnit, dir: workerDir}
+	for _, s := range h.services() {
+		_, err := authority.Load(h.credentialsIn(s.dir))
+		if err != nil && !errors.Is(err, authority.ErrNone) {
+			return err
+		}
+		s.joined = err == nil
+	}
+	r.HadMaster, r.HadWorker = r.HadMaster || r.Master, r.HadWorker || r.Worker
+	hasLog := exists(h.path(masterDir, storage.LogFile))
+	hasWork := h.worker.joined || exists(h.path(workerDir, "work"))
+	switch {
+	case hasLog && !h.master.joined && h.Restore == "":
+		return errForeignData(masterDir)
+	case hasWork && !r.HadWorker:
+		return errForeignData(workerDir)
+	case h.master.joined:
+		err = h.loadMaster()
+	case h.worker.joined:
+		r.Address = cmp.Or(editedAddress(h.workerConf), r.Address)
+	}
+	h.previousAddress = r.Address
 	return err
 }
+
+func errForeignData(dir string) error {
+	return fmt.Errorf("host already in use: %s has data that setup has not created. To keep it, configure this host "+
+		"as in %s/reference/installation.md. To start anew, stop its service and move the directory's contents away",
+		dir, manualDir)
+}
+
+func (h *host) credentialsIn(dir string) string { return h.path(dir, backup.CredentialsDir) }
 
 // loadMaster updates the record from the files of this host's master. The administrator may have changed its address,
 // or restored it on a host that has no record.
@@ -30,10 +64,10 @@ func (h *host) loadMaster() error {
 	r.ID = cmp.Or(h.masterConf.edited("FIRESTEEL_MASTER_ID"), r.ID, h.masterConf.get("FIRESTEEL_MASTER_ID"))
 	r.Address = cmp.Or(h.masterConf.get("SPARK_MASTER_HOST"), editedAddress(h.masterConf), r.Address,
 		config.LocalHost(nil))
-	if r.Master {
+	if r.HadMaster {
 		return nil
 	}
-	credentials, err := authority.Load(credentialsIn(masterDir))
+	credentials, err := authority.Load(h.credentialsIn(masterDir))
 	if err != nil {
 		return err
 	}
@@ -41,38 +75,13 @@ func (h *host) loadMaster() error {
 	if bundle.Setup == "" {
 		return errForeignData(masterDir)
 	}
-	if err := json.Unmarshal([]byte(bundle.Setup), &r.Site); err != nil {
-		return fmt.Errorf("read the cluster's setup: %w", err)
+	if r.Site, err = parseSite(bundle.Setup); err != nil {
+		return err
 	}
 	ca, err := bundle.Authority()
 	if err != nil {
 		return err
 	}
 	r.Master, r.Fingerprint = true, ca.Fingerprint()
-	return nil
-}
-
-// updateSparkAddresses gives the masters' current addresses to a worker that is added beside a running master.
-func (h *host) updateSparkAddresses() error {
-	r := &h.record
-	isContinued := len(r.Pending) > 0 // the master may not have started
-	if !h.hasMaster || !h.addsWorker() || isContinued {
-		return nil
-	}
-	status, err := h.status()
-	if err != nil {
-		return fmt.Errorf("this host's master is unreachable, so it cannot admit a worker: %w; see systemctl status %s",
-			err, masterUnit)
-	}
-	var addresses []string
-	for _, m := range status.GetMasters() {
-		if m.GetSpark() != "" {
-			addresses = append(addresses, m.GetSpark())
-		}
-	}
-	if someAreAbsent := len(addresses) < len(r.SparkAddresses); someAreAbsent {
-		addresses = append(addresses, r.SparkAddresses...)
-	}
-	r.SparkAddresses = slices.Compact(slices.Sorted(slices.Values(addresses)))
 	return nil
 }

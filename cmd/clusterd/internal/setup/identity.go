@@ -2,7 +2,6 @@ package setup
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net"
@@ -13,7 +12,6 @@ import (
 
 	"github.com/firesteel/firesteel/cmd/clusterd/internal/ownhost"
 	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/security/authority"
 	"github.com/firesteel/firesteel/security/join"
@@ -23,23 +21,22 @@ import (
 // identify decides the host's cluster, services, address and ID.
 func (h *host) identify() error {
 	r := &h.record
-	r.Master, r.Worker = h.hasMaster, h.hasWorker || h.Worker
-	if h.isMember() && h.Host != "" && h.Host != r.Address {
-		h.note("--host is not applied, because this host has joined as %s. See \"Change addresses\" in %s.", r.Address,
-			manualDir+"/operations/masters.md")
-	}
+	r.Master, r.Worker = h.master.joined, h.worker.joined || h.Worker
 	switch {
+	case h.restored != nil:
+		return h.identifyFirst()
 	case h.Join != "":
 		return h.identifyJoining()
 	case h.isMember() && len(h.Masters) > 0 && !slices.Equal(h.Masters, r.Named):
 		return errors.New("this host already belongs to a cluster, which was not created here with these names. To " +
-			"add masters, run clusterd setup --join on them; clusterd setup without arguments shows how")
-	case h.isMember() && len(h.Masters) == 0, h.hasMaster:
-		return nil
+			"add masters, run clusterd setup --join on them; clusterd setup without arguments shows how. If their " +
+			"addresses have changed, use --masters")
+	case h.isMember() && len(h.Masters) == 0, h.master.joined:
+		return h.followAddress()
 	case len(h.Masters) == 0:
 		return errors.New("no cluster specified: list the masters of a new one, as in clusterd setup m1 m2 m3 " +
 			"--worker, or use --join")
-	case h.hasWorker, r.Fingerprint != "" && !r.isPending(createStep):
+	case h.worker.joined, r.Fingerprint != "" && !r.isPending(createStep):
 		return fmt.Errorf("master's data not found: this host has been set up for a cluster, but %s has no "+
 			"certificate. Mount its disk, or use --join with a new master token. To create another cluster, stop the "+
 			"services and move %s away", masterDir, dataDir)
@@ -50,7 +47,7 @@ func (h *host) identify() error {
 func (h *host) identifyFirst() error {
 	r := &h.record
 	r.Master, r.Named = true, h.Masters
-	self, err := findSelf(h.ctx, h.Masters)
+	self, err := h.findSelf(h.Masters)
 	if err != nil {
 		return err
 	}
@@ -61,7 +58,7 @@ func (h *host) identifyFirst() error {
 	}
 	others := slices.Delete(slices.Clone(h.Masters), self, self+1)
 	for _, other := range others {
-		if reachable(h.ctx, net.JoinHostPort(config.Unbracket(other), join.DefaultPort)) == nil {
+		if h.reachable(h.ctx, net.JoinHostPort(config.Unbracket(other), join.DefaultPort)) == nil {
 			return fmt.Errorf("%s already serves port %s: if it is a master, join its cluster with the command that "+
 				"clusterd setup prints there", other, join.DefaultPort)
 		}
@@ -73,47 +70,61 @@ func (h *host) identifyFirst() error {
 	if err := h.chooseAddress(h.Masters[self], others); err != nil {
 		return err
 	}
-	r.Site = site{Masters: append([]string{r.Address}, others...), SparkHomes: h.SparkHomes, Libraries: h.Libraries,
-		Pins: pinned}
+	if h.restored == nil {
+		r.Site = site{SparkHomes: h.SparkHomes, Libraries: h.Libraries, Pins: pinned, InState: true}
+		if r.Worker && len(h.SparkHomes) == 0 {
+			r.Site.SparkHomes = config.SplitList(h.workerConf.edited(homesVariable))
+		}
+	}
+	r.Site.Masters = append([]string{r.Address}, others...)
 	r.SparkAddresses = h.sparkAddresses(r.Site.Masters)
 	return h.chooseID(h.Masters[self], others, nil)
 }
 
-func (h *host) identifyJoining() error {
+// parseJoin reads --join, and checks that the token is of this host's cluster.
+func (h *host) parseJoin() error {
+	if h.Join == "" {
+		return nil
+	}
 	text, _, _ := strings.Cut(h.Join, "@")
 	t, err := token.Parse(text)
 	if err != nil {
 		return fmt.Errorf("--join: %w", err)
 	}
-	invitation, err := join.ParseInvitation(h.Join, authority.Role(t.Role.String()))
-	if err != nil {
+	h.tokenRole, h.tokenFingerprint = authority.Role(t.Role.String()), t.Fingerprint
+	if h.invitation, err = join.ParseInvitation(h.Join, h.tokenRole); err != nil {
 		return fmt.Errorf("--join: %w", err)
 	}
-	r := &h.record
-	if h.isMember() && t.Fingerprint != r.Fingerprint && !h.trusts(t.Fingerprint) {
+	if h.isMember() && t.Fingerprint != h.record.Fingerprint && !h.trusts(t.Fingerprint) {
 		return errors.New("this host already belongs to another cluster than that of the token")
 	}
-	r.Master, r.Worker = r.Master || t.Role == fsm.RoleMaster, r.Worker || t.Role == fsm.RoleWorker
-	needsToken := h.addsMaster() || !h.isMember()
+	return nil
+}
+
+func (h *host) identifyJoining() (err error) {
+	r := &h.record
+	r.Master, r.Worker = r.Master || h.isRequested(&h.master), r.Worker || h.isRequested(&h.worker)
+	givesUpMaster := h.master.unusable != ""
+	needsToken := h.addsMaster() || !h.isMember() || givesUpMaster
 	if !needsToken {
-		return nil
+		return h.followAddress()
 	}
-	cluster, err := h.checkCluster(invitation)
-	if err != nil {
+	worker := h.cluster.GetWorker()
+	if h.cluster, err = h.checkCluster(); err != nil {
 		return err
 	}
-	r.Site, r.Named, r.Fingerprint = site{}, nil, t.Fingerprint
-	h.clusterDNSName = cluster.GetDnsName()
-	if err := json.Unmarshal([]byte(cmp.Or(cluster.GetSetup(), "{}")), &r.Site); err != nil {
-		return fmt.Errorf("read the cluster's setup: %w", err)
+	h.cluster.Worker, h.clusterDNSName = worker, h.cluster.GetDnsName()
+	r.Named, r.Restored, r.Fingerprint = nil, "", h.tokenFingerprint
+	if r.Site, err = parseSite(h.cluster.GetSetup()); err != nil {
+		return err
 	}
-	return h.placeAmong(cluster)
+	return h.placeAmong(h.cluster)
 }
 
 // trusts reports whether the host's credentials have a CA, which a rotation may have added since the host joined.
 func (h *host) trusts(fingerprint string) bool {
 	for _, dir := range []string{masterDir, workerDir} {
-		if credentials, err := authority.Load(credentialsIn(dir)); err == nil {
+		if credentials, err := authority.Load(h.credentialsIn(dir)); err == nil {
 			return credentials.Bundle().Trusts(fingerprint)
 		}
 	}
@@ -124,7 +135,7 @@ func (h *host) trusts(fingerprint string) bool {
 func (h *host) placeAmong(cluster *clusterpb.CheckJoinReply) error {
 	r, name := &h.record, ""
 	others := slices.Clone(r.Site.Masters)
-	if i := slices.IndexFunc(others, func(m string) bool { return isOwn(h.ctx, m) }); i >= 0 {
+	if i := slices.IndexFunc(others, h.isOwn); i >= 0 {
 		name = others[i]
 		others = slices.Delete(others, i, i+1)
 	}
@@ -134,7 +145,11 @@ func (h *host) placeAmong(cluster *clusterpb.CheckJoinReply) error {
 			peers, addresses = append(peers, hostOf(m.GetSpark())), append(addresses, m.GetSpark())
 		}
 	}
-	if err := h.chooseAddress(name, peers); err != nil {
+	address := name
+	if h.worker.joined && h.isOwn(r.Address) { // a master that is added must not move the worker
+		address = r.Address
+	}
+	if err := h.chooseAddress(address, peers); err != nil {
 		return err
 	}
 	if isForming := len(cluster.GetMasters()) < len(r.Site.Masters); isForming {
@@ -143,8 +158,8 @@ func (h *host) placeAmong(cluster *clusterpb.CheckJoinReply) error {
 	if r.Master {
 		addresses = append(addresses, h.sparkAddresses([]string{r.Address})...)
 	}
-	r.SparkAddresses = slices.Compact(slices.Sorted(slices.Values(addresses)))
-	if h.addsWorker() && slices.Contains(cluster.GetWorkerHosts(), r.Address) {
+	r.SparkAddresses = sortedSet(addresses)
+	if h.addsWorker() && h.worker.unusable == "" && slices.Contains(cluster.GetWorkerHosts(), r.Address) {
 		return fmt.Errorf("duplicate worker: the cluster already has a live worker at %s", r.Address)
 	}
 	if !r.Master {
@@ -166,10 +181,7 @@ func (h *host) sparkAddresses(hosts []string) (all []string) {
 
 // chooseAddress decides what this host advertises. listed is its name among the masters, or "".
 func (h *host) chooseAddress(listed string, peers []string) error {
-	file, edited := h.masterConf, cmp.Or(h.masterConf.edited("SPARK_MASTER_HOST"), editedAddress(h.masterConf))
-	if !h.record.Master {
-		file, edited = h.workerConf, editedAddress(h.workerConf)
-	}
+	file, edited := h.editedAddress()
 	address := cmp.Or(h.Host, edited, listed)
 	switch {
 	case edited != "" && edited != address:
@@ -178,14 +190,16 @@ func (h *host) chooseAddress(listed string, peers []string) error {
 	case config.IsWildcard(address):
 		return fmt.Errorf("invalid address %s: other hosts need one name or address of this host", address)
 	case address == "":
-		address = addressTowards(h.ctx, peers)
-	case !isOwn(h.ctx, address):
+		address = h.addressTowards(h.ctx, peers)
+	case !h.isOwn(address) && edited != "":
+		return fmt.Errorf("invalid address %q in %s: this host does not have it; correct or remove it", address, file.path)
+	case !h.isOwn(address):
 		return fmt.Errorf("invalid address %q: it does not resolve to a network interface of this host", address)
 	case ownhost.IsMisleadingLoopback(h.ctx, address) && edited != "":
 		return fmt.Errorf("%s in %s resolves to a loopback address: remove it, or correct /etc/hosts", edited,
 			file.path)
 	case ownhost.IsMisleadingLoopback(h.ctx, address):
-		h.loopbackName, address = address, addressTowards(h.ctx, peers)
+		h.loopbackName, address = address, h.addressTowards(h.ctx, peers)
 		h.note("%s resolves to a loopback address here, so this host uses %s. Keep that address fixed.",
 			h.loopbackName, address)
 		// Without a peer, no route shows which network the other hosts will be in.
@@ -202,6 +216,14 @@ func (h *host) chooseAddress(listed string, peers []string) error {
 	}
 	h.record.Address = hostOf(net.JoinHostPort(config.Unbracket(address), join.DefaultPort)) // IPv6 needs brackets
 	return nil
+}
+
+// editedAddress returns the address that the administrator has given this host, or "", and the file for it.
+func (h *host) editedAddress() (*envFile, string) {
+	if h.record.Master {
+		return h.masterConf, cmp.Or(h.masterConf.edited("SPARK_MASTER_HOST"), editedAddress(h.masterConf))
+	}
+	return h.workerConf, editedAddress(h.workerConf)
 }
 
 var hostFlag = regexp.MustCompile(`--host[= ]+(\S+)`)
@@ -226,7 +248,8 @@ func (h *host) chooseID(listed string, others []string, members []*clusterpb.Mas
 	}
 	var running []string
 	for _, m := range members {
-		if m.GetRpc() != "" {
+		isSetAside := h.master.unusable != "" && m.GetRpc() == h.at(join.DefaultPort)
+		if m.GetRpc() != "" && !isSetAside {
 			running = append(running, m.GetId())
 		}
 	}

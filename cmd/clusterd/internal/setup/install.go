@@ -9,9 +9,11 @@ import (
 	"path/filepath"
 	"slices"
 	"syscall"
+
+	"github.com/firesteel/firesteel/internal/spec/libraries"
 )
 
-// pins identify the software that setup downloads. All hosts use those of the first, whatever their own version.
+// pins identify the software of a cluster's first command. All hosts use these packages, whatever their own version.
 type pins struct {
 	Spark string `json:"spark"`
 	// SHA256 is that of the source archive of PySpark, which is a whole Spark home.
@@ -23,22 +25,25 @@ type pins struct {
 //go:embed packages.txt
 var pinnedPackages string
 
-const pinnedScala = "2.13"
+// pinned has the newest Spark.
+var pinned = func() pins {
+	newest, _ := libraries.NewestSparkWith(nil)
+	return pins{Spark: newest.Version, SHA256: newest.SHA256, Packages: pinnedPackages}
+}()
 
-var pinned = pins{Spark: "4.3.0", SHA256: "e8c517948eff7088a7aa07449aa8eafa4a15a8d50319de2525a6fd26622476c6",
-	Packages: pinnedPackages}
-
-func (p pins) sparkRequirement() string { return "pyspark==" + p.Spark + " --hash=sha256:" + p.SHA256 }
+func requirementOf(spark libraries.SparkDownload) string {
+	return "pyspark==" + spark.Version + " --hash=sha256:" + spark.SHA256
+}
 
 // installer puts a Python environment and Spark into a directory.
 type installer struct {
 	*host
-	dir  string
-	pins pins
+	dir      string
+	packages string // see pins.Packages
 }
 
-func (i installer) pythonDir() string { return filepath.Join(i.dir, "python") }
-func (i installer) sparkHome() string { return filepath.Join(i.dir, "spark-"+i.pins.Spark) }
+func (i installer) pythonDir() string               { return filepath.Join(i.dir, "python") }
+func (i installer) sparkHome(version string) string { return filepath.Join(i.dir, "spark-"+version) }
 
 // stamp is written when the environment is complete. A virtual environment cannot be renamed into its place.
 func (i installer) stamp() string   { return filepath.Join(i.pythonDir(), "packages.txt") }
@@ -48,24 +53,24 @@ func (i installer) installPython() error {
 	if err := i.show(i.command(i.python(), "-Im", "venv", "--clear", i.pythonDir())); err != nil {
 		return err
 	}
-	if err := i.pip(i.pins.Packages, "install", "--only-binary=:all:"); err != nil {
+	if err := i.pip(i.packages, "install", "--only-binary=:all:"); err != nil {
 		return err
 	}
 	syscall.Sync()
-	return os.WriteFile(i.stamp(), []byte(i.pins.Packages), 0o644)
+	return os.WriteFile(i.stamp(), []byte(i.packages), 0o644)
 }
 
-func (i installer) installSpark() error {
+func (i installer) installSpark(spark libraries.SparkDownload) error {
 	staged := filepath.Join(i.dir, ".spark")
 	if err := os.RemoveAll(staged); err != nil {
 		return err
 	}
 	defer os.RemoveAll(staged)
-	if err := i.pip(i.pins.sparkRequirement(), "install", "--no-build-isolation", "--target", staged); err != nil {
+	if err := i.pip(requirementOf(spark), "install", "--no-build-isolation", "--target", staged); err != nil {
 		return err
 	}
 	syscall.Sync()
-	return os.Rename(filepath.Join(staged, "pyspark"), i.sparkHome())
+	return os.Rename(filepath.Join(staged, "pyspark"), i.sparkHome(spark.Version))
 }
 
 // pip runs a command of pip for exactly the given requirements.
@@ -101,24 +106,12 @@ func (i installer) libraries(verb, home string, sets []string, flag string) erro
 	return i.show(cmd)
 }
 
-func (h *host) installSystemPackages(dependencies []string) error {
-	// The first completes an interrupted installation. Either fails while another program, such as
-	// unattended-upgrades, holds its lock. The installation waits for that, and reports any problem that matters.
-	_ = h.show(h.command("dpkg", "--configure", "--pending"))
-	_ = h.show(h.command("apt-get", "--quiet", "update"))
-	if len(dependencies) == 0 {
-		return nil
-	}
-	return h.show(h.command("apt-get", append([]string{"--quiet", "--yes", "--no-install-recommends", "--no-remove",
-		"--option=DPkg::Lock::Timeout=600", "satisfy"}, dependencies...)...))
-}
-
 // Download saves Spark, the Python packages and cfg.Libraries in a directory, for Config.From on hosts with the same
 // processor type and Python version.
 func Download(ctx context.Context, cfg Config, dir string) error {
-	h := &host{Config: cfg, ctx: ctx, workerConf: &envFile{}, record: record{
-		Site: site{Libraries: cfg.Libraries, Pins: pinned}}}
-	if err := h.checkWithoutWorker(); err != nil {
+	h := &host{Config: cfg, ctx: ctx, workerConf: &envFile{}}
+	sparks, err := firstSparks(cfg.SparkVersions, cfg.Libraries)
+	if err != nil {
 		return err
 	}
 	if !h.pythonAccepts("import ensurepip, venv") {
@@ -127,19 +120,24 @@ func Download(ctx context.Context, cfg Config, dir string) error {
 	if err := errors.Join(checkSpace(dir, softwareSpace), os.MkdirAll(dir, 0o755)); err != nil {
 		return err
 	}
-	i := installer{host: h, dir: filepath.Join(dir, ".firesteel-download"), pins: pinned}
+	i := installer{host: h, dir: filepath.Join(dir, ".firesteel-download"), packages: pinned.Packages}
 	defer os.RemoveAll(i.dir)
 	steps := []func() error{
 		func() error { return os.RemoveAll(i.dir) },
 		i.installPython,
 		func() error { return i.pip(pinned.Packages, "download", "--only-binary=:all:", "--dest", dir) },
-		func() error {
-			return i.pip(pinned.sparkRequirement(), "download", "--no-build-isolation", "--dest", dir)
-		},
 	}
-	if len(cfg.Libraries) > 0 { // Spark's own Ivy downloads them
-		steps = append(steps, func() error { h.From = dir; return i.installSpark() },
-			func() error { return i.libraries("download", i.sparkHome(), cfg.Libraries, "--to="+dir) })
+	for _, spark := range sparks {
+		steps = append(steps, func() error {
+			return i.pip(requirementOf(spark), "download", "--no-build-isolation", "--dest", dir)
+		})
+	}
+	for _, spark := range sparks {
+		sets := libraries.Available(cfg.Libraries, spark.Version, spark.Scala)
+		if len(sets) > 0 { // Spark's own Ivy downloads them
+			steps = append(steps, func() error { h.From = dir; return i.installSpark(spark) },
+				func() error { return i.libraries("download", i.sparkHome(spark.Version), sets, "--to="+dir) })
+		}
 	}
 	for _, run := range steps {
 		if err := run(); err != nil {

@@ -5,11 +5,14 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"time"
 
+	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/internal/daemon/backup"
 	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/firesteel/firesteel/rpc"
@@ -23,6 +26,8 @@ const (
 	masterAccount = "firesteel"
 	masterUnit    = "firesteel-master"
 	createStep    = "create"
+	startMaster   = "start master"
+	inviteStep    = "invite"
 	loginStep     = "login"
 )
 
@@ -31,14 +36,23 @@ func (h *host) masterSteps() []step {
 		return nil
 	}
 	isNew := h.addsMaster()
-	configure := step{name: "configure master", needed: isNew, run: h.configureMaster,
+	// A master that knows no leader may be looking for the others at their earlier addresses.
+	needsSeeds := len(h.CurrentMasters) > 0 && h.seeds() != h.masterConf.get(SeedsVariable) && h.checkMasterWorks() != nil
+	isDown := h.isEnabled(masterUnit) && h.reachable(h.ctx, h.at(join.DefaultPort)) != nil
+	configure := step{name: "configure master", needed: isNew || h.hasMoved() || needsSeeds, run: h.configureMaster,
 		title: "Configure the master in " + h.masterConf.path}
-	start := step{name: "start master", needed: isNew, title: "Start firesteel-master",
-		run: func() error { return h.start(masterUnit) }}
+	start := step{name: startMaster, needed: configure.needed || isDown, title: "Start firesteel-master",
+		run: h.startMaster}
 	saveCA := h.saveCAStep()
-	if !h.record.isFirst() {
+	switch {
+	case !h.record.isFirst():
 		return []step{configure, start, saveCA,
 			{name: "quorum", needed: isNew, title: "Join the quorum", run: h.joinQuorum}}
+	case h.record.Restored != "":
+		return []step{configure,
+			{name: restoreStep, needed: isNew, title: "Restore " + h.Restore + " into " + masterDir, run: h.restore},
+			start, saveCA,
+			{name: inviteStep, needed: isNew, title: "Create join tokens for the other hosts", run: h.inviteHosts}}
 	}
 	return []step{
 		configure,
@@ -54,24 +68,72 @@ func (h *host) masterSteps() []step {
 func (h *host) configureMaster() error {
 	if h.loopbackName != "" {
 		const comment = "The web UI's certificate has this name too."
-		if err := addDefault(comment, "spark.firesteel.ui.hosts", h.loopbackName); err != nil {
+		if err := h.addDefault(comment, "spark.firesteel.ui.hosts", h.loopbackName); err != nil {
 			return err
 		}
 	}
-	return h.configure(masterUnit, h.masterConf.path,
-		map[string]string{"FIRESTEEL_MASTER_ID": h.record.ID, "SPARK_MASTER_HOST": h.record.Address}, h.Join)
+	values := map[string]string{"FIRESTEEL_MASTER_ID": h.record.ID, "SPARK_MASTER_HOST": h.record.Address}
+	invitation := h.Join
+	if h.master.joined {
+		if err := h.awaitSpareMaster(h.previousAddress); err != nil {
+			return err
+		}
+		values[SeedsVariable], invitation = h.seeds(), h.masterConf.get(token.Variable)
+	} else if h.masterConf.get(SeedsVariable) != "" { // a new master gets them with its certificate
+		values[SeedsVariable] = ""
+	}
+	return h.configure(masterUnit, h.masterConf.path, values, invitation)
+}
+
+// seeds returns the gossip addresses through which a master finds the others after a change of addresses.
+func (h *host) seeds() string { return strings.Join(atPort(h.otherMasters(), gossipPort), ",") }
+
+// startMaster also restarts a master that is still bound to an earlier address of its name.
+func (h *host) startMaster() error {
+	if h.master.joined && h.reachable(h.ctx, h.at(join.DefaultPort)) != nil {
+		if err := quietly(h.command("systemctl", "stop", masterUnit)); err != nil {
+			return err
+		}
+	}
+	return h.start(masterUnit)
+}
+
+func (h *host) restartMaster() error {
+	if err := h.awaitSpareMaster(h.record.Address); err != nil {
+		return err
+	}
+	return quietly(h.command("systemctl", "try-restart", masterUnit))
+}
+
+// awaitSpareMaster returns an error if a working quorum of several masters cannot spare this host's.
+func (h *host) awaitSpareMaster(address string) error {
+	if h.isForeign(address) {
+		return nil
+	}
+	return h.await(func() error {
+		s, _ := h.statusAt(address) // a master that does not respond is of no use to the quorum
+		if s.GetLeaderId() != "" && s.GetVoters() >= 3 && s.GetFailureTolerance() == 0 {
+			return errors.New("master not restarted, because the cluster has no failure tolerance: see " +
+				"clusterctl masters list")
+		}
+		return nil
+	})
+}
+
+// makeMasterDirs returns the command that creates private directories of the master's account.
+func (h *host) makeMasterDirs(dirs ...string) *exec.Cmd {
+	return h.command("install", append([]string{"-d", "-m", "700", "-o", masterAccount, "-g", masterAccount}, dirs...)...)
 }
 
 // createCluster moves the credentials into place last, so that no cluster exists whose tokens are unknown.
 func (h *host) createCluster() error {
-	staged := filepath.Join(masterDir, ".setup")
-	if err := os.RemoveAll(staged); err != nil || h.hasMaster {
+	staged := h.path(masterDir, ".setup")
+	if err := os.RemoveAll(staged); err != nil || h.master.joined {
 		return err
 	}
 	site, err := json.Marshal(h.record.Site)
 	if err == nil {
-		err = quietly(h.command("install", "-d", "-m", "700", "-o", masterAccount, "-g", masterAccount, masterDir,
-			staged))
+		err = quietly(h.makeMasterDirs(h.path(masterDir), staged))
 	}
 	if err != nil {
 		return err
@@ -83,10 +145,10 @@ func (h *host) createCluster() error {
 	admin, err := token.Parse(r.Tokens.Admin)
 	r.Fingerprint, r.Created = admin.Fingerprint, time.Now()
 	entries, errList := os.ReadDir(staged)
-	if err := errors.Join(err, errList, r.save()); err != nil {
+	if err := errors.Join(err, errList, h.saveRecord()); err != nil {
 		return err
 	}
-	move := func(name string) error { return os.Rename(filepath.Join(staged, name), filepath.Join(masterDir, name)) }
+	move := func(name string) error { return os.Rename(filepath.Join(staged, name), h.path(masterDir, name)) }
 	for _, e := range entries {
 		if e.Name() != backup.CredentialsDir {
 			err = errors.Join(err, move(e.Name()))
@@ -106,9 +168,9 @@ func (h *host) logIn() error {
 	})
 }
 
-// await repeats a function until it succeeds, for up to clusterTimeout.
+// await repeats a function until it succeeds, for up to h.patience.
 func (h *host) await(try func() error) error {
-	for deadline := time.Now().Add(clusterTimeout); ; {
+	for deadline := time.Now().Add(h.patience); ; {
 		if err := try(); err == nil || time.Now().After(deadline) || !delay.For(h.ctx, 250*time.Millisecond) {
 			return err
 		}
@@ -116,17 +178,23 @@ func (h *host) await(try func() error) error {
 }
 
 // status returns the cluster's status, on a host with a master.
-func (h *host) status() (*clusterpb.ClusterStatusReply, error) {
-	credentials, err := authority.Load(credentialsIn(masterDir))
+func (h *host) status() (*clusterpb.ClusterStatusReply, error) { return h.statusAt(h.record.Address) }
+
+func (h *host) statusAt(address string) (*clusterpb.ClusterStatusReply, error) {
+	credentials, err := authority.Load(h.credentialsIn(masterDir))
 	if err != nil {
 		return nil, err
 	}
-	conn, err := rpc.NewConnTo(credentials.Dial, h.at(join.DefaultPort))
+	return h.askStatus(h.ctx, credentials, net.JoinHostPort(config.Unbracket(address), join.DefaultPort))
+}
+
+func askStatus(ctx context.Context, own *authority.Credentials, address string) (*clusterpb.ClusterStatusReply, error) {
+	conn, err := rpc.NewConnTo(own.Dial, address)
 	if err != nil {
 		return nil, err
 	}
 	defer conn.Close()
-	ctx, cancel := context.WithTimeout(h.ctx, clusterTimeout)
+	ctx, cancel := context.WithTimeout(ctx, clusterTimeout)
 	defer cancel()
 	return clusterpb.NewAdminClient(conn).Status(ctx, &clusterpb.ClusterStatusRequest{})
 }

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/firesteel/firesteel/cmd/clusterd/internal/ownhost"
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/internal/util/resolve"
 	"github.com/firesteel/firesteel/security/join"
@@ -33,14 +32,14 @@ func deriveID(listed, hostname, address string, taken []string) string {
 }
 
 // findSelf returns the index of this host among the masters, or -1. Each name must resolve to another host.
-func findSelf(ctx context.Context, masters []string) (self int, err error) {
+func (h *host) findSelf(masters []string) (self int, err error) {
 	self, names := -1, map[netip.Addr]string{}
 	for i, name := range masters {
-		ips, err := lookUp(ctx, name)
+		ips, err := lookUp(h.ctx, name)
 		if err != nil {
 			return self, fmt.Errorf("unknown host %s: add it to DNS, or list the masters' IP addresses (%w)", name, err)
 		}
-		if ownhost.HasAny(ips) {
+		if h.hasAddress(ips) {
 			self, ips = i, []netip.Addr{{}} // which stands for all addresses of this host
 		}
 		if j := slices.IndexFunc(ips, func(ip netip.Addr) bool { return names[ip] != "" }); j >= 0 {
@@ -57,9 +56,15 @@ func lookUp(ctx context.Context, name string) ([]netip.Addr, error) {
 	return resolve.Host(ctx, config.Unbracket(name), resolve.Patient)
 }
 
-func isOwn(ctx context.Context, name string) bool {
-	ips, err := lookUp(ctx, name)
-	return err == nil && ownhost.HasAny(ips)
+func (h *host) isOwn(name string) bool {
+	ips, err := lookUp(h.ctx, name)
+	return err == nil && h.hasAddress(ips)
+}
+
+// isForeign reports whether a name is known to be another host's. A failure of DNS is no evidence.
+func (h *host) isForeign(name string) bool {
+	ips, err := lookUp(h.ctx, name)
+	return err == nil && !h.hasAddress(ips)
 }
 
 // addressTowards returns the address from which this host reaches others, or else its default address.

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/firesteel/firesteel/internal/spec/storage"
 	"github.com/firesteel/firesteel/internal/util/shell"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
@@ -17,8 +18,15 @@ const sharedHostRisk = "A master and a worker share this host. Users' code then 
 	"under other accounts,\nand can capture web UI sessions. " +
 	"Unless you trust all users, give the masters their own hosts."
 
-const remainingStorage = "  - Storage for tables: with several workers, mount a shared file system, or create a " +
-	"team catalog.\n"
+// remainingStorage returns an item of the list of what remains to be done, or "".
+func (h *host) remainingStorage() string {
+	own, _ := h.ownProperty(storage.Setting) // the services have read the file
+	if own != "" || h.settings[storage.Setting] != "" {
+		return ""
+	}
+	return "  - Storage for tables: with several workers, run clusterd setup --storage DIR on a master, or create a " +
+		"team catalog.\n"
+}
 
 func (h *host) printPlan(plan []step) {
 	var roles []string
@@ -29,6 +37,9 @@ func (h *host) printPlan(plan []step) {
 		roles = append(roles, "a worker")
 	}
 	subject := strings.Join(roles, " and ") + " at " + h.record.Address
+	if h.isMember() && h.cluster == nil && h.restored == nil {
+		h.printf("No leader has responded, so this host has not been compared with the cluster yet.\n")
+	}
 	if len(plan) == 0 {
 		h.printf("Nothing to change: this host has %s.\n", subject)
 	} else {
@@ -51,9 +62,11 @@ func (h *host) printPlan(plan []step) {
 func (h *host) report(done []step) {
 	changed := len(done) > 0
 	if !h.record.Master {
-		h.printf("\nThis host is set up. A worker's certificate cannot examine the cluster, so run the checks on "+
-			"any master:\n\n    sudo clusterctl doctor\n\nWhat remains (%s/operations/production.md):\n%s", manualDir,
-			remainingStorage)
+		h.printf("\nThis host is set up. A worker's certificate cannot examine the cluster, so run the checks on " +
+			"any master:\n\n    sudo clusterctl doctor\n")
+		if item := h.remainingStorage(); item != "" {
+			h.printf("\nWhat remains (%s/operations/production.md):\n%s", manualDir, item)
+		}
 		return
 	}
 	if changed {
@@ -71,7 +84,7 @@ func (h *host) report(done []step) {
 	}
 	status, _ := h.status() // doctor has reported an error
 	h.printf("\nWhat remains (%s/operations/production.md):\n%s"+
-		"  - A backup of the cluster's keys: clusterctl snapshot save --keys FILE\n", manualDir, remainingStorage)
+		"  - A backup of the cluster's keys: clusterctl snapshot save --keys FILE\n", manualDir, h.remainingStorage())
 	if own := members(status)[h.record.ID]; own != nil {
 		h.printf("  - A certificate that browsers trust, unless you have configured one, for the web UI at %s\n",
 			own.GetWeb())
@@ -80,30 +93,36 @@ func (h *host) report(done []step) {
 	if hasSeveralMasters && status != nil && status.GetDnsName() == "" {
 		h.printf(remainingDNSName)
 	}
+	if has(done, inviteStep) {
+		h.printf("\n%s", h.afterRestore)
+	}
 	h.printNextCommands(status)
+	if has(done, storeStep) && status.GetWorkers().GetAlive() > 0 && !has(done, loginStep) {
+		h.printf("\nThe cluster's storage or software has changed. Run this on each other worker's host:\n\n" +
+			"    sudo clusterd setup\n")
+	}
 	// This token does not expire, so a repetition keeps it out of the logs of automation.
-	if slices.ContainsFunc(done, func(s step) bool { return s.name == loginStep }) {
+	if has(done, loginStep) {
 		h.printf("\nTo manage the cluster from another host, store this command, which is shown only once:\n\n"+
 			"    clusterctl login --address %s %s\n", shell.Quote(strings.Join(h.record.Site.Masters, ",")),
 			h.record.Tokens.Admin)
 	}
 }
 
-// checkSettled returns an error until this master is healthy, a quorum of three has all its voters, and a worker has
-// registered if this host has one. Both services are ready before that.
+func has(steps []step, name string) bool {
+	return slices.ContainsFunc(steps, func(s step) bool { return s.name == name })
+}
+
+// checkSettled returns an error while a quorum of three has healthy masters that do not vote yet.
 func (h *host) checkSettled() error {
 	s, err := h.status()
-	switch {
-	case err != nil:
-		return err
-	case !members(s)[h.record.ID].GetHealthy():
-		return errors.New("master is not healthy")
-	case len(members(s)) >= 3 && s.GetFailureTolerance() == 0:
-		return errors.New("the new masters do not vote yet")
-	case h.record.Worker && s.GetWorkers().GetAlive() == 0:
-		return errors.New("no worker")
+	for _, m := range members(s) {
+		isWaiting := m.GetHealthy() && !m.GetVoter()
+		if isWaiting && len(members(s)) >= 3 && s.GetFailureTolerance() == 0 {
+			return errors.New("the new masters do not vote yet")
+		}
 	}
-	return nil
+	return err
 }
 
 func (h *host) printNextCommands(status *clusterpb.ClusterStatusReply) {
@@ -122,6 +141,9 @@ func (h *host) printNextCommands(status *clusterpb.ClusterStatusReply) {
 	}
 	h.printf("\nOn each host that is only a worker, run this before %s:\n\n    %s\n", expiry,
 		h.joinCommand(r.Tokens.Worker, true))
+	if r.Restored != "" {
+		return
+	}
 	h.printf("\nOn any master, add each user, including yourself. That prints the user's login command:\n\n" +
 		"    sudo clusterctl users add NAME\n")
 }
@@ -136,7 +158,7 @@ func (h *host) joinCommand(token string, withWorker bool) string {
 	if len(h.SparkHomes) > 0 && !slices.Equal(h.SparkHomes, h.record.Site.SparkHomes) {
 		command += " --spark-home " + shell.Quote(strings.Join(h.SparkHomes, ","))
 	}
-	if len(h.Libraries) > 0 && !slices.Equal(h.Libraries, h.record.Site.Libraries) {
+	if h.hasOwnLibraries() {
 		command += " --libraries " + shell.Quote(strings.Join(h.Libraries, ","))
 	}
 	if h.IndexURL != "" {

@@ -25,41 +25,31 @@ func (h *host) noteEdits(file *envFile, values map[string]string) {
 	}
 }
 
-// noteDisabledUnits reports the services that have joined but do not start at boot, as after a reinstallation of the
-// package. Setup does not enable them, because the administrator may have retired them.
-func (h *host) noteDisabledUnits() {
-	for _, service := range []struct {
-		unit      string
-		hasJoined bool
-	}{{unit: masterUnit, hasJoined: h.hasMaster}, {unit: workerUnit, hasJoined: h.hasWorker}} {
-		_, err := os.Lstat("/etc/systemd/system/multi-user.target.wants/" + service.unit + ".service")
-		if service.hasJoined && err != nil && len(h.record.Pending) == 0 {
-			h.note("%s is disabled. To start it, run systemctl enable --now %[1]s.", service.unit)
-		}
-	}
+// isEnabled reports whether a unit starts at boot.
+func (h *host) isEnabled(unit string) bool {
+	_, err := os.Lstat(h.path(unitDir, "multi-user.target.wants", unit+".service"))
+	return err == nil
 }
 
-// configure sets the variables of a service that the administrator has not set, and its join token.
+// configure stops a service, and sets the variables that the administrator has not set, and its join token.
 func (h *host) configure(unit, path string, values map[string]string, invitation string) error {
 	file, err := readEnvFile(path, h.record.Written) // it may have been edited during the downloads
 	if err != nil {
 		return err
 	}
-	if file.get(token.Variable) != "" { // the service may still be trying to join with the earlier values
-		if err := quietly(h.command("systemctl", "stop", unit)); err != nil {
-			return err
-		}
+	if err := quietly(h.command("systemctl", "stop", unit)); err != nil {
+		return err
 	}
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		if file.edited(name) == "" {
 			file.set(name, values[name])
-			h.record.Written = append(h.record.Written, name+"="+values[name])
+			h.record.Written = sortedSet(append(h.record.Written, name+"="+values[name]))
 		}
 	}
 	if file.get(token.Variable) != invitation {
 		file.set(token.Variable, invitation)
 	}
-	if err := h.record.save(); err != nil {
+	if err := h.saveRecord(); err != nil {
 		return err
 	}
 	if err := os.Chmod(path, 0o600); err != nil { // as the package has it; the token is a secret
@@ -69,23 +59,31 @@ func (h *host) configure(unit, path string, values map[string]string, invitation
 }
 
 // addDefault adds a property to defaultsFile, unless the file mentions it.
-func addDefault(comment, key, value string) error {
-	text, err := textfile.Read(defaultsFile)
+func (h *host) addDefault(comment, key, value string) error {
+	text, err := textfile.Read(h.path(defaultsFile))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	if strings.Contains(string(text), key) {
 		return nil
 	}
-	return replaceFile(defaultsFile, fmt.Sprintf("%s\n# %s\n%s  %s\n", text, comment, key, value))
+	return replaceFile(h.path(defaultsFile), fmt.Sprintf("%s\n# %s\n%s  %s\n", text, comment, key, value))
 }
 
 // start enables a unit, and returns when its service is ready. An error has the end of the service's log.
 func (h *host) start(unit string) error {
 	err := quietly(h.command("systemctl", "daemon-reload"), h.command("systemctl", "enable", "--now", unit))
 	if err != nil {
-		log, _ := output(h.command("journalctl", "--unit", unit, "--lines=12", "--output=cat", "--no-pager"))
-		return fmt.Errorf("%w\n%s", err, log)
+		return h.withLog(unit, err)
 	}
 	return nil
+}
+
+// withLog adds the end of a unit's log to an error.
+func (h *host) withLog(unit string, err error) error {
+	log, _ := output(h.command("journalctl", "--unit", unit, "--lines=12", "--output=cat", "--no-pager"))
+	if log == "" {
+		return err
+	}
+	return fmt.Errorf("%w\nThe end of the log of %s:\n%s", err, unit, log)
 }

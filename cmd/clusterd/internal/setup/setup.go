@@ -1,8 +1,11 @@
-// Package setup turns a host with the Firesteel package into a master, a worker or both.
+// Package setup makes a host with the Firesteel package match its cluster, as a master, a worker or both.
 //
-// A run first examines the host and the cluster, without a change. It then stores the names of the steps that are
-// needed, and removes each name when its step has completed. Every step can be repeated, so the next run continues an
-// interrupted one. A service that has joined and started is configured again only for a new DNS name.
+// A run first examines the host and asks the cluster about it, without a change. It then stores the names of the steps
+// that are needed, and removes each name when its step has completed. Every step can be repeated, so the next run
+// continues an interrupted one. A run succeeds only if the cluster then reports the host as a working member.
+//
+// No step deletes data, and an identity is given up only on the cluster's evidence. A master that does not respond is
+// no evidence.
 package setup
 
 import (
@@ -11,14 +14,15 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"slices"
-	"strings"
 	"syscall"
+	"time"
 
-	"github.com/firesteel/firesteel/internal/daemon/backup"
-	"github.com/firesteel/firesteel/raftnode/storage"
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/daemon/snapfile"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/security/authority"
+	"github.com/firesteel/firesteel/security/join"
 )
 
 // Paths of the package.
@@ -28,6 +32,9 @@ const (
 	masterDir = dataDir + "/master"
 	workerDir = dataDir + "/worker"
 	manualDir = "/usr/share/doc/firesteel/docs"
+	unitDir   = "/etc/systemd/system"
+
+	propertiesFile = confDir + "/spark-defaults.conf"
 )
 
 // Config is what the administrator has requested.
@@ -39,8 +46,14 @@ type Config struct {
 	Worker  bool
 	Host    string // the name or address of this host; "" derives it
 	DNSName string // the name by which clients reach all masters; "" keeps the current one
+	// CurrentMasters are the hosts at which a member finds the masters after their addresses have changed.
+	CurrentMasters []string
+	// Restore is a backup from which the cluster of Masters is created. KeysDir is for a backup without keys.
+	Restore, KeysDir string
 
-	SparkHomes, Libraries []string
+	// Storage is a mounted directory or an NFS export, for all workers.
+	Storage                              string
+	SparkVersions, SparkHomes, Libraries []string
 	// IndexURL is a mirror of PyPI, and From is a directory that Download has filled.
 	IndexURL, From string
 
@@ -49,6 +62,8 @@ type Config struct {
 	// Create writes the credentials and the first tokens of a new cluster into dir, for the owner of dir. site is for
 	// authority.Bundle.Setup.
 	Create func(dir, id string, masters []string, site string) (Tokens, error)
+	// AfterRestore returns what the administrator must do after the restore of a state.
+	AfterRestore func(*fsm.State) string
 }
 
 // Tokens are the first tokens of a cluster. Master is empty if it has one master.
@@ -61,14 +76,37 @@ type Tokens struct {
 // host is the state of one run.
 type host struct {
 	Config
-	ctx    context.Context
-	record record
+	system
+	ctx  context.Context
+	root string // the directory that stands for /
+	// patience bounds each wait for the cluster.
+	patience time.Duration
+	record   record
 
 	masterConf, workerConf *envFile
-	// hasMaster and hasWorker are set if that service had its certificate at the start of this run.
-	hasMaster, hasWorker bool
-	// keepsWorker is hasWorker, unless this run corrects the Spark homes of a worker that has failed to start.
-	keepsWorker bool
+	master, worker         service
+	// previousAddress is that of the services at the start of this run.
+	previousAddress string
+	// copyOf is the host of which this one is a clone.
+	copyOf string
+
+	// These are the parts of Join.
+	invitation       join.Invitation
+	tokenRole        authority.Role
+	tokenFingerprint string
+
+	// cluster is nil if no leader has responded.
+	cluster *clusterpb.CheckJoinReply
+	// settings are the cluster's, with the changes of this run.
+	settings map[string]string
+	// restored is the backup that this run restores, and replacesMaster is set if this host had a master before.
+	restored       *snapfile.File
+	replacesMaster bool
+	afterRestore   string
+
+	// redirectsWorker is set if the worker needs a new address, or new addresses of the masters.
+	redirectsWorker bool
+	mountsNFS       bool
 	// loopbackName is the host's name if it advertises an address instead.
 	loopbackName string
 	// clusterDNSName is the DNS name of the cluster that this run joins.
@@ -77,9 +115,9 @@ type host struct {
 	notes []string
 }
 
-func (h *host) isMember() bool   { return h.hasMaster || h.hasWorker }
-func (h *host) addsMaster() bool { return h.record.Master && !h.hasMaster }
-func (h *host) addsWorker() bool { return h.record.Worker && !h.keepsWorker }
+func (h *host) isMember() bool   { return h.master.joined || h.worker.joined }
+func (h *host) addsMaster() bool { return h.record.Master && !h.master.joined }
+func (h *host) addsWorker() bool { return h.record.Worker && !h.worker.joined }
 
 func (h *host) note(format string, args ...any) {
 	h.notes = append(h.notes, fmt.Sprintf(format, args...))
@@ -102,20 +140,47 @@ func Run(ctx context.Context, cfg Config) error {
 	}
 	defer lock.Close()
 	syscall.Umask(0o022) // the accounts of all users must be able to read Spark and Python
-	h := &host{Config: cfg, ctx: ctx}
+	return host{Config: cfg, system: thisSystem, ctx: ctx, root: "/", patience: memberTimeout}.run()
+}
+
+// run sets up a host that has not been examined yet.
+func (h host) run() error {
+	fresh := h
 	plan, err := h.plan()
 	if err != nil {
 		return errors.Join(err, errors.New("nothing was changed"))
 	}
 	h.printPlan(plan)
-	if cfg.DryRun {
+	if h.DryRun {
 		return nil
 	}
-	if err := h.apply(plan); err != nil {
+	err = h.apply(plan)
+	if plannedWithoutCluster := h.isMember() && h.cluster == nil; err == nil && plannedWithoutCluster {
+		err = h.catchUp(&fresh)
+	}
+	if err == nil {
+		err = h.verify()
+	}
+	if err != nil {
 		return errors.Join(err, errors.New("setup is incomplete: the same command continues it"))
 	}
 	h.report(plan)
 	return nil
+}
+
+// catchUp compares the host with a cluster that has begun to respond, for example because this run has started the
+// master that its quorum lacked.
+func (h *host) catchUp(fresh *host) error {
+	if err := h.verifyMaster(); err != nil {
+		return err
+	}
+	plan, err := fresh.plan()
+	if err != nil || fresh.cluster == nil {
+		return err
+	}
+	err = fresh.apply(plan)
+	h.record, h.settings = fresh.record, fresh.settings
+	return err
 }
 
 // lockHost checks that setup can run on this host, and excludes other runs until the result is closed.
@@ -141,13 +206,14 @@ func lockHost() (io.Closer, error) {
 
 // plan returns the steps that this host needs. It changes nothing, and uses no token.
 func (h *host) plan() ([]step, error) {
-	if err := h.load(); err != nil {
-		return nil, err
+	for _, decide := range []func() error{h.load, h.parseJoin, h.loadBackup, h.examine, h.identify,
+		h.updateSparkAddresses, h.chooseSettings} {
+		if err := decide(); err != nil {
+			return nil, err
+		}
 	}
-	if err := h.identify(); err != nil {
-		return nil, err
-	}
-	if err := h.updateSparkAddresses(); err != nil {
+	storageSteps, err := h.storageSteps()
+	if err != nil {
 		return nil, err
 	}
 	software, err := h.chooseSoftware()
@@ -158,59 +224,10 @@ func (h *host) plan() ([]step, error) {
 		h.checkDisks(software), h.chooseDNSName()); err != nil {
 		return nil, err
 	}
-	h.noteDisabledUnits()
-	// The downloads are first, because they fail most often, and the token is still unused then.
-	all := slices.Concat(h.softwareSteps(software), h.dnsNameSteps(), h.masterSteps(), h.workerSteps(software))
+	// The downloads and the mount are first, because they fail most often, and the token is still unused then.
+	all := slices.Concat(h.softwareSteps(software), storageSteps, h.setAsideSteps(), h.dnsNameSteps(), h.masterSteps(),
+		h.storeSettingsSteps(), h.workerSteps(software))
 	return slices.DeleteFunc(all, func(s step) bool { return !s.needed && !h.record.isPending(s.name) }), nil
-}
-
-// load reads what the host has.
-func (h *host) load() (err error) {
-	if h.record, err = readRecord(); err != nil {
-		return err
-	}
-	if h.masterConf, err = readEnvFile(confDir+"/master.conf", h.record.Written); err != nil {
-		return err
-	}
-	if h.workerConf, err = readEnvFile(confDir+"/worker.conf", h.record.Written); err != nil {
-		return err
-	}
-	if h.hasMaster, err = hasCertificate(masterDir); err != nil {
-		return err
-	}
-	if h.hasWorker, err = hasCertificate(workerDir); err != nil {
-		return err
-	}
-	hasOtherHomes := len(h.SparkHomes) > 0 && strings.Join(h.SparkHomes, ",") != h.workerConf.get("SPARK_HOMES")
-	isCorrection := hasOtherHomes && h.record.isPending(startWorker)
-	h.keepsWorker = h.hasWorker && !isCorrection
-	hasLog := exists(filepath.Join(masterDir, storage.LogFile))
-	hasWork := h.hasWorker || exists(workerDir+"/work")
-	switch {
-	case hasLog && !h.hasMaster:
-		return errForeignData(masterDir)
-	case hasWork && !h.record.Worker:
-		return errForeignData(workerDir)
-	case h.hasMaster:
-		return h.loadMaster()
-	}
-	return checkNoRestore()
-}
-
-func errForeignData(dir string) error {
-	return fmt.Errorf("host already in use: %s has data that setup has not created. To keep it, configure this host "+
-		"as in %s/reference/installation.md. To start anew, stop its service and move the directory's contents away",
-		dir, manualDir)
-}
-
-func credentialsIn(dir string) string { return filepath.Join(dir, backup.CredentialsDir) }
-
-func hasCertificate(dir string) (bool, error) {
-	_, err := authority.Load(credentialsIn(dir))
-	if errors.Is(err, authority.ErrNone) {
-		return false, nil
-	}
-	return err == nil, err
 }
 
 func exists(path string) bool {
@@ -227,7 +244,7 @@ func (h *host) apply(plan []step) error {
 		h.record.Pending = append(h.record.Pending, s.name)
 	}
 	for i, s := range plan {
-		if err := h.record.save(); err != nil {
+		if err := h.saveRecord(); err != nil {
 			return err
 		}
 		h.printf("[%d/%d] %s\n", i+1, len(plan), s.title)
@@ -236,5 +253,5 @@ func (h *host) apply(plan []step) error {
 		}
 		h.record.Pending = h.record.Pending[1:]
 	}
-	return h.record.save()
+	return h.saveRecord()
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/internal/spec/driverspec"
+	"github.com/firesteel/firesteel/internal/spec/libraries"
 )
 
 func TestEnvFile(t *testing.T) {
@@ -95,15 +96,15 @@ func TestSparkWithAnotherChecksumIsNotInstalled(t *testing.T) {
 		t.Skip("long test")
 	}
 	var out strings.Builder
-	i := installer{dir: t.TempDir(), pins: pins{Spark: pinned.Spark, SHA256: pinned.SHA256},
-		host: &host{ctx: t.Context(),
-			Config: Config{From: t.TempDir(), Out: &out}, workerConf: &envFile{}}}
+	i := installer{dir: t.TempDir(),
+		host: &host{ctx: t.Context(), Config: Config{From: t.TempDir(), Out: &out}, workerConf: &envFile{}}}
 	i.workerConf.set("PATH", os.Getenv("PATH"))
 	archive := filepath.Join(i.From, "pyspark-"+pinned.Spark+".tar.gz")
 	if err := errors.Join(os.WriteFile(archive, []byte("other"), 0o600), i.installPython()); err != nil {
 		t.Fatalf("%v:\n%s", err, &out)
 	}
-	if err := i.installSpark(); err == nil || exists(i.sparkHome()) || !strings.Contains(out.String(), "DO NOT MATCH") {
+	err := i.installSpark(libraries.SparkDownload{Version: pinned.Spark, SHA256: pinned.SHA256})
+	if err == nil || exists(i.sparkHome(pinned.Spark)) || !strings.Contains(out.String(), "DO NOT MATCH") {
 		t.Errorf("error = %v, want a rejected checksum:\n%s", err, &out)
 	}
 }

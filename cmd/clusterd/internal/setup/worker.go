@@ -2,6 +2,7 @@ package setup
 
 import (
 	"errors"
+	"fmt"
 	"net/netip"
 	"os"
 	"path/filepath"
@@ -9,14 +10,17 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/spec/storage"
 	"github.com/firesteel/firesteel/security/join"
+	"github.com/firesteel/firesteel/security/token"
 )
 
 const (
-	workerUnit     = "firesteel-worker"
-	startWorker    = "start worker"
-	privilegesFile = "/etc/systemd/system/firesteel-worker.service.d/privileges.conf"
-	privileges     = `# The worker runs each user under a separate account, and hides their processes from each other.
+	workerUnit      = "firesteel-worker"
+	configureWorker = "configure worker"
+	startWorker     = "start worker"
+	privilegesFile  = unitDir + "/firesteel-worker.service.d/privileges.conf"
+	privileges      = `# The worker runs each user under a separate account, and hides their processes from each other.
 [Service]
 AmbientCapabilities=CAP_CHOWN CAP_DAC_OVERRIDE CAP_FOWNER CAP_KILL CAP_SETGID CAP_SETUID CAP_SYS_PTRACE
 AmbientCapabilities=CAP_SYS_ADMIN CAP_SYS_CHROOT
@@ -31,24 +35,34 @@ func (h *host) workerSteps(s software) []step {
 	if isNew {
 		h.noteEdits(h.workerConf, values)
 	}
+	known := h.cluster.GetWorker()
+	hasOtherHomes := !slices.Equal(s.homes, config.SplitList(h.workerConf.get(homesVariable)))
+	configures := isNew || hasOtherHomes || h.redirectsWorker
+	title := "Configure the worker in " + h.workerConf.path
+	if !isNew {
+		title = "Stop the worker if it is idle, and update " + h.workerConf.path
+	}
+	isDown := h.isEnabled(workerUnit) && !isConnected(known)
+	isOutdated := known.GetOutdated() || h.record.Settings[storage.Setting] != ""
 	return []step{
-		{name: "privileges", needed: isNew, run: grantPrivileges,
+		{name: "privileges", needed: isNew, run: h.grantPrivileges,
 			title: "Let the worker run each user under a separate account, in " + privilegesFile},
-		{name: "configure worker", needed: isNew, title: "Configure the worker in " + h.workerConf.path,
-			run: func() error { return h.configureWorker(values) }},
-		{name: startWorker, needed: isNew, title: "Start firesteel-worker",
+		{name: configureWorker, needed: configures, title: title, run: func() error { return h.configureWorker(values) }},
+		{name: startWorker, needed: configures || isDown, title: "Start firesteel-worker",
 			run: func() error { return h.start(workerUnit) }},
+		{name: "reload worker", needed: isOutdated && !configures, run: h.reloadWorker,
+			title: "Reload the worker with the cluster's settings; its processes keep running"},
 	}
 }
 
 func (h *host) workerVariables(s software) map[string]string {
 	values := map[string]string{"MASTERS": "spark://" + strings.Join(h.record.SparkAddresses, ","),
-		"SPARK_HOMES": strings.Join(s.homes, ",")}
+		homesVariable: strings.Join(s.homes, ",")}
 	// A worker finds its default address at each start, so it needs a setting only for another address.
 	ips, _ := lookUp(h.ctx, h.record.Address)
 	usual, _ := netip.ParseAddr(config.Unbracket(config.LocalHost(nil)))
 	isOther := h.Host != "" || !slices.Contains(ips, usual)
-	hasOutdated := h.workerConf.get("SPARK_LOCAL_HOSTNAME") != "" // from an incomplete run
+	hasOutdated := h.workerConf.get("SPARK_LOCAL_HOSTNAME") != "" // from an earlier run
 	if needed := isOther || hasOutdated; needed && editedAddress(h.workerConf) == "" {
 		values["SPARK_LOCAL_HOSTNAME"] = h.record.Address
 	}
@@ -59,24 +73,29 @@ func (h *host) workerVariables(s software) map[string]string {
 			values["PYSPARK_PYTHON"] = filepath.Join(s.pythonDir(), "bin", "python3")
 		}
 	}
-	if h.IndexURL != "" {
+	if h.IndexURL != "" && h.isWorkerNew() {
 		values["PIP_INDEX_URL"], values["UV_DEFAULT_INDEX"] = h.IndexURL, h.IndexURL
 	}
 	return values
 }
 
-func grantPrivileges() error {
-	if !exists(privilegesFile) {
-		if err := errors.Join(os.MkdirAll(filepath.Dir(privilegesFile), 0o755),
-			replaceFile(privilegesFile, privileges)); err != nil {
+func (h *host) grantPrivileges() error {
+	if file := h.path(privilegesFile); !exists(file) {
+		if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o755), replaceFile(file, privileges)); err != nil {
 			return err
 		}
 	}
-	return addDefault("Work that belongs to no managed user cannot read the worker's keys.",
+	return h.addDefault("Work that belongs to no managed user cannot read the worker's keys.",
 		"spark.firesteel.worker.runAs", "nobody")
 }
 
 func (h *host) configureWorker(values map[string]string) error {
+	if h.worker.joined {
+		if err := h.awaitIdleWorker(); err != nil {
+			return err
+		}
+		return h.configure(workerUnit, h.workerConf.path, values, h.workerConf.get(token.Variable))
+	}
 	invitation := h.Join
 	if h.record.Master {
 		text, err := output(h.asMaster("tokens", "create", "--role", "worker", "--ttl", "1h", "--note",
@@ -87,4 +106,44 @@ func (h *host) configureWorker(values map[string]string) error {
 		invitation = text + "@" + h.at(join.DefaultPort)
 	}
 	return h.configure(workerUnit, h.workerConf.path, values, invitation)
+}
+
+// isWorkerNew reports whether the worker has never run. One that has failed to start may have its certificate.
+func (h *host) isWorkerNew() bool { return h.addsWorker() || h.workerID() == "" }
+
+// awaitIdleWorker returns an error if stopping the worker could lose work.
+func (h *host) awaitIdleWorker() error {
+	// Processes that are bound to a lost address can no longer work.
+	if h.isWorkerNew() || h.isForeign(h.previousAddress) {
+		return nil
+	}
+	return h.await(func() error {
+		cluster, err := h.ask(&h.worker)
+		switch w := cluster.GetWorker(); {
+		case err != nil:
+			return fmt.Errorf("worker not restarted, because no leader reports whether it is idle: %w", err)
+		case w.GetBusy() && !w.GetSilent():
+			return fmt.Errorf("worker not restarted, because it is running applications: repeat setup when they have "+
+				"completed, or after clusterctl worker drain %s --wait", h.workerID())
+		}
+		return nil
+	})
+}
+
+// reloadWorker waits until the leader has sent the current settings, which a reload reads from the worker's copy.
+func (h *host) reloadWorker() error {
+	err := h.await(func() error {
+		saved, err := config.ReadStored(h.path(workerDir))
+		if err == nil && config.WorkerDigest(saved) != config.WorkerDigest(h.settings) {
+			return errors.New("the worker has not received the cluster's settings")
+		}
+		return err
+	})
+	if err == nil {
+		err = quietly(h.command("systemctl", "reload", workerUnit))
+	}
+	if err != nil {
+		return h.withLog(workerUnit, err)
+	}
+	return nil
 }

@@ -1,0 +1,194 @@
+package setup
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/spec/libraries"
+	"github.com/firesteel/firesteel/internal/spec/storage"
+	"github.com/firesteel/firesteel/spark/releases"
+)
+
+const storeStep = "store settings"
+
+// createsCluster reports whether this run creates a cluster that has no settings yet.
+func (h *host) createsCluster() bool {
+	return h.record.isFirst() && h.addsMaster() && h.restored == nil
+}
+
+// chooseSettings decides the cluster's storage and software: what it stores, and what the command line adds.
+func (h *host) chooseSettings() error {
+	stored, err := h.storedSettings()
+	if err != nil {
+		return err
+	}
+	r := &h.record
+	h.settings = map[string]string{}
+	maps.Copy(h.settings, stored)
+	if r.isPending(storeStep) && !h.createsCluster() {
+		maps.Copy(h.settings, r.Settings)
+	}
+	if err := errors.Join(h.chooseSparkVersions(), h.chooseStorage(stored)); err != nil {
+		return err
+	}
+	h.chooseLibraries()
+	r.Settings = maps.Clone(h.settings)
+	maps.DeleteFunc(r.Settings, func(name, value string) bool { return stored[name] == value })
+	switch {
+	case len(r.Settings) == 0:
+		return nil
+	case !r.Master:
+		return errors.New("--storage and --spark-version change the whole cluster: give them to clusterd setup on a " +
+			"master, and then run it here without them")
+	case h.cluster != nil && h.cluster.GetSettings() == nil:
+		return errors.New("the cluster cannot store --storage and --spark-version yet: upgrade the masters, and run " +
+			"clusterctl masters finish-upgrade")
+	}
+	return nil
+}
+
+// storedSettings returns the cluster's settings. If it does not respond, they are those that this host has last seen.
+func (h *host) storedSettings() (map[string]string, error) {
+	switch {
+	case h.restored != nil:
+		return h.restored.State.Settings().Values, nil
+	case h.cluster != nil:
+		return h.cluster.GetSettings().GetValues(), nil
+	case h.master.joined:
+		return config.ReadStored(h.path(masterDir))
+	case h.worker.joined:
+		return config.ReadStored(h.path(workerDir))
+	}
+	return nil, nil
+}
+
+// chooseSparkVersions adds those of the command line.
+func (h *host) chooseSparkVersions() error {
+	site := &h.record.Site
+	added, err := findSparks(h.SparkVersions)
+	if h.createsCluster() && len(site.SparkHomes) == 0 {
+		added, err = firstSparks(h.SparkVersions, h.Libraries)
+	}
+	if err != nil || len(added) == 0 {
+		return err
+	}
+	if h.createsCluster() {
+		site.Pins.Spark, site.Pins.SHA256 = added[0].Version, added[0].SHA256
+	}
+	current, err := h.clusterSparks()
+	if err != nil {
+		return err
+	}
+	var versions []string
+	for _, spark := range slices.Concat(current, added) {
+		if !slices.Contains(versions, spark.Version) {
+			versions = append(versions, spark.Version)
+		}
+	}
+	if h.createsCluster() || len(versions) > len(current) {
+		h.settings[config.KeySparkVersions] = strings.Join(versions, ",")
+	}
+	return nil
+}
+
+// clusterSparks returns the versions of Spark that workers download. A cluster that stores none has that of its
+// creation, unless its workers have their own.
+func (h *host) clusterSparks() ([]libraries.SparkDownload, error) {
+	versions, site := config.SplitList(h.settings[config.KeySparkVersions]), h.record.Site
+	if len(versions)+len(site.SparkHomes) == 0 {
+		versions = config.SplitList(site.Pins.Spark)
+	}
+	return findSparks(versions)
+}
+
+// firstSparks returns the requested versions, or else the newest that has all of some library sets.
+func firstSparks(versions, sets []string) ([]libraries.SparkDownload, error) {
+	if len(versions) == 0 {
+		newest, err := libraries.NewestSparkWith(sets)
+		return []libraries.SparkDownload{newest}, err
+	}
+	sparks, err := findSparks(versions)
+	var all []releases.Jars
+	for _, spark := range sparks {
+		all = append(all, releases.Jars{Version: spark.Version, Scala: spark.Scala})
+	}
+	return sparks, cmp.Or(err, checkSetsExist(sets, all))
+}
+
+func findSparks(versions []string) (all []libraries.SparkDownload, err error) {
+	for _, version := range versions {
+		spark, err := libraries.FindSpark(version)
+		if err != nil {
+			return nil, err
+		}
+		if !slices.Contains(all, spark) {
+			all = append(all, spark)
+		}
+	}
+	return all, nil
+}
+
+// chooseLibraries stores the sets of the first command. Later commands change only their host, because a stored set
+// keeps work from every worker that lacks it.
+func (h *host) chooseLibraries() {
+	if h.createsCluster() {
+		h.settings[config.KeyLibraries] = strings.Join(h.Libraries, ",")
+	}
+	if all := libraries.Normalize(slices.Concat(h.clusterLibraries(), h.Libraries)); h.hasOwnLibraries() {
+		h.note("--libraries applies only to this host. When all workers have the sets, store them for later workers: "+
+			"clusterctl settings set %s=%s", config.KeyLibraries, strings.Join(all, ","))
+	}
+}
+
+// clusterLibraries returns the library sets that all workers need.
+func (h *host) clusterLibraries() []string {
+	if sets, isStored := h.settings[config.KeyLibraries]; isStored || h.record.Site.InState {
+		return config.SplitList(sets)
+	}
+	return h.record.Site.Libraries
+}
+
+func (h *host) hasOwnLibraries() bool {
+	return slices.ContainsFunc(h.Libraries, func(set string) bool { return !slices.Contains(h.clusterLibraries(), set) })
+}
+
+// chooseStorage applies --storage, unless the cluster has other storage.
+func (h *host) chooseStorage(stored map[string]string) error {
+	if h.Storage == "" {
+		return nil
+	}
+	if current := cmp.Or(stored[config.KeyNFSExport], stored[storage.Setting]); current != "" && current != h.Storage {
+		return fmt.Errorf("the cluster's storage is already %s, and tables refer to its path: see \"Change the "+
+			"storage\" in %s/reference/installation.md", current, manualDir)
+	}
+	dir, export := h.Storage, ""
+	if !strings.HasPrefix(h.Storage, "/") {
+		dir, export = nfsMountPoint, h.Storage
+		if err := config.CheckStored(config.KeyNFSExport, export); err != nil {
+			return fmt.Errorf("invalid --storage %q: use an absolute path, or an NFS export as HOST:/PATH", export)
+		}
+	}
+	if stored[storage.Setting] == "" && len(h.cluster.GetWorkerHosts()) > 0 {
+		h.note("Other workers get no new Spark work until clusterd setup has run on them. Tables that were saved " +
+			"without shared storage stay where they are.")
+	}
+	h.settings[storage.Setting], h.settings[config.KeyNFSExport] = dir, export
+	return config.CheckStored(storage.Setting, dir)
+}
+
+func (h *host) storeSettingsSteps() []step {
+	var assignments []string
+	for _, name := range slices.Sorted(maps.Keys(h.record.Settings)) {
+		assignments = append(assignments, name+"="+h.record.Settings[name])
+	}
+	if len(assignments) == 0 {
+		return nil
+	}
+	return []step{{name: storeStep, needed: true, title: "Store in the cluster: " + strings.Join(assignments, " "),
+		run: func() error { return quietly(h.asMaster(append([]string{"settings", "set"}, assignments...)...)) }}}
+}

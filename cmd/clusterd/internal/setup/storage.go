@@ -1,0 +1,179 @@
+package setup
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/spec/storage"
+)
+
+const (
+	// nfsMountPoint is fixed, so that no stored setting can make root mount over another directory.
+	nfsMountPoint = "/mnt/firesteel"
+	mountUnit     = "mnt-firesteel.mount"
+	mountUnitFile = unitDir + "/" + mountUnit
+	// mountUnitText has the options into which systemd translates "bg", see systemd.mount(5). The host boots without
+	// the file server, and mounts the export when that returns.
+	mountUnitText = `# Written by clusterd setup. For other options, run: systemctl edit ` + mountUnit + `
+[Unit]
+Description=Firesteel storage
+
+[Mount]
+What=%s
+Where=` + nfsMountPoint + `
+Type=nfs
+Options=hard,nosuid,nodev,nofail,retry=10000
+TimeoutSec=infinity
+
+[Install]
+WantedBy=remote-fs.target
+`
+	mountTimeout = time.Minute
+)
+
+// storageSteps returns the steps that give the worker the cluster's storage, and checks that they are possible.
+func (h *host) storageSteps() ([]step, error) {
+	dir, export := h.settings[storage.Setting], h.settings[config.KeyNFSExport]
+	if !h.record.Worker || dir == "" {
+		return nil, nil
+	}
+	own, err := h.ownProperty(storage.Setting)
+	switch differs := own != "" && own != dir; {
+	case err != nil:
+		return nil, err
+	case differs && h.Storage != "":
+		return nil, fmt.Errorf("conflicting settings: --storage selects %s, but %s has %s; remove one of them", dir,
+			propertiesFile, own)
+	case differs:
+		h.note("The worker uses the storage directory %s of %s instead of the cluster's %s.", own, propertiesFile, dir)
+		return nil, nil
+	case export != "":
+		return h.mountSteps(export)
+	case storage.IsInUse(h.path(dir)):
+		return nil, nil
+	}
+	create := step{name: "storage", needed: true, title: "Create the storage directory " + dir,
+		run: func() error { return h.createStorage(dir) }}
+	return []step{create}, h.checkNewStorage(dir)
+}
+
+// ownProperty returns a property of this host's spark-defaults.conf, or "".
+func (h *host) ownProperty(name string) (string, error) {
+	text, err := os.ReadFile(h.path(propertiesFile))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return "", err
+	}
+	properties, err := config.ParseProperties(bytes.NewReader(text))
+	if err != nil {
+		return "", fmt.Errorf("read %s: %w", propertiesFile, err)
+	}
+	return properties[name], nil
+}
+
+// checkNewStorage decides whether this host may create the storage directory. A worker that follows the cluster must
+// not create a directory of its own in place of a missing mount.
+func (h *host) checkNewStorage(dir string) error {
+	existing := dir
+	if !exists(h.path(dir)) {
+		existing = filepath.Dir(dir)
+	}
+	point, err := h.mountPoint(h.path(existing))
+	if err != nil {
+		return fmt.Errorf("storage directory not found: mount the file system of %s on this host (%w)", dir, err)
+	}
+	hasOtherWorkers := slices.ContainsFunc(h.cluster.GetWorkerHosts(), h.isForeign)
+	isFirstOnAMount := !hasOtherWorkers && point != "/"
+	switch {
+	case h.Storage == "" && !isFirstOnAMount:
+		return fmt.Errorf("storage not shared: %s does not have the cluster's files on this host. Mount it, and repeat "+
+			"setup. If no worker has used it yet, add --storage %[1]s to create it", dir)
+	case point == "/":
+		h.note("%s is on this host's root file system. Other workers must mount it at the same path.", dir)
+	case point == h.path(dir):
+		h.note("%s is a mount point. Prefer a directory below it, so that workers notice a missing mount.", dir)
+	}
+	return nil
+}
+
+// createStorage marks a directory as the cluster's, so that other hosts recognize it.
+func (h *host) createStorage(dir string) error {
+	err := os.Mkdir(h.path(dir), 0o755)
+	if exists(h.path(dir)) {
+		_, err = storage.ID(h.path(dir))
+	}
+	if err == nil {
+		return nil
+	}
+	_, exported, _ := strings.Cut(h.settings[config.KeyNFSExport], ":/")
+	if exported != "" {
+		exported = "/" + exported
+	}
+	return fmt.Errorf("storage directory not prepared: %w. For NFS, run this on the file server: clusterd "+
+		"prepare-storage --disable-manage-gids %s", err, cmp.Or(exported, "DIR"))
+}
+
+func (h *host) mountSteps(export string) ([]step, error) {
+	if err := config.CheckStored(config.KeyNFSExport, export); err != nil { // it becomes part of a unit file
+		return nil, err
+	}
+	point := h.path(nfsMountPoint)
+	saved, _ := os.ReadFile(h.path(mountUnitFile))
+	entries, _ := os.ReadDir(point)
+	isForeign := func(e fs.DirEntry) bool { return e.Name() != storage.UnmountedMarker }
+	if len(saved) == 0 && slices.ContainsFunc(entries, isForeign) {
+		return nil, fmt.Errorf("%s is in use, and the mount of %s would hide its files: unmount or move it",
+			nfsMountPoint, export)
+	}
+	isMounted := bytes.Contains(saved, []byte("\nWhat="+export+"\n")) && h.isMountPoint(point)
+	h.mountsNFS = !isMounted
+	return []step{
+		{name: "mount", needed: !isMounted, title: "Mount " + export + " at " + nfsMountPoint + ", also at boot",
+			run: func() error { return h.mount(export) }},
+		{name: "storage", needed: !isMounted || !storage.IsInUse(point), title: "Check that the export is prepared",
+			run: func() error { return h.createStorage(nfsMountPoint) }},
+	}, nil
+}
+
+func (h *host) isMountPoint(dir string) bool {
+	resolved, _ := filepath.EvalSymlinks(dir)
+	point, err := h.mountPoint(dir)
+	return err == nil && point == resolved
+}
+
+func (h *host) mount(export string) error {
+	point := h.path(nfsMountPoint)
+	if h.isMountPoint(point) && h.worker.joined {
+		if err := h.awaitIdleWorker(); err != nil {
+			return err
+		}
+	}
+	if !h.isMountPoint(point) {
+		if err := errors.Join(os.MkdirAll(point, 0o755),
+			replaceFile(filepath.Join(point, storage.UnmountedMarker), "")); err != nil {
+			return err
+		}
+	}
+	if err := replaceFile(h.path(mountUnitFile), fmt.Sprintf(mountUnitText, export)); err != nil {
+		return err
+	}
+	limited := *h
+	var cancel context.CancelFunc
+	limited.ctx, cancel = context.WithTimeout(h.ctx, mountTimeout)
+	defer cancel()
+	if err := quietly(h.command("systemctl", "daemon-reload"), h.command("systemctl", "enable", mountUnit),
+		limited.command("systemctl", "restart", mountUnit)); err != nil {
+		return h.withLog(mountUnit, fmt.Errorf("%s not mounted: check that the server is running and exports it to "+
+			"this host (%w)", export, cmp.Or(limited.ctx.Err(), err)))
+	}
+	return nil
+}

@@ -1,0 +1,53 @@
+package setup
+
+import (
+	"context"
+	"net/netip"
+	"path/filepath"
+	"strings"
+
+	"github.com/firesteel/firesteel/cmd/clusterd/internal/ownhost"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"github.com/firesteel/firesteel/security/authority"
+	"github.com/firesteel/firesteel/security/join"
+	"github.com/prometheus/procfs"
+)
+
+// system is what a plan depends on besides the files below host.root: the kernel, the network and the masters.
+type system struct {
+	hasAddress     func([]netip.Addr) bool
+	addressTowards func(ctx context.Context, peers []string) string
+	reachable      func(ctx context.Context, address string) error
+	tryListen      func(network, address string) error
+	// mountPoint returns the mount point of the file system that has a path.
+	mountPoint  func(path string) (string, error)
+	checkJoin   func(join.Invitation, context.Context) (*clusterpb.CheckJoinReply, error)
+	checkMember func(ctx context.Context, own *authority.Credentials, masters []string, workerID string) (
+		*clusterpb.CheckJoinReply, error)
+	askStatus func(ctx context.Context, own *authority.Credentials, address string) (*clusterpb.ClusterStatusReply, error)
+}
+
+var thisSystem = system{hasAddress: ownhost.HasAny, addressTowards: addressTowards, reachable: reachable,
+	tryListen: tryListen, mountPoint: mountPoint, checkJoin: join.Invitation.Check, checkMember: join.CheckMember,
+	askStatus: askStatus}
+
+// path returns the place of one of the host's absolute paths.
+func (h *host) path(elements ...string) string {
+	return filepath.Join(h.root, filepath.Join(elements...))
+}
+
+func mountPoint(path string) (string, error) {
+	path, err := filepath.EvalSymlinks(path)
+	if err != nil {
+		return "", err
+	}
+	mounts, err := procfs.GetMounts()
+	deepest := "/"
+	for _, m := range mounts {
+		point := strings.ReplaceAll(m.MountPoint, `\040`, " ")
+		if strings.HasPrefix(path+"/", point+"/") && len(point) > len(deepest) {
+			deepest = point
+		}
+	}
+	return deepest, err
+}
