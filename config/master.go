@@ -116,6 +116,9 @@ func LoadMaster(flags MasterFlags, env Env) (Master, error) {
 		r := &reader{conf: conf}
 		m := r.master(flags, env)
 		r.checkNames()
+		if issuer := conf.FromCluster(keyOIDCIssuer); issuer != "" && !m.HasKeyring() { // from another cluster's backup
+			r.refuse(keyOIDCIssuer, issuer, "Single sign-on needs a cluster with certificates.")
+		}
 		if err := r.err(); err != nil {
 			return Master{}, err
 		}

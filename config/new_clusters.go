@@ -1,5 +1,10 @@
 package config
 
+import (
+	"maps"
+	"slices"
+)
+
 // NewDefault is a default that would change the applications of an existing cluster.
 type NewDefault struct {
 	Name, Value, Reason string
@@ -37,4 +42,25 @@ func newDefaultsOf(settings map[string]readSetting, isNew bool) map[string]strin
 		}
 	}
 	return values
+}
+
+// newDefaults returns the NewDefaults that a worker has.
+func (f WorkerFlags) newDefaults(env Env) map[string]string {
+	defaults := newDefaultsOf(allSettings().workers, true)
+	switch {
+	case f.NewCluster, f.NewMasters && isAddedPackageHost(env):
+		return defaults
+	case f.LendMemory:
+		maps.DeleteFunc(defaults, func(name, _ string) bool { return name != keyMemoryLimit && name != KeyMemoryBurst })
+		return defaults
+	}
+	return nil
+}
+
+// isAddedPackageHost reports whether the host's first package was 0.8.0 or later. Earlier packages wrote NewDefaults
+// into initialPropertiesFile, and a worker that joins or replaces such hosts must not have less protection.
+func isAddedPackageHost(env Env) bool {
+	initial, _ := ownProperties(env, initialPropertiesFile) // loadDaemon reports an error
+	isListed := func(d NewDefault) bool { _, listed := initial[d.Name]; return listed }
+	return initial["spark.local.dir"] != "" && !slices.ContainsFunc(NewDefaults(), isListed)
 }

@@ -59,7 +59,8 @@ is read only from each host's own files.
 ## Defaults of new clusters
 
 A cluster that ` + "`clusterd setup`, `clusterd init` or `clusterd dev`" + ` creates has these defaults in place of those
-below, whether it runs from a package, an archive or Helm. An upgrade never adds them.
+below, whether it runs from a package, an archive or Helm. An upgrade never adds them, and a cluster that was started
+without one of these commands does not have them.
 
 ` + reference.Table(newDefaults) + `
 ## Masters

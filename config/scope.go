@@ -32,7 +32,8 @@ var clusterWide = strings.Fields(`
 	spark.acls. spark.admin.acls spark.modify.acls spark.ui.view.acls spark.ui.killEnabled spark.ui.reverseProxy
 	spark.ui.strictTransportSecurity spark.dead. spark.deploy. spark.decommission.enabled spark.master.use
 	spark.master.ui.title spark.master.ui.historyServerUrl spark.master.ui.decommission. spark.worker.timeout
-	spark.firesteel.connect. spark.firesteel.eventLog. spark.firesteel.history. spark.firesteel.jobs.
+	spark.firesteel.connect. spark.firesteel.eventLog. spark.firesteel.jobs.
+	spark.firesteel.history.idleTimeout spark.firesteel.history.memory
 	spark.firesteel.submission. spark.firesteel.uploads. spark.firesteel.ui.oidc. spark.firesteel.storage.dir
 	spark.firesteel.worker.massLoss. spark.firesteel.worker.quarantine. spark.firesteel.worker.replaceAfter
 	spark.executor.logs.rolling. spark.storage.cleanupFiles spark.worker.cleanup. spark.worker.driverTerminateTimeout

@@ -76,10 +76,7 @@ type Layers struct {
 
 // SetByHost reports whether a property has a value that takes precedence over the cluster's.
 func (c *Conf) SetByHost(name string) bool {
-	keys := []string{name}
-	if s, known := allSettings().masters[name]; known {
-		keys = s.keys
-	}
+	keys := slices.Concat([]string{name}, allSettings().masters[name].keys, allSettings().workers[name].keys)
 	return slices.ContainsFunc(keys, func(key string) bool {
 		_, isSet := c.values[key]
 		_, isDefault := c.layers.Defaults[key]
@@ -89,6 +86,14 @@ func (c *Conf) SetByHost(name string) bool {
 
 // Stored returns the cluster's settings with which the daemon has started.
 func (c *Conf) Stored() map[string]string { return c.layers.Stored }
+
+// FromCluster returns the value of a property if that is the cluster's, and otherwise "".
+func (c *Conf) FromCluster(name string) string {
+	if !slices.Contains(c.layers.FromCluster, name) {
+		return ""
+	}
+	return c.values[name]
+}
 
 // withStored returns a copy that has other stored settings between the host's values and the defaults.
 func (c *Conf) withStored(stored map[string]string) *Conf {

@@ -107,8 +107,11 @@ func AffectsWork(name string) bool {
 // WorkDigest returns the Digest of the effective settings that affect work. It does not depend on secrets.
 func (m *Master) WorkDigest(stored map[string]string) string {
 	values := map[string]string{}
+	drivers := m.DriverDefaults(stored, true)
 	for _, s := range m.SettingsWith(stored) {
-		if AffectsWork(s.Name) {
+		_, isPassed := drivers[s.Name]
+		isPrivate := ScopeOf(s.Name).Drivers && !isPassed && !strings.HasPrefix(s.Name, connectDefaultPrefix)
+		if AffectsWork(s.Name) && !isPrivate {
 			values[s.Name] = s.Value
 		}
 	}

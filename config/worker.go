@@ -3,7 +3,6 @@ package config
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"math"
 	"os"
 	"path/filepath"
@@ -45,6 +44,8 @@ type WorkerFlags struct {
 	Ephemeral bool
 	// NewCluster selects NewDefaults.
 	NewCluster bool
+	// NewMasters is set if the cluster's masters have NewDefaults. Clusters from before 0.8.0 have recorded only that.
+	NewMasters bool
 	// DataDir has the copy of the cluster's settings, see SaveStored. If it is empty, the work directory has it.
 	DataDir string
 }
@@ -168,11 +169,7 @@ func LoadWorker(flags WorkerFlags, env Env) (Worker, error) {
 		return Worker{}, err
 	}
 	conf.useKeyring(flags.Keyring)
-	defaults := newDefaultsOf(allSettings().workers, flags.NewCluster || flags.LendMemory)
-	maps.DeleteFunc(defaults, func(name, _ string) bool {
-		return !flags.NewCluster && name != keyMemoryLimit && name != KeyMemoryBurst
-	})
-	conf.addDefaults(defaults)
+	conf.addDefaults(flags.newDefaults(env))
 	load := func(conf *Conf) (Worker, error) {
 		r := &reader{conf: conf}
 		w := r.worker(flags, env)

@@ -60,7 +60,8 @@ func runTestAgent(c *Supervisor, dir string) error {
 	}
 	host, zero, work := "127.0.0.1", 0, filepath.Join(dir, "work")
 	spark, err := config.LoadWorker(config.WorkerFlags{Host: &host, Port: &zero, WebUIPort: &zero, WorkDir: &work,
-		PropertiesFile: filepath.Join(dir, "properties"), Properties: InheritedProperties(c)}, config.OSEnv())
+		PropertiesFile: filepath.Join(dir, "properties"), Properties: InheritedProperties(c),
+		DataDir: filepath.Join(dir, "data")}, config.OSEnv())
 	if err != nil {
 		return err
 	}

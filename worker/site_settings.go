@@ -2,10 +2,12 @@ package worker
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/internal/spec/libraries"
@@ -22,6 +24,35 @@ func (w *Worker) settingsDigest() string {
 	return config.WorkerDigest(w.cfg.Spark.Conf.Stored())
 }
 
+// firstCheckWait limits how long a hung mount delays a start or a reload.
+const firstCheckWait = time.Second
+
+// settingsDir returns the directory that has the copy of the cluster's settings.
+func (w *Worker) settingsDir() string { return cmp.Or(w.cfg.DataDir, w.cfg.Spark.WorkDir) }
+
+// checkSavedSettings compares the host with the settings that it knows, so that it does not register as usable.
+func (w *Worker) checkSavedSettings() {
+	stored, _ := config.ReadStored(w.settingsDir()) // config.LoadWorker has reported an error
+	hasRequirements := len(stored) > 0 || w.cfg.Spark.StorageDir != ""
+	if w.cfg.Spark.Conf != nil && hasRequirements {
+		w.require(stored, firstCheckWait)
+	}
+}
+
+// require makes every later launch compare the host with some stored settings. It also starts such a check, whose
+// result the leader gets, and waits for it up to a limit.
+func (w *Worker) require(stored map[string]string, wait time.Duration) {
+	w.installations.Require(func(home releases.Home) error {
+		if err := w.checkStorage(stored); err != nil {
+			return err
+		}
+		return w.checkLibraries(home, stored)
+	})
+	ctx, cancel := context.WithTimeout(w.ctx, wait)
+	defer cancel()
+	w.installations.CheckAll(ctx)
+}
+
 // learnSettings saves the cluster's settings for the next start or reload. A worker that has just started with others
 // reloads by itself, so that a start always applies the current settings. Leaders before 0.8.0 send none.
 func (w *Worker) learnSettings(settings *clusterpb.StoredSettings) {
@@ -30,8 +61,8 @@ func (w *Worker) learnSettings(settings *clusterpb.StoredSettings) {
 	}
 	stored := settings.GetValues()
 	isFirst := !w.hasSettings.Swap(true)
-	w.installations.Require(func(home releases.Home) error { return w.checkAgainstCluster(home, stored) })
-	if err := config.SaveStored(cmp.Or(w.cfg.DataDir, w.cfg.Spark.WorkDir), stored); err != nil {
+	w.require(stored, 0)
+	if err := config.SaveStored(w.settingsDir(), stored); err != nil {
 		w.log.Warn("settings of the cluster not saved", "error", err)
 		return
 	}
@@ -41,15 +72,22 @@ func (w *Worker) learnSettings(settings *clusterpb.StoredSettings) {
 	}
 }
 
-// checkAgainstCluster returns an error if work in a Spark home would lack the cluster's storage or libraries.
-func (w *Worker) checkAgainstCluster(home releases.Home, stored map[string]string) error {
+// checkStorage returns an error if Spark work would lack the storage directory.
+func (w *Worker) checkStorage(stored map[string]string) error {
 	conf := w.cfg.Spark.Conf
-	if dir := stored[storage.Setting]; !conf.SetByHost(storage.Setting) && dir != conf.Stored()[storage.Setting] {
+	followsCluster := !conf.SetByHost(storage.Setting)
+	if followsCluster && stored[storage.Setting] != conf.FromCluster(storage.Setting) {
 		return fmt.Errorf("the cluster's storage directory has changed: mount it, and run clusterctl worker reload %s",
 			w.id)
 	}
+	// A worker that is stopping must not report its storage as broken.
+	return w.storage.CheckShared(context.WithoutCancel(w.ctx), followsCluster && stored[config.KeyNFSExport] != "")
+}
+
+// checkLibraries returns an error if a Spark home lacks one of the cluster's library sets that exist for its version.
+func (w *Worker) checkLibraries(home releases.Home, stored map[string]string) error {
 	required := stored[config.KeyLibraries]
-	if own, isSet := conf.Raw(config.KeyLibraries); isSet {
+	if own, isSet := w.cfg.Spark.Conf.Raw(config.KeyLibraries); isSet {
 		required = own
 	}
 	if required == "" {

@@ -151,6 +151,7 @@ func Open(ctx context.Context, cfg Config) (*Worker, error) {
 		return nil, errors.Join(err, w.Close())
 	}
 	w.installations.Resume(w.cfg.Supervisor)
+	w.checkSavedSettings() // before the first hello
 	w.run(w.installations.Run)
 	w.run(w.disks.Run)
 	w.disks.Check() // before the first hello

@@ -47,6 +47,9 @@ type Config struct {
 	Net *netns.Net
 	// Secure makes the cluster by clusterd init, and has all other machines join by its tokens.
 	Secure bool
+	// NewDefaults gives the workers of a secure cluster config.NewDefaults, as on the reference deployment. Otherwise
+	// they are like those of an upgraded cluster, so that a test behaves alike with and without Secure.
+	NewDefaults bool
 	// Outlive keeps the cluster running after the end of this process.
 	Outlive bool
 }
@@ -158,7 +161,7 @@ func New(c Config) (*Cluster, error) {
 		cl.Masters = append(cl.Masters, m)
 	}
 	if c.Secure {
-		if cl.Secrets, err = cl.runInit(c.Binary); err != nil {
+		if cl.Secrets, err = cl.runInit(c.Binary, c.NewDefaults); err != nil {
 			return nil, err
 		}
 	}

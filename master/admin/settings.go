@@ -7,11 +7,13 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/spec/driverspec"
 	"github.com/firesteel/firesteel/internal/spec/storage"
+	"github.com/firesteel/firesteel/master/ids"
 	"github.com/firesteel/firesteel/master/internal/replay"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/grpc/codes"
@@ -41,7 +43,7 @@ func (a *Server) ListSettings(ctx context.Context, _ *clusterpb.ListSettingsRequ
 	}
 	digest := config.WorkerDigest(stored)
 	for w := range state.Workers() {
-		if w.State != fsm.WorkerDead && w.SettingsDigest != digest {
+		if w.Kind == fsm.WorkerGo && w.State != fsm.WorkerDead && w.SettingsDigest != digest {
 			out.OutdatedWorkers = append(out.OutdatedWorkers, w.ID)
 		}
 	}
@@ -122,7 +124,7 @@ func effectOf(name string) string {
 	var when []string
 	scope := config.ScopeOf(name)
 	if scope.Drivers {
-		when = append(when, "for drivers and Connect servers that are submitted from now on")
+		when = append(when, "for new drivers and new Connect servers")
 	}
 	if scope.Masters {
 		when = append(when, "when each master restarts")
@@ -148,11 +150,28 @@ func (a *Server) checkSettings(stored map[string]string) error {
 	if stored["spark.firesteel.ui.oidc.issuer"] != "" && !a.deps.Settings.HasKeyring() {
 		return errors.New("single sign-on needs a cluster with certificates (clusterd init)")
 	}
+	for _, name := range []string{"spark.deploy.appIdPattern", "spark.deploy.driverIdPattern"} {
+		pattern, isStored := stored[name]
+		if _, err := ids.Parse(pattern); isStored && err != nil {
+			return fmt.Errorf("invalid value of %s: %w", name, err)
+		}
+	}
 	var newHost config.Master
 	for _, properties := range []map[string]string{newHost.DriverDefaults(stored, true), newHost.ServerDefaults(stored)} {
-		if err := driverspec.CheckResources(properties); err != nil {
+		if err := errors.Join(driverspec.CheckResources(properties), checkTimeZone(properties)); err != nil {
 			return fmt.Errorf("invalid default for drivers: %w", err)
 		}
+	}
+	return nil
+}
+
+// checkTimeZone returns an error for a misspelled region, such as Europe/Berln. Spark checks the other forms.
+func checkTimeZone(properties map[string]string) error {
+	const name = "spark.sql.session.timeZone"
+	zone := properties[name]
+	isRegion := strings.Contains(zone, "/") && !strings.HasPrefix(zone, "SystemV/") // which only Java still has
+	if _, err := time.LoadLocation(zone); isRegion && err != nil {
+		return fmt.Errorf("unknown time zone %.80q in %s", zone, name)
 	}
 	return nil
 }

@@ -1,6 +1,7 @@
 package submission
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"strings"
@@ -33,4 +34,13 @@ func (s *Server) withSiteDefaults(r *driverspec.Request) (*driverspec.Request, e
 	}
 	maps.Copy(merged.Properties, r.Properties)
 	return &merged, nil
+}
+
+// awaitSettings returns when the state has the current stored settings. A follower that lags would otherwise give a
+// driver the values from before a change that has succeeded.
+func (s *Server) awaitSettings(ctx context.Context) error {
+	if err := s.awaitCaughtUp(ctx); err != nil || s.deps.ReadBarrier == nil {
+		return err
+	}
+	return s.readBarrier(ctx)
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/fsm/fsmtest"
 	"github.com/firesteel/firesteel/internal/spec/driverspec"
 )
 
@@ -18,7 +19,8 @@ func TestSiteDefaultsOfDrivers(t *testing.T) {
 		{false, "spark.c", "1", false}, {true, "spark.c", "1", true}, {true, submitTime, "1", false},
 		{true, config.KeySparkDefaults, "false", false}, {false, config.KeySparkDefaults, "true", true},
 	} {
-		s := New(Deps{Settings: config.Master{Site: config.SiteDefaults{ForDrivers: c.enabled,
+		s := New(Deps{State: fsmtest.New(t).State, Settings: config.Master{Site: config.SiteDefaults{
+			ForDrivers: c.enabled,
 			Properties: map[string]string{"spark.a": "site", "spark.b": "site"}}}})
 		r := &driverspec.Request{Properties: map[string]string{"spark.b": "own", c.key: c.value}}
 		want := maps.Clone(r.Properties)

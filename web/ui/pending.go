@@ -111,9 +111,12 @@ func asks(cores, memoryMB int, needs []fsm.ResourceAmount) string {
 	return text
 }
 
-// deadlockNote reports drivers that wait for each other.
-func (v *view) deadlockNote() note {
-	n := note{ID: "deadlock"}
+// problemsNote reports masters with different settings, and drivers that wait for each other.
+func (v *view) problemsNote() note {
+	n := note{ID: "problems"}
+	if problem := v.Cluster.SettingsProblem; problem != "" {
+		n.add("Settings differ.", sentence(problem))
+	}
 	if deadlock := scheduler.FindDeadlock(v.state); deadlock != nil {
 		advice := sentence(deadlock.Advice())
 		for _, d := range deadlock.Stop {

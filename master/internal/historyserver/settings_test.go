@@ -18,9 +18,11 @@ func TestServerGetsTheStorageSettingsOfItsApplication(t *testing.T) {
 	t.Parallel()
 	w, m := newWorld(t), fsmtest.New(t)
 	w.deps.State = m.State
-	w.deps.SiteDefaults = []map[string]string{{"spark.hadoop.fs.s3a.endpoint": "site", "spark.driver.cores": "8",
-		"spark.driver.extraClassPath": "/s3/*"}, {"spark.hadoop.fs.s3a.path.style.access": "true"}}
+	w.deps.Site.Site.Properties = map[string]string{"spark.hadoop.fs.s3a.endpoint": "site", "spark.driver.cores": "8",
+		"spark.driver.extraClassPath": "/s3/*"}
 	m.Do(&fsm.RaiseFormat{To: fsm.NewestFormat()}, nil)
+	m.Do(&fsm.ChangeSettings{Set: map[string]string{
+		"spark.firesteel.connect.default.spark.hadoop.fs.s3a.path.style.access": "true"}}, nil)
 	m.Do(&fsm.AddUser{Name: "ana", Role: fsm.RoleSubmitter, Secret: fsm.UserSecret{Salt: make([]byte, 16)},
 		Token: fsm.Token{ID: "ana", Hash: make([]byte, 32)}}, nil)
 	setSecret := func(at int64) {

@@ -79,10 +79,13 @@ func (s *Storage) localStoragePaths() (dir, link string) {
 	if s.deps.LocalDir != "" {
 		return s.deps.LocalDir, ""
 	}
-	own := cmp.Or(s.deps.DataDir, s.deps.Spark.WorkDir)
+	own := s.ownDir()
 	base := cmp.Or(storage.HostDir(s.deps.Env.Get, os.Geteuid()), filepath.Join(own, "storage"))
 	return filepath.Join(base, storage.Name(s.deps.Cluster())), filepath.Join(own, storageLink)
 }
+
+// ownDir returns the directory of the worker's own records.
+func (s *Storage) ownDir() string { return cmp.Or(s.deps.DataDir, s.deps.Spark.WorkDir) }
 
 // storageDir returns the shared storage directory, or else the local one, which may not exist yet.
 func (s *Storage) storageDir() string {

@@ -96,6 +96,13 @@ func (s *Set) Require(check func(releases.Home) error) {
 	s.required = check
 }
 
+// CheckAll updates all installations. The checks continue in the background if ctx ends first.
+func (s *Set) CheckAll(ctx context.Context) {
+	for i := range s.checkers {
+		s.check(ctx, i, false)
+	}
+}
+
 func (s *Set) withRequirement(in Installation) Installation {
 	s.mu.Lock()
 	check := s.required

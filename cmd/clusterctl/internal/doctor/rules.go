@@ -70,6 +70,9 @@ func (d *doctor) workerStates(canGrow bool) []diagnose.Finding {
 	}
 	for _, w := range d.workers {
 		switch {
+		case w.State == "DEAD" && strings.Contains(w.Reason, "certificate revoked"):
+			add(diagnose.Warning, "worker "+w.ID, "DEAD"+output.Because(w.Reason),
+				"it is eventually removed from the list; to readmit its host, join it with a new token")
 		case w.State == "DEAD" && w.Pool != "":
 			add(diagnose.Warning, "worker "+w.ID, "DEAD"+output.Because(w.Reason),
 				"its pool replaces it on demand; find the cause in its output at the provider")
@@ -81,7 +84,7 @@ func (d *doctor) workerStates(canGrow bool) []diagnose.Finding {
 				"free up disk space; the worker then gets work again by itself")
 		case w.Broken != 0 && w.Suspected == 0:
 			add(diagnose.Problem, "worker "+w.ID, w.Condition()+": "+w.Problem,
-				"repair Spark or Java; the worker then gets work again by itself")
+				"repair Spark, Java or the storage; the worker then gets work again by itself")
 		case w.Suspected != 0, w.Quarantined != 0:
 			add(diagnose.Warning, "worker "+w.ID, w.Condition()+", excluded from scheduling: "+w.Problem,
 				"see the node's log")

@@ -20,6 +20,8 @@ type Changes struct {
 	// Skipped says for each property of an imported file why it is not stored.
 	Skipped []string `json:"skipped"`
 	DryRun  bool     `json:"dryRun"`
+	// Silent has the masters that could not be asked whether they need a restart.
+	Silent []string `json:"notAnswered"`
 	Pending
 }
 
@@ -85,6 +87,9 @@ func (c *Changes) Table(t *output.Table) {
 		return
 	}
 	c.lines(t)
+	for _, addr := range c.Silent {
+		t.Line("%s did not respond: run clusterctl settings when it is back", addr)
+	}
 }
 
 // Apply sends a change, and asks the masters who has yet to follow it.
@@ -93,13 +98,14 @@ func Apply(ctx context.Context, cl *client.Client, request *clusterpb.ChangeSett
 	if err != nil {
 		return nil, err
 	}
-	out := &Changes{Changes: []Change{}, Skipped: []string{}, DryRun: request.GetDryRun(), Pending: pendingOf(nil)}
+	out := &Changes{Changes: []Change{}, Skipped: []string{}, DryRun: request.GetDryRun(), Silent: []string{},
+		Pending: pendingOf(nil)}
 	for _, c := range reply.GetChanges() {
 		out.Changes = append(out.Changes,
 			Change{Name: c.GetName(), Action: c.GetAction(), Previous: c.GetPrevious(), Effect: c.GetEffect()})
 	}
 	if report, err := Fetch(ctx, cl); err == nil { // the change has succeeded in any case
-		out.Pending = report.Pending
+		out.Pending, out.Silent = report.Pending, report.Silent
 	}
 	return out, nil
 }

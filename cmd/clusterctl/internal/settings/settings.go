@@ -26,7 +26,8 @@ type Report struct {
 	Stored []string `json:"stored"`
 	Pending
 
-	described bool // the table has the descriptions
+	described   bool     // the table has the descriptions
+	ineffective []string // the entries of Stored that no row shows
 }
 
 // Setting is a value of a setting, with the masters that have it.
@@ -66,6 +67,9 @@ func (s *Report) Table(t *output.Table) {
 	if len(s.Differ) > 0 {
 		t.Line("Masters differ in %s: a result can depend on the master that a client reaches",
 			strings.Join(s.Differ, ", "))
+	}
+	for _, setting := range s.ineffective {
+		t.Line("Stored, but not effective on any master: %s", output.Cell(setting))
 	}
 	s.lines(t)
 	for _, addr := range s.Silent {
@@ -127,6 +131,12 @@ func mergeSettings(replies []*clusterpb.ListSettingsReply) *Report {
 	}
 	slices.Sort(out.Stored)
 	out.Stored = slices.Compact(out.Stored)
+	out.ineffective = slices.DeleteFunc(slices.Clone(out.Stored), func(setting string) bool {
+		name, _, _ := strings.Cut(setting, "=")
+		return slices.ContainsFunc(replies, func(r *clusterpb.ListSettingsReply) bool {
+			return !slices.Contains(r.GetAwaitingRestart(), name) && !slices.Contains(r.GetOverridden(), name)
+		})
+	})
 	slices.SortStableFunc(out.Settings, func(a, b Setting) int { return cmp.Compare(a.Name, b.Name) })
 	for _, s := range out.Settings {
 		if out.differs(s, len(replies)) && !slices.Contains(out.Differ, s.Name) {

@@ -1,0 +1,105 @@
+package hoststorage
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/firesteel/firesteel/internal/spec/storage"
+	"github.com/firesteel/firesteel/worker/internal/mountcall"
+)
+
+// mountLink is the symbolic link by which a worker remembers the mount point of the shared storage.
+const mountLink = ".firesteel-storage-mount"
+
+// checkTimeout is how long the shared storage may take to respond before it counts as unavailable.
+const checkTimeout = 10 * time.Second
+
+// CheckShared returns an error if the worker has a shared storage directory that is missing, hung or not mounted.
+// isExport means that the directory is known to be on a file server.
+func (s *Storage) CheckShared(ctx context.Context, isExport bool) error {
+	dir := s.deps.Spark.StorageDir
+	if dir == "" {
+		return nil
+	}
+	return mountcall.Do(ctx, dir, checkTimeout, func() error { return s.mounts().check(dir, isExport) })
+}
+
+// mounts tells a mounted directory from its bare mount point, in which tasks would write to the local disk.
+type mounts struct {
+	root string // has etc and proc
+	link string // see mountLink
+}
+
+func (s *Storage) mounts() mounts {
+	return mounts{root: "/", link: filepath.Join(s.ownDir(), mountLink)}
+}
+
+// check blocks while the mount hangs. A local directory is valid unless there is evidence of a missing mount, since
+// this host may be the file server, or the only worker.
+func (m mounts) check(dir string, isExport bool) error {
+	if err := storage.Check(dir); err != nil { // also triggers an automount
+		return err
+	}
+	resolved, err := filepath.EvalSymlinks(dir)
+	if err != nil {
+		return err
+	}
+	actual := innermost(m.pointsIn("proc/self/mounts"), resolved)
+	expected := append(m.pointsIn("etc/fstab"), m.pointsOfUnits()...)
+	remembered, _ := os.Readlink(m.link)
+	if _, err := os.Lstat(filepath.Join(dir, storage.Users)); err != nil { // otherwise the files were moved here
+		expected = append(expected, remembered)
+	}
+	if isExport && actual == "" {
+		expected = append(expected, resolved)
+	}
+	if point := innermost(expected, resolved); len(point) > len(actual) {
+		return fmt.Errorf("storage directory not mounted: mount %s on this worker, or correct %s", point, storage.Setting)
+	}
+	if actual != "" && actual != remembered { // a full disk must not make the storage unavailable
+		_ = os.Remove(m.link)
+		_ = os.Symlink(actual, m.link)
+	}
+	return nil
+}
+
+// innermost returns the longest mount point at or above a directory; "" for the root file system.
+func innermost(points []string, dir string) string {
+	above := []string{""}
+	for _, point := range points {
+		if point = strings.TrimRight(point, "/"); strings.HasPrefix(dir+"/", point+"/") {
+			above = append(above, point)
+		}
+	}
+	return slices.Max(above)
+}
+
+// pointsIn returns the mount points of a file in the format of fstab(5), which need not exist.
+func (m mounts) pointsIn(file string) (points []string) {
+	table, _ := os.ReadFile(filepath.Join(m.root, file))
+	for line := range strings.Lines(string(table)) {
+		if fields := strings.Fields(line); len(fields) > 2 && !strings.HasPrefix(fields[0], "#") {
+			points = append(points, strings.ReplaceAll(fields[1], `\040`, " "))
+		}
+	}
+	return points
+}
+
+// pointsOfUnits returns the mount points of the administrator's systemd units.
+func (m mounts) pointsOfUnits() (points []string) {
+	units, _ := filepath.Glob(filepath.Join(m.root, "etc/systemd/system/*.mount")) // the pattern is valid
+	for _, unit := range units {
+		text, _ := os.ReadFile(unit)
+		for line := range strings.Lines(string(text)) {
+			if key, point, _ := strings.Cut(line, "="); strings.TrimSpace(key) == "Where" {
+				points = append(points, strings.TrimSpace(point))
+			}
+		}
+	}
+	return points
+}
