@@ -51,6 +51,7 @@ nav:
   - Operations:
       - docs/operations/production.md
       - docs/operations/masters.md
+      - docs/operations/settings.md
       - docs/operations/workers.md
       - docs/operations/security.md
       - docs/operations/users.md
