@@ -118,7 +118,7 @@ func (s *Server) create(ctx context.Context, r *driverspec.Request, key string) 
 
 // driverOf returns the driver of a request by the caller of a context, without a key.
 func (s *Server) driverOf(ctx context.Context, r *driverspec.Request) (q submittedDriver, err error) {
-	notReady := s.awaitCaughtUp(ctx) // the state has the stored settings
+	notReady := s.awaitSettings(ctx)
 	if r, err = s.withSiteDefaults(r); err != nil {
 		return q, err
 	}
@@ -126,10 +126,12 @@ func (s *Server) driverOf(ctx context.Context, r *driverspec.Request) (q submitt
 	if err := cmp.Or(err, notReady); err != nil {
 		return q, err
 	}
-	label, table := chooseRelease(s.deps.State(), clientOf(r, d))
 	_, user := submitterOf(d)
-	return submittedDriver{driver: d, label: label, table: table, owner: s.ownerOf(ctx),
-		by: admission.SubmitterOf(ctx, user)}, nil
+	by := admission.SubmitterOf(ctx, user)
+	c := s.withCatalogVersion(ctx, clientOf(r, d), by, driverspec.CommandOf(&d.Command).Properties())
+	preferClientVersion(d, c.version)
+	label, table := chooseRelease(s.deps.State(), c)
+	return submittedDriver{driver: d, label: label, table: table, owner: s.ownerOf(ctx), by: by}, nil
 }
 
 // describe returns the driver of a client's request. inherited is as for driverEnvironment.
