@@ -18,7 +18,7 @@ func NewDefaults() []NewDefault {
 		{keyCountNonHeap, "true", "Placement counts the off-heap, overhead and PySpark memory that is requested."},
 		{KeySparkDefaults, "true", "Drivers from REST and clusterctl get the properties of spark-defaults.conf."},
 		{keyConnectAutoMax, "4", "Recently active users and scheduled jobs get spare Spark Connect servers."},
-		{keyHideProcesses, "true", "Applications do not see the processes of other users, if the worker is privileged."},
+		{keyHideProcesses, "true", "Applications do not see other users' processes, if the worker is privileged."},
 		{keyMemoryLimit, "auto", "A total memory limit protects the host, if the worker has cgroups."},
 		{KeyMemoryBurst, "4", "A process that outgrows its heap borrows free memory within that limit."},
 		{keyPythonDownloads, "true", "Workers download a missing Python version, and the packages of PySpark."},

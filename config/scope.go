@@ -27,7 +27,7 @@ const (
 
 // clusterWide are the prefixes of the daemons' settings that the cluster may store. All others belong to a host, so a
 // new setting is safe until it is listed here. List no address, resource, key, account or program, and nothing that
-// isolates users or that a quorum needs in order to start.
+// isolates users, that a quorum needs in order to start, or that the reload of a worker cannot change.
 var clusterWide = strings.Fields(`
 	spark.acls. spark.admin.acls spark.modify.acls spark.ui.view.acls spark.ui.killEnabled spark.ui.reverseProxy
 	spark.ui.strictTransportSecurity spark.dead. spark.deploy. spark.decommission.enabled spark.master.use
@@ -36,10 +36,10 @@ var clusterWide = strings.Fields(`
 	spark.firesteel.history.idleTimeout spark.firesteel.history.memory
 	spark.firesteel.submission. spark.firesteel.uploads. spark.firesteel.ui.oidc. spark.firesteel.storage.dir
 	spark.firesteel.worker.massLoss. spark.firesteel.worker.quarantine. spark.firesteel.worker.replaceAfter
-	spark.executor.logs.rolling. spark.storage.cleanupFiles spark.worker.cleanup. spark.worker.driverTerminateTimeout
+	spark.executor.logs.rolling. spark.storage.cleanupFiles spark.worker.cleanup.
 	spark.worker.ui.retained spark.firesteel.worker.archives. spark.firesteel.worker.cleanup.
 	spark.firesteel.worker.classData.enabled spark.firesteel.worker.classData.maxSize spark.firesteel.worker.disk.
-	spark.firesteel.worker.driverLease spark.firesteel.worker.driverMaxBackOff spark.firesteel.worker.eventLog.
+	spark.firesteel.worker.driverMaxBackOff spark.firesteel.worker.eventLog.
 	spark.firesteel.worker.memoryBurst spark.firesteel.worker.migrateBlocks spark.firesteel.worker.packages.
 	spark.firesteel.worker.python.downloads spark.firesteel.worker.python.installTimeout
 	spark.firesteel.worker.python.maxSize spark.firesteel.worker.restoreTimeout`)
@@ -113,7 +113,8 @@ func CheckStored(name, value string) error {
 	isControl := func(r rune) bool { return unicode.IsControl(r) && !unicode.IsSpace(r) }
 	switch {
 	case !storedName.MatchString(name):
-		return fmt.Errorf("invalid name %.80q: use the name of a Spark property, such as spark.sql.session.timeZone", name)
+		return fmt.Errorf("invalid name %.80q: use the name of a Spark property, such as spark.sql.session.timeZone",
+			name)
 	case strings.HasPrefix(name, ownPrefix) && !slices.ContainsFunc(ownNames(), isKnown):
 		return fmt.Errorf("unknown setting %s: did you mean %s?", name, nearestName(name))
 	case scope == Scope{}:
@@ -121,8 +122,8 @@ func CheckStored(name, value string) error {
 	case !utf8.ValidString(value) || strings.ContainsFunc(value, isControl):
 		return fmt.Errorf("invalid value of %s: it has control characters, or is not UTF-8", name)
 	case isSecret && !isHarmless:
-		return fmt.Errorf("%s cannot be stored: it seems to be a secret; store a reference such as ${env:NAME}, or use "+
-			"clusterctl secrets", name)
+		return fmt.Errorf("%s cannot be stored: it seems to be a secret; store a reference such as ${env:NAME}, or "+
+			"use clusterctl secrets", name)
 	case !scope.Drivers && !isSecret && strings.Contains(value, "${"):
 		return fmt.Errorf("%s cannot be stored: a reference could reveal the keys of a host", name)
 	case name == storage.Setting && systemDirs.MatchString(filepath.Clean(value)):

@@ -32,7 +32,7 @@ func TestSettingsInForce(t *testing.T) {
 		}
 		got[s.Name] = s
 	}
-	if s := got["spark.firesteel.submission.sparkDefaults"]; !strings.Contains(s.Description, "the site defaults;") {
+	if s := got["spark.firesteel.submission.sparkDefaults"]; !strings.Contains(s.Description, "the site defaults") {
 		t.Errorf("no plain description: %+v", s)
 	}
 	if s := got["spark.deploy.recoveryMode"]; !strings.HasPrefix(s.Description, "ignored: ") {

@@ -55,7 +55,9 @@ func (m *Master) publishSettings() {
 	}
 	digest := m.cfg.Spark.WorkDigest(stored.Values)
 	// If the digest does not fit beside very long names, clusterctl settings still shows the differences.
-	_ = m.gossip.UpdateMeta(func(meta *membership.Meta) { meta.Settings, meta.SettingsRevision = digest, stored.Revision })
+	_ = m.gossip.UpdateMeta(func(meta *membership.Meta) {
+		meta.Settings, meta.SettingsRevision = digest, stored.Revision
+	})
 	err := config.SaveStored(m.cfg.DataDir, stored.Values)
 	if err != nil && !c.failing {
 		m.log.Warn("settings of the cluster not saved, retrying", "error", err)

@@ -111,7 +111,8 @@ func planSettings(current fsm.SiteSettings, r *clusterpb.ChangeSettingsRequest) 
 	}
 	for _, name := range r.GetUnset() {
 		if _, isStored := current.Values[name]; !isStored {
-			return nil, nil, status.Errorf(codes.NotFound, "setting %.250s not found: the cluster does not store it", name)
+			return nil, nil, status.Errorf(codes.NotFound, "setting %.250s not found: the cluster does not store it",
+				name)
 		}
 		change.Unset = append(change.Unset, name)
 		report(name, "unset", effectOf(name))
@@ -157,7 +158,8 @@ func (a *Server) checkSettings(stored map[string]string) error {
 		}
 	}
 	var newHost config.Master
-	for _, properties := range []map[string]string{newHost.DriverDefaults(stored, true), newHost.ServerDefaults(stored)} {
+	drivers, servers := newHost.DriverDefaults(stored, true), newHost.ServerDefaults(stored)
+	for _, properties := range []map[string]string{drivers, servers} {
 		if err := errors.Join(driverspec.CheckResources(properties), checkTimeZone(properties)); err != nil {
 			return fmt.Errorf("invalid default for drivers: %w", err)
 		}

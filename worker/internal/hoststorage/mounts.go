@@ -59,7 +59,8 @@ func (m mounts) check(dir string, isExport bool) error {
 		expected = append(expected, resolved)
 	}
 	if point := innermost(expected, resolved); len(point) > len(actual) {
-		return fmt.Errorf("storage directory not mounted: mount %s on this worker, or correct %s", point, storage.Setting)
+		return fmt.Errorf("storage directory not mounted: mount %s on this worker, or correct %s", point,
+			storage.Setting)
 	}
 	if actual != "" && actual != remembered { // a full disk must not make the storage unavailable
 		_ = os.Remove(m.link)

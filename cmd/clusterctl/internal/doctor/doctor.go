@@ -37,7 +37,8 @@ func Examine(ctx context.Context, cl *client.Client, o Options) (*Report, error)
 	out.add(d.clients(ctx)...)
 	if s.SettingsProblem != "" {
 		out.add(diagnose.Finding{Check: "settings", Level: diagnose.Problem, Text: s.SettingsProblem,
-			Advice: "store them with clusterctl settings import, remove them from the hosts' files, and restart the masters"})
+			Advice: "store them with clusterctl settings import, remove them from the hosts' files, and " +
+				"restart the masters"})
 	}
 	if s.LoginWarning != "" {
 		out.add(diagnose.Finding{Check: "logins", Level: diagnose.Warning, Text: s.LoginWarning})
