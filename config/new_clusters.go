@@ -1,5 +1,10 @@
 package config
 
+import (
+	"maps"
+	"slices"
+)
+
 // NewDefault is a default that would change the applications of an existing cluster.
 type NewDefault struct {
 	Name, Value, Reason string
@@ -13,7 +18,7 @@ func NewDefaults() []NewDefault {
 		{keyCountNonHeap, "true", "Placement counts the off-heap, overhead and PySpark memory that is requested."},
 		{KeySparkDefaults, "true", "Drivers from REST and clusterctl get the properties of spark-defaults.conf."},
 		{keyConnectAutoMax, "4", "Recently active users and scheduled jobs get spare Spark Connect servers."},
-		{keyHideProcesses, "true", "Applications do not see the processes of other users, if the worker is privileged."},
+		{keyHideProcesses, "true", "Applications do not see other users' processes, if the worker is privileged."},
 		{keyMemoryLimit, "auto", "A total memory limit protects the host, if the worker has cgroups."},
 		{KeyMemoryBurst, "4", "A process that outgrows its heap borrows free memory within that limit."},
 		{keyPythonDownloads, "true", "Workers download a missing Python version, and the packages of PySpark."},
@@ -37,4 +42,25 @@ func newDefaultsOf(settings map[string]readSetting, isNew bool) map[string]strin
 		}
 	}
 	return values
+}
+
+// newDefaults returns the NewDefaults that a worker has.
+func (f WorkerFlags) newDefaults(env Env) map[string]string {
+	defaults := newDefaultsOf(allSettings().workers, true)
+	switch {
+	case f.NewCluster, f.NewMasters && isAddedPackageHost(env):
+		return defaults
+	case f.LendMemory:
+		maps.DeleteFunc(defaults, func(name, _ string) bool { return name != keyMemoryLimit && name != KeyMemoryBurst })
+		return defaults
+	}
+	return nil
+}
+
+// isAddedPackageHost reports whether the host's first package was 0.8.0 or later. Earlier packages wrote NewDefaults
+// into initialPropertiesFile, and a worker that joins or replaces such hosts must not have less protection.
+func isAddedPackageHost(env Env) bool {
+	initial, _ := ownProperties(env, initialPropertiesFile) // loadDaemon reports an error
+	isListed := func(d NewDefault) bool { _, listed := initial[d.Name]; return listed }
+	return initial["spark.local.dir"] != "" && !slices.ContainsFunc(NewDefaults(), isListed)
 }

@@ -734,7 +734,7 @@ type CheckJoinReply struct {
 	Setup string `protobuf:"bytes,2,opt,name=setup,proto3" json:"setup,omitempty"`
 	// The members of the quorum. One that is down has no rpc address.
 	Masters []*MasterAddress `protobuf:"bytes,3,rep,name=masters,proto3" json:"masters,omitempty"`
-	// The hosts of the workers that are not DEAD.
+	// The hosts of the workers that are neither DEAD nor silent.
 	WorkerHosts []string `protobuf:"bytes,4,rep,name=worker_hosts,json=workerHosts,proto3" json:"worker_hosts,omitempty"`
 	// The name by which clients reach all masters, if there is one.
 	DnsName string `protobuf:"bytes,5,opt,name=dns_name,json=dnsName,proto3" json:"dns_name,omitempty"`
