@@ -30,7 +30,7 @@ func TestSettingsSurviveAnUpgrade(t *testing.T) {
 	restartMasters()
 	f.reload(f.Workers[0], old, current)
 	f.expect(current, values+" | comm -23 before - | wc -l", "^0$")
-	f.expect(current, "clusterctl doctor --no-canary || true", "hideProcesses")
+	f.expect(current, "clusterctl doctor --no-canary || true", "not enabled by .*hideProcesses")
 	const change = "clusterctl settings set spark.deploy.defaultCores=3 spark.deploy.retainedDrivers=5 " +
 		"spark.worker.cleanup.appDataTtl=3600"
 	f.expect(current, "! "+change+" 2>&1", "finish-upgrade")
@@ -57,9 +57,16 @@ func TestSettingsSurviveAnUpgrade(t *testing.T) {
 func TestClusterFromInitHasTheNewDefaults(t *testing.T) {
 	t.Parallel()
 	_, current := versions(t, released.Latest())
-	f := newFixture(t, current, cluster.Config{Masters: 1, Workers: 1, Secure: true, NewDefaults: true})
+	f := newFixture(t, current, cluster.Config{Masters: 3, Workers: 1, Secure: true, NewDefaults: true})
+	f.must(f.Masters[0].Start())
+	f.until(current, "clusterctl settings set spark.deploy.defaultCores=3 spark.worker.cleanup.appDataTtl=3600")
 	f.startMasters(0)
 	f.startWorker(f.Workers[0])
 	f.expect(current, "clusterctl settings --all", `countNonHeapMemory +true +default`)
-	f.expect(current, "clusterctl doctor --no-canary || true", "XXX")
+	f.expect(current, "clusterctl doctor --no-canary >report || true; cat report", "hidden processes")
+	f.sh(current, "! grep -E 'not enabled by .*(hideProcesses|memoryLimit|memoryBurst)' report")
+
+	// The other hosts have joined after the change, and need no restart.
+	f.expect(current, "clusterctl settings", `defaultCores +3 +cluster +m2, m3`)
+	f.sh(current, "! clusterctl settings | grep 'to reload'")
 }

@@ -34,11 +34,11 @@ func TestStoredTimeZoneThroughEveryMaster(t *testing.T) {
 		t.Errorf("a submitter's change was not denied: %s", out)
 	}
 	site.Admin.Output(setZone + "Asia/Tokyo")
-	for _, m := range site.Masters { // clusterctl prefers the leader
+	for i, m := range site.Masters { // clusterctl prefers the leader
 		if err := site.TransferLeadership(t.Context(), m); err != nil {
 			t.Fatal(err)
 		}
-		check("clusterctl -a "+m.RPC()+" submit", "09:00:00")
+		check("clusterctl -a "+site.MasterNames[i]+" submit", "09:00:00")
 	}
 	check("clusterctl submit --connect", "09:00:00")
 	site.Admin.Output(setZone + "Asia/Kolkata")
