@@ -2,7 +2,10 @@ package config
 
 import (
 	"maps"
-	"slices"
+	"os"
+	"path/filepath"
+
+	"github.com/firesteel/firesteel/internal/util/sparkenv"
 )
 
 // NewDefault is a default that would change the applications of an existing cluster.
@@ -60,7 +63,10 @@ func (f WorkerFlags) newDefaults(env Env) map[string]string {
 // isAddedPackageHost reports whether the host's first package was 0.8.0 or later. Earlier packages wrote NewDefaults
 // into initialPropertiesFile, and a worker that joins or replaces such hosts must not have less protection.
 func isAddedPackageHost(env Env) bool {
-	initial, _ := ownProperties(env, initialPropertiesFile) // loadDaemon reports an error
-	isListed := func(d NewDefault) bool { _, listed := initial[d.Name]; return listed }
-	return initial["spark.local.dir"] != "" && !slices.ContainsFunc(NewDefaults(), isListed)
+	dir := env.Get(sparkenv.OwnDirVariable)
+	_, err := os.Stat(filepath.Join(dir, addedHostMarker))
+	return dir != "" && err == nil
 }
+
+// addedHostMarker is written by packaging/postinst.
+const addedHostMarker = ".cluster-defaults"

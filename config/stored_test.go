@@ -180,9 +180,13 @@ func TestDefaultsOfWorkersByOrigin(t *testing.T) {
 		"upgraded archive":            {WorkerFlags{NewMasters: true}, "", nil},
 		"upgraded package": {WorkerFlags{NewMasters: true}, scratch + keyMemoryLimit + " auto",
 			map[string]string{keyMemoryLimit: "auto"}},
+		"upgraded package, defaults removed": {WorkerFlags{NewMasters: true}, scratch, nil},
 		"new package in an upgraded cluster": {WorkerFlags{NewMasters: true}, scratch, all},
 	} {
-		env, _ := hostWith(t, "", c.initial, nil)
+		env, dir := hostWith(t, "", c.initial, nil)
+		if strings.HasPrefix(name, "new package") {
+			write(t, filepath.Join(dir, addedHostMarker), "")
+		}
 		w, err := LoadWorker(c.flags, env)
 		if err != nil {
 			t.Fatal(err)

@@ -27,7 +27,13 @@ func (m *Master) backupFiles(ctx context.Context, s *fsm.State, keys bool) (snap
 	if !keys {
 		return backup.Files(m.cfg.DataDir, s, nil), nil
 	}
-	return backup.Files(m.cfg.DataDir, s, m.cfg.Credentials), nil
+	var seeds []string
+	for _, member := range m.quorum.MasterAddresses().GetMasters() {
+		if member.GetGossip() != "" {
+			seeds = append(seeds, member.GetGossip())
+		}
+	}
+	return backup.Files(m.cfg.DataDir, s, m.cfg.Credentials, seeds...), nil
 }
 
 // restorePending restores the backup that clusterd restore has left in the data directory. A new leader

@@ -77,11 +77,15 @@ func (w *Worker) checkStorage(stored map[string]string) error {
 	conf := w.cfg.Spark.Conf
 	followsCluster := !conf.SetByHost(storage.Setting)
 	if followsCluster && stored[storage.Setting] != conf.FromCluster(storage.Setting) {
-		return fmt.Errorf("the cluster's storage directory has changed: mount it, and run clusterctl worker reload %s",
-			w.id)
+		return fmt.Errorf("the cluster's storage directory has changed: run clusterd setup on this host, or mount "+
+			"it and run clusterctl worker reload %s", w.id)
+	}
+	export := ""
+	if followsCluster {
+		export = stored[config.KeyNFSExport]
 	}
 	// A worker that is stopping must not report its storage as broken.
-	return w.storage.CheckShared(context.WithoutCancel(w.ctx), followsCluster && stored[config.KeyNFSExport] != "")
+	return w.storage.CheckShared(context.WithoutCancel(w.ctx), export)
 }
 
 // checkLibraries returns an error if a Spark home lacks one of the cluster's library sets that exist for its version.

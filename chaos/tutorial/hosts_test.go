@@ -4,7 +4,6 @@ package tutorial
 
 import (
 	"fmt"
-	"net/netip"
 	"os"
 	"strings"
 	"testing"
@@ -37,11 +36,11 @@ func TestHostsMatchTheCluster(t *testing.T) {
 
 	r.readmitRemovedHost("m3")
 	r.cloneHost("m2", "copy")
-	r.readdressHost("m2")
+	r.readdressHost("m2", "moved")
 	r.replaceMaster("m3", "successor")
 
 	r.run(r.admin, r.block(recoveryPage, "snapshot save").Text)
-	for _, name := range []string{"m1", "m2", "successor"} {
+	for _, name := range []string{"m1", "moved", "successor"} {
 		r.run(r.root(name), stopAll)
 	}
 	r.restoreOnNewHosts()
@@ -94,26 +93,27 @@ func (r *reader) readmitRemovedHost(name string) {
 	r.awaitCluster(3)
 }
 
-// cloneHost turns a copy of a running host's files into a worker.
-func (r *reader) cloneHost(original, name string) {
+func (r *reader) copyFiles(original, name string) {
 	r.addInstalledHost(name)
 	r.run(r.root(original), "tar -cf /mnt/shared/image.tar --exclude=work --exclude=scratch --exclude='*reserve*' "+
 		"/etc/firesteel /etc/systemd/system /var/lib/firesteel || [ $? = 1 ] # files have changed meanwhile")
 	r.run(r.root(name), "tar -xf /mnt/shared/image.tar -C /")
+}
+
+// cloneHost turns a copy of a running host's files into a worker.
+func (r *reader) cloneHost(original, name string) {
+	r.copyFiles(original, name)
 	r.unchanged(name, "! "+setup, `this host is a copy of `+r.site.Host(original).IP)
 	r.run(r.root(name), setup+"--join "+r.invite("worker"), `Plan for a worker at `+r.site.Host(name).IP)
 	r.awaitCluster(4)
 	r.unchanged(original, setup, `Nothing to change`)
 }
 
-func (r *reader) readdressHost(name string) {
-	old := r.site.Host(name).IP
-	bytes := netip.MustParseAddr(old).As4()
-	bytes[3] += 100
-	address := netip.AddrFrom4(bytes).String()
-	r.run(r.root(name), stopAll+"\nset -- $(ip -o address show to "+old+")\n"+
-		"ip address del $4 dev $2; ip address add "+address+"/${4#*/} dev $2\n"+setup,
-		`Plan for master `+name+` and a worker at `+address)
+// readdressHost starts a stopped host's files at another address.
+func (r *reader) readdressHost(original, name string) {
+	r.run(r.root(original), stopAll)
+	r.copyFiles(original, name)
+	r.run(r.root(name), setup, `Plan for master `+original+` and a worker at `+r.site.Host(name).IP)
 	r.awaitCluster(4)
 }
 

@@ -73,7 +73,7 @@ func isBusy(s *fsm.State, w *fsm.Worker) bool {
 		}
 	}
 	s = s.WithoutDrivers(spares)
-	if w.ShuffleService {
+	if w.ShuffleService && w.State != fsm.WorkerDecommissioned {
 		for range s.Apps() { // the state does not record whose files the service has
 			return true
 		}

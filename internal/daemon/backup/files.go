@@ -32,11 +32,14 @@ func HasKeys(f *snapfile.File) bool { return slices.Contains(f.Attached, keysFil
 func NeedsKeys(f *snapfile.File) bool { return len(slices.Collect(f.State.Tokens())) > 0 }
 
 // Files returns the attachments of a backup of a data directory. Credentials are nil to leave the keys
-// out. The master may be running: files that it removes meanwhile are skipped.
-func Files(dataDir string, state *fsm.State, credentials *authority.Credentials) snapfile.Attachments {
+// out. The master may be running: files that it removes meanwhile are skipped. seeds are the present
+// gossip addresses of the masters, at which a restore looks for survivors.
+func Files(dataDir string, state *fsm.State, credentials *authority.Credentials, seeds ...string) snapfile.Attachments {
 	return func(add snapfile.Visit) error {
 		if credentials != nil {
-			keys, err := json.Marshal(credentials.Bundle())
+			bundle := credentials.Bundle()
+			bundle.Seeds = slices.Concat(bundle.Seeds, seeds)
+			keys, err := json.Marshal(bundle)
 			if err == nil {
 				err = add(keysFile, keys)
 			}

@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"bytes"
 	"crypto/rand"
 	"errors"
 	"fmt"
@@ -25,6 +26,14 @@ func Check(dir string) error {
 		return fmt.Errorf("%w: %s is not mounted; see systemctl status %[2]s on this worker", ErrMissing, dir)
 	}
 	return nil
+}
+
+// MountUnitFile is the systemd unit with which clusterd setup mounts the cluster's NFS export.
+const MountUnitFile = "/etc/systemd/system/mnt-firesteel.mount"
+
+// MountsExport reports whether the contents of MountUnitFile have an export.
+func MountsExport(unit []byte, export string) bool {
+	return bytes.Contains(unit, []byte("\nWhat="+export+"\n"))
 }
 
 // UnmountedMarker is a file that clusterd setup puts into a mount point, where the mount hides it.

@@ -49,7 +49,7 @@ func (s *Storage) Examine(ctx context.Context, r *clusterpb.ExamineMachine) *clu
 // identify prepares a shared directory and returns its ID, or "" if that is unknown.
 func (s *Storage) identify(ctx context.Context, dir string) (string, error) {
 	return mountcall.Get(ctx, dir, examineTimeout, func() (string, error) {
-		if err := s.mounts().check(dir, false); err != nil {
+		if err := s.mounts().check(dir, ""); err != nil {
 			return "", err
 		}
 		if err := storage.Prepare(dir); err != nil {

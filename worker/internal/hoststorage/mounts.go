@@ -20,13 +20,13 @@ const mountLink = ".firesteel-storage-mount"
 const checkTimeout = 10 * time.Second
 
 // CheckShared returns an error if the worker has a shared storage directory that is missing, hung or not mounted.
-// isExport means that the directory is known to be on a file server.
-func (s *Storage) CheckShared(ctx context.Context, isExport bool) error {
+// export is the cluster's NFS export, or "".
+func (s *Storage) CheckShared(ctx context.Context, export string) error {
 	dir := s.deps.Spark.StorageDir
 	if dir == "" {
 		return nil
 	}
-	return mountcall.Do(ctx, dir, checkTimeout, func() error { return s.mounts().check(dir, isExport) })
+	return mountcall.Do(ctx, dir, checkTimeout, func() error { return s.mounts().check(dir, export) })
 }
 
 // mounts tells a mounted directory from its bare mount point, in which tasks would write to the local disk.
@@ -41,7 +41,7 @@ func (s *Storage) mounts() mounts {
 
 // check blocks while the mount hangs. A local directory is valid unless there is evidence of a missing mount, since
 // this host may be the file server, or the only worker.
-func (m mounts) check(dir string, isExport bool) error {
+func (m mounts) check(dir, export string) error {
 	if err := storage.Check(dir); err != nil { // also triggers an automount
 		return err
 	}
@@ -55,8 +55,11 @@ func (m mounts) check(dir string, isExport bool) error {
 	if _, err := os.Lstat(filepath.Join(dir, storage.Users)); err != nil { // otherwise the files were moved here
 		expected = append(expected, remembered)
 	}
-	if isExport && actual == "" {
+	if export != "" && actual == "" {
 		expected = append(expected, resolved)
+	}
+	if m.hasOtherExport(export) {
+		return fmt.Errorf("the cluster's NFS export has changed to %s: run clusterd setup on this host", export)
 	}
 	if point := innermost(expected, resolved); len(point) > len(actual) {
 		return fmt.Errorf("storage directory not mounted: mount %s on this worker, or correct %s", point,
@@ -67,6 +70,13 @@ func (m mounts) check(dir string, isExport bool) error {
 		_ = os.Symlink(actual, m.link)
 	}
 	return nil
+}
+
+// hasOtherExport reports whether clusterd setup has mounted another export than a given one. The kernel's table cannot
+// tell, because it shows the path to which the server has resolved the export.
+func (m mounts) hasOtherExport(export string) bool {
+	unit, err := os.ReadFile(filepath.Join(m.root, storage.MountUnitFile))
+	return export != "" && err == nil && !storage.MountsExport(unit, export)
 }
 
 // innermost returns the longest mount point at or above a directory; "" for the root file system.

@@ -60,7 +60,9 @@ func (h *host) hasLostItsMasters() bool {
 // updateSparkAddresses gives the masters' current addresses to the worker of a member, if it is new or redirected.
 func (h *host) updateSparkAddresses() error {
 	r := &h.record
-	h.redirectsWorker = h.worker.joined && h.hasMoved()
+	if h.worker.joined && h.hasMoved() {
+		h.redirectsWorker = true
+	}
 	if h.hasLostItsMasters() {
 		if h.workerConf.edited("MASTERS") != "" {
 			return fmt.Errorf("no master is reachable at MASTERS in %s: correct or remove it", h.workerConf.path)

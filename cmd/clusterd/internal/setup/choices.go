@@ -31,7 +31,7 @@ func (h *host) chooseSettings() error {
 	h.settings = map[string]string{}
 	maps.Copy(h.settings, stored)
 	if r.isPending(storeStep) && !h.createsCluster() {
-		maps.Copy(h.settings, r.Settings)
+		h.resumeSettings(stored)
 	}
 	if err := errors.Join(h.chooseSparkVersions(), h.chooseStorage(stored)); err != nil {
 		return err
@@ -39,6 +39,10 @@ func (h *host) chooseSettings() error {
 	h.chooseLibraries()
 	r.Settings = maps.Clone(h.settings)
 	maps.DeleteFunc(r.Settings, func(name, value string) bool { return stored[name] == value })
+	r.PreviousSettings = map[string]string{}
+	for name := range r.Settings {
+		r.PreviousSettings[name] = stored[name]
+	}
 	switch {
 	case len(r.Settings) == 0:
 		return nil
@@ -50,6 +54,17 @@ func (h *host) chooseSettings() error {
 			"clusterctl masters finish-upgrade")
 	}
 	return nil
+}
+
+// resumeSettings adds the choices of an interrupted run, unless another command has changed the same settings since.
+func (h *host) resumeSettings(stored map[string]string) {
+	for name, previous := range h.record.PreviousSettings {
+		if stored[name] != previous {
+			h.note("The choices of the interrupted run are discarded, because %s has been stored since.", name)
+			return
+		}
+	}
+	maps.Copy(h.settings, h.record.Settings)
 }
 
 // storedSettings returns the cluster's settings. If it does not respond, they are those that this host has last seen.
@@ -163,7 +178,7 @@ func (h *host) chooseStorage(stored map[string]string) error {
 		return nil
 	}
 	if current := cmp.Or(stored[config.KeyNFSExport], stored[storage.Setting]); current != "" && current != h.Storage {
-		return fmt.Errorf("the cluster's storage is already %s, and tables refer to its path: see \"Change the "+
+		return fmt.Errorf("the cluster's storage is already %s: to correct or move it, see \"Change the "+
 			"storage\" in %s/reference/installation.md", current, manualDir)
 	}
 	dir, export := h.Storage, ""

@@ -39,6 +39,7 @@ type fixture struct {
 	memberErrors  map[authority.Role]error
 	tokenError    error
 	listening     []string // hosts
+	boundTo       string   // the address of a running daemon
 	mounts        []string
 	out           strings.Builder
 }
@@ -182,6 +183,7 @@ func (f *fixture) host(cfg Config) *host {
 		hasAddress:     func(ips []netip.Addr) bool { return ips[0].String() == f.address },
 		addressTowards: func(context.Context, []string) string { return f.address },
 		reachable:      reachable,
+		listensOn:      func(ip string) bool { return ip == f.boundTo },
 		tryListen:      func(string, string) error { return nil },
 		mountPoint: func(path string) (string, error) {
 			_, err := os.Stat(path)

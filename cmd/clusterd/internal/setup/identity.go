@@ -246,17 +246,25 @@ func (h *host) chooseID(listed string, others []string, members []*clusterpb.Mas
 	if err != nil {
 		return err
 	}
-	var running []string
+	var running, down []string
+	sharesHostnames := false
 	for _, m := range members {
 		isSetAside := h.master.unusable != "" && m.GetRpc() == h.at(join.DefaultPort)
 		if m.GetRpc() != "" && !isSetAside {
 			running = append(running, m.GetId())
+		} else {
+			down = append(down, m.GetId())
 		}
+		sharesHostnames = sharesHostnames || addressID.MatchString(m.GetId())
+	}
+	taken := slices.Concat(others, running)
+	if sharesHostnames { // a hostname is then no sign that this host replaces a master
+		taken = append(taken, down...)
 	}
 	id := h.masterConf.edited("FIRESTEEL_MASTER_ID")
 	switch {
 	case id == "":
-		id = deriveID(listed, hostname, h.record.Address, slices.Concat(others, running))
+		id = deriveID(listed, hostname, h.record.Address, taken)
 	case !IDPattern.MatchString(id):
 		return fmt.Errorf("invalid FIRESTEEL_MASTER_ID %q in %s: use up to 63 letters, digits, dots, dashes and "+
 			"underscores", id, h.masterConf.path)
@@ -264,6 +272,9 @@ func (h *host) chooseID(listed string, others []string, members []*clusterpb.Mas
 	if slices.Contains(running, id) {
 		return fmt.Errorf("duplicate master ID: %s is already running; change FIRESTEEL_MASTER_ID in %s", id,
 			h.masterConf.path)
+	}
+	if slices.Contains(down, id) {
+		h.note("This host takes the place of the master %s, which is down.", id)
 	}
 	h.record.ID = id
 	return nil

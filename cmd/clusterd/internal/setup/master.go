@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/firesteel/firesteel/config"
@@ -88,9 +89,12 @@ func (h *host) configureMaster() error {
 // seeds returns the gossip addresses through which a master finds the others after a change of addresses.
 func (h *host) seeds() string { return strings.Join(atPort(h.otherMasters(), gossipPort), ",") }
 
-// startMaster also restarts a master that is still bound to an earlier address of its name.
+// startMaster also restarts a master that is still bound to an earlier address of its name. A failure of DNS stops
+// no master.
 func (h *host) startMaster() error {
-	if h.master.joined && h.reachable(h.ctx, h.at(join.DefaultPort)) != nil {
+	isRefused := errors.Is(h.reachable(h.ctx, h.at(join.DefaultPort)), syscall.ECONNREFUSED)
+	mayListenElsewhere := masterOverride.MatchString(h.masterConf.get("MASTER_FLAGS"))
+	if h.master.joined && isRefused && !mayListenElsewhere {
 		if err := quietly(h.command("systemctl", "stop", masterUnit)); err != nil {
 			return err
 		}

@@ -146,6 +146,11 @@ func TestRemovedMasterKeepsItsDataAndItsWorker(t *testing.T) {
 	f.rejects(Config{}, "master is not a member")
 	f.must(os.Remove(f.root + unitDir + "/multi-user.target.wants/firesteel-master.service"))
 	f.must(f.host(Config{}).run()) // it is retired
+	f.cluster.Worker.Outdated = true
+	f.plans(Config{}, "reload worker")(0)
+	f.cluster.Worker.Outdated = false
+	f.must(f.host(Config{}).run()) // also after an interruption
+	f.write("/commands", "")
 	f.plans(Config{Join: f.invitation(fsm.RoleMaster)},
 		"set aside master", "configure master", startMaster, "save CA", "quorum")(3)
 	f.contains(f.read(masterDir+"/before-rejoin-*/raft.db"), "log")
@@ -185,6 +190,19 @@ func TestReaddressedHostKeepsItsIdentity(t *testing.T) {
 	f.hasVariable("worker.conf", "SPARK_LOCAL_HOSTNAME", ip9)
 }
 
+func TestWorkerThatRunsAtALostAddressIsNoClone(t *testing.T) {
+	f := newMember(t, authority.Worker)
+	f.address, f.boundTo, f.listening = ip9, ip2, []string{ip1, ip2}
+	f.plans(Config{Join: f.invitation(fsm.RoleWorker)}, configureWorker, startWorker)
+}
+
+func TestUnreachableMasterIsNotStopped(t *testing.T) {
+	f := newMember(t, authority.Master)
+	f.listening = nil
+	f.plans(Config{}, startMaster)(1)
+	f.lacks(f.read("/commands"), "stop")
+}
+
 func TestEditedAddressIsNotReplaced(t *testing.T) {
 	f := newMember(t, authority.Master)
 	f.edit("master.conf", "SPARK_MASTER_HOST="+ip9)
@@ -218,7 +236,7 @@ func (f *fixture) saveBackup() string {
 	var file bytes.Buffer
 	state := fsm.New(fsm.Config{}).State()
 	f.must(snapfile.WriteWith(&file, snapfile.Meta{}, state,
-		backup.Files(f.TempDir(), state, f.credentials(authority.Master, f.cluster.Setup))))
+		backup.Files(f.TempDir(), state, f.credentials(authority.Master, f.cluster.Setup), "192.0.2.7:7946")))
 	f.write("/backup.snap", file.String())
 	return f.root + "/backup.snap"
 }
@@ -231,6 +249,8 @@ func TestRestore(t *testing.T) {
 	f.rejects(cfg, "the cluster is running")
 	f.memberErrors[authority.Master], f.listening = errors.New("no leader"), []string{ip1, ip2}
 	f.rejects(cfg, "a master is running on "+ip1)
+	f.listening = []string{"192.0.2.7"} // a master that was added later
+	f.rejects(cfg, "a master is running on 192.0.2.7")
 	f.listening = []string{ip2}
 	f.write("/backup.snap", f.read("/backup.snap")[:100])
 	f.rejects(cfg, "corrupt")

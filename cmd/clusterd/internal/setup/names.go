@@ -17,6 +17,9 @@ import (
 // IDPattern matches the valid IDs of masters, which are used in logs, metrics, gossip and file names.
 var IDPattern = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
 
+// addressID matches the IDs that deriveID makes of IP addresses.
+var addressID = regexp.MustCompile(`^m(-[[:xdigit:]]*){3,}$`)
+
 // deriveID returns the first label of a master's listed name, or else of its hostname. If another master has that
 // label, as clones of one virtual machine do, it returns an ID with the address.
 func deriveID(listed, hostname, address string, taken []string) string {

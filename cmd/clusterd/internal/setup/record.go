@@ -45,8 +45,9 @@ type record struct {
 	HadWorker bool `json:"hadWorker,omitempty"`
 	// OwnHomes is set if --spark-home has given this worker other Spark homes than the cluster's.
 	OwnHomes bool `json:"ownHomes,omitempty"`
-	// Settings are what the step "store settings" stores.
-	Settings map[string]string `json:"settings,omitempty"`
+	// Settings are what the step "store settings" stores, in place of PreviousSettings.
+	PreviousSettings map[string]string `json:"previousSettings,omitempty"`
+	Settings         map[string]string `json:"settings,omitempty"`
 	// DNSName is what the step of that name stores.
 	DNSName string `json:"dnsName,omitempty"`
 	// SparkAddresses has the host:port at which this host's worker reaches each master.

@@ -41,7 +41,8 @@ func (h *host) loadBackup() error {
 	r, name := &h.record, fmt.Sprintf("%s/%d", file.ClusterID, file.Index)
 	h.afterRestore = h.AfterRestore(file.State)
 	if h.master.joined && r.Restored == name && !r.isPending(restoreStep) {
-		h.note("This master has already been restored from this backup, and keeps its current state.")
+		h.note("This master has already been restored from this backup, and keeps its current state. To return to "+
+			"the backup again, stop all masters, move the contents of %s away, and repeat this command.", masterDir)
 		return nil
 	}
 	if h.isMember() && ca.Fingerprint() != r.Fingerprint && !h.trusts(ca.Fingerprint()) {
@@ -57,13 +58,13 @@ func (h *host) loadBackup() error {
 		time.UnixMilli(file.SavedMS).UTC().Format(time.RFC3339))
 	h.restored, h.replacesMaster, h.master.joined = file, h.master.joined, false
 	r.Restored, r.Fingerprint = name, ca.Fingerprint()
-	return h.checkOtherMastersAreStopped()
+	return h.checkOtherMastersAreStopped(keys.Seeds)
 }
 
 // checkClusterIsDown keeps a member from splitting a cluster that works.
 func (h *host) checkClusterIsDown() error {
 	for _, s := range h.services() {
-		if _, err := h.ask(s); err == nil {
+		if _, err := h.ask(s); hasResponded(err) {
 			return errors.New("the cluster is running, so it needs no restore. To return it to the backup anyway, " +
 				"stop firesteel-master on all hosts first")
 		}
@@ -71,8 +72,12 @@ func (h *host) checkClusterIsDown() error {
 	return nil
 }
 
-func (h *host) checkOtherMastersAreStopped() error {
-	others := slices.DeleteFunc(sortedSet(slices.Concat(h.Masters, h.record.Site.Masters)), h.isOwn)
+func (h *host) checkOtherMastersAreStopped(seeds []string) error {
+	hosts := slices.Concat(h.Masters, h.record.Site.Masters)
+	for _, seed := range seeds {
+		hosts = append(hosts, hostOf(seed))
+	}
+	others := slices.DeleteFunc(sortedSet(hosts), h.isOwn)
 	for _, address := range atPort(others, join.DefaultPort) {
 		if h.reachable(h.ctx, address) == nil {
 			return fmt.Errorf("a master is running on %s. If it has been restored, join it with the command that "+

@@ -174,9 +174,17 @@ func (h *host) catchUp(fresh *host) error {
 	if err := h.verifyMaster(); err != nil {
 		return err
 	}
+	if !h.record.Master {
+		if err := h.await(h.checkLeaderResponds); err != nil {
+			return fmt.Errorf("worker is not a working member: %w", err)
+		}
+	}
 	plan, err := fresh.plan()
-	if err != nil || fresh.cluster == nil {
+	if err != nil || fresh.cluster == nil { // masters before 0.8.0 describe the cluster only to a host that joins
 		return err
+	}
+	if len(plan) > 0 {
+		fresh.printPlan(plan)
 	}
 	err = fresh.apply(plan)
 	h.record, h.settings = fresh.record, fresh.settings

@@ -97,6 +97,7 @@ func TestWorkerDoesNotReplaceAMissingMount(t *testing.T) {
 	f.rejects(cfg, "storage not shared")
 	f.mounts, f.cluster.WorkerHosts = []string{"/mnt/shared"}, []string{ip1} // a disk of its own
 	f.rejects(cfg, "storage not shared")
+	f.rejects(Config{Join: cfg.Join, Storage: dir}, "storage not shared")
 	f.cluster.WorkerHosts = nil
 	f.plans(cfg, "storage", "privileges", configureWorker, startWorker)(1)
 	f.cluster.WorkerHosts = []string{ip1}
@@ -122,6 +123,14 @@ func TestStorageIsChosenOnce(t *testing.T) {
 	f.rejects(Config{Storage: "files:/srv"}, "storage is already /srv/tables")
 	f.write(propertiesFile, "\ufeff"+storage.Setting+" /srv/own\r\n")
 	f.rejects(Config{Storage: "/srv/tables"}, "has /srv/own;")
+}
+
+func TestInterruptedChoiceYieldsToALaterOne(t *testing.T) {
+	f := newMember(t, authority.Master)
+	f.plans(Config{Storage: "files:/a"}, storeStep)(0)
+	f.store(storage.Setting, "/mnt/shared/b")
+	f.plans(Config{})
+	f.contains(f.out.String(), "discarded")
 }
 
 func TestJoiningWorkerMountsTheExport(t *testing.T) {

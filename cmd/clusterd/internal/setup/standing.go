@@ -83,7 +83,7 @@ func (h *host) examine() error {
 func (h *host) skipRetired() {
 	hasEnabled := slices.ContainsFunc(h.services(), func(s *service) bool { return s.joined && h.isEnabled(s.unit) })
 	for _, s := range h.services() {
-		if s.joined && !h.isEnabled(s.unit) && len(h.record.Pending) == 0 {
+		if s.joined && !h.isEnabled(s.unit) && !h.record.isPending("start "+string(s.role)) {
 			h.note("%s is disabled. To start it, run systemctl enable --now %[1]s.", s.unit)
 			s.joined = h.isRequested(s) || !hasEnabled
 		}
@@ -97,9 +97,11 @@ func (h *host) compare(s *service, cluster *clusterpb.CheckJoinReply) {
 		if !isConnected(w) || !h.isForeign(w.GetHost()) {
 			return
 		}
-		// The leader needs some seconds to notice that a readdressed worker is silent at its earlier address. A token
-		// decides the case of an original behind a firewall.
-		if h.Join != "" || h.answers(w.GetHost()) {
+		// A readdressed worker stays registered at its earlier address while it runs, and for some seconds afterwards.
+		// A token decides the case of an original behind a firewall, unless a master's data depends on the decision.
+		h.redirectsWorker = h.listensOn(w.GetHost())
+		isDecidedByToken := h.Join != "" && !h.master.joined
+		if isOriginal := isDecidedByToken || h.answers(w.GetHost()); isOriginal && !h.redirectsWorker {
 			h.copyOf = w.GetHost()
 		}
 		return
@@ -150,12 +152,15 @@ func (h *host) ask(s *service) (*clusterpb.CheckJoinReply, error) {
 		return nil, err
 	}
 	if named := slices.Concat(h.invitation.Masters, atPort(h.CurrentMasters, join.DefaultPort)); len(named) > 0 {
-		if cluster, err := h.checkMember(h.ctx, own, named, h.workerID()); status.Code(err) != codes.Unknown {
+		if cluster, err := h.checkMember(h.ctx, own, named, h.workerID()); hasResponded(err) {
 			return cluster, err
 		}
 	}
 	return h.checkMember(h.ctx, own, h.rememberedMasters(own), h.workerID())
 }
+
+// hasResponded reports whether an error of ask, which may be nil, is the response of a master.
+func hasResponded(err error) bool { return status.Code(err) != codes.Unknown }
 
 // rememberedMasters returns the gRPC addresses at which this host has known masters.
 func (h *host) rememberedMasters(own *authority.Credentials) []string {

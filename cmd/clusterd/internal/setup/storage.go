@@ -21,7 +21,7 @@ const (
 	// nfsMountPoint is fixed, so that no stored setting can make root mount over another directory.
 	nfsMountPoint = "/mnt/firesteel"
 	mountUnit     = "mnt-firesteel.mount"
-	mountUnitFile = unitDir + "/" + mountUnit
+	mountUnitFile = storage.MountUnitFile
 	// mountUnitText has the options into which systemd translates "bg", see systemd.mount(5). The host boots without
 	// the file server, and mounts the export when that returns.
 	mountUnitText = `# Written by clusterd setup. For other options, run: systemctl edit ` + mountUnit + `
@@ -34,6 +34,7 @@ Where=` + nfsMountPoint + `
 Type=nfs
 Options=hard,nosuid,nodev,nofail,retry=10000
 TimeoutSec=infinity
+LazyUnmount=yes
 
 [Install]
 WantedBy=remote-fs.target
@@ -44,6 +45,9 @@ WantedBy=remote-fs.target
 // storageSteps returns the steps that give the worker the cluster's storage, and checks that they are possible.
 func (h *host) storageSteps() ([]step, error) {
 	dir, export := h.settings[storage.Setting], h.settings[config.KeyNFSExport]
+	if !h.record.Worker && h.record.Settings[storage.Setting] != "" {
+		h.note("This host has no worker, so the storage is not checked until setup runs on one.")
+	}
 	if !h.record.Worker || dir == "" {
 		return nil, nil
 	}
@@ -92,11 +96,14 @@ func (h *host) checkNewStorage(dir string) error {
 		return fmt.Errorf("storage directory not found: mount the file system of %s on this host (%w)", dir, err)
 	}
 	hasOtherWorkers := slices.ContainsFunc(h.cluster.GetWorkerHosts(), h.isForeign)
-	isFirstOnAMount := !hasOtherWorkers && point != "/"
+	isChosenNow := h.record.Settings[storage.Setting] != ""
+	isFirstWorker := !hasOtherWorkers && h.record.Restored == ""
+	isIntended := point != "/" || h.Storage != ""
+	mayFollow := isFirstWorker && isIntended
 	switch {
-	case h.Storage == "" && !isFirstOnAMount:
-		return fmt.Errorf("storage not shared: %s does not have the cluster's files on this host. Mount it, and repeat "+
-			"setup. If no worker has used it yet, add --storage %[1]s to create it", dir)
+	case !isChosenNow && !mayFollow:
+		return fmt.Errorf("storage not shared: %s does not have the cluster's files on this host. Mount it, and "+
+			"repeat setup. To begin with empty storage, run clusterd prepare-storage %[1]s once", dir)
 	case point == "/":
 		h.note("%s is on this host's root file system. Other workers must mount it at the same path.", dir)
 	case point == h.path(dir):
@@ -128,13 +135,12 @@ func (h *host) mountSteps(export string) ([]step, error) {
 	}
 	point := h.path(nfsMountPoint)
 	saved, _ := os.ReadFile(h.path(mountUnitFile))
-	entries, _ := os.ReadDir(point)
-	isForeign := func(e fs.DirEntry) bool { return e.Name() != storage.UnmountedMarker }
-	if len(saved) == 0 && slices.ContainsFunc(entries, isForeign) {
+	// An earlier export is never accessed, because its server may be gone.
+	if len(saved) == 0 && hasFiles(point) {
 		return nil, fmt.Errorf("%s is in use, and the mount of %s would hide its files: unmount or move it",
 			nfsMountPoint, export)
 	}
-	isMounted := bytes.Contains(saved, []byte("\nWhat="+export+"\n")) && h.isMountPoint(point)
+	isMounted := storage.MountsExport(saved, export) && h.isMountPoint(point)
 	h.mountsNFS = !isMounted
 	return []step{
 		{name: "mount", needed: !isMounted, title: "Mount " + export + " at " + nfsMountPoint + ", also at boot",
@@ -142,6 +148,11 @@ func (h *host) mountSteps(export string) ([]step, error) {
 		{name: "storage", needed: !isMounted || !storage.IsInUse(point), title: "Check that the export is prepared",
 			run: func() error { return h.createStorage(nfsMountPoint) }},
 	}, nil
+}
+
+func hasFiles(mountPoint string) bool {
+	entries, _ := os.ReadDir(mountPoint) // it need not exist
+	return slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() != storage.UnmountedMarker })
 }
 
 func (h *host) isMountPoint(dir string) bool {
@@ -152,12 +163,15 @@ func (h *host) isMountPoint(dir string) bool {
 
 func (h *host) mount(export string) error {
 	point := h.path(nfsMountPoint)
-	if h.isMountPoint(point) && h.worker.joined {
+	earlier, _ := os.ReadFile(h.path(mountUnitFile))
+	isChosenNow := h.record.Settings[config.KeyNFSExport] != ""
+	replacesExport := len(earlier) > 0 && !storage.MountsExport(earlier, export) && !isChosenNow
+	if replacesExport {
 		if err := h.awaitIdleWorker(); err != nil {
 			return err
 		}
 	}
-	if !h.isMountPoint(point) {
+	if len(earlier) == 0 {
 		if err := errors.Join(os.MkdirAll(point, 0o755),
 			replaceFile(filepath.Join(point, storage.UnmountedMarker), "")); err != nil {
 			return err

@@ -2,11 +2,13 @@ package setup
 
 import (
 	"context"
+	"net"
 	"net/netip"
 	"path/filepath"
 	"strings"
 
 	"github.com/firesteel/firesteel/cmd/clusterd/internal/ownhost"
+	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/security/authority"
 	"github.com/firesteel/firesteel/security/join"
@@ -19,6 +21,8 @@ type system struct {
 	addressTowards func(ctx context.Context, peers []string) string
 	reachable      func(ctx context.Context, address string) error
 	tryListen      func(network, address string) error
+	// listensOn reports whether a process of this host has a socket at an IP address, even one that the host has lost.
+	listensOn func(ip string) bool
 	// mountPoint returns the mount point of the file system that has a path.
 	mountPoint  func(path string) (string, error)
 	checkJoin   func(join.Invitation, context.Context) (*clusterpb.CheckJoinReply, error)
@@ -29,7 +33,7 @@ type system struct {
 
 var thisSystem = system{hasAddress: ownhost.HasAny, addressTowards: addressTowards, reachable: reachable,
 	tryListen: tryListen, mountPoint: mountPoint, checkJoin: join.Invitation.Check, checkMember: join.CheckMember,
-	askStatus: askStatus}
+	askStatus: askStatus, listensOn: listensOn}
 
 // path returns the place of one of the host's absolute paths.
 func (h *host) path(elements ...string) string {
@@ -50,4 +54,19 @@ func mountPoint(path string) (string, error) {
 		}
 	}
 	return deepest, err
+}
+
+func listensOn(ip string) bool {
+	kernel, err := procfs.NewDefaultFS()
+	if err != nil {
+		return false
+	}
+	v4, _ := kernel.NetTCP() // either protocol may be disabled
+	v6, _ := kernel.NetTCP6()
+	for _, socket := range append(v4, v6...) {
+		if socket.RemPort == 0 && socket.LocalAddr.Equal(net.ParseIP(config.Unbracket(ip))) {
+			return true
+		}
+	}
+	return false
 }

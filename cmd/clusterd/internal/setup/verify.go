@@ -47,6 +47,17 @@ func (h *host) checkMasterWorks() error {
 	return nil
 }
 
+func errNoLeader(cause error) error {
+	return fmt.Errorf("no leader responds (%w): %s", cause, movedAdvice)
+}
+
+func (h *host) checkLeaderResponds() error {
+	if _, err := h.ask(&h.worker); !hasResponded(err) {
+		return errNoLeader(err)
+	}
+	return nil
+}
+
 func (h *host) checkWorkerWorks() error {
 	cluster, err := h.ask(&h.worker)
 	switch w := cluster.GetWorker(); {
@@ -56,7 +67,7 @@ func (h *host) checkWorkerWorks() error {
 	case status.Code(err) == codes.Unauthenticated:
 		return fmt.Errorf("%s; repeat setup with --join and a new token", status.Convert(err).Message())
 	case err != nil:
-		return fmt.Errorf("no leader responds (%w): %s", err, movedAdvice)
+		return errNoLeader(err)
 	case !isConnected(w):
 		return errors.New("it is not connected to the leader")
 	case h.isForeign(w.GetHost()):

@@ -122,7 +122,7 @@ func (h *host) awaitIdleWorker() error {
 		switch w := cluster.GetWorker(); {
 		case err != nil:
 			return fmt.Errorf("worker not restarted, because no leader reports whether it is idle: %w", err)
-		case w.GetBusy() && !w.GetSilent():
+		case w.GetBusy() && !w.GetSilent() && !h.isForeign(w.GetHost()):
 			return fmt.Errorf("worker not restarted, because it is running applications: repeat setup when they have "+
 				"completed, or after clusterctl worker drain %s --wait", h.workerID())
 		}
@@ -132,6 +132,13 @@ func (h *host) awaitIdleWorker() error {
 
 // reloadWorker waits until the leader has sent the current settings, which a reload reads from the worker's copy.
 func (h *host) reloadWorker() error {
+	reload := func() error { return quietly(h.command("systemctl", "reload", workerUnit)) }
+	// An agent from before 0.8.0 saves no copy.
+	if saved, _ := config.ReadStored(h.path(workerDir)); saved == nil && h.cluster.GetWorker().GetOutdated() {
+		if err := reload(); err != nil {
+			return h.withLog(workerUnit, err)
+		}
+	}
 	err := h.await(func() error {
 		saved, err := config.ReadStored(h.path(workerDir))
 		if err == nil && config.WorkerDigest(saved) != config.WorkerDigest(h.settings) {
@@ -140,7 +147,7 @@ func (h *host) reloadWorker() error {
 		return err
 	})
 	if err == nil {
-		err = quietly(h.command("systemctl", "reload", workerUnit))
+		err = reload()
 	}
 	if err != nil {
 		return h.withLog(workerUnit, err)
