@@ -116,7 +116,8 @@ func (c *Conf) withStored(stored map[string]string) *Conf {
 func loadStored[T any](host *Conf, dir string, reads func(Scope) bool, load func(*Conf) (T, error)) (T, error) {
 	var rejected []Ignored
 	stored, err := ReadStored(dir)
-	if err != nil {
+	_, unreachable := os.Lstat(filepath.Join(dir, storedFile)) // the daemon itself reports an unusable directory
+	if err != nil && unreachable == nil {
 		rejected = append(rejected, Ignored{storedFile, err.Error()})
 	}
 	stored = selected(stored, reads)

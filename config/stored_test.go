@@ -138,6 +138,9 @@ func TestNoStoredValuePreventsAStart(t *testing.T) {
 	if !slices.ContainsFunc(m.Ignored(), func(i Ignored) bool { return i.Name == storedFile }) {
 		t.Errorf("ignored = %v, want the corrupt copy", m.Ignored())
 	}
+	if m = siteOf(t, MasterFlags{DataDir: filepath.Join(dir, storedFile)}, env); len(m.Conf.rejected) > 0 {
+		t.Errorf("with a file as the data directory, rejected = %v, want nothing", m.Conf.rejected)
+	}
 }
 
 func TestWorkDigest(t *testing.T) {
