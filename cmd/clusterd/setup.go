@@ -36,7 +36,8 @@ func setupCommand() *cli.Command {
 				Usage: "`HOST` to advertise (default: its name among the masters, or the address that reaches them)"},
 			&cli.StringFlag{Name: "dns-name",
 				Usage: "DNS `NAME` with the addresses of all masters, for browsers and other clients with one URL"},
-			&cli.StringSliceFlag{Name: "masters", Usage: "current `HOSTS` of the masters, after their addresses have changed"},
+			&cli.StringSliceFlag{Name: "masters",
+				Usage: "current `HOSTS` of the masters, after their addresses have changed"},
 			&cli.StringFlag{Name: "restore", Usage: "create the cluster of the listed hosts from the backup `FILE`"},
 			&cli.StringFlag{Name: "keys-dir", Usage: "copy of a master's security `DIR`, for a backup without keys"},
 			&cli.StringFlag{Name: "storage",
@@ -97,8 +98,8 @@ func cleanStorage(c *cli.Context) (string, error) {
 	case !c.IsSet("storage"):
 		return "", nil
 	case !found, server != "" && strings.HasPrefix(path, "/"):
-		return "", usage.Errorf(c, "invalid --storage %q: use an absolute path, or an NFS export as HOST:/PATH; for an "+
-			"object store, see clusterctl catalog create", c.String("storage"))
+		return "", usage.Errorf(c, "invalid --storage %q: use an absolute path, or an NFS export as HOST:/PATH; "+
+			"for an object store, see clusterctl catalog create", c.String("storage"))
 	}
 	return server + filepath.Clean("/"+path), nil
 }
@@ -116,7 +117,7 @@ func checkSetupFlags(c *cli.Context, cfg setup.Config) error {
 	case c.IsSet("masters") && c.NArg() > 0:
 		return usage.Errorf(c, "--masters is for a member, and cannot be combined with the hosts of a new cluster")
 	case c.IsSet("restore") && c.NArg() == 0:
-		return usage.Errorf(c, "--restore requires the hosts of the restored cluster's masters, beginning with this one")
+		return usage.Errorf(c, "--restore requires the hosts of the restored masters, beginning with this one")
 	case c.IsSet("restore") && slices.Contains([]string{"", "-"}, cfg.Restore):
 		return usage.Errorf(c, "--restore requires a file or s3://BUCKET/KEY, because setup reads the backup twice")
 	case c.IsSet("keys-dir") && !c.IsSet("restore"):

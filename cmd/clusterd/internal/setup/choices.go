@@ -169,7 +169,8 @@ func (h *host) clusterLibraries() []string {
 }
 
 func (h *host) hasOwnLibraries() bool {
-	return slices.ContainsFunc(h.Libraries, func(set string) bool { return !slices.Contains(h.clusterLibraries(), set) })
+	ofCluster := h.clusterLibraries()
+	return slices.ContainsFunc(h.Libraries, func(set string) bool { return !slices.Contains(ofCluster, set) })
 }
 
 // chooseStorage applies --storage, unless the cluster has other storage.

@@ -192,7 +192,8 @@ func (h *host) chooseAddress(listed string, peers []string) error {
 	case address == "":
 		address = h.addressTowards(h.ctx, peers)
 	case !h.isOwn(address) && edited != "":
-		return fmt.Errorf("invalid address %q in %s: this host does not have it; correct or remove it", address, file.path)
+		return fmt.Errorf("invalid address %q in %s: this host does not have it; correct or remove it", address,
+			file.path)
 	case !h.isOwn(address):
 		return fmt.Errorf("invalid address %q: it does not resolve to a network interface of this host", address)
 	case ownhost.IsMisleadingLoopback(h.ctx, address) && edited != "":

@@ -38,7 +38,8 @@ func (h *host) masterSteps() []step {
 	}
 	isNew := h.addsMaster()
 	// A master that knows no leader may be looking for the others at their earlier addresses.
-	needsSeeds := len(h.CurrentMasters) > 0 && h.seeds() != h.masterConf.get(SeedsVariable) && h.checkMasterWorks() != nil
+	hasNewSeeds := len(h.CurrentMasters) > 0 && h.seeds() != h.masterConf.get(SeedsVariable)
+	needsSeeds := hasNewSeeds && h.checkMasterWorks() != nil
 	isDown := h.isEnabled(masterUnit) && h.reachable(h.ctx, h.at(join.DefaultPort)) != nil
 	configure := step{name: "configure master", needed: isNew || h.hasMoved() || needsSeeds, run: h.configureMaster,
 		title: "Configure the master in " + h.masterConf.path}
@@ -126,7 +127,8 @@ func (h *host) awaitSpareMaster(address string) error {
 
 // makeMasterDirs returns the command that creates private directories of the master's account.
 func (h *host) makeMasterDirs(dirs ...string) *exec.Cmd {
-	return h.command("install", append([]string{"-d", "-m", "700", "-o", masterAccount, "-g", masterAccount}, dirs...)...)
+	flags := []string{"-d", "-m", "700", "-o", masterAccount, "-g", masterAccount}
+	return h.command("install", append(flags, dirs...)...)
 }
 
 // createCluster moves the credentials into place last, so that no cluster exists whose tokens are unknown.

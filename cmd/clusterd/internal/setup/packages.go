@@ -56,7 +56,8 @@ func (h *host) hasSparkPackages() bool {
 		driverspec.SparkPackages...)
 }
 
-// missingSystemPackages returns dependencies in Debian's syntax. sparkVersions is empty if the worker gets no new Spark.
+// missingSystemPackages returns dependencies in Debian's syntax. sparkVersions is empty if the worker gets no
+// new Spark.
 func (h *host) missingSystemPackages(sparkVersions []string, installsPython bool) (missing []string, err error) {
 	if len(sparkVersions) > 0 {
 		java, err := h.missingJava(sparkVersions)

@@ -28,7 +28,8 @@ type system struct {
 	checkJoin   func(join.Invitation, context.Context) (*clusterpb.CheckJoinReply, error)
 	checkMember func(ctx context.Context, own *authority.Credentials, masters []string, workerID string) (
 		*clusterpb.CheckJoinReply, error)
-	askStatus func(ctx context.Context, own *authority.Credentials, address string) (*clusterpb.ClusterStatusReply, error)
+	askStatus func(ctx context.Context, own *authority.Credentials, address string) (
+		*clusterpb.ClusterStatusReply, error)
 }
 
 var thisSystem = system{hasAddress: ownhost.HasAny, addressTowards: addressTowards, reachable: reachable,

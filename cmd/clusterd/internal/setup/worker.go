@@ -47,7 +47,8 @@ func (h *host) workerSteps(s software) []step {
 	return []step{
 		{name: "privileges", needed: isNew, run: h.grantPrivileges,
 			title: "Let the worker run each user under a separate account, in " + privilegesFile},
-		{name: configureWorker, needed: configures, title: title, run: func() error { return h.configureWorker(values) }},
+		{name: configureWorker, needed: configures, title: title,
+			run: func() error { return h.configureWorker(values) }},
 		{name: startWorker, needed: configures || isDown, title: "Start firesteel-worker",
 			run: func() error { return h.start(workerUnit) }},
 		{name: "reload worker", needed: isOutdated && !configures, run: h.reloadWorker,
