@@ -193,7 +193,7 @@ func writeIdentity(dir string, id identity) error {
 func ClusterIDOf(dir string) string {
 	var found identity
 	data, err := os.ReadFile(filepath.Join(dir, identityFile))
-	if err != nil || json.Unmarshal(data, &found) != nil || found.Forming || found.Sum != found.sum() {
+	if err != nil || json.Unmarshal(data, &found) != nil || found.Sum != found.sum() {
 		return ""
 	}
 	return found.ClusterID

@@ -120,7 +120,8 @@ func (r *reader) readdressHost(original, name string) {
 // replaceMaster gives a lost master's name to a new host, and lets the lost host return.
 func (r *reader) replaceMaster(lost, name string) {
 	r.run(r.root(lost), stopAll)
-	r.run(r.addInstalledHost(name).Root(), "hostname "+lost+"\n"+setup+"--worker --join "+r.invite("master"),
+	rename := fmt.Sprintf("hostname %[1]s; sed -i s/%[2]s/%[1]s/ /etc/hosts\n", lost, name)
+	r.run(r.addInstalledHost(name).Root(), rename+setup+"--worker --join "+r.invite("master"),
 		`Plan for master `+lost+` and`)
 	r.awaitQuorum()
 	r.unchanged(lost, "! "+setup, `master is not a member.*revoked`)

@@ -113,14 +113,17 @@ func has(steps []step, name string) bool {
 	return slices.ContainsFunc(steps, func(s step) bool { return s.name == name })
 }
 
-// checkSettled returns an error while a quorum of three has healthy masters that do not vote yet.
+// checkSettled returns an error while three masters are running, but the quorum tolerates no failure yet.
 func (h *host) checkSettled() error {
 	s, err := h.status()
+	running := 0
 	for _, m := range members(s) {
-		isWaiting := m.GetHealthy() && !m.GetVoter()
-		if isWaiting && len(members(s)) >= 3 && s.GetFailureTolerance() == 0 {
-			return errors.New("the new masters do not vote yet")
+		if m.GetAlive() {
+			running++
 		}
+	}
+	if running >= 3 && s.GetFailureTolerance() == 0 {
+		return errors.New("the new masters do not vote yet")
 	}
 	return err
 }

@@ -62,7 +62,9 @@ func listensOn(ip string) bool {
 	if err != nil {
 		return false
 	}
+	//lint:ignore SA1019 netlink is faster, but needs a kernel module, and setup reads the table only once
 	v4, _ := kernel.NetTCP() // either protocol may be disabled
+	//lint:ignore SA1019 as for IPv4
 	v6, _ := kernel.NetTCP6()
 	for _, socket := range append(v4, v6...) {
 		if socket.RemPort == 0 && socket.LocalAddr.Equal(net.ParseIP(config.Unbracket(ip))) {
