@@ -49,16 +49,16 @@ func SaveStored(dir string, stored map[string]string) error {
 	return atomicfile.Write(filepath.Join(dir, storedFile), append(text, '\n'), 0o600)
 }
 
-// Digest returns a short text that is equal for equal settings; "" if there are none.
-func Digest(values map[string]string) string {
+// digestOf returns a short text that is equal for equal settings; "" if there are none.
+func digestOf(values map[string]string) string {
 	if len(values) == 0 {
 		return ""
 	}
 	return fmt.Sprintf("%.6x", sha256.Sum256(fmt.Appendf(nil, "%q", values))) // sorted by key
 }
 
-// WorkerDigest returns the Digest of the stored settings that a worker reads at its start.
-func WorkerDigest(stored map[string]string) string { return Digest(selected(stored, isForWorkers)) }
+// WorkerDigest returns the digest of the stored settings that a worker reads at its start.
+func WorkerDigest(stored map[string]string) string { return digestOf(selected(stored, isForWorkers)) }
 
 func isForMasters(s Scope) bool { return s.Masters }
 func isForWorkers(s Scope) bool { return s.Workers }
@@ -95,14 +95,10 @@ func (c *Conf) FromCluster(name string) string {
 	return c.values[name]
 }
 
-// withStored returns a copy that has other stored settings between the host's values and the defaults.
+// withStored returns a copy of a host's own settings, with stored settings between its values and the defaults.
 func (c *Conf) withStored(stored map[string]string) *Conf {
 	next := &Conf{values: maps.Clone(c.values), system: c.system, env: c.env, read: &readSettings{}, keyring: c.keyring,
 		newDefaults: c.newDefaults, layers: Layers{Stored: stored, Defaults: c.layers.Defaults}}
-	for _, name := range c.layers.FromCluster {
-		delete(next.values, name)
-	}
-	maps.Copy(next.values, c.layers.Defaults)
 	for name, value := range stored {
 		if !c.SetByHost(name) {
 			next.values[name], next.layers.FromCluster = value, append(next.layers.FromCluster, name)
@@ -149,8 +145,8 @@ func blamed(names []string, err error) []string {
 	return names
 }
 
-// MaxStoredBytes limits the total size of the names and values of the stored settings.
-const MaxStoredBytes = 64 << 10
+// maxStoredBytes limits the total size of the names and values of the stored settings.
+const maxStoredBytes = 64 << 10
 
 // CheckAllStored returns an error unless a new master and a new worker would accept stored settings. Each must have
 // passed CheckStored.
@@ -159,8 +155,8 @@ func CheckAllStored(stored map[string]string) error {
 	for name, value := range stored {
 		size += len(name) + len(value)
 	}
-	if size > MaxStoredBytes {
-		return fmt.Errorf("settings too large: they have %d bytes, and the limit is %d", size, MaxStoredBytes)
+	if size > maxStoredBytes {
+		return fmt.Errorf("settings too large: they have %d bytes, and the limit is %d", size, maxStoredBytes)
 	}
 	env := Env{"SPARK_LOCAL_HOSTNAME": catalogHost}
 	master := &reader{conf: NewConf(selected(stored, isForMasters), env)}

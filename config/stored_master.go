@@ -93,8 +93,8 @@ func (m *Master) SettingsWith(stored map[string]string) []Setting {
 	return shown.Settings()
 }
 
-// AffectsWork reports whether masters treat a submission or a user differently if they differ in a setting.
-func AffectsWork(name string) bool {
+// affectsWork reports whether masters treat a submission or a user differently if they differ in a setting.
+func affectsWork(name string) bool {
 	const ofOneMaster = "spark.firesteel.ui.oidc.redirectUrl spark.master.ui.title spark.ui.reverseProxyUrl"
 	const ofHosts = "spark.authenticate spark.firesteel.authenticate.required spark.master.rest.filters"
 	if slices.Contains(strings.Fields(ofOneMaster), name) {
@@ -104,16 +104,16 @@ func AffectsWork(name string) bool {
 	return scope.Masters || scope.Drivers || slices.Contains(strings.Fields(ofHosts), name)
 }
 
-// WorkDigest returns the Digest of the effective settings that affect work. It does not depend on secrets.
+// WorkDigest returns the digest of the effective settings that affect work. It does not depend on secrets.
 func (m *Master) WorkDigest(stored map[string]string) string {
 	values := map[string]string{}
 	drivers := m.DriverDefaults(stored, true)
 	for _, s := range m.SettingsWith(stored) {
 		_, isPassed := drivers[s.Name]
 		isPrivate := ScopeOf(s.Name).Drivers && !isPassed && !strings.HasPrefix(s.Name, connectDefaultPrefix)
-		if AffectsWork(s.Name) && !isPrivate {
+		if affectsWork(s.Name) && !isPrivate {
 			values[s.Name] = s.Value
 		}
 	}
-	return Digest(values)
+	return digestOf(values)
 }

@@ -87,7 +87,7 @@ func TestCheckStored(t *testing.T) {
 			t.Errorf("CheckStored(%s, %q) = %q, want %q", c.name, c.value, text, c.problem)
 		}
 	}
-	if CheckAllStored(map[string]string{zoneKey: strings.Repeat("x", MaxStoredBytes)}) == nil {
+	if CheckAllStored(map[string]string{zoneKey: strings.Repeat("x", maxStoredBytes)}) == nil {
 		t.Error("settings above the size limit were accepted")
 	}
 }

@@ -109,25 +109,16 @@ func CheckMember(ctx context.Context, own *authority.Credentials, masters []stri
 	*clusterpb.CheckJoinReply, error) {
 	failure := errors.New("no master is known")
 	for _, addr := range rpc.ReachableFirst(ctx, masters) {
-		reply, err := checkMemberAt(ctx, own, addr, workerID)
+		reply, err := ask(ctx, own.Dial, addr, func(ctx context.Context, c clusterpb.CertificatesClient) (
+			*clusterpb.CheckJoinReply, error) {
+			return c.CheckMember(ctx, &clusterpb.CheckMemberRequest{WorkerId: workerID})
+		})
 		if code := status.Code(err); code == codes.OK || code == codes.Unauthenticated || code == codes.Unimplemented {
 			return reply, err
 		}
 		failure = fmt.Errorf("%s: %s", addr, status.Convert(err).Message())
 	}
 	return nil, failure
-}
-
-func checkMemberAt(ctx context.Context, own *authority.Credentials, addr, workerID string) (
-	*clusterpb.CheckJoinReply, error) {
-	conn, err := rpc.NewConnTo(own.Dial, addr)
-	if err != nil {
-		return nil, err
-	}
-	defer conn.Close()
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
-	defer cancel()
-	return clusterpb.NewCertificatesClient(conn).CheckMember(ctx, &clusterpb.CheckMemberRequest{WorkerId: workerID})
 }
 
 // Check returns a description of the cluster if it would accept the token, which remains unused. It tries the masters
@@ -158,12 +149,9 @@ func (i Invitation) Check(ctx context.Context) (*clusterpb.CheckJoinReply, error
 }
 
 func (i Invitation) checkAt(ctx context.Context, addr string) (*clusterpb.CheckJoinReply, error) {
-	conn, err := rpc.NewConnTo(authority.WithoutCertificate(i.parsed.Fingerprint).Dial, addr)
-	if err != nil {
-		return nil, err
-	}
-	defer conn.Close()
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
-	defer cancel()
-	return clusterpb.NewCertificatesClient(conn).CheckJoin(ctx, &clusterpb.CheckJoinRequest{Token: i.Token})
+	dial := authority.WithoutCertificate(i.parsed.Fingerprint).Dial
+	return ask(ctx, dial, addr, func(ctx context.Context, c clusterpb.CertificatesClient) (
+		*clusterpb.CheckJoinReply, error) {
+		return c.CheckJoin(ctx, &clusterpb.CheckJoinRequest{Token: i.Token})
+	})
 }

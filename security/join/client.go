@@ -98,10 +98,10 @@ func (i Invitation) Join(ctx context.Context, id string, report func(error)) (*a
 	}
 }
 
-func ask(
+func ask[R any](
 	ctx context.Context, dial rpc.Dial, addr string,
-	call func(context.Context, clusterpb.CertificatesClient) (*clusterpb.CertificateReply, error),
-) (*clusterpb.CertificateReply, error) {
+	call func(context.Context, clusterpb.CertificatesClient) (*R, error),
+) (*R, error) {
 	conn, err := rpc.NewConnTo(dial, addr)
 	if err != nil {
 		return nil, err

@@ -95,7 +95,7 @@ func (h *host) parseJoin() error {
 	if h.invitation, err = join.ParseInvitation(h.Join, h.tokenRole); err != nil {
 		return fmt.Errorf("--join: %w", err)
 	}
-	if h.isMember() && t.Fingerprint != h.record.Fingerprint && !h.trusts(t.Fingerprint) {
+	if h.isInOtherCluster(t.Fingerprint) {
 		return errors.New("this host already belongs to another cluster than that of the token")
 	}
 	return nil
@@ -119,6 +119,11 @@ func (h *host) identifyJoining() (err error) {
 		return err
 	}
 	return h.placeAmong(h.cluster)
+}
+
+// isInOtherCluster reports whether this host has joined another cluster than that of a CA.
+func (h *host) isInOtherCluster(fingerprint string) bool {
+	return h.isMember() && fingerprint != h.record.Fingerprint && !h.trusts(fingerprint)
 }
 
 // trusts reports whether the host's credentials have a CA, which a rotation may have added since the host joined.

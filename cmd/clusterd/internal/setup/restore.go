@@ -45,7 +45,7 @@ func (h *host) loadBackup() error {
 			"the backup again, stop all masters, move the contents of %s away, and repeat this command.", masterDir)
 		return nil
 	}
-	if h.isMember() && ca.Fingerprint() != r.Fingerprint && !h.trusts(ca.Fingerprint()) {
+	if h.isInOtherCluster(ca.Fingerprint()) {
 		return errors.New("this host already belongs to another cluster than that of the backup")
 	}
 	if err := h.checkClusterIsDown(); err != nil {

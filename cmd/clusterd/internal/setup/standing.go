@@ -64,9 +64,12 @@ func (h *host) examine() error {
 		switch {
 		case join.IsRevoked(err), isReplaced:
 			s.unusable = "the cluster rejects its certificate: " + status.Convert(err).Message()
+		case err == nil && s.role == authority.Master:
+			h.cluster = cluster
+			h.compareMaster(cluster)
 		case err == nil:
 			h.cluster = cmp.Or(h.cluster, cluster) // a master is told more than a worker
-			h.compare(s, cluster)
+			h.compareWorker(cluster.GetWorker())
 		}
 	}
 	for _, s := range h.services() {
@@ -90,24 +93,27 @@ func (h *host) skipRetired() {
 	}
 }
 
-// compare looks for evidence that a service with a valid certificate is not the member that it claims to be.
-func (h *host) compare(s *service, cluster *clusterpb.CheckJoinReply) {
-	if s.role == authority.Worker {
-		w := cluster.GetWorker()
-		if !isConnected(w) || !h.isForeign(w.GetHost()) {
-			return
-		}
-		// A readdressed worker stays registered at its earlier address while it runs, and for some seconds afterwards.
-		// A token decides the case of an original behind a firewall, unless a master's data depends on the decision.
-		h.redirectsWorker = h.listensOn(w.GetHost())
-		isDecidedByToken := h.Join != "" && !h.master.joined
-		if isOriginal := isDecidedByToken || h.answers(w.GetHost()); isOriginal && !h.redirectsWorker {
-			h.copyOf = w.GetHost()
-		}
+// compareWorker looks for evidence that a worker with a valid certificate has moved, or is a copy.
+func (h *host) compareWorker(w *clusterpb.MemberWorker) {
+	if !isConnected(w) || !h.isForeign(w.GetHost()) {
 		return
 	}
+	// A readdressed worker stays registered at its earlier address while it runs, and for some seconds afterwards.
+	if h.listensOn(w.GetHost()) {
+		h.redirectsWorker = true
+		return
+	}
+	// A token decides the case of an original behind a firewall, unless a master's data depends on the decision.
+	isDecidedByToken := h.Join != "" && !h.master.joined
+	if isDecidedByToken || h.answers(w.GetHost()) {
+		h.copyOf = w.GetHost()
+	}
+}
+
+// compareMaster looks for evidence that a master with a valid certificate is not the member that it claims to be.
+func (h *host) compareMaster(cluster *clusterpb.CheckJoinReply) {
 	if own := raftnode.ClusterIDOf(h.path(masterDir)); own != "" && own != cluster.GetClusterId() {
-		s.unusable = "the cluster was restored from a backup without it"
+		h.master.unusable = "the cluster was restored from a backup without it"
 		return
 	}
 	for _, m := range cluster.GetMasters() {
