@@ -7,7 +7,9 @@ import threading
 
 
 def say(*words):
-    print(*words, flush=True)
+    """Writes a line in one piece, so that a line of the JVM's log cannot split it."""
+    sys.stdout.write(" ".join(map(str, words)) + "\n")
+    sys.stdout.flush()
 
 
 def result(ok, *words):
