@@ -19,11 +19,17 @@ import (
 // The size of the oracle's worker. The sites have 4 cores in all, since they also run drivers.
 const workerCores, workerGPUs = 3, 1
 
-// sample is what runs without FIRESTEEL_FULL.
-var sample = []string{
-	"two-workers/client/word_count", "two-workers/cluster/word_count", "two-workers/cluster/launcher_options",
-	"two-workers/cluster/usage_error", "two-workers/connect/argparse_date",
-	"one-worker/cluster/tmp_parquet", "one-worker/cluster/graceful_stop", "one-worker/client/rdd_checkpoint",
+// riskyPairs run in addition to the cases of coversProgram.
+var riskyPairs = []string{"two-workers/client/word_count", "two-workers/client/launcher_options",
+	"one-worker/cluster/graceful_stop"}
+
+// coversProgram reports whether a case runs without FIRESTEEL_FULL. A program runs on one site: with
+// two workers, unless it needs a single host. Client mode leaves the driver to Spark, so a program runs
+// in that mode only if its executors use the driver's paths.
+func coversProgram(p program, m mode, oneWorker bool) bool {
+	isOwnSite := p.has("hosts") == oneWorker
+	isRiskyMode := m != clientMode || p.mayFailIn(clientMode)
+	return isOwnSite && isRiskyMode
 }
 
 // TestCorpus runs ordinary programs on the reference deployment, and compares their output, files and
@@ -34,8 +40,8 @@ func TestCorpus(t *testing.T) {
 	}
 	releases, err := spark.Default()
 	check(t, err)
-	corpus, stock, unused := readCorpus(t), newOracle(t, releases), slices.Clone(sample)
-	part := testtool.Part(t, corpus)
+	corpus, stock, unused := readCorpus(t), newOracle(t, releases), slices.Clone(riskyPairs)
+	part, everyCase := testtool.Part(t, corpus), os.Getenv("FIRESTEEL_FULL") != ""
 	for _, name := range []string{"two-workers", "one-worker"} {
 		config := reference.Config{Releases: releases, Cores: 2, GPUs: workerGPUs}
 		if name == "one-worker" {
@@ -50,7 +56,8 @@ func TestCorpus(t *testing.T) {
 				id := name + "/" + string(m) + "/" + p.name
 				unused = slices.DeleteFunc(unused, func(s string) bool { return s == id })
 				inPart := slices.ContainsFunc(part, func(other program) bool { return other.name == p.name })
-				if inPart && (os.Getenv("FIRESTEEL_FULL") != "" || slices.Contains(sample, id)) {
+				isWanted := everyCase || coversProgram(p, m, config.OneWorker) || slices.Contains(riskyPairs, id)
+				if inPart && isWanted {
 					selected[m] = append(selected[m], p)
 				}
 			}
@@ -66,7 +73,7 @@ func TestCorpus(t *testing.T) {
 		})
 	}
 	if len(unused) > 0 {
-		t.Errorf("not in the corpus, but in its sample: %q", unused)
+		t.Errorf("not in the corpus, but among its risky pairs: %q", unused)
 	}
 }
 

@@ -12,10 +12,10 @@
 //
 // # The corpus
 //
-// TestCorpus runs the programs in testdata/corpus on the reference deployment, with two workers and with
-// one. Their output, exit status and files in $OUT and /tmp/firesteel-corpus must be those on stock
-// Spark. Client mode uses a class data archive, as it does for users. A new program is one file, with
-// optional directives:
+// TestCorpus runs the programs in testdata/corpus on the reference deployment. With FIRESTEEL_FULL, each
+// runs in all its modes, with two workers and with one. Their output, exit status and files in $OUT and
+// /tmp/firesteel-corpus must be those on stock Spark. Client mode uses a class data archive, as it does
+// for users. A new program is one file, with optional directives:
 //
 //	# modes: client cluster    the modes that apply; by default also connect. job is for TestCorpusAsJobs
 //	# hosts: one               it uses a local path, which stock Spark supports only on one host
@@ -36,8 +36,9 @@
 //
 // # The fault matrix
 //
-// Each test whose name begins with TestFault injects one kind of fault into the reference deployment,
-// under real jobs, and needs root. Its subtests are the durations: 2, 10 and 40 s, or 4 minutes for
+// The tests in fault_test.go inject faults into the reference deployment, under real jobs, and need
+// root. The first five cover each fault and each duration. The full matrix has a test for each kind of
+// fault, such as TestFaultMastersCut. Its subtests are the durations: 2, 10 and 40 s, or 4 minutes for
 // TestFaultMastersLongDown. TestFaultOutage is the 10 s row of TestFaultMastersCut.
 //
 //	MastersCut                            the masters are cut from all workers

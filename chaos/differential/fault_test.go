@@ -19,12 +19,59 @@ import (
 
 const (
 	blip, outage, longOutage = 2 * time.Second, 10 * time.Second, 40 * time.Second
+	// veryLongOutage outlasts spark.worker.timeout, but not the drivers' leases.
+	veryLongOutage = 4 * time.Minute
 
 	// stockVariable runs stock Spark for every row, and not only if a verdict depends on it.
 	stockVariable = "FIRESTEEL_STOCK"
 )
 
 var durations = []time.Duration{blip, outage, longOutage}
+
+// row is a fault that lasts for a duration.
+type row struct {
+	fault    trial.Fault
+	duration time.Duration
+}
+
+func (r row) String() string { return fmt.Sprintf("%s for %.0fs", r.fault.Name, r.duration.Seconds()) }
+
+func rowsOf(f trial.Fault, durations []time.Duration) (rows []row) {
+	for _, duration := range durations {
+		rows = append(rows, row{f, duration})
+	}
+	return rows
+}
+
+// The next five tests cover each fault and each duration. Starting the jobs takes longer than most
+// faults, so each test gives several faults to the same jobs.
+
+func TestCutsFromTheMasters(t *testing.T) {
+	runJobs(t, trial.Workloads, []row{{trial.MastersCut, outage}, {trial.MastersCut, longOutage},
+		{trial.ClientCut, longOutage}})
+}
+
+func TestOutagesOfTheMasters(t *testing.T) {
+	runJobs(t, trial.Workloads, []row{{trial.MastersDown, blip}, {trial.MastersPaused, longOutage},
+		{trial.MastersDown, veryLongOutage}})
+}
+
+func TestFaultsOfTheDriverHost(t *testing.T) {
+	runJobs(t, trial.Workloads, []row{{trial.DriverHostFirewall, outage}, {trial.DriverHostCut, longOutage},
+		{trial.DriverHostPaused, longOutage}})
+}
+
+func TestFaultsOfTheExecutorHost(t *testing.T) {
+	runJobs(t, trial.Workloads, []row{{trial.ExecutorHostPaused, outage}, {trial.ExecutorHostCut, longOutage},
+		{trial.ExecutorHostFirewall, longOutage}})
+}
+
+func TestFaultsUnderExecutorBoundJobs(t *testing.T) {
+	runJobs(t, trial.ExecutorBound, []row{{trial.ExecutorHostFirewall, blip}, {trial.ExecutorHostCut, outage},
+		{trial.ExecutorHostPaused, longOutage}})
+}
+
+// The remaining tests are the full matrix, which the suite exhaustive runs.
 
 // TestFaultOutage is one row of TestFaultMastersCut, for a quick run.
 func TestFaultOutage(t *testing.T) { runRows(t, trial.MastersCut, outage) }
@@ -33,7 +80,7 @@ func TestFaultMastersCut(t *testing.T)         { runRows(t, trial.MastersCut, bl
 func TestFaultClientCut(t *testing.T)          { runRows(t, trial.ClientCut, durations...) }
 func TestFaultMastersPaused(t *testing.T)      { runRows(t, trial.MastersPaused, durations...) }
 func TestFaultMastersDown(t *testing.T)        { runRows(t, trial.MastersDown, durations...) }
-func TestFaultMastersLongDown(t *testing.T)    { runRows(t, trial.MastersDown, 4*time.Minute) }
+func TestFaultMastersLongDown(t *testing.T)    { runRows(t, trial.MastersDown, veryLongOutage) }
 func TestFaultDriverHostCut(t *testing.T)      { runRows(t, trial.DriverHostCut, durations...) }
 func TestFaultDriverHostPaused(t *testing.T)   { runRows(t, trial.DriverHostPaused, durations...) }
 func TestFaultExecutorHostCut(t *testing.T)    { runRows(t, trial.ExecutorHostCut, durations...) }
@@ -48,17 +95,17 @@ func TestFaultExecutorHostFirewall(t *testing.T) {
 func TestFaultExecutorBoundJobs(t *testing.T) {
 	for _, f := range testtool.Part(t,
 		[]trial.Fault{trial.ExecutorHostCut, trial.ExecutorHostPaused, trial.ExecutorHostFirewall}) {
-		t.Run(f.Name, func(t *testing.T) { runJobs(t, trial.ExecutorBound, f, durations) })
+		t.Run(f.Name, func(t *testing.T) { runJobs(t, trial.ExecutorBound, rowsOf(f, durations)) })
 	}
 }
 
 func runRows(t *testing.T, f trial.Fault, durations ...time.Duration) {
-	runJobs(t, trial.Workloads, f, durations)
+	runJobs(t, trial.Workloads, rowsOf(f, durations))
 }
 
-// runJobs injects a fault for each duration in turn. The jobs start again only if a fault has ended
-// or moved one.
-func runJobs(t *testing.T, jobs []trial.Workload, f trial.Fault, durations []time.Duration) {
+// runJobs injects the fault of each row in turn. The jobs start again only if a fault has ended or
+// moved one.
+func runJobs(t *testing.T, jobs []trial.Workload, rows []row) {
 	if testing.Short() {
 		t.Skip("long test")
 	}
@@ -67,16 +114,16 @@ func runJobs(t *testing.T, jobs []trial.Workload, f trial.Fault, durations []tim
 	}
 	releases, err := spark.Default()
 	check(t, err)
-	m := &matrix{fault: f, config: trial.Config{Release: releases[len(releases)-1], Workloads: jobs}}
-	defer func() { t.Logf("%s, %v:\n%s", f.Name, m.config.Release, m.table()) }()
+	m := &matrix{config: trial.Config{Release: releases[len(releases)-1], Workloads: jobs}}
+	defer func() { t.Logf("%v:\n%s", m.config.Release, m.table()) }()
 	var site *trial.Site
-	for i, duration := range durations {
+	for i, next := range rows {
 		if site == nil {
 			site = trial.StartFiresteel(t, m.config)
 			m.expect(t, "no fault", site.Baseline, trial.Running)
 		}
-		t.Run(fmt.Sprintf("%.0fs", duration.Seconds()), func(t *testing.T) { m.runRow(t, site, duration) })
-		if i == len(durations)-1 || site.Check() != nil {
+		t.Run(next.String(), func(t *testing.T) { m.runRow(t, site, next) })
+		if i == len(rows)-1 || site.Check() != nil {
 			results, err := site.Finish(t.Context())
 			check(t, err)
 			m.expect(t, "the end", results, trial.Succeeded)
@@ -86,9 +133,8 @@ func runJobs(t *testing.T, jobs []trial.Workload, f trial.Fault, durations []tim
 	}
 }
 
-// matrix has the cells of one kind of fault.
+// matrix has the cells of one test.
 type matrix struct {
-	fault  trial.Fault
 	config trial.Config
 	cells  []cell
 }
@@ -121,26 +167,26 @@ func (m *matrix) expect(t *testing.T, row string, results []trial.Result, outcom
 	}
 }
 
-func (m *matrix) runRow(t *testing.T, site *trial.Site, duration time.Duration) {
-	ours, err := site.Endure(t.Context(), m.fault, duration)
+func (m *matrix) runRow(t *testing.T, site *trial.Site, injected row) {
+	ours, err := site.Endure(t.Context(), injected.fault, injected.duration)
 	check(t, err)
 	earlier := len(m.cells)
 	for _, r := range ours { // the table shows them even if stock Spark cannot run
-		m.cells = append(m.cells, cell{row: duration.String(), ours: r, problem: "not judged"})
+		m.cells = append(m.cells, cell{row: injected.String(), ours: r, problem: "not judged"})
 	}
 	var stock []trial.Result
 	needsStock := func(r trial.Result) bool { return r.OnStock && (r.Failed() || r.Executions > 1) }
 	if os.Getenv(stockVariable) != "" || slices.ContainsFunc(ours, needsStock) {
-		stock, err = trial.StartStock(t, m.config).Endure(t.Context(), m.fault, duration)
+		stock, err = trial.StartStock(t, m.config).Endure(t.Context(), injected.fault, injected.duration)
 		check(t, err)
 	}
 	m.cells = m.cells[:earlier]
 	for _, r := range ours {
-		c := cell{row: duration.String(), ours: r}
+		c := cell{row: injected.String(), ours: r}
 		if i := slices.IndexFunc(stock, func(s trial.Result) bool { return s.Name == r.Name }); i >= 0 {
 			c.stock = &stock[i]
 		}
-		c.problem = judge(m.fault, duration, c.ours, c.stock)
+		c.problem = judge(injected.fault, injected.duration, c.ours, c.stock)
 		m.add(t, c)
 	}
 }

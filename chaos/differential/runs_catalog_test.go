@@ -9,6 +9,7 @@ import (
 	"github.com/firesteel/firesteel/chaos/internal/libraryhome"
 	"github.com/firesteel/firesteel/chaos/internal/postgres"
 	"github.com/firesteel/firesteel/chaos/internal/reference"
+	"github.com/firesteel/firesteel/internal/testing/testtool"
 )
 
 // TestRunsInATeamCatalog is TestRunsStartClean with Delta Lake.
@@ -21,7 +22,7 @@ func TestRunsInATeamCatalog(t *testing.T) {
 	}
 	t.Run("own servers", func(t *testing.T) {
 		site := o.startWithCatalog(t, "")
-		for _, c := range runCases {
+		for _, c := range testtool.Covering(runCases, func(c runCase) bool { return c.inTeamCatalog }) {
 			t.Run(c.name, func(t *testing.T) { o.compare(t, site, c.script, false) })
 		}
 	})

@@ -13,6 +13,7 @@ import (
 
 	"github.com/firesteel/firesteel/chaos/internal/reference"
 	"github.com/firesteel/firesteel/chaos/spark"
+	"github.com/firesteel/firesteel/internal/testing/testtool"
 )
 
 var (
@@ -32,11 +33,18 @@ const (
 
 const sharesServers = "spark.firesteel.connect.shareServers true\n"
 
-var runCases = []struct{ name, script string }{
+// runCase is a way in which a successor follows its predecessor. Each case runs with the defaults of a
+// new cluster, and in one of the two other configurations: on a shared server or in a team catalog.
+type runCase struct {
+	name, script  string
+	inTeamCatalog bool
+}
+
+var runCases = []runCase{
 	{name: "a notebook after a job", script: markingJob + "exit\n" + stateNotebook},
-	{name: "a job after a notebook", script: stateNotebook + "\n" + stateJob},
+	{name: "a job after a notebook", script: stateNotebook + "\n" + stateJob, inTeamCatalog: true},
 	{name: "a job after a job", script: markingJob + "\n" + stateJob},
-	{name: "a job beside a job", script: markingJob + staysBeside + stateJob + "\nwait $!"},
+	{name: "a job beside a job", script: markingJob + staysBeside + stateJob + "\nwait $!", inTeamCatalog: true},
 	{name: "a job beside a notebook", script: stateNotebook + staysBeside + stateJob + "\nwait $!"},
 	{name: "a retry", script: "clusterctl schedule create retried --cron '0 0 29 2 *' --connect --retries 1 " +
 		"--retry-delay 1s " + stateProgram + "fail\nclusterctl schedule run --follow retried"},
@@ -56,7 +64,7 @@ func TestRunsStartClean(t *testing.T) {
 func TestRunsOnASharedServer(t *testing.T) {
 	o := newRunOracle(t, releaseOfServers(t), "")
 	site := o.start(t, sharesServers)
-	for _, c := range runCases {
+	for _, c := range testtool.Covering(runCases, func(c runCase) bool { return !c.inTeamCatalog }) {
 		t.Run(c.name, func(t *testing.T) {
 			if got := o.compare(t, site, c.script, true)["global temporary views"]; got != "['old']" {
 				t.Errorf("the global view has %s, want that of the predecessor", got)

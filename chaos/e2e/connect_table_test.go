@@ -73,9 +73,9 @@ type jobTable struct {
 
 const tableIdleTimeout = 45 * time.Second
 
-// TestConnectJobTable runs each kind of job against each state of its owner's server and each event, in all pairs.
-// Jobs share servers here. A job has the result that it has alone, or fails before the first query that could
-// have another.
+// TestConnectJobTable runs each kind of job, each state of its owner's server and each event. An exhaustive run has
+// all their pairs. Jobs share servers here. A job has the result that it has alone, or fails before the first query
+// that could have another.
 func TestConnectJobTable(t *testing.T) {
 	if testing.Short() {
 		t.Skip("long test")
@@ -113,7 +113,9 @@ func TestConnectJobTable(t *testing.T) {
 		{team, "other settings in use", "failover"}}
 	for i, state := range states {
 		for j, event := range events {
-			cells = append(cells, cell{kinds[i][j], state, event})
+			if i == j || exhaustive { // the diagonal has each kind, state and event
+				cells = append(cells, cell{kinds[i][j], state, event})
+			}
 		}
 	}
 	for _, c := range testtool.Part(t, cells) {

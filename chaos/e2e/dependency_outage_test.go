@@ -16,7 +16,7 @@ import (
 func TestDriverWaitsForItsDependencies(t *testing.T) {
 	f := begin(t)
 	df := f.driverFixture()
-	for _, r := range suite.releases {
+	for _, r := range oneRelease(0) {
 		jar, err := scriptedDriverJar(df, r)
 		f.must(err)
 		for _, kind := range []string{"jar", "package"} {

@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -18,6 +17,7 @@ import (
 	"github.com/firesteel/firesteel/chaos/internal/reference"
 	"github.com/firesteel/firesteel/chaos/proc"
 	"github.com/firesteel/firesteel/chaos/spark"
+	"github.com/firesteel/firesteel/internal/testing/testtool"
 	"github.com/firesteel/firesteel/internal/testing/testtool/scope"
 )
 
@@ -50,7 +50,7 @@ func begin(t *testing.T) *fixture {
 }
 
 // exhaustive is set by scripts/test exhaustive: tests then run every combination.
-var exhaustive = os.Getenv("FIRESTEEL_LONG") != ""
+var exhaustive = testtool.Exhaustive()
 
 // oneRelease returns a single release for tests in which the releases take turns, or all releases
 // if all that there are run.

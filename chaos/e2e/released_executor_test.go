@@ -14,7 +14,7 @@ import (
 // one of which the driver is decommissioning, run only once.
 func TestExecutorReleasedDuringAnOutage(t *testing.T) {
 	f := onReference(t, 2).fixture
-	for _, release := range suite.releases {
+	for _, release := range oneRelease(1) {
 		job := spark.Dynamic(3)
 		job.Program, job.Args = "released", nil
 		j := f.launch(release, job)

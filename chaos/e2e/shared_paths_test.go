@@ -19,7 +19,7 @@ const pathsNotebook = `eval "$(clusterctl env --connect)"; python3`
 
 func TestWriteToAnUnsharedPathFails(t *testing.T) {
 	site := startForPaths(t, suite.releases)
-	for _, r := range suite.releases {
+	for _, r := range oneRelease(0) {
 		t.Run("cluster mode with Spark "+r.Version, func(t *testing.T) {
 			checkWriters(t, site, "clusterctl submit --spark-version "+r.Version,
 				"parquet partitions own_committer stream text_rdd pair_rdd unused_path relative disabled")
@@ -31,7 +31,7 @@ func TestWriteToAnUnsharedPathFails(t *testing.T) {
 // The committer of "scratch" needs no shared staging directory, so its write must succeed.
 func TestWriteThroughAnUnsharedStagingDirectoryFails(t *testing.T) {
 	site := startForPaths(t, suite.releases)
-	for _, r := range suite.releases {
+	for _, r := range oneRelease(1) {
 		t.Run("Spark "+r.Version, func(t *testing.T) {
 			s := onSite(t, site)
 			classes := s.exchangeDir()
