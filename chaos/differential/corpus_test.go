@@ -23,9 +23,9 @@ const workerCores, workerGPUs = 3, 1
 var riskyPairs = []string{"two-workers/client/word_count", "two-workers/client/launcher_options",
 	"one-worker/cluster/graceful_stop"}
 
-// coversProgram reports whether a case runs without FIRESTEEL_FULL. A program runs on one site: with
-// two workers, unless it needs a single host. Client mode leaves the driver to Spark, so a program runs
-// in that mode only if its executors use the driver's paths.
+// coversProgram reports whether a case is among those of an ordinary run. A program runs on one site:
+// with two workers, unless it needs a single host. Client mode leaves the driver to Spark, so a program
+// runs in that mode only if its executors use the driver's paths.
 func coversProgram(p program, m mode, oneWorker bool) bool {
 	isOwnSite := p.has("hosts") == oneWorker
 	isRiskyMode := m != clientMode || p.mayFailIn(clientMode)
@@ -41,7 +41,8 @@ func TestCorpus(t *testing.T) {
 	releases, err := spark.Default()
 	check(t, err)
 	corpus, stock, unused := readCorpus(t), newOracle(t, releases), slices.Clone(riskyPairs)
-	part, everyCase := testtool.Part(t, corpus), os.Getenv("FIRESTEEL_FULL") != ""
+	part := testtool.Part(t, corpus)
+	everyCase := testtool.Exhaustive() || os.Getenv("FIRESTEEL_FULL") != ""
 	for _, name := range []string{"two-workers", "one-worker"} {
 		config := reference.Config{Releases: releases, Cores: 2, GPUs: workerGPUs}
 		if name == "one-worker" {
