@@ -53,8 +53,8 @@ func (r programRun) observe(t *testing.T) (seen observations, stderr string) {
 	defer cancel()
 	dir := filepath.Base(r.out)
 	r.user.Write(r.name+".py", r.source)
-	p, err := r.user.Start(r.release, fmt.Sprintf("mkdir %[1]s; cp %s.py %[1]s; cd %[1]s; OUT=%[3]s\n%s\n%s\n"+
-		"exec 2>../%[1]s.stderr\n%[6]s", dir, r.name, reference.Quote(filepath.Join(r.network.Shared(), r.out)),
+	p, err := r.user.Start(r.release, fmt.Sprintf("mkdir %[1]s; cp %s.py %[1]s; cd %[1]s; OUT=%[3]s\n%s\n"+
+		"exec 2>../%[1]s.stderr\n%[5]s\n%[6]s", dir, r.name, reference.Quote(filepath.Join(r.network.Shared(), r.out)),
 		r.directives["setup"], r.prepare, r.command))
 	check(t, err)
 	defer func() {
