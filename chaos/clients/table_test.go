@@ -16,6 +16,7 @@ import (
 	"github.com/firesteel/firesteel/chaos/internal/reference"
 	"github.com/firesteel/firesteel/chaos/proc"
 	"github.com/firesteel/firesteel/chaos/spark"
+	"github.com/firesteel/firesteel/internal/testing/testtool"
 	"github.com/firesteel/firesteel/internal/testing/testtool/scope"
 	"github.com/firesteel/firesteel/internal/util/delay"
 )
@@ -48,14 +49,17 @@ type table struct {
 	scheduled time.Time
 }
 
-// TestEveryClientSurvivesEveryFault gives each fault to each master in turn. A client stays with its master until that
-// fails, so each fault hits the master of each client. The first of them is also the leader, and a schedule is due.
+// TestEveryClientSurvivesEveryFault gives each fault to the masters in turn. A client stays with its
+// master until that fails, so each fault hits the master of each client. The first of them is also the
+// leader, and a schedule is due. All clients have left the follower that has failed last, so only an
+// exhaustive run gives it the next fault too.
 func TestEveryClientSurvivesEveryFault(t *testing.T) {
 	c := &table{cluster: start(t, dnsName)}
 	c.shareServers()
 	c.startClients()
+	var failedLast *reference.Host
 	for _, fault := range []reference.MasterFault{reference.Kill, reference.Hang, reference.DropPackets} {
-		for i, h := range c.Hosts {
+		for i, h := range testtool.Covering(c.Hosts, func(h *reference.Host) bool { return h != failedLast }) {
 			c.Lead(c.Hosts[0])
 			if i == 0 {
 				c.awaitDueTime()
@@ -68,6 +72,7 @@ func TestEveryClientSurvivesEveryFault(t *testing.T) {
 					"https://"+dnsName+":8080/", `Unavailable: `+h.Name)
 			}
 			repair()
+			failedLast = h
 		}
 	}
 	c.upgrade()

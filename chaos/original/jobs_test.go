@@ -12,26 +12,33 @@ import (
 	"github.com/firesteel/firesteel/chaos/client"
 	"github.com/firesteel/firesteel/chaos/proc"
 	"github.com/firesteel/firesteel/chaos/spark"
+	"github.com/firesteel/firesteel/internal/testing/testtool"
 )
 
 // TestJobs runs every job on Spark's own Master and Workers. A job that fails here has a defect.
+// The releases take turns, unless the run is exhaustive.
 func TestJobs(t *testing.T) {
 	releases, err := spark.Default()
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, release := range releases {
+	for i, release := range releases {
 		t.Run(release.Version, func(t *testing.T) {
-			c := start(t, release)
+			c, turn := start(t, release), 0
+			runInTurn := func(name string, test func(*testing.T)) {
+				if turn++; turn%len(releases) == i || testtool.Exhaustive() {
+					t.Run(name, test)
+				}
+			}
 			for _, job := range []spark.JobConfig{
 				{Program: "pi", Python: true}, {Program: "udf"}, {Program: "cached"},
 				{Program: "rounds", Args: []string{"3"}}, spark.Dynamic(3), spark.Profile(2, 600),
 			} {
-				t.Run(job.Program, func(t *testing.T) { runJob(t, c, release, job) })
+				runInTurn(job.Program, func(t *testing.T) { runJob(t, c, release, job) })
 			}
-			t.Run("idle", func(t *testing.T) { idle(t, c, release) })
-			t.Run("until", func(t *testing.T) { until(t, c, release) })
-			t.Run("doomed", func(t *testing.T) { doomed(t, c, release) })
+			runInTurn("idle", func(t *testing.T) { idle(t, c, release) })
+			runInTurn("until", func(t *testing.T) { until(t, c, release) })
+			runInTurn("doomed", func(t *testing.T) { doomed(t, c, release) })
 		})
 	}
 }
