@@ -113,7 +113,8 @@ func TestConnectJobTable(t *testing.T) {
 		{team, "other settings in use", "failover"}}
 	for i, state := range states {
 		for j, event := range events {
-			if i == j || exhaustive { // the diagonal has each kind, state and event
+			// The diagonal has each kind, state and event. Its first state and event are in a cell above.
+			if isCovering := i == j && i > 0; isCovering || exhaustive {
 				cells = append(cells, cell{kinds[i][j], state, event})
 			}
 		}

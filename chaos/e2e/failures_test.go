@@ -25,18 +25,22 @@ const withSession = "from pyspark.sql import SparkSession\nspark = SparkSession.
 
 // mistakes are jobs that fail, with a part of the reason that users must see. Each has a script, or the class and
 // the arguments for mistakesJava.
-var mistakes = []struct{ name, script, class, args, want string }{
+var mistakes = []struct {
+	name, script, class, args, want string
+	// everyRelease is set if Spark adds a task's traceback or a log line, whose format can depend on the release.
+	everyRelease bool
+}{
 	{name: "missing module", script: "import reports", want: "ModuleNotFoundError: No module named 'reports'"},
 	{name: "syntax", script: "print((1)", want: "SyntaxError: "},
 	{name: "missing argument", script: "import argparse\np = argparse.ArgumentParser()\np.add_argument('day')\n" +
 		"p.parse_args()", want: "error: the following arguments are required: day"},
 	{name: "missing file", script: withSession + "spark.read.csv('/no/sales.csv')", want: "file:/no/sales.csv"},
 	{name: "missing column", script: withSession + "spark.range(1).select('price')",
-		want: "`price` cannot be resolved"},
+		want: "`price` cannot be resolved", everyRelease: true},
 	{name: "failed task", script: withSession + "spark.sparkContext.range(1).map(lambda x: 1 / x).collect()",
-		want: "ZeroDivisionError: division by zero"},
+		want: "ZeroDivisionError: division by zero", everyRelease: true},
 	{name: "failed UDF", script: withSession + "from pyspark.sql.functions import udf\n" +
-		"spark.range(1).select(udf(lambda x: {}['day'])('id')).collect()", want: "KeyError: 'day'"},
+		"spark.range(1).select(udf(lambda x: {}['day'])('id')).collect()", want: "KeyError: 'day'", everyRelease: true},
 	{name: "missing JDBC driver", script: withSession + "spark.read.jdbc('jdbc:none://db/x', 't')",
 		want: "No suitable driver"},
 	{name: "wrong class", class: "Missing", want: "ClassNotFoundException: Missing"},
@@ -83,16 +87,20 @@ func mistakesJar(t *testing.T, r spark.Release) []byte {
 	return jar.Bytes()
 }
 
-// TestOrdinaryMistakes checks that driver show and the web UI name the cause of each failure, with every release.
+// TestOrdinaryMistakes checks that driver show and the web UI name the cause of each failure. The releases take
+// turns, unless the run is exhaustive.
 func TestOrdinaryMistakes(t *testing.T) {
 	if testing.Short() {
 		t.Skip("long test")
 	}
-	for _, r := range suite.releases {
+	for n, r := range suite.releases {
 		t.Run(r.Version, func(t *testing.T) {
 			s := onReference(t, 2)
 			ana, jar := s.admin.tenantOf(s.site.Ana), mistakesJar(t, r)
-			for _, m := range mistakes {
+			for i, m := range mistakes {
+				if i%len(suite.releases) != n && !m.everyRelease && !exhaustive {
+					continue
+				}
 				name, file, flags := "job.py", []byte(m.script+"\n"), "--wait"
 				if m.class != "" {
 					name, file, flags = "job.jar", jar, "--wait --class "+m.class

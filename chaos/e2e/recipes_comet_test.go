@@ -15,10 +15,12 @@ import (
 	"github.com/firesteel/firesteel/chaos/internal/libraryhome"
 	"github.com/firesteel/firesteel/chaos/internal/tpch"
 	"github.com/firesteel/firesteel/chaos/spark"
+	"github.com/firesteel/firesteel/internal/testing/testtool"
 )
 
 // TestRecipeComet runs the page on Comet on a secured cluster. The queries have DuckDB's answers
-// without and with Comet, their plans use it, and the masters allocate its off-heap memory.
+// without and with Comet, their plans use it, and the masters allocate its off-heap memory. Only an
+// exhaustive run repeats every query without Comet.
 func TestRecipeComet(t *testing.T) {
 	const pagePath = "../../" + tpch.CometPage
 	release, errRelease := spark.Find(tpch.CometSpark)
@@ -45,6 +47,7 @@ func TestRecipeComet(t *testing.T) {
 	ana := newTenant(r.operator, 1, "ana")
 	r.must(os.WriteFile(filepath.Join(ana.home, "comet.conf"), []byte(recipe), 0o644))
 
+	withoutComet := testtool.Covering(tpch.All, func(query int) bool { return query == 3 })
 	for _, c := range []struct {
 		name, script string
 		queries      []int
@@ -53,7 +56,7 @@ func TestRecipeComet(t *testing.T) {
 	}{
 		{"one application", r.blockOf(pagePath, "For one application", "sh"), tpch.All, true, 5120},
 		{"site defaults", r.blockOf(pagePath, "For all applications", "sh"), []int{3}, true, 5120},
-		{"without Comet", useCluster + "spark-submit job.py", tpch.All, false, 1024},
+		{"without Comet", useCluster + "spark-submit job.py", withoutComet, false, 1024},
 	} {
 		job, err := workload.NewJob(s.Cluster.Run.Dir, 1, c.queries)
 		r.must(err)

@@ -132,7 +132,7 @@ phase_race-core() { # Raft, membership and failure detection, with -race
 
 phase_race() { # all other unit tests, with -race
   unit_tests "$(packages_except daemons sequential clockless race-core clusterctl interfaces commands | xargs -n 1 | in_part | xargs)" \
-    -race -skip "$(pattern no-race)"
+    -race -skip "$(pattern no-race)|$(pattern in-subprocesses)"
 }
 
 phase_e2e-exhaustive() { # chaos/e2e with every combination
