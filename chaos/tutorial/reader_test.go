@@ -94,6 +94,12 @@ func (r *reader) checkAllRun(selects func(page string) bool) {
 
 func (r *reader) root(host string) *reference.Account { return r.site.Host(host).Root() }
 
+// provideSpark gives an installed host's worker the Spark that setup would download, because tests
+// have no internet access.
+func (r *reader) provideSpark(host string) {
+	r.run(r.root(host), "echo SPARK_HOMES="+r.site.Host(host).SparkHome(r.release)+" >>/etc/firesteel/worker.conf")
+}
+
 // run runs a script and returns its output, which must match some regular expressions.
 func (r *reader) run(a *reference.Account, script string, want ...string) string {
 	r.Helper()

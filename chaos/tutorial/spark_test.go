@@ -20,7 +20,7 @@ func (r *team) desktop() (ana *reference.Account, useSpark string) {
 	if r.site.Host("desktop") == nil {
 		r.accounts["ana@desktop"] = r.site.AddHost("desktop").AddAccount("ana")
 		r.run(r.root("desktop"), r.block(tutorialPage, "apt install").Text)
-		r.run(r.accounts["ana@desktop"], r.withVariables(r.block(tutorialPage, "$USER_TOKEN").Text, "ana"))
+		r.run(r.accounts["ana@desktop"], r.logins["ana"])
 	}
 	ana = r.accounts["ana@desktop"]
 	return ana, "export SPARK_HOME=" + ana.Host.SparkHome(r.release) + "\nPATH=$SPARK_HOME/bin:$PATH\n"

@@ -3,215 +3,264 @@
 package tutorial
 
 import (
-	"encoding/json"
-	"net/http"
+	"context"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/firesteel/firesteel/chaos/internal/reference"
+	"github.com/firesteel/firesteel/chaos/proc"
+	"github.com/firesteel/firesteel/internal/testing/codeblock"
+	"github.com/firesteel/firesteel/internal/testing/testtool/scope"
+	"github.com/firesteel/firesteel/internal/view"
 )
 
 const (
 	tutorialPage = "docs/getting-started/tutorial.md"
 	salesPath    = "/mnt/shared/firesteel/groups/analytics/sales"
 	userToken    = `FIRESTEEL_TOKEN=(fs-user-[-\w]+) clusterctl`
+	loginCommand = `(?m)^(FIRESTEEL_TOKEN=.*)`
+	// activate restores the state of the terminal in which a user has installed the wheel.
+	activate = "source ~/venv/bin/activate\n"
 )
 
-// team is the reader of the tutorial.
-type team struct {
+// learner is the reader of the tutorial.
+type learner struct {
 	*reader
-	remaining []int // the indexes of the tutorial's marked blocks that have not run
-	accounts  map[string]*reference.Account
-	variables map[string]string
-	tokens    map[string]string // USER_TOKEN by account
-	messages  chan webhookMessage
+	ana, bob  *reference.Account
+	leader    string            // as the reader has seen it
+	remaining []codeblock.Block // the marked blocks that have not run
+	samples   []string          // the blocks of output that have not been compared
 }
 
-type webhookMessage struct{ Event, Text string }
+// terminal is a place where the reader types.
+type terminal struct {
+	account *reference.Account
+	state   string // the commands whose effect the shell still has
+}
 
-// TestTutorial follows the tutorial and checks what it promises. The blocks of the other guides
-// then run on its cluster.
+// TestTutorial follows the tutorial, and checks the output that it shows. It repeats the steps that
+// a reader may repeat. The reader waits only for what the page says.
 func TestTutorial(t *testing.T) {
 	t.Parallel()
-	r := newTeam(t)
-	r.installCluster()
+	r := newLearner(t)
+	r.setUpCluster()
 	r.addTeam()
-	r.runNightlyJob()
-	r.checkFailedRun()
+	r.scheduleJob()
+	r.killLeaderDuringRun()
+	r.shows(r.next("report.py", `orders\|\n[-+]+\n\|2026-01-01\| +700\|\n\|\d{4}-\d\d-\d\d\| +1000\|\n\+-`))
 
-	r.useConnect()
-	r.moveApplication()
-	r.manageTokens()
-	r.runClassicSpark()
-	r.linkUser()
-	r.changeUser()
-	r.addUsers()
-	r.checkAllRun(func(page string) bool { return page != productionPage && !slices.Contains(manualPages, page) })
+	r.run(r.admin, "clusterctl doctor --no-canary", `in effect:.*separate accounts`, `in effect:.*hidden processes`)
+	r.run(r.ana, activate+"clusterctl explain ana/default\nclusterctl explain nightly\n"+
+		"clusterctl schedule remove nightly", `(?m)^driver-.*FINISHED`)
+	r.checkAllRun(func(page string) bool { return page == tutorialPage })
+	if len(r.samples) > 0 {
+		t.Errorf("the output %q of %s was not compared: update the test", r.samples, tutorialPage)
+	}
 }
 
-// newTeam provides the hosts of "Before you begin".
-func newTeam(t *testing.T) *team {
-	r := &team{reader: newReader(t), accounts: map[string]*reference.Account{}, tokens: map[string]string{},
-		messages: make(chan webhookMessage, 100)}
-	r.site.AddWorkerHost("w1")
-	r.site.AddWorkerHost("w2")
-	login := r.site.AddHostWithoutJava("login")
-	for _, name := range []string{"cluster-admin", "ana", "bob"} {
-		r.accounts[name] = login.AddAccount(name)
+var sampleBlock = regexp.MustCompile("(?s)```text\n(.*?)```")
+
+// newLearner provides the hosts and laptops of "Before you begin", and installs the wheel.
+func newLearner(t *testing.T) *learner {
+	r := &learner{reader: newReader(t)}
+	for _, name := range masters {
+		r.site.RemovePySpark(r.site.Host(name))
 	}
-	r.site.InstallWheel(r.accounts["ana"])
-	r.site.InstallWheel(r.accounts["bob"])
-	r.admin = r.accounts["cluster-admin"]
-	r.variables = map[string]string{"WEBHOOK_URL": r.serve(http.HandlerFunc(r.receiveMessage))}
-	for i, b := range r.blocks {
+	r.admin = r.root("m1")
+	r.ana = r.site.AddHostWithoutJava("laptop1").AddAccount("ana")
+	r.bob = r.site.AddHostWithoutJava("laptop2").AddAccount("bob")
+	r.site.InstallWheel(r.ana)
+	r.site.InstallWheel(r.bob)
+	for _, b := range r.blocks {
 		if b.Page == tutorialPage && b.OnReference {
-			r.remaining = append(r.remaining, i)
+			r.remaining = append(r.remaining, b)
 		}
+	}
+	page, err := os.ReadFile(top + tutorialPage)
+	scope.Must(t, err)
+	for _, m := range sampleBlock.FindAllStringSubmatch(string(page), -1) {
+		r.samples = append(r.samples, m[1])
 	}
 	return r
 }
 
-func (r *team) installCluster() {
+func (r *learner) setUpCluster() {
 	r.next("apt install")
-	printed := r.next("clusterd setup m1")
-	r.variables["MASTER_TOKEN"] = r.find(printed, `(fs-master-[-\w]+)@m1\.example`)
-	r.variables["WORKER_TOKEN"] = r.find(printed, `(fs-worker-[-\w]+)@m1\.example`)
-	r.variables["ADMIN_TOKEN"] = r.find(printed, `clusterctl login .* (\S+)\n`)
-	r.next("$MASTER_TOKEN")
-	for _, host := range []string{"w1", "w2"} { // they have no internet access
-		r.run(r.root(host), "echo SPARK_HOMES="+r.site.Host(host).SparkHome(r.release)+" >>/etc/firesteel/worker.conf")
+	for _, host := range masters {
+		r.provideSpark(host)
 	}
-	r.next("$WORKER_TOKEN")
-	r.next("$ADMIN_TOKEN", `(?m)^m1 `, `(?m)^m2 `, `(?m)^m3 `, `(?m)^m\d +leader`, `Workers +2 alive`)
-	r.run(r.admin, "clusterctl doctor --no-canary", `in effect:.*separate accounts`, `in effect:.*hidden processes`)
+	printed := r.next("clusterd setup m1", `warning .*no failure tolerance`)
+	r.shows(printed)
+	r.repeat("clusterd setup m1", `Nothing to change`, `--join fs-master-`)
+	join := r.find(printed, `On m2 and m3, .*\n\n(.*)`)
+	for _, host := range masters[1:] {
+		r.run(r.root(host), join, `This host is set up`)
+	}
+	r.shows(r.next("clusterctl status", `(?m)^m1 `, `(?m)^m2 `, `(?m)^m3 `, `(?m)^m\d +leader`, `1 of 3 voters`,
+		`Workers +3 alive`))
+	r.run(r.root("m3"), join, `Nothing to change`)
 }
 
-func (r *team) addTeam() {
+func (r *learner) addTeam() {
 	printed := r.next("users add")
-	tokens := regexp.MustCompile(userToken).FindAllStringSubmatch(printed, -1)
-	if len(tokens) != 2 {
+	r.shows(printed)
+	logins := regexp.MustCompile(loginCommand).FindAllString(printed, -1)
+	if len(logins) != 2 {
 		r.Fatalf("want two login commands in:\n%s", printed)
 	}
-	r.tokens["ana"], r.tokens["bob"] = tokens[0][1], tokens[1][1]
-	r.awaitMessage("test")
-	r.next("$USER_TOKEN", `ana, submitter, groups analytics`, `bob, submitter, groups analytics`)
+	for i, user := range []*reference.Account{r.ana, r.bob} {
+		for range 2 {
+			r.run(user, activate+logins[i], user.Name+`, submitter, groups analytics`)
+		}
+	}
+	r.run(r.admin, "! sudo clusterctl users add ana --group analytics", `already exists.*users rotate`)
 }
 
-func (r *team) runNightlyJob() {
-	r.next("notebook.py", `ana +default +READY`)
+func (r *learner) scheduleJob() {
+	r.shows(r.next("notebook.py"))
+	r.repeat("notebook.py", `Rows: 1\n`)
+	r.run(r.ana, activate+"clusterctl connect list", `ana +default +READY`)
 	r.next("schedule create", `02:30 CES?T`)
-	type driver struct{ Schedule, State string }
-	query(r.reader, "driver list", func(list struct{ Drivers []driver }) bool {
-		return slices.ContainsFunc(list.Drivers, func(d driver) bool {
-			return d.Schedule != "" && d.State == "RUNNING"
-		})
-	})
-	killed := r.awaitCluster(2)
+	r.repeat("schedule create", `02:30 CES?T`)
+}
+
+func (r *learner) killLeaderDuringRun() {
+	ctx, cancel := context.WithTimeout(r.Context(), 2*patience)
+	defer cancel()
+	b := r.take("--follow")
+	first := r.terminalsOf(b)[0]
+	follow, err := first.account.Start(r.release, first.state+b.Text)
+	scope.Must(r, err)
+	_, err = follow.WaitFor(ctx, samplePattern(r.samples[0]))
+	scope.Must(r, err)
+	r.shows(outputOf(follow))
+
+	printed := r.next("grep Leader")
+	r.shows(printed)
+	r.leader = r.find(printed, `Leader +(m\d);`)
 	r.next("systemctl kill")
-	r.next("until clusterctl", `SUCCEEDED +1 `, killed+` +m\d `) // in the first attempt
-	r.awaitCluster(2)                                            // the killed master has rejoined
-	r.next("report.py", `orders\|\n[-+]+\n\|2026-01-01\| +700\|\n\|\d{4}-\d\d-\d\d\| +1000\|\n\+-`)
-	r.run(r.accounts["bob"], "clusterctl connect stop default") // to free its memory
+	if before := outputOf(follow); !follow.Running() || strings.Contains(before, "Saved") {
+		r.Fatalf("the run has not waited for the kill:\n%s", before)
+	}
+	r.next("masters failovers", r.leader+` +m\d `)
+	code, err := follow.Wait(ctx)
+	scope.Must(r, err)
+	if code != 0 {
+		r.Errorf("exit code of schedule run = %d, want 0", code)
+	}
+	r.shows(outputOf(follow))
+	r.checkFailoverInsideRun()
+	r.awaitCluster(3) // the killed master has rejoined
 }
 
-// checkFailedRun write-protects the table, so that the next run fails.
-func (r *team) checkFailedRun() {
-	ana := r.accounts["ana"]
-	r.run(ana, "clusterctl run -- chmod a-w "+salesPath+"\nclusterctl schedule run nightly")
-	r.expect(r.awaitMessage("failed").Text, `ana/nightly`, `permission denied.*`+salesPath)
-	r.run(ana, "clusterctl run -- chmod ug+w "+salesPath)
+func outputOf(p *proc.Process) string { return p.Tail(p.Mark()) + "\n" }
+
+// checkFailoverInsideRun checks by the cluster's own records that one attempt has spanned the failover.
+func (r *learner) checkFailoverInsideRun() {
+	r.run(r.ana, activate+"clusterctl schedule show nightly", `SUCCEEDED +1 `)
+	runs := query(r.reader, "schedule show ana/nightly", func(s struct{ Runs []view.ScheduleRun }) bool {
+		return len(s.Runs) > 0
+	}).Runs
+	run := runs[len(runs)-1]
+	type failover struct {
+		From               string
+		LastContact, Ready view.Time
+	}
+	all := query(r.reader, "masters failovers", func(struct{ Failovers []failover }) bool { return true }).Failovers
+	if !slices.ContainsFunc(all, func(f failover) bool {
+		return f.From == r.leader && run.Started < f.LastContact && f.Ready < run.Ended
+	}) {
+		r.Errorf("failovers = %+v, want one from %s during the run %+v", all, r.leader, run)
+	}
 }
 
-var (
-	placePhrase = regexp.MustCompile(`\*\*On ([^*]+?),\s+as\s+([^*]+),\*\*`)
-	codeSpan    = regexp.MustCompile("`([^`]+)`")
-)
-
-// next runs the tutorial's next block wherever its bold phrase says. The block must contain a text,
-// and its output must match some regular expressions.
-func (r *team) next(text string, want ...string) (out string) {
+// take returns the tutorial's next block, which must contain a text. The caller must run it.
+func (r *learner) take(text string) codeblock.Block {
 	r.Helper()
-	if len(r.remaining) == 0 || !strings.Contains(r.blocks[r.remaining[0]].Text, text) {
+	if len(r.remaining) == 0 || !strings.Contains(r.remaining[0].Text, text) {
 		r.Fatalf("the next block of %s does not contain %q: update the test", tutorialPage, text)
 	}
-	b := r.blocks[r.remaining[0]]
+	b := r.remaining[0]
 	r.remaining, r.used[b] = r.remaining[1:], true
-	place := placePhrase.FindStringSubmatch(b.Intro)
-	if place == nil {
-		r.Fatalf("%v: missing phrase **On HOST, as ACCOUNT,**", b)
-	}
-	for _, host := range r.hostsOf(place[1]) {
-		for _, name := range namesIn(place[2]) {
-			account := r.accounts[name]
-			if name == "root" && r.site.Host(host) != nil {
-				account = r.root(host)
-			}
-			if account == nil || account.Host.Name != host {
-				r.Fatalf("%v: account %s not found on host %s", b, name, host)
-			}
-			out += r.run(account, r.withVariables(b.Text, name))
-		}
+	return b
+}
+
+// next runs the tutorial's next block. The block must contain a text, and its output must match
+// some regular expressions.
+func (r *learner) next(text string, want ...string) string {
+	r.Helper()
+	return r.paste(r.take(text), want...)
+}
+
+// repeat is next for a block that has run.
+func (r *learner) repeat(text string, want ...string) {
+	r.Helper()
+	r.paste(r.block(tutorialPage, text), want...)
+}
+
+// paste runs a block wherever its bold phrase says.
+func (r *learner) paste(b codeblock.Block, want ...string) (out string) {
+	r.Helper()
+	for _, t := range r.terminalsOf(b) {
+		out += r.run(t.account, t.state+b.Text)
 	}
 	r.expect(out, want...)
 	return out
 }
 
-// withVariables returns a script that first sets the variables that some commands use.
-func (r *team) withVariables(commands, account string) string {
-	r.variables["USER_TOKEN"] = r.tokens[account]
-	for name, value := range r.variables {
-		if strings.Contains(commands, "$"+name) {
-			commands = name + "=" + reference.Quote(value) + "\n" + commands
-		}
-	}
-	return commands
-}
+var placePhrase = regexp.MustCompile(`\*\*([^*]+),\*\*`)
 
-func (r *team) hostsOf(phrase string) []string {
-	switch phrase {
-	case "each host":
-		return slices.Concat(masters, []string{"w1", "w2", "login"})
-	case "the leader's host":
-		return []string{r.awaitCluster(2)}
-	}
-	return namesIn(phrase)
-}
-
-// namesIn returns the code spans of a phrase, or the phrase itself if it has none.
-func namesIn(phrase string) (names []string) {
-	for _, m := range codeSpan.FindAllStringSubmatch(phrase, -1) {
-		names = append(names, m[1])
-	}
-	if names == nil {
-		return []string{phrase}
-	}
-	return names
-}
-
-func (r *team) receiveMessage(w http.ResponseWriter, request *http.Request) {
-	var m webhookMessage
-	if err := json.NewDecoder(request.Body).Decode(&m); err != nil || request.Method != http.MethodPost {
-		http.Error(w, "want a POST request with JSON", http.StatusBadRequest)
-		return
-	}
-	r.messages <- m
-}
-
-// awaitMessage returns the webhook's next message about an event. Earlier messages may be repeated.
-func (r *team) awaitMessage(event string) webhookMessage {
+// terminalsOf returns the places that the last bold phrase before a block specifies.
+func (r *learner) terminalsOf(b codeblock.Block) (all []terminal) {
 	r.Helper()
-	for timeout := time.After(patience); ; {
-		select {
-		case m := <-r.messages:
-			r.Logf("webhook: %s", m.Text)
-			if m.Event == event {
-				return m
-			}
-		case <-timeout:
-			r.Fatalf("the webhook received no %q message", event)
+	phrases := placePhrase.FindAllStringSubmatch(b.Intro, -1)
+	if phrases == nil {
+		r.Fatalf("%v: missing phrase **On HOST,**", b)
+	}
+	switch phrase := phrases[len(phrases)-1][1]; phrase {
+	case "On each host":
+		for _, host := range masters {
+			all = append(all, terminal{account: r.root(host)})
+		}
+	case "On `m1`":
+		all = []terminal{{account: r.root("m1")}}
+	case "On the leader's host":
+		all = []terminal{{account: r.root(r.leader)}}
+	case "On Ana's laptop":
+		all = []terminal{{account: r.ana, state: activate}}
+	case "In a second terminal on Ana's laptop":
+		all = []terminal{{account: r.ana}}
+	case "On Bob's laptop":
+		all = []terminal{{account: r.bob, state: activate}}
+	default:
+		r.Fatalf("%v: unknown place %q: update the test", b, phrase)
+	}
+	return all
+}
+
+// shows checks that an output has the lines of the tutorial's next sample.
+func (r *learner) shows(out string) {
+	r.Helper()
+	if len(r.samples) == 0 {
+		r.Fatalf("%s shows no further output: update the test", tutorialPage)
+	}
+	r.expect(out, samplePattern(r.samples[0]).String())
+	r.samples = r.samples[1:]
+}
+
+var number = regexp.MustCompile(`\d+`)
+
+// samplePattern matches the lines of a sample in their order, with any numbers, and any text for "...".
+func samplePattern(sample string) *regexp.Regexp {
+	var lines []string
+	for line := range strings.SplitSeq(strings.TrimSpace(sample), "\n") {
+		if line != "" {
+			line = strings.ReplaceAll(regexp.QuoteMeta(line), `\.\.\.`, `.*`)
+			lines = append(lines, number.ReplaceAllLiteralString(line, `\d+`))
 		}
 	}
+	return regexp.MustCompile(strings.Join(lines, `(?s:.*)`))
 }

@@ -3,11 +3,14 @@
 package tutorial
 
 import (
+	"context"
 	"encoding/json"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/firesteel/firesteel/internal/testing/testtool/scope"
+	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/firesteel/firesteel/internal/view"
 )
 
@@ -32,7 +35,7 @@ func (r *team) manageTokens() {
 		r.expect(r.whoami(old[i].Token), `^dashboard, viewer`)
 		commands = strings.Replace(commands, " ID", " "+old[i].ID, 1)
 	}
-	out := r.runWithInput(r.admin.Host.AddAccount("deputy"), commands, r.variables["ADMIN_TOKEN"]+"\n",
+	out := r.runWithInput(r.admin.Host.AddAccount("deputy"), commands, r.adminToken+"\n",
 		`worker .* 0 of 20 +valid`, `administrator\n$`)
 	alice, rotated := r.find(out, `(fs-user-[-\w]+)`), r.find(out, `(?s).*(fs-\w+-[-\w]+)`)
 	r.expect(r.whoami(alice), `^alice, submitter`)
@@ -63,7 +66,7 @@ func (r *team) linkUser() {
 
 // changeUser runs the commands one by one, to check each effect. The last command removes Ana.
 func (r *team) changeUser() {
-	token := r.tokens["ana"]
+	token := r.find(r.logins["ana"], userToken)
 	for command := range strings.Lines(r.block(usersPage, "users rotate").Text) {
 		out := r.run(r.admin, command)
 		switch strings.Fields(command)[2] {
@@ -91,7 +94,7 @@ func (r *team) changeUser() {
 func (r *team) addUsers() {
 	add := func(page, name string) {
 		r.Helper()
-		out := r.run(r.admin, r.block(page, "users add "+name).Text)
+		out := r.addWhenFree(r.block(page, "users add "+name).Text)
 		r.expect(r.whoami(r.find(out, userToken)), `^`+name+`, submitter, groups analytics$`)
 	}
 	add(usersPage, "ana")
@@ -101,4 +104,21 @@ func (r *team) addUsers() {
 	r.run(r.admin, "clusterctl queues enable\nclusterctl -o json queues list", `"enabled": true`)
 	add("docs/user-guide/airflow.md", "airflow")
 	r.run(r.admin, "clusterctl tokens list", `airflow +submitter +- `) // no expiry
+}
+
+// addWhenFree runs a block that adds a user, and returns its output. A removed user's spare server
+// holds the name until it has exited, and users show does not list spares.
+func (r *team) addWhenFree(commands string) string {
+	r.Helper()
+	ctx, cancel := context.WithTimeout(r.Context(), patience)
+	defer cancel()
+	for {
+		out, err := r.admin.Try(r.Context(), commands)
+		if err == nil {
+			return out
+		}
+		if !strings.Contains(err.Error(), "still has applications or drivers") || !delay.For(ctx, time.Second) {
+			r.Fatalf("%s: %v", commands, err)
+		}
+	}
 }

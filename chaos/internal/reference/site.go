@@ -59,8 +59,14 @@ func (s *Site) AddMasterHost(name string) *Host {
 // AddWorkerHost is AddHost for a host whose Python has the dependencies of PySpark, but not
 // PySpark.
 func (s *Site) AddWorkerHost(name string) *Host {
-	const environment = "/opt/python"
 	h := s.AddHost(name)
+	s.RemovePySpark(h)
+	return h
+}
+
+// RemovePySpark leaves a host's Python with only the dependencies of PySpark.
+func (s *Site) RemovePySpark(h *Host) {
+	const environment = "/opt/python"
 	s.output(s.python, "-m", "venv", "--without-pip", h.Outside(environment))
 	packages := s.output(s.python, "-c", "import site; print(site.getsitepackages()[0])")
 	own := filepath.Join(h.Outside(environment), "lib", filepath.Base(filepath.Dir(packages)), "site-packages")
@@ -72,7 +78,6 @@ func (s *Site) AddWorkerHost(name string) *Host {
 		}
 	}
 	h.setPython(environment + "/bin/python3")
-	return h
 }
 
 // AddHostWithoutJava is AddHost for a host that has no java on its PATH.
