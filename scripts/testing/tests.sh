@@ -135,6 +135,10 @@ phase_race() { # all other unit tests, with -race
     -race -skip "$(pattern no-race)|$(pattern in-subprocesses)"
 }
 
+phase_race-subprocesses() { # the tests that the phase race leaves to the suite projects, with -race
+  unit_tests "$(packages_with in-subprocesses | as_packages)" -race -run "$(pattern in-subprocesses)"
+}
+
 phase_e2e-exhaustive() { # chaos/e2e with every combination
   FIRESTEEL_LONG=yes with_spark "" "${test_flags[@]}"
 }
