@@ -25,7 +25,7 @@ var riskyPairs = []string{"two-workers/client/word_count", "two-workers/client/l
 
 // coversProgram reports whether a case is among those of an ordinary run. A program runs on one site:
 // with two workers, unless it needs a single host. Client mode leaves the driver to Spark, so a program
-// runs in that mode only if its executors use the driver's paths.
+// runs in that mode only if it has the directive "may-fail: client".
 func coversProgram(p program, m mode, oneWorker bool) bool {
 	isOwnSite := p.has("hosts") == oneWorker
 	isRiskyMode := m != clientMode || p.mayFailIn(clientMode)

@@ -26,7 +26,8 @@ func TestJobs(t *testing.T) {
 		t.Run(release.Version, func(t *testing.T) {
 			c, turn := start(t, release), 0
 			runInTurn := func(name string, test func(*testing.T)) {
-				if turn++; turn%len(releases) == i || testtool.Exhaustive() {
+				turn++
+				if turn%len(releases) == i || testtool.Exhaustive() {
 					t.Run(name, test)
 				}
 			}
