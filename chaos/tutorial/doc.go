@@ -5,8 +5,8 @@
 // Such a block follows the comment <!-- runs on: reference deployment -->, and a test fails if it
 // has not run one. TestManualInstallation installs and restores a cluster as the operations guides
 // describe. TestTutorial follows the tutorial, whose bold phrases select the hosts and laptops.
-// TestSetup follows the production page, and TestGuides runs the blocks of all other
-// pages on six hosts.
+// TestSetup follows the production page, and TestGuides runs the blocks of all other pages on six
+// hosts.
 //
 // The tests supply what a reader supplies: tokens, IDs, programs and a webhook's URL. They also
 // replace https://repo.example with the URL of their own HTTP server. The doc comment of
