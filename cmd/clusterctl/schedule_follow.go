@@ -32,8 +32,9 @@ func followRuns(c *cli.Context, cl *client.Client, name string, requested *clust
 	for i := range uint64(max(requested.GetCount(), 1)) {
 		result, err := followRun(c, cl.Within(client.MaxOutage), name, requested.GetNumber()+i)
 		if c.Context.Err() != nil {
-			warn(c, "the requested runs continue; to cancel them, kill the driver that clusterctl schedule show %s "+
-				"lists", name)
+			// An earlier run may be in progress, and killing its driver would start this one.
+			warn(c, "the requested runs continue; to cancel them, kill the driver of run %d when "+
+				"clusterctl schedule show %s lists it", requested.GetNumber()+i, name)
 			return c.Context.Err()
 		} else if err != nil {
 			return err
