@@ -37,8 +37,9 @@
 // # The fault matrix
 //
 // The tests in fault_test.go inject faults into the reference deployment, under real jobs, and need
-// root. The first five cover each fault and each duration. The full matrix has a test for each kind of
-// fault, such as TestFaultMastersCut. Its subtests are the durations: 2, 10 and 40 s, or 4 minutes for
+// root. The suites fencing, host-faults, master-faults and master-outages together cover each fault and
+// each duration. The full matrix, in the suite exhaustive, has a test for each kind of fault, such as
+// TestFaultMastersCut. Its subtests are the durations: 2, 10 and 40 s, or 4 minutes for
 // TestFaultMastersLongDown. TestFaultOutage is the 10 s row of TestFaultMastersCut.
 //
 //	MastersCut                            the masters are cut from all workers

@@ -13,6 +13,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -93,12 +94,12 @@ func TestOrdinaryMistakes(t *testing.T) {
 	if testing.Short() {
 		t.Skip("long test")
 	}
-	for n, r := range suite.releases {
+	for _, r := range suite.releases {
 		t.Run(r.Version, func(t *testing.T) {
 			s := onReference(t, 2)
 			ana, jar := s.admin.tenantOf(s.site.Ana), mistakesJar(t, r)
 			for i, m := range mistakes {
-				if i%len(suite.releases) != n && !m.everyRelease && !exhaustive {
+				if !m.everyRelease && !slices.Contains(oneRelease(i), r) {
 					continue
 				}
 				name, file, flags := "job.py", []byte(m.script+"\n"), "--wait"

@@ -52,14 +52,8 @@ func begin(t *testing.T) *fixture {
 // exhaustive is set by scripts/test exhaustive: tests then run every combination.
 var exhaustive = testtool.Exhaustive()
 
-// oneRelease returns a single release for tests in which the releases take turns, or all releases
-// if all that there are run.
-func oneRelease(i int) []spark.Release {
-	if i %= len(suite.releases); !exhaustive {
-		return suite.releases[i : i+1]
-	}
-	return suite.releases
-}
+// oneRelease returns the release whose turn it is, or all releases in an exhaustive run.
+func oneRelease(turn int) []spark.Release { return testtool.InTurn(suite.releases, turn) }
 
 func newFixture(t *testing.T, c *cluster.Cluster) *fixture {
 	t.Helper()

@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"regexp"
+	"slices"
 	"testing"
 	"time"
 
@@ -22,12 +23,12 @@ func TestJobs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for i, release := range releases {
+	for _, release := range releases {
 		t.Run(release.Version, func(t *testing.T) {
 			c, turn := start(t, release), 0
 			runInTurn := func(name string, test func(*testing.T)) {
 				turn++
-				if turn%len(releases) == i || testtool.Exhaustive() {
+				if slices.Contains(testtool.InTurn(releases, turn), release) {
 					t.Run(name, test)
 				}
 			}

@@ -16,3 +16,12 @@ func Covering[T any](cases []T, isSelected func(T) bool) []T {
 	}
 	return slices.DeleteFunc(slices.Clone(cases), func(c T) bool { return !isSelected(c) })
 }
+
+// InTurn returns the one of values whose turn it is, as a slice, or all of them in an exhaustive run.
+// Cases with consecutive turns together cover every value, such as every Spark release.
+func InTurn[T any](values []T, turn int) []T {
+	if Exhaustive() {
+		return values
+	}
+	return []T{values[turn%len(values)]}
+}
