@@ -18,7 +18,8 @@ import (
 	"github.com/firesteel/firesteel/chaos/proc"
 )
 
-var pathsJar = regexp.MustCompile(`:[^:]*/\.firesteel-paths\.jar`)
+// pathsJar matches the plugin's entry in a class path, which always precedes the entries of Spark.
+var pathsJar = regexp.MustCompile(`[^:]*/\.firesteel-paths\.jar:`)
 
 // driver is a submission in cluster mode: a REST body, or else the arguments of spark-submit.
 type driver struct {
