@@ -57,8 +57,8 @@ func newTenant(o *operator, number int, name string, flags ...string) *tenant {
 func (u *tenant) sh(r spark.Release, script string) (string, bool) {
 	u.Helper()
 	if u.login != nil {
-		out, err := u.login.Command(u.ctx, r, script).CombinedOutput()
-		return string(out), err == nil
+		out, err := proc.CombinedLines(u.login.Command(u.ctx, r, script))
+		return out, err == nil
 	}
 	env, err := spark.Environment(u.Cluster.Run.Dir)
 	u.must(err)
@@ -71,8 +71,8 @@ func (u *tenant) sh(r spark.Release, script string) (string, bool) {
 	}
 	c.Env = append(c.Env, "FIRESTEEL_TOKEN="+u.token, "XDG_CONFIG_HOME="+u.home,
 		"PATH="+filepath.Dir(u.path)+":"+filepath.Join(r.Home, "bin")+":"+os.Getenv("PATH"))
-	out, err := c.CombinedOutput()
-	return string(out), err == nil
+	out, err := proc.CombinedLines(c)
+	return out, err == nil
 }
 
 func (u *tenant) get(url string) (int, string) {

@@ -155,13 +155,7 @@ func (c *catalogSite) asRoot(host, script, want string) {
 func (c *catalogSite) prints(u *reference.User, r spark.Release, succeeds bool, script string, want ...string) {
 	c.Helper()
 	began := time.Now()
-	// The streams stay apart, because Python writes each word of a print call separately, and a line
-	// of the JVM's log could come between them.
-	var stdout, stderr strings.Builder
-	command := u.Command(c.ctx, r, script)
-	command.Stdout, command.Stderr = &stdout, &stderr
-	ok := command.Run() == nil
-	out := stderr.String() + stdout.String()
+	out, ok := c.tenantOf(u).sh(r, script)
 	c.output.WriteString(out)
 	c.Logf("%s, %.0f s: %s", u.Name, time.Since(began).Seconds(), script)
 	missing := slices.DeleteFunc(want, func(text string) bool { return strings.Contains(out, text) })

@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"github.com/firesteel/firesteel/chaos/internal/objectstore"
+	"github.com/firesteel/firesteel/chaos/proc"
 	"github.com/firesteel/firesteel/chaos/spark"
 	"github.com/firesteel/firesteel/internal/jvm/classdata"
 	"github.com/firesteel/firesteel/internal/spec/libraries"
@@ -61,8 +62,8 @@ func TestRecipeLibrarySets(t *testing.T) {
 			cmd.Dir = t.TempDir()
 			cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "SPARK_HOME=" + home.Dir, "PYSPARK_PYTHON=" + r.Python,
 				"SPARK_LOCAL_IP=127.0.0.1", "AWS_EC2_METADATA_DISABLED=true"}
-			out, err := cmd.CombinedOutput()
-			if err != nil || !strings.Contains(string(out), "used "+strings.Join(sets, " ")) {
+			out, err := proc.CombinedLines(cmd)
+			if err != nil || !strings.Contains(out, "used "+strings.Join(sets, " ")) {
 				t.Fatalf("%v\n%s", err, out[max(0, len(out)-16000):])
 			}
 		})
