@@ -18,7 +18,7 @@ import (
 	"github.com/firesteel/firesteel/chaos/proc"
 )
 
-// pathsJar matches the plugin's entry in a class path, which always precedes the entries of Spark.
+// pathsJar matches the class path entry of the paths plugin, and the colon after it. Spark's entries always follow.
 var pathsJar = regexp.MustCompile(`[^:]*/\.firesteel-paths\.jar:`)
 
 // driver is a submission in cluster mode: a REST body, or else the arguments of spark-submit.

@@ -162,7 +162,7 @@ func (s *slurmSite) sparkWithLastingCache() {
 
 func (s *slurmSite) partitionTimeLimit() {
 	s.apply("max: 1, idleAfter: 2s", "short, time: '4:00:00'", "batch")
-	out := s.bob.background(suite.releases[0], "clusterctl run -q -- printenv SLURM_JOB_PARTITION")()
+	out := s.bob.background(suite.releases[0], "clusterctl run -q -- printenv SLURM_JOB_PARTITION 2>&1")()
 	if !strings.HasSuffix("\n"+out, "\nbatch\n") {
 		s.Errorf("the command has printed %q", out)
 	}

@@ -8,24 +8,29 @@ import (
 )
 
 // CombinedLines is [exec.Cmd.CombinedOutput], except that one stream never splits a line of the other.
-// Under spark-submit, Python writes each word of a print call separately, while the JVM writes its log.
-// The order of lines is kept within each stream, but not between the two.
+// Under spark-submit, Python is unbuffered, and writes each argument of a print call separately while
+// the JVM writes its log. The order of lines is kept within each stream, but not between the two.
 func CombinedLines(cmd *exec.Cmd) (string, error) {
-	var all combinedLines
+	var all sharedOutput
 	stdout, stderr := &lineWriter{to: &all}, &lineWriter{to: &all}
 	cmd.Stdout, cmd.Stderr = stdout, stderr
 	err := cmd.Run()
-	return all.text.String() + string(stderr.unfinished) + string(stdout.unfinished), err
+	rest := string(stderr.unfinished)
+	if len(stderr.unfinished) > 0 && len(stdout.unfinished) > 0 {
+		rest += "\n"
+	}
+	return all.text.String() + rest + string(stdout.unfinished), err
 }
 
-type combinedLines struct {
+// sharedOutput collects the lines of both streams.
+type sharedOutput struct {
 	mu   sync.Mutex
 	text strings.Builder
 }
 
-// lineWriter passes on the complete lines of one stream.
+// lineWriter forwards the complete lines of one stream.
 type lineWriter struct {
-	to         *combinedLines
+	to         *sharedOutput
 	unfinished []byte
 }
 

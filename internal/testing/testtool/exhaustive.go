@@ -17,8 +17,8 @@ func Covering[T any](cases []T, isSelected func(T) bool) []T {
 	return slices.DeleteFunc(slices.Clone(cases), func(c T) bool { return !isSelected(c) })
 }
 
-// InTurn returns the one of values whose turn it is, as a slice, or all of them in an exhaustive run.
-// Cases with consecutive turns together cover every value, such as every Spark release.
+// InTurn returns a slice with only values[turn%len(values)], or all values in an exhaustive run. Cases with
+// consecutive turns together cover every value, such as every Spark release. values must not be empty.
 func InTurn[T any](values []T, turn int) []T {
 	if Exhaustive() {
 		return values
