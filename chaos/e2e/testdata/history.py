@@ -11,7 +11,8 @@ context = spark.sparkContext
 context.setJobDescription("the first job")
 context.parallelize(range(10), 2).count()
 spark.range(10).collect()
-print("completed", context.applicationId, flush=True)
+# The JVM forwards Python's output in another thread, so a crash could lose the line of a print call.
+context._jvm.System.out.println("completed " + context.applicationId)
 if sys.argv[1:] == ["crash"]:
     context._jsc.sc().listenerBus().waitUntilEmpty()
     os.kill(os.getppid(), signal.SIGKILL)
