@@ -42,7 +42,7 @@ func leaderWith(t *testing.T, settings config.ConnectServers, cores int) *leader
 			return status.Error(codes.Unauthenticated, "no token")
 		}
 		if l.hung.Load() {
-			<-stream.Context().Done()
+			<-t.Context().Done() // a response at the call's deadline could still reach the client
 		}
 		return nil
 	}))
