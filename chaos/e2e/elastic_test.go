@@ -70,12 +70,14 @@ func (c *team) borrowInClientMode(r spark.Release) {
 
 func (c *team) borrowInClusterMode(r spark.Release, program string) {
 	large, keep := filepath.Join(c.Cluster.Run.Dir, "zeros"), filepath.Join(c.Cluster.Run.Dir, "keep")
-	c.must(errors.Join(os.WriteFile(keep, nil, 0o644), os.WriteFile(large, nil, 0o644), os.Truncate(large, 1500<<20)))
+	unmeasured := filepath.Join(c.Cluster.Run.Dir, "unmeasured")
+	c.must(errors.Join(os.WriteFile(keep, nil, 0o644), os.WriteFile(unmeasured, nil, 0o644),
+		os.WriteFile(large, nil, 0o644), os.Truncate(large, 1500<<20)))
 	submitted := c.ana.mustSh(r, "clusterctl driver submit --upload-local --spark-version "+r.Version+
 		" --env PYSPARK_PYTHON="+r.Python+" --conf spark.driver.extraJavaOptions=-XX:TieredStopAtLevel=1"+
 		elasticSettings+program+" application 'hold_file "+large+" "+keep+"'"+
 		" 'application spark.executorEnv.FIRESTEEL_MEMORY_BURST=1' 'hold_file "+large+"' 'wait_while "+large+"'"+
-		" application collect_list pool driver_collect")
+		" application collect_list pool driver_collect 'wait_while "+unmeasured+"'")
 	driver := regexp.MustCompile(`driver-\d+-\d+`).FindString(submitted)
 	if driver == "" {
 		c.Fatalf("no driver ID in %q", submitted)
@@ -110,9 +112,12 @@ func (c *team) borrowInClusterMode(r spark.Release, program string) {
 	result(7, "ok")
 	result(8, fmt.Sprint("ok ", pinnedPool, "$"))
 	result(9, "ok")
+	// Workers take samples, and can miss the last seconds of a run, so the driver stays until one shows its loan.
+	c.until("the driver borrowed", "driver", "show", driver)
+	c.must(os.Remove(unmeasured))
 	c.ana.mustSh(r, "clusterctl driver wait "+driver)
 	if out := c.ana.mustSh(r, "clusterctl driver show "+driver); !strings.Contains(out, "the driver borrowed") {
-		c.Errorf("the driver has not borrowed for its collect:\n%s", out)
+		c.Errorf("the finished driver does not show the loan for its collect:\n%s", out)
 	}
 }
 
