@@ -12,7 +12,7 @@ import (
 
 	"github.com/firesteel/firesteel/chaos/internal/postgres"
 	"github.com/firesteel/firesteel/chaos/internal/reference"
-	"github.com/firesteel/firesteel/chaos/proc"
+	"github.com/firesteel/firesteel/chaos/internal/wholelines"
 	"github.com/firesteel/firesteel/chaos/spark"
 	"github.com/firesteel/firesteel/internal/compat/released"
 	"github.com/firesteel/firesteel/internal/testing/testtool/scope"
@@ -39,7 +39,7 @@ func TestTeamCatalogSurvivesAnUpgrade(t *testing.T) {
 		Clusterctl: old.clusterctl, Source: released.Source(t, released.Latest())})
 	expect := func(cmd *exec.Cmd, want string) {
 		t.Helper()
-		if out, err := proc.CombinedLines(cmd); err != nil || !strings.Contains(out, want) {
+		if out, err := wholelines.CombinedOutput(cmd); err != nil || !strings.Contains(out, want) {
 			t.Fatalf("%v: %v; want %q in:\n%s", cmd, err, want, out)
 		}
 	}

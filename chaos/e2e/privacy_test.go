@@ -19,6 +19,7 @@ import (
 
 	"github.com/firesteel/firesteel/chaos/cluster"
 	"github.com/firesteel/firesteel/chaos/internal/reference"
+	"github.com/firesteel/firesteel/chaos/internal/wholelines"
 	"github.com/firesteel/firesteel/chaos/proc"
 	"github.com/firesteel/firesteel/chaos/spark"
 	"github.com/firesteel/firesteel/config"
@@ -57,7 +58,7 @@ func newTenant(o *operator, number int, name string, flags ...string) *tenant {
 func (u *tenant) sh(r spark.Release, script string) (string, bool) {
 	u.Helper()
 	if u.login != nil {
-		out, err := proc.CombinedLines(u.login.Command(u.ctx, r, script))
+		out, err := wholelines.CombinedOutput(u.login.Command(u.ctx, r, script))
 		return out, err == nil
 	}
 	env, err := spark.Environment(u.Cluster.Run.Dir)
@@ -71,7 +72,7 @@ func (u *tenant) sh(r spark.Release, script string) (string, bool) {
 	}
 	c.Env = append(c.Env, "FIRESTEEL_TOKEN="+u.token, "XDG_CONFIG_HOME="+u.home,
 		"PATH="+filepath.Dir(u.path)+":"+filepath.Join(r.Home, "bin")+":"+os.Getenv("PATH"))
-	out, err := proc.CombinedLines(c)
+	out, err := wholelines.CombinedOutput(c)
 	return out, err == nil
 }
 

@@ -11,6 +11,7 @@ context = spark.sparkContext
 context.setJobDescription("the first job")
 context.parallelize(range(10), 2).count()
 spark.range(10).collect()
+assert context._jvm is not None
 # The JVM forwards Python's output in another thread, so a crash could lose the line of a print call.
 context._jvm.System.out.println("completed " + context.applicationId)
 if sys.argv[1:] == ["crash"]:

@@ -15,7 +15,7 @@ import (
 	"testing"
 
 	"github.com/firesteel/firesteel/chaos/internal/objectstore"
-	"github.com/firesteel/firesteel/chaos/proc"
+	"github.com/firesteel/firesteel/chaos/internal/wholelines"
 	"github.com/firesteel/firesteel/chaos/spark"
 	"github.com/firesteel/firesteel/internal/jvm/classdata"
 	"github.com/firesteel/firesteel/internal/spec/libraries"
@@ -62,7 +62,7 @@ func TestRecipeLibrarySets(t *testing.T) {
 			cmd.Dir = t.TempDir()
 			cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "SPARK_HOME=" + home.Dir, "PYSPARK_PYTHON=" + r.Python,
 				"SPARK_LOCAL_IP=127.0.0.1", "AWS_EC2_METADATA_DISABLED=true"}
-			out, err := proc.CombinedLines(cmd)
+			out, err := wholelines.CombinedOutput(cmd)
 			if err != nil || !strings.Contains(out, "used "+strings.Join(sets, " ")) {
 				t.Fatalf("%v\n%s", err, out[max(0, len(out)-16000):])
 			}

@@ -1,4 +1,4 @@
-package proc
+package wholelines
 
 import (
 	"errors"
@@ -8,9 +8,9 @@ import (
 	"testing"
 )
 
-func TestCombinedLines(t *testing.T) {
+func TestCombinedOutput(t *testing.T) {
 	t.Parallel()
-	out, err := CombinedLines(exec.CommandContext(t.Context(), "sh", "-c",
+	out, err := CombinedOutput(exec.CommandContext(t.Context(), "sh", "-c",
 		`printf 'first\nRESULT'; echo log >&2; echo ' 42'; printf 'last out'; printf 'last err' >&2; exit 3`))
 	var exit *exec.ExitError
 	if !errors.As(err, &exit) || exit.ExitCode() != 3 {

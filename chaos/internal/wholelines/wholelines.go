@@ -1,4 +1,5 @@
-package proc
+// Package wholelines collects the output of a command for a test that checks its lines.
+package wholelines
 
 import (
 	"bytes"
@@ -7,10 +8,10 @@ import (
 	"sync"
 )
 
-// CombinedLines is [exec.Cmd.CombinedOutput], except that one stream never splits a line of the other.
+// CombinedOutput is [exec.Cmd.CombinedOutput], except that one stream never splits a line of the other.
 // Under spark-submit, Python is unbuffered, and writes each argument of a print call separately while
 // the JVM writes its log. The order of lines is kept within each stream, but not between the two.
-func CombinedLines(cmd *exec.Cmd) (string, error) {
+func CombinedOutput(cmd *exec.Cmd) (string, error) {
 	var all sharedOutput
 	stdout, stderr := &lineWriter{to: &all}, &lineWriter{to: &all}
 	cmd.Stdout, cmd.Stderr = stdout, stderr
