@@ -46,6 +46,10 @@ type sparkSide struct {
 	addr  wire.Address
 	inbox chan received
 	links []*rpcenv.Peer
+
+	// notices holds the explanations of why an application waits. A timer sends them, so they have no
+	// fixed position among the messages in inbox.
+	notices chan *messages.ExecutorUpdated
 }
 
 var _ rpcenv.Endpoint = (*sparkSide)(nil)
@@ -71,7 +75,8 @@ func newSparkSideOf(t *testing.T, table *releases.Table, probe int64, name strin
 func serveSparkSide(t *testing.T, ln net.Listener, table *releases.Table, probe int64, announce wire.Address,
 	names ...string) *sparkSide {
 	t.Helper()
-	s := &sparkSide{t: t, table: table, name: names[0], inbox: make(chan received, 1000)}
+	s := &sparkSide{t: t, table: table, name: names[0], inbox: make(chan received, 1000),
+		notices: make(chan *messages.ExecutorUpdated, 1000)}
 	s.addr = cmp.Or(announce, wire.Address{Host: "127.0.0.1", Port: ln.Addr().(*net.TCPAddr).Port})
 	endpoints := map[string]rpcenv.Endpoint{}
 	for _, name := range names {
@@ -83,7 +88,13 @@ func serveSparkSide(t *testing.T, ln net.Listener, table *releases.Table, probe 
 	return s
 }
 
-func (s *sparkSide) Receive(p *rpcenv.Peer, m messages.Message) { s.inbox <- received{p, m} }
+func (s *sparkSide) Receive(p *rpcenv.Peer, m messages.Message) {
+	if u, ok := m.(*messages.ExecutorUpdated); ok && strings.HasPrefix(u.Message, "waiting: ") {
+		s.notices <- u
+		return
+	}
+	s.inbox <- received{p, m}
+}
 
 func (s *sparkSide) ReceiveAndReply(*rpcenv.Peer, messages.Message) (messages.Message, error) {
 	return nil, errors.New("masters ask nothing of it")
@@ -176,6 +187,18 @@ func until[T messages.Message](s *sparkSide) (T, *rpcenv.Peer) {
 		case <-late:
 			s.t.Fatalf("no %T came", zero)
 		}
+	}
+}
+
+// notice returns the next explanation of why the application waits.
+func (s *sparkSide) notice() *messages.ExecutorUpdated {
+	s.t.Helper()
+	select {
+	case u := <-s.notices:
+		return u
+	case <-time.After(patience):
+		s.t.Fatal("the driver was not told why it waits")
+		return nil
 	}
 }
 

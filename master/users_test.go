@@ -61,7 +61,8 @@ func driverWithSecret(t *testing.T, secret string) *sparkSide {
 	}
 	table := dialects(t)["2.13"]
 	s := &sparkSide{t: t, table: table, name: "AppClient", inbox: make(chan received, 1000),
-		addr: wire.Address{Host: "127.0.0.1", Port: ln.Addr().(*net.TCPAddr).Port}}
+		notices: make(chan *messages.ExecutorUpdated, 1000),
+		addr:    wire.Address{Host: "127.0.0.1", Port: ln.Addr().(*net.TCPAddr).Port}}
 	s.env = rpcenv.New(rpcenv.Config{Address: s.addr, Endpoints: map[string]rpcenv.Endpoint{s.name: s},
 		ProbeSUID: table.Newest().ProbeSUID, Logger: fsmtest.Logger(),
 		Auth: auth.New(auth.Settings{Secrets: []string{secret}, Method: auth.GCM2})})

@@ -72,7 +72,7 @@ func TestReleasesMeetTheirOwn(t *testing.T) {
 		}
 	}
 	lonely, _, app := driverOf(t, m, "3.5.9", "2.12", 1)
-	u, _ := next[*messages.ExecutorUpdated](lonely)
+	u := lonely.notice()
 	if u.ID != -1 || u.State.Finished() || !strings.Contains(u.Message,
 		"no worker runs Spark 3.5 (Scala 2.12); "+
 			"ALIVE workers run Spark 3.4 (Scala 2.12), Spark 3.5 (Scala 2.13), Spark 4.0") {
@@ -121,7 +121,7 @@ func TestCannotRunAnywhere(t *testing.T) {
 			d.Command.Environment = map[string]string{releases.HomeWish: "4.3.1"}
 		},
 	} {
-		if u, _ := next[*messages.ExecutorUpdated](register(change)); !strings.Contains(u.Message, want) {
+		if u := register(change).notice(); !strings.Contains(u.Message, want) {
 			t.Errorf("it is told %q, want %q", u.Message, want)
 		}
 	}
