@@ -51,7 +51,6 @@ func TestLeaderThatMastersCannotConnectToHandsOver(t *testing.T) {
 	masters := openThree(t, func(cfg *Config) {
 		id := cfg.ID
 		cfg.Credentials = credentialsOf(t, ca, authority.Master, id)
-		cfg.Profile = "wan" // no elections for other reasons
 		cfg.wrapListener = func(ln net.Listener) net.Listener {
 			return firewall{Listener: ln, drops: func() bool { return victim.Load() == id }}
 		}

@@ -58,11 +58,13 @@ func openOne(t *testing.T, change ...func(*Config)) *Master {
 	return m
 }
 
-// openThree starts a cluster of three.
+// openThree starts a cluster of three. Its timeouts are long, so that a busy host does not cause an
+// election.
 func openThree(t *testing.T, change ...func(*Config)) []*Master {
 	t.Helper()
 	c := newCluster(t, 3, func(cfg *Config) {
 		cfg.RPCPort = 0
+		cfg.Profile, cfg.stallLimit = "wan", patience
 		for _, f := range change {
 			f(cfg)
 		}

@@ -37,7 +37,7 @@ func withFault(t *testing.T, cause progress.Cause, victim *atomic.Value) func(*C
 			for has(c) && delay.For(t.Context(), 10*time.Millisecond) {
 			}
 		}
-		cfg.Profile, cfg.beforeStep = "wan", hang // no elections for other reasons
+		cfg.beforeStep = hang
 		cfg.wrapMachine = func(m raftnode.Machine) raftnode.Machine { return hookedMachine{m, hang} }
 		cfg.progressDeps = func(d *progress.Deps) {
 			ignoreLockout(d)
@@ -105,7 +105,7 @@ func TestMasterWhoseLastTermHangsDoesNotKeepTheLeadership(t *testing.T) {
 // The worker responds to probes, and nothing more arrives in its session.
 func TestLeaderThatWorkersCannotConnectToHandsOver(t *testing.T) {
 	t.Parallel()
-	masters, side := openThree(t, func(cfg *Config) { cfg.Profile, cfg.progressDeps = "wan", nil }), workerSide(t)
+	masters, side := openThree(t, func(cfg *Config) { cfg.progressDeps = nil }), workerSide(t)
 	m := leaderOf(t, masters)
 	worker := session(t, m, side, helloOf(side, "w1"))
 	worker.silent.Store(true)

@@ -17,7 +17,6 @@ func TestSparkSecretAtAMasterThatHasJustRestarted(t *testing.T) {
 	t.Parallel()
 	a := newAuthority(t)
 	masters := openThree(t, withSparkSecret, func(cfg *Config) {
-		cfg.Profile = "wan" // no election on a busy machine
 		cfg.Credentials = credentialsOf(t, a, authority.Master, cfg.ID)
 	})
 	leader, stopped := &guarded{t, leaderOf(t, masters), a}, follower(t, masters)

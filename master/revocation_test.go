@@ -52,7 +52,6 @@ func TestRevocationsThatAMasterHasMissed(t *testing.T) {
 	t.Parallel()
 	a, pauses := newAuthority(t), map[string]*sync.Mutex{}
 	masters := openThree(t, func(cfg *Config) {
-		cfg.Profile = "wan" // no election on a busy machine
 		pause := new(sync.Mutex)
 		pauses[cfg.ID], cfg.Credentials = pause, credentialsOf(t, a, authority.Master, cfg.ID)
 		cfg.wrapMachine = func(m raftnode.Machine) raftnode.Machine { return pausable{m, pause} }
