@@ -1,7 +1,7 @@
 # An image with Firesteel, Java, Python and Spark. See docs/getting-started/containers.md.
 #
 #   docker build -t firesteel --build-arg SPARK_VERSION=4.3.0 .
-FROM docker.io/library/golang:1.26-bookworm AS build
+FROM docker.io/library/golang:1.27-bookworm AS build
 # The image sets "local", so a cached one would build without the security fixes of go.mod's toolchain.
 ENV GOTOOLCHAIN=auto
 WORKDIR /src

@@ -2,7 +2,7 @@ module github.com/firesteel/firesteel
 
 go 1.26.0
 
-toolchain go1.26.12
+toolchain go1.27.3
 
 require (
 	github.com/BurntSushi/toml v1.6.0

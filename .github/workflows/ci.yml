@@ -21,7 +21,7 @@ jobs:
     timeout-minutes: 90
     # scripts/setup installs Debian's packages as root, and the tests create namespaces, mounts and cgroups.
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --privileged --init
     steps:
       - uses: actions/checkout@v6
@@ -35,7 +35,7 @@ jobs:
   list-suites:
     if: github.event_name == 'schedule'
     runs-on: ubuntu-24.04
-    container: golang:1.26-bookworm
+    container: golang:1.27-bookworm
     outputs:
       suites: ${{ steps.list.outputs.suites }}
     steps:
@@ -57,7 +57,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 240
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --privileged --init
     steps:
       - uses: actions/checkout@v6

@@ -20,7 +20,7 @@ jobs:
       - run: ./scripts/publish --check "$GITHUB_REF_NAME"
       - uses: actions/setup-go@v6
         with:
-          go-version: "1.26" # go.mod would select the first patch release
+          go-version: "1.27"
           check-latest: true
           cache: false
       - run: ./scripts/release --verify
