@@ -24,9 +24,8 @@ type Conf struct {
 	read    *readSettings
 	keyring func() []string // see MasterFlags
 
-	layers      Layers
-	newDefaults []string  // the names in layers.Defaults that come from NewDefaults
-	rejected    []Ignored // see loadStored
+	layers   Layers
+	rejected []Ignored // see loadStored
 }
 
 // NewConf makes a Conf of values and keeps only keys that start with "spark.".

@@ -49,7 +49,7 @@ func (r *reader) connectServers(flags MasterFlags) ConnectServers {
 			"time without requests, executions or streaming queries after which a Spark Connect server stops")),
 		MaxPerUser: r.atLeast(1, 5, "The value should be positive.", r.about(keyConnectMaxPerUser,
 			"maximum number of Spark Connect servers of one user")),
-		MaxAutoWarm: r.atLeast(0, 0, "The value should not be negative.", r.about(keyConnectAutoMax,
+		MaxAutoWarm: r.atLeast(0, 4, "The value should not be negative.", r.about(keyConnectAutoMax,
 			"maximum number of spare Spark Connect servers for recently active users and for jobs that are "+
 				"due soon")),
 		// The default covers a long weekend.

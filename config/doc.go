@@ -22,7 +22,4 @@
 // barrier. A daemon reads its own settings only at its start, from a copy in its data directory, so
 // starting never needs a quorum. A worker that lacks the cluster's storage or libraries reports a
 // broken installation, so that it gets no work that would fail there.
-//
-// [NewDefaults] is the only table of the defaults of new clusters, so they do not depend on the
-// installation method. Package internal/spec/generation decides whether a daemon has them.
 package config

@@ -89,8 +89,9 @@ func (w *Worker) isolation(r *reader, memoryGiven bool) {
 				"OOM kill")),
 		PrivateView: r.boolean(false, r.about(keyPrivateView,
 			"give each user their own /tmp and /var/tmp, and each executor and driver its own /dev/shm; "+
-				"implies hideProcesses")), HideProcesses: r.boolean(false, r.about(keyHideProcesses,
-			"hide the processes of other accounts from executors and drivers")),
+				"implies hideProcesses")),
+		HideProcesses: r.boolean(true, r.about(keyHideProcesses,
+			"hide the processes of other accounts from executors and drivers, if the worker is privileged")),
 	}
 	w.Isolation.MemoryLimit, w.Isolation.MemoryLimitAuto = w.memoryLimit(r)
 	w.Isolation.MemoryBurst = r.memoryBurst(w.Isolation.MemoryLimit)

@@ -96,9 +96,17 @@ func TestAutomaticMemoryLimitKeepsTheOffer(t *testing.T) {
 func TestLendingDefaultsYieldToSettings(t *testing.T) {
 	t.Parallel()
 	for options, want := range map[string]float64{"": 4, "-D" + KeyMemoryBurst + "=1": 0} {
-		w, err := LoadWorker(WorkerFlags{LendMemory: true}, Env{"SPARK_WORKER_OPTS": options})
+		w, err := LoadWorker(WorkerFlags{}, Env{"SPARK_WORKER_OPTS": options})
 		if err != nil || !w.Isolation.MemoryLimitAuto || w.Isolation.MemoryBurst != want {
 			t.Errorf("%q: %+v, %v", options, w.Isolation, err)
 		}
+	}
+}
+
+func TestWorkerWithoutAMemoryLimitLendsNothing(t *testing.T) {
+	t.Parallel()
+	w, err := LoadWorker(WorkerFlags{}, Env{"SPARK_WORKER_OPTS": "-D" + keyMemoryLimit + "="})
+	if err != nil || w.Isolation.MemoryLimit != (MemorySize{}) || w.Isolation.MemoryBurst != 0 {
+		t.Errorf("isolation = %+v, %v, want no limit and no burst", w.Isolation, err)
 	}
 }

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/spec/generation"
 	"github.com/firesteel/firesteel/internal/util/sparkenv"
 	"github.com/firesteel/firesteel/scheduler"
 	"github.com/firesteel/firesteel/spark/auth"
@@ -33,10 +32,8 @@ type MasterFlags struct {
 	// Keyring returns the secrets of Spark's programs, the newest first. It switches authentication on,
 	// unless the settings say otherwise; nil: there is none.
 	Keyring func() []string
-	// Generation selects the NewDefaults.
-	Generation generation.Generation
-	// NewCluster stands for the Generation in which masters got NewDefaults. The daemons do not use it.
-	NewCluster bool
+	// HadNoDriverFiles is set if releases before 0.10.0 gave this cluster's drivers no spark-defaults.conf by default.
+	HadNoDriverFiles bool
 	// DataDir has the copy of the cluster's settings, see SaveStored; it may be empty.
 	DataDir string
 	// FromSetup selects the defaults of a cluster that clusterd setup has created.
@@ -117,7 +114,6 @@ func LoadMaster(flags MasterFlags, env Env) (Master, error) {
 		return Master{}, err
 	}
 	conf.useKeyring(flags.Keyring)
-	conf.newDefaults = conf.addDefaults(flags.newDefaults())
 	return loadStored(conf, flags.DataDir, isForMasters, func(conf *Conf) (Master, error) {
 		r := &reader{conf: conf}
 		m := r.master(flags, env)
@@ -140,7 +136,7 @@ func (r *reader) master(flags MasterFlags, env Env) Master {
 	m := Master{Conf: r.conf, PortMaxRetries: r.portRetries(), Redaction: r.redaction()}
 	m.addresses(r, flags, env)
 	m.scheduling(r)
-	m.CountNonHeapMemory = r.boolean(false, r.about(keyCountNonHeap,
+	m.CountNonHeapMemory = r.boolean(true, r.about(keyCountNonHeap,
 		"count explicit [off-heap, overhead and PySpark sizes](../user-guide/memory.md) in placement and queues"))
 	m.ids(r)
 	m.retention(r)
@@ -162,7 +158,10 @@ func (r *reader) master(flags MasterFlags, env Env) Master {
 
 const defaultMasterPort = 7077
 
-const keyLastingScheduleDirs = "spark.firesteel.schedules.lastingJobDir"
+const (
+	keyCountNonHeap        = "spark.firesteel.submission.countNonHeapMemory"
+	keyLastingScheduleDirs = "spark.firesteel.schedules.lastingJobDir"
+)
 
 func (m *Master) addresses(r *reader, flags MasterFlags, env Env) {
 	m.Host = stringSetting(env, flags.Host, "SPARK_MASTER_HOST", "")

@@ -23,7 +23,7 @@ func ParseMemoryBurst(text string) (burst float64, ok bool) {
 
 // memoryLimit reads the total memory limit. auto is never less than the memory that the worker offers.
 func (w *Worker) memoryLimit(r *reader) (limit MemorySize, auto bool) {
-	if !strings.EqualFold(strings.TrimSpace(r.str("", r.about(keyMemoryLimit,
+	if !strings.EqualFold(strings.TrimSpace(r.str("auto", r.about(keyMemoryLimit,
 		"total memory limit for a worker's executors and drivers, such as 60g or 90%; auto for 95% if the"+
 			" worker has cgroups"))), "auto") {
 		return r.memorySize(keyMemoryLimit), false
@@ -34,14 +34,17 @@ func (w *Worker) memoryLimit(r *reader) (limit MemorySize, auto bool) {
 
 // memoryBurst reads KeyMemoryBurst. It returns 0 if borrowing is disabled.
 func (r *reader) memoryBurst(limit MemorySize) float64 {
-	text := r.str("1", r.about(KeyMemoryBurst,
+	text := r.str("4", r.about(KeyMemoryBurst,
 		"maximum heap of an executor or driver that [borrows "+
 			"memory](../operations/workers.md#memory-borrowing), as a multiple of its request; requires "+
 			"memoryLimit"))
+	_, isSet := r.conf.Raw(KeyMemoryBurst)
+	hasLimit := limit != MemorySize{}
 	switch burst, ok := ParseMemoryBurst(text); {
 	case !ok:
 		r.refuse(KeyMemoryBurst, text, fmt.Sprintf("The value should be a number from 1 to %d.", maxMemoryBurst))
-	case burst > 1 && limit == MemorySize{}:
+	case !hasLimit && !isSet: // the default must not keep a worker without a limit from starting
+	case burst > 1 && !hasLimit:
 		r.failSetting(KeyMemoryBurst, fmt.Errorf("%s requires %s, which protects the host from growing heaps. Set "+
 			"the limit, for example to auto, or set the burst to 1: %w", KeyMemoryBurst, keyMemoryLimit, ErrInvalid))
 	case burst > 1:

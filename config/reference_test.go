@@ -40,10 +40,6 @@ func TestReference(t *testing.T) {
 		}
 		return reference.Table(rows)
 	}
-	newDefaults := [][]string{{"Setting", "Value", "Effect"}}
-	for _, d := range config.NewDefaults() {
-		newDefaults = append(newDefaults, []string{"`" + d.Name + "`", "`" + d.Value + "`", d.Reason})
-	}
 	page := reference.Note + `# Settings
 
 Masters and workers read these properties from ` + "`-D` options in `SPARK_MASTER_OPTS`, `SPARK_WORKER_OPTS` and\n" +
@@ -55,16 +51,6 @@ Firesteel does not use.
 
 A setting with the scope *cluster* can be [stored in the cluster](../operations/settings.md). One with the scope *host*
 is read only from each host's own files.
-
-## Defaults of new clusters
-
-A cluster that ` + "`clusterd setup`, `clusterd init` or `clusterd dev`" + ` creates has these defaults in place of those
-below, whether it runs from a package, an archive or Helm. An upgrade never adds them, and a cluster that was started
-without one of these commands does not have them.
-
-` + reference.Table(newDefaults) + `
-The [relative paths of a ` + "`--connect`" + ` job](connect.md#relative-paths-of-a-job) have no setting.
-Spark resolves them in the job directory in every cluster that was created with 0.9.0 or later.
 
 ## Masters
 

@@ -20,6 +20,8 @@ func (m *Master) AfterRestart(stored map[string]string) Master {
 	r := &reader{conf: host.withStored(selected(stored, isForMasters))}
 	restarted := r.master(MasterFlags{Host: new(catalogHost)}, Env{"SPARK_LOCAL_HOSTNAME": catalogHost})
 	next.Submissions, next.WorkerTimeout = restarted.Submissions, restarted.WorkerTimeout
-	next.CountNonHeapMemory, next.Site.ForDrivers = restarted.CountNonHeapMemory, restarted.Site.ForDrivers
+	next.CountNonHeapMemory = restarted.CountNonHeapMemory
+	next.Site.ForDrivers = restarted.Site.ForDrivers
+	next.Site.isSet = restarted.Site.isSet
 	return next
 }

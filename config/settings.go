@@ -77,9 +77,6 @@ func (m *Master) Settings() []Setting {
 	var out []Setting
 	for _, s := range all {
 		s.Stored = slices.Contains(conf.layers.FromCluster, s.Name)
-		if !s.Stored && slices.Contains(conf.newDefaults, s.Name) {
-			s.Given = false
-		}
 		s.Value = redactSetting(secret, s)
 		out = append(out, s)
 	}

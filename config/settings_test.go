@@ -18,7 +18,7 @@ func TestSettingsInForce(t *testing.T) {
 		t.Fatal(err)
 	}
 	host, port := "m1", 7099
-	m, err := LoadMaster(MasterFlags{Host: &host, Port: &port, PropertiesFile: file, NewCluster: true,
+	m, err := LoadMaster(MasterFlags{Host: &host, Port: &port, PropertiesFile: file,
 		ConnectWarm: new(2)},
 		Env{"SPARK_PUBLIC_DNS": "public", "SPARK_MASTER_WEBUI_PORT": "8099", "KEY": "hunter2",
 			"_SPARK_AUTH_SECRET": "hunter2"})

@@ -51,7 +51,7 @@ func TestSharedPropertyReachesDaemonsAndApplications(t *testing.T) {
 			stored map[string]string
 		}{"stored": {stored: map[string]string{name: value}}, "in the host's file": {file: name + " " + value}} {
 			env, dir := hostWith(t, host.file, "", host.stored)
-			m := siteOf(t, MasterFlags{DataDir: dir, NewCluster: true}, env)
+			m := siteOf(t, MasterFlags{DataDir: dir}, env)
 			w, err := LoadWorker(WorkerFlags{DataDir: dir}, env)
 			if err != nil {
 				t.Fatal(err)

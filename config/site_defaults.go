@@ -6,12 +6,10 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"unicode"
 
 	"github.com/firesteel/firesteel/internal/spec/appconf"
-	"github.com/firesteel/firesteel/internal/spec/generation"
 	"github.com/firesteel/firesteel/internal/util/redact"
 	"github.com/firesteel/firesteel/internal/util/sparkenv"
 )
@@ -25,7 +23,17 @@ type SiteDefaults struct {
 	Properties map[string]string // references such as ${env:NAME} are left to the driver
 	ForDrivers bool              // they apply to submitted drivers, not only to Spark Connect servers
 
+	isSet    bool // ForDrivers is not the default
+	wasOff   bool // see MasterFlags.HadNoDriverFiles
 	withheld []Ignored
+}
+
+// FormerlyForDrivers returns the value that ForDrivers had in releases before 0.10.0.
+func (s SiteDefaults) FormerlyForDrivers() bool {
+	if s.isSet {
+		return s.ForDrivers
+	}
+	return s.ForDrivers && !s.wasOff
 }
 
 // ReadSiteDefaults returns the properties of a spark-defaults.conf that are meant for drivers.
@@ -42,15 +50,15 @@ func ReadSiteDefaults(path string) (map[string]string, error) {
 // siteDefaults reads the files in the order of the daemon's own precedence. Options and a properties file with
 // another name are private to the daemon.
 func (r *reader) siteDefaults(flags MasterFlags, redaction *regexp.Regexp) SiteDefaults {
-	s := SiteDefaults{ForDrivers: r.boolean(false, r.about(KeySparkDefaults,
+	s := SiteDefaults{ForDrivers: r.boolean(true, r.about(KeySparkDefaults,
 		"give drivers from REST and clusterctl the [site "+
 			"defaults](../operations/settings.md#site-defaults)"))}
-	isSecret := func(key, value string) bool { return looksSecret(flags.Generation, redaction, key, value) }
+	_, s.isSet = r.conf.Raw(KeySparkDefaults)
+	s.wasOff = flags.HadNoDriverFiles
+	isSecret := func(key, value string) bool { return looksSecret(redaction, key, value) }
 	s.add(DefaultPropertiesFile(r.conf.env), isSecret, nil)
 	if dir := r.conf.env.Get(sparkenv.OwnDirVariable); dir != "" {
-		s.add(filepath.Join(dir, defaultPropertiesFile), isSecret, func(key, value string) bool {
-			return appconf.IsAppliedByDaemons(key) || s.withholdsPortRetries(flags.Generation, key, value)
-		})
+		s.add(filepath.Join(dir, defaultPropertiesFile), isSecret, appconf.IsAppliedByDaemons)
 	}
 	if filepath.Base(flags.PropertiesFile) == defaultPropertiesFile {
 		s.add(flags.PropertiesFile, isSecret, nil)
@@ -59,7 +67,7 @@ func (r *reader) siteDefaults(flags MasterFlags, redaction *regexp.Regexp) SiteD
 }
 
 // add adds the properties of a file, except those for which skip, which may be nil, returns true.
-func (s *SiteDefaults) add(path string, isSecret func(key, value string) bool, skip func(key, value string) bool) {
+func (s *SiteDefaults) add(path string, isSecret func(key, value string) bool, skip func(key string) bool) {
 	if path == "" || sparkenv.Missing(path) {
 		return
 	}
@@ -70,7 +78,7 @@ func (s *SiteDefaults) add(path string, isSecret func(key, value string) bool, s
 	public := readableByAll(path)
 	for _, key := range slices.Sorted(maps.Keys(properties)) {
 		switch value := properties[key]; {
-		case key == "spark.local.dir" || skip != nil && skip(key, value): // of this host
+		case key == "spark.local.dir" || skip != nil && skip(key): // of this host
 		case !public && isSecret(key, value):
 			s.withheld = append(s.withheld, Ignored{key, "not passed to applications, because it may be a secret and " +
 				"not all accounts can read " + path + "; to share it with all users, move it to a " +
@@ -84,23 +92,8 @@ func (s *SiteDefaults) add(path string, isSecret func(key, value string) bool, s
 	}
 }
 
-// withholdsPortRetries reports, and records, that a property of the daemons' own file would let drivers try fewer
-// ports. Before 0.9.0 they did not get it, so several drivers on one host may depend on Spark's default.
-func (s *SiteDefaults) withholdsPortRetries(g generation.Generation, key, value string) bool {
-	retries, err := strconv.Atoi(strings.TrimSpace(value))
-	if key != keyPortRetries || err != nil || retries >= defaultPortRetries || g >= generation.PrivateSecrets {
-		return false
-	}
-	s.withheld = append(s.withheld, Ignored{key, "not passed to applications, which could then fail to find a free " +
-		"port; to give it to them, store it with clusterctl settings set"})
-	return true
-}
-
-func looksSecret(g generation.Generation, redaction *regexp.Regexp, key, value string) bool {
+func looksSecret(redaction *regexp.Regexp, key, value string) bool {
 	isRedacted := redaction.MatchString(key) || redaction.MatchString(value)
-	if g < generation.PrivateSecrets && !isRedacted && !redact.HasSecretWord(key, value) {
-		return false // existing applications get it, and may depend on it
-	}
 	return redact.MayBeSecret(key, value) || isRedacted && !redact.IsAboutSecrets(key, value)
 }
 

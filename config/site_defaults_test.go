@@ -86,33 +86,25 @@ func TestSecretsOfAPrivateFileStayWithTheDaemon(t *testing.T) {
 	}
 }
 
-func TestOnlyNewClustersGiveSiteDefaultsToDrivers(t *testing.T) {
+func TestSiteDefaultsForDriversBeforeAndAfterAnUpgrade(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
-		newCluster bool
-		setting    string
-		want       bool
-	}{{false, "", false}, {true, "", true}, {false, "true", true}, {true, "false", false}} {
+		hadNoFiles    bool
+		setting       string
+		before, after bool
+	}{
+		{hadNoFiles: true, after: true},
+		{before: true, after: true},
+		{hadNoFiles: true, setting: "true", before: true, after: true},
+		{setting: "false"},
+	} {
 		env := Env{}
 		if c.setting != "" {
 			env["SPARK_MASTER_OPTS"] = "-D" + KeySparkDefaults + "=" + c.setting
 		}
-		if got := siteOf(t, MasterFlags{NewCluster: c.newCluster}, env).Site.ForDrivers; got != c.want {
-			t.Errorf("%+v: got %v", c, got)
-		}
-	}
-}
-
-func TestOnlyNewClustersKeepSparesUnasked(t *testing.T) {
-	t.Parallel()
-	for _, c := range []struct {
-		newCluster bool
-		options    string
-		want       int
-	}{{false, "", 0}, {true, "", 4}, {true, "-D" + keyConnectAutoMax + "=0", 0}} {
-		m := siteOf(t, MasterFlags{NewCluster: c.newCluster}, Env{"SPARK_MASTER_OPTS": c.options})
-		if got := m.ConnectServers.MaxAutoWarm; got != c.want {
-			t.Errorf("%+v: got %d", c, got)
+		site := siteOf(t, MasterFlags{HadNoDriverFiles: c.hadNoFiles}, env).Site
+		if site.FormerlyForDrivers() != c.before || site.ForDrivers != c.after {
+			t.Errorf("%+v: before = %t, after = %t", c, site.FormerlyForDrivers(), site.ForDrivers)
 		}
 	}
 }

@@ -13,7 +13,7 @@ import (
 const daemonOptions = "SPARK_DAEMON_JAVA_OPTS"
 
 // initialPropertiesFile, in FIRESTEEL_CONF_DIR, has the defaults that the package and clusterd setup write for
-// a host. Before 0.8.0, it had NewDefaults too.
+// a host.
 const initialPropertiesFile = "initial-defaults.conf"
 
 // loadDaemon reads the properties of a master or worker, whose own JVM options are in variable. The
@@ -56,17 +56,17 @@ func loadDaemon(env Env, path, variable string, noInitial ...string) (*Conf, err
 	return c, nil
 }
 
-// addDefaults sets the properties that are not set yet, and returns their names.
-func (c *Conf) addDefaults(defaults map[string]string) (added []string) {
+// addDefaults sets the properties that are not set yet.
+func (c *Conf) addDefaults(defaults map[string]string) {
 	if c.layers.Defaults == nil {
 		c.layers.Defaults = map[string]string{}
 	}
 	for key, value := range defaults {
 		if _, set := c.values[key]; !set {
-			c.values[key], c.layers.Defaults[key], added = value, value, append(added, key)
+			c.values[key] = value
+			c.layers.Defaults[key] = value
 		}
 	}
-	return added
 }
 
 // ownProperties reads a properties file of FIRESTEEL_CONF_DIR, if it exists.

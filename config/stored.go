@@ -68,8 +68,8 @@ func isForWorkers(s Scope) bool { return s.Workers }
 type Layers struct {
 	// Stored are the cluster's settings with which the daemon has started, including those that it has not applied.
 	Stored map[string]string
-	// FromCluster has the names of the values that come from Stored, and Defaults those from initial-defaults.conf and
-	// NewDefaults, over which Stored takes precedence.
+	// FromCluster has the names of the values that come from Stored, and Defaults those from initial-defaults.conf,
+	// over which Stored takes precedence.
 	FromCluster []string
 	Defaults    map[string]string
 }
@@ -98,7 +98,7 @@ func (c *Conf) FromCluster(name string) string {
 // withStored returns a copy of a host's own settings, with stored settings between its values and the defaults.
 func (c *Conf) withStored(stored map[string]string) *Conf {
 	next := &Conf{values: maps.Clone(c.values), system: c.system, env: c.env, read: &readSettings{}, keyring: c.keyring,
-		newDefaults: c.newDefaults, layers: Layers{Stored: stored, Defaults: c.layers.Defaults}}
+		layers: Layers{Stored: stored, Defaults: c.layers.Defaults}}
 	for name, value := range stored {
 		if !c.SetByHost(name) {
 			next.values[name], next.layers.FromCluster = value, append(next.layers.FromCluster, name)
@@ -166,7 +166,6 @@ func CheckAllStored(stored map[string]string) error {
 	master := &reader{conf: NewConf(selected(stored, isForMasters), env)}
 	master.master(MasterFlags{Host: new(catalogHost)}, env)
 	worker := &reader{conf: NewConf(selected(stored, isForWorkers), env)}
-	worker.conf.addDefaults(newDefaultsOf(allSettings().workers, true))
 	worker.worker(WorkerFlags{Host: new(catalogHost)}, env)
 
 	invalid := SettingErrors(errors.Join(master.err(), worker.err()))

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/spec/generation"
 	"github.com/firesteel/firesteel/internal/spec/secretref"
 )
 
@@ -113,7 +112,7 @@ func TestAdviceForSettingsOfAHost(t *testing.T) {
 	}
 
 	env, _ := hostWith(t, keyRedaction+" (?i)pin|password", "", nil)
-	m := siteOf(t, MasterFlags{NewCluster: true}, env)
+	m := siteOf(t, MasterFlags{}, env)
 	if got := m.DriverDefaults(nil, m.Site.ForDrivers)[keyRedaction]; got != m.Redaction.String() {
 		t.Errorf("the driver redacts %q, and the master %q", got, m.Redaction)
 	}
@@ -145,7 +144,7 @@ func TestAdviceForAWithheldDefault(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		return siteOf(t, MasterFlags{Generation: generation.Current}, env)
+		return siteOf(t, MasterFlags{}, env)
 	}
 	m := load(secret+" hunter2\n"+kmsKey+" "+keyARN+"\n"+pattern+" password=.*", 0o600)
 	if want := map[string]string{kmsKey: keyARN, pattern: "password=.*"}; !maps.Equal(m.Site.Properties, want) {
@@ -157,42 +156,6 @@ func TestAdviceForAWithheldDefault(t *testing.T) {
 	}
 	if m = load(secret+" hunter2", 0o644); readableByAll(os.TempDir()) && m.DriverDefaults(nil, true)[secret] == "" {
 		t.Error("a driver does not get the secret from a file that all accounts can read")
-	}
-}
-
-func TestUpgradeWithholdsNoFurtherDefaults(t *testing.T) {
-	t.Parallel()
-	passed := map[string]string{"spark.redis.auth": "hunter2", "spark.shop.url": "jdbc:oracle:thin:scott/hunter2@db"}
-	const withheld = "spark.shop.password hunter2\nspark.shop.mirror https://scott:hunter2@mirror\n"
-	env, dir := hostWith(t, withheld+string(FormatProperties(passed)), "", nil)
-	if err := os.Chmod(filepath.Join(dir, defaultPropertiesFile), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	for g, want := range map[generation.Generation]map[string]string{
-		generation.Stock: passed, generation.WorkerDefaults: passed, generation.Current: nil,
-	} {
-		if got := siteOf(t, MasterFlags{Generation: g}, env).Site.Properties; !maps.Equal(got, want) {
-			t.Errorf("site defaults of generation %d = %v, want %v", g, got, want)
-		}
-	}
-}
-
-func TestUpgradeDoesNotReduceThePortsOfDrivers(t *testing.T) {
-	t.Parallel()
-	for _, tt := range []struct {
-		g          generation.Generation
-		file, want string
-	}{{generation.WorkerDefaults, "0", ""}, {generation.WorkerDefaults, "100", "100"}, {generation.Current, "0", "0"}} {
-		env, _ := hostWith(t, keyPortRetries+" "+tt.file, "", nil)
-		m := siteOf(t, MasterFlags{Generation: tt.g}, env)
-		got, isReported := m.DriverDefaults(nil, true)[keyPortRetries], len(m.Site.withheld) > 0
-		if got != tt.want || isReported != (tt.want == "") {
-			t.Errorf("%+v: drivers get %q, and that is reported: %v", tt, got, isReported)
-		}
-		got = m.DriverDefaults(map[string]string{keyPortRetries: "0"}, true)[keyPortRetries]
-		if isReported && got != "0" {
-			t.Errorf("%+v: drivers get %q instead of the stored value", tt, got)
-		}
 	}
 }
 
@@ -234,5 +197,17 @@ func TestNoDefaultOfASettingIsRedacted(t *testing.T) {
 		if got := redactSetting(redaction, s); got != s.Value {
 			t.Errorf("%s: its default %q is shown as %q", name, s.Value, got)
 		}
+	}
+}
+
+func TestSecretsWithoutASecretWordAreWithheld(t *testing.T) {
+	t.Parallel()
+	env, dir := hostWith(t, "spark.redis.auth hunter2\nspark.shop.url jdbc:oracle:thin:scott/hunter2@db\n", "", nil)
+	if err := os.Chmod(filepath.Join(dir, defaultPropertiesFile), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	site := siteOf(t, MasterFlags{HadNoDriverFiles: true}, env).Site
+	if len(site.Properties) != 0 || len(site.withheld) != 2 {
+		t.Errorf("site defaults = %v, withheld = %v, want both properties withheld", site.Properties, site.withheld)
 	}
 }

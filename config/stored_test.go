@@ -1,13 +1,11 @@
 package config
 
 import (
-	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/spec/generation"
 	"github.com/firesteel/firesteel/internal/spec/storage"
 )
 
@@ -115,7 +113,7 @@ func TestPrecedenceOfStoredSettings(t *testing.T) {
 		want         int
 	}{{"", "", nil, 4}, {"", name + " 3", nil, 3}, {"", name + " 3", stored, 2}, {name + " 1", "", stored, 1}} {
 		env, dir := hostWith(t, c.own, c.initial, c.stored)
-		m := siteOf(t, MasterFlags{NewCluster: true, DataDir: dir}, env)
+		m := siteOf(t, MasterFlags{DataDir: dir}, env)
 		if got := m.ConnectServers.MaxAutoWarm; got != c.want {
 			t.Errorf("%+v: value = %d", c, got)
 		}
@@ -179,54 +177,28 @@ func TestWorkDigest(t *testing.T) {
 	}
 }
 
-func TestDefaultsByGeneration(t *testing.T) {
+// No flag, credentials or file of an installation is needed for the safer defaults.
+func TestEveryDaemonHasTheSameDefaults(t *testing.T) {
 	t.Parallel()
-	for g, want := range map[generation.Generation]struct{ master, worker bool }{
-		generation.Stock: {}, generation.MasterDefaults: {master: true},
-		generation.Current: {master: true, worker: true}, generation.Current + 1: {master: true, worker: true},
-	} {
-		env, _ := hostWith(t, "", "", nil)
-		m := siteOf(t, MasterFlags{Generation: g}, env)
-		w, err := LoadWorker(WorkerFlags{Generation: g}, env)
-		if err != nil || m.CountNonHeapMemory != want.master || w.Isolation.HideProcesses != want.worker {
-			t.Errorf("generation %d: the master has new defaults: %t, the worker: %t, %v; want %+v", g,
-				m.CountNonHeapMemory, w.Isolation.HideProcesses, err, want)
+	env, _ := hostWith(t, "", "", nil)
+	for _, flags := range []MasterFlags{{}, {HadNoDriverFiles: true}} {
+		m := siteOf(t, flags, env)
+		if !m.CountNonHeapMemory || !m.Site.ForDrivers || m.ConnectServers.MaxAutoWarm != 4 {
+			t.Errorf("%+v: countNonHeapMemory = %t, sparkDefaults = %t, autoWarm.max = %d, want true, true and 4",
+				flags, m.CountNonHeapMemory, m.Site.ForDrivers, m.ConnectServers.MaxAutoWarm)
 		}
 	}
-}
-
-func TestDefaultsOfWorkersByOrigin(t *testing.T) {
-	t.Parallel()
-	const scratch = "spark.local.dir /scratch\n"
-	all := newDefaultsOf(allSettings().workers, true)
-	if n := len(all) + len(newDefaultsOf(allSettings().masters, true)); n != len(NewDefaults()) {
-		t.Errorf("the daemons read %d of the %d new defaults", n, len(NewDefaults()))
+	w, err := LoadWorker(WorkerFlags{}, env)
+	if err != nil {
+		t.Fatal(err)
 	}
-	for name, c := range map[string]struct {
-		flags   WorkerFlags
-		initial string
-		want    map[string]string
-	}{
-		"new cluster from an archive": {WorkerFlags{NewCluster: true}, "", all},
-		"new cluster from a package":  {WorkerFlags{NewCluster: true}, scratch, all},
-		"upgraded archive":            {WorkerFlags{NewMasters: true}, "", nil},
-		"upgraded package": {WorkerFlags{NewMasters: true}, scratch + keyMemoryLimit + " auto",
-			map[string]string{keyMemoryLimit: "auto"}},
-		"upgraded package, defaults removed": {WorkerFlags{NewMasters: true}, scratch, nil},
-		"new package in an upgraded cluster": {WorkerFlags{NewMasters: true}, scratch, all},
-	} {
-		env, dir := hostWith(t, "", c.initial, nil)
-		if strings.HasPrefix(name, "new package") {
-			write(t, filepath.Join(dir, ".cluster-defaults"), "")
-		}
-		w, err := LoadWorker(c.flags, env)
-		if err != nil {
-			t.Fatal(err)
-		}
-		got := w.Conf.Properties().Spark
-		delete(got, "spark.local.dir")
-		if !maps.Equal(got, c.want) {
-			t.Errorf("%s: settings = %v, want %v", name, got, c.want)
-		}
+	if i := w.Isolation; !i.HideProcesses || !i.MemoryLimitAuto || i.MemoryBurst != 4 {
+		t.Errorf("isolation = %+v, want hidden processes, an automatic memory limit and a burst of 4", i)
+	}
+	if want := (LogRolling{Strategy: RollBySize, MaxSize: 128 * MiB, MaxRetainedFiles: 7}); w.Logs != want {
+		t.Errorf("log rotation = %+v, want %+v", w.Logs, want)
+	}
+	if !w.Python.Downloads {
+		t.Error("python.downloads = false, want true")
 	}
 }

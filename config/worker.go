@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/spec/generation"
 	"github.com/firesteel/firesteel/internal/util/cgroup"
 	"github.com/firesteel/firesteel/internal/util/sparkenv"
 	"github.com/firesteel/firesteel/spark/auth"
@@ -38,16 +37,9 @@ type WorkerFlags struct {
 	// Keyring returns the secrets of Spark's programs, the newest first. It switches authentication on,
 	// unless the settings say otherwise; nil: there is none.
 	Keyring func() []string
-	// LendMemory selects only the NewDefaults of memoryLimit and memoryBurst. The daemons do not use it.
-	LendMemory bool
 	// Ephemeral is set for the worker of a pool. It does not use the package's default scratch directory,
 	// which belongs to the host's static worker.
 	Ephemeral bool
-	// Generation selects the NewDefaults.
-	Generation generation.Generation
-	// NewCluster stands for the Generation in which workers got NewDefaults, and NewMasters for that in which masters
-	// did. The daemons do not use them.
-	NewCluster, NewMasters bool
 	// DataDir has the copy of the cluster's settings, see SaveStored. If it is empty, the work directory has it.
 	DataDir string
 }
@@ -171,7 +163,6 @@ func LoadWorker(flags WorkerFlags, env Env) (Worker, error) {
 		return Worker{}, err
 	}
 	conf.useKeyring(flags.Keyring)
-	conf.addDefaults(flags.newDefaults(env))
 	load := func(conf *Conf) (Worker, error) {
 		r := &reader{conf: conf}
 		w := r.worker(flags, env)
@@ -405,11 +396,11 @@ func (r *reader) positive(def, unit time.Duration, key string) time.Duration {
 
 func (r *reader) logRolling() LogRolling {
 	l := LogRolling{
-		Strategy: r.str(RollNever, r.about("spark.executor.logs.rolling.strategy",
+		Strategy: r.str(RollBySize, r.about("spark.executor.logs.rolling.strategy",
 			"log rotation for executors and drivers: time, size, or empty to disable it")),
-		MaxSize: r.bytes(MiB, Byte, r.about("spark.executor.logs.rolling.maxSize",
+		MaxSize: r.bytes(128*MiB, Byte, r.about("spark.executor.logs.rolling.maxSize",
 			"size in bytes at which a log is rolled, for the size strategy")),
-		MaxRetainedFiles: r.integer(-1, r.about("spark.executor.logs.rolling.maxRetainedFiles",
+		MaxRetainedFiles: r.integer(7, r.about("spark.executor.logs.rolling.maxRetainedFiles",
 			"number of rolled log files to retain; 0 or less retains all")),
 		Compress: r.boolean(false, r.about("spark.executor.logs.rolling.enableCompression",
 			"compress rolled log files")),

@@ -80,7 +80,7 @@ func (w *Worker) caches(r *reader, env Env) {
 			"total size of virtual environments above which unused environments are deleted")),
 		InstallerEnv: r.str("", r.about(keyPythonInstallerEnv,
 			"additional worker variables for the installer, comma-separated")),
-		Downloads: r.boolean(false, r.about(keyPythonDownloads,
+		Downloads: r.boolean(true, r.about(keyPythonDownloads,
 			"download the [Python version](../reference/python.md#interpreters) of a Spark Connect client, and the "+
 				"packages that PySpark needs, without a user's request")),
 	}

@@ -13,8 +13,7 @@ import (
 const maxColumns, tabWidth = 120, 4
 
 // oldNames matches identifiers that were replaced by the terms of the field. Ordinary words do not
-// belong here: a name is old, a word may be right elsewhere. Files named
-// deprecated*.go keep old names working, and are exempt.
+// belong here: a name is old, a word may be right elsewhere.
 var oldNames = regexp.MustCompile(`(?i)\b(secondOpinion|seekAdmission|appLink|goLine|jvmLine|driverLine|relayLine|` +
 	`holdBack|lateCopy|spaceReluctance|seenGone|killAsked|evictAsked|isAsked|farewellTime|maxAlike|forgetAlike|` +
 	`workerReconciled|leaderMute|leaderDeaf|leaderHears|maxKeeperPause|blindFor)\b`)
@@ -43,7 +42,7 @@ func TestStyle(t *testing.T) {
 			if !strings.HasPrefix(strings.TrimSpace(line), "//") && strings.Count(line, "`")%2 == 1 {
 				inText = !inText
 			}
-			if name := oldNames.FindString(line); name != "" && !strings.HasPrefix(path.Base(file), "deprecated") {
+			if name := oldNames.FindString(line); name != "" {
 				t.Errorf("%s:%d: %s is an old name: use the terms of Raft, Spark and Go", file, n, name)
 			}
 		}

@@ -60,11 +60,8 @@ func (k *Token) FromLogin() bool {
 	return k.UserNumber != 0 && k.CreatedBy != nil && k.CreatedBy.Via == history.ViaWeb
 }
 
-// BindsIdentities reports whether the effective format stores identities.
-func (s *State) BindsIdentities() bool { return s.Format() >= known.behaviours[separatesUsers] }
-
-// LinksByName reports whether a login may reach a local user of the same name without a link. That is so
-// in upgraded clusters, until an administrator turns it off.
+// LinksByName reports whether a login may reach a local user of the same name without a link. That can be
+// so only while State.HasFormerDefaults.
 func (s *State) LinksByName() bool { return s.begin().linksByName() }
 
 func (t *txn) linksByName() bool {

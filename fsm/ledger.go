@@ -202,7 +202,7 @@ func (t *txn) restoreUsage(r *usageRecord) error {
 
 func (s *State) checkLedger() (errs []error) {
 	hours, days := s.ledger.hours.Len(), s.ledger.days.Len()
-	if hours > MaxHourlyUsage || days > MaxDailyUsage || hours+days > 0 && !s.AccountsUsage() {
+	if hours > MaxHourlyUsage || days > MaxDailyUsage || hours+days > 0 && !s.does(accountsUsage) {
 		errs = append(errs, fmt.Errorf("%d hourly and %d daily usage records in format %d", hours, days, s.Format()))
 	}
 	return errs

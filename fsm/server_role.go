@@ -59,14 +59,11 @@ func (d *Driver) completesWithRun() bool {
 // separatesRuns allows WithdrawnRunEnded, and makes a Connect client forget its server when it is restarted.
 const separatesRuns behaviour = "runs have their own servers"
 
-// cleanRunsFormat is the first format with the roles of servers, and with the catalogs of schedules and runs.
+// cleanRunsFormat is the first format with the roles of servers.
 const cleanRunsFormat = 9
 
-// SeparatesRuns reports whether the effective format has the roles of servers and the catalogs of runs.
-func (s *State) SeparatesRuns() bool { return s.Format() >= cleanRunsFormat }
-
 // CreatedWithCleanRuns reports whether the cluster has never had the defaults of releases before 0.8.0, with which jobs
-// share servers, and schedules follow their owner's default catalog and have no lasting directory.
+// share servers, and schedules have no lasting directory.
 func (s *State) CreatedWithCleanRuns() bool { return s.counters.CreatedFormat >= cleanRunsFormat }
 
 // jobBaseFormat is the first format whose clusters resolve all relative paths of a job in its job directory.

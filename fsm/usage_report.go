@@ -30,9 +30,6 @@ type AccountUsage struct {
 	UnusedMemoryGiBHours float64
 }
 
-// AccountsUsage reports whether the format in force records usage.
-func (s *State) AccountsUsage() bool { return s.Format() >= known.behaviours[accountsUsage] }
-
 // UsageReport returns the usage from since to until, including what is still running at now.
 func (s *State) UsageReport(since, until, now int64) UsageReport {
 	since, until = min(max(since, 0), now), min(max(until, 0), now)
@@ -87,7 +84,7 @@ type reportedAccount struct {
 func (s *State) accountOf(r *usageRecord) reportedAccount {
 	a, holder := reportedAccount{account: account{r.User, r.Queue}}, r.Holder
 	u, known := s.UserRecord(r.User)
-	if !s.BindsIdentities() {
+	if !s.does(separatesUsers) {
 		holder = r.holderByTime(u)
 	}
 	if known && holder < u.holder() {

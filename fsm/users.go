@@ -107,9 +107,6 @@ func (u *User) valid() bool {
 		})
 }
 
-// ManagesUsers reports whether the format in force has users.
-func (s *State) ManagesUsers() bool { return s.CanWrite(&AddUser{}) == nil }
-
 // Users returns all users by name, including removed ones.
 func (s *State) Users() iter.Seq[*User] { return all(s.users) }
 
@@ -264,7 +261,7 @@ func (r *restorer) renumberTokens(u *User, number int) {
 func (s *State) checkUsers() (errs []error) {
 	numbers := map[int]bool{}
 	for u := range s.Users() {
-		if !u.valid() || numbers[u.Number] || !s.ManagesUsers() {
+		if !u.valid() || numbers[u.Number] || s.CanWrite(&AddUser{}) != nil {
 			errs = append(errs, fmt.Errorf("invalid user %q with number %d in format %d", u.Name, u.Number,
 				s.counters.Format))
 		}

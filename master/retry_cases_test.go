@@ -27,7 +27,7 @@ var notRetried = map[string]string{
 	"Logs/ReadKeptLog": changesNothing, "Reachability/Reach": changesNothing, "Jobs/GetCopy": changesNothing,
 	"Jobs/CheckFiles":      changesNothing,
 	"Jobs/ListFileRecords": changesNothing, "Quorum/ReadIndex": changesNothing, "Quorum/Membership": changesNothing,
-	"Quorum/Standing": changesNothing, "Quorum/Progress": changesNothing, "Quorum/ElectionState": changesNothing,
+	"Quorum/Progress": changesNothing, "Quorum/ElectionState": changesNothing,
 	"Quorum/Digest": changesNothing, "Quorum/Version": changesNothing, "Certificates/CheckJoin": changesNothing,
 	"Certificates/CheckMember": changesNothing,
 
@@ -246,7 +246,6 @@ func (r *retrier) changeWorkers() {
 	r.http("POST /v1/workers/{id}/undrain", "w1", "")
 	r.http("POST /worker/drain", "", "id=w1")
 	r.http("POST /worker/undrain", "", "id=w1")
-	r.call("Admin/DrainWorker", &pb.DrainWorkerRequest{Id: "w1"})
 	r.http("POST /workers/kill", "", "host=127.0.0.1")
 	r.call("Certificates/RevokeCertificates", &pb.RevokeCertificatesRequest{Identity: "worker w1"})
 	eventually(r.T, leaderOf(r.T, r.masters), "the revoked worker is DEAD", func(s *fsm.State) bool {

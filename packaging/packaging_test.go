@@ -146,13 +146,13 @@ func TestPackage(t *testing.T) {
 func (r root) checkInitialDefaults(file string) {
 	r.Helper()
 	env := config.Env{"FIRESTEEL_CONF_DIR": filepath.Dir(r.path(file)), "SPARK_LOCAL_IP": "127.0.0.1"}
-	master, err := config.LoadMaster(config.MasterFlags{NewCluster: true}, env)
+	master, err := config.LoadMaster(config.MasterFlags{}, env)
 	if err != nil || !master.Site.ForDrivers {
 		r.Errorf("the drivers of a new installation do not get the site's defaults: %v", err)
 	} else if !master.CountNonHeapMemory {
 		r.Error("a new installation does not count non-heap memory")
 	}
-	worker, err := config.LoadWorker(config.WorkerFlags{NewCluster: true}, env)
+	worker, err := config.LoadWorker(config.WorkerFlags{}, env)
 	if err != nil || !slices.Equal(worker.LocalDirs, []string{"/var/lib/firesteel/worker/scratch"}) {
 		r.Errorf("a new installation has the scratch space %q: %v", worker.LocalDirs, err)
 	}

@@ -38,8 +38,7 @@
 //   - joining.go, setback.go, recovery.go: members that have lost their data or were set back by a
 //     backup; checksum.go detects a lost entry. raiseterm.go, readdir.go, replay.go and
 //     replaydir.go: what operators need to inspect and restore a cluster.
-//   - legacy.go and mixed.go: data directories and members of the first release. deprecated.go has
-//     the names of earlier releases.
+//   - legacy.go: the data directories of the first release.
 //   - stats.go, logging.go, futures.go are helpers; simulation.go replaces disk and network.
 //
 // DESIGN.md in this directory has the flows and the reasons.

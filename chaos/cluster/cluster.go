@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"os"
 	"path/filepath"
@@ -47,9 +48,8 @@ type Config struct {
 	Net *netns.Net
 	// Secure makes the cluster by clusterd init, and has all other machines join by its tokens.
 	Secure bool
-	// NewDefaults gives the workers of a secure cluster config.NewDefaults, as on the reference deployment. Otherwise
-	// they are like those of an upgraded cluster, so that a test behaves alike with and without Secure.
-	NewDefaults bool
+	// AllDefaults leaves out the settings of predictableSettings, as on the reference deployment.
+	AllDefaults bool
 	// Outlive keeps the cluster running after the end of this process.
 	Outlive bool
 }
@@ -161,7 +161,7 @@ func New(c Config) (*Cluster, error) {
 		cl.Masters = append(cl.Masters, m)
 	}
 	if c.Secure {
-		if cl.Secrets, err = cl.runInit(c.Binary, c.NewDefaults); err != nil {
+		if cl.Secrets, err = cl.runInit(c.Binary); err != nil {
 			return nil, err
 		}
 	}
@@ -194,9 +194,26 @@ func New(c Config) (*Cluster, error) {
 // propertyEscapes escapes a value as in a file of Java's Properties.
 var propertyEscapes = strings.NewReplacer(`\`, `\\`, "\n", `\n`, "\r", `\r`, "\t", `\t`)
 
+// predictableSettings turn off the defaults with which a test could not predict a heap's size or the number of drivers,
+// or would download Python. Config.Properties take precedence.
+func predictableSettings(c Config) map[string]string {
+	settings := map[string]string{}
+	if c.AllDefaults {
+		return settings
+	}
+	settings["spark.firesteel.worker.memoryBurst"] = "1"
+	settings["spark.firesteel.worker.python.downloads"] = "false"
+	if !c.Secure {
+		settings["spark.firesteel.connect.autoWarm.max"] = "0"
+	}
+	return settings
+}
+
 func writeProperties(c Config) (string, error) {
+	properties := predictableSettings(c)
+	maps.Copy(properties, c.Properties)
 	var b strings.Builder
-	for k, v := range c.Properties {
+	for k, v := range properties {
 		fmt.Fprintf(&b, "%s %s\n", k, propertyEscapes.Replace(v))
 	}
 	if c.Net != nil { // only root can make one, and executors run as this process's user

@@ -18,7 +18,7 @@ type Secrets struct {
 }
 
 // runInit runs clusterd init for the first master, and takes the secrets from where an operator does.
-func (c *Cluster) runInit(binary string, newDefaults bool) (Secrets, error) {
+func (c *Cluster) runInit(binary string) (Secrets, error) {
 	dir := c.DataDir(c.Masters[0])
 	args := []string{"init", "--id", c.Masters[0].ID, "--data-dir", dir}
 	for _, m := range c.Masters {
@@ -28,23 +28,7 @@ func (c *Cluster) runInit(binary string, newDefaults bool) (Secrets, error) {
 	if err != nil {
 		return Secrets{}, fmt.Errorf("clusterd init: %w: %s", err, out)
 	}
-	if !newDefaults {
-		if err := dropWorkerDefaults(filepath.Join(dir, "security", "cluster.json")); err != nil {
-			return Secrets{}, err
-		}
-	}
 	return readSecrets(dir, out)
-}
-
-// dropWorkerDefaults clears NewWorkers and Generation in the file of an authority.Bundle of any version.
-func dropWorkerDefaults(path string) error {
-	bundle, err := os.ReadFile(path)
-	if err != nil {
-		return err
-	}
-	bundle = regexp.MustCompile(`"generation":\s*\d+`).ReplaceAll(bundle, []byte(`"generation": 0`))
-	mark := regexp.MustCompile(`"new_workers":\s*true`)
-	return os.WriteFile(path, mark.ReplaceAll(bundle, []byte(`"new_workers": false`)), 0o600)
 }
 
 // readSecrets returns the secrets in the data directory and the output of clusterd init.

@@ -120,6 +120,7 @@ func newFixture(t *testing.T, v version, cfg cluster.Config) *fixture {
 	f.must(os.Mkdir(f.home, 0o755))
 	f.install(v)
 	cfg.Binary, cfg.Run, cfg.Cores = f.link, run, 8
+	cfg.AllDefaults = true
 	cfg.Env = []string{"XDG_CONFIG_HOME=" + filepath.Join(run.Dir, "daemon-config")}
 	f.Cluster, err = cluster.New(cfg)
 	f.must(err)

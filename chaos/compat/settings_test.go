@@ -16,7 +16,7 @@ const lastWithoutStoredSettings = firstWithProjects
 func TestSettingsSurviveAnUpgrade(t *testing.T) {
 	t.Parallel()
 	old, current := versions(t, lastWithoutStoredSettings)
-	f := newFixture(t, old, cluster.Config{Masters: 3, Workers: 1, Secure: true, NewDefaults: true,
+	f := newFixture(t, old, cluster.Config{Masters: 3, Workers: 1, Secure: true,
 		Properties: map[string]string{"spark.deploy.retainedDrivers": "77"}})
 	f.startMasters(0)
 	f.startWorker(f.Workers[0])
@@ -60,7 +60,7 @@ func TestSettingsSurviveAnUpgrade(t *testing.T) {
 func TestClusterFromInitHasTheNewDefaults(t *testing.T) {
 	t.Parallel()
 	_, current := versions(t, released.Latest())
-	f := newFixture(t, current, cluster.Config{Masters: 3, Workers: 1, Secure: true, NewDefaults: true})
+	f := newFixture(t, current, cluster.Config{Masters: 3, Workers: 1, Secure: true})
 	f.must(f.Masters[0].Start())
 	f.until(current, "clusterctl settings set spark.deploy.defaultCores=3 spark.worker.cleanup.appDataTtl=3600")
 	f.startMasters(0)

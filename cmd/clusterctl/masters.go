@@ -148,6 +148,8 @@ func runTransfer(c *cli.Context) error {
 type upgradeJSON struct {
 	Format int32 `json:"format"`
 	Before int32 `json:"before"`
+	// Notes say what the upgrade has written into existing work.
+	Notes []string `json:"notes,omitempty"`
 }
 
 func (u *upgradeJSON) Table(t *output.Table) {
@@ -159,6 +161,9 @@ func (u *upgradeJSON) Table(t *output.Table) {
 	t.Line("Upgrade finished: the cluster now uses state format %d instead of %d. Older versions can no longer "+
 		"join as masters.",
 		u.Format, u.Before)
+	for _, note := range u.Notes {
+		t.Line("%s", output.Cell(note))
+	}
 }
 
 func runFinishUpgrade(c *cli.Context) error {
@@ -174,6 +179,6 @@ func runFinishUpgrade(c *cli.Context) error {
 		if err := overview.UnfinishedUpgrade(s.Masters, reply.GetFormat(), int32(fsm.NewestFormat())); err != nil {
 			return err
 		}
-		return show(c, &upgradeJSON{Format: reply.GetFormat(), Before: reply.GetBefore()})
+		return show(c, &upgradeJSON{Format: reply.GetFormat(), Before: reply.GetBefore(), Notes: reply.GetNotes()})
 	})
 }

@@ -69,10 +69,10 @@ func usersCommand() *cli.Command {
 				Action:      runUsersUnlink,
 			},
 			{
-				Name: "link-by-name", Usage: "show or set whether an SSO login reaches a local user of the same name",
-				ArgsUsage: "[on|off]",
-				Description: "It is off in a new cluster, and on after an upgrade. It never applies to\n" +
-					"administrators, and never grants more than the login's own role.",
+				Name: "link-by-name", Usage: "list the users whose SSO logins need a link, or end linking by name",
+				ArgsUsage: "[off]",
+				Description: "With linking by name, an SSO login reaches a local user of the same name. It can be\n" +
+					"on only until an upgrade to 0.10.0 is finished.",
 				Action: runUsersLinkByName,
 			},
 			{
@@ -269,9 +269,9 @@ func runUsersUnlink(c *cli.Context) error {
 func runUsersLinkByName(c *cli.Context) error {
 	setting := c.Args().First()
 	if c.Args().Present() && setting != "on" && setting != "off" {
-		return usage.Errorf(c, "invalid argument %q: use on or off", setting)
+		return usage.Errorf(c, "invalid argument %q: use off", setting)
 	}
-	return with(c, 0, 1, "on or off", func(ctx context.Context, cl *client.Client) error {
+	return with(c, 0, 1, "off", func(ctx context.Context, cl *client.Client) error {
 		linking, err := users.LinkByName(ctx, clusterpb.NewUsersClient(cl), setting)
 		if err != nil {
 			return err

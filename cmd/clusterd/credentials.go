@@ -11,7 +11,6 @@ import (
 	"github.com/firesteel/firesteel/cmd/internal/usage"
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/internal/daemon/backup"
-	"github.com/firesteel/firesteel/internal/spec/generation"
 	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/firesteel/firesteel/membership"
 	"github.com/firesteel/firesteel/security/authority"
@@ -203,10 +202,11 @@ func keyringOf(credentials *authority.Credentials) func() []string {
 	return func() []string { return credentials.Bundle().SparkSecrets() }
 }
 
-// generationOf returns the generation of a daemon's cluster. credentials may be nil.
-func generationOf(credentials *authority.Credentials) generation.Generation {
+// hadNoDriverFiles returns config.MasterFlags.HadNoDriverFiles. credentials may be nil.
+func hadNoDriverFiles(credentials *authority.Credentials) bool {
 	if credentials == nil {
-		return generation.Stock
+		return true
 	}
-	return generation.Of(credentials.Bundle())
+	bundle := credentials.Bundle()
+	return bundle.Generation == 0 && !bundle.NewCluster
 }

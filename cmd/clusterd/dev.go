@@ -17,7 +17,6 @@ import (
 	"github.com/firesteel/firesteel/cmd/internal/findspark"
 	"github.com/firesteel/firesteel/cmd/internal/usage"
 	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/spec/generation"
 	"github.com/firesteel/firesteel/master"
 	"github.com/firesteel/firesteel/worker"
 	"github.com/urfave/cli/v2"
@@ -142,8 +141,7 @@ func (d *devCluster) startMaster(ctx context.Context, i int) (*master.Master, er
 	spark, err := config.LoadMaster(config.MasterFlags{
 		Host: &host, Port: &port, WebUIPort: &pages, RESTPort: &anyPort, PropertiesFile: d.c.String("properties-file"),
 		SparkHome: firstHome(d.homes), ConnectWarm: given(d.c, "connect-warm", d.c.Int),
-		Generation: generation.Current,
-		DataDir:    filepath.Join(d.dir, id),
+		DataDir: filepath.Join(d.dir, id),
 	}, d.env)
 	if err != nil {
 		return nil, err
@@ -173,7 +171,7 @@ func (d *devCluster) startWorker(ctx context.Context, i int, masters []string) (
 	host, anyPort, dir, memory := devHost, 0, filepath.Join(d.dir, id, "work"), d.c.String("memory")
 	spark, err := config.LoadWorker(config.WorkerFlags{
 		Host: &host, Port: &anyPort, WebUIPort: &anyPort, Cores: given(d.c, "cores", d.c.Int), Memory: &memory,
-		WorkDir: &dir, Generation: generation.Current,
+		WorkDir:        &dir,
 		PropertiesFile: d.c.String("properties-file"), SparkHome: firstHome(d.homes),
 	}, d.env)
 	if err != nil {

@@ -17,7 +17,6 @@ import (
 	"github.com/firesteel/firesteel/cmd/internal/usage"
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/spec/generation"
 	"github.com/firesteel/firesteel/internal/util/atomicfile"
 	"github.com/firesteel/firesteel/membership"
 	"github.com/firesteel/firesteel/raftnode/storage"
@@ -128,9 +127,9 @@ func (n *newCluster) make() error {
 	bundle.GossipKeys = []string{membership.GenerateKey()}
 	bundle.SparkSecret = authority.NewSparkSecret()
 	bundle.Masters, bundle.Setup = len(n.hosts), n.site
-	_, err = os.Stat(filepath.Join(n.dataDir, storage.LogFile)) // of a cluster that had no certificates
-	if errors.Is(err, fs.ErrNotExist) {
-		generation.Current.Store(&bundle)
+	_, err = os.Stat(filepath.Join(n.dataDir, storage.LogFile))
+	if errors.Is(err, fs.ErrNotExist) { // otherwise its work may still need the upgrade of a cluster without certificates
+		bundle.Generation = authority.LastGeneration
 	}
 	credentials, err := issuer.CredentialsWith(bundle, authority.Master, n.id)
 	if err != nil {

@@ -13,7 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/spec/generation"
 	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/firesteel/firesteel/master"
 	"github.com/firesteel/firesteel/rpc"
@@ -49,9 +48,9 @@ func TestInit(t *testing.T) {
 	if first, err := token.ReadFirst(filepath.Join(dir, "m1", "security")); err != nil || first != nil {
 		t.Errorf("a backup of the credentials would bring the first tokens back: %v, %v", first, err)
 	}
-	if c, err := authority.Load(filepath.Join(dir, "m1", "security")); err != nil || !c.Bundle().NewCluster ||
-		c.Bundle().Generation != int(generation.Current) {
-		t.Errorf("the cluster does not get the defaults of a first installation: %v", err)
+	if c, err := authority.Load(filepath.Join(dir, "m1", "security")); err != nil ||
+		c.Bundle().Generation != authority.LastGeneration {
+		t.Errorf("a worker of 0.9.0 would not get the present defaults: %v", err)
 	}
 	ports := newPorts(t, 2)
 	tokenFor := func(role string) string {

@@ -199,8 +199,8 @@ func masterConfig(c *cli.Context) (master.Config, error) {
 		Host: given(c, "host", c.String), Port: given(c, "port", c.Int), WebUIPort: given(c, "webui-port", c.Int),
 		RESTPort: given(c, "rest-port", c.Int), PropertiesFile: c.String("properties-file"),
 		Keyring: keyringOf(credentials), Bind: c.String("bind"), ConnectWarm: given(c, "connect-warm", c.Int),
-		Generation: generationOf(credentials),
-		FromSetup:  credentials != nil && credentials.Bundle().Setup != "", DataDir: c.String("data-dir"),
+		HadNoDriverFiles: hadNoDriverFiles(credentials),
+		FromSetup:        credentials != nil && credentials.Bundle().Setup != "", DataDir: c.String("data-dir"),
 	}, env)
 	if err != nil {
 		return master.Config{}, err

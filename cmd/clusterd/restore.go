@@ -39,7 +39,6 @@ const (
   clusterctl tokens revoke ID
   clusterctl certs revoke --force worker|master NAME    (also for a removed master)
   clusterctl users remove|rotate|unlink|link|update NAME
-  clusterctl users link-by-name
   clusterctl certs rotate
   clusterctl keyring rotate [--spark]
   clusterctl keyring revoke

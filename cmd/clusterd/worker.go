@@ -245,7 +245,6 @@ func workerConfig(c *cli.Context) (worker.Config, error) {
 		Properties: worker.InheritedProperties(supervisor),
 		Keyring:    keyringOf(credentials), Bind: c.String("bind"), Labels: given(c, "labels", c.String),
 		Ephemeral: c.Bool("ephemeral"), DataDir: c.String("data-dir"),
-		Generation: generationOf(credentials),
 	}, env)
 	if err != nil {
 		return worker.Config{}, err

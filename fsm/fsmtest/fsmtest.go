@@ -26,9 +26,13 @@ type Machine struct {
 	sub   *fsm.Subscription
 }
 
-// New returns an empty Machine. A command that would stop the masters fails the test.
-func New(t *testing.T) *Machine {
+// New returns an empty Machine in the newest format. A command that would stop the masters fails the test.
+func New(t *testing.T) *Machine { return NewInFormat(t, fsm.NewestFormat()) }
+
+// NewInFormat is New for a test of an upgrade.
+func NewInFormat(t *testing.T, format int) *Machine {
 	m := &Machine{t: t, Machine: fsm.New(fsm.Config{Fatal: func(err error) { t.Errorf("fatal: %v", err) }})}
+	m.Do(&fsm.RaiseFormat{To: format}, nil)
 	_, m.sub = m.Subscribe()
 	t.Cleanup(m.sub.Close)
 	return m

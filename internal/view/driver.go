@@ -60,7 +60,6 @@ type Driver struct {
 	Outdated []string `json:"outdated"`
 	// StartRetry is null unless its last start has failed and is retried.
 	StartRetry *StartRetry `json:"startRetry"`
-	FormerDriverKeys
 }
 
 // DriverRun is an earlier run of a driver.
@@ -128,7 +127,7 @@ func (r *Reader) Driver(d *fsm.Driver) *clusterpb.DriverView {
 		v.AppName, v.User = cmp.Or(v.GetAppName(), a.Name), cmp.Or(v.GetUser(), a.User)
 	}
 	v.User = cmp.Or(v.GetUser(), v.GetSubmittedBy().GetUser()) // until its application registers
-	return withDeprecatedDriverFields(v)
+	return v
 }
 
 // reachedTimeLimit reports whether a scheduled driver was killed at the time limit.
@@ -148,8 +147,8 @@ func DriverOf(d *clusterpb.DriverView) Driver {
 		MainClass: d.GetMainClass(), Cores: d.GetCores(), MemoryMB: d.GetMemoryMb(),
 		Submitted: Time(d.GetSubmittedMs()), Started: Time(d.GetStartedMs()), Ended: Time(d.GetEndedMs()),
 		Worker: d.GetWorkerId(), Host: d.GetWorkerHost(), Exception: d.GetException(),
-		KillRequested: d.GetKillRequested(), FormerDriverKeys: FormerDriverKeys{d.GetKillRequested()},
-		Restarts: d.GetRestarts(), RestartReason: d.GetRestartReason(), Restarted: Time(d.GetRestartedMs()),
+		KillRequested: d.GetKillRequested(),
+		Restarts:      d.GetRestarts(), RestartReason: d.GetRestartReason(), Restarted: Time(d.GetRestartedMs()),
 		WaitsFor: d.GetWaitsFor(), Service: serviceOf(d.GetService()), Schedule: d.GetSchedule(),
 		Unreachable: Time(d.GetUnreachableMs()), Server: d.GetServer(), ServerID: d.GetServerId(),
 		Apps: list(d.GetApps()), Release: d.GetRelease(), Program: d.GetProgram(), AppName: d.GetAppName(),

@@ -12,15 +12,6 @@ type WorkerHealth struct {
 	DiskFull     []DiskFullInfo   `json:"diskFull"`                      // by id
 	Broken       []BrokenInfo     `json:"brokenInstallations,omitempty"` // by id
 	RemovalPause *PauseInfo       `json:"removalPause"`                  // null unless removals are paused
-
-	// HeldBack is a copy of Quarantined under its former name.
-	//
-	// Deprecated: Use Quarantined.
-	HeldBack []QuarantineInfo `json:"heldBack"`
-	// Brake is a copy of RemovalPause under its former name.
-	//
-	// Deprecated: Use RemovalPause.
-	Brake *PauseInfo `json:"brake"`
 }
 
 // SuspectInfo is a worker that did not answer a probe: nothing new is placed there.
@@ -85,6 +76,5 @@ func (r *Reader) WorkerHealth() WorkerHealth {
 	if b := r.state.RemovalPause(); b.Since != 0 {
 		out.RemovalPause = &PauseInfo{Since: b.Since, Until: b.Until, Suspects: b.Suspects, Workers: b.Workers}
 	}
-	out.HeldBack, out.Brake = out.Quarantined, out.RemovalPause
 	return out
 }

@@ -32,7 +32,7 @@ func (r *Reader) Status() *clusterpb.ClusterStatusReply {
 	for _, v := range slices.Sorted(maps.Keys(byVersion)) {
 		out.WorkerVersions = append(out.WorkerVersions, &clusterpb.WorkerVersion{Version: v, WorkerIds: byVersion[v]})
 	}
-	return withDeprecatedStatusFields(out)
+	return out
 }
 
 // WorkerTotals counts workers by state. Cores and memory are those of ALIVE workers, as in Spark.

@@ -42,8 +42,6 @@ type Worker struct {
 	Used         map[string][]string `json:"resourcesUsed"`
 	Version      string              `json:"version"`
 	Labels       []string            `json:"labels"`
-	HeldUntil    Time                `json:"heldUntil"` // former name of quarantinedUntil
-	Doubt        string              `json:"doubt"`     // former name of problem
 }
 
 var workerKinds = map[fsm.WorkerKind]string{fsm.WorkerGo: "go", fsm.WorkerJVM: "jvm"}
@@ -71,7 +69,7 @@ func (r *Reader) Worker(w *fsm.Worker) *clusterpb.WorkerView {
 	for range r.state.DriversHeldFor(w.ID) { // they may still be running
 		v.Drivers++
 	}
-	return withDeprecatedWorkerFields(v)
+	return v
 }
 
 // Health returns why a worker is suspected, quarantined, restarting, low on disk space or has a broken
@@ -97,7 +95,7 @@ func (r *Reader) Health(w *fsm.Worker) *clusterpb.WorkerHealth {
 	if health.QuarantinedUntil > r.now {
 		v.QuarantinedUntilMs = health.QuarantinedUntil
 	}
-	return withDeprecatedHealthFields(v)
+	return v
 }
 
 // WorkerOf converts a view to JSON.
@@ -111,7 +109,7 @@ func WorkerOf(w *clusterpb.WorkerView) Worker {
 		ShuffleApps: w.GetShuffleApps(), Pool: w.GetPool(),
 		Suspected: Time(h.GetSuspectedMs()), Quarantined: Time(h.GetQuarantinedUntilMs()), Problem: h.GetReason(),
 		Resources: addresses(w.GetResources()), Used: addresses(w.GetResourcesUsed()), Version: w.GetVersion(),
-		HeldUntil: Time(h.GetQuarantinedUntilMs()), Doubt: h.GetReason(), Labels: list(w.GetLabels()),
+		Labels:     list(w.GetLabels()),
 		Restarting: Time(h.GetRestartingMs()), Agent: agentOf(w.GetAgent()), DiskFull: Time(h.GetDiskFullMs()),
 		BorrowedMB: w.GetMemoryBorrowedMb(), Broken: Time(h.GetBrokenInstallationMs()),
 	}

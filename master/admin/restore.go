@@ -14,6 +14,7 @@ import (
 	"github.com/firesteel/firesteel/internal/daemon/backup"
 	"github.com/firesteel/firesteel/internal/daemon/snapfile"
 	"github.com/firesteel/firesteel/internal/spec/storedfiles"
+	"github.com/firesteel/firesteel/master/internal/pinning"
 	"github.com/firesteel/firesteel/master/internal/replay"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/grpc"
@@ -122,11 +123,12 @@ func (a *Server) restoreFile(ctx context.Context, f *snapfile.File, opts *cluste
 	if err != nil {
 		return nil, a.status(err)
 	}
-	a.deps.Log.Warn("snapshot restored", "index", index, "result", fmt.Sprintf("%+v", done))
+	a.deps.Log.Warn("snapshot restored", "index", index, "result", fmt.Sprintf("%+v", done.StateRestored))
 	return &clusterpb.RestoreSnapshotReply{
 		Index: index, Workers: int32(done.Workers), Apps: int32(done.Apps), Drivers: int32(done.Drivers),
 		EndedApps: int32(done.EndedApps), EndedDrivers: int32(done.EndedDrivers),
 		CompletedApps: int32(done.CompletedApps), CompletedDrivers: int32(done.CompletedDrivers),
+		Notes: done.Notes,
 	}, nil
 }
 
@@ -151,10 +153,23 @@ func (u *uploadReader) Read(b []byte) (int, error) {
 
 var _ io.Reader = (*uploadReader)(nil)
 
+// Restored is the result of Restore.
+type Restored struct {
+	fsm.StateRestored
+	Notes []string // what was written into the work of an earlier release, see package pinning
+}
+
 // Restore replaces the state of the cluster through the log. It starts again if a change of the
 // leader has dropped what was staged.
-func (a *Server) Restore(ctx context.Context, s *fsm.State, opts *clusterpb.RestoreOptions) (done fsm.StateRestored,
+func (a *Server) Restore(ctx context.Context, s *fsm.State, opts *clusterpb.RestoreOptions) (done Restored,
 	index uint64, err error) {
+	own, err := a.read(ctx, false)
+	if err != nil {
+		return done, 0, err
+	}
+	if !own.HasFormerDefaults() {
+		s, done.Notes = pinning.Backup(s, &a.deps.Settings, now())
+	}
 	var raw bytes.Buffer
 	if err := s.Write(&raw); err != nil {
 		return done, 0, err
@@ -171,7 +186,7 @@ func (a *Server) Restore(ctx context.Context, s *fsm.State, opts *clusterpb.Rest
 				ID: id, Size: int64(raw.Len()), SHA256: sum[:], At: now(), Keep: opts.GetKeep(),
 				RetainedApps: a.deps.Settings.RetainedApplications, RetainedDrivers: a.deps.Settings.RetainedDrivers,
 			}
-			index, err = a.deps.ProposeOnce(ctx, id, cmd, &done)
+			index, err = a.deps.ProposeOnce(ctx, id, cmd, &done.StateRestored)
 		}
 		if fsm.RefusalCode(err) != fsm.CodeInvalid {
 			break
@@ -180,7 +195,13 @@ func (a *Server) Restore(ctx context.Context, s *fsm.State, opts *clusterpb.Rest
 	if err != nil || replay.RequestID(ctx) != "" { // a retry gets the first result, and leaves its pieces
 		a.unstage(replay.Without(ctx), id)
 	}
-	return done, index, err
+	if err != nil {
+		return done, 0, err
+	}
+	for _, note := range done.Notes {
+		a.deps.Log.Warn("restored work upgraded", "change", note)
+	}
+	return done, index, nil
 }
 
 // unstage drops what was staged of a restore that has failed. It would stay in the state of every

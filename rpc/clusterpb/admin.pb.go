@@ -748,12 +748,6 @@ type ClusterStatusReply struct {
 	Problem string `protobuf:"bytes,21,opt,name=problem,proto3" json:"problem,omitempty"`
 	// Whoever reaches the ports of the master that answers can run programs: it was started with --insecure.
 	Insecure bool `protobuf:"varint,22,opt,name=insecure,proto3" json:"insecure,omitempty"`
-	// Copies of unhealthy_workers and removals_paused_until_ms under their former names.
-	//
-	// Deprecated: Marked as deprecated in rpc/clusterpb/admin.proto.
-	Doubts []*WorkerHealth `protobuf:"bytes,23,rep,name=doubts,proto3" json:"doubts,omitempty"`
-	// Deprecated: Marked as deprecated in rpc/clusterpb/admin.proto.
-	VerdictsHeldUntilMs int64 `protobuf:"varint,24,opt,name=verdicts_held_until_ms,json=verdictsHeldUntilMs,proto3" json:"verdicts_held_until_ms,omitempty"`
 	// Names the workers that cannot isolate users by Unix account; empty if all can, or if there are no managed users.
 	IsolationWarning string `protobuf:"bytes,80,opt,name=isolation_warning,json=isolationWarning,proto3" json:"isolation_warning,omitempty"`
 	// The name by which clients reach all masters, as this master has it. Empty if it has none; unset if this master
@@ -951,22 +945,6 @@ func (x *ClusterStatusReply) GetInsecure() bool {
 		return x.Insecure
 	}
 	return false
-}
-
-// Deprecated: Marked as deprecated in rpc/clusterpb/admin.proto.
-func (x *ClusterStatusReply) GetDoubts() []*WorkerHealth {
-	if x != nil {
-		return x.Doubts
-	}
-	return nil
-}
-
-// Deprecated: Marked as deprecated in rpc/clusterpb/admin.proto.
-func (x *ClusterStatusReply) GetVerdictsHeldUntilMs() int64 {
-	if x != nil {
-		return x.VerdictsHeldUntilMs
-	}
-	return 0
 }
 
 func (x *ClusterStatusReply) GetIsolationWarning() string {
@@ -1539,10 +1517,6 @@ type WorkerHealth struct {
 	// It failed repeatedly, and is in quarantine until then; 0: it is not.
 	QuarantinedUntilMs int64  `protobuf:"varint,3,opt,name=quarantined_until_ms,json=quarantinedUntilMs,proto3" json:"quarantined_until_ms,omitempty"`
 	Reason             string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
-	// Copy of quarantined_until_ms under its former name.
-	//
-	// Deprecated: Marked as deprecated in rpc/clusterpb/admin.proto.
-	HeldUntilMs int64 `protobuf:"varint,5,opt,name=held_until_ms,json=heldUntilMs,proto3" json:"held_until_ms,omitempty"`
 	// Its agent is being replaced since then; 0: it is not.
 	RestartingMs int64 `protobuf:"varint,110,opt,name=restarting_ms,json=restartingMs,proto3" json:"restarting_ms,omitempty"`
 	// One of its disks is nearly full since then; 0: none is.
@@ -1609,14 +1583,6 @@ func (x *WorkerHealth) GetReason() string {
 		return x.Reason
 	}
 	return ""
-}
-
-// Deprecated: Marked as deprecated in rpc/clusterpb/admin.proto.
-func (x *WorkerHealth) GetHeldUntilMs() int64 {
-	if x != nil {
-		return x.HeldUntilMs
-	}
-	return 0
 }
 
 func (x *WorkerHealth) GetRestartingMs() int64 {
@@ -1767,10 +1733,6 @@ type WorkerView struct {
 	ResourcesUsed map[string]*Addresses `protobuf:"bytes,18,rep,name=resources_used,json=resourcesUsed,proto3" json:"resources_used,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// Of its program, such as 1.2.3, or "Spark 3.5.9" for Spark's own Worker.
 	Version string `protobuf:"bytes,19,opt,name=version,proto3" json:"version,omitempty"`
-	// Copy of health under its former name.
-	//
-	// Deprecated: Marked as deprecated in rpc/clusterpb/admin.proto.
-	Doubt *WorkerHealth `protobuf:"bytes,20,opt,name=doubt,proto3" json:"doubt,omitempty"`
 	// Labels that queues and applications can require.
 	Labels []string `protobuf:"bytes,90,rep,name=labels,proto3" json:"labels,omitempty"`
 	// Not set for a worker without a supervisor.
@@ -1963,14 +1925,6 @@ func (x *WorkerView) GetVersion() string {
 	return ""
 }
 
-// Deprecated: Marked as deprecated in rpc/clusterpb/admin.proto.
-func (x *WorkerView) GetDoubt() *WorkerHealth {
-	if x != nil {
-		return x.Doubt
-	}
-	return nil
-}
-
 func (x *WorkerView) GetLabels() []string {
 	if x != nil {
 		return x.Labels
@@ -1985,103 +1939,6 @@ func (x *WorkerView) GetAgent() *AgentView {
 	return nil
 }
 
-type DrainWorkerRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *DrainWorkerRequest) Reset() {
-	*x = DrainWorkerRequest{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[23]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *DrainWorkerRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*DrainWorkerRequest) ProtoMessage() {}
-
-func (x *DrainWorkerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[23]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use DrainWorkerRequest.ProtoReflect.Descriptor instead.
-func (*DrainWorkerRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{23}
-}
-
-func (x *DrainWorkerRequest) GetId() string {
-	if x != nil {
-		return x.Id
-	}
-	return ""
-}
-
-type DrainWorkerReply struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	// The executors and drivers that are still running on the worker.
-	Executors     int32 `protobuf:"varint,1,opt,name=executors,proto3" json:"executors,omitempty"`
-	Drivers       int32 `protobuf:"varint,2,opt,name=drivers,proto3" json:"drivers,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *DrainWorkerReply) Reset() {
-	*x = DrainWorkerReply{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[24]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *DrainWorkerReply) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*DrainWorkerReply) ProtoMessage() {}
-
-func (x *DrainWorkerReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[24]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use DrainWorkerReply.ProtoReflect.Descriptor instead.
-func (*DrainWorkerReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{24}
-}
-
-func (x *DrainWorkerReply) GetExecutors() int32 {
-	if x != nil {
-		return x.Executors
-	}
-	return 0
-}
-
-func (x *DrainWorkerReply) GetDrivers() int32 {
-	if x != nil {
-		return x.Drivers
-	}
-	return 0
-}
-
 type DrainWorkersRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// If one of them is not registered, or is DEAD, none is drained.
@@ -2092,7 +1949,7 @@ type DrainWorkersRequest struct {
 
 func (x *DrainWorkersRequest) Reset() {
 	*x = DrainWorkersRequest{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[25]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2104,7 +1961,7 @@ func (x *DrainWorkersRequest) String() string {
 func (*DrainWorkersRequest) ProtoMessage() {}
 
 func (x *DrainWorkersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[25]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2117,7 +1974,7 @@ func (x *DrainWorkersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainWorkersRequest.ProtoReflect.Descriptor instead.
 func (*DrainWorkersRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{25}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *DrainWorkersRequest) GetIds() []string {
@@ -2137,7 +1994,7 @@ type DrainWorkersReply struct {
 
 func (x *DrainWorkersReply) Reset() {
 	*x = DrainWorkersReply{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[26]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2149,7 +2006,7 @@ func (x *DrainWorkersReply) String() string {
 func (*DrainWorkersReply) ProtoMessage() {}
 
 func (x *DrainWorkersReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[26]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2162,7 +2019,7 @@ func (x *DrainWorkersReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainWorkersReply.ProtoReflect.Descriptor instead.
 func (*DrainWorkersReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{26}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *DrainWorkersReply) GetWorkers() []*DrainedWorker {
@@ -2188,7 +2045,7 @@ type DrainedWorker struct {
 
 func (x *DrainedWorker) Reset() {
 	*x = DrainedWorker{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[27]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2200,7 +2057,7 @@ func (x *DrainedWorker) String() string {
 func (*DrainedWorker) ProtoMessage() {}
 
 func (x *DrainedWorker) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[27]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2213,7 +2070,7 @@ func (x *DrainedWorker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainedWorker.ProtoReflect.Descriptor instead.
 func (*DrainedWorker) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{27}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *DrainedWorker) GetId() string {
@@ -2261,7 +2118,7 @@ type EvictWorkersRequest struct {
 
 func (x *EvictWorkersRequest) Reset() {
 	*x = EvictWorkersRequest{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[28]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2273,7 +2130,7 @@ func (x *EvictWorkersRequest) String() string {
 func (*EvictWorkersRequest) ProtoMessage() {}
 
 func (x *EvictWorkersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[28]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2286,7 +2143,7 @@ func (x *EvictWorkersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EvictWorkersRequest.ProtoReflect.Descriptor instead.
 func (*EvictWorkersRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{28}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *EvictWorkersRequest) GetIds() []string {
@@ -2307,7 +2164,7 @@ type EvictWorkersReply struct {
 
 func (x *EvictWorkersReply) Reset() {
 	*x = EvictWorkersReply{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[29]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2319,7 +2176,7 @@ func (x *EvictWorkersReply) String() string {
 func (*EvictWorkersReply) ProtoMessage() {}
 
 func (x *EvictWorkersReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[29]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2332,7 +2189,7 @@ func (x *EvictWorkersReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EvictWorkersReply.ProtoReflect.Descriptor instead.
 func (*EvictWorkersReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{29}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *EvictWorkersReply) GetExecutors() int32 {
@@ -2358,7 +2215,7 @@ type UndrainWorkerRequest struct {
 
 func (x *UndrainWorkerRequest) Reset() {
 	*x = UndrainWorkerRequest{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[30]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2370,7 +2227,7 @@ func (x *UndrainWorkerRequest) String() string {
 func (*UndrainWorkerRequest) ProtoMessage() {}
 
 func (x *UndrainWorkerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[30]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2383,7 +2240,7 @@ func (x *UndrainWorkerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndrainWorkerRequest.ProtoReflect.Descriptor instead.
 func (*UndrainWorkerRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{30}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *UndrainWorkerRequest) GetId() string {
@@ -2401,7 +2258,7 @@ type UndrainWorkerReply struct {
 
 func (x *UndrainWorkerReply) Reset() {
 	*x = UndrainWorkerReply{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[31]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2413,7 +2270,7 @@ func (x *UndrainWorkerReply) String() string {
 func (*UndrainWorkerReply) ProtoMessage() {}
 
 func (x *UndrainWorkerReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[31]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2426,7 +2283,7 @@ func (x *UndrainWorkerReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndrainWorkerReply.ProtoReflect.Descriptor instead.
 func (*UndrainWorkerReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{31}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{29}
 }
 
 type ConfirmWorkerDownRequest struct {
@@ -2438,7 +2295,7 @@ type ConfirmWorkerDownRequest struct {
 
 func (x *ConfirmWorkerDownRequest) Reset() {
 	*x = ConfirmWorkerDownRequest{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[32]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2450,7 +2307,7 @@ func (x *ConfirmWorkerDownRequest) String() string {
 func (*ConfirmWorkerDownRequest) ProtoMessage() {}
 
 func (x *ConfirmWorkerDownRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[32]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2463,7 +2320,7 @@ func (x *ConfirmWorkerDownRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmWorkerDownRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmWorkerDownRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{32}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ConfirmWorkerDownRequest) GetId() string {
@@ -2481,7 +2338,7 @@ type ConfirmWorkerDownReply struct {
 
 func (x *ConfirmWorkerDownReply) Reset() {
 	*x = ConfirmWorkerDownReply{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[33]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2493,7 +2350,7 @@ func (x *ConfirmWorkerDownReply) String() string {
 func (*ConfirmWorkerDownReply) ProtoMessage() {}
 
 func (x *ConfirmWorkerDownReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[33]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2506,7 +2363,7 @@ func (x *ConfirmWorkerDownReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmWorkerDownReply.ProtoReflect.Descriptor instead.
 func (*ConfirmWorkerDownReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{33}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{31}
 }
 
 type ListDependentsRequest struct {
@@ -2521,7 +2378,7 @@ type ListDependentsRequest struct {
 
 func (x *ListDependentsRequest) Reset() {
 	*x = ListDependentsRequest{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[34]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2533,7 +2390,7 @@ func (x *ListDependentsRequest) String() string {
 func (*ListDependentsRequest) ProtoMessage() {}
 
 func (x *ListDependentsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[34]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2546,7 +2403,7 @@ func (x *ListDependentsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDependentsRequest.ProtoReflect.Descriptor instead.
 func (*ListDependentsRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{34}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ListDependentsRequest) GetKind() string {
@@ -2572,7 +2429,7 @@ type ListDependentsReply struct {
 
 func (x *ListDependentsReply) Reset() {
 	*x = ListDependentsReply{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[35]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2584,7 +2441,7 @@ func (x *ListDependentsReply) String() string {
 func (*ListDependentsReply) ProtoMessage() {}
 
 func (x *ListDependentsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[35]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2597,7 +2454,7 @@ func (x *ListDependentsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDependentsReply.ProtoReflect.Descriptor instead.
 func (*ListDependentsReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{35}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ListDependentsReply) GetDependents() []*Dependent {
@@ -2626,7 +2483,7 @@ type Dependent struct {
 
 func (x *Dependent) Reset() {
 	*x = Dependent{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[36]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2638,7 +2495,7 @@ func (x *Dependent) String() string {
 func (*Dependent) ProtoMessage() {}
 
 func (x *Dependent) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[36]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2651,7 +2508,7 @@ func (x *Dependent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Dependent.ProtoReflect.Descriptor instead.
 func (*Dependent) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{36}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Dependent) GetKind() string {
@@ -2712,7 +2569,7 @@ type ListAppsRequest struct {
 
 func (x *ListAppsRequest) Reset() {
 	*x = ListAppsRequest{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[37]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2724,7 +2581,7 @@ func (x *ListAppsRequest) String() string {
 func (*ListAppsRequest) ProtoMessage() {}
 
 func (x *ListAppsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[37]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2737,7 +2594,7 @@ func (x *ListAppsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAppsRequest.ProtoReflect.Descriptor instead.
 func (*ListAppsRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{37}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ListAppsRequest) GetStale() bool {
@@ -2757,7 +2614,7 @@ type ListAppsReply struct {
 
 func (x *ListAppsReply) Reset() {
 	*x = ListAppsReply{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[38]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2769,7 +2626,7 @@ func (x *ListAppsReply) String() string {
 func (*ListAppsReply) ProtoMessage() {}
 
 func (x *ListAppsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[38]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2782,7 +2639,7 @@ func (x *ListAppsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAppsReply.ProtoReflect.Descriptor instead.
 func (*ListAppsReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{38}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ListAppsReply) GetIndex() uint64 {
@@ -2855,7 +2712,7 @@ type AppView struct {
 
 func (x *AppView) Reset() {
 	*x = AppView{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[39]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2867,7 +2724,7 @@ func (x *AppView) String() string {
 func (*AppView) ProtoMessage() {}
 
 func (x *AppView) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[39]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2880,7 +2737,7 @@ func (x *AppView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppView.ProtoReflect.Descriptor instead.
 func (*AppView) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{39}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *AppView) GetId() string {
@@ -3095,7 +2952,7 @@ type MemoryPeaks struct {
 
 func (x *MemoryPeaks) Reset() {
 	*x = MemoryPeaks{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[40]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3107,7 +2964,7 @@ func (x *MemoryPeaks) String() string {
 func (*MemoryPeaks) ProtoMessage() {}
 
 func (x *MemoryPeaks) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[40]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3120,7 +2977,7 @@ func (x *MemoryPeaks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemoryPeaks.ProtoReflect.Descriptor instead.
 func (*MemoryPeaks) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{40}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *MemoryPeaks) GetResidentMb() int32 {
@@ -3161,7 +3018,7 @@ type ShowAppRequest struct {
 
 func (x *ShowAppRequest) Reset() {
 	*x = ShowAppRequest{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[41]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3173,7 +3030,7 @@ func (x *ShowAppRequest) String() string {
 func (*ShowAppRequest) ProtoMessage() {}
 
 func (x *ShowAppRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[41]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3186,7 +3043,7 @@ func (x *ShowAppRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowAppRequest.ProtoReflect.Descriptor instead.
 func (*ShowAppRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{41}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ShowAppRequest) GetId() string {
@@ -3218,7 +3075,7 @@ type ShowAppReply struct {
 
 func (x *ShowAppReply) Reset() {
 	*x = ShowAppReply{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[42]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3230,7 +3087,7 @@ func (x *ShowAppReply) String() string {
 func (*ShowAppReply) ProtoMessage() {}
 
 func (x *ShowAppReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[42]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3243,7 +3100,7 @@ func (x *ShowAppReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowAppReply.ProtoReflect.Descriptor instead.
 func (*ShowAppReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{42}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ShowAppReply) GetIndex() uint64 {
@@ -3305,7 +3162,7 @@ type ExecutorView struct {
 
 func (x *ExecutorView) Reset() {
 	*x = ExecutorView{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[43]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3317,7 +3174,7 @@ func (x *ExecutorView) String() string {
 func (*ExecutorView) ProtoMessage() {}
 
 func (x *ExecutorView) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[43]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3330,7 +3187,7 @@ func (x *ExecutorView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecutorView.ProtoReflect.Descriptor instead.
 func (*ExecutorView) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{43}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ExecutorView) GetId() int32 {
@@ -3433,7 +3290,7 @@ type KillAppRequest struct {
 
 func (x *KillAppRequest) Reset() {
 	*x = KillAppRequest{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[44]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3445,7 +3302,7 @@ func (x *KillAppRequest) String() string {
 func (*KillAppRequest) ProtoMessage() {}
 
 func (x *KillAppRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[44]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3458,7 +3315,7 @@ func (x *KillAppRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KillAppRequest.ProtoReflect.Descriptor instead.
 func (*KillAppRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{44}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *KillAppRequest) GetId() string {
@@ -3476,7 +3333,7 @@ type KillAppReply struct {
 
 func (x *KillAppReply) Reset() {
 	*x = KillAppReply{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[45]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3488,7 +3345,7 @@ func (x *KillAppReply) String() string {
 func (*KillAppReply) ProtoMessage() {}
 
 func (x *KillAppReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[45]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3501,7 +3358,7 @@ func (x *KillAppReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KillAppReply.ProtoReflect.Descriptor instead.
 func (*KillAppReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{45}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{43}
 }
 
 // SubmitDriverRequest is a CreateSubmissionRequest of Spark's REST protocol.
@@ -3524,7 +3381,7 @@ type SubmitDriverRequest struct {
 
 func (x *SubmitDriverRequest) Reset() {
 	*x = SubmitDriverRequest{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[46]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3536,7 +3393,7 @@ func (x *SubmitDriverRequest) String() string {
 func (*SubmitDriverRequest) ProtoMessage() {}
 
 func (x *SubmitDriverRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[46]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3549,7 +3406,7 @@ func (x *SubmitDriverRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitDriverRequest.ProtoReflect.Descriptor instead.
 func (*SubmitDriverRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{46}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *SubmitDriverRequest) GetAppResource() string {
@@ -3610,7 +3467,7 @@ type SubmitDriverReply struct {
 
 func (x *SubmitDriverReply) Reset() {
 	*x = SubmitDriverReply{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[47]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3622,7 +3479,7 @@ func (x *SubmitDriverReply) String() string {
 func (*SubmitDriverReply) ProtoMessage() {}
 
 func (x *SubmitDriverReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[47]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3635,7 +3492,7 @@ func (x *SubmitDriverReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitDriverReply.ProtoReflect.Descriptor instead.
 func (*SubmitDriverReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{47}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *SubmitDriverReply) GetDriverId() string {
@@ -3654,7 +3511,7 @@ type ListDriversRequest struct {
 
 func (x *ListDriversRequest) Reset() {
 	*x = ListDriversRequest{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[48]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3666,7 +3523,7 @@ func (x *ListDriversRequest) String() string {
 func (*ListDriversRequest) ProtoMessage() {}
 
 func (x *ListDriversRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[48]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3679,7 +3536,7 @@ func (x *ListDriversRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDriversRequest.ProtoReflect.Descriptor instead.
 func (*ListDriversRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{48}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ListDriversRequest) GetStale() bool {
@@ -3699,7 +3556,7 @@ type ListDriversReply struct {
 
 func (x *ListDriversReply) Reset() {
 	*x = ListDriversReply{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[49]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3711,7 +3568,7 @@ func (x *ListDriversReply) String() string {
 func (*ListDriversReply) ProtoMessage() {}
 
 func (x *ListDriversReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[49]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3724,7 +3581,7 @@ func (x *ListDriversReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDriversReply.ProtoReflect.Descriptor instead.
 func (*ListDriversReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{49}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ListDriversReply) GetIndex() uint64 {
@@ -3778,10 +3635,6 @@ type DriverView struct {
 	// Who submitted it, and who asked for its end; not set: not known, or no client did.
 	SubmittedBy *Origin `protobuf:"bytes,23,opt,name=submitted_by,json=submittedBy,proto3" json:"submitted_by,omitempty"`
 	KilledBy    *Origin `protobuf:"bytes,24,opt,name=killed_by,json=killedBy,proto3" json:"killed_by,omitempty"`
-	// Copy of kill_requested under its former name.
-	//
-	// Deprecated: Marked as deprecated in rpc/clusterpb/admin.proto.
-	KillAsked bool `protobuf:"varint,25,opt,name=kill_asked,json=killAsked,proto3" json:"kill_asked,omitempty"`
 	// The principal: the authenticated user or, without authentication, the name that the client gave. Empty: not recorded.
 	Owner string `protobuf:"bytes,90,opt,name=owner,proto3" json:"owner,omitempty"`
 	// Empty without queues.
@@ -3820,7 +3673,7 @@ type DriverView struct {
 
 func (x *DriverView) Reset() {
 	*x = DriverView{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[50]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3832,7 +3685,7 @@ func (x *DriverView) String() string {
 func (*DriverView) ProtoMessage() {}
 
 func (x *DriverView) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[50]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3845,7 +3698,7 @@ func (x *DriverView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DriverView.ProtoReflect.Descriptor instead.
 func (*DriverView) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{50}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *DriverView) GetId() string {
@@ -4016,14 +3869,6 @@ func (x *DriverView) GetKilledBy() *Origin {
 	return nil
 }
 
-// Deprecated: Marked as deprecated in rpc/clusterpb/admin.proto.
-func (x *DriverView) GetKillAsked() bool {
-	if x != nil {
-		return x.KillAsked
-	}
-	return false
-}
-
 func (x *DriverView) GetOwner() string {
 	if x != nil {
 		return x.Owner
@@ -4166,7 +4011,7 @@ type StartRetry struct {
 
 func (x *StartRetry) Reset() {
 	*x = StartRetry{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[51]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4178,7 +4023,7 @@ func (x *StartRetry) String() string {
 func (*StartRetry) ProtoMessage() {}
 
 func (x *StartRetry) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[51]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4191,7 +4036,7 @@ func (x *StartRetry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartRetry.ProtoReflect.Descriptor instead.
 func (*StartRetry) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{51}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *StartRetry) GetFailures() int32 {
@@ -4249,7 +4094,7 @@ type ServiceView struct {
 
 func (x *ServiceView) Reset() {
 	*x = ServiceView{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[52]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4261,7 +4106,7 @@ func (x *ServiceView) String() string {
 func (*ServiceView) ProtoMessage() {}
 
 func (x *ServiceView) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[52]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4274,7 +4119,7 @@ func (x *ServiceView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServiceView.ProtoReflect.Descriptor instead.
 func (*ServiceView) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{52}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ServiceView) GetKind() string {
@@ -4357,7 +4202,7 @@ type ShowDriverRequest struct {
 
 func (x *ShowDriverRequest) Reset() {
 	*x = ShowDriverRequest{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[53]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4369,7 +4214,7 @@ func (x *ShowDriverRequest) String() string {
 func (*ShowDriverRequest) ProtoMessage() {}
 
 func (x *ShowDriverRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[53]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4382,7 +4227,7 @@ func (x *ShowDriverRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowDriverRequest.ProtoReflect.Descriptor instead.
 func (*ShowDriverRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{53}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *ShowDriverRequest) GetId() string {
@@ -4411,7 +4256,7 @@ type ShowDriverReply struct {
 
 func (x *ShowDriverReply) Reset() {
 	*x = ShowDriverReply{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[54]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4423,7 +4268,7 @@ func (x *ShowDriverReply) String() string {
 func (*ShowDriverReply) ProtoMessage() {}
 
 func (x *ShowDriverReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[54]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4436,7 +4281,7 @@ func (x *ShowDriverReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowDriverReply.ProtoReflect.Descriptor instead.
 func (*ShowDriverReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{54}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ShowDriverReply) GetIndex() uint64 {
@@ -4469,7 +4314,7 @@ type KillDriverRequest struct {
 
 func (x *KillDriverRequest) Reset() {
 	*x = KillDriverRequest{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[55]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4481,7 +4326,7 @@ func (x *KillDriverRequest) String() string {
 func (*KillDriverRequest) ProtoMessage() {}
 
 func (x *KillDriverRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[55]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4494,7 +4339,7 @@ func (x *KillDriverRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KillDriverRequest.ProtoReflect.Descriptor instead.
 func (*KillDriverRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{55}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *KillDriverRequest) GetId() string {
@@ -4514,7 +4359,7 @@ type KillDriverReply struct {
 
 func (x *KillDriverReply) Reset() {
 	*x = KillDriverReply{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[56]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4526,7 +4371,7 @@ func (x *KillDriverReply) String() string {
 func (*KillDriverReply) ProtoMessage() {}
 
 func (x *KillDriverReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[56]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4539,7 +4384,7 @@ func (x *KillDriverReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KillDriverReply.ProtoReflect.Descriptor instead.
 func (*KillDriverReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{56}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *KillDriverReply) GetWasWaiting() bool {
@@ -4558,7 +4403,7 @@ type WatchDriverRequest struct {
 
 func (x *WatchDriverRequest) Reset() {
 	*x = WatchDriverRequest{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[57]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4570,7 +4415,7 @@ func (x *WatchDriverRequest) String() string {
 func (*WatchDriverRequest) ProtoMessage() {}
 
 func (x *WatchDriverRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[57]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4583,7 +4428,7 @@ func (x *WatchDriverRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchDriverRequest.ProtoReflect.Descriptor instead.
 func (*WatchDriverRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{57}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *WatchDriverRequest) GetId() string {
@@ -4602,7 +4447,7 @@ type WatchDriverReply struct {
 
 func (x *WatchDriverReply) Reset() {
 	*x = WatchDriverReply{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[58]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4614,7 +4459,7 @@ func (x *WatchDriverReply) String() string {
 func (*WatchDriverReply) ProtoMessage() {}
 
 func (x *WatchDriverReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[58]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4627,7 +4472,7 @@ func (x *WatchDriverReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchDriverReply.ProtoReflect.Descriptor instead.
 func (*WatchDriverReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{58}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *WatchDriverReply) GetDriver() *DriverView {
@@ -4657,7 +4502,7 @@ type ReadLogRequest struct {
 
 func (x *ReadLogRequest) Reset() {
 	*x = ReadLogRequest{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[59]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4669,7 +4514,7 @@ func (x *ReadLogRequest) String() string {
 func (*ReadLogRequest) ProtoMessage() {}
 
 func (x *ReadLogRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[59]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4682,7 +4527,7 @@ func (x *ReadLogRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadLogRequest.ProtoReflect.Descriptor instead.
 func (*ReadLogRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{59}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ReadLogRequest) GetDriverId() string {
@@ -4759,7 +4604,7 @@ type ReadLogReply struct {
 
 func (x *ReadLogReply) Reset() {
 	*x = ReadLogReply{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[60]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4771,7 +4616,7 @@ func (x *ReadLogReply) String() string {
 func (*ReadLogReply) ProtoMessage() {}
 
 func (x *ReadLogReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[60]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4784,7 +4629,7 @@ func (x *ReadLogReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadLogReply.ProtoReflect.Descriptor instead.
 func (*ReadLogReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{60}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *ReadLogReply) GetStart() int64 {
@@ -4867,7 +4712,7 @@ type SaveSnapshotRequest struct {
 
 func (x *SaveSnapshotRequest) Reset() {
 	*x = SaveSnapshotRequest{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[61]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4879,7 +4724,7 @@ func (x *SaveSnapshotRequest) String() string {
 func (*SaveSnapshotRequest) ProtoMessage() {}
 
 func (x *SaveSnapshotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[61]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4892,7 +4737,7 @@ func (x *SaveSnapshotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SaveSnapshotRequest.ProtoReflect.Descriptor instead.
 func (*SaveSnapshotRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{61}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *SaveSnapshotRequest) GetStale() bool {
@@ -4911,7 +4756,7 @@ type SaveSnapshotReply struct {
 
 func (x *SaveSnapshotReply) Reset() {
 	*x = SaveSnapshotReply{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[62]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4923,7 +4768,7 @@ func (x *SaveSnapshotReply) String() string {
 func (*SaveSnapshotReply) ProtoMessage() {}
 
 func (x *SaveSnapshotReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[62]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4936,7 +4781,7 @@ func (x *SaveSnapshotReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SaveSnapshotReply.ProtoReflect.Descriptor instead.
 func (*SaveSnapshotReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{62}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *SaveSnapshotReply) GetPiece() []byte {
@@ -4959,7 +4804,7 @@ type RestoreSnapshotRequest struct {
 
 func (x *RestoreSnapshotRequest) Reset() {
 	*x = RestoreSnapshotRequest{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[63]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4971,7 +4816,7 @@ func (x *RestoreSnapshotRequest) String() string {
 func (*RestoreSnapshotRequest) ProtoMessage() {}
 
 func (x *RestoreSnapshotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[63]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4984,7 +4829,7 @@ func (x *RestoreSnapshotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreSnapshotRequest.ProtoReflect.Descriptor instead.
 func (*RestoreSnapshotRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{63}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *RestoreSnapshotRequest) GetMessage() isRestoreSnapshotRequest_Message {
@@ -5042,7 +4887,7 @@ type RestoreOptions struct {
 
 func (x *RestoreOptions) Reset() {
 	*x = RestoreOptions{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[64]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5054,7 +4899,7 @@ func (x *RestoreOptions) String() string {
 func (*RestoreOptions) ProtoMessage() {}
 
 func (x *RestoreOptions) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[64]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5067,7 +4912,7 @@ func (x *RestoreOptions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreOptions.ProtoReflect.Descriptor instead.
 func (*RestoreOptions) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{64}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *RestoreOptions) GetConfirmed() bool {
@@ -5104,7 +4949,8 @@ type RestoreSnapshotReply struct {
 	EndedDrivers     int32 `protobuf:"varint,6,opt,name=ended_drivers,json=endedDrivers,proto3" json:"ended_drivers,omitempty"`
 	CompletedApps    int32 `protobuf:"varint,7,opt,name=completed_apps,json=completedApps,proto3" json:"completed_apps,omitempty"`
 	CompletedDrivers int32 `protobuf:"varint,8,opt,name=completed_drivers,json=completedDrivers,proto3" json:"completed_drivers,omitempty"`
-	// Unset if the master is 0.8.0 or older, and so does not restore files.
+	// As in FinishUpgradeReply, for the work of a snapshot that an earlier release has saved.
+	Notes         []string       `protobuf:"bytes,10,rep,name=notes,proto3" json:"notes,omitempty"`
 	Files         *RestoredFiles `protobuf:"bytes,130,opt,name=files,proto3" json:"files,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -5112,7 +4958,7 @@ type RestoreSnapshotReply struct {
 
 func (x *RestoreSnapshotReply) Reset() {
 	*x = RestoreSnapshotReply{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[65]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5124,7 +4970,7 @@ func (x *RestoreSnapshotReply) String() string {
 func (*RestoreSnapshotReply) ProtoMessage() {}
 
 func (x *RestoreSnapshotReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[65]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5137,7 +4983,7 @@ func (x *RestoreSnapshotReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreSnapshotReply.ProtoReflect.Descriptor instead.
 func (*RestoreSnapshotReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{65}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *RestoreSnapshotReply) GetIndex() uint64 {
@@ -5196,6 +5042,13 @@ func (x *RestoreSnapshotReply) GetCompletedDrivers() int32 {
 	return 0
 }
 
+func (x *RestoreSnapshotReply) GetNotes() []string {
+	if x != nil {
+		return x.Notes
+	}
+	return nil
+}
+
 func (x *RestoreSnapshotReply) GetFiles() *RestoredFiles {
 	if x != nil {
 		return x.Files
@@ -5215,7 +5068,7 @@ type RestoredFiles struct {
 
 func (x *RestoredFiles) Reset() {
 	*x = RestoredFiles{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[66]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5227,7 +5080,7 @@ func (x *RestoredFiles) String() string {
 func (*RestoredFiles) ProtoMessage() {}
 
 func (x *RestoredFiles) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[66]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5240,7 +5093,7 @@ func (x *RestoredFiles) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoredFiles.ProtoReflect.Descriptor instead.
 func (*RestoredFiles) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{66}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *RestoredFiles) GetMissing() int32 {
@@ -5277,7 +5130,7 @@ type Origin struct {
 
 func (x *Origin) Reset() {
 	*x = Origin{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[67]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5289,7 +5142,7 @@ func (x *Origin) String() string {
 func (*Origin) ProtoMessage() {}
 
 func (x *Origin) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[67]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5302,7 +5155,7 @@ func (x *Origin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Origin.ProtoReflect.Descriptor instead.
 func (*Origin) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{67}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *Origin) GetUser() string {
@@ -5367,7 +5220,7 @@ type ListEventsRequest struct {
 
 func (x *ListEventsRequest) Reset() {
 	*x = ListEventsRequest{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[68]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5379,7 +5232,7 @@ func (x *ListEventsRequest) String() string {
 func (*ListEventsRequest) ProtoMessage() {}
 
 func (x *ListEventsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[68]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5392,7 +5245,7 @@ func (x *ListEventsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListEventsRequest.ProtoReflect.Descriptor instead.
 func (*ListEventsRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{68}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *ListEventsRequest) GetSince() uint64 {
@@ -5452,7 +5305,7 @@ type ListEventsReply struct {
 
 func (x *ListEventsReply) Reset() {
 	*x = ListEventsReply{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[69]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5464,7 +5317,7 @@ func (x *ListEventsReply) String() string {
 func (*ListEventsReply) ProtoMessage() {}
 
 func (x *ListEventsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[69]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5477,7 +5330,7 @@ func (x *ListEventsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListEventsReply.ProtoReflect.Descriptor instead.
 func (*ListEventsReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{69}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *ListEventsReply) GetIndex() uint64 {
@@ -5545,7 +5398,7 @@ type EventView struct {
 
 func (x *EventView) Reset() {
 	*x = EventView{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[70]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5557,7 +5410,7 @@ func (x *EventView) String() string {
 func (*EventView) ProtoMessage() {}
 
 func (x *EventView) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[70]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5570,7 +5423,7 @@ func (x *EventView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventView.ProtoReflect.Descriptor instead.
 func (*EventView) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{70}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *EventView) GetSeq() uint64 {
@@ -5719,7 +5572,7 @@ type ListAuditRequest struct {
 
 func (x *ListAuditRequest) Reset() {
 	*x = ListAuditRequest{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[71]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5731,7 +5584,7 @@ func (x *ListAuditRequest) String() string {
 func (*ListAuditRequest) ProtoMessage() {}
 
 func (x *ListAuditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[71]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5744,7 +5597,7 @@ func (x *ListAuditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditRequest.ProtoReflect.Descriptor instead.
 func (*ListAuditRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{71}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *ListAuditRequest) GetSince() uint64 {
@@ -5811,7 +5664,7 @@ type ListAuditReply struct {
 
 func (x *ListAuditReply) Reset() {
 	*x = ListAuditReply{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[72]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5823,7 +5676,7 @@ func (x *ListAuditReply) String() string {
 func (*ListAuditReply) ProtoMessage() {}
 
 func (x *ListAuditReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[72]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5836,7 +5689,7 @@ func (x *ListAuditReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditReply.ProtoReflect.Descriptor instead.
 func (*ListAuditReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{72}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *ListAuditReply) GetIndex() uint64 {
@@ -5884,7 +5737,7 @@ type AuditEntryView struct {
 
 func (x *AuditEntryView) Reset() {
 	*x = AuditEntryView{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[73]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5896,7 +5749,7 @@ func (x *AuditEntryView) String() string {
 func (*AuditEntryView) ProtoMessage() {}
 
 func (x *AuditEntryView) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[73]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5909,7 +5762,7 @@ func (x *AuditEntryView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditEntryView.ProtoReflect.Descriptor instead.
 func (*AuditEntryView) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{73}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *AuditEntryView) GetSeq() uint64 {
@@ -5956,7 +5809,7 @@ type ListFailoversRequest struct {
 
 func (x *ListFailoversRequest) Reset() {
 	*x = ListFailoversRequest{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[74]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5968,7 +5821,7 @@ func (x *ListFailoversRequest) String() string {
 func (*ListFailoversRequest) ProtoMessage() {}
 
 func (x *ListFailoversRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[74]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5981,7 +5834,7 @@ func (x *ListFailoversRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFailoversRequest.ProtoReflect.Descriptor instead.
 func (*ListFailoversRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{74}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *ListFailoversRequest) GetStale() bool {
@@ -6002,7 +5855,7 @@ type ListFailoversReply struct {
 
 func (x *ListFailoversReply) Reset() {
 	*x = ListFailoversReply{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[75]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6014,7 +5867,7 @@ func (x *ListFailoversReply) String() string {
 func (*ListFailoversReply) ProtoMessage() {}
 
 func (x *ListFailoversReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[75]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6027,7 +5880,7 @@ func (x *ListFailoversReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFailoversReply.ProtoReflect.Descriptor instead.
 func (*ListFailoversReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{75}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *ListFailoversReply) GetIndex() uint64 {
@@ -6068,7 +5921,7 @@ type FailoverView struct {
 
 func (x *FailoverView) Reset() {
 	*x = FailoverView{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[76]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6080,7 +5933,7 @@ func (x *FailoverView) String() string {
 func (*FailoverView) ProtoMessage() {}
 
 func (x *FailoverView) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[76]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6093,7 +5946,7 @@ func (x *FailoverView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FailoverView.ProtoReflect.Descriptor instead.
 func (*FailoverView) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{76}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *FailoverView) GetTerm() uint64 {
@@ -6174,7 +6027,7 @@ type DriverRunView struct {
 
 func (x *DriverRunView) Reset() {
 	*x = DriverRunView{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[77]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6186,7 +6039,7 @@ func (x *DriverRunView) String() string {
 func (*DriverRunView) ProtoMessage() {}
 
 func (x *DriverRunView) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[77]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6199,7 +6052,7 @@ func (x *DriverRunView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DriverRunView.ProtoReflect.Descriptor instead.
 func (*DriverRunView) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{77}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *DriverRunView) GetId() string {
@@ -6255,7 +6108,7 @@ type ExplainRequest struct {
 
 func (x *ExplainRequest) Reset() {
 	*x = ExplainRequest{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[78]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6267,7 +6120,7 @@ func (x *ExplainRequest) String() string {
 func (*ExplainRequest) ProtoMessage() {}
 
 func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[78]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6280,7 +6133,7 @@ func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainRequest.ProtoReflect.Descriptor instead.
 func (*ExplainRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{78}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *ExplainRequest) GetId() string {
@@ -6310,7 +6163,7 @@ type ExplainReply struct {
 
 func (x *ExplainReply) Reset() {
 	*x = ExplainReply{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[79]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6322,7 +6175,7 @@ func (x *ExplainReply) String() string {
 func (*ExplainReply) ProtoMessage() {}
 
 func (x *ExplainReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[79]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6335,7 +6188,7 @@ func (x *ExplainReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainReply.ProtoReflect.Descriptor instead.
 func (*ExplainReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{79}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *ExplainReply) GetIndex() uint64 {
@@ -6372,7 +6225,7 @@ type DriverReach struct {
 
 func (x *DriverReach) Reset() {
 	*x = DriverReach{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[80]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6384,7 +6237,7 @@ func (x *DriverReach) String() string {
 func (*DriverReach) ProtoMessage() {}
 
 func (x *DriverReach) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[80]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6397,7 +6250,7 @@ func (x *DriverReach) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DriverReach.ProtoReflect.Descriptor instead.
 func (*DriverReach) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{80}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *DriverReach) GetAddress() string {
@@ -6432,7 +6285,7 @@ type DriverDial struct {
 
 func (x *DriverDial) Reset() {
 	*x = DriverDial{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[81]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6444,7 +6297,7 @@ func (x *DriverDial) String() string {
 func (*DriverDial) ProtoMessage() {}
 
 func (x *DriverDial) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[81]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6457,7 +6310,7 @@ func (x *DriverDial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DriverDial.ProtoReflect.Descriptor instead.
 func (*DriverDial) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{81}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *DriverDial) GetWorkerId() string {
@@ -6499,7 +6352,7 @@ type Explanation struct {
 
 func (x *Explanation) Reset() {
 	*x = Explanation{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[82]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6511,7 +6364,7 @@ func (x *Explanation) String() string {
 func (*Explanation) ProtoMessage() {}
 
 func (x *Explanation) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[82]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6524,7 +6377,7 @@ func (x *Explanation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Explanation.ProtoReflect.Descriptor instead.
 func (*Explanation) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{82}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *Explanation) GetWaiting() *WaitingView {
@@ -6601,7 +6454,7 @@ type Capacity struct {
 
 func (x *Capacity) Reset() {
 	*x = Capacity{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[83]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6613,7 +6466,7 @@ func (x *Capacity) String() string {
 func (*Capacity) ProtoMessage() {}
 
 func (x *Capacity) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[83]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6626,7 +6479,7 @@ func (x *Capacity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Capacity.ProtoReflect.Descriptor instead.
 func (*Capacity) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{83}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *Capacity) GetCores() int32 {
@@ -6667,7 +6520,7 @@ type NearbyWorker struct {
 
 func (x *NearbyWorker) Reset() {
 	*x = NearbyWorker{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[84]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6679,7 +6532,7 @@ func (x *NearbyWorker) String() string {
 func (*NearbyWorker) ProtoMessage() {}
 
 func (x *NearbyWorker) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[84]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6692,7 +6545,7 @@ func (x *NearbyWorker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NearbyWorker.ProtoReflect.Descriptor instead.
 func (*NearbyWorker) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{84}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *NearbyWorker) GetWorkerId() string {
@@ -6745,7 +6598,7 @@ type Holder struct {
 
 func (x *Holder) Reset() {
 	*x = Holder{}
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[85]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6757,7 +6610,7 @@ func (x *Holder) String() string {
 func (*Holder) ProtoMessage() {}
 
 func (x *Holder) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_admin_proto_msgTypes[85]
+	mi := &file_rpc_clusterpb_admin_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6770,7 +6623,7 @@ func (x *Holder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Holder.ProtoReflect.Descriptor instead.
 func (*Holder) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{85}
+	return file_rpc_clusterpb_admin_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *Holder) GetAppId() string {
@@ -6863,8 +6716,7 @@ const file_rpc_clusterpb_admin_proto_rawDesc = "" +
 	"\vdescription\x18\x04 \x01(\tR\vdescription\x12\x16\n" +
 	"\x06stored\x18\x05 \x01(\bR\x06stored\",\n" +
 	"\x14ClusterStatusRequest\x12\x14\n" +
-	"\x05stale\x18\x01 \x01(\bR\x05stale\"\xc2\n" +
-	"\n" +
+	"\x05stale\x18\x01 \x01(\bR\x05stale\"\xf5\t\n" +
 	"\x12ClusterStatusReply\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x12\x1b\n" +
@@ -6890,15 +6742,13 @@ const file_rpc_clusterpb_admin_proto_rawDesc = "" +
 	"\x0fworker_versions\x18\x13 \x03(\v2#.firesteel.cluster.v1.WorkerVersionR\x0eworkerVersions\x12M\n" +
 	"\x0frefused_workers\x18\x14 \x03(\v2$.firesteel.cluster.v1.RefusedWorkersR\x0erefusedWorkers\x12\x18\n" +
 	"\aproblem\x18\x15 \x01(\tR\aproblem\x12\x1a\n" +
-	"\binsecure\x18\x16 \x01(\bR\binsecure\x12>\n" +
-	"\x06doubts\x18\x17 \x03(\v2\".firesteel.cluster.v1.WorkerHealthB\x02\x18\x01R\x06doubts\x127\n" +
-	"\x16verdicts_held_until_ms\x18\x18 \x01(\x03B\x02\x18\x01R\x13verdictsHeldUntilMs\x12+\n" +
+	"\binsecure\x18\x16 \x01(\bR\binsecure\x12+\n" +
 	"\x11isolation_warning\x18P \x01(\tR\x10isolationWarning\x12\x1e\n" +
 	"\bdns_name\x18Q \x01(\tH\x00R\adnsName\x88\x01\x01\x12#\n" +
 	"\rlogin_warning\x18R \x01(\tR\floginWarning\x12)\n" +
 	"\x10settings_problem\x18S \x01(\tR\x0fsettingsProblem\x12K\n" +
 	"\fstored_files\x18\x82\x01 \x01(\v2'.firesteel.cluster.v1.StoredFilesStatusR\vstoredFilesB\v\n" +
-	"\t_dns_name\"H\n" +
+	"\t_dns_nameJ\x04\b\x17\x10\x18J\x04\b\x18\x10\x19R\x06doubtsR\x16verdicts_held_until_ms\"H\n" +
 	"\rWorkerVersion\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\tR\aversion\x12\x1d\n" +
 	"\n" +
@@ -6945,22 +6795,21 @@ const file_rpc_clusterpb_admin_proto_rawDesc = "" +
 	"\tdriver_id\x18\x04 \x01(\tR\bdriverId\x12\x14\n" +
 	"\x05cause\x18\x05 \x01(\tR\x05cause\x12\x18\n" +
 	"\anowhere\x18\x06 \x01(\bR\anowhere\x12\x16\n" +
-	"\x06reason\x18\a \x01(\tR\x06reason\"\xbe\x02\n" +
+	"\x06reason\x18\a \x01(\tR\x06reason\"\xab\x02\n" +
 	"\fWorkerHealth\x12\x1b\n" +
 	"\tworker_id\x18\x01 \x01(\tR\bworkerId\x12!\n" +
 	"\fsuspected_ms\x18\x02 \x01(\x03R\vsuspectedMs\x120\n" +
 	"\x14quarantined_until_ms\x18\x03 \x01(\x03R\x12quarantinedUntilMs\x12\x16\n" +
-	"\x06reason\x18\x04 \x01(\tR\x06reason\x12&\n" +
-	"\rheld_until_ms\x18\x05 \x01(\x03B\x02\x18\x01R\vheldUntilMs\x12#\n" +
+	"\x06reason\x18\x04 \x01(\tR\x06reason\x12#\n" +
 	"\rrestarting_ms\x18n \x01(\x03R\frestartingMs\x12!\n" +
 	"\fdisk_full_ms\x18\xa0\x01 \x01(\x03R\n" +
 	"diskFullMs\x124\n" +
-	"\x16broken_installation_ms\x18_ \x01(\x03R\x14brokenInstallationMs\"*\n" +
+	"\x16broken_installation_ms\x18_ \x01(\x03R\x14brokenInstallationMsJ\x04\b\x05\x10\x06R\rheld_until_ms\"*\n" +
 	"\x12ListWorkersRequest\x12\x14\n" +
 	"\x05stale\x18\x01 \x01(\bR\x05stale\"d\n" +
 	"\x10ListWorkersReply\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12:\n" +
-	"\aworkers\x18\x02 \x03(\v2 .firesteel.cluster.v1.WorkerViewR\aworkers\"\xc3\b\n" +
+	"\aworkers\x18\x02 \x03(\v2 .firesteel.cluster.v1.WorkerViewR\aworkers\"\x92\b\n" +
 	"\n" +
 	"WorkerView\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
@@ -6987,8 +6836,7 @@ const file_rpc_clusterpb_admin_proto_rawDesc = "" +
 	"\x06health\x18\x10 \x01(\v2\".firesteel.cluster.v1.WorkerHealthR\x06health\x12M\n" +
 	"\tresources\x18\x11 \x03(\v2/.firesteel.cluster.v1.WorkerView.ResourcesEntryR\tresources\x12Z\n" +
 	"\x0eresources_used\x18\x12 \x03(\v23.firesteel.cluster.v1.WorkerView.ResourcesUsedEntryR\rresourcesUsed\x12\x18\n" +
-	"\aversion\x18\x13 \x01(\tR\aversion\x12<\n" +
-	"\x05doubt\x18\x14 \x01(\v2\".firesteel.cluster.v1.WorkerHealthB\x02\x18\x01R\x05doubt\x12\x16\n" +
+	"\aversion\x18\x13 \x01(\tR\aversion\x12\x16\n" +
 	"\x06labels\x18Z \x03(\tR\x06labels\x125\n" +
 	"\x05agent\x18n \x01(\v2\x1f.firesteel.cluster.v1.AgentViewR\x05agent\x1a]\n" +
 	"\x0eResourcesEntry\x12\x10\n" +
@@ -6996,12 +6844,7 @@ const file_rpc_clusterpb_admin_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\v2\x1f.firesteel.cluster.v1.AddressesR\x05value:\x028\x01\x1aa\n" +
 	"\x12ResourcesUsedEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x125\n" +
-	"\x05value\x18\x02 \x01(\v2\x1f.firesteel.cluster.v1.AddressesR\x05value:\x028\x01\"$\n" +
-	"\x12DrainWorkerRequest\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\tR\x02id\"J\n" +
-	"\x10DrainWorkerReply\x12\x1c\n" +
-	"\texecutors\x18\x01 \x01(\x05R\texecutors\x12\x18\n" +
-	"\adrivers\x18\x02 \x01(\x05R\adrivers\"'\n" +
+	"\x05value\x18\x02 \x01(\v2\x1f.firesteel.cluster.v1.AddressesR\x05value:\x028\x01J\x04\b\x14\x10\x15R\x05doubt\"'\n" +
 	"\x13DrainWorkersRequest\x12\x10\n" +
 	"\x03ids\x18\x01 \x03(\tR\x03ids\"R\n" +
 	"\x11DrainWorkersReply\x12=\n" +
@@ -7140,7 +6983,7 @@ const file_rpc_clusterpb_admin_proto_rawDesc = "" +
 	"\x05stale\x18\x01 \x01(\bR\x05stale\"d\n" +
 	"\x10ListDriversReply\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12:\n" +
-	"\adrivers\x18\x02 \x03(\v2 .firesteel.cluster.v1.DriverViewR\adrivers\"\xcd\v\n" +
+	"\adrivers\x18\x02 \x03(\v2 .firesteel.cluster.v1.DriverViewR\adrivers\"\xbc\v\n" +
 	"\n" +
 	"DriverView\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x15\n" +
@@ -7171,9 +7014,7 @@ const file_rpc_clusterpb_admin_proto_rawDesc = "" +
 	"\n" +
 	"ended_runs\x18\x16 \x03(\v2#.firesteel.cluster.v1.DriverRunViewR\tendedRuns\x12?\n" +
 	"\fsubmitted_by\x18\x17 \x01(\v2\x1c.firesteel.cluster.v1.OriginR\vsubmittedBy\x129\n" +
-	"\tkilled_by\x18\x18 \x01(\v2\x1c.firesteel.cluster.v1.OriginR\bkilledBy\x12!\n" +
-	"\n" +
-	"kill_asked\x18\x19 \x01(\bB\x02\x18\x01R\tkillAsked\x12\x14\n" +
+	"\tkilled_by\x18\x18 \x01(\v2\x1c.firesteel.cluster.v1.OriginR\bkilledBy\x12\x14\n" +
 	"\x05owner\x18Z \x01(\tR\x05owner\x12\x14\n" +
 	"\x05queue\x18[ \x01(\tR\x05queue\x12\x1a\n" +
 	"\bpriority\x18\\ \x01(\x05R\bpriority\x12\x16\n" +
@@ -7192,7 +7033,8 @@ const file_rpc_clusterpb_admin_proto_rawDesc = "" +
 	"\tserver_id\x18\xd5\x02 \x01(\tR\bserverId\x12\x1b\n" +
 	"\boutdated\x18\xf2\x02 \x03(\tR\boutdated\x12B\n" +
 	"\vstart_retry\x18\x90\x03 \x01(\v2 .firesteel.cluster.v1.StartRetryR\n" +
-	"startRetry\"t\n" +
+	"startRetryJ\x04\b\x19\x10\x1aR\n" +
+	"kill_asked\"t\n" +
 	"\n" +
 	"StartRetry\x12\x1a\n" +
 	"\bfailures\x18\x01 \x01(\x05R\bfailures\x12\x19\n" +
@@ -7261,7 +7103,7 @@ const file_rpc_clusterpb_admin_proto_rawDesc = "" +
 	"\x0eRestoreOptions\x12\x1c\n" +
 	"\tconfirmed\x18\x01 \x01(\bR\tconfirmed\x12\x18\n" +
 	"\aforeign\x18\x02 \x01(\bR\aforeign\x12\x12\n" +
-	"\x04keep\x18\x04 \x01(\bR\x04keepJ\x04\b\x03\x10\x04\"\xc8\x02\n" +
+	"\x04keep\x18\x04 \x01(\bR\x04keepJ\x04\b\x03\x10\x04\"\xde\x02\n" +
 	"\x14RestoreSnapshotReply\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x18\n" +
 	"\aworkers\x18\x02 \x01(\x05R\aworkers\x12\x12\n" +
@@ -7271,7 +7113,9 @@ const file_rpc_clusterpb_admin_proto_rawDesc = "" +
 	"ended_apps\x18\x05 \x01(\x05R\tendedApps\x12#\n" +
 	"\rended_drivers\x18\x06 \x01(\x05R\fendedDrivers\x12%\n" +
 	"\x0ecompleted_apps\x18\a \x01(\x05R\rcompletedApps\x12+\n" +
-	"\x11completed_drivers\x18\b \x01(\x05R\x10completedDrivers\x12:\n" +
+	"\x11completed_drivers\x18\b \x01(\x05R\x10completedDrivers\x12\x14\n" +
+	"\x05notes\x18\n" +
+	" \x03(\tR\x05notes\x12:\n" +
 	"\x05files\x18\x82\x01 \x01(\v2#.firesteel.cluster.v1.RestoredFilesR\x05files\"L\n" +
 	"\rRestoredFiles\x12\x18\n" +
 	"\amissing\x18\x01 \x01(\x05R\amissing\x12!\n" +
@@ -7405,7 +7249,7 @@ const file_rpc_clusterpb_admin_proto_rawDesc = "" +
 	"\tdriver_id\x18\x02 \x01(\tR\bdriverId\x122\n" +
 	"\x04uses\x18\x03 \x01(\v2\x1e.firesteel.cluster.v1.CapacityR\x04uses\x12\x12\n" +
 	"\x04name\x18\x04 \x01(\tR\x04name\x12\x12\n" +
-	"\x04user\x18\x05 \x01(\tR\x04user2\xe7\x19\n" +
+	"\x04user\x18\x05 \x01(\tR\x04user2\x81\x19\n" +
 	"\x05Admin\x12^\n" +
 	"\x06Status\x12*.firesteel.cluster.v1.ClusterStatusRequest\x1a(.firesteel.cluster.v1.ClusterStatusReply\x12_\n" +
 	"\vListWorkers\x12(.firesteel.cluster.v1.ListWorkersRequest\x1a&.firesteel.cluster.v1.ListWorkersReply\x12b\n" +
@@ -7415,8 +7259,7 @@ const file_rpc_clusterpb_admin_proto_rawDesc = "" +
 	"\x11ConfirmWorkerDown\x12..firesteel.cluster.v1.ConfirmWorkerDownRequest\x1a,.firesteel.cluster.v1.ConfirmWorkerDownReply\x12h\n" +
 	"\x0eListDependents\x12+.firesteel.cluster.v1.ListDependentsRequest\x1a).firesteel.cluster.v1.ListDependentsReply\x12_\n" +
 	"\vCheckChange\x12(.firesteel.cluster.v1.CheckChangeRequest\x1a&.firesteel.cluster.v1.CheckChangeReply\x12b\n" +
-	"\fReloadWorker\x12).firesteel.cluster.v1.ReloadWorkerRequest\x1a'.firesteel.cluster.v1.ReloadWorkerReply\x12d\n" +
-	"\vDrainWorker\x12(.firesteel.cluster.v1.DrainWorkerRequest\x1a&.firesteel.cluster.v1.DrainWorkerReply\"\x03\x88\x02\x01\x12V\n" +
+	"\fReloadWorker\x12).firesteel.cluster.v1.ReloadWorkerRequest\x1a'.firesteel.cluster.v1.ReloadWorkerReply\x12V\n" +
 	"\bListApps\x12%.firesteel.cluster.v1.ListAppsRequest\x1a#.firesteel.cluster.v1.ListAppsReply\x12S\n" +
 	"\aShowApp\x12$.firesteel.cluster.v1.ShowAppRequest\x1a\".firesteel.cluster.v1.ShowAppReply\x12S\n" +
 	"\aKillApp\x12$.firesteel.cluster.v1.KillAppRequest\x1a\".firesteel.cluster.v1.KillAppReply\x12b\n" +
@@ -7457,7 +7300,7 @@ func file_rpc_clusterpb_admin_proto_rawDescGZIP() []byte {
 	return file_rpc_clusterpb_admin_proto_rawDescData
 }
 
-var file_rpc_clusterpb_admin_proto_msgTypes = make([]protoimpl.MessageInfo, 93)
+var file_rpc_clusterpb_admin_proto_msgTypes = make([]protoimpl.MessageInfo, 91)
 var file_rpc_clusterpb_admin_proto_goTypes = []any{
 	(*ExamineMachineRequest)(nil),    // 0: firesteel.cluster.v1.ExamineMachineRequest
 	(*ListSettingsRequest)(nil),      // 1: firesteel.cluster.v1.ListSettingsRequest
@@ -7482,101 +7325,99 @@ var file_rpc_clusterpb_admin_proto_goTypes = []any{
 	(*ListWorkersRequest)(nil),       // 20: firesteel.cluster.v1.ListWorkersRequest
 	(*ListWorkersReply)(nil),         // 21: firesteel.cluster.v1.ListWorkersReply
 	(*WorkerView)(nil),               // 22: firesteel.cluster.v1.WorkerView
-	(*DrainWorkerRequest)(nil),       // 23: firesteel.cluster.v1.DrainWorkerRequest
-	(*DrainWorkerReply)(nil),         // 24: firesteel.cluster.v1.DrainWorkerReply
-	(*DrainWorkersRequest)(nil),      // 25: firesteel.cluster.v1.DrainWorkersRequest
-	(*DrainWorkersReply)(nil),        // 26: firesteel.cluster.v1.DrainWorkersReply
-	(*DrainedWorker)(nil),            // 27: firesteel.cluster.v1.DrainedWorker
-	(*EvictWorkersRequest)(nil),      // 28: firesteel.cluster.v1.EvictWorkersRequest
-	(*EvictWorkersReply)(nil),        // 29: firesteel.cluster.v1.EvictWorkersReply
-	(*UndrainWorkerRequest)(nil),     // 30: firesteel.cluster.v1.UndrainWorkerRequest
-	(*UndrainWorkerReply)(nil),       // 31: firesteel.cluster.v1.UndrainWorkerReply
-	(*ConfirmWorkerDownRequest)(nil), // 32: firesteel.cluster.v1.ConfirmWorkerDownRequest
-	(*ConfirmWorkerDownReply)(nil),   // 33: firesteel.cluster.v1.ConfirmWorkerDownReply
-	(*ListDependentsRequest)(nil),    // 34: firesteel.cluster.v1.ListDependentsRequest
-	(*ListDependentsReply)(nil),      // 35: firesteel.cluster.v1.ListDependentsReply
-	(*Dependent)(nil),                // 36: firesteel.cluster.v1.Dependent
-	(*ListAppsRequest)(nil),          // 37: firesteel.cluster.v1.ListAppsRequest
-	(*ListAppsReply)(nil),            // 38: firesteel.cluster.v1.ListAppsReply
-	(*AppView)(nil),                  // 39: firesteel.cluster.v1.AppView
-	(*MemoryPeaks)(nil),              // 40: firesteel.cluster.v1.MemoryPeaks
-	(*ShowAppRequest)(nil),           // 41: firesteel.cluster.v1.ShowAppRequest
-	(*ShowAppReply)(nil),             // 42: firesteel.cluster.v1.ShowAppReply
-	(*ExecutorView)(nil),             // 43: firesteel.cluster.v1.ExecutorView
-	(*KillAppRequest)(nil),           // 44: firesteel.cluster.v1.KillAppRequest
-	(*KillAppReply)(nil),             // 45: firesteel.cluster.v1.KillAppReply
-	(*SubmitDriverRequest)(nil),      // 46: firesteel.cluster.v1.SubmitDriverRequest
-	(*SubmitDriverReply)(nil),        // 47: firesteel.cluster.v1.SubmitDriverReply
-	(*ListDriversRequest)(nil),       // 48: firesteel.cluster.v1.ListDriversRequest
-	(*ListDriversReply)(nil),         // 49: firesteel.cluster.v1.ListDriversReply
-	(*DriverView)(nil),               // 50: firesteel.cluster.v1.DriverView
-	(*StartRetry)(nil),               // 51: firesteel.cluster.v1.StartRetry
-	(*ServiceView)(nil),              // 52: firesteel.cluster.v1.ServiceView
-	(*ShowDriverRequest)(nil),        // 53: firesteel.cluster.v1.ShowDriverRequest
-	(*ShowDriverReply)(nil),          // 54: firesteel.cluster.v1.ShowDriverReply
-	(*KillDriverRequest)(nil),        // 55: firesteel.cluster.v1.KillDriverRequest
-	(*KillDriverReply)(nil),          // 56: firesteel.cluster.v1.KillDriverReply
-	(*WatchDriverRequest)(nil),       // 57: firesteel.cluster.v1.WatchDriverRequest
-	(*WatchDriverReply)(nil),         // 58: firesteel.cluster.v1.WatchDriverReply
-	(*ReadLogRequest)(nil),           // 59: firesteel.cluster.v1.ReadLogRequest
-	(*ReadLogReply)(nil),             // 60: firesteel.cluster.v1.ReadLogReply
-	(*SaveSnapshotRequest)(nil),      // 61: firesteel.cluster.v1.SaveSnapshotRequest
-	(*SaveSnapshotReply)(nil),        // 62: firesteel.cluster.v1.SaveSnapshotReply
-	(*RestoreSnapshotRequest)(nil),   // 63: firesteel.cluster.v1.RestoreSnapshotRequest
-	(*RestoreOptions)(nil),           // 64: firesteel.cluster.v1.RestoreOptions
-	(*RestoreSnapshotReply)(nil),     // 65: firesteel.cluster.v1.RestoreSnapshotReply
-	(*RestoredFiles)(nil),            // 66: firesteel.cluster.v1.RestoredFiles
-	(*Origin)(nil),                   // 67: firesteel.cluster.v1.Origin
-	(*ListEventsRequest)(nil),        // 68: firesteel.cluster.v1.ListEventsRequest
-	(*ListEventsReply)(nil),          // 69: firesteel.cluster.v1.ListEventsReply
-	(*EventView)(nil),                // 70: firesteel.cluster.v1.EventView
-	(*ListAuditRequest)(nil),         // 71: firesteel.cluster.v1.ListAuditRequest
-	(*ListAuditReply)(nil),           // 72: firesteel.cluster.v1.ListAuditReply
-	(*AuditEntryView)(nil),           // 73: firesteel.cluster.v1.AuditEntryView
-	(*ListFailoversRequest)(nil),     // 74: firesteel.cluster.v1.ListFailoversRequest
-	(*ListFailoversReply)(nil),       // 75: firesteel.cluster.v1.ListFailoversReply
-	(*FailoverView)(nil),             // 76: firesteel.cluster.v1.FailoverView
-	(*DriverRunView)(nil),            // 77: firesteel.cluster.v1.DriverRunView
-	(*ExplainRequest)(nil),           // 78: firesteel.cluster.v1.ExplainRequest
-	(*ExplainReply)(nil),             // 79: firesteel.cluster.v1.ExplainReply
-	(*DriverReach)(nil),              // 80: firesteel.cluster.v1.DriverReach
-	(*DriverDial)(nil),               // 81: firesteel.cluster.v1.DriverDial
-	(*Explanation)(nil),              // 82: firesteel.cluster.v1.Explanation
-	(*Capacity)(nil),                 // 83: firesteel.cluster.v1.Capacity
-	(*NearbyWorker)(nil),             // 84: firesteel.cluster.v1.NearbyWorker
-	(*Holder)(nil),                   // 85: firesteel.cluster.v1.Holder
-	nil,                              // 86: firesteel.cluster.v1.ListSettingsReply.StoredEntry
-	nil,                              // 87: firesteel.cluster.v1.ChangeSettingsRequest.SetEntry
-	nil,                              // 88: firesteel.cluster.v1.WorkerView.ResourcesEntry
-	nil,                              // 89: firesteel.cluster.v1.WorkerView.ResourcesUsedEntry
-	nil,                              // 90: firesteel.cluster.v1.SubmitDriverRequest.PropertiesEntry
-	nil,                              // 91: firesteel.cluster.v1.SubmitDriverRequest.EnvironmentEntry
-	nil,                              // 92: firesteel.cluster.v1.Capacity.ResourcesEntry
-	(*ExamineMachine)(nil),           // 93: firesteel.cluster.v1.ExamineMachine
-	(*anypb.Any)(nil),                // 94: google.protobuf.Any
-	(*RefusedWorkers)(nil),           // 95: firesteel.cluster.v1.RefusedWorkers
-	(*StoredFilesStatus)(nil),        // 96: firesteel.cluster.v1.StoredFilesStatus
-	(*AgentView)(nil),                // 97: firesteel.cluster.v1.AgentView
-	(*NonHeapMemory)(nil),            // 98: firesteel.cluster.v1.NonHeapMemory
-	(*Addresses)(nil),                // 99: firesteel.cluster.v1.Addresses
-	(*ReloadWorkerRequest)(nil),      // 100: firesteel.cluster.v1.ReloadWorkerRequest
-	(*StorageRequest)(nil),           // 101: firesteel.cluster.v1.StorageRequest
-	(*StorageRead)(nil),              // 102: firesteel.cluster.v1.StorageRead
-	(*StorageWrite)(nil),             // 103: firesteel.cluster.v1.StorageWrite
-	(*ReloadWorkerReply)(nil),        // 104: firesteel.cluster.v1.ReloadWorkerReply
-	(*MachineReport)(nil),            // 105: firesteel.cluster.v1.MachineReport
-	(*StorageReply)(nil),             // 106: firesteel.cluster.v1.StorageReply
+	(*DrainWorkersRequest)(nil),      // 23: firesteel.cluster.v1.DrainWorkersRequest
+	(*DrainWorkersReply)(nil),        // 24: firesteel.cluster.v1.DrainWorkersReply
+	(*DrainedWorker)(nil),            // 25: firesteel.cluster.v1.DrainedWorker
+	(*EvictWorkersRequest)(nil),      // 26: firesteel.cluster.v1.EvictWorkersRequest
+	(*EvictWorkersReply)(nil),        // 27: firesteel.cluster.v1.EvictWorkersReply
+	(*UndrainWorkerRequest)(nil),     // 28: firesteel.cluster.v1.UndrainWorkerRequest
+	(*UndrainWorkerReply)(nil),       // 29: firesteel.cluster.v1.UndrainWorkerReply
+	(*ConfirmWorkerDownRequest)(nil), // 30: firesteel.cluster.v1.ConfirmWorkerDownRequest
+	(*ConfirmWorkerDownReply)(nil),   // 31: firesteel.cluster.v1.ConfirmWorkerDownReply
+	(*ListDependentsRequest)(nil),    // 32: firesteel.cluster.v1.ListDependentsRequest
+	(*ListDependentsReply)(nil),      // 33: firesteel.cluster.v1.ListDependentsReply
+	(*Dependent)(nil),                // 34: firesteel.cluster.v1.Dependent
+	(*ListAppsRequest)(nil),          // 35: firesteel.cluster.v1.ListAppsRequest
+	(*ListAppsReply)(nil),            // 36: firesteel.cluster.v1.ListAppsReply
+	(*AppView)(nil),                  // 37: firesteel.cluster.v1.AppView
+	(*MemoryPeaks)(nil),              // 38: firesteel.cluster.v1.MemoryPeaks
+	(*ShowAppRequest)(nil),           // 39: firesteel.cluster.v1.ShowAppRequest
+	(*ShowAppReply)(nil),             // 40: firesteel.cluster.v1.ShowAppReply
+	(*ExecutorView)(nil),             // 41: firesteel.cluster.v1.ExecutorView
+	(*KillAppRequest)(nil),           // 42: firesteel.cluster.v1.KillAppRequest
+	(*KillAppReply)(nil),             // 43: firesteel.cluster.v1.KillAppReply
+	(*SubmitDriverRequest)(nil),      // 44: firesteel.cluster.v1.SubmitDriverRequest
+	(*SubmitDriverReply)(nil),        // 45: firesteel.cluster.v1.SubmitDriverReply
+	(*ListDriversRequest)(nil),       // 46: firesteel.cluster.v1.ListDriversRequest
+	(*ListDriversReply)(nil),         // 47: firesteel.cluster.v1.ListDriversReply
+	(*DriverView)(nil),               // 48: firesteel.cluster.v1.DriverView
+	(*StartRetry)(nil),               // 49: firesteel.cluster.v1.StartRetry
+	(*ServiceView)(nil),              // 50: firesteel.cluster.v1.ServiceView
+	(*ShowDriverRequest)(nil),        // 51: firesteel.cluster.v1.ShowDriverRequest
+	(*ShowDriverReply)(nil),          // 52: firesteel.cluster.v1.ShowDriverReply
+	(*KillDriverRequest)(nil),        // 53: firesteel.cluster.v1.KillDriverRequest
+	(*KillDriverReply)(nil),          // 54: firesteel.cluster.v1.KillDriverReply
+	(*WatchDriverRequest)(nil),       // 55: firesteel.cluster.v1.WatchDriverRequest
+	(*WatchDriverReply)(nil),         // 56: firesteel.cluster.v1.WatchDriverReply
+	(*ReadLogRequest)(nil),           // 57: firesteel.cluster.v1.ReadLogRequest
+	(*ReadLogReply)(nil),             // 58: firesteel.cluster.v1.ReadLogReply
+	(*SaveSnapshotRequest)(nil),      // 59: firesteel.cluster.v1.SaveSnapshotRequest
+	(*SaveSnapshotReply)(nil),        // 60: firesteel.cluster.v1.SaveSnapshotReply
+	(*RestoreSnapshotRequest)(nil),   // 61: firesteel.cluster.v1.RestoreSnapshotRequest
+	(*RestoreOptions)(nil),           // 62: firesteel.cluster.v1.RestoreOptions
+	(*RestoreSnapshotReply)(nil),     // 63: firesteel.cluster.v1.RestoreSnapshotReply
+	(*RestoredFiles)(nil),            // 64: firesteel.cluster.v1.RestoredFiles
+	(*Origin)(nil),                   // 65: firesteel.cluster.v1.Origin
+	(*ListEventsRequest)(nil),        // 66: firesteel.cluster.v1.ListEventsRequest
+	(*ListEventsReply)(nil),          // 67: firesteel.cluster.v1.ListEventsReply
+	(*EventView)(nil),                // 68: firesteel.cluster.v1.EventView
+	(*ListAuditRequest)(nil),         // 69: firesteel.cluster.v1.ListAuditRequest
+	(*ListAuditReply)(nil),           // 70: firesteel.cluster.v1.ListAuditReply
+	(*AuditEntryView)(nil),           // 71: firesteel.cluster.v1.AuditEntryView
+	(*ListFailoversRequest)(nil),     // 72: firesteel.cluster.v1.ListFailoversRequest
+	(*ListFailoversReply)(nil),       // 73: firesteel.cluster.v1.ListFailoversReply
+	(*FailoverView)(nil),             // 74: firesteel.cluster.v1.FailoverView
+	(*DriverRunView)(nil),            // 75: firesteel.cluster.v1.DriverRunView
+	(*ExplainRequest)(nil),           // 76: firesteel.cluster.v1.ExplainRequest
+	(*ExplainReply)(nil),             // 77: firesteel.cluster.v1.ExplainReply
+	(*DriverReach)(nil),              // 78: firesteel.cluster.v1.DriverReach
+	(*DriverDial)(nil),               // 79: firesteel.cluster.v1.DriverDial
+	(*Explanation)(nil),              // 80: firesteel.cluster.v1.Explanation
+	(*Capacity)(nil),                 // 81: firesteel.cluster.v1.Capacity
+	(*NearbyWorker)(nil),             // 82: firesteel.cluster.v1.NearbyWorker
+	(*Holder)(nil),                   // 83: firesteel.cluster.v1.Holder
+	nil,                              // 84: firesteel.cluster.v1.ListSettingsReply.StoredEntry
+	nil,                              // 85: firesteel.cluster.v1.ChangeSettingsRequest.SetEntry
+	nil,                              // 86: firesteel.cluster.v1.WorkerView.ResourcesEntry
+	nil,                              // 87: firesteel.cluster.v1.WorkerView.ResourcesUsedEntry
+	nil,                              // 88: firesteel.cluster.v1.SubmitDriverRequest.PropertiesEntry
+	nil,                              // 89: firesteel.cluster.v1.SubmitDriverRequest.EnvironmentEntry
+	nil,                              // 90: firesteel.cluster.v1.Capacity.ResourcesEntry
+	(*ExamineMachine)(nil),           // 91: firesteel.cluster.v1.ExamineMachine
+	(*anypb.Any)(nil),                // 92: google.protobuf.Any
+	(*RefusedWorkers)(nil),           // 93: firesteel.cluster.v1.RefusedWorkers
+	(*StoredFilesStatus)(nil),        // 94: firesteel.cluster.v1.StoredFilesStatus
+	(*AgentView)(nil),                // 95: firesteel.cluster.v1.AgentView
+	(*NonHeapMemory)(nil),            // 96: firesteel.cluster.v1.NonHeapMemory
+	(*Addresses)(nil),                // 97: firesteel.cluster.v1.Addresses
+	(*ReloadWorkerRequest)(nil),      // 98: firesteel.cluster.v1.ReloadWorkerRequest
+	(*StorageRequest)(nil),           // 99: firesteel.cluster.v1.StorageRequest
+	(*StorageRead)(nil),              // 100: firesteel.cluster.v1.StorageRead
+	(*StorageWrite)(nil),             // 101: firesteel.cluster.v1.StorageWrite
+	(*ReloadWorkerReply)(nil),        // 102: firesteel.cluster.v1.ReloadWorkerReply
+	(*MachineReport)(nil),            // 103: firesteel.cluster.v1.MachineReport
+	(*StorageReply)(nil),             // 104: firesteel.cluster.v1.StorageReply
 }
 var file_rpc_clusterpb_admin_proto_depIdxs = []int32{
-	93,  // 0: firesteel.cluster.v1.ExamineMachineRequest.examine:type_name -> firesteel.cluster.v1.ExamineMachine
+	91,  // 0: firesteel.cluster.v1.ExamineMachineRequest.examine:type_name -> firesteel.cluster.v1.ExamineMachine
 	10,  // 1: firesteel.cluster.v1.ListSettingsReply.settings:type_name -> firesteel.cluster.v1.Setting
-	86,  // 2: firesteel.cluster.v1.ListSettingsReply.stored:type_name -> firesteel.cluster.v1.ListSettingsReply.StoredEntry
-	87,  // 3: firesteel.cluster.v1.ChangeSettingsRequest.set:type_name -> firesteel.cluster.v1.ChangeSettingsRequest.SetEntry
+	84,  // 2: firesteel.cluster.v1.ListSettingsReply.stored:type_name -> firesteel.cluster.v1.ListSettingsReply.StoredEntry
+	85,  // 3: firesteel.cluster.v1.ChangeSettingsRequest.set:type_name -> firesteel.cluster.v1.ChangeSettingsRequest.SetEntry
 	9,   // 4: firesteel.cluster.v1.ChangeSettingsReply.changes:type_name -> firesteel.cluster.v1.SettingChange
 	5,   // 5: firesteel.cluster.v1.ChangeSettingsReply.impact:type_name -> firesteel.cluster.v1.SettingsImpact
 	6,   // 6: firesteel.cluster.v1.SettingsImpact.effects:type_name -> firesteel.cluster.v1.SettingsEffect
-	36,  // 7: firesteel.cluster.v1.SettingsEffect.dependents:type_name -> firesteel.cluster.v1.Dependent
-	94,  // 8: firesteel.cluster.v1.CheckChangeRequest.request:type_name -> google.protobuf.Any
+	34,  // 7: firesteel.cluster.v1.SettingsEffect.dependents:type_name -> firesteel.cluster.v1.Dependent
+	92,  // 8: firesteel.cluster.v1.CheckChangeRequest.request:type_name -> google.protobuf.Any
 	14,  // 9: firesteel.cluster.v1.ClusterStatusReply.masters:type_name -> firesteel.cluster.v1.MasterView
 	15,  // 10: firesteel.cluster.v1.ClusterStatusReply.workers:type_name -> firesteel.cluster.v1.WorkerTotals
 	16,  // 11: firesteel.cluster.v1.ClusterStatusReply.apps:type_name -> firesteel.cluster.v1.AppTotals
@@ -7584,130 +7425,126 @@ var file_rpc_clusterpb_admin_proto_depIdxs = []int32{
 	18,  // 13: firesteel.cluster.v1.ClusterStatusReply.waiting:type_name -> firesteel.cluster.v1.WaitingView
 	19,  // 14: firesteel.cluster.v1.ClusterStatusReply.unhealthy_workers:type_name -> firesteel.cluster.v1.WorkerHealth
 	13,  // 15: firesteel.cluster.v1.ClusterStatusReply.worker_versions:type_name -> firesteel.cluster.v1.WorkerVersion
-	95,  // 16: firesteel.cluster.v1.ClusterStatusReply.refused_workers:type_name -> firesteel.cluster.v1.RefusedWorkers
-	19,  // 17: firesteel.cluster.v1.ClusterStatusReply.doubts:type_name -> firesteel.cluster.v1.WorkerHealth
-	96,  // 18: firesteel.cluster.v1.ClusterStatusReply.stored_files:type_name -> firesteel.cluster.v1.StoredFilesStatus
-	22,  // 19: firesteel.cluster.v1.ListWorkersReply.workers:type_name -> firesteel.cluster.v1.WorkerView
-	19,  // 20: firesteel.cluster.v1.WorkerView.health:type_name -> firesteel.cluster.v1.WorkerHealth
-	88,  // 21: firesteel.cluster.v1.WorkerView.resources:type_name -> firesteel.cluster.v1.WorkerView.ResourcesEntry
-	89,  // 22: firesteel.cluster.v1.WorkerView.resources_used:type_name -> firesteel.cluster.v1.WorkerView.ResourcesUsedEntry
-	19,  // 23: firesteel.cluster.v1.WorkerView.doubt:type_name -> firesteel.cluster.v1.WorkerHealth
-	97,  // 24: firesteel.cluster.v1.WorkerView.agent:type_name -> firesteel.cluster.v1.AgentView
-	27,  // 25: firesteel.cluster.v1.DrainWorkersReply.workers:type_name -> firesteel.cluster.v1.DrainedWorker
-	36,  // 26: firesteel.cluster.v1.ListDependentsReply.dependents:type_name -> firesteel.cluster.v1.Dependent
-	39,  // 27: firesteel.cluster.v1.ListAppsReply.apps:type_name -> firesteel.cluster.v1.AppView
-	67,  // 28: firesteel.cluster.v1.AppView.ended_by:type_name -> firesteel.cluster.v1.Origin
-	40,  // 29: firesteel.cluster.v1.AppView.memory_peaks:type_name -> firesteel.cluster.v1.MemoryPeaks
-	98,  // 30: firesteel.cluster.v1.AppView.non_heap:type_name -> firesteel.cluster.v1.NonHeapMemory
-	39,  // 31: firesteel.cluster.v1.ShowAppReply.app:type_name -> firesteel.cluster.v1.AppView
-	43,  // 32: firesteel.cluster.v1.ShowAppReply.executors:type_name -> firesteel.cluster.v1.ExecutorView
-	18,  // 33: firesteel.cluster.v1.ShowAppReply.waiting:type_name -> firesteel.cluster.v1.WaitingView
-	40,  // 34: firesteel.cluster.v1.ExecutorView.memory_peaks:type_name -> firesteel.cluster.v1.MemoryPeaks
-	90,  // 35: firesteel.cluster.v1.SubmitDriverRequest.properties:type_name -> firesteel.cluster.v1.SubmitDriverRequest.PropertiesEntry
-	91,  // 36: firesteel.cluster.v1.SubmitDriverRequest.environment:type_name -> firesteel.cluster.v1.SubmitDriverRequest.EnvironmentEntry
-	50,  // 37: firesteel.cluster.v1.ListDriversReply.drivers:type_name -> firesteel.cluster.v1.DriverView
-	77,  // 38: firesteel.cluster.v1.DriverView.ended_runs:type_name -> firesteel.cluster.v1.DriverRunView
-	67,  // 39: firesteel.cluster.v1.DriverView.submitted_by:type_name -> firesteel.cluster.v1.Origin
-	67,  // 40: firesteel.cluster.v1.DriverView.killed_by:type_name -> firesteel.cluster.v1.Origin
-	52,  // 41: firesteel.cluster.v1.DriverView.service:type_name -> firesteel.cluster.v1.ServiceView
-	40,  // 42: firesteel.cluster.v1.DriverView.memory_peaks:type_name -> firesteel.cluster.v1.MemoryPeaks
-	98,  // 43: firesteel.cluster.v1.DriverView.non_heap:type_name -> firesteel.cluster.v1.NonHeapMemory
-	51,  // 44: firesteel.cluster.v1.DriverView.start_retry:type_name -> firesteel.cluster.v1.StartRetry
-	50,  // 45: firesteel.cluster.v1.ShowDriverReply.driver:type_name -> firesteel.cluster.v1.DriverView
-	50,  // 46: firesteel.cluster.v1.WatchDriverReply.driver:type_name -> firesteel.cluster.v1.DriverView
-	64,  // 47: firesteel.cluster.v1.RestoreSnapshotRequest.options:type_name -> firesteel.cluster.v1.RestoreOptions
-	66,  // 48: firesteel.cluster.v1.RestoreSnapshotReply.files:type_name -> firesteel.cluster.v1.RestoredFiles
-	70,  // 49: firesteel.cluster.v1.ListEventsReply.events:type_name -> firesteel.cluster.v1.EventView
-	67,  // 50: firesteel.cluster.v1.EventView.origin:type_name -> firesteel.cluster.v1.Origin
-	73,  // 51: firesteel.cluster.v1.ListAuditReply.entries:type_name -> firesteel.cluster.v1.AuditEntryView
-	67,  // 52: firesteel.cluster.v1.AuditEntryView.origin:type_name -> firesteel.cluster.v1.Origin
-	76,  // 53: firesteel.cluster.v1.ListFailoversReply.failovers:type_name -> firesteel.cluster.v1.FailoverView
-	82,  // 54: firesteel.cluster.v1.ExplainReply.explanations:type_name -> firesteel.cluster.v1.Explanation
-	80,  // 55: firesteel.cluster.v1.ExplainReply.driver:type_name -> firesteel.cluster.v1.DriverReach
-	81,  // 56: firesteel.cluster.v1.DriverReach.tried:type_name -> firesteel.cluster.v1.DriverDial
-	18,  // 57: firesteel.cluster.v1.Explanation.waiting:type_name -> firesteel.cluster.v1.WaitingView
-	83,  // 58: firesteel.cluster.v1.Explanation.needs:type_name -> firesteel.cluster.v1.Capacity
-	84,  // 59: firesteel.cluster.v1.Explanation.nearest:type_name -> firesteel.cluster.v1.NearbyWorker
-	92,  // 60: firesteel.cluster.v1.Capacity.resources:type_name -> firesteel.cluster.v1.Capacity.ResourcesEntry
-	83,  // 61: firesteel.cluster.v1.NearbyWorker.lacks:type_name -> firesteel.cluster.v1.Capacity
-	83,  // 62: firesteel.cluster.v1.NearbyWorker.lacks_empty:type_name -> firesteel.cluster.v1.Capacity
-	85,  // 63: firesteel.cluster.v1.NearbyWorker.holders:type_name -> firesteel.cluster.v1.Holder
-	83,  // 64: firesteel.cluster.v1.Holder.uses:type_name -> firesteel.cluster.v1.Capacity
-	99,  // 65: firesteel.cluster.v1.WorkerView.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
-	99,  // 66: firesteel.cluster.v1.WorkerView.ResourcesUsedEntry.value:type_name -> firesteel.cluster.v1.Addresses
-	11,  // 67: firesteel.cluster.v1.Admin.Status:input_type -> firesteel.cluster.v1.ClusterStatusRequest
-	20,  // 68: firesteel.cluster.v1.Admin.ListWorkers:input_type -> firesteel.cluster.v1.ListWorkersRequest
-	25,  // 69: firesteel.cluster.v1.Admin.DrainWorkers:input_type -> firesteel.cluster.v1.DrainWorkersRequest
-	28,  // 70: firesteel.cluster.v1.Admin.EvictWorkers:input_type -> firesteel.cluster.v1.EvictWorkersRequest
-	30,  // 71: firesteel.cluster.v1.Admin.UndrainWorker:input_type -> firesteel.cluster.v1.UndrainWorkerRequest
-	32,  // 72: firesteel.cluster.v1.Admin.ConfirmWorkerDown:input_type -> firesteel.cluster.v1.ConfirmWorkerDownRequest
-	34,  // 73: firesteel.cluster.v1.Admin.ListDependents:input_type -> firesteel.cluster.v1.ListDependentsRequest
-	7,   // 74: firesteel.cluster.v1.Admin.CheckChange:input_type -> firesteel.cluster.v1.CheckChangeRequest
-	100, // 75: firesteel.cluster.v1.Admin.ReloadWorker:input_type -> firesteel.cluster.v1.ReloadWorkerRequest
-	23,  // 76: firesteel.cluster.v1.Admin.DrainWorker:input_type -> firesteel.cluster.v1.DrainWorkerRequest
-	37,  // 77: firesteel.cluster.v1.Admin.ListApps:input_type -> firesteel.cluster.v1.ListAppsRequest
-	41,  // 78: firesteel.cluster.v1.Admin.ShowApp:input_type -> firesteel.cluster.v1.ShowAppRequest
-	44,  // 79: firesteel.cluster.v1.Admin.KillApp:input_type -> firesteel.cluster.v1.KillAppRequest
-	46,  // 80: firesteel.cluster.v1.Admin.SubmitDriver:input_type -> firesteel.cluster.v1.SubmitDriverRequest
-	48,  // 81: firesteel.cluster.v1.Admin.ListDrivers:input_type -> firesteel.cluster.v1.ListDriversRequest
-	53,  // 82: firesteel.cluster.v1.Admin.ShowDriver:input_type -> firesteel.cluster.v1.ShowDriverRequest
-	55,  // 83: firesteel.cluster.v1.Admin.KillDriver:input_type -> firesteel.cluster.v1.KillDriverRequest
-	57,  // 84: firesteel.cluster.v1.Admin.WatchDriver:input_type -> firesteel.cluster.v1.WatchDriverRequest
-	59,  // 85: firesteel.cluster.v1.Admin.ReadLog:input_type -> firesteel.cluster.v1.ReadLogRequest
-	68,  // 86: firesteel.cluster.v1.Admin.ListEvents:input_type -> firesteel.cluster.v1.ListEventsRequest
-	68,  // 87: firesteel.cluster.v1.Admin.WatchEvents:input_type -> firesteel.cluster.v1.ListEventsRequest
-	71,  // 88: firesteel.cluster.v1.Admin.ListAudit:input_type -> firesteel.cluster.v1.ListAuditRequest
-	74,  // 89: firesteel.cluster.v1.Admin.ListFailovers:input_type -> firesteel.cluster.v1.ListFailoversRequest
-	78,  // 90: firesteel.cluster.v1.Admin.Explain:input_type -> firesteel.cluster.v1.ExplainRequest
-	61,  // 91: firesteel.cluster.v1.Admin.SaveSnapshot:input_type -> firesteel.cluster.v1.SaveSnapshotRequest
-	61,  // 92: firesteel.cluster.v1.Admin.SaveSnapshotWithKeys:input_type -> firesteel.cluster.v1.SaveSnapshotRequest
-	63,  // 93: firesteel.cluster.v1.Admin.RestoreSnapshot:input_type -> firesteel.cluster.v1.RestoreSnapshotRequest
-	0,   // 94: firesteel.cluster.v1.Admin.ExamineMachine:input_type -> firesteel.cluster.v1.ExamineMachineRequest
-	1,   // 95: firesteel.cluster.v1.Admin.ListSettings:input_type -> firesteel.cluster.v1.ListSettingsRequest
-	3,   // 96: firesteel.cluster.v1.Admin.ChangeSettings:input_type -> firesteel.cluster.v1.ChangeSettingsRequest
-	101, // 97: firesteel.cluster.v1.Admin.ListStorage:input_type -> firesteel.cluster.v1.StorageRequest
-	101, // 98: firesteel.cluster.v1.Admin.RemoveStorage:input_type -> firesteel.cluster.v1.StorageRequest
-	102, // 99: firesteel.cluster.v1.Admin.ReadStorage:input_type -> firesteel.cluster.v1.StorageRead
-	103, // 100: firesteel.cluster.v1.Admin.WriteStorage:input_type -> firesteel.cluster.v1.StorageWrite
-	12,  // 101: firesteel.cluster.v1.Admin.Status:output_type -> firesteel.cluster.v1.ClusterStatusReply
-	21,  // 102: firesteel.cluster.v1.Admin.ListWorkers:output_type -> firesteel.cluster.v1.ListWorkersReply
-	26,  // 103: firesteel.cluster.v1.Admin.DrainWorkers:output_type -> firesteel.cluster.v1.DrainWorkersReply
-	29,  // 104: firesteel.cluster.v1.Admin.EvictWorkers:output_type -> firesteel.cluster.v1.EvictWorkersReply
-	31,  // 105: firesteel.cluster.v1.Admin.UndrainWorker:output_type -> firesteel.cluster.v1.UndrainWorkerReply
-	33,  // 106: firesteel.cluster.v1.Admin.ConfirmWorkerDown:output_type -> firesteel.cluster.v1.ConfirmWorkerDownReply
-	35,  // 107: firesteel.cluster.v1.Admin.ListDependents:output_type -> firesteel.cluster.v1.ListDependentsReply
-	8,   // 108: firesteel.cluster.v1.Admin.CheckChange:output_type -> firesteel.cluster.v1.CheckChangeReply
-	104, // 109: firesteel.cluster.v1.Admin.ReloadWorker:output_type -> firesteel.cluster.v1.ReloadWorkerReply
-	24,  // 110: firesteel.cluster.v1.Admin.DrainWorker:output_type -> firesteel.cluster.v1.DrainWorkerReply
-	38,  // 111: firesteel.cluster.v1.Admin.ListApps:output_type -> firesteel.cluster.v1.ListAppsReply
-	42,  // 112: firesteel.cluster.v1.Admin.ShowApp:output_type -> firesteel.cluster.v1.ShowAppReply
-	45,  // 113: firesteel.cluster.v1.Admin.KillApp:output_type -> firesteel.cluster.v1.KillAppReply
-	47,  // 114: firesteel.cluster.v1.Admin.SubmitDriver:output_type -> firesteel.cluster.v1.SubmitDriverReply
-	49,  // 115: firesteel.cluster.v1.Admin.ListDrivers:output_type -> firesteel.cluster.v1.ListDriversReply
-	54,  // 116: firesteel.cluster.v1.Admin.ShowDriver:output_type -> firesteel.cluster.v1.ShowDriverReply
-	56,  // 117: firesteel.cluster.v1.Admin.KillDriver:output_type -> firesteel.cluster.v1.KillDriverReply
-	58,  // 118: firesteel.cluster.v1.Admin.WatchDriver:output_type -> firesteel.cluster.v1.WatchDriverReply
-	60,  // 119: firesteel.cluster.v1.Admin.ReadLog:output_type -> firesteel.cluster.v1.ReadLogReply
-	69,  // 120: firesteel.cluster.v1.Admin.ListEvents:output_type -> firesteel.cluster.v1.ListEventsReply
-	69,  // 121: firesteel.cluster.v1.Admin.WatchEvents:output_type -> firesteel.cluster.v1.ListEventsReply
-	72,  // 122: firesteel.cluster.v1.Admin.ListAudit:output_type -> firesteel.cluster.v1.ListAuditReply
-	75,  // 123: firesteel.cluster.v1.Admin.ListFailovers:output_type -> firesteel.cluster.v1.ListFailoversReply
-	79,  // 124: firesteel.cluster.v1.Admin.Explain:output_type -> firesteel.cluster.v1.ExplainReply
-	62,  // 125: firesteel.cluster.v1.Admin.SaveSnapshot:output_type -> firesteel.cluster.v1.SaveSnapshotReply
-	62,  // 126: firesteel.cluster.v1.Admin.SaveSnapshotWithKeys:output_type -> firesteel.cluster.v1.SaveSnapshotReply
-	65,  // 127: firesteel.cluster.v1.Admin.RestoreSnapshot:output_type -> firesteel.cluster.v1.RestoreSnapshotReply
-	105, // 128: firesteel.cluster.v1.Admin.ExamineMachine:output_type -> firesteel.cluster.v1.MachineReport
-	2,   // 129: firesteel.cluster.v1.Admin.ListSettings:output_type -> firesteel.cluster.v1.ListSettingsReply
-	4,   // 130: firesteel.cluster.v1.Admin.ChangeSettings:output_type -> firesteel.cluster.v1.ChangeSettingsReply
-	106, // 131: firesteel.cluster.v1.Admin.ListStorage:output_type -> firesteel.cluster.v1.StorageReply
-	106, // 132: firesteel.cluster.v1.Admin.RemoveStorage:output_type -> firesteel.cluster.v1.StorageReply
-	106, // 133: firesteel.cluster.v1.Admin.ReadStorage:output_type -> firesteel.cluster.v1.StorageReply
-	106, // 134: firesteel.cluster.v1.Admin.WriteStorage:output_type -> firesteel.cluster.v1.StorageReply
-	101, // [101:135] is the sub-list for method output_type
-	67,  // [67:101] is the sub-list for method input_type
-	67,  // [67:67] is the sub-list for extension type_name
-	67,  // [67:67] is the sub-list for extension extendee
-	0,   // [0:67] is the sub-list for field type_name
+	93,  // 16: firesteel.cluster.v1.ClusterStatusReply.refused_workers:type_name -> firesteel.cluster.v1.RefusedWorkers
+	94,  // 17: firesteel.cluster.v1.ClusterStatusReply.stored_files:type_name -> firesteel.cluster.v1.StoredFilesStatus
+	22,  // 18: firesteel.cluster.v1.ListWorkersReply.workers:type_name -> firesteel.cluster.v1.WorkerView
+	19,  // 19: firesteel.cluster.v1.WorkerView.health:type_name -> firesteel.cluster.v1.WorkerHealth
+	86,  // 20: firesteel.cluster.v1.WorkerView.resources:type_name -> firesteel.cluster.v1.WorkerView.ResourcesEntry
+	87,  // 21: firesteel.cluster.v1.WorkerView.resources_used:type_name -> firesteel.cluster.v1.WorkerView.ResourcesUsedEntry
+	95,  // 22: firesteel.cluster.v1.WorkerView.agent:type_name -> firesteel.cluster.v1.AgentView
+	25,  // 23: firesteel.cluster.v1.DrainWorkersReply.workers:type_name -> firesteel.cluster.v1.DrainedWorker
+	34,  // 24: firesteel.cluster.v1.ListDependentsReply.dependents:type_name -> firesteel.cluster.v1.Dependent
+	37,  // 25: firesteel.cluster.v1.ListAppsReply.apps:type_name -> firesteel.cluster.v1.AppView
+	65,  // 26: firesteel.cluster.v1.AppView.ended_by:type_name -> firesteel.cluster.v1.Origin
+	38,  // 27: firesteel.cluster.v1.AppView.memory_peaks:type_name -> firesteel.cluster.v1.MemoryPeaks
+	96,  // 28: firesteel.cluster.v1.AppView.non_heap:type_name -> firesteel.cluster.v1.NonHeapMemory
+	37,  // 29: firesteel.cluster.v1.ShowAppReply.app:type_name -> firesteel.cluster.v1.AppView
+	41,  // 30: firesteel.cluster.v1.ShowAppReply.executors:type_name -> firesteel.cluster.v1.ExecutorView
+	18,  // 31: firesteel.cluster.v1.ShowAppReply.waiting:type_name -> firesteel.cluster.v1.WaitingView
+	38,  // 32: firesteel.cluster.v1.ExecutorView.memory_peaks:type_name -> firesteel.cluster.v1.MemoryPeaks
+	88,  // 33: firesteel.cluster.v1.SubmitDriverRequest.properties:type_name -> firesteel.cluster.v1.SubmitDriverRequest.PropertiesEntry
+	89,  // 34: firesteel.cluster.v1.SubmitDriverRequest.environment:type_name -> firesteel.cluster.v1.SubmitDriverRequest.EnvironmentEntry
+	48,  // 35: firesteel.cluster.v1.ListDriversReply.drivers:type_name -> firesteel.cluster.v1.DriverView
+	75,  // 36: firesteel.cluster.v1.DriverView.ended_runs:type_name -> firesteel.cluster.v1.DriverRunView
+	65,  // 37: firesteel.cluster.v1.DriverView.submitted_by:type_name -> firesteel.cluster.v1.Origin
+	65,  // 38: firesteel.cluster.v1.DriverView.killed_by:type_name -> firesteel.cluster.v1.Origin
+	50,  // 39: firesteel.cluster.v1.DriverView.service:type_name -> firesteel.cluster.v1.ServiceView
+	38,  // 40: firesteel.cluster.v1.DriverView.memory_peaks:type_name -> firesteel.cluster.v1.MemoryPeaks
+	96,  // 41: firesteel.cluster.v1.DriverView.non_heap:type_name -> firesteel.cluster.v1.NonHeapMemory
+	49,  // 42: firesteel.cluster.v1.DriverView.start_retry:type_name -> firesteel.cluster.v1.StartRetry
+	48,  // 43: firesteel.cluster.v1.ShowDriverReply.driver:type_name -> firesteel.cluster.v1.DriverView
+	48,  // 44: firesteel.cluster.v1.WatchDriverReply.driver:type_name -> firesteel.cluster.v1.DriverView
+	62,  // 45: firesteel.cluster.v1.RestoreSnapshotRequest.options:type_name -> firesteel.cluster.v1.RestoreOptions
+	64,  // 46: firesteel.cluster.v1.RestoreSnapshotReply.files:type_name -> firesteel.cluster.v1.RestoredFiles
+	68,  // 47: firesteel.cluster.v1.ListEventsReply.events:type_name -> firesteel.cluster.v1.EventView
+	65,  // 48: firesteel.cluster.v1.EventView.origin:type_name -> firesteel.cluster.v1.Origin
+	71,  // 49: firesteel.cluster.v1.ListAuditReply.entries:type_name -> firesteel.cluster.v1.AuditEntryView
+	65,  // 50: firesteel.cluster.v1.AuditEntryView.origin:type_name -> firesteel.cluster.v1.Origin
+	74,  // 51: firesteel.cluster.v1.ListFailoversReply.failovers:type_name -> firesteel.cluster.v1.FailoverView
+	80,  // 52: firesteel.cluster.v1.ExplainReply.explanations:type_name -> firesteel.cluster.v1.Explanation
+	78,  // 53: firesteel.cluster.v1.ExplainReply.driver:type_name -> firesteel.cluster.v1.DriverReach
+	79,  // 54: firesteel.cluster.v1.DriverReach.tried:type_name -> firesteel.cluster.v1.DriverDial
+	18,  // 55: firesteel.cluster.v1.Explanation.waiting:type_name -> firesteel.cluster.v1.WaitingView
+	81,  // 56: firesteel.cluster.v1.Explanation.needs:type_name -> firesteel.cluster.v1.Capacity
+	82,  // 57: firesteel.cluster.v1.Explanation.nearest:type_name -> firesteel.cluster.v1.NearbyWorker
+	90,  // 58: firesteel.cluster.v1.Capacity.resources:type_name -> firesteel.cluster.v1.Capacity.ResourcesEntry
+	81,  // 59: firesteel.cluster.v1.NearbyWorker.lacks:type_name -> firesteel.cluster.v1.Capacity
+	81,  // 60: firesteel.cluster.v1.NearbyWorker.lacks_empty:type_name -> firesteel.cluster.v1.Capacity
+	83,  // 61: firesteel.cluster.v1.NearbyWorker.holders:type_name -> firesteel.cluster.v1.Holder
+	81,  // 62: firesteel.cluster.v1.Holder.uses:type_name -> firesteel.cluster.v1.Capacity
+	97,  // 63: firesteel.cluster.v1.WorkerView.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
+	97,  // 64: firesteel.cluster.v1.WorkerView.ResourcesUsedEntry.value:type_name -> firesteel.cluster.v1.Addresses
+	11,  // 65: firesteel.cluster.v1.Admin.Status:input_type -> firesteel.cluster.v1.ClusterStatusRequest
+	20,  // 66: firesteel.cluster.v1.Admin.ListWorkers:input_type -> firesteel.cluster.v1.ListWorkersRequest
+	23,  // 67: firesteel.cluster.v1.Admin.DrainWorkers:input_type -> firesteel.cluster.v1.DrainWorkersRequest
+	26,  // 68: firesteel.cluster.v1.Admin.EvictWorkers:input_type -> firesteel.cluster.v1.EvictWorkersRequest
+	28,  // 69: firesteel.cluster.v1.Admin.UndrainWorker:input_type -> firesteel.cluster.v1.UndrainWorkerRequest
+	30,  // 70: firesteel.cluster.v1.Admin.ConfirmWorkerDown:input_type -> firesteel.cluster.v1.ConfirmWorkerDownRequest
+	32,  // 71: firesteel.cluster.v1.Admin.ListDependents:input_type -> firesteel.cluster.v1.ListDependentsRequest
+	7,   // 72: firesteel.cluster.v1.Admin.CheckChange:input_type -> firesteel.cluster.v1.CheckChangeRequest
+	98,  // 73: firesteel.cluster.v1.Admin.ReloadWorker:input_type -> firesteel.cluster.v1.ReloadWorkerRequest
+	35,  // 74: firesteel.cluster.v1.Admin.ListApps:input_type -> firesteel.cluster.v1.ListAppsRequest
+	39,  // 75: firesteel.cluster.v1.Admin.ShowApp:input_type -> firesteel.cluster.v1.ShowAppRequest
+	42,  // 76: firesteel.cluster.v1.Admin.KillApp:input_type -> firesteel.cluster.v1.KillAppRequest
+	44,  // 77: firesteel.cluster.v1.Admin.SubmitDriver:input_type -> firesteel.cluster.v1.SubmitDriverRequest
+	46,  // 78: firesteel.cluster.v1.Admin.ListDrivers:input_type -> firesteel.cluster.v1.ListDriversRequest
+	51,  // 79: firesteel.cluster.v1.Admin.ShowDriver:input_type -> firesteel.cluster.v1.ShowDriverRequest
+	53,  // 80: firesteel.cluster.v1.Admin.KillDriver:input_type -> firesteel.cluster.v1.KillDriverRequest
+	55,  // 81: firesteel.cluster.v1.Admin.WatchDriver:input_type -> firesteel.cluster.v1.WatchDriverRequest
+	57,  // 82: firesteel.cluster.v1.Admin.ReadLog:input_type -> firesteel.cluster.v1.ReadLogRequest
+	66,  // 83: firesteel.cluster.v1.Admin.ListEvents:input_type -> firesteel.cluster.v1.ListEventsRequest
+	66,  // 84: firesteel.cluster.v1.Admin.WatchEvents:input_type -> firesteel.cluster.v1.ListEventsRequest
+	69,  // 85: firesteel.cluster.v1.Admin.ListAudit:input_type -> firesteel.cluster.v1.ListAuditRequest
+	72,  // 86: firesteel.cluster.v1.Admin.ListFailovers:input_type -> firesteel.cluster.v1.ListFailoversRequest
+	76,  // 87: firesteel.cluster.v1.Admin.Explain:input_type -> firesteel.cluster.v1.ExplainRequest
+	59,  // 88: firesteel.cluster.v1.Admin.SaveSnapshot:input_type -> firesteel.cluster.v1.SaveSnapshotRequest
+	59,  // 89: firesteel.cluster.v1.Admin.SaveSnapshotWithKeys:input_type -> firesteel.cluster.v1.SaveSnapshotRequest
+	61,  // 90: firesteel.cluster.v1.Admin.RestoreSnapshot:input_type -> firesteel.cluster.v1.RestoreSnapshotRequest
+	0,   // 91: firesteel.cluster.v1.Admin.ExamineMachine:input_type -> firesteel.cluster.v1.ExamineMachineRequest
+	1,   // 92: firesteel.cluster.v1.Admin.ListSettings:input_type -> firesteel.cluster.v1.ListSettingsRequest
+	3,   // 93: firesteel.cluster.v1.Admin.ChangeSettings:input_type -> firesteel.cluster.v1.ChangeSettingsRequest
+	99,  // 94: firesteel.cluster.v1.Admin.ListStorage:input_type -> firesteel.cluster.v1.StorageRequest
+	99,  // 95: firesteel.cluster.v1.Admin.RemoveStorage:input_type -> firesteel.cluster.v1.StorageRequest
+	100, // 96: firesteel.cluster.v1.Admin.ReadStorage:input_type -> firesteel.cluster.v1.StorageRead
+	101, // 97: firesteel.cluster.v1.Admin.WriteStorage:input_type -> firesteel.cluster.v1.StorageWrite
+	12,  // 98: firesteel.cluster.v1.Admin.Status:output_type -> firesteel.cluster.v1.ClusterStatusReply
+	21,  // 99: firesteel.cluster.v1.Admin.ListWorkers:output_type -> firesteel.cluster.v1.ListWorkersReply
+	24,  // 100: firesteel.cluster.v1.Admin.DrainWorkers:output_type -> firesteel.cluster.v1.DrainWorkersReply
+	27,  // 101: firesteel.cluster.v1.Admin.EvictWorkers:output_type -> firesteel.cluster.v1.EvictWorkersReply
+	29,  // 102: firesteel.cluster.v1.Admin.UndrainWorker:output_type -> firesteel.cluster.v1.UndrainWorkerReply
+	31,  // 103: firesteel.cluster.v1.Admin.ConfirmWorkerDown:output_type -> firesteel.cluster.v1.ConfirmWorkerDownReply
+	33,  // 104: firesteel.cluster.v1.Admin.ListDependents:output_type -> firesteel.cluster.v1.ListDependentsReply
+	8,   // 105: firesteel.cluster.v1.Admin.CheckChange:output_type -> firesteel.cluster.v1.CheckChangeReply
+	102, // 106: firesteel.cluster.v1.Admin.ReloadWorker:output_type -> firesteel.cluster.v1.ReloadWorkerReply
+	36,  // 107: firesteel.cluster.v1.Admin.ListApps:output_type -> firesteel.cluster.v1.ListAppsReply
+	40,  // 108: firesteel.cluster.v1.Admin.ShowApp:output_type -> firesteel.cluster.v1.ShowAppReply
+	43,  // 109: firesteel.cluster.v1.Admin.KillApp:output_type -> firesteel.cluster.v1.KillAppReply
+	45,  // 110: firesteel.cluster.v1.Admin.SubmitDriver:output_type -> firesteel.cluster.v1.SubmitDriverReply
+	47,  // 111: firesteel.cluster.v1.Admin.ListDrivers:output_type -> firesteel.cluster.v1.ListDriversReply
+	52,  // 112: firesteel.cluster.v1.Admin.ShowDriver:output_type -> firesteel.cluster.v1.ShowDriverReply
+	54,  // 113: firesteel.cluster.v1.Admin.KillDriver:output_type -> firesteel.cluster.v1.KillDriverReply
+	56,  // 114: firesteel.cluster.v1.Admin.WatchDriver:output_type -> firesteel.cluster.v1.WatchDriverReply
+	58,  // 115: firesteel.cluster.v1.Admin.ReadLog:output_type -> firesteel.cluster.v1.ReadLogReply
+	67,  // 116: firesteel.cluster.v1.Admin.ListEvents:output_type -> firesteel.cluster.v1.ListEventsReply
+	67,  // 117: firesteel.cluster.v1.Admin.WatchEvents:output_type -> firesteel.cluster.v1.ListEventsReply
+	70,  // 118: firesteel.cluster.v1.Admin.ListAudit:output_type -> firesteel.cluster.v1.ListAuditReply
+	73,  // 119: firesteel.cluster.v1.Admin.ListFailovers:output_type -> firesteel.cluster.v1.ListFailoversReply
+	77,  // 120: firesteel.cluster.v1.Admin.Explain:output_type -> firesteel.cluster.v1.ExplainReply
+	60,  // 121: firesteel.cluster.v1.Admin.SaveSnapshot:output_type -> firesteel.cluster.v1.SaveSnapshotReply
+	60,  // 122: firesteel.cluster.v1.Admin.SaveSnapshotWithKeys:output_type -> firesteel.cluster.v1.SaveSnapshotReply
+	63,  // 123: firesteel.cluster.v1.Admin.RestoreSnapshot:output_type -> firesteel.cluster.v1.RestoreSnapshotReply
+	103, // 124: firesteel.cluster.v1.Admin.ExamineMachine:output_type -> firesteel.cluster.v1.MachineReport
+	2,   // 125: firesteel.cluster.v1.Admin.ListSettings:output_type -> firesteel.cluster.v1.ListSettingsReply
+	4,   // 126: firesteel.cluster.v1.Admin.ChangeSettings:output_type -> firesteel.cluster.v1.ChangeSettingsReply
+	104, // 127: firesteel.cluster.v1.Admin.ListStorage:output_type -> firesteel.cluster.v1.StorageReply
+	104, // 128: firesteel.cluster.v1.Admin.RemoveStorage:output_type -> firesteel.cluster.v1.StorageReply
+	104, // 129: firesteel.cluster.v1.Admin.ReadStorage:output_type -> firesteel.cluster.v1.StorageReply
+	104, // 130: firesteel.cluster.v1.Admin.WriteStorage:output_type -> firesteel.cluster.v1.StorageReply
+	98,  // [98:131] is the sub-list for method output_type
+	65,  // [65:98] is the sub-list for method input_type
+	65,  // [65:65] is the sub-list for extension type_name
+	65,  // [65:65] is the sub-list for extension extendee
+	0,   // [0:65] is the sub-list for field type_name
 }
 
 func init() { file_rpc_clusterpb_admin_proto_init() }
@@ -7719,8 +7556,8 @@ func file_rpc_clusterpb_admin_proto_init() {
 	file_rpc_clusterpb_reload_proto_init()
 	file_rpc_clusterpb_storage_proto_init()
 	file_rpc_clusterpb_admin_proto_msgTypes[12].OneofWrappers = []any{}
-	file_rpc_clusterpb_admin_proto_msgTypes[43].OneofWrappers = []any{}
-	file_rpc_clusterpb_admin_proto_msgTypes[63].OneofWrappers = []any{
+	file_rpc_clusterpb_admin_proto_msgTypes[41].OneofWrappers = []any{}
+	file_rpc_clusterpb_admin_proto_msgTypes[61].OneofWrappers = []any{
 		(*RestoreSnapshotRequest_Options)(nil),
 		(*RestoreSnapshotRequest_Piece)(nil),
 	}
@@ -7730,7 +7567,7 @@ func file_rpc_clusterpb_admin_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_rpc_clusterpb_admin_proto_rawDesc), len(file_rpc_clusterpb_admin_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   93,
+			NumMessages:   91,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -36,7 +36,6 @@ const (
 	Admin_ListDependents_FullMethodName       = "/firesteel.cluster.v1.Admin/ListDependents"
 	Admin_CheckChange_FullMethodName          = "/firesteel.cluster.v1.Admin/CheckChange"
 	Admin_ReloadWorker_FullMethodName         = "/firesteel.cluster.v1.Admin/ReloadWorker"
-	Admin_DrainWorker_FullMethodName          = "/firesteel.cluster.v1.Admin/DrainWorker"
 	Admin_ListApps_FullMethodName             = "/firesteel.cluster.v1.Admin/ListApps"
 	Admin_ShowApp_FullMethodName              = "/firesteel.cluster.v1.Admin/ShowApp"
 	Admin_KillApp_FullMethodName              = "/firesteel.cluster.v1.Admin/KillApp"
@@ -84,9 +83,6 @@ type AdminClient interface {
 	// ReloadWorker replaces a worker's agent with the installed binary; executors and drivers keep running. It returns within
 	// about a second: repeat it while the state is PENDING.
 	ReloadWorker(ctx context.Context, in *ReloadWorkerRequest, opts ...grpc.CallOption) (*ReloadWorkerReply, error)
-	// Deprecated: Do not use.
-	// DrainWorker is DrainWorkers for one worker.
-	DrainWorker(ctx context.Context, in *DrainWorkerRequest, opts ...grpc.CallOption) (*DrainWorkerReply, error)
 	// ListApps returns live applications, then those that have ended, both in their order.
 	ListApps(ctx context.Context, in *ListAppsRequest, opts ...grpc.CallOption) (*ListAppsReply, error)
 	ShowApp(ctx context.Context, in *ShowAppRequest, opts ...grpc.CallOption) (*ShowAppReply, error)
@@ -232,17 +228,6 @@ func (c *adminClient) ReloadWorker(ctx context.Context, in *ReloadWorkerRequest,
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(ReloadWorkerReply)
 	err := c.cc.Invoke(ctx, Admin_ReloadWorker_FullMethodName, in, out, cOpts...)
-	if err != nil {
-		return nil, err
-	}
-	return out, nil
-}
-
-// Deprecated: Do not use.
-func (c *adminClient) DrainWorker(ctx context.Context, in *DrainWorkerRequest, opts ...grpc.CallOption) (*DrainWorkerReply, error) {
-	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	out := new(DrainWorkerReply)
-	err := c.cc.Invoke(ctx, Admin_DrainWorker_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -549,9 +534,6 @@ type AdminServer interface {
 	// ReloadWorker replaces a worker's agent with the installed binary; executors and drivers keep running. It returns within
 	// about a second: repeat it while the state is PENDING.
 	ReloadWorker(context.Context, *ReloadWorkerRequest) (*ReloadWorkerReply, error)
-	// Deprecated: Do not use.
-	// DrainWorker is DrainWorkers for one worker.
-	DrainWorker(context.Context, *DrainWorkerRequest) (*DrainWorkerReply, error)
 	// ListApps returns live applications, then those that have ended, both in their order.
 	ListApps(context.Context, *ListAppsRequest) (*ListAppsReply, error)
 	ShowApp(context.Context, *ShowAppRequest) (*ShowAppReply, error)
@@ -639,9 +621,6 @@ func (UnimplementedAdminServer) CheckChange(context.Context, *CheckChangeRequest
 }
 func (UnimplementedAdminServer) ReloadWorker(context.Context, *ReloadWorkerRequest) (*ReloadWorkerReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method ReloadWorker not implemented")
-}
-func (UnimplementedAdminServer) DrainWorker(context.Context, *DrainWorkerRequest) (*DrainWorkerReply, error) {
-	return nil, status.Error(codes.Unimplemented, "method DrainWorker not implemented")
 }
 func (UnimplementedAdminServer) ListApps(context.Context, *ListAppsRequest) (*ListAppsReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method ListApps not implemented")
@@ -894,24 +873,6 @@ func _Admin_ReloadWorker_Handler(srv interface{}, ctx context.Context, dec func(
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(AdminServer).ReloadWorker(ctx, req.(*ReloadWorkerRequest))
-	}
-	return interceptor(ctx, in, info, handler)
-}
-
-func _Admin_DrainWorker_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
-	in := new(DrainWorkerRequest)
-	if err := dec(in); err != nil {
-		return nil, err
-	}
-	if interceptor == nil {
-		return srv.(AdminServer).DrainWorker(ctx, in)
-	}
-	info := &grpc.UnaryServerInfo{
-		Server:     srv,
-		FullMethod: Admin_DrainWorker_FullMethodName,
-	}
-	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
-		return srv.(AdminServer).DrainWorker(ctx, req.(*DrainWorkerRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -1351,10 +1312,6 @@ var Admin_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "ReloadWorker",
 			Handler:    _Admin_ReloadWorker_Handler,
-		},
-		{
-			MethodName: "DrainWorker",
-			Handler:    _Admin_DrainWorker_Handler,
 		},
 		{
 			MethodName: "ListApps",

@@ -205,7 +205,7 @@ func (x ElectionStateReply_Memory) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ElectionStateReply_Memory.Descriptor instead.
 func (ElectionStateReply_Memory) EnumDescriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{22, 0}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{20, 0}
 }
 
 type ProposeRequest struct {
@@ -947,119 +947,6 @@ func (x *MembershipReply) GetIndex() uint64 {
 	return 0
 }
 
-// StandingRequest and StandingReply have the fields of MembershipRequest and MembershipReply.
-type StandingRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *StandingRequest) Reset() {
-	*x = StandingRequest{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[15]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *StandingRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*StandingRequest) ProtoMessage() {}
-
-func (x *StandingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[15]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use StandingRequest.ProtoReflect.Descriptor instead.
-func (*StandingRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{15}
-}
-
-func (x *StandingRequest) GetId() string {
-	if x != nil {
-		return x.Id
-	}
-	return ""
-}
-
-type StandingReply struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	ClusterId     string                 `protobuf:"bytes,1,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
-	Member        bool                   `protobuf:"varint,2,opt,name=member,proto3" json:"member,omitempty"`
-	Removed       bool                   `protobuf:"varint,3,opt,name=removed,proto3" json:"removed,omitempty"`
-	Index         uint64                 `protobuf:"varint,4,opt,name=index,proto3" json:"index,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *StandingReply) Reset() {
-	*x = StandingReply{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[16]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *StandingReply) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*StandingReply) ProtoMessage() {}
-
-func (x *StandingReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[16]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use StandingReply.ProtoReflect.Descriptor instead.
-func (*StandingReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{16}
-}
-
-func (x *StandingReply) GetClusterId() string {
-	if x != nil {
-		return x.ClusterId
-	}
-	return ""
-}
-
-func (x *StandingReply) GetMember() bool {
-	if x != nil {
-		return x.Member
-	}
-	return false
-}
-
-func (x *StandingReply) GetRemoved() bool {
-	if x != nil {
-		return x.Removed
-	}
-	return false
-}
-
-func (x *StandingReply) GetIndex() uint64 {
-	if x != nil {
-		return x.Index
-	}
-	return 0
-}
-
 type PositionRequest struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Id        string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -1074,7 +961,7 @@ type PositionRequest struct {
 
 func (x *PositionRequest) Reset() {
 	*x = PositionRequest{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[17]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1086,7 +973,7 @@ func (x *PositionRequest) String() string {
 func (*PositionRequest) ProtoMessage() {}
 
 func (x *PositionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[17]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1099,7 +986,7 @@ func (x *PositionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PositionRequest.ProtoReflect.Descriptor instead.
 func (*PositionRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{17}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *PositionRequest) GetId() string {
@@ -1144,7 +1031,7 @@ type MemberProgress struct {
 
 func (x *MemberProgress) Reset() {
 	*x = MemberProgress{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[18]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1156,7 +1043,7 @@ func (x *MemberProgress) String() string {
 func (*MemberProgress) ProtoMessage() {}
 
 func (x *MemberProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[18]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1169,7 +1056,7 @@ func (x *MemberProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberProgress.ProtoReflect.Descriptor instead.
 func (*MemberProgress) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{18}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *MemberProgress) GetId() string {
@@ -1206,7 +1093,7 @@ type ProgressRequest struct {
 
 func (x *ProgressRequest) Reset() {
 	*x = ProgressRequest{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[19]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1218,7 +1105,7 @@ func (x *ProgressRequest) String() string {
 func (*ProgressRequest) ProtoMessage() {}
 
 func (x *ProgressRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[19]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1231,7 +1118,7 @@ func (x *ProgressRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProgressRequest.ProtoReflect.Descriptor instead.
 func (*ProgressRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{19}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ProgressRequest) GetId() string {
@@ -1266,7 +1153,7 @@ type ProgressReply struct {
 
 func (x *ProgressReply) Reset() {
 	*x = ProgressReply{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[20]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1278,7 +1165,7 @@ func (x *ProgressReply) String() string {
 func (*ProgressReply) ProtoMessage() {}
 
 func (x *ProgressReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[20]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1291,7 +1178,7 @@ func (x *ProgressReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProgressReply.ProtoReflect.Descriptor instead.
 func (*ProgressReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{20}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ProgressReply) GetTerm() uint64 {
@@ -1318,7 +1205,7 @@ type ElectionStateRequest struct {
 
 func (x *ElectionStateRequest) Reset() {
 	*x = ElectionStateRequest{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[21]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1330,7 +1217,7 @@ func (x *ElectionStateRequest) String() string {
 func (*ElectionStateRequest) ProtoMessage() {}
 
 func (x *ElectionStateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[21]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1343,7 +1230,7 @@ func (x *ElectionStateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ElectionStateRequest.ProtoReflect.Descriptor instead.
 func (*ElectionStateRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{21}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ElectionStateRequest) GetId() string {
@@ -1378,7 +1265,7 @@ type ElectionStateReply struct {
 
 func (x *ElectionStateReply) Reset() {
 	*x = ElectionStateReply{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[22]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1390,7 +1277,7 @@ func (x *ElectionStateReply) String() string {
 func (*ElectionStateReply) ProtoMessage() {}
 
 func (x *ElectionStateReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[22]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1403,7 +1290,7 @@ func (x *ElectionStateReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ElectionStateReply.ProtoReflect.Descriptor instead.
 func (*ElectionStateReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{22}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ElectionStateReply) GetLeaderId() string {
@@ -1459,7 +1346,7 @@ type ElectionMember struct {
 
 func (x *ElectionMember) Reset() {
 	*x = ElectionMember{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[23]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1471,7 +1358,7 @@ func (x *ElectionMember) String() string {
 func (*ElectionMember) ProtoMessage() {}
 
 func (x *ElectionMember) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[23]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1484,7 +1371,7 @@ func (x *ElectionMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ElectionMember.ProtoReflect.Descriptor instead.
 func (*ElectionMember) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{23}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ElectionMember) GetId() string {
@@ -1529,7 +1416,7 @@ type PositionReply struct {
 
 func (x *PositionReply) Reset() {
 	*x = PositionReply{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[24]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1541,7 +1428,7 @@ func (x *PositionReply) String() string {
 func (*PositionReply) ProtoMessage() {}
 
 func (x *PositionReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[24]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1554,7 +1441,7 @@ func (x *PositionReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PositionReply.ProtoReflect.Descriptor instead.
 func (*PositionReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{24}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *PositionReply) GetLastContactMs() int64 {
@@ -1617,7 +1504,7 @@ type DigestRequest struct {
 
 func (x *DigestRequest) Reset() {
 	*x = DigestRequest{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[25]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1629,7 +1516,7 @@ func (x *DigestRequest) String() string {
 func (*DigestRequest) ProtoMessage() {}
 
 func (x *DigestRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[25]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1642,7 +1529,7 @@ func (x *DigestRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DigestRequest.ProtoReflect.Descriptor instead.
 func (*DigestRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{25}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *DigestRequest) GetId() string {
@@ -1675,7 +1562,7 @@ type DigestReply struct {
 
 func (x *DigestReply) Reset() {
 	*x = DigestReply{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[26]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1687,7 +1574,7 @@ func (x *DigestReply) String() string {
 func (*DigestReply) ProtoMessage() {}
 
 func (x *DigestReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[26]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1700,7 +1587,7 @@ func (x *DigestReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DigestReply.ProtoReflect.Descriptor instead.
 func (*DigestReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{26}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *DigestReply) GetDigest() string {
@@ -1723,7 +1610,7 @@ type DiscardRequest struct {
 
 func (x *DiscardRequest) Reset() {
 	*x = DiscardRequest{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[27]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1735,7 +1622,7 @@ func (x *DiscardRequest) String() string {
 func (*DiscardRequest) ProtoMessage() {}
 
 func (x *DiscardRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[27]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1748,7 +1635,7 @@ func (x *DiscardRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardRequest.ProtoReflect.Descriptor instead.
 func (*DiscardRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{27}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *DiscardRequest) GetId() string {
@@ -1787,7 +1674,7 @@ type DiscardReply struct {
 
 func (x *DiscardReply) Reset() {
 	*x = DiscardReply{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[28]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1799,7 +1686,7 @@ func (x *DiscardReply) String() string {
 func (*DiscardReply) ProtoMessage() {}
 
 func (x *DiscardReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[28]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1812,7 +1699,7 @@ func (x *DiscardReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardReply.ProtoReflect.Descriptor instead.
 func (*DiscardReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{28}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{26}
 }
 
 type InviteRequest struct {
@@ -1825,7 +1712,7 @@ type InviteRequest struct {
 
 func (x *InviteRequest) Reset() {
 	*x = InviteRequest{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[29]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1837,7 +1724,7 @@ func (x *InviteRequest) String() string {
 func (*InviteRequest) ProtoMessage() {}
 
 func (x *InviteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[29]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1850,7 +1737,7 @@ func (x *InviteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteRequest.ProtoReflect.Descriptor instead.
 func (*InviteRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{29}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *InviteRequest) GetId() string {
@@ -1878,7 +1765,7 @@ type InviteReply struct {
 
 func (x *InviteReply) Reset() {
 	*x = InviteReply{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[30]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1890,7 +1777,7 @@ func (x *InviteReply) String() string {
 func (*InviteReply) ProtoMessage() {}
 
 func (x *InviteReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[30]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1903,7 +1790,7 @@ func (x *InviteReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteReply.ProtoReflect.Descriptor instead.
 func (*InviteReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{30}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *InviteReply) GetLastTerm() uint64 {
@@ -1930,7 +1817,7 @@ type VersionRequest struct {
 
 func (x *VersionRequest) Reset() {
 	*x = VersionRequest{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[31]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1942,7 +1829,7 @@ func (x *VersionRequest) String() string {
 func (*VersionRequest) ProtoMessage() {}
 
 func (x *VersionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[31]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1955,7 +1842,7 @@ func (x *VersionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VersionRequest.ProtoReflect.Descriptor instead.
 func (*VersionRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{31}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *VersionRequest) GetId() string {
@@ -1984,7 +1871,7 @@ type VersionReply struct {
 
 func (x *VersionReply) Reset() {
 	*x = VersionReply{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[32]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1996,7 +1883,7 @@ func (x *VersionReply) String() string {
 func (*VersionReply) ProtoMessage() {}
 
 func (x *VersionReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[32]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2009,7 +1896,7 @@ func (x *VersionReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VersionReply.ProtoReflect.Descriptor instead.
 func (*VersionReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{32}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *VersionReply) GetVersion() string {
@@ -2035,7 +1922,7 @@ type FinishUpgradeRequest struct {
 
 func (x *FinishUpgradeRequest) Reset() {
 	*x = FinishUpgradeRequest{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[33]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2047,7 +1934,7 @@ func (x *FinishUpgradeRequest) String() string {
 func (*FinishUpgradeRequest) ProtoMessage() {}
 
 func (x *FinishUpgradeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[33]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2060,7 +1947,7 @@ func (x *FinishUpgradeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishUpgradeRequest.ProtoReflect.Descriptor instead.
 func (*FinishUpgradeRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{33}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *FinishUpgradeRequest) GetHere() bool {
@@ -2073,15 +1960,17 @@ func (x *FinishUpgradeRequest) GetHere() bool {
 type FinishUpgradeReply struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The format in force, and the one before this call.
-	Format        int32 `protobuf:"varint,1,opt,name=format,proto3" json:"format,omitempty"`
-	Before        int32 `protobuf:"varint,2,opt,name=before,proto3" json:"before,omitempty"`
+	Format int32 `protobuf:"varint,1,opt,name=format,proto3" json:"format,omitempty"`
+	Before int32 `protobuf:"varint,2,opt,name=before,proto3" json:"before,omitempty"`
+	// What this call has written into existing work, so that new defaults do not change it. One sentence each.
+	Notes         []string `protobuf:"bytes,3,rep,name=notes,proto3" json:"notes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *FinishUpgradeReply) Reset() {
 	*x = FinishUpgradeReply{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[34]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2093,7 +1982,7 @@ func (x *FinishUpgradeReply) String() string {
 func (*FinishUpgradeReply) ProtoMessage() {}
 
 func (x *FinishUpgradeReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[34]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2106,7 +1995,7 @@ func (x *FinishUpgradeReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishUpgradeReply.ProtoReflect.Descriptor instead.
 func (*FinishUpgradeReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{34}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *FinishUpgradeReply) GetFormat() int32 {
@@ -2123,6 +2012,13 @@ func (x *FinishUpgradeReply) GetBefore() int32 {
 	return 0
 }
 
+func (x *FinishUpgradeReply) GetNotes() []string {
+	if x != nil {
+		return x.Notes
+	}
+	return nil
+}
+
 type ListMastersRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Answered here or with NotLeader, not by asking the leader.
@@ -2133,7 +2029,7 @@ type ListMastersRequest struct {
 
 func (x *ListMastersRequest) Reset() {
 	*x = ListMastersRequest{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[35]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2145,7 +2041,7 @@ func (x *ListMastersRequest) String() string {
 func (*ListMastersRequest) ProtoMessage() {}
 
 func (x *ListMastersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[35]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2158,7 +2054,7 @@ func (x *ListMastersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListMastersRequest.ProtoReflect.Descriptor instead.
 func (*ListMastersRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{35}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ListMastersRequest) GetHere() bool {
@@ -2199,7 +2095,7 @@ type ListMastersReply struct {
 
 func (x *ListMastersReply) Reset() {
 	*x = ListMastersReply{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[36]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2211,7 +2107,7 @@ func (x *ListMastersReply) String() string {
 func (*ListMastersReply) ProtoMessage() {}
 
 func (x *ListMastersReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[36]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2224,7 +2120,7 @@ func (x *ListMastersReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListMastersReply.ProtoReflect.Descriptor instead.
 func (*ListMastersReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{36}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ListMastersReply) GetClusterId() string {
@@ -2344,7 +2240,7 @@ type StoredFilesStatus struct {
 
 func (x *StoredFilesStatus) Reset() {
 	*x = StoredFilesStatus{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[37]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2356,7 +2252,7 @@ func (x *StoredFilesStatus) String() string {
 func (*StoredFilesStatus) ProtoMessage() {}
 
 func (x *StoredFilesStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[37]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2369,7 +2265,7 @@ func (x *StoredFilesStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredFilesStatus.ProtoReflect.Descriptor instead.
 func (*StoredFilesStatus) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{37}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *StoredFilesStatus) GetNeeded() int32 {
@@ -2429,7 +2325,7 @@ type FileShortage struct {
 
 func (x *FileShortage) Reset() {
 	*x = FileShortage{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[38]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2441,7 +2337,7 @@ func (x *FileShortage) String() string {
 func (*FileShortage) ProtoMessage() {}
 
 func (x *FileShortage) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[38]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2454,7 +2350,7 @@ func (x *FileShortage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileShortage.ProtoReflect.Descriptor instead.
 func (*FileShortage) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{38}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *FileShortage) GetWork() string {
@@ -2500,7 +2396,7 @@ type MasterFiles struct {
 
 func (x *MasterFiles) Reset() {
 	*x = MasterFiles{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[39]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2512,7 +2408,7 @@ func (x *MasterFiles) String() string {
 func (*MasterFiles) ProtoMessage() {}
 
 func (x *MasterFiles) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[39]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2525,7 +2421,7 @@ func (x *MasterFiles) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MasterFiles.ProtoReflect.Descriptor instead.
 func (*MasterFiles) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{39}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *MasterFiles) GetId() string {
@@ -2570,7 +2466,7 @@ type RefusedWorkers struct {
 
 func (x *RefusedWorkers) Reset() {
 	*x = RefusedWorkers{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[40]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2582,7 +2478,7 @@ func (x *RefusedWorkers) String() string {
 func (*RefusedWorkers) ProtoMessage() {}
 
 func (x *RefusedWorkers) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[40]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2595,7 +2491,7 @@ func (x *RefusedWorkers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusedWorkers.ProtoReflect.Descriptor instead.
 func (*RefusedWorkers) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{40}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *RefusedWorkers) GetCount() int32 {
@@ -2634,7 +2530,7 @@ type Outsider struct {
 
 func (x *Outsider) Reset() {
 	*x = Outsider{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[41]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2646,7 +2542,7 @@ func (x *Outsider) String() string {
 func (*Outsider) ProtoMessage() {}
 
 func (x *Outsider) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[41]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2659,7 +2555,7 @@ func (x *Outsider) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outsider.ProtoReflect.Descriptor instead.
 func (*Outsider) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{41}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Outsider) GetId() string {
@@ -2712,7 +2608,7 @@ type MasterMember struct {
 
 func (x *MasterMember) Reset() {
 	*x = MasterMember{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[42]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2724,7 +2620,7 @@ func (x *MasterMember) String() string {
 func (*MasterMember) ProtoMessage() {}
 
 func (x *MasterMember) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[42]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2737,7 +2633,7 @@ func (x *MasterMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MasterMember.ProtoReflect.Descriptor instead.
 func (*MasterMember) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{42}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *MasterMember) GetId() string {
@@ -2829,7 +2725,7 @@ type RemoveMasterRequest struct {
 
 func (x *RemoveMasterRequest) Reset() {
 	*x = RemoveMasterRequest{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[43]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2841,7 +2737,7 @@ func (x *RemoveMasterRequest) String() string {
 func (*RemoveMasterRequest) ProtoMessage() {}
 
 func (x *RemoveMasterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[43]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2854,7 +2750,7 @@ func (x *RemoveMasterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMasterRequest.ProtoReflect.Descriptor instead.
 func (*RemoveMasterRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{43}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *RemoveMasterRequest) GetId() string {
@@ -2886,7 +2782,7 @@ type RemoveMasterReply struct {
 
 func (x *RemoveMasterReply) Reset() {
 	*x = RemoveMasterReply{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[44]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2898,7 +2794,7 @@ func (x *RemoveMasterReply) String() string {
 func (*RemoveMasterReply) ProtoMessage() {}
 
 func (x *RemoveMasterReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[44]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2911,7 +2807,7 @@ func (x *RemoveMasterReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMasterReply.ProtoReflect.Descriptor instead.
 func (*RemoveMasterReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{44}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{42}
 }
 
 type TransferLeadershipRequest struct {
@@ -2925,7 +2821,7 @@ type TransferLeadershipRequest struct {
 
 func (x *TransferLeadershipRequest) Reset() {
 	*x = TransferLeadershipRequest{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[45]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2937,7 +2833,7 @@ func (x *TransferLeadershipRequest) String() string {
 func (*TransferLeadershipRequest) ProtoMessage() {}
 
 func (x *TransferLeadershipRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[45]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2950,7 +2846,7 @@ func (x *TransferLeadershipRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeadershipRequest.ProtoReflect.Descriptor instead.
 func (*TransferLeadershipRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{45}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *TransferLeadershipRequest) GetId() string {
@@ -2976,7 +2872,7 @@ type TransferLeadershipReply struct {
 
 func (x *TransferLeadershipReply) Reset() {
 	*x = TransferLeadershipReply{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[46]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2988,7 +2884,7 @@ func (x *TransferLeadershipReply) String() string {
 func (*TransferLeadershipReply) ProtoMessage() {}
 
 func (x *TransferLeadershipReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[46]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3001,7 +2897,7 @@ func (x *TransferLeadershipReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeadershipReply.ProtoReflect.Descriptor instead.
 func (*TransferLeadershipReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{46}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *TransferLeadershipReply) GetLeaderId() string {
@@ -3027,7 +2923,7 @@ type AutopilotSettings struct {
 
 func (x *AutopilotSettings) Reset() {
 	*x = AutopilotSettings{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[47]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3039,7 +2935,7 @@ func (x *AutopilotSettings) String() string {
 func (*AutopilotSettings) ProtoMessage() {}
 
 func (x *AutopilotSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[47]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3052,7 +2948,7 @@ func (x *AutopilotSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AutopilotSettings.ProtoReflect.Descriptor instead.
 func (*AutopilotSettings) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{47}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *AutopilotSettings) GetVoters() int32 {
@@ -3091,7 +2987,7 @@ type GetAutopilotRequest struct {
 
 func (x *GetAutopilotRequest) Reset() {
 	*x = GetAutopilotRequest{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[48]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3103,7 +2999,7 @@ func (x *GetAutopilotRequest) String() string {
 func (*GetAutopilotRequest) ProtoMessage() {}
 
 func (x *GetAutopilotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[48]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3116,7 +3012,7 @@ func (x *GetAutopilotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetAutopilotRequest.ProtoReflect.Descriptor instead.
 func (*GetAutopilotRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{48}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{46}
 }
 
 type SetAutopilotRequest struct {
@@ -3128,7 +3024,7 @@ type SetAutopilotRequest struct {
 
 func (x *SetAutopilotRequest) Reset() {
 	*x = SetAutopilotRequest{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[49]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3140,7 +3036,7 @@ func (x *SetAutopilotRequest) String() string {
 func (*SetAutopilotRequest) ProtoMessage() {}
 
 func (x *SetAutopilotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[49]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3153,7 +3049,7 @@ func (x *SetAutopilotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAutopilotRequest.ProtoReflect.Descriptor instead.
 func (*SetAutopilotRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{49}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *SetAutopilotRequest) GetSettings() *AutopilotSettings {
@@ -3172,7 +3068,7 @@ type AutopilotReply struct {
 
 func (x *AutopilotReply) Reset() {
 	*x = AutopilotReply{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[50]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3184,7 +3080,7 @@ func (x *AutopilotReply) String() string {
 func (*AutopilotReply) ProtoMessage() {}
 
 func (x *AutopilotReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[50]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3197,7 +3093,7 @@ func (x *AutopilotReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AutopilotReply.ProtoReflect.Descriptor instead.
 func (*AutopilotReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{50}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *AutopilotReply) GetSettings() *AutopilotSettings {
@@ -3219,7 +3115,7 @@ type ReachRequest struct {
 
 func (x *ReachRequest) Reset() {
 	*x = ReachRequest{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[51]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3231,7 +3127,7 @@ func (x *ReachRequest) String() string {
 func (*ReachRequest) ProtoMessage() {}
 
 func (x *ReachRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[51]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3244,7 +3140,7 @@ func (x *ReachRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReachRequest.ProtoReflect.Descriptor instead.
 func (*ReachRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{51}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ReachRequest) GetWorkerIds() []string {
@@ -3270,7 +3166,7 @@ type ReachReply struct {
 
 func (x *ReachReply) Reset() {
 	*x = ReachReply{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[52]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3282,7 +3178,7 @@ func (x *ReachReply) String() string {
 func (*ReachReply) ProtoMessage() {}
 
 func (x *ReachReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[52]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3295,7 +3191,7 @@ func (x *ReachReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReachReply.ProtoReflect.Descriptor instead.
 func (*ReachReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{52}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ReachReply) GetAnswering() []string {
@@ -3329,7 +3225,7 @@ type WorkerMessage struct {
 
 func (x *WorkerMessage) Reset() {
 	*x = WorkerMessage{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[53]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3341,7 +3237,7 @@ func (x *WorkerMessage) String() string {
 func (*WorkerMessage) ProtoMessage() {}
 
 func (x *WorkerMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[53]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3354,7 +3250,7 @@ func (x *WorkerMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerMessage.ProtoReflect.Descriptor instead.
 func (*WorkerMessage) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{53}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *WorkerMessage) GetMessage() isWorkerMessage_Message {
@@ -3639,7 +3535,7 @@ type Hello struct {
 
 func (x *Hello) Reset() {
 	*x = Hello{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[54]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3651,7 +3547,7 @@ func (x *Hello) String() string {
 func (*Hello) ProtoMessage() {}
 
 func (x *Hello) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[54]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3664,7 +3560,7 @@ func (x *Hello) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hello.ProtoReflect.Descriptor instead.
 func (*Hello) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{54}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *Hello) GetId() string {
@@ -3947,7 +3843,7 @@ type LogMark struct {
 
 func (x *LogMark) Reset() {
 	*x = LogMark{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[55]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3959,7 +3855,7 @@ func (x *LogMark) String() string {
 func (*LogMark) ProtoMessage() {}
 
 func (x *LogMark) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[55]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3972,7 +3868,7 @@ func (x *LogMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogMark.ProtoReflect.Descriptor instead.
 func (*LogMark) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{55}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *LogMark) GetClusterId() string {
@@ -4014,7 +3910,7 @@ type NoShuffleFiles struct {
 
 func (x *NoShuffleFiles) Reset() {
 	*x = NoShuffleFiles{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[56]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4026,7 +3922,7 @@ func (x *NoShuffleFiles) String() string {
 func (*NoShuffleFiles) ProtoMessage() {}
 
 func (x *NoShuffleFiles) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[56]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4039,7 +3935,7 @@ func (x *NoShuffleFiles) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoShuffleFiles.ProtoReflect.Descriptor instead.
 func (*NoShuffleFiles) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{56}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *NoShuffleFiles) GetAppId() string {
@@ -4059,7 +3955,7 @@ type SparkHome struct {
 
 func (x *SparkHome) Reset() {
 	*x = SparkHome{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[57]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4071,7 +3967,7 @@ func (x *SparkHome) String() string {
 func (*SparkHome) ProtoMessage() {}
 
 func (x *SparkHome) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[57]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4084,7 +3980,7 @@ func (x *SparkHome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SparkHome.ProtoReflect.Descriptor instead.
 func (*SparkHome) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{57}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *SparkHome) GetVersion() string {
@@ -4110,7 +4006,7 @@ type Addresses struct {
 
 func (x *Addresses) Reset() {
 	*x = Addresses{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[58]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4122,7 +4018,7 @@ func (x *Addresses) String() string {
 func (*Addresses) ProtoMessage() {}
 
 func (x *Addresses) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[58]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4135,7 +4031,7 @@ func (x *Addresses) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Addresses.ProtoReflect.Descriptor instead.
 func (*Addresses) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{58}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *Addresses) GetAddresses() []string {
@@ -4172,7 +4068,7 @@ type ExecutorReport struct {
 
 func (x *ExecutorReport) Reset() {
 	*x = ExecutorReport{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[59]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4184,7 +4080,7 @@ func (x *ExecutorReport) String() string {
 func (*ExecutorReport) ProtoMessage() {}
 
 func (x *ExecutorReport) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[59]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4197,7 +4093,7 @@ func (x *ExecutorReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecutorReport.ProtoReflect.Descriptor instead.
 func (*ExecutorReport) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{59}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ExecutorReport) GetAppId() string {
@@ -4299,7 +4195,7 @@ type Installations struct {
 
 func (x *Installations) Reset() {
 	*x = Installations{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[60]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4311,7 +4207,7 @@ func (x *Installations) String() string {
 func (*Installations) ProtoMessage() {}
 
 func (x *Installations) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[60]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4324,7 +4220,7 @@ func (x *Installations) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Installations.ProtoReflect.Descriptor instead.
 func (*Installations) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{60}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *Installations) GetBuilds() []string {
@@ -4359,7 +4255,7 @@ type DiskPressure struct {
 
 func (x *DiskPressure) Reset() {
 	*x = DiskPressure{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[61]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4371,7 +4267,7 @@ func (x *DiskPressure) String() string {
 func (*DiskPressure) ProtoMessage() {}
 
 func (x *DiskPressure) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[61]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4384,7 +4280,7 @@ func (x *DiskPressure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiskPressure.ProtoReflect.Descriptor instead.
 func (*DiskPressure) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{61}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *DiskPressure) GetReason() string {
@@ -4406,7 +4302,7 @@ type Heartbeat struct {
 
 func (x *Heartbeat) Reset() {
 	*x = Heartbeat{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[62]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4418,7 +4314,7 @@ func (x *Heartbeat) String() string {
 func (*Heartbeat) ProtoMessage() {}
 
 func (x *Heartbeat) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[62]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4431,7 +4327,7 @@ func (x *Heartbeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Heartbeat.ProtoReflect.Descriptor instead.
 func (*Heartbeat) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{62}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *Heartbeat) GetSequence() uint64 {
@@ -4457,7 +4353,7 @@ type Decommissioning struct {
 
 func (x *Decommissioning) Reset() {
 	*x = Decommissioning{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[63]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4469,7 +4365,7 @@ func (x *Decommissioning) String() string {
 func (*Decommissioning) ProtoMessage() {}
 
 func (x *Decommissioning) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[63]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4482,7 +4378,7 @@ func (x *Decommissioning) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Decommissioning.ProtoReflect.Descriptor instead.
 func (*Decommissioning) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{63}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{61}
 }
 
 // DriverReport is the state of one run of a driver. A driver has a run for each time that it was placed, each with its
@@ -4532,7 +4428,7 @@ type DriverReport struct {
 
 func (x *DriverReport) Reset() {
 	*x = DriverReport{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[64]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4544,7 +4440,7 @@ func (x *DriverReport) String() string {
 func (*DriverReport) ProtoMessage() {}
 
 func (x *DriverReport) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[64]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4557,7 +4453,7 @@ func (x *DriverReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DriverReport.ProtoReflect.Descriptor instead.
 func (*DriverReport) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{64}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *DriverReport) GetRunId() string {
@@ -4703,7 +4599,7 @@ type Goodbye struct {
 
 func (x *Goodbye) Reset() {
 	*x = Goodbye{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[65]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4715,7 +4611,7 @@ func (x *Goodbye) String() string {
 func (*Goodbye) ProtoMessage() {}
 
 func (x *Goodbye) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[65]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4728,7 +4624,7 @@ func (x *Goodbye) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Goodbye.ProtoReflect.Descriptor instead.
 func (*Goodbye) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{65}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *Goodbye) GetReason() string {
@@ -4768,7 +4664,7 @@ type MasterMessage struct {
 
 func (x *MasterMessage) Reset() {
 	*x = MasterMessage{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[66]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4780,7 +4676,7 @@ func (x *MasterMessage) String() string {
 func (*MasterMessage) ProtoMessage() {}
 
 func (x *MasterMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[66]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4793,7 +4689,7 @@ func (x *MasterMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MasterMessage.ProtoReflect.Descriptor instead.
 func (*MasterMessage) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{66}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *MasterMessage) GetTerm() uint64 {
@@ -5058,7 +4954,7 @@ type MasterList struct {
 
 func (x *MasterList) Reset() {
 	*x = MasterList{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[67]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5070,7 +4966,7 @@ func (x *MasterList) String() string {
 func (*MasterList) ProtoMessage() {}
 
 func (x *MasterList) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[67]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5083,7 +4979,7 @@ func (x *MasterList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MasterList.ProtoReflect.Descriptor instead.
 func (*MasterList) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{67}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *MasterList) GetMasters() []*MasterAddress {
@@ -5109,7 +5005,7 @@ type StoredSettings struct {
 
 func (x *StoredSettings) Reset() {
 	*x = StoredSettings{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[68]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5121,7 +5017,7 @@ func (x *StoredSettings) String() string {
 func (*StoredSettings) ProtoMessage() {}
 
 func (x *StoredSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[68]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5134,7 +5030,7 @@ func (x *StoredSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredSettings.ProtoReflect.Descriptor instead.
 func (*StoredSettings) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{68}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *StoredSettings) GetValues() map[string]string {
@@ -5157,7 +5053,7 @@ type MasterAddress struct {
 
 func (x *MasterAddress) Reset() {
 	*x = MasterAddress{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[69]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5169,7 +5065,7 @@ func (x *MasterAddress) String() string {
 func (*MasterAddress) ProtoMessage() {}
 
 func (x *MasterAddress) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[69]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5182,7 +5078,7 @@ func (x *MasterAddress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MasterAddress.ProtoReflect.Descriptor instead.
 func (*MasterAddress) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{69}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *MasterAddress) GetId() string {
@@ -5232,7 +5128,7 @@ type Welcome struct {
 
 func (x *Welcome) Reset() {
 	*x = Welcome{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[70]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5244,7 +5140,7 @@ func (x *Welcome) String() string {
 func (*Welcome) ProtoMessage() {}
 
 func (x *Welcome) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[70]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5257,7 +5153,7 @@ func (x *Welcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Welcome.ProtoReflect.Descriptor instead.
 func (*Welcome) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{70}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *Welcome) GetLeaderId() string {
@@ -5351,7 +5247,7 @@ type LaunchExecutor struct {
 
 func (x *LaunchExecutor) Reset() {
 	*x = LaunchExecutor{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[71]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5363,7 +5259,7 @@ func (x *LaunchExecutor) String() string {
 func (*LaunchExecutor) ProtoMessage() {}
 
 func (x *LaunchExecutor) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[71]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5376,7 +5272,7 @@ func (x *LaunchExecutor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LaunchExecutor.ProtoReflect.Descriptor instead.
 func (*LaunchExecutor) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{71}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *LaunchExecutor) GetAppId() string {
@@ -5514,7 +5410,7 @@ type NonHeapMemory struct {
 
 func (x *NonHeapMemory) Reset() {
 	*x = NonHeapMemory{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[72]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5526,7 +5422,7 @@ func (x *NonHeapMemory) String() string {
 func (*NonHeapMemory) ProtoMessage() {}
 
 func (x *NonHeapMemory) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[72]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5539,7 +5435,7 @@ func (x *NonHeapMemory) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NonHeapMemory.ProtoReflect.Descriptor instead.
 func (*NonHeapMemory) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{72}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *NonHeapMemory) GetOffHeapMb() int32 {
@@ -5587,7 +5483,7 @@ type KillExecutor struct {
 
 func (x *KillExecutor) Reset() {
 	*x = KillExecutor{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[73]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5599,7 +5495,7 @@ func (x *KillExecutor) String() string {
 func (*KillExecutor) ProtoMessage() {}
 
 func (x *KillExecutor) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[73]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5612,7 +5508,7 @@ func (x *KillExecutor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KillExecutor.ProtoReflect.Descriptor instead.
 func (*KillExecutor) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{73}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *KillExecutor) GetAppId() string {
@@ -5638,7 +5534,7 @@ type ApplicationFinished struct {
 
 func (x *ApplicationFinished) Reset() {
 	*x = ApplicationFinished{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[74]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5650,7 +5546,7 @@ func (x *ApplicationFinished) String() string {
 func (*ApplicationFinished) ProtoMessage() {}
 
 func (x *ApplicationFinished) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[74]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5663,7 +5559,7 @@ func (x *ApplicationFinished) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplicationFinished.ProtoReflect.Descriptor instead.
 func (*ApplicationFinished) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{74}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *ApplicationFinished) GetAppId() string {
@@ -5685,7 +5581,7 @@ type ExecutorAck struct {
 
 func (x *ExecutorAck) Reset() {
 	*x = ExecutorAck{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[75]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5697,7 +5593,7 @@ func (x *ExecutorAck) String() string {
 func (*ExecutorAck) ProtoMessage() {}
 
 func (x *ExecutorAck) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[75]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5710,7 +5606,7 @@ func (x *ExecutorAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecutorAck.ProtoReflect.Descriptor instead.
 func (*ExecutorAck) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{75}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *ExecutorAck) GetAppId() string {
@@ -5742,7 +5638,7 @@ type DecommissionWorker struct {
 
 func (x *DecommissionWorker) Reset() {
 	*x = DecommissionWorker{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[76]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5754,7 +5650,7 @@ func (x *DecommissionWorker) String() string {
 func (*DecommissionWorker) ProtoMessage() {}
 
 func (x *DecommissionWorker) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[76]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5767,7 +5663,7 @@ func (x *DecommissionWorker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecommissionWorker.ProtoReflect.Descriptor instead.
 func (*DecommissionWorker) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{76}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{74}
 }
 
 // RecommissionWorker ends a decommission: the worker gets work again.
@@ -5779,7 +5675,7 @@ type RecommissionWorker struct {
 
 func (x *RecommissionWorker) Reset() {
 	*x = RecommissionWorker{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[77]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5791,7 +5687,7 @@ func (x *RecommissionWorker) String() string {
 func (*RecommissionWorker) ProtoMessage() {}
 
 func (x *RecommissionWorker) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[77]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5804,7 +5700,7 @@ func (x *RecommissionWorker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecommissionWorker.ProtoReflect.Descriptor instead.
 func (*RecommissionWorker) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{77}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{75}
 }
 
 // LaunchDriver starts a run of a driver. A later attempt ends an earlier one before it starts.
@@ -5875,7 +5771,7 @@ type LaunchDriver struct {
 
 func (x *LaunchDriver) Reset() {
 	*x = LaunchDriver{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[78]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5887,7 +5783,7 @@ func (x *LaunchDriver) String() string {
 func (*LaunchDriver) ProtoMessage() {}
 
 func (x *LaunchDriver) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[78]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5900,7 +5796,7 @@ func (x *LaunchDriver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LaunchDriver.ProtoReflect.Descriptor instead.
 func (*LaunchDriver) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{78}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *LaunchDriver) GetDriverId() string {
@@ -6158,7 +6054,7 @@ type JobOutput struct {
 
 func (x *JobOutput) Reset() {
 	*x = JobOutput{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[79]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6170,7 +6066,7 @@ func (x *JobOutput) String() string {
 func (*JobOutput) ProtoMessage() {}
 
 func (x *JobOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[79]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6183,7 +6079,7 @@ func (x *JobOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobOutput.ProtoReflect.Descriptor instead.
 func (*JobOutput) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{79}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *JobOutput) GetDir() string {
@@ -6230,7 +6126,7 @@ type KillDriver struct {
 
 func (x *KillDriver) Reset() {
 	*x = KillDriver{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[80]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6242,7 +6138,7 @@ func (x *KillDriver) String() string {
 func (*KillDriver) ProtoMessage() {}
 
 func (x *KillDriver) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[80]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6255,7 +6151,7 @@ func (x *KillDriver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KillDriver.ProtoReflect.Descriptor instead.
 func (*KillDriver) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{80}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *KillDriver) GetRunId() string {
@@ -6275,7 +6171,7 @@ type DriverAck struct {
 
 func (x *DriverAck) Reset() {
 	*x = DriverAck{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[81]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6287,7 +6183,7 @@ func (x *DriverAck) String() string {
 func (*DriverAck) ProtoMessage() {}
 
 func (x *DriverAck) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[81]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6300,7 +6196,7 @@ func (x *DriverAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DriverAck.ProtoReflect.Descriptor instead.
 func (*DriverAck) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{81}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *DriverAck) GetRunId() string {
@@ -6322,7 +6218,7 @@ type HeartbeatAck struct {
 
 func (x *HeartbeatAck) Reset() {
 	*x = HeartbeatAck{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[82]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6334,7 +6230,7 @@ func (x *HeartbeatAck) String() string {
 func (*HeartbeatAck) ProtoMessage() {}
 
 func (x *HeartbeatAck) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[82]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6347,7 +6243,7 @@ func (x *HeartbeatAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeartbeatAck.ProtoReflect.Descriptor instead.
 func (*HeartbeatAck) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{82}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *HeartbeatAck) GetSequence() uint64 {
@@ -6386,7 +6282,7 @@ type ExamineMachine struct {
 
 func (x *ExamineMachine) Reset() {
 	*x = ExamineMachine{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[83]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6398,7 +6294,7 @@ func (x *ExamineMachine) String() string {
 func (*ExamineMachine) ProtoMessage() {}
 
 func (x *ExamineMachine) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[83]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6411,7 +6307,7 @@ func (x *ExamineMachine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExamineMachine.ProtoReflect.Descriptor instead.
 func (*ExamineMachine) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{83}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *ExamineMachine) GetId() uint64 {
@@ -6515,7 +6411,7 @@ type MachineReport struct {
 
 func (x *MachineReport) Reset() {
 	*x = MachineReport{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[84]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6527,7 +6423,7 @@ func (x *MachineReport) String() string {
 func (*MachineReport) ProtoMessage() {}
 
 func (x *MachineReport) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[84]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6540,7 +6436,7 @@ func (x *MachineReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MachineReport.ProtoReflect.Descriptor instead.
 func (*MachineReport) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{84}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *MachineReport) GetId() uint64 {
@@ -6760,7 +6656,7 @@ type LibraryReport struct {
 
 func (x *LibraryReport) Reset() {
 	*x = LibraryReport{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[85]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6772,7 +6668,7 @@ func (x *LibraryReport) String() string {
 func (*LibraryReport) ProtoMessage() {}
 
 func (x *LibraryReport) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[85]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6785,7 +6681,7 @@ func (x *LibraryReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LibraryReport.ProtoReflect.Descriptor instead.
 func (*LibraryReport) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{85}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *LibraryReport) GetHomes() []*HomeLibraries {
@@ -6823,7 +6719,7 @@ type HomeLibraries struct {
 
 func (x *HomeLibraries) Reset() {
 	*x = HomeLibraries{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[86]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6835,7 +6731,7 @@ func (x *HomeLibraries) String() string {
 func (*HomeLibraries) ProtoMessage() {}
 
 func (x *HomeLibraries) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[86]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6848,7 +6744,7 @@ func (x *HomeLibraries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HomeLibraries.ProtoReflect.Descriptor instead.
 func (*HomeLibraries) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{86}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *HomeLibraries) GetSpark() *InstalledSpark {
@@ -6887,7 +6783,7 @@ type PortConnections struct {
 
 func (x *PortConnections) Reset() {
 	*x = PortConnections{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[87]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6899,7 +6795,7 @@ func (x *PortConnections) String() string {
 func (*PortConnections) ProtoMessage() {}
 
 func (x *PortConnections) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[87]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6912,7 +6808,7 @@ func (x *PortConnections) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PortConnections.ProtoReflect.Descriptor instead.
 func (*PortConnections) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{87}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *PortConnections) GetPort() string {
@@ -6961,7 +6857,7 @@ type StorageReport struct {
 
 func (x *StorageReport) Reset() {
 	*x = StorageReport{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[88]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6973,7 +6869,7 @@ func (x *StorageReport) String() string {
 func (*StorageReport) ProtoMessage() {}
 
 func (x *StorageReport) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[88]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6986,7 +6882,7 @@ func (x *StorageReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StorageReport.ProtoReflect.Descriptor instead.
 func (*StorageReport) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{88}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *StorageReport) GetDir() string {
@@ -7038,7 +6934,7 @@ type Protection struct {
 
 func (x *Protection) Reset() {
 	*x = Protection{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[89]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7050,7 +6946,7 @@ func (x *Protection) String() string {
 func (*Protection) ProtoMessage() {}
 
 func (x *Protection) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[89]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7063,7 +6959,7 @@ func (x *Protection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Protection.ProtoReflect.Descriptor instead.
 func (*Protection) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{89}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *Protection) GetName() string {
@@ -7106,7 +7002,7 @@ type ClassDataArchive struct {
 
 func (x *ClassDataArchive) Reset() {
 	*x = ClassDataArchive{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[90]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7118,7 +7014,7 @@ func (x *ClassDataArchive) String() string {
 func (*ClassDataArchive) ProtoMessage() {}
 
 func (x *ClassDataArchive) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[90]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7131,7 +7027,7 @@ func (x *ClassDataArchive) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClassDataArchive.ProtoReflect.Descriptor instead.
 func (*ClassDataArchive) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{90}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *ClassDataArchive) GetSparkVersion() string {
@@ -7191,7 +7087,7 @@ type InstalledSpark struct {
 
 func (x *InstalledSpark) Reset() {
 	*x = InstalledSpark{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[91]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7203,7 +7099,7 @@ func (x *InstalledSpark) String() string {
 func (*InstalledSpark) ProtoMessage() {}
 
 func (x *InstalledSpark) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[91]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7216,7 +7112,7 @@ func (x *InstalledSpark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InstalledSpark.ProtoReflect.Descriptor instead.
 func (*InstalledSpark) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{91}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *InstalledSpark) GetVersion() string {
@@ -7265,7 +7161,7 @@ type Disk struct {
 
 func (x *Disk) Reset() {
 	*x = Disk{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[92]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7277,7 +7173,7 @@ func (x *Disk) String() string {
 func (*Disk) ProtoMessage() {}
 
 func (x *Disk) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[92]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7290,7 +7186,7 @@ func (x *Disk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Disk.ProtoReflect.Descriptor instead.
 func (*Disk) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{92}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *Disk) GetPurpose() string {
@@ -7355,7 +7251,7 @@ type Program struct {
 
 func (x *Program) Reset() {
 	*x = Program{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[93]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7367,7 +7263,7 @@ func (x *Program) String() string {
 func (*Program) ProtoMessage() {}
 
 func (x *Program) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[93]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7380,7 +7276,7 @@ func (x *Program) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Program.ProtoReflect.Descriptor instead.
 func (*Program) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{93}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *Program) GetPath() string {
@@ -7427,7 +7323,7 @@ type Dialed struct {
 
 func (x *Dialed) Reset() {
 	*x = Dialed{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[94]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7439,7 +7335,7 @@ func (x *Dialed) String() string {
 func (*Dialed) ProtoMessage() {}
 
 func (x *Dialed) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[94]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7452,7 +7348,7 @@ func (x *Dialed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Dialed.ProtoReflect.Descriptor instead.
 func (*Dialed) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{94}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *Dialed) GetAddress() string {
@@ -7536,14 +7432,6 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x12\x16\n" +
 	"\x06member\x18\x02 \x01(\bR\x06member\x12\x18\n" +
 	"\aremoved\x18\x03 \x01(\bR\aremoved\x12\x14\n" +
-	"\x05index\x18\x04 \x01(\x04R\x05index\"!\n" +
-	"\x0fStandingRequest\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\tR\x02id\"v\n" +
-	"\rStandingReply\x12\x1d\n" +
-	"\n" +
-	"cluster_id\x18\x01 \x01(\tR\tclusterId\x12\x16\n" +
-	"\x06member\x18\x02 \x01(\bR\x06member\x12\x18\n" +
-	"\aremoved\x18\x03 \x01(\bR\aremoved\x12\x14\n" +
 	"\x05index\x18\x04 \x01(\x04R\x05index\"\x9c\x01\n" +
 	"\x0fPositionRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1d\n" +
@@ -7623,10 +7511,11 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\aversion\x18\x01 \x01(\tR\aversion\x12#\n" +
 	"\rnewest_format\x18\x02 \x01(\x05R\fnewestFormat\"*\n" +
 	"\x14FinishUpgradeRequest\x12\x12\n" +
-	"\x04here\x18\x01 \x01(\bR\x04here\"D\n" +
+	"\x04here\x18\x01 \x01(\bR\x04here\"Z\n" +
 	"\x12FinishUpgradeReply\x12\x16\n" +
 	"\x06format\x18\x01 \x01(\x05R\x06format\x12\x16\n" +
-	"\x06before\x18\x02 \x01(\x05R\x06before\"(\n" +
+	"\x06before\x18\x02 \x01(\x05R\x06before\x12\x14\n" +
+	"\x05notes\x18\x03 \x03(\tR\x05notes\"(\n" +
 	"\x12ListMastersRequest\x12\x12\n" +
 	"\x04here\x18\x01 \x01(\bR\x04here\"\xdc\x04\n" +
 	"\x10ListMastersReply\x12\x1d\n" +
@@ -8116,14 +8005,13 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\x12DRIVER_STATE_ERROR\x10\b2\xae\x01\n" +
 	"\x05Peers\x12M\n" +
 	"\x05Relay\x12\".firesteel.cluster.v1.RelayRequest\x1a .firesteel.cluster.v1.RelayReply\x12V\n" +
-	"\bPeerGone\x12%.firesteel.cluster.v1.PeerGoneRequest\x1a#.firesteel.cluster.v1.PeerGoneReply2\x91\r\n" +
+	"\bPeerGone\x12%.firesteel.cluster.v1.PeerGoneRequest\x1a#.firesteel.cluster.v1.PeerGoneReply2\xb4\f\n" +
 	"\x06Quorum\x12S\n" +
 	"\aPropose\x12$.firesteel.cluster.v1.ProposeRequest\x1a\".firesteel.cluster.v1.ProposeReply\x12Y\n" +
 	"\tReadIndex\x12&.firesteel.cluster.v1.ReadIndexRequest\x1a$.firesteel.cluster.v1.ReadIndexReply\x12S\n" +
 	"\aPromise\x12$.firesteel.cluster.v1.PromiseRequest\x1a\".firesteel.cluster.v1.PromiseReply\x12\\\n" +
 	"\n" +
-	"Membership\x12'.firesteel.cluster.v1.MembershipRequest\x1a%.firesteel.cluster.v1.MembershipReply\x12[\n" +
-	"\bStanding\x12%.firesteel.cluster.v1.StandingRequest\x1a#.firesteel.cluster.v1.StandingReply\"\x03\x88\x02\x01\x12V\n" +
+	"Membership\x12'.firesteel.cluster.v1.MembershipRequest\x1a%.firesteel.cluster.v1.MembershipReply\x12V\n" +
 	"\bPosition\x12%.firesteel.cluster.v1.PositionRequest\x1a#.firesteel.cluster.v1.PositionReply\x12V\n" +
 	"\bProgress\x12%.firesteel.cluster.v1.ProgressRequest\x1a#.firesteel.cluster.v1.ProgressReply\x12e\n" +
 	"\rElectionState\x12*.firesteel.cluster.v1.ElectionStateRequest\x1a(.firesteel.cluster.v1.ElectionStateReply\x12P\n" +
@@ -8155,7 +8043,7 @@ func file_rpc_clusterpb_cluster_proto_rawDescGZIP() []byte {
 }
 
 var file_rpc_clusterpb_cluster_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_rpc_clusterpb_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 102)
+var file_rpc_clusterpb_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 100)
 var file_rpc_clusterpb_cluster_proto_goTypes = []any{
 	(ExecutorState)(0),                // 0: firesteel.cluster.v1.ExecutorState
 	(DriverState)(0),                  // 1: firesteel.cluster.v1.DriverState
@@ -8175,240 +8063,236 @@ var file_rpc_clusterpb_cluster_proto_goTypes = []any{
 	(*NotLeader)(nil),                 // 15: firesteel.cluster.v1.NotLeader
 	(*MembershipRequest)(nil),         // 16: firesteel.cluster.v1.MembershipRequest
 	(*MembershipReply)(nil),           // 17: firesteel.cluster.v1.MembershipReply
-	(*StandingRequest)(nil),           // 18: firesteel.cluster.v1.StandingRequest
-	(*StandingReply)(nil),             // 19: firesteel.cluster.v1.StandingReply
-	(*PositionRequest)(nil),           // 20: firesteel.cluster.v1.PositionRequest
-	(*MemberProgress)(nil),            // 21: firesteel.cluster.v1.MemberProgress
-	(*ProgressRequest)(nil),           // 22: firesteel.cluster.v1.ProgressRequest
-	(*ProgressReply)(nil),             // 23: firesteel.cluster.v1.ProgressReply
-	(*ElectionStateRequest)(nil),      // 24: firesteel.cluster.v1.ElectionStateRequest
-	(*ElectionStateReply)(nil),        // 25: firesteel.cluster.v1.ElectionStateReply
-	(*ElectionMember)(nil),            // 26: firesteel.cluster.v1.ElectionMember
-	(*PositionReply)(nil),             // 27: firesteel.cluster.v1.PositionReply
-	(*DigestRequest)(nil),             // 28: firesteel.cluster.v1.DigestRequest
-	(*DigestReply)(nil),               // 29: firesteel.cluster.v1.DigestReply
-	(*DiscardRequest)(nil),            // 30: firesteel.cluster.v1.DiscardRequest
-	(*DiscardReply)(nil),              // 31: firesteel.cluster.v1.DiscardReply
-	(*InviteRequest)(nil),             // 32: firesteel.cluster.v1.InviteRequest
-	(*InviteReply)(nil),               // 33: firesteel.cluster.v1.InviteReply
-	(*VersionRequest)(nil),            // 34: firesteel.cluster.v1.VersionRequest
-	(*VersionReply)(nil),              // 35: firesteel.cluster.v1.VersionReply
-	(*FinishUpgradeRequest)(nil),      // 36: firesteel.cluster.v1.FinishUpgradeRequest
-	(*FinishUpgradeReply)(nil),        // 37: firesteel.cluster.v1.FinishUpgradeReply
-	(*ListMastersRequest)(nil),        // 38: firesteel.cluster.v1.ListMastersRequest
-	(*ListMastersReply)(nil),          // 39: firesteel.cluster.v1.ListMastersReply
-	(*StoredFilesStatus)(nil),         // 40: firesteel.cluster.v1.StoredFilesStatus
-	(*FileShortage)(nil),              // 41: firesteel.cluster.v1.FileShortage
-	(*MasterFiles)(nil),               // 42: firesteel.cluster.v1.MasterFiles
-	(*RefusedWorkers)(nil),            // 43: firesteel.cluster.v1.RefusedWorkers
-	(*Outsider)(nil),                  // 44: firesteel.cluster.v1.Outsider
-	(*MasterMember)(nil),              // 45: firesteel.cluster.v1.MasterMember
-	(*RemoveMasterRequest)(nil),       // 46: firesteel.cluster.v1.RemoveMasterRequest
-	(*RemoveMasterReply)(nil),         // 47: firesteel.cluster.v1.RemoveMasterReply
-	(*TransferLeadershipRequest)(nil), // 48: firesteel.cluster.v1.TransferLeadershipRequest
-	(*TransferLeadershipReply)(nil),   // 49: firesteel.cluster.v1.TransferLeadershipReply
-	(*AutopilotSettings)(nil),         // 50: firesteel.cluster.v1.AutopilotSettings
-	(*GetAutopilotRequest)(nil),       // 51: firesteel.cluster.v1.GetAutopilotRequest
-	(*SetAutopilotRequest)(nil),       // 52: firesteel.cluster.v1.SetAutopilotRequest
-	(*AutopilotReply)(nil),            // 53: firesteel.cluster.v1.AutopilotReply
-	(*ReachRequest)(nil),              // 54: firesteel.cluster.v1.ReachRequest
-	(*ReachReply)(nil),                // 55: firesteel.cluster.v1.ReachReply
-	(*WorkerMessage)(nil),             // 56: firesteel.cluster.v1.WorkerMessage
-	(*Hello)(nil),                     // 57: firesteel.cluster.v1.Hello
-	(*LogMark)(nil),                   // 58: firesteel.cluster.v1.LogMark
-	(*NoShuffleFiles)(nil),            // 59: firesteel.cluster.v1.NoShuffleFiles
-	(*SparkHome)(nil),                 // 60: firesteel.cluster.v1.SparkHome
-	(*Addresses)(nil),                 // 61: firesteel.cluster.v1.Addresses
-	(*ExecutorReport)(nil),            // 62: firesteel.cluster.v1.ExecutorReport
-	(*Installations)(nil),             // 63: firesteel.cluster.v1.Installations
-	(*DiskPressure)(nil),              // 64: firesteel.cluster.v1.DiskPressure
-	(*Heartbeat)(nil),                 // 65: firesteel.cluster.v1.Heartbeat
-	(*Decommissioning)(nil),           // 66: firesteel.cluster.v1.Decommissioning
-	(*DriverReport)(nil),              // 67: firesteel.cluster.v1.DriverReport
-	(*Goodbye)(nil),                   // 68: firesteel.cluster.v1.Goodbye
-	(*MasterMessage)(nil),             // 69: firesteel.cluster.v1.MasterMessage
-	(*MasterList)(nil),                // 70: firesteel.cluster.v1.MasterList
-	(*StoredSettings)(nil),            // 71: firesteel.cluster.v1.StoredSettings
-	(*MasterAddress)(nil),             // 72: firesteel.cluster.v1.MasterAddress
-	(*Welcome)(nil),                   // 73: firesteel.cluster.v1.Welcome
-	(*LaunchExecutor)(nil),            // 74: firesteel.cluster.v1.LaunchExecutor
-	(*NonHeapMemory)(nil),             // 75: firesteel.cluster.v1.NonHeapMemory
-	(*KillExecutor)(nil),              // 76: firesteel.cluster.v1.KillExecutor
-	(*ApplicationFinished)(nil),       // 77: firesteel.cluster.v1.ApplicationFinished
-	(*ExecutorAck)(nil),               // 78: firesteel.cluster.v1.ExecutorAck
-	(*DecommissionWorker)(nil),        // 79: firesteel.cluster.v1.DecommissionWorker
-	(*RecommissionWorker)(nil),        // 80: firesteel.cluster.v1.RecommissionWorker
-	(*LaunchDriver)(nil),              // 81: firesteel.cluster.v1.LaunchDriver
-	(*JobOutput)(nil),                 // 82: firesteel.cluster.v1.JobOutput
-	(*KillDriver)(nil),                // 83: firesteel.cluster.v1.KillDriver
-	(*DriverAck)(nil),                 // 84: firesteel.cluster.v1.DriverAck
-	(*HeartbeatAck)(nil),              // 85: firesteel.cluster.v1.HeartbeatAck
-	(*ExamineMachine)(nil),            // 86: firesteel.cluster.v1.ExamineMachine
-	(*MachineReport)(nil),             // 87: firesteel.cluster.v1.MachineReport
-	(*LibraryReport)(nil),             // 88: firesteel.cluster.v1.LibraryReport
-	(*HomeLibraries)(nil),             // 89: firesteel.cluster.v1.HomeLibraries
-	(*PortConnections)(nil),           // 90: firesteel.cluster.v1.PortConnections
-	(*StorageReport)(nil),             // 91: firesteel.cluster.v1.StorageReport
-	(*Protection)(nil),                // 92: firesteel.cluster.v1.Protection
-	(*ClassDataArchive)(nil),          // 93: firesteel.cluster.v1.ClassDataArchive
-	(*InstalledSpark)(nil),            // 94: firesteel.cluster.v1.InstalledSpark
-	(*Disk)(nil),                      // 95: firesteel.cluster.v1.Disk
-	(*Program)(nil),                   // 96: firesteel.cluster.v1.Program
-	(*Dialed)(nil),                    // 97: firesteel.cluster.v1.Dialed
-	nil,                               // 98: firesteel.cluster.v1.Hello.ResourcesEntry
-	nil,                               // 99: firesteel.cluster.v1.StoredSettings.ValuesEntry
-	nil,                               // 100: firesteel.cluster.v1.LaunchExecutor.ResourcesEntry
-	nil,                               // 101: firesteel.cluster.v1.LaunchExecutor.SecretVariablesEntry
-	nil,                               // 102: firesteel.cluster.v1.LaunchDriver.ResourcesEntry
-	nil,                               // 103: firesteel.cluster.v1.LaunchDriver.SecretVariablesEntry
-	nil,                               // 104: firesteel.cluster.v1.HomeLibraries.VersionsEntry
-	(*Restarting)(nil),                // 105: firesteel.cluster.v1.Restarting
-	(*ReloadRefused)(nil),             // 106: firesteel.cluster.v1.ReloadRefused
-	(*StorageReply)(nil),              // 107: firesteel.cluster.v1.StorageReply
-	(*Agent)(nil),                     // 108: firesteel.cluster.v1.Agent
-	(*WorkerUsage)(nil),               // 109: firesteel.cluster.v1.WorkerUsage
-	(*ReloadAgent)(nil),               // 110: firesteel.cluster.v1.ReloadAgent
-	(*StorageCommand)(nil),            // 111: firesteel.cluster.v1.StorageCommand
-	(*TeamCatalog)(nil),               // 112: firesteel.cluster.v1.TeamCatalog
-	(*StorageUser)(nil),               // 113: firesteel.cluster.v1.StorageUser
-	(*StorageUsage)(nil),              // 114: firesteel.cluster.v1.StorageUsage
-	(*StorageWrites)(nil),             // 115: firesteel.cluster.v1.StorageWrites
+	(*PositionRequest)(nil),           // 18: firesteel.cluster.v1.PositionRequest
+	(*MemberProgress)(nil),            // 19: firesteel.cluster.v1.MemberProgress
+	(*ProgressRequest)(nil),           // 20: firesteel.cluster.v1.ProgressRequest
+	(*ProgressReply)(nil),             // 21: firesteel.cluster.v1.ProgressReply
+	(*ElectionStateRequest)(nil),      // 22: firesteel.cluster.v1.ElectionStateRequest
+	(*ElectionStateReply)(nil),        // 23: firesteel.cluster.v1.ElectionStateReply
+	(*ElectionMember)(nil),            // 24: firesteel.cluster.v1.ElectionMember
+	(*PositionReply)(nil),             // 25: firesteel.cluster.v1.PositionReply
+	(*DigestRequest)(nil),             // 26: firesteel.cluster.v1.DigestRequest
+	(*DigestReply)(nil),               // 27: firesteel.cluster.v1.DigestReply
+	(*DiscardRequest)(nil),            // 28: firesteel.cluster.v1.DiscardRequest
+	(*DiscardReply)(nil),              // 29: firesteel.cluster.v1.DiscardReply
+	(*InviteRequest)(nil),             // 30: firesteel.cluster.v1.InviteRequest
+	(*InviteReply)(nil),               // 31: firesteel.cluster.v1.InviteReply
+	(*VersionRequest)(nil),            // 32: firesteel.cluster.v1.VersionRequest
+	(*VersionReply)(nil),              // 33: firesteel.cluster.v1.VersionReply
+	(*FinishUpgradeRequest)(nil),      // 34: firesteel.cluster.v1.FinishUpgradeRequest
+	(*FinishUpgradeReply)(nil),        // 35: firesteel.cluster.v1.FinishUpgradeReply
+	(*ListMastersRequest)(nil),        // 36: firesteel.cluster.v1.ListMastersRequest
+	(*ListMastersReply)(nil),          // 37: firesteel.cluster.v1.ListMastersReply
+	(*StoredFilesStatus)(nil),         // 38: firesteel.cluster.v1.StoredFilesStatus
+	(*FileShortage)(nil),              // 39: firesteel.cluster.v1.FileShortage
+	(*MasterFiles)(nil),               // 40: firesteel.cluster.v1.MasterFiles
+	(*RefusedWorkers)(nil),            // 41: firesteel.cluster.v1.RefusedWorkers
+	(*Outsider)(nil),                  // 42: firesteel.cluster.v1.Outsider
+	(*MasterMember)(nil),              // 43: firesteel.cluster.v1.MasterMember
+	(*RemoveMasterRequest)(nil),       // 44: firesteel.cluster.v1.RemoveMasterRequest
+	(*RemoveMasterReply)(nil),         // 45: firesteel.cluster.v1.RemoveMasterReply
+	(*TransferLeadershipRequest)(nil), // 46: firesteel.cluster.v1.TransferLeadershipRequest
+	(*TransferLeadershipReply)(nil),   // 47: firesteel.cluster.v1.TransferLeadershipReply
+	(*AutopilotSettings)(nil),         // 48: firesteel.cluster.v1.AutopilotSettings
+	(*GetAutopilotRequest)(nil),       // 49: firesteel.cluster.v1.GetAutopilotRequest
+	(*SetAutopilotRequest)(nil),       // 50: firesteel.cluster.v1.SetAutopilotRequest
+	(*AutopilotReply)(nil),            // 51: firesteel.cluster.v1.AutopilotReply
+	(*ReachRequest)(nil),              // 52: firesteel.cluster.v1.ReachRequest
+	(*ReachReply)(nil),                // 53: firesteel.cluster.v1.ReachReply
+	(*WorkerMessage)(nil),             // 54: firesteel.cluster.v1.WorkerMessage
+	(*Hello)(nil),                     // 55: firesteel.cluster.v1.Hello
+	(*LogMark)(nil),                   // 56: firesteel.cluster.v1.LogMark
+	(*NoShuffleFiles)(nil),            // 57: firesteel.cluster.v1.NoShuffleFiles
+	(*SparkHome)(nil),                 // 58: firesteel.cluster.v1.SparkHome
+	(*Addresses)(nil),                 // 59: firesteel.cluster.v1.Addresses
+	(*ExecutorReport)(nil),            // 60: firesteel.cluster.v1.ExecutorReport
+	(*Installations)(nil),             // 61: firesteel.cluster.v1.Installations
+	(*DiskPressure)(nil),              // 62: firesteel.cluster.v1.DiskPressure
+	(*Heartbeat)(nil),                 // 63: firesteel.cluster.v1.Heartbeat
+	(*Decommissioning)(nil),           // 64: firesteel.cluster.v1.Decommissioning
+	(*DriverReport)(nil),              // 65: firesteel.cluster.v1.DriverReport
+	(*Goodbye)(nil),                   // 66: firesteel.cluster.v1.Goodbye
+	(*MasterMessage)(nil),             // 67: firesteel.cluster.v1.MasterMessage
+	(*MasterList)(nil),                // 68: firesteel.cluster.v1.MasterList
+	(*StoredSettings)(nil),            // 69: firesteel.cluster.v1.StoredSettings
+	(*MasterAddress)(nil),             // 70: firesteel.cluster.v1.MasterAddress
+	(*Welcome)(nil),                   // 71: firesteel.cluster.v1.Welcome
+	(*LaunchExecutor)(nil),            // 72: firesteel.cluster.v1.LaunchExecutor
+	(*NonHeapMemory)(nil),             // 73: firesteel.cluster.v1.NonHeapMemory
+	(*KillExecutor)(nil),              // 74: firesteel.cluster.v1.KillExecutor
+	(*ApplicationFinished)(nil),       // 75: firesteel.cluster.v1.ApplicationFinished
+	(*ExecutorAck)(nil),               // 76: firesteel.cluster.v1.ExecutorAck
+	(*DecommissionWorker)(nil),        // 77: firesteel.cluster.v1.DecommissionWorker
+	(*RecommissionWorker)(nil),        // 78: firesteel.cluster.v1.RecommissionWorker
+	(*LaunchDriver)(nil),              // 79: firesteel.cluster.v1.LaunchDriver
+	(*JobOutput)(nil),                 // 80: firesteel.cluster.v1.JobOutput
+	(*KillDriver)(nil),                // 81: firesteel.cluster.v1.KillDriver
+	(*DriverAck)(nil),                 // 82: firesteel.cluster.v1.DriverAck
+	(*HeartbeatAck)(nil),              // 83: firesteel.cluster.v1.HeartbeatAck
+	(*ExamineMachine)(nil),            // 84: firesteel.cluster.v1.ExamineMachine
+	(*MachineReport)(nil),             // 85: firesteel.cluster.v1.MachineReport
+	(*LibraryReport)(nil),             // 86: firesteel.cluster.v1.LibraryReport
+	(*HomeLibraries)(nil),             // 87: firesteel.cluster.v1.HomeLibraries
+	(*PortConnections)(nil),           // 88: firesteel.cluster.v1.PortConnections
+	(*StorageReport)(nil),             // 89: firesteel.cluster.v1.StorageReport
+	(*Protection)(nil),                // 90: firesteel.cluster.v1.Protection
+	(*ClassDataArchive)(nil),          // 91: firesteel.cluster.v1.ClassDataArchive
+	(*InstalledSpark)(nil),            // 92: firesteel.cluster.v1.InstalledSpark
+	(*Disk)(nil),                      // 93: firesteel.cluster.v1.Disk
+	(*Program)(nil),                   // 94: firesteel.cluster.v1.Program
+	(*Dialed)(nil),                    // 95: firesteel.cluster.v1.Dialed
+	nil,                               // 96: firesteel.cluster.v1.Hello.ResourcesEntry
+	nil,                               // 97: firesteel.cluster.v1.StoredSettings.ValuesEntry
+	nil,                               // 98: firesteel.cluster.v1.LaunchExecutor.ResourcesEntry
+	nil,                               // 99: firesteel.cluster.v1.LaunchExecutor.SecretVariablesEntry
+	nil,                               // 100: firesteel.cluster.v1.LaunchDriver.ResourcesEntry
+	nil,                               // 101: firesteel.cluster.v1.LaunchDriver.SecretVariablesEntry
+	nil,                               // 102: firesteel.cluster.v1.HomeLibraries.VersionsEntry
+	(*Restarting)(nil),                // 103: firesteel.cluster.v1.Restarting
+	(*ReloadRefused)(nil),             // 104: firesteel.cluster.v1.ReloadRefused
+	(*StorageReply)(nil),              // 105: firesteel.cluster.v1.StorageReply
+	(*Agent)(nil),                     // 106: firesteel.cluster.v1.Agent
+	(*WorkerUsage)(nil),               // 107: firesteel.cluster.v1.WorkerUsage
+	(*ReloadAgent)(nil),               // 108: firesteel.cluster.v1.ReloadAgent
+	(*StorageCommand)(nil),            // 109: firesteel.cluster.v1.StorageCommand
+	(*TeamCatalog)(nil),               // 110: firesteel.cluster.v1.TeamCatalog
+	(*StorageUser)(nil),               // 111: firesteel.cluster.v1.StorageUser
+	(*StorageUsage)(nil),              // 112: firesteel.cluster.v1.StorageUsage
+	(*StorageWrites)(nil),             // 113: firesteel.cluster.v1.StorageWrites
 }
 var file_rpc_clusterpb_cluster_proto_depIdxs = []int32{
 	7,   // 0: firesteel.cluster.v1.PromiseRequest.servers:type_name -> firesteel.cluster.v1.Server
 	10,  // 1: firesteel.cluster.v1.RelayRequest.peer:type_name -> firesteel.cluster.v1.SparkAddress
 	10,  // 2: firesteel.cluster.v1.PeerGoneRequest.peer:type_name -> firesteel.cluster.v1.SparkAddress
-	21,  // 3: firesteel.cluster.v1.PositionRequest.progress:type_name -> firesteel.cluster.v1.MemberProgress
+	19,  // 3: firesteel.cluster.v1.PositionRequest.progress:type_name -> firesteel.cluster.v1.MemberProgress
 	2,   // 4: firesteel.cluster.v1.ElectionStateReply.memory:type_name -> firesteel.cluster.v1.ElectionStateReply.Memory
-	26,  // 5: firesteel.cluster.v1.ElectionStateReply.members:type_name -> firesteel.cluster.v1.ElectionMember
-	45,  // 6: firesteel.cluster.v1.ListMastersReply.masters:type_name -> firesteel.cluster.v1.MasterMember
-	44,  // 7: firesteel.cluster.v1.ListMastersReply.outsiders:type_name -> firesteel.cluster.v1.Outsider
-	43,  // 8: firesteel.cluster.v1.ListMastersReply.refused_workers:type_name -> firesteel.cluster.v1.RefusedWorkers
-	40,  // 9: firesteel.cluster.v1.ListMastersReply.stored_files:type_name -> firesteel.cluster.v1.StoredFilesStatus
-	41,  // 10: firesteel.cluster.v1.StoredFilesStatus.shortages:type_name -> firesteel.cluster.v1.FileShortage
-	42,  // 11: firesteel.cluster.v1.StoredFilesStatus.masters:type_name -> firesteel.cluster.v1.MasterFiles
-	50,  // 12: firesteel.cluster.v1.SetAutopilotRequest.settings:type_name -> firesteel.cluster.v1.AutopilotSettings
-	50,  // 13: firesteel.cluster.v1.AutopilotReply.settings:type_name -> firesteel.cluster.v1.AutopilotSettings
-	57,  // 14: firesteel.cluster.v1.WorkerMessage.hello:type_name -> firesteel.cluster.v1.Hello
-	62,  // 15: firesteel.cluster.v1.WorkerMessage.executor:type_name -> firesteel.cluster.v1.ExecutorReport
-	65,  // 16: firesteel.cluster.v1.WorkerMessage.heartbeat:type_name -> firesteel.cluster.v1.Heartbeat
-	66,  // 17: firesteel.cluster.v1.WorkerMessage.decommissioning:type_name -> firesteel.cluster.v1.Decommissioning
-	68,  // 18: firesteel.cluster.v1.WorkerMessage.goodbye:type_name -> firesteel.cluster.v1.Goodbye
-	67,  // 19: firesteel.cluster.v1.WorkerMessage.driver:type_name -> firesteel.cluster.v1.DriverReport
-	87,  // 20: firesteel.cluster.v1.WorkerMessage.machine:type_name -> firesteel.cluster.v1.MachineReport
-	105, // 21: firesteel.cluster.v1.WorkerMessage.restarting:type_name -> firesteel.cluster.v1.Restarting
-	106, // 22: firesteel.cluster.v1.WorkerMessage.reload_refused:type_name -> firesteel.cluster.v1.ReloadRefused
-	64,  // 23: firesteel.cluster.v1.WorkerMessage.disk_pressure:type_name -> firesteel.cluster.v1.DiskPressure
-	63,  // 24: firesteel.cluster.v1.WorkerMessage.installations:type_name -> firesteel.cluster.v1.Installations
-	59,  // 25: firesteel.cluster.v1.WorkerMessage.no_shuffle_files:type_name -> firesteel.cluster.v1.NoShuffleFiles
-	107, // 26: firesteel.cluster.v1.WorkerMessage.storage:type_name -> firesteel.cluster.v1.StorageReply
-	60,  // 27: firesteel.cluster.v1.Hello.homes:type_name -> firesteel.cluster.v1.SparkHome
-	98,  // 28: firesteel.cluster.v1.Hello.resources:type_name -> firesteel.cluster.v1.Hello.ResourcesEntry
-	62,  // 29: firesteel.cluster.v1.Hello.executors:type_name -> firesteel.cluster.v1.ExecutorReport
-	67,  // 30: firesteel.cluster.v1.Hello.drivers:type_name -> firesteel.cluster.v1.DriverReport
-	108, // 31: firesteel.cluster.v1.Hello.agent:type_name -> firesteel.cluster.v1.Agent
-	63,  // 32: firesteel.cluster.v1.Hello.installations:type_name -> firesteel.cluster.v1.Installations
-	67,  // 33: firesteel.cluster.v1.Hello.earlier_exits:type_name -> firesteel.cluster.v1.DriverReport
-	58,  // 34: firesteel.cluster.v1.Hello.log_mark:type_name -> firesteel.cluster.v1.LogMark
+	24,  // 5: firesteel.cluster.v1.ElectionStateReply.members:type_name -> firesteel.cluster.v1.ElectionMember
+	43,  // 6: firesteel.cluster.v1.ListMastersReply.masters:type_name -> firesteel.cluster.v1.MasterMember
+	42,  // 7: firesteel.cluster.v1.ListMastersReply.outsiders:type_name -> firesteel.cluster.v1.Outsider
+	41,  // 8: firesteel.cluster.v1.ListMastersReply.refused_workers:type_name -> firesteel.cluster.v1.RefusedWorkers
+	38,  // 9: firesteel.cluster.v1.ListMastersReply.stored_files:type_name -> firesteel.cluster.v1.StoredFilesStatus
+	39,  // 10: firesteel.cluster.v1.StoredFilesStatus.shortages:type_name -> firesteel.cluster.v1.FileShortage
+	40,  // 11: firesteel.cluster.v1.StoredFilesStatus.masters:type_name -> firesteel.cluster.v1.MasterFiles
+	48,  // 12: firesteel.cluster.v1.SetAutopilotRequest.settings:type_name -> firesteel.cluster.v1.AutopilotSettings
+	48,  // 13: firesteel.cluster.v1.AutopilotReply.settings:type_name -> firesteel.cluster.v1.AutopilotSettings
+	55,  // 14: firesteel.cluster.v1.WorkerMessage.hello:type_name -> firesteel.cluster.v1.Hello
+	60,  // 15: firesteel.cluster.v1.WorkerMessage.executor:type_name -> firesteel.cluster.v1.ExecutorReport
+	63,  // 16: firesteel.cluster.v1.WorkerMessage.heartbeat:type_name -> firesteel.cluster.v1.Heartbeat
+	64,  // 17: firesteel.cluster.v1.WorkerMessage.decommissioning:type_name -> firesteel.cluster.v1.Decommissioning
+	66,  // 18: firesteel.cluster.v1.WorkerMessage.goodbye:type_name -> firesteel.cluster.v1.Goodbye
+	65,  // 19: firesteel.cluster.v1.WorkerMessage.driver:type_name -> firesteel.cluster.v1.DriverReport
+	85,  // 20: firesteel.cluster.v1.WorkerMessage.machine:type_name -> firesteel.cluster.v1.MachineReport
+	103, // 21: firesteel.cluster.v1.WorkerMessage.restarting:type_name -> firesteel.cluster.v1.Restarting
+	104, // 22: firesteel.cluster.v1.WorkerMessage.reload_refused:type_name -> firesteel.cluster.v1.ReloadRefused
+	62,  // 23: firesteel.cluster.v1.WorkerMessage.disk_pressure:type_name -> firesteel.cluster.v1.DiskPressure
+	61,  // 24: firesteel.cluster.v1.WorkerMessage.installations:type_name -> firesteel.cluster.v1.Installations
+	57,  // 25: firesteel.cluster.v1.WorkerMessage.no_shuffle_files:type_name -> firesteel.cluster.v1.NoShuffleFiles
+	105, // 26: firesteel.cluster.v1.WorkerMessage.storage:type_name -> firesteel.cluster.v1.StorageReply
+	58,  // 27: firesteel.cluster.v1.Hello.homes:type_name -> firesteel.cluster.v1.SparkHome
+	96,  // 28: firesteel.cluster.v1.Hello.resources:type_name -> firesteel.cluster.v1.Hello.ResourcesEntry
+	60,  // 29: firesteel.cluster.v1.Hello.executors:type_name -> firesteel.cluster.v1.ExecutorReport
+	65,  // 30: firesteel.cluster.v1.Hello.drivers:type_name -> firesteel.cluster.v1.DriverReport
+	106, // 31: firesteel.cluster.v1.Hello.agent:type_name -> firesteel.cluster.v1.Agent
+	61,  // 32: firesteel.cluster.v1.Hello.installations:type_name -> firesteel.cluster.v1.Installations
+	65,  // 33: firesteel.cluster.v1.Hello.earlier_exits:type_name -> firesteel.cluster.v1.DriverReport
+	56,  // 34: firesteel.cluster.v1.Hello.log_mark:type_name -> firesteel.cluster.v1.LogMark
 	0,   // 35: firesteel.cluster.v1.ExecutorReport.state:type_name -> firesteel.cluster.v1.ExecutorState
-	109, // 36: firesteel.cluster.v1.Heartbeat.usage:type_name -> firesteel.cluster.v1.WorkerUsage
+	107, // 36: firesteel.cluster.v1.Heartbeat.usage:type_name -> firesteel.cluster.v1.WorkerUsage
 	1,   // 37: firesteel.cluster.v1.DriverReport.state:type_name -> firesteel.cluster.v1.DriverState
-	82,  // 38: firesteel.cluster.v1.DriverReport.output:type_name -> firesteel.cluster.v1.JobOutput
-	73,  // 39: firesteel.cluster.v1.MasterMessage.welcome:type_name -> firesteel.cluster.v1.Welcome
-	74,  // 40: firesteel.cluster.v1.MasterMessage.launch_executor:type_name -> firesteel.cluster.v1.LaunchExecutor
-	76,  // 41: firesteel.cluster.v1.MasterMessage.kill_executor:type_name -> firesteel.cluster.v1.KillExecutor
-	77,  // 42: firesteel.cluster.v1.MasterMessage.application_finished:type_name -> firesteel.cluster.v1.ApplicationFinished
-	78,  // 43: firesteel.cluster.v1.MasterMessage.executor_ack:type_name -> firesteel.cluster.v1.ExecutorAck
-	79,  // 44: firesteel.cluster.v1.MasterMessage.decommission:type_name -> firesteel.cluster.v1.DecommissionWorker
-	81,  // 45: firesteel.cluster.v1.MasterMessage.launch_driver:type_name -> firesteel.cluster.v1.LaunchDriver
-	83,  // 46: firesteel.cluster.v1.MasterMessage.kill_driver:type_name -> firesteel.cluster.v1.KillDriver
-	84,  // 47: firesteel.cluster.v1.MasterMessage.driver_ack:type_name -> firesteel.cluster.v1.DriverAck
-	85,  // 48: firesteel.cluster.v1.MasterMessage.heartbeat_ack:type_name -> firesteel.cluster.v1.HeartbeatAck
-	80,  // 49: firesteel.cluster.v1.MasterMessage.recommission:type_name -> firesteel.cluster.v1.RecommissionWorker
-	70,  // 50: firesteel.cluster.v1.MasterMessage.masters:type_name -> firesteel.cluster.v1.MasterList
-	86,  // 51: firesteel.cluster.v1.MasterMessage.examine:type_name -> firesteel.cluster.v1.ExamineMachine
-	110, // 52: firesteel.cluster.v1.MasterMessage.reload:type_name -> firesteel.cluster.v1.ReloadAgent
-	111, // 53: firesteel.cluster.v1.MasterMessage.storage:type_name -> firesteel.cluster.v1.StorageCommand
-	58,  // 54: firesteel.cluster.v1.MasterMessage.log_mark:type_name -> firesteel.cluster.v1.LogMark
-	72,  // 55: firesteel.cluster.v1.MasterList.masters:type_name -> firesteel.cluster.v1.MasterAddress
-	71,  // 56: firesteel.cluster.v1.MasterList.settings:type_name -> firesteel.cluster.v1.StoredSettings
-	99,  // 57: firesteel.cluster.v1.StoredSettings.values:type_name -> firesteel.cluster.v1.StoredSettings.ValuesEntry
-	70,  // 58: firesteel.cluster.v1.Welcome.masters:type_name -> firesteel.cluster.v1.MasterList
-	100, // 59: firesteel.cluster.v1.LaunchExecutor.resources:type_name -> firesteel.cluster.v1.LaunchExecutor.ResourcesEntry
-	75,  // 60: firesteel.cluster.v1.LaunchExecutor.non_heap:type_name -> firesteel.cluster.v1.NonHeapMemory
-	101, // 61: firesteel.cluster.v1.LaunchExecutor.secret_variables:type_name -> firesteel.cluster.v1.LaunchExecutor.SecretVariablesEntry
+	80,  // 38: firesteel.cluster.v1.DriverReport.output:type_name -> firesteel.cluster.v1.JobOutput
+	71,  // 39: firesteel.cluster.v1.MasterMessage.welcome:type_name -> firesteel.cluster.v1.Welcome
+	72,  // 40: firesteel.cluster.v1.MasterMessage.launch_executor:type_name -> firesteel.cluster.v1.LaunchExecutor
+	74,  // 41: firesteel.cluster.v1.MasterMessage.kill_executor:type_name -> firesteel.cluster.v1.KillExecutor
+	75,  // 42: firesteel.cluster.v1.MasterMessage.application_finished:type_name -> firesteel.cluster.v1.ApplicationFinished
+	76,  // 43: firesteel.cluster.v1.MasterMessage.executor_ack:type_name -> firesteel.cluster.v1.ExecutorAck
+	77,  // 44: firesteel.cluster.v1.MasterMessage.decommission:type_name -> firesteel.cluster.v1.DecommissionWorker
+	79,  // 45: firesteel.cluster.v1.MasterMessage.launch_driver:type_name -> firesteel.cluster.v1.LaunchDriver
+	81,  // 46: firesteel.cluster.v1.MasterMessage.kill_driver:type_name -> firesteel.cluster.v1.KillDriver
+	82,  // 47: firesteel.cluster.v1.MasterMessage.driver_ack:type_name -> firesteel.cluster.v1.DriverAck
+	83,  // 48: firesteel.cluster.v1.MasterMessage.heartbeat_ack:type_name -> firesteel.cluster.v1.HeartbeatAck
+	78,  // 49: firesteel.cluster.v1.MasterMessage.recommission:type_name -> firesteel.cluster.v1.RecommissionWorker
+	68,  // 50: firesteel.cluster.v1.MasterMessage.masters:type_name -> firesteel.cluster.v1.MasterList
+	84,  // 51: firesteel.cluster.v1.MasterMessage.examine:type_name -> firesteel.cluster.v1.ExamineMachine
+	108, // 52: firesteel.cluster.v1.MasterMessage.reload:type_name -> firesteel.cluster.v1.ReloadAgent
+	109, // 53: firesteel.cluster.v1.MasterMessage.storage:type_name -> firesteel.cluster.v1.StorageCommand
+	56,  // 54: firesteel.cluster.v1.MasterMessage.log_mark:type_name -> firesteel.cluster.v1.LogMark
+	70,  // 55: firesteel.cluster.v1.MasterList.masters:type_name -> firesteel.cluster.v1.MasterAddress
+	69,  // 56: firesteel.cluster.v1.MasterList.settings:type_name -> firesteel.cluster.v1.StoredSettings
+	97,  // 57: firesteel.cluster.v1.StoredSettings.values:type_name -> firesteel.cluster.v1.StoredSettings.ValuesEntry
+	68,  // 58: firesteel.cluster.v1.Welcome.masters:type_name -> firesteel.cluster.v1.MasterList
+	98,  // 59: firesteel.cluster.v1.LaunchExecutor.resources:type_name -> firesteel.cluster.v1.LaunchExecutor.ResourcesEntry
+	73,  // 60: firesteel.cluster.v1.LaunchExecutor.non_heap:type_name -> firesteel.cluster.v1.NonHeapMemory
+	99,  // 61: firesteel.cluster.v1.LaunchExecutor.secret_variables:type_name -> firesteel.cluster.v1.LaunchExecutor.SecretVariablesEntry
 	0,   // 62: firesteel.cluster.v1.ExecutorAck.state:type_name -> firesteel.cluster.v1.ExecutorState
-	102, // 63: firesteel.cluster.v1.LaunchDriver.resources:type_name -> firesteel.cluster.v1.LaunchDriver.ResourcesEntry
-	75,  // 64: firesteel.cluster.v1.LaunchDriver.non_heap:type_name -> firesteel.cluster.v1.NonHeapMemory
-	103, // 65: firesteel.cluster.v1.LaunchDriver.secret_variables:type_name -> firesteel.cluster.v1.LaunchDriver.SecretVariablesEntry
-	112, // 66: firesteel.cluster.v1.LaunchDriver.catalogs:type_name -> firesteel.cluster.v1.TeamCatalog
-	82,  // 67: firesteel.cluster.v1.LaunchDriver.earlier_output:type_name -> firesteel.cluster.v1.JobOutput
-	113, // 68: firesteel.cluster.v1.ExamineMachine.storage_users:type_name -> firesteel.cluster.v1.StorageUser
-	95,  // 69: firesteel.cluster.v1.MachineReport.disks:type_name -> firesteel.cluster.v1.Disk
-	96,  // 70: firesteel.cluster.v1.MachineReport.java:type_name -> firesteel.cluster.v1.Program
-	96,  // 71: firesteel.cluster.v1.MachineReport.python:type_name -> firesteel.cluster.v1.Program
-	94,  // 72: firesteel.cluster.v1.MachineReport.homes:type_name -> firesteel.cluster.v1.InstalledSpark
-	97,  // 73: firesteel.cluster.v1.MachineReport.dialed:type_name -> firesteel.cluster.v1.Dialed
-	93,  // 74: firesteel.cluster.v1.MachineReport.class_data:type_name -> firesteel.cluster.v1.ClassDataArchive
-	91,  // 75: firesteel.cluster.v1.MachineReport.storage:type_name -> firesteel.cluster.v1.StorageReport
-	92,  // 76: firesteel.cluster.v1.MachineReport.protections:type_name -> firesteel.cluster.v1.Protection
-	90,  // 77: firesteel.cluster.v1.MachineReport.ports:type_name -> firesteel.cluster.v1.PortConnections
-	114, // 78: firesteel.cluster.v1.MachineReport.storage_usage:type_name -> firesteel.cluster.v1.StorageUsage
-	115, // 79: firesteel.cluster.v1.MachineReport.storage_writes:type_name -> firesteel.cluster.v1.StorageWrites
-	88,  // 80: firesteel.cluster.v1.MachineReport.libraries:type_name -> firesteel.cluster.v1.LibraryReport
-	89,  // 81: firesteel.cluster.v1.LibraryReport.homes:type_name -> firesteel.cluster.v1.HomeLibraries
-	94,  // 82: firesteel.cluster.v1.HomeLibraries.spark:type_name -> firesteel.cluster.v1.InstalledSpark
-	104, // 83: firesteel.cluster.v1.HomeLibraries.versions:type_name -> firesteel.cluster.v1.HomeLibraries.VersionsEntry
-	96,  // 84: firesteel.cluster.v1.InstalledSpark.java:type_name -> firesteel.cluster.v1.Program
-	61,  // 85: firesteel.cluster.v1.Hello.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
-	61,  // 86: firesteel.cluster.v1.LaunchExecutor.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
-	61,  // 87: firesteel.cluster.v1.LaunchDriver.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
+	100, // 63: firesteel.cluster.v1.LaunchDriver.resources:type_name -> firesteel.cluster.v1.LaunchDriver.ResourcesEntry
+	73,  // 64: firesteel.cluster.v1.LaunchDriver.non_heap:type_name -> firesteel.cluster.v1.NonHeapMemory
+	101, // 65: firesteel.cluster.v1.LaunchDriver.secret_variables:type_name -> firesteel.cluster.v1.LaunchDriver.SecretVariablesEntry
+	110, // 66: firesteel.cluster.v1.LaunchDriver.catalogs:type_name -> firesteel.cluster.v1.TeamCatalog
+	80,  // 67: firesteel.cluster.v1.LaunchDriver.earlier_output:type_name -> firesteel.cluster.v1.JobOutput
+	111, // 68: firesteel.cluster.v1.ExamineMachine.storage_users:type_name -> firesteel.cluster.v1.StorageUser
+	93,  // 69: firesteel.cluster.v1.MachineReport.disks:type_name -> firesteel.cluster.v1.Disk
+	94,  // 70: firesteel.cluster.v1.MachineReport.java:type_name -> firesteel.cluster.v1.Program
+	94,  // 71: firesteel.cluster.v1.MachineReport.python:type_name -> firesteel.cluster.v1.Program
+	92,  // 72: firesteel.cluster.v1.MachineReport.homes:type_name -> firesteel.cluster.v1.InstalledSpark
+	95,  // 73: firesteel.cluster.v1.MachineReport.dialed:type_name -> firesteel.cluster.v1.Dialed
+	91,  // 74: firesteel.cluster.v1.MachineReport.class_data:type_name -> firesteel.cluster.v1.ClassDataArchive
+	89,  // 75: firesteel.cluster.v1.MachineReport.storage:type_name -> firesteel.cluster.v1.StorageReport
+	90,  // 76: firesteel.cluster.v1.MachineReport.protections:type_name -> firesteel.cluster.v1.Protection
+	88,  // 77: firesteel.cluster.v1.MachineReport.ports:type_name -> firesteel.cluster.v1.PortConnections
+	112, // 78: firesteel.cluster.v1.MachineReport.storage_usage:type_name -> firesteel.cluster.v1.StorageUsage
+	113, // 79: firesteel.cluster.v1.MachineReport.storage_writes:type_name -> firesteel.cluster.v1.StorageWrites
+	86,  // 80: firesteel.cluster.v1.MachineReport.libraries:type_name -> firesteel.cluster.v1.LibraryReport
+	87,  // 81: firesteel.cluster.v1.LibraryReport.homes:type_name -> firesteel.cluster.v1.HomeLibraries
+	92,  // 82: firesteel.cluster.v1.HomeLibraries.spark:type_name -> firesteel.cluster.v1.InstalledSpark
+	102, // 83: firesteel.cluster.v1.HomeLibraries.versions:type_name -> firesteel.cluster.v1.HomeLibraries.VersionsEntry
+	94,  // 84: firesteel.cluster.v1.InstalledSpark.java:type_name -> firesteel.cluster.v1.Program
+	59,  // 85: firesteel.cluster.v1.Hello.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
+	59,  // 86: firesteel.cluster.v1.LaunchExecutor.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
+	59,  // 87: firesteel.cluster.v1.LaunchDriver.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
 	11,  // 88: firesteel.cluster.v1.Peers.Relay:input_type -> firesteel.cluster.v1.RelayRequest
 	13,  // 89: firesteel.cluster.v1.Peers.PeerGone:input_type -> firesteel.cluster.v1.PeerGoneRequest
 	3,   // 90: firesteel.cluster.v1.Quorum.Propose:input_type -> firesteel.cluster.v1.ProposeRequest
 	5,   // 91: firesteel.cluster.v1.Quorum.ReadIndex:input_type -> firesteel.cluster.v1.ReadIndexRequest
 	8,   // 92: firesteel.cluster.v1.Quorum.Promise:input_type -> firesteel.cluster.v1.PromiseRequest
 	16,  // 93: firesteel.cluster.v1.Quorum.Membership:input_type -> firesteel.cluster.v1.MembershipRequest
-	18,  // 94: firesteel.cluster.v1.Quorum.Standing:input_type -> firesteel.cluster.v1.StandingRequest
-	20,  // 95: firesteel.cluster.v1.Quorum.Position:input_type -> firesteel.cluster.v1.PositionRequest
-	22,  // 96: firesteel.cluster.v1.Quorum.Progress:input_type -> firesteel.cluster.v1.ProgressRequest
-	24,  // 97: firesteel.cluster.v1.Quorum.ElectionState:input_type -> firesteel.cluster.v1.ElectionStateRequest
-	28,  // 98: firesteel.cluster.v1.Quorum.Digest:input_type -> firesteel.cluster.v1.DigestRequest
-	30,  // 99: firesteel.cluster.v1.Quorum.Discard:input_type -> firesteel.cluster.v1.DiscardRequest
-	32,  // 100: firesteel.cluster.v1.Quorum.Invite:input_type -> firesteel.cluster.v1.InviteRequest
-	38,  // 101: firesteel.cluster.v1.Quorum.ListMasters:input_type -> firesteel.cluster.v1.ListMastersRequest
-	46,  // 102: firesteel.cluster.v1.Quorum.RemoveMaster:input_type -> firesteel.cluster.v1.RemoveMasterRequest
-	48,  // 103: firesteel.cluster.v1.Quorum.TransferLeadership:input_type -> firesteel.cluster.v1.TransferLeadershipRequest
-	51,  // 104: firesteel.cluster.v1.Quorum.GetAutopilot:input_type -> firesteel.cluster.v1.GetAutopilotRequest
-	52,  // 105: firesteel.cluster.v1.Quorum.SetAutopilot:input_type -> firesteel.cluster.v1.SetAutopilotRequest
-	34,  // 106: firesteel.cluster.v1.Quorum.Version:input_type -> firesteel.cluster.v1.VersionRequest
-	36,  // 107: firesteel.cluster.v1.Quorum.FinishUpgrade:input_type -> firesteel.cluster.v1.FinishUpgradeRequest
-	54,  // 108: firesteel.cluster.v1.Reachability.Reach:input_type -> firesteel.cluster.v1.ReachRequest
-	56,  // 109: firesteel.cluster.v1.Workers.Session:input_type -> firesteel.cluster.v1.WorkerMessage
-	12,  // 110: firesteel.cluster.v1.Peers.Relay:output_type -> firesteel.cluster.v1.RelayReply
-	14,  // 111: firesteel.cluster.v1.Peers.PeerGone:output_type -> firesteel.cluster.v1.PeerGoneReply
-	4,   // 112: firesteel.cluster.v1.Quorum.Propose:output_type -> firesteel.cluster.v1.ProposeReply
-	6,   // 113: firesteel.cluster.v1.Quorum.ReadIndex:output_type -> firesteel.cluster.v1.ReadIndexReply
-	9,   // 114: firesteel.cluster.v1.Quorum.Promise:output_type -> firesteel.cluster.v1.PromiseReply
-	17,  // 115: firesteel.cluster.v1.Quorum.Membership:output_type -> firesteel.cluster.v1.MembershipReply
-	19,  // 116: firesteel.cluster.v1.Quorum.Standing:output_type -> firesteel.cluster.v1.StandingReply
-	27,  // 117: firesteel.cluster.v1.Quorum.Position:output_type -> firesteel.cluster.v1.PositionReply
-	23,  // 118: firesteel.cluster.v1.Quorum.Progress:output_type -> firesteel.cluster.v1.ProgressReply
-	25,  // 119: firesteel.cluster.v1.Quorum.ElectionState:output_type -> firesteel.cluster.v1.ElectionStateReply
-	29,  // 120: firesteel.cluster.v1.Quorum.Digest:output_type -> firesteel.cluster.v1.DigestReply
-	31,  // 121: firesteel.cluster.v1.Quorum.Discard:output_type -> firesteel.cluster.v1.DiscardReply
-	33,  // 122: firesteel.cluster.v1.Quorum.Invite:output_type -> firesteel.cluster.v1.InviteReply
-	39,  // 123: firesteel.cluster.v1.Quorum.ListMasters:output_type -> firesteel.cluster.v1.ListMastersReply
-	47,  // 124: firesteel.cluster.v1.Quorum.RemoveMaster:output_type -> firesteel.cluster.v1.RemoveMasterReply
-	49,  // 125: firesteel.cluster.v1.Quorum.TransferLeadership:output_type -> firesteel.cluster.v1.TransferLeadershipReply
-	53,  // 126: firesteel.cluster.v1.Quorum.GetAutopilot:output_type -> firesteel.cluster.v1.AutopilotReply
-	53,  // 127: firesteel.cluster.v1.Quorum.SetAutopilot:output_type -> firesteel.cluster.v1.AutopilotReply
-	35,  // 128: firesteel.cluster.v1.Quorum.Version:output_type -> firesteel.cluster.v1.VersionReply
-	37,  // 129: firesteel.cluster.v1.Quorum.FinishUpgrade:output_type -> firesteel.cluster.v1.FinishUpgradeReply
-	55,  // 130: firesteel.cluster.v1.Reachability.Reach:output_type -> firesteel.cluster.v1.ReachReply
-	69,  // 131: firesteel.cluster.v1.Workers.Session:output_type -> firesteel.cluster.v1.MasterMessage
-	110, // [110:132] is the sub-list for method output_type
-	88,  // [88:110] is the sub-list for method input_type
+	18,  // 94: firesteel.cluster.v1.Quorum.Position:input_type -> firesteel.cluster.v1.PositionRequest
+	20,  // 95: firesteel.cluster.v1.Quorum.Progress:input_type -> firesteel.cluster.v1.ProgressRequest
+	22,  // 96: firesteel.cluster.v1.Quorum.ElectionState:input_type -> firesteel.cluster.v1.ElectionStateRequest
+	26,  // 97: firesteel.cluster.v1.Quorum.Digest:input_type -> firesteel.cluster.v1.DigestRequest
+	28,  // 98: firesteel.cluster.v1.Quorum.Discard:input_type -> firesteel.cluster.v1.DiscardRequest
+	30,  // 99: firesteel.cluster.v1.Quorum.Invite:input_type -> firesteel.cluster.v1.InviteRequest
+	36,  // 100: firesteel.cluster.v1.Quorum.ListMasters:input_type -> firesteel.cluster.v1.ListMastersRequest
+	44,  // 101: firesteel.cluster.v1.Quorum.RemoveMaster:input_type -> firesteel.cluster.v1.RemoveMasterRequest
+	46,  // 102: firesteel.cluster.v1.Quorum.TransferLeadership:input_type -> firesteel.cluster.v1.TransferLeadershipRequest
+	49,  // 103: firesteel.cluster.v1.Quorum.GetAutopilot:input_type -> firesteel.cluster.v1.GetAutopilotRequest
+	50,  // 104: firesteel.cluster.v1.Quorum.SetAutopilot:input_type -> firesteel.cluster.v1.SetAutopilotRequest
+	32,  // 105: firesteel.cluster.v1.Quorum.Version:input_type -> firesteel.cluster.v1.VersionRequest
+	34,  // 106: firesteel.cluster.v1.Quorum.FinishUpgrade:input_type -> firesteel.cluster.v1.FinishUpgradeRequest
+	52,  // 107: firesteel.cluster.v1.Reachability.Reach:input_type -> firesteel.cluster.v1.ReachRequest
+	54,  // 108: firesteel.cluster.v1.Workers.Session:input_type -> firesteel.cluster.v1.WorkerMessage
+	12,  // 109: firesteel.cluster.v1.Peers.Relay:output_type -> firesteel.cluster.v1.RelayReply
+	14,  // 110: firesteel.cluster.v1.Peers.PeerGone:output_type -> firesteel.cluster.v1.PeerGoneReply
+	4,   // 111: firesteel.cluster.v1.Quorum.Propose:output_type -> firesteel.cluster.v1.ProposeReply
+	6,   // 112: firesteel.cluster.v1.Quorum.ReadIndex:output_type -> firesteel.cluster.v1.ReadIndexReply
+	9,   // 113: firesteel.cluster.v1.Quorum.Promise:output_type -> firesteel.cluster.v1.PromiseReply
+	17,  // 114: firesteel.cluster.v1.Quorum.Membership:output_type -> firesteel.cluster.v1.MembershipReply
+	25,  // 115: firesteel.cluster.v1.Quorum.Position:output_type -> firesteel.cluster.v1.PositionReply
+	21,  // 116: firesteel.cluster.v1.Quorum.Progress:output_type -> firesteel.cluster.v1.ProgressReply
+	23,  // 117: firesteel.cluster.v1.Quorum.ElectionState:output_type -> firesteel.cluster.v1.ElectionStateReply
+	27,  // 118: firesteel.cluster.v1.Quorum.Digest:output_type -> firesteel.cluster.v1.DigestReply
+	29,  // 119: firesteel.cluster.v1.Quorum.Discard:output_type -> firesteel.cluster.v1.DiscardReply
+	31,  // 120: firesteel.cluster.v1.Quorum.Invite:output_type -> firesteel.cluster.v1.InviteReply
+	37,  // 121: firesteel.cluster.v1.Quorum.ListMasters:output_type -> firesteel.cluster.v1.ListMastersReply
+	45,  // 122: firesteel.cluster.v1.Quorum.RemoveMaster:output_type -> firesteel.cluster.v1.RemoveMasterReply
+	47,  // 123: firesteel.cluster.v1.Quorum.TransferLeadership:output_type -> firesteel.cluster.v1.TransferLeadershipReply
+	51,  // 124: firesteel.cluster.v1.Quorum.GetAutopilot:output_type -> firesteel.cluster.v1.AutopilotReply
+	51,  // 125: firesteel.cluster.v1.Quorum.SetAutopilot:output_type -> firesteel.cluster.v1.AutopilotReply
+	33,  // 126: firesteel.cluster.v1.Quorum.Version:output_type -> firesteel.cluster.v1.VersionReply
+	35,  // 127: firesteel.cluster.v1.Quorum.FinishUpgrade:output_type -> firesteel.cluster.v1.FinishUpgradeReply
+	53,  // 128: firesteel.cluster.v1.Reachability.Reach:output_type -> firesteel.cluster.v1.ReachReply
+	67,  // 129: firesteel.cluster.v1.Workers.Session:output_type -> firesteel.cluster.v1.MasterMessage
+	109, // [109:130] is the sub-list for method output_type
+	88,  // [88:109] is the sub-list for method input_type
 	88,  // [88:88] is the sub-list for extension type_name
 	88,  // [88:88] is the sub-list for extension extendee
 	0,   // [0:88] is the sub-list for field type_name
@@ -8423,7 +8307,7 @@ func file_rpc_clusterpb_cluster_proto_init() {
 	file_rpc_clusterpb_reload_proto_init()
 	file_rpc_clusterpb_storage_proto_init()
 	file_rpc_clusterpb_usage_proto_init()
-	file_rpc_clusterpb_cluster_proto_msgTypes[53].OneofWrappers = []any{
+	file_rpc_clusterpb_cluster_proto_msgTypes[51].OneofWrappers = []any{
 		(*WorkerMessage_Hello)(nil),
 		(*WorkerMessage_Executor)(nil),
 		(*WorkerMessage_Heartbeat)(nil),
@@ -8438,8 +8322,8 @@ func file_rpc_clusterpb_cluster_proto_init() {
 		(*WorkerMessage_NoShuffleFiles)(nil),
 		(*WorkerMessage_Storage)(nil),
 	}
-	file_rpc_clusterpb_cluster_proto_msgTypes[59].OneofWrappers = []any{}
-	file_rpc_clusterpb_cluster_proto_msgTypes[66].OneofWrappers = []any{
+	file_rpc_clusterpb_cluster_proto_msgTypes[57].OneofWrappers = []any{}
+	file_rpc_clusterpb_cluster_proto_msgTypes[64].OneofWrappers = []any{
 		(*MasterMessage_Welcome)(nil),
 		(*MasterMessage_LaunchExecutor)(nil),
 		(*MasterMessage_KillExecutor)(nil),
@@ -8462,7 +8346,7 @@ func file_rpc_clusterpb_cluster_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_rpc_clusterpb_cluster_proto_rawDesc), len(file_rpc_clusterpb_cluster_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   102,
+			NumMessages:   100,
 			NumExtensions: 0,
 			NumServices:   4,
 		},

@@ -175,7 +175,6 @@ const (
 	Quorum_ReadIndex_FullMethodName          = "/firesteel.cluster.v1.Quorum/ReadIndex"
 	Quorum_Promise_FullMethodName            = "/firesteel.cluster.v1.Quorum/Promise"
 	Quorum_Membership_FullMethodName         = "/firesteel.cluster.v1.Quorum/Membership"
-	Quorum_Standing_FullMethodName           = "/firesteel.cluster.v1.Quorum/Standing"
 	Quorum_Position_FullMethodName           = "/firesteel.cluster.v1.Quorum/Position"
 	Quorum_Progress_FullMethodName           = "/firesteel.cluster.v1.Quorum/Progress"
 	Quorum_ElectionState_FullMethodName      = "/firesteel.cluster.v1.Quorum/ElectionState"
@@ -208,9 +207,6 @@ type QuorumClient interface {
 	Promise(ctx context.Context, in *PromiseRequest, opts ...grpc.CallOption) (*PromiseReply, error)
 	// Membership reports whether a master is a member. Leader only.
 	Membership(ctx context.Context, in *MembershipRequest, opts ...grpc.CallOption) (*MembershipReply, error)
-	// Deprecated: Do not use.
-	// Standing is the former name of Membership.
-	Standing(ctx context.Context, in *StandingRequest, opts ...grpc.CallOption) (*StandingReply, error)
 	// Position returns the end of this master's log. FAILED_PRECONDITION if another master was meant.
 	Position(ctx context.Context, in *PositionRequest, opts ...grpc.CallOption) (*PositionReply, error)
 	// Progress returns what this master has recorded of the progress of another one, which has started again.
@@ -287,17 +283,6 @@ func (c *quorumClient) Membership(ctx context.Context, in *MembershipRequest, op
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(MembershipReply)
 	err := c.cc.Invoke(ctx, Quorum_Membership_FullMethodName, in, out, cOpts...)
-	if err != nil {
-		return nil, err
-	}
-	return out, nil
-}
-
-// Deprecated: Do not use.
-func (c *quorumClient) Standing(ctx context.Context, in *StandingRequest, opts ...grpc.CallOption) (*StandingReply, error) {
-	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	out := new(StandingReply)
-	err := c.cc.Invoke(ctx, Quorum_Standing_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -451,9 +436,6 @@ type QuorumServer interface {
 	Promise(context.Context, *PromiseRequest) (*PromiseReply, error)
 	// Membership reports whether a master is a member. Leader only.
 	Membership(context.Context, *MembershipRequest) (*MembershipReply, error)
-	// Deprecated: Do not use.
-	// Standing is the former name of Membership.
-	Standing(context.Context, *StandingRequest) (*StandingReply, error)
 	// Position returns the end of this master's log. FAILED_PRECONDITION if another master was meant.
 	Position(context.Context, *PositionRequest) (*PositionReply, error)
 	// Progress returns what this master has recorded of the progress of another one, which has started again.
@@ -507,9 +489,6 @@ func (UnimplementedQuorumServer) Promise(context.Context, *PromiseRequest) (*Pro
 }
 func (UnimplementedQuorumServer) Membership(context.Context, *MembershipRequest) (*MembershipReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method Membership not implemented")
-}
-func (UnimplementedQuorumServer) Standing(context.Context, *StandingRequest) (*StandingReply, error) {
-	return nil, status.Error(codes.Unimplemented, "method Standing not implemented")
 }
 func (UnimplementedQuorumServer) Position(context.Context, *PositionRequest) (*PositionReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method Position not implemented")
@@ -639,24 +618,6 @@ func _Quorum_Membership_Handler(srv interface{}, ctx context.Context, dec func(i
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(QuorumServer).Membership(ctx, req.(*MembershipRequest))
-	}
-	return interceptor(ctx, in, info, handler)
-}
-
-func _Quorum_Standing_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
-	in := new(StandingRequest)
-	if err := dec(in); err != nil {
-		return nil, err
-	}
-	if interceptor == nil {
-		return srv.(QuorumServer).Standing(ctx, in)
-	}
-	info := &grpc.UnaryServerInfo{
-		Server:     srv,
-		FullMethod: Quorum_Standing_FullMethodName,
-	}
-	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
-		return srv.(QuorumServer).Standing(ctx, req.(*StandingRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -917,10 +878,6 @@ var Quorum_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Membership",
 			Handler:    _Quorum_Membership_Handler,
-		},
-		{
-			MethodName: "Standing",
-			Handler:    _Quorum_Standing_Handler,
 		},
 		{
 			MethodName: "Position",

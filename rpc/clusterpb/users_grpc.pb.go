@@ -52,11 +52,11 @@ type UsersClient interface {
 	// RemoveUser revokes all access. It may be repeated, for example to kill the user's work later.
 	RemoveUser(ctx context.Context, in *RemoveUserRequest, opts ...grpc.CallOption) (*UserReply, error)
 	// LinkUser lets an account at the OIDC provider log in as the user, with the user's role. It replaces any other link.
-	// Like UnlinkUser and SetLinkByName, it returns FAILED_PRECONDITION until state format 5 is effective.
 	LinkUser(ctx context.Context, in *LinkUserRequest, opts ...grpc.CallOption) (*UserReply, error)
 	// UnlinkUser ends the user's SSO sessions, revokes the tokens from SSO logins, and denies new logins.
 	UnlinkUser(ctx context.Context, in *UnlinkUserRequest, opts ...grpc.CallOption) (*UserReply, error)
-	// SetLinkByName sets whether an SSO login may reach a local user of the same name without a link.
+	// SetLinkByName ends linking by name, with which an SSO login reaches a local user of the same name without a link.
+	// It returns INVALID_ARGUMENT if enabled is set.
 	SetLinkByName(ctx context.Context, in *SetLinkByNameRequest, opts ...grpc.CallOption) (*SetLinkByNameReply, error)
 	// GetSparkSettings returns what the caller's Spark clients need, including the caller's secret.
 	GetSparkSettings(ctx context.Context, in *GetSparkSettingsRequest, opts ...grpc.CallOption) (*SparkSettings, error)
@@ -187,11 +187,11 @@ type UsersServer interface {
 	// RemoveUser revokes all access. It may be repeated, for example to kill the user's work later.
 	RemoveUser(context.Context, *RemoveUserRequest) (*UserReply, error)
 	// LinkUser lets an account at the OIDC provider log in as the user, with the user's role. It replaces any other link.
-	// Like UnlinkUser and SetLinkByName, it returns FAILED_PRECONDITION until state format 5 is effective.
 	LinkUser(context.Context, *LinkUserRequest) (*UserReply, error)
 	// UnlinkUser ends the user's SSO sessions, revokes the tokens from SSO logins, and denies new logins.
 	UnlinkUser(context.Context, *UnlinkUserRequest) (*UserReply, error)
-	// SetLinkByName sets whether an SSO login may reach a local user of the same name without a link.
+	// SetLinkByName ends linking by name, with which an SSO login reaches a local user of the same name without a link.
+	// It returns INVALID_ARGUMENT if enabled is set.
 	SetLinkByName(context.Context, *SetLinkByNameRequest) (*SetLinkByNameReply, error)
 	// GetSparkSettings returns what the caller's Spark clients need, including the caller's secret.
 	GetSparkSettings(context.Context, *GetSparkSettingsRequest) (*SparkSettings, error)

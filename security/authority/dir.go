@@ -27,6 +27,9 @@ const (
 // ErrNone means that a directory has no credentials: the machine has not joined a cluster yet.
 var ErrNone = errors.New("this host has no credentials")
 
+// LastGeneration is the Bundle.Generation with which daemons of 0.9.0 have the defaults of later releases.
+const LastGeneration = 3
+
 // Bundle has the secrets that the machines of a cluster share. It never is in Raft's log or in a
 // snapshot: masters send it to each other, and to workers without the key of the authority.
 type Bundle struct {
@@ -51,8 +54,8 @@ type Bundle struct {
 	OldSparkSecrets []string `json:"old_spark_secrets,omitempty"`
 	// Masters is how many masters clusterd init was told of: as many get a vote.
 	Masters int `json:"masters"`
-	// Generation selects the cluster's defaults. NewCluster and NewWorkers did so before 0.9.0. Only package
-	// internal/spec/generation reads and writes these fields.
+	// Generation, NewCluster and NewWorkers select the defaults of releases before 0.10.0. Daemons of 0.9.0 read them,
+	// and the upgrade of existing work depends on the first two.
 	Generation int  `json:"generation,omitempty"`
 	NewCluster bool `json:"new_cluster,omitempty"`
 	NewWorkers bool `json:"new_workers,omitempty"`

@@ -96,10 +96,6 @@ func locationIn(properties map[string]string) string {
 	return ""
 }
 
-// isNewCluster reports whether a cluster was created with 0.9.0 or later. In an older one, the site's catalog replaces
-// a private catalog, and the site's first database applies to a team catalog. The tables of existing work are there.
-func isNewCluster(s *fsm.State) bool { return s.CreatedWithJobBase() }
-
 // chooseCatalog implements the table in docs/reference/catalogs.md, "Precedence".
 func chooseCatalog(s *fsm.State, w Work, site map[string]string) Catalog {
 	own := w.deciding()
@@ -116,7 +112,7 @@ func chooseCatalog(s *fsm.State, w Work, site map[string]string) Catalog {
 	bySite := Catalog{Name: strings.TrimSpace(name), Source: FromSite, Setting: storage.CatalogProperty}
 	// An admission does not record a directory catalog, so work that has kept none may have been using the site's.
 	_, isListed := s.Catalog(bySite.Name)
-	keepsNone := isKept && isNone && isListed && isNewCluster(s)
+	keepsNone := isKept && isNone && isListed && !hasFormerPrecedence(s)
 	switch siteLocation := locationIn(site); {
 	case bySite.Name != "" && !keepsNone:
 		return bySite
@@ -189,6 +185,13 @@ func CatalogLocatedBy(key string) string {
 		return ""
 	}
 	return "spark.sql.catalog." + name
+}
+
+// SelectsDatabase reports whether a property selects the database in which a Spark catalog resolves unqualified names.
+func SelectsDatabase(key string) bool {
+	name, isOption := strings.CutPrefix(key, "spark.sql.catalog.")
+	_, option, _ := strings.Cut(name, ".")
+	return isOption && slices.Contains(databaseOptions, "."+option)
 }
 
 // sparkCatalogKey returns the property of the Spark catalog in which unqualified names are resolved.

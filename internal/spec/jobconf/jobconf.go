@@ -103,11 +103,10 @@ func (r *Result) setAll(properties map[string]string, source Source) {
 	}
 }
 
-// Resolve returns the settings that work gets. It reads only users and catalogs from the state, and does not check
-// that the work would be admitted.
+// Resolve returns the settings that work gets. It does not check that the work would be admitted.
 func Resolve(s *fsm.State, site Site, w Work) Result {
 	r := Result{Values: map[string]Value{}, Properties: map[string]string{}}
-	ofSite, withFiles := site.defaultsFor(w)
+	ofSite, withFiles := site.defaultsFor(s, w)
 	r.Catalog = chooseCatalog(s, w, withJavaOptions(ofSite))
 	var ofCatalog map[string]string
 	if c, found := s.Catalog(r.Catalog.Name); found {
@@ -123,9 +122,9 @@ func Resolve(s *fsm.State, site Site, w Work) Result {
 		return key == teamcatalog.KeptProperty || strings.HasPrefix(key, teamcatalog.OverriddenPrefix)
 	})
 	if name := r.Catalog.Name; name != "" && name != strings.TrimSpace(ofSite[storage.CatalogProperty]) {
-		var options []string
-		if isNewCluster(s) {
-			options = databaseOptions
+		options := databaseOptions
+		if hasFormerPrecedence(s) {
+			options = nil
 		}
 		r.setAll(belowCatalog(ofSite, ofCatalog, withJavaOptions(own), options), FromSite)
 	} else {
@@ -151,7 +150,7 @@ func (w Work) isConnectJob() bool {
 }
 
 // defaultsFor returns the site's defaults that apply to work, and whether they include those in files.
-func (site Site) defaultsFor(w Work) (properties map[string]string, withFiles bool) {
+func (site Site) defaultsFor(s *fsm.State, w Work) (properties map[string]string, withFiles bool) {
 	master := site.Master
 	if master == nil {
 		master = &config.Master{}
@@ -159,7 +158,7 @@ func (site Site) defaultsFor(w Work) (properties map[string]string, withFiles bo
 	if w.Server || w.isConnectJob() {
 		return master.ServerDefaults(site.Stored), true
 	}
-	apply, withFiles := w.Properties[SubmitTimeKey] == "", master.Site.ForDrivers
+	apply, withFiles := w.Properties[SubmitTimeKey] == "", filesForDrivers(s, master)
 	if own, set := w.Properties[config.KeySparkDefaults]; set {
 		apply, withFiles = strings.EqualFold(strings.TrimSpace(own), "true"), true
 	}

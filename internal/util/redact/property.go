@@ -20,13 +20,6 @@ func MayBeSecret(name, value string) bool {
 	return IsSecret(name, value) || secretWord().MatchString(name+"="+value) && !IsAboutSecrets(name, value)
 }
 
-// HasSecretWord reports whether a property has a word that is common in secrets, or a standard URL with a secret.
-// Releases before 0.9.0 recognized only these.
-func HasSecretWord(name, value string) bool {
-	withoutSecrets := urlSignature.apply(urlPassword.apply(urlToken.apply(value)))
-	return secretWord().MatchString(name+"="+value) || withoutSecrets != value
-}
-
 // IsAboutSecrets reports whether a property is known to hold no secret although it looks like one: it is a pattern for
 // redaction, or identifies a key in a key management service.
 func IsAboutSecrets(name, value string) bool {

@@ -32,7 +32,7 @@ func (a *api) addUsers(users clusterpb.UsersServer) {
 	register(a, route{pattern: "DELETE /v1/users/{name}/link", id: "unlinkUser", rpc: "Users/UnlinkUser",
 		summary: "End and deny the SSO logins of a user"}, u.unlink)
 	register(a, route{pattern: "PUT /v1/sso", id: "setLinkByName", rpc: "Users/SetLinkByName",
-		summary: "Set whether an SSO login reaches a local user of the same name"}, u.setLinkByName)
+		summary: "End linking by name; linkByName must be false"}, u.setLinkByName)
 }
 
 // ByUser is the parameter of operations on one user.

@@ -58,7 +58,7 @@ func ssoFindings(list *view.UserList) (out []diagnose.Finding) {
 	if used && list.LinkByName {
 		out = append(out, diagnose.Finding{Check: "sso", Level: diagnose.Warning,
 			Text:   "linking by name is on: a provider account can log in as a local user of the same name",
-			Advice: "link the users who need it, then run clusterctl users link-by-name off"})
+			Advice: "run clusterctl masters finish-upgrade, which ends it"})
 	}
 	return out
 }

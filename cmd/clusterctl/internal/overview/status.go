@@ -33,7 +33,6 @@ type Status struct {
 	LoginWarning     string            `json:"loginWarning"`     // logins that expire soon
 	SettingsProblem  string            `json:"settingsProblem"`  // masters that differ
 	StoredFiles      *StoredFiles      `json:"storedFiles,omitempty"`
-	deprecatedStatusKeys
 }
 
 type refusedJSON struct {
@@ -115,8 +114,6 @@ func statusOf(s *clusterpb.ClusterStatusReply) *Status {
 		},
 		Apps:    countsJSON{s.GetApps().GetRunning(), s.GetApps().GetWaiting(), s.GetApps().GetCompleted()},
 		Drivers: countsJSON{s.GetDrivers().GetRunning(), s.GetDrivers().GetWaiting(), s.GetDrivers().GetCompleted()},
-
-		deprecatedStatusKeys: deprecatedStatusKeysOf(s),
 	}
 	for _, m := range s.GetMasters() {
 		out.Masters = append(out.Masters, masterOf(m))

@@ -1,4 +1,0 @@
-package bench
-
-// Deprecated: Use [Rating].
-type Verdict = Rating

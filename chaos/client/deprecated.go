@@ -1,4 +1,0 @@
-package client
-
-// Deprecated: Use [MasterState.CompareWorker].
-func (s MasterState) Agrees(w WorkerState) error { return s.CompareWorker(w) }

@@ -1,8 +1,0 @@
-// Command genuifilter rebuilds filter.jar.
-//
-// Deprecated: Use chaos/internal/genjars.
-package main
-
-import "github.com/firesteel/firesteel/chaos/internal/jarbuild"
-
-func main() { jarbuild.Main("filter.jar") }

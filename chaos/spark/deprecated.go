@@ -1,4 +1,0 @@
-package spark
-
-// Deprecated: Use [ScriptedDriverClass].
-const PuppetClass = ScriptedDriverClass

@@ -1,8 +1,0 @@
-package traffic
-
-import "context"
-
-// Deprecated: Use [Population.AddApps].
-func (p *Population) Hold(ctx context.Context, apps, executors int) error {
-	return p.AddApps(ctx, apps, executors)
-}

@@ -1,4 +1,0 @@
-package master
-
-// Deprecated: Use [Master.RPCAddr].
-func (m *Master) RPCAddress() string { return m.RPCAddr() }

@@ -1,0 +1,83 @@
+package pinning
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/spec/jobconf"
+	"github.com/firesteel/firesteel/internal/spec/storage"
+)
+
+// resolve returns the settings that work gets with the former defaults, and with the new ones and the pins so far.
+func (p *plan) resolve(w jobconf.Work) (before, after jobconf.Result) {
+	return jobconf.Resolve(p.before, p.site, w), jobconf.Resolve(p.after, p.site, w)
+}
+
+// lostDatabases returns the properties of before that select the first database, and that after lacks.
+func lostDatabases(before, after jobconf.Result) map[string]string {
+	lost := map[string]string{}
+	for key, value := range before.Values {
+		if _, kept := after.Values[key]; !kept && jobconf.SelectsDatabase(key) {
+			lost[key] = value.Text
+		}
+	}
+	return lost
+}
+
+// pinCatalogs stores the site's first database in each team catalog to which it has applied.
+func (p *plan) pinCatalogs() {
+	for c := range p.before.Catalogs() {
+		session := jobconf.Work{Server: true, Properties: map[string]string{storage.CatalogProperty: c.Name}}
+		lost := lostDatabases(p.resolve(session))
+		if len(lost) == 0 {
+			continue
+		}
+		pinned := *c
+		pinned.Properties = merged(c.Properties, lost)
+		pinned.Updated = p.at
+		p.add(&fsm.PutCatalog{Catalog: pinned, Replaces: c.Updated},
+			"Team catalog %s now has the site's %s, which takes precedence over an application's own value.",
+			c.Name, describe(lost))
+	}
+}
+
+// pinChoices withdraws the choice of a private catalog that has had no effect, because the site selects a team catalog.
+// The private catalog remains the user's default for work that does not get the site's.
+func (p *plan) pinChoices() {
+	for u := range p.before.Users() {
+		chosePrivate := u.DefaultCatalog != nil && *u.DefaultCatalog == fsm.DefaultCatalog{Chosen: true}
+		if u.Removed != 0 || !chosePrivate {
+			continue
+		}
+		for _, w := range []jobconf.Work{{User: u.Name, Server: true}, {User: u.Name}} {
+			if before, after := p.resolve(w); before.Catalog.Name != after.Catalog.Name {
+				p.add(&fsm.SetDefaultCatalog{User: u.Name}, "User %s keeps the site's team catalog %s. Their choice "+
+					"of the private catalog had no effect, and takes effect if they repeat it.",
+					u.Name, before.Catalog.Name)
+			}
+		}
+	}
+}
+
+// merged returns a new map with the entries of both. Those of added take precedence.
+func merged(properties, added map[string]string) map[string]string {
+	all := map[string]string{}
+	maps.Copy(all, properties)
+	maps.Copy(all, added)
+	return all
+}
+
+// describe lists properties for a note. It shows only the values that select a database, since others may be secret.
+func describe(properties map[string]string) (text string) {
+	for i, key := range slices.Sorted(maps.Keys(properties)) {
+		if i > 0 {
+			text += ", "
+		}
+		text += key
+		if jobconf.SelectsDatabase(key) {
+			text += "=" + properties[key]
+		}
+	}
+	return text
+}

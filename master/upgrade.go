@@ -1,0 +1,39 @@
+package master
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/daemon/backup"
+	"github.com/firesteel/firesteel/internal/daemon/snapfile"
+	"github.com/firesteel/firesteel/internal/util/atomicfile"
+	"github.com/firesteel/firesteel/master/internal/pinning"
+	"github.com/firesteel/firesteel/master/internal/replay"
+)
+
+// saveOldData implements quorum.Config.SaveOldData. The backup has no keys, since those remain beside it.
+func (m *Master) saveOldData(s *fsm.State) (path string, err error) {
+	name := fmt.Sprintf("before-upgrade-format-%d-index-%d.snapshot", s.Format(), s.Index())
+	path = filepath.Join(m.cfg.DataDir, name)
+	file, err := atomicfile.Create(path, 0o600)
+	if err != nil {
+		return "", err
+	}
+	defer file.Discard()
+	meta := snapfile.Meta{ClusterID: s.ClusterID(), Index: s.Index(), Term: s.Term(), SavedMS: now(), SavedBy: m.cfg.ID}
+	if err := snapfile.WriteWith(file, meta, s, backup.Files(m.cfg.DataDir, s, nil)); err != nil {
+		return "", err
+	}
+	return path, file.Commit()
+}
+
+// prepareUpgrade implements quorum.Config.PrepareUpgrade.
+func (m *Master) prepareUpgrade(ctx context.Context) (notes []string, err error) {
+	notes, err = pinning.Cluster(replay.Without(ctx), m.state(), &m.cfg.Spark, now(), m.quorum.ProposeLocal)
+	for _, note := range notes {
+		m.log.Warn("existing work upgraded", "change", note)
+	}
+	return notes, err
+}

@@ -1,4 +1,0 @@
-package authority
-
-// Deprecated: Use [MachineValidity].
-const MachineLife = MachineValidity

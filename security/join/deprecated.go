@@ -1,4 +1,0 @@
-package join
-
-// Deprecated: Use [Renewer].
-type Keeper = Renewer

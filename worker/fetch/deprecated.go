@@ -1,4 +1,0 @@
-package fetch
-
-// Deprecated: Use [ErrNotFile].
-var ErrNoFile = ErrNotFile
