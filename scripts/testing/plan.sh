@@ -75,7 +75,7 @@ run_selected() {
 # run_default_tests runs the tests of scripts/test without arguments. The tests of daemons mostly wait, so the caller starts the
 # compiler and the linters in the background first.
 run_default_tests() {
-  [ "$mode" = unit ] || background run failover
+  background run failover
   run daemons
   await_background
   run unit # its in-process masters would lose their leases beside daemons

@@ -61,7 +61,7 @@ phase_daemons() { # the short tests of clusterd and of native tasks
   unit_tests "$(packages daemons)" -count=1 -short "${cover_flags[@]}"
 }
 
-phase_interfaces() { # the interfaces of earlier releases still exist
+phase_interfaces() { # what the previous release's user docs teach still exists
   tests standard-quiet "$(packages interfaces)" -count=1 -timeout 60m
 }
 
@@ -105,9 +105,9 @@ phase_next-format() { # fsm with one more format version
   tests standard-quiet ./fsm -tags nextformat -run Format
 }
 
-phase_e2e() { # all of chaos/e2e, or the tests that the flags of --e2e select
+phase_e2e() { # all of chaos/e2e
   ./scripts/setup --long
-  with_spark "" "${test_flags[@]}"
+  with_spark ""
 }
 
 phase_tour() { # scripts/demo --tour
@@ -140,7 +140,7 @@ phase_race-subprocesses() { # the tests that the phase race leaves to the suite 
 }
 
 phase_e2e-exhaustive() { # chaos/e2e with every combination
-  FIRESTEEL_LONG=yes with_spark "" "${test_flags[@]}"
+  FIRESTEEL_LONG=yes with_spark ""
 }
 
 # Two similar Spark versions run together, which tests what tells them apart.

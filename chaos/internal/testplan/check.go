@@ -31,15 +31,10 @@ func (p *plan) check(tree fs.FS) error {
 			}
 		}
 	}
-	for alias := range p.aliases {
-		if _, err := p.resolve([]string{alias}); err != nil {
-			report("%s: %s: %v", aliasesFile, alias, err)
-		}
-	}
 	seen := map[string]bool{}
 	for _, name := range p.names() {
 		if seen[name] {
-			report("name of more than one suite, step, phase or alias: %s", name)
+			report("name of more than one suite, step or phase: %s", name)
 		}
 		seen[name] = true
 	}
@@ -58,9 +53,6 @@ func (p *plan) names() []string {
 	}
 	for _, s := range stepsOf(p.lanesAndSuites()...) {
 		names = append(names, s.name)
-	}
-	for alias := range p.aliases {
-		names = append(names, alias)
 	}
 	return names
 }

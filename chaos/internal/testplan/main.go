@@ -21,9 +21,8 @@ import (
 )
 
 const (
-	planFile    = "scripts/testing/plan.txt"
-	aliasesFile = "scripts/testing/aliases.txt"
-	claimsFile  = "docs/internals/claims.md"
+	planFile   = "scripts/testing/plan.txt"
+	claimsFile = "docs/internals/claims.md"
 )
 
 var errUsage = errors.New("usage: testplan steps NAME... | changed [BASE] | files [BASE] | list | tags | check")

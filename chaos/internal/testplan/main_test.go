@@ -42,7 +42,6 @@ test e2e TestCloud
 
 var sampleFiles = map[string]string{
 	planFile:    samplePlan,
-	aliasesFile: "--storage recipes\n1 FIRESTEEL_PART=1/2 corpus\n2 FIRESTEEL_PART=2/2 corpus\n",
 	claimsFile:  "| Claim | Test |\n|---|---|\n| Schedules | `TestNightly` |\n",
 	"README.md": "# F\n\n## Features\n\n- [schedules](docs/schedules.md)\n\n## Other\n\n[page](page.md)\n",
 	"e2e/a_test.go": "//go:build realspark\n\npackage e2e\nfunc TestMain(m *M) {}\nfunc TestNightly(t *T) {}\n" +
@@ -122,14 +121,14 @@ func TestNamesSelectSteps(t *testing.T) {
 		for _, c := range []struct{ names, want string }{
 			{"gate", gate},
 			{"recipes", recipes},
-			{"--storage recipes", recipes},
+			{"recipes recipes", recipes},
 			{"all", gate + "\n" + recipes + "\ncorpus;corpus-e2e;;;" + corpus + ";corpus-e2e\n" +
 				"launch;launch-tour;;;phase_tour;launch-tour"},
 			{"recipes-tour-2", "recipes-tour-2;recipes-tour-2;--long;FIRESTEEL_FULL=yes;phase_tour;recipes-tour-2"},
 			{"tour vet", "tour;tour;--long;;phase_tour;tour\nvet;vet;;;phase_vet;vet"},
 			{"TestOther", "TestOther;TestOther;--long;;" + e2e + " -timeout=60m TestOther;TestOther"},
 			{"TestUnit", "TestUnit;TestUnit;;;listed_tests ./config -tags= -timeout=60m TestUnit;TestUnit"},
-			{"1 2-e2e", "corpus;corpus-e2e;;FIRESTEEL_PART=1/2;" + corpus + ";FIRESTEEL_PART=1/2 corpus-e2e\n" +
+			{"corpus FIRESTEEL_PART=2/2 corpus", "corpus;corpus-e2e;;;" + corpus + ";corpus-e2e\n" +
 				"corpus;corpus-e2e-2;;FIRESTEEL_PART=2/2;" + corpus + ";FIRESTEEL_PART=2/2 corpus-e2e"},
 			{spark3 + " TestNightly", "TestNightly;TestNightly;--archives 3.4.4 3.5.9;" +
 				"FIRESTEEL_SPARK_RELEASES=4.3.0 " + spark3 + ";" + nightly + ";" + spark3 + " TestNightly"},
@@ -152,13 +151,12 @@ func TestCheckFindsMistakes(t *testing.T) {
 		{planFile, "  TestOther", "TestOther", `plan.txt:13: invalid entry "TestOther"`},
 		{planFile, "[recipes]", "[my recipes]", "plan.txt:8: invalid header"},
 		{planFile, "[launch]", "[corpus]", "duplicate name corpus"},
-		{planFile, "[launch]", "[vet]", "more than one suite, step, phase or alias: vet"},
+		{planFile, "[launch]", "[vet]", "more than one suite, step or phase: vet"},
 		{planFile, "# A comment.", "test e2e TestOther", "entry outside a suite"},
 		{planFile, "phase tour", "phase trip", "phase not found: trip"},
 		{planFile, "minutes 8", "minutes 7.5", `invalid minutes "7.5"`},
 		{planFile, "minutes 8", "", "suite recipes requires minutes"},
 		{planFile, "worker/launch", "worker/start", "guarded path of suite launch not found: worker/start"},
-		{aliasesFile, "recipes", "gone", `--storage: unknown suite or test "gone"`},
 	} {
 		s := newSample(t)
 		s.write(c.file, strings.Replace(sampleFiles[c.file], c.old, c.new, 1))

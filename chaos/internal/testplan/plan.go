@@ -14,7 +14,6 @@ import (
 // plan says when each test runs.
 type plan struct {
 	gate, suites []*suite
-	aliases      map[string][]string
 	tests        map[test]declaration // every test in the tree
 	phases       []string             // every phase that the scripts define
 }
@@ -51,7 +50,7 @@ var (
 )
 
 func readPlan(tree fs.FS) (p *plan, err error) {
-	p = &plan{aliases: map[string][]string{}}
+	p = &plan{}
 	if p.tests, err = findTests(tree); err != nil {
 		return nil, err
 	}
@@ -72,10 +71,7 @@ func readPlan(tree fs.FS) (p *plan, err error) {
 	if err != nil {
 		return nil, err
 	}
-	return p, readEntries(tree, aliasesFile, func(words []string) error {
-		p.aliases[words[0]] = words[1:]
-		return nil
-	})
+	return p, nil
 }
 
 func findPhases(tree fs.FS) (phases []string, err error) {

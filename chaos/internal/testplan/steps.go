@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"io"
 	"reflect"
-	"regexp"
 	"slices"
 	"strings"
 )
@@ -15,9 +14,6 @@ const (
 	// releasesVariable selects the Spark versions of a step, which the set-up must then install.
 	releasesVariable = "FIRESTEEL_SPARK_RELEASES"
 )
-
-// slicePhase matches a released name such as 7-e2e, which stands for its whole slice.
-var slicePhase = regexp.MustCompile(`^(\d+)-.+`)
 
 // resolve returns the steps that the arguments of scripts/test stand for. NAME=VALUE applies to the
 // arguments after it.
@@ -37,7 +33,7 @@ func (p *plan) resolve(args []string) (steps []step, err error) {
 		}
 		for _, s := range found {
 			s.env = slices.Concat(s.env, env)
-			s.rerun = slices.Insert(slices.Clone(s.rerun), len(s.rerun)-1, env...)
+			s.rerun = slices.Concat(env, s.rerun)
 			if !slices.ContainsFunc(steps, func(other step) bool { return reflect.DeepEqual(s, other) }) {
 				s.name = unusedName(steps, s.name)
 				steps = append(steps, s)
@@ -49,9 +45,6 @@ func (p *plan) resolve(args []string) (steps []step, err error) {
 
 // find returns the steps that one name stands for.
 func (p *plan) find(name string) ([]step, error) {
-	if args, ok := p.aliases[slicePhase.ReplaceAllString(name, "$1")]; ok {
-		return p.resolve(args)
-	}
 	switch name {
 	case gateName:
 		return p.gateSteps(), nil
