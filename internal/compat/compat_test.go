@@ -2,14 +2,12 @@ package compat
 
 import (
 	"bytes"
-	"errors"
-	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 )
 
@@ -17,6 +15,57 @@ const (
 	module = "github.com/firesteel/firesteel"
 	root   = "../.." // of this tree
 )
+
+// comparisons has a function for each kind of interface. It describes the incompatible changes since
+// the previous release.
+var comparisons = map[string]func(*testing.T) []string{
+	"commands":  compareCommands,
+	"settings":  compareSettings,
+	"metrics":   compareMetrics,
+	"api":       compareAPI,
+	"responses": compareResponses,
+	"json":      compareJSON,
+	"protos":    compareProtos,
+	"task":      compareTask,
+}
+
+// TestInterfaces fails for each incompatible change that is not listed as intended, and for each
+// entry of that list that matches no change.
+func TestInterfaces(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long test")
+	}
+	t.Parallel()
+	files(t, root, ".go") // go test caches a result until a directory that the test has listed changes
+	steps := intendedBreaks(t)
+	var (
+		mu        sync.Mutex
+		all       []string
+		completed int
+	)
+	t.Cleanup(func() {
+		if completed < len(comparisons) {
+			return // an entry may belong to a comparison that did not run
+		}
+		for _, entry := range unusedEntries(steps, all) {
+			t.Errorf("entry of %s matches no change: %s", breaksFile, entry)
+		}
+	})
+	for name, compare := range comparisons {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			changes := compare(t)
+			if unlisted := unlistedChanges(steps, changes); len(unlisted) > 0 {
+				t.Errorf("incompatible changes since %s; undo them, or list them with an upgrade step in %s:\n%s",
+					previous, breaksFile, strings.Join(unlisted, "\n"))
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			all = append(all, changes...)
+			completed++
+		})
+	}
+}
 
 // set is a set of descriptions of what a version offers.
 type set map[string]bool
@@ -52,48 +101,21 @@ func run(t *testing.T, dir string, command []string, allowed ...int) string {
 	return string(out)
 }
 
+// readFile returns the content of a file in a source tree.
+func readFile(t *testing.T, source, name string) string {
+	t.Helper()
+	content, err := os.ReadFile(filepath.Join(source, name))
+	check(t, err)
+	return string(content)
+}
+
 func lines(text string) []string {
 	return strings.FieldsFunc(text, func(r rune) bool { return r == '\n' })
 }
 
-// exceptions returns the entries of a list in testdata. A missing list has none.
-func exceptions(t *testing.T, name string) []string {
+func check(t *testing.T, err error) {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join("testdata", name))
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err != nil {
 		t.Fatal(err)
-	}
-	return slices.DeleteFunc(lines(string(text)), func(line string) bool { return strings.HasPrefix(line, "#") })
-}
-
-// covered matches the changes that an entry of a list accepts. An entry is the start of a change's
-// description, and "..." in it stands for any text.
-func covered(entry string) *regexp.Regexp {
-	pattern := strings.ReplaceAll(regexp.QuoteMeta(entry), `\.\.\.`, ".*")
-	return regexp.MustCompile("^" + pattern + `($|[ .,:])`)
-}
-
-// expectOnlyAccepted fails for each incompatible change that the lists of its kind do not accept, and
-// for each entry in the release's own list that accepts nothing.
-func expectOnlyAccepted(t *testing.T, kind string, r release, changes []string) {
-	t.Helper()
-	list := kind + "-" + string(r) + ".txt"
-	left := slices.Sorted(slices.Values(changes))
-	accept := func(entry string) bool {
-		before := len(left)
-		left = slices.DeleteFunc(left, covered(entry).MatchString)
-		return len(left) < before
-	}
-	for _, entry := range exceptions(t, list) {
-		if !accept(entry) {
-			t.Errorf("testdata/%s has an obsolete entry: %s", list, entry)
-		}
-	}
-	for _, entry := range exceptions(t, kind+".txt") {
-		accept(entry)
-	}
-	if len(left) > 0 {
-		t.Errorf("incompatible changes since %s; restore these, or list them with a reason in testdata/%s:\n%s",
-			r, list, strings.Join(left, "\n"))
 	}
 }

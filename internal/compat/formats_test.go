@@ -6,13 +6,10 @@ import (
 	"io/fs"
 	"maps"
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/firesteel/firesteel/internal/compat/released"
 )
 
 // TestFrozenFormats compares what pins the state formats in the tests of fsm and master: the lists of stored
@@ -24,11 +21,7 @@ func TestFrozenFormats(t *testing.T) {
 		return recordedStates(t, source, storedTexts(t, source, frozenTexts, "reason-codes.txt"))
 	}
 	// A release has the formats of all earlier ones.
-	r := release(released.Short(released.Latest()))
-	old := recorded(t, r, "formats", func() set { return pins(t, r.source(t)) })
-	// The commit of release 0.8.0 lacks the logs of its format.
-	old["fsm/testdata/format-9.json.gz with SHA-256 "+
-		"dcc82e0f36816f757b3d8ff155e81afe8de92b308fe13a54319f6806df3e1131"] = true
+	old := recorded(t, "formats", func() set { return pins(t, previousSource(t)) })
 	expectPinnedLogs(t, old)
 	changes := removed(t, old, pins(t, root))
 	for text := range storedTexts(t, root, frozenTexts) {
@@ -36,7 +29,11 @@ func TestFrozenFormats(t *testing.T) {
 			changes = append(changes, text+": added to "+frozenTexts)
 		}
 	}
-	expectOnlyAccepted(t, "formats", r, changes)
+	if len(changes) > 0 {
+		slices.Sort(changes)
+		t.Errorf("released state formats have changed since %s; undo this, and use the next format:\n%s",
+			previous, strings.Join(changes, "\n"))
+	}
 }
 
 // expectPinnedLogs fails if a released format has a data directory, but no logs. TestKeptLogs
@@ -46,7 +43,7 @@ func expectPinnedLogs(t *testing.T, pins set) {
 	all := strings.Join(slices.Sorted(maps.Keys(pins)), "\n")
 	for _, m := range regexp.MustCompile(`master/testdata/(format-\d+)/state\.json`).FindAllStringSubmatch(all, -1) {
 		if logs := "fsm/testdata/" + m[1] + ".json.gz"; !strings.Contains(all, logs) {
-			t.Errorf("%s not found in the release: record it with the release's code, and pin it in this test", logs)
+			t.Errorf("%s not found in the release: record it before the release commit", logs)
 		}
 	}
 }
@@ -56,9 +53,7 @@ func storedTexts(t *testing.T, source string, lists ...string) set {
 	t.Helper()
 	texts := set{}
 	for _, name := range lists {
-		list, err := os.ReadFile(filepath.Join(source, "fsm", "testdata", name))
-		check(t, err)
-		for _, line := range lines(string(list)) {
+		for _, line := range lines(readFile(t, source, "fsm/testdata/"+name)) {
 			if _, quoted, _ := strings.Cut(line, " "); !strings.HasPrefix(line, "#") {
 				texts["stored text "+quoted] = true
 			}

@@ -15,31 +15,29 @@ import (
 	"github.com/firesteel/firesteel/internal/compat/released"
 )
 
-var write = flag.Bool("write", false, "write missing manifests, and the list of unreleased Go names")
+var write = flag.Bool("write", false, "write the previous release's missing manifests, and delete older manifests")
 
-// release is a released commit, abbreviated.
-type release string
+const (
+	manifestDir = "testdata/manifests"
+	writeHint   = "after adding a release, run: go test ./internal/compat -timeout 30m -write"
+)
 
-// eachRelease runs a subtest for each release.
-func eachRelease(t *testing.T, test func(t *testing.T, r release)) {
-	for _, commit := range released.Commits() {
-		t.Run(released.Short(commit), func(t *testing.T) { test(t, release(released.Short(commit))) })
-	}
+// previous is the abbreviated commit of the previous release.
+var previous = released.Short(released.Latest())
+
+// previousSource returns the directory of the release's source code. Only -write needs it.
+func previousSource(t *testing.T) string { return released.Source(t, previous) }
+
+// previousProgram returns the path of the release's clusterd or clusterctl. Only -write needs it.
+func previousProgram(t *testing.T, name string) string {
+	return released.Program(t, previous, "./cmd/"+name)
 }
 
-// source returns the directory of the release's source code. Only the writing of a manifest needs it.
-func (r release) source(t *testing.T) string { return released.Source(t, string(r)) }
-
-// program returns the path of the release's clusterd or clusterctl. Only the writing of a manifest needs it.
-func (r release) program(t *testing.T, name string) string {
-	return released.Program(t, string(r), "./cmd/"+name)
-}
-
-// manifest returns the content of one of the release's manifests. With -write, a missing one is first written
-// with what derive returns. An existing one is never replaced.
-func (r release) manifest(t *testing.T, name string, derive func() []byte) []byte {
+// manifest returns the content of one of the release's manifests. With -write, a missing one is
+// first written with what derive returns. An existing one is never replaced.
+func manifest(t *testing.T, name string, derive func() []byte) []byte {
 	t.Helper()
-	path := filepath.Join("testdata", "manifests", string(r), name+".gz")
+	path := filepath.Join(manifestDir, previous, name+".gz")
 	packed, err := os.ReadFile(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist) && *write:
@@ -50,7 +48,7 @@ func (r release) manifest(t *testing.T, name string, derive func() []byte) []byt
 		packed = b.Bytes()
 		check(t, os.WriteFile(path, packed, 0o644))
 	case err != nil:
-		t.Fatalf("%v; after adding a release, run: go test ./internal/compat -timeout 30m -write", err)
+		t.Fatalf("%v; %s", err, writeHint)
 	}
 	reader, err := gzip.NewReader(bytes.NewReader(packed))
 	check(t, err)
@@ -59,28 +57,29 @@ func (r release) manifest(t *testing.T, name string, derive func() []byte) []byt
 	return content
 }
 
-// recorded is release.manifest for a value that is stored as JSON.
-func recorded[T any](t *testing.T, r release, kind string, derive func() T) (value T) {
+// recorded is manifest for a value that is stored as JSON.
+func recorded[T any](t *testing.T, kind string, derive func() T) (value T) {
 	t.Helper()
-	check(t, json.Unmarshal(r.manifest(t, kind+".json", func() []byte {
+	content := manifest(t, kind+".json", func() []byte {
 		text, err := json.MarshalIndent(derive(), "", "\t")
 		check(t, err)
 		return append(text, '\n')
-	}), &value))
+	})
+	check(t, json.Unmarshal(content, &value))
 	return value
 }
 
-// tempFile returns the path of a new file with a name and content.
-func tempFile(t *testing.T, name string, content []byte) string {
-	t.Helper()
-	path := filepath.Join(t.TempDir(), name)
-	check(t, os.WriteFile(path, content, 0o644))
-	return path
-}
-
-func check(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
+func TestOnlyThePreviousReleaseHasManifests(t *testing.T) {
+	t.Parallel()
+	dirs, err := filepath.Glob(filepath.Join(manifestDir, "*"))
+	check(t, err)
+	for _, dir := range dirs {
+		switch {
+		case filepath.Base(dir) == previous:
+		case *write:
+			check(t, os.RemoveAll(dir))
+		default:
+			t.Errorf("manifests of an older release: %s; %s", dir, writeHint)
+		}
 	}
 }

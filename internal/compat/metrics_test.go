@@ -4,36 +4,31 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/compat/released"
 	"github.com/firesteel/firesteel/metrics"
 )
 
-// TestMetrics compares the names, types and labels of the Prometheus metrics. TestHTTP compares the
-// metrics that imitate Spark's.
-func TestMetrics(t *testing.T) {
-	begin(t)
-	add := func(to set, name, kind string, labels []string) {
-		to[name+" ("+kind+")"] = true
-		for _, label := range labels {
-			to[name+"{"+label+"}"] = true
+// compareMetrics compares the names, types and labels of the Prometheus metrics. compareResponses
+// compares the metrics that imitate Spark's.
+func compareMetrics(t *testing.T) []string {
+	old := recorded(t, "metrics", func() set {
+		documented := set{}
+		for _, row := range referenceRows(t, previousSource(t), "metrics.md") {
+			labels := strings.Fields(strings.ReplaceAll(row[2], ",", " "))
+			addMetric(documented, unquote(row[0]), row[1], labels)
 		}
-	}
+		return documented
+	})
 	today := set{}
 	master, worker := metrics.List()
 	for _, m := range append(master, worker...) {
-		add(today, m.Name, m.Type, m.Labels)
+		addMetric(today, m.Name, m.Type, m.Labels)
 	}
-	eachRelease(t, func(t *testing.T, r release) {
-		if r == release(released.Short(released.Commits()[0])) {
-			return // the first release had no metrics
-		}
-		old := recorded(t, r, "metrics", func() set {
-			old := set{}
-			for _, row := range referenceRows(t, r.source(t), "metrics.md") {
-				add(old, row[0], row[1], strings.Fields(strings.ReplaceAll(row[2], ",", " ")))
-			}
-			return old
-		})
-		expectOnlyAccepted(t, "metrics", r, removed(t, old, today))
-	})
+	return removed(t, old, today)
+}
+
+func addMetric(into set, name, kind string, labels []string) {
+	into["metric "+name+" of type "+kind] = true
+	for _, label := range labels {
+		into["metric "+name+" label "+label] = true
+	}
 }

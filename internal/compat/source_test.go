@@ -4,11 +4,9 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
-	"os"
 	"path/filepath"
 	"regexp"
 	"strconv"
-	"strings"
 	"testing"
 )
 
@@ -38,25 +36,4 @@ func literals(t *testing.T, source, filePattern, pattern string) set {
 		}
 	})
 	return found
-}
-
-// referenceRows returns the cells of the table rows in a page of docs/reference, or nil if the
-// release lacks the page. These pages are generated from the running code, and TestReference of each
-// package keeps them current.
-func referenceRows(t *testing.T, source, page string) (rows [][]string) {
-	t.Helper()
-	text, err := os.ReadFile(filepath.Join(source, "docs", "reference", page))
-	if err != nil && !os.IsNotExist(err) {
-		t.Fatal(err)
-	}
-	for _, line := range lines(string(text)) {
-		if strings.HasPrefix(line, "| `") {
-			cells := strings.Split(line, "|")[1:]
-			for i := range cells {
-				cells[i] = strings.Trim(cells[i], " `")
-			}
-			rows = append(rows, cells)
-		}
-	}
-	return rows
 }
