@@ -16,8 +16,8 @@ func TestConnectServerSettings(t *testing.T) {
 	}
 	got, err := load("-Dwarm=3 -DwarmUsers=bob,ana,bob -DidleTimeout=5min -Ddefault.spark.executor.memory=2g", new(1))
 	want := ConnectServers{Warm: 1, WarmUsers: []string{"ana", "bob"}, IdleTimeout: 5 * time.Minute, MaxPerUser: 5,
-		AutoWarmPeriod: 96 * time.Hour,
-		Properties:     map[string]string{"spark.executor.memory": "2g"}}
+		MaxAutoWarm: 4, AutoWarmPeriod: 96 * time.Hour,
+		Properties: map[string]string{"spark.executor.memory": "2g"}}
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("%+v, %v", got, err)
 	}

@@ -45,7 +45,9 @@ func TestIsolation(t *testing.T) {
 		{"memoryLimit=much", Isolation{}, "an amount such as 2g"},
 		{"memoryLimit=1023m", Isolation{}, "less than the 1024 MiB that the worker offers"},
 	} {
-		values, w := map[string]string{}, Worker{MemoryMiB: 1024}
+		// TestEveryDaemonHasTheSameDefaults has the defaults of these three.
+		values := map[string]string{keyMemoryLimit: "", KeyMemoryBurst: "1", keyHideProcesses: "false"}
+		w := Worker{MemoryMiB: 1024}
 		for pair := range strings.FieldsSeq(c.settings) {
 			if pair == "auth" {
 				w.Auth.Secrets = []string{"s"}

@@ -47,11 +47,13 @@ func TestMasterDefaults(t *testing.T) {
 		AppIDPattern: "app-%s-%04d", DriverIDPattern: "driver-%s-%04d", WorkerTimeout: time.Minute,
 		DeadWorkerPersistence: 15,
 		DecommissionAllowMode: "LOCAL", REST: REST{Enabled: true, Port: 6066}, PortMaxRetries: 16, foundHost: true,
-		Failures:       DefaultFailures,
-		ConnectServers: ConnectServers{IdleTimeout: time.Hour, MaxPerUser: 5, AutoWarmPeriod: 96 * time.Hour},
-		History:        History{MemoryMiB: 1024, IdleTimeout: 15 * time.Minute},
-		Files:          DefaultFiles,
-		Submissions:    DefaultSubmissionLimits,
+		Failures: DefaultFailures,
+		ConnectServers: ConnectServers{IdleTimeout: time.Hour, MaxPerUser: 5, MaxAutoWarm: 4,
+			AutoWarmPeriod: 96 * time.Hour},
+		CountNonHeapMemory: true, Site: SiteDefaults{ForDrivers: true},
+		History:     History{MemoryMiB: 1024, IdleTimeout: 15 * time.Minute},
+		Files:       DefaultFiles,
+		Submissions: DefaultSubmissionLimits,
 	}
 	if !reflect.DeepEqual(m, want) {
 		t.Errorf("got  %+v\nwant %+v", m, want)

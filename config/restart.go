@@ -18,10 +18,11 @@ func (m *Master) AfterRestart(stored map[string]string) Master {
 		}
 	}
 	r := &reader{conf: host.withStored(selected(stored, isForMasters))}
-	restarted := r.master(MasterFlags{Host: new(catalogHost)}, Env{"SPARK_LOCAL_HOSTNAME": catalogHost})
+	flags := MasterFlags{Host: new(catalogHost), HadNoDriverFiles: m.Site.formerlyOff}
+	restarted := r.master(flags, Env{"SPARK_LOCAL_HOSTNAME": catalogHost})
 	next.Submissions, next.WorkerTimeout = restarted.Submissions, restarted.WorkerTimeout
 	next.CountNonHeapMemory = restarted.CountNonHeapMemory
 	next.Site.ForDrivers = restarted.Site.ForDrivers
-	next.Site.isSet = restarted.Site.isSet
+	next.Site.formerlyOff = restarted.Site.formerlyOff
 	return next
 }

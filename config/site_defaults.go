@@ -23,18 +23,12 @@ type SiteDefaults struct {
 	Properties map[string]string // references such as ${env:NAME} are left to the driver
 	ForDrivers bool              // they apply to submitted drivers, not only to Spark Connect servers
 
-	isSet    bool // ForDrivers is not the default
-	wasOff   bool // see MasterFlags.HadNoDriverFiles
-	withheld []Ignored
+	formerlyOff bool // ForDrivers is a default that earlier releases did not have
+	withheld    []Ignored
 }
 
 // FormerlyForDrivers returns the value that ForDrivers had in releases before 0.10.0.
-func (s SiteDefaults) FormerlyForDrivers() bool {
-	if s.isSet {
-		return s.ForDrivers
-	}
-	return s.ForDrivers && !s.wasOff
-}
+func (s SiteDefaults) FormerlyForDrivers() bool { return s.ForDrivers && !s.formerlyOff }
 
 // ReadSiteDefaults returns the properties of a spark-defaults.conf that are meant for drivers.
 func ReadSiteDefaults(path string) (map[string]string, error) {
@@ -53,8 +47,8 @@ func (r *reader) siteDefaults(flags MasterFlags, redaction *regexp.Regexp) SiteD
 	s := SiteDefaults{ForDrivers: r.boolean(true, r.about(KeySparkDefaults,
 		"give drivers from REST and clusterctl the [site "+
 			"defaults](../operations/settings.md#site-defaults)"))}
-	_, s.isSet = r.conf.Raw(KeySparkDefaults)
-	s.wasOff = flags.HadNoDriverFiles
+	_, isSet := r.conf.Raw(KeySparkDefaults)
+	s.formerlyOff = flags.HadNoDriverFiles && !isSet
 	isSecret := func(key, value string) bool { return looksSecret(redaction, key, value) }
 	s.add(DefaultPropertiesFile(r.conf.env), isSecret, nil)
 	if dir := r.conf.env.Get(sparkenv.OwnDirVariable); dir != "" {

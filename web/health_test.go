@@ -30,9 +30,7 @@ func TestWorkerHealth(t *testing.T) {
 	got, err := json.Marshal(WorkerHealthOf(m.State(), at))
 	want := `{"suspects":[{"id":"suspect","since":999500,"reason":"silent"}],"quarantined":[{"id":"flaps",` +
 		`"until":1004000,"flaps":2}],` +
-		`"restarting":[],"diskFull":[],"removalPause":{"since":999800,"until":1014800,"suspects":5,"workers":9},` +
-		`"heldBack":[{"id":"flaps","until":1004000,"flaps":2}],` +
-		`"brake":{"since":999800,"until":1014800,"suspects":5,"workers":9}}`
+		`"restarting":[],"diskFull":[],"removalPause":{"since":999800,"until":1014800,"suspects":5,"workers":9}}`
 	if err != nil || string(got) != want {
 		t.Errorf("%s, %v\nwant %s", got, err, want)
 	}
@@ -41,8 +39,7 @@ func TestWorkerHealth(t *testing.T) {
 		t.Errorf("%s, %v", got, err)
 	}
 	if got, _ := json.Marshal(WorkerHealthOf(fsm.New(fsm.Config{}).State(),
-		at)); string(got) != `{"suspects":[],"quarantined":[],"restarting":[],"diskFull":[],"removalPause":null,`+
-		`"heldBack":[],"brake":null}` {
+		at)); string(got) != `{"suspects":[],"quarantined":[],"restarting":[],"diskFull":[],"removalPause":null}` {
 		t.Errorf("%s", got)
 	}
 }

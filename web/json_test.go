@@ -260,9 +260,7 @@ func TestCluster(t *testing.T) {
     "quarantined": null,
     "restarting": null,
     "diskFull": null,
-    "removalPause": null,
-    "heldBack": null,
-    "brake": null
+    "removalPause": null
   }
 }
 `

@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -20,6 +21,7 @@ import (
 	"github.com/firesteel/firesteel/chaos/proc"
 	"github.com/firesteel/firesteel/chaos/scripted"
 	"github.com/firesteel/firesteel/chaos/spark"
+	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/compat/released"
 )
 
@@ -49,10 +51,17 @@ type version struct {
 	// secure: clusterd init, tokens, certificates, logins, history and retained logs. jobs: clusterctl run.
 	// site: stored settings, job directories, and a Spark Connect server for each job.
 	secure, jobs, site bool
+	format             int // the newest state format
 }
 
+// rolls reports whether a rolling upgrade works from a version.
+func (v version) rolls() bool { return v.format >= fsm.LiveFormat }
+
+// releaseWith returns the commit of the release that introduced a state format.
+func releaseWith(format int) string { return released.Commits()[format-1] }
+
 var buildCurrent = sync.OnceValues(func() (v version, err error) {
-	v = version{name: "current", secure: true, jobs: true, site: true}
+	v = version{name: "current", secure: true, jobs: true, site: true, format: fsm.NewestFormat()}
 	if v.clusterd, err = cluster.Build(context.Background(), binDir); err == nil {
 		v.clusterctl, err = cluster.BuildControl(context.Background(), binDir)
 	}
@@ -74,6 +83,7 @@ func versions(t *testing.T, commit string) (old, current version) {
 		clusterd:   released.Program(t, commit, "./cmd/clusterd"),
 		clusterctl: released.Program(t, commit, "./cmd/clusterctl"),
 		secure:     has("security/token"), jobs: has("task"), site: has("fsm/site_settings.go"),
+		format: max(1, slices.Index(released.Commits(), commit)+1),
 	}
 	current, err := buildCurrent()
 	if err != nil {
@@ -121,7 +131,7 @@ func newFixture(t *testing.T, v version, cfg cluster.Config) *fixture {
 	f.install(v)
 	cfg.Binary, cfg.Run, cfg.Cores = f.link, run, 8
 	cfg.AllDefaults = true
-	cfg.Env = []string{"XDG_CONFIG_HOME=" + filepath.Join(run.Dir, "daemon-config")}
+	cfg.Env = append(cfg.Env, "XDG_CONFIG_HOME="+filepath.Join(run.Dir, "daemon-config"))
 	f.Cluster, err = cluster.New(cfg)
 	f.must(err)
 	f.drivers, err = scripted.NewController(run.Dir)
@@ -172,6 +182,19 @@ func (f *fixture) startWorker(w *cluster.Worker) {
 	f.waitWorker(w, "ALIVE")
 }
 
+// stopWorker stops a worker with its processes.
+func (f *fixture) stopWorker(w *cluster.Worker) {
+	f.Helper()
+	f.must(w.Term(f.ctx))
+	f.waitWorker(w, "DEAD")
+}
+
+// expectFormat checks the cluster's state format.
+func (f *fixture) expectFormat(v version, format int) {
+	f.Helper()
+	f.expect(v, "clusterctl status -o json", fmt.Sprintf(`"format": %d\b`, format))
+}
+
 // reload gives a worker an agent of the installed version, and checks that its supervisor stays that of the
 // old one.
 func (f *fixture) reload(w *cluster.Worker, old, installed version) {
@@ -187,6 +210,23 @@ func (f *fixture) reload(w *cluster.Worker, old, installed version) {
 			f.Errorf("process %d of %s does not run %s (%v)", pid, w.ID, want, err)
 		}
 	}
+}
+
+// upgradeSingleMaster upgrades a cluster of one master and one worker as the manual says, without finish-upgrade.
+func (f *fixture) upgradeSingleMaster(old, current version) {
+	f.Helper()
+	if !old.rolls() {
+		f.stopWorker(f.Workers[0])
+	}
+	f.install(current)
+	f.must(f.Masters[0].Kill())
+	if old.rolls() {
+		f.startMasters(1)
+		f.reload(f.Workers[0], old, current)
+		return
+	}
+	f.startMasters(0)
+	f.startWorker(f.Workers[0])
 }
 
 // userEnv returns the environment of the user, who is the administrator.

@@ -17,7 +17,6 @@ import (
 	"github.com/firesteel/firesteel/chaos/client"
 	"github.com/firesteel/firesteel/chaos/cluster"
 	"github.com/firesteel/firesteel/chaos/spark"
-	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/compat/released"
 	"github.com/firesteel/firesteel/internal/util/shell"
 	"github.com/google/uuid"
@@ -60,7 +59,7 @@ func TestMultiUserDataSurvivesAnUpgrade(t *testing.T) {
 
 	f.reload(f.Workers[0], old, current)
 	f.sh(current, "clusterctl masters finish-upgrade")
-	f.expect(current, "clusterctl status -o json", fmt.Sprintf(`"format": %d\b`, fsm.NewestFormat()))
+	f.expectFormat(current, current.format)
 	m.check(current)
 	m.use(current)
 	m.readWithWheel(old)

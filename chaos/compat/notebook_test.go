@@ -26,10 +26,10 @@ for step in itertools.count(1):
     print("STEP", flush=True)
 `
 
-// A notebook with the current module begins on masters of 0.7.0, which neither list their gateways nor serve probes.
-// It continues while each of them is down for its upgrade, and while the workers are reloaded.
+// A notebook with the current module begins on masters of the latest release. It continues while each of them is down
+// for its upgrade, and while the workers are reloaded.
 func TestNotebookSurvivesARollingUpgrade(t *testing.T) {
-	old, current := versions(t, firstWithProjects)
+	old, current := versions(t, released.Latest())
 	client, err := spark.FindConnectClient()
 	scope.Must(t, err)
 	s := gray.On(t, reference.Start(t, reference.Config{Releases: []spark.Release{client.Server},

@@ -122,12 +122,13 @@ func (s *projectSite) upgrade(from, to version) {
 	s.t.Helper()
 	s.Install("clusterd", to.clusterd)
 	s.Install("clusterctl", to.clusterctl)
-	if !from.site { // its masters would accept the flag, and ignore it
-		s.expectText(s.Admin.Output("! clusterctl submit --project . --job-dir etl job.py 2>&1"), "finish-upgrade")
-	}
-	for _, m := range s.Masters {
-		s.Restart(m)
-		s.AwaitHealthy()
+	if from.rolls() {
+		for _, m := range s.Masters {
+			s.Restart(m)
+			s.AwaitHealthy()
+		}
+	} else {
+		s.restartAllMasters()
 	}
 	for _, w := range s.Workers {
 		s.RunAsRoot(s.Host(w.ID), "systemctl restart firesteel-worker")
@@ -135,6 +136,19 @@ func (s *projectSite) upgrade(from, to version) {
 	_, err := s.WaitWhole(s.ctx)
 	scope.Must(s.t, err)
 	s.RunAsRoot(s.Host("m1"), "clusterctl masters finish-upgrade") // with the login that setup has stored
+}
+
+// restartAllMasters stops the workers and the masters, and starts the masters.
+func (s *projectSite) restartAllMasters() {
+	s.t.Helper()
+	for _, w := range s.Workers {
+		s.RunAsRoot(s.Host(w.ID), "systemctl stop firesteel-worker")
+	}
+	for _, action := range []string{"stop", "start"} {
+		for _, m := range s.Masters {
+			s.RunAsRoot(s.Host(m.ID), "systemctl "+action+" firesteel-master")
+		}
+	}
 }
 
 // setupRoles has what clusterd setup reports for each host.

@@ -78,8 +78,7 @@ func (f *fixture) roll(to, control version, load *load) {
 
 func (f *fixture) restartWorker(w *cluster.Worker) {
 	f.Helper()
-	f.must(w.Term(f.ctx))
-	f.waitWorker(w, "DEAD")
+	f.stopWorker(w)
 	f.startWorker(w)
 }
 

@@ -8,23 +8,32 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"path"
 	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
 
 	"github.com/firesteel/firesteel/chaos/cluster"
+	"github.com/firesteel/firesteel/chaos/scripted"
 	"github.com/firesteel/firesteel/internal/compat/released"
 	"github.com/firesteel/firesteel/internal/util/shell"
 	"github.com/firesteel/firesteel/internal/view"
 )
 
-// The latest release stores secrets, a webhook with an undelivered message, a paused schedule, and one with
+// Each release with schedules stores secrets, a webhook with an undelivered message, a paused schedule, and one with
 // an upload and a failed run. After the upgrade, the message arrives, and the next run has the upload and the
 // secrets, and reports the recovery.
 func TestSchedulesAndSecretsSurviveAnUpgrade(t *testing.T) {
 	t.Parallel()
-	old, current := versions(t, released.Latest())
+	const firstFormat = 6
+	for _, commit := range released.Commits()[firstFormat-1:] {
+		t.Run(released.Short(commit), func(t *testing.T) { testSchedulesAndSecrets(t, commit) })
+	}
+}
+
+func testSchedulesAndSecrets(t *testing.T, commit string) {
+	old, current := versions(t, commit)
 	var upgraded atomic.Bool
 	events := make(chan string, 100)
 	chat := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -75,12 +84,9 @@ func TestSchedulesAndSecretsSurviveAnUpgrade(t *testing.T) {
 		listings[command] = f.listing(old, command)
 	}
 
-	f.install(current)
-	f.must(f.Masters[0].Kill())
+	f.upgradeSingleMaster(old, current)
 	upgraded.Store(true)
-	f.startMasters(1)
 	f.checkListings(current, listings)
-	f.reload(f.Workers[0], old, current)
 	f.sh(current, "clusterctl masters finish-upgrade")
 	f.checkListings(current, listings)
 	run(current, 2, "exit 0", "SUCCEEDED")
@@ -95,4 +101,42 @@ func TestSchedulesAndSecretsSurviveAnUpgrade(t *testing.T) {
 		}
 	}
 	f.noComplaints()
+}
+
+// A schedule of each release with job directories writes a file. Its first run after the upgrade finds that.
+func TestJobDirectoriesOfSchedulesSurviveAnUpgrade(t *testing.T) {
+	t.Parallel()
+	const firstFormat = 9
+	for _, commit := range released.Commits()[firstFormat-1:] {
+		t.Run(released.Short(commit), func(t *testing.T) {
+			old, current := versions(t, commit)
+			f := newFixture(t, old, cluster.Config{Masters: 1, Workers: 1, Secure: true})
+			f.startMasters(0)
+			f.startWorker(f.Workers[0])
+			f.sh(old, "mkdir project; echo code >project/code.py\n"+packProject+
+				"clusterctl schedule create etl --cron '0 0 29 2 *' "+withProject+f.application("etl"))
+			appendLine := func(v version, number int, want string) {
+				f.runSchedule(v, "etl", number, func(process *scripted.Process) {
+					f.expect(v, fmt.Sprintf("cd %s; echo %d >>runs; cat code.py runs",
+						f.property(process, "user.dir"), number), want)
+				})
+			}
+			appendLine(old, 1, "^code\n1$")
+			f.upgradeSingleMaster(old, current)
+			appendLine(current, 2, "^code\n1\n2$")
+			f.sh(current, "clusterctl masters finish-upgrade")
+			appendLine(current, 3, "^code\n1\n2\n3$")
+		})
+	}
+}
+
+// runSchedule starts a run of a schedule whose scripted driver has its name, inspects the driver, and lets it succeed.
+func (f *fixture) runSchedule(v version, name string, number int, inspect func(*scripted.Process)) {
+	f.Helper()
+	f.sh(v, fmt.Sprintf("clusterctl schedule run %s --date 2026-03-%02d", name, number))
+	process, err := f.drivers.WaitProcess(f.ctx, path.Base(name), number)
+	f.must(err)
+	inspect(process)
+	f.must(process.Send("exit 0"))
+	f.until(v, fmt.Sprintf("clusterctl schedule show %s | grep 2026-03-%02d | grep SUCCEEDED", name, number))
 }

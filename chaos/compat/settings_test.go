@@ -9,14 +9,12 @@ import (
 	"github.com/firesteel/firesteel/internal/compat/released"
 )
 
-// lastWithoutStoredSettings is release 0.7.0. TestLatestReleasedDataOpens has the settings that later ones store.
-const lastWithoutStoredSettings = firstWithProjects
-
-// An upgraded cluster keeps its effective values, and then moves a setting from its files into its state.
+// A cluster that the latest release has formed from flags keeps its own values, gets the defaults of every cluster,
+// and then moves a setting from its files into its state.
 func TestSettingsSurviveAnUpgrade(t *testing.T) {
 	t.Parallel()
-	old, current := versions(t, lastWithoutStoredSettings)
-	f := newFixture(t, old, cluster.Config{Masters: 3, Workers: 1, Secure: true,
+	old, current := versions(t, released.Latest())
+	f := newFixture(t, old, cluster.Config{Masters: 3, Workers: 1,
 		Properties: map[string]string{"spark.deploy.retainedDrivers": "77"}})
 	f.startMasters(0)
 	f.startWorker(f.Workers[0])
@@ -32,11 +30,12 @@ func TestSettingsSurviveAnUpgrade(t *testing.T) {
 	f.install(current)
 	restartMasters()
 	f.reload(f.Workers[0], old, current)
-	f.expect(current, values+" | comm -23 before - | wc -l", "^0$")
-	f.expect(current, "clusterctl doctor --no-canary || true", "not enabled by .*hideProcesses")
+	f.expect(current, values+" | comm -13 before -", "^spark.firesteel.connect.autoWarm.max 4\n"+
+		"spark.firesteel.submission.countNonHeapMemory true\nspark.firesteel.submission.sparkDefaults true$")
+	f.restartWorker(f.Workers[0]) // a reload keeps its memory limit
+	f.expectProtections(current)
 	const change = "clusterctl settings set spark.deploy.defaultCores=3 spark.deploy.retainedDrivers=5 " +
 		"spark.worker.cleanup.appDataTtl=3600"
-	f.expect(current, "! "+change+" 2>&1", "finish-upgrade")
 	f.sh(current, "clusterctl masters finish-upgrade")
 	f.expect(current, change, "(?s)Masters to restart.*Workers to reload.*precedence for spark.deploy.retainedDrivers")
 
@@ -66,10 +65,16 @@ func TestClusterFromInitHasTheNewDefaults(t *testing.T) {
 	f.startMasters(0)
 	f.startWorker(f.Workers[0])
 	f.expect(current, "clusterctl settings --all", `countNonHeapMemory +true +default`)
-	f.expect(current, "clusterctl doctor --no-canary >report || true; cat report", "hidden processes")
-	f.sh(current, "! grep -E 'not enabled by .*(hideProcesses|memoryLimit|memoryBurst)' report")
+	f.expectProtections(current)
 
 	// The other hosts have joined after the change, and need no restart.
 	f.expect(current, "clusterctl settings", `defaultCores +3 +cluster +m2, m3`)
 	f.sh(current, "! clusterctl settings | grep 'to reload'")
+}
+
+// expectProtections checks that no default turns off a protection of the workers.
+func (f *fixture) expectProtections(v version) {
+	f.Helper()
+	f.expect(v, "clusterctl doctor --no-canary >report || true; cat report", "hidden processes")
+	f.sh(v, "! grep -E 'not enabled by .*(hideProcesses|memoryLimit|memoryBurst)' report")
 }

@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/firesteel/firesteel/chaos/cluster"
 	"github.com/firesteel/firesteel/chaos/scripted"
 	"github.com/firesteel/firesteel/internal/spec/driverspec"
 	"github.com/firesteel/firesteel/internal/util/shell"
@@ -45,31 +44,49 @@ type projectJob struct {
 	process *scripted.Process
 }
 
-// startProjectJob runs the directory "project" in a job directory. It sets the properties of --project itself, because
-// that flag needs uv and a Python version.
+// packProject and withProject do for the directory "project" what --project does, which needs uv and a Python version.
+const (
+	packProject = "tar -czf project.tgz -C project .\n"
+	withProject = "--archives project.tgz#project --conf " + driverspec.ProjectKey + "=project "
+)
+
+// application returns the arguments of clusterctl for a scripted driver, whose jar is job.jar.
+func (f *fixture) application(name string) string {
+	f.Helper()
+	f.must(os.WriteFile(filepath.Join(f.home, "job.jar"), []byte("jar\n"), 0o644))
+	d := f.driver(name)
+	arguments := "--class Main --driver-memory 128m --env JAVA_HOME=" + shell.Quote(d.Environment["JAVA_HOME"]) +
+		" job.jar"
+	for _, arg := range d.Args {
+		arguments += " " + shell.Quote(arg)
+	}
+	return arguments
+}
+
+// property returns a system property of a scripted driver, or "".
+func (f *fixture) property(process *scripted.Process, key string) string {
+	f.Helper()
+	commandLine, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", process.PID))
+	f.must(err)
+	_, rest, _ := strings.Cut(string(commandLine), "\x00-D"+key+"=")
+	value, _, _ := strings.Cut(rest, "\x00")
+	return value
+}
+
+// startProjectJob runs the directory "project" in a job directory.
 func (f *fixture) startProjectJob(v version, name, jobDir string) projectJob {
 	f.Helper()
-	d := f.driver(name)
-	command := fmt.Sprintf("tar -czf project.tgz -C project .; echo jar >job.jar\n"+
-		"clusterctl driver submit --upload-local --class Main --driver-memory 128m --env JAVA_HOME=%s "+
-		"--archives project.tgz#project --conf %s=project --job-dir %s job.jar",
-		shell.Quote(d.Environment["JAVA_HOME"]), driverspec.ProjectKey, jobDir)
-	for _, arg := range d.Args {
-		command += " " + shell.Quote(arg)
-	}
-	job := projectJob{id: f.sh(v, command)}
+	job := projectJob{id: f.sh(v, packProject+"clusterctl driver submit --upload-local --job-dir "+jobDir+" "+
+		withProject+f.application(name))}
 	f.waitDriver(job.id, "RUNNING")
 	var err error
 	job.process, err = f.drivers.WaitProcess(f.ctx, name, 1)
 	f.must(err)
 
-	commandLine, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", job.process.PID))
-	f.must(err)
-	if want := "-Dspark.sql.session.timeZone=Japan\x00"; !strings.Contains(string(commandLine), want) {
-		f.Errorf("command line of driver %s = %q, want the stored %q", name, commandLine, want)
+	if zone := f.property(job.process, "spark.sql.session.timeZone"); zone != "Japan" {
+		f.Errorf("time zone of driver %s = %q, want the stored Japan", name, zone)
 	}
-	_, rest, _ := strings.Cut(string(commandLine), "-Duser.dir=")
-	job.dir, _, _ = strings.Cut(rest, "\x00")
+	job.dir = f.property(job.process, "user.dir")
 	if storage := filepath.Join(f.home, "storage"); !strings.HasPrefix(job.dir, storage+"/") {
 		f.Fatalf("job directory of driver %s = %q, want one in the stored %s", name, job.dir, storage)
 	}
@@ -99,13 +116,17 @@ func (f *fixture) storeJobDirs(v version) jobDirs {
 	return dirs
 }
 
-// checkJobDirs reloads the worker of the jobs. Its agent must tell the project's files from the output in both
-// directories: it updates them in the lasting directory, and removes them from the fresh one.
-func (f *fixture) checkJobDirs(w *cluster.Worker, old, current version, dirs jobDirs) {
+// finishFreshJob waits until the worker has left only the output in the fresh directory.
+func (f *fixture) finishFreshJob(v version, dirs jobDirs) {
 	f.Helper()
-	f.reload(w, old, current)
 	f.finishJob(dirs.fresh)
-	f.until(current, "clusterctl logs --stderr "+dirs.fresh.id+" | grep 'storage cp'")
+	f.until(v, "clusterctl logs --stderr "+dirs.fresh.id+" | grep 'storage cp'")
+}
+
+// checkJobDirs checks that the worker has told the project's files from the output in both directories: it updates
+// them in the lasting directory, and has removed them from the fresh one.
+func (f *fixture) checkJobDirs(current version, dirs jobDirs) {
+	f.Helper()
 	f.sh(current, "clusterctl storage cp -r storage:~/@runs/"+dirs.fresh.id+" fresh")
 	f.expect(current, "cd fresh; grep . *", "^output:written\nstate:written$")
 

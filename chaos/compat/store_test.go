@@ -127,11 +127,33 @@ func (f *fixture) store(v version) *stored {
 	return s
 }
 
+// storeRecords creates the records that later state formats have added, and returns the commands that list them.
+func (f *fixture) storeRecords(v version) (commands []string) {
+	f.Helper()
+	for _, r := range []struct {
+		format       int
+		create, list string
+	}{
+		{4, "clusterctl users add carol --group staff", "users list --all"},
+		{4, "clusterctl queues apply - <<END\n" + queueFile + "END", "queues list"},
+		{6, "echo hunter2 | clusterctl secrets set staff/key", "secrets list"},
+		{6, "clusterctl webhook set chat http://127.0.0.1:1/hook", "webhook list"},
+		{7, "clusterctl catalog create lake --group staff --metastore thrift://127.0.0.1:1 --warehouse $PWD/lake",
+			"catalog show lake"},
+	} {
+		if v.format >= r.format {
+			f.sh(v, r.create)
+			commands = append(commands, r.list)
+		}
+	}
+	return commands
+}
+
 // list records what the clusterctl of a version shows, for check to compare.
-func (f *fixture) list(v version, s *stored) {
+func (f *fixture) list(v version, s *stored, more ...string) {
 	f.Helper()
 	s.listings = map[string]any{}
-	commands := []string{"driver list --all", "app list --all"}
+	commands := append(more, "driver list --all", "app list --all")
 	if v.secure {
 		commands = append(commands, "tokens list --all", "certs list", "audit -n 1000", "events -n 5000")
 	}
@@ -217,5 +239,6 @@ func (f *fixture) clusterID() string {
 	return leader.ClusterID
 }
 
-// volatile are the JSON keys whose values are not stored, but determined when they are read.
-var volatile = []string{"index", "waitsFor", "text", "address"}
+// volatile are the JSON keys whose values are not stored, but determined when they are read. killAsked is a
+// copy of killRequested that only earlier releases print.
+var volatile = []string{"index", "waitsFor", "text", "address", "killAsked"}

@@ -21,26 +21,15 @@ print("RESULT", spark.conf.get("spark.sql.session.timeZone"), spark.conf.get("sp
 spark.stop()
 `
 
-// lastWithSettingsInLauncher is release 0.6.0, whose workers apply the settings of a --connect job themselves.
-const lastWithSettingsInLauncher = "0b6decc078b0babea737a3db60656901ee8a36ef"
-
-// A release stores a team catalog with a secret, and starts a variant of ana's Spark Connect server for
+// The latest release stores a team catalog with a secret, and starts a variant of ana's Spark Connect server for
 // it. After the upgrade, her session and a new one reach that server, and its successor gets the catalog.
 func TestCatalogAndServerVariantSurviveAnUpgrade(t *testing.T) {
 	t.Parallel()
-	for _, commit := range []string{lastWithSettingsInLauncher, firstWithProjects, released.Latest()} {
-		t.Run(released.Short(commit), func(t *testing.T) { testCatalogAndServerVariant(t, commit) })
-	}
-}
-
-func testCatalogAndServerVariant(t *testing.T, commit string) {
-	old, current := versions(t, commit)
+	old, current := versions(t, released.Latest())
 	connect, err := spark.FindConnectClient()
 	scope.Must(t, err)
 	properties := maps.Clone(connectProperties)
-	if old.site { // as in the clusters of earlier releases
-		properties["spark.firesteel.connect.shareServers"] = "true"
-	}
+	properties["spark.firesteel.connect.shareServers"] = "true"
 	f := newFixture(t, old, cluster.Config{Masters: 1, Workers: 1, Secure: true, Memory: 8192,
 		Homes: []spark.Release{connect.Server}, MasterArgs: slices.Concat(frequentSnapshots, cluster.ConnectArgs),
 		Properties: properties})
@@ -69,7 +58,6 @@ func testCatalogAndServerVariant(t *testing.T, commit string) {
 	f.must(f.Masters[0].Kill())
 	f.startMasters(1)
 	f.expect(current, m.connect(show), "^17 ana$")
-	// The launcher of a 0.6.0 worker applies the settings of a job. After the reload, the gateway does.
 	f.sh(current, "echo >rates.txt; cat >job.py <<'END'\n"+upgradeJob+"END")
 	job := as("ana", "clusterctl driver submit --connect --upload-local --follow --files rates.txt "+
 		"--conf spark.firesteel.catalog=lake --conf spark.sql.session.timeZone=Japan --env PYSPARK_PYTHON="+
@@ -83,12 +71,7 @@ func testCatalogAndServerVariant(t *testing.T, commit string) {
 	m.session = uuid.NewString()
 	f.expect(current, m.connect(show), "^17 nobody$")
 	f.expect(current, servers, "(?m)^"+server+"$")
-	// With state format 9, a job gets its own server instead of the one cache that an open session is using.
-	count := "^1$"
-	if old.site {
-		count = "^3$"
-	}
-	f.expect(current, servers+" | wc -l", count)
+	f.expect(current, servers+" | wc -l", "^3$") // the jobs need other settings than the session
 	m.stopServer(current)
 	f.expect(current, m.connect(show), "^17 nobody$")
 	f.noComplaints()

@@ -119,7 +119,8 @@ func (a *driverAgent) runSession(p *process) error {
 
 func (a *driverAgent) Hello() *clusterpb.Hello {
 	hello := &clusterpb.Hello{
-		Id: a.id, Incarnation: a.incarnation, Host: a.addr, Port: a.port, Cores: a.f.settings.cores, MemoryMb: 4096,
+		ExactFileTimes: true,
+		Id:             a.id, Incarnation: a.incarnation, Host: a.addr, Port: a.port, Cores: a.f.settings.cores, MemoryMb: 4096,
 		Homes: []*clusterpb.SparkHome{{Build: build}}, SeenTerm: a.terms.Highest(),
 		DriverLeaseMs: a.f.settings.promise().Milliseconds(), Agent: a.info,
 		LeasesDrivers: true, RunsConnectClients: true, Executors: a.listExecutors(),

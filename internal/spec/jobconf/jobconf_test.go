@@ -24,11 +24,11 @@ const (
 // withCatalogs returns a state with the Hive catalogs sales and hive, and the Iceberg catalog lake.
 func withCatalogs(t *testing.T) *fsm.State { return createdWith(t, fsm.NewestFormat()) }
 
-// createdWith is withCatalogs for a cluster that has been upgraded from a format.
+// createdWith is withCatalogs for a cluster that was created in a format, and has not finished its last upgrade.
 func createdWith(t *testing.T, format int) *fsm.State {
-	m := fsmtest.New(t)
+	m := fsmtest.NewInFormat(t, 1)
 	m.Do(&fsm.SetCluster{ID: "cluster", Format: format}, nil)
-	m.Do(&fsm.RaiseFormat{To: fsm.NewestFormat()}, nil)
+	m.Do(&fsm.RaiseFormat{To: fsm.LiveFormat}, nil)
 	for name, settings := range map[string]properties{
 		"sales": {warehouse: "s3a://sales", endpoint: "team", extensionsKey: "team.Extension"},
 		"hive":  {metastore: "thrift://team"},
@@ -108,7 +108,7 @@ func TestCatalogOverridesOnlyWhatMovesItsTables(t *testing.T) {
 	}
 }
 
-func TestUpgradeKeepsTheTablesThatTheSiteHasSelected(t *testing.T) {
+func TestUnfinishedUpgradeKeepsTheTablesThatTheSiteHasSelected(t *testing.T) {
 	t.Parallel()
 	const database = "spark.sql.catalog.spark_catalog.defaultDatabase"
 	s := createdWith(t, 9)
