@@ -1,12 +1,15 @@
 package master
 
 import (
+	"bytes"
+	"context"
 	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -74,6 +77,68 @@ func testKeptDir(t *testing.T, keptDir string) {
 	}
 	if _, err := propose[none](t.Context(), m, &fsm.ClearCompleted{}); err != nil {
 		t.Error(err)
+	}
+	checkRaise(t, m, saved.State)
+}
+
+// checkRaise checks that a master has saved and raised a state if that was older than fsm.LiveFormat.
+func checkRaise(t *testing.T, m *Master, old *fsm.State) {
+	t.Helper()
+	if got, want := m.state().Format(), max(old.Format(), fsm.LiveFormat); got != want {
+		t.Errorf("format = %d, want %d", got, want)
+	}
+	backups, _ := filepath.Glob(filepath.Join(m.cfg.DataDir, "before-upgrade-*.snapshot"))
+	if wasRaised := old.Format() < fsm.LiveFormat; wasRaised != (len(backups) == 1) {
+		t.Fatalf("backups of format %d = %q, want one only if it was raised", old.Format(), backups)
+	}
+	for _, path := range backups {
+		content, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		saved, err := snapfile.Read(bytes.NewReader(content))
+		if err != nil || saved.State.Digest() != old.Digest() {
+			t.Errorf("%s does not have the state before the raise: %v", path, err)
+		}
+	}
+}
+
+// A master that cannot save the backup leaves the data as it is, serves nothing, and continues when it can.
+func TestOldDataIsNotRaisedWithoutABackup(t *testing.T) {
+	t.Parallel()
+	data := filepath.Join(t.TempDir(), "m1")
+	if err := os.CopyFS(data, os.DirFS(filepath.Join(keptDir(3), "data"))); err != nil {
+		t.Fatal(err)
+	}
+	obstacle := filepath.Join(data, fmt.Sprintf("before-upgrade-format-3-index-%d.snapshot", replayed(t, data).Index()))
+	if err := os.MkdirAll(filepath.Join(obstacle, "file"), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	m, err := Open(t.Context(), testConfig(t, "m1", data))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer m.Close()
+	const attempts = 30 // each waits for a leader, and then for the raise
+	for range attempts {
+		if err = m.ready(t.Context()); errors.Is(err, quorum.ErrOldData) {
+			break
+		}
+	}
+	if !errors.Is(err, quorum.ErrOldData) || !strings.Contains(err.Error(), "backup could not be saved") {
+		t.Errorf("readiness = %v, want the failed backup", err)
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), readyTimeout)
+	defer cancel()
+	if _, err := propose[none](ctx, m, &fsm.ClearCompleted{}); err == nil || m.state().Format() != 3 {
+		t.Errorf("request = %v in format %d, want an error in format 3", err, m.state().Format())
+	}
+	if err := os.RemoveAll(obstacle); err != nil {
+		t.Fatal(err)
+	}
+	leads(t, m)
+	if err := m.ready(t.Context()); err != nil {
+		t.Errorf("readiness after the repair = %v", err)
 	}
 }
 

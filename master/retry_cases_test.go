@@ -131,7 +131,7 @@ func (r *retrier) changeUsers() {
 	r.call("Users/RotateUser", &pb.RotateUserRequest{Name: "ana"})
 	r.call("Users/LinkUser", &pb.LinkUserRequest{Name: "ana", Issuer: "https://sso.example", Subject: "1"})
 	r.call("Users/UnlinkUser", &pb.UnlinkUserRequest{Name: "ana"})
-	r.call("Users/SetLinkByName", &pb.SetLinkByNameRequest{Enabled: true})
+	r.call("Users/SetLinkByName", &pb.SetLinkByNameRequest{})
 	r.call("Users/RemoveUser", &pb.RemoveUserRequest{Name: "ana", Kill: true})
 
 	r.http("POST /v1/users", "", `{"name": "bob", "role": "submitter"}`)
@@ -219,7 +219,7 @@ func (r *retrier) changeDrivers() {
 }
 
 func (r *retrier) changeWorkers() {
-	w := r.leader().connectWorker(true)
+	w := r.leader().connectWorker()
 	var removals atomic.Int32
 	go func() {
 		for message := range w.inbox {

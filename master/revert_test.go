@@ -209,7 +209,7 @@ func TestRevertedMasterReusesNoUserNumberWithoutItsWorkers(t *testing.T) {
 		u, _ := r.m.fsm.State().User(name)
 		return u.Number
 	}
-	(&guarded{t, r.m, a}).connectWorker(true)
+	(&guarded{t, r.m, a}).connectWorker()
 	eventually(t, r.m, "the worker is heard", (*fsm.State).EverConfirmed)
 	first := addUser("cy")
 	r.takeSnapshot()

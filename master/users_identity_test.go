@@ -20,14 +20,16 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// openInFormat4 returns a master of a cluster whose upgrade is not finished.
-func openInFormat4(t *testing.T) *guarded {
+// openLinkingByName returns a master of a cluster that links by name, because its upgrade is not finished.
+func openLinkingByName(t *testing.T) *guarded {
 	t.Helper()
 	data := filepath.Join(t.TempDir(), "m1")
-	if err := os.CopyFS(data, os.DirFS(filepath.Join(keptDir(4), "data"))); err != nil {
+	if err := os.CopyFS(data, os.DirFS(filepath.Join(keptDir(fsm.LiveFormat), "data"))); err != nil {
 		t.Fatal(err)
 	}
-	return openGuarded(t, withSparkSecret, func(cfg *Config) { cfg.DataDir = data })
+	g := openGuarded(t, withSparkSecret, func(cfg *Config) { cfg.DataDir = data })
+	g.must(propose[none](t.Context(), g.Master, &fsm.SetLinkByName{Enabled: true}))
+	return g
 }
 
 func (g *guarded) finishUpgrade() {
@@ -82,10 +84,10 @@ func (g *guarded) wantCaller(credential, want string) {
 	}
 }
 
-// An upgraded cluster protects what administrators have assigned, even before the upgrade is finished.
+// An upgraded cluster protects what administrators have assigned, and ends linking by name with its upgrade.
 func TestLoginsInAnUpgradedCluster(t *testing.T) {
 	t.Parallel()
-	g := openInFormat4(t)
+	g := openLinkingByName(t)
 	first, ana := g.token("admin", fsm.RoleAdministrator), g.token("ana", fsm.RoleSubmitter)
 	admin := clusterpb.NewUsersClient(g.conn(first))
 	g.must(admin.AddUser(t.Context(), &clusterpb.AddUserRequest{Name: "ben", Role: "operator"}))
@@ -93,35 +95,33 @@ func TestLoginsInAnUpgradedCluster(t *testing.T) {
 	g.webLogin(ssoAccount("cy", "c", "submitter"))
 	cy := g.token("cy", fsm.RoleSubmitter)
 	ben := ssoAccount("ben", "b", "submitter")
-	check := func() {
-		t.Helper()
-		g.wantDenied(ssoAccount("admin", "x", "viewer"), "not linked to the administrator admin")
-		g.wantDenied(ssoAccount("root", "y", "administrator"), "clusterctl users link root --subject y")
-		g.wantCaller(first, "admin (administrator)")
+	g.wantDenied(ssoAccount("admin", "x", "viewer"), "not linked to the administrator admin")
+	g.wantDenied(ssoAccount("root", "y", "administrator"), "clusterctl users link root --subject y")
+	g.wantCaller(first, "admin (administrator)")
 
-		g.wantCaller(g.webLogin(ssoAccount("ana", "a", "viewer")), "ana (viewer)")
-		g.wantCLIDenied(ssoAccount("ana", "a", "submitter"), "clusterctl users add ana --role submitter")
-		g.wantCaller(ana, "ana (submitter)")
-		if _, managed := g.fsm.State().UserRecord("ana"); managed {
-			t.Error("a login has created a user, who has another Unix account, for the name of a token")
-		}
-
-		g.wantCaller(g.webLogin(ben), "ben (submitter)")
-		g.wantCaller(g.webLogin(ssoAccount("cy", "c", "viewer")), "cy (viewer)")
-		g.wantCaller(cy, "cy (submitter)")
+	g.wantCaller(g.webLogin(ssoAccount("ana", "a", "viewer")), "ana (viewer)")
+	g.wantCLIDenied(ssoAccount("ana", "a", "submitter"), "clusterctl users add ana --role submitter")
+	g.wantCaller(ana, "ana (submitter)")
+	if _, managed := g.fsm.State().UserRecord("ana"); managed {
+		t.Error("a login has created a user, who has another Unix account, for the name of a token")
 	}
-	check()
-	g.wantCLIDenied(ben, "finish-upgrade")
-	g.finishUpgrade()
-	check()
+
+	g.wantCaller(g.webLogin(ben), "ben (submitter)")
+	g.wantCaller(g.webLogin(ssoAccount("cy", "c", "viewer")), "cy (viewer)")
+	g.wantCaller(cy, "cy (submitter)")
 	cookie, text := g.webLogin(ben), g.cliLogin(ben)
 	g.wantCaller(text, "ben (submitter)")
 	g.wantDenied(ssoAccount("ben", "other", "operator"), "linked to another provider account")
+	dee := ssoAccount("dee", "d", "submitter")
+	g.must(admin.AddUser(t.Context(), &clusterpb.AddUserRequest{Name: "dee", Role: "submitter"}))
+	ofDee := g.cliLogin(dee)
 
-	reply, err := admin.SetLinkByName(t.Context(), &clusterpb.SetLinkByNameRequest{})
-	if got := reply.GetUsers(); err != nil || len(got) != 1 || got[0] != "ben" {
-		t.Errorf("turning linking by name off affects %v, %v", got, err)
-	}
+	// An explicit link would make ben's account an operator.
+	g.finishUpgrade()
+	_, err := admin.SetLinkByName(t.Context(), &clusterpb.SetLinkByNameRequest{Enabled: true})
+	g.wantErrorWith(err, "no longer supported")
+	g.wantCaller(ofDee, "dee (submitter)")
+	g.wantCaller(g.webLogin(dee), "dee (submitter)")
 	g.wantCaller(cookie, "log in again")
 	g.wantCaller(text, "revoked")
 	g.wantDenied(ben, "not linked to the local user ben")
@@ -135,7 +135,7 @@ func TestLockedOutClusterIsRecovered(t *testing.T) {
 	for name, finished := range map[string]bool{"during the upgrade": false, "after the upgrade": true} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			g := openInFormat4(t)
+			g := openLinkingByName(t)
 			first, account := g.token("admin", fsm.RoleAdministrator), ssoAccount("admin", "x", "viewer")
 			text, record, err := token.New(token.Spec{Role: fsm.RoleViewer, Fingerprint: g.authority.Fingerprint(),
 				At: time.Now()})

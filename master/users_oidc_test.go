@@ -131,7 +131,7 @@ func testOIDCLoginNeedsALink(t *testing.T) {
 	text := token.Pattern.FindString(logIn("?cli=1"))
 	g.wantCaller(text, "test-user2 (operator)")
 
-	change("PUT", "/v1/sso", `{"linkByName": true}`, `"linkByName": ?true`)
+	change("PUT", "/v1/sso", `{"linkByName": false}`, `"linkByName": ?false`)
 	change("DELETE", "/v1/users/test-user2/link", "", `"link": ?"unlinked"`)
 	g.wantCaller(text, "revoked")
 	if page := get("/"); !strings.Contains(page, "log in again") {

@@ -135,7 +135,8 @@ func (c firesteelCommands) Hello() *clusterpb.Hello {
 	return &clusterpb.Hello{
 		Id: id, Incarnation: id, Host: w.addr.Host, Port: int32(w.addr.Port), WebUiUrl: "http://" + w.addr.String(),
 		Cores: int32(w.config.Cores), MemoryMb: workerMemory, SeenTerm: w.terms.Highest(),
-		Homes:     []*clusterpb.SparkHome{{Version: version, Build: releases.Label(w.config.Table.Build(), version)}},
+		Homes: []*clusterpb.SparkHome{{Version: version, Build: releases.Label(w.config.Table.Build(), version)},
+			{Version: version, Build: releases.AnySpark}},
 		Executors: slices.Collect(maps.Values(w.executors)), ExactFileTimes: true,
 	}
 }

@@ -119,11 +119,10 @@ func (a *driverAgent) runSession(p *process) error {
 
 func (a *driverAgent) Hello() *clusterpb.Hello {
 	hello := &clusterpb.Hello{
-		ExactFileTimes: true,
-		Id:             a.id, Incarnation: a.incarnation, Host: a.addr, Port: a.port, Cores: a.f.settings.cores, MemoryMb: 4096,
+		Id: a.id, Incarnation: a.incarnation, Host: a.addr, Port: a.port, Cores: a.f.settings.cores, MemoryMb: 4096,
 		Homes: []*clusterpb.SparkHome{{Build: build}}, SeenTerm: a.terms.Highest(),
 		DriverLeaseMs: a.f.settings.promise().Milliseconds(), Agent: a.info,
-		LeasesDrivers: true, RunsConnectClients: true, Executors: a.listExecutors(),
+		ExactFileTimes: true, Executors: a.listExecutors(),
 	}
 	a.f.mu.Lock()
 	for _, run := range a.earlierExits {
