@@ -7,6 +7,7 @@ import java.io.File;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.InputStreamReader;
 import java.io.OutputStream;
 import java.io.Reader;
 import java.net.InetAddress;
@@ -73,6 +74,8 @@ public final class HistoryService {
   private static final int STICKY = 01000;
   private static final String[] WORKER_DEFAULTS = {"spark.hadoop.", "spark.ui.retained", "spark.sql.ui.retained",
       "spark.redaction.", "spark.history.custom.executor.log.url"};
+  /** Matches what Spark's Utils.trimExceptCRLF removes from a value. */
+  private static final String SURROUNDING_BLANKS = "\\A[\\x00- &&[^\r\n]]+|[\\x00- &&[^\r\n]]+\\z";
 
   private static final Map<String, HistoryService> LOADED = new ConcurrentHashMap<>();
   /** Logs are replayed one at a time, which bounds the memory that it takes. */
@@ -135,14 +138,15 @@ public final class HistoryService {
     File file = new File(dir, "spark-defaults.conf");
     Properties defaults = new Properties();
     if (file.isFile() && file.canRead()) {
-      try (Reader in = Files.newBufferedReader(file.toPath())) {
+      // As in Spark's Utils.getPropertiesFromFile, this reader replaces bytes that are not UTF-8.
+      try (Reader in = new InputStreamReader(Files.newInputStream(file.toPath()), StandardCharsets.UTF_8)) {
         defaults.load(in);
       }
     }
     for (String key : defaults.stringPropertyNames()) {
       for (String prefix : WORKER_DEFAULTS) {
         if (key.startsWith(prefix)) {
-          conf.setIfMissing(key, defaults.getProperty(key).trim());
+          conf.setIfMissing(key, defaults.getProperty(key).replaceAll(SURROUNDING_BLANKS, ""));
         }
       }
     }

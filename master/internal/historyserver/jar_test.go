@@ -51,12 +51,15 @@ func startJar(t *testing.T, r spark.Release) jarServer {
 	java, err := spark.JavaHome()
 	dir := t.TempDir()
 	must(t, err, os.WriteFile(dir+"/history.jar", jars.History.Bytes(), 0o600))
+	// Spark accepts a comment in Latin-1.
+	must(t, os.WriteFile(dir+"/spark-defaults.conf", []byte("# gr\xf6\xdfe\n"), 0o600))
 	cmd := exec.CommandContext(t.Context(), java+"/bin/java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC",
 		"--add-opens=java.base/sun.nio.ch=ALL-UNNAMED", "-Dspark.firesteel.service.idleSeconds=600",
 		"-cp", "history.jar:"+r.Home+"/jars/*", jars.History.Class)
 	var log bytes.Buffer
 	cmd.Dir, cmd.Stderr = dir, &log
 	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "SPARK_HOME=" + r.Home, "SPARK_LOCAL_IP=127.0.0.1",
+		"SPARK_CONF_DIR=" + dir,
 		"FIRESTEEL_SERVICE_HOST=127.0.0.1", "FIRESTEEL_SERVICE_TOKEN=token", "FIRESTEEL_SERVICE_PORT_FILE=port"}
 	must(t, cmd.Start())
 	running, exited := context.WithCancel(context.Background())
