@@ -89,7 +89,7 @@ func (r *reader) authSecret(env Env) string {
 		return secret
 	}
 	if path := r.str("", r.about(keyAuthSecretFile, "file that contains the shared secret")); path != "" {
-		text, err := textfile.Read(path)
+		text, err := textfile.ReadLenient(path)
 		if err != nil {
 			r.failSetting(keyAuthSecretFile, fmt.Errorf("%s: %w", keyAuthSecretFile, err))
 		}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/internal/util/sparkenv"
+	"golang.org/x/text/encoding/charmap"
 )
 
 const keyMetricsConf = "spark.metrics.conf"
@@ -87,7 +88,7 @@ func (c *Conf) metricsProperties() (properties map[string]string, ignored []Igno
 	}
 	for i := 0; i < len(files) && err == nil; i++ {
 		var read map[string]string
-		read, err = ReadPropertiesFile(files[i])
+		read, err = readPropertiesFile(files[i], charmap.ISO8859_1) // as MetricsConfig does
 		maps.Copy(properties, read)
 	}
 	if err != nil {

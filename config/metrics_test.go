@@ -17,3 +17,12 @@ func TestMetricsPropertiesOfBothConfDirectories(t *testing.T) {
 		t.Errorf("got %v; ignored: %v", got, ignored)
 	}
 }
+
+func TestMetricsPropertiesAreLatin1(t *testing.T) {
+	dir := t.TempDir()
+	write(t, dir+"/metrics.properties", "a=\xf6\n")
+	c := &Conf{env: Env{"SPARK_CONF_DIR": dir}}
+	if got, ignored := c.metricsProperties(); got["a"] != "ö" || len(ignored) > 0 {
+		t.Errorf("a = %q, want ö; ignored: %v", got["a"], ignored)
+	}
+}

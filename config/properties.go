@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -13,6 +12,8 @@ import (
 
 	"github.com/firesteel/firesteel/internal/util/sparkenv"
 	"github.com/firesteel/firesteel/internal/util/textfile"
+	"golang.org/x/text/encoding"
+	"golang.org/x/text/encoding/unicode"
 )
 
 // ErrMalformed marks input that does not follow its syntax: a properties file,
@@ -37,35 +38,87 @@ func DefaultPropertiesFile(env Env) string {
 	return path
 }
 
-// ReadPropertiesFile parses path and keeps every key, spark.* or not.
+// ReadPropertiesFile parses path as Spark does, and keeps every key, spark.* or not. A byte that is
+// not UTF-8 becomes U+FFFD (Utils.getPropertiesFromFile), with a warning unless it is in a comment.
 func ReadPropertiesFile(path string) (map[string]string, error) {
+	return readPropertiesFile(path, unicode.UTF8)
+}
+
+func readPropertiesFile(path string, charset encoding.Encoding) (map[string]string, error) {
 	if err := sparkenv.CheckDefects(path); err != nil {
 		return nil, err
 	}
-	f, err := os.Open(path)
+	raw, err := textfile.ReadRaw(path)
+	if errors.Is(err, textfile.ErrTooLarge) {
+		return nil, fmt.Errorf("properties file: %w", err)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("properties file %s cannot be read, check the path and its permissions: %w", path, err)
 	}
-	defer f.Close()
-	props, err := ParseProperties(f)
+	return parsePropertiesFile(path, raw, charset)
+}
+
+// parsePropertiesFile parses the content of a file that Spark reads in charset.
+func parsePropertiesFile(path string, raw []byte, charset encoding.Encoding) (map[string]string, error) {
+	text, err := decodeAsSpark(raw, charset)
+	if err != nil {
+		return nil, fmt.Errorf("properties file %s: %w", path, err)
+	}
+	lines := logicalLines(text)
+	for _, line := range lines {
+		warnOfReplacement(path, line.number, line.text)
+	}
+	props, err := parseLines(lines)
 	if err != nil {
 		return nil, fmt.Errorf("properties file %s: %w", path, err)
 	}
 	return props, nil
 }
 
-// ParseProperties reads java.util.Properties syntax (UTF-8, UTF-16 or Latin-1): comments
-// with # and !, separators '=', ':' or white space, backslash escapes, lines
-// continued by a trailing backslash. As Spark does, values lose surrounding
-// blanks except CR and LF (Utils.trimExceptCRLF). A repeated key keeps its last
-// value. Bad escapes are ErrMalformed, with the line number.
+// decodeAsSpark returns the text that a JVM reads in charset, in which invalid bytes are U+FFFD.
+// Unlike Spark, it honors a byte order mark, and rejects NUL bytes.
+func decodeAsSpark(raw []byte, charset encoding.Encoding) (string, error) {
+	text, err := textfile.DecodeLenient(raw)
+	if err != nil {
+		return "", err
+	}
+	return charset.NewDecoder().String(string(text))
+}
+
+// warnOfReplacement logs a warning if a line that decodeAsSpark has returned had invalid bytes.
+func warnOfReplacement(path string, number int, line string) {
+	if strings.ContainsRune(line, utf8.RuneError) {
+		sparkenv.WarnOnce("invalid text encoding in the Spark configuration, characters are replaced as in Spark",
+			"file", path, "line", number, "hint", "convert the file to UTF-8")
+	}
+}
+
+// ParseProperties reads java.util.Properties syntax: comments with # and !, separators '=', ':' or
+// white space, backslash escapes, lines continued by a trailing backslash. As Spark does, values lose
+// surrounding blanks except CR and LF (Utils.trimExceptCRLF). A repeated key keeps its last value.
+// Bad escapes are ErrMalformed, and invalid bytes outside comments are textfile.ErrEncoding, both with
+// the line number.
 func ParseProperties(r io.Reader) (map[string]string, error) {
 	raw, err := textfile.ReadAll(r)
 	if err != nil {
 		return nil, fmt.Errorf("reading properties: %w", err)
 	}
-	props := make(map[string]string)
-	for _, line := range logicalLines(textfile.Decode(raw)) {
+	text, err := textfile.DecodeLenient(raw)
+	if err != nil {
+		return nil, err
+	}
+	lines := logicalLines(string(text))
+	for _, line := range lines {
+		if !utf8.ValidString(line.text) {
+			return nil, fmt.Errorf("line %d: %w", line.number, textfile.ErrEncoding)
+		}
+	}
+	return parseLines(lines)
+}
+
+func parseLines(lines []logicalLine) (props map[string]string, err error) {
+	props = make(map[string]string)
+	for _, line := range lines {
 		key, value := splitProperty(line.text)
 		if key, err = unescape(key); err != nil {
 			return nil, fmt.Errorf("line %d: %w", line.number, err)

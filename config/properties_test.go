@@ -2,11 +2,15 @@ package config
 
 import (
 	"errors"
+	"log/slog"
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
+
+	"github.com/firesteel/firesteel/internal/util/textfile"
 )
 
 func TestParseProperties(t *testing.T) {
@@ -54,10 +58,51 @@ func TestParsePropertiesRefusesBadInput(t *testing.T) {
 
 func TestParsePropertiesInOtherEncodings(t *testing.T) {
 	t.Parallel()
-	for _, text := range []string{"# gr\xf6\xdfe\na ö\n", "a \xf6", "\ufeffa ö\r\n", "\xff\xfea\x00 \x00\xf6\x00"} {
+	for _, text := range []string{"# gr\xf6\xdfe\na ö\n", "\ufeffa ö\r\n", "\xff\xfea\x00 \x00\xf6\x00"} {
 		if got, err := ParseProperties(strings.NewReader(text)); err != nil || len(got) != 1 || got["a"] != "ö" {
 			t.Errorf("%q: got %q, %v", text, got, err)
 		}
+	}
+	for _, text := range []string{"# \xf6\na \xf6", "\na\x00 \x00b\x00"} {
+		_, err := ParseProperties(strings.NewReader(text))
+		if !errors.Is(err, textfile.ErrEncoding) || !strings.HasPrefix(err.Error(), "line 2") {
+			t.Errorf("error for %q = %v, want an invalid encoding in line 2", text, err)
+		}
+	}
+}
+
+func TestFilesOfSparkAreDecodedAsInSpark(t *testing.T) {
+	var log strings.Builder
+	previous := slog.Default()
+	slog.SetDefault(slog.New(slog.NewTextHandler(&log, nil)))
+	defer slog.SetDefault(previous)
+
+	dir := t.TempDir()
+	path := write(t, filepath.Join(dir, "spark-defaults.conf"), "# gr\xf6\xdfe\na ö\nb Q1 \x96 \x80\n")
+	want := map[string]string{"a": "ö", "b": "Q1 \ufffd \ufffd"}
+	if got, err := ReadPropertiesFile(path); err != nil || !maps.Equal(got, want) {
+		t.Errorf("properties = %q, %v; want %q", got, err, want)
+	}
+	if got := log.String(); strings.Count(got, "\n") != 1 || !strings.Contains(got, "file="+path+" line=3") {
+		t.Errorf("log = %q, want one warning for line 3", got)
+	}
+
+	path = write(t, filepath.Join(dir, "java-opts"), "-Da=ö\n-Db=\xf6\n")
+	if got, err := ReadJavaOpts(dir); err != nil || !slices.Equal(got, []string{"-Da=ö", "-Db=\ufffd"}) {
+		t.Errorf("options = %q, %v; want ö and a replacement character", got, err)
+	}
+	if !strings.Contains(log.String(), "file="+path+" line=2") {
+		t.Errorf("log = %q, want a warning for line 2 of java-opts", log.String())
+	}
+}
+
+// Spark would ignore every property of such a file, including those of security.
+func TestPropertiesFileInUTF16WithoutMarkIsRejected(t *testing.T) {
+	t.Parallel()
+	path := write(t, filepath.Join(t.TempDir(), "spark-defaults.conf"), "a\x00 \x00b\x00")
+	_, err := ReadPropertiesFile(path)
+	if !errors.Is(err, textfile.ErrEncoding) || !strings.Contains(err.Error(), path+": line 1") {
+		t.Errorf("error = %v, want an invalid encoding in line 1", err)
 	}
 }
 

@@ -1,13 +1,11 @@
 package config
 
 import (
-	"fmt"
 	"maps"
 	"path/filepath"
-	"strings"
 
 	"github.com/firesteel/firesteel/internal/util/sparkenv"
-	"github.com/firesteel/firesteel/internal/util/textfile"
+	"golang.org/x/text/encoding/unicode"
 )
 
 const daemonOptions = "SPARK_DAEMON_JAVA_OPTS"
@@ -83,11 +81,7 @@ func ownProperties(env Env, name string) (map[string]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	properties, err := ParseProperties(strings.NewReader(textfile.Decode(raw)))
-	if err != nil {
-		return nil, fmt.Errorf("properties file %s: %w", path, err)
-	}
-	return properties, nil
+	return parsePropertiesFile(path, raw, unicode.UTF8)
 }
 
 // Properties is what a daemon has read from its properties files and -D options. Agents of other versions

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/internal/util/sparkenv"
-	"github.com/firesteel/firesteel/internal/util/textfile"
+	"golang.org/x/text/encoding/unicode"
 )
 
 // LoadSparkEnv returns the environment as spark-class hands it to Spark's daemons: with what
@@ -87,8 +87,13 @@ func readJavaOpts(confDir string, malformed func(source, text string, err error)
 	if err != nil {
 		return nil, err
 	}
+	text, err := decodeAsSpark(raw, unicode.UTF8)
+	if err != nil {
+		return nil, fmt.Errorf("java options file %s: %w", path, err)
+	}
 	var options []string
-	for line := range strings.SplitSeq(textfile.Decode(raw), "\n") {
+	for i, line := range strings.Split(text, "\n") {
+		warnOfReplacement(path, i+1, line)
 		split, err := SplitOptions(line)
 		if err != nil {
 			if err := malformed("java options file "+path, line, err); err != nil {

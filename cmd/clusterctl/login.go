@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bufio"
 	"cmp"
 	"context"
 	"errors"
@@ -147,8 +146,12 @@ func runLogin(c *cli.Context) error {
 func enterToken(c *cli.Context) (string, error) {
 	in, ok := c.App.Reader.(*os.File)
 	if !ok || !term.IsTerminal(int(in.Fd())) {
-		text, err := bufio.NewReader(io.LimitReader(c.App.Reader, 1000)).ReadString('\n')
-		if text = strings.TrimSpace(textfile.Decode([]byte(text))); text == "" {
+		piped := textfile.NewReader(io.LimitReader(c.App.Reader, 1000))
+		text, err := piped.ReadString('\n')
+		if err := piped.Check(text); err != nil {
+			return "", fmt.Errorf("read the token from the standard input: %w", err)
+		}
+		if text = strings.TrimSpace(text); text == "" {
 			return "", errors.Join(
 				errors.New("missing token: use --token-file, FIRESTEEL_TOKEN or standard input"), unlessEOF(err))
 		}

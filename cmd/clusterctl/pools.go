@@ -39,7 +39,7 @@ func poolsCommand() *cli.Command {
 
 func runPoolsApply(c *cli.Context) error {
 	return with(c, 1, 1, "a pool file", func(ctx context.Context, cl *client.Client) error {
-		file, err := readConfigFile(c, c.Args().First())
+		file, err := readTextFile(c, c.Args().First())
 		if err != nil {
 			return fmt.Errorf("read the pool file: %w", err)
 		}

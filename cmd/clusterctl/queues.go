@@ -11,6 +11,7 @@ import (
 	"github.com/firesteel/firesteel/internal/client"
 	"github.com/firesteel/firesteel/internal/files/yamlfile"
 	"github.com/firesteel/firesteel/internal/spec/dependents"
+	"github.com/firesteel/firesteel/internal/util/textfile"
 	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/urfave/cli/v2"
@@ -57,7 +58,7 @@ func runQueuesDisable(c *cli.Context) error {
 
 func runQueuesApply(c *cli.Context) error {
 	return with(c, 1, 1, "a queue file", func(ctx context.Context, cl *client.Client) error {
-		file, err := readConfigFile(c, c.Args().First())
+		file, err := readTextFile(c, c.Args().First())
 		if err != nil {
 			return fmt.Errorf("read the queue file: %w", err)
 		}
@@ -104,6 +105,28 @@ func readConfigFile(c *cli.Context, path string) ([]byte, error) {
 		in = f
 	}
 	return io.ReadAll(io.LimitReader(in, yamlfile.MaxSize+1))
+}
+
+// readTextFile is readConfigFile, and checks the encoding, because a master does not know the name of the file.
+// The result is UTF-8, unless the file is too large.
+func readTextFile(c *cli.Context, path string) ([]byte, error) {
+	raw, err := readConfigFile(c, path)
+	if err != nil || len(raw) > yamlfile.MaxSize {
+		return raw, err
+	}
+	text, err := textfile.Decode(raw)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", inputName(path), err)
+	}
+	return text, nil
+}
+
+// inputName returns how errors refer to a file argument.
+func inputName(path string) string {
+	if path == "-" {
+		return "standard input"
+	}
+	return path
 }
 
 func showQueuesChanged(c *cli.Context, reply *clusterpb.QueuesChangedReply, err error) error {

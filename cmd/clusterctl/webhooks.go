@@ -10,7 +10,6 @@ import (
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
 	"github.com/firesteel/firesteel/internal/client"
 	"github.com/firesteel/firesteel/internal/spec/dependents"
-	"github.com/firesteel/firesteel/internal/util/textfile"
 	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/urfave/cli/v2"
@@ -43,11 +42,11 @@ func runWebhookSet(c *cli.Context) error {
 		r := &clusterpb.SetWebhookRequest{Name: c.Args().First(), Url: c.Args().Get(1),
 			Format: c.String("format")}
 		if r.Url == "-" {
-			raw, err := readConfigFile(c, "-")
+			text, err := readTextFile(c, "-")
 			if err != nil {
 				return fmt.Errorf("read the URL: %w", err)
 			}
-			r.Url = textfile.Decode(raw)
+			r.Url = string(text)
 		}
 		before := findWebhook(ctx, cl, r.GetName())
 		if _, err := clusterpb.NewSchedulesClient(cl).SetWebhook(ctx, r); err != nil {

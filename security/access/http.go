@@ -196,7 +196,8 @@ func tokenInBody(r *http.Request) string {
 	}
 	body, err := io.ReadAll(io.LimitReader(r.Body, maxSubmission+1))
 	r.Body = &replayed{io.MultiReader(bytes.NewReader(body), r.Body), r.Body}
-	if body = textfile.Unmark(body); err != nil || !bytes.Contains(body, []byte(TokenProperty)) {
+	body, _ = textfile.DecodeLenient(body) // the handler reports an invalid encoding
+	if err != nil || !bytes.Contains(body, []byte(TokenProperty)) {
 		return ""
 	}
 	var submission struct {

@@ -174,9 +174,13 @@ func readSecrets(path string) ([]Secret, error) {
 // parseSecrets reads "USER SECRET" lines, with * for the cluster's own secret. Empty lines and those
 // that begin with # are left out. An error does not show a secret.
 func parseSecrets(raw []byte) (all []Secret, err error) {
+	text, err := textfile.Decode(raw)
+	if err != nil {
+		return nil, err
+	}
 	users := map[string]string{} // by secret
 	n := 0
-	for line := range strings.Lines(lineEnds.Replace(textfile.Decode(raw))) {
+	for line := range strings.Lines(lineEnds.Replace(string(text))) {
 		n++
 		line = strings.TrimSpace(strings.Map(visible, line))
 		if line == "" || line[0] == '#' {

@@ -197,7 +197,6 @@ func TestUsersFileAsEditorsSaveIt(t *testing.T) {
 		"byte order mark": "\ufeff" + lines, "marked comment": "\ufeff# users\n" + lines, "UTF-16": string(wide),
 		"concatenated files": strings.ReplaceAll(lines, "\n", "\n\ufeff"),
 		"CR":                 strings.ReplaceAll(lines, "\n", "\r"),
-		"Latin-1":            strings.ReplaceAll(lines, "é", "\xe9"),
 		"zero-width space":   strings.ReplaceAll(lines, "bob ", "bob\u200b "),
 		"Ctrl-Z":             lines + "\x1a",
 	} {
@@ -209,6 +208,15 @@ func TestUsersFileAsEditorsSaveIt(t *testing.T) {
 		if s.Newest("josé") != ofAlice || s.Newest("bob") != ofBob || s.Newest("") != newer {
 			t.Errorf("%s: got %+v", form, s.configured())
 		}
+	}
+}
+
+func TestUsersFileInLatin1IsRejected(t *testing.T) {
+	t.Parallel()
+	path := secretsFile(t, "bob "+ofBob+"\njos\xe9 "+ofAlice)
+	want := path + ": line 2: invalid text encoding"
+	if _, err := OpenSecrets(path); err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("error = %v, want %s", err, want)
 	}
 }
 

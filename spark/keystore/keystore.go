@@ -132,11 +132,11 @@ func (f Files) read() (k Keys, err error) {
 }
 
 func readPEM(chain, key, password string) (own tls.Certificate, err error) {
-	certs, err := textfile.Read(chain)
+	certs, err := textfile.ReadLenient(chain)
 	if err != nil {
 		return own, fmt.Errorf("certificate chain: %w", err)
 	}
-	text, err := textfile.Read(key)
+	text, err := textfile.ReadLenient(key)
 	if err != nil {
 		return own, fmt.Errorf("private key: %w", err)
 	}

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/internal/spec/driverspec"
+	"github.com/firesteel/firesteel/internal/util/textfile"
 	"github.com/firesteel/firesteel/security/access"
 	"github.com/firesteel/firesteel/web/sparkjson"
 )
@@ -205,7 +206,7 @@ func (h *Handler) create(r *http.Request, _ string) answer {
 		return h.refuse(http.StatusBadRequest, fmt.Sprintf("Malformed request: its body has more than %d bytes",
 			maxBody))
 	}
-	if body, err = decodeBody(body, r.Header.Get("Content-Type")); err != nil {
+	if body, err = textfile.Decode(body); err != nil {
 		return h.refuse(http.StatusBadRequest, "Malformed request: "+err.Error())
 	}
 	req, err := ParseRequest(body)

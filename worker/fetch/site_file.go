@@ -23,7 +23,7 @@ func resolveWithoutHadoop(home Home, settings map[string]string, keys []string) 
 		return nil, err
 	}
 	if path != "" {
-		raw, err := textfile.Read(path)
+		raw, err := textfile.ReadLenient(path)
 		if err == nil {
 			all, err = parseSiteFile(raw)
 		}

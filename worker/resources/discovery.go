@@ -113,8 +113,12 @@ func readResourcesFile(path string) (map[string][]string, error) {
 	if len(raw) > maxResourceText {
 		return nil, fmt.Errorf("%w: resources file %s has more than %d bytes", ErrDiscovery, path, maxResourceText)
 	}
+	text, err := textfile.Decode(raw)
+	if err != nil {
+		return nil, fmt.Errorf("%w: resources file %s: %w", ErrDiscovery, path, err)
+	}
 	var list []allocation
-	if err := json.Unmarshal([]byte(textfile.Decode(raw)), &list); err != nil {
+	if err := json.Unmarshal(text, &list); err != nil {
 		return nil, fmt.Errorf("%w: error parsing resources file %s (it should be like "+
 			`[{"id":{"componentName":"spark.worker","resourceName":"gpu"},"addresses":["0","1"]}]): %w`, ErrDiscovery,
 			path, err)

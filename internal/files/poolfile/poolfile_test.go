@@ -37,8 +37,7 @@ func TestFileIsReadAsTypedAndExported(t *testing.T) {
 		!slices.Contains(p.Worker.Builds, releases.Label(table.Build(), "3.5.9")) {
 		t.Fatalf("read %+v", p)
 	}
-	for _, text := range []string{Format(want), "\ufeff" + strings.ReplaceAll(sample, "\n", "\r\n"),
-		strings.ReplaceAll(sample, "max: ", "max:\u00a0")} {
+	for _, text := range []string{Format(want), "\ufeff" + strings.ReplaceAll(sample, "\n", "\r\n")} {
 		if got, err := Parse([]byte(text), checkProvider); err != nil || !reflect.DeepEqual(got, want) {
 			t.Errorf("%q is read as %+v, %v", text, got, err)
 		}
@@ -51,6 +50,7 @@ func TestFileIsReadAsTypedAndExported(t *testing.T) {
 func TestInvalidFileHasLineAndCause(t *testing.T) {
 	for _, c := range [][3]string{
 		{"max: 50", "maxx: 50", `line 4: unknown key "maxx": did you mean "max"?`},
+		{"max: 50", "max:\u00a050", "line 4: invalid YAML: no-break space"},
 		{"max: 50", "min: 1", `line 2: the pool has no "max"`},
 		{"max: 50", "max:", "line 4: max has no value"},
 		{"max: 50", "max: ~", "line 4: max has no value"},

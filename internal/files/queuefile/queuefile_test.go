@@ -64,8 +64,7 @@ func TestParse(t *testing.T) {
 	crlf := strings.ReplaceAll(example, "\n", "\r\n")
 	utf16LE, _ := binary.Append(nil, binary.LittleEndian, utf16.Encode([]rune("\ufeff"+crlf)))
 	for form, text := range map[string]string{"plain": example, "CRLF": crlf, "BOM": "\ufeff" + example,
-		"UTF-16": string(utf16LE), "Latin-1": strings.ReplaceAll(example, "ë", "\xeb"),
-		"no-break spaces":  strings.ReplaceAll(example, " ", "\u00a0"),
+		"UTF-16": string(utf16LE), "no-break space in a comment": "#\u00a0teams\n" + example,
 		"numbers":          strings.NewReplacer("2.5\n", "25E-1\n", "cores: 8", "cores: 8.0").Replace(example),
 		"document markers": "---\n" + example + "---\n", "formatted": Format(exampleConfig())} {
 		if got := mustParse(t, text); !reflect.DeepEqual(got, exampleConfig()) {
@@ -182,6 +181,10 @@ func TestInvalidFiles(t *testing.T) {
 		{q + "\npreemption:\n  after: 30", "line 5: invalid preemption.after: expected a duration"},
 		{q + "\npreemption:\n  after: 31d", "line 5: invalid preemption.after: must be between 0 and 30 days"},
 		{q + "\n---\nqueues: []", "line 4: a second YAML document"},
+		{q + "users: [zo\xeb]", "line 3: invalid text encoding: convert the text to UTF-8"},
+		{"q\x00:\x00", "line 1: invalid text encoding"},
+		{q + "users: [ana,\u00a0bob]", "line 3: no-break space"},
+		{"queues:\n- name: a\n\u00a0\u00a0weight: 2", "line 3: no-break space"},
 		{q + "\x01", `line 3: control character "\x01"`},
 		{"queues:\n- &a {<<: *a}", `line 2: "<<" must refer to a mapping that does not contain itself`},
 		{wide, "aliases expand to more than 8 MiB"},

@@ -21,9 +21,7 @@ var (
 		`(macros|dag_run|job|workflow|trigger|execution)\.)`)
 	shellDate         = regexp.MustCompile("(?i)(\\$[({]|`) *date\\b")
 	typographicQuotes = regexp.MustCompile(`^[“„‘«].*[”“’»]$`)
-	// misdecoded matches a word in a Cyrillic or Greek code page that was read as Latin-1.
-	misdecoded = regexp.MustCompile(`[À-ÿ]{4}`)
-	gmtZone    = regexp.MustCompile(`^Etc/GMT([+-])([1-9]\d?)$`)
+	gmtZone           = regexp.MustCompile(`^Etc/GMT([+-])([1-9]\d?)$`)
 )
 
 // ownFlags are flags of clusterctl that are easily put after the application by mistake.
@@ -56,9 +54,6 @@ func doubts(s *fsm.ScheduleSpec) (all []crontime.Doubt) {
 		}
 		if typographicQuotes.MatchString(text) {
 			add(false, "the typographic quotes of %.40q are part of the value: use straight ones", text)
-		}
-		if word := misdecoded.FindString(text); word != "" {
-			add(false, "a value with %q may come from a file that is not UTF-8: convert the file", word)
 		}
 	}
 	for _, arg := range s.Args {

@@ -13,9 +13,9 @@ func TestDoubts(t *testing.T) {
 			"*-5 * * * *", "{{ds}}", "{{date:yyyyMMdd}}", "{{date-1}}", "{{ date | nodash }}", "{{DATE}}",
 			"{{ macros.ds_add(ds, -1) }}", "{{job.start_time.iso_date}}", "{{ ds_nodash }}", "$(date +%F)",
 			"`date`"},
-		"warned": {"0 9 ? * 2-6", "0 0 1,15 * 1", "{{name}}", "{{ dataset }}", "“db”", "Ìîñêâà"},
+		"warned": {"0 9 ? * 2-6", "0 0 1,15 * 1", "{{name}}", "{{ dataset }}", "“db”"},
 		"accepted": {"*/15 * * * *", "0 0 */2 * *", "0 0 * * */2", "0 9 ? * MON-FRI", "0 0 * * 1-5", "{{ date }}",
-			"{{APP_ID}}", `{"a":{"b":1}}`, "Müller"},
+			"{{APP_ID}}", `{"a":{"b":1}}`, "Müller", "ÅÄÖÜ"},
 	} {
 		for _, input := range inputs {
 			spec := &fsm.ScheduleSpec{Cron: "@daily", Args: []string{input}}

@@ -53,8 +53,11 @@ func Document(raw []byte, noun string) (root *yaml.Node, err error) {
 	if len(raw) > MaxSize {
 		return nil, ErrTooLarge
 	}
-	// Text that was copied from a web page may have no-break spaces, which YAML reads as letters.
-	text := strings.ReplaceAll(textfile.Decode(raw), "\u00a0", " ")
+	decoded, err := textfile.Decode(raw)
+	if invalid, ok := errors.AsType[*textfile.LineError](err); ok {
+		return nil, &Error{invalid.Line, invalid.Err.Error()}
+	}
+	text := string(decoded)
 	control := func(r rune) bool { return unicode.IsControl(r) && !unicode.IsSpace(r) }
 	if i := strings.IndexFunc(text, control); i >= 0 {
 		return nil, &Error{lineAt(text, i), fmt.Sprintf("control character %+.1q: expected a text file in UTF-8",
@@ -69,7 +72,7 @@ func Document(raw []byte, noun string) (root *yaml.Node, err error) {
 		case errors.Is(err, io.EOF) && root == nil:
 			return nil, &Error{1, fmt.Sprintf(`the file is empty: list at least one %s under "%[1]ss"`, noun)}
 		case errors.Is(err, io.EOF):
-			return root, nil
+			return root, checkSpaces(root)
 		case err != nil:
 			return nil, syntaxError(text, err)
 		case len(doc.Content) == 0 || isNull(doc.Content[0]):
@@ -79,6 +82,25 @@ func Document(raw []byte, noun string) (root *yaml.Node, err error) {
 			root = doc.Content[0]
 		}
 	}
+}
+
+// noBreakSpace is common in text that was copied from a web page. YAML reads it as a letter.
+const (
+	noBreakSpace      = "\u00a0"
+	noBreakSpaceCause = "no-break space (U+00A0): replace it with a space, or write the value in quotes"
+)
+
+// checkSpaces returns an error for a no-break space in a key or value without quotes.
+func checkSpaces(n *yaml.Node) error {
+	if n.Style == 0 && strings.Contains(n.Value, noBreakSpace) {
+		return &Error{n.Line, noBreakSpaceCause}
+	}
+	for _, child := range n.Content {
+		if err := checkSpaces(child); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // jsonEscape matches an escape sequence of JSON. A surrogate pair is one match.
@@ -100,6 +122,8 @@ var (
 	unknownAnchor = regexp.MustCompile(`^unknown anchor '(.*)' referenced`)
 	codeFence     = regexp.MustCompile("(?m)^```")
 	slashComment  = regexp.MustCompile(`(?m)^[ \t]*//`)
+	// bareNoBreak matches a no-break space that no quote or comment precedes in its line.
+	bareNoBreak = regexp.MustCompile(`(?m)^[^"'#\n]*` + noBreakSpace)
 )
 
 func syntaxError(text string, err error) error {
@@ -107,6 +131,7 @@ func syntaxError(text string, err error) error {
 	line, _ := strconv.Atoi(parts[1])
 	cause := parts[2]
 	fence, comment := codeFence.FindStringIndex(text), slashComment.FindStringIndex(text)
+	noBreak := bareNoBreak.FindStringIndex(text)
 	switch anchor := unknownAnchor.FindStringSubmatch(cause); {
 	case anchor != nil:
 		line = lineAt(text, max(0, strings.Index(text, "*"+anchor[1])))
@@ -114,6 +139,9 @@ func syntaxError(text string, err error) error {
 		line, cause = lineAt(text, fence[0]), "remove the Markdown code fence"
 	case comment != nil:
 		line, cause = lineAt(text, comment[0]), `comments begin with "#", not "//"`
+	case noBreak != nil:
+		line = lineAt(text, noBreak[0])
+		cause = noBreakSpaceCause
 	case strings.Contains(cause, "expected alphabetic or numeric character"):
 		cause += `; write "*" in quotes`
 	case strings.Contains(cause, "cannot start any token") && strings.Contains(text, "\t"):

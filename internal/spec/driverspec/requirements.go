@@ -80,7 +80,11 @@ func (r *requirementsReader) read(path string, depth int) error {
 	if r.left -= int64(len(raw)); r.left < 0 {
 		return fmt.Errorf("%w: %s is too large for a requirements file", ErrRequirements, path)
 	}
-	for _, line := range logicalLines(textfile.Decode(raw)) {
+	text, err := textfile.Decode(raw)
+	if err != nil {
+		return fmt.Errorf("%w: %s: %w", ErrRequirements, path, err)
+	}
+	for _, line := range logicalLines(string(text)) {
 		option, place := splitPathOption(line)
 		included, err := expand(place, r.getenv) // after an error, BindRequirements may still find the value
 		if option != "-r" || err != nil || strings.Contains(included, "://") {

@@ -73,7 +73,11 @@ func (r *resolver) include(place, line string, constraints bool, depth int) erro
 	if r.left -= len(raw); r.left < 0 {
 		return fmt.Errorf("%w: %s is too large for a requirements file", ErrRequirements, shown(line))
 	}
-	return r.add(textfile.Decode(raw), place, constraints, depth)
+	text, err := textfile.Decode(raw)
+	if err != nil {
+		return fmt.Errorf("%w: %s: %w", ErrRequirements, shown(line), err)
+	}
+	return r.add(string(text), place, constraints, depth)
 }
 
 // relativeTo returns the path or URL that place means in the file at base.

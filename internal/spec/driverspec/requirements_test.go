@@ -41,6 +41,7 @@ func TestReadRequirements(t *testing.T) {
 		"editable":        {files: map[string]string{"r.txt": "-e ."}, err: ErrRequirements},
 		"local wheel":     {files: map[string]string{"r.txt": "./a.whl"}, err: ErrRequirements},
 		"constraints":     {files: map[string]string{"r.txt": "-c c.txt"}, err: ErrRequirements},
+		"Latin-1":         {files: map[string]string{"r.txt": "a # caf\xe9"}, err: ErrRequirements},
 		"binary":          {files: map[string]string{"r.txt": "PK\x03\x04\x00\x00"}, err: ErrRequirements},
 		"too long": {files: map[string]string{"r.txt": strings.Repeat("a\n", MaxRequirements)},
 			err: ErrRequirements},

@@ -149,7 +149,11 @@ func open(dir string, env Env, advice string) (*script, error) {
 	if raw == nil {
 		return nil, err
 	}
-	text, lineEnd := textfile.Unmark(raw), "\r\n"
+	text, err := textfile.DecodeLenient(raw)
+	if err != nil {
+		return nil, s.failed(err)
+	}
+	lineEnd := "\r\n"
 	if !bytes.Contains(text, []byte("\n")) {
 		lineEnd = "\r"
 	}

@@ -1,68 +1,14 @@
-// Package textfile reads and decodes text files in the encodings that editors save them in.
+// Package textfile reads the text that users supply. It is UTF-8, or UTF-16 with a byte order mark.
+// Other encodings cannot be told apart reliably, so they are reported and never guessed.
 package textfile
 
 import (
-	"bytes"
-	"encoding/binary"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"os"
-	"strings"
-	"unicode/utf16"
-	"unicode/utf8"
 )
-
-// Unmark removes a byte order mark, and converts UTF-16 to UTF-8. All other bytes are unchanged.
-// UTF-16 without a mark is recognized if its first character is ASCII.
-func Unmark(raw []byte) []byte {
-	var order binary.ByteOrder
-	switch {
-	case len(raw) < 2:
-		return raw
-	case raw[0] == 0xff && raw[1] == 0xfe, raw[0] != 0 && raw[1] == 0:
-		order = binary.LittleEndian
-	case raw[0] == 0xfe && raw[1] == 0xff, raw[0] == 0 && raw[1] != 0:
-		order = binary.BigEndian
-	}
-	if order != nil {
-		units := make([]uint16, len(raw)/2)
-		for i := range units {
-			units[i] = order.Uint16(raw[2*i:])
-		}
-		raw = []byte(string(utf16.Decode(units)))
-	}
-	return bytes.TrimPrefix(raw, []byte("\ufeff"))
-}
-
-// Decode returns the text as valid UTF-8 without a byte order mark. A line that is neither UTF-8 nor
-// UTF-16 is read as Latin-1. Line endings are unchanged.
-func Decode(raw []byte) string {
-	var text strings.Builder
-	for line := range bytes.Lines(Unmark(raw)) {
-		if utf8.Valid(line) {
-			text.Write(line)
-			continue
-		}
-		for _, b := range line {
-			text.WriteRune(rune(b))
-		}
-	}
-	return text.String()
-}
-
-// ErrNotUnicode is returned for text that is neither UTF-8 nor UTF-16.
-var ErrNotUnicode = errors.New("invalid text encoding: convert the text to UTF-8")
-
-// Unicode is Unmark for a format that requires Unicode, such as JSON, whose decoder would silently replace
-// other bytes.
-func Unicode(raw []byte) ([]byte, error) {
-	text := Unmark(raw)
-	if !utf8.Valid(text) {
-		return nil, ErrNotUnicode
-	}
-	return text, nil
-}
 
 // MaxSize is the limit in bytes for a file that has no lower limit of its own.
 const MaxSize = 16 << 20
@@ -93,8 +39,20 @@ func ReadRaw(path string) ([]byte, error) {
 	return raw, err
 }
 
-// Read returns the result of Unmark for a file of at most MaxSize bytes.
-func Read(path string) ([]byte, error) {
+// Read is Decode for a file of at most MaxSize bytes. Its errors have the path.
+func Read(path string) ([]byte, error) { return read(path, Decode) }
+
+// ReadLenient is DecodeLenient for a file of at most MaxSize bytes. Its errors have the path.
+func ReadLenient(path string) ([]byte, error) { return read(path, DecodeLenient) }
+
+func read(path string, decode func([]byte) ([]byte, error)) ([]byte, error) {
 	raw, err := ReadRaw(path)
-	return Unmark(raw), err
+	if err != nil {
+		return nil, err
+	}
+	text, err := decode(raw)
+	if err != nil {
+		return text, fmt.Errorf("%s: %w", path, err)
+	}
+	return text, nil
 }

@@ -11,7 +11,7 @@ import (
 func formats() map[string]huma.Format {
 	format := huma.DefaultJSONFormat
 	format.Unmarshal = func(body []byte, into any) error {
-		text, err := textfile.Unicode(body)
+		text, err := textfile.Decode(body)
 		if err != nil {
 			return err
 		}

@@ -87,10 +87,9 @@ func TestListsAsTheyAreSaved(t *testing.T) {
 	}
 	const table, want = "name\tn\né,1\t2\n", "echo 'é,1' 2"
 	for _, text := range []string{
-		table, "\ufeffname,n\r\n\"é,1\",2\r\n", "name;n\ré,1;2\r", "sep=;\nname;n\né,1;2", "name;n\n\xe9,1;2\n",
+		table, "\ufeffname,n\r\n\"é,1\",2\r\n", "name;n\ré,1;2\r", "sep=;\nname;n\né,1;2",
 		"\n\"Name\", \"N\",,\n,,,\n \n \"é,1\" , 2,,\n", "n|name\n2|é,1\nn|name\n",
 		utf16(unicode.LittleEndian, unicode.UseBOM, table), utf16(unicode.BigEndian, unicode.UseBOM, table),
-		utf16(unicode.LittleEndian, unicode.IgnoreBOM, table),
 	} {
 		cfg := SourceConfig{Words: []string{"@" + writeFile(t, t.TempDir()+"/list", text)},
 			Format: Format{Header: true}}
@@ -121,6 +120,8 @@ func TestBadTablesRunNothing(t *testing.T) {
 		{"{a}", "a,a\n1,2\n", "ambiguous", header},
 		{"{a}", "a,b\n1,2,3\n", "has 3 columns, but the first line has 2", header},
 		{"{a}", "a,b;c\n", "specify --colsep", header},
+		{"{a}", "a\nQ1 \x96 \x80\n", "invalid text encoding: convert the text to UTF-8", header},
+		{"{a}", "a\x00\n\x00b\x00", "save the file as UTF-8", header},
 		{"{a}", "", "is empty", header},
 		{"{1}", "a;b\n1,5;2\n", `seems to be separated by ";"`, Format{Header: true, Separator: ","}},
 		{"{1}", "a\n", "invalid --colsep", Format{Separator: " *"}},

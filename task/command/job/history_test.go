@@ -88,6 +88,20 @@ func TestJobLogSavedByAnEditor(t *testing.T) {
 	}
 }
 
+func TestJobLogInInvalidUTF16IsRejected(t *testing.T) {
+	t.Parallel()
+	wide, _ := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(logOf("echo ~"))
+	for text, want := range map[string]string{
+		wide[2:]: "line 1: invalid text encoding",
+		strings.Replace(wide, "~\x00", "\x3d\xd8", 1): "line 2: invalid text encoding",
+	} {
+		path := writeFile(t, t.TempDir()+"/log", text)
+		if _, _, err := resume(t, path, "echo", "a"); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("error = %v, want %s", err, want)
+		}
+	}
+}
+
 func TestJobLogIsNeverLost(t *testing.T) {
 	t.Parallel()
 	path := writeFile(t, t.TempDir()+"/log", logOf("a", "b"))

@@ -1,6 +1,7 @@
 package job
 
 import (
+	"bufio"
 	"bytes"
 	"errors"
 	"fmt"
@@ -10,6 +11,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/firesteel/firesteel/internal/util/textfile"
 )
 
 // logHeading is the first line of GNU parallel's job log.
@@ -94,7 +97,8 @@ const maxLogLine = 64 << 20
 // readLog yields the entries of a job log, which an editor or a spreadsheet may have saved. An
 // incomplete last line is ignored: a disk may have been full.
 func readLog(r io.Reader, yield func(logEntry) error) error {
-	lines := lineReader{r: decodeText(r), ends: "\n", limit: maxLogLine}
+	text := textfile.NewReader(bufio.NewReaderSize(r, bufferSize))
+	lines := lineReader{r: text.Reader, ends: "\n", limit: maxLogLine}
 	if head, _ := lines.r.Peek(2 * len(logHeading)); bytes.Contains(head, []byte("Command\r")) &&
 		!bytes.Contains(head, []byte("Command\r\n")) && !bytes.Contains(head, []byte("Command\r\r")) {
 		lines.ends = "\r\n" // otherwise a CR may be a part of a command
@@ -109,13 +113,15 @@ func readLog(r io.Reader, yield func(logEntry) error) error {
 		}
 		line = strings.TrimRight(strings.TrimPrefix(line, byteOrderMark), "\r")
 		switch e, ok := parseEntry(line); {
-		case ok:
+		case ok && !text.IsCorrupt(line): // a command may have any bytes
 			e.unterminated = !lines.ended
 			if err := yield(e); err != nil {
 				return err
 			}
 		case strings.Trim(line, " \t\x1a") == "" || isHeading(line):
 		case !lines.ended && (lines.number > 1 || strings.HasPrefix(logHeading, line)):
+		case text.Check(line) != nil:
+			return fmt.Errorf("%w: line %d: %w", errNotALog, lines.number, text.Check(line))
 		default:
 			return fmt.Errorf("%w: line %d does not have nine tab-separated columns: %.80q",
 				errNotALog, lines.number, line)

@@ -5,44 +5,13 @@ import (
 	"bytes"
 	"errors"
 	"io"
-	"slices"
-
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
 )
 
+// byteOrderMark begins a line where files were concatenated.
 const byteOrderMark = "\ufeff"
 
-// decodeText returns a reader of UTF-8 for a file that may be UTF-16, as PowerShell and Excel save it.
-// Other bytes are passed on as they are. It waits only for the first byte of an ordinary stream.
-func decodeText(r io.Reader) *bufio.Reader {
-	b := bufio.NewReaderSize(r, 64<<10)
-	if first, _ := b.Peek(1); len(first) == 1 && first[0] >= 0xfe {
-		_, _ = b.Peek(2) // an error is returned by the next read
-	}
-	head, _ := b.Peek(b.Buffered())
-	order := unicode.LittleEndian
-	switch {
-	case len(head) < 2:
-		return b
-	case head[0] == 0xff && head[1] == 0xfe, head[1] == 0 && hasUnit(head, "\n\x00"):
-	case head[0] == 0xfe && head[1] == 0xff, head[0] == 0 && hasUnit(head, "\x00\n"):
-		order = unicode.BigEndian
-	default:
-		return b
-	}
-	return bufio.NewReader(transform.NewReader(b, unicode.UTF16(order, unicode.UseBOM).NewDecoder()))
-}
-
-// hasUnit reports whether two bytes occur at an even offset.
-func hasUnit(data []byte, unit string) bool {
-	for pair := range slices.Chunk(data, 2) {
-		if string(pair) == unit {
-			return true
-		}
-	}
-	return false
-}
+// bufferSize is the number of bytes that are read from a list or a job log at once.
+const bufferSize = 64 << 10
 
 // lineReader splits text into lines.
 type lineReader struct {

@@ -8,9 +8,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
-	"golang.org/x/text/encoding/charmap"
+	"github.com/firesteel/firesteel/internal/util/textfile"
 )
 
 // Format says how inputs are read and combined. The zero value takes each line of a list as one input.
@@ -34,6 +33,8 @@ type list struct {
 	format Format
 	warn   func(string)
 	lines  lineReader
+	// text is the source of lines. It is nil with Format.Null, whose inputs are arbitrary bytes.
+	text *textfile.Reader
 	// separator is nil if lines are not split. header is nil without Format.Header.
 	separator *separator
 	header    []string
@@ -50,7 +51,8 @@ func openList(name string, r io.Reader, f Format, warn func(string)) (_ *list, e
 	if f.Null {
 		l.lines.r, l.lines.ends = bufio.NewReader(r), "\x00"
 	} else {
-		l.lines.r = decodeText(r)
+		l.text = textfile.NewReader(bufio.NewReaderSize(r, bufferSize))
+		l.lines.r = l.text.Reader
 	}
 	if l.separator, err = parseSeparator(f.Separator); err != nil || !f.Header {
 		return l, err
@@ -143,7 +145,7 @@ func (l *list) row() ([]string, error) {
 	}
 }
 
-// line returns the next line as UTF-8, unless it may be the name of a file in another encoding.
+// line returns the next line. It is UTF-8, unless it is the path of a local file or Format.Null is set.
 func (l *list) line() (string, error) {
 	line, err := l.lines.next()
 	switch {
@@ -161,16 +163,11 @@ func (l *list) line() (string, error) {
 	case strings.Contains(line, "\x00"):
 		return "", l.errorf("contains a NUL byte; use -0 for the output of find -print0, or save the file as UTF-8")
 	}
-	if line = strings.TrimPrefix(line, byteOrderMark); utf8.ValidString(line) {
-		return line, nil
-	}
-	decoded, _ := charmap.Windows1252.NewDecoder().String(line) // every byte has a character
-	if l.format.isTable() {
-		l.warn(l.name + " is not UTF-8 and is read as Windows-1252; save it as UTF-8 if that is wrong")
-		return decoded, nil
-	}
-	if !exists(line) && exists(decoded) {
-		return decoded, nil
+	line = strings.TrimPrefix(line, byteOrderMark)
+	// The names that find prints are arbitrary bytes.
+	if err := l.text.Check(line); err != nil && !exists(line) {
+		return "", fmt.Errorf("line %d of %s: %w, or separate the inputs with NUL bytes and use -0", l.lines.number,
+			l.name, err)
 	}
 	return line, nil
 }

@@ -73,7 +73,7 @@ func (p *project) buildEditable(ctx context.Context, lib library) (d distributio
 
 // readText returns the content of a file, or "" if it cannot be read.
 func readText(path ...string) string {
-	text, _ := textfile.Read(filepath.Join(path...))
+	text, _ := textfile.ReadLenient(filepath.Join(path...))
 	return string(text)
 }
 

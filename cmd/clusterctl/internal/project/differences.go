@@ -115,7 +115,7 @@ func (p *project) reportPipIndexes(resolved packages) {
 	}
 	values := []string{os.Getenv("PIP_INDEX_URL"), os.Getenv("PIP_EXTRA_INDEX_URL")}
 	for _, file := range files {
-		text, _ := textfile.Read(file) // usually missing
+		text, _ := textfile.ReadLenient(file) // usually missing
 		values = append(values, pipIndex.FindAllString(string(text), -1)...)
 	}
 	seen := map[string]bool{"pypi.org": true}

@@ -172,7 +172,7 @@ func (p *project) pinnedPython() string {
 	if dir == "" {
 		return ""
 	}
-	text, _ := textfile.Read(filepath.Join(dir, name)) // uv has reported an unreadable file
+	text, _ := textfile.ReadLenient(filepath.Join(dir, name)) // uv has reported an unreadable file
 	version := minorVersion.FindString(commentLine.ReplaceAllString(string(text), ""))
 	if dir != p.root && !allowsPython(p.manifest.requiresPython(), version) { // it is meant for other projects
 		return ""
@@ -183,8 +183,9 @@ func (p *project) pinnedPython() string {
 // scriptForUV returns the script, or a copy if a byte order mark hides its metadata from uv.
 func (p *project) scriptForUV() (string, error) {
 	raw, err := textfile.ReadRaw(p.Script)
-	if err != nil || !strings.HasPrefix(string(raw), "\uFEFF# ///") {
+	source, hasMark := strings.CutPrefix(string(raw), "\uFEFF")
+	if err != nil || !hasMark || !strings.HasPrefix(source, "# ///") {
 		return p.Script, err
 	}
-	return p.writeInput(filepath.Join("script", filepath.Base(p.Script)), textfile.Decode(raw))
+	return p.writeInput(filepath.Join("script", filepath.Base(p.Script)), source)
 }

@@ -105,7 +105,7 @@ func (p *project) readInlineMetadata() error {
 	if !strings.HasSuffix(p.Script, ".py") {
 		return nil
 	}
-	source, err := textfile.Read(p.Script)
+	source, err := textfile.ReadLenient(p.Script)
 	if err != nil {
 		return err
 	}

@@ -29,22 +29,18 @@ func ReadValue(ctx context.Context, path string, in io.Reader, prompt io.Writer)
 	if errors.Is(err, textfile.ErrTooLarge) {
 		err = fmt.Errorf("value too large: the limit is %d KiB", fsm.MaxSecretValue>>10)
 	}
+	if err == nil {
+		value, err = textfile.DecodeLenient(value)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("read the secret value: %w", err)
 	}
-	return normalize(value), nil
+	return trimSingleLine(value), nil
 }
 
-// normalize removes what echo and editors add to a value: a byte order mark, the UTF-16 encoding
-// that it announces, and the line ending of a single line. Several lines, as in a PEM key, keep their
-// line endings.
-func normalize(raw []byte) []byte {
-	for _, mark := range []string{"\xef\xbb\xbf", "\xff\xfe", "\xfe\xff"} {
-		if bytes.HasPrefix(raw, []byte(mark)) {
-			raw = textfile.Unmark(raw)
-			break
-		}
-	}
+// trimSingleLine removes the line ending that echo and editors add to a single line. Several lines, as in
+// a PEM key, keep their line endings.
+func trimSingleLine(raw []byte) []byte {
 	if line, rest, found := bytes.Cut(raw, []byte("\n")); found && len(rest) == 0 {
 		return bytes.TrimSuffix(line, []byte("\r"))
 	}

@@ -8,11 +8,20 @@ import (
 	"testing"
 )
 
+func TestValueInInvalidUTF16IsRejected(t *testing.T) {
+	for _, input := range []string{"p\x00w\x00", "\xff\xfep\x00w"} {
+		_, err := ReadValue(t.Context(), "-", strings.NewReader(input), io.Discard)
+		if err == nil || !strings.Contains(err.Error(), "line 1: invalid text encoding") {
+			t.Errorf("error for %q = %v, want an invalid encoding", input, err)
+		}
+	}
+}
+
 func TestReadValue(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "value")
 	for input, want := range map[string]string{
 		"pw": "pw", "pw\n": "pw", " pw \r\n": " pw ", "\ufeffpw\r\n": "pw", "\xff\xfep\x00w\x00\r\x00\n\x00": "pw",
-		"a\nb\n": "a\nb\n", "a\r\nb": "a\r\nb", "\n": "", "p\x00w\x00": "p\x00w\x00", "caf\xe9\n": "caf\xe9",
+		"a\nb\n": "a\nb\n", "a\r\nb": "a\r\nb", "\n": "", "caf\xe9\n": "caf\xe9",
 	} {
 		if err := os.WriteFile(path, []byte(input), 0o600); err != nil {
 			t.Fatal(err)

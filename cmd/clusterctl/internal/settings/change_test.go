@@ -20,7 +20,7 @@ func TestImportOfFilesAsUsersSaveThem(t *testing.T) {
 	want := map[string]string{"spark.sql.session.timeZone": "Asia/Tokyo", "spark.master.ui.title": "Zürich"}
 	for name, text := range map[string]string{
 		"clean": clean, "BOM and CRLF": windows, "UTF-16": string(wide), "no last newline": strings.TrimSpace(clean),
-		"Latin-1": strings.ReplaceAll(clean, "ü", "\xfc"), "equals signs": strings.ReplaceAll(clean, " ", " = "),
+		"Latin-1 comment": "# Z\xfcrich\n" + clean, "equals signs": strings.ReplaceAll(clean, " ", " = "),
 		"tabs and trailing blanks": strings.NewReplacer(" ", "\t", "\n", " \n  ").Replace(clean),
 		"continued line":           strings.ReplaceAll(clean, "Asia/", "Asia/\\\n  "),
 	} {
@@ -38,6 +38,7 @@ func TestImportOfOtherFiles(t *testing.T) {
 		"\uFEFFSPARK_WORKER_CORES=4\r\n":                   envFile,
 		"#!/usr/bin/env bash\n# SPARK_WORKER_CORES\n":      envFile,
 		"SPARK_MASTER_OPTS=\"\n  -Dspark.deploy.a=1\n\"\n": envFile,
+		"spark.app.name Z\xfcrich\n":                       "line 1: invalid text encoding",
 		"rootLogger.level = info\n":                        "no Spark property",
 		"<configuration>\n</configuration>\n":              "no Spark property",
 	} {

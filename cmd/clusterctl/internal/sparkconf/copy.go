@@ -57,7 +57,11 @@ func installCopy(parent string, s *clusterpb.SparkSettings) (Variables, error) {
 		files[ownBatchFile] = script
 	}
 	files[batchFile] = []byte(strings.NewReplacer("\r\n", "\r\n", "\n", "\r\n").Replace(batch))
-	files[defaultsFile] = mergeDefaults(textfile.Decode(files[defaultsFile]), s.GetProperties())
+	defaults, err := textfile.DecodeLenient(files[defaultsFile])
+	if err != nil {
+		return nil, fmt.Errorf("read your Spark settings: %s: %w", filepath.Join(source, defaultsFile), err)
+	}
+	files[defaultsFile] = mergeDefaults(string(defaults), s.GetProperties())
 	files[markerFile] = []byte(s.GetClusterId())
 	id := sha256.Sum256(fmt.Appendf(nil, "%q %q %q", s.GetClusterId(), s.GetUser(), source))
 	dir := filepath.Join(parent, fmt.Sprintf("%x", id[:8]))

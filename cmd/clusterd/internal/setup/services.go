@@ -60,7 +60,7 @@ func (h *host) configure(unit, path string, values map[string]string, invitation
 
 // addDefault adds a property to defaultsFile, unless the file mentions it.
 func (h *host) addDefault(comment, key, value string) error {
-	text, err := textfile.Read(h.path(defaultsFile))
+	text, err := textfile.ReadLenient(h.path(defaultsFile))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
