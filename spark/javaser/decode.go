@@ -183,7 +183,7 @@ func (d *decoder) stringBody(tc byte) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return decodeUTF(raw)
+	return DecodeUTF(raw)
 }
 
 func (d *decoder) newObject() (Value, error) {

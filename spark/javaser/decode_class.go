@@ -147,7 +147,7 @@ func (d *decoder) name() (string, error) {
 	if s, known := d.names[string(raw)]; known {
 		return s, nil
 	}
-	s, err := decodeUTF(raw)
+	s, err := DecodeUTF(raw)
 	if err != nil || len(raw) > maxNameLength {
 		return s, err
 	}

@@ -148,7 +148,7 @@ func (e *encoder) str(s string) {
 	start := len(e.b)
 	e.u8(tcString)
 	e.u16(0)
-	e.b = appendUTF(e.b, s)
+	e.b = AppendUTF(e.b, s)
 	n := len(e.b) - start - 3
 	if n <= math.MaxUint16 {
 		binary.BigEndian.PutUint16(e.b[start+1:], uint16(n))
@@ -157,7 +157,7 @@ func (e *encoder) str(s string) {
 	e.b = e.b[:start]
 	e.u8(tcLongString)
 	e.u64(uint64(n))
-	e.b = appendUTF(e.b, s)
+	e.b = AppendUTF(e.b, s)
 }
 
 func (e *encoder) object(o *Object) error {

@@ -60,7 +60,7 @@ func (e *encoder) field(f *Field) error {
 func (e *encoder) name(s string) error {
 	start := len(e.b)
 	e.u16(0)
-	e.b = appendUTF(e.b, s)
+	e.b = AppendUTF(e.b, s)
 	n := len(e.b) - start - 2
 	if n > math.MaxUint16 {
 		return fmt.Errorf("%w: a name of %d bytes", ErrInvalidTree, n)

@@ -17,8 +17,8 @@ const (
 	beyondBasic  = 0x10000
 )
 
-// decodeUTF turns modified UTF-8 into a Go string.
-func decodeUTF(b []byte) (string, error) {
+// DecodeUTF turns modified UTF-8 into a Go string.
+func DecodeUTF(b []byte) (string, error) {
 	plain := true
 	for _, c := range b {
 		if c >= utf8.RuneSelf {
@@ -76,8 +76,8 @@ func appendThree(out []byte, c rune) []byte {
 	return append(out, 0xE0|byte(c>>12), 0x80|byte(c>>6)&0x3F, 0x80|byte(c)&0x3F)
 }
 
-// appendUTF appends s as modified UTF-8, without a length. Bytes that are not UTF-8 become U+FFFD.
-func appendUTF(out []byte, s string) []byte {
+// AppendUTF appends s as modified UTF-8, without a length. Bytes that are not UTF-8 become U+FFFD.
+func AppendUTF(out []byte, s string) []byte {
 	if isPlain(s) {
 		return append(out, s...)
 	}
