@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	"github.com/firesteel/firesteel/internal/view"
+	"github.com/mattn/go-runewidth"
 )
 
 // Table collects lines and rows.
@@ -49,12 +49,12 @@ func (t *Table) align(rows [][]string, columns int) {
 	for _, row := range rows {
 		for i := range row[:columns] {
 			row[i] = Cell(row[i])
-			widths[i] = max(widths[i], utf8.RuneCountInString(row[i]))
+			widths[i] = max(widths[i], runewidth.StringWidth(row[i]))
 		}
 	}
 	for n, row := range rows {
 		for i, text := range row[:columns] {
-			padding := strings.Repeat(" ", widths[i]-utf8.RuneCountInString(text))
+			padding := strings.Repeat(" ", widths[i]-runewidth.StringWidth(text))
 			if colour := colourOf(text); t.Colour && n > 0 && colouredColumns[rows[0][i]] && colour != "" {
 				text = string(colour) + text + plain
 			}

@@ -18,7 +18,7 @@ func TestColoursOfATable(t *testing.T) {
 	}
 	want := "NAME     STATE   NOTE\n" +
 		"FAILED   DEAD    x\n" +
-		"日本       ALIVE   \\x1b[31m\n"
+		"日本     ALIVE   \\x1b[31m\n"
 	if got := draw(false); got != want {
 		t.Errorf("plain:\n%s\nwant\n%s", got, want)
 	}
