@@ -164,10 +164,12 @@ func (l *list) line() (string, error) {
 		return "", l.errorf("contains a NUL byte; use -0 for the output of find -print0, or save the file as UTF-8")
 	}
 	line = strings.TrimPrefix(line, byteOrderMark)
-	// The names that find prints are arbitrary bytes.
-	if err := l.text.Check(line); err != nil && !exists(line) {
-		return "", fmt.Errorf("line %d of %s: %w, or separate the inputs with NUL bytes and use -0", l.lines.number,
-			l.name, err)
+	err = l.text.Check(line)
+	switch {
+	case err == nil || exists(line): // the names that find prints are arbitrary bytes
+		return line, nil
+	case !l.format.isTable():
+		err = fmt.Errorf("%w; for file names in another encoding, use find -print0 and -0", err)
 	}
-	return line, nil
+	return "", fmt.Errorf("line %d of %s: %w", l.lines.number, l.name, err)
 }
