@@ -114,7 +114,7 @@ func TestOldDataIsNotRaisedWithoutABackup(t *testing.T) {
 	if err := os.MkdirAll(filepath.Join(obstacle, "file"), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	m, err := Open(t.Context(), testConfig(t, "m1", data))
+	m, err := Open(t.Context(), testConfig(t, "m1", filepath.Dir(data)))
 	if err != nil {
 		t.Fatal(err)
 	}
