@@ -3,12 +3,10 @@ package master
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
 	"github.com/firesteel/firesteel/internal/daemon/progress"
-	"github.com/firesteel/firesteel/master/quorum"
 	"github.com/firesteel/firesteel/metrics"
 	"github.com/firesteel/firesteel/raftnode"
 	"github.com/firesteel/firesteel/scheduler"
@@ -44,8 +42,11 @@ func (m *Master) ready(ctx context.Context) error {
 		return fault
 	}
 	err := m.quorum.ReadBarrier(ctx)
-	if err == nil || errors.Is(err, quorum.ErrOldData) {
-		return err
+	if err == nil {
+		return nil
+	}
+	if oldData := m.quorum.OldDataProblem(); oldData != nil {
+		return oldData
 	}
 	cluster := m.quorum.Masters()
 	if cluster.NoProgress != "" {

@@ -317,6 +317,13 @@ func (n *Node) SetFormat(format int) error {
 	return n.identity.setFormat(n.cfg.DataDir, format)
 }
 
+// Format returns the format that the data directory has recorded, or 0.
+func (n *Node) Format() int {
+	n.identityMu.Lock()
+	defer n.identityMu.Unlock()
+	return n.identity.Format
+}
+
 // SetClusterID records the cluster in the data directory, once it is known. ErrForeignDataDir says
 // that another one is recorded already: this node must stop.
 func (n *Node) SetClusterID(id string) error {

@@ -46,7 +46,7 @@ func TestScheduleKeepsItsWarehouse(t *testing.T) {
 	f.expectProperties(current, "old", 2, before)
 	const note = "Schedule old now has spark.firesteel.submission.sparkDefaults=false.*" + zone
 	f.expect(current, "clusterctl masters finish-upgrade", note)
-	f.expect(current, "clusterctl schedule show old", "sparkDefaults=false")
+	f.expect(current, "clusterctl schedule export old", `sparkDefaults: "?false`)
 	f.expectProperties(current, "old", 3, before)
 	f.sh(current, create+"new "+f.application("new"))
 	after := map[string]string{warehouse: "/srv/site", zone: "Japan"}

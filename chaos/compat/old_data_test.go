@@ -100,7 +100,7 @@ func TestOlderMastersAreRefused(t *testing.T) {
 			f.sh(current, "! ls "+f.DataDir(first)+"/before-upgrade-*")
 
 			f.must(leader.Term(f.ctx))
-			f.replace(current, second)
+			f.replace(current, first, second)
 			f.awaitReadiness(current, first, ready)
 			if old.secure { // earlier releases do not check the format
 				f.expectExitAtTheRaise(old, leader)

@@ -33,7 +33,7 @@ func (m *Member) RaiseOldData(ctx context.Context) error {
 		return nil
 	}
 	if !m.majoritySupports(ctx, fsm.LiveFormat) {
-		return fmt.Errorf("%w: most masters are older than 0.9.0 or do not respond; %s", ErrOldData, fullRestart)
+		return fmt.Errorf("%w: most masters are down or older than 0.9.0; %s", ErrOldData, fullRestart)
 	}
 	path, err := m.cfg.SaveOldData(s)
 	if err != nil {
@@ -75,15 +75,15 @@ func (m *Member) awaitLiveFormat(ctx context.Context) error {
 	case <-ctx.Done():
 	case <-time.After(raiseTimeout):
 	}
-	if err := m.oldDataProblem(); err != nil {
+	if err := m.OldDataProblem(); err != nil {
 		return err
 	}
 	return errors.New("the leader has not initialized the cluster yet")
 }
 
-// oldDataProblem returns why this master serves no requests with its state, and what to do. It returns nil if the state
+// OldDataProblem returns why this master serves no requests with its state, and what to do. It returns nil if the state
 // is not older than fsm.LiveFormat, or is empty and nothing suggests an old cluster.
-func (m *Member) oldDataProblem() error {
+func (m *Member) OldDataProblem() error {
 	s := m.fsm.State()
 	if s.Format() >= fsm.LiveFormat {
 		return nil
@@ -96,6 +96,12 @@ func (m *Member) oldDataProblem() error {
 			return fmt.Errorf("%w: master %s is older than 0.9.0, from which no rolling upgrade is possible; %s",
 				ErrOldData, g.ID, fullRestart)
 		}
+	}
+	if m.node.Format() >= fsm.LiveFormat { // the log is still being replayed
+		return nil
+	}
+	if m.node.HasState() && m.node.ElectionProblem() != "" { // gossip does not show the first release
+		return fmt.Errorf("%w: most masters are down or older than 0.9.0; %s", ErrOldData, fullRestart)
 	}
 	if s.ClusterID() == "" || m.node.LeaderID() == "" {
 		return nil

@@ -60,7 +60,7 @@ func (q Server) Position(_ context.Context, r *clusterpb.PositionRequest) (*clus
 		report := c.Report()
 		reply.Problem, reply.Recovered = report.Problem, string(report.Recovered)
 	}
-	if err := q.m.oldDataProblem(); err != nil { // so that a leader of an earlier release does not show it as healthy
+	if err := q.m.OldDataProblem(); err != nil { // so that a leader of an earlier release does not show it as healthy
 		reply.Problem = err.Error()
 	}
 	return reply, nil

@@ -240,6 +240,9 @@ func (q Server) Discard(_ context.Context, r *clusterpb.DiscardRequest) (*cluste
 	if err := q.m.checkAsked(r.GetId(), r.GetClusterId()); err != nil {
 		return nil, err
 	}
+	if err := q.m.OldDataProblem(); err != nil { // an older leader is no judge of this master's state
+		return nil, status.Error(codes.FailedPrecondition, err.Error())
+	}
 	own, err := q.m.digests.at(q.m.fsm, r.GetIndex())
 	if err != nil || own == r.GetDigest() || q.m.node.IsLeader() {
 		return nil, status.Errorf(codes.FailedPrecondition,
