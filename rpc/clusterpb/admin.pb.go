@@ -287,7 +287,7 @@ func (x *ChangeSettingsRequest) GetDryRun() bool {
 type ChangeSettingsReply struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Changes []*SettingChange       `protobuf:"bytes,1,rep,name=changes,proto3" json:"changes,omitempty"`
-	// Set only in a dry run, and not by masters of 0.8.0.
+	// Set only in a dry run.
 	Impact        *SettingsImpact `protobuf:"bytes,2,opt,name=impact,proto3" json:"impact,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -751,13 +751,13 @@ type ClusterStatusReply struct {
 	// Names the workers that cannot isolate users by Unix account; empty if all can, or if there are no managed users.
 	IsolationWarning string `protobuf:"bytes,80,opt,name=isolation_warning,json=isolationWarning,proto3" json:"isolation_warning,omitempty"`
 	// The name by which clients reach all masters, as this master has it. Empty if it has none; unset if this master
-	// does not serve Spark Connect, or is older than 0.8.0.
+	// does not serve Spark Connect.
 	DnsName *string `protobuf:"bytes,81,opt,name=dns_name,json=dnsName,proto3,oneof" json:"dns_name,omitempty"`
 	// Names the users whose logins expire within two weeks. Only administrators get it.
 	LoginWarning string `protobuf:"bytes,82,opt,name=login_warning,json=loginWarning,proto3" json:"login_warning,omitempty"`
 	// Set if two masters would treat a submission or a user differently.
 	SettingsProblem string `protobuf:"bytes,83,opt,name=settings_problem,json=settingsProblem,proto3" json:"settings_problem,omitempty"`
-	// Unset without a leader, or if the leader or the master that responds is 0.8.0 or older.
+	// Unset without a leader.
 	StoredFiles   *StoredFilesStatus `protobuf:"bytes,130,opt,name=stored_files,json=storedFiles,proto3" json:"stored_files,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -4083,7 +4083,7 @@ type ServiceView struct {
 	Jobs []string `protobuf:"bytes,141,rep,name=jobs,proto3" json:"jobs,omitempty"`
 	// What a starting server is doing, such as "starting its first executor"; empty once it can run a query.
 	Step string `protobuf:"bytes,142,opt,name=step,proto3" json:"step,omitempty"`
-	// The name by which clients request it, and its team catalog. Masters before 0.8.0 send neither.
+	// The name by which clients request it, and its team catalog.
 	RequestedName string `protobuf:"bytes,143,opt,name=requested_name,json=requestedName,proto3" json:"requested_name,omitempty"`
 	Catalog       string `protobuf:"bytes,144,opt,name=catalog,proto3" json:"catalog,omitempty"`
 	// Whom it serves: sessions, jobs or run.

@@ -255,7 +255,7 @@ func (x *RevokeCertificatesRequest) GetForce() bool {
 
 type RevokeCertificatesReply struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// What was revoked. Older masters leave it empty, and do not check the name.
+	// What was revoked.
 	Identities    []string `protobuf:"bytes,1,rep,name=identities,proto3" json:"identities,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

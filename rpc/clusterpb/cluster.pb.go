@@ -1404,7 +1404,7 @@ type PositionReply struct {
 	LastIndex uint64 `protobuf:"varint,3,opt,name=last_index,json=lastIndex,proto3" json:"last_index,omitempty"`
 	// Why it takes no commands, if its disk is full.
 	NoSpace string `protobuf:"bytes,4,opt,name=no_space,json=noSpace,proto3" json:"no_space,omitempty"`
-	// Its wall clock, in milliseconds since the epoch; 0 from earlier versions.
+	// Its wall clock, in milliseconds since the epoch.
 	TimeMs int64 `protobuf:"varint,5,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
 	// Why it should not lead, according to its progress check.
 	Problem string `protobuf:"bytes,6,opt,name=problem,proto3" json:"problem,omitempty"`
@@ -2086,8 +2086,7 @@ type ListMastersReply struct {
 	CommitMedianUs int64 `protobuf:"varint,11,opt,name=commit_median_us,json=commitMedianUs,proto3" json:"commit_median_us,omitempty"`
 	CommitP99Us    int64 `protobuf:"varint,12,opt,name=commit_p99_us,json=commitP99Us,proto3" json:"commit_p99_us,omitempty"`
 	// Why the leader fails its progress check; else empty.
-	NoProgress string `protobuf:"bytes,13,opt,name=no_progress,json=noProgress,proto3" json:"no_progress,omitempty"`
-	// Unset if the leader is 0.8.0 or older, and so ignores stored files.
+	NoProgress    string             `protobuf:"bytes,13,opt,name=no_progress,json=noProgress,proto3" json:"no_progress,omitempty"`
 	StoredFiles   *StoredFilesStatus `protobuf:"bytes,130,opt,name=stored_files,json=storedFiles,proto3" json:"stored_files,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3507,6 +3506,9 @@ type Hello struct {
 	ShuffleService bool `protobuf:"varint,180,opt,name=shuffle_service,json=shuffleService,proto3" json:"shuffle_service,omitempty"`
 	// The highest number of a managed user whose work it has ever launched. A restored state may not have that user.
 	HighestUserNumber uint32 `protobuf:"varint,210,opt,name=highest_user_number,json=highestUserNumber,proto3" json:"highest_user_number,omitempty"`
+	// Every worker sets delivers_secrets, leases_drivers, runs_connect_clients, applies_catalogs, session_python,
+	// job_files and exact_file_times, because masters of 0.9.0 read them.
+	//
 	// It gives processes the secret_variables of their launch commands.
 	DeliversSecrets bool `protobuf:"varint,300,opt,name=delivers_secrets,json=deliversSecrets,proto3" json:"delivers_secrets,omitempty"`
 	// It obeys LaunchDriver.leased.
@@ -3515,14 +3517,14 @@ type Hello struct {
 	RunsConnectClients bool `protobuf:"varint,310,opt,name=runs_connect_clients,json=runsConnectClients,proto3" json:"runs_connect_clients,omitempty"`
 	// It understands LaunchDriver.catalogs.
 	AppliesCatalogs bool `protobuf:"varint,85,opt,name=applies_catalogs,json=appliesCatalogs,proto3" json:"applies_catalogs,omitempty"`
-	// It gives each session of a Connect server its own Python environment. Workers of 0.7.0 do that without saying so,
-	// and were the first to send installations.
+	// It gives each session of a Connect server its own Python environment.
 	SessionPython bool `protobuf:"varint,96,opt,name=session_python,json=sessionPython,proto3" json:"session_python,omitempty"`
 	// Identifies the stored settings with which it has started.
 	SettingsDigest string `protobuf:"bytes,97,opt,name=settings_digest,json=settingsDigest,proto3" json:"settings_digest,omitempty"`
 	// It supports lasting job directories, and the reads and writes of StorageCommand.
 	JobFiles bool `protobuf:"varint,337,opt,name=job_files,json=jobFiles,proto3" json:"job_files,omitempty"`
-	// It reads the times of a job directory's files with fractions of a second.
+	// It reads the times of a job directory's files with fractions of a second. The leader rejects a worker without it,
+	// which is older than 0.9.0.
 	ExactFileTimes bool `protobuf:"varint,410,opt,name=exact_file_times,json=exactFileTimes,proto3" json:"exact_file_times,omitempty"`
 	// Ends of drivers that earlier worker processes have stored on this disk, and that no leader has acknowledged. The
 	// leader commits them before it registers this worker, and responds to each with a DriverAck.
@@ -4411,8 +4413,7 @@ type DriverReport struct {
 	StreamFailure string `protobuf:"bytes,212,opt,name=stream_failure,json=streamFailure,proto3" json:"stream_failure,omitempty"`
 	// Set once a driver whose later runs need its files has written any.
 	Output *JobOutput `protobuf:"bytes,410,opt,name=output,proto3" json:"output,omitempty"`
-	// Of FINISHED and FAILED: the process exited before the worker signaled it. Earlier releases also report FINISHED for
-	// a process that handled SIGTERM and exited with 0.
+	// Of FINISHED and FAILED: the process exited before the worker signaled it.
 	Unsignaled bool `protobuf:"varint,65,opt,name=unsignaled,proto3" json:"unsignaled,omitempty"`
 	// Of Hello.earlier_exits: the worker that ran it. A worker without a data directory has a new ID after a restart.
 	WorkerId string `protobuf:"bytes,66,opt,name=worker_id,json=workerId,proto3" json:"worker_id,omitempty"`
@@ -5731,7 +5732,7 @@ type LaunchDriver struct {
 	OwnerNumber uint32 `protobuf:"varint,80,opt,name=owner_number,json=ownerNumber,proto3" json:"owner_number,omitempty"`
 	// As in LaunchExecutor.
 	OwnerGroups []string `protobuf:"bytes,150,rep,name=owner_groups,json=ownerGroups,proto3" json:"owner_groups,omitempty"`
-	// From 0.8.0 on, it is also set without owner_groups.
+	// It is also set without owner_groups.
 	SeveralHosts bool `protobuf:"varint,151,opt,name=several_hosts,json=severalHosts,proto3" json:"several_hosts,omitempty"`
 	// Of an on-demand server: its kind, and the secret that it requires of clients.
 	Service       string `protobuf:"bytes,100,opt,name=service,proto3" json:"service,omitempty"`
@@ -5763,7 +5764,7 @@ type LaunchDriver struct {
 	EarlierOutput *JobOutput `protobuf:"bytes,411,opt,name=earlier_output,json=earlierOutput,proto3" json:"earlier_output,omitempty"`
 	// A failure of this scheduled run is retried.
 	Retried bool `protobuf:"varint,412,opt,name=retried,proto3" json:"retried,omitempty"`
-	// All connected workers have Hello.exact_file_times.
+	// Of a Spark driver: neither the leader nor any connected worker is older than 0.9.0.
 	ExactFileTimes bool `protobuf:"varint,413,opt,name=exact_file_times,json=exactFileTimes,proto3" json:"exact_file_times,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -6210,7 +6211,7 @@ func (x *DriverAck) GetRunId() string {
 type HeartbeatAck struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Sequence uint64                 `protobuf:"varint,1,opt,name=sequence,proto3" json:"sequence,omitempty"`
-	// The session's heartbeat interval, which grows with the cluster; 0 from an older master.
+	// The session's heartbeat interval, which grows with the cluster.
 	HeartbeatMs   uint32 `protobuf:"varint,2,opt,name=heartbeat_ms,json=heartbeatMs,proto3" json:"heartbeat_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -6390,23 +6391,24 @@ type MachineReport struct {
 	// Warehouses and metastores that completed drivers have left in the work directory: the oldest, and their number.
 	SavedTables      []string `protobuf:"bytes,32,rep,name=saved_tables,json=savedTables,proto3" json:"saved_tables,omitempty"`
 	SavedTablesCount int32    `protobuf:"varint,33,opt,name=saved_tables_count,json=savedTablesCount,proto3" json:"saved_tables_count,omitempty"`
-	// Unset for masters, workers with neither Spark nor shared storage, and workers of older versions.
+	// Unset for masters, and for workers with neither Spark nor shared storage.
 	Storage *StorageReport `protobuf:"bytes,34,opt,name=storage,proto3" json:"storage,omitempty"`
-	// What separates users on a worker. Empty for masters, and for workers of older versions.
+	// What separates users on a worker. Empty for masters.
 	Protections []*Protection `protobuf:"bytes,40,rep,name=protections,proto3" json:"protections,omitempty"`
 	// How many files and connections the process has open; 0: not known.
 	OpenFilesUsed uint64 `protobuf:"varint,50,opt,name=open_files_used,json=openFilesUsed,proto3" json:"open_files_used,omitempty"`
-	// The ports of a master. Empty for workers, and for masters of older versions.
+	// The ports of a master. Empty for workers.
 	Ports []*PortConnections `protobuf:"bytes,51,rep,name=ports,proto3" json:"ports,omitempty"`
 	// The embedded metastore that the host's Spark defaults give to all servers; empty for none.
 	SharedDerby string `protobuf:"bytes,195,opt,name=shared_derby,json=sharedDerby,proto3" json:"shared_derby,omitempty"`
 	// Unset if the storage directory was not measured, or if no write was tried.
 	StorageUsage  *StorageUsage  `protobuf:"bytes,200,opt,name=storage_usage,json=storageUsage,proto3" json:"storage_usage,omitempty"`
 	StorageWrites *StorageWrites `protobuf:"bytes,201,opt,name=storage_writes,json=storageWrites,proto3" json:"storage_writes,omitempty"`
-	// Unset for daemons of older versions.
 	Libraries     *LibraryReport `protobuf:"bytes,90,opt,name=libraries,proto3" json:"libraries,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// Unset for masters, for workers of 0.9.0, and if the worker's supervisor does not respond.
+	OlderProcesses *OlderProcesses `protobuf:"bytes,210,opt,name=older_processes,json=olderProcesses,proto3" json:"older_processes,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *MachineReport) Reset() {
@@ -6642,6 +6644,120 @@ func (x *MachineReport) GetLibraries() *LibraryReport {
 	return nil
 }
 
+func (x *MachineReport) GetOlderProcesses() *OlderProcesses {
+	if x != nil {
+		return x.OlderProcesses
+	}
+	return nil
+}
+
+// OlderProcesses lists the live processes of a worker that a release before 0.9.0 has started.
+type OlderProcesses struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Supervisor    bool                   `protobuf:"varint,1,opt,name=supervisor,proto3" json:"supervisor,omitempty"`
+	Drivers       []*OlderDriver         `protobuf:"bytes,2,rep,name=drivers,proto3" json:"drivers,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OlderProcesses) Reset() {
+	*x = OlderProcesses{}
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[83]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OlderProcesses) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OlderProcesses) ProtoMessage() {}
+
+func (x *OlderProcesses) ProtoReflect() protoreflect.Message {
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[83]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OlderProcesses.ProtoReflect.Descriptor instead.
+func (*OlderProcesses) Descriptor() ([]byte, []int) {
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{83}
+}
+
+func (x *OlderProcesses) GetSupervisor() bool {
+	if x != nil {
+		return x.Supervisor
+	}
+	return false
+}
+
+func (x *OlderProcesses) GetDrivers() []*OlderDriver {
+	if x != nil {
+		return x.Drivers
+	}
+	return nil
+}
+
+// OlderDriver is a driver among OlderProcesses.
+type OlderDriver struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// The kind of an on-demand server, such as "connect". Empty for other drivers.
+	ServiceKind   string `protobuf:"bytes,2,opt,name=service_kind,json=serviceKind,proto3" json:"service_kind,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OlderDriver) Reset() {
+	*x = OlderDriver{}
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[84]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OlderDriver) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OlderDriver) ProtoMessage() {}
+
+func (x *OlderDriver) ProtoReflect() protoreflect.Message {
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[84]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OlderDriver.ProtoReflect.Descriptor instead.
+func (*OlderDriver) Descriptor() ([]byte, []int) {
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{84}
+}
+
+func (x *OlderDriver) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *OlderDriver) GetServiceKind() string {
+	if x != nil {
+		return x.ServiceKind
+	}
+	return ""
+}
+
 // LibraryReport describes the connectors and table formats of a host.
 type LibraryReport struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -6656,7 +6772,7 @@ type LibraryReport struct {
 
 func (x *LibraryReport) Reset() {
 	*x = LibraryReport{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[83]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6668,7 +6784,7 @@ func (x *LibraryReport) String() string {
 func (*LibraryReport) ProtoMessage() {}
 
 func (x *LibraryReport) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[83]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6681,7 +6797,7 @@ func (x *LibraryReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LibraryReport.ProtoReflect.Descriptor instead.
 func (*LibraryReport) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{83}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *LibraryReport) GetHomes() []*HomeLibraries {
@@ -6719,7 +6835,7 @@ type HomeLibraries struct {
 
 func (x *HomeLibraries) Reset() {
 	*x = HomeLibraries{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[84]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6731,7 +6847,7 @@ func (x *HomeLibraries) String() string {
 func (*HomeLibraries) ProtoMessage() {}
 
 func (x *HomeLibraries) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[84]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6744,7 +6860,7 @@ func (x *HomeLibraries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HomeLibraries.ProtoReflect.Descriptor instead.
 func (*HomeLibraries) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{84}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *HomeLibraries) GetSpark() *InstalledSpark {
@@ -6783,7 +6899,7 @@ type PortConnections struct {
 
 func (x *PortConnections) Reset() {
 	*x = PortConnections{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[85]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6795,7 +6911,7 @@ func (x *PortConnections) String() string {
 func (*PortConnections) ProtoMessage() {}
 
 func (x *PortConnections) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[85]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6808,7 +6924,7 @@ func (x *PortConnections) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PortConnections.ProtoReflect.Descriptor instead.
 func (*PortConnections) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{85}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *PortConnections) GetPort() string {
@@ -6857,7 +6973,7 @@ type StorageReport struct {
 
 func (x *StorageReport) Reset() {
 	*x = StorageReport{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[86]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6869,7 +6985,7 @@ func (x *StorageReport) String() string {
 func (*StorageReport) ProtoMessage() {}
 
 func (x *StorageReport) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[86]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6882,7 +6998,7 @@ func (x *StorageReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StorageReport.ProtoReflect.Descriptor instead.
 func (*StorageReport) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{86}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *StorageReport) GetDir() string {
@@ -6934,7 +7050,7 @@ type Protection struct {
 
 func (x *Protection) Reset() {
 	*x = Protection{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[87]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6946,7 +7062,7 @@ func (x *Protection) String() string {
 func (*Protection) ProtoMessage() {}
 
 func (x *Protection) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[87]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6959,7 +7075,7 @@ func (x *Protection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Protection.ProtoReflect.Descriptor instead.
 func (*Protection) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{87}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *Protection) GetName() string {
@@ -7002,7 +7118,7 @@ type ClassDataArchive struct {
 
 func (x *ClassDataArchive) Reset() {
 	*x = ClassDataArchive{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[88]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7014,7 +7130,7 @@ func (x *ClassDataArchive) String() string {
 func (*ClassDataArchive) ProtoMessage() {}
 
 func (x *ClassDataArchive) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[88]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7027,7 +7143,7 @@ func (x *ClassDataArchive) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClassDataArchive.ProtoReflect.Descriptor instead.
 func (*ClassDataArchive) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{88}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *ClassDataArchive) GetSparkVersion() string {
@@ -7087,7 +7203,7 @@ type InstalledSpark struct {
 
 func (x *InstalledSpark) Reset() {
 	*x = InstalledSpark{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[89]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7099,7 +7215,7 @@ func (x *InstalledSpark) String() string {
 func (*InstalledSpark) ProtoMessage() {}
 
 func (x *InstalledSpark) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[89]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7112,7 +7228,7 @@ func (x *InstalledSpark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InstalledSpark.ProtoReflect.Descriptor instead.
 func (*InstalledSpark) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{89}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *InstalledSpark) GetVersion() string {
@@ -7161,7 +7277,7 @@ type Disk struct {
 
 func (x *Disk) Reset() {
 	*x = Disk{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[90]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7173,7 +7289,7 @@ func (x *Disk) String() string {
 func (*Disk) ProtoMessage() {}
 
 func (x *Disk) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[90]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7186,7 +7302,7 @@ func (x *Disk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Disk.ProtoReflect.Descriptor instead.
 func (*Disk) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{90}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *Disk) GetPurpose() string {
@@ -7251,7 +7367,7 @@ type Program struct {
 
 func (x *Program) Reset() {
 	*x = Program{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[91]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7263,7 +7379,7 @@ func (x *Program) String() string {
 func (*Program) ProtoMessage() {}
 
 func (x *Program) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[91]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7276,7 +7392,7 @@ func (x *Program) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Program.ProtoReflect.Descriptor instead.
 func (*Program) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{91}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *Program) GetPath() string {
@@ -7323,7 +7439,7 @@ type Dialed struct {
 
 func (x *Dialed) Reset() {
 	*x = Dialed{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[92]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7335,7 +7451,7 @@ func (x *Dialed) String() string {
 func (*Dialed) ProtoMessage() {}
 
 func (x *Dialed) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[92]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7348,7 +7464,7 @@ func (x *Dialed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Dialed.ProtoReflect.Descriptor instead.
 func (*Dialed) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{92}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *Dialed) GetAddress() string {
@@ -7890,7 +8006,7 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\x0fmeasure_storage\x18\x04 \x01(\bR\x0emeasureStorage\x12F\n" +
 	"\rstorage_users\x18\x05 \x03(\v2!.firesteel.cluster.v1.StorageUserR\fstorageUsers\x12#\n" +
 	"\rseveral_hosts\x18\x06 \x01(\bR\fseveralHosts\x12.\n" +
-	"\x13response_timeout_ms\x18< \x01(\rR\x11responseTimeoutMs\"\xa8\n" +
+	"\x13response_timeout_ms\x18< \x01(\rR\x11responseTimeoutMs\"\xf8\n" +
 	"\n" +
 	"\rMachineReport\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x1a\n" +
@@ -7924,7 +8040,16 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\fshared_derby\x18\xc3\x01 \x01(\tR\vsharedDerby\x12H\n" +
 	"\rstorage_usage\x18\xc8\x01 \x01(\v2\".firesteel.cluster.v1.StorageUsageR\fstorageUsage\x12K\n" +
 	"\x0estorage_writes\x18\xc9\x01 \x01(\v2#.firesteel.cluster.v1.StorageWritesR\rstorageWrites\x12A\n" +
-	"\tlibraries\x18Z \x01(\v2#.firesteel.cluster.v1.LibraryReportR\tlibraries\"\x94\x01\n" +
+	"\tlibraries\x18Z \x01(\v2#.firesteel.cluster.v1.LibraryReportR\tlibraries\x12N\n" +
+	"\x0folder_processes\x18\xd2\x01 \x01(\v2$.firesteel.cluster.v1.OlderProcessesR\x0eolderProcesses\"m\n" +
+	"\x0eOlderProcesses\x12\x1e\n" +
+	"\n" +
+	"supervisor\x18\x01 \x01(\bR\n" +
+	"supervisor\x12;\n" +
+	"\adrivers\x18\x02 \x03(\v2!.firesteel.cluster.v1.OlderDriverR\adrivers\"@\n" +
+	"\vOlderDriver\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12!\n" +
+	"\fservice_kind\x18\x02 \x01(\tR\vserviceKind\"\x94\x01\n" +
 	"\rLibraryReport\x129\n" +
 	"\x05homes\x18\x01 \x03(\v2#.firesteel.cluster.v1.HomeLibrariesR\x05homes\x12#\n" +
 	"\rio_encryption\x18\x02 \x01(\bR\fioEncryption\x12#\n" +
@@ -8043,7 +8168,7 @@ func file_rpc_clusterpb_cluster_proto_rawDescGZIP() []byte {
 }
 
 var file_rpc_clusterpb_cluster_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_rpc_clusterpb_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 100)
+var file_rpc_clusterpb_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 102)
 var file_rpc_clusterpb_cluster_proto_goTypes = []any{
 	(ExecutorState)(0),                // 0: firesteel.cluster.v1.ExecutorState
 	(DriverState)(0),                  // 1: firesteel.cluster.v1.DriverState
@@ -8131,34 +8256,36 @@ var file_rpc_clusterpb_cluster_proto_goTypes = []any{
 	(*HeartbeatAck)(nil),              // 83: firesteel.cluster.v1.HeartbeatAck
 	(*ExamineMachine)(nil),            // 84: firesteel.cluster.v1.ExamineMachine
 	(*MachineReport)(nil),             // 85: firesteel.cluster.v1.MachineReport
-	(*LibraryReport)(nil),             // 86: firesteel.cluster.v1.LibraryReport
-	(*HomeLibraries)(nil),             // 87: firesteel.cluster.v1.HomeLibraries
-	(*PortConnections)(nil),           // 88: firesteel.cluster.v1.PortConnections
-	(*StorageReport)(nil),             // 89: firesteel.cluster.v1.StorageReport
-	(*Protection)(nil),                // 90: firesteel.cluster.v1.Protection
-	(*ClassDataArchive)(nil),          // 91: firesteel.cluster.v1.ClassDataArchive
-	(*InstalledSpark)(nil),            // 92: firesteel.cluster.v1.InstalledSpark
-	(*Disk)(nil),                      // 93: firesteel.cluster.v1.Disk
-	(*Program)(nil),                   // 94: firesteel.cluster.v1.Program
-	(*Dialed)(nil),                    // 95: firesteel.cluster.v1.Dialed
-	nil,                               // 96: firesteel.cluster.v1.Hello.ResourcesEntry
-	nil,                               // 97: firesteel.cluster.v1.StoredSettings.ValuesEntry
-	nil,                               // 98: firesteel.cluster.v1.LaunchExecutor.ResourcesEntry
-	nil,                               // 99: firesteel.cluster.v1.LaunchExecutor.SecretVariablesEntry
-	nil,                               // 100: firesteel.cluster.v1.LaunchDriver.ResourcesEntry
-	nil,                               // 101: firesteel.cluster.v1.LaunchDriver.SecretVariablesEntry
-	nil,                               // 102: firesteel.cluster.v1.HomeLibraries.VersionsEntry
-	(*Restarting)(nil),                // 103: firesteel.cluster.v1.Restarting
-	(*ReloadRefused)(nil),             // 104: firesteel.cluster.v1.ReloadRefused
-	(*StorageReply)(nil),              // 105: firesteel.cluster.v1.StorageReply
-	(*Agent)(nil),                     // 106: firesteel.cluster.v1.Agent
-	(*WorkerUsage)(nil),               // 107: firesteel.cluster.v1.WorkerUsage
-	(*ReloadAgent)(nil),               // 108: firesteel.cluster.v1.ReloadAgent
-	(*StorageCommand)(nil),            // 109: firesteel.cluster.v1.StorageCommand
-	(*TeamCatalog)(nil),               // 110: firesteel.cluster.v1.TeamCatalog
-	(*StorageUser)(nil),               // 111: firesteel.cluster.v1.StorageUser
-	(*StorageUsage)(nil),              // 112: firesteel.cluster.v1.StorageUsage
-	(*StorageWrites)(nil),             // 113: firesteel.cluster.v1.StorageWrites
+	(*OlderProcesses)(nil),            // 86: firesteel.cluster.v1.OlderProcesses
+	(*OlderDriver)(nil),               // 87: firesteel.cluster.v1.OlderDriver
+	(*LibraryReport)(nil),             // 88: firesteel.cluster.v1.LibraryReport
+	(*HomeLibraries)(nil),             // 89: firesteel.cluster.v1.HomeLibraries
+	(*PortConnections)(nil),           // 90: firesteel.cluster.v1.PortConnections
+	(*StorageReport)(nil),             // 91: firesteel.cluster.v1.StorageReport
+	(*Protection)(nil),                // 92: firesteel.cluster.v1.Protection
+	(*ClassDataArchive)(nil),          // 93: firesteel.cluster.v1.ClassDataArchive
+	(*InstalledSpark)(nil),            // 94: firesteel.cluster.v1.InstalledSpark
+	(*Disk)(nil),                      // 95: firesteel.cluster.v1.Disk
+	(*Program)(nil),                   // 96: firesteel.cluster.v1.Program
+	(*Dialed)(nil),                    // 97: firesteel.cluster.v1.Dialed
+	nil,                               // 98: firesteel.cluster.v1.Hello.ResourcesEntry
+	nil,                               // 99: firesteel.cluster.v1.StoredSettings.ValuesEntry
+	nil,                               // 100: firesteel.cluster.v1.LaunchExecutor.ResourcesEntry
+	nil,                               // 101: firesteel.cluster.v1.LaunchExecutor.SecretVariablesEntry
+	nil,                               // 102: firesteel.cluster.v1.LaunchDriver.ResourcesEntry
+	nil,                               // 103: firesteel.cluster.v1.LaunchDriver.SecretVariablesEntry
+	nil,                               // 104: firesteel.cluster.v1.HomeLibraries.VersionsEntry
+	(*Restarting)(nil),                // 105: firesteel.cluster.v1.Restarting
+	(*ReloadRefused)(nil),             // 106: firesteel.cluster.v1.ReloadRefused
+	(*StorageReply)(nil),              // 107: firesteel.cluster.v1.StorageReply
+	(*Agent)(nil),                     // 108: firesteel.cluster.v1.Agent
+	(*WorkerUsage)(nil),               // 109: firesteel.cluster.v1.WorkerUsage
+	(*ReloadAgent)(nil),               // 110: firesteel.cluster.v1.ReloadAgent
+	(*StorageCommand)(nil),            // 111: firesteel.cluster.v1.StorageCommand
+	(*TeamCatalog)(nil),               // 112: firesteel.cluster.v1.TeamCatalog
+	(*StorageUser)(nil),               // 113: firesteel.cluster.v1.StorageUser
+	(*StorageUsage)(nil),              // 114: firesteel.cluster.v1.StorageUsage
+	(*StorageWrites)(nil),             // 115: firesteel.cluster.v1.StorageWrites
 }
 var file_rpc_clusterpb_cluster_proto_depIdxs = []int32{
 	7,   // 0: firesteel.cluster.v1.PromiseRequest.servers:type_name -> firesteel.cluster.v1.Server
@@ -8182,22 +8309,22 @@ var file_rpc_clusterpb_cluster_proto_depIdxs = []int32{
 	66,  // 18: firesteel.cluster.v1.WorkerMessage.goodbye:type_name -> firesteel.cluster.v1.Goodbye
 	65,  // 19: firesteel.cluster.v1.WorkerMessage.driver:type_name -> firesteel.cluster.v1.DriverReport
 	85,  // 20: firesteel.cluster.v1.WorkerMessage.machine:type_name -> firesteel.cluster.v1.MachineReport
-	103, // 21: firesteel.cluster.v1.WorkerMessage.restarting:type_name -> firesteel.cluster.v1.Restarting
-	104, // 22: firesteel.cluster.v1.WorkerMessage.reload_refused:type_name -> firesteel.cluster.v1.ReloadRefused
+	105, // 21: firesteel.cluster.v1.WorkerMessage.restarting:type_name -> firesteel.cluster.v1.Restarting
+	106, // 22: firesteel.cluster.v1.WorkerMessage.reload_refused:type_name -> firesteel.cluster.v1.ReloadRefused
 	62,  // 23: firesteel.cluster.v1.WorkerMessage.disk_pressure:type_name -> firesteel.cluster.v1.DiskPressure
 	61,  // 24: firesteel.cluster.v1.WorkerMessage.installations:type_name -> firesteel.cluster.v1.Installations
 	57,  // 25: firesteel.cluster.v1.WorkerMessage.no_shuffle_files:type_name -> firesteel.cluster.v1.NoShuffleFiles
-	105, // 26: firesteel.cluster.v1.WorkerMessage.storage:type_name -> firesteel.cluster.v1.StorageReply
+	107, // 26: firesteel.cluster.v1.WorkerMessage.storage:type_name -> firesteel.cluster.v1.StorageReply
 	58,  // 27: firesteel.cluster.v1.Hello.homes:type_name -> firesteel.cluster.v1.SparkHome
-	96,  // 28: firesteel.cluster.v1.Hello.resources:type_name -> firesteel.cluster.v1.Hello.ResourcesEntry
+	98,  // 28: firesteel.cluster.v1.Hello.resources:type_name -> firesteel.cluster.v1.Hello.ResourcesEntry
 	60,  // 29: firesteel.cluster.v1.Hello.executors:type_name -> firesteel.cluster.v1.ExecutorReport
 	65,  // 30: firesteel.cluster.v1.Hello.drivers:type_name -> firesteel.cluster.v1.DriverReport
-	106, // 31: firesteel.cluster.v1.Hello.agent:type_name -> firesteel.cluster.v1.Agent
+	108, // 31: firesteel.cluster.v1.Hello.agent:type_name -> firesteel.cluster.v1.Agent
 	61,  // 32: firesteel.cluster.v1.Hello.installations:type_name -> firesteel.cluster.v1.Installations
 	65,  // 33: firesteel.cluster.v1.Hello.earlier_exits:type_name -> firesteel.cluster.v1.DriverReport
 	56,  // 34: firesteel.cluster.v1.Hello.log_mark:type_name -> firesteel.cluster.v1.LogMark
 	0,   // 35: firesteel.cluster.v1.ExecutorReport.state:type_name -> firesteel.cluster.v1.ExecutorState
-	107, // 36: firesteel.cluster.v1.Heartbeat.usage:type_name -> firesteel.cluster.v1.WorkerUsage
+	109, // 36: firesteel.cluster.v1.Heartbeat.usage:type_name -> firesteel.cluster.v1.WorkerUsage
 	1,   // 37: firesteel.cluster.v1.DriverReport.state:type_name -> firesteel.cluster.v1.DriverState
 	80,  // 38: firesteel.cluster.v1.DriverReport.output:type_name -> firesteel.cluster.v1.JobOutput
 	71,  // 39: firesteel.cluster.v1.MasterMessage.welcome:type_name -> firesteel.cluster.v1.Welcome
@@ -8213,89 +8340,91 @@ var file_rpc_clusterpb_cluster_proto_depIdxs = []int32{
 	78,  // 49: firesteel.cluster.v1.MasterMessage.recommission:type_name -> firesteel.cluster.v1.RecommissionWorker
 	68,  // 50: firesteel.cluster.v1.MasterMessage.masters:type_name -> firesteel.cluster.v1.MasterList
 	84,  // 51: firesteel.cluster.v1.MasterMessage.examine:type_name -> firesteel.cluster.v1.ExamineMachine
-	108, // 52: firesteel.cluster.v1.MasterMessage.reload:type_name -> firesteel.cluster.v1.ReloadAgent
-	109, // 53: firesteel.cluster.v1.MasterMessage.storage:type_name -> firesteel.cluster.v1.StorageCommand
+	110, // 52: firesteel.cluster.v1.MasterMessage.reload:type_name -> firesteel.cluster.v1.ReloadAgent
+	111, // 53: firesteel.cluster.v1.MasterMessage.storage:type_name -> firesteel.cluster.v1.StorageCommand
 	56,  // 54: firesteel.cluster.v1.MasterMessage.log_mark:type_name -> firesteel.cluster.v1.LogMark
 	70,  // 55: firesteel.cluster.v1.MasterList.masters:type_name -> firesteel.cluster.v1.MasterAddress
 	69,  // 56: firesteel.cluster.v1.MasterList.settings:type_name -> firesteel.cluster.v1.StoredSettings
-	97,  // 57: firesteel.cluster.v1.StoredSettings.values:type_name -> firesteel.cluster.v1.StoredSettings.ValuesEntry
+	99,  // 57: firesteel.cluster.v1.StoredSettings.values:type_name -> firesteel.cluster.v1.StoredSettings.ValuesEntry
 	68,  // 58: firesteel.cluster.v1.Welcome.masters:type_name -> firesteel.cluster.v1.MasterList
-	98,  // 59: firesteel.cluster.v1.LaunchExecutor.resources:type_name -> firesteel.cluster.v1.LaunchExecutor.ResourcesEntry
+	100, // 59: firesteel.cluster.v1.LaunchExecutor.resources:type_name -> firesteel.cluster.v1.LaunchExecutor.ResourcesEntry
 	73,  // 60: firesteel.cluster.v1.LaunchExecutor.non_heap:type_name -> firesteel.cluster.v1.NonHeapMemory
-	99,  // 61: firesteel.cluster.v1.LaunchExecutor.secret_variables:type_name -> firesteel.cluster.v1.LaunchExecutor.SecretVariablesEntry
+	101, // 61: firesteel.cluster.v1.LaunchExecutor.secret_variables:type_name -> firesteel.cluster.v1.LaunchExecutor.SecretVariablesEntry
 	0,   // 62: firesteel.cluster.v1.ExecutorAck.state:type_name -> firesteel.cluster.v1.ExecutorState
-	100, // 63: firesteel.cluster.v1.LaunchDriver.resources:type_name -> firesteel.cluster.v1.LaunchDriver.ResourcesEntry
+	102, // 63: firesteel.cluster.v1.LaunchDriver.resources:type_name -> firesteel.cluster.v1.LaunchDriver.ResourcesEntry
 	73,  // 64: firesteel.cluster.v1.LaunchDriver.non_heap:type_name -> firesteel.cluster.v1.NonHeapMemory
-	101, // 65: firesteel.cluster.v1.LaunchDriver.secret_variables:type_name -> firesteel.cluster.v1.LaunchDriver.SecretVariablesEntry
-	110, // 66: firesteel.cluster.v1.LaunchDriver.catalogs:type_name -> firesteel.cluster.v1.TeamCatalog
+	103, // 65: firesteel.cluster.v1.LaunchDriver.secret_variables:type_name -> firesteel.cluster.v1.LaunchDriver.SecretVariablesEntry
+	112, // 66: firesteel.cluster.v1.LaunchDriver.catalogs:type_name -> firesteel.cluster.v1.TeamCatalog
 	80,  // 67: firesteel.cluster.v1.LaunchDriver.earlier_output:type_name -> firesteel.cluster.v1.JobOutput
-	111, // 68: firesteel.cluster.v1.ExamineMachine.storage_users:type_name -> firesteel.cluster.v1.StorageUser
-	93,  // 69: firesteel.cluster.v1.MachineReport.disks:type_name -> firesteel.cluster.v1.Disk
-	94,  // 70: firesteel.cluster.v1.MachineReport.java:type_name -> firesteel.cluster.v1.Program
-	94,  // 71: firesteel.cluster.v1.MachineReport.python:type_name -> firesteel.cluster.v1.Program
-	92,  // 72: firesteel.cluster.v1.MachineReport.homes:type_name -> firesteel.cluster.v1.InstalledSpark
-	95,  // 73: firesteel.cluster.v1.MachineReport.dialed:type_name -> firesteel.cluster.v1.Dialed
-	91,  // 74: firesteel.cluster.v1.MachineReport.class_data:type_name -> firesteel.cluster.v1.ClassDataArchive
-	89,  // 75: firesteel.cluster.v1.MachineReport.storage:type_name -> firesteel.cluster.v1.StorageReport
-	90,  // 76: firesteel.cluster.v1.MachineReport.protections:type_name -> firesteel.cluster.v1.Protection
-	88,  // 77: firesteel.cluster.v1.MachineReport.ports:type_name -> firesteel.cluster.v1.PortConnections
-	112, // 78: firesteel.cluster.v1.MachineReport.storage_usage:type_name -> firesteel.cluster.v1.StorageUsage
-	113, // 79: firesteel.cluster.v1.MachineReport.storage_writes:type_name -> firesteel.cluster.v1.StorageWrites
-	86,  // 80: firesteel.cluster.v1.MachineReport.libraries:type_name -> firesteel.cluster.v1.LibraryReport
-	87,  // 81: firesteel.cluster.v1.LibraryReport.homes:type_name -> firesteel.cluster.v1.HomeLibraries
-	92,  // 82: firesteel.cluster.v1.HomeLibraries.spark:type_name -> firesteel.cluster.v1.InstalledSpark
-	102, // 83: firesteel.cluster.v1.HomeLibraries.versions:type_name -> firesteel.cluster.v1.HomeLibraries.VersionsEntry
-	94,  // 84: firesteel.cluster.v1.InstalledSpark.java:type_name -> firesteel.cluster.v1.Program
-	59,  // 85: firesteel.cluster.v1.Hello.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
-	59,  // 86: firesteel.cluster.v1.LaunchExecutor.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
-	59,  // 87: firesteel.cluster.v1.LaunchDriver.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
-	11,  // 88: firesteel.cluster.v1.Peers.Relay:input_type -> firesteel.cluster.v1.RelayRequest
-	13,  // 89: firesteel.cluster.v1.Peers.PeerGone:input_type -> firesteel.cluster.v1.PeerGoneRequest
-	3,   // 90: firesteel.cluster.v1.Quorum.Propose:input_type -> firesteel.cluster.v1.ProposeRequest
-	5,   // 91: firesteel.cluster.v1.Quorum.ReadIndex:input_type -> firesteel.cluster.v1.ReadIndexRequest
-	8,   // 92: firesteel.cluster.v1.Quorum.Promise:input_type -> firesteel.cluster.v1.PromiseRequest
-	16,  // 93: firesteel.cluster.v1.Quorum.Membership:input_type -> firesteel.cluster.v1.MembershipRequest
-	18,  // 94: firesteel.cluster.v1.Quorum.Position:input_type -> firesteel.cluster.v1.PositionRequest
-	20,  // 95: firesteel.cluster.v1.Quorum.Progress:input_type -> firesteel.cluster.v1.ProgressRequest
-	22,  // 96: firesteel.cluster.v1.Quorum.ElectionState:input_type -> firesteel.cluster.v1.ElectionStateRequest
-	26,  // 97: firesteel.cluster.v1.Quorum.Digest:input_type -> firesteel.cluster.v1.DigestRequest
-	28,  // 98: firesteel.cluster.v1.Quorum.Discard:input_type -> firesteel.cluster.v1.DiscardRequest
-	30,  // 99: firesteel.cluster.v1.Quorum.Invite:input_type -> firesteel.cluster.v1.InviteRequest
-	36,  // 100: firesteel.cluster.v1.Quorum.ListMasters:input_type -> firesteel.cluster.v1.ListMastersRequest
-	44,  // 101: firesteel.cluster.v1.Quorum.RemoveMaster:input_type -> firesteel.cluster.v1.RemoveMasterRequest
-	46,  // 102: firesteel.cluster.v1.Quorum.TransferLeadership:input_type -> firesteel.cluster.v1.TransferLeadershipRequest
-	49,  // 103: firesteel.cluster.v1.Quorum.GetAutopilot:input_type -> firesteel.cluster.v1.GetAutopilotRequest
-	50,  // 104: firesteel.cluster.v1.Quorum.SetAutopilot:input_type -> firesteel.cluster.v1.SetAutopilotRequest
-	32,  // 105: firesteel.cluster.v1.Quorum.Version:input_type -> firesteel.cluster.v1.VersionRequest
-	34,  // 106: firesteel.cluster.v1.Quorum.FinishUpgrade:input_type -> firesteel.cluster.v1.FinishUpgradeRequest
-	52,  // 107: firesteel.cluster.v1.Reachability.Reach:input_type -> firesteel.cluster.v1.ReachRequest
-	54,  // 108: firesteel.cluster.v1.Workers.Session:input_type -> firesteel.cluster.v1.WorkerMessage
-	12,  // 109: firesteel.cluster.v1.Peers.Relay:output_type -> firesteel.cluster.v1.RelayReply
-	14,  // 110: firesteel.cluster.v1.Peers.PeerGone:output_type -> firesteel.cluster.v1.PeerGoneReply
-	4,   // 111: firesteel.cluster.v1.Quorum.Propose:output_type -> firesteel.cluster.v1.ProposeReply
-	6,   // 112: firesteel.cluster.v1.Quorum.ReadIndex:output_type -> firesteel.cluster.v1.ReadIndexReply
-	9,   // 113: firesteel.cluster.v1.Quorum.Promise:output_type -> firesteel.cluster.v1.PromiseReply
-	17,  // 114: firesteel.cluster.v1.Quorum.Membership:output_type -> firesteel.cluster.v1.MembershipReply
-	25,  // 115: firesteel.cluster.v1.Quorum.Position:output_type -> firesteel.cluster.v1.PositionReply
-	21,  // 116: firesteel.cluster.v1.Quorum.Progress:output_type -> firesteel.cluster.v1.ProgressReply
-	23,  // 117: firesteel.cluster.v1.Quorum.ElectionState:output_type -> firesteel.cluster.v1.ElectionStateReply
-	27,  // 118: firesteel.cluster.v1.Quorum.Digest:output_type -> firesteel.cluster.v1.DigestReply
-	29,  // 119: firesteel.cluster.v1.Quorum.Discard:output_type -> firesteel.cluster.v1.DiscardReply
-	31,  // 120: firesteel.cluster.v1.Quorum.Invite:output_type -> firesteel.cluster.v1.InviteReply
-	37,  // 121: firesteel.cluster.v1.Quorum.ListMasters:output_type -> firesteel.cluster.v1.ListMastersReply
-	45,  // 122: firesteel.cluster.v1.Quorum.RemoveMaster:output_type -> firesteel.cluster.v1.RemoveMasterReply
-	47,  // 123: firesteel.cluster.v1.Quorum.TransferLeadership:output_type -> firesteel.cluster.v1.TransferLeadershipReply
-	51,  // 124: firesteel.cluster.v1.Quorum.GetAutopilot:output_type -> firesteel.cluster.v1.AutopilotReply
-	51,  // 125: firesteel.cluster.v1.Quorum.SetAutopilot:output_type -> firesteel.cluster.v1.AutopilotReply
-	33,  // 126: firesteel.cluster.v1.Quorum.Version:output_type -> firesteel.cluster.v1.VersionReply
-	35,  // 127: firesteel.cluster.v1.Quorum.FinishUpgrade:output_type -> firesteel.cluster.v1.FinishUpgradeReply
-	53,  // 128: firesteel.cluster.v1.Reachability.Reach:output_type -> firesteel.cluster.v1.ReachReply
-	67,  // 129: firesteel.cluster.v1.Workers.Session:output_type -> firesteel.cluster.v1.MasterMessage
-	109, // [109:130] is the sub-list for method output_type
-	88,  // [88:109] is the sub-list for method input_type
-	88,  // [88:88] is the sub-list for extension type_name
-	88,  // [88:88] is the sub-list for extension extendee
-	0,   // [0:88] is the sub-list for field type_name
+	113, // 68: firesteel.cluster.v1.ExamineMachine.storage_users:type_name -> firesteel.cluster.v1.StorageUser
+	95,  // 69: firesteel.cluster.v1.MachineReport.disks:type_name -> firesteel.cluster.v1.Disk
+	96,  // 70: firesteel.cluster.v1.MachineReport.java:type_name -> firesteel.cluster.v1.Program
+	96,  // 71: firesteel.cluster.v1.MachineReport.python:type_name -> firesteel.cluster.v1.Program
+	94,  // 72: firesteel.cluster.v1.MachineReport.homes:type_name -> firesteel.cluster.v1.InstalledSpark
+	97,  // 73: firesteel.cluster.v1.MachineReport.dialed:type_name -> firesteel.cluster.v1.Dialed
+	93,  // 74: firesteel.cluster.v1.MachineReport.class_data:type_name -> firesteel.cluster.v1.ClassDataArchive
+	91,  // 75: firesteel.cluster.v1.MachineReport.storage:type_name -> firesteel.cluster.v1.StorageReport
+	92,  // 76: firesteel.cluster.v1.MachineReport.protections:type_name -> firesteel.cluster.v1.Protection
+	90,  // 77: firesteel.cluster.v1.MachineReport.ports:type_name -> firesteel.cluster.v1.PortConnections
+	114, // 78: firesteel.cluster.v1.MachineReport.storage_usage:type_name -> firesteel.cluster.v1.StorageUsage
+	115, // 79: firesteel.cluster.v1.MachineReport.storage_writes:type_name -> firesteel.cluster.v1.StorageWrites
+	88,  // 80: firesteel.cluster.v1.MachineReport.libraries:type_name -> firesteel.cluster.v1.LibraryReport
+	86,  // 81: firesteel.cluster.v1.MachineReport.older_processes:type_name -> firesteel.cluster.v1.OlderProcesses
+	87,  // 82: firesteel.cluster.v1.OlderProcesses.drivers:type_name -> firesteel.cluster.v1.OlderDriver
+	89,  // 83: firesteel.cluster.v1.LibraryReport.homes:type_name -> firesteel.cluster.v1.HomeLibraries
+	94,  // 84: firesteel.cluster.v1.HomeLibraries.spark:type_name -> firesteel.cluster.v1.InstalledSpark
+	104, // 85: firesteel.cluster.v1.HomeLibraries.versions:type_name -> firesteel.cluster.v1.HomeLibraries.VersionsEntry
+	96,  // 86: firesteel.cluster.v1.InstalledSpark.java:type_name -> firesteel.cluster.v1.Program
+	59,  // 87: firesteel.cluster.v1.Hello.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
+	59,  // 88: firesteel.cluster.v1.LaunchExecutor.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
+	59,  // 89: firesteel.cluster.v1.LaunchDriver.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
+	11,  // 90: firesteel.cluster.v1.Peers.Relay:input_type -> firesteel.cluster.v1.RelayRequest
+	13,  // 91: firesteel.cluster.v1.Peers.PeerGone:input_type -> firesteel.cluster.v1.PeerGoneRequest
+	3,   // 92: firesteel.cluster.v1.Quorum.Propose:input_type -> firesteel.cluster.v1.ProposeRequest
+	5,   // 93: firesteel.cluster.v1.Quorum.ReadIndex:input_type -> firesteel.cluster.v1.ReadIndexRequest
+	8,   // 94: firesteel.cluster.v1.Quorum.Promise:input_type -> firesteel.cluster.v1.PromiseRequest
+	16,  // 95: firesteel.cluster.v1.Quorum.Membership:input_type -> firesteel.cluster.v1.MembershipRequest
+	18,  // 96: firesteel.cluster.v1.Quorum.Position:input_type -> firesteel.cluster.v1.PositionRequest
+	20,  // 97: firesteel.cluster.v1.Quorum.Progress:input_type -> firesteel.cluster.v1.ProgressRequest
+	22,  // 98: firesteel.cluster.v1.Quorum.ElectionState:input_type -> firesteel.cluster.v1.ElectionStateRequest
+	26,  // 99: firesteel.cluster.v1.Quorum.Digest:input_type -> firesteel.cluster.v1.DigestRequest
+	28,  // 100: firesteel.cluster.v1.Quorum.Discard:input_type -> firesteel.cluster.v1.DiscardRequest
+	30,  // 101: firesteel.cluster.v1.Quorum.Invite:input_type -> firesteel.cluster.v1.InviteRequest
+	36,  // 102: firesteel.cluster.v1.Quorum.ListMasters:input_type -> firesteel.cluster.v1.ListMastersRequest
+	44,  // 103: firesteel.cluster.v1.Quorum.RemoveMaster:input_type -> firesteel.cluster.v1.RemoveMasterRequest
+	46,  // 104: firesteel.cluster.v1.Quorum.TransferLeadership:input_type -> firesteel.cluster.v1.TransferLeadershipRequest
+	49,  // 105: firesteel.cluster.v1.Quorum.GetAutopilot:input_type -> firesteel.cluster.v1.GetAutopilotRequest
+	50,  // 106: firesteel.cluster.v1.Quorum.SetAutopilot:input_type -> firesteel.cluster.v1.SetAutopilotRequest
+	32,  // 107: firesteel.cluster.v1.Quorum.Version:input_type -> firesteel.cluster.v1.VersionRequest
+	34,  // 108: firesteel.cluster.v1.Quorum.FinishUpgrade:input_type -> firesteel.cluster.v1.FinishUpgradeRequest
+	52,  // 109: firesteel.cluster.v1.Reachability.Reach:input_type -> firesteel.cluster.v1.ReachRequest
+	54,  // 110: firesteel.cluster.v1.Workers.Session:input_type -> firesteel.cluster.v1.WorkerMessage
+	12,  // 111: firesteel.cluster.v1.Peers.Relay:output_type -> firesteel.cluster.v1.RelayReply
+	14,  // 112: firesteel.cluster.v1.Peers.PeerGone:output_type -> firesteel.cluster.v1.PeerGoneReply
+	4,   // 113: firesteel.cluster.v1.Quorum.Propose:output_type -> firesteel.cluster.v1.ProposeReply
+	6,   // 114: firesteel.cluster.v1.Quorum.ReadIndex:output_type -> firesteel.cluster.v1.ReadIndexReply
+	9,   // 115: firesteel.cluster.v1.Quorum.Promise:output_type -> firesteel.cluster.v1.PromiseReply
+	17,  // 116: firesteel.cluster.v1.Quorum.Membership:output_type -> firesteel.cluster.v1.MembershipReply
+	25,  // 117: firesteel.cluster.v1.Quorum.Position:output_type -> firesteel.cluster.v1.PositionReply
+	21,  // 118: firesteel.cluster.v1.Quorum.Progress:output_type -> firesteel.cluster.v1.ProgressReply
+	23,  // 119: firesteel.cluster.v1.Quorum.ElectionState:output_type -> firesteel.cluster.v1.ElectionStateReply
+	27,  // 120: firesteel.cluster.v1.Quorum.Digest:output_type -> firesteel.cluster.v1.DigestReply
+	29,  // 121: firesteel.cluster.v1.Quorum.Discard:output_type -> firesteel.cluster.v1.DiscardReply
+	31,  // 122: firesteel.cluster.v1.Quorum.Invite:output_type -> firesteel.cluster.v1.InviteReply
+	37,  // 123: firesteel.cluster.v1.Quorum.ListMasters:output_type -> firesteel.cluster.v1.ListMastersReply
+	45,  // 124: firesteel.cluster.v1.Quorum.RemoveMaster:output_type -> firesteel.cluster.v1.RemoveMasterReply
+	47,  // 125: firesteel.cluster.v1.Quorum.TransferLeadership:output_type -> firesteel.cluster.v1.TransferLeadershipReply
+	51,  // 126: firesteel.cluster.v1.Quorum.GetAutopilot:output_type -> firesteel.cluster.v1.AutopilotReply
+	51,  // 127: firesteel.cluster.v1.Quorum.SetAutopilot:output_type -> firesteel.cluster.v1.AutopilotReply
+	33,  // 128: firesteel.cluster.v1.Quorum.Version:output_type -> firesteel.cluster.v1.VersionReply
+	35,  // 129: firesteel.cluster.v1.Quorum.FinishUpgrade:output_type -> firesteel.cluster.v1.FinishUpgradeReply
+	53,  // 130: firesteel.cluster.v1.Reachability.Reach:output_type -> firesteel.cluster.v1.ReachReply
+	67,  // 131: firesteel.cluster.v1.Workers.Session:output_type -> firesteel.cluster.v1.MasterMessage
+	111, // [111:132] is the sub-list for method output_type
+	90,  // [90:111] is the sub-list for method input_type
+	90,  // [90:90] is the sub-list for extension type_name
+	90,  // [90:90] is the sub-list for extension extendee
+	0,   // [0:90] is the sub-list for field type_name
 }
 
 func init() { file_rpc_clusterpb_cluster_proto_init() }
@@ -8346,7 +8475,7 @@ func file_rpc_clusterpb_cluster_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_rpc_clusterpb_cluster_proto_rawDesc), len(file_rpc_clusterpb_cluster_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   100,
+			NumMessages:   102,
 			NumExtensions: 0,
 			NumServices:   4,
 		},

@@ -82,7 +82,7 @@ type JobsClient interface {
 	RenewFileRecord(ctx context.Context, in *FileRecord, opts ...grpc.CallOption) (*JobReply, error)
 	DiscardFile(ctx context.Context, in *FileRecord, opts ...grpc.CallOption) (*JobReply, error)
 	ListFileRecords(ctx context.Context, in *ListFileRecordsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[FileRecords], error)
-	// CheckFiles returns how much of each file the master has. Masters of 0.8.0 do not have it.
+	// CheckFiles returns how much of each file the master has.
 	CheckFiles(ctx context.Context, in *CheckFilesRequest, opts ...grpc.CallOption) (*CheckFilesReply, error)
 }
 
@@ -343,7 +343,7 @@ type JobsServer interface {
 	RenewFileRecord(context.Context, *FileRecord) (*JobReply, error)
 	DiscardFile(context.Context, *FileRecord) (*JobReply, error)
 	ListFileRecords(*ListFileRecordsRequest, grpc.ServerStreamingServer[FileRecords]) error
-	// CheckFiles returns how much of each file the master has. Masters of 0.8.0 do not have it.
+	// CheckFiles returns how much of each file the master has.
 	CheckFiles(context.Context, *CheckFilesRequest) (*CheckFilesReply, error)
 	mustEmbedUnimplementedJobsServer()
 }

@@ -965,7 +965,7 @@ type SparkSettings struct {
 	ConnectCertificates string `protobuf:"bytes,6,opt,name=connect_certificates,json=connectCertificates,proto3" json:"connect_certificates,omitempty"`
 	// The masters' proxy can reach a client-mode driver's UI through Firesteel's servlet filter.
 	ProtectUi bool `protobuf:"varint,7,opt,name=protect_ui,json=protectUi,proto3" json:"protect_ui,omitempty"`
-	// The host:port of every master's gateway. Empty before version 0.8.0.
+	// The host:port of every master's gateway.
 	ConnectGateways []string `protobuf:"bytes,8,rep,name=connect_gateways,json=connectGateways,proto3" json:"connect_gateways,omitempty"`
 	// The name by which clients reach all masters. If it is empty, connect_url has the host of one master.
 	DnsName       string `protobuf:"bytes,9,opt,name=dns_name,json=dnsName,proto3" json:"dns_name,omitempty"`
