@@ -55,8 +55,7 @@ func heartbeatInterval(h *clusterpb.Hello, workers int) time.Duration {
 	return interval
 }
 
-// slowHeartbeats lengthens a session's heartbeat interval if the cluster has grown. It never shortens
-// it, because an older worker keeps the interval with which its session began.
+// slowHeartbeats lengthens a session's heartbeat interval if the cluster has grown. It never shortens it.
 func (m *Manager) slowHeartbeats(h *clusterpb.Hello, conn *goWorkerConn) {
 	if interval := heartbeatInterval(h, m.deps.State().WorkerCount()); interval > conn.heartbeatInterval {
 		conn.heartbeatInterval = interval

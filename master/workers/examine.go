@@ -17,7 +17,7 @@ var (
 	ErrCannotExamine = errors.New("a stock Spark Worker cannot report on its host") //nolint:staticcheck // a name
 )
 
-// examineTimeout is longer than a worker may take: an older release answers nothing.
+// examineTimeout is longer than a worker may take.
 const examineTimeout = machine.Timeout + 2*time.Second
 
 // Examine has a worker examine its machine.

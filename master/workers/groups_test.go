@@ -12,7 +12,6 @@ import (
 func TestOwnerGroups(t *testing.T) {
 	t.Parallel()
 	m := fsmtest.New(t)
-	m.Do(&fsm.RaiseFormat{To: fsm.NewestFormat()}, nil)
 	m.Do(&fsm.LoginUser{Name: "ana", Role: fsm.RoleSubmitter, Groups: []string{"sso"},
 		Secret: fsm.UserSecret{Salt: make([]byte, 16)}}, nil)
 	m.Do(&fsm.UpdateUser{Name: "ana", AddGroups: []string{"local", "joined"}}, nil)
