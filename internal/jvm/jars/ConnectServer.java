@@ -49,8 +49,6 @@ public final class ConnectServer {
   // See package servicejar.
   private static final String HOLD = "spark.firesteel.service.hold";
   private static final String IN_USE = "spark.firesteel.service.inUse";
-  private static final String JOIN = "spark.firesteel.service.join";
-  private static final String JOINED = "spark.firesteel.service.joined";
   static final String SEPARATES_CACHES = "spark.firesteel.service.separatesCaches";
   static final String OWN_CACHE = "spark.firesteel.service.ownCache";
   private static final String CONTROL_USER = "(firesteel)";
@@ -67,9 +65,6 @@ public final class ConnectServer {
   /** Until then, the session that has started the server may be on its way. Its first call ends the wait. */
   private static volatile long awaitedUntil;
 
-  /** The last value of JOIN in any session. Only masters of 0.8.0 use it. */
-  private static volatile String joined = "false";
-
   private static boolean reportedIdle;
   /** Only changes of this time matter: its unit and clock differ between Spark versions. */
   private static long lastAccess;
@@ -80,8 +75,6 @@ public final class ConnectServer {
     System.clearProperty("spark.connect.authenticate.token"); // it would replace the one in the environment
     SQLConf$.MODULE$.buildConf(HOLD).internal().stringConf().transform(ConnectServer::hold).createOptional();
     SQLConf$.MODULE$.buildConf(IN_USE).internal().stringConf().createWithDefaultFunction(() -> "" + inUse());
-    SQLConf$.MODULE$.buildConf(JOIN).internal().stringConf().transform(value -> joined = value).createOptional();
-    SQLConf$.MODULE$.buildConf(JOINED).internal().stringConf().createWithDefaultFunction(() -> joined);
     addDeltaPlugin("relation", "DeltaRelationPlugin");
     addDeltaPlugin("command", "DeltaCommandPlugin");
     Thread watcher = new Thread(ConnectServer::watch, "firesteel-connect-watcher");

@@ -398,7 +398,7 @@ func TestBuilderSettingsSizeTheServer(t *testing.T) {
 	if warning := field(client.ok(configure, sized), warningsField); warning != nil {
 		t.Errorf("a setting that applies causes the warning %q", warning)
 	}
-	if spec := c.all()[0].spec; len(spec.Properties) != 1 || len(spec.Python) != 1 || spec.Version != "4.3.0" {
+	if spec := c.all()[0].spec; len(spec.Properties) != 1 || spec.Version != "4.3.0" {
 		t.Errorf("started with %+v", spec)
 	}
 	warning := field(client.ok(configure, setRequest(true, "spark.executor.memory", "4g")), warningsField)

@@ -119,19 +119,17 @@ func isForeignTo(run *fsm.Driver, server services.Server) bool {
 
 // specOf returns the server that a request would start. A script's own settings override its submission's.
 func specOf(ctx context.Context, r request) services.Spec {
-	properties, python := appconf.ServerSettings(r.submitted), appconf.PythonSettings(r.submitted)
+	properties := appconf.ServerSettings(r.submitted)
 	if r.builder {
 		maps.Copy(properties, appconf.ServerSettings(r.settings))
-		maps.Copy(python, appconf.PythonSettings(r.settings))
 	}
 	maps.Copy(properties, r.url.properties())
-	maps.Copy(python, appconf.PythonSettings(r.url.settings))
 	user := cmp.Or(r.user, "anonymous")
 	if r.run != nil {
 		user = r.run.Client.User
 	}
 	return services.Spec{Kind: fsm.ServiceConnect, Name: r.url.server, Version: r.version,
-		By: admission.SubmitterOf(ctx, user), Properties: properties, Python: python, Job: r.job()}
+		By: admission.SubmitterOf(ctx, user), Properties: properties, Job: r.job()}
 }
 
 // hiddenErrorLife is how long the error of a probe is kept for the query that follows it.

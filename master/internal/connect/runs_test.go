@@ -38,7 +38,6 @@ func (r testRuns) ReleaseSession(_ context.Context, server services.Server, user
 
 func (c *testCluster) withRuns() testRuns {
 	m := fsmtest.New(c.T)
-	m.Do(&fsm.RaiseFormat{To: fsm.NewestFormat()}, nil)
 	m.Do(&fsm.SetTicketKey{Key: []byte("0123456789abcdef")}, nil)
 	m.Worker("w")
 	r := testRuns{m, services.New(services.Deps{State: m.State, Subscribe: m.Subscribe}), make(chan runSession, 10)}

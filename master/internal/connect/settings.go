@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/firesteel/firesteel/internal/jvm/servicejar"
 	"github.com/firesteel/firesteel/internal/spec/appconf"
 	"github.com/firesteel/firesteel/internal/spec/driverspec"
 	"github.com/firesteel/firesteel/internal/spec/secretref"
@@ -72,7 +71,7 @@ func secretsNote(keys []string) string {
 
 // hasSetting reports whether a server was started with a setting, or leaves it to each session.
 func hasSetting(started map[string]string, key, value string) bool {
-	if appconf.ScopeOf(key) == appconf.Python && started[servicejar.SessionPythonProperty] == "true" {
+	if appconf.ScopeOf(key) == appconf.Python {
 		return true
 	}
 	own, set := started[appconf.ServerKey(key)]

@@ -24,8 +24,8 @@ func (m *Manager) WithDefaultCatalog(ctx context.Context, spec Spec) (Spec, erro
 	return spec, err
 }
 
-// hasAdmittedDefault reports whether the admission of a job has looked up its default catalog. Masters before 0.8.0
-// did not if a setting of its sessions said where tables are.
+// hasAdmittedDefault reports whether the admission of a job has looked up its default catalog. In the stored
+// record of a job from before 0.8.0, it has not if a setting of its sessions says where tables are.
 func (m *Manager) hasAdmittedDefault(run *fsm.Driver) bool {
 	return run.Client.FixedDefault || run.Admission.Catalog != "" || !appconf.LocateTables(m.startOf(run).properties)
 }

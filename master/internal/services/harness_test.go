@@ -21,9 +21,9 @@ type cluster struct {
 	ports int // of applications' drivers
 }
 
-// newCluster applies the commands in earlier before it raises the format to the newest.
+// newCluster applies the commands in earlier, such as the creation of a cluster, in format 1.
 func newCluster(t *testing.T, servers config.ConnectServers, earlier ...fsm.Command) *cluster {
-	c := &cluster{Machine: fsmtest.New(t), t: t}
+	c := &cluster{Machine: fsmtest.NewInFormat(t, 1), t: t}
 	for _, command := range earlier {
 		c.Do(command, nil)
 	}

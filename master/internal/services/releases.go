@@ -46,7 +46,7 @@ func (r *Releases) Run(ctx context.Context) {
 		for d := range s.Services() {
 			exclusive := d.Service.Role().Purpose == fsm.ForOneRun
 			whole := key{server: d.ID}
-			begun[whole] = outlivesRun(s, d) && !d.Ending()
+			begun[whole] = exclusive && outlivesRun(s, d) && !d.Ending()
 			if begun[whole] && !last[whole] {
 				all.Go(func() { r.retire(ctx, d.ID) })
 			}
@@ -80,37 +80,18 @@ func (r *Releases) release(ctx context.Context, server Server, session fsm.Clien
 	}
 }
 
-// retireWindow is for how long a server that others may share is asked whether it is unused. It covers the minute in
-// which a new server expects its first session. Later questions would keep it from becoming idle.
-const retireWindow = 70 * time.Second
-
-// retire stops a server whose run has ended. Masters of 0.8.0 let other sessions join such a server. It then stops
-// after the other jobs on it, and a notebook keeps it.
+// retire stops a server whose run has ended. It retries until the server is stopping, or ctx ends.
 func (r *Releases) retire(ctx context.Context, id string) {
 	backoff := delay.Backoff{First: 250 * time.Millisecond, Max: 10 * time.Second}
-	for asked := time.Duration(0); asked < retireWindow; {
-		var d *fsm.Driver
-		var ended, exclusive bool
-		err := r.m.awaitState(ctx, func(s *fsm.State) bool {
-			var live bool
-			d, live = s.Driver(id)
-			if ended = !live || d.Ending(); ended {
-				return true
-			}
-			exclusive = d.Service.Role().Purpose == fsm.ForOneRun
-			canBeAsked := ready(d) && len(d.Sessions) == 0
-			return exclusive || canBeAsked
-		})
-		if err != nil || ended {
+	for {
+		d, live := r.m.deps.State().Driver(id)
+		if !live || d.Ending() {
 			return
 		}
-		pause := backoff.Next()
-		if !exclusive && !r.m.unused(ctx, r.m.deps.State(), d) {
-			asked += pause
-		} else if err := r.m.withdraw(ctx, d, fsm.WithdrawnRunEnded); err != nil && ctx.Err() == nil {
+		if err := r.m.withdraw(ctx, d, fsm.WithdrawnRunEnded); err != nil && ctx.Err() == nil {
 			r.m.deps.Log.Warn("server not withdrawn", "driver", id, "error", err)
 		}
-		if !delay.For(ctx, pause) {
+		if !delay.For(ctx, backoff.Next()) {
 			return
 		}
 	}

@@ -1,18 +1,14 @@
 package services
 
 import (
-	"bytes"
 	"context"
 	"fmt"
-	"strconv"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/jvm/servicejar"
 	"github.com/firesteel/firesteel/internal/view"
 )
 
@@ -136,35 +132,6 @@ func TestRestartedScriptGetsANewServerAfterTheOldOneHasExited(t *testing.T) {
 	if got := c.serverFor(spec); got.ID == old.ID || got.Role.StartedFor.Start != 2 {
 		t.Errorf("got server %s with %+v", got.ID, got.Role)
 	}
-}
-
-// A master of 0.8.0 has started the server for a run, and has let a notebook join it.
-func TestJoinedServerOfAnEarlierReleaseStopsAfterItsNotebook(t *testing.T) {
-	t.Parallel()
-	c := newCleanCluster(t, 0)
-	c.worker("w", 8, "4.3")
-	var inUse atomic.Bool
-	questions := make(chan struct{}, 100)
-	run := c.runWith("")
-	run.role = fsm.ServerRole{Name: DefaultName, StartedFor: run.Job.Run.Process()}
-	own := c.start(run)
-	c.launch(own.ID, 512, c.listen(func(request []byte) ([]byte, error) {
-		if !bytes.Contains(request, []byte(servicejar.InUseProperty)) {
-			return nil, nil
-		}
-		defer func() { questions <- struct{}{} }()
-		return responseWith(strconv.FormatBool(inUse.Load()))
-	}))
-	inUse.Store(true)
-	c.end(run.Job.Run.ID)
-	go c.NewReleases().Run(t.Context())
-	<-questions
-	<-questions
-	if _, running := c.Find(own.Key); !running {
-		t.Fatal("the server was stopped under a notebook")
-	}
-	inUse.Store(false)
-	c.awaitDriver(own.ID, endedWithRun)
 }
 
 func TestRunsWaitForAServerInOrder(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 	"github.com/firesteel/firesteel/security/access"
 )
 
-// openTimeout includes the time that a server before 0.9.0 waits for its predecessor to release the catalog.
+// openTimeout bounds the opening of a server's storage, which may be on a slow mount.
 const openTimeout = 2 * time.Minute
 
 // Storage moves Spark Connect servers to the lasting directories of their users, see ServerStorage.java.
@@ -87,11 +87,9 @@ func (m *Manager) openStorage(ctx context.Context, server Server) (notices []Not
 		}
 		lines, err := c.get(storage.NoticesProperty)
 		if lacksProperty(err, storage.NoticesProperty) {
-			notices, err = []Notice{{Text: "Tables and files under relative paths do not outlive this server: " +
-				"upgrade its worker."}}, nil
-		} else if err == nil {
-			notices = parseNotices(lines)
+			return rejectOlderServer(server)
 		}
+		notices = parseNotices(lines)
 		return err
 	})
 	return notices, err

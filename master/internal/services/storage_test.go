@@ -137,7 +137,7 @@ func TestLocalStorageIsRejectedOnceASecondHostJoins(t *testing.T) {
 	}
 }
 
-func TestServerOfAnOlderWorkerIsUsedWithAWarning(t *testing.T) {
+func TestServerWithoutLastingStorageIsRefused(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, config.ConnectServers{})
 	server := c.serverAnswering(func(request []byte) ([]byte, error) {
@@ -146,9 +146,9 @@ func TestServerOfAnOlderWorkerIsUsedWithAWarning(t *testing.T) {
 		}
 		return nil, nil
 	})
-	notices, err := c.NewStorage().Open(t.Context(), server)
-	if err != nil || len(notices) != 1 || !strings.Contains(notices[0].Text, "upgrade its worker") {
-		t.Errorf("got %+v, %v", notices, err)
+	_, err := c.NewStorage().Open(t.Context(), server)
+	if remedy := "clusterctl connect stop " + server.ID; err == nil || !strings.Contains(err.Error(), remedy) {
+		t.Errorf("error = %v, want %q", err, remedy)
 	}
 }
 
@@ -167,7 +167,6 @@ func TestOpenEndsWithItsServer(t *testing.T) {
 func TestOnlyPoolsThatCanStartSparkAreHosts(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, config.ConnectServers{})
-	c.Do(&fsm.RaiseFormat{To: 5}, nil)
 	workers := sparkHosts(c.deps.State())
 	spark := fsm.PoolWorker{Cores: 1, MemoryMB: 1024, Spark: []string{"4.3.0"}, Builds: []string{fsmtest.Build}}
 	for _, pool := range []struct {

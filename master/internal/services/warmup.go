@@ -64,7 +64,7 @@ func (m *Manager) tend(ctx context.Context, s *fsm.State, d *fsm.Driver) {
 }
 
 // withdrawIfOutdated reports whether a spare has other jars or configuration files than a new server would have, or
-// does not respond. One whose worker has an earlier version counts as current.
+// does not respond.
 func (m *Manager) withdrawIfOutdated(ctx context.Context, s *fsm.State, d *fsm.Driver) bool {
 	err := m.checkFiles(ctx, s, d, checkTimeout)
 	unusable := m.filesChanged(d) || status.Code(err) == codes.DeadlineExceeded
@@ -84,7 +84,7 @@ func (m *Manager) warmUp(ctx context.Context, server Server) error {
 	ctx, cancel := context.WithTimeout(ctx, warmUpTimeout)
 	defer cancel()
 	python, err := m.property(ctx, server, servicejar.WarmUpProperty)
-	if err != nil { // the server's worker may have an earlier version
+	if err != nil {
 		m.deps.Log.Debug("tables of spare server not warmed up", "driver", server.ID, "error", err)
 	}
 	for range warmUpRounds {
