@@ -27,7 +27,6 @@ import (
 	"github.com/firesteel/firesteel/worker/internal/logcopies"
 	"github.com/firesteel/firesteel/worker/internal/masterclient"
 	"github.com/firesteel/firesteel/worker/internal/shufflehost"
-	"github.com/firesteel/firesteel/worker/internal/supervisor"
 	"github.com/firesteel/firesteel/worker/internal/workerdata"
 	"github.com/firesteel/firesteel/worker/internal/workspace"
 	"github.com/firesteel/firesteel/worker/launch"
@@ -74,7 +73,7 @@ func (w *Worker) open(ctx context.Context) (err error) {
 		Masters: w.client, Executors: w.executors, Drivers: w.drivers, EarlierRuns: w.workspace.EarlierRuns})
 	w.examiner = examine.New(examine.Deps{Host: w.host(), Storage: w.storage, Disks: w.disks,
 		ClassData: w.caches.ClassData, SavedTables: w.workspace.SavedTables, Protections: w.isolation.Protections,
-		Send: w.outbox.Put, Go: w.run})
+		OlderProcesses: w.olderProcesses, Send: w.outbox.Put, Go: w.run})
 	w.session = &session.Session{Log: w.log, Worker: commands{w}, Terms: &w.terms, Outbox: w.outbox, Lease: w.lease,
 		Usage: w.meter.Last, Dial: w.client.Dial, LeaderTerm: w.leaderTerm, Storage: w.storage.Handle,
 		Marked: w.data.SetLogMark}
@@ -267,7 +266,7 @@ func (w *Worker) listenForPages(port int) (net.Listener, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := supervisor.ReleaseAtExit(w.cfg.Supervisor, listener); err != nil {
+	if err := w.cfg.Supervisor.ReleaseAtExit(listener); err != nil {
 		return nil, errors.Join(err, listener.Close())
 	}
 	return limits.Listen(listener, limits.Connections(0.1, 2000), "worker web UI", w.log), nil

@@ -389,8 +389,8 @@ var proofs = map[string]func(*testing.T){
 		func(w config.Worker) any { return w.Shuffle.Cleanup }, false),
 	"spark.local.dir": byKey("spark.local.dir", "/a,/b", local, []string{"/a", "/b"}),
 
-	"spark.executor.logs.rolling.strategy": byKey("spark.executor.logs.rolling.strategy", "size", rolling,
-		config.LogRolling{Strategy: "size", MaxSize: 1 << 20, MaxRetainedFiles: -1}),
+	"spark.executor.logs.rolling.strategy": byKey("spark.executor.logs.rolling.strategy", "time",
+		func(w config.Worker) any { return w.Logs.Strategy }, "time"),
 	"spark.executor.logs.rolling.time.interval": func(t *testing.T) {
 		w := set(t, "spark.executor.logs.rolling.strategy", "time", "spark.executor.logs.rolling.time.interval",
 			"hourly")

@@ -58,7 +58,7 @@ func (w *Worker) require(stored map[string]string, wait time.Duration) {
 }
 
 // learnSettings saves the cluster's settings for the next start or reload. A worker that has just started with others
-// reloads by itself, so that a start always applies the current settings. Leaders before 0.8.0 send none.
+// reloads by itself, so that a start always applies the current settings.
 func (w *Worker) learnSettings(settings *clusterpb.StoredSettings) {
 	if settings == nil || w.cfg.Spark.Conf == nil {
 		return

@@ -46,10 +46,8 @@ func (r *Routes) RequestView(ctx context.Context, configured, learned []string, 
 // learn records that the master which sent a view has answered at addr.
 func (r *Routes) learn(addr string, configured bool, v answer) {
 	for _, m := range v.Masters {
-		// Older masters do not report who answers.
-		sender := m.ID == v.AnsweredBy || v.AnsweredBy == "" && (len(v.Masters) == 1 || m.Spark == addr)
 		_, rpcPort, err := net.SplitHostPort(m.RPC)
-		if !sender || err != nil {
+		if m.ID != v.AnsweredBy || err != nil {
 			continue
 		}
 		next := route{master: m.ID, spark: m.Spark, viaSpark: addr, viaRPC: addr}

@@ -91,8 +91,9 @@ type driverNote struct {
 	Installation string
 	// Libraries are those at the start of the process.
 	Libraries homeLibraries
-	// UserJar is the application's file, which a restart needs; "" if an earlier release has started the process.
-	UserJar string
+	// UserJar is the application's file, which a restart needs; "" for none. It is nil only if a release before 0.9.0
+	// has started the driver.
+	UserJar *string
 }
 
 // adopt returns the process that an earlier agent has started for an executor or driver, or nil.

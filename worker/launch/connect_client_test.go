@@ -2,57 +2,18 @@ package launch
 
 import (
 	"context"
+	"errors"
 	"io"
 	"net"
-	"net/http"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
-	"sync/atomic"
 	"testing"
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/spec/driverspec"
 	"github.com/firesteel/firesteel/worker/internal/workertest"
 )
-
-// gatewayWith returns the DialGateway of a server that responds to each request with a status.
-func gatewayWith(t *testing.T, status func() int) func(context.Context) (net.Conn, <-chan struct{}, error) {
-	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		w.WriteHeader(status())
-	}))
-	server.Config.Protocols = new(http.Protocols)
-	server.Config.Protocols.SetUnencryptedHTTP2(true)
-	server.Start()
-	t.Cleanup(server.Close)
-	return func(context.Context) (net.Conn, <-chan struct{}, error) {
-		conn, err := net.Dial("tcp", server.Listener.Addr().String())
-		return conn, nil, err
-	}
-}
-
-func TestConnectClientWaitsForAGatewayThatAppliesItsSettings(t *testing.T) {
-	t.Parallel()
-	f, spec := newDrivers(t, "exit 9", nil), clientOf(t, "", "", nil)
-	var requests atomic.Int32
-	spec.Client.DialGateway = gatewayWith(t, func() int {
-		switch requests.Add(1) {
-		case 1:
-			panic(http.ErrAbortHandler)
-		case 2:
-			return http.StatusBadRequest // as 0.6.0 does
-		}
-		return http.StatusNoContent
-	})
-	f.Start(spec)
-	f.expect(fsm.DriverRunning)
-	f.expect(fsm.DriverFinished)
-	log := workertest.ReadFile(t, filepath.Join(f.work, spec.RunID, "stderr"))
-	if requests.Load() != 3 || !strings.Contains(log, "upgrade the masters") {
-		t.Errorf("the script has run after %d checks, want 3, and the reason in its log:\n%s", requests.Load(), log)
-	}
-}
 
 // clientOf returns a Connect client with a script, and a Spark home with the source of its session module.
 func clientOf(t *testing.T, script, session string, properties map[string]string, args ...string) DriverSpec {
@@ -69,7 +30,9 @@ func clientOf(t *testing.T, script, session string, properties map[string]string
 		t.Fatal(err)
 	}
 	spec.Resource, spec.Command, spec.Client = d.JarURL, d.Command, &ClientSpec{Token: "t0ken", Bind: "127.0.0.1",
-		DialGateway: gatewayWith(t, func() int { return http.StatusNoContent })}
+		DialGateway: func(context.Context) (net.Conn, <-chan struct{}, error) {
+			return nil, nil, errors.New("no gateway")
+		}}
 	driverspec.CommandOf(&spec.Command).Set(driverspec.ConnectClientKey, "etl")
 	return spec
 }
@@ -152,12 +115,7 @@ while True:
 		ended chan struct{}
 	}
 	dialed := make(chan gateway, 10)
-	var checked atomic.Bool
-	dialForCheck := spec.Client.DialGateway
-	spec.Client.DialGateway = func(ctx context.Context) (net.Conn, <-chan struct{}, error) {
-		if !checked.Swap(true) {
-			return dialForCheck(ctx)
-		}
+	spec.Client.DialGateway = func(context.Context) (net.Conn, <-chan struct{}, error) {
 		near, far := net.Pipe()
 		ended := make(chan struct{})
 		dialed <- gateway{far, ended}

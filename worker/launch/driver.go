@@ -38,16 +38,18 @@ type DriverSpec struct {
 	ModuleOptions []string
 	// Owner is the user who has submitted it; "" if all programs have one secret.
 	Owner string
-	// UserDir is the submitter's directory, relative to the storage directory; "" from a master before 0.7.0.
+	// UserDir is the submitter's directory, relative to the storage directory.
 	UserDir string
 	// Scheduled is set for a run of a schedule.
 	Scheduled bool
 	// DefaultJobDir is the name of the lasting directory for a project whose submission chooses none.
 	DefaultJobDir string
-	// EarlierRuns, EarlierOutput, Retried and ExactFileTimes are as in clusterpb.LaunchDriver.
-	EarlierRuns             []string
-	EarlierOutput           fsm.JobOutput
-	Retried, ExactFileTimes bool
+	// EarlierRuns, EarlierOutput and Retried are as in clusterpb.LaunchDriver.
+	EarlierRuns   []string
+	EarlierOutput fsm.JobOutput
+	Retried       bool
+	// InOlderCluster is set for a Spark driver if the leader or a connected worker is older than 0.9.0.
+	InOlderCluster bool
 	// OwnerSecret is the Spark secret of a managed user; empty for other owners.
 	OwnerSecret string
 	// OwnerNumber is the number of a managed user; 0 for other owners.
@@ -82,6 +84,7 @@ func (s DriverSpec) MainClass() string {
 
 // validate checks what came over the network, see ExecutorSpec.validate.
 func (s DriverSpec) validate() error {
+	hasProject := driverspec.CommandOf(&s.Command).Get(driverspec.ProjectKey) != ""
 	switch {
 	case !workdir.ValidName(s.RunID):
 		return fmt.Errorf("invalid driver ID %q: it is not a valid directory name", s.RunID)
@@ -92,6 +95,9 @@ func (s DriverSpec) validate() error {
 		return fmt.Errorf("driver %s has no main class to run", s.RunID)
 	case s.Client == nil && driverspec.CommandOf(&s.Command).Get(driverspec.ConnectClientKey) != "":
 		return fmt.Errorf("the master sent no token for the Spark Connect client %s", s.RunID)
+	case s.InOlderCluster && (hasProject || s.Client != nil): // it could run with other files or settings
+		return fmt.Errorf("cannot run driver %s, because the leader or another worker is older than 0.9.0: see "+
+			"docs/operations/upgrade-from-earlier.md", s.RunID)
 	case s.SparkHome == "":
 		return fmt.Errorf("no Spark home selected for driver %s", s.RunID)
 	}

@@ -162,7 +162,12 @@ func (r *driverRun) resume() (runOnce func() (code int, err error)) {
 	r.prep.runAs, r.prep.dir, r.prep.localDirs = note.Account, note.Dir, note.Driver.Scratch
 	r.prep.command.Environment, r.prep.view, r.prep.heap = note.Driver.JobEnv, note.Driver.View, note.Plan
 	r.prep.installationID, r.prep.sparkHome, r.prep.logs = note.Driver.Installation, note.Driver.SparkHome, note.Logs
-	r.libraries, r.prep.userJar = note.Driver.Libraries, note.Driver.UserJar
+	r.libraries = note.Driver.Libraries
+	if note.Driver.UserJar != nil {
+		r.prep.userJar = *note.Driver.UserJar
+	} else {
+		r.adopted.isOlderDriver = true
+	}
 	r.prep.holdJobDir()
 	line := note.Driver.Line
 	line.limits = note.Driver.Limits
@@ -255,7 +260,7 @@ func (r *driverRun) runProcess(line CommandLine) (code int, err error) {
 	dir, runAs := r.prep.dir, r.prep.runAs
 	line = r.withCurrentMasters(line)
 	note := driverNote{SparkHome: r.prep.sparkHome, Scratch: r.prep.localDirs, View: r.prep.view,
-		Libraries: r.libraries, UserJar: r.prep.userJar}
+		Libraries: r.libraries, UserJar: &r.prep.userJar}
 	if r.prep.kind == jobDriver {
 		line, note.JobEnv = r.prep.jobCommand(), r.prep.command.Environment
 	} else if r.spec.Supervise {

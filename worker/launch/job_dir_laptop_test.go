@@ -220,7 +220,8 @@ func (c *scriptCluster) spec(run int, packed packedProject) DriverSpec {
 	if c.oneDriver || c.retry {
 		spec.EarlierRuns = c.runs
 	}
-	spec.EarlierOutput, spec.Retried, spec.ExactFileTimes = c.output, c.retry && run < 3, true
+	spec.EarlierOutput = c.output
+	spec.Retried = c.retry && run < 3
 	c.runs = append([]string{spec.RunID}, c.runs...)
 	return spec
 }

@@ -105,7 +105,6 @@ func newOracleCluster(t *testing.T, step string, f fault) *oracleCluster {
 	c := &oracleCluster{Machine: fsmtest.New(t), t: t, step: step, fault: f, now: time.Now().Truncate(time.Second),
 		dir:     t.TempDir(),
 		storage: t.TempDir(), files: map[string][]byte{}}
-	c.Do(&fsm.RaiseFormat{To: fsm.NewestFormat()}, nil)
 	c.Worker("w1")
 	c.Worker("w2")
 	c.server = "http://" + workertest.Serve(t, c.serve)

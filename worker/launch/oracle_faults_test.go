@@ -39,7 +39,6 @@ var launchFaults = map[string][]fault{
 	"keepCollector":          nil,
 	"fetchApplication":       slices.Concat(downloads(asResource), uploads(asResource), objects(), []fault{fullDisk}),
 	"localizeUploads":        append(uploads(inList("spark.files")), fullDisk),
-	"awaitGateway":           nil, // it waits in place, see TestConnectClientWaitsForAGatewayThatAppliesItsSettings
 	"packModules":            append(downloads(inList(pyFilesKey)), fullDisk),
 	"addUIFilter":            {fullDisk},
 	"unpackArchives":         append(downloads(inList("spark.archives")), fullDisk),

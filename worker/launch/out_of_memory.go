@@ -85,7 +85,7 @@ func (m *memoryLimit) heapAdvice(setting string) string {
 			m.heap/config.MiB, setting)
 	}
 	advice := fmt.Sprintf(" with a fixed heap of %d MiB: raise %s", m.heap/config.MiB, setting)
-	if m.plan.Fixed != "" { // an older agent has not stored it
+	if m.plan.Fixed != "" {
 		advice += " (it could not borrow: " + m.plan.Fixed + ")"
 	}
 	return advice

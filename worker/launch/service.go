@@ -2,12 +2,10 @@ package launch
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"path/filepath"
 	"strconv"
-	"syscall"
 	"time"
 
 	"github.com/firesteel/firesteel/config"
@@ -93,21 +91,12 @@ func (r *driverRun) watchService(dir string, report func(port int)) (stop func()
 }
 
 // needsRelay reports whether masters cannot connect to a server's own port. They can on a cluster without
-// certificates if the worker is on loopback, or if an earlier version has started the server on Bind.
-func (s *ServiceSpec) needsRelay(port int) bool {
-	if s.Credentials != nil || s.Bind == serviceLoopback {
-		return s.Credentials != nil
-	}
-	conn, err := net.DialTimeout("tcp", hostport.Join(serviceLoopback, port), time.Second)
-	if err == nil {
-		conn.Close()
-	}
-	return !errors.Is(err, syscall.ECONNREFUSED)
-}
+// certificates if the worker is on loopback.
+func (s *ServiceSpec) needsRelay() bool { return s.Credentials != nil || s.Bind != serviceLoopback }
 
 func (r *driverRun) serveService(ctx context.Context, port int, report func(port int)) {
 	service := r.spec.Service
-	if !service.needsRelay(port) {
+	if !service.needsRelay() {
 		r.log.Info("server ready", "port", port)
 		report(port)
 		return

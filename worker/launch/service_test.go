@@ -1,7 +1,6 @@
 package launch
 
 import (
-	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -50,20 +49,13 @@ func TestPythonOfAServerBypassesTheProxy(t *testing.T) {
 
 func TestServersOnLoopbackGetARelay(t *testing.T) {
 	t.Parallel()
-	for _, c := range []struct {
-		server, worker string
-		want           bool
-	}{{"127.0.0.1", "127.0.0.2", true}, {"127.0.0.1", "127.0.0.1", false}, {"127.0.0.2", "127.0.0.2", false}} {
-		ln, err := net.Listen("tcp", c.server+":0")
-		if err != nil {
-			t.Fatal(err)
+	for bind, want := range map[string]bool{"127.0.0.2": true, "127.0.0.1": false} {
+		if got := (&ServiceSpec{Bind: bind}).needsRelay(); got != want {
+			t.Errorf("a worker on %s needs a relay: %t, want %t", bind, got, want)
 		}
-		port := ln.Addr().(*net.TCPAddr).Port
-		if (&ServiceSpec{Bind: c.worker}).needsRelay(port) != c.want ||
-			!(&ServiceSpec{Bind: c.worker, Credentials: &authority.Credentials{}}).needsRelay(port) {
-			t.Errorf("%+v", c)
+		if !(&ServiceSpec{Bind: bind, Credentials: &authority.Credentials{}}).needsRelay() {
+			t.Errorf("a worker on %s with certificates needs no relay", bind)
 		}
-		ln.Close()
 	}
 }
 

@@ -62,7 +62,7 @@ func (p *preparation) serveSessionPython(submitted map[string]string, use string
 		return func() {}
 	}
 	bell, err := p.openBell()
-	if err != nil { // such as for a History Server, or a process that an earlier version has started
+	if err != nil { // such as for a History Server
 		p.log.Debug("no Python environments for sessions", "error", err)
 		return func() {}
 	}

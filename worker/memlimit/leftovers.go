@@ -29,10 +29,10 @@ func namespace() string {
 	return fmt.Sprint(st.Ino)
 }
 
-// groupName returns the name of a worker's group below parent.
-func groupName(parent group, process procstat.Stat, number int64) string {
+// groupName returns the name of a worker's group.
+func groupName(process procstat.Stat, number int64) string {
 	name := fmt.Sprintf("%s%d-%d-%d", namePrefix, process.PID, process.Start, number)
-	if ns := namespace(); ns != "" && len(parent.below(name).existing().dirs) == 0 { // older agents omit it
+	if ns := namespace(); ns != "" {
 		name += namespaceInfix + ns
 	}
 	return name

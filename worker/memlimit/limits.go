@@ -110,7 +110,7 @@ func openIn(own group, cfg Config) *Limits {
 	if cfg.Supervisor == 0 {
 		number = worker.Add(1)
 	}
-	name := groupName(own, process, number)
+	name := groupName(process, number)
 	removeWorkers(own, exited)
 	l.everywhere, l.backgroundName = own.below(name), strings.Replace(name, namePrefix, backgroundPrefix, 1)
 	if cfg.Processes != 0 {

@@ -140,7 +140,7 @@ func TestLeftovers(t *testing.T) {
 	t.Parallel()
 	// The parent replaces the test's own group, where other tests open Limits.
 	parent := open(t, 0).group
-	left := parent.below(groupName(parent, procstat.Stat{PID: 4194304, Start: 1}, 1)) // above every pid
+	left := parent.below(groupName(procstat.Stat{PID: 4194304, Start: 1}, 1)) // above every pid
 	foreign := parent.below(namePrefix + "4194304-1-1" + namespaceInfix + "1")
 	if err := errors.Join(parent.create(), left.create(), foreign.create()); err != nil {
 		t.Fatal(err)

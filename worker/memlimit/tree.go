@@ -21,7 +21,7 @@ type Group struct{ *treeGroups }
 type treeGroups struct {
 	limits *Limits
 	name   string // of group, below that of limits
-	top    group  // has the CPU weight; the same as group if an older version has made it
+	top    group  // has the CPU weight
 	group  group  // has the processes
 	bytes  int64  // the memory limit; 0 for none
 

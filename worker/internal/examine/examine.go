@@ -35,6 +35,8 @@ type Deps struct {
 	ClassData   *classdata.Cache
 	SavedTables func() []string
 	Protections func() []*clusterpb.Protection
+	// OlderProcesses returns those that a release before 0.9.0 has started, or nil if that is unknown.
+	OlderProcesses func(context.Context) *clusterpb.OlderProcesses
 	// Send sends a message to the leader.
 	Send func(*clusterpb.WorkerMessage)
 	// Go runs a function in the background. Its context ends when the worker stops.
@@ -62,6 +64,7 @@ func (e *Examiner) Handle(r *clusterpb.ExamineMachine) {
 	}
 	e.deps.Go(func(ctx context.Context) {
 		defer func() { <-e.running }()
+		older := e.deps.OlderProcesses(ctx)
 		c := e.machine()
 		var storage *clusterpb.MachineReport
 		c.Storage = func() *clusterpb.StorageReport {
@@ -69,6 +72,7 @@ func (e *Examiner) Handle(r *clusterpb.ExamineMachine) {
 			return storage.GetStorage()
 		}
 		report := c.Examine(ctx, r)
+		report.OlderProcesses = older
 		report.StorageUsage, report.StorageWrites = storage.GetStorageUsage(), storage.GetStorageWrites()
 		for _, d := range report.GetDisks() {
 			if d.GetTotalBytes() > 0 { // it is not hung

@@ -98,7 +98,7 @@ func (in *installation) attributesChanged(old installed, next sourceFile) bool {
 		return false
 	}
 	isDescribed := !next.modified.IsZero()
-	differs := !in.originOf(next).Equal(old.Origin) || next.mode != old.Mode
+	differs := !next.modified.Equal(old.Origin) || next.mode != old.Mode
 	return next.isExecutable() != old.Executable || in.isIdle && isDescribed && differs
 }
 

@@ -16,7 +16,7 @@ func TestPortsAreFreedWhileTheAgentHasThemOpen(t *testing.T) {
 	}
 	defer ln.Close()
 	agentEnd, supervisorEnd := pair(t)
-	if err := errors.Join(ReleaseAtExit(&Client{conn: agentEnd}, ln), agentEnd.socket.Close()); err != nil {
+	if err := errors.Join((&Client{conn: agentEnd}).ReleaseAtExit(ln), agentEnd.socket.Close()); err != nil {
 		t.Fatal(err)
 	}
 	var a agent

@@ -136,12 +136,24 @@ func (c *Client) tell(m message) {
 	_ = c.conn.send(m) // if the connection is broken, this process is about to exit
 }
 
-func (c *Client) request(ctx context.Context, m message) (message, error) {
-	replies := make(chan message, 1)
+// expectReply gives a message an ID, and returns the channel that gets its reply until forget is called.
+func (c *Client) expectReply(m *message) (replies chan message, forget func()) {
 	c.mu.Lock()
+	defer c.mu.Unlock()
 	c.lastID++
-	m.ID, c.requests[c.lastID] = c.lastID, replies
-	c.mu.Unlock()
+	m.ID = c.lastID
+	replies = make(chan message, 1)
+	c.requests[m.ID] = replies
+	return replies, func() {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		delete(c.requests, m.ID)
+	}
+}
+
+func (c *Client) request(ctx context.Context, m message) (message, error) {
+	replies, forget := c.expectReply(&m)
+	defer forget()
 	err := c.conn.send(m)
 	if err == nil {
 		select {
@@ -154,9 +166,6 @@ func (c *Client) request(ctx context.Context, m message) (message, error) {
 			err = context.Cause(ctx)
 		}
 	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	delete(c.requests, m.ID)
 	return message{}, fmt.Errorf("send a request to the supervisor: %w", err)
 }
 
@@ -208,6 +217,20 @@ func (c *Client) Ping(ctx context.Context) error {
 	}
 	_, err := c.request(ctx, message{Kind: kindPing})
 	return err
+}
+
+// IsOlder reports whether a release before 0.9.0 has started the supervisor. Its protocol version does not show that.
+// But it rejects kindPort, to which later supervisors never reply, and all reply in order.
+func (c *Client) IsOlder(ctx context.Context) (bool, error) {
+	if c == nil {
+		return false, nil
+	}
+	probe := message{Kind: kindPort}
+	rejections, forget := c.expectReply(&probe)
+	defer forget()
+	c.tell(probe)
+	err := c.Ping(ctx)
+	return len(rejections) > 0, err
 }
 
 // RenewLease extends the time until which supervised processes may run; see guard.Guard.RenewUntil.

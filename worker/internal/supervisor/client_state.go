@@ -139,15 +139,15 @@ func (c *Client) Listen(key string, open func() (net.Listener, error)) (ln net.L
 
 // ReleaseAtExit has the supervisor free the port of a TCP listener when this agent has exited, even
 // if a hung mount keeps its files open. Unlike with Listen, the next agent binds the port itself.
-// Supervisors before 0.9.0 ignore it. It is not a method, because package worker exports those.
-func ReleaseAtExit(c *Client, ln net.Listener) error {
+// Supervisors before 0.9.0 ignore it.
+func (c *Client) ReleaseAtExit(ln net.Listener) error {
 	if c == nil {
 		return nil
 	}
 	if joined, ok := ln.(interface{ Listeners() []net.Listener }); ok {
 		var err error
 		for _, part := range joined.Listeners() {
-			err = errors.Join(err, ReleaseAtExit(c, part))
+			err = errors.Join(err, c.ReleaseAtExit(part))
 		}
 		return err
 	}
