@@ -126,7 +126,7 @@ func runCertsRevoke(c *cli.Context) error {
 			return err
 		}
 		note := "The node is disconnected and stops. " + rotateAdvice(c.Args().First() == "master")
-		if c.Bool("force") || len(r.GetIdentities()) == 0 { // an older master takes any name
+		if c.Bool("force") {
 			note = "The name was not verified: the revocation applies only if it matches the node's " +
 				"certificate. " + rotateAdvice(c.Args().First() == "master")
 		}

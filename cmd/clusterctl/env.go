@@ -117,8 +117,8 @@ func sparkVariables(ctx context.Context, c *cli.Context, cl *client.Client) (spa
 	return variables, remote.AddTo(variables, settings)
 }
 
-// storedCatalogs returns the team catalogs of a client-mode driver. It returns nil after any error, as from masters
-// of an earlier version, so that the last result remains.
+// storedCatalogs returns the team catalogs of a client-mode driver. It returns nil after any error, so that the last
+// result remains.
 func storedCatalogs(ctx context.Context, cl *client.Client, s *clusterpb.SparkSettings) *clusterpb.ListCatalogsReply {
 	if s.GetUser() == "" || !sparkconf.HasJava() {
 		return nil

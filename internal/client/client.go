@@ -81,7 +81,7 @@ func (c *Client) Within(timeout time.Duration) *Client {
 }
 
 // Once returns a client that waits for a slow master instead of sending the request to a second master
-// too. It is for large transfers, and for changes that older masters would apply twice.
+// too. It is for large transfers, and for changes that must not be applied twice.
 func (c *Client) Once() *Client {
 	derived := *c
 	derived.sequential = true

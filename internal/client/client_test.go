@@ -223,26 +223,6 @@ func TestOldMastersAreNotRetried(t *testing.T) {
 	}
 }
 
-func TestUnsupportedOnlyIfEveryRespondingMasterIsTooOld(t *testing.T) {
-	t.Parallel()
-	unknownService := status.Error(codes.Unimplemented, "unknown service")
-	old := failing(t, math.MaxInt32, unknownService)
-	c := clienttest.Client(t, time.Minute, old.Address, clienttest.Gone(t))
-	if _, err := showDriver(t, c); !client.Unsupported(err) {
-		t.Errorf("the only responding master is too old, but the request counts as supported: %v", err)
-	}
-	if _, err := showDriver(t, clienttest.Client(t, time.Minute, clienttest.Gone(t))); client.Unsupported(err) {
-		t.Errorf("no master responded, but the request counts as unsupported: %v", err)
-	}
-	duringUpgrade := client.Failures{
-		{Address: "m1:7078", Err: unknownService},
-		{Address: "m2:7078", Err: status.Error(codes.Unavailable, "no leader")},
-	}
-	if err := c.Unavailable(duringUpgrade, time.Minute); client.Unsupported(err) {
-		t.Errorf("one master has the method, but the request counts as unsupported: %v", err)
-	}
-}
-
 // The driver of a detached job fails permanently on this code, instead of restarting.
 func TestLastingExhaustionKeepsItsCode(t *testing.T) {
 	if testing.Short() {

@@ -32,14 +32,9 @@ func (e notSentError) Unwrap() error { return e.error }
 // that it certainly had no effect.
 func NotSent(err error) bool { return errors.As(err, new(notSentError)) }
 
-// unsupportedError marks an [ErrUnavailable] of a request that no reachable master implements.
-type unsupportedError struct{ error }
-
-func (e unsupportedError) Unwrap() error { return e.error }
-
-// Unsupported reports whether a request failed because every master that was reachable in the last round
-// is too old to have its method. Such an error is an [ErrUnavailable], without the gRPC code Unimplemented.
-func Unsupported(err error) bool { return errors.As(err, new(unsupportedError)) }
+// ErrOldMasters is the error for a request that masters before 0.9.0 would carry out only in part.
+var ErrOldMasters = errors.New("the masters are older than 0.9.0, or their upgrade to it is not finished: see " +
+	"docs/operations/upgrade-from-earlier.md")
 
 // Failure is the reason why one master did not serve a request.
 type Failure struct {
@@ -137,9 +132,5 @@ func (c *Client) Unavailable(failed Failures, waited time.Duration) error {
 	case anyTooOld:
 		advice = "a master runs an older version that does not support this request"
 	}
-	err := fmt.Errorf("%w%s: %s", ErrUnavailable, within, strings.Trim(failed.Error()+"; "+advice, "; "))
-	if anyTooOld && failed.Hopeless() {
-		return unsupportedError{err}
-	}
-	return err
+	return fmt.Errorf("%w%s: %s", ErrUnavailable, within, strings.Trim(failed.Error()+"; "+advice, "; "))
 }

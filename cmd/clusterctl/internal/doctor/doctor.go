@@ -60,7 +60,7 @@ func Examine(ctx context.Context, cl *client.Client, o Options) (*Report, error)
 	role := roleOf(ctx, cl)
 	if s.Leader != "" && role >= fsm.RoleSubmitter {
 		list, _ := clusterpb.NewCatalogsClient(cl).ListCatalogs(ctx, &clusterpb.ListCatalogsRequest{})
-		d.catalogs = list.GetCatalogs() // earlier versions have none
+		d.catalogs = list.GetCatalogs()
 		out.add(d.drivers(ctx)...)
 	}
 	if role < fsm.RoleOperator {

@@ -196,8 +196,7 @@ func (c *poolCheck) awaitWorker(ctx context.Context, worker string, deadline tim
 	}
 }
 
-// poolStates returns a finding for each pool, and whether one can start workers. A master of an earlier version
-// has no pools.
+// poolStates returns a finding for each pool, and whether one can start workers.
 func (d *doctor) poolStates(ctx context.Context) (out []diagnose.Finding, canGrow bool) {
 	reply, _ := clusterpb.NewPoolsClient(d.cl).ListPools(ctx, &clusterpb.ListPoolsRequest{})
 	for _, p := range view.PoolListOf(reply).Pools {

@@ -49,7 +49,7 @@ type machineJSON struct {
 	Java         programJSON `json:"java"`
 	Python       programJSON `json:"python"`
 	Spark        []homeJSON  `json:"sparkHomes"`
-	// Protections is empty for masters, and for workers of older versions.
+	// Protections is empty for masters.
 	Protections []protectionJSON `json:"protections"`
 }
 

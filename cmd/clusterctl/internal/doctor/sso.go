@@ -7,7 +7,6 @@ import (
 
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/diagnose"
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/client"
 	"github.com/firesteel/firesteel/internal/util/shell"
 	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
@@ -21,7 +20,7 @@ func (d *doctor) singleSignOn(ctx context.Context) []diagnose.Finding {
 	switch {
 	case err == nil:
 		return ssoFindings(view.UserListOf(reply))
-	case status.Code(err) == codes.FailedPrecondition, client.Unsupported(err): // the cluster has no managed users
+	case status.Code(err) == codes.FailedPrecondition: // the cluster has no managed users
 		return nil
 	}
 	return []diagnose.Finding{{Check: "sso", Level: diagnose.Warning,

@@ -7,7 +7,7 @@
 // reported at the submission (differences.go).
 //
 // The lock comes from uv, because a second resolution would lose indexes, extras and locked
-// versions. It is sent as requirements with hashes, which pip and older workers verify too. With
+// versions. It is sent as requirements with hashes, which pip verifies too. With
 // only a name and a version, a public package could replace a private one. driverspec.Sources adds
 // only the locations of the files.
 //

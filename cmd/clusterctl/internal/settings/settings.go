@@ -197,7 +197,7 @@ func (r *Report) differs(s Setting, masters int) bool {
 		}
 		masters -= len(other.Masters)
 	}
-	return s.Given && masters > 0 // a master of an earlier version lists fewer defaults
+	return s.Given && masters > 0 // a master of the previous release lists fewer defaults
 }
 
 // Select narrows the report to the named settings. Without names, it hides the defaults unless all is set.

@@ -89,10 +89,12 @@ def _send(spark: SparkSession, packed: Any) -> dict[str, str]:
     missing = []
     if spark.conf.get(_PROJECT, None) != properties[_PROJECT]:
         missing.append(packed["archive"])
-    if attributes := packed.get("attributes"):  # an older clusterctl has none
-        properties[_PATH] += ":" + attributes.rpartition("#")[2]
-        if missing or spark.conf.get(_PATH, None) != properties[_PATH]:
-            missing.append(attributes)
+    attributes = packed.get("attributes")
+    if not attributes:
+        raise Error("clusterctl is older than 0.9.0: install the version of this firesteel package")
+    properties[_PATH] += ":" + attributes.rpartition("#")[2]
+    if missing or spark.conf.get(_PATH, None) != properties[_PATH]:
+        missing.append(attributes)
     if missing:
         parts = (archive.rpartition("#") for archive in missing)
         spark.addArtifacts(*(f"{Path(path).as_uri()}#{name}" for path, _, name in parts), archive=True)

@@ -60,7 +60,9 @@ class Case(unittest.TestCase):
         self.enterContext(mock.patch.dict(os.environ, PATH=f"{Path.home()}:{os.environ['PATH']}"))
         Path.home().joinpath("clusterctl").write_text(CLUSTERCTL)
         Path.home().joinpath("clusterctl").chmod(0o755)
-        respond("project", {"properties": {"spark.firesteel.python.project": "packed"}})
+        properties = {"spark.firesteel.python.project": "packed", "spark.firesteel.python.project.path": "."}
+        respond("project", {"properties": properties, "archive": "/a.tar#packed", "attributes": "/b.tar#times"})
+        self.enterContext(mock.patch("pyspark.sql.connect.session.SparkSession.addArtifacts"))
         log_in("staging")
 
     def tearDown(self) -> None:
@@ -144,6 +146,10 @@ class Sessions(Case):
         self.assertIs(in_thread(firesteel.session, project=Path("shop").absolute()), spark)
         self.rejects("cannot change the project", project="reports")
         self.assertIs(firesteel.session("reports"), spark)
+
+    def test_older_clusterctl(self) -> None:
+        respond("project", {"properties": {"spark.firesteel.python.project": "packed"}, "archive": "/a.tar#packed"})
+        self.rejects("clusterctl is older than 0.9.0", project="shop")
 
     def test_other_catalog(self) -> None:
         spark = in_thread(firesteel.session, conf={CATALOG: "sales"})
