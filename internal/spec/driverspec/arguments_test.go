@@ -36,7 +36,7 @@ func TestArgumentsReachTheScript(t *testing.T) {
 		}
 		checkRuns(t, FromProto(r), append([]string{userJar}, args...)...)
 	}
-	for _, args := range slices.Concat(plain, otherScripts) { // earlier versions of clusterctl
+	for _, args := range slices.Concat(plain, otherScripts) { // gRPC and the HTTP API
 		r := &clusterpb.SubmitDriverRequest{AppResource: script, MainClass: SparkSubmit, Args: args}
 		checkRuns(t, FromProto(r), append([]string{userJar}, args...)...)
 	}
