@@ -57,7 +57,7 @@ func (m *Master) ConnectURL() string {
 }
 
 // connectGateways returns the host:port of every master's gateway, or nil if this master has none. A master that does
-// not announce its port, because it is down or older than 0.8.0, is assumed to have the same one as this master.
+// not announce its port, because it is down, is assumed to have the same one as this master.
 func (m *Master) connectGateways() (all []string) {
 	if m.cfg.Connect == nil {
 		return nil

@@ -8,7 +8,7 @@ import (
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 
-// askWitness implements health.Deps.AskWitness. A worker of an earlier release never reports silence.
+// askWitness implements health.Deps.AskWitness.
 func (d *leader) askWitness(
 	ctx context.Context, workerID string, addresses []string, timeout time.Duration,
 ) map[string]bool {

@@ -17,7 +17,6 @@ func stepwise(t *testing.T, test func(t *testing.T, c *testCluster)) {
 	inVirtualTime(t, func(t *testing.T) {
 		c := newTestCluster(t, "w1", "w2", "w3")
 		defer func() { c.stop() }()
-		c.Do(&fsm.RaiseFormat{To: fsm.NewestFormat()}, nil)
 		time.Sleep(10 * time.Second)
 		for w := range c.State().Workers() {
 			c.monitor.SessionStarted(w.ID, w.Incarnation, goHeartbeat)

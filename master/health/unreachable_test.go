@@ -15,7 +15,6 @@ import (
 // newBusyCluster returns a cluster in the newest format whose leader has heard its workers for a while.
 func newBusyCluster(t *testing.T, ids ...string) *testCluster {
 	c := newTestCluster(t, ids...)
-	c.Do(&fsm.RaiseFormat{To: fsm.NewestFormat()}, nil)
 	c.heartbeat(ids...)
 	time.Sleep(10 * time.Second)
 	return c

@@ -4,9 +4,7 @@ import (
 	"bytes"
 	"context"
 	"log/slog"
-	"net"
 	"os"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -18,7 +16,6 @@ import (
 	"github.com/firesteel/firesteel/internal/daemon/snapfile"
 	"github.com/firesteel/firesteel/internal/spec/storedfiles"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 )
 
@@ -60,45 +57,21 @@ func (c *trio) deleteChunk(n int) {
 	}
 }
 
-// withoutCheckFiles makes a master serve only the methods of 0.8.0.
-func (c *trio) withoutCheckFiles(n int) {
-	service := clusterpb.Jobs_ServiceDesc
-	service.Methods = slices.DeleteFunc(slices.Clone(service.Methods), func(m grpc.MethodDesc) bool {
-		return m.MethodName == "CheckFiles"
-	})
-	ln, err := net.Listen("tcp", "127.0.0.1:0")
-	c.must(err)
-	port := grpc.NewServer(grpc.WaitForHandlers(true))
-	port.RegisterService(&service, c.servers[n])
-	go func() { _ = port.Serve(ln) }()
-	c.Cleanup(port.Stop)
-	c.addresses[n] = ln.Addr().String()
-}
-
 func TestCensusCountsOnlyCompleteCopies(t *testing.T) {
 	t.Parallel()
-	for _, version := range []string{"current", "0.8.0"} {
-		t.Run(version, func(t *testing.T) {
-			t.Parallel()
-			c := withWork(t)
-			if version == "0.8.0" {
-				c.withoutCheckFiles(1)
-				c.withoutCheckFiles(2)
-			}
-			c.deleteChunk(1)
-			c.expectHoldings("m0", storedfiles.Complete)
-			c.expectHoldings("m1", storedfiles.Partial)
-			c.expectHoldings("m2", storedfiles.Absent)
-			c.must(c.servers[2].FetchAll(t.Context(), c.State()))
-			_, before := c.servers[2].files.list()
-			c.expectHoldings("m2", storedfiles.Complete)
-			if _, after := c.servers[2].files.list(); after != before {
-				t.Error("the census has changed a record")
-			}
-			c.down[2].Store(true)
-			c.expectHoldings("m2", storedfiles.Unknown)
-		})
+	c := withWork(t)
+	c.deleteChunk(1)
+	c.expectHoldings("m0", storedfiles.Complete)
+	c.expectHoldings("m1", storedfiles.Partial)
+	c.expectHoldings("m2", storedfiles.Absent)
+	c.must(c.servers[2].FetchAll(t.Context(), c.State()))
+	_, before := c.servers[2].files.list()
+	c.expectHoldings("m2", storedfiles.Complete)
+	if _, after := c.servers[2].files.list(); after != before {
+		t.Error("the census has changed a record")
 	}
+	c.down[2].Store(true)
+	c.expectHoldings("m2", storedfiles.Unknown)
 }
 
 func TestFailedCopiesAreLoggedOnceAndReported(t *testing.T) {

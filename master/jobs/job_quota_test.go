@@ -49,7 +49,6 @@ func TestJobQuotaOfEachUser(t *testing.T) {
 
 func TestReaddedUserInheritsNoJobQuota(t *testing.T) {
 	m := fsmtest.New(t)
-	m.Do(&fsm.RaiseFormat{To: fsm.NewestFormat()}, nil)
 	add := func(token string, at int64) {
 		m.Do(&fsm.AddUser{Name: "ana", Role: fsm.RoleSubmitter, At: at,
 			Secret: fsm.UserSecret{Salt: make([]byte, 16), KeyID: "key"},

@@ -19,7 +19,6 @@ func TestDisconnectedDriverIsGoneAfterARefusalOrTheTimeout(t *testing.T) {
 	}
 	defer ln.Close()
 	m := fsmtest.New(t)
-	m.Do(&fsm.RaiseFormat{To: fsm.NewestFormat()}, nil)
 	r := m.AppRequest(ln.Addr().(*net.TCPAddr).Port)
 	r.App.DriverHost, r.App.DriverRef, r.App.Session = "127.0.0.1", nil, fsm.SessionHash("session")
 	var app fsm.NativeRegistered

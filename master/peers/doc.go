@@ -11,7 +11,7 @@
 // The messages of the supported Spark versions differ in few classes, but Java rejects a class with
 // another serialVersionUID. The first message of a connection reveals the Scala version, and a
 // registration most of the rest. Identifier probes for the feature release; see
-// releases.Table.Question. The registration stores the result as a label such as 4.1/2.13@4.2, so
-// the scheduler compares only labels. Further probes separate incompatible patch releases, but only
+// releases.Table.ClassQuestion. The registration stores the result as a label such as 4.1/2.13@4.2,
+// so the scheduler compares only labels. Further probes separate incompatible patch releases, but only
 // if the workers announce several, so that older workers keep getting work.
 package peers

@@ -31,7 +31,6 @@ func TestOnlyItsOwnerClaimsADriver(t *testing.T) {
 		{"", clusters, linked}, {"", bobs, refused},
 	} {
 		m := fsmtest.New(t)
-		m.Do(&fsm.RaiseFormat{To: 2}, nil)
 		m.Worker("w1")
 		id := runDriver(m, c.owner)
 		address := wire.Address{Host: "driver", Port: 4000}
@@ -74,7 +73,6 @@ func registrationOn(t *testing.T, p *rpcenv.Peer, driver wire.Address, runID str
 func TestClaimOfAnUnknownDriver(t *testing.T) {
 	t.Parallel()
 	m := fsmtest.New(t)
-	m.Do(&fsm.RaiseFormat{To: 2}, nil)
 	m.Worker("w1")
 	behind := m.State()
 	id := runDriver(m, "alice")

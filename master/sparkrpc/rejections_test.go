@@ -48,7 +48,6 @@ func TestRejectedRequestIsRecordedOnce(t *testing.T) {
 	} {
 		t.Run(reason, func(t *testing.T) {
 			m := fsmtest.New(t)
-			m.Do(&fsm.RaiseFormat{To: fsm.NewestFormat()}, nil)
 			p, registration := connectDriver(t, m, silent{})
 			scope.Must(t, p.Send("Master", registration))
 			var id string

@@ -15,7 +15,6 @@ import (
 func TestJobGetsASparkWithTheLibrariesOfItsCatalog(t *testing.T) {
 	t.Parallel()
 	m, s := fsmtest.New(t), newServer(t)
-	m.Do(&fsm.RaiseFormat{To: fsm.NewestFormat()}, nil)
 	builds := []string{releases.AnySpark}
 	for _, version := range []string{"4.1.4", "4.3.0"} { // Iceberg does not exist for 4.3
 		o, _ := findRelease(knownReleases(), version, "")

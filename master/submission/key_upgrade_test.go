@@ -28,7 +28,6 @@ func TestKeyOfEarlierRelease(t *testing.T) {
 
 func TestKeyOfRemovedUserIsNotInherited(t *testing.T) {
 	m := fsmtest.New(t)
-	m.Do(&fsm.RaiseFormat{To: fsm.NewestFormat()}, nil)
 	keyOfNewUser := func(token string) requestKey {
 		m.Do(&fsm.AddUser{Name: "ana", Role: fsm.RoleSubmitter, Secret: fsm.UserSecret{Salt: make([]byte, 16)},
 			Token: fsm.Token{ID: token, Hash: make([]byte, 32)}}, nil)

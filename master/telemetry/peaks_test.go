@@ -15,7 +15,6 @@ func TestPeaksAreCommittedOnlyWhenTheyGrow(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		m := fsmtest.New(t)
-		m.Do(&fsm.RaiseFormat{To: fsm.NewestFormat()}, nil)
 		m.Worker("w")
 		a := m.App(1)
 		m.Place(a, "w")

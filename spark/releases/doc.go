@@ -1,6 +1,6 @@
 // Package releases knows the Spark releases that Firesteel talks to: which serialVersionUIDs their
 // message classes have (Table), how to tell from a message which release sent it (ByCheckExistence,
-// Identify, VersionHint) and how to ask a peer for it (Table.Question), what applications and
+// Identify, VersionHint) and how to ask a peer for it (Table.ClassQuestion), what applications and
 // workers are matched by (Label), and which installed Spark an application can run on (InspectHome,
 // Match).
 //

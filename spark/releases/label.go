@@ -20,8 +20,7 @@ import (
 //	"spark=any"               see AnySpark
 //	"unsupported=3.3.4"       see LabelUnsupported
 //
-// Labels are stored, and earlier versions of Firesteel compare and display them. Those versions omit a
-// worker's label that has "=" but no "@" from their lists, which is why the later forms look like that.
+// Labels are stored, so their forms must not change.
 
 // AnySpark is the label of a driver that can run with any Spark release.
 const AnySpark = "spark=any"
@@ -64,17 +63,8 @@ func LabelAmong(b Build, probe int64, tasks TaskSUIDs, announced []string) strin
 	return LabelByClasses(b, probe, tasks)
 }
 
-// laterProbes are in our tables but not in those of all earlier versions of Firesteel, whose masters
-// label such an application by the number.
-var laterProbes = []int64{
-	-3876621010402737234, // 3.4 and 3.5.0 for Scala 2.13
-}
-
-// WorkerLabels returns the labels that one of Spark's own Workers can run: those of its own
-// release, which its ProbeClass determines.
-func WorkerLabels(b Build, probe int64) []string { return WorkerLabelsByClasses(b, probe, TaskSUIDs{}) }
-
-// WorkerLabelsByClasses is WorkerLabels for a Worker whose task classes may be known.
+// WorkerLabelsByClasses returns the labels that one of Spark's own Workers can run: those of its own
+// release, which its ProbeClass determines. Its task classes may be unknown.
 func WorkerLabelsByClasses(b Build, probe int64, tasks TaskSUIDs) []string {
 	label := LabelByClasses(b, probe, tasks)
 	build, release := SplitLabel(label)
@@ -88,7 +78,7 @@ func WorkerLabelsByClasses(b Build, probe int64, tasks TaskSUIDs) []string {
 	// Other task classes mean a release newer than the tables. Its drivers may have a build of their
 	// own, which a Worker's messages do not show.
 	newer := tasks.Known() && !slices.ContainsFunc(withProbe(b, probe), func(r known) bool { return r.Tasks == tasks })
-	if newer || slices.Contains(laterProbes, probe) {
+	if newer {
 		labels = append(labels, labelByNumber(b, probe))
 	}
 	return labels
@@ -122,9 +112,6 @@ func (h Home) releaseLabels() []string {
 	labels := []string{Label(h.Build, h.Version)}
 	if h.ProbeSUID != 0 {
 		labels = append(labels, LabelByClasses(h.Build, h.ProbeSUID, h.Tasks))
-	}
-	if slices.Contains(laterProbes, h.ProbeSUID) {
-		labels = append(labels, labelByNumber(h.Build, h.ProbeSUID))
 	}
 	return labels
 }

@@ -59,15 +59,15 @@ func TestSpark350IsNot34(t *testing.T) {
 	}
 }
 
-// The labels that masters and workers of commit ccbb884 use for releases that their tables lack.
+// The state may have these labels, which masters of commit ccbb884 gave to releases that their tables lacked.
 func TestLabelsOfEarlierVersions(t *testing.T) {
 	t.Parallel()
 	const byNumber = "?/2.13@xca3379baf22103ae"
 	h := homeOf(t, "3.5.0", "2.13")
-	for label, home := range map[string]Home{byNumber: h, "3.4/2.12@3.4=3.5.0": homeOf(t, "3.5.0", "2.12")} {
-		if _, ok := Match(AppOf(label), []Home{home}); !ok || !slices.Contains(home.Labels(), label) {
-			t.Errorf("%s is not run by %q", label, home.Labels())
-		}
+	const wish = "3.4/2.12@3.4=3.5.0"
+	home := homeOf(t, "3.5.0", "2.12")
+	if _, ok := Match(AppOf(wish), []Home{home}); !ok || !slices.Contains(home.Labels(), wish) {
+		t.Errorf("%s is not run by %q", wish, home.Labels())
 	}
 	if got := LabelAmong(h.Build, h.ProbeSUID, h.Tasks, []string{byNumber}); got != byNumber {
 		t.Errorf("with a Spark Worker that an earlier master has identified: %s", got)

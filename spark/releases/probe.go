@@ -13,7 +13,7 @@ import (
 // they share a build. The exception is 3.5.0, which has the number of 3.4 (see Ambiguous). The class
 // never occurs in a message of the deploy protocol.
 //
-// A peer reveals its own when asked (Question).
+// A peer reveals its own when asked (ClassQuestion).
 const ProbeClass = "org.apache.spark.TaskContext"
 
 // noGuess is not the serialVersionUID of any known class, so the answer to a question with it has
@@ -24,19 +24,14 @@ const noGuess = 1
 // "name".
 const probeField = "probe"
 
-// Question returns an ask to a peer's endpoint verifier that determines its release without a side
+// ClassQuestion returns an ask to a peer's endpoint verifier that determines its release without a side
 // effect. It is a CheckExistence with an additional field that contains the java.lang.Class of
-// ProbeClass with a guessed serialVersionUID (0: none).
+// a serializable class, such as ProbeClass, with a guessed serialVersionUID (0: none).
 //
 // Java ignores a field that a class does not have, but first compares the number of every class to
 // which the field refers. So a peer with the guessed number answers as to any CheckExistence and
-// logs nothing. Any other fails with an exception that contains its own number (ReadAnswer). Tried
+// logs nothing. Any other fails with an exception that contains its own number (ReadClassAnswer). Tried
 // with Spark's own Worker and driver of 3.4 to 4.3. See docs/internals/spark-protocol.md, "Releases".
-func (t *Table) Question(endpoint string, guess int64) (*javaser.Object, error) {
-	return t.ClassQuestion(endpoint, ProbeClass, guess)
-}
-
-// ClassQuestion is Question for any serializable class.
 func (t *Table) ClassQuestion(endpoint, className string, guess int64) (*javaser.Object, error) {
 	plain, err := t.Class(checkExistence)
 	if err != nil {
@@ -64,10 +59,7 @@ var mismatch = regexp.MustCompile(`InvalidClassException: (\S+)` +
 	`; local class incompatible: stream classdesc serialVersionUID = -?\d{1,19}, local class serialVersionUID = ` +
 	`(-?\d{1,19})\b`)
 
-// ReadAnswer returns the peer's number from the text with which it refused a Question.
-func ReadAnswer(text string) (probe int64, ok bool) { return ReadClassAnswer(ProbeClass, text) }
-
-// ReadClassAnswer is ReadAnswer for a ClassQuestion.
+// ReadClassAnswer returns the peer's number from the text with which it refused a ClassQuestion.
 func ReadClassAnswer(className, text string) (suid int64, ok bool) {
 	m := mismatch.FindStringSubmatch(text)
 	if m == nil || m[1] != className {

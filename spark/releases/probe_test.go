@@ -13,7 +13,7 @@ func TestQuestion(t *testing.T) {
 	t.Parallel()
 	for _, table := range Tables() {
 		for _, guess := range []int64{0, table.newest().ProbeSUID} {
-			q, err := table.Question("Worker", guess)
+			q, err := table.ClassQuestion("Worker", ProbeClass, guess)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -51,10 +51,10 @@ func TestReadAnswer(t *testing.T) {
 	const text = "java.io.InvalidClassException: org.apache.spark.TaskContext; local class incompatible: stream " +
 		"classdesc serialVersionUID = 1, local class serialVersionUID = -680335732533056488\n" +
 		"\tat java.base/java.io.ObjectStreamClass.initNonProxy(ObjectStreamClass.java:597)"
-	if n, ok := ReadAnswer(text); !ok || n != -680335732533056488 {
+	if n, ok := ReadClassAnswer(ProbeClass, text); !ok || n != -680335732533056488 {
 		t.Errorf("got %d, %v", n, ok)
 	}
-	if n, ok := ReadAnswer(WriteAnswer(5, -7)); !ok || n != -7 {
+	if n, ok := ReadClassAnswer(ProbeClass, WriteAnswer(5, -7)); !ok || n != -7 {
 		t.Errorf("got %d, %v", n, ok)
 	}
 	for _, text := range []string{
@@ -65,7 +65,7 @@ func TestReadAnswer(t *testing.T) {
 			"serialVersionUID = 1, local class serialVersionUID = 92233720368547758070000",
 		"java.lang.ClassNotFoundException: org.apache.spark.TaskContext",
 	} {
-		if n, ok := ReadAnswer(text); ok {
+		if n, ok := ReadClassAnswer(ProbeClass, text); ok {
 			t.Errorf("%q: got %d", text, n)
 		}
 	}

@@ -87,7 +87,7 @@ func sendNotice(a *executor.Attempt, out *output) {
 		_, err = io.WriteString(stream, text)
 		err = errors.Join(err, stream.Close())
 	}
-	if err != nil { // the driver is of an earlier version
+	if err != nil {
 		out.note("warning: %s", text)
 	}
 }

@@ -24,9 +24,8 @@ type slowLog struct {
 	proposals int
 }
 
-func newSlowLog(t *testing.T, format int) *slowLog {
+func newSlowLog(t *testing.T) *slowLog {
 	l := &slowLog{Machine: fsmtest.New(t)}
-	l.Do(&fsm.RaiseFormat{To: format}, nil)
 	return l
 }
 
@@ -52,18 +51,17 @@ func TestLimitsHoldUnderConcurrency(t *testing.T) {
 	settings := config.Master{Submissions: config.SubmissionLimits{PendingPerUser: 7},
 		ConnectServers: config.ConnectServers{MaxPerUser: 5}}
 	for _, c := range []struct {
-		format, masters int
-		servers         bool
-		accepted        int
-		message         string
+		servers  bool
+		accepted int
+		message  string
 	}{
-		{5, 3, true, 5, "too many Spark Connect servers"}, {4, 1, true, 5, "too many Spark Connect servers"},
-		{5, 3, false, 7, config.KeyMaxPendingPerUser}, {4, 1, false, 7, config.KeyMaxPendingPerUser},
+		{servers: true, accepted: 5, message: "too many Spark Connect servers"},
+		{accepted: 7, message: config.KeyMaxPendingPerUser},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			log := newSlowLog(t, c.format)
+			log := newSlowLog(t)
 			var all sync.WaitGroup
-			for master := range c.masters {
+			for master := range 3 {
 				propose := log.master(settings)
 				for i := range 12 {
 					cmd := driverOf("ana")
@@ -90,7 +88,7 @@ func TestLimitsHoldUnderConcurrency(t *testing.T) {
 func TestRejectedSubmissionsStayOutOfTheLog(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		log := newSlowLog(t, fsm.NewestFormat())
+		log := newSlowLog(t)
 		propose := log.master(config.Master{Submissions: config.SubmissionLimits{PendingPerUser: 1}})
 		first := driverOf("ana")
 		first.Key, first.KeepMS = "key", 1000

@@ -12,7 +12,6 @@ import (
 // The server of a user never loads the log of a removed user who had the same name.
 func TestLogsOfAnEarlierHolder(t *testing.T) {
 	m := fsmtest.New(t)
-	m.Do(&fsm.RaiseFormat{To: fsm.NewestFormat()}, nil)
 	addWithDriver := func(token string, at int64) string {
 		m.Do(&fsm.AddUser{Name: "ana", Role: fsm.RoleSubmitter, Secret: fsm.UserSecret{Salt: make([]byte, 16)},
 			Token: fsm.Token{ID: token, Hash: make([]byte, 32)}, At: at}, nil)

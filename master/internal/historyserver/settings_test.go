@@ -20,7 +20,6 @@ func TestServerGetsTheStorageSettingsOfItsApplication(t *testing.T) {
 	w.deps.State = m.State
 	w.deps.Site.Site.Properties = map[string]string{"spark.hadoop.fs.s3a.endpoint": "site", "spark.driver.cores": "8",
 		"spark.driver.extraClassPath": "/s3/*"}
-	m.Do(&fsm.RaiseFormat{To: fsm.NewestFormat()}, nil)
 	m.Do(&fsm.ChangeSettings{Set: map[string]string{
 		"spark.firesteel.connect.default.spark.hadoop.fs.s3a.path.style.access": "true"}}, nil)
 	m.Do(&fsm.AddUser{Name: "ana", Role: fsm.RoleSubmitter, Secret: fsm.UserSecret{Salt: make([]byte, 16)},

@@ -43,7 +43,6 @@ func inWorld(t *testing.T, f func(w *world)) {
 	synctest.Test(t, func(t *testing.T) {
 		w := &world{Machine: fsmtest.New(t), t: t, endTerm: func() {}, shows: busy, jobs: noJobs,
 			counted: map[Action]int{}}
-		w.Do(&fsm.RaiseFormat{To: fsm.NewestFormat()}, nil)
 		w.Worker("w")
 		w.configure(func(*fsm.QueueConfig) {})
 		w.giver = w.submit("ana")

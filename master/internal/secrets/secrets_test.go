@@ -32,7 +32,6 @@ func newStore(t *testing.T) store {
 	keys, err := ca.Credentials(authority.Master, "m1")
 	scope.Must(t, err)
 	m := fsmtest.New(t)
-	m.Do(&fsm.RaiseFormat{To: fsm.NewestFormat()}, nil)
 	for name, groups := range map[string][]string{"ana": {"data"}, "bob": {"data"}, "eve": nil} {
 		m.Do(&fsm.LoginUser{Name: name, Role: fsm.RoleSubmitter, Secret: fsm.UserSecret{Salt: make([]byte, 16)}}, nil)
 		m.Do(&fsm.UpdateUser{Name: name, AddGroups: groups}, nil)

@@ -60,18 +60,15 @@ func Submission(spec *job.Spec, after, user string) *clusterpb.SubmitJobRequest 
 }
 
 func writeRequest(w io.Writer, spec *job.Spec, source job.Source) error {
-	var items job.Spool // they decide how the spec is stored, which comes first
+	var items job.Spool // an invalid item is reported before any file is uploaded
 	defer items.Reset()
-	buffered, feature := bufio.NewWriterSize(&items, 256<<10), ""
+	buffered := bufio.NewWriterSize(&items, 256<<10)
 	for item, err := range source.Items() {
 		if err = cmp.Or(err, writeValue(buffered, item)); err != nil {
 			return err
 		}
-		if feature == "" {
-			feature = spec.NewFeature(item)
-		}
 	}
-	if err := cmp.Or(buffered.Flush(), writeValue(w, store(spec, feature))); err != nil {
+	if err := cmp.Or(buffered.Flush(), writeValue(w, storedSpec{Spec: *spec})); err != nil {
 		return err
 	}
 	for _, name := range commonFiles {

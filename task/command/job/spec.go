@@ -177,34 +177,6 @@ func (s *Spec) check(item Item) error {
 	return err
 }
 
-// NewFeature names what the task for an item needs that the first driver of detached jobs would run
-// with another meaning. It returns "" if there is nothing.
-func (s *Spec) NewFeature(item Item) string {
-	switch {
-	case item.Row != "" || s.usesColumns():
-		return "columns (--grid, --colsep, --header)"
-	case !s.Single && strings.Contains(strings.Join(s.templates(), " "), "{"+literalPrefix):
-		return "{" + literalPrefix + "...}"
-	case s.KillAfter != 0:
-		return "--kill-after"
-	case s.Shell && s.Line(item) != s.parse(strings.Join(s.argTemplates(item), " ")).fill(item, shellWords):
-		return "--shell with inputs inside quotes or expansions"
-	}
-	for _, pattern := range s.Collect {
-		if !slices.Equal(s.patterns(item, pattern), []string{s.parse(pattern).fill(item, asPattern)}) {
-			return "the pattern of --collect " + pattern
-		}
-	}
-	return ""
-}
-
-// usesColumns reports whether a replacement string names a column.
-func (s *Spec) usesColumns() bool {
-	return s.Columns && slices.ContainsFunc(s.templates(), func(text string) bool {
-		return slices.ContainsFunc(s.parse(text).holes, func(p placeholder) bool { return p.column != 0 })
-	})
-}
-
 // uploads returns the paths that all tasks get, and those that depend on the input.
 func (s *Spec) uploads() (shared, own []string) {
 	for _, path := range s.Uploads {

@@ -46,7 +46,7 @@ func (h *host) checkCopies() (missing int32, err error) {
 	if !members(s)[h.record.ID].GetHealthy() { // also if the leader's view is missing from the status
 		return 0, errors.New("the leader does not report it as healthy")
 	}
-	if s.GetStoredFiles().GetNeeded() == 0 { // also with a leader of 0.8.0 or older
+	if s.GetStoredFiles().GetNeeded() == 0 {
 		return 0, nil
 	}
 	for _, m := range s.GetStoredFiles().GetMasters() {

@@ -184,7 +184,7 @@ func (h *host) catchUp(fresh *host) error {
 		}
 	}
 	plan, err := fresh.plan()
-	if err != nil || fresh.cluster == nil { // masters before 0.8.0 describe the cluster only to a host that joins
+	if err != nil || fresh.cluster == nil { // no master has responded
 		return err
 	}
 	if len(plan) > 0 {

@@ -124,16 +124,13 @@ func TestReloadWaitsForTheSettings(t *testing.T) {
 	h.settings[storage.Setting] = "/srv/tables"
 	f.isError(h.reloadWorker(), "has not received")
 	f.ran()
-	h.cluster.Worker.Outdated = true // an older agent saves them only after a reload
-	f.isError(h.reloadWorker(), "has not received")
-	f.ran("reload " + workerUnit)
-	f.breaks("systemctl", "reload")
-	f.isError(h.reloadWorker(), "broken")
-	f.ran("reload " + workerUnit)
 	f.write(workerDir+"/cluster-settings.json", "{}")
 	f.isError(h.reloadWorker(), "has not received")
 	f.ran()
-	h.cluster.Worker.Outdated = false
+	f.must(config.SaveStored(h.path(workerDir), h.settings))
+	f.breaks("systemctl", "reload")
+	f.isError(h.reloadWorker(), "broken")
+	f.ran("reload " + workerUnit)
 	f.write(workerDir+"/cluster-settings.json", "{")
 	f.isError(h.reloadWorker(), "cluster-settings.json")
 }
