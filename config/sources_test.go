@@ -72,7 +72,7 @@ func TestUnreadableConfFileIsAnError(t *testing.T) {
 		if err := os.Symlink(c.file, filepath.Join(dir, c.file)); err != nil {
 			t.Fatal(err)
 		}
-		env, err := LoadSparkEnv(t.Context(), Env{c.variable: dir}, "")
+		env, err := loadSparkEnv(t.Context(), Env{c.variable: dir}, "")
 		if err == nil {
 			_, err = LoadMaster(MasterFlags{}, env)
 		}
@@ -112,7 +112,7 @@ func TestEachHomeHasItsOwnSetup(t *testing.T) {
 		}},
 	} {
 		before := Env{"PATH": os.Getenv("PATH"), "SPARK_CONF_DIR": c.confDir}
-		daemon, err := LoadSparkEnv(t.Context(), before, first)
+		daemon, err := loadSparkEnv(t.Context(), before, first)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -11,16 +11,6 @@ import (
 	"golang.org/x/text/encoding/unicode"
 )
 
-// LoadSparkEnv returns the environment as spark-class hands it to Spark's daemons: with what
-// conf/spark-env.sh sets, which wins over env. The file is a bash script in SPARK_CONF_DIR, else in
-// the conf directory of SPARK_HOME, else in that of home; without one, env is returned as it is,
-// and likewise where SPARK_ENV_LOADED is set. What the script prints goes to stderr. It is an error if
-// the script cannot be read, if it exits, or if a syntax error would make bash skip security settings.
-func LoadSparkEnv(ctx context.Context, env Env, home string) (Env, error) {
-	loaded, err := sparkenv.Load(ctx, env, home)
-	return loaded.Env, err
-}
-
 // HomeSetup is what the conf directory of a Spark home gives to the processes of that home.
 type HomeSetup struct {
 	Env Env // with SPARK_HOME and SPARK_CONF_DIR

@@ -1,11 +1,14 @@
 package config
 
 import (
+	"context"
 	"maps"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/firesteel/firesteel/internal/util/sparkenv"
 )
 
 // confDir makes <home>/conf/spark-env.sh, and returns both directories.
@@ -62,7 +65,7 @@ false
 		"of the first of two": {Env{"PATH": path, "SPARK_HOME": home + ", /b"}, "",
 			with(set, "SPARK_HOME", home+", /b")},
 	} {
-		got, err := LoadSparkEnv(t.Context(), c.env, c.home)
+		got, err := loadSparkEnv(t.Context(), c.env, c.home)
 		if name == "there is none" {
 			delete(got, "SPARK_HOME")
 		}
@@ -76,9 +79,14 @@ func TestLoadSparkEnvThatEnds(t *testing.T) {
 	t.Parallel()
 	for script, want := range map[string]string{"exit 3": "exit status 3", "exit 0": "called exit"} {
 		home, conf := confDir(t, script)
-		_, err := LoadSparkEnv(t.Context(), Env{"PATH": os.Getenv("PATH")}, home)
+		_, err := loadSparkEnv(t.Context(), Env{"PATH": os.Getenv("PATH")}, home)
 		if err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), conf) {
 			t.Errorf("%s: %v", script, err)
 		}
 	}
+}
+
+func loadSparkEnv(ctx context.Context, env Env, home string) (Env, error) {
+	loaded, err := sparkenv.Load(ctx, env, home)
+	return loaded.Env, err
 }

@@ -50,7 +50,7 @@ func TestLongHoldIsNotifiedAndKeepsItsWorkerListed(t *testing.T) {
 	h := withSchedule(t, 0)
 	h.startRunBefore(hourMS)
 	h.do(&WorkerLost{ID: "w", MayStillRun: true, Reason: "silent", At: 200}, nil)
-	n, ok := h.m.State().NextNotice("chat")
+	n, ok := h.m.State().nextNotice("chat")
 	if !ok || n.Run.State != RunActive || n.Run.Detail != "worker lost: silent" {
 		t.Errorf("notice = %+v, want one about the active run", n)
 	}

@@ -242,7 +242,7 @@ func keptSchedules(t *testing.T) keptLog {
 	h.do(&RequestRun{Key: nightly, Due: 1, At: 800}, nil)
 	h.do(&RequestRuns{Key: nightly, Due: []int64{2, 3}, At: 850}, nil)
 	h.do(&TestWebhook{Name: "chat", At: 900}, nil)
-	notice, _ := h.m.State().NextNotice("chat")
+	notice, _ := h.m.State().nextNotice("chat")
 	h.do(&NoteDelivery{Webhook: "chat", Number: notice.Number}, nil)
 	secret := Secret{ID: SecretID{Group: "etl", Name: "db"}, KeyID: "key", Ciphertext: []byte("sealed"), Updated: 1}
 	h.do(&SetSecret{secret}, nil)

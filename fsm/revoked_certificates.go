@@ -26,12 +26,6 @@ const keepsRevokedMasters behaviour = "keeps revoked masters"
 // RevokedCertificates returns them by serial number.
 func (s *State) RevokedCertificates() iter.Seq[*RevokedCertificate] { return all(s.revoked) }
 
-// CertificateRevoked reports whether the certificate with a serial number is revoked.
-func (s *State) CertificateRevoked(serial string) bool {
-	_, ok := s.revoked.Get([]byte(serial))
-	return ok
-}
-
 // RevokeCertificate revokes a machine's certificate.
 type RevokeCertificate struct {
 	Certificate RevokedCertificate `cbor:"1,keyasint"`

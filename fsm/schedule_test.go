@@ -88,7 +88,7 @@ func TestNoticesOfFailureAndRecovery(t *testing.T) {
 	h = h.restored()
 	h.refusedFor(WebhookInUse, &RemoveWebhook{"chat"})
 	var got [][2]int64
-	for n, ok := h.m.State().NextNotice("chat"); ok; n, ok = h.m.State().NextNotice("chat") {
+	for n, ok := h.m.State().nextNotice("chat"); ok; n, ok = h.m.State().nextNotice("chat") {
 		got = append(got, [2]int64{n.Run.Due, int64(n.Run.State)})
 		h.do(&NoteDelivery{Webhook: "chat", Number: n.Number}, nil)
 	}
@@ -156,7 +156,7 @@ func TestPauseRecordsAWaitingDueTime(t *testing.T) {
 	h := withSchedule(t, 0)
 	h.startRun(100)
 	h.do(&PauseSchedule{Key: nightly, Paused: true, At: 250, Outstanding: 200}, nil)
-	if n, ok := h.m.State().NextNotice("chat"); !ok || n.Run.State != RunMissed || n.Run.Due != 200 {
+	if n, ok := h.m.State().nextNotice("chat"); !ok || n.Run.State != RunMissed || n.Run.Due != 200 {
 		t.Errorf("the notice is %+v", n)
 	}
 	h.do(&RemoveSchedule{nightly}, nil)

@@ -145,7 +145,7 @@ func TestRestoredTokens(t *testing.T) {
 			t.Errorf("%s: %+v", id, k)
 		}
 	}
-	if !h.m.State().CertificateRevoked("1f") {
+	if !h.m.State().isRevoked("1f") {
 		t.Error("a revoked certificate is accepted again")
 	}
 }
@@ -161,7 +161,7 @@ func TestRevokedCertificates(t *testing.T) {
 	revoke("b", 2, 200)
 	revoke("c", 150, 300)
 	s := h.restored().m.State()
-	if s.CertificateRevoked("a") || !s.CertificateRevoked("b") || !s.CertificateRevoked("c") {
+	if s.isRevoked("a") || !s.isRevoked("b") || !s.isRevoked("c") {
 		t.Error("want b and c")
 	}
 	h.refused(CodeInvalid, &RevokeCertificate{})
@@ -224,8 +224,8 @@ func TestRevocationOfAMasterDoesNotExpire(t *testing.T) {
 	h.do(&RevokeCertificate{RevokedCertificate{Serial: "a", Subject: "master m3", At: 1, Expires: 100}}, nil)
 	h.do(&RevokeCertificate{RevokedCertificate{Serial: "b", Subject: "worker w1", At: 1, Expires: 100}}, nil)
 	h.do(&RevokeCertificate{RevokedCertificate{Serial: "c", Subject: "worker w2", At: 200, Expires: 300}}, nil)
-	if s := h.m.State(); !s.CertificateRevoked("a") || s.CertificateRevoked("b") {
-		t.Errorf("revoked: the master %t, the worker %t", s.CertificateRevoked("a"), s.CertificateRevoked("b"))
+	if s := h.m.State(); !s.isRevoked("a") || s.isRevoked("b") {
+		t.Errorf("revoked: the master %t, the worker %t", s.isRevoked("a"), s.isRevoked("b"))
 	}
 }
 
@@ -244,4 +244,9 @@ func TestNumberOfRevokedCertificatesIsLimited(t *testing.T) {
 	}
 	equal(t, "the last, one more and the last again are accepted", []bool{revoke("a"), revoke("b"), revoke("a")},
 		[]bool{true, false, true})
+}
+
+func (s *State) isRevoked(serial string) bool {
+	_, ok := s.revoked.Get([]byte(serial))
+	return ok
 }

@@ -43,7 +43,7 @@ func TestRevocationLastsWhileTheCertificateIsRenewable(t *testing.T) {
 	for day := int64(400); day < 410; day++ {
 		run(day, "other")
 		s := h.m.State()
-		if _, renewable := s.OutageStart(day * uptimeIntervalMS); s.CertificateRevoked("stolen") != renewable {
+		if _, renewable := s.OutageStart(day * uptimeIntervalMS); s.isRevoked("stolen") != renewable {
 			t.Errorf("day %d: renewable %t, revoked %t", day, renewable, !renewable)
 		}
 	}

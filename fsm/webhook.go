@@ -53,14 +53,6 @@ func (s *State) Notices(webhook string) iter.Seq[*Notice] {
 	return prefixed(s.notices, namePrefix(webhook))
 }
 
-// NextNotice returns the first of Notices.
-func (s *State) NextNotice(webhook string) (*Notice, bool) {
-	for n := range s.Notices(webhook) {
-		return n, true
-	}
-	return nil, false
-}
-
 // editWebhook stores a copy of a webhook, and returns it for changes.
 func (t *txn) editWebhook(name string) (*Webhook, *Refusal) {
 	old, ok := t.webhooks.Get([]byte(name))

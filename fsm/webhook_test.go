@@ -57,8 +57,15 @@ func TestWebhookLimits(t *testing.T) {
 	h.refusedFor(WebhookLimit, &PutWebhook{Name: "more"})
 
 	h.fill(MaxPendingNotices+1, func(int) Command { return &TestWebhook{Name: "chat"} })
-	oldest, _ := h.state().NextNotice("chat")
+	oldest, _ := h.state().nextNotice("chat")
 	equal(t, "oldest notice", oldest.Number, 2)
 	equal(t, "pending", h.webhook().Pending, MaxPendingNotices)
 	equal(t, "dropped", h.webhook().Dropped, 1)
+}
+
+func (s *State) nextNotice(webhook string) (*Notice, bool) {
+	for n := range s.Notices(webhook) {
+		return n, true
+	}
+	return nil, false
 }

@@ -12,7 +12,7 @@ import (
 func TestQueueMetrics(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
-	c.do(&fsm.RaiseFormat{To: 4}, worker(0, nil))
+	c.do(&fsm.RaiseFormat{To: fsm.NewestFormat()}, worker(0, nil))
 	wantLines(t, scrape(t, c.Handler(nil)), "firesteel_queues_enabled 0")
 
 	config := fsm.QueueConfig{Queues: []fsm.QueueSpec{fsm.NewQueue("etl"), fsm.NewQueue("default")}}

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/util/sparkenv"
 	"github.com/firesteel/firesteel/spark/auth"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/worker/internal/workertest"
@@ -328,11 +329,11 @@ var proofs = map[string]func(*testing.T){
 		home := t.TempDir()
 		workertest.WriteFile(t, filepath.Join(home, "conf", "spark-env.sh"), "SPARK_WORKER_CORES=5\n", 0o644)
 		for loaded, want := range map[string]string{"": "5", "1": ""} {
-			env, err := config.LoadSparkEnv(t.Context(), config.Env{"SPARK_ENV_LOADED": loaded}, home)
+			result, err := sparkenv.Load(t.Context(), config.Env{"SPARK_ENV_LOADED": loaded}, home)
 			if err != nil {
 				t.Fatal(err)
 			}
-			same(t, env.Get("SPARK_WORKER_CORES"), want)
+			same(t, result.Env["SPARK_WORKER_CORES"], want)
 		}
 	},
 	"SPARK_LOG_DIR": func(t *testing.T) { same(t, shuffleLog(t, config.Env{"USER": "me"}, "me", 100), 1) },

@@ -142,7 +142,7 @@ func TestPreviousReleaseLeadsOldData(t *testing.T) {
 	f.replace(current, follower)
 	f.awaitReadiness(current, follower, "state format 3.*finish-upgrade.* 503$")
 	for _, m := range masters {
-		f.until(previous, "clusterctl --address "+m.RPC()+" masters list | grep 'cluster data not upgraded'")
+		f.until(previous, "clusterctl --address "+m.RPC()+" status | grep 'cluster data not upgraded'")
 	}
 
 	f.sh(previous, "clusterctl masters finish-upgrade")

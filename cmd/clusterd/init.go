@@ -127,8 +127,9 @@ func (n *newCluster) make() error {
 	bundle.GossipKeys = []string{membership.GenerateKey()}
 	bundle.SparkSecret = authority.NewSparkSecret()
 	bundle.Masters, bundle.Setup = len(n.hosts), n.site
+	// The work in a used directory may still need the upgrade of a cluster without certificates.
 	_, err = os.Stat(filepath.Join(n.dataDir, storage.LogFile))
-	if errors.Is(err, fs.ErrNotExist) { // otherwise its work may still need the upgrade of a cluster without certificates
+	if errors.Is(err, fs.ErrNotExist) {
 		bundle.Generation = authority.LastGeneration
 	}
 	credentials, err := issuer.CredentialsWith(bundle, authority.Master, n.id)

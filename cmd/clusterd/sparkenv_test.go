@@ -16,6 +16,7 @@ import (
 	"github.com/firesteel/firesteel/chaos/netns"
 	"github.com/firesteel/firesteel/chaos/proc"
 	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/util/sparkenv"
 )
 
 func writeConf(t *testing.T, script string) string {
@@ -117,7 +118,8 @@ func TestSparkEnvSyntax(t *testing.T) {
 	t.Parallel()
 	load := func(script string) (config.Env, error) {
 		env := config.Env{"SPARK_CONF_DIR": writeConf(t, script), "PATH": os.Getenv("PATH")}
-		return config.LoadSparkEnv(t.Context(), env, "")
+		loaded, err := sparkenv.Load(t.Context(), env, "")
+		return loaded.Env, err
 	}
 	for script, valid := range map[string]bool{
 		"A=\"open\n": false, "if true; then\n": false, "fi\n": false, "[[ a b ]]\n": false,

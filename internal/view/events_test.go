@@ -13,7 +13,6 @@ import (
 // The test is not parallel, because it counts the allocations of the process.
 func TestLastEventsAreThoseOfTheWholeList(t *testing.T) {
 	m := fsmtest.New(t)
-	m.Do(&fsm.RaiseFormat{To: 4}, nil)
 	for port := range 200 {
 		r := m.AppRequest(port + 1)
 		r.App.Owner = []string{"ana", "ben"}[port%2]

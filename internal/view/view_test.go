@@ -77,7 +77,6 @@ func TestExecutorsAreActiveUntilTheyExit(t *testing.T) {
 func TestEventsOfForgottenAppsAreWithheld(t *testing.T) {
 	t.Parallel()
 	m := fsmtest.New(t)
-	m.Do(&fsm.RaiseFormat{To: 4}, nil)
 	for port := range 2 {
 		r := m.AppRequest(port + 1)
 		r.App.Owner = "ana"

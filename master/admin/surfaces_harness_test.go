@@ -66,7 +66,6 @@ func buildClusterctl(t *testing.T) string {
 func newSurfaces(t *testing.T, clusterctl string, maxDrivers int) *surfaces {
 	s := &surfaces{Machine: fsmtest.New(t), t: t, settings: scheduler.DefaultSettings(), clusterctl: clusterctl}
 	s.settings.MaxDrivers = maxDrivers
-	s.Do(&fsm.RaiseFormat{To: 4}, nil)
 	drivers := machines.NewDrivers(t.Context(), machines.DriverDeps{State: s.State, Log: fsmtest.Logger(),
 		Examine: func(context.Context, *clusterpb.ExamineMachineRequest) (*clusterpb.MachineReport, error) {
 			return nil, errors.New("the worker has no process")

@@ -30,7 +30,6 @@ func unlimited(*fsm.QueueSpec)   {}
 
 // largerThanWorker returns an application that only the workers of a pool can run.
 func largerThanWorker(s *surfaces) string {
-	s.Do(&fsm.RaiseFormat{To: 5}, nil)
 	s.Do(&fsm.ConfigurePools{Pools: []fsm.PoolSpec{{Name: "burst", Max: 1,
 		Worker: fsm.PoolWorker{Cores: 16, MemoryMB: 1024, Builds: []string{fsmtest.Build}}}}}, nil)
 	return s.app(cores(9)).ID
@@ -96,7 +95,6 @@ var appCases = []surfaceCase{
 		return s.app().ID
 	}},
 	{"WAITING", "DISK_FULL", 0, func(s *surfaces) string {
-		s.Do(&fsm.RaiseFormat{To: 5}, nil)
 		s.Do(&fsm.SetDiskPressure{ID: "w", Reason: "work directory /w: 1 MiB of 1 GiB are free", At: now()}, nil)
 		return s.app().ID
 	}},

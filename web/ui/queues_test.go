@@ -20,7 +20,7 @@ func shared(t testing.TB) *fakeMaster {
 	etl, ml := fsm.NewQueue("etl"), fsm.NewQueue("ml")
 	etl.Users, etl.Weight, etl.Guaranteed.Percent = []string{"etl", "finance-batch"}, 3, 25
 	ml.Users, ml.Groups, ml.Max.GPUs = []string{"ml-platform"}, []string{"research"}, new(8)
-	f.do(&fsm.RaiseFormat{To: 4}, nil)
+	f.do(&fsm.RaiseFormat{To: fsm.NewestFormat()}, nil)
 	f.do(&fsm.ConfigureQueues{At: now - 5*hour, Config: fsm.QueueConfig{
 		Queues: []fsm.QueueSpec{etl, ml, fsm.NewQueue("default")}, Preemption: fsm.DefaultPreemption()}}, nil)
 	f.history = slices.DeleteFunc(f.history, func(s usage.Sample) bool { return (now-s.At)/hour == 3 }) // a gap

@@ -76,7 +76,7 @@ func team(t testing.TB) *teamCluster {
 	t.Helper()
 	c := &teamCluster{fakeMaster: newMaster(t), workers: []string{"w1", "w2"}}
 	c.connect = "sc://cluster.example:15002"
-	c.do(&fsm.RaiseFormat{To: 5}, nil)
+	c.do(&fsm.RaiseFormat{To: fsm.NewestFormat()}, nil)
 	for _, id := range c.workers {
 		c.do(&fsm.RegisterWorker{Worker: fsm.Worker{ID: id, Host: id + ".example", Port: 7079, Cores: 16,
 			MemoryMB: 64 << 10, Kind: fsm.WorkerGo, Builds: []string{teamBuild}, Incarnation: "i",

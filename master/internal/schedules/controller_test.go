@@ -165,7 +165,7 @@ func TestRetriesBackOff(t *testing.T) {
 	w.after(time.Second)
 	w.after(119 * time.Second)
 	w.want("01:00 RETRYING 2 killed at th")
-	if _, notified := w.machine.State().NextNotice("chat"); notified {
+	if firstNotice(w.machine.State()) != nil {
 		t.Error("a failure is reported before the last attempt")
 	}
 	w.reject = errors.New("queue not found")

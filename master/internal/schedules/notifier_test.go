@@ -91,7 +91,7 @@ func TestRejectedNoticeBlocksNoLaterOne(t *testing.T) {
 				return &http.Response{StatusCode: 204, Body: http.NoBody}, nil
 			})}).Run(ctx)
 		hook, _ := w.machine.State().Webhook("chat")
-		if n, _ := w.machine.State().NextNotice("chat"); hook.Pending != 1 || n.Number != 1 || hook.Error == "" {
+		if n := firstNotice(w.machine.State()); hook.Pending != 1 || n.Number != 1 || hook.Error == "" {
 			t.Errorf("the webhook is %+v, and %+v is pending", hook, n)
 		}
 	})
@@ -125,4 +125,12 @@ func TestRejectedNoticesAreDropped(t *testing.T) {
 			t.Errorf("after %d posts and a delivery at %s, the webhook is %+v", posts, delivered, hook)
 		}
 	})
+}
+
+// firstNotice returns the oldest notice of the webhook chat, or nil.
+func firstNotice(s *fsm.State) *fsm.Notice {
+	for n := range s.Notices("chat") {
+		return n
+	}
+	return nil
 }

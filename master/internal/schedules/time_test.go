@@ -221,7 +221,7 @@ func TestRevertRepeatsNoDueTime(t *testing.T) {
 			w.run(60)
 			state := map[bool]string{false: "MISSED", true: "FAILED"}[submitted]
 			w.want("01:00 "+state+" 1 the schedule", "02:00 SUCCEEDED 1")
-			if n, _ := w.machine.State().NextNotice("chat"); n == nil || n.Run.Cause != fsm.CauseRestored {
+			if n := firstNotice(w.machine.State()); n == nil || n.Run.Cause != fsm.CauseRestored {
 				t.Errorf("the webhook gets %+v", n)
 			}
 		})
