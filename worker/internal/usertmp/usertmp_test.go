@@ -98,3 +98,24 @@ func TestLinkLastsAsLongAsItsTarget(t *testing.T) {
 		t.Errorf("%v is left", left)
 	}
 }
+
+func TestReplacedDirectoryDoesNotExpire(t *testing.T) {
+	other := withFiles(t, "tmp/data")
+	link := filepath.Join(t.TempDir(), "tmp-spark")
+	must(t, os.Symlink(string(other), link))
+	later := time.Now().Add(time.Hour)
+	deleted, err := Dir(link).Expire(t.Context(), later, later)
+	if deleted != 0 || !errors.Is(err, trusted.ErrUntrusted) {
+		t.Errorf("Expire through a link = %d, %v; want 0, %v", deleted, err, trusted.ErrUntrusted)
+	}
+}
+
+func TestShadowedHostDirectoryIsFound(t *testing.T) {
+	host, err := os.MkdirTemp("/tmp", "warehouse-")
+	must(t, err)
+	defer os.Remove(host)
+	d := withFiles(t, host+"/table", host+"-own/table")
+	if got := d.Shadows([]string{"/data", host + "/db", host, host + "-own"}); len(got) != 1 || got[0] != host {
+		t.Errorf("shadowed directories = %q, want only %s", got, host)
+	}
+}
