@@ -27,12 +27,8 @@ func (m *Manager) stopFormerMembers(ctx context.Context) {
 			continue
 		}
 		m.deps.Log.Info("stopping server of former group member", "driver", d.ID, "user", d.Owner)
-		retained := m.deps.Settings.RetainedDrivers
-		err := m.deps.Propose(ctx,
-			&fsm.WithdrawService{ID: d.ID, Reason: fsm.WithdrawnLeftGroup, At: now(), Retained: retained}, nil)
-		if fsm.RefusalCode(err) == fsm.CodeInvalid { // before format 5
-			err = m.deps.Propose(ctx, &fsm.KillDriver{ID: d.ID, At: now(), Retained: retained}, nil)
-		}
+		err := m.deps.Propose(ctx, &fsm.WithdrawService{ID: d.ID, Reason: fsm.WithdrawnLeftGroup, At: now(),
+			Retained: m.deps.Settings.RetainedDrivers}, nil)
 		if err != nil && ctx.Err() == nil {
 			m.deps.Log.Warn("server not withdrawn", "driver", d.ID, "error", err)
 		}

@@ -136,13 +136,13 @@ func (s *Spec) args(item Item) (args []string, err error) {
 func (s *Spec) argsOrFailure(item Item) []string {
 	args, err := s.args(item)
 	if err != nil {
-		return FailingCommand(err.Error())
+		return failingCommand(err.Error())
 	}
 	return args
 }
 
-// FailingCommand returns a command that prints a message and exits with 126.
-func FailingCommand(message string) []string {
+// failingCommand returns a command that prints a message and exits with 126.
+func failingCommand(message string) []string {
 	return []string{"/bin/sh", "-c", `printf '%s\n' ` + singleQuote("clusterctl: "+message) + " >&2; exit 126"}
 }
 

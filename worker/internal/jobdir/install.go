@@ -99,7 +99,8 @@ func (in *installation) attributesChanged(old installed, next sourceFile) bool {
 	}
 	isDescribed := !next.modified.IsZero()
 	differs := !next.modified.Equal(old.Origin) || next.mode != old.Mode
-	return next.isExecutable() != old.Executable || in.isIdle && isDescribed && differs
+	needsUpdate := in.isIdle && isDescribed && differs
+	return next.isExecutable() != old.Executable || needsUpdate
 }
 
 // noteDifference lists a file that the installation leaves as it is, unless it matches the source anyway.
