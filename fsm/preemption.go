@@ -69,7 +69,7 @@ type Victim struct {
 
 // Claim is the capacity for one executor or driver of a claimant on one worker, with the executors
 // that must be preempted to free it. There may be none. Victims on other workers free capacity below the maximum
-// of a queue, see State.ClaimsAcrossWorkers. A claim without a claimant only preempts its victims, see PreemptHold.
+// of a queue. A claim without a claimant only preempts its victims, see PreemptHold.
 type Claim struct {
 	For       Claimant         `cbor:"1,keyasint"`
 	WorkerID  string           `cbor:"2,keyasint"`

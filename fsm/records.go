@@ -49,8 +49,8 @@ type Worker struct {
 	Version string `cbor:"23,keyasint,omitempty"` // of its program; empty for Spark's own Worker
 	// Hostname is the name of its machine, if it has reported one. Host is often an IP address.
 	Hostname string `cbor:"24,keyasint,omitempty"`
-	// OnePython is set if a Connect server and its executors get one Python environment there, at their start. Read it
-	// through State.HasSessionPython.
+	// OnePython is set if a Connect server and its executors get one Python environment there, at their start. Only
+	// the records of workers before 0.7.0 have it.
 	OnePython bool `cbor:"96,keyasint,omitempty"`
 	// SettingsDigest identifies the stored settings with which it has started, see config.WorkerDigest.
 	SettingsDigest string `cbor:"392,keyasint,omitempty"`

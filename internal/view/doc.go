@@ -4,8 +4,8 @@
 //
 // A [Reader] returns views as the messages of the Admin service. Functions such as [AppOf] convert them to
 // the JSON types of clusterctl and the HTTP API. clusterctl calls these functions on replies from masters
-// of any version, so they must not depend on fields that older masters do not send.
+// of the previous release too, so they must not depend on fields that those do not send.
 //
-// JSON keys are never removed or renamed. Lists are never null, unknown values are "" or null, and memory
-// is in MiB.
+// Removing or renaming a documented JSON key is a break, see "Compatibility" in CONTRIBUTING.md. Lists are
+// never null, unknown values are "" or null, and memory is in MiB.
 package view

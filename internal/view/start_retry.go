@@ -32,7 +32,7 @@ func (r *Reader) startRetry(d *fsm.Driver) *clusterpb.StartRetry {
 		return v
 	}
 	for range r.state.AppsOfDriver(d) {
-		return nil // stock Spark Workers and earlier versions do not report that a process has started
+		return nil // stock Spark Workers do not report that a process has started
 	}
 	return v
 }

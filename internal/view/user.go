@@ -72,7 +72,7 @@ func UserListOf(reply *clusterpb.ListUsersReply) *UserList {
 	return out
 }
 
-// NameLinking is the result of turning linking by name on or off.
+// NameLinking is the state of linking by name.
 type NameLinking struct {
 	LinkByName bool     `json:"linkByName"`
 	Users      []string `json:"users"` // who are linked by name alone, and cannot use SSO while it is off

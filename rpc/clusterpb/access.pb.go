@@ -64,7 +64,7 @@ func (*WhoAmIRequest) Descriptor() ([]byte, []int) {
 type IdentifyRequest struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	Credential string                 `protobuf:"bytes,1,opt,name=credential,proto3" json:"credential,omitempty"`
-	// The worker enforces Person.restricted. Other workers are told that such a user is hidden.
+	// The worker enforces Person.restricted. Every worker sets it, because masters of 0.9.0 read it.
 	ChecksReaders bool `protobuf:"varint,80,opt,name=checks_readers,json=checksReaders,proto3" json:"checks_readers,omitempty"`
 	// An application or a run of a driver, for Person.may_read.
 	AppId         string `protobuf:"bytes,81,opt,name=app_id,json=appId,proto3" json:"app_id,omitempty"`

@@ -34,7 +34,7 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// Changes fail with FAILED_PRECONDITION until state format 7 is effective.
+// Catalogs manages the team catalogs.
 type CatalogsClient interface {
 	// ListCatalogs returns the catalogs of the caller's groups. An administrator gets all.
 	ListCatalogs(ctx context.Context, in *ListCatalogsRequest, opts ...grpc.CallOption) (*ListCatalogsReply, error)
@@ -111,7 +111,7 @@ func (c *catalogsClient) CheckCatalog(ctx context.Context, in *CheckCatalogReque
 // All implementations must embed UnimplementedCatalogsServer
 // for forward compatibility.
 //
-// Changes fail with FAILED_PRECONDITION until state format 7 is effective.
+// Catalogs manages the team catalogs.
 type CatalogsServer interface {
 	// ListCatalogs returns the catalogs of the caller's groups. An administrator gets all.
 	ListCatalogs(context.Context, *ListCatalogsRequest) (*ListCatalogsReply, error)

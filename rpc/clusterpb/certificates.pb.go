@@ -738,7 +738,7 @@ type CheckJoinReply struct {
 	WorkerHosts []string `protobuf:"bytes,4,rep,name=worker_hosts,json=workerHosts,proto3" json:"worker_hosts,omitempty"`
 	// The name by which clients reach all masters, if there is one.
 	DnsName string `protobuf:"bytes,5,opt,name=dns_name,json=dnsName,proto3" json:"dns_name,omitempty"`
-	// The stored settings that the caller's role needs. Unset until the state format can store any.
+	// The stored settings that the caller's role needs.
 	Settings *StoredSettings `protobuf:"bytes,6,opt,name=settings,proto3" json:"settings,omitempty"`
 	// Unset if it is DEAD or unknown.
 	Worker *MemberWorker `protobuf:"bytes,7,opt,name=worker,proto3" json:"worker,omitempty"`

@@ -5238,7 +5238,7 @@ type LaunchExecutor struct {
 	OwnerGroups []string `protobuf:"bytes,150,rep,name=owner_groups,json=ownerGroups,proto3" json:"owner_groups,omitempty"`
 	// Set with owner_groups if the cluster has several worker hosts, so a local directory cannot be shared.
 	SeveralHosts bool `protobuf:"varint,151,opt,name=several_hosts,json=severalHosts,proto3" json:"several_hosts,omitempty"`
-	// In addition to memory_mb, which is the heap. Not set before state format 6.
+	// In addition to memory_mb, which is the heap. Unset for a record from before state format 6.
 	NonHeap *NonHeapMemory `protobuf:"bytes,190,opt,name=non_heap,json=nonHeap,proto3" json:"non_heap,omitempty"`
 	// The values of the secrets that the application refers to, by environment variable.
 	SecretVariables map[string][]byte `protobuf:"bytes,300,rep,name=secret_variables,json=secretVariables,proto3" json:"secret_variables,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`

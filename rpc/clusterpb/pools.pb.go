@@ -561,7 +561,7 @@ func (x *PoolChange) GetAction() string {
 type StartPoolWorkerRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Pool  string                 `protobuf:"bytes,1,opt,name=pool,proto3" json:"pool,omitempty"`
-	// For how long the worker counts as used; at most a day. It has no effect before state format 6.
+	// For how long the worker counts as used; at most a day.
 	KeepMs        int64 `protobuf:"varint,2,opt,name=keep_ms,json=keepMs,proto3" json:"keep_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -35,7 +35,7 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// Changes fail with FAILED_PRECONDITION until state format 5 is effective.
+// Pools manages the worker pools.
 type PoolsClient interface {
 	// ListPools returns all pools with their workers.
 	ListPools(ctx context.Context, in *ListPoolsRequest, opts ...grpc.CallOption) (*ListPoolsReply, error)
@@ -123,7 +123,7 @@ func (c *poolsClient) ForgetPoolWorker(ctx context.Context, in *ForgetPoolWorker
 // All implementations must embed UnimplementedPoolsServer
 // for forward compatibility.
 //
-// Changes fail with FAILED_PRECONDITION until state format 5 is effective.
+// Pools manages the worker pools.
 type PoolsServer interface {
 	// ListPools returns all pools with their workers.
 	ListPools(context.Context, *ListPoolsRequest) (*ListPoolsReply, error)

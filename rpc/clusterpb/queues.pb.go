@@ -884,7 +884,7 @@ func (x *DisableQueuesRequest) GetDryRun() bool {
 
 type ApplyQueuesRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// YAML or JSON, in UTF-8 or UTF-16.
+	// YAML or JSON, in UTF-8, or in UTF-16 with a byte order mark.
 	File          []byte `protobuf:"bytes,1,opt,name=file,proto3" json:"file,omitempty"`
 	DryRun        bool   `protobuf:"varint,2,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
 	unknownFields protoimpl.UnknownFields

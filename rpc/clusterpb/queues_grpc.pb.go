@@ -39,7 +39,7 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// Changes and usage reports fail with FAILED_PRECONDITION until state format 4 is effective.
+// Queues manages the queues, and reports usage.
 type QueuesClient interface {
 	// ListQueues returns all queues, or none while queues are disabled.
 	ListQueues(ctx context.Context, in *ListQueuesRequest, opts ...grpc.CallOption) (*ListQueuesReply, error)
@@ -173,7 +173,7 @@ func (c *queuesClient) ReportUsage(ctx context.Context, in *ReportUsageRequest, 
 // All implementations must embed UnimplementedQueuesServer
 // for forward compatibility.
 //
-// Changes and usage reports fail with FAILED_PRECONDITION until state format 4 is effective.
+// Queues manages the queues, and reports usage.
 type QueuesServer interface {
 	// ListQueues returns all queues, or none while queues are disabled.
 	ListQueues(context.Context, *ListQueuesRequest) (*ListQueuesReply, error)

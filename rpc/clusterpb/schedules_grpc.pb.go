@@ -41,8 +41,7 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// Changes fail with FAILED_PRECONDITION until state format 6 is effective. A schedule is identified by NAME if it is
-// the caller's, and otherwise by OWNER/NAME.
+// A schedule is identified by NAME if it is the caller's, and otherwise by OWNER/NAME.
 type SchedulesClient interface {
 	// ListSchedules returns the schedules that the caller may see, each with its latest run.
 	ListSchedules(ctx context.Context, in *ListSchedulesRequest, opts ...grpc.CallOption) (*ListSchedulesReply, error)
@@ -58,7 +57,7 @@ type SchedulesClient interface {
 	RunSchedule(ctx context.Context, in *RunScheduleRequest, opts ...grpc.CallOption) (*RunScheduleReply, error)
 	// RemoveSchedule removes a schedule. Its drivers keep running.
 	RemoveSchedule(ctx context.Context, in *RemoveScheduleRequest, opts ...grpc.CallOption) (*RemoveScheduleReply, error)
-	// TransferSchedule gives a schedule, with its uploaded files, to another user. It requires state format 9.
+	// TransferSchedule gives a schedule, with its uploaded files, to another user.
 	TransferSchedule(ctx context.Context, in *TransferScheduleRequest, opts ...grpc.CallOption) (*TransferScheduleReply, error)
 	// ListWebhooks returns all webhooks, without the paths of their URLs.
 	ListWebhooks(ctx context.Context, in *ListWebhooksRequest, opts ...grpc.CallOption) (*ListWebhooksReply, error)
@@ -202,8 +201,7 @@ func (c *schedulesClient) RemoveWebhook(ctx context.Context, in *RemoveWebhookRe
 // All implementations must embed UnimplementedSchedulesServer
 // for forward compatibility.
 //
-// Changes fail with FAILED_PRECONDITION until state format 6 is effective. A schedule is identified by NAME if it is
-// the caller's, and otherwise by OWNER/NAME.
+// A schedule is identified by NAME if it is the caller's, and otherwise by OWNER/NAME.
 type SchedulesServer interface {
 	// ListSchedules returns the schedules that the caller may see, each with its latest run.
 	ListSchedules(context.Context, *ListSchedulesRequest) (*ListSchedulesReply, error)
@@ -219,7 +217,7 @@ type SchedulesServer interface {
 	RunSchedule(context.Context, *RunScheduleRequest) (*RunScheduleReply, error)
 	// RemoveSchedule removes a schedule. Its drivers keep running.
 	RemoveSchedule(context.Context, *RemoveScheduleRequest) (*RemoveScheduleReply, error)
-	// TransferSchedule gives a schedule, with its uploaded files, to another user. It requires state format 9.
+	// TransferSchedule gives a schedule, with its uploaded files, to another user.
 	TransferSchedule(context.Context, *TransferScheduleRequest) (*TransferScheduleReply, error)
 	// ListWebhooks returns all webhooks, without the paths of their URLs.
 	ListWebhooks(context.Context, *ListWebhooksRequest) (*ListWebhooksReply, error)

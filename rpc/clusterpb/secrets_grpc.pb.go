@@ -32,8 +32,7 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// No method returns a value. All fail with FAILED_PRECONDITION on a cluster without authentication, and until state
-// format 6 is effective.
+// No method returns a value. All fail with FAILED_PRECONDITION on a cluster without authentication.
 type SecretsClient interface {
 	// ListSecrets returns the secrets of the caller and of the caller's groups. An administrator gets those of all groups.
 	ListSecrets(ctx context.Context, in *ListSecretsRequest, opts ...grpc.CallOption) (*ListSecretsReply, error)
@@ -85,8 +84,7 @@ func (c *secretsClient) RemoveSecret(ctx context.Context, in *RemoveSecretReques
 // All implementations must embed UnimplementedSecretsServer
 // for forward compatibility.
 //
-// No method returns a value. All fail with FAILED_PRECONDITION on a cluster without authentication, and until state
-// format 6 is effective.
+// No method returns a value. All fail with FAILED_PRECONDITION on a cluster without authentication.
 type SecretsServer interface {
 	// ListSecrets returns the secrets of the caller and of the caller's groups. An administrator gets those of all groups.
 	ListSecrets(context.Context, *ListSecretsRequest) (*ListSecretsReply, error)

@@ -60,7 +60,7 @@ type Deps struct {
 	Reach func(ctx context.Context, master string, workers []string, timeout time.Duration) int
 }
 
-// Report is a master's own assessment as a successor. Earlier versions send the zero value.
+// Report is a master's own assessment as a successor.
 type Report struct {
 	Problem string // why it is unfit
 	// Recovered is the cause for which it has recently stepped down, if it passes the check again.

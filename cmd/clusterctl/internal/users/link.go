@@ -10,7 +10,7 @@ import (
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 
-// LinkByName turns linking by name "on" or "off". If setting is empty, it only reads it.
+// LinkByName ends linking by name if setting is "off", and only reads it if setting is empty. The masters reject "on".
 func LinkByName(ctx context.Context, cl clusterpb.UsersClient, setting string) (*view.NameLinking, error) {
 	if setting != "" {
 		reply, err := cl.SetLinkByName(ctx, &clusterpb.SetLinkByNameRequest{Enabled: setting == "on"})
