@@ -50,7 +50,7 @@ func TestMasterDefaults(t *testing.T) {
 		Failures: DefaultFailures,
 		ConnectServers: ConnectServers{IdleTimeout: time.Hour, MaxPerUser: 5, MaxAutoWarm: 4,
 			AutoWarmPeriod: 96 * time.Hour},
-		CountNonHeapMemory: true, Site: SiteDefaults{ForDrivers: true},
+		CountNonHeapMemory: true, Site: SiteDefaults{ForDrivers: true, FormerlyForDrivers: true},
 		History:     History{MemoryMiB: 1024, IdleTimeout: 15 * time.Minute},
 		Files:       DefaultFiles,
 		Submissions: DefaultSubmissionLimits,

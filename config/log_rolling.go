@@ -7,6 +7,21 @@ import (
 	"strconv"
 )
 
+// The default rotation retains about 1 GiB of each log.
+const (
+	defaultRollSize      = 128 * MiB
+	defaultRetainedFiles = 7
+)
+
+// defaultRetention returns MaxRetainedFiles for a rotation that does not set it. Spark retains all files, so a site
+// that has chosen its own rotation must lose no more than with the default one.
+func (l LogRolling) defaultRetention() int {
+	if l.Strategy != RollBySize {
+		return -1
+	}
+	return max(defaultRetainedFiles, int(defaultRetainedFiles*defaultRollSize/max(l.MaxSize, minRollSize)))
+}
+
 // Override returns l with an application's spark.executor.logs.rolling.* properties applied. If one is invalid or
 // unknown, it returns l and an error.
 func (l LogRolling) Override(properties map[string]string) (LogRolling, error) {
@@ -26,6 +41,10 @@ func (l LogRolling) Override(properties map[string]string) (LogRolling, error) {
 			return l, fmt.Errorf("unknown setting %s", key)
 		}
 		values[key] = properties[key]
+	}
+	const retention = prefix + "maxRetainedFiles"
+	if _, isOwn := properties[retention]; !isOwn && l.MaxRetainedFiles == l.defaultRetention() {
+		delete(values, retention)
 	}
 	r := &reader{conf: NewConf(values, nil)}
 	changed := r.logRolling()

@@ -29,6 +29,9 @@ func TestReference(t *testing.T) {
 			if name == "spark.local.dir" {
 				s.Default = "/tmp" // it is TMPDIR, if that is set
 			}
+			if name == "spark.executor.logs.rolling.maxRetainedFiles" {
+				s.Default = "7" // that of the default strategy, but the catalog is read with the other
+			}
 			if s.Default != "" && s.Default != "unlimited" {
 				s.Default = "`" + s.Default + "`"
 			}

@@ -18,11 +18,11 @@ func (m *Master) AfterRestart(stored map[string]string) Master {
 		}
 	}
 	r := &reader{conf: host.withStored(selected(stored, isForMasters))}
-	flags := MasterFlags{Host: new(catalogHost), HadNoDriverFiles: m.Site.formerlyOff}
+	flags := MasterFlags{Host: new(catalogHost), HadNoDriverFiles: m.Site.hadNoFiles}
 	restarted := r.master(flags, Env{"SPARK_LOCAL_HOSTNAME": catalogHost})
 	next.Submissions, next.WorkerTimeout = restarted.Submissions, restarted.WorkerTimeout
 	next.CountNonHeapMemory = restarted.CountNonHeapMemory
 	next.Site.ForDrivers = restarted.Site.ForDrivers
-	next.Site.formerlyOff = restarted.Site.formerlyOff
+	next.Site.FormerlyForDrivers = restarted.Site.FormerlyForDrivers
 	return next
 }

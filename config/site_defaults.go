@@ -22,13 +22,29 @@ const KeySparkDefaults = "spark.firesteel.submission.sparkDefaults"
 type SiteDefaults struct {
 	Properties map[string]string // references such as ${env:NAME} are left to the driver
 	ForDrivers bool              // they apply to submitted drivers, not only to Spark Connect servers
+	// FormerlyForDrivers is the value that ForDrivers had in releases before 0.10.0.
+	FormerlyForDrivers bool
 
-	formerlyOff bool // ForDrivers is a default that earlier releases did not have
-	withheld    []Ignored
+	hadNoFiles bool // see MasterFlags.HadNoDriverFiles
+	withheld   []Ignored
 }
 
-// FormerlyForDrivers returns the value that ForDrivers had in releases before 0.10.0.
-func (s SiteDefaults) FormerlyForDrivers() bool { return s.ForDrivers && !s.formerlyOff }
+// OfBackup returns a copy of m whose Site.FormerlyForDrivers is that of the cluster from which a backup comes. stored
+// has the settings in the backup.
+func (m *Master) OfBackup(stored map[string]string, hadCertificates bool) *Master {
+	next := *m
+	value, isStored := stored[KeySparkDefaults]
+	switch {
+	case m.Overrides(KeySparkDefaults):
+	case isStored:
+		next.Site.FormerlyForDrivers = strings.EqualFold(strings.TrimSpace(value), "true")
+	case hadCertificates && m.HasKeyring(): // a restore with the keys also brings the marks in the credentials
+		next.Site.FormerlyForDrivers = !m.Site.hadNoFiles
+	default:
+		next.Site.FormerlyForDrivers = hadCertificates
+	}
+	return &next
+}
 
 // ReadSiteDefaults returns the properties of a spark-defaults.conf that are meant for drivers.
 func ReadSiteDefaults(path string) (map[string]string, error) {
@@ -48,7 +64,9 @@ func (r *reader) siteDefaults(flags MasterFlags, redaction *regexp.Regexp) SiteD
 		"give drivers from REST and clusterctl the [site "+
 			"defaults](../operations/settings.md#site-defaults)"))}
 	_, isSet := r.conf.Raw(KeySparkDefaults)
-	s.formerlyOff = flags.HadNoDriverFiles && !isSet
+	s.hadNoFiles = flags.HadNoDriverFiles
+	wasOffByDefault := s.hadNoFiles && !isSet
+	s.FormerlyForDrivers = s.ForDrivers && !wasOffByDefault
 	isSecret := func(key, value string) bool { return looksSecret(redaction, key, value) }
 	s.add(DefaultPropertiesFile(r.conf.env), isSecret, nil)
 	if dir := r.conf.env.Get(sparkenv.OwnDirVariable); dir != "" {

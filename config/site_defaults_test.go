@@ -103,8 +103,8 @@ func TestSiteDefaultsForDriversBeforeAndAfterAnUpgrade(t *testing.T) {
 			env["SPARK_MASTER_OPTS"] = "-D" + KeySparkDefaults + "=" + c.setting
 		}
 		site := siteOf(t, MasterFlags{HadNoDriverFiles: c.hadNoFiles}, env).Site
-		if site.FormerlyForDrivers() != c.before || site.ForDrivers != c.after {
-			t.Errorf("%+v: before = %t, after = %t", c, site.FormerlyForDrivers(), site.ForDrivers)
+		if site.FormerlyForDrivers != c.before || site.ForDrivers != c.after {
+			t.Errorf("%+v: before = %t, after = %t", c, site.FormerlyForDrivers, site.ForDrivers)
 		}
 	}
 }

@@ -202,3 +202,24 @@ func TestEveryDaemonHasTheSameDefaults(t *testing.T) {
 		t.Error("python.downloads = false, want true")
 	}
 }
+
+func TestOwnRotationRetainsAtLeastAsMuchAsTheDefault(t *testing.T) {
+	t.Parallel()
+	const prefix = "spark.executor.logs.rolling."
+	site, err := LoadWorker(WorkerFlags{}, Env{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for setting, want := range map[string]int{"maxSize=1m": 896, "maxSize=1g": 7, "strategy=time": -1,
+		"maxRetainedFiles=3": 3} {
+		w, err := LoadWorker(WorkerFlags{}, Env{"SPARK_WORKER_OPTS": "-D" + prefix + setting})
+		if err != nil || w.Logs.MaxRetainedFiles != want {
+			t.Errorf("files of a worker with %s = %d, %v, want %d", setting, w.Logs.MaxRetainedFiles, err, want)
+		}
+		key, value, _ := strings.Cut(prefix+setting, "=")
+		own, err := site.Logs.Override(map[string]string{key: value})
+		if err != nil || own.MaxRetainedFiles != want {
+			t.Errorf("retained files of a driver with %s = %d, %v, want %d", setting, own.MaxRetainedFiles, err, want)
+		}
+	}
+}

@@ -398,14 +398,15 @@ func (r *reader) logRolling() LogRolling {
 	l := LogRolling{
 		Strategy: r.str(RollBySize, r.about("spark.executor.logs.rolling.strategy",
 			"log rotation for executors and drivers: time, size, or empty to disable it")),
-		MaxSize: r.bytes(128*MiB, Byte, r.about("spark.executor.logs.rolling.maxSize",
+		MaxSize: r.bytes(defaultRollSize, Byte, r.about("spark.executor.logs.rolling.maxSize",
 			"size in bytes at which a log is rolled, for the size strategy")),
-		MaxRetainedFiles: r.integer(7, r.about("spark.executor.logs.rolling.maxRetainedFiles",
-			"number of rolled log files to retain; 0 or less retains all")),
 		Compress: r.boolean(false, r.about("spark.executor.logs.rolling.enableCompression",
 			"compress rolled log files")),
 	}
 	l.MaxSize = max(l.MaxSize, minRollSize)
+	l.MaxRetainedFiles = r.integer(l.defaultRetention(), r.about("spark.executor.logs.rolling.maxRetainedFiles",
+		"number of rolled log files to retain; 0 or less retains all. With a smaller maxSize, the default is as many "+
+			"as fit into 896 MiB, and with the time strategy it is all"))
 	const key = "spark.executor.logs.rolling.strategy"
 	switch l.Strategy {
 	case RollNever, RollBySize:

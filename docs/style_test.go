@@ -15,7 +15,7 @@ const maxColumns, tabWidth = 120, 4
 // oldNames matches identifiers that were replaced by the terms of the field. Ordinary words do not
 // belong here: a name is old, a word may be right elsewhere.
 var oldNames = regexp.MustCompile(`(?i)\b(secondOpinion|seekAdmission|appLink|goLine|jvmLine|driverLine|relayLine|` +
-	`holdBack|lateCopy|spaceReluctance|seenGone|killAsked|evictAsked|isAsked|farewellTime|maxAlike|forgetAlike|` +
+	`holdBack|lateCopy|spaceReluctance|seenGone|evictAsked|isAsked|farewellTime|maxAlike|forgetAlike|` +
 	`workerReconciled|leaderMute|leaderDeaf|leaderHears|maxKeeperPause|blindFor)\b`)
 
 var generated = regexp.MustCompile(`(?m)^// Code generated .* DO NOT EDIT\.$`)

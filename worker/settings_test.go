@@ -243,7 +243,6 @@ func cores(w config.Worker) any     { return w.Cores }
 func memory(w config.Worker) any    { return w.MemoryMiB }
 func work(w config.Worker) any      { return w.WorkDir }
 func local(w config.Worker) any     { return w.LocalDirs }
-func rolling(w config.Worker) any   { return w.Logs }
 
 // secretOf is the proof that a worker with a setting has the secret "s".
 func secretOf(key, value string) func(*testing.T) {

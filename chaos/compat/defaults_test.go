@@ -40,13 +40,14 @@ func TestScheduleKeepsItsWarehouse(t *testing.T) {
 	f.sh(old, "clusterctl settings set "+zone+"=Japan\n"+create+"old "+f.application("old"))
 	before := map[string]string{warehouse: "", zone: "Japan"}
 	f.expectProperties(old, "old", 1, before)
-	f.sh(old, "clusterctl snapshot save before.snapshot")
+	f.sh(old, "clusterctl snapshot save before.snapshot; clusterctl schedule export old >old.yaml")
 
 	f.upgradeSingleMaster(old, current)
 	f.expectProperties(current, "old", 2, before)
 	const note = "Schedule old now has spark.firesteel.submission.sparkDefaults=false.*" + zone
-	f.expect(current, "clusterctl masters finish-upgrade", note)
+	f.expect(current, "clusterctl masters finish-upgrade", note+".*\nDrivers that are submitted from now on")
 	f.expect(current, "clusterctl schedule export old", `sparkDefaults: "?false`)
+	f.expect(current, "! clusterctl schedule apply old.yaml 2>&1", "would use other tables")
 	f.expectProperties(current, "old", 3, before)
 	f.sh(current, create+"new "+f.application("new"))
 	after := map[string]string{warehouse: "/srv/site", zone: "Japan"}
@@ -81,9 +82,13 @@ func TestWorkOfAnOldClusterKeepsItsCatalogs(t *testing.T) {
 
 	f.upgradeSingleMaster(old, current)
 	f.expectProperties(current, "ana/nightly", 2, onSite)
-	f.expect(current, "clusterctl masters finish-upgrade", "(?s)Team catalog lake now has the site's "+database+
+	f.expect(current, "clusterctl masters finish-upgrade", "(?s)Team catalog lake now has .*"+database+
 		"=sales.*User ana keeps the site's team catalog site.*Schedule ana/nightly now has team catalog site")
 	f.expectProperties(current, "ana/nightly", 3, onSite)
+	f.sh(current, "clusterctl catalog update lake --yes --conf spark.sql.shuffle.partitions=17")
 	f.expect(current, "clusterctl catalog show lake", "defaultDatabase.*sales")
+	f.sh(current, as("ana", "clusterctl schedule create --cron '0 0 29 2 *' --conf "+catalog+"=lake later "+
+		f.application("later")))
+	f.expectProperties(current, "ana/later", 1, map[string]string{catalog: "lake", database: "sales"})
 	f.expect(current, "clusterctl masters finish-upgrade", "^The upgrade is already finished[^\n]*$")
 }

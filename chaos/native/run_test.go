@@ -19,7 +19,7 @@ func TestCommands(t *testing.T) {
 		"in|x,y 2|/usr")
 	u.expect(`run --each d/a.b -- echo {} {.} {/} {//} {/.} {#}`, "d/a.b d/a a.b d a 1")
 	u.expect(`printf 'a b\n$(id)\n' | run --each - -k --tag --shell -- 'echo {} | cat'`, "a b\ta b|$(id)\t$(id)")
-	u.expect(`printf 'caf\351\n' >list; run --each @list -- echo | cmp - list`, "")
+	u.expect(`printf 'caf\351\n' >list; touch "$(cat list)"; run --each @list -- echo | cmp - list`, "")
 	u.expect(`run --each 3..1 -k --shell -- 'sleep 0.{}; seq {}00000' |
 		cmp - <(seq 300000; seq 200000; seq 100000)`, "")
 	u.expect(`run --each 1..9 -j1 --shell -- "mkdir $PWD/lock; sleep 0.0{}; rmdir $PWD/lock"`, "")

@@ -22,6 +22,8 @@ var ErrOldData = errors.New("cluster data not upgraded")
 const fullRestart = "stop all masters and workers, back up the masters' data directories, and start them all with " +
 	"this version"
 
+var errOldMajority = fmt.Errorf("%w: most masters are down or older than 0.9.0; %s", ErrOldData, fullRestart)
+
 // RaiseOldData saves a backup of a state that is older than fsm.LiveFormat, and raises it to that format. Only the
 // leader may call it.
 //
@@ -33,7 +35,7 @@ func (m *Member) RaiseOldData(ctx context.Context) error {
 		return nil
 	}
 	if !m.majoritySupports(ctx, fsm.LiveFormat) {
-		return fmt.Errorf("%w: most masters are down or older than 0.9.0; %s", ErrOldData, fullRestart)
+		return errOldMajority
 	}
 	path, err := m.cfg.SaveOldData(s)
 	if err != nil {
@@ -101,7 +103,7 @@ func (m *Member) OldDataProblem() error {
 		return nil
 	}
 	if m.node.HasState() && m.node.ElectionProblem() != "" { // gossip does not show the first release
-		return fmt.Errorf("%w: most masters are down or older than 0.9.0; %s", ErrOldData, fullRestart)
+		return errOldMajority
 	}
 	if s.ClusterID() == "" || m.node.LeaderID() == "" {
 		return nil

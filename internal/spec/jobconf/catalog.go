@@ -194,6 +194,25 @@ func SelectsDatabase(key string) bool {
 	return isOption && slices.Contains(databaseOptions, "."+option)
 }
 
+// DefaultPrefix returns the prefix of the settings of a team catalog that are site defaults for this work.
+func (w Work) DefaultPrefix() string {
+	if w.Server || w.isConnectJob() {
+		return teamcatalog.ServerDefaultPrefix
+	}
+	return teamcatalog.DriverDefaultPrefix
+}
+
+// databaseDefaults returns the first database that the settings of a team catalog give to work as a site default.
+func (w Work) databaseDefaults(catalog map[string]string) map[string]string {
+	defaults := map[string]string{}
+	for name, value := range catalog {
+		if key, applies := strings.CutPrefix(name, w.DefaultPrefix()); applies && SelectsDatabase(key) {
+			defaults[key] = value
+		}
+	}
+	return defaults
+}
+
 // sparkCatalogKey returns the property of the Spark catalog in which unqualified names are resolved.
 func sparkCatalogKey(properties map[string]string) string {
 	return "spark.sql.catalog." + cmp.Or(strings.TrimSpace(properties[defaultCatalogKey]), sessionCatalog)

@@ -15,7 +15,7 @@ func hasFormerPrecedence(s *fsm.State) bool { return s.HasFormerDefaults() && !s
 // filesForDrivers reports whether a driver gets the site's spark-defaults.conf files without asking for them.
 func filesForDrivers(s *fsm.State, master *config.Master) bool {
 	if s.HasFormerDefaults() {
-		return master.Site.FormerlyForDrivers()
+		return master.Site.FormerlyForDrivers
 	}
 	return master.Site.ForDrivers
 }

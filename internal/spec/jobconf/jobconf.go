@@ -130,6 +130,9 @@ func Resolve(s *fsm.State, site Site, w Work) Result {
 	} else {
 		r.setAll(ofSite, FromSite)
 	}
+	if ofSite != nil && !hasFormerPrecedence(s) {
+		r.setAll(w.databaseDefaults(ofCatalog), FromSite)
+	}
 	maps.Copy(own, JoinLists(ofSite, own, w.Resource))
 	r.setAll(own, w.source())
 	r.announceCatalog(w, withJavaOptions(ofSite))

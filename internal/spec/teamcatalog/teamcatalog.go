@@ -37,6 +37,13 @@ const KeptProperty = "spark.firesteel.submission.keptCatalog"
 // TeamCatalog.java applies these defaults if the code of the application declines the catalog.
 const OverriddenPrefix = "spark.firesteel.submission.overridden."
 
+// These prefixes precede a setting of a catalog that takes the place of a site default for its first database. Like a
+// site default, it yields to an application's own value, and does not reach a driver from spark-submit.
+const (
+	DriverDefaultPrefix = "spark.sql.firesteel.driverDefault."
+	ServerDefaultPrefix = "spark.sql.firesteel.serverDefault." // for Spark Connect servers and their jobs
+)
+
 var (
 	nameSyntax = regexp.MustCompile(`^[A-Za-z][\w-]{0,62}$`)
 	keySyntax  = regexp.MustCompile(`^spark\.[^\s=]+$`)

@@ -3,6 +3,7 @@ package pinning
 import (
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/spec/jobconf"
@@ -25,20 +26,25 @@ func lostDatabases(before, after jobconf.Result) map[string]string {
 	return lost
 }
 
-// pinCatalogs stores the site's first database in each team catalog to which it has applied.
+// pinCatalogs stores the site's first database in each team catalog to which it has applied. It remains a default
+// there, because a setting of the catalog would also move the work that has another database, or none.
 func (p *plan) pinCatalogs() {
 	for c := range p.before.Catalogs() {
-		session := jobconf.Work{Server: true, Properties: map[string]string{storage.CatalogProperty: c.Name}}
-		lost := lostDatabases(p.resolve(session))
-		if len(lost) == 0 {
+		selection := map[string]string{storage.CatalogProperty: c.Name}
+		added := map[string]string{}
+		for _, w := range []jobconf.Work{{Server: true, Properties: selection}, {Properties: selection}} {
+			for key, value := range lostDatabases(p.resolve(w)) {
+				added[w.DefaultPrefix()+key] = value
+			}
+		}
+		if len(added) == 0 {
 			continue
 		}
 		pinned := *c
-		pinned.Properties = merged(c.Properties, lost)
+		pinned.Properties = merged(c.Properties, added)
 		pinned.Updated = p.at
 		p.add(&fsm.PutCatalog{Catalog: pinned, Replaces: c.Updated},
-			"Team catalog %s now has the site's %s, which takes precedence over an application's own value.",
-			c.Name, describe(lost))
+			"Team catalog %s now has the site's first database: %s.", c.Name, describe(added))
 	}
 }
 
@@ -68,16 +74,11 @@ func merged(properties, added map[string]string) map[string]string {
 	return all
 }
 
-// describe lists properties for a note. It shows only the values that select a database, since others may be secret.
-func describe(properties map[string]string) (text string) {
-	for i, key := range slices.Sorted(maps.Keys(properties)) {
-		if i > 0 {
-			text += ", "
-		}
-		text += key
-		if jobconf.SelectsDatabase(key) {
-			text += "=" + properties[key]
-		}
+// describe lists properties that are not secret, for a note.
+func describe(properties map[string]string) string {
+	var pairs []string
+	for _, key := range slices.Sorted(maps.Keys(properties)) {
+		pairs = append(pairs, key+"="+properties[key])
 	}
-	return text
+	return strings.Join(pairs, ", ")
 }

@@ -11,11 +11,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/spec/jobconf"
 )
+
+// formerFormat is the last state format with the former defaults.
+const formerFormat = fsm.SameDefaultsFormat - 1
 
 // pin is a change of one record.
 type pin struct {
@@ -41,7 +46,7 @@ type plan struct {
 	conflicts []conflict
 }
 
-// newPlan returns the plan for a state in fsm.LiveFormat.
+// newPlan returns the plan for a state in formerFormat.
 func newPlan(s *fsm.State, master *config.Master, at int64) *plan {
 	p := &plan{site: jobconf.SiteOf(s, master), at: at, before: s,
 		after: s.Assume(&fsm.RaiseFormat{To: fsm.SameDefaultsFormat})}
@@ -57,6 +62,17 @@ func (p *plan) add(c fsm.Command, format string, args ...any) {
 	p.after = p.after.Assume(c)
 }
 
+// describeSubmissions returns a note if submitted drivers get other tables. No pin can reach those.
+func (p *plan) describeSubmissions() (notes []string) {
+	before, after := p.resolve(jobconf.Work{})
+	if maps.Equal(before.Tables(), after.Tables()) {
+		return nil
+	}
+	return []string{"Drivers that are submitted from now on use the tables that the masters' spark-defaults.conf " +
+		"specifies, like notebooks. To keep them from that, store " + config.KeySparkDefaults + "=false and restart " +
+		"the masters."}
+}
+
 // Cluster commits the pins of a cluster that still has the former defaults, and returns a sentence for each. It
 // commits nothing if the tables of a schedule cannot be kept. After an error, the notes are those of the pins that
 // were committed.
@@ -68,7 +84,7 @@ func Cluster(ctx context.Context, s *fsm.State, master *config.Master, at int64,
 	p := newPlan(s, master, at)
 	var conflicts []error
 	for _, c := range p.conflicts {
-		conflicts = append(conflicts, fmt.Errorf("schedule %s would reach other tables: %s", c.schedule, c.reason))
+		conflicts = append(conflicts, fmt.Errorf("schedule %s cannot keep its settings: %s", c.schedule, c.reason))
 	}
 	if len(conflicts) > 0 {
 		return nil, errors.Join(conflicts...)
@@ -79,7 +95,7 @@ func Cluster(ctx context.Context, s *fsm.State, master *config.Master, at int64,
 		}
 		notes = append(notes, pin.note)
 	}
-	return notes, nil
+	return append(notes, p.describeSubmissions()...), nil
 }
 
 // Backup returns the state of a backup with its pins, and a sentence for each. A restore must not fail, so it pauses
@@ -88,10 +104,12 @@ func Backup(s *fsm.State, master *config.Master, at int64) (pinned *fsm.State, n
 	if !s.HasFormerDefaults() {
 		return s, nil
 	}
-	p := newPlan(s.Assume(&fsm.RaiseFormat{To: fsm.LiveFormat}), master, at)
+	hadCertificates := len(slices.Collect(s.Tokens())) > 0
+	master = master.OfBackup(s.Settings().Values, hadCertificates)
+	p := newPlan(s.Assume(&fsm.RaiseFormat{To: formerFormat}), master, at)
 	for _, c := range p.conflicts {
 		p.add(&fsm.PauseSchedule{Key: c.schedule, Paused: true, At: at},
-			"Schedule %s is paused, because it would reach other tables: %s.", c.schedule, c.reason)
+			"Schedule %s is paused, because it cannot keep its settings: %s.", c.schedule, c.reason)
 	}
 	for _, pin := range p.pins {
 		notes = append(notes, pin.note)

@@ -38,7 +38,7 @@ func newCluster(t *testing.T, created int, flags config.MasterFlags, file proper
 	t.Helper()
 	c := &cluster{T: t, Machine: fsmtest.NewInFormat(t, 1)}
 	c.Do(&fsm.SetCluster{ID: "c", Format: created}, nil)
-	c.Do(&fsm.RaiseFormat{To: fsm.LiveFormat}, nil)
+	c.Do(&fsm.RaiseFormat{To: formerFormat}, nil)
 	c.addUser("ana", fsm.RoleSubmitter)
 	for _, name := range []string{"lake", "site"} {
 		c.Do(&fsm.PutCatalog{Catalog: fsm.Catalog{Name: name, Group: "staff", Updated: 1,
@@ -95,7 +95,8 @@ func (c *cluster) finishUpgrade() string {
 	if err != nil {
 		c.Fatal(err)
 	}
-	if again, err := c.pin(); again != "" || err != nil {
+	pinned := c.State()
+	if again, err := c.pin(); c.State() != pinned || err != nil {
 		c.Errorf("second attempt = %q, %v, want no change", again, err)
 	}
 	c.Do(&fsm.RaiseFormat{To: fsm.SameDefaultsFormat}, nil)
@@ -113,14 +114,13 @@ func effective(r jobconf.Result) properties {
 	return values
 }
 
-// Each combination gives a run the same values before the upgrade, between the pins and the raise, after the raise,
-// and after the restore of an earlier backup.
+// Each combination gives a run the same values before the upgrade, between the pins and the raise, and after that.
 func TestSchedulesKeepTheirValues(t *testing.T) {
 	t.Parallel()
 	sites := []properties{{}, {selection: "site"}, {selection: "directory"}, {database: "sales"},
 		{selection: "site", database: "sales"}, {warehouse: "/other", zone: "Japan", "spark.jars": "/site.jar"}}
 	owns := []properties{{}, {selection: "lake"}, {selection: "folder"}, {selection: ""}, {warehouse: "/own"},
-		{"spark.jars": "/own.jar"}, {appconf.ConnectClientKey: ""}}
+		{"spark.jars": "/own.jar"}, {database: "own"}, {appconf.ConnectClientKey: ""}}
 	for _, created := range []int{7, 9, 10} {
 		for _, flags := range []config.MasterFlags{{}, {HadNoDriverFiles: true}} {
 			for _, site := range sites {
@@ -149,23 +149,25 @@ func TestSchedulesKeepTheirValues(t *testing.T) {
 // checkUpgrade upgrades the cluster, and describes the first change of its schedule's values.
 func (c *cluster) checkUpgrade() (problem string) {
 	want := effective(c.nextRun(c.State()))
-	restored, _ := Backup(c.State(), &c.master, 5)
 	if _, err := c.pin(); err != nil {
-		// The catalog gets the database of servers, which this driver has not had.
-		sc, _ := restored.Schedule(etl)
-		if want[selection] == "lake" && want[database] == "" && sc.Paused {
-			return ""
-		}
 		return err.Error()
 	}
 	pinned := c.State()
 	c.finishUpgrade()
-	for when, s := range map[string]*fsm.State{"pinned": pinned, "raised": c.State(), "restored": restored} {
+	for when, s := range map[string]*fsm.State{"pinned": pinned, "raised": c.State()} {
 		if got := effective(c.nextRun(s)); !maps.Equal(got, want) {
 			return when + ": " + string(config.FormatProperties(got)) + "want: " + string(config.FormatProperties(want))
 		}
 	}
 	return ""
+}
+
+func TestOldDataIsNotRaisedPastThePins(t *testing.T) {
+	t.Parallel()
+	if fsm.LiveFormat > formerFormat {
+		t.Errorf("quorum.Member.RaiseOldData would skip the pins: let it stop at format %d and call PrepareUpgrade, "+
+			"and then delete this test", formerFormat)
+	}
 }
 
 func TestUnaffectedWorkIsNotChanged(t *testing.T) {
@@ -225,12 +227,61 @@ func TestSessionsKeepTheirTables(t *testing.T) {
 	}
 }
 
+// The site's first database reaches the same work as before, and an application's own value still takes precedence.
+func TestSubmissionsKeepTheirDatabase(t *testing.T) {
+	t.Parallel()
+	for _, setting := range []string{database, "spark.firesteel.connect.default." + database} {
+		c := newCluster(t, 9, config.MasterFlags{}, nil)
+		c.store(properties{setting: "sales"})
+		before := c.State()
+		c.finishUpgrade()
+		for _, own := range []properties{{}, {database: "own"}, {jobconf.SubmitTimeKey: "1"}} {
+			for _, isServer := range []bool{false, true} {
+				work := jobconf.Work{Server: isServer, Properties: merged(own, properties{selection: "lake"})}
+				want := effective(jobconf.Resolve(before, jobconf.SiteOf(before, &c.master), work))
+				got := effective(jobconf.Resolve(c.State(), jobconf.SiteOf(c.State(), &c.master), work))
+				if !maps.Equal(got, want) {
+					t.Errorf("with the site's %s, %+v gets %v, want %v", setting, work, got, want)
+				}
+			}
+		}
+	}
+}
+
+// Whether a schedule has been getting the files depends on the backup's cluster, not on the one that restores it.
+func TestBackupIsPinnedByItsOwnHistory(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct {
+		target       config.MasterFlags
+		stored       properties
+		wantsFiles   bool
+		certificates bool
+	}{
+		"without certificates": {},
+		"with certificates": {target: config.MasterFlags{HadNoDriverFiles: true}, certificates: true,
+			wantsFiles: true},
+		"with the setting": {target: config.MasterFlags{HadNoDriverFiles: true},
+			stored: properties{config.KeySparkDefaults: "true"}, wantsFiles: true},
+	} {
+		c := newCluster(t, 10, test.target, properties{warehouse: "/file"})
+		if !test.certificates { // the cluster has no users and tokens
+			c.Machine = fsmtest.NewInFormat(t, formerFormat)
+		}
+		c.store(test.stored)
+		c.putSchedule("file:/job.py", nil, &fsm.FixedCatalog{})
+		restored, _ := Backup(c.State(), &c.master, 5)
+		if got := effective(c.nextRun(restored))[warehouse]; (got == "/file") != test.wantsFiles {
+			t.Errorf("%s: warehouse = %q, want that of the file: %t", name, got, test.wantsFiles)
+		}
+	}
+}
+
 func TestConflictsPreventTheUpgrade(t *testing.T) {
 	t.Parallel()
 	for want, prepare := range map[string]func(*cluster){
-		database + " would change": func(c *cluster) {
-			c.store(properties{database: "sales"})
-			c.putSchedule("file:/job.py", properties{database: "own"}, &fsm.FixedCatalog{Name: "lake"})
+		"spark.redis.auth has a secret": func(c *cluster) {
+			c.store(properties{"spark.redis.auth": "hunter2", config.KeySparkDefaults: "false"})
+			c.putSchedule("file:/job.jar", nil, &fsm.FixedCatalog{})
 		},
 		"run 1 has stored no catalog": func(c *cluster) {
 			c.store(properties{selection: "site"})
@@ -238,11 +289,15 @@ func TestConflictsPreventTheUpgrade(t *testing.T) {
 			c.Do(&fsm.RequestRun{Key: etl, Due: 3, At: 3, Catalog: &fsm.FixedCatalog{}}, nil)
 		},
 	} {
-		c := newCluster(t, 9, config.MasterFlags{}, nil)
+		c := newCluster(t, 9, config.MasterFlags{HadNoDriverFiles: true}, nil)
 		prepare(c)
 		before := c.State()
 		if _, err := c.pin(); err == nil || !strings.Contains(err.Error(), want) || c.State() != before {
 			t.Errorf("error = %v, want %q and no change", err, want)
+		}
+		restored, _ := Backup(before, &c.master, 5)
+		if sc, _ := restored.Schedule(etl); !sc.Paused {
+			t.Errorf("%s: the restored schedule is not paused", want)
 		}
 	}
 }
@@ -254,7 +309,8 @@ func TestLinksByNameBecomeExplicitWithoutAHigherRole(t *testing.T) {
 	c.addUser("cy", fsm.RoleSubmitter)
 	c.Do(&fsm.SetLinkByName{Enabled: true}, nil)
 	login := func(name string) fsm.Login {
-		return fsm.Login{Name: name, Identity: fsm.Identity{Issuer: "sso", Subject: name}, Role: fsm.RoleSubmitter, At: 3}
+		account := fsm.Identity{Issuer: "sso", Subject: name}
+		return fsm.Login{Name: name, Identity: account, Role: fsm.RoleSubmitter, At: 3}
 	}
 	c.Do(&fsm.LoginIdentity{Login: login("ana")}, nil)
 	c.Do(&fsm.LoginIdentity{Login: login("ben")}, nil)

@@ -14,6 +14,7 @@ import (
 	"github.com/firesteel/firesteel/internal/spec/jobconf"
 	"github.com/firesteel/firesteel/internal/spec/storage"
 	"github.com/firesteel/firesteel/internal/spec/teamcatalog"
+	"github.com/firesteel/firesteel/internal/util/redact"
 )
 
 func (p *plan) pinSchedules() {
@@ -31,10 +32,14 @@ func (p *plan) pinSchedule(sc *fsm.Schedule) {
 	pinned.Spec = new(*sc.Spec)
 	changes := slices.Concat(p.pinCatalog(&pinned, before), p.pinSiteDefaults(&pinned, before),
 		p.pinDatabase(&pinned, before))
-	if reason := p.findConflict(&pinned, before); reason != "" {
+	if reason := checkAdded(sc.Spec, pinned.Spec); reason != "" {
+		p.conflicts = append(p.conflicts, conflict{schedule: sc.Key, reason: reason})
+		return
+	}
+	if reason := p.findConflict(sc, &pinned, before); reason != "" {
 		p.conflicts = append(p.conflicts, conflict{schedule: sc.Key, reason: reason})
 	}
-	if len(changes) == 0 || pinned.Spec.Size() > fsm.MaxScheduleBytes {
+	if len(changes) == 0 {
 		return
 	}
 	put := &fsm.PutSchedules{Owner: sc.Key.Owner, Replace: true, At: p.at, Schedules: []fsm.NewSchedule{{
@@ -80,7 +85,9 @@ func (p *plan) pinSiteDefaults(sc *fsm.Schedule, before jobconf.Result) (changes
 		return nil
 	}
 	// The masters cannot see a worker's file. The spark-submit of a script has always read it.
-	if driverspec.IsScript(sc.Spec.AppResource) && maps.Equal(ofSite(before), ofSite(after)) {
+	master, stored := p.site.Master, p.site.Stored
+	filesAddNothing := maps.Equal(master.DriverDefaults(stored, false), master.DriverDefaults(stored, true))
+	if driverspec.IsScript(sc.Spec.AppResource) && filesAddNothing {
 		return nil
 	}
 	added := ofSite(before)
@@ -92,12 +99,14 @@ func (p *plan) pinSiteDefaults(sc *fsm.Schedule, before jobconf.Result) (changes
 	added[config.KeySparkDefaults] = "false"
 	sc.Spec.Properties = merged(sc.Spec.Properties, added)
 
-	change := config.KeySparkDefaults + "=false, because it has not been getting the spark-defaults.conf files"
-	delete(added, config.KeySparkDefaults)
-	if len(added) > 0 {
-		change += ", with the stored values of " + describe(added)
+	undo := "--conf " + config.KeySparkDefaults + "=true"
+	for _, key := range slices.Sorted(maps.Keys(added)) {
+		if key != config.KeySparkDefaults {
+			undo += " --unset " + key
+		}
 	}
-	return []string{change}
+	return []string{fmt.Sprintf("%s=false and a copy of the stored settings, because it has not been getting the "+
+		"spark-defaults.conf files. To give it the site defaults, update it with %s", config.KeySparkDefaults, undo)}
 }
 
 // ofSite returns the properties of a driver that are the site's.
@@ -122,30 +131,49 @@ func (p *plan) pinDatabase(sc *fsm.Schedule, before jobconf.Result) (changes []s
 	return []string{"the site's " + describe(lost)}
 }
 
-// findConflict returns why a pinned schedule would reach other tables than before, or "".
-func (p *plan) findConflict(sc *fsm.Schedule, before jobconf.Result) string {
-	if sc.Spec.Size() > fsm.MaxScheduleBytes {
+// checkAdded returns why a schedule cannot store the properties that its pin adds, or "".
+func checkAdded(old, pinned *fsm.ScheduleSpec) string {
+	if pinned.Size() > fsm.MaxScheduleBytes {
 		return fmt.Sprintf("the stored settings do not fit into it; give it %s=true or false", config.KeySparkDefaults)
 	}
-	old, next := tablesOf(before), tablesOf(p.resolveAfter(sc))
+	for _, key := range slices.Sorted(maps.Keys(pinned.Properties)) {
+		value := pinned.Properties[key]
+		if value != old.Properties[key] && redact.IsSecret(key, value) {
+			return fmt.Sprintf("it needs a copy of the stored settings, but %s has a secret; replace that setting "+
+				"with clusterctl secrets set, and unset it", key)
+		}
+	}
+	return ""
+}
+
+// findConflict returns why a pinned schedule would reach other tables than before, or "".
+func (p *plan) findConflict(sc, pinned *fsm.Schedule, before jobconf.Result) string {
+	old, next := tablesOf(before), tablesOf(p.resolveAfter(pinned))
 	for _, key := range slices.Sorted(maps.Keys(merged(old, next))) {
 		if old[key] != next[key] && !before.Catalog.Undecided {
-			return fmt.Sprintf("its %s would change; give the schedule and its team catalog the same value, or "+
-				"remove the property from the site defaults", key)
+			return fmt.Sprintf("its %s would change; set that property in the schedule, or remove it from the site "+
+				"defaults", key)
 		}
 	}
 	for _, run := range sc.Runs {
 		if run.State.Ends() || run.Catalog == nil || run.Catalog.Selected {
 			continue
 		}
-		w := jobconf.OfSchedule(sc)
-		w.Fixed = jobconf.FixedForRun(sc, run.Catalog)
-		if before, after := p.resolve(w); before.Catalog.Name != after.Catalog.Name {
+		if p.catalogOfRun(p.before, sc, run.Catalog) != p.catalogOfRun(p.after, pinned, run.Catalog) {
 			return fmt.Sprintf("run %d has stored no catalog, and relies on the site's; wait until it has completed",
 				run.Number)
 		}
 	}
 	return ""
+}
+
+// catalogOfRun returns the team catalog of a run that has stored one which its schedule did not select.
+func (p *plan) catalogOfRun(s *fsm.State, sc *fsm.Schedule, stored *fsm.FixedCatalog) string {
+	w := jobconf.OfSchedule(sc)
+	w.Fixed = jobconf.FixedForRun(sc, stored)
+	w.Properties = maps.Clone(w.Properties)
+	delete(w.Properties, storage.CatalogProperty) // as in the submission of the run
+	return jobconf.Resolve(s, p.site, w).Catalog.Name
 }
 
 // tablesOf returns the team catalog of a result, and the values that decide which table a name means.

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/client"
 	"github.com/firesteel/firesteel/internal/spec/libraries"
 	"github.com/firesteel/firesteel/internal/spec/storage"
 	"github.com/firesteel/firesteel/spark/releases"
@@ -50,8 +51,7 @@ func (h *host) chooseSettings() error {
 		return errors.New("--storage and --spark-version change the whole cluster: give them to clusterd setup on a " +
 			"master, and then run it here without them")
 	case h.cluster != nil && h.cluster.GetSettings() == nil:
-		return errors.New("the cluster cannot store --storage and --spark-version yet: upgrade the masters, and run " +
-			"clusterctl masters finish-upgrade")
+		return fmt.Errorf("--storage and --spark-version not stored: %w", client.ErrOldMasters)
 	}
 	return nil
 }
