@@ -145,7 +145,8 @@ func TestPreviousReleaseLeadsOldData(t *testing.T) {
 		f.until(previous, "clusterctl --address "+m.RPC()+" status | grep 'cluster data not upgraded'")
 	}
 
-	f.sh(previous, "clusterctl masters finish-upgrade")
+	// The command also reports that two masters lack the follower's format.
+	f.expect(previous, "! clusterctl masters finish-upgrade 2>&1", fmt.Sprint("uses state format ", fsm.LiveFormat))
 	f.awaitReadiness(current, follower, ready)
 	f.expect(current, "clusterctl --address "+follower.RPC()+" driver list", driver)
 }
