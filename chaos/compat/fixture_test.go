@@ -28,6 +28,9 @@ import (
 // testTimeout is far more than any test takes on a busy machine.
 const testTimeout = 20 * time.Minute
 
+// conditionTimeout is far more than a cluster needs to reach a condition.
+const conditionTimeout = 3 * time.Minute
+
 // frequentSnapshots are the flags with which masters keep their state in both snapshots and the log.
 var frequentSnapshots = []string{"--snapshot-threshold", "20", "--snapshot-interval", "100ms"}
 
@@ -271,7 +274,9 @@ func (f *fixture) expect(v version, script, want string) {
 // until repeats a script until it succeeds.
 func (f *fixture) until(v version, script string) {
 	f.Helper()
-	f.must(client.Poll(f.ctx, "success", func(context.Context) error {
+	ctx, cancel := context.WithTimeout(f.ctx, conditionTimeout)
+	defer cancel()
+	f.must(client.Poll(ctx, "success", func(context.Context) error {
 		_, err := f.try(v, script)
 		return err
 	}))
