@@ -71,7 +71,7 @@ func TestCatalogAndServerVariantSurviveAnUpgrade(t *testing.T) {
 	m.session = uuid.NewString()
 	f.expect(current, m.connect(show), "^17 nobody$")
 	f.expect(current, servers, "(?m)^"+server+"$")
-	f.expect(current, servers+" | wc -l", "^3$") // the jobs need other settings than the session
+	f.expect(current, servers+" | wc -l", "^1$") // the jobs have shared it
 	m.stopServer(current)
 	f.expect(current, m.connect(show), "^17 nobody$")
 	f.noComplaints()
