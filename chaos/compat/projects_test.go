@@ -144,10 +144,11 @@ func (s *projectSite) restartAllMasters() {
 	for _, w := range s.Workers {
 		s.RunAsRoot(s.Host(w.ID), "systemctl stop firesteel-worker")
 	}
-	for _, action := range []string{"stop", "start"} {
-		for _, m := range s.Masters {
-			s.RunAsRoot(s.Host(m.ID), "systemctl "+action+" firesteel-master")
-		}
+	for _, m := range s.Masters {
+		scope.Must(s.t, m.Term(s.ctx))
+	}
+	for _, m := range s.Masters {
+		scope.Must(s.t, m.Start())
 	}
 }
 
