@@ -133,8 +133,11 @@ func TestPrivacyOfManagedUsers(t *testing.T) {
 		"/proc/" + got[4] + "/environ", "/proc/" + got[6] + "/environ"}
 	read := "clusterctl run --env LC_ALL=C -- head -qc1 " + strings.Join(private, " ")
 	must(ana, first, true, read)
-	if out := must(bob, first, false, read); strings.Count(out, "Permission denied") < len(private) {
-		t.Errorf("bob reads ana's files: %s", out)
+	failures := must(bob, first, false, read)
+	denied := strings.Count(failures, "Permission denied")
+	hidden := strings.Count(failures, "environ' for reading: No such file")
+	if denied != 2 || hidden != 2 {
+		t.Errorf("bob's command printed %s, want ana's two files denied and her two processes hidden", failures)
 	}
 
 	master, worker := s.Masters[0].Web(), s.Workers[0].Web()
