@@ -17,6 +17,7 @@ var differences = map[string]string{
 	"Decommissioning options": `: option -Dspark\.(stage\.ignoreDecommissionFetchFailure|` +
 		`scheduler\.maxRetainedRemovedDecommissionExecutors): none => `,
 	"Worker URL":              `: worker URL: spark://Worker@\S+ => spark://Worker@127\.0\.0\.1:\d+$`,
+	"Site defaults":           `: option -Dspark\.firesteel\.submission\.sparkDefaults: none => true$`,
 	"Event logs":              `: option -Dspark\.eventLog\.\S+: none => `,
 	"Secrets in placeholders": `/secret: env A: hunter2 => \{\{DB_PASSWORD\}\}$`,
 	"Python drivers":          `/Python: state: FAILED => FINISHED$`,
