@@ -125,7 +125,8 @@ func TestSparkEnvSyntax(t *testing.T) {
 		"A=\"open\n": false, "if true; then\n": false, "fi\n": false, "[[ a b ]]\n": false,
 		": <<END\n  END\n": false, "case a in @(a|b)) ;; esac\n": false,
 		"shopt -s extglob\ncase a in @(a|b)) ;; esac\nshopt -u extglob\n": true,
-		"A=$(cat <<END\na\nEND)\n":                                        true, "[[ a == @(a|b) ]]\n": true, "": true,
+
+		"A=$(cat <<END\na\nEND)\n": true, "[[ a == @(a|b) ]]\n": true, "": true,
 	} {
 		env, err := load("FIRST=set\n" + script + "LAST=set\n(exit 2)")
 		if valid && (err != nil || env.Get("LAST") != "set") {

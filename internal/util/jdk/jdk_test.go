@@ -42,9 +42,10 @@ func TestParseVersion(t *testing.T) {
 	}{
 		"openjdk version \"17.0.15\" 2025-04-15\nOpenJDK 64-Bit Server VM":    {"Java 17.0.15", 17},
 		"Picked up JAVA_TOOL_OPTIONS: -Dopenj9=1\njava version \"1.8.0_392\"": {"Java 1.8.0_392", 8},
-		"openjdk version \"26-ea\"":                                           {"Java 26-ea", 26},
-		"openjdk version \"21.0.5\"\nEclipse OpenJ9 VM 21.0.5.11":             {"Java 21.0.5 (OpenJ9)", 21},
-		"Error: could not open jvm.cfg":                                       {"Java ", 0},
+
+		"openjdk version \"26-ea\"":                               {"Java 26-ea", 26},
+		"openjdk version \"21.0.5\"\nEclipse OpenJ9 VM 21.0.5.11": {"Java 21.0.5 (OpenJ9)", 21},
+		"Error: could not open jvm.cfg":                           {"Java ", 0},
 	} {
 		if got := ParseVersion(output); got.String() != want.name || got.Major() != want.major {
 			t.Errorf("%q: got %v with the feature release %d", output, got, got.Major())
