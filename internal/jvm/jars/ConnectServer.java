@@ -13,6 +13,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Properties;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -45,25 +46,29 @@ import scala.jdk.javaapi.CollectionConverters;
 /** Runs Spark's Connect server on a free port, reports the port to the worker, and exits when idle. */
 public final class ConnectServer {
   private static final long IDLE_AFTER_NANOS = TimeUnit.SECONDS.toNanos(10);
+  /** How long a master may take to stop a server that it has found unused. */
+  private static final long REPLACEMENT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   // See package servicejar.
   private static final String HOLD = "spark.firesteel.service.hold";
   private static final String IN_USE = "spark.firesteel.service.inUse";
-  static final String SEPARATES_CACHES = "spark.firesteel.service.separatesCaches";
-  static final String OWN_CACHE = "spark.firesteel.service.ownCache";
+  static final String SEPARATES_SESSIONS = "spark.firesteel.service.separatesSessions";
+  static final String CLIENT = "spark.firesteel.service.client";
   private static final String CONTROL_USER = "(firesteel)";
   private static final String SERVER_AGENT = "firesteel-server";
 
   /** The IDs of the sessions that jobs hold. */
   private static final Set<String> held = ConcurrentHashMap.newKeySet();
-  /** The IDs of the sessions whose client has exited without closing them. */
-  private static final Set<String> exited = ConcurrentHashMap.newKeySet();
+  /** The System.nanoTime at which the client of a session has exited without closing it, by the session's ID. */
+  private static final Map<String, Long> exited = new ConcurrentHashMap<>();
   /** The IDs of the sessions whose client is not one of this server's Python processes. */
   private static final Set<String> remote = ConcurrentHashMap.newKeySet();
   private static final AtomicBoolean executed = new AtomicBoolean();
 
   /** Until then, the session that has started the server may be on its way. Its first call ends the wait. */
   private static volatile long awaitedUntil;
+  /** Until then, a master is about to replace the server, so a new session would be lost. */
+  private static long refusesUntil = System.nanoTime();
 
   private static boolean reportedIdle;
   /** Only changes of this time matter: its unit and clock differ between Spark versions. */
@@ -74,7 +79,7 @@ public final class ConnectServer {
     System.setProperty("spark.connect.grpc.binding.port", "0");
     System.clearProperty("spark.connect.authenticate.token"); // it would replace the one in the environment
     SQLConf$.MODULE$.buildConf(HOLD).internal().stringConf().transform(ConnectServer::hold).createOptional();
-    SQLConf$.MODULE$.buildConf(IN_USE).internal().stringConf().createWithDefaultFunction(() -> "" + inUse());
+    SQLConf$.MODULE$.buildConf(IN_USE).internal().stringConf().createWithDefaultFunction(() -> "" + reportUse());
     addDeltaPlugin("relation", "DeltaRelationPlugin");
     addDeltaPlugin("command", "DeltaCommandPlugin");
     Thread watcher = new Thread(ConnectServer::watch, "firesteel-connect-watcher");
@@ -83,7 +88,7 @@ public final class ConnectServer {
     try {
       Submission.prepare();
       SessionPython.install();
-      JobCaches.install();
+      SessionStates.install();
       SparkConnectServer.main(args);
     } catch (Throwable e) {
       fail(e);
@@ -177,7 +182,7 @@ public final class ConnectServer {
     boolean used = executed.getAndSet(false) || streaming || working();
     // A long request that is no execution, such as the analysis of a plan, renews its session only once.
     used |= anyThread(t -> t.getName().startsWith("grpc-default-executor") && isServing(t));
-    Set<String> closed = new HashSet<>(exited);
+    Set<String> closed = new HashSet<>(exited.keySet());
     closed.addAll(held);
     closed.addAll(remote);
     for (SessionHolderInfo session : sessions()) {
@@ -188,12 +193,12 @@ public final class ConnectServer {
       used |= session.lastAccessTimeMs() > lastAccess;
       lastAccess = Math.max(lastAccess, session.lastAccessTimeMs());
       // Spark closes a session that expires, with its streaming queries. A lookup renews it.
-      if (streaming || held.contains(session.sessionId()) && !exited.contains(session.sessionId())) {
+      if (streaming || held.contains(session.sessionId()) && !exited.containsKey(session.sessionId())) {
         used |= SparkConnectService$.MODULE$.sessionManager().getIsolatedSessionIfPresent(session.key()).isDefined();
       }
     }
     held.removeAll(closed);
-    exited.removeAll(closed);
+    exited.keySet().removeAll(closed);
     remote.removeAll(closed);
     return used;
   }
@@ -204,10 +209,31 @@ public final class ConnectServer {
         || Arrays.stream(thread.getStackTrace()).anyMatch(frame -> frame.getClassName().startsWith("firesteel."));
   }
 
+  /** Returns inUse to a master, which stops an unused server. The response must still be true by then. */
+  private static synchronized boolean reportUse() {
+    boolean inUse = inUse();
+    if (!inUse) {
+      refusesUntil = System.nanoTime() + REPLACEMENT_NANOS;
+    }
+    return inUse;
+  }
+
+  static synchronized void checkAcceptsSessions() {
+    if (System.nanoTime() - refusesUntil < 0) {
+      throw new IllegalStateException("the server is about to be replaced");
+    }
+  }
+
+  /** Reports whether the client of a session has exited at least that many nanoseconds ago. */
+  static boolean hasExited(String session, long nanos) {
+    Long exit = exited.get(session);
+    return exit != null && System.nanoTime() - exit >= nanos;
+  }
+
   /** Returns whether stopping the server would lose anything. */
   private static boolean inUse() {
     return System.nanoTime() - awaitedUntil < 0 || streaming() || working()
-        || sessions().stream().anyMatch(s -> !s.userId().equals(CONTROL_USER) && !exited.contains(s.sessionId()));
+        || sessions().stream().anyMatch(s -> !s.userId().equals(CONTROL_USER) && !exited.containsKey(s.sessionId()));
   }
 
   private static boolean streaming() {
@@ -231,7 +257,7 @@ public final class ConnectServer {
   /** Spark lists a completed execution for five more minutes unless its client releases it. */
   private static boolean isOver(ExecuteInfo execution) {
     String status = execution.status().toString();
-    boolean unread = execution.request().getPlan().hasRoot() && !exited.contains(execution.sessionId());
+    boolean unread = execution.request().getPlan().hasRoot() && !exited.containsKey(execution.sessionId());
     return status.matches("Failed|Canceled|Closed") || status.equals("Finished") && !unread;
   }
 
@@ -265,7 +291,7 @@ public final class ConnectServer {
           return;
         }
         if (AT_EXIT.matcher(operation.statementText()).lookingAt()) {
-          exited.add(operation.sessionId());
+          exited.put(operation.sessionId(), System.nanoTime());
         } else {
           exited.remove(operation.sessionId());
         }

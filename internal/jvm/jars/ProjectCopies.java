@@ -2,7 +2,6 @@ package firesteel;
 
 import java.io.File;
 import java.io.IOException;
-import java.lang.reflect.Field;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -16,8 +15,6 @@ import org.apache.spark.SparkEnv;
 import org.apache.spark.SparkFiles;
 import org.apache.spark.network.util.JavaUtils;
 import org.apache.spark.sql.SparkSession;
-import org.apache.spark.sql.catalyst.catalog.GlobalTempViewManager;
-import org.apache.spark.sql.internal.SharedState;
 import org.apache.spark.util.ShutdownHookManager$;
 import scala.jdk.javaapi.CollectionConverters;
 
@@ -67,11 +64,7 @@ final class ProjectCopies {
       return;
     }
     Map<File, String> downloads = downloads();
-    Object response = ofServer.call();
-    if (!(response instanceof String[])) {
-      return;
-    }
-    Set<String> inUse = new HashSet<>(Arrays.asList((String[]) response));
+    Set<String> inUse = new HashSet<>(Arrays.asList((String[]) ofServer.call()));
     for (Map<File, String> files : Arrays.asList(downloads, copies)) { // the next attempt needs an unpacked project
       for (Map.Entry<File, String> file : files.entrySet()) {
         if (!inUse.contains(file.getValue())) {
@@ -143,14 +136,10 @@ final class ProjectCopies {
 
   /**
    * Runs in the server. It returns the UUIDs of the sessions that have files, the names of those files, and the ends of
-   * their names in the cache. It returns false instead if any copy may be in use.
+   * their names in the cache.
    */
-  static Object inUse() throws ReflectiveOperationException {
-    SparkSession session = SparkSession.active();
-    if (sharesCachedViews(session.sharedState())) {
-      return false;
-    }
-    SparkContext context = session.sparkContext();
+  static Object inUse() {
+    SparkContext context = SparkSession.active().sparkContext();
     Set<String> names = new HashSet<>();
     for (scala.collection.concurrent.Map<String, scala.collection.concurrent.Map<String, Object>> added :
         Arrays.asList(context.addedArchives(), context.addedFiles(), context.addedJars())) {
@@ -163,13 +152,5 @@ final class ProjectCopies {
       });
     }
     return names.toArray(new String[0]);
-  }
-
-  /** Reports whether an open session can reach a cached plan of a closed one, whose functions may have to run again. */
-  private static boolean sharesCachedViews(SharedState state) throws ReflectiveOperationException {
-    Field lazy = SharedState.class.getDeclaredField("globalTempViewManager"); // its method may open the catalog
-    lazy.setAccessible(true);
-    GlobalTempViewManager views = (GlobalTempViewManager) lazy.get(state);
-    return views != null && views.listViewNames("*").nonEmpty() && !state.cacheManager().isEmpty();
   }
 }

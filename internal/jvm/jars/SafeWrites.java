@@ -50,6 +50,7 @@ public final class SafeWrites {
 
   /** Selects the classes, unless the user has selected others. It must precede the first SparkSession. */
   public static void enable(SparkConf conf) {
+    CurrentTables.enable(conf); // a write to an outdated table loses rows too
     conf.setIfMissing("spark.sql.sources.commitProtocolClass", Protocol.class.getName());
     if (conf.contains("spark.delta.logStore.class") || conf.contains("delta.logStore.class")) {
       return;

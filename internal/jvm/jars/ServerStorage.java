@@ -77,7 +77,7 @@ public final class ServerStorage implements SparkPlugin, DriverPlugin, ExecutorP
         .createWithDefaultFunction(() -> opened ? "" + takesTurns : "");
     SQLConf$.MODULE$.buildConf(WARM_UP).internal().stringConf().createWithDefaultFunction(WarmUp::run);
     SQLConf$.MODULE$.buildConf(OUTDATED).internal().stringConf()
-        .createWithDefaultFunction(() -> "" + LoadedFiles.changed());
+        .createWithDefaultFunction(() -> "" + (LoadedFiles.changed() || hasJarsOfSession()));
     SQLConf$.MODULE$.buildConf(WARM_UP_SESSION).internal().stringConf().transform(HiddenWork::admit).createOptional();
     JobBase.install();
     ProjectCopies.start(ProjectCopies::inUse);
@@ -88,12 +88,18 @@ public final class ServerStorage implements SparkPlugin, DriverPlugin, ExecutorP
       append("spark.jars", needed.getProtectionDomain().getCodeSource().getLocation().toString());
     }
     append("spark.plugins.defaultList", ServerStorage.class.getName());
+    append("spark.sql.extensions", "firesteel.CurrentTables"); // the first session precedes the catalog
     try {
       Class.forName(args[1], true, Thread.currentThread().getContextClassLoader()).getMethod("main", String[].class)
           .invoke(null, (Object) Arrays.copyOfRange(args, 2, args.length));
     } catch (InvocationTargetException e) {
       throw e.getCause();
     }
+  }
+
+  /** Reports whether a session has run ADD JAR. Later sessions would get its classes instead of their own. */
+  private static boolean hasJarsOfSession() {
+    return SparkSession.active().sharedState().jarClassLoader().getURLs().length > 0;
   }
 
   private static void append(String property, String item) {
@@ -139,6 +145,7 @@ public final class ServerStorage implements SparkPlugin, DriverPlugin, ExecutorP
   @Override
   public void init(PluginContext context, Map<String, String> extraConf) {
     executor = context;
+    FileSystemClients.install();
     ProjectCopies.start(() -> context.ask(ProjectCopies.REQUEST));
   }
 
@@ -199,6 +206,7 @@ public final class ServerStorage implements SparkPlugin, DriverPlugin, ExecutorP
       }
       try {
         Spare.assign();
+        FileSystemClients.install();
         redirect(directory(hosts, parts[1]));
       } catch (IOException | InterruptedException e) {
         throw new IllegalStateException("storage not opened: " + e, e);
@@ -283,6 +291,7 @@ public final class ServerStorage implements SparkPlugin, DriverPlugin, ExecutorP
     boolean ownWarehouse = moveWarehouse(state, dir);
     if (dir != NOWHERE) {
       redirectPython(dir);
+      Checkpoints.useDefault(state.sparkContext(), dir, workDir.getFileName().toString());
       if (!state.conf().contains(CATALOG) && hasHive()) { // the metastore starts at the first use of a table
         set(state, CATALOG, "hive");
       }

@@ -41,7 +41,6 @@ final class SessionPython {
   private static final String PROJECT = PREFIX + "project";
   private static final String INTERPRETER = "spark.pyspark.python";
   private static final String CLIENT = "spark.firesteel.service.clientPython";
-  private static final String REFUSAL = "spark.firesteel.service.pythonRefusal";
   /** The requirements of a client-mode application, which a server can have too. */
   private static final String OF_SERVER = "spark.executorEnv.FIRESTEEL_REQUIREMENTS";
   private static final String SERVER_PYTHON = "spark.firesteel.service.serverPython";
@@ -95,7 +94,7 @@ final class SessionPython {
   /** Remembers the Python settings of the active session. */
   private static String retain() {
     Map<String, String> settings = settingsOf(SparkSession.active());
-    settings.keySet().removeIf(key -> !key.startsWith(PREFIX) && !Arrays.asList(INTERPRETER, CLIENT, REFUSAL).contains(key));
+    settings.keySet().removeIf(key -> !key.startsWith(PREFIX) && !Arrays.asList(INTERPRETER, CLIENT).contains(key));
     if (settings.containsKey(CLIENT)) {
       retained.put(SparkSession.active(), settings);
     }
@@ -118,7 +117,7 @@ final class SessionPython {
     } catch (ReflectiveOperationException | RuntimeException | LinkageError e) {
       String problem = "Python environments of sessions are not supported by this server: " + e;
       System.err.println(problem);
-      for (String key : new String[] {REQUIREMENTS, PROJECT, REFUSAL}) {
+      for (String key : new String[] {REQUIREMENTS, PROJECT}) {
         SQLConf$.MODULE$.buildConf(key).internal().stringConf()
             .checkValue(value -> value.equals(System.getProperty(key)), problem).createOptional();
       }
@@ -183,9 +182,6 @@ final class SessionPython {
 
   /** Returns the program of the session's functions, or null for the server's own Python. */
   private String program() throws IOException, InterruptedException {
-    if (!get(REFUSAL).isEmpty()) {
-      throw new IllegalStateException(get(REFUSAL));
-    }
     String own = get(INTERPRETER).isEmpty() ? null : get(INTERPRETER);
     if (!needsWorker()) {
       if (!choosesProgramOfExecutors()) {

@@ -12,8 +12,6 @@ import scala.runtime.BoxedUnit;
 
 /** Keeps the time for which a spare Spark Connect server has waited from showing to its user. */
 final class Spare {
-  /** The masters set it only in spares. */
-  private static final String MARK = "spark.firesteel.service.settings";
   /** Above the priority of the hook that stops the SparkContext. */
   private static final int HOOK_PRIORITY = 60;
 
@@ -22,12 +20,10 @@ final class Spare {
   private Spare() {}
 
   static void start() {
-    if (System.getProperty(MARK) != null) {
-      ShutdownHookManager.addShutdownHook(HOOK_PRIORITY, () -> {
-        removeEventLog();
-        return BoxedUnit.UNIT;
-      });
-    }
+    ShutdownHookManager.addShutdownHook(HOOK_PRIORITY, () -> {
+      removeEventLog();
+      return BoxedUnit.UNIT;
+    });
   }
 
   /** Returns when the user's work can begin. */

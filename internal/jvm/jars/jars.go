@@ -39,7 +39,7 @@ var (
 		Helpers: "IcebergServices Settings SmallVacuum", Table: appconf.Table}
 	// Connect runs Spark's Connect server on demand.
 	Connect = Jar{File: "connect.jar", Source: "ConnectServer.java", Class: "firesteel.ConnectServer", Spark4: true,
-		Helpers: "FailedStreams JobCaches PlannerPython SessionPython Submission"}
+		Helpers: "FailedStreams PlannerPython SessionPython SessionStates Submission"}
 	// HadoopFetch reads a file with the Hadoop libraries of a Spark home.
 	HadoopFetch = Jar{File: "hadoop-fetch.jar", Source: "HadoopFetch.java", Class: "HadoopFetch"}
 	// History runs Spark's History Server on demand.
@@ -58,16 +58,17 @@ var (
 	// Storage moves the relative paths of a Connect server to its user's lasting directory, lets it take turns
 	// at its private catalog, and warms up a spare. Its arguments are those of Packages.
 	Storage = Jar{File: "storage.jar", Source: "ServerStorage.java", Class: "firesteel.ServerStorage", Spark4: true,
-		Helpers: "CatalogDatabase CatalogDriver CatalogLock CatalogTurns HiddenWork JobBase LoadedFiles " +
-			"MemoryFiles PrivateCatalog ProjectCopies Spare WarmUp"}
+		Helpers: "CatalogDatabase CatalogDriver CatalogLock CatalogTurns Checkpoints FileSystemClients HiddenWork " +
+			"JobBase LoadedFiles MemoryFiles PrivateCatalog ProjectCopies Spare WarmUp"}
 	// Training loads the classes that go into a class data archive.
 	Training = Jar{File: "training.jar", Source: "FiresteelTraining.java", Class: "FiresteelTraining"}
 	// UIFilter is the servlet filter that protects the web UI of a cluster-mode driver.
 	UIFilter = Jar{File: "filter.jar", Source: "TokenFilter.java", Class: "firesteel.javax.TokenFilter",
 		JakartaClass: "firesteel.jakarta.TokenFilter"}
-	// Writes makes concurrent appends safe in a driver with a team catalog or a private catalog.
+	// Writes makes concurrent appends safe in a driver with a team catalog or a private catalog, and makes its
+	// statements see the changes of other drivers.
 	Writes = Jar{File: "writes.jar", Source: "SafeWrites.java", Class: "firesteel.SafeWrites",
-		Library: "delta-storage-3.2.0.jar"}
+		Library: "delta-storage-3.2.0.jar", Helpers: "CheckedListings CurrentDefinitions CurrentTables"}
 
 	// All lists the jars for the generator and the test.
 	All = []Jar{Canary, Catalog, Connect, HadoopFetch, History, Loan, Packages, Paths, Resolver, Storage, Training,

@@ -22,7 +22,7 @@ var sharedNames = map[jars.Jar][]string{
 	jars.Catalog: {storage.CatalogProperty, storage.Catalogs, storage.Variable, storage.NoticeVariable},
 	jars.Connect: {servicejar.HostVariable, servicejar.PortFileVariable, servicejar.IdleProperty,
 		servicejar.HoldProperty, servicejar.InUseProperty, servicejar.ControlUser, servicejar.ServerAgent,
-		servicejar.SeparatesCachesProperty, servicejar.OwnCacheProperty},
+		servicejar.SeparatesSessionsProperty, servicejar.ClientProperty},
 	jars.History: {servicejar.HostVariable, servicejar.PortFileVariable, servicejar.TokenVariable},
 	jars.Storage: {servicejar.WarmUpProperty, servicejar.WarmUpSessionProperty, servicejar.OutdatedProperty,
 		storage.TakesTurnsProperty},

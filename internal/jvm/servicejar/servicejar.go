@@ -35,17 +35,16 @@ const (
 	// HoldProperty is set in a session to its ID. The session then does not expire, and the server is not idle,
 	// until the session is released.
 	HoldProperty = "spark.firesteel.service.hold"
-	// SeparatesCachesProperty reads "true" if the server has OwnCacheProperty, see JobCaches.java.
-	SeparatesCachesProperty = "spark.firesteel.service.separatesCaches"
-	// OwnCacheProperty is set in a session to its ID, a space and a name. The sessions with one name then have a cache
-	// of their own, until the last one is closed.
-	OwnCacheProperty = "spark.firesteel.service.ownCache"
-	// InUseProperty reads "false" if the server has no work, and no session whose client may return.
+	// SeparatesSessionsProperty reads "true" if the server supports ClientProperty, see SessionStates.java.
+	SeparatesSessionsProperty = "spark.firesteel.service.separatesSessions"
+	// ClientProperty is set in a new session to its ID, a space and the name of its client. The sessions of one client
+	// then have their own cache and global temporary views, until the last one is closed.
+	ClientProperty = "spark.firesteel.service.client"
+	// InUseProperty reads "false" if the server has no work, and no session whose client may return. The server
+	// then rejects ClientProperty for some seconds, in which the reader can stop it.
 	InUseProperty = "spark.firesteel.service.inUse"
 	// ClientPythonProperty has the minor Python version of a session's client, see SessionPython.java.
 	ClientPythonProperty = "spark.firesteel.service.clientPython"
-	// PythonRefusalProperty has the error with which the Python functions of a session fail.
-	PythonRefusalProperty = "spark.firesteel.service.pythonRefusal"
 	// PythonPinsProperty has the versions that the server's worker has installed, in the request of an executor.
 	PythonPinsProperty = "spark.firesteel.service.pythonPins"
 	// ServerPythonProperty has the server's interpreter in that request, if the session uses it as it is.

@@ -1,0 +1,151 @@
+package firesteel;
+
+import java.lang.reflect.Field;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apache.spark.sql.SparkSession;
+import org.apache.spark.sql.catalyst.FunctionIdentifier;
+import org.apache.spark.sql.catalyst.QualifiedTableName;
+import org.apache.spark.sql.catalyst.analysis.TableFunctionRegistry;
+import org.apache.spark.sql.catalyst.catalog.CatalogFunction;
+import org.apache.spark.sql.catalyst.catalog.CatalogTable;
+import org.apache.spark.sql.catalyst.catalog.ExternalCatalog;
+import org.apache.spark.sql.catalyst.catalog.ExternalCatalogWithListener;
+import org.apache.spark.sql.catalyst.catalog.SessionCatalog;
+import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
+import org.apache.spark.sql.catalyst.rules.Rule;
+import org.apache.spark.sql.catalyst.util.CharVarcharUtils;
+import org.apache.spark.sql.execution.datasources.LogicalRelation;
+import org.apache.spark.sql.internal.SessionState;
+import scala.Function0;
+import scala.Option;
+import scala.runtime.BoxedUnit;
+
+/**
+ * Removes a table or a function from the caches of a session if its definition in the catalog has changed.
+ *
+ * <p>Spark asks the catalog about both for each statement, but then uses what it has cached. No extension runs between
+ * those two steps, so this class takes the place of the session's external catalog.
+ */
+final class CurrentDefinitions extends ExternalCatalogWithListener {
+  private final SparkSession session;
+  private final ExternalCatalogWithListener shared;
+  /** The definitions that this session has last seen. */
+  private final Map<FunctionIdentifier, CatalogFunction> functions = new ConcurrentHashMap<>();
+
+  private CurrentDefinitions(SparkSession session, Object shared) {
+    super((ExternalCatalog) shared);
+    this.session = session;
+    this.shared = (ExternalCatalogWithListener) shared;
+  }
+
+  /** Installs the class in a session without opening its catalog, and returns a rule for the session's analyzer. */
+  static Rule<LogicalPlan> install(SparkSession session) {
+    SessionCatalog catalog = session.sessionState().catalog();
+    try {
+      Field builder = SessionCatalog.class.getDeclaredField("externalCatalogBuilder");
+      Field built = SessionCatalog.class.getDeclaredField("externalCatalog");
+      builder.setAccessible(true);
+      built.setAccessible(true);
+      synchronized (catalog) { // Scala's lock for the lazy field
+        Object external = built.get(catalog);
+        Function0<?> open = (Function0<?>) builder.get(catalog);
+        if (external == null) {
+          builder.set(catalog, (Function0<ExternalCatalog>) () -> new CurrentDefinitions(session, open.apply()));
+        } else {
+          built.set(catalog, new CurrentDefinitions(session, external));
+        }
+      }
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException("cannot follow changes of tables with this Spark version: " + e, e);
+    }
+    return new ForgetTableFunctions(session);
+  }
+
+  @Override
+  public ExternalCatalog unwrapped() {
+    return shared.unwrapped();
+  }
+
+  @Override
+  public CatalogTable getTable(String database, String name) {
+    CatalogTable table = super.getTable(database, name);
+    SessionCatalog catalog = session.sessionState().catalog();
+    QualifiedTableName key = keyOf(database, name);
+    LogicalPlan cached = catalog.getCachedTable(key);
+    if (cached instanceof LogicalRelation && !isCurrent((LogicalRelation) cached, table)) {
+      catalog.invalidateCachedTable(key);
+    }
+    return table;
+  }
+
+  private static boolean isCurrent(LogicalRelation cached, CatalogTable current) {
+    CatalogTable resolved = cached.catalogTable().get();
+    return CurrentTables.sameLayout(resolved, current)
+        && resolved.schema().equals(CharVarcharUtils.replaceCharVarcharWithStringInSchema(current.schema()))
+        && resolved.stats().equals(current.stats())
+        && resolved.properties().equals(current.properties())
+        && !CurrentTables.changedSink(cached);
+  }
+
+  private static QualifiedTableName keyOf(String database, String name) {
+    try {
+      return QualifiedTableName.class.getConstructor(String.class, String.class, String.class)
+          .newInstance("spark_catalog", database, name);
+    } catch (ReflectiveOperationException e) { // before Spark 4.0, the key has no catalog
+      return new QualifiedTableName(database, name);
+    }
+  }
+
+  /** Spark calls it once for each scalar function of a statement, before it resolves them. */
+  @Override
+  public boolean functionExists(String database, String name) {
+    if (!super.functionExists(database, name)) {
+      return false;
+    }
+    CatalogFunction function = getFunction(database, name);
+    SessionState state = session.sessionState();
+    FunctionIdentifier identifier = state.catalog().qualifyIdentifier(
+        new FunctionIdentifier(name, Option.apply(database)));
+    synchronized (state.catalog()) { // Spark registers a function and looks it up under this lock
+      if (!function.equals(functions.put(identifier, function))) {
+        state.functionRegistry().dropFunction(identifier);
+      }
+    }
+    return true;
+  }
+
+  /** Spark does not ask whether a table function exists. Those of a catalog are SQL, and so are cheap to load again. */
+  private static final class ForgetTableFunctions extends Rule<LogicalPlan> {
+    private final SparkSession session;
+
+    ForgetTableFunctions(SparkSession session) {
+      this.session = session;
+    }
+
+    @Override
+    public LogicalPlan apply(LogicalPlan plan) {
+      TableFunctionRegistry registry = session.sessionState().tableFunctionRegistry();
+      synchronized (session.sessionState().catalog()) {
+        listFunctions(registry).foreach(function -> {
+          if (function.catalog().exists("spark_catalog"::equalsIgnoreCase)) {
+            registry.dropFunction(function);
+          }
+          return BoxedUnit.UNIT;
+        });
+      }
+      return plan;
+    }
+
+    /** The method's return type depends on the version of Scala. */
+    @SuppressWarnings("unchecked")
+    private static scala.collection.Iterable<FunctionIdentifier> listFunctions(TableFunctionRegistry registry) {
+      try {
+        Object names = TableFunctionRegistry.class.getMethod("listFunction").invoke(registry);
+        return (scala.collection.Iterable<FunctionIdentifier>) names;
+      } catch (ReflectiveOperationException e) {
+        throw new IllegalStateException("cannot follow changes of functions with this Spark version: " + e, e);
+      }
+    }
+  }
+}
