@@ -17,8 +17,6 @@ type ConnectServers struct {
 	// AutoWarmPeriod.
 	MaxAutoWarm    int
 	AutoWarmPeriod time.Duration
-	// Share says whether jobs share running servers; nil for the default, which depends on the cluster's age.
-	Share *bool
 	// Properties are the default Spark properties of servers.
 	Properties map[string]string
 }
@@ -30,7 +28,6 @@ const (
 	keyConnectAutoPeriod = "spark.firesteel.connect.autoWarm.period"
 	keyConnectIdle       = "spark.firesteel.connect.idleTimeout"
 	keyConnectMaxPerUser = "spark.firesteel.connect.maxServersPerUser"
-	keyConnectShare      = "spark.firesteel.connect.shareServers"
 	connectDefaultPrefix = "spark.firesteel.connect.default."
 )
 
@@ -56,9 +53,6 @@ func (r *reader) connectServers(flags MasterFlags) ConnectServers {
 		AutoWarmPeriod: r.between(time.Hour, 30*24*time.Hour, 96*time.Hour, r.about(keyConnectAutoPeriod,
 			"how long after their last use of Spark Connect a user gets a spare server")),
 	}
-	c.Share = r.booleanOrAuto(r.about(keyConnectShare,
-		"whether a --connect job uses a suitable running server instead of its own: true, false, or auto for true "+
-			"only in clusters that were created before 0.8.0"))
 	name := keyConnectWarm
 	if flags.ConnectWarm != nil {
 		c.Warm, name = *flags.ConnectWarm, "--connect-warm"

@@ -37,15 +37,28 @@ var ignoredVariables = []ignoredVariable{
 	{name: "SPARK_PID_DIR", reason: "the daemon stays in the foreground and writes no pid file"},
 }
 
+const keyShareServers = "spark.firesteel.connect.shareServers"
+
 // ignoredProperties has the reasons for properties that no daemon has read, by prefix. The first match
 // counts.
 var ignoredProperties = []Ignored{
 	{"spark.deploy.recovery", "masters replicate their state with Raft and keep it in --data-dir"},
 	{"spark.deploy.zookeeper.", "masters elect their leader with Raft, without ZooKeeper"},
+	{keyShareServers, "each --connect job has its own server"},
 	{"spark.deploy.", unsupported}, {"spark.master.", unsupported}, {"spark.worker.", unsupported},
 	{"spark.ui.allowFramingFrom", unsupported}, {"spark.ui.contentSecurityPolicy", unsupported},
 	{"spark.ui.jettyStopTimeout", unsupported}, {"spark.ui.proxyRedirectUri", unsupported},
 	{"spark.ui.xContentTypeOptions", unsupported}, {"spark.ui.xXssProtection", unsupported},
+}
+
+// whyIgnored returns the reason that ignoredProperties has for a property, or "".
+func whyIgnored(name string) string {
+	for _, ignored := range ignoredProperties {
+		if strings.HasPrefix(name, ignored.Name) {
+			return ignored.Reason
+		}
+	}
+	return ""
 }
 
 // sharedWithApplications are properties that are meant for the daemon only if they are -D options.
@@ -136,11 +149,10 @@ func (c *Conf) ignoredKeys(except ...string) (out []Ignored) {
 			slices.ContainsFunc(except, func(p string) bool { return strings.HasPrefix(key, p) }) {
 			continue
 		}
-		i := slices.IndexFunc(ignoredProperties, func(p Ignored) bool { return strings.HasPrefix(key, p.Name) })
 		if _, option := c.system[key]; option && slices.Contains(sharedWithApplications, key) {
 			out = append(out, Ignored{key, unsupported})
-		} else if i >= 0 {
-			out = append(out, Ignored{key, ignoredProperties[i].Reason})
+		} else if reason := whyIgnored(key); reason != "" {
+			out = append(out, Ignored{key, reason})
 		}
 	}
 	return out

@@ -178,10 +178,8 @@ func whyNotStored(name string) string {
 	case appconf.ScopeOf(name) == appconf.Cluster && strings.HasPrefix(name, "spark.connect."):
 		return "the cluster chooses it for each Spark Connect server, so omit it"
 	}
-	for _, ignored := range ignoredProperties {
-		if strings.HasPrefix(name, ignored.Name) {
-			return "it has no effect (" + ignored.Reason + ")"
-		}
+	if reason := whyIgnored(name); reason != "" {
+		return "it has no effect (" + reason + ")"
 	}
 	if strings.HasPrefix(name, "spark.history.") {
 		return "it belongs to a History Server, so keep it in the configuration of that server"

@@ -105,6 +105,9 @@ func StoredWarnings(stored map[string]string) (warnings []string) {
 			warnings = append(warnings, "change or unset this setting of an earlier version, which still applies: "+
 				err.Error())
 		}
+		if reason := whyIgnored(name); reason != "" && ScopeOf(name) == (Scope{}) {
+			warnings = append(warnings, name+" has no effect ("+reason+"): remove it with clusterctl settings unset")
+		}
 	}
 	return warnings
 }

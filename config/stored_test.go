@@ -1,6 +1,7 @@
 package config
 
 import (
+	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -221,5 +222,17 @@ func TestOwnRotationRetainsAtLeastAsMuchAsTheDefault(t *testing.T) {
 		if err != nil || own.MaxRetainedFiles != want {
 			t.Errorf("retained files of a driver with %s = %d, %v, want %d", setting, own.MaxRetainedFiles, err, want)
 		}
+	}
+}
+
+func TestShareServersIsReportedAsHavingNoEffect(t *testing.T) {
+	t.Parallel()
+	const want = "no effect (each --connect job has its own server)"
+	warnings := StoredWarnings(map[string]string{keyShareServers: "true", "spark.deploy.defaultCores": "2"})
+	if len(warnings) != 1 || !strings.Contains(warnings[0], keyShareServers+" has "+want) {
+		t.Errorf("warnings = %q, want one with %q", warnings, want)
+	}
+	if err := CheckStored(keyShareServers, "true"); !strings.Contains(fmt.Sprint(err), want) {
+		t.Errorf("error = %v, want one with %q", err, want)
 	}
 }

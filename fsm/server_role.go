@@ -17,9 +17,9 @@ type ServerRole struct {
 type ServerPurpose uint8
 
 const (
-	// ForAllSessions admits notebooks, and jobs if the cluster lets them share servers.
+	// ForAllSessions admits notebooks. Up to 0.9.0, it could admit jobs too.
 	ForAllSessions ServerPurpose = iota
-	// ForJobs admits the jobs with the server's settings, on a cluster where jobs share servers.
+	// ForJobs admits no new job. Up to 0.9.0, it was the purpose of a server that jobs shared.
 	ForJobs
 	// ForOneRun admits only the script that the server was started for.
 	ForOneRun
@@ -62,8 +62,8 @@ const separatesRuns behaviour = "runs have their own servers"
 // cleanRunsFormat is the first format with the roles of servers.
 const cleanRunsFormat = 9
 
-// CreatedWithCleanRuns reports whether the cluster has never had the defaults of releases before 0.8.0, with which jobs
-// share servers, and schedules have no lasting directory.
+// CreatedWithCleanRuns reports whether the cluster has never had the defaults of releases before 0.8.0, with which
+// schedules have no lasting directory.
 func (s *State) CreatedWithCleanRuns() bool { return s.counters.CreatedFormat >= cleanRunsFormat }
 
 // jobBaseFormat is the first format whose clusters resolve all relative paths of a job in its job directory.

@@ -74,12 +74,6 @@ func reject(format string, args ...any) error {
 	return &fsm.Refusal{Code: fsm.CodeInvalid, Message: fmt.Sprintf(format, args...)}
 }
 
-// MayHaveDefault reports whether a user has a default team catalog, or may get one at the next use.
-func MayHaveDefault(s *fsm.State, user string) bool {
-	name, decided := teamcatalog.DefaultOf(s, user)
-	return name != "" || !decided
-}
-
 // successorOf returns the default of the group whose default a user's catalog was, or "". Another group's default
 // would show the user's next tables to another team.
 func successorOf(s *fsm.State, user, name string) string {

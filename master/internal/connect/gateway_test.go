@@ -137,7 +137,7 @@ func (c *testCluster) Locate(context.Context, fsm.ServiceKey, string, string) (s
 	return services.Server{}, false, nil
 }
 
-func (c *testCluster) WithDefaultCatalog(_ context.Context, spec services.Spec) (services.Spec, error) {
+func (c *testCluster) Complete(_ context.Context, spec services.Spec) (services.Spec, error) {
 	return spec, nil
 }
 
@@ -229,6 +229,8 @@ func (c *testCluster) Properties(s services.Server) map[string]string {
 	maps.Copy(properties, c.byID(s).spec.Properties)
 	return properties
 }
+
+func (c *testCluster) Given(s services.Server) map[string]string { return c.byID(s).spec.Properties }
 
 // remove ends a server in the state, and leaves its connections open as a lost host does.
 func (c *testCluster) remove(s *testServer) {

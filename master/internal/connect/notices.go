@@ -36,19 +36,16 @@ func (g *Gateway) prepare(ctx context.Context, r request, server services.Server
 			switch hasEnded := current.ID != server.ID; {
 			case hasEnded && r.observed:
 				return e, sessionLost(g.deps.Servers.Ended(ctx, server))
-			case hasEnded && r.run != nil:
+			case hasEnded:
 				return e, err // it was stopping, and the client's next attempt gets another one
 			}
 			return e, startFailure(err)
 		}
 	}
-	if r.run != nil {
-		e.notices = slices.Concat(e.notices, g.deps.Runs.SecretNotices(server))
-	}
 	if err := g.open(ctx, r, server, e.warnings()); err != nil {
 		return e, err
 	}
-	if err := g.checkCatalog(r, server); err != nil {
+	if err := g.checkSettings(r, server); err != nil {
 		return e, err
 	}
 	if !r.warns {
@@ -72,8 +69,8 @@ type explanation struct{ error }
 
 func (e explanation) Unwrap() error { return e.error }
 
-// commonNotices explain errors of any server: missing plugins, and resource profiles that work with the defaults of
-// Spark's own server.
+// commonNotices explain errors of any server: missing plugins, and calls that need other settings than a server has by
+// default.
 var commonNotices = []services.Notice{
 	{Explains: "No handler found for extension",
 		Text: "The server has no plugin for this call. For Delta Lake's DeltaTable, use SQL such as UPDATE, " +
@@ -81,6 +78,13 @@ var commonNotices = []services.Notice{
 	{Explains: "No executor resource configs were specified",
 		Text: "With dynamic allocation, which is on by default, a resource profile needs ExecutorResourceRequests " +
 			"for its tasks' resources. Add them, or start the server with spark.dynamicAllocation.enabled=false."},
+	{Explains: "Barrier execution mode does not support dynamic resource allocation",
+		Text: "A barrier stage needs a server of a fixed size. Call spark.stop(), and open a session with " +
+			"spark.dynamicAllocation.enabled=false and a spark.cores.max that has a core for each task of the " +
+			"stage, in the conf of firesteel.session(), in the builder or with --conf."},
+	{Explains: "Checkpoint directory has not been set",
+		Text: "This server has no storage directory for checkpoints. Open a session with spark.checkpoint.dir, " +
+			"such as a directory in an object store."},
 	{Explains: "has to be >= the number of cpus per task",
 		Text: "The executors are too small for this resource profile. By default they have the cores of one task; " +
 			"start the server with a larger spark.executor.cores."},

@@ -44,8 +44,9 @@ func (g *Gateway) open(ctx context.Context, r request, server services.Server, n
 
 func (g *Gateway) openNow(ctx context.Context, r request, server services.Server, notices []string) error {
 	key := sessionKey{server.RequestedKey(), r.session}
-	o := services.Opening{Spec: specOf(ctx, r), User: r.user, Session: r.session, Settings: r.openingSettings(),
-		Python: r.python, Resumed: r.observed || g.sessions.get(key).opened.settings}
+	o := services.Opening{Spec: specOf(ctx, r), User: r.user, Session: r.session, Parent: r.url.parent,
+		Settings: r.openingSettings(), Python: r.python,
+		Resumed: r.observed || g.sessions.get(key).opened.settings}
 	if r.builder {
 		o.OfBuilder = r.settings
 	}
@@ -65,7 +66,7 @@ func (g *Gateway) openNow(ctx context.Context, r request, server services.Server
 	}
 	g.sessions.update(key, func(s *session) { s.opened = opened{settings: true, python: r.python != ""} })
 	if r.run != nil && r.url.workerPort != 0 && !o.Resumed {
-		submission := request{run: r.run, builder: true, settings: o.Settings}
+		submission := request{settings: o.Settings}
 		warnings := reviseWarnings(ofSpark, submission, g.settingsOf(server), server)
 		g.warnJob(ctx, *r.job(), append(warnings, g.sessions.untold(key, notices)...))
 	}

@@ -22,10 +22,15 @@ import (
 // the URL before they split it at ";" and "=", so values are decoded once more.
 type parameters struct {
 	server     string
+	parent     string // see parentParameter
 	settings   map[string]string
 	workerPort int // see driverspec.ClientPortParameter
 	restarts   int // see driverspec.ClientRestartsParameter
 }
+
+// parentParameter has the ID of the session that firesteel.session() has opened. The sessions from its newSession() send
+// it too, and so get its server and its cache. Nothing in the protocol distinguishes them from those of a new client.
+const parentParameter = "Firesteel-Parent"
 
 var (
 	confParameter     = regexp.MustCompile(`^conf\d*$`)
@@ -34,7 +39,7 @@ var (
 
 // takeParameters returns the parameters of a call, and removes the settings from its headers.
 func takeParameters(h http.Header) (parameters, error) {
-	p := parameters{server: h.Get("Server"), settings: map[string]string{}}
+	p := parameters{server: h.Get("Server"), parent: h.Get(parentParameter), settings: map[string]string{}}
 	p.workerPort, _ = strconv.Atoi(h.Get(driverspec.ClientPortParameter)) // 0 if there is none
 	p.restarts, _ = strconv.Atoi(h.Get(driverspec.ClientRestartsParameter))
 	for _, header := range slices.Sorted(maps.Keys(h)) {
@@ -96,8 +101,8 @@ func (p parameters) applicable() map[string]string {
 	return out
 }
 
-// check returns an error if a server was started with other values. JDBC and Go clients would not display a
-// warning.
+// check returns an error if a session has joined a server with other values, as a later session of a job can. JDBC
+// and Go clients would not display a warning.
 func (p parameters) check(started map[string]string, server services.Server) error {
 	other := p.applicable()
 	maps.DeleteFunc(other, func(key, value string) bool { return hasSetting(started, key, value) })

@@ -5,6 +5,7 @@ import (
 	"iter"
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/master/internal/connectpb"
@@ -68,6 +69,8 @@ type request struct {
 	// settings are the properties that it sets. builder is set if they are all those of PySpark's builder.config.
 	settings map[string]string
 	builder  bool
+	// hasPlainBuilder is set if the client's builder sends its settings like spark.conf.set, and ignores errors.
+	hasPlainBuilder bool
 	// warns is set if the client displays the warnings in the response.
 	warns bool
 	// probe is the setting that a client reads for its own use, ignoring an error; empty for other requests.
@@ -108,7 +111,9 @@ func parseRequest(name string, prefix []byte, truncated bool) request {
 		if key := string(field(prefix, 3, 2, 1)); key == planProbe || key == errorProbe {
 			r.probe = key
 		}
-		r.warns = r.settings != nil || bytes.Contains(field(prefix, m.client), []byte(" jvm/"))
+		isJVM := bytes.Contains(field(prefix, m.client), []byte(" jvm/"))
+		r.warns = r.settings != nil || isJVM
+		r.hasPlainBuilder = isJVM || strings.HasPrefix(r.version, "3.")
 	case reattachExecute:
 		r.observed = r.observed || len(field(prefix, 5)) > 0 // last_response_id
 	case executePlan:

@@ -70,7 +70,8 @@ func (g *Gateway) route(ctx context.Context, r request) (services.Server, error)
 		if s.server.ID != server.ID {
 			s.opened = opened{}
 		}
-		*s = session{server: server, told: s.told, catalogErr: s.catalogErr, opened: s.opened}
+		*s = session{server: server, told: s.told, settingsErr: s.settingsErr, opened: s.opened,
+			hasQueried: s.hasQueried || r.method == executePlan}
 	})
 	return server, nil
 }
@@ -97,12 +98,15 @@ func (g *Gateway) find(ctx context.Context, r request, spec services.Spec, last 
 		return server, found && !isForeignTo(r.run, server), nil
 	}
 	if r.run == nil {
-		spec, err := g.withDefaultCatalog(ctx, spec)
+		if server, found := g.serverOfParent(ctx, r, spec); found {
+			return server, true, nil
+		}
+		spec, err := g.complete(ctx, spec)
 		if err != nil {
 			return services.Server{}, false, startFailure(err)
 		}
 		server, found := g.deps.Servers.Suitable(ctx, spec)
-		return server, found, nil
+		return server, found && server.Ready, nil
 	}
 	// newSession() sends no settings. Any other session of a job is attached to its server by Ensure.
 	if d, live := g.deps.State().Driver(r.run.Client.ServerID); live && !r.builder {
@@ -110,6 +114,15 @@ func (g *Gateway) find(ctx context.Context, r request, spec services.Spec, last 
 		return server, found && server.ID == d.ID, nil
 	}
 	return services.Server{}, false, nil
+}
+
+// serverOfParent returns the server of the open session from which the client has created that of a request.
+func (g *Gateway) serverOfParent(ctx context.Context, r request, spec services.Spec) (services.Server, bool) {
+	if r.url.parent == "" || r.url.parent == r.session {
+		return services.Server{}, false
+	}
+	server, found, _ := g.deps.Servers.Locate(ctx, spec.Key(), r.user, r.url.parent)
+	return server, found
 }
 
 // isForeignTo reports whether the state shows that a run has no session on a server. The run may be nil.
@@ -159,7 +172,7 @@ func (g *Gateway) startFor(ctx context.Context, r request, spec services.Spec, e
 			}
 			// PySpark keeps the session, and would use another catalog.
 			if _, selects := r.settings[storage.CatalogProperty]; selects {
-				s.catalogErr = startFailure(err)
+				s.settingsErr = startFailure(err)
 			}
 		})
 	}
@@ -178,7 +191,7 @@ func (g *Gateway) start(ctx context.Context, spec services.Spec) (server service
 	if err := checkInstalled(g.deps.State(), spec); err != nil {
 		return server, err
 	}
-	if spec, err = g.withDefaultCatalog(ctx, spec); err != nil {
+	if spec, err = g.complete(ctx, spec); err != nil {
 		return server, err
 	}
 	if spec.Job != nil {
@@ -218,8 +231,8 @@ func (g *Gateway) checkVersion(r request, server services.Server) error {
 		g.deps.Servers.Properties(server)[versionSetting] != "" {
 		return nil
 	}
-	return failure(codes.FailedPrecondition, "Spark version mismatch: the client has %s, but server %s runs %s; %s, "+
-		"or %s", r.version, server.ID, server.Version, installClient(server.Version), otherServer(server))
+	return failure(codes.FailedPrecondition, "Spark version mismatch: the client has %s, but server %s runs %s; %s",
+		r.version, server.ID, server.Version, installClient(server.Version))
 }
 
 // lastWithoutServer is later than all versions whose Connect server cannot be started.

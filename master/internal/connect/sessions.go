@@ -26,8 +26,10 @@ type session struct {
 	server services.Server // has no ID until a call has reached one
 	told   []string        // the notices that it has received
 	opened opened          // on that server
-	// catalogErr is why its server lacks the team catalog that it has selected.
-	catalogErr error
+	// hasQueried is set once it has sent a plan, so that its builder has set all properties.
+	hasQueried bool
+	// settingsErr fails its queries, because its server lacks the team catalog or a setting that it has asked for.
+	settingsErr error
 	// startErr is why its last attempt to start a server failed.
 	startErr error
 	// hiddenAt is when a probe, whose errors the client ignores, got startErr; zero if the user has seen it.

@@ -7,7 +7,6 @@ import (
 
 	"github.com/firesteel/firesteel/internal/spec/appconf"
 	"github.com/firesteel/firesteel/internal/spec/driverspec"
-	"github.com/firesteel/firesteel/internal/spec/secretref"
 	"github.com/firesteel/firesteel/master/internal/connectpb"
 	"github.com/firesteel/firesteel/master/internal/services"
 	"google.golang.org/protobuf/proto"
@@ -32,41 +31,25 @@ func editWarnings(encoded []byte, edit func([]string) []string) []byte {
 // no effect.
 func reviseWarnings(ofSpark []string, r request, started map[string]string, server services.Server) []string {
 	out, rejected := withoutRejections(ofSpark, r.settings)
-	var fixed, sessionOnly []string
+	var fixed []string
 	for _, key := range slices.Sorted(maps.Keys(r.settings)) {
-		switch scope := appconf.ScopeOf(key); {
-		case hasSetting(started, key, r.settings[key]):
-		case scope.Fixed(), scope == appconf.Python, scope == appconf.Application && rejected[key]:
+		scope := appconf.ScopeOf(key)
+		isFixed := scope.Fixed() || scope == appconf.Application && rejected[key]
+		if isFixed && !hasSetting(started, key, r.settings[key]) {
 			fixed = append(fixed, key)
-		case scope == appconf.Application && r.builder:
-			sessionOnly = append(sessionOnly, key)
 		}
 	}
 	out = append(out, droppedWarnings(r.settings)...)
-	if len(fixed) > 0 && r.run != nil && r.builder {
-		out = append(out, "Settings not applied: "+strings.Join(fixed, ", ")+". Spark Connect server "+
-			server.ID+" is in use with other values."+secretsNote(fixed))
-	} else if len(fixed) > 0 && r.builder {
+	if len(fixed) > 0 {
 		out = append(out, notApplied(fixed, server))
-	} else if len(fixed) > 0 {
-		out = append(out, notApplied(fixed, server)+" Only the URL and PySpark's builder.config configure "+
-			"a new server.")
-	}
-	if len(sessionOnly) > 0 && r.run != nil {
-		out = append(out, "Settings not applied to the server, only to this session: "+
-			strings.Join(sessionOnly, ", ")+". If a library reads them at startup, add --connect-server NAME.")
-	} else if len(sessionOnly) > 0 {
-		out = append(out, "Settings not applied to the server, only to this session: "+
-			strings.Join(sessionOnly, ", ")+". If a library reads them at startup, "+otherServer(server)+".")
 	}
 	return out
 }
 
-func secretsNote(keys []string) string {
-	if !slices.ContainsFunc(keys, func(key string) bool { return strings.HasPrefix(key, secretref.PropertyPrefix) }) {
-		return ""
-	}
-	return " Only the script has these secrets, so the server rejects its Python functions."
+// notApplied describes settings that an open session cannot change. firesteel.session() recognizes the text.
+func notApplied(keys []string, server services.Server) string {
+	return "Settings not applied: " + strings.Join(keys, ", ") + ". Spark Connect server " + server.ID +
+		" is already running with other values. Call spark.stop(), and open a new session with these settings."
 }
 
 // hasSetting reports whether a server was started with a setting, or leaves it to each session.
@@ -74,8 +57,7 @@ func hasSetting(started map[string]string, key, value string) bool {
 	if appconf.ScopeOf(key) == appconf.Python {
 		return true
 	}
-	own, set := started[appconf.ServerKey(key)]
-	return set && own == value
+	return services.Effective(started, appconf.ServerKey(key)) == value
 }
 
 // withoutRejections removes Spark's warnings of rejected settings, and returns their names. Those of session
@@ -113,15 +95,4 @@ func droppedWarnings(settings map[string]string) (warnings []string) {
 		}
 	}
 	return warnings
-}
-
-func notApplied(keys []string, server services.Server) string {
-	return "Settings not applied: " + strings.Join(keys, ", ") + ". Spark Connect server " + server.ID +
-		" is already running with other values; " + otherServer(server) + "."
-}
-
-// otherServer returns the advice for a user whose running server does not suit the session.
-func otherServer(server services.Server) string {
-	return "add ;server=NAME to the URL to start another server, or stop this one with clusterctl connect stop " +
-		server.ID
 }

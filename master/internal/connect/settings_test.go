@@ -41,14 +41,15 @@ func (c testClient) warnings(request []byte) string {
 
 func TestEverySettingIsAppliedOrReported(t *testing.T) {
 	const running, host, cluster = "already running", "client's host", "cluster chooses"
+	const rejected = "an error"
 	for _, s := range []struct{ key, started, first, second string }{
 		{"spark.cores.max", "spark.cores.max", "", running},
-		{"spark.hadoop.fs.defaultFS", "spark.hadoop.fs.defaultFS", "", running},
-		{"spark.executorEnv.A", "spark.executorEnv.A", "", running},
-		{"spark.sql.restrictedMode.enabled", "spark.sql.restrictedMode.enabled", "", running},
-		{"hive.metastore.uris", "spark.hadoop.hive.metastore.uris", "", running},
-		{"javax.jdo.option.ConnectionURL", "spark.hadoop.javax.jdo.option.ConnectionURL", "", running},
-		{"spark.library.x", "spark.library.x", "", "only to this session"},
+		{"spark.hadoop.fs.defaultFS", "spark.hadoop.fs.defaultFS", "", rejected},
+		{"spark.executorEnv.A", "spark.executorEnv.A", "", rejected},
+		{"spark.sql.restrictedMode.enabled", "spark.sql.restrictedMode.enabled", "", rejected},
+		{"hive.metastore.uris", "spark.hadoop.hive.metastore.uris", "", rejected},
+		{"javax.jdo.option.ConnectionURL", "spark.hadoop.javax.jdo.option.ConnectionURL", "", rejected},
+		{"spark.library.x", "spark.library.x", "", ""},
 		{"spark.sql.session.timeZone", "", "", ""},
 		{"hive.exec.dynamic.partition.mode", "", "", ""},
 		{"fs.s3a.endpoint", "", "", ""},
@@ -65,6 +66,11 @@ func TestEverySettingIsAppliedOrReported(t *testing.T) {
 		c := newAcceptingCluster(t)
 		client := c.client()
 		for _, step := range [][2]string{{"1", s.first}, {"2", s.second}} {
+			if step[1] == rejected {
+				client.fails(configure, setRequest(true, s.key, step[0]), codes.FailedPrecondition, s.key)
+				client.ok(executePlan, query)
+				continue
+			}
 			got, want := client.warnings(setRequest(true, s.key, step[0])), step[1]
 			if want == "" && got != "" || want != "" && (!strings.HasPrefix(got, "Settings not applied") ||
 				!strings.Contains(got, want) || !strings.Contains(got, s.key) || strings.Contains(got, "\n")) {
@@ -80,11 +86,41 @@ func TestEverySettingIsAppliedOrReported(t *testing.T) {
 
 func TestSingleSettingsWithoutEffectAreReported(t *testing.T) {
 	client := newAcceptingCluster(t).client()
-	if got := client.warnings(setRequest(false, "hive.metastore.uris", "u")); !strings.Contains(got, "Only the URL") {
+	if got := client.warnings(setRequest(false, "hive.metastore.uris", "u")); !strings.Contains(got, "not applied") {
 		t.Errorf("got the warnings %q", got)
 	}
 	if got := client.warnings(setRequest(false, "spark.library.x", "1")); got != "" {
 		t.Errorf("got the warnings %q", got)
+	}
+}
+
+// Spark ignores it too, so the program is right without it.
+func TestSettingThatALaterBuilderAddsIsReported(t *testing.T) {
+	client := newAcceptingCluster(t).client()
+	client.ok(executePlan, query)
+	if got := client.warnings(setRequest(true, "spark.jars", "a.jar")); !strings.Contains(got, "applied: spark.jars.") {
+		t.Errorf("got the warnings %q", got)
+	}
+}
+
+func TestBuilderThatCannotConfigureAServerFailsItsSession(t *testing.T) {
+	for _, agent := range []string{"_SPARK_CONNECT_PYTHON spark/3.5.9 python/3.11.2", "scala spark/4.3.0 jvm/17"} {
+		set := func(key string) []byte {
+			pair := string(slices.Concat(nested(key, 1), nested("prod", 2)))
+			return message(nested(pair, 3, 1, 1), nested(agent, 4))
+		}
+		early := newAcceptingCluster(t).client()
+		early.ok(configure, set("spark.sql.session.timeZone"))
+		early.ok(configure, set("spark.executor.memory"))
+		early.fails(configure, set("spark.executorEnv.A"), codes.FailedPrecondition, ";conf1=spark.executorEnv.A:VALUE")
+		early.fails(executePlan, query, codes.FailedPrecondition, "settings not applied: spark.executorEnv.A.")
+
+		late := newAcceptingCluster(t).client()
+		late.ok(executePlan, query)
+		if got := late.warnings(set("spark.executorEnv.A")); !strings.Contains(got, "not applied") {
+			t.Errorf("%s: after a query, got the warnings %q", agent, got)
+		}
+		late.ok(executePlan, query)
 	}
 }
 

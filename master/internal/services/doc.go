@@ -9,9 +9,10 @@
 //
 // # Selecting a server
 //
-// The settings of a session select a variant of its server, one for each team catalog
-// (variants.go). Only the first call has those settings, and the state records only the sessions of
-// jobs. A gateway that does not know a session therefore asks the variants for it.
+// A session gets a variant of its server that equals the one that it would start, or else a new one,
+// which replaces an unused variant (variants.go). Each client has its own cache there
+// (SessionStates.java). Only the first call has a session's settings, and the state records only the
+// sessions of jobs. A gateway that does not know a session therefore asks the variants for it.
 //
 // One function decides whether a server suits a notebook, a job or a spare (differences.go). It
 // takes the meaning of each setting from the table of package appconf, which the Java code reads
@@ -26,8 +27,7 @@
 //
 // No API resets everything that the sessions of a JVM share, so a run gets an unused server
 // (roles.go), which the leader stops afterwards (releases.go). The servers of a user take turns at
-// their private catalog; sole_catalog.go handles those that cannot. If the cluster lets jobs share
-// servers, each job still has its own cache (sharing.go).
+// their private catalog; sole_catalog.go handles those that cannot.
 //
 // A run waits for its server at the gateway (turns.go) rather than in the scheduler, because only
 // its first call shows which catalog and settings it needs. Before forwarding that call, the

@@ -48,7 +48,7 @@ func leftGroup(s *fsm.State, d *fsm.Driver) bool {
 	})
 }
 
-// groupsChanged reports whether a managed user has joined or left a group since the submission of their spare.
+// groupsChanged reports whether a managed user has joined or left a group since the submission of their server.
 func groupsChanged(s *fsm.State, d *fsm.Driver) bool {
 	u, managed := s.User(d.Owner)
 	return managed && !slices.Equal(u.Groups(), d.Admission.Groups)

@@ -49,16 +49,15 @@ func (c *cluster) settingsOfOpening(o Opening) (server Server, keys []string) {
 func TestOnlyTheOwnServerOfAJobInANewClusterEntersTheJobDirectory(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
-		created      int
-		project      string
-		share, wants bool
+		created int
+		project string
+		wants   bool
 	}{
 		"new cluster":      {created: 10, project: "p", wants: true},
 		"upgraded cluster": {created: 9, project: "p"},
-		"shared server":    {created: 10, project: "p", share: true},
 		"no project":       {created: 10},
 	} {
-		c := newCluster(t, config.ConnectServers{Share: &test.share}, &fsm.SetCluster{ID: "id", Format: test.created})
+		c := newCluster(t, config.ConnectServers{}, &fsm.SetCluster{ID: "id", Format: test.created})
 		c.worker("w", 8, "4.3")
 		_, keys := c.settingsOfOpening(Opening{Spec: c.runOfProject(test.project)})
 		if got := slices.Contains(keys, storage.BaseProjectProperty); got != test.wants {
@@ -73,7 +72,8 @@ func TestEveryServerOfAJobGetsItsBaseAfterItsCatalogsAndBeforeItsMark(t *testing
 	c := newCleanCluster(t, 0)
 	c.worker("w", 8, "4.3")
 	const ofSubmission, ofBuilder = "spark.sql.catalog.a.warehouse", "spark.sql.catalog.b.warehouse"
-	want := []string{ofSubmission, ofBuilder, storage.BaseProjectProperty, servicejar.HoldProperty}
+	want := []string{servicejar.ClientProperty, ofSubmission, ofBuilder, storage.BaseProjectProperty,
+		servicejar.HoldProperty}
 	o := Opening{Spec: c.runOfProject("p"), Settings: map[string]string{ofSubmission: "a"},
 		OfBuilder: map[string]string{ofBuilder: "b", "spark.app.name": "etl"}}
 	for _, which := range []string{"first server", "replacement"} {

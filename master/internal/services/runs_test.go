@@ -66,25 +66,6 @@ func (c *cluster) awaitDriver(id string, done func(*fsm.Driver) bool) {
 
 func endedWithRun(d *fsm.Driver) bool { return d.Service.Withdrawn == fsm.WithdrawnRunEnded }
 
-func TestSharingFollowsTheAgeOfTheClusterAndTheSetting(t *testing.T) {
-	t.Parallel()
-	for _, test := range []struct {
-		isNew, want bool
-		setting     *bool
-	}{{want: true}, {isNew: true}, {setting: new(false)}, {isNew: true, setting: new(true), want: true}} {
-		c := newCluster(t, config.ConnectServers{Share: test.setting})
-		if test.isNew {
-			c.Do(&fsm.SetCluster{ID: "new"}, nil)
-		}
-		c.worker("w", 8, "4.3")
-		first, second := c.serverFor(c.runWith(inTeamCatalog)), c.serverFor(c.runWith(inTeamCatalog))
-		shared, lasts := first.ID == second.ID, first.Role.StartedFor.Run == ""
-		if shared != test.want || lasts != shared {
-			t.Errorf("%+v: the servers are %+v and %+v", test, first.Role, second.Role)
-		}
-	}
-}
-
 func TestEachRunHasItsOwnServerUntilItEnds(t *testing.T) {
 	t.Parallel()
 	for _, settings := range []string{"", inTeamCatalog, "hadoop.hive.metastore.uris=thrift://h",
@@ -169,16 +150,14 @@ func TestRunsWaitForAServerInOrder(t *testing.T) {
 
 func TestRunDoesNotWaitForItself(t *testing.T) {
 	t.Parallel()
-	for _, shares := range []bool{false, true} {
-		c := newCluster(t, config.ConnectServers{MaxPerUser: 1, Share: &shares})
-		c.worker("w", 8, "4.3")
-		spec := c.runWith(inTeamCatalog)
-		c.serverFor(spec)
-		spec = c.nextSession(spec)
-		spec.Properties = specWith("firesteel.catalog=other").Properties
-		if got := c.nameFor(spec); !strings.HasPrefix(got, "too many Spark Connect servers") {
-			t.Errorf("with sharing %t: got %q", shares, got)
-		}
+	c := newCleanCluster(t, 1)
+	c.worker("w", 8, "4.3")
+	spec := c.runWith(inTeamCatalog)
+	c.serverFor(spec)
+	spec = c.nextSession(spec)
+	spec.Properties = specWith("firesteel.catalog=other").Properties
+	if got := c.nameFor(spec); !strings.HasPrefix(got, "too many Spark Connect servers") {
+		t.Errorf("the second session got %q, want the error of the limit", got)
 	}
 }
 
@@ -200,24 +179,9 @@ func TestRunStartsItsServerBesideALargeExecutor(t *testing.T) {
 	}
 }
 
-func TestSimultaneousJobsShareOneServerInAnUpgradedCluster(t *testing.T) {
-	t.Parallel()
-	c := newCluster(t, config.ConnectServers{})
-	c.worker("w", 8, "4.3")
-	const settings = inTeamCatalog + " jars=a.jar"
-	slower, err := c.choose(t.Context(), c.runWith(settings))
-	if err != nil {
-		t.Fatal(err)
-	}
-	want := c.serverFor(c.runWith(settings))
-	if got, _, err := c.startInTurn(t.Context(), slower); got.ID != want.ID {
-		t.Errorf("got server %q (%v), want %s", got.ID, err, want.ID)
-	}
-}
-
 func TestEachDueRunGetsASpareForItsCatalog(t *testing.T) {
 	t.Parallel()
-	l := leaderWith(t, config.ConnectServers{MaxAutoWarm: 4, Share: new(false)}, 8)
+	l := leaderWith(t, config.ConnectServers{MaxAutoWarm: 4}, 8)
 	var due time.Time
 	for name, catalog := range map[string]string{"a": "sales", "b": "sales", "c": "", "d": ""} {
 		due = l.scheduleJob(name, "512m")

@@ -97,7 +97,11 @@ func (m *Manager) Ensure(ctx context.Context, spec Spec) (Server, error) {
 		if err != nil || server.Ready {
 			return server, err
 		}
-		if server, err = m.Await(ctx, server); !WasReplaced(err) || selections == maxSelections {
+		server, err = m.Await(ctx, server)
+		// Only a ready server can tell whether it accepts a notebook beside the one that has started it.
+		isUnconfirmed := err == nil && !server.New && spec.Kind == fsm.ServiceConnect && spec.Job == nil
+		choosesAgain := WasReplaced(err) || isUnconfirmed
+		if !choosesAgain || selections == maxSelections {
 			return server, err
 		}
 	}
@@ -140,6 +144,16 @@ func (m *Manager) Properties(server Server) map[string]string {
 		return nil
 	}
 	return m.startOf(d).properties
+}
+
+// Given returns those of a live server's properties that came from the session that started it. Callers must not
+// change them.
+func (m *Manager) Given(server Server) map[string]string {
+	d, ok := m.deps.State().Driver(server.ID)
+	if !ok {
+		return nil
+	}
+	return m.startOf(d).given
 }
 
 // Stop kills a server, if the caller of the context may. A server that has ended is no error.

@@ -13,9 +13,9 @@ import (
 )
 
 // Servers take turns at a private catalog. A server keeps an embedded catalog for itself only if the site has put that
-// outside the server's directory or has given it an attribute for a single boot, or if the server is from before
-// 0.9.0. Only a running server knows, because the setting may be in its worker's hive-site.xml. A job therefore waits
-// for such a catalog after its server has started.
+// outside the server's directory or has given it an attribute for a single boot. Only a running server knows,
+// because the setting may be in its worker's hive-site.xml. A job therefore waits for such a catalog after its server
+// has started.
 
 // AwaitCatalog returns when no other server keeps a job's own server from opening its catalog.
 func (m *Manager) AwaitCatalog(ctx context.Context, server Server, job Job) error {
@@ -54,7 +54,7 @@ func (m *Manager) AwaitCatalog(ctx context.Context, server Server, job Job) erro
 
 // stopIfUnused stops a server that a job is waiting for, if jobs may do that.
 func (m *Manager) stopIfUnused(ctx context.Context, d *fsm.Driver) {
-	if s := m.deps.State(); m.yieldsToJobs(s, d) && m.unused(ctx, s, d) {
+	if s := m.deps.State(); yieldsToJobs(s, d) && m.unused(ctx, s, d) {
 		if err := m.withdraw(ctx, d, fsm.WithdrawnReplaced); err != nil {
 			m.deps.Log.Warn("server not withdrawn", "driver", d.ID, "error", err)
 		}

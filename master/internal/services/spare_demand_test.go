@@ -176,7 +176,6 @@ func TestAutomaticSparesAreLimited(t *testing.T) {
 	l := leaderWith(t, automaticSpares, 8)
 	l.NoteUse(t.Context(), "")
 	l.scheduleJob("a", "512m")
-	l.scheduleJob("b", "512m")
 	l.scheduleJob("c", "640m")
 	due := l.scheduleJob("d", "768m")
 	for at, want := range map[time.Time]string{

@@ -55,7 +55,7 @@ func (st *Storage) Open(ctx context.Context, server Server) ([]Notice, error) {
 	if st.m.baseProject(s, server) != "" {
 		notices = withoutRelativePaths(notices)
 	}
-	return slices.Concat(notices, catalogNotices(s, server), st.m.fileNotices(s, server)), err
+	return slices.Concat(notices, catalogNotices(s, server)), err
 }
 
 func (st *Storage) openOnce(ctx context.Context, server Server) ([]Notice, error) {
@@ -86,9 +86,6 @@ func (m *Manager) openStorage(ctx context.Context, server Server) (notices []Not
 			return err
 		}
 		lines, err := c.get(storage.NoticesProperty)
-		if lacksProperty(err, storage.NoticesProperty) {
-			return rejectOlderServer(server)
-		}
 		notices = parseNotices(lines)
 		return err
 	})

@@ -137,21 +137,6 @@ func TestLocalStorageIsRejectedOnceASecondHostJoins(t *testing.T) {
 	}
 }
 
-func TestServerWithoutLastingStorageIsRefused(t *testing.T) {
-	t.Parallel()
-	c := newCluster(t, config.ConnectServers{})
-	server := c.serverAnswering(func(request []byte) ([]byte, error) {
-		if bytes.Contains(request, []byte(storage.NoticesProperty)) {
-			return nil, status.Error(codes.Internal, "[SQL_CONF_NOT_FOUND] "+storage.NoticesProperty)
-		}
-		return nil, nil
-	})
-	_, err := c.NewStorage().Open(t.Context(), server)
-	if remedy := "clusterctl connect stop " + server.ID; err == nil || !strings.Contains(err.Error(), remedy) {
-		t.Errorf("error = %v, want %q", err, remedy)
-	}
-}
-
 func TestOpenEndsWithItsServer(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, config.ConnectServers{})

@@ -29,8 +29,7 @@ func (m *Manager) startInTurn(ctx context.Context, c selection) (Server, fsm.Ser
 	defer m.turns.starting.Unlock()
 	s := m.deps.State()
 	for _, d := range variantsOf(s, c.spec.Job.Run.Client.ServiceKey()) {
-		mayJoin := c.spec.role.Purpose != fsm.ForOneRun || c.spec.Job.hasStarted(d.Service.Role())
-		if mayJoin && m.compare(s, m.profileOf(s, d), c.spec).none() { // another session has started it since
+		if m.suits(s, m.profileOf(s, d), c.spec) { // another session of the run has started it since
 			return m.serverOf(s, d), 0, nil
 		}
 	}

@@ -7,11 +7,13 @@ only reports the loss of a gateway with that status, and holds the next attempt 
 from __future__ import annotations
 
 import contextlib
+import copy
 import functools
 import os
 import re
 import sys
 import threading
+import uuid
 from collections.abc import Callable, Iterator
 from typing import Any
 
@@ -27,6 +29,8 @@ _PATIENCE = 600
 _PATIENCE_TO_STOP = 10
 # See master/internal/connect/errors.go.
 _OUTAGE_TRAILER = "firesteel-outage"
+# See master/internal/connect/parameters.go.
+_PARENT = "firesteel-parent"
 
 
 class _Unavailable(grpc.RpcError):
@@ -48,6 +52,15 @@ class Builder(DefaultChannelBuilder):
     def __init__(self, url: str, gateways: Gateways) -> None:
         super().__init__(re.sub(r"^sc://\[.*?]", "sc://cluster", url))  # PySpark 4.0 rejects an IPv6 address
         self._gateways = gateways
+        session = str(uuid.uuid4())
+        self.set(self.PARAM_SESSION_ID, session)
+        self.set(_PARENT, session)
+
+    def __deepcopy__(self, memo: dict[int, object]) -> Builder:
+        """Returns the builder of newSession() or cloneSession(), which shares the connections."""
+        other = copy.copy(self)
+        other._params = dict(self._params)
+        return other
 
     def toChannel(self) -> grpc.Channel:
         return _Channel(self._gateways)

@@ -79,10 +79,10 @@ class Grants:
         catalog = (request.settings.get(_CATALOG) or "").strip()
         if _CATALOG in changed + added and catalog != (spark.conf.get(_CATALOG, None) or "").strip():
             raise Error(f"team catalog not selected: a session keeps the catalog that it began with; {self._advice()}")
-        for key in changed:
+        for key in changed + added:
             if key in request.settings:
                 _change(spark, key, request.settings[key])
-                del self._claims[key]
+                self._claims.pop(key, None)
 
     def add(self, request: Request) -> None:
         """Records a request that the session's server has accepted."""
@@ -117,9 +117,9 @@ def _change(spark: SparkSession, key: str, value: str | None) -> None:
     except PySparkException as error:
         if "CANNOT_MODIFY_" not in str(error):
             raise
-        is_fixed = True
+        is_fixed = spark.conf.get(key, None) != value
     if is_fixed:
         raise Error(
-            f"cannot change {key} in this session: its server keeps the value that it was started with. "
-            "Call spark.stop(), and then give session() the name of another server"
+            f"cannot change {key} in this session: its server keeps the value that it was started with; "
+            "call spark.stop() first"
         )
