@@ -32,7 +32,7 @@ func connectRows() []Row {
 		Goal: fmt.Sprintf("<= %gx of a classic application; <= %gx of a direct connection; master grows <= %d MiB",
 			connectFirstRatio, connectShortRatio, connectMemoryMiB),
 		Limit: 20 * time.Minute, Run: connectRow,
-	}, compilerRow(), connectJobRow()}
+	}, compilerRow()}
 }
 
 // shortQueries is how many queries are compared on each connection. With 50, the ratio of the medians is

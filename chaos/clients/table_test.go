@@ -55,7 +55,7 @@ type table struct {
 // exhaustive run gives it the next fault too.
 func TestEveryClientSurvivesEveryFault(t *testing.T) {
 	c := &table{cluster: start(t, dnsName)}
-	c.shareServers()
+	c.addCores()
 	c.startClients()
 	var failedLast *reference.Host
 	for _, fault := range []reference.MasterFault{reference.Kill, reference.Hang, reference.DropPackets} {
@@ -79,11 +79,10 @@ func TestEveryClientSurvivesEveryFault(t *testing.T) {
 	c.checkResults()
 }
 
-// shareServers lets the jobs use the notebooks' server. The hosts lack the cores for four servers beside all clients.
-func (c *table) shareServers() {
-	c.Hosts[0].Root().Output("clusterctl settings set spark.firesteel.connect.shareServers=true")
+// addCores gives the workers the cores for four servers beside all clients.
+func (c *table) addCores() {
 	for _, h := range c.Hosts {
-		reference.Kill.Inject(h)()
+		h.Root().Output("echo SPARK_WORKER_CORES=5 >>/etc/firesteel/worker.conf; systemctl restart firesteel-worker")
 		c.AwaitHealthy()
 	}
 }

@@ -22,7 +22,7 @@ spark.stop()
 `
 
 // The latest release stores a team catalog with a secret, and starts a variant of ana's Spark Connect server for
-// it. After the upgrade, her session and a new one reach that server, and its successor gets the catalog.
+// it. After the upgrade, her session keeps that server, and jobs and a new session get others with the catalog.
 func TestCatalogAndServerVariantSurviveAnUpgrade(t *testing.T) {
 	t.Parallel()
 	old, current := versions(t, released.Latest())
@@ -30,7 +30,7 @@ func TestCatalogAndServerVariantSurviveAnUpgrade(t *testing.T) {
 	scope.Must(t, err)
 	properties := maps.Clone(connectProperties)
 	properties["spark.firesteel.connect.shareServers"] = "true"
-	f := newFixture(t, old, cluster.Config{Masters: 1, Workers: 1, Secure: true, Memory: 8192,
+	f := newFixture(t, old, cluster.Config{Masters: 1, Workers: 1, Secure: true, Cores: 6, Memory: 8192,
 		Homes: []spark.Release{connect.Server}, MasterArgs: slices.Concat(frequentSnapshots, cluster.ConnectArgs),
 		Properties: properties})
 	f.startMasters(0)
@@ -68,11 +68,11 @@ func TestCatalogAndServerVariantSurviveAnUpgrade(t *testing.T) {
 	f.expect(current, m.connect(show), "^17 ana$")
 	f.sh(current, "clusterctl masters finish-upgrade")
 	f.checkListings(current, listings)
+	f.expect(current, "clusterctl settings", "shareServers +true +configured, ignored")
 	m.session = uuid.NewString()
 	f.expect(current, m.connect(show), "^17 nobody$")
-	f.expect(current, servers, "(?m)^"+server+"$")
-	f.expect(current, servers+" | wc -l", "^1$") // the jobs have shared it
-	m.stopServer(current)
-	f.expect(current, m.connect(show), "^17 nobody$")
+	f.expect(current, "clusterctl connect list", `@lake\+2`)
+	f.expect(current, "clusterctl connect list | grep -cF "+server, "^1$")
+	f.expect(current, servers+" | wc -l", "^4$") // each job has had its own
 	f.noComplaints()
 }

@@ -27,12 +27,11 @@ import (
 
 // connectDifferences is like differences, for the table in docs/reference/connect.md.
 var connectDifferences = map[string]string{
-	"Master":             `/local master: True => False$`,
-	"Dynamic allocation": `/spark.dynamicAllocation.enabled: None => true$`,
-	"Daemon settings":    `/spark.deploy.defaultCores: 2 => None$`,
-	"Builder settings":   `/spark.hadoop.hive.metastore.uris: None => thrift://127.0.0.1:1$`,
-	"URL settings": `/(spark.driver.maxResultSize: None => 123m|(JVM )?spark.site.fromUrl: None => a=b;c|` +
-		`JDBC with other values: Asia/Tokyo => .*Settings not applied: spark.driver.maxResultSize\. .*)$`,
+	"Master":                  `/local master: True => False$`,
+	"Dynamic allocation":      `/spark.dynamicAllocation.enabled: None => true$`,
+	"Daemon settings":         `/spark.deploy.defaultCores: 2 => None$`,
+	"Builder settings":        `/spark.hadoop.hive.metastore.uris: None => thrift://127.0.0.1:1$`,
+	"URL settings":            `/(spark.driver.maxResultSize: None => 123m|(JVM )?spark.site.fromUrl: None => a=b;c)$`,
 	"Settings without effect": `/second session warns of spark.hadoop.fs.defaultFS: False => True$`,
 }
 
@@ -205,7 +204,7 @@ func (s *connectSite) startGateway(run *proc.Run) string {
 	binary, err := cluster.Build(s.ctx, s.TempDir())
 	s.must(err)
 	c, err := cluster.New(cluster.Config{Binary: binary, Run: run, Masters: 1, Workers: 1, Env: s.serverEnv(),
-		Homes: []spark.Release{s.client.Server}, MasterArgs: cluster.ConnectArgs})
+		Cores: 4, Memory: 8192, Homes: []spark.Release{s.client.Server}, MasterArgs: cluster.ConnectArgs})
 	s.must(err)
 	c.UseAddress(c.Workers[0], "127.0.0.2")
 	s.must(c.Start())
@@ -242,6 +241,9 @@ func (s *connectSite) observe(start func(*proc.Run) string, more ...string) (obs
 	s.must(err)
 	runClient(proc.Config{Name: "python", Path: s.client.Python, Args: []string{program, address + urlSettings},
 		Env: s.client.Env(filepath.Dir(s.client.Python))})
+	logs, err := os.ReadDir(events)
+	s.must(err)
+	seen["event logs"] = strconv.Itoa(len(logs))
 	java, err := spark.JavaHome()
 	s.must(err)
 	jars := filepath.Join(s.client.Server.Home, "jars")
@@ -249,8 +251,5 @@ func (s *connectSite) observe(start func(*proc.Run) string, more ...string) (obs
 		"-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "--add-opens=java.base/java.nio=ALL-UNNAMED", "-cp",
 		s.dir + "/classes:" + jars + "/connect-repl/*:" + jars + "/*", "ConnectClients", address + urlSettings,
 		address + "/;user_id=ana;spark.driver.maxResultSize=9m"}, more...)})
-	logs, err := os.ReadDir(events)
-	s.must(err)
-	seen["event logs"] = strconv.Itoa(len(logs))
 	return seen, jvm
 }

@@ -4,6 +4,7 @@ package differential
 
 import (
 	"os/exec"
+	"sync"
 	"testing"
 
 	"github.com/firesteel/firesteel/chaos/internal/libraryhome"
@@ -20,22 +21,32 @@ func TestRunsInATeamCatalog(t *testing.T) {
 	if got := o.want["table snapshots"]; got != "['new']" {
 		t.Fatalf("on stock Spark, the successor reads the Delta table %s", got)
 	}
-	t.Run("own servers", func(t *testing.T) {
-		site := o.startWithCatalog(t, "")
-		for _, c := range testtool.Covering(runCases, func(c runCase) bool { return c.inTeamCatalog }) {
-			t.Run(c.name, func(t *testing.T) { o.compare(t, site, c.script, false) })
-		}
-	})
-	t.Run("shared server", func(t *testing.T) {
-		o.compare(t, o.startWithCatalog(t, sharesServers), markingJob+"\n"+stateJob, true)
-	})
+	site := o.startWithCatalog(t, "delta")
+	for _, c := range testtool.Covering(runCases, func(c runCase) bool { return c.inTeamCatalog }) {
+		t.Run(c.name, func(t *testing.T) { o.compare(t, site, c.script) })
+	}
+	delete(o.want, loadedClasses)
+	t.Run("a notebook after a notebook", func(t *testing.T) { o.compare(t, site, notebookCases[0].script) })
 }
 
-func (o *runOracle) startWithCatalog(t *testing.T, properties string) *reference.Deployment {
-	site := o.start(t, properties)
+// TestDriversSeeChangesOfAColleague is TestStatementsSeeChanges for a classic driver with a team catalog.
+func TestDriversSeeChangesOfAColleague(t *testing.T) {
+	o := &runOracle{release: libraryhome.With(t, releaseOfServers(t), "postgresql")}
+	want := o.changesInOneSession(t)
+	site := o.startWithCatalog(t, "parquet")
+	const submit = "clusterctl submit --conf spark.cores.max=1 changes.py $DIR "
+	dir := o.newDir(t, site.Network)
+	var reader sync.WaitGroup
+	reader.Go(func() { compareChanges(t, o.runIn(t, dir, site.Ana.Account, submit+"reader"), want) })
+	defer reader.Wait()
+	o.runIn(t, dir, site.Bob.Account, submit+"writer")
+}
+
+func (o *runOracle) startWithCatalog(t *testing.T, format string) *reference.Deployment {
+	site := o.start(t)
 	address, superuser := postgres.Start(t, site.TestIP())
 	check(t, exec.Command("sh", "-c", superuser+` psql -c "ALTER ROLE postgres PASSWORD 'pw'"`).Run())
 	o.run(t, site.Network, site.Admin, "PGPASSWORD=pw clusterctl catalog create "+reference.Group+
-		" --default --format delta --warehouse $DIR --database "+address)
+		" --default --format "+format+" --warehouse $DIR --database "+address)
 	return site
 }

@@ -28,13 +28,19 @@ for r in $RESIDENTS; do wait $(cat $r.pid) || true; done
 cat ./*.out; rm ./*.out
 `
 
-const ownVisits = `RESIDENTS='job notebook'
+const visitsOfJobs = `RESIDENTS='job notebook'
 job() { clusterctl submit --connect "$@"; }
 notebook() { eval "$(clusterctl env --connect)"; python3 "$@"; }
 kill_job() { clusterctl driver kill $(grep -om 1 'driver-[0-9-]*[0-9]' $2); }` + visits
 
-// TestNeighborsKeepTheirState compares a job and a notebook with stock spark-submit, while other jobs of their user
-// start, end, fail and are killed. It compares those jobs too.
+// visitsOfNotebooks has notebooks in all roles, which share one server.
+const visitsOfNotebooks = `RESIDENTS='job notebook'
+notebook() { eval "$(clusterctl env --connect)"; exec python3 "$@"; }
+job() { notebook "$@"; }
+kill_job() { kill -KILL $1; }` + visits
+
+// TestNeighborsKeepTheirState compares a job and a notebook with stock spark-submit, while other jobs or notebooks of
+// their user start, end, fail and are killed. It compares those too.
 func TestNeighborsKeepTheirState(t *testing.T) {
 	o := &runOracle{release: releaseOfServers(t)}
 	var want map[string]string
@@ -52,19 +58,15 @@ func TestNeighborsKeepTheirState(t *testing.T) {
 			want["notebook: "+kind] = value
 		}
 	}
-	for name, properties := range map[string]string{"own servers": "", "shared server": sharesServers} {
+	site := reference.Start(t, reference.Config{Releases: []spark.Release{o.release}, Cores: 4})
+	for name, script := range map[string]string{"jobs": visitsOfJobs, "notebooks": visitsOfNotebooks} {
 		t.Run(name, func(t *testing.T) {
-			site := reference.Start(t, reference.Config{Releases: []spark.Release{o.release}, Cores: 4,
-				Properties: properties})
-			out := o.run(t, site.Network, site.Ana.Account, ownVisits)
+			out := o.run(t, site.Network, site.Ana.Account, script)
 			got := observationsIn(out)
 			for key, value := range want {
 				if got[key] != value {
 					t.Errorf("%s = %s, want %s", key, got[key], value)
 				}
-			}
-			if shares := declaration.MatchString(out); shares != (properties != "") {
-				t.Errorf("a job's log declares a shared server: %t", shares)
 			}
 			if t.Failed() {
 				t.Log(out)

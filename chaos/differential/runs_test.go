@@ -8,18 +8,13 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"strings"
 	"testing"
 
 	"github.com/firesteel/firesteel/chaos/internal/reference"
 	"github.com/firesteel/firesteel/chaos/spark"
-	"github.com/firesteel/firesteel/internal/testing/testtool"
 )
 
-var (
-	stateLine   = regexp.MustCompile(`(?m)^new: (.*) = (.*)$`)
-	declaration = regexp.MustCompile(`Shared server: .*`)
-)
+var stateLine = regexp.MustCompile(`(?m)^new: (.*) = (.*)$`)
 
 // The parts of the scripts in runCases.
 const (
@@ -27,14 +22,13 @@ const (
 	stateMark     = "--conf spark.shop.submission=old "
 	stateJob      = "clusterctl submit --connect " + stateProgram
 	markingJob    = "clusterctl submit --connect " + stateMark + stateProgram
-	stateNotebook = `eval "$(clusterctl env --connect)"; python3 ` + stateProgram
+	useConnect    = `eval "$(clusterctl env --connect)"; `
+	stateNotebook = useConnect + "python3 " + stateProgram
 	staysBeside   = "stay &\nuntil [ -e $DIR/changed ]; do kill -0 $!; sleep 0.1; done\n"
 )
 
-const sharesServers = "spark.firesteel.connect.shareServers true\n"
-
-// runCase is a way in which a successor follows its predecessor. Each case runs with the defaults of a
-// new cluster, and in one of the two other configurations: on a shared server or in a team catalog.
+// runCase is a way in which a successor follows its predecessor. Each case runs with the private
+// catalog, and some in a team catalog too.
 type runCase struct {
 	name, script  string
 	inTeamCatalog bool
@@ -54,22 +48,9 @@ var runCases = []runCase{
 // TestRunsStartClean compares what a program observes after a predecessor with its result under stock spark-submit.
 func TestRunsStartClean(t *testing.T) {
 	o := newRunOracle(t, releaseOfServers(t), "")
-	site := o.start(t, "")
+	site := o.start(t)
 	for _, c := range runCases {
-		t.Run(c.name, func(t *testing.T) { o.compare(t, site, c.script, false) })
-	}
-}
-
-// TestRunsOnASharedServer is TestRunsStartClean with the default of upgraded clusters.
-func TestRunsOnASharedServer(t *testing.T) {
-	o := newRunOracle(t, releaseOfServers(t), "")
-	site := o.start(t, sharesServers)
-	for _, c := range testtool.Covering(runCases, func(c runCase) bool { return !c.inTeamCatalog }) {
-		t.Run(c.name, func(t *testing.T) {
-			if got := o.compare(t, site, c.script, true)["global temporary views"]; got != "['old']" {
-				t.Errorf("the global view has %s, want that of the predecessor", got)
-			}
-		})
+		t.Run(c.name, func(t *testing.T) { o.compare(t, site, c.script) })
 	}
 }
 
@@ -99,44 +80,45 @@ func newRunOracle(t *testing.T, release spark.Release, flags string) *runOracle 
 	return o
 }
 
-func (o *runOracle) start(t *testing.T, properties string) *reference.Deployment {
-	return reference.Start(t, reference.Config{Releases: []spark.Release{o.release}, Properties: properties})
+func (o *runOracle) start(t *testing.T) *reference.Deployment {
+	return reference.Start(t, reference.Config{Releases: []spark.Release{o.release}})
 }
 
 // run runs a script with a new shared directory in $DIR.
 func (o *runOracle) run(t *testing.T, n *reference.Network, user *reference.Account, script string) string {
+	return o.runIn(t, o.newDir(t, n), user, script)
+}
+
+func (o *runOracle) newDir(t *testing.T, n *reference.Network) string {
 	o.runs++
 	name := fmt.Sprint("case", o.runs)
 	check(t, os.Mkdir(filepath.Join(n.SharedOutside(), name), 0o777))
 	check(t, os.Chmod(filepath.Join(n.SharedOutside(), name), 0o777))
-	for _, program := range []string{"shared_state.py", "neighbor.py"} {
+	return n.Shared() + "/" + name
+}
+
+func (o *runOracle) runIn(t *testing.T, dir string, user *reference.Account, script string) string {
+	for _, program := range []string{"shared_state.py", "neighbor.py", "changes.py", "sessions.py"} {
 		source, err := os.ReadFile("testdata/" + program)
 		check(t, err)
 		user.Write(program, string(source))
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 2*programTimeout)
 	defer cancel()
-	out, err := user.Try(ctx, fmt.Sprintf("exec 2>&1; export SPARK_HOME=%s; DIR=%s/%s\n%s",
-		user.Host.SparkHome(o.release), n.Shared(), name, script))
+	out, err := user.Try(ctx, fmt.Sprintf("exec 2>&1; export SPARK_HOME=%s; DIR=%s\n%s",
+		user.Host.SparkHome(o.release), dir, script))
 	check(t, err)
 	return out
 }
 
-// compare returns what the successor of a script has observed. A kind of state may differ from stock Spark's only on a
-// shared server, and if the job's log declares it.
-func (o *runOracle) compare(t *testing.T, site *reference.Deployment, script string, shares bool) map[string]string {
-	out := o.run(t, site.Network, site.Ana.Account, script)
-	got, declared := statesIn(out), declaration.FindString(out)
-	if shares != (declared != "") {
-		t.Errorf("the log declares %q, but a shared server is expected: %t", declared, shares)
-	}
+// compare checks what the successor of a script has observed.
+func (o *runOracle) compare(t *testing.T, site *reference.Deployment, script string) {
+	got := statesIn(o.run(t, site.Network, site.Ana.Account, script))
 	for kind, value := range o.want {
-		isExcused := got[kind] != "" && strings.Contains(declared, kind)
-		if got[kind] != value && !isExcused {
+		if got[kind] != value {
 			t.Errorf("%s = %s, want %s", kind, got[kind], value)
 		}
 	}
-	return got
 }
 
 // statesIn returns what the successor has observed, by the kind of state.

@@ -60,8 +60,6 @@ print("TABLES", *([t.tableName for t in s.sql("SHOW TABLES").collect()] for s in
 
 type jobKind struct {
 	name, flags, result string
-	// needsOwn is set if a server without its settings cannot run its Python function.
-	needsOwn bool
 }
 
 // jobTable is a reference deployment with a team catalog, and with timeouts that a test can wait for.
@@ -74,8 +72,7 @@ type jobTable struct {
 const tableIdleTimeout = 45 * time.Second
 
 // TestConnectJobTable runs each kind of job, each state of its owner's server and each event. An exhaustive run has
-// all their pairs. Jobs share servers here. A job has the result that it has alone, or fails before the first query
-// that could have another.
+// all their pairs. A job has the result that it has alone.
 func TestConnectJobTable(t *testing.T) {
 	if testing.Short() {
 		t.Skip("long test")
@@ -83,16 +80,14 @@ func TestConnectJobTable(t *testing.T) {
 	const defaults = "spark.firesteel.connect.default."
 	stopSharedSite(t)
 	site := reference.Start(t, reference.Config{Releases: suite.releases, Cores: 4, Properties: fmt.Sprintf(
-		"spark.firesteel.connect.shareServers true\n"+
-			"spark.firesteel.connect.idleTimeout %[2]s\n%[1]sspark.cores.max 1\n"+
+		"spark.firesteel.connect.idleTimeout %[2]s\n%[1]sspark.cores.max 1\n"+
 			"%[1]sspark.connect.session.manager.defaultSessionTimeout %[2]s\n"+
 			"%[1]sspark.connect.session.manager.maintenanceInterval 2s\n", defaults, tableIdleTimeout)})
 	wheels := newJobTable(t, site).prepare()
 	plain := jobKind{name: "plain", result: "['of_ana'] tiny=False secret=0"}
 	requirements := jobKind{name: "requirements", flags: "--requirements " + wheels + "/requirements.txt",
 		result: "['of_ana'] tiny=True secret=0"}
-	secret := jobKind{name: "secret", flags: "--secret KEY=key", result: "['of_ana'] tiny=False secret=26",
-		needsOwn: true}
+	secret := jobKind{name: "secret", flags: "--secret KEY=key", result: "['of_ana'] tiny=False secret=26"}
 	team := jobKind{name: "team catalog", flags: "--conf spark.firesteel.catalog=analytics --secret KEY=key",
 		result: "['of_team'] tiny=False secret=26"}
 
@@ -124,14 +119,7 @@ func TestConnectJobTable(t *testing.T) {
 			s := newJobTable(t, site)
 			defer s.stopServers()
 			s.enter(c.state, c.kind.name == team.name)
-			kind, inUse := c.kind, c.state == "idle" || c.state == "busy"
-			if kind.needsOwn && inUse || c.event == "" {
-				s.wantRejected(kind)
-				kind = plain
-			}
-			if c.event != "" {
-				s.wantResult(kind, c.event)
-			}
+			s.wantResult(c.kind, c.event)
 		})
 	}
 }
@@ -216,22 +204,6 @@ func (s *jobTable) enter(state string, onTeamCatalog bool) {
 		s.admin.until("idle for", "connect", "list")
 	case "stopping":
 		s.admin.do(0, "driver", "kill", s.admin.namedServers()[0].ID)
-	}
-}
-
-func (s *jobTable) wantRejected(kind jobKind) {
-	before := s.admin.namedServers()[0].ID
-	dir := s.exchangeDir()
-	s.must(os.WriteFile(dir+"/proceed", nil, 0o644))
-	id, out := s.ana.connectJob(tableJob, "--follow "+kind.flags, dir)
-	explained := strings.Contains(out, "server in use with other settings") &&
-		strings.Contains(out, "clusterctl connect stop "+before)
-	if strings.Contains(out, "RESULT [") || !explained || s.admin.namedServers()[0].ID != before {
-		s.Errorf("want %s to fail, and server %s to keep running:\n%s", id, before, out)
-	}
-	// A secret that the server lacks matters only to the Python function, which follows the pause.
-	if _, err := os.Stat(dir + "/paused"); (err == nil) != kind.needsOwn {
-		s.Errorf("%s has run SQL queries: %t, want %t", id, err == nil, kind.needsOwn)
 	}
 }
 

@@ -91,7 +91,7 @@ func TestSparkConnect(t *testing.T) {
 	server := s.connectServers(1)[0].PID // none of the errors has started one
 
 	s.failover()
-	other, jdbc := bob.python("impersonate"), ana.jdbc("select sum(n) from global_temp.private")
+	other, jdbc := bob.python("impersonate"), ana.jdbc("select sum(n) from private")
 	s.must(os.WriteFile(filepath.Join(ana.home, "killed"), nil, 0o644))
 	s.said(session, regexp.MustCompile(`^DONE failover`))
 	s.said(jdbc, regexp.MustCompile(`^JDBC 6$`))

@@ -204,7 +204,7 @@ print("RUNS", spark.read.parquet("s3://lake/runs").count())`)
 
 	t.Log(regexp.MustCompile(".*stream has failed.*").FindString(l.until("query copy: ", "events")))
 	ana.Write("read.py", notebookPrelude+defaultSession+`print("ROWS", spark.table("sales").count())`)
-	l.prints(ana, l.new, false, useConnect+"python3 read.py", "Team catalog not updated")
+	l.prints(ana, l.new, true, useConnect+"python3 read.py", "ROWS ") // a new session gets the new keys
 
 	l.must(os.CopyFS(ana.Home(), os.DirFS(l.clients("notebook")))) // the set for this Spark has no Connect plugins
 	ana.Write("api.py", notebookPrelude+defaultSession+`from delta.tables import DeltaTable

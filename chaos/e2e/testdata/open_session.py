@@ -18,7 +18,7 @@ FIXED = {"spark.sql.globalTempDatabase": "first", "spark.hadoop.shop.region": "f
 
 def is_in_use() -> bool:
     """Asks the server as the masters do, in a session that does not count."""
-    control = SparkSession.builder.remote(os.environ["SPARK_REMOTE"] + ";user_id=(firesteel)").create()
+    control = SparkSession.builder.remote(os.environ["SPARK_REMOTE"] + ";server=default;user_id=(firesteel)").create()
     try:
         return control.conf.get("spark.firesteel.service.inUse") == "true"
     finally:
@@ -36,8 +36,14 @@ def notebook() -> None:
     for key in FIXED:
         assert f"cannot change {key}" in (got := rejection(conf={key: "second"})), got
     assert "team catalog not selected" in (got := rejection(conf={"spark.firesteel.catalog": "sales"})), got
+    assert "cannot change spark.jars" in (got := rejection(conf={"spark.jars": "added.jar"})), got
     assert firesteel.session(conf={**FIXED, ZONE: "Asia/Tokyo"}) is spark
     assert spark.sql("SELECT current_timezone()").collect()[0][0] == "Asia/Tokyo"
+
+    spark.range(3).createGlobalTempView("numbers")
+    sibling = spark.newSession()
+    assert sibling.table("global_temp.numbers").count() == 3
+    sibling.stop()
 
     stream = spark.readStream.format("rate").load().writeStream.foreachBatch(helpers.save)
     for attempts_left in reversed(range(5)):  # Spark gives its Python process only 10 s to start

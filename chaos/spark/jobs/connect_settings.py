@@ -43,7 +43,8 @@ def stream(spark: SparkSession, output: str) -> None:
 
 
 def main() -> None:
-    first = session("first", {"spark.driver.host": "192.0.2.10", "hive.metastore.uris": "thrift://127.0.0.1:1"})
+    metastore: Settings = {"hive.metastore.uris": "thrift://127.0.0.1:1"}
+    first = session("first", {"spark.driver.host": "192.0.2.10", **metastore})
     for key in [*SITE, "spark.hadoop.hive.metastore.uris", "spark.driver.maxResultSize", "spark.site.fromUrl"]:
         see(key, first.conf.get(key, None))
     see("local master", str(first.conf.get("spark.master")).startswith("local"))
@@ -52,7 +53,11 @@ def main() -> None:
     see("package in a task", first.sql("select reflect('Site', 'twice', id) from range(21, 22, 1, 1)").collect()[0][0])
     stream(first, os.path.abspath("batch"))
 
-    second = session("second", {"spark.hadoop.fs.defaultFS": "nosuchfs://lake", "spark.sql.session.timeZone": "UTC"})
+    second = session("second", {"spark.sql.session.timeZone": "UTC", **metastore})
+    with warnings.catch_warnings(record=True) as seen:
+        warnings.simplefilter("always")
+        second.conf.set("spark.hadoop.fs.defaultFS", "nosuchfs://lake")
+    see("second session warns of spark.hadoop.fs.defaultFS", len(seen) > 0)
     see("own time zone", second.conf.get("spark.sql.session.timeZone"))
     second.stop()
     first.stop()

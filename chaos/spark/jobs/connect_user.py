@@ -59,7 +59,7 @@ def features() -> None:
     frame = spark.createDataFrame([(1, "a"), (2, "b"), (3, "a")], "n long, key string")
     sums: Any = frame.groupBy("key").sum("n").orderBy("key").toPandas()
     assert sums["sum(n)"].tolist() == [4, 2]
-    frame.createGlobalTempView("private")
+    frame.write.saveAsTable("private")
     try:
         spark.sql("select missing")
     except AnalysisException as error:
@@ -95,10 +95,10 @@ def lost() -> None:
 
 
 def impersonate() -> None:
-    """Claims to be ana, whose server has the view "private"."""
+    """Claims to be ana, who has the table "private"."""
     idle = {**SMALL, "spark.dynamicAllocation.initialExecutors": "0"}
     spark = SparkSession.builder.remote(URL + ";user_id=ana").config(map=idle).create()
-    assert not spark.catalog.tableExists("global_temp.private")
+    assert not spark.catalog.tableExists("private")
     spark.stop()
 
 
