@@ -167,6 +167,7 @@ func commands() []Command {
 			PoolWorker{1, 2, 3, []string{"ssd"}, []string{"3.5.9"}, "2.12", []string{"b"}}, 1, 2, 3, 4, 5, 6}}, 3},
 		&AddInstance{"w", 1, true, 3, 4}, &MoveInstance{"w", InstanceRunning, InstanceDraining, nil, "queued", 3},
 		&FailPool{1, "w", "failed", 3}, &ConfirmPool{1}, &SetDemand{"app-0000", 1, AppDemand{1, 2}},
+		&SetProviderFault{1, "w", "failed", 3},
 		&ReleaseShuffleFiles{"w", "app-0000"},
 		&AssignSpare{"driver-0000", ServiceKey{ServiceConnect, "ana", "etl"}, "ana", Admission{Principal: "ana"}, 3,
 			Limits{ServersPerUser: 5}, ServerRole{"default", "sales", ForOneRun, ClientProcess{"driver-0001", 1}}},
@@ -245,7 +246,7 @@ func TestCommandNumbersNeverChange(t *testing.T) {
 		250, 251, 252, 253, 254, 350, 370, 410, 380, 382, 400, 383, 381,
 		290, 291, 255, 256, 257, 258, 259, 310, 300, 301,
 		210, 211, 220, 195, 230, 231, 320, 321, 322, 330, 280, 190, 175, 180, 181, 182,
-		183, 184, 185, 186, 101,
+		183, 184, 185, 470, 186, 101,
 		10, 11, 12, 13, 14, 20, 30, 31, 32, 33,
 		34, 35, 340, 40, 48, 41, 42, 43, 47, 44, 45, 46, 49, 50, 60, 61, 62, 63, 64,
 		120, 121, 122, 123, 51, 52, 53, 54, 16, 17}

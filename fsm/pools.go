@@ -107,7 +107,19 @@ type Pool struct {
 	WorkerMS int64 `cbor:"9,keyasint,omitempty"`
 	// StartMS is a moving average of the time from a request to the registration; 0 before the first.
 	StartMS int64 `cbor:"10,keyasint,omitempty"`
+	// ProviderFault is the last one; nil if there has been none. States share it, so it is replaced, not changed.
+	ProviderFault *ProviderFault `cbor:"470,keyasint,omitempty"`
 }
+
+// ProviderFault is a failure of a pool's provider to list or stop instances. It delays no start.
+type ProviderFault struct {
+	Error string `cbor:"1,keyasint"`
+	At    int64  `cbor:"2,keyasint"`
+	Ended bool   `cbor:"3,keyasint,omitempty"`
+}
+
+// IsActive reports whether there is a fault that has not ended.
+func (f *ProviderFault) IsActive() bool { return f != nil && !f.Ended }
 
 // poolState is the state of all pools. States share it, so it is replaced, not changed.
 type poolState struct {
@@ -258,8 +270,8 @@ func (r *restorer) restorePools() {
 // The backoff of a pool doubles with each failure.
 const firstPoolBackoffMS, maxPoolBackoffMS = 5_000, 300_000
 
-// FailPool records a failure of a pool's provider or of one of its workers. Failures during a backoff count
-// as one.
+// FailPool records that a pool has failed to deliver a sound worker, and makes it back off. Failures during a
+// backoff count as one.
 type FailPool struct {
 	PoolID   uint64 `cbor:"1,keyasint"`
 	Instance string `cbor:"2,keyasint,omitempty"`
@@ -277,6 +289,36 @@ func (c *FailPool) apply(t *txn) (any, *Refusal) {
 	pool.Error, pool.ErrorAt = clip(c.Error), c.At
 	t.note(history.Event{Kind: history.PoolFailed, At: c.At, Pool: pool.Spec.Name, Worker: clipTo(c.Instance, maxID),
 		Reason: pool.Error})
+	t.emit(Event{Kind: PoolsChanged})
+	return nil, nil
+}
+
+// SetProviderFault records the ProviderFault of a pool, or its end.
+type SetProviderFault struct {
+	PoolID   uint64 `cbor:"1,keyasint"`
+	Instance string `cbor:"2,keyasint,omitempty"` // empty if the fault concerns the whole pool
+	Error    string `cbor:"3,keyasint,omitempty"` // empty if the fault has ended
+	At       int64  `cbor:"4,keyasint"`
+}
+
+func (c *SetProviderFault) apply(t *txn) (any, *Refusal) {
+	old := t.counters.Pools.orNone().pool(c.PoolID)
+	if old == nil {
+		return nil, nil
+	}
+	var fault ProviderFault
+	switch {
+	case c.Error != "":
+		fault = ProviderFault{Error: clip(c.Error), At: c.At}
+		t.note(history.Event{Kind: history.PoolFailed, At: c.At, Pool: old.Spec.Name,
+			Worker: clipTo(c.Instance, maxID), Reason: fault.Error})
+	case old.ProviderFault.IsActive():
+		fault = *old.ProviderFault
+		fault.Ended = true
+	default:
+		return nil, nil
+	}
+	t.editPools().pool(c.PoolID).ProviderFault = &fault
 	t.emit(Event{Kind: PoolsChanged})
 	return nil, nil
 }

@@ -142,6 +142,23 @@ func TestBackoffOfAPoolDoublesUntilAWorkerIsConfirmed(t *testing.T) {
 	equal(t, "confirmed pool", *h.state().Pool(1), want)
 }
 
+func TestProviderFaultCausesNoBackoff(t *testing.T) {
+	t.Parallel()
+	h := newHarness(t)
+	h.do(poolsOf(testPool()), nil)
+	h.ignored(&SetProviderFault{PoolID: 2, Error: "denied"})
+	h.ignored(&SetProviderFault{PoolID: 1})
+	h.notes(&SetProviderFault{PoolID: 1, Error: "denied", At: 5000}, history.PoolFailed)
+	failing := h.state()
+	h.emits(&SetProviderFault{PoolID: 1, At: 6000}, PoolsChanged)
+	h.ignored(&SetProviderFault{PoolID: 1, At: 7000})
+
+	want := Pool{Spec: testPool(), ID: 1, ProviderFault: &ProviderFault{Error: "denied", At: 5000}}
+	equal(t, "failing pool", *failing.Pool(1), want)
+	want.ProviderFault.Ended = true
+	equal(t, "recovered pool", *h.state().Pool(1), want)
+}
+
 func TestInstanceTransitions(t *testing.T) {
 	t.Parallel()
 	for from, want := range map[InstanceState][]InstanceState{
