@@ -54,6 +54,7 @@ type Instance struct {
 func (r *Reader) ListPools() *clusterpb.ListPoolsReply {
 	const hourMS = 3_600_000
 	out, byName := &clusterpb.ListPoolsReply{Index: r.state.Index()}, map[string]*clusterpb.PoolView{}
+	shown := map[string]poolError{} // by the name of the pool
 	for _, p := range r.state.Pools() {
 		v := byName[p.Spec.Name]
 		if v == nil {
@@ -61,11 +62,14 @@ func (r *Reader) ListPools() *clusterpb.ListPoolsReply {
 			byName[p.Spec.Name], out.Pools = v, append(out.Pools, v)
 		}
 		v.WorkerHours += float64(p.WorkerMS) / hourMS
-		if p.Retired && p.Failures > 0 && r.isStopping(&p) { // its workers cost money, and block its successor
-			v.State = PoolFailing
-			if p.ErrorAt >= v.ErrorMs {
-				v.Error, v.ErrorMs = p.Error+"; to give up on a STOPPING worker, run clusterctl pools forget WORKER",
-					p.ErrorAt
+		for _, e := range r.errorsOf(&p) {
+			if e.active {
+				v.State = PoolFailing
+			}
+			if e.outranks(shown[v.Name]) {
+				shown[v.Name] = e
+				v.Error = e.text
+				v.ErrorMs = e.at
 			}
 		}
 	}
@@ -84,6 +88,41 @@ func (r *Reader) ListPools() *clusterpb.ListPoolsReply {
 	return out
 }
 
+// poolError is a failure of a pool.
+type poolError struct {
+	text   string
+	at     int64
+	active bool // the pool has not recovered from it
+}
+
+// outranks reports whether an error is shown instead of another: an active one first, and then the later one.
+func (e poolError) outranks(other poolError) bool {
+	if e.active != other.active {
+		return e.active
+	}
+	return e.at >= other.at
+}
+
+// errorsOf returns the last failed start of a pool, and the last fault of its provider. Those of a retired pool
+// matter only while they last and it is stopping a worker, which costs money and can block its successor.
+func (r *Reader) errorsOf(p *fsm.Pool) []poolError {
+	all := []poolError{{text: p.Error, at: p.ErrorAt, active: p.Failures > 0}}
+	if fault := p.ProviderFault; fault != nil {
+		all = append(all, poolError{text: fault.Error, at: fault.At, active: fault.IsActive()})
+	}
+	if !p.Retired {
+		return all
+	}
+	var lasting []poolError
+	for _, e := range all {
+		if e.active && r.isStopping(p) {
+			e.text += "; to give up on a STOPPING worker, run clusterctl pools forget WORKER"
+			lasting = append(lasting, e)
+		}
+	}
+	return lasting
+}
+
 // isStopping reports whether a pool has an instance that it is stopping.
 func (r *Reader) isStopping(p *fsm.Pool) bool {
 	return slices.ContainsFunc(r.state.Instances(), func(in fsm.Instance) bool {
@@ -94,11 +133,9 @@ func (r *Reader) isStopping(p *fsm.Pool) bool {
 func poolView(p *fsm.Pool) *clusterpb.PoolView {
 	v := &clusterpb.PoolView{Name: p.Spec.Name, Provider: p.Spec.Provider, State: PoolActive, Min: int32(p.Spec.Min),
 		Max: int32(p.Spec.Max), Cores: int32(p.Spec.Worker.Cores), MemoryMb: int32(p.Spec.Worker.MemoryMB),
-		Spark: p.Spec.Worker.Spark, Error: p.Error, ErrorMs: p.ErrorAt}
+		Spark: p.Spec.Worker.Spark}
 	if p.Retired {
 		v.State, v.Min, v.Max = PoolRemoved, 0, 0
-	} else if p.Failures > 0 {
-		v.State = PoolFailing
 	}
 	return v
 }

@@ -32,5 +32,13 @@ func TestPoolShowsWhatHoldsItBack(t *testing.T) {
 	want(view.PoolFailing, "old not found; to give up", &fsm.ConfigurePools{Pools: []fsm.PoolSpec{spec}},
 		&fsm.MoveInstance{Name: "w", From: fsm.InstanceQueued, To: fsm.InstanceStopping},
 		&fsm.FailPool{PoolID: 1, Error: "old not found", At: 1})
+	want(view.PoolFailing, "stop denied; to give up", &fsm.ConfirmPool{PoolID: 1},
+		&fsm.SetProviderFault{PoolID: 1, Error: "stop denied", At: 2})
 	want(view.PoolActive, "", &fsm.MoveInstance{Name: "w", From: fsm.InstanceStopping, To: fsm.InstanceGone})
+
+	// An error that lasts is shown before one that has ended, and otherwise the later one.
+	want(view.PoolFailing, "stuck", &fsm.SetProviderFault{PoolID: 2, Error: "stuck", At: 3})
+	want(view.PoolFailing, "quota", &fsm.FailPool{PoolID: 2, Error: "quota", At: 4})
+	want(view.PoolFailing, "stuck", &fsm.ConfirmPool{PoolID: 2})
+	want(view.PoolActive, "quota", &fsm.SetProviderFault{PoolID: 2, At: 5})
 }

@@ -56,7 +56,7 @@ type Controller struct {
 	usedAt    map[string]int64 // see scheduler.PoolInput
 	instances map[string]*trackedInstance
 	listedAt  map[uint64]time.Time // by pool
-	outages   map[uint64]bool      // the pools that back off only because of failUntilListed
+	listErrs  map[uint64]error     // of the last list, by pool
 	apps      map[uint64]*trackedApp
 }
 
@@ -69,7 +69,7 @@ type call struct {
 // New returns the Controller of one term.
 func New(d Deps) *Controller {
 	return &Controller{deps: d, wake: make(chan struct{}, 1), results: make(chan func()), busy: map[call]bool{},
-		instances: map[string]*trackedInstance{}, listedAt: map[uint64]time.Time{}, outages: map[uint64]bool{}}
+		instances: map[string]*trackedInstance{}, listedAt: map[uint64]time.Time{}, listErrs: map[uint64]error{}}
 }
 
 // Handle triggers a pass.
@@ -141,6 +141,7 @@ func (c *Controller) pass(ctx context.Context, s *fsm.State) (planning time.Dura
 		return true
 	})
 	c.watchTrials(ctx, c.deps.State())
+	c.watchExhaustion(ctx, c.deps.State())
 	s, at, began := c.deps.State(), now(), time.Now()
 	plan := scheduler.PlanPools(s, c.deps.Scheduling, scheduler.PoolInput{At: at, Loads: loads, UsedAt: c.usedAt})
 	c.usedAt, planning = plan.UsedAt, time.Since(began)

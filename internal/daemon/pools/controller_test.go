@@ -32,6 +32,8 @@ type rig struct {
 	starts    int
 	stops     []string // the IDs in the calls of stop
 	stopless  bool     // stop has no effect
+	stopErr   error    // stop fails with it
+	stopHangs bool     // stop times out
 	revoked   []string
 }
 
@@ -59,19 +61,30 @@ func (r *rig) List(context.Context, *fsm.PoolSpec) (listed map[string]Status, er
 	return listed, err
 }
 
-func (r *rig) Stop(_ context.Context, _ *fsm.PoolSpec, name, id string) error {
+func (r *rig) Stop(ctx context.Context, _ *fsm.PoolSpec, name, id string) (err error) {
+	var hangs bool
 	r.locked(func() {
-		if r.stops = append(r.stops, id); !r.stopless {
+		r.stops = append(r.stops, id)
+		hangs = r.stopHangs
+		err = r.stopErr
+		if !r.stopless {
 			delete(r.instances, name)
 		}
 	})
-	return nil
+	if hangs {
+		<-ctx.Done()
+		return ctx.Err()
+	}
+	return err
 }
 
 func withRig(t *testing.T, least int, test func(*rig)) {
+	withRigInFormat(t, fsm.NewestFormat(), least, test)
+}
+
+func withRigInFormat(t *testing.T, format, least int, test func(*rig)) {
 	synctest.Test(t, func(t *testing.T) {
-		r := &rig{Machine: fsmtest.New(t), t: t, instances: map[string]Status{}}
-		r.Do(&fsm.RaiseFormat{To: fsm.NewestFormat()}, nil)
+		r := &rig{Machine: fsmtest.NewInFormat(t, format), t: t, instances: map[string]Status{}}
 		r.Do(&fsm.ConfigurePools{Pools: []fsm.PoolSpec{{Name: "burst", Min: least, Max: 2, IdleAfterMS: 120_000,
 			DataAfterMS: 1_800_000, StartTimeoutMS: 60_000,
 			Worker: fsm.PoolWorker{Cores: 2, MemoryMB: 1024, Builds: []string{fsmtest.Build}}}}}, nil)
@@ -117,6 +130,26 @@ func (r *rig) wantError(text string) {
 	r.t.Helper()
 	if p := r.State().Pools()[0]; p.Failures == 0 || !strings.Contains(p.Error, text) {
 		r.t.Errorf("the pool has %d failures and the error %q, want %q", p.Failures, p.Error, text)
+	}
+}
+
+// wantFault checks that the provider has a fault with a text, and that the pool does not back off.
+func (r *rig) wantFault(text string) {
+	r.t.Helper()
+	p := r.State().Pools()[0]
+	if !p.ProviderFault.IsActive() || !strings.Contains(p.ProviderFault.Error, text) {
+		r.t.Errorf("provider fault = %+v, want an active one with %q", p.ProviderFault, text)
+	}
+	if p.Failures != 0 {
+		r.t.Errorf("the pool backs off after %q", p.Error)
+	}
+}
+
+// wantRecovered checks that the pool has neither a backoff nor a fault of its provider.
+func (r *rig) wantRecovered() {
+	r.t.Helper()
+	if p := r.State().Pools()[0]; p.Failures != 0 || p.ProviderFault.IsActive() {
+		r.t.Errorf("the pool has %d failures and the provider fault %+v, want neither", p.Failures, p.ProviderFault)
 	}
 }
 
@@ -171,12 +204,11 @@ func TestFailedListStopsNothing(t *testing.T) {
 		r.only(time.Second, fsm.InstanceQueued)
 		r.locked(func() { r.listErr, r.instances = errors.New("controller down"), nil })
 		r.only(10*time.Minute, fsm.InstanceQueued)
-		r.wantError("controller down")
+		r.wantFault("controller down")
 		name := r.State().Instances()[0].Name
 		r.locked(func() { r.listErr, r.instances = nil, map[string]Status{name: {Phase: Queued}} })
-		if r.only(maxListInterval, fsm.InstanceQueued); r.State().Pools()[0].Failures != 0 {
-			r.t.Error("the pool is still failing after its provider has recovered")
-		}
+		r.only(maxListInterval, fsm.InstanceQueued)
+		r.wantRecovered()
 	})
 }
 
@@ -184,9 +216,8 @@ func TestMasterWithoutDescriptorsDoesNotFailThePool(t *testing.T) {
 	withRig(t, 1, func(r *rig) {
 		r.only(time.Second, fsm.InstanceQueued)
 		r.locked(func() { r.listErr = syscall.EMFILE })
-		if r.only(time.Minute, fsm.InstanceQueued); r.State().Pools()[0].Failures != 0 {
-			r.t.Error("the pool has failed")
-		}
+		r.only(time.Minute, fsm.InstanceQueued)
+		r.wantRecovered()
 	})
 }
 

@@ -6,6 +6,7 @@
 //
 //   - controller.go has the loop, reconcile.go the starts and stops, and listing.go the providers' lists.
 //   - trial.go decides whether a new worker works, and demand.go how much work an application has.
+//   - faults.go reports what a provider fails to list or stop.
 //   - provider.go runs providers. The directory providers has those that ship with Firesteel.
 //
 // docs/operations/pools.md describes the behavior, and docs/reference/pools.md the protocol of providers.
@@ -22,6 +23,10 @@
 // until the call has timed out and the provider's list has caught up. A change of a pool's
 // provider, options or workers creates a new record. The old record remains, so that its instances
 // are stopped with the options that started them.
+//
+// Only a failure to deliver a sound worker makes a pool back off. A failed list or stop, or an
+// instance that never disappears, predicts nothing about the next start, and can last for days. It
+// is reported as an fsm.ProviderFault, and the pool's maximum limits its cost.
 //
 // An application without a core limit would take every worker that is started for another. The
 // leader therefore commits its approximate number of unfinished tasks, which limits its cores on

@@ -90,9 +90,10 @@ func TestPoolRecoversWithItsProvider(t *testing.T) {
 		time.Sleep(6 * time.Minute) // virtual
 		r.locked(func() { r.listErr, r.stopless = nil, false })
 		time.Sleep(5 * time.Minute) // virtual
-		if s := r.State(); s.Pools()[0].Failures > 0 || len(s.Instances()) > 0 {
-			r.t.Errorf("the pool is %+v, with %+v", s.Pools(), s.Instances())
+		if left := r.State().Instances(); len(left) > 0 {
+			r.t.Errorf("instances = %+v, want none", left)
 		}
+		r.wantRecovered()
 	})
 }
 
@@ -107,7 +108,7 @@ func TestWorkerThatTheProviderHidesIsToldToExit(t *testing.T) {
 			r.t.Fatalf("a connected worker was given up early: %+v", s.Instances())
 		}
 		time.Sleep(2 * time.Second) // virtual
-		r.wantError("was still running 2m0s after it was to stop")
+		r.wantFault("was still running 2m0s after it was to stop")
 		for range 2 { // with its record, and without
 			if _, listed := r.State().Worker(in.Name); listed || !GivenUp(r.State(), in.Name) {
 				r.t.Errorf("the worker is still accepted: %+v", r.State().Instances())
@@ -127,12 +128,13 @@ func TestStopWithoutEffectIsReportedUntilTheInstanceIsGone(t *testing.T) {
 		name := NewName(r.State(), &r.State().Pools()[0])
 		r.locked(func() { r.instances[name], r.stopless = Status{Phase: Running}, true })
 		r.only(stopTimeout+time.Minute, fsm.InstanceStopping)
-		r.wantError("the provider still lists worker " + name)
+		r.wantFault("the provider still lists worker " + name)
 		r.locked(func() { r.stopless = false })
 		time.Sleep(2 * time.Minute) // virtual
-		if s := r.State(); len(s.Instances()) > 0 || s.Pools()[0].Failures > 0 {
-			r.t.Errorf("the pool is %+v, with %+v", s.Pools(), s.Instances())
+		if left := r.State().Instances(); len(left) > 0 {
+			r.t.Errorf("instances = %+v, want none", left)
 		}
+		r.wantRecovered()
 	})
 }
 
@@ -154,6 +156,6 @@ func TestRecoveredListDoesNotEndTheBackoffOfBrokenWorkers(t *testing.T) {
 		time.Sleep(time.Minute) // virtual
 		r.locked(func() { r.listErr = nil })
 		time.Sleep(time.Minute) // virtual
-		r.wantError("throttled")
+		r.wantError("bad image")
 	})
 }

@@ -15,8 +15,6 @@ const (
 	minListInterval, maxListInterval = 2 * time.Second, 30 * time.Second
 	// maxOmissions is how many lists in a row must omit an instance before it counts as gone.
 	maxOmissions = 2
-	// stopTimeout is how long a provider may list an instance that it is to stop.
-	stopTimeout = 5 * time.Minute
 )
 
 // listLagOf returns how long a provider may take to list an instance after its start. EC2's API is eventually
@@ -52,15 +50,16 @@ func (c *Controller) list(ctx context.Context, p *fsm.Pool) {
 		listed, err := c.deps.Provider.List(bounded, &p.Spec)
 		return func() {
 			c.listedAt[p.ID] = time.Now()
-			switch {
-			case resolve.OutOfResources(err): // this master's own failure must not delay the pool under its successor
-			case err != nil:
-				c.failUntilListed(ctx, p.ID, "", err)
-				c.giveUpRetired(ctx, p.ID)
-			default:
-				c.compare(ctx, p, listed, began)
-				c.checkStops(ctx, p.ID)
+			if resolve.OutOfResources(err) { // this master's own failure is no fault of the provider
+				return
 			}
+			c.listErrs[p.ID] = err
+			if err != nil {
+				c.giveUpRetired(ctx, p.ID)
+			} else {
+				c.compare(ctx, p, listed, began)
+			}
+			c.reportProviderFault(ctx, p.ID)
 		}
 	})
 }
@@ -74,27 +73,6 @@ func (c *Controller) giveUpRetired(ctx context.Context, pool uint64) {
 			time.Now().After(c.track(&in).visibleAt) {
 			c.move(ctx, &in, fsm.InstanceGone, "")
 		}
-	}
-}
-
-// checkStops runs after a successful list. It reports an instance that the provider does not stop, or else ends
-// the backoff that only failed lists and stops have caused.
-func (c *Controller) checkStops(ctx context.Context, pool uint64) {
-	s := c.deps.State()
-	for _, in := range s.Instances() {
-		if in.PoolID != pool || in.State != fsm.InstanceStopping {
-			continue
-		}
-		if t := c.track(&in); t.stopErr != nil {
-			return
-		} else if t.listed && t.omissions == 0 && age(&in) >= stopTimeout {
-			c.failUntilListed(ctx, pool, in.Name, fmt.Errorf("the provider still lists worker %s, which it was to "+
-				"stop more than %s ago; end it at the provider", in.Name, stopTimeout))
-			return
-		}
-	}
-	if c.outages[pool] && c.commit(ctx, &fsm.ConfirmPool{PoolID: pool}) {
-		delete(c.outages, pool)
 	}
 }
 

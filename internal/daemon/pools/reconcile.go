@@ -14,7 +14,8 @@ const (
 	CallTimeout = time.Minute
 	// stopInterval is the time between two calls of stop for one instance.
 	stopInterval = 15 * time.Second
-	// maxCalls limits the concurrent calls of start and stop for one pool.
+	// maxCalls limits the concurrent calls of start for one pool, and those of stop. They are counted separately,
+	// so that stops that hang delay no start.
 	maxCalls = 8
 )
 
@@ -27,6 +28,7 @@ type trackedInstance struct {
 	omissions int       // lists in a row that have not
 	stoppedAt time.Time // of the last call of stop
 	stopErr   error     // of that call
+	dismissed bool      // its worker has outlived a stop, see dismiss
 
 	tried         bool // its trial has ended
 	completedWork bool // see workerThatCompleted
@@ -49,26 +51,37 @@ func (c *Controller) track(in *fsm.Instance) *trackedInstance {
 	return t
 }
 
+// callGroup identifies the calls that share maxCalls.
+type callGroup struct {
+	pool     uint64
+	stopping bool
+}
+
+func callGroupOf(in *fsm.Instance) callGroup {
+	return callGroup{pool: in.PoolID, stopping: in.State == fsm.InstanceStopping}
+}
+
 // reconcile starts the calls that make the providers agree with the state.
 func (c *Controller) reconcile(ctx context.Context, s *fsm.State) {
 	maps.DeleteFunc(c.instances, func(name string, _ *trackedInstance) bool { return s.Instance(name) == nil })
-	calls := map[uint64]int{}
+	calls := map[callGroup]int{}
 	for key := range c.busy {
 		if in := s.Instance(key.instance); in != nil {
-			calls[in.PoolID]++
+			calls[callGroupOf(in)]++
 		}
 	}
 	for _, in := range s.Instances() {
 		p, t := s.Pool(in.PoolID), c.track(&in)
-		mayCall := !c.busy[call{instance: in.Name}] && calls[p.ID] < maxCalls
+		group := callGroupOf(&in)
+		mayCall := !c.busy[call{instance: in.Name}] && calls[group] < maxCalls
 		switch {
 		case in.State == fsm.InstanceRequested && now() < p.RetryAt:
 			c.move(ctx, &in, fsm.InstanceStopping, "")
 		case in.State == fsm.InstanceRequested && mayCall:
-			calls[p.ID]++
+			calls[group]++
 			c.start(ctx, p, &in, t)
 		case in.State == fsm.InstanceStopping && mayCall && time.Since(t.stoppedAt) >= stopInterval:
-			calls[p.ID]++
+			calls[group]++
 			c.stop(ctx, p, &in, t)
 		case in.State == fsm.InstanceStopping:
 			c.dismiss(ctx, s, &in)
@@ -90,23 +103,12 @@ func (c *Controller) move(ctx context.Context, in *fsm.Instance, to fsm.Instance
 
 // fail makes a pool back off, and reports whether it does so now.
 func (c *Controller) fail(ctx context.Context, pool uint64, instance string, err error) bool {
-	delete(c.outages, pool)
 	p := c.deps.State().Pool(pool)
 	if p == nil || now() < p.RetryAt || ctx.Err() != nil {
 		return true
 	}
 	c.deps.Log.Warn("pool failed", "pool", p.Spec.Name, "worker", instance, "error", err)
 	return c.commit(ctx, &fsm.FailPool{PoolID: pool, Instance: instance, Error: err.Error(), At: now()})
-}
-
-// failUntilListed is fail for a fault that a later list shows to be over. That does not end the backoff after
-// other failures.
-func (c *Controller) failUntilListed(ctx context.Context, pool uint64, instance string, err error) {
-	p := c.deps.State().Pool(pool)
-	onlyFault := p != nil && (p.Failures == 0 || c.outages[pool])
-	if c.fail(ctx, pool, instance, err); onlyFault {
-		c.outages[pool] = true
-	}
 }
 
 // abandon stops an instance that has failed to start.
@@ -123,9 +125,9 @@ func (c *Controller) dismiss(ctx context.Context, s *fsm.State, in *fsm.Instance
 		return
 	}
 	// In a large pool, its turn for a call of stop may not have come yet.
-	if w.Health().SuspectedSince == 0 && !c.track(in).stoppedAt.IsZero() {
-		c.failUntilListed(ctx, in.PoolID, in.Name, fmt.Errorf("worker %s was still running %s after it was to stop, "+
-			"and was told to exit; check that the provider lists and stops it", in.Name, stopGrace))
+	if t := c.track(in); w.Health().SuspectedSince == 0 && !t.stoppedAt.IsZero() {
+		t.dismissed = true
+		c.reportProviderFault(ctx, in.PoolID)
 	}
 	c.commit(ctx, &fsm.WorkerLost{ID: w.ID, Incarnation: w.Incarnation, At: now(), Reason: stoppedByPool,
 		Retained: c.deps.RetainedDrivers})
@@ -177,11 +179,10 @@ func (c *Controller) stop(ctx context.Context, p *fsm.Pool, in *fsm.Instance, t 
 		defer cancel()
 		err := c.deps.Provider.Stop(bounded, &p.Spec, in.Name, id)
 		return func() {
-			if t.stoppedAt = time.Now(); err != nil {
-				t.stopErr = err
-				c.failUntilListed(ctx, p.ID, in.Name, err)
-			} else {
-				t.stopErr = nil
+			t.stoppedAt = time.Now()
+			t.stopErr = err
+			if err != nil {
+				c.reportProviderFault(ctx, p.ID)
 			}
 		}
 	})
