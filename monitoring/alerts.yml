@@ -11,7 +11,14 @@ groups:
           summary: No master leads
           description: Running jobs go on. Nothing is registered, submitted or scheduled until most masters are back.
       - alert: FiresteelMetricsMissing
-        expr: absent(firesteel_raft_is_leader)
+        # A job is a cluster if it has had masters in the last day. The term with ALERTS keeps a longer outage firing
+        # for as long as the job has targets. The last term covers a Prometheus that has never reached any master.
+        expr: >-
+          group by (job) (
+            last_over_time(firesteel_raft_is_leader[1d])
+            or (ALERTS{alertname="FiresteelMetricsMissing"} and on (job) up)
+          ) unless on (job) firesteel_raft_is_leader
+          or on () absent(firesteel_raft_is_leader)
         for: 2m
         labels: {severity: critical}
         annotations:
@@ -24,6 +31,13 @@ groups:
         annotations:
           summary: The loss of one more master stops the cluster
           description: "{{ $labels.instance }} leads. `clusterctl masters` shows which master is missing, and why."
+      - alert: FiresteelMasterUnhealthy
+        expr: min by (job) (firesteel_quorum_healthy) == 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: A master is down or unhealthy
+          description: "`clusterctl masters` shows which master it is, and why."
       - alert: FiresteelLeaderChanges
         expr: max by (job) (increase(firesteel_leader_changes_total[15m])) > 4
         labels: {severity: warning}
@@ -107,13 +121,23 @@ groups:
         annotations:
           summary: Workers are gone
           description: "{{ $value }} workers are DEAD. They leave the list a quarter of an hour after their end."
+      - alert: FiresteelWorkersUnusable
+        expr: >-
+          sum by (job) (
+            {__name__=~"firesteel_workers_(broken_installation|disk_full|quarantined|suspected|restarting)"}
+          ) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: Registered workers get no work
+          description: "`clusterctl doctor` shows which workers are broken, full, quarantined or unresponsive."
       - alert: FiresteelPoolFailing
         expr: max by (job, pool) (avg_over_time(firesteel_pool_failing[10m])) > 0.5
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: A worker pool is failing
-          description: "Pool {{ $labels.pool }} cannot start or stop workers. `clusterctl pools list` shows the error."
+          description: "Pool {{ $labels.pool }} cannot start, list or stop workers. `clusterctl pools list` shows the error."
       - alert: FiresteelScheduleFailing
         expr: max by (job, owner, schedule) (firesteel_schedule_failing) == 1
         for: 1m
@@ -160,20 +184,39 @@ groups:
     rules:
       - alert: FiresteelWaitsForNothing
         expr: >-
-          sum by (job, reason) ({__name__=~"firesteel_waiting_(apps|drivers)",
-          reason=~"no_workers|no_release|too_large|driver_unreachable"}) > 0
+          sum by (job, reason) ({
+            __name__=~"firesteel_waiting_(apps|drivers)",
+            reason=~"no_workers|no_release|no_labels|too_large|workers_unconfirmed|disk_full|driver_unreachable|cores_max_too_small|deadlock|set_aside"
+          }) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: Jobs wait for something that will not come by itself
           description: "{{ $value }} wait, reason {{ $labels.reason }}. `clusterctl status` has the details."
+      - alert: FiresteelStartsFailing
+        # Such work is not pending during an attempt, so the window bridges the attempts.
+        expr: >-
+          max_over_time(sum by (job, reason) ({
+            __name__=~"firesteel_waiting_(apps|drivers)",
+            reason=~"start_failed|crash_loop|pool_failing"
+          })[5m:15s]) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: Drivers, executors or their workers keep failing to start
+          description: "{{ $value }} pending, reason {{ $labels.reason }}. `clusterctl status` has the details."
       - alert: FiresteelLongQueue
-        expr: sum by (job) (firesteel_waiting_apps{reason="waits_for_room"}) > 0
+        # Every reason counts unless the wait is intended, so that a wait whose reason changes is reported too.
+        expr: >-
+          sum by (job) ({
+            __name__=~"firesteel_waiting_(apps|drivers)",
+            reason!~"held|idle|waits_for_predecessor"
+          }) > 0
         for: 1h
         labels: {severity: info}
         annotations:
-          summary: Jobs have waited for room for an hour
-          description: "{{ $value }} applications have no executor. The cluster is too small, or one job has it all."
+          summary: Applications or drivers have been pending for an hour
+          description: "{{ $value }} pending. `clusterctl status` has the reasons."
       - alert: FiresteelExecutorsFail
         expr: >-
           sum by (job) (increase(firesteel_executor_exits_total{reason=~"exited|failed"}[10m])) > 50
@@ -189,6 +232,16 @@ groups:
         annotations:
           summary: Supervised drivers are started again and again
           description: "{{ $value | humanize }} in 10 minutes. `clusterctl driver list` shows which."
+      - alert: FiresteelDriversKeepFailing
+        # The backoff keeps a single driver below the threshold of FiresteelDriversRelaunched.
+        expr: >-
+          sum by (job) (increase(firesteel_driver_restarts_total[15m])) > 0
+          or sum by (job) (increase(firesteel_driver_relaunches_total[15m])) > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: Drivers have been restarted after failures for an hour
+          description: "{{ $value | humanize }} times in the last 15 minutes. `clusterctl events` shows which."
       - alert: FiresteelPanics
         # The second term covers a panic before the first scrape.
         expr: >-

@@ -89,6 +89,85 @@ tests:
         eval_time: 3m
         exp_samples: [{labels: '{alertname="FiresteelMetricsMissing"}', value: 1}]
 
+  - name: all masters of one cluster are down, beside a healthy cluster and another job
+    interval: 15s
+    input_series:
+      - {series: 'firesteel_raft_is_leader{job="healthy", instance="m1"}', values: 1x80}
+      - {series: 'firesteel_raft_is_leader{job="healthy", instance="m2"}', values: 0x8 stale}
+      - {series: 'firesteel_raft_is_leader{job="down", instance="m1"}', values: 1x8 stale _x50 1x20}
+      - {series: 'up{job="node", instance="h1"}', values: 0x80}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertstate="firing"}', eval_time: 4m, exp_samples: []}
+      - expr: 'count by (alertname, job) (ALERTS{alertstate="firing"})'
+        eval_time: 5m
+        exp_samples: [{labels: '{alertname="FiresteelMetricsMissing", job="down"}', value: 1}]
+      - {expr: ALERTS, eval_time: 16m, exp_samples: []}
+
+  - name: all masters of the only cluster are down
+    interval: 15s
+    input_series: [{series: 'firesteel_raft_is_leader{job="f", instance="m1"}', values: 1x8 stale}]
+    promql_expr_test:
+      - expr: 'count by (alertname, job) (ALERTS{alertstate="firing"})'
+        eval_time: 5m
+        exp_samples: [{labels: '{alertname="FiresteelMetricsMissing", job="f"}', value: 1}]
+
+  - name: an outage outlasts a day, but a removed cluster is forgotten
+    interval: 4m
+    input_series:
+      - {series: 'firesteel_raft_is_leader{job="healthy", instance="m1"}', values: 1x380}
+      - {series: 'firesteel_raft_is_leader{job="down", instance="m1"}', values: 1 stale}
+      - {series: 'up{job="down", instance="m1"}', values: 1 0x380}
+      - {series: 'firesteel_raft_is_leader{job="removed", instance="m1"}', values: 1 stale}
+      - {series: 'up{job="removed", instance="m1"}', values: 1 stale}
+    promql_expr_test:
+      - expr: 'count by (alertname, job) (ALERTS{alertstate="firing"})'
+        eval_time: 24h30m
+        exp_samples: [{labels: '{alertname="FiresteelMetricsMissing", job="down"}', value: 1}]
+
+  - name: lasting faults that leave the cluster running, each in its own cluster
+    interval: 15s
+    input_series:
+      - {series: 'firesteel_raft_is_leader{job="brief"}', values: 1x300}
+      - {series: 'firesteel_quorum_healthy{job="brief"}', values: 0x50 1x250}
+      - {series: 'firesteel_workers_suspected{job="brief"}', values: 1x50 0x250}
+      - {series: 'firesteel_driver_restarts_total{job="brief"}', values: 0+0.25x100 25x200}
+      - {series: 'firesteel_waiting_drivers{job="brief", reason="start_failed"}', values: 1x30 0x270}
+      - {series: 'firesteel_quorum_healthy{job="five masters"}', values: 0x300}
+      - {series: 'firesteel_quorum_failure_tolerance{job="five masters"}', values: 1x300}
+      - {series: 'firesteel_workers_broken_installation{job="broken"}', values: 3x300}
+      - {series: 'firesteel_workers_disk_full{job="broken"}', values: 0x300}
+      - {series: 'firesteel_workers_disk_full{job="full"}', values: 1x300}
+      - {series: 'firesteel_workers_quarantined{job="quarantined"}', values: 1x300}
+      - {series: 'firesteel_workers_suspected{job="suspected"}', values: 1x300}
+      - {series: 'firesteel_workers_restarting{job="restarting"}', values: 1x300}
+      - {series: 'firesteel_driver_restarts_total{job="restarted"}', values: 0+0.25x300}
+      - {series: 'firesteel_driver_relaunches_total{job="restarted"}', values: 0x300}
+      - {series: 'firesteel_driver_restarts_total{job="relaunched"}', values: 0x300}
+      - {series: 'firesteel_driver_relaunches_total{job="relaunched"}', values: 0+0.2x300}
+    promql_expr_test:
+      - expr: 'count by (alertname, job) (last_over_time(ALERTS{alertstate="firing"}[70m]))'
+        eval_time: 70m
+        exp_samples:
+          - {labels: '{alertname="FiresteelMasterUnhealthy", job="five masters"}', value: 1}
+          - {labels: '{alertname="FiresteelWorkersUnusable", job="broken"}', value: 1}
+          - {labels: '{alertname="FiresteelWorkersUnusable", job="full"}', value: 1}
+          - {labels: '{alertname="FiresteelWorkersUnusable", job="quarantined"}', value: 1}
+          - {labels: '{alertname="FiresteelWorkersUnusable", job="suspected"}', value: 1}
+          - {labels: '{alertname="FiresteelWorkersUnusable", job="restarting"}', value: 1}
+          - {labels: '{alertname="FiresteelDriversKeepFailing", job="restarted"}', value: 1}
+          - {labels: '{alertname="FiresteelDriversKeepFailing", job="relaunched"}', value: 1}
+
+  - name: a driver is not pending during its attempts to start, and the leader changes
+    interval: 1m
+    input_series:
+      - {series: 'firesteel_raft_is_leader{job="f"}', values: 1x20}
+      - {series: 'firesteel_waiting_drivers{job="f", instance="m1", reason="start_failed"}', values: 1 0 0 0 1 0 0 0 1 stale}
+      - {series: 'firesteel_waiting_drivers{job="f", instance="m2", reason="start_failed"}', values: _x10 0 0 1 0 0 0 1 0 0 0 1}
+    promql_expr_test:
+      - expr: 'count by (alertname, job) (ALERTS{alertstate="firing"})'
+        eval_time: 19m
+        exp_samples: [{labels: '{alertname="FiresteelStartsFailing", job="f"}', value: 1}]
+
   - name: workers and jobs
     interval: 15s
     input_series:
@@ -129,4 +208,5 @@ tests:
           - {labels: '{alertname="FiresteelLongQueue"}', value: 1}
           - {labels: '{alertname="FiresteelExecutorsFail"}', value: 1}
           - {labels: '{alertname="FiresteelDriversRelaunched"}', value: 1}
+          - {labels: '{alertname="FiresteelDriversKeepFailing"}', value: 1}
           - {labels: '{alertname="FiresteelPanics"}', value: 2}

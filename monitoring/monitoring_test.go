@@ -33,6 +33,16 @@ func read(t *testing.T, file string) string {
 	return string(raw)
 }
 
+// expandPatterns replaces each pattern such as firesteel_a_(b|c) with the metric names that it matches.
+func expandPatterns(text string) string {
+	pattern := regexp.MustCompile(`(firesteel_\w+_)\(([\w|]+)\)`)
+	return pattern.ReplaceAllStringFunc(text, func(match string) string {
+		parts := pattern.FindStringSubmatch(match)
+		prefix := parts[1]
+		return prefix + strings.ReplaceAll(parts[2], "|", " "+prefix)
+	})
+}
+
 // TestMetricsExist: a metric that is renamed must be renamed here too, or an alert stays silent.
 func TestMetricsExist(t *testing.T) {
 	t.Parallel()
@@ -48,12 +58,12 @@ func TestMetricsExist(t *testing.T) {
 	}
 	names := regexp.MustCompile(`firesteel_\w+\w`)
 	for _, file := range []string{"alerts.yml", "alerts_test.yml", "dashboard.json"} {
-		found := names.FindAllString(read(t, file), -1)
+		found := names.FindAllString(expandPatterns(read(t, file)), -1)
 		if len(found) < 10 {
 			t.Errorf("%s has %d metrics", file, len(found))
 		}
 		for _, name := range found {
-			if !known[name] && name != "firesteel_waiting_" { // of a pattern
+			if !known[name] {
 				t.Errorf("%s: there is no metric %s", file, name)
 			}
 		}
