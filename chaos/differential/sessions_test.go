@@ -14,6 +14,9 @@ import (
 // loadedClasses is the only kind of state that the notebooks of one server share.
 const loadedClasses = "loaded classes"
 
+// useClientOfServer gives notebooks the PySpark of the servers' version.
+const useClientOfServer = `export PYTHONPATH=$(ls $SPARK_HOME/python/lib/*.zip | paste -sd:); `
+
 // notebookCases are the ways in which a notebook follows another on a warm server.
 var notebookCases = []runCase{
 	{name: "after stop()", script: stateNotebook + "\n" + stateNotebook},
@@ -30,14 +33,14 @@ func TestNotebooksStartClean(t *testing.T) {
 			delete(o.want, loadedClasses)
 			site := o.start(t)
 			for _, c := range notebookCases {
-				t.Run(c.name, func(t *testing.T) { o.compare(t, site, c.script) })
+				t.Run(c.name, func(t *testing.T) { o.compare(t, site, useClientOfServer+c.script) })
 			}
 			servers := site.Ana.Output("clusterctl driver list --all | grep -ci 'connect server.*ana\\|ana.*connect server'")
 			if strings.TrimSpace(servers) != "1" {
 				t.Errorf("the notebooks have had %s servers, want 1", servers)
 			}
 			t.Run("the end of a cache", func(t *testing.T) {
-				o.run(t, site.Network, site.Ana.Account, useConnect+"python3 sessions.py cache")
+				o.run(t, site.Network, site.Ana.Account, useClientOfServer+useConnect+"python3 sessions.py cache")
 			})
 		})
 	}
@@ -99,7 +102,7 @@ func TestStatementsSeeChanges(t *testing.T) {
 			o := &runOracle{release: release}
 			want := o.changesInOneSession(t)
 			site := o.start(t)
-			script := changeScript(useConnect+"python3", "clusterctl submit --connect")
+			script := changeScript(useClientOfServer+useConnect+"python3", "clusterctl submit --connect")
 			compareChanges(t, o.run(t, site.Network, site.Ana.Account, script), want)
 		})
 	}
