@@ -8,8 +8,7 @@ type ServerRole struct {
 	Name    string        `cbor:"1,keyasint,omitempty"` // by which clients request it
 	Catalog string        `cbor:"2,keyasint,omitempty"` // its team catalog; empty for none
 	Purpose ServerPurpose `cbor:"3,keyasint,omitempty"`
-	// StartedFor is the script with which the server ends, unless others are using it by then. It is zero for a server
-	// that runs until it is idle.
+	// StartedFor is the script with which the server ends. It is zero for a server that runs until it is idle.
 	StartedFor ClientProcess `cbor:"4,keyasint,omitempty"`
 }
 

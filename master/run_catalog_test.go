@@ -20,7 +20,7 @@ func TestSessionsOfARunKeepTheCatalogOfItsAdmission(t *testing.T) {
 			Job: &services.Job{Run: run}}
 		c.useCatalog(test.later)
 
-		spec, err := c.services.WithDefaultCatalog(c.Context(), session)
+		spec, err := c.services.Complete(c.Context(), session)
 		c.must(nil, err)
 		server, err := c.services.Start(c.Context(), spec)
 		c.must(nil, err)
@@ -31,10 +31,10 @@ func TestSessionsOfARunKeepTheCatalogOfItsAdmission(t *testing.T) {
 			continue
 		}
 		c.leaveGroup()
-		_, err = c.services.WithDefaultCatalog(c.Context(), session)
+		_, err = c.services.Complete(c.Context(), session)
 		c.wantErrorWith(err, "permission denied for team catalog sales")
 		c.removeCatalog()
-		_, err = c.services.WithDefaultCatalog(c.Context(), session)
+		_, err = c.services.Complete(c.Context(), session)
 		c.wantErrorWith(err, "team catalog sales was removed")
 	}
 }

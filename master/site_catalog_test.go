@@ -41,7 +41,7 @@ func (c *changeSite) wantAdmitted(id, catalog, key string, hasValue bool) {
 // serverOfRun starts the server of a Connect job.
 func (c *changeSite) serverOfRun(id string) string {
 	run, _ := c.state().Driver(id)
-	spec, err := c.services.WithDefaultCatalog(c.Context(), services.Spec{Kind: fsm.ServiceConnect, Name: "step",
+	spec, err := c.services.Complete(c.Context(), services.Spec{Kind: fsm.ServiceConnect, Name: "step",
 		By: admission.Submitter{User: c.owner}, Job: &services.Job{Run: run}})
 	c.must(nil, err)
 	server, err := c.services.Start(c.Context(), spec)

@@ -81,8 +81,7 @@ func TestCorpus(t *testing.T) {
 // site is a reference deployment on which ana runs the corpus.
 type site struct {
 	*reference.Deployment
-	releases  []spark.Release
-	serverURL string // the parameters of her Connect server's URL
+	releases []spark.Release
 }
 
 // A program with the directive may-fail can fail with one of these errors, which name their cause.
@@ -154,9 +153,6 @@ func (s *site) prepare(t *testing.T, p program, m mode) programRun {
 			parameters += fmt.Sprintf(";conf%d=%s", i+1, strings.Replace(property, "=", ":", 1))
 		}
 		r.prepare = `eval "$(clusterctl env --connect)"; SPARK_REMOTE+=` + reference.Quote(parameters)
-		if parameters != s.serverURL { // there is no server yet if -run has skipped the programs before this one
-			s.serverURL, r.prepare = parameters, r.prepare+"; clusterctl connect stop default >/dev/null 2>&1 || true"
-		}
 		r.command = "exec python3" + p.invocation()
 	}
 	return r

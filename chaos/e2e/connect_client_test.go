@@ -25,7 +25,6 @@ spark.range(100).write.saveAsTable("sales")
 print("SAVED", flush=True)
 while not os.path.exists("appended"):
     time.sleep(0.05)
-spark.sql("REFRESH TABLE sales")
 print("ROWS", spark.table("sales").count(), flush=True)
 `
 

@@ -63,7 +63,7 @@ keytool -importcert -noprompt -file "$GRPC_DEFAULT_SSL_ROOTS_FILE_PATH" -keystor
 exec java -XX:TieredStopAtLevel=1 --add-opens=java.base/java.nio=ALL-UNNAMED \
   -Djavax.net.ssl.trustStore=trust.p12 -Djavax.net.ssl.trustStorePassword=changeit \
   -cp ` + shell.Quote(classes+":"+jars+"/connect-repl/*:"+jars+"/*") + ` ConnectJdbc \
-  "jdbc:sc://` + u.gateways + `/;use_ssl=true;token=$SPARK_CONNECT_AUTHENTICATE_TOKEN" ` + shell.Quote(query))
+  "jdbc:sc://` + u.gateways + `/;server=default;use_ssl=true;token=$SPARK_CONNECT_AUTHENTICATE_TOKEN" ` + shell.Quote(query))
 }
 
 // TestSparkConnect: two users of a secured cluster run unmodified clients after nothing but their login

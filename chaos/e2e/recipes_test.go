@@ -123,7 +123,6 @@ const notebookPrelude = `import os
 from pyspark.sql import SparkSession
 
 def count(table):
-    spark.catalog.refreshTable(table)
     return spark.table(table).count()
 
 def denied(action):

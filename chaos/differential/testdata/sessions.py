@@ -59,7 +59,8 @@ def cache() -> None:
     own.count()
     with open("holder.py", "w") as file:
         file.write(HOLDER)
-    for end in ("stop", "exit"):
+    tells_of_exit = not spark.version.startswith("4.0.")
+    for end in ("stop", "exit") if tells_of_exit else ("stop",):
         before = cached_blocks(spark)
         holder = subprocess.Popen([sys.executable, "holder.py", end], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         assert holder.stdout is not None and holder.stdout.readline()

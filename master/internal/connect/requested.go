@@ -1,6 +1,7 @@
 package connect
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -9,7 +10,6 @@ import (
 	"github.com/firesteel/firesteel/internal/spec/appconf"
 	"github.com/firesteel/firesteel/internal/spec/dependents"
 	"github.com/firesteel/firesteel/internal/spec/storage"
-	"github.com/firesteel/firesteel/internal/spec/teamcatalog"
 	"github.com/firesteel/firesteel/master/internal/services"
 	"google.golang.org/grpc/codes"
 )
@@ -30,14 +30,14 @@ func (g *Gateway) checkSettings(r request, server services.Server) error {
 	key := sessionKey{server.RequestedKey(), r.session}
 	known := g.sessions.get(key)
 	if r.method == executePlan {
-		return known.settingsErr
+		return cmp.Or(known.catalogErr, known.settingsErr)
 	}
 	if len(r.settings) == 0 {
 		return nil
 	}
 	if name, selects := r.settings[storage.CatalogProperty]; selects {
 		err := checkCatalog(name, g.deps.Servers.Properties(server))
-		g.sessions.update(key, func(s *session) { s.settingsErr = err })
+		g.sessions.update(key, func(s *session) { s.catalogErr = err })
 		if err != nil {
 			return err
 		}
@@ -85,11 +85,5 @@ func (g *Gateway) settingsOf(server services.Server) map[string]string {
 	if !live || dependents.CatalogChanged(s, d) {
 		return started
 	}
-	c, found := s.Catalog(d.Admission.Catalog)
-	if !found {
-		return started
-	}
-	all := teamcatalog.Effective(c.Properties)
-	maps.Copy(all, started)
-	return all
+	return services.WithCatalog(s, d.Admission.Catalog, started)
 }

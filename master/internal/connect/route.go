@@ -70,8 +70,10 @@ func (g *Gateway) route(ctx context.Context, r request) (services.Server, error)
 		if s.server.ID != server.ID {
 			s.opened = opened{}
 		}
-		*s = session{server: server, told: s.told, settingsErr: s.settingsErr, opened: s.opened,
-			hasQueried: s.hasQueried || r.method == executePlan}
+		s.server = server
+		s.hasQueried = s.hasQueried || r.method == executePlan
+		s.startErr = nil
+		s.hiddenAt = time.Time{}
 	})
 	return server, nil
 }
@@ -172,7 +174,7 @@ func (g *Gateway) startFor(ctx context.Context, r request, spec services.Spec, e
 			}
 			// PySpark keeps the session, and would use another catalog.
 			if _, selects := r.settings[storage.CatalogProperty]; selects {
-				s.settingsErr = startFailure(err)
+				s.catalogErr = startFailure(err)
 			}
 		})
 	}

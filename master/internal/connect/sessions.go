@@ -28,8 +28,8 @@ type session struct {
 	opened opened          // on that server
 	// hasQueried is set once it has sent a plan, so that its builder has set all properties.
 	hasQueried bool
-	// settingsErr fails its queries, because its server lacks the team catalog or a setting that it has asked for.
-	settingsErr error
+	// These fail its queries, because its server lacks the team catalog or another setting that it has asked for.
+	catalogErr, settingsErr error
 	// startErr is why its last attempt to start a server failed.
 	startErr error
 	// hiddenAt is when a probe, whose errors the client ignores, got startErr; zero if the user has seen it.

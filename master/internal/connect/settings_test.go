@@ -113,6 +113,7 @@ func TestBuilderThatCannotConfigureAServerFailsItsSession(t *testing.T) {
 		early.ok(configure, set("spark.sql.session.timeZone"))
 		early.ok(configure, set("spark.executor.memory"))
 		early.fails(configure, set("spark.executorEnv.A"), codes.FailedPrecondition, ";conf1=spark.executorEnv.A:VALUE")
+		early.ok(configure, setRequest(false, "spark.firesteel.catalog", ""))
 		early.fails(executePlan, query, codes.FailedPrecondition, "settings not applied: spark.executorEnv.A.")
 
 		late := newAcceptingCluster(t).client()

@@ -1279,7 +1279,6 @@ type Relation struct {
 	Project       *Project               `protobuf:"bytes,3,opt,name=project,proto3" json:"project,omitempty"`
 	Sql           *SQL                   `protobuf:"bytes,10,opt,name=sql,proto3" json:"sql,omitempty"`
 	ShowString    *ShowString            `protobuf:"bytes,20,opt,name=show_string,json=showString,proto3" json:"show_string,omitempty"`
-	Catalog       *Catalog               `protobuf:"bytes,200,opt,name=catalog,proto3" json:"catalog,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1335,57 +1334,6 @@ func (x *Relation) GetShowString() *ShowString {
 	return nil
 }
 
-func (x *Relation) GetCatalog() *Catalog {
-	if x != nil {
-		return x.Catalog
-	}
-	return nil
-}
-
-type Catalog struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	ClearCache    *Empty                 `protobuf:"bytes,21,opt,name=clear_cache,json=clearCache,proto3" json:"clear_cache,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *Catalog) Reset() {
-	*x = Catalog{}
-	mi := &file_master_internal_connectpb_connect_proto_msgTypes[25]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *Catalog) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*Catalog) ProtoMessage() {}
-
-func (x *Catalog) ProtoReflect() protoreflect.Message {
-	mi := &file_master_internal_connectpb_connect_proto_msgTypes[25]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use Catalog.ProtoReflect.Descriptor instead.
-func (*Catalog) Descriptor() ([]byte, []int) {
-	return file_master_internal_connectpb_connect_proto_rawDescGZIP(), []int{25}
-}
-
-func (x *Catalog) GetClearCache() *Empty {
-	if x != nil {
-		return x.ClearCache
-	}
-	return nil
-}
-
 type Project struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Input         *Relation              `protobuf:"bytes,1,opt,name=input,proto3" json:"input,omitempty"`
@@ -1396,7 +1344,7 @@ type Project struct {
 
 func (x *Project) Reset() {
 	*x = Project{}
-	mi := &file_master_internal_connectpb_connect_proto_msgTypes[26]
+	mi := &file_master_internal_connectpb_connect_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1408,7 +1356,7 @@ func (x *Project) String() string {
 func (*Project) ProtoMessage() {}
 
 func (x *Project) ProtoReflect() protoreflect.Message {
-	mi := &file_master_internal_connectpb_connect_proto_msgTypes[26]
+	mi := &file_master_internal_connectpb_connect_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1421,7 +1369,7 @@ func (x *Project) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Project.ProtoReflect.Descriptor instead.
 func (*Project) Descriptor() ([]byte, []int) {
-	return file_master_internal_connectpb_connect_proto_rawDescGZIP(), []int{26}
+	return file_master_internal_connectpb_connect_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Project) GetInput() *Relation {
@@ -1447,7 +1395,7 @@ type SQL struct {
 
 func (x *SQL) Reset() {
 	*x = SQL{}
-	mi := &file_master_internal_connectpb_connect_proto_msgTypes[27]
+	mi := &file_master_internal_connectpb_connect_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1459,7 +1407,7 @@ func (x *SQL) String() string {
 func (*SQL) ProtoMessage() {}
 
 func (x *SQL) ProtoReflect() protoreflect.Message {
-	mi := &file_master_internal_connectpb_connect_proto_msgTypes[27]
+	mi := &file_master_internal_connectpb_connect_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1472,7 +1420,7 @@ func (x *SQL) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SQL.ProtoReflect.Descriptor instead.
 func (*SQL) Descriptor() ([]byte, []int) {
-	return file_master_internal_connectpb_connect_proto_rawDescGZIP(), []int{27}
+	return file_master_internal_connectpb_connect_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *SQL) GetQuery() string {
@@ -1493,7 +1441,7 @@ type ShowString struct {
 
 func (x *ShowString) Reset() {
 	*x = ShowString{}
-	mi := &file_master_internal_connectpb_connect_proto_msgTypes[28]
+	mi := &file_master_internal_connectpb_connect_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1505,7 +1453,7 @@ func (x *ShowString) String() string {
 func (*ShowString) ProtoMessage() {}
 
 func (x *ShowString) ProtoReflect() protoreflect.Message {
-	mi := &file_master_internal_connectpb_connect_proto_msgTypes[28]
+	mi := &file_master_internal_connectpb_connect_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1518,7 +1466,7 @@ func (x *ShowString) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowString.ProtoReflect.Descriptor instead.
 func (*ShowString) Descriptor() ([]byte, []int) {
-	return file_master_internal_connectpb_connect_proto_rawDescGZIP(), []int{28}
+	return file_master_internal_connectpb_connect_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ShowString) GetInput() *Relation {
@@ -1552,7 +1500,7 @@ type Expression struct {
 
 func (x *Expression) Reset() {
 	*x = Expression{}
-	mi := &file_master_internal_connectpb_connect_proto_msgTypes[29]
+	mi := &file_master_internal_connectpb_connect_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1564,7 +1512,7 @@ func (x *Expression) String() string {
 func (*Expression) ProtoMessage() {}
 
 func (x *Expression) ProtoReflect() protoreflect.Message {
-	mi := &file_master_internal_connectpb_connect_proto_msgTypes[29]
+	mi := &file_master_internal_connectpb_connect_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1577,7 +1525,7 @@ func (x *Expression) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Expression.ProtoReflect.Descriptor instead.
 func (*Expression) Descriptor() ([]byte, []int) {
-	return file_master_internal_connectpb_connect_proto_rawDescGZIP(), []int{29}
+	return file_master_internal_connectpb_connect_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Expression) GetUnresolvedAttribute() *UnresolvedAttribute {
@@ -1603,7 +1551,7 @@ type UnresolvedAttribute struct {
 
 func (x *UnresolvedAttribute) Reset() {
 	*x = UnresolvedAttribute{}
-	mi := &file_master_internal_connectpb_connect_proto_msgTypes[30]
+	mi := &file_master_internal_connectpb_connect_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1615,7 +1563,7 @@ func (x *UnresolvedAttribute) String() string {
 func (*UnresolvedAttribute) ProtoMessage() {}
 
 func (x *UnresolvedAttribute) ProtoReflect() protoreflect.Message {
-	mi := &file_master_internal_connectpb_connect_proto_msgTypes[30]
+	mi := &file_master_internal_connectpb_connect_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1628,7 +1576,7 @@ func (x *UnresolvedAttribute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnresolvedAttribute.ProtoReflect.Descriptor instead.
 func (*UnresolvedAttribute) Descriptor() ([]byte, []int) {
-	return file_master_internal_connectpb_connect_proto_rawDescGZIP(), []int{30}
+	return file_master_internal_connectpb_connect_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *UnresolvedAttribute) GetUnparsedIdentifier() string {
@@ -1650,7 +1598,7 @@ type UserDefinedFunction struct {
 
 func (x *UserDefinedFunction) Reset() {
 	*x = UserDefinedFunction{}
-	mi := &file_master_internal_connectpb_connect_proto_msgTypes[31]
+	mi := &file_master_internal_connectpb_connect_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1662,7 +1610,7 @@ func (x *UserDefinedFunction) String() string {
 func (*UserDefinedFunction) ProtoMessage() {}
 
 func (x *UserDefinedFunction) ProtoReflect() protoreflect.Message {
-	mi := &file_master_internal_connectpb_connect_proto_msgTypes[31]
+	mi := &file_master_internal_connectpb_connect_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1675,7 +1623,7 @@ func (x *UserDefinedFunction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UserDefinedFunction.ProtoReflect.Descriptor instead.
 func (*UserDefinedFunction) Descriptor() ([]byte, []int) {
-	return file_master_internal_connectpb_connect_proto_rawDescGZIP(), []int{31}
+	return file_master_internal_connectpb_connect_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *UserDefinedFunction) GetFunctionName() string {
@@ -1718,7 +1666,7 @@ type PythonUDF struct {
 
 func (x *PythonUDF) Reset() {
 	*x = PythonUDF{}
-	mi := &file_master_internal_connectpb_connect_proto_msgTypes[32]
+	mi := &file_master_internal_connectpb_connect_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1730,7 +1678,7 @@ func (x *PythonUDF) String() string {
 func (*PythonUDF) ProtoMessage() {}
 
 func (x *PythonUDF) ProtoReflect() protoreflect.Message {
-	mi := &file_master_internal_connectpb_connect_proto_msgTypes[32]
+	mi := &file_master_internal_connectpb_connect_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1743,7 +1691,7 @@ func (x *PythonUDF) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PythonUDF.ProtoReflect.Descriptor instead.
 func (*PythonUDF) Descriptor() ([]byte, []int) {
-	return file_master_internal_connectpb_connect_proto_rawDescGZIP(), []int{32}
+	return file_master_internal_connectpb_connect_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *PythonUDF) GetOutputType() *DataType {
@@ -1783,7 +1731,7 @@ type DataType struct {
 
 func (x *DataType) Reset() {
 	*x = DataType{}
-	mi := &file_master_internal_connectpb_connect_proto_msgTypes[33]
+	mi := &file_master_internal_connectpb_connect_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1795,7 +1743,7 @@ func (x *DataType) String() string {
 func (*DataType) ProtoMessage() {}
 
 func (x *DataType) ProtoReflect() protoreflect.Message {
-	mi := &file_master_internal_connectpb_connect_proto_msgTypes[33]
+	mi := &file_master_internal_connectpb_connect_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1808,7 +1756,7 @@ func (x *DataType) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataType.ProtoReflect.Descriptor instead.
 func (*DataType) Descriptor() ([]byte, []int) {
-	return file_master_internal_connectpb_connect_proto_rawDescGZIP(), []int{33}
+	return file_master_internal_connectpb_connect_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *DataType) GetLong() *Empty {
@@ -1910,17 +1858,13 @@ const file_master_internal_connectpb_connect_proto_rawDesc = "" +
 	"sqlCommand\"?\n" +
 	"\n" +
 	"SqlCommand\x121\n" +
-	"\x05input\x18\x06 \x01(\v2\x1b.firesteel.connect.RelationR\x05input\"\xe1\x01\n" +
+	"\x05input\x18\x06 \x01(\v2\x1b.firesteel.connect.RelationR\x05input\"\xaa\x01\n" +
 	"\bRelation\x124\n" +
 	"\aproject\x18\x03 \x01(\v2\x1a.firesteel.connect.ProjectR\aproject\x12(\n" +
 	"\x03sql\x18\n" +
 	" \x01(\v2\x16.firesteel.connect.SQLR\x03sql\x12>\n" +
 	"\vshow_string\x18\x14 \x01(\v2\x1d.firesteel.connect.ShowStringR\n" +
-	"showString\x125\n" +
-	"\acatalog\x18\xc8\x01 \x01(\v2\x1a.firesteel.connect.CatalogR\acatalog\"D\n" +
-	"\aCatalog\x129\n" +
-	"\vclear_cache\x18\x15 \x01(\v2\x18.firesteel.connect.EmptyR\n" +
-	"clearCache\"}\n" +
+	"showString\"}\n" +
 	"\aProject\x121\n" +
 	"\x05input\x18\x01 \x01(\v2\x1b.firesteel.connect.RelationR\x05input\x12?\n" +
 	"\vexpressions\x18\x03 \x03(\v2\x1d.firesteel.connect.ExpressionR\vexpressions\"\x1b\n" +
@@ -1965,7 +1909,7 @@ func file_master_internal_connectpb_connect_proto_rawDescGZIP() []byte {
 	return file_master_internal_connectpb_connect_proto_rawDescData
 }
 
-var file_master_internal_connectpb_connect_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
+var file_master_internal_connectpb_connect_proto_msgTypes = make([]protoimpl.MessageInfo, 33)
 var file_master_internal_connectpb_connect_proto_goTypes = []any{
 	(*UserContext)(nil),           // 0: firesteel.connect.UserContext
 	(*Empty)(nil),                 // 1: firesteel.connect.Empty
@@ -1992,15 +1936,14 @@ var file_master_internal_connectpb_connect_proto_goTypes = []any{
 	(*Command)(nil),               // 22: firesteel.connect.Command
 	(*SqlCommand)(nil),            // 23: firesteel.connect.SqlCommand
 	(*Relation)(nil),              // 24: firesteel.connect.Relation
-	(*Catalog)(nil),               // 25: firesteel.connect.Catalog
-	(*Project)(nil),               // 26: firesteel.connect.Project
-	(*SQL)(nil),                   // 27: firesteel.connect.SQL
-	(*ShowString)(nil),            // 28: firesteel.connect.ShowString
-	(*Expression)(nil),            // 29: firesteel.connect.Expression
-	(*UnresolvedAttribute)(nil),   // 30: firesteel.connect.UnresolvedAttribute
-	(*UserDefinedFunction)(nil),   // 31: firesteel.connect.UserDefinedFunction
-	(*PythonUDF)(nil),             // 32: firesteel.connect.PythonUDF
-	(*DataType)(nil),              // 33: firesteel.connect.DataType
+	(*Project)(nil),               // 25: firesteel.connect.Project
+	(*SQL)(nil),                   // 26: firesteel.connect.SQL
+	(*ShowString)(nil),            // 27: firesteel.connect.ShowString
+	(*Expression)(nil),            // 28: firesteel.connect.Expression
+	(*UnresolvedAttribute)(nil),   // 29: firesteel.connect.UnresolvedAttribute
+	(*UserDefinedFunction)(nil),   // 30: firesteel.connect.UserDefinedFunction
+	(*PythonUDF)(nil),             // 31: firesteel.connect.PythonUDF
+	(*DataType)(nil),              // 32: firesteel.connect.DataType
 }
 var file_master_internal_connectpb_connect_proto_depIdxs = []int32{
 	0,  // 0: firesteel.connect.ConfigRequest.user_context:type_name -> firesteel.connect.UserContext
@@ -2030,25 +1973,23 @@ var file_master_internal_connectpb_connect_proto_depIdxs = []int32{
 	22, // 24: firesteel.connect.Plan.command:type_name -> firesteel.connect.Command
 	23, // 25: firesteel.connect.Command.sql_command:type_name -> firesteel.connect.SqlCommand
 	24, // 26: firesteel.connect.SqlCommand.input:type_name -> firesteel.connect.Relation
-	26, // 27: firesteel.connect.Relation.project:type_name -> firesteel.connect.Project
-	27, // 28: firesteel.connect.Relation.sql:type_name -> firesteel.connect.SQL
-	28, // 29: firesteel.connect.Relation.show_string:type_name -> firesteel.connect.ShowString
-	25, // 30: firesteel.connect.Relation.catalog:type_name -> firesteel.connect.Catalog
-	1,  // 31: firesteel.connect.Catalog.clear_cache:type_name -> firesteel.connect.Empty
-	24, // 32: firesteel.connect.Project.input:type_name -> firesteel.connect.Relation
-	29, // 33: firesteel.connect.Project.expressions:type_name -> firesteel.connect.Expression
-	24, // 34: firesteel.connect.ShowString.input:type_name -> firesteel.connect.Relation
-	30, // 35: firesteel.connect.Expression.unresolved_attribute:type_name -> firesteel.connect.UnresolvedAttribute
-	31, // 36: firesteel.connect.Expression.user_defined_function:type_name -> firesteel.connect.UserDefinedFunction
-	29, // 37: firesteel.connect.UserDefinedFunction.arguments:type_name -> firesteel.connect.Expression
-	32, // 38: firesteel.connect.UserDefinedFunction.python_udf:type_name -> firesteel.connect.PythonUDF
-	33, // 39: firesteel.connect.PythonUDF.output_type:type_name -> firesteel.connect.DataType
-	1,  // 40: firesteel.connect.DataType.long:type_name -> firesteel.connect.Empty
-	41, // [41:41] is the sub-list for method output_type
-	41, // [41:41] is the sub-list for method input_type
-	41, // [41:41] is the sub-list for extension type_name
-	41, // [41:41] is the sub-list for extension extendee
-	0,  // [0:41] is the sub-list for field type_name
+	25, // 27: firesteel.connect.Relation.project:type_name -> firesteel.connect.Project
+	26, // 28: firesteel.connect.Relation.sql:type_name -> firesteel.connect.SQL
+	27, // 29: firesteel.connect.Relation.show_string:type_name -> firesteel.connect.ShowString
+	24, // 30: firesteel.connect.Project.input:type_name -> firesteel.connect.Relation
+	28, // 31: firesteel.connect.Project.expressions:type_name -> firesteel.connect.Expression
+	24, // 32: firesteel.connect.ShowString.input:type_name -> firesteel.connect.Relation
+	29, // 33: firesteel.connect.Expression.unresolved_attribute:type_name -> firesteel.connect.UnresolvedAttribute
+	30, // 34: firesteel.connect.Expression.user_defined_function:type_name -> firesteel.connect.UserDefinedFunction
+	28, // 35: firesteel.connect.UserDefinedFunction.arguments:type_name -> firesteel.connect.Expression
+	31, // 36: firesteel.connect.UserDefinedFunction.python_udf:type_name -> firesteel.connect.PythonUDF
+	32, // 37: firesteel.connect.PythonUDF.output_type:type_name -> firesteel.connect.DataType
+	1,  // 38: firesteel.connect.DataType.long:type_name -> firesteel.connect.Empty
+	39, // [39:39] is the sub-list for method output_type
+	39, // [39:39] is the sub-list for method input_type
+	39, // [39:39] is the sub-list for extension type_name
+	39, // [39:39] is the sub-list for extension extendee
+	0,  // [0:39] is the sub-list for field type_name
 }
 
 func init() { file_master_internal_connectpb_connect_proto_init() }
@@ -2063,7 +2004,7 @@ func file_master_internal_connectpb_connect_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_master_internal_connectpb_connect_proto_rawDesc), len(file_master_internal_connectpb_connect_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   34,
+			NumMessages:   33,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
