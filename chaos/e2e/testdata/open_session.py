@@ -42,7 +42,7 @@ def notebook() -> None:
 
     spark.range(3).createGlobalTempView("numbers")
     sibling = spark.newSession()
-    assert sibling.table("global_temp.numbers").count() == 3
+    assert sibling.table("first.numbers").count() == 3
     sibling.stop()
 
     stream = spark.readStream.format("rate").load().writeStream.foreachBatch(helpers.save)
