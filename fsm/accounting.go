@@ -32,8 +32,8 @@ func executorAllocation(a *App, e *Executor) allocation {
 	if a.Admission.Uncharged {
 		return allocation{}
 	}
-	return allocation{appAccount(a), e.Cores, e.MemoryMB, len(e.Resources["gpu"]), max(e.Launched, a.ChargedUntil),
-		e.Peaks.unusedMB(e.MemoryMB, e.NonHeap)}
+	return allocation{appAccount(a), e.CoresCounted(), e.MemoryMB, len(e.Resources["gpu"]),
+		max(e.Launched, a.ChargedUntil), e.Peaks.unusedMB(e.MemoryMB, e.NonHeap)}
 }
 
 func driverAllocation(d *Driver) allocation {

@@ -100,7 +100,7 @@ func (c *EvictWorkers) apply(t *txn) (any, *Refusal) {
 		if w, ok := t.worker(id); !ok || w.State != WorkerDecommissioned {
 			continue
 		}
-		out.Executors += t.endDecommissioned(id, "its worker was drained and the time limit has passed", c.At)
+		out.Executors += t.endDecommissioned(id, "its worker was drained and the time limit has passed", c.At, true)
 		t.forgetShuffleUsers(id)
 		for _, d := range list(&t.driversOn, workerExecPrefix(id)) {
 			d = copyDriver(d)
@@ -115,10 +115,11 @@ func (c *EvictWorkers) apply(t *txn) (any, *Refusal) {
 	return out, nil
 }
 
-// endDecommissioned ends the decommissioned executors of a worker and returns their number.
-func (t *txn) endDecommissioned(workerID, reason string, at int64) (ended int) {
+// endDecommissioned ends the decommissioned executors of a worker and returns their number. Protected executors
+// keep running unless force is set.
+func (t *txn) endDecommissioned(workerID, reason string, at int64, force bool) (ended int) {
 	for _, e := range list(&t.executorsOn, workerExecPrefix(workerID)) {
-		if e.State == ExecutorDecommissioned {
+		if e.State == ExecutorDecommissioned && (force || !e.Protected()) {
 			t.endExecutor(e, ExecutorLost, reason, nil, at, false)
 			ended++
 		}
@@ -168,7 +169,8 @@ func (c *RecommissionWorker) apply(t *txn) (any, *Refusal) {
 	t.putWorker(w)
 	t.emit(Event{Kind: WorkerChanged, Worker: w})
 	if !t.legacy {
-		t.endDecommissioned(w.ID, "its worker was recommissioned; this executor was already decommissioned", c.At)
+		t.endDecommissioned(w.ID, "its worker was recommissioned; this executor was already decommissioned", c.At,
+			false)
 	}
 	return nil, nil
 }

@@ -164,8 +164,9 @@ const maxMessage = 1 << 14
 func clip(s string) string { return clipTo(s, maxMessage) }
 
 // uncount removes an executor from the application's counts. A decommissioned one was removed from
-// them when it was decommissioned.
+// them when it was decommissioned, except from Correction.
 func (a *App) uncount(e *Executor, before ExecutorState) {
+	a.Correction.add(-1, e.correction(before))
 	if before == ExecutorDecommissioned {
 		return
 	}

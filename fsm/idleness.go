@@ -60,4 +60,5 @@ func (t *txn) putActivity(a *App, activity Activity, at int64) {
 	}
 	t.putApp(a)
 	t.emit(Event{Kind: AppChanged, App: a})
+	t.updateCoreLoans(a, at)
 }

@@ -60,7 +60,7 @@ func (s *State) checkWorkers() (errs []error) {
 		}
 		var b usage
 		for e := range s.ExecutorsOn(w.ID) {
-			b.add(e.Cores, e.MemoryMB, e.Resources)
+			b.add(w.CoresHeldBy(e), e.MemoryMB, e.Resources)
 		}
 		for d := range s.DriversOn(w.ID) {
 			b.add(d.CoresHeld(), d.MemoryMB, d.Resources)

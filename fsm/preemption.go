@@ -12,7 +12,7 @@ import (
 //  1. PreemptExecutors sets it to DECOMMISSIONED. Its driver gives it no new tasks; it finishes the
 //     running tasks, migrates its blocks and exits.
 //  2. If it is still running after the grace period and its capacity is still needed, StopPreempted has its
-//     worker kill it.
+//     worker kill it. If it is protected, the kill is deferred until it no longer is.
 //  3. The worker reports that the process has exited. Only then is its capacity free, and reserved
 //     for the claimant (see Reservation).
 //
@@ -86,6 +86,8 @@ type Preemption struct {
 	At     int64         `cbor:"3,keyasint"` // ms since the epoch
 	// Killed is set once its worker has to kill it.
 	Killed bool `cbor:"4,keyasint,omitempty"`
+	// Deferred is set once a kill was due while the executor was protected.
+	Deferred bool `cbor:"420,keyasint,omitempty"`
 }
 
 // Preempting reports whether the executor was preempted and may still be running.
@@ -160,6 +162,9 @@ func (t *txn) victimsOf(c Claim) (victims []*Executor, ok bool) {
 		if a, _ := t.app(v.AppID); v.Reason == PreemptIdle && a.Activity == AppActive {
 			return nil, false // it has resumed since the plan was made
 		}
+		if e.Loss == LossBarrier || v.Kill && e.Protected() {
+			return nil, false // it was reported after the plan was made
+		}
 		victims = append(victims, e)
 	}
 	return victims, true
@@ -184,15 +189,20 @@ func (c Claimant) Waits(app func(id string) (*App, bool), driver func(id string)
 	return ok && d.Waiting()
 }
 
-// preempt decommissions an executor and counts the round against its application. An executor that
+// sparesStartingCommands leaves it to the driver to release a native executor that is LAUNCHING. Its first command can
+// start before the report that it is RUNNING has been committed.
+const sparesStartingCommands behaviour = "native executors are not killed while they start"
+
+// preempt decommissions an executor and counts the round against its application. A Spark executor that
 // has not started has nothing to finish, and is killed at once.
 func (t *txn) preempt(e *Executor, p *Preemption) {
 	before := e.State
-	p.Killed = p.Killed || before == ExecutorLaunching
+	a, _ := t.app(e.AppID)
+	mayHaveCommand := a.Native() && t.does(sparesStartingCommands)
+	p.Killed = p.Killed || before == ExecutorLaunching && !mayHaveCommand
 	e = copyExecutor(e)
 	e.State, e.Changed, e.Message, e.Preemption = ExecutorDecommissioned, p.At, "", p
 	t.putExecutor(e)
-	a, _ := t.app(e.AppID)
 	a = copyApp(a)
 	a.uncount(e, before)
 	a.Yielded = t.does(ordersPreemption)
@@ -203,6 +213,9 @@ func (t *txn) preempt(e *Executor, p *Preemption) {
 	}
 	t.putApp(a)
 	t.emit(Event{Kind: ExecutorChanged, App: a, Executor: e})
+	if e.Loss == LossCommand && p.For.ID() == "" { // no reservation takes its place in the shares
+		t.deferKill(a, e)
+	}
 }
 
 func (t *txn) notePreemption(kind history.Kind, e *Executor, p *Preemption) {
@@ -216,7 +229,8 @@ func (p *Preemption) Cause() history.PreemptionCause {
 		User: p.For.User}
 }
 
-// StopPreempted has workers kill preempted executors. Other executors are ignored.
+// StopPreempted has workers kill preempted executors, and defers the kill of those that are protected. Other executors
+// are ignored.
 type StopPreempted struct {
 	Executors []ExecutorKey `cbor:"1,keyasint"`
 	At        int64         `cbor:"2,keyasint"`
@@ -234,6 +248,8 @@ func (c *StopPreempted) apply(t *txn) (any, *Refusal) {
 		e, ok := t.executors.Get(execKey(a.Seq, v.ID))
 		switch {
 		case !ok || !e.Preempting():
+		case e.Protected():
+			t.deferKill(a, e)
 		case !e.Stopping():
 			t.stopPreempted(a, e, c.At)
 		case c.Abandon:
@@ -262,10 +278,18 @@ func (s *State) checkPreemption() (errs []error) {
 			errs = append(errs, fmt.Errorf("application %s has %d rounds of preemption and activity %d", a.ID,
 				len(a.Preempted), a.Activity))
 		}
+		var correction Correction
 		for e := range s.Executors(a) {
 			if e.Preempting() && e.State != ExecutorDecommissioned {
 				errs = append(errs, fmt.Errorf("executor %s is preempted and %s", e.Key(), e.State))
 			}
+			if !e.State.Finished() {
+				correction.add(1, e.correction(e.State))
+			}
+		}
+		if correction != a.Correction {
+			errs = append(errs, fmt.Errorf("application %s: the recorded correction is %+v; its executors have %+v",
+				a.ID, a.Correction, correction))
 		}
 	}
 	for w := range s.Workers() {
@@ -273,6 +297,7 @@ func (s *State) checkPreemption() (errs []error) {
 			errs = append(errs, fmt.Errorf("worker %s has %d reservations for %d cores", w.ID, n, w.Cores))
 		}
 		errs = append(errs, s.checkLoans(w)...)
+		errs = append(errs, s.checkCoreLoans(w)...)
 	}
 	return errs
 }

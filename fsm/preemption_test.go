@@ -182,6 +182,7 @@ func TestRandomPreemption(t *testing.T) {
 			apply(r.drawPreemption(t))
 			apply(drawPeaks(t, r.plain.State()))
 			apply(drawLoans(t, r.plain.State()))
+			apply(drawLosses(t, r.plain.State()))
 			apply(drawNonHeap(t, r.plain.State()))
 		}
 		var snapshot bytes.Buffer

@@ -68,7 +68,7 @@ func (h Holdings) Plus(n int, o Holdings) Holdings {
 
 // Holdings returns what the application adds to the holdings of its queue.
 func (a *App) Holdings() Holdings {
-	h := Holdings{Used: Amount{Cores: a.Cores}}
+	h := Holdings{Used: Amount{Cores: a.Cores}.Plus(1, Amount(a.Correction))}
 	for i := range a.Profiles {
 		p := &a.Profiles[i]
 		h.Used = h.Used.Plus(p.Live, AmountOf(0, p.MemoryMB, p.Resources))

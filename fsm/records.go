@@ -75,6 +75,8 @@ type Worker struct {
 	// Loans are what its processes hold above their requests. States share them, so they are replaced, not
 	// changed.
 	Loans []Loan `cbor:"175,keyasint,omitempty"`
+	// CoreLoans are the cores that its executors have lent. States share them, so they are replaced, not changed.
+	CoreLoans []CoreLoan `cbor:"420,keyasint,omitempty"`
 }
 
 // CoresFree returns the number of unused cores.
@@ -162,6 +164,8 @@ type App struct {
 	// Yielded is set by a preemption. It is cleared when the application requests more executors, changes its
 	// activity, queue or priority, or loses an executor in another way, and when the queues are configured.
 	Yielded bool `cbor:"390,keyasint,omitempty"`
+	// Correction is added to its Holdings.
+	Correction Correction `cbor:"420,keyasint,omitempty"`
 	// Activity says whether it is idle.
 	Activity Activity `cbor:"56,keyasint,omitempty"`
 	// ActivitySince is when it last became idle or stopped being idle; 0 if that is not known.
@@ -251,6 +255,10 @@ type Executor struct {
 	Peaks *MemoryPeaks `cbor:"170,keyasint,omitempty"`
 	// Preemption is nil unless it was preempted.
 	Preemption *Preemption `cbor:"55,keyasint,omitempty"`
+	// Loss is what its loss would cost, as last reported.
+	Loss Loss `cbor:"420,keyasint,omitempty"`
+	// LendsCores is set while other work may use its cores, see CoreLoan.
+	LendsCores bool `cbor:"421,keyasint,omitempty"`
 	// NonHeap is part of MemoryMB if it is counted.
 	NonHeap NonHeap `cbor:"190,keyasint,omitempty"`
 }

@@ -147,7 +147,7 @@ func (r *restorer) addWorker(w *Worker) {
 	}
 	w = copyWorker(w)
 	w.CoresUsed, w.MemoryUsedMB, w.ResourcesUsed, w.HealthRecord = 0, 0, nil, nil
-	w.Reservations, w.Loans, w.ShuffleApps = nil, nil, nil
+	w.Reservations, w.Loans, w.CoreLoans, w.ShuffleApps = nil, nil, nil, nil
 	r.putWorker(w)
 	r.liveAddresses.Insert(key, w.ID)
 	r.out.Workers++
@@ -271,7 +271,15 @@ func (r *restorer) addExecutor(a *App, e *Executor) {
 		r.executors.Insert(execKey(e.AppSeq, e.ID), e)
 		return
 	}
-	if w, ok := r.hasRoom(e.WorkerID, e.Cores, e.MemoryMB, e.Resources); ok {
+	held := e.Cores
+	if saved, ok := r.from.Worker(e.WorkerID); ok {
+		held = saved.CoresHeldBy(e)
+	}
+	if w, ok := r.hasRoom(e.WorkerID, held, e.MemoryMB, e.Resources); ok {
+		if held < e.Cores {
+			w = copyWorker(w)
+			w.addCoreLoan(e, e.Cores-held)
+		}
 		r.reserve(w, e.Cores, e.MemoryMB, e.Resources)
 		r.putExecutor(e)
 		return

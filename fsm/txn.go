@@ -235,7 +235,7 @@ func copyDriver(d *Driver) *Driver {
 	return &c
 }
 
-// reserve takes cores, memory and resources from a worker; release returns them, and ends the holder's loan.
+// reserve takes cores, memory and resources from a worker; release returns them, and ends the holder's loans.
 func (t *txn) reserve(w *Worker, cores, memoryMB int, res map[string][]string) {
 	w = copyWorker(w)
 	w.CoresUsed += cores
@@ -250,7 +250,9 @@ func (t *txn) release(workerID string, holder Borrower, cores, memoryMB int, res
 		return // a DEAD worker that was pruned
 	}
 	w = copyWorker(w)
+	w.endCoreLoan(holder)
 	w.CoresUsed -= cores
+	w.returnRecalledCores()
 	w.MemoryUsedMB -= memoryMB
 	w.ResourcesUsed = subtractResources(w.ResourcesUsed, res)
 	w.Loans = withoutLoan(w.Loans, holder)
