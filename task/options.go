@@ -48,7 +48,7 @@ var Clusterd = &cluster.Executable{}
 type Options struct {
 	// Attempts is how often a task may fail before it has failed permanently; 0: 4. Killed tasks, and
 	// those lost through no fault of the application, do not count. A task whose executor crashes has at
-	// least 4 attempts.
+	// least 4 attempts. With 1, preemption waits for a running task instead of killing it.
 	Attempts int
 	// KeepGoing goes on with the other tasks when one has failed permanently. Otherwise the set ends.
 	KeepGoing bool

@@ -19,6 +19,7 @@ func (w *Worker) figures() metrics.WorkerFigures {
 		f.CoresUsed += d.Spec.Cores
 		f.MemoryUsed += d.Spec.MemoryMiB + d.Spec.NonHeap.CountedMB()
 	}
+	f.CoresUsed = min(f.CoresUsed, f.Cores) // an idle executor may have lent its cores
 	if space, err := diskspace.Of(w.cfg.Spark.WorkDir); err == nil {
 		f.DiskUsed, f.DiskTotal = float64(space.Used()), float64(space.Size)
 	}

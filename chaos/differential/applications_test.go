@@ -18,8 +18,9 @@ import (
 	"github.com/firesteel/firesteel/chaos/proc"
 )
 
-// pathsJar matches the class path entry of the paths plugin, and the colon after it. Spark's entries always follow.
-var pathsJar = regexp.MustCompile(`[^:]*/\.firesteel-paths\.jar:`)
+// addedJar matches the class path entry of the paths plugin or the loss reporter, and the colon after it. Spark's
+// entries always follow.
+var addedJar = regexp.MustCompile(`[^:]*/\.firesteel-(paths|loss)\.jar:`)
 
 // driver is a submission in cluster mode: a REST body, or else the arguments of spark-submit.
 type driver struct {
@@ -92,7 +93,7 @@ func (s *side) observeRecord(prefix string, fields []string) {
 		switch {
 		case name == "-cp":
 			args = args[1:]
-			value = pathsJar.ReplaceAllString(args[0], "") // the option that names its plugin shows that difference
+			value = addedJar.ReplaceAllString(args[0], "") // the option that names its class shows that difference
 		case strings.HasPrefix(name, "-Xmx"):
 			name, value = "-Xmx", name[len("-Xmx"):]
 		case strings.HasPrefix(name, "--"):

@@ -16,6 +16,8 @@ var differences = map[string]string{
 		`-Djdk.reflect.useDirectMethodHandle): none => `,
 	"Decommissioning options": `: option -Dspark\.(stage\.ignoreDecommissionFetchFailure|` +
 		`scheduler\.maxRetainedRemovedDecommissionExecutors): none => `,
+	"Protected work": `: option -D(spark\.metrics\.conf\.executor\.source\.firesteel\.class|` +
+		`firesteel\.lossFile): none => `,
 	"Worker URL":              `: worker URL: spark://Worker@\S+ => spark://Worker@127\.0\.0\.1:\d+$`,
 	"Site defaults":           `: option -Dspark\.firesteel\.submission\.sparkDefaults: none => true$`,
 	"Event logs":              `: option -Dspark\.eventLog\.\S+: none => `,

@@ -2038,7 +2038,9 @@ type DrainedWorker struct {
 	// As in WorkerView.
 	ShuffleApps int32 `protobuf:"varint,4,opt,name=shuffle_apps,json=shuffleApps,proto3" json:"shuffle_apps,omitempty"`
 	// Why the worker is DEAD; empty if it is not.
-	DeadReason    string `protobuf:"bytes,5,opt,name=dead_reason,json=deadReason,proto3" json:"dead_reason,omitempty"`
+	DeadReason string `protobuf:"bytes,5,opt,name=dead_reason,json=deadReason,proto3" json:"dead_reason,omitempty"`
+	// What preemption would not take, such as "cached data of app-20260101120000-0001".
+	ProtectedWork []string `protobuf:"bytes,6,rep,name=protected_work,json=protectedWork,proto3" json:"protected_work,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2106,6 +2108,13 @@ func (x *DrainedWorker) GetDeadReason() string {
 		return x.DeadReason
 	}
 	return ""
+}
+
+func (x *DrainedWorker) GetProtectedWork() []string {
+	if x != nil {
+		return x.ProtectedWork
+	}
+	return nil
 }
 
 type EvictWorkersRequest struct {
@@ -3154,6 +3163,8 @@ type ExecutorView struct {
 	ExitStatus *int32 `protobuf:"varint,11,opt,name=exit_status,json=exitStatus,proto3,oneof" json:"exit_status,omitempty"`
 	// Why it was preempted: fair_share, guarantee, priority, idle, hold or loan. Empty: it was not.
 	Preempted string `protobuf:"bytes,12,opt,name=preempted,proto3" json:"preempted,omitempty"`
+	// The work that its loss would destroy, such as "cached data". Empty: all its work can be repeated.
+	ProtectedWork string `protobuf:"bytes,13,opt,name=protected_work,json=protectedWork,proto3" json:"protected_work,omitempty"`
 	// Not set: it was not measured.
 	MemoryPeaks   *MemoryPeaks `protobuf:"bytes,170,opt,name=memory_peaks,json=memoryPeaks,proto3" json:"memory_peaks,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -3270,6 +3281,13 @@ func (x *ExecutorView) GetExitStatus() int32 {
 func (x *ExecutorView) GetPreempted() string {
 	if x != nil {
 		return x.Preempted
+	}
+	return ""
+}
+
+func (x *ExecutorView) GetProtectedWork() string {
+	if x != nil {
+		return x.ProtectedWork
 	}
 	return ""
 }
@@ -6848,14 +6866,15 @@ const file_rpc_clusterpb_admin_proto_rawDesc = "" +
 	"\x13DrainWorkersRequest\x12\x10\n" +
 	"\x03ids\x18\x01 \x03(\tR\x03ids\"R\n" +
 	"\x11DrainWorkersReply\x12=\n" +
-	"\aworkers\x18\x01 \x03(\v2#.firesteel.cluster.v1.DrainedWorkerR\aworkers\"\x9b\x01\n" +
+	"\aworkers\x18\x01 \x03(\v2#.firesteel.cluster.v1.DrainedWorkerR\aworkers\"\xc2\x01\n" +
 	"\rDrainedWorker\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1c\n" +
 	"\texecutors\x18\x02 \x01(\x05R\texecutors\x12\x18\n" +
 	"\adrivers\x18\x03 \x01(\x05R\adrivers\x12!\n" +
 	"\fshuffle_apps\x18\x04 \x01(\x05R\vshuffleApps\x12\x1f\n" +
 	"\vdead_reason\x18\x05 \x01(\tR\n" +
-	"deadReason\"'\n" +
+	"deadReason\x12%\n" +
+	"\x0eprotected_work\x18\x06 \x03(\tR\rprotectedWork\"'\n" +
 	"\x13EvictWorkersRequest\x12\x10\n" +
 	"\x03ids\x18\x01 \x03(\tR\x03ids\"K\n" +
 	"\x11EvictWorkersReply\x12\x1c\n" +
@@ -6937,7 +6956,7 @@ const file_rpc_clusterpb_admin_proto_rawDesc = "" +
 	"\texecutors\x18\x03 \x03(\v2\".firesteel.cluster.v1.ExecutorViewR\texecutors\x12;\n" +
 	"\awaiting\x18\x04 \x03(\v2!.firesteel.cluster.v1.WaitingViewR\awaiting\x12\x1e\n" +
 	"\n" +
-	"disk_bytes\x18\xa0\x01 \x01(\x03R\tdiskBytes\"\xa7\x03\n" +
+	"disk_bytes\x18\xa0\x01 \x01(\x03R\tdiskBytes\"\xce\x03\n" +
 	"\fExecutorView\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x12\x18\n" +
 	"\aprofile\x18\x02 \x01(\x05R\aprofile\x12\x1b\n" +
@@ -6954,7 +6973,8 @@ const file_rpc_clusterpb_admin_proto_rawDesc = "" +
 	" \x01(\tR\amessage\x12$\n" +
 	"\vexit_status\x18\v \x01(\x05H\x00R\n" +
 	"exitStatus\x88\x01\x01\x12\x1c\n" +
-	"\tpreempted\x18\f \x01(\tR\tpreempted\x12E\n" +
+	"\tpreempted\x18\f \x01(\tR\tpreempted\x12%\n" +
+	"\x0eprotected_work\x18\r \x01(\tR\rprotectedWork\x12E\n" +
 	"\fmemory_peaks\x18\xaa\x01 \x01(\v2!.firesteel.cluster.v1.MemoryPeaksR\vmemoryPeaksB\x0e\n" +
 	"\f_exit_status\" \n" +
 	"\x0eKillAppRequest\x12\x0e\n" +

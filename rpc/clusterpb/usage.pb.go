@@ -25,6 +25,74 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// ExecutorLoss is what the loss of an executor would cost, beyond work that can be repeated with the same result.
+type ExecutorLoss int32
+
+const (
+	// The executor is starting, or cannot report it.
+	ExecutorLoss_EXECUTOR_LOSS_UNSPECIFIED ExecutorLoss = 0
+	ExecutorLoss_EXECUTOR_LOSS_NONE        ExecutorLoss = 1
+	// A running command without retries.
+	ExecutorLoss_EXECUTOR_LOSS_COMMAND ExecutorLoss = 2
+	// A running task of a barrier stage.
+	ExecutorLoss_EXECUTOR_LOSS_BARRIER ExecutorLoss = 3
+	// Cached or locally checkpointed blocks.
+	ExecutorLoss_EXECUTOR_LOSS_BLOCKS ExecutorLoss = 4
+	// Such blocks of an application that has turned off block migration.
+	ExecutorLoss_EXECUTOR_LOSS_FIXED_BLOCKS ExecutorLoss = 5
+	// Such blocks on a decommissioned executor that would otherwise have exited.
+	ExecutorLoss_EXECUTOR_LOSS_STRANDED_BLOCKS ExecutorLoss = 6
+)
+
+// Enum value maps for ExecutorLoss.
+var (
+	ExecutorLoss_name = map[int32]string{
+		0: "EXECUTOR_LOSS_UNSPECIFIED",
+		1: "EXECUTOR_LOSS_NONE",
+		2: "EXECUTOR_LOSS_COMMAND",
+		3: "EXECUTOR_LOSS_BARRIER",
+		4: "EXECUTOR_LOSS_BLOCKS",
+		5: "EXECUTOR_LOSS_FIXED_BLOCKS",
+		6: "EXECUTOR_LOSS_STRANDED_BLOCKS",
+	}
+	ExecutorLoss_value = map[string]int32{
+		"EXECUTOR_LOSS_UNSPECIFIED":     0,
+		"EXECUTOR_LOSS_NONE":            1,
+		"EXECUTOR_LOSS_COMMAND":         2,
+		"EXECUTOR_LOSS_BARRIER":         3,
+		"EXECUTOR_LOSS_BLOCKS":          4,
+		"EXECUTOR_LOSS_FIXED_BLOCKS":    5,
+		"EXECUTOR_LOSS_STRANDED_BLOCKS": 6,
+	}
+)
+
+func (x ExecutorLoss) Enum() *ExecutorLoss {
+	p := new(ExecutorLoss)
+	*p = x
+	return p
+}
+
+func (x ExecutorLoss) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (ExecutorLoss) Descriptor() protoreflect.EnumDescriptor {
+	return file_rpc_clusterpb_usage_proto_enumTypes[0].Descriptor()
+}
+
+func (ExecutorLoss) Type() protoreflect.EnumType {
+	return &file_rpc_clusterpb_usage_proto_enumTypes[0]
+}
+
+func (x ExecutorLoss) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use ExecutorLoss.Descriptor instead.
+func (ExecutorLoss) EnumDescriptor() ([]byte, []int) {
+	return file_rpc_clusterpb_usage_proto_rawDescGZIP(), []int{0}
+}
+
 type KeepResult int32
 
 const (
@@ -63,11 +131,11 @@ func (x KeepResult) String() string {
 }
 
 func (KeepResult) Descriptor() protoreflect.EnumDescriptor {
-	return file_rpc_clusterpb_usage_proto_enumTypes[0].Descriptor()
+	return file_rpc_clusterpb_usage_proto_enumTypes[1].Descriptor()
 }
 
 func (KeepResult) Type() protoreflect.EnumType {
-	return &file_rpc_clusterpb_usage_proto_enumTypes[0]
+	return &file_rpc_clusterpb_usage_proto_enumTypes[1]
 }
 
 func (x KeepResult) Number() protoreflect.EnumNumber {
@@ -76,7 +144,7 @@ func (x KeepResult) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use KeepResult.Descriptor instead.
 func (KeepResult) EnumDescriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_usage_proto_rawDescGZIP(), []int{0}
+	return file_rpc_clusterpb_usage_proto_rawDescGZIP(), []int{1}
 }
 
 // WorkerUsage is one measurement of a worker. What it could not measure is missing.
@@ -272,6 +340,7 @@ type ExecutorUsage struct {
 	Usage      *ProcessUsage          `protobuf:"bytes,3,opt,name=usage,proto3" json:"usage,omitempty"`
 	// Missing if the worker cannot tell whether the executor runs tasks.
 	Activity      *ExecutorActivity `protobuf:"bytes,60,opt,name=activity,proto3" json:"activity,omitempty"`
+	Loss          ExecutorLoss      `protobuf:"varint,61,opt,name=loss,proto3,enum=firesteel.cluster.v1.ExecutorLoss" json:"loss,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -332,6 +401,13 @@ func (x *ExecutorUsage) GetActivity() *ExecutorActivity {
 		return x.Activity
 	}
 	return nil
+}
+
+func (x *ExecutorUsage) GetLoss() ExecutorLoss {
+	if x != nil {
+		return x.Loss
+	}
+	return ExecutorLoss_EXECUTOR_LOSS_UNSPECIFIED
 }
 
 // ExecutorActivity says whether an executor runs tasks.
@@ -1486,13 +1562,14 @@ const file_rpc_clusterpb_usage_proto_rawDesc = "" +
 	"liveHeapMb\x12\x1f\n" +
 	"\vchildren_mb\x18\x05 \x01(\rR\n" +
 	"childrenMb\x12\x16\n" +
-	"\x06worked\x18\x06 \x01(\bR\x06worked\"\xc5\x01\n" +
+	"\x06worked\x18\x06 \x01(\bR\x06worked\"\xfd\x01\n" +
 	"\rExecutorUsage\x12\x15\n" +
 	"\x06app_id\x18\x01 \x01(\tR\x05appId\x12\x1f\n" +
 	"\vexecutor_id\x18\x02 \x01(\x05R\n" +
 	"executorId\x128\n" +
 	"\x05usage\x18\x03 \x01(\v2\".firesteel.cluster.v1.ProcessUsageR\x05usage\x12B\n" +
-	"\bactivity\x18< \x01(\v2&.firesteel.cluster.v1.ExecutorActivityR\bactivity\"S\n" +
+	"\bactivity\x18< \x01(\v2&.firesteel.cluster.v1.ExecutorActivityR\bactivity\x126\n" +
+	"\x04loss\x18= \x01(\x0e2\".firesteel.cluster.v1.ExecutorLossR\x04loss\"S\n" +
 	"\x10ExecutorActivity\x12\x12\n" +
 	"\x04busy\x18\x01 \x01(\bR\x04busy\x12\x17\n" +
 	"\aidle_ms\x18\x02 \x01(\x03R\x06idleMs\x12\x12\n" +
@@ -1568,7 +1645,15 @@ const file_rpc_clusterpb_usage_proto_rawDesc = "" +
 	"\x05start\x18\x01 \x01(\x03R\x05start\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\fR\x04text\x12\x17\n" +
 	"\akept_ms\x18\x03 \x01(\x03R\x06keptMs\x12\x1b\n" +
-	"\tworker_id\x18\x04 \x01(\tR\bworkerId*w\n" +
+	"\tworker_id\x18\x04 \x01(\tR\bworkerId*\xd8\x01\n" +
+	"\fExecutorLoss\x12\x1d\n" +
+	"\x19EXECUTOR_LOSS_UNSPECIFIED\x10\x00\x12\x16\n" +
+	"\x12EXECUTOR_LOSS_NONE\x10\x01\x12\x19\n" +
+	"\x15EXECUTOR_LOSS_COMMAND\x10\x02\x12\x19\n" +
+	"\x15EXECUTOR_LOSS_BARRIER\x10\x03\x12\x18\n" +
+	"\x14EXECUTOR_LOSS_BLOCKS\x10\x04\x12\x1e\n" +
+	"\x1aEXECUTOR_LOSS_FIXED_BLOCKS\x10\x05\x12!\n" +
+	"\x1dEXECUTOR_LOSS_STRANDED_BLOCKS\x10\x06*w\n" +
 	"\n" +
 	"KeepResult\x12\x1b\n" +
 	"\x17KEEP_RESULT_UNSPECIFIED\x10\x00\x12\x14\n" +
@@ -1595,65 +1680,67 @@ func file_rpc_clusterpb_usage_proto_rawDescGZIP() []byte {
 	return file_rpc_clusterpb_usage_proto_rawDescData
 }
 
-var file_rpc_clusterpb_usage_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_rpc_clusterpb_usage_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
 var file_rpc_clusterpb_usage_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
 var file_rpc_clusterpb_usage_proto_goTypes = []any{
-	(KeepResult)(0),            // 0: firesteel.cluster.v1.KeepResult
-	(*WorkerUsage)(nil),        // 1: firesteel.cluster.v1.WorkerUsage
-	(*ProcessUsage)(nil),       // 2: firesteel.cluster.v1.ProcessUsage
-	(*ExecutorUsage)(nil),      // 3: firesteel.cluster.v1.ExecutorUsage
-	(*ExecutorActivity)(nil),   // 4: firesteel.cluster.v1.ExecutorActivity
-	(*DriverUsage)(nil),        // 5: firesteel.cluster.v1.DriverUsage
-	(*ServerActivity)(nil),     // 6: firesteel.cluster.v1.ServerActivity
-	(*DiskUsage)(nil),          // 7: firesteel.cluster.v1.DiskUsage
-	(*DiskConsumer)(nil),       // 8: firesteel.cluster.v1.DiskConsumer
-	(*GpuUsage)(nil),           // 9: firesteel.cluster.v1.GpuUsage
-	(*GetUsageRequest)(nil),    // 10: firesteel.cluster.v1.GetUsageRequest
-	(*GetUsageReply)(nil),      // 11: firesteel.cluster.v1.GetUsageReply
-	(*GetHistoryRequest)(nil),  // 12: firesteel.cluster.v1.GetHistoryRequest
-	(*GetHistoryReply)(nil),    // 13: firesteel.cluster.v1.GetHistoryReply
-	(*HistorySample)(nil),      // 14: firesteel.cluster.v1.HistorySample
-	(*QueueShares)(nil),        // 15: firesteel.cluster.v1.QueueShares
-	(*QueueShare)(nil),         // 16: firesteel.cluster.v1.QueueShare
-	(*LogName)(nil),            // 17: firesteel.cluster.v1.LogName
-	(*LogPiece)(nil),           // 18: firesteel.cluster.v1.LogPiece
-	(*KeepLogsRequest)(nil),    // 19: firesteel.cluster.v1.KeepLogsRequest
-	(*KeepLogsReply)(nil),      // 20: firesteel.cluster.v1.KeepLogsReply
-	(*ReadKeptLogRequest)(nil), // 21: firesteel.cluster.v1.ReadKeptLogRequest
-	(*ReadKeptLogReply)(nil),   // 22: firesteel.cluster.v1.ReadKeptLogReply
+	(ExecutorLoss)(0),          // 0: firesteel.cluster.v1.ExecutorLoss
+	(KeepResult)(0),            // 1: firesteel.cluster.v1.KeepResult
+	(*WorkerUsage)(nil),        // 2: firesteel.cluster.v1.WorkerUsage
+	(*ProcessUsage)(nil),       // 3: firesteel.cluster.v1.ProcessUsage
+	(*ExecutorUsage)(nil),      // 4: firesteel.cluster.v1.ExecutorUsage
+	(*ExecutorActivity)(nil),   // 5: firesteel.cluster.v1.ExecutorActivity
+	(*DriverUsage)(nil),        // 6: firesteel.cluster.v1.DriverUsage
+	(*ServerActivity)(nil),     // 7: firesteel.cluster.v1.ServerActivity
+	(*DiskUsage)(nil),          // 8: firesteel.cluster.v1.DiskUsage
+	(*DiskConsumer)(nil),       // 9: firesteel.cluster.v1.DiskConsumer
+	(*GpuUsage)(nil),           // 10: firesteel.cluster.v1.GpuUsage
+	(*GetUsageRequest)(nil),    // 11: firesteel.cluster.v1.GetUsageRequest
+	(*GetUsageReply)(nil),      // 12: firesteel.cluster.v1.GetUsageReply
+	(*GetHistoryRequest)(nil),  // 13: firesteel.cluster.v1.GetHistoryRequest
+	(*GetHistoryReply)(nil),    // 14: firesteel.cluster.v1.GetHistoryReply
+	(*HistorySample)(nil),      // 15: firesteel.cluster.v1.HistorySample
+	(*QueueShares)(nil),        // 16: firesteel.cluster.v1.QueueShares
+	(*QueueShare)(nil),         // 17: firesteel.cluster.v1.QueueShare
+	(*LogName)(nil),            // 18: firesteel.cluster.v1.LogName
+	(*LogPiece)(nil),           // 19: firesteel.cluster.v1.LogPiece
+	(*KeepLogsRequest)(nil),    // 20: firesteel.cluster.v1.KeepLogsRequest
+	(*KeepLogsReply)(nil),      // 21: firesteel.cluster.v1.KeepLogsReply
+	(*ReadKeptLogRequest)(nil), // 22: firesteel.cluster.v1.ReadKeptLogRequest
+	(*ReadKeptLogReply)(nil),   // 23: firesteel.cluster.v1.ReadKeptLogReply
 }
 var file_rpc_clusterpb_usage_proto_depIdxs = []int32{
-	3,  // 0: firesteel.cluster.v1.WorkerUsage.executors:type_name -> firesteel.cluster.v1.ExecutorUsage
-	5,  // 1: firesteel.cluster.v1.WorkerUsage.drivers:type_name -> firesteel.cluster.v1.DriverUsage
-	7,  // 2: firesteel.cluster.v1.WorkerUsage.disk:type_name -> firesteel.cluster.v1.DiskUsage
-	9,  // 3: firesteel.cluster.v1.WorkerUsage.gpus:type_name -> firesteel.cluster.v1.GpuUsage
-	8,  // 4: firesteel.cluster.v1.WorkerUsage.disk_consumers:type_name -> firesteel.cluster.v1.DiskConsumer
-	2,  // 5: firesteel.cluster.v1.ExecutorUsage.usage:type_name -> firesteel.cluster.v1.ProcessUsage
-	4,  // 6: firesteel.cluster.v1.ExecutorUsage.activity:type_name -> firesteel.cluster.v1.ExecutorActivity
-	2,  // 7: firesteel.cluster.v1.DriverUsage.usage:type_name -> firesteel.cluster.v1.ProcessUsage
-	6,  // 8: firesteel.cluster.v1.DriverUsage.activity:type_name -> firesteel.cluster.v1.ServerActivity
-	1,  // 9: firesteel.cluster.v1.GetUsageReply.workers:type_name -> firesteel.cluster.v1.WorkerUsage
-	14, // 10: firesteel.cluster.v1.GetHistoryReply.samples:type_name -> firesteel.cluster.v1.HistorySample
-	2,  // 11: firesteel.cluster.v1.HistorySample.used:type_name -> firesteel.cluster.v1.ProcessUsage
-	15, // 12: firesteel.cluster.v1.HistorySample.queues:type_name -> firesteel.cluster.v1.QueueShares
-	16, // 13: firesteel.cluster.v1.QueueShares.shares:type_name -> firesteel.cluster.v1.QueueShare
-	17, // 14: firesteel.cluster.v1.LogPiece.name:type_name -> firesteel.cluster.v1.LogName
-	18, // 15: firesteel.cluster.v1.KeepLogsRequest.logs:type_name -> firesteel.cluster.v1.LogPiece
-	0,  // 16: firesteel.cluster.v1.KeepLogsReply.results:type_name -> firesteel.cluster.v1.KeepResult
-	17, // 17: firesteel.cluster.v1.ReadKeptLogRequest.name:type_name -> firesteel.cluster.v1.LogName
-	10, // 18: firesteel.cluster.v1.Usage.GetUsage:input_type -> firesteel.cluster.v1.GetUsageRequest
-	12, // 19: firesteel.cluster.v1.Usage.GetHistory:input_type -> firesteel.cluster.v1.GetHistoryRequest
-	19, // 20: firesteel.cluster.v1.Logs.KeepLogs:input_type -> firesteel.cluster.v1.KeepLogsRequest
-	21, // 21: firesteel.cluster.v1.Logs.ReadKeptLog:input_type -> firesteel.cluster.v1.ReadKeptLogRequest
-	11, // 22: firesteel.cluster.v1.Usage.GetUsage:output_type -> firesteel.cluster.v1.GetUsageReply
-	13, // 23: firesteel.cluster.v1.Usage.GetHistory:output_type -> firesteel.cluster.v1.GetHistoryReply
-	20, // 24: firesteel.cluster.v1.Logs.KeepLogs:output_type -> firesteel.cluster.v1.KeepLogsReply
-	22, // 25: firesteel.cluster.v1.Logs.ReadKeptLog:output_type -> firesteel.cluster.v1.ReadKeptLogReply
-	22, // [22:26] is the sub-list for method output_type
-	18, // [18:22] is the sub-list for method input_type
-	18, // [18:18] is the sub-list for extension type_name
-	18, // [18:18] is the sub-list for extension extendee
-	0,  // [0:18] is the sub-list for field type_name
+	4,  // 0: firesteel.cluster.v1.WorkerUsage.executors:type_name -> firesteel.cluster.v1.ExecutorUsage
+	6,  // 1: firesteel.cluster.v1.WorkerUsage.drivers:type_name -> firesteel.cluster.v1.DriverUsage
+	8,  // 2: firesteel.cluster.v1.WorkerUsage.disk:type_name -> firesteel.cluster.v1.DiskUsage
+	10, // 3: firesteel.cluster.v1.WorkerUsage.gpus:type_name -> firesteel.cluster.v1.GpuUsage
+	9,  // 4: firesteel.cluster.v1.WorkerUsage.disk_consumers:type_name -> firesteel.cluster.v1.DiskConsumer
+	3,  // 5: firesteel.cluster.v1.ExecutorUsage.usage:type_name -> firesteel.cluster.v1.ProcessUsage
+	5,  // 6: firesteel.cluster.v1.ExecutorUsage.activity:type_name -> firesteel.cluster.v1.ExecutorActivity
+	0,  // 7: firesteel.cluster.v1.ExecutorUsage.loss:type_name -> firesteel.cluster.v1.ExecutorLoss
+	3,  // 8: firesteel.cluster.v1.DriverUsage.usage:type_name -> firesteel.cluster.v1.ProcessUsage
+	7,  // 9: firesteel.cluster.v1.DriverUsage.activity:type_name -> firesteel.cluster.v1.ServerActivity
+	2,  // 10: firesteel.cluster.v1.GetUsageReply.workers:type_name -> firesteel.cluster.v1.WorkerUsage
+	15, // 11: firesteel.cluster.v1.GetHistoryReply.samples:type_name -> firesteel.cluster.v1.HistorySample
+	3,  // 12: firesteel.cluster.v1.HistorySample.used:type_name -> firesteel.cluster.v1.ProcessUsage
+	16, // 13: firesteel.cluster.v1.HistorySample.queues:type_name -> firesteel.cluster.v1.QueueShares
+	17, // 14: firesteel.cluster.v1.QueueShares.shares:type_name -> firesteel.cluster.v1.QueueShare
+	18, // 15: firesteel.cluster.v1.LogPiece.name:type_name -> firesteel.cluster.v1.LogName
+	19, // 16: firesteel.cluster.v1.KeepLogsRequest.logs:type_name -> firesteel.cluster.v1.LogPiece
+	1,  // 17: firesteel.cluster.v1.KeepLogsReply.results:type_name -> firesteel.cluster.v1.KeepResult
+	18, // 18: firesteel.cluster.v1.ReadKeptLogRequest.name:type_name -> firesteel.cluster.v1.LogName
+	11, // 19: firesteel.cluster.v1.Usage.GetUsage:input_type -> firesteel.cluster.v1.GetUsageRequest
+	13, // 20: firesteel.cluster.v1.Usage.GetHistory:input_type -> firesteel.cluster.v1.GetHistoryRequest
+	20, // 21: firesteel.cluster.v1.Logs.KeepLogs:input_type -> firesteel.cluster.v1.KeepLogsRequest
+	22, // 22: firesteel.cluster.v1.Logs.ReadKeptLog:input_type -> firesteel.cluster.v1.ReadKeptLogRequest
+	12, // 23: firesteel.cluster.v1.Usage.GetUsage:output_type -> firesteel.cluster.v1.GetUsageReply
+	14, // 24: firesteel.cluster.v1.Usage.GetHistory:output_type -> firesteel.cluster.v1.GetHistoryReply
+	21, // 25: firesteel.cluster.v1.Logs.KeepLogs:output_type -> firesteel.cluster.v1.KeepLogsReply
+	23, // 26: firesteel.cluster.v1.Logs.ReadKeptLog:output_type -> firesteel.cluster.v1.ReadKeptLogReply
+	23, // [23:27] is the sub-list for method output_type
+	19, // [19:23] is the sub-list for method input_type
+	19, // [19:19] is the sub-list for extension type_name
+	19, // [19:19] is the sub-list for extension extendee
+	0,  // [0:19] is the sub-list for field type_name
 }
 
 func init() { file_rpc_clusterpb_usage_proto_init() }
@@ -1666,7 +1753,7 @@ func file_rpc_clusterpb_usage_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_rpc_clusterpb_usage_proto_rawDesc), len(file_rpc_clusterpb_usage_proto_rawDesc)),
-			NumEnums:      1,
+			NumEnums:      2,
 			NumMessages:   22,
 			NumExtensions: 0,
 			NumServices:   2,

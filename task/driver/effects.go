@@ -53,6 +53,7 @@ func describe(a *schedule.Attempt) *taskpb.TaskDescription {
 		TaskId: a.ID, Index: int64(a.Task.Index), Attempt: int32(a.Number), Cores: int32(a.Task.Set.Cores),
 		Function: set.spec.Function, Input: a.Task.Input,
 		TimeoutMs: int64((set.spec.Timeout + time.Millisecond - 1) / time.Millisecond),
+		Once:      a.Task.Set.Attempts == 1,
 	}
 	if len(t.Input) > delivery.Large {
 		t.Input, t.Download = nil, true

@@ -172,7 +172,7 @@ func (p *process) killTask(k *taskpb.KillTask) {
 
 // run runs a task that has got its cores.
 func (p *process) run(t *task) {
-	defer p.busy.Begin()()
+	defer p.busy.Begin(t.Once)()
 	started := time.Now()
 	var u *taskpb.StatusUpdate
 	defer func() { // also after runtime.Goexit

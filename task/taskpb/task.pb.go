@@ -733,7 +733,9 @@ type TaskDescription struct {
 	TimeoutMs int64                 `protobuf:"varint,7,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
 	Cores     int32                 `protobuf:"varint,8,opt,name=cores,proto3" json:"cores,omitempty"`
 	// The executor downloads the input, since it is large.
-	Download      bool `protobuf:"varint,9,opt,name=download,proto3" json:"download,omitempty"`
+	Download bool `protobuf:"varint,9,opt,name=download,proto3" json:"download,omitempty"`
+	// The task has no retries, so the masters must not kill its executor for the sake of other work.
+	Once          bool `protobuf:"varint,10,opt,name=once,proto3" json:"once,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -827,6 +829,13 @@ func (x *TaskDescription) GetCores() int32 {
 func (x *TaskDescription) GetDownload() bool {
 	if x != nil {
 		return x.Download
+	}
+	return false
+}
+
+func (x *TaskDescription) GetOnce() bool {
+	if x != nil {
+		return x.Once
 	}
 	return false
 }
@@ -1318,7 +1327,7 @@ const file_task_taskpb_task_proto_rawDesc = "" +
 	"timeout_ms\x18\x02 \x01(\x03R\ttimeoutMs\"v\n" +
 	"\aCommand\x12:\n" +
 	"\x06launch\x18\x01 \x01(\v2\".firesteel.task.v1.TaskDescriptionR\x06launch\x12/\n" +
-	"\x04kill\x18\x02 \x01(\v2\x1b.firesteel.task.v1.KillTaskR\x04kill\"\x8a\x03\n" +
+	"\x04kill\x18\x02 \x01(\v2\x1b.firesteel.task.v1.KillTaskR\x04kill\"\x9e\x03\n" +
 	"\x0fTaskDescription\x12\x17\n" +
 	"\atask_id\x18\x01 \x01(\x03R\x06taskId\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x03R\x05index\x12\x18\n" +
@@ -1329,7 +1338,9 @@ const file_task_taskpb_task_proto_rawDesc = "" +
 	"\n" +
 	"timeout_ms\x18\a \x01(\x03R\ttimeoutMs\x12\x14\n" +
 	"\x05cores\x18\b \x01(\x05R\x05cores\x12\x1a\n" +
-	"\bdownload\x18\t \x01(\bR\bdownload\x1aZ\n" +
+	"\bdownload\x18\t \x01(\bR\bdownload\x12\x12\n" +
+	"\x04once\x18\n" +
+	" \x01(\bR\x04once\x1aZ\n" +
 	"\x0eResourcesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x122\n" +
 	"\x05value\x18\x02 \x01(\v2\x1c.firesteel.task.v1.AddressesR\x05value:\x028\x01\")\n" +

@@ -41,8 +41,8 @@ func TestExecutorRunsAndExits(t *testing.T) {
 	}
 	log := workertest.ReadFile(t, filepath.Join(dir, "stderr"))
 	if !strings.HasPrefix(log, `Spark Executor Command: "`) ||
-		!strings.Contains(log, `"-Dapi.token=*********(redacted)" "-Dx=1" "Main" "0"`+"\n"+strings.Repeat("=",
-			40)+"\n\noops\n") {
+		!strings.Contains(log, `"-Dapi.token=*********(redacted)" "-Dx=1" `+quoteArgs(lossOptions(dir))+
+			` "Main" "0"`+"\n"+strings.Repeat("=", 40)+"\n\noops\n") {
 		t.Errorf("stderr: %q", log)
 	}
 	if strings.Contains(log, "abc") {
@@ -388,4 +388,10 @@ func TestExecutorWithRolledLogs(t *testing.T) {
 		"Spark Executor Command: ") {
 		t.Errorf("stderr: %q", log)
 	}
+}
+
+// lossOptions returns the options that addLossReporter gives the executor in a directory.
+func lossOptions(dir string) []string {
+	return []string{"-Dspark.metrics.conf.executor.source.firesteel.class=firesteel.LossReporter",
+		"-Dfiresteel.lossFile=" + dir + "/.firesteel-loss"}
 }

@@ -121,7 +121,8 @@ func TestElasticCommandLines(t *testing.T) {
 		f.expect(t, fsm.ExecutorRunning)
 		f.expect(t, fsm.ExecutorExited)
 		dir := filepath.Join(f.work, s.Key().String())
-		return workertest.ReadFile(t, dir+"/stdout"), workertest.ReadFile(t, dir+"/stderr")
+		line := strings.Replace(workertest.ReadFile(t, dir+"/stdout"), strings.Join(lossOptions(dir), " ")+" ", "", 1)
+		return line, workertest.ReadFile(t, dir+"/stderr")
 	}
 	if got, _ := run(0, ""); !strings.HasSuffix(got, "* -Xmx256M "+elastic+direct+pin+"Main 0\n") {
 		t.Errorf("executor: %s", got)

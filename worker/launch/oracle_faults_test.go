@@ -40,6 +40,7 @@ var launchFaults = map[string][]fault{
 	"fetchApplication":       slices.Concat(downloads(asResource), uploads(asResource), objects(), []fault{fullDisk}),
 	"localizeUploads":        append(uploads(inList("spark.files")), fullDisk),
 	"packModules":            append(downloads(inList(pyFilesKey)), fullDisk),
+	"addLossReporter":        {fullDisk},
 	"addUIFilter":            {fullDisk},
 	"unpackArchives":         append(downloads(inList("spark.archives")), fullDisk),
 	"installRequirements":    append(indexes(), fullDisk),

@@ -107,7 +107,8 @@ func (m *Meter) measure() *clusterpb.WorkerUsage {
 		} else {
 			tasks[p.PID] = m.tasks[p.PID].observe(taskthread.Read(p.PID), now)
 			out.Executors = append(out.Executors, &clusterpb.ExecutorUsage{AppId: p.AppID,
-				ExecutorId: int32(p.ExecutorID), Usage: u, Activity: tasks[p.PID].proto(now)})
+				ExecutorId: int32(p.ExecutorID), Usage: u, Activity: tasks[p.PID].proto(now),
+				Loss: m.lossOf(p, tasks[p.PID].last)})
 		}
 	}
 	m.measured, m.cpu, m.tasks, m.heaps = now, cpu, tasks, heaps

@@ -77,7 +77,7 @@ func (s Status) coresUsed() (sum int) {
 	for _, d := range s.Drivers {
 		sum += d.Spec.Cores
 	}
-	return sum
+	return min(sum, s.Cores) // an idle executor may have lent its cores
 }
 
 func (s Status) memoryUsed() (sum int) {

@@ -46,6 +46,9 @@ var (
 	History = Jar{File: "history.jar", Source: "HistoryService.java", Class: "firesteel.HistoryService"}
 	// Loan is the Java agent that collects garbage periodically while a heap has borrowed memory.
 	Loan = Jar{File: "loan.jar", Source: "LoanAgent.java", Class: "firesteel.LoanAgent"}
+	// Loss reports from inside a Spark executor what its loss would cost.
+	Loss = Jar{File: "loss.jar", Source: "LossReporter.java", Class: "firesteel.LossReporter",
+		Helpers: "DecommissionedExit"}
 	// Packages makes spark.jars.packages reach the executors of a Java or Scala application in cluster
 	// mode; Spark's DriverWrapper adds them only to the driver's class path. Its arguments are the
 	// application's jar, main class and arguments.
@@ -70,8 +73,8 @@ var (
 		Library: "delta-storage-3.2.0.jar"}
 
 	// All lists the jars for the generator and the test.
-	All = []Jar{Canary, Catalog, Connect, HadoopFetch, History, Loan, Packages, Paths, Resolver, Storage, Training,
-		UIFilter, Writes}
+	All = []Jar{Canary, Catalog, Connect, HadoopFetch, History, Loan, Loss, Packages, Paths, Resolver, Storage,
+		Training, UIFilter, Writes}
 )
 
 //go:embed *.jar

@@ -15,13 +15,37 @@ const markInterval = 250 * time.Millisecond
 
 // Marker shows [Read] whether this process is running tasks. The zero value is ready for use.
 type Marker struct {
-	begun, ended atomic.Int64
+	repeatable, once counter
 }
 
-// Begin records the start of a task, and returns the function that records its end.
-func (m *Marker) Begin() (end func()) {
-	m.begun.Add(1)
-	return func() { m.ended.Add(1) }
+// counter counts the tasks of one kind.
+type counter struct {
+	begun, ended atomic.Int64
+
+	// Only Run uses the rest.
+	seen     int64 // tasks that had ended at the previous tick
+	lastBusy time.Time
+}
+
+// Begin records the start of a task, and returns the function that records its end. once is set if the task must not
+// be repeated.
+func (m *Marker) Begin(once bool) (end func()) {
+	c := &m.repeatable
+	if once {
+		c = &m.once
+	}
+	c.begun.Add(1)
+	return func() { c.ended.Add(1) }
+}
+
+// tick reports whether a task has run within nativeLinger.
+func (c *counter) tick() (busy bool) {
+	ended := c.ended.Load()
+	if c.begun.Load() != c.seen {
+		c.lastBusy = time.Now()
+	}
+	c.seen = ended
+	return time.Since(c.lastBusy) < nativeLinger
 }
 
 // Run keeps one thread named after the state of the tasks until ctx is done. It does nothing on
@@ -42,17 +66,13 @@ func (m *Marker) Run(ctx context.Context) {
 	tick := time.NewTicker(markInterval)
 	defer tick.Stop()
 	var shown string
-	var seen int64 // tasks that had ended at the previous tick
-	var lastBusy time.Time
 	for {
-		ended := m.ended.Load()
-		if m.begun.Load() != seen {
-			lastBusy = time.Now()
-		}
-		seen = ended
 		name := nativeIdle
-		if time.Since(lastBusy) < nativeLinger {
+		if m.repeatable.tick() {
 			name = nativeBusy
+		}
+		if m.once.tick() {
+			name = nativeOnce
 		}
 		if name != shown && os.WriteFile("/proc/thread-self/comm", []byte(name), 0) != nil {
 			return

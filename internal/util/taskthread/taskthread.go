@@ -19,6 +19,7 @@ const (
 	// sparkRPC shows that Spark has started, and that this JVM passes names on to the kernel.
 	sparkRPC   = "dispatcher-"
 	nativeBusy = "tasks: running"
+	nativeOnce = "tasks: once"
 	nativeIdle = "tasks: none"
 )
 
@@ -35,6 +36,8 @@ type Reading struct {
 	// Busy is set if a task is running, or has finished within the last Linger.
 	Busy   bool
 	Linger time.Duration
+	// Native is set for a native executor, and Once if it is busy with a task that must not be repeated.
+	Native, Once bool
 }
 
 // Read returns what the threads of a process show.
@@ -47,8 +50,9 @@ func Read(pid int) Reading {
 		switch name := strings.TrimSpace(string(name)); {
 		case hasPrefix(name, sparkTask):
 			return Reading{Known: true, Busy: true, Linger: sparkLinger}
-		case name == nativeBusy, name == nativeIdle:
-			return Reading{Known: true, Busy: name == nativeBusy, Linger: nativeLinger}
+		case name == nativeBusy, name == nativeOnce, name == nativeIdle:
+			return Reading{Known: true, Busy: name != nativeIdle, Linger: nativeLinger, Native: true,
+				Once: name == nativeOnce}
 		case hasPrefix(name, sparkRPC):
 			r = Reading{Known: true, Linger: sparkLinger}
 		}

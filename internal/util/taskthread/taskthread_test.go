@@ -26,9 +26,11 @@ func TestMarkerShowsTasks(t *testing.T) {
 	await(Reading{})
 	var m Marker
 	go m.Run(ctx)
-	await(Reading{Known: true, Linger: nativeLinger})
-	m.Begin()() // shorter than any interval
-	await(Reading{Known: true, Busy: true, Linger: nativeLinger})
+	await(Reading{Known: true, Linger: nativeLinger, Native: true})
+	m.Begin(false)() // shorter than any interval
+	await(Reading{Known: true, Busy: true, Linger: nativeLinger, Native: true})
+	defer m.Begin(true)()
+	await(Reading{Known: true, Busy: true, Linger: nativeLinger, Native: true, Once: true})
 	if now, _ := os.ReadFile("/proc/self/comm"); string(now) != string(name) {
 		t.Errorf("the process was renamed from %q to %q", name, now)
 	}

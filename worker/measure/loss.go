@@ -1,0 +1,31 @@
+package measure
+
+import (
+	"path/filepath"
+	"strconv"
+
+	"github.com/firesteel/firesteel/internal/jvm/servicejar"
+	"github.com/firesteel/firesteel/internal/util/taskthread"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
+)
+
+// sparkLosses has the words of servicejar.LossFile.
+var sparkLosses = map[string]clusterpb.ExecutorLoss{
+	"none":     clusterpb.ExecutorLoss_EXECUTOR_LOSS_NONE,
+	"barrier":  clusterpb.ExecutorLoss_EXECUTOR_LOSS_BARRIER,
+	"blocks":   clusterpb.ExecutorLoss_EXECUTOR_LOSS_BLOCKS,
+	"fixed":    clusterpb.ExecutorLoss_EXECUTOR_LOSS_FIXED_BLOCKS,
+	"stranded": clusterpb.ExecutorLoss_EXECUTOR_LOSS_STRANDED_BLOCKS,
+}
+
+// lossOf returns what the loss of an executor would cost. A native executor shows that in the name of a thread.
+func (m *Meter) lossOf(p Process, threads taskthread.Reading) clusterpb.ExecutorLoss {
+	switch {
+	case threads.Once:
+		return clusterpb.ExecutorLoss_EXECUTOR_LOSS_COMMAND
+	case threads.Native:
+		return clusterpb.ExecutorLoss_EXECUTOR_LOSS_NONE
+	}
+	dir := filepath.Join(m.cfg.WorkDir, p.AppID, strconv.Itoa(p.ExecutorID))
+	return sparkLosses[servicejar.ReadLoss(dir)]
+}
