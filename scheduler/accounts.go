@@ -65,6 +65,7 @@ type appAccount struct {
 	cores    int
 	promised int // the part of cores that is only reserved
 	profiles []profileAccount
+	leaving  int // running executors that this round of preemption takes
 }
 
 // profileAccount counts the executors of one element of App.Profiles.
@@ -78,6 +79,8 @@ type promise struct {
 	*request
 	worker *fsm.Worker
 	cores  int
+	// stalled is set if it does not count for its claimant, see StalledReservations.
+	stalled bool
 }
 
 func newAccounts(s *fsm.State, set Settings, in Input) accounts {
@@ -175,9 +178,11 @@ func (b *accounts) serve(r *request, w *fsm.Worker, cores int) {
 // back the capacity that it has just left below the maximum of its queue.
 func (b *accounts) loadPromises() {
 	for w := range b.state.ReservedWorkers() {
+		stalled := StalledReservations(b.state, w)
 		for i := range w.Reservations {
 			if r := b.claimantOf(&w.Reservations[i]); r != nil && r.user != nil {
 				p := promise{request: r, worker: w, cores: w.Reservations[i].Cores}
+				p.stalled = slices.Contains(stalled, i)
 				b.promises = append(b.promises, p)
 				b.chargePromise(p, 1)
 			}
@@ -186,6 +191,9 @@ func (b *accounts) loadPromises() {
 }
 
 func (b *accounts) chargePromise(p promise, n int) {
+	if p.stalled {
+		return
+	}
 	b.charge(p.request, p.cores, n)
 	if p.app != nil {
 		p.app.promised += n * p.cores

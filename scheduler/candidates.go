@@ -25,6 +25,7 @@ type lotKey struct {
 	appSeq         uint64
 	profile, cores int
 	spared         bool // see Spared
+	protected      bool
 }
 
 func (l *lot) isIdle() bool { return l.request.app.Activity != fsm.AppActive }
@@ -50,7 +51,9 @@ type candidateWorker struct {
 	freeCapacity
 	candidates []candidate
 	vacating   bool
-	tried      int // the last search that has looked at it
+	// hasDeferred is set if a part of the capacity is free only after a deferred executor has exited.
+	hasDeferred bool
+	tried       int // the last search that has looked at it
 }
 
 // isLive reports whether an executor counts for its application.
@@ -64,16 +67,19 @@ func (p *planner) fateOf(a *appAccount, e *fsm.Executor) (exits, isCandidate boo
 	switch {
 	case p.taken[e]:
 		return true, false
+	case isStuck(e):
+		return false, false
 	case isLive(e) && a.Admission.Hold != fsm.NotHeld:
-		return a.user.queue.Preemptible, false
+		return a.user.queue.Preemptible && !e.Protected(), false
 	case isLive(e), p.spared(e):
-		return false, preemptible
+		return false, preemptible && canYield(e)
 	}
 	return e.Preempting(), false
 }
 
 func keyOf(e *fsm.Executor) lotKey {
-	return lotKey{appSeq: e.AppSeq, profile: e.Profile, cores: e.Cores, spared: e.Preempting()}
+	return lotKey{appSeq: e.AppSeq, profile: e.Profile, cores: e.CoresCounted(), spared: e.Preempting(),
+		protected: e.Protected()}
 }
 
 func (p *planner) lotOf(a *appAccount, e *fsm.Executor) *lot {
@@ -82,7 +88,8 @@ func (p *planner) lotOf(a *appAccount, e *fsm.Executor) *lot {
 	if !ok {
 		profile := slices.IndexFunc(a.Profiles, func(p fsm.Profile) bool { return p.ID == e.Profile })
 		r := p.executorRequest(a.App, profile)
-		l = &lot{lotKey: key, request: r, amount: r.growth(e.Cores).Used}
+		l = &lot{lotKey: key, request: r, amount: r.growth(key.cores).Used}
+		p.hasProtected = p.hasProtected || key.protected
 		p.rerank(l)
 		put(&p.lots, key, l)
 	}
@@ -120,6 +127,7 @@ func (p *planner) candidateWorker(workerID string) *candidateWorker {
 
 func (p *planner) vacate(s *candidateWorker, e *fsm.Executor) {
 	s.vacate(e, 1)
+	s.hasDeferred = s.hasDeferred || e.Deferred()
 	if !s.vacating {
 		s.vacating, p.vacating = true, append(p.vacating, s)
 	}
@@ -147,8 +155,9 @@ func (p *planner) load(record *fsm.App) {
 			p.list(l)
 		}
 		l.executors = append(l.executors, e)
-		if l.spared { // the state no longer counts it, but its application must not claim a second one for it
-			p.charge(l.request, e.Cores, 1)
+		// The state no longer counts it, but its application must not claim a second one for it.
+		if l.spared && !e.Preemption.Deferred {
+			p.charge(l.request, l.cores, 1)
 		}
 	}
 }
@@ -212,9 +221,10 @@ func compareLots(a, b *lot) int {
 		compareBools(b.spared, a.spared))
 }
 
-// compareCandidates puts idle executors first, and the others in the reverse order of placement.
+// compareCandidates puts idle executors first and protected executors last, and the others in the reverse order of
+// placement.
 func compareCandidates(a, b candidate) int {
-	if c := compareBools(b.isIdle(), a.isIdle()); c != 0 {
+	if c := cmp.Or(compareBools(b.isIdle(), a.isIdle()), compareBools(a.protected, b.protected)); c != 0 {
 		return c
 	}
 	if x, y := a.request.user.queue, b.request.user.queue; x != y {

@@ -220,6 +220,8 @@ func (e *explainer) explain(r *request, since int64) Explanation {
 		if e.advises {
 			e.advise(r, &x)
 		}
+	case Reserved:
+		e.adviseOnReservation(r, &x)
 	case Deadlocked:
 		x.Advice, x.AnonymousAdvice = e.deadlock().Advice(), deadlockAdvice
 		for _, d := range e.deadlock().Stop {
@@ -382,7 +384,7 @@ func (e *explainer) holders(w *fsm.Worker, lacks Capacity) []Holder {
 			}
 			byApp[x.AppID], all = i, append(all, h)
 		}
-		all[i].Uses.add(x.Cores, x.MemoryMB+w.LoanOf(x.Borrower()), x.Resources)
+		all[i].Uses.add(w.CoresHeldBy(x), x.MemoryMB+w.LoanOf(x.Borrower()), x.Resources)
 	}
 	for d := range e.state.DriversOn(w.ID) {
 		h := Holder{DriverID: d.ID, Name: cmp.Or(d.AppName, d.Program, d.MainClass), User: d.User}

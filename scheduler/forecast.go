@@ -66,12 +66,13 @@ func (f forecast) settle(s *fsm.State) (_ *fsm.State, changes int) {
 	return s, changes
 }
 
-// exited returns the state after the exit of the preempted executors, and of the drivers that are being killed.
+// exited returns the state after the exit of the preempted executors that are not deferred, and of the drivers that are
+// being killed.
 func exited(s *fsm.State) *fsm.State {
 	var exits []fsm.Command
 	for w := range s.Workers() {
 		for e := range s.ExecutorsOn(w.ID) {
-			if e.Preempting() {
+			if e.Preempting() && !e.Deferred() {
 				exits = append(exits, exitOf(e))
 			}
 		}

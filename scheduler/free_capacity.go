@@ -43,6 +43,11 @@ func (s *freeCapacity) hasResources(needs []fsm.ResourceAmount, n int) bool {
 	return true
 }
 
+// isOverdrawn reports whether cores, memory or one of some custom resources is negative.
+func (s *freeCapacity) isOverdrawn(resources []fsm.ResourceAmount) bool {
+	return s.cores < 0 || s.memory < 0 || !s.hasResources(resources, 0)
+}
+
 // holds reports whether a shape fits with this many cores.
 func (s *freeCapacity) holds(n *fsm.Shape, cores int) bool {
 	return s.cores >= cores && s.memory >= n.MemoryMB && s.hasResources(n.Resources, 1)
@@ -59,7 +64,7 @@ func (s *freeCapacity) subtract(cores, memory int, resources []fsm.ResourceAmoun
 
 // vacate adds (n = 1) or takes back (n = -1) what an executor holds.
 func (s *freeCapacity) vacate(e *fsm.Executor, n int) {
-	s.cores += n * e.Cores
+	s.cores += n * s.w.CoresHeldBy(e)
 	s.memory += n * e.MemoryMB
 	for name, addresses := range e.Resources {
 		put(&s.taken, name, s.taken[name]-n*len(addresses))

@@ -34,7 +34,7 @@ func isSpareServer(d *fsm.Driver) bool { return d.Service != nil && d.Service.Ke
 
 func hasRequests(s *fsm.State) bool { return s.WaitingDriverCount()+s.WantedShapeCount() > 0 }
 
-// idleExecutors returns the executors of idle servers, in the order of idleServers.
+// idleExecutors returns the executors of idle servers that can yield, in the order of idleServers.
 func idleExecutors(s *fsm.State) (out []*fsm.Executor) {
 	for _, d := range idleServers(s) {
 		for a := range s.AppsOfDriver(d) {
@@ -45,7 +45,7 @@ func idleExecutors(s *fsm.State) (out []*fsm.Executor) {
 			}
 		}
 	}
-	return out
+	return yieldingPart(s, out)
 }
 
 // yieldingExecutors returns the executors that pending work replaces without a further round against a task: the
@@ -55,7 +55,7 @@ func (f forecast) yieldingExecutors(s *fsm.State) (out []*fsm.Executor) {
 	for a := range s.Apps() {
 		hasIdle = hasIdle || a.Activity == fsm.AppIdle && a.Cores > 0
 		for e := range s.Executors(a) {
-			if e.Preempting() && !victims.isSpared(e) {
+			if e.Preempting() && !e.Deferred() && !victims.isSpared(e) {
 				out = append(out, e)
 			}
 		}

@@ -7,21 +7,46 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 )
 
-// withoutExecutorLoans returns the state as it would be if all executors had returned their loans, or s itself
-// if none has one. The loans of drivers are never reclaimed.
+// withoutExecutorLoans returns the state as it would be if the executors had returned all reclaimable loans, or s
+// itself if there are none.
 func withoutExecutorLoans(s *fsm.State) *fsm.State {
 	var returned fsm.SetLoans
-	ofExecutor := func(l fsm.Loan) bool { return l.Borrower.DriverID == "" }
-	for w := range s.Workers() {
-		if slices.ContainsFunc(w.Loans, ofExecutor) {
-			returned.Workers = append(returned.Workers,
-				fsm.WorkerLoans{WorkerID: w.ID, Loans: slices.DeleteFunc(slices.Clone(w.Loans), ofExecutor)})
-		}
-	}
-	if returned.Workers == nil {
+	reclaimable := reclaimableLoans(s)
+	if len(reclaimable) == 0 {
 		return s
 	}
+	isReclaimable := func(l fsm.Loan) bool { return reclaimable[l.Borrower] }
+	for w := range s.Workers() {
+		if slices.ContainsFunc(w.Loans, isReclaimable) {
+			returned.Workers = append(returned.Workers,
+				fsm.WorkerLoans{WorkerID: w.ID, Loans: slices.DeleteFunc(slices.Clone(w.Loans), isReclaimable)})
+		}
+	}
 	return s.Assume(&returned)
+}
+
+// reclaimableLoans returns the borrowers that are about to exit, or can be made to. The loans of drivers are never
+// reclaimed.
+func reclaimableLoans(s *fsm.State) (reclaimable map[fsm.Borrower]bool) {
+	var live []*fsm.Executor
+	for w := range s.Workers() {
+		if len(w.Loans) == 0 {
+			continue
+		}
+		for e := range s.ExecutorsOn(w.ID) {
+			switch {
+			case w.LoanOf(e.Borrower()) == 0:
+			case isLive(e):
+				live = append(live, e)
+			case !e.Deferred():
+				put(&reclaimable, e.Borrower(), true)
+			}
+		}
+	}
+	for _, e := range yieldingPart(s, live) {
+		put(&reclaimable, e.Borrower(), true)
+	}
+	return reclaimable
 }
 
 // reclaimLoans claims the executors whose loans are all that keeps a request from being placed, with or
@@ -35,7 +60,7 @@ func (f forecast) reclaimLoans(s *fsm.State, since func(string) int64) []fsm.Cla
 	for _, x := range requests {
 		awaitsPool[x.id()] = x.awaitsPool
 	}
-	r := reclaimer{state: s, hasWaited: func(id string) bool {
+	r := reclaimer{state: s, reclaimable: reclaimableLoans(s), hasWaited: func(id string) bool {
 		return !awaitsPool[id] && (since == nil || f.at-since(id) >= config.Preemption.AfterMS)
 	}}
 	for _, p := range blocked.Drivers {
@@ -62,7 +87,8 @@ func (f forecast) reclaimLoans(s *fsm.State, since func(string) int64) []fsm.Cla
 
 // reclaimer is one run of reclaimLoans.
 type reclaimer struct {
-	state *fsm.State
+	state       *fsm.State
+	reclaimable map[fsm.Borrower]bool
 	// hasWaited reports whether a claimant has waited for preemption.after, and no pool is about to serve it.
 	hasWaited func(claimantID string) bool
 	lenders   map[string]*lender // by worker ID
@@ -82,8 +108,8 @@ func (r *reclaimer) lender(w *fsm.Worker) *lender {
 	}
 	l := &lender{availableMB: w.MemoryAvailableMB()}
 	for e := range r.state.ExecutorsOn(w.ID) {
-		if mb := w.LoanOf(e.Borrower()); mb > 0 && isLive(e) {
-			l.loans = append(l.loans, fsm.Loan{Borrower: e.Borrower(), MemoryMB: mb})
+		if r.reclaimable[e.Borrower()] && isLive(e) {
+			l.loans = append(l.loans, fsm.Loan{Borrower: e.Borrower(), MemoryMB: w.LoanOf(e.Borrower())})
 		}
 	}
 	slices.SortStableFunc(l.loans, func(a, b fsm.Loan) int { return cmp.Compare(b.MemoryMB, a.MemoryMB) })

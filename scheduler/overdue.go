@@ -164,7 +164,7 @@ func (p *pass) workerToKeep(r *request, workers []*fsm.Worker) (*fsm.Worker, []*
 		// Connect clients are awaited only if their memory is needed, since their servers may use the worker.
 		for _, clients := range []bool{false, true} {
 			recent = append(recent, future.completeDriversOn(s, clients)...)
-			if future.search(future.request, true, s) != nil {
+			if future.searchAll(future.request, s) != nil {
 				return w, recent
 			}
 		}
@@ -246,7 +246,7 @@ func (x *outlook) completeExecutor(e *fsm.Executor) {
 	a, live := x.state.AppWithSeq(e.AppSeq)
 	if live && isLive(e) && e.Launched > x.recentAfter && !x.taken[e] && a.ID != x.request.id() {
 		put(&x.taken, e, true)
-		x.charge(x.lotOf(x.app(a), e).request, e.Cores, -1)
+		x.charge(x.lotOf(x.app(a), e).request, e.CoresCounted(), -1)
 	}
 }
 

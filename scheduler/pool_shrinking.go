@@ -162,6 +162,9 @@ func (k *shrinking) considerDrain(in *fsm.Instance, p *fsm.Pool, w *fsm.Worker) 
 		}
 		return
 	}
+	if k.holdsProtectedWork(w) {
+		return
+	}
 	lastCopies := slices.DeleteFunc(slices.Clone(c.executors), func(a *fsm.App) bool { return k.canMigrate(a, w) })
 	// Without a web UI, an application's next job shows only on an executor.
 	if slices.ContainsFunc(lastCopies, func(a *fsm.App) bool { return k.in.Loads[a.Seq].Unobservable }) {
@@ -171,6 +174,20 @@ func (k *shrinking) considerDrain(in *fsm.Instance, p *fsm.Pool, w *fsm.Worker) 
 		k.idleFor(p.Spec.IdleAfterMS, c.executors) && k.idleFor(p.Spec.DataAfterMS, lastCopies) {
 		k.move(in, fsm.InstanceDraining)
 	}
+}
+
+// holdsProtectedWork reports whether a drain would lose something that cannot be repeated, or could not complete.
+func (k *shrinking) holdsProtectedWork(w *fsm.Worker) bool {
+	for e := range k.state.ExecutorsOn(w.ID) {
+		a, _ := k.state.App(e.AppID)
+		if e.Protected() && (!isLive(e) || !canYield(e)) {
+			return true
+		}
+		if !k.canMigrate(a, w) && holdsData(k.state, a) { // this includes blocks that are migrating here
+			return true
+		}
+	}
+	return false
 }
 
 // canMigrate reports whether an application keeps an executor that can take the blocks from a worker.
@@ -196,6 +213,8 @@ func (k *shrinking) followDrain(in *fsm.Instance, p *fsm.Pool, w *fsm.Worker) {
 		k.move(in, fsm.InstanceStopping)
 	case slices.ContainsFunc(slices.Concat(c.executors, c.files), k.isUnreported):
 	case own && len(c.executors) == 0, stuck && !k.idleFor(0, c.executors):
+		k.move(in, fsm.InstanceRunning)
+	case stuck && slices.ContainsFunc(slices.Collect(k.state.ExecutorsOn(w.ID)), (*fsm.Executor).Protected):
 		k.move(in, fsm.InstanceRunning)
 	case stuck && k.idleFor(p.Spec.DataAfterMS, slices.Concat(c.executors, c.files)):
 		k.out.Changes = append(k.out.Changes, &fsm.EvictWorkers{IDs: []string{w.ID}, At: k.at})

@@ -49,18 +49,32 @@ func (r *request) takesOnlyIdle() bool {
 // mayTake applies the exceptions that protect an executor whatever its position.
 func (p *planner) mayTake(x *proposal, c candidate) bool {
 	switch victim := c.request.app; {
-	case victim == x.app || p.taken[c.Executor]:
+	case victim == x.app || p.taken[c.Executor] || p.strandsBlocks(x, c):
 		return false
 	case x.how.idle:
 		return victim.Activity == fsm.AppIdle
 	case c.isIdle():
 		return true
-	case x.takesOnlyIdle():
+	case x.takesOnlyIdle(), c.protected && !x.how.protected:
 		return false
+	case c.Deferred(): // it counts against the limits until it exits
+		return p.liftsLimits(&proposal{request: x.request, cores: x.cores})
 	case c.isDisruptive():
 		return x.how.disrupt && mayDisrupt(p.config, victim.App, x.request, p.at)
 	}
 	return true
+}
+
+// strandsBlocks reports whether a further victim would leave the blocks of its application without an executor.
+func (p *planner) strandsBlocks(x *proposal, c candidate) bool {
+	a := c.request.app
+	leaving := a.leaving
+	for _, v := range x.victims {
+		if v.AppSeq == c.AppSeq && v.State == fsm.ExecutorRunning {
+			leaving++
+		}
+	}
+	return isLastHost(p.state, a.App, c.Executor, leaving)
 }
 
 // mayReplace reports whether an executor of a lot could be replaced by a smaller one.

@@ -152,10 +152,7 @@ func (e *explainer) describe(r *request, cause Cause) (reason, advice string) {
 				"(preemption.headroom)",
 			"no action is needed; to use all cores, set preemption.headroom to 0% (clusterctl queues apply)"
 	case Reserved:
-		return "capacity is reserved for it on worker " + e.reserved[r.id()].ID +
-				", where preempted executors are exiting",
-			fmt.Sprintf("no action is needed; they are killed if they do not exit within %s",
-				seconds(e.state.QueueConfig().Preemption.GraceMS))
+		return e.describeReservation(r)
 	}
 	return e.describeLimit(r, cause), ""
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/scheduler"
 )
 
 const (
@@ -23,6 +24,7 @@ type checks struct {
 	violation, details string // the first one
 
 	demandChanged int
+	commandEnded  int             // when a deferred executor last exited; more rounds may follow
 	keptFor       string          // see scheduler.Outcome
 	rounds        []int           // the times of all rounds of preemption
 	kills         []kill          // whose capacity no other job has used yet
@@ -51,7 +53,7 @@ func (c *cluster) violate(guarantee, format string, args ...any) {
 // preempted checks stability, and that no Spark application has more rounds than its stages can bear.
 func (c *cluster) preempted() {
 	c.rounds = append(c.rounds, c.now)
-	if n := len(c.rounds); n > maxCalmRounds && c.rounds[n-maxCalmRounds] > c.demandChanged {
+	if n := len(c.rounds); n > maxCalmRounds && c.rounds[n-maxCalmRounds] > max(c.demandChanged, c.commandEnded) {
 		c.violate("stability", "%d rounds without a change of demand", maxCalmRounds)
 	}
 	for a := range c.state().Apps() {
@@ -71,7 +73,7 @@ func (c *cluster) recentRounds(a *fsm.App) (n int) {
 }
 
 func (c *cluster) checkStability() {
-	if c.now >= horizon {
+	if c.now >= horizon && c.now-c.commandEnded > hour {
 		c.violate("stability", "the state still changes after a day")
 	}
 	if err := c.state().Invariants(); err != nil {
@@ -87,7 +89,9 @@ func (c *cluster) killed(s *fsm.State, e *fsm.Executor) {
 	usesLimit := sharesQueue && isLimited(s.Queue(claimant.Queue)) && s.Live(claimant.ID())
 	// The exception for borrowers, which are killed even if the request has left meanwhile.
 	hasLostItsCause := e.Preemption.Reason == fsm.PreemptLoan && c.demandChanged > int(e.Preemption.At/1000)
-	if usesLimit || hasLostItsCause {
+	// The exception for a claimant whose queue is back at its maximum, because another victim is deferred.
+	awaitsLimit := claimant.ID() != "" && isLimited(s.Queue(claimant.Queue)) && hasDeferredExecutor(s, claimant.Queue)
+	if usesLimit || hasLostItsCause || awaitsLimit {
 		return
 	}
 	c.kills = append(c.kills, kill{e, c.now})
@@ -95,6 +99,15 @@ func (c *cluster) killed(s *fsm.State, e *fsm.Executor) {
 	if !slices.ContainsFunc(w.Reservations, func(r fsm.Reservation) bool { return r.For.AppID == a.ID }) {
 		c.lastKills = append(c.lastKills, kill{e, c.now})
 	}
+}
+
+func hasDeferredExecutor(s *fsm.State, queue string) bool {
+	for a := range s.Apps() {
+		if a.Admission.Queue == queue && slices.ContainsFunc(slices.Collect(s.Executors(a)), (*fsm.Executor).Deferred) {
+			return true
+		}
+	}
+	return false
 }
 
 func isLimited(q *fsm.QueueSpec) bool { return q.Max.Percent+q.MaxPerUser.Percent > 0 }
@@ -172,6 +185,11 @@ func (c *cluster) desertsOf(r request) (out []deserts) {
 	for a := range s.Apps() {
 		executors[c.party(a.Admission.Queue, a.QueueUser())] += a.Profiles[0].Live
 	}
+	for _, e := range c.executors() {
+		if a, _ := s.App(e.AppID); e.LendsCores && !e.Preempting() {
+			executors[c.party(a.Admission.Queue, a.QueueUser())]--
+		}
+	}
 	eachKeepsOne := func(removed []group) bool {
 		lost := map[string]int{}
 		for _, g := range removed {
@@ -243,7 +261,8 @@ type group struct {
 // canClear reports whether a request fits on some worker after the removal of executors that a rule allows.
 func (c *cluster) canClear(r request, allows func(removed []group) bool) bool {
 	for w := range c.state().Workers() {
-		if !c.accepts(w, r.labels) {
+		awaitsProtectedWork := len(scheduler.StalledReservations(c.state(), w)) > 0 // an exception
+		if !c.accepts(w, r.labels) || awaitsProtectedWork {
 			continue
 		}
 		var try func(removed, rest []group) bool
@@ -278,7 +297,7 @@ func (c *cluster) removable(r request, w *fsm.Worker) (out []group) {
 	for _, e := range c.executors() {
 		a, _ := s.App(e.AppID)
 		q := s.Queue(a.Admission.Queue)
-		protected := !q.Preemptible || c.recentRounds(a) >= fsm.DefaultPreemption().MaxRounds
+		protected := e.Protected() || !q.Preemptible || c.recentRounds(a) >= fsm.DefaultPreemption().MaxRounds
 		sharesLimit := q.Name == r.queue && isLimited(q)
 		inTheWay := e.WorkerID == w.ID || sharesLimit
 		if protected || e.Preempting() || !inTheWay {

@@ -59,8 +59,9 @@ type job struct {
 	user, queue string
 	priority    int
 	executor    size
-	executors   int  // 0: as many as fit
-	undeclared  bool // the program chooses the size of its executors
+	executors   int      // 0: as many as fit
+	undeclared  bool     // the program chooses the size of its executors
+	loss        fsm.Loss // of each of its executors
 	arrives     int
 	work        int // the time for which it needs an executor; 0: it never completes
 	leaves      int // when its owner kills it; 0: never
@@ -103,13 +104,14 @@ type run struct {
 // cluster is one simulation.
 type cluster struct {
 	workload
-	machine *fsm.Machine
-	index   uint64
-	now     int
-	next    int // the time of the next step
-	runs    []*run
-	waiting map[string]int64 // see scheduler.PreemptInput.Since
-	log     []string
+	machine   *fsm.Machine
+	index     uint64
+	now       int
+	next      int // the time of the next step
+	runs      []*run
+	waiting   map[string]int64 // see scheduler.PreemptInput.Since
+	stalledAt map[string]int   // until when each worker has had a stalled reservation
+	log       []string
 	checks
 	provisioning
 	injected []injection // by the index of the fault
@@ -129,6 +131,7 @@ func simulate(w workload) *cluster {
 			changed, c.next = c.now, c.now+1
 		}
 		c.runPools() // a failing pool retries for ever, so its changes do not count
+		c.checkNothingIsLost()
 		c.checkClaimants()
 		c.checkAdvice()
 		for _, r := range c.runs {
@@ -145,7 +148,7 @@ func simulate(w workload) *cluster {
 
 func newCluster(w workload) *cluster {
 	c := &cluster{workload: w, machine: fsm.New(fsm.Config{Fatal: func(err error) { panic(err) }}),
-		injected: make([]injection, len(w.faults))}
+		injected: make([]injection, len(w.faults)), stalledAt: map[string]int{}}
 	c.apply(&fsm.RaiseFormat{To: fsm.NewestFormat()}, nil)
 	config := fsm.DefaultQueueConfig()
 	if w.queues != nil {
@@ -410,6 +413,7 @@ func (c *cluster) place() {
 			c.used(e.WorkerID, e.AppID)
 			c.noteUse(e.WorkerID)
 			c.report(e, fsm.ExecutorRunning)
+			c.reportLoss(e)
 		}
 	}
 	c.note("placed %s", strings.Join(placed, ", "))
@@ -419,25 +423,48 @@ func (c *cluster) place() {
 // Each task takes longer than the grace period, which is the worst case for both sides.
 func (c *cluster) follow() bool {
 	const longTask, reservationTimeout = 600, 10
-	s, before := c.state(), c.index
-	grace, spared := int(fsm.DefaultPreemption().GraceMS/1000), scheduler.Spared(s)
+	before, grace := c.index, int(fsm.DefaultPreemption().GraceMS/1000)
+	for _, e := range c.executors() {
+		if e.Preempting() && e.Protected() && !e.Deferred() && c.reached(int(e.Preemption.At/1000)+grace) {
+			c.note("%s is deferred", e.Key())
+			c.apply(&fsm.StopPreempted{Executors: []fsm.ExecutorKey{e.Key()}, At: c.at()}, nil)
+		}
+	}
+	s := c.state()
+	spared := scheduler.Spared(s)
 	for _, e := range c.executors() {
 		if !e.Preempting() {
 			continue
 		}
 		since := int(e.Preemption.At / 1000)
-		if e.Preemption.Reason == fsm.PreemptIdle || c.reached(since+longTask) {
+		hasMigrated := e.Loss == fsm.LossBlocks && c.reached(since+migration)
+		if e.Preemption.Reason == fsm.PreemptIdle || hasMigrated || c.reached(since+longTask) {
+			if e.Deferred() {
+				c.commandEnded = c.now
+			}
 			c.report(e, fsm.ExecutorKilled)
-		} else if c.reached(since+grace) && !spared(e) {
+		} else if !e.Protected() && c.reached(since+grace) && !spared(e) {
 			c.note("%s is killed", e.Key())
 			c.killed(s, e)
 			c.checkKillIsNeeded(s, e)
 			c.report(e, fsm.ExecutorKilled)
 		}
 	}
+	if lapsed := scheduler.LapsedReservations(s); len(lapsed) > 0 {
+		c.note("reservations lapse: %v", lapsed)
+		c.apply(&fsm.ReleaseReservations{Reservations: lapsed}, nil)
+	}
 	for w := range s.ReservedWorkers() {
+		stalled := scheduler.StalledReservations(s, w)
+		if len(stalled) > 0 {
+			c.stalledAt[w.ID] = never
+		} else if c.stalledAt[w.ID] == never {
+			c.stalledAt[w.ID] = c.now
+		}
 		for _, r := range w.Reservations {
-			if !r.For.Waits(s.App, s.Driver) || c.reached(int(r.At/1000)+grace+reservationTimeout) {
+			active := max(int(r.At/1000)+grace, c.stalledAt[w.ID])
+			expired := len(stalled) == 0 && c.reached(active+reservationTimeout)
+			if !r.For.Waits(s.App, s.Driver) || expired {
 				key := fsm.ReservationKey{WorkerID: w.ID, ClaimantID: r.For.ID()}
 				c.apply(&fsm.ReleaseReservations{Reservations: []fsm.ReservationKey{key}}, nil)
 			}
@@ -467,4 +494,5 @@ func (c *cluster) preempt() {
 		c.violate("invalid plan", "%d claims were skipped", done.Skipped)
 	}
 	c.preempted()
+	c.checkNothingIsLost()
 }
