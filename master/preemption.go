@@ -31,6 +31,11 @@ func (d *leader) memoryWaivers() component {
 	return component{run: func(ctx context.Context) { preempt.RunWaivers(ctx, d.preemptionDeps()) }}
 }
 
+// lossRecording returns the part of a term that records which executors are protected.
+func (d *leader) lossRecording() component {
+	return component{run: func(ctx context.Context) { preempt.RunLossRecorder(ctx, d.preemptionDeps()) }}
+}
+
 // newLoanRecorder returns the part of a term that records borrowed memory.
 func (d *leader) newLoanRecorder() *preempt.LoanRecorder {
 	return preempt.NewLoanRecorder(preempt.Deps{Log: d.log, State: d.m.fsm.State, Propose: d.m.quorum.ProposeLocal,

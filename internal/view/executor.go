@@ -24,6 +24,8 @@ type Executor struct {
 	ExitReason  string       `json:"exitReason"`  // the usual cause of the exit status; or empty
 	Preempted   string       `json:"preempted"`   // fair_share, guarantee, priority, idle, hold or loan; or empty
 	MemoryPeaks *MemoryPeaks `json:"memoryPeaks"` // null unless it was measured
+	// ProtectedWork is what its loss would destroy, such as "cached data"; or empty.
+	ProtectedWork string `json:"protectedWork"`
 }
 
 // Executors returns the known executors of an active or retained application, without the failure
@@ -58,6 +60,9 @@ func ExecutorView(e *fsm.Executor) *clusterpb.ExecutorView {
 	if e.Preemption != nil {
 		v.Preempted = e.Preemption.Cause().Reason.String()
 	}
+	if e.Protected() {
+		v.ProtectedWork = e.Loss.String()
+	}
 	if e.ExitStatus != nil {
 		status := int32(*e.ExitStatus)
 		v.ExitStatus = &status
@@ -72,7 +77,7 @@ func ExecutorOf(e *clusterpb.ExecutorView) Executor {
 		ID: e.GetId(), Profile: e.GetProfile(), Worker: e.GetWorkerId(), Host: e.GetHost(), Cores: e.GetCores(),
 		MemoryMB: e.GetMemoryMb(), State: e.GetState(), Launched: Time(e.GetLaunchedMs()),
 		Changed: Time(e.GetChangedMs()), Message: e.GetMessage(), ExitStatus: e.ExitStatus, Preempted: e.GetPreempted(),
-		ExitReason: cause, MemoryPeaks: peaksOf(e.GetMemoryPeaks()),
+		ExitReason: cause, MemoryPeaks: peaksOf(e.GetMemoryPeaks()), ProtectedWork: e.GetProtectedWork(),
 	}
 }
 

@@ -2,6 +2,7 @@ package view
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/firesteel/firesteel/internal/util/units"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
@@ -47,8 +48,19 @@ func WorkersDrained(workers []*clusterpb.DrainedWorker) *Results {
 		} else if w.GetDeadReason() != "" {
 			note = "the worker is DEAD: " + w.GetDeadReason()
 		}
+		if protected := ProtectedWork(w); protected != "" {
+			note += "; " + protected
+		}
 		return Result{ID: w.GetId(), Done: "drained", Note: note}
 	})...)
+}
+
+// ProtectedWork describes the work on a drained worker that cannot be repeated; "" if there is none.
+func ProtectedWork(w *clusterpb.DrainedWorker) string {
+	if len(w.GetProtectedWork()) == 0 {
+		return ""
+	}
+	return "work that cannot be repeated: " + strings.Join(w.GetProtectedWork(), ", ")
 }
 
 // ShuffleFiles describes what the shuffle service of a worker holds.

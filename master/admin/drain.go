@@ -2,6 +2,7 @@ package admin
 
 import (
 	"context"
+	"slices"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -38,8 +39,12 @@ func (a *Server) DrainWorkers(ctx context.Context, r *clusterpb.DrainWorkersRequ
 	s = a.deps.State()
 	for _, id := range ids {
 		d := &clusterpb.DrainedWorker{Id: id}
-		for range s.ExecutorsOn(id) {
+		for e := range s.ExecutorsOn(id) {
 			d.Executors++
+			work := e.Loss.String() + " of " + e.AppID
+			if e.Protected() && !slices.Contains(d.ProtectedWork, work) {
+				d.ProtectedWork = append(d.ProtectedWork, work)
+			}
 		}
 		for range s.DriversOn(id) {
 			d.Drivers++

@@ -126,6 +126,9 @@ func (v *view) executorRow(e *fsm.Executor) *executorRow {
 	if r.Worker.URL == "" {
 		r.Worker.Text = e.WorkerHost
 	}
+	if e.Protected() {
+		r.Why = strings.TrimSpace(r.Why + " Not killed by preemption, because it has " + e.Loss.String() + ".")
+	}
 	if p := views.ExecutorOf(views.ExecutorView(e)).MemoryPeaks; p != nil {
 		r.Peaks = "peak: " + p.String()
 		if p.BorrowedMB > 0 {

@@ -3,7 +3,7 @@
 //
 // It has two sources. Workers report whether their executors run tasks, which needs nothing from the application
 // (reports.go). Drivers are asked for their active stages, which is the only sign of a job that has no executor,
-// but needs their web UI (drivers.go).
+// but needs their web UI (drivers.go). Workers also report what the loss of each executor would cost (losses.go).
 package activity
 
 import (
@@ -35,12 +35,14 @@ type Observer struct {
 	workers map[string]workerReport
 	drivers map[uint64]*driver // by App.Seq
 	asking  int
+	// newLosses are for TakeLosses.
+	newLosses map[fsm.ExecutorKey]fsm.Loss
 }
 
 // New returns an Observer without observations.
 func New(d Deps) *Observer {
 	return &Observer{deps: d, requests: make(chan request, maxRequests), workers: map[string]workerReport{},
-		drivers: map[uint64]*driver{}}
+		drivers: map[uint64]*driver{}, newLosses: map[fsm.ExecutorKey]fsm.Loss{}}
 }
 
 // Run sends the requests to drivers, and drops outdated observations, until the term ends.
@@ -61,8 +63,12 @@ func (o *Observer) Run(ctx context.Context) {
 }
 
 func (o *Observer) prune() {
+	s := o.deps.State()
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	maps.DeleteFunc(o.workers, func(_ string, w workerReport) bool { return time.Since(w.received) >= maxReportAge })
+	maps.DeleteFunc(o.workers, func(id string, _ workerReport) bool {
+		w, ok := s.Worker(id)
+		return !ok || w.State == fsm.WorkerDead
+	})
 	maps.DeleteFunc(o.drivers, func(_ uint64, d *driver) bool { return !d.asking && d.isOutdated() })
 }

@@ -24,8 +24,9 @@ func TestReportsOfOtherWorkersAndOldReportsDoNotCount(t *testing.T) {
 		o := New(Deps{State: m.State})
 		usage := &clusterpb.WorkerUsage{Executors: []*clusterpb.ExecutorUsage{{AppId: e.AppID,
 			Activity: &clusterpb.ExecutorActivity{Busy: true}}}}
-		if o.Put("other", usage); len(o.workers) > 0 {
-			t.Errorf("kept %+v", o.workers)
+		o.Put("other", usage)
+		if kept := o.workers["other"].executors; len(kept) > 0 {
+			t.Errorf("kept %+v", kept)
 		}
 		o.Put("w", usage)
 		_, fresh := o.Executor(e)

@@ -13,6 +13,7 @@ const maxReportAge = 10 * time.Second
 type workerReport struct {
 	received  time.Time
 	executors map[fsm.ExecutorKey]Report
+	losses    map[fsm.ExecutorKey]fsm.Loss
 	servers   map[string]bool // whether each is idle, by driver ID
 }
 
@@ -26,14 +27,26 @@ type Report struct {
 func (o *Observer) Put(workerID string, u *clusterpb.WorkerUsage) {
 	s := o.deps.State()
 	executors := map[fsm.ExecutorKey]Report{}
+	reported := map[fsm.ExecutorKey]fsm.Loss{}
+	var news []fsm.ExecutorKey
 	for _, m := range u.GetExecutors() {
-		a := m.GetActivity()
 		app, ok := s.App(m.GetAppId())
-		if a == nil || !ok {
+		if !ok {
 			continue
 		}
-		if e, ok := s.Executor(app, int(m.GetExecutorId())); ok && e.WorkerID == workerID {
+		e, ok := s.Executor(app, int(m.GetExecutorId()))
+		if !ok || e.WorkerID != workerID {
+			continue
+		}
+		if a := m.GetActivity(); a != nil {
 			executors[e.Key()] = Report{Busy: a.GetBusy(), Used: a.GetUsed(), IdleMS: a.GetIdleMs()}
+		}
+		loss, ok := losses[m.GetLoss()]
+		if ok {
+			reported[e.Key()] = loss
+		}
+		if loss != e.Loss || loss == fsm.LossStrandedBlocks {
+			news = append(news, e.Key())
 		}
 	}
 	servers := map[string]bool{}
@@ -45,11 +58,10 @@ func (o *Observer) Put(workerID string, u *clusterpb.WorkerUsage) {
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if len(executors)+len(servers) == 0 {
-		delete(o.workers, workerID)
-		return
+	for _, key := range news {
+		o.newLosses[key] = reported[key]
 	}
-	o.workers[workerID] = workerReport{received: time.Now(), executors: executors, servers: servers}
+	o.workers[workerID] = workerReport{received: time.Now(), executors: executors, losses: reported, servers: servers}
 }
 
 // Executor returns the last report on an executor, if there is a recent one.
@@ -58,7 +70,7 @@ func (o *Observer) Executor(e *fsm.Executor) (Report, bool) {
 	defer o.mu.Unlock()
 	w := o.workers[e.WorkerID]
 	r, ok := w.executors[e.Key()]
-	return r, ok && time.Since(w.received) < maxReportAge
+	return r, ok && IsRecent(w.received)
 }
 
 // RanTasks reports whether a worker has seen an executor of an application run a task within a time.
@@ -77,7 +89,7 @@ func (o *Observer) Server(d *fsm.Driver) (idle, known bool) {
 	defer o.mu.Unlock()
 	w := o.workers[d.WorkerID]
 	idle, known = w.servers[d.ID]
-	return idle, known && time.Since(w.received) < maxReportAge
+	return idle, known && IsRecent(w.received)
 }
 
 // Summary is what the reports say about the executors of an application.

@@ -147,6 +147,7 @@ func (c *Controller) plan(s *fsm.State, at int64) []fsm.Claim {
 
 // enforce commits one round.
 func (c *Controller) enforce(ctx context.Context, s *fsm.State, claims []fsm.Claim) {
+	claims = c.withKnownVictims(s, claims)
 	if len(claims) == 0 {
 		return
 	}
@@ -176,7 +177,9 @@ func (c *Controller) enforce(ctx context.Context, s *fsm.State, claims []fsm.Cla
 	}
 }
 
-// skipUselessGrace marks the idle victims that have nothing to migrate, or no executor to migrate to.
+// skipUselessGrace marks the idle victims that have nothing to migrate, or no executor to migrate to. A report
+// is seconds old, so an executor that can be protected is killed at once only if its server has been idle for longer.
+// The others exit by themselves.
 func (c *Controller) skipUselessGrace(s *fsm.State, claims []fsm.Claim) {
 	taken := map[string]int{} // running victims, by application
 	for _, claim := range claims {
@@ -193,6 +196,10 @@ func (c *Controller) skipUselessGrace(s *fsm.State, claims []fsm.Claim) {
 				continue
 			}
 			a, _ := s.App(v.AppID)
+			_, reportsLoss := c.deps.Activity.Loss(e)
+			if reportsLoss && protects(s) && (!s.OfIdleServer(a) || mayReceiveBlocks(s, a)) {
+				continue
+			}
 			r, known := c.deps.Activity.Executor(e)
 			// An executor counts as busy for a while after its last task, but its server knows better.
 			idle := known && !r.Busy || s.OfIdleServer(a)
@@ -200,6 +207,18 @@ func (c *Controller) skipUselessGrace(s *fsm.State, claims []fsm.Claim) {
 				(!a.Workload().Stateful() || known && !r.Used || taken[v.AppID] >= a.Running)
 		}
 	}
+}
+
+// mayReceiveBlocks reports whether the executors of an application may have blocks that they have not reported yet,
+// because these are migrating or have just migrated.
+func mayReceiveBlocks(s *fsm.State, a *fsm.App) bool {
+	for e := range s.Executors(a) {
+		hasJustExited := e.State.Finished() && activity.IsRecent(time.UnixMilli(e.Changed))
+		if e.Protected() || hasJustExited {
+			return true
+		}
+	}
+	return false
 }
 
 // commit reports whether a command was committed.

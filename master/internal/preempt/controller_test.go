@@ -218,6 +218,7 @@ func TestHoldReleasesExecutorsInEveryMode(t *testing.T) {
 		t.Run(mode.String(), func(t *testing.T) {
 			inWorld(t, func(w *world) {
 				w.configure(func(c *fsm.QueueConfig) { c.Preemption.Mode = mode })
+				w.pass(reportLag) // until the executors have been measured
 				w.Do(&fsm.HoldWork{ID: w.giver.ID}, nil)
 				w.pass(time.Second)
 				w.expect("held", w.giver, 0, 8, 0)

@@ -2,6 +2,7 @@ package preempt
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
@@ -54,13 +55,14 @@ func (c *Controller) watch(workerID string) {
 // steps are the next steps of the preemptions in progress.
 type steps struct {
 	kill, giveUp []*fsm.Executor
+	postpone     []*fsm.Executor // that are due to be killed, but protected
 	release      []fsm.ReservationKey
 }
 
 // follow takes the next steps.
 func (c *Controller) follow(ctx context.Context) {
 	s, now := c.deps.State(), time.Now()
-	var next steps
+	next := steps{release: scheduler.LapsedReservations(s)}
 	spared := scheduler.Spared(s)
 	for id := range c.workers {
 		if w, ok := s.Worker(id); !ok || !c.followWorker(s, w, spared, &next) {
@@ -71,10 +73,14 @@ func (c *Controller) follow(ctx context.Context) {
 		c.deps.Reschedule()
 	}
 	kill := &fsm.StopPreempted{At: now.UnixMilli()}
-	for _, e := range next.kill {
+	for _, e := range slices.Concat(next.kill, next.postpone) {
 		kill.Executors = append(kill.Executors, e.Key())
 	}
-	if len(next.kill) > 0 && c.commit(ctx, kill) {
+	if len(kill.Executors) > 0 && c.commit(ctx, kill) {
+		for _, e := range next.postpone {
+			c.deps.Log.Info("preempted executor is protected, and keeps running", "app", e.AppID, "executor", e.ID,
+				"protected_work", e.Loss.String())
+		}
 		for _, e := range next.kill {
 			c.deps.Count(Killed, e.Preemption.Reason)
 			c.deps.Log.Info("killing preempted executor after the grace period", "app", e.AppID, "executor", e.ID)
@@ -104,6 +110,13 @@ func (c *Controller) followWorker(s *fsm.State, w *fsm.Worker, spared func(*fsm.
 			continue
 		}
 		inProgress = true
+		if e.Deferred() {
+			continue
+		}
+		graceIsOver := c.due(e.Preemption.At, set.grace, now)
+		if e.Protected() && (graceIsOver || e.Loss == fsm.LossStrandedBlocks) {
+			next.postpone = append(next.postpone, e)
+		}
 		mayFinish := spared(e) && c.mayHaveTasks(s, w, e)
 		if !responds || mayFinish {
 			continue
@@ -112,13 +125,17 @@ func (c *Controller) followWorker(s *fsm.State, w *fsm.Worker, spared func(*fsm.
 		switch {
 		case e.Stopping() && c.due(e.Changed, killTimeout, now) && now.Sub(seen.silent) >= killTimeout:
 			next.giveUp = append(next.giveUp, e)
-		case !e.Stopping() && c.due(e.Preemption.At, set.grace, now):
+		case !e.Stopping() && !e.Protected() && graceIsOver && c.knowsLoss(s, e, e.Preemption.At):
 			next.kill = append(next.kill, e)
 		}
 	}
+	if responds && len(scheduler.StalledReservations(s, w)) > 0 {
+		seen.active = now
+	}
 	expired := now.Sub(seen.active) >= reservationTimeout
 	for _, r := range w.Reservations {
-		if expired || !set.enabled || set.observe || w.State != fsm.WorkerAlive || !r.For.Waits(s.App, s.Driver) {
+		isUsable := set.enabled && !set.observe && w.State == fsm.WorkerAlive && r.For.Waits(s.App, s.Driver)
+		if expired || !isUsable {
 			next.release = append(next.release, fsm.ReservationKey{WorkerID: w.ID, ClaimantID: r.For.ID()})
 		}
 	}
@@ -138,12 +155,15 @@ func (c *Controller) mayHaveTasks(s *fsm.State, w *fsm.Worker, e *fsm.Executor) 
 	return !known || report.Busy
 }
 
-// due reports whether a period has passed that began at a time in the state. That time may come from
-// the clock of an earlier leader, which may have been ahead.
+// due reports whether a period has passed that began at a time in the state.
 func (c *Controller) due(beginMS int64, period time.Duration, now time.Time) bool {
-	begin := time.UnixMilli(beginMS)
-	if begin.After(now) {
-		begin = c.began
+	return now.Sub(c.timeOf(beginMS)) >= period && now.Sub(c.began) >= min(period, takeoverGrace)
+}
+
+// timeOf converts a time in the state. It may come from the clock of an earlier leader, which may have been ahead.
+func (c *Controller) timeOf(ms int64) time.Time {
+	if at := time.UnixMilli(ms); !at.After(time.Now()) {
+		return at
 	}
-	return now.Sub(begin) >= period && now.Sub(c.began) >= min(period, takeoverGrace)
+	return c.began
 }

@@ -33,6 +33,8 @@ type world struct {
 	counted  map[Action]int
 	servers  map[string]bool // whether the worker reports each as idle
 	commits  int
+	loss     clusterpb.ExecutorLoss // what the worker reports; by default that of executors that cannot tell
+	silent   bool                   // the worker sends no measurements
 	loans    *LoanRecorder
 	borrowed map[fsm.ExecutorKey]int64 // what the worker reports, in bytes
 }
@@ -128,6 +130,7 @@ func (w *world) failOver() {
 	parts.Go(func() { NewIdleDetector(deps).Run(ctx) })
 	parts.Go(func() { NewServerWatcher(deps).Run(ctx) })
 	parts.Go(func() { RunWaivers(ctx, deps) })
+	parts.Go(func() { RunLossRecorder(ctx, deps) })
 	w.loans = NewLoanRecorder(deps)
 	parts.Go(func() { w.loans.Run(ctx) })
 	w.endTerm = func() {
@@ -149,14 +152,16 @@ func (w *world) pass(d time.Duration) {
 			}
 			usage.Executors = append(usage.Executors,
 				&clusterpb.ExecutorUsage{AppId: e.AppID, ExecutorId: int32(e.ID), Activity: w.shows(e),
-					Usage: &clusterpb.ProcessUsage{BorrowedBytes: w.borrowed[e.Key()]}})
+					Loss: w.loss, Usage: &clusterpb.ProcessUsage{BorrowedBytes: w.borrowed[e.Key()]}})
 		}
 		for id, idle := range w.servers {
 			usage.Drivers = append(usage.Drivers,
 				&clusterpb.DriverUsage{RunId: id, Activity: &clusterpb.ServerActivity{Idle: idle}})
 		}
-		w.activity.Put("w", usage)
-		w.loans.Put("w", usage)
+		if !w.silent {
+			w.activity.Put("w", usage)
+			w.loans.Put("w", usage)
+		}
 		time.Sleep(step) // virtual
 		synctest.Wait()
 	}

@@ -25,6 +25,9 @@ func Drain(
 	w, limit := drainWait{cl: cl, say: o.Progress}, o.Timeout
 	for _, d := range workers {
 		w.ids = append(w.ids, d.GetId())
+		if protected := view.ProtectedWork(d); protected != "" {
+			w.say("worker %s has %s", d.GetId(), protected)
+		}
 	}
 	left, err := w.until(ctx, limit)
 	if errors.Is(err, errStillRuns) && kill {
