@@ -57,7 +57,7 @@ func testIdleShells(t *testing.T) {
 	job := f.notebook(suite.releases[0], "ben", map[string]string{"spark.executor.cores": "1"})
 	job.Tell("work")
 	for _, shell := range shells {
-		f.await(shell, regexp.MustCompile(`Lost executor 0 .* of user ben in queue default: this application is idle`))
+		f.await(shell, regexp.MustCompile(`DECOMMISSIONED .* of user ben in queue default: this application is idle`))
 	}
 	f.await(job, spark.Round)
 	f.killLeader()

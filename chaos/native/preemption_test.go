@@ -6,7 +6,7 @@ import (
 	"github.com/firesteel/firesteel/chaos/cluster"
 )
 
-// The arrays allow no retry, and cannot finish before the command behind them has run.
+// The arrays cannot finish before the command behind them has run. Only one with retries is killed for it.
 func TestArraysYield(t *testing.T) {
 	if testing.Short() {
 		t.Skip("long test")
@@ -20,7 +20,7 @@ func TestArraysYield(t *testing.T) {
 		cat code; cat short/* | wc -l; grep -c -m1 'preempted for' log`, "0|200|1")
 
 	u.sh(`echo '{preemption: {grace: 2s}, queues: [{name: default}]}' >q.yaml; clusterctl queues apply q.yaml
-		mkdir long; (run --retries 0 --each 1..4 --shell -- \
+		mkdir long; (run --retries 1 --each 1..4 --shell -- \
 			"echo >>$PWD/long/{}; until test -e $PWD/second; do sleep 0.1; done"; echo $? >code2) >log 2>&1 &
 		await 'test $(ls long | wc -l) = 4'
 		run -- touch $PWD/second >/dev/null 2>&1 &
