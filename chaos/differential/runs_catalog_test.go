@@ -35,18 +35,24 @@ func TestDriversSeeChangesOfAColleague(t *testing.T) {
 	want := o.changesInOneSession(t)
 	site := o.startWithCatalog(t, "parquet")
 	const submit = "clusterctl submit --conf spark.cores.max=1 changes.py $DIR "
-	dir := o.newDir(t, site.Network)
+	dir := groupDir(site) + "/changes"
+	site.Ana.Output("clusterctl run -- mkdir " + dir)
 	var reader sync.WaitGroup
 	reader.Go(func() { compareChanges(t, o.runIn(t, dir, site.Ana.Account, submit+"reader"), want) })
 	defer reader.Wait()
 	o.runIn(t, dir, site.Bob.Account, submit+"writer")
 }
 
+func groupDir(site *reference.Deployment) string {
+	return site.Shared() + "/firesteel/groups/" + reference.Group
+}
+
 func (o *runOracle) startWithCatalog(t *testing.T, format string) *reference.Deployment {
 	site := o.start(t)
 	address, superuser := postgres.Start(t, site.TestIP())
 	check(t, exec.Command("sh", "-c", superuser+` psql -c "ALTER ROLE postgres PASSWORD 'pw'"`).Run())
-	o.run(t, site.Network, site.Admin, "PGPASSWORD=pw clusterctl catalog create "+reference.Group+
+	site.Ana.Output("clusterctl storage usage") // creates the group's directory
+	o.runIn(t, groupDir(site)+"/warehouse", site.Admin, "PGPASSWORD=pw clusterctl catalog create "+reference.Group+
 		" --default --format "+format+" --warehouse $DIR --database "+address)
 	return site
 }

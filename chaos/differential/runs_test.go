@@ -86,15 +86,11 @@ func (o *runOracle) start(t *testing.T) *reference.Deployment {
 
 // run runs a script with a new shared directory in $DIR.
 func (o *runOracle) run(t *testing.T, n *reference.Network, user *reference.Account, script string) string {
-	return o.runIn(t, o.newDir(t, n), user, script)
-}
-
-func (o *runOracle) newDir(t *testing.T, n *reference.Network) string {
 	o.runs++
 	name := fmt.Sprint("case", o.runs)
 	check(t, os.Mkdir(filepath.Join(n.SharedOutside(), name), 0o777))
 	check(t, os.Chmod(filepath.Join(n.SharedOutside(), name), 0o777))
-	return n.Shared() + "/" + name
+	return o.runIn(t, n.Shared()+"/"+name, user, script)
 }
 
 func (o *runOracle) runIn(t *testing.T, dir string, user *reference.Account, script string) string {

@@ -35,7 +35,7 @@ func TestNotebooksStartClean(t *testing.T) {
 			for _, c := range notebookCases {
 				t.Run(c.name, func(t *testing.T) { o.compare(t, site, useClientOfServer+c.script) })
 			}
-			servers := site.Ana.Output("clusterctl driver list --all | grep -ci 'connect server.*ana\\|ana.*connect server'")
+			servers := site.Ana.Output("clusterctl connect list --all | grep -c 'ana  *default'")
 			if strings.TrimSpace(servers) != "1" {
 				t.Errorf("the notebooks have had %s servers, want 1", servers)
 			}

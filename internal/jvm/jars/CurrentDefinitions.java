@@ -71,7 +71,7 @@ final class CurrentDefinitions extends ExternalCatalogWithListener {
   public CatalogTable getTable(String database, String name) {
     CatalogTable table = super.getTable(database, name);
     SessionCatalog catalog = session.sessionState().catalog();
-    QualifiedTableName key = keyOf(database, name);
+    QualifiedTableName key = keyOf(table.database(), table.identifier().table());
     LogicalPlan cached = catalog.getCachedTable(key);
     if (cached instanceof LogicalRelation && !isCurrent((LogicalRelation) cached, table)) {
       catalog.invalidateCachedTable(key);
@@ -128,7 +128,9 @@ final class CurrentDefinitions extends ExternalCatalogWithListener {
       TableFunctionRegistry registry = session.sessionState().tableFunctionRegistry();
       synchronized (session.sessionState().catalog()) {
         listFunctions(registry).foreach(function -> {
-          if (function.catalog().exists("spark_catalog"::equalsIgnoreCase)) {
+          // Since Spark 4.2, built-in and temporary functions have a database too.
+          boolean isPersistent = function.database().isDefined() && !function.catalog().contains("system");
+          if (isPersistent) {
             registry.dropFunction(function);
           }
           return BoxedUnit.UNIT;

@@ -37,7 +37,7 @@ import scala.runtime.BoxedUnit;
  * the cache stays: CurrentDefinitions removes outdated entries, and this class lists the files again when a statement
  * is optimized. Spark has substituted the user's cached plans by then, so those keep their rows.
  *
- * <p>Delta Lake and Iceberg look up their current snapshot themselves.
+ * <p>Delta Lake looks up its current snapshot itself, and so does Iceberg with the settings of a team catalog.
  */
 public final class CurrentTables extends AbstractFunction1<SparkSessionExtensions, BoxedUnit> {
   private static final String EXTENSIONS = "spark.sql.extensions";

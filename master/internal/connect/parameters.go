@@ -28,8 +28,8 @@ type parameters struct {
 	restarts   int // see driverspec.ClientRestartsParameter
 }
 
-// parentParameter has the ID of the session that firesteel.session() has opened. The sessions from its newSession() send
-// it too, and so get its server and its cache. Nothing in the protocol distinguishes them from those of a new client.
+// parentParameter has the ID of the session that firesteel.session() has opened. The sessions from its newSession()
+// send it too, and so get its server and its cache. The protocol does not distinguish them from those of a new client.
 const parentParameter = "Firesteel-Parent"
 
 var (
