@@ -39,8 +39,8 @@ func (w *Worker) coresLentBy(lender Borrower) int {
 	return 0
 }
 
-// updateCoreLoans lends or recalls the cores of an application's executors, after a change of its activity or of
-// their Loss.
+// updateCoreLoans lends or recalls the cores of an application's executors, after a change of its activity, its
+// queue or their Loss.
 func (t *txn) updateCoreLoans(a *App, at int64) {
 	yields := a.Activity != AppActive && t.isPreemptible(a)
 	var changed []*Executor

@@ -73,16 +73,28 @@ func (c *SetLosses) apply(t *txn) (any, *Refusal) {
 		if e.Loss.IsData() || reported.Loss.IsData() {
 			withData = append(withData, a.ID)
 		}
+		if reported.Loss == LossNone && t.outlivesDrain(e) {
+			t.endExecutor(e, ExecutorLost, "decommissioned", nil, c.At, false)
+			continue
+		}
 		e = copyExecutor(e)
 		e.Loss = reported.Loss
 		t.putExecutor(e)
 	}
 	slices.Sort(withData)
 	for _, id := range slices.Compact(withData) {
-		a, _ := t.app(id)
-		t.updateCoreLoans(a, c.At)
+		if a, live := t.app(id); live {
+			t.updateCoreLoans(a, c.At)
+		}
 	}
 	return nil, nil
+}
+
+// outlivesDrain reports whether the end of a drain has spared a decommissioned executor because it is protected.
+func (t *txn) outlivesDrain(e *Executor) bool {
+	w, _ := t.worker(e.WorkerID)
+	isDrained := e.State == ExecutorDecommissioned && e.Preemption == nil
+	return isDrained && e.Protected() && w.State == WorkerAlive && w.Recommissioned
 }
 
 // deferKill lets a preempted executor keep running, and counts it for its application's holdings again.

@@ -75,6 +75,43 @@ func TestLentCoresReturnAsTheyBecomeFree(t *testing.T) {
 	want("after an exit", 1, 1)
 }
 
+func TestLoansFollowTheQueues(t *testing.T) {
+	t.Parallel()
+	h := newHarness(t)
+	h.worker("w")
+	a := h.app(1)
+	id := h.place(a, "w")[0]
+	h.setLoss(a, id, LossBlocks)
+	h.do(&SetActivity{AppID: a.ID, Activity: AppIdle}, nil)
+	for _, mode := range []PreemptionMode{PreemptionObserve, PreemptionEnforce} {
+		config := DefaultQueueConfig()
+		config.Preemption.Mode = mode
+		h.do(&ConfigureQueues{Config: config}, nil)
+		if lends := h.executor(a, id).LendsCores; lends != (mode == PreemptionEnforce) {
+			t.Errorf("in mode %v, the executor lends its cores: %t", mode, lends)
+		}
+	}
+}
+
+func TestExecutorThatOutlivesADrainEndsWithItsProtection(t *testing.T) {
+	t.Parallel()
+	h := newHarness(t)
+	h.worker("w")
+	a := h.app(1)
+	id := h.place(a, "w")[0]
+	h.report(a, id, ExecutorRunning)
+	h.setLoss(a, id, LossBarrier)
+	h.do(&DecommissionWorker{ID: "w"}, nil)
+	h.do(&RecommissionWorker{ID: "w"}, nil)
+	if used := h.getWorker("w").CoresUsed; used != 1 {
+		t.Fatalf("during its barrier stage, the worker has %d used cores, want 1", used)
+	}
+	h.setLoss(a, id, LossNone)
+	if used := h.getWorker("w").CoresUsed; used != 0 {
+		t.Errorf("after its barrier stage, the worker has %d used cores, want 0", used)
+	}
+}
+
 func drawLosses(t *rapid.T, s *State) Command {
 	c := &SetLosses{}
 	for a := range s.Apps() {

@@ -262,7 +262,8 @@ func (t *txn) joinPool(w *Worker) {
 	}
 }
 
-// ConfirmPool ends the backoff of a pool, because a new worker offers what the pool specifies.
+// ConfirmPool ends the backoff of a pool, because a new worker offers what the pool specifies, or stuck instances no
+// longer fill it.
 type ConfirmPool struct {
 	PoolID uint64 `cbor:"1,keyasint"`
 }

@@ -270,8 +270,8 @@ func (r *restorer) restorePools() {
 // The backoff of a pool doubles with each failure.
 const firstPoolBackoffMS, maxPoolBackoffMS = 5_000, 300_000
 
-// FailPool records that a pool has failed to deliver a sound worker, and makes it back off. Failures during a
-// backoff count as one.
+// FailPool records that a pool has failed to deliver a sound worker, or is full of stuck instances, and makes it back
+// off. Failures during a backoff count as one.
 type FailPool struct {
 	PoolID   uint64 `cbor:"1,keyasint"`
 	Instance string `cbor:"2,keyasint,omitempty"`

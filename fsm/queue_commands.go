@@ -110,6 +110,8 @@ func (t *txn) setQueues(settings *QueueSettings, at int64) (moved int) {
 			a.Yielded = false
 			t.putApp(a)
 		}
+		a, _ = t.app(a.ID)
+		t.updateCoreLoans(a, at)
 	}
 	t.reindexQueues() // the keys depend on the queues' orders
 	return moved
@@ -119,6 +121,8 @@ func (t *txn) readmitApp(a *App, next Admission, at int64) *App {
 	a = t.settleApp(a, at)
 	a.Admission, a.Yielded = next, false
 	t.putApp(a)
+	t.updateCoreLoans(a, at)
+	a, _ = t.app(a.ID)
 	return a
 }
 

@@ -30,7 +30,7 @@ var (
 	cellsDone     = regexp.MustCompile(`^CELLS \d+ ok$`)
 )
 
-// idleServers returns the row that measures how idle Spark Connect servers yield.
+// idleServers returns the row that measures how idle Spark Connect servers with cached data lend their cores.
 func idleServers() Row {
 	return Row{
 		Name: "idle-servers", Title: "a job behind three idle Spark Connect servers on six cores",
@@ -118,16 +118,11 @@ func (n *notebooks) measure(ctx context.Context, subject string, queues bool) (l
 	if err := n.client.Signal(syscall.SIGUSR1); err != nil {
 		return lines, err
 	}
-	if !queues {
-		job.Tell("stop") // the cells wait for it, since nothing is preempted
-	}
 	done, err := n.client.WaitNext(ctx, mark, cellsDone)
 	if err != nil {
 		return lines, err
 	}
-	if queues {
-		job.Tell("stop")
-	}
+	job.Tell("stop")
 	_, err = job.WaitResult(ctx)
 	return append(lines, Most(subject+", the next cells", "cell_s", "s", done.At.Sub(began).Seconds(), 0, 1)), err
 }

@@ -26,7 +26,8 @@
 //
 // Only a failure to deliver a sound worker makes a pool back off. A failed list or stop, or an
 // instance that never disappears, predicts nothing about the next start, and can last for days. It
-// is reported as an fsm.ProviderFault, and the pool's maximum limits its cost.
+// is reported as an fsm.ProviderFault, and the pool's maximum limits its cost. If such instances
+// fill the pool, it cannot deliver a worker, and counts as failing until one of them is gone.
 //
 // An application without a core limit would take every worker that is started for another. The
 // leader therefore commits its approximate number of unfinished tasks, which limits its cores on

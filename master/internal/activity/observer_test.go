@@ -75,3 +75,22 @@ func TestCallersShareRequestsAndOneFailureChangesNothing(t *testing.T) {
 		}
 	})
 }
+
+func TestMissingReportDoesNotEndAProtection(t *testing.T) {
+	t.Parallel()
+	m := fsmtest.New(t)
+	m.Worker("w")
+	a := m.App(1)
+	m.Place(a, "w")
+	m.Do(&fsm.SetLosses{Executors: []fsm.ExecutorLoss{{AppID: a.ID, Loss: fsm.LossBlocks}}}, nil)
+	for report, want := range map[clusterpb.ExecutorLoss]int{
+		clusterpb.ExecutorLoss_EXECUTOR_LOSS_UNSPECIFIED: 0,
+		clusterpb.ExecutorLoss_EXECUTOR_LOSS_NONE:        1,
+	} {
+		o := New(Deps{State: m.State})
+		o.Put("w", &clusterpb.WorkerUsage{Executors: []*clusterpb.ExecutorUsage{{AppId: a.ID, Loss: report}}})
+		if len(o.newLosses) != want {
+			t.Errorf("after %v, the changes are %v, want %d", report, o.newLosses, want)
+		}
+	}
+}

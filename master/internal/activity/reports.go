@@ -42,9 +42,10 @@ func (o *Observer) Put(workerID string, u *clusterpb.WorkerUsage) {
 			executors[e.Key()] = Report{Busy: a.GetBusy(), Used: a.GetUsed(), IdleMS: a.GetIdleMs()}
 		}
 		loss, ok := losses[m.GetLoss()]
-		if ok {
-			reported[e.Key()] = loss
+		if !ok { // a missing report does not end a protection
+			continue
 		}
+		reported[e.Key()] = loss
 		if loss != e.Loss || loss == fsm.LossStrandedBlocks {
 			news = append(news, e.Key())
 		}
