@@ -94,7 +94,7 @@ func (o *runOracle) run(t *testing.T, n *reference.Network, user *reference.Acco
 }
 
 func (o *runOracle) runIn(t *testing.T, dir string, user *reference.Account, script string) string {
-	for _, program := range []string{"shared_state.py", "neighbor.py", "changes.py", "sessions.py"} {
+	for _, program := range []string{"shared_state.py", "neighbor.py", "changes.py", "servers.py"} {
 		source, err := os.ReadFile("testdata/" + program)
 		check(t, err)
 		user.Write(program, string(source))

@@ -40,7 +40,7 @@ func TestNotebooksStartClean(t *testing.T) {
 				t.Errorf("the notebooks have had %s servers, want 1", servers)
 			}
 			t.Run("the end of a cache", func(t *testing.T) {
-				o.run(t, site.Network, site.Ana.Account, useClientOfServer+useConnect+"python3 sessions.py cache")
+				o.run(t, site.Network, site.Ana.Account, useClientOfServer+useConnect+"python3 servers.py cache")
 			})
 		})
 	}
@@ -63,7 +63,7 @@ func TestNotebooksGetTheirSettings(t *testing.T) {
 	site := reference.Start(t, reference.Config{Releases: []spark.Release{o.release}, Cores: 4})
 	for _, step := range []string{"settings", "remedies"} {
 		t.Run(step, func(t *testing.T) {
-			o.run(t, site.Network, site.Ana.Account, useConnect+"python3 sessions.py "+step)
+			o.run(t, site.Network, site.Ana.Account, useConnect+"python3 servers.py "+step)
 		})
 	}
 }
