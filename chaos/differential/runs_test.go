@@ -101,7 +101,7 @@ func (o *runOracle) runIn(t *testing.T, dir string, user *reference.Account, scr
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 2*programTimeout)
 	defer cancel()
-	out, err := user.Try(ctx, fmt.Sprintf("exec 2>&1; export SPARK_HOME=%s; DIR=%s\n%s",
+	out, err := user.Try(ctx, fmt.Sprintf("exec 2>&1; export SPARK_HOME=%s DIR=%s\n%s",
 		user.Host.SparkHome(o.release), dir, script))
 	check(t, err)
 	return out

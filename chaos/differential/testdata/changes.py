@@ -56,6 +56,15 @@ def upload(text: str) -> Step:
     return write
 
 
+def add_file(number: int) -> Step:
+    def write(name: str) -> None:
+        (root / name).mkdir(exist_ok=True)
+        (root / name / f"{number}.csv").write_text(f"{number}\n")
+        refresh(name)
+
+    return write
+
+
 def stream(name: str) -> None:
     """Adds a batch to a table with a streaming query."""
     inbox = root / f"{name}-inbox"
@@ -97,6 +106,8 @@ CASES = {
     "own_cache": Case([PLAIN, "CACHE TABLE {t}"], [], [READ, spark.catalog.isCached]),
     "upload": Case([upload("1\n"), "CREATE TABLE {t} (id INT) USING csv LOCATION '{root}/{t}'", READ],
                    [upload("22\n333\n")], [READ]),
+    "wildcard": Case([add_file(1), "CREATE TABLE {t} (id INT) USING csv OPTIONS (path '{root}/{t}/*.csv')", READ],
+                     [add_file(2)], [READ]),
     "first_batch": Case(["CREATE TABLE {t} (id INT, day STRING) USING parquet PARTITIONED BY (day)", READ],
                         [stream], [READ]),
     "next_batch": Case([stream, READ], [stream], [READ]),

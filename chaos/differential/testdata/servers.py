@@ -6,6 +6,7 @@ import os
 import subprocess
 import sys
 import time
+from pathlib import Path
 from typing import Any
 
 from pyspark.errors import PySparkException
@@ -107,6 +108,14 @@ def settings() -> None:
         raise AssertionError("an open session has ignored a changed setting")
     first.stop()
     second.stop()
+
+    for directory in ("first", "second"):
+        path = Path(os.environ["DIR"], directory, "rates.txt")
+        path.parent.mkdir()
+        path.write_text(directory)
+        spark = session(None)
+        spark.sql(f"ADD FILE '{path}'")
+        spark.stop()
 
     targets = ["test", "other", "prod", "other"]
     with concurrent.futures.ThreadPoolExecutor(len(targets)) as pool:

@@ -26,6 +26,8 @@ def add_input(value: str) -> None:
     for directory in ("plan", "table", "listing", value):
         (root / directory).mkdir(parents=True, exist_ok=True)
         (root / directory / f"{value}.csv").write_text(value + "\n")
+    (root / f"{value}-parquet").mkdir()
+    pyarrow.parquet.write_table(pyarrow.table({value: [value]}), root / f"{value}-parquet/data.parquet")
     replace_delta_table(value)
 
 
@@ -73,6 +75,10 @@ report("global temporary views", spark.table(f"global_temp.{name}"))
 
 spark.conf.set(f"fs.viewfs.mounttable.{name}.link./data", (root / version).as_uri())
 report("Hadoop file system clients", spark.read.schema("value STRING").csv(f"viewfs://{name}/data"))
+
+link = {f"fs.viewfs.mounttable.{name}-option.link./data": (root / f"{version}-parquet").as_uri()}
+inferred = spark.read.options(**link).parquet(f"viewfs://{name}-option/data")
+report("clients of readers and their schemas", inferred.select(version))
 
 if "Delta" in str(spark.conf.get("spark.sql.extensions", "")):
     spark.conf.set("spark.databricks.delta.snapshotPartitions", "1")

@@ -43,6 +43,7 @@ def notebook() -> None:
     spark.range(3).createGlobalTempView("numbers")
     sibling = spark.newSession()
     assert sibling.table("first.numbers").count() == 3
+    assert sibling.conf.get("spark.hadoop.shop.region") == "first"
     sibling.stop()
 
     stream = spark.readStream.format("rate").load().writeStream.foreachBatch(helpers.save)

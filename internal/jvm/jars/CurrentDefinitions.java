@@ -3,6 +3,8 @@ package firesteel;
 import java.lang.reflect.Field;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import org.apache.hadoop.fs.Path;
+import org.apache.spark.deploy.SparkHadoopUtil;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.catalyst.FunctionIdentifier;
 import org.apache.spark.sql.catalyst.QualifiedTableName;
@@ -81,7 +83,9 @@ final class CurrentDefinitions extends ExternalCatalogWithListener {
 
   private static boolean isCurrent(LogicalRelation cached, CatalogTable current) {
     CatalogTable resolved = cached.catalogTable().get();
-    return CurrentTables.sameLayout(resolved, current)
+    boolean hasWildcards = current.storage().locationUri().exists(uri -> SparkHadoopUtil.get().isGlobPath(new Path(uri)));
+    return !hasWildcards // Spark expands them only when it resolves the table
+        && CurrentTables.sameLayout(resolved, current)
         && resolved.schema().equals(CharVarcharUtils.replaceCharVarcharWithStringInSchema(current.schema()))
         && resolved.stats().equals(current.stats())
         && resolved.properties().equals(current.properties())

@@ -7,23 +7,30 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.WeakHashMap;
 import org.apache.hadoop.fs.FileSystem;
 import org.apache.spark.TaskContext;
 import org.apache.spark.sql.classic.SparkSession;
 import org.apache.spark.sql.internal.SQLConf;
+import org.apache.spark.sql.internal.SharedState;
 import scala.Option;
 
 /**
- * Gives a session that has its own file system settings, such as fs.s3a.endpoint, its own clients in a server and its
- * executors. Hadoop caches one client for each bucket, with the settings of whichever session has used it first.
+ * Gives each client of a server its own file system clients, there and in the executors. Hadoop caches one for each
+ * bucket, with the settings and reader options, such as fs.s3a.endpoint, of whichever session has used it first.
  *
  * <p>It takes the place of the map in Hadoop's cache, whose lock guards it.
  */
 final class FileSystemClients extends AbstractMap<Object, FileSystem> {
-  /** Identifies the clients of a session. Spark passes it to tasks, because it begins with "spark.". */
+  /** Identifies the owner of file system clients. Spark passes it to tasks, because it begins with "spark.". */
   private static final String OWNER = "spark.firesteel.service.fileSystems";
   /** Older clients are dropped without being closed, because a query may still be using them. */
   private static final int MAX_OWNERS = 16;
+
+  /** The sessions of one client have one SharedState, see SessionStates. */
+  private static final Map<SharedState, String> owners = new WeakHashMap<>();
+  /** The threads that a task starts inherit it, such as those that read the footers of Parquet files. */
+  private static final ThreadLocal<String> ownerOfTask = new InheritableThreadLocal<>();
 
   private final Map<Object, FileSystem> common;
   @SuppressWarnings("serial")
@@ -55,26 +62,23 @@ final class FileSystemClients extends AbstractMap<Object, FileSystem> {
     }
   }
 
-  /** Returns the owner of the current task or session, or null if that has the server's settings. */
+  static void beginTask() {
+    ownerOfTask.set(TaskContext.get().getLocalProperty(OWNER));
+  }
+
+  /** Returns the owner of the current task or session, or null if there is none. */
   private static String owner() {
-    TaskContext task = TaskContext.get();
-    if (task != null) {
-      return task.getLocalProperty(OWNER);
-    }
     if (ServerStorage.isExecutor()) {
+      return ownerOfTask.get();
+    }
+    Option<SparkSession> active = SparkSession.getActiveSession();
+    if (active.isEmpty()) {
       return null;
     }
-    Option<SparkSession> session = SparkSession.getActiveSession();
-    if (session.isEmpty()) {
-      return null;
-    }
-    SQLConf conf = SQLConf.get();
-    boolean hasSettings = conf.getAllConfs().keySet().exists(key -> key.startsWith("fs.") || key.startsWith("dfs."));
-    if (hasSettings && !conf.contains(OWNER)) {
-      conf.setConfString(OWNER, UUID.randomUUID().toString());
-    }
-    String owner = conf.getConfString(OWNER, null);
-    session.get().sparkContext().setLocalProperty(OWNER, owner); // for the jobs that list files or infer a schema
+    SparkSession session = active.get();
+    String owner = owners.computeIfAbsent(session.sharedState(), unused -> UUID.randomUUID().toString());
+    SQLConf.get().setConfString(OWNER, owner);
+    session.sparkContext().setLocalProperty(OWNER, owner); // for the jobs that list files or infer a schema
     return owner;
   }
 

@@ -2,6 +2,7 @@ package firesteel;
 
 import java.io.File;
 import java.io.IOException;
+import java.lang.reflect.Field;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -14,7 +15,9 @@ import org.apache.hadoop.fs.FileStatus;
 import org.apache.hadoop.fs.FileSystem;
 import org.apache.hadoop.fs.Path;
 import org.apache.spark.SparkConf;
+import org.apache.spark.SparkEnv;
 import org.apache.spark.deploy.SparkHadoopUtil;
+import org.apache.spark.sql.SparkSession;
 import org.apache.spark.util.Utils;
 
 /** Tells whether a new Spark Connect server would load other files than this one has. */
@@ -25,6 +28,7 @@ final class LoadedFiles {
   private static final List<Path> listed = new ArrayList<>();
   private static Configuration hadoop;
   private static Set<String> atStart;
+  private static volatile int servedAtStart = Integer.MAX_VALUE;
 
   private LoadedFiles() {}
 
@@ -66,6 +70,31 @@ final class LoadedFiles {
     } catch (IOException e) {
       System.err.println("Files of the server not checked: " + e);
       return false;
+    }
+  }
+
+  /** Notes how many files the server offers to its executors before its first session. */
+  static void recordServed() {
+    servedAtStart = served();
+  }
+
+  /**
+   * Reports whether a session has run ADD JAR, ADD FILE or ADD ARCHIVE. A later session would get its classes, and could
+   * not add another file of the same name. Artifacts belong to their session, and do not count.
+   */
+  static boolean addedBySession() {
+    boolean hasJars = SparkSession.active().sharedState().jarClassLoader().getURLs().length > 0;
+    return hasJars || served() > servedAtStart;
+  }
+
+  private static int served() {
+    Object server = SparkEnv.get().rpcEnv().fileServer();
+    try {
+      Field files = server.getClass().getDeclaredField("files");
+      files.setAccessible(true);
+      return ((Map<?, ?>) files.get(server)).size();
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException("cannot list the files of the server with this Spark version: " + e, e);
     }
   }
 

@@ -77,7 +77,7 @@ public final class ServerStorage implements SparkPlugin, DriverPlugin, ExecutorP
         .createWithDefaultFunction(() -> opened ? "" + takesTurns : "");
     SQLConf$.MODULE$.buildConf(WARM_UP).internal().stringConf().createWithDefaultFunction(WarmUp::run);
     SQLConf$.MODULE$.buildConf(OUTDATED).internal().stringConf()
-        .createWithDefaultFunction(() -> "" + (LoadedFiles.changed() || hasJarsOfSession()));
+        .createWithDefaultFunction(() -> "" + (LoadedFiles.changed() || LoadedFiles.addedBySession()));
     SQLConf$.MODULE$.buildConf(WARM_UP_SESSION).internal().stringConf().transform(HiddenWork::admit).createOptional();
     JobBase.install();
     ProjectCopies.start(ProjectCopies::inUse);
@@ -95,11 +95,6 @@ public final class ServerStorage implements SparkPlugin, DriverPlugin, ExecutorP
     } catch (InvocationTargetException e) {
       throw e.getCause();
     }
-  }
-
-  /** Reports whether a session has run ADD JAR. Later sessions would get its classes instead of their own. */
-  private static boolean hasJarsOfSession() {
-    return SparkSession.active().sharedState().jarClassLoader().getURLs().length > 0;
   }
 
   private static void append(String property, String item) {
@@ -152,6 +147,7 @@ public final class ServerStorage implements SparkPlugin, DriverPlugin, ExecutorP
   /** Follows the server before a task, not at startup: the executors of a spare start before it has a user. */
   @Override
   public synchronized void onTaskStart() {
+    FileSystemClients.beginTask();
     // A late task of the warm-up can have fetched the directory before the job's base was set.
     boolean ofJob = TaskContext.get().getLocalProperty(JobBase.PROJECT) != null;
     if (!directory.isEmpty() && (followsJob || !ofJob)) {
@@ -207,6 +203,7 @@ public final class ServerStorage implements SparkPlugin, DriverPlugin, ExecutorP
       try {
         Spare.assign();
         FileSystemClients.install();
+        LoadedFiles.recordServed();
         redirect(directory(hosts, parts[1]));
       } catch (IOException | InterruptedException e) {
         throw new IllegalStateException("storage not opened: " + e, e);

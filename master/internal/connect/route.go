@@ -71,7 +71,8 @@ func (g *Gateway) route(ctx context.Context, r request) (services.Server, error)
 			s.opened = opened{}
 		}
 		s.server = server
-		s.hasQueried = s.hasQueried || r.method == executePlan
+		beganElsewhere := r.observed && !known
+		s.hasQueried = s.hasQueried || r.method == executePlan || beganElsewhere
 		s.startErr = nil
 		s.hiddenAt = time.Time{}
 	})
@@ -118,10 +119,14 @@ func (g *Gateway) find(ctx context.Context, r request, spec services.Spec, last 
 	return services.Server{}, false, nil
 }
 
-// serverOfParent returns the server of the open session from which the client has created that of a request.
+// serverOfParent returns the server of the session from which the client has created that of a request.
 func (g *Gateway) serverOfParent(ctx context.Context, r request, spec services.Spec) (services.Server, bool) {
 	if r.url.parent == "" || r.url.parent == r.session {
 		return services.Server{}, false
+	}
+	if last := g.sessions.get(sessionKey{spec.Key(), r.url.parent}).server; last.ID != "" {
+		server, found := g.deps.Servers.Find(last.Key)
+		return server, found && server.ID == last.ID
 	}
 	server, found, _ := g.deps.Servers.Locate(ctx, spec.Key(), r.user, r.url.parent)
 	return server, found
