@@ -38,6 +38,7 @@ func TestProtectedWork(t *testing.T) {
 	run("notebook", (*neighbors).notebookKeepsItsCache)
 	for _, r := range suite.releases {
 		run("migration "+r.Version, func(c *neighbors) { c.blocksOutliveTheirExecutors(r) })
+		run("full memory "+r.Version, func(c *neighbors) { c.migrationEvictsNothing(r) })
 	}
 }
 
@@ -257,5 +258,33 @@ func (c *neighbors) blocksOutliveTheirExecutors(r spark.Release) {
 	c.awaitExecutors(app)
 	c.do(0, "worker", "undrain", worker)
 	c.allow("drained")
+	c.exits(job, 0)
+}
+
+// filling caches 150 MiB in memory only. An executor of 512 MiB has about 120 MiB for blocks.
+const filling = twoExecutorsPrelude + `
+import zlib
+def noise(_):
+    time.sleep(1)  # so that the executors take turns
+    return os.urandom(15 << 20)
+cached = [sc.parallelize(range(n), n).map(noise).cache() for n in (4, 6)]
+def checksums():
+    return [rdd.map(zlib.crc32).collect() for rdd in cached]
+before = checksums()
+print("cached", checksums() == before, flush=True)
+while not os.path.exists(f"{DIR}/compare"):
+    sc.parallelize(range(2), 2).foreach(lambda _: time.sleep(1))
+print("compared", checksums() == before, flush=True)
+`
+
+// migrationEvictsNothing has bob take one of two executors whose blocks do not fit into the memory of one.
+func (c *neighbors) migrationEvictsNothing(r spark.Release) {
+	job := c.startProgram(r, submitOnTwoExecutors, filling)
+	c.said(job, regexp.MustCompile(`^cached True$`))
+	c.bob.mustSh(r, "clusterctl run -- true")
+	c.allow("compare")
+	if got := c.said(job, regexp.MustCompile(`^compared (\w+)$`)); got != "True" {
+		c.Errorf("the cached data is the same: %s, want True", got)
+	}
 	c.exits(job, 0)
 }

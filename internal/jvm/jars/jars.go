@@ -48,7 +48,7 @@ var (
 	Loan = Jar{File: "loan.jar", Source: "LoanAgent.java", Class: "firesteel.LoanAgent"}
 	// Loss reports from inside a Spark executor what its loss would cost.
 	Loss = Jar{File: "loss.jar", Source: "LossReporter.java", Class: "firesteel.LossReporter",
-		Helpers: "DecommissionedExit"}
+		Helpers: "BlockMigration DecommissionedExit"}
 	// Packages makes spark.jars.packages reach the executors of a Java or Scala application in cluster
 	// mode; Spark's DriverWrapper adds them only to the driver's class path. Its arguments are the
 	// application's jar, main class and arguments.
