@@ -36,6 +36,11 @@ func (d *leader) lossRecording() component {
 	return component{run: func(ctx context.Context) { preempt.RunLossRecorder(ctx, d.preemptionDeps()) }}
 }
 
+// unblocking returns the part of a term that keeps applications from waiting for their own stranded executors.
+func (d *leader) unblocking() component {
+	return component{run: func(ctx context.Context) { preempt.RunUnblocker(ctx, d.preemptionDeps()) }}
+}
+
 // newLoanRecorder returns the part of a term that records borrowed memory.
 func (d *leader) newLoanRecorder() *preempt.LoanRecorder {
 	return preempt.NewLoanRecorder(preempt.Deps{Log: d.log, State: d.m.fsm.State, Propose: d.m.quorum.ProposeLocal,
@@ -79,11 +84,21 @@ func (d *leader) preemptionDeps() preempt.Deps {
 			}
 			return scheduler.ServersToStop(s, d.m.scheduling, scheduler.PreemptInput{At: at, Exclude: d.excluded})
 		},
+		BlockedByStranded: func(s *fsm.State, at int64) []*fsm.App {
+			if d.health.Reconnecting() {
+				return nil
+			}
+			// A worker that is excluded now may be usable later.
+			return scheduler.BlockedByStranded(s, d.m.scheduling, scheduler.PreemptInput{At: at})
+		},
 		Responds: func(w *fsm.Worker) bool {
 			return d.health.HasSession(w.ID) && w.Health().SuspectedSince == 0
 		},
-		RetainedDrivers: d.m.cfg.Spark.RetainedDrivers,
-		Reschedule:      d.scheduling.trigger,
-		Count:           func(a preempt.Action, r fsm.PreemptReason) { d.m.metrics.Preempted(string(a), r.String()) },
+		RetainedDrivers:      d.m.cfg.Spark.RetainedDrivers,
+		RetainedApplications: d.m.cfg.Spark.RetainedApplications,
+		Reschedule:           d.scheduling.trigger,
+		Count: func(a preempt.Action, r fsm.PreemptReason) {
+			d.m.metrics.Preempted(string(a), r.String())
+		},
 	}
 }

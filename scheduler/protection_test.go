@@ -1,6 +1,7 @@
 package scheduler_test
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/firesteel/firesteel/fsm"
@@ -219,4 +220,50 @@ func TestClaimantGetsNoMoreThanItsShareBehindCommands(t *testing.T) {
 		c.endGrace(ana, v.ID)
 	}
 	wantEqual(t, "further claims", c.claims(1e6), nil)
+}
+
+// strand leaves the executors of some applications stranded by a drain that has ended.
+func (c *shared) strand(appIDs ...string) {
+	worker := c.live(appIDs[0])[0].WorkerID
+	for _, id := range appIDs {
+		c.protect(id, fsm.LossStrandedBlocks)
+	}
+	c.apply(&fsm.DecommissionWorker{ID: worker, At: c.at}, nil)
+	c.apply(&fsm.RecommissionWorker{ID: worker, At: c.at}, nil)
+}
+
+func (c *shared) blockedByStranded() (ids []string) {
+	for _, a := range scheduler.BlockedByStranded(c.state(), scheduler.Settings{}, scheduler.PreemptInput{At: c.at}) {
+		ids = append(ids, a.ID)
+	}
+	slices.Sort(ids)
+	return ids
+}
+
+func TestApplicationIsBlockedOnlyByStrandedExecutors(t *testing.T) {
+	t.Run("its own", func(t *testing.T) {
+		c := newShared(t, 1, 2)
+		ana := c.running("ana", 1, 1, executorsOf(1, 5<<10))
+		c.strand(ana)
+		wantEqual(t, "blocked", c.blockedByStranded(), []string{ana})
+		c.apply(&fsm.HoldWork{ID: ana}, nil)
+		wantEqual(t, "blocked while it is held", c.blockedByStranded(), nil)
+	})
+	t.Run("each other's", func(t *testing.T) {
+		c := newShared(t, 1, 2)
+		ana, bob := c.running("ana", 1, 1, executorsOf(1, 3<<10)), c.running("bob", 1, 1, executorsOf(1, 3<<10))
+		c.strand(ana, bob)
+		wantEqual(t, "blocked", c.blockedByStranded(), []string{ana, bob})
+		c.exitOf(bob, 0)
+		wantEqual(t, "blocked after one exit", c.blockedByStranded(), nil)
+	})
+	t.Run("work that will complete", func(t *testing.T) {
+		c := newShared(t, 1, 2)
+		ana := c.running("ana", 1, 1, executorsOf(1, 3<<10))
+		c.strand(ana)
+		c.apply(&fsm.HoldWork{ID: ana}, nil)
+		c.running("bob", 1, 1, executorsOf(1, 3<<10))
+		c.apply(&fsm.HoldWork{ID: ana, Resume: true}, nil)
+		wantEqual(t, "blocked", c.blockedByStranded(), nil)
+	})
 }

@@ -42,8 +42,11 @@ type Deps struct {
 	// milliseconds since the epoch.
 	Plan func(s *fsm.State, at int64, since func(claimantID string) int64) []fsm.Claim
 	// ServersToStop returns the idle servers whose memory other work needs.
-	ServersToStop   func(s *fsm.State, at int64) []*fsm.Driver
-	RetainedDrivers int // spark.deploy.retainedDrivers
+	ServersToStop func(s *fsm.State, at int64) []*fsm.Driver
+	// BlockedByStranded returns the applications for which stranded executors leave no capacity.
+	BlockedByStranded    func(s *fsm.State, at int64) []*fsm.App
+	RetainedDrivers      int // spark.deploy.retainedDrivers
+	RetainedApplications int // spark.deploy.retainedApplications
 	// Responds reports whether failure detection is hearing from a worker.
 	Responds func(w *fsm.Worker) bool
 	// Reschedule requests a placement pass.

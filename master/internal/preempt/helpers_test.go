@@ -120,6 +120,9 @@ func (w *world) failOver() {
 		ServersToStop: func(s *fsm.State, at int64) []*fsm.Driver {
 			return scheduler.ServersToStop(s, scheduler.Settings{}, scheduler.PreemptInput{At: at})
 		},
+		BlockedByStranded: func(s *fsm.State, at int64) []*fsm.App {
+			return scheduler.BlockedByStranded(s, scheduler.Settings{}, scheduler.PreemptInput{At: at})
+		},
 		Responds: func(w *fsm.Worker) bool { return w.Health().SuspectedSince == 0 },
 		Count:    func(a Action, _ fsm.PreemptReason) { w.locked(func() { w.counted[a]++ }) },
 	}
@@ -131,6 +134,7 @@ func (w *world) failOver() {
 	parts.Go(func() { NewServerWatcher(deps).Run(ctx) })
 	parts.Go(func() { RunWaivers(ctx, deps) })
 	parts.Go(func() { RunLossRecorder(ctx, deps) })
+	parts.Go(func() { RunUnblocker(ctx, deps) })
 	w.loans = NewLoanRecorder(deps)
 	parts.Go(func() { w.loans.Run(ctx) })
 	w.endTerm = func() {
