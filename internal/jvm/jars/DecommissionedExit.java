@@ -49,6 +49,16 @@ final class DecommissionedExit {
     conf.set(SPARK_DELAY, Integer.toString(Integer.MAX_VALUE));
   }
 
+  /** Leaves the exit to Spark again. If its thread is already sleeping, the executor exits now. */
+  void giveUp() throws ReflectiveOperationException {
+    SparkConf conf = SparkEnv.get().conf();
+    conf.remove(SPARK_DELAY);
+    conf.set(SPARK_MIGRATION, Boolean.toString(migratesBlocks));
+    if ((Boolean) decommissioned.invoke(backend)) {
+      System.exit(0);
+    }
+  }
+
   /** Returns whether the application's settings let cached blocks migrate. */
   boolean migratesBlocks() {
     return migratesBlocks;

@@ -61,11 +61,24 @@ public final class LossReporter implements Source {
         }
       } catch (ReflectiveOperationException | LinkageError e) {
         System.err.println("Cached data and barrier stages are not protected from preemption: " + e);
+        giveUp();
         return;
       } catch (Exception | OutOfMemoryError e) {
         // Try again: the driver may be slow to respond, and Spark exits if any thread has an
         // uncaught error.
       }
+    }
+  }
+
+  /** Keeps the last report from protecting the executor for ever. */
+  private void giveUp() {
+    try {
+      report("none");
+      if (exit != null) {
+        exit.giveUp();
+      }
+    } catch (IOException | ReflectiveOperationException e) {
+      System.err.println("Protection of the executor not ended: " + e);
     }
   }
 
