@@ -15,9 +15,11 @@ from pyspark.sql.functions import udf
 
 URL = os.environ["SPARK_REMOTE"]
 TARGET = "spark.executorEnv.TARGET"
-# Leaves blocks on an executor. Its argument is how it ends.
-HOLDER = """import sys
+# Leaves blocks on an executor. Its argument is how it ends. It skips Python's finalization, in which PySpark hangs if a
+# checkpoint still exists.
+HOLDER = """import atexit, os, sys
 from pyspark.sql import SparkSession
+atexit.register(os._exit, 0)
 spark = SparkSession.builder.getOrCreate()
 assert spark.range(10, numPartitions=1).cache().count() == 10
 kept = spark.range(10, numPartitions=1).localCheckpoint()
