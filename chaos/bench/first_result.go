@@ -51,7 +51,7 @@ func firstResultRows() []Row {
 			[]string{"s3", "delta", "postgresql"}, func(n *notebookBench) { n.createCatalog(); n.cells() }),
 		row("first-result-job", "a scheduled job with --connect, from its due time to its first result",
 			fmt.Sprintf("<= %vx of stock spark-submit", nightlyJobGoal), nil, (*notebookBench).jobs),
-		row("warm-server", "later scripts and repeated queries on a running server, with the private catalog",
+		row("warm-server-private", "later scripts and repeated queries on a running server",
 			"no goal; compare two versions", nil, (*notebookBench).warmServer),
 		row("warm-server-s3", "the same with a team catalog on S3", "no goal; compare two versions",
 			[]string{"s3", "delta", "postgresql"}, func(n *notebookBench) { n.createCatalog(); n.warmServer() }),
