@@ -1858,13 +1858,13 @@ const file_master_internal_connectpb_connect_proto_rawDesc = "" +
 	"sqlCommand\"?\n" +
 	"\n" +
 	"SqlCommand\x121\n" +
-	"\x05input\x18\x06 \x01(\v2\x1b.firesteel.connect.RelationR\x05input\"\xaa\x01\n" +
+	"\x05input\x18\x06 \x01(\v2\x1b.firesteel.connect.RelationR\x05input\"\xb2\x01\n" +
 	"\bRelation\x124\n" +
 	"\aproject\x18\x03 \x01(\v2\x1a.firesteel.connect.ProjectR\aproject\x12(\n" +
 	"\x03sql\x18\n" +
 	" \x01(\v2\x16.firesteel.connect.SQLR\x03sql\x12>\n" +
 	"\vshow_string\x18\x14 \x01(\v2\x1d.firesteel.connect.ShowStringR\n" +
-	"showString\"}\n" +
+	"showStringJ\x06\b\xc8\x01\x10\xc9\x01\"}\n" +
 	"\aProject\x121\n" +
 	"\x05input\x18\x01 \x01(\v2\x1b.firesteel.connect.RelationR\x05input\x12?\n" +
 	"\vexpressions\x18\x03 \x03(\v2\x1d.firesteel.connect.ExpressionR\vexpressions\"\x1b\n" +
