@@ -45,7 +45,8 @@ func (t *txn) updateCoreLoans(a *App, at int64) {
 	yields := a.Activity != AppActive && t.isPreemptible(a)
 	var changed []*Executor
 	for _, e := range list(&t.executors, seqKey(a.Seq)) {
-		lends := e.Loss == LossStrandedBlocks || e.Loss.IsData() && yields
+		onlyKeepsData := e.Loss.IsData() && yields
+		lends := e.Loss == LossStrandedBlocks || onlyKeepsData
 		if lends != e.LendsCores && !e.State.Finished() {
 			changed = append(changed, e)
 		}
@@ -67,7 +68,10 @@ func (t *txn) updateCoreLoans(a *App, at int64) {
 // isPreemptible reports whether the queue configuration lets an idle application yield.
 func (t *txn) isPreemptible(a *App) bool {
 	q := t.queue(a.Admission.Queue)
-	return q == nil || q.Preemptible && t.counters.Queues.Config.Preemption.Mode == PreemptionEnforce
+	if q == nil {
+		return true
+	}
+	return q.Preemptible && t.counters.Queues.Config.Preemption.Mode == PreemptionEnforce
 }
 
 // updateCoreLoan makes the worker of an executor agree with Executor.LendsCores.
@@ -125,7 +129,8 @@ func (s *State) checkCoreLoans(w *Worker) (errs []error) {
 	lenders := 0
 	for e := range s.ExecutorsOn(w.ID) {
 		held := w.CoresHeldBy(e)
-		if held < 0 || e.LendsCores && held > 0 {
+		keepsLentCores := e.LendsCores && held > 0
+		if held < 0 || keepsLentCores {
 			errs = append(errs, fmt.Errorf("executor %s holds %d of its %d cores", e.Key(), held, e.Cores))
 		}
 		if held != e.Cores {

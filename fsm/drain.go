@@ -119,7 +119,8 @@ func (c *EvictWorkers) apply(t *txn) (any, *Refusal) {
 // keep running unless force is set.
 func (t *txn) endDecommissioned(workerID, reason string, at int64, force bool) (ended int) {
 	for _, e := range list(&t.executorsOn, workerExecPrefix(workerID)) {
-		if e.State == ExecutorDecommissioned && (force || !e.Protected()) {
+		mayEnd := force || !e.Protected()
+		if e.State == ExecutorDecommissioned && mayEnd {
 			t.endExecutor(e, ExecutorLost, reason, nil, at, false)
 			ended++
 		}

@@ -162,7 +162,8 @@ func (t *txn) victimsOf(c Claim) (victims []*Executor, ok bool) {
 		if a, _ := t.app(v.AppID); v.Reason == PreemptIdle && a.Activity == AppActive {
 			return nil, false // it has resumed since the plan was made
 		}
-		if e.Loss == LossBarrier || v.Kill && e.Protected() {
+		killsProtected := v.Kill && e.Protected()
+		if e.Loss == LossBarrier || killsProtected {
 			return nil, false // it was reported after the plan was made
 		}
 		victims = append(victims, e)
@@ -199,7 +200,8 @@ func (t *txn) preempt(e *Executor, p *Preemption) {
 	before := e.State
 	a, _ := t.app(e.AppID)
 	mayHaveCommand := a.Native() && t.does(sparesStartingCommands)
-	p.Killed = p.Killed || before == ExecutorLaunching && !mayHaveCommand
+	hasNoWork := before == ExecutorLaunching && !mayHaveCommand
+	p.Killed = p.Killed || hasNoWork
 	e = copyExecutor(e)
 	e.State, e.Changed, e.Message, e.Preemption = ExecutorDecommissioned, p.At, "", p
 	t.putExecutor(e)

@@ -34,7 +34,8 @@ func reviseWarnings(ofSpark []string, r request, started map[string]string, serv
 	var fixed []string
 	for _, key := range slices.Sorted(maps.Keys(r.settings)) {
 		scope := appconf.ScopeOf(key)
-		isFixed := scope.Fixed() || scope == appconf.Application && rejected[key]
+		isFixedBySpark := scope == appconf.Application && rejected[key]
+		isFixed := scope.Fixed() || isFixedBySpark
 		if isFixed && !hasSetting(started, key, r.settings[key]) {
 			fixed = append(fixed, key)
 		}

@@ -200,7 +200,8 @@ func (c *Controller) skipUselessGrace(s *fsm.State, claims []fsm.Claim) {
 			}
 			a, _ := s.App(v.AppID)
 			_, reportsLoss := c.deps.Activity.Loss(e)
-			if reportsLoss && protects(s) && (!s.OfIdleServer(a) || mayReceiveBlocks(s, a)) {
+			mayHaveUnreportedBlocks := !s.OfIdleServer(a) || mayReceiveBlocks(s, a)
+			if reportsLoss && protects(s) && mayHaveUnreportedBlocks {
 				continue
 			}
 			r, known := c.deps.Activity.Executor(e)
