@@ -42,7 +42,7 @@ ENV PATH=/opt/firesteel/bin:/opt/spark/bin:/opt/venv/bin:/usr/bin:/bin \
     SPARK_HOME=/opt/spark \
     SPARK_WORKER_DIR=/var/lib/firesteel/work \
     LANG=C.UTF-8
-# Kubernetes can verify runAsNonRoot only for a number.
+# Kubernetes can verify runAsNonRoot only for a number. A worker is started as root to switch accounts; see the entrypoint.
 USER 10001:10001
 WORKDIR /var/lib/firesteel
 VOLUME /var/lib/firesteel

@@ -33,6 +33,9 @@ x-worker: &worker
   <<: *common
   restart: unless-stopped
   stop_grace_period: 30s
+  # The entrypoint gives up root, and keeps these capabilities to run each user's work under a separate account.
+  user: "0:0"
+  cap_add: [CHOWN, DAC_OVERRIDE, FOWNER, KILL, SETGID, SETUID]
   environment:
     FIRESTEEL_TOKEN_FILE: /run/firesteel/worker/token
     FIRESTEEL_TOKEN: ${WORKER_TOKEN:-}

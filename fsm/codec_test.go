@@ -198,6 +198,7 @@ func commands() []Command {
 		&AddUser{"ana", RoleSubmitter, []string{"etl"}, testSecret("a"), testToken("u1"), 1},
 		&UpdateUser{"ana", RoleOperator, true, []string{"ml"}, []string{"etl"}, 2},
 		&RotateUser{"ana", testSecret("b"), testToken("u2"), 3}, &RemoveUser{"ana", 4},
+		&ClaimAccount{"w1", "ana"},
 		&LoginUser{"bob", RoleViewer, []string{"etl"}, testSecret("c"), new(testToken("u3")), 5},
 		&LoginIdentity{Login{"cy", testIdentity("1"), RoleViewer, false, 6}, []string{"etl"}, testSecret("d"),
 			new(testToken("u4"))},
@@ -249,7 +250,7 @@ func TestCommandNumbersNeverChange(t *testing.T) {
 		210, 211, 220, 195, 230, 231, 320, 321, 322, 330, 280, 190, 420, 175, 180, 181, 182,
 		183, 184, 185, 470, 186, 101,
 		10, 11, 12, 13, 14, 20, 30, 31, 32, 33,
-		34, 35, 340, 40, 48, 41, 42, 43, 47, 44, 45, 46, 49, 50, 60, 61, 62, 63, 64,
+		34, 35, 340, 40, 48, 41, 42, 43, 47, 44, 45, 46, 49, 50, 60, 61, 62, 63, 500, 64,
 		120, 121, 122, 123, 51, 52, 53, 54, 16, 17}
 	for i, c := range commands() {
 		if numberOf(c) != want[i] {

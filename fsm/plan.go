@@ -52,7 +52,7 @@ func (p *PlanApplied) count(placed bool) {
 func (t *txn) findRoom(workerID, id string, s Shape) (w *Worker, res map[string][]string, ok bool) {
 	w, ok = t.worker(workerID)
 	if !ok || w.State != WorkerAlive || w.Restarting() || w.DiskFull() || !w.CanStart(s.Build) ||
-		!w.HasLabels(s.Labels) || w.CoresFree() < s.Cores || w.MemoryFreeMB() < s.MemoryMB || w.intrudes(id, &s) {
+		!w.Accepts(&s) || w.CoresFree() < s.Cores || w.MemoryFreeMB() < s.MemoryMB || w.intrudes(id, &s) {
 		return nil, nil, false
 	}
 	res, ok = pickAddresses(w, s.Resources)
@@ -81,7 +81,7 @@ func (t *txn) findDriverRoom(workerID string, d *Driver) (w *Worker, res map[str
 	if d.Admission.Hold != NotHeld || !t.withinLimits(driverAccount(d), d.Holdings()) {
 		return nil, nil, false
 	}
-	s := Shape{d.Build, d.Cores, d.MemoryMB, d.Needs, d.Admission.Labels}
+	s := Shape{d.Build, d.Cores, d.MemoryMB, d.Needs, d.Admission.Labels, d.Owner}
 	return t.findRoom(workerID, d.ID, s.In(t.queue(d.Admission.Queue)))
 }
 
@@ -110,6 +110,7 @@ func (t *txn) placeExecutor(p ExecutorPlacement, at int64) bool {
 	t.reserve(w, p.Cores, memoryMB, res)
 	t.useReservationOf(w.ID, a.ID, p.Cores, memoryMB)
 	t.noteShuffleUser(w.ID, a)
+	t.claimAccount(w.ID, a.Owner)
 	a = copyApp(a)
 	e := &Executor{
 		AppSeq: a.Seq, AppID: a.ID, ID: a.NextExecID, Profile: p.Profile, WorkerID: w.ID, WorkerHost: w.Host,

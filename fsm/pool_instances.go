@@ -259,6 +259,7 @@ func (t *txn) joinPool(w *Worker) {
 			took = (3*pool.StartMS + took) / 4
 		}
 		pool.StartMS = took
+		pool.SharedAccount = w.SharedAccount
 	}
 }
 

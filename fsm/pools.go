@@ -109,6 +109,8 @@ type Pool struct {
 	StartMS int64 `cbor:"10,keyasint,omitempty"`
 	// ProviderFault is the last one; nil if there has been none. States share it, so it is replaced, not changed.
 	ProviderFault *ProviderFault `cbor:"470,keyasint,omitempty"`
+	// SharedAccount is that of the last worker that has registered, and is expected of the next.
+	SharedAccount string `cbor:"500,keyasint,omitempty"`
 }
 
 // ProviderFault is a failure of a pool's provider to list or stop instances. It delays no start.

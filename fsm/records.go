@@ -58,6 +58,10 @@ type Worker struct {
 	// why it does not, if it has reported that.
 	IsolatesUsers    bool   `cbor:"80,keyasint,omitempty"`
 	IsolationProblem string `cbor:"81,keyasint,omitempty"`
+	// SharedAccount is the UID under which it runs all work, if it may serve only one user. AccountUser is that user;
+	// empty until there is one. See AccountClaim.
+	SharedAccount string `cbor:"500,keyasint,omitempty"`
+	AccountUser   string `cbor:"501,keyasint,omitempty"`
 	// Labels are what queues and applications can require of it; sorted.
 	Labels []string `cbor:"45,keyasint,omitempty"`
 
@@ -445,6 +449,8 @@ type counters struct {
 	ConfirmedTerm uint64 `cbor:"76,keyasint,omitempty"`
 	// ConnectUses is shared by States, so it is replaced. See NoteConnectUse.
 	ConnectUses []ConnectUse `cbor:"90,keyasint,omitempty"`
+	// AccountClaims is shared by States, so it is replaced.
+	AccountClaims []AccountClaim `cbor:"500,keyasint,omitempty"`
 	// Settings is nil until one has been stored.
 	Settings *SiteSettings `cbor:"392,keyasint,omitempty"`
 	// CreatedFormat is the format with which the cluster was created, and decides its defaults; 0 before format 9.

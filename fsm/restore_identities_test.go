@@ -124,7 +124,8 @@ func TestRestoreClassifiesEveryCounter(t *testing.T) {
 				"Revert ConfirmedTerm",
 			internal: "AppSeq DriverSeq EndSeq RequestSeq",
 			repeated: "NameLinking Queues Pools Settings",
-			plain:    "UsageSince UsageHoursSince Next ConnectUses CreatedFormat",
+			"the later claim of a free account is lost, and its next user takes it": "AccountClaims",
+			plain: "UsageSince UsageHoursSince Next ConnectUses CreatedFormat",
 		},
 		reflect.TypeFor[poolState](): {fresh: "Instances", internal: "LastID", repeated: "Pools"},
 		reflect.TypeFor[User](): {

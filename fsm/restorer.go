@@ -73,6 +73,7 @@ func (r *restorer) run() {
 	r.restoreNameLinking()
 	r.addAccess()
 	r.addUsers()
+	r.keepAccountClaims()
 	r.addSecrets()
 	r.addCatalogs()
 	r.skipUserNumbers()

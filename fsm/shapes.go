@@ -12,6 +12,7 @@ type Shape struct {
 	MemoryMB  int
 	Resources []ResourceAmount
 	Labels    []string // that the worker must have; sorted
+	Owner     string   // whom the worker must serve
 }
 
 // wanted is a shape and the number of profiles of live applications that want another executor of
@@ -24,7 +25,7 @@ type wanted struct {
 // Shape returns what an executor of a profile of the application needs from a worker.
 func (a *App) Shape(p *Profile) Shape {
 	s := Shape{Build: a.Build, Cores: max(p.Cores, 1), MemoryMB: p.MemoryMB, Resources: p.Resources,
-		Labels: a.Admission.Labels}
+		Labels: a.Admission.Labels, Owner: a.Owner}
 	if len(a.Admission.Secrets) > 0 {
 		s.Labels = append([]string{firesteelWorkerLabel}, s.Labels...)
 	}
@@ -48,7 +49,7 @@ func (s *Shape) AppendKey(b []byte) []byte {
 	for _, l := range s.Labels {
 		b = appendText(b, l)
 	}
-	return b
+	return appendText(b, s.Owner)
 }
 
 func appendText(b []byte, s string) []byte {

@@ -151,7 +151,12 @@ func (c *RemoveUser) apply(t *txn) (any, *Refusal) {
 		return nil, nil
 	}
 	u.Removed = max(c.At, 1)
-	return nil, t.changeUser(userChange{user: &u, revoke: true, event: history.UserRemoved, at: c.At})
+	change := userChange{user: &u, revoke: true, event: history.UserRemoved, at: c.At}
+	if refusal := t.changeUser(change); refusal != nil {
+		return nil, refusal
+	}
+	t.retireAccounts(u.Name)
+	return nil, nil
 }
 
 // LoginUser records a login through the OIDC provider in format 4. It adds the user if the name is new,

@@ -111,6 +111,7 @@ func (c *RegisterWorker) apply(t *txn) (any, *Refusal) {
 	} else if old != nil && old.Incarnation == in.Incarnation {
 		w.Recommissioned = old.Recommissioned
 	}
+	t.setAccount(w, in.SharedAccount)
 	t.joinPool(w)
 	t.putWorker(w)
 	if !c.PreviousMayRun {

@@ -11,6 +11,7 @@ import (
 	"github.com/firesteel/firesteel/internal/util/atomicfile"
 	"github.com/firesteel/firesteel/master/internal/pinning"
 	"github.com/firesteel/firesteel/master/internal/replay"
+	"github.com/firesteel/firesteel/master/users"
 )
 
 // saveOldData implements quorum.Config.SaveOldData. The backup has no keys, since those remain beside it.
@@ -31,6 +32,11 @@ func (m *Master) saveOldData(s *fsm.State) (path string, err error) {
 
 // prepareUpgrade implements quorum.Config.PrepareUpgrade.
 func (m *Master) prepareUpgrade(ctx context.Context) (notes []string, err error) {
+	if m.state().HasFormerDefaults() {
+		if err := users.CheckUpgrade(m.state(), m.cfg.Spark.Auth, now()); err != nil {
+			return nil, err
+		}
+	}
 	notes, err = pinning.Cluster(replay.Without(ctx), m.state(), &m.cfg.Spark, now(), m.quorum.ProposeLocal)
 	for _, note := range notes {
 		m.log.Warn("existing work upgraded", "change", note)

@@ -40,6 +40,7 @@ var alertsByCause = map[scheduler.Cause][]string{
 
 	scheduler.NoWorkers:          forRepair,
 	scheduler.NoRelease:          forRepair,
+	scheduler.OtherUsersAccount:  forRepair,
 	scheduler.NoLabels:           forRepair,
 	scheduler.TooLarge:           forRepair,
 	scheduler.WorkersUnconfirmed: forRepair,

@@ -85,10 +85,12 @@ func (c *capacityView) poolAvailability(p *fsm.Pool) availability {
 // notRegistered is the state of a futureWorker.
 const notRegistered fsm.WorkerState = 0
 
-// futureWorker returns the worker that an instance of a pool will have.
-func futureWorker(spec *fsm.PoolSpec, name string) *fsm.Worker {
+// futureWorker returns the worker that an instance of a pool will have. spec is the pool's, or its observedSpec.
+func futureWorker(s *fsm.State, p *fsm.Pool, spec *fsm.PoolSpec, name string) *fsm.Worker {
 	w := spec.WorkerFor(name)
 	w.State, w.Pool = notRegistered, spec.Name
+	w.SharedAccount = p.SharedAccount
+	w.AccountUser = s.AccountUser(p.SharedAccount)
 	return &w
 }
 
@@ -181,10 +183,10 @@ func (c *capacityView) futureWorkersOf(p *fsm.Pool) []*fsm.Worker {
 	}
 	spec := observedSpec(c.state, p)
 	for _, in := range supply.starting {
-		supply.future = append(supply.future, futureWorker(spec, in.Name))
+		supply.future = append(supply.future, futureWorker(c.state, p, spec, in.Name))
 	}
 	for n := range min(p.Spec.Max-supply.active, processesOfAJob) {
-		supply.future = append(supply.future, futureWorker(spec, unrequestedName(p, supply.size+n)))
+		supply.future = append(supply.future, futureWorker(c.state, p, spec, unrequestedName(p, supply.size+n)))
 	}
 	return supply.future
 }

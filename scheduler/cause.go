@@ -64,6 +64,8 @@ const (
 	Deadlocked
 	// StartFailed: the last start of a driver has failed, and the next attempt is delayed.
 	StartFailed
+	// OtherUsersAccount: the suitable workers cannot switch accounts, and their account belongs to another user.
+	OtherUsersAccount
 )
 
 var causes = [...]string{
@@ -75,6 +77,7 @@ var causes = [...]string{
 	DriverShare: "DRIVER_SHARE", Reserved: "RESERVED", Headroom: "HEADROOM", Idle: "IDLE",
 	DiskFull: "DISK_FULL", WaitsForPool: "WAITS_FOR_POOL", PoolFailing: "POOL_FAILING", CrashLoop: "CRASH_LOOP",
 	NoRoomForExecutor: "NO_ROOM_FOR_EXECUTOR", Deadlocked: "DEADLOCK", StartFailed: "START_FAILED",
+	OtherUsersAccount: "OTHER_USERS_ACCOUNT",
 }
 
 // Causes returns all causes.
@@ -102,5 +105,5 @@ func (c Cause) isOwn() bool {
 
 // NeedsOtherWorkers reports whether only other workers can help, not waiting.
 func (c Cause) NeedsOtherWorkers() bool {
-	return c == NoWorkers || c == NoRelease || c == NoLabels || c == TooLarge
+	return c == NoWorkers || c == NoRelease || c == NoLabels || c == TooLarge || c == OtherUsersAccount
 }

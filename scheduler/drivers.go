@@ -204,7 +204,7 @@ func (p *pass) nextInRing(v *view, n *fsm.Shape) (int32, bool) {
 // firstFit returns the first fitting worker by id. A search for the same shape continues where the
 // last one ended, since free capacity only shrinks during a pass.
 func (p *pass) firstFit(v *view, n *fsm.Shape) (int32, bool) {
-	key := shape{coresOfBuild{n.Build, n.Cores}, n.MemoryMB}
+	key := shape{coresOfBuild{n.Build, n.Cores}, n.MemoryMB, n.Owner}
 	start := 0
 	if isPlain(n) {
 		start = v.firstFit[key]

@@ -50,7 +50,7 @@ func (b *accounts) awaitsPool(r *request, actual *fsm.State) bool {
 	}
 	for _, p := range b.blockedLast(poolsFor(b.state, &r.Shape)) {
 		supply := b.supplyOf(p)
-		next := futureWorker(&p.Spec, unrequestedName(p, supply.size))
+		next := futureWorker(b.state, p, &p.Spec, unrequestedName(p, supply.size))
 		switch isExpected := b.poolAvailability(p) == expected; {
 		case !isFeasible(next, &r.Shape), !b.admits(r, next):
 		case !isExpected && len(supply.starting) > 0:

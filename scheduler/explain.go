@@ -269,7 +269,7 @@ func (b *accounts) appSince(a *fsm.App, profile int) int64 {
 
 func sameShape(a, b fsm.Shape) bool {
 	return a.Build == b.Build && a.Cores == b.Cores && a.MemoryMB == b.MemoryMB &&
-		slices.Equal(a.Resources, b.Resources) && slices.Equal(a.Labels, b.Labels)
+		slices.Equal(a.Resources, b.Resources) && slices.Equal(a.Labels, b.Labels) && a.Owner == b.Owner
 }
 
 // addWorkers adds the workers that come nearest, or what the workers run instead.

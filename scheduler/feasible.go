@@ -6,9 +6,9 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 )
 
-// isFeasible reports whether a worker has the Spark version and the labels of a shape.
+// isFeasible reports whether a worker has the Spark version and the labels of a shape, and serves its owner.
 func isFeasible(w *fsm.Worker, n *fsm.Shape) bool {
-	return w.CanStart(n.Build) && w.HasLabels(n.Labels)
+	return w.CanStart(n.Build) && w.Accepts(n)
 }
 
 // Fits reports whether a request of a shape can be placed on a worker now, beside its loans and reservations.
@@ -29,7 +29,7 @@ func largeEnough(w *fsm.Worker, n *fsm.Shape) bool {
 
 // couldRun reports whether a worker could run a shape if it were empty and sound. A shape without a build needs none.
 func couldRun(w *fsm.Worker, n *fsm.Shape) bool {
-	return largeEnough(w, n) && w.HasLabels(n.Labels) && (n.Build == "" || w.Runs(n.Build))
+	return largeEnough(w, n) && w.Accepts(n) && (n.Build == "" || w.Runs(n.Build))
 }
 
 // wholeShape returns the shape that takes all of a worker.

@@ -136,7 +136,8 @@ func withArrivals(s *fsm.State, instances []*fsm.Instance) (_ *fsm.State, ids ma
 		if s.Instance(in.Name) == nil {
 			arrivals = append(arrivals, &fsm.AddInstance{Name: in.Name, PoolID: in.PoolID})
 		}
-		arrivals = append(arrivals, &fsm.RegisterWorker{Worker: specs[in.PoolID].WorkerFor(in.Name)})
+		w := futureWorker(s, s.Pool(in.PoolID), specs[in.PoolID], in.Name)
+		arrivals = append(arrivals, &fsm.RegisterWorker{Worker: *w})
 		put(&ids, in.Name, true)
 	}
 	return s.Assume(arrivals...), ids

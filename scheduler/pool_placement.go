@@ -92,7 +92,7 @@ func poolsFor(s *fsm.State, n *fsm.Shape) (out []*fsm.Pool) {
 		if p.Retired || p.Spec.Max == 0 || named != "" && s.Instance(named).PoolID != p.ID {
 			continue
 		}
-		if w := observedSpec(s, p).WorkerFor(named); isFeasible(&w, n) && largeEnough(&w, n) {
+		if w := futureWorker(s, p, observedSpec(s, p), named); isFeasible(w, n) && largeEnough(w, n) {
 			out = append(out, p)
 		}
 	}

@@ -27,6 +27,7 @@ func (e *explainer) withPools(u Wait, r *request) Wait {
 			failing = cmp.Or(failing, p)
 		}
 	}
+	foreign := e.foreignPoolWorker(r)
 	switch {
 	case failing != nil && e.at >= failing.RetryAt:
 		u.Cause, u.Advice = WaitsForPool, ""
@@ -44,6 +45,8 @@ func (e *explainer) withPools(u Wait, r *request) Wait {
 		}
 	case len(e.closed) > 0 && u.Cause == WaitsForRoom:
 		u.Reason += "; the workers of a changed or removed pool get no new work"
+	case foreign != nil && u.Cause.NeedsOtherWorkers():
+		u = withForeignAccount(u, "pool "+foreign.Pool, foreign)
 	case len(e.state.Pools()) > 0 && u.Cause.NeedsOtherWorkers():
 		u.Reason += "; no pool has workers with the Spark version, size and labels that it needs (" + u.Needs + ")"
 	}

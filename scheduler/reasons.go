@@ -23,6 +23,7 @@ func (e *explainer) workersFor(n *fsm.Shape) fit {
 	requested, onlyStock := n.RequestedLabels(), false
 	var unusable *fsm.Worker // has free capacity for the shape, but gets no work
 	var lender *fsm.Worker   // would have it without its loans
+	var foreign *fsm.Worker  // large enough, but serves another user
 	var full []*fsm.Worker   // large enough, but low on disk space
 	var broken []*fsm.Worker // large enough, but its installation is unusable
 	for w := range e.state.Workers() {
@@ -37,6 +38,10 @@ func (e *explainer) workersFor(n *fsm.Shape) fit {
 		}
 		if run++; !w.HasLabels(n.Labels) {
 			onlyStock = onlyStock || w.HasLabels(requested)
+			continue
+		}
+		if !w.Serves(n.Owner) && largeEnough(w, n) {
+			foreign = w
 			continue
 		}
 		labelled++
@@ -71,6 +76,8 @@ func (e *explainer) workersFor(n *fsm.Shape) fit {
 	case run == 0:
 		u.Cause, u.Reason = NoRelease, fmt.Sprintf("no worker runs Spark build %s (%d workers are ALIVE)", n.Build,
 			alive)
+	case large == 0 && foreign != nil:
+		u.Wait = withForeignAccount(u.Wait, "worker "+foreign.ID, foreign)
 	case labelled == 0 && onlyStock:
 		u.Cause, u.Reason = NoLabels, "all suitable workers are stock Spark Workers, which cannot run Spark Connect "+
 			"servers, History Servers, drivers with uploads, or work with secrets"
@@ -108,6 +115,8 @@ func (e *explainer) workersFor(n *fsm.Shape) fit {
 				lender.MemoryBorrowedMB())
 		} else if len(broken) > 0 {
 			u.Reason += "; worker " + broken[0].ID + " has a broken installation"
+		} else if foreign != nil {
+			u.Reason += "; " + describeAccount("worker "+foreign.ID, foreign)
 		}
 	}
 	if drained > 0 {

@@ -40,7 +40,8 @@ func TestCausesThatWaitingDoesNotEnd(t *testing.T) {
 	t.Parallel()
 	got := slices.DeleteFunc(scheduler.Causes(), func(c scheduler.Cause) bool { return !c.NeedsOtherWorkers() })
 	wantEqual(t, "causes", got,
-		[]scheduler.Cause{scheduler.NoWorkers, scheduler.NoRelease, scheduler.TooLarge, scheduler.NoLabels})
+		[]scheduler.Cause{scheduler.NoWorkers, scheduler.NoRelease, scheduler.TooLarge, scheduler.NoLabels,
+			scheduler.OtherUsersAccount})
 	unknown := len(scheduler.Causes())
 	wantEqual(t, "unknown cause", scheduler.Cause(unknown).String(), fmt.Sprintf("Cause(%d)", unknown))
 	wantEqual(t, "unknown policy", (scheduler.WorkerID + 1).String(), "Policy(5)")

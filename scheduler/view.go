@@ -67,6 +67,7 @@ type coresOfBuild struct {
 type shape struct {
 	coresOfBuild
 	memory int
+	owner  string
 }
 
 // views are reused, since a new one for thousands of workers takes half a megabyte.
@@ -300,7 +301,7 @@ func (q *search) fits(s *slot) bool {
 		return false
 	}
 	q.maxMemory = max(q.maxMemory, s.memory)
-	return s.memory >= q.n.MemoryMB && s.hasResources(q.n.Resources, 1) && s.w.HasLabels(q.n.Labels)
+	return s.memory >= q.n.MemoryMB && s.hasResources(q.n.Resources, 1) && s.w.Accepts(q.n)
 }
 
 // recordFailure records a search that has looked at all workers without success.

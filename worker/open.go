@@ -281,6 +281,7 @@ func (w *Worker) openRegistries() (err error) {
 		Accounts: w.isolation.Accounts, Memory: w.isolation.Memory,
 		Migrate: spark.MigrateBlocks, Logger: w.log, Supervisor: w.cfg.Supervisor,
 		StorageDir: spark.StorageDir, LocalStorage: w.storage.OpenLocal, DiskFull: w.diskFull,
+		CurrentStorage: w.storage.Dir,
 	}
 	if err := w.isolation.OpenTemporary(&common); err != nil {
 		return err

@@ -109,7 +109,7 @@ func (f *fixture) store(v version) *stored {
 	f.register(v.name + "-live")
 
 	if v.secure {
-		f.sh(v, strings.ReplaceAll(`clusterctl tokens create --user ana --role submitter --group staff >V.valid
+		f.sh(v, strings.ReplaceAll(`clusterctl tokens create --user ana --role operator --group staff >V.valid
 			clusterctl tokens create --user bob --role viewer >V.revoked
 			clusterctl tokens revoke $(cut -d- -f4 V.revoked)
 			XDG_CONFIG_HOME=$PWD/V.config FIRESTEEL_TOKEN= clusterctl login <V.valid`, "V.", v.name+"."))

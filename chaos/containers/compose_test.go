@@ -24,6 +24,8 @@ type service struct {
 	Hostname, Command string
 	Environment       map[string]string
 	Volumes, Ports    []string
+	User              string
+	CapAdd            []string                              `yaml:"cap_add"`
 	DependsOn         map[string]struct{ Condition string } `yaml:"depends_on"`
 	Healthcheck       struct {
 		Test        []string
@@ -80,7 +82,10 @@ func (p *project) create(names ...string) {
 		if s.Hostname != "" && s.Hostname != name {
 			p.t.Fatalf("service %s has the hostname %s, which other containers cannot resolve", name, s.Hostname)
 		}
-		p.containers[name] = p.engine.create(name, env, s.Volumes)
+		c := p.engine.create(name, env, s.Volumes)
+		c.asRoot = s.User == "0:0"
+		c.capabilities = s.CapAdd
+		p.containers[name] = c
 	}
 	for _, c := range p.containers {
 		c.resolve(slices.Collect(maps.Values(p.containers))...)

@@ -55,6 +55,9 @@ type container struct {
 	env      []string
 	mounts   string // shell commands
 	main     *proc.Process
+	// asRoot replaces the image's user. As in a container runtime, only root has the capabilities, such as CHOWN.
+	asRoot       bool
+	capabilities []string
 }
 
 // create makes a container with a new IP address. Volumes are NAME:PATH[:ro].
@@ -84,14 +87,21 @@ func (c *container) resolve(known ...*container) {
 	check(c.t, os.WriteFile(filepath.Join(c.root, "etc/hosts"), []byte(hosts), 0o644))
 }
 
-// spawn starts a command in the container, as the image's user and without capabilities.
+// spawn starts a command in the container, with its user and capabilities.
 func (c *container) spawn(command ...string) *proc.Process {
 	script := `root=$1 venv=$2; echo "$3" >/proc/sys/kernel/hostname; shift 3` + "\n" + mountImage + c.image.mounts +
 		c.mounts + `exec chroot "$root" "$@"`
+	user, bounding := c.image.user, "--bounding-set=-all"
+	if c.asRoot {
+		user = "0"
+	}
+	for _, name := range c.capabilities {
+		bounding += ",+" + strings.ToLower(name)
+	}
 	p, err := c.run.Start(c.host.Place(proc.Config{Name: c.hostname, Path: "unshare", Args: slices.Concat(
 		[]string{"--mount", "--uts", "--pid", "--fork", "--kill-child", "sh", "-ec", script, "sh", c.root, c.image.venv,
-			c.hostname, "/usr/bin/setpriv", "--reuid", c.image.user, "--regid", c.image.user, "--clear-groups",
-			"--no-new-privs", "--bounding-set=-all", "--pdeathsig=KILL", "/usr/bin/env", "-i", "-C", c.image.workDir},
+			c.hostname, "/usr/bin/setpriv", "--reuid", user, "--regid", user, "--clear-groups",
+			"--no-new-privs", bounding, "--pdeathsig=KILL", "/usr/bin/env", "-i", "-C", c.image.workDir},
 		c.env, command)}))
 	check(c.t, err)
 	return p

@@ -19,10 +19,10 @@ import (
 
 var chart = filepath.Join(top, "packaging/helm/firesteel")
 
-// newStrictKubernetes returns a cluster with restricted Pod Security and a resource quota.
+// newStrictKubernetes returns a cluster with baseline Pod Security and a resource quota.
 func newStrictKubernetes(t *testing.T, sparkVersion string) *kubernetes {
 	k := newKubernetes(t, newEngine(t, buildImage(t, map[string]string{"SPARK_VERSION": sparkVersion})))
-	k.do("kubectl", "label", "namespace", "default", "pod-security.kubernetes.io/enforce=restricted")
+	k.do("kubectl", "label", "namespace", "default", "pod-security.kubernetes.io/enforce=baseline")
 	k.do("kubectl", "create", "quota", "all", "--hard=requests.cpu=100,requests.memory=100Gi")
 	return k
 }

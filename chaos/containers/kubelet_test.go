@@ -24,9 +24,13 @@ type pod struct {
 		Subdomain, ServiceAccountName string
 		Volumes                       []volume
 		Containers                    []struct {
-			Command, Args []string
-			VolumeMounts  []struct{ Name, MountPath string }
-			Env           []struct {
+			Command, Args   []string
+			SecurityContext struct {
+				RunAsUser    *int
+				Capabilities struct{ Add []string }
+			}
+			VolumeMounts []struct{ Name, MountPath string }
+			Env          []struct {
 				Name, Value string
 				ValueFrom   struct {
 					SecretKeyRef struct{ Name, Key string }
@@ -127,6 +131,8 @@ func (k *kubernetes) start(p pod) {
 	}
 	c := k.create(name, env, nil)
 	k.pods[name] = c
+	c.asRoot = spec.SecurityContext.RunAsUser != nil && *spec.SecurityContext.RunAsUser == 0
+	c.capabilities = spec.SecurityContext.Capabilities.Add
 	c.mounts = `mount -t tmpfs shm "$root/dev/shm"` + "\n"
 	for _, m := range spec.VolumeMounts {
 		v := p.Spec.Volumes[slices.IndexFunc(p.Spec.Volumes, func(v volume) bool { return v.Name == m.Name })]

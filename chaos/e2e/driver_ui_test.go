@@ -38,7 +38,7 @@ func TestDriverUIIsClosed(t *testing.T) {
 		s.must(err)
 		return response.StatusCode, string(text)
 	}
-	alice := s.admin.value("tokens", "create", "--role", "submitter", "--user", "alice")
+	alice := s.admin.value("tokens", "create", "--role", "operator", "--user", "alice")
 	for _, r := range suite.releases {
 		ports, err := proc.Ports(1)
 		s.must(err)

@@ -180,7 +180,7 @@ func TestSecureRotation(t *testing.T) {
 		"spark.ssl.standalone.enabled": "true", "spark.ssl.standalone.keyStore": newKeyStore(t, password),
 		"spark.ssl.standalone.keyStorePassword": password}))
 	s.whole()
-	token := s.admin.value("tokens", "create", "--role", "submitter", "--user", "alice")
+	token := s.admin.value("tokens", "create", "--role", "operator", "--user", "alice")
 	var jobs []*spark.Job
 	var drivers []string
 	for i, r := range suite.releases {

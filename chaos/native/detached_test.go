@@ -104,6 +104,7 @@ func (u *user) workerOf(id string) *cluster.Worker {
 func TestUsersOfASecureCluster(t *testing.T) {
 	u := newUser(t, cluster.Config{Secure: true})
 	u.env = append(u.env, "FIRESTEEL_TOKEN="+u.Secrets.Admin)
+	u.sh(`clusterctl users add ana; clusterctl users add bob`)
 	u.sh(`for who in ana:submitter bob:submitter vic:viewer; do
 		clusterctl tokens create --user ${who%:*} --role ${who#*:} 2>/dev/null >${who%:*}; done`)
 	u.expect(`run --token-file vic -- true; run --token-file vic --detach -- true; FIRESTEEL_TOKEN= run -- true`,

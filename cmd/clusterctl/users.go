@@ -77,8 +77,7 @@ func usersCommand() *cli.Command {
 			},
 			{
 				Name: "remove", Aliases: []string{"rm"}, Usage: "revoke all access of a user", ArgsUsage: "USER",
-				Description: "The user's applications and drivers keep running unless you kill them. On a terminal,\n" +
-					"the command asks; --kill=false or --yes skips the questions.",
+				Description: "The command fails while the user has applications or drivers, unless --kill is given.",
 				Flags: withConfirmation(
 					&cli.BoolFlag{Name: "kill", Usage: "also kill the user's applications and drivers"}),
 				Action: runUsersRemove,
@@ -286,16 +285,16 @@ func runUsersRemove(c *cli.Context) error {
 		prompt = promptUnlessYes(c)
 	}
 	return withUser(c, func(ctx context.Context, cl *client.Client, name string) error {
-		if err := checkDryRun(c, cl, &clusterpb.RemoveUserRequest{Name: name}); err != nil {
+		if err := checkDryRun(c, cl, &clusterpb.RemoveUserRequest{Name: name, Kill: c.Bool("kill")}); err != nil {
 			return err
 		}
 		work := affectedBy(ctx, cl, dependents.User, name)
-		work.print(c, "Schedules stop until you hand them over with clusterctl schedule transfer. Other work keeps "+
-			"running unless you kill it.")
+		work.print(c, "Schedules stop until you hand them over with clusterctl schedule transfer. Other work must "+
+			"end first, or is killed by --kill.")
 		if proceed, err := approve(c, prompt != nil && work.schedules().needsApproval()); !proceed {
 			return err
 		}
-		change, err := users.Remove(ctx, clusterpb.NewUsersClient(cl), name, c.Bool("kill"), prompt)
+		change, err := users.Remove(ctx, clusterpb.NewUsersClient(cl), name, c.Bool("kill"))
 		if err != nil {
 			return err
 		}

@@ -13,10 +13,12 @@ func IsolationWarning(s *fsm.State) string {
 	const listed = 3
 	var problems []string
 	count := 0
+	mixesUsers := false
 	for w := range s.Workers() {
 		if w.IsolatesUsers || w.State == fsm.WorkerDead {
 			continue
 		}
+		mixesUsers = mixesUsers || w.SharedAccount == ""
 		if count++; count <= listed {
 			problems = append(problems, w.ID+": "+isolationProblem(w))
 		}
@@ -30,8 +32,12 @@ func IsolationWarning(s *fsm.State) string {
 	} else if count > listed {
 		problems = append(problems, fmt.Sprintf("and %d more", count-listed))
 	}
-	return fmt.Sprintf("%s cannot isolate users by Unix account, so users can read each other's files and secrets "+
-		"there (%s)", subject, strings.Join(problems, "; "))
+	consequence := "so only one user can run work there"
+	if mixesUsers {
+		consequence = "so users can read each other's files and secrets there"
+	}
+	return fmt.Sprintf("%s cannot isolate users by Unix account, %s (%s)", subject, consequence,
+		strings.Join(problems, "; "))
 }
 
 func isolationProblem(w *fsm.Worker) string {

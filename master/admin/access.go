@@ -89,6 +89,11 @@ func (a Access) CreateToken(ctx context.Context, r *clusterpb.CreateTokenRequest
 	if err != nil {
 		return nil, status.Error(codes.InvalidArgument, err.Error())
 	}
+	if role == fsm.RoleSubmitter {
+		if err := users.CheckSubmitter(state, a.deps.Settings.Auth, user); err != nil {
+			return nil, status.Error(codes.FailedPrecondition, err.Error())
+		}
+	}
 	if u, managed := state.User(user); managed {
 		if role > u.Role {
 			return nil, status.Errorf(codes.FailedPrecondition, "user %s has the role %s, so a token cannot grant %s: "+

@@ -3496,6 +3496,8 @@ type Hello struct {
 	// It runs each managed user's processes under a separate Unix account. If not, isolation_problem says why.
 	IsolatesUsers    bool   `protobuf:"varint,80,opt,name=isolates_users,json=isolatesUsers,proto3" json:"isolates_users,omitempty"`
 	IsolationProblem string `protobuf:"bytes,81,opt,name=isolation_problem,json=isolationProblem,proto3" json:"isolation_problem,omitempty"`
+	// The UID under which it runs the work of all users, if it cannot separate them. It then serves only one user.
+	SharedAccount string `protobuf:"bytes,500,opt,name=shared_account,json=sharedAccount,proto3" json:"shared_account,omitempty"`
 	// Set if it has a supervisor, and so can be reloaded. If not, reload_problem says why.
 	Agent         *Agent `protobuf:"bytes,110,opt,name=agent,proto3" json:"agent,omitempty"`
 	ReloadProblem string `protobuf:"bytes,111,opt,name=reload_problem,json=reloadProblem,proto3" json:"reload_problem,omitempty"`
@@ -3715,6 +3717,13 @@ func (x *Hello) GetIsolatesUsers() bool {
 func (x *Hello) GetIsolationProblem() string {
 	if x != nil {
 		return x.IsolationProblem
+	}
+	return ""
+}
+
+func (x *Hello) GetSharedAccount() string {
+	if x != nil {
+		return x.SharedAccount
 	}
 	return ""
 }
@@ -5238,6 +5247,10 @@ type LaunchExecutor struct {
 	OwnerGroups []string `protobuf:"bytes,150,rep,name=owner_groups,json=ownerGroups,proto3" json:"owner_groups,omitempty"`
 	// Set with owner_groups if the cluster has several worker hosts, so a local directory cannot be shared.
 	SeveralHosts bool `protobuf:"varint,151,opt,name=several_hosts,json=severalHosts,proto3" json:"several_hosts,omitempty"`
+	// Set if the owner still has processes on a worker that cannot switch accounts, which must keep their files.
+	OwnerOnSharedAccount bool `protobuf:"varint,500,opt,name=owner_on_shared_account,json=ownerOnSharedAccount,proto3" json:"owner_on_shared_account,omitempty"`
+	// The directory of a managed owner, relative to the storage directory.
+	UserDir string `protobuf:"bytes,501,opt,name=user_dir,json=userDir,proto3" json:"user_dir,omitempty"`
 	// In addition to memory_mb, which is the heap. Unset for a record from before state format 6.
 	NonHeap *NonHeapMemory `protobuf:"bytes,190,opt,name=non_heap,json=nonHeap,proto3" json:"non_heap,omitempty"`
 	// The values of the secrets that the application refers to, by environment variable.
@@ -5379,6 +5392,20 @@ func (x *LaunchExecutor) GetSeveralHosts() bool {
 		return x.SeveralHosts
 	}
 	return false
+}
+
+func (x *LaunchExecutor) GetOwnerOnSharedAccount() bool {
+	if x != nil {
+		return x.OwnerOnSharedAccount
+	}
+	return false
+}
+
+func (x *LaunchExecutor) GetUserDir() string {
+	if x != nil {
+		return x.UserDir
+	}
+	return ""
 }
 
 func (x *LaunchExecutor) GetNonHeap() *NonHeapMemory {
@@ -5734,6 +5761,8 @@ type LaunchDriver struct {
 	OwnerGroups []string `protobuf:"bytes,150,rep,name=owner_groups,json=ownerGroups,proto3" json:"owner_groups,omitempty"`
 	// It is also set without owner_groups.
 	SeveralHosts bool `protobuf:"varint,151,opt,name=several_hosts,json=severalHosts,proto3" json:"several_hosts,omitempty"`
+	// Set if the owner still has processes on a worker that cannot switch accounts, which must keep their files.
+	OwnerOnSharedAccount bool `protobuf:"varint,500,opt,name=owner_on_shared_account,json=ownerOnSharedAccount,proto3" json:"owner_on_shared_account,omitempty"`
 	// Of an on-demand server: its kind, and the secret that it requires of clients.
 	Service       string `protobuf:"bytes,100,opt,name=service,proto3" json:"service,omitempty"`
 	ServiceSecret []byte `protobuf:"bytes,101,opt,name=service_secret,json=serviceSecret,proto3" json:"service_secret,omitempty"`
@@ -5915,6 +5944,13 @@ func (x *LaunchDriver) GetOwnerGroups() []string {
 func (x *LaunchDriver) GetSeveralHosts() bool {
 	if x != nil {
 		return x.SeveralHosts
+	}
+	return false
+}
+
+func (x *LaunchDriver) GetOwnerOnSharedAccount() bool {
+	if x != nil {
+		return x.OwnerOnSharedAccount
 	}
 	return false
 }
@@ -7738,7 +7774,7 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\rinstallations\x18_ \x01(\v2#.firesteel.cluster.v1.InstallationsH\x00R\rinstallations\x12Q\n" +
 	"\x10no_shuffle_files\x18\xb4\x01 \x01(\v2$.firesteel.cluster.v1.NoShuffleFilesH\x00R\x0enoShuffleFiles\x12?\n" +
 	"\astorage\x18\xc8\x01 \x01(\v2\".firesteel.cluster.v1.StorageReplyH\x00R\astorageB\t\n" +
-	"\amessage\"\x97\r\n" +
+	"\amessage\"\xbf\r\n" +
 	"\x05Hello\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x12\n" +
@@ -7764,7 +7800,8 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\bhostname\x18\x14 \x01(\tR\bhostname\x12\x16\n" +
 	"\x06labels\x18- \x03(\tR\x06labels\x12%\n" +
 	"\x0eisolates_users\x18P \x01(\bR\risolatesUsers\x12+\n" +
-	"\x11isolation_problem\x18Q \x01(\tR\x10isolationProblem\x121\n" +
+	"\x11isolation_problem\x18Q \x01(\tR\x10isolationProblem\x12&\n" +
+	"\x0eshared_account\x18\xf4\x03 \x01(\tR\rsharedAccount\x121\n" +
 	"\x05agent\x18n \x01(\v2\x1b.firesteel.cluster.v1.AgentR\x05agent\x12%\n" +
 	"\x0ereload_problem\x18o \x01(\tR\rreloadProblem\x12$\n" +
 	"\rdisk_pressure\x18\xa0\x01 \x01(\tR\fdiskPressure\x12I\n" +
@@ -7895,7 +7932,7 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"cluster_id\x18\x05 \x01(\tR\tclusterId\x12:\n" +
 	"\amasters\x18\x06 \x01(\v2 .firesteel.cluster.v1.MasterListR\amasters\x12#\n" +
 	"\rrestored_from\x18\a \x01(\tR\frestoredFrom\x12\"\n" +
-	"\fconnect_port\x18\xb6\x02 \x01(\x05R\vconnectPort\"\x93\a\n" +
+	"\fconnect_port\x18\xb6\x02 \x01(\x05R\vconnectPort\"\xe7\a\n" +
 	"\x0eLaunchExecutor\x12\x15\n" +
 	"\x06app_id\x18\x01 \x01(\tR\x05appId\x12\x1f\n" +
 	"\vexecutor_id\x18\x02 \x01(\x05R\n" +
@@ -7913,7 +7950,9 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\x17owner_secret_generation\x18) \x01(\x05R\x15ownerSecretGeneration\x12!\n" +
 	"\fowner_number\x18P \x01(\rR\vownerNumber\x12\"\n" +
 	"\fowner_groups\x18\x96\x01 \x03(\tR\vownerGroups\x12$\n" +
-	"\rseveral_hosts\x18\x97\x01 \x01(\bR\fseveralHosts\x12?\n" +
+	"\rseveral_hosts\x18\x97\x01 \x01(\bR\fseveralHosts\x126\n" +
+	"\x17owner_on_shared_account\x18\xf4\x03 \x01(\bR\x14ownerOnSharedAccount\x12\x1a\n" +
+	"\buser_dir\x18\xf5\x03 \x01(\tR\auserDir\x12?\n" +
 	"\bnon_heap\x18\xbe\x01 \x01(\v2#.firesteel.cluster.v1.NonHeapMemoryR\anonHeap\x12j\n" +
 	"\x10secret_variables\x18\xac\x02 \x03(\v29.firesteel.cluster.v1.LaunchExecutor.SecretVariablesEntryB\x03\x80\x01\x01R\x0fsecretVariables\x1a]\n" +
 	"\x0eResourcesEntry\x12\x10\n" +
@@ -7942,7 +7981,7 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"executorId\x129\n" +
 	"\x05state\x18\x03 \x01(\x0e2#.firesteel.cluster.v1.ExecutorStateR\x05state\"\x14\n" +
 	"\x12DecommissionWorker\"\x14\n" +
-	"\x12RecommissionWorker\"\xe0\v\n" +
+	"\x12RecommissionWorker\"\x98\f\n" +
 	"\fLaunchDriver\x12\x1b\n" +
 	"\tdriver_id\x18\x01 \x01(\tR\bdriverId\x12\x15\n" +
 	"\x06run_id\x18\x02 \x01(\tR\x05runId\x12\x18\n" +
@@ -7961,7 +8000,8 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\x17owner_secret_generation\x18) \x01(\x05R\x15ownerSecretGeneration\x12!\n" +
 	"\fowner_number\x18P \x01(\rR\vownerNumber\x12\"\n" +
 	"\fowner_groups\x18\x96\x01 \x03(\tR\vownerGroups\x12$\n" +
-	"\rseveral_hosts\x18\x97\x01 \x01(\bR\fseveralHosts\x12\x18\n" +
+	"\rseveral_hosts\x18\x97\x01 \x01(\bR\fseveralHosts\x126\n" +
+	"\x17owner_on_shared_account\x18\xf4\x03 \x01(\bR\x14ownerOnSharedAccount\x12\x18\n" +
 	"\aservice\x18d \x01(\tR\aservice\x12%\n" +
 	"\x0eservice_secret\x18e \x01(\fR\rserviceSecret\x12?\n" +
 	"\bnon_heap\x18\xbe\x01 \x01(\v2#.firesteel.cluster.v1.NonHeapMemoryR\anonHeap\x12\x17\n" +

@@ -31,10 +31,12 @@ type StorageUser struct {
 	// Empty on a cluster without authentication.
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// The number of a managed user; 0 for others.
-	Number        uint32   `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"`
-	Groups        []string `protobuf:"bytes,3,rep,name=groups,proto3" json:"groups,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Number uint32   `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"`
+	Groups []string `protobuf:"bytes,3,rep,name=groups,proto3" json:"groups,omitempty"`
+	// As LaunchDriver.owner_on_shared_account.
+	OnSharedAccount bool `protobuf:"varint,500,opt,name=on_shared_account,json=onSharedAccount,proto3" json:"on_shared_account,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *StorageUser) Reset() {
@@ -86,6 +88,13 @@ func (x *StorageUser) GetGroups() []string {
 		return x.Groups
 	}
 	return nil
+}
+
+func (x *StorageUser) GetOnSharedAccount() bool {
+	if x != nil {
+		return x.OnSharedAccount
+	}
+	return false
 }
 
 // StorageEntry is a file or a directory, with the space that it uses.
@@ -890,11 +899,12 @@ var File_rpc_clusterpb_storage_proto protoreflect.FileDescriptor
 
 const file_rpc_clusterpb_storage_proto_rawDesc = "" +
 	"\n" +
-	"\x1brpc/clusterpb/storage.proto\x12\x14firesteel.cluster.v1\"Q\n" +
+	"\x1brpc/clusterpb/storage.proto\x12\x14firesteel.cluster.v1\"~\n" +
 	"\vStorageUser\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\rR\x06number\x12\x16\n" +
-	"\x06groups\x18\x03 \x03(\tR\x06groups\"\x86\x01\n" +
+	"\x06groups\x18\x03 \x03(\tR\x06groups\x12+\n" +
+	"\x11on_shared_account\x18\xf4\x03 \x01(\bR\x0fonSharedAccount\"\x86\x01\n" +
 	"\fStorageEntry\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x1c\n" +
 	"\tdirectory\x18\x02 \x01(\bR\tdirectory\x12\x14\n" +

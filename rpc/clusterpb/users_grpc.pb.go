@@ -49,7 +49,7 @@ type UsersClient interface {
 	UpdateUser(ctx context.Context, in *UpdateUserRequest, opts ...grpc.CallOption) (*UserReply, error)
 	// RotateUser replaces the user's tokens and Spark secret. Live work keeps its secret.
 	RotateUser(ctx context.Context, in *RotateUserRequest, opts ...grpc.CallOption) (*UserReply, error)
-	// RemoveUser revokes all access. It may be repeated, for example to kill the user's work later.
+	// RemoveUser revokes all access. It fails while the user has work, unless it is asked to kill that.
 	RemoveUser(ctx context.Context, in *RemoveUserRequest, opts ...grpc.CallOption) (*UserReply, error)
 	// LinkUser lets an account at the OIDC provider log in as the user, with the user's role. It replaces any other link.
 	LinkUser(ctx context.Context, in *LinkUserRequest, opts ...grpc.CallOption) (*UserReply, error)
@@ -184,7 +184,7 @@ type UsersServer interface {
 	UpdateUser(context.Context, *UpdateUserRequest) (*UserReply, error)
 	// RotateUser replaces the user's tokens and Spark secret. Live work keeps its secret.
 	RotateUser(context.Context, *RotateUserRequest) (*UserReply, error)
-	// RemoveUser revokes all access. It may be repeated, for example to kill the user's work later.
+	// RemoveUser revokes all access. It fails while the user has work, unless it is asked to kill that.
 	RemoveUser(context.Context, *RemoveUserRequest) (*UserReply, error)
 	// LinkUser lets an account at the OIDC provider log in as the user, with the user's role. It replaces any other link.
 	LinkUser(context.Context, *LinkUserRequest) (*UserReply, error)

@@ -235,23 +235,23 @@ var needed = []struct {
 }{
 	{unix.CAP_CHOWN, "CAP_CHOWN"}, {unix.CAP_DAC_OVERRIDE, "CAP_DAC_OVERRIDE"}, {unix.CAP_FOWNER, "CAP_FOWNER"},
 	{unix.CAP_KILL, "CAP_KILL"}, {unix.CAP_SETGID, "CAP_SETGID"}, {unix.CAP_SETUID, "CAP_SETUID"},
-	{unix.CAP_SYS_PTRACE, "CAP_SYS_PTRACE"}, // to read the process tags, see package guard
 }
 
 // missingCapabilities returns those that this process does not have. Root in a container may miss
 // some, too.
 func missingCapabilities() (names []string) {
-	header := unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}
-	var have [2]unix.CapUserData
-	if err := unix.Capget(&header, &have[0]); err != nil {
-		return []string{err.Error()}
-	}
 	for _, c := range needed {
-		if have[c.number/32].Effective&(1<<(c.number%32)) == 0 {
+		if !hasCapability(c.number) {
 			names = append(names, c.name)
 		}
 	}
 	return names
+}
+
+func hasCapability(number int) bool {
+	header := unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}
+	var have [2]unix.CapUserData
+	return unix.Capget(&header, &have[0]) == nil && have[number/32].Effective&(1<<(number%32)) != 0
 }
 
 // canEnter reports why an account cannot reach what is in a directory. One that is still to be made is

@@ -49,6 +49,7 @@ func New(settings config.RunAs, dirs ...string) (*Accounts, error) {
 	for _, name := range configuredNames(settings) {
 		errs = append(errs, a.check(name, dirs))
 	}
+	errs = append(errs, checkDistinct(settings))
 	if err := errors.Join(errs...); err != nil {
 		return nil, err
 	}
@@ -56,6 +57,26 @@ func New(settings config.RunAs, dirs ...string) (*Accounts, error) {
 		return a, a.privileged()
 	}
 	return a, nil
+}
+
+// checkDistinct returns an error if the settings map two users to one account, without turning isolation off.
+func checkDistinct(settings config.RunAs) error {
+	if settings.NoIsolation {
+		return nil
+	}
+	holders := map[uint32]string{}
+	for _, user := range slices.Sorted(maps.Keys(settings.Accounts)) {
+		account, err := Lookup(settings.Accounts[user])
+		if err != nil {
+			continue // check reports it
+		}
+		if first, taken := holders[account.UID]; taken {
+			return fmt.Errorf("%s: users %s and %s would share the account %s: give each an account, or set "+
+				"spark.firesteel.worker.isolateUsers=false", key, first, user, account)
+		}
+		holders[account.UID] = user
+	}
+	return nil
 }
 
 func configuredNames(settings config.RunAs) []string {

@@ -15,10 +15,7 @@ import (
 // Managed users need no accounts on the worker's host. Each has a number that the cluster never reuses, and
 // runs as the UID and GID base+number, which is the same on all workers.
 
-const (
-	keyIsolate = "spark.firesteel.worker.isolateUsers"
-	keyUIDBase = "spark.firesteel.worker.uidBase"
-)
+const keyUIDBase = "spark.firesteel.worker.uidBase"
 
 // Privileged reports whether this process can run programs as other accounts.
 func Privileged() bool { return len(missingCapabilities()) == 0 }
@@ -32,7 +29,7 @@ func (a *Accounts) generate(number uint32) *Account {
 // checkManaged returns why managed users cannot get accounts of their own. It changes nothing on the host.
 func (a *Accounts) checkManaged(dirs []string) error {
 	if a.settings.NoIsolation {
-		return errors.New(keyIsolate + " is false")
+		return errors.New(fsm.IsolationTurnedOff)
 	}
 	if missing := missingCapabilities(); len(missing) > 0 {
 		return fmt.Errorf("the worker is not privileged: run it as root, or give it %s", strings.Join(missing, ", "))
@@ -55,10 +52,23 @@ func (a *Accounts) IsolationProblem() error {
 	if a == nil { // as for the other methods, everything runs as the worker's own account
 		return errors.New("the worker has no accounts")
 	}
-	if s := a.settings; s.NoIsolation && s.ByUser() && (s.Others == "" || s.Others == config.SameName) {
+	hasDefault := a.settings.Others != "" && a.settings.Others != config.SameName
+	if a.settings.ByUser() && !hasDefault {
 		return nil // the operator maps each user
 	}
 	return a.unmanaged
+}
+
+// SharedAccount returns the UID that all managed users would share, so that the worker may serve only one of them. It
+// returns "" if the worker separates them, or if its operator lets them share an account.
+func (a *Accounts) SharedAccount() string {
+	if a == nil || a.IsolationProblem() == nil || a.settings.NoIsolation {
+		return ""
+	}
+	if others, _ := a.For(""); others != nil { // New has checked the default account
+		return strconv.FormatUint(uint64(others.UID), 10)
+	}
+	return strconv.Itoa(os.Geteuid())
 }
 
 // ForUser is like For for a user who may be managed; number is 0 for one who is not. A managed user gets a

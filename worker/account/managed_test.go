@@ -134,3 +134,38 @@ func TestNamesAreRegistered(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyTheOperatorLetsUsersShareAnAccount(t *testing.T) {
+	t.Parallel()
+	needRoot(t)
+	closed := t.TempDir()
+	if err := os.Chmod(closed, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct {
+		name      string
+		settings  config.RunAs
+		dir, want string
+	}{
+		{"generated accounts", config.RunAs{}, "/", ""},
+		{"the worker's own account", config.RunAs{}, closed, fmt.Sprint(os.Geteuid())},
+		{"turned off", config.RunAs{NoIsolation: true}, closed, ""},
+	} {
+		a, err := New(c.settings, c.dir)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := a.SharedAccount(); got != c.want {
+			t.Errorf("%s: shared account = %q, want %q", c.name, got, c.want)
+		}
+	}
+
+	same := config.RunAs{Accounts: map[string]string{"ana": "70001", "bob": "70001:70002"}}
+	if _, err := New(same); !strings.Contains(fmt.Sprint(err), "users ana and bob would share the account") {
+		t.Errorf("two users with one UID: error = %v, want a refusal", err)
+	}
+	same.NoIsolation = true
+	if _, err := New(same); err != nil {
+		t.Errorf("two users with one UID and isolation turned off: %v", err)
+	}
+}

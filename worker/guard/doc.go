@@ -12,7 +12,7 @@
 // worker of the same work directory calls [Sweep].
 //
 // A process escapes only if it has removed the tag from its environment and left its session. The
-// worker needs CAP_KILL and CAP_SYS_PTRACE for children that run as other users. The package does
+// worker needs [account.Privileged] for children that run as other users. The package does
 // not start the worker's children and knows nothing of executors and drivers. Linux only.
 //
 // A lease ends at an [Instant] of CLOCK_BOOTTIME, which worker and reaper share and which advances

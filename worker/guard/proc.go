@@ -7,14 +7,16 @@ import (
 	"strconv"
 
 	"github.com/firesteel/firesteel/internal/util/procstat"
+	"github.com/firesteel/firesteel/worker/account"
 	"golang.org/x/sys/unix"
 )
 
 // environmentVariable returns a variable of the environment that a process was started with. It
 // reads 4 MiB at most: a driver's environment may contain the whole one of its submitter.
 func environmentVariable(pid int, name string) (string, bool) {
-	f, err := os.Open("/proc/" + strconv.Itoa(pid) + "/environ")
-	if err != nil {
+	var f *os.File
+	account.Inspect(pid, func() { f, _ = os.Open("/proc/" + strconv.Itoa(pid) + "/environ") })
+	if f == nil {
 		return "", false // it has ended, or belongs to another user
 	}
 	defer f.Close()

@@ -48,6 +48,8 @@ type Config struct {
 	StorageDir string
 	// LocalStorage returns the directory that replaces it on a cluster with one host. It may be nil.
 	LocalStorage func() (string, error)
+	// CurrentStorage returns the shared or the local directory, without creating it. It may be nil.
+	CurrentStorage func() string
 	// DiskFull reports whether a local directory is nearly full. It may be nil.
 	DiskFull func(localDir string) bool
 

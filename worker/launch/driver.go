@@ -58,6 +58,7 @@ type DriverSpec struct {
 	OwnerGroups []string
 	// SeveralHosts is set if the cluster has several worker hosts.
 	SeveralHosts bool
+	FormerFiles  FormerFiles
 	// Secrets are added to the environment of its process.
 	Secrets SecretVariables
 	// Catalogs are the stored team catalogs that it can select, and Catalog names its own; "" for none.

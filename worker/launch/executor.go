@@ -35,6 +35,7 @@ type ExecutorSpec struct {
 	OwnerGroups []string
 	// SeveralHosts is set with OwnerGroups if the cluster has several worker hosts.
 	SeveralHosts bool
+	FormerFiles  FormerFiles
 	// Secrets are added to the environment of its process.
 	Secrets SecretVariables
 }

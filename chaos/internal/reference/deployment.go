@@ -48,7 +48,7 @@ type Config struct {
 	Properties string
 	// Loopback selects the deployment without namespaces even as root.
 	Loopback bool
-	// TokensOnly gives ana and bob tokens instead of making them managed users.
+	// TokensOnly gives ana and bob operators' tokens instead of making them managed users.
 	TokensOnly bool
 	// Keep retains the logs and the hosts' files even after a success.
 	Keep bool
@@ -209,7 +209,7 @@ printf '{"name": "gpu", "addresses": [%%s]}\n' "$(seq -s, -f '"%%g"' 0 %d)"
 // addUser adds the number-th managed user, who runs the login command that this prints.
 func (d *Deployment) addUser(number int, name string) *User {
 	if d.config.TokensOnly {
-		token := findToken(d.Admin.Output("clusterctl tokens create --role submitter --user "+name), "user")
+		token := findToken(d.Admin.Output("clusterctl tokens create --role operator --user "+name), "user")
 		u := &User{Account: d.Admin.Host.AddAccount(name), Token: token, RunsAs: workerAccount}
 		if d.usesSetup() {
 			u.RunsAs = "nobody"

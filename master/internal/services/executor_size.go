@@ -86,7 +86,7 @@ func (z *sizing) addWorkers(s *fsm.State, q submission.ServerRequest) {
 		labels = slices.Concat(labels, queue.Labels)
 	}
 	add := func(w *fsm.Worker) {
-		if !w.Runs(q.Build) || !w.HasLabels(labels) || z.slots(w, fsm.Amount{}).executors < 1 {
+		if !w.Runs(q.Build) || !w.HasLabels(labels) || !w.Serves(q.Owner) || z.slots(w, fsm.Amount{}).executors < 1 {
 			return
 		}
 		if slots := z.slots(w, taken); slots.executors > 0 {

@@ -78,7 +78,7 @@ func (p *Spares) hasRoom(s *fsm.State, spec Spec, admitted fsm.Admission) bool {
 		}
 	}
 	driver, executor := p.m.sizes(p.m.request(spec).Properties)
-	shape := fsm.Shape{Build: spec.Build, Labels: admitted.Labels}
+	shape := fsm.Shape{Build: spec.Build, Labels: admitted.Labels, Owner: p.m.deps.Submission.OwnerFor(spec.By.User)}
 	if queues := s.QueueConfig(); queues != nil {
 		queue, _ := queues.Queue(admitted.Queue)
 		shape = shape.In(queue)

@@ -11,7 +11,9 @@ libraries: []
 
 # spark-defaults.conf of masters and workers, such as {spark.deploy.defaultCores: 8}. Applications can read it.
 properties: {}
-# Added to the security context of all pods. The defaults meet the restricted Pod Security Standard, with UID 10001.
+# Added to the security context of all pods. By default, masters meet the restricted Pod Security Standard, with UID 10001,
+# and workers the baseline one, to run each user's work under a separate account. With runAsNonRoot or runAsUser,
+# workers meet the restricted standard too, but serve only one user.
 # A field that is set to "" is left out.
 podSecurityContext: {}
 

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/firesteel/firesteel/worker/account"
 	"github.com/firesteel/firesteel/worker/cleanup"
 	"golang.org/x/sys/unix"
 )
@@ -145,6 +146,10 @@ func (w *walk) add(dev uint64, st *unix.Stat_t, freeable bool) bool {
 // deletedFiles adds the files that a process has open after they were deleted, if they are on one of these
 // devices.
 func (w *walk) deletedFiles(pid int, devices []uint64) {
+	account.Inspect(pid, func() { w.addDeleted(pid, devices) })
+}
+
+func (w *walk) addDeleted(pid int, devices []uint64) {
 	dir := "/proc/" + strconv.Itoa(pid) + "/fd"
 	fds, _ := os.ReadDir(dir)
 	for _, fd := range fds {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/firesteel/firesteel/worker/account"
 	"github.com/firesteel/firesteel/worker/internal/hostview"
 	"github.com/firesteel/firesteel/worker/internal/usertmp"
 	"github.com/prometheus/procfs"
@@ -114,13 +115,18 @@ func creationTime(path string) (at time.Time, known bool) {
 // writtenFiles returns the paths that processes have open for writing, as the processes see them.
 func writtenFiles(pids []int) (paths []string) {
 	for _, pid := range pids {
-		dir := "/proc/" + strconv.Itoa(pid) + "/fd"
-		fds, _ := os.ReadDir(dir) // the process may have exited
-		for _, fd := range fds {
-			if info, err := fd.Info(); err == nil && info.Mode()&0o200 != 0 {
-				target, _ := os.Readlink(filepath.Join(dir, fd.Name()))
-				paths = append(paths, target)
-			}
+		account.Inspect(pid, func() { paths = append(paths, writtenBy(pid)...) })
+	}
+	return paths
+}
+
+func writtenBy(pid int) (paths []string) {
+	dir := "/proc/" + strconv.Itoa(pid) + "/fd"
+	fds, _ := os.ReadDir(dir) // the process may have exited
+	for _, fd := range fds {
+		if info, err := fd.Info(); err == nil && info.Mode()&0o200 != 0 {
+			target, _ := os.Readlink(filepath.Join(dir, fd.Name()))
+			paths = append(paths, target)
 		}
 	}
 	return paths

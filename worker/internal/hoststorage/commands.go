@@ -50,7 +50,7 @@ func (s *Storage) Handle(c *clusterpb.StorageCommand) {
 	}
 	s.deps.Go(func(ctx context.Context) {
 		defer running.Add(-1)
-		dir, deadline := s.storageDir(), time.Now().Add(storageBudget)
+		dir, deadline := s.Dir(), time.Now().Add(storageBudget)
 		respond(mountcall.Get(ctx, dir, storageTimeout, func() (*clusterpb.StorageReply, error) {
 			return s.accessStorage(dir, c, deadline)
 		}))
@@ -87,11 +87,18 @@ func (s *Storage) accessStorage(dir string, c *clusterpb.StorageCommand, deadlin
 	if err != nil {
 		return nil, err
 	}
+	if user.GetNumber() != 0 {
+		own := filepath.Join(dir, c.GetUserDir())
+		if err := storagedir.HandOver(own, runAs, user.GetOnSharedAccount()); err != nil {
+			return nil, err
+		}
+	}
 	if w := c.GetWrite(); w != nil && w.GetOffset() == 0 {
 		if dir, err = s.prepareUpload(); err != nil {
 			return nil, err
 		}
 	}
+	sharesAccount := user.GetNumber() != 0 && s.deps.Accounts.SharedAccount() != ""
 	var joinErr error
 	// Only a launch knows whether local storage may have the directories of groups.
 	if _, err := os.Stat(filepath.Join(dir, storage.Groups)); err == nil || s.deps.Spark.StorageDir != "" {
@@ -108,7 +115,9 @@ func (s *Storage) accessStorage(dir string, c *clusterpb.StorageCommand, deadlin
 			return err
 		}
 		path, err := storagedir.Relative(dir, request.GetPath())
-		if err == nil && c.GetRemove() && !isOwn(path, c) {
+		// Without an account of the user's own, the permissions would let a listing show the files of others.
+		ownOnly := c.GetRemove() || sharesAccount
+		if err == nil && ownOnly && !isOwn(path, c) {
 			err = notOwn(path)
 		}
 		if err == nil && c.GetRemove() {

@@ -22,7 +22,7 @@ const maxReportedEntries = 100
 
 // Examine returns a report for clusterctl doctor that has only the fields about storage.
 func (s *Storage) Examine(ctx context.Context, r *clusterpb.ExamineMachine) *clusterpb.MachineReport {
-	dir, shared := s.storageDir(), s.deps.Spark.StorageDir != ""
+	dir, shared := s.Dir(), s.deps.Spark.StorageDir != ""
 	out := &clusterpb.MachineReport{}
 	if shared || len(s.deps.Homes.List()) > 0 {
 		out.Storage = &clusterpb.StorageReport{Dir: validtext.Of(dir), Shared: shared, Address: s.deps.Spark.Host}
@@ -77,7 +77,7 @@ func (s *Storage) storageIsOn(dirs ...string) bool {
 	}
 	own := s.device.Load()
 	if s.deps.Spark.StorageDir == "" {
-		own = device(s.storageDir())
+		own = device(s.Dir())
 	}
 	return own != 0 && slices.ContainsFunc(dirs, func(dir string) bool { return device(dir) == own })
 }

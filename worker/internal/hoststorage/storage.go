@@ -89,8 +89,8 @@ func (s *Storage) localStoragePaths() (dir, link string) {
 // ownDir returns the directory of the worker's own records.
 func (s *Storage) ownDir() string { return cmp.Or(s.deps.DataDir, s.deps.Spark.WorkDir) }
 
-// storageDir returns the shared storage directory, or else the local one, which may not exist yet.
-func (s *Storage) storageDir() string {
+// Dir returns the shared storage directory, or else the local one, which may not exist yet.
+func (s *Storage) Dir() string {
 	if dir := s.deps.Spark.StorageDir; dir != "" {
 		return dir
 	}

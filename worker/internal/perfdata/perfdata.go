@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/firesteel/firesteel/worker/account"
 	"golang.org/x/sys/unix"
 )
 
@@ -27,8 +28,9 @@ var perfDataMapping = regexp.MustCompile(` (/\S*/hsperfdata_[^/]+/[0-9]+)$`)
 
 // Find returns the path of a JVM's perf data file, as the JVM sees it; "" if it has none.
 func Find(pid int) string {
-	f, err := os.Open("/proc/" + strconv.Itoa(pid) + "/maps")
-	if err != nil {
+	var f *os.File
+	account.Inspect(pid, func() { f, _ = os.Open("/proc/" + strconv.Itoa(pid) + "/maps") })
+	if f == nil {
 		return ""
 	}
 	defer f.Close()
@@ -44,7 +46,12 @@ func Find(pid int) string {
 
 // Read reads a file in the mount namespace of a process, which may have a private /tmp. It follows no
 // link, and returns nil for anything but a regular file of the process's own account.
-func Read(pid int, path string) []byte {
+func Read(pid int, path string) (data []byte) {
+	account.Inspect(pid, func() { data = read(pid, path) })
+	return data
+}
+
+func read(pid int, path string) []byte {
 	const flags = unix.O_PATH | unix.O_CLOEXEC // opens no device or pipe
 	proc := "/proc/" + strconv.Itoa(pid)
 	fd, err := unix.Open(proc+"/root", flags, 0)

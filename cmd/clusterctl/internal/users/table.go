@@ -1,4 +1,4 @@
-// Package users renders managed users, and asks whether to kill the work of a removed user.
+// Package users renders managed users and their changes.
 package users
 
 import (

@@ -2,6 +2,7 @@
 {{- define "firesteel.workerPod" -}}
 {{- $w := .Values.workers }}
 {{- $shared := include "firesteel.sharedClaim" . }}
+{{- $switchesAccounts := eq (include "firesteel.switchesAccounts" .) "true" }}
 metadata:
   labels: {{ merge (include "firesteel.labels" (list . "worker") | fromJson) ($w.podLabels | default dict) | toJson }}
   # A changed pod makes the pool replace its workers, which read their properties only at the start.
@@ -19,8 +20,8 @@ spec:
   {{- $keys := keys (.Values.podSecurityContext | default dict) }}
   {{- /* A patch may need root, or choose a user. */}}
   {{- if not (regexMatch "\"(runAs[A-Za-z]+|initContainers)\":" (toJson $w.patch)) }}{{ $keys = concat $keys (list "runAsNonRoot" "runAsUser") }}{{ end }}
-  {{- /* fsGroup changes the group and mode of all files in all volumes, so it is set only if none has files of others. */}}
-  {{- $foreign := or (.Values.sharedStorage | default dict).existingClaim $w.volumes (($w.patch | default dict).spec | default dict).volumes }}
+  {{- /* fsGroup changes the group and mode of all files in all volumes, so it is set only if none has files of other accounts. */}}
+  {{- $foreign := or $switchesAccounts (.Values.sharedStorage | default dict).existingClaim $w.volumes (($w.patch | default dict).spec | default dict).volumes }}
   {{- if and (or $shared $w.cacheClaim $w.scratch) (not $foreign) }}{{ $keys = concat $keys (list "fsGroup" "fsGroupChangePolicy") }}{{ end }}
   {{- with $keys }}
   {{- $context := include "firesteel.podSecurity" $ | fromJson }}
@@ -45,6 +46,9 @@ spec:
     {{- end }}
   containers:
     - name: worker
+      {{- if $switchesAccounts }}
+      securityContext: {{ include "firesteel.workerSecurity" . }}
+      {{- end }}
       {{- with .Values.imagePullPolicy }}
       imagePullPolicy: {{ . }}
       {{- end }}
