@@ -116,7 +116,8 @@ func (w *Worker) isolation(r *reader, memoryGiven bool) {
 func (r *reader) runAs() RunAs {
 	out := RunAs{AllowRoot: r.boolean(false, r.about(keyAllowRoot, "allow executors and drivers to run as root"))}
 	out.NoIsolation = !r.boolean(true, r.about(keyIsolateUsers,
-		"run each managed user under a generated Unix account if the worker is privileged"))
+		"run each managed user under a generated Unix account, or serve only one user if the worker is not "+
+			"privileged; false lets users share an account"))
 	base := r.integer(DefaultUIDBase, r.about(keyUIDBase,
 		"the UID of a managed user's generated account is this plus the user's number"))
 	if base < 1000 || base > math.MaxInt32-fsm.MaxUserNumber {

@@ -8,7 +8,7 @@ package fsm
 // and a Connect client may need no core.
 func (d *Driver) Shape() Shape {
 	s := Shape{Build: d.Build, Cores: d.Cores, MemoryMB: d.MemoryMB, Resources: d.Needs,
-		Labels: d.Admission.Labels, Owner: d.Owner}
+		Labels: d.Admission.Labels, Owner: shapeOwner(d.Owner, d.AppName)}
 	if d.Client != nil {
 		s.Labels = append([]string{connectClientLabel}, s.Labels...)
 	} else if d.Workload() == WorkloadServer || d.Uploads != nil || len(d.Admission.Secrets) > 0 || d.Leased() ||

@@ -81,7 +81,7 @@ func (t *txn) findDriverRoom(workerID string, d *Driver) (w *Worker, res map[str
 	if d.Admission.Hold != NotHeld || !t.withinLimits(driverAccount(d), d.Holdings()) {
 		return nil, nil, false
 	}
-	s := Shape{d.Build, d.Cores, d.MemoryMB, d.Needs, d.Admission.Labels, d.Owner}
+	s := Shape{d.Build, d.Cores, d.MemoryMB, d.Needs, d.Admission.Labels, shapeOwner(d.Owner, d.AppName)}
 	return t.findRoom(workerID, d.ID, s.In(t.queue(d.Admission.Queue)))
 }
 

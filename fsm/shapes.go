@@ -25,7 +25,7 @@ type wanted struct {
 // Shape returns what an executor of a profile of the application needs from a worker.
 func (a *App) Shape(p *Profile) Shape {
 	s := Shape{Build: a.Build, Cores: max(p.Cores, 1), MemoryMB: p.MemoryMB, Resources: p.Resources,
-		Labels: a.Admission.Labels, Owner: a.Owner}
+		Labels: a.Admission.Labels, Owner: shapeOwner(a.Owner, a.Name)}
 	if len(a.Admission.Secrets) > 0 {
 		s.Labels = append([]string{firesteelWorkerLabel}, s.Labels...)
 	}

@@ -21,6 +21,10 @@ const (
 	// NoUser is the user of an account that serves nobody: its user was removed, or it may be one of several accounts
 	// with different users. It is not a valid name.
 	NoUser = "*"
+	// DiagnosticName is the name of the test jobs of clusterctl doctor and pools check.
+	DiagnosticName = "clusterctl doctor"
+	// anyUser is the owner in the shape of such a job. It is not a valid name.
+	anyUser = "@any"
 	// unknownAccount is the SharedAccount of a worker that has not reported one. It may be any other account.
 	unknownAccount = "unknown"
 )
@@ -38,7 +42,18 @@ func (w *Worker) CannotSeparateUsers() bool {
 }
 
 // Serves reports whether the worker may get work or files of an owner.
-func (w *Worker) Serves(owner string) bool { return w.AccountUser == "" || w.AccountUser == owner }
+func (w *Worker) Serves(owner string) bool {
+	return w.AccountUser == "" || w.AccountUser == owner || owner == anyUser
+}
+
+// shapeOwner returns the Shape.Owner of work. An administrator's test job has no data, so it may run on every worker.
+// Only work with the cluster's own secret can pass for one.
+func shapeOwner(owner, name string) string {
+	if owner == "" && name == DiagnosticName {
+		return anyUser
+	}
+	return owner
+}
 
 // Accepts reports whether the worker has the labels of a shape, and serves its owner.
 func (w *Worker) Accepts(s *Shape) bool { return w.HasLabels(s.Labels) && w.Serves(s.Owner) }

@@ -40,6 +40,16 @@ func TestSharedAccountBelongsToItsFirstUser(t *testing.T) {
 	equal(t, "ana with isolation turned off", h.places("ana", "chosen"), true)
 	equal(t, "bob with isolation turned off", h.places("bob", "chosen"), true)
 
+	named := func(owner string) bool {
+		id := h.driver(func(d *Driver) {
+			d.Owner = owner
+			d.AppName = DiagnosticName
+		})
+		return h.getWorker("w1").Accepts(new(h.getDriver(id).Shape()))
+	}
+	equal(t, "an administrator's test job on her account", named(""), true)
+	equal(t, "bob's job with that name", named("bob"), false)
+
 	h = h.restored()
 	h.do(&WorkerLost{ID: "w1"}, nil)
 	equal(t, "user of a later worker", h.worker("later", underAccount("1000")).AccountUser, "ana")

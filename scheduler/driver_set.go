@@ -117,7 +117,7 @@ func (b *accounts) needsOf(d, added *fsm.Driver) needs {
 	}
 	for _, process := range d.Requirements() {
 		shape := fsm.Shape{Build: d.Build, Cores: process.Cores, MemoryMB: process.HeapMB, Resources: process.Resources,
-			Labels: d.Admission.Labels, Owner: d.Owner}
+			Labels: d.Admission.Labels, Owner: d.Shape().Owner}
 		n.shapes = append(n.shapes, shape.In(b.state.Queue(d.Admission.Queue)))
 		n.total = n.total.Plus(1, process.Amount())
 	}

@@ -97,6 +97,7 @@ func TestProviderSlurm(t *testing.T) {
 	s := newSlurmSite(t)
 	s.rejectedOption()
 	s.hiddenPartition()
+	s.secondUser()
 	s.partitionTimeLimit()
 	s.drainBeforeTimeLimit()
 	s.sparkWithLastingCache()
@@ -125,6 +126,16 @@ func (s *slurmSite) hiddenPartition() {
 	s.awaitNoJob()
 }
 
+// secondUser shows that the jobs' account has become bob's, although none of his workers is left.
+func (s *slurmSite) secondUser() {
+	out := s.ana.background(suite.releases[0], `job=$(clusterctl run --detach -- true)
+clusterctl explain "$job"; clusterctl driver kill "$job"`)()
+	if !strings.Contains(out, "pool hidden cannot switch Unix accounts, so it serves only user bob") {
+		s.Errorf("explain has printed %s, want that the pool serves only bob", out)
+	}
+	s.awaitNoJob()
+}
+
 // twoWorkers shuffles between two executors, which import a requirement.
 const twoWorkers = `
 import time
@@ -142,7 +153,7 @@ sc.stop()
 func (s *slurmSite) sparkWithLastingCache() {
 	s.apply("max: 2, idleAfter: 20s", "batch, time: '4:00:00'")
 	s.writeWheel(s.node.Outside("/opt"))
-	out := s.ana.background(suite.releases[0], fmt.Sprintf(useCluster+"spark-submit --total-executor-cores 2 "+
+	out := s.bob.background(suite.releases[0], fmt.Sprintf(useCluster+"spark-submit --total-executor-cores 2 "+
 		"--conf spark.executorEnv.FIRESTEEL_REQUIREMENTS='tiny @ file:///opt/tiny-1.0-py3-none-any.whl' %q",
 		s.file("shuffle.py", twoWorkers)))()
 	sums := regexp.MustCompile(`SUMS \[\('(/var/tmp/caches/python/.*?)', 28\)\]`).FindStringSubmatch(out)

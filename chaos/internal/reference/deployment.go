@@ -50,6 +50,8 @@ type Config struct {
 	Loopback bool
 	// TokensOnly gives ana and bob operators' tokens instead of making them managed users.
 	TokensOnly bool
+	// Unprivileged installs by hand, and leaves out the capabilities of the workers.
+	Unprivileged bool
 	// Keep retains the logs and the hosts' files even after a success.
 	Keep bool
 }
@@ -167,6 +169,9 @@ WORKER_FLAGS="--id %s"
 		d.shareClassData(h)
 		if !d.config.NoStorage {
 			h.appendTo(confDir+"/spark-defaults.conf", "spark.firesteel.storage.dir "+d.Shared()+"/firesteel\n")
+		}
+		if !d.Isolated() { // without root, the test has only one account
+			h.appendTo(confDir+"/spark-defaults.conf", "spark.firesteel.worker.isolateUsers false\n")
 		}
 		if h == hosts[0] || !d.config.OneGPUWorker {
 			h.appendTo(confDir+"/spark-defaults.conf", h.AddGPUs(d.config.GPUs))

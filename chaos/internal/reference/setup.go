@@ -10,7 +10,7 @@ import (
 // usesSetup reports whether clusterd setup can run. It needs root, and releases before 0.7.0 lack it.
 func (d *Deployment) usesSetup() bool {
 	_, err := tryOutput(d.t.Context(), []string{d.program("clusterd"), "setup", "--help"})
-	return d.Isolated() && err == nil
+	return d.Isolated() && err == nil && !d.config.Unprivileged
 }
 
 // RunAsRoot is [Site.Run] for the superuser of a deployment's host. It requires isolated hosts.
@@ -58,6 +58,9 @@ func (d *Deployment) configureByHand(masters, workers []*Host) (printed string) 
 	dropIn := documentedCapabilities.FindString(d.readSource("docs/operations/security.md"))
 	if dropIn == "" {
 		d.t.Fatal("the workers' capabilities were not found in docs/operations/security.md")
+	}
+	if d.config.Unprivileged {
+		dropIn = ""
 	}
 	for _, h := range workers {
 		h.Write("/etc/systemd/system/"+workerUnit+".service.d/override.conf", dropIn, 0o644)

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/jvm/jars"
 	"github.com/firesteel/firesteel/internal/spec/storage"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
@@ -16,7 +17,7 @@ const (
 	// Path is where masters serve the jar.
 	Path = "/v1/canary.jar"
 	// Name is that of the application.
-	Name = "clusterctl doctor"
+	Name = fsm.DiagnosticName
 )
 
 // Request returns the submission of the canary, whose jar is served at a master's web URL. Its settings make it as

@@ -128,7 +128,7 @@ func (r *canaryRun) runCommand(ctx context.Context) diagnose.Finding {
 	masters := cluster.NewMasters(cluster.MastersConfig{Addresses: config.Addresses, Open: config.Open,
 		Timeout: config.Timeout})
 	defer masters.Close()
-	c, err := task.Open(ctx, task.Config{Name: "clusterctl doctor", Source: masters, Executable: task.Clusterd,
+	c, err := task.Open(ctx, task.Config{Name: canary.Name, Source: masters, Executable: task.Clusterd,
 		Cores: 1, MemoryMiB: 64, Executors: 1, Admission: cluster.Admission{Labels: strings.Fields(r.label)}})
 	if err == nil {
 		for _, failure := range task.Map(ctx, c, command.Function, []command.Command{{Args: []string{"true"}}}) {
