@@ -22,7 +22,7 @@ const (
 	// with different users. It is not a valid name.
 	NoUser = "*"
 	// DiagnosticName is the name of the test jobs of clusterctl doctor and pools check.
-	DiagnosticName = "clusterctl doctor"
+	DiagnosticName = "clusterctl-doctor"
 	// anyUser is the owner in the shape of such a job. It is not a valid name.
 	anyUser = "@any"
 	// unknownAccount is the SharedAccount of a worker that has not reported one. It may be any other account.

@@ -236,9 +236,7 @@ func (c *changeSite) leaveGroup() {
 	updateUser(&pb.UpdateUserRequest{RemoveGroups: []string{"etl"}})(c)
 }
 
-func (c *changeSite) removeUser() {
-	c.must(c.users.RemoveUser(c.Context(), &pb.RemoveUserRequest{Name: "ana"}))
-}
+func (c *changeSite) removeUser() { c.revokeUser("ana") }
 
 func (c *changeSite) newRobotToken() {
 	c.owner, c.ownerToken = "robot", c.token("robot", fsm.RoleSubmitter)

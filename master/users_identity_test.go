@@ -116,9 +116,15 @@ func TestLoginsInAnUpgradedCluster(t *testing.T) {
 	g.must(admin.AddUser(t.Context(), &clusterpb.AddUserRequest{Name: "dee", Role: "submitter"}))
 	ofDee := g.cliLogin(dee)
 
+	// The upgrade asks for a managed user in place of ana's token.
+	_, err := g.quorum.FinishUpgrade(t.Context())
+	g.wantErrorWith(err, "run clusterctl users add ana")
+	g.must(admin.AddUser(t.Context(), &clusterpb.AddUserRequest{Name: "ana", Role: "submitter"}))
+	g.wantCaller(ana, "ana (submitter)")
+
 	// An explicit link would make ben's account an operator.
 	g.finishUpgrade()
-	_, err := admin.SetLinkByName(t.Context(), &clusterpb.SetLinkByNameRequest{Enabled: true})
+	_, err = admin.SetLinkByName(t.Context(), &clusterpb.SetLinkByNameRequest{Enabled: true})
 	g.wantErrorWith(err, "no longer supported")
 	g.wantCaller(ofDee, "dee (submitter)")
 	g.wantCaller(g.webLogin(dee), "dee (submitter)")

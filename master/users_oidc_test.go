@@ -170,7 +170,7 @@ func testOIDCUserIsAManagedUser(t *testing.T) {
 		t.Errorf("the token is that of %+v, %v", c, err)
 	}
 
-	g.must(admin.RemoveUser(t.Context(), &clusterpb.RemoveUserRequest{Name: user}))
+	g.must(admin.RemoveUser(t.Context(), &clusterpb.RemoveUserRequest{Name: user, Kill: true}))
 	if page := get("/"); !strings.Contains(page, "log in again") {
 		t.Errorf("the session outlasts the removal: %s", page)
 	}

@@ -222,12 +222,23 @@ func TestUsersFileBesideManagedUsers(t *testing.T) {
 			t.Errorf("the owner is %q", owner)
 		}
 	}
-	g.must(admin.RemoveUser(t.Context(), &clusterpb.RemoveUserRequest{Name: "ana"}))
+	_, err = admin.RemoveUser(t.Context(), &clusterpb.RemoveUserRequest{Name: "ana"})
+	g.wantErrorWith(err, "user ana still has applications or drivers")
+	g.must(admin.RemoveUser(t.Context(), &clusterpb.RemoveUserRequest{Name: "ana", Kill: true}))
+	if live := slices.Collect(g.state().Apps()); len(live) > 0 {
+		t.Errorf("%d applications are live after the removal, want none", len(live))
+	}
 	driver := driverWithSecret(t, fromFile)
 	sendOn(t, driver.dial(g.Master), driver.application("late", 0))
 	if r, _ := until[*messages.ApplicationRemoved](driver); !strings.Contains(r.Reason, "revoked") {
 		t.Errorf("a registration after the removal gets %+v", r)
 	}
+}
+
+// revokeUser removes a user and leaves the work, as version 0.9.0 did, or a master that fails before it has killed it.
+func (g *guarded) revokeUser(name string) {
+	g.Helper()
+	g.must(propose[none](g.Context(), g.Master, &fsm.RemoveUser{Name: name, At: now()}))
 }
 
 func TestUsersOverHTTP(t *testing.T) {

@@ -42,9 +42,12 @@ type pod struct {
 }
 
 type volume struct {
-	Name                  string
-	ConfigMap             struct{ Name string }
-	Secret                struct{ SecretName string }
+	Name      string
+	ConfigMap struct{ Name string }
+	Secret    struct {
+		SecretName  string
+		DefaultMode os.FileMode // the API server supplies the default
+	}
 	PersistentVolumeClaim struct{ ClaimName string }
 	Projected             *struct{}
 }
@@ -104,7 +107,7 @@ func (k *kubernetes) directory(c *container, v volume) string {
 		check(k.t, os.WriteFile(filepath.Join(dir, name), []byte(data), 0o644))
 	}
 	for name, data := range binary.Data {
-		check(k.t, os.WriteFile(filepath.Join(dir, name), data, 0o644))
+		check(k.t, os.WriteFile(filepath.Join(dir, name), data, v.Secret.DefaultMode))
 	}
 	return dir
 }

@@ -29,13 +29,13 @@ as ana $run --secret DB=db -- sh -ec "touch /tmp/started-$$; until [ -e /tmp/loo
 as bob $run -- sh -c "until [ -e /tmp/started-$$ ]; do sleep 0.1; done
   echo bob is \$(id -u) with \$(grep ^CapEff /proc/self/status)
   { cat $own/file; cat /proc/[0-9]*/environ /run/firesteel/worker/* /var/lib/firesteel/worker/security/*; } 2>&1 |
-    grep -ac 'made-up-471[1]\|PRIVATE KE[Y]\|fs-worke[r]-' | sed 's/^/bob finds /'
+    grep -ao 'made-up-471[1]\|PRIVATE KE[Y]\|fs-worke[r]-' | xargs echo bob finds:
   touch /tmp/looked-$$"
 wait $!
 cat of-ana`
 
 // wantedPrivacy matches the output of privacyScript.
-const wantedPrivacy = `(?s)bob is 2100000002 with CapEff: 0+\n.*bob finds 0\n.*ana is 2100000001 and reads made-up-4711`
+const wantedPrivacy = `(?s)bob is 2100000002 with CapEff: 0+\n.*bob finds:\n.*ana is 2100000001 and reads made-up-4711`
 
 // TestComposeKeepsUsersApart begins with workers that cannot switch accounts, as those of version 0.9.0 could not.
 // They serve only Ana. With the workers of compose.yaml, both users run work, and Ana keeps her file.

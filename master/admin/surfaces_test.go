@@ -2,6 +2,7 @@ package admin_test
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"encoding/json"
 	"fmt"
 	"reflect"
@@ -123,6 +124,18 @@ var appCases = []surfaceCase{
 	{"WAITING", "NO_LABELS", 0, func(s *surfaces) string {
 		s.queue(unlimited)
 		return s.app(func(a *fsm.App) { a.Admission.Labels = []string{"ssd"} }).ID
+	}},
+	{"WAITING", "OTHER_USERS_ACCOUNT", 0, func(s *surfaces) string {
+		w, _ := s.State().Worker("w")
+		restarted := *w
+		restarted.Incarnation = "unprivileged"
+		restarted.SharedAccount = "1000"
+		s.Do(&fsm.RegisterWorker{Worker: restarted}, nil)
+		s.Do(&fsm.AddUser{Name: "first", Role: fsm.RoleSubmitter, At: now(),
+			Token:  fsm.Token{ID: "first", Hash: make([]byte, sha256.Size)},
+			Secret: fsm.UserSecret{Salt: make([]byte, sha256.Size), KeyID: "key"}}, nil)
+		s.Do(&fsm.ClaimAccount{WorkerID: "w", User: "first"}, nil)
+		return s.app().ID
 	}},
 	{"WAITING (held)", "HELD", 0, func(s *surfaces) string {
 		s.queue(unlimited)

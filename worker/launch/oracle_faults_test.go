@@ -26,6 +26,7 @@ import (
 var launchFaults = map[string][]fault{
 	"addHistoryOptions":      {fullDisk},
 	"joinGroups":             nil,
+	"handOverFiles":          nil, // it needs a worker with a former account, see TestComposeKeepsUsersApart
 	"chooseLogRolling":       nil,
 	"addSiteDefaults":        {fullDisk, staleHandle},
 	"addCatalogAccess":       {fullDisk},
