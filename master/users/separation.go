@@ -51,6 +51,9 @@ func checkSharedAccounts(s *fsm.State) error {
 			users++
 		}
 	}
+	if hasUnownedWork(s) {
+		users++
+	}
 	var workers []string
 	for w := range s.Workers() {
 		if w.CannotSeparateUsers() && w.State != fsm.WorkerDead && len(workers) < listed {
@@ -63,4 +66,25 @@ func checkSharedAccounts(s *fsm.State) error {
 	return fmt.Errorf("workers that cannot isolate users would serve only one of the %d users (%s): correct the "+
 		"cause, stop these workers, or let the users share their account with "+
 		"spark.firesteel.worker.isolateUsers=false", users, strings.Join(workers, "; "))
+}
+
+// hasUnownedWork reports whether someone who is not a managed user, such as the first administrator, has live work or
+// a schedule.
+func hasUnownedWork(s *fsm.State) bool {
+	for d := range s.Drivers() {
+		if d.Owner == "" && !d.Admission.Uncharged {
+			return true
+		}
+	}
+	for a := range s.Apps() {
+		if a.Owner == "" && !a.Admission.Uncharged {
+			return true
+		}
+	}
+	for schedule := range s.Schedules() {
+		if _, known := s.UserRecord(schedule.Key.Owner); !known {
+			return true
+		}
+	}
+	return false
 }
