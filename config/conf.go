@@ -277,19 +277,6 @@ func (r *reader) boolean(def bool, keys ...string) bool {
 	return v
 }
 
-// booleanOrAuto returns nil for auto, which is the default.
-func (r *reader) booleanOrAuto(key string) *bool {
-	given := r.str("auto", key)
-	switch value := strings.ToLower(strings.TrimSpace(given)); value {
-	case "true", "false":
-		return new(value == "true")
-	case "auto":
-	default:
-		r.refuse(key, given, "The value should be true, false or auto.")
-	}
-	return nil
-}
-
 func (r *reader) integer(def int, keys ...string) int {
 	v, err := r.conf.Int(def, keys...)
 	r.fail(err)

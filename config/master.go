@@ -86,9 +86,9 @@ type Master struct {
 	Files          Files
 	Submissions    SubmissionLimits
 	Site           SiteDefaults
-	// LastingScheduleDirs gives each schedule with a project a lasting job directory by default. If it is nil,
-	// the cluster's age decides.
-	LastingScheduleDirs *bool
+	// FormerLastingJobDir is the value of a setting that applies until an upgrade to 0.10.0 is finished: "true",
+	// "false", or any other if the cluster's age decides whether schedules have lasting directories.
+	FormerLastingJobDir string
 
 	// Conf holds all settings that were given, for packages that read further ones.
 	Conf *Conf
@@ -147,9 +147,7 @@ func (r *reader) master(flags MasterFlags, env Env) Master {
 	m.Failures, m.OIDC, m.ACLs = r.failures(), r.oidc(), r.acls()
 	m.History = r.history()
 	m.Files, m.Submissions = r.files(), r.submissionLimits()
-	m.LastingScheduleDirs = r.booleanOrAuto(r.about(keyLastingScheduleDirs,
-		"give each schedule with a project a [lasting directory](../user-guide/job-files.md#schedules) by "+
-			"default: true, false, or auto for false only in clusters that were created before 0.8.0"))
+	m.FormerLastingJobDir, _ = r.conf.Raw(keyLastingJobDir)
 	m.ConnectServers = r.connectServers(flags)
 	m.Site = r.siteDefaults(flags, m.Redaction)
 	r.fail(r.conf.checkSecurity())
@@ -158,10 +156,7 @@ func (r *reader) master(flags MasterFlags, env Env) Master {
 
 const defaultMasterPort = 7077
 
-const (
-	keyCountNonHeap        = "spark.firesteel.submission.countNonHeapMemory"
-	keyLastingScheduleDirs = "spark.firesteel.schedules.lastingJobDir"
-)
+const keyCountNonHeap = "spark.firesteel.submission.countNonHeapMemory"
 
 func (m *Master) addresses(r *reader, flags MasterFlags, env Env) {
 	m.Host = stringSetting(env, flags.Host, "SPARK_MASTER_HOST", "")

@@ -68,6 +68,6 @@ func (s *State) CreatedWithCleanRuns() bool { return s.counters.CreatedFormat >=
 // jobBaseFormat is the first format whose clusters resolve all relative paths of a job in its job directory.
 const jobBaseFormat = 10
 
-// CreatedWithJobBase reports whether Spark resolves the relative paths of a Connect client in its job directory. In an
-// older cluster, jobs and schedules have their output in the directories of their servers.
+// CreatedWithJobBase reports whether Spark has always resolved the relative paths of a project in its job directory. In
+// an older cluster, Connect clients from before format 11 have their output in the directories of their servers.
 func (s *State) CreatedWithJobBase() bool { return s.counters.CreatedFormat >= jobBaseFormat }

@@ -43,10 +43,6 @@ func TestDriversSeeChangesOfAColleague(t *testing.T) {
 	o.runIn(t, dir, site.Bob.Account, submit+"writer")
 }
 
-func groupDir(site *reference.Deployment) string {
-	return site.Shared() + "/firesteel/groups/" + reference.Group
-}
-
 func (o *runOracle) startWithCatalog(t *testing.T, format string) *reference.Deployment {
 	site := o.start(t)
 	address, superuser := postgres.Start(t, site.TestIP())

@@ -33,19 +33,23 @@ func WriteJar(ctx context.Context, file, sumName string, source []byte, classes 
 		manifest += "Premain-Class: " + classes[0].Name + "\r\n"
 	}
 	entries := [][2]string{{"META-INF/MANIFEST.MF", manifest + "\r\n"}}
-	for _, c := range classes { // they may refer to each other
+	sources := map[string][]string{} // by the version of Spark; they may refer to each other
+	for _, c := range classes {
 		java := filepath.Join(dir, strings.ReplaceAll(c.Name, ".", "/")+".java")
 		err := cmp.Or(os.MkdirAll(filepath.Dir(java), 0o700), os.WriteFile(java, []byte(c.Source), 0o600))
 		if err != nil {
 			return err
 		}
+		sources[c.Release.Version] = append(sources[c.Release.Version], java)
 	}
 	for _, c := range classes {
 		name := strings.ReplaceAll(c.Name, ".", "/")
-		// Java 8 is the oldest that a supported Spark runs on.
-		if err := compile(ctx, c.Release, c.Library, dir, filepath.Join(dir, name+".java"), "--release", "8",
-			"-sourcepath", dir); err != nil {
-			return err
+		if files := sources[c.Release.Version]; files != nil { // the first class of a version has its library
+			delete(sources, c.Release.Version)
+			// Java 8 is the oldest that a supported Spark runs on.
+			if err := compile(ctx, c.Release, c.Library, dir, append(files, "--release", "8")...); err != nil {
+				return err
+			}
 		}
 		nested, _ := fs.Glob(os.DirFS(dir), name+"$*.class") // the pattern is valid
 		for _, file := range append([]string{name + ".class"}, nested...) {

@@ -1,30 +1,45 @@
 package workers
 
 import (
+	"cmp"
 	"testing"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
+	"github.com/firesteel/firesteel/fsm/fsmtest"
+	"github.com/firesteel/firesteel/fsm/history"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"google.golang.org/protobuf/proto"
 )
 
-func TestOnlyAScheduledRunHasADefaultJobDir(t *testing.T) {
+func TestLaunchHasTheDirectoriesOfADriver(t *testing.T) {
 	t.Parallel()
-	run := &fsm.ScheduledBy{Key: fsm.ScheduleKey{Name: "nightly"}}
-	for _, c := range []struct {
-		scheduled *fsm.ScheduledBy
-		lasting   bool
-		want      string
+	via := func(via string) *history.Origin { return &history.Origin{Via: via} }
+	scheduled := fsm.Driver{SubmittedBy: via(history.ViaSchedule),
+		Scheduled: &fsm.ScheduledBy{Key: fsm.ScheduleKey{Name: "nightly"}}}
+	const former = fsm.SameDefaultsFormat - 1
+	for name, c := range map[string]struct {
+		format         int
+		hadLastingDirs bool
+		driver         fsm.Driver
+		want           *clusterpb.LaunchDriver
 	}{
-		{lasting: true},
-		{scheduled: run},
-		{scheduled: run, lasting: true, want: driverspec.ScheduleJobDir("nightly")},
+		"spark-submit": {driver: fsm.Driver{SubmittedBy: via(history.ViaSpark)}, want: &clusterpb.LaunchDriver{}},
+		"clusterctl": {driver: fsm.Driver{SubmittedBy: via(history.ViaClusterctl)},
+			want: &clusterpb.LaunchDriver{HasJobDir: true}},
+		"client": {driver: fsm.Driver{Client: &fsm.ConnectClient{User: "ana", Server: "etl"}},
+			want: &clusterpb.LaunchDriver{HasJobDir: true, HasJobBase: true, ServerDir: "users/ana/etl"}},
+		"schedule": {driver: scheduled,
+			want: &clusterpb.LaunchDriver{HasJobDir: true, Scheduled: true, DefaultJobDir: "schedule-nightly"}},
+		"schedule before its pin": {format: former, driver: scheduled, want: &clusterpb.LaunchDriver{Scheduled: true}},
+		"lasting project before its pin": {format: former, hadLastingDirs: true, driver: scheduled,
+			want: &clusterpb.LaunchDriver{Scheduled: true, DefaultJobDir: "schedule-nightly"}},
 	} {
-		launch := &clusterpb.LaunchDriver{}
-		conn := &goWorkerConn{lastingScheduleDirs: c.lasting}
-		conn.addJobDir(launch, &fsm.Driver{Scheduled: c.scheduled})
-		if launch.GetDefaultJobDir() != c.want || launch.GetScheduled() != (c.scheduled != nil) {
-			t.Errorf("%+v: launch = %v", c, launch)
+		m := fsmtest.NewInFormat(t, cmp.Or(c.format, fsm.SameDefaultsFormat))
+		got := &clusterpb.LaunchDriver{}
+		conn := &goWorkerConn{hadLastingDirs: c.hadLastingDirs, state: m.State}
+		conn.addJobDir(got, &c.driver)
+		if !proto.Equal(got, c.want) {
+			t.Errorf("%s: launch = %v, want %v", name, got, c.want)
 		}
 	}
 }

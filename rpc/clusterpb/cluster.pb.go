@@ -5756,8 +5756,14 @@ type LaunchDriver struct {
 	UserDir string `protobuf:"bytes,87,opt,name=user_dir,json=userDir,proto3" json:"user_dir,omitempty"`
 	// Set for a run of a schedule.
 	Scheduled bool `protobuf:"varint,339,opt,name=scheduled,proto3" json:"scheduled,omitempty"`
-	// The name of the lasting directory for a project whose submission chooses none; may be empty.
+	// The name of the lasting directory for a submission that chooses none; may be empty.
 	DefaultJobDir string `protobuf:"bytes,340,opt,name=default_job_dir,json=defaultJobDir,proto3" json:"default_job_dir,omitempty"`
+	// The driver gets a job directory even without a project.
+	HasJobDir bool `protobuf:"varint,480,opt,name=has_job_dir,json=hasJobDir,proto3" json:"has_job_dir,omitempty"`
+	// Of a Spark Connect client: its server's directory, relative to the storage directory.
+	ServerDir string `protobuf:"bytes,481,opt,name=server_dir,json=serverDir,proto3" json:"server_dir,omitempty"`
+	// Of a Spark Connect client: it is not from before the upgrade to 0.10.0, so Spark follows it to a job directory.
+	HasJobBase bool `protobuf:"varint,482,opt,name=has_job_base,json=hasJobBase,proto3" json:"has_job_base,omitempty"`
 	// The IDs of the driver's earlier runs, and of those of earlier attempts of its scheduled run, newest first.
 	EarlierRuns []string `protobuf:"bytes,410,rep,name=earlier_runs,json=earlierRuns,proto3" json:"earlier_runs,omitempty"`
 	// Where earlier runs of the driver or of its schedule have written; unset if no worker has reported that.
@@ -6008,6 +6014,27 @@ func (x *LaunchDriver) GetDefaultJobDir() string {
 		return x.DefaultJobDir
 	}
 	return ""
+}
+
+func (x *LaunchDriver) GetHasJobDir() bool {
+	if x != nil {
+		return x.HasJobDir
+	}
+	return false
+}
+
+func (x *LaunchDriver) GetServerDir() string {
+	if x != nil {
+		return x.ServerDir
+	}
+	return ""
+}
+
+func (x *LaunchDriver) GetHasJobBase() bool {
+	if x != nil {
+		return x.HasJobBase
+	}
+	return false
 }
 
 func (x *LaunchDriver) GetEarlierRuns() []string {
@@ -7942,7 +7969,7 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"executorId\x129\n" +
 	"\x05state\x18\x03 \x01(\x0e2#.firesteel.cluster.v1.ExecutorStateR\x05state\"\x14\n" +
 	"\x12DecommissionWorker\"\x14\n" +
-	"\x12RecommissionWorker\"\xe0\v\n" +
+	"\x12RecommissionWorker\"\xc4\f\n" +
 	"\fLaunchDriver\x12\x1b\n" +
 	"\tdriver_id\x18\x01 \x01(\tR\bdriverId\x12\x15\n" +
 	"\x06run_id\x18\x02 \x01(\tR\x05runId\x12\x18\n" +
@@ -7974,7 +8001,12 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\acatalog\x18V \x01(\tR\acatalog\x12\x19\n" +
 	"\buser_dir\x18W \x01(\tR\auserDir\x12\x1d\n" +
 	"\tscheduled\x18\xd3\x02 \x01(\bR\tscheduled\x12'\n" +
-	"\x0fdefault_job_dir\x18\xd4\x02 \x01(\tR\rdefaultJobDir\x12\"\n" +
+	"\x0fdefault_job_dir\x18\xd4\x02 \x01(\tR\rdefaultJobDir\x12\x1f\n" +
+	"\vhas_job_dir\x18\xe0\x03 \x01(\bR\thasJobDir\x12\x1e\n" +
+	"\n" +
+	"server_dir\x18\xe1\x03 \x01(\tR\tserverDir\x12!\n" +
+	"\fhas_job_base\x18\xe2\x03 \x01(\bR\n" +
+	"hasJobBase\x12\"\n" +
 	"\fearlier_runs\x18\x9a\x03 \x03(\tR\vearlierRuns\x12G\n" +
 	"\x0eearlier_output\x18\x9b\x03 \x01(\v2\x1f.firesteel.cluster.v1.JobOutputR\rearlierOutput\x12\x19\n" +
 	"\aretried\x18\x9c\x03 \x01(\bR\aretried\x12)\n" +

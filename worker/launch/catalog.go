@@ -61,16 +61,7 @@ func addCatalogPlugin(p *preparation) error {
 	if p.groupsDir == "" { // otherwise shareGroupFiles has set it
 		c.SetEnv(storage.Variable, p.cfg.StorageDir)
 	}
-	return errors.Join(p.addPlugin(".firesteel-catalog.jar", jars.Catalog), p.addSafeWrites())
-}
-
-// addSafeWrites adds the classes that a team catalog or a private catalog enables, see SafeWrites.java.
-func (p *preparation) addSafeWrites() error {
-	const name = ".firesteel-writes.jar"
-	if slices.Contains(p.command.ClassPath, filepath.Join(p.dir, name)) {
-		return nil
-	}
-	return p.addJar(name, jars.Writes)
+	return p.addPlugin(".firesteel-catalog.jar", jars.Catalog)
 }
 
 // strayTablesWarning has the layout of Spark's log lines, so that it is not read as a part of a traceback.

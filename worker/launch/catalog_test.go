@@ -41,8 +41,7 @@ func TestCatalogPlugin(t *testing.T) {
 			t.Errorf("%s: got plugins %q, %v; want %q", name, p.command.Get(key), err, c.want)
 		}
 		if c.want != "" && (p.command.Environment[storage.Variable] != c.storage ||
-			!slices.Equal(p.command.ClassPath, []string{filepath.Join(p.dir, ".firesteel-catalog.jar"),
-				filepath.Join(p.dir, ".firesteel-writes.jar")})) {
+			!slices.Equal(p.command.ClassPath, []string{filepath.Join(p.dir, ".firesteel-catalog.jar")})) {
 			t.Errorf("%s: got %+v", name, p.command)
 		}
 	}

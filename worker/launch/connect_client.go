@@ -44,7 +44,9 @@ var clientLauncher []byte
 
 // clientPlan is the input of connect_client.py. It is a file, because every account can read a command line.
 type clientPlan struct {
-	Script    string           `json:"script"`
+	Script string `json:"script"`
+	// Name is the script's __file__.
+	Name      string           `json:"name"`
 	Args      []string         `json:"args"`
 	Artifacts []clientArtifact `json:"artifacts"`
 }
@@ -63,7 +65,7 @@ func prepareClient(p *preparation) (err error) {
 	if !ok {
 		return errors.New("the Spark Connect client has no Python script")
 	}
-	plan := clientPlan{Script: p.userJar, Args: args}
+	plan := clientPlan{Script: p.userJar, Name: cmp.Or(p.scriptName, p.userJar), Args: args}
 	if plan.Artifacts, err = p.clientArtifacts(); err != nil {
 		return err
 	}

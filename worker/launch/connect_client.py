@@ -4,8 +4,8 @@ import importlib
 import importlib.util
 import json
 import os
-import runpy
 import sys
+import types
 
 
 def import_pyspark() -> None:
@@ -21,10 +21,15 @@ def import_pyspark() -> None:
     importlib.import_module("pyspark.sql.connect.session")
 
 
-def run(script: str) -> None:
-    """Runs a script. Its traceback begins with its own frame, and the worker finds the text of sys.exit."""
+def run(script: str, name: str) -> None:
+    """Runs a script under a name. Its traceback begins with its own frame, and the worker finds sys.exit's text."""
+    module = types.ModuleType("__main__")
+    module.__file__ = name
+    sys.modules["__main__"] = module
     try:
-        runpy.run_path(script, run_name="__main__")
+        with open(script, "rb") as file:
+            code = compile(file.read(), script, "exec", dont_inherit=True)
+        exec(code, module.__dict__)  # noqa: S102
     except SystemExit as end:
         if end.code is None or isinstance(end.code, int):
             raise
@@ -55,8 +60,10 @@ def main() -> None:
     modules = [os.path.abspath(os.path.dirname(path) if path.endswith(".py") else path) for path in files]
     sys.path[:0] = [os.path.dirname(plan["script"]), *modules]
     os.environ["PYTHONPATH"] = os.pathsep.join(filter(None, [*modules, os.environ["PYTHONPATH"]]))  # for its children
-    sys.argv = [plan["script"], *(plan["args"] or [])]
-    run(plan["script"])
+    if plan["name"] != plan["script"]:
+        sys.path.append(os.path.dirname(plan["name"]))  # last, because it also has the scripts of other jobs
+    sys.argv = [plan["name"], *(plan["args"] or [])]
+    run(plan["script"], plan["name"])
 
 
 if __name__ == "__main__":

@@ -42,8 +42,11 @@ type DriverSpec struct {
 	UserDir string
 	// Scheduled is set for a run of a schedule.
 	Scheduled bool
-	// DefaultJobDir is the name of the lasting directory for a project whose submission chooses none.
+	// DefaultJobDir, HasJobDir, HasJobBase and ServerDir are as in clusterpb.LaunchDriver.
 	DefaultJobDir string
+	HasJobDir     bool
+	HasJobBase    bool
+	ServerDir     string
 	// EarlierRuns, EarlierOutput and Retried are as in clusterpb.LaunchDriver.
 	EarlierRuns   []string
 	EarlierOutput fsm.JobOutput

@@ -205,6 +205,7 @@ func (r *driverRun) prepare(context.Context, DriverSpec) (runOnce func() (code i
 		spec.Command, spec.MemoryMiB = messages.Command(p.command), p.heap.maxMiB(p.memoryMiB)
 		err = p.runAs.Do(func() error { line, err = DriverCommandLine(spec, p.userJar, p.commandConfig()); return err })
 	}
+	line = p.startIn(line)
 	return func() (int, error) { return r.runProcess(line) }, err
 }
 

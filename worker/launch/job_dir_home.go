@@ -13,8 +13,8 @@ import (
 	"github.com/firesteel/firesteel/worker/internal/mountcall"
 )
 
-// A generated account has no home directory on the host. With a project, it gets one in the job directory, and
-// otherwise its work directory. Other accounts keep their own, which can have credentials that their jobs rely on.
+// A generated account has no home directory on the host. It gets one in the job directory, and without
+// that its work directory. Other accounts keep their own, which can have credentials that their jobs rely on.
 
 const cacheHomeVariable = "XDG_CACHE_HOME"
 
@@ -28,7 +28,7 @@ func (p *preparation) moveHome(jobDir string) {
 }
 
 // addToHome puts a driver's hidden files and archives, such as .netrc or .aws, into the home in its job directory.
-// Tools look for them below ~, as they do for a driver without a project. files are the names of its uploads in the
+// Tools look for them below ~, as they do without a job directory. files are the names of its uploads in the
 // work directory. Caches stay in that directory, see moveHome.
 func (p *preparation) addToHome(source jobdir.Source, files []string) error {
 	if !p.runAs.Generated() {
@@ -64,7 +64,7 @@ func (p *preparation) joinHome(jobDir string) {
 	}
 }
 
-// homeNotice returns what the log of a driver with a project says about ~.
+// homeNotice returns what the log of a driver says about ~.
 func (p *preparation) homeNotice(d jobDir) string {
 	if d.HasHome {
 		return "The home directory ~ is " + jobdir.Home(d.Path) + ". It is retained with the job's files, except " +

@@ -152,6 +152,7 @@ type situation struct {
 	jobDir    string
 	schedule  bool
 	connect   bool
+	lone      bool // the script has no project
 	retry     bool // the runs are the attempts of one scheduled run
 	oneDriver bool // they are those of a supervised driver, whose project cannot change
 	// hosts has the host of each run if there is no shared storage. The cluster grows with the first other host.
@@ -168,6 +169,11 @@ var (
 		{name: "schedule", schedule: true,
 			ends: [3]fsm.DriverState{fsm.DriverRunning, fsm.DriverFailed, fsm.DriverFinished}},
 		{name: "connect", schedule: true, connect: true, ends: allFinish},
+		{name: "lone script", schedule: true, lone: true, ends: allFinish},
+		{name: "lone client", connect: true, lone: true,
+			ends: [3]fsm.DriverState{fsm.DriverRunning, fsm.DriverFailed, fsm.DriverFinished}},
+		{name: "lone script on two hosts", schedule: true, connect: true, lone: true, hosts: "aba", mayFail: true,
+			ends: allFinish},
 		{name: "retry", schedule: true, jobDir: "fresh", retry: true,
 			ends: [3]fsm.DriverState{fsm.DriverFailed, fsm.DriverFailed, fsm.DriverFinished}},
 		{name: "relaunch", oneDriver: true,
@@ -201,13 +207,17 @@ func (c *scriptCluster) spec(run int, packed packedProject) DriverSpec {
 	for _, key := range []string{driverspec.ProjectKey, driverspec.ProjectPathKey, driverspec.ProjectScriptDirKey} {
 		properties[key] = packed.Properties[key]
 	}
+	if c.lone {
+		clear(properties)
+	}
 	if c.jobDir != "" {
 		properties[driverspec.JobDirKey] = c.jobDir
 	}
 	spec := clientOf(c.t, "", "", properties)
 	spec.Resource, spec.UserDir = "file:"+packed.script, "users/ana"
+	spec.HasJobDir, spec.HasJobBase, spec.ServerDir = true, true, serverDir
 	if !c.connect {
-		spec.Client = nil
+		spec.Client, spec.ServerDir = nil, ""
 		driverspec.CommandOf(&spec.Command).Delete(driverspec.ConnectClientKey)
 	}
 	if spec.RunID = fmt.Sprint("driver-", run); !c.oneDriver {
@@ -272,7 +282,7 @@ func (c *scriptCluster) run(run int, packed packedProject) (values map[string]st
 
 func (c *scriptCluster) execute(p *preparation) ([]byte, error) {
 	spec := p.driver.spec
-	spec.Command, c.lastDir = messages.Command(p.command), p.command.Environment[projectVariable]
+	spec.Command, c.lastDir = messages.Command(p.command), p.jobDir
 	line, err := DriverCommandLine(spec, p.userJar, p.commandConfig())
 	if c.connect {
 		line, err = p.clientCommandLine()

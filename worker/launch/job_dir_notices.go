@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/firesteel/firesteel/internal/spec/driverspec"
 	"github.com/firesteel/firesteel/internal/spec/storage"
 	"github.com/firesteel/firesteel/internal/util/shell"
 	"github.com/firesteel/firesteel/worker/internal/jobdir"
@@ -22,6 +23,8 @@ import (
 func (p *preparation) startNotice(d jobDir, source jobdir.Source, e jobdir.Entered) string {
 	kind := "fresh"
 	switch {
+	case d.IsOfServer():
+		kind = "shared with the server's notebooks and jobs"
 	case d.Lasting && e.Created:
 		kind = "lasting, first use"
 	case d.Lasting:
@@ -30,15 +33,19 @@ func (p *preparation) startNotice(d jobDir, source jobdir.Source, e jobdir.Enter
 		kind = "fresh, continued from an earlier run"
 	}
 	lines := []string{fmt.Sprintf("Job directory: %s (%s)", d.Path, kind),
-		"Besides the project, it has hidden entries of Firesteel, such as " + storage.JobState + ".",
+		"It also has hidden entries of Firesteel, such as " + storage.JobState + ".",
 		"A relative path in a UDF is in its executor's work directory instead, which cleanup deletes.",
 		p.homeNotice(d)}
-	if d.Unshared {
+	hasProject := p.command.Get(driverspec.ProjectKey) != ""
+	if !hasProject { // only a project has the times of its files
+		e.Undated = nil
+	}
+	if d.Unshared && hasProject {
 		lines = append(lines, "The cluster has no shared storage, so executors on other hosts have temporary copies "+
 			"of the project. Cleanup deletes what tasks write there.")
 	}
 	isLocal := d.Unshared || d.Storage == ""
-	if isLocal && !d.continued && len(p.driver.spec.EarlierRuns) > 0 {
+	if isLocal && !d.continued && !d.Lasting && len(p.driver.spec.EarlierRuns) > 0 {
 		lines = append(lines, "This run does not see files that earlier runs or attempts have written on other "+
 			"workers, because the cluster has no shared storage.")
 	}
@@ -79,12 +86,8 @@ func (p *preparation) logOutput(d jobDir) error {
 		err = errors.Join(err, p.appendLog(level, fmt.Sprintf(format, args...)))
 	}
 	if p.driver.spec.Scheduled && !d.Lasting {
-		remedy := "give the schedule a --job-dir"
-		if d.Unshared || d.Storage == "" {
-			remedy = "set up shared storage, and then " + remedy
-		}
 		line("WARN", "The next run of this schedule will not see the files that this run has written. To share "+
-			"them, %s; see docs/user-guide/job-files.md.", remedy)
+			"them, update the schedule with --unset %s; see docs/user-guide/job-files.md.", driverspec.JobDirKey)
 	}
 	host := p.commandConfig().Identity.Host
 	source := shell.Quote("storage:" + d.inStorage())
@@ -93,6 +96,8 @@ func (p *preparation) logOutput(d jobDir) error {
 		dest = p.driver.spec.RunID + "/"
 	}
 	switch {
+	case d.IsOfServer(): // a copy of all of it would include the tables
+		line("INFO", "The job's files are retained in %s. To list them, run: clusterctl storage ls %s", d.Path, source)
 	case d.Storage == "":
 		line("WARN", "Output not retained: cleanup will delete the job's files in %s on %s, because the worker has "+
 			"no storage directory that the job can use. See docs/user-guide/storage.md.", d.Path, host)

@@ -23,17 +23,21 @@ type observation struct {
 	name, code string
 	// excuse matches the line of the log that names a difference; "" if there must be none.
 	excuse string
+	// withoutInput is set if it needs no file of the project.
+	withoutInput bool
 }
 
 var observations = []observation{
-	{name: "counter", code: `return append(Path("position"))`},
-	{name: "existence", code: `existed = os.path.exists("out/sales"); append(Path("out/sales/rows")); return existed`},
+	{name: "counter", code: `return append(Path("position"))`, withoutInput: true},
+	{name: "existence", code: `existed = os.path.exists("out/sales"); append(Path("out/sales/rows")); return existed`,
+		withoutInput: true},
 	{name: "empty directory",
-		code: `existed = os.path.isdir("done"); os.makedirs("done", exist_ok=True); return existed`},
-	{name: "below __file__", code: `return append(Path(__file__).parent / "out/beside")`},
+		code:         `existed = os.path.isdir("done"); os.makedirs("done", exist_ok=True); return existed`,
+		withoutInput: true},
+	{name: "below __file__", code: `return append(Path(__file__).parent / "out/beside")`, withoutInput: true},
 	{name: "working directory",
-		code: `return Path(__file__).resolve().parent == Path.cwd(), os.path.basename(__file__)`},
-	{name: "hidden output", code: `return append(Path(".state/offset"))`},
+		code: `return Path(__file__).resolve().parent == Path.cwd(), os.path.basename(__file__)`, withoutInput: true},
+	{name: "hidden output", code: `return append(Path(".state/offset"))`, withoutInput: true},
 	{name: "hidden input", code: `return os.path.exists(".env")`, excuse: `\.env is not sent`},
 	{name: "listing", code: `return sorted(glob.glob("[!_]*")), sorted(os.listdir("exports"))`},
 	{name: "hidden listing", code: `return [n for n in os.listdir() if n.startswith(".firesteel")]`,
@@ -66,7 +70,7 @@ var observations = []observation{
         Path(partition, MARKER).write_text("done")
     return [(d, sorted(os.listdir(d))) for d in new]`},
 	{name: "home", code: `return append(Path("~/reports/q4.csv").expanduser())`,
-		excuse: `not retained with the job's files: .*/reports/q4\.csv`},
+		excuse: `not retained with the job's files: .*/reports/q4\.csv`, withoutInput: true},
 	{name: "cache", code: `return append(Path("~/.cache/model/weights").expanduser())`,
 		excuse: `Caches deleted: ~/\.cache|~ .* stay on that host`},
 }
@@ -158,6 +162,9 @@ func TestGeneratedScriptsBehaveAsOnTheLaptop(t *testing.T) {
 }
 
 func compareWithLaptop(t *testing.T, tools laptopTools, s situation, g generated) {
+	if s.lone {
+		g.observations = slices.DeleteFunc(g.observations, func(o observation) bool { return !o.withoutInput })
+	}
 	l, c := tools.newLaptop(t, g.script()), newScriptCluster(t, s)
 	var packed packedProject
 	var logs string // the end of one run's log can name a difference in the next run
@@ -169,9 +176,7 @@ func compareWithLaptop(t *testing.T, tools laptopTools, s situation, g generated
 			packed = l.pack()
 		}
 		got, log, err := c.run(run, packed)
-		isRefused := s.oneDriver && run == 2 && errors.Is(err, errEarlierOutput) ||
-			s.schedule && run > 1 && errors.Is(err, errSeveralHosts)
-		if s.mayFail && isRefused {
+		if s.mayFail && run == 2 && errors.Is(err, errEarlierOutput) {
 			continue // it has not started over, and the laptop skips the run too
 		} else if err != nil {
 			t.Fatalf("run %d: %v\n%s", run, err, log)

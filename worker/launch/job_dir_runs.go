@@ -24,8 +24,8 @@ import (
 
 // A run continues in the directory of the earlier runs of its driver, or of the earlier attempts of its scheduled run.
 // Only a host's own disk shows what was written there, so workers report the first output to the masters. A later run
-// of a supervised driver, or of a schedule with a lasting directory, fails if it cannot reach that output. A job that
-// has written nothing can run anywhere.
+// of a supervised driver, or of a schedule with a lasting directory, starts only where it can reach that output. A job
+// that has written nothing can run anywhere.
 
 // How often a running driver's directory is searched for its first output, at most. The loss of a host matters only
 // for its local storage.
@@ -87,29 +87,14 @@ func (p *preparation) checkOutputReachable(dir jobDir) error {
 		place = earlier.Dir + " in another shared storage, which " + earlier.Host + " has used"
 	}
 	if dir.Lasting {
-		remedy = "use another --job-dir"
+		remedy = "use another --job-dir; " + useFreshJobDir
 	}
-	return fmt.Errorf("%w: they are in %s. To continue, copy them to shared storage that all workers have as %s; to "+
+	err = fmt.Errorf("%w: they are in %s. To continue, copy them to shared storage that all workers have as %s; to "+
 		"start over, %s", errEarlierOutput, place, storage.Setting, remedy)
-}
-
-// checkCanUseFreshDir returns an error if a schedule has written to its lasting directory while the cluster had one
-// host. In a fresh directory, it would start over.
-func (p *preparation) checkCanUseFreshDir(dir jobDir) error {
-	failure := func(place string) error {
-		return fmt.Errorf("%w. Earlier runs have written to %s; %s", errSeveralHosts, place, useFreshJobDir)
+	if dir.Unshared { // the leader then tries the other workers
+		return userError{err}
 	}
-	if earlier := p.driver.spec.EarlierOutput; earlier.Lasting && earlier.Dir == dir.inStorage() {
-		return failure(placeOf(earlier))
-	} else if dir.Storage == "" {
-		return nil
-	}
-	hasOutput, err := mountcall.GetAsCaller(p.ctx, dir.Path, installTimeout, dir.HasOutput)
-	if err != nil || !hasOutput {
-		return err
-	}
-	p.reportOutput(dir) // a worker of 0.8.0 has not, and the other hosts must fail too
-	return failure(dir.Path)
+	return err
 }
 
 func placeOf(o fsm.JobOutput) string {
@@ -205,7 +190,11 @@ func (p *preparation) watchOutput() (stop func()) {
 
 // findOutput tells the masters if a directory has output, and reports whether it has.
 func (p *preparation) findOutput(ctx context.Context, dir jobDir) bool {
-	hasOutput, err := inJobDir(ctx, p, dir, dir.HasOutput)
+	search := dir.HasOutput
+	if dir.IsOfServer() { // it also has the files of notebooks and other jobs
+		search = func() (bool, error) { return p.hasClaimedFiles(), nil }
+	}
+	hasOutput, err := inJobDir(ctx, p, dir, search)
 	if err != nil && ctx.Err() == nil {
 		p.log.Warn("job directory not searched for output", "dir", dir.Path, "error", err)
 	}

@@ -28,7 +28,7 @@ func TestRelaunchContinuesInTheDirectoryOfAnOlderWorker(t *testing.T) {
 	scope.Must(t, os.Chmod(filepath.Join(p.cfg.StorageDir, "users/ana"), 0o700))
 	spec := &p.driver.spec
 	spec.ID, spec.RunID, spec.EarlierRuns = "driver-1", "driver-4", []string{"driver-3", "driver-2", "driver-1"}
-	scope.Must(t, enterProject(p))
+	scope.Must(t, enterJobDir(p))
 	if log := completeJob(t, p); !strings.Contains(log, "driver-2 (fresh, continued from an earlier run)") {
 		t.Errorf("the log does not name the earlier directory:\n%s", log)
 	}
@@ -46,7 +46,7 @@ func TestScheduleFailsUntilItsOutputIsCopiedToANewStorage(t *testing.T) {
 	t.Parallel()
 	old, shared := t.TempDir(), t.TempDir()
 	first := onHost(t, old, fsm.JobOutput{})
-	scope.Must(t, enterProject(first))
+	scope.Must(t, enterJobDir(first))
 	completeJob(t, first)
 	dir, _ := first.recordedJobDir()
 	output, err := first.outputIn(dir)
@@ -57,19 +57,19 @@ func TestScheduleFailsUntilItsOutputIsCopiedToANewStorage(t *testing.T) {
 		return p
 	}
 	for name, p := range map[string]*preparation{"another host": onHost(t, t.TempDir(), output), "shared": onShared()} {
-		err := enterProject(p)
+		err := enterJobDir(p)
 		if !errors.Is(err, errEarlierOutput) || !strings.Contains(err.Error(), "@jobs/etl in the local storage of h1") {
 			t.Errorf("%s: error = %v, want one with the place of the output", name, err)
 		}
 	}
 	renamed := onShared()
 	renamed.driver.spec.DefaultJobDir = "other"
-	scope.Must(t, enterProject(renamed))
+	scope.Must(t, enterJobDir(renamed))
 
 	scope.Must(t, os.MkdirAll(filepath.Dir(filepath.Join(shared, output.Dir)), 0o700))
 	scope.Must(t, os.Rename(dir.Path, filepath.Join(shared, output.Dir)))
-	scope.Must(t, enterProject(onShared()))
-	scope.Must(t, enterProject(onHost(t, old, output))) // its user has removed the directory there, to start over
+	scope.Must(t, enterJobDir(onShared()))
+	scope.Must(t, enterJobDir(onHost(t, old, output))) // its user has removed the directory there, to start over
 }
 
 func TestScheduleFailsAfterTheSharedStorageIsReplaced(t *testing.T) {
@@ -82,20 +82,20 @@ func TestScheduleFailsAfterTheSharedStorageIsReplaced(t *testing.T) {
 		return p
 	}
 	first := runOn(old)
-	scope.Must(t, enterProject(first))
+	scope.Must(t, enterJobDir(first))
 	completeJob(t, first)
 	dir, _ := first.recordedJobDir()
 	output, err := first.outputIn(dir)
 	scope.Must(t, err)
 
-	err = enterProject(runOn(replacement))
+	err = enterJobDir(runOn(replacement))
 	if !errors.Is(err, errEarlierOutput) || !strings.Contains(err.Error(), "@jobs/etl in another shared storage") {
 		t.Errorf("error = %v, want one with the place of the output", err)
 	}
 	scope.Must(t, os.MkdirAll(filepath.Dir(filepath.Join(replacement, output.Dir)), 0o700))
 	scope.Must(t, os.Rename(dir.Path, filepath.Join(replacement, output.Dir)))
-	scope.Must(t, enterProject(runOn(replacement)))
-	scope.Must(t, enterProject(runOn(old))) // its user has removed the directory there, to start over
+	scope.Must(t, enterJobDir(runOn(replacement)))
+	scope.Must(t, enterJobDir(runOn(old))) // its user has removed the directory there, to start over
 }
 
 func TestRunningDriverReportsItsFirstOutput(t *testing.T) {
@@ -106,7 +106,7 @@ func TestRunningDriverReportsItsFirstOutput(t *testing.T) {
 		change(&report)
 		reported <- report.Output
 	}
-	scope.Must(t, enterProject(p))
+	scope.Must(t, enterJobDir(p))
 	defer p.watchOutput()()
 	scope.Must(t, scriptOf(t, p).Run())
 	if got := <-reported; got.Dir != "users/ana/@jobs/etl" || got.LocalStorage == "" || !got.Lasting {
@@ -141,7 +141,7 @@ func TestExecutorSharesTheHomeOfItsDriverButNotItsCaches(t *testing.T) {
 	t.Parallel()
 	driver := projectDriver(t, t.TempDir(), "")
 	asManagedUser(t, driver)
-	scope.Must(t, enterProject(driver))
+	scope.Must(t, enterJobDir(driver))
 	p := &preparation{ctx: t.Context(), cfg: driver.cfg, kind: sparkExecutor, dir: t.TempDir()}
 	asManagedUser(t, p)
 	for _, name := range []string{projectNameVariable, projectMarkerVariable} {
@@ -155,7 +155,7 @@ func TestExecutorSharesTheHomeOfItsDriverButNotItsCaches(t *testing.T) {
 	driver = projectDriver(t, t.TempDir(), "")
 	driver.kind = connectClient
 	asManagedUser(t, driver)
-	scope.Must(t, enterProject(driver))
+	scope.Must(t, enterJobDir(driver))
 	task := taskOf(t, driver, "import os; print(os.path.expanduser('~'), os.environ['XDG_CACHE_HOME'], end='')")
 	task.Env = append(task.Env, "HOME="+task.Dir)
 	if out, err := task.CombinedOutput(); string(out) != driver.runAs.Home+" "+task.Dir+"/.cache" {
@@ -202,7 +202,7 @@ for name in ("out/kept", "~/.cache/pip/a", "~/q4.csv"):
     os.makedirs(os.path.dirname(path), exist_ok=True)
     open(path, "w").close()`)
 	p.cfg.Env = map[string]string{"HOME": home}
-	scope.Must(t, errors.Join(os.Mkdir(p.cfg.StorageDir, 0o755), enterProject(p)))
+	scope.Must(t, errors.Join(os.Mkdir(p.cfg.StorageDir, 0o755), enterJobDir(p)))
 	script := scriptOf(t, p)
 	script.Env = append(script.Env, "HOME="+home)
 	if out, err := script.CombinedOutput(); err != nil || len(out) > 0 {
@@ -225,7 +225,7 @@ for name in glob.glob("data/*.csv"):
 	for _, earlier := range [][]string{nil, {"driver-1"}} {
 		p := projectDriver(t, shared, script)
 		p.driver.spec.Supervise, p.driver.spec.EarlierRuns, p.endState = true, earlier, fsm.DriverFinished
-		scope.Must(t, enterProject(p))
+		scope.Must(t, enterJobDir(p))
 		scope.Must(t, scriptOf(t, p).Run())
 		scope.Must(t, leaveJobDir(p))
 	}
@@ -245,7 +245,7 @@ open(home + "/report", "w").close()`)
 	scope.Must(t, os.CopyFS(p.dir, fstest.MapFS{".netrc": {Data: []byte("1")}, ".aws/config": {Data: []byte("2")},
 		".ivy2/a.jar": {}, ".cache/models/a": {}, ".config/uv/receipt": {}}))
 	p.command.Set("spark.archives", "file:/aws.zip#.aws,file:/models.zip#.cache/models")
-	scope.Must(t, enterProject(p))
+	scope.Must(t, enterJobDir(p))
 	script := scriptOf(t, p)
 	script.Env = append(script.Env, "HOME="+p.runAs.Home)
 	if out, err := script.CombinedOutput(); err != nil {

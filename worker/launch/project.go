@@ -36,47 +36,58 @@ const outsideScriptDir = "firesteel-script"
 // maxAttributesBytes bounds a fileattrs.Record.
 const maxAttributesBytes = 64 << 20
 
-// enterProject installs a driver's project in its job directory, and makes the driver run there.
-func enterProject(p *preparation) error {
+// enterJobDir installs a driver's project or its uploads in its job directory, and makes the driver run there.
+func enterJobDir(p *preparation) error {
 	c := &p.command
-	name, path := c.Get(driverspec.ProjectKey), c.Get(driverspec.ProjectPathKey)
-	if name == "" {
-		if dir := c.Get(driverspec.JobDirKey); dir != "" && dir != driverspec.FreshJobDir {
-			return fmt.Errorf("%s requires a project: use clusterctl submit --project", driverspec.JobDirKey)
-		}
+	project := c.Get(driverspec.ProjectKey)
+	requested := cmp.Or(c.Get(driverspec.JobDirKey), driverspec.FreshJobDir)
+	if project == "" && !p.driver.spec.HasJobDir && requested == driverspec.FreshJobDir {
 		return nil
 	}
-	if !filepath.IsLocal(name) || filepath.Clean(name) == "." {
-		return fmt.Errorf("invalid %s %q: submit the project again with --project", driverspec.ProjectKey, name)
+	isValid := filepath.IsLocal(project) && filepath.Clean(project) != "."
+	if project != "" && !isValid {
+		return fmt.Errorf("invalid %s %q: submit the project again with --project", driverspec.ProjectKey, project)
 	}
 	dir, err := p.chooseJobDir()
 	if err != nil {
 		return fmt.Errorf("job directory not available: %w", err)
 	}
-	unpacked := filepath.Join(p.dir, name)
-	source, script, err := p.projectSource(unpacked, dir.Path)
+	source, script, err := p.sourceFor(dir, project)
 	if err != nil {
 		return err
 	}
-	if err := p.enterJobDir(dir, source); err != nil {
-		return fmt.Errorf("project not installed in %s: %w", dir.Path, err)
+	entered, err := p.install(dir, source)
+	if err != nil {
+		return fmt.Errorf("files not installed in %s: %w", dir.Path, err)
 	}
+	p.jobDir = dir.Path
 	if dir.HasHome {
 		p.moveHome(dir.Path)
 	}
-	p.userJar = filepath.Join(dir.Path, script)
+	if err := errors.Join(p.workIn(dir.Dir, source), p.watchHome(dir)); err != nil {
+		return err
+	}
+	if dir.IsOfServer() {
+		return p.shareWithOtherJobs(source, script, entered)
+	}
+	if script != "" {
+		p.userJar = filepath.Join(dir.Path, script)
+	}
+	if project == "" {
+		return p.announceJobDir(driverspec.NoProject, dir.Dir, source)
+	}
+	path := c.Get(driverspec.ProjectPathKey)
 	p.importFrom(dir.Path, path)
-	c.Set(forExecutors+projectNameVariable, name)
+	c.Set(forExecutors+projectNameVariable, project)
 	c.Set(forExecutors+projectPathVariable, path)
-	return errors.Join(p.workIn(dir.Dir, source), p.watchHome(dir), p.announceJobDir(name, dir.Dir, source),
-		discard(unpacked))
+	return errors.Join(p.announceJobDir(project, dir.Dir, source), discard(filepath.Join(p.dir, project)))
 }
 
 // joinProject makes an executor import from its driver's job directory. If this host does not have
 // that, it imports from the archive, which Spark unpacks when the executor starts.
 func joinProject(p *preparation) error {
 	env := p.command.Environment
-	if env[projectNameVariable] == "" {
+	if env[projectNameVariable] == "" && env[projectMarkerVariable] == "" {
 		return nil
 	}
 	root := filepath.Join(p.dir, env[projectNameVariable])
@@ -93,7 +104,9 @@ func joinProject(p *preparation) error {
 			p.notice += "Job directory not shared with this host. Cleanup deletes what tasks write in " + root + ".\n\n"
 		}
 	}
-	p.importFrom(root, env[projectPathVariable])
+	if env[projectNameVariable] != "" {
+		p.importFrom(root, env[projectPathVariable])
+	}
 	return p.customizePython()
 }
 
@@ -110,13 +123,16 @@ func (p *preparation) importFrom(root, path string) {
 	p.command.SetEnv("PYTHONPATH", strings.Join(dirs, ":"))
 }
 
-// projectSource returns the project with the driver's script, --files and --archives, and the path of
-// the script in it. A schedule may have a newer script than its project has.
-func (p *preparation) projectSource(unpacked, jobDir string) (source jobdir.Source, script string, err error) {
-	if source, err = jobdir.ReadSource(unpacked); err != nil {
+// sourceFor returns a driver's project, which may be "", with its script, --files and --archives. script is the path of
+// the script in it, or "" for a jar. A schedule may have a newer script than its project has.
+func (p *preparation) sourceFor(dir jobDir, project string) (source jobdir.Source, script string, err error) {
+	unpacked := filepath.Join(p.dir, project)
+	if project == "" {
+		source = jobdir.NewSource()
+	} else if source, err = jobdir.ReadSource(unpacked); err != nil {
 		return source, "", fmt.Errorf("project not found in spark.archives; submit it again with --project: %w", err)
 	}
-	if err := p.describeProject(&source, filepath.Base(unpacked)); err != nil {
+	if err := p.describeProject(&source, project); err != nil {
 		return source, "", err
 	}
 	others, err := os.ReadDir(p.dir)
@@ -130,8 +146,13 @@ func (p *preparation) projectSource(unpacked, jobDir string) (source jobdir.Sour
 		ofWorker := strings.HasPrefix(e.Name(), ".firesteel") || e.Name() == uploadsDir || isLogName(e.Name()) ||
 			strings.HasPrefix(e.Name(), argumentsPrefix) || e.Name() == eventlog.WorkerDir || path == p.resourcesFile
 		hiddenDir := strings.HasPrefix(e.Name(), ".") && e.IsDir() // the work directory can be the account's home
-		ofProject := path == unpacked || path == p.userJar || path == jobDir || isBelow(target, jobDir)
+		ofProject := path == unpacked || path == p.userJar || path == dir.Path || isBelow(target, dir.Path)
 		if ofWorker || hiddenDir || ofProject {
+			continue
+		}
+		// Only the driver runs a packed environment, whose copy would delay each start.
+		if !dir.Lasting && e.IsDir() && isEnvironment(path) {
+			source.AddLink(e.Name(), path)
 			continue
 		}
 		if err := source.Add(e.Name(), path); err != nil {
@@ -142,13 +163,22 @@ func (p *preparation) projectSource(unpacked, jobDir string) (source jobdir.Sour
 	if err := p.addToHome(source, added); err != nil {
 		return source, "", err
 	}
+	if !driverspec.IsScript(p.userJar) {
+		return source, "", nil
+	}
 	script = filepath.Base(p.userJar)
 	if dir := p.command.Get(driverspec.ProjectScriptDirKey); filepath.IsLocal(dir) {
 		script = filepath.Join(dir, script)
 	} else if source.Has(script) {
 		script = filepath.Join(outsideScriptDir, script)
 	}
-	return source, script, source.Add(script, p.userJar)
+	err = source.AddScript(script, p.userJar)
+	return source, script, err
+}
+
+func isEnvironment(dir string) bool {
+	_, err := os.Lstat(filepath.Join(dir, "bin", "python"))
+	return err == nil
 }
 
 // describeProject gives a project's files the attributes that its client has sent. If an older client has updated
@@ -173,7 +203,7 @@ func (p *preparation) describeProject(source *jobdir.Source, name string) error 
 }
 
 // workIn makes a job directory the base of relative paths for Spark and Python. The process itself starts
-// in its work directory, so links there let the JVM's options refer to the project's files.
+// in its work directory, so links there let the JVM's options refer to the project's files. See also startIn.
 func (p *preparation) workIn(dir jobdir.Dir, source jobdir.Source) error {
 	for name := range source.Names() {
 		if strings.Contains(name, "/") || isLogName(name) {
@@ -193,6 +223,15 @@ func (p *preparation) workIn(dir jobdir.Dir, source jobdir.Source) error {
 		return err
 	}
 	return os.WriteFile(filepath.Join(python, "marker"), []byte(dir.Marker(source)), 0o600)
+}
+
+// startIn makes a driver that is not a Python script run in its job directory, since java.io and R ignore user.dir.
+// The new process changes the directory itself, so that a hung mount blocks no other start.
+func (p *preparation) startIn(line CommandLine) CommandLine {
+	if p.jobDir != "" && !strings.HasSuffix(p.userJar, ".py") {
+		line.limits = append([]string{"/usr/bin/env", "--chdir=" + p.jobDir}, line.limits...)
+	}
+	return line
 }
 
 // announceJobDir tells the executors where the job directory is. Those of a Spark Connect server get a

@@ -1,6 +1,8 @@
-"""Warns in a job's log if its script gives Spark a relative path that Python resolves to another place.
+"""Fails a job in which a relative path would mean different files to Spark and to Python.
 
-It reads the requests of the process to Spark Connect, so it works with a server of any version, and after os.chdir.
+It reads the requests of the process to Spark Connect. The two have one base, unless the script has changed its working
+directory, or the job is from before an upgrade that has given it a job directory. Such a job fails only if both use the
+path, since most of them have no such path.
 """
 
 from __future__ import annotations
@@ -10,16 +12,14 @@ import importlib
 import os
 import re
 import sys
-import threading
-import time
 from collections.abc import Callable, Iterator
 from typing import Any
 
-LOG = os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "stderr")
+HERE = os.path.dirname(os.path.abspath(__file__))
 # See JobBase.java.
 BASE_PROPERTY = "spark.firesteel.storage.base"
-# How many paths one process reports.
-MAX_WARNINGS = 10
+# How many paths of Python a process remembers.
+MAX_PATHS = 100_000
 
 FILE_FORMATS = "avro|binaryfile|csv|delta|hudi|image|json|libsvm|orc|parquet|text|xml"
 PATH_IN_SQL = re.compile(
@@ -32,8 +32,8 @@ PATH_OF_VIEW = re.compile(
 # These have most of a plan's size, and no paths.
 SKIPPED_MESSAGES = {"Expression", "DataType", "RelationCommon", "LocalRelation"}
 
-warned: set[str] = set()
-lock = threading.Lock()
+# See relative_paths.go.
+HAS_TWO_BASES = os.path.exists(os.path.join(HERE, "two-bases"))
 
 
 def paths_in_sql(text: str) -> Iterator[str]:
@@ -83,23 +83,107 @@ def relative_paths(request: Any) -> Iterator[str]:
             messages.extend([value] if hasattr(value, "ListFields") else value)
 
 
-def is_same_directory(base: str, directory: str) -> bool:
-    return base.startswith("/") and os.path.realpath(base) == directory
+class TwoLocationsError(BaseException):
+    """Ends the script. It is no Exception, because scripts catch those to find out whether a file exists."""
 
 
-def warn(path: str, base: str, directory: str) -> None:
-    with lock:
-        if path in warned or len(warned) >= MAX_WARNINGS:
-            return
-        warned.add(path)
-        last = " Further paths are not reported." if len(warned) == MAX_WARNINGS else ""
-    line = (
-        f'{time.strftime("%y/%m/%d %H:%M:%S")} WARN Firesteel: Relative path has two locations: Spark resolves "{path}" '
-        f"in {base or 'the directory of its server'}, and Python in {directory}. If both must use the same files, "
-        f"give Spark an absolute path; see docs/user-guide/job-files.md.{last}\n"
+def fail(path: str, base: str, directory: str) -> None:
+    remedy = "Give Spark an absolute path"
+    if HAS_TWO_BASES:
+        remedy += ", or see spark.firesteel.pathBase in docs/reference/connect.md"
+    raise TwoLocationsError(
+        f'Relative path has two locations: Spark resolves "{path}" in {base}, and Python in {directory}. {remedy}.'
     )
-    with open(LOG, "ab") as log:  # a child process may have another standard error
-        log.write(line.encode(errors="replace"))
+
+
+def parents(path: str) -> Iterator[str]:
+    """Yields an absolute path and its directories."""
+    while path != os.path.dirname(path):
+        yield path
+        path = os.path.dirname(path)
+
+
+class Uses:
+    """Compares the paths that Python uses with those at which it would look for Spark's files."""
+
+    def __init__(self) -> None:
+        self.is_watching = False
+        # The paths that Python has used, and their directories.
+        self.of_python: set[str] = set()
+        # The arguments of fail, by the place that Python gives each relative path of Spark.
+        self.of_spark: dict[str, tuple[str, str, str]] = {}
+
+    def audit(self, event: str, args: tuple[Any, ...]) -> None:
+        if event == "os.chdir":
+            self.watch()
+        elif self.is_watching and event in {"open", "os.listdir", "os.scandir"}:
+            self.add_of_python(args[0])
+
+    def watch(self) -> None:
+        if not self.is_watching:
+            self.is_watching = True
+            for name in ("stat", "lstat"):  # they raise no audit event
+                setattr(os, name, ObservedFunction(name, self.add_of_python))
+
+    def add_of_python(self, given: Any) -> None:
+        if not isinstance(given, (str, os.PathLike)):
+            return
+        for path in parents(os.path.abspath(os.fsdecode(given))):
+            if path in self.of_spark:
+                fail(*self.of_spark[path])
+            if len(self.of_python) < MAX_PATHS:
+                self.of_python.add(path)
+
+    def add_of_spark(self, path: str, base: str, directory: str) -> None:
+        without_glob = re.sub(r"/[^/]*[*?\[{].*", "", os.path.join(directory, path))
+        place = os.path.normpath(without_glob)
+        if place in self.of_python and place != directory:
+            fail(path, base, directory)
+        if place != directory:
+            self.of_spark[place] = (path, base, directory)
+
+
+class ObservedFunction:
+    """Stands for a function of the module os. Like a built-in function, it does not become a method of a class."""
+
+    def __init__(self, name: str, observer: Callable[[Any], None]) -> None:
+        self.name = name
+        self.function = getattr(os, name)
+        self.observer = observer
+        for supported in (os.supports_dir_fd, os.supports_fd, os.supports_follow_symlinks):
+            if self.function in supported:
+                supported.add(self)
+
+    def __call__(self, path: Any, **options: Any) -> Any:
+        if options.get("dir_fd") is None:
+            self.observer(path)
+        return self.function(path, **options)
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        """Gives a UDF the function of its own process."""
+        return getattr, (os, self.name)
+
+
+uses = Uses()
+
+
+def check(path: str, base: str, directory: str) -> None:
+    """Checks a relative path that the script has given to Spark while it was in a directory."""
+    # On another file system, the bases differ in stock Spark too. Below /proc, Spark reports why it has no base.
+    if not base.startswith("/") or base.startswith("/proc/"):
+        return
+    base = os.path.realpath(base)
+    if base == directory:
+        return
+    if not uses.is_watching:  # for example, a catalog's relative warehouse has kept Spark's base
+        fail(path, base, directory)
+    uses.add_of_spark(path, base, directory)
+
+
+def is_job_directory(directory: str) -> bool:
+    """Returns False in a child process that has been started elsewhere."""
+    with open(os.path.join(HERE, "directory"), "rb") as file:
+        return os.path.samefile(file.read(), directory)
 
 
 class Watcher:
@@ -107,13 +191,13 @@ class Watcher:
 
     def __init__(self, config: Callable[..., Any]) -> None:
         self.config = config
-        self.base: str | None = None  # "" if the server is too old to report it
+        self.base: str | None = None
         # Python's working directory at the use of each path that has not been checked yet.
         self.unchecked: dict[str, str] = {}
 
     def wrap(self, call: Callable[..., Any], can_request_base: bool) -> Callable[..., Any]:
         def watched(request: Any, *args: Any, **options: Any) -> Any:
-            # A warning must not fail the job. If the server is unreachable, the next request retries.
+            # If the server is unreachable, the next request retries.
             with contextlib.suppress(Exception):
                 self.collect(request)
                 if can_request_base:
@@ -124,16 +208,14 @@ class Watcher:
 
     def collect(self, request: Any) -> None:
         directory = os.getcwd()
-        if len(warned) < MAX_WARNINGS and not is_same_directory(self.base or "", directory):
-            self.unchecked.update((path, directory) for path in relative_paths(request) if path not in warned)
+        if self.base != directory:
+            self.unchecked.update((path, directory) for path in relative_paths(request))
 
     def check(self, request: Any, metadata: Any) -> None:
         if self.unchecked and self.base is None:
             self.base = self.request_base(request, metadata)
         for path in list(self.unchecked):
-            directory = self.unchecked.pop(path)
-            if not is_same_directory(self.base or "", directory):
-                warn(path, self.base or "", directory)
+            check(path, self.base or "", self.unchecked.pop(path))
 
     def request_base(self, request: Any, metadata: Any) -> str:
         config_request = importlib.import_module("pyspark.sql.connect.proto").ConfigRequest(
@@ -175,3 +257,6 @@ class ImportHook:
 
 
 sys.meta_path.insert(0, ImportHook())
+sys.addaudithook(uses.audit)
+if HAS_TWO_BASES or not is_job_directory(os.curdir):
+    uses.watch()

@@ -3,9 +3,6 @@ package launch
 import (
 	"os"
 	"path/filepath"
-	"regexp"
-	"slices"
-	"strings"
 	"testing"
 
 	"github.com/firesteel/firesteel/chaos/spark"
@@ -15,7 +12,7 @@ import (
 )
 
 // The job's child processes run the real PySpark client, with a stand-in for the server. chaos/e2e has Spark's.
-func TestLogNamesRelativePathsWithTwoLocations(t *testing.T) {
+func TestRelativePathWithTwoLocationsFails(t *testing.T) {
 	t.Parallel()
 	cache, err := spark.CacheDir()
 	if err != nil {
@@ -28,6 +25,7 @@ func TestLogNamesRelativePathsWithTwoLocations(t *testing.T) {
 	}
 	f := newDrivers(t, "exit 9", nil)
 	spec := clientOf(t, "import subprocess, sys\nsubprocess.run(sys.argv[1:], check=True)", "", nil, python, cases)
+	spec.HasJobDir, spec.HasJobBase = true, true
 	f.Start(spec)
 	f.expect(fsm.DriverRunning)
 	dir := filepath.Join(f.work, spec.RunID)
@@ -37,14 +35,7 @@ func TestLogNamesRelativePathsWithTwoLocations(t *testing.T) {
 		}
 	}()
 	f.expect(fsm.DriverFinished)
-
-	var got []string
-	warning := regexp.MustCompile(`WARN Firesteel: Relative path has two locations: Spark resolves "(.*)" in (.*), and`)
-	for _, match := range warning.FindAllStringSubmatch(workertest.ReadFile(t, filepath.Join(dir, "stderr")), -1) {
-		got = append(got, match[1]+" in "+match[2])
-	}
-	want := strings.Split(strings.TrimSpace(workertest.ReadFile(t, filepath.Join(dir, "stdout"))), "\n")
-	if len(want) < 20 || !slices.Equal(got, want) {
-		t.Errorf("warnings:\n%s\nwant:\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
+	if out := workertest.ReadFile(t, filepath.Join(dir, "stdout")); out != "ok\n" {
+		t.Errorf("output = %q, want ok", out)
 	}
 }

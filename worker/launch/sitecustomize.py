@@ -1,4 +1,4 @@
-"""Prepares a Python process of a Spark Connect server, of a driver with a project, or of their executors."""
+"""Prepares a Python process of a Spark Connect server, of a driver with a job directory, or of their executors."""
 
 import fcntl
 import importlib.machinery
@@ -219,10 +219,11 @@ def store(path: str, content: bytes) -> None:
         pass  # such as a full disk; the next process compiles the module again
 
 
-def watch_relative_paths() -> None:
-    """Imports a module that only a Spark Connect client has, see relative_paths.go."""
-    if os.path.exists(os.path.join(HERE, "firesteel_relative_paths.py")):
-        importlib.import_module("firesteel_relative_paths")
+def import_client_modules() -> None:
+    """Imports the modules that only a Spark Connect client has, see relative_paths.go and server_dir.go."""
+    for name in ("firesteel_relative_paths", "firesteel_file_claims"):
+        if os.path.exists(os.path.join(HERE, name + ".py")):
+            importlib.import_module(name)
 
 
 def run_hidden_module() -> None:
@@ -239,5 +240,5 @@ list_stray_writes()
 warn_of_writes_to_home()
 enter_storage()
 cache_spark_modules()
-watch_relative_paths()
+import_client_modules()
 run_hidden_module()

@@ -42,13 +42,29 @@ func checkStorage(p *preparation) error {
 	return mountcall.Do(p.ctx, dir, storageTimeout, func() error { return storage.Check(dir) })
 }
 
-// checkSharedPaths adds the plugin that fails a write to an unshared path, see SharedPaths.java. The plugin reads the
-// setting that disables it, which an application can set in its code.
-func checkSharedPaths(p *preparation) error {
-	if service := p.driver.spec.Service; service != nil && service.Kind != string(fsm.ServiceConnect) {
+// protectWrites adds the plugin that keeps writes and streams from losing rows, see SharedPaths.java.
+func protectWrites(p *preparation) error {
+	spec := p.driver.spec
+	if spec.Service != nil && spec.Service.Kind != string(fsm.ServiceConnect) {
 		return nil
 	}
-	return p.addPlugin(".firesteel-paths.jar", jars.Paths)
+	if spec.Service == nil { // a server learns its user later
+		p.offerStreamRecords()
+	}
+	return p.addPlugin(".firesteel-writes.jar", jars.Writes)
+}
+
+// offerStreamRecords tells a driver where its user's streams record their checkpoints, see StreamRecord.java. Most
+// drivers have no stream, so they also start without that.
+func (p *preparation) offerStreamRecords() {
+	spec := p.driver.spec
+	root, err := p.userStorage()
+	if err != nil {
+		p.log.Debug("checkpoints of streams not recorded", "error", err)
+		return
+	}
+	p.command.SetOption(storage.StreamsProperty, filepath.Join(root, spec.UserDir, storage.Streams))
+	p.command.SetOption(storage.ScriptProperty, spec.Program)
 }
 
 // addStorage lets the masters move a Spark Connect server to its user's directory, see ServerStorage.java.
@@ -69,8 +85,7 @@ func addStorage(p *preparation) error {
 		c.Set(storage.Setting, p.cfg.StorageDir)
 	}
 	c.Set("spark.executorEnv."+connectExecutorVariable, "true")
-	return cmp.Or(p.customizePython(), p.offerSessionPython(), p.addSafeWrites(),
-		p.addJar(storageJarFile, jars.Storage))
+	return cmp.Or(p.customizePython(), p.offerSessionPython(), p.addJar(storageJarFile, jars.Storage))
 }
 
 // prepareConnectExecutor gives the executors of a Spark Connect server a cache of compiled Python modules. Each

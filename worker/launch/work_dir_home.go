@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
 	"github.com/firesteel/firesteel/internal/spec/eventlog"
 	"github.com/firesteel/firesteel/worker/internal/jobdir"
 )
@@ -17,9 +16,9 @@ import (
 // homeListFile has the names in a driver's work directory before its start, if that is its home.
 const homeListFile = ".firesteel-home-list"
 
-// listHome records what the worker has put into the home of a driver without a project.
+// listHome records what the worker has put into the home of a driver without a job directory.
 func listHome(p *preparation) error {
-	if !p.runAs.Generated() || p.command.Get(driverspec.ProjectKey) != "" {
+	if !p.runAs.Generated() || p.jobDir != "" {
 		return nil
 	}
 	entries, err := os.ReadDir(p.dir)
@@ -34,7 +33,7 @@ func listHome(p *preparation) error {
 	return errors.Join(err, os.WriteFile(filepath.Join(p.dir, homeListFile), encoded, 0o600))
 }
 
-// warnOfFilesInHome logs the files that a driver without a project has saved in its home.
+// warnOfFilesInHome logs the files that a driver without a job directory has saved in its home.
 func warnOfFilesInHome(p *preparation) error {
 	if !p.runAs.Generated() {
 		return nil
@@ -54,7 +53,8 @@ func warnOfFilesInHome(p *preparation) error {
 	}
 	return errors.Join(err, p.appendLog("WARN", "Output not retained: cleanup will delete these files in "+p.dir+
 		" on "+p.cfg.Identity.Host+", which is the driver's work directory and its home directory ~: "+
-		firstNames(saved)+". To retain such files, submit the job with --project; see docs/user-guide/job-files.md."))
+		firstNames(saved)+". To retain such files, submit the job with clusterctl submit; see "+
+		" docs/user-guide/job-files.md."))
 }
 
 // sparkWorkFiles are the entries of a driver's work directory that Spark and its libraries create by themselves.

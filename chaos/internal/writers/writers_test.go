@@ -175,7 +175,7 @@ func TestOneWriterWinsEachDeltaCommit(t *testing.T) {
 	}
 }
 
-// TestFileWrites has an executor that lacks the classes of SafeWrites.java.
+// TestFileWrites has an executor that lacks the classes of SafeWrites.java, and Delta Lake among the application's jars.
 func TestFileWrites(t *testing.T) {
 	releases, notFound := spark.Default()
 	java, err := spark.JavaHome()
@@ -183,7 +183,7 @@ func TestFileWrites(t *testing.T) {
 	for _, r := range releases {
 		t.Run(r.Version, func(t *testing.T) {
 			args := []string{r.Home + "/bin/spark-submit", "--master", "local-cluster[1,2,1024]", "--driver-class-path",
-				writesJar(t)}
+				writesJar(t), "--jars", strings.ReplaceAll(classPath(t, r, "delta"), ":", ",")}
 			for _, setting := range []string{"ui.enabled=false", "sql.shuffle.partitions=1", "task.maxFailures=1",
 				"log.level=ERROR", "databricks.delta.snapshotPartitions=1",
 				"sql.sources.parallelPartitionDiscovery.parallelism=2",
@@ -196,8 +196,7 @@ func TestFileWrites(t *testing.T) {
 				scope.Must(t, os.Symlink(filepath.Join(r.Home, dir), filepath.Join(home, dir)))
 			}
 			out := run(t, []string{"JAVA_HOME=" + java, "JAVA_TOOL_OPTIONS=" + quickJVM, "SPARK_HOME=" + home,
-				"SPARK_LOCAL_IP=127.0.0.1", "PYSPARK_PYTHON=" + r.Python,
-				"SPARK_DIST_CLASSPATH=" + classPath(t, r, "delta")}, append(args, testdata(t, "writes.py"))...)
+				"SPARK_LOCAL_IP=127.0.0.1", "PYSPARK_PYTHON=" + r.Python}, append(args, testdata(t, "writes.py"))...)
 			if !strings.Contains(out, "RESULT ok") {
 				t.Error(out)
 			}

@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.apache.hadoop.fs.Path;
-import org.apache.spark.SparkConf;
 import org.apache.spark.sql.AnalysisException;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.SparkSessionExtensions;
@@ -40,17 +39,8 @@ import scala.runtime.BoxedUnit;
  * <p>Delta Lake looks up its current snapshot itself, and so does Iceberg with the settings of a team catalog.
  */
 public final class CurrentTables extends AbstractFunction1<SparkSessionExtensions, BoxedUnit> {
-  private static final String EXTENSIONS = "spark.sql.extensions";
   /** The index of a table that a streaming query writes. Its package depends on the version of Spark. */
   private static final String SINK_INDEX = "MetadataLogFileIndex";
-
-  /** Adds the extension to the sessions that are created from now on, unless they already have it. */
-  static void enable(SparkConf conf) {
-    String others = conf.get(EXTENSIONS, "").trim();
-    if (!others.contains(CurrentTables.class.getName())) {
-      conf.set(EXTENSIONS, (others.isEmpty() ? "" : others + ",") + CurrentTables.class.getName());
-    }
-  }
 
   @Override
   public BoxedUnit apply(SparkSessionExtensions extensions) {

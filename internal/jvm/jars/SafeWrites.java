@@ -1,29 +1,13 @@
 package firesteel;
 
-import io.delta.storage.HDFSLogStore;
-import io.delta.storage.S3SingleDriverLogStore;
-import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
-import java.io.FileNotFoundException;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.InterruptedIOException;
-import java.io.OutputStream;
 import java.io.UncheckedIOException;
-import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
-import java.net.URI;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.FileAlreadyExistsException;
-import java.nio.file.FileSystemException;
+import java.net.URISyntaxException;
 import java.nio.file.Files;
 import java.nio.file.Paths;
-import java.util.Arrays;
-import java.util.Iterator;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import org.apache.hadoop.conf.Configuration;
-import org.apache.hadoop.fs.FSDataOutputStreamBuilder;
 import org.apache.hadoop.fs.FileStatus;
 import org.apache.hadoop.fs.FileSystem;
 import org.apache.hadoop.fs.Path;
@@ -33,36 +17,102 @@ import org.apache.hadoop.mapreduce.OutputCommitter;
 import org.apache.hadoop.mapreduce.TaskAttemptContext;
 import org.apache.hadoop.mapreduce.lib.output.FileOutputCommitter;
 import org.apache.hadoop.mapreduce.lib.output.FileOutputFormat;
-import org.apache.hadoop.util.functional.CallableRaisingIOE;
 import org.apache.parquet.hadoop.ParquetOutputCommitter;
 import org.apache.parquet.hadoop.ParquetOutputFormat;
 import org.apache.spark.SparkConf;
+import org.apache.spark.SparkContext;
+import org.apache.spark.sql.SparkSessionExtensions;
 import org.apache.spark.sql.execution.datasources.SQLHadoopMapReduceCommitProtocol;
-import org.slf4j.LoggerFactory;
+import scala.runtime.AbstractFunction1;
+import scala.runtime.BoxedUnit;
 
 /**
- * Keeps concurrent appends to one table from losing rows. Only the driver runs these classes.
+ * Keeps the writes of a driver from losing rows, for example beside other writes to their table. Only the driver runs
+ * these classes.
  *
  * <p>Iceberg needs none of them: its catalogs replace a table's metadata atomically.
  */
-public final class SafeWrites {
-  private SafeWrites() {}
+public final class SafeWrites extends AbstractFunction1<SparkSessionExtensions, BoxedUnit> {
+  private static final String EXTENSIONS = "spark.sql.extensions";
+  private static final String DELTA_ON_FILES = "firesteel.DeltaOnFiles";
+  private static final String DELTA_ON_S3 = "firesteel.DeltaOnS3";
+
+  /**
+   * Enables the classes in a starting driver, and sends their jar to its executors, which may run on workers that lack
+   * it. They validate the name of the commit protocol, and run SharedPathsProbe. It can be repeated.
+   */
+  public static void install(SparkContext context) {
+    enable(context.conf());
+    try {
+      java.nio.file.Path source = Paths.get(SafeWrites.class.getProtectionDomain().getCodeSource().getLocation().toURI());
+      // clusterctl env unpacks the classes into the conf directory, see package sparkconf.
+      java.nio.file.Path jar = Files.isDirectory(source) ? source.resolve("firesteel/firesteel-writes.jar") : source;
+      context.addJar(jar.toUri().toString());
+      // Executors load these jars before their plugins. Spark has set the property before the driver's plugins run.
+      Object jars = SparkContext.class.getMethod("listJars").invoke(context); // its type depends on Scala's version
+      context.conf().set("spark.app.initial.jar.urls", ((scala.collection.Iterable<?>) jars).mkString(","));
+    } catch (ReflectiveOperationException | URISyntaxException e) {
+      throw new IllegalStateException("protection of writes not enabled", e);
+    }
+  }
 
   /** Selects the classes, unless the user has selected others. It must precede the first SparkSession. */
   public static void enable(SparkConf conf) {
-    CurrentTables.enable(conf); // a write to an outdated table loses rows too
+    String others = conf.get(EXTENSIONS, "").trim();
+    if (!others.contains(SafeWrites.class.getName())) {
+      conf.set(EXTENSIONS, (others.isEmpty() ? "" : others + ",") + SafeWrites.class.getName());
+    }
     conf.setIfMissing("spark.sql.sources.commitProtocolClass", Protocol.class.getName());
-    if (conf.contains("spark.delta.logStore.class") || conf.contains("delta.logStore.class")) {
+    boolean hasOwnLogStore = conf.contains("spark.delta.logStore.class") || conf.contains("delta.logStore.class");
+    if (!hasOwnLogStore && loadLogStores()) {
+      // Both schemes can name one table, whose writers must use the same class.
+      selectLogStore(conf, "s3", selectLogStore(conf, "s3a", DELTA_ON_S3));
+      selectLogStore(conf, "file", DELTA_ON_FILES);
+    }
+  }
+
+  @Override
+  public BoxedUnit apply(SparkSessionExtensions extensions) {
+    extensions.injectCheckRule(session -> plan -> {
+      AbandonedStaging.clear(session, plan);
+      StreamCheckpoints.check(session, plan);
+      return BoxedUnit.UNIT;
+    });
+    return BoxedUnit.UNIT;
+  }
+
+  /**
+   * Reports whether the driver has Delta Lake. The loader of this jar does not see an application's own jars, such as
+   * those of --packages, so the subclasses of Delta's log stores are then defined in the loader that has Delta.
+   */
+  private static boolean loadLogStores() {
+    try {
+      ClassLoader application = Thread.currentThread().getContextClassLoader();
+      ClassLoader ofDelta = Class.forName("io.delta.storage.LogStore", false, application).getClassLoader();
+      if (ofDelta != SafeWrites.class.getClassLoader()) {
+        define(ofDelta, DELTA_ON_FILES);
+        define(ofDelta, DELTA_ON_S3);
+      }
+      return true;
+    } catch (ClassNotFoundException e) {
+      return false;
+    } catch (IOException | ReflectiveOperationException e) {
+      throw new IllegalStateException("protection of Delta tables not enabled", e);
+    }
+  }
+
+  /** Adds a class of this jar to another loader, unless that has it. Spark's JVM options open the methods. */
+  private static void define(ClassLoader loader, String name) throws IOException, ReflectiveOperationException {
+    Method find = ClassLoader.class.getDeclaredMethod("findLoadedClass", String.class);
+    Method define = ClassLoader.class.getDeclaredMethod("defineClass", String.class, byte[].class, int.class, int.class);
+    find.setAccessible(true);
+    define.setAccessible(true);
+    if (find.invoke(loader, name) != null) {
       return;
     }
-    if (SafeWrites.class.getResource("/io/delta/storage/LogStore.class") != null) {
-      // Both schemes can name one table, whose writers must use the same class.
-      selectLogStore(conf, "s3", selectLogStore(conf, "s3a", SafeWrites.class.getName() + "$DeltaOnS3"));
-      selectLogStore(conf, "file", SafeWrites.class.getName() + "$DeltaOnFiles");
-    } else if (conf.get("spark.sql.extensions", "").contains("io.delta.")) {
-      LoggerFactory.getLogger(SafeWrites.class).warn("Concurrent writes to a Delta table can lose rows, because "
-          + "Delta Lake is not in the Spark home: add it with clusterctl libraries add delta");
-    }
+    ByteArrayOutputStream code = new ByteArrayOutputStream();
+    IOUtils.copyBytes(SafeWrites.class.getResourceAsStream("/" + name.replace('.', '/') + ".class"), code, 1 << 16, true);
+    define.invoke(loader, name, code.toByteArray(), 0, code.size());
   }
 
   /** Returns the class that the scheme has now. */
@@ -96,12 +146,16 @@ public final class SafeWrites {
       boolean onlyMovesFiles = stock.getClass() == FileOutputCommitter.class
           || stock.getClass() == ParquetOutputCommitter.class
               && ParquetOutputFormat.getJobSummaryLevel(conf) == ParquetOutputFormat.JobSummaryLevel.NONE;
-      if (dynamicOverwrite || !onlyMovesFiles) {
+      if (!onlyMovesFiles) {
         return stock;
       }
       try {
+        Path output = ((FileOutputCommitter) stock).getOutputPath();
+        if (dynamicOverwrite) { // the output is Spark's staging directory
+          return new Staged(output, context);
+        }
         // Spark deletes a directory of this name after a commit or an abort.
-        Path staging = getStagingDir(((FileOutputCommitter) stock).getOutputPath().toString(), jobId);
+        Path staging = getStagingDir(output.toString(), jobId);
         taskOutput = staging.toString();
         conf.set(FileOutputFormat.OUTDIR, taskOutput);
         return new Publisher(staging, context);
@@ -116,13 +170,13 @@ public final class SafeWrites {
     }
   }
 
-  /** Moves the committed files of one write from its staging directory to the parent directory. */
-  private static final class Publisher extends FileOutputCommitter {
-    private final Path staging;
+  /** Commits tasks in a staging directory, and fails the write if that was deleted while they were running. */
+  private static class Staged extends FileOutputCommitter {
+    final Path staging;
+    final FileSystem fs;
     private final Path marker; // tasks recreate deleted directories, but not this file
-    private final FileSystem fs;
 
-    Publisher(Path staging, TaskAttemptContext context) throws IOException {
+    Staged(Path staging, TaskAttemptContext context) throws IOException {
       super(staging, context);
       this.staging = staging;
       marker = new Path(staging, PENDING_DIR_NAME + "/started");
@@ -132,15 +186,36 @@ public final class SafeWrites {
     @Override
     public void setupJob(JobContext context) throws IOException {
       super.setupJob(context);
-      fs.create(marker).close();
+      try {
+        fs.create(marker).close();
+      } catch (IOException e) {
+        throw DeniedPaths.ofDriver(fs.makeQualified(staging), e);
+      }
     }
 
     @Override
     public void commitJob(JobContext context) throws IOException {
-      Path table = staging.getParent();
       if (!fs.exists(marker)) {
-        throw new IOException("write to " + table + " not committed: another job has overwritten or deleted it");
+        throw new IOException("write to " + staging.getParent() + " not committed: another job has overwritten or "
+            + "deleted it");
       }
+      commitTasks(context);
+    }
+
+    void commitTasks(JobContext context) throws IOException {
+      super.commitJob(context);
+    }
+  }
+
+  /** Moves the committed files of one write from its staging directory to the parent directory. */
+  private static final class Publisher extends Staged {
+    Publisher(Path staging, TaskAttemptContext context) throws IOException {
+      super(staging, context);
+    }
+
+    @Override
+    void commitTasks(JobContext context) throws IOException {
+      Path table = staging.getParent();
       for (FileStatus task : fs.listStatus(getJobAttemptPath(context), p -> !p.getName().equals(PENDING_DIR_NAME))) {
         move(fs.listStatus(task.getPath()), table);
       }
@@ -163,212 +238,6 @@ public final class SafeWrites {
           move(fs.listStatus(entry.getPath()), target);
         }
       }
-    }
-  }
-
-  /** Creates a commit as a hard link. Delta's own class renames it, which replaces another driver's commit. */
-  public static final class DeltaOnFiles extends HDFSLogStore {
-    public DeltaOnFiles(Configuration conf) {
-      super(conf);
-    }
-
-    @Override
-    public void write(Path path, Iterator<String> lines, Boolean overwrite, Configuration conf) throws IOException {
-      if (overwrite) {
-        super.write(path, lines, true, conf);
-        return;
-      }
-      Path temporary = createTempPath(path);
-      super.write(temporary, lines, false, conf);
-      java.nio.file.Path from = Paths.get(temporary.toUri().getPath());
-      java.nio.file.Path to = Paths.get(path.toUri().getPath());
-      try {
-        Files.createLink(to, from);
-      } catch (FileAlreadyExistsException e) {
-        if (!Files.isSameFile(to, from)) { // NFS can repeat a request that has succeeded
-          throw e;
-        }
-      } catch (FileSystemException e) {
-        LoggerFactory.getLogger(SafeWrites.class).warn("Concurrent writes to a Delta table can lose rows, because "
-            + "its file system has rejected a hard link: " + e);
-        Files.move(from, to);
-      } finally {
-        path.getFileSystem(conf).delete(temporary, false);
-      }
-    }
-  }
-
-  /**
-   * Creates a commit with If-None-Match, after checking that the store enforces that. Delta's own class does so only
-   * in recent versions of Delta and Hadoop, and trusts the store.
-   */
-  public static final class DeltaOnS3 extends S3SingleDriverLogStore {
-    /** A bucket's setting with which its owner accepts Delta's own class. */
-    private static final String SINGLE_WRITER = "firesteel.single.writer";
-    /** The option and the capability of S3A's own conditional write, from Hadoop 3.4.2. */
-    private static final String CONDITIONAL = "fs.option.create.conditional.overwrite";
-    private static final int MAX_CONFLICTS = 7;
-    private static final Set<URI> checkedBuckets = ConcurrentHashMap.newKeySet();
-
-    public DeltaOnS3(Configuration conf) {
-      super(conf);
-    }
-
-    @Override
-    public void write(Path path, Iterator<String> lines, Boolean overwrite, Configuration conf) throws IOException {
-      FileSystem fs = path.getFileSystem(conf);
-      boolean s3a = hasMethod(fs, "getRequestFactory"); // a site can have another connector for s3://
-      if (overwrite || !s3a || fs.getConf().getBoolean("fs.s3a." + SINGLE_WRITER, false)) {
-        super.write(path, lines, overwrite, conf);
-        return;
-      }
-      ByteArrayOutputStream content = new ByteArrayOutputStream();
-      while (lines.hasNext()) {
-        content.write((lines.next() + "\n").getBytes(StandardCharsets.UTF_8));
-      }
-      if (!checkedBuckets.contains(fs.getUri())) {
-        checkStore(fs, createTempPath(path));
-        checkedBuckets.add(fs.getUri());
-      }
-      create(fs, path, content.toByteArray(), fs.hasPathCapability(path, CONDITIONAL));
-    }
-
-    private static void checkStore(FileSystem fs, Path probe) throws IOException {
-      String remedy = ". If each table has only one writer at a time, set spark.hadoop.fs.s3a.bucket."
-          + fs.getUri().getHost() + "." + SINGLE_WRITER + "=true";
-      try { // S3A would log the expected rejection at length
-        create(fs, probe, new byte[] {1}, false);
-        create(fs, probe, new byte[] {2}, false);
-      } catch (FileAlreadyExistsException expected) {
-        if (isRejection(expected.getCause())) {
-          return;
-        }
-        throw new IOException("conditional write to " + fs.getUri() + " failed" + remedy, expected.getCause());
-      } catch (IOException e) {
-        throw new IOException("conditional write to " + fs.getUri() + " failed (" + e + ")" + remedy, e);
-      } finally {
-        fs.delete(probe, false);
-      }
-      throw new IOException("the object store of " + fs.getUri() + " ignores If-None-Match, so concurrent writes to "
-          + "a Delta table would lose rows: upgrade the store" + remedy);
-    }
-
-    /** Throws FileAlreadyExistsException if the object has other content. Delta then tries the next version. */
-    private static void create(FileSystem fs, Path path, byte[] content, boolean byHadoop) throws IOException {
-      for (int conflicts = 0; ; conflicts++) {
-        try {
-          if (byHadoop) {
-            FSDataOutputStreamBuilder<?, ?> file = fs.createFile(path);
-            try (OutputStream out = file.overwrite(true).recursive().must(CONDITIONAL, true).build()) {
-              out.write(content);
-            }
-          } else {
-            putWithRetries(fs, path, content);
-          }
-          return;
-        } catch (IOException failure) {
-          byte[] stored = contentOf(fs, path);
-          if (Arrays.equals(stored, content)) { // only a response was lost
-            return;
-          } else if (stored != null) {
-            throw (IOException) new FileAlreadyExistsException(path.toString()).initCause(failure);
-          } else if (!isRejection(failure) || conflicts == MAX_CONFLICTS) {
-            throw failure;
-          }
-        }
-        try { // the request has met another one, which has not created the object
-          Thread.sleep(100L << conflicts);
-        } catch (InterruptedException e) {
-          throw (IOException) new InterruptedIOException(path.toString()).initCause(e);
-        }
-      }
-    }
-
-    /** Returns null if the object does not exist. */
-    private static byte[] contentOf(FileSystem fs, Path path) throws IOException {
-      ByteArrayOutputStream stored = new ByteArrayOutputStream();
-      try (InputStream in = fs.open(path)) {
-        IOUtils.copyBytes(in, stored, 1 << 16);
-      } catch (FileNotFoundException e) {
-        return null;
-      }
-      return stored.toByteArray();
-    }
-
-    /** Reports whether the store has rejected a conditional write because of an object, or of another request. */
-    private static boolean isRejection(Throwable failure) {
-      return (failure + " " + failure.getCause()).matches("(?s).*(Status Code: (409|412)|Precondition).*");
-    }
-
-    /** Applies the retry policy of S3A to everything but a rejection. */
-    private static void putWithRetries(FileSystem fs, Path path, byte[] content) throws IOException {
-      CallableRaisingIOE<IOException> attempt = () -> {
-        try {
-          put(fs, path, content);
-          return null;
-        } catch (IOException e) {
-          if (e.getCause() instanceof RuntimeException && !isRejection(e)) {
-            throw (RuntimeException) e.getCause(); // the policy depends on the exception of the SDK
-          }
-          return e;
-        }
-      };
-      Object invoker = call(call(fs, "createStoreContext"), "getInvoker");
-      IOException rejection = (IOException) call(invoker, "retry", "Delta commit", path.toString(), true, attempt);
-      if (rejection != null) {
-        throw rejection;
-      }
-    }
-
-    /** Calls the AWS SDK. */
-    private static void put(FileSystem fs, Path path, byte[] content) throws IOException {
-      // S3A's request factory applies the settings for encryption and ACLs.
-      Object requests = call(fs, "getRequestFactory");
-      Object key = call(fs, "pathToKey", path);
-      long size = content.length;
-      ClassLoader loader = fs.getClass().getClassLoader();
-      try {
-        if (hasMethod(fs, "getS3AInternals")) {
-          Object request = call(requests, "newPutObjectRequestBuilder", key, null, size, false); // AWS SDK 2
-          Object body = loader.loadClass("software.amazon.awssdk.core.sync.RequestBody")
-              .getMethod("fromBytes", byte[].class).invoke(null, content);
-          call(call(call(fs, "getS3AInternals"), "getAmazonS3Client", "Delta commit"), "putObject",
-              call(call(request, "ifNoneMatch", "*"), "build"), body);
-        } else {
-          Object request = call(requests, "newPutObjectRequest", key, call(requests, "newObjectMetadata", size),
-              new ByteArrayInputStream(content));
-          call(request, "putCustomRequestHeader", "If-None-Match", "*");
-          Method client = loader.loadClass("org.apache.hadoop.fs.s3a.S3AFileSystem")
-              .getDeclaredMethod("getAmazonS3Client"); // the public method logs a warning for each call
-          client.setAccessible(true);
-          call(client.invoke(fs), "putObject", request);
-        }
-      } catch (ReflectiveOperationException e) {
-        throw new IOException(e);
-      }
-    }
-
-    private static boolean hasMethod(Object target, String name) {
-      return Arrays.stream(target.getClass().getMethods()).anyMatch(method -> method.getName().equals(name));
-    }
-
-    /** Calls a method of hadoop-aws or an AWS SDK, whose classes differ between Spark versions. */
-    private static Object call(Object target, String name, Object... arguments) throws IOException {
-      for (Method method : target.getClass().getMethods()) {
-        if (method.getName().equals(name)) {
-          try {
-            method.setAccessible(true); // of a class that is not public
-            return method.invoke(target, arguments);
-          } catch (IllegalArgumentException overload) {
-            continue;
-          } catch (InvocationTargetException e) {
-            throw new IOException(e.getCause());
-          } catch (IllegalAccessException e) {
-            throw new IOException(e);
-          }
-        }
-      }
-      throw new IOException("unsupported version of S3A: " + target.getClass().getName() + "." + name + " not found");
     }
   }
 }

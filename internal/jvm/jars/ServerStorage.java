@@ -49,7 +49,8 @@ public final class ServerStorage implements SparkPlugin, DriverPlugin, ExecutorP
   private static final String CATALOG = "spark.sql.catalogImplementation";
   static final String MANUAL = " See docs/user-guide/storage.md.";
   private static final String ADVICE = "set " + SETTING + " on all workers to a directory that they all mount";
-  private static final String SAFE_WRITES = "firesteel.SafeWrites";
+  /** See StreamCheckpoints.java. */
+  private static final String STREAM_RECORDS = "firesteel.streams.dir";
   /** Nobody can create this directory, so that a write fails instead of being lost later. */
   private static final Path NOWHERE = Paths.get("/proc/firesteel-storage-not-available");
 
@@ -83,10 +84,7 @@ public final class ServerStorage implements SparkPlugin, DriverPlugin, ExecutorP
     ProjectCopies.start(ProjectCopies::inUse);
     LoadedFiles.record();
     Spare.start();
-    // Executors validate the name of the commit protocol, and those of a spare start before it has a catalog.
-    for (Class<?> needed : Arrays.asList(ServerStorage.class, Class.forName(SAFE_WRITES))) {
-      append("spark.jars", needed.getProtectionDomain().getCodeSource().getLocation().toString());
-    }
+    append("spark.jars", ServerStorage.class.getProtectionDomain().getCodeSource().getLocation().toString());
     append("spark.plugins.defaultList", ServerStorage.class.getName());
     append("spark.sql.extensions", "firesteel.CurrentTables"); // the first session precedes the catalog
     try {
@@ -288,6 +286,7 @@ public final class ServerStorage implements SparkPlugin, DriverPlugin, ExecutorP
     boolean ownWarehouse = moveWarehouse(state, dir);
     if (dir != NOWHERE) {
       redirectPython(dir);
+      System.setProperty(STREAM_RECORDS, dir.resolveSibling("@streams").toString());
       Checkpoints.useDefault(state.sparkContext(), dir, workDir.getFileName().toString());
       if (!state.conf().contains(CATALOG) && hasHive()) { // the metastore starts at the first use of a table
         set(state, CATALOG, "hive");
@@ -312,9 +311,6 @@ public final class ServerStorage implements SparkPlugin, DriverPlugin, ExecutorP
           + "its own catalog." + MANUAL);
     } else if (onDisk && dir != NOWHERE) {
       takesTurns = catalog.open(workDir.getFileName().toString(), warehouse);
-      if (takesTurns) {
-        protectWrites(state);
-      }
       if (!ownWarehouse) {
         tell("", "Tables in " + warehouse + " are registered in an embedded catalog, which only your servers of this "
             + "name can see. Other servers may overwrite their files." + external);
@@ -344,17 +340,6 @@ public final class ServerStorage implements SparkPlugin, DriverPlugin, ExecutorP
 
   static boolean isInSharedStorage(Path path) {
     return System.getProperty(SETTING) != null && path.startsWith(System.getProperty(SETTING));
-  }
-
-  /** Enables SafeWrites, as a team catalog does. Each embedded jar is compiled by itself. */
-  private static void protectWrites(SharedState state) {
-    try {
-      for (SparkConf conf : Arrays.asList(state.conf(), state.sparkContext().conf())) {
-        Class.forName(SAFE_WRITES).getMethod("enable", SparkConf.class).invoke(null, conf);
-      }
-    } catch (ReflectiveOperationException e) {
-      throw new IllegalStateException("protection of concurrent writes not enabled", e);
-    }
   }
 
   private static org.apache.hadoop.fs.Path hadoopPath(Path path) {

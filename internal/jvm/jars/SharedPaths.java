@@ -2,7 +2,6 @@ package firesteel;
 
 import java.io.IOException;
 import java.net.URI;
-import java.net.URISyntaxException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.Paths;
@@ -34,6 +33,7 @@ import org.slf4j.LoggerFactory;
 public final class SharedPaths implements SparkPlugin, DriverPlugin {
   static final String SETTING = "spark.firesteel.checkSharedPaths";
   static final String HOW_TO_DISABLE = "To disable this check, set " + SETTING + "=false.";
+  static final String MARKER_PREFIX = ".firesteel-shared-";
 
   /** What an executor asks. A message is an array of texts: the name of the request, a stage ID, and its arguments. */
   enum Request {
@@ -95,21 +95,15 @@ public final class SharedPaths implements SparkPlugin, DriverPlugin {
     return new SharedPathsProbe();
   }
 
-  /** Sends this jar to the executors, which may run on workers that lack it. */
+  /** Also enables the other protections of writes, since every driver has this plugin. */
   @Override
   public Map<String, String> init(SparkContext context, PluginContext plugin) {
     this.context = context;
     LocalMaster.warn(context);
     host = context.conf().get("spark.driver.host");
     context.conf().getBoolean(SETTING, true); // rejects an invalid value before any task has run
-    try {
-      context.addJar(SharedPaths.class.getProtectionDomain().getCodeSource().getLocation().toURI().toString());
-      // Executors load these jars before their plugins. Spark has set the property before the driver's plugins run.
-      Object jars = SparkContext.class.getMethod("listJars").invoke(context); // its type depends on Scala's version
-      context.conf().set("spark.app.initial.jar.urls", ((scala.collection.Iterable<?>) jars).mkString(","));
-    } catch (ReflectiveOperationException | URISyntaxException e) {
-      throw new IllegalStateException("check of shared paths not enabled", e);
-    }
+    SafeWrites.install(context);
+    DeniedPaths.watch(context);
     return Collections.emptyMap();
   }
 
@@ -153,7 +147,7 @@ public final class SharedPaths implements SparkPlugin, DriverPlugin {
     while (!Files.isDirectory(directory)) {
       directory = directory.getParent();
     }
-    Path marker = Files.createFile(directory.resolve(".firesteel-shared-" + UUID.randomUUID()));
+    Path marker = Files.createFile(directory.resolve(MARKER_PREFIX + UUID.randomUUID()));
     markers.put(marker, stage);
     return marker;
   }

@@ -5,7 +5,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
-import java.net.URISyntaxException;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.AccessDeniedException;
@@ -70,6 +69,7 @@ public final class TeamCatalog implements SparkPlugin, DriverPlugin {
   private static final String WAREHOUSE = "firesteel.catalog.warehouse";
   private static final String CATALOGS = "FIRESTEEL_CATALOGS";
   private static final String EXTENSIONS = "spark.sql.extensions";
+  private static final String CURRENT_TABLES = "firesteel.CurrentTables";
   private static final String DEFAULT_CATALOG = "spark.sql.defaultCatalog";
   private static final String BY_DEFAULT = "spark.firesteel.service.defaultCatalog";
   /** See teamcatalog.KeptProperty. */
@@ -209,18 +209,16 @@ public final class TeamCatalog implements SparkPlugin, DriverPlugin {
     return conf.contains(key) && !conf.get(key).equals(System.getProperty(key));
   }
 
-  /** Enables SafeWrites. Executors need its jar too, because they validate the name of the commit protocol. */
+  /** Enables SafeWrites, also if the user's own list of plugins has replaced SharedPaths. */
   private static void protectWrites(SparkContext context) {
+    SparkConf conf = context.conf();
+    String others = conf.get(EXTENSIONS, "").trim();
+    if (!others.contains(CURRENT_TABLES)) { // a write to an outdated table loses rows too
+      conf.set(EXTENSIONS, (others.isEmpty() ? "" : others + ",") + CURRENT_TABLES);
+    }
     try { // each embedded jar is compiled by itself
-      Class<?> writes = Class.forName("firesteel.SafeWrites");
-      writes.getMethod("enable", SparkConf.class).invoke(null, context.conf());
-      Path source = Paths.get(writes.getProtectionDomain().getCodeSource().getLocation().toURI());
-      Path jar = Files.isDirectory(source) ? source.resolve("firesteel/firesteel-writes.jar") : source;
-      context.addJar(jar.toUri().toString());
-      // Executors load these jars at startup, for all sessions. Spark has set the property before its plugins run.
-      Object jars = SparkContext.class.getMethod("listJars").invoke(context); // its type depends on Scala's version
-      context.conf().set("spark.app.initial.jar.urls", ((scala.collection.Iterable<?>) jars).mkString(","));
-    } catch (ReflectiveOperationException | URISyntaxException e) {
+      Class.forName("firesteel.SafeWrites").getMethod("install", SparkContext.class).invoke(null, context);
+    } catch (ReflectiveOperationException e) {
       throw new IllegalStateException("protection of concurrent writes not enabled", e);
     }
   }

@@ -53,9 +53,6 @@ var (
 	// mode; Spark's DriverWrapper adds them only to the driver's class path. Its arguments are the
 	// application's jar, main class and arguments.
 	Packages = Jar{File: "packages.jar", Source: "FiresteelPackages.java", Class: "FiresteelPackages"}
-	// Paths is the Spark plugin that fails a write to a directory that the driver and an executor do not share.
-	Paths = Jar{File: "paths.jar", Source: "SharedPaths.java", Class: "firesteel.SharedPaths",
-		Helpers: "LocalMaster SharedPathsProbe StageOutput"}
 	// Resolver downloads Maven artifacts with the Ivy of a Spark home.
 	Resolver = Jar{File: "resolver.jar", Source: "FiresteelResolver.java", Class: "FiresteelResolver"}
 	// Storage moves the relative paths of a Connect server to its user's lasting directory, lets it take turns
@@ -68,13 +65,15 @@ var (
 	// UIFilter is the servlet filter that protects the web UI of a cluster-mode driver.
 	UIFilter = Jar{File: "filter.jar", Source: "TokenFilter.java", Class: "firesteel.javax.TokenFilter",
 		JakartaClass: "firesteel.jakarta.TokenFilter"}
-	// Writes makes concurrent appends safe in a driver with a team catalog or a private catalog, and makes its
-	// statements see the changes of other drivers.
-	Writes = Jar{File: "writes.jar", Source: "SafeWrites.java", Class: "firesteel.SafeWrites",
-		Library: "delta-storage-3.2.0.jar", Helpers: "CheckedListings CurrentDefinitions CurrentTables"}
+	// Writes is the Spark plugin that keeps a driver's writes and streams from losing rows. It also has the extension
+	// that makes the statements of a driver with a team catalog or a private catalog see the changes of others.
+	Writes = Jar{File: "writes.jar", Source: "SharedPaths.java", Class: "firesteel.SharedPaths",
+		Library: "delta-storage-3.2.0.jar",
+		Helpers: "AbandonedStaging CheckedListings CurrentDefinitions CurrentTables DeltaOnFiles DeltaOnS3 " +
+			"DeniedPaths LocalMaster SafeWrites SharedPathsProbe StageOutput StreamCheckpoints StreamRecord"}
 
 	// All lists the jars for the generator and the test.
-	All = []Jar{Canary, Catalog, Connect, HadoopFetch, History, Loan, Loss, Packages, Paths, Resolver, Storage,
+	All = []Jar{Canary, Catalog, Connect, HadoopFetch, History, Loan, Loss, Packages, Resolver, Storage,
 		Training, UIFilter, Writes}
 )
 

@@ -1,6 +1,8 @@
 package jobconf
 
 import (
+	"strings"
+
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
 )
@@ -18,4 +20,15 @@ func filesForDrivers(s *fsm.State, master *config.Master) bool {
 		return master.Site.FormerlyForDrivers
 	}
 	return master.Site.ForDrivers
+}
+
+// HadLastingDirs reports whether a schedule with a project has had a lasting directory by default.
+func HadLastingDirs(s *fsm.State, master *config.Master) bool {
+	switch strings.ToLower(strings.TrimSpace(master.FormerLastingJobDir)) {
+	case "true":
+		return true
+	case "false":
+		return false
+	}
+	return s.CreatedWithCleanRuns()
 }

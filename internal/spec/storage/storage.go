@@ -1,8 +1,9 @@
 // Package storage defines the layout of the directory in which users' tables and files outlive their servers:
 //
 //	users/USER/SERVER/   working directory of a Spark Connect server, with spark-warehouse and metastore_db
-//	users/USER/@runs/ID/ fresh directory of a job with a project
-//	users/USER/@jobs/DIR lasting directory of such jobs
+//	users/USER/@runs/ID/ fresh directory of a job
+//	users/USER/@jobs/DIR lasting directory of jobs
+//	users/USER/@streams/ where the user's streaming queries have their checkpoints, see StreamRecord.java
 //	groups/GROUP/        files that the members of a group share
 //	catalogs/NAME/       settings and JDBC driver of a team catalog, which only its group can read
 //
@@ -35,7 +36,7 @@ const (
 	// if it keeps an embedded Derby database for itself. Until then it is empty. A server before 0.9.0 lacks it.
 	TakesTurnsProperty = "spark.firesteel.storage.takesTurns"
 	// BaseProjectProperty is set in a job's session on its own server, after the job's files, to the name of its
-	// project. That makes the job directory the base of relative paths, see JobBase.java.
+	// project. That makes the job directory, if it has one, the base of relative paths; see JobBase.java.
 	BaseProjectProperty = "spark.firesteel.storage.baseProject"
 	// LocalNotice begins the notice of a server that uses the local storage directory of its host.
 	LocalNotice = "Tables and relative paths are stored in "
@@ -86,10 +87,20 @@ func UserDir(user string) string { return path.Join(Users, Name(user)) }
 // ServerDir returns the working directory of a server, which is in UserDir.
 func ServerDir(user, server string) string { return path.Join(UserDir(user), Name(server)) }
 
-// The parents of the fresh and the lasting job directories, in UserDir. No server can have these names.
+// The parents of the fresh and the lasting job directories, and of the records of streams, in UserDir. No server can
+// have these names.
 const (
-	Runs = "@runs"
-	Jobs = "@jobs"
+	Runs    = "@runs"
+	Jobs    = "@jobs"
+	Streams = "@streams"
+)
+
+// Properties of a driver that StreamRecord.java reads.
+const (
+	// StreamsProperty has the absolute path of Streams.
+	StreamsProperty = "firesteel.streams.dir"
+	// ScriptProperty has the name of the script or the main class. It can also be set in a session.
+	ScriptProperty = "firesteel.streams.script"
 )
 
 // ChunkSize is the most bytes that one request reads or writes.

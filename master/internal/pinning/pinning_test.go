@@ -13,6 +13,7 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/fsmtest"
 	"github.com/firesteel/firesteel/internal/spec/appconf"
+	"github.com/firesteel/firesteel/internal/spec/driverspec"
 	"github.com/firesteel/firesteel/internal/spec/jobconf"
 	"github.com/firesteel/firesteel/internal/spec/storage"
 )
@@ -72,6 +73,9 @@ func (c *cluster) putSchedule(resource string, own properties, catalog *fsm.Fixe
 	c.Do(&fsm.PutSchedules{Owner: "ana", At: 2, Schedules: []fsm.NewSchedule{{Name: "etl", Spec: spec,
 		Catalog: catalog}}}, nil)
 }
+
+// ofProject has the properties of a schedule whose directory needs no pin.
+var ofProject = properties{driverspec.ProjectKey: "p", driverspec.JobDirKey: "etl"}
 
 var etl = fsm.ScheduleKey{Owner: "ana", Name: "etl"}
 
@@ -174,7 +178,7 @@ func TestUnaffectedWorkIsNotChanged(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 9, config.MasterFlags{HadNoDriverFiles: true}, nil)
 	c.store(properties{zone: "Japan"})
-	c.putSchedule("file:/job.py", nil, &fsm.FixedCatalog{})
+	c.putSchedule("file:/job.py", ofProject, &fsm.FixedCatalog{})
 	if notes := c.finishUpgrade(); notes != "" {
 		t.Errorf("notes = %q, want none", notes)
 	}
@@ -195,7 +199,7 @@ func TestScheduleStopsFollowingItsOwner(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 7, config.MasterFlags{}, nil)
 	c.Do(&fsm.SetDefaultCatalog{User: "ana", Catalog: fsm.DefaultCatalog{Name: "lake", Chosen: true}}, nil)
-	c.putSchedule("file:/job.py", nil, nil)
+	c.putSchedule("file:/job.py", ofProject, nil)
 	if notes, want := c.finishUpgrade(), "Schedule ana/etl now has team catalog lake."; notes != want {
 		t.Errorf("notes = %q, want %q", notes, want)
 	}

@@ -31,7 +31,7 @@ func (p *plan) pinSchedule(sc *fsm.Schedule) {
 	pinned := *sc
 	pinned.Spec = new(*sc.Spec)
 	changes := slices.Concat(p.pinCatalog(&pinned, before), p.pinSiteDefaults(&pinned, before),
-		p.pinDatabase(&pinned, before))
+		p.pinDatabase(&pinned, before), p.pinDirectories(&pinned))
 	if reason := checkAdded(sc.Spec, pinned.Spec); reason != "" {
 		p.conflicts = append(p.conflicts, conflict{schedule: sc.Key, reason: reason})
 		return

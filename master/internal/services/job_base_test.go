@@ -18,7 +18,8 @@ import (
 // runOfProject returns a job whose submission has a project; "" for none.
 func (c *cluster) runOfProject(project string) Spec {
 	spec := c.runWith("")
-	c.startOf(spec.Job.Run).properties = map[string]string{driverspec.ProjectKey: project}
+	c.startOf(spec.Job.Run).properties = map[string]string{driverspec.ProjectKey: project,
+		driverspec.ConnectClientKey: "default"}
 	return spec
 }
 
@@ -46,20 +47,22 @@ func (c *cluster) settingsOfOpening(o Opening) (server Server, keys []string) {
 	return server, keys
 }
 
-func TestOnlyTheOwnServerOfAJobInANewClusterEntersTheJobDirectory(t *testing.T) {
+func TestServerEntersTheDirectoryOfItsJobUnlessThatIsPinned(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
 		created int
-		project string
+		base    string
 		wants   bool
 	}{
-		"new cluster":      {created: 10, project: "p", wants: true},
-		"upgraded cluster": {created: 9, project: "p"},
-		"no project":       {created: 10},
+		"new cluster":      {created: 10, wants: true},
+		"upgraded cluster": {created: 9, wants: true},
+		"pinned schedule":  {created: 9, base: driverspec.ServerBase},
 	} {
 		c := newCluster(t, config.ConnectServers{}, &fsm.SetCluster{ID: "id", Format: test.created})
 		c.worker("w", 8, "4.3")
-		_, keys := c.settingsOfOpening(Opening{Spec: c.runOfProject(test.project)})
+		spec := c.runOfProject("p")
+		c.startOf(spec.Job.Run).properties[driverspec.PathBaseKey] = test.base
+		_, keys := c.settingsOfOpening(Opening{Spec: spec})
 		if got := slices.Contains(keys, storage.BaseProjectProperty); got != test.wants {
 			t.Errorf("%s: base moved = %t, want %t", name, got, test.wants)
 		}
@@ -72,8 +75,8 @@ func TestEveryServerOfAJobGetsItsBaseAfterItsCatalogsAndBeforeItsMark(t *testing
 	c := newCleanCluster(t, 0)
 	c.worker("w", 8, "4.3")
 	const ofSubmission, ofBuilder = "spark.sql.catalog.a.warehouse", "spark.sql.catalog.b.warehouse"
-	want := []string{servicejar.ClientProperty, ofSubmission, ofBuilder, storage.BaseProjectProperty,
-		servicejar.HoldProperty}
+	want := []string{servicejar.ClientProperty, ofSubmission, storage.ScriptProperty, ofBuilder,
+		storage.BaseProjectProperty, servicejar.HoldProperty}
 	o := Opening{Spec: c.runOfProject("p"), Settings: map[string]string{ofSubmission: "a"},
 		OfBuilder: map[string]string{ofBuilder: "b", "spark.app.name": "etl"}}
 	for _, which := range []string{"first server", "replacement"} {

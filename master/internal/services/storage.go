@@ -52,7 +52,7 @@ func (st *Storage) Open(ctx context.Context, server Server) ([]Notice, error) {
 		st.mu.Unlock()
 		notices, err = st.openOnce(ctx, server)
 	}
-	if st.m.baseProject(s, server) != "" {
+	if st.m.leavesServerDir(s, server) {
 		notices = withoutRelativePaths(notices)
 	}
 	return slices.Concat(notices, catalogNotices(s, server)), err

@@ -54,6 +54,8 @@ func contentOf(path string) (content, error) {
 type Source struct {
 	files map[string]sourceFile // by their paths in the job directory
 	root  sourceFile
+	// script is the path of the driver's script; "" for none.
+	script string
 	// record is what the user's host has reported of the files; it is empty for a client before 0.9.0.
 	record fileattrs.Record
 }
@@ -83,9 +85,14 @@ func (f sourceFile) with(a fileattrs.Attributes) sourceFile {
 	return f
 }
 
+// NewSource returns a source without entries.
+func NewSource() Source {
+	return Source{files: map[string]sourceFile{}, root: sourceFile{content: directory}}
+}
+
 // ReadSource returns the entries below the root of an unpacked project.
 func ReadSource(root string) (Source, error) {
-	s := Source{files: map[string]sourceFile{}, root: sourceFile{content: directory}}
+	s := NewSource()
 	return s, s.addBelow(".", root)
 }
 
@@ -142,6 +149,19 @@ func (s Source) Add(name, from string) error {
 		}
 	}
 	return s.addBelow(name, from)
+}
+
+// AddScript is Add for the driver's script.
+func (s *Source) AddScript(name, from string) error {
+	s.script = name
+	return s.Add(name, from)
+}
+
+// AddLink adds a symbolic link to a path, unless the source has an entry of that name.
+func (s Source) AddLink(name, target string) {
+	if !s.Has(name) {
+		s.files[name] = sourceFile{content: content(linkPrefix + target)}
+	}
 }
 
 // describeUpload returns a file with the attributes that it has lost in its upload, as far as they are known.

@@ -14,7 +14,7 @@ COMMITTER = "mapreduce.fileoutputcommitter."
 STOCK = "org.apache.spark.sql.execution.datasources.SQLHadoopMapReduceCommitProtocol"
 context = SparkContext()
 assert context._jvm is not None
-context._jvm.firesteel.SafeWrites.enable(context._jsc.sc().conf())  # as the catalog's plugin does
+context._jvm.firesteel.SafeWrites.enable(context._jsc.sc().conf())  # as SharedPaths does
 spark = SparkSession.builder.getOrCreate()
 SAFE = str(spark.conf.get(KEY))
 here = Path.cwd()
@@ -58,7 +58,7 @@ def write_in_every_way(name: str) -> object:
     return files, ids(table), sorted(spark.table(name).collect())
 
 
-def interrupt_append(name: str, mode: str) -> tuple[list[int], str]:
+def interrupt_append(name: str, mode: str, is_dynamic: bool = False) -> tuple[list[int], str]:
     """Writes the ID 9 while an append of 0 and 1 has one committed task and one that has written its row."""
     table, gate = here / name, here / (name + ".gate")
 
@@ -73,7 +73,10 @@ def interrupt_append(name: str, mode: str) -> tuple[list[int], str]:
     source = context.parallelize([0, 1], 2).mapPartitionsWithIndex(slow_rows)
     slow = spark.createDataFrame(source, "id BIGINT", verifySchema=False)
     with ThreadPoolExecutor() as pool:
-        append = pool.submit(error_of, lambda: slow.write.parquet(str(table), "append"))
+        writer = slow.write.mode("append")
+        if is_dynamic:
+            writer = slow.selectExpr("id", "0 AS p").write.partitionBy("p").mode("overwrite")
+        append = pool.submit(error_of, lambda: writer.option("partitionOverwriteMode", "dynamic").parquet(str(table)))
         while not append.done() and not all(any(task_dirs(table, step)) for step in ("task_", "attempt_")):
             time.sleep(0.05)
         try:
@@ -101,8 +104,32 @@ outcome = interrupt_append("safe_append", "append")
 assert outcome == ([0, 1, 9], ""), outcome
 found, error = interrupt_append("safe_overwrite", "overwrite")
 assert found == [9] and error, (found, error)
+found, error = interrupt_append("safe_dynamic", "overwrite", is_dynamic=True)
+assert found == [9] and error, (found, error)
+
+# A killed overwrite leaves only its staging directory. A directory with data is not deleted.
+for name, left in {"killed": ".spark-staging-1/_temporary/started", "stored": "part-0.parquet"}.items():
+    (here / "spark-warehouse" / name / left).parent.mkdir(parents=True)
+    (here / "spark-warehouse" / name / left).touch()
+rows(0, 2).write.saveAsTable("killed", mode="overwrite")
+assert spark.table("killed").count() == 2
+assert "LOCATION_ALREADY_EXISTS" in error_of(lambda: rows(0, 2).write.saveAsTable("stored", mode="overwrite"))
+
+
+def load(checkpoint: str, day: int) -> None:
+    rows(day, day + 1).select("id").write.parquet(f"{here}/inbox", "append")
+    writer = spark.readStream.schema("id BIGINT").parquet(f"{here}/inbox").writeStream.trigger(availableNow=True)
+    writer.toTable("orders", "parquet", checkpointLocation=checkpoint).awaitTermination()
+
+
+load("first", 0)
+load("first", 1)
+assert "Checkpoint moved" in error_of(lambda: load("second", 2))
+load("first", 3)
+assert ids(f"{here}/spark-warehouse/orders") == [0, 1, 2, 3]
 
 # Executors list the files for VACUUM, and lack the log store's class.
 rows(0, 2).write.format("delta").save(f"{here}/delta")
+assert context._jsc.sc().conf().get("delta.logStore.file.impl") == "firesteel.DeltaOnFiles"
 spark.sql(f"VACUUM delta.`{here}/delta`")
 print("RESULT ok")

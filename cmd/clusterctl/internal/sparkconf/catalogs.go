@@ -24,8 +24,7 @@ func InstallCatalogs(v Variables, s *clusterpb.SparkSettings, storageDir string)
 		return nil
 	}
 	dir := v[confVariable]
-	err := cmp.Or(installClasses(dir, jars.Writes), installClasses(dir, jars.Catalog),
-		atomicfile.Write(filepath.Join(dir, "firesteel", "firesteel-writes.jar"), jars.Writes.Bytes(), 0o600))
+	err := installClasses(dir, jars.Catalog)
 	if path := filepath.Join(dir, storageFile); err == nil && s.GetUser() != "" {
 		earlier, _ := os.ReadFile(path)
 		err = atomicfile.Write(path, []byte(cmp.Or(storageDir, string(earlier))), 0o600)

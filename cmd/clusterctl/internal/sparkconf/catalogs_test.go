@@ -43,12 +43,29 @@ func TestCatalogsInClientMode(t *testing.T) {
 		u.must(InstallCatalogs(v, settings, c.reported))
 		t.Setenv(confVariable, v[confVariable])
 		env, _ := u.start(strings.Fields(c.args)...)
-		plugin := strings.Contains(env["SPARK_SUBMIT_OPTS"], "-Dspark.plugins.defaultList=firesteel.TeamCatalog ")
+		plugin := strings.Contains(env["SPARK_SUBMIT_OPTS"], "-Dspark.plugins.defaultList=firesteel.TeamCatalog,")
 		wrapped := strings.HasPrefix(env["PATH"], v[confVariable]+"/bin:")
 		if plugin != c.plugin || env[storage.Variable] != c.dir || wrapped != (c.dir != "") {
 			t.Errorf("%+v: got plugin %t, storage %q, chmod wrapper %t", c, plugin, env[storage.Variable], wrapped)
 		}
 		_, err = os.Stat(filepath.Join(env[confVariable], "firesteel/TeamCatalog.class"))
+		u.must(err)
+	}
+}
+
+func TestWritesOfClientModeAreProtected(t *testing.T) {
+	u := newUser(t)
+	u.env()
+	for args, want := range map[string]string{
+		"job.py": "-Dspark.plugins.defaultList=firesteel.SharedPaths",
+		"--conf spark.plugins.defaultList=a.B job.py": "-Dspark.plugins=firesteel.SharedPaths",
+		"--deploy-mode cluster job.jar":               "",
+	} {
+		env, _ := u.start(strings.Fields(args)...)
+		if got := strings.TrimSpace(env["SPARK_SUBMIT_OPTS"]); got != want {
+			t.Errorf("%s: SPARK_SUBMIT_OPTS = %q, want %q", args, got, want)
+		}
+		_, err := os.Stat(filepath.Join(env[confVariable], "firesteel/firesteel-writes.jar"))
 		u.must(err)
 	}
 }

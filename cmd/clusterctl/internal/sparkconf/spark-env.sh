@@ -77,12 +77,17 @@ firesteel_protect_ui() {
   export SPARK_SUBMIT_OPTS="-Dspark.ui.filters=firesteel.$package.TokenFilter ${SPARK_SUBMIT_OPTS-}"
 }
 
-# firesteel_offer_catalogs CLUSTER CATALOG adds the plugin that reads spark.firesteel.catalog to a client-mode
-# driver. On a cluster with users it is always added, because an application can set the property in its code.
-firesteel_offer_catalogs() {
-  local cluster=$1
-  [[ -f $SPARK_CONF_DIR/firesteel/TeamCatalog.class && (-f $cluster/storage-dir || -n $2) ]] || return 0
-  export SPARK_SUBMIT_OPTS="-Dspark.plugins.defaultList=firesteel.TeamCatalog ${SPARK_SUBMIT_OPTS-}"
+# firesteel_add_plugins CLUSTER CATALOG OWN adds the plugins of a client-mode driver. OWN is the user's
+# spark.plugins.defaultList, which takes precedence over a system property. On a cluster with users, the plugin that
+# reads spark.firesteel.catalog is always added, because an application can set that property in its code.
+firesteel_add_plugins() {
+  local cluster=$1 list=spark.plugins.defaultList plugins=firesteel.SharedPaths
+  if [[ -n $3 ]]; then
+    list=spark.plugins
+  elif [[ -f $SPARK_CONF_DIR/firesteel/TeamCatalog.class && (-f $cluster/storage-dir || -n $2) ]]; then
+    plugins=firesteel.TeamCatalog,$plugins
+  fi
+  [[ ! -f $SPARK_CONF_DIR/firesteel/SharedPaths.class ]] || export SPARK_SUBMIT_OPTS="-D$list=$plugins ${SPARK_SUBMIT_OPTS-}"
   [[ ! -s $cluster/storage-dir ]] || export FIRESTEEL_STORAGE_DIR=${FIRESTEEL_STORAGE_DIR:-$(<"$cluster/storage-dir")}
   [[ ! -f $cluster/catalogs.properties ]] || export FIRESTEEL_CATALOGS=$cluster/catalogs.properties
   [[ ! -x $cluster/bin/chmod ]] || export PATH=$cluster/bin:$PATH
@@ -100,9 +105,9 @@ firesteel_add_classes() {
     [[ -z $catalog ]] || echo "clusterctl: spark.firesteel.catalog is not applied with the master $master" >&2
   elif [[ ${mode:-${DEPLOY_MODE-}} != cluster ]]; then
     firesteel_protect_ui
-    firesteel_offer_catalogs "$cluster" "$catalog"
-    [[ -z $catalog ]] || plugins=$(firesteel_setting spark.plugins.defaultList "$@")
-    [[ ${plugins:-firesteel.TeamCatalog} == *firesteel.TeamCatalog* ]] ||
+    plugins=$(firesteel_setting spark.plugins.defaultList "$@")
+    firesteel_add_plugins "$cluster" "$catalog" "$plugins"
+    [[ -z $catalog || ${plugins:-firesteel.TeamCatalog} == *firesteel.TeamCatalog* ]] ||
       echo "clusterctl: spark.firesteel.catalog is not applied: add firesteel.TeamCatalog to spark.plugins.defaultList" >&2
   fi
 }
@@ -172,6 +177,6 @@ if [[ ${BASH_SOURCE[1]-} == */load-spark-env.sh && ${1-} != org.apache.spark.dep
   firesteel_select "$firesteel_cluster" "$@"
 fi
 [[ -n $SPARK_CONF_DIR ]] || unset SPARK_CONF_DIR
-unset -f firesteel_merge firesteel_protect_ui firesteel_offer_catalogs firesteel_select firesteel_remote
+unset -f firesteel_merge firesteel_protect_ui firesteel_add_plugins firesteel_select firesteel_remote
 unset -f firesteel_start_fast firesteel_setting firesteel_add_classes
 unset firesteel_cluster

@@ -85,7 +85,7 @@ func Install(s *clusterpb.SparkSettings) (Variables, error) {
 		err = cmp.Or(write(markerFile, []byte(s.GetClusterId())), write(scriptFile, script),
 			write(settingsFile, bashSettings(s)),
 			write(defaultsFile, config.FormatProperties(s.GetProperties())), installUIFilter(dir, s.GetProtectUi()),
-			installFastStart(dir))
+			installWrites(dir), installFastStart(dir))
 	}
 	if err != nil {
 		return nil, fmt.Errorf("store the Spark settings: %w", err)
@@ -135,7 +135,7 @@ func bashSettings(s *clusterpb.SparkSettings) []byte {
 		shell.Quote(secret), shell.Quote(strings.Join(options, " ")))
 }
 
-// withoutSecrets has the files that a logout keeps.
+// withoutSecrets has the files that a logout keeps, besides classesDir.
 var withoutSecrets = []string{scriptFile, batchFile, fastStartFile, markerFile, rootsFile}
 
 // RemoveSecrets deletes the stored settings of all clusters but those with the given IDs. The scripts stay, so that
@@ -147,7 +147,9 @@ func RemoveSecrets(except ...string) error {
 	}
 	err = filepath.WalkDir(parent, func(path string, entry fs.DirEntry, err error) error {
 		cluster, _ := os.ReadFile(filepath.Join(path, markerFile)) // it is empty before 0.7.0
-		if len(cluster) > 0 && slices.Contains(except, string(cluster)) {
+		isExcepted := len(cluster) > 0 && slices.Contains(except, string(cluster))
+		hasClasses := err == nil && entry.IsDir() && entry.Name() == classesDir // running drivers need them
+		if isExcepted || hasClasses {
 			return fs.SkipDir
 		}
 		if err != nil || !entry.Type().IsRegular() || slices.Contains(withoutSecrets, entry.Name()) {

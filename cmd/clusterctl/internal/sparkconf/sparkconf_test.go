@@ -118,7 +118,7 @@ func TestPropertiesFileKeepsSecretOffTheCommandLine(t *testing.T) {
 	u.env()
 	env, _ := u.start("--properties-file", "job.conf", "job.py")
 	if options := env["SPARK_SUBMIT_OPTS"]; env["MASTER"] != master || env["_SPARK_AUTH_SECRET"] != secret ||
-		!strings.HasPrefix(options, "-Down=1 -D"+secretKey) || strings.Contains(options, secret) {
+		!strings.Contains(options, "-Down=1 -D"+secretKey) || strings.Contains(options, secret) {
 		t.Errorf("MASTER=%s SPARK_SUBMIT_OPTS=%s", env["MASTER"], options)
 	}
 }

@@ -23,6 +23,17 @@ func installUIFilter(dir string, enabled bool) error {
 	return installClasses(dir, jars.UIFilter)
 }
 
+// classesDir has Firesteel's Java classes.
+const classesDir = "firesteel"
+
+// installWrites stores the plugin that protects writes, and its jar for the executors. See SafeWrites.java.
+func installWrites(dir string) error {
+	if err := installClasses(dir, jars.Writes); err != nil {
+		return err
+	}
+	return atomicfile.Write(filepath.Join(dir, classesDir, "firesteel-writes.jar"), jars.Writes.Bytes(), 0o600)
+}
+
 // installClasses unpacks an embedded jar into dir, which Spark puts on a driver's class path.
 func installClasses(dir string, embedded jars.Jar) error {
 	content := embedded.Bytes()

@@ -36,7 +36,8 @@ func TestUIFilterOfClientMode(t *testing.T) {
 			_, err := os.Stat(filepath.Join(env[confVariable], strings.ReplaceAll(c.want, ".", "/")+".class"))
 			u.must(err)
 		}
-		if got := strings.TrimSpace(env["SPARK_SUBMIT_OPTS"]); got != want {
+		got := strings.TrimPrefix(env["SPARK_SUBMIT_OPTS"], "-Dspark.plugins.defaultList=firesteel.SharedPaths ")
+		if strings.TrimSpace(got) != want {
 			t.Errorf("%+v: SPARK_SUBMIT_OPTS=%s", c, got)
 		}
 	}

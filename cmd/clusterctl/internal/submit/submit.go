@@ -30,7 +30,7 @@ var asProperty = []struct{ flag, property, usage string }{
 	{"num-executors", "spark.executor.instances", "start with `N` executors if dynamic allocation is enabled"},
 	{"queue", "spark.firesteel.queue", "`QUEUE` to run in (default: yours, else one that is open to all)"},
 	{"priority", "spark.firesteel.priority", "priority `N` within the queue; higher is served first"},
-	{"job-dir", driverspec.JobDirKey, "run the --project in your lasting directory `NAME`, which has the files of " +
+	{"job-dir", driverspec.JobDirKey, "run in your lasting directory `NAME`, which has the files of " +
 		"earlier jobs; fresh selects a new directory for each run"},
 	{"packages", "spark.jars.packages", "Maven `COORDINATES`, comma-separated"},
 	{"exclude-packages", "spark.jars.excludes", "`GROUP:ARTIFACT` pairs to exclude, comma-separated"},

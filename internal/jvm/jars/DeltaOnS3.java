@@ -1,0 +1,199 @@
+package firesteel;
+
+import io.delta.storage.S3SingleDriverLogStore;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.FileNotFoundException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InterruptedIOException;
+import java.io.OutputStream;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.FileAlreadyExistsException;
+import java.util.Arrays;
+import java.util.Iterator;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apache.hadoop.conf.Configuration;
+import org.apache.hadoop.fs.FSDataOutputStreamBuilder;
+import org.apache.hadoop.fs.FileSystem;
+import org.apache.hadoop.fs.Path;
+import org.apache.hadoop.io.IOUtils;
+import org.apache.hadoop.util.functional.CallableRaisingIOE;
+
+/**
+ * Creates a commit with If-None-Match, after checking that the store enforces that. Delta's own class does so only
+ * in recent versions of Delta and Hadoop, and trusts the store.
+ */
+public final class DeltaOnS3 extends S3SingleDriverLogStore {
+  /** A bucket's setting with which its owner accepts Delta's own class. */
+  private static final String SINGLE_WRITER = "firesteel.single.writer";
+  /** The option and the capability of S3A's own conditional write, from Hadoop 3.4.2. */
+  private static final String CONDITIONAL = "fs.option.create.conditional.overwrite";
+  private static final int MAX_CONFLICTS = 7;
+  private static final Set<URI> checkedBuckets = ConcurrentHashMap.newKeySet();
+
+  public DeltaOnS3(Configuration conf) {
+    super(conf);
+  }
+
+  @Override
+  public void write(Path path, Iterator<String> lines, Boolean overwrite, Configuration conf) throws IOException {
+    FileSystem fs = path.getFileSystem(conf);
+    boolean s3a = hasMethod(fs, "getRequestFactory"); // a site can have another connector for s3://
+    if (overwrite || !s3a || fs.getConf().getBoolean("fs.s3a." + SINGLE_WRITER, false)) {
+      super.write(path, lines, overwrite, conf);
+      return;
+    }
+    ByteArrayOutputStream content = new ByteArrayOutputStream();
+    while (lines.hasNext()) {
+      content.write((lines.next() + "\n").getBytes(StandardCharsets.UTF_8));
+    }
+    if (!checkedBuckets.contains(fs.getUri())) {
+      checkStore(fs, createTempPath(path));
+      checkedBuckets.add(fs.getUri());
+    }
+    create(fs, path, content.toByteArray(), fs.hasPathCapability(path, CONDITIONAL));
+  }
+
+  private static void checkStore(FileSystem fs, Path probe) throws IOException {
+    String remedy = ". If each table has only one writer at a time, set spark.hadoop.fs.s3a.bucket."
+        + fs.getUri().getHost() + "." + SINGLE_WRITER + "=true";
+    try { // S3A would log the expected rejection at length
+      create(fs, probe, new byte[] {1}, false);
+      create(fs, probe, new byte[] {2}, false);
+    } catch (FileAlreadyExistsException expected) {
+      if (isRejection(expected.getCause())) {
+        return;
+      }
+      throw new IOException("conditional write to " + fs.getUri() + " failed" + remedy, expected.getCause());
+    } catch (IOException e) {
+      throw new IOException("conditional write to " + fs.getUri() + " failed (" + e + ")" + remedy, e);
+    } finally {
+      fs.delete(probe, false);
+    }
+    throw new IOException("the object store of " + fs.getUri() + " ignores If-None-Match, so concurrent writes to "
+        + "a Delta table would lose rows: upgrade the store" + remedy);
+  }
+
+  /** Throws FileAlreadyExistsException if the object has other content. Delta then tries the next version. */
+  private static void create(FileSystem fs, Path path, byte[] content, boolean byHadoop) throws IOException {
+    for (int conflicts = 0; ; conflicts++) {
+      try {
+        if (byHadoop) {
+          FSDataOutputStreamBuilder<?, ?> file = fs.createFile(path);
+          try (OutputStream out = file.overwrite(true).recursive().must(CONDITIONAL, true).build()) {
+            out.write(content);
+          }
+        } else {
+          putWithRetries(fs, path, content);
+        }
+        return;
+      } catch (IOException failure) {
+        byte[] stored = contentOf(fs, path);
+        if (Arrays.equals(stored, content)) { // only a response was lost
+          return;
+        } else if (stored != null) {
+          throw (IOException) new FileAlreadyExistsException(path.toString()).initCause(failure);
+        } else if (!isRejection(failure) || conflicts == MAX_CONFLICTS) {
+          throw failure;
+        }
+      }
+      try { // the request has met another one, which has not created the object
+        Thread.sleep(100L << conflicts);
+      } catch (InterruptedException e) {
+        throw (IOException) new InterruptedIOException(path.toString()).initCause(e);
+      }
+    }
+  }
+
+  /** Returns null if the object does not exist. */
+  private static byte[] contentOf(FileSystem fs, Path path) throws IOException {
+    ByteArrayOutputStream stored = new ByteArrayOutputStream();
+    try (InputStream in = fs.open(path)) {
+      IOUtils.copyBytes(in, stored, 1 << 16);
+    } catch (FileNotFoundException e) {
+      return null;
+    }
+    return stored.toByteArray();
+  }
+
+  /** Reports whether the store has rejected a conditional write because of an object, or of another request. */
+  private static boolean isRejection(Throwable failure) {
+    return (failure + " " + failure.getCause()).matches("(?s).*(Status Code: (409|412)|Precondition).*");
+  }
+
+  /** Applies the retry policy of S3A to everything but a rejection. */
+  private static void putWithRetries(FileSystem fs, Path path, byte[] content) throws IOException {
+    CallableRaisingIOE<IOException> attempt = () -> {
+      try {
+        put(fs, path, content);
+        return null;
+      } catch (IOException e) {
+        if (e.getCause() instanceof RuntimeException && !isRejection(e)) {
+          throw (RuntimeException) e.getCause(); // the policy depends on the exception of the SDK
+        }
+        return e;
+      }
+    };
+    Object invoker = call(call(fs, "createStoreContext"), "getInvoker");
+    IOException rejection = (IOException) call(invoker, "retry", "Delta commit", path.toString(), true, attempt);
+    if (rejection != null) {
+      throw rejection;
+    }
+  }
+
+  /** Calls the AWS SDK. */
+  private static void put(FileSystem fs, Path path, byte[] content) throws IOException {
+    // S3A's request factory applies the settings for encryption and ACLs.
+    Object requests = call(fs, "getRequestFactory");
+    Object key = call(fs, "pathToKey", path);
+    long size = content.length;
+    ClassLoader loader = fs.getClass().getClassLoader();
+    try {
+      if (hasMethod(fs, "getS3AInternals")) {
+        Object request = call(requests, "newPutObjectRequestBuilder", key, null, size, false); // AWS SDK 2
+        Object body = loader.loadClass("software.amazon.awssdk.core.sync.RequestBody")
+            .getMethod("fromBytes", byte[].class).invoke(null, content);
+        call(call(call(fs, "getS3AInternals"), "getAmazonS3Client", "Delta commit"), "putObject",
+            call(call(request, "ifNoneMatch", "*"), "build"), body);
+      } else {
+        Object request = call(requests, "newPutObjectRequest", key, call(requests, "newObjectMetadata", size),
+            new ByteArrayInputStream(content));
+        call(request, "putCustomRequestHeader", "If-None-Match", "*");
+        Method client = loader.loadClass("org.apache.hadoop.fs.s3a.S3AFileSystem")
+            .getDeclaredMethod("getAmazonS3Client"); // the public method logs a warning for each call
+        client.setAccessible(true);
+        call(client.invoke(fs), "putObject", request);
+      }
+    } catch (ReflectiveOperationException e) {
+      throw new IOException(e);
+    }
+  }
+
+  private static boolean hasMethod(Object target, String name) {
+    return Arrays.stream(target.getClass().getMethods()).anyMatch(method -> method.getName().equals(name));
+  }
+
+  /** Calls a method of hadoop-aws or an AWS SDK, whose classes differ between Spark versions. */
+  private static Object call(Object target, String name, Object... arguments) throws IOException {
+    for (Method method : target.getClass().getMethods()) {
+      if (method.getName().equals(name)) {
+        try {
+          method.setAccessible(true); // of a class that is not public
+          return method.invoke(target, arguments);
+        } catch (IllegalArgumentException overload) {
+          continue;
+        } catch (InvocationTargetException e) {
+          throw new IOException(e.getCause());
+        } catch (IllegalAccessException e) {
+          throw new IOException(e);
+        }
+      }
+    }
+    throw new IOException("unsupported version of S3A: " + target.getClass().getName() + "." + name + " not found");
+  }
+}

@@ -1,0 +1,204 @@
+package firesteel;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.Paths;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Properties;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.UUID;
+import org.apache.commons.lang3.reflect.MethodUtils;
+import org.apache.hadoop.conf.Configuration;
+import org.apache.spark.sql.SparkSession;
+import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
+import org.apache.spark.sql.catalyst.streaming.StreamingRelationV2;
+import org.apache.spark.sql.catalyst.streaming.WriteToStream;
+import org.apache.spark.sql.execution.datasources.DataSource;
+import org.apache.spark.util.Utils;
+import scala.runtime.BoxedUnit;
+
+/**
+ * Says where a streaming query has a checkpoint that can move. It is a file in its user's storage directory, at
+ * "@streams/NAME/QUERY". NAME is a digest of the checkpoint as a script gives it, and QUERY of the rest of its identity.
+ *
+ * <p>Later releases read these files, so keys and digests do not change.
+ */
+final class StreamRecord {
+  /** The worker or ServerStorage sets this system property to "@streams". A client-mode driver has none. */
+  private static final String DIRECTORY = "firesteel.streams.dir";
+  /** This system property, or setting of a session, has the name of the script or class. A notebook has none. */
+  private static final String SCRIPT = "firesteel.streams.script";
+  /** The options that say what a source reads. */
+  private static final List<String> INPUT_OPTIONS = Arrays.asList("path", "subscribe", "subscribePattern", "assign");
+  private static final List<String> LOCAL_FILE_SYSTEMS =
+      Arrays.asList("btrfs", "ext2", "ext3", "ext4", "f2fs", "overlay", "tmpfs", "xfs", "zfs");
+
+  private final Path file;
+  private final Properties values = new Properties();
+
+  private StreamRecord(Path file) {
+    this.file = file;
+  }
+
+  /** Returns the record for a starting query, or null if its checkpoint cannot move or there is no storage. */
+  static StreamRecord of(SparkSession session, WriteToStream stream, Configuration conf) throws IOException {
+    org.apache.hadoop.fs.Path location = new org.apache.hadoop.fs.Path(stream.resolvedCheckpointLocation());
+    boolean isLocal = "file".equals(location.toUri().getScheme());
+    if (!isLocal || stream.deleteCheckpointOnStop() || System.getProperty(DIRECTORY) == null) {
+      return null;
+    }
+    Path checkpoint = Paths.get(location.toUri().getPath());
+    Path base = Paths.get(SharedPaths.workingDirectory(conf));
+    boolean isRelative = checkpoint.startsWith(base);
+    String host = hostOf(checkpoint);
+    if (!isRelative && host.isEmpty()) {
+      return null;
+    }
+    String name = (isRelative ? base.relativize(checkpoint) : checkpoint).toString();
+    String script = session.sessionState().conf().getConfString(SCRIPT, System.getProperty(SCRIPT, ""));
+    String sources = digest(withoutBase(sourcesOf(stream.inputQuery()), base));
+    String sink = withoutBase(sinkOf(stream), base);
+    Path file = Paths.get(System.getProperty(DIRECTORY), digest(name), digest(script + "\n" + sources + "\n" + sink));
+    StreamRecord record = new StreamRecord(file);
+    record.values.setProperty("checkpoint", checkpoint.toString());
+    record.values.setProperty("base", isRelative ? base.toString() : "/");
+    record.values.setProperty("host", host);
+    record.values.setProperty("script", script);
+    record.values.setProperty("sources", sources);
+    record.values.setProperty("sink", sink.isEmpty() ? "" : digest(sink));
+    return record;
+  }
+
+  /** Returns this host if only it has a directory, and otherwise "". */
+  private static String hostOf(Path directory) throws IOException {
+    boolean isOnDisk = !isInStorage(directory) && LOCAL_FILE_SYSTEMS.contains(Files.getFileStore(directory).type());
+    return isOnDisk ? Utils.localHostName() : "";
+  }
+
+  private static boolean isInStorage(Path path) {
+    return path.startsWith(Paths.get(System.getProperty(DIRECTORY), "../../..").normalize());
+  }
+
+  boolean isInStorage() {
+    return isInStorage(Paths.get(get("checkpoint")));
+  }
+
+  private static String withoutBase(String text, Path base) {
+    return text.replaceAll("file:/+", "/").replace(base + "/", "");
+  }
+
+  private static String digest(String text) {
+    return UUID.nameUUIDFromBytes(text.getBytes(StandardCharsets.UTF_8)).toString().replace("-", "").substring(0, 12);
+  }
+
+  private static String sourcesOf(LogicalPlan query) {
+    Set<String> sources = new TreeSet<>();
+    query.foreach(node -> {
+      if (node instanceof StreamingRelationV2) {
+        StreamingRelationV2 source = (StreamingRelationV2) node;
+        Map<String, String> options = source.extraOptions();
+        sources.add(source.sourceName() + " " + source.identifier());
+        INPUT_OPTIONS.forEach(key -> sources.add(key + "=" + options.get(key)));
+      } else if (node.nodeName().equals("StreamingRelation")) {
+        DataSource source = dataSourceOf(node);
+        sources.add(source.className());
+        INPUT_OPTIONS.forEach(key -> sources.add(key + "=" + source.options().get(key).getOrElse(() -> null)));
+      }
+      return BoxedUnit.UNIT;
+    });
+    return sources.toString();
+  }
+
+  /** The package of StreamingRelation depends on the version of Spark. */
+  private static DataSource dataSourceOf(LogicalPlan relation) {
+    try {
+      return (DataSource) MethodUtils.invokeMethod(relation, "dataSource");
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException("unsupported version of Spark", e);
+    }
+  }
+
+  /** Returns the table or the directory that a query writes; "" for another sink, such as foreachBatch. */
+  private static String sinkOf(WriteToStream stream) {
+    if (stream.catalogAndIdent().isDefined()) {
+      return stream.catalogAndIdent().get()._2().toString();
+    }
+    String description = stream.sink().toString();
+    return description.matches("(?s)\\w+Sink\\[.*\\]") ? description : "";
+  }
+
+  private String get(String key) {
+    return values.getProperty(key, "");
+  }
+
+  /** Returns the record of an earlier run of this query whose checkpoint is in another place, or null. */
+  StreamRecord findElsewhere(Configuration conf) throws IOException {
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(file.getParent(), "[!.]*")) {
+      for (Path other : files) {
+        StreamRecord earlier = new StreamRecord(other);
+        try (InputStream in = Files.newInputStream(other)) {
+          earlier.values.load(in);
+        } catch (NoSuchFileException e) {
+          continue;
+        }
+        if (isSameQuery(earlier) && !place().equals(earlier.place()) && earlier.mayHaveBatches(conf)) {
+          return earlier;
+        }
+      }
+    } catch (NoSuchFileException e) {
+      return null; // no query has had a checkpoint of this name
+    }
+    return null;
+  }
+
+  /** Unrelated scripts can have one name, and the paths of one script can depend on its arguments. */
+  private boolean isSameQuery(StreamRecord other) {
+    boolean sameSources = get("sources").equals(other.get("sources"));
+    boolean sameSink = get("sink").equals(other.get("sink"));
+    boolean sameTable = sameSink && !get("sink").isEmpty();
+    if (get("script").isEmpty() || other.get("script").isEmpty()) {
+      return sameSources && sameSink;
+    }
+    if (get("script").equals(other.get("script"))) {
+      return sameSources || sameTable;
+    }
+    return false;
+  }
+
+  /** Returns false only if the checkpoint is known to be empty, or if its user has deleted it. */
+  private boolean mayHaveBatches(Configuration conf) throws IOException {
+    boolean isOnOtherHost = !get("host").isEmpty() && !get("host").equals(Utils.localHostName());
+    boolean isCleanedUp = !isInStorage() && !Files.exists(Paths.get(get("base"))); // a driver's work directory
+    org.apache.hadoop.fs.Path checkpoint = new org.apache.hadoop.fs.Path("file", null, get("checkpoint"));
+    return isOnOtherHost || isCleanedUp || StreamCheckpoints.hasBatches(checkpoint, conf);
+  }
+
+  String place() {
+    return get("checkpoint") + (get("host").isEmpty() ? "" : " on " + get("host"));
+  }
+
+  /** Returns the command that deletes this record. */
+  String removal() {
+    return "clusterctl storage remove storage:~/" + file.subpath(file.getNameCount() - 3, file.getNameCount());
+  }
+
+  void save() throws IOException {
+    Files.createDirectories(file.getParent());
+    Path partial = Files.createTempFile(file.getParent(), ".", null);
+    try (OutputStream out = Files.newOutputStream(partial, StandardOpenOption.WRITE, StandardOpenOption.DSYNC)) {
+      values.store(out, null);
+    }
+    Files.move(partial, file, StandardCopyOption.ATOMIC_MOVE);
+  }
+}

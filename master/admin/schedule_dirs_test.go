@@ -1,0 +1,51 @@
+package admin
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/spec/driverspec"
+)
+
+// specOf returns a definition with the properties that some words stand for.
+func specOf(words string) *fsm.ScheduleSpec {
+	known := map[string][2]string{
+		"connect": {driverspec.ConnectClientKey, "default"}, "project": {driverspec.ProjectKey, "p"},
+		"fresh": {driverspec.JobDirKey, "fresh"}, "named": {driverspec.JobDirKey, "sales"},
+		"pinned": {driverspec.PathBaseKey, "server"}, "moved": {driverspec.PathBaseKey, "job"},
+	}
+	spec := &fsm.ScheduleSpec{Properties: map[string]string{}}
+	for word := range strings.FieldsSeq(words) {
+		spec.Properties[known[word][0]] = known[word][1]
+	}
+	return spec
+}
+
+func TestDefinitionDoesNotMoveTheFilesOfAScheduleByTheWay(t *testing.T) {
+	t.Parallel()
+	const accepted = "<nil>"
+	for _, c := range []struct{ before, after, want string }{
+		{"connect", "connect project", "in storage:~/default: copy any files that they need to storage:~/@jobs/schedule-etl"},
+		{"connect", "", "add --job-dir schedule-etl"},
+		{"connect", "connect project named", accepted},
+		{"", "connect", "in storage:~/@jobs/schedule-etl: to keep that directory"},
+		{"", "project", accepted},
+		{"project", "connect project", accepted},
+		{"connect project named pinned", "connect project named", "keep spark.firesteel.pathBase=server"},
+		{"connect project pinned", "connect project moved", accepted},
+		{"connect fresh pinned", "connect", accepted},
+		{"connect fresh pinned", "connect project", "keep spark.firesteel.pathBase=server"},
+	} {
+		old := &fsm.Schedule{Key: fsm.ScheduleKey{Name: "etl"}, Spec: specOf(c.before)}
+		next := fsm.NewSchedule{Spec: specOf(c.after)}
+		if err := checkSameDirectory(old, next); err != nil {
+			t.Errorf("%+v: error before the first run = %v", c, err)
+		}
+		old.Runs = append(old.Runs, fsm.ScheduleRun{Number: 1})
+		if err := checkSameDirectory(old, next); !strings.Contains(fmt.Sprint(err), c.want) {
+			t.Errorf("%+v: error = %v", c, err)
+		}
+	}
+}
