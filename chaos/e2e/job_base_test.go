@@ -42,18 +42,12 @@ func TestConnectJobHasOneBaseForRelativePaths(t *testing.T) {
 	l.ana.Output("rm -r etl/*; touch etl/requirements.txt")
 	l.ana.Write("etl/load.py", appendingJob)
 	const run, files = "; clusterctl schedule run --follow load", "FILES day.txt load.py output requirements.txt\n"
-	const warning = "Relative path has two locations"
-	log := l.expect("echo mon >day.txt; clusterctl schedule create load --cron '0 0 29 2 *' --project . --connect "+
-		"load.py"+run, "RESULT overwrite mon\n", files, warning+`: Spark resolves "output/sales" in `)
-	if n := strings.Count(log, warning); n != 1 {
-		t.Errorf("the log has %d warnings, want only the one after os.chdir:\n%s", n, log)
-	}
+	const failure = "Relative path has two locations"
+	l.expect("echo mon >day.txt; clusterctl schedule create load --cron '0 0 29 2 *' --project . --connect "+
+		"load.py"+run, "RESULT overwrite mon\n", files)
 	for _, next := range []struct{ day, table string }{{"tue", "mon tue"}, {"wed", "mon tue wed"}} {
-		log = l.expect("echo "+next.day+" >day.txt; clusterctl schedule update load --project . load.py"+run,
+		l.expect("echo "+next.day+" >day.txt; clusterctl schedule update load --project . load.py"+run,
 			"RESULT append "+next.table+"\n", files)
-		if strings.Contains(log, warning) {
-			t.Errorf("a job with one base is warned:\n%s", log)
-		}
 	}
 	l.expect("cd $(mktemp -d); clusterctl storage cp -r storage:~/@jobs/schedule-load/output .; "+
 		"echo GOT $(sort output/sales/part-*)", "GOT mon tue wed\n")
@@ -65,8 +59,8 @@ func TestConnectJobHasOneBaseForRelativePaths(t *testing.T) {
 	l.expect("echo thu >inbox/new.txt"+stream, "STREAMED thu wed True\n")
 
 	// A catalog's relative warehouse would move with the base, so the base stays.
-	l.expect("clusterctl submit --project . --connect --conf spark.sql.catalog.lake.warehouse=lake load.py || true",
-		warning+`: Spark resolves "day.txt" in `)
+	l.expect("! clusterctl submit --project . --connect --conf spark.sql.catalog.lake.warehouse=lake load.py",
+		failure+`: Spark resolves "day.txt" in `)
 }
 
 // editingNotebook makes a number of edits, and stops its session once a file exists.

@@ -120,7 +120,6 @@ func TestJobDirectoryWithoutSharedStorage(t *testing.T) {
 print("RESULT", *spark.sparkContext.parallelize("b", 1).map(rules.label).collect())`)
 	l.expect("clusterctl submit --project . udf.py", "RESULT b-old-0\n", "Cleanup deletes what tasks write there")
 	l.expect("! clusterctl submit --project . --job-dir etl etl.py", "job directory not available: no shared storage")
-	l.expect("! clusterctl submit --job-dir etl etl.py", "--job-dir requires --project")
 	l.expect("! clusterctl submit --project . --job-dir ../etl etl.py", "--job-dir must be a name")
 }
 

@@ -45,7 +45,7 @@ const catalogClass = `public class Append {
 const (
 	submitScript  = "clusterctl driver submit --upload-local --follow --total-executor-cores 1 "
 	selectCatalog = "--conf spark.firesteel.catalog=analytics "
-	strayTables   = "Tables saved in the driver's work directory"
+	strayTables   = "Tables saved in the driver's "
 	catalogDenied = "permission denied for team catalog analytics"
 )
 

@@ -1,6 +1,7 @@
 package launch
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -17,6 +18,7 @@ import (
 	"github.com/firesteel/firesteel/internal/jvm/jars"
 	"github.com/firesteel/firesteel/internal/spec/storage"
 	"github.com/firesteel/firesteel/internal/spec/teamcatalog"
+	"github.com/firesteel/firesteel/worker/internal/mountcall"
 )
 
 // addCatalogAccess gives a driver the file system settings of its team catalog. They are needed before the plugin
@@ -65,9 +67,9 @@ func addCatalogPlugin(p *preparation) error {
 }
 
 // strayTablesWarning has the layout of Spark's log lines, so that it is not read as a part of a traceback.
-const strayTablesWarning = "\n%s WARN Firesteel: Tables saved in the driver's work directory: %q. Notebooks and " +
-	"later drivers do not find them, and executors on other hosts cannot write there. To use the tables of your " +
-	"notebook, submit a Python script with clusterctl submit --connect. To use a team catalog, set " +
+const strayTablesWarning = "\n%s WARN Firesteel: Tables saved in the driver's %s directory: %q. Notebooks and " +
+	"later drivers do not find them. To use the tables of your notebook, submit a Python script with " +
+	"clusterctl submit --connect. To use a team catalog, set " +
 	storage.CatalogProperty + "=NAME. See docs/user-guide/storage.md.\n"
 
 // warnOfStrayTables appends a warning to the stderr log of a completed driver that has saved tables in its
@@ -76,22 +78,30 @@ func (p *preparation) warnOfStrayTables() {
 	if p.kind != sparkDriver || p.dir == "" {
 		return
 	}
-	err := p.runAs.Do(func() error {
-		warehouse := findWarehouse(p.dir)
-		if warehouse == "" {
-			return nil
-		}
-		const flags = os.O_WRONLY | os.O_APPEND | syscall.O_NOFOLLOW | syscall.O_NONBLOCK // the driver owns the path
-		f, err := os.OpenFile(filepath.Join(p.dir, "stderr"), flags, 0)
-		if err != nil {
-			return err
-		}
-		_, err = fmt.Fprintf(f, strayTablesWarning, time.Now().Format("06/01/02 15:04:05"), warehouse)
-		return errors.Join(err, f.Close())
+	dir, kind := p.dir, "work"
+	if job, ok := p.recordedJobDir(); ok && !job.Lasting {
+		dir, kind = job.Path, "fresh job"
+	}
+	err := mountcall.Do(context.WithoutCancel(p.ctx), dir, storageTimeout, func() error {
+		return p.runAs.Do(func() error { return p.logWarehouse(dir, kind) })
 	})
 	if err != nil {
-		p.log.Warn("driver not warned of tables in its work directory", "error", err)
+		p.log.Warn("driver not warned of tables in its directory", "error", err)
 	}
+}
+
+func (p *preparation) logWarehouse(dir, kind string) error {
+	warehouse := findWarehouse(dir)
+	if warehouse == "" {
+		return nil
+	}
+	const flags = os.O_WRONLY | os.O_APPEND | syscall.O_NOFOLLOW | syscall.O_NONBLOCK // the driver owns the path
+	f, err := os.OpenFile(filepath.Join(p.dir, "stderr"), flags, 0)
+	if err != nil {
+		return err
+	}
+	_, err = fmt.Fprintf(f, strayTablesWarning, time.Now().Format("06/01/02 15:04:05"), kind, warehouse)
+	return errors.Join(err, f.Close())
 }
 
 // findWarehouse returns a warehouse with tables in a driver's directory, or "". Spark creates an empty one for
