@@ -87,3 +87,19 @@ func TestRunningClientCountsForEveryVariantOfItsServer(t *testing.T) {
 	h.do(&KillDriver{ID: client}, nil)
 	equal(t, "client that is being killed", h.state().HasRunningClient(anaKey), false)
 }
+
+func TestLiveClientOfAnOlderClusterKeepsItsBase(t *testing.T) {
+	t.Parallel()
+	for created, want := range map[int]bool{jobBaseFormat - 1: true, jobBaseFormat: false} {
+		h := firstFormat(t)
+		h.do(&SetCluster{ID: "c", Format: created}, nil)
+		h.do(&RaiseFormat{To: SameDefaultsFormat - 1}, nil)
+		h.worker("w")
+		running, pending := h.driver(supervised, clientOf(anaKey)), h.driver(clientOf(anaKey))
+		h.placeDriver(running, "w")
+		h.do(&RaiseFormat{To: SameDefaultsFormat}, nil)
+		equal(t, "running client", h.getDriver(running).Client.KeepsServerBase, want)
+		equal(t, "pending client", h.getDriver(pending).Client.KeepsServerBase, want)
+		equal(t, "later client", h.getDriver(h.driver(clientOf(anaKey))).Client.KeepsServerBase, false)
+	}
+}

@@ -130,6 +130,31 @@ func TestJobDirectoriesOfSchedulesSurviveAnUpgrade(t *testing.T) {
 	}
 }
 
+// The runs of a schedule without a project have begun in an empty directory, and do so until its owner decides.
+func TestScheduleWithoutAProjectKeepsFreshDirectories(t *testing.T) {
+	t.Parallel()
+	old, current := versions(t, released.Commits()[len(released.Commits())-1])
+	f := newFixture(t, old, cluster.Config{Masters: 1, Workers: 1, Secure: true})
+	f.startMasters(0)
+	f.startWorker(f.Workers[0])
+	f.sh(old, "clusterctl schedule create etl --cron '0 0 29 2 *' "+f.application("etl"))
+	f.upgradeSingleMaster(old, current)
+	const pin = "spark.firesteel.jobDir.*fresh"
+	f.expect(current, "clusterctl masters finish-upgrade 2>&1", pin)
+	f.expect(current, "clusterctl schedule show etl", pin)
+	appendLine := func(number int, want string) {
+		f.runSchedule(current, "etl", number, func(process *scripted.Process) {
+			dir := f.property(process, "user.dir")
+			f.expect(current, fmt.Sprintf("cd %s; echo %d >>runs; cat runs", dir, number), want)
+		})
+	}
+	appendLine(1, "^1$")
+	appendLine(2, "^2$")
+	f.sh(current, "clusterctl schedule update etl --unset spark.firesteel.jobDir")
+	appendLine(3, "^3$")
+	appendLine(4, "^3\n4$")
+}
+
 // runSchedule starts a run of a schedule whose scripted driver has its name, inspects the driver, and lets it succeed.
 func (f *fixture) runSchedule(v version, name string, number int, inspect func(*scripted.Process)) {
 	f.Helper()

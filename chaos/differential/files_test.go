@@ -56,7 +56,8 @@ var repetitions = []struct {
 	{name: "spark-submit", parts: "other sink", forms: []string{bySparkSubmit, bySparkSubmit}, isMoved: true},
 }
 
-var howToStartOver = regexp.MustCompile(`^Checkpoint moved.*To continue.*To start over.*(clusterctl storage remove \S+)\.`)
+var howToStartOver = regexp.MustCompile(
+	`^Checkpoint moved.*To continue.*To start over.*(clusterctl storage remove \S+)\.`)
 
 // TestRepeatedScriptsKeepTheirFiles compares a script without a project with its runs on a laptop. A stream whose
 // checkpoint has moved must fail, and name the remedy.
@@ -107,7 +108,8 @@ func TestRepeatedScriptsKeepTheirFiles(t *testing.T) {
 }
 
 // runDay adds the input of a day, and returns what a run then prints.
-func (o *runOracle) runDay(t *testing.T, site *reference.Deployment, name string, day int, form string) map[string]string {
+func (o *runOracle) runDay(t *testing.T, site *reference.Deployment, name string, day int,
+	form string) map[string]string {
 	const prepare = `umask 000; mkdir -p $DIR/landing; echo $DAY | tee rates.txt >$DIR/landing/$DAY`
 	return statesIn(o.runIn(t, site.Shared()+"/"+name, site.Ana.Account, "DAY="+days[day]+"\n"+prepare+"\n"+form))
 }

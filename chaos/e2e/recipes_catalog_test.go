@@ -93,7 +93,7 @@ func TestRecipeCatalogInEveryMode(t *testing.T) {
 
 	submit := useCluster + "spark-submit --total-executor-cores 1 "
 	c.prints(ana, c.old, false, submit+selectCatalog+"append.py lost", catalogDenied, "login account ana")
-	c.asRoot("login", c.blockOf(catalogsPage, "Team catalogs in client mode", "sh"), "")
+	c.asRoot("login", c.blockOf(recipesPage, "Files in client mode", "sh"), "")
 	c.prints(ana, c.new, true, submit+"append.py client analytics", "MODES client cluster connect java rest\n")
 	for _, r := range []spark.Release{c.old, c.new} {
 		c.prints(ana, r, true, useCluster+"spark-sql --total-executor-cores 1 "+selectCatalog+

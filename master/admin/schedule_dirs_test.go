@@ -27,7 +27,7 @@ func TestDefinitionDoesNotMoveTheFilesOfAScheduleByTheWay(t *testing.T) {
 	t.Parallel()
 	const accepted = "<nil>"
 	for _, c := range []struct{ before, after, want string }{
-		{"connect", "connect project", "in storage:~/default: copy any files that they need to storage:~/@jobs/schedule-etl"},
+		{"connect", "connect project", "~/default: copy any files that they need to storage:~/@jobs/schedule-etl"},
 		{"connect", "", "add --job-dir schedule-etl"},
 		{"connect", "connect project named", accepted},
 		{"", "connect", "in storage:~/@jobs/schedule-etl: to keep that directory"},

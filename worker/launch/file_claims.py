@@ -39,8 +39,8 @@ def number(text: str, bits: int) -> int:
 
 
 def absolute(path: Any, dir_fd: int = -1) -> str:
-    base = os.getcwd() if dir_fd < 0 else os.readlink(f"/proc/self/fd/{dir_fd}")
-    return os.path.normpath(os.path.join(base, os.fsdecode(path)))
+    base = "" if dir_fd < 0 else os.readlink(f"/proc/self/fd/{dir_fd}")
+    return os.path.abspath(os.path.join(base, os.fsdecode(path)))
 
 
 class Claims:
@@ -50,7 +50,8 @@ class Claims:
         self.plan = plan
         # The working directory has no links in its path, and __file__ can.
         self.prefixes = (plan["directory"] + "/", os.path.realpath(plan["directory"]) + "/")
-        self.locks = os.open(os.path.join(plan["directory"], ".firesteel-job/claims.lock"), os.O_RDWR | os.O_CREAT, 0o600)
+        locks = os.path.join(plan["directory"], ".firesteel-job", "claims.lock")
+        self.locks = os.open(locks, os.O_RDWR | os.O_CREAT, 0o600)
         self.own_byte = 1 + number(plan["run"], RUN_BITS) % ((1 << RUN_BITS) - 2)
         self.claimed: set[str] = set()
         self.has_written = False
@@ -107,7 +108,8 @@ class Claims:
     def open(self, path: str, flags: int) -> None:
         is_script = self.plan["foreign"] and self.name_of(path) == self.name_of(self.plan["foreign"])
         if is_script:
-            raise FileInUseError(f"{path} is not this job's script, but another file of that name; {self.plan['remedy']}")
+            remedy = self.plan["remedy"]
+            raise FileInUseError(f"{path} is not this job's script, but another file of that name; {remedy}")
         if flags & (os.O_WRONLY | os.O_RDWR):
             self.write(path, overwrites=not flags & (os.O_APPEND | os.O_EXCL))
 

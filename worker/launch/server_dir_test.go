@@ -125,8 +125,8 @@ func TestWaitForAnotherJobEndsWithTheRemedy(t *testing.T) {
 func TestScriptOfTheSameNameRunsButDoesNotReadTheOthersCode(t *testing.T) {
 	t.Parallel()
 	root := t.TempDir()
-	first := startInServerDir(t, root, "driver-1", "import sys\nprint(len(open(__file__).read()) > 0)\nsys.stdin.read()\n"+
-		"print('done')")
+	first := startInServerDir(t, root, "driver-1",
+		"import sys\nprint('sys' in open(__file__).read())\nsys.stdin.read()\nprint('done')")
 	first.expect("True")
 	second := startInServerDir(t, root, "driver-2", "print(__file__)\nopen(__file__)")
 	second.expect(filepath.Join(root, serverDir, "etl.py"))

@@ -175,7 +175,8 @@ func TestOneWriterWinsEachDeltaCommit(t *testing.T) {
 	}
 }
 
-// TestFileWrites has an executor that lacks the classes of SafeWrites.java, and Delta Lake among the application's jars.
+// TestFileWrites has an executor that lacks the classes of SafeWrites.java. Delta Lake is among the
+// application's own jars.
 func TestFileWrites(t *testing.T) {
 	releases, notFound := spark.Default()
 	java, err := spark.JavaHome()

@@ -19,8 +19,8 @@ import org.slf4j.LoggerFactory;
  * Lets a statement create a table whose directory has only the staging directories of killed writes.
  *
  * <p>An overwrite drops its table, writes the files and creates the table again. If it is killed in between, Spark
- * rejects each later attempt with LOCATION_ALREADY_EXISTS. A write that is still running fails at its commit, as it does
- * beside any other overwrite; see SafeWrites.
+ * rejects each later attempt with LOCATION_ALREADY_EXISTS. A write that is still running fails at its commit, as it
+ * does beside any other overwrite; see SafeWrites.
  */
 final class AbandonedStaging {
   private AbandonedStaging() {}

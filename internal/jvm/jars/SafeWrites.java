@@ -4,6 +4,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.Method;
+import java.net.URI;
 import java.net.URISyntaxException;
 import java.nio.file.Files;
 import java.nio.file.Paths;
@@ -44,7 +45,8 @@ public final class SafeWrites extends AbstractFunction1<SparkSessionExtensions, 
   public static void install(SparkContext context) {
     enable(context.conf());
     try {
-      java.nio.file.Path source = Paths.get(SafeWrites.class.getProtectionDomain().getCodeSource().getLocation().toURI());
+      URI location = SafeWrites.class.getProtectionDomain().getCodeSource().getLocation().toURI();
+      java.nio.file.Path source = Paths.get(location);
       // clusterctl env unpacks the classes into the conf directory, see package sparkconf.
       java.nio.file.Path jar = Files.isDirectory(source) ? source.resolve("firesteel/firesteel-writes.jar") : source;
       context.addJar(jar.toUri().toString());
@@ -104,14 +106,16 @@ public final class SafeWrites extends AbstractFunction1<SparkSessionExtensions, 
   /** Adds a class of this jar to another loader, unless that has it. Spark's JVM options open the methods. */
   private static void define(ClassLoader loader, String name) throws IOException, ReflectiveOperationException {
     Method find = ClassLoader.class.getDeclaredMethod("findLoadedClass", String.class);
-    Method define = ClassLoader.class.getDeclaredMethod("defineClass", String.class, byte[].class, int.class, int.class);
+    Method define =
+        ClassLoader.class.getDeclaredMethod("defineClass", String.class, byte[].class, int.class, int.class);
     find.setAccessible(true);
     define.setAccessible(true);
     if (find.invoke(loader, name) != null) {
       return;
     }
     ByteArrayOutputStream code = new ByteArrayOutputStream();
-    IOUtils.copyBytes(SafeWrites.class.getResourceAsStream("/" + name.replace('.', '/') + ".class"), code, 1 << 16, true);
+    String resource = "/" + name.replace('.', '/') + ".class";
+    IOUtils.copyBytes(SafeWrites.class.getResourceAsStream(resource), code, 1 << 16, true);
     define.invoke(loader, name, code.toByteArray(), 0, code.size());
   }
 

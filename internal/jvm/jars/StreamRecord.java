@@ -30,7 +30,7 @@ import scala.runtime.BoxedUnit;
 
 /**
  * Says where a streaming query has a checkpoint that can move. It is a file in its user's storage directory, at
- * "@streams/NAME/QUERY". NAME is a digest of the checkpoint as a script gives it, and QUERY of the rest of its identity.
+ * "@streams/NAME/QUERY". NAME is a digest of the checkpoint as a script gives it, and QUERY of the query.
  *
  * <p>Later releases read these files, so keys and digests do not change.
  */

@@ -13,8 +13,8 @@ import (
 	"syscall"
 )
 
-// The directory of a Spark Connect server has its user's own files, and unrelated jobs run in it at the same time. So it
-// has no version. Each job adds its uploads for as long as it runs, and replaces nothing.
+// The directory of a Spark Connect server has its user's own files, and unrelated jobs run in it at the same time. So
+// it has no version. Each job adds its uploads for as long as it runs, and replaces nothing.
 
 const (
 	// runsDir has a directory for each running job, with its useLock and its uploadsFile.

@@ -87,7 +87,8 @@ firesteel_add_plugins() {
   elif [[ -f $SPARK_CONF_DIR/firesteel/TeamCatalog.class && (-f $cluster/storage-dir || -n $2) ]]; then
     plugins=firesteel.TeamCatalog,$plugins
   fi
-  [[ ! -f $SPARK_CONF_DIR/firesteel/SharedPaths.class ]] || export SPARK_SUBMIT_OPTS="-D$list=$plugins ${SPARK_SUBMIT_OPTS-}"
+  [[ ! -f $SPARK_CONF_DIR/firesteel/SharedPaths.class ]] ||
+    export SPARK_SUBMIT_OPTS="-D$list=$plugins ${SPARK_SUBMIT_OPTS-}"
   [[ ! -s $cluster/storage-dir ]] || export FIRESTEEL_STORAGE_DIR=${FIRESTEEL_STORAGE_DIR:-$(<"$cluster/storage-dir")}
   [[ ! -f $cluster/catalogs.properties ]] || export FIRESTEEL_CATALOGS=$cluster/catalogs.properties
   [[ ! -x $cluster/bin/chmod ]] || export PATH=$cluster/bin:$PATH
