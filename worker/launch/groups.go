@@ -68,11 +68,6 @@ func shareGroupFiles(p *preparation) error {
 	if p.groupsDir == "" {
 		return nil
 	}
-	groups, err := mountcall.Get(p.ctx, p.groupsDir, storageTimeout,
-		func() (string, error) { return filepath.EvalSymlinks(p.groupsDir) }) // Hadoop passes canonical paths
-	if err != nil {
-		return nil //nolint:nilerr // joinGroups has logged the cause
-	}
 	bin := filepath.Join(p.dir, ".firesteel-bin")
 	path, set := p.command.Environment["PATH"]
 	if !set {
@@ -86,5 +81,5 @@ func shareGroupFiles(p *preparation) error {
 	if err := os.MkdirAll(bin, 0o700); err != nil {
 		return err
 	}
-	return os.WriteFile(filepath.Join(bin, "chmod"), storage.ChmodWrapper(groups), 0o700)
+	return os.WriteFile(filepath.Join(bin, "chmod"), storage.ChmodWrapper(), 0o700)
 }

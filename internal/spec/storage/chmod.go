@@ -11,13 +11,11 @@ import (
 //go:embed chmod.sh
 var chmodScript string
 
-// ChmodWrapper returns a replacement for chmod that keeps Hadoop's files writable for their group. groups is
-// the canonical path of the groups' directories.
-func ChmodWrapper(groups string) []byte {
+// ChmodWrapper returns a replacement for chmod that keeps Hadoop's files writable for their group.
+func ChmodWrapper() []byte {
 	chmod, err := exec.LookPath("chmod")
 	if err != nil {
 		chmod = "/bin/chmod"
 	}
-	return []byte(strings.NewReplacer("@GROUPS@", shell.Quote(groups), "@CHMOD@", shell.Quote(chmod)).
-		Replace(chmodScript))
+	return []byte(strings.ReplaceAll(chmodScript, "@CHMOD@", shell.Quote(chmod)))
 }

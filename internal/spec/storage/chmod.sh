@@ -6,9 +6,19 @@
 #
 # So in a group's directory, this script gives the group the owner's permissions, and leaves the files of other
 # members as they are. Every other call reaches chmod unchanged.
+
+# in_group_directory PATH succeeds below the directory that has the registry of groups, see package account.
+in_group_directory() {
+  directory=${1%/*}
+  while [ -n "$directory" ] && [ ! -d "$directory/.gids" ]; do
+    directory=${directory%/*}
+  done
+  [ -n "$directory" ]
+}
+
 case "$#:$1:$2" in
-  2:0[0-7][0-7][0-7]:@GROUPS@/*)
-    if read -r caller <"/proc/$PPID/comm" && [ "$caller" = java ]; then
+  2:0[0-7][0-7][0-7]:/*)
+    if in_group_directory "$2" && read -r caller <"/proc/$PPID/comm" && [ "$caller" = java ]; then
       if [ -e "$2" ] && [ ! -O "$2" ]; then exit 0; fi
       owner=${1#0}
       owner=${owner%??}

@@ -29,8 +29,8 @@ func InstallCatalogs(v Variables, s *clusterpb.SparkSettings, storageDir string)
 		earlier, _ := os.ReadFile(path)
 		err = atomicfile.Write(path, []byte(cmp.Or(storageDir, string(earlier))), 0o600)
 	}
-	if err == nil && storageDir != "" {
-		err = installChmod(filepath.Join(dir, "bin"), storageDir)
+	if err == nil && s.GetUser() != "" {
+		err = installChmod(filepath.Join(dir, "bin"))
 	}
 	if err != nil {
 		return fmt.Errorf("store the settings for team catalogs: %w", err)
@@ -53,14 +53,10 @@ func InstallStoredCatalogs(v Variables, catalogs []*clusterpb.TeamCatalog) error
 	return nil
 }
 
-// installChmod lets executors write to the directories that the driver creates in a group's warehouse.
-func installChmod(bin, storageDir string) error {
-	groups, err := filepath.EvalSymlinks(filepath.Join(storageDir, storage.Groups))
-	if err != nil {
-		return nil //nolint:nilerr // this host does not mount the storage
-	}
+// installChmod lets executors write to the directories that the driver creates in a group's directory.
+func installChmod(bin string) error {
 	if err := os.MkdirAll(bin, 0o700); err != nil {
 		return err
 	}
-	return atomicfile.Write(filepath.Join(bin, "chmod"), storage.ChmodWrapper(groups), 0o700)
+	return atomicfile.Write(filepath.Join(bin, "chmod"), storage.ChmodWrapper(), 0o700)
 }
