@@ -3,9 +3,11 @@
 package differential
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -110,7 +112,11 @@ func TestRepeatedScriptsKeepTheirFiles(t *testing.T) {
 // runDay adds the input of a day, and returns what a run then prints.
 func (o *runOracle) runDay(t *testing.T, site *reference.Deployment, name string, day int,
 	form string) map[string]string {
-	const prepare = `umask 000; mkdir -p $DIR/landing; echo $DAY | tee rates.txt >$DIR/landing/$DAY`
+	for _, dir := range []string{name, name + "/landing"} {
+		path := filepath.Join(site.SharedOutside(), dir)
+		check(t, errors.Join(os.MkdirAll(path, 0o777), os.Chmod(path, 0o777)))
+	}
+	const prepare = `echo $DAY | tee rates.txt >$DIR/landing/$DAY`
 	return statesIn(o.runIn(t, site.Shared()+"/"+name, site.Ana.Account, "DAY="+days[day]+"\n"+prepare+"\n"+form))
 }
 
