@@ -74,10 +74,12 @@ def interrupt_append(name: str, mode: str, is_dynamic: bool = False) -> tuple[li
     slow = spark.createDataFrame(source, "id BIGINT", verifySchema=False)
     with ThreadPoolExecutor() as pool:
         writer = slow.write.mode("append")
-        if is_dynamic:
+        steps = ["task_", "attempt_"]
+        if is_dynamic:  # its tasks sort their rows before they open a file
+            steps = ["task_"]
             writer = slow.selectExpr("id", "0 AS p").write.partitionBy("p").mode("overwrite")
         append = pool.submit(error_of, lambda: writer.option("partitionOverwriteMode", "dynamic").parquet(str(table)))
-        while not append.done() and not all(any(task_dirs(table, step)) for step in ("task_", "attempt_")):
+        while not append.done() and not all(any(task_dirs(table, step)) for step in steps):
             time.sleep(0.05)
         try:
             spark.range(9, 10, 1, 1).write.parquet(str(table), mode)
@@ -89,7 +91,7 @@ def interrupt_append(name: str, mode: str, is_dynamic: bool = False) -> tuple[li
 
 def task_dirs(table: Path, prefix: str) -> Iterator[str]:
     """Finds the directories of tasks that have a file. Unlike Path.rglob, it tolerates renames."""
-    return (path for path, _, files in os.walk(table) if files and os.path.basename(path).startswith(prefix))
+    return (path for path, _, files in os.walk(table) if files and f"/{prefix}" in path)
 
 
 spark.conf.set(KEY, STOCK)
