@@ -1,6 +1,7 @@
 package fetch
 
 import (
+	"bytes"
 	"context"
 	"crypto/md5"
 	"crypto/sha256"
@@ -15,11 +16,14 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"strings"
 	"syscall"
 	"testing"
 
+	"github.com/firesteel/firesteel/internal/testing/brokenserver"
 	"github.com/firesteel/firesteel/internal/util/redact"
+	"github.com/firesteel/firesteel/worker/internal/transient"
 )
 
 // serve starts a server with the various answers of jar servers.
@@ -173,4 +177,38 @@ func TestHTTPFetchIsCancelled(t *testing.T) {
 		<-ctx.Done()
 		return nil, fmt.Errorf("dial: %w", ctx.Err())
 	}}), "http://h/x.jar", nil, dialled)
+}
+
+func TestBrokenTLSConnectionIsTransient(t *testing.T) {
+	t.Parallel()
+	content := bytes.Repeat([]byte("x"), 1000)
+	servers := map[string]string{
+		"no backend":       brokenserver.ServeHangUps(t, ""),
+		"half a handshake": brokenserver.ServeHangUps(t, brokenserver.PartOfServerHello),
+	}
+	roots := x509.NewCertPool()
+	for name, abruptly := range map[string]bool{"closed download": false, "killed download": true} {
+		address, certificate := brokenserver.ServeTLS(t, t.TempDir(), func(w http.ResponseWriter, r *http.Request) {
+			w.Header().Set("Last-Modified", "Mon, 02 Jan 2006 15:04:05 GMT") // S3 clients require it
+			brokenserver.CutOff(content, abruptly)(w, r)
+		})
+		encoded, err := os.ReadFile(certificate)
+		if err != nil {
+			t.Fatal(err)
+		}
+		roots.AppendCertsFromPEM(encoded)
+		servers[name] = address
+	}
+	f := New(Config{RootCAs: roots})
+	for name, address := range servers {
+		s3 := withKeys("https://"+address, "endpoint.region", "eu-west-1")
+		for _, resource := range []string{"https://" + address + "/a.jar", "s3a://jars/a.jar"} {
+			if err := refused(t, f, resource, s3); !transient.Is(err) {
+				t.Errorf("%s: %v, want a transient error", name, err)
+			}
+		}
+	}
+	if err := refused(t, New(Config{}), "https://"+servers["closed download"]+"/a.jar", nil); transient.Is(err) {
+		t.Errorf("unknown authority: %v, want a final error", err)
+	}
 }

@@ -94,10 +94,13 @@ func s3Error(err error) error {
 	var answer minio.ErrorResponse
 	if !errors.As(err, &answer) {
 		var inURL *url.Error
-		if errors.As(err, &inURL) {
-			return inURL.Err
+		if !errors.As(err, &inURL) {
+			return err
 		}
-		return err
+		if strings.HasPrefix(inURL.Err.Error(), "Connection closed by foreign host") { // it replaces io.EOF
+			return transient.Mark(inURL.Err)
+		}
+		return inURL.Err
 	}
 	said := fmt.Sprintf("the server answered %s (%s)", answer.Code, strings.TrimSuffix(answer.Error(), "."))
 	switch answer.Code {

@@ -29,11 +29,19 @@ const (
 
 var (
 	outageException = regexp.MustCompile(`\.(` + strings.Join(transient.JavaExceptions, "|") + `)\b`)
+	// outageWrapper matches such an exception anywhere in a trace. S3A wraps the exceptions of the AWS SDK in its own.
+	outageWrapper = regexp.MustCompile(`(?m)^(?:Exception in thread "main"|Caused by:) ([\w.]+` +
+		outageException.String() + `.{0,500})`)
 	// failedTransfer matches a cut response, and Ivy's words for a file that a repository has but does not deliver.
 	// Ivy omits the status, which is usually 429.
 	failedTransfer = regexp.MustCompile(
 		`Premature EOF|doesn't match expected Content Length|HTTP response code for \S+ did not indicate a success`)
-	httpStatus = regexp.MustCompile(`(?:Server returned HTTP response code:|Proxy returns "HTTP/\S+) (\d+)`)
+	// closedTLS matches a TLS connection that the peer has closed. Its exceptions are also those of a wrong
+	// certificate, and Ivy does not show their causes.
+	closedTLS = regexp.MustCompile(`Remote host (terminated the|closed connection during handshake)|` +
+		`SSL peer shut down incorrectly|\.SSL\w*Exception: .*(Connection reset|Broken pipe)`)
+	// httpStatus matches the words of Java and of the AWS SDK.
+	httpStatus = regexp.MustCompile(`(?:Server returned HTTP response code:|Proxy returns "HTTP/\S+|Status Code:) (\d+)`)
 	// unknownHost matches Java's and Ivy's words.
 	unknownHost = regexp.MustCompile(`(?:\.UnknownHostException:|^Host) ([\w.-]+)`)
 	// ivyFailure is Spark's message for any package that Ivy has not delivered. The cause is in Ivy's summary.
@@ -54,6 +62,8 @@ func setupOutage(ctx context.Context, c *driverspec.Command, stderr []byte) erro
 	cause := ""
 	if showsOutage(trace.Cause) || showsDNSOutage(ctx, trace.Cause) {
 		cause = trace.Cause
+	} else if wrapper := outageWrapper.FindStringSubmatch(trace.Text); wrapper != nil {
+		cause = wrapper[1]
 	} else if ivyFailure.MatchString(trace.Cause) {
 		cause = repositoryOutage(ctx, c, string(stderr))
 	}
@@ -101,7 +111,8 @@ func showsOutage(exception string) bool {
 		code, _ := strconv.Atoi(match[1]) // a number out of range is no status
 		return transient.IsStatus(code)
 	}
-	return outageException.MatchString(exception) || failedTransfer.MatchString(exception)
+	return outageException.MatchString(exception) || failedTransfer.MatchString(exception) ||
+		closedTLS.MatchString(exception)
 }
 
 // showsDNSOutage reports whether the text of a Java exception is that of an unknown host that may exist. Java reports

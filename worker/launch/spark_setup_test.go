@@ -24,6 +24,9 @@ func TestOnlyAnOutageBeforeTheApplicationIsRetried(t *testing.T) {
 			"doesn't match expected Content Length (9) for http://h/b.pom. Please retry. (48ms)\n"
 		throttled = "\tproblem while downloading module descriptor: http://h/b.pom: The HTTP response code for " +
 			"http://h/b.pom did not indicate a success. See log for more detail. (9ms)\n"
+		handshake    = "\tServer access error at url https://h/b.pom (javax.net.ssl.SSLHandshakeException: "
+		slowDown     = "org.apache.hadoop.fs.s3a.AWSServiceThrottledException: getFileStatus on s3a://b/a.jar"
+		ofSDK        = "Caused by: software.amazon.awssdk.services.s3.model.S3Exception: "
 		badGateway   = "\tSERVER ERROR: Bad Gateway url=http://h\n"
 		unknown      = "java.net.UnknownHostException: "
 		unknownByIvy = "\tHost localhost not found. url="
@@ -42,21 +45,26 @@ func TestOnlyAnOutageBeforeTheApplicationIsRetried(t *testing.T) {
 		log, repository   string
 		isScript, retried bool
 	}{
-		"jar":               {log: thrown + unavailable + inWrapper, retried: true},
-		"Python files":      {log: invoked + unavailable + inSubmit + more, isScript: true, retried: true},
-		"nested exception":  {log: thrown + "Error" + inWrapper + "Caused by: " + refusal + "\n", retried: true},
-		"repository":        {log: badGateway + unresolved + inWrapper, retried: true},
-		"Maven Central":     {log: central + unresolved + inWrapper, retried: true},
-		"proxy":             {log: thrown + tunnel + `503 Service Unavailable"` + inWrapper, retried: true},
-		"cut response":      {log: thrown + "java.io.IOException: Premature EOF" + inWrapper, retried: true},
-		"cut POM":           {log: cutPOM + unresolved + inWrapper, retried: true},
-		"throttled":         {log: throttled + unresolved + inWrapper, retried: true},
+		"jar":              {log: thrown + unavailable + inWrapper, retried: true},
+		"Python files":     {log: invoked + unavailable + inSubmit + more, isScript: true, retried: true},
+		"nested exception": {log: thrown + "Error" + inWrapper + "Caused by: " + refusal + "\n", retried: true},
+		"repository":       {log: badGateway + unresolved + inWrapper, retried: true},
+		"Maven Central":    {log: central + unresolved + inWrapper, retried: true},
+		"proxy":            {log: thrown + tunnel + `503 Service Unavailable"` + inWrapper, retried: true},
+		"cut response":     {log: thrown + "java.io.IOException: Premature EOF" + inWrapper, retried: true},
+		"cut POM":          {log: cutPOM + unresolved + inWrapper, retried: true},
+		"throttled":        {log: throttled + unresolved + inWrapper, retried: true},
+		"closed handshake": {log: handshake + "Remote host terminated the handshake)\n" + unresolved + inWrapper,
+			retried: true},
+		"throttled by S3":   {log: thrown + slowDown + inWrapper + ofSDK + "Slow down\n", retried: true},
 		"name server":       {log: thrown + unknown + "localhost" + inWrapper, retried: true},
 		"repository's name": {log: unknownByIvy + "http://localhost/b.pom\n" + unresolved + inWrapper, retried: true},
 
 		"misspelled host":  {log: thrown + unknown + "a..b" + inWrapper}, // invalid, so no name server is asked
 		"isolated network": {log: unknownByIvy + "https://repo1.maven.org/b.pom\n" + unresolved + inWrapper},
 
+		"unknown authority":             {log: handshake + "PKIX path building failed)\n" + unresolved + inWrapper},
+		"denied by S3":                  {log: thrown + "Error" + inWrapper + ofSDK + "(Service: S3, Status Code: 403)\n"},
 		"denied by the proxy":           {log: thrown + tunnel + `403 Forbidden"` + inWrapper},
 		"misspelled jar":                {log: thrown + "java.io.FileNotFoundException: http://h/a.jar" + inWrapper},
 		"misspelled package":            {log: unresolved + inWrapper},

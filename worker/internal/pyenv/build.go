@@ -24,6 +24,9 @@ import (
 //go:embed create.py
 var createScript string
 
+//go:embed run_pip.py
+var pipScript string
+
 // These files appear in the installer's errors. Their line numbers are not those of the user's files.
 const (
 	requirementsFile = "merged-requirements.txt"
@@ -164,9 +167,9 @@ func (c *Cache) installCommand(e entry, env config.Env) (installer string, args 
 			return "", nil, fmt.Errorf("spark.firesteel.worker.python.installer is uv: %w", err)
 		}
 	}
-	return "pip", []string{e.python(), "-m", "pip", "install", "--no-cache-dir", "--no-input", "--ignore-installed",
-		"--disable-pip-version-check", "--no-warn-script-location", "--no-warn-conflicts", "--log", pipLogFile,
-		"-r", requirementsFile}, nil
+	return "pip", []string{e.python(), "-c", pipScript, "install", "--no-cache-dir", "--no-input",
+		"--ignore-installed", "--disable-pip-version-check", "--no-warn-script-location", "--no-warn-conflicts",
+		"--log", pipLogFile, "-r", requirementsFile}, nil
 }
 
 // complete marks the entry as built once its files are durable.

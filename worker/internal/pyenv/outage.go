@@ -32,6 +32,13 @@ var sourceUnavailable = regexp.MustCompile(strings.Join([]string{
 	`connection closed before message completed|error reading a body from connection|operation timed out`,
 	`due to network timeout`,
 	`Failed to connect to|Empty reply from server|Download error \((7|18|28|52|55|56)\)`,
+	// The peer has closed a TLS connection, in the words of rustls, Python, OpenSSL and GnuTLS.
+	`tls handshake eof|without sending TLS close_notify`,
+	`EOF occurred in violation of protocol|TLS/SSL connection has been closed`,
+	`unexpected eof while reading|SSL_ERROR_SYSCALL`,
+	`TLS connection was non-properly terminated|Error in the pull function`,
+	// A transfer of uv or git was cut off.
+	`end of file before message length reached|transfer closed with|bytes missing|fatal: early EOF`,
 }, "|"))
 
 // unknownHost matches a name that does not exist. Programs that use curl report a silent name server in the same way.

@@ -8,6 +8,7 @@ variables for proxies and CA certificates apply, and so do .netrc and pip's sett
 
 import ast
 import base64
+import http.client
 import netrc
 import os
 import ssl
@@ -75,8 +76,19 @@ def open_place(place: str, *trusted: str) -> IO[bytes]:
     return response
 
 
+def read_up_to(file: IO[bytes], limit: int) -> bytes:
+    """Fails if a response was cut off. Python checks its length only if it is read without a limit."""
+    content = file.read(limit)
+    missing = getattr(file, "length", None)
+    if missing and len(content) < limit:
+        raise http.client.IncompleteRead(content, missing)
+    return content
+
+
 try:
     with open(sys.argv[1], encoding="utf-8") as place_file, open_place(*place_file.read().split("\n")) as file:
-        print("\ncontent:" + file.read(int(sys.argv[2]) + 1).hex())
+        print("\ncontent:" + read_up_to(file, int(sys.argv[2]) + 1).hex())
 except (OSError, ValueError) as error:
     sys.exit(str(error))
+except http.client.HTTPException as error:
+    sys.exit(repr(error))

@@ -63,7 +63,9 @@ func IsStatus(code int) bool {
 // JavaExceptions are the simple names of the classes with which Java, HDFS and S3A report an unavailable source.
 var JavaExceptions = []string{
 	"ConnectException", "ConnectTimeoutException", "SocketTimeoutException", "NoRouteToHostException",
-	"SocketException", "EOFException", "NoHttpResponseException",
+	"SocketException", "EOFException", "NoHttpResponseException", "ConnectionClosedException",
+	"TruncatedChunkException",
 	"StandbyException", "SafeModeException", "RetriableException", "BlockMissingException",
 	"AWSStatus500Exception", "AWSServiceThrottledException", "AWSNoResponseException", "HttpChannelEOFException",
+	"AWSApiCallTimeoutException",
 }
