@@ -32,7 +32,10 @@ func TestStorageCopy(t *testing.T) {
 	expect(`s ls | cut -d' ' -f1; s ls storage:~`, "STORAGE|users/ana/|groups/team/|No files found.")
 	expect(`s cp -r in storage:~ && s cp -r storage:~/in out && diff -r in out && test -x out/part-1 && s ls $A/in`,
 		"Copied 3 files…|Copied 3 files…|STORAGE…|…/.zero…|…/a b/…|…/empty/…|users/ana/in/part-1 …1…MiB…")
-	expect(`mv in/part-1 in/part-2; s cp -r in/. storage:~/in`, "…already has other part files…|Copied 3 files…")
+	expect(`mv in/part-1 in/part-2; s cp -r in/. storage:~/in; ls $A/in | grep part`,
+		"…another version of the table: the source lacks storage:~/in/part-1,…|part-1")
+	expect(`s cp -r storage:~/in .; ls in | grep part`,
+		"…another version of the table: the source lacks in/part-2,…|part-2")
 	expect(`s cp in storage:~; s cp small out; s cp storage:~/none .; s cp small big storage:~/x`,
 		"…add --recursive|…must begin with storage:…|…no such file…|…is not a directory…")
 	expect(`as bob ls users/ana; as bob cp storage:users/ana/in/.zero .; as eve cp small storage:groups/team/
@@ -68,9 +71,9 @@ func TestFirstUploadWithoutAuthentication(t *testing.T) {
 	const s = `s() { clusterctl storage "$@" || echo exit $?; }; `
 	u.expect(s+`mkdir raw; cp a raw; s cp -r raw storage:~/raw; s cp -r raw/ storage:~/raw
 		s cp -r raw/. storage:~/raw`,
-		"Copied 1 file with 5 B to storage:~/raw|…nested directory: the copy is storage:~/raw/raw, …source raw/.|"+
-			"Copied 1 file with 5 B to storage:~/raw/raw|Copied 1 file with 5 B to storage:~/raw")
-	u.expect(s+`cd raw; s cp -r storage:~/raw/raw .`, "…nested directory: the copy is raw, …|Copied 1 file… to raw")
+		"Copied 1 file with 5 B to storage:~/raw|…nested directory: storage:~/raw already exists; …source raw/.,…|"+
+			"exit 1|Copied 1 file with 5 B to storage:~/raw")
+	u.expect(s+`cd raw; s cp -r storage:~/raw .`, "Copied 1 file… to raw")
 	u.expect(s+`mkdir links; cp a links; ln -s a links/b; s cp -r links storage:~`,
 		"…links/b is not copied…|Copied 1 file… to storage:~/links|…incomplete copy: skipped 1 file…|exit 1")
 	u.expect(s+`{ s cp storage:~/raw/a -; s cp - storage:~; } 2>&1 | grep 'invalid\|^exit'; test ! -e ./-`,

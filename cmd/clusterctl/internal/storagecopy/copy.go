@@ -34,8 +34,6 @@ type Side interface {
 	create(name string, executable bool) (partialFile, error)
 	// argument returns a path as it is written on the command line.
 	argument(name string) string
-	// base returns the last element of a path, also if that is the working directory.
-	base(name string) string
 }
 
 // partialFile gets its final name with its last chunk.
@@ -119,89 +117,88 @@ func (c *Copier) planSources(ctx context.Context, sources []string, dest string)
 			if target, err = below(dest, f); err != nil {
 				return err
 			}
-			if f.GetDirectory() && path.Base(target) == c.To.base(dest) {
-				c.warnOfNesting(source, dest, target)
-			}
 		}
 		if taken[target] {
 			return fmt.Errorf("several sources would be copied to %s", target)
 		}
 		taken[target] = true
 		c.total.Destinations = append(c.total.Destinations, c.To.argument(target))
-		if err := c.plan(ctx, f, target); err != nil {
+		isTable, err := c.plan(ctx, f, target)
+		if err == nil && f.GetDirectory() && target != dest {
+			err = c.checkNesting(ctx, source, dest, isTable)
+		}
+		if err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// warnOfNesting reports a directory that is copied into one of the same name, as when a copy is repeated.
-func (c *Copier) warnOfNesting(source, dest, target string) {
-	c.Warn("warning: nested directory: the copy is %s, inside a directory of the same name; to update %s itself, "+
-		"remove the nested copy, and use the source %s/.", c.To.argument(target), c.To.argument(dest),
-		c.From.argument(strings.TrimRight(source, "/")))
+// checkNesting returns an error if a directory would be copied into an earlier copy of itself. The first run of a
+// command creates its destination, and the second would leave that outdated.
+func (c *Copier) checkNesting(ctx context.Context, source, dest string, isTable bool) error {
+	if path.Base(source) == path.Base(dest) && !strings.HasSuffix(dest, "/") {
+		return fmt.Errorf("nested directory: %s already exists; to update it, use the source %s/., and to copy into "+
+			"it, end it with /", c.To.argument(dest), c.From.argument(strings.TrimRight(source, "/")))
+	}
+	if isTable && !belongsToParent(source) {
+		return c.checkOutsideTables(ctx, source, dest)
+	}
+	return nil
 }
 
-func (c *Copier) plan(ctx context.Context, f *file, target string) error {
+// plan adds the transfers for a file or a directory, and reports whether that is a table or a part of one.
+func (c *Copier) plan(ctx context.Context, f *file, target string) (isTable bool, err error) {
 	switch name := path.Base(f.GetPath()); {
 	case strings.HasPrefix(name, storage.PartialPrefix):
-		return nil
+		return false, nil
 	case f.GetDirectory():
 		return c.planDir(ctx, f.GetPath(), target)
 	case !f.GetRegular():
 		c.total.Skipped++
 		c.Warn("warning: %s is not copied: it is a link or a special file, or its name is not UTF-8", f.GetPath())
-		return nil
-	case name == "_SUCCESS":
+		return false, nil
+	case name == successMark:
+		isTable = true
 		c.marks = append(c.marks, transfer{from: f.GetPath(), to: target})
 	default:
+		isTable = isTableFile(f)
 		c.files = append(c.files, transfer{from: f.GetPath(), to: target})
 	}
 	c.total.Files++
 	c.total.Bytes += f.GetSize()
-	return nil
+	return isTable, nil
 }
 
-func (c *Copier) planDir(ctx context.Context, dir, target string) error {
+func (c *Copier) planDir(ctx context.Context, dir, target string) (isTable bool, err error) {
 	entries, err := c.From.list(ctx, dir)
 	if err != nil {
-		return err
+		return false, err
 	}
 	c.dirs = append(c.dirs, target)
-	parts := map[string]bool{}
+	copied := map[string]bool{}
 	for _, f := range entries {
 		name, err := below(target, f)
 		if err != nil {
-			return err
-		}
-		if isPart(f) {
-			parts[path.Base(name)] = true
+			return false, err
 		}
 		if path.Base(name) == storage.JobState { // a copy would not describe its directory
 			continue
 		}
-		if err := c.plan(ctx, f, name); err != nil {
-			return err
+		copied[path.Base(name)] = true
+		ofTable, err := c.plan(ctx, f, name)
+		if err != nil {
+			return false, err
+		}
+		isOwnTable := f.GetDirectory() && !belongsToParent(name)
+		if ofTable && !isOwnTable {
+			isTable = true
 		}
 	}
-	if len(parts) > 0 {
-		c.warnOfOtherParts(ctx, target, parts)
+	if isTable {
+		err = c.checkReplacement(ctx, target, copied)
 	}
-	return nil
-}
-
-func isPart(f *file) bool { return strings.HasPrefix(path.Base(f.GetPath()), "part-") }
-
-// warnOfOtherParts warns if a table is copied over an earlier version, whose files have other names.
-func (c *Copier) warnOfOtherParts(ctx context.Context, target string, parts map[string]bool) {
-	existing, _ := c.To.list(ctx, target) // the copy reports a directory that it cannot access
-	for _, f := range existing {
-		if isPart(f) && !parts[path.Base(f.GetPath())] {
-			c.Warn("warning: %s already has other part files, so a reader gets their rows too; to replace the table, "+
-				"remove the directory and copy it again", target)
-			return
-		}
-	}
+	return isTable, err
 }
 
 func (c *Copier) copyFile(ctx context.Context, t transfer, bar *bar) (err error) {

@@ -36,13 +36,6 @@ func fileOf(name string, info fs.FileInfo) *file {
 
 func (Local) argument(name string) string { return name }
 
-func (Local) base(name string) string {
-	if absolute, err := filepath.Abs(name); err == nil {
-		name = absolute
-	}
-	return filepath.Base(name)
-}
-
 func (Local) stat(_ context.Context, name string) (*file, error) {
 	info, err := os.Stat(name)
 	if err != nil {

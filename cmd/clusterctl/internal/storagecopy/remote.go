@@ -4,7 +4,6 @@ import (
 	"context"
 	"io/fs"
 	"math/rand/v2"
-	"path"
 	"time"
 
 	"github.com/firesteel/firesteel/internal/spec/storage"
@@ -36,8 +35,6 @@ func (e notFound) Is(target error) bool       { return target == fs.ErrNotExist 
 func (e notFound) GRPCStatus() *status.Status { return status.Convert(e.error) }
 
 func (Remote) argument(name string) string { return Prefix + name }
-
-func (Remote) base(name string) string { return path.Base(path.Clean(name)) }
 
 func (r Remote) stat(ctx context.Context, name string) (*file, error) {
 	reply, err := r.Admin.ReadStorage(ctx, &clusterpb.StorageRead{Request: r.Request(name)})
