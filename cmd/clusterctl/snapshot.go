@@ -71,8 +71,7 @@ func runSave(c *cli.Context) error {
 			return err
 		}
 		out.File = c.Args().First()
-		warnAll(c, out.Warnings())
-		return show(c, out)
+		return cmp.Or(show(c, out), out.Incomplete())
 	})
 }
 
@@ -89,7 +88,8 @@ func runInspect(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	return show(c, snapshot.Inspect(c.Args().First(), f))
+	out := snapshot.Inspect(c.Args().First(), f)
+	return cmp.Or(show(c, out), out.Incomplete())
 }
 
 // runSaveOffline is snapshot save --data-dir.
@@ -110,8 +110,7 @@ func runSaveOffline(c *cli.Context) error {
 		return err
 	}
 	out.File = c.Args().First()
-	warnAll(c, out.Warnings())
-	return show(c, out)
+	return cmp.Or(show(c, out), out.Incomplete())
 }
 
 func restoreCommand() *cli.Command {
@@ -220,6 +219,5 @@ func runWithout(c *cli.Context) error {
 		return err
 	}
 	out.File = c.Args().Get(1)
-	warnAll(c, out.Warnings())
-	return show(c, out)
+	return cmp.Or(show(c, out), out.Incomplete())
 }

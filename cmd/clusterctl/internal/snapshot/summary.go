@@ -38,12 +38,12 @@ type MissingFiles struct {
 	Work  []string `json:"work"`
 }
 
-// Warnings returns what the user must know even if the summary is not read.
-func (s *Summary) Warnings() []string {
+// Incomplete returns an error if the backup lacks stored files.
+func (s *Summary) Incomplete() error {
 	if s.warning == "" {
 		return nil
 	}
-	return []string{s.warning}
+	return fmt.Errorf("%s; the rest can be restored, but keep any earlier backup that has those files", s.warning)
 }
 
 type countsOf struct {
