@@ -80,9 +80,10 @@ func (d Dir) Suspend() (hasOutput bool, err error) {
 // removable returns the installed entries that are no part of the output, each before its directory.
 func (d Dir) removable(m *manifest) (names []string) {
 	tables := d.findTables(m, Source{})
+	linked := d.findLinkTargets(m)
 	for _, name := range slices.Backward(slices.Sorted(maps.Keys(m.Files))) {
 		found, _ := m.Files[name].conditionAt(d.file(name)) // what cannot be read counts as written
-		if found == intact && filepath.IsLocal(name) && !tables.contain(name) {
+		if found == intact && filepath.IsLocal(name) && !tables.contain(name) && !linked.contain(name) {
 			names = append(names, name)
 		}
 	}
