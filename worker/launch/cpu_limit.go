@@ -24,8 +24,8 @@ func keepCollector(p *preparation) error {
 		}
 	}
 	java, _ := p.builder().java() // the start reports a missing one
-	if found, _ := jdk.Find(java); found.OpenJ9 || found.HasFaultyG1() {
-		return nil // it has no G1, or is safer without
+	if found, _ := jdk.Find(java); found.OpenJ9 {
+		return nil // it has no G1
 	}
 	p.command.JavaOpts = slices.Concat([]string{option + "2"}, p.command.JavaOpts)
 	return nil

@@ -86,10 +86,10 @@ func TestCPULimitsKeepProcessorsAndCollector(t *testing.T) {
 	}
 }
 
-func TestCPULimitSelectsOnlyASoundG1(t *testing.T) {
+func TestCPULimitSelectsG1OnlyOnHotSpot(t *testing.T) {
 	t.Parallel()
 	limits := cpuLimited(t, memlimit.Config{CPULimit: 1})
-	for version, selected := range map[string]bool{"25.0.3": runtime.NumCPU() > 1, "25.0.2": false, openJ9: false} {
+	for version, selected := range map[string]bool{"25.0.3": runtime.NumCPU() > 1, openJ9: false} {
 		e, s := &Executors{cfg: ExecutorsConfig{Config: testConfig(t, t.TempDir(), "")}}, spec(t, 0)
 		e.cfg.Memory, s.Cores = limits, 1
 		setJavaVersion(t, &e.cfg.Config, version)

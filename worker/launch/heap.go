@@ -171,8 +171,6 @@ func checkElasticJava(java string) error {
 		return fmt.Errorf("JAVA_HOME is not an installation of Java %d to %d", minElasticJava, maxElasticJava)
 	case found.OpenJ9:
 		return errors.New("borrowing requires a HotSpot JVM, and JAVA_HOME is OpenJ9")
-	case found.HasFaultyG1():
-		return fmt.Errorf("borrowing requires G1, which can corrupt data on %v", found.Runtime)
 	}
 	return nil
 }

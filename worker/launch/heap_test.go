@@ -79,7 +79,6 @@ func TestHeapCeiling(t *testing.T) {
 		"off-heap":      {func(_ *testing.T, _ *Config, s *ExecutorSpec) { s.NonHeap.OffHeapMB = 98 << 10 }, 2048, ""},
 		"Java 11":       {java("11.0.2"), 0, "Java 17 to 25"},
 		"Java 25":       {java("25.0.3"), 4096, ""},
-		"faulty G1":     {java("25.0.2"), 0, "can corrupt data on Java 25.0.2"},
 		"OpenJ9":        {java(openJ9), 0, "OpenJ9"},
 		"Java 26":       {java("26"), 0, "Java 17 to 25"},
 		"release is a pipe": {func(t *testing.T, _ *Config, s *ExecutorSpec) {
@@ -169,7 +168,7 @@ func TestCheckElasticJava(t *testing.T) {
 	c := &Config{Env: config.Env{"JAVA_HOME": t.TempDir()}}
 	workertest.WriteFile(t, filepath.Join(c.Env["JAVA_HOME"], "bin", "java"), "#!/bin/sh\n", 0o755)
 	homes := &SparkHomes{list: []releases.Home{{Dir: "/spark"}}}
-	for version, borrows := range map[string]bool{"11.0.2": false, "17.0.9": true, "25": false, "25.0.3": true,
+	for version, borrows := range map[string]bool{"11.0.2": false, "17.0.9": true, "25.0.3": true,
 		"26": false} {
 		setJavaVersion(t, c, version)
 		if err := homes.CheckElasticJava(c.Env, nil); (err == nil) != borrows {

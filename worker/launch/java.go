@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/util/jdk"
 )
 
 // ErrNoJava is returned if no Java is found.
@@ -40,4 +41,18 @@ func isExecutable(path string) bool {
 	}
 	_, err := exec.LookPath(path)
 	return err == nil
+}
+
+// checkOwnJava rejects an application's own JAVA_HOME if that Java corrupts data. With such a Java of its own, the
+// worker has a broken installation, and gets no Spark work.
+func checkOwnJava(p *preparation) error {
+	if p.command.Environment["JAVA_HOME"] == "" {
+		return nil
+	}
+	java, _ := p.builder().java() // the start reports a missing one
+	found, _ := jdk.Find(java)    // a wrapper has no version
+	if err := found.CheckDefects(java).Err(); err != nil {
+		return userError{fmt.Errorf("unusable JAVA_HOME: %w", err)}
+	}
+	return nil
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/worker/account"
 	"github.com/firesteel/firesteel/worker/internal/workertest"
 	"github.com/firesteel/firesteel/worker/process"
@@ -81,5 +82,22 @@ func TestJavaVersionRunsAsTheAccount(t *testing.T) {
 	writeJava(t, java, `[ "$(id -u)" = 70001 ] && echo 'openjdk version "1.8.0_472"'`)
 	if args := launchWithSecret(t, java, &account.Account{UID: 70001, GID: 70001}); strings.HasPrefix(args, "@") {
 		t.Errorf("java -version did not run as the account: java got %q", args)
+	}
+}
+
+func TestOwnJavaThatCorruptsDataIsRejected(t *testing.T) {
+	t.Parallel()
+	for version, want := range map[string]fsm.DriverState{"25.0.2": fsm.DriverError, "25.0.3": fsm.DriverFinished} {
+		home := workertest.FakeJava(t, "")
+		workertest.WriteFile(t, filepath.Join(home, "release"), `JAVA_VERSION="`+version+`"`, 0o644)
+		f, s := newDrivers(t, "", nil), driverSpec(t)
+		s.Command.Environment = map[string]string{"JAVA_HOME": home}
+		f.Start(s)
+		f.expect(fsm.DriverRunning)
+		r := f.expect(want)
+		isRejected := !r.Transient && strings.Contains(r.Message, "upgrade to Java 25.0.3")
+		if want == fsm.DriverError && !isRejected {
+			t.Errorf("Java %s: report = %+v, want a final error with the remedy", version, r)
+		}
 	}
 }

@@ -27,7 +27,15 @@ var newestKnownSpark = []int{4, 3}
 // Problem is a reason not to use a runtime.
 type Problem struct {
 	Text, Advice string
-	Fatal        bool // Spark cannot start
+	Fatal        bool // Spark cannot start, or must not
+}
+
+// Err returns the problem with its advice as an error, or nil for nil.
+func (p *Problem) Err() error {
+	if p == nil {
+		return nil
+	}
+	return fmt.Errorf("%s; %s", p.Text, p.Advice)
 }
 
 // CheckSpark returns why a Spark version does not support the runtime at a path. It returns nil if
@@ -52,19 +60,15 @@ func (r Runtime) CheckSpark(path, spark string) *Problem {
 		others, supported[last], path, major)}
 }
 
-// HasFaultyG1 reports whether the runtime's G1 collector corrupts arrays that native code is using,
-// as zstd does for Parquet and ORC files (JDK-8377811, luben/zstd-jni issue 377).
-func (r Runtime) HasFaultyG1() bool {
-	n := numbers(r.Version)
-	return !r.OpenJ9 && n[0] == 25 && n[1] == 0 && n[2] < 3
-}
-
-// CheckDefects returns how the runtime at a path is known to corrupt data, or nil.
+// CheckDefects returns how the runtime at a path is known to corrupt data, or nil. In 25.0.0 to 25.0.2,
+// G1 corrupts arrays that native code is using, as zstd does (JDK-8377811, luben/zstd-jni issue 377).
 func (r Runtime) CheckDefects(path string) *Problem {
-	if !r.HasFaultyG1() {
+	n := numbers(r.Version)
+	hasFaultyG1 := !r.OpenJ9 && n[0] == 25 && n[1] == 0 && n[2] < 3
+	if !hasFaultyG1 {
 		return nil
 	}
-	return &Problem{Advice: "upgrade to Java 25.0.3 or newer",
+	return &Problem{Fatal: true, Advice: "upgrade to Java 25.0.3 or newer",
 		Text: fmt.Sprintf("%s is %v, whose default garbage collector G1 can corrupt zstd-compressed data, such as "+
 			"Parquet and ORC files", path, r)}
 }

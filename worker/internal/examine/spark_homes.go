@@ -52,14 +52,11 @@ func (h Host) javaOf(home string) (string, error) {
 	return launch.FindJava(h.Env)
 }
 
-// checkJava warns if a home's Spark does not support its Java, or if that is known to corrupt data.
+// checkJava warns if a home's Spark does not support its Java.
 func (h Host) checkJava(ctx context.Context, home releases.Home) {
 	path, _ := h.javaOf(home.Dir)   // the worker does not start without one
 	java := jdk.Identify(ctx, path) // an unknown runtime has no problems
 	if p := java.CheckSpark(path, home.Version); p != nil {
 		h.Log.Warn("Java version not supported by Spark", "dir", home.Dir, "problem", p.Text, "advice", p.Advice)
-	}
-	if p := java.CheckDefects(path); p != nil {
-		h.Log.Warn("Java version can corrupt data", "dir", home.Dir, "problem", p.Text, "advice", p.Advice)
 	}
 }

@@ -20,7 +20,6 @@ func TestUnsuitableJavaIsLogged(t *testing.T) {
 	}
 	for _, c := range []struct{ spark, workerJava, homeJava, want string }{
 		{spark: "4.3.0", workerJava: "25.0.3"},
-		{spark: "4.3.0", workerJava: "25.0.2", want: "Java version can corrupt data"},
 		{spark: "4.1.4", workerJava: "25.0.3", want: "Spark 4.1.4 supports Java 17 and 21"},
 		{spark: "4.1.4", workerJava: "25.0.2", homeJava: "21.0.5"},
 		{spark: "4.3.0", workerJava: "17.0.9", homeJava: "11.0.2", want: "Spark 4.3.0 needs Java 17 or newer"},

@@ -52,7 +52,8 @@ func checkReplacement(java string, now, before listing, spark string) error {
 	return nil
 }
 
-// probeJava runs java -version. Nothing that a submitter controls affects it.
+// probeJava runs java -version, and also fails for a version that corrupts data. Nothing that a
+// submitter controls affects it.
 func probeJava(java string, env config.Env) error {
 	ctx, cancel := context.WithTimeout(context.Background(), probeTimeout)
 	defer cancel()
@@ -67,7 +68,7 @@ func probeJava(java string, env config.Env) error {
 	overloaded := errors.Is(err, syscall.EAGAIN) || errors.Is(err, syscall.ENOMEM) || errors.Is(err, syscall.EMFILE)
 	switch {
 	case err == nil || errors.Is(err, exec.ErrWaitDelay):
-		return nil
+		return jdk.ParseVersion(output.String()).CheckDefects(java).Err()
 	case ctx.Err() != nil || overloaded:
 		return errInconclusive
 	}

@@ -2,6 +2,7 @@ package installation
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -112,5 +113,18 @@ func TestReloadDoesNotAcceptAnotherSparkEnv(t *testing.T) {
 	reloaded.check(t.Context(), 0, false)
 	if problem := reloaded.Report().GetProblem(); !strings.Contains(problem, "restart the worker") {
 		t.Errorf("problem = %q, want the advice to restart", problem)
+	}
+}
+
+func TestJavaThatCorruptsDataIsUnusableUntilItIsUpgraded(t *testing.T) {
+	t.Parallel()
+	java := filepath.Join(t.TempDir(), "java")
+	c := newChecker(releases.Home{}, nil, func(config.Env) (string, error) { return java, nil })
+	for _, step := range []struct{ version, problem string }{{"25.0.2", "upgrade to Java 25.0.3"}, {"25.0.3", "<nil>"}} {
+		workertest.WriteFile(t, java, "#!/bin/sh\necho 'openjdk version \""+step.version+"\"' >&2\n", 0o755)
+		c.check(false)
+		if !strings.Contains(fmt.Sprint(c.javaProblem), step.problem) {
+			t.Errorf("Java %s: problem = %v, want %s", step.version, c.javaProblem, step.problem)
+		}
 	}
 }

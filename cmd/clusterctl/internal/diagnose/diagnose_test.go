@@ -75,7 +75,7 @@ func TestFindings(t *testing.T) {
 			w1.Homes = []*clusterpb.InstalledSpark{{Version: "4.2.1"}, {Version: "4.3.0"}}
 			w2.Homes = w1.Homes
 			w1.Java.Version, w2.Java.Version, w1.Java.Openj9 = "25.0.2", "25.0.2", true
-		}, Warning, "java", "worker w2", "/usr/bin/java is Java 25.0.2, whose default garbage collector G1"},
+		}, Problem, "java", "worker w2", "/usr/bin/java is Java 25.0.2, whose default garbage collector G1"},
 		"spark too old": {func(w1, _ *clusterpb.MachineReport) {
 			w1.Homes = []*clusterpb.InstalledSpark{{Version: "3.3.4", Dir: "/opt/spark"}}
 		}, Problem, "spark", "worker w1", "/opt/spark: unsupported Spark version 3.3.4: Firesteel requires Spark 3.4"},

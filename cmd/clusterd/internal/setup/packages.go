@@ -117,9 +117,11 @@ func (h *host) missingJava(sparkVersions []string) (string, error) {
 		java = filepath.Join(home, "bin", "java")
 	}
 	printed, problem := h.command(java, "-version").CombinedOutput()
+	runtime := jdk.ParseVersion(string(printed))
+	problem = cmp.Or(problem, runtime.CheckDefects(java).Err())
 	majors := []int{17, 21, 25}
 	for _, version := range sparkVersions {
-		if p := jdk.ParseVersion(string(printed)).CheckSpark(java, version); p != nil && p.Fatal {
+		if p := runtime.CheckSpark(java, version); p != nil && p.Fatal {
 			problem = errors.New(p.Text)
 		}
 		majors = slices.DeleteFunc(majors, func(n int) bool { return !slices.Contains(jdk.SupportedBy(version), n) })
