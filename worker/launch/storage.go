@@ -86,7 +86,7 @@ func prepareConnectExecutor(p *preparation) error {
 func (p *preparation) customizePython() error {
 	python := filepath.Join(p.dir, storagePythonDir)
 	p.command.SetEnv("PYTHONPATH", strings.TrimSuffix(python+":"+p.builder().getenv("PYTHONPATH"), ":"))
-	return cmp.Or(os.MkdirAll(python, 0o700),
+	return cmp.Or(os.MkdirAll(python, 0o700), writeLeftBehindPackage(python),
 		os.WriteFile(filepath.Join(python, "sitecustomize.py"), siteCustomize, 0o600))
 }
 

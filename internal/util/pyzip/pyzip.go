@@ -3,6 +3,7 @@ package pyzip
 
 import (
 	"archive/zip"
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -11,14 +12,16 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+
+	"github.com/firesteel/firesteel/internal/util/toolfiles"
 )
 
 // maxFiles makes a directory of data, or a cycle of links, fail quickly.
 const maxFiles = 20_000
 
 // Write writes the zip file of a directory. A package, which has an __init__.py, keeps its name, and the contents of
-// any other directory are at the top. Hidden files, __pycache__ and virtual environments are left out. The same
-// contents give the same bytes.
+// any other directory are at the top. Hidden files, __pycache__ and virtual environments are left out, and it fails
+// if the code names a hidden one. The same contents give the same bytes.
 func Write(file, dir string) error {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
@@ -28,20 +31,21 @@ func Write(file, dir string) error {
 	if err != nil {
 		return err
 	}
-	w, prefix := &writer{Writer: zip.NewWriter(f)}, ""
+	w, prefix := &writer{Writer: zip.NewWriter(f), hidden: newHiddenFiles()}, ""
 	if exists(filepath.Join(dir, "__init__.py")) {
 		prefix = filepath.Base(dir) + "/"
 	}
 	if err = w.addDir(dir, prefix); err == nil && !w.hasCode {
 		err = errors.New("no Python file found in the directory; list wheels by their names, such as 'dist/*.whl'")
 	}
-	return errors.Join(err, w.Close(), f.Close())
+	return errors.Join(err, w.hidden.check(), w.Close(), f.Close())
 }
 
 type writer struct {
 	*zip.Writer
 	entries int
 	hasCode bool
+	hidden  hiddenFiles
 }
 
 func exists(path string) bool {
@@ -65,7 +69,11 @@ func (w *writer) addDir(dir, prefix string) error {
 	}
 	for _, entry := range entries {
 		name, path := entry.Name(), filepath.Join(dir, entry.Name())
-		if err != nil || Skips(path) {
+		if err != nil || toolfiles.IsOfPython(path) {
+			continue
+		}
+		if strings.HasPrefix(name, ".") {
+			w.hidden.skip(path)
 			continue
 		}
 		var info fs.FileInfo
@@ -78,13 +86,6 @@ func (w *writer) addDir(dir, prefix string) error {
 	return err
 }
 
-// Skips reports whether a path is hidden, or is __pycache__ or a virtual environment.
-func Skips(path string) bool {
-	name := filepath.Base(path)
-	isEnvironment := exists(filepath.Join(path, "pyvenv.cfg")) || exists(filepath.Join(path, "conda-meta"))
-	return name[0] == '.' || name == "__pycache__" || isEnvironment
-}
-
 func (w *writer) addFile(path, name string) error {
 	f, err := os.Open(path)
 	if err != nil {
@@ -93,8 +94,14 @@ func (w *writer) addFile(path, name string) error {
 	defer f.Close()
 	w.hasCode = w.hasCode || strings.HasSuffix(name, ".py") || strings.HasSuffix(name, ".pyc")
 	to, err := w.create(strings.ToValidUTF8(name, "_"))
-	if err == nil {
-		_, err = io.Copy(to, f)
+	if err != nil {
+		return err
 	}
+	var source bytes.Buffer
+	if strings.HasSuffix(name, ".py") {
+		to = io.MultiWriter(to, &source)
+	}
+	_, err = io.Copy(to, f)
+	w.hidden.scan(source.Bytes())
 	return err
 }

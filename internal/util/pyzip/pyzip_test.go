@@ -3,6 +3,7 @@ package pyzip
 import (
 	"archive/zip"
 	"bytes"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -49,6 +50,23 @@ func TestWrite(t *testing.T) {
 		if os.Chtimes(root+"/src/shop/__init__.py", time.Time{}, time.Unix(1e9, 0)) != nil ||
 			!bytes.Equal(pack(dir), data) {
 			t.Errorf("the zip file of %s depends on the times of its files", dir)
+		}
+	}
+}
+
+func TestHiddenFileThatTheCodeNamesIsAnError(t *testing.T) {
+	for code, isNeeded := range map[string]bool{
+		`files(__package__) / ".rates"`: true, `get_data("shop", 'conf/.rates')`: true,
+		`load_dotenv(".env")`: false, `exists(".git")`: false, `prices.rates`: false, `open(".other")`: false,
+	} {
+		root := t.TempDir()
+		files := fstest.MapFS{"shop/__init__.py": {Data: []byte(code)}, "shop/.rates": {}, ".env": {}, ".git/HEAD": {}}
+		if err := os.CopyFS(root, files); err != nil {
+			t.Fatal(err)
+		}
+		err := Write(filepath.Join(t.TempDir(), "out.zip"), root)
+		if strings.Contains(fmt.Sprint(err), "shop/.rates; rename it") != isNeeded || (err != nil) != isNeeded {
+			t.Errorf("%s: error = %v, want one: %t", code, err, isNeeded)
 		}
 	}
 }

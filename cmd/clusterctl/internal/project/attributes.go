@@ -24,6 +24,7 @@ func (p *project) writeAttributes(projectName string, files *fileList) (string, 
 		return "", err
 	}
 	record.Project = projectName
+	record.LeftBehind = files.recordLeftBehind()
 	encoded, err := json.Marshal(record)
 	if err != nil {
 		return "", err

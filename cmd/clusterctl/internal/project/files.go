@@ -41,6 +41,8 @@ type fileList struct {
 	listed  []string        // the directories that ignored covers
 	// withheld and hidden have the ignored and the hidden paths that a program might need.
 	withheld, hidden []string
+	// otherUnsent has the directories of builds, which few programs need, and the links that are not sent.
+	otherUnsent []string
 	// loops has the links inside linked directories that lead back to one of their parents.
 	loops []string
 }

@@ -4,34 +4,24 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+
+	"github.com/firesteel/firesteel/internal/util/toolfiles"
 )
 
-var (
-	// toolOutput matches the relative paths of ignored files that no program reads.
-	toolOutput = regexp.MustCompile(
-		`^(build|dist|htmlcov|[^/]*\.lock)$|(^|/)(node_modules|metastore_db|derby\.log|Thumbs\.db)$|(\.pyc|~)$`)
-	// toolFile matches the hidden names that belong to version control, editors, linters and Hadoop's checksums.
-	toolFile = regexp.MustCompile(`^\.(git(ignore|attributes|modules|keep|hub|lab-ci\.yml)?|keep|hg|svn|` +
-		`idea|vscode|devcontainer|editorconfig|DS_Store|ipynb_checkpoints|dockerignore|python-version|` +
-		`(mypy|pytest|ruff)_cache|pdm-(python|build)|tox|nox|coverage(rc)?|flake8|pylintrc|` +
-		`pre-commit-config\.yaml|.+\.(crc|swp))$`)
-	dotenvFile = regexp.MustCompile(`^\.env(\..+)?$`)
-)
-
-// isPythonArtifact reports whether a path is a virtual environment, or a directory that Python or a build has created.
-func isPythonArtifact(path string) bool {
-	isEnvironment := exists(path, "pyvenv.cfg") || exists(path, "conda-meta")
-	return isEnvironment || filepath.Base(path) == "__pycache__" || strings.HasSuffix(path, ".egg-info")
-}
+// toolOutput matches the relative paths of ignored files that no program reads.
+var toolOutput = regexp.MustCompile(
+	`^(htmlcov|[^/]*\.lock)$|(^|/)(node_modules|metastore_db|derby\.log|Thumbs\.db)$|(\.pyc|~)$`)
 
 // leavesBehind reports whether a path below the root is not sent, and records it if a program might need it.
 func (l *fileList) leavesBehind(path string) bool {
 	switch name := filepath.Base(path); {
-	case isPythonArtifact(path), toolFile.MatchString(name):
+	case toolfiles.IsOfTool(path):
 	case strings.HasPrefix(name, "."):
 		l.hidden = append(l.hidden, path)
 	case !l.ignored[path]:
 		return false
+	case path == filepath.Join(l.root, "build"), path == filepath.Join(l.root, "dist"):
+		l.otherUnsent = append(l.otherUnsent, path)
 	case !toolOutput.MatchString(below(l.root, path)):
 		l.withheld = append(l.withheld, path)
 	}
@@ -55,7 +45,7 @@ func (l *fileList) reportLeftBehind() {
 	report("note: not sent, because Git ignores them: %s", l.withheld)
 	var dotenvs, others []string
 	for _, path := range l.hidden {
-		if dotenvFile.MatchString(filepath.Base(path)) {
+		if toolfiles.IsDotenv(path) {
 			dotenvs = append(dotenvs, path)
 		} else {
 			others = append(others, path)

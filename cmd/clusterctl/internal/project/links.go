@@ -21,6 +21,7 @@ func (l *fileList) addLinks(links []file) error {
 			return err
 		}
 		if len(l.files) == before {
+			l.otherUnsent = append(l.otherUnsent, link.path)
 			l.warn("warning: %s is not sent: it links to no file of the project", link.path)
 		}
 	}
