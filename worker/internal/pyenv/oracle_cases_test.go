@@ -226,7 +226,8 @@ var projectCases = map[string]func(*laptop){
 		l.write("job/requirements.txt", "rates")
 		l.env["PIP_INDEX_URL"] = l.corp.simple()
 		l.sh("uv venv; python3 -m pip --disable-pip-version-check --python .venv install rates")
-		l.expect(l.pack().messages, "uv does not read pip's configuration")
+		_, messages, _ := l.try(packCommand)
+		l.expect(messages, "source mismatch: pip's index at ")
 	},
 	"workspace member that is no package": func(l *laptop) {
 		l.write("job/pyproject.toml", "[tool.uv.workspace]\nmembers = ['member']")

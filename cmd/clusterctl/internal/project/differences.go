@@ -3,7 +3,6 @@ package project
 import (
 	"cmp"
 	"fmt"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -11,16 +10,12 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/internal/util/redact"
-	"github.com/firesteel/firesteel/internal/util/textfile"
 )
 
 var (
 	requirementName = regexp.MustCompile(`^[\w.-]+`)
 	// tooling matches packages that run or check a program, and that programs do not import.
 	tooling = regexp.MustCompile(`^(pip|setuptools|wheel|uv|ruff|mypy|black|ipykernel|notebook|(jupyter|pytest).*)$`)
-	// pipIndex matches the value of pip's settings index-url and extra-index-url.
-	pipIndex = regexp.MustCompile(`(?m)^(?:extra[-_])?index[-_]url\s*[=:].*(?:\n[ \t]+.*)*`)
-	urlHost  = regexp.MustCompile(`https?://(?:\S*@)?([^/\s]+)`)
 )
 
 // abridged returns a list for a message.
@@ -98,35 +93,4 @@ func (p *project) undeclared(locked packages) (names []string) {
 	return slices.DeleteFunc(names, func(name string) bool {
 		return locked.find(name) != nil || slices.Contains(excluded, name) || tooling.MatchString(name)
 	})
-}
-
-// reportPipIndexes warns if pip may have installed a dependency from an index that uv has not used.
-// An installed package does not record its index.
-func (p *project) reportPipIndexes(resolved packages) {
-	isFromPip := func(d distribution) bool { return d.Installer == "pip" && resolved.find(d.Name) != nil }
-	if !slices.ContainsFunc(p.laptop.Distributions, isFromPip) {
-		return
-	}
-	home, _ := os.UserHomeDir()     // without it, the other places remain
-	config, _ := os.UserConfigDir() // the same
-	files := []string{os.Getenv("PIP_CONFIG_FILE")}
-	for _, dir := range []string{"/etc", home + "/.pip", home + "/.config/pip", config + "/pip", p.laptop.Prefix} {
-		files = append(files, filepath.Join(dir, "pip.conf"), filepath.Join(dir, "pip.ini"))
-	}
-	values := []string{os.Getenv("PIP_INDEX_URL"), os.Getenv("PIP_EXTRA_INDEX_URL")}
-	for _, file := range files {
-		text, _ := textfile.ReadLenient(file) // usually missing
-		values = append(values, pipIndex.FindAllString(string(text), -1)...)
-	}
-	seen := map[string]bool{"pypi.org": true}
-	for _, pkg := range resolved {
-		seen[pkg.host()] = true
-	}
-	for _, m := range urlHost.FindAllStringSubmatch(strings.Join(values, " "), -1) {
-		if host := m[1]; !seen[host] {
-			seen[host] = true
-			p.Warn("warning: no package comes from the index at %s, because uv does not read pip's configuration; "+
-				"if it has private packages, add it to %s", host, p.manifest.source)
-		}
-	}
 }

@@ -1,6 +1,8 @@
 package project
 
 import (
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"slices"
 	"strings"
@@ -77,22 +79,54 @@ func TestUnusedIndexesOfPipAreReported(t *testing.T) {
 		"  https://first.example\n  https://h.example\n  https://second.example\n"})
 	resolved := f.packages("{name = 'a', " + sdist + "}")
 	f.activate("{name = 'a', installer = 'uv'}, {name = 'b', installer = 'pip'}")
-	f.reportPipIndexes(resolved)
+	must(t, f.checkPipIndexes(t.Context(), resolved))
 	f.wantMessages()
 	f.activate("{name = 'a', installer = 'pip'}")
-	f.reportPipIndexes(resolved)
+	must(t, f.checkPipIndexes(t.Context(), resolved))
 	f.forgetSiteIndexes()
 	f.wantMessages("index at first.example,", "index at second.example,")
+}
+
+func TestPublicPackageNeverReplacesOneFromAnIndexOfPip(t *testing.T) {
+	serve := func(dir string) string {
+		server := httptest.NewServer(http.FileServer(http.Dir(dir)))
+		t.Cleanup(server.Close)
+		return server.URL
+	}
+	mirror := serve(useIndex(t).dir)
+	private := testIndex{t: t, dir: t.TempDir()}
+	private.publish("one", "1", "Summary: private")
+	const unreachable = "127.0.0.1:1"
+	t.Setenv("UV_HTTP_RETRIES", "0")
+	t.Setenv("UV_OFFLINE", "0")
+	t.Setenv("PIP_CONFIG_FILE", os.DevNull)
+	check := func(installer string, indexes ...string) (*fixture, error) {
+		t.Setenv("PIP_EXTRA_INDEX_URL", strings.Join(indexes, " "))
+		f := newFixture(t, tree{requirementsFile: "one"})
+		f.activate("{name = 'one', version = '1', installer = '" + installer + "'}")
+		_, _, err := f.ownPackages(t.Context())
+		return f, err
+	}
+
+	_, err := check("pip", mirror, serve(private.dir))
+	wantError(t, err, "has another one than the cluster would get")
+	_, err = check("uv", serve(private.dir))
+	must(t, err)
+	f, err := check("pip", mirror, "http://ana:pw@"+unreachable+"/simple")
+	must(t, err)
+	f.wantMessages("index at " + unreachable + ",")
 }
 
 func TestModulesThatHideOthersAreReported(t *testing.T) {
 	f := newFixture(t, empty("etl.py code.py src/code src/code.py src/a/code.py src/my_dep/__init__.py src/lib.py"))
 	f.laptop.StandardModules = []string{"code"}
 	locked := f.packages("{name = 'my-dep'}, {name = 'lib', directory = {path = '$TOP/shop'}}")
-	f.reportHiddenModules([]string{".", "src"}, locked, f.list())
+	must(t, f.checkHiddenModules([]string{".", "src"}, locked, f.list()))
 	f.wantMessages("rename them: shop/src/code.py, shop/src/my_dep/__init__.py\n")
-	f.reportHiddenModules([]string{"."}, locked, f.list())
+	f.write(tree{"src/lib.py": "import os, my_dep"})
+	must(t, f.checkHiddenModules([]string{"."}, locked, f.list()))
 	f.wantMessages()
+	wantError(t, f.checkHiddenModules([]string{".", "src"}, locked, f.list()), "import my_dep would get")
 }
 
 func TestImportRootsThatTheClusterLacksAreReported(t *testing.T) {

@@ -193,7 +193,7 @@ func TestLinkedScriptKeepsItsDirectory(t *testing.T) {
 		"../run.py": "shop/common/run.py"})
 	t.Chdir(f.root)
 	for script, warning := range map[string]string{"common/run.py": "", "current/run.py": "current/run.py is a copy",
-		"regions/eu/run.py": "regions/eu/run.py is a copy", "../run.py": "run.py is outside of the project"} {
+		"regions/eu/run.py": "regions/eu/run.py is a copy"} {
 		out, err := exec.Command(testtool.Path(t, "python3"), script).Output()
 		must(t, err)
 		f.Script = script
@@ -204,5 +204,17 @@ func TestLinkedScriptKeepsItsDirectory(t *testing.T) {
 			strings.Replace(string(out), "..", "common", 1))
 		f.forgetSiteIndexes()
 		f.wantMessages(warning)
+	}
+	for _, c := range []struct{ script, source, wantError string }{
+		{"../run.py", "print(__file__)", "run.py is outside of the project"},
+		{"../run.py", "print(1)", "<nil>"},
+		{"regions/eu/run.py", "print(Path(__file__).resolve())", "resolving __file__ would not lead"},
+		{"common/run.py", "print(Path(__file__).resolve())", "<nil>"},
+	} {
+		f.write(tree{"common/run.py": c.source})
+		f.Script = c.script
+		if _, err := Pack(t.Context(), f.Options); !strings.Contains(fmt.Sprint(err), c.wantError) {
+			t.Errorf("%s with %s: error = %v, want %s", c.script, c.source, err, c.wantError)
+		}
 	}
 }

@@ -1,8 +1,11 @@
 package project
 
 import (
+	"fmt"
 	"path"
 	"path/filepath"
+	"regexp"
+	"strings"
 )
 
 // linkedScriptDir returns the directory of the archive that corresponds to the script's __file__, in which Python
@@ -23,20 +26,30 @@ func (p *project) linkedScriptDir() string {
 	return p.relative(absolute("", filepath.Dir(given)))
 }
 
-// reportLinkedScript warns if links lead to the script, because on the cluster they are copies.
-func (p *project) reportLinkedScript() {
+// resolvesLinks matches the calls with which a script finds its own target.
+var resolvesLinks = regexp.MustCompile(`__file__.*\.resolve\(|(realpath|readlink)\(.*__file__`)
+
+// checkLinkedScript examines a script to which links lead, because on the cluster they are copies. It returns an
+// error if the script would find other files or modules there.
+func (p *project) checkLinkedScript() error {
 	if p.givenScript == "" {
-		return
+		return nil
 	}
-	target := p.relative(filepath.Dir(p.Script))
-	switch dir := p.linkedScriptDir(); {
-	case dir == target:
+	dir := p.linkedScriptDir()
+	source := readText(p.Script)
+	switch {
+	case dir == p.relative(filepath.Dir(p.Script)):
+	case dir == "" && strings.Contains(source, "__file__"):
+		return fmt.Errorf("linked script: %s is outside of the project, so on the cluster, __file__ would be in the "+
+			"directory of its target; submit %s instead", p.givenScript, p.Script)
 	case dir == "":
-		p.Warn("warning: linked script: %s is outside of the project, so on the cluster, __file__ is in the "+
-			"directory of its target, %s", p.givenScript, p.Script)
+	case isLink(p.givenScript) && resolvesLinks.MatchString(source):
+		return fmt.Errorf("linked script: on the cluster, %s is a copy, so resolving __file__ would not lead to %s; "+
+			"use __file__ without resolving it, or submit the link's target", p.givenScript, p.Script)
 	default:
 		p.Warn("warning: linked script: on the cluster, %s is a copy of %s, so resolving __file__ does not lead "+
 			"there, and modules beside the link are imported first", path.Join(dir, filepath.Base(p.givenScript)),
 			p.Script)
 	}
+	return nil
 }

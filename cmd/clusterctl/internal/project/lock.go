@@ -61,7 +61,7 @@ func (p *project) ownPackages(ctx context.Context) (own, known packages, err err
 			err = p.compareWithLock(file, lock.Packages, own)
 		}
 	} else if !p.isCurrent(ctx, file) {
-		own = p.updated(ctx, file, own, known)
+		own, err = p.updated(ctx, file, own, known)
 	}
 	return own, known, err
 }
@@ -133,28 +133,30 @@ func (p *project) isCurrent(ctx context.Context, file string) bool {
 	return err == nil
 }
 
-// updated returns the locked packages with the changes that uv run would make. It never replaces a
-// package with one from another index, because this host may only lack the setting for that index.
-func (p *project) updated(ctx context.Context, file string, locked, known packages) packages {
+// updated returns the locked packages with the changes that uv run would make. This host may lack the
+// setting for an index from which the lock was made, so the second attempt uses the lock's own.
+func (p *project) updated(ctx context.Context, file string, locked, known packages) (packages, error) {
 	resolved, err := p.resolve(ctx, known)
 	if err != nil {
-		p.Warn("warning: %s is sent as it is, but may be outdated: %v", file, err)
-		return locked
+		err = fmt.Errorf("lock not verified: %s may be outdated; lock the project again, or give this host access "+
+			"to its indexes: %w", file, err)
+	} else {
+		err = checkSources(file, locked, resolved)
+	}
+	if indexes := locked.privateIndexes(); err != nil && len(indexes) > 0 {
+		again, failed := p.resolveWithIndexes(ctx, indexes, known)
+		if failed == nil && checkSources(file, locked, again) == nil {
+			resolved = again
+			err = nil
+		}
+	}
+	if err != nil {
+		return nil, err
 	}
 	var changed packages
 	var changes []string
 	for _, pkg := range resolved {
 		old := locked.find(pkg.Name)
-		if old != nil && isFromOtherIndex(*old, pkg) {
-			p.Warn("warning: %s is sent as it is, but this host would take %s from another index; if that is "+
-				"intended, lock the project again", file, pkg.Name)
-			return locked
-		}
-		if old != nil && !old.isFromIndex() && pkg.isFromIndex() {
-			p.Warn("warning: %s is sent as it is, but this host would take %s from an index instead of %s; if that is "+
-				"intended, lock the project again", file, pkg.Name, old.describeSource())
-			return locked
-		}
 		if pkg.isAt(p.root) || slices.ContainsFunc(locked, pkg.isSame) {
 			continue
 		}
@@ -167,7 +169,34 @@ func (p *project) updated(ctx context.Context, file string, locked, known packag
 	if len(changed) > 0 {
 		p.Warn("warning: %s is outdated, so the cluster also gets %s; lock the project again", file, abridged(changes))
 	}
-	return preferring(changed, locked)
+	return preferring(changed, locked), nil
+}
+
+// checkSources returns an error if a resolution would replace a locked package with one from another index.
+func checkSources(file string, locked, resolved packages) error {
+	for _, pkg := range resolved {
+		switch old := locked.find(pkg.Name); {
+		case old == nil:
+		case isFromOtherIndex(*old, pkg):
+			return fmt.Errorf("source mismatch: this host would take %s from another index than %s does; add the "+
+				"package's index to the project, or lock it again", pkg.Name, file)
+		case !old.isFromIndex() && pkg.isFromIndex():
+			return fmt.Errorf("source mismatch: %s takes %s from %s, but this host would take it from an index; "+
+				"add that source to the project, or lock it again", file, pkg.Name, old.describeSource())
+		}
+	}
+	return nil
+}
+
+// privateIndexes returns the URLs of the packages' indexes, except for PyPI.
+func (all packages) privateIndexes() (urls []string) {
+	for _, pkg := range all {
+		isPrivate := pkg.Index != "" && !strings.Contains(pkg.Index, "//pypi.org/")
+		if isPrivate && !slices.Contains(urls, pkg.Index) {
+			urls = append(urls, pkg.Index)
+		}
+	}
+	return urls
 }
 
 func (p lockedPackage) isAt(dir string) bool { return p.Directory != nil && p.Directory.Path == dir }

@@ -118,9 +118,9 @@ func TestLockOfAnEnclosingProjectIsIgnored(t *testing.T) {
 
 func TestPublicPackageNeverReplacesALockedOne(t *testing.T) {
 	useIndex(t).publish("one", "2")
-	for requirements, warning := range map[string]string{"one\ntwo": "take one from another index",
+	for requirements, refusal := range map[string]string{"one\ntwo": "take one from another index",
 		"one>1": "take one from another index", "missing": "may be outdated"} {
-		newFixture(t, tree{pylockFile: lockOfOne, requirementsFile: requirements}).wantOwn("one==1", warning)
+		newFixture(t, tree{pylockFile: lockOfOne, requirementsFile: requirements}).wantLockError(refusal)
 	}
 	forMacOS := lockOfOne + `environments = ["sys_platform == 'darwin'"]`
 	newFixture(t, tree{pylockFile: forMacOS, requirementsFile: "one"}).wantLockError("hash mismatch")

@@ -160,7 +160,9 @@ func (p *project) resolveUnlocked(ctx context.Context, installed packages) (own,
 	if own, err = p.resolve(ctx, known); err != nil {
 		return nil, nil, err
 	}
-	p.reportPipIndexes(own)
+	if err := p.checkPipIndexes(ctx, own); err != nil {
+		return nil, nil, err
+	}
 	return own, known, p.compareWithLock(cmp.Or(file, p.manifest.source), pins, own)
 }
 

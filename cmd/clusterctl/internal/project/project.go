@@ -125,9 +125,10 @@ func Pack(ctx context.Context, o Options) (*Packed, error) {
 		return nil, err
 	}
 	p.reportDifferences(locked)
-	p.reportHiddenModules(path, locked, files)
+	if err := cmp.Or(p.checkHiddenModules(path, locked, files), p.checkLinkedScript()); err != nil {
+		return nil, err
+	}
 	p.reportOtherRoots(path)
-	p.reportLinkedScript()
 	files.reportLeftBehind()
 	name, archive, err := files.write(o.To)
 	if err != nil {

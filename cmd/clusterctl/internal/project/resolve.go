@@ -56,6 +56,23 @@ func (p *project) resolve(ctx context.Context, known packages) (packages, error)
 	return resolved, nil
 }
 
+// resolveWithIndexes is like resolve, with indexes that precede those of this host and the project.
+func (p *project) resolveWithIndexes(ctx context.Context, urls []string, known packages) (packages, error) {
+	if p.manifest.source == "" {
+		return nil, nil
+	}
+	var options []string
+	for _, url := range urls {
+		options = append(options, "--extra-index-url "+url)
+	}
+	file, errFile := p.writeInput("more-indexes.txt", options...) // a command line would show their passwords
+	inputs, err := p.inputs(ctx)
+	if err := cmp.Or(errFile, err); err != nil {
+		return nil, err
+	}
+	return p.compile(ctx, slices.Concat([]string{file}, inputs), p.sourceConstraints(), known)
+}
+
 // inputs returns the arguments of uv pip compile that specify the project's dependencies.
 func (p *project) inputs(ctx context.Context) ([]string, error) {
 	switch m := p.manifest; {

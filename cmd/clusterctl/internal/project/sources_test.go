@@ -143,7 +143,7 @@ func TestReleaseNeverReplacesACheckoutInUVLock(t *testing.T) {
 	s.use(tree{pyprojectFile: needsLib + "[tool.uv.sources]\nlib = {path = '../lib'}"})
 	s.run(s.uvPath, "lock")
 	s.write(tree{pyprojectFile: needsLib})
-	s.wantSource("$TOP/lib", "would take lib from an index instead of lib")
+	s.wantLockError("lib, but this host would take it from an index")
 	s.write(tree{pyprojectFile: needsLib + "[tool.uv.sources]\nlib = {path = '../fork'}"})
 	s.wantSource("$TOP/fork", "also gets lib from fork")
 }
