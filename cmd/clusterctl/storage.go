@@ -37,7 +37,8 @@ func storageCommand() *cli.Command {
 				Usage: "upload or download files and directories",
 				Description: "Either the sources or the destination begin with storage:, as in\n" +
 					"clusterctl storage cp sales.csv storage:~/default/. A destination that ends with / is a\n" +
-					"directory, which is created if necessary. An existing file is replaced when its copy is complete.",
+					"directory, which is created if necessary. An existing file is replaced when its copy is\n" +
+					"complete. A table is not copied over another version of it, or into another table.",
 				Action: runStorageCopy, Flags: []cli.Flag{worker(), &cli.BoolFlag{Name: "recursive",
 					Aliases: []string{"r"}, Usage: "also copy directories, with their contents"}}},
 			{Name: "usage", Aliases: []string{"du"}, ArgsUsage: "[PATH]", Flags: []cli.Flag{worker()},

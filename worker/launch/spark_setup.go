@@ -41,7 +41,8 @@ var (
 	closedTLS = regexp.MustCompile(`Remote host (terminated the|closed connection during handshake)|` +
 		`SSL peer shut down incorrectly|\.SSL\w*Exception: .*(Connection reset|Broken pipe)`)
 	// httpStatus matches the words of Java and of the AWS SDK.
-	httpStatus = regexp.MustCompile(`(?:Server returned HTTP response code:|Proxy returns "HTTP/\S+|Status Code:) (\d+)`)
+	httpStatus = regexp.MustCompile(
+		`(?:Server returned HTTP response code:|Proxy returns "HTTP/\S+|Status Code:) (\d+)`)
 	// unknownHost matches Java's and Ivy's words.
 	unknownHost = regexp.MustCompile(`(?:\.UnknownHostException:|^Host) ([\w.-]+)`)
 	// ivyFailure is Spark's message for any package that Ivy has not delivered. The cause is in Ivy's summary.

@@ -63,8 +63,9 @@ func TestOnlyAnOutageBeforeTheApplicationIsRetried(t *testing.T) {
 		"misspelled host":  {log: thrown + unknown + "a..b" + inWrapper}, // invalid, so no name server is asked
 		"isolated network": {log: unknownByIvy + "https://repo1.maven.org/b.pom\n" + unresolved + inWrapper},
 
-		"unknown authority":             {log: handshake + "PKIX path building failed)\n" + unresolved + inWrapper},
-		"denied by S3":                  {log: thrown + "Error" + inWrapper + ofSDK + "(Service: S3, Status Code: 403)\n"},
+		"unknown authority": {log: handshake + "PKIX path building failed)\n" + unresolved + inWrapper},
+		"denied by S3":      {log: thrown + "Error" + inWrapper + ofSDK + "(Service: S3, Status Code: 403)\n"},
+
 		"denied by the proxy":           {log: thrown + tunnel + `403 Forbidden"` + inWrapper},
 		"misspelled jar":                {log: thrown + "java.io.FileNotFoundException: http://h/a.jar" + inWrapper},
 		"misspelled package":            {log: unresolved + inWrapper},

@@ -120,7 +120,8 @@ func TestJavaThatCorruptsDataIsUnusableUntilItIsUpgraded(t *testing.T) {
 	t.Parallel()
 	java := filepath.Join(t.TempDir(), "java")
 	c := newChecker(releases.Home{}, nil, func(config.Env) (string, error) { return java, nil })
-	for _, step := range []struct{ version, problem string }{{"25.0.2", "upgrade to Java 25.0.3"}, {"25.0.3", "<nil>"}} {
+	steps := []struct{ version, problem string }{{"25.0.2", "upgrade to Java 25.0.3"}, {"25.0.3", "<nil>"}}
+	for _, step := range steps {
 		workertest.WriteFile(t, java, "#!/bin/sh\necho 'openjdk version \""+step.version+"\"' >&2\n", 0o755)
 		c.check(false)
 		if !strings.Contains(fmt.Sprint(c.javaProblem), step.problem) {

@@ -87,6 +87,7 @@ func TestBrokenTLSConnectionIsTransient(t *testing.T) {
 		})
 		noBackend := brokenserver.ServeHangUps(t, "")
 		halfHello := brokenserver.ServeHangUps(t, brokenserver.PartOfServerHello)
+		pinned := " --hash=sha256:" + hash
 		from := func(index string) string { return "--index-url https://" + index + "/simple\nlib==1.0" }
 		for name, c := range map[string]struct {
 			requirements         string
@@ -100,7 +101,7 @@ func TestBrokenTLSConnectionIsTransient(t *testing.T) {
 			"cut index page":        {requirements: from(server + "/cut-page"), transient: true},
 			"closed download":       {requirements: from(server + "/closed"), transient: true},
 			"killed download":       {requirements: from(server + "/killed"), transient: true},
-			"cut, with a hash":      {requirements: from(server+"/closed") + " --hash=sha256:" + hash, transient: true},
+			"cut, with a hash":      {requirements: from(server+"/closed") + pinned, transient: true},
 			"cut, without a hash":   {requirements: "lib @ https://" + server + "/closed/" + wheelName, transient: true},
 			"cut list":              {requirements: "-r https://" + server + "/killed/more.txt", transient: true},
 

@@ -50,7 +50,7 @@ func (c *Copier) checkOutsideTables(ctx context.Context, source, dest string) er
 	if found == "" {
 		return err
 	}
-	return fmt.Errorf("destination is a table: %s would be copied into %s, whose readers would still get its old rows; "+
+	return fmt.Errorf("destination is a table: %s would be copied into %s, whose readers would get its old rows; "+
 		"remove it first, or choose another directory", c.From.argument(source), c.To.argument(dest))
 }
 

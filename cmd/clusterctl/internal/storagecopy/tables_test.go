@@ -27,7 +27,7 @@ func TestCopyNeverMixesVersionsOfATable(t *testing.T) {
 		"now partitioned":    {"new/d=1/part-b old/part-a", "new/.", "old", mixed},
 		"now unpartitioned":  {"new/part-b old/d=1/part-a", "new/.", "old", mixed},
 		"now empty":          {"new/_SUCCESS old/part-a", "new/.", "old", mixed},
-		"longer Delta log":   {"new/_delta_log/0.json old/_delta_log/0.json old/_delta_log/1.json", "new/.", "old", mixed},
+		"other Delta log":    {"new/_delta_log/0.json old/_delta_log/1.json", "new/.", "old", mixed},
 		"Iceberg":            {"new/metadata/v1.metadata.json old/metadata/v2.metadata.json", "new/.", "old", mixed},
 		"repeated as a name": {"new/part-b old/part-a", "new", "old", inside},
 		"repeated directory": {"raw/a.csv old/raw/a.csv", "raw", "old/raw", nested},
