@@ -88,6 +88,7 @@ func TestBrokenTLSConnectionIsTransient(t *testing.T) {
 		noBackend := brokenserver.ServeHangUps(t, "")
 		halfHello := brokenserver.ServeHangUps(t, brokenserver.PartOfServerHello)
 		pinned := " --hash=sha256:" + hash
+		direct := func(dir string) string { return "lib @ https://" + dir + "/" + wheelName }
 		from := func(index string) string { return "--index-url https://" + index + "/simple\nlib==1.0" }
 		for name, c := range map[string]struct {
 			requirements         string
@@ -95,18 +96,18 @@ func TestBrokenTLSConnectionIsTransient(t *testing.T) {
 		}{
 			"no backend":            {requirements: from(noBackend), transient: true},
 			"half a handshake":      {requirements: from(halfHello), transient: true},
-			"no backend for a file": {requirements: "lib @ https://" + noBackend + "/" + wheelName, transient: true},
+			"no backend for a file": {requirements: direct(noBackend), transient: true},
 			"no backend for a list": {requirements: "-r https://" + noBackend + "/more.txt", transient: true},
 			"no backend for Git":    {requirements: "lib @ git+https://" + noBackend + "/lib.git", transient: true},
 			"cut index page":        {requirements: from(server + "/cut-page"), transient: true},
 			"closed download":       {requirements: from(server + "/closed"), transient: true},
 			"killed download":       {requirements: from(server + "/killed"), transient: true},
 			"cut, with a hash":      {requirements: from(server+"/closed") + pinned, transient: true},
-			"cut, without a hash":   {requirements: "lib @ https://" + server + "/closed/" + wheelName, transient: true},
+			"cut, without a hash":   {requirements: direct(server + "/closed"), transient: true},
 			"cut list":              {requirements: "-r https://" + server + "/killed/more.txt", transient: true},
 
 			"wrong pinned hash":  {requirements: from(server+"/whole") + " --hash=sha256:" + strings.Repeat("0", 64)},
-			"invalid wheel":      {requirements: "lib @ https://" + server + "/damaged/" + wheelName},
+			"invalid wheel":      {requirements: direct(server + "/damaged")},
 			"unknown authority":  {requirements: from(server + "/whole"), untrusted: true},
 			"server without TLS": {requirements: from(i.Listener.Addr().String())},
 		} {
