@@ -15,6 +15,8 @@ import sys
 from collections.abc import Callable, Iterator
 from typing import Any
 
+from firesteel_os_functions import Replacement
+
 HERE = os.path.dirname(os.path.abspath(__file__))
 # See JobBase.java.
 BASE_PROPERTY = "spark.firesteel.storage.base"
@@ -123,7 +125,11 @@ class Uses:
         if not self.is_watching:
             self.is_watching = True
             for name in ("stat", "lstat"):  # they raise no audit event
-                setattr(os, name, ObservedFunction(name, self.add_of_python))
+                Replacement(name, self.stat)
+
+    def stat(self, original: Callable[..., Any], path: Any, **options: Any) -> Any:
+        self.add_of_python(path)
+        return original(path, **options)
 
     def add_of_python(self, given: Any) -> None:
         if not isinstance(given, (str, os.PathLike)):
@@ -141,27 +147,6 @@ class Uses:
             fail(path, base, directory)
         if place != directory:
             self.of_spark[place] = (path, base, directory)
-
-
-class ObservedFunction:
-    """Stands for a function of the module os. Like a built-in function, it does not become a method of a class."""
-
-    def __init__(self, name: str, observer: Callable[[Any], None]) -> None:
-        self.name = name
-        self.function = getattr(os, name)
-        self.observer = observer
-        for supported in (os.supports_dir_fd, os.supports_fd, os.supports_follow_symlinks):
-            if self.function in supported:
-                supported.add(self)
-
-    def __call__(self, path: Any, **options: Any) -> Any:
-        if options.get("dir_fd") is None:
-            self.observer(path)
-        return self.function(path, **options)
-
-    def __reduce__(self) -> tuple[Any, ...]:
-        """Gives a UDF the function of its own process."""
-        return getattr, (os, self.name)
 
 
 uses = Uses()

@@ -22,7 +22,10 @@ import (
 func (m *Manager) addFiles(c *session, job Job) error {
 	submitted := m.startOf(job.Run).properties
 	hasFiles := slices.ContainsFunc(driverspec.FileLists, func(key string) bool { return submitted[key] != "" })
-	if !hasFiles || job.WorkerPort == 0 {
+	// The worker then announces the job directory in a file, see JobBase.java.
+	mayHaveJobDir := submitted[driverspec.JobDirKey] != "" || job.Run.Scheduled != nil
+	needsWorker := hasFiles || mayHaveJobDir
+	if !needsWorker || job.WorkerPort == 0 {
 		return nil
 	}
 	body, err := m.callWorker(c.ctx, job, driverspec.ClientFilesPath, nil)

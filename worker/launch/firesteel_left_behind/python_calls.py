@@ -10,30 +10,10 @@ import traceback
 from collections.abc import Callable, Iterator
 from typing import Any
 
+from firesteel_os_functions import Replacement
+
 from .files import MissingFiles
 from .verdict import Verdict
-
-
-class Replacement:
-    """Takes the place of a function of os. Like that, it does not become a method of a class, and can be pickled."""
-
-    def __init__(self, name: str, handler: Callable[..., Any]) -> None:
-        self.original = getattr(os, name)
-        self.handler = handler
-        self.__name__ = name
-        self.__module__ = "os"
-        setattr(os, name, self)
-        for functions in (os.supports_fd, os.supports_dir_fd, os.supports_follow_symlinks):
-            if self.original in functions:
-                functions.add(self)
-
-    def __call__(self, *args: Any, **options: Any) -> Any:
-        if options.get("dir_fd") is not None:
-            return self.original(*args, **options)
-        return self.handler(self.original, *args, **options)
-
-    def __reduce__(self) -> str:
-        return self.__name__
 
 
 class Entry:
