@@ -58,6 +58,10 @@ func TestConnectJobHasOneBaseForRelativePaths(t *testing.T) {
 	l.expect("mkdir inbox; ln -s ../day.txt inbox/linked.txt"+stream, "STREAMED wed True\n")
 	l.expect("echo thu >inbox/new.txt"+stream, "STREAMED thu wed True\n")
 
+	l.expect("! clusterctl submit --project . --connect stream.py", "Checkpoint moved", "/@jobs/stream/checkpoint")
+	l.expect("echo inbox/late.txt >.gitignore; echo fri >inbox/late.txt; ! clusterctl submit --project . --connect "+
+		"--job-dir stream stream.py", "File not sent with the project: inbox/late.txt")
+
 	// A catalog's relative warehouse would move with the base, so the base stays.
 	l.expect("! clusterctl submit --project . --connect --conf spark.sql.catalog.lake.warehouse=lake load.py",
 		failure+`: Spark resolves "day.txt" in `)

@@ -8,9 +8,10 @@ import (
 	"path/filepath"
 )
 
-// leftBehindPackage is the Python package that fails a job for a file that was not sent with its project.
+// leftBehindPackage is the Python package that fails a job for a file that was not sent with its project, and
+// a module that it shares with relative_paths.py.
 //
-//go:embed firesteel_left_behind/*.py
+//go:embed firesteel_left_behind/*.py firesteel_os_functions.py
 var leftBehindPackage embed.FS
 
 // writeLeftBehindPackage writes that package into the directory of siteCustomize, which imports it.

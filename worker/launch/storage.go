@@ -32,9 +32,6 @@ const storageTimeout = 10 * time.Second
 //go:embed sitecustomize.py
 var siteCustomize []byte
 
-//go:embed firesteel_os_functions.py
-var osFunctionsModule []byte
-
 // checkStorage keeps a process off a worker on which the shared storage is not mounted. Tasks would create the path
 // on the local disk, and their output would be missing from a table without any error. A stream would start over.
 func checkStorage(p *preparation) error {
@@ -105,7 +102,6 @@ func (p *preparation) customizePython() error {
 	python := filepath.Join(p.dir, storagePythonDir)
 	p.command.SetEnv("PYTHONPATH", strings.TrimSuffix(python+":"+p.builder().getenv("PYTHONPATH"), ":"))
 	return cmp.Or(os.MkdirAll(python, 0o700), writeLeftBehindPackage(python),
-		os.WriteFile(filepath.Join(python, "firesteel_os_functions.py"), osFunctionsModule, 0o600),
 		os.WriteFile(filepath.Join(python, "sitecustomize.py"), siteCustomize, 0o600))
 }
 
