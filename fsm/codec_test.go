@@ -205,6 +205,7 @@ func commands() []Command {
 		&CreateToken{testToken("t1"), true, true}, &UseToken{"t1", testToken("t1").Hash, 3}, &RevokeToken{"t1", 4},
 		&RevokeCertificate{RevokedCertificate{Serial: "1f", Subject: "worker w", At: 4, Expires: 5}},
 		&RegisterNative{testNative("s"), appIDs, Limits{}}, &CommitJournal{"driver-0000", JournalPart{7, 2, 1}},
+		&LogOut{"ana", EndedSession{"s", 5}, 4},
 	}
 }
 
@@ -250,7 +251,7 @@ func TestCommandNumbersNeverChange(t *testing.T) {
 		183, 184, 185, 470, 186, 101,
 		10, 11, 12, 13, 14, 20, 30, 31, 32, 33,
 		34, 35, 340, 40, 48, 41, 42, 43, 47, 44, 45, 46, 49, 50, 60, 61, 62, 63, 64,
-		120, 121, 122, 123, 51, 52, 53, 54, 16, 17}
+		120, 121, 122, 123, 51, 52, 53, 54, 16, 17, 530}
 	for i, c := range commands() {
 		if numberOf(c) != want[i] {
 			t.Errorf("%T has number %d, want %d", c, numberOf(c), want[i])

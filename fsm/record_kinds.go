@@ -64,6 +64,8 @@ var recordKinds = []recordKind{
 		(*State).checkAccess),
 	newKind(15, "revoked certificate", "revoked certificates",
 		func(s *State) iter.Seq[*RevokedCertificate] { return all(s.revoked) }, (*txn).restoreRevoked),
+	newKind(16, "logouts of user", "logouts", func(s *State) iter.Seq[*Logouts] { return all(s.logouts) },
+		(*txn).restoreLogouts, (*State).checkLogouts),
 	newKind(30, "user", "users", func(s *State) iter.Seq[*User] { return all(s.users) }, (*txn).restoreUser,
 		(*State).checkUsers),
 	newKind(50, "secret", "secrets", func(s *State) iter.Seq[*Secret] { return all(s.secrets) }, (*txn).restoreSecret,

@@ -320,8 +320,8 @@ func (r *restorer) addCompleted() {
 	}
 }
 
-// addAccess adds the tokens and revoked certificates that are unknown. A token that was revoked since
-// the snapshot has a record, and stays revoked.
+// addAccess adds the tokens, revoked certificates and logouts that are unknown. A token that was revoked
+// since the snapshot has a record, and stays revoked.
 func (r *restorer) addAccess() {
 	for k := range r.from.Tokens() {
 		if own, known := r.tokens.Get([]byte(k.ID)); known {
@@ -332,6 +332,9 @@ func (r *restorer) addAccess() {
 	}
 	for c := range r.from.RevokedCertificates() {
 		r.revoked.Insert([]byte(c.Serial), c)
+	}
+	for l := range all(r.from.logouts) {
+		r.addLogouts(l)
 	}
 }
 

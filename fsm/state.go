@@ -47,6 +47,7 @@ type State struct {
 
 	tokens  tree[*Token]              // by id
 	revoked tree[*RevokedCertificate] // by serial number
+	logouts tree[*Logouts]            // by user
 	users   tree[*User]               // by name
 
 	userIndex userIndex
@@ -109,6 +110,7 @@ func emptyState() *State {
 		secrets:          newTree[*Secret](),
 		catalogs:         newTree[*Catalog](),
 		revoked:          newTree[*RevokedCertificate](),
+		logouts:          newTree[*Logouts](),
 	}
 }
 

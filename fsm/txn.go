@@ -48,6 +48,7 @@ type txn struct {
 	users            edit[*User]
 	userIndex        userIndexEdit
 	revoked          edit[*RevokedCertificate]
+	logouts          edit[*Logouts]
 	requests         []rememberedRequest
 	requestIndex     requestIndex
 	keyed            keyedRequestsEdit
@@ -108,6 +109,7 @@ func (s *State) begin() *txn {
 		users:            editOf(s.users),
 		userIndex:        s.userIndex.begin(),
 		revoked:          editOf(s.revoked),
+		logouts:          editOf(s.logouts),
 
 		completedAppCount:    s.completedApps.Len(),
 		completedDriverCount: s.completedDrivers.Len(),
@@ -157,6 +159,7 @@ func (t *txn) commit() *State {
 		users:            t.users.commit(),
 		userIndex:        t.userIndex.commit(),
 		revoked:          t.revoked.commit(),
+		logouts:          t.logouts.commit(),
 	}
 }
 
