@@ -18,7 +18,7 @@ const (
 // Explanation is a Wait with what would end it.
 type Explanation struct {
 	Wait
-	Shape fsm.Shape // what the driver or one executor needs from a worker
+	Shape fsm.Shape // what the driver, one executor or a job's first task needs from a worker
 	// Missing is how many executors are missing; 0 if the application takes as many as there is capacity
 	// for.
 	Missing int
@@ -213,6 +213,10 @@ func (e *explainer) explain(r *request, since int64) Explanation {
 	if x.Cause.isOwn() {
 		return x
 	}
+	waitsForTask := x.Cause != WaitsForRoom && x.Cause != Reserved // those are about the driver itself
+	if r.driver != nil && r.driver.Job != nil && waitsForTask {
+		x.Shape = e.admissionOf(r).needs.shapes[0]
+	}
 	x.Same = e.same(r)
 	e.addWorkers(&x)
 	switch x.Cause {
@@ -235,7 +239,7 @@ func (e *explainer) explain(r *request, since int64) Explanation {
 func (e *explainer) same(r *request) (n int) {
 	if r.driver != nil {
 		for other := range e.state.WaitingDrivers() {
-			if other != r.driver && sameShape(other.Shape(), r.driver.Shape()) {
+			if other != r.driver && sameKind(other, r.driver) {
 				n++
 			}
 		}
@@ -265,6 +269,19 @@ func (b *accounts) appSince(a *fsm.App, profile int) int64 {
 		}
 	}
 	return since
+}
+
+// sameKind reports whether two pending drivers need the same. The drivers of all detached jobs have one shape, and
+// differ in their tasks.
+func sameKind(a, b *fsm.Driver) bool {
+	if !sameShape(a.Shape(), b.Shape()) {
+		return false
+	}
+	if a.Job == nil || b.Job == nil {
+		return true
+	}
+	x, y := a.Requirements()[0], b.Requirements()[0]
+	return x.Cores == y.Cores && x.HeapMB == y.HeapMB && slices.Equal(x.Resources, y.Resources)
 }
 
 func sameShape(a, b fsm.Shape) bool {

@@ -21,13 +21,17 @@ func (e *explainer) workersFor(n *fsm.Shape) fit {
 	alive, run, labelled, large, unconfirmed, drained := 0, 0, 0, 0, 0, 0
 	maxCores, maxMemory := 0, 0
 	requested, onlyStock := n.RequestedLabels(), false
-	var unusable *fsm.Worker // has free capacity for the shape, but gets no work
-	var lender *fsm.Worker   // would have it without its loans
-	var full []*fsm.Worker   // large enough, but low on disk space
-	var broken []*fsm.Worker // large enough, but its installation is unusable
+	var unusable *fsm.Worker    // has free capacity for the shape, but gets no work
+	var undrainable *fsm.Worker // could run the shape if it were not drained
+	var lender *fsm.Worker      // would have it without its loans
+	var full []*fsm.Worker      // large enough, but low on disk space
+	var broken []*fsm.Worker    // large enough, but its installation is unusable
 	for w := range e.state.Workers() {
 		if w.State == fsm.WorkerDecommissioned && isFeasible(w, n) {
 			drained++
+			if undrainable == nil && w.Kind == fsm.WorkerGo && largeEnough(w, n) {
+				undrainable = w
+			}
 		}
 		if w.State != fsm.WorkerAlive {
 			continue
@@ -110,8 +114,13 @@ func (e *explainer) workersFor(n *fsm.Shape) fit {
 			u.Reason += "; worker " + broken[0].ID + " has a broken installation"
 		}
 	}
-	if drained > 0 {
-		u.Reason += fmt.Sprintf("; %d that run it are DECOMMISSIONED", drained)
+	if drained == 1 {
+		u.Reason += "; 1 worker that runs it is DECOMMISSIONED"
+	} else if drained > 1 {
+		u.Reason += fmt.Sprintf("; %d workers that run it are DECOMMISSIONED", drained)
+	}
+	if undrainable != nil && u.Cause.NeedsOtherWorkers() {
+		u.Advice = "an operator can undrain a worker that fits: clusterctl worker undrain " + undrainable.ID
 	}
 	return u
 }

@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"slices"
 	"sync"
 
 	"github.com/firesteel/firesteel/fsm"
@@ -140,10 +141,29 @@ func (x Explainer) WaitingKinds() []Wait {
 			return e.waiting()
 		}
 		for _, q := range queues {
-			out = append(out, e.wait(e.driverRequest(q.First)))
+			for _, d := range e.kindsBehind(q.First) {
+				out = append(out, e.wait(e.driverRequest(d)))
+			}
 		}
 		return e.appendApps(out)
 	})
+}
+
+// kindsBehind returns the first driver of a shape, and the first of each other kind that has this shape.
+func (e *explainer) kindsBehind(first *fsm.Driver) []*fsm.Driver {
+	kinds := []*fsm.Driver{first}
+	if first.Job == nil {
+		return kinds
+	}
+	for d := range e.state.WaitingDrivers() {
+		if d.Job == nil || d.HoldMS > 0 || len(kinds) == maxShapes || !sameShape(d.Shape(), first.Shape()) {
+			continue
+		}
+		if !slices.ContainsFunc(kinds, func(known *fsm.Driver) bool { return sameKind(known, d) }) {
+			kinds = append(kinds, d)
+		}
+	}
+	return kinds
 }
 
 // Driver returns why a waiting driver waits.
