@@ -56,14 +56,26 @@ func (r remote) status() (*clusterpb.JobStatus, error) {
 
 // read returns the chunks of a file from one number up to another, which are fetched as they are read.
 func (r remote) read(file clusterpb.JobFile, writer uint64, from, to uint32) io.Reader {
-	return &chunkReader{remote: r, next: &clusterpb.ChunkName{File: file, Writer: writer, Number: from}, end: to}
+	return chunkSource(r.fetch).read(file, writer, from, to)
+}
+
+func (r remote) fetch(name *clusterpb.ChunkName) ([]byte, error) {
+	c, err := call(r.ctx, r.Client, clusterpb.JobsClient.ReadChunk, &clusterpb.JobChunk{Job: r.ref, Name: name})
+	return c.GetData(), err
+}
+
+// chunkSource returns a chunk of one job.
+type chunkSource func(*clusterpb.ChunkName) ([]byte, error)
+
+func (s chunkSource) read(file clusterpb.JobFile, writer uint64, from, to uint32) io.Reader {
+	return &chunkReader{fetch: s, next: &clusterpb.ChunkName{File: file, Writer: writer, Number: from}, end: to}
 }
 
 type chunkReader struct {
-	remote
-	next *clusterpb.ChunkName
-	end  uint32
-	rest []byte
+	fetch chunkSource
+	next  *clusterpb.ChunkName
+	end   uint32
+	rest  []byte
 }
 
 func (r *chunkReader) Read(b []byte) (int, error) {
@@ -71,11 +83,11 @@ func (r *chunkReader) Read(b []byte) (int, error) {
 		if r.next.Number >= r.end {
 			return 0, io.EOF
 		}
-		c, err := call(r.ctx, r.Client, clusterpb.JobsClient.ReadChunk, &clusterpb.JobChunk{Job: r.ref, Name: r.next})
+		data, err := r.fetch(r.next)
 		if err != nil {
 			return 0, err
 		}
-		r.rest = c.GetData()
+		r.rest = data
 	}
 	n := copy(b, r.rest)
 	r.rest = r.rest[n:]

@@ -146,11 +146,12 @@ func drive(id Identity) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(os.Stderr, "%d of %d tasks are done; clusterctl run logs %s prints their output\n", source.done.Len(),
-		j.total, id.RunID)
+	fmt.Fprintf(os.Stderr, "starting with %d of %d tasks left; clusterctl run logs %s prints their output\n",
+		j.total-j.ended, j.total, id.RunID)
 	if j.failed == 0 || !source.spec.FailFast {
 		err = runTasks(source, j)
 	}
+	fmt.Fprintf(os.Stderr, "%d of %d tasks are done\n", j.ended, j.total)
 	if permanent(err) {
 		j.note(err.Error())
 	}
@@ -175,7 +176,7 @@ func (j *journal) recover() (*request, error) {
 		return nil, err
 	}
 	j.total = source.items()
-	earlier := journalReader{remote: j.remote, take: func(e entry, _, _ io.Reader) error {
+	earlier := journalReader{chunks: j.fetch, take: func(e entry, _, _ io.Reader) error {
 		switch r := e.Result; {
 		case r == nil:
 			return nil
@@ -184,6 +185,7 @@ func (j *journal) recover() (*request, error) {
 		case r.Outcome.Failed():
 			j.failed++
 		}
+		j.ended++
 		source.done.Add(e.Result.Item.Position)
 		return nil
 	}}

@@ -29,7 +29,8 @@ func (c Client) Spec(ctx context.Context, id string) (*job.Spec, error) {
 // error says why some will not run.
 func (c Client) Follow(ctx context.Context, id string, report *job.Report, wait bool) error {
 	ended, total, said := 0, -1, ""
-	r := journalReader{remote: remote{c, ctx, &clusterpb.JobRef{Id: id}}, withFiles: report.Into != ""}
+	source := remote{c, ctx, &clusterpb.JobRef{Id: id}}
+	r := journalReader{chunks: source.fetch, withFiles: report.Into != ""}
 	r.take = func(e entry, output, files io.Reader) error {
 		switch {
 		case e.Result != nil:
@@ -44,7 +45,7 @@ func (c Client) Follow(ctx context.Context, id string, report *job.Report, wait 
 		return nil
 	}
 	for begin := time.Now(); ; {
-		s, err := r.status()
+		s, err := source.status()
 		if err == nil {
 			err = r.readNew(s.GetJournal())
 		}

@@ -80,7 +80,7 @@ type journal struct {
 	committed        manifest // without tails
 	backlog          int64    // bytes of uncommitted results
 	noted            int      // running, in the last entry with counts
-	failed           int      // tasks
+	ended, failed    int      // tasks
 	err              error    // after it the files may end within an entry
 }
 
@@ -122,6 +122,7 @@ func (j *journal) note(message string) {
 
 func (j *journal) Add(r *job.Result, output, files io.Reader) error {
 	j.mu.Lock()
+	j.ended++
 	if r.Outcome.Failed() {
 		j.failed++
 	}
@@ -231,7 +232,7 @@ func (j *journal) keepCommitting(ctx context.Context) error {
 
 // journalReader reads what was committed since its last read.
 type journalReader struct {
-	remote
+	chunks    chunkSource
 	withFiles bool
 	// take gets each entry; with a result, also its output and files.
 	take func(e entry, output, files io.Reader) error
@@ -245,10 +246,10 @@ func (r *journalReader) readNew(parts []*clusterpb.JournalPart) error {
 	}
 	for _, p := range parts {
 		seen := r.seen[p.GetWriter()]
-		entries := r.read(clusterpb.JobFile_JOB_FILE_ENTRIES, p.GetWriter(), seen.GetEntries(), p.GetEntries())
+		entries := r.chunks.read(clusterpb.JobFile_JOB_FILE_ENTRIES, p.GetWriter(), seen.GetEntries(), p.GetEntries())
 		var results io.Reader = strings.NewReader("")
 		if r.withFiles {
-			results = r.read(clusterpb.JobFile_JOB_FILE_RESULTS, p.GetWriter(), seen.GetResults(), p.GetResults())
+			results = r.chunks.read(clusterpb.JobFile_JOB_FILE_RESULTS, p.GetWriter(), seen.GetResults(), p.GetResults())
 		}
 		if err := readEntries(entries, results, r.take); err != nil {
 			return err
