@@ -31,18 +31,19 @@ func (m *Master) targets(w http.ResponseWriter, _ *http.Request) {
 	}
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("Cache-Control", "no-store")
-	_ = json.NewEncoder(w).Encode(groupsOf(pages)) // fails only if the client has disconnected
+	_ = json.NewEncoder(w).Encode(groupsOf(pages, m.deps.Credentials != nil)) // fails only if the client has disconnected
 }
 
-// groupsOf returns the targets of web UIs. It states their schemes only if they differ, as after clusterd setup.
-func groupsOf(pages []string) (groups []targetGroup) {
+// groupsOf returns the targets of web UIs. It states their schemes only if they differ, and never on a secured
+// cluster: all its members accept TLS, and a scheme would override the job's and expose its token.
+func groupsOf(pages []string, secured bool) (groups []targetGroup) {
 	all, byScheme := []string{}, map[string][]string{}
 	for _, page := range pages {
 		if u, err := url.Parse(page); err == nil && u.Host != "" {
 			all, byScheme[u.Scheme] = append(all, u.Host), append(byScheme[u.Scheme], u.Host)
 		}
 	}
-	if len(byScheme) <= 1 {
+	if secured || len(byScheme) <= 1 {
 		return []targetGroup{{Targets: all}}
 	}
 	for _, scheme := range slices.Sorted(maps.Keys(byScheme)) {

@@ -118,7 +118,7 @@ func (a *Authority) Reissue(request []byte, identity Identity) (certificate []by
 	}
 	now := time.Now()
 	cert, err := sign(&x509.Certificate{
-		SerialNumber: newSerial(), URIs: []*url.URL{identity.uri()},
+		SerialNumber: newSerial(), URIs: []*url.URL{identity.uri()}, DNSNames: []string{NodeName},
 		Subject:   pkix.Name{CommonName: identity.String(), SerialNumber: strconv.FormatInt(identity.Joined, 10)},
 		NotBefore: now.Add(-clockSkew), NotAfter: now.Add(MachineValidity), KeyUsage: x509.KeyUsageDigitalSignature,
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth, x509.ExtKeyUsageServerAuth},

@@ -161,13 +161,13 @@ func (c *Credentials) Renew(key *ecdsa.PrivateKey, certificate []byte, b Bundle)
 func (c *Credentials) Expires() time.Time { return c.current.Load().own.Leaf.NotAfter }
 
 // Outdated reports whether this machine needs a new certificate: two thirds of its validity have
-// passed, it is not valid yet, or another authority issues certificates now.
+// passed, it is not valid yet, it lacks NodeName, or another authority issues certificates now.
 func (c *Credentials) Outdated() bool {
 	m := c.current.Load()
 	leaf := m.own.Leaf
 	validity := leaf.NotAfter.Sub(leaf.NotBefore)
 	return time.Now().After(leaf.NotBefore.Add(validity*2/3)) || !validNow(leaf) ||
-		!bytes.Equal(leaf.AuthorityKeyId, m.trusted[0].SubjectKeyId)
+		!bytes.Equal(leaf.AuthorityKeyId, m.trusted[0].SubjectKeyId) || !slices.Contains(leaf.DNSNames, NodeName)
 }
 
 // Revoke ends the certificates of machines that joined until a time, by the text of their identity,
