@@ -24,6 +24,7 @@ func (m *Master) openGuard() component {
 		m.people = access.NewPeople(access.People{State: m.stateOfTokens, Barrier: m.readBarrier,
 			SessionKey: m.sessionKey, ACLs: m.acls(), CheckClock: func() error { return m.quorum.Clock().Err() }})
 		deps.Identify, deps.Barrier, deps.CheckWorker = m.people.Identify, m.readBarrier, m.checkPoolWorker
+		deps.IdentifyPass = m.people.IdentifyPass
 		deps.State = m.stateOfTokens
 	}
 	m.guard = access.New(deps)

@@ -19,7 +19,7 @@ import (
 // independentKinds are the kinds of records that no later run, launch or session relies on.
 var independentKinds = []string{"worker", "application", "executor of application", "driver", "completed application",
 	"completed driver", "request", "idempotency key", "piece of a restore", "key of a submission", "usage record",
-	"event", "audit entry", "failover", "message of webhook", "revoked certificate"}
+	"event", "audit entry", "failover", "message of webhook", "revoked certificate", "logouts of user"}
 
 // changeNames are the rows of each kind in changeTable.
 var changeNames = []string{"removed", "re-created", "updated", "updated twice at once", "loses its user"}

@@ -53,7 +53,7 @@ func (g *guarded) addWorker(id, pages string) *grpc.ClientConn {
 
 var privatePage = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "private") })
 
-// A wrong ticket for the pages of a worker or program is replaced for viewers only.
+// A wrong ticket for the pages of a worker or program is replaced only for those who may read them.
 func TestTicketNeedsLogin(t *testing.T) {
 	t.Parallel()
 	g := openGuarded(t)
@@ -65,9 +65,9 @@ func TestTicketNeedsLogin(t *testing.T) {
 			t.Errorf("an unauthenticated client at %s: %d %.40q", path, code, text)
 		}
 	}
-	_, text := g.read(pages.Client(), g.WebURL()+"/t/x/proxy/w1/log/", g.token("ana", fsm.RoleViewer))
+	_, text := g.read(pages.Client(), g.WebURL()+"/t/x/proxy/w1/log/", g.token("olga", fsm.RoleOperator))
 	if !strings.Contains(text, "private") {
-		t.Errorf("a viewer: %s", text)
+		t.Errorf("an operator: %s", text)
 	}
 }
 
@@ -79,7 +79,7 @@ func TestSessionForWorkers(t *testing.T) {
 	session := g.workerSession()()
 	who, err := clusterpb.NewAccessClient(g.addWorker("w1", "")).Identify(t.Context(),
 		&clusterpb.IdentifyRequest{Credential: session})
-	if err != nil || who.GetHidden() || who.GetRole() != "viewer" {
+	if err != nil || who.GetHidden() || who.GetRestricted() || who.GetRole() != "viewer" {
 		t.Errorf("on a worker: %v, %v", who, err)
 	}
 	if code, _ := g.read(http.DefaultClient, g.WebURL()+"/json/", session); code != http.StatusUnauthorized {

@@ -1,8 +1,11 @@
 package master
 
 import (
+	"context"
 	"net/http"
+	"time"
 
+	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/web/login"
 )
 
@@ -13,7 +16,28 @@ func (m *Master) addLogin(mux *http.ServeMux) {
 	}
 	pages := login.New(login.Deps{Title: m.cfg.Spark.UITitle, OIDC: m.cfg.Spark.OIDC, Identify: m.people.Identify,
 		ProxyURL: m.cfg.Spark.UI.ReverseProxyURL, Users: m.users,
-		Sign: m.people.Sign, Log: m.log, Refused: func() { m.metrics.Refused("web") }})
+		Sign: m.people.Sign, LogOut: m.logOut, Log: m.log, Refused: func() { m.metrics.Refused("web") }})
 	mux.Handle("/login/", pages)
 	mux.Handle("/logout/", pages)
+}
+
+// logoutTimeout is longer than a failover.
+const logoutTimeout = 10 * time.Second
+
+// logOut ends a session on all masters, even if the browser does not wait for the response.
+func (m *Master) logOut(ctx context.Context, c *fsm.LogOut) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), logoutTimeout)
+	defer cancel()
+	if err := m.quorum.Propose(ctx, c, nil); err != nil {
+		return err
+	}
+	return m.readBarrier(ctx)
+}
+
+// pass returns what creates the passes of Spark UIs; nil on a cluster without authentication.
+func (m *Master) pass() func(context.Context, string) (string, error) {
+	if m.people == nil {
+		return nil
+	}
+	return m.people.Pass
 }

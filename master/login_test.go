@@ -3,11 +3,11 @@ package master
 import (
 	"io"
 	"net/http"
-	"net/http/cookiejar"
 	"net/url"
 	"strings"
 	"testing"
 
+	"github.com/firesteel/firesteel/chaos/browser"
 	"github.com/firesteel/firesteel/fsm"
 )
 
@@ -15,11 +15,7 @@ import (
 func TestPeopleLogIn(t *testing.T) {
 	t.Parallel()
 	g := openGuarded(t)
-	jar, err := cookiejar.New(nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	client := &http.Client{Jar: jar}
+	client := &http.Client{Transport: &browser.SessionTransport{}}
 	ask := func(method, path, form string) (*http.Response, string) {
 		t.Helper()
 		r, err := http.NewRequestWithContext(t.Context(), method, g.WebURL()+path, strings.NewReader(form))

@@ -8,7 +8,6 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"net/http/cookiejar"
 	"net/url"
 	"os"
 	"os/exec"
@@ -17,6 +16,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/firesteel/firesteel/chaos/browser"
 	"github.com/firesteel/firesteel/chaos/client"
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/testing/testtool"
@@ -61,10 +61,9 @@ func startNginx(g *guarded, edits ...string) *http.Client {
 		}
 		return err
 	}))
-	jar, err := cookiejar.New(nil)
-	g.must(nil, err)
-	return &http.Client{Jar: jar, Timeout: patience, Transport: &http.Transport{DialContext: dial,
-		DisableKeepAlives: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}}
+	transport := &http.Transport{DialContext: dial, DisableKeepAlives: true,
+		TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}
+	return &http.Client{Timeout: patience, Transport: &browser.SessionTransport{Base: transport}}
 }
 
 // TestBehindNginx logs in and follows events through nginx, on a master that knows nothing of it.

@@ -20,9 +20,11 @@ import (
 // and workers.
 func (m *Master) webHandler() http.Handler {
 	m.proxy = proxy.New(proxy.Deps{Log: m.log, State: m.fsm.State, TicketKey: m.ticketKey, Secrets: m.secrets(),
-		WorkerSession: m.workerSession(), WorkerTLS: m.cfg.Spark.UI.TLS.Client, History: m.sparkUIs})
+		WorkerSession: m.workerSession(), WorkerTLS: m.cfg.Spark.UI.TLS.Client, History: m.sparkUIs,
+		Pass: m.pass()})
 	forms := m.admin.Forms()
 	forms.Schedules = m.schedulesServer().Forms()
+	forms.WithKey = m.replies.ForHTTP
 	other := web.Handler(view{m}, forms)
 	other.Handle("/proxy/", m.proxy)
 	other.Handle("/t/", m.proxy)
@@ -37,7 +39,7 @@ func (m *Master) webHandler() http.Handler {
 			pages.Write(w, r, status, nav, f)
 		}}).Add(other)
 	pages = ui.New(ui.Config{MasterID: m.cfg.ID, Master: view{m}, Settings: m.cfg.Spark, Actions: forms, Other: other,
-		Logs: m.logEnd, DriverOutput: m.driverOutput, Users: m.users.List, ConnectURL: m.ConnectURL,
+		Logs: m.logEnd, DriverOutput: m.driverOutput, Jobs: m.jobs, Users: m.users.List, ConnectURL: m.ConnectURL,
 		LoginCommand: func() string { return m.users.LoginCommand("") }})
 	return pages
 }

@@ -32,6 +32,7 @@ import (
 	"github.com/firesteel/firesteel/spark/wire"
 	"github.com/firesteel/firesteel/usage"
 	"github.com/firesteel/firesteel/web"
+	"github.com/firesteel/firesteel/web/layout"
 )
 
 // parts lists the parts of a master in start order. Each function opens one part, may use those before
@@ -182,11 +183,11 @@ func (m *Master) serveHTTP(p *ports) component {
 	}
 	m.serveOn(m.env.HTTP(), nil, m.httpServer(m.submissions("spark", web.RPCPortHandler(view{m}, rest))))
 	ui := m.httpServer(pages)
-	ui.Handler = httpapi.JSONErrors(ui.Handler)
-	m.serveOn(p.web, encrypted.Server, ui)
+	ui.Handler = layout.ErrorPages(httpapi.JSONErrors(ui.Handler))
+	m.serveOn(p.web, m.cfg.Credentials.ForHTTP(encrypted.Server), ui)
 	if p.https != nil {
 		m.log.Info("web UI also served on the HTTPS port", "address", p.https.Addr().String())
-		m.serveOn(p.https, encrypted.Server, ui)
+		m.serveOn(p.https, m.cfg.Credentials.ForHTTP(encrypted.Server), ui)
 	}
 	if p.rest != nil {
 		m.serveOn(p.rest, encrypted.Server, m.httpServer(m.submissions("rest", rest)))

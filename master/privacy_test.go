@@ -57,6 +57,11 @@ func TestWhoReadsADriver(t *testing.T) {
 			t.Run("another user", func(t *testing.T) {
 				checkReads(t, g, g.managedToken("bob", "analytics"), driver, job, !acls, false)
 			})
+			for _, role := range []fsm.Role{fsm.RoleViewer, fsm.RoleSubmitter} {
+				t.Run("the token of a "+role.String(), func(t *testing.T) {
+					checkReads(t, g, g.token("prometheus", role), driver, job, !acls, false)
+				})
+			}
 		})
 	}
 }

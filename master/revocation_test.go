@@ -108,7 +108,7 @@ func TestRevocationsThatAMasterHasMissed(t *testing.T) {
 func TestSessionIsForPagesOnly(t *testing.T) {
 	t.Parallel()
 	g := openGuarded(t)
-	session, err := g.people.Sign(access.Session{User: "ana", Role: "administrator", Expires: now() + 3_600_000})
+	session, err := g.people.Sign(access.Session{User: "ana", Role: "administrator"}.Begin(time.Now()))
 	g.must(nil, err)
 	_, err = clusterpb.NewAccessClient(g.conn(session)).WhoAmI(t.Context(), &clusterpb.WhoAmIRequest{})
 	if status.Code(err) != codes.Unauthenticated {

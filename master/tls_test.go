@@ -1,6 +1,8 @@
 package master
 
 import (
+	"crypto/tls"
+	"crypto/x509"
 	"fmt"
 	"net"
 	"net/http"
@@ -11,6 +13,7 @@ import (
 
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/security/authority"
 	"github.com/firesteel/firesteel/spark/keystore"
 )
 
@@ -34,7 +37,7 @@ func TestPagesAndRESTWithTLS(t *testing.T) {
 	t.Parallel()
 	for required, plainREST := range map[bool]int{false: http.StatusOK, true: http.StatusForbidden} {
 		g, client := openEncrypted(t, required)
-		viewer := g.token("ana", fsm.RoleViewer)
+		operator := g.token("olga", fsm.RoleOperator)
 		untrusted := httptest.NewTLSServer(privatePage)
 		defer untrusted.Close()
 		g.addWorker("w1", untrusted.URL)
@@ -55,7 +58,7 @@ func TestPagesAndRESTWithTLS(t *testing.T) {
 			{"http", g.sparkPort, "/v1/cluster", http.StatusOK},
 		} {
 			address := fmt.Sprintf("%s://127.0.0.1:%d%s", c.scheme, c.port, c.path)
-			if code, text := g.read(client, address, viewer); code != c.want {
+			if code, text := g.read(client, address, operator); code != c.want {
 				t.Errorf("required %t, %+v: %d %.100q", required, c, code, text)
 			}
 		}
@@ -79,8 +82,8 @@ func TestBrowserIsSentToTLS(t *testing.T) {
 	resp, err = client.PostForm(g.WebURL()+"/login/", url.Values{"token": {g.token("ana", fsm.RoleViewer)}})
 	g.must(nil, err)
 	resp.Body.Close()
-	if cookies := resp.Cookies(); len(cookies) != 1 || !cookies[0].Secure {
-		t.Errorf("cookies: %v", cookies)
+	if cookies := resp.Cookies(); resp.StatusCode != http.StatusOK || len(cookies) != 0 {
+		t.Errorf("the login responds with %s and the cookies %v, want 200 and none", resp.Status, cookies)
 	}
 }
 
@@ -127,5 +130,23 @@ func TestOIDCNeedsCertificates(t *testing.T) {
 	cfg.Spark.OIDC.Issuer = "https://id.example"
 	if _, err := Open(t.Context(), cfg); err == nil || !strings.Contains(err.Error(), "clusterd init") {
 		t.Errorf("it starts: %v", err)
+	}
+}
+
+// A monitoring system reaches every master over TLS under one name, whatever browsers are served.
+func TestMetricsOverTLSWithTheClusterCA(t *testing.T) {
+	t.Parallel()
+	encrypted, _ := openEncrypted(t, false)
+	for name, g := range map[string]*guarded{"plain HTTP": openGuarded(t), "a site's certificate": encrypted} {
+		g.addWorker("w1", "http://127.0.0.1:8081")
+		roots := x509.NewCertPool()
+		roots.AppendCertsFromPEM([]byte(g.cfg.Credentials.Bundle().Trusted[0]))
+		client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true,
+			TLSClientConfig: &tls.Config{RootCAs: roots, ServerName: authority.NodeName}}}
+		address := fmt.Sprintf("https://127.0.0.1:%d/metrics/targets", g.webPort)
+		code, targets := g.read(client, address, g.token("prometheus", fsm.RoleViewer))
+		if code != http.StatusOK || !strings.Contains(targets, ":8081") || strings.Contains(targets, "__scheme__") {
+			t.Errorf("%s: the targets are %d %s, want the worker, and no scheme", name, code, targets)
+		}
 	}
 }

@@ -38,18 +38,17 @@ func (g *guarded) finishUpgrade() {
 }
 
 func ssoAccount(name, subject, role string) access.Session {
-	return access.Session{User: name, Role: role, Issuer: "https://id.example", Subject: subject,
-		Expires: time.Now().Add(time.Hour).UnixMilli()}
+	return access.Session{User: name, Role: role, Issuer: "https://id.example", Subject: subject}.Begin(time.Now())
 }
 
-// webLogin returns the cookie of a login that must succeed.
+// webLogin returns the session of a login that must succeed.
 func (g *guarded) webLogin(account access.Session) string {
 	g.Helper()
 	session, err := g.users.Login(g.Context(), account)
 	g.must(nil, err)
-	cookie, err := g.people.Sign(session)
+	text, err := g.people.Sign(session)
 	g.must(nil, err)
-	return cookie
+	return text
 }
 
 // cliLogin returns the token of a login that must succeed.
@@ -109,7 +108,7 @@ func TestLoginsInAnUpgradedCluster(t *testing.T) {
 	g.wantCaller(g.webLogin(ben), "ben (submitter)")
 	g.wantCaller(g.webLogin(ssoAccount("cy", "c", "viewer")), "cy (viewer)")
 	g.wantCaller(cy, "cy (submitter)")
-	cookie, text := g.webLogin(ben), g.cliLogin(ben)
+	session, text := g.webLogin(ben), g.cliLogin(ben)
 	g.wantCaller(text, "ben (submitter)")
 	g.wantDenied(ssoAccount("ben", "other", "operator"), "linked to another provider account")
 	dee := ssoAccount("dee", "d", "submitter")
@@ -122,7 +121,7 @@ func TestLoginsInAnUpgradedCluster(t *testing.T) {
 	g.wantErrorWith(err, "no longer supported")
 	g.wantCaller(ofDee, "dee (submitter)")
 	g.wantCaller(g.webLogin(dee), "dee (submitter)")
-	g.wantCaller(cookie, "log in again")
+	g.wantCaller(session, "log in again")
 	g.wantCaller(text, "revoked")
 	g.wantDenied(ben, "not linked to the local user ben")
 	g.wantDenied(ssoAccount("ana", "a", "viewer"), "not linked to the local user ana")
@@ -143,8 +142,7 @@ func TestLockedOutClusterIsRecovered(t *testing.T) {
 			g.must(propose[none](history.WithOrigin(t.Context(), &history.Origin{Via: history.ViaWeb}), g.Master,
 				&fsm.LoginUser{Name: "admin", Role: fsm.RoleViewer, Token: &record, At: record.Created,
 					Secret: fsm.UserSecret{Salt: make([]byte, 16), KeyID: "key"}}))
-			cookie, err := g.people.Sign(access.Session{User: "admin", Role: "viewer", Generation: 1,
-				Expires: account.Expires})
+			session, err := g.people.Sign(access.Session{User: "admin", Role: "viewer", Generation: 1}.Begin(time.Now()))
 			g.must(nil, err)
 			g.wantCaller(first, "admin (viewer)")
 			if finished {
@@ -165,7 +163,7 @@ func TestLockedOutClusterIsRecovered(t *testing.T) {
 				g.wantDenied(account, "not linked")
 				g.wantCaller(reset.GetText(), "admin (administrator)")
 				g.wantCaller(text, "revoked")
-				g.wantCaller(cookie, "log in again")
+				g.wantCaller(session, "log in again")
 				g.finishUpgrade()
 			}
 		})
@@ -176,10 +174,10 @@ func TestLockedOutClusterIsRecovered(t *testing.T) {
 func TestUnrecordedSessionIsNotPromoted(t *testing.T) {
 	t.Parallel()
 	g := openGuarded(t, withSparkSecret, func(cfg *Config) { cfg.Spark.NoSparkWorkers = false })
-	cookie := g.webLogin(ssoAccount("ana", "a", "viewer"))
-	g.wantCaller(cookie, "ana (viewer)")
+	session := g.webLogin(ssoAccount("ana", "a", "viewer"))
+	g.wantCaller(session, "ana (viewer)")
 	g.must(g.usersAdmin().AddUser(t.Context(), &clusterpb.AddUserRequest{Name: "ana", Role: "operator"}))
-	g.wantCaller(cookie, "log in again")
+	g.wantCaller(session, "log in again")
 }
 
 func TestSpellingsOfANameAreOneUser(t *testing.T) {

@@ -13,10 +13,13 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/chromedp/chromedp"
+	"github.com/firesteel/firesteel/chaos/browser"
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/history"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"github.com/firesteel/firesteel/security/access"
 	"github.com/firesteel/firesteel/security/token"
 	"github.com/zitadel/oidc/v3/example/server/exampleop"
 	"github.com/zitadel/oidc/v3/example/server/storage"
@@ -59,7 +62,7 @@ func openWithChangedProvider(
 	storage.RegisterClients(storage.WebClient("web", "secret", g.WebURL()+"/login/oidc/callback"))
 	jar, err := cookiejar.New(nil)
 	g.must(nil, err)
-	browser := &http.Client{Jar: jar}
+	client := &http.Client{Jar: jar, Transport: &browser.SessionTransport{}}
 	read := func(r *http.Response, err error) (at, page string) {
 		t.Helper()
 		g.must(nil, err)
@@ -70,18 +73,18 @@ func openWithChangedProvider(
 	}
 	get = func(path string) string {
 		t.Helper()
-		_, page := read(browser.Get(g.WebURL() + path))
+		_, page := read(client.Get(g.WebURL() + path))
 		return page
 	}
 	logIn = func(query string) string {
 		t.Helper()
-		at, page := read(browser.Get(g.WebURL() + "/login/oidc/" + query))
+		at, page := read(client.Get(g.WebURL() + "/login/oidc/" + query))
 		id := regexp.MustCompile(`name="id" value="([^"]+)"`).FindStringSubmatch(page)
 		if id == nil {
 			t.Fatalf("no form at %s: %s", at, page)
 		}
 		form := url.Values{"id": {id[1]}, "username": {providerUser}, "password": {"verysecure"}}
-		_, page = read(browser.PostForm(at, form))
+		_, page = read(client.PostForm(at, form))
 		return page
 	}
 	return g, get, logIn
@@ -93,6 +96,27 @@ func TestOIDCProvider(t *testing.T) {
 	t.Run("its user is a managed user", testOIDCUserIsAManagedUser)
 	t.Run("a local user needs a link", testOIDCLoginNeedsALink)
 	t.Run("its failure changes no user", testOIDCFailureChangesNoUser)
+	t.Run("in a browser", testOIDCLoginInABrowser)
+}
+
+func testOIDCLoginInABrowser(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long test")
+	}
+	g, _, _ := openWithProvider(t)
+	p := browser.Start(t).Open(g.WebURL() + "/me/")
+	click(p, `a[href*="login/oidc/"]`)
+	p.Do(chromedp.SendKeys(chromedp.CSS("[name=username]"), providerUser),
+		chromedp.SendKeys(chromedp.CSS("[name=password]"), "verysecure\n"))
+	p.WaitText("h1", "My work")
+	click(p, `a[href$="login/cli/"]`)
+	p.WaitText("h1", "CLI login")
+	p.Do(chromedp.Navigate(g.WebURL() + "/me/"))
+	p.WaitText(".account", providerUser)
+	session := sessionOf(p).Get(access.SessionHeader)
+	click(p, ".account button")
+	p.WaitText("h1", "Log in")
+	g.wantCaller(session, "log in again")
 }
 
 // The provider's account reaches a local user of the same name only while an administrator links them.

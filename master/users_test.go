@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/fsmtest"
@@ -234,7 +235,7 @@ func TestUsersOverHTTP(t *testing.T) {
 	t.Parallel()
 	g := openGuarded(t, withSparkSecret)
 	root, operator := g.token("root", fsm.RoleAdministrator), g.token("olga", fsm.RoleOperator)
-	session, err := g.people.Sign(access.Session{User: "sue", Role: "administrator", Expires: now() + 3_600_000})
+	session, err := g.people.Sign(access.Session{User: "sue", Role: "administrator"}.Begin(time.Now()))
 	g.must(nil, err)
 	const path = "/v1/users/ana%2F1@example.org"
 	for _, c := range []struct {

@@ -16,7 +16,8 @@ import (
 func TestPromtool(t *testing.T) {
 	t.Parallel()
 	promtool := testtool.Path(t, "promtool")
-	for _, args := range [][]string{{"check", "config", "prometheus.yml"}, {"check", "rules", "alerts.yml"},
+	for _, args := range [][]string{{"check", "config", "--syntax-only", "prometheus.yml"},
+		{"check", "rules", "alerts.yml"},
 		{"test", "rules", "alerts_test.yml"}} {
 		if out, err := exec.Command(promtool, args...).CombinedOutput(); err != nil {
 			t.Errorf("promtool %s: %v\n%s", strings.Join(args, " "), err, out)

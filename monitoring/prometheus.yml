@@ -6,15 +6,17 @@ global:
 rule_files:
   - alerts.yml
 
+# For a cluster without authentication, delete scheme and every authorization and tls_config, and use http:// in each url.
 scrape_configs:
   - job_name: firesteel
+    scheme: https
+    authorization: &token
+      type: Bearer # the service discovery of Prometheus 2.42 needs the type
+      credentials_file: firesteel.token
+    tls_config: &tls
+      ca_file: firesteel-ca.crt
+      server_name: node.firesteel.internal # in the certificate of every master and worker; it needs no DNS record
     http_sd_configs: # each may be down: name all masters that you have
-      - url: http://m1:8080/metrics/targets
-      - url: http://m2:8080/metrics/targets
-      - url: http://m3:8080/metrics/targets
-    # With authentication, give this job and each url above the token of a viewer. The service discovery of
-    # Prometheus 2.42 needs the type:
-    # authorization: {type: Bearer, credentials_file: /etc/prometheus/firesteel.token}
-    # After clusterd setup, begin each url with https://, and add "scheme: https" to this job. Give this job and each
-    # url a copy of a master's /etc/firesteel/ca.crt. Workers are still scraped without TLS:
-    # tls_config: {ca_file: /etc/prometheus/firesteel-ca.crt}
+      - {url: "https://m1:8080/metrics/targets", authorization: *token, tls_config: *tls}
+      - {url: "https://m2:8080/metrics/targets", authorization: *token, tls_config: *tls}
+      - {url: "https://m3:8080/metrics/targets", authorization: *token, tls_config: *tls}

@@ -47,6 +47,9 @@ type Actions struct {
 	Decommission bool             // spark.decommission.enabled: of /workers/kill/
 	Allow        string           // AllowLocal, AllowAll
 
+	// WithKey returns a context in which a request takes effect once for an idempotency key. It may be nil.
+	WithKey func(ctx context.Context, key string) context.Context
+
 	// applied returns when this master's pages have what was done by any master.
 	applied func(context.Context) error
 }
@@ -103,10 +106,6 @@ func (a Actions) operate(do func(ctx context.Context, id string) error, field, p
 			http.Error(w, onlyLocal, http.StatusForbidden)
 			return
 		}
-		if err := r.ParseForm(); err != nil {
-			http.Error(w, err.Error(), http.StatusBadRequest)
-			return
-		}
 		id := r.Form.Get(field)
 		if err := do(r.Context(), id); err != nil {
 			failed(w, err)
@@ -133,7 +132,7 @@ func (a Actions) handle(mux *http.ServeMux, path string, enabled bool, h http.Ha
 	if !enabled {
 		h = http.HandlerFunc(notAllowed)
 	}
-	h = refusePrefetch(WithOrigin(history.ViaWeb, h))
+	h = refusePrefetch(WithOrigin(history.ViaWeb, a.parseForm(h)))
 	mux.Handle("POST "+path+"/", h)
 	mux.HandleFunc(path+"/", notAllowed)
 	mux.HandleFunc(path, func(w http.ResponseWriter, r *http.Request) { // as Jetty does
@@ -146,6 +145,23 @@ func (a Actions) handle(mux *http.ServeMux, path string, enabled bool, h http.Ha
 			address += "?" + r.URL.RawQuery
 		}
 		goTo(w, http.StatusFound, address)
+	})
+}
+
+// KeyField is the field of a form that has its idempotency key. Each load of a page has another key, so a double
+// click or a repeated request takes effect once.
+const KeyField = "once"
+
+func (a Actions) parseForm(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if err := r.ParseForm(); err != nil {
+			http.Error(w, err.Error(), http.StatusBadRequest)
+			return
+		}
+		if key := r.Form.Get(KeyField); key != "" && a.WithKey != nil {
+			r = r.WithContext(a.WithKey(r.Context(), key))
+		}
+		next.ServeHTTP(w, r)
 	})
 }
 
@@ -168,14 +184,19 @@ func refusePrefetch(next http.Handler) http.Handler {
 	})
 }
 
+var httpCodes = map[codes.Code]int{
+	codes.InvalidArgument: http.StatusBadRequest, codes.PermissionDenied: http.StatusForbidden,
+	codes.NotFound: http.StatusNotFound, codes.FailedPrecondition: http.StatusConflict,
+}
+
 // failed answers a form that could not be carried out.
 func failed(w http.ResponseWriter, err error) {
-	code := http.StatusServiceUnavailable
+	code, known := httpCodes[status.Code(err)]
 	switch {
 	case errors.Is(err, access.ErrNotYours):
 		code = http.StatusForbidden
-	case status.Code(err) == codes.NotFound:
-		code = http.StatusNotFound
+	case !known:
+		code = http.StatusServiceUnavailable
 	}
 	http.Error(w, status.Convert(err).Message(), code)
 }
@@ -187,10 +208,6 @@ const maxForm = 1 << 20
 // answer is the same: the overview, or what the form was on if it has back=page.
 func (a Actions) kill(end func(ctx context.Context, id string) error, parameter string) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if err := r.ParseForm(); err != nil {
-			http.Error(w, err.Error(), http.StatusBadRequest)
-			return
-		}
 		if id := r.Form.Get("id"); id != "" && r.Form.Get("terminate") == "true" {
 			// Scripts written for Spark get its redirect for an unknown id, too.
 			err := end(r.Context(), id)
@@ -216,10 +233,6 @@ func (a Actions) decommission(w http.ResponseWriter, r *http.Request) {
 	operates := c != nil && !c.Unrestricted && c.Operates()
 	if a.Allow != AllowAll && !(a.Allow == AllowLocal && (operates || isLocal(r.RemoteAddr))) {
 		notAllowed(w, r)
-		return
-	}
-	if err := r.ParseForm(); err != nil {
-		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
 	n, err := 0, error(nil)

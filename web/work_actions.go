@@ -2,7 +2,6 @@ package web
 
 import (
 	"context"
-	"html/template"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -10,7 +9,6 @@ import (
 
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/security/access"
-	"github.com/firesteel/firesteel/web/layout"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 )
@@ -77,12 +75,8 @@ func (a Actions) changeWork(change func(context.Context, url.Values) error) http
 			http.Error(w, onlyLocal, http.StatusForbidden)
 			return
 		}
-		if err := r.ParseForm(); err != nil {
-			http.Error(w, err.Error(), http.StatusBadRequest)
-			return
-		}
 		if err := change(r.Context(), r.Form); err != nil {
-			rejected(w, r, status.Convert(err))
+			failed(w, err)
 			return
 		}
 		a.awaitApplied(r.Context())
@@ -107,27 +101,4 @@ func returnPage(form url.Values) string {
 		return root + "me/"
 	}
 	return root
-}
-
-var httpCodes = map[codes.Code]int{
-	codes.InvalidArgument: http.StatusBadRequest, codes.PermissionDenied: http.StatusForbidden,
-	codes.NotFound: http.StatusNotFound, codes.FailedPrecondition: http.StatusConflict,
-}
-
-var rejection = template.Must(template.New("rejection").Parse(`<div class="page-ask ask"><h1>Request failed</h1>
-<p class="note bad" role="alert">{{.Reason}}</p><p><a href="{{.Back}}">Go back</a></p></div>`))
-
-// rejected reports why a form was not carried out: to a browser as a page, otherwise as text.
-func rejected(w http.ResponseWriter, r *http.Request, reason *status.Status) {
-	code, known := httpCodes[reason.Code()]
-	if !known {
-		code = http.StatusServiceUnavailable
-	}
-	main, err := layout.Render(rejection, "rejection", struct{ Reason, Back string }{reason.Message(),
-		returnPage(r.Form)})
-	if err != nil || !strings.Contains(r.Header.Get("Accept"), "text/html") {
-		http.Error(w, reason.Message(), code)
-		return
-	}
-	layout.Write(w, code, layout.Frame{Root: layout.Root(r), Title: "Request failed", Main: main})
 }

@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"strings"
 
+	"github.com/firesteel/firesteel/internal/daemon/httpserver"
 	"github.com/firesteel/firesteel/internal/jvm/uifilter"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/security/access"
@@ -34,7 +35,7 @@ func (w *Worker) servePages(pages net.Listener, listen func(port int) (net.Liste
 		Status: w.Status, TLS: spark.UI.TLS.Server, CheckRead: people.CheckRead,
 		Wrap:      func(pages http.Handler) http.Handler { return w.protectPages(people, pages) },
 		Redaction: spark.Redaction, Logger: w.log, OwnLog: w.cfg.OwnLog,
-		HTTPS: https, Settings: spark.UI, Authenticated: w.cfg.Credentials != nil,
+		HTTPS: https, Settings: spark.UI, Credentials: w.cfg.Credentials,
 	})
 	if err != nil && https != nil {
 		err = errors.Join(err, https.Close())
@@ -53,11 +54,11 @@ func (w *Worker) protectPages(people *access.Remote, pages http.Handler) http.Ha
 }
 
 // refusePage redirects a browser without credentials to the same page behind a master. The login is
-// there, and its cookie is not sent to this host.
+// there, and its session is not sent to this host.
 func (w *Worker) refusePage(out http.ResponseWriter, r *http.Request, code int, reason error) {
 	master := strings.TrimRight(w.leader.session().welcome.GetMasterWebUiUrl(), "/")
 	if code != http.StatusUnauthorized || master == "" || r.Method != http.MethodGet ||
-		r.Header.Get("Authorization") != "" || !strings.Contains(r.Header.Get("Accept"), "text/html") {
+		r.Header.Get("Authorization") != "" || !httpserver.WantsPage(r) {
 		access.RefuseWithText(out, r, code, reason)
 		return
 	}

@@ -8,6 +8,8 @@ import (
 
 	"github.com/chromedp/cdproto/cdp"
 	"github.com/chromedp/cdproto/emulation"
+	"github.com/chromedp/cdproto/network"
+	"github.com/chromedp/cdproto/page"
 	"github.com/chromedp/chromedp"
 
 	"github.com/firesteel/firesteel/chaos/spark"
@@ -30,6 +32,27 @@ func (p *Page) Dark(on bool) {
 func (p *Page) Scripts(on bool) {
 	p.t.Helper()
 	p.Do(command(emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{Value: !on}))
+}
+
+// Activate brings the tab to the front. A hidden page receives no live updates.
+func (p *Page) Activate() {
+	p.t.Helper()
+	p.Do(command(page.BringToFront, cdp.Empty{}))
+}
+
+// Script returns an action that evaluates a Boolean expression.
+func (p *Page) Script(expression string) chromedp.Action[chromedp.Void] {
+	return chromedp.Func(func(ctx context.Context, _ *chromedp.Target) error {
+		_, err := chromedp.Run(ctx, chromedp.Evaluate[bool](expression))
+		return err
+	})
+}
+
+// SendToken adds a token to all requests of the tab, as a reverse proxy with its own login may.
+func (p *Page) SendToken(token string) {
+	p.t.Helper()
+	headers := network.Headers{"Authorization": "Bearer " + token}
+	p.Do(command(network.SetExtraHTTPHeaders, network.SetExtraHTTPHeadersParams{Headers: headers}))
 }
 
 func command[P, R any](c cdp.Command[P, R], params P) chromedp.Action[chromedp.Void] {

@@ -10,7 +10,6 @@ import (
 	"net/http"
 	"net/url"
 	"os"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -54,7 +53,7 @@ func TestPrometheus(t *testing.T) {
 	}
 }
 
-// prometheus starts a Prometheus on the login host, as the example's comments describe, and
+// prometheus starts a Prometheus on the login host, as docs/operations/monitoring.md describes, and
 // returns its http://host:port.
 func (f *fixture) prometheus(path string) string {
 	f.Helper()
@@ -62,14 +61,12 @@ func (f *fixture) prometheus(path string) string {
 	f.must(err)
 	alerts, err := os.ReadFile("../../monitoring/alerts.yml")
 	f.must(err)
-	example := string(regexp.MustCompile(`authorization: .*`).Find(raw))
-	authorization := strings.ReplaceAll(example, "/etc/prometheus/", "")
-	change := []string{"15s", "1s", "/metrics/targets", "/metrics/targets\n        " + authorization,
-		"# " + example, authorization}
+	change := []string{"15s", "1s"}
 	for i, m := range f.Masters {
-		change = append(change, "http://"+m.ID, "http://"+f.site.MasterNames[i])
+		change = append(change, "https://"+m.ID, "https://"+f.site.MasterNames[i])
 	}
 	admin := f.site.Admin
+	admin.Write("firesteel-ca.crt", f.site.RunAsRoot(f.site.Host(f.Masters[0].ID), "cat /etc/firesteel/ca.crt"))
 	admin.Write("alerts.yml", string(alerts))
 	admin.Write("prometheus.yml", strings.NewReplacer(change...).Replace(string(raw)))
 	admin.Output("clusterctl tokens create --role viewer --user prometheus >firesteel.token")

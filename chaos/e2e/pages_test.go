@@ -82,7 +82,8 @@ func TestWebPages(t *testing.T) {
 func (w *webFixture) logIn() {
 	for _, m := range w.Masters {
 		p := w.browser.Open(withoutToken(m.Web()))
-		p.Follow(chromedp.SendKeys(chromedp.CSS("#token"), w.Secrets.Admin+"\n"))
+		logInWith(p, w.Secrets.Admin)
+		p.WaitText(".account", "Log out")
 		p.Close()
 	}
 }
@@ -154,6 +155,7 @@ func (w *webFixture) look() {
 func (w *webFixture) withoutScripts() {
 	p := w.browser.Open("about:blank")
 	p.Scripts(false)
+	p.SendToken(w.Secrets.Admin) // a session needs scripts
 	driver := withoutToken(w.follower().Web()) + "/driver/?driverId=" + w.waiting
 	const kill, keep, confirm = `[data-dialog="kill-driver"]`, ".page-ask a.btn", ".page-ask button.danger"
 	p.Do(chromedp.Navigate(driver))
@@ -173,7 +175,7 @@ func (w *webFixture) actions() {
 	act := func(page, key, shows string) {
 		w.Helper()
 		button := `[data-dialog="` + key + `"]`
-		// A live update can replace the button, or remove it for a moment; none does while its dialog is open.
+		// A live update can replace the button, or remove it for a moment.
 		ask := func() {
 			const click = `')?.click(), document.querySelector('dialog[open]') !== null)`
 			w.must(client.Poll(w.ctx, "the dialog "+key, func(context.Context) error {

@@ -82,11 +82,18 @@ func (r *Reader) RecentRuns(sc *fsm.Schedule, n int) (runs []ScheduleRun) {
 }
 
 // FailingSchedules returns the FAILING and BLOCKED schedules that the caller may see and that match.
-func (r *Reader) FailingSchedules(match func(*fsm.Schedule) bool) (all []Schedule) {
-	for sc := range r.state.Schedules() {
+func (r *Reader) FailingSchedules(match func(*fsm.Schedule) bool) []Schedule {
+	return r.MatchingSchedules(func(sc *fsm.Schedule) bool {
 		state := ScheduleState(r.state, sc)
 		needsAttention := state == ScheduleFailing || state == ScheduleBlocked
-		if needsAttention && r.seesSchedule(sc) && match(sc) {
+		return needsAttention && match(sc)
+	})
+}
+
+// MatchingSchedules returns the schedules that match and that the caller may see.
+func (r *Reader) MatchingSchedules(match func(*fsm.Schedule) bool) (all []Schedule) {
+	for sc := range r.state.Schedules() {
+		if r.seesSchedule(sc) && match(sc) {
 			all = append(all, ScheduleOf(r.schedule(sc, false)))
 		}
 	}

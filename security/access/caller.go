@@ -18,8 +18,7 @@ type Caller struct {
 	// Unrestricted is set where the cluster has no authentication. The caller may do everything
 	// then, and User is empty.
 	Unrestricted bool
-	// Managed is set for a user of clusterctl users or of OIDC. Below the operator role, such a user reads
-	// only their own applications and those shared with them: see CheckRead.
+	// Managed is set for a user of clusterctl users or of OIDC.
 	Managed bool
 	// RootOn is the ID of a master if the caller is root on its host: see Guard.AsRoot.
 	RootOn string
@@ -29,8 +28,9 @@ type Caller struct {
 	readsAll bool // spark.admin.acls: the caller may read what belongs to others
 	// holder is the record under the caller's name, or nil. It is that of a removed user if the caller's
 	// token was issued after the removal.
-	holder *fsm.User
-	token  *fsm.Token // nil if the caller has shown none
+	holder  *fsm.User
+	token   *fsm.Token // nil if the caller has shown none
+	session *Session   // nil if the caller has shown neither a session nor a pass
 	// credential is set on a worker, for Remote.CheckRead.
 	credential  string
 	workersOnly bool // see Session.WorkersOnly

@@ -58,7 +58,7 @@ func TestRights(t *testing.T) {
 		"shared by name":    {caller: managed("friend", fsm.RoleSubmitter), want: "view see read submit"},
 		"shared by group":   {caller: ben("friends"), want: "view see read submit"},
 		"another user":      {caller: ben("others"), want: "view see submit"},
-		"unmanaged viewer":  {caller: &Caller{Role: fsm.RoleViewer, User: "ben"}, want: "view see read read-all"},
+		"unmanaged viewer":  {caller: &Caller{Role: fsm.RoleViewer, User: "ben"}, want: "view see"},
 
 		"excluded owner":  {caller: managed("ana", fsm.RoleSubmitter), acls: on, want: "see read submit kill"},
 		"excluded user":   {caller: ben(), acls: on, want: "submit"},

@@ -121,6 +121,7 @@ func (c *cluster) addUser(t *testing.T, name string, at int64) string {
 // session signs a session, which by default lasts for an hour.
 func (c *cluster) session(t *testing.T, s Session) string {
 	t.Helper()
+	s.ID = cmp.Or(s.ID, "id")
 	s.Expires = cmp.Or(s.Expires, time.Now().Add(time.Hour).UnixMilli())
 	text, err := c.Sign(s)
 	if err != nil {

@@ -19,6 +19,8 @@ type Deps struct {
 	// Identify returns whom a token or a session belongs to; nil on a cluster without authentication,
 	// where everybody may do everything. Masters use People.Identify.
 	Identify func(ctx context.Context, credential string) (*Caller, error)
+	// IdentifyPass returns who reads a path with a pass. It is nil on workers.
+	IdentifyPass func(ctx context.Context, pass, path string) (*Caller, error)
 	// Barrier returns when Identify knows of all revocations that were committed before. It is nil on
 	// workers, where people change nothing.
 	Barrier func(ctx context.Context) error
@@ -209,6 +211,13 @@ func (p *People) Identify(ctx context.Context, credential string) (*Caller, erro
 
 // IdentifyForWorker is Identify for a credential that was shown to a worker.
 func (p *People) IdentifyForWorker(ctx context.Context, credential string) (*Caller, error) {
+	if isPass(credential) {
+		return nil, ErrSession
+	}
+	return p.identifyWithACLs(ctx, credential)
+}
+
+func (p *People) identifyWithACLs(ctx context.Context, credential string) (*Caller, error) {
 	c, err := p.identify(credential)
 	if unknown := errors.Is(err, token.ErrUnknown); unknown || errors.Is(err, errUnlinked) {
 		if p.catchUp(ctx) {

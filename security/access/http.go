@@ -18,9 +18,6 @@ import (
 	"github.com/firesteel/firesteel/security/token"
 )
 
-// Cookie has a session of the web pages.
-const Cookie = "firesteel_session"
-
 // TokenProperty is the Spark property in which spark-submit can send a token, for instance from
 // conf/spark-defaults.conf. It is not passed on to the driver.
 const TokenProperty = "spark.firesteel.token"
@@ -54,17 +51,17 @@ func (g *Guard) HTTP(port Port, next http.Handler) http.Handler {
 			next.ServeHTTP(w, r.WithContext(WithCaller(r.Context(), unrestricted())))
 			return
 		}
+		if port.Routes.hasLogin {
+			r = withSessionOfForm(r)
+		}
 		need, pattern := port.Routes.find(r)
-		credential, byCookie := credentialOf(r, port.Routes.filtered)
+		credential := credentialOf(r, port.Routes.filtered)
 		if port.Routes.filtered && !isOurs(credential) && !need.public {
 			next.ServeHTTP(w, r) // its filter decides
 			return
 		}
 		caller, err := g.callerOfRequest(r, port.Routes, need, credential)
-		if err == nil && byCookie && !fromOwnPage(r) {
-			err = errForeignForm
-		}
-		if err != nil && need.public { // an old cookie must not prevent a new login
+		if err != nil && need.public { // an old session must not prevent a new login
 			caller, err = &Caller{}, nil
 		}
 		if err == nil && !need.allows(caller) {
@@ -87,7 +84,12 @@ func (g *Guard) HTTP(port Port, next http.Handler) http.Handler {
 		if caller == nil || caller.Role == fsm.RoleNone {
 			caller, status = &Caller{}, http.StatusUnauthorized
 		}
-		g.refused(port.Name, pattern, hostOf(r), caller, err)
+		// A browser adds its session only after it has been sent to the login page.
+		isNavigation := strings.Contains(r.Header.Get("Accept"), "text/html")
+		mayHaveSession := port.Routes.hasLogin && credential == "" && isNavigation
+		if !mayHaveSession {
+			g.refused(port.Name, pattern, hostOf(r), caller, err)
+		}
 		port.Refuse(w, r, status, err)
 	})
 }
@@ -112,6 +114,8 @@ func (g *Guard) callerOfRequest(r *http.Request, routes *Routes, need rule, cred
 		return &Caller{}, nil
 	case isSession(credential) && (routes.tokensOnly || !reads && strings.HasPrefix(r.URL.Path, "/v1/")):
 		return nil, errSessionElsewhere
+	case isPass(credential) && reads && routes.hasLogin && strings.HasPrefix(r.URL.EscapedPath(), "/t/"):
+		return g.deps.IdentifyPass(r.Context(), credential, r.URL.Path)
 	}
 	caller, err := g.deps.Identify(r.Context(), credential)
 	if err != nil || need.public || reads {
@@ -121,17 +125,6 @@ func (g *Guard) callerOfRequest(r *http.Request, routes *Routes, need rule, cred
 		return nil, err
 	}
 	return g.deps.Identify(r.Context(), credential)
-}
-
-var errForeignForm = errors.New(
-	"this browser does not report the origin of the form: use a newer browser, or clusterctl")
-
-// fromOwnPage reports whether a request that changes something comes from a page of ours. A browser
-// that says so has been checked (package httpserver); one that says nothing cannot be trusted with a
-// cookie.
-func fromOwnPage(r *http.Request) bool {
-	return r.Method == http.MethodGet || r.Method == http.MethodHead || r.Header.Get("Sec-Fetch-Site") != "" ||
-		r.Header.Get("Origin") != ""
 }
 
 func isOurs(credential string) bool {
@@ -158,13 +151,13 @@ func hostOf(r *http.Request) string {
 	return host
 }
 
-// credentialOf returns the token or session that a request has, and whether it is the browser that
-// adds it to every request. Besides the usual places these are the two where an unmodified
-// spark-submit can put one: the name of the client (-Dhttp.agent=TOKEN) and a property.
+// credentialOf returns the token or session that a request has. Besides the usual places, it looks in
+// the two where an unmodified spark-submit can put one: the name of the client
+// (-Dhttp.agent=TOKEN) and a property.
 //
 // An Authorization header without a credential of ours belongs to a reverse proxy and hides nothing,
 // unless the port has a filter that checks it.
-func credentialOf(r *http.Request, filtered bool) (credential string, byCookie bool) {
+func credentialOf(r *http.Request, filtered bool) string {
 	header := r.Header.Get("Authorization")
 	_, authorization, basic := r.BasicAuth()
 	if !basic {
@@ -172,15 +165,12 @@ func credentialOf(r *http.Request, filtered bool) (credential string, byCookie b
 		authorization = strings.TrimSpace(authorization)
 	}
 	if isOurs(authorization) || filtered && header != "" {
-		return authorization, false
+		return authorization
 	}
 	if agent, _, _ := strings.Cut(r.UserAgent(), " "); isOurs(agent) {
-		return agent, false
+		return agent
 	}
-	if cookie, err := r.Cookie(Cookie); err == nil {
-		return cookie.Value, true
-	}
-	return cmp.Or(tokenInBody(r), authorization), false
+	return cmp.Or(r.Header.Get(SessionHeader), tokenInBody(r), authorization)
 }
 
 const (

@@ -100,15 +100,11 @@ func TestWaysToShowAToken(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, ACLs{})
 	text := c.tokens[fsm.RoleSubmitter]
-	session, err := c.Sign(Session{TokenID: c.ids[fsm.RoleSubmitter], Expires: time.Now().Add(time.Hour).UnixMilli()})
+	session, err := c.Sign(Session{TokenID: c.ids[fsm.RoleSubmitter]}.Begin(time.Now()))
 	if err != nil {
 		t.Fatal(err)
 	}
-	cookie := func(r *http.Request) { r.AddCookie(&http.Cookie{Name: Cookie, Value: session}) }
-	ownPage := func(r *http.Request) {
-		cookie(r)
-		r.Header.Set("Sec-Fetch-Site", "same-origin")
-	}
+	ownPage := func(r *http.Request) { r.Header.Set(SessionHeader, session) }
 	body := `{"action": "CreateSubmissionRequest", "sparkProperties": {"` + TokenProperty + `": "` + text + `"}}`
 	protect := func(h http.Handler) http.Handler { return c.guard(nil).HTTP(Port{Routes: Submissions(false)}, h) }
 	for name, way := range map[string]struct {
@@ -120,7 +116,7 @@ func TestWaysToShowAToken(t *testing.T) {
 		"name of the client":        {func(r *http.Request) { r.Header.Set("User-Agent", text+" Java/17.0.1") }, 200},
 		"another name":              {func(r *http.Request) { r.Header.Set("User-Agent", "Java/17.0.1") }, 401},
 		"property":                  {func(r *http.Request) { r.Body = io.NopCloser(strings.NewReader(body)) }, 200},
-		"cookie":                    {ownPage, 401},
+		"session":                   {ownPage, 401},
 		"wrong token":               {show(text[:len(text)-1] + "a"), 401},
 		"nothing behind the scheme": {func(r *http.Request) { r.Header.Set("Authorization", "Bearer") }, 401},
 	} {
@@ -129,12 +125,6 @@ func TestWaysToShowAToken(t *testing.T) {
 		}
 		if code, _ := request(protect, http.MethodPost, "/v1/submissions/create", way.change); code != way.want {
 			t.Errorf("%s: %d, want %d", name, code, way.want)
-		}
-	}
-	pages := func(h http.Handler) http.Handler { return c.guard(nil).HTTP(Port{Routes: MasterPages()}, h) }
-	for want, change := range map[int]func(*http.Request){200: ownPage, 403: cookie} {
-		if code, _ := request(pages, http.MethodPost, "/app/kill/", change); code != want {
-			t.Errorf("a form with a cookie: %d, want %d", code, want)
 		}
 	}
 	// The body of a submission can still be read.
@@ -169,13 +159,7 @@ func TestOtherFilterDecides(t *testing.T) {
 func TestSessions(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, ACLs{})
-	sign := func(s Session) string {
-		text, err := c.Sign(s)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return text
-	}
+	sign := func(s Session) string { return c.session(t, s) }
 	later := time.Now().Add(time.Hour).UnixMilli()
 	byToken := sign(Session{TokenID: c.ids[fsm.RoleViewer], Expires: later})
 	byName := sign(Session{User: "eve", Role: "operator", Expires: later})
@@ -351,26 +335,28 @@ func TestOnlyChangesNeedALeader(t *testing.T) {
 	c.checkStatuses(t, MasterPages(), submitter, map[string]int{"POST /app/kill/": 401})
 }
 
-func TestCookieIsValidOnlyForTheWebUI(t *testing.T) {
+func TestSessionIsValidOnlyForTheWebUI(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, ACLs{})
 	session := c.session(t, Session{TokenID: c.ids[fsm.RoleSubmitter]})
-	cookie := func(r *http.Request) { r.AddCookie(&http.Cookie{Name: Cookie, Value: session}) }
-	form := func(r *http.Request) {
-		cookie(r)
-		r.Header.Set("Origin", "http://"+r.Host)
+	header := func(r *http.Request) { r.Header.Set(SessionHeader, session) }
+	field := func(name string) func(*http.Request) {
+		return func(r *http.Request) {
+			r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+			r.Body = io.NopCloser(strings.NewReader(name + "=" + session + "&id=1"))
+		}
 	}
-	c.checkStatuses(t, MasterPages(), cookie, map[string]int{
-		"GET /v1/apps": 200, "HEAD /": 200, "POST /app/kill/": 403})
-	c.checkStatuses(t, MasterPages(), form, map[string]int{"POST /app/kill/": 200, "POST /v1/drivers": 401})
-	for _, filtered := range []bool{false, true} {
-		c.checkStatuses(t, Submissions(filtered), form, map[string]int{"GET /": 401})
-		c.checkStatuses(t, Submissions(filtered), nil, map[string]int{"GET /v1/cluster": 200})
-	}
+	cookie := func(r *http.Request) { r.AddCookie(&http.Cookie{Name: "firesteel_session", Value: session}) }
+	c.checkStatuses(t, MasterPages(), cookie, map[string]int{"GET /": 401, "POST /app/kill/": 401})
+	c.checkStatuses(t, MasterPages(), header, map[string]int{"GET /v1/apps": 200, "HEAD /": 200, "POST /v1/drivers": 401})
+	c.checkStatuses(t, MasterPages(), field(SessionField), map[string]int{"POST /app/kill/": 200, "POST /v1/drivers": 401})
+	c.checkStatuses(t, MasterPages(), field(OpenField), map[string]int{"POST /apps/": 200, "POST /audit/": 403})
+	c.checkStatuses(t, Submissions(false), header, map[string]int{"GET /": 401})
+	c.checkStatuses(t, Submissions(true), header, map[string]int{"GET /": 401})
 	c.Barrier = withoutLeader
-	c.checkStatuses(t, MasterPages(), cookie, map[string]int{"POST /app/kill/": 503})
+	c.checkStatuses(t, MasterPages(), header, map[string]int{"POST /app/kill/": 503})
 	c.apply(t, c.revocation(fsm.RoleSubmitter))
-	c.checkStatuses(t, MasterPages(), form, map[string]int{"GET /": 401, "GET /login/": 200, "POST /login/": 200})
+	c.checkStatuses(t, MasterPages(), header, map[string]int{"GET /": 401, "GET /login/": 200, "POST /login/": 200})
 }
 
 func TestPagesForUsersWhoMayNotViewTheCluster(t *testing.T) {
@@ -408,14 +394,14 @@ func TestPrecedenceOfCredentials(t *testing.T) {
 		want                 string
 	}{
 		"header before agent":       {authorization: "Bearer  " + first, agent: second, want: first},
-		"agent before cookie":       {agent: second, filtered: true, want: second},
-		"header of a reverse proxy": {authorization: "Bearer a.b.c", want: "cookie"},
+		"agent before session":      {agent: second, filtered: true, want: second},
+		"header of a reverse proxy": {authorization: "Bearer a.b.c", want: "session"},
 		"header for Spark's filter": {authorization: "Bearer a.b.c", agent: second, filtered: true, want: "a.b.c"},
 	} {
 		r := &http.Request{Header: http.Header{
-			"Authorization": {x.authorization}, "User-Agent": {x.agent}, "Cookie": {Cookie + "=cookie"}}}
-		if got, byCookie := credentialOf(r, x.filtered); got != x.want || byCookie != (x.want == "cookie") {
-			t.Errorf("%s: credential = %q, want %q; by cookie: %t", name, got, x.want, byCookie)
+			"Authorization": {x.authorization}, "User-Agent": {x.agent}, SessionHeader: {"session"}}}
+		if got := credentialOf(r, x.filtered); got != x.want {
+			t.Errorf("%s: credential = %q, want %q", name, got, x.want)
 		}
 	}
 }

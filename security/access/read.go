@@ -49,7 +49,8 @@ func ReadsAll(ctx context.Context) bool {
 
 // restricted reports whether the caller may read only what they own or what is shared with them.
 func (c *Caller) restricted() bool {
-	return c.hidden || c.Managed && !c.Operates() && !c.readsAll
+	readsAll := c.Unrestricted || c.Role.Machine() || c.Operates() || c.readsAll
+	return c.hidden || !readsAll
 }
 
 // IsReader reports whether the caller of a context is an authenticated user among the readers.

@@ -2,10 +2,7 @@ package access
 
 import (
 	"context"
-	"crypto/sha256"
 	"fmt"
-	"sync"
-	"time"
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
@@ -13,25 +10,11 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-const (
-	// remoteFor is how long a worker goes on with what a master has said about a credential.
-	remoteFor = 30 * time.Second
-	// maxRemote bounds how many credentials it remembers.
-	maxRemote = 1000
-)
-
-// Remote finds out whom tokens and sessions belong to by asking a master. Workers use it.
+// Remote finds out whom tokens and sessions belong to by asking a master. Workers use it. It caches
+// nothing, so that a revocation takes effect at once.
 type Remote struct {
 	// Ask has a master identify a credential.
 	Ask func(ctx context.Context, r *clusterpb.IdentifyRequest) (*clusterpb.Person, error)
-
-	mu    sync.Mutex
-	known map[[sha256.Size]byte]remoteAnswer
-}
-
-type remoteAnswer struct {
-	person *clusterpb.Person
-	until  time.Time
 }
 
 // Identify implements Deps.Identify.
@@ -44,7 +27,7 @@ func (m *Remote) Identify(ctx context.Context, credential string) (*Caller, erro
 	if err != nil {
 		return nil, err
 	}
-	return &Caller{Role: role, User: p.GetUser(), Groups: p.GetGroups(), Managed: p.GetRestricted(),
+	return &Caller{Role: role, User: p.GetUser(), Groups: p.GetGroups(), readsAll: !p.GetRestricted(),
 		hidden: p.GetHidden(), credential: credential}, nil
 }
 
@@ -61,31 +44,12 @@ func (m *Remote) CheckRead(ctx context.Context, appID, runID string) error {
 }
 
 func (m *Remote) ask(ctx context.Context, credential, appID, runID string) (*clusterpb.Person, error) {
-	key := sha256.Sum256(fmt.Appendf(nil, "%q %q %q", credential, appID, runID))
-	m.mu.Lock()
-	found, ok := m.known[key]
-	m.mu.Unlock()
-	if ok && time.Now().Before(found.until) {
-		return found.person, nil
-	}
 	p, err := m.Ask(ctx, &clusterpb.IdentifyRequest{Credential: credential, ChecksReaders: true, AppId: appID,
 		RunId: runID})
 	if code := status.Code(err); code == codes.Unavailable || code == codes.DeadlineExceeded {
 		return nil, fmt.Errorf("%w: %w", ErrUnchecked, err)
 	}
-	if err != nil {
-		return nil, err
-	}
-	if appID+runID != "" && !p.GetMayRead() {
-		return p, nil // not cached: that master may not know the application yet
-	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.known == nil || len(m.known) >= maxRemote {
-		m.known = map[[sha256.Size]byte]remoteAnswer{}
-	}
-	m.known[key] = remoteAnswer{p, time.Now().Add(remoteFor)}
-	return p, nil
+	return p, err
 }
 
 // Person returns the caller as masters tell it to workers and people.

@@ -3,9 +3,7 @@ package access
 import (
 	"context"
 	"errors"
-	"fmt"
 	"testing"
-	"time"
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/fsmtest"
@@ -57,48 +55,35 @@ func TestWorkerGrantsWhatTheMasterGrants(t *testing.T) {
 	}
 }
 
-func TestWorkerCachesOnlyPermissions(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
-		type access struct{ user, app, run string }
-		granted, failure := map[access]bool{}, error(nil)
-		r := Remote{Ask: func(_ context.Context, q *clusterpb.IdentifyRequest) (*clusterpb.Person, error) {
-			p := managed(q.GetCredential(), fsm.RoleSubmitter).Person("cluster")
-			p.MayRead = q.GetChecksReaders() && granted[access{q.GetCredential(), q.GetAppId(), q.GetRunId()}]
-			return p, failure
-		}}
-		check := func(a access, want error) {
-			t.Helper()
-			c, err := r.Identify(t.Context(), a.user)
-			if err == nil {
-				err = r.CheckRead(WithCaller(t.Context(), c), a.app, a.run)
-			}
-			if !errors.Is(err, want) {
-				t.Errorf("%+v: %v, want %v", a, err, want)
-			}
+func TestWorkerKnowsOfARevocationAtOnce(t *testing.T) {
+	t.Parallel()
+	type access struct{ user, app, run string }
+	granted, failure := map[access]bool{}, error(nil)
+	r := Remote{Ask: func(_ context.Context, q *clusterpb.IdentifyRequest) (*clusterpb.Person, error) {
+		p := managed(q.GetCredential(), fsm.RoleSubmitter).Person("cluster")
+		p.MayRead = q.GetChecksReaders() && granted[access{q.GetCredential(), q.GetAppId(), q.GetRunId()}]
+		return p, failure
+	}}
+	check := func(a access, want error) {
+		t.Helper()
+		c, err := r.Identify(t.Context(), a.user)
+		if err == nil {
+			err = r.CheckRead(WithCaller(t.Context(), c), a.app, a.run)
 		}
-		app, run := access{user: "ana", app: "1"}, access{user: "ana", run: "1"}
-		for _, a := range []access{app, run} {
-			check(a, ErrPrivate)
-			granted[a] = true
-			check(a, nil)
+		if !errors.Is(err, want) {
+			t.Errorf("%+v: %v, want %v", a, err, want)
 		}
-		check(access{user: "ben", app: "1"}, ErrPrivate)
-		failure = fsm.ErrTokenRevoked
-		if err := r.CheckRead(WithCaller(t.Context(), unrestricted()), "1", ""); err != nil {
-			t.Errorf("without authentication, the worker has asked a master: %v", err)
-		}
-		time.Sleep(29 * time.Second)
-		check(app, nil)
-		check(access{user: "ana", app: "2"}, failure)
-		time.Sleep(time.Second)
-		check(app, failure)
-
-		failure = nil
-		for i := range maxRemote + 1 {
-			check(access{user: fmt.Sprint(i), app: "1"}, ErrPrivate)
-			if len(r.known) > maxRemote {
-				t.Fatalf("%d cached responses, want at most %d", len(r.known), maxRemote)
-			}
-		}
-	})
+	}
+	app, run := access{user: "ana", app: "1"}, access{user: "ana", run: "1"}
+	for _, a := range []access{app, run} {
+		check(a, ErrPrivate)
+		granted[a] = true
+		check(a, nil)
+	}
+	check(access{user: "ben", app: "1"}, ErrPrivate)
+	failure = fsm.ErrTokenRevoked
+	if err := r.CheckRead(WithCaller(t.Context(), unrestricted()), "1", ""); err != nil {
+		t.Errorf("without authentication, the worker has asked a master: %v", err)
+	}
+	check(app, failure)
 }

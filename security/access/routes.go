@@ -18,6 +18,8 @@ type Routes struct {
 	filtered bool
 	// tokensOnly: sessions are refused.
 	tokensOnly bool
+	// hasLogin: browsers log in here, and send sessions in forms and passes.
+	hasLogin bool
 }
 
 type routeRule struct{ rule }
@@ -71,7 +73,11 @@ func (r *Routes) match(req *http.Request) (rule, string) {
 }
 
 // MasterPages returns the rules of a master's web UI port, 8080.
-func MasterPages() *Routes { return newRoutes(masterPages) }
+func MasterPages() *Routes {
+	r := newRoutes(masterPages)
+	r.hasLogin = true
+	return r
+}
 
 var masterPages = map[string]rule{
 	"GET /healthz": public,
@@ -84,8 +90,8 @@ var masterPages = map[string]rule{
 	"POST /login/":  public,
 	"GET /logout/":  public,
 	"POST /logout/": public,
-	// Pages of programs run in a sandbox without cookies. A ticket is in their path, which a viewer
-	// gets from /proxy/.
+	// A Spark UI loads its scripts and styles without a credential. Package web/proxy applies the rule of
+	// /proxy/ to everything else.
 	"GET /t/":     public,
 	"OPTIONS /t/": public,
 

@@ -26,7 +26,7 @@ func TestRightsOnASchedule(t *testing.T) {
 		"group member":    {caller: ben("team"), group: "team", want: rights{read: true, operate: true}},
 		"shared by group": {caller: ben("friends"), group: "team", want: rights{read: true}},
 		"shared by name":  {caller: managed("friend", fsm.RoleSubmitter), want: rights{read: true}},
-		"unmanaged user":  {caller: &Caller{Role: fsm.RoleSubmitter, User: "ben"}, want: rights{read: true}},
+		"unmanaged user":  {caller: &Caller{Role: fsm.RoleSubmitter, User: "ben"}},
 		"another group":   {caller: ben("others"), group: "team"},
 		"unnamed group":   {caller: ben("")},
 		"modify ACL":      {caller: &Caller{Role: fsm.RoleSubmitter, User: "ben", Managed: true, endsAll: true}},

@@ -12,11 +12,11 @@ import (
 	"github.com/firesteel/firesteel/security/token"
 )
 
-func TestSessionOfManyGroupsFitsACookie(t *testing.T) {
+func TestSessionOfManyGroupsFitsAHeader(t *testing.T) {
 	t.Parallel()
 	p := NewPeople(People{State: fsm.New(fsm.Config{}).State, SessionKey: func() []byte { return []byte("key") },
 		ACLs: ACLs{Enabled: true, View: Users{Groups: []string{"department-499"}}}})
-	s := Session{User: "ana", Role: "viewer", Expires: time.Now().Add(time.Hour).UnixMilli()}
+	s := Session{User: "ana", Role: "viewer"}.Begin(time.Now())
 	for i := range 500 {
 		s.Groups = append(s.Groups, fmt.Sprint("department-", i))
 	}
@@ -52,8 +52,11 @@ func TestSessionNeedsItsOwnSignature(t *testing.T) {
 	c.checkIdentify(t, "invalid encoding", viewer+"!", ErrSession)
 
 	encode := base64.RawURLEncoding.EncodeToString
-	signed := func(text string) string { return sessionPrefix + text + "." + encode(signature([]byte(c.key), text)) }
-	const fields = `"user": "ana", "role": "viewer", "expires": 9000000000000`
+	signed := func(body string) string {
+		text := sessionPrefix + body
+		return text + "." + encode(signature([]byte(c.key), text))
+	}
+	const fields = `"id": "1", "user": "ana", "role": "viewer", "expires": 9000000000000`
 	valid := encode([]byte("{" + fields + "}"))
 	c.checkIdentify(t, "valid", signed(valid), nil)
 	c.checkIdentify(t, "invalid field", signed(encode([]byte("{"+fields+`, "workers_only": 1}`))), ErrSession)

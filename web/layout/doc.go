@@ -27,6 +27,8 @@
 //	<section id="ID" data-swap>          links in it that begin with "?" replace only this element
 //	<form data-for="ID">                 so does each change of this form
 //
+// static/session.js adds the login session to links and forms. Scripts send requests through it.
+//
 // A page whose Frame.Live names a stream of events is kept up to date, see web/ui/live.go. A log
 // page has <pre id="text" data-log="URL of /log/ with its parameters" data-end="offset after the
 // text">, and may have <form id="search"> with <output id="hits">, and the check boxes #follow and

@@ -62,7 +62,7 @@ func TestFilesOfAPage(t *testing.T) {
 			t.Errorf("%s: %s", path, page)
 		}
 		links := regexp.MustCompile(`(?:src|href)="([^"]*static/[^"]*)"`).FindAllStringSubmatch(page, -1)
-		if len(links) != 4 {
+		if len(links) != 5 {
 			t.Fatalf("%d files in %s", len(links), page)
 		}
 		for _, l := range links {

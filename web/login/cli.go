@@ -2,6 +2,7 @@ package login
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"slices"
 	"time"
@@ -33,6 +34,9 @@ func (s *Server) recordedName(user string) string {
 	return names[i]
 }
 
+// cliPath is the page for logging in clusterctl, relative to the root.
+const cliPath = "login/cli/"
+
 // cliPage is what the page for logging in clusterctl shows.
 type cliPage struct {
 	Root, User string
@@ -41,12 +45,12 @@ type cliPage struct {
 	Expires    string // of the token in Command; empty if it has none
 }
 
-// showCLI explains how to log in clusterctl. A session is not enough to create a token, since browsers
-// also send its cookie to users' programs on the same host: the user authenticates again.
+// showCLI explains how to log in clusterctl. A session is not enough to create a token, which would
+// outlive the logout: the user authenticates again.
 func (s *Server) showCLI(w http.ResponseWriter, r *http.Request) {
 	c := access.CallerOf(r.Context())
 	if c == nil || !c.Authenticated() {
-		redirect(w, layout.Root(r)+"login/")
+		Refuse(w, r, http.StatusUnauthorized, errors.New("not logged in"))
 		return
 	}
 	p := cliPage{User: c.User, Command: s.deps.Users.LoginCommand("")}

@@ -1,4 +1,4 @@
 // Package login serves /login/ and /logout/ of a master's pages. A person shows a token, or comes from a
-// provider of OpenID Connect that knows them, and gets a session: a signed cookie that every master
-// accepts (package access). Who may see what is decided there.
+// provider of OpenID Connect that knows them, and gets a session: a signed text that every master
+// accepts until the logout (package access). Who may see what is decided there.
 package login

@@ -4,7 +4,6 @@ import (
 	"context"
 	"embed"
 	"errors"
-	"html/template"
 	"log/slog"
 	"net/http"
 	"net/url"
@@ -12,6 +11,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/daemon/httpserver"
 	"github.com/firesteel/firesteel/security/access"
 	"github.com/firesteel/firesteel/security/token"
@@ -23,9 +23,6 @@ var files embed.FS
 
 var templates = layout.MustParse(files, "templates/*.html")
 
-// sessionTime is how long a user stays logged in.
-const sessionTime = 12 * time.Hour
-
 // Deps is what the pages need of their master.
 type Deps struct {
 	Title string // of the cluster; empty: "Firesteel"
@@ -35,9 +32,11 @@ type Deps struct {
 	// Identify returns whom a token belongs to, and Sign the text of a session: those of access.People.
 	Identify func(ctx context.Context, token string) (*access.Caller, error)
 	Sign     func(access.Session) (string, error)
-	Users    Users // nil: logins are not recorded, and there is no CLI login
-	Log      *slog.Logger
-	Refused  func() // counts a login that was refused; may be nil
+	// LogOut returns when the command is committed, and this master has applied it.
+	LogOut  func(context.Context, *fsm.LogOut) error
+	Users   Users // nil: logins are not recorded, and there is no CLI login
+	Log     *slog.Logger
+	Refused func() // counts a login that was refused; may be nil
 }
 
 // Server serves /login/ and /logout/.
@@ -55,12 +54,12 @@ func New(d Deps) *Server {
 		s.mux.HandleFunc("GET /login/oidc/{$}", s.askProvider)
 		s.mux.HandleFunc("GET "+callbackPath, s.callback)
 	}
-	s.mux.HandleFunc("GET /login/{$}", func(w http.ResponseWriter, r *http.Request) { s.show(w, r, http.StatusOK, "") })
+	s.mux.HandleFunc("GET /login/{$}", s.showForm)
 	if d.Users != nil {
-		s.mux.HandleFunc("GET /login/cli/{$}", s.showCLI)
+		s.mux.HandleFunc("GET /"+cliPath+"{$}", s.showCLI)
 	}
 	s.mux.HandleFunc("POST /login/{$}", s.takeToken)
-	s.mux.HandleFunc("POST /logout/{$}", logOut)
+	s.mux.HandleFunc("POST /logout/{$}", s.logOut)
 	return s
 }
 
@@ -72,7 +71,16 @@ type page struct {
 	Root, Next string
 	Problem    string
 	Provider   string // its host; empty: there is none
-	Who        string // who is logged in already
+	CLI        bool   // whether there is a CLI login
+	Session    string // of a login that has just succeeded
+}
+
+func (s *Server) showForm(w http.ResponseWriter, r *http.Request) {
+	problem := ""
+	if r.URL.Query().Has("ended") {
+		problem = "Your session has ended: log in again."
+	}
+	s.show(w, r, http.StatusOK, problem)
 }
 
 func (s *Server) show(w http.ResponseWriter, r *http.Request, status int, problem string) {
@@ -80,10 +88,12 @@ func (s *Server) show(w http.ResponseWriter, r *http.Request, status int, proble
 	if s.provider != nil {
 		p.Provider = s.provider.host()
 	}
-	if c := access.CallerOf(r.Context()); c != nil && c.Role.Person() && !c.Unrestricted {
-		p.Who = c.String()
-	}
-	main, err := layout.Render(templates, "login", p)
+	p.CLI = s.deps.Users != nil
+	s.write(w, status, "login", p)
+}
+
+func (s *Server) write(w http.ResponseWriter, status int, name string, p page) {
+	main, err := layout.Render(templates, name, p)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusInternalServerError)
 		return
@@ -123,29 +133,27 @@ func (s *Server) refused(r *http.Request, reason error) {
 	s.deps.Log.Warn("login refused", "from", r.RemoteAddr, "reason", reason)
 }
 
-// begin sets the cookie of a session, and goes to the page that was asked for.
+// begin responds with a page whose script stores a new session, and opens the page that was asked for.
 func (s *Server) begin(w http.ResponseWriter, r *http.Request, session access.Session, next string) {
-	ends := time.Now().Add(sessionTime)
-	session.Expires = ends.UnixMilli()
-	text, err := s.deps.Sign(session)
+	text, err := s.deps.Sign(session.Begin(time.Now()))
 	if err != nil {
 		s.show(w, r, http.StatusServiceUnavailable, "The session cannot be signed: "+err.Error())
 		return
 	}
-	setCookie(w, r, access.Cookie, text, ends)
-	redirect(w, layout.Root(r)+nextOf(next))
+	s.write(w, http.StatusOK, "begun", page{Root: layout.Root(r), Next: nextOf(next), Session: text})
 }
 
-func logOut(w http.ResponseWriter, r *http.Request) {
-	setCookie(w, r, access.Cookie, "", time.Unix(1, 0))
+// logOut ends the session of a request. The browser has already deleted its copy.
+func (s *Server) logOut(w http.ResponseWriter, r *http.Request) {
+	if c := access.LogoutOf(r.Context(), time.Now()); c != nil {
+		if err := s.deps.LogOut(r.Context(), c); err != nil {
+			s.deps.Log.Warn("logout not recorded", "user", c.User, "error", err)
+			s.show(w, r, http.StatusServiceUnavailable, "This browser has deleted its session, but the masters "+
+				"could not revoke it, so close any Spark UI that is still open: "+err.Error())
+			return
+		}
+	}
 	redirect(w, layout.Root(r)+"login/")
-}
-
-// setCookie sets a cookie that scripts cannot read. Links from other sites send it, so that they lead
-// to the page, and forms of other sites do not.
-func setCookie(w http.ResponseWriter, r *http.Request, name, value string, ends time.Time) {
-	http.SetCookie(w, &http.Cookie{Name: name, Value: value, Path: "/", Expires: ends, HttpOnly: true,
-		SameSite: http.SameSiteLaxMode, Secure: httpserver.PublicScheme(r) == "https"})
 }
 
 // redirect sends a relative address, so that a prefix of a proxy stays.
@@ -156,6 +164,9 @@ func redirect(w http.ResponseWriter, to string) {
 
 // nextOf returns a page of this master, relative to its root, or "" for anything else.
 func nextOf(next string) string {
+	if next == cliPath {
+		return next
+	}
 	u, err := url.Parse(next)
 	if err != nil || u.Scheme != "" || u.Host != "" || u.Opaque != "" || strings.ContainsAny(next, "\\\r\n\t") ||
 		strings.HasPrefix(u.Path, "/") || strings.Contains(u.Path, "..") ||
@@ -165,28 +176,19 @@ func nextOf(next string) string {
 	return u.String()
 }
 
-// Refuse answers a request for a page that its caller may not see. A browser without a session is
-// redirected to the login, and one with an insufficient role gets a page. Other clients get the reason.
+// Refuse answers a request that its caller may not make. A browser that opens a page without a valid session is
+// redirected to the login page, which repeats the request if the browser has a session that it has not sent.
 func Refuse(w http.ResponseWriter, r *http.Request, status int, reason error) {
-	if r.Method != http.MethodGet || !strings.Contains(r.Header.Get("Accept"), "text/html") {
+	if status != http.StatusUnauthorized || r.Method != http.MethodGet || !httpserver.WantsPage(r) {
 		http.Error(w, reason.Error(), status)
 		return
 	}
-	if status != http.StatusUnauthorized {
-		root := layout.Root(r)
-		main, err := layout.Render(templates, "denied", page{Root: root, Problem: reason.Error()})
-		if err != nil {
-			main = template.HTML(template.HTMLEscapeString(reason.Error())) //nolint:gosec // it is escaped
-		}
-		layout.Write(w, status, layout.Frame{Root: root, Title: "Permission denied", Main: main})
-		return
-	}
 	asked := &url.URL{Path: strings.TrimPrefix(r.URL.Path, "/"), RawQuery: r.URL.RawQuery}
-	to := layout.Root(r) + "login/"
-	if next := nextOf(asked.String()); next != "" {
-		to += "?" + url.Values{"next": {next}}.Encode()
+	query := url.Values{"next": {nextOf(asked.String())}}
+	if r.Header.Get(access.SessionHeader) != "" {
+		query.Set("ended", "")
 	}
-	redirect(w, to)
+	redirect(w, layout.Root(r)+"login/?"+query.Encode())
 }
 
 var errBegunElsewhere = errors.New("this login was started in another browser, or has expired: start again")

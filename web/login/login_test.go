@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/firesteel/firesteel/chaos/browser"
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/security/access"
@@ -43,37 +44,33 @@ func newSite(t *testing.T, oidc config.OIDC) *site {
 	s := &site{token: text, people: access.NewPeople(access.People{State: machine.State,
 		Barrier:    func(context.Context) error { return errors.New("no leader") },
 		SessionKey: func() []byte { return []byte("a key that all masters have") }})}
-	pages := New(Deps{OIDC: oidc, Identify: s.people.Identify, Sign: s.people.Sign, Log: slog.New(slog.DiscardHandler)})
+	logOut := func(_ context.Context, c *fsm.LogOut) error {
+		answer := machine.Apply(machine.State().Index()+1, 1, [][]byte{fsm.Request{}.Encode(c)})
+		return fsm.DecodeResult(answer[0], nil)
+	}
+	pages := New(Deps{OIDC: oidc, Identify: s.people.Identify, Sign: s.people.Sign, LogOut: logOut,
+		Log: slog.New(slog.DiscardHandler)})
 	mux := http.NewServeMux()
 	mux.Handle("/login/", pages)
 	mux.Handle("/logout/", pages)
 	mux.Handle("/static/", layout.Static())
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
-		cookie, err := r.Cookie(access.Cookie)
-		if err != nil {
-			Refuse(w, r, http.StatusUnauthorized, errors.New("not logged in"))
-			return
-		}
-		caller, err := s.people.Identify(r.Context(), cookie.Value)
-		if err != nil {
-			Refuse(w, r, http.StatusUnauthorized, err)
-			return
-		}
-		_, _ = w.Write([]byte(caller.String() + " sees " + r.URL.RequestURI()))
+		_, _ = w.Write([]byte(access.CallerOf(r.Context()).String() + " sees " + r.URL.RequestURI()))
 	})
-	s.Server = httptest.NewServer(mux)
+	guard := access.New(access.Deps{Identify: s.people.Identify, Log: slog.New(slog.DiscardHandler)})
+	s.Server = httptest.NewServer(guard.HTTP(access.Port{Routes: access.MasterPages(), Refuse: Refuse}, mux))
 	t.Cleanup(s.Close)
 	return s
 }
 
-// browser returns a client that keeps cookies and says that it takes HTML.
+// newBrowser returns a client that keeps cookies and its session, and says that it takes HTML.
 func newBrowser(t *testing.T) *http.Client {
 	t.Helper()
 	jar, err := cookiejar.New(nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &http.Client{Jar: jar, Transport: asBrowser{}}
+	return &http.Client{Jar: jar, Transport: &browser.SessionTransport{Base: asBrowser{}}}
 }
 
 type asBrowser struct{}

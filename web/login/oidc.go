@@ -95,6 +95,13 @@ const (
 	begunTime   = 10 * time.Minute
 )
 
+// setBegunCookie sets a cookie that scripts cannot read, and that the provider's redirect sends. Other ports of
+// the host receive it too, but it is useless without the provider's code.
+func setBegunCookie(w http.ResponseWriter, r *http.Request, value string, ends time.Time) {
+	http.SetCookie(w, &http.Cookie{Name: begunCookie, Value: value, Path: "/", Expires: ends, HttpOnly: true,
+		SameSite: http.SameSiteLaxMode, Secure: httpserver.PublicScheme(r) == "https"})
+}
+
 // askProvider sends a browser to the provider.
 func (s *Server) askProvider(w http.ResponseWriter, r *http.Request) {
 	found, err := s.provider.discover(r.Context())
@@ -109,7 +116,7 @@ func (s *Server) askProvider(w http.ResponseWriter, r *http.Request) {
 		s.refuse(w, r, http.StatusInternalServerError, err)
 		return
 	}
-	setCookie(w, r, begunCookie, base64.RawURLEncoding.EncodeToString(text), time.Now().Add(begunTime))
+	setBegunCookie(w, r, base64.RawURLEncoding.EncodeToString(text), time.Now().Add(begunTime))
 	http.Redirect(w, r, s.provider.oauth(found, r).AuthCodeURL(b.State, oidc.Nonce(b.Nonce),
 		oauth2.S256ChallengeOption(b.Verifier)), http.StatusFound)
 }
@@ -132,7 +139,7 @@ func pendingLoginOf(r *http.Request) (b pendingLogin, err error) {
 // callback begins a session for a user whom the provider has sent back.
 func (s *Server) callback(w http.ResponseWriter, r *http.Request) {
 	b, err := pendingLoginOf(r)
-	setCookie(w, r, begunCookie, "", time.Unix(1, 0))
+	setBegunCookie(w, r, "", time.Unix(1, 0))
 	if err != nil {
 		s.refuse(w, r, http.StatusBadRequest, err)
 		return

@@ -1,20 +1,38 @@
 package proxy
 
 import (
+	"errors"
 	"net/http"
 	"net/url"
 	"strings"
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/security/access"
+	"github.com/firesteel/firesteel/web/login"
 )
 
-// authorize reports whether the caller may have a ticket for an application or a worker. If not, it has
+var errNotLoggedIn = errors.New("not logged in: a Spark UI needs a session or a token, also at a URL with a ticket")
+
+// sessionPath is where page.js finds reportSession, below the root of a UI.
+const sessionPath = "/firesteel-session"
+
+// reportSession tells an open page whether the session of its pass is still valid.
+func reportSession(w http.ResponseWriter, r *http.Request) {
+	allowOtherOrigins(w.Header())
+	w.Header().Set("Cache-Control", "no-store")
+	if access.MayOpen(r.Context(), "/proxy/") {
+		w.WriteHeader(http.StatusNoContent)
+		return
+	}
+	w.WriteHeader(http.StatusUnauthorized)
+}
+
+// authorize reports whether the caller may read the UI of an application or a worker. If not, it has
 // answered the request.
 func (p *Proxy) authorize(w http.ResponseWriter, r *http.Request, s *fsm.State, id, rest string) bool {
 	ctx := r.Context()
-	if !access.MayOpen(ctx, "/proxy/") { // everybody may request /t/; the path without a ticket leads to the login
-		redirectBelow(w, r, "", id, rest)
+	if !access.MayOpen(ctx, "/proxy/") { // everybody may request /t/
+		login.Refuse(w, r, http.StatusUnauthorized, errNotLoggedIn)
 		return false
 	}
 	if access.ReadsAll(ctx) {
@@ -38,8 +56,8 @@ func (p *Proxy) authorize(w http.ResponseWriter, r *http.Request, s *fsm.State, 
 	return err == nil
 }
 
-// pageOfMaster returns the master's equivalent of a worker's page; "" if there is none. A ticket for a
-// worker opens the logs of all its users, so restricted users get none. The log links in Spark's UI lead
+// pageOfMaster returns the master's equivalent of a worker's page; "" if there is none. A worker's UI has
+// the logs of all its users, so restricted users cannot open it. The log links in Spark's UI lead
 // them to the master's log pages, which check each request.
 func pageOfMaster(workerID, rest, query string) string {
 	switch page := strings.Trim(rest, "/"); page {

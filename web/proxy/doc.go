@@ -5,11 +5,12 @@
 // pages, so it could press their buttons. Every answer therefore has the header
 // Content-Security-Policy: sandbox, which gives a page an origin of its own. Three things follow:
 //
-//   - Requests that such a page makes by script are cross-origin requests without cookies. They are
-//     allowed below /t/TICKET/proxy/ID/, which is reached only by a redirect from
-//     /proxy/ID/. A ticket is for reading the pages of one application or worker for a day or two.
-//     Only users who may read them get one (authorize.go). The key that signs it is part of the
-//     replicated state, since behind a load balancer the page and its data may come from different masters.
+//   - Requests that such a page makes are cross-origin requests without the session. They are allowed
+//     below /t/TICKET/proxy/ID/, which is reached by a redirect from /proxy/ID/. A ticket alone opens
+//     only the assets of one application or worker (assets.go), so a URL can be shared. Pages and data
+//     need a user who may read them (authorize.go). Each page therefore contains a pass, which page.js
+//     adds to its requests. The key that signs a ticket is part of the replicated state, since behind a
+//     load balancer the page and its data may come from different masters.
 //   - The page has no localStorage, which Spark's scripts use without asking. page.js, put at the
 //     start of every HTML page, supplies one that lasts as long as the page.
 //   - Forms and links to the master's pages work, but their requests do not pass for ours.

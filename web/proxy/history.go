@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/daemon/httpserver"
 )
 
 // History provides the Spark UI of completed applications.
@@ -69,7 +70,7 @@ func (p *Proxy) openHistory(w http.ResponseWriter, r *http.Request, t *target, r
 		p.fail(w, r, http.StatusNotFound, &unavailable{"Not found", "This address serves only " + t.id + "."})
 		return false
 	}
-	wait, person := scriptWait, strings.Contains(r.Header.Get("Accept"), "text/html")
+	wait, person := scriptWait, httpserver.WantsPage(r)
 	if person {
 		wait = pageWait
 	}

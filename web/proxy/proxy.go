@@ -6,7 +6,6 @@ import (
 	_ "embed"
 	"errors"
 	"fmt"
-	"html/template"
 	"log/slog"
 	"net/http"
 	"net/http/httputil"
@@ -31,6 +30,8 @@ type Deps struct {
 	// WorkerSession returns a session by which the pages of workers can be read; nil on a cluster
 	// without authentication.
 	WorkerSession func() string
+	// Pass is access.People.Pass; nil on a cluster without authentication.
+	Pass func(ctx context.Context, scope string) (string, error)
 	// WorkerTLS verifies the certificates of workers, which are sent the session; nil: none is verified.
 	WorkerTLS *tls.Config
 	History   History          // nil: completed applications have no UI
@@ -107,6 +108,8 @@ func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case r.Method == http.MethodOptions:
 		allowOtherOrigins(w.Header())
 		w.WriteHeader(http.StatusNoContent)
+	case rest == sessionPath:
+		reportSession(w, r)
 	case r.Method != http.MethodGet && r.Method != http.MethodHead:
 		w.Header().Set("Allow", "GET, HEAD")
 		p.fail(w, r, http.StatusMethodNotAllowed, &unavailable{notAllowed, "The proxy is read-only."})
@@ -134,8 +137,9 @@ func split(path string) (ticket, id, rest string, ok bool) {
 
 func (p *Proxy) serve(w http.ResponseWriter, r *http.Request, presented, id, rest string) {
 	s, now := p.deps.State(), p.deps.Now()
-	admitted := rest != "" && valid(p.deps.Secrets.ForTickets(s.TicketKey(), now), s, id, presented, now)
-	if !admitted && !p.authorize(w, r, s, id, rest) {
+	hasTicket := rest != "" && valid(p.deps.Secrets.ForTickets(s.TicketKey(), now), s, id, presented, now)
+	assetsOnly := hasTicket && asksForAsset(r) && !access.MayOpen(r.Context(), "/proxy/")
+	if !assetsOnly && !p.authorize(w, r, s, id, rest) {
 		return
 	}
 	t, err := p.find(s, id)
@@ -143,9 +147,16 @@ func (p *Proxy) serve(w http.ResponseWriter, r *http.Request, presented, id, res
 		p.fail(w, r, http.StatusNotFound, err)
 		return
 	}
-	if !admitted {
+	if !hasTicket {
 		p.redirect(w, r, s, t, rest)
 		return
+	}
+	t.assetsOnly = assetsOnly
+	if !assetsOnly && p.deps.Pass != nil {
+		if t.pass, err = p.deps.Pass(r.Context(), "/t/"+presented+"/proxy/"+id+"/"); err != nil {
+			p.fail(w, r, http.StatusServiceUnavailable, err)
+			return
+		}
 	}
 	allowOtherOrigins(w.Header())
 	if refused := refusePath(rest); refused != "" {
@@ -180,13 +191,8 @@ func (p *Proxy) redirect(w http.ResponseWriter, r *http.Request, s *fsm.State, t
 		return
 	}
 	now := p.deps.Now()
-	text := ticket(p.deps.Secrets.ForTickets(key, now), s, t.id, holderOf(r.Context()), now)
-	redirectBelow(w, r, "/t/"+text, t.id, rest)
-}
-
-// redirectBelow sends the browser to PREFIX/proxy/ID/REST.
-func redirectBelow(w http.ResponseWriter, r *http.Request, prefix, id, rest string) {
-	to := up(r.URL.Path) + prefix + "/proxy/" + url.PathEscape(id) +
+	text := ticket(p.deps.Secrets.ForTickets(key, now), s, t.id, now)
+	to := up(r.URL.Path) + "/t/" + text + "/proxy/" + url.PathEscape(t.id) +
 		(&url.URL{Path: "/" + strings.TrimPrefix(rest, "/")}).EscapedPath()
 	if r.URL.RawQuery != "" {
 		to += "?" + r.URL.RawQuery
@@ -211,7 +217,7 @@ func protect(h http.Header) {
 func allowOtherOrigins(h http.Header) {
 	h.Set("Access-Control-Allow-Origin", "*")
 	h.Set("Access-Control-Allow-Methods", "GET, HEAD")
-	h.Set("Access-Control-Allow-Headers", "X-Requested-With") // jQuery's
+	h.Set("Access-Control-Allow-Headers", "X-Requested-With, "+access.SessionHeader) // jQuery sets the first
 	h.Set("Access-Control-Max-Age", "7200")
 }
 
@@ -232,7 +238,8 @@ func (p *Proxy) pass(w http.ResponseWriter, r *http.Request, t *target, token, r
 				pr.Out.Header.Set("Authorization", "Bearer "+token)
 			}
 		},
-		ErrorHandler: func(w http.ResponseWriter, r *http.Request, err error) {
+		// Its request has the path at the program, from which the links of a page cannot be derived.
+		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, err error) {
 			if r.Context().Err() != nil && !errors.Is(err, context.DeadlineExceeded) {
 				return // the browser has gone
 			}
@@ -261,15 +268,9 @@ func (p *Proxy) tokenFor(t *target) string {
 	return ""
 }
 
-var errorPage = template.Must(template.New("error").Parse(`<h1>{{.Title}}</h1><p>{{.Text}}</p>`))
-
 // fail answers with a page of our own that says what is the matter.
 func (p *Proxy) fail(w http.ResponseWriter, r *http.Request, status int, err error) {
 	problem := &unavailable{http.StatusText(status), err.Error()}
 	errors.As(err, &problem)
-	main, err := layout.Render(errorPage, "error", problem)
-	if err != nil {
-		p.deps.Log.Error("page not rendered", "error", err)
-	}
-	layout.Write(w, status, layout.Frame{Root: layout.Root(r), Title: problem.Title, Main: main})
+	layout.WriteError(w, r, status, problem.Title, problem.Text)
 }

@@ -134,7 +134,7 @@ func TestPagesPass(t *testing.T) {
 			"Basic YQ==", "X-Forwarded-User", "root", "Accept-Encoding", encoding, "Origin", "null",
 			"User-Agent", "fs-")
 		page := text(t, resp)
-		want := `<!DOCTYPE html><html><head><script src="../../../../../page.js"></script><title>p`
+		want := `<!DOCTYPE html><html><head><script src="../../../../../page.js" data-pass=""></script><title>p`
 		if resp.StatusCode != http.StatusOK || !strings.HasPrefix(page, want) {
 			t.Errorf("%s: %s", resp.Status, page)
 		}

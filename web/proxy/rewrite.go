@@ -84,6 +84,9 @@ func rewriteResponse(resp *http.Response, t *target, rest string) error {
 	if resp.StatusCode < 200 {
 		return errSwitching
 	}
+	if t.assetsOnly {
+		withholdUnlessAsset(resp)
+	}
 	header := only(resp.Header, passedBack)
 	if location := resp.Header.Get("Location"); location != "" {
 		to, ok := rewriteLocation(t, rest, location)
@@ -128,6 +131,7 @@ func rewritePage(resp *http.Response, t *target, rest string) error {
 	for _, name := range []string{"Content-Encoding", "Content-Length", "Etag"} {
 		resp.Header.Del(name)
 	}
+	resp.Header.Set("Cache-Control", "no-store") // it has the reader's pass
 	resp.ContentLength = -1
 	page := bufio.NewReaderSize(body, window)
 	start, _ := page.Peek(headSearch) // an error comes again at the next read
@@ -137,7 +141,7 @@ func rewritePage(resp *http.Response, t *target, rest string) error {
 	resp.Body = struct {
 		io.Reader
 		io.Closer
-	}{insertScript(page, up(rest)+"/../../../page.js"), resp.Body}
+	}{insertScript(page, up(rest)+"/../../../page.js", t.pass), resp.Body}
 	return nil
 }
 
@@ -162,9 +166,9 @@ func ownRoot(start []byte, t *target) string {
 
 // insertScript inserts a script after <head>, or before everything if there is none. A page without
 // <!DOCTYPE> at its very beginning is shown in a browser's old way; that is all that depends on it.
-func insertScript(page *bufio.Reader, url string) io.Reader {
+func insertScript(page *bufio.Reader, url, pass string) io.Reader {
 	start, _ := page.Peek(headSearch)
-	script := `<script src="` + url + `"></script>`
+	script := `<script src="` + url + `" data-pass="` + pass + `"></script>`
 	at := 0
 	if i := bytes.Index(bytes.ToLower(start), []byte("<head>")); i >= 0 {
 		at = i + len("<head>")

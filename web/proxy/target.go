@@ -19,6 +19,9 @@ type target struct {
 
 	completed *fsm.App          // whose History Server it is
 	via       http.RoundTripper // to that server, once it is open
+
+	assetsOnly bool   // the request has a ticket, but no credential
+	pass       string // for the scripts of a page; empty on a cluster without authentication
 }
 
 // unavailable says why the pages of an application or worker cannot be shown.

@@ -36,8 +36,10 @@ func application(v *view) page {
 	}
 	t.Asks, t.Why = v.asks(v.appQuestions(a)...)
 	live, removed := v.executors(executors)
+	job, _ := v.read.FindDriver(a.DriverID) // nil in client mode
 	parts := []part{
 		{"thing", "thing", t}, {"facts", "facts", v.appFacts(a, executors)}, {"waits", "note", v.appNote(a)},
+		v.failedTasks(job),
 		{"profiles", "profiles", v.profiles(a, executors)}, {"story", "story", v.appHistory(a, executors)},
 		{"removed", "removed", removed}, {"executors", "executors", live},
 	}

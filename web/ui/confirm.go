@@ -1,11 +1,13 @@
 package ui
 
 import (
+	"crypto/rand"
 	"fmt"
 	"net/url"
 	"slices"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/web"
 	"github.com/firesteel/firesteel/web/layout"
 )
 
@@ -41,14 +43,20 @@ func (v *view) asks(questions ...*question) ([]*question, string) {
 	return questions, ""
 }
 
-func dialogs(asks []*question) (parts []part) {
+// dialogs returns the dialogs of a page, which are kept up to date, and the key of their forms.
+func dialogs(asks []*question) []part {
+	var inDialogs []*question
 	for _, q := range asks {
 		inDialog := *q
 		inDialog.Dialog = true
-		parts = append(parts, part{"", "dialog", &inDialog})
+		inDialogs = append(inDialogs, &inDialog)
 	}
-	return parts
+	return []part{{"dialogs", "dialogs", inDialogs}, formKey()}
 }
+
+// formKey returns the idempotency key for whichever form of a page is sent. It is no part of the live updates, which
+// pages share. A dialog's form gets it from ui.js.
+func formKey() part { return part{"", "form-key", setting{web.KeyField, rand.Text()}} }
 
 // confirm is the page of a question.
 func confirm(v *view) page {
@@ -80,7 +88,7 @@ func confirm(v *view) page {
 		}
 		return v.notFound("Nothing to confirm", "", why, Link{v.Root, "Overview"})
 	}
-	return page{Title: q.Title, Nav: noNav, Parts: []part{{"", "confirm", q}}}
+	return page{Title: q.Title, Nav: noNav, Parts: []part{{"confirm", "confirm", q}, formKey()}}
 }
 
 func (v *view) ask(key, id string) string {

@@ -49,7 +49,7 @@ func TestPagesShowWhatIsKnown(t *testing.T) {
 	for path, texts := range map[string][]string{
 		"/": {"% used", "Cores over the last 6 hours", "failover to m1 in 58 ms", "w0006 lost",
 			"All 8 gpu are allocated: llm-corpus-dedup holds 8 of them.", "12 × 4 cores, 8 GiB, 2 gpu",
-			"By ana, via clusterctl on m3."},
+			"Killed by ana, via clusterctl on m3."},
 		"/?range=24h": {"Cores over the last 24 hours"},
 		apps + "0002": {"All 8 gpu are allocated: llm-corpus-dedup holds 8 of them."},
 		apps + "0001": {"Utilization", "2 of the 2 workers with gpu", "Application llm-corpus-dedup registered.",
@@ -59,7 +59,7 @@ func TestPagesShowWhatIsKnown(t *testing.T) {
 			"Failed to allocate a page", "1 EXITED w0002 4 8 GiB", "Executor 1 on worker w0002 EXITED with code 137"},
 		drivers + "0000": {"Utilization 0.3 cores, 1 GiB of 2 GiB", "Last lines of stderr",
 			"Driver org.acme.ledger.Reconcile was launched on worker w0001."},
-		drivers + "0004": {"Reason: By ana, via clusterctl on m3."},
+		drivers + "0004": {"Reason: Killed by ana, via clusterctl on m3."},
 		"/worker/?id=worker-20261214081502-w0007-7079": {"8 of 32 allocated, ", "412 GiB of 900 GiB free", "25 % used",
 			"Executor 2 of geo-tiles EXITED with code 52."},
 		"/worker/?id=worker-20261214081502-w0006-7079": {"To bring it back, restart the worker.",

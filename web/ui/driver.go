@@ -44,8 +44,8 @@ func driver(v *view) page {
 	}
 	return page{Title: t.Name + ": " + kind + " of " + v.server.name(), Nav: kind + "s/", Parts: append([]part{
 		{"thing", "thing", t}, {"facts", "facts", v.driverFacts(d)}, {"waits", "note", v.driverNote(d)},
-		{"runs", "runs", v.runs(d)}, {"tail", "tail", end}, {"happened", "happened", v.happened(d.ID)},
-		{"", "submitted", v.submitted(d)},
+		v.failedTasks(d), {"runs", "runs", v.runs(d)}, {"tail", "tail", end},
+		{"happened", "happened", v.happened(d.ID)}, {"", "submitted", v.submitted(d)},
 	}, dialogs(t.Asks)...)}
 }
 
@@ -89,7 +89,7 @@ func (v *view) driverFacts(d *fsm.Driver) []fact {
 		supervised = "yes: restarted if it fails or its worker is lost; at most one run at a time"
 	}
 	facts = append(facts, fact{Name: "Spark", Text: strings.TrimPrefix(shown.Release, "Spark ")},
-		fact{Name: "Requests", Text: asks(d.Cores, d.MemoryMB, d.Needs)})
+		fact{Name: "Requests", Text: requested(d)})
 	if use, known := v.measured().Driver(d); known && d.State == fsm.DriverRunning {
 		facts = append(facts, fact{Name: "Utilization", Text: usedText(use, d.MemoryMB),
 			Bar: layout.Bar(d.Cores, d.Cores, use.Cores)})

@@ -183,6 +183,9 @@ func (v *view) tooLarge(x *views.Explanation) []Link {
 		return nil
 	}
 	near := &x.Nearest[0]
+	if amounts(near.LacksEmpty) == "" { // it is large enough, but drained
+		return words(" " + sentence(x.Advice))
+	}
 	out := []Link{{Text: " Even if it were empty, "}, v.workerLink(near.WorkerID),
 		{Text: " would lack " + amounts(near.LacksEmpty) + "."}}
 	if isNative(x.Release) {

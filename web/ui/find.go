@@ -63,6 +63,17 @@ func (v *view) search(q string) []found {
 			return out
 		}
 	}
+	for _, name := range v.userNames() {
+		if !add(found{Link: v.userLink(name), Kind: "user"}) {
+			return out
+		}
+	}
+	for _, s := range v.read.MatchingSchedules(func(*fsm.Schedule) bool { return true }) {
+		link := v.link("schedule/", "name", s.FullName(), s.Name)
+		if !add(found{link, "schedule", s.State, s.FullName(), v.userLink(s.Owner)}) {
+			return out
+		}
+	}
 	work := v.read.Work()
 	for _, a := range work.Apps {
 		if !add(v.foundApp(a), a.User) {
@@ -75,6 +86,20 @@ func (v *view) search(q string) []found {
 		}
 	}
 	return out
+}
+
+// userNames returns the managed users whom the caller may list, which always includes the caller.
+func (v *view) userNames() (names []string) {
+	if v.server.cfg.Users == nil || v.caller == nil {
+		return nil
+	}
+	if v.denied("Users/ListUsers") {
+		return []string{v.caller.User}
+	}
+	for _, u := range v.server.cfg.Users(v.state, false) {
+		names = append(names, u.GetName())
+	}
+	return names
 }
 
 func (v *view) foundApp(a *fsm.App) found {

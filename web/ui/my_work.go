@@ -47,11 +47,13 @@ func myWork(v *view) page {
 		tables, h.Empty = v.liveWork(all)
 		tables = append(tables, part{"completed-app", "completed", v.completed(all, h.User, completedRows)})
 	}
-	failing := v.failingSchedules(func(sc *fsm.Schedule) bool {
-		return h.User != "" && cmp.Or(sc.Key.Owner, sc.Admission.Principal) == h.User ||
-			own && v.caller != nil && slices.Contains(v.caller.Groups, sc.Spec.Group)
-	})
-	p.Parts = append([]part{{"", "work-title", h}, failing, {"nothing", "no-work", h}}, tables...)
+	isTheirs := func(sc *fsm.Schedule) bool {
+		owns := h.User != "" && cmp.Or(sc.Key.Owner, sc.Admission.Principal) == h.User
+		ofOwnGroup := own && v.caller != nil && slices.Contains(v.caller.Groups, sc.Spec.Group)
+		return owns || ofOwnGroup
+	}
+	p.Parts = append([]part{{"", "work-title", h}, v.failingSchedules(isTheirs), {"nothing", "no-work", h}}, tables...)
+	p.Parts = append(p.Parts, v.ownSchedules(isTheirs))
 	if v.streaming {
 		return p
 	}
@@ -137,6 +139,12 @@ func (v *view) ownServers(servers []*fsm.Driver) part {
 	rows := v.serverRows(lastRows(servers))
 	columns := v.withStop(without(v.serverColumns(rows), "user", "worker"), rows, "me")
 	return workSection("own-servers", "Servers", len(servers), rows, columns)
+}
+
+func (v *view) ownSchedules(match func(*fsm.Schedule) bool) part {
+	all := v.read.MatchingSchedules(match)
+	rows := pointers(all[:min(len(all), workRows)])
+	return workSection("own-schedules", "Schedules", len(all), rows, v.scheduleColumns())
 }
 
 func (v *view) ownDrivers(id, title string, drivers []*fsm.Driver) part {

@@ -312,12 +312,10 @@ func endedWhy(message string, by *history.Origin) []Link {
 		return nil
 	case who == "":
 		return words(sentence(message))
-	case message == "":
-		return words(sentence(who))
-	case message == "killed by "+by.Who():
+	case message == "" || message == "killed by "+by.Who():
 		return words(sentence("killed " + who))
 	}
-	return words(sentence(message) + " " + sentence(who))
+	return words(sentence(message) + " " + sentence("the kill was requested "+who))
 }
 
 // lastFailure links to the end of the last executor that failed, if the application did.

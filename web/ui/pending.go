@@ -72,8 +72,16 @@ func (v *view) waitingDriver(r *waitRow, d *fsm.Driver) {
 	item := v.read.DriverItem(d)
 	r.Link, r.ID, r.Since = v.driverLink(d), d.ID, layout.Since(d.WaitingSince(), v.Now)
 	r.Kind, r.User = item.Kind, v.userLink(item.User)
-	needs := d.Shape()
-	r.Asks = asks(needs.Cores, needs.MemoryMB, needs.Resources)
+	r.Asks = requested(d)
+}
+
+// requested returns what the submitter of a driver has requested. The driver of a detached job is not the user's.
+func requested(d *fsm.Driver) string {
+	if d.Workload() == fsm.WorkloadJob {
+		task := d.Requirements()[0]
+		return asks(task.Cores, task.HeapMB+task.NonHeapMB, task.Resources) + " per task"
+	}
+	return asks(d.Cores, d.MemoryMB, d.Needs)
 }
 
 // explain adds to a row what is known of its reason besides.

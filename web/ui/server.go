@@ -44,6 +44,7 @@ type Config struct {
 	Logs func(ctx context.Context, appID string, executor int, run string, length int) (LogEnd, error)
 	// DriverOutput is Logs for stdout of a run of a driver; may be nil.
 	DriverOutput func(ctx context.Context, run string, length int) (LogEnd, error)
+	Jobs         Jobs             // nil: pages do not show failed tasks
 	Now          func() time.Time // nil: time.Now
 
 	// Users returns the managed users of a state; all includes the removed ones. It may be nil.
@@ -56,11 +57,12 @@ type Config struct {
 
 // Server serves the pages of a master.
 type Server struct {
-	cfg   Config
-	pages map[string]pageFunc // by path
-	mux   *http.ServeMux
-	cache renderings
-	tails tails
+	cfg      Config
+	pages    map[string]pageFunc // by path
+	mux      *http.ServeMux
+	cache    renderings
+	tails    tails
+	journals journals
 	// Other shows the logs of executors and drivers, and the pages of applications and workers.
 	logs, proxies bool
 

@@ -17,6 +17,7 @@ import (
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/internal/daemon/httpserver"
 	"github.com/firesteel/firesteel/internal/util/ownlog"
+	"github.com/firesteel/firesteel/security/authority"
 	"github.com/firesteel/firesteel/web/layout"
 	"github.com/firesteel/firesteel/web/logpage"
 	"github.com/firesteel/firesteel/worker/logs"
@@ -36,9 +37,10 @@ type Config struct {
 	Logger    *slog.Logger // default slog.Default()
 	OwnLog    *ownlog.Log  // this worker's log
 
-	HTTPS         net.Listener // a second port for the same pages, closed by the Server; may be nil
-	Settings      config.UI    // see httpserver.Config
-	Authenticated bool         // Wrap requires credentials
+	HTTPS    net.Listener // a second port for the same pages, closed by the Server; may be nil
+	Settings config.UI    // see httpserver.Config
+	// Credentials are nil on a cluster without authentication. Otherwise Wrap requires a token.
+	Credentials *authority.Credentials
 	// CheckRead returns why the caller may not read the logs of an application or of a driver's run. If it
 	// is nil, restricted users read none.
 	CheckRead func(ctx context.Context, appID, runID string) error
@@ -70,7 +72,8 @@ func New(cfg Config) (*Server, error) {
 		pages = httpserver.RequireTLS(pages)
 	}
 	u.server = httpserver.New(httpserver.Config{Handler: pages, Hosts: cfg.Hosts, Logger: cfg.Logger,
-		UI: cfg.Settings, Authenticated: cfg.Authenticated})
+		UI: cfg.Settings, Authenticated: cfg.Credentials != nil})
+	u.server.Handler = layout.ErrorPages(u.server.Handler)
 	go func() {
 		defer close(u.done)
 		var https sync.WaitGroup
@@ -84,7 +87,7 @@ func New(cfg Config) (*Server, error) {
 }
 
 func (u *Server) serve(ln net.Listener) {
-	if err := httpserver.Serve(u.server, ln, u.cfg.TLS); !errors.Is(err, http.ErrServerClosed) {
+	if err := httpserver.Serve(u.server, ln, u.cfg.Credentials.ForHTTP(u.cfg.TLS)); !errors.Is(err, http.ErrServerClosed) {
 		u.cfg.Logger.Error("web pages stopped", "error", err)
 	}
 }

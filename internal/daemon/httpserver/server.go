@@ -34,7 +34,7 @@ type Config struct {
 	Logger *slog.Logger
 	UI     config.UI // for the reverse proxy's URL, the header size and Strict-Transport-Security
 	// Authenticated is set if Handler requires credentials. Any host name is accepted then: DNS
-	// rebinding gains nothing, since a browser sends no cookie of ours to another name.
+	// rebinding gains nothing, since a browser keeps our session from pages under another name.
 	Authenticated bool
 }
 

@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/json"
 	"errors"
@@ -9,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
+	"github.com/firesteel/firesteel/internal/daemon/httpserver"
 	"github.com/firesteel/firesteel/internal/util/limits"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -97,43 +97,16 @@ func JSONErrors(next http.Handler) http.Handler {
 			next.ServeHTTP(w, r)
 			return
 		}
-		caught := &textError{ResponseWriter: w}
-		next.ServeHTTP(caught, r)
-		if caught.status == 0 {
+		code, message := httpserver.CatchTextError(next, w, r)
+		if code == 0 {
 			return
 		}
-		message := strings.TrimSpace(caught.text.String())
+		if code == http.StatusUnauthorized {
+			w.Header().Set("WWW-Authenticate", `Bearer realm="firesteel"`)
+		}
 		if message == "404 page not found" {
 			message = "path not found: /v1/openapi.json lists all paths"
 		}
-		newError(caught.status, message).write(w)
+		newError(code, message).write(w)
 	})
 }
-
-// textError holds back a plain-text error, and passes on every other response.
-type textError struct {
-	http.ResponseWriter
-	status int // 0 unless an error is held back
-	text   bytes.Buffer
-}
-
-func (t *textError) WriteHeader(status int) {
-	if status == http.StatusUnauthorized {
-		t.Header().Set("WWW-Authenticate", `Bearer realm="firesteel"`)
-	}
-	if status >= http.StatusBadRequest && strings.HasPrefix(t.Header().Get("Content-Type"), "text/plain") {
-		t.status = status
-		return
-	}
-	t.ResponseWriter.WriteHeader(status)
-}
-
-func (t *textError) Write(b []byte) (int, error) {
-	if t.status != 0 {
-		return t.text.Write(b)
-	}
-	return t.ResponseWriter.Write(b)
-}
-
-// Unwrap lets http.ResponseController flush event streams.
-func (t *textError) Unwrap() http.ResponseWriter { return t.ResponseWriter }

@@ -21,11 +21,17 @@ const Header = "Idempotency-Key"
 // Handler passes the idempotency key of HTTP requests to [Do].
 func (s *Store) Handler(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if key := r.Header.Get(Header); key != "" { // any bytes, whereas gRPC metadata is ASCII
-			r = r.WithContext(s.withKey(r.Context(), fmt.Sprintf("%x", sha256.Sum256([]byte(key)))))
+		if key := r.Header.Get(Header); key != "" {
+			r = r.WithContext(s.ForHTTP(r.Context(), key))
 		}
 		next.ServeHTTP(w, r)
 	})
+}
+
+// ForHTTP passes an idempotency key from a header or a form to [Do]. It may have any bytes, whereas gRPC
+// metadata is ASCII.
+func (s *Store) ForHTTP(ctx context.Context, key string) context.Context {
+	return s.withKey(ctx, fmt.Sprintf("%x", sha256.Sum256([]byte(key))))
 }
 
 // ForStream passes the idempotency key of a gRPC stream to [Do].

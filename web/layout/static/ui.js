@@ -1,4 +1,4 @@
-// What Firesteel's pages do beyond HTML. Every page works without this file: links and forms do the same through the server.
+// What Firesteel's pages do beyond HTML. Every page works without this file (session.js has the login): links and forms do the same through the server.
 (() => {
   'use strict'
   const $ = (s, r = document) => r.querySelector(s)
@@ -6,15 +6,38 @@
   const say = text => { $('#say').textContent = text } // for screen readers: only what matters, never each change
 
   // An element becomes what the server sends in its place. Focus, selection, open details and what is being typed stay.
-  const keep = { ignoreActiveValue: true, callbacks: { beforeAttributeUpdated: (name, node) => !(name === 'open' && /^(DETAILS|DIALOG)$/.test(node.tagName)) } }
+  const edited = new Set() // the fields of a confirmation that the user has changed
+  document.addEventListener('input', e => { if (e.target.closest('.ask')) edited.add(e.target) })
+  const keep = {
+    ignoreActiveValue: true,
+    callbacks: {
+      beforeNodeMorphed: node => !edited.has(node),
+      beforeAttributeUpdated: (name, node) => !(name === 'open' && /^(DETAILS|DIALOG)$/.test(node.tagName)),
+    },
+  }
   const put = (id, html) => {
     const old = document.getElementById(id)
     if (old) Idiomorph.morph(old, html, keep)
     return old
   }
 
+  // events calls a function with the name and the data of each event of a stream, until it ends. EventSource can neither
+  // send the session nor report a status.
+  const events = async (url, signal, take) => {
+    const response = await firesteelSession.request(url, { signal })
+    if (!response.ok) throw response
+    const reader = response.body.pipeThrough(new TextDecoderStream()).getReader()
+    let rest = ''
+    for (let piece = await reader.read(); !piece.done; piece = await reader.read()) {
+      const whole = (rest + piece.value).split('\n\n')
+      rest = whole.pop()
+      for (const event of whole) take(.../^event: (\w+)\ndata: (.*)$/s.exec(event).slice(1))
+    }
+  }
+
   // Live: the server sends elements whose id is in the page, at most once a second.
   let connect = () => {}
+  let isLive = () => false
   const live = () => {
     const box = $('#live')
     if (!document.body.dataset.live || !box) return
@@ -23,12 +46,24 @@
     button.className = 'plain'
     let source, on = true, last = Date.now(), again
     const held = new Map()
+    isLive = () => on && !button.classList.contains('wait')
     const show = text => { if (!box.contains(button)) box.replaceChildren(button); if (button.textContent !== text) button.textContent = text }
-    const busy = () => $('dialog[open]') || !getSelection().isCollapsed // do not pull text away from under a question or a selection
     const apply = () => {
-      if (busy()) return
-      for (const [id, html] of held) if (!put(id, html) && performance.now() > 10000) return location.reload() // the page of another release
-      held.clear()
+      if (firesteelSession.isLeaving()) return
+      for (const [id, html] of held) {
+        const confirms = id === 'dialogs' || id === 'confirm'
+        if (!confirms && !getSelection().isCollapsed) continue // do not pull text away from under a selection
+        held.delete(id)
+        if (!put(id, html) && performance.now() > 10000) return location.reload() // the page of another release
+      }
+    }
+    const handlers = {
+      patch: data => {
+        for (const [id, html] of Object.entries(JSON.parse(data))) held.set(id, html)
+        apply()
+      },
+      say, // "No leader", "Leader m3"
+      gone: () => { if (!firesteelSession.isLeaving()) location.reload() }, // what the page shows is not there any more
     }
     const lost = () => {
       button.classList.add('wait')
@@ -47,23 +82,25 @@
     }
     connect = () => { // only while somebody looks: a browser has six connections to one address, for all tabs
       clearTimeout(again)
-      source?.close()
-      source = on && !document.hidden ? new EventSource(document.body.dataset.live) : null
+      source?.abort()
+      source = on && !document.hidden ? new AbortController() : null
       if (!source) return
-      const mine = source
-      source.onopen = heard
-      source.onerror = () => { lost(); if (mine.readyState === EventSource.CLOSED) again = setTimeout(connect, 3000) }
-      source.addEventListener('beat', heard)
-      source.addEventListener('patch', e => { heard(); for (const [id, html] of Object.entries(JSON.parse(e.data))) held.set(id, html); apply() })
-      source.addEventListener('say', e => say(e.data)) // "No leader", "Leader m3"
-      source.addEventListener('gone', () => location.reload()) // what the page shows is not there any more
+      const { signal } = source
+      const retry = after => {
+        if (signal.aborted) return
+        lost()
+        again = setTimeout(connect, after)
+      }
+      events(document.body.dataset.live, signal, (name, data) => {
+        heard()
+        handlers[name]?.(data)
+      }).then(() => retry(500), () => retry(3000))
     }
     setInterval(() => { if (source && Date.now() - last > 7000) { lost(); connect() } }, 3500) // a machine that died says nothing
     button.onclick = () => { on = !on; connect(); if (!on) show(`Paused at ${new Date().toISOString().slice(11, 19)}. Resume`) }
     document.addEventListener('selectionchange', () => { if (held.size) apply() })
-    document.addEventListener('close', apply, true)
     document.addEventListener('visibilitychange', connect)
-    addEventListener('pagehide', () => source?.close())
+    addEventListener('pagehide', () => source?.abort())
     addEventListener('pageshow', e => { if (e.persisted) connect() })
     connect()
   }
@@ -74,12 +111,12 @@
     const mine = ++asked
     history.replaceState(null, '', url)
     try {
-      const page = new DOMParser().parseFromString(await (await fetch(url)).text(), 'text/html')
+      const page = new DOMParser().parseFromString(await (await firesteelSession.request(url)).text(), 'text/html')
       if (mine !== asked) return // another one was asked for meanwhile
       document.body.dataset.live = page.body.dataset.live
       put(id, page.getElementById(id).outerHTML)
       connect()
-    } catch { location.reload() }
+    } catch { if (!firesteelSession.isLeaving()) location.reload() }
   }
   let typed
   document.addEventListener('input', e => {
@@ -99,7 +136,13 @@
     if (e.ctrlKey || e.metaKey || e.shiftKey) return
     if (link) { e.preventDefault(); view(link.href, link.closest('[data-swap]').id) }
     const dialog = ask && document.getElementById(ask.dataset.dialog)
-    if (dialog) { e.preventDefault(); dialog.showModal() }
+    if (dialog && isLive()) { // otherwise its text may be outdated, and the link leads to the present one
+      e.preventDefault()
+      edited.clear()
+      $('form', dialog).reset()
+      $('#form-key').setAttribute('form', dialog.id + '-form')
+      dialog.showModal()
+    }
     if (copy) {
       const from = copy.dataset.copy ? document.getElementById(copy.dataset.copy) : copy.previousElementSibling
       const done = () => { copy.textContent = 'Copied'; setTimeout(() => { copy.textContent = 'Copy' }, 1500) }
@@ -183,7 +226,7 @@
       }
     }
     const ask = async query => {
-      const r = await fetch(pre.dataset.log + query), body = new Uint8Array(await r.arrayBuffer()), head = body.indexOf(10)
+      const r = await firesteelSession.request(pre.dataset.log + query), body = new Uint8Array(await r.arrayBuffer()), head = body.indexOf(10)
       const m = /^==== Bytes (\d+)-(\d+) of (\d+) of .* ====$/.exec(new TextDecoder().decode(body.subarray(0, head)))
       if (!r.ok || !m || !+m[3] && body.length > head + 1) throw r // an error is the text of an empty log
       return { start: +m[1], end: +m[2], total: +m[3], text: body.subarray(head + 1), kept: r.headers.get('X-Log-Kept'), ended: r.headers.get('X-Log-Ended') }
