@@ -142,7 +142,8 @@ func TestLockedOutClusterIsRecovered(t *testing.T) {
 			g.must(propose[none](history.WithOrigin(t.Context(), &history.Origin{Via: history.ViaWeb}), g.Master,
 				&fsm.LoginUser{Name: "admin", Role: fsm.RoleViewer, Token: &record, At: record.Created,
 					Secret: fsm.UserSecret{Salt: make([]byte, 16), KeyID: "key"}}))
-			session, err := g.people.Sign(access.Session{User: "admin", Role: "viewer", Generation: 1}.Begin(time.Now()))
+			session, err := g.people.Sign(access.Session{User: "admin", Role: "viewer",
+				Generation: 1}.Begin(time.Now()))
 			g.must(nil, err)
 			g.wantCaller(first, "admin (viewer)")
 			if finished {

@@ -29,9 +29,10 @@ func (m *Master) targets(w http.ResponseWriter, _ *http.Request) {
 			pages = append(pages, o.WebUIURL)
 		}
 	}
+	groups := groupsOf(pages, m.deps.Credentials != nil)
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("Cache-Control", "no-store")
-	_ = json.NewEncoder(w).Encode(groupsOf(pages, m.deps.Credentials != nil)) // fails only if the client has disconnected
+	_ = json.NewEncoder(w).Encode(groups) // fails only if the client has disconnected
 }
 
 // groupsOf returns the targets of web UIs. It states their schemes only if they differ, and never on a secured

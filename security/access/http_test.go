@@ -348,8 +348,10 @@ func TestSessionIsValidOnlyForTheWebUI(t *testing.T) {
 	}
 	cookie := func(r *http.Request) { r.AddCookie(&http.Cookie{Name: "firesteel_session", Value: session}) }
 	c.checkStatuses(t, MasterPages(), cookie, map[string]int{"GET /": 401, "POST /app/kill/": 401})
-	c.checkStatuses(t, MasterPages(), header, map[string]int{"GET /v1/apps": 200, "HEAD /": 200, "POST /v1/drivers": 401})
-	c.checkStatuses(t, MasterPages(), field(SessionField), map[string]int{"POST /app/kill/": 200, "POST /v1/drivers": 401})
+	c.checkStatuses(t, MasterPages(), header, map[string]int{
+		"GET /v1/apps": 200, "HEAD /": 200, "POST /v1/drivers": 401})
+	c.checkStatuses(t, MasterPages(), field(SessionField), map[string]int{
+		"POST /app/kill/": 200, "POST /v1/drivers": 401})
 	c.checkStatuses(t, MasterPages(), field(OpenField), map[string]int{"POST /apps/": 200, "POST /audit/": 403})
 	c.checkStatuses(t, Submissions(false), header, map[string]int{"GET /": 401})
 	c.checkStatuses(t, Submissions(true), header, map[string]int{"GET /": 401})

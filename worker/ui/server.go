@@ -87,7 +87,8 @@ func New(cfg Config) (*Server, error) {
 }
 
 func (u *Server) serve(ln net.Listener) {
-	if err := httpserver.Serve(u.server, ln, u.cfg.Credentials.ForHTTP(u.cfg.TLS)); !errors.Is(err, http.ErrServerClosed) {
+	encrypted := u.cfg.Credentials.ForHTTP(u.cfg.TLS)
+	if err := httpserver.Serve(u.server, ln, encrypted); !errors.Is(err, http.ErrServerClosed) {
 		u.cfg.Logger.Error("web pages stopped", "error", err)
 	}
 }

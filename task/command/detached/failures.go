@@ -50,7 +50,8 @@ func (f *Failures) add(e entry, output, _ io.Reader) error {
 	if _, err := io.Copy(&end, output); err != nil {
 		return err
 	}
-	f.Tasks = append(f.Tasks, FailedTask{Item: e.Result.Item, Outcome: e.Result.Outcome, Output: end.text, Cut: end.cut})
+	task := FailedTask{Item: e.Result.Item, Outcome: e.Result.Outcome, Output: end.text, Cut: end.cut}
+	f.Tasks = append(f.Tasks, task)
 	return nil
 }
 

@@ -249,7 +249,8 @@ func (r *journalReader) readNew(parts []*clusterpb.JournalPart) error {
 		entries := r.chunks.read(clusterpb.JobFile_JOB_FILE_ENTRIES, p.GetWriter(), seen.GetEntries(), p.GetEntries())
 		var results io.Reader = strings.NewReader("")
 		if r.withFiles {
-			results = r.chunks.read(clusterpb.JobFile_JOB_FILE_RESULTS, p.GetWriter(), seen.GetResults(), p.GetResults())
+			results = r.chunks.read(clusterpb.JobFile_JOB_FILE_RESULTS, p.GetWriter(), seen.GetResults(),
+				p.GetResults())
 		}
 		if err := readEntries(entries, results, r.take); err != nil {
 			return err
