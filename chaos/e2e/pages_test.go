@@ -186,6 +186,7 @@ func (w *webFixture) actions() {
 			}))
 		}
 		p.Do(chromedp.Navigate(withoutToken(via.Web()) + page))
+		p.WaitText("#live", "Live") // before that, the button is a link to a page
 		ask()
 		p.Do(chromedp.KeyEvent("\r")) // the safe answer has the focus
 		if browser.Get(p, chromedp.Evaluate[int](`document.querySelectorAll('dialog[open]').length`)) != 0 {

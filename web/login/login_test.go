@@ -58,7 +58,10 @@ func newSite(t *testing.T, oidc config.OIDC) *site {
 		_, _ = w.Write([]byte(access.CallerOf(r.Context()).String() + " sees " + r.URL.RequestURI()))
 	})
 	guard := access.New(access.Deps{Identify: s.people.Identify, Log: slog.New(slog.DiscardHandler)})
-	s.Server = httptest.NewServer(guard.HTTP(access.Port{Routes: access.MasterPages(), Refuse: Refuse}, mux))
+	port := http.NewServeMux()
+	port.Handle("/", guard.HTTP(access.Port{Routes: access.MasterPages(), Refuse: Refuse}, mux))
+	port.HandleFunc("/favicon.ico", func(http.ResponseWriter, *http.Request) {}) // the page above names no icon
+	s.Server = httptest.NewServer(port)
 	t.Cleanup(s.Close)
 	return s
 }
