@@ -48,12 +48,15 @@ func TestWebSessions(t *testing.T) {
 	}
 	sparkPages[1].open(ui, root)
 	const stderr = `#active-executors-table a[href*="logType=stderr"]`
-	ui.Do(chromedp.WaitReady(chromedp.CSS(stderr)), ui.Script(`document.querySelector('`+stderr+`').target = '', true`),
-		chromedp.Click(chromedp.CSS(stderr))) // in this tab
-	ui.WaitText("main", "Executor 0")
-	log := ana.Open(master + "/logPage/?appId=" + app + "&executorId=0&logType=stderr")
+	ui.Do(chromedp.WaitReady(chromedp.CSS(stderr)))
+	link := browser.Get(ui, chromedp.Evaluate[string](`(a => (a.dispatchEvent(new Event('pointerover')), a.href))(
+		document.querySelector('`+stderr+`'))`))
+	if !strings.HasPrefix(link, master+"/logPage/?") {
+		t.Fatalf("the link to an executor's log is %s, want the master's log page", link)
+	}
+	log := ana.Open(link)
+	log.WaitText("main", "Executor 0")
 	log.WaitText("#live", "Live")
-	sparkPages[1].open(ui, root)
 
 	environment := root + "api/v1/applications/" + app + "/environment"
 	monitoring := strings.TrimSpace(regexp.MustCompile(`fs-\w+-[-\w]+`).FindString(
