@@ -37,10 +37,10 @@ var ignoredVariables = []ignoredVariable{
 	{name: "SPARK_PID_DIR", reason: "the daemon stays in the foreground and writes no pid file"},
 }
 
-const (
-	keyShareServers  = "spark.firesteel.connect.shareServers"
-	keyLastingJobDir = "spark.firesteel.schedules.lastingJobDir"
-)
+const keyShareServers = "spark.firesteel.connect.shareServers"
+
+// KeyLastingJobDir applies only until an upgrade to 0.10.0 is finished.
+const KeyLastingJobDir = "spark.firesteel.schedules.lastingJobDir"
 
 // ignoredProperties has the reasons for properties that no daemon has read, by prefix. The first match
 // counts.
@@ -48,8 +48,8 @@ var ignoredProperties = []Ignored{
 	{"spark.deploy.recovery", "masters replicate their state with Raft and keep it in --data-dir"},
 	{"spark.deploy.zookeeper.", "masters elect their leader with Raft, without ZooKeeper"},
 	{keyShareServers, "each --connect job has its own server"},
-	{keyLastingJobDir, "clusterctl masters finish-upgrade has written its effect into the existing schedules; new " +
-		"schedules have lasting directories"},
+	{KeyLastingJobDir, "schedules have their own directories once the upgrade to 0.10.0 is finished; until then, " +
+		"it still applies, so keep it"},
 	{"spark.deploy.", unsupported}, {"spark.master.", unsupported}, {"spark.worker.", unsupported},
 	{"spark.ui.allowFramingFrom", unsupported}, {"spark.ui.contentSecurityPolicy", unsupported},
 	{"spark.ui.jettyStopTimeout", unsupported}, {"spark.ui.proxyRedirectUri", unsupported},

@@ -86,8 +86,7 @@ type Master struct {
 	Files          Files
 	Submissions    SubmissionLimits
 	Site           SiteDefaults
-	// FormerLastingJobDir is the value of a setting that applies until an upgrade to 0.10.0 is finished: "true",
-	// "false", or any other if the cluster's age decides whether schedules have lasting directories.
+	// FormerLastingJobDir is the value of KeyLastingJobDir on this host; "" for none.
 	FormerLastingJobDir string
 
 	// Conf holds all settings that were given, for packages that read further ones.
@@ -147,7 +146,7 @@ func (r *reader) master(flags MasterFlags, env Env) Master {
 	m.Failures, m.OIDC, m.ACLs = r.failures(), r.oidc(), r.acls()
 	m.History = r.history()
 	m.Files, m.Submissions = r.files(), r.submissionLimits()
-	m.FormerLastingJobDir, _ = r.conf.Raw(keyLastingJobDir)
+	m.FormerLastingJobDir, _ = r.conf.Raw(KeyLastingJobDir)
 	m.ConnectServers = r.connectServers(flags)
 	m.Site = r.siteDefaults(flags, m.Redaction)
 	r.fail(r.conf.checkSecurity())

@@ -25,7 +25,7 @@ var furtherNames = []string{
 	"spark.firesteel.catalog", "spark.firesteel.connect.client", "spark.firesteel.replaceAfter",
 	"spark.firesteel.checkSharedPaths", "spark.firesteel.jobDir", KeySparkVersions, KeyLibraries, KeyNFSExport,
 	"spark.firesteel.storage.notices", // of Spark Connect sessions, see docs/user-guide/storage.md
-	"spark.firesteel.pathBase", keyShareServers, keyLastingJobDir,
+	"spark.firesteel.pathBase", keyShareServers, KeyLastingJobDir,
 }
 
 // ownNames returns all settings with ownPrefix. Masters, workers and programs may share one

@@ -29,13 +29,10 @@ type SiteDefaults struct {
 	withheld   []Ignored
 }
 
-// OfBackup returns a copy of m with the former defaults of the cluster from which a backup comes. stored has the
-// settings in the backup.
+// OfBackup returns a copy of m whose Site.FormerlyForDrivers is that of the cluster from which a backup comes. stored
+// has the settings in the backup.
 func (m *Master) OfBackup(stored map[string]string, hadCertificates bool) *Master {
 	next := *m
-	if !m.Overrides(keyLastingJobDir) {
-		next.FormerLastingJobDir = stored[keyLastingJobDir]
-	}
 	value, isStored := stored[KeySparkDefaults]
 	switch {
 	case m.Overrides(KeySparkDefaults):

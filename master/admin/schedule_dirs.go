@@ -8,36 +8,38 @@ import (
 	"github.com/firesteel/firesteel/internal/spec/storage"
 )
 
-// checkSameDirectory rejects a definition with which the runs of a schedule, which may be nil, would move between a job
-// directory and a server's directory as a side effect, such as that of --project. They would start over there.
-func checkSameDirectory(old *fsm.Schedule, in fsm.NewSchedule) error {
-	if old == nil || len(old.Runs) == 0 {
-		return nil
-	}
+// checkSameDirectories rejects a definition with which the runs of a schedule would move to other directories as a side
+// effect, such as that of --project or of an omitted property that an upgrade has added. isUpdate is set if the
+// definition is derived from the stored one, so that its user has removed what it lacks.
+func checkSameDirectories(old *fsm.Schedule, in fsm.NewSchedule, isUpdate bool) error {
 	before := old.Spec.Properties
 	after := in.Spec.Properties
+	oldDir := before[driverspec.JobDirKey]
+	newDir := after[driverspec.JobDirKey]
+	if newDir != "" && newDir != oldDir {
+		return nil
+	}
 	ownDir := driverspec.ScheduleJobDir(old.Key.Name)
 	ownPlace := "storage:~/" + storage.Jobs + "/" + ownDir
 	serverPlace := "storage:~/" + before[driverspec.ConnectClientKey]
-	hadServerBase := driverspec.HasServerBase(before)
-	hasServerBase := driverspec.HasServerBase(after)
-	choosesDir := after[driverspec.JobDirKey] != "" && after[driverspec.JobDirKey] != before[driverspec.JobDirKey]
-	choosesBase := after[driverspec.PathBaseKey] == driverspec.JobBase
+	leavesServerDir := driverspec.RunsInServerDir(before) && !driverspec.RunsInServerDir(after)
+	entersServerDir := !driverspec.RunsInServerDir(before) && driverspec.RunsInServerDir(after)
+	losesServerBase := driverspec.HasServerBase(before) && !driverspec.HasServerBase(after)
 	switch {
-	case hadServerBase == hasServerBase, choosesDir:
-		return nil
-	case hasServerBase && before[driverspec.JobDirKey] == "":
-		return fmt.Errorf("its runs would no longer find their files in %s: to keep that directory, add --job-dir %s",
-			ownPlace, ownDir)
-	case hasServerBase:
-		return nil
-	case driverspec.RunsInServerDir(before):
+	case leavesServerDir:
 		return fmt.Errorf("its runs would no longer find their files in %s: copy any files that they need to %s, and "+
 			"add --job-dir %s", serverPlace, ownPlace, ownDir)
-	case choosesBase:
-		return nil
+	case entersServerDir && oldDir == "":
+		return fmt.Errorf("its runs would no longer find their files in %s: to keep that directory, add --job-dir %s",
+			ownPlace, ownDir)
+	case losesServerBase && after[driverspec.PathBaseKey] != driverspec.JobBase:
+		return fmt.Errorf("its runs would no longer find Spark's files in %s: keep %s=%s, or copy any files that "+
+			"they need to the job directory, and set it to %s", serverPlace, driverspec.PathBaseKey,
+			driverspec.ServerBase, driverspec.JobBase)
+	case oldDir == driverspec.FreshJobDir && newDir == "" && !isUpdate:
+		return fmt.Errorf("its runs would no longer begin in an empty directory: add --job-dir %s or the property "+
+			"%[2]s=%[1]s, or first run clusterctl schedule update %[3]s --unset %[2]s", driverspec.FreshJobDir,
+			driverspec.JobDirKey, old.Key.Name)
 	}
-	return fmt.Errorf("its runs would no longer find Spark's files in %s: keep %s=%s, or copy any files that "+
-		"they need to the job directory, and set it to %s", serverPlace, driverspec.PathBaseKey,
-		driverspec.ServerBase, driverspec.JobBase)
+	return nil
 }

@@ -23,7 +23,7 @@ func specOf(words string) *fsm.ScheduleSpec {
 	return spec
 }
 
-func TestDefinitionDoesNotMoveTheFilesOfAScheduleByTheWay(t *testing.T) {
+func TestDefinitionDoesNotMoveTheFilesOfAScheduleAsASideEffect(t *testing.T) {
 	t.Parallel()
 	const accepted = "<nil>"
 	for _, c := range []struct{ before, after, want string }{
@@ -36,16 +36,24 @@ func TestDefinitionDoesNotMoveTheFilesOfAScheduleByTheWay(t *testing.T) {
 		{"connect project named pinned", "connect project named", "keep spark.firesteel.pathBase=server"},
 		{"connect project pinned", "connect project moved", accepted},
 		{"connect fresh pinned", "connect", accepted},
+		{"connect pinned", "connect project pinned", "add --job-dir schedule-etl"},
+		{"fresh", "", accepted},
 		{"connect fresh pinned", "connect project", "keep spark.firesteel.pathBase=server"},
 	} {
 		old := &fsm.Schedule{Key: fsm.ScheduleKey{Name: "etl"}, Spec: specOf(c.before)}
 		next := fsm.NewSchedule{Spec: specOf(c.after)}
-		if err := checkSameDirectory(old, next); err != nil {
-			t.Errorf("%+v: error before the first run = %v", c, err)
+		if err := checkSameDirectories(old, next, true); !strings.Contains(fmt.Sprint(err), c.want) {
+			t.Errorf("from %q to %q: error = %v, want %q", c.before, c.after, err, c.want)
 		}
-		old.Runs = append(old.Runs, fsm.ScheduleRun{Number: 1})
-		if err := checkSameDirectory(old, next); !strings.Contains(fmt.Sprint(err), c.want) {
-			t.Errorf("%+v: error = %v", c, err)
-		}
+	}
+}
+
+func TestFileOfAScheduleDoesNotDropItsFreshDirectories(t *testing.T) {
+	t.Parallel()
+	old := &fsm.Schedule{Key: fsm.ScheduleKey{Name: "etl"}, Spec: specOf("fresh")}
+	const want = "clusterctl schedule update etl --unset spark.firesteel.jobDir"
+	err := checkSameDirectories(old, fsm.NewSchedule{Spec: specOf("")}, false)
+	if !strings.Contains(fmt.Sprint(err), want) {
+		t.Errorf("error = %v, want %q", err, want)
 	}
 }

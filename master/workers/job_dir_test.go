@@ -7,6 +7,7 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/fsmtest"
 	"github.com/firesteel/firesteel/fsm/history"
+	"github.com/firesteel/firesteel/internal/spec/driverspec"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/protobuf/proto"
 )
@@ -40,6 +41,27 @@ func TestLaunchHasTheDirectoriesOfADriver(t *testing.T) {
 		conn.addJobDir(got, &c.driver)
 		if !proto.Equal(got, c.want) {
 			t.Errorf("%s: launch = %v, want %v", name, got, c.want)
+		}
+	}
+}
+
+func TestOlderWorkerGetsNoScheduleThatWouldStartOver(t *testing.T) {
+	t.Parallel()
+	for key, isRejected := range map[string]bool{
+		"spark.app.name": true, driverspec.ProjectKey: false, driverspec.JobDirKey: false,
+	} {
+		m := fsmtest.NewInFormat(t, fsm.SameDefaultsFormat)
+		spec := &fsm.ScheduleSpec{Cron: "0 0 * * *", TimeZone: "UTC", AppResource: "file:/job.py",
+			Properties: map[string]string{key: driverspec.FreshJobDir}}
+		m.Do(&fsm.PutSchedules{At: 1, Schedules: []fsm.NewSchedule{{Name: "etl", Spec: spec}}}, nil)
+		run := &fsm.Driver{Scheduled: &fsm.ScheduledBy{Key: fsm.ScheduleKey{Name: "etl"}}}
+		older := &goWorkerConn{state: m.State}
+		if err := older.checkKeepsFiles(run); (err != nil) != isRejected {
+			t.Errorf("with %s: error = %v, want one: %t", key, err, isRejected)
+		}
+		current := &goWorkerConn{state: m.State, givesJobDirs: true}
+		if err := current.checkKeepsFiles(run); err != nil {
+			t.Errorf("with %s: error on a current worker = %v", key, err)
 		}
 	}
 }

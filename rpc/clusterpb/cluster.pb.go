@@ -3525,6 +3525,8 @@ type Hello struct {
 	SettingsDigest string `protobuf:"bytes,97,opt,name=settings_digest,json=settingsDigest,proto3" json:"settings_digest,omitempty"`
 	// It supports lasting job directories, and the reads and writes of StorageCommand.
 	JobFiles bool `protobuf:"varint,337,opt,name=job_files,json=jobFiles,proto3" json:"job_files,omitempty"`
+	// It understands LaunchDriver.has_job_dir and server_dir.
+	GivesJobDirs bool `protobuf:"varint,480,opt,name=gives_job_dirs,json=givesJobDirs,proto3" json:"gives_job_dirs,omitempty"`
 	// It reads the times of a job directory's files with fractions of a second. The leader rejects a worker without it,
 	// which is older than 0.9.0.
 	ExactFileTimes bool `protobuf:"varint,410,opt,name=exact_file_times,json=exactFileTimes,proto3" json:"exact_file_times,omitempty"`
@@ -3815,6 +3817,13 @@ func (x *Hello) GetSettingsDigest() string {
 func (x *Hello) GetJobFiles() bool {
 	if x != nil {
 		return x.JobFiles
+	}
+	return false
+}
+
+func (x *Hello) GetGivesJobDirs() bool {
+	if x != nil {
+		return x.GivesJobDirs
 	}
 	return false
 }
@@ -7801,7 +7810,7 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\rinstallations\x18_ \x01(\v2#.firesteel.cluster.v1.InstallationsH\x00R\rinstallations\x12Q\n" +
 	"\x10no_shuffle_files\x18\xb4\x01 \x01(\v2$.firesteel.cluster.v1.NoShuffleFilesH\x00R\x0enoShuffleFiles\x12?\n" +
 	"\astorage\x18\xc8\x01 \x01(\v2\".firesteel.cluster.v1.StorageReplyH\x00R\astorageB\t\n" +
-	"\amessage\"\xbf\r\n" +
+	"\amessage\"\xe6\r\n" +
 	"\x05Hello\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x12\n" +
@@ -7841,7 +7850,8 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\x10applies_catalogs\x18U \x01(\bR\x0fappliesCatalogs\x12%\n" +
 	"\x0esession_python\x18` \x01(\bR\rsessionPython\x12'\n" +
 	"\x0fsettings_digest\x18a \x01(\tR\x0esettingsDigest\x12\x1c\n" +
-	"\tjob_files\x18\xd1\x02 \x01(\bR\bjobFiles\x12)\n" +
+	"\tjob_files\x18\xd1\x02 \x01(\bR\bjobFiles\x12%\n" +
+	"\x0egives_job_dirs\x18\xe0\x03 \x01(\bR\fgivesJobDirs\x12)\n" +
 	"\x10exact_file_times\x18\x9a\x03 \x01(\bR\x0eexactFileTimes\x12G\n" +
 	"\rearlier_exits\x18A \x03(\v2\".firesteel.cluster.v1.DriverReportR\fearlierExits\x128\n" +
 	"\blog_mark\x18K \x01(\v2\x1d.firesteel.cluster.v1.LogMarkR\alogMark\x1a]\n" +

@@ -78,9 +78,11 @@ func (p *preparation) warnOfStrayTables() {
 	if p.kind != sparkDriver || p.dir == "" {
 		return
 	}
-	dir, kind := p.dir, "work"
+	dir := p.dir
+	kind := "work"
 	if job, ok := p.recordedJobDir(); ok && !job.Lasting {
-		dir, kind = job.Path, "fresh job"
+		dir = job.Path
+		kind = "fresh job"
 	}
 	err := mountcall.Do(context.WithoutCancel(p.ctx), dir, storageTimeout, func() error {
 		return p.runAs.Do(func() error { return p.logWarehouse(dir, kind) })

@@ -56,8 +56,8 @@ type CommandLine struct {
 	Main int      // index of the main class in Args
 	Env  []string // KEY=VALUE, sorted
 
-	limits []string // see limitsCommand
-	notice string   // lines for the beginning of stderr
+	wrapper []string // runs the program, see limitsCommand and startIn
+	notice  string   // lines for the beginning of stderr
 }
 
 // JVM describes a Java process: what the command lines of executors, drivers and the shuffle
@@ -140,7 +140,7 @@ func (c JVM) CommandLine(cfg CommandConfig) (CommandLine, error) {
 	args = append(args, c.Command.MainClass)
 	args = append(args, b.arguments()...)
 	return CommandLine{Args: args, Main: main, Env: env, notice: notice,
-		limits: limitsCommand(cfg.Homes[c.SparkHome])}, nil
+		wrapper: limitsCommand(cfg.Homes[c.SparkHome])}, nil
 }
 
 type commandBuilder struct {

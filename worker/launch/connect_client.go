@@ -136,7 +136,7 @@ func (p *preparation) clientCommandLine() (CommandLine, error) {
 		url.PathEscape(p.driver.spec.Client.Token) + ";" + driverspec.ClientPortParameter + "=" +
 		strconv.Itoa(p.driver.clientPort)
 	return CommandLine{Args: []string{python, filepath.Join(p.dir, clientLauncherFile)},
-		Env: slices.Sorted(slices.Values(env.List())), limits: limitsCommand(b.cfg.Homes[p.sparkHome])}, nil
+		Env: slices.Sorted(slices.Values(env.List())), wrapper: limitsCommand(b.cfg.Homes[p.sparkHome])}, nil
 }
 
 // noProxyVariable lists the hosts that gRPC reaches without a proxy. It takes the place of no_proxy.

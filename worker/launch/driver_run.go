@@ -170,7 +170,7 @@ func (r *driverRun) resume() (runOnce func() (code int, err error)) {
 	}
 	r.prep.holdJobDir()
 	line := note.Driver.Line
-	line.limits = note.Driver.Limits
+	line.wrapper = note.Driver.Limits
 	return func() (int, error) {
 		if p := r.adopted; p != nil {
 			r.adopted = nil
@@ -265,7 +265,7 @@ func (r *driverRun) runProcess(line CommandLine) (code int, err error) {
 	if r.prep.kind == jobDriver {
 		line, note.JobEnv = r.prep.jobCommand(), r.prep.command.Environment
 	} else if r.spec.Supervise {
-		note.Line, note.Limits, note.Installation = line, line.limits, r.prep.installationID
+		note.Line, note.Limits, note.Installation = line, line.wrapper, r.prep.installationID
 	}
 	if r.prep.kind == connectClient && r.restarts > 0 {
 		line.Env = withRestarts(line.Env, r.restarts)

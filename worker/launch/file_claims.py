@@ -1,7 +1,7 @@
 """Keeps the jobs in a server's directory from overwriting each other's files. See server_dir.go.
 
 A process claims a file before it overwrites, replaces or deletes it, and holds the claim until it exits. It waits for
-the claims of other jobs. An append needs none.
+the claims of other jobs. An append or a new file gets its claim without a wait.
 
 Claims are locks on one file, so that they end with a lost host and leave nothing behind. Each path has a range of
 bytes, in which each run has one byte. So the processes of one job never wait for each other.
@@ -54,6 +54,7 @@ class Claims:
         self.locks = os.open(locks, os.O_RDWR | os.O_CREAT, 0o600)
         self.own_byte = 1 + number(plan["run"], RUN_BITS) % ((1 << RUN_BITS) - 2)
         self.claimed: set[str] = set()
+        self.shared: set[str] = set()  # the claims that other jobs may hold too
         self.has_written = False
         for path in plan["uploads"]:
             self.lock(self.name_of(path), fcntl.F_RDLCK)
@@ -104,6 +105,9 @@ class Claims:
             os.close(os.open(os.path.join(HERE, "claimed"), os.O_WRONLY | os.O_CREAT, 0o600))
         if overwrites:
             self.claim(name)
+        elif len(self.shared) < MAX_CLAIMS:
+            self.shared.add(name)
+            self.lock(name, fcntl.F_RDLCK)
 
     def open(self, path: str, flags: int) -> None:
         is_script = self.plan["foreign"] and self.name_of(path) == self.name_of(self.plan["foreign"])

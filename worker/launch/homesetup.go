@@ -35,10 +35,10 @@ func (l CommandLine) Exec() (path string, args []string) {
 	if path == "" {
 		path = l.Args[0]
 	}
-	if l.limits == nil {
+	if l.wrapper == nil {
 		return path, l.Args
 	}
-	args = append(append([]string{}, l.limits...), path)
+	args = append(append([]string{}, l.wrapper...), path)
 	return args[0], append(args, l.Args[1:]...)
 }
 

@@ -81,7 +81,7 @@ func (c runningClient) finish(want string) {
 // holdingScript keeps a scratch file until its input ends. Its child process writes that file too.
 const holdingScript = `import os, subprocess, sys
 os.makedirs("tmp", exist_ok=True)
-open("tmp/scratch", "w").write("fir")
+open("tmp/scratch", "a").write("fir")
 subprocess.run([sys.executable, "-c", "open('tmp/scratch', 'w').write('first')"], check=True)
 print("written")
 sys.stdin.read()

@@ -53,8 +53,8 @@ func warnOfFilesInHome(p *preparation) error {
 	}
 	return errors.Join(err, p.appendLog("WARN", "Output not retained: cleanup will delete these files in "+p.dir+
 		" on "+p.cfg.Identity.Host+", which is the driver's work directory and its home directory ~: "+
-		firstNames(saved)+". To retain such files, submit the job with clusterctl submit; see "+
-		" docs/user-guide/job-files.md."))
+		firstNames(saved)+". To retain such files, give the job a --job-dir; see "+
+		"docs/user-guide/job-files.md."))
 }
 
 // sparkWorkFiles are the entries of a driver's work directory that Spark and its libraries create by themselves.

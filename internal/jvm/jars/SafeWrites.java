@@ -42,7 +42,7 @@ public final class SafeWrites extends AbstractFunction1<SparkSessionExtensions, 
    * Enables the classes in a starting driver, and sends their jar to its executors, which may run on workers that lack
    * it. They validate the name of the commit protocol, and run SharedPathsProbe. It can be repeated.
    */
-  public static void install(SparkContext context) {
+  static void install(SparkContext context) {
     enable(context.conf());
     try {
       URI location = SafeWrites.class.getProtectionDomain().getCodeSource().getLocation().toURI();
@@ -58,12 +58,22 @@ public final class SafeWrites extends AbstractFunction1<SparkSessionExtensions, 
     }
   }
 
+  /** Is install for a driver with a team catalog, in which a write to an outdated table would lose rows too. */
+  public static void installForCatalog(SparkContext context) {
+    addExtension(context.conf(), CurrentTables.class);
+    install(context);
+  }
+
+  private static void addExtension(SparkConf conf, Class<?> extension) {
+    String others = conf.get(EXTENSIONS, "").trim();
+    if (!others.contains(extension.getName())) {
+      conf.set(EXTENSIONS, (others.isEmpty() ? "" : others + ",") + extension.getName());
+    }
+  }
+
   /** Selects the classes, unless the user has selected others. It must precede the first SparkSession. */
   public static void enable(SparkConf conf) {
-    String others = conf.get(EXTENSIONS, "").trim();
-    if (!others.contains(SafeWrites.class.getName())) {
-      conf.set(EXTENSIONS, (others.isEmpty() ? "" : others + ",") + SafeWrites.class.getName());
-    }
+    addExtension(conf, SafeWrites.class);
     conf.setIfMissing("spark.sql.sources.commitProtocolClass", Protocol.class.getName());
     boolean hasOwnLogStore = conf.contains("spark.delta.logStore.class") || conf.contains("delta.logStore.class");
     if (!hasOwnLogStore && loadLogStores()) {

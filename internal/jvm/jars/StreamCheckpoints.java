@@ -41,7 +41,8 @@ final class StreamCheckpoints {
       if (earlier != null) {
         throw new IllegalStateException("Checkpoint moved: " + checkpoint.toUri().getPath() + " is new, but an earlier "
             + "run has its checkpoint in " + earlier.place() + ", so this query would repeat its input. "
-            + howToContinue(earlier) + " To start over, run: " + earlier.removal() + "." + MANUAL);
+            + howToContinue(earlier) + " To start over, run: " + earlier.removal() + ". A job with --job-dir "
+            + "NAME keeps its checkpoint in one place." + MANUAL);
       }
       if (current != null) {
         save(current);

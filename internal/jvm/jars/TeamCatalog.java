@@ -69,7 +69,6 @@ public final class TeamCatalog implements SparkPlugin, DriverPlugin {
   private static final String WAREHOUSE = "firesteel.catalog.warehouse";
   private static final String CATALOGS = "FIRESTEEL_CATALOGS";
   private static final String EXTENSIONS = "spark.sql.extensions";
-  private static final String CURRENT_TABLES = "firesteel.CurrentTables";
   private static final String DEFAULT_CATALOG = "spark.sql.defaultCatalog";
   private static final String BY_DEFAULT = "spark.firesteel.service.defaultCatalog";
   /** See teamcatalog.KeptProperty. */
@@ -211,13 +210,8 @@ public final class TeamCatalog implements SparkPlugin, DriverPlugin {
 
   /** Enables SafeWrites, also if the user's own list of plugins has replaced SharedPaths. */
   private static void protectWrites(SparkContext context) {
-    SparkConf conf = context.conf();
-    String others = conf.get(EXTENSIONS, "").trim();
-    if (!others.contains(CURRENT_TABLES)) { // a write to an outdated table loses rows too
-      conf.set(EXTENSIONS, (others.isEmpty() ? "" : others + ",") + CURRENT_TABLES);
-    }
     try { // each embedded jar is compiled by itself
-      Class.forName("firesteel.SafeWrites").getMethod("install", SparkContext.class).invoke(null, context);
+      Class.forName("firesteel.SafeWrites").getMethod("installForCatalog", SparkContext.class).invoke(null, context);
     } catch (ReflectiveOperationException e) {
       throw new IllegalStateException("protection of concurrent writes not enabled", e);
     }
@@ -428,7 +422,7 @@ public final class TeamCatalog implements SparkPlugin, DriverPlugin {
     }
   }
 
-  /** Ignores the jars of an application, which neither Hive nor SafeWrites can load. */
+  /** Ignores the jars of an application, which Hive cannot load. */
   private static boolean hasClass(String name) {
     return ClassLoader.getSystemResource(name.replace('.', '/') + ".class") != null;
   }

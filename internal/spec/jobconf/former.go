@@ -1,6 +1,7 @@
 package jobconf
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/firesteel/firesteel/config"
@@ -24,7 +25,8 @@ func filesForDrivers(s *fsm.State, master *config.Master) bool {
 
 // HadLastingDirs reports whether a schedule with a project has had a lasting directory by default.
 func HadLastingDirs(s *fsm.State, master *config.Master) bool {
-	switch strings.ToLower(strings.TrimSpace(master.FormerLastingJobDir)) {
+	setting := cmp.Or(master.FormerLastingJobDir, s.Settings().Values[config.KeyLastingJobDir])
+	switch strings.ToLower(strings.TrimSpace(setting)) {
 	case "true":
 		return true
 	case "false":

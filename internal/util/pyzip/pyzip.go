@@ -31,7 +31,8 @@ func Write(file, dir string) error {
 	if err != nil {
 		return err
 	}
-	w, prefix := &writer{Writer: zip.NewWriter(f), hidden: newHiddenFiles()}, ""
+	w := &writer{Writer: zip.NewWriter(f), hidden: newHiddenFiles()}
+	prefix := ""
 	if exists(filepath.Join(dir, "__init__.py")) {
 		prefix = filepath.Base(dir) + "/"
 	}

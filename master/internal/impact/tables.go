@@ -18,7 +18,10 @@ func usesStorage(s *fsm.State, w work, r jobconf.Result) bool {
 	_, isListed := s.Catalog(r.Catalog.Name)
 	inDirectory := r.Catalog.Name != "" && !isListed
 	isPrivate := w.needsServer() && r.Catalog.Name == ""
-	return inDirectory || isPrivate || r.Properties[driverspec.ProjectKey] != ""
+	jobDir := r.Properties[driverspec.JobDirKey]
+	isLasting := jobDir != "" || w.dependent.GetKind() == "schedule"
+	hasLastingDir := isLasting && jobDir != driverspec.FreshJobDir
+	return inDirectory || isPrivate || hasLastingDir || r.Properties[driverspec.ProjectKey] != ""
 }
 
 // defaultFileSystem decides where a path without a scheme is, and thereby the tables at such paths.

@@ -12,7 +12,7 @@ func TestSchedulesKeepTheirDirectories(t *testing.T) {
 	t.Parallel()
 	for _, test := range []struct {
 		created          int
-		setting          string
+		setting, stored  string
 		project, connect bool
 		jobDir           string
 		wantDir          string
@@ -25,11 +25,14 @@ func TestSchedulesKeepTheirDirectories(t *testing.T) {
 		{created: 9, project: true, connect: true, wantBase: "server"},
 		{created: 8, project: true, wantDir: "fresh"},
 		{created: 8, project: true, setting: "true"},
+		{created: 8, project: true, stored: "true"},
+		{created: 10, project: true, stored: "false", wantDir: "fresh"},
+		{created: 8, project: true, setting: "true", stored: "false"},
 		{created: 8, project: true, jobDir: "sales", wantDir: "sales"},
 	} {
 		file := properties{}
 		if test.setting != "" {
-			file["spark.firesteel.schedules.lastingJobDir"] = test.setting
+			file[config.KeyLastingJobDir] = test.setting
 		}
 		own := properties{}
 		if test.project {
@@ -42,6 +45,9 @@ func TestSchedulesKeepTheirDirectories(t *testing.T) {
 			own[driverspec.JobDirKey] = test.jobDir
 		}
 		c := newCluster(t, test.created, config.MasterFlags{}, file)
+		if test.stored != "" {
+			c.store(properties{config.KeyLastingJobDir: test.stored})
+		}
 		c.putSchedule("file:/job.py", own, &fsm.FixedCatalog{})
 		c.finishUpgrade()
 		sc, _ := c.State().Schedule(etl)

@@ -42,6 +42,20 @@ func TestUploadsStayInAServersDirectoryWhileAJobUsesThem(t *testing.T) {
 	endThird()
 }
 
+// Workers of different versions read these files of each other's jobs.
+func TestLayoutOfARunningJob(t *testing.T) {
+	t.Parallel()
+	server := Dir{Path: t.TempDir()}
+	_, end := join(t, server.Path, "driver-1", sourceOf(t, files{"in/a": ""}))
+	defer end()
+	_, noLock := os.Stat(server.file(".firesteel-job/runs/driver-1/use.lock"))
+	record, err := os.ReadFile(server.file(".firesteel-job/runs/driver-1/uploads.json"))
+	must(t, errors.Join(noLock, err))
+	if want := `{"in":"directory","in/a":"e3b0c44298fc1c149afbf4c8996fb924"}`; string(record) != want {
+		t.Errorf("record = %s, want %s", record, want)
+	}
+}
+
 func TestUploadReplacesNoStoredFile(t *testing.T) {
 	t.Parallel()
 	server := Dir{Path: t.TempDir(), Lasting: true, Run: "1"}

@@ -130,6 +130,15 @@ assert "Checkpoint moved" in error_of(lambda: load("second", 2))
 load("first", 3)
 assert ids(f"{here}/spark-warehouse/orders") == [0, 1, 2, 3]
 
+# Later releases must find this record of a stream, whose earlier driver has left its checkpoint on another host.
+records = here / "storage/users/ana/@streams"
+record = records / "9ed39e2ea931/any"
+record.parent.mkdir(parents=True)
+record.write_text("checkpoint=/work/state\nbase=/work\nhost=h2\nscript=load.py\nsources=0\nsink=7fa460229783\n")
+context._jvm.System.setProperty("firesteel.streams.dir", str(records))
+context._jvm.System.setProperty("firesteel.streams.script", "load.py")
+assert "/work/state on h2" in error_of(lambda: load("state", 4))
+
 # Executors list the files for VACUUM, and lack the log store's class.
 rows(0, 2).write.format("delta").save(f"{here}/delta")
 assert context._jsc.sc().conf().get("delta.logStore.file.impl") == "firesteel.DeltaOnFiles"

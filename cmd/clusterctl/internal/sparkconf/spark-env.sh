@@ -81,10 +81,14 @@ firesteel_protect_ui() {
 # spark.plugins.defaultList, which takes precedence over a system property. On a cluster with users, the plugin that
 # reads spark.firesteel.catalog is always added, because an application can set that property in its code.
 firesteel_add_plugins() {
-  local cluster=$1 list=spark.plugins.defaultList plugins=firesteel.SharedPaths
+  local cluster=$1
+  local list=spark.plugins.defaultList
+  local plugins=firesteel.SharedPaths
+  local may_select_catalog=$2
+  [[ ! -f $cluster/storage-dir ]] || may_select_catalog=yes
   if [[ -n $3 ]]; then
     list=spark.plugins
-  elif [[ -f $SPARK_CONF_DIR/firesteel/TeamCatalog.class && (-f $cluster/storage-dir || -n $2) ]]; then
+  elif [[ -f $SPARK_CONF_DIR/firesteel/TeamCatalog.class && -n $may_select_catalog ]]; then
     plugins=firesteel.TeamCatalog,$plugins
   fi
   [[ ! -f $SPARK_CONF_DIR/firesteel/SharedPaths.class ]] ||

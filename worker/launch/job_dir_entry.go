@@ -1,0 +1,171 @@
+package launch
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/firesteel/firesteel/internal/spec/driverspec"
+	"github.com/firesteel/firesteel/internal/spec/eventlog"
+	"github.com/firesteel/firesteel/worker/internal/jobdir"
+)
+
+// outsideScriptDir has a script from outside of the project, if the project has a file of its name.
+const outsideScriptDir = "firesteel-script"
+
+// enterJobDir installs a driver's project or its uploads in its job directory, and makes the driver run there.
+func enterJobDir(p *preparation) error {
+	c := &p.command
+	project := c.Get(driverspec.ProjectKey)
+	requested := cmp.Or(c.Get(driverspec.JobDirKey), driverspec.FreshJobDir)
+	if project == "" && !p.driver.spec.HasJobDir && requested == driverspec.FreshJobDir {
+		return nil
+	}
+	isValid := filepath.IsLocal(project) && filepath.Clean(project) != "."
+	if project != "" && !isValid {
+		return fmt.Errorf("invalid %s %q: submit the project again with --project", driverspec.ProjectKey, project)
+	}
+	dir, err := p.chooseJobDir()
+	if err != nil {
+		return fmt.Errorf("job directory not available: %w", err)
+	}
+	source, script, err := p.sourceFor(dir, project)
+	if err != nil {
+		return err
+	}
+	entered, err := p.install(dir, source)
+	if err != nil {
+		return fmt.Errorf("files not installed in %s: %w", dir.Path, err)
+	}
+	p.jobDir = dir.Path
+	if dir.HasHome {
+		p.moveHome(dir.Path)
+	}
+	if err := errors.Join(p.workIn(dir.Dir, source), p.watchHome(dir)); err != nil {
+		return err
+	}
+	if dir.IsOfServer() {
+		return p.shareWithOtherJobs(source, script, entered)
+	}
+	if script != "" {
+		p.userJar = filepath.Join(dir.Path, script)
+	}
+	if project == "" {
+		return p.announceJobDir(driverspec.NoProject, dir.Dir, source)
+	}
+	path := c.Get(driverspec.ProjectPathKey)
+	p.importFrom(dir.Path, path)
+	c.Set(forExecutors+projectNameVariable, project)
+	c.Set(forExecutors+projectPathVariable, path)
+	return errors.Join(p.announceJobDir(project, dir.Dir, source), discard(filepath.Join(p.dir, project)))
+}
+
+// sourceFor returns a driver's project, which may be "", with its script, --files and --archives. script is the path of
+// the script in it, or "" for a jar. A schedule may have a newer script than its project has.
+func (p *preparation) sourceFor(dir jobDir, project string) (source jobdir.Source, script string, err error) {
+	unpacked := filepath.Join(p.dir, project)
+	if project == "" {
+		source = jobdir.NewSource()
+	} else if source, err = jobdir.ReadSource(unpacked); err != nil {
+		return source, "", fmt.Errorf("project not found in spark.archives; submit it again with --project: %w", err)
+	}
+	if err := p.describeProject(&source, project); err != nil {
+		return source, "", err
+	}
+	others, err := os.ReadDir(p.dir)
+	if err != nil {
+		return source, "", err
+	}
+	var added []string
+	for _, e := range others {
+		path := filepath.Join(p.dir, e.Name())
+		target, _ := os.Readlink(path)
+		ofWorker := strings.HasPrefix(e.Name(), ".firesteel") || e.Name() == uploadsDir || isLogName(e.Name()) ||
+			strings.HasPrefix(e.Name(), argumentsPrefix) || e.Name() == eventlog.WorkerDir || path == p.resourcesFile
+		hiddenDir := strings.HasPrefix(e.Name(), ".") && e.IsDir() // the work directory can be the account's home
+		ofProject := path == unpacked || path == p.userJar || path == dir.Path || isBelow(target, dir.Path)
+		if ofWorker || hiddenDir || ofProject {
+			continue
+		}
+		// Only the driver runs a packed environment, whose copy would delay each start.
+		isPacked := e.IsDir() && isEnvironment(path)
+		if isPacked && dir.IsOfServer() {
+			continue
+		} else if isPacked && !dir.Lasting {
+			source.AddLink(e.Name(), path)
+			continue
+		}
+		if err := source.Add(e.Name(), path); err != nil {
+			return source, "", err
+		}
+		added = append(added, e.Name())
+	}
+	if err := p.addToHome(source, added); err != nil {
+		return source, "", err
+	}
+	if !driverspec.IsScript(p.userJar) {
+		return source, "", nil
+	}
+	script = filepath.Base(p.userJar)
+	if dir := p.command.Get(driverspec.ProjectScriptDirKey); filepath.IsLocal(dir) {
+		script = filepath.Join(dir, script)
+	} else if source.Has(script) {
+		script = filepath.Join(outsideScriptDir, script)
+	}
+	err = source.AddScript(script, p.userJar)
+	return source, script, err
+}
+
+func isEnvironment(dir string) bool {
+	_, err := os.Lstat(filepath.Join(dir, "bin", "python"))
+	return err == nil
+}
+
+// workIn makes a job directory the base of relative paths for Spark and Python. The process itself starts
+// in its work directory, so links there let the JVM's options refer to the project's files. See also startIn.
+func (p *preparation) workIn(dir jobdir.Dir, source jobdir.Source) error {
+	for name := range source.Names() {
+		if strings.Contains(name, "/") || isLogName(name) {
+			continue
+		}
+		err := os.Symlink(filepath.Join(dir.Path, name), filepath.Join(p.dir, name))
+		if err != nil && !errors.Is(err, fs.ErrExist) {
+			return err
+		}
+	}
+	if p.builder().systemProperty("user.dir") == "" {
+		p.command.SetOption("user.dir", dir.Path)
+	}
+	python := filepath.Join(p.dir, storagePythonDir)
+	err := errors.Join(p.customizePython(), os.WriteFile(filepath.Join(python, "directory"), []byte(dir.Path), 0o600))
+	if err != nil || !dir.Lasting {
+		return err
+	}
+	return os.WriteFile(filepath.Join(python, "marker"), []byte(dir.Marker(source)), 0o600)
+}
+
+// startIn makes a driver that is not a Python script run in its job directory, since java.io and R ignore user.dir.
+// The new process changes the directory itself, so that a hung mount blocks no other start.
+func (p *preparation) startIn(line CommandLine) CommandLine {
+	if p.jobDir != "" && !strings.HasSuffix(p.userJar, ".py") {
+		line.wrapper = append([]string{"/usr/bin/env", "--chdir=" + p.jobDir}, line.wrapper...)
+	}
+	return line
+}
+
+// announceJobDir tells the executors where the job directory is. Those of a Spark Connect server get a
+// file beside the project's archive, which session_python.sh reads.
+func (p *preparation) announceJobDir(project string, dir jobdir.Dir, source jobdir.Source) error {
+	marker, strayList := dir.Marker(source), dir.StrayList(p.driver.spec.RunID)
+	if p.kind != connectClient {
+		p.command.Set(forExecutors+projectMarkerVariable, marker)
+		p.command.Set(forExecutors+strayListVariable, strayList)
+		return nil
+	}
+	p.markerFile = filepath.Join(p.dir, storagePythonDir, project+".marker")
+	return os.WriteFile(p.markerFile, []byte(marker+"\n"+strayList+"\n"), 0o600)
+}
