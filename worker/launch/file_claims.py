@@ -1,7 +1,7 @@
 """Keeps the jobs in a server's directory from overwriting each other's files. See server_dir.go.
 
-A process claims a file before it overwrites, replaces or deletes it, and holds the claim until it exits. It waits for
-the claims of other jobs. An append or a new file gets its claim without a wait.
+A process claims a file before it writes, replaces or deletes it, and holds the claim until it exits. It waits for the
+claims of other jobs, unless it appends to a log. Its listings omit their uploads.
 
 Claims are locks on one file, so that they end with a lost host and leave nothing behind. Each path has a range of
 bytes, in which each run has one byte. So the processes of one job never wait for each other.
@@ -11,12 +11,16 @@ from __future__ import annotations
 
 import fcntl
 import hashlib
+import io
 import json
 import os
 import struct
 import sys
 import time
+from collections.abc import Callable
 from typing import Any
+
+from firesteel_os_functions import Replacement, Scan
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 # Linux's locks of open file descriptions, which the closing of another descriptor does not release.
@@ -38,6 +42,15 @@ def number(text: str, bits: int) -> int:
     return int.from_bytes(hashlib.sha256(os.fsencode(text)).digest(), "big") % (1 << bits)
 
 
+def read_json(path: str) -> dict[str, Any]:
+    """Returns nothing for the file of a job that is starting or ending."""
+    try:
+        with open(path, "rb") as file:
+            return dict(json.load(file))
+    except (FileNotFoundError, ValueError):
+        return {}
+
+
 def absolute(path: Any, dir_fd: int = -1) -> str:
     base = "" if dir_fd < 0 else os.readlink(f"/proc/self/fd/{dir_fd}")
     return os.path.abspath(os.path.join(base, os.fsdecode(path)))
@@ -54,7 +67,6 @@ class Claims:
         self.locks = os.open(locks, os.O_RDWR | os.O_CREAT, 0o600)
         self.own_byte = 1 + number(plan["run"], RUN_BITS) % ((1 << RUN_BITS) - 2)
         self.claimed: set[str] = set()
-        self.shared: set[str] = set()  # the claims that other jobs may hold too
         self.has_written = False
         for path in plan["uploads"]:
             self.lock(self.name_of(path), fcntl.F_RDLCK)
@@ -96,26 +108,52 @@ class Claims:
                 raise FileInUseError(f"File in use by another job: {name}; {self.plan['remedy']}")
             time.sleep(POLL_SECONDS * (1 + self.own_byte / (1 << RUN_BITS)))  # two waiting jobs must not keep meeting
 
-    def write(self, path: str, overwrites: bool = True) -> None:
+    def write(self, path: str, needs_claim: bool = True) -> None:
         name = self.name_of(path)
         if not name or name.startswith(".firesteel") or "__pycache__" in name:
             return
         if not self.has_written:
             self.has_written = True
             os.close(os.open(os.path.join(HERE, "claimed"), os.O_WRONLY | os.O_CREAT, 0o600))
-        if overwrites:
+        if needs_claim:
             self.claim(name)
-        elif len(self.shared) < MAX_CLAIMS:
-            self.shared.add(name)
-            self.lock(name, fcntl.F_RDLCK)
+
+    def is_foreign(self, path: str) -> bool:
+        """Reports whether a path is that of the script, but has another file."""
+        return bool(self.plan["foreign"]) and self.name_of(path) == self.name_of(self.plan["foreign"])
+
+    def open_code(self, path: str) -> Any:
+        """Lets the processes of multiprocessing run the job's own script."""
+        return open(self.plan["script"] if self.is_foreign(absolute(path)) else path, "rb")
+
+    def uploads_of_others(self, path: Any) -> set[str]:
+        """Returns the names that a listing omits. The manifest lacks a file that the user has stored as well."""
+        if isinstance(path, int) or absolute(path or os.curdir) + "/" not in self.prefixes:
+            return set()
+        state = os.path.join(self.plan["directory"], ".firesteel-job")
+        runs = {run: read_json(os.path.join(state, "runs", run, "uploads.json")) for run in os.listdir(state + "/runs")}
+        installed = read_json(os.path.join(state, "manifest.json")).get("files", {})
+        own = runs.get(self.plan["run"], {})
+        return {name for uploads in runs.values() for name in uploads if name in installed and name not in own}
+
+    def listdir(self, original: Callable[..., Any], path: Any = None) -> Any:
+        hidden = self.uploads_of_others(path)
+        return [name for name in original(path) if os.fsdecode(name) not in hidden]
+
+    def scandir(self, original: Callable[..., Any], path: Any = None) -> Any:
+        hidden = self.uploads_of_others(path)
+        if not hidden:
+            return original(path)
+        return Scan([entry for entry in original(path) if os.fsdecode(entry.name) not in hidden])
 
     def open(self, path: str, flags: int) -> None:
-        is_script = self.plan["foreign"] and self.name_of(path) == self.name_of(self.plan["foreign"])
-        if is_script:
+        # Python tests whether a script is a zip file before it runs it.
+        if self.is_foreign(path) and sys._getframe(2).f_globals.get("__name__") != "zipimport":
             remedy = self.plan["remedy"]
             raise FileInUseError(f"{path} is not this job's script, but another file of that name; {remedy}")
         if flags & (os.O_WRONLY | os.O_RDWR):
-            self.write(path, overwrites=not flags & (os.O_APPEND | os.O_EXCL))
+            is_log = flags & os.O_APPEND and path.endswith(".log")
+            self.write(path, needs_claim=not is_log)
 
     def audit(self, event: str, args: tuple[Any, ...]) -> None:
         if event == "open" and not isinstance(args[0], int):
@@ -126,8 +164,12 @@ class Claims:
         elif event == "os.remove":
             self.write(absolute(args[0], args[1]))
         elif event == "sqlite3.connect" and args[0] not in {"", ":memory:"}:
-            self.write(absolute(args[0]), overwrites=False)  # it has locks of its own
+            self.write(absolute(args[0]))
 
 
-with open(os.path.join(HERE, "claims.json"), "rb") as plan_file:
-    sys.addaudithook(Claims(json.load(plan_file)).audit)
+claims = Claims(read_json(os.path.join(HERE, "claims.json")))
+sys.addaudithook(claims.audit)
+Replacement("listdir", claims.listdir)
+Replacement("scandir", claims.scandir)
+if claims.plan["foreign"]:
+    io.open_code = claims.open_code

@@ -1,9 +1,10 @@
-"""Lets other modules observe the functions of os that raise no audit event."""
+"""Lets other modules observe or change functions of os."""
 
 from __future__ import annotations
 
+import contextlib
 import os
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import Any
 
 
@@ -27,3 +28,22 @@ class Replacement:
 
     def __reduce__(self) -> str:
         return self.__name__
+
+
+class Scan(contextlib.AbstractContextManager):  # type: ignore[type-arg]  # Python 3.8 has no generic one
+    """Is the result of os.scandir."""
+
+    def __init__(self, entries: list[Any]) -> None:
+        self.entries = iter(entries)
+
+    def __iter__(self) -> Iterator[Any]:
+        return self
+
+    def __next__(self) -> Any:
+        return next(self.entries)
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def close(self) -> None:
+        self.entries = iter(())

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/firesteel/firesteel/internal/spec/driverspec"
@@ -86,7 +87,9 @@ func (p *preparation) sourceFor(dir jobDir, project string) (source jobdir.Sourc
 		target, _ := os.Readlink(path)
 		ofWorker := strings.HasPrefix(e.Name(), ".firesteel") || e.Name() == uploadsDir || isLogName(e.Name()) ||
 			strings.HasPrefix(e.Name(), argumentsPrefix) || e.Name() == eventlog.WorkerDir || path == p.resourcesFile
-		hiddenDir := strings.HasPrefix(e.Name(), ".") && e.IsDir() // the work directory can be the account's home
+		// The work directory can be the account's home. The hidden archives of a project are those of its client.
+		isUpload := project == "" && slices.Contains(p.archiveAliases(), e.Name())
+		hiddenDir := strings.HasPrefix(e.Name(), ".") && e.IsDir() && !isUpload
 		ofProject := path == unpacked || path == p.userJar || path == dir.Path || isBelow(target, dir.Path)
 		if ofWorker || hiddenDir || ofProject {
 			continue

@@ -34,13 +34,7 @@ func (p *preparation) addToHome(source jobdir.Source, files []string) error {
 	if !p.runAs.Generated() {
 		return nil
 	}
-	names := slices.Clone(files)
-	for _, archive := range config.SplitList(p.command.Get("spark.archives")) {
-		if _, alias, _ := strings.Cut(archive, "#"); filepath.IsLocal(alias) && isDir(filepath.Join(p.dir, alias)) {
-			names = append(names, filepath.Clean(alias))
-		}
-	}
-	for _, name := range names {
+	for _, name := range slices.Concat(files, p.archiveAliases()) {
 		top, _, _ := strings.Cut(name, "/")
 		if !strings.HasPrefix(name, ".") || strings.HasPrefix(name, ".firesteel") || jobdir.IsCache(top) {
 			continue
@@ -50,6 +44,16 @@ func (p *preparation) addToHome(source jobdir.Source, files []string) error {
 		}
 	}
 	return nil
+}
+
+// archiveAliases returns the paths in the work directory that a driver's archives have named.
+func (p *preparation) archiveAliases() (names []string) {
+	for _, archive := range config.SplitList(p.command.Get("spark.archives")) {
+		if _, alias, _ := strings.Cut(archive, "#"); filepath.IsLocal(alias) && isDir(filepath.Join(p.dir, alias)) {
+			names = append(names, filepath.Clean(alias))
+		}
+	}
+	return names
 }
 
 // joinHome gives an executor the home of its driver, if that is in the job directory.

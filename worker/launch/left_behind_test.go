@@ -94,6 +94,12 @@ print(total(glob.glob("reports/*/*.csv")))`,
 print(sorted(os.listdir("out")))`,
 	`os.path.exists("raw") or Path("raw/2026").mkdir(parents=True) or Path("raw/2026/a.csv").write_text("5")
 print(total(glob.glob("raw/*/*")))`,
+	`print(Path("raw").resolve().name, Path("data/a.csv").resolve().name)`,
+	`def check_parent_directory(): return Path("scratch").is_dir()  # as in pandas
+print(check_parent_directory()); write("scratch/new.txt")`,
+	`import multiprocessing as m
+def renew(path): os.path.exists(path) and os.remove(path); write(path)
+m.get_context("fork").Pool(1).map(renew, ["state.txt"]); print(total(["state.txt"]))`,
 	`write("staging/raw/a"); shutil.rmtree("staging"); print(1)`,
 	`print(pickle.loads(pickle.dumps(os.stat)) is os.stat, shutil.rmtree.avoids_symlink_attacks)`,
 }

@@ -36,6 +36,8 @@ type claimsPlan struct {
 	Run       string `json:"run"`
 	// Uploads are the job's files in the directory, which other jobs must not overwrite.
 	Uploads []string `json:"uploads"`
+	// Script is the path of the job's own copy of its script.
+	Script string `json:"script"`
 	// Foreign is the path of the script if the file there has other content; otherwise it is "".
 	Foreign        string  `json:"foreign"`
 	TimeoutSeconds float64 `json:"timeoutSeconds"`
@@ -46,7 +48,7 @@ type claimsPlan struct {
 // directory, so that jobs with different scripts of one name need not wait for each other.
 func (p *preparation) shareWithOtherJobs(source jobdir.Source, script string, entered jobdir.Entered) error {
 	p.scriptName = filepath.Join(p.jobDir, script)
-	plan := claimsPlan{Directory: p.jobDir, Run: p.driver.spec.RunID, Uploads: []string{},
+	plan := claimsPlan{Directory: p.jobDir, Run: p.driver.spec.RunID, Uploads: []string{}, Script: p.userJar,
 		TimeoutSeconds: otherJobTimeout.Seconds(), Remedy: jobdir.UseOwnDirectory}
 	for _, name := range slices.Sorted(source.Names()) {
 		if name != script && !strings.Contains(name, "/") {

@@ -26,10 +26,10 @@ func prepareInServerDir(t *testing.T, root, run, script string, change func(*pre
 	spec.HasJobDir, spec.HasJobBase = true, true
 	p := preparationOf(t, spec, f.cfg, filepath.Join(f.work, run))
 	p.driver.prep = p
+	scope.Must(t, os.Mkdir(p.dir, 0o700))
 	if change != nil {
 		change(p)
 	}
-	scope.Must(t, os.Mkdir(p.dir, 0o700))
 	return p, p.prepare()
 }
 
@@ -93,6 +93,7 @@ func TestOverlappingJobsDoNotOverwriteEachOthersFiles(t *testing.T) {
 	for name, statement := range map[string]string{
 		"open":   `pathlib.Path(__file__).with_name("tmp").joinpath("scratch").write_text("second")`,
 		"rename": `open("other", "w").close(); os.replace("other", "tmp/scratch")`,
+		"append": `open("tmp/scratch", "a").write("second")`,
 		"rmtree": `shutil.rmtree("tmp")`,
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -128,10 +129,36 @@ func TestScriptOfTheSameNameRunsButDoesNotReadTheOthersCode(t *testing.T) {
 	first := startInServerDir(t, root, "driver-1",
 		"import sys\nprint('sys' in open(__file__).read())\nsys.stdin.read()\nprint('done')")
 	first.expect("True")
-	second := startInServerDir(t, root, "driver-2", "print(__file__)\nopen(__file__)")
+	second := startInServerDir(t, root, "driver-2", `import multiprocessing, os
+if __name__ == "__main__":
+    print(__file__)
+    child = multiprocessing.get_context("spawn").Process(target=print)
+    child.start()
+    child.join()
+    print("exit code", child.exitcode, "of the child")
+    open(__file__)
+`)
 	second.expect(filepath.Join(root, serverDir, "etl.py"))
+	second.expect("exit code 0 of the child")
 	second.expect("is not this job's script")
 	first.finish("done")
+}
+
+func TestListingOmitsTheUploadsOfOtherJobs(t *testing.T) {
+	t.Parallel()
+	root := t.TempDir()
+	start := func(run, upload string) runningClient {
+		const script = "import glob, os, sys\nsys.stdin.read()\n" +
+			"print(glob.glob('*.txt'), [name for name in os.listdir() if name.endswith('.txt')])"
+		p, err := prepareInServerDir(t, root, run, script, func(p *preparation) {
+			workertest.WriteFile(t, filepath.Join(p.dir, upload), "", 0o644)
+		})
+		scope.Must(t, err)
+		return startClient(t, p)
+	}
+	first, second := start("driver-1", "jan.txt"), start("driver-2", "feb.txt")
+	first.finish("['jan.txt'] ['jan.txt']")
+	second.finish("['feb.txt'] ['feb.txt']")
 }
 
 func TestScheduleStaysWithItsFilesIfTheNumberOfHostsChanges(t *testing.T) {

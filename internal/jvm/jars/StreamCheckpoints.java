@@ -73,7 +73,7 @@ final class StreamCheckpoints {
         + "." + MANUAL);
   }
 
-  private static String howToContinue(StreamRecord earlier) {
+  private static String howToContinue(StreamRecord earlier) throws IOException {
     if (earlier != null && !earlier.isInStorage()) {
       return "To continue, copy that directory to the shared storage, and set checkpointLocation to its absolute path.";
     }

@@ -1,5 +1,6 @@
 package firesteel;
 
+import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -58,8 +59,9 @@ final class StreamRecord {
     if (!isLocal || stream.deleteCheckpointOnStop() || System.getProperty(DIRECTORY) == null) {
       return null;
     }
-    Path checkpoint = Paths.get(location.toUri().getPath());
-    Path base = Paths.get(SharedPaths.workingDirectory(conf));
+    Path checkpoint = withoutLinks(location.toUri().getPath());
+    String givenBase = SharedPaths.workingDirectory(conf);
+    Path base = withoutLinks(givenBase);
     boolean isRelative = checkpoint.startsWith(base);
     String host = hostOf(checkpoint);
     if (!isRelative && host.isEmpty()) {
@@ -67,8 +69,8 @@ final class StreamRecord {
     }
     String name = (isRelative ? base.relativize(checkpoint) : checkpoint).toString();
     String script = session.sessionState().conf().getConfString(SCRIPT, System.getProperty(SCRIPT, ""));
-    String sources = digest(withoutBase(sourcesOf(stream.inputQuery()), base));
-    String sink = withoutBase(sinkOf(stream), base);
+    String sources = digest(withoutBase(sourcesOf(stream.inputQuery()), givenBase));
+    String sink = withoutBase(sinkOf(stream), givenBase);
     Path file = Paths.get(System.getProperty(DIRECTORY), digest(name), digest(script + "\n" + sources + "\n" + sink));
     StreamRecord record = new StreamRecord(file);
     record.values.setProperty("checkpoint", checkpoint.toString());
@@ -86,16 +88,21 @@ final class StreamRecord {
     return isOnDisk ? Utils.localHostName() : "";
   }
 
-  private static boolean isInStorage(Path path) {
-    return path.startsWith(Paths.get(System.getProperty(DIRECTORY), "../../..").normalize());
+  /** Python reports its working directory without links, and Spark with them. */
+  private static Path withoutLinks(String path) throws IOException {
+    return new File(path).getCanonicalFile().toPath();
   }
 
-  boolean isInStorage() {
+  private static boolean isInStorage(Path path) throws IOException {
+    return path.startsWith(withoutLinks(Paths.get(System.getProperty(DIRECTORY), "../../..").normalize().toString()));
+  }
+
+  boolean isInStorage() throws IOException {
     return isInStorage(Paths.get(get("checkpoint")));
   }
 
-  private static String withoutBase(String text, Path base) {
-    return text.replaceAll("file:/+", "/").replace(base + "/", "");
+  private static String withoutBase(String text, String base) throws IOException {
+    return text.replaceAll("file:/+", "/").replace(base + "/", "").replace(withoutLinks(base) + "/", "");
   }
 
   private static String digest(String text) {

@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"syscall"
 )
 
@@ -52,7 +53,7 @@ func (d Dir) join(ctx context.Context, s Source) (Entered, error) {
 		err := in.planUpload(name, inUse)
 		switch {
 		case err == nil:
-			own[name] = s.files[name].content
+			own[name] = s.uploadOf(name)
 		case name == s.script:
 			in.result.LacksScript = true
 		default:
@@ -73,20 +74,34 @@ func (d Dir) join(ctx context.Context, s Source) (Entered, error) {
 	return in.result, err
 }
 
+// uploadOf returns the content of an entry. That of an unpacked archive covers all its files, so that two archives
+// are never merged.
+func (s Source) uploadOf(name string) content {
+	own := s.files[name].content
+	isTop := !strings.Contains(strings.TrimPrefix(name, homeDir+"/"), "/")
+	if own != directory || name == homeDir || !isTop {
+		return own
+	}
+	below := Source{files: maps.Clone(s.files)}
+	maps.DeleteFunc(below.files, func(other string, _ sourceFile) bool { return !strings.HasPrefix(other, name+"/") })
+	return content(below.version())
+}
+
 // planUpload decides what happens to one name, or returns why the directory cannot have it.
 func (in *installation) planUpload(name string, inUse uploads) error {
 	wanted := in.source.files[name].content
-	if other, isUsed := inUse[name]; isUsed && other != wanted {
+	if other, isUsed := inUse[name]; isUsed && other != in.source.uploadOf(name) {
 		return fmt.Errorf("%w, and uses another version of %s", ErrInUse, name)
 	}
 	found, err := contentOf(in.file(name))
 	isChangedByJob := in.Files[name].Content == wanted && name != in.source.script
+	isStoredDir := found == directory && in.source.uploadOf(name) != directory && in.Files[name].Content != directory
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		in.toWrite = append(in.toWrite, name)
 	case err != nil:
 		return err
-	case found == wanted:
+	case found == wanted && !isStoredDir:
 	case isChangedByJob:
 		in.result.Diverged = append(in.result.Diverged, name)
 	default:

@@ -33,6 +33,9 @@ func TestUploadsStayInAServersDirectoryWhileAJobUsesThem(t *testing.T) {
 	if _, err := third.Enter(t.Context(), other); !errors.Is(err, ErrInUse) {
 		t.Errorf("error for another version = %v, want %v", err, ErrInUse)
 	}
+	if _, err := third.Enter(t.Context(), sourceOf(t, files{"model/other": "3"})); !errors.Is(err, ErrInUse) {
+		t.Errorf("error for another archive = %v, want %v", err, ErrInUse)
+	}
 	endFirst()
 	expect(t, server, files{"sales.csv": "stored", "same.py": "same", "a.json": "1", "b.json": "2"})
 	endSecond()
@@ -46,12 +49,12 @@ func TestUploadsStayInAServersDirectoryWhileAJobUsesThem(t *testing.T) {
 func TestLayoutOfARunningJob(t *testing.T) {
 	t.Parallel()
 	server := Dir{Path: t.TempDir()}
-	_, end := join(t, server.Path, "driver-1", sourceOf(t, files{"in/a": ""}))
+	_, end := join(t, server.Path, "driver-1", sourceOf(t, files{"a": ""}))
 	defer end()
 	_, noLock := os.Stat(server.file(".firesteel-job/runs/driver-1/use.lock"))
 	record, err := os.ReadFile(server.file(".firesteel-job/runs/driver-1/uploads.json"))
 	must(t, errors.Join(noLock, err))
-	if want := `{"in":"directory","in/a":"e3b0c44298fc1c149afbf4c8996fb924"}`; string(record) != want {
+	if want := `{"a":"e3b0c44298fc1c149afbf4c8996fb924"}`; string(record) != want {
 		t.Errorf("record = %s, want %s", record, want)
 	}
 }
@@ -59,8 +62,11 @@ func TestLayoutOfARunningJob(t *testing.T) {
 func TestUploadReplacesNoStoredFile(t *testing.T) {
 	t.Parallel()
 	server := Dir{Path: t.TempDir(), Lasting: true, Run: "1"}
-	stored := files{"rates.csv": "stored", "job.py": "stored"}
+	stored := files{"rates.csv": "stored", "job.py": "stored", "sales/part-0": "stored"}
 	write(t, server.Path, stored)
+	if _, err := server.Enter(t.Context(), sourceOf(t, files{"sales/part-1": "1"})); err == nil {
+		t.Error("an archive was merged into a stored directory")
+	}
 	_, err := server.Enter(t.Context(), sourceOf(t, files{"new.csv": "1", "rates.csv": "1"}))
 	if err == nil || !strings.Contains(err.Error(), "rates.csv differs from the stored file") {
 		t.Errorf("error = %v, want one that names rates.csv", err)

@@ -7,10 +7,11 @@ import itertools
 import os
 import sys
 import traceback
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
+from types import FrameType
 from typing import Any
 
-from firesteel_os_functions import Replacement
+from firesteel_os_functions import Replacement, Scan
 
 from .files import MissingFiles
 from .verdict import Verdict
@@ -33,29 +34,17 @@ class Entry:
         return self.path
 
 
-class Scan(contextlib.AbstractContextManager):  # type: ignore[type-arg]  # Python 3.8 has no generic one
-    """Is the result of os.scandir."""
-
-    def __init__(self, entries: list[Any]) -> None:
-        self.entries = iter(entries)
-
-    def __iter__(self) -> Iterator[Any]:
-        return self
-
-    def __next__(self) -> Any:
-        return next(self.entries)
-
-    def __exit__(self, *_: object) -> None:
-        self.close()
-
-    def close(self) -> None:
-        self.entries = iter(())
+def callers() -> list[FrameType]:
+    return [frame for frame, _ in itertools.islice(traceback.walk_stack(sys._getframe()), 10)]
 
 
 def is_in_glob() -> bool:
     """Reports whether glob or pathlib is calling. They test the parts of a pattern that have no wildcard."""
-    frames = (frame for frame, _ in itertools.islice(traceback.walk_stack(sys._getframe()), 8))
-    return any(f.f_globals.get("__name__") == "glob" or f.f_code.co_name.endswith("select_from") for f in frames)
+    return any(f.f_globals.get("__name__") == "glob" or f.f_code.co_name.endswith("select_from") for f in callers())
+
+
+def is_called_by(function: str) -> bool:
+    return any(frame.f_code.co_name == function for frame in callers())
 
 
 class Calls:
@@ -79,7 +68,11 @@ class Calls:
             if name in self.listed or is_in_glob():
                 self.listed.add(name)
                 return self.files.status(name)
-            self.verdict.note_use(name)
+            if is_called_by("check_parent_directory"):  # pandas is about to write a file there
+                os.mkdir(path)
+                return original(path, **options)
+            if not is_called_by("realpath"):
+                self.verdict.note_use(name)
             raise
 
     def missing_entries(self, path: Any) -> list[Entry]:

@@ -6,9 +6,13 @@ import atexit
 import contextlib
 import os
 import sys
+import tempfile
 import traceback
 
 from .files import MissingFiles
+
+# How much the parent reads of the names that its children have used.
+MAX_NAMES_BYTES = 1 << 20
 
 
 class FileNotSentError(RuntimeError):
@@ -29,11 +33,16 @@ class Verdict:
         self.process = os.getpid()
         # Where the process has first used each name.
         self.uses: dict[str, traceback.StackSummary] = {}
+        # The forked processes of multiprocessing write the names that they use.
+        self.of_children = tempfile.TemporaryFile(buffering=0)  # noqa: SIM115
         atexit.register(self.fail_at_exit)
 
     def note_use(self, name: str) -> None:
         is_forked = os.getpid() != self.process  # as Spark's tasks are; such a process runs no exit handlers
-        if is_forked and not self.files.is_directory(name):
+        multiprocessing = sys.modules.get("multiprocessing")
+        if is_forked and multiprocessing and multiprocessing.parent_process():
+            self.of_children.write(os.fsencode(name) + b"\0")
+        elif is_forked and not self.files.is_directory(name):
             raise not_sent(name)
         if name not in self.uses:
             self.uses[name] = traceback.extract_stack()
@@ -45,7 +54,8 @@ class Verdict:
         # A library or Spark may have failed for a path from a listing.
         words = str(getattr(sys, "last_value", "")).translate(str.maketrans("'\"[](),:", " " * 8)).split()
         mentioned = [self.files.name_of(word.rstrip(".")) for word in words if "." in word or "/" in word]
-        for name in [*self.uses, *mentioned]:
+        of_children = os.fsdecode(os.pread(self.of_children.fileno(), MAX_NAMES_BYTES, 0)).split("\0")
+        for name in [*self.uses, *of_children, *mentioned]:
             if name and self.files.lacks(name):
                 self.report(name)
                 os._exit(1)  # an exception would not change the exit code
