@@ -43,8 +43,8 @@ def is_in_glob() -> bool:
     return any(f.f_globals.get("__name__") == "glob" or f.f_code.co_name.endswith("select_from") for f in callers())
 
 
-def is_called_by(function: str) -> bool:
-    return any(frame.f_code.co_name == function for frame in callers())
+def is_called_by(*functions: str) -> bool:
+    return any(frame.f_code.co_name in functions for frame in callers())
 
 
 class Calls:
@@ -71,7 +71,7 @@ class Calls:
             if is_called_by("check_parent_directory"):  # pandas is about to write a file there
                 os.mkdir(path)
                 return original(path, **options)
-            if not is_called_by("realpath"):
+            if not is_called_by("realpath", "resolve"):
                 self.verdict.note_use(name)
             raise
 
