@@ -38,7 +38,7 @@ func (t *txn) placeDriver(p DriverPlacement, at int64) bool {
 	d.Resources, d.Started = res, at
 	t.assignDriver(d, w)
 	t.useReservation(w.ID, d.ID)
-	t.claimAccount(w.ID, d.Owner)
+	t.claimAccount(w.ID, d.Owner, d.AppName)
 	t.emit(Event{Kind: DriverPlaced, Driver: d})
 	return true
 }

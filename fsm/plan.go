@@ -110,7 +110,7 @@ func (t *txn) placeExecutor(p ExecutorPlacement, at int64) bool {
 	t.reserve(w, p.Cores, memoryMB, res)
 	t.useReservationOf(w.ID, a.ID, p.Cores, memoryMB)
 	t.noteShuffleUser(w.ID, a)
-	t.claimAccount(w.ID, a.Owner)
+	t.claimAccount(w.ID, a.Owner, a.Name)
 	a = copyApp(a)
 	e := &Executor{
 		AppSeq: a.Seq, AppID: a.ID, ID: a.NextExecID, Profile: p.Profile, WorkerID: w.ID, WorkerHost: w.Host,

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// A worker that cannot switch accounts runs all work under one Unix account, so it may serve only one managed user.
+// A worker that cannot switch accounts runs all work under one Unix account, so it may serve only one user.
 // Processes of one UID can read each other's files wherever they meet, as on shared storage or on a node that has two
 // Slurm jobs. The account, and not the worker, therefore belongs to its first user. Files outlast workers and users,
 // so it never passes to another one.
@@ -92,19 +92,41 @@ func (t *txn) setAccount(w *Worker, reported string) {
 	w.AccountUser = accountUser(t.counters.AccountClaims, w.SharedAccount)
 }
 
-// claimAccount gives the free account of a worker to an owner, if that is a managed user. Other work has the
-// cluster's own secret, which the worker's account can read anyway.
-func (t *txn) claimAccount(workerID, owner string) {
+// resolveUnknownAccount follows the reload of a worker that had not reported its account. It moves the claim on every
+// account to that one, and ends it with the last such worker.
+func (t *txn) resolveUnknownAccount(old, w *Worker) {
+	if old.SharedAccount != unknownAccount || w.SharedAccount == unknownAccount {
+		return
+	}
+	isUnknown := func(other *Worker) bool { return other.State != WorkerDead && other.SharedAccount == unknownAccount }
+	hasOthers := slices.ContainsFunc(list(&t.workers, nil), isUnknown)
+	var claims []AccountClaim
+	for _, c := range t.counters.AccountClaims {
+		moves := c.Account == unknownAccount && w.SharedAccount != ""
+		if !moves || hasOthers {
+			claims = append(claims, c)
+		}
+		moved := AccountClaim{Account: w.SharedAccount, User: c.User}
+		if moves && !slices.Contains(t.counters.AccountClaims, moved) {
+			claims = append(claims, moved)
+		}
+	}
+	t.setAccountClaims(claims)
+}
+
+// claimAccount gives the free account of a worker to the owner of work with a name, which may be empty. Work without an
+// owner has the cluster's own secret, which the worker's account can read anyway. An operator's test job has no files.
+func (t *txn) claimAccount(workerID, owner, name string) {
 	w, ok := t.worker(workerID)
-	if !ok || w.SharedAccount == "" || w.AccountUser != "" {
+	if !ok || w.SharedAccount == "" || w.AccountUser != "" || owner == "" {
 		return
 	}
 	u, managed := t.users.Get([]byte(owner))
-	if !managed {
+	if managed && name == DiagnosticName && u.Role >= RoleOperator {
 		return
 	}
 	claim := AccountClaim{Account: w.SharedAccount, User: owner}
-	if u.Removed > 0 {
+	if managed && u.Removed > 0 {
 		claim.User = NoUser
 	}
 	t.setAccountClaims(append(slices.Clone(t.counters.AccountClaims), claim))
@@ -132,10 +154,13 @@ func (t *txn) setAccountClaims(claims []AccountClaim) {
 	}
 }
 
+// CanSubmit reports whether a user may run work.
+func (u *User) CanSubmit() bool { return u.Removed == 0 && u.Role >= RoleSubmitter }
+
 // raiseSharedAccounts marks the workers that have registered in an earlier format. If the cluster has a single managed
-// user, the files in their accounts are that user's.
+// user who can submit, the files in their accounts are that user's.
 func raiseSharedAccounts(t *txn) {
-	users := slices.DeleteFunc(list(&t.users, nil), func(u *User) bool { return u.Removed > 0 })
+	users := slices.DeleteFunc(list(&t.users, nil), func(u *User) bool { return !u.CanSubmit() })
 	for _, w := range list(&t.workers, nil) {
 		if !w.CannotSeparateUsers() || w.State == WorkerDead {
 			continue
@@ -144,7 +169,7 @@ func raiseSharedAccounts(t *txn) {
 		t.setAccount(w, "")
 		t.putWorker(w)
 		if len(users) == 1 {
-			t.claimAccount(w.ID, users[0].Name)
+			t.claimAccount(w.ID, users[0].Name, "")
 		}
 	}
 }
@@ -157,7 +182,7 @@ type ClaimAccount struct {
 }
 
 func (c *ClaimAccount) apply(t *txn) (any, *Refusal) {
-	t.claimAccount(c.WorkerID, c.User)
+	t.claimAccount(c.WorkerID, c.User, "")
 	return nil, nil
 }
 

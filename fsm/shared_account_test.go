@@ -99,3 +99,33 @@ func TestUpgradeGivesAccountsToTheOnlyUser(t *testing.T) {
 	equal(t, "bob on a worker that has reported its account", h.places("bob", "restarted"), false)
 	equal(t, "ana", h.places("ana", "w1"), true)
 }
+
+func TestReloadLimitsTheClaimOfAnUpgradeToTheWorkersAccount(t *testing.T) {
+	t.Parallel()
+	h := firstFormat(t)
+	h.do(&RaiseFormat{To: LiveFormat}, nil)
+	h.do(addUser("ana", RoleSubmitter, "t1"), nil)
+	h.do(addUser("dashboard", RoleViewer, "t3"), nil)
+	inGeneration := func(n uint32) func(*Worker) { return func(w *Worker) { w.Agent.Generation = n } }
+	h.worker("w1", underAccount("1000"), inGeneration(1))
+	h.do(&RaiseFormat{To: NewestFormat()}, nil)
+	h.do(addUser("bob", RoleSubmitter, "t2"), nil)
+	h.worker("own", underAccount("1001"))
+	equal(t, "bob on another account before the reload", h.places("bob", "own"), false)
+	h.worker("w1", underAccount("1000"), inGeneration(2))
+	equal(t, "bob on another account", h.places("bob", "own"), true)
+	equal(t, "user of the reloaded worker", h.getWorker("w1").AccountUser, "ana")
+}
+
+func TestEveryOwnerClaimsAnAccountExceptWithAnOperatorsTestJob(t *testing.T) {
+	t.Parallel()
+	h := newHarness(t)
+	h.do(addUser("olga", RoleOperator, "t1"), nil)
+	h.worker("w1", underAccount("1000"))
+	h.placeDriver(h.driver(func(d *Driver) {
+		d.Owner = "olga"
+		d.AppName = DiagnosticName
+	}), "w1")
+	equal(t, "a user of the users file", h.places("listed", "w1"), true)
+	equal(t, "another such user", h.places("also-listed", "w1"), false)
+}

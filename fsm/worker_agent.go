@@ -104,6 +104,7 @@ func (t *txn) updateAgent(old, in *Worker) {
 	w.SettingsDigest = clip(in.SettingsDigest)
 	w.DriverLeaseMS = max(old.DriverLeaseMS, in.DriverLeaseMS) // adopted drivers may have the longer one
 	t.putWorker(w)
+	t.resolveUnknownAccount(old, w)
 	event := history.Event{At: in.Registered, Worker: w.ID, Reason: w.Agent.Detail}
 	switch w.Agent.Start {
 	case AgentReloaded:

@@ -45,8 +45,8 @@ var notRetried = map[string]string{
 	"Certificates/Join":          "the key of the joining host is the request ID",
 	"Certificates/Renew":         "it signs the caller's key, and stores nothing",
 	"Admin/SaveSnapshotWithKeys": "it changes only the audit trail, which must show every copy of the keys",
-	"POST /login":                "it sets a cookie",
-	"POST /logout":               "it removes a cookie",
+	"POST /login":                "it signs a session, and stores nothing",
+	"POST /logout":               "a repeated logout changes nothing",
 }
 
 // leavesNoTrace lists the requests that are not in the audit trail, or change nothing in this cluster.

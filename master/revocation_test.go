@@ -104,7 +104,7 @@ func TestRevocationsThatAMasterHasMissed(t *testing.T) {
 	}
 }
 
-// A cookie can reach the programs of users on a master's host.
+// A session is in a browser, so it has fewer rights than its token.
 func TestSessionIsForPagesOnly(t *testing.T) {
 	t.Parallel()
 	g := openGuarded(t)

@@ -186,7 +186,7 @@ groups:
         expr: >-
           sum by (job, reason) ({
             __name__=~"firesteel_waiting_(apps|drivers)",
-            reason=~"no_workers|no_release|no_labels|too_large|workers_unconfirmed|disk_full|driver_unreachable|cores_max_too_small|deadlock|set_aside"
+            reason=~"no_workers|no_release|no_labels|too_large|workers_unconfirmed|disk_full|driver_unreachable|cores_max_too_small|deadlock|set_aside|other_users_account"
           }) > 0
         for: 5m
         labels: {severity: warning}

@@ -21,17 +21,17 @@ func (e *explainer) workersFor(n *fsm.Shape) fit {
 	alive, run, labelled, large, unconfirmed, drained := 0, 0, 0, 0, 0, 0
 	maxCores, maxMemory := 0, 0
 	requested, onlyStock := n.RequestedLabels(), false
-	var unusable *fsm.Worker    // has free capacity for the shape, but gets no work
-	var undrainable *fsm.Worker // could run the shape if it were not drained
-	var lender *fsm.Worker      // would have it without its loans
-	var full []*fsm.Worker      // large enough, but low on disk space
-	var broken []*fsm.Worker    // large enough, but its installation is unusable
-	var foreign *fsm.Worker     // large enough, but serves another user
+	var unusable *fsm.Worker   // has free capacity for the shape, but gets no work
+	var drainedFit *fsm.Worker // could run the shape if it were not drained
+	var lender *fsm.Worker     // would have it without its loans
+	var full []*fsm.Worker     // large enough, but low on disk space
+	var broken []*fsm.Worker   // large enough, but its installation is unusable
+	var foreign *fsm.Worker    // large enough, but serves another user
 	for w := range e.state.Workers() {
 		if w.State == fsm.WorkerDecommissioned && isFeasible(w, n) {
 			drained++
-			if undrainable == nil && w.Kind == fsm.WorkerGo && largeEnough(w, n) {
-				undrainable = w
+			if drainedFit == nil && w.Kind == fsm.WorkerGo && largeEnough(w, n) {
+				drainedFit = w
 			}
 		}
 		if w.State != fsm.WorkerAlive {
@@ -128,8 +128,8 @@ func (e *explainer) workersFor(n *fsm.Shape) fit {
 	} else if drained > 1 {
 		u.Reason += fmt.Sprintf("; %d workers that run it are DECOMMISSIONED", drained)
 	}
-	if undrainable != nil && u.Cause.NeedsOtherWorkers() {
-		u.Advice = "an operator can undrain a worker that fits: clusterctl worker undrain " + undrainable.ID
+	if drainedFit != nil && u.Cause.NeedsOtherWorkers() {
+		u.Advice = "an operator can undrain a worker that fits: clusterctl worker undrain " + drainedFit.ID
 	}
 	return u
 }

@@ -28,7 +28,6 @@ func (r *reader) whoami(token string) string {
 
 func (r *team) manageTokens() {
 	commands := r.block(usersPage, "tokens create").Text
-	r.admin.Output("clusterctl users add alice")
 	var old [2]struct{ ID, Token string }
 	for i := range old { // one to rotate and one to revoke
 		created := r.admin.Output("clusterctl -o json tokens create --role viewer --user dashboard")

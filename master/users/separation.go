@@ -33,7 +33,7 @@ func CheckUpgrade(s *fsm.State, secrets auth.Settings, at int64) error {
 		}
 	}
 	slices.Sort(submitters)
-	problems := []error{checkSharedAccounts(s)}
+	problems := []error{checkSharedAccounts(s, secrets)}
 	for _, user := range slices.Compact(submitters) {
 		if err := CheckSubmitter(s, secrets, user); err != nil {
 			problems = append(problems, fmt.Errorf("%w, or revoke the user's tokens", err))
@@ -43,11 +43,11 @@ func CheckUpgrade(s *fsm.State, secrets auth.Settings, at int64) error {
 }
 
 // checkSharedAccounts returns an error if workers would serve only one of several users.
-func checkSharedAccounts(s *fsm.State) error {
+func checkSharedAccounts(s *fsm.State, secrets auth.Settings) error {
 	const listed = 3
-	users := 0
+	users := secrets.ListedUsers()
 	for u := range s.Users() {
-		if u.Removed == 0 && u.Role >= fsm.RoleSubmitter {
+		if u.CanSubmit() {
 			users++
 		}
 	}

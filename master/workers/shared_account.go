@@ -9,11 +9,15 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// isOnSharedAccount reports whether a user has processes on a worker that does not separate users.
+// isOnSharedAccount reports whether a user has processes on a worker that does not separate users, or owns the
+// account of such a worker that may run some.
 func isOnSharedAccount(s *fsm.State, user string) bool {
 	for w := range s.Workers() {
 		if w.IsolationProblem == "" {
 			continue
+		}
+		if w.AccountUser == user && user != "" && w.State != fsm.WorkerDead {
+			return true
 		}
 		for d := range s.DriversOn(w.ID) {
 			if d.Owner == user {

@@ -61,7 +61,8 @@ func (g *Guard) HTTP(port Port, next http.Handler) http.Handler {
 			return
 		}
 		caller, err := g.callerOfRequest(r, port.Routes, need, credential)
-		if err != nil && need.public { // an old session must not prevent a new login
+		isUncheckedLogout := errors.Is(err, ErrUnchecked) && r.URL.Path == "/logout/" // it would revoke nothing
+		if err != nil && need.public && !isUncheckedLogout {                          // an old session must not prevent a new login
 			caller, err = &Caller{}, nil
 		}
 		if err == nil && !need.allows(caller) {

@@ -2,7 +2,10 @@ package access
 
 import (
 	"context"
+	"crypto/sha256"
+	"errors"
 	"fmt"
+	"sync/atomic"
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
@@ -10,22 +13,37 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// Remote finds out whom tokens and sessions belong to by asking a master. Workers use it. It caches
-// nothing, so that a revocation takes effect at once.
+// Remote finds out whom tokens and sessions belong to by asking a master. Workers use it. It asks for
+// each request, so that a revocation takes effect at once.
 type Remote struct {
 	// Ask has a master identify a credential.
 	Ask func(ctx context.Context, r *clusterpb.IdentifyRequest) (*clusterpb.Person, error)
+
+	// viewer is the digest of the last token with the role viewer. While no master responds, that can still read
+	// the metrics, which report the outage.
+	viewer atomic.Pointer[[sha256.Size]byte]
 }
 
 // Identify implements Deps.Identify.
 func (m *Remote) Identify(ctx context.Context, credential string) (*Caller, error) {
 	p, err := m.ask(ctx, credential, "", "")
+	digest := sha256.Sum256([]byte(credential))
+	last := m.viewer.Load()
+	isLastViewer := last != nil && *last == digest
+	if isLastViewer && errors.Is(err, ErrUnchecked) {
+		return &Caller{Role: fsm.RoleViewer, credential: credential}, nil
+	} else if isLastViewer && err != nil {
+		m.viewer.CompareAndSwap(last, nil)
+	}
 	if err != nil {
 		return nil, err
 	}
 	role, err := fsm.ParseRole(p.GetRole())
 	if err != nil {
 		return nil, err
+	}
+	if role == fsm.RoleViewer && !isSession(credential) && !p.GetHidden() {
+		m.viewer.Store(&digest)
 	}
 	return &Caller{Role: role, User: p.GetUser(), Groups: p.GetGroups(), readsAll: !p.GetRestricted(),
 		hidden: p.GetHidden(), credential: credential}, nil

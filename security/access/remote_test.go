@@ -87,3 +87,28 @@ func TestWorkerKnowsOfARevocationAtOnce(t *testing.T) {
 	}
 	check(app, failure)
 }
+
+func TestOnlyTheLastViewerReadsMetricsWithoutAMaster(t *testing.T) {
+	t.Parallel()
+	var failure error
+	r := Remote{Ask: func(_ context.Context, q *clusterpb.IdentifyRequest) (*clusterpb.Person, error) {
+		return &clusterpb.Person{Role: q.GetCredential(), Restricted: true}, failure
+	}}
+	accepts := func(token string) bool {
+		caller, err := r.Identify(t.Context(), token)
+		return err == nil && caller.Role.String() == token
+	}
+	if !accepts("viewer") || !accepts("operator") {
+		t.Fatal("a valid token was rejected")
+	}
+	failure = status.Error(codes.Unavailable, "no master")
+	if !accepts("viewer") || accepts("operator") {
+		t.Error("without a master, want only the viewer accepted")
+	}
+	for _, code := range []codes.Code{codes.Unauthenticated, codes.Unavailable} {
+		failure = status.Error(code, "")
+		if accepts("viewer") {
+			t.Errorf("a revoked token was accepted with %s", code)
+		}
+	}
+}

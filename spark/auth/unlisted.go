@@ -45,3 +45,17 @@ func bareName(name string) string {
 		return -1
 	}, norm.NFKD.String(name))
 }
+
+// ListedUsers returns the number of users in the users file.
+func (s Settings) ListedUsers() int {
+	if s.Users == nil {
+		return 0
+	}
+	users := map[string]bool{}
+	for _, listed := range s.Users.secrets.Current() {
+		if listed.User != "" {
+			users[listed.User] = true
+		}
+	}
+	return len(users)
+}

@@ -34,7 +34,7 @@ func handOverFiles(p *preparation) error {
 	root, runAs := p.cfg.CurrentStorage(), p.runAs
 	dir := filepath.Join(root, former.Dir)
 	needed, _ := mountcall.Get(p.ctx, root, handOverProbeTimeout,
-		func() (bool, error) { return storagedir.NeedsHandOver(dir, runAs), nil })
+		func() (bool, error) { return storagedir.NeedsHandOver(dir, runAs, former.InUse), nil })
 	if !needed { // also if the storage hangs: not every process uses it
 		return nil
 	}

@@ -51,6 +51,7 @@ func startClient(t *testing.T, p *preparation) runningClient {
 	stdout, errOut := cmd.StdoutPipe()
 	cmd.Stderr = cmd.Stdout
 	scope.Must(t, errors.Join(errIn, errOut, cmd.Start()))
+	t.Cleanup(func() { _ = cmd.Wait() }) // a script may be meant to fail
 	return runningClient{t: t, cmd: cmd, stdin: stdin, lines: bufio.NewScanner(stdout)}
 }
 

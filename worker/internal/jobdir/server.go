@@ -95,7 +95,8 @@ func (in *installation) planUpload(name string, inUse uploads) error {
 	}
 	found, err := contentOf(in.file(name))
 	isChangedByJob := in.Files[name].Content == wanted && name != in.source.script
-	isStoredDir := found == directory && in.source.uploadOf(name) != directory && in.Files[name].Content != directory
+	isArchive := wanted == directory && in.source.uploadOf(name) != directory
+	isStoredDir := isArchive && in.Files[name].Content != directory
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		in.toWrite = append(in.toWrite, name)

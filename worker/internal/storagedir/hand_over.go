@@ -17,7 +17,7 @@ import (
 // inUse is set if the user still has processes under that former account. The files then stay accessible to its group,
 // and a later call hands over what those processes have written since.
 func HandOver(dir string, to *account.Account, inUse bool) error {
-	if !NeedsHandOver(dir, to) {
+	if !NeedsHandOver(dir, to, inUse) {
 		return nil
 	}
 	h := handOver{to: to, inUse: inUse}
@@ -33,12 +33,12 @@ func HandOver(dir string, to *account.Account, inUse bool) error {
 }
 
 // NeedsHandOver reports whether HandOver has work to do. A worker of root has never run a user's work itself.
-func NeedsHandOver(dir string, to *account.Account) bool {
+func NeedsHandOver(dir string, to *account.Account, inUse bool) bool {
 	if to == nil || os.Geteuid() == 0 {
 		return false
 	}
 	info, err := os.Lstat(dir)
-	return err == nil && info.IsDir() && handOver{to: to}.applies(info)
+	return err == nil && info.IsDir() && handOver{to: to, inUse: inUse}.applies(info)
 }
 
 type handOver struct {
@@ -46,11 +46,12 @@ type handOver struct {
 	inUse bool
 }
 
-// applies reports whether a file belongs to the former account, or is still shared with it.
+// applies reports whether a file belongs to the former account, or is shared with it for no reason.
 func (h handOver) applies(info fs.FileInfo) bool {
 	st := info.Sys().(*syscall.Stat_t)
 	stillShared := h.to.Generated() && st.Uid == h.to.UID && int(st.Gid) == os.Getegid()
-	return int(st.Uid) == os.Geteuid() || stillShared
+	isLeftShared := stillShared && !h.inUse
+	return int(st.Uid) == os.Geteuid() || isLeftShared
 }
 
 // tree changes the directory itself last, since that marks the work as done.

@@ -10,7 +10,7 @@
 
 {{- /* "true" if the workers switch accounts: unless isolation is off, or the values choose the pods' user. */}}
 {{- define "firesteel.switchesAccounts" -}}
-{{- $choosesUser := regexMatch "\"runAs(User|NonRoot)\":" (toJson (list .Values.podSecurityContext .Values.workers.patch)) }}
+{{- $choosesUser := regexMatch "\"runAs(User\":[1-9]|NonRoot\":true)" (toJson (list .Values.podSecurityContext .Values.workers.patch)) }}
 {{- $isOff := eq (include "firesteel.isolateUsers" .) "false" }}
 {{- not (or $choosesUser $isOff) }}
 {{- end }}
