@@ -92,8 +92,8 @@ func (t *txn) setAccount(w *Worker, reported string) {
 	w.AccountUser = accountUser(t.counters.AccountClaims, w.SharedAccount)
 }
 
-// resolveUnknownAccount follows the reload of a worker that had not reported its account. It moves the claim on every
-// account to that one, and ends it with the last such worker.
+// resolveUnknownAccount follows the reload or restart of a worker that had not reported its account. It moves the
+// claim on every account to that one, and ends it with the last such worker.
 func (t *txn) resolveUnknownAccount(old, w *Worker) {
 	if old.SharedAccount != unknownAccount || w.SharedAccount == unknownAccount {
 		return
@@ -162,7 +162,7 @@ func (u *User) CanSubmit() bool { return u.Removed == 0 && u.Role >= RoleSubmitt
 func raiseSharedAccounts(t *txn) {
 	users := slices.DeleteFunc(list(&t.users, nil), func(u *User) bool { return !u.CanSubmit() })
 	for _, w := range list(&t.workers, nil) {
-		if !w.CannotSeparateUsers() || w.State == WorkerDead {
+		if !w.CannotSeparateUsers() { // the files of a dead worker count too
 			continue
 		}
 		w = copyWorker(w)

@@ -114,6 +114,9 @@ func (c *RegisterWorker) apply(t *txn) (any, *Refusal) {
 	t.setAccount(w, in.SharedAccount)
 	t.joinPool(w)
 	t.putWorker(w)
+	if old != nil {
+		t.resolveUnknownAccount(old, w)
+	}
 	if !c.PreviousMayRun {
 		t.releaseFromPrevious(w, in.Registered)
 	}

@@ -137,7 +137,7 @@ func (c firesteelCommands) Hello() *clusterpb.Hello {
 		Cores: int32(w.config.Cores), MemoryMb: workerMemory, SeenTerm: w.terms.Highest(),
 		Homes: []*clusterpb.SparkHome{{Version: version, Build: releases.Label(w.config.Table.Build(), version)},
 			{Version: version, Build: releases.AnySpark}},
-		Executors: slices.Collect(maps.Values(w.executors)), ExactFileTimes: true,
+		Executors: slices.Collect(maps.Values(w.executors)), ExactFileTimes: true, GivesJobDirs: true,
 	}
 }
 

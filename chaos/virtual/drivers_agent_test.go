@@ -122,7 +122,7 @@ func (a *driverAgent) Hello() *clusterpb.Hello {
 		Id: a.id, Incarnation: a.incarnation, Host: a.addr, Port: a.port, Cores: a.f.settings.cores, MemoryMb: 4096,
 		Homes: []*clusterpb.SparkHome{{Build: build}}, SeenTerm: a.terms.Highest(),
 		DriverLeaseMs: a.f.settings.promise().Milliseconds(), Agent: a.info,
-		ExactFileTimes: true, Executors: a.listExecutors(),
+		ExactFileTimes: true, GivesJobDirs: true, Executors: a.listExecutors(),
 	}
 	a.f.mu.Lock()
 	for _, run := range a.earlierExits {

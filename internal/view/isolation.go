@@ -32,7 +32,8 @@ func IsolationWarning(s *fsm.State) string {
 	} else if count > listed {
 		problems = append(problems, fmt.Sprintf("and %d more", count-listed))
 	}
-	consequence := "so only one user can run work there"
+	consequence := "so only one user can run work there: the first who does takes over its account, with the " +
+		"files that the administrator has saved"
 	if mixesUsers {
 		consequence = "so users can read each other's files and secrets there"
 	}

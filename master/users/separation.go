@@ -56,7 +56,7 @@ func checkSharedAccounts(s *fsm.State, secrets auth.Settings) error {
 	}
 	var workers []string
 	for w := range s.Workers() {
-		if w.CannotSeparateUsers() && w.State != fsm.WorkerDead && len(workers) < listed {
+		if w.CannotSeparateUsers() && len(workers) < listed {
 			workers = append(workers, w.ID+": "+w.IsolationProblem)
 		}
 	}
@@ -64,7 +64,7 @@ func checkSharedAccounts(s *fsm.State, secrets auth.Settings) error {
 		return nil
 	}
 	return fmt.Errorf("workers that cannot isolate users would serve only one of the %d users (%s): correct the "+
-		"cause, stop these workers, or let the users share their account with "+
+		"cause, or let the users share their account with "+
 		"spark.firesteel.worker.isolateUsers=false", users, strings.Join(workers, "; "))
 }
 

@@ -49,7 +49,8 @@ func (m *Manager) claimForStorage(ctx context.Context, workerID, user string, c 
 	}
 	if ok && !w.Serves(user) {
 		return status.Errorf(codes.FailedPrecondition, "worker %s cannot switch Unix accounts, and its account "+
-			"belongs to another user: ask an administrator for a worker that can isolate users", workerID)
+			"belongs to another user: ask an administrator for a worker that can isolate users, or to share this one "+
+			"with spark.firesteel.worker.isolateUsers=false", workerID)
 	}
 	return nil
 }

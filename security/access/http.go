@@ -61,8 +61,9 @@ func (g *Guard) HTTP(port Port, next http.Handler) http.Handler {
 			return
 		}
 		caller, err := g.callerOfRequest(r, port.Routes, need, credential)
-		isUncheckedLogout := errors.Is(err, ErrUnchecked) && r.URL.Path == "/logout/" // it would revoke nothing
-		if err != nil && need.public && !isUncheckedLogout {                          // an old session must not prevent a new login
+		// An old session must not prevent a new login. A logout without its session would revoke nothing.
+		isUncheckedLogout := errors.Is(err, ErrUnchecked) && r.URL.Path == "/logout/"
+		if err != nil && need.public && !isUncheckedLogout {
 			caller, err = &Caller{}, nil
 		}
 		if err == nil && !need.allows(caller) {

@@ -104,7 +104,9 @@ const firesteelSession = (() => {
   addEventListener('click', event => {
     const link = event.target.closest('a[href]')
     const modified = event.ctrlKey || event.metaKey || event.shiftKey || event.altKey
-    if (!session || !link || modified || event.defaultPrevented) return
+    if (!session || !link || event.defaultPrevented) return
+    // The browser's own download would have no session.
+    if (modified && !link.hasAttribute('download')) return
     const url = new URL(link.getAttribute('href'), location.href)
     const isPage = url.href.startsWith(root.href) && !url.href.startsWith(root.href + 'login/')
     if (!isPage || url.hash) return

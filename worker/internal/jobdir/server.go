@@ -106,8 +106,8 @@ func (in *installation) planUpload(name string, inUse uploads) error {
 	case isChangedByJob:
 		in.result.Diverged = append(in.result.Diverged, name)
 	default:
-		return fmt.Errorf("%s differs from the stored file of that name: remove that with clusterctl storage remove, %s",
-			name, UseOwnDirectory)
+		return fmt.Errorf("%s differs from the stored file of that name: remove that with clusterctl storage "+
+			"remove, %s", name, UseOwnDirectory)
 	}
 	return nil
 }
