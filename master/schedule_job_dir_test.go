@@ -17,7 +17,8 @@ func TestUpdateWithoutAuthenticationKeepsTheDirectoryOfASchedule(t *testing.T) {
 	conn, err := patientConn(nil, m.RPCAddr())
 	scope.Must(t, err)
 	defer conn.Close()
-	for project, want := range map[string]string{"project": "ana", "": "bob"} {
+	const want = "ana"
+	for _, project := range []string{"project", ""} {
 		name := "etl" + project
 		for _, put := range []struct{ user, cron string }{{"ana", "0 0 29 2 *"}, {"bob", "0 1 29 2 *"}} {
 			ctx := history.WithOrigin(t.Context(), &history.Origin{User: put.user, Via: history.ViaClusterctl})

@@ -108,13 +108,15 @@ func TestPredictedRejectionsHappen(t *testing.T) {
 func TestStorageDirectoryOfPrivateCatalogsAndWorkers(t *testing.T) {
 	t.Parallel()
 	effects := newImpactSite(t).impactOf("spark.firesteel.storage.dir=/mnt/typo")
-	for name, want := range map[string]string{"eve": "(local) -> /mnt/typo", "w1": "no new Spark work"} {
+	for name, want := range map[string]string{
+		"eve": "(local) -> /mnt/typo", "ana/connect": "(local) -> /mnt/typo", "w1": "no new Spark work",
+	} {
 		if !strings.Contains(effects[name], want) {
 			t.Errorf("effect on %s = %q, want %q", name, effects[name], want)
 		}
 	}
-	if text := effects["ana"] + effects["ana/connect"]; text != "" {
-		t.Errorf("effect on the users of a team catalog = %q, want none", text)
+	if text := effects["ana"]; text != "" {
+		t.Errorf("effect on a notebook with a team catalog = %q, want none", text)
 	}
 }
 

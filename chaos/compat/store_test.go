@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -197,9 +198,13 @@ func (f *fixture) checkListings(v version, listings map[string]any, ignore ...st
 	for command, before := range listings {
 		// The certificate of a daemon is listed once it has reconnected.
 		what := "clusterctl " + command + " of " + v.name + " to show what was stored"
+		changing := slices.Concat(ignore, volatile)
+		if command == "certs list" { // an upgraded daemon renews a certificate that lacks authority.NodeName
+			changing = append(changing, "time")
+		}
 		ctx, cancel := context.WithTimeout(f.ctx, time.Minute)
 		err := client.Poll(ctx, what, func(context.Context) error {
-			return layouttest.Contains(f.listing(v, command), before, append(ignore, volatile...)...)
+			return layouttest.Contains(f.listing(v, command), before, changing...)
 		})
 		if cancel(); err != nil {
 			f.Error(err)

@@ -10,6 +10,7 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/files/schedulefile"
 	"github.com/firesteel/firesteel/internal/spec/dependents"
+	"github.com/firesteel/firesteel/internal/spec/driverspec"
 	"github.com/firesteel/firesteel/internal/util/redact"
 	"github.com/firesteel/firesteel/internal/util/shell"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
@@ -151,6 +152,8 @@ func (r *Reader) schedule(sc *fsm.Schedule, detailed bool) *clusterpb.ScheduleVi
 	v := &clusterpb.ScheduleView{Definition: schedulefile.Definition(sc.Key.Name, sc.Spec), Owner: sc.Key.Owner,
 		State: ScheduleState(r.state, sc), Program: schedulefile.Program(sc.Spec), CreatedMs: sc.Created,
 		LastSuccessMs: sc.LastSuccess, Catalog: catalog.Name, CatalogSource: catalogSource(catalog)}
+	v.JobDir = sc.Spec.Properties[driverspec.JobDirKey]
+	v.PathBase = sc.Spec.Properties[driverspec.PathBaseKey]
 	v.Definition.Driver = nil // its arguments and properties may have passwords
 	times, err := schedulefile.Times(sc.Spec)
 	if err == nil && v.State != SchedulePaused && v.State != ScheduleStopped {
@@ -263,6 +266,9 @@ type Schedule struct {
 	CatalogSource string   `json:"catalogSource"`
 	Args          []string `json:"args"`     // empty in a list, and for those who may not read its logs
 	Warnings      []string `json:"warnings"` // as Args
+	// JobDir and PathBase are the values of spark.firesteel.jobDir and pathBase, or empty for the defaults.
+	JobDir   string `json:"jobDir"`
+	PathBase string `json:"pathBase"`
 	// FailedDue is set after a failure, until a run for this time or a later one has succeeded.
 	FailedDue Time `json:"failedDue"`
 	// Blocked says why no run can start before BlockedUntil, and is empty otherwise.
@@ -300,6 +306,7 @@ func ScheduleOf(v *clusterpb.ScheduleView) Schedule {
 		Next: each(v.GetNextMs(), func(ms int64) Time { return Time(ms) }), Runs: each(v.GetRuns(), runOf),
 		Group: d.GetGroup(), Args: list(v.GetArgs()), Warnings: list(v.GetWarnings()),
 		Catalog: v.GetCatalog(), CatalogSource: v.GetCatalogSource(),
+		JobDir: v.GetJobDir(), PathBase: v.GetPathBase(),
 		FailedDue: Time(v.GetFailedDueMs()), Blocked: v.GetBlocked(), BlockedUntil: Time(v.GetBlockedUntilMs())}
 }
 
@@ -332,6 +339,8 @@ func (s Schedule) Attributes() []Attribute {
 	add("Arguments", strings.Join(each(s.Args, shell.Quote), " "), len(s.Args) > 0)
 	add("Group", s.Group, s.Group != "")
 	add("Catalog", s.catalogText(), s.CatalogSource != "")
+	add("Directory", driverspec.JobDirKey+"="+s.JobDir, s.JobDir != "")
+	add("Path base", driverspec.PathBaseKey+"="+s.PathBase, s.PathBase != "")
 	add("Next", strings.Join(each(s.Next, s.Clock), ", "), len(s.Next) > 0)
 	add("Retries", fmt.Sprintf("%d, the first after %s", s.Retries, span(s.RetryDelayMS)), s.Retries > 0)
 	add("Time limit", span(s.TimeLimitMS), s.TimeLimitMS > 0)

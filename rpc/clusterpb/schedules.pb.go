@@ -177,8 +177,11 @@ type ScheduleView struct {
 	// Why no run can start, and when that ends at the latest (0 if unknown). Both can be set while it is PAUSED too.
 	Blocked        string `protobuf:"bytes,14,opt,name=blocked,proto3" json:"blocked,omitempty"`
 	BlockedUntilMs int64  `protobuf:"varint,15,opt,name=blocked_until_ms,json=blockedUntilMs,proto3" json:"blocked_until_ms,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The values of spark.firesteel.jobDir and spark.firesteel.pathBase in its definition; empty for the defaults.
+	JobDir        string `protobuf:"bytes,16,opt,name=job_dir,json=jobDir,proto3" json:"job_dir,omitempty"`
+	PathBase      string `protobuf:"bytes,17,opt,name=path_base,json=pathBase,proto3" json:"path_base,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ScheduleView) Reset() {
@@ -314,6 +317,20 @@ func (x *ScheduleView) GetBlockedUntilMs() int64 {
 		return x.BlockedUntilMs
 	}
 	return 0
+}
+
+func (x *ScheduleView) GetJobDir() string {
+	if x != nil {
+		return x.JobDir
+	}
+	return ""
+}
+
+func (x *ScheduleView) GetPathBase() string {
+	if x != nil {
+		return x.PathBase
+	}
+	return ""
 }
 
 type ScheduleRunView struct {
@@ -1782,7 +1799,7 @@ const file_rpc_clusterpb_schedules_proto_rawDesc = "" +
 	"\x06notify\x18\b \x03(\tR\x06notify\x12A\n" +
 	"\x06driver\x18\t \x01(\v2).firesteel.cluster.v1.SubmitDriverRequestR\x06driver\x12\x14\n" +
 	"\x05group\x18\n" +
-	" \x01(\tR\x05group\"\x92\x04\n" +
+	" \x01(\tR\x05group\"\xc8\x04\n" +
 	"\fScheduleView\x12H\n" +
 	"\n" +
 	"definition\x18\x01 \x01(\v2(.firesteel.cluster.v1.ScheduleDefinitionR\n" +
@@ -1802,7 +1819,9 @@ const file_rpc_clusterpb_schedules_proto_rawDesc = "" +
 	"\acatalog\x18\f \x01(\tR\acatalog\x12%\n" +
 	"\x0ecatalog_source\x18\r \x01(\tR\rcatalogSource\x12\x18\n" +
 	"\ablocked\x18\x0e \x01(\tR\ablocked\x12(\n" +
-	"\x10blocked_until_ms\x18\x0f \x01(\x03R\x0eblockedUntilMs\"\xae\x02\n" +
+	"\x10blocked_until_ms\x18\x0f \x01(\x03R\x0eblockedUntilMs\x12\x17\n" +
+	"\ajob_dir\x18\x10 \x01(\tR\x06jobDir\x12\x1b\n" +
+	"\tpath_base\x18\x11 \x01(\tR\bpathBase\"\xae\x02\n" +
 	"\x0fScheduleRunView\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x15\n" +
 	"\x06due_ms\x18\x02 \x01(\x03R\x05dueMs\x12\x14\n" +

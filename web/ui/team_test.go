@@ -199,7 +199,7 @@ func TestAServerAppearsOnce(t *testing.T) {
 		}
 	}
 	shows(t, s, "/", "Applications 2Drivers 3Servers 3", "chen/(history) History Server",
-		"churn-model and 1 more driver ana")
+		"churn-model driver ana", "load-rates driver ben")
 	shows(t, s, "/events/", "Server ana/default was submitted", "The application of server ana/default registered. ana",
 		"Application weekly-report registered. ben", "Launched executor 0 of ben/dbt")
 	shows(t, s, "/app/?appId="+c.serverApp, "RUNNING (idle) for 9 min", "Stop server ana/default?")

@@ -111,7 +111,7 @@ func (p *preparation) sourceFor(dir jobDir, project string) (source jobdir.Sourc
 		return source, "", err
 	}
 	if !driverspec.IsScript(p.userJar) {
-		return source, "", nil
+		return source, "", p.addApplicationJar(source, dir)
 	}
 	script = filepath.Base(p.userJar)
 	if dir := p.command.Get(driverspec.ProjectScriptDirKey); filepath.IsLocal(dir) {
@@ -121,6 +121,20 @@ func (p *preparation) sourceFor(dir jobDir, project string) (source jobdir.Sourc
 	}
 	err = source.AddScript(script, p.userJar)
 	return source, script, err
+}
+
+// addApplicationJar lets a JVM find its jar in its working directory, as on stock Spark. A lasting directory gets a
+// copy, because runs that overlap there must have identical entries.
+func (p *preparation) addApplicationJar(source jobdir.Source, dir jobDir) error {
+	name := filepath.Base(p.userJar)
+	switch {
+	case p.userJar == p.dir: // the driver has no jar
+		return nil
+	case dir.Lasting:
+		return source.Add(name, p.userJar)
+	}
+	source.AddLink(name, p.userJar)
+	return nil
 }
 
 func isEnvironment(dir string) bool {

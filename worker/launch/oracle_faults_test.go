@@ -37,6 +37,7 @@ var launchFaults = map[string][]fault{
 	"makeTaskScratch":        {fullDisk},
 	"makeDriverScratch":      {fullDisk},
 	"writeResources":         {fullDisk},
+	"checkOwnJava":           nil,
 	"keepCollector":          nil,
 	"fetchApplication":       slices.Concat(downloads(asResource), uploads(asResource), objects(), []fault{fullDisk}),
 	"localizeUploads":        append(uploads(inList("spark.files")), fullDisk),
