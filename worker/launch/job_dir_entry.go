@@ -128,7 +128,7 @@ func (p *preparation) sourceFor(dir jobDir, project string) (source jobdir.Sourc
 func (p *preparation) addApplicationJar(source jobdir.Source, dir jobDir) error {
 	name := filepath.Base(p.userJar)
 	switch {
-	case p.userJar == p.dir: // the driver has no jar
+	case p.driver.spec.Resource == "":
 		return nil
 	case dir.Lasting:
 		return source.Add(name, p.userJar)
