@@ -206,6 +206,8 @@ func TestAServerAppearsOnce(t *testing.T) {
 	shows(t, s, "/driver/?driverId="+c.server, "READY (idle) for 9 min", "temporary views")
 	shows(t, s, "/queue/?name=etl", "churn-model ana")
 	shows(t, s, "/find/?q=report", "weekly-report application ben")
+	c.submit("ana", "etl", "similar", now-minute, nil, "")
+	shows(t, s, "/", "churn-model and 1 more driver ana", "load-rates driver ben")
 }
 
 // The time of an idle application is not its age, and the time of a pending one excludes its idleness.
