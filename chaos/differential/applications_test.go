@@ -20,7 +20,7 @@ import (
 
 // addedJar matches the class path entry of the paths plugin or the loss reporter, and the colon after it. Spark's
 // entries always follow.
-var addedJar = regexp.MustCompile(`[^:]*/\.firesteel-(paths|loss)\.jar:`)
+var addedJar = regexp.MustCompile(`[^:]*/\.firesteel-(writes|loss)\.jar:`)
 
 // driver is a submission in cluster mode: a REST body, or else the arguments of spark-submit.
 type driver struct {

@@ -26,6 +26,7 @@ var differences = map[string]string{
 	"Temporary files": `: (env TMPDIR|option -Djava\.io\.tmpdir|env SPARK_LOCAL_DIRS): ` +
 		`.* => (\S*(/spark|tmp)-\S+)$`,
 	"Unshared output paths": `: option -Dspark\.plugins\.defaultList: none => firesteel\.SharedPaths$`,
+	"Moved checkpoints":     `: option -Dfiresteel\.streams\.(dir|script): none => `,
 	"Maven packages":        `: option -Divy\.home: none => \S+/\.firesteel-ivy$`,
 	"File modes":            `: mode of stdout: -rw-rw-r-- => -rw-r--r--$`,
 	"File encodings":        `^byte order mark/master web UI: .*\{web\} => .*\{unused\}$`,

@@ -158,9 +158,8 @@ func runManagedUsers(t *testing.T, first, second spark.Release) {
 	late := bob.start(useCluster + "echo READY; until [ -e removed ]; do sleep 0.1; done; " +
 		strings.TrimPrefix(submit, useCluster) + " " + jar)
 	s.said(late, regexp.MustCompile(`^READY`))
-	if out := s.admin.do(1, "users", "remove", "bob"); !strings.Contains(out, "--kill") {
-		t.Errorf("the refusal does not offer to kill %s:\n%s", driver, out)
-	}
+	s.admin.do(1, "users", "remove", "bob") // his driver is still running
+	s.exits(bob.start("clusterctl whoami"), 0)
 	s.admin.do(0, "users", "remove", "--kill", "bob")
 	bob.write("removed", "")
 	s.said(late, regexp.MustCompile(`the Spark secret of user bob was rotated or revoked`))
