@@ -29,7 +29,8 @@ func largeEnough(w *fsm.Worker, n *fsm.Shape) bool {
 
 // couldRun reports whether a worker could run a shape if it were empty and sound. A shape without a build needs none.
 func couldRun(w *fsm.Worker, n *fsm.Shape) bool {
-	return largeEnough(w, n) && w.Accepts(n) && (n.Build == "" || w.Runs(n.Build))
+	hasBuild := n.Build == "" || w.Runs(n.Build)
+	return largeEnough(w, n) && w.Accepts(n) && hasBuild
 }
 
 // wholeShape returns the shape that takes all of a worker.

@@ -45,7 +45,8 @@ func TestCatalogsInClientMode(t *testing.T) {
 		env, _ := u.start(strings.Fields(c.args)...)
 		plugin := strings.Contains(env["SPARK_SUBMIT_OPTS"], "-Dspark.plugins.defaultList=firesteel.TeamCatalog,")
 		wrapped := strings.HasPrefix(env["PATH"], v[confVariable]+"/bin:")
-		if plugin != c.plugin || env[storage.Variable] != c.dir || wrapped != (c.plugin && c.user != "") {
+		wantsWrapper := c.plugin && c.user != ""
+		if plugin != c.plugin || env[storage.Variable] != c.dir || wrapped != wantsWrapper {
 			t.Errorf("%+v: got plugin %t, storage %q, chmod wrapper %t", c, plugin, env[storage.Variable], wrapped)
 		}
 		_, err = os.Stat(filepath.Join(env[confVariable], "firesteel/TeamCatalog.class"))
