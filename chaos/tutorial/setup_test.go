@@ -91,7 +91,7 @@ func TestSetup(t *testing.T) {
 	r.unchanged("m3", join, `firesteel-worker is disabled`)
 	r.checkWebCertificate(r.site.Host("m3"))
 	r.run(r.admin, "curl -sS --cacert /etc/firesteel/ca.crt --oauth2-bearer "+r.find(printed, `(fs-user-\S+)`)+
-		" https://m2:8080/metrics/targets", `:8081"\],"labels":{"__scheme__":"http"}.*:8080"\],.*"https"`)
+		" https://m2:8080/metrics/targets", `^\[{"targets":\[.*:8080",.*:8081"\]}\]`)
 
 	ana := r.site.AddHostWithoutJava("laptop").AddAccount("ana")
 	r.run(r.root("laptop"), "apt install ./firesteel_*.deb") // for clusterctl; TestOwnPython installs the wheel
