@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/catalogs"
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/doctor"
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/exit"
 	"github.com/firesteel/firesteel/cmd/internal/usage"
 	"github.com/firesteel/firesteel/internal/client"
@@ -39,6 +40,8 @@ func catalogCommand() *cli.Command {
 			{
 				Name: "create", Usage: "create a team catalog", ArgsUsage: "NAME", Action: runCatalogCreate,
 				Description: "" +
+					"Without --database, --metastore or --rest, the catalog and its tables are in the group's\n" +
+					"directory in the storage.\n\n" +
 					"With --database, it creates a role and a database called NAME. That needs psql, which must\n" +
 					"connect as a role with CREATEROLE and CREATEDB (PGUSER, PGPASSWORD). For an existing database,\n" +
 					"use --database ROLE@HOST:PORT/DATABASE with --secret CATALOG_PASSWORD. Except for Iceberg, it\n" +
@@ -50,7 +53,7 @@ func catalogCommand() *cli.Command {
 					&cli.StringFlag{Name: "metastore", Usage: "use the Hive metastore at `URI`, thrift://HOST:PORT"},
 					&cli.StringFlag{Name: "rest", Usage: "use the Iceberg REST catalog at `URL`"},
 					&cli.StringFlag{Name: "format", Usage: "`FORMAT` of new tables: delta, iceberg or parquet",
-						DefaultText: "delta; parquet on a file system; iceberg with --rest"},
+						DefaultText: "delta; iceberg with --rest"},
 					&cli.StringFlag{Name: "spark-home", Usage: "`DIR` of the Spark home that creates the schema",
 						DefaultText: "$SPARK_HOME, else pip's PySpark, else that of clusterd setup"}),
 			},
@@ -80,26 +83,42 @@ func runCatalogCreate(c *cli.Context) error {
 	if err := arguments(c, 1, 1, aCatalogName); err != nil {
 		return err
 	}
-	d := catalogs.Definition{Name: c.Args().First(), Database: c.String("database"), Metastore: c.String("metastore"),
-		REST: c.String("rest"), Warehouse: c.String("warehouse"), Format: c.String("format")}
-	properties, warning, err := d.Properties()
-	if err = cmp.Or(teamcatalog.CheckName(d.Name), err); err != nil {
-		return usage.Errorf(c, "%v", err)
-	}
-	change := newCatalogChange(c, &clusterpb.TeamCatalog{Name: d.Name, Group: cmp.Or(c.String("group"), d.Name),
-		Properties: properties})
-	if err := applyCatalogFlags(c, change); err != nil {
+	name := c.Args().First()
+	d := catalogs.Definition{Name: name, Group: cmp.Or(c.String("group"), name), Database: c.String("database"),
+		Metastore: c.String("metastore"), REST: c.String("rest"), Warehouse: c.String("warehouse"),
+		Format: c.String("format")}
+	if _, _, err := newCatalog(c, d); err != nil { // a mistake is reported without a cluster
 		return err
 	}
-	if d.Database != "" {
-		change.AddDatabase(d, func() (string, error) { return oneSparkHome(c) })
-	}
 	return with(c, 1, 1, aCatalogName, func(ctx context.Context, cl *client.Client) error {
+		d, err := d.Complete(ctx, func(ctx context.Context) (catalogs.Workers, error) {
+			return doctor.ExamineSparkWorkers(ctx, cl)
+		})
+		if err != nil {
+			return err
+		}
+		change, warning, err := newCatalog(c, d)
+		if err != nil {
+			return err
+		}
+		if d.Database != "" {
+			change.AddDatabase(d, func() (string, error) { return oneSparkHome(c) })
+		}
 		if warning != "" {
 			change.Warn("%s", warning)
 		}
 		return putCatalog(ctx, c, cl, change, "created", "Check it with clusterctl doctor.")
 	})
+}
+
+// newCatalog returns the change that creates a catalog, and a warning about its warehouse, or "".
+func newCatalog(c *cli.Context, d catalogs.Definition) (change *catalogs.Change, warning string, err error) {
+	properties, warning, err := d.Properties()
+	if err = cmp.Or(teamcatalog.CheckName(d.Name), err); err != nil {
+		return nil, "", usage.Errorf(c, "%v", err)
+	}
+	change = newCatalogChange(c, &clusterpb.TeamCatalog{Name: d.Name, Group: d.Group, Properties: properties})
+	return change, warning, applyCatalogFlags(c, change)
 }
 
 func runCatalogUpdate(c *cli.Context) error {

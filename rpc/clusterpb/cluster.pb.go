@@ -6837,7 +6837,9 @@ type LibraryReport struct {
 	// The host's Spark defaults set spark.io.encryption.enabled.
 	IoEncryption bool `protobuf:"varint,2,opt,name=io_encryption,json=ioEncryption,proto3" json:"io_encryption,omitempty"`
 	// The host's Spark defaults select Comet's shuffle manager.
-	CometShuffle  bool `protobuf:"varint,3,opt,name=comet_shuffle,json=cometShuffle,proto3" json:"comet_shuffle,omitempty"`
+	CometShuffle bool `protobuf:"varint,3,opt,name=comet_shuffle,json=cometShuffle,proto3" json:"comet_shuffle,omitempty"`
+	// The drivers of the host can open a team catalog in a group's directory. Those of 0.9.0 cannot.
+	GroupCatalogs bool `protobuf:"varint,4,opt,name=group_catalogs,json=groupCatalogs,proto3" json:"group_catalogs,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6893,6 +6895,13 @@ func (x *LibraryReport) GetCometShuffle() bool {
 	return false
 }
 
+func (x *LibraryReport) GetGroupCatalogs() bool {
+	if x != nil {
+		return x.GroupCatalogs
+	}
+	return false
+}
+
 // HomeLibraries lists the libraries in a Spark home's jars directory.
 type HomeLibraries struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -6900,9 +6909,11 @@ type HomeLibraries struct {
 	// The version of each library, by the name of its set.
 	Versions map[string]string `protobuf:"bytes,2,rep,name=versions,proto3" json:"versions,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// Mismatched jars and incomplete sets.
-	Problems      []string `protobuf:"bytes,3,rep,name=problems,proto3" json:"problems,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Problems []string `protobuf:"bytes,3,rep,name=problems,proto3" json:"problems,omitempty"`
+	// clusterd setup has installed Delta Lake outside the home, for team catalogs.
+	DeltaForCatalogs bool `protobuf:"varint,4,opt,name=delta_for_catalogs,json=deltaForCatalogs,proto3" json:"delta_for_catalogs,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *HomeLibraries) Reset() {
@@ -6954,6 +6965,13 @@ func (x *HomeLibraries) GetProblems() []string {
 		return x.Problems
 	}
 	return nil
+}
+
+func (x *HomeLibraries) GetDeltaForCatalogs() bool {
+	if x != nil {
+		return x.DeltaForCatalogs
+	}
+	return false
 }
 
 // PortConnections counts the connections of one port of a master.
@@ -8131,15 +8149,17 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\adrivers\x18\x02 \x03(\v2!.firesteel.cluster.v1.OlderDriverR\adrivers\"@\n" +
 	"\vOlderDriver\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12!\n" +
-	"\fservice_kind\x18\x02 \x01(\tR\vserviceKind\"\x94\x01\n" +
+	"\fservice_kind\x18\x02 \x01(\tR\vserviceKind\"\xbb\x01\n" +
 	"\rLibraryReport\x129\n" +
 	"\x05homes\x18\x01 \x03(\v2#.firesteel.cluster.v1.HomeLibrariesR\x05homes\x12#\n" +
 	"\rio_encryption\x18\x02 \x01(\bR\fioEncryption\x12#\n" +
-	"\rcomet_shuffle\x18\x03 \x01(\bR\fcometShuffle\"\xf3\x01\n" +
+	"\rcomet_shuffle\x18\x03 \x01(\bR\fcometShuffle\x12%\n" +
+	"\x0egroup_catalogs\x18\x04 \x01(\bR\rgroupCatalogs\"\xa1\x02\n" +
 	"\rHomeLibraries\x12:\n" +
 	"\x05spark\x18\x01 \x01(\v2$.firesteel.cluster.v1.InstalledSparkR\x05spark\x12M\n" +
 	"\bversions\x18\x02 \x03(\v21.firesteel.cluster.v1.HomeLibraries.VersionsEntryR\bversions\x12\x1a\n" +
-	"\bproblems\x18\x03 \x03(\tR\bproblems\x1a;\n" +
+	"\bproblems\x18\x03 \x03(\tR\bproblems\x12,\n" +
+	"\x12delta_for_catalogs\x18\x04 \x01(\bR\x10deltaForCatalogs\x1a;\n" +
 	"\rVersionsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"l\n" +

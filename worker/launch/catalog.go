@@ -16,6 +16,7 @@ import (
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/jvm/jars"
+	"github.com/firesteel/firesteel/internal/spec/libraries"
 	"github.com/firesteel/firesteel/internal/spec/storage"
 	"github.com/firesteel/firesteel/internal/spec/teamcatalog"
 	"github.com/firesteel/firesteel/worker/internal/mountcall"
@@ -59,6 +60,10 @@ func addCatalogPlugin(p *preparation) error {
 		if err := os.WriteFile(path, config.FormatProperties(file), 0o600); err != nil {
 			return err
 		}
+	}
+	delta := libraries.DeltaIn(libraries.CatalogDir, p.home.Version, p.home.Scala)
+	if len(spec.Catalogs) > 0 && delta != nil {
+		c.SetEnv(libraries.DeltaVariable, strings.Join(delta, ":"))
 	}
 	if p.groupsDir == "" { // otherwise shareGroupFiles has set it
 		c.SetEnv(storage.Variable, p.cfg.StorageDir)

@@ -132,7 +132,7 @@ func TestWaitFailsOnlyIfTheHolderIsPaused(t *testing.T) {
 	holder, waiter := c.client("holder", spark4), c.client("waiter", spark4, "-Dsilence=4000", "-Dreport=8000")
 	holder.do("begin a")
 	waiter.send("insert b")
-	waiter.awaitLog("Waiting for the private catalog " + c.path + ", which is held by holder")
+	waiter.awaitLog("Waiting for the catalog " + c.path + ", which is held by holder")
 	holder.do("commit")
 	waiter.result()
 
@@ -239,7 +239,7 @@ func TestHolderThatLostItsLockCannotWrite(t *testing.T) {
 	next.do("insert c")
 	lost.send("commit")
 	lost.signal(syscall.SIGCONT)
-	lost.awaitLog("Lock of the private catalog lost")
+	lost.awaitLog("Lock of the catalog lost")
 	<-lost.exited
 	next.do("insert d")
 	next.kill()
@@ -250,7 +250,7 @@ func TestInterrupts(t *testing.T) {
 	c := newCatalog(t)
 	canceled, other := c.client("canceled", spark4, "-Dturn=200"), c.client("other", spark4, "-Dturn=200")
 	other.do("begin a")
-	canceled.expect("cancel b", "interrupted while waiting for the private catalog "+c.path+", interrupted=true")
+	canceled.expect("cancel b", "interrupted while waiting for the catalog "+c.path+", interrupted=true")
 	other.do("commit")
 	other.send("write other")
 	if failures := canceled.do("interrupts 200"); failures == "0" {

@@ -11,7 +11,7 @@ import (
 
 // libraries describes the libraries in the Spark homes, and the defaults that concern them.
 func (c *Config) libraries() *clusterpb.LibraryReport {
-	out := &clusterpb.LibraryReport{}
+	out := &clusterpb.LibraryReport{GroupCatalogs: true}
 	for _, home := range c.Homes {
 		versions, problems := libraries.Inspect(filepath.Join(home.GetDir(), "jars"), home.GetVersion(),
 			home.GetScala())
@@ -21,7 +21,9 @@ func (c *Config) libraries() *clusterpb.LibraryReport {
 		for i, problem := range problems {
 			problems[i] = strings.ToValidUTF8(problem, "?")
 		}
-		out.Homes = append(out.Homes, &clusterpb.HomeLibraries{Spark: home, Versions: versions, Problems: problems})
+		hasDelta := libraries.DeltaIn(libraries.CatalogDir, home.GetVersion(), home.GetScala()) != nil
+		out.Homes = append(out.Homes, &clusterpb.HomeLibraries{Spark: home, Versions: versions, Problems: problems,
+			DeltaForCatalogs: hasDelta})
 	}
 	for _, dir := range c.confDirs() {
 		defaults, _ := config.ReadPropertiesFile(filepath.Join(dir, "spark-defaults.conf")) // it is optional

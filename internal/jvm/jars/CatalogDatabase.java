@@ -7,9 +7,11 @@ import static java.nio.file.StandardOpenOption.WRITE;
 
 import java.io.IOException;
 import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -17,10 +19,13 @@ import java.sql.Connection;
 import java.sql.Driver;
 import java.sql.SQLException;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Properties;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The Derby database of a private catalog. Only the holder of its CatalogLock may use it. */
+/** The Derby database of a private catalog or a group's catalog. Only the holder of its CatalogLock may use it. */
 public final class CatalogDatabase {
   /**
    * Takes the place of derby.log, which every server would truncate, and to which every turn would add a kilobyte.
@@ -40,17 +45,23 @@ public final class CatalogDatabase {
     }
   };
 
+  static final String DERBY_DRIVER = "org.apache.derby.jdbc.EmbeddedDriver";
   private static final String URL = "jdbc:derby:";
   private static final String SHUT_DOWN = "08006";
   private static final String NOT_BOOTED = "XJ004";
   private static final String BOOTED_ELSEWHERE = "XSDB6";
   /** The subdirectories with the files that Derby keeps open. */
-  private static final String[] PARTS = {"log", "seg0"};
+  static final String[] PARTS = {"log", "seg0"};
+  /** Derby boots read-only unless it can write its two lock files. */
+  private static final int BOOT_BYTES = 8192;
 
   final Path path;
   private final Properties attributes;
   private final String driverClass;
   private final Runnable onCreation;
+  private final CatalogCopy copy;
+  /** Set if the files that Derby creates lack permissions that the directory gives its group. */
+  private boolean needsSharing;
   private volatile Driver derby;
   private FileChannel derbyLock;
   /** While it is set, derbyLock stays open, because closing it would release the lock of the other descriptor. */
@@ -62,6 +73,7 @@ public final class CatalogDatabase {
     this.attributes = attributes;
     this.driverClass = driverClass;
     this.onCreation = onCreation;
+    copy = new CatalogCopy(path);
     // Derby prefers all other settings of its log to this one.
     System.getProperties().putIfAbsent("derby.stream.error.field", CatalogDatabase.class.getName() + ".LOG");
   }
@@ -73,6 +85,22 @@ public final class CatalogDatabase {
     return derby.connect(URL, request);
   }
 
+  /** Boots a prepared database. */
+  void boot(Properties login) throws SQLException {
+    connect(login).close();
+    shareFiles();
+  }
+
+  private void shareFiles() {
+    try {
+      if (needsSharing) {
+        GroupFiles.shareTree(path);
+      }
+    } catch (IOException e) {
+      System.err.println("Files of the catalog not shared with its group: " + e);
+    }
+  }
+
   private Properties request(Path database, Properties login) {
     Properties request = new Properties();
     request.putAll(login);
@@ -81,8 +109,9 @@ public final class CatalogDatabase {
     return request;
   }
 
-  /** Reports whether no process has booted the database without the CatalogLock. */
+  /** Reports whether no process has booted the database without the CatalogLock. It fails if no process could. */
   boolean isFree() throws IOException {
+    checkStorage();
     try {
       return lockDerbyOut();
     } finally {
@@ -97,6 +126,7 @@ public final class CatalogDatabase {
       Thread.currentThread().setContextClassLoader(loader);
       derby = (Driver) Class.forName(driverClass, true, loader).getConstructor().newInstance();
     }
+    checkStorage();
     try {
       if (!lockDerbyOut()) {
         return false;
@@ -106,11 +136,38 @@ public final class CatalogDatabase {
     } finally {
       letDerbyIn();
     }
+    copy.restoreIfRequested();
     setAsideIfIncomplete(path);
     if (!Files.exists(path) && Boolean.parseBoolean(attributes.getProperty("create"))) {
       create(login);
     }
     return true;
+  }
+
+  /** Writes a file as Derby will, whose own errors would not name the cause. */
+  private void checkStorage() throws IOException {
+    Path probe = path.resolveSibling(path.getFileName() + ".probe");
+    int mode;
+    try {
+      Files.deleteIfExists(probe);
+      mode = GroupFiles.modeOf(Files.write(probe, new byte[BOOT_BYTES]));
+    } catch (IOException e) {
+      throw new IOException("Storage not writable: " + e.getMessage() + ". Even a read of a table writes to the "
+          + "catalog. If the storage is full, free space with clusterctl storage usage and clusterctl storage remove", e);
+    } finally {
+      Files.deleteIfExists(probe);
+    }
+    if (!GroupFiles.isGroupWritable(path.getParent())) {
+      return;
+    }
+    // They would make the files private, or let a crash of this driver corrupt them.
+    System.setProperty("derby.storage.useDefaultFilePermissions", "true");
+    System.setProperty("derby.system.durability", "");
+    needsSharing = (mode & GroupFiles.GROUP_WRITE) == 0;
+    if ((mode & GroupFiles.GROUP_READ) == 0) {
+      throw new IOException("Files not shared: other members could not read the files that this driver creates. Start "
+          + "it with the umask 022 or 007");
+    }
   }
 
   /** Makes an NFS client forget which names it has seen in a directory. */
@@ -139,6 +196,9 @@ public final class CatalogDatabase {
       }
     } catch (NoSuchFileException e) {
       return true;
+    } catch (AccessDeniedException e) { // another member was killed before it had shared the file
+      Files.delete(path.resolve("dbex.lck"));
+      return true;
     } catch (OverlappingFileLockException e) {
       lockedInThisJvm = true;
       throw new IOException("code in this server has opened the database through Derby's own driver", e);
@@ -162,19 +222,25 @@ public final class CatalogDatabase {
    * reach the database when it returns.
    */
   private void replaceFiles() throws IOException {
-    Path copy = path.resolve("firesteel.copy");
+    Path replacement = path.resolve("firesteel.copy");
     for (String part : PARTS) {
       if (!Files.isDirectory(path.resolve(part))) {
         continue;
       }
-      try (Stream<Path> entries = Files.list(path.resolve(part))) {
-        for (Path file : entries.filter(CatalogDatabase::isDerbyFile).toArray(Path[]::new)) {
-          Files.copy(file, copy, REPLACE_EXISTING);
-          sync(copy);
-          Files.move(copy, file, ATOMIC_MOVE);
-        }
+      for (Path file : filesIn(path.resolve(part))) {
+        Files.copy(file, replacement, REPLACE_EXISTING);
+        GroupFiles.share(replacement);
+        sync(replacement);
+        Files.move(replacement, file, ATOMIC_MOVE);
       }
       sync(path.resolve(part));
+    }
+  }
+
+  /** Returns Derby's files in one of PARTS. */
+  static List<Path> filesIn(Path part) throws IOException {
+    try (Stream<Path> entries = Files.list(part)) {
+      return entries.filter(CatalogDatabase::isDerbyFile).collect(Collectors.toList());
     }
   }
 
@@ -182,7 +248,7 @@ public final class CatalogDatabase {
     return file.toString().endsWith(".dat") || file.toString().endsWith(".ctrl");
   }
 
-  private static void sync(Path file) throws IOException {
+  static void sync(Path file) throws IOException {
     try (FileChannel channel = FileChannel.open(file, READ)) {
       channel.force(true);
     }
@@ -208,6 +274,7 @@ public final class CatalogDatabase {
     }
     derby.connect(URL, request(draft, login)).close();
     shutDown(draft, login);
+    GroupFiles.shareTree(draft);
     onCreation.run();
     Files.move(draft, path, ATOMIC_MOVE);
     sync(path.getParent());
@@ -216,6 +283,16 @@ public final class CatalogDatabase {
   /** Returns only if the database is not booted in this JVM any more. */
   void shutDown(Properties login) throws SQLException {
     shutDown(path, login);
+    shareFiles();
+  }
+
+  /** Follows a shutdown. A failure, as on a full disk, leaves the previous copy. */
+  void renewCopy(BooleanSupplier isWanted) {
+    try {
+      copy.renew(isWanted);
+    } catch (IOException | UncheckedIOException e) {
+      System.err.println("Consistent copy of the catalog " + path + " not renewed: " + e);
+    }
   }
 
   private void shutDown(Path database, Properties login) throws SQLException {

@@ -8,10 +8,14 @@ import java.sql.SQLFeatureNotSupportedException;
 import java.util.Properties;
 import java.util.logging.Logger;
 
-/** The JDBC driver through which Hive reaches a private catalog, see CatalogTurns. Hive creates it by its name. */
+/** The JDBC driver through which Hive takes turns at a catalog, see CatalogTurns. Hive creates it by its name. */
 public final class CatalogDriver implements Driver {
-  /** Spark lets Hive create its tables if the URL begins with "jdbc:derby". Derby's own driver rejects this one. */
-  static final String URL = "jdbc:derby-in-turns:private-catalog";
+  /**
+   * Spark lets Hive create its tables if the URL begins with "jdbc:derby". Derby's own driver rejects this one. The path
+   * of a group's catalog follows it; see teamcatalog.InTurnsPrefix.
+   */
+  static final String PREFIX = "jdbc:derby-in-turns:";
+  static final String URL = PREFIX + "private-catalog";
 
   /** Set before the first connection. */
   static volatile CatalogTurns turns;
@@ -23,7 +27,7 @@ public final class CatalogDriver implements Driver {
 
   @Override
   public boolean acceptsURL(String url) {
-    return URL.equals(url) && turns != null;
+    return url.startsWith(PREFIX) && turns != null;
   }
 
   @Override

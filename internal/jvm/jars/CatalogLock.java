@@ -33,6 +33,10 @@ final class CatalogLock {
   private static final long END = 1L << 62;
   /** If the record does not change for this long, the servers with earlier tickets may be paused. */
   private static final long SKIP_MILLIS = 3000;
+  /** The record of an abandoned turn must not change for this long, which shows that its holder has stopped. */
+  private static final long TAKEOVER_MILLIS = 3000;
+  /** A holder that has lost its lock can have one heartbeat under way. This many prove that it has a lock too. */
+  private static final int RIVAL_HEARTBEATS = 3;
   /** Skipped tickets count again after this time, in case their servers only have slow clocks. */
   private static final long FORGIVE_MILLIS = 60_000;
   /** No NFS server lets a lease expire sooner. */
@@ -47,6 +51,8 @@ final class CatalogLock {
 
   private FileChannel channel;
   private FileLock ticket;
+  private FileLock turn;
+  private int changesSinceLock;
   private long skippedBelow = FIRST_TICKET;
   private long skippedAt;
 
@@ -69,15 +75,31 @@ final class CatalogLock {
     return System.nanoTime() / 1_000_000;
   }
 
-  /** Joins the queue, and reports whether this server has the lock now. It does not block. */
+  /** Joins the queue, and reports whether it is this server's turn now. It does not block. */
   synchronized boolean tryAcquire() throws IOException {
     if (channel == null) {
-      if (!Files.isDirectory(lockFile.getParent())) { // NFS can deny the creation of a directory that exists
-        Files.createDirectories(lockFile.getParent());
-      }
+      GroupFiles.createDirectories(lockFile.getParent());
       channel = FileChannel.open(lockFile, CREATE, READ, WRITE);
+      GroupFiles.share(lockFile);
     }
     observe();
+    boolean isLocked = turn != null || tryLock();
+    return isLocked && hasPredecessorStopped();
+  }
+
+  /** A lock proves nothing on a mount whose locks are local to a host. */
+  private boolean hasPredecessorStopped() throws IOException {
+    if (holder().isEmpty() || seen.contains(token)) {
+      return true;
+    }
+    if (changesSinceLock >= RIVAL_HEARTBEATS) {
+      throw new IOException("File locks not shared: " + holder() + " has the same lock, and is still running. Mount "
+          + "the storage so that all hosts share its locks; see docs/user-guide/storage.md#shared-storage");
+    }
+    return silence > TAKEOVER_MILLIS;
+  }
+
+  private boolean tryLock() throws IOException {
     if (ticket == null) {
       ticket = channel.tryLock(FIRST_TICKET + System.currentTimeMillis(), 1, false);
     }
@@ -87,10 +109,13 @@ final class CatalogLock {
     } else if (ticket == null || hasTicketBelow(ticket.position())) {
       return false;
     }
-    if (channel.tryLock(TURN, 1, false) == null) {
+    turn = channel.tryLock(TURN, 1, false);
+    if (turn == null) {
       return false;
     }
     dropTicket();
+    observe();
+    changesSinceLock = 0;
     return true;
   }
 
@@ -104,6 +129,7 @@ final class CatalogLock {
         dropTicket();
       }
       seen = record;
+      changesSinceLock++;
       changedAt = now;
       silence = 0;
     }
@@ -158,6 +184,7 @@ final class CatalogLock {
     confirmedAt = millis();
     channel.write(ByteBuffer.allocate(1), TURN);
     write(name);
+    GroupFiles.share(recordFile);
     claimed = true;
     seen = null;
     return abandoned;
@@ -192,7 +219,7 @@ final class CatalogLock {
   }
 
   private void halt(String evidence) {
-    System.err.println("Lock of the private catalog lost: " + lockFile + " (" + evidence + "). This host was probably "
+    System.err.println("Lock of the catalog lost: " + lockFile + " (" + evidence + "). This host was probably "
         + "cut off from the file server. The server exits, so that it cannot corrupt the catalog.");
     Runtime.getRuntime().halt(1);
   }
@@ -220,10 +247,11 @@ final class CatalogLock {
         write("");
       }
     } catch (IOException e) {
-      System.err.println("Turn at the private catalog not ended cleanly: " + e);
+      System.err.println("Turn at the catalog not ended cleanly: " + e);
     }
     channel = null;
     ticket = null;
+    turn = null;
     claimed = false;
   }
 

@@ -9,9 +9,12 @@ import java.util.IdentityHashMap;
 import java.util.Map;
 import java.util.Properties;
 import java.util.function.BooleanSupplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
- * Lets several servers use one embedded Derby database, which only one JVM at a time can boot.
+ * Lets several servers use one embedded Derby database, which only one JVM at a time can boot. At a group's catalog,
+ * any driver is such a server.
  *
  * <p>In its turn, a server takes the CatalogLock, boots the database, and hands out Derby's own connections. When none
  * is open, and another server is waiting or this one is idle, it shuts the database down and releases the lock. Hive
@@ -23,6 +26,7 @@ final class CatalogTurns {
   static final String THREAD = "firesteel-catalog";
   private static final String STRANGER = "a process that does not take turns, such as a server that Firesteel 0.8.0 "
       + "or earlier has started";
+  private static final Pattern DRIVER_ID = Pattern.compile("driver-\\S+");
   private static final long POLL_MILLIS = 25;
   /** A longer gap between two connections is taken for the end of a statement. */
   private static final long GAP_MILLIS = 100;
@@ -124,7 +128,7 @@ final class CatalogTurns {
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new Unavailable("interrupted while waiting for the private catalog " + database.path, e);
+      throw new Unavailable("interrupted while waiting for the catalog " + database.path, e);
     } finally {
       waiting--;
     }
@@ -157,7 +161,7 @@ final class CatalogTurns {
     }
   }
 
-  /** Spares the next server the recovery of the database. */
+  /** Spares the next server the recovery of the database, and completes the CatalogCopy. */
   private synchronized void exit() {
     exiting = true;
     for (long began = millis(); inTurn && millis() - began < EXIT_MILLIS; ) {
@@ -175,7 +179,7 @@ final class CatalogTurns {
       } catch (SQLException | Unavailable e) {
         fail(e);
       } catch (Throwable e) {
-        fail(new Unavailable("cannot open the private catalog " + database.path + ": " + e, e));
+        fail(new Unavailable("cannot open the catalog " + database.path + ": " + e, e));
       }
       lock.release(false);
       synchronized (this) {
@@ -231,7 +235,7 @@ final class CatalogTurns {
         throw new Unavailable(describeBlock(holder), null);
       } else if (waited > limits.report && !holder.isEmpty() && !reported) {
         reported = true;
-        System.err.println("Waiting for the private catalog " + database.path + ", which is held by " + holder);
+        System.err.println("Waiting for the catalog " + database.path + ", which is held by " + holder);
       }
     }
     return false;
@@ -242,15 +246,17 @@ final class CatalogTurns {
     if (holder.equals(STRANGER)) {
       return problem + STRANGER + ". Find it with clusterctl connect list, and stop it with clusterctl connect stop.";
     }
-    return problem + (holder.isEmpty() ? "another server" : holder) + ", which has not responded for "
-        + lock.silence() / 1000 + " s. It may be paused, or cut off from the storage. Try again, or stop it with "
-        + "clusterctl connect stop. The lock of a lost host remains until it expires on the file server.";
+    Matcher driver = DRIVER_ID.matcher(holder);
+    String remedy = driver.find() ? "run clusterctl driver kill " + driver.group() : "kill it";
+    return problem + (holder.isEmpty() ? "another driver" : holder) + ", which has not responded for "
+        + lock.silence() / 1000 + " s. It may be paused, or cut off from the storage. Try again, or have its owner or "
+        + "an administrator " + remedy + ". The lock of a lost host remains until it expires on the file server.";
   }
 
   /** Reports false if a stranger has booted the database first. */
   private boolean boot() throws SQLException {
     try {
-      database.connect(login).close();
+      database.boot(login);
       return true;
     } catch (SQLException e) {
       if (CatalogDatabase.isBootedElsewhere(e)) {
@@ -303,11 +309,14 @@ final class CatalogTurns {
         }
         database.shutDown(login);
         stuck = false;
+        if (booted) {
+          database.renewCopy(() -> isNeeded() || lock.isWanted());
+        }
         lock.release(true);
         return;
       } catch (Throwable e) {
         if (!stuck) {
-          System.err.println("Private catalog " + database.path + " not shut down, so this server keeps it: " + e);
+          System.err.println("Catalog " + database.path + " not shut down, so this server keeps it: " + e);
         }
         stuck = true;
       }

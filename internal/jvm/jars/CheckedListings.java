@@ -20,7 +20,7 @@ import scala.Option;
 /**
  * Spark's cache of directory listings, with a cheaper refresh: the listing of a local directory stays if its files are
  * unchanged. CurrentTables refreshes a table for each statement, and Spark would list more than 32 partitions with a
- * task for each of them.
+ * task for each of them. Every listing of a table passes through it, so it also reports denied directories.
  */
 final class CheckedListings extends SharedInMemoryCache {
   private CheckedListings(SQLConf conf) {
@@ -72,6 +72,9 @@ final class CheckedListings extends SharedInMemoryCache {
 
     @Override
     public void putLeafFiles(Path path, FileStatus[] files) {
+      if (files.length == 0) {
+        TableLocations.checkEmpty(path.toUri());
+      }
       listings.putLeafFiles(path, files);
       current.add(path);
     }

@@ -1,6 +1,7 @@
 package firesteel;
 
 import java.lang.reflect.Field;
+import java.net.URI;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.hadoop.fs.Path;
@@ -11,6 +12,7 @@ import org.apache.spark.sql.catalyst.QualifiedTableName;
 import org.apache.spark.sql.catalyst.analysis.TableFunctionRegistry;
 import org.apache.spark.sql.catalyst.catalog.CatalogFunction;
 import org.apache.spark.sql.catalyst.catalog.CatalogTable;
+import org.apache.spark.sql.catalyst.catalog.CatalogTableType;
 import org.apache.spark.sql.catalyst.catalog.ExternalCatalog;
 import org.apache.spark.sql.catalyst.catalog.ExternalCatalogWithListener;
 import org.apache.spark.sql.catalyst.catalog.SessionCatalog;
@@ -27,7 +29,8 @@ import scala.runtime.BoxedUnit;
  * Removes a table or a function from the caches of a session if its definition in the catalog has changed.
  *
  * <p>Spark asks the catalog about both for each statement, but then uses what it has cached. No extension runs between
- * those two steps, so this class takes the place of the session's external catalog.
+ * those two steps, so this class takes the place of the session's external catalog. There it also passes the new
+ * locations of tables to TableLocations.
  */
 final class CurrentDefinitions extends ExternalCatalogWithListener {
   private final SparkSession session;
@@ -79,6 +82,30 @@ final class CurrentDefinitions extends ExternalCatalogWithListener {
       catalog.invalidateCachedTable(key);
     }
     return table;
+  }
+
+  @Override
+  public void createTable(CatalogTable table, boolean ignoreIfExists) {
+    boolean isView = table.tableType().equals(CatalogTableType.VIEW());
+    if (!isView && !(ignoreIfExists && tableExists(table.database(), table.identifier().table()))) {
+      URI location = table.storage().locationUri().getOrElse(() -> getDatabase(table.database()).locationUri());
+      checkShared("table " + table.qualifiedName(), location);
+    }
+    super.createTable(table, ignoreIfExists);
+  }
+
+  @Override
+  public void alterTable(CatalogTable table) {
+    Option<URI> location = table.storage().locationUri();
+    Option<URI> previous = super.getTable(table.database(), table.identifier().table()).storage().locationUri();
+    if (location.isDefined() && !location.equals(previous)) {
+      checkShared("table " + table.qualifiedName(), location.get());
+    }
+    super.alterTable(table);
+  }
+
+  private void checkShared(String what, URI location) {
+    TableLocations.checkShared(session.sparkContext().conf(), what, location);
   }
 
   private static boolean isCurrent(LogicalRelation cached, CatalogTable current) {

@@ -4,27 +4,18 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.sql.SQLException;
 import java.util.Properties;
 import java.util.Set;
 import java.util.TreeSet;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.hive.conf.HiveConf;
-import org.apache.spark.internal.config.ConfigEntry;
-import org.apache.spark.sql.hive.HiveUtils$;
-import org.apache.spark.sql.internal.SQLConf$;
 import org.apache.spark.sql.internal.SharedState;
 
 /** Reads the settings of a server's Hive metastore, and connects an embedded one to CatalogTurns. */
 final class PrivateCatalog {
   /** A part of the error that Hive reports if it cannot open its metastore. */
   static final String METASTORE_ERROR = "SessionHiveMetaStoreClient";
-  private static final String URL = "javax.jdo.option.ConnectionURL";
-  private static final String DRIVER = "javax.jdo.option.ConnectionDriverName";
-  private static final String POOL = "datanucleus.connectionPoolingType";
-  private static final String CACHE = "datanucleus.cache.level2.type";
-  private static final String BARRIERS = "spark.sql.hive.metastore.barrierPrefixes";
-  private static final String AWAIT = "spark.firesteel.storage.awaitCatalog";
+  private static final String URL = HiveInTurns.URL;
   private static final String DERBY = "jdbc:derby:";
   private static final String WAREHOUSE_RECORD = ".firesteel-warehouse";
   /** Attributes with which a boot changes the database, or that name files elsewhere. Every turn would repeat them. */
@@ -125,58 +116,17 @@ final class PrivateCatalog {
       }
       return false;
     }
-    String derby = setting(DRIVER, "org.apache.derby.jdbc.EmbeddedDriver");
+    String derby = setting(HiveInTurns.DRIVER, CatalogDatabase.DERBY_DRIVER);
     String server = "server " + driverId + " on " + state.conf().get("spark.driver.host", "an unknown host");
     CatalogDriver.turns = new CatalogTurns(
         new CatalogDatabase(database, attributes, derby, () -> recordWarehouse(warehouse)), server,
         new CatalogTurns.Limits());
-    configureHive();
-    shareDriver();
-    awaitBeforeHiveStarts();
+    HiveInTurns.configureSpark(state.conf());
+    String notice = HiveInTurns.configureHive(state.hadoopConf(), CatalogDriver.URL);
+    if (!notice.isEmpty()) {
+      ServerStorage.tell("", notice + ServerStorage.MANUAL);
+    }
     return true;
-  }
-
-  /** With jars of its own, Hive has a class loader that takes only the listed classes from the server's. */
-  private void shareDriver() {
-    if (!state.conf().get("spark.sql.hive.metastore.jars", "builtin").equals("builtin")) {
-      ConfigEntry<?> shared = HiveUtils$.MODULE$.HIVE_METASTORE_SHARED_PREFIXES();
-      String prefixes = state.conf().get(shared.key(), shared.defaultValueString());
-      state.conf().set(shared.key(), prefixes + ",firesteel.Catalog");
-    }
-  }
-
-  /**
-   * Hive replaces the message of any error during its start, so a client would not learn who holds the catalog. Spark
-   * reads the list BARRIERS just before that start. This adds an empty item to it, whose evaluation waits.
-   */
-  private void awaitBeforeHiveStarts() {
-    SQLConf$.MODULE$.buildConf(AWAIT).internal().stringConf().createWithDefaultFunction(() -> {
-      try {
-        CatalogDriver.turns.awaitAvailable();
-      } catch (SQLException e) {
-        // Hive meets and reports Derby's error too.
-      }
-      return "";
-    });
-    state.conf().set(BARRIERS, state.conf().get(BARRIERS, "") + "${" + AWAIT + "}");
-  }
-
-  /** A pool would keep the turn, and a cache would hide the changes of other servers. */
-  private void configureHive() {
-    Configuration conf = state.hadoopConf();
-    Set<String> ignored = new TreeSet<>(conf.getValByRegex("^datanucleus\\.connectionPool\\.").keySet());
-    for (String key : new String[] {POOL, POOL + ".nontx", CACHE}) {
-      if (!conf.getTrimmed(key, "none").equalsIgnoreCase("none")) {
-        ignored.add(key);
-      }
-      conf.set(key, key.equals(CACHE) ? "none" : "None");
-    }
-    conf.set(URL, CatalogDriver.URL);
-    conf.set(DRIVER, CatalogDriver.class.getName());
-    if (!ignored.isEmpty()) {
-      ServerStorage.tell("", "Settings not applied: " + String.join(", ", ignored) + ". Servers take turns at a "
-          + "private catalog, so it has no connection pool and no cache." + ServerStorage.MANUAL);
-    }
   }
 
   private String firstWarehouse() throws IOException {

@@ -58,8 +58,12 @@ public final class SafeWrites extends AbstractFunction1<SparkSessionExtensions, 
     }
   }
 
-  /** Is install for a driver with a team catalog, in which a write to an outdated table would lose rows too. */
-  public static void installForCatalog(SparkContext context) {
+  /**
+   * Is install for a driver with a team catalog, in which a write to an outdated table would lose rows too.
+   * groupDirectory is the name of the directory of the catalog's group, or "".
+   */
+  public static void installForCatalog(SparkContext context, String groupDirectory) {
+    context.conf().set(TableLocations.GROUP, groupDirectory);
     addExtension(context.conf(), CurrentTables.class);
     install(context);
   }

@@ -80,16 +80,16 @@ public final class TeamCatalog implements SparkPlugin, DriverPlugin {
   private static final String MEMBER_ENDPOINT = "memberEndpoint";
   private static final Pattern BUCKET_KEY = Pattern.compile("spark\\.hadoop\\.(fs\\.s3a\\.bucket\\..+\\.)access\\.key");
   private static final Pattern REFERENCE = Pattern.compile("\\$\\{env\\.(\\w+)\\}");
+  private static final String DELTA = "io.delta.";
   /** Each row has the beginning of a setting's value, a class that it needs, and the library set with that class. */
   private static final String[][] LIBRARIES = {
     {"s3a://", "org.apache.hadoop.fs.s3a.S3AFileSystem", "s3"},
-    {"io.delta.", "io.delta.sql.DeltaSparkSessionExtension", "delta"},
     {"org.apache.iceberg.", "org.apache.iceberg.spark.SparkCatalog", "iceberg"},
     {"jdbc:postgresql:", "org.postgresql.Driver", "postgresql"},
   };
 
   /** A worker sets this variable for every driver that it starts. */
-  private static final boolean CLIENT_MODE = System.getenv("SPARK_DRIVER_LOG_URL_STDOUT") == null;
+  static final boolean CLIENT_MODE = System.getenv("SPARK_DRIVER_LOG_URL_STDOUT") == null;
 
   private static boolean driverRegistered;
 
@@ -152,12 +152,12 @@ public final class TeamCatalog implements SparkPlugin, DriverPlugin {
       hadoop.add(shell);
     }
     if (stored.containsKey(name + "/problem")) {
-      selectStored(name, stored, conf, hadoop);
+      selectStored(name, stored, context, hadoop);
     } else {
       selectDirectory(name, conf, hadoop);
     }
-    protectWrites(context);
-    if (conf.get(EXTENSIONS, "").contains("io.delta.")) {
+    protectWrites(context, stored.getProperty(name + "/groupDirectory", ""));
+    if (conf.get(EXTENSIONS, "").contains(DELTA)) {
       if (!package$.MODULE$.SPARK_VERSION().startsWith("3.")) {
         conf.set(EXTENSIONS, conf.get(EXTENSIONS) + "," + SmallVacuum.class.getName());
       }
@@ -209,9 +209,10 @@ public final class TeamCatalog implements SparkPlugin, DriverPlugin {
   }
 
   /** Enables SafeWrites, also if the user's own list of plugins has replaced SharedPaths. */
-  private static void protectWrites(SparkContext context) {
+  private static void protectWrites(SparkContext context, String groupDirectory) {
     try { // each embedded jar is compiled by itself
-      Class.forName("firesteel.SafeWrites").getMethod("installForCatalog", SparkContext.class).invoke(null, context);
+      Class.forName("firesteel.SafeWrites").getMethod("installForCatalog", SparkContext.class, String.class)
+          .invoke(null, context, groupDirectory);
     } catch (ReflectiveOperationException e) {
       throw new IllegalStateException("protection of concurrent writes not enabled", e);
     }
@@ -244,11 +245,11 @@ public final class TeamCatalog implements SparkPlugin, DriverPlugin {
     }
   }
 
-  private static RuntimeException failure(String message) {
+  static RuntimeException failure(String message) {
     return new IllegalArgumentException(message + ". See docs/reference/catalogs.md.");
   }
 
-  private static void warn(String message) {
+  static void warn(String message) {
     LoggerFactory.getLogger(TeamCatalog.class).warn(message);
   }
 
@@ -309,11 +310,15 @@ public final class TeamCatalog implements SparkPlugin, DriverPlugin {
     return Settings.locatesTables(setting._1()) && !setting._2().trim().isEmpty();
   }
 
-  private static void selectStored(String name, Properties stored, SparkConf conf, List<Configuration> hadoop) {
+  private static void selectStored(String name, Properties stored, SparkContext context, List<Configuration> hadoop) {
+    SparkConf conf = context.conf();
     if (!stored.getProperty(name + "/problem").isEmpty()) {
       throw failure("team catalog " + name + " not available: " + stored.getProperty(name + "/problem"));
     }
     Map<String, String> settings = settings(stored, name);
+    if (needs(settings, DELTA)) { // SafeWrites makes executors load these jars first
+      DeltaJars.provide().forEach(jar -> context.addJar(jar.toURI().toString()));
+    }
     checkLibraries(name, settings);
     if ("hive".equals(settings.get(IMPLEMENTATION))) {
       requireHive(conf);
@@ -362,6 +367,9 @@ public final class TeamCatalog implements SparkPlugin, DriverPlugin {
           + String.join(", ", missing) + ". The cluster gives no secret to a driver in client mode");
     }
     conf.set(PROPERTY, name);
+    if ("hive".equals(settings.get(IMPLEMENTATION))) {
+      GroupCatalog.connect(name, conf, hadoop);
+    }
     if (settings.containsKey(DEFAULT_CATALOG)) {
       IcebergServices.prepare(settings.get(DEFAULT_CATALOG), conf, hadoop.get(0));
     }
@@ -407,10 +415,18 @@ public final class TeamCatalog implements SparkPlugin, DriverPlugin {
     }
   }
 
+  /** Reports whether the value of a setting has some beginning. */
+  private static boolean needs(Map<String, String> settings, String prefix) {
+    return settings.values().stream().anyMatch(value -> value.startsWith(prefix));
+  }
+
   private static void checkLibraries(String name, Map<String, String> settings) {
     List<String> missing = new ArrayList<>();
+    if (needs(settings, DELTA) && !DeltaJars.isLoadable()) {
+      missing.add("delta");
+    }
     for (String[] library : LIBRARIES) {
-      if (settings.values().stream().anyMatch(value -> value.startsWith(library[0])) && !hasClass(library[1])) {
+      if (needs(settings, library[0]) && !hasClass(library[1])) {
         missing.add(library[2]);
       }
     }
@@ -423,7 +439,7 @@ public final class TeamCatalog implements SparkPlugin, DriverPlugin {
   }
 
   /** Ignores the jars of an application, which Hive cannot load. */
-  private static boolean hasClass(String name) {
+  static boolean hasClass(String name) {
     return ClassLoader.getSystemResource(name.replace('.', '/') + ".class") != null;
   }
 

@@ -31,12 +31,16 @@ type Jar struct {
 // TableEntry is the resource that Settings.java reads.
 const TableEntry = "firesteel/settings.txt"
 
+// turns has the classes with which drivers take turns at a Derby database. Private catalogs and those of groups both
+// need them, and each jar is compiled by itself.
+const turns = "CatalogCopy CatalogDatabase CatalogDriver CatalogLock CatalogTurns GroupFiles HiveInTurns"
+
 var (
 	// Canary is the application that clusterctl doctor submits.
 	Canary = Jar{File: "canary.jar", Source: "Canary.java", Class: "Canary"}
 	// Catalog is the Spark plugin that connects a driver to a team catalog.
 	Catalog = Jar{File: "catalog.jar", Source: "TeamCatalog.java", Class: "firesteel.TeamCatalog",
-		Helpers: "IcebergServices Settings SmallVacuum", Table: appconf.Table}
+		Helpers: turns + " DeltaJars GroupCatalog IcebergServices Settings SmallVacuum", Table: appconf.Table}
 	// Connect runs Spark's Connect server on demand.
 	Connect = Jar{File: "connect.jar", Source: "ConnectServer.java", Class: "firesteel.ConnectServer", Spark4: true,
 		Helpers: "FailedStreams PlannerPython SessionPython SessionStates Submission"}
@@ -58,7 +62,7 @@ var (
 	// Storage moves the relative paths of a Connect server to its user's lasting directory, lets it take turns
 	// at its private catalog, and warms up a spare. Its arguments are those of Packages.
 	Storage = Jar{File: "storage.jar", Source: "ServerStorage.java", Class: "firesteel.ServerStorage", Spark4: true,
-		Helpers: "CatalogDatabase CatalogDriver CatalogLock CatalogTurns Checkpoints FileSystemClients HiddenWork " +
+		Helpers: turns + " Checkpoints FileSystemClients HiddenWork " +
 			"JobBase LoadedFiles MemoryFiles PrivateCatalog ProjectCopies Spare WarmUp"}
 	// Training loads the classes that go into a class data archive.
 	Training = Jar{File: "training.jar", Source: "FiresteelTraining.java", Class: "FiresteelTraining"}
@@ -70,7 +74,8 @@ var (
 	Writes = Jar{File: "writes.jar", Source: "SharedPaths.java", Class: "firesteel.SharedPaths",
 		Library: "delta-storage-3.2.0.jar",
 		Helpers: "AbandonedStaging CheckedListings CurrentDefinitions CurrentTables DeltaOnFiles DeltaOnS3 " +
-			"DeniedPaths LocalMaster SafeWrites SharedPathsProbe StageOutput StreamCheckpoints StreamRecord"}
+			"DeniedPaths LocalMaster SafeWrites SharedPathsProbe StageOutput StreamCheckpoints StreamRecord " +
+			"TableLocations"}
 
 	// All lists the jars for the generator and the test.
 	All = []Jar{Canary, Catalog, Connect, HadoopFetch, History, Loan, Loss, Packages, Resolver, Storage,

@@ -4,6 +4,7 @@ package libraries
 
 import (
 	"cmp"
+	"crypto/sha256"
 	_ "embed"
 	"fmt"
 	"slices"
@@ -27,6 +28,15 @@ func (j Jar) Coordinates() string { return j.Group + ":" + j.Artifact + ":" + j.
 
 // File returns the name of the jar in a Spark home.
 func (j Jar) File() string { return j.Artifact + "-" + j.Version + ".jar" }
+
+// Verify returns an error unless some content has the jar's checksum.
+func (j Jar) Verify(content []byte) error {
+	if fmt.Sprintf("%x", sha256.Sum256(content)) != j.SHA256 {
+		return fmt.Errorf("checksum mismatch: the source's %s does not have the SHA-256 %s; use another source",
+			j.File(), j.SHA256)
+	}
+	return nil
+}
 
 // Set is a library and its dependencies, for one feature release of Spark and one Scala version.
 type Set struct {

@@ -5,6 +5,7 @@
 //	users/USER/@jobs/DIR lasting directory of jobs
 //	users/USER/@streams/ where the user's streaming queries have their checkpoints, see StreamRecord.java
 //	groups/GROUP/        files that the members of a group share
+//	groups/GROUP/catalogs/NAME/ metastore_db and warehouse of a team catalog that has no server
 //	catalogs/NAME/       settings and JDBC driver of a team catalog, which only its group can read
 //
 // Users' directories are created by the users' own processes. A worker writes below users/ only with a
@@ -115,6 +116,11 @@ const PartialPrefix = ".firesteel-partial-"
 // ChecksumName returns the name of the checksum that Hadoop stores beside a local file. If only the file
 // is replaced, Spark fails to read it.
 func ChecksumName(name string) string { return "." + name + ".crc" }
+
+// GroupCatalogDir returns the directory of a team catalog that has no server, relative to the storage directory.
+func GroupCatalogDir(group, catalog string) string {
+	return path.Join(GroupDir(group), Catalogs, Name(catalog))
+}
 
 // GroupDir returns the directory of a group, relative to the storage directory.
 func GroupDir(group string) string { return path.Join(Groups, Name(group)) }

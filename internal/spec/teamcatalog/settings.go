@@ -9,6 +9,8 @@ import (
 const (
 	// WarehouseKey is the setting with the warehouse of Spark's own catalog.
 	WarehouseKey = "spark.sql.warehouse.dir"
+	// InTurnsPrefix and a path are the JDBC URL of a Derby database in a group's directory, see GroupCatalog.java.
+	InTurnsPrefix = "jdbc:derby-in-turns:"
 	// BucketPrefix and the name of a bucket begin the S3A settings of that bucket.
 	BucketPrefix = "spark.hadoop.fs.s3a.bucket."
 	// KeyProviders makes S3A use a bucket's keys, and never the worker's own identity.

@@ -5,6 +5,10 @@
 // configuration, and a client-mode driver has no worker. Executors get the values from their
 // driver. The plugin also enables the commit classes of SafeWrites.java, because no setting of
 // Spark or Hadoop keeps two writers of one directory apart.
+//
+// A catalog without a server is a Derby database in its group's directory, at which drivers take
+// turns as at a private catalog (GroupCatalog.java). A metastore daemon would need its own failover,
+// port and authorization, whereas the file system already decides who is a member.
 package teamcatalog
 
 import (
@@ -17,6 +21,7 @@ import (
 
 	"github.com/firesteel/firesteel/internal/spec/appconf"
 	"github.com/firesteel/firesteel/internal/spec/secretref"
+	"github.com/firesteel/firesteel/internal/spec/storage"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 
@@ -131,12 +136,15 @@ func checkProperty(key, value string) error {
 	return nil
 }
 
-// File returns the properties of the file for TeamCatalog.java: NAME/KEY for each setting, NAME/problem, and the
-// default, which may be "".
+// File returns the properties of the file for TeamCatalog.java: NAME/KEY for each setting, NAME/problem,
+// NAME/groupDirectory, and the default, which may be "".
 func File(catalogs []*clusterpb.TeamCatalog, defaultName string) map[string]string {
 	file := map[string]string{"default": defaultName}
 	for _, c := range catalogs {
 		file[c.GetName()+"/problem"] = c.GetProblem()
+		if c.GetGroup() != "" { // a leader of 0.9.0 sends none
+			file[c.GetName()+"/groupDirectory"] = storage.Name(c.GetGroup())
+		}
 		for key, value := range c.GetProperties() {
 			file[c.GetName()+"/"+key] = value
 		}

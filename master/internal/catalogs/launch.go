@@ -24,7 +24,7 @@ func AddTo(l *clusterpb.LaunchDriver, s *fsm.State, keys *authority.Credentials,
 			continue
 		}
 		prefix := fmt.Sprintf("FIRESTEEL_CATALOG_%d_", len(l.Catalogs)+1)
-		launched := &clusterpb.TeamCatalog{Name: c.Name, Properties: teamcatalog.OnWorker(c.Properties)}
+		launched := &clusterpb.TeamCatalog{Name: c.Name, Group: c.Group, Properties: teamcatalog.OnWorker(c.Properties)}
 		for key, value := range launched.Properties {
 			launched.Properties[key] = teamcatalog.RenameVariables(value, prefix)
 		}

@@ -19,8 +19,8 @@ const mountLink = ".firesteel-storage-mount"
 // checkTimeout is how long the shared storage may take to respond before it counts as unavailable.
 const checkTimeout = 10 * time.Second
 
-// CheckShared returns an error if the worker has a shared storage directory that is missing, hung or not mounted.
-// export is the cluster's NFS export, or "".
+// CheckShared returns an error if the worker has a shared storage directory that is missing, hung or not mounted,
+// or whose locks are local to this host. export is the cluster's NFS export, or "".
 func (s *Storage) CheckShared(ctx context.Context, export string) error {
 	dir := s.deps.Spark.StorageDir
 	if dir == "" {
@@ -69,7 +69,7 @@ func (m mounts) check(dir, export string) error {
 		_ = os.Remove(m.link)
 		_ = os.Symlink(actual, m.link)
 	}
-	return nil
+	return storage.CheckLocks(m.root, actual)
 }
 
 // hasOtherExport reports whether clusterd setup has mounted another export than a given one. The kernel's table cannot

@@ -19,6 +19,7 @@ func TestBareMountPointIsNoStorage(t *testing.T) {
 	}{
 		"local directory":      {now: files{"etc/fstab": "#a ROOT/mnt nfs\nb ROOT/mn nfs\n"}, usable: true},
 		"mounted":              {now: files{"etc/fstab": entry, table: entry}, export: "files:/a", usable: true},
+		"local locks":          {now: files{table: "files:/a ROOT/mnt nfs rw,nolock 0 0\n"}},
 		"only in fstab":        {now: files{"etc/fstab": entry, table: "/dev/b ROOT ext4\n"}},
 		"only in a unit":       {now: files{"etc/systemd/system/a.mount": "[Mount]\r\nWhere = ROOT/mnt/\r\n"}},
 		"export never mounted": {export: "files:/a"},

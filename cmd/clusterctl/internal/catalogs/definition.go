@@ -6,10 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"path"
 	"regexp"
 	"strings"
 
 	"github.com/firesteel/firesteel/cmd/internal/metastore"
+	"github.com/firesteel/firesteel/internal/spec/storage"
 	"github.com/firesteel/firesteel/internal/spec/teamcatalog"
 )
 
@@ -31,9 +33,12 @@ const (
 
 var thriftURI = regexp.MustCompile(`^thrift://[^:/,]`)
 
-// Definition says where a catalog and its tables are. At most one of Database, Metastore and REST is set.
+// Definition says where a catalog and its tables are. At most one of Database, Metastore and REST is set. Without any,
+// both are in the group's directory.
 type Definition struct {
 	Name      string
+	Group     string
+	Storage   string // the workers' storage directory, see Complete
 	Database  string // see metastore.Database.Address
 	Metastore string // thrift:// URIs
 	REST      string // the URL of an Iceberg REST catalog
@@ -46,6 +51,9 @@ func (d Definition) Properties() (properties map[string]string, warning string, 
 	format := d.TableFormat()
 	if err := d.check(format); err != nil {
 		return nil, "", err
+	}
+	if d.isInGroupDirectory() {
+		return d.inGroupDirectory(format), "", nil
 	}
 	if d.REST != "" && warehouseName.MatchString(d.Warehouse) {
 		return d.managedByServer(), "", nil
@@ -62,6 +70,20 @@ func (d Definition) Properties() (properties map[string]string, warning string, 
 	return properties, warehouseWarning(properties), nil
 }
 
+func (d Definition) isInGroupDirectory() bool { return d.Database+d.Metastore+d.REST == "" }
+
+// inGroupDirectory returns the settings of a catalog that has no server. A worker of 0.9.0 finds no driver for its URL.
+func (d Definition) inGroupDirectory(format string) map[string]string {
+	dir := path.Join(d.Storage, storage.GroupCatalogDir(d.Group, d.Name))
+	p := d.hive("file:"+path.Join(dir, "warehouse"), format)
+	p["spark.hadoop."+storage.MetastoreURL] = teamcatalog.InTurnsPrefix + path.Join(dir, "metastore_db")
+	// These override a metastore of the site.
+	p["spark.hadoop.javax.jdo.option.ConnectionUserName"] = "APP"
+	p["spark.hadoop.datanucleus.schema.autoCreateAll"] = "true"
+	p["spark.hadoop.hive.metastore.schema.verification"] = "false"
+	return p
+}
+
 // hive returns the settings of a catalog in a Hive metastore.
 func (d Definition) hive(warehouse, format string) map[string]string {
 	p := map[string]string{warehouseKey: warehouse, "spark.sql.catalogImplementation": "hive",
@@ -71,9 +93,7 @@ func (d Definition) hive(warehouse, format string) map[string]string {
 			p["spark.hadoop."+key] = value
 		}
 	}
-	if d.Database+d.Metastore != "" { // an empty value overrides a metastore of the site
-		p["spark.hadoop.hive.metastore.uris"] = d.Metastore
-	}
+	p["spark.hadoop.hive.metastore.uris"] = d.Metastore // an empty value overrides a metastore of the site
 	if format == Delta {
 		p["spark.sql.extensions"] = "io.delta.sql.DeltaSparkSessionExtension"
 		p["spark.sql.catalog.spark_catalog"] = "org.apache.spark.sql.delta.catalog.DeltaCatalog"
@@ -93,10 +113,8 @@ func (d Definition) TableFormat() string {
 		return strings.ToLower(d.Format)
 	case d.REST != "":
 		return Iceberg
-	case strings.Contains(d.Warehouse, "://") && !strings.HasPrefix(d.Warehouse, "file:"):
-		return Delta
 	}
-	return Parquet
+	return Delta
 }
 
 func (d Definition) check(format string) error {
@@ -109,8 +127,13 @@ func (d Definition) check(format string) error {
 	switch {
 	case format != Delta && format != Iceberg && format != Parquet:
 		return fmt.Errorf("invalid --format %.40q: use delta, iceberg or parquet", d.Format)
-	case stores != 1:
-		return errors.New("specify one of --database, --metastore and --rest")
+	case stores > 1:
+		return errors.New("specify only one of --database, --metastore and --rest")
+	case stores == 0 && d.Warehouse != "":
+		return errors.New("--warehouse requires --database, --metastore or --rest; without it, the catalog and its " +
+			"tables are in the group's directory")
+	case stores == 0 && format == Iceberg:
+		return errors.New("--format iceberg requires --database, --metastore or --rest")
 	case d.REST != "" && format != Iceberg:
 		return errors.New("--rest requires --format iceberg")
 	case d.REST != "" && !isWebURL(d.REST):

@@ -26,7 +26,8 @@ func TestDefinitionsAreValidCatalogs(t *testing.T) {
 		{Definition{Database: "db:5432", Warehouse: "s3://lake/a/"}, Delta, "s3a://lake/a", false},
 		{Definition{Database: "db:5432", Warehouse: "S3A://lake/a", Format: "Iceberg"}, Iceberg, "s3a://lake/a", false},
 		{Definition{Database: "db:5432", Warehouse: "s3a://lake/a", Format: Parquet}, Parquet, "s3a://lake/a", true},
-		{Definition{Database: "db:5432", Warehouse: "/mnt/a b/"}, Parquet, "file:/mnt/a b", false},
+		{Definition{Database: "db:5432", Warehouse: "/mnt/a b/"}, Delta, "file:/mnt/a b", false},
+		{Definition{Group: "a b", Storage: "/mnt/s"}, Delta, "file:/mnt/s/groups/a~20b/catalogs/my-lake/warehouse", false},
 		{Definition{Database: "own@db/meta", Warehouse: "sa3://lake/a"}, Delta, "sa3://lake/a", true},
 		{Definition{REST: "https://rest.example", Warehouse: "prod"}, Iceberg, "prod", false},
 		{Definition{Metastore: "thrift://hms:9083", Warehouse: "hdfs://nn/a"}, Delta, "hdfs://nn/a", false},
@@ -61,8 +62,9 @@ func TestDefinitionsAreValidCatalogs(t *testing.T) {
 func TestInvalidDefinitions(t *testing.T) {
 	const db, lake = "db:5432", "s3a://lake/a"
 	for d, want := range map[Definition]string{
-		{Warehouse: lake}: "specify one of",
-		{Warehouse: lake, Database: db, REST: "https://r"}:     "specify one of",
+		{Warehouse: lake}: "--warehouse requires",
+		{Format: Iceberg}: "--format iceberg requires",
+		{Warehouse: lake, Database: db, REST: "https://r"}:     "specify only one of",
 		{Warehouse: lake, Database: "postgres://u:hunter2@db"}: "invalid --database",
 		{Warehouse: lake, Metastore: "hms:9083"}:               "invalid --metastore",
 		{Warehouse: lake, REST: "https://r", Format: Delta}:    "requires --format iceberg",

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/firesteel/firesteel/internal/spec/libraries"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 
@@ -58,6 +59,9 @@ func librariesText(home *clusterpb.HomeLibraries) string {
 			name += " " + version
 		}
 		sets = append(sets, name)
+	}
+	if home.GetDeltaForCatalogs() && home.GetVersions()[libraries.Delta] == "" {
+		sets = append(sets, "delta for team catalogs")
 	}
 	slices.Sort(sets)
 	return cmp.Or(strings.Join(sets, ", "), noLibraries)

@@ -18,6 +18,8 @@ const (
 // catalogCauses name the usual mistakes, by the errors that they cause in a driver. The first match applies.
 var catalogCauses = []struct{ pattern, cause, advice string }{
 	{`libraries of team catalog`, "libraries are missing", "add them as the message says, or pass --spark-version"},
+	{`Storage not writable`, "the storage is full or read-only", "see clusterctl storage usage"},
+	{`Catalog in use`, "another driver holds it, and does not respond", "stop the driver that the message names"},
 	{`not in the warehouse`, "new tables would be saved elsewhere",
 		"correct the warehouse with clusterctl catalog update, or the database's location in the metastore"},
 	{`ignores If-None-Match|conditional write to .*(NotImplemented|Status Code: 501)`,

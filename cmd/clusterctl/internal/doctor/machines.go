@@ -4,16 +4,19 @@ import (
 	"context"
 	"net"
 	"net/url"
+	"slices"
 	"strconv"
 	"sync"
 	"time"
 
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/diagnose"
+	"github.com/firesteel/firesteel/cmd/clusterctl/internal/objects"
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
 	"github.com/firesteel/firesteel/internal/client"
 	"github.com/firesteel/firesteel/internal/daemon/machine"
 	"github.com/firesteel/firesteel/internal/util/units"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"golang.org/x/sync/errgroup"
 	"google.golang.org/grpc"
 )
 
@@ -78,6 +81,29 @@ func (d *doctor) examineAll(ctx context.Context) ([]*diagnose.Machine, []diagnos
 	}
 	wait.Wait()
 	return all, append(ofMasters, ofWorkers...)
+}
+
+// ExamineSparkWorkers returns the reports of the live Firesteel workers with Spark that respond.
+func ExamineSparkWorkers(ctx context.Context, cl *client.Client) ([]*diagnose.Machine, error) {
+	list, err := objects.ListWorkers(ctx, cl, false)
+	if err != nil {
+		return nil, err
+	}
+	var all []*diagnose.Machine
+	var running errgroup.Group
+	running.SetLimit(examineAtOnce)
+	for _, w := range list.Workers {
+		if runsSpark(w) {
+			m := &diagnose.Machine{ID: w.ID, Worker: true}
+			all = append(all, m)
+			running.Go(func() error {
+				(&doctor{cl: cl}).examine(ctx, m, &clusterpb.ExamineMachine{})
+				return nil
+			})
+		}
+	}
+	_ = running.Wait() // no function returns an error
+	return slices.DeleteFunc(all, func(m *diagnose.Machine) bool { return m.Report == nil }), nil
 }
 
 // dialsOf returns the addresses that the i-th machine connects to: all masters, and as many workers

@@ -82,9 +82,7 @@ func PoolStorageWarning(ctx context.Context, cl *client.Client) string {
 	if err != nil {
 		return ""
 	}
-	i := slices.IndexFunc(list.Workers, func(w view.Worker) bool {
-		return w.State == "ALIVE" && w.Kind != "jvm" && hasSpark(w)
-	})
+	i := slices.IndexFunc(list.Workers, runsSpark)
 	if i < 0 {
 		return ""
 	}
@@ -96,6 +94,9 @@ func PoolStorageWarning(ctx context.Context, cl *client.Client) string {
 	f := diagnose.PoolsWithoutStorage(pools)
 	return f.Text + "; " + f.Advice
 }
+
+// runsSpark reports whether a worker is a live Firesteel worker with a Spark home.
+func runsSpark(w view.Worker) bool { return w.State == "ALIVE" && w.Kind != "jvm" && hasSpark(w) }
 
 func hasSpark(w view.Worker) bool {
 	return slices.ContainsFunc(w.Releases, func(release string) bool {

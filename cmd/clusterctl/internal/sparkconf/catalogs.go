@@ -43,8 +43,8 @@ func InstallCatalogs(v Variables, s *clusterpb.SparkSettings, storageDir string)
 func InstallStoredCatalogs(v Variables, catalogs []*clusterpb.TeamCatalog) error {
 	var effective []*clusterpb.TeamCatalog
 	for _, c := range catalogs {
-		effective = append(effective,
-			&clusterpb.TeamCatalog{Name: c.GetName(), Properties: teamcatalog.Effective(c.GetProperties())})
+		effective = append(effective, &clusterpb.TeamCatalog{Name: c.GetName(), Group: c.GetGroup(),
+			Properties: teamcatalog.Effective(c.GetProperties())})
 	}
 	content := config.FormatProperties(teamcatalog.File(effective, ""))
 	if err := atomicfile.Write(filepath.Join(v[confVariable], "catalogs.properties"), content, 0o600); err != nil {

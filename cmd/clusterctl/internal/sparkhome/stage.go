@@ -2,8 +2,6 @@ package sparkhome
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -80,13 +78,13 @@ func copyVerified(to io.Writer, path string, j libraries.Jar) error {
 		return err
 	}
 	defer f.Close()
-	hash := sha256.New()
-	if _, err := io.Copy(io.MultiWriter(to, hash), io.LimitReader(f, j.Bytes+1)); err != nil {
+	content, err := io.ReadAll(io.LimitReader(f, j.Bytes+1))
+	if err != nil {
 		return err
 	}
-	if hex.EncodeToString(hash.Sum(nil)) != j.SHA256 {
-		return fmt.Errorf("checksum mismatch: the source's %s does not have the SHA-256 %s; use another source",
-			j.File(), j.SHA256)
+	if err := j.Verify(content); err != nil {
+		return err
 	}
-	return nil
+	_, err = to.Write(content)
+	return err
 }

@@ -111,8 +111,26 @@ func (i installer) libraries(verb, home string, sets []string, flag string) erro
 	return i.show(cmd)
 }
 
-// Download saves Spark, the Python packages and cfg.Libraries in a directory, for Config.From on hosts with the same
-// processor type and Python version.
+// downloadLibraries saves the jars for a version of Spark beside its archive. Spark's own Ivy downloads them.
+func (i installer) downloadLibraries(spark libraries.SparkDownload, dir string) error {
+	i.From = dir
+	if err := i.installSpark(spark); err != nil {
+		return err
+	}
+	home := i.sparkHome(spark.Version)
+	if sets := libraries.Available(i.Libraries, spark.Version, spark.Scala); len(sets) > 0 {
+		if err := i.libraries("download", home, sets, "--to="+dir); err != nil {
+			return err
+		}
+	}
+	if err := i.libraries("download", home, []string{libraries.Delta}, "--to="+dir); err != nil {
+		i.printf("Note: Delta Lake not downloaded, so team catalogs cannot use it: %v.\n", err)
+	}
+	return nil
+}
+
+// Download saves Spark, the Python packages, Delta Lake and cfg.Libraries in a directory, for Config.From on hosts with
+// the same processor type and Python version.
 func Download(ctx context.Context, cfg Config, dir string) error {
 	h := &host{Config: cfg, ctx: ctx, workerConf: &envFile{}}
 	sparks, err := firstSparks(cfg.SparkVersions, cfg.Libraries)
@@ -138,11 +156,7 @@ func Download(ctx context.Context, cfg Config, dir string) error {
 		})
 	}
 	for _, spark := range sparks {
-		sets := libraries.Available(cfg.Libraries, spark.Version, spark.Scala)
-		if len(sets) > 0 { // Spark's own Ivy downloads them
-			steps = append(steps, func() error { h.From = dir; return i.installSpark(spark) },
-				func() error { return i.libraries("download", i.sparkHome(spark.Version), sets, "--to="+dir) })
-		}
+		steps = append(steps, func() error { return i.downloadLibraries(spark, dir) })
 	}
 	for _, run := range steps {
 		if err := run(); err != nil {

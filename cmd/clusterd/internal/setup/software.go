@@ -194,5 +194,5 @@ func (h *host) softwareSteps(s software) []step {
 				run:   func() error { return s.libraries("add", home, sets, "--from="+h.From) }})
 		}
 	}
-	return steps
+	return append(steps, s.deltaSteps()...)
 }

@@ -48,7 +48,14 @@ func (h *host) storageSteps() ([]step, error) {
 	case export != "":
 		return h.mountSteps(export)
 	}
-	if point, _ := h.mountPoint(h.path(dir)); h.fileSystem(point) == nfs3 {
+	point, err := h.mountPoint(h.path(dir))
+	if err != nil { // setup may have to create the directory
+		point, _ = h.mountPoint(h.path(filepath.Dir(dir)))
+	}
+	if err := storage.CheckLocks(h.root, point); err != nil {
+		return nil, err
+	}
+	if h.fileSystem(point) == nfs3 {
 		h.note(nfs3Note, dir)
 	}
 	if storage.IsInUse(h.path(dir)) {
@@ -129,6 +136,9 @@ func (h *host) mountSteps(export string) ([]step, error) {
 			nfsMountPoint, export)
 	}
 	isMounted := storage.MountsExport(saved, export) && h.isMountPoint(point)
+	if err := storage.CheckLocks(h.root, point); isMounted && err != nil {
+		return nil, err
+	}
 	h.mountsNFS = !isMounted
 	title := "Mount " + export + " at " + nfsMountPoint + ", also at boot"
 	if isMounted {
@@ -189,6 +199,9 @@ func (h *host) mount(export string) error {
 		limited.command("systemctl", "restart", mountUnit)); err != nil {
 		return h.withLog(mountUnit, fmt.Errorf("%s not mounted: check that the server is running and exports it to "+
 			"this host (%w)", export, cmp.Or(limited.ctx.Err(), err)))
+	}
+	if err := storage.CheckLocks(h.root, point); err != nil { // nfsmount.conf can add options
+		return err
 	}
 	switch h.fileSystem(point) {
 	case nfs4:
