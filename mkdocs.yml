@@ -33,6 +33,7 @@ nav:
       - docs/user-guide/connect.md
       - docs/user-guide/job-files.md
       - docs/user-guide/storage.md
+      - docs/user-guide/team-tables.md
       - docs/user-guide/object-store.md
       - docs/user-guide/submission.md
       - docs/user-guide/schedules.md

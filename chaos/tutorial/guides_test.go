@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"net/http"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -85,6 +86,7 @@ func (r *team) addTeam() {
 		r.logins[name] = r.find(r.run(r.admin, "clusterctl users add "+name+" --group analytics"), loginCommand)
 		r.run(r.accounts[name], r.logins[name], name+`, submitter, groups analytics`)
 	}
+	r.run(r.admin, strings.TrimPrefix(r.block(tutorialPage, "catalog create").Text, "sudo "))
 }
 
 func (r *team) addWebhook() {

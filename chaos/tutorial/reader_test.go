@@ -94,10 +94,11 @@ func (r *reader) checkAllRun(selects func(page string) bool) {
 
 func (r *reader) root(host string) *reference.Account { return r.site.Host(host).Root() }
 
-// provideSpark gives an installed host's worker the Spark that setup would download, because tests
-// have no internet access.
+// provideSpark gives an installed host's worker the Spark and the Delta Lake that setup would download, because
+// tests have no internet access.
 func (r *reader) provideSpark(host string) {
 	r.run(r.root(host), "echo SPARK_HOMES="+r.site.Host(host).SparkHome(r.release)+" >>/etc/firesteel/worker.conf")
+	r.site.Host(host).ProvideDelta()
 }
 
 // run runs a script and returns its output, which must match some regular expressions.

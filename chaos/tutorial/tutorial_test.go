@@ -19,7 +19,7 @@ import (
 
 const (
 	tutorialPage = "docs/getting-started/tutorial.md"
-	salesPath    = "/mnt/shared/firesteel/groups/analytics/sales"
+	salesPath    = "/mnt/shared/firesteel/groups/analytics/catalogs/analytics/warehouse/sales"
 	userToken    = `FIRESTEEL_TOKEN=(fs-user-[-\w]+) clusterctl`
 	loginCommand = `(?m)^(FIRESTEEL_TOKEN=.*)`
 	// activate restores the state of the terminal in which a user has installed the wheel.
@@ -116,6 +116,7 @@ func (r *learner) addTeam() {
 			r.run(user, activate+logins[i], user.Name+`, submitter, groups analytics`)
 		}
 	}
+	r.next("catalog create", `created`)
 	r.run(r.admin, "! sudo clusterctl users add ana --group analytics", `already exists.*users rotate`)
 }
 

@@ -23,7 +23,8 @@
 //     home directory. The corpus and TestClientModeArchive give them copies of the workers' archives instead.
 //   - The workers have the IDs w1 and w2 instead of generated IDs, so that tests can refer to them.
 //   - The web UI has no TLS, because the tests' browser and HTTP clients do not trust the cluster CA. A [Site] has it.
-//   - The hosts already have Java, Python and Spark, because tests have no internet access.
+//   - The hosts already have Java, Python and Spark, because tests have no internet access. A test that needs
+//     Delta Lake calls [Host.ProvideDelta].
 //   - Every host sees the run's directory, through which tests synchronize with their programs.
 //   - The test process and its browser are outside the DNS domain, and use IP addresses.
 //   - Without root there are no namespaces. Everything then runs under one account on loopback

@@ -16,7 +16,7 @@ import (
 //go:embed kernel.py
 var notebookKernel string
 
-// Notebook is a Python process on Ana's laptop that runs cells.
+// Notebook is a Python process on a user's laptop that runs cells.
 type Notebook struct {
 	*proc.Process
 	cluster *ThreeHosts
@@ -24,17 +24,24 @@ type Notebook struct {
 	mark    int // the first line of the last cell
 }
 
-// OpenNotebook starts a notebook, and runs the README's Python code in it.
+// OpenNotebook starts a notebook of Ana's, and runs the README's Python code in it.
 func (c *ThreeHosts) OpenNotebook(name string) *Notebook {
 	c.t.Helper()
-	n, pipe := &Notebook{cluster: c}, filepath.Join(c.Ana.Home(), name+".cells")
-	c.Ana.Write(name+".py", notebookKernel)
+	return c.OpenNotebookOf(c.Ana, name)
+}
+
+// OpenNotebookOf is OpenNotebook for any user.
+func (c *ThreeHosts) OpenNotebookOf(user *Account, name string) *Notebook {
+	c.t.Helper()
+	n := &Notebook{cluster: c}
+	pipe := filepath.Join(user.Home(), name+".cells")
+	user.Write(name+".py", notebookKernel)
 	c.must(syscall.Mkfifo(pipe, 0o644))
 	var err error
 	n.cells, err = os.OpenFile(pipe, os.O_RDWR, 0)
 	c.must(err)
 	c.t.Cleanup(n.Close)
-	n.Process = c.StartClient(name, "exec python -u "+Quote(name+".py", name+".cells"))
+	n.Process = c.startAs(user, name, "exec python -u "+Quote(name+".py", name+".cells"))
 	_, code, _ := strings.Cut(c.deployment.readSource("README.md"), "```python\n")
 	code, _, _ = strings.Cut(code, "```")
 	n.Run(code)
@@ -43,8 +50,10 @@ func (c *ThreeHosts) OpenNotebook(name string) *Notebook {
 }
 
 // StartClient starts a script on Ana's laptop. name is that of its log.
-func (c *ThreeHosts) StartClient(name, script string) *proc.Process {
-	line := c.Ana.command(InVenv + script)
+func (c *ThreeHosts) StartClient(name, script string) *proc.Process { return c.startAs(c.Ana, name, script) }
+
+func (c *ThreeHosts) startAs(user *Account, name, script string) *proc.Process {
+	line := user.command(InVenv + script)
 	p, err := c.run.Start(proc.Config{Name: name, Path: line[0], Args: line[1:]})
 	c.must(err)
 	return p

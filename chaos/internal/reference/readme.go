@@ -66,9 +66,14 @@ func StartThreeHosts(t scope.T, names Names) *ThreeHosts {
 	if names.Master != nil {
 		names.Master(c.Ana.Host)
 	}
-	c.InstallWheel(c.Ana)
-	c.Ana.Output(InVenv + c.Hosts[0].Root().Output("clusterctl users add ana --group analytics"))
+	c.LogIn(c.Ana)
 	return c
+}
+
+// LogIn adds the user of a laptop's account to the group analytics, installs the wheel, and logs in.
+func (c *ThreeHosts) LogIn(a *Account) {
+	c.InstallWheel(a)
+	a.Output(InVenv + c.Hosts[0].Root().Output("clusterctl users add "+a.Name+" --group "+Group))
 }
 
 // InVenv begins a script that uses the programs of ~/venv.
