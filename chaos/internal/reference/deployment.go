@@ -110,7 +110,7 @@ func Start(t scope.T, c Config) *Deployment {
 	if !d.usesSetup() {
 		d.Admin.Output("clusterctl queues enable")
 	}
-	d.Ana, d.Bob = d.addUser(1, "ana"), d.addUser(2, "bob")
+	d.Ana, d.Bob = d.AddUser(1, "ana"), d.AddUser(2, "bob")
 	return d
 }
 
@@ -211,8 +211,8 @@ printf '{"name": "gpu", "addresses": [%%s]}\n' "$(seq -s, -f '"%%g"' 0 %d)"
 		h.Path(script))
 }
 
-// addUser adds the number-th managed user, who runs the login command that this prints.
-func (d *Deployment) addUser(number int, name string) *User {
+// AddUser adds the number-th managed user, who runs the login command that this prints.
+func (d *Deployment) AddUser(number int, name string) *User {
 	if d.config.TokensOnly {
 		token := findToken(d.Admin.Output("clusterctl tokens create --role operator --user "+name), "user")
 		u := &User{Account: d.Admin.Host.AddAccount(name), Token: token, RunsAs: workerAccount}

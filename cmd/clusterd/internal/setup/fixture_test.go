@@ -18,6 +18,7 @@ import (
 
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/spec/libraries"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/security/authority"
 	"github.com/firesteel/firesteel/security/join"
@@ -68,7 +69,7 @@ func (f *fixture) must(err error) {
 	}
 }
 
-// newHost returns the unconfigured second host of a running cluster. It has Spark 4.3.0 and its Python already.
+// newHost returns the unconfigured second host of a running cluster. It has Spark 4.3.0, its Python and Delta Lake.
 func newHost(t *testing.T) *fixture {
 	f := &fixture{T: t, root: t.TempDir(), address: ip2, listening: []string{ip1, ip3},
 		memberErrors: map[authority.Role]error{}}
@@ -90,6 +91,7 @@ func newHost(t *testing.T) *fixture {
 	f.edit("worker.conf", "PATH="+f.root+"/bin")
 	f.write(spark43+"/jars/spark-core_2.13-4.3.0.jar", "")
 	f.write(softwareDir+"/python/packages.txt", "")
+	f.provideDelta(libraries.CatalogDir, "3.5.10", "4.0.5", "4.1.4", "4.2.1", "4.3.0")
 	f.write(unitDir+"/multi-user.target.wants/other.service", "")
 	text, err := json.Marshal(site{Masters: []string{ip1, ip2, ip3}, Pins: pinned, InState: true})
 	f.must(err)

@@ -38,7 +38,8 @@ func TestInterruptedInstallationLeavesNothingThatLooksComplete(t *testing.T) {
 	f.providePip(unpack)
 	f.write(softwareDir+"/.spark/pyspark/incomplete", "")
 	f.plans(Config{}, "spark 4.3.0")(1)
-	for dir, want := range map[string]string{softwareDir: "[d python/ d spark-4.3.0/]", spark43: "[d jars/]"} {
+	for dir, want := range map[string]string{softwareDir: "[d libraries/ d python/ d spark-4.3.0/]",
+		spark43: "[d jars/]"} {
 		entries, err := os.ReadDir(f.root + dir)
 		f.must(err)
 		f.equal(dir, entries, want)
