@@ -55,6 +55,11 @@ func ServerWaitText(wait fsm.ServerWait) string {
 // CatalogWaitText explains why a Connect job that has a server cannot begin yet.
 const CatalogWaitText = "only one server at a time can open it, and another one is running"
 
+// OfJobs reports whether the server is for Connect jobs instead of notebooks.
+func (s *Service) OfJobs() bool {
+	return s.Purpose == purposes[fsm.ForOneRun] || s.Purpose == purposes[fsm.ForJobs]
+}
+
 // Idle reports whether the server is idle. It then holds memory, but no core.
 func (s *Service) Idle() bool { return s.IdleSince != 0 }
 

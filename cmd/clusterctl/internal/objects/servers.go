@@ -44,14 +44,41 @@ func ServerTable(t *output.Table, list *view.ServerList) {
 	notListed(t, list.NotListed, "connect list")
 }
 
-// soleVariant returns the name of the only variant that a user has of a server, such as etl@sales for etl, and
+// variantRank orders the variants of a server by how likely its plain name means them; the lowest is the likeliest.
+// The server of a job has another handle, which is the job's ID.
+func variantRank(d view.Driver) int {
+	rank := 0
+	if d.Service.OfJobs() {
+		rank += 2
+	}
+	if d.Ended != 0 {
+		rank++
+	}
+	return rank
+}
+
+// likeliestVariants returns the variants of a user's server that have the lowest rank. Of stopped servers, it returns
+// only the last.
+func likeliestVariants(list *view.ServerList, user, name string) []view.Driver {
+	all := slices.DeleteFunc(slices.Clone(list.Servers), func(d view.Driver) bool {
+		return d.Service.User != user || d.Service.RequestedName != name
+	})
+	if len(all) == 0 {
+		return nil
+	}
+	order := func(a, b view.Driver) int {
+		return cmp.Or(cmp.Compare(variantRank(a), variantRank(b)), cmp.Compare(b.Ended, a.Ended))
+	}
+	best := slices.MinFunc(all, order)
+	return slices.DeleteFunc(all, func(d view.Driver) bool { return order(d, best) != 0 })
+}
+
+// soleVariant returns the name of the likeliest variant that a user has of a server, such as etl@sales for etl, and
 // otherwise the name itself. It is an error if there are several, and none has exactly that name.
 func soleVariant(list *view.ServerList, user, name string) (string, error) {
 	variants := map[string]bool{}
-	for _, d := range list.Servers {
-		if d.Service.User == user && d.Service.RequestedName == name {
-			variants[d.Service.Name] = true
-		}
+	for _, d := range likeliestVariants(list, user, name) {
+		variants[d.Service.Name] = true
 	}
 	all := slices.Sorted(maps.Keys(variants))
 	switch {

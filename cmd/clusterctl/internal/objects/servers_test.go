@@ -69,3 +69,26 @@ func TestLatestServer(t *testing.T) {
 		}
 	}
 }
+
+func TestPlainNameMeansTheServerOfNotebooks(t *testing.T) {
+	t.Parallel()
+	server := func(name, purpose string, ended int64) *clusterpb.DriverView {
+		return &clusterpb.DriverView{Id: name, EndedMs: ended, Service: &clusterpb.ServiceView{Kind: "connect",
+			User: "ana", Name: name, RequestedName: "default", Purpose: purpose}}
+	}
+	// Each is the result until the next one is added.
+	var servers []*clusterpb.DriverView
+	for _, next := range []*clusterpb.DriverView{
+		server("default@team+job-1", "run", 8),
+		server("default@team+job-2", "run", 9),
+		server("default@team+job-3", "run", 0),
+		server("default", "sessions", 5),
+		server("default@team", "sessions", 0),
+	} {
+		servers = append(servers, next)
+		list := view.ConnectServersOf(&clusterpb.ListDriversReply{Drivers: servers}, view.Filter{All: true})
+		if id, err := latestServer(list, "ana/default"); id != next.GetId() {
+			t.Errorf("server = %q, %v; want %s", id, err, next.GetId())
+		}
+	}
+}
