@@ -42,7 +42,7 @@ type Driver struct {
 	EndedRuns    []DriverRun  `json:"endedRuns"`    // earlier runs, oldest first; at most 20
 	Service      *Service     `json:"service"`      // null unless it is an on-demand server
 	MemoryPeaks  *MemoryPeaks `json:"memoryPeaks"`  // the highest of all its runs; null if none was measured
-	MemoryAdvice string       `json:"memoryAdvice"` // which driver memory to request instead
+	MemoryAdvice string       `json:"memoryAdvice"` // which memory to request instead, also for a job's executors
 	// NonHeap is requested in addition to MemoryMB; null if there is none.
 	NonHeap *NonHeap `json:"nonHeap"`
 	// Restarts counts the failures after which a supervised driver was restarted in place.
@@ -112,7 +112,8 @@ func (r *Reader) Driver(d *fsm.Driver) *clusterpb.DriverView {
 			WorkerHost: hostOf(run.WorkerAddr), StartedMs: run.Started, EndedMs: run.Ended, Reason: run.Reason})
 	}
 	if r.MayReadDriver(d) {
-		v.MemoryAdvice, v.Outdated = r.driverAdvice(d), dependents.Outdated(r.state, d)
+		v.MemoryAdvice = cmp.Or(r.driverAdvice(d), r.jobAdvice(d))
+		v.Outdated = dependents.Outdated(r.state, d)
 	} else {
 		v.Exception = withhold(v.GetState(), v.GetException())
 		v.RestartReason = withhold(fsm.DriverFailed.String(), v.GetRestartReason())

@@ -263,7 +263,7 @@ func (r *Reader) executorAdvice(a *fsm.App) string {
 	u.workerMB, u.queueMB = r.memoryBounds(a.Admission.Queue)
 	if a.DriverID != "" {
 		d, ok := r.FindDriver(a.DriverID)
-		u.connect = ok && d.Service != nil
+		u.connect = ok && d.Service != nil && !servesOneRun(d)
 	}
 	return u.advice()
 }
