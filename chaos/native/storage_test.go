@@ -42,6 +42,8 @@ func TestPreparedStorage(t *testing.T) {
 		"storage ok - all workers share …; members can write in the directories of 2 groups|groups/team/ 3…MiB 1|t")
 
 	expect(`as ana clusterctl storage usage | cut -d' ' -f1`, "STORAGE|groups/team/|users/ana/|"+dir+":")
+	expect(`clusterctl storage usage | grep -E '^(groups/team|users/ana)/' | tr -s ' '`,
+		"groups/team/ 3…MiB 1|users/ana/ …")
 	expect(`as eve clusterctl storage usage groups/team; as eve clusterctl storage remove -r groups/team/t`,
 		"…permission denied|…it is not in your directory, or in that of one of your groups")
 	expect(`as bob clusterctl storage remove -r $S/groups/team/t; ls $S/groups/team`,

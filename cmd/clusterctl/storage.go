@@ -42,8 +42,9 @@ func storageCommand() *cli.Command {
 				Action: runStorageCopy, Flags: []cli.Flag{worker(), &cli.BoolFlag{Name: "recursive",
 					Aliases: []string{"r"}, Usage: "also copy directories, with their contents"}}},
 			{Name: "usage", Aliases: []string{"du"}, ArgsUsage: "[PATH]", Flags: []cli.Flag{worker()},
-				Usage:  "show the sizes of a directory's entries (default: your own and your groups' directories)",
-				Action: runStorageUsage},
+				Usage:       "show the sizes of a directory's entries (default: your own and your groups' directories)",
+				Description: "Without a path, an operator gets the directories of all users and groups.",
+				Action:      runStorageUsage},
 			{Name: "remove", Aliases: []string{"rm"}, ArgsUsage: "PATH...", Usage: "delete files permanently",
 				Action: runStorageRemove, Flags: []cli.Flag{worker(), &cli.BoolFlag{Name: "recursive",
 					Aliases: []string{"r"}, Usage: "also delete directories, with their contents"}}},
@@ -130,7 +131,9 @@ func runStorageCopy(c *cli.Context) error {
 
 func runStorageUsage(c *cli.Context) error {
 	return with(c, 0, 1, "a path", func(ctx context.Context, cl *client.Client) error {
-		reply, err := cl.Admin().ListStorage(ctx, storageRequest(c, storagePath(c.Args().First())))
+		request := storageRequest(c, storagePath(c.Args().First()))
+		request.AllUsers = true
+		reply, err := cl.Admin().ListStorage(ctx, request)
 		if err != nil {
 			return err
 		}

@@ -3,6 +3,7 @@ package admin
 import (
 	"context"
 
+	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/history"
 	"github.com/firesteel/firesteel/internal/spec/storage"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
@@ -49,7 +50,7 @@ func (a *Server) accessStorage(ctx context.Context, c *clusterpb.StorageCommand)
 		return nil, status.Errorf(codes.InvalidArgument, "invalid path: use 1 to %d bytes", maxStoragePath)
 	}
 	r = &clusterpb.StorageRequest{WorkerId: r.GetWorkerId(), Path: r.GetPath(), Recursive: r.GetRecursive(),
-		Here: r.GetHere()}
+		Here: r.GetHere(), AllUsers: r.GetAllUsers() && mayMeasureAll(ctx)}
 	if r.WorkerId != "" {
 		w, err := a.FindWorker(ctx, r.WorkerId)
 		if err != nil {
@@ -87,4 +88,11 @@ func (a *Server) accessStorage(ctx context.Context, c *clusterpb.StorageCommand)
 		return other.RemoveStorage(ctx, r)
 	}
 	return other.ListStorage(ctx, r)
+}
+
+// mayMeasureAll reports whether the caller may see the sizes of all users' directories, as doctor shows them. A master
+// that forwards a request has checked its own caller.
+func mayMeasureAll(ctx context.Context) bool {
+	c := access.CallerOf(ctx)
+	return c == nil || c.Operates() || c.Role == fsm.RoleMaster
 }

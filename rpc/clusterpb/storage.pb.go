@@ -328,7 +328,9 @@ type StorageRequest struct {
 	// Allows the removal of a directory with its contents.
 	Recursive bool `protobuf:"varint,3,opt,name=recursive,proto3" json:"recursive,omitempty"`
 	// Answered here or refused, not passed on.
-	Here          bool `protobuf:"varint,4,opt,name=here,proto3" json:"here,omitempty"`
+	Here bool `protobuf:"varint,4,opt,name=here,proto3" json:"here,omitempty"`
+	// With an empty path, measures the directories of all users and groups if the caller is an operator.
+	AllUsers      bool `protobuf:"varint,5,opt,name=all_users,json=allUsers,proto3" json:"all_users,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -387,6 +389,13 @@ func (x *StorageRequest) GetRecursive() bool {
 func (x *StorageRequest) GetHere() bool {
 	if x != nil {
 		return x.Here
+	}
+	return false
+}
+
+func (x *StorageRequest) GetAllUsers() bool {
+	if x != nil {
+		return x.AllUsers
 	}
 	return false
 }
@@ -922,12 +931,13 @@ const file_rpc_clusterpb_storage_proto_rawDesc = "" +
 	"\aproblem\x18\x06 \x01(\tR\aproblem\"C\n" +
 	"\rStorageWrites\x12\x16\n" +
 	"\x06groups\x18\x01 \x01(\x05R\x06groups\x12\x1a\n" +
-	"\bproblems\x18\x02 \x03(\tR\bproblems\"s\n" +
+	"\bproblems\x18\x02 \x03(\tR\bproblems\"\x90\x01\n" +
 	"\x0eStorageRequest\x12\x1b\n" +
 	"\tworker_id\x18\x01 \x01(\tR\bworkerId\x12\x12\n" +
 	"\x04path\x18\x02 \x01(\tR\x04path\x12\x1c\n" +
 	"\trecursive\x18\x03 \x01(\bR\trecursive\x12\x12\n" +
-	"\x04here\x18\x04 \x01(\bR\x04here\"\xc4\x01\n" +
+	"\x04here\x18\x04 \x01(\bR\x04here\x12\x1b\n" +
+	"\tall_users\x18\x05 \x01(\bR\ballUsers\"\xc4\x01\n" +
 	"\vStorageFile\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x1c\n" +
 	"\tdirectory\x18\x02 \x01(\bR\tdirectory\x12\x18\n" +

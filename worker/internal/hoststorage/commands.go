@@ -59,6 +59,12 @@ func (s *Storage) Handle(c *clusterpb.StorageCommand) {
 
 func isChunk(c *clusterpb.StorageCommand) bool { return c.GetRead() != nil || c.GetWrite() != nil }
 
+// measuresAll reports whether a command is an operator's request for the sizes of all users' directories.
+func measuresAll(c *clusterpb.StorageCommand) bool {
+	isMeasurement := !c.GetRemove() && !isChunk(c)
+	return isMeasurement && c.GetRequest().GetAllUsers() && c.GetRequest().GetPath() == ""
+}
+
 func storageCode(err error) codes.Code {
 	switch {
 	case errors.Is(err, storage.ErrMissing):
@@ -105,6 +111,10 @@ func (s *Storage) accessStorage(dir string, c *clusterpb.StorageCommand, deadlin
 		runAs, joinErr = storagedir.Join(s.deps.Accounts, runAs, dir, user.GetGroups())
 	}
 	reply := &clusterpb.StorageReply{}
+	if measuresAll(c) {
+		reply.Listing, err = storagedir.Measure(dir, deadline)
+		return reply, err
+	}
 	err = runAs.DoAsTask(func() error {
 		if isChunk(c) {
 			reply, err = accessFile(dir, c, deadline)
