@@ -20,7 +20,7 @@ from typing import Any
 import grpc  # type: ignore[import-untyped]
 from pyspark.sql.connect.client import DefaultChannelBuilder
 
-from . import Error
+from . import Error, _local_files
 from ._gateways import Connection, Gateways
 
 # How many seconds a call waits for a master. PySpark retries for about as long.
@@ -63,14 +63,15 @@ class Builder(DefaultChannelBuilder):
         return other
 
     def toChannel(self) -> grpc.Channel:
-        return _Channel(self._gateways)
+        return _Channel(self._gateways, self.getDefault("server", "default"))
 
 
 class _Channel:
     """Implements the part of grpc.Channel that PySpark uses."""
 
-    def __init__(self, gateways: Gateways) -> None:
+    def __init__(self, gateways: Gateways, server: str) -> None:
         self._gateways = gateways
+        self._server = server
         self._process = os.getpid()
         self._is_closed = False
         # Set from a release that has timed out until the next response. PySpark's stop() waits for all releases.
@@ -81,6 +82,7 @@ class _Channel:
 
     def unary_unary(self, method: str, **codecs: Any) -> Callable[..., Any]:
         special: dict[str, Callable[..., Any]] = {
+            "FetchErrorDetails": self._fetch_error,
             "Interrupt": self._interrupt,
             "ReleaseExecute": self._release_query,
             "ReleaseSession": self._release_session,
@@ -118,6 +120,11 @@ class _Channel:
             finally:
                 responses.cancel()
 
+    def _fetch_error(self, send: Callable[..., Any], request: Any, **options: Any) -> Any:
+        details = self._call(send, request, **options)
+        _local_files.explain(details, self._server)
+        return details
+
     def _interrupt(self, send: Callable[..., Any], request: Any, **options: Any) -> Any:
         cause = sys.exc_info()[1]
         try:
@@ -151,7 +158,7 @@ class _Channel:
         """Delivers a release after the outage, unless the process exits first."""
 
         def deliver() -> None:
-            channel = _Channel(self._gateways)  # this one may be closed meanwhile
+            channel = _Channel(self._gateways, self._server)  # this one may be closed meanwhile
             for _ in range(_PATIENCE // _PATIENCE_TO_STOP):
                 try:
                     channel._call_briefly(send, request, options)
