@@ -134,7 +134,7 @@ func commands() []Command {
 			Admission{Principal: "ana"}, &Uploads{"ana", []string{"ab"}}, 2, &ScheduleSpec{Cron: "@hourly"},
 			&FixedCatalog{}}}, true, 3},
 		&PauseSchedule{ScheduleKey{"ana", "n"}, true, 3, 2}, &RemoveSchedule{ScheduleKey{"ana", "n"}},
-		&RequestRun{ScheduleKey{"ana", "n"}, 2, 3, &FixedCatalog{"sales", true, true}},
+		&RequestRun{ScheduleKey{"ana", "n"}, 2, 3, &FixedCatalog{"sales", true, true}, true},
 		&AdvanceSchedule{ScheduleStep{ScheduleKey{"ana", "n"}, 1, 2, &ScheduleRun{Due: 1}, 3, 4,
 			&WallTime{2, "UTC", 1}, 5, &FixedCatalog{}}, "no", 3},
 		&NoteRejection{"app-0000", 1, &Rejection{"RequestExecutors", "malformed", 3}},
@@ -148,7 +148,7 @@ func commands() []Command {
 		&ExpireRun{KillDriver{"driver-0000", 3, 10}}, &PutWebhook{"chat", "http://h", "teams", true},
 		&RemoveWebhook{"chat"},
 		&TestWebhook{"chat", 3}, &NoteDelivery{"chat", 1, "failed", 3, true},
-		&RequestRuns{ScheduleKey{"ana", "n"}, []int64{1, 2}, 3, &FixedCatalog{}},
+		&RequestRuns{ScheduleKey{"ana", "n"}, []int64{1, 2}, 3, &FixedCatalog{}, true},
 		&AttachSession{"driver-0000", ClientSession{"driver-0001", "ana", "s", 1}, 3, 4000},
 		&DetachSession{"driver-0000", ClientSession{"driver-0001", "ana", "s", 1}},
 		&ReserveNumbers{User: 1, App: 2, Driver: 3}, &RecordUptime{At: 4},
@@ -206,6 +206,7 @@ func commands() []Command {
 		&CreateToken{testToken("t1"), true, true}, &UseToken{"t1", testToken("t1").Hash, 3}, &RevokeToken{"t1", 4},
 		&RevokeCertificate{RevokedCertificate{Serial: "1f", Subject: "worker w", At: 4, Expires: 5}},
 		&RegisterNative{testNative("s"), appIDs, Limits{}}, &CommitJournal{"driver-0000", JournalPart{7, 2, 1}},
+		&StopDrainedService{"d", 1, 2},
 		&LogOut{"ana", EndedSession{"s", 5}, 4},
 	}
 }
@@ -252,7 +253,7 @@ func TestCommandNumbersNeverChange(t *testing.T) {
 		183, 184, 185, 470, 186, 101,
 		10, 11, 12, 13, 14, 20, 30, 31, 32, 33,
 		34, 35, 340, 40, 48, 41, 42, 43, 47, 44, 45, 46, 49, 50, 60, 61, 62, 63, 500, 64,
-		120, 121, 122, 123, 51, 52, 53, 54, 16, 17, 530}
+		120, 121, 122, 123, 51, 52, 53, 54, 16, 17, 570, 530}
 	for i, c := range commands() {
 		if numberOf(c) != want[i] {
 			t.Errorf("%T has number %d, want %d", c, numberOf(c), want[i])

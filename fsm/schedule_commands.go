@@ -115,7 +115,8 @@ func (c *PutSchedules) check(t *txn) *Refusal {
 	return nil
 }
 
-// PauseSchedule pauses or resumes a schedule. Due times during a pause are neither started nor missed.
+// PauseSchedule pauses or resumes a schedule. Due times during a pause are neither started nor missed. Resuming a
+// schedule that is not paused dismisses its MissingDue.
 type PauseSchedule struct {
 	Key    ScheduleKey `cbor:"1,keyasint"`
 	Paused bool        `cbor:"2,keyasint,omitempty"`
@@ -126,8 +127,14 @@ type PauseSchedule struct {
 
 func (c *PauseSchedule) apply(t *txn) (any, *Refusal) {
 	sc, refusal := t.editSchedule(c.Key)
-	if refusal != nil || sc.Paused == c.Paused {
+	if refusal != nil {
 		return nil, refusal
+	}
+	if sc.Paused == c.Paused {
+		if !c.Paused {
+			t.dismissMissing(sc)
+		}
+		return nil, nil
 	}
 	t.skipUntil(sc, c.Outstanding, c.At)
 	if sc.Paused = c.Paused; !c.Paused {
@@ -156,7 +163,8 @@ type RequestRun struct {
 	Due int64       `cbor:"2,keyasint"` // see ScheduleRun
 	At  int64       `cbor:"3,keyasint"`
 	// Catalog is nil if the first attempt is to decide it.
-	Catalog *FixedCatalog `cbor:"90,keyasint,omitempty"`
+	Catalog  *FixedCatalog `cbor:"90,keyasint,omitempty"`
+	Backfill bool          `cbor:"570,keyasint,omitempty"` // see ScheduleRun
 }
 
 // RunRequested is the result of RequestRun.
@@ -166,7 +174,7 @@ type RunRequested struct {
 }
 
 func (c *RequestRun) apply(t *txn) (any, *Refusal) {
-	return (&RequestRuns{Key: c.Key, Due: []int64{c.Due}, At: c.At, Catalog: c.Catalog}).apply(t)
+	return (&RequestRuns{Key: c.Key, Due: []int64{c.Due}, At: c.At, Catalog: c.Catalog, Backfill: c.Backfill}).apply(t)
 }
 
 // RequestRuns is RequestRun for several due times: all of them, or none. The result is that of the first.
@@ -175,7 +183,8 @@ type RequestRuns struct {
 	Due []int64     `cbor:"2,keyasint"`
 	At  int64       `cbor:"3,keyasint"`
 	// Catalog is nil if the first attempt is to decide it.
-	Catalog *FixedCatalog `cbor:"90,keyasint,omitempty"`
+	Catalog  *FixedCatalog `cbor:"90,keyasint,omitempty"`
+	Backfill bool          `cbor:"570,keyasint,omitempty"` // see ScheduleRun
 }
 
 func (c *RequestRuns) apply(t *txn) (any, *Refusal) {
@@ -190,7 +199,8 @@ func (c *RequestRuns) apply(t *txn) (any, *Refusal) {
 	}
 	var done RunRequested
 	for i, due := range c.Due {
-		run := sc.addRun(ScheduleRun{Due: due, Requested: c.At, State: RunWaiting, Catalog: c.Catalog})
+		run := sc.addRun(ScheduleRun{Due: due, Requested: c.At, State: RunWaiting, Catalog: c.Catalog,
+			Backfill: c.Backfill})
 		if i == 0 {
 			done = RunRequested{Number: run.Number, Due: due}
 		}

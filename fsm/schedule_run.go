@@ -24,6 +24,8 @@ type ScheduleRun struct {
 	DelayPassed bool `cbor:"80,keyasint,omitempty"`
 	// Catalog is that of all its attempts. It is nil until its request or its first driver has decided it.
 	Catalog *FixedCatalog `cbor:"90,keyasint,omitempty"`
+	// Backfill is set if the user has requested it for a specific date, see Schedule.MissingDue.
+	Backfill bool `cbor:"570,keyasint,omitempty"`
 }
 
 // RunState is the state of a ScheduleRun. The numbers are stored.
@@ -362,6 +364,9 @@ func (t *txn) cancelRange(sc *Schedule, killed *ScheduleRun) {
 		if t.does(killEndsRange) && run.Requested == killed.Requested && run.Due > killed.Due &&
 			run.State == RunWaiting && !run.InProgress() {
 			run.State, run.Cause, run.Detail, run.Ended = RunFailed, killed.Cause, killed.Detail, killed.Ended
+			if run.Backfill {
+				sc.failRun(run)
+			}
 		}
 	}
 }
@@ -379,20 +384,20 @@ func (t *txn) failAttempt(sc *Schedule, run *ScheduleRun, cause RunCause, detail
 }
 
 // completeRun gives a run its result, and notifies of a failure or of a recovery. The success of a run for an
-// earlier time than the failure is no recovery.
+// earlier time than the failure is no recovery, nor is any success while a time of a backfill is missing.
 func (t *txn) completeRun(sc *Schedule, run *ScheduleRun, result RunState, at int64) {
 	run.State, run.Ended = result, at
-	// Through is earlier than FailedDue if the clock was set back.
-	recovered := result == RunSucceeded && sc.Failing && run.Due >= min(sc.FailedDue, sc.Through)
+	recovered := result == RunSucceeded && sc.Failing && sc.makeUpFor(run.Due)
 	if result == RunFailed || recovered {
 		t.reportMissed(sc, at)
 		t.notify(sc, run, at)
 	}
 	if result == RunFailed {
-		sc.fail(run.Due)
+		sc.failRun(run)
 		return
 	}
-	if sc.LastSuccess = at; recovered {
-		sc.Failing, sc.FailedDue = false, 0
+	sc.LastSuccess = at
+	if recovered {
+		sc.Failing = false
 	}
 }

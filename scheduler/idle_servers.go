@@ -7,9 +7,9 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 )
 
-// longIdleMS is how long a Spark Connect server must have been idle before it is stopped for a user who has
+// LongIdleMS is how long a Spark Connect server must have been idle before it is stopped for a user who has
 // other work running. Otherwise a backlog of jobs would end every notebook at its first pause.
-const longIdleMS = 10 * 60 * 1000
+const LongIdleMS = 10 * 60 * 1000
 
 // idleServers returns the idle servers that are not being stopped: History Servers, which lose nothing, and
 // then the longest idle first.
@@ -153,7 +153,7 @@ func (f forecast) serversToStop(s *fsm.State) []*fsm.Driver {
 	if stop := relief(s, f.settled, servers, first); stop != nil {
 		return stop
 	}
-	return relief(s, f.settled, idleSince(f.at-longIdleMS), later)
+	return relief(s, f.settled, idleSince(f.at-LongIdleMS), later)
 }
 
 // isProtected reports whether the queue configuration forbids stopping an idle server.
@@ -216,7 +216,7 @@ func (f forecast) requests(s *fsm.State) (out []*request) {
 
 // entitledRequests returns the requests for which a Spark Connect server may be stopped. The first are those
 // of a queue below its guarantee, and those that would be all that their user has running. The later ones
-// are the other drivers and first executors, which must wait for longIdleMS.
+// are the other drivers and first executors, which must wait for LongIdleMS.
 func entitledRequests(s *fsm.State, all []*request) (first, later []*request) {
 	drivers, apps := map[string]int{}, map[string]int{} // that are running and not idle, by user
 	for d := range s.Drivers() {

@@ -255,7 +255,7 @@ func (x *outlook) completeDriver(d *fsm.Driver) bool {
 	isOwn := x.request.app != nil && x.request.app.DriverID == d.ID
 	leaves := d.Started > x.recentAfter || !holdsCapacity(d)
 	if d.Idle() { // see ServersToStop
-		isLongIdle := !isProtected(x.state, d) && d.Service.IdleSince <= x.at-longIdleMS
+		isLongIdle := !isProtected(x.state, d) && d.Service.IdleSince <= x.at-LongIdleMS
 		leaves = isHistoryServer(d) || isLongIdle
 	}
 	if d.Waiting() || isOwn || !leaves {

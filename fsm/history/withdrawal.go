@@ -9,6 +9,7 @@ var withdrawals = map[Withdrawal]string{
 	"left_group": "the user left a group; the next request starts a new server",
 	"obsolete":   "the spare server was no longer needed or usable",
 	"idle":       "the server was idle, and pending work needed its memory",
+	"drained":    "the server was idle, and its worker was drained",
 	"replaced":   "the server was unused, and a session needed one with other settings",
 	"run_ended":  "the job that the server was started for has ended",
 	"restored":   "the cluster was restored from a snapshot; the next request starts a new server",

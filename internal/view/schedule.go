@@ -13,6 +13,7 @@ import (
 	"github.com/firesteel/firesteel/internal/spec/driverspec"
 	"github.com/firesteel/firesteel/internal/util/redact"
 	"github.com/firesteel/firesteel/internal/util/shell"
+	"github.com/firesteel/firesteel/internal/util/units"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/security/access"
 )
@@ -169,6 +170,7 @@ func (r *Reader) schedule(sc *fsm.Schedule, detailed bool) *clusterpb.ScheduleVi
 	}
 	if sc.Failing {
 		v.FailedDueMs = sc.FailedDue
+		v.MissingDueMs = slices.Clone(sc.MissingDue)
 	}
 	if detailed && mayRead {
 		v.Args, v.Warnings = slices.Clone(sc.Spec.Args), schedulefile.Warnings(sc.Spec)
@@ -271,6 +273,8 @@ type Schedule struct {
 	PathBase string `json:"pathBase"`
 	// FailedDue is set after a failure, until a run for this time or a later one has succeeded.
 	FailedDue Time `json:"failedDue"`
+	// MissingDue has the times for which a backfill has failed, until a run for the same time has succeeded.
+	MissingDue []Time `json:"missingDue"`
 	// Blocked says why no run can start before BlockedUntil, and is empty otherwise.
 	Blocked      string `json:"blocked"`
 	BlockedUntil Time   `json:"blockedUntil"`
@@ -307,7 +311,8 @@ func ScheduleOf(v *clusterpb.ScheduleView) Schedule {
 		Group: d.GetGroup(), Args: list(v.GetArgs()), Warnings: list(v.GetWarnings()),
 		Catalog: v.GetCatalog(), CatalogSource: v.GetCatalogSource(),
 		JobDir: v.GetJobDir(), PathBase: v.GetPathBase(),
-		FailedDue: Time(v.GetFailedDueMs()), Blocked: v.GetBlocked(), BlockedUntil: Time(v.GetBlockedUntilMs())}
+		MissingDue: each(v.GetMissingDueMs(), func(ms int64) Time { return Time(ms) }),
+		FailedDue:  Time(v.GetFailedDueMs()), Blocked: v.GetBlocked(), BlockedUntil: Time(v.GetBlockedUntilMs())}
 }
 
 func runOf(v *clusterpb.ScheduleRunView) ScheduleRun {
@@ -348,15 +353,6 @@ func (s Schedule) Attributes() []Attribute {
 	add("Notify", strings.Join(s.Notify, ", "), len(s.Notify) > 0)
 	add("Succeeded", s.Clock(s.LastSuccess), s.LastSuccess != 0)
 	return all
-}
-
-// Failure explains why the schedule is FAILING, and is empty otherwise.
-func (s Schedule) Failure() string {
-	if s.State != ScheduleFailing || s.FailedDue == 0 {
-		return ""
-	}
-	return "The run for " + s.Clock(s.FailedDue) + " has failed or was missed. The schedule recovers when a run for " +
-		"that time, or a later one, succeeds."
 }
 
 // StateText returns the state, with the end of a blockage.
@@ -423,7 +419,11 @@ type ScheduleFile struct {
 }
 
 // SchedulePausedResult returns the result of a pause or a resumption.
-func SchedulePausedResult(name string, resumed bool) *Results {
+func SchedulePausedResult(name string, resumed bool, reply *clusterpb.PauseScheduleReply) *Results {
+	if n := reply.GetDismissed(); n > 0 {
+		note := "dismissed " + units.Plural(n, "missing backfill run")
+		return ResultsOf(Result{ID: name, Done: "resumed", Note: note})
+	}
 	if resumed {
 		return ResultsOf(Result{ID: name, Done: "resumed", Note: "due times during the pause do not run"})
 	}

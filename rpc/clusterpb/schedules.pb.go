@@ -178,8 +178,10 @@ type ScheduleView struct {
 	Blocked        string `protobuf:"bytes,14,opt,name=blocked,proto3" json:"blocked,omitempty"`
 	BlockedUntilMs int64  `protobuf:"varint,15,opt,name=blocked_until_ms,json=blockedUntilMs,proto3" json:"blocked_until_ms,omitempty"`
 	// The values of spark.firesteel.jobDir and spark.firesteel.pathBase in its definition; empty for the defaults.
-	JobDir        string `protobuf:"bytes,16,opt,name=job_dir,json=jobDir,proto3" json:"job_dir,omitempty"`
-	PathBase      string `protobuf:"bytes,17,opt,name=path_base,json=pathBase,proto3" json:"path_base,omitempty"`
+	JobDir   string `protobuf:"bytes,16,opt,name=job_dir,json=jobDir,proto3" json:"job_dir,omitempty"`
+	PathBase string `protobuf:"bytes,17,opt,name=path_base,json=pathBase,proto3" json:"path_base,omitempty"`
+	// The times for which a backfill has failed, and no run has succeeded since; oldest first.
+	MissingDueMs  []int64 `protobuf:"varint,18,rep,packed,name=missing_due_ms,json=missingDueMs,proto3" json:"missing_due_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -331,6 +333,13 @@ func (x *ScheduleView) GetPathBase() string {
 		return x.PathBase
 	}
 	return ""
+}
+
+func (x *ScheduleView) GetMissingDueMs() []int64 {
+	if x != nil {
+		return x.MissingDueMs
+	}
+	return nil
 }
 
 type ScheduleRunView struct {
@@ -998,7 +1007,9 @@ func (x *PauseScheduleRequest) GetResume() bool {
 }
 
 type PauseScheduleReply struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// How many missing times of backfills were given up, by resuming a schedule that was not paused.
+	Dismissed     int32 `protobuf:"varint,1,opt,name=dismissed,proto3" json:"dismissed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1031,6 +1042,13 @@ func (x *PauseScheduleReply) ProtoReflect() protoreflect.Message {
 // Deprecated: Use PauseScheduleReply.ProtoReflect.Descriptor instead.
 func (*PauseScheduleReply) Descriptor() ([]byte, []int) {
 	return file_rpc_clusterpb_schedules_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *PauseScheduleReply) GetDismissed() int32 {
+	if x != nil {
+		return x.Dismissed
+	}
+	return 0
 }
 
 type RunScheduleRequest struct {
@@ -1799,7 +1817,7 @@ const file_rpc_clusterpb_schedules_proto_rawDesc = "" +
 	"\x06notify\x18\b \x03(\tR\x06notify\x12A\n" +
 	"\x06driver\x18\t \x01(\v2).firesteel.cluster.v1.SubmitDriverRequestR\x06driver\x12\x14\n" +
 	"\x05group\x18\n" +
-	" \x01(\tR\x05group\"\xc8\x04\n" +
+	" \x01(\tR\x05group\"\xee\x04\n" +
 	"\fScheduleView\x12H\n" +
 	"\n" +
 	"definition\x18\x01 \x01(\v2(.firesteel.cluster.v1.ScheduleDefinitionR\n" +
@@ -1821,7 +1839,8 @@ const file_rpc_clusterpb_schedules_proto_rawDesc = "" +
 	"\ablocked\x18\x0e \x01(\tR\ablocked\x12(\n" +
 	"\x10blocked_until_ms\x18\x0f \x01(\x03R\x0eblockedUntilMs\x12\x17\n" +
 	"\ajob_dir\x18\x10 \x01(\tR\x06jobDir\x12\x1b\n" +
-	"\tpath_base\x18\x11 \x01(\tR\bpathBase\"\xae\x02\n" +
+	"\tpath_base\x18\x11 \x01(\tR\bpathBase\x12$\n" +
+	"\x0emissing_due_ms\x18\x12 \x03(\x03R\fmissingDueMs\"\xae\x02\n" +
 	"\x0fScheduleRunView\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x15\n" +
 	"\x06due_ms\x18\x02 \x01(\x03R\x05dueMs\x12\x14\n" +
@@ -1866,8 +1885,9 @@ const file_rpc_clusterpb_schedules_proto_rawDesc = "" +
 	"\x04file\x18\x01 \x01(\tR\x04file\"B\n" +
 	"\x14PauseScheduleRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
-	"\x06resume\x18\x02 \x01(\bR\x06resume\"\x14\n" +
-	"\x12PauseScheduleReply\"<\n" +
+	"\x06resume\x18\x02 \x01(\bR\x06resume\"2\n" +
+	"\x12PauseScheduleReply\x12\x1c\n" +
+	"\tdismissed\x18\x01 \x01(\x05R\tdismissed\"<\n" +
 	"\x12RunScheduleRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04date\x18\x02 \x01(\tR\x04date\"m\n" +

@@ -97,9 +97,9 @@ func (a *api) removeSchedule(ctx context.Context, in *BySchedule) (*view.Results
 
 func (a *api) pauseSchedule(resume bool) func(context.Context, *BySchedule) (*view.Results, error) {
 	return func(ctx context.Context, in *BySchedule) (*view.Results, error) {
-		_, err := replay.Do(ctx, a.Schedules.PauseSchedule,
+		reply, err := replay.Do(ctx, a.Schedules.PauseSchedule,
 			&clusterpb.PauseScheduleRequest{Name: in.fullName(), Resume: resume})
-		return view.SchedulePausedResult(in.fullName(), resume), err
+		return view.SchedulePausedResult(in.fullName(), resume, reply), err
 	}
 }
 

@@ -62,6 +62,8 @@ func endOf(d *fsm.Driver) *EndedError {
 		e.Reason = "its user left a group"
 	case e.Withdrawn == fsm.WithdrawnIdle:
 		e.Reason = "it was idle, and pending work needed its memory"
+	case e.Withdrawn == fsm.WithdrawnDrained:
+		e.Reason = "it was idle, and its worker was drained"
 	case e.Withdrawn == fsm.WithdrawnReplaced:
 		e.Reason = "it was unused, and a session needed one with other settings"
 	case e.Withdrawn == fsm.WithdrawnRunEnded:

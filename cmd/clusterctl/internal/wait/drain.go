@@ -54,10 +54,11 @@ var errStillRuns = errors.New("drained workers are not empty")
 
 // drainWait waits for drained workers to become empty.
 type drainWait struct {
-	cl   *client.Client
-	ids  []string
-	last string
-	say  func(format string, args ...any) // progress, for people
+	cl    *client.Client
+	ids   []string
+	last  string
+	named []string                         // the IDs of the drivers that have been reported
+	say   func(format string, args ...any) // progress, for people
 }
 
 // until waits until nothing runs on the workers any more. It returns errStillRuns after limit, if
@@ -77,6 +78,7 @@ func (w *drainWait) until(ctx context.Context, limit time.Duration) (left []*clu
 			if busy != w.last {
 				w.say("still running: %s", busy)
 				w.last = busy
+				w.nameDrivers(ctx)
 			}
 		case !errors.Is(err, client.ErrUnavailable), time.Since(heard) > client.MaxOutage:
 			return nil, err
