@@ -51,7 +51,7 @@ func (r *reader) connectServers(flags MasterFlags) ConnectServers {
 				"due soon")),
 		// The default covers a long weekend.
 		AutoWarmPeriod: r.between(time.Hour, 30*24*time.Hour, 96*time.Hour, r.about(keyConnectAutoPeriod,
-			"how long after their last use of Spark Connect a user gets a spare server")),
+			"how long after their last notebook or --connect job a user gets a spare server")),
 	}
 	name := keyConnectWarm
 	if flags.ConnectWarm != nil {
