@@ -75,7 +75,7 @@ type JVM struct {
 	Env         map[string]string // overrides the command's environment
 	// archived selects a class data archive; restarts is set if the command line is used more than once.
 	archived, restarts bool
-	server             bool // see classdata.JVM
+	keepsThresholds    bool // see classdata.JVM
 	cores              int
 }
 

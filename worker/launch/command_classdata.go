@@ -53,7 +53,8 @@ func (b commandBuilder) withClassData(
 	})
 	front, jars, rest := b.splitClassPath(classPath)
 	archive, err := b.cfg.ClassData.Options(classdata.JVM{Home: b.SparkHome, Java: java, Front: front, Jars: jars,
-		Options: options, Env: config.EnvOf(env), Restarts: b.restarts, Cores: b.cores, Server: b.server})
+		Options: options, Env: config.EnvOf(env), Restarts: b.restarts, Cores: b.cores,
+		KeepsThresholds: b.keepsThresholds})
 	if err != nil {
 		notice = fmt.Sprintf("Starting without a class data archive: %v.\n", err)
 	}

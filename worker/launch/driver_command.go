@@ -7,9 +7,22 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/jvm/servicejar"
+	"github.com/firesteel/firesteel/internal/spec/driverspec"
 	"github.com/firesteel/firesteel/spark/auth"
 	"github.com/firesteel/firesteel/spark/releases"
 )
+
+// keepsThresholds reports whether the short queries of a server count for more than its start. They do not on a Spark
+// Connect server for whose start a user is waiting.
+func keepsThresholds(spec DriverSpec) bool {
+	if spec.Service == nil {
+		return false
+	}
+	command := driverspec.CommandOf(&spec.Command)
+	return spec.Service.Kind != string(fsm.ServiceConnect) || command.Get(servicejar.SpareProperty) == "true"
+}
 
 // DriverCommandLine returns the command line and environment of a driver, as Spark's DriverRunner
 // builds them. userJar replaces {{USER_JAR}}: the fetched file, or the driver's directory if there
@@ -17,7 +30,7 @@ import (
 func DriverCommandLine(spec DriverSpec, userJar string, cfg CommandConfig) (CommandLine, error) {
 	c := JVM{
 		Command: spec.Command, SparkHome: spec.SparkHome, MemoryMiB: spec.MemoryMiB,
-		archived: true, restarts: spec.Supervise, server: spec.Service != nil, cores: spec.Cores,
+		archived: true, restarts: spec.Supervise, keepsThresholds: keepsThresholds(spec), cores: spec.Cores,
 		placeholders: map[string]string{"{{WORKER_URL}}": cfg.Identity.WorkerURL, "{{USER_JAR}}": userJar},
 		Env: map[string]string{
 			"SPARK_DRIVER_LOG_URL_STDOUT": cfg.Identity.DriverLogURL(spec.RunID, "stdout"),

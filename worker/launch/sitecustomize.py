@@ -219,6 +219,14 @@ def store(path: str, content: bytes) -> None:
         pass  # such as a full disk; the next process compiles the module again
 
 
+def record_search_path() -> None:
+    """Tells a spare's executor where its waiting Python process has found its packages, see ReadyPython.java."""
+    record = os.path.join(HERE, "search-path")
+    if "FIRESTEEL_CONNECT_EXECUTOR" in os.environ and not os.path.exists(record):
+        entries = [path for path in sys.path if os.path.isabs(path) and not path.startswith(os.path.dirname(HERE))]
+        store(record, os.fsencode("\n".join(entries)))
+
+
 def import_client_modules() -> None:
     """Imports the modules that only a Spark Connect client has, see relative_paths.go and server_dir.go."""
     for name in ("firesteel_relative_paths", "firesteel_file_claims"):
@@ -240,6 +248,7 @@ list_stray_writes()
 warn_of_writes_to_home()
 enter_storage()
 cache_spark_modules()
+record_search_path()
 import_client_modules()
 importlib.import_module("firesteel_left_behind")
 run_hidden_module()

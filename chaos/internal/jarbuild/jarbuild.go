@@ -75,10 +75,27 @@ func build(ctx context.Context, jar jars.Jar, target string) error {
 		}
 		classes[0].Library = library
 	}
-	if err := spark.WriteJar(ctx, target, jar.SourceSum(), source, classes...); err != nil || jar.Table == "" {
+	if err := spark.WriteJar(ctx, target, jar.SourceSum(), source, classes...); err != nil {
 		return err
 	}
-	return addEntry(target, jars.TableEntry, jar.Table)
+	return addResources(jar, target)
+}
+
+// addResources adds the Table and the Resource of a jar to its file.
+func addResources(jar jars.Jar, target string) error {
+	if jar.Table != "" {
+		if err := addEntry(target, jars.TableEntry, jar.Table); err != nil {
+			return err
+		}
+	}
+	if jar.Resource == "" {
+		return nil
+	}
+	content, err := os.ReadFile(filepath.Join(dir, jar.Resource))
+	if err != nil {
+		return err
+	}
+	return addEntry(target, jar.ResourceEntry(), string(content))
 }
 
 // addEntry adds a resource to a jar.

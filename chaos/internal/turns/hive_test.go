@@ -78,11 +78,11 @@ func TestServersCreateTheCatalogAndAppendAtOnce(t *testing.T) {
 	notebook.expect("SHOW TABLES", "")
 }
 
-// Hive's tables are created in the first turns of a catalog.
+// Hive creates its tables in the first turns of a catalog that is no copy of the empty one.
 func TestKillWhileHiveCreatesItsTables(t *testing.T) {
 	root := t.TempDir()
 	c := catalogIn(t, root)
-	creator, next := server(t, root, "driver-0"), server(t, root, "driver-1")
+	creator, next := server(t, root, "driver-0", builtByHive), server(t, root, "driver-1")
 	creator.send("CREATE TABLE early (id INT) USING parquet")
 	const ofAnEmptyDatabase = 71
 	await(t, "Hive creates tables", func() bool {

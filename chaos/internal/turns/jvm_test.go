@@ -68,7 +68,8 @@ var compile = sync.OnceValue(func() error {
 	}
 	path, pathErr := classPath(spark4, "*.jar")
 	cmd, javaErr := java("-m", "jdk.compiler/com.sun.tools.javac.Main", "-nowarn", "-proc:none", "-cp", path,
-		"-d", filepath.Join(programs, "classes"), "testdata/Client.java", "testdata/Server.java")
+		"-d", filepath.Join(programs, "classes"), "testdata/Client.java", "testdata/Schema.java",
+		"testdata/Server.java")
 	if err := errors.Join(pathErr, javaErr); err != nil {
 		return err
 	}

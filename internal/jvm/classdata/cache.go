@@ -84,9 +84,9 @@ type JVM struct {
 	Env         map[string]string
 	// Restarts is set if the command line is used again later, so that the JVM must verify the archive.
 	Restarts bool
-	// Server is set for an on-demand server. Its short queries run in code that is only ever warm, so it
-	// gets no compilerOptions.
-	Server bool
+	// KeepsThresholds leaves out compilerOptions, which slow down short queries, because those run in code that is
+	// only ever warm.
+	KeepsThresholds bool
 }
 
 // Options returns the JVM options for a fast start, or the reason why no archive can be used now. With them,
@@ -149,7 +149,7 @@ func (c *Cache) options(j JVM) ([]string, error) {
 	touch.Go(func() { cachedir.Touch(e.dir) }) // on another thread, which has the worker's permissions
 	touch.Wait()
 	options := archiveOptions(filepath.Join(e.dir, archiveFile), t.jdk, given, j.Restarts)
-	if j.Server {
+	if j.KeepsThresholds {
 		return options, nil
 	}
 	return append(options, compilerOptions(j.Cores, given)...), nil

@@ -105,12 +105,12 @@ func TestLifeOfAnArchive(t *testing.T) {
 	f.buildFor(small)
 	f.hasState(machine.ClassDataReady, "")
 	f.starts(small)
-	for _, server := range []bool{false, true} {
+	for _, keeps := range []bool{false, true} {
 		j := small
-		j.Server = server
+		j.KeepsThresholds = keeps
 		options := strings.Join(optionsOf(f.Cache, j), " ")
-		if options == "" || strings.Contains(options, "Tier4") == server {
-			t.Errorf("server %t: options %q, want compiler thresholds except for a server", server, options)
+		if options == "" || strings.Contains(options, "Tier4") == keeps {
+			t.Errorf("KeepsThresholds = %t: options = %q", keeps, options)
 		}
 	}
 

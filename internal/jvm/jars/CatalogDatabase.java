@@ -272,6 +272,7 @@ public final class CatalogDatabase {
         }
       }
     }
+    EmptyCatalog.create(draft, derby, request(draft, login));
     derby.connect(URL, request(draft, login)).close();
     shutDown(draft, login);
     GroupFiles.shareTree(draft);

@@ -33,6 +33,7 @@ import org.apache.spark.scheduler.SparkListener;
 import org.apache.spark.scheduler.SparkListenerEvent;
 import org.apache.spark.scheduler.TaskSchedulerImpl;
 import org.apache.spark.scheduler.TaskSetManager;
+import org.apache.spark.sql.classic.SparkSession;
 import org.apache.spark.sql.connect.service.ExecuteInfo;
 import org.apache.spark.sql.connect.service.SessionHolderInfo;
 import org.apache.spark.sql.connect.service.SparkConnectServer;
@@ -54,7 +55,8 @@ public final class ConnectServer {
   private static final String IN_USE = "spark.firesteel.service.inUse";
   static final String SEPARATES_SESSIONS = "spark.firesteel.service.separatesSessions";
   static final String CLIENT = "spark.firesteel.service.client";
-  private static final String CONTROL_USER = "(firesteel)";
+  static final String OFFER_PYTHON = "spark.firesteel.service.offerPython";
+  static final String CONTROL_USER = "(firesteel)";
   private static final String SERVER_AGENT = "firesteel-server";
 
   /** The IDs of the sessions that jobs hold. */
@@ -125,6 +127,8 @@ public final class ConnectServer {
       started.addSparkListener(new Executions());
       started.addSparkListener(new FailedStreams(besidePortFile(".firesteel-failed-streams")));
       SessionPools.install(started);
+      FirstTask.install(started);
+      PythonHeir.install(SparkSession.getDefaultSession().get());
       awaitedUntil = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
       report(false);
       Files.write(Paths.get(System.getenv("FIRESTEEL_SERVICE_PORT_FILE")),

@@ -72,6 +72,7 @@ public final class ServerStorage implements SparkPlugin, DriverPlugin, ExecutorP
 
   /** Runs the server. The arguments are its jar, its main class and its own arguments. */
   public static void main(String[] args) throws Throwable {
+    HeadStart.begin();
     SQLConf$.MODULE$.buildConf(PLACE).internal().stringConf().transform(ServerStorage::open).createOptional();
     SQLConf$.MODULE$.buildConf(NOTICES).internal().stringConf().createWithDefaultFunction(notices::toString);
     SQLConf$.MODULE$.buildConf(TAKES_TURNS).internal().stringConf()
@@ -146,6 +147,7 @@ public final class ServerStorage implements SparkPlugin, DriverPlugin, ExecutorP
   @Override
   public synchronized void onTaskStart() {
     FileSystemClients.beginTask();
+    ReadyPython.check();
     // A late task of the warm-up can have fetched the directory before the job's base was set.
     boolean ofJob = TaskContext.get().getLocalProperty(JobBase.PROJECT) != null;
     if (!directory.isEmpty() && (followsJob || !ofJob)) {
@@ -162,6 +164,13 @@ public final class ServerStorage implements SparkPlugin, DriverPlugin, ExecutorP
     } catch (Exception e) { // Spark runs the task anyway, so its relative writes must fail; the next one retries
       setWorkingDirectory(NOWHERE, conf);
       throw new IllegalStateException("storage directory not received from the server", e);
+    }
+  }
+
+  @Override
+  public void onTaskSucceeded() {
+    if (directory.isEmpty()) { // the server has no user yet
+      ReadyPython.keep();
     }
   }
 
@@ -203,6 +212,9 @@ public final class ServerStorage implements SparkPlugin, DriverPlugin, ExecutorP
         FileSystemClients.install();
         LoadedFiles.recordServed();
         redirect(directory(hosts, parts[1]));
+        if (hasHive()) {
+          StartedMetastore.offerTo(SparkSession.active().sharedState());
+        }
       } catch (IOException | InterruptedException e) {
         throw new IllegalStateException("storage not opened: " + e, e);
       }

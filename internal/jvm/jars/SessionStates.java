@@ -75,7 +75,7 @@ final class SessionStates {
 
   /** Spark's own lookup would renew each session, which would then never expire. */
   @SuppressWarnings("unchecked")
-  private static List<SessionHolder> openSessions() throws ReflectiveOperationException {
+  static List<SessionHolder> openSessions() throws ReflectiveOperationException {
     Field store = accessible(SparkConnectSessionManager.class.getDeclaredField("sessionStore"));
     return new ArrayList<>(((Map<SessionKey, SessionHolder>) store.get(manager())).values());
   }

@@ -30,6 +30,7 @@ final class Spare {
   static void assign() throws InterruptedException {
     assigned = true;
     WarmUp.stop();
+    HeadStart.await();
     HiddenWork.end();
   }
 

@@ -3,18 +3,13 @@ package firesteel;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
-import java.lang.reflect.Field;
 import java.nio.charset.StandardCharsets;
-import java.sql.DriverManager;
-import java.sql.SQLException;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.apache.hadoop.fs.FileSystem;
 import org.apache.hadoop.fs.Path;
-import org.apache.hadoop.hive.conf.HiveConf.ConfVars;
-import org.apache.hadoop.hive.metastore.ObjectStore;
 import org.apache.spark.SparkConf;
 import org.apache.spark.SparkContext;
 import org.apache.spark.api.java.JavaSparkContext;
@@ -30,8 +25,8 @@ import scala.collection.immutable.Map$;
 /**
  * Loads and compiles the code for tables in a spare Spark Connect server and its executor.
  *
- * <p>It saves a table in the server's format, but in a session with a catalog and a warehouse of its own, which are
- * both in memory. So it neither opens nor changes the user's. It runs at most once, and never after stop.
+ * <p>It saves a table in the server's format, but in a session with the StandInCatalog and a warehouse in memory. So
+ * it neither opens nor changes those of the user or a team. It runs at most once, and never after stop.
  */
 final class WarmUp {
   private static final String WAREHOUSE = "spark.sql.warehouse.dir";
@@ -41,7 +36,6 @@ final class WarmUp {
   private static final String DELTA_CATALOG = "org.apache.spark.sql.delta.catalog.DeltaCatalog";
   /** Delta Lake reads it only from the SparkContext. */
   private static final String DELTA_LOG_STORE = "spark.delta.logStore." + MemoryFiles.SCHEME + ".impl";
-  private static final String DERBY = "jdbc:derby:memory:warm_up";
   private static final String DESCRIBE_PYTHON = "import sys; from importlib.util import find_spec as has; "
       + "print('%d.%d' % sys.version_info[:2], 'pandas' if has('pandas') and has('pyarrow') else 'plain')";
   private static final int PROBE_MILLIS = 30_000;
@@ -113,6 +107,15 @@ final class WarmUp {
 
   private static void saveTables(SparkSession server) throws Exception {
     SharedState state = newState(server.sparkContext());
+    if (state.conf().get(IMPLEMENTATION).equals("hive")) {
+      HeadStart.await();
+      StandInCatalog.use(() -> saveTables(server, state));
+    } else {
+      saveTables(server, state);
+    }
+  }
+
+  private static void saveTables(SparkSession server, SharedState state) {
     SparkSession session = new SparkSession(server.sparkContext(), Option.apply(state), Option.empty(),
         server.extensions(), Map$.MODULE$.empty(), Map$.MODULE$.empty());
     SparkSession.setActiveSession(session);
@@ -134,13 +137,10 @@ final class WarmUp {
     } finally {
       SparkSession.clearActiveSession();
       server.sparkContext().conf().remove(DELTA_LOG_STORE);
-      if (state.conf().get(IMPLEMENTATION).equals("hive")) {
-        forgetMetastore();
-      }
     }
   }
 
-  /** Returns a state like the server's, but with its catalog and warehouse in memory. */
+  /** Returns a state like the server's, but with a catalog and a warehouse of its own. */
   private static SharedState newState(SparkContext context) {
     SharedState state = new SharedState(context, Map$.MODULE$.empty());
     context.removeSparkListener(state.statusStore().listener().get());
@@ -148,10 +148,8 @@ final class WarmUp {
       context.ui().get().detachTab((WebUITab) context.ui().get().getTabs().last());
     }
     SparkConf conf = state.conf().remove("spark.sql.queryExecutionListeners");
-    // Another version of Hive would be loaded anew for the server's own catalog.
-    boolean hive = conf.get(IMPLEMENTATION, "hive").equals("hive") && ServerStorage.hasHive()
-        && conf.get("spark.sql.hive.metastore.jars", "builtin").equals("builtin");
-    Map<String, String> settings = hive ? metastoreInMemory() : new HashMap<>();
+    boolean hive = StandInCatalog.isUseful(conf);
+    Map<String, String> settings = hive ? StandInCatalog.settings() : new HashMap<>();
     settings.put(IMPLEMENTATION, hive ? "hive" : "in-memory");
     settings.put(WAREHOUSE, MemoryFiles.ROOT + "warehouse");
     settings.put("hive.metastore.warehouse.dir", MemoryFiles.ROOT + "warehouse");
@@ -178,6 +176,7 @@ final class WarmUp {
     conf.setConfString("spark.sql.shuffle.partitions", "1"); // more would make dynamic allocation add executors
     conf.setConfString("spark.databricks.delta.snapshotPartitions", "1");
     conf.setConfString("spark.databricks.delta.snapshotCache.storageLevel", "NONE");
+    conf.setConfString("spark.databricks.delta.catalog.update.enabled", "false"); // it would outlast the stand-in
     if (!site.get(CATALOGS + site.get(DEFAULT_CATALOG, "spark_catalog"), "").startsWith("org.apache.iceberg.")) {
       return "spark_catalog";
     }
@@ -185,37 +184,6 @@ final class WarmUp {
     conf.setConfString(CATALOGS + "warm_up.type", "hadoop");
     conf.setConfString(CATALOGS + "warm_up.warehouse", MemoryFiles.ROOT + "iceberg");
     return "warm_up";
-  }
-
-  private static Map<String, String> metastoreInMemory() {
-    Map<String, String> settings = new HashMap<>();
-    for (ConfVars setting : ConfVars.values()) { // Hive's defaults replace all of the site's metastore settings
-      if (setting.varname.matches("(javax.jdo|datanucleus|hive.metastore)\\..*") && setting.getDefaultExpr() != null) {
-        settings.put(setting.varname, setting.getDefaultExpr());
-      }
-    }
-    settings.put("datanucleus.rdbms.datastoreAdapterClassName", "org.datanucleus.store.rdbms.adapter.DerbyAdapter");
-    settings.put("datanucleus.schema.autoCreateAll", "true");
-    settings.put("hive.metastore.schema.verification", "false");
-    settings.put("javax.jdo.option.ConnectionURL", DERBY + ";create=true");
-    settings.put("hive.metastore.client.factory.class", "");
-    settings.put("datanucleus.connectionPoolingType", "None"); // a pool would start Derby again
-    return settings;
-  }
-
-  /** Leaves Derby and Hive as if they had not run. Derby reads its home directory only when it starts. */
-  private static void forgetMetastore() throws ReflectiveOperationException {
-    for (String url : new String[] {DERBY + ";drop=true", "jdbc:derby:;shutdown=true;deregister=false"}) {
-      try {
-        DriverManager.getConnection(url).close();
-      } catch (SQLException e) {
-        // Derby reports the success of both with an exception.
-      }
-    }
-    Field down = Class.forName("org.apache.derby.iapi.jdbc.AutoloadedDriver").getDeclaredField("_engineForcedDown");
-    down.setAccessible(true);
-    down.set(null, false); // otherwise DriverManager.getDriver ignores Derby's URLs
-    ObjectStore.setSchemaVerified(false);
   }
 
   /** Makes the driver and the executor ask a remote warehouse whether it exists. */

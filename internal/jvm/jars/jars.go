@@ -26,14 +26,19 @@ type Jar struct {
 	Helpers string
 	// Table, if set, is the content of the entry TableEntry.
 	Table string
+	// Resource, if set, is a file in this directory that the jar has beside its classes.
+	Resource string
 }
+
+// EmptyCatalog is the database that EmptyCatalog.java copies.
+const EmptyCatalog = "empty-catalog.zip"
 
 // TableEntry is the resource that Settings.java reads.
 const TableEntry = "firesteel/settings.txt"
 
 // turns has the classes with which drivers take turns at a Derby database. Private catalogs and those of groups both
 // need them, and each jar is compiled by itself.
-const turns = "CatalogCopy CatalogDatabase CatalogDriver CatalogLock CatalogTurns GroupFiles HiveInTurns"
+const turns = "CatalogCopy CatalogDatabase CatalogDriver CatalogLock CatalogTurns EmptyCatalog GroupFiles HiveInTurns"
 
 var (
 	// Canary is the application that clusterctl doctor submits.
@@ -43,7 +48,7 @@ var (
 		Helpers: turns + " DeltaJars GroupCatalog IcebergServices Settings SmallVacuum", Table: appconf.Table}
 	// Connect runs Spark's Connect server on demand.
 	Connect = Jar{File: "connect.jar", Source: "ConnectServer.java", Class: "firesteel.ConnectServer", Spark4: true,
-		Helpers: "FailedStreams PlannerPython SessionPython SessionStates Submission"}
+		Helpers: "FailedStreams FirstTask PlannerPython PythonHeir SessionPython SessionStates Submission"}
 	// HadoopFetch reads a file with the Hadoop libraries of a Spark home.
 	HadoopFetch = Jar{File: "hadoop-fetch.jar", Source: "HadoopFetch.java", Class: "HadoopFetch"}
 	// History runs Spark's History Server on demand.
@@ -62,8 +67,9 @@ var (
 	// Storage moves the relative paths of a Connect server to its user's lasting directory, lets it take turns
 	// at its private catalog, and warms up a spare. Its arguments are those of Packages.
 	Storage = Jar{File: "storage.jar", Source: "ServerStorage.java", Class: "firesteel.ServerStorage", Spark4: true,
-		Helpers: turns + " Checkpoints FileSystemClients HiddenWork " +
-			"JobBase LoadedFiles MemoryFiles PrivateCatalog ProjectCopies Spare WarmUp"}
+		Helpers: turns + " Checkpoints FileSystemClients HeadStart HiddenWork JobBase LoadedFiles MemoryFiles " +
+			"PrivateCatalog ProjectCopies ReadyPython Spare StandInCatalog StartedMetastore WarmUp",
+		Resource: EmptyCatalog}
 	// Training loads the classes that go into a class data archive.
 	Training = Jar{File: "training.jar", Source: "FiresteelTraining.java", Class: "FiresteelTraining"}
 	// UIFilter is the servlet filter that protects the web UI of a cluster-mode driver.
@@ -104,6 +110,9 @@ func (j Jar) Sources() []string {
 	}
 	return all
 }
+
+// ResourceEntry returns the name of the jar entry that has Resource.
+func (j Jar) ResourceEntry() string { return "firesteel/" + j.Resource }
 
 // SourceSum returns the name of the jar entry that has the SHA-256 of the concatenated Sources.
 func (j Jar) SourceSum() string { return j.Source + ".sha256" }

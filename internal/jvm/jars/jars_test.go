@@ -22,7 +22,7 @@ var sharedNames = map[jars.Jar][]string{
 	jars.Catalog: {storage.CatalogProperty, storage.Catalogs, storage.Variable, storage.NoticeVariable},
 	jars.Connect: {servicejar.HostVariable, servicejar.PortFileVariable, servicejar.IdleProperty,
 		servicejar.HoldProperty, servicejar.InUseProperty, servicejar.ControlUser, servicejar.ServerAgent,
-		servicejar.SeparatesSessionsProperty, servicejar.ClientProperty},
+		servicejar.SeparatesSessionsProperty, servicejar.ClientProperty, servicejar.OfferPythonProperty},
 	jars.History: {servicejar.HostVariable, servicejar.PortFileVariable, servicejar.TokenVariable},
 	jars.Storage: {servicejar.WarmUpProperty, servicejar.WarmUpSessionProperty, servicejar.OutdatedProperty,
 		storage.TakesTurnsProperty},
@@ -51,6 +51,12 @@ func TestJarsMatchSources(t *testing.T) {
 			}
 			if table, _ := fs.ReadFile(archive, jars.TableEntry); string(table) != jar.Table {
 				t.Errorf("the table of settings has changed: go run ./chaos/internal/genjars %s", jar.File)
+			}
+			if jar.Resource != "" {
+				packed, _ := fs.ReadFile(archive, jar.ResourceEntry())
+				if file, err := os.ReadFile(jar.Resource); err != nil || !bytes.Equal(packed, file) {
+					t.Errorf("%s has changed (%v): go run ./chaos/internal/genjars %s", jar.Resource, err, jar.File)
+				}
 			}
 			for _, name := range strings.Fields(jar.Class + " " + jar.JakartaClass) {
 				checkClass(t, archive, name, sharedNames[jar])

@@ -26,6 +26,8 @@ const (
 	GivenProperty = "spark.firesteel.service.given"
 	// ByJobProperty is "true" if that session was a job's.
 	ByJobProperty = "spark.firesteel.service.byJob"
+	// SpareProperty is "true" if the server was started as a spare.
+	SpareProperty = "spark.firesteel.service.spare"
 	// SessionPythonProperty is "true" if the server's sessions have their own Python environments.
 	SessionPythonProperty = "spark.firesteel.service.sessionPython"
 )
@@ -51,6 +53,9 @@ const (
 	ServerPythonProperty = "spark.firesteel.service.serverPython"
 	// RetainPythonProperty makes the Python settings of a session outlast the SQL command RESET when it is read.
 	RetainPythonProperty = "spark.firesteel.service.retainPython"
+	// OfferPythonProperty is set in a session of the warm-up that has run a Python function. The first session of the
+	// spare's user then reuses that Python process, see PythonHeir.java.
+	OfferPythonProperty = "spark.firesteel.service.offerPython"
 	// ControlUser is the user of the masters' own sessions.
 	ControlUser = "(firesteel)"
 	// ServerAgent is the user agent of the Python processes that a server starts, as for foreachBatch.

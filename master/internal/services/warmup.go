@@ -111,8 +111,9 @@ const batchedUDF, pandasUDF = 100, 200
 // identityUDF is the pickle of (operator.pos, LongType()).
 const identityUDF = "(coperator\npos\ncpyspark.sql.types\nLongType\n(tRt."
 
-// warmUpPython runs a Python function, which also fills the executor's cache of compiled modules. The spare is useful
-// even if its executor's host lacks that Python.
+// warmUpPython runs a Python function as a client with the server's Python would, and leaves the process to the first
+// session. That also fills the executor's cache of compiled modules. The spare is useful even if its executor's host
+// lacks that Python.
 func (m *Manager) warmUpPython(ctx context.Context, server Server, python string) {
 	version, kind, known := strings.Cut(python, " ")
 	if !known {
@@ -128,7 +129,16 @@ func (m *Manager) warmUpPython(ctx context.Context, server Server, python string
 			Command: []byte(identityUDF), PythonVer: version}}
 	project := &pb.Relation{Project: &pb.Project{Input: sql("SELECT * FROM range(0, 1000, 1, 1)"),
 		Expressions: []*pb.Expression{{UserDefinedFunction: udf}}}}
-	if err := m.inWarmUpSession(ctx, server, func(c *session) error { return c.collect(project) }); err != nil {
+	err := m.inWarmUpSession(ctx, server, func(c *session) error {
+		if err := c.set(servicejar.ClientPythonProperty, version); err != nil {
+			return err
+		}
+		if err := c.collect(project); err != nil {
+			return err
+		}
+		return c.set(servicejar.OfferPythonProperty, "true")
+	})
+	if err != nil {
 		m.deps.Log.Info("Python of spare server not warmed up", "driver", server.ID, "error", err)
 	}
 }
