@@ -22,6 +22,7 @@ import (
 	"github.com/firesteel/firesteel/chaos/original"
 	"github.com/firesteel/firesteel/chaos/proc"
 	"github.com/firesteel/firesteel/chaos/spark"
+	"github.com/firesteel/firesteel/internal/spec/libraries"
 	"github.com/firesteel/firesteel/internal/spec/teamcatalog"
 	"github.com/firesteel/firesteel/internal/testing/testtool/scope"
 	"github.com/firesteel/firesteel/internal/view"
@@ -30,7 +31,7 @@ import (
 // Goals of a first result. All but the last are ratios to stock Spark, including the start of its server.
 const (
 	returningUserGoal = 0.10
-	newServerGoal     = 0.6
+	newServerGoal     = 0.5
 	spareDelayGoal    = time.Second
 )
 
@@ -49,6 +50,10 @@ func firstResultRows() []Row {
 			(*notebookBench).cells),
 		row("first-result-s3", "a notebook's first three cells, with a team catalog and Delta Lake on S3", goal,
 			[]string{"s3", "delta", "postgresql"}, func(n *notebookBench) { n.createCatalog(); n.cells() }),
+		row("first-result-group", "a notebook's first three cells, with a group's catalog and Delta Lake", goal, nil,
+			func(n *notebookBench) { n.createGroupCatalog(); n.cells() }),
+		row("first-result-submit", "a repeated submit --connect that saves a table",
+			fmt.Sprintf("<= %vx of stock spark-submit", repeatedJobGoal), nil, (*notebookBench).repeatedJobs),
 		row("first-result-job", "a scheduled job with --connect, from its due time to its first result",
 			fmt.Sprintf("<= %vx of stock spark-submit", nightlyJobGoal), nil, (*notebookBench).jobs),
 		row("warm-server-private", "later scripts and repeated queries on a running server",
@@ -136,6 +141,15 @@ func (n *notebookBench) createCatalog() {
 			n.stockSettings[key] = strings.ReplaceAll(text, teamcatalog.Reference(variable), value)
 		}
 	}
+}
+
+// createGroupCatalog gives ana a default catalog in her group's directory, and stock Spark the same Delta Lake.
+func (n *notebookBench) createGroupCatalog() {
+	provideGroupCatalog(n.site)
+	n.Release = libraryhome.With(n.t, n.Release, libraries.Delta)
+	n.stockSettings["spark.sql.extensions"] = "io.delta.sql.DeltaSparkSessionExtension"
+	n.stockSettings["spark.sql.catalog.spark_catalog"] = "org.apache.spark.sql.delta.catalog.DeltaCatalog"
+	n.stockSettings["spark.sql.sources.default"] = "delta"
 }
 
 // cellTimes has samples by cell, and their sums as "total".

@@ -43,10 +43,8 @@ func (b *Bench) startTeam(t scope.T) []*reference.User {
 	scope.Must(t, err)
 	site := reference.Start(t, reference.Config{Releases: []spark.Release{client.Server}, Clusterd: b.Binary,
 		Keep: b.Keep, Cores: 2 * teamSize})
-	site.Host("w1").ProvideDelta()
-	site.Host("w2").ProvideDelta()
 	site.AwaitClassData()
-	site.Admin.Output("clusterctl catalog create " + reference.Group + " --default")
+	provideGroupCatalog(site)
 	members := []*reference.User{site.Ana, site.Bob}
 	for number := len(members) + 1; number <= teamSize; number++ {
 		members = append(members, site.AddUser(number, fmt.Sprint("member", number)))
@@ -55,6 +53,13 @@ func (b *Bench) startTeam(t scope.T) []*reference.User {
 		member.Write("statements.py", groupCatalogScript)
 	}
 	return members
+}
+
+// provideGroupCatalog installs Delta Lake as setup does, and creates the default catalog in the group's directory.
+func provideGroupCatalog(site *reference.Deployment) {
+	site.Host("w1").ProvideDelta()
+	site.Host("w2").ProvideDelta()
+	site.Admin.Output("clusterctl catalog create " + reference.Group + " --default")
 }
 
 func measureTurns(t scope.T, members []*reference.User) (lines []Line) {

@@ -19,6 +19,8 @@ import (
 const (
 	// nightlyJobGoal is the time of a scheduled run on its spare, as a part of that of stock spark-submit.
 	nightlyJobGoal = 0.5
+	// repeatedJobGoal is the same for a job that its user submits again.
+	repeatedJobGoal = 0.25
 	// pathCheckGoal is the time of a write with the check of shared paths, as a multiple of that without it.
 	pathCheckGoal = 1.02
 )
@@ -57,7 +59,42 @@ func (n *notebookBench) jobs() {
 	n.compare("scheduled job on a spare", onSpare, stock, nightlyJobGoal)
 }
 
-// resultTime returns the time that nightlyJob has printed.
+// tableJob prints when it has saved and read a table.
+const tableJob = `import time, uuid
+from pyspark.sql import SparkSession
+
+spark = SparkSession.builder.getOrCreate()
+table = f"orders_{uuid.uuid4().hex}"
+spark.range(2000).selectExpr("id", "id % 5 AS region").coalesce(1).write.saveAsTable(table)
+assert spark.table(table).selectExpr("sum(id)").collect()[0][0] == 1999000
+print("AT", int(time.time() * 1000))
+`
+
+// repeatedJobs measures a job that ana submits again after a pause. Her first job has no spare.
+func (n *notebookBench) repeatedJobs() {
+	n.site.Ana.Write("job.py", tableJob)
+	submit := func() time.Duration {
+		began := time.Now()
+		return n.resultTime(n.run("clusterctl submit --connect job.py")).Sub(began)
+	}
+	first := Samples{submit()}
+	var repeated, stock Samples
+	for range n.Jobs {
+		n.awaitSpare()
+		if n.Original {
+			stock = append(stock, n.submitToStock(n.t.Context()))
+		}
+		repeated = append(repeated, submit())
+	}
+	n.lines = append(n.lines, first.Line("first submission -> result", Bounds{}),
+		repeated.Line("repeated submission -> result", Bounds{}))
+	if n.Original {
+		n.lines = append(n.lines, stock.Line("stock spark-submit -> result", Bounds{}))
+	}
+	n.compare("repeated submission", repeated, stock, repeatedJobGoal)
+}
+
+// resultTime returns the time that a job has printed.
 func (n *notebookBench) resultTime(output string) time.Time {
 	_, printed, _ := strings.Cut(output, "AT ")
 	printed, _, _ = strings.Cut(printed, "\n")
@@ -66,7 +103,7 @@ func (n *notebookBench) resultTime(output string) time.Time {
 	return time.UnixMilli(at)
 }
 
-// submitToStock returns the time to the result of nightlyJob on Spark's own daemons, which are already running.
+// submitToStock returns the time to the result of job.py on Spark's own daemons, which are already running.
 func (n *notebookBench) submitToStock(ctx context.Context) (took time.Duration) {
 	scope.Must(n.t, n.withOriginal(ctx, original.Config{Workers: 1}, func(o *original.Cluster) error {
 		env, err := spark.Environment(o.Run.Dir)
@@ -77,6 +114,7 @@ func (n *notebookBench) submitToStock(ctx context.Context) (took time.Duration) 
 		job, err := o.Run.Start(proc.Config{Name: "job", Dir: o.Run.Dir,
 			Path: filepath.Join(n.Release.Home, "bin", "spark-submit"),
 			Args: []string{"--master", o.URL(), "--conf", "spark.driver.host=127.0.0.1",
+				"--conf", "spark.sql.catalogImplementation=hive",
 				filepath.Join(n.site.Ana.Home(), "job.py")},
 			Env: append(append(env, n.Release.Env()...), "PYSPARK_PYTHON="+n.client.Python)})
 		if err != nil {

@@ -16,10 +16,9 @@ import (
 	"github.com/firesteel/firesteel/internal/testing/testtool/scope"
 )
 
-var write = flag.Bool("write", false, "replace the empty catalog in package jars; then generate storage.jar again")
+var write = flag.Bool("write", false, "replace the empty catalogs in package jars; then generate their jars again")
 
 const (
-	emptyCatalogFile = "../../../internal/jvm/jars/" + jars.EmptyCatalog
 	// builtByHive has an attribute with its default value, which rules out a copy of the empty catalog.
 	builtByHive = "-Dspark.hadoop.javax.jdo.option.ConnectionURL=jdbc:derby:metastore_db;create=true;" +
 		"collation=UCS_BASIC"
@@ -38,36 +37,45 @@ func (j *jvm) finish() {
 }
 
 // schemaOf returns what testdata/Schema.java reports.
-func schemaOf(t *testing.T, args ...string) string {
-	j := start(t, "schema", spark4, "derby*.jar", nil, append([]string{"Schema"}, args...)...)
+func schemaOf(t *testing.T, release int, args ...string) string {
+	j := start(t, "schema", release, "derby*.jar", nil, append([]string{"Schema"}, args...)...)
 	defer j.finish()
 	return j.result()
 }
 
-// TestEmptyCatalog compares the embedded database with the one that Hive builds for a first table, without its rows.
+// TestEmptyCatalog compares each embedded database with the one that Hive builds for a first table, without its rows.
 func TestEmptyCatalog(t *testing.T) {
+	t.Run("group", func(t *testing.T) { checkEmptyCatalog(t, jars.Catalog, spark3) })
+	t.Run("private", func(t *testing.T) { checkEmptyCatalog(t, jars.Storage, spark4) })
+}
+
+// checkEmptyCatalog checks the database of a jar, which has the format of the Derby in a version of Spark.
+func checkEmptyCatalog(t *testing.T, jar jars.Jar, release int) {
+	file := filepath.Join("../../../internal/jvm/jars", jar.Resource)
 	root := t.TempDir()
+	built := catalogIn(t, root).path
+	scope.Must(t, os.MkdirAll(filepath.Dir(built), 0o700))
+	schemaOf(t, release, built+";create=true")
 	s := server(t, root, "driver-0", builtByHive)
 	s.do("CREATE TABLE sales USING parquet AS SELECT 1 AS id")
 	s.expect("SELECT * FROM sales", "1")
 	s.finish()
-	built := catalogIn(t, root).path
-	want := schemaOf(t, built, "clear")
+	want := schemaOf(t, release, built, "clear")
 	if *write {
-		writeEmptyCatalog(t, os.DirFS(built))
+		writeEmptyCatalog(t, file, os.DirFS(built))
 	}
 
-	archive, err := zip.OpenReader(emptyCatalogFile)
+	archive, err := zip.OpenReader(file)
 	scope.Must(t, err)
 	defer archive.Close()
 	embedded := filepath.Join(t.TempDir(), "db")
 	scope.Must(t, os.CopyFS(embedded, archive))
-	if got := schemaOf(t, embedded); got != want || !strings.Contains(got, "TBLS:0;") {
+	if got := schemaOf(t, release, embedded); got != want || !strings.Contains(got, "TBLS:0;") {
 		t.Errorf("the empty catalog has\n%s\nwant\n%s\nRun this test with -write.", got, want)
 	}
 }
 
-func writeEmptyCatalog(t *testing.T, database fs.FS) {
+func writeEmptyCatalog(t *testing.T, file string, database fs.FS) {
 	files, err := fs.Glob(database, "*/*")
 	scope.Must(t, err)
 	var content bytes.Buffer
@@ -81,7 +89,7 @@ func writeEmptyCatalog(t *testing.T, database fs.FS) {
 		scope.Must(t, err)
 	}
 	scope.Must(t, archive.Close())
-	scope.Must(t, os.WriteFile(emptyCatalogFile, content.Bytes(), 0o644))
+	scope.Must(t, os.WriteFile(file, content.Bytes(), 0o644))
 }
 
 // TestMetastoreStartsBeforeItsCatalog: the metastore that has started on the stand-in serves a new catalog and one that

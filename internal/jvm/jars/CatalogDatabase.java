@@ -272,7 +272,8 @@ public final class CatalogDatabase {
         }
       }
     }
-    EmptyCatalog.create(draft, derby, request(draft, login));
+    EmptyCatalog empty = GroupFiles.isGroupWritable(path.getParent()) ? EmptyCatalog.OF_GROUP : EmptyCatalog.PRIVATE;
+    empty.create(draft, derby, request(draft, login));
     derby.connect(URL, request(draft, login)).close();
     shutDown(draft, login);
     GroupFiles.shareTree(draft);

@@ -11,16 +11,24 @@ import java.util.Properties;
  * and Hive would otherwise compile and commit hundreds of statements. TestEmptyCatalog writes it.
  */
 final class EmptyCatalog {
-  private static final String RESOURCE = "empty-catalog.zip";
-  private static final String DERBY_VERSION = "10.16";
+  /** The format of Spark 3's Derby. Later versions use it without an upgrade, but each boot takes longer. */
+  static final EmptyCatalog OF_GROUP = new EmptyCatalog(14);
+  /** The format of Spark 4's Derby. Only Connect servers open a private catalog. */
+  static final EmptyCatalog PRIVATE = new EmptyCatalog(16);
+
   private static final String HIVE_VERSION = "2.3.";
   /** Derby's and Hive's default user, who owns the schema. */
   private static final String USER = "APP";
 
-  private EmptyCatalog() {}
+  /** The minor version of Derby 10 whose format the database has. */
+  private final int format;
+
+  private EmptyCatalog(int format) {
+    this.format = format;
+  }
 
   /** Creates the database that a connection request would create, durably. It does nothing unless the copy fits. */
-  static void create(Path database, Driver derby, Properties request) throws IOException {
+  void create(Path database, Driver derby, Properties request) throws IOException {
     try (InputStream copy = open(derby, request)) {
       if (copy != null) {
         CatalogCopy.extract(copy, database);
@@ -29,17 +37,18 @@ final class EmptyCatalog {
   }
 
   /** Returns the database in the format of a CatalogCopy, or null if it does not fit or the class path lacks it. */
-  static InputStream open(Driver derby, Properties request) {
-    return fits(derby, request) ? EmptyCatalog.class.getResourceAsStream(RESOURCE) : null;
+  InputStream open(Driver derby, Properties request) {
+    String resource = "empty-catalog-10." + format + ".zip";
+    return fits(derby, request) ? EmptyCatalog.class.getResourceAsStream(resource) : null;
   }
 
   /** Any other attribute, such as one for encryption or collation, takes effect only when Derby creates a database. */
-  private static boolean fits(Driver derby, Properties request) {
+  private boolean fits(Driver derby, Properties request) {
     boolean isPlain = request.stringPropertyNames().stream()
         .allMatch(key -> key.matches("databaseName|create|user|password"));
-    boolean sameDerby = DERBY_VERSION.equals(derby.getMajorVersion() + "." + derby.getMinorVersion());
+    boolean readsFormat = derby.getMajorVersion() == 10 && derby.getMinorVersion() >= format;
     boolean sameUser = USER.equals(request.getProperty("user", USER));
-    return isPlain && sameDerby && sameUser && hiveVersion().startsWith(HIVE_VERSION);
+    return isPlain && readsFormat && sameUser && hiveVersion().startsWith(HIVE_VERSION);
   }
 
   /** Returns the version of the calling thread's Hive, or "" if it has none. */

@@ -69,7 +69,7 @@ public final class StandInCatalog implements Driver {
 
   /** Creates the database for work that uses the settings. Afterwards, Derby and Hive are as if they had not run. */
   static synchronized void use(Work work) throws Exception {
-    try (InputStream empty = EmptyCatalog.open(DriverManager.getDriver(DERBY), new Properties())) {
+    try (InputStream empty = EmptyCatalog.PRIVATE.open(DriverManager.getDriver(DERBY), new Properties())) {
       if (empty != null) {
         FileUtil.unZip(empty, DIRECTORY);
       }

@@ -30,8 +30,6 @@ type Jar struct {
 	Resource string
 }
 
-// EmptyCatalog is the database that EmptyCatalog.java copies.
-const EmptyCatalog = "empty-catalog.zip"
 
 // TableEntry is the resource that Settings.java reads.
 const TableEntry = "firesteel/settings.txt"
@@ -45,7 +43,8 @@ var (
 	Canary = Jar{File: "canary.jar", Source: "Canary.java", Class: "Canary"}
 	// Catalog is the Spark plugin that connects a driver to a team catalog.
 	Catalog = Jar{File: "catalog.jar", Source: "TeamCatalog.java", Class: "firesteel.TeamCatalog",
-		Helpers: turns + " DeltaJars GroupCatalog IcebergServices Settings SmallVacuum", Table: appconf.Table}
+		Helpers: turns + " DeltaJars GroupCatalog IcebergServices Settings SmallVacuum", Table: appconf.Table,
+		Resource: "empty-catalog-10.14.zip"}
 	// Connect runs Spark's Connect server on demand.
 	Connect = Jar{File: "connect.jar", Source: "ConnectServer.java", Class: "firesteel.ConnectServer", Spark4: true,
 		Helpers: "FailedStreams FirstTask PlannerPython PythonHeir SessionPython SessionStates Submission"}
@@ -69,7 +68,7 @@ var (
 	Storage = Jar{File: "storage.jar", Source: "ServerStorage.java", Class: "firesteel.ServerStorage", Spark4: true,
 		Helpers: turns + " Checkpoints FileSystemClients HeadStart HiddenWork JobBase LoadedFiles MemoryFiles " +
 			"PrivateCatalog ProjectCopies ReadyPython Spare StandInCatalog StartedMetastore WarmUp",
-		Resource: EmptyCatalog}
+		Resource: "empty-catalog-10.16.zip"}
 	// Training loads the classes that go into a class data archive.
 	Training = Jar{File: "training.jar", Source: "FiresteelTraining.java", Class: "FiresteelTraining"}
 	// UIFilter is the servlet filter that protects the web UI of a cluster-mode driver.

@@ -32,7 +32,8 @@ func installClasses(dir string, embedded jars.Jar) error {
 	}
 	for _, entry := range jar.File {
 		name := entry.Name
-		if !strings.HasSuffix(name, ".class") && name != jars.TableEntry {
+		isResource := name == jars.TableEntry || (embedded.Resource != "" && name == embedded.ResourceEntry())
+		if !strings.HasSuffix(name, ".class") && !isResource {
 			continue
 		}
 		code, err := fs.ReadFile(jar, name)
