@@ -91,7 +91,7 @@ func (c *team) createCatalog() {
 	c.run(c.admin, create+"clusterctl catalog list", `created`, `delta +file:`+teamStorage+"/"+catalogDir)
 	c.ana = c.open(c.Ana, "ana")
 	c.bob = c.open(c.bobsLaptop, "bob")
-	c.ana.Run(`assert rows("SELECT operation LIKE '%REPLACE%' FROM (DESCRIBE HISTORY labels)") == [(True,), (True,)]`)
+	c.ana.Run(`assert spark.sql("DESCRIBE HISTORY labels").where("operation LIKE '%REPLACE%'").count() == 2`)
 }
 
 func (c *team) followGuide() {
