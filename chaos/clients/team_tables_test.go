@@ -143,21 +143,20 @@ fails(lambda: spark.table("closed_delta").count())
 spark.sql("DROP TABLE parts")`)
 }
 
-// writer defines write(who, number), which adds a row and prints its acknowledgment. It repeats a write that has
-// failed visibly, and odd numbers use MERGE.
+// writer defines write(who, number), which adds a row and prints its acknowledgment. Odd numbers use MERGE. Its first
+// attempt reads the whole table, so it can fail visibly. The second reads only the writer's partition.
 const writer = `
 def write(who, number):
     row = f"SELECT '{who}' AS who, {number} AS number"
-    merge = f"MERGE INTO ledger USING ({row}) new ON ledger.who = new.who AND ledger.number = new.number " \
+    merge = f"MERGE INTO ledger USING ({row}) new ON ledger.who = %s AND ledger.number = new.number " \
         "WHEN NOT MATCHED THEN INSERT *"
-    while True:
-        try:
-            spark.sql(merge if number % 2 else "INSERT INTO ledger " + row)
-            print("ACKNOWLEDGED", who, number, flush=True)
-            return
-        except Exception as error:
-            if "DELTA_CONCURRENT" not in str(error):
-                raise
+    try:
+        spark.sql(merge % "new.who" if number % 2 else "INSERT INTO ledger " + row)
+    except Exception as error:
+        if number % 2 == 0 or "DELTA_CONCURRENT" not in str(error):
+            raise
+        spark.sql(merge % repr(who))
+    print("ACKNOWLEDGED", who, number, flush=True)
 `
 
 // writeDuringFaults kills the leader and Bob's server while both notebooks and a schedule write to one table.
@@ -172,7 +171,7 @@ for number in itertools.count():
         break
 `, who, inside)
 	}
-	c.ana.Run(`spark.sql("CREATE TABLE ledger (who STRING, number INT)")`)
+	c.ana.Run(`spark.sql("CREATE TABLE ledger (who STRING, number INT) PARTITIONED BY (who)")`)
 	c.Ana.Write("job.py", "from pyspark.sql import SparkSession\nspark = SparkSession.builder.getOrCreate()"+
 		loop("job"))
 	c.run(c.Ana, "clusterctl schedule create nightly --cron '0 0 1 7 *' --connect job.py")
@@ -216,8 +215,7 @@ func (c *team) signalServer(user, signal string) string {
 	scope.Must(c, err)
 	for _, link := range directories {
 		process := filepath.Dir(link)
-		isServer := strings.Contains(read(process+"/cmdline"), "firesteel.ConnectServer")
-		if isServer && read(process+"/comm") == "java\n" && c.isWorkDirOf(id, link) {
+		if read(process+"/comm") == "java\n" && c.isWorkDirOf(id, link) {
 			c.run(c.admin, "kill -"+signal+" "+filepath.Base(process))
 			return id
 		}
