@@ -48,5 +48,8 @@
 //
 // A spare warms up on a catalog of its own (WarmUp.java). It does not know its directory yet, and
 // can be killed at any time, so it must have nothing to clean up. The files of the warm-up are in
-// the driver's memory, because the executor may be on another host.
+// the driver's memory, because the executor may be on another host. The started metastore then
+// passes to the user's catalog (StartedMetastore.java), and the Python process to the user's first
+// session (PythonHeir.java). A new server starts its metastore in the same way, while it creates
+// its SparkContext (HeadStart.java).
 package services
