@@ -282,7 +282,7 @@ func (c *team) runClassicDrivers() {
 	c.run(c.bobsLaptop, submit+"classic.py", `DELTA jar:file:`+libraries.CatalogDir, `ROWS 3\n`)
 	c.run(c.admin, "cp -r "+libraries.CatalogDir+" /mnt/shared/own-delta")
 	c.run(c.bobsLaptop, submit+`--jars "$(ls /mnt/shared/own-delta/* | sed 's|^|file://|' | paste -sd,)" classic.py`,
-		`DELTA jar:file:/mnt/shared/own-delta`, `ROWS 4\n`)
+		`DELTA jar:file:\S+/\.uploads/`, `ROWS 4\n`)
 }
 
 // restoreEverything takes a backup while Ana creates tables, loses the masters and the storage, and restores both.
