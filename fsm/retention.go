@@ -13,7 +13,7 @@ func (t *txn) keepApp(c *CompletedApp, retained int) {
 }
 
 // boundsCompleted: a completed driver retains no description of more than maxRetainedDescription bytes.
-// Only the web UI reads it, and no limit on pending drivers applies to it.
+// No launch depends on it, and no limit on pending drivers applies to it.
 const boundsCompleted behaviour = "bounded descriptions of completed drivers"
 
 const maxRetainedDescription = 256 << 10

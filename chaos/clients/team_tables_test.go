@@ -131,13 +131,16 @@ fails(lambda: spark.range(3).write.saveAsTable("own", path=%[1]q + "2"), "Locati
 spark.range(3).write.saveAsTable("closed", format="parquet", path=%[2]q + "/a")
 spark.range(3).write.saveAsTable("closed_delta", path=%[2]q + "/b")
 fails(lambda: spark.sql("ALTER TABLE closed SET LOCATION '%[1]s'"), "Location not shared")
+spark.range(1).write.saveAsTable("moved", format="parquet")
+fails(lambda: spark.range(3).write.saveAsTable("moved", "parquet", "overwrite", path=%[1]q + "3"), "the saved table")
+assert spark.table("moved").count() == 3
 spark.sql("CREATE TABLE parts (id LONG, day INT) USING parquet PARTITIONED BY (day)")
 spark.sql("ALTER TABLE parts ADD PARTITION (day = 1) LOCATION '%[1]s'")
 assert spark.table("parts").count() == 3`, own, shared))
 	c.bob.Run(`assert spark.table("closed").count() == spark.table("closed_delta").count() == 3`)
 	c.run(c.Ana, "clusterctl run -- chmod 700 "+shared)
 	c.bob.Run(`
-for table in ["closed", "parts"]:
+for table in ["closed", "moved", "parts"]:
     fails(spark.table(table).count, "Permission denied")
 fails(lambda: spark.table("closed_delta").count())
 spark.sql("DROP TABLE parts")`)
@@ -318,5 +321,6 @@ for number in itertools.takewhile(lambda _: not os.path.exists("%s/stop"), itert
 	c.run(c.admin, "clusterctl doctor || true", `catalog +ok.*wrote, read and dropped a table of analytics`)
 	c.open(c.bobsLaptop, "restored").Run(`
 assert rows("SELECT * FROM sales") == [("2026-01-02", 900)]
-assert spark.table("appended").count() == 4`)
+assert spark.table("appended").count() == 4
+assert spark.table("ledger").count() > 0`)
 }

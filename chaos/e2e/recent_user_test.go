@@ -24,6 +24,27 @@ public class Site extends SparkListener implements org.apache.spark.sql.util.Que
   public void onFailure(String name, QueryExecution query, Exception error) {}
 }`
 
+// firstFunction prints whether the Python process of its first function is older than its session, and the files that
+// the function finds. It then checks that the session's artifacts work.
+const firstFunction = `import os, time
+from pyspark.sql import SparkSession
+from pyspark.sql.functions import pandas_udf, udf
+
+began = time.clock_gettime(time.CLOCK_BOOTTIME)
+spark = SparkSession.builder.getOrCreate()
+
+@pandas_udf("string")
+def describe(ids):
+    started = int(open("/proc/self/stat").read().rpartition(")")[2].split()[19]) / os.sysconf("SC_CLK_TCK")
+    return ids.map(lambda _: f"{'ready' if started < began else 'new'} {os.listdir()}")
+
+print(spark.range(0, 1, 1, 1).select(describe("id")).first()[0])
+with open("added.py", "w") as file:
+    file.write("RATE = 7")
+spark.addArtifact("added.py", pyfile=True)
+assert spark.range(0, 1, 1, 1).select(udf(lambda _: __import__("added").RATE, "int")("id")).first()[0] == 7
+`
+
 // TestSpareOfARecentUser: clusterctl env --connect starts a spare, whose warm-up leaves nothing that its user can see.
 // It yields, and is not assigned after a change of the worker's configuration or of the site's jar.
 func TestSpareOfARecentUser(t *testing.T) {
@@ -88,6 +109,11 @@ func TestSpareOfARecentUser(t *testing.T) {
 		}
 	}
 
+	ana.Write("function.py", firstFunction)
+	const callFunction = `eval "$(clusterctl env --connect)"; python3 function.py`
+	if out := ana.Output(callFunction); out != "ready []" {
+		t.Errorf("the first function on a spare reports %q, want a ready process in an empty directory", out)
+	}
 	ana.Write("tables.py", `from pyspark.sql import SparkSession
 print(*[table.name[:7] for table in SparkSession.builder.getOrCreate().catalog.listTables()], end="")`)
 	out := ana.Output(`eval "$(clusterctl env --connect)"; python3 cells.py "$SPARK_REMOTE"; python3 tables.py`)
@@ -105,6 +131,13 @@ print(*[table.name[:7] for table in SparkSession.builder.getOrCreate().catalog.l
 	_, jobs := s.admin.tenantOf(ana).loaded(api + "/jobs")
 	if !strings.Contains(jobs, "SUCCEEDED") || regexp.MustCompile(`WarmUp|\(firesteel\)`).MatchString(jobs) {
 		t.Errorf("want only ana's jobs in the Spark UI: %.2000s", jobs)
+	}
+
+	ana.Output("clusterctl connect stop default")
+	s.admin.until(view.ServerSpare, "connect", "list")
+	inSparkHomes("touch python/lib/pyspark.zip")
+	if out := ana.Output(callFunction); out != "new []" {
+		t.Errorf("after a change of the packages, the first function reports %q, want a new process", out)
 	}
 
 	ana.Output("clusterctl connect stop default")

@@ -10,18 +10,18 @@ import (
 )
 
 // withCatalogVersion returns a client that prefers a Spark version with the library set of its team catalog. It
-// considers only the sets that the cluster stores, because only those are known to be on the workers.
+// considers only the sets that are known to be on the workers: those that the cluster stores, and Delta Lake.
 func (s *Server) withCatalogVersion(c client, name string) client {
-	sets := config.SplitList(s.deps.State().Settings().Values[config.KeyLibraries])
+	state := s.deps.State()
+	catalog, found := state.Catalog(name)
 	hasOwnVersion := c.strict || c.wish != "" || c.scala != ""
-	if hasOwnVersion || len(sets) == 0 {
+	if hasOwnVersion || !found {
 		return c
 	}
-	state := s.deps.State()
-	if catalog, found := state.Catalog(name); found {
-		if set := teamcatalog.Format(catalog.Properties); slices.Contains(sets, set) {
-			c.version = versionWithSet(state, set, c.version)
-		}
+	set := teamcatalog.Format(catalog.Properties)
+	stored := config.SplitList(state.Settings().Values[config.KeyLibraries])
+	if set == libraries.Delta || slices.Contains(stored, set) {
+		c.version = versionWithSet(state, set, c.version)
 	}
 	return c
 }

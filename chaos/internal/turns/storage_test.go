@@ -82,3 +82,14 @@ func TestCopyRestoresTheLastTurn(t *testing.T) {
 	next.stop()
 	restored.client("last", spark4).expect("keys", "a b d")
 }
+
+func TestBusyDriverRenewsTheCopy(t *testing.T) {
+	c := newCatalog(t)
+	client := c.client("client", spark4, "-Didle=3600000", "-DlongestTurn=300")
+	client.do("insert a")
+	await(t, "a copy", func() bool {
+		client.expect("keys", "a")
+		_, err := os.Stat(c.path + "/consistent.zip")
+		return err == nil
+	})
+}

@@ -8,6 +8,7 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.zip.Deflater;
@@ -96,7 +97,9 @@ final class CatalogCopy {
     }
     Path aside = database.resolve("before-restore-" + System.currentTimeMillis());
     GroupFiles.createDirectories(aside);
-    for (String name : new String[] {"log", "seg0", SETTINGS}) {
+    List<String> names = new ArrayList<>(Arrays.asList(CatalogDatabase.PARTS));
+    names.add(SETTINGS);
+    for (String name : names) {
       if (Files.exists(database.resolve(name))) {
         Files.move(database.resolve(name), aside.resolve(name), ATOMIC_MOVE);
       }

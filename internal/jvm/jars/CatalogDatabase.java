@@ -153,7 +153,8 @@ public final class CatalogDatabase {
       mode = GroupFiles.modeOf(Files.write(probe, new byte[BOOT_BYTES]));
     } catch (IOException e) {
       throw new IOException("Storage not writable: " + e.getMessage() + ". Even a read of a table writes to the "
-          + "catalog. If the storage is full, free space with clusterctl storage usage and clusterctl storage remove", e);
+          + "catalog. If the storage is full, free space with clusterctl storage usage and clusterctl storage "
+          + "remove", e);
     } finally {
       Files.deleteIfExists(probe);
     }

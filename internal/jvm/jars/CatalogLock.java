@@ -79,8 +79,9 @@ final class CatalogLock {
   synchronized boolean tryAcquire() throws IOException {
     if (channel == null) {
       GroupFiles.createDirectories(lockFile.getParent());
-      channel = FileChannel.open(lockFile, CREATE, READ, WRITE);
-      GroupFiles.share(lockFile);
+      GroupFiles.createFile(lockFile);
+      GroupFiles.createFile(recordFile);
+      channel = FileChannel.open(lockFile, READ, WRITE);
     }
     observe();
     boolean isLocked = turn != null || tryLock();
@@ -184,7 +185,6 @@ final class CatalogLock {
     confirmedAt = millis();
     channel.write(ByteBuffer.allocate(1), TURN);
     write(name);
-    GroupFiles.share(recordFile);
     claimed = true;
     seen = null;
     return abandoned;

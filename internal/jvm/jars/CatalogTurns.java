@@ -40,6 +40,8 @@ final class CatalogTurns {
   static final class Limits {
     /** The length of a turn while another server is waiting. */
     long turn = 2000;
+    /** A turn that nobody else wants ends too, so that the CatalogCopy is renewed. */
+    long longestTurn = 60_000;
     /** An idle server ends its turn, so that it blocks nobody if it hangs. A server of 0.8.0 waits 15 s for that. */
     long idle = 5000;
     /** A wait is logged after this time. */
@@ -288,7 +290,7 @@ final class CatalogTurns {
   private synchronized boolean closeIfDue(long began, boolean wanted) {
     long now = millis();
     forgetClosed();
-    ending = wanted && now - began > limits.turn;
+    ending = now - began > (wanted ? limits.turn : limits.longestTurn);
     if (!connections.isEmpty() || waiting > 0) {
       usedAt = now;
     }

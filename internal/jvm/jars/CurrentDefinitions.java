@@ -37,6 +37,8 @@ final class CurrentDefinitions extends ExternalCatalogWithListener {
   private final ExternalCatalogWithListener shared;
   /** The definitions that this session has last seen. */
   private final Map<FunctionIdentifier, CatalogFunction> functions = new ConcurrentHashMap<>();
+  /** The qualified name of the table that this session has last dropped, or "". */
+  private volatile String dropped = "";
 
   private CurrentDefinitions(SparkSession session, Object shared) {
     super((ExternalCatalog) shared);
@@ -85,13 +87,32 @@ final class CurrentDefinitions extends ExternalCatalogWithListener {
   }
 
   @Override
+  public void dropTable(String database, String name, boolean ignoreIfNotExists, boolean purge) {
+    super.dropTable(database, name, ignoreIfNotExists, purge);
+    dropped = database + "." + name;
+  }
+
+  /**
+   * Spark overwrites a table of files by dropping it, writing the files and creating it again. The session therefore
+   * keeps that table even if its location is rejected.
+   */
+  @Override
   public void createTable(CatalogTable table, boolean ignoreIfExists) {
+    String name = table.database() + "." + table.identifier().table();
     boolean isView = table.tableType().equals(CatalogTableType.VIEW());
-    if (!isView && !(ignoreIfExists && tableExists(table.database(), table.identifier().table()))) {
-      URI location = table.storage().locationUri().getOrElse(() -> getDatabase(table.database()).locationUri());
-      checkShared("table " + table.qualifiedName(), location);
+    boolean isIgnored = ignoreIfExists && tableExists(table.database(), table.identifier().table());
+    if (isView || isIgnored) {
+      super.createTable(table, ignoreIfExists);
+      return;
     }
-    super.createTable(table, ignoreIfExists);
+    URI location = table.storage().locationUri().getOrElse(() -> getDatabase(table.database()).locationUri());
+    if (name.equals(dropped)) {
+      super.createTable(table, ignoreIfExists);
+      checkShared("the saved table " + name, location);
+    } else {
+      checkShared("table " + name, location);
+      super.createTable(table, ignoreIfExists);
+    }
   }
 
   @Override

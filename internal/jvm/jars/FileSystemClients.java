@@ -83,7 +83,8 @@ final class FileSystemClients extends AbstractMap<Object, FileSystem> {
   }
 
   private Map<Object, FileSystem> clientsFor(Object key) {
-    boolean isLocal = key.toString().contains("@file://"); // that client has the server's working directory
+    // A local client has the server's working directory. One that was never cached has no key.
+    boolean isLocal = key == null || key.toString().contains("@file://");
     String owner = isLocal ? null : owner();
     return owner == null ? common : byOwner.computeIfAbsent(owner, unused -> new HashMap<>());
   }

@@ -1,10 +1,14 @@
 package firesteel;
 
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.WRITE;
+
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
@@ -57,10 +61,41 @@ final class GroupFiles {
       return;
     }
     createDirectories(dir.getParent());
+    Path draft = draftOf(dir);
     try {
-      share(Files.createDirectory(dir));
+      share(Files.createDirectory(draft));
+      Files.move(draft, dir);
+    } catch (FileSystemException e) {
+      if (!Files.isDirectory(dir)) { // otherwise another driver was faster
+        throw e;
+      }
+    } finally {
+      Files.deleteIfExists(draft);
+    }
+  }
+
+  /** Creates an empty file if it is missing. */
+  static void createFile(Path file) throws IOException {
+    if (Files.exists(file)) {
+      return;
+    }
+    if (!isGroupWritable(file.getParent())) { // a private catalog works without hard links
+      Files.write(file, new byte[0], CREATE, WRITE);
+      return;
+    }
+    Path draft = draftOf(file);
+    try {
+      share(Files.createFile(draft));
+      Files.createLink(file, draft);
     } catch (FileAlreadyExistsException e) {
       // Another driver was faster.
+    } finally {
+      Files.deleteIfExists(draft);
     }
+  }
+
+  /** Returns a name under which to prepare a file, so that no other member finds it before it is shared. */
+  private static Path draftOf(Path file) {
+    return file.resolveSibling("." + UUID.randomUUID());
   }
 }

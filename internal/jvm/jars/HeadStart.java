@@ -8,7 +8,8 @@ import org.codehaus.janino.ClassBodyEvaluator;
 /**
  * Starts the libraries that the first statements need while a server creates its SparkContext.
  *
- * <p>It runs none of Spark's Scala code. Scala's objects initialize each other in cycles, so two threads could deadlock.
+ * <p>It runs none of Spark's Scala code. Scala's objects initialize each other in cycles, so two threads could
+ * deadlock.
  */
 final class HeadStart {
   private static Thread metastore;

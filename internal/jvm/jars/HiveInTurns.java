@@ -6,6 +6,7 @@ import java.util.TreeSet;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.spark.SparkConf;
 import org.apache.spark.internal.config.ConfigEntry;
+import org.apache.spark.internal.config.ConfigEntry$;
 import org.apache.spark.sql.hive.HiveUtils$;
 import org.apache.spark.sql.internal.SQLConf$;
 
@@ -13,20 +14,13 @@ import org.apache.spark.sql.internal.SQLConf$;
 final class HiveInTurns {
   static final String URL = "javax.jdo.option.ConnectionURL";
   static final String DRIVER = "javax.jdo.option.ConnectionDriverName";
-  private static final String POOL = "datanucleus.connectionPoolingType";
+  static final String POOL = "datanucleus.connectionPoolingType";
   private static final String CACHE = "datanucleus.cache.level2.type";
   private static final String BARRIERS = "spark.sql.hive.metastore.barrierPrefixes";
   private static final String AWAIT = "spark.firesteel.storage.awaitCatalog";
 
-  static {
-    SQLConf$.MODULE$.buildConf(AWAIT).internal().stringConf().createWithDefaultFunction(() -> {
-      try {
-        CatalogDriver.turns.awaitAvailable();
-      } catch (SQLException e) {
-        // Hive meets and reports Derby's error too.
-      }
-      return "";
-    });
+  interface Action {
+    void run() throws SQLException;
   }
 
   private HiveInTurns() {}
@@ -34,7 +28,8 @@ final class HiveInTurns {
   /** Changes Spark's settings. CatalogDriver must have its turns. */
   static void configureSpark(SparkConf conf) {
     shareDriver(conf);
-    awaitBeforeHiveStarts(conf);
+    // Hive replaces the message of any error during its start, so a client would not learn who holds the catalog.
+    beforeHiveStarts(conf, AWAIT, () -> CatalogDriver.turns.awaitAvailable());
   }
 
   /** With jars of its own, Hive has a class loader that takes only the listed classes from the driver's. */
@@ -47,11 +42,21 @@ final class HiveInTurns {
   }
 
   /**
-   * Hive replaces the message of any error during its start, so a client would not learn who holds the catalog. Spark
-   * reads the list BARRIERS just before that start. This adds an empty item to it, whose evaluation waits.
+   * Runs an action just before Hive starts, when Spark reads the list BARRIERS. That gets an empty item with a key,
+   * whose evaluation is the first action given for the key.
    */
-  private static void awaitBeforeHiveStarts(SparkConf conf) {
-    conf.set(BARRIERS, conf.get(BARRIERS, "") + "${" + AWAIT + "}");
+  static synchronized void beforeHiveStarts(SparkConf conf, String key, Action action) {
+    if (ConfigEntry$.MODULE$.findEntry(key) == null) {
+      SQLConf$.MODULE$.buildConf(key).internal().stringConf().createWithDefaultFunction(() -> {
+        try {
+          action.run();
+        } catch (SQLException e) {
+          // Hive meets and reports Derby's error too.
+        }
+        return "";
+      });
+    }
+    conf.set(BARRIERS, conf.get(BARRIERS, "") + "${" + key + "}");
   }
 
   /**

@@ -12,8 +12,8 @@ import org.apache.spark.sql.internal.SQLConf$;
  * Lets the first session of a spare's user inherit the Python process of the warm-up.
  *
  * <p>An executor reuses a Python process for tasks with the same program, variables and session UUID. So that session
- * gets the UUID of the warm-up's closed session, and nothing else of it. If it needs another program or other variables,
- * Spark starts another process as usual. See ReadyPython.java for the executor's part.
+ * gets the UUID of the warm-up's closed session, and nothing else of it. If it needs another program or other
+ * variables, Spark starts another process as usual. See ReadyPython.java for the executor's part.
  */
 final class PythonHeir {
   /** The warm-up's session that has run a Python function; null if there is none, or if it has an heir. */

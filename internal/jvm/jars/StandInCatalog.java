@@ -47,7 +47,7 @@ public final class StandInCatalog implements Driver {
         && conf.get("spark.sql.hive.metastore.jars", "builtin").equals("builtin");
   }
 
-  /** Returns the settings that make Hive use the stand-in. Hive's defaults replace all those of the site's metastore. */
+  /** Returns the settings that make Hive use the stand-in. Hive's defaults replace those of the site. */
   static Map<String, String> settings() {
     Map<String, String> settings = new HashMap<>();
     for (ConfVars setting : ConfVars.values()) {
@@ -62,8 +62,8 @@ public final class StandInCatalog implements Driver {
     settings.put(HiveInTurns.URL, URL);
     settings.put(HiveInTurns.DRIVER, StandInCatalog.class.getName());
     // A catalog that takes turns has these too.
-    settings.put("datanucleus.connectionPoolingType", "None");
-    settings.put("datanucleus.connectionPoolingType.nontx", "None");
+    settings.put(HiveInTurns.POOL, "None");
+    settings.put(HiveInTurns.POOL + ".nontx", "None");
     return settings;
   }
 

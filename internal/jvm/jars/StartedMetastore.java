@@ -13,7 +13,6 @@ import org.apache.hadoop.hive.conf.HiveConf;
 import org.apache.hadoop.hive.metastore.HiveMetaStore;
 import org.apache.hadoop.hive.metastore.ObjectStore;
 import org.apache.spark.sql.hive.client.HiveClientImpl$;
-import org.apache.spark.sql.internal.SQLConf$;
 import org.apache.spark.sql.internal.SharedState;
 import org.datanucleus.api.jdo.JDOPersistenceManagerFactory;
 import scala.Option;
@@ -30,7 +29,6 @@ final class StartedMetastore {
   static final String ADAPTER_KEY = "datanucleus.rdbms.datastoreAdapterClassName";
   static final String DERBY_ADAPTER = "org.datanucleus.store.rdbms.adapter.DerbyAdapter";
   private static final String HOOK = "spark.firesteel.storage.passMetastore";
-  private static final String BARRIERS = "spark.sql.hive.metastore.barrierPrefixes";
   // Static fields of ObjectStore.
   private static final String FACTORY = "pmf";
   private static final String SETTINGS = "prop";
@@ -65,23 +63,19 @@ final class StartedMetastore {
     ObjectStore.setSchemaVerified(false);
   }
 
-  /** Arranges for pass to run just before Hive starts, when Spark reads the list BARRIERS. */
+  /** Arranges for pass to run just before Hive starts. */
   static synchronized void offerTo(SharedState state) {
     boolean takesTurns = CatalogDriver.class.getName().equals(state.hadoopConf().get(HiveInTurns.DRIVER));
     if (factory == null || !takesTurns) {
       return;
     }
-    SQLConf$.MODULE$.buildConf(HOOK).internal().stringConf().createWithDefaultFunction(() -> {
+    HiveInTurns.beforeHiveStarts(state.conf(), HOOK, () -> {
       try {
         pass(state);
-      } catch (SQLException e) {
-        // Hive meets and reports Derby's error too.
       } catch (ReflectiveOperationException | RuntimeException | NoSuchMethodError e) {
         System.err.println("Metastore starts anew: " + e);
       }
-      return "";
     });
-    state.conf().set(BARRIERS, state.conf().get(BARRIERS, "") + "${" + HOOK + "}");
   }
 
   private static synchronized void pass(SharedState state) throws ReflectiveOperationException, SQLException {

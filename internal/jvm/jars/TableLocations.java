@@ -10,6 +10,7 @@ import java.nio.file.attribute.PosixFilePermission;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.apache.spark.SparkConf;
+import org.apache.spark.SparkEnv;
 
 /**
  * Keeps a table whose directory a user cannot enter from looking empty. Hadoop reports such a directory as missing,
@@ -39,7 +40,8 @@ final class TableLocations {
       throw new IllegalStateException("Permission denied: you cannot read " + dir + ", which has the files of a table "
           + "or a partition. Its owner must save it in a directory that you can read." + MANUAL);
     } catch (IOException e) {
-      // A table or a partition whose directory is missing has no rows.
+      // A table or a partition whose directory is missing has no rows, unless only this driver lacks it.
+      checkShared(SparkEnv.get().conf(), "a table that you read", location);
     }
   }
 
@@ -55,8 +57,8 @@ final class TableLocations {
     try {
       String obstacle = obstacleTo(resolveLinks(path), conf);
       if (obstacle != null) {
-        throw new IllegalArgumentException("Location not shared: " + what + " would be in " + path + ", but "
-            + obstacle + ", so other members of the team could not read it. Omit the location, or use your group's "
+        throw new IllegalArgumentException("Location not shared: " + what + " has the location " + path + ", but "
+            + obstacle + ", so other members of the team cannot read it. Omit the location, or use your group's "
             + "directory." + MANUAL);
       }
     } catch (IOException e) {

@@ -65,7 +65,6 @@ public final class TeamCatalog implements SparkPlugin, DriverPlugin {
   private static final String IMPLEMENTATION = "spark.sql.catalogImplementation";
   private static final String REDACTION = "spark.redaction.regex";
   private static final String PASSWORD = "javax.jdo.option.ConnectionPassword";
-  private static final String DRIVER = "javax.jdo.option.ConnectionDriverName";
   private static final String WAREHOUSE = "firesteel.catalog.warehouse";
   private static final String CATALOGS = "FIRESTEEL_CATALOGS";
   private static final String EXTENSIONS = "spark.sql.extensions";
@@ -431,8 +430,10 @@ public final class TeamCatalog implements SparkPlugin, DriverPlugin {
       }
     }
     if (!missing.isEmpty()) {
+      boolean setupSuffices = missing.equals(Collections.singletonList("delta")) && !CLIENT_MODE;
+      String setup = setupSuffices ? "clusterd setup again, or if setup has not installed this Spark, " : "";
       throw failure("libraries of team catalog " + name + " missing in Spark " + package$.MODULE$.SPARK_VERSION()
-          + ": run clusterctl libraries add " + String.join(" ", missing)
+          + ": run " + setup + "clusterctl libraries add " + String.join(" ", missing)
           + (CLIENT_MODE ? " on this host and" : "") + " on every worker, or choose another Spark version. "
           + "To run without the catalog, set " + PROPERTY + " to an empty value");
     }
@@ -515,7 +516,7 @@ public final class TeamCatalog implements SparkPlugin, DriverPlugin {
 
   /** Makes the catalog's JDBC driver available to Hive, unless the class path has one. */
   private static synchronized void registerDriver(String name, Path jar, Configuration site) {
-    String driver = site.get(DRIVER, "");
+    String driver = site.get(HiveInTurns.DRIVER, "");
     if (driver.isEmpty() || hasClass(driver)) {
       return;
     }
@@ -532,6 +533,6 @@ public final class TeamCatalog implements SparkPlugin, DriverPlugin {
           + "): ask an administrator to run clusterd create-catalog again");
     }
     // Hive's connection pool only instantiates this class, and then asks DriverManager.
-    site.set(DRIVER, TeamCatalog.class.getName());
+    site.set(HiveInTurns.DRIVER, TeamCatalog.class.getName());
   }
 }

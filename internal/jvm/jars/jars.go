@@ -30,7 +30,6 @@ type Jar struct {
 	Resource string
 }
 
-
 // TableEntry is the resource that Settings.java reads.
 const TableEntry = "firesteel/settings.txt"
 

@@ -44,6 +44,7 @@ public final class Client {
     } else {
       CatalogTurns.Limits limits = new CatalogTurns.Limits();
       limits.turn = Long.getLong("turn", limits.turn);
+      limits.longestTurn = Long.getLong("longestTurn", limits.longestTurn);
       limits.idle = Long.getLong("idle", limits.idle);
       limits.report = Long.getLong("report", limits.report);
       limits.silence = Long.getLong("silence", limits.silence);
