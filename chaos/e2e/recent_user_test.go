@@ -26,7 +26,7 @@ public class Site extends SparkListener implements org.apache.spark.sql.util.Que
 
 // firstFunction prints whether the Python process of its first function is older than its session, and the files that
 // the function finds. It then checks that the session's artifacts work.
-const firstFunction = `import os, time
+const firstFunction = `import glob, os, time
 from pyspark.sql import SparkSession
 from pyspark.sql.functions import pandas_udf, udf
 
@@ -36,7 +36,7 @@ spark = SparkSession.builder.getOrCreate()
 @pandas_udf("string")
 def describe(ids):
     started = int(open("/proc/self/stat").read().rpartition(")")[2].split()[19]) / os.sysconf("SC_CLK_TCK")
-    return ids.map(lambda _: f"{'ready' if started < began else 'new'} {os.listdir()}")
+    return ids.map(lambda _: f"{'ready' if started < began else 'new'} {glob.glob('*')}")
 
 print(spark.range(0, 1, 1, 1).select(describe("id")).first()[0])
 with open("added.py", "w") as file:
