@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"time"
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/daemon/backup"
@@ -31,7 +30,14 @@ func (s *Server) CompleteBackup(
 			return err
 		}
 		locator := s.newLocator(ctx)
-		for _, need := range storedfiles.Needs(state, time.Now()) {
+		s.syncWith(ctx, allMasters, s.syncJobsOf)
+		for _, need := range s.needs(state) {
+			if need.Displaced {
+				name := backup.StoredName(need.JobFolder, recordName)
+				if err := attachRecord(name, record{Driver: need.Completed}, &contents, addIntact); err != nil {
+					return err
+				}
+			}
 			if holding := contents.Holding(need); holding == storedfiles.Complete || holding == storedfiles.Removed {
 				continue
 			}
@@ -39,7 +45,7 @@ func (s *Server) CompleteBackup(
 			if fatal := cmp.Or(addErr, ctx.Err()); fatal != nil {
 				return fatal
 			}
-			if mayBeRemoved := need.Completed && isLost(err); err != nil && !mayBeRemoved {
+			if mayBeRemoved := need.Completed != nil && isLost(err); err != nil && !mayBeRemoved {
 				s.deps.Log.Warn("backup lacks a stored file", "file", storedfiles.Describe([]storedfiles.Need{need}),
 					"error", err)
 			}
@@ -52,22 +58,18 @@ func (s *Server) CompleteBackup(
 func (s *Server) attachRest(
 	ctx context.Context, need storedfiles.Need, l *locator, contents *backup.Contents, add snapfile.Visit,
 ) error {
-	uploads := map[fileKey]fileRecord{}
+	folder, chunks, _ := s.locate(need)
 	if need.Job == nil {
 		r, err := l.find(uploadKey(need.Key))
 		if err != nil {
 			return err
 		}
-		record, err := json.Marshal(r)
-		if name := backup.StoredName(r.Folder, backup.FileRecord); err == nil && !contents.Has(name) {
-			err = add(name, record)
-		}
-		if err != nil {
+		if err := attachRecord(backup.StoredName(r.Folder, backup.FileRecord), r, contents, add); err != nil {
 			return err
 		}
-		uploads[r.key()] = r
+		folder = r.Folder
+		chunks = storedfiles.UploadChunks(r.Size)
 	}
-	folder, chunks, _ := locate(need, uploads)
 	for _, n := range chunks {
 		name := backup.StoredName(folder, fileOf(n))
 		if contents.Has(name) {
@@ -82,4 +84,16 @@ func (s *Server) attachRest(
 		}
 	}
 	return nil
+}
+
+// attachRecord adds the record of a job or of an upload, unless the backup has it.
+func attachRecord(name string, record any, contents *backup.Contents, add snapfile.Visit) error {
+	if contents.Has(name) {
+		return nil
+	}
+	data, err := json.Marshal(record)
+	if err != nil {
+		return err
+	}
+	return add(name, data)
 }

@@ -36,7 +36,7 @@ func withWork(t *testing.T) *trio {
 	return c
 }
 
-func (c *trio) needs() []storedfiles.Need { return storedfiles.Needs(c.State(), time.Now()) }
+func (c *trio) needs() []storedfiles.Need { return storedfiles.Needs(c.State(), nil, time.Now()) }
 
 // expectHoldings checks how much a master has of each file, as m0 sees it.
 func (c *trio) expectHoldings(master string, want storedfiles.Holding) {
@@ -52,7 +52,7 @@ func (c *trio) expectHoldings(master string, want storedfiles.Holding) {
 // deleteChunk deletes the second chunk of each file from a master.
 func (c *trio) deleteChunk(n int) {
 	for _, need := range c.needs() {
-		folder, chunks, _ := locate(need, c.servers[n].files.newest())
+		folder, chunks, _ := c.servers[n].locate(need)
 		c.must(os.Remove(c.servers[n].store.path(folder, fileOf(chunks[1]))))
 	}
 }

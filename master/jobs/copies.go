@@ -113,6 +113,9 @@ func (s *Server) RemoveCopies(ctx context.Context, ref *clusterpb.JobRef) (*clus
 	if err := s.barrier(ctx); err != nil {
 		return nil, err
 	}
+	if err := s.learnOf(ctx, ref.GetId()); err != nil {
+		return nil, err
+	}
 	r, ok := s.find(ref.GetId())
 	if !ok || r.Driver.Ended == 0 {
 		return &clusterpb.JobReply{}, nil

@@ -10,6 +10,9 @@
 // once its record is on a majority. Records are not in the state: masters copy them from each other, and each
 // applies the same rules of retention to its own disk. The state only pins the uploads of drivers (fsm.Uploads).
 //
+// The state retains only the last completed drivers. Each master therefore writes a record of a job that completes,
+// and copies the records that it has missed from the other masters.
+//
 // A new master has none of these files, so the leader takes a Census of those that work needs. A master that is
 // asked for a file that it lacks copies it at once. Package storedfiles draws the conclusions.
 //

@@ -2,7 +2,6 @@ package jobs
 
 import (
 	"cmp"
-	"crypto/rand"
 	"encoding/json"
 	"maps"
 	"os"
@@ -83,19 +82,20 @@ type fileIndex struct {
 
 	mu       sync.Mutex
 	records  map[string]fileRecord // by folder
-	version  string                // changes when a record is added or renewed
-	versions map[string]string     // of the lists of other masters that have been merged
+	byKey    map[fileKey][]string  // their folders
+	charged  charges               // for all records
+	changes  changeLog             // of the records that were added or renewed
 	arriving map[string]fileRecord // uploads that this master is receiving, by folder
 }
 
 func openFileIndex(s store) *fileIndex {
-	x := &fileIndex{store: s, records: map[string]fileRecord{}, version: rand.Text(), versions: map[string]string{},
-		arriving: map[string]fileRecord{}}
+	x := &fileIndex{store: s, records: map[string]fileRecord{}, byKey: map[fileKey][]string{},
+		charged: charges{byUploader: map[string]int64{}}, changes: newChangeLog(), arriving: map[string]fileRecord{}}
 	for _, folder := range x.folders() {
 		r := fileRecord{Folder: folder}
 		data, err := os.ReadFile(s.path(folder, backup.FileRecord))
 		if err == nil && json.Unmarshal(data, &r) == nil { // otherwise it is copied from another master
-			x.records[folder] = r
+			x.insert(r)
 		}
 	}
 	return x
@@ -112,22 +112,63 @@ func (x *fileIndex) folders() (all []string) {
 	return all
 }
 
+// foldersWithoutRecord returns the folders of the transfers that are in progress or were abandoned.
+func (x *fileIndex) foldersWithoutRecord() []string {
+	folders := x.folders()
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	return slices.DeleteFunc(folders, func(folder string) bool {
+		_, known := x.records[folder]
+		return known
+	})
+}
+
 // list returns all records, the newest first.
 func (x *fileIndex) list() (all []fileRecord, version string) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	return slices.SortedFunc(maps.Values(x.records), newestFirst), x.version
+	return slices.SortedFunc(maps.Values(x.records), newestFirst), x.changes.version()
 }
 
+// since returns the records that were added or renewed since a version, and the present version.
+func (x *fileIndex) since(version string) ([]fileRecord, string) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	return changedSince(&x.changes, version, x.records), x.changes.version()
+}
+
+// find returns the record that counts for a key.
 func (x *fileIndex) find(key fileKey) (found fileRecord, ok bool) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	for _, r := range x.records {
-		if r.key() == key && (!ok || newestFirst(r, found) < 0) {
+	for _, folder := range x.byKey[key] {
+		if r := x.records[folder]; !ok || newestFirst(r, found) < 0 {
 			found, ok = r, true
 		}
 	}
 	return found, ok
+}
+
+// insert adds a record to the index, or replaces that of its folder. The caller holds mu.
+func (x *fileIndex) insert(r fileRecord) {
+	x.forget(r.Folder)
+	x.records[r.Folder] = r
+	x.byKey[r.key()] = append(x.byKey[r.key()], r.Folder)
+	x.charged.add(r, r.charge())
+}
+
+// forget deletes the record of a folder from the index. The caller holds mu.
+func (x *fileIndex) forget(folder string) {
+	r, known := x.records[folder]
+	if !known {
+		return
+	}
+	delete(x.records, folder)
+	x.charged.add(r, -r.charge())
+	x.byKey[r.key()] = slices.DeleteFunc(x.byKey[r.key()], func(other string) bool { return other == folder })
+	if len(x.byKey[r.key()]) == 0 {
+		delete(x.byKey, r.key())
+	}
 }
 
 // put stores a record, unless a newer one of its folder is there.
@@ -166,7 +207,8 @@ func (x *fileIndex) write(r fileRecord) error {
 	if err != nil {
 		return status.Errorf(codes.Unavailable, "store the record of a file: %v", err)
 	}
-	x.records[r.Folder], x.version = r, rand.Text()
+	x.insert(r)
+	x.changes.add(r.Folder)
 	return nil
 }
 
@@ -188,6 +230,6 @@ func (x *fileIndex) remove(r fileRecord) error {
 	if !isFileFolder(r.Folder) || x.records[r.Folder].UsedMS != r.UsedMS {
 		return nil
 	}
-	delete(x.records, r.Folder)
+	x.forget(r.Folder)
 	return x.store.remove(r.Folder)
 }

@@ -5,17 +5,21 @@ import (
 	"context"
 	"os"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/spec/eventlog"
+	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/firesteel/firesteel/internal/util/mailbox"
 )
 
 const (
 	// maintainFilesEvery is the interval at which records are compared with the other masters.
 	maintainFilesEvery = 30 * time.Second
+	// sweepPause is the least time between two sweeps, so that a full store is not sorted for each new file.
+	sweepPause = time.Second
 	// minCharge is the least that a file counts towards a limit, in bytes. It bounds the number of files.
 	minCharge = 256 << 10
 	// uploadGrace protects an upload from eviction after its last use, so that it can be submitted.
@@ -33,12 +37,14 @@ func (r fileRecord) age(now time.Time) time.Duration { return now.Sub(time.UnixM
 // retentionPolicy decides which files are kept. It is the same on all masters, so they need not agree on removals.
 type retentionPolicy struct {
 	limits config.Files
-	pinned map[fileKey]bool // the uploads of live drivers and of schedules
+	pinned func() map[fileKey]bool // returns the uploads of live drivers and of schedules
 	now    time.Time
 }
 
 func (s *Server) policy(now time.Time) retentionPolicy {
-	return retentionPolicy{s.deps.Limits, pinnedUploads(s.deps.State()), now}
+	state := s.deps.State()
+	pinned := sync.OnceValue(func() map[fileKey]bool { return pinnedUploads(state) })
+	return retentionPolicy{limits: s.deps.Limits, pinned: pinned, now: now}
 }
 
 func pinnedUploads(state *fsm.State) map[fileKey]bool {
@@ -53,7 +59,7 @@ func pinnedUploads(state *fsm.State) map[fileKey]bool {
 
 // inUse reports whether a file is an upload that must not be evicted.
 func (p retentionPolicy) inUse(r fileRecord) bool {
-	return kindOf(r.Folder) == upload && (p.pinned[r.key()] || r.age(p.now) < uploadGrace)
+	return kindOf(r.Folder) == upload && (r.age(p.now) < uploadGrace || p.pinned()[r.key()])
 }
 
 // current returns the records that no other has replaced. Both lists have the newest first.
@@ -128,11 +134,12 @@ func (s *Server) runFiles(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-s.added:
-			if s.mayExpire(ctx) {
+			if s.files.exceeds(s.deps.Limits) && s.mayExpire(ctx) {
 				s.sweepFiles(ctx, time.Now())
+				delay.For(ctx, sweepPause)
 			}
 		case <-s.lacking:
-			_ = s.FetchAll(ctx, s.deps.State()) // it logs its failures
+			s.fetchReported(ctx)
 		case <-due.C:
 			_ = s.FetchAll(ctx, s.deps.State()) // before the files that no work needs
 			if s.mayExpire(ctx) {
@@ -156,7 +163,7 @@ func (s *Server) maintainFiles(ctx context.Context, now time.Time) {
 		s.deps.Log.Warn("stored files not repaired", "files", len(failures), "error", failures[0])
 	}
 	s.unrepaired = len(failures)
-	for _, folder := range s.files.folders() {
+	for _, folder := range s.files.foldersWithoutRecord() {
 		if info, err := os.Stat(s.store.path(folder, "")); err == nil && now.Sub(info.ModTime()) > abandonedAfter {
 			s.removeFile(fileRecord{Folder: folder}) // unless it has a record
 		}

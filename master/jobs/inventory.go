@@ -9,24 +9,23 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/spec/convert"
 	"github.com/firesteel/firesteel/internal/spec/storedfiles"
-	"github.com/firesteel/firesteel/internal/util/mailbox"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/grpc/status"
 )
 
 // CheckFiles implements clusterpb.JobsServer. If this master lacks a file, it begins to copy it.
 func (s *Server) CheckFiles(ctx context.Context, r *clusterpb.CheckFilesRequest) (*clusterpb.CheckFilesReply, error) {
-	reply, uploads := &clusterpb.CheckFilesReply{}, s.files.newest()
+	reply := &clusterpb.CheckFilesReply{}
 	for _, f := range r.GetFiles() {
 		need := needOf(f)
-		holding := s.holding(ctx, need, uploads, r.GetVerify())
+		holding := s.holding(ctx, need, r.GetVerify())
 		if err := ctx.Err(); err != nil {
 			return nil, status.FromContextError(err).Err()
 		}
 		copyError := ""
 		if holding == storedfiles.Absent || holding == storedfiles.Partial {
 			copyError = status.Convert(s.failures.get(need.Key).err).Message()
-			mailbox.Signal(s.lacking)
+			s.fetchSoon(need.Key)
 		}
 		reply.Holdings, reply.CopyErrors = append(reply.Holdings, holding), append(reply.CopyErrors, copyError)
 	}
@@ -35,18 +34,17 @@ func (s *Server) CheckFiles(ctx context.Context, r *clusterpb.CheckFilesRequest)
 
 // holding returns how much of a file is on this master's disk. With verify, it reads the chunks,
 // and removes those that are corrupt.
-func (s *Server) holding(
-	ctx context.Context, need storedfiles.Need, uploads map[fileKey]fileRecord, verify bool,
-) storedfiles.Holding {
-	if s.isRemoved(need) {
+func (s *Server) holding(ctx context.Context, need storedfiles.Need, verify bool) storedfiles.Holding {
+	job, isRecorded := s.recordOf(need.JobFolder)
+	if job.Removed {
 		return storedfiles.Removed
 	}
-	folder, chunks, known := locate(need, uploads)
+	folder, chunks, known := s.locate(need)
 	if !known {
 		return storedfiles.Absent
 	}
 	onDisk := s.store.names(folder)
-	return storedfiles.HoldingOf(chunks, func(n *clusterpb.ChunkName) bool {
+	holding := storedfiles.HoldingOf(chunks, func(n *clusterpb.ChunkName) bool {
 		if present := onDisk[fileOf(n)]; !present || !verify {
 			return present
 		}
@@ -58,39 +56,23 @@ func (s *Server) holding(
 			return err == nil
 		})
 	})
-}
-
-// isRemoved reports whether a user has removed the job that a file belongs to.
-func (s *Server) isRemoved(need storedfiles.Need) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return need.Job != nil && s.ended[need.JobFolder].Removed
+	if holding == storedfiles.Complete && need.Displaced && !isRecorded {
+		return storedfiles.Partial
+	}
+	return holding
 }
 
 // locate returns the folder and the chunks of a file. An upload is unknown without its record.
-func locate(
-	need storedfiles.Need, uploads map[fileKey]fileRecord,
-) (folder string, chunks []*clusterpb.ChunkName, known bool) {
+func (s *Server) locate(need storedfiles.Need) (folder string, chunks []*clusterpb.ChunkName, known bool) {
 	if need.Job != nil {
 		return need.JobFolder, storedfiles.JobChunks(need.Job), true
 	}
-	r, known := uploads[uploadKey(need.Key)]
+	r, known := s.files.find(uploadKey(need.Key))
 	return r.Folder, storedfiles.UploadChunks(r.Size), known
 }
 
 func uploadKey(k storedfiles.Key) fileKey {
 	return fileKey{kind: upload, owner: k.Owner, name: k.SHA256}
-}
-
-// newest returns the record that counts for each key.
-func (x *fileIndex) newest() map[fileKey]fileRecord {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	newest := map[fileKey]fileRecord{}
-	for _, r := range x.records {
-		keepNewest(newest, r)
-	}
-	return newest
 }
 
 // keepNewest adds a record to a map, unless that has a newer record with the same key.
@@ -111,7 +93,8 @@ func (s store) names(folder string) map[string]bool {
 }
 
 func protoOfNeed(need storedfiles.Need) *clusterpb.NeededFile {
-	f := &clusterpb.NeededFile{Owner: need.Owner, Sha256: need.SHA256, JobFolder: need.JobFolder}
+	f := &clusterpb.NeededFile{Owner: need.Owner, Sha256: need.SHA256, JobFolder: need.JobFolder,
+		Displaced: need.Displaced}
 	if need.Job != nil {
 		f.RequestChunks = need.Job.RequestChunks
 		for _, part := range need.Job.Journal {
@@ -123,7 +106,8 @@ func protoOfNeed(need storedfiles.Need) *clusterpb.NeededFile {
 
 func needOf(f *clusterpb.NeededFile) storedfiles.Need {
 	need := storedfiles.Need{
-		Key: storedfiles.Key{Owner: f.GetOwner(), SHA256: f.GetSha256(), JobFolder: f.GetJobFolder()},
+		Key:       storedfiles.Key{Owner: f.GetOwner(), SHA256: f.GetSha256(), JobFolder: f.GetJobFolder()},
+		Displaced: f.GetDisplaced(),
 	}
 	if need.JobFolder != "" {
 		need.Job = &fsm.Job{Folder: need.JobFolder, RequestChunks: f.GetRequestChunks()}

@@ -35,23 +35,31 @@ func (q *jobQuota) admit(user, folder string, size, limit int64) error {
 	}
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	used := q.stored[user]
-	for _, r := range q.arriving {
-		if r.user == user {
-			used += r.bytes
-		}
-	}
 	size = max(size, minChunkCharge)
-	if used+size > limit {
-		return status.Errorf(codes.FailedPrecondition, "job quota exceeded: your detached jobs use %s of %s on the "+
-			"masters; free space with clusterctl run remove ID, or raise %s", units.Bytes(used), units.Bytes(limit),
-			config.KeyJobsQuota)
+	if err := q.check(user, size, limit); err != nil {
+		return err
 	}
 	if q.arriving == nil {
 		q.arriving = map[string]newRequest{}
 	}
 	q.arriving[folder] = newRequest{user: user, bytes: q.arriving[folder].bytes + size, at: time.Now()}
 	return nil
+}
+
+// check returns an error if more bytes would exceed a user's quota. The caller holds mu.
+func (q *jobQuota) check(user string, size, limit int64) error {
+	used := q.stored[user]
+	for _, r := range q.arriving {
+		if r.user == user {
+			used += r.bytes
+		}
+	}
+	if limit == 0 || size <= limit-used {
+		return nil
+	}
+	return status.Errorf(codes.FailedPrecondition, "job quota exceeded: your detached jobs use %s of %s on the "+
+		"masters, and this one needs at least %s more; free space with clusterctl run remove ID, or raise %s",
+		units.Bytes(used), units.Bytes(limit), units.Bytes(size), config.KeyJobsQuota)
 }
 
 // minChunkCharge is the least that a chunk counts, since even an empty one takes a block and a directory.

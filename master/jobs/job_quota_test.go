@@ -64,3 +64,15 @@ func TestReaddedUserInheritsNoJobQuota(t *testing.T) {
 		t.Errorf("the new user is charged %d bytes, want 7", got)
 	}
 }
+
+func TestJobSizeIsCheckedWithoutACharge(t *testing.T) {
+	deps := alone(t)
+	deps.Limits.JobQuota = 100
+	s := New(deps)
+	for size, want := range map[int64]codes.Code{99: codes.OK, 100: codes.OK, 101: codes.FailedPrecondition} {
+		_, err := s.CheckJobSize(t.Context(), &clusterpb.CheckJobSizeRequest{Bytes: size})
+		if status.Code(err) != want {
+			t.Errorf("%d bytes: %v, want %s", size, err, want)
+		}
+	}
+}

@@ -125,25 +125,6 @@ func (s *Server) unexpired(now time.Time) []record {
 	return slices.Collect(maps.Values(s.ended))
 }
 
-// remember keeps the record of a job that has ended. That of a removed job replaces its files. A worker's
-// late report can change the state.
-func (s *Server) remember(r record) error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if r.Removed {
-		if err := s.store.remove(r.Driver.Job.Folder); err != nil {
-			return err
-		}
-	} else if old, known := s.ended[r.Driver.Job.Folder]; known && (old.Removed || old.Driver.State == r.Driver.State) {
-		return nil
-	}
-	if err := s.store.writeRecord(r); err != nil {
-		return err
-	}
-	s.ended[r.Driver.Job.Folder] = r
-	return nil
-}
-
 // file names a file of a job.
 type file struct {
 	folder string

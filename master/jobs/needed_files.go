@@ -6,11 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/spec/storedfiles"
+	"github.com/firesteel/firesteel/internal/util/mailbox"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -19,15 +21,47 @@ import (
 // lostRetryInterval is the time between two searches for a file that no master has.
 const lostRetryInterval = 10 * time.Second
 
-// FetchAll copies to this master's disk the chunks that it lacks of the jobs and uploads in a
-// state. It logs each new failure, and returns all failures except for files that no master has.
+// FetchAll copies to this master's disk what it lacks of the uploads in a state, and of all retained
+// jobs. It logs each new failure, and returns all failures except for files that no master has.
 func (s *Server) FetchAll(ctx context.Context, state *fsm.State) error {
-	uploads, locator := s.files.newest(), s.newLocator(ctx)
+	s.syncWith(ctx, allMasters, s.syncJobsOf)
+	lacking, err := s.fetchNeeds(ctx, s.needs(state))
+	s.failures.retain(lacking)
+	return err
+}
+
+// fetchSoon has a file copied that a census has found incomplete here.
+func (s *Server) fetchSoon(key storedfiles.Key) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.reported[key] = true
+	mailbox.Signal(s.lacking)
+}
+
+// fetchReported copies the files that were passed to fetchSoon.
+func (s *Server) fetchReported(ctx context.Context) {
+	s.mu.Lock()
+	reported := s.reported
+	s.reported = map[storedfiles.Key]bool{}
+	s.mu.Unlock()
+	for key := range reported {
+		if _, isRecorded := s.recordOf(key.JobFolder); key.JobFolder != "" && !isRecorded {
+			s.syncWith(ctx, allMasters, s.syncJobsOf)
+			break
+		}
+	}
+	needs := slices.DeleteFunc(s.needs(s.deps.State()), func(need storedfiles.Need) bool { return !reported[need.Key] })
+	_, _ = s.fetchNeeds(ctx, needs) // it logs its failures
+}
+
+// fetchNeeds copies the files that are incomplete on this master's disk, and returns which those were.
+func (s *Server) fetchNeeds(ctx context.Context, needs []storedfiles.Need) (map[storedfiles.Key]bool, error) {
+	locator := s.newLocator(ctx)
 	syncRecords := sync.OnceFunc(func() { s.syncRecords(ctx, allMasters) })
 	lacking := map[storedfiles.Key]bool{}
 	var failures []error
-	for _, need := range storedfiles.Needs(state, time.Now()) {
-		holding := s.holding(ctx, need, uploads, false)
+	for _, need := range needs {
+		holding := s.holding(ctx, need, false)
 		if holding == storedfiles.Complete || holding == storedfiles.Removed {
 			continue
 		}
@@ -41,14 +75,14 @@ func (s *Server) FetchAll(ctx context.Context, state *fsm.State) error {
 		}
 		err := s.copyFile(ctx, need, locator)
 		if ctx.Err() != nil {
-			return ctx.Err()
+			return lacking, ctx.Err()
 		}
 		s.failures.set(need.Key, err)
 		if err == nil {
 			continue
 		}
 		work := storedfiles.Describe([]storedfiles.Need{need})
-		isNew, mayBeRemoved := status.Code(err) != status.Code(previous.err), need.Completed && isLost(err)
+		isNew, mayBeRemoved := status.Code(err) != status.Code(previous.err), need.Completed != nil && isLost(err)
 		if isNew && !mayBeRemoved {
 			s.deps.Log.Warn("stored file not copied, retrying", "file", work, "error", err)
 		}
@@ -56,8 +90,7 @@ func (s *Server) FetchAll(ctx context.Context, state *fsm.State) error {
 			failures = append(failures, fmt.Errorf("copy %s: %w", work, err))
 		}
 	}
-	s.failures.retain(lacking)
-	return errors.Join(failures...)
+	return lacking, errors.Join(failures...)
 }
 
 // isLost reports whether all masters have responded that they lack a file or a chunk.
@@ -68,6 +101,11 @@ func isLost(err error) bool {
 
 // copyFile copies the chunks of a file that are not on this master's disk.
 func (s *Server) copyFile(ctx context.Context, need storedfiles.Need, l *locator) error {
+	if need.Completed != nil { // the state may drop the job before the next maintenance
+		if err := s.adopt(record{Driver: need.Completed}); err != nil {
+			return err
+		}
+	}
 	if need.Job != nil {
 		return s.copyChunks(ctx, need.JobFolder, storedfiles.JobChunks(need.Job))
 	}

@@ -25,7 +25,7 @@ func (s *Server) NewSpool() *backup.Spool {
 // caller must restore the state. It returns the files that the restored work will lack, because
 // neither the backup nor a reachable master has them. The error is a gRPC status.
 func (s *Server) RestoreFiles(ctx context.Context, from *fsm.State, spool *backup.Spool) ([]storedfiles.Need, error) {
-	needs, began := storedfiles.Needs(from, time.Now()), time.Now()
+	needs, began := storedfiles.Needs(from, spool.Jobs(), time.Now()), time.Now()
 	missing, err := s.restoreNeeds(ctx, needs, spool)
 	if err == nil && time.Since(began) > uploadGrace/2 { // the first uploads must be renewed
 		uploads := slices.DeleteFunc(needs, func(need storedfiles.Need) bool { return need.Job != nil })
@@ -63,7 +63,7 @@ func (s *Server) restoreNeeds(
 			s.deps.Log.Warn("stored file not restored", "file", storedfiles.Describe([]storedfiles.Need{need}),
 				"error", err)
 		}
-		if !need.Completed && !census.HasCopy(need.Key) && (addsWork(state, need) || isNeeded(state, need.Key)) {
+		if need.Completed == nil && !census.HasCopy(need.Key) && (addsWork(state, need) || isNeeded(state, need.Key)) {
 			missing = append(missing, need)
 		}
 	}
@@ -85,7 +85,7 @@ func addsWork(state *fsm.State, need storedfiles.Need) bool {
 }
 
 func isNeeded(state *fsm.State, key storedfiles.Key) bool {
-	return slices.ContainsFunc(storedfiles.Needs(state, time.Now()), func(n storedfiles.Need) bool {
+	return slices.ContainsFunc(storedfiles.Needs(state, nil, time.Now()), func(n storedfiles.Need) bool {
 		return n.Key == key
 	})
 }
@@ -94,8 +94,9 @@ func isNeeded(state *fsm.State, key storedfiles.Key) bool {
 // whether a file has enough copies.
 func (s *Server) retainCopies(ctx context.Context, need storedfiles.Need, census storedfiles.Census, l *locator) bool {
 	if need.Job != nil {
-		// Only the state protects a job's files, so those of a job that it lacks are stored again.
-		return census.HasWantedCopies(need.Key) && !addsWork(s.deps.State(), need)
+		// Only the state or a record protects a job's files, so those of other jobs are stored again.
+		isProtected := need.Displaced || !addsWork(s.deps.State(), need)
+		return isProtected && census.HasWantedCopies(need.Key)
 	}
 	r, err := l.find(uploadKey(need.Key))
 	if err != nil {
@@ -126,6 +127,9 @@ func (s *Server) restoreFile(ctx context.Context, need storedfiles.Need, spool *
 		if err := s.replicate(ctx, &clusterpb.ChunkCopy{Folder: folder, Name: n, Data: data}); err != nil {
 			return err
 		}
+	}
+	if need.Displaced { // the other masters copy the record at the next census
+		return s.adopt(record{Driver: need.Completed})
 	}
 	if need.Job != nil {
 		return nil

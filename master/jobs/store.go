@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/daemon/backup"
 	"github.com/firesteel/firesteel/internal/spec/storedfiles"
 	"github.com/firesteel/firesteel/internal/util/atomicfile"
@@ -31,12 +30,8 @@ const (
 	recordName = backup.JobRecord
 )
 
-// record is what a master remembers of a job that has ended. The state keeps only the last
-// spark.deploy.retainedDrivers drivers.
-type record struct {
-	Driver  *fsm.Driver `json:"driver"`
-	Removed bool        `json:"removed,omitempty"`
-}
+// record is what a master remembers of a completed job.
+type record = storedfiles.JobRecord
 
 // store has a folder for each job on this master's disk. Its errors are statuses of gRPC.
 type store struct {
@@ -164,8 +159,10 @@ func (s store) writeRecord(r record) error {
 // readRecord reports false for a job that has none.
 func (s store) readRecord(folder string) (r record, ok bool) {
 	data, err := os.ReadFile(s.path(folder, recordName))
-	ok = err == nil && json.Unmarshal(data, &r) == nil && r.Driver != nil && r.Driver.Workload() == fsm.WorkloadJob
-	return r, ok
+	if err != nil {
+		return record{}, false
+	}
+	return storedfiles.ParseJobRecord(data)
 }
 
 func (s store) remove(folder string) error { return os.RemoveAll(s.path(folder, "")) }

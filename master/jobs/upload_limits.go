@@ -61,28 +61,33 @@ func (u *uploadUse) check(limits config.Files) error {
 	return nil
 }
 
-// useBeside counts the other files that cannot be evicted. The caller holds mu.
-func (x *fileIndex) useBeside(r fileRecord, p retentionPolicy) uploadUse {
-	use := uploadUse{r: r}
+// checkBeside rejects an upload unless it fits beside the files that cannot be evicted, and the uses in others.
+// The caller holds mu.
+func (x *fileIndex) checkBeside(others uploadUse, p retentionPolicy) error {
+	r := others.r
+	withAll := uploadUse{r: r, all: others.all + x.charged.uploads, own: others.own + x.charged.byUploader[r.Owner]}
+	if withAll.check(p.limits) == nil {
+		return nil
+	}
 	for _, other := range x.records {
 		if p.inUse(other) && other.key() != r.key() {
-			use.add(other)
+			others.add(other)
 		}
 	}
-	return use
+	return others.check(p.limits)
 }
 
 // reserve admits an upload if it fits beside those that cannot be evicted, and those that are arriving.
 func (x *fileIndex) reserve(r fileRecord, p retentionPolicy) error {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	use, transfers := x.useBeside(r, p), 0
+	use, transfers := uploadUse{r: r}, 0
 	for _, other := range x.arriving {
 		if use.add(other); other.Owner == r.Owner {
 			transfers++
 		}
 	}
-	if err := use.check(p.limits); err != nil {
+	if err := x.checkBeside(use, p); err != nil {
 		return err
 	}
 	if transfers >= maxArriving {
@@ -105,6 +110,5 @@ func (s *Server) confirmUpload(ctx context.Context, r fileRecord) error {
 	p := s.policy(time.Now())
 	s.files.mu.Lock()
 	defer s.files.mu.Unlock()
-	use := s.files.useBeside(r, p)
-	return use.check(p.limits)
+	return s.files.checkBeside(uploadUse{r: r}, p)
 }

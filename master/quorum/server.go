@@ -160,8 +160,8 @@ func (q Server) ListMasters(ctx context.Context, r *clusterpb.ListMastersRequest
 		)
 	}
 	h, ok := d.autopilot.Health()
-	census := d.census.Load()
-	if !ok || census == nil {
+	files := d.files.Load()
+	if !ok || files == nil {
 		return nil, errNoHealth
 	}
 	out := &clusterpb.ListMastersReply{
@@ -184,7 +184,7 @@ func (q Server) ListMasters(ctx context.Context, r *clusterpb.ListMastersRequest
 			Problem: cmp.Or(s.Problem, d.stateCheck.problem(s.ID), q.m.clock.Problem(s.ID)),
 		})
 	}
-	addFiles(ctx, out, census)
+	files.addTo(ctx, out)
 	return out, nil
 }
 

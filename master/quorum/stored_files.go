@@ -31,20 +31,27 @@ func (m *Member) takeCensus(ctx context.Context, verify []string) storedfiles.Ce
 	if m.cfg.Census == nil {
 		return storedfiles.Census{}
 	}
-	return m.cfg.Census(ctx, storedfiles.Needs(m.fsm.State(), time.Now()), verify)
+	return m.cfg.Census(ctx, verify)
 }
 
 // followFiles repeats the census of the stored files, which also makes the masters copy what they
 // lack.
 func (d *Term) followFiles(ctx context.Context) {
+	if d.m.cfg.WatchFiles == nil {
+		d.files.Store(summarize(&storedfiles.Census{}))
+		return
+	}
+	nextCensus := d.m.cfg.WatchFiles()
 	logged := false
 	for {
-		census := d.m.takeCensus(ctx, nil)
+		census := nextCensus(ctx)
 		if ctx.Err() != nil {
 			return
 		}
-		d.census.Store(&census)
-		problem := census.Problem()
+		if latest := d.files.Load(); latest == nil || latest.census != census {
+			d.files.Store(summarize(census))
+		}
+		problem := d.files.Load().problem
 		if problem != "" && !logged {
 			d.log.Warn("stored files have too few copies", "problem", problem)
 		} else if problem == "" && logged {
@@ -60,33 +67,53 @@ func (d *Term) followFiles(ctx context.Context) {
 // mayDrop reports whether the autopilot may remove a dead non-voter. A master that may have the
 // last copy of a file stays a member, so that the status keeps naming it.
 func (d *Term) mayDrop(id string) bool {
-	census := d.census.Load()
-	return census != nil && census.CheckWithout(id) == nil
+	files := d.files.Load()
+	return files != nil && len(files.census.Late) == 0 && files.census.CheckWithout(id) == nil
 }
 
-// addFiles adds the stored files to the list of masters, and lowers its failure tolerance.
-func addFiles(ctx context.Context, list *clusterpb.ListMastersReply, census *storedfiles.Census) {
-	files := &clusterpb.StoredFilesStatus{Needed: int32(len(census.Retained())), Problem: census.Problem(),
-		WantedCopies: int32(census.WantedCopies()), QuorumTolerance: list.GetFailureTolerance()}
-	list.StoredFiles = files
-	list.FailureTolerance = min(list.GetFailureTolerance(), int32(census.FailureTolerance()))
+// fileSummary has the conclusions of a census, so that a request for the status does not examine the files.
+type fileSummary struct {
+	census            *storedfiles.Census
+	needed, tolerance int32
+	problem           string
+	masters           []*clusterpb.MasterFiles
+	shortages         []*clusterpb.FileShortage
+}
+
+func summarize(census *storedfiles.Census) *fileSummary {
+	files := &fileSummary{census: census, needed: int32(len(census.Retained())),
+		tolerance: int32(census.FailureTolerance()), problem: census.Problem()}
 	for _, member := range census.Members {
 		_, checked := census.Inventories[member.ID]
-		files.Masters = append(files.Masters, &clusterpb.MasterFiles{Id: member.ID, Checked: checked,
-			Missing: int32(len(census.Missing(member.ID))), Problem: census.CopyProblem(member.ID)})
-	}
-	for _, member := range list.GetMasters() {
-		if member.GetProblem() == "" {
-			member.Problem = census.CopyProblem(member.GetId())
+		master := &clusterpb.MasterFiles{Id: member.ID, Checked: checked,
+			Missing: int32(len(census.Missing(member.ID)))}
+		if master.Missing > 0 {
+			master.Problem = census.CopyProblem(member.ID)
 		}
-	}
-	if !access.MayView(ctx) { // a worker
-		return
+		files.masters = append(files.masters, master)
 	}
 	shortages := census.Shortages()
 	for _, s := range shortages[:min(len(shortages), listedShortages)] {
-		files.Shortages = append(files.Shortages, &clusterpb.FileShortage{Work: s.Work.String(),
+		files.shortages = append(files.shortages, &clusterpb.FileShortage{Work: s.Work.String(),
 			Files: int32(s.Files), Masters: s.Holders, Unchecked: s.Unchecked})
+	}
+	return files
+}
+
+// addTo adds the stored files to the list of masters, and lowers its failure tolerance.
+func (f *fileSummary) addTo(ctx context.Context, list *clusterpb.ListMastersReply) {
+	list.StoredFiles = &clusterpb.StoredFilesStatus{Needed: f.needed, Problem: f.problem, Masters: f.masters,
+		WantedCopies: int32(f.census.WantedCopies()), QuorumTolerance: list.GetFailureTolerance()}
+	list.FailureTolerance = min(list.GetFailureTolerance(), f.tolerance)
+	for _, member := range list.GetMasters() {
+		for _, files := range f.masters {
+			if files.GetId() == member.GetId() && member.GetProblem() == "" {
+				member.Problem = files.GetProblem()
+			}
+		}
+	}
+	if access.MayView(ctx) { // not a worker
+		list.StoredFiles.Shortages = f.shortages
 	}
 }
 

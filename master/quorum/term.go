@@ -6,7 +6,6 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/firesteel/firesteel/internal/spec/storedfiles"
 	"github.com/firesteel/firesteel/internal/util/tasks"
 	"github.com/firesteel/firesteel/raftnode"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
@@ -24,8 +23,8 @@ type Term struct {
 	autopilot  *raftnode.Autopilot
 	outsiders  *outsiders
 	stateCheck *stateCheck
-	census     atomic.Pointer[storedfiles.Census] // the latest; nil before the first
-	removing   sync.Mutex                         // held while a master's removal is checked and committed
+	files      atomic.Pointer[fileSummary] // of the latest census; nil before the first
+	removing   sync.Mutex                  // held while a master's removal is checked and committed
 }
 
 // TermDeps is what a Term needs of the leader.

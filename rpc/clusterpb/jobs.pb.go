@@ -224,6 +224,50 @@ func (x *JobRef) GetRun() *RunCredential {
 	return nil
 }
 
+type CheckJobSizeRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Bytes         int64                  `protobuf:"varint,1,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CheckJobSizeRequest) Reset() {
+	*x = CheckJobSizeRequest{}
+	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CheckJobSizeRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CheckJobSizeRequest) ProtoMessage() {}
+
+func (x *CheckJobSizeRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CheckJobSizeRequest.ProtoReflect.Descriptor instead.
+func (*CheckJobSizeRequest) Descriptor() ([]byte, []int) {
+	return file_rpc_clusterpb_jobs_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *CheckJobSizeRequest) GetBytes() int64 {
+	if x != nil {
+		return x.Bytes
+	}
+	return 0
+}
+
 type UploadRequestChunk struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Random; the same in SubmitJob.
@@ -236,7 +280,7 @@ type UploadRequestChunk struct {
 
 func (x *UploadRequestChunk) Reset() {
 	*x = UploadRequestChunk{}
-	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[2]
+	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -248,7 +292,7 @@ func (x *UploadRequestChunk) String() string {
 func (*UploadRequestChunk) ProtoMessage() {}
 
 func (x *UploadRequestChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[2]
+	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -261,7 +305,7 @@ func (x *UploadRequestChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UploadRequestChunk.ProtoReflect.Descriptor instead.
 func (*UploadRequestChunk) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_jobs_proto_rawDescGZIP(), []int{2}
+	return file_rpc_clusterpb_jobs_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *UploadRequestChunk) GetUpload() string {
@@ -305,7 +349,7 @@ type SubmitJobRequest struct {
 
 func (x *SubmitJobRequest) Reset() {
 	*x = SubmitJobRequest{}
-	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[3]
+	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -317,7 +361,7 @@ func (x *SubmitJobRequest) String() string {
 func (*SubmitJobRequest) ProtoMessage() {}
 
 func (x *SubmitJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[3]
+	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -330,7 +374,7 @@ func (x *SubmitJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitJobRequest.ProtoReflect.Descriptor instead.
 func (*SubmitJobRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_jobs_proto_rawDescGZIP(), []int{3}
+	return file_rpc_clusterpb_jobs_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *SubmitJobRequest) GetUpload() string {
@@ -405,7 +449,7 @@ type SubmitJobReply struct {
 
 func (x *SubmitJobReply) Reset() {
 	*x = SubmitJobReply{}
-	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[4]
+	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -417,7 +461,7 @@ func (x *SubmitJobReply) String() string {
 func (*SubmitJobReply) ProtoMessage() {}
 
 func (x *SubmitJobReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[4]
+	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -430,7 +474,7 @@ func (x *SubmitJobReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitJobReply.ProtoReflect.Descriptor instead.
 func (*SubmitJobReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_jobs_proto_rawDescGZIP(), []int{4}
+	return file_rpc_clusterpb_jobs_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *SubmitJobReply) GetId() string {
@@ -458,7 +502,7 @@ type JobStatus struct {
 
 func (x *JobStatus) Reset() {
 	*x = JobStatus{}
-	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[5]
+	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -470,7 +514,7 @@ func (x *JobStatus) String() string {
 func (*JobStatus) ProtoMessage() {}
 
 func (x *JobStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[5]
+	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -483,7 +527,7 @@ func (x *JobStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobStatus.ProtoReflect.Descriptor instead.
 func (*JobStatus) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_jobs_proto_rawDescGZIP(), []int{5}
+	return file_rpc_clusterpb_jobs_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *JobStatus) GetState() string {
@@ -549,7 +593,7 @@ type JournalPart struct {
 
 func (x *JournalPart) Reset() {
 	*x = JournalPart{}
-	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[6]
+	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -561,7 +605,7 @@ func (x *JournalPart) String() string {
 func (*JournalPart) ProtoMessage() {}
 
 func (x *JournalPart) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[6]
+	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -574,7 +618,7 @@ func (x *JournalPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalPart.ProtoReflect.Descriptor instead.
 func (*JournalPart) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_jobs_proto_rawDescGZIP(), []int{6}
+	return file_rpc_clusterpb_jobs_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *JournalPart) GetWriter() uint64 {
@@ -609,7 +653,7 @@ type CommitJournalRequest struct {
 
 func (x *CommitJournalRequest) Reset() {
 	*x = CommitJournalRequest{}
-	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[7]
+	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -621,7 +665,7 @@ func (x *CommitJournalRequest) String() string {
 func (*CommitJournalRequest) ProtoMessage() {}
 
 func (x *CommitJournalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[7]
+	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -634,7 +678,7 @@ func (x *CommitJournalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitJournalRequest.ProtoReflect.Descriptor instead.
 func (*CommitJournalRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_jobs_proto_rawDescGZIP(), []int{7}
+	return file_rpc_clusterpb_jobs_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *CommitJournalRequest) GetRun() *RunCredential {
@@ -663,7 +707,7 @@ type ChunkName struct {
 
 func (x *ChunkName) Reset() {
 	*x = ChunkName{}
-	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[8]
+	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -675,7 +719,7 @@ func (x *ChunkName) String() string {
 func (*ChunkName) ProtoMessage() {}
 
 func (x *ChunkName) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[8]
+	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -688,7 +732,7 @@ func (x *ChunkName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChunkName.ProtoReflect.Descriptor instead.
 func (*ChunkName) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_jobs_proto_rawDescGZIP(), []int{8}
+	return file_rpc_clusterpb_jobs_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ChunkName) GetFile() JobFile {
@@ -723,7 +767,7 @@ type JobChunk struct {
 
 func (x *JobChunk) Reset() {
 	*x = JobChunk{}
-	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[9]
+	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -735,7 +779,7 @@ func (x *JobChunk) String() string {
 func (*JobChunk) ProtoMessage() {}
 
 func (x *JobChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[9]
+	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -748,7 +792,7 @@ func (x *JobChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobChunk.ProtoReflect.Descriptor instead.
 func (*JobChunk) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_jobs_proto_rawDescGZIP(), []int{9}
+	return file_rpc_clusterpb_jobs_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *JobChunk) GetJob() *JobRef {
@@ -784,7 +828,7 @@ type ChunkCopy struct {
 
 func (x *ChunkCopy) Reset() {
 	*x = ChunkCopy{}
-	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[10]
+	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -796,7 +840,7 @@ func (x *ChunkCopy) String() string {
 func (*ChunkCopy) ProtoMessage() {}
 
 func (x *ChunkCopy) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[10]
+	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -809,7 +853,7 @@ func (x *ChunkCopy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChunkCopy.ProtoReflect.Descriptor instead.
 func (*ChunkCopy) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_jobs_proto_rawDescGZIP(), []int{10}
+	return file_rpc_clusterpb_jobs_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ChunkCopy) GetFolder() string {
@@ -842,7 +886,7 @@ type ChunkData struct {
 
 func (x *ChunkData) Reset() {
 	*x = ChunkData{}
-	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[11]
+	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -854,7 +898,7 @@ func (x *ChunkData) String() string {
 func (*ChunkData) ProtoMessage() {}
 
 func (x *ChunkData) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[11]
+	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -867,7 +911,7 @@ func (x *ChunkData) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChunkData.ProtoReflect.Descriptor instead.
 func (*ChunkData) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_jobs_proto_rawDescGZIP(), []int{11}
+	return file_rpc_clusterpb_jobs_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ChunkData) GetData() []byte {
@@ -894,7 +938,7 @@ type StoredFile struct {
 
 func (x *StoredFile) Reset() {
 	*x = StoredFile{}
-	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[12]
+	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -906,7 +950,7 @@ func (x *StoredFile) String() string {
 func (*StoredFile) ProtoMessage() {}
 
 func (x *StoredFile) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[12]
+	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -919,7 +963,7 @@ func (x *StoredFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredFile.ProtoReflect.Descriptor instead.
 func (*StoredFile) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_jobs_proto_rawDescGZIP(), []int{12}
+	return file_rpc_clusterpb_jobs_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *StoredFile) GetName() string {
@@ -968,7 +1012,7 @@ type FilePiece struct {
 
 func (x *FilePiece) Reset() {
 	*x = FilePiece{}
-	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[13]
+	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -980,7 +1024,7 @@ func (x *FilePiece) String() string {
 func (*FilePiece) ProtoMessage() {}
 
 func (x *FilePiece) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[13]
+	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -993,7 +1037,7 @@ func (x *FilePiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FilePiece.ProtoReflect.Descriptor instead.
 func (*FilePiece) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_jobs_proto_rawDescGZIP(), []int{13}
+	return file_rpc_clusterpb_jobs_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *FilePiece) GetFile() *StoredFile {
@@ -1026,7 +1070,7 @@ type ReadFileRequest struct {
 
 func (x *ReadFileRequest) Reset() {
 	*x = ReadFileRequest{}
-	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[14]
+	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1038,7 +1082,7 @@ func (x *ReadFileRequest) String() string {
 func (*ReadFileRequest) ProtoMessage() {}
 
 func (x *ReadFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[14]
+	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1051,7 +1095,7 @@ func (x *ReadFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadFileRequest.ProtoReflect.Descriptor instead.
 func (*ReadFileRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_jobs_proto_rawDescGZIP(), []int{14}
+	return file_rpc_clusterpb_jobs_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ReadFileRequest) GetName() string {
@@ -1096,7 +1140,7 @@ type FileRecord struct {
 
 func (x *FileRecord) Reset() {
 	*x = FileRecord{}
-	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[15]
+	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1108,7 +1152,7 @@ func (x *FileRecord) String() string {
 func (*FileRecord) ProtoMessage() {}
 
 func (x *FileRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[15]
+	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1121,7 +1165,7 @@ func (x *FileRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileRecord.ProtoReflect.Descriptor instead.
 func (*FileRecord) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_jobs_proto_rawDescGZIP(), []int{15}
+	return file_rpc_clusterpb_jobs_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *FileRecord) GetFolder() string {
@@ -1147,7 +1191,7 @@ func (x *FileRecord) GetFile() *StoredFile {
 
 type ListFileRecordsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Of the last list. If nothing has changed since, the stream is empty.
+	// Of the last list. The stream may leave out the records that have not changed since.
 	Version       string `protobuf:"bytes,1,opt,name=version,proto3" json:"version,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1155,7 +1199,7 @@ type ListFileRecordsRequest struct {
 
 func (x *ListFileRecordsRequest) Reset() {
 	*x = ListFileRecordsRequest{}
-	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[16]
+	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1167,7 +1211,7 @@ func (x *ListFileRecordsRequest) String() string {
 func (*ListFileRecordsRequest) ProtoMessage() {}
 
 func (x *ListFileRecordsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[16]
+	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1180,7 +1224,7 @@ func (x *ListFileRecordsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFileRecordsRequest.ProtoReflect.Descriptor instead.
 func (*ListFileRecordsRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_jobs_proto_rawDescGZIP(), []int{16}
+	return file_rpc_clusterpb_jobs_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ListFileRecordsRequest) GetVersion() string {
@@ -1200,7 +1244,7 @@ type FileRecords struct {
 
 func (x *FileRecords) Reset() {
 	*x = FileRecords{}
-	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[17]
+	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1212,7 +1256,7 @@ func (x *FileRecords) String() string {
 func (*FileRecords) ProtoMessage() {}
 
 func (x *FileRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[17]
+	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1225,7 +1269,7 @@ func (x *FileRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileRecords.ProtoReflect.Descriptor instead.
 func (*FileRecords) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_jobs_proto_rawDescGZIP(), []int{17}
+	return file_rpc_clusterpb_jobs_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *FileRecords) GetVersion() string {
@@ -1242,6 +1286,59 @@ func (x *FileRecords) GetRecords() []*FileRecord {
 	return nil
 }
 
+type JobRecords struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Version string                 `protobuf:"bytes,1,opt,name=version,proto3" json:"version,omitempty"`
+	// Each is the content of a record.json.
+	Records       [][]byte `protobuf:"bytes,2,rep,name=records,proto3" json:"records,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *JobRecords) Reset() {
+	*x = JobRecords{}
+	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *JobRecords) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*JobRecords) ProtoMessage() {}
+
+func (x *JobRecords) ProtoReflect() protoreflect.Message {
+	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use JobRecords.ProtoReflect.Descriptor instead.
+func (*JobRecords) Descriptor() ([]byte, []int) {
+	return file_rpc_clusterpb_jobs_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *JobRecords) GetVersion() string {
+	if x != nil {
+		return x.Version
+	}
+	return ""
+}
+
+func (x *JobRecords) GetRecords() [][]byte {
+	if x != nil {
+		return x.Records
+	}
+	return nil
+}
+
 // NeededFile is an upload, or the files of a detached job.
 type NeededFile struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1252,13 +1349,15 @@ type NeededFile struct {
 	JobFolder     string         `protobuf:"bytes,3,opt,name=job_folder,json=jobFolder,proto3" json:"job_folder,omitempty"`
 	RequestChunks uint32         `protobuf:"varint,4,opt,name=request_chunks,json=requestChunks,proto3" json:"request_chunks,omitempty"`
 	Journal       []*JournalPart `protobuf:"bytes,5,rep,name=journal,proto3" json:"journal,omitempty"`
+	// The state no longer has the job, so a complete copy includes its record.
+	Displaced     bool `protobuf:"varint,6,opt,name=displaced,proto3" json:"displaced,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *NeededFile) Reset() {
 	*x = NeededFile{}
-	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[18]
+	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1270,7 +1369,7 @@ func (x *NeededFile) String() string {
 func (*NeededFile) ProtoMessage() {}
 
 func (x *NeededFile) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[18]
+	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1283,7 +1382,7 @@ func (x *NeededFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NeededFile.ProtoReflect.Descriptor instead.
 func (*NeededFile) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_jobs_proto_rawDescGZIP(), []int{18}
+	return file_rpc_clusterpb_jobs_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *NeededFile) GetOwner() string {
@@ -1321,6 +1420,13 @@ func (x *NeededFile) GetJournal() []*JournalPart {
 	return nil
 }
 
+func (x *NeededFile) GetDisplaced() bool {
+	if x != nil {
+		return x.Displaced
+	}
+	return false
+}
+
 type CheckFilesRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Files []*NeededFile          `protobuf:"bytes,1,rep,name=files,proto3" json:"files,omitempty"`
@@ -1332,7 +1438,7 @@ type CheckFilesRequest struct {
 
 func (x *CheckFilesRequest) Reset() {
 	*x = CheckFilesRequest{}
-	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[19]
+	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1344,7 +1450,7 @@ func (x *CheckFilesRequest) String() string {
 func (*CheckFilesRequest) ProtoMessage() {}
 
 func (x *CheckFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[19]
+	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1357,7 +1463,7 @@ func (x *CheckFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckFilesRequest.ProtoReflect.Descriptor instead.
 func (*CheckFilesRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_jobs_proto_rawDescGZIP(), []int{19}
+	return file_rpc_clusterpb_jobs_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *CheckFilesRequest) GetFiles() []*NeededFile {
@@ -1386,7 +1492,7 @@ type CheckFilesReply struct {
 
 func (x *CheckFilesReply) Reset() {
 	*x = CheckFilesReply{}
-	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[20]
+	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1398,7 +1504,7 @@ func (x *CheckFilesReply) String() string {
 func (*CheckFilesReply) ProtoMessage() {}
 
 func (x *CheckFilesReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[20]
+	mi := &file_rpc_clusterpb_jobs_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1411,7 +1517,7 @@ func (x *CheckFilesReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckFilesReply.ProtoReflect.Descriptor instead.
 func (*CheckFilesReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_jobs_proto_rawDescGZIP(), []int{20}
+	return file_rpc_clusterpb_jobs_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *CheckFilesReply) GetHoldings() []FileHolding {
@@ -1437,7 +1543,9 @@ const file_rpc_clusterpb_jobs_proto_rawDesc = "" +
 	"\bJobReply\"O\n" +
 	"\x06JobRef\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x125\n" +
-	"\x03run\x18\x02 \x01(\v2#.firesteel.cluster.v1.RunCredentialR\x03run\"X\n" +
+	"\x03run\x18\x02 \x01(\v2#.firesteel.cluster.v1.RunCredentialR\x03run\"+\n" +
+	"\x13CheckJobSizeRequest\x12\x14\n" +
+	"\x05bytes\x18\x01 \x01(\x03R\x05bytes\"X\n" +
 	"\x12UploadRequestChunk\x12\x16\n" +
 	"\x06upload\x18\x01 \x01(\tR\x06upload\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\rR\x06number\x12\x12\n" +
@@ -1514,7 +1622,11 @@ const file_rpc_clusterpb_jobs_proto_rawDesc = "" +
 	"\aversion\x18\x01 \x01(\tR\aversion\"c\n" +
 	"\vFileRecords\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\tR\aversion\x12:\n" +
-	"\arecords\x18\x02 \x03(\v2 .firesteel.cluster.v1.FileRecordR\arecords\"\xbd\x01\n" +
+	"\arecords\x18\x02 \x03(\v2 .firesteel.cluster.v1.FileRecordR\arecords\"@\n" +
+	"\n" +
+	"JobRecords\x12\x18\n" +
+	"\aversion\x18\x01 \x01(\tR\aversion\x12\x18\n" +
+	"\arecords\x18\x02 \x03(\fR\arecords\"\xdb\x01\n" +
 	"\n" +
 	"NeededFile\x12\x14\n" +
 	"\x05owner\x18\x01 \x01(\tR\x05owner\x12\x16\n" +
@@ -1522,7 +1634,8 @@ const file_rpc_clusterpb_jobs_proto_rawDesc = "" +
 	"\n" +
 	"job_folder\x18\x03 \x01(\tR\tjobFolder\x12%\n" +
 	"\x0erequest_chunks\x18\x04 \x01(\rR\rrequestChunks\x12;\n" +
-	"\ajournal\x18\x05 \x03(\v2!.firesteel.cluster.v1.JournalPartR\ajournal\"c\n" +
+	"\ajournal\x18\x05 \x03(\v2!.firesteel.cluster.v1.JournalPartR\ajournal\x12\x1c\n" +
+	"\tdisplaced\x18\x06 \x01(\bR\tdisplaced\"c\n" +
 	"\x11CheckFilesRequest\x126\n" +
 	"\x05files\x18\x01 \x03(\v2 .firesteel.cluster.v1.NeededFileR\x05files\x12\x16\n" +
 	"\x06verify\x18\x02 \x01(\bR\x06verify\"q\n" +
@@ -1539,8 +1652,9 @@ const file_rpc_clusterpb_jobs_proto_rawDesc = "" +
 	"\x13FILE_HOLDING_ABSENT\x10\x01\x12\x18\n" +
 	"\x14FILE_HOLDING_PARTIAL\x10\x02\x12\x19\n" +
 	"\x15FILE_HOLDING_COMPLETE\x10\x03\x12\x18\n" +
-	"\x14FILE_HOLDING_REMOVED\x10\x042\xbf\f\n" +
+	"\x14FILE_HOLDING_REMOVED\x10\x042\xfe\r\n" +
 	"\x04Jobs\x12Y\n" +
+	"\fCheckJobSize\x12).firesteel.cluster.v1.CheckJobSizeRequest\x1a\x1e.firesteel.cluster.v1.JobReply\x12Y\n" +
 	"\rUploadRequest\x12(.firesteel.cluster.v1.UploadRequestChunk\x1a\x1e.firesteel.cluster.v1.JobReply\x12Y\n" +
 	"\tSubmitJob\x12&.firesteel.cluster.v1.SubmitJobRequest\x1a$.firesteel.cluster.v1.SubmitJobReply\x12H\n" +
 	"\aShowJob\x12\x1c.firesteel.cluster.v1.JobRef\x1a\x1f.firesteel.cluster.v1.JobStatus\x12L\n" +
@@ -1560,7 +1674,8 @@ const file_rpc_clusterpb_jobs_proto_rawDesc = "" +
 	"\rPutFileRecord\x12 .firesteel.cluster.v1.FileRecord\x1a\x1e.firesteel.cluster.v1.JobReply\x12S\n" +
 	"\x0fRenewFileRecord\x12 .firesteel.cluster.v1.FileRecord\x1a\x1e.firesteel.cluster.v1.JobReply\x12O\n" +
 	"\vDiscardFile\x12 .firesteel.cluster.v1.FileRecord\x1a\x1e.firesteel.cluster.v1.JobReply\x12d\n" +
-	"\x0fListFileRecords\x12,.firesteel.cluster.v1.ListFileRecordsRequest\x1a!.firesteel.cluster.v1.FileRecords0\x01\x12\\\n" +
+	"\x0fListFileRecords\x12,.firesteel.cluster.v1.ListFileRecordsRequest\x1a!.firesteel.cluster.v1.FileRecords0\x01\x12b\n" +
+	"\x0eListJobRecords\x12,.firesteel.cluster.v1.ListFileRecordsRequest\x1a .firesteel.cluster.v1.JobRecords0\x01\x12\\\n" +
 	"\n" +
 	"CheckFiles\x12'.firesteel.cluster.v1.CheckFilesRequest\x1a%.firesteel.cluster.v1.CheckFilesReplyB.Z,github.com/firesteel/firesteel/rpc/clusterpbb\x06proto3"
 
@@ -1577,96 +1692,102 @@ func file_rpc_clusterpb_jobs_proto_rawDescGZIP() []byte {
 }
 
 var file_rpc_clusterpb_jobs_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_rpc_clusterpb_jobs_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
+var file_rpc_clusterpb_jobs_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
 var file_rpc_clusterpb_jobs_proto_goTypes = []any{
 	(JobFile)(0),                   // 0: firesteel.cluster.v1.JobFile
 	(FileHolding)(0),               // 1: firesteel.cluster.v1.FileHolding
 	(*JobReply)(nil),               // 2: firesteel.cluster.v1.JobReply
 	(*JobRef)(nil),                 // 3: firesteel.cluster.v1.JobRef
-	(*UploadRequestChunk)(nil),     // 4: firesteel.cluster.v1.UploadRequestChunk
-	(*SubmitJobRequest)(nil),       // 5: firesteel.cluster.v1.SubmitJobRequest
-	(*SubmitJobReply)(nil),         // 6: firesteel.cluster.v1.SubmitJobReply
-	(*JobStatus)(nil),              // 7: firesteel.cluster.v1.JobStatus
-	(*JournalPart)(nil),            // 8: firesteel.cluster.v1.JournalPart
-	(*CommitJournalRequest)(nil),   // 9: firesteel.cluster.v1.CommitJournalRequest
-	(*ChunkName)(nil),              // 10: firesteel.cluster.v1.ChunkName
-	(*JobChunk)(nil),               // 11: firesteel.cluster.v1.JobChunk
-	(*ChunkCopy)(nil),              // 12: firesteel.cluster.v1.ChunkCopy
-	(*ChunkData)(nil),              // 13: firesteel.cluster.v1.ChunkData
-	(*StoredFile)(nil),             // 14: firesteel.cluster.v1.StoredFile
-	(*FilePiece)(nil),              // 15: firesteel.cluster.v1.FilePiece
-	(*ReadFileRequest)(nil),        // 16: firesteel.cluster.v1.ReadFileRequest
-	(*FileRecord)(nil),             // 17: firesteel.cluster.v1.FileRecord
-	(*ListFileRecordsRequest)(nil), // 18: firesteel.cluster.v1.ListFileRecordsRequest
-	(*FileRecords)(nil),            // 19: firesteel.cluster.v1.FileRecords
-	(*NeededFile)(nil),             // 20: firesteel.cluster.v1.NeededFile
-	(*CheckFilesRequest)(nil),      // 21: firesteel.cluster.v1.CheckFilesRequest
-	(*CheckFilesReply)(nil),        // 22: firesteel.cluster.v1.CheckFilesReply
-	nil,                            // 23: firesteel.cluster.v1.SubmitJobRequest.TaskResourcesEntry
-	nil,                            // 24: firesteel.cluster.v1.StoredFile.LabelsEntry
-	(*RunCredential)(nil),          // 25: firesteel.cluster.v1.RunCredential
-	(*AdmissionRequest)(nil),       // 26: firesteel.cluster.v1.AdmissionRequest
-	(*MasterList)(nil),             // 27: firesteel.cluster.v1.MasterList
+	(*CheckJobSizeRequest)(nil),    // 4: firesteel.cluster.v1.CheckJobSizeRequest
+	(*UploadRequestChunk)(nil),     // 5: firesteel.cluster.v1.UploadRequestChunk
+	(*SubmitJobRequest)(nil),       // 6: firesteel.cluster.v1.SubmitJobRequest
+	(*SubmitJobReply)(nil),         // 7: firesteel.cluster.v1.SubmitJobReply
+	(*JobStatus)(nil),              // 8: firesteel.cluster.v1.JobStatus
+	(*JournalPart)(nil),            // 9: firesteel.cluster.v1.JournalPart
+	(*CommitJournalRequest)(nil),   // 10: firesteel.cluster.v1.CommitJournalRequest
+	(*ChunkName)(nil),              // 11: firesteel.cluster.v1.ChunkName
+	(*JobChunk)(nil),               // 12: firesteel.cluster.v1.JobChunk
+	(*ChunkCopy)(nil),              // 13: firesteel.cluster.v1.ChunkCopy
+	(*ChunkData)(nil),              // 14: firesteel.cluster.v1.ChunkData
+	(*StoredFile)(nil),             // 15: firesteel.cluster.v1.StoredFile
+	(*FilePiece)(nil),              // 16: firesteel.cluster.v1.FilePiece
+	(*ReadFileRequest)(nil),        // 17: firesteel.cluster.v1.ReadFileRequest
+	(*FileRecord)(nil),             // 18: firesteel.cluster.v1.FileRecord
+	(*ListFileRecordsRequest)(nil), // 19: firesteel.cluster.v1.ListFileRecordsRequest
+	(*FileRecords)(nil),            // 20: firesteel.cluster.v1.FileRecords
+	(*JobRecords)(nil),             // 21: firesteel.cluster.v1.JobRecords
+	(*NeededFile)(nil),             // 22: firesteel.cluster.v1.NeededFile
+	(*CheckFilesRequest)(nil),      // 23: firesteel.cluster.v1.CheckFilesRequest
+	(*CheckFilesReply)(nil),        // 24: firesteel.cluster.v1.CheckFilesReply
+	nil,                            // 25: firesteel.cluster.v1.SubmitJobRequest.TaskResourcesEntry
+	nil,                            // 26: firesteel.cluster.v1.StoredFile.LabelsEntry
+	(*RunCredential)(nil),          // 27: firesteel.cluster.v1.RunCredential
+	(*AdmissionRequest)(nil),       // 28: firesteel.cluster.v1.AdmissionRequest
+	(*MasterList)(nil),             // 29: firesteel.cluster.v1.MasterList
 }
 var file_rpc_clusterpb_jobs_proto_depIdxs = []int32{
-	25, // 0: firesteel.cluster.v1.JobRef.run:type_name -> firesteel.cluster.v1.RunCredential
-	23, // 1: firesteel.cluster.v1.SubmitJobRequest.task_resources:type_name -> firesteel.cluster.v1.SubmitJobRequest.TaskResourcesEntry
-	26, // 2: firesteel.cluster.v1.SubmitJobRequest.admission:type_name -> firesteel.cluster.v1.AdmissionRequest
-	8,  // 3: firesteel.cluster.v1.JobStatus.journal:type_name -> firesteel.cluster.v1.JournalPart
-	27, // 4: firesteel.cluster.v1.JobStatus.masters:type_name -> firesteel.cluster.v1.MasterList
-	25, // 5: firesteel.cluster.v1.CommitJournalRequest.run:type_name -> firesteel.cluster.v1.RunCredential
-	8,  // 6: firesteel.cluster.v1.CommitJournalRequest.part:type_name -> firesteel.cluster.v1.JournalPart
+	27, // 0: firesteel.cluster.v1.JobRef.run:type_name -> firesteel.cluster.v1.RunCredential
+	25, // 1: firesteel.cluster.v1.SubmitJobRequest.task_resources:type_name -> firesteel.cluster.v1.SubmitJobRequest.TaskResourcesEntry
+	28, // 2: firesteel.cluster.v1.SubmitJobRequest.admission:type_name -> firesteel.cluster.v1.AdmissionRequest
+	9,  // 3: firesteel.cluster.v1.JobStatus.journal:type_name -> firesteel.cluster.v1.JournalPart
+	29, // 4: firesteel.cluster.v1.JobStatus.masters:type_name -> firesteel.cluster.v1.MasterList
+	27, // 5: firesteel.cluster.v1.CommitJournalRequest.run:type_name -> firesteel.cluster.v1.RunCredential
+	9,  // 6: firesteel.cluster.v1.CommitJournalRequest.part:type_name -> firesteel.cluster.v1.JournalPart
 	0,  // 7: firesteel.cluster.v1.ChunkName.file:type_name -> firesteel.cluster.v1.JobFile
 	3,  // 8: firesteel.cluster.v1.JobChunk.job:type_name -> firesteel.cluster.v1.JobRef
-	10, // 9: firesteel.cluster.v1.JobChunk.name:type_name -> firesteel.cluster.v1.ChunkName
-	10, // 10: firesteel.cluster.v1.ChunkCopy.name:type_name -> firesteel.cluster.v1.ChunkName
-	24, // 11: firesteel.cluster.v1.StoredFile.labels:type_name -> firesteel.cluster.v1.StoredFile.LabelsEntry
-	14, // 12: firesteel.cluster.v1.FilePiece.file:type_name -> firesteel.cluster.v1.StoredFile
-	14, // 13: firesteel.cluster.v1.FileRecord.file:type_name -> firesteel.cluster.v1.StoredFile
-	17, // 14: firesteel.cluster.v1.FileRecords.records:type_name -> firesteel.cluster.v1.FileRecord
-	8,  // 15: firesteel.cluster.v1.NeededFile.journal:type_name -> firesteel.cluster.v1.JournalPart
-	20, // 16: firesteel.cluster.v1.CheckFilesRequest.files:type_name -> firesteel.cluster.v1.NeededFile
+	11, // 9: firesteel.cluster.v1.JobChunk.name:type_name -> firesteel.cluster.v1.ChunkName
+	11, // 10: firesteel.cluster.v1.ChunkCopy.name:type_name -> firesteel.cluster.v1.ChunkName
+	26, // 11: firesteel.cluster.v1.StoredFile.labels:type_name -> firesteel.cluster.v1.StoredFile.LabelsEntry
+	15, // 12: firesteel.cluster.v1.FilePiece.file:type_name -> firesteel.cluster.v1.StoredFile
+	15, // 13: firesteel.cluster.v1.FileRecord.file:type_name -> firesteel.cluster.v1.StoredFile
+	18, // 14: firesteel.cluster.v1.FileRecords.records:type_name -> firesteel.cluster.v1.FileRecord
+	9,  // 15: firesteel.cluster.v1.NeededFile.journal:type_name -> firesteel.cluster.v1.JournalPart
+	22, // 16: firesteel.cluster.v1.CheckFilesRequest.files:type_name -> firesteel.cluster.v1.NeededFile
 	1,  // 17: firesteel.cluster.v1.CheckFilesReply.holdings:type_name -> firesteel.cluster.v1.FileHolding
-	4,  // 18: firesteel.cluster.v1.Jobs.UploadRequest:input_type -> firesteel.cluster.v1.UploadRequestChunk
-	5,  // 19: firesteel.cluster.v1.Jobs.SubmitJob:input_type -> firesteel.cluster.v1.SubmitJobRequest
-	3,  // 20: firesteel.cluster.v1.Jobs.ShowJob:input_type -> firesteel.cluster.v1.JobRef
-	11, // 21: firesteel.cluster.v1.Jobs.ReadChunk:input_type -> firesteel.cluster.v1.JobChunk
-	3,  // 22: firesteel.cluster.v1.Jobs.RemoveJob:input_type -> firesteel.cluster.v1.JobRef
-	11, // 23: firesteel.cluster.v1.Jobs.WriteChunk:input_type -> firesteel.cluster.v1.JobChunk
-	9,  // 24: firesteel.cluster.v1.Jobs.CommitJournal:input_type -> firesteel.cluster.v1.CommitJournalRequest
-	15, // 25: firesteel.cluster.v1.Jobs.Upload:input_type -> firesteel.cluster.v1.FilePiece
-	16, // 26: firesteel.cluster.v1.Jobs.UseUpload:input_type -> firesteel.cluster.v1.ReadFileRequest
-	16, // 27: firesteel.cluster.v1.Jobs.ReadUpload:input_type -> firesteel.cluster.v1.ReadFileRequest
-	15, // 28: firesteel.cluster.v1.Jobs.PutEventLog:input_type -> firesteel.cluster.v1.FilePiece
-	12, // 29: firesteel.cluster.v1.Jobs.PutCopy:input_type -> firesteel.cluster.v1.ChunkCopy
-	12, // 30: firesteel.cluster.v1.Jobs.GetCopy:input_type -> firesteel.cluster.v1.ChunkCopy
-	3,  // 31: firesteel.cluster.v1.Jobs.RemoveCopies:input_type -> firesteel.cluster.v1.JobRef
-	17, // 32: firesteel.cluster.v1.Jobs.PutFileRecord:input_type -> firesteel.cluster.v1.FileRecord
-	17, // 33: firesteel.cluster.v1.Jobs.RenewFileRecord:input_type -> firesteel.cluster.v1.FileRecord
-	17, // 34: firesteel.cluster.v1.Jobs.DiscardFile:input_type -> firesteel.cluster.v1.FileRecord
-	18, // 35: firesteel.cluster.v1.Jobs.ListFileRecords:input_type -> firesteel.cluster.v1.ListFileRecordsRequest
-	21, // 36: firesteel.cluster.v1.Jobs.CheckFiles:input_type -> firesteel.cluster.v1.CheckFilesRequest
-	2,  // 37: firesteel.cluster.v1.Jobs.UploadRequest:output_type -> firesteel.cluster.v1.JobReply
-	6,  // 38: firesteel.cluster.v1.Jobs.SubmitJob:output_type -> firesteel.cluster.v1.SubmitJobReply
-	7,  // 39: firesteel.cluster.v1.Jobs.ShowJob:output_type -> firesteel.cluster.v1.JobStatus
-	13, // 40: firesteel.cluster.v1.Jobs.ReadChunk:output_type -> firesteel.cluster.v1.ChunkData
-	2,  // 41: firesteel.cluster.v1.Jobs.RemoveJob:output_type -> firesteel.cluster.v1.JobReply
-	2,  // 42: firesteel.cluster.v1.Jobs.WriteChunk:output_type -> firesteel.cluster.v1.JobReply
-	2,  // 43: firesteel.cluster.v1.Jobs.CommitJournal:output_type -> firesteel.cluster.v1.JobReply
-	14, // 44: firesteel.cluster.v1.Jobs.Upload:output_type -> firesteel.cluster.v1.StoredFile
-	14, // 45: firesteel.cluster.v1.Jobs.UseUpload:output_type -> firesteel.cluster.v1.StoredFile
-	15, // 46: firesteel.cluster.v1.Jobs.ReadUpload:output_type -> firesteel.cluster.v1.FilePiece
-	14, // 47: firesteel.cluster.v1.Jobs.PutEventLog:output_type -> firesteel.cluster.v1.StoredFile
-	2,  // 48: firesteel.cluster.v1.Jobs.PutCopy:output_type -> firesteel.cluster.v1.JobReply
-	13, // 49: firesteel.cluster.v1.Jobs.GetCopy:output_type -> firesteel.cluster.v1.ChunkData
-	2,  // 50: firesteel.cluster.v1.Jobs.RemoveCopies:output_type -> firesteel.cluster.v1.JobReply
-	2,  // 51: firesteel.cluster.v1.Jobs.PutFileRecord:output_type -> firesteel.cluster.v1.JobReply
-	2,  // 52: firesteel.cluster.v1.Jobs.RenewFileRecord:output_type -> firesteel.cluster.v1.JobReply
-	2,  // 53: firesteel.cluster.v1.Jobs.DiscardFile:output_type -> firesteel.cluster.v1.JobReply
-	19, // 54: firesteel.cluster.v1.Jobs.ListFileRecords:output_type -> firesteel.cluster.v1.FileRecords
-	22, // 55: firesteel.cluster.v1.Jobs.CheckFiles:output_type -> firesteel.cluster.v1.CheckFilesReply
-	37, // [37:56] is the sub-list for method output_type
-	18, // [18:37] is the sub-list for method input_type
+	4,  // 18: firesteel.cluster.v1.Jobs.CheckJobSize:input_type -> firesteel.cluster.v1.CheckJobSizeRequest
+	5,  // 19: firesteel.cluster.v1.Jobs.UploadRequest:input_type -> firesteel.cluster.v1.UploadRequestChunk
+	6,  // 20: firesteel.cluster.v1.Jobs.SubmitJob:input_type -> firesteel.cluster.v1.SubmitJobRequest
+	3,  // 21: firesteel.cluster.v1.Jobs.ShowJob:input_type -> firesteel.cluster.v1.JobRef
+	12, // 22: firesteel.cluster.v1.Jobs.ReadChunk:input_type -> firesteel.cluster.v1.JobChunk
+	3,  // 23: firesteel.cluster.v1.Jobs.RemoveJob:input_type -> firesteel.cluster.v1.JobRef
+	12, // 24: firesteel.cluster.v1.Jobs.WriteChunk:input_type -> firesteel.cluster.v1.JobChunk
+	10, // 25: firesteel.cluster.v1.Jobs.CommitJournal:input_type -> firesteel.cluster.v1.CommitJournalRequest
+	16, // 26: firesteel.cluster.v1.Jobs.Upload:input_type -> firesteel.cluster.v1.FilePiece
+	17, // 27: firesteel.cluster.v1.Jobs.UseUpload:input_type -> firesteel.cluster.v1.ReadFileRequest
+	17, // 28: firesteel.cluster.v1.Jobs.ReadUpload:input_type -> firesteel.cluster.v1.ReadFileRequest
+	16, // 29: firesteel.cluster.v1.Jobs.PutEventLog:input_type -> firesteel.cluster.v1.FilePiece
+	13, // 30: firesteel.cluster.v1.Jobs.PutCopy:input_type -> firesteel.cluster.v1.ChunkCopy
+	13, // 31: firesteel.cluster.v1.Jobs.GetCopy:input_type -> firesteel.cluster.v1.ChunkCopy
+	3,  // 32: firesteel.cluster.v1.Jobs.RemoveCopies:input_type -> firesteel.cluster.v1.JobRef
+	18, // 33: firesteel.cluster.v1.Jobs.PutFileRecord:input_type -> firesteel.cluster.v1.FileRecord
+	18, // 34: firesteel.cluster.v1.Jobs.RenewFileRecord:input_type -> firesteel.cluster.v1.FileRecord
+	18, // 35: firesteel.cluster.v1.Jobs.DiscardFile:input_type -> firesteel.cluster.v1.FileRecord
+	19, // 36: firesteel.cluster.v1.Jobs.ListFileRecords:input_type -> firesteel.cluster.v1.ListFileRecordsRequest
+	19, // 37: firesteel.cluster.v1.Jobs.ListJobRecords:input_type -> firesteel.cluster.v1.ListFileRecordsRequest
+	23, // 38: firesteel.cluster.v1.Jobs.CheckFiles:input_type -> firesteel.cluster.v1.CheckFilesRequest
+	2,  // 39: firesteel.cluster.v1.Jobs.CheckJobSize:output_type -> firesteel.cluster.v1.JobReply
+	2,  // 40: firesteel.cluster.v1.Jobs.UploadRequest:output_type -> firesteel.cluster.v1.JobReply
+	7,  // 41: firesteel.cluster.v1.Jobs.SubmitJob:output_type -> firesteel.cluster.v1.SubmitJobReply
+	8,  // 42: firesteel.cluster.v1.Jobs.ShowJob:output_type -> firesteel.cluster.v1.JobStatus
+	14, // 43: firesteel.cluster.v1.Jobs.ReadChunk:output_type -> firesteel.cluster.v1.ChunkData
+	2,  // 44: firesteel.cluster.v1.Jobs.RemoveJob:output_type -> firesteel.cluster.v1.JobReply
+	2,  // 45: firesteel.cluster.v1.Jobs.WriteChunk:output_type -> firesteel.cluster.v1.JobReply
+	2,  // 46: firesteel.cluster.v1.Jobs.CommitJournal:output_type -> firesteel.cluster.v1.JobReply
+	15, // 47: firesteel.cluster.v1.Jobs.Upload:output_type -> firesteel.cluster.v1.StoredFile
+	15, // 48: firesteel.cluster.v1.Jobs.UseUpload:output_type -> firesteel.cluster.v1.StoredFile
+	16, // 49: firesteel.cluster.v1.Jobs.ReadUpload:output_type -> firesteel.cluster.v1.FilePiece
+	15, // 50: firesteel.cluster.v1.Jobs.PutEventLog:output_type -> firesteel.cluster.v1.StoredFile
+	2,  // 51: firesteel.cluster.v1.Jobs.PutCopy:output_type -> firesteel.cluster.v1.JobReply
+	14, // 52: firesteel.cluster.v1.Jobs.GetCopy:output_type -> firesteel.cluster.v1.ChunkData
+	2,  // 53: firesteel.cluster.v1.Jobs.RemoveCopies:output_type -> firesteel.cluster.v1.JobReply
+	2,  // 54: firesteel.cluster.v1.Jobs.PutFileRecord:output_type -> firesteel.cluster.v1.JobReply
+	2,  // 55: firesteel.cluster.v1.Jobs.RenewFileRecord:output_type -> firesteel.cluster.v1.JobReply
+	2,  // 56: firesteel.cluster.v1.Jobs.DiscardFile:output_type -> firesteel.cluster.v1.JobReply
+	20, // 57: firesteel.cluster.v1.Jobs.ListFileRecords:output_type -> firesteel.cluster.v1.FileRecords
+	21, // 58: firesteel.cluster.v1.Jobs.ListJobRecords:output_type -> firesteel.cluster.v1.JobRecords
+	24, // 59: firesteel.cluster.v1.Jobs.CheckFiles:output_type -> firesteel.cluster.v1.CheckFilesReply
+	39, // [39:60] is the sub-list for method output_type
+	18, // [18:39] is the sub-list for method input_type
 	18, // [18:18] is the sub-list for extension type_name
 	18, // [18:18] is the sub-list for extension extendee
 	0,  // [0:18] is the sub-list for field type_name
@@ -1685,7 +1806,7 @@ func file_rpc_clusterpb_jobs_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_rpc_clusterpb_jobs_proto_rawDesc), len(file_rpc_clusterpb_jobs_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   23,
+			NumMessages:   25,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

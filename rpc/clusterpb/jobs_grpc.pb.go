@@ -26,6 +26,7 @@ import (
 const _ = grpc.SupportPackageIsVersion9
 
 const (
+	Jobs_CheckJobSize_FullMethodName    = "/firesteel.cluster.v1.Jobs/CheckJobSize"
 	Jobs_UploadRequest_FullMethodName   = "/firesteel.cluster.v1.Jobs/UploadRequest"
 	Jobs_SubmitJob_FullMethodName       = "/firesteel.cluster.v1.Jobs/SubmitJob"
 	Jobs_ShowJob_FullMethodName         = "/firesteel.cluster.v1.Jobs/ShowJob"
@@ -44,6 +45,7 @@ const (
 	Jobs_RenewFileRecord_FullMethodName = "/firesteel.cluster.v1.Jobs/RenewFileRecord"
 	Jobs_DiscardFile_FullMethodName     = "/firesteel.cluster.v1.Jobs/DiscardFile"
 	Jobs_ListFileRecords_FullMethodName = "/firesteel.cluster.v1.Jobs/ListFileRecords"
+	Jobs_ListJobRecords_FullMethodName  = "/firesteel.cluster.v1.Jobs/ListJobRecords"
 	Jobs_CheckFiles_FullMethodName      = "/firesteel.cluster.v1.Jobs/CheckFiles"
 )
 
@@ -53,6 +55,8 @@ const (
 //
 // Jobs is served by every master. All calls may be repeated, and should be after UNAVAILABLE.
 type JobsClient interface {
+	// CheckJobSize returns FAILED_PRECONDITION if a request of that size would exceed the caller's quota.
+	CheckJobSize(ctx context.Context, in *CheckJobSizeRequest, opts ...grpc.CallOption) (*JobReply, error)
 	// UploadRequest stores a chunk of a job's request, before SubmitJob.
 	UploadRequest(ctx context.Context, in *UploadRequestChunk, opts ...grpc.CallOption) (*JobReply, error)
 	SubmitJob(ctx context.Context, in *SubmitJobRequest, opts ...grpc.CallOption) (*SubmitJobReply, error)
@@ -82,6 +86,8 @@ type JobsClient interface {
 	RenewFileRecord(ctx context.Context, in *FileRecord, opts ...grpc.CallOption) (*JobReply, error)
 	DiscardFile(ctx context.Context, in *FileRecord, opts ...grpc.CallOption) (*JobReply, error)
 	ListFileRecords(ctx context.Context, in *ListFileRecordsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[FileRecords], error)
+	// ListJobRecords returns the completed jobs that the master retains.
+	ListJobRecords(ctx context.Context, in *ListFileRecordsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[JobRecords], error)
 	// CheckFiles returns how much of each file the master has.
 	CheckFiles(ctx context.Context, in *CheckFilesRequest, opts ...grpc.CallOption) (*CheckFilesReply, error)
 }
@@ -92,6 +98,16 @@ type jobsClient struct {
 
 func NewJobsClient(cc grpc.ClientConnInterface) JobsClient {
 	return &jobsClient{cc}
+}
+
+func (c *jobsClient) CheckJobSize(ctx context.Context, in *CheckJobSizeRequest, opts ...grpc.CallOption) (*JobReply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(JobReply)
+	err := c.cc.Invoke(ctx, Jobs_CheckJobSize_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
 }
 
 func (c *jobsClient) UploadRequest(ctx context.Context, in *UploadRequestChunk, opts ...grpc.CallOption) (*JobReply, error) {
@@ -298,6 +314,25 @@ func (c *jobsClient) ListFileRecords(ctx context.Context, in *ListFileRecordsReq
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Jobs_ListFileRecordsClient = grpc.ServerStreamingClient[FileRecords]
 
+func (c *jobsClient) ListJobRecords(ctx context.Context, in *ListFileRecordsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[JobRecords], error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	stream, err := c.cc.NewStream(ctx, &Jobs_ServiceDesc.Streams[4], Jobs_ListJobRecords_FullMethodName, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	x := &grpc.GenericClientStream[ListFileRecordsRequest, JobRecords]{ClientStream: stream}
+	if err := x.ClientStream.SendMsg(in); err != nil {
+		return nil, err
+	}
+	if err := x.ClientStream.CloseSend(); err != nil {
+		return nil, err
+	}
+	return x, nil
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Jobs_ListJobRecordsClient = grpc.ServerStreamingClient[JobRecords]
+
 func (c *jobsClient) CheckFiles(ctx context.Context, in *CheckFilesRequest, opts ...grpc.CallOption) (*CheckFilesReply, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(CheckFilesReply)
@@ -314,6 +349,8 @@ func (c *jobsClient) CheckFiles(ctx context.Context, in *CheckFilesRequest, opts
 //
 // Jobs is served by every master. All calls may be repeated, and should be after UNAVAILABLE.
 type JobsServer interface {
+	// CheckJobSize returns FAILED_PRECONDITION if a request of that size would exceed the caller's quota.
+	CheckJobSize(context.Context, *CheckJobSizeRequest) (*JobReply, error)
 	// UploadRequest stores a chunk of a job's request, before SubmitJob.
 	UploadRequest(context.Context, *UploadRequestChunk) (*JobReply, error)
 	SubmitJob(context.Context, *SubmitJobRequest) (*SubmitJobReply, error)
@@ -343,6 +380,8 @@ type JobsServer interface {
 	RenewFileRecord(context.Context, *FileRecord) (*JobReply, error)
 	DiscardFile(context.Context, *FileRecord) (*JobReply, error)
 	ListFileRecords(*ListFileRecordsRequest, grpc.ServerStreamingServer[FileRecords]) error
+	// ListJobRecords returns the completed jobs that the master retains.
+	ListJobRecords(*ListFileRecordsRequest, grpc.ServerStreamingServer[JobRecords]) error
 	// CheckFiles returns how much of each file the master has.
 	CheckFiles(context.Context, *CheckFilesRequest) (*CheckFilesReply, error)
 	mustEmbedUnimplementedJobsServer()
@@ -355,6 +394,9 @@ type JobsServer interface {
 // pointer dereference when methods are called.
 type UnimplementedJobsServer struct{}
 
+func (UnimplementedJobsServer) CheckJobSize(context.Context, *CheckJobSizeRequest) (*JobReply, error) {
+	return nil, status.Error(codes.Unimplemented, "method CheckJobSize not implemented")
+}
 func (UnimplementedJobsServer) UploadRequest(context.Context, *UploadRequestChunk) (*JobReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method UploadRequest not implemented")
 }
@@ -409,6 +451,9 @@ func (UnimplementedJobsServer) DiscardFile(context.Context, *FileRecord) (*JobRe
 func (UnimplementedJobsServer) ListFileRecords(*ListFileRecordsRequest, grpc.ServerStreamingServer[FileRecords]) error {
 	return status.Error(codes.Unimplemented, "method ListFileRecords not implemented")
 }
+func (UnimplementedJobsServer) ListJobRecords(*ListFileRecordsRequest, grpc.ServerStreamingServer[JobRecords]) error {
+	return status.Error(codes.Unimplemented, "method ListJobRecords not implemented")
+}
 func (UnimplementedJobsServer) CheckFiles(context.Context, *CheckFilesRequest) (*CheckFilesReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method CheckFiles not implemented")
 }
@@ -431,6 +476,24 @@ func RegisterJobsServer(s grpc.ServiceRegistrar, srv JobsServer) {
 		t.testEmbeddedByValue()
 	}
 	s.RegisterService(&Jobs_ServiceDesc, srv)
+}
+
+func _Jobs_CheckJobSize_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(CheckJobSizeRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(JobsServer).CheckJobSize(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Jobs_CheckJobSize_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(JobsServer).CheckJobSize(ctx, req.(*CheckJobSizeRequest))
+	}
+	return interceptor(ctx, in, info, handler)
 }
 
 func _Jobs_UploadRequest_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
@@ -721,6 +784,17 @@ func _Jobs_ListFileRecords_Handler(srv interface{}, stream grpc.ServerStream) er
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Jobs_ListFileRecordsServer = grpc.ServerStreamingServer[FileRecords]
 
+func _Jobs_ListJobRecords_Handler(srv interface{}, stream grpc.ServerStream) error {
+	m := new(ListFileRecordsRequest)
+	if err := stream.RecvMsg(m); err != nil {
+		return err
+	}
+	return srv.(JobsServer).ListJobRecords(m, &grpc.GenericServerStream[ListFileRecordsRequest, JobRecords]{ServerStream: stream})
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Jobs_ListJobRecordsServer = grpc.ServerStreamingServer[JobRecords]
+
 func _Jobs_CheckFiles_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(CheckFilesRequest)
 	if err := dec(in); err != nil {
@@ -746,6 +820,10 @@ var Jobs_ServiceDesc = grpc.ServiceDesc{
 	ServiceName: "firesteel.cluster.v1.Jobs",
 	HandlerType: (*JobsServer)(nil),
 	Methods: []grpc.MethodDesc{
+		{
+			MethodName: "CheckJobSize",
+			Handler:    _Jobs_CheckJobSize_Handler,
+		},
 		{
 			MethodName: "UploadRequest",
 			Handler:    _Jobs_UploadRequest_Handler,
@@ -826,6 +904,11 @@ var Jobs_ServiceDesc = grpc.ServiceDesc{
 		{
 			StreamName:    "ListFileRecords",
 			Handler:       _Jobs_ListFileRecords_Handler,
+			ServerStreams: true,
+		},
+		{
+			StreamName:    "ListJobRecords",
+			Handler:       _Jobs_ListJobRecords_Handler,
 			ServerStreams: true,
 		},
 	},

@@ -167,6 +167,7 @@ var methods = map[string]rule{
 	// The application's secret is in the first message.
 	"Applications/Tunnel": bySecret,
 
+	"Jobs/CheckJobSize":  submitters.reading(),
 	"Jobs/UploadRequest": submitters,
 	"Jobs/SubmitJob":     submitters,
 	"Jobs/RemoveJob":     submitters,
@@ -188,6 +189,7 @@ var methods = map[string]rule{
 	"Jobs/RenewFileRecord": masters,
 	"Jobs/DiscardFile":     masters,
 	"Jobs/ListFileRecords": masters,
+	"Jobs/ListJobRecords":  masters,
 	"Jobs/CheckFiles":      masters,
 
 	"Usage/GetUsage":     viewers,

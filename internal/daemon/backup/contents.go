@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/daemon/snapfile"
 	"github.com/firesteel/firesteel/internal/spec/storedfiles"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
@@ -34,7 +35,7 @@ func readWith(in io.Reader, visit snapfile.Visit) (*File, error) {
 	if err != nil {
 		return nil, err
 	}
-	needs := storedfiles.Needs(f.State, time.UnixMilli(f.SavedMS))
+	needs := storedfiles.Needs(f.State, contents.Jobs(), time.UnixMilli(f.SavedMS))
 	return &File{File: f, Missing: storedfiles.MissingIn(needs, contents.Holding)}, nil
 }
 
@@ -58,6 +59,7 @@ func StoredName(folder, file string) string {
 type Contents struct {
 	intact  map[string]bool                  // the names of records, and of chunks with a correct checksum
 	removed map[string]bool                  // the names of the records of removed jobs
+	jobs    []*fsm.Driver                    // of the records of the other jobs
 	uploads map[storedfiles.Key][]StoredFile // a file that was uploaded twice has two folders
 }
 
@@ -80,7 +82,6 @@ func (c *Contents) Add(name string, data []byte) bool {
 	var record struct {
 		Owner, SHA256 string
 		Size          int64
-		Removed       bool
 	}
 	switch path.Base(name) {
 	case FileRecord:
@@ -90,10 +91,14 @@ func (c *Contents) Add(name string, data []byte) bool {
 		key := storedfiles.Key{Owner: record.Owner, SHA256: record.SHA256}
 		c.uploads[key] = append(c.uploads[key], StoredFile{Folder: path.Base(path.Dir(name)), Size: record.Size})
 	case JobRecord:
-		if json.Unmarshal(data, &record) != nil {
+		job, ok := storedfiles.ParseJobRecord(data)
+		if !ok {
 			return false
 		}
-		c.removed[name] = record.Removed
+		c.removed[name] = job.Removed
+		if !job.Removed {
+			c.jobs = append(c.jobs, job.Driver)
+		}
 	default:
 		if _, ok := storedfiles.ChunkData(data); !ok {
 			return false
@@ -105,6 +110,9 @@ func (c *Contents) Add(name string, data []byte) bool {
 
 // maxUpload is the size in bytes above which a record is taken to be corrupt.
 const maxUpload = 1 << 40
+
+// Jobs returns the drivers of the completed jobs that have a record, and were not removed.
+func (c *Contents) Jobs() []*fsm.Driver { return c.jobs }
 
 // Has reports whether an attachment of the store was added and is intact.
 func (c *Contents) Has(name string) bool { return c.intact[name] }

@@ -39,6 +39,9 @@ type Census struct {
 	Needs       []Need
 	Members     []Member
 	Inventories map[string]Inventory // by master ID
+	// Late are the members that have not responded in time, but did so recently. Their inventories are
+	// older, and may be incomplete.
+	Late []string
 }
 
 // Member is a master in the Raft configuration.
@@ -68,13 +71,24 @@ func (c Census) HasWantedCopies(key Key) bool {
 	return len(c.mastersWith(Complete, key)) >= c.WantedCopies()
 }
 
+// mayHaveWantedCopies reports whether a file has the wanted copies, unless a late member turns out to lack it.
+func (c Census) mayHaveWantedCopies(key Key) bool {
+	copies := len(c.mastersWith(Complete, key))
+	for _, id := range c.Late {
+		if c.Holding(id, key) == Unknown {
+			copies++
+		}
+	}
+	return copies >= c.WantedCopies()
+}
+
 // IsRemoved reports whether any master knows that a user has removed a job's files.
 func (c Census) IsRemoved(key Key) bool { return len(c.mastersWith(Removed, key)) > 0 }
 
 // Retained returns Needs without the completed jobs whose files were removed.
 func (c Census) Retained() []Need {
 	return slices.DeleteFunc(slices.Clone(c.Needs), func(need Need) bool {
-		if !need.Completed {
+		if need.Completed == nil {
 			return false
 		}
 		// A master that has joined after the removal does not know of it.
@@ -150,12 +164,12 @@ type Shortage struct {
 // Shortages returns the work whose files have too few copies, with the fewest copies first.
 func (c Census) Shortages() []Shortage {
 	var shortages []Shortage
-	index, wanted := map[Work]int{}, c.WantedCopies()
+	index := map[Work]int{}
 	for _, need := range c.Retained() {
-		holders := c.mastersWith(Complete, need.Key)
-		if len(holders) >= wanted {
+		if c.mayHaveWantedCopies(need.Key) {
 			continue
 		}
+		holders := c.mastersWith(Complete, need.Key)
 		for _, work := range need.Work {
 			if _, known := index[work]; !known {
 				index[work] = len(shortages)
@@ -178,11 +192,12 @@ func (c Census) Problem() string {
 	var without, few int
 	wanted := c.WantedCopies()
 	for _, need := range c.Retained() {
-		switch copies := len(c.mastersWith(Complete, need.Key)); {
-		case copies == 0:
-			without++
-		case copies < wanted:
+		switch {
+		case c.mayHaveWantedCopies(need.Key):
+		case c.HasCopy(need.Key):
 			few++
+		default:
+			without++
 		}
 	}
 	var parts []string

@@ -4,12 +4,17 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/firesteel/firesteel/fsm"
 )
 
 // censusOf returns the census of one file on the voters m1, m2 and so on. Each letter is a holding:
 // complete, partial, absent, removed, or ? for no response.
 func censusOf(holdings string, completed bool) Census {
-	need := Need{Key: Key{SHA256: "aa"}, Work: []Work{{Driver: "d"}}, Completed: completed}
+	need := Need{Key: Key{SHA256: "aa"}, Work: []Work{{Driver: "d"}}}
+	if completed {
+		need.Completed = &fsm.Driver{ID: "d"}
+	}
 	c := Census{Needs: []Need{need}, Inventories: map[string]Inventory{}}
 	for i, letter := range holdings {
 		id := fmt.Sprint("m", i+1)

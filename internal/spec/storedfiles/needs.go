@@ -42,12 +42,15 @@ type Need struct {
 	Key
 	Work []Work
 	Job  *fsm.Job // nil for an upload
-	// Completed is set for the results of a completed job, which its owner may have removed.
-	Completed bool
+	// Completed is the driver of a completed job, whose owner may have removed its files; otherwise nil.
+	Completed *fsm.Driver
+	// Displaced is set if the state no longer has that driver. A complete copy then includes the job's record.
+	Displaced bool
 }
 
-// Needs returns the files of schedules, live drivers, and detached jobs that have not expired.
-func Needs(s *fsm.State, now time.Time) []Need {
+// Needs returns the files of schedules, live drivers, and detached jobs that have not expired. The state has
+// only the last completed drivers, so recorded are those of the jobs that are known from their records.
+func Needs(s *fsm.State, recorded []*fsm.Driver, now time.Time) []Need {
 	var needs []Need
 	index := map[Key]int{}
 	addUploads := func(work Work, uploads *fsm.Uploads) {
@@ -64,23 +67,44 @@ func Needs(s *fsm.State, now time.Time) []Need {
 			need.Work = append(need.Work, work)
 		}
 	}
-	addJob := func(d *fsm.Driver) {
-		if d.Workload() == fsm.WorkloadJob && !JobExpired(d, now) {
-			needs = append(needs, Need{Key: Key{JobFolder: d.Job.Folder}, Work: []Work{{Driver: d.ID}}, Job: d.Job,
-				Completed: d.Ended != 0})
+	addJob := func(d *fsm.Driver, displaced bool) {
+		if d.Workload() != fsm.WorkloadJob || JobExpired(d, now) {
+			return
 		}
+		need := Need{Key: Key{JobFolder: d.Job.Folder}, Work: []Work{{Driver: d.ID}}, Job: d.Job, Displaced: displaced}
+		if _, known := index[need.Key]; known && displaced {
+			return
+		}
+		if d.Ended != 0 {
+			need.Completed = d
+		}
+		index[need.Key] = len(needs)
+		needs = append(needs, need)
 	}
 	for sc := range s.Schedules() {
 		addUploads(Work{Schedule: sc.Key}, sc.Uploads)
 	}
 	for d := range s.Drivers() {
 		addUploads(Work{Driver: d.ID}, d.Uploads)
-		addJob(d)
+		addJob(d, false)
 	}
 	for d := range s.CompletedDrivers() {
-		addJob(d)
+		addJob(d, false)
+	}
+	for _, d := range recorded {
+		addJob(d, true)
 	}
 	return needs
+}
+
+// Equal reports whether two needs are of the same work, and have the same content.
+func (n Need) Equal(other Need) bool {
+	return n.SameContent(other) && slices.Equal(n.Work, other.Work) && n.Completed == other.Completed
+}
+
+// SameContent reports whether a complete copy for one need is also complete for the other.
+func (n Need) SameContent(other Need) bool {
+	return n.Key == other.Key && n.Job == other.Job && n.Displaced == other.Displaced
 }
 
 // JobExpired reports whether the retention of a detached job has ended.

@@ -88,7 +88,7 @@ func Inspect(path string, f *backup.File) *Summary {
 		out.Holds.CompletedDrivers++
 	}
 	out.Holds.countTeam(s)
-	out.Holds.Uploads = countUploads(storedfiles.Needs(s, time.UnixMilli(f.SavedMS))) - countUploads(f.Missing)
+	out.Holds.Uploads = countUploads(storedfiles.Needs(s, nil, time.UnixMilli(f.SavedMS))) - countUploads(f.Missing)
 	if len(f.Missing) > 0 {
 		out.Missing = &MissingFiles{Count: len(f.Missing), Work: storedfiles.WorkOf(f.Missing)}
 	}
