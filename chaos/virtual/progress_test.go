@@ -17,9 +17,19 @@ import (
 type grayHost struct {
 	*progress.Checker
 	fault      atomic.Pointer[grayFault]
-	overloaded atomic.Bool   // each step waits for a processor most of the time
-	starved    atomic.Bool   // two threads wait for a processor all the time
-	connected  atomic.Uint64 // the last term in which workers connected
+	overloaded atomic.Bool               // each step waits for a processor most of the time
+	starved    atomic.Bool               // two threads wait for a processor all the time
+	pauses     atomic.Bool               // it is paused for a little longer than a call back may take, whenever it gets one
+	paused     atomic.Pointer[time.Time] // until then, it serves no request of a progress check
+	connected  atomic.Uint64             // the last term in which workers connected
+}
+
+// awaitProcessor returns when the host is no longer paused.
+func (h *grayHost) awaitProcessor(ctx context.Context) error {
+	if until := h.paused.Load(); until != nil && !delay.For(ctx, max(time.Until(*until), 0)) {
+		return ctx.Err()
+	}
+	return nil
 }
 
 type grayFault struct {
@@ -82,6 +92,9 @@ func (p *process) checkProgress(ctx context.Context, tasks *sync.WaitGroup) {
 		},
 		Ask: func(ctx context.Context, id string) (progress.Report, error) {
 			other, err := net.travel(ctx, p, id)
+			if err == nil {
+				err = other.host.Load().awaitProcessor(ctx)
+			}
 			if err != nil {
 				return progress.Report{}, err
 			}
@@ -89,6 +102,10 @@ func (p *process) checkProgress(ctx context.Context, tasks *sync.WaitGroup) {
 		},
 		CallBack: func(ctx context.Context, id string) (bool, bool) {
 			other, err := net.travel(ctx, p, id)
+			if err == nil && other.host.Load().pauses.Load() {
+				other.host.Load().paused.Store(new(time.Now().Add(750 * time.Millisecond)))
+				err = other.host.Load().awaitProcessor(ctx)
+			}
 			if err == nil {
 				_, err = net.travel(ctx, other, p.addr)
 			}
@@ -296,6 +313,17 @@ func TestOverloadAndDelayCauseNoElection(t *testing.T) {
 		}
 		n := electionsWithin(leader, overloadMinutes*time.Minute)
 		if n > 0 || slices.ContainsFunc(c.all(), func(m *master) bool { return m.host().Fault() != nil }) {
+			t.Errorf("%d elections, fault %v", n, leader.host().Fault())
+		}
+	})
+}
+
+func TestPausedFollowersAreNotTakenForAFirewall(t *testing.T) {
+	withProgressChecks(t, func(t *testing.T, _ *cluster, leader *master, followers []*master) {
+		for _, m := range followers {
+			m.host().pauses.Store(true)
+		}
+		if n := electionsWithin(leader, 15*time.Second); n > 0 || leader.host().Fault() != nil {
 			t.Errorf("%d elections, fault %v", n, leader.host().Fault())
 		}
 	})

@@ -18,6 +18,8 @@ const (
 	// directTimeout is how soon a voter must respond itself for its failed call to count. A call back
 	// takes two round trips, so overload and latency exceed this limit first.
 	directTimeout = 300 * time.Millisecond
+	// directInterval is the time between those direct requests, while a call back is outstanding.
+	directInterval = 100 * time.Millisecond
 	// blockedRounds is the number of consecutive rounds of failed calls that are a fault.
 	blockedRounds = 3
 )
@@ -48,14 +50,15 @@ func (c *Checker) majorityBlocked(ctx context.Context, term uint64) bool {
 	var requests sync.WaitGroup
 	for _, s := range others {
 		requests.Go(func() {
+			outstanding, stopProbes := context.WithCancel(round)
+			defer stopProbes()
+			prompt := make(chan bool, 1)
+			requests.Go(func() { prompt <- c.respondsPromptly(ctx, outstanding, s.ID) })
 			switch arrived, conclusive := c.deps.CallBack(round, s.ID); {
 			case arrived:
 				reached.Add(1)
-			case conclusive:
-				<-round.Done() // a rejected connection gets as much time as a dropped one
-				direct, cancel := context.WithTimeout(ctx, directTimeout)
-				defer cancel()
-				if _, err := c.deps.Ask(direct, s.ID); err == nil {
+			case conclusive: // a rejected connection gets as much time as a dropped one
+				if <-prompt && c.askDirectly(ctx, s.ID) {
 					blocked.Add(1)
 				}
 			}
@@ -67,4 +70,25 @@ func (c *Checker) majorityBlocked(ctx context.Context, term uint64) bool {
 		c.reachedIn.Store(term)
 	}
 	return blocked.Load() >= majority
+}
+
+// respondsPromptly reports whether a voter responds to every direct request for as long as a call back is
+// outstanding. On a slow host, the pause that delays the call back also delays one of these.
+func (c *Checker) respondsPromptly(ctx, outstanding context.Context, id string) bool {
+	last := time.Now()
+	for delay.For(outstanding, directInterval) {
+		if !c.askDirectly(ctx, id) || time.Since(last) > directInterval+directTimeout {
+			return false
+		}
+		last = time.Now()
+	}
+	return time.Since(last) <= directInterval+directTimeout // otherwise this process was paused
+}
+
+// askDirectly reports whether a voter responds within directTimeout.
+func (c *Checker) askDirectly(ctx context.Context, id string) bool {
+	ctx, cancel := context.WithTimeout(ctx, directTimeout)
+	defer cancel()
+	_, err := c.deps.Ask(ctx, id)
+	return err == nil
 }
