@@ -13,6 +13,7 @@ import (
 // disagrees with the records.
 func (s *State) Invariants() error {
 	errs := append(s.checkIndexes(), s.checkFormat())
+	errs = append(errs, s.checkLookups()...)
 	for _, kind := range recordKinds {
 		for _, check := range kind.invariants {
 			errs = append(errs, check(s)...)

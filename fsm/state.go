@@ -65,6 +65,7 @@ type State struct {
 	history history.Log
 	ledger  ledger
 	queues  queueIndex
+	lookups lookups
 
 	staged *staged // pieces of a snapshot to restore; nil if there are none
 
@@ -74,6 +75,7 @@ type State struct {
 func emptyState() *State {
 	return &State{
 		counters: counters{Format: 1}, ledger: newLedger(), queues: newQueueIndex(), keyed: newKeyedRequests(),
+		lookups: newLookups(),
 
 		workers:          newTree[*Worker](),
 		liveAddresses:    newTree[string](),
@@ -213,16 +215,12 @@ func (s *State) Driver(id string) (*Driver, bool) {
 }
 
 // CompletedDriver is Driver for completed drivers that are still retained.
-func (s *State) CompletedDriver(id string) (found *Driver, ok bool) {
-	for d := range s.CompletedDrivers() {
-		if d.hasRun(id) {
-			found = d // the newest, if the id pattern has produced duplicates
-		}
+func (s *State) CompletedDriver(id string) (*Driver, bool) {
+	// The newest counts, if the id pattern has produced duplicates.
+	if d, ok := lastOf(named(s.lookups.completedDrivers, s.completedDrivers, id)); ok {
+		return d, true
 	}
-	if found == nil {
-		return s.scheduleDriver(id)
-	}
-	return found, true
+	return s.scheduleDriver(id)
 }
 
 // DriverOf returns the live driver of cluster mode that registered an application.

@@ -84,8 +84,9 @@ func (c cursor[T]) Next() (key []byte, v T, ok bool) {
 // edit is a tree of the state during one log entry. Most entries change few of the trees; unchanged
 // ones cost nothing.
 type edit[T any] struct {
-	tree tree[T]
-	tx   *iradix.Txn[any] // nil until something is written
+	tree   tree[T]
+	tx     *iradix.Txn[any] // nil until something is written
+	lookup *lookupEdit[T]   // nil if the tree has none
 }
 
 func editOf[T any](t tree[T]) edit[T] { return edit[T]{tree: t} }
@@ -110,7 +111,11 @@ func (e *edit[T]) Insert(key []byte, v T) (old T, replaced bool) {
 	if e.tx == nil {
 		e.tx = e.tree.radix.Txn()
 	}
-	return typed[T](e.tx.Insert(key, v))
+	old, replaced = typed[T](e.tx.Insert(key, v))
+	if e.lookup != nil {
+		e.lookup.replace(key, old, replaced, v, true)
+	}
+	return old, replaced
 }
 
 // Delete removes and returns the value of a key.
@@ -121,7 +126,11 @@ func (e *edit[T]) Delete(key []byte) (old T, ok bool) {
 		}
 		e.tx = e.tree.radix.Txn()
 	}
-	return typed[T](e.tx.Delete(key))
+	old, ok = typed[T](e.tx.Delete(key))
+	if e.lookup != nil {
+		e.lookup.replace(key, old, ok, old, false)
+	}
+	return old, ok
 }
 
 func (e *edit[T]) commit() tree[T] {

@@ -9,6 +9,7 @@ type txn struct {
 	counters counters
 	ledger   ledgerEdit
 	queues   queueEdit
+	lookups  lookupEdits
 	ownPools *poolState      // see editPools
 	aside    map[string]bool // see State.SettingAside
 
@@ -68,7 +69,7 @@ type txn struct {
 }
 
 func (s *State) begin() *txn {
-	return &txn{
+	t := &txn{
 		counters: s.counters, requests: s.requests, staged: s.staged, keyed: s.keyed.begin(),
 		history: s.history, notedBefore: s.history.LastSeq(), ledger: s.ledger.begin(), queues: s.queues.begin(),
 		aside: s.aside,
@@ -116,12 +117,15 @@ func (s *State) begin() *txn {
 		submissionKeyCount:   s.submissionKeys.Len(),
 		tokenCount:           s.tokens.Len(),
 	}
+	t.maintain(s.lookups)
+	return t
 }
 
 func (t *txn) commit() *State {
 	return &State{
 		counters: t.counters, requests: t.requests, staged: t.staged, history: t.history, ledger: t.ledger.commit(),
 		queues: t.queues.commit(t.counters.Queues), keyed: t.keyed.commit(), aside: t.aside,
+		lookups: t.lookups.commit(),
 
 		workers:          t.workers.commit(),
 		liveAddresses:    t.liveAddresses.commit(),

@@ -12,13 +12,14 @@ import (
 // isOnSharedAccount reports whether a user has processes on a worker that does not separate users, or owns the
 // account of such a worker that may run some.
 func isOnSharedAccount(s *fsm.State, user string) bool {
-	for w := range s.Workers() {
-		if w.IsolationProblem == "" {
-			continue
+	if user != "" {
+		for w := range s.SharedAccountWorkers(user) {
+			if w.State != fsm.WorkerDead {
+				return true
+			}
 		}
-		if w.AccountUser == user && user != "" && w.State != fsm.WorkerDead {
-			return true
-		}
+	}
+	for w := range s.SharedAccountWorkers("") {
 		for d := range s.DriversOn(w.ID) {
 			if d.Owner == user {
 				return true
