@@ -7,16 +7,12 @@ import (
 	"io/fs"
 	"os"
 	"path"
-	"slices"
 	"unicode/utf8"
 
 	"github.com/firesteel/firesteel/internal/spec/storage"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"golang.org/x/sys/unix"
 )
-
-// pageSize is the most entries in one response.
-const pageSize = 1000
 
 // Read returns the status of a path, with the requested part of its content or entries. name is a result
 // of Relative. It follows no symbolic link.
@@ -68,38 +64,4 @@ func openFile(parent int, name string, flags int, st *unix.Stat_t) (*os.File, er
 		return nil, errors.Join(err, fmt.Errorf("%w %s: it is not a regular file", ErrInvalidPath, name))
 	}
 	return os.NewFile(uintptr(fd), name), nil
-}
-
-// readPage adds the first entries after a name to a reply.
-func readPage(parent int, name, after string, reply *clusterpb.StorageReply) error {
-	dir, err := openDir(parent, path.Base(name))
-	if err != nil {
-		return err
-	}
-	defer dir.Close()
-	var page []string
-	for {
-		batch, err := dir.Readdirnames(pageSize)
-		if errors.Is(err, io.EOF) {
-			break
-		} else if err != nil {
-			return err
-		}
-		page = append(page, slices.DeleteFunc(batch, func(entry string) bool { return entry <= after })...)
-		slices.Sort(page)
-		page = page[:min(len(page), pageSize)]
-	}
-	for _, entry := range page {
-		var st unix.Stat_t
-		err := unix.Fstatat(int(dir.Fd()), entry, &st, unix.AT_SYMLINK_NOFOLLOW)
-		if err == nil {
-			reply.Entries = append(reply.Entries, fileOf(path.Join(name, entry), &st))
-		} else if !errors.Is(err, fs.ErrNotExist) {
-			return &fs.PathError{Op: "access", Path: path.Join(name, entry), Err: err}
-		}
-	}
-	if len(page) == pageSize {
-		reply.NextPage = []byte(page[pageSize-1])
-	}
-	return nil
 }
