@@ -109,6 +109,7 @@ func runJob(c *cli.Context) error {
 	source, err := job.NewSource(spec, job.SourceConfig{
 		Words: c.StringSlice("each"), Format: runflags.InputFormat(c), Stdin: c.App.Reader, History: history,
 		Warn: func(message string) { console.Say("warning: %s", message) }, Quiet: c.Bool("quiet"),
+		CheckSize: quotaCheck(c),
 	})
 	if err != nil {
 		return err
@@ -148,6 +149,23 @@ func runJob(c *cli.Context) error {
 		}
 		return j.Run(c.Context)
 	}), jobExit(report.ExitCode()))
+}
+
+// quotaCheck returns the job.SourceConfig.CheckSize of a job. Only a detached job is stored on the masters.
+func quotaCheck(c *cli.Context) func(bytes int64) error {
+	if !c.Bool("detach") || c.Bool("dry-run") {
+		return nil
+	}
+	return func(bytes int64) error {
+		cl, err := connectWithin(c, c.Lineage()[1].Duration("timeout"))
+		if err != nil {
+			return err
+		}
+		defer cl.Close()
+		jobs := jobsClient(cl)
+		defer jobs.Masters.Close()
+		return jobs.CheckSize(c.Context, bytes)
+	}
 }
 
 func isPipe(w io.Writer) bool {

@@ -3,6 +3,7 @@ package admission
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -118,6 +119,7 @@ func TestSizeOfSubmissions(t *testing.T) {
 			"-c", "spark.a=" + text}},
 		`environment variable "DATA" has`: {Environment: map[string]string{"DATA": text}},
 		config.KeyMaxSubmissionSize:       {Arguments: many},
+		"have 3,000,000 bytes":            {Arguments: slices.Repeat([]string{text[:100_000]}, 30)},
 	} {
 		cmd := driverOf("ana")
 		var err error

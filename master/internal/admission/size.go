@@ -11,13 +11,21 @@ import (
 	"github.com/firesteel/firesteel/spark/messages"
 )
 
+// referenceBytes is what Java serialization stores for a repeated string.
+const referenceBytes = 5
+
 // checkSize returns an error if a submission, or one of its values, is too large. The error names the value
 // without showing it, since it may be a secret.
 func checkSize(limits config.SubmissionLimits, c fsm.Submission) error {
 	var total int
 	var largest value
 	mayExceed := func(description []byte) bool {
-		return limits.ValueBytes > 0 && int64(len(description)) > limits.ValueBytes
+		size := int64(len(description))
+		// At worst, half of it is one string, and the other half has references to that.
+		expanded := (size / 2) * (size / 2 / referenceBytes)
+		mayExceedValue := limits.ValueBytes > 0 && size > limits.ValueBytes
+		mayExceedTotal := limits.Bytes > 0 && expanded > limits.Bytes
+		return mayExceedValue || mayExceedTotal
 	}
 	switch c := c.(type) {
 	case *fsm.SubmitDriver:
@@ -44,14 +52,15 @@ func checkSize(limits config.SubmissionLimits, c fsm.Submission) error {
 		total = len(c.App.Description) + len(c.App.Name) + len(c.App.User)
 		largest.add("the name", len(c.App.Name))
 	}
+	total = max(total, largest.sum)
 	const advice = "pass large data in a file, or ask an administrator to raise"
 	switch {
 	case limits.ValueBytes > 0 && int64(largest.size) > limits.ValueBytes:
 		return fmt.Errorf("submission too large: %s has %s bytes, and the limit for one value is %s; %s %s",
 			largest.name, units.Count(largest.size), units.Bytes(limits.ValueBytes), advice, config.KeyMaxValueSize)
 	case limits.Bytes > 0 && int64(total) > limits.Bytes:
-		return fmt.Errorf("submission too large: its arguments, properties and environment have %s bytes as "+
-			"stored, and the limit is %s; %s %s", units.Count(total), units.Bytes(limits.Bytes), advice,
+		return fmt.Errorf("submission too large: its arguments, properties and environment have %s bytes, "+
+			"and the limit is %s; %s %s", units.Count(total), units.Bytes(limits.Bytes), advice,
 			config.KeyMaxSubmissionSize)
 	}
 	return nil
@@ -61,11 +70,13 @@ func checkSize(limits config.SubmissionLimits, c fsm.Submission) error {
 type value struct {
 	name string
 	size int
+	sum  int // of the arguments, JVM options and environment variables
 }
 
 func (v *value) add(name string, size int) {
 	if size > v.size {
-		*v = value{name, size}
+		v.name = name
+		v.size = size
 	}
 }
 
@@ -77,11 +88,14 @@ func (v *value) addCommand(c messages.Command) {
 	})
 	for _, option := range c.JavaOpts {
 		v.add("a JVM option", len(option))
+		v.sum += len(option)
 	}
 	for name, text := range c.Environment {
 		v.add(fmt.Sprintf("environment variable %.80q", name), len(name)+len("=")+len(text))
+		v.sum += len(name) + len(text)
 	}
 	for _, argument := range c.Arguments {
 		v.add("an argument", len(argument))
+		v.sum += len(argument)
 	}
 }

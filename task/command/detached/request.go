@@ -14,6 +14,8 @@ import (
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/task/command"
 	"github.com/firesteel/firesteel/task/command/job"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 )
 
 // A request is a storedSpec, then sections: the shared files, the standard input, and one for each item
@@ -27,6 +29,15 @@ type section struct {
 
 // commonFiles are the first sections.
 var commonFiles = []string{command.SharedFiles, command.Stdin}
+
+// CheckSize returns an error if a job with that many bytes of inputs would exceed the user's quota.
+func (c Client) CheckSize(ctx context.Context, bytes int64) error {
+	_, err := call(ctx, c, clusterpb.JobsClient.CheckJobSize, &clusterpb.CheckJobSizeRequest{Bytes: bytes})
+	if status.Code(err) == codes.Unimplemented { // a master of 0.9.0 checks only the chunks
+		return nil
+	}
+	return err
+}
 
 // Submit stores a job on the masters and returns its id. after is the id of what has to finish first,
 // or empty; user is for display.

@@ -54,6 +54,8 @@ type SourceConfig struct {
 	Warn func(message string)
 	// Quiet omits the warning that the command differs from that in the job log, which is often intended.
 	Quiet bool
+	// CheckSize returns an error if the standard input and the uploads may not have that many bytes; may be nil.
+	CheckSize func(bytes int64) error
 }
 
 // OpenSource returns the inputs that words stand for (see [OpenInputs]), without those in skip.
@@ -68,8 +70,13 @@ func NewSource(spec *Spec, cfg SourceConfig) (_ *LocalSource, err error) {
 	if cfg.Quiet {
 		s.warned.Store(topicChanged, true)
 	}
+	size := &sizeCheck{check: cfg.CheckSize}
 	if spec.Stdin {
-		if _, err := io.Copy(&s.stdin, cfg.Stdin); err != nil {
+		stdin, err := size.counting(cfg.Stdin)
+		if err != nil {
+			return nil, err
+		}
+		if _, err := io.Copy(&s.stdin, stdin); err != nil {
 			return nil, fmt.Errorf("read the standard input: %w", err)
 		}
 		cfg.Stdin = nil
@@ -103,6 +110,9 @@ func NewSource(spec *Spec, cfg SourceConfig) (_ *LocalSource, err error) {
 	err = s.checkAhead()
 	if s.history.found && cfg.Format == (Format{}) {
 		err = s.matchNumbering(o, cfg.Words, err)
+	}
+	if err == nil {
+		err = s.checkUploadSize(size)
 	}
 	return s, err
 }
