@@ -10,11 +10,13 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/spec/driverspec"
 	"github.com/firesteel/firesteel/internal/util/redact"
 	"github.com/firesteel/firesteel/internal/util/unpack"
+	"github.com/firesteel/firesteel/worker/internal/jobdir"
 )
 
-// unpackArchives unpacks spark.archives into the driver's directory.
+// unpackArchives unpacks spark.archives into the driver's directory. It leaves a project to enterJobDir.
 func unpackArchives(p *preparation) error {
 	archives, limits := config.SplitList(p.command.Get("spark.archives")), p.driver.cfg.Archives
 	if len(archives) > limits.Count {
@@ -23,15 +25,18 @@ func unpackArchives(p *preparation) error {
 	}
 	for _, archive := range archives {
 		err := p.unpackArchive(archive, unpack.Limits{Bytes: limits.Bytes, Files: limits.Files})
-		if errors.Is(err, unpack.ErrTooLarge) {
-			err = fmt.Errorf("%w; see the worker's %s and %s", err, config.KeyArchivesMaxSize,
-				config.KeyArchivesMaxFiles)
-		}
 		if err != nil {
-			return fmt.Errorf("failed to unpack archive %s: %w", redact.URL(archive), err)
+			return archiveError(archive, err)
 		}
 	}
 	return nil
+}
+
+func archiveError(archive string, err error) error {
+	if errors.Is(err, unpack.ErrTooLarge) {
+		err = fmt.Errorf("%w; see the worker's %s and %s", err, config.KeyArchivesMaxSize, config.KeyArchivesMaxFiles)
+	}
+	return fmt.Errorf("failed to unpack archive %s: %w", redact.URL(archive), err)
 }
 
 // unpackArchive unpacks URL#NAME to NAME, as YARN does before it starts a driver. Spark unpacks it only
@@ -59,19 +64,24 @@ func (p *preparation) unpackArchive(archive string, limits unpack.Limits) error 
 		}
 		return fmt.Errorf("the driver's directory already has a file %q; choose another name after the #", name)
 	}
+	if !filepath.IsAbs(path) {
+		path = filepath.Join(p.dir, path)
+	}
+	isProject := p.kind != server && name == p.command.Get(driverspec.ProjectKey)
+	if isProject && local {
+		p.project = &jobdir.Archive{Path: path, Limits: limits, TempDir: p.dir}
+		return nil
+	}
 	staging := filepath.Join(p.dir, ".firesteel-archive")
 	if err := errors.Join(os.RemoveAll(staging), os.MkdirAll(filepath.Join(staging, "fetched"), 0o700)); err != nil {
 		return err
 	}
 	defer os.RemoveAll(staging) // otherwise it is deleted with the driver's directory
-	var err error
 	if !local {
-		path, err = p.fetch(resource, filepath.Join(staging, "fetched"))
-	} else if !filepath.IsAbs(path) {
-		path = filepath.Join(p.dir, path)
-	}
-	if err != nil {
-		return err
+		var err error
+		if path, err = p.fetch(resource, filepath.Join(staging, "fetched")); err != nil {
+			return err
+		}
 	}
 	unpacked := filepath.Join(staging, "unpacked")
 	if err := unpack.File(p.ctx, path, unpacked, limits); err != nil {

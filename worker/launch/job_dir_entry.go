@@ -34,6 +34,9 @@ func enterJobDir(p *preparation) error {
 	if err != nil {
 		return fmt.Errorf("job directory not available: %w", err)
 	}
+	if p.project != nil {
+		defer p.project.Close()
+	}
 	source, script, err := p.sourceFor(dir, project)
 	if err != nil {
 		return err
@@ -62,17 +65,37 @@ func enterJobDir(p *preparation) error {
 	p.importFrom(dir.Path, path)
 	c.Set(forExecutors+projectNameVariable, project)
 	c.Set(forExecutors+projectPathVariable, path)
-	return errors.Join(p.announceJobDir(project, dir.Dir, source), discard(filepath.Join(p.dir, project)))
+	if err := p.announceJobDir(project, dir.Dir, source); err != nil || p.project != nil {
+		return err
+	}
+	return discard(filepath.Join(p.dir, project))
+}
+
+// readProject returns the files of a project, which may be "". It is unpacked if it came from a remote URL.
+func (p *preparation) readProject(name string) (jobdir.Source, error) {
+	if name == "" {
+		return jobdir.NewSource(), nil
+	}
+	if p.project != nil {
+		source, err := p.project.ReadSource(p.ctx)
+		if err != nil {
+			return source, archiveError(filepath.Base(p.project.Path), err)
+		}
+		return source, nil
+	}
+	source, err := jobdir.ReadSource(filepath.Join(p.dir, name))
+	if err != nil {
+		return source, fmt.Errorf("project not found in spark.archives; submit it again with --project: %w", err)
+	}
+	return source, nil
 }
 
 // sourceFor returns a driver's project, which may be "", with its script, --files and --archives. script is the path of
 // the script in it, or "" for a jar. A schedule may have a newer script than its project has.
 func (p *preparation) sourceFor(dir jobDir, project string) (source jobdir.Source, script string, err error) {
 	unpacked := filepath.Join(p.dir, project)
-	if project == "" {
-		source = jobdir.NewSource()
-	} else if source, err = jobdir.ReadSource(unpacked); err != nil {
-		return source, "", fmt.Errorf("project not found in spark.archives; submit it again with --project: %w", err)
+	if source, err = p.readProject(project); err != nil {
+		return source, "", err
 	}
 	if err := p.describeProject(&source, project); err != nil {
 		return source, "", err
@@ -82,13 +105,14 @@ func (p *preparation) sourceFor(dir jobDir, project string) (source jobdir.Sourc
 		return source, "", err
 	}
 	var added []string
+	aliases := p.archiveAliases()
 	for _, e := range others {
 		path := filepath.Join(p.dir, e.Name())
 		target, _ := os.Readlink(path)
 		ofWorker := strings.HasPrefix(e.Name(), ".firesteel") || e.Name() == uploadsDir || isLogName(e.Name()) ||
 			strings.HasPrefix(e.Name(), argumentsPrefix) || e.Name() == eventlog.WorkerDir || path == p.resourcesFile
 		// The work directory can be the account's home. The hidden archives of a project are those of its client.
-		isUpload := project == "" && slices.Contains(p.archiveAliases(), e.Name())
+		isUpload := project == "" && slices.Contains(aliases, e.Name())
 		hiddenDir := strings.HasPrefix(e.Name(), ".") && e.IsDir() && !isUpload
 		ofProject := path == unpacked || path == p.userJar || path == dir.Path || isBelow(target, dir.Path)
 		if ofWorker || hiddenDir || ofProject {

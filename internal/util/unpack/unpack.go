@@ -37,33 +37,64 @@ var ErrTooLarge = errors.New("the archive is too large")
 // environment has one to its interpreter. It uses no other goroutine, so the permissions of the calling
 // thread apply.
 func File(ctx context.Context, file, dest string, limits Limits) error {
-	f, err := os.OpenFile(file, os.O_RDONLY|syscall.O_NONBLOCK, 0) // a FIFO must not block
+	f, info, err := openRegular(file)
 	if err != nil {
 		return err
 	}
 	defer f.Close()
-	info, err := f.Stat()
-	if err != nil {
-		return err
-	}
-	if !info.Mode().IsRegular() {
-		return fmt.Errorf("%s is not a regular file", file)
-	}
 	x := &extractor{ctx: ctx, limits: limits, left: limits}
-	name := strings.ToLower(file)
-	switch ext := path.Ext(name); {
-	case ext == ".zip" || ext == ".jar":
-		return x.into(dest, func() error { return x.zip(f, info.Size()) })
-	case ext == ".tar":
-		return x.into(dest, func() error { return x.tar(bufio.NewReader(f)) })
-	case ext == ".tgz" || strings.HasSuffix(name, ".tar.gz"):
-		return x.into(dest, func() error { return x.tarGzip(f) })
+	if extract := x.formatOf(f, info.Size()); extract != nil {
+		return x.into(dest, extract)
 	}
 	out, err := os.OpenFile(dest, os.O_WRONLY|os.O_CREATE|os.O_EXCL, info.Mode().Perm()|0o600)
 	if err != nil {
 		return err
 	}
 	return errors.Join(x.copy(out, f), out.Close())
+}
+
+// Walk calls visit for each member of an archive that File would extract, with the same limits. It writes nothing.
+func Walk(ctx context.Context, file string, limits Limits, visit func(Member) error) error {
+	f, info, err := openRegular(file)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	x := &extractor{ctx: ctx, limits: limits, left: limits, visit: visit}
+	walk := x.formatOf(f, info.Size())
+	if walk == nil {
+		return fmt.Errorf("%s is not an archive", file)
+	}
+	return walk()
+}
+
+func openRegular(file string) (*os.File, fs.FileInfo, error) {
+	f, err := os.OpenFile(file, os.O_RDONLY|syscall.O_NONBLOCK, 0) // a FIFO must not block
+	if err != nil {
+		return nil, nil, err
+	}
+	info, err := f.Stat()
+	if err == nil && !info.Mode().IsRegular() {
+		err = fmt.Errorf("%s is not a regular file", file)
+	}
+	if err != nil {
+		return nil, nil, errors.Join(err, f.Close())
+	}
+	return f, info, nil
+}
+
+// formatOf returns the function that reads an archive, or nil if the file's name is not that of an archive.
+func (x *extractor) formatOf(f *os.File, size int64) func() error {
+	name := strings.ToLower(f.Name())
+	switch ext := path.Ext(name); {
+	case ext == ".zip" || ext == ".jar":
+		return func() error { return x.zip(f, size) }
+	case ext == ".tar":
+		return func() error { return x.tar(bufio.NewReader(f)) }
+	case ext == ".tgz" || strings.HasSuffix(name, ".tar.gz"):
+		return func() error { return x.tarGzip(f) }
+	}
+	return nil
 }
 
 // Tar extracts a tar stream into root, without limits. Unlike [File], it keeps permissions and replaces
@@ -80,16 +111,17 @@ type extractor struct {
 	lastDir      string                  // exists already
 	accept       func(*tar.Header) error // may be nil
 	exact        bool                    // keep permissions, and replace no file
+	visit        func(Member) error      // if set, it gets the members, and nothing is written
 }
 
-// member is a file, directory or link in an archive.
-type member struct {
-	name     string
-	mode     fs.FileMode
-	modified time.Time
-	size     int64
-	link     string // target of a symbolic link, or of a hard link if the mode is that of a regular file
-	content  io.Reader
+// Member is a file, directory or link in an archive.
+type Member struct {
+	Name     string // Walk cleans it, but it may lead out of the archive
+	Mode     fs.FileMode
+	Modified time.Time
+	Size     int64
+	Link     string // target of a symbolic link, or of a hard link if the mode is that of a regular file
+	Content  io.Reader
 }
 
 func (x *extractor) into(dest string, extract func() error) (err error) {
@@ -129,9 +161,9 @@ func (x *extractor) tar(r io.Reader) error {
 		if err != nil {
 			return err
 		}
-		m := member{h.Name, h.FileInfo().Mode(), h.ModTime, h.Size, h.Linkname, t}
+		m := Member{h.Name, h.FileInfo().Mode(), h.ModTime, h.Size, h.Linkname, t}
 		if h.Typeflag == tar.TypeXGlobalHeader {
-			m.mode = fs.ModeIrregular
+			m.Mode = fs.ModeIrregular
 		}
 		if err := x.extract(m); err != nil {
 			return err
@@ -149,11 +181,11 @@ func (x *extractor) zip(r io.ReaderAt, size int64) error {
 		if err != nil {
 			return fmt.Errorf("%q: %w", f.Name, err)
 		}
-		m := member{f.Name, f.Mode(), f.Modified, int64(f.UncompressedSize64), "", content}
-		if m.mode&fs.ModeSymlink != 0 {
+		m := Member{f.Name, f.Mode(), f.Modified, int64(f.UncompressedSize64), "", content}
+		if m.Mode&fs.ModeSymlink != 0 {
 			var link []byte
 			link, err = io.ReadAll(io.LimitReader(content, maxLinkBytes))
-			m.link = string(link)
+			m.Link = string(link)
 		}
 		if err == nil {
 			err = x.extract(m)
@@ -166,19 +198,24 @@ func (x *extractor) zip(r io.ReaderAt, size int64) error {
 }
 
 // extract writes one member. Devices and FIFOs are skipped.
-func (x *extractor) extract(m member) error {
+func (x *extractor) extract(m Member) error {
 	if x.left.Files--; x.left.Files < 0 {
 		return fmt.Errorf("%w: more than %d files", ErrTooLarge, x.limits.Files)
 	}
-	if m.size > x.left.Bytes {
+	if m.Size < 0 || m.Size > x.left.Bytes {
 		return x.tooManyBytes()
 	}
 	if err := context.Cause(x.ctx); err != nil {
 		return err
 	}
-	name := relative(m.name)
-	if !m.mode.IsRegular() && m.mode&(fs.ModeDir|fs.ModeSymlink) == 0 {
+	name := relative(m.Name)
+	if !m.Mode.IsRegular() && m.Mode&(fs.ModeDir|fs.ModeSymlink) == 0 {
 		return nil
+	}
+	if x.visit != nil {
+		x.left.Bytes -= m.Size
+		m.Name = name
+		return x.visit(m)
 	}
 	if dir := path.Dir(name); dir != x.lastDir {
 		if err := x.root.MkdirAll(dir, 0o755); err != nil {
@@ -190,7 +227,7 @@ func (x *extractor) extract(m member) error {
 	if errors.Is(err, fs.ErrExist) && x.exact {
 		return fmt.Errorf("write %s: duplicate file name", name)
 	}
-	if errors.Is(err, fs.ErrExist) && !m.mode.IsDir() && x.root.Remove(name) == nil {
+	if errors.Is(err, fs.ErrExist) && !m.Mode.IsDir() && x.root.Remove(name) == nil {
 		err = x.create(name, m) // a later member replaces an earlier one
 	}
 	return err
@@ -199,27 +236,27 @@ func (x *extractor) extract(m member) error {
 // relative removes leading slashes, as tar does.
 func relative(name string) string { return path.Clean(strings.TrimLeft(name, "/")) }
 
-func (x *extractor) create(name string, m member) error {
-	dirMode, fileMode := fs.FileMode(0o755), m.mode.Perm()&0o755|0o600
+func (x *extractor) create(name string, m Member) error {
+	dirMode, fileMode := fs.FileMode(0o755), m.Mode.Perm()&0o755|0o600
 	if x.exact {
-		dirMode, fileMode = m.mode.Perm()|0o700, m.mode.Perm()|0o400
+		dirMode, fileMode = m.Mode.Perm()|0o700, m.Mode.Perm()|0o400
 	}
 	switch {
-	case m.mode.IsDir():
+	case m.Mode.IsDir():
 		return x.root.MkdirAll(name, dirMode)
-	case m.mode&fs.ModeSymlink != 0:
-		return x.root.Symlink(m.link, name)
-	case m.link != "":
-		return x.root.Link(relative(m.link), name)
+	case m.Mode&fs.ModeSymlink != 0:
+		return x.root.Symlink(m.Link, name)
+	case m.Link != "":
+		return x.root.Link(relative(m.Link), name)
 	}
 	f, err := x.root.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, fileMode)
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(x.copy(f, m.content), f.Close()); err != nil {
+	if err := errors.Join(x.copy(f, m.Content), f.Close()); err != nil {
 		return fmt.Errorf("%q: %w", name, err)
 	}
-	return x.root.Chtimes(name, time.Time{}, m.modified) // Python compares it with that in a .pyc file
+	return x.root.Chtimes(name, time.Time{}, m.Modified) // Python compares it with that in a .pyc file
 }
 
 func (x *extractor) copy(to io.Writer, from io.Reader) error {

@@ -23,6 +23,8 @@ const bytecodeDir = "__pycache__"
 type installation struct {
 	Dir
 	*manifest
+	ctx      context.Context
+	buffer   []byte // for copies from an archive
 	source   Source
 	tables   tables
 	isUpdate bool // the version changes
@@ -40,7 +42,7 @@ func (d Dir) install(ctx context.Context, s Source, isIdle bool) (Entered, error
 	}
 	_, noMarker := os.Lstat(d.Marker(s))
 	in := installation{Dir: d, manifest: m, source: s, tables: d.findTables(m, s), isUpdate: noMarker != nil,
-		isIdle: isIdle}
+		isIdle: isIdle, ctx: ctx}
 	in.result.Created = m.Modified == 0
 	names := slices.AppendSeq(slices.Collect(s.Names()), maps.Keys(m.Files))
 	slices.Sort(names)
@@ -49,7 +51,7 @@ func (d Dir) install(ctx context.Context, s Source, isIdle bool) (Entered, error
 			return Entered{}, err
 		}
 	}
-	if err := in.apply(ctx); err != nil {
+	if err := in.apply(); err != nil {
 		return Entered{}, err
 	}
 	in.listOtherTimes()
@@ -118,7 +120,7 @@ func (in *installation) noteDifference(name string, found condition, notTaken *[
 }
 
 // apply records the plan before it carries it out, so that no installed file is ever taken for output.
-func (in *installation) apply(ctx context.Context) error {
+func (in *installation) apply() error {
 	dirs := in.statDirectories()
 	if !in.isUpdate && len(in.toWrite) == 0 && !slices.ContainsFunc(dirs, datedDirectory.needsTime) {
 		return nil
@@ -144,7 +146,7 @@ func (in *installation) apply(ctx context.Context) error {
 		do    func(name string) error
 	}{{in.toRename, in.rename}, {in.toRemove, in.remove}, {in.toWrite, in.write}} {
 		for _, name := range step.names {
-			if err := ctx.Err(); err != nil {
+			if err := in.ctx.Err(); err != nil {
 				return err
 			}
 			if err := step.do(name); err != nil {
@@ -261,20 +263,35 @@ func (in *installation) create(path string, f sourceFile, modified time.Time) er
 }
 
 func (in *installation) copy(f sourceFile, path string, modified time.Time) error {
-	from, err := os.Open(f.path)
-	if err != nil {
-		return err
-	}
-	defer from.Close()
 	to, err := os.Create(path)
 	if err != nil {
 		return err
 	}
-	_, err = io.Copy(to, from)
+	err = in.copyContent(to, f)
 	// The time must be durable too, because a file with another time counts as output.
 	err = errors.Join(err, to.Chmod(f.mode), os.Chtimes(path, time.Time{}, modified))
 	if err == nil && in.Lasting {
 		err = to.Sync()
 	}
 	return errors.Join(err, to.Close())
+}
+
+func (in *installation) copyContent(to *os.File, f sourceFile) error {
+	if f.packed.archive != nil {
+		if in.buffer == nil {
+			in.buffer = make([]byte, 32<<10)
+		}
+		from, err := f.packed.open(in.ctx)
+		if err == nil {
+			_, err = io.CopyBuffer(struct{ io.Writer }{to}, from, in.buffer) // ReadFrom would allocate a buffer
+		}
+		return err
+	}
+	from, err := os.Open(f.path)
+	if err != nil {
+		return err
+	}
+	defer from.Close()
+	_, err = io.Copy(to, from)
+	return err
 }

@@ -47,7 +47,7 @@ func (d Dir) join(ctx context.Context, s Source) (Entered, error) {
 	if err != nil {
 		return Entered{}, err
 	}
-	in := installation{Dir: d, manifest: m, source: s}
+	in := installation{Dir: d, ctx: ctx, manifest: m, source: s}
 	own := uploads{}
 	for _, name := range slices.Sorted(s.Names()) {
 		err := in.planUpload(name, inUse)
@@ -60,7 +60,7 @@ func (d Dir) join(ctx context.Context, s Source) (Entered, error) {
 			return Entered{}, err
 		}
 	}
-	if err := in.apply(ctx); err != nil {
+	if err := in.apply(); err != nil {
 		return Entered{}, err
 	}
 	record, err := json.Marshal(own)

@@ -3,6 +3,7 @@ package jobdir
 import (
 	"crypto/sha256"
 	"fmt"
+	"hash"
 	"io"
 	"io/fs"
 	"iter"
@@ -47,8 +48,10 @@ func contentOf(path string) (content, error) {
 	defer f.Close()
 	digest := sha256.New()
 	_, err = io.CopyN(digest, f, info.Size())
-	return content(fmt.Sprintf("%.16x", digest.Sum(nil))), err
+	return contentWith(digest), err
 }
+
+func contentWith(digest hash.Hash) content { return content(fmt.Sprintf("%.16x", digest.Sum(nil))) }
 
 // Source has the files to install.
 type Source struct {
@@ -61,7 +64,8 @@ type Source struct {
 }
 
 type sourceFile struct {
-	path     string
+	path     string // "" if it is packed
+	packed   extent
 	content  content
 	mode     fs.FileMode // the permissions; 0 for a directory that gets the default
 	modified time.Time   // on the user's host; zero if it is unknown
@@ -180,23 +184,37 @@ func (s Source) describeUpload(base string, f, replaced sourceFile) sourceFile {
 }
 
 func (s Source) add(name, from string) error {
-	if name == stateDir {
-		return fmt.Errorf("invalid project: the name %s is reserved", name)
+	if err := checkName(name); err != nil {
+		return err
 	}
 	info, err := os.Lstat(from)
 	if err != nil {
 		return err
 	}
-	f := sourceFile{path: from}
+	var f sourceFile
 	if info.Mode().IsRegular() {
-		f.mode = defaultMode(info.Mode()&0o100 != 0)
-		if !info.ModTime().Equal(fileattrs.Placeholder) {
-			f.modified = info.ModTime()
-		}
+		f = regularFile(info.Mode(), info.ModTime())
 	}
+	f.path = from
 	f.content, err = contentOf(from)
 	s.files[name] = f
 	return err
+}
+
+func checkName(name string) error {
+	if name == stateDir {
+		return fmt.Errorf("invalid project: the name %s is reserved", name)
+	}
+	return nil
+}
+
+// regularFile returns a file with the attributes that its upload or its archive gives it.
+func regularFile(mode fs.FileMode, modified time.Time) sourceFile {
+	f := sourceFile{mode: defaultMode(mode&0o100 != 0)}
+	if !modified.Equal(fileattrs.Placeholder) {
+		f.modified = modified.Local()
+	}
+	return f
 }
 
 func defaultMode(executable bool) fs.FileMode {
