@@ -11,7 +11,7 @@ import (
 func All() []Row {
 	return slices.Concat(taskRows(), connectRows(), firstResultRows(), reloadRows(), preemptionRows(), clusterRows(),
 		queueRows(), quorumRows(), diskRows(), startRows(), neighborRows(), elasticRows(), scaleRows(), poolRows(),
-		scheduleRows(), headlineRows(), tpchRows(), soakRows())
+		scheduleRows(), growthRows(), headlineRows(), tpchRows(), soakRows())
 }
 
 func clusterRows() []Row {

@@ -133,6 +133,9 @@ func call(f func()) {
 // appTimeout is the time for one application.
 const appTimeout = 60 * time.Second
 
+// CompleteApp runs one application as a churn does.
+func (p *Population) CompleteApp(ctx context.Context) error { return p.runApp(ctx, "", &latencies{}) }
+
 func (p *Population) runApp(ctx context.Context, user string, registrations *latencies) error {
 	ctx, cancel := context.WithTimeout(ctx, appTimeout)
 	defer cancel()
