@@ -68,7 +68,7 @@ const (
 	// writeTimeout is how long a peer may take to accept a chunk before the connection is closed.
 	writeTimeout = 30 * time.Second
 	writeChunk   = 256 << 10 // bytes written within writeTimeout
-	readBuffer   = 2 << 10   // held by each connection; larger messages bypass it
+	readBuffer   = 512       // held by each connection; larger messages bypass it
 )
 
 // Conn is one connection with a Spark peer.
@@ -323,7 +323,6 @@ func (c *Conn) write(frame []byte) error {
 // read reads frames and passes answers to their asks and requests to serve. It returns when the
 // connection has ended.
 func (c *Conn) read() {
-	defer c.inbox.close()
 	for {
 		f, err := c.in.read()
 		if err != nil {
@@ -344,7 +343,7 @@ func (c *Conn) read() {
 				c.in.memory.Give(f.cost)
 				return
 			}
-			if c.inbox.unserved.Add(1) == 1 {
+			if c.inbox.claim() {
 				c.serving.Go(c.serve)
 			}
 		}
@@ -365,8 +364,7 @@ func (c *Conn) answered(f frame) {
 // serve passes requests to the handler in the order in which they arrived. It returns when none is
 // left, so that an idle connection does not hold the large stack that decoding needs.
 func (c *Conn) serve() {
-	for more := true; more; more = c.inbox.unserved.Add(-1) > 0 {
-		f := <-c.inbox.frames
+	for f := c.inbox.take(); f != nil; f = c.inbox.take() {
 		if !c.in.memory.Evicted() {
 			c.serveOne(f)
 		}

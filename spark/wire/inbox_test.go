@@ -3,6 +3,7 @@ package wire
 import (
 	"io"
 	"runtime"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 )
@@ -75,8 +76,12 @@ func TestCloseFreesAFullInbox(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		release := make(chan struct{})
-		c, peer := piped(t, Config{MaxFrame: 1000,
-			Handler: funcs{send: func(c *Conn, _ Envelope) { <-c.Done(); <-release }}})
+		var handled atomic.Int32
+		c, peer := piped(t, Config{MaxFrame: 1000, Handler: funcs{send: func(c *Conn, _ Envelope) {
+			handled.Add(1)
+			<-c.Done()
+			<-release
+		}}})
 		go func() {
 			frame := oneWayFrame(Envelope{Endpoint: "x", Payload: make([]byte, 600)})
 			for {
@@ -88,10 +93,11 @@ func TestCloseFreesAFullInbox(t *testing.T) {
 		synctest.Wait()
 		c.Close()
 		synctest.Wait()
-		if _, open := <-c.inbox.frames; open {
-			t.Error("the reader goes on")
-		}
 		close(release)
+		synctest.Wait()
+		if got := handled.Load(); got != 1 {
+			t.Errorf("%d messages were handled, want only the one that had room", got)
+		}
 		_, _ = io.Copy(io.Discard, peer)
 	})
 }

@@ -166,7 +166,7 @@ func TestMemoryOfAnIdleConnection(t *testing.T) {
 		conns[i] = newConn(ours, bufio.NewReaderSize(ours, readBuffer), Config{}, false)
 	}
 	runtime.ReadMemStats(&after)
-	if each := (after.TotalAlloc - before.TotalAlloc) / uint64(len(conns)); each > 8<<10 {
+	if each := (after.TotalAlloc - before.TotalAlloc) / uint64(len(conns)); each > 2<<10 {
 		t.Errorf("a connection takes %d bytes before its first message", each)
 	}
 }
