@@ -98,8 +98,12 @@ func StoredForWorkers(stored map[string]string) map[string]string {
 	return values
 }
 
+// maxStoredName is the most characters in the name of a stored setting.
+const maxStoredName = 256
+
 var (
-	storedName = regexp.MustCompile(`^spark\.[^\s=\p{C}]{1,250}$`)
+	// storedName does not limit the length, because a counted repetition of this class takes 5 MiB.
+	storedName = regexp.MustCompile(`^spark\.[^\s=\p{C}]+$`)
 	nfsExport  = regexp.MustCompile(`^(\w[\w.-]*|\[[[:xdigit:]:]+\]):/[\w./@+-]*$`)
 	// trailingComment leaves out values such as "Cluster #2".
 	trailingComment = regexp.MustCompile(`\S\s+#+(\s|\pL)`)
@@ -135,7 +139,7 @@ func checkApplicable(name, value string) error {
 	isExpandedByDaemons := daemonsByKey()[name] != Scope{} || scope.Setup
 	isControl := func(r rune) bool { return unicode.IsControl(r) && !unicode.IsSpace(r) }
 	switch {
-	case !storedName.MatchString(name):
+	case !storedName.MatchString(name) || utf8.RuneCountInString(name) > maxStoredName:
 		return fmt.Errorf("invalid name %.80q: use the name of a Spark property, such as spark.sql.session.timeZone",
 			name)
 	case strings.HasPrefix(name, ownPrefix) && !slices.ContainsFunc(ownNames(), isKnown):
