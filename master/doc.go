@@ -11,7 +11,7 @@
 //
 //   - A registration costs one write, although a driver registers with all masters. A follower
 //     forwards its copy only if the application does not appear in the log.
-//   - An untouched ballast of 32 MiB (cmd/clusterd/master.go) keeps the small live heap from being
+//   - An untouched ballast (cmd/clusterd/master_heap.go) keeps the small live heap from being
 //     collected very often.
 //   - With Spark's default selection policy, the scheduler takes workers from an index by free
 //     cores, and stops when every kind of request has failed once. Other policies, and the
@@ -29,7 +29,7 @@
 // these bounds:
 //
 //   - Garbage collection scans each worker's records and goroutines. An idle connection on the
-//     Spark port has one goroutine and a 2 KiB buffer. A gRPC session has five goroutines, three of
+//     Spark port has one goroutine and a 512-byte buffer. A gRPC session has five goroutines, three of
 //     them in grpc-go.
 //   - Up to 8,000 Firesteel workers send at most 1,000 heartbeats a second in total. In a larger
 //     cluster, each sends one every 8 s. A worker with a driver sends one at least every 3.5 s.

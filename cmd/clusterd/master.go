@@ -8,7 +8,6 @@ import (
 	"net"
 	"runtime"
 	"slices"
-	"syscall"
 	"time"
 
 	"github.com/firesteel/firesteel/cmd/clusterd/internal/setup"
@@ -93,19 +92,6 @@ func connectWarmFlag() cli.Flag {
 		Usage: "keep `NUMBER` spare Spark Connect servers warm (spark.firesteel.connect.warm; default 0)"}
 }
 
-// heapBallast is the size in bytes of an allocation that is never touched. It takes no memory but
-// counts as live heap, so that a master with little state collects garbage after 32 MiB or more
-// instead of every few megabytes.
-const heapBallast = 32 << 20
-
-// newBallast allocates the ballast. The runtime clears it, and so makes all of it resident, if one of its
-// pages was used before.
-func newBallast() []byte {
-	ballast := make([]byte, heapBallast)
-	_ = syscall.Madvise(ballast, syscall.MADV_DONTNEED) // if it fails, the ballast only takes memory
-	return ballast
-}
-
 func runMaster(c *cli.Context) error {
 	defer returnToOwner(c.String("data-dir"))
 	cfg, err := masterConfig(c)
@@ -120,7 +106,7 @@ func runMaster(c *cli.Context) error {
 	avoidBusyPorts(c, &cfg)
 	ctx, stop := stopSignals(c.Context)
 	defer stop()
-	defer runtime.KeepAlive(newBallast())
+	defer runtime.KeepAlive(tuneHeap())
 	for again := true; again; {
 		if movable {
 			if err := adoptAddress(&cfg, c.Bool("insecure")); err != nil {
