@@ -119,7 +119,7 @@ func (c *Controller) pass(ctx context.Context) (next int64) {
 				sc, c.attempts[sc.Key] = observed[sc.Key].observe(sc, now, elapsed)
 			}
 			d := c.decide(sc, now)
-			period = idle{version: sc.Version, from: now, until: min(d.next, now+maxIdle.Milliseconds())}
+			period = idle{version: sc.Version, from: now, until: min(d.next, nextReview(now))}
 			if d.step != nil || d.expired != "" {
 				lastChance := d.next - waitMargin.Milliseconds()
 				if informed || d.since > now-elapsed || now >= lastChance {
@@ -136,6 +136,12 @@ func (c *Controller) pass(ctx context.Context) (next int64) {
 	}
 	_ = proposals.Wait() // no proposal returns an error
 	return next
+}
+
+// nextReview returns when idle schedules are decided again. It is the same for all, so that they need only one pass.
+func nextReview(now int64) int64 {
+	period := maxIdle.Milliseconds()
+	return now - now%period + period
 }
 
 func (c *Controller) decide(sc *fsm.Schedule, now int64) (d decision) {

@@ -364,3 +364,17 @@ func TestHoldOfALostRunIncludesTheRetryDelay(t *testing.T) {
 	w.after(0)
 	w.want("00:01 RUNNING 2")
 }
+
+// Otherwise each schedule would cause its own passes over all schedules.
+func TestIdleSchedulesAreReconsideredTogether(t *testing.T) {
+	w := newWorld(t)
+	for _, name := range []string{"a", "b", "c"} {
+		w.create(name, fsm.ScheduleSpec{Cron: "@yearly"})
+		w.after(0)
+		w.after(time.Second)
+	}
+	w.now = time.UnixMilli(w.controller.pass(w.Context()))
+	if pause := time.UnixMilli(w.controller.pass(w.Context())).Sub(w.now); pause != maxIdle {
+		t.Errorf("the next pass is due in %s, want %s", pause, maxIdle)
+	}
+}
