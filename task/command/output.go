@@ -52,11 +52,15 @@ func (o *output) onError(f func()) {
 	o.failed = f
 }
 
+// copyBuffers spares each task the allocation of its buffers.
+var copyBuffers = sync.Pool{New: func() any { return new([32 << 10]byte) }}
+
 // copy reads one of the program's streams to its end.
 func (o *output) copy(stream byte, r io.Reader) {
-	buffer := make([]byte, 32<<10)
+	buffer := copyBuffers.Get().(*[32 << 10]byte)
+	defer copyBuffers.Put(buffer)
 	for {
-		n, err := r.Read(buffer)
+		n, err := r.Read(buffer[:])
 		if n > 0 {
 			o.add(stream, buffer[:n])
 		}

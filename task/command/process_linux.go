@@ -92,12 +92,7 @@ func (p *program) inGracePeriod() bool {
 
 // wait returns how the program has ended, after everything that it had started has ended too.
 func (p *program) wait() syscall.WaitStatus {
-	for {
-		var info unix.Siginfo
-		if err := unix.Waitid(unix.P_PID, p.pid, &info, unix.WEXITED|unix.WNOWAIT, nil); err != unix.EINTR {
-			break
-		}
-	}
+	awaitExit(p.pid)
 	for p.inGracePeriod() { // a shell exits at once, while its children save their state
 		time.Sleep(groupPoll)
 	}

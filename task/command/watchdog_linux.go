@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -15,6 +14,7 @@ import (
 
 	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/firesteel/firesteel/internal/util/diskspace"
+	"github.com/firesteel/firesteel/internal/util/kernelfile"
 )
 
 // watchEvery is the time between two checks of a program.
@@ -89,10 +89,13 @@ func (w *watchdog) checkProcesses(p *program) error {
 	return nil
 }
 
+// loadAverage opens the file at the first task.
+var loadAverage = sync.OnceValue(func() func() string { return kernelfile.Reader("/proc/loadavg") })
+
 // machineThreads returns the number of threads of all processes; 0 if it is not known.
 func machineThreads() int {
-	text, _ := os.ReadFile("/proc/loadavg") // 0.20 0.18 0.12 1/80 11206
-	_, rest, _ := strings.Cut(string(text), "/")
+	read := loadAverage()
+	_, rest, _ := strings.Cut(read(), "/") // 0.20 0.18 0.12 1/80 11206
 	count, _, _ := strings.Cut(rest, " ")
 	n, _ := strconv.Atoi(count)
 	return n

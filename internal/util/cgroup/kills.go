@@ -1,6 +1,10 @@
 package cgroup
 
-import "path/filepath"
+import (
+	"path/filepath"
+
+	"github.com/firesteel/firesteel/internal/util/kernelfile"
+)
 
 // MemoryKills returns a function that counts the processes which the kernel has killed for lack of
 // memory in the present group of this process. It counts 0 where that cannot be read.
@@ -14,5 +18,6 @@ func MemoryKills() func() int {
 	if g.v2 {
 		path = filepath.Join(g.mount, g.path, "memory.events.local") // without the groups below
 	}
-	return func() int { return Counter(path, "oom_kill") }
+	events := kernelfile.Reader(path)
+	return func() int { return parseCounter(events(), "oom_kill") }
 }

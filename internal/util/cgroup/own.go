@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+
+	"github.com/firesteel/firesteel/internal/util/kernelfile"
 )
 
 // UnifiedMount is where a host that uses only cgroup v2 mounts it.
@@ -65,7 +67,11 @@ func maxProcesses(root string) int {
 // Number returns the number that a file holds; 0 if it is missing or holds something else, such as "max".
 func Number(file string) int64 {
 	text, _ := os.ReadFile(file)
-	n, err := strconv.ParseInt(strings.TrimSpace(string(text)), 10, 64)
+	return parseNumber(string(text))
+}
+
+func parseNumber(text string) int64 {
+	n, err := strconv.ParseInt(strings.TrimSpace(text), 10, 64)
 	if err != nil {
 		return 0
 	}
@@ -75,7 +81,11 @@ func Number(file string) int64 {
 // Counter returns a value of a file with lines such as "oom_kill 2"; 0 if the file or the key is missing.
 func Counter(file, key string) int {
 	text, _ := os.ReadFile(file)
-	for line := range strings.Lines(string(text)) {
+	return parseCounter(string(text), key)
+}
+
+func parseCounter(text, key string) int {
+	for line := range strings.Lines(text) {
 		if value, ok := strings.CutPrefix(strings.TrimSpace(line), key+" "); ok {
 			n, _ := strconv.Atoi(value)
 			return n
@@ -92,8 +102,7 @@ func RejectedForks() func() (count, limit int) {
 	if !ok {
 		return func() (int, int) { return 0, 0 }
 	}
-	dir := filepath.Join(g.mount, g.path)
-	return func() (int, int) {
-		return Counter(filepath.Join(dir, "pids.events"), "max"), int(Number(filepath.Join(dir, "pids.max")))
-	}
+	events := kernelfile.Reader(filepath.Join(g.mount, g.path, "pids.events"))
+	limit := kernelfile.Reader(filepath.Join(g.mount, g.path, "pids.max"))
+	return func() (int, int) { return parseCounter(events(), "max"), int(parseNumber(limit())) }
 }
