@@ -29,6 +29,8 @@ type follower struct {
 	releases   int    // failures that are not withheld: see transferReleases
 	// losesEntries is set while small messages reach the member and entries do not: see blackhole.go.
 	losesEntries bool
+	idle         idleAppend // the last append, if it had no entries
+	responded    time.Time  // when it has last accepted an append or a heartbeat
 }
 
 // followers has the records of all members, by ID.
@@ -70,9 +72,12 @@ func isHeartbeat(a *raft.AppendEntriesRequest) bool {
 }
 
 // record notes the outcome of an append or a heartbeat.
-func (f *followers) record(id raft.ServerID, args *raft.AppendEntriesRequest, accepted bool, err error) {
+func (f *followers) record(
+	id raft.ServerID, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse, err error,
+) {
 	f.update(id, args.Term, func(f *follower) {
-		if err == nil && accepted {
+		f.noteIdle(args, resp, err)
+		if err == nil && resp.Success {
 			f.matched = max(f.matched, args.PrevLogEntry+uint64(len(args.Entries)))
 		}
 		if !isHeartbeat(args) {
@@ -90,7 +95,7 @@ func (t *transport) appendPersistently(
 	for attempt := 1; ; attempt++ {
 		began := time.Now()
 		err := t.appendPart(id, target, args, resp)
-		t.followers.record(id, args, resp.Success, err)
+		t.followers.record(id, args, resp, err)
 		if err == nil || isHeartbeat(args) {
 			return err
 		}

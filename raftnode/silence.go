@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/hashicorp/raft"
 )
 
@@ -29,6 +30,8 @@ const (
 	silenceFactor = 1.4
 	// silenceChecks is the number of checks in one heartbeat timeout.
 	silenceChecks = 20
+	// leaderSilenceChecks replaces it on the leader, which only has to notice that it has become a follower.
+	leaderSilenceChecks = 4
 	// askTimeout bounds the request to another follower.
 	askTimeout = 250 * time.Millisecond
 )
@@ -64,14 +67,7 @@ func (s *silence) update(at, contact time.Time, gap time.Duration) time.Duration
 func (n *Node) watchSilence() {
 	heartbeat := n.cfg.Profile.Heartbeat
 	limit := time.Duration(silenceFactor * float64(heartbeat))
-	tick := time.NewTicker(heartbeat / silenceChecks)
-	defer tick.Stop()
-	for {
-		select {
-		case <-tick.C:
-		case <-n.ctx.Done():
-			return
-		}
+	for delay.For(n.ctx, n.silenceInterval()) {
 		silent := n.silence.update(time.Now(), n.leaderContact(), heartbeat/2)
 		id := n.LeaderID()
 		if silent < limit || id == "" || id == n.cfg.ID {
@@ -87,6 +83,14 @@ func (n *Node) watchSilence() {
 		n.callElection(n.ctx, id, fmt.Sprintf("%d voters have heard nothing of it, this one for %s",
 			agree, silent.Round(time.Millisecond)))
 	}
+}
+
+// silenceInterval returns the time until the next check of the silence.
+func (n *Node) silenceInterval() time.Duration {
+	if n.IsLeader() {
+		return n.cfg.Profile.Heartbeat / leaderSilenceChecks
+	}
+	return n.cfg.Profile.Heartbeat / silenceChecks
 }
 
 // leaderContact returns when the leader was last heard, or zero on a node that is no follower.

@@ -116,6 +116,9 @@ func (t *transport) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (ra
 func (t *transport) AppendEntries(
 	id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse,
 ) error {
+	if t.repeatsIdle(id, args, resp) {
+		return nil
+	}
 	for _, part := range splitAppend(args) {
 		err := t.appendPersistently(id, target, part, resp)
 		if err != nil || !resp.Success {
