@@ -11,7 +11,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"github.com/firesteel/firesteel/chaos/cluster"
@@ -50,13 +49,12 @@ func growthRows() []Row {
 	}
 }
 
-// user is the administrator of a cluster, with clusterctl and the HTTP API.
+// user is a user of a cluster, with clusterctl and the HTTP API.
 type user struct {
 	*cluster.Cluster
 	control string
+	token   string          // empty on an unsecured cluster
 	at      *cluster.Master // gets the requests
-
-	pendingDrivers atomic.Int64 // see addPendingDriver
 }
 
 // withUser calls f with the administrator of a new cluster, whose requests go to the leader.
@@ -70,7 +68,7 @@ func (b *Bench) withUser(ctx context.Context, config cluster.Config, f func(*use
 		if err != nil {
 			return err
 		}
-		return f(&user{Cluster: c, control: control, at: leader.Master})
+		return f(&user{Cluster: c, control: control, token: c.Secrets.Admin, at: leader.Master})
 	})
 }
 
@@ -79,7 +77,7 @@ func (u *user) run(ctx context.Context, args ...string) error {
 	var said strings.Builder
 	cmd := exec.CommandContext(ctx, u.control, args...)
 	cmd.Dir = u.Run.Dir
-	cmd.Env = append(native.Env(u.Cluster, u.at), token.Variable+"="+u.Secrets.Admin)
+	cmd.Env = append(native.Env(u.Cluster, u.at), token.Variable+"="+u.token)
 	cmd.Stderr = &said
 	if err := cmd.Run(); err != nil {
 		return fmt.Errorf("clusterctl %s: %w: %s", strings.Join(args, " "), err, &said)
@@ -103,8 +101,8 @@ func (u *user) request(ctx context.Context, method, path string, body any) ([]by
 	if !isRaw {
 		r.Header.Set("Content-Type", "application/json")
 	}
-	if u.Secrets.Admin != "" {
-		r.Header.Set("Authorization", "Bearer "+u.Secrets.Admin)
+	if u.token != "" {
+		r.Header.Set("Authorization", "Bearer "+u.token)
 	}
 	response, err := http.DefaultClient.Do(r)
 	if err != nil {
@@ -126,11 +124,11 @@ func (u *user) masterPIDs() (pids []int) {
 	return pids
 }
 
-// fill calls add concurrently for the numbers from one up to another.
+// fill calls add concurrently for the numbers from one up to another. It stops after an error.
 func fill(from, to int, add func(i int) error) error {
-	var group errgroup.Group
+	group, failed := errgroup.WithContext(context.Background())
 	group.SetLimit(fillers)
-	for i := from; i < to; i++ {
+	for i := from; i < to && failed.Err() == nil; i++ {
 		group.Go(func() error { return add(i) })
 	}
 	return group.Wait()

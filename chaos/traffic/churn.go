@@ -133,8 +133,20 @@ func call(f func()) {
 // appTimeout is the time for one application.
 const appTimeout = 60 * time.Second
 
-// CompleteApp runs one application as a churn does.
-func (p *Population) CompleteApp(ctx context.Context) error { return p.runApp(ctx, "", &latencies{}) }
+// CompleteApp registers an application, and unregisters it without waiting for an executor.
+func (p *Population) CompleteApp(ctx context.Context) error {
+	a, err := client.NewApp(client.AppConfig{Table: p.table, Cores: 1, Auth: p.auth})
+	if err != nil {
+		return err
+	}
+	defer a.Close()
+	ctx, cancel := context.WithTimeout(ctx, appTimeout)
+	defer cancel()
+	if _, _, err := a.Register(ctx, "completed", p.masters, 20*time.Second); err != nil {
+		return err
+	}
+	return a.Unregister()
+}
 
 func (p *Population) runApp(ctx context.Context, user string, registrations *latencies) error {
 	ctx, cancel := context.WithTimeout(ctx, appTimeout)
