@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/queues"
@@ -15,6 +16,7 @@ import (
 	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/urfave/cli/v2"
+	"golang.org/x/sync/errgroup"
 )
 
 func queuesCommand() *cli.Command {
@@ -82,15 +84,36 @@ func runQueuesApply(c *cli.Context) error {
 
 // listWorkOfQueues lists the work in the queues that a file changes, and reports whether there is any.
 func listWorkOfQueues(c *cli.Context, cl *client.Client, preview *clusterpb.QueuesChangedReply) (found bool) {
-	listed := map[string]bool{"": true}
-	for _, change := range preview.GetChanges() {
-		if name := change.GetQueue(); !listed[name] {
-			work := affectedBy(c.Context, cl, dependents.Queue, name)
-			work.print(c, "Runs that name the queue fail if it is removed, or no longer admits their owner.")
-			listed[name], found = true, found || work.needsApproval()
-		}
+	lookUp := func(name string) affected { return affectedBy(c.Context, cl, dependents.Queue, name) }
+	for _, work := range workOfQueues(preview.GetChanges(), lookUp) {
+		work.print(c, "Runs that name the queue fail if it is removed, or no longer admits their owner.")
+		found = found || work.needsApproval()
 	}
 	return found
+}
+
+// queueLookups is the number of concurrent requests of workOfQueues. They share the leader's confirmations.
+const queueLookups = 16
+
+// workOfQueues looks up each changed queue once, and returns the results in the order of the changes.
+func workOfQueues(changes []*clusterpb.QueueChange, lookUp func(name string) affected) []affected {
+	var names []string
+	for _, change := range changes {
+		if name := change.GetQueue(); name != "" && !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	work := make([]affected, len(names))
+	var lookups errgroup.Group
+	lookups.SetLimit(queueLookups)
+	for i, name := range names {
+		lookups.Go(func() error {
+			work[i] = lookUp(name)
+			return nil
+		})
+	}
+	_ = lookups.Wait() // each result has its own error
+	return work
 }
 
 // readConfigFile reads enough of a file for the master to see whether it is too large.
