@@ -13,13 +13,18 @@ import (
 	"github.com/firesteel/firesteel/internal/spec/storage"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"golang.org/x/sync/errgroup"
+	"golang.org/x/sync/semaphore"
 )
 
 // Prefix marks a path in the storage.
 const Prefix = "storage:"
 
-// filesAtOnce is how many files are copied at the same time. Each needs the memory of one chunk.
-const filesAtOnce = 4
+const (
+	// bytesAtOnce bounds the chunks that are copied at the same time, so that each arrives in time on a slow link.
+	bytesAtOnce = 4 * storage.ChunkSize
+	// filesAtOnce bounds the small files that are copied at the same time. Latency limits their rate.
+	filesAtOnce = 16
+)
 
 type file = clusterpb.StorageFile
 
@@ -55,7 +60,10 @@ type Copier struct {
 	total        Result
 }
 
-type transfer struct{ from, to string }
+type transfer struct {
+	from, to string
+	size     int64
+}
 
 // Result counts what was copied.
 type Result struct {
@@ -80,16 +88,29 @@ func (c *Copier) Copy(ctx context.Context, sources []string, dest string) (Resul
 	bar := newBar(c.Progress, c.total.Bytes)
 	defer bar.clear()
 	for _, transfers := range [][]transfer{c.files, c.marks} {
-		group, ctx := errgroup.WithContext(ctx)
-		group.SetLimit(filesAtOnce)
-		for _, t := range transfers {
-			group.Go(func() error { return c.copyFile(ctx, t, bar) })
-		}
-		if err := group.Wait(); err != nil {
+		if err := c.copyFiles(ctx, transfers, bar); err != nil {
 			return Result{}, err
 		}
 	}
 	return c.total, nil
+}
+
+// copyFiles copies files concurrently, and stops after an error.
+func (c *Copier) copyFiles(ctx context.Context, transfers []transfer, bar *bar) error {
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(filesAtOnce)
+	inFlight := semaphore.NewWeighted(bytesAtOnce)
+	for _, t := range transfers {
+		group.Go(func() error {
+			chunkSize := min(t.size, storage.ChunkSize)
+			if err := inFlight.Acquire(ctx, chunkSize); err != nil {
+				return err
+			}
+			defer inFlight.Release(chunkSize)
+			return c.copyFile(ctx, t, bar)
+		})
+	}
+	return group.Wait()
 }
 
 func (c *Copier) planSources(ctx context.Context, sources []string, dest string) error {
@@ -160,10 +181,10 @@ func (c *Copier) plan(ctx context.Context, f *file, target string) (isTable bool
 		return false, nil
 	case name == successMark:
 		isTable = true
-		c.marks = append(c.marks, transfer{from: f.GetPath(), to: target})
+		c.marks = append(c.marks, transfer{from: f.GetPath(), to: target, size: f.GetSize()})
 	default:
 		isTable = isTableFile(f)
-		c.files = append(c.files, transfer{from: f.GetPath(), to: target})
+		c.files = append(c.files, transfer{from: f.GetPath(), to: target, size: f.GetSize()})
 	}
 	c.total.Files++
 	c.total.Bytes += f.GetSize()

@@ -62,7 +62,12 @@ func (Local) read(_ context.Context, name string, offset int64) ([]byte, *file, 
 		return nil, nil, err
 	}
 	defer f.Close()
-	chunk := make([]byte, storage.ChunkSize)
+	before, err := f.Stat()
+	if err != nil {
+		return nil, nil, err
+	}
+	// One more byte reveals a file that is longer than its size, such as one in /proc.
+	chunk := make([]byte, min(storage.ChunkSize, max(before.Size()-offset, 0)+1))
 	n, err := f.ReadAt(chunk, offset)
 	if err != nil && !errors.Is(err, io.EOF) {
 		return nil, nil, err
