@@ -42,7 +42,7 @@ func growthRows() []Row {
 		{Name: "growth-project", Title: "the worker's CPU time for a repeated project of 1,999 and 19,990 files",
 			Goal: "<= 12x", Limit: limit, Run: projectGrowthRow},
 		{Name: "growth-state",
-			Title: "commands, API requests and pages, with ten times the drivers, applications, users, secrets and queues",
+			Title: "requests and pages, with ten times the drivers, applications, users, secrets and queues",
 			Goal:  "<= 12x", Limit: limit, Run: stateGrowthRow},
 		{Name: "growth-tasks", Title: "20,000 tasks of true, 4 at a time, against xargs -P",
 			Goal: "<= 1.5x", Limit: limit, Run: xargsRow},

@@ -19,7 +19,7 @@ type grayHost struct {
 	fault      atomic.Pointer[grayFault]
 	overloaded atomic.Bool               // each step waits for a processor most of the time
 	starved    atomic.Bool               // two threads wait for a processor all the time
-	pauses     atomic.Bool               // it is paused for a little longer than a call back may take, whenever it gets one
+	pauses     atomic.Bool               // each call back pauses it for a little longer than that may take
 	paused     atomic.Pointer[time.Time] // until then, it serves no request of a progress check
 	connected  atomic.Uint64             // the last term in which workers connected
 }
