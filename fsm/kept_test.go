@@ -167,6 +167,7 @@ func newKeptLogs(t *testing.T) []keptLog {
 	h.do(&ConfigureQueues{Config: queuesNamed("default", "etl")}, nil)
 	h.do(&MoveWork{ID: queued, Queue: "etl", Priority: new(5)}, nil)
 	h.do(&HoldWork{ID: queued, Operator: true}, nil)
+	h.worker("shared", func(w *Worker) { w.IsolationProblem = IsolationTurnedOff })
 	all := commands()
 	slices.Reverse(all) // those that take the worker away come last
 	for i, c := range append(all, commands()...) {

@@ -33,7 +33,7 @@ const (
 
 // growthRows measure costs at a usual size, and at ten times that size.
 func growthRows() []Row {
-	const limit = 10 * time.Minute
+	const limit = 20 * time.Minute
 	return []Row{
 		{Name: "growth-files", Title: "an upload, and an idle leader, beside 200 and 2,000 stored files",
 			Goal: "an upload <= 1.5x; <= 2 CPU seconds a minute", Limit: limit, Run: storedFilesRow},

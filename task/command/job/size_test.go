@@ -28,8 +28,8 @@ func TestOversizedInputsAreRejectedBeforeTheyAreRead(t *testing.T) {
 		spec  Spec
 		stdin io.Reader
 	}{
-		"a shared file":     {spec: Spec{Upload: []string{filepath.Dir(file.Name())}}},
-		"a file of a task":  {spec: Spec{Upload: []string{"{}"}}},
+		"a shared file":     {spec: Spec{Uploads: []string{filepath.Dir(file.Name())}}},
+		"a file of a task":  {spec: Spec{Uploads: []string{"{}"}}},
 		"a redirected file": {spec: Spec{Stdin: true}, stdin: file},
 		"an endless pipe":   {spec: Spec{Stdin: true}, stdin: rand.NewChaCha8([32]byte{})},
 	} {
