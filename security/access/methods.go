@@ -167,7 +167,7 @@ var methods = map[string]rule{
 	// The application's secret is in the first message.
 	"Applications/Tunnel": bySecret,
 
-	"Jobs/CheckJobSize":  submitters.reading(),
+	"Jobs/CheckJobSize":  submitters,
 	"Jobs/UploadRequest": submitters,
 	"Jobs/SubmitJob":     submitters,
 	"Jobs/RemoveJob":     submitters,
