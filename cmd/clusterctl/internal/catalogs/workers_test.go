@@ -19,8 +19,9 @@ func TestWorkersCompleteADefinition(t *testing.T) {
 		change     func(*report) // of the second worker
 		want       string        // in the error
 	}{
-		"usual":         {change: unchanged},
-		"without Delta": {change: withoutDelta, want: "--format required: Delta Lake is not installed on the workers w1"},
+		"usual": {change: unchanged},
+		"without Delta": {change: withoutDelta,
+			want: "--format required: Delta Lake is not installed on the workers w1"},
 		"chosen format": {change: withoutDelta, definition: Definition{Format: Parquet}},
 		"with a server": {change: withoutDelta, definition: Definition{Database: "db"}, want: "--format required"},
 		"Delta in the home": {change: func(r *report) {
