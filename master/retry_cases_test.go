@@ -25,7 +25,7 @@ const (
 var notRetried = map[string]string{
 	"Access/Identify": changesNothing, "Users/GetSparkSettings": changesNothing, "Usage/GetHistory": changesNothing,
 	"Logs/ReadKeptLog": changesNothing, "Reachability/Reach": changesNothing, "Jobs/GetCopy": changesNothing,
-	"Jobs/CheckFiles":      changesNothing,
+	"Jobs/CheckFiles": changesNothing, "Jobs/CheckJobSize": changesNothing, "Jobs/ListJobRecords": changesNothing,
 	"Jobs/ListFileRecords": changesNothing, "Quorum/ReadIndex": changesNothing, "Quorum/Membership": changesNothing,
 	"Quorum/Progress": changesNothing, "Quorum/ElectionState": changesNothing,
 	"Quorum/Digest": changesNothing, "Quorum/Version": changesNothing, "Certificates/CheckJoin": changesNothing,

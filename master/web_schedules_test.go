@@ -58,7 +58,7 @@ func TestGroupOperatesASchedule(t *testing.T) {
 		{"ben", "/me/", "ana%2Fnightly", false},
 		{"ben", "/", "Failing schedules <small>1", true},
 		{"ben", "/schedules/", `class="mark k-x"`, true},
-		{"cem", "/schedule/?name=ana/nightly", "The run for Thu 2024-02-29 00:00 UTC has failed", true},
+		{"cem", "/schedule/?name=ana/nightly", "no run has succeeded for Thu 2024-02-29 00:00 UTC", true},
 		{"cem", "/confirm/?ask=schedule-run&id=ana/nightly&run=1", `value="2024-02-29T00:00:00Z"`, true},
 	} {
 		if _, page := w.get(c.user, c.path); strings.Contains(page, c.part) != c.want {

@@ -9,6 +9,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -43,6 +44,7 @@ final class CatalogLock {
   private static final long CONFIRMED_MILLIS = 10_000;
   /** A record is overwritten in place, which needs no free disk space. */
   private static final int RECORD_LENGTH = 400;
+  private static final int CREATION_ATTEMPTS = 5;
 
   private final Path lockFile;
   private final Path recordFile;
@@ -78,14 +80,28 @@ final class CatalogLock {
   /** Joins the queue, and reports whether it is this server's turn now. It does not block. */
   synchronized boolean tryAcquire() throws IOException {
     if (channel == null) {
-      GroupFiles.createDirectories(lockFile.getParent());
-      GroupFiles.createFile(lockFile);
-      GroupFiles.createFile(recordFile);
+      createFiles();
       channel = FileChannel.open(lockFile, READ, WRITE);
     }
     observe();
     boolean isLocked = turn != null || tryLock();
     return isLocked && hasPredecessorStopped();
+  }
+
+  /** Another driver that creates the same directories can replace one of them while it is still empty. */
+  private void createFiles() throws IOException {
+    for (int attempt = 1; ; attempt++) {
+      try {
+        GroupFiles.createDirectories(lockFile.getParent());
+        GroupFiles.createFile(lockFile);
+        GroupFiles.createFile(recordFile);
+        return;
+      } catch (FileSystemException e) {
+        if (attempt == CREATION_ATTEMPTS) {
+          throw e;
+        }
+      }
+    }
   }
 
   /** A lock proves nothing on a mount whose locks are local to a host. */

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -81,11 +82,14 @@ func checkClass(t *testing.T, archive fs.FS, name string, reads []string) {
 
 func TestTableListsEveryFile(t *testing.T) {
 	t.Parallel()
-	want := 0
+	var listed []string
 	for _, jar := range jars.All {
-		want += 1 + len(jar.Sources())
+		listed = append(listed, jar.File)
+		listed = append(listed, jar.Sources()...)
 	}
-	if files, err := filepath.Glob("*.ja*"); err != nil || len(files) != want {
-		t.Errorf("jars.All has %d entries for the sources and jars %v (%v)", len(jars.All), files, err)
+	slices.Sort(listed)
+	listed = slices.Compact(listed)
+	if files, err := filepath.Glob("*.ja*"); err != nil || !slices.Equal(files, listed) {
+		t.Errorf("the directory has %v (%v), but jars.All lists %v", files, err, listed)
 	}
 }
