@@ -62,6 +62,7 @@ func TestTeamSharesTables(t *testing.T) {
 	c.createCatalog()
 	c.followGuide()
 	c.failWrites()
+	c.rejectDeltaAsParquet()
 	c.denyPrivateLocations()
 	c.writeDuringFaults()
 	c.stopPausedHolder()
@@ -120,6 +121,19 @@ assert rows("SELECT * FROM sales") == [("2026-01-02", 900)]
 spark.range(2).write.saveAsTable("fresh", mode="overwrite")
 spark.range(2).write.saveAsTable("appended", mode="append")
 assert rows("SELECT * FROM fresh") == rows("SELECT * FROM appended") == [(0,), (1,)]`)
+}
+
+// rejectDeltaAsParquet runs a script that relies on Spark's default format. It would get the rows of both versions.
+func (c *team) rejectDeltaAsParquet() {
+	c.ana.Run(`
+days = spark.range(0, 3, 1, 1).selectExpr("id", "1 AS day")
+for _ in range(2):
+    days.write.partitionBy("day").save("unnamed", mode="overwrite")
+for path in ["unnamed", "unnamed/day=1"]:
+    fails(spark.read.parquet(path).count, "Delta table read as Parquet")
+assert spark.read.load("unnamed").count() == 3
+days.write.parquet("unnamed", mode="overwrite")
+assert spark.read.parquet("unnamed").count() == 3`)
 }
 
 func (c *team) denyPrivateLocations() {

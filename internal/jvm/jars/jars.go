@@ -77,9 +77,9 @@ var (
 	// that makes the statements of a driver with a team catalog or a private catalog see the changes of others.
 	Writes = Jar{File: "writes.jar", Source: "SharedPaths.java", Class: "firesteel.SharedPaths",
 		Library: "delta-storage-3.2.0.jar",
-		Helpers: "AbandonedStaging CheckedListings CurrentDefinitions CurrentTables DeltaOnFiles DeltaOnS3 " +
-			"DeniedPaths LocalMaster SafeWrites SharedPathsProbe StageOutput StreamCheckpoints StreamRecord " +
-			"TableLocations"}
+		Helpers: "AbandonedStaging CheckedListings CurrentDefinitions CurrentTables DeltaDirectories DeltaOnFiles " +
+			"DeltaOnS3 DeniedPaths LocalMaster SafeWrites SharedPathsProbe StageOutput StreamCheckpoints " +
+			"StreamRecord TableLocations"}
 
 	// All lists the jars for the generator and the test.
 	All = []Jar{Canary, Catalog, Connect, HadoopFetch, History, Loan, Loss, Packages, Resolver, Storage,
