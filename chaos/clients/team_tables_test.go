@@ -62,7 +62,7 @@ func TestTeamSharesTables(t *testing.T) {
 	c.createCatalog()
 	c.followGuide()
 	c.failWrites()
-	c.rejectDeltaAsParquet()
+	c.rejectMixedFormats()
 	c.denyPrivateLocations()
 	c.writeDuringFaults()
 	c.stopPausedHolder()
@@ -123,8 +123,8 @@ spark.range(2).write.saveAsTable("appended", mode="append")
 assert rows("SELECT * FROM fresh") == rows("SELECT * FROM appended") == [(0,), (1,)]`)
 }
 
-// rejectDeltaAsParquet runs a script that relies on Spark's default format. It would get the rows of both versions.
-func (c *team) rejectDeltaAsParquet() {
+// rejectMixedFormats runs a script that relies on Spark's default format. It would get duplicate rows, or lose some.
+func (c *team) rejectMixedFormats() {
 	c.ana.Run(`
 days = spark.range(0, 3, 1, 1).selectExpr("id", "1 AS day")
 for _ in range(2):
@@ -133,6 +133,7 @@ for path in ["unnamed", "unnamed/day=1"]:
     fails(spark.read.parquet(path).count, "Delta table read as Parquet")
 assert spark.read.load("unnamed").count() == 3
 days.write.parquet("unnamed", mode="overwrite")
+fails(lambda: days.write.save("unnamed", mode="append"), "Parquet directory written as Delta")
 assert spark.read.parquet("unnamed").count() == 3`)
 }
 

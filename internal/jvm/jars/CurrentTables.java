@@ -116,7 +116,7 @@ public final class CurrentTables extends AbstractFunction1<SparkSessionExtension
       }
       Set<FileIndex> seen = Collections.newSetFromMap(new IdentityHashMap<>());
       plan.foreach(node -> {
-        DeltaDirectories.checkRead(session, node);
+        DeltaDirectories.check(session, node);
         HadoopFsRelation files = filesOf(node);
         if (files != null && seen.add(files.location())) {
           refresh(((LogicalRelation) node).catalogTable().get(), files);
