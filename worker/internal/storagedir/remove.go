@@ -90,7 +90,7 @@ func (r *removal) remove(parent int, name string, st *unix.Stat_t, depth int) er
 	if time.Since(r.deadline) > Overrun {
 		return mountcall.ErrHung
 	}
-	if err := unix.Unlinkat(parent, path.Base(name), flags); err != nil {
+	if err := r.unlink(parent, path.Base(name), flags); err != nil {
 		return &fs.PathError{Op: "remove", Path: name, Err: err}
 	}
 	if r.removed++; isDir(st) || st.Nlink == 1 {
@@ -100,6 +100,24 @@ func (r *removal) remove(parent int, name string, st *unix.Stat_t, depth int) er
 		r.sum.Files++
 	}
 	return nil
+}
+
+// errStillOpen explains a file that an NFS client has renamed instead of removing it.
+var errStillOpen = errors.New("a process on this worker still has the deleted file open; stop it, and try again")
+
+// unlink waits for a file that an NFS client retains until its last use, such as a pending write, has ended.
+func (r *removal) unlink(parent int, entry string, flags int) error {
+	for {
+		err := unix.Unlinkat(parent, entry, flags)
+		isRetained := errors.Is(err, unix.EBUSY) && strings.HasPrefix(entry, ".nfs")
+		if !isRetained {
+			return err
+		}
+		if time.Now().After(r.deadline) {
+			return errStillOpen
+		}
+		time.Sleep(50 * time.Millisecond)
+	}
 }
 
 // empty reads a directory again until a pass removes nothing, since removals can make a reader skip entries.
