@@ -131,9 +131,12 @@ for _ in range(2):
     days.write.partitionBy("day").save("unnamed", mode="overwrite")
 for path in ["unnamed", "unnamed/day=1"]:
     fails(spark.read.parquet(path).count, "Delta table read as Parquet")
+fails(lambda: days.write.parquet("unnamed", mode="append"), "Files appended to a Delta table")
 assert spark.read.load("unnamed").count() == 3
 days.write.parquet("unnamed", mode="overwrite")
 fails(lambda: days.write.save("unnamed", mode="append"), "Parquet directory written as Delta")
+stream = spark.readStream.format("rate").load().writeStream.option("checkpointLocation", "unnamed-checkpoint")
+fails(lambda: stream.start("unnamed"), "Parquet directory written as Delta")
 assert spark.read.parquet("unnamed").count() == 3`)
 }
 

@@ -17,6 +17,7 @@ import org.apache.spark.sql.SparkSessionExtensions;
 import org.apache.spark.sql.catalyst.catalog.CatalogTable;
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
 import org.apache.spark.sql.catalyst.rules.Rule;
+import org.apache.spark.sql.catalyst.streaming.WriteToStream;
 import org.apache.spark.sql.catalyst.util.CharVarcharUtils;
 import org.apache.spark.sql.execution.datasources.CatalogFileIndex;
 import org.apache.spark.sql.execution.datasources.FileIndex;
@@ -49,6 +50,12 @@ public final class CurrentTables extends AbstractFunction1<SparkSessionExtension
       return CurrentDefinitions.install(session);
     });
     extensions.injectPreCBORule(RefreshFiles::new);
+    extensions.injectCheckRule(session -> plan -> {
+      if (plan instanceof WriteToStream) { // Spark does not optimize it
+        DeltaDirectories.check(session, plan);
+      }
+      return BoxedUnit.UNIT;
+    });
     return BoxedUnit.UNIT;
   }
 
