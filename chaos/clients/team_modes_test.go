@@ -69,8 +69,8 @@ func TestGroupCatalogInEveryMode(t *testing.T) {
 		" --warehouse "+teamStorage+"/groups/analytics/warehouse", "created")
 	const page, heading = "docs/reference/catalogs.md", "Moving to PostgreSQL"
 	bob.Write("move.py", blockOf(t, page, heading, "python"))
-	run(bob, blockOf(t, page, heading, "sh")+"clusterctl connect stop default; clusterctl connect stop "+
-		"default@analytics-pg", "")
+	run(bob, blockOf(t, page, heading, "sh")+"clusterctl connect stop default@analytics\n"+
+		"clusterctl connect stop default@analytics-pg", "")
 	run(site.Admin, "clusterctl catalog update analytics-pg --default --yes; clusterctl catalog remove analytics --yes",
 		"removed")
 	run(ana, submit+"--connect modes.py moved", "MODES client connect moved old\n")

@@ -53,7 +53,7 @@ func (r *team) moveApplication() {
 		Priority          int
 	}
 	type list struct{ Apps []app }
-	id := r.find(r.run(r.admin, "clusterctl connect list -o wide"), `(?m)^ana +default .*(app-[-\d]+)`)
+	id := r.find(r.run(r.admin, "clusterctl connect list -o wide"), `(?m)^ana +default@analytics .*(app-[-\d]+)`)
 	commands := slices.Collect(strings.Lines(r.block(page, "app move").Text))
 	holders := []string{"", "operator", ""}
 	if len(commands) != len(holders) {

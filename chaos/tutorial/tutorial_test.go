@@ -123,7 +123,7 @@ func (r *learner) addTeam() {
 func (r *learner) scheduleJob() {
 	r.shows(r.next("notebook.py"))
 	r.repeat("notebook.py", `Rows: 1\n`)
-	r.run(r.ana, activate+"clusterctl connect list", `ana +default +READY`)
+	r.run(r.ana, activate+"clusterctl connect list", `ana +default@analytics +READY`)
 	r.next("schedule create", `02:30 CES?T`)
 	r.repeat("schedule create", `02:30 CES?T`)
 }

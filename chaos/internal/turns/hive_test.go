@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/chaos/spark"
+	"github.com/firesteel/firesteel/internal/jvm/jars"
 	"github.com/firesteel/firesteel/internal/spec/storage"
 	"github.com/firesteel/firesteel/internal/testing/testtool/scope"
 )
@@ -27,7 +28,7 @@ func server(t testing.TB, root, id string, options ...string) *jvm {
 	return start(t, id, spark4, "*.jar", []string{storage.Variable + "=" + root, "SPARK_LOCAL_IP=127.0.0.1"},
 		append(options, "--add-opens=java.base/sun.nio.ch=ALL-UNNAMED", "-Xmx1g", "-Dspark.ui.enabled=false",
 			"-Dspark.driver.host=localhost", "-Dspark.sql.shuffle.partitions=1", "-D"+storage.Setting+"="+root,
-			"firesteel.ServerStorage", "unused.jar", "Server")...)
+			"-Dspark.plugins.defaultList="+jars.Writes.Class, "firesteel.ServerStorage", "unused.jar", "Server")...)
 }
 
 func catalogIn(t *testing.T, root string) catalog {
