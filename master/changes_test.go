@@ -12,7 +12,7 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/spec/dependents"
 	"github.com/firesteel/firesteel/internal/spec/storage"
-	views "github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/internal/view"
 	pb "github.com/firesteel/firesteel/rpc/clusterpb"
 )
 
@@ -260,7 +260,7 @@ func TestFailedStreamIsOneEvent(t *testing.T) {
 		return slices.Equal(dependents.Outdated(s, d), []string{"libraries"})
 	})
 	for token, want := range map[string][]string{c.ana: {"query 1", "query 2"},
-		c.eve: {views.Withheld, views.Withheld}} {
+		c.eve: {view.Withheld, view.Withheld}} {
 		reply, err := pb.NewAdminClient(c.conn(token)).ListEvents(t.Context(), &pb.ListEventsRequest{})
 		c.must(nil, err)
 		var got []string

@@ -13,12 +13,12 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/master/internal/clockskew"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/security/access"
 	"github.com/firesteel/firesteel/security/authority"
 	"github.com/firesteel/firesteel/security/token"
-	"github.com/firesteel/firesteel/web"
 )
 
 func TestMastersWithCertificatesOfAnotherDateFormAQuorum(t *testing.T) {
@@ -141,7 +141,7 @@ func TestMasterWithAWrongClockNeitherLeadsNorIssues(t *testing.T) {
 	ahead.Store(m.cfg.ID)
 	next := leaderOf(t, slices.DeleteFunc(slices.Clone(masters), func(o *Master) bool { return o == m }))
 	eventually(t, next, "the status has the cause", func(*fsm.State) bool {
-		return slices.ContainsFunc(next.quorum.Masters().Masters, func(o web.MasterInfo) bool {
+		return slices.ContainsFunc(next.quorum.Masters().Masters, func(o view.MasterInfo) bool {
 			return o.ID == m.cfg.ID && strings.Contains(o.Problem, "504h0m0s ahead")
 		})
 	})

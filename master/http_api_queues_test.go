@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	views "github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/internal/view"
 )
 
 func TestAPIQueues(t *testing.T) {
@@ -29,14 +29,14 @@ func TestAPIQueues(t *testing.T) {
 	apply("?dryRun=true", file, 200, `"action":"added"`)
 	c.expect("GET /v1/queues/etl", "", 404, "etl")
 	apply("", file, 200, `"revision":2`)
-	apply("", apiResult[views.QueueFile](c, "GET /v1/queue-file", "").File, 200, `"changed":false`)
+	apply("", apiResult[view.QueueFile](c, "GET /v1/queue-file", "").File, 200, `"changed":false`)
 	c.expect("PUT /v1/queue-file", `{"queues": [{"name": "etl", "weight": 2}, {"name": "default"}]}`, 200,
 		`"changed":false`)
 
 	c.expect("POST /v1/apps/"+app+"/move", `{"queue": "etl", "priority": -3}`, 200, "queue etl, priority -3")
 	c.expect("POST /v1/apps/"+app+"/move", `{}`, 400, "specify a queue")
 	c.expect("POST /v1/drivers/driver-1/move", `{"queue": "etl"}`, 404, "driver-1")
-	if q := apiResult[views.QueueDetail](c, "GET /v1/queues/etl", ""); q.Allocated.Cores == 0 || len(q.Holders) != 1 {
+	if q := apiResult[view.QueueDetail](c, "GET /v1/queues/etl", ""); q.Allocated.Cores == 0 || len(q.Holders) != 1 {
 		t.Errorf("queue etl: %+v", q)
 	}
 	if s, _ := m.sample(t.Context(), time.Now()); s.Queues == nil || s.Queues.Of("etl").Share == 0 {
@@ -61,7 +61,7 @@ func TestAPIQueueRoles(t *testing.T) {
 	ana.expect("POST /v1/queues/enable", "", 403, "operator")
 	ana.expect("PUT /v1/queue-file", "queues: [{name: a}]", 403, "operator")
 	ops.expect("POST /v1/queues/enable", "", 200, `"enabled":true`)
-	driver := apiResult[views.Submitted](ana, "POST /v1/drivers", apiSubmission("etl")).Driver
+	driver := apiResult[view.Submitted](ana, "POST /v1/drivers", apiSubmission("etl")).Driver
 	hold := "POST /v1/drivers/" + driver + "/hold"
 	ben.expect(hold, "", 403, "only the owner")
 	ana.expect(hold, "", 200, `"held"`)

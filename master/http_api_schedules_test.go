@@ -8,16 +8,16 @@ import (
 	"testing"
 
 	"github.com/firesteel/firesteel/fsm"
-	views "github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 
 func TestAPISchedules(t *testing.T) {
 	t.Parallel()
 	g := openGuarded(t, withSparkSecret)
-	messages := make(chan views.Message, 10)
+	messages := make(chan view.Message, 10)
 	chat := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-		var m views.Message
+		var m view.Message
 		_ = json.NewDecoder(r.Body).Decode(&m)
 		messages <- m
 	}))
@@ -51,7 +51,7 @@ func TestAPISchedules(t *testing.T) {
 	ana.expect("POST /v1/schedules", definition, 201, "created")
 	ana.expect("POST /v1/schedules", definition, 201, "unchanged")
 	ana.expect("POST /v1/schedules", strings.Replace(definition, "0 0", "1 0", 1), 409, "--replace")
-	file := apiResult[views.ScheduleFile](ana, "GET /v1/schedule-file", "").File
+	file := apiResult[view.ScheduleFile](ana, "GET /v1/schedule-file", "").File
 	ana.expect("PUT /v1/schedule-file", file, 200, "unchanged", "Content-Type", "application/yaml")
 	for _, request := range []string{"POST /v1/schedules/nightly/run?owner=ana",
 		"DELETE /v1/schedules/nightly?owner=ana", "POST /v1/schedules/nightly/pause?owner=ana",

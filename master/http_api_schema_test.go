@@ -11,7 +11,7 @@ import (
 	"github.com/firesteel/firesteel/chaos/spark"
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/testing/testtool"
-	views "github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/internal/view"
 )
 
 // schemathesisConfig directs operations to objects that exist.
@@ -49,7 +49,7 @@ func TestAPIConformsToItsDocument(t *testing.T) {
 	app := runningApp(t, m, "a log\n")
 	for _, c := range []apiCaller{{T: t, url: m.WebURL()}, {t, g.WebURL(), g.token("root", fsm.RoleAdministrator)}} {
 		pending := strings.Replace(apiSubmission("etl"), `"spark.app`, `"spark.driver.cores": "99", "spark.app`, 1)
-		driver := apiResult[views.Submitted](c, "POST /v1/drivers", pending).Driver
+		driver := apiResult[view.Submitted](c, "POST /v1/drivers", pending).Driver
 		_, document := c.call("GET /v1/openapi.json", "")
 		dir := t.TempDir()
 		for name, text := range map[string]string{

@@ -13,7 +13,7 @@ import (
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/history"
-	views "github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 
@@ -120,7 +120,7 @@ func TestAPIErrorsAreJSON(t *testing.T) {
 }
 
 type driverListPage struct {
-	Drivers       []views.Driver
+	Drivers       []view.Driver
 	NextPageToken string
 }
 
@@ -131,7 +131,7 @@ func TestAPIPagesAndFilters(t *testing.T) {
 	c := apiCaller{T: t, url: follower(t, masters).WebURL()}
 	var submitted []string
 	submit := func(name string) {
-		submitted = append(submitted, apiResult[views.Submitted](c, "POST /v1/drivers", apiSubmission(name)).Driver)
+		submitted = append(submitted, apiResult[view.Submitted](c, "POST /v1/drivers", apiSubmission(name)).Driver)
 	}
 	for i := range 5 {
 		submit(fmt.Sprint("etl-", i))
@@ -172,8 +172,8 @@ func TestAPIPagesAndFilters(t *testing.T) {
 func TestAPISubmissionsAreIdempotent(t *testing.T) {
 	t.Parallel()
 	c := apiCaller{T: t, url: openOne(t).WebURL()}
-	submit := func(header ...string) views.Submitted {
-		return apiResult[views.Submitted](c, "POST /v1/drivers", apiSubmission("etl"), header...)
+	submit := func(header ...string) view.Submitted {
+		return apiResult[view.Submitted](c, "POST /v1/drivers", apiSubmission("etl"), header...)
 	}
 	first := submit()
 	if again, other := submit("Idempotency-Key", first.Key), submit(); again != first || other.Driver == first.Driver {
@@ -197,7 +197,7 @@ func TestAPIHasTheRolesOfClusterctl(t *testing.T) {
 	ana.expect("POST /v1/workers/w1/drain", "", 403, "operator")
 	operator.expect("POST /v1/workers/w1/drain", "", 404, "w1")
 
-	id := apiResult[views.Submitted](ana, "POST /v1/drivers", apiSubmission("etl")).Driver
+	id := apiResult[view.Submitted](ana, "POST /v1/drivers", apiSubmission("etl")).Driver
 	viewer.expect("GET /v1/drivers/"+id, "", 200, `"user":"ana"`)
 	ben.expect("POST /v1/drivers/"+id+"/kill", "", 403, "owner")
 	ana.expect("POST /v1/drivers/"+id+"/kill", "", 200, "killed")

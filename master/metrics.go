@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/internal/daemon/progress"
+	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/metrics"
 	"github.com/firesteel/firesteel/raftnode"
 	"github.com/firesteel/firesteel/scheduler"
-	"github.com/firesteel/firesteel/web"
 )
 
 // newMetrics returns the metrics of this master. They are read once its ports are served.
@@ -18,10 +18,10 @@ func (m *Master) newMetrics() *metrics.Master {
 	return metrics.NewMaster(metrics.MasterDeps{
 		State: m.state, Leading: m.Leading, Ready: m.ready, Servlets: m.cfg.Spark.MetricsServlets(),
 		Raft:        func() raftnode.Stats { return m.node.Stats() },
-		Cluster:     func() web.Cluster { return m.quorum.Masters() },
+		Cluster:     func() view.Cluster { return m.quorum.Masters() },
 		Scheduling:  func() scheduler.Settings { return m.scheduling },
 		ClockSkew:   func() time.Duration { return m.quorum.Clock().Skew() },
-		Progress:    func() (*progress.Fault, uint64) { return m.progress.Fault(), m.progress.Transfers() },
+		Progress:    m.progressByCause,
 		Credentials: m.cfg.Credentials,
 	})
 }
@@ -63,4 +63,14 @@ func (m *Master) ready(ctx context.Context) error {
 	}
 	return fmt.Errorf("no leader: %s", cmp.Or(problem,
 		"an election is in progress, or a majority of masters is unreachable; see clusterctl status"))
+}
+
+// progressByCause implements metrics.MasterDeps.Progress.
+func (m *Master) progressByCause() (failing map[string]bool, transfers uint64) {
+	fault := m.progress.Fault()
+	failing = map[string]bool{}
+	for _, cause := range progress.Causes() {
+		failing[string(cause)] = fault != nil && fault.Cause == cause
+	}
+	return failing, m.progress.Transfers()
 }

@@ -6,10 +6,10 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/daemon/backup"
+	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/master/jobs"
 	"github.com/firesteel/firesteel/master/native"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/web"
 )
 
 // applications returns the service for the drivers of native applications.
@@ -45,8 +45,7 @@ func (m *Master) openJobs() component {
 		Propose:      m.limiter.Wrap(m.quorum.Propose),
 		NextDriverID: func() (fsm.IDPattern, error) { return m.driverIDs.At(time.Now()) },
 		WaitsFor: func(d *fsm.Driver) string {
-			reason, _ := web.DriverWaits(m.fsm.State(), m.scheduling, d)
-			return reason
+			return view.NewReader(m.fsm.State(), m.scheduling, time.Now()).DriverWait(d).Reason
 		},
 		Masters: m.quorum.MasterAddresses, OtherMasters: m.quorum.OtherMasters, Conn: m.pool.Conn,
 		MasterID: m.cfg.ID, Servers: m.node.Servers, Secrets: m.secrets(), Auth: m.cfg.Spark.Auth,

@@ -10,9 +10,9 @@ import (
 	"testing"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/membership"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/web"
 )
 
 // A cluster has its id from the first moment in which anybody leads it.
@@ -84,7 +84,7 @@ func TestMasterOfAnotherClusterIsNotAdded(t *testing.T) {
 	})
 	eventually(t, m2, "no master has a problem", func(*fsm.State) bool {
 		return !slices.ContainsFunc(m2.quorum.Cluster().Masters,
-			func(m web.MasterInfo) bool { return m.Problem != "" || !m.Member })
+			func(m view.MasterInfo) bool { return m.Problem != "" || !m.Member })
 	})
 }
 

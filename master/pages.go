@@ -25,7 +25,7 @@ func (m *Master) webHandler() http.Handler {
 	forms := m.admin.Forms()
 	forms.Schedules = m.schedulesServer().Forms()
 	forms.WithKey = m.replies.ForHTTP
-	other := web.Handler(view{m}, forms)
+	other := web.Handler(webMaster{m}, forms)
 	other.Handle("/proxy/", m.proxy)
 	other.Handle("/t/", m.proxy)
 	other.Handle("/v1/", httpapi.New(httpapi.Deps{Admin: m.admin, Users: m.users, Queues: admin.Queues{Server: m.admin},
@@ -38,7 +38,7 @@ func (m *Master) webHandler() http.Handler {
 		Write: func(w http.ResponseWriter, r *http.Request, status int, nav string, f layout.Frame) {
 			pages.Write(w, r, status, nav, f)
 		}}).Add(other)
-	pages = ui.New(ui.Config{MasterID: m.cfg.ID, Master: view{m}, Settings: m.cfg.Spark, Actions: forms, Other: other,
+	pages = ui.New(ui.Config{MasterID: m.cfg.ID, Master: webMaster{m}, Settings: m.cfg.Spark, Actions: forms, Other: other,
 		Logs: m.logEnd, DriverOutput: m.driverOutput, Jobs: m.jobs, Users: m.users.List, ConnectURL: m.ConnectURL,
 		LoginCommand: func() string { return m.users.LoginCommand("") }})
 	return pages

@@ -96,7 +96,7 @@ func (m *Master) openAdmin() component {
 				&clusterpb.TransferLeadershipRequest{Id: id})
 			return err
 		},
-		Cluster: view{m}.Masters, Outsiders: m.quorum.Outsiders, RefusedWorkers: m.quorum.RefusedWorkers,
+		Cluster: webMaster{m}.Masters, Outsiders: m.quorum.Outsiders, RefusedWorkers: m.quorum.RefusedWorkers,
 		Status: m.quorum.Status, Submission: m.submission, KeptLog: m.logs.Newest, Machines: examiner,
 		Drivers: m.drivers, PageSession: m.workerSession(), BackupFiles: m.backupFiles, Replies: m.replies,
 		StoredFiles: m.quorum.StoredFiles, NewSpool: m.jobs.NewSpool, RestoreFiles: m.jobs.RestoreFiles,
@@ -181,7 +181,7 @@ func (m *Master) serveHTTP(p *ports) component {
 	if encrypted.RESTRequired && rest != nil {
 		rest = httpserver.RequireTLS(rest)
 	}
-	m.serveOn(m.env.HTTP(), nil, m.httpServer(m.submissions("spark", web.RPCPortHandler(view{m}, rest))))
+	m.serveOn(m.env.HTTP(), nil, m.httpServer(m.submissions("spark", web.RPCPortHandler(webMaster{m}, rest))))
 	ui := m.httpServer(pages)
 	ui.Handler = layout.ErrorPages(httpapi.JSONErrors(ui.Handler))
 	m.serveOn(p.web, m.cfg.Credentials.ForHTTP(encrypted.Server), ui)

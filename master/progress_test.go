@@ -13,9 +13,9 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/daemon/progress"
 	"github.com/firesteel/firesteel/internal/util/delay"
+	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/raftnode"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/web"
 )
 
 type hookedMachine struct {
@@ -68,7 +68,7 @@ func TestLeaderWithoutProgressHandsOver(t *testing.T) {
 			t.Logf("launched after %s", time.Since(began))
 
 			eventually(t, next, "the status has the cause", func(*fsm.State) bool {
-				return !m.Leading() && slices.ContainsFunc(next.quorum.Masters().Masters, func(o web.MasterInfo) bool {
+				return !m.Leading() && slices.ContainsFunc(next.quorum.Masters().Masters, func(o view.MasterInfo) bool {
 					return o.ID == m.cfg.ID && strings.Contains(o.Problem, text)
 				})
 			})

@@ -17,12 +17,12 @@ import (
 	"github.com/firesteel/firesteel/fsm/fsmtest"
 	"github.com/firesteel/firesteel/internal/testing/testcluster"
 	"github.com/firesteel/firesteel/internal/util/delay"
+	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/master/quorum"
 	"github.com/firesteel/firesteel/membership"
 	"github.com/firesteel/firesteel/raftnode"
 	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/web"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 )
@@ -450,7 +450,7 @@ func TestStoppedMasterKeepsItsAddress(t *testing.T) {
 	want := local(s.open["m3"].sparkPort)
 	s.stop("m3")
 	eventually(t, s.open["m1"], "m3 is down, and has its address", func(*fsm.State) bool {
-		return slices.ContainsFunc(s.open["m1"].quorum.Cluster().Masters, func(m web.MasterInfo) bool {
+		return slices.ContainsFunc(s.open["m1"].quorum.Cluster().Masters, func(m view.MasterInfo) bool {
 			return m.ID == "m3" && !m.Alive && m.Spark == want
 		})
 	})
@@ -468,7 +468,7 @@ func TestMasterWithAnotherGossipKey(t *testing.T) {
 	s.configs["m3"] = cfg
 	s.start("m3")
 	eventually(t, s.open["m1"], "it is said why m3 has no new address for Spark", func(*fsm.State) bool {
-		return slices.ContainsFunc(s.open["m1"].quorum.Cluster().Masters, func(m web.MasterInfo) bool {
+		return slices.ContainsFunc(s.open["m1"].quorum.Cluster().Masters, func(m view.MasterInfo) bool {
 			return m.ID == "m3" && m.Healthy && m.Web == "" && strings.Contains(m.Problem, "same gossip key")
 		})
 	})

@@ -11,10 +11,10 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/history"
+	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/security/authority"
 	"github.com/firesteel/firesteel/spark/messages"
-	"github.com/firesteel/firesteel/web"
 	"google.golang.org/protobuf/proto"
 )
 
@@ -292,7 +292,7 @@ func TestLeaderWithAWrongClockNeitherStartsNorKillsARun(t *testing.T) {
 	eventually(t, m, "the run starts", func(s *fsm.State) bool { return dailyRuns(s)[0].State == fsm.RunActive })
 	ahead.Store(m.cfg.ID)
 	eventually(t, m, "the list of masters has the problem", func(*fsm.State) bool {
-		return slices.ContainsFunc(m.quorum.Masters().Masters, func(o web.MasterInfo) bool {
+		return slices.ContainsFunc(m.quorum.Masters().Masters, func(o view.MasterInfo) bool {
 			return o.ID == m.cfg.ID && strings.Contains(o.Problem, "ahead of")
 		})
 	})

@@ -8,7 +8,7 @@ import (
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/daemon/machine"
-	views "github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/spark/messages"
 )
@@ -63,7 +63,7 @@ func TestHungWorkerLosesItsExecutorAndKeepsItsDriver(t *testing.T) {
 	if !live {
 		t.Fatal("the unsupervised driver has ended")
 	}
-	shown := views.DriverOf(views.NewReader(s, m.scheduling, time.Now()).Driver(d))
+	shown := view.DriverOf(view.NewReader(s, m.scheduling, time.Now()).Driver(d))
 	if got := shown.Condition(); got != "RUNNING (unreachable)" {
 		t.Errorf("the driver is shown as %s", got)
 	}

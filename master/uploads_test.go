@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/firesteel/firesteel/fsm"
-	views "github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/internal/view"
 )
 
 func TestAPIUploadsAndSubmits(t *testing.T) {
@@ -36,7 +36,7 @@ func TestAPIUploadsAndSubmits(t *testing.T) {
 	bob.expect("POST /v1/drivers", `{"appResource": "local:/a.py", "properties": {"spark.files": "`+url+`"}}`, 400,
 		"upload the file again")
 	ana.expect("POST /v1/drivers", `{"appResource": "upload://a.py"}`, 400, "upload://SHA256/NAME")
-	id := apiResult[views.Submitted](ana, "POST /v1/drivers", submission).Driver
+	id := apiResult[view.Submitted](ana, "POST /v1/drivers", submission).Driver
 	d, _ := g.fsm.State().Driver(id)
 	if fmt.Sprint(d.Uploads) != "&{ana ["+digest+"]}" || d.Program != "my etl.py" {
 		t.Errorf("%s has the uploads %v", d.Program, d.Uploads)

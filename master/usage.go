@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	views "github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/master/telemetry"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/usage"
@@ -47,6 +47,6 @@ func (m *Master) sample(ctx context.Context, at time.Time) (usage.Sample, bool) 
 	}
 	state := m.fsm.State()
 	sample := usage.NewSample(state, m.usage.Snapshot(ctx), at)
-	sample.Queues = views.Lookup(state).QueueShares()
+	sample.Queues = view.Lookup(state).QueueShares()
 	return sample, true
 }

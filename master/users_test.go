@@ -16,7 +16,7 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/fsmtest"
 	"github.com/firesteel/firesteel/fsm/history"
-	views "github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/security/access"
 	"github.com/firesteel/firesteel/spark/auth"
@@ -288,7 +288,7 @@ func TestUsersOverHTTP(t *testing.T) {
 			t.Errorf("%s %s %s: %d %s, %v; want %d with %s", c.method, c.path, c.body, resp.StatusCode, body, err,
 				c.code, c.text)
 		}
-		var change views.UserChange
+		var change view.UserChange
 		if json.Unmarshal(body, &change) == nil && change.Login != nil {
 			g.must(g.people.Identify(t.Context(), change.Login.Token))
 		}

@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/raftnode"
-	"github.com/firesteel/firesteel/web"
 )
 
 // cluster is a state machine and the metrics of the master that has it.
@@ -31,8 +31,8 @@ func newCluster(t testing.TB) *cluster {
 	c.Master = NewMaster(MasterDeps{
 		State: c.machine.State, Leading: func() bool { return c.leading },
 		Raft: func() raftnode.Stats { return raftnode.Stats{Term: 7, LeaderID: "m1", Last: 12, Commit: 11} },
-		Cluster: func() web.Cluster {
-			return web.Cluster{Healthy: true, FailureTolerance: 1, Masters: []web.MasterInfo{
+		Cluster: func() view.Cluster {
+			return view.Cluster{Healthy: true, FailureTolerance: 1, Masters: []view.MasterInfo{
 				{
 					ID:     "m1",
 					Web:    "http://h1:8080",

@@ -10,12 +10,10 @@ import (
 
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/daemon/progress"
 	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/raftnode"
 	"github.com/firesteel/firesteel/scheduler"
 	"github.com/firesteel/firesteel/security/authority"
-	"github.com/firesteel/firesteel/web"
 	"github.com/prometheus/client_golang/prometheus"
 )
 
@@ -24,14 +22,15 @@ type MasterDeps struct {
 	State   func() *fsm.State
 	Leading func() bool // whether this master does the leader's work
 	Raft    func() raftnode.Stats
-	Cluster func() web.Cluster
+	Cluster func() view.Cluster
 	// Scheduling returns the settings that the master schedules with. nil means the defaults.
 	Scheduling func() scheduler.Settings
 	// Ready returns why this master can serve no request now. A follower is ready while it reaches a
 	// leader.
 	Ready func(ctx context.Context) error
-	// Progress returns the result of the progress check, and the transfers it has caused. May be nil.
-	Progress func() (fault *progress.Fault, transfers uint64)
+	// Progress returns whether the progress check fails for each of its causes, and the transfers that it has
+	// caused. May be nil.
+	Progress func() (failing map[string]bool, transfers uint64)
 	// ClockSkew returns how far this master's clock is ahead of the majority's. May be nil.
 	ClockSkew   func() time.Duration
 	Credentials *authority.Credentials // nil without authentication
@@ -216,10 +215,10 @@ func newRaftReadings(r *registry, d MasterDeps) *readings {
 			skew.set(out, d.ClockSkew().Seconds())
 		}
 		if d.Progress != nil {
-			fault, n := d.Progress()
+			causes, n := d.Progress()
 			transfers.set(out, float64(n))
-			for _, cause := range progress.Causes() {
-				failing.set(out, flag(fault != nil && fault.Cause == cause), string(cause))
+			for cause, fails := range causes {
+				failing.set(out, flag(fails), cause)
 			}
 		}
 		stuck.set(out, flag(r.NoProgress != ""))

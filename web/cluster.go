@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
-	"time"
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/view"
@@ -27,7 +26,7 @@ type Master interface {
 	// this master does not know.
 	LastHeartbeat(workerID string) int64
 	// Cluster is the answer to GET /v1/cluster.
-	Cluster() Cluster
+	Cluster() view.Cluster
 	// Scheduling are this master's settings for placement.
 	Scheduling() scheduler.Settings
 	// Usage is what workers and their processes really use: the same on every master, and never nil.
@@ -35,29 +34,14 @@ type Master interface {
 	Usage(ctx context.Context) *usage.Snapshot
 	// DriverReach says which workers can connect to the driver of a live application, as far as it is
 	// known when the context ends.
-	DriverReach(ctx context.Context, a *fsm.App) *DriverReach
+	DriverReach(ctx context.Context, a *fsm.App) *view.DriverReach
 	// History is a sample a minute of the last 7 days, as this master has them.
 	History() usage.History
 }
 
-// The types of GET /v1/cluster.
-type (
-	Cluster        = view.Cluster
-	MasterInfo     = view.MasterInfo
-	WorkerHealth   = view.WorkerHealth
-	SuspectInfo    = view.SuspectInfo
-	QuarantineInfo = view.QuarantineInfo
-	PauseInfo      = view.PauseInfo
-)
-
-// WorkerHealthOf returns the health of the workers in a state.
-func WorkerHealthOf(s *fsm.State, at time.Time) WorkerHealth {
-	return view.NewReader(s, scheduler.Settings{}, at).WorkerHealth()
-}
-
 // mastersLister is a Master that can return Cluster without the workers' health, which takes time and
 // space for each worker.
-type mastersLister interface{ Masters() Cluster }
+type mastersLister interface{ Masters() view.Cluster }
 
 // ClusterHandler serves GET /v1/cluster. With workers=false, which every worker asks after a failover, it
 // omits the workers' health.

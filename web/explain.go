@@ -19,7 +19,7 @@ func waitingHandler(m Master) http.Handler {
 	return consistent(m, func(w http.ResponseWriter, r *http.Request) {
 		s := m.State()
 		views := view.NewReader(s, m.Scheduling(), time.Now()).For(r.Context())
-		writeJSON(w, Waiting{Index: s.Index(), Waiting: views.Waits()})
+		writeJSON(w, view.Waiting{Index: s.Index(), Waiting: views.Waits()})
 	})
 }
 

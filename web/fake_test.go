@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/scheduler"
 	"github.com/firesteel/firesteel/usage"
 )
@@ -31,7 +32,7 @@ type fakeMaster struct {
 	index   uint64
 	usage   *usage.Snapshot
 	history usage.History
-	reach   *DriverReach
+	reach   *view.DriverReach
 	barrier func(context.Context) error // nil: passes at once
 }
 
@@ -47,13 +48,13 @@ func (f *fakeMaster) URL() string                           { return "spark://m1
 func (f *fakeMaster) LastHeartbeat(id string) int64         { return f.beats[id] }
 func (f *fakeMaster) Scheduling() scheduler.Settings        { return scheduler.DefaultSettings() }
 func (f *fakeMaster) Usage(context.Context) *usage.Snapshot { return f.usage }
-func (f *fakeMaster) DriverReach(context.Context, *fsm.App) *DriverReach {
-	return cmp.Or(f.reach, &DriverReach{NotTried: "nobody asks"})
+func (f *fakeMaster) DriverReach(context.Context, *fsm.App) *view.DriverReach {
+	return cmp.Or(f.reach, &view.DriverReach{NotTried: "nobody asks"})
 }
 func (f *fakeMaster) History() usage.History { return f.history }
-func (f *fakeMaster) Cluster() Cluster {
-	return Cluster{ClusterID: "c-1", Leader: "m1", Term: 7, GossipKey: true, Format: 1, FailureTolerance: 1, Voters: 3,
-		Masters: []MasterInfo{
+func (f *fakeMaster) Cluster() view.Cluster {
+	return view.Cluster{ClusterID: "c-1", Leader: "m1", Term: 7, GossipKey: true, Format: 1, FailureTolerance: 1, Voters: 3,
+		Masters: []view.MasterInfo{
 			{ID: "m1", Spark: "h1:7077", Web: "http://h1:8080", RPC: "h1:7078", Gossip: "h1:7946", Raft: "h1:7078",
 				Leader: true, Alive: true, Member: true, Voter: true, Healthy: true},
 			{ID: "m2", RPC: "h2:7078", Raft: "h2:7078", Member: true, Voter: true, Lag: 3,

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/scheduler"
 )
 
 func TestWorkerHealth(t *testing.T) {
@@ -27,19 +29,23 @@ func TestWorkerHealth(t *testing.T) {
 		cmds = append(cmds, fsm.Encode(c, ""))
 	}
 	m.Apply(1, 1, cmds)
-	got, err := json.Marshal(WorkerHealthOf(m.State(), at))
+	got, err := json.Marshal(workerHealth(m.State(), at))
 	want := `{"suspects":[{"id":"suspect","since":999500,"reason":"silent"}],"quarantined":[{"id":"flaps",` +
 		`"until":1004000,"flaps":2}],` +
 		`"restarting":[],"diskFull":[],"removalPause":{"since":999800,"until":1014800,"suspects":5,"workers":9}}`
 	if err != nil || string(got) != want {
 		t.Errorf("%s, %v\nwant %s", got, err, want)
 	}
-	got, err = json.Marshal(WorkerHealthOf(m.State(), at.Add(time.Minute)))
+	got, err = json.Marshal(workerHealth(m.State(), at.Add(time.Minute)))
 	if err != nil || string(got) == want {
 		t.Errorf("%s, %v", got, err)
 	}
-	if got, _ := json.Marshal(WorkerHealthOf(fsm.New(fsm.Config{}).State(),
+	if got, _ := json.Marshal(workerHealth(fsm.New(fsm.Config{}).State(),
 		at)); string(got) != `{"suspects":[],"quarantined":[],"restarting":[],"diskFull":[],"removalPause":null}` {
 		t.Errorf("%s", got)
 	}
+}
+
+func workerHealth(s *fsm.State, at time.Time) view.WorkerHealth {
+	return view.NewReader(s, scheduler.Settings{}, at).WorkerHealth()
 }

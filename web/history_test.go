@@ -11,6 +11,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/history"
+	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/scheduler"
 )
 
@@ -119,7 +120,7 @@ func TestExplainPage(t *testing.T) {
 			waiting = a.ID
 		}
 	}
-	var got Explained
+	var got view.Explained
 	get(t, h, "/v1/explain?id="+waiting, 200, &got)
 	if len(got.Explanations) != 1 || got.Explanations[0].Name != "waiting" || got.Explanations[0].Needs.Cores != 4 ||
 		len(got.Explanations[0].Nearest) == 0 {
@@ -128,9 +129,9 @@ func TestExplainPage(t *testing.T) {
 	get(t, h, "/v1/explain?id=none", 404, nil)
 
 	// What workers find out about the driver's address comes first.
-	f.reach = &DriverReach{Address: "10.0.0.9:4040", Tried: []DriverDial{{Worker: "w1", Problem: "timeout"},
+	f.reach = &view.DriverReach{Address: "10.0.0.9:4040", Tried: []view.DriverDial{{Worker: "w1", Problem: "timeout"},
 		{Worker: "w2"}, {Worker: "w3", Problem: "timeout"}}}
-	got = Explained{}
+	got = view.Explained{}
 	get(t, h, "/v1/explain?id="+waiting, 200, &got)
 	if len(got.Explanations) != 2 || got.Explanations[0].Cause != scheduler.DriverUnreachable.String() ||
 		got.Explanations[0].Reason != "the driver's address 10.0.0.9:4040 cannot be reached from workers w1 and w3: "+

@@ -9,34 +9,18 @@ import (
 	"github.com/firesteel/firesteel/scheduler"
 )
 
-// The types of GET /v1/waiting and GET /v1/explain.
-type (
-	Waiting     = view.Waiting
-	Wait        = view.Wait
-	Explained   = view.Explained
-	Explanation = view.Explanation
-	DriverReach = view.DriverReach
-	DriverDial  = view.DriverDial
-)
-
 // WaitingOf returns the pending drivers and applications under the default scheduler settings.
-func WaitingOf(s *fsm.State, at time.Time) Waiting {
-	return Waiting{Index: s.Index(), Waiting: view.NewReader(s, scheduler.DefaultSettings(), at).Waits()}
+func WaitingOf(s *fsm.State, at time.Time) view.Waiting {
+	return view.Waiting{Index: s.Index(), Waiting: view.NewReader(s, scheduler.DefaultSettings(), at).Waits()}
 }
 
 // WaitingKinds is like WaitingOf, but returns only the first of the drivers with the same needs.
-func WaitingKinds(s *fsm.State, exclude func(workerID string) bool) Waiting {
+func WaitingKinds(s *fsm.State, exclude func(workerID string) bool) view.Waiting {
 	if exclude == nil {
 		exclude = func(string) bool { return false }
 	}
 	r := view.NewReader(s, scheduler.DefaultSettings(), time.Now())
-	return Waiting{Index: s.Index(), Waiting: r.WaitKinds(exclude)}
-}
-
-// DriverWaits returns why a driver is pending, and whether no worker could ever run it.
-func DriverWaits(s *fsm.State, set scheduler.Settings, d *fsm.Driver) (reason string, nowhere bool) {
-	w := view.NewReader(s, set, time.Now()).DriverWait(d)
-	return w.Reason, w.Nowhere
+	return view.Waiting{Index: s.Index(), Waiting: r.WaitKinds(exclude)}
 }
 
 // Explainer explains why applications and drivers are pending.
@@ -44,10 +28,10 @@ type Explainer struct {
 	Settings scheduler.Settings
 	// DriverReach has workers connect to the driver of an application. It returns what is known when
 	// the context ends. If it is nil, no worker tries.
-	DriverReach func(ctx context.Context, a *fsm.App) *DriverReach
+	DriverReach func(ctx context.Context, a *fsm.App) *view.DriverReach
 }
 
 // Explain returns why an active application or driver is pending. ok is false if the ID is not found.
-func (e Explainer) Explain(ctx context.Context, s *fsm.State, id string, at time.Time) (out Explained, ok bool) {
+func (e Explainer) Explain(ctx context.Context, s *fsm.State, id string, at time.Time) (out view.Explained, ok bool) {
 	return view.NewReader(s, e.Settings, at).Explain(ctx, id, e.DriverReach)
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/view"
 )
 
 func TestWaiting(t *testing.T) {
@@ -33,12 +34,12 @@ func TestWaiting(t *testing.T) {
 	)
 	r := httptest.NewRecorder()
 	Handler(f, Actions{}).ServeHTTP(r, httptest.NewRequest("GET", "/v1/waiting", nil))
-	var got Waiting
+	var got view.Waiting
 	if err := json.Unmarshal(r.Body.Bytes(), &got); err != nil {
 		t.Fatalf("%v: %s", err, r.Body)
 	}
 	const there = "ALIVE workers run Spark 3.5.9 (Scala 2.12), Spark 4.3 (Scala 2.13)"
-	want := []Wait{
+	want := []view.Wait{
 		{Driver: "driver-0000", Name: "report", Release: "Spark 4.3 (Scala 2.13)", Cause: "TOO_LARGE", Nowhere: true,
 			Reason: "asks for 5 cores"},
 		{App: "app-0000", Name: "old", Release: "Spark 3.4 (Scala 2.12)", Cause: "NO_RELEASE", Nowhere: true,

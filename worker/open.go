@@ -172,7 +172,8 @@ func (w *Worker) openHost() error {
 		return err
 	}
 	w.isolation.Log()
-	w.storage = hoststorage.New(hoststorage.Deps{Log: w.log, Spark: spark, Env: w.cfg.Env, Homes: w.homes,
+	w.storage = hoststorage.New(hoststorage.Deps{Log: w.log, Spark: spark, Env: w.cfg.Env,
+		HasSpark: func() bool { return len(w.homes.List()) > 0 },
 		Accounts: w.isolation.Accounts, LocalDir: w.cfg.LocalStorage, DataDir: w.cfg.DataDir,
 		Cluster: w.leader.cluster, Send: w.outbox.Put, Go: w.run})
 	return nil

@@ -36,7 +36,7 @@ func TestNotebookSurvivesARollingUpgrade(t *testing.T) {
 		Clusterd: old.clusterd, Clusterctl: old.clusterctl, Source: released.Source(t, old.name)}))
 	s.Install("clusterctl", current.clusterctl)
 	scope.Must(t, os.CopyFS(filepath.Join(s.Ana.Home(), "firesteel"),
-		os.DirFS("../../cmd/clusterctl/internal/project/firesteel")))
+		os.DirFS("../../python/firesteel")))
 	s.Ana.Write("notebook.py", countingNotebook)
 	notebook, err := s.Ana.Start(client.Server, "exec python3 notebook.py")
 	scope.Must(t, err)

@@ -23,7 +23,7 @@ func TestSessionStaysOpenUntilItsClientExits(t *testing.T) {
 	ana := s.site.Ana
 	source, err := os.ReadFile("testdata/open_session.py")
 	s.must(err)
-	module := os.DirFS("../../cmd/clusterctl/internal/project/firesteel")
+	module := os.DirFS("../../python/firesteel")
 	s.must(os.CopyFS(filepath.Join(ana.Home(), "firesteel"), module))
 	ana.Write("notebook.py", string(source))
 	ana.Write("helpers.py", "def save(batch, number):\n    batch.count()\n")

@@ -10,6 +10,7 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/daemon/backup"
 	"github.com/firesteel/firesteel/internal/spec/storedfiles"
+	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/master/internal/replay"
 	"github.com/firesteel/firesteel/master/machines"
 	"github.com/firesteel/firesteel/master/submission"
@@ -17,7 +18,6 @@ import (
 	"github.com/firesteel/firesteel/scheduler"
 	"github.com/firesteel/firesteel/security/access"
 	"github.com/firesteel/firesteel/usage"
-	"github.com/firesteel/firesteel/web"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 )
@@ -56,7 +56,7 @@ type Deps struct {
 	HasLeader func() bool
 	// TransferLeadership makes another master the leader; an empty id is any one.
 	TransferLeadership func(ctx context.Context, id string) error
-	Cluster            func() web.Cluster           // as GET /v1/cluster?workers=false
+	Cluster            func() view.Cluster          // as GET /v1/cluster?workers=false
 	Outsiders          func() []*clusterpb.Outsider // masters that are not members, as the leader has them
 	Status             func(error) error            // of an error of Raft
 	// Usage returns what the workers have measured; may be nil.

@@ -9,7 +9,6 @@ import (
 	"github.com/firesteel/firesteel/fsm/history"
 	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/master/internal/workername"
-	"github.com/firesteel/firesteel/web"
 )
 
 // objectIDs replaces the hostnames and addresses of workers in a history filter with their IDs. A name
@@ -44,5 +43,5 @@ func isKnown(s *fsm.State, id string) bool {
 }
 
 func (a *Server) isMaster(id string) bool {
-	return slices.ContainsFunc(a.deps.Cluster().Masters, func(m web.MasterInfo) bool { return m.ID == id })
+	return slices.ContainsFunc(a.deps.Cluster().Masters, func(m view.MasterInfo) bool { return m.ID == id })
 }

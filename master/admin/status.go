@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/security/access"
-	"github.com/firesteel/firesteel/web"
 )
 
 // Status implements clusterpb.AdminServer. It also answers without a leader.
@@ -56,7 +56,7 @@ func (a *Server) addMasters(out *clusterpb.ClusterStatusReply) {
 		})
 	}
 	for _, o := range a.deps.Outsiders() { // those of other clusters, or with a member's id, are not in GET /v1/cluster
-		if !slices.ContainsFunc(c.Masters, func(m web.MasterInfo) bool { return m.ID == o.GetId() && !m.Member }) {
+		if !slices.ContainsFunc(c.Masters, func(m view.MasterInfo) bool { return m.ID == o.GetId() && !m.Member }) {
 			out.Masters = append(out.Masters, &clusterpb.MasterView{Id: o.GetId(), Rpc: o.GetRaftAddress(),
 				Alive: true, Problem: o.GetProblem()})
 		}

@@ -20,6 +20,7 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/fsmtest"
 	"github.com/firesteel/firesteel/internal/testing/grpctest"
+	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/master/admin"
 	"github.com/firesteel/firesteel/master/internal/httpapi"
 	"github.com/firesteel/firesteel/master/machines"
@@ -117,9 +118,11 @@ func (s *surfaces) LastHeartbeat(string) int64            { return 0 }
 func (s *surfaces) Scheduling() scheduler.Settings        { return s.settings }
 func (s *surfaces) Usage(context.Context) *usage.Snapshot { return &usage.Snapshot{} }
 func (s *surfaces) History() usage.History                { return nil }
-func (s *surfaces) Cluster() web.Cluster                  { return web.Cluster{Leader: "m1", Healthy: true} }
+func (s *surfaces) Cluster() view.Cluster                 { return view.Cluster{Leader: "m1", Healthy: true} }
 
-func (s *surfaces) DriverReach(context.Context, *fsm.App) *web.DriverReach { return &web.DriverReach{} }
+func (s *surfaces) DriverReach(context.Context, *fsm.App) *view.DriverReach {
+	return &view.DriverReach{}
+}
 
 func (s *surfaces) must(err error) {
 	s.t.Helper()

@@ -9,6 +9,7 @@ import (
 	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/firesteel/firesteel/internal/util/mailbox"
 	"github.com/firesteel/firesteel/internal/util/tasks"
+	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/scheduler"
 	"github.com/firesteel/firesteel/web"
 )
@@ -18,7 +19,7 @@ import (
 // ends, and tells the application's driver. GET /v1/waiting lists everything that waits.
 type WaitReporter struct {
 	log      *slog.Logger
-	look     func() web.Waiting // the first of the drivers that wait for the same is enough: there may be thousands
+	look     func() view.Waiting // the first of the drivers that wait for the same is enough: there may be thousands
 	tell     func(appID, text string)
 	wake     chan struct{}
 	reported map[waitingKey]string // the cause that was reported last
@@ -30,7 +31,7 @@ type waitingKey struct {
 	profile      int
 }
 
-func waitingKeyOf(w web.Wait) waitingKey {
+func waitingKeyOf(w view.Wait) waitingKey {
 	if w.Driver != "" {
 		return waitingKey{drivers: w.Release + ", " + w.Needs}
 	}
@@ -43,7 +44,7 @@ func NewWaitReporter(log *slog.Logger, state func() *fsm.State, hasSession func(
 	tell func(a *fsm.App, reason string)) *WaitReporter {
 	return &WaitReporter{
 		log: log, wake: make(chan struct{}, 1), reported: map[waitingKey]string{},
-		look: func() web.Waiting {
+		look: func() view.Waiting {
 			return web.WaitingKinds(state(), func(id string) bool { return !hasSession(id) })
 		},
 		tell: func(appID, text string) {
@@ -79,7 +80,7 @@ func (r *WaitReporter) Run(ctx context.Context) {
 }
 
 // report reports what is new.
-func (r *WaitReporter) report(now web.Waiting) {
+func (r *WaitReporter) report(now view.Waiting) {
 	still := map[waitingKey]string{}
 	for _, w := range now.Waiting {
 		if !w.Nowhere && w.Cause != driverUnreachable && w.Cause != scheduler.Deadlocked.String() {

@@ -11,9 +11,9 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/util/tasks"
+	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/scheduler"
-	"github.com/firesteel/firesteel/web"
 	"google.golang.org/grpc/status"
 )
 
@@ -53,14 +53,14 @@ func (d *Drivers) Wait() { d.tasks.Wait() }
 
 // reach is what is known of one driver.
 type reach struct {
-	last   *web.DriverReach // nil: nothing yet
-	at     time.Time        // of last
-	trying chan struct{}    // closed after the present attempt; nil without one
+	last   *view.DriverReach // nil: nothing yet
+	at     time.Time         // of last
+	trying chan struct{}     // closed after the present attempt; nil without one
 }
 
 // Reach returns which workers can connect to the driver of an application: an answer that is newer
 // than reachFor, or what is known when the context ends. The workers go on trying then.
-func (d *Drivers) Reach(ctx context.Context, a *fsm.App) *web.DriverReach {
+func (d *Drivers) Reach(ctx context.Context, a *fsm.App) *view.DriverReach {
 	d.mu.Lock()
 	r := d.known[a.ID]
 	if r == nil {
@@ -87,9 +87,9 @@ func (d *Drivers) Reach(ctx context.Context, a *fsm.App) *web.DriverReach {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if r.last == nil {
-		return &web.DriverReach{
+		return &view.DriverReach{
 			Address:  driverAddress(a),
-			Tried:    []web.DriverDial{},
+			Tried:    []view.DriverDial{},
 			NotTried: "workers are still trying",
 		}
 	}
@@ -112,7 +112,7 @@ func driverAddress(a *fsm.App) string {
 func (d *Drivers) try(a *fsm.App, r *reach) {
 	ctx, cancel := context.WithTimeout(d.ctx, reachTimeout)
 	defer cancel()
-	out := &web.DriverReach{Address: driverAddress(a), Tried: []web.DriverDial{}}
+	out := &view.DriverReach{Address: driverAddress(a), Tried: []view.DriverDial{}}
 	workers := dialers(d.deps.State(), a, time.Now().UnixMilli())
 	if len(workers) == 0 {
 		out.NotTried = "no worker is available to test it"
@@ -132,7 +132,7 @@ func (d *Drivers) try(a *fsm.App, r *reach) {
 			continue
 		}
 		for _, dialed := range reports[i].GetDialed() {
-			out.Tried = append(out.Tried, web.DriverDial{Worker: id, Problem: dialed.GetProblem()})
+			out.Tried = append(out.Tried, view.DriverDial{Worker: id, Problem: dialed.GetProblem()})
 		}
 	}
 	if len(out.Tried) > 0 {

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/web"
 )
 
 // stateWith returns a state with workers and an application at driver.example:4040.
@@ -91,9 +91,9 @@ func TestReach(t *testing.T) {
 		if r := d.Reach(hasty, a); r.NotTried == "" || len(r.Tried) != 0 {
 			t.Errorf("at first: %+v", r)
 		}
-		want := &web.DriverReach{
+		want := &view.DriverReach{
 			Address: "driver.example:4040",
-			Tried:   []web.DriverDial{{Worker: "w1", Problem: "refused"}},
+			Tried:   []view.DriverDial{{Worker: "w1", Problem: "refused"}},
 		}
 		for range 3 {
 			if r := d.Reach(t.Context(), a); !reflect.DeepEqual(r, want) {

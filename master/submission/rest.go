@@ -9,7 +9,6 @@ import (
 	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/security/access"
 	"github.com/firesteel/firesteel/spark/releases"
-	"github.com/firesteel/firesteel/web"
 	rest "github.com/firesteel/firesteel/web/submission"
 )
 
@@ -108,9 +107,9 @@ func (s *Server) note(state *fsm.State, d *fsm.Driver) string {
 	if !d.Waiting() {
 		return ""
 	}
-	reason, nowhere := web.DriverWaits(state, s.deps.Scheduling, d)
-	if !nowhere && d.HoldMS == 0 && now()-d.Submitted < noteAfter.Milliseconds() {
+	wait := view.NewReader(state, s.deps.Scheduling, time.Now()).DriverWait(d)
+	if !wait.Nowhere && d.HoldMS == 0 && now()-d.Submitted < noteAfter.Milliseconds() {
 		return ""
 	}
-	return reason
+	return wait.Reason
 }

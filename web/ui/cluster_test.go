@@ -12,6 +12,7 @@ import (
 	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/history"
+	views "github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/scheduler"
 	"github.com/firesteel/firesteel/usage"
 	"github.com/firesteel/firesteel/web"
@@ -30,10 +31,10 @@ type fakeMaster struct {
 	t       testing.TB
 	machine *fsm.Machine
 	index   uint64
-	cluster web.Cluster
+	cluster views.Cluster
 	use     *usage.Snapshot
 	history usage.History
-	reach   *web.DriverReach
+	reach   *views.DriverReach
 	connect string // the URL of the gateway
 }
 
@@ -42,13 +43,13 @@ func (f *fakeMaster) ReadBarrier(context.Context) error { return nil }
 func (f *fakeMaster) Leading() bool                     { return f.cluster.Leader == "m2" }
 func (f *fakeMaster) URL() string                       { return "spark://m2.example:7077" }
 func (f *fakeMaster) LastHeartbeat(string) int64        { return 0 }
-func (f *fakeMaster) DriverReach(context.Context, *fsm.App) *web.DriverReach {
+func (f *fakeMaster) DriverReach(context.Context, *fsm.App) *views.DriverReach {
 	if f.reach == nil {
-		return &web.DriverReach{}
+		return &views.DriverReach{}
 	}
 	return f.reach
 }
-func (f *fakeMaster) Cluster() web.Cluster                  { return f.cluster }
+func (f *fakeMaster) Cluster() views.Cluster                { return f.cluster }
 func (f *fakeMaster) Scheduling() scheduler.Settings        { return scheduler.DefaultSettings() }
 func (f *fakeMaster) Usage(context.Context) *usage.Snapshot { return f.use }
 func (f *fakeMaster) History() usage.History                { return f.history }
@@ -96,10 +97,10 @@ func (f *fakeMaster) measure() {
 func newMaster(t testing.TB) *fakeMaster {
 	t.Helper()
 	f := &fakeMaster{t: t, machine: fsm.New(fsm.Config{Fatal: func(err error) { t.Fatal(err) }})}
-	f.cluster = web.Cluster{ClusterID: "c-1", Leader: "m1", Term: 42, GossipKey: true, Format: 1, Healthy: true,
+	f.cluster = views.Cluster{ClusterID: "c-1", Leader: "m1", Term: 42, GossipKey: true, Format: 1, Healthy: true,
 		FailureTolerance: 1, Voters: 3, CommitMedianUS: 1_940, CommitP99US: 12_700}
 	for _, id := range []string{"m1", "m2", "m3"} {
-		f.cluster.Masters = append(f.cluster.Masters, web.MasterInfo{ID: id, Spark: id + ".example:7077",
+		f.cluster.Masters = append(f.cluster.Masters, views.MasterInfo{ID: id, Spark: id + ".example:7077",
 			Web: "http://" + id + ".example:8080", RPC: id + ".example:7078", Raft: id + ".example:7078",
 			Gossip: id + ".example:7946", Leader: id == "m1", Alive: true, Member: true, Voter: true, Healthy: true,
 			Version: "0.9.0", Index: 8_214_903, Started: now - 60*hour})

@@ -8,8 +8,8 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/history"
+	views "github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/security/access"
-	"github.com/firesteel/firesteel/web"
 	"github.com/firesteel/firesteel/web/layout"
 )
 
@@ -111,7 +111,7 @@ func masters(v *view) page {
 	}, dialogs(asks)...)}
 }
 
-func (v *view) memberRow(m web.MasterInfo) memberRow {
+func (v *view) memberRow(m views.MasterInfo) memberRow {
 	r := memberRow{ID: m.ID, This: m.ID == v.server.cfg.MasterID, Leader: m.Leader, Version: m.Version,
 		Problem: sentence(m.Problem), Role: "follower", Health: "healthy", Sign: "run", Address: m.RPC}
 	if u, err := url.Parse(m.Web); err == nil && u.Host != "" {

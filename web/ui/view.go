@@ -18,7 +18,6 @@ import (
 	"github.com/firesteel/firesteel/security/access"
 	"github.com/firesteel/firesteel/spark/releases"
 	"github.com/firesteel/firesteel/usage"
-	"github.com/firesteel/firesteel/web"
 	"github.com/firesteel/firesteel/web/layout"
 )
 
@@ -46,7 +45,7 @@ type part struct {
 type view struct {
 	Root    string // of links, see layout.Root
 	Now     int64  // ms since the epoch
-	Cluster web.Cluster
+	Cluster views.Cluster
 
 	server      *Server
 	state       *fsm.State

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/web"
+	views "github.com/firesteel/firesteel/internal/view"
 )
 
 // The page of an application that waits names who has what is lacking, and that workers cannot
@@ -29,7 +29,7 @@ func TestWhyAnApplicationWaits(t *testing.T) {
 		}
 	}
 	has("No executors.", "llm-corpus-dedup")
-	f.reach = &web.DriverReach{Address: "10.0.0.9:4040", Tried: []web.DriverDial{{Worker: "w1", Problem: "timeout"}}}
+	f.reach = &views.DriverReach{Address: "10.0.0.9:4040", Tried: []views.DriverDial{{Worker: "w1", Problem: "timeout"}}}
 	has("Executors cannot connect to the driver.", "10.0.0.9:4040 cannot be reached from worker w1: timeout.",
 		"Set spark.driver.host", "llm-corpus-dedup")
 }

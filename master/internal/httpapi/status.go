@@ -19,12 +19,12 @@ func (a *api) addStatus() {
 	id := text("id", "The ID of an active application or driver.")
 	id.Required = true
 
-	document[web.Cluster](a, "/v1/cluster", "getCluster", "Admin/Status", "Get the masters and the leader",
+	document[view.Cluster](a, "/v1/cluster", "getCluster", "Admin/Status", "Get the masters and the leader",
 		text("workers", "false leaves workerHealth empty, which is faster in a large cluster."))
 	document[web.Digest](a, "/v1/digest", "getDigest", "Admin/Status", "Get the digest of the state", consistency)
 	document[web.Executors](a, "/v1/executors", "listExecutors", "Admin/Status", "List all active executors",
 		consistency)
-	document[web.Waiting](a, "/v1/waiting", "listWaiting", "Admin/Status", "List everything that is pending",
+	document[view.Waiting](a, "/v1/waiting", "listWaiting", "Admin/Status", "List everything that is pending",
 		consistency)
 	document[view.Explained](a, "/v1/explain", "explain", "Admin/Explain",
 		"Explain why an application or driver is pending", id, consistency)

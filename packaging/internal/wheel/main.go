@@ -22,7 +22,7 @@ import (
 	"time"
 )
 
-const moduleDir = "cmd/clusterctl/internal/project/firesteel/"
+const moduleDir = "python/firesteel/"
 
 // platforms has the tags of each platform. The program is static, and Go requires macOS 12.
 var platforms = map[string]string{

@@ -24,7 +24,7 @@ const maxReportedEntries = 100
 func (s *Storage) Examine(ctx context.Context, r *clusterpb.ExamineMachine) *clusterpb.MachineReport {
 	dir, shared := s.Dir(), s.deps.Spark.StorageDir != ""
 	out := &clusterpb.MachineReport{}
-	if shared || len(s.deps.Homes.List()) > 0 {
+	if shared || s.deps.HasSpark() {
 		out.Storage = &clusterpb.StorageReport{Dir: validtext.Of(dir), Shared: shared, Address: s.deps.Spark.Host}
 	}
 	if shared {

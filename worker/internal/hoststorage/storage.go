@@ -19,7 +19,6 @@ import (
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/worker/account"
 	"github.com/firesteel/firesteel/worker/internal/mountcall"
-	"github.com/firesteel/firesteel/worker/launch"
 )
 
 // storageLink is the symbolic link by which a worker remembers its local storage directory.
@@ -33,7 +32,7 @@ type Deps struct {
 	Log      *slog.Logger
 	Spark    *config.Worker
 	Env      config.Env
-	Homes    *launch.SparkHomes
+	HasSpark func() bool // whether the worker has a Spark home
 	Accounts *account.Accounts
 	// LocalDir replaces the default local directory, and DataDir is the worker's. Both may be empty.
 	LocalDir, DataDir string

@@ -10,6 +10,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/firesteel/firesteel/python"
 )
 
 // sourcesDir is the directory of an archive with the editable libraries from outside of the project.
@@ -75,7 +77,7 @@ func (p *project) addLocalPackages(ctx context.Context, locked packages, files *
 			distinct = append(distinct, root)
 		}
 	}
-	own, err := p.writeInput(filepath.Join("module", "firesteel.py"), string(bytes.TrimSpace(module)))
+	own, err := p.writeInput(filepath.Join("module", "firesteel.py"), string(bytes.TrimSpace(python.Module)))
 	if err != nil {
 		return nil, err
 	}

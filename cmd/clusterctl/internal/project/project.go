@@ -28,11 +28,6 @@ import (
 	"github.com/firesteel/firesteel/internal/spec/driverspec"
 )
 
-// module is the Python module of the wheel. Each archive has it too, so that a script that imports it runs as a job.
-//
-//go:embed firesteel/__init__.py
-var module []byte
-
 // packagesDir is the directory of an archive with the local dependencies and their metadata.
 const packagesDir = ".firesteel-packages"
 

@@ -13,6 +13,7 @@ import (
 
 	"github.com/firesteel/firesteel/internal/spec/driverspec"
 	"github.com/firesteel/firesteel/internal/testing/testtool"
+	"github.com/firesteel/firesteel/python"
 )
 
 func pack(t *testing.T, dir string) (*Packed, error) {
@@ -110,7 +111,7 @@ func TestPythonVersionOfAWorkspace(t *testing.T) {
 
 // A package's directory on the path would hide the standard library behind a module such as logging.
 func TestImportRootOfAMainModule(t *testing.T) {
-	dir := write(t, t.TempDir(), map[string]string{"firesteel.py": string(module), "etl/logging.py": "",
+	dir := write(t, t.TempDir(), map[string]string{"firesteel.py": string(python.Module), "etl/logging.py": "",
 		"etl/main.py": "import firesteel\nfiresteel._clusterctl = lambda *args, **_: print(*args)\n" +
 			"firesteel._pack('.', 'out')"})
 	cmd := exec.Command(testtool.Path(t, "python3"), "-m", "etl.main")
@@ -197,7 +198,7 @@ func TestPackOfACompleteLock(t *testing.T) {
 	entries := unpack(t, archive)
 	equal(t, "entries", f.short(slices.Sorted(maps.Keys(entries))...),
 		packagesDir+"/firesteel.py jobs/ jobs/a.py numpy.py pylock.toml pyproject.toml")
-	equal(t, "has the module", entries[packagesDir+"/firesteel.py"] == "600 "+string(module), true)
+	equal(t, "has the module", entries[packagesDir+"/firesteel.py"] == "600 "+string(python.Module), true)
 	f.wantMessages("cluster: faker.", "rename them: shop/numpy.py", "import from shared.", "ignores them: key")
 	left, err := os.ReadDir(f.scratch)
 	must(t, err)
@@ -233,7 +234,7 @@ func TestSingleScriptSendsNoOtherFile(t *testing.T) {
 }
 
 func TestSessionNeverSelectsTheHomeDirectory(t *testing.T) {
-	f := newFixture(t, tree{"firesteel.py": string(module)},
+	f := newFixture(t, tree{"firesteel.py": string(python.Module)},
 		empty("requirements.txt home/requirements.txt home/app/setup.py"))
 	t.Setenv("HOME", f.at("home"))
 	found := f.run("python3", "-c", "import firesteel as f\n"+

@@ -1,4 +1,4 @@
-package project
+package python
 
 import (
 	"os"
@@ -6,15 +6,22 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/firesteel/firesteel/chaos/spark"
 	"github.com/firesteel/firesteel/internal/testing/testtool"
 )
 
 // TestSessionIsTheOneAskedFor runs the module with the real PySpark client, in several threads, in a
 // forked process and behind a proxy. The gateways and clusterctl are stand-ins, so it needs no JVM.
 func TestSessionIsTheOneAskedFor(t *testing.T) {
+	toolsDir, err := spark.CacheDir()
+	if err != nil {
+		t.Fatal(err)
+	}
 	venv := filepath.Dir(testtool.File(t, filepath.Join(toolsDir, "pyspark-client-4.3.0", ".complete")))
 	dir, err := os.Getwd()
-	must(t, err)
+	if err != nil {
+		t.Fatal(err)
+	}
 	cmd := exec.CommandContext(t.Context(), filepath.Join(venv, "bin", "python"),
 		filepath.Join(dir, "testdata", "sessions.py"))
 	cmd.Dir = t.TempDir()
