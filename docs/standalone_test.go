@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/firesteel/firesteel/chaos/spark"
+	"github.com/firesteel/firesteel/test/harness/spark"
 )
 
 // TestStandalonePage holds docs/reference/spark-compatibility.md against installed Spark releases: all of their

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/testing/bomb"
+	"github.com/firesteel/firesteel/test/testutil/bomb"
 )
 
 // FuzzResult checks that results from other masters are decoded or refused.

@@ -3,7 +3,7 @@ package fsm
 import "slices"
 
 // Job marks a driver as belonging to a detached job of "clusterctl run". The job's files are on the
-// masters' disks (package master/jobs); the state says which of them count. States share a Job, so
+// masters' disks (package master/filestore); the state says which of them count. States share a Job, so
 // it is never changed in place.
 //
 // Such a driver holds no core. The scheduler admits it only if its first task can run, see Driver.Requirements.

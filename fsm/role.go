@@ -2,7 +2,7 @@ package fsm
 
 import "fmt"
 
-// Role says what a person or a machine may do. package security/access has the table of roles and
+// Role says what a person or a machine may do. package rpc/access has the table of roles and
 // methods.
 type Role uint8
 

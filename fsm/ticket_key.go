@@ -1,7 +1,7 @@
 package fsm
 
 // SetTicketKey sets the secret by which masters sign the tickets of their proxy (package
-// web/proxy), so that each accepts the tickets of all. It is set once. Secrets of programs follow
+// master/web/proxy), so that each accepts the tickets of all. It is set once. Secrets of programs follow
 // from it, see access.Secrets.
 type SetTicketKey struct {
 	Key []byte `cbor:"1,keyasint"`

@@ -10,7 +10,7 @@ import (
 	"github.com/firesteel/firesteel/fsm/history"
 )
 
-// Token lets a person use the cluster, or a machine join it. Its text is in package security/token;
+// Token lets a person use the cluster, or a machine join it. Its text is in package rpc/token;
 // the state has only the hash.
 type Token struct {
 	ID   string `cbor:"1,keyasint"`

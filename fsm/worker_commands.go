@@ -192,7 +192,7 @@ func (t *txn) loseWorker(w *Worker, at int64, reason string, holdMS int64, retai
 //
 // Executors that are RUNNING in the state and missing from the list are LOST. Listed ones that are
 // LAUNCHING in the state become RUNNING. What runs and should not is ended by the leader
-// (master/dispatch), which has the same list.
+// (master/workers/dispatch), which has the same list.
 type WorkerReport struct {
 	ID          string             `cbor:"1,keyasint"`
 	Incarnation string             `cbor:"2,keyasint,omitempty"`

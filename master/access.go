@@ -7,14 +7,14 @@ import (
 	"fmt"
 	"net/http"
 
-	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/join"
 	"github.com/firesteel/firesteel/master/admin"
 	"github.com/firesteel/firesteel/master/certificates"
-	"github.com/firesteel/firesteel/security/access"
-	"github.com/firesteel/firesteel/security/join"
-	"github.com/firesteel/firesteel/web/login"
-	"github.com/firesteel/firesteel/web/submission"
+	"github.com/firesteel/firesteel/master/submission/rest"
+	"github.com/firesteel/firesteel/master/web/login"
+	"github.com/firesteel/firesteel/rpc/access"
 )
 
 // openGuard makes what decides who may use this master's ports.

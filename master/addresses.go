@@ -1,7 +1,7 @@
 package master
 
 import (
-	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/config"
 	"github.com/firesteel/firesteel/spark/messages"
 )
 

@@ -8,9 +8,9 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/history"
-	"github.com/firesteel/firesteel/internal/daemon/backup"
-	"github.com/firesteel/firesteel/internal/daemon/snapfile"
-	"github.com/firesteel/firesteel/internal/util/delay"
+	"github.com/firesteel/firesteel/internal/backup"
+	"github.com/firesteel/firesteel/internal/backup/snapfile"
+	"github.com/firesteel/firesteel/lib/delay"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 

@@ -3,7 +3,7 @@ package master
 import (
 	"context"
 
-	"github.com/firesteel/firesteel/master/internal/catalogs"
+	"github.com/firesteel/firesteel/master/catalogs"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 

@@ -12,13 +12,13 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/files/schedulefile"
-	"github.com/firesteel/firesteel/internal/spec/dependents"
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
-	"github.com/firesteel/firesteel/internal/spec/teamcatalog"
-	"github.com/firesteel/firesteel/master/internal/admission"
-	"github.com/firesteel/firesteel/master/internal/services"
+	"github.com/firesteel/firesteel/internal/job/dependents"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/internal/teamcatalog"
+	"github.com/firesteel/firesteel/master/connect/servers"
+	"github.com/firesteel/firesteel/master/submission/admission"
+	"github.com/firesteel/firesteel/rpc/authority"
 	pb "github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/security/authority"
 )
 
 // changeSite is a cluster on which one user has each kind of work, for TestChangesUnderWork.

@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/spec/dependents"
-	"github.com/firesteel/firesteel/internal/spec/storage"
+	"github.com/firesteel/firesteel/internal/job/dependents"
+	"github.com/firesteel/firesteel/internal/storage"
 	"github.com/firesteel/firesteel/internal/view"
 	pb "github.com/firesteel/firesteel/rpc/clusterpb"
 )

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/delay"
+	"github.com/firesteel/firesteel/lib/delay"
 )
 
 // clockCheckInterval is how often a leader checks its clock against the latest readings of the others.

@@ -14,11 +14,11 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/view"
-	"github.com/firesteel/firesteel/master/internal/clockskew"
+	"github.com/firesteel/firesteel/master/quorum/clockskew"
+	"github.com/firesteel/firesteel/rpc/access"
+	"github.com/firesteel/firesteel/rpc/authority"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/security/access"
-	"github.com/firesteel/firesteel/security/authority"
-	"github.com/firesteel/firesteel/security/token"
+	"github.com/firesteel/firesteel/rpc/token"
 )
 
 func TestMastersWithCertificatesOfAnotherDateFormAQuorum(t *testing.T) {

@@ -5,12 +5,12 @@ import (
 	"net"
 	"time"
 
-	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/daemon/progress"
-	"github.com/firesteel/firesteel/internal/util/ownlog"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/lib/ownlog"
 	"github.com/firesteel/firesteel/master/quorum"
+	"github.com/firesteel/firesteel/master/quorum/progress"
 	"github.com/firesteel/firesteel/raftnode"
-	"github.com/firesteel/firesteel/security/authority"
+	"github.com/firesteel/firesteel/rpc/authority"
 )
 
 // Config of a master process.

@@ -5,8 +5,8 @@ import (
 	"net"
 	"slices"
 
-	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/master/internal/connect"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/master/connect/gateway"
 )
 
 // ConnectGateway configures the Spark Connect gateway of a master.

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/master/internal/admission"
-	"github.com/firesteel/firesteel/master/internal/services"
+	"github.com/firesteel/firesteel/master/connect/servers"
+	"github.com/firesteel/firesteel/master/submission/admission"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/spark/javaser"
 	"github.com/firesteel/firesteel/spark/messages"
@@ -95,7 +95,7 @@ func checkDescription(t *testing.T, name string, m *Master, id string) {
 	for _, prefix := range []string{"-Dspark.master=", "spark.master="} { // the port differs in every run
 		got = bytes.ReplaceAll(got, javaString(prefix+m.URL()), javaString(prefix+"spark://m1:7077"))
 	}
-	file := "../internal/spec/driverspec/testdata/" + name + ".ser"
+	file := "../internal/job/driverspec/testdata/" + name + ".ser"
 	if *writeKept {
 		if err := os.WriteFile(file, got, 0o644); err != nil {
 			t.Fatal(err)

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/delay"
+	"github.com/firesteel/firesteel/lib/delay"
 )
 
 func TestGracefulStopCompletesAcceptedRequests(t *testing.T) {

@@ -5,10 +5,10 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/master/admin"
-	"github.com/firesteel/firesteel/master/internal/dryrun"
-	"github.com/firesteel/firesteel/master/internal/impact"
+	"github.com/firesteel/firesteel/master/quorum/dryrun"
+	"github.com/firesteel/firesteel/master/settings"
+	"github.com/firesteel/firesteel/rpc/access"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/security/access"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 )

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/testing/grpctest"
 	"github.com/firesteel/firesteel/rpc"
+	"github.com/firesteel/firesteel/test/testutil/grpctest"
 	"go.uber.org/goleak"
 	"google.golang.org/grpc"
 )

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/util/delay"
-	"github.com/firesteel/firesteel/master/health"
+	"github.com/firesteel/firesteel/lib/delay"
+	"github.com/firesteel/firesteel/master/workers/health"
 	"github.com/firesteel/firesteel/membership"
 	"github.com/firesteel/firesteel/scheduler"
 )

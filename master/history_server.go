@@ -1,6 +1,6 @@
 package master
 
-import "github.com/firesteel/firesteel/master/internal/historyserver"
+import "github.com/firesteel/firesteel/master/web/historyserver"
 
 // openHistoryServers opens what provides the Spark UI of completed applications.
 func (m *Master) openHistoryServers() component {

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/firesteel/firesteel/chaos/spark"
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/testing/testtool"
 	"github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/test/harness/spark"
+	"github.com/firesteel/firesteel/test/testutil/testtool"
 )
 
 // schemathesisConfig directs operations to objects that exist.

@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/daemon/snapfile"
-	"github.com/firesteel/firesteel/internal/util/delay"
+	"github.com/firesteel/firesteel/internal/backup/snapfile"
+	"github.com/firesteel/firesteel/lib/delay"
 	"github.com/firesteel/firesteel/master/quorum"
 	"github.com/firesteel/firesteel/raftnode"
 )

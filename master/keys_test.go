@@ -9,10 +9,10 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/history"
+	"github.com/firesteel/firesteel/internal/join"
+	"github.com/firesteel/firesteel/rpc/authority"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/security/authority"
-	"github.com/firesteel/firesteel/security/join"
-	"github.com/firesteel/firesteel/security/token"
+	"github.com/firesteel/firesteel/rpc/token"
 )
 
 func (g *guarded) must(_ any, err error) {

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/util/tasks"
+	"github.com/firesteel/firesteel/lib/goroutines"
 	"github.com/firesteel/firesteel/scheduler"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/config"
 	"github.com/firesteel/firesteel/task/cluster"
 	"google.golang.org/grpc"
 )

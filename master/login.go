@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/web/login"
+	"github.com/firesteel/firesteel/master/web/login"
 )
 
 // addLogin serves the login to the pages, on a cluster with authentication.

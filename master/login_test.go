@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/firesteel/firesteel/chaos/browser"
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/test/harness/browser"
 )
 
 // A person who opens a page logs in by a token, and may then do what the token's role may.

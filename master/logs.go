@@ -5,8 +5,8 @@ import (
 	"context"
 	"path/filepath"
 
-	"github.com/firesteel/firesteel/internal/util/diskspace"
-	"github.com/firesteel/firesteel/master/logstore"
+	"github.com/firesteel/firesteel/lib/diskspace"
+	"github.com/firesteel/firesteel/master/logs/logstore"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 

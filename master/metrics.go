@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/daemon/progress"
+	"github.com/firesteel/firesteel/internal/metrics"
 	"github.com/firesteel/firesteel/internal/view"
-	"github.com/firesteel/firesteel/metrics"
+	"github.com/firesteel/firesteel/master/quorum/progress"
 	"github.com/firesteel/firesteel/raftnode"
 	"github.com/firesteel/firesteel/scheduler"
 )

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/delay"
+	"github.com/firesteel/firesteel/lib/delay"
 )
 
 func get(t *testing.T, m *Master, path string) (status int, body string) {

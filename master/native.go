@@ -5,10 +5,10 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/daemon/backup"
+	"github.com/firesteel/firesteel/internal/backup"
 	"github.com/firesteel/firesteel/internal/view"
-	"github.com/firesteel/firesteel/master/jobs"
-	"github.com/firesteel/firesteel/master/native"
+	"github.com/firesteel/firesteel/master/filestore"
+	"github.com/firesteel/firesteel/master/tasks"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 

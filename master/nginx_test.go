@@ -16,10 +16,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/firesteel/firesteel/chaos/browser"
-	"github.com/firesteel/firesteel/chaos/client"
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/testing/testtool"
+	"github.com/firesteel/firesteel/test/harness/browser"
+	"github.com/firesteel/firesteel/test/harness/client"
+	"github.com/firesteel/firesteel/test/testutil/testtool"
 )
 
 // startNginx runs the example of docs/user-guide/web.md, changed by edits (old, new, ...), in front of a master, and
@@ -28,7 +28,7 @@ func startNginx(g *guarded, edits ...string) *http.Client {
 	g.Helper()
 	page, err := os.ReadFile("../docs/user-guide/web.md")
 	g.must(nil, err)
-	pem, err := filepath.Abs("../config/testdata/tls.pem")
+	pem, err := filepath.Abs("../internal/config/testdata/tls.pem")
 	g.must(nil, err)
 	dir, err := os.MkdirTemp("", "nginx") // the path of a socket must be short
 	g.must(nil, err)

@@ -9,13 +9,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/firesteel/firesteel/chaos/proc"
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/fsmtest"
-	"github.com/firesteel/firesteel/internal/daemon/progress"
-	"github.com/firesteel/firesteel/internal/testing/testcluster"
-	"github.com/firesteel/firesteel/internal/util/delay"
+	"github.com/firesteel/firesteel/lib/delay"
+	"github.com/firesteel/firesteel/master/quorum/progress"
 	"github.com/firesteel/firesteel/raftnode"
+	"github.com/firesteel/firesteel/test/harness/proc"
+	"github.com/firesteel/firesteel/test/harness/testcluster"
 )
 
 func testConfig(t *testing.T, id, dir string) Config {

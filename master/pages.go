@@ -6,14 +6,14 @@ import (
 	"net/http"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/web/layout"
 	"github.com/firesteel/firesteel/master/admin"
-	"github.com/firesteel/firesteel/master/internal/httpapi"
 	"github.com/firesteel/firesteel/master/logs"
+	"github.com/firesteel/firesteel/master/web"
+	"github.com/firesteel/firesteel/master/web/httpapi"
+	"github.com/firesteel/firesteel/master/web/proxy"
+	"github.com/firesteel/firesteel/master/web/ui"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/web"
-	"github.com/firesteel/firesteel/web/layout"
-	"github.com/firesteel/firesteel/web/proxy"
-	"github.com/firesteel/firesteel/web/ui"
 )
 
 // webHandler serves the web UI port: the master's own pages, and through it those of applications

@@ -8,11 +8,11 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/daemon/pools"
 	"github.com/firesteel/firesteel/master/admin"
+	"github.com/firesteel/firesteel/master/pools"
+	"github.com/firesteel/firesteel/rpc/authority"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/security/authority"
-	"github.com/firesteel/firesteel/security/token"
+	"github.com/firesteel/firesteel/rpc/token"
 )
 
 // joinTokenTTL limits how long an instance may wait in its provider's queue.

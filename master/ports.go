@@ -8,9 +8,9 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/util/limits"
-	"github.com/firesteel/firesteel/internal/util/resolve"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/lib/limits"
+	"github.com/firesteel/firesteel/lib/resolve"
 	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )

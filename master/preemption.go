@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/master/internal/preempt"
+	"github.com/firesteel/firesteel/master/queues/preempt"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/scheduler"
 )

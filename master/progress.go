@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/daemon/progress"
-	"github.com/firesteel/firesteel/master/reachability"
+	"github.com/firesteel/firesteel/master/quorum/progress"
+	"github.com/firesteel/firesteel/master/workers/reachability"
 	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/grpc/codes"

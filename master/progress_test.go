@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/daemon/progress"
-	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/lib/delay"
+	"github.com/firesteel/firesteel/master/quorum/progress"
 	"github.com/firesteel/firesteel/raftnode"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )

@@ -15,14 +15,14 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/fsmtest"
-	"github.com/firesteel/firesteel/internal/testing/testcluster"
-	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/lib/delay"
 	"github.com/firesteel/firesteel/master/quorum"
 	"github.com/firesteel/firesteel/membership"
 	"github.com/firesteel/firesteel/raftnode"
 	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"github.com/firesteel/firesteel/test/harness/testcluster"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 )

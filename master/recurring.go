@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/master/admin"
-	"github.com/firesteel/firesteel/master/internal/schedules"
+	"github.com/firesteel/firesteel/master/schedules"
 )
 
 // clockWait bounds how long overdue runs wait for the clocks of the other masters.

@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/daemon/snapfile"
+	"github.com/firesteel/firesteel/internal/backup/snapfile"
 	"github.com/firesteel/firesteel/rpc"
 	pb "github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/protobuf/proto"

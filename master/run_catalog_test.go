@@ -4,8 +4,8 @@ import (
 	"testing"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/master/internal/admission"
-	"github.com/firesteel/firesteel/master/internal/services"
+	"github.com/firesteel/firesteel/master/connect/servers"
+	"github.com/firesteel/firesteel/master/submission/admission"
 )
 
 func TestSessionsOfARunKeepTheCatalogOfItsAdmission(t *testing.T) {

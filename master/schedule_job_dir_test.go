@@ -5,9 +5,9 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/history"
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
-	"github.com/firesteel/firesteel/internal/testing/testtool/scope"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
 	pb "github.com/firesteel/firesteel/rpc/clusterpb"
+	"github.com/firesteel/firesteel/test/testutil/testtool/scope"
 )
 
 // The principal selects the storage directory, and thus the lasting directory of a schedule's runs.

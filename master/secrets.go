@@ -1,6 +1,6 @@
 package master
 
-import "github.com/firesteel/firesteel/master/internal/secrets"
+import "github.com/firesteel/firesteel/master/secrets"
 
 // secretsServer returns the service that stores the secrets of users and groups.
 func (m *Master) secretsServer() *secrets.Server {

@@ -3,7 +3,7 @@ package master
 import (
 	"context"
 
-	"github.com/firesteel/firesteel/master/internal/services"
+	"github.com/firesteel/firesteel/master/connect/servers"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 

@@ -14,16 +14,16 @@ import (
 	"testing"
 	"time"
 
-	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/config"
 	"github.com/firesteel/firesteel/master/peers"
+	"github.com/firesteel/firesteel/master/submission/rest"
+	"github.com/firesteel/firesteel/master/submission/rest/contract"
 	"github.com/firesteel/firesteel/spark/javaser"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/spark/releases"
 	"github.com/firesteel/firesteel/spark/rpcenv"
 	"github.com/firesteel/firesteel/spark/wire"
-	"github.com/firesteel/firesteel/web/submission"
-	"github.com/firesteel/firesteel/web/submission/contract"
 )
 
 // restClient speaks REST to a master.

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/testing/bomb"
-	"github.com/firesteel/firesteel/internal/util/tasks"
+	"github.com/firesteel/firesteel/lib/goroutines"
+	"github.com/firesteel/firesteel/master/web"
 	"github.com/firesteel/firesteel/scheduler"
-	"github.com/firesteel/firesteel/web"
+	"github.com/firesteel/firesteel/test/testutil/bomb"
 )
 
 // TestSchedulerSurvivesOneRecord: the scheduler panics over an application. The leader goes on,

@@ -11,16 +11,16 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/security/authority"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/rpc/authority"
 	"github.com/firesteel/firesteel/spark/keystore"
 )
 
 // openEncrypted returns a master whose pages have TLS, and a client that trusts it.
 func openEncrypted(t *testing.T, restRequired bool, change ...func(*Config)) (*guarded, *http.Client) {
 	t.Helper()
-	const file = "../config/testdata/tls.pem"
+	const file = "../internal/config/testdata/tls.pem"
 	store, err := keystore.Open(keystore.Files{PrivateKey: file, CertChain: file})
 	if err != nil {
 		t.Fatal(err)

@@ -6,11 +6,11 @@ import (
 	"path/filepath"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/daemon/backup"
-	"github.com/firesteel/firesteel/internal/daemon/snapfile"
-	"github.com/firesteel/firesteel/internal/util/atomicfile"
-	"github.com/firesteel/firesteel/master/internal/pinning"
-	"github.com/firesteel/firesteel/master/internal/replay"
+	"github.com/firesteel/firesteel/internal/backup"
+	"github.com/firesteel/firesteel/internal/backup/snapfile"
+	"github.com/firesteel/firesteel/lib/atomicfile"
+	"github.com/firesteel/firesteel/master/quorum/replay"
+	"github.com/firesteel/firesteel/master/settings/pinning"
 	"github.com/firesteel/firesteel/master/users"
 )
 

@@ -4,10 +4,10 @@ import (
 	"context"
 	"time"
 
+	"github.com/firesteel/firesteel/internal/utilization"
 	"github.com/firesteel/firesteel/internal/view"
-	"github.com/firesteel/firesteel/master/telemetry"
+	"github.com/firesteel/firesteel/master/workers/telemetry"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/usage"
 )
 
 // usageTable returns what workers have measured, or nil while this master does not lead.

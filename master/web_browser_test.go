@@ -12,12 +12,12 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"github.com/firesteel/firesteel/chaos/browser"
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/rpc/access"
+	"github.com/firesteel/firesteel/rpc/authority"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/security/access"
-	"github.com/firesteel/firesteel/security/authority"
 	"github.com/firesteel/firesteel/task/cluster"
+	"github.com/firesteel/firesteel/test/harness/browser"
 )
 
 // webSite is a secured cluster of three masters, and the browser of the submitter ana.

@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/security/authority"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/rpc/authority"
 )
 
 // useClusterCertificate applies config.PagesTLS.FromClusterCA. Without a CA, there is no login to protect.

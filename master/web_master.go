@@ -4,10 +4,10 @@ import (
 	"context"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/utilization"
 	"github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/master/web"
 	"github.com/firesteel/firesteel/scheduler"
-	"github.com/firesteel/firesteel/usage"
-	"github.com/firesteel/firesteel/web"
 )
 
 // webMaster is this master as its pages show it.

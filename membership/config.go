@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/resolve"
+	"github.com/firesteel/firesteel/lib/resolve"
 	"github.com/hashicorp/memberlist"
 )
 

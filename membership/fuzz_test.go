@@ -5,7 +5,7 @@ import (
 	"encoding/binary"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/testing/bomb"
+	"github.com/firesteel/firesteel/test/testutil/bomb"
 )
 
 // FuzzParseKey: a key file is a key or refused.

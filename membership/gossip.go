@@ -16,10 +16,10 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/delay"
-	"github.com/firesteel/firesteel/internal/util/mailbox"
-	"github.com/firesteel/firesteel/internal/util/resolve"
-	"github.com/firesteel/firesteel/internal/util/transient"
+	"github.com/firesteel/firesteel/lib/delay"
+	"github.com/firesteel/firesteel/lib/mailbox"
+	"github.com/firesteel/firesteel/lib/resolve"
+	"github.com/firesteel/firesteel/lib/transient"
 	"github.com/hashicorp/memberlist"
 )
 

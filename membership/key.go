@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/firesteel/firesteel/internal/util/textfile"
+	"github.com/firesteel/firesteel/lib/textfile"
 )
 
 // KeySize is the length of a gossip key in bytes (AES-256).

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/atomicfile"
+	"github.com/firesteel/firesteel/lib/atomicfile"
 )
 
 const (

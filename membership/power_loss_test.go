@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/testing/powerloss"
-	"github.com/firesteel/firesteel/internal/testing/testtool/scope"
+	"github.com/firesteel/firesteel/test/harness/powerloss"
+	"github.com/firesteel/firesteel/test/testutil/testtool/scope"
 )
 
 func TestLoopbackKeySurvivesPowerLoss(t *testing.T) {

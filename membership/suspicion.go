@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"net"
 
-	"github.com/firesteel/firesteel/internal/util/mailbox"
+	"github.com/firesteel/firesteel/lib/mailbox"
 	"github.com/fxamacker/cbor/v2"
 	"github.com/hashicorp/memberlist"
 )

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/firesteel/firesteel/internal/util/mailbox"
+	"github.com/firesteel/firesteel/lib/mailbox"
 	"github.com/hashicorp/memberlist"
 )
 

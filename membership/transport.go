@@ -6,7 +6,7 @@ import (
 	"net"
 	"strings"
 
-	"github.com/firesteel/firesteel/internal/util/limits"
+	"github.com/firesteel/firesteel/lib/limits"
 	"github.com/hashicorp/memberlist"
 )
 

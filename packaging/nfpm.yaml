@@ -70,8 +70,8 @@ contents:
   - {src: ../docs/reference/settings.md, dst: /usr/share/doc/firesteel/reference/settings.md, type: symlink}
   # The initial-defaults.conf of earlier releases names this one.
   - {src: ../docs/operations/security.md, dst: /usr/share/doc/firesteel/operations/security.md, type: symlink}
-  - {src: monitoring/*.yml, dst: /usr/share/doc/firesteel/monitoring/, file_info: {mode: 0644}}
-  - {src: monitoring/dashboard.json, dst: /usr/share/doc/firesteel/monitoring/dashboard.json, file_info: {mode: 0644}}
+  - {src: packaging/monitoring/*.yml, dst: /usr/share/doc/firesteel/monitoring/, file_info: {mode: 0644}}
+  - {src: packaging/monitoring/dashboard.json, dst: /usr/share/doc/firesteel/monitoring/dashboard.json, file_info: {mode: 0644}}
   # rpm removes only the directories that a package lists.
   - {dst: /etc/firesteel, type: dir, packager: rpm, file_info: {mode: 0755}}
   - {dst: /etc/needrestart, type: dir, packager: rpm, file_info: {mode: 0755}}

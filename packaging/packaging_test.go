@@ -16,9 +16,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/firesteel/firesteel/chaos/spark"
-	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/testing/testtool"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/test/harness/spark"
+	"github.com/firesteel/firesteel/test/testutil/testtool"
 )
 
 // root is a directory with as much of a Debian as dpkg and systemd-analyze look at.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/testing/testtool"
+	"github.com/firesteel/firesteel/test/testutil/testtool"
 )
 
 // publishable makes a tagged repository with the release 1.2.3-rc.1. Its gh prints the request

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/testing/testtool"
+	"github.com/firesteel/firesteel/test/testutil/testtool"
 )
 
 // rpmRoot fills the directory $1 with the programs that the package requires for its scripts, since

@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/mailbox"
+	"github.com/firesteel/firesteel/lib/mailbox"
 	"github.com/hashicorp/raft"
 )
 

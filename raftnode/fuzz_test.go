@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/testing/bomb"
+	"github.com/firesteel/firesteel/test/testutil/bomb"
 )
 
 // FuzzRestore: whatever a snapshot holds, it is restored as a whole or refused with the state as it

@@ -10,7 +10,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/firesteel/firesteel/internal/util/atomicfile"
+	"github.com/firesteel/firesteel/lib/atomicfile"
 	"github.com/firesteel/firesteel/raftnode/storage"
 )
 

@@ -7,7 +7,7 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/delay"
+	"github.com/firesteel/firesteel/lib/delay"
 	"github.com/hashicorp/raft"
 )
 

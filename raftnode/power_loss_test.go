@@ -6,8 +6,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/testing/powerloss"
-	"github.com/firesteel/firesteel/internal/testing/testtool/scope"
+	"github.com/firesteel/firesteel/test/harness/powerloss"
+	"github.com/firesteel/firesteel/test/testutil/testtool/scope"
 	"github.com/hashicorp/raft"
 )
 

@@ -15,7 +15,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/delay"
+	"github.com/firesteel/firesteel/lib/delay"
 	"github.com/firesteel/firesteel/raftnode/storage"
 	"github.com/hashicorp/raft"
 )

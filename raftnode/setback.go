@@ -15,8 +15,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/atomicfile"
-	"github.com/firesteel/firesteel/internal/util/delay"
+	"github.com/firesteel/firesteel/lib/atomicfile"
+	"github.com/firesteel/firesteel/lib/delay"
 	"github.com/hashicorp/raft"
 )
 

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/delay"
+	"github.com/firesteel/firesteel/lib/delay"
 )
 
 // A leader whose disk stalls falls silent, so that the others elect a leader that can write. If their

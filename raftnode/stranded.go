@@ -20,7 +20,7 @@ const strandedTimeouts = 3
 // sender as its leader nevertheless. If that leader falls silent before the candidacy has ended,
 // raft never clears it, since only followers do: the candidate refuses every request for its vote,
 // because it "has a leader", and if it lacks entries, no node can be elected without that leader
-// (found in virtual time, chaos/virtual, seed 78).
+// (found in virtual time, test/chaos/virtual, seed 78).
 type strandedCandidate struct {
 	leader string
 	checks int

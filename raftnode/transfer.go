@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/delay"
+	"github.com/firesteel/firesteel/lib/delay"
 	"github.com/hashicorp/raft"
 )
 

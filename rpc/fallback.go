@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/resolve"
+	"github.com/firesteel/firesteel/lib/resolve"
 )
 
 // DialFirst connects to the first of one or more addresses that accepts, and returns that address.

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/spec/callheader"
-	"github.com/firesteel/firesteel/security/access"
-	"github.com/firesteel/firesteel/security/authority"
+	"github.com/firesteel/firesteel/rpc/access"
+	"github.com/firesteel/firesteel/rpc/authority"
+	"github.com/firesteel/firesteel/rpc/callheader"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"

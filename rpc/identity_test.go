@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/firesteel/firesteel/security/authority"
+	"github.com/firesteel/firesteel/rpc/authority"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 )

@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"syscall"
 
-	"github.com/firesteel/firesteel/internal/util/hostport"
-	"github.com/firesteel/firesteel/internal/util/resolve"
+	"github.com/firesteel/firesteel/lib/hostport"
+	"github.com/firesteel/firesteel/lib/resolve"
 )
 
 // ErrPortInUse means that a port and all that were tried after it are in use.

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"sync"
 
-	"github.com/firesteel/firesteel/internal/util/hostport"
+	"github.com/firesteel/firesteel/lib/hostport"
 )
 
 // ListenHere is Listen for a port that must also be reachable as localhost: unless host is a

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/limits"
+	"github.com/firesteel/firesteel/lib/limits"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"

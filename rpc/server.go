@@ -8,10 +8,10 @@ import (
 	"net"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/limits"
-	"github.com/firesteel/firesteel/internal/util/tasks"
+	"github.com/firesteel/firesteel/lib/goroutines"
+	"github.com/firesteel/firesteel/lib/limits"
+	"github.com/firesteel/firesteel/rpc/access"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/security/access"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/keepalive"
 )

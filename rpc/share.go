@@ -4,8 +4,8 @@ import (
 	"net"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/portshare"
-	"github.com/firesteel/firesteel/security/authority"
+	"github.com/firesteel/firesteel/lib/portshare"
+	"github.com/firesteel/firesteel/rpc/authority"
 )
 
 const (

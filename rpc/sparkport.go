@@ -5,7 +5,7 @@ import (
 	"net"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/portshare"
+	"github.com/firesteel/firesteel/lib/portshare"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/util/units"
+	"github.com/firesteel/firesteel/lib/units"
 )
 
 // Deadlock is running drivers that leave no capacity for the executors that they are waiting for.

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/spec/startretry"
+	"github.com/firesteel/firesteel/fsm/startretry"
 )
 
 // awaitsRetry reports whether it is too early for the next attempt to start a driver. After a step of the clock, it

@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/testing/bomb"
 	"github.com/firesteel/firesteel/scheduler"
+	"github.com/firesteel/firesteel/test/testutil/bomb"
 )
 
 func TestExecutorsAreSpreadOrConsolidatedWithQueues(t *testing.T) {

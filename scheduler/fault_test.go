@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/testing/bomb"
 	"github.com/firesteel/firesteel/scheduler"
+	"github.com/firesteel/firesteel/test/testutil/bomb"
 )
 
 // A record over which a pass panics is reported and skipped, and everything else is placed.

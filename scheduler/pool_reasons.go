@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/util/units"
+	"github.com/firesteel/firesteel/lib/units"
 )
 
 // withPools adds to the reason why a request gets no worker what the pools do about it.

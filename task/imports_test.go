@@ -15,7 +15,7 @@ func TestImports(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	forbidden := regexp.MustCompile(`^(spark|scheduler|config|master|worker|web|raftnode|internal/spec/convert)(/|$)`)
+	forbidden := regexp.MustCompile(`^(spark|scheduler|master|worker|raftnode|internal/(config|convert|web))(/|$)`)
 	allowed := regexp.MustCompile(`^(google.golang.org/(grpc|protobuf|genproto)|golang.org/x/(net|sys|text)/|` +
 		`github.com/(fxamacker/cbor|x448/float16|hashicorp/(go-immutable-radix|golang-lru)))`)
 	if !strings.Contains(string(out), "/internal/client\n") {

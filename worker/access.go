@@ -8,10 +8,10 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/firesteel/firesteel/internal/daemon/httpserver"
 	"github.com/firesteel/firesteel/internal/jvm/uifilter"
+	"github.com/firesteel/firesteel/internal/web/httpserver"
+	"github.com/firesteel/firesteel/rpc/access"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/security/access"
 	"github.com/firesteel/firesteel/worker/ui"
 )
 

@@ -7,13 +7,13 @@ import (
 	"os"
 	"time"
 
-	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/lib/validtext"
 	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/worker/internal/supervisor"
-	"github.com/firesteel/firesteel/worker/internal/validtext"
+	"github.com/firesteel/firesteel/worker/disk/logs"
 	"github.com/firesteel/firesteel/worker/launch"
-	"github.com/firesteel/firesteel/worker/logs"
+	"github.com/firesteel/firesteel/worker/process/supervisor"
 	"golang.org/x/sys/unix"
 )
 

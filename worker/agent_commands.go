@@ -5,12 +5,12 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/lib/validtext"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/spark/javaser"
 	"github.com/firesteel/firesteel/spark/messages"
-	"github.com/firesteel/firesteel/worker/internal/supervisor"
-	"github.com/firesteel/firesteel/worker/internal/validtext"
 	"github.com/firesteel/firesteel/worker/launch"
+	"github.com/firesteel/firesteel/worker/process/supervisor"
 	"google.golang.org/protobuf/proto"
 )
 

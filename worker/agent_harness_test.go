@@ -14,15 +14,15 @@ import (
 	"testing"
 	"time"
 
-	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/util/procstat"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/lib/procstat"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/spark/javaser"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/spark/releases"
-	"github.com/firesteel/firesteel/worker/internal/supervisor"
-	"github.com/firesteel/firesteel/worker/internal/workertest"
 	"github.com/firesteel/firesteel/worker/process"
+	"github.com/firesteel/firesteel/worker/process/supervisor"
+	"github.com/firesteel/firesteel/worker/workertest"
 	"golang.org/x/sys/unix"
 )
 

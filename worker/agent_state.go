@@ -8,8 +8,8 @@ import (
 	"reflect"
 	"time"
 
-	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/util/resolve"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/lib/resolve"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/protobuf/proto"
 )

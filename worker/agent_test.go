@@ -18,13 +18,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/util/procstat"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/lib/procstat"
 	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/worker/internal/usertmp"
-	"github.com/firesteel/firesteel/worker/internal/workertest"
-	"github.com/firesteel/firesteel/worker/memlimit"
+	"github.com/firesteel/firesteel/worker/sandbox/cgroups"
+	"github.com/firesteel/firesteel/worker/sandbox/usertmp"
+	"github.com/firesteel/firesteel/worker/workertest"
 )
 
 const (

@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/worker/internal/workertest"
-	"github.com/firesteel/firesteel/worker/memlimit"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/worker/sandbox/cgroups"
+	"github.com/firesteel/firesteel/worker/workertest"
 )
 
 func TestAdoptedExecutorKeepsItsCeiling(t *testing.T) {

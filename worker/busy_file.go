@@ -6,7 +6,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/delay"
+	"github.com/firesteel/firesteel/lib/delay"
 )
 
 // busyInterval is the time between updates of Config.BusyFile.

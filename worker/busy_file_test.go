@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/delay"
+	"github.com/firesteel/firesteel/lib/delay"
 )
 
 // The preStop hook of a pod must wait for running work, and for a drain that the leader has not granted yet.

@@ -10,10 +10,10 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/util/cgroup"
-	"github.com/firesteel/firesteel/internal/util/procstat"
-	"github.com/firesteel/firesteel/worker/internal/workertest"
-	"github.com/firesteel/firesteel/worker/memlimit"
+	"github.com/firesteel/firesteel/lib/cgroup"
+	"github.com/firesteel/firesteel/lib/procstat"
+	"github.com/firesteel/firesteel/worker/sandbox/cgroups"
+	"github.com/firesteel/firesteel/worker/workertest"
 )
 
 // cgroupOf returns the directory of a process's group with a controller.

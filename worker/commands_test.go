@@ -4,13 +4,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/lease"
-	"github.com/firesteel/firesteel/metrics"
+	"github.com/firesteel/firesteel/internal/job/lease"
+	"github.com/firesteel/firesteel/internal/metrics"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/spark/messages"
-	"github.com/firesteel/firesteel/worker/internal/workertest"
 	"github.com/firesteel/firesteel/worker/launch"
-	"github.com/firesteel/firesteel/worker/session"
+	"github.com/firesteel/firesteel/worker/uplink/session"
+	"github.com/firesteel/firesteel/worker/workertest"
 )
 
 // A launch command that a stopped worker reads after its lease has expired must not start a

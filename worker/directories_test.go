@@ -8,11 +8,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/spec/storage"
-	"github.com/firesteel/firesteel/worker/internal/hoststorage"
-	"github.com/firesteel/firesteel/worker/internal/mountcall"
-	"github.com/firesteel/firesteel/worker/internal/workertest"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/storage"
+	"github.com/firesteel/firesteel/worker/sandbox/mountcall"
+	"github.com/firesteel/firesteel/worker/storage/hoststorage"
+	"github.com/firesteel/firesteel/worker/workertest"
 )
 
 func TestLocalDirectoryOfTheRunAsAccount(t *testing.T) {

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/lib/validtext"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/worker/internal/diskguard"
-	"github.com/firesteel/firesteel/worker/internal/validtext"
+	"github.com/firesteel/firesteel/worker/disk/diskguard"
 )
 
 func (w *Worker) openDiskGuard() {

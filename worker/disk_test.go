@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/worker/internal/diskguard"
+	"github.com/firesteel/firesteel/worker/disk/diskguard"
 )
 
 func TestExecutorBeyondItsDiskLimitIsKilled(t *testing.T) {

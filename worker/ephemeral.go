@@ -4,7 +4,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/delay"
+	"github.com/firesteel/firesteel/lib/delay"
 )
 
 // ErrNoLeader is returned by Serve after Config.ExitWithoutLeader.

@@ -3,11 +3,11 @@ package worker
 import (
 	"path/filepath"
 
+	"github.com/firesteel/firesteel/lib/validtext"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/worker/internal/exitstore"
-	"github.com/firesteel/firesteel/worker/internal/validtext"
+	"github.com/firesteel/firesteel/worker/disk/workdir"
 	"github.com/firesteel/firesteel/worker/launch"
-	"github.com/firesteel/firesteel/worker/workdir"
+	"github.com/firesteel/firesteel/worker/uplink/exitstore"
 )
 
 // openExits reads what earlier worker processes could not report.

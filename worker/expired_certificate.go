@@ -8,11 +8,11 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/firesteel/firesteel/internal/join"
 	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/security/join"
-	"github.com/firesteel/firesteel/security/token"
-	"github.com/firesteel/firesteel/worker/discovery"
+	"github.com/firesteel/firesteel/rpc/token"
+	"github.com/firesteel/firesteel/worker/uplink/discovery"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 )

@@ -1,9 +1,9 @@
 package worker
 
 import (
+	"github.com/firesteel/firesteel/internal/join"
 	"github.com/firesteel/firesteel/membership"
-	"github.com/firesteel/firesteel/security/join"
-	"github.com/firesteel/firesteel/worker/discovery"
+	"github.com/firesteel/firesteel/worker/uplink/discovery"
 )
 
 // joinGossip makes this worker a member of the cluster's gossip, so that the masters notice its

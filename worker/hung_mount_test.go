@@ -7,10 +7,10 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/spec/storage"
-	"github.com/firesteel/firesteel/internal/util/procstat"
+	"github.com/firesteel/firesteel/internal/storage"
+	"github.com/firesteel/firesteel/lib/procstat"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/worker/internal/workertest"
+	"github.com/firesteel/firesteel/worker/workertest"
 )
 
 func TestAgentThatIsBlockedInAHungMountIsReplaced(t *testing.T) {

@@ -3,9 +3,9 @@ package worker
 import (
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/spark/releases"
-	"github.com/firesteel/firesteel/worker/internal/supervisor"
+	"github.com/firesteel/firesteel/worker/fetch/programs"
 	"github.com/firesteel/firesteel/worker/launch"
-	"github.com/firesteel/firesteel/worker/programs"
+	"github.com/firesteel/firesteel/worker/process/supervisor"
 )
 
 // nativeBuilds are the build labels that need no Spark home.

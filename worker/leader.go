@@ -8,12 +8,12 @@ import (
 	"slices"
 	"time"
 
-	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/util/resolve"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/join"
+	"github.com/firesteel/firesteel/lib/resolve"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/security/join"
-	"github.com/firesteel/firesteel/worker/discovery"
-	"github.com/firesteel/firesteel/worker/session"
+	"github.com/firesteel/firesteel/worker/uplink/discovery"
+	"github.com/firesteel/firesteel/worker/uplink/session"
 )
 
 // followLeader keeps a session open with the leading master until the worker stops. Unlike Spark's

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/firesteel/firesteel/worker/internal/workertest"
+	"github.com/firesteel/firesteel/worker/workertest"
 )
 
 func TestStaleMasterDoesNotHideTheNewTerm(t *testing.T) {

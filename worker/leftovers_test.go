@@ -13,12 +13,12 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/metrics"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/metrics"
 	"github.com/firesteel/firesteel/spark/messages"
-	"github.com/firesteel/firesteel/worker/internal/workertest"
 	"github.com/firesteel/firesteel/worker/launch"
+	"github.com/firesteel/firesteel/worker/workertest"
 	"go.uber.org/goleak"
 )
 

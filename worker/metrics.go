@@ -1,8 +1,8 @@
 package worker
 
 import (
-	"github.com/firesteel/firesteel/internal/util/diskspace"
-	"github.com/firesteel/firesteel/metrics"
+	"github.com/firesteel/firesteel/internal/metrics"
+	"github.com/firesteel/firesteel/lib/diskspace"
 	"github.com/firesteel/firesteel/worker/launch"
 )
 

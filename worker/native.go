@@ -4,13 +4,13 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/firesteel/firesteel/internal/spec/convert"
+	"github.com/firesteel/firesteel/internal/convert"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/task/command/detached"
 	"github.com/firesteel/firesteel/task/dial"
 	"github.com/firesteel/firesteel/task/executor"
+	"github.com/firesteel/firesteel/worker/fetch/programs"
 	"github.com/firesteel/firesteel/worker/launch"
-	"github.com/firesteel/firesteel/worker/programs"
 	"google.golang.org/protobuf/proto"
 )
 

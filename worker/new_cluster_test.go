@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/rpc"
-	"github.com/firesteel/firesteel/worker/internal/workertest"
-	"github.com/firesteel/firesteel/worker/session"
+	"github.com/firesteel/firesteel/worker/uplink/session"
+	"github.com/firesteel/firesteel/worker/workertest"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 )

@@ -3,7 +3,7 @@ package worker
 import (
 	"net"
 
-	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/config"
 	"github.com/firesteel/firesteel/rpc"
 )
 

@@ -4,7 +4,7 @@ import (
 	"net"
 	"testing"
 
-	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/config"
 )
 
 func TestProcessHost(t *testing.T) {

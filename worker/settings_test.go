@@ -13,14 +13,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/util/sparkenv"
+	"github.com/firesteel/firesteel/internal/config"
 	"github.com/firesteel/firesteel/spark/auth"
 	"github.com/firesteel/firesteel/spark/messages"
-	"github.com/firesteel/firesteel/worker/internal/workertest"
+	"github.com/firesteel/firesteel/spark/sparkenv"
 	"github.com/firesteel/firesteel/worker/launch"
 	"github.com/firesteel/firesteel/worker/process"
 	"github.com/firesteel/firesteel/worker/shuffle"
+	"github.com/firesteel/firesteel/worker/workertest"
 )
 
 // settingsOfSpark are all flags, variables and keys for a Worker in Spark's documentation and

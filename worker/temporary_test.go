@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/firesteel/firesteel/worker/internal/hostview"
-	"github.com/firesteel/firesteel/worker/internal/workertest"
+	"github.com/firesteel/firesteel/worker/sandbox/hostview"
+	"github.com/firesteel/firesteel/worker/workertest"
 )
 
 // temporaryDirs returns the temporary directories of processes.

@@ -45,7 +45,7 @@ jobs:
       - id: list
         shell: bash
         run: |
-          names=$(go run ./chaos/internal/testplan list | awk '!/\(manual\)$/ { print "\"" $1 "\"" }' | paste -sd ,)
+          names=$(go run ./test/tools/testplan list | awk '!/\(manual\)$/ { print "\"" $1 "\"" }' | paste -sd ,)
           echo "suites=[$names]" >>"$GITHUB_OUTPUT"
 
   every-suite:

@@ -8,9 +8,9 @@ import (
 
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/cmdline"
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
-	"github.com/firesteel/firesteel/cmd/internal/usage"
-	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/cmd/internal/cliflags"
 	"github.com/firesteel/firesteel/internal/client/userlogin"
+	"github.com/firesteel/firesteel/internal/config"
 	"github.com/firesteel/firesteel/internal/version"
 	"github.com/urfave/cli/v2"
 )

@@ -4,7 +4,7 @@ import (
 	"context"
 	"strconv"
 
-	"github.com/firesteel/firesteel/cmd/internal/usage"
+	"github.com/firesteel/firesteel/cmd/internal/cliflags"
 	"github.com/firesteel/firesteel/internal/client"
 	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/rpc/clusterpb"

@@ -6,9 +6,9 @@ import (
 
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/doctor"
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/exit"
-	"github.com/firesteel/firesteel/cmd/internal/usage"
+	"github.com/firesteel/firesteel/cmd/internal/cliflags"
 	"github.com/firesteel/firesteel/internal/client"
-	"github.com/firesteel/firesteel/internal/util/units"
+	"github.com/firesteel/firesteel/lib/units"
 	"github.com/urfave/cli/v2"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/wait"
-	"github.com/firesteel/firesteel/cmd/internal/usage"
+	"github.com/firesteel/firesteel/cmd/internal/cliflags"
 	"github.com/firesteel/firesteel/internal/client"
 	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/rpc/clusterpb"

@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/cmdline"
+	"github.com/firesteel/firesteel/cmd/internal/cliflags"
 	"github.com/firesteel/firesteel/cmd/internal/location"
-	"github.com/firesteel/firesteel/cmd/internal/usage"
 	"github.com/urfave/cli/v2"
 )
 

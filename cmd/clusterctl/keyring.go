@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
-	"github.com/firesteel/firesteel/cmd/internal/usage"
+	"github.com/firesteel/firesteel/cmd/internal/cliflags"
 	"github.com/firesteel/firesteel/internal/client"
 	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/rpc/clusterpb"

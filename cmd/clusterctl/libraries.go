@@ -8,11 +8,11 @@ import (
 
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/sparkhome"
+	"github.com/firesteel/firesteel/cmd/internal/cliflags"
 	"github.com/firesteel/firesteel/cmd/internal/findspark"
-	"github.com/firesteel/firesteel/cmd/internal/usage"
-	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/spec/libraries"
+	"github.com/firesteel/firesteel/internal/config"
 	"github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/spark/libraries"
 	"github.com/urfave/cli/v2"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/logs"
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/objects"
-	"github.com/firesteel/firesteel/cmd/internal/usage"
+	"github.com/firesteel/firesteel/cmd/internal/cliflags"
 	"github.com/firesteel/firesteel/internal/client"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/urfave/cli/v2"

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
-	"github.com/firesteel/firesteel/cmd/internal/usage"
+	"github.com/firesteel/firesteel/cmd/internal/cliflags"
 	"github.com/firesteel/firesteel/internal/view"
 	"github.com/urfave/cli/v2"
 )

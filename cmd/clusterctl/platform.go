@@ -4,7 +4,7 @@ import (
 	"runtime"
 
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/exit"
-	"github.com/firesteel/firesteel/cmd/internal/usage"
+	"github.com/firesteel/firesteel/cmd/internal/cliflags"
 	"github.com/urfave/cli/v2"
 )
 

@@ -9,11 +9,11 @@ import (
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/doctor"
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/objects"
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
-	"github.com/firesteel/firesteel/cmd/internal/usage"
+	"github.com/firesteel/firesteel/cmd/internal/cliflags"
 	"github.com/firesteel/firesteel/internal/client"
-	"github.com/firesteel/firesteel/internal/daemon/pools"
 	"github.com/firesteel/firesteel/internal/files/poolfile"
 	"github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/master/pools"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/urfave/cli/v2"
 )

@@ -6,9 +6,9 @@ import (
 
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/project"
-	"github.com/firesteel/firesteel/cmd/internal/usage"
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
-	"github.com/firesteel/firesteel/internal/util/redact"
+	"github.com/firesteel/firesteel/cmd/internal/cliflags"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/lib/redact"
 	"github.com/urfave/cli/v2"
 )
 

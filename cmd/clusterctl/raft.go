@@ -4,7 +4,7 @@ import (
 	"cmp"
 
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/raftdir"
-	"github.com/firesteel/firesteel/cmd/internal/usage"
+	"github.com/firesteel/firesteel/cmd/internal/cliflags"
 	"github.com/urfave/cli/v2"
 )
 

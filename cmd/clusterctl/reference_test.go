@@ -3,7 +3,7 @@ package main
 import (
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/testing/reference"
+	"github.com/firesteel/firesteel/test/testutil/reference"
 )
 
 // TestReference checks docs/reference/clusterctl.md.

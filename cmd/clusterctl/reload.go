@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/reload"
-	"github.com/firesteel/firesteel/cmd/internal/usage"
+	"github.com/firesteel/firesteel/cmd/internal/cliflags"
 	"github.com/firesteel/firesteel/internal/client"
 	"github.com/urfave/cli/v2"
 )

@@ -16,7 +16,7 @@ import (
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/exit"
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/runflags"
-	"github.com/firesteel/firesteel/cmd/internal/usage"
+	"github.com/firesteel/firesteel/cmd/internal/cliflags"
 	"github.com/firesteel/firesteel/internal/client"
 	"github.com/firesteel/firesteel/task/cluster"
 	"github.com/firesteel/firesteel/task/command/detached"

@@ -16,11 +16,11 @@ import (
 	"testing"
 	"time"
 
-	chaosclient "github.com/firesteel/firesteel/chaos/client"
-	"github.com/firesteel/firesteel/internal/testing/testcluster"
 	server "github.com/firesteel/firesteel/master"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/spark/rpcenv"
+	chaosclient "github.com/firesteel/firesteel/test/harness/client"
+	"github.com/firesteel/firesteel/test/harness/testcluster"
 	"github.com/rogpeppe/go-internal/testscript"
 )
 

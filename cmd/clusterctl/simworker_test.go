@@ -13,14 +13,14 @@ import (
 	"sync/atomic"
 	"time"
 
-	chaosclient "github.com/firesteel/firesteel/chaos/client"
-	"github.com/firesteel/firesteel/internal/daemon/machine"
+	"github.com/firesteel/firesteel/internal/machine"
 	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/spark/releases"
 	"github.com/firesteel/firesteel/spark/rpcenv"
 	"github.com/firesteel/firesteel/spark/wire"
+	chaosclient "github.com/firesteel/firesteel/test/harness/client"
 	"github.com/firesteel/firesteel/worker/ui"
 	"google.golang.org/grpc"
 )

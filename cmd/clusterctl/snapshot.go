@@ -6,11 +6,11 @@ import (
 	"fmt"
 
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/snapshot"
+	"github.com/firesteel/firesteel/cmd/internal/cliflags"
 	"github.com/firesteel/firesteel/cmd/internal/location"
-	"github.com/firesteel/firesteel/cmd/internal/usage"
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/backup"
 	"github.com/firesteel/firesteel/internal/client"
-	"github.com/firesteel/firesteel/internal/daemon/backup"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/urfave/cli/v2"
 )

@@ -3,7 +3,7 @@ package main
 import (
 	"strings"
 
-	"github.com/firesteel/firesteel/cmd/internal/usage"
+	"github.com/firesteel/firesteel/cmd/internal/cliflags"
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/urfave/cli/v2"
 )

@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/testing/testtool"
 	"github.com/firesteel/firesteel/membership"
+	"github.com/firesteel/firesteel/test/testutil/testtool"
 )
 
 // offlineHost runs its arguments on a host with Debian's default /etc/hosts and no network address.

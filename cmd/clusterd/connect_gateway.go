@@ -6,8 +6,8 @@ import (
 	"regexp"
 	"strconv"
 
-	"github.com/firesteel/firesteel/cmd/internal/usage"
-	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/cmd/internal/cliflags"
+	"github.com/firesteel/firesteel/internal/config"
 	"github.com/firesteel/firesteel/master"
 	"github.com/urfave/cli/v2"
 )

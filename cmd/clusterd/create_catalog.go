@@ -5,8 +5,8 @@ import (
 	"path/filepath"
 
 	"github.com/firesteel/firesteel/cmd/clusterd/internal/catalog"
-	"github.com/firesteel/firesteel/cmd/internal/usage"
-	"github.com/firesteel/firesteel/internal/spec/storage"
+	"github.com/firesteel/firesteel/cmd/internal/cliflags"
+	"github.com/firesteel/firesteel/internal/storage"
 	"github.com/urfave/cli/v2"
 )
 

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/testing/testtool"
 	"github.com/firesteel/firesteel/master"
-	"github.com/firesteel/firesteel/security/authority"
+	"github.com/firesteel/firesteel/rpc/authority"
+	"github.com/firesteel/firesteel/test/testutil/testtool"
 	"github.com/firesteel/firesteel/worker"
 	"github.com/urfave/cli/v2"
 )

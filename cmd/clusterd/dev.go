@@ -14,9 +14,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/firesteel/firesteel/cmd/internal/cliflags"
 	"github.com/firesteel/firesteel/cmd/internal/findspark"
-	"github.com/firesteel/firesteel/cmd/internal/usage"
-	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/config"
 	"github.com/firesteel/firesteel/master"
 	"github.com/firesteel/firesteel/worker"
 	"github.com/urfave/cli/v2"

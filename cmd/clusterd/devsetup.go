@@ -6,10 +6,10 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/spec/storage"
-	"github.com/firesteel/firesteel/internal/util/trusted"
-	"github.com/firesteel/firesteel/worker/cleanup"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/storage"
+	"github.com/firesteel/firesteel/lib/trusted"
+	"github.com/firesteel/firesteel/worker/disk/cleanup"
 )
 
 // devDir returns the directory for the cluster's data, a temporary one if dir is "", and a function

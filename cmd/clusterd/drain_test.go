@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/config"
 )
 
 func TestDrainSignal(t *testing.T) {

@@ -16,8 +16,8 @@ import (
 	"testing"
 	"unsafe"
 
-	chaoscluster "github.com/firesteel/firesteel/chaos/cluster"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
+	chaoscluster "github.com/firesteel/firesteel/test/harness/cluster"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials/insecure"

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/firesteel/firesteel/internal/util/procstat"
-	"github.com/firesteel/firesteel/security/token"
+	"github.com/firesteel/firesteel/lib/procstat"
+	"github.com/firesteel/firesteel/rpc/token"
 )
 
 // hideTokens overwrites the tokens in this process's command line and environment as /proc shows them,

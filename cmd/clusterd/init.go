@@ -14,14 +14,14 @@ import (
 
 	"github.com/firesteel/firesteel/cmd/clusterd/internal/ownhost"
 	"github.com/firesteel/firesteel/cmd/clusterd/internal/setup"
-	"github.com/firesteel/firesteel/cmd/internal/usage"
-	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/cmd/internal/cliflags"
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/util/atomicfile"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/lib/atomicfile"
 	"github.com/firesteel/firesteel/membership"
 	"github.com/firesteel/firesteel/raftnode/storage"
-	"github.com/firesteel/firesteel/security/authority"
-	"github.com/firesteel/firesteel/security/token"
+	"github.com/firesteel/firesteel/rpc/authority"
+	"github.com/firesteel/firesteel/rpc/token"
 	"github.com/urfave/cli/v2"
 )
 

@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	"github.com/firesteel/firesteel/cmd/clusterd/internal/logrepeat"
-	"github.com/firesteel/firesteel/cmd/internal/usage"
-	"github.com/firesteel/firesteel/internal/util/logoutput"
-	"github.com/firesteel/firesteel/internal/util/ownlog"
+	"github.com/firesteel/firesteel/cmd/internal/cliflags"
+	"github.com/firesteel/firesteel/lib/logoutput"
+	"github.com/firesteel/firesteel/lib/ownlog"
 	"github.com/urfave/cli/v2"
 )
 

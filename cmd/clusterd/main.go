@@ -13,9 +13,9 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/firesteel/firesteel/cmd/internal/usage"
-	"github.com/firesteel/firesteel/internal/util/logoutput"
+	"github.com/firesteel/firesteel/cmd/internal/cliflags"
 	"github.com/firesteel/firesteel/internal/version"
+	"github.com/firesteel/firesteel/lib/logoutput"
 	"github.com/urfave/cli/v2"
 )
 

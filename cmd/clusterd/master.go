@@ -11,13 +11,13 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/cmd/clusterd/internal/setup"
-	"github.com/firesteel/firesteel/cmd/internal/usage"
-	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/daemon/pools"
-	"github.com/firesteel/firesteel/internal/util/resolve"
+	"github.com/firesteel/firesteel/cmd/internal/cliflags"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/lib/resolve"
 	"github.com/firesteel/firesteel/master"
-	"github.com/firesteel/firesteel/security/authority"
-	"github.com/firesteel/firesteel/security/token"
+	"github.com/firesteel/firesteel/master/pools"
+	"github.com/firesteel/firesteel/rpc/authority"
+	"github.com/firesteel/firesteel/rpc/token"
 	"github.com/urfave/cli/v2"
 )
 

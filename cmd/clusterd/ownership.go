@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/shell"
+	"github.com/firesteel/firesteel/lib/shell"
 )
 
 // workerAccount runs the worker of the Debian package.

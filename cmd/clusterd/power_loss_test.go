@@ -4,10 +4,10 @@ import (
 	"os"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/testing/powerloss"
-	"github.com/firesteel/firesteel/internal/testing/testtool/scope"
-	"github.com/firesteel/firesteel/security/authority"
-	"github.com/firesteel/firesteel/security/token"
+	"github.com/firesteel/firesteel/rpc/authority"
+	"github.com/firesteel/firesteel/rpc/token"
+	"github.com/firesteel/firesteel/test/harness/powerloss"
+	"github.com/firesteel/firesteel/test/testutil/testtool/scope"
 )
 
 func TestInitSurvivesPowerLoss(t *testing.T) {

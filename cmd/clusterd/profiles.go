@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/delay"
+	"github.com/firesteel/firesteel/lib/delay"
 )
 
 // profilesDir is the environment variable with a folder in which this process opens a socket that

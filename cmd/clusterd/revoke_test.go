@@ -13,11 +13,11 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/testing/grpctest"
+	"github.com/firesteel/firesteel/internal/join"
 	"github.com/firesteel/firesteel/rpc"
+	"github.com/firesteel/firesteel/rpc/authority"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/security/authority"
-	"github.com/firesteel/firesteel/security/join"
+	"github.com/firesteel/firesteel/test/testutil/grpctest"
 )
 
 // TestRevokedMachinesStop revokes a worker and removes a master of a cluster of clusterd init.

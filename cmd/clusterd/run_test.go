@@ -20,7 +20,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/testing/testtool"
+	"github.com/firesteel/firesteel/test/testutil/testtool"
 )
 
 const (

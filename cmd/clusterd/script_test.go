@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/datadir"
+	"github.com/firesteel/firesteel/lib/datadir"
 	"github.com/firesteel/firesteel/membership"
 	"github.com/firesteel/firesteel/worker"
 	"github.com/rogpeppe/go-internal/testscript"

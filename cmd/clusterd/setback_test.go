@@ -10,11 +10,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/firesteel/firesteel/chaos/client"
-	"github.com/firesteel/firesteel/chaos/cluster"
-	"github.com/firesteel/firesteel/chaos/proc"
 	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"github.com/firesteel/firesteel/test/harness/client"
+	"github.com/firesteel/firesteel/test/harness/cluster"
+	"github.com/firesteel/firesteel/test/harness/proc"
 )
 
 // setBackCluster is three masters whose disks are copied, and set back.

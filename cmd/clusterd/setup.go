@@ -8,11 +8,11 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/cmd/clusterd/internal/setup"
-	"github.com/firesteel/firesteel/cmd/internal/usage"
-	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/cmd/internal/cliflags"
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/spec/libraries"
-	"github.com/firesteel/firesteel/security/token"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/rpc/token"
+	"github.com/firesteel/firesteel/spark/libraries"
 	"github.com/urfave/cli/v2"
 )
 

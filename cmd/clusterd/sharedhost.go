@@ -11,7 +11,7 @@ import (
 	"slices"
 
 	"github.com/firesteel/firesteel/cmd/clusterd/internal/ownhost"
-	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/config"
 	"github.com/firesteel/firesteel/master"
 	"github.com/firesteel/firesteel/membership"
 	"github.com/firesteel/firesteel/rpc"

@@ -8,11 +8,11 @@ import (
 	"slices"
 	"syscall"
 
-	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/util/priority"
-	"github.com/firesteel/firesteel/internal/util/sparkenv"
-	"github.com/firesteel/firesteel/security/token"
-	"github.com/firesteel/firesteel/worker/account"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/lib/priority"
+	"github.com/firesteel/firesteel/rpc/token"
+	"github.com/firesteel/firesteel/spark/sparkenv"
+	"github.com/firesteel/firesteel/worker/sandbox/account"
 	"github.com/urfave/cli/v2"
 )
 

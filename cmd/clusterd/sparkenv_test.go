@@ -13,10 +13,10 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/firesteel/firesteel/chaos/netns"
-	"github.com/firesteel/firesteel/chaos/proc"
-	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/util/sparkenv"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/spark/sparkenv"
+	"github.com/firesteel/firesteel/test/harness/netns"
+	"github.com/firesteel/firesteel/test/harness/proc"
 )
 
 func writeConf(t *testing.T, script string) string {

@@ -4,8 +4,8 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/firesteel/firesteel/internal/util/datadir"
-	"github.com/firesteel/firesteel/internal/util/transient"
+	"github.com/firesteel/firesteel/lib/datadir"
+	"github.com/firesteel/firesteel/lib/transient"
 	"github.com/firesteel/firesteel/raftnode/storage"
 	"github.com/firesteel/firesteel/rpc"
 )

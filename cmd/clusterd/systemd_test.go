@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/firesteel/firesteel/chaos/client"
+	"github.com/firesteel/firesteel/test/harness/client"
 )
 
 // startNotifying starts clusterd as systemd would. The function asserts that its next message matches.

@@ -7,13 +7,13 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/firesteel/firesteel/cmd/internal/usage"
+	"github.com/firesteel/firesteel/cmd/internal/cliflags"
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/history"
 	"github.com/firesteel/firesteel/master/users"
 	"github.com/firesteel/firesteel/rpc"
+	"github.com/firesteel/firesteel/rpc/authority"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/security/authority"
 	"github.com/urfave/cli/v2"
 )
 

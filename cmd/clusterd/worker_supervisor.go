@@ -7,7 +7,7 @@ import (
 	"io/fs"
 	"os"
 
-	"github.com/firesteel/firesteel/internal/util/logoutput"
+	"github.com/firesteel/firesteel/lib/logoutput"
 	"github.com/firesteel/firesteel/worker"
 	"github.com/urfave/cli/v2"
 )

@@ -4,7 +4,7 @@ import (
 	"os"
 	"testing"
 
-	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/config"
 )
 
 func TestDefaultRunAsOnlyReplacesARefusal(t *testing.T) {

@@ -15,8 +15,8 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/firesteel/firesteel/chaos/spark"
-	"github.com/firesteel/firesteel/internal/testing/testtool"
+	"github.com/firesteel/firesteel/test/harness/spark"
+	"github.com/firesteel/firesteel/test/testutil/testtool"
 )
 
 // TestCommands runs all commands of README.md and docs, or those of some pages by a name such as

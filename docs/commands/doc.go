@@ -2,7 +2,7 @@
 // home directory, against a real cluster with real Spark. Its tests need the build tag realspark.
 //
 // A block of commands has the language sh, and runs unless an HTML comment before it says
-// otherwise; internal/testing/codeblock lists the comments. chaos/tutorial runs the blocks that
+// otherwise; test/testutil/codeblock lists the comments. test/e2e/tutorial runs the blocks that
 // need a secured cluster.
 //
 // Commands run in namespaces of their own, so the names, ports and directories that the pages use are those of

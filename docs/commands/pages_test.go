@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/testing/codeblock"
-	"github.com/firesteel/firesteel/internal/testing/reference"
+	"github.com/firesteel/firesteel/test/testutil/codeblock"
+	"github.com/firesteel/firesteel/test/testutil/reference"
 )
 
 const top = "../.."

@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/testing/codeblock"
+	"github.com/firesteel/firesteel/test/testutil/codeblock"
 )
 
 // patience is the time for one block, on a busy machine.

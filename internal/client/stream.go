@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/delay"
+	"github.com/firesteel/firesteel/lib/delay"
 	"google.golang.org/grpc"
 )
 

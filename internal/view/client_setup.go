@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/spec/storage"
-	"github.com/firesteel/firesteel/internal/util/shell"
-	"github.com/firesteel/firesteel/security/access"
+	"github.com/firesteel/firesteel/internal/storage"
+	"github.com/firesteel/firesteel/lib/shell"
+	"github.com/firesteel/firesteel/rpc/access"
 	"github.com/firesteel/firesteel/spark/releases"
 )
 

@@ -2,7 +2,7 @@ package view
 
 import (
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/security/access"
+	"github.com/firesteel/firesteel/rpc/access"
 )
 
 // Controls says what the caller may do with an application or a driver, by the rules of the gRPC methods.

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"fmt"
 
-	"github.com/firesteel/firesteel/internal/spec/jobconf"
-	"github.com/firesteel/firesteel/internal/spec/storage"
-	"github.com/firesteel/firesteel/internal/spec/teamcatalog"
+	"github.com/firesteel/firesteel/internal/job/jobconf"
+	"github.com/firesteel/firesteel/internal/storage"
+	"github.com/firesteel/firesteel/internal/teamcatalog"
 )
 
 // DefaultCatalog returns the team catalog that a user's submissions and notebooks get without selecting one, or "".

@@ -2,9 +2,9 @@ package view
 
 import (
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/spec/dependents"
+	"github.com/firesteel/firesteel/internal/job/dependents"
+	"github.com/firesteel/firesteel/rpc/access"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/security/access"
 )
 
 // Dependents returns the work that relies on a record. Of work that the caller may not see, it has only the kind.

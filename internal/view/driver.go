@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/spec/convert"
-	"github.com/firesteel/firesteel/internal/spec/dependents"
+	"github.com/firesteel/firesteel/internal/convert"
+	"github.com/firesteel/firesteel/internal/job/dependents"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/spark/releases"
 )

@@ -7,7 +7,7 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/fsmtest"
 	"github.com/firesteel/firesteel/fsm/history"
-	"github.com/firesteel/firesteel/security/access"
+	"github.com/firesteel/firesteel/rpc/access"
 )
 
 // The test is not parallel, because it counts the allocations of the process.

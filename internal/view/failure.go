@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/util/traceback"
+	"github.com/firesteel/firesteel/internal/job/traceback"
 )
 
 // Traceback returns the exception with which a driver has last failed, from the ends of its logs, with at most

@@ -7,8 +7,8 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/fsmtest"
+	"github.com/firesteel/firesteel/rpc/access"
 	"github.com/firesteel/firesteel/scheduler"
-	"github.com/firesteel/firesteel/security/access"
 )
 
 func TestExecutorMemoryAdvice(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/history"
-	"github.com/firesteel/firesteel/security/access"
+	"github.com/firesteel/firesteel/rpc/access"
 )
 
 // Withheld replaces the reason of a failure for a caller who may not read the application or driver.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/files/queuefile"
-	"github.com/firesteel/firesteel/internal/util/units"
+	"github.com/firesteel/firesteel/lib/units"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 

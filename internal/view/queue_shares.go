@@ -5,9 +5,9 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/files/queuefile"
+	"github.com/firesteel/firesteel/internal/utilization"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/scheduler"
-	"github.com/firesteel/firesteel/usage"
 )
 
 // ListQueues returns all queues.

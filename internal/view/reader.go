@@ -6,10 +6,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/rpc/access"
 	"github.com/firesteel/firesteel/scheduler"
-	"github.com/firesteel/firesteel/security/access"
 )
 
 // Reader returns the views of one state at one time. It caches what is expensive to compute, so create

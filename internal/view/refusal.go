@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"regexp"
 
-	"github.com/firesteel/firesteel/security/token"
+	"github.com/firesteel/firesteel/rpc/token"
 )
 
 // refusalTexts maps format strings of fsm/testdata/released-texts.txt to the errors that users see. The

@@ -9,13 +9,13 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/files/schedulefile"
-	"github.com/firesteel/firesteel/internal/spec/dependents"
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
-	"github.com/firesteel/firesteel/internal/util/redact"
-	"github.com/firesteel/firesteel/internal/util/shell"
-	"github.com/firesteel/firesteel/internal/util/units"
+	"github.com/firesteel/firesteel/internal/job/dependents"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/lib/redact"
+	"github.com/firesteel/firesteel/lib/shell"
+	"github.com/firesteel/firesteel/lib/units"
+	"github.com/firesteel/firesteel/rpc/access"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/security/access"
 )
 
 // The states of a schedule.

@@ -3,10 +3,10 @@ package view
 import (
 	"cmp"
 
-	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/spec/dependents"
-	"github.com/firesteel/firesteel/internal/spec/jobconf"
-	"github.com/firesteel/firesteel/internal/spec/storage"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/job/dependents"
+	"github.com/firesteel/firesteel/internal/job/jobconf"
+	"github.com/firesteel/firesteel/internal/storage"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 

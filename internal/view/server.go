@@ -4,7 +4,7 @@ import (
 	"cmp"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/security/access"
+	"github.com/firesteel/firesteel/rpc/access"
 )
 
 // Server is an on-demand server: its driver together with its application.

@@ -9,8 +9,8 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/fsmtest"
 	"github.com/firesteel/firesteel/fsm/history"
+	"github.com/firesteel/firesteel/rpc/access"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/security/access"
 )
 
 func TestFilterSelectsApps(t *testing.T) {

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/rpc/access"
 	"github.com/firesteel/firesteel/scheduler"
-	"github.com/firesteel/firesteel/security/access"
 )
 
 // Kinds of an Item.

@@ -7,11 +7,11 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/view"
-	"github.com/firesteel/firesteel/master/internal/replay"
+	"github.com/firesteel/firesteel/master/quorum/replay"
 	"github.com/firesteel/firesteel/master/users"
+	"github.com/firesteel/firesteel/rpc/access"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/security/access"
-	"github.com/firesteel/firesteel/security/token"
+	"github.com/firesteel/firesteel/rpc/token"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 )

@@ -7,8 +7,8 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/master/health"
-	"github.com/firesteel/firesteel/master/internal/workername"
+	"github.com/firesteel/firesteel/master/workers/health"
+	"github.com/firesteel/firesteel/master/workers/workername"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 

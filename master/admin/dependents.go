@@ -5,10 +5,10 @@ import (
 	"slices"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/spec/dependents"
-	"github.com/firesteel/firesteel/internal/spec/secretref"
+	"github.com/firesteel/firesteel/internal/config/secretref"
+	"github.com/firesteel/firesteel/internal/job/dependents"
+	"github.com/firesteel/firesteel/rpc/access"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/security/access"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 )

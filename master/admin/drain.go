@@ -9,7 +9,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/history"
-	"github.com/firesteel/firesteel/master/internal/workername"
+	"github.com/firesteel/firesteel/master/workers/workername"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 

@@ -5,10 +5,10 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/master/internal/replay"
+	"github.com/firesteel/firesteel/master/quorum/replay"
+	"github.com/firesteel/firesteel/master/web"
+	"github.com/firesteel/firesteel/rpc/access"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/security/access"
-	"github.com/firesteel/firesteel/web"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 )

@@ -8,7 +8,7 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/history"
 	"github.com/firesteel/firesteel/internal/view"
-	"github.com/firesteel/firesteel/master/internal/workername"
+	"github.com/firesteel/firesteel/master/workers/workername"
 )
 
 // objectIDs replaces the hostnames and addresses of workers in a history filter with their IDs. A name

@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
-	"github.com/firesteel/firesteel/internal/spec/storage"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/internal/storage"
 )
 
 // checkSameDirectories rejects a definition with which the runs of a schedule would move to other directories as a side

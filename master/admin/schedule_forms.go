@@ -3,9 +3,9 @@ package admin
 import (
 	"context"
 
-	"github.com/firesteel/firesteel/master/internal/replay"
+	"github.com/firesteel/firesteel/master/quorum/replay"
+	"github.com/firesteel/firesteel/master/web"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/web"
 )
 
 // Forms returns what the forms of a schedule's page call.

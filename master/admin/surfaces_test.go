@@ -12,10 +12,10 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/fsmtest"
-	"github.com/firesteel/firesteel/internal/testing/bomb"
 	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/scheduler"
+	"github.com/firesteel/firesteel/test/testutil/bomb"
 )
 
 // surfaceCase is a state of the cluster with one application or driver to look at.

@@ -2,7 +2,7 @@ package apps
 
 import (
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/spec/convert"
+	"github.com/firesteel/firesteel/internal/convert"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/spark/wire"
 )

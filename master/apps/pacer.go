@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/util/mailbox"
+	"github.com/firesteel/firesteel/lib/mailbox"
 )
 
 const (

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/util/delay"
+	"github.com/firesteel/firesteel/lib/delay"
 )
 
 // driverStartup is how long after its registration a driver is assumed to be still on its way to its

@@ -6,12 +6,12 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/util/delay"
-	"github.com/firesteel/firesteel/internal/util/mailbox"
-	"github.com/firesteel/firesteel/internal/util/tasks"
 	"github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/lib/delay"
+	"github.com/firesteel/firesteel/lib/goroutines"
+	"github.com/firesteel/firesteel/lib/mailbox"
+	"github.com/firesteel/firesteel/master/web"
 	"github.com/firesteel/firesteel/scheduler"
-	"github.com/firesteel/firesteel/web"
 )
 
 // WaitReporter reports applications and drivers that no worker could run, not even an empty one,

@@ -10,14 +10,14 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/util/delay"
-	"github.com/firesteel/firesteel/master/internal/replay"
+	"github.com/firesteel/firesteel/internal/join"
+	"github.com/firesteel/firesteel/lib/delay"
+	"github.com/firesteel/firesteel/master/quorum/replay"
 	"github.com/firesteel/firesteel/raftnode"
 	"github.com/firesteel/firesteel/rpc"
+	"github.com/firesteel/firesteel/rpc/authority"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/security/authority"
-	"github.com/firesteel/firesteel/security/join"
-	"github.com/firesteel/firesteel/security/token"
+	"github.com/firesteel/firesteel/rpc/token"
 	"google.golang.org/grpc"
 )
 

@@ -1,4 +1,4 @@
-// Package certificates connects the service that issues certificates (security/join) with the quorum.
+// Package certificates connects the service that issues certificates (internal/join) with the quorum.
 // It checks join tokens against the state, keeps the cluster's keys the same on all masters, and renews
 // this master's own certificate.
 //

@@ -1,4 +1,4 @@
-// Package logs has the log pages of a master: /logPage/ and /log/ of package web/logpage for all
+// Package logs has the log pages of a master: /logPage/ and /log/ of package internal/web/logpage for all
 // executors and drivers of the cluster. The text comes from their workers, by the same way as for
 // clusterctl logs.
 package logs
@@ -14,11 +14,11 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/util/ownlog"
 	"github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/internal/web/layout"
+	"github.com/firesteel/firesteel/internal/web/logpage"
+	"github.com/firesteel/firesteel/lib/ownlog"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/web/layout"
-	"github.com/firesteel/firesteel/web/logpage"
 	"google.golang.org/grpc/status"
 )
 

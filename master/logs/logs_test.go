@@ -10,9 +10,9 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/fsmtest"
+	"github.com/firesteel/firesteel/internal/web/layout"
 	"github.com/firesteel/firesteel/master/admin"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/web/layout"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 )

@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/firesteel/firesteel/internal/spec/convert"
+	"github.com/firesteel/firesteel/internal/convert"
 	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/spark/wire"

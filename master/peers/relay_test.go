@@ -3,7 +3,7 @@ package peers
 import (
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/spec/convert"
+	"github.com/firesteel/firesteel/internal/convert"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/spark/wire"
 	"google.golang.org/grpc/codes"

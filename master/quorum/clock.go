@@ -4,9 +4,9 @@ import (
 	"context"
 	"time"
 
-	"github.com/firesteel/firesteel/master/internal/clockskew"
+	"github.com/firesteel/firesteel/master/quorum/clockskew"
+	"github.com/firesteel/firesteel/rpc/authority"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/security/authority"
 	"google.golang.org/grpc"
 )
 

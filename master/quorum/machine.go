@@ -4,7 +4,7 @@ import (
 	"io"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/util/mailbox"
+	"github.com/firesteel/firesteel/lib/mailbox"
 	"github.com/firesteel/firesteel/raftnode"
 )
 

@@ -1,6 +1,6 @@
 package quorum
 
-import "github.com/firesteel/firesteel/internal/daemon/progress"
+import "github.com/firesteel/firesteel/master/quorum/progress"
 
 // SetProgressCheck makes elections and the status follow this master's progress check.
 func (m *Member) SetProgressCheck(c *progress.Checker) { m.checker.Store(c) }

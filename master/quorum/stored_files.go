@@ -6,10 +6,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/spec/storedfiles"
-	"github.com/firesteel/firesteel/internal/util/delay"
+	"github.com/firesteel/firesteel/internal/backup/storedfiles"
+	"github.com/firesteel/firesteel/lib/delay"
+	"github.com/firesteel/firesteel/rpc/access"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/security/access"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 )

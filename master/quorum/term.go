@@ -6,7 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/firesteel/firesteel/internal/util/tasks"
+	"github.com/firesteel/firesteel/lib/goroutines"
 	"github.com/firesteel/firesteel/raftnode"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/util/delay"
-	"github.com/firesteel/firesteel/internal/util/tasks"
-	"github.com/firesteel/firesteel/master/internal/abandoned"
+	"github.com/firesteel/firesteel/lib/delay"
+	"github.com/firesteel/firesteel/lib/goroutines"
+	"github.com/firesteel/firesteel/master/apps/abandoned"
 	"github.com/firesteel/firesteel/spark/rpcenv"
 )
 

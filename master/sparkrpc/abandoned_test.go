@@ -23,7 +23,7 @@ func (q questioned) ReceiveAndReply(_ *rpcenv.Peer, m messages.Message) (message
 	return nil, errors.New("no answer")
 }
 
-// A leader with a full disk fails a request without a failover. TestExecutorReleasedDuringAnOutage in chaos/e2e
+// A leader with a full disk fails a request without a failover. TestExecutorReleasedDuringAnOutage in test/e2e
 // has the answers of real drivers.
 func TestDriverIsQuestionedAfterAnUncommittedKill(t *testing.T) {
 	t.Parallel()

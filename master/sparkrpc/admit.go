@@ -5,7 +5,7 @@ import (
 	"context"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/master/internal/admission"
+	"github.com/firesteel/firesteel/master/submission/admission"
 	"github.com/firesteel/firesteel/spark/messages"
 )
 

@@ -12,10 +12,10 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/spec/convert"
-	"github.com/firesteel/firesteel/internal/util/delay"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/convert"
+	"github.com/firesteel/firesteel/lib/delay"
 	"github.com/firesteel/firesteel/master/peers"
 	"github.com/firesteel/firesteel/master/users"
 	"github.com/firesteel/firesteel/master/workers"

@@ -7,11 +7,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/fsmtest"
-	"github.com/firesteel/firesteel/master/ids"
+	"github.com/firesteel/firesteel/internal/config"
 	"github.com/firesteel/firesteel/master/peers"
+	"github.com/firesteel/firesteel/master/submission/ids"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/spark/releases"
 	"github.com/firesteel/firesteel/spark/rpcenv"

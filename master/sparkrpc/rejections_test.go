@@ -8,11 +8,11 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/fsmtest"
 	"github.com/firesteel/firesteel/fsm/history"
-	"github.com/firesteel/firesteel/internal/testing/testtool/scope"
 	"github.com/firesteel/firesteel/master/peers"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/spark/releases"
 	"github.com/firesteel/firesteel/spark/rpcenv"
+	"github.com/firesteel/firesteel/test/testutil/testtool/scope"
 )
 
 // connectDriver returns a driver's connection to a new master, and the registration that it would send.

@@ -6,9 +6,9 @@ import (
 	"fmt"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/spec/convert"
-	"github.com/firesteel/firesteel/internal/spec/failedstart"
+	"github.com/firesteel/firesteel/internal/convert"
 	"github.com/firesteel/firesteel/master/peers"
+	"github.com/firesteel/firesteel/master/workers/failedstart"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/spark/releases"
 	"github.com/firesteel/firesteel/spark/rpcenv"

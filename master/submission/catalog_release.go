@@ -3,10 +3,10 @@ package submission
 import (
 	"slices"
 
-	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/spec/libraries"
-	"github.com/firesteel/firesteel/internal/spec/teamcatalog"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/teamcatalog"
+	"github.com/firesteel/firesteel/spark/libraries"
 )
 
 // withCatalogVersion returns a client that prefers a Spark version with the library set of its team catalog. It

@@ -3,5 +3,5 @@
 //
 // Each request becomes one command, which is forwarded to the leader, or is answered from a state
 // that is not older than the request. The format of REST requests is that of package
-// web/submission. Where and when a driver runs is not decided here.
+// master/submission/rest. Where and when a driver runs is not decided here.
 package submission

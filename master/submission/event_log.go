@@ -4,8 +4,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
-	"github.com/firesteel/firesteel/internal/spec/eventlog"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/internal/job/eventlog"
 )
 
 // useSharedEventLog makes a driver log its events to the cluster's shared directory, unless there is none or

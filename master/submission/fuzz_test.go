@@ -6,10 +6,10 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/fsmtest"
+	rest "github.com/firesteel/firesteel/master/submission/rest"
 	"github.com/firesteel/firesteel/spark/javaser"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/spark/wire"
-	rest "github.com/firesteel/firesteel/web/submission"
 )
 
 // FuzzSubmission: a submission becomes a command that every master accepts and that keeps the

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
 )
 
 // Prepare returns the command with which the caller of a context would submit a schedule's request now, and

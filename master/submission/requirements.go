@@ -2,8 +2,8 @@ package submission
 
 import (
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
-	"github.com/firesteel/firesteel/internal/spec/jobconf"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/internal/job/jobconf"
 )
 
 // requirements returns what a driver with these properties needs beside itself, see fsm.Driver.Requirements.

@@ -7,9 +7,9 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/view"
-	"github.com/firesteel/firesteel/security/access"
+	rest "github.com/firesteel/firesteel/master/submission/rest"
+	"github.com/firesteel/firesteel/rpc/access"
 	"github.com/firesteel/firesteel/spark/releases"
-	rest "github.com/firesteel/firesteel/web/submission"
 )
 
 var _ rest.Backend = (*Server)(nil)

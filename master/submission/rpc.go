@@ -7,12 +7,12 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
-	"github.com/firesteel/firesteel/master/internal/admission"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/master/submission/admission"
+	rest "github.com/firesteel/firesteel/master/submission/rest"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/spark/releases"
 	"github.com/firesteel/firesteel/spark/rpcenv"
-	rest "github.com/firesteel/firesteel/web/submission"
 )
 
 // Spark's RPC submission client (org.apache.spark.deploy.Client) asks every master of its list at

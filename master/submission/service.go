@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
-	"github.com/firesteel/firesteel/master/internal/admission"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/master/submission/admission"
 	"github.com/firesteel/firesteel/spark/releases"
 )
 

@@ -6,11 +6,11 @@ import (
 	"maps"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
-	"github.com/firesteel/firesteel/internal/spec/jobconf"
-	"github.com/firesteel/firesteel/internal/spec/storage"
-	"github.com/firesteel/firesteel/internal/spec/teamcatalog"
-	"github.com/firesteel/firesteel/master/internal/admission"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/internal/job/jobconf"
+	"github.com/firesteel/firesteel/internal/storage"
+	"github.com/firesteel/firesteel/internal/teamcatalog"
+	"github.com/firesteel/firesteel/master/submission/admission"
 )
 
 // Resolve is jobconf.Resolve for work that is about to be admitted. It decides the user's default catalog if the work

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/spark/messages"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"

@@ -4,7 +4,7 @@ import (
 	"sync"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/security/access"
+	"github.com/firesteel/firesteel/rpc/access"
 	"github.com/firesteel/firesteel/spark/auth"
 )
 

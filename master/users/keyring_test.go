@@ -8,8 +8,8 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/fsmtest"
-	"github.com/firesteel/firesteel/security/access"
-	"github.com/firesteel/firesteel/security/authority"
+	"github.com/firesteel/firesteel/rpc/access"
+	"github.com/firesteel/firesteel/rpc/authority"
 )
 
 // Adding a user, with the next look-up of Spark secrets, allocates nothing for each of the other users.

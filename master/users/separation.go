@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/util/shell"
+	"github.com/firesteel/firesteel/lib/shell"
 	"github.com/firesteel/firesteel/spark/auth"
 )
 

@@ -6,8 +6,8 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/rpc/access"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/security/access"
 )
 
 var linkNames = map[fsm.Link]string{fsm.LinkedAtCreation: view.LinkLogin, fsm.LinkedByName: view.LinkName,

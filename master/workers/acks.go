@@ -4,9 +4,9 @@ import (
 	"context"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/delay"
-	"github.com/firesteel/firesteel/internal/util/mailbox"
-	"github.com/firesteel/firesteel/master/health"
+	"github.com/firesteel/firesteel/lib/delay"
+	"github.com/firesteel/firesteel/lib/mailbox"
+	"github.com/firesteel/firesteel/master/workers/health"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 

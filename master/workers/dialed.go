@@ -1,7 +1,7 @@
 package workers
 
 import (
-	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/config"
 	"github.com/firesteel/firesteel/spark/wire"
 )
 

@@ -2,8 +2,8 @@ package workers
 
 import (
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/rpc/authority"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/security/authority"
 )
 
 // commitEarlierExits commits how drivers ended under earlier processes of a worker. It must precede the

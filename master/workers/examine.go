@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/daemon/machine"
+	"github.com/firesteel/firesteel/internal/machine"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/util/delay"
-	"github.com/firesteel/firesteel/internal/util/resolve"
-	"github.com/firesteel/firesteel/master/health"
+	"github.com/firesteel/firesteel/lib/delay"
+	"github.com/firesteel/firesteel/lib/resolve"
+	"github.com/firesteel/firesteel/master/workers/health"
 	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/spark/wire"
 )

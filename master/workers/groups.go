@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/spec/storage"
+	"github.com/firesteel/firesteel/internal/storage"
 )
 
 // ownerGroups returns the groups whose files the work of a managed user can use: those that the user had at

@@ -7,11 +7,11 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/fsmtest"
-	"github.com/firesteel/firesteel/master/dispatch"
-	"github.com/firesteel/firesteel/master/health"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/master/workers/dispatch"
+	"github.com/firesteel/firesteel/master/workers/health"
 )
 
 // A host that loses its power leaves its session open until TCP notices. The worker that comes to

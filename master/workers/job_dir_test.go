@@ -7,7 +7,7 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/fsmtest"
 	"github.com/firesteel/firesteel/fsm/history"
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/protobuf/proto"
 )

@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/util/delay"
-	"github.com/firesteel/firesteel/internal/util/tasks"
+	"github.com/firesteel/firesteel/lib/delay"
+	"github.com/firesteel/firesteel/lib/goroutines"
 )
 
 // Spark's own Worker ignores a launch if it follows another master, or if it was decommissioned at

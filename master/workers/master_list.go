@@ -4,8 +4,8 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/config"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/protobuf/proto"
 )

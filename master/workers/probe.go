@@ -8,9 +8,9 @@ import (
 	"syscall"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/util/tasks"
-	"github.com/firesteel/firesteel/master/health"
+	"github.com/firesteel/firesteel/lib/goroutines"
 	"github.com/firesteel/firesteel/master/peers"
+	"github.com/firesteel/firesteel/master/workers/health"
 	"github.com/firesteel/firesteel/spark/rpcenv"
 	"github.com/firesteel/firesteel/spark/wire"
 )

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/util/delay"
-	"github.com/firesteel/firesteel/master/dispatch"
+	"github.com/firesteel/firesteel/lib/delay"
 	"github.com/firesteel/firesteel/master/peers"
+	"github.com/firesteel/firesteel/master/workers/dispatch"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/spark/releases"
 	"github.com/firesteel/firesteel/spark/rpcenv"

@@ -6,7 +6,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/fsmtest"
-	"github.com/firesteel/firesteel/internal/spec/startretry"
+	"github.com/firesteel/firesteel/fsm/startretry"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/util/tasks"
+	"github.com/firesteel/firesteel/lib/goroutines"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/grpc"
 )

@@ -27,9 +27,9 @@ from ._gateways import Connection, Gateways
 _PATIENCE = 600
 # How many seconds Ctrl-C, stop() and the exit of the process wait for a master, and for its response.
 _PATIENCE_TO_STOP = 10
-# See master/internal/connect/errors.go.
+# See master/connect/gateway/errors.go.
 _OUTAGE_TRAILER = "firesteel-outage"
-# See master/internal/connect/parameters.go.
+# See master/connect/gateway/parameters.go.
 _PARENT = "firesteel-parent"
 
 

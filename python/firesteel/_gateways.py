@@ -21,7 +21,7 @@ from dataclasses import dataclass, field
 
 import grpc  # type: ignore[import-untyped]
 
-# See master/internal/connect/probe.go.
+# See master/connect/gateway/probe.go.
 _PROBE_METHOD = "/firesteel.Gateway/Probe"
 # For its own name, a master may present the certificate of its web UI. Only the cluster's CA signs this name.
 _GATEWAY_NAME = "gateway.firesteel.invalid"

@@ -18,7 +18,7 @@ from pyspark.sql.utils import to_str
 from . import Error
 
 _CATALOG = "spark.firesteel.catalog"
-# The gateway's warning of a setting that only a new server could get. See master/internal/connect/settings.go.
+# The gateway's warning of a setting that only a new server could get. See master/connect/gateway/settings.go.
 _NOT_APPLIED = "is already running with other values"
 # No Spark property has this name.
 _PROJECT_KEY = "the project"

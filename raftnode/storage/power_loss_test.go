@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/testing/powerloss"
-	"github.com/firesteel/firesteel/internal/testing/testtool/scope"
+	"github.com/firesteel/firesteel/test/harness/powerloss"
+	"github.com/firesteel/firesteel/test/testutil/testtool/scope"
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 )

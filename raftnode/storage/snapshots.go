@@ -13,7 +13,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/firesteel/firesteel/internal/util/atomicfile"
+	"github.com/firesteel/firesteel/lib/atomicfile"
 	"github.com/hashicorp/raft"
 )
 

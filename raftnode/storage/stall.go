@@ -4,7 +4,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/mailbox"
+	"github.com/firesteel/firesteel/lib/mailbox"
 	"github.com/hashicorp/raft"
 )
 

@@ -12,8 +12,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/atomicfile"
-	"github.com/firesteel/firesteel/internal/util/datadir"
+	"github.com/firesteel/firesteel/lib/atomicfile"
+	"github.com/firesteel/firesteel/lib/datadir"
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"

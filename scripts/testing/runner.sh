@@ -74,7 +74,7 @@ report_tests() { # report_tests JSON...: the slowest and the skipped tests; fail
     go run "$gotestsum" tool slowest --threshold 5s --num 15 --jsonfile "$json" || true
   done
   say "skipped tests"
-  go run ./internal/testing/testtool/skips ${FIRESTEEL_REQUIRE_TOOLS:+-strict} -short scripts/testing/allowed-skips.txt "$@"
+  go run ./test/testutil/testtool/skips ${FIRESTEEL_REQUIRE_TOOLS:+-strict} -short scripts/testing/allowed-skips.txt "$@"
 }
 
 # summary reports everything that has failed, and exits.

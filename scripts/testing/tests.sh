@@ -24,8 +24,8 @@ unit_tests() { # unit_tests PACKAGES FLAGS...
   FIRESTEEL_CLASS_DATA=false tests standard-quiet "$1" -timeout 20m -p $((2 * $(nproc))) "${@:2}"
 }
 
-with_spark() { # with_spark RELEASES FLAGS...: chaos/e2e with some releases, oldest first; at most three clusters are busy at once
-  FIRESTEEL_SPARK_RELEASES="$1" tests standard-verbose ./chaos/e2e -tags realspark -count=1 -timeout 6h -parallel 3 "${@:2}"
+with_spark() { # with_spark RELEASES FLAGS...: test/e2e with some releases, oldest first; at most three clusters are busy at once
+  FIRESTEEL_SPARK_RELEASES="$1" tests standard-verbose ./test/e2e -tags realspark -count=1 -timeout 6h -parallel 3 "${@:2}"
 }
 
 listed_tests() { # listed_tests PACKAGE -tags=TAGS -timeout=DURATION TEST...
@@ -34,16 +34,16 @@ listed_tests() { # listed_tests PACKAGE -tags=TAGS -timeout=DURATION TEST...
   # go test succeeds if a build tag has excluded a test.
   for name in "${listed[@]}"; do
     grep -qF "\"Test\":\"$name\"" "$logs/$phase.json" ||
-      die "test not run: $name; add its build tag to setupOptions in chaos/internal/testplan"
+      die "test not run: $name; add its build tag to setupOptions in test/tools/testplan"
   done
 }
 
-phase_class-data() { # the class data archives that the workers of chaos/e2e share, if they are missing
-  go test -vet=off -tags realspark -count=1 -timeout 60m -v -run '^$' ./chaos/e2e | grep -v 'no tests to run'
+phase_class-data() { # the class data archives that the workers of test/e2e share, if they are missing
+  go test -vet=off -tags realspark -count=1 -timeout 60m -v -run '^$' ./test/e2e | grep -v 'no tests to run'
 }
 
 phase_failover() { # the demo's story: a real Spark application continues while the leader is killed
-  tests standard-verbose ./chaos/demo -tags realspark -count=1 -run TestDemoWithoutTerminal
+  tests standard-verbose ./test/demo -tags realspark -count=1 -run TestDemoWithoutTerminal
 }
 
 # go test starts packages in the given order, and each only once. master takes longest, and mostly waits, so it starts first.
@@ -56,7 +56,7 @@ phase_unit-long() { # all unit tests that start no daemons, without -race, for t
   unit_tests "$(packages_except daemons interfaces commands)" "${cover_flags[@]}"
 }
 
-# chaos/native does not import the programs that it runs, so go test would report a cached result after they have changed.
+# test/e2e/native does not import the programs that it runs, so go test would report a cached result after they have changed.
 phase_daemons() { # the short tests of clusterd and of native tasks
   unit_tests "$(packages daemons)" -count=1 -short "${cover_flags[@]}"
 }
@@ -105,7 +105,7 @@ phase_next-format() { # fsm with one more format version
   tests standard-quiet ./fsm -tags nextformat -run Format
 }
 
-phase_e2e() { # all of chaos/e2e
+phase_e2e() { # all of test/e2e
   ./scripts/setup --long
   with_spark ""
 }
@@ -115,7 +115,7 @@ phase_tour() { # scripts/demo --tour
 }
 
 phase_native() { # native tasks on real daemons, which are built without -race
-  unit_tests ./chaos/native -count=1 -skip "$(pattern no-race)" -parallel 3
+  unit_tests ./test/e2e/native -count=1 -skip "$(pattern no-race)" -parallel 3
 }
 
 phase_clusterd() { # cmd/clusterd, with -race
@@ -139,7 +139,7 @@ phase_race-subprocesses() { # the tests that the phase race leaves to the suite 
   unit_tests "$(packages_with in-subprocesses | as_packages)" -race -run "$(pattern in-subprocesses)"
 }
 
-phase_e2e-exhaustive() { # chaos/e2e with every combination
+phase_e2e-exhaustive() { # test/e2e with every combination
   FIRESTEEL_LONG=yes with_spark ""
 }
 
@@ -182,7 +182,7 @@ phase_cgroup-v2() { # memory limits with cgroup v2, in QEMU
   if [ -e /sys/fs/cgroup/cgroup.controllers ] || ! command -v qemu-system-x86_64 >/dev/null; then
     skip "it is for a machine with cgroup v1 and QEMU"
   fi
-  go test -count=1 -p 1 -exec "$PWD/scripts/in-cgroup-v2" ./worker/memlimit ./worker/launch -run 'Limit|Memory|Left'
+  go test -count=1 -p 1 -exec "$PWD/scripts/in-cgroup-v2" ./worker/sandbox/cgroups ./worker/launch -run 'Limit|Memory|Left'
 }
 
 phase_vm() { # the package under systemd, clusterd setup, NFS and the start of an EC2 worker, in QEMU

@@ -13,7 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/limits"
+	"github.com/firesteel/firesteel/lib/limits"
 )
 
 // Settings of an Authenticator.

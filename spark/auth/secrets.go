@@ -12,7 +12,7 @@ import (
 	"sync"
 	"unicode"
 
-	"github.com/firesteel/firesteel/internal/util/textfile"
+	"github.com/firesteel/firesteel/lib/textfile"
 	"github.com/firesteel/firesteel/spark/internal/reread"
 )
 

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/firesteel/firesteel/chaos/spark"
+	"github.com/firesteel/firesteel/test/harness/spark"
 )
 
 var update = flag.Bool("update", false,

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/testing/bomb"
+	"github.com/firesteel/firesteel/test/testutil/bomb"
 )
 
 // TestBombs: a length of 2^62, a depth of a million and a million handles are refused under the

@@ -86,7 +86,7 @@ func TestStoresOfKeytool(t *testing.T) {
 // PEM files that were saved on Windows give the same key.
 func TestPEMWithByteOrderMark(t *testing.T) {
 	t.Parallel()
-	const clean = "../../config/testdata/tls.pem"
+	const clean = "../../internal/config/testdata/tls.pem"
 	text, err := os.ReadFile(clean)
 	if err != nil {
 		t.Fatal(err)

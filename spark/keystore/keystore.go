@@ -13,7 +13,7 @@ import (
 	"net"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/textfile"
+	"github.com/firesteel/firesteel/lib/textfile"
 	"github.com/firesteel/firesteel/spark/internal/reread"
 	"github.com/youmark/pkcs8"
 )

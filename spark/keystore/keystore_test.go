@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/testing/testtool"
+	"github.com/firesteel/firesteel/test/testutil/testtool"
 )
 
 // keytool runs Java's program for key stores in a directory.

@@ -8,8 +8,8 @@ import (
 	"log/slog"
 	"net"
 
-	"github.com/firesteel/firesteel/internal/util/limits"
-	"github.com/firesteel/firesteel/internal/util/tasks"
+	"github.com/firesteel/firesteel/lib/goroutines"
+	"github.com/firesteel/firesteel/lib/limits"
 	"github.com/firesteel/firesteel/spark/auth"
 	"github.com/firesteel/firesteel/spark/javaser"
 	"github.com/firesteel/firesteel/spark/messages"

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/limits"
-	"github.com/firesteel/firesteel/internal/util/tasks"
+	"github.com/firesteel/firesteel/lib/goroutines"
+	"github.com/firesteel/firesteel/lib/limits"
 	"github.com/firesteel/firesteel/spark/javaser"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/spark/releases"

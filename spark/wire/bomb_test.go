@@ -6,7 +6,7 @@ import (
 	"encoding/binary"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/testing/bomb"
+	"github.com/firesteel/firesteel/test/testutil/bomb"
 )
 
 // TestBombs: a false length, of a frame or of a part of it, costs no memory.

@@ -13,8 +13,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/limits"
-	"github.com/firesteel/firesteel/internal/util/resolve"
+	"github.com/firesteel/firesteel/lib/limits"
+	"github.com/firesteel/firesteel/lib/resolve"
 	"github.com/firesteel/firesteel/spark/auth"
 )
 

@@ -10,7 +10,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/limits"
+	"github.com/firesteel/firesteel/lib/limits"
 )
 
 // Frame types (org.apache.spark.network.protocol.Message.Type).

@@ -3,7 +3,7 @@ package wire
 import (
 	"sync"
 
-	"github.com/firesteel/firesteel/internal/util/mailbox"
+	"github.com/firesteel/firesteel/lib/mailbox"
 )
 
 // inbox holds the messages of one peer that are not handled yet. One goroutine reads the connection

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/portshare"
+	"github.com/firesteel/firesteel/lib/portshare"
 )
 
 // Server accepts Spark's RPC connections on a listener, and hands HTTP connections to an

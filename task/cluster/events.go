@@ -3,7 +3,7 @@ package cluster
 import (
 	"context"
 
-	"github.com/firesteel/firesteel/internal/util/mailbox"
+	"github.com/firesteel/firesteel/lib/mailbox"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 

@@ -13,7 +13,7 @@ import (
 
 	"github.com/firesteel/firesteel/internal/client"
 	"github.com/firesteel/firesteel/internal/client/userlogin"
-	"github.com/firesteel/firesteel/internal/util/resolve"
+	"github.com/firesteel/firesteel/lib/resolve"
 	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/grpc"

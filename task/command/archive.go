@@ -12,7 +12,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/unpack"
+	"github.com/firesteel/firesteel/lib/unpack"
 )
 
 // PAX records in archives. Earlier versions ignore them.

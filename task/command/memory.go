@@ -4,7 +4,7 @@ import (
 	"errors"
 	"sync"
 
-	"github.com/firesteel/firesteel/internal/util/cgroup"
+	"github.com/firesteel/firesteel/lib/cgroup"
 )
 
 // memoryKills looks up the executor's group at the first task. With cgroup v1 the executor is not in

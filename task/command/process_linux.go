@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/procstat"
+	"github.com/firesteel/firesteel/lib/procstat"
 	"golang.org/x/sys/unix"
 )
 

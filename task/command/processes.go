@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"sync"
 
-	"github.com/firesteel/firesteel/internal/util/cgroup"
+	"github.com/firesteel/firesteel/lib/cgroup"
 )
 
 // rejectedForks looks up the executor's group at the first task, as memoryKills does.

@@ -15,7 +15,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/spec/storage"
+	"github.com/firesteel/firesteel/internal/storage"
 	"github.com/firesteel/firesteel/task/executor"
 )
 

@@ -12,9 +12,9 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/delay"
-	"github.com/firesteel/firesteel/internal/util/diskspace"
-	"github.com/firesteel/firesteel/internal/util/kernelfile"
+	"github.com/firesteel/firesteel/lib/delay"
+	"github.com/firesteel/firesteel/lib/diskspace"
+	"github.com/firesteel/firesteel/lib/kernelfile"
 )
 
 // watchEvery is the time between two checks of a program.

@@ -5,9 +5,9 @@ import (
 	"net"
 	"net/netip"
 
-	"github.com/firesteel/firesteel/internal/util/resolve"
+	"github.com/firesteel/firesteel/lib/resolve"
 	"github.com/firesteel/firesteel/rpc"
-	"github.com/firesteel/firesteel/security/authority"
+	"github.com/firesteel/firesteel/rpc/authority"
 )
 
 // Masters are those of a cluster, as a worker describes them to the processes that it starts.

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/limits"
+	"github.com/firesteel/firesteel/lib/limits"
 	"github.com/firesteel/firesteel/task/cluster"
 	"github.com/firesteel/firesteel/task/schedule"
 	"google.golang.org/grpc"

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/mailbox"
+	"github.com/firesteel/firesteel/lib/mailbox"
 	"github.com/firesteel/firesteel/task/schedule"
 	"github.com/firesteel/firesteel/task/taskpb"
 )

@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/taskthread"
+	"github.com/firesteel/firesteel/lib/taskthread"
 	"github.com/firesteel/firesteel/task/internal/delivery"
 	"github.com/firesteel/firesteel/task/taskpb"
 	"google.golang.org/protobuf/proto"

@@ -14,8 +14,8 @@ import (
 	"regexp"
 	"syscall"
 
-	"github.com/firesteel/firesteel/internal/util/redact"
-	"github.com/firesteel/firesteel/worker/internal/transient"
+	"github.com/firesteel/firesteel/lib/redact"
+	"github.com/firesteel/firesteel/worker/starterror"
 )
 
 // Errors of a fetch, besides fs.ErrNotExist, fs.ErrPermission and those of the network and the

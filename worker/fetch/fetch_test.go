@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/internal/jvm/canary"
-	"github.com/firesteel/firesteel/internal/util/redact"
+	"github.com/firesteel/firesteel/lib/redact"
 	"go.uber.org/goleak"
 )
 

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/firesteel/firesteel/worker/internal/mountcall"
+	"github.com/firesteel/firesteel/worker/sandbox/mountcall"
 	"golang.org/x/sys/unix"
 )
 

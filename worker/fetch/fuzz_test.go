@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/util/redact"
+	"github.com/firesteel/firesteel/lib/redact"
 )
 
 // FuzzResource checks that no resource causes a panic or shows its secrets.

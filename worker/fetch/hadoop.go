@@ -10,9 +10,9 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/worker/fetch/internal/hadoopjvm"
-	"github.com/firesteel/firesteel/worker/internal/transient"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/worker/fetch/hadoopjvm"
+	"github.com/firesteel/firesteel/worker/starterror"
 )
 
 // openHadoop opens a file with the Hadoop libraries of the driver's Spark home. If they have no S3

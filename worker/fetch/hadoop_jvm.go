@@ -18,10 +18,10 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/internal/jvm/jars"
-	"github.com/firesteel/firesteel/internal/util/subprocess"
-	"github.com/firesteel/firesteel/worker/account"
-	"github.com/firesteel/firesteel/worker/fetch/internal/hadoopjvm"
-	"github.com/firesteel/firesteel/worker/internal/transient"
+	"github.com/firesteel/firesteel/lib/subprocess"
+	"github.com/firesteel/firesteel/worker/fetch/hadoopjvm"
+	"github.com/firesteel/firesteel/worker/sandbox/account"
+	"github.com/firesteel/firesteel/worker/starterror"
 )
 
 // HadoopHeapMiB is the heap size of the JVM that reads a file with Hadoop.

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/util/redact"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/lib/redact"
 )
 
 // hadoopSettings are the settings of one fetch that override Hadoop's site files.

@@ -13,8 +13,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/util/redact"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/lib/redact"
 )
 
 // startPlain is Home.Start for the test's own account.

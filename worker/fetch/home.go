@@ -11,8 +11,8 @@ import (
 	"regexp"
 	"slices"
 
-	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/worker/account"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/worker/sandbox/account"
 )
 
 // Home is the Spark home of a driver: how to run a JVM with its Hadoop libraries. Nothing in it may

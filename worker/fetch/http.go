@@ -14,7 +14,7 @@ import (
 	"net/http"
 	"net/url"
 
-	"github.com/firesteel/firesteel/worker/internal/transient"
+	"github.com/firesteel/firesteel/worker/starterror"
 )
 
 func openHTTP(ctx context.Context, r *request) (source, error) {

@@ -21,9 +21,9 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/testing/brokenserver"
-	"github.com/firesteel/firesteel/internal/util/redact"
-	"github.com/firesteel/firesteel/worker/internal/transient"
+	"github.com/firesteel/firesteel/lib/redact"
+	"github.com/firesteel/firesteel/test/testutil/brokenserver"
+	"github.com/firesteel/firesteel/worker/starterror"
 )
 
 // serve starts a server with the various answers of jar servers.

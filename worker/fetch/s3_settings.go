@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/util/redact"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/lib/redact"
 	"github.com/minio/minio-go/v7"
 )
 

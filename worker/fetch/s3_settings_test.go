@@ -13,8 +13,8 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/worker/internal/transient"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/worker/starterror"
 )
 
 // loopbackOnly fails instead of connecting to Amazon or a metadata service.

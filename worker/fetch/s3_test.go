@@ -15,7 +15,7 @@ import (
 	"github.com/rclone/gofakes3"
 	"github.com/rclone/gofakes3/s3mem"
 
-	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/config"
 )
 
 // s3Server is an S3 server that verifies signatures. Objects of bucket "jars" exist; wrap modifies

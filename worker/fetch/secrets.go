@@ -5,7 +5,7 @@ import (
 	"maps"
 	"strings"
 
-	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/config"
 )
 
 type secretsKey struct{}

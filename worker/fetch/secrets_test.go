@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/config"
 )
 
 func TestSecretsOfTheDriver(t *testing.T) {

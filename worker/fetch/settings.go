@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/config"
 )
 
 // settings are the Spark properties for a fetch. The driver's override the worker's.

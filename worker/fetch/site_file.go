@@ -11,7 +11,7 @@ import (
 	"os/user"
 	"strings"
 
-	"github.com/firesteel/firesteel/internal/util/textfile"
+	"github.com/firesteel/firesteel/lib/textfile"
 )
 
 // resolveWithoutHadoop returns the values of keys if there is no Hadoop to resolve them: from

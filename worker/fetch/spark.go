@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/spark/wire"
-	"github.com/firesteel/firesteel/worker/account"
+	"github.com/firesteel/firesteel/worker/sandbox/account"
 )
 
 // openSpark opens a file of a driver's file server: /jars/NAME, /files/NAME or one in a directory

@@ -98,7 +98,7 @@ func TestSparkFetchIsCancelled(t *testing.T) {
 
 func TestSparkWithSecretAndTLS(t *testing.T) {
 	t.Parallel()
-	const file = "../../config/testdata/tls.pem"
+	const file = "../../internal/config/testdata/tls.pem"
 	store, err := keystore.Open(keystore.Files{PrivateKey: file, CertChain: file})
 	if err != nil {
 		t.Fatal(err)

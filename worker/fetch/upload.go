@@ -8,8 +8,8 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
-	"github.com/firesteel/firesteel/worker/internal/transient"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/worker/starterror"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 )

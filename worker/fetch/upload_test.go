@@ -8,7 +8,7 @@ import (
 	"io"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 )

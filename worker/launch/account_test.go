@@ -10,13 +10,13 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/testing/testtool"
-	"github.com/firesteel/firesteel/worker/account"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/test/testutil/testtool"
+	"github.com/firesteel/firesteel/worker/disk/logs"
 	"github.com/firesteel/firesteel/worker/fetch"
-	"github.com/firesteel/firesteel/worker/internal/workertest"
-	"github.com/firesteel/firesteel/worker/logs"
+	"github.com/firesteel/firesteel/worker/sandbox/account"
+	"github.com/firesteel/firesteel/worker/workertest"
 )
 
 // Numbers of users that no machine has. They need no accounts.

@@ -6,12 +6,12 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/util/lease"
-	"github.com/firesteel/firesteel/worker/account"
-	"github.com/firesteel/firesteel/worker/internal/hostview"
-	"github.com/firesteel/firesteel/worker/logs"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/job/lease"
+	"github.com/firesteel/firesteel/worker/disk/logs"
+	"github.com/firesteel/firesteel/worker/sandbox/account"
+	"github.com/firesteel/firesteel/worker/sandbox/hostview"
 )
 
 // A new agent starts every executor and driver again that the leader has not acknowledged as ended. What

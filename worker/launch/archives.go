@@ -9,11 +9,11 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
-	"github.com/firesteel/firesteel/internal/util/redact"
-	"github.com/firesteel/firesteel/internal/util/unpack"
-	"github.com/firesteel/firesteel/worker/internal/jobdir"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/lib/redact"
+	"github.com/firesteel/firesteel/lib/unpack"
+	"github.com/firesteel/firesteel/worker/python/jobdir"
 )
 
 // unpackArchives unpacks spark.archives into the driver's directory. It leaves a project to enterJobDir.

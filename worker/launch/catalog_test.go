@@ -9,9 +9,9 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
-	"github.com/firesteel/firesteel/internal/spec/storage"
-	"github.com/firesteel/firesteel/internal/util/traceback"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/internal/job/traceback"
+	"github.com/firesteel/firesteel/internal/storage"
 	"github.com/firesteel/firesteel/spark/messages"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/config"
 	"github.com/firesteel/firesteel/internal/jvm/classdata"
 )
 

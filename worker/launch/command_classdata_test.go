@@ -4,10 +4,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/config"
 	"github.com/firesteel/firesteel/internal/jvm/classdata"
 	"github.com/firesteel/firesteel/spark/messages"
-	"github.com/firesteel/firesteel/worker/internal/workertest"
+	"github.com/firesteel/firesteel/worker/workertest"
 )
 
 func TestReasonForAStartWithoutAnArchive(t *testing.T) {

@@ -6,15 +6,15 @@ import (
 	"regexp"
 	"time"
 
-	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/config"
 	"github.com/firesteel/firesteel/internal/jvm/classdata"
 	"github.com/firesteel/firesteel/spark/auth"
-	"github.com/firesteel/firesteel/worker/account"
-	"github.com/firesteel/firesteel/worker/internal/ivycache"
-	"github.com/firesteel/firesteel/worker/internal/pyenv"
-	"github.com/firesteel/firesteel/worker/internal/supervisor"
+	"github.com/firesteel/firesteel/worker/disk/workdir"
+	"github.com/firesteel/firesteel/worker/fetch/ivycache"
 	"github.com/firesteel/firesteel/worker/process"
-	"github.com/firesteel/firesteel/worker/workdir"
+	"github.com/firesteel/firesteel/worker/process/supervisor"
+	"github.com/firesteel/firesteel/worker/python/pyenv"
+	"github.com/firesteel/firesteel/worker/sandbox/account"
 )
 
 // Config is what Executors and Drivers have in common.

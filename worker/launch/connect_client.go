@@ -15,11 +15,11 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/daemon/machine"
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
-	"github.com/firesteel/firesteel/internal/util/redact"
-	"github.com/firesteel/firesteel/security/authority"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/internal/machine"
+	"github.com/firesteel/firesteel/lib/redact"
+	"github.com/firesteel/firesteel/rpc/authority"
 	"github.com/firesteel/firesteel/spark/auth"
 )
 

@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
-	"github.com/firesteel/firesteel/worker/internal/workertest"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/worker/workertest"
 )
 
 // clientOf returns a Connect client with a script, and a Spark home with the source of its session module.
@@ -41,7 +41,7 @@ func TestConnectClientRunsItsScriptWithoutJava(t *testing.T) {
 	t.Parallel()
 	f, helper := newDrivers(t, "exit 9", nil), filepath.Join(t.TempDir(), "helper.py")
 	workertest.WriteFile(t, helper, "NAME = 'module'", 0o644)
-	// The script also plays the gateway. chaos/e2e runs the real one, with PySpark.
+	// The script also plays the gateway. test/e2e runs the real one, with PySpark.
 	spec := clientOf(t, `import helper, http.client, os, subprocess, sys, tarfile
 authorization, port = os.environ["SPARK_REMOTE"].split("/;")[1].split(";workerport=")
 def post(path, body="", token="t0ken"):

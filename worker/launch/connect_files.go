@@ -16,11 +16,11 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
-	"github.com/firesteel/firesteel/internal/spec/servicerelay"
-	"github.com/firesteel/firesteel/internal/util/hostport"
-	"github.com/firesteel/firesteel/internal/util/textfile"
-	"github.com/firesteel/firesteel/worker/account"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/internal/job/servicerelay"
+	"github.com/firesteel/firesteel/lib/hostport"
+	"github.com/firesteel/firesteel/lib/textfile"
+	"github.com/firesteel/firesteel/worker/sandbox/account"
 )
 
 // A gateway fetches the files of a Connect client for each new session, and sends it warnings. See

@@ -8,9 +8,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/spec/servicerelay"
-	"github.com/firesteel/firesteel/internal/util/delay"
-	"github.com/firesteel/firesteel/internal/util/hostport"
+	"github.com/firesteel/firesteel/internal/job/servicerelay"
+	"github.com/firesteel/firesteel/lib/delay"
+	"github.com/firesteel/firesteel/lib/hostport"
 )
 
 // A Spark Connect URL has one host. So a Connect client dials a relay on loopback, which leads each connection to

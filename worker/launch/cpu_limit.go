@@ -8,7 +8,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/firesteel/firesteel/internal/util/jdk"
+	"github.com/firesteel/firesteel/spark/jdk"
 )
 
 // keepCollector keeps a JVM that is limited to one CPU from counting one processor, with which it would choose

@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/worker/internal/workertest"
-	"github.com/firesteel/firesteel/worker/memlimit"
+	"github.com/firesteel/firesteel/worker/sandbox/cgroups"
+	"github.com/firesteel/firesteel/worker/workertest"
 )
 
 // cpuLimited returns limits of CPU time and processes, or skips the test if the host does not permit them.

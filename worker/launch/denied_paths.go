@@ -13,8 +13,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/util/delay"
-	"github.com/firesteel/firesteel/worker/internal/mountcall"
+	"github.com/firesteel/firesteel/lib/delay"
+	"github.com/firesteel/firesteel/worker/sandbox/mountcall"
 )
 
 // A client-mode driver has another account than its executors, which therefore cannot write to the

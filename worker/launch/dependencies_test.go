@@ -8,11 +8,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
-	"github.com/firesteel/firesteel/worker/internal/pyenv"
-	"github.com/firesteel/firesteel/worker/internal/workertest"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/worker/python/pyenv"
+	"github.com/firesteel/firesteel/worker/workertest"
 )
 
 func withPython(t *testing.T, c *Config) {

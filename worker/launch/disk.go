@@ -10,11 +10,11 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
-	"github.com/firesteel/firesteel/internal/util/diskspace"
-	"github.com/firesteel/firesteel/worker/internal/diskguard"
-	"github.com/firesteel/firesteel/worker/workdir"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/lib/diskspace"
+	"github.com/firesteel/firesteel/worker/disk/diskguard"
+	"github.com/firesteel/firesteel/worker/disk/workdir"
 )
 
 // diskLimit returns the bytes to which an application has limited itself; 0 for no limit. Spark passes

@@ -10,6 +10,6 @@
 // What to run, and when to stop it, is decided by the caller. The package does not talk to masters.
 //
 // The command line is built once, and the restart of a supervised driver reuses it. Golden files
-// pin the stored descriptions (internal/spec/driverspec/testdata) and what is launched from them
+// pin the stored descriptions (internal/job/driverspec/testdata) and what is launched from them
 // (testdata).
 package launch

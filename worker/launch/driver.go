@@ -5,13 +5,13 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/spec/convert"
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
-	"github.com/firesteel/firesteel/internal/util/lease"
+	"github.com/firesteel/firesteel/internal/convert"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/internal/job/lease"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/task/command/detached"
-	"github.com/firesteel/firesteel/worker/workdir"
+	"github.com/firesteel/firesteel/worker/disk/workdir"
 )
 
 // DriverSpec describes a run of a driver to launch (Spark: DriverDescription).

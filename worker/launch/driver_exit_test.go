@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/worker/internal/workertest"
 	"github.com/firesteel/firesteel/worker/process"
+	"github.com/firesteel/firesteel/worker/workertest"
 	"golang.org/x/sys/unix"
 )
 

@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 
 	"github.com/firesteel/firesteel/spark/auth"
-	"github.com/firesteel/firesteel/worker/account"
 	"github.com/firesteel/firesteel/worker/fetch"
+	"github.com/firesteel/firesteel/worker/sandbox/account"
 )
 
 // classesLink leads to the directory of a driver without a jar, which takes the jar's place as in Spark. It has

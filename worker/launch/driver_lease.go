@@ -3,7 +3,7 @@ package launch
 import (
 	"time"
 
-	"github.com/firesteel/firesteel/worker/guard"
+	"github.com/firesteel/firesteel/worker/process/reaper"
 )
 
 // fenced reports whether the driver must not outlive the worker's lease and its own extension.

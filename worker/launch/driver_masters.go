@@ -3,7 +3,7 @@ package launch
 import (
 	"slices"
 
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
 )
 
 // withCurrentMasters returns the command line of a driver's JVM with the masters that the cluster has now. Those of

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/internal/jvm/servicejar"
-	"github.com/firesteel/firesteel/internal/spec/libraries"
-	"github.com/firesteel/firesteel/internal/util/delay"
-	"github.com/firesteel/firesteel/worker/internal/mountcall"
+	"github.com/firesteel/firesteel/lib/delay"
+	"github.com/firesteel/firesteel/spark/libraries"
+	"github.com/firesteel/firesteel/worker/sandbox/mountcall"
 )
 
 // notesInterval is how often the libraries and the failed streams of a running driver are read.

@@ -5,9 +5,9 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/firesteel/firesteel/chaos/diskfault"
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/worker/internal/workertest"
+	"github.com/firesteel/firesteel/test/harness/diskfault"
+	"github.com/firesteel/firesteel/worker/workertest"
 )
 
 // The test is not parallel, because the fork of another test could inherit a descriptor of the hung mount.

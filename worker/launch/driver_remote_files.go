@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
 )
 
 // openSchemes are the URL schemes for which a driver needs no library or credential that it could lack.

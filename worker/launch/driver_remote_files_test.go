@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/firesteel/firesteel/worker/internal/workertest"
+	"github.com/firesteel/firesteel/worker/workertest"
 )
 
 func TestFilesThatOnlyTheWorkerCanFetch(t *testing.T) {

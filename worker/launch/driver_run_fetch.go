@@ -8,9 +8,9 @@ import (
 	"slices"
 	"syscall"
 
-	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/worker/account"
+	"github.com/firesteel/firesteel/internal/config"
 	"github.com/firesteel/firesteel/worker/fetch"
+	"github.com/firesteel/firesteel/worker/sandbox/account"
 )
 
 // fetchHome returns the driver's Spark home for fetching its jar. Java, class path and environment are

@@ -12,7 +12,7 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/spark/auth"
 	"github.com/firesteel/firesteel/worker/fetch"
-	"github.com/firesteel/firesteel/worker/internal/workertest"
+	"github.com/firesteel/firesteel/worker/workertest"
 )
 
 // hdfsDriver returns a driver of alice whose Spark home seems to have Hadoop.

@@ -8,9 +8,9 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
-	"github.com/firesteel/firesteel/internal/util/delay"
-	"github.com/firesteel/firesteel/internal/util/procstat"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/lib/delay"
+	"github.com/firesteel/firesteel/lib/procstat"
 	"github.com/prometheus/procfs"
 )
 

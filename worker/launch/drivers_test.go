@@ -13,14 +13,14 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/config"
 	"github.com/firesteel/firesteel/spark/messages"
+	"github.com/firesteel/firesteel/worker/disk/workdir"
 	"github.com/firesteel/firesteel/worker/fetch"
-	"github.com/firesteel/firesteel/worker/guard"
-	"github.com/firesteel/firesteel/worker/internal/workertest"
 	"github.com/firesteel/firesteel/worker/process"
-	"github.com/firesteel/firesteel/worker/workdir"
+	"github.com/firesteel/firesteel/worker/process/reaper"
+	"github.com/firesteel/firesteel/worker/workertest"
 )
 
 type driverFixture struct {

@@ -9,9 +9,9 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/firesteel/firesteel/internal/spec/eventlog"
-	"github.com/firesteel/firesteel/internal/util/trusted"
-	"github.com/firesteel/firesteel/worker/internal/mountcall"
+	"github.com/firesteel/firesteel/internal/job/eventlog"
+	"github.com/firesteel/firesteel/lib/trusted"
+	"github.com/firesteel/firesteel/worker/sandbox/mountcall"
 )
 
 // eventLogDefaults are the properties of a log that the worker uploads. Small rolled files let it bound a

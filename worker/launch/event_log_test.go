@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/spec/eventlog"
+	"github.com/firesteel/firesteel/internal/job/eventlog"
 )
 
 func TestDefaultEventLog(t *testing.T) {

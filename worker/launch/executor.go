@@ -5,10 +5,10 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/spec/convert"
+	"github.com/firesteel/firesteel/internal/convert"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/spark/messages"
-	"github.com/firesteel/firesteel/worker/workdir"
+	"github.com/firesteel/firesteel/worker/disk/workdir"
 )
 
 // ExecutorSpec describes an executor to launch.

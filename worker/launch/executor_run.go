@@ -13,12 +13,12 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
-	"github.com/firesteel/firesteel/internal/util/delay"
-	"github.com/firesteel/firesteel/internal/util/trusted"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/lib/delay"
+	"github.com/firesteel/firesteel/lib/trusted"
 	"github.com/firesteel/firesteel/spark/messages"
+	"github.com/firesteel/firesteel/worker/disk/workdir"
 	"github.com/firesteel/firesteel/worker/process"
-	"github.com/firesteel/firesteel/worker/workdir"
 )
 
 // executorRun takes one executor from its launch to its final report (Spark: ExecutorRunner).

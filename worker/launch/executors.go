@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/worker/programs"
-	"github.com/firesteel/firesteel/worker/workdir"
+	"github.com/firesteel/firesteel/worker/disk/workdir"
+	"github.com/firesteel/firesteel/worker/fetch/programs"
 )
 
 // ExecutorsConfig configures Executors.

@@ -11,11 +11,11 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/worker/internal/workertest"
-	"github.com/firesteel/firesteel/worker/logs"
-	"github.com/firesteel/firesteel/worker/workdir"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/worker/disk/logs"
+	"github.com/firesteel/firesteel/worker/disk/workdir"
+	"github.com/firesteel/firesteel/worker/workertest"
 )
 
 func TestExecutorRunsAndExits(t *testing.T) {

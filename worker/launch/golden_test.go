@@ -17,14 +17,14 @@ import (
 	"github.com/firesteel/firesteel/spark/auth"
 	"github.com/firesteel/firesteel/spark/javaser"
 	"github.com/firesteel/firesteel/spark/messages"
-	"github.com/firesteel/firesteel/worker/internal/ivycache"
-	"github.com/firesteel/firesteel/worker/internal/workertest"
+	"github.com/firesteel/firesteel/worker/fetch/ivycache"
+	"github.com/firesteel/firesteel/worker/workertest"
 )
 
 var writeGolden = flag.Bool("write", false, "write the golden command lines again")
 
 // goldenDir has the descriptions that masters store, see TestGoldenDescriptions in package master.
-const goldenDir = "../../internal/spec/driverspec/testdata/"
+const goldenDir = "../../internal/job/driverspec/testdata/"
 
 // printLaunch is a java that prints its arguments and environment, each terminated by a null byte.
 const printLaunch = `printf '%s\0' "$@" ENVIRONMENT; cat /proc/$$/environ`

@@ -6,10 +6,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/spec/storage"
-	"github.com/firesteel/firesteel/worker/account"
-	"github.com/firesteel/firesteel/worker/internal/mountcall"
-	"github.com/firesteel/firesteel/worker/internal/storagedir"
+	"github.com/firesteel/firesteel/internal/storage"
+	"github.com/firesteel/firesteel/worker/sandbox/account"
+	"github.com/firesteel/firesteel/worker/sandbox/mountcall"
+	"github.com/firesteel/firesteel/worker/storage/storagedir"
 )
 
 // joinGroups gives a process the Unix groups of its owner. Most applications use no group directory, so a

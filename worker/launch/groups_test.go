@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/spec/storage"
-	"github.com/firesteel/firesteel/worker/account"
+	"github.com/firesteel/firesteel/internal/storage"
+	"github.com/firesteel/firesteel/worker/sandbox/account"
 )
 
 func TestUserIsToldOfMissingGroups(t *testing.T) {

@@ -4,8 +4,8 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/firesteel/firesteel/worker/internal/mountcall"
-	"github.com/firesteel/firesteel/worker/internal/storagedir"
+	"github.com/firesteel/firesteel/worker/sandbox/mountcall"
+	"github.com/firesteel/firesteel/worker/storage/storagedir"
 )
 
 // FormerFiles says where the owner of a process may have files from a worker that could not switch accounts.

@@ -11,11 +11,11 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/internal/jvm/classdata"
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
-	"github.com/firesteel/firesteel/internal/util/cgroup"
-	"github.com/firesteel/firesteel/internal/util/jdk"
+	"github.com/firesteel/firesteel/lib/cgroup"
+	"github.com/firesteel/firesteel/spark/jdk"
 )
 
 const (

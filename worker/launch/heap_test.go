@@ -7,10 +7,10 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/config"
 	"github.com/firesteel/firesteel/spark/releases"
-	"github.com/firesteel/firesteel/worker/internal/workertest"
+	"github.com/firesteel/firesteel/worker/workertest"
 )
 
 // lending makes a worker lend memory to JVMs that use G1 on any host.

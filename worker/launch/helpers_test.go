@@ -7,12 +7,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/firesteel/firesteel/chaos/diskfault"
-	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/config"
 	"github.com/firesteel/firesteel/spark/messages"
-	"github.com/firesteel/firesteel/worker/internal/workertest"
+	"github.com/firesteel/firesteel/test/harness/diskfault"
 	"github.com/firesteel/firesteel/worker/process"
+	"github.com/firesteel/firesteel/worker/workertest"
 	"go.uber.org/goleak"
 )
 

@@ -9,9 +9,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/config"
 	"github.com/firesteel/firesteel/spark/releases"
-	"github.com/firesteel/firesteel/worker/internal/installation"
+	"github.com/firesteel/firesteel/worker/installation"
 )
 
 var (

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/firesteel/firesteel/spark/releases"
-	"github.com/firesteel/firesteel/worker/internal/workertest"
+	"github.com/firesteel/firesteel/worker/workertest"
 )
 
 func TestUnusableHomes(t *testing.T) {

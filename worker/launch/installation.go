@@ -5,10 +5,10 @@ import (
 	"errors"
 	"log/slog"
 
-	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/config"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/spark/releases"
-	"github.com/firesteel/firesteel/worker/internal/installation"
+	"github.com/firesteel/firesteel/worker/installation"
 )
 
 // Watch makes the homes follow changes of their directories and JDKs. Call it before they are shared. env is

@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/util/jdk"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/spark/jdk"
 )
 
 // ErrNoJava is returned if no Java is found.

@@ -12,9 +12,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/jdk"
-	"github.com/firesteel/firesteel/internal/util/subprocess"
-	"github.com/firesteel/firesteel/worker/internal/helper"
+	"github.com/firesteel/firesteel/lib/subprocess"
+	"github.com/firesteel/firesteel/spark/jdk"
+	"github.com/firesteel/firesteel/worker/process/helper"
 )
 
 const (

@@ -10,9 +10,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
-	"github.com/firesteel/firesteel/internal/spec/eventlog"
-	"github.com/firesteel/firesteel/worker/internal/jobdir"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/internal/job/eventlog"
+	"github.com/firesteel/firesteel/worker/python/jobdir"
 )
 
 // outsideScriptDir has a script from outside of the project, if the project has a file of its name.

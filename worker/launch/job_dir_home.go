@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/worker/internal/jobdir"
-	"github.com/firesteel/firesteel/worker/internal/mountcall"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/worker/python/jobdir"
+	"github.com/firesteel/firesteel/worker/sandbox/mountcall"
 )
 
 // A generated account has no home directory on the host. It gets one in the job directory, and without

@@ -12,14 +12,14 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/firesteel/firesteel/chaos/spark"
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
-	"github.com/firesteel/firesteel/internal/testing/testtool"
-	"github.com/firesteel/firesteel/internal/testing/testtool/scope"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/spark/messages"
-	"github.com/firesteel/firesteel/worker/account"
-	"github.com/firesteel/firesteel/worker/internal/workertest"
+	"github.com/firesteel/firesteel/test/harness/spark"
+	"github.com/firesteel/firesteel/test/testutil/testtool"
+	"github.com/firesteel/firesteel/test/testutil/testtool/scope"
+	"github.com/firesteel/firesteel/worker/sandbox/account"
+	"github.com/firesteel/firesteel/worker/workertest"
 )
 
 // laptopTools is a directory with clusterctl, uv and python3.

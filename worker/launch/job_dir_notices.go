@@ -13,10 +13,10 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
-	"github.com/firesteel/firesteel/internal/spec/storage"
-	"github.com/firesteel/firesteel/internal/util/shell"
-	"github.com/firesteel/firesteel/worker/internal/jobdir"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/internal/storage"
+	"github.com/firesteel/firesteel/lib/shell"
+	"github.com/firesteel/firesteel/worker/python/jobdir"
 )
 
 // startNotice returns what a driver's log says about its directory before the launch.

@@ -15,11 +15,11 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/spec/storage"
-	"github.com/firesteel/firesteel/internal/util/delay"
-	"github.com/firesteel/firesteel/worker/account"
-	"github.com/firesteel/firesteel/worker/internal/mountcall"
-	"github.com/firesteel/firesteel/worker/workdir"
+	"github.com/firesteel/firesteel/internal/storage"
+	"github.com/firesteel/firesteel/lib/delay"
+	"github.com/firesteel/firesteel/worker/disk/workdir"
+	"github.com/firesteel/firesteel/worker/sandbox/account"
+	"github.com/firesteel/firesteel/worker/sandbox/mountcall"
 )
 
 // A run continues in the directory of the earlier runs of its driver, or of the earlier attempts of its scheduled run.

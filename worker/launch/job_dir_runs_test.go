@@ -12,11 +12,11 @@ import (
 	"testing/fstest"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/spec/fileattrs"
-	"github.com/firesteel/firesteel/internal/testing/testtool"
-	"github.com/firesteel/firesteel/internal/testing/testtool/scope"
-	"github.com/firesteel/firesteel/worker/account"
-	"github.com/firesteel/firesteel/worker/internal/workertest"
+	"github.com/firesteel/firesteel/internal/job/fileattrs"
+	"github.com/firesteel/firesteel/test/testutil/testtool"
+	"github.com/firesteel/firesteel/test/testutil/testtool/scope"
+	"github.com/firesteel/firesteel/worker/sandbox/account"
+	"github.com/firesteel/firesteel/worker/workertest"
 )
 
 func TestRelaunchContinuesInTheDirectoryOfAnOlderWorker(t *testing.T) {

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/firesteel/firesteel/chaos/spark"
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
-	"github.com/firesteel/firesteel/internal/testing/testtool"
-	"github.com/firesteel/firesteel/internal/testing/testtool/scope"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/test/harness/spark"
+	"github.com/firesteel/firesteel/test/testutil/testtool"
+	"github.com/firesteel/firesteel/test/testutil/testtool/scope"
 )
 
 func TestSparkReadsNoPartOfFilesThatWereLeftBehind(t *testing.T) {

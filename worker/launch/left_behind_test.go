@@ -6,11 +6,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/firesteel/firesteel/chaos/spark"
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
-	"github.com/firesteel/firesteel/internal/testing/testtool"
-	"github.com/firesteel/firesteel/internal/testing/testtool/scope"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/spark/messages"
+	"github.com/firesteel/firesteel/test/harness/spark"
+	"github.com/firesteel/firesteel/test/testutil/testtool"
+	"github.com/firesteel/firesteel/test/testutil/testtool/scope"
 )
 
 // partlySent adds ignored input, the output of an earlier run on the laptop, and the files of tools to a project.

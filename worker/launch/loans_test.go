@@ -8,8 +8,8 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/config"
 )
 
 // growingJava is a java that allocates $FIRST MiB, and then as many MiB as it reads from the pipe $MORE. It

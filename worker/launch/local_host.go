@@ -1,6 +1,6 @@
 package launch
 
-import "github.com/firesteel/firesteel/config"
+import "github.com/firesteel/firesteel/internal/config"
 
 // setLocalHost makes Spark use the worker's address in place of the machine's hostname, which other
 // hosts may be unable to resolve. A driver advertises that name by default, and any Spark JVM fails

@@ -3,7 +3,7 @@ package launch
 import (
 	"testing"
 
-	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/config"
 	"github.com/firesteel/firesteel/spark/messages"
 )
 

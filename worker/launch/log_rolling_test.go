@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/config"
 )
 
 func TestLogRollingOfAnApplication(t *testing.T) {

@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/worker/internal/oomrank"
-	"github.com/firesteel/firesteel/worker/memlimit"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/worker/sandbox/cgroups"
+	"github.com/firesteel/firesteel/worker/sandbox/oomrank"
 )
 
 // MemoryLimits says how much memory executors and drivers may use. The zero value limits nothing.

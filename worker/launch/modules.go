@@ -10,10 +10,10 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
-	"github.com/firesteel/firesteel/internal/util/pyzip"
-	"github.com/firesteel/firesteel/internal/util/redact"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/internal/job/pyzip"
+	"github.com/firesteel/firesteel/lib/redact"
 )
 
 const pyFilesKey = "spark.submit.pyFiles"

@@ -8,14 +8,14 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/firesteel/firesteel/internal/util/processtag"
-	"github.com/firesteel/firesteel/security/token"
+	"github.com/firesteel/firesteel/internal/job/processtag"
+	"github.com/firesteel/firesteel/rpc/token"
 	"github.com/firesteel/firesteel/spark/auth"
 	"github.com/firesteel/firesteel/task/command/detached"
 	"github.com/firesteel/firesteel/task/executor"
 	"github.com/firesteel/firesteel/task/taskpb"
-	_ "github.com/firesteel/firesteel/worker/executorinit" // what Native.command starts
-	"github.com/firesteel/firesteel/worker/programs"
+	"github.com/firesteel/firesteel/worker/fetch/programs"
+	_ "github.com/firesteel/firesteel/worker/launch/executorinit" // what Native.command starts
 )
 
 // Native is what an executor of a native application needs in place of a command and a Spark home.

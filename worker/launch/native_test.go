@@ -19,8 +19,8 @@ import (
 	"github.com/firesteel/firesteel/task/command"
 	"github.com/firesteel/firesteel/task/dial"
 	"github.com/firesteel/firesteel/task/executor"
-	"github.com/firesteel/firesteel/worker/internal/workertest"
-	"github.com/firesteel/firesteel/worker/programs"
+	"github.com/firesteel/firesteel/worker/fetch/programs"
+	"github.com/firesteel/firesteel/worker/workertest"
 )
 
 // nativeSource is a cluster of one worker, whose executors a fixture starts. It is its own session.

@@ -4,9 +4,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/spark/messages"
-	"github.com/firesteel/firesteel/worker/internal/supervisor"
+	"github.com/firesteel/firesteel/worker/process/supervisor"
 )
 
 func TestOlderClusterRunsNeitherProjectsNorConnectClients(t *testing.T) {

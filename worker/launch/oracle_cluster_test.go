@@ -16,11 +16,11 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/fsmtest"
-	"github.com/firesteel/firesteel/internal/spec/failedstart"
-	"github.com/firesteel/firesteel/internal/testing/testtool/scope"
+	"github.com/firesteel/firesteel/master/workers/failedstart"
 	"github.com/firesteel/firesteel/scheduler"
+	"github.com/firesteel/firesteel/test/testutil/testtool/scope"
 	"github.com/firesteel/firesteel/worker/fetch"
-	"github.com/firesteel/firesteel/worker/internal/workertest"
+	"github.com/firesteel/firesteel/worker/workertest"
 	"google.golang.org/grpc/status"
 )
 

@@ -15,9 +15,9 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
-	"github.com/firesteel/firesteel/internal/spec/storage"
-	"github.com/firesteel/firesteel/worker/internal/workertest"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/internal/storage"
+	"github.com/firesteel/firesteel/worker/workertest"
 	"google.golang.org/grpc/codes"
 )
 

@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/spec/startretry"
-	"github.com/firesteel/firesteel/internal/testing/testtool"
-	"github.com/firesteel/firesteel/internal/testing/testtool/scope"
-	"github.com/firesteel/firesteel/worker/internal/workertest"
+	"github.com/firesteel/firesteel/fsm/startretry"
+	"github.com/firesteel/firesteel/test/testutil/testtool"
+	"github.com/firesteel/firesteel/test/testutil/testtool/scope"
+	"github.com/firesteel/firesteel/worker/workertest"
 	"google.golang.org/grpc/codes"
 )
 

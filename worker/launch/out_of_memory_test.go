@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/config"
 )
 
 func TestOutOfMemoryIsExplained(t *testing.T) {

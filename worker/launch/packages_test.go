@@ -10,15 +10,15 @@ import (
 	"testing"
 	"time"
 
-	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/util/cachedir"
-	"github.com/firesteel/firesteel/internal/util/delay"
-	"github.com/firesteel/firesteel/worker/internal/ivycache"
-	"github.com/firesteel/firesteel/worker/internal/workertest"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/lib/cachedir"
+	"github.com/firesteel/firesteel/lib/delay"
+	"github.com/firesteel/firesteel/worker/fetch/ivycache"
+	"github.com/firesteel/firesteel/worker/workertest"
 )
 
-// resolveScript is a java that downloads a jar unless its Ivy home has it. Real Ivy runs in chaos/e2e.
+// resolveScript is a java that downloads a jar unless its Ivy home has it. Real Ivy runs in test/e2e.
 const resolveScript = `cd .firesteel-ivy 2>/dev/null || { mkdir .firesteel-ivy; cd .firesteel-ivy; }
 if [ -f cache/org/lib.jar ]; then cat cache/org/lib.jar; else mkdir -p cache/org; echo cached >cache/org/lib.jar; fi
 mkdir jars; [ -z "$STAY" ] || exec sleep 600`

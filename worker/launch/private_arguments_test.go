@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/firesteel/firesteel/chaos/spark"
-	"github.com/firesteel/firesteel/worker/internal/workertest"
+	"github.com/firesteel/firesteel/test/harness/spark"
+	"github.com/firesteel/firesteel/worker/workertest"
 )
 
 var secrets = regexp.MustCompile("(?i)secret|password")

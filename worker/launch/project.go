@@ -11,9 +11,9 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/firesteel/firesteel/internal/spec/fileattrs"
-	"github.com/firesteel/firesteel/worker/internal/jobdir"
-	"github.com/firesteel/firesteel/worker/internal/mountcall"
+	"github.com/firesteel/firesteel/internal/job/fileattrs"
+	"github.com/firesteel/firesteel/worker/python/jobdir"
+	"github.com/firesteel/firesteel/worker/sandbox/mountcall"
 )
 
 // A project is one of an application's archives. These variables carry its properties to the executors.

@@ -6,7 +6,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/firesteel/firesteel/internal/util/diskspace"
+	"github.com/firesteel/firesteel/lib/diskspace"
 )
 
 // Each edit of a notebook's project adds an archive to its session. A running executor deletes the

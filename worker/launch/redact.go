@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/util/redact"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/lib/redact"
 )
 
 // RedactArgs hides the secrets of a command line: the values of key=value arguments whose key or

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/firesteel/firesteel/worker/internal/supervisor"
+	"github.com/firesteel/firesteel/worker/process/supervisor"
 )
 
 // report is what a registry needs to know about the state of a process.

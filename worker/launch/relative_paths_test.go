@@ -5,13 +5,13 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/firesteel/firesteel/chaos/spark"
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/testing/testtool"
-	"github.com/firesteel/firesteel/worker/internal/workertest"
+	"github.com/firesteel/firesteel/test/harness/spark"
+	"github.com/firesteel/firesteel/test/testutil/testtool"
+	"github.com/firesteel/firesteel/worker/workertest"
 )
 
-// The job's child processes run the real PySpark client, with a stand-in for the server. chaos/e2e has Spark's.
+// The job's child processes run the real PySpark client, with a stand-in for the server. test/e2e has Spark's.
 func TestRelativePathWithTwoLocationsFails(t *testing.T) {
 	t.Parallel()
 	cache, err := spark.CacheDir()

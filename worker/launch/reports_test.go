@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/util/lease"
+	"github.com/firesteel/firesteel/internal/job/lease"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/worker/guard"
+	"github.com/firesteel/firesteel/worker/process/reaper"
 	"google.golang.org/protobuf/proto"
 )
 

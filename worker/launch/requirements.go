@@ -12,11 +12,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
-	"github.com/firesteel/firesteel/security/token"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/rpc/token"
 	"github.com/firesteel/firesteel/spark/auth"
-	"github.com/firesteel/firesteel/worker/account"
-	"github.com/firesteel/firesteel/worker/internal/pyenv"
+	"github.com/firesteel/firesteel/worker/python/pyenv"
+	"github.com/firesteel/firesteel/worker/sandbox/account"
 )
 
 const (

@@ -3,9 +3,9 @@ package launch
 import (
 	"fmt"
 
-	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/worker/internal/oomrank"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/worker/sandbox/oomrank"
 )
 
 func mebibytes(n int) int64 { return int64(n) * config.MiB }

@@ -12,10 +12,10 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/firesteel/firesteel/internal/util/diskspace"
-	"github.com/firesteel/firesteel/internal/util/trusted"
-	"github.com/firesteel/firesteel/worker/account"
-	"github.com/firesteel/firesteel/worker/internal/supervisor"
+	"github.com/firesteel/firesteel/lib/diskspace"
+	"github.com/firesteel/firesteel/lib/trusted"
+	"github.com/firesteel/firesteel/worker/process/supervisor"
+	"github.com/firesteel/firesteel/worker/sandbox/account"
 	"github.com/google/uuid"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 	"net"
 
-	"github.com/firesteel/firesteel/internal/util/resolve"
+	"github.com/firesteel/firesteel/lib/resolve"
 )
 
 // findSecret finds the secret of Spark's RPC. That of an executor is the one that its driver accepts.

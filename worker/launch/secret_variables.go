@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/firesteel/firesteel/internal/spec/secretref"
-	"github.com/firesteel/firesteel/internal/util/redact"
+	"github.com/firesteel/firesteel/internal/config/secretref"
+	"github.com/firesteel/firesteel/lib/redact"
 )
 
 // SecretVariables are the values of the secrets of a process, by environment variable. They are added

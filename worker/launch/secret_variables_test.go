@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/util/redact"
+	"github.com/firesteel/firesteel/lib/redact"
 )
 
 func TestRestartsHaveSecretsAndReasonsDoNot(t *testing.T) {

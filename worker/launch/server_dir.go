@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/firesteel/firesteel/worker/internal/jobdir"
+	"github.com/firesteel/firesteel/worker/python/jobdir"
 )
 
 // A Connect client without a project runs in the directory of its server, in which Spark resolves its relative paths.

@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/testing/testtool/scope"
-	"github.com/firesteel/firesteel/worker/internal/workertest"
+	"github.com/firesteel/firesteel/test/testutil/testtool/scope"
+	"github.com/firesteel/firesteel/worker/workertest"
 )
 
 const serverDir = "users/ana/etl"

@@ -8,13 +8,13 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/job/servicerelay"
 	"github.com/firesteel/firesteel/internal/jvm/jars"
 	"github.com/firesteel/firesteel/internal/jvm/servicejar"
-	"github.com/firesteel/firesteel/internal/spec/servicerelay"
-	"github.com/firesteel/firesteel/internal/util/delay"
-	"github.com/firesteel/firesteel/internal/util/hostport"
-	"github.com/firesteel/firesteel/security/authority"
+	"github.com/firesteel/firesteel/lib/delay"
+	"github.com/firesteel/firesteel/lib/hostport"
+	"github.com/firesteel/firesteel/rpc/authority"
 )
 
 // ServiceSpec describes a driver that is an on-demand server, see package servicejar.

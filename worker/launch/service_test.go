@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/firesteel/firesteel/internal/jvm/servicejar"
-	"github.com/firesteel/firesteel/security/authority"
+	"github.com/firesteel/firesteel/rpc/authority"
 )
 
 func TestServerGetsItsTokenOnlyInTheEnvironment(t *testing.T) {

@@ -15,9 +15,9 @@ import (
 	"syscall"
 
 	"github.com/firesteel/firesteel/internal/jvm/servicejar"
-	"github.com/firesteel/firesteel/internal/util/atomicfile"
-	"github.com/firesteel/firesteel/internal/util/shell"
-	"github.com/firesteel/firesteel/worker/internal/pyenv"
+	"github.com/firesteel/firesteel/lib/atomicfile"
+	"github.com/firesteel/firesteel/lib/shell"
+	"github.com/firesteel/firesteel/worker/python/pyenv"
 	"golang.org/x/sync/errgroup"
 )
 

@@ -10,10 +10,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
-	"github.com/firesteel/firesteel/worker/internal/pyenv"
-	"github.com/firesteel/firesteel/worker/internal/workertest"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/worker/python/pyenv"
+	"github.com/firesteel/firesteel/worker/workertest"
 )
 
 // The test plays SessionPython.java. Its first request arrives between two agents, as during a reload.

@@ -11,14 +11,14 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/config/appconf"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/internal/job/jobconf"
 	"github.com/firesteel/firesteel/internal/jvm/servicejar"
-	"github.com/firesteel/firesteel/internal/spec/appconf"
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
-	"github.com/firesteel/firesteel/internal/spec/jobconf"
-	"github.com/firesteel/firesteel/internal/spec/storage"
-	"github.com/firesteel/firesteel/internal/spec/teamcatalog"
-	"github.com/firesteel/firesteel/internal/util/sparkenv"
+	"github.com/firesteel/firesteel/internal/storage"
+	"github.com/firesteel/firesteel/internal/teamcatalog"
+	"github.com/firesteel/firesteel/spark/sparkenv"
 )
 
 // addSiteDefaults gives a driver the properties of its Spark installation's spark-defaults.conf that the masters

@@ -8,10 +8,10 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
-	"github.com/firesteel/firesteel/internal/util/redact"
-	"github.com/firesteel/firesteel/internal/util/traceback"
-	"github.com/firesteel/firesteel/worker/internal/transient"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/internal/job/traceback"
+	"github.com/firesteel/firesteel/lib/redact"
+	"github.com/firesteel/firesteel/worker/starterror"
 )
 
 // Spark fetches packages and most dependencies in the driver's JVM, before it calls the application. If that fails,

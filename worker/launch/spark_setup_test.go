@@ -6,11 +6,11 @@ import (
 	"testing"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
-	"github.com/firesteel/firesteel/worker/internal/workertest"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/worker/workertest"
 )
 
-// TestDriverWaitsForItsDependencies in chaos/e2e has the traces of real Spark.
+// TestDriverWaitsForItsDependencies in test/e2e has the traces of real Spark.
 func TestOnlyAnOutageBeforeTheApplicationIsRetried(t *testing.T) {
 	t.Parallel()
 	const (

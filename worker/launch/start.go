@@ -11,16 +11,16 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/worker/account"
-	"github.com/firesteel/firesteel/worker/guard"
-	"github.com/firesteel/firesteel/worker/internal/helper"
-	"github.com/firesteel/firesteel/worker/internal/hostview"
-	"github.com/firesteel/firesteel/worker/internal/oomrank"
-	"github.com/firesteel/firesteel/worker/internal/supervisor"
-	"github.com/firesteel/firesteel/worker/logs"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/worker/disk/logs"
 	"github.com/firesteel/firesteel/worker/process"
+	"github.com/firesteel/firesteel/worker/process/helper"
+	"github.com/firesteel/firesteel/worker/process/reaper"
+	"github.com/firesteel/firesteel/worker/process/supervisor"
+	"github.com/firesteel/firesteel/worker/sandbox/account"
+	"github.com/firesteel/firesteel/worker/sandbox/hostview"
+	"github.com/firesteel/firesteel/worker/sandbox/oomrank"
 )
 
 // launchRequest is a process to start, and what its logs begin with.

@@ -10,12 +10,12 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/firesteel/firesteel/internal/spec/storage"
+	"github.com/firesteel/firesteel/internal/storage"
 	"github.com/firesteel/firesteel/spark/auth"
-	"github.com/firesteel/firesteel/worker/account"
-	"github.com/firesteel/firesteel/worker/internal/installation"
-	"github.com/firesteel/firesteel/worker/internal/mountcall"
-	"github.com/firesteel/firesteel/worker/internal/transient"
+	"github.com/firesteel/firesteel/worker/installation"
+	"github.com/firesteel/firesteel/worker/sandbox/account"
+	"github.com/firesteel/firesteel/worker/sandbox/mountcall"
+	"github.com/firesteel/firesteel/worker/starterror"
 )
 
 // startFailure is what an error before the start of a process proves. The leader decides on the next attempt. If no

@@ -7,9 +7,9 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/spec/storage"
+	"github.com/firesteel/firesteel/internal/storage"
 	"github.com/firesteel/firesteel/spark/auth"
-	"github.com/firesteel/firesteel/worker/account"
+	"github.com/firesteel/firesteel/worker/sandbox/account"
 )
 
 func TestClassify(t *testing.T) {

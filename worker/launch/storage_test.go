@@ -7,10 +7,10 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
-	"github.com/firesteel/firesteel/internal/spec/storage"
-	"github.com/firesteel/firesteel/internal/testing/testtool"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/internal/storage"
 	"github.com/firesteel/firesteel/spark/messages"
+	"github.com/firesteel/firesteel/test/testutil/testtool"
 )
 
 func connectServerOn(t *testing.T, cfg Config) *preparation {

@@ -12,9 +12,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/firesteel/firesteel/internal/util/diskspace"
-	"github.com/firesteel/firesteel/internal/util/trusted"
-	"github.com/firesteel/firesteel/worker/account"
+	"github.com/firesteel/firesteel/lib/diskspace"
+	"github.com/firesteel/firesteel/lib/trusted"
+	"github.com/firesteel/firesteel/worker/sandbox/account"
 )
 
 const (

@@ -9,10 +9,10 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
-	"github.com/firesteel/firesteel/internal/util/diskspace"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/lib/diskspace"
 	"github.com/firesteel/firesteel/spark/messages"
-	"github.com/firesteel/firesteel/worker/account"
+	"github.com/firesteel/firesteel/worker/sandbox/account"
 )
 
 const (

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/firesteel/firesteel/internal/spec/eventlog"
-	"github.com/firesteel/firesteel/worker/internal/jobdir"
+	"github.com/firesteel/firesteel/internal/job/eventlog"
+	"github.com/firesteel/firesteel/worker/python/jobdir"
 )
 
 // homeListFile has the names in a driver's work directory before its start, if that is its home.

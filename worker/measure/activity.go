@@ -3,7 +3,7 @@ package measure
 import (
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/taskthread"
+	"github.com/firesteel/firesteel/lib/taskthread"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/taskthread"
+	"github.com/firesteel/firesteel/lib/taskthread"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/protobuf/proto"
 )

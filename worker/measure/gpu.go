@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/delay"
-	"github.com/firesteel/firesteel/internal/util/subprocess"
+	"github.com/firesteel/firesteel/lib/delay"
+	"github.com/firesteel/firesteel/lib/subprocess"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 

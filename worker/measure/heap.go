@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/worker/internal/perfdata"
+	"github.com/firesteel/firesteel/worker/sandbox/perfdata"
 )
 
 const (

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/testing/testtool"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"github.com/firesteel/firesteel/test/testutil/testtool"
 )
 
 // holder keeps 100 MiB alive in a much larger heap, after as much garbage has been promoted.

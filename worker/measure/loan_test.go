@@ -8,8 +8,8 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/testing/testtool"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"github.com/firesteel/firesteel/test/testutil/testtool"
 )
 
 func TestLoanIsAnonymousMemoryAboveTheThreshold(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/firesteel/firesteel/internal/jvm/servicejar"
-	"github.com/firesteel/firesteel/internal/util/taskthread"
+	"github.com/firesteel/firesteel/lib/taskthread"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 

@@ -10,10 +10,10 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/jvm/servicejar"
-	"github.com/firesteel/firesteel/internal/util/delay"
-	"github.com/firesteel/firesteel/internal/util/diskspace"
-	"github.com/firesteel/firesteel/internal/util/procstat"
-	"github.com/firesteel/firesteel/internal/util/taskthread"
+	"github.com/firesteel/firesteel/lib/delay"
+	"github.com/firesteel/firesteel/lib/diskspace"
+	"github.com/firesteel/firesteel/lib/procstat"
+	"github.com/firesteel/firesteel/lib/taskthread"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 

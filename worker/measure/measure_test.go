@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/procstat"
+	"github.com/firesteel/firesteel/lib/procstat"
 )
 
 // A process is measured with its children, also those that have ended.

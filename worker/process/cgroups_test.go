@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/firesteel/firesteel/worker/memlimit"
+	"github.com/firesteel/firesteel/worker/sandbox/cgroups"
 )
 
 func TestChildStartsInItsCgroups(t *testing.T) {

@@ -10,9 +10,9 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/firesteel/firesteel/internal/util/priority"
-	"github.com/firesteel/firesteel/worker/guard"
-	"github.com/firesteel/firesteel/worker/internal/hostview"
+	"github.com/firesteel/firesteel/lib/priority"
+	"github.com/firesteel/firesteel/worker/process/reaper"
+	"github.com/firesteel/firesteel/worker/sandbox/hostview"
 	"golang.org/x/sys/unix"
 )
 

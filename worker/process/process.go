@@ -9,8 +9,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/procstat"
-	"github.com/firesteel/firesteel/worker/guard"
+	"github.com/firesteel/firesteel/lib/procstat"
+	"github.com/firesteel/firesteel/worker/process/reaper"
 	"golang.org/x/sys/unix"
 )
 

@@ -16,9 +16,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/firesteel/firesteel/internal/util/processtag"
-	"github.com/firesteel/firesteel/worker/guard"
-	"github.com/firesteel/firesteel/worker/internal/workertest"
+	"github.com/firesteel/firesteel/internal/job/processtag"
+	"github.com/firesteel/firesteel/worker/process/reaper"
+	"github.com/firesteel/firesteel/worker/workertest"
 )
 
 func newLauncher(t *testing.T) *Launcher {

@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/config"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/worker/launch"
 )

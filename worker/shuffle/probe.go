@@ -10,9 +10,9 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/util/delay"
-	"github.com/firesteel/firesteel/internal/util/resolve"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/lib/delay"
+	"github.com/firesteel/firesteel/lib/resolve"
 )
 
 // listener is what listens on the shuffle service's port.

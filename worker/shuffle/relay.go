@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/spec/servicerelay"
+	"github.com/firesteel/firesteel/internal/job/servicerelay"
 	"github.com/firesteel/firesteel/spark/auth"
 )
 

@@ -15,13 +15,13 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/util/delay"
-	"github.com/firesteel/firesteel/internal/util/resolve"
-	"github.com/firesteel/firesteel/internal/util/transient"
-	"github.com/firesteel/firesteel/worker/internal/supervisor"
-	"github.com/firesteel/firesteel/worker/logs"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/lib/delay"
+	"github.com/firesteel/firesteel/lib/resolve"
+	"github.com/firesteel/firesteel/lib/transient"
+	"github.com/firesteel/firesteel/worker/disk/logs"
 	"github.com/firesteel/firesteel/worker/process"
+	"github.com/firesteel/firesteel/worker/process/supervisor"
 )
 
 // ErrUnavailable is returned if the shuffle service cannot be started.

@@ -13,9 +13,9 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/worker/internal/workertest"
+	"github.com/firesteel/firesteel/internal/config"
 	"github.com/firesteel/firesteel/worker/process"
+	"github.com/firesteel/firesteel/worker/workertest"
 	"go.uber.org/goleak"
 )
 

@@ -1,8 +1,8 @@
 package ui
 
 import (
+	"github.com/firesteel/firesteel/internal/web/layout"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/web/layout"
 )
 
 // maxDiskConsumers is how many of the largest disk consumers the index page lists.

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/firesteel/firesteel/internal/web/layout"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/web/layout"
 )
 
 func TestIndexListsTheLargestDiskConsumers(t *testing.T) {

@@ -8,11 +8,11 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/firesteel/firesteel/security/access"
-	"github.com/firesteel/firesteel/web/logpage"
+	"github.com/firesteel/firesteel/internal/web/logpage"
+	"github.com/firesteel/firesteel/rpc/access"
+	"github.com/firesteel/firesteel/worker/disk/logs"
+	"github.com/firesteel/firesteel/worker/disk/workdir"
 	"github.com/firesteel/firesteel/worker/launch"
-	"github.com/firesteel/firesteel/worker/logs"
-	"github.com/firesteel/firesteel/worker/workdir"
 )
 
 func (u *Server) authorizeLog(ctx context.Context, r logpage.Request) error {

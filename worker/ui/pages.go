@@ -13,8 +13,8 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/version"
-	"github.com/firesteel/firesteel/security/access"
-	"github.com/firesteel/firesteel/web/layout"
+	"github.com/firesteel/firesteel/internal/web/layout"
+	"github.com/firesteel/firesteel/rpc/access"
 	"github.com/firesteel/firesteel/worker/launch"
 )
 
@@ -94,7 +94,7 @@ func (u *Server) index(w http.ResponseWriter, r *http.Request) {
 	u.write(w, r, http.StatusOK, layout.Frame{Title: "Spark Worker at " + s.ID, Main: main})
 }
 
-// statusFor returns the status for a page. One that a master passes on (package web/proxy) links to that
+// statusFor returns the status for a page. One that a master passes on (package master/web/proxy) links to that
 // master, since the browser may reach no other address.
 func (u *Server) statusFor(r *http.Request) Status {
 	s := u.cfg.Status().visibleTo(r.Context())

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/security/access"
+	"github.com/firesteel/firesteel/rpc/access"
 	"github.com/firesteel/firesteel/worker/launch"
 )
 

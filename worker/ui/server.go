@@ -14,14 +14,14 @@ import (
 	"sync"
 	"time"
 
-	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/daemon/httpserver"
-	"github.com/firesteel/firesteel/internal/util/ownlog"
-	"github.com/firesteel/firesteel/security/authority"
-	"github.com/firesteel/firesteel/web/layout"
-	"github.com/firesteel/firesteel/web/logpage"
-	"github.com/firesteel/firesteel/worker/logs"
-	"github.com/firesteel/firesteel/worker/workdir"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/web/httpserver"
+	"github.com/firesteel/firesteel/internal/web/layout"
+	"github.com/firesteel/firesteel/internal/web/logpage"
+	"github.com/firesteel/firesteel/lib/ownlog"
+	"github.com/firesteel/firesteel/rpc/authority"
+	"github.com/firesteel/firesteel/worker/disk/logs"
+	"github.com/firesteel/firesteel/worker/disk/workdir"
 	"github.com/klauspost/compress/gzhttp"
 )
 

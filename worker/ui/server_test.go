@@ -20,8 +20,8 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/spark/messages"
-	"github.com/firesteel/firesteel/worker/internal/workertest"
 	"github.com/firesteel/firesteel/worker/launch"
+	"github.com/firesteel/firesteel/worker/workertest"
 	"go.uber.org/goleak"
 	"golang.org/x/sys/unix"
 )

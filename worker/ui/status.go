@@ -8,11 +8,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/firesteel/firesteel/internal/web/layout"
+	"github.com/firesteel/firesteel/internal/web/sparkjson"
+	"github.com/firesteel/firesteel/rpc/access"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/security/access"
 	"github.com/firesteel/firesteel/spark/messages"
-	"github.com/firesteel/firesteel/web/layout"
-	"github.com/firesteel/firesteel/web/sparkjson"
 	"github.com/firesteel/firesteel/worker/launch"
 )
 

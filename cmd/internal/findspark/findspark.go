@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/config"
 )
 
 // ErrNotFound means that the host has no Spark in the usual places.

@@ -20,7 +20,7 @@ import (
 	"github.com/rclone/gofakes3"
 	"github.com/rclone/gofakes3/s3mem"
 
-	"github.com/firesteel/firesteel/internal/testing/testtool/scope"
+	"github.com/firesteel/firesteel/test/testutil/testtool/scope"
 )
 
 // startStore serves the bucket backups with TLS. It denies HEAD requests, as for keys that can only write.

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/testing/testtool"
+	"github.com/firesteel/firesteel/test/testutil/testtool"
 	"github.com/urfave/cli/v2"
 )
 

@@ -11,7 +11,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/firesteel/firesteel/internal/spec/teamcatalog"
+	"github.com/firesteel/firesteel/internal/teamcatalog"
 )
 
 var addressPattern = regexp.MustCompile(

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// The tests with PostgreSQL and Spark are in chaos/e2e/recipes_catalog_test.go.
+// The tests with PostgreSQL and Spark are in test/e2e/recipes_catalog_test.go.
 
 // The password and the salt are those of the example in RFC 7677.
 func TestSCRAMVerifier(t *testing.T) {

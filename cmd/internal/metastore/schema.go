@@ -13,8 +13,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/spec/storage"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/storage"
 )
 
 // PasswordKey is the Hive property with the role's password.

@@ -1,4 +1,4 @@
-// Package filestore is the client of the masters' file store (package master/jobs), for uploads and event logs.
+// Package filestore is the client of the masters' file store (package master/filestore), for uploads and event logs.
 //
 // If a master fails or hangs, a write starts again on another one, and a read resumes there. Errors of the
 // masters are gRPC statuses.

@@ -5,7 +5,7 @@ import (
 	"net"
 	"path/filepath"
 
-	"github.com/firesteel/firesteel/internal/util/resolve"
+	"github.com/firesteel/firesteel/lib/resolve"
 )
 
 // useAddressCache lets this process reach the masters of a stored login during a DNS outage. It looks up

@@ -8,9 +8,9 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/firesteel/firesteel/internal/util/atomicfile"
-	"github.com/firesteel/firesteel/internal/util/resolve"
-	"github.com/firesteel/firesteel/security/token"
+	"github.com/firesteel/firesteel/lib/atomicfile"
+	"github.com/firesteel/firesteel/lib/resolve"
+	"github.com/firesteel/firesteel/rpc/token"
 )
 
 // readAll returns the default login, which is empty after a logout, and then those of the other clusters.

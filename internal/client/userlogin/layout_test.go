@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/testing/layouttest"
+	"github.com/firesteel/firesteel/test/testutil/layouttest"
 )
 
 func TestLoginLayout(t *testing.T) {

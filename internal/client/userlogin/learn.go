@@ -12,8 +12,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/hostport"
-	"github.com/firesteel/firesteel/internal/util/trusted"
+	"github.com/firesteel/firesteel/lib/hostport"
+	"github.com/firesteel/firesteel/lib/trusted"
 	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/grpc"

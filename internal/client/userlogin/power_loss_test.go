@@ -3,8 +3,8 @@ package userlogin
 import (
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/testing/powerloss"
-	"github.com/firesteel/firesteel/internal/testing/testtool/scope"
+	"github.com/firesteel/firesteel/test/harness/powerloss"
+	"github.com/firesteel/firesteel/test/testutil/testtool/scope"
 )
 
 func TestLoginAndLogoutSurvivePowerLoss(t *testing.T) {

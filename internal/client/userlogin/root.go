@@ -11,9 +11,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/firesteel/firesteel/internal/spec/callheader"
 	"github.com/firesteel/firesteel/rpc"
-	"github.com/firesteel/firesteel/security/authority"
+	"github.com/firesteel/firesteel/rpc/authority"
+	"github.com/firesteel/firesteel/rpc/callheader"
 	"google.golang.org/grpc"
 )
 

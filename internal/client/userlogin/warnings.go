@@ -5,8 +5,8 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"github.com/firesteel/firesteel/internal/spec/callheader"
 	"github.com/firesteel/firesteel/rpc"
+	"github.com/firesteel/firesteel/rpc/callheader"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/metadata"
 )

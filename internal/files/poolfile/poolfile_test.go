@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/daemon/pools"
+	"github.com/firesteel/firesteel/master/pools"
 	"github.com/firesteel/firesteel/spark/releases"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/util/redact"
+	"github.com/firesteel/firesteel/lib/redact"
 )
 
 // uploadURL matches the beginning of an upload's URL. The group has the first digits of its digest.

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/util/crontime"
+	"github.com/firesteel/firesteel/internal/files/crontime"
 )
 
 var (

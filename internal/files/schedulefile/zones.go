@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/util/crontime"
+	"github.com/firesteel/firesteel/internal/files/crontime"
 )
 
 // zoneMaxAge is how long a time zone is used before it is read again, since the host's data can be updated.

@@ -15,7 +15,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/firesteel/firesteel/internal/util/textfile"
+	"github.com/firesteel/firesteel/lib/textfile"
 	"github.com/xrash/smetrics"
 	"go.yaml.in/yaml/v3"
 )

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/config"
 	"go.yaml.in/yaml/v3"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/jvm/jars"
-	"github.com/firesteel/firesteel/internal/spec/storage"
+	"github.com/firesteel/firesteel/internal/storage"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 

@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/internal/jvm/jars"
-	"github.com/firesteel/firesteel/internal/util/diskspace"
-	"github.com/firesteel/firesteel/internal/util/units"
+	"github.com/firesteel/firesteel/lib/diskspace"
+	"github.com/firesteel/firesteel/lib/units"
 )
 
 const (

@@ -11,8 +11,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/cachedir"
-	"github.com/firesteel/firesteel/internal/util/delay"
+	"github.com/firesteel/firesteel/lib/cachedir"
+	"github.com/firesteel/firesteel/lib/delay"
 )
 
 const (

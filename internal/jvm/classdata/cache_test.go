@@ -11,8 +11,8 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/daemon/machine"
-	"github.com/firesteel/firesteel/internal/testing/testtool"
+	"github.com/firesteel/firesteel/internal/machine"
+	"github.com/firesteel/firesteel/test/testutil/testtool"
 )
 
 // tinySubmit stands for Spark, whose archive takes a minute to build. It prints two resources.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/util/jdk"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/spark/jdk"
 )
 
 // MaxSmallHeapMiB is the largest heap for which G1 uses compressed object pointers: 32 GiB less one region.

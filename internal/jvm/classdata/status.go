@@ -5,7 +5,7 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/firesteel/firesteel/internal/daemon/machine"
+	"github.com/firesteel/firesteel/internal/machine"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 

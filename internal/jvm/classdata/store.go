@@ -16,9 +16,9 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/cachedir"
-	"github.com/firesteel/firesteel/internal/util/trusted"
-	"github.com/firesteel/firesteel/internal/util/units"
+	"github.com/firesteel/firesteel/lib/cachedir"
+	"github.com/firesteel/firesteel/lib/trusted"
+	"github.com/firesteel/firesteel/lib/units"
 )
 
 const (

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/firesteel/firesteel/internal/util/jdk"
-	"github.com/firesteel/firesteel/internal/util/trusted"
+	"github.com/firesteel/firesteel/lib/trusted"
+	"github.com/firesteel/firesteel/spark/jdk"
 )
 
 const (

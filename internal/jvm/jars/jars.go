@@ -2,14 +2,14 @@
 // jars are committed, so a build needs no JDK. After changing a source, rebuild its jar at the top
 // of the repository:
 //
-//	go run ./chaos/internal/genjars history.jar
+//	go run ./test/tools/genjars history.jar
 package jars
 
 import (
 	"embed"
 	"strings"
 
-	"github.com/firesteel/firesteel/internal/spec/appconf"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 )
 
 // Jar describes one embedded jar.

@@ -15,7 +15,7 @@ import (
 	"github.com/firesteel/firesteel/internal/jvm/jars"
 	"github.com/firesteel/firesteel/internal/jvm/servicejar"
 	"github.com/firesteel/firesteel/internal/jvm/uifilter"
-	"github.com/firesteel/firesteel/internal/spec/storage"
+	"github.com/firesteel/firesteel/internal/storage"
 )
 
 // sharedNames are the variables and properties that a class and the Go code must spell alike.
@@ -48,15 +48,15 @@ func TestJarsMatchSources(t *testing.T) {
 			}
 			sum, err := fs.ReadFile(archive, jar.SourceSum())
 			if string(sum) != fmt.Sprintf("%x", sha256.Sum256(source)) {
-				t.Errorf("%s has changed (%v): go run ./chaos/internal/genjars %s", jar.Source, err, jar.File)
+				t.Errorf("%s has changed (%v): go run ./test/tools/genjars %s", jar.Source, err, jar.File)
 			}
 			if table, _ := fs.ReadFile(archive, jars.TableEntry); string(table) != jar.Table {
-				t.Errorf("the table of settings has changed: go run ./chaos/internal/genjars %s", jar.File)
+				t.Errorf("the table of settings has changed: go run ./test/tools/genjars %s", jar.File)
 			}
 			if jar.Resource != "" {
 				packed, _ := fs.ReadFile(archive, jar.ResourceEntry())
 				if file, err := os.ReadFile(jar.Resource); err != nil || !bytes.Equal(packed, file) {
-					t.Errorf("%s has changed (%v): go run ./chaos/internal/genjars %s", jar.Resource, err, jar.File)
+					t.Errorf("%s has changed (%v): go run ./test/tools/genjars %s", jar.Resource, err, jar.File)
 				}
 			}
 			for _, name := range strings.Fields(jar.Class + " " + jar.JakartaClass) {

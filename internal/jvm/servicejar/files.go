@@ -8,7 +8,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/firesteel/firesteel/internal/util/redact"
+	"github.com/firesteel/firesteel/lib/redact"
 )
 
 // ActivityFile is the name of the file beside the port file in which a server keeps the line "idle" if it

@@ -2,7 +2,7 @@ package main
 
 import "testing"
 
-// TestOwnPython in chaos/e2e installs the wheel.
+// TestOwnPython in test/e2e installs the wheel.
 
 func TestPythonVersion(t *testing.T) {
 	for version, want := range map[string]string{"1.2.3": "1.2.3", "1.2.3-rc.1": "1.2.3rc1", "1.2.3-dev": "1.2.3.dev0",

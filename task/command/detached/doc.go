@@ -6,6 +6,6 @@
 // journal. [Client.Follow] reads the journal for the user. Until the masters have a task, it is in a spool on the
 // worker's disk, which the worker can [Deliver] if the driver is stopped.
 //
-// The masters keep both as chunks (package master/jobs). The formats are in spec.go, request.go and journal.go.
+// The masters keep both as chunks (package master/filestore). The formats are in spec.go, request.go and journal.go.
 // They are read by later releases: fields may be added, but not renamed.
 package detached

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/testing/layouttest"
 	"github.com/firesteel/firesteel/task/command/job"
+	"github.com/firesteel/firesteel/test/testutil/layouttest"
 	"github.com/fxamacker/cbor/v2"
 )
 

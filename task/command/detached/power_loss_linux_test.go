@@ -5,8 +5,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/testing/powerloss"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"github.com/firesteel/firesteel/test/harness/powerloss"
 )
 
 // runOn returns the directory of a run, which its worker has created without a sync.

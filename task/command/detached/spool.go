@@ -13,8 +13,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/atomicfile"
-	"github.com/firesteel/firesteel/internal/util/diskspace"
+	"github.com/firesteel/firesteel/lib/atomicfile"
+	"github.com/firesteel/firesteel/lib/diskspace"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/task/dial"
 )

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"testing/iotest"
 
-	"github.com/firesteel/firesteel/internal/testing/testtool"
+	"github.com/firesteel/firesteel/test/testutil/testtool"
 	"golang.org/x/text/encoding/unicode"
 	"pgregory.net/rapid"
 )

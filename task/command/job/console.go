@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/delay"
+	"github.com/firesteel/firesteel/lib/delay"
 )
 
 // ConsoleConfig describes where a user sees a job.

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/textfile"
+	"github.com/firesteel/firesteel/lib/textfile"
 )
 
 // logHeading is the first line of GNU parallel's job log.

@@ -4,7 +4,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/testing/layouttest"
+	"github.com/firesteel/firesteel/test/testutil/layouttest"
 )
 
 func TestReleasedJobLog(t *testing.T) {

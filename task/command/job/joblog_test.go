@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/testing/testtool"
+	"github.com/firesteel/firesteel/test/testutil/testtool"
 )
 
 var sampleLog = []*Ended{

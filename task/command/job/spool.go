@@ -7,7 +7,7 @@ import (
 	"io"
 	"os"
 
-	"github.com/firesteel/firesteel/internal/util/diskspace"
+	"github.com/firesteel/firesteel/lib/diskspace"
 )
 
 // spoolMemory is how many bytes a Spool holds without a file.

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"sync"
 
-	"github.com/firesteel/firesteel/internal/util/mailbox"
+	"github.com/firesteel/firesteel/lib/mailbox"
 )
 
 // Log has the items that the other side has not acknowledged. Items are numbered from 0.

@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/cmd/internal/metastore"
-	"github.com/firesteel/firesteel/internal/spec/storage"
-	"github.com/firesteel/firesteel/internal/spec/teamcatalog"
+	"github.com/firesteel/firesteel/internal/storage"
+	"github.com/firesteel/firesteel/internal/teamcatalog"
 )
 
 // Table formats.

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/spec/teamcatalog"
-	"github.com/firesteel/firesteel/internal/testing/testtool/scope"
+	"github.com/firesteel/firesteel/internal/teamcatalog"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"github.com/firesteel/firesteel/test/testutil/testtool/scope"
 )
 
 func newChange(t *testing.T, name string, properties map[string]string) *Change {

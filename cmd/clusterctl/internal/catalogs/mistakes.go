@@ -4,7 +4,7 @@ import (
 	"os"
 	"strings"
 
-	"github.com/firesteel/firesteel/internal/spec/teamcatalog"
+	"github.com/firesteel/firesteel/internal/teamcatalog"
 )
 
 // warnOfMistakes reports parts of a valid change that are unlikely to have the intended effect.

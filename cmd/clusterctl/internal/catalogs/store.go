@@ -11,8 +11,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/firesteel/firesteel/internal/spec/secretref"
-	"github.com/firesteel/firesteel/internal/spec/teamcatalog"
+	"github.com/firesteel/firesteel/internal/config/secretref"
+	"github.com/firesteel/firesteel/internal/teamcatalog"
 )
 
 // keySettings has the S3A setting of each variable of a bucket's keys.

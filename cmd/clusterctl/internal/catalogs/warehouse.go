@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/firesteel/firesteel/internal/spec/teamcatalog"
+	"github.com/firesteel/firesteel/internal/teamcatalog"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/diagnose"
-	"github.com/firesteel/firesteel/internal/spec/libraries"
+	"github.com/firesteel/firesteel/spark/libraries"
 )
 
 // Workers are the reports of the live Firesteel workers that have Spark.

@@ -5,7 +5,7 @@ import (
 	"net"
 	"slices"
 
-	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/config"
 )
 
 // advertised finds hosts that are unusable although a connection to them succeeds: wildcard and

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/firesteel/firesteel/internal/daemon/machine"
-	"github.com/firesteel/firesteel/internal/util/units"
+	"github.com/firesteel/firesteel/internal/machine"
+	"github.com/firesteel/firesteel/lib/units"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/daemon/machine"
+	"github.com/firesteel/firesteel/internal/machine"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 

@@ -3,7 +3,7 @@ package diagnose
 import (
 	"fmt"
 
-	"github.com/firesteel/firesteel/internal/util/units"
+	"github.com/firesteel/firesteel/lib/units"
 )
 
 // nearLimit is the percentage of a limit from which its use is reported.

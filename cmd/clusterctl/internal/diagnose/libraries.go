@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/firesteel/firesteel/internal/spec/libraries"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"github.com/firesteel/firesteel/spark/libraries"
 )
 
 // librarySets reports mismatched jars, and Spark homes that have different libraries although one

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/daemon/machine"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/machine"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 

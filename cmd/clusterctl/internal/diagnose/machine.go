@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/jdk"
-	"github.com/firesteel/firesteel/internal/util/units"
+	"github.com/firesteel/firesteel/lib/units"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"github.com/firesteel/firesteel/spark/jdk"
 	"github.com/firesteel/firesteel/spark/releases"
 )
 

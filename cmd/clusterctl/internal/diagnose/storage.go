@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/firesteel/firesteel/internal/spec/storage"
+	"github.com/firesteel/firesteel/internal/storage"
 )
 
 // sharedStorage reports whether the tables of Spark Connect users outlive their servers on every worker.

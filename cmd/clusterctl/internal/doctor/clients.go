@@ -11,9 +11,9 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/diagnose"
-	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/internal/client"
-	"github.com/firesteel/firesteel/internal/util/resolve"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/lib/resolve"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/grpc"
 )

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/diagnose"
-	"github.com/firesteel/firesteel/internal/spec/startretry"
+	"github.com/firesteel/firesteel/fsm/startretry"
 	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )

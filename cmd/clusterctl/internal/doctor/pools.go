@@ -15,8 +15,8 @@ import (
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/overview"
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/client"
-	"github.com/firesteel/firesteel/internal/util/delay"
 	"github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/lib/delay"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 

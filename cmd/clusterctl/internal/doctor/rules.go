@@ -8,7 +8,7 @@ import (
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/diagnose"
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/util/units"
+	"github.com/firesteel/firesteel/lib/units"
 	"github.com/firesteel/firesteel/scheduler"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/diagnose"
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/overview"
-	"github.com/firesteel/firesteel/internal/util/units"
+	"github.com/firesteel/firesteel/lib/units"
 )
 
 const filesCheck = "files"

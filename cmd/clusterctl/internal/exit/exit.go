@@ -6,7 +6,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/firesteel/firesteel/cmd/internal/usage"
+	"github.com/firesteel/firesteel/cmd/internal/cliflags"
 	"github.com/firesteel/firesteel/internal/client"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"

@@ -17,12 +17,12 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/config"
 	"github.com/firesteel/firesteel/internal/jvm/classdata"
-	"github.com/firesteel/firesteel/internal/util/cachedir"
-	"github.com/firesteel/firesteel/internal/util/delay"
-	"github.com/firesteel/firesteel/internal/util/priority"
-	"github.com/firesteel/firesteel/internal/util/procstat"
+	"github.com/firesteel/firesteel/lib/cachedir"
+	"github.com/firesteel/firesteel/lib/delay"
+	"github.com/firesteel/firesteel/lib/priority"
+	"github.com/firesteel/firesteel/lib/procstat"
 	"github.com/firesteel/firesteel/spark/releases"
 	"golang.org/x/sys/unix"
 )

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/testing/testtool"
-	"github.com/firesteel/firesteel/internal/util/delay"
+	"github.com/firesteel/firesteel/lib/delay"
+	"github.com/firesteel/firesteel/test/testutil/testtool"
 )
 
 // TestMain lets the test binary stand for clusterctl, which starts itself for a build.

@@ -14,7 +14,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/config"
 	"github.com/firesteel/firesteel/internal/jvm/classdata"
 	"github.com/firesteel/firesteel/spark/releases"
 )

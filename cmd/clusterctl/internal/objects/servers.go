@@ -11,8 +11,8 @@ import (
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/exit"
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
 	"github.com/firesteel/firesteel/internal/client"
-	"github.com/firesteel/firesteel/internal/util/units"
 	"github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/lib/units"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 

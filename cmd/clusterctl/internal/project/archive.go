@@ -10,7 +10,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/firesteel/firesteel/internal/spec/fileattrs"
+	"github.com/firesteel/firesteel/internal/job/fileattrs"
 )
 
 // write writes the archive into a directory, and names it after its content.

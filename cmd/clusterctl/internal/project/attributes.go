@@ -13,7 +13,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/firesteel/firesteel/internal/spec/fileattrs"
+	"github.com/firesteel/firesteel/internal/job/fileattrs"
 )
 
 // writeAttributes writes the archive with the attributes of a project's files. It returns its path,

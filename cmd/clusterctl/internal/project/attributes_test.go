@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/spec/fileattrs"
+	"github.com/firesteel/firesteel/internal/job/fileattrs"
 )
 
 func TestAttributesChangeOnlyWithTheUsersFiles(t *testing.T) {

@@ -5,7 +5,7 @@ package project
 import (
 	"io/fs"
 
-	"github.com/firesteel/firesteel/internal/spec/fileattrs"
+	"github.com/firesteel/firesteel/internal/job/fileattrs"
 	"golang.org/x/sys/unix"
 )
 

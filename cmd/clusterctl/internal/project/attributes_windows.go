@@ -4,7 +4,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/spec/fileattrs"
+	"github.com/firesteel/firesteel/internal/job/fileattrs"
 )
 
 // statAttributes also returns when the file was last changed; 0 if it is dated in the future.

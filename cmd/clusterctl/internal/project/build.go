@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/subprocess"
-	"github.com/firesteel/firesteel/internal/util/textfile"
+	"github.com/firesteel/firesteel/lib/subprocess"
+	"github.com/firesteel/firesteel/lib/textfile"
 )
 
 // buildFiles are the files after whose change uv run installs a local package again.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/redact"
+	"github.com/firesteel/firesteel/lib/redact"
 )
 
 var (

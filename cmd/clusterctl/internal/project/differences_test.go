@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/redact"
+	"github.com/firesteel/firesteel/lib/redact"
 )
 
 func TestLongListsAreAbridged(t *testing.T) {

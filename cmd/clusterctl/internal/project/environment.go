@@ -11,8 +11,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/firesteel/firesteel/internal/util/subprocess"
-	"github.com/firesteel/firesteel/internal/util/textfile"
+	"github.com/firesteel/firesteel/lib/subprocess"
+	"github.com/firesteel/firesteel/lib/textfile"
 )
 
 //go:embed inspect_environment.py

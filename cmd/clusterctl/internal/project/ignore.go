@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/firesteel/firesteel/internal/util/subprocess"
+	"github.com/firesteel/firesteel/lib/subprocess"
 )
 
 const gitignoreFile = ".gitignore"

@@ -5,7 +5,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/firesteel/firesteel/internal/util/toolfiles"
+	"github.com/firesteel/firesteel/lib/toolfiles"
 )
 
 // toolOutput matches the relative paths of ignored files that no program reads.

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/firesteel/firesteel/internal/spec/fileattrs"
-	"github.com/firesteel/firesteel/internal/util/toolfiles"
+	"github.com/firesteel/firesteel/internal/job/fileattrs"
+	"github.com/firesteel/firesteel/lib/toolfiles"
 )
 
 // maxRecordedEntries bounds the files and directories that are examined for the record. Those nearest to the root come

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
-	"github.com/firesteel/firesteel/internal/testing/testtool"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/test/testutil/testtool"
 )
 
 // randomRepository is a repository in $TOP whose project is in $TOP/teams/shop.

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
 )
 
 // uv cannot install from the lock files of other tools. It resolves such a project with their

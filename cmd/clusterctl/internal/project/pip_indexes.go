@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/firesteel/firesteel/internal/util/textfile"
+	"github.com/firesteel/firesteel/lib/textfile"
 )
 
 var (

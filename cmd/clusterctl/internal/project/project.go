@@ -3,7 +3,7 @@
 // The archive has its source files and those of its local dependencies.
 //
 // The specification of a project is what uv run does on this host, and
-// worker/internal/pyenv/oracle_test.go compares a worker's result with that. Known differences are
+// worker/python/pyenv/oracle_test.go compares a worker's result with that. Known differences are
 // reported at the submission (differences.go).
 //
 // The lock comes from uv, because a second resolution would lose indexes, extras and locked
@@ -25,7 +25,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
 )
 
 // packagesDir is the directory of an archive with the local dependencies and their metadata.

@@ -11,9 +11,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
-	"github.com/firesteel/firesteel/internal/testing/testtool"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/python"
+	"github.com/firesteel/firesteel/test/testutil/testtool"
 )
 
 func pack(t *testing.T, dir string) (*Packed, error) {

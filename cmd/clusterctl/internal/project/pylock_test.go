@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/testing/testtool"
+	"github.com/firesteel/firesteel/test/testutil/testtool"
 )
 
 func TestMarkers(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
 )
 
 // pypiFiles begins the URLs of PyPI's files, which workers find in their own index or mirror.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
 )
 
 // received returns what a worker reads from the properties for some locked packages.

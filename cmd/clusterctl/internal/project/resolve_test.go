@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
 )
 
 func TestInstalledCheckoutReplacesAPackageOfAnIndex(t *testing.T) {

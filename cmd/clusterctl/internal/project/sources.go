@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/firesteel/firesteel/internal/util/redact"
+	"github.com/firesteel/firesteel/lib/redact"
 )
 
 // A package comes from an index, or directly from a repository, a URL or a path. uv learns the

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
 )
 
 // boundsVersion is the newest supported PySpark, which declares sparkBounds. These are within the

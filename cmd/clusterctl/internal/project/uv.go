@@ -11,9 +11,9 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
-	"github.com/firesteel/firesteel/internal/util/redact"
-	"github.com/firesteel/firesteel/internal/util/subprocess"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/lib/redact"
+	"github.com/firesteel/firesteel/lib/subprocess"
 )
 
 // setuptoolsConfig is the file in the scratch directory that redirects the output of setuptools.

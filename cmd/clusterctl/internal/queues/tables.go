@@ -8,8 +8,8 @@ import (
 
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
 	"github.com/firesteel/firesteel/internal/files/queuefile"
-	"github.com/firesteel/firesteel/internal/util/units"
 	"github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/lib/units"
 )
 
 // mostRows limits lists of work in the table format. The other formats are complete.

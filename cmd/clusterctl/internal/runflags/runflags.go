@@ -14,9 +14,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/firesteel/firesteel/cmd/internal/usage"
-	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/spec/secretref"
+	"github.com/firesteel/firesteel/cmd/internal/cliflags"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/config/secretref"
 	"github.com/firesteel/firesteel/task/cluster"
 	"github.com/firesteel/firesteel/task/command/job"
 	"github.com/urfave/cli/v2"

@@ -11,8 +11,8 @@ import (
 
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/util/textfile"
 	"github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/lib/textfile"
 	"golang.org/x/term"
 )
 

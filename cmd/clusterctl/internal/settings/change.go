@@ -11,9 +11,9 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
-	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/internal/client"
-	"github.com/firesteel/firesteel/internal/spec/appconf"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 

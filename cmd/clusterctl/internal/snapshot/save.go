@@ -7,10 +7,10 @@ import (
 	"io"
 	"os"
 
+	"github.com/firesteel/firesteel/internal/backup"
+	"github.com/firesteel/firesteel/internal/backup/snapfile"
 	"github.com/firesteel/firesteel/internal/client"
-	"github.com/firesteel/firesteel/internal/daemon/backup"
-	"github.com/firesteel/firesteel/internal/daemon/snapfile"
-	"github.com/firesteel/firesteel/internal/util/atomicfile"
+	"github.com/firesteel/firesteel/lib/atomicfile"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/grpc"
 )

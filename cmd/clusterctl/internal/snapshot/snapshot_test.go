@@ -5,8 +5,8 @@ import (
 
 	"github.com/firesteel/firesteel/cmd/internal/location"
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/daemon/snapfile"
-	"github.com/firesteel/firesteel/internal/testing/powerloss"
+	"github.com/firesteel/firesteel/internal/backup/snapfile"
+	"github.com/firesteel/firesteel/test/harness/powerloss"
 )
 
 // TestSnapshotSurvivesPowerLoss: a snapshot that was reported as written is there after its machine

@@ -7,10 +7,10 @@ import (
 
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/daemon/backup"
-	"github.com/firesteel/firesteel/internal/spec/storedfiles"
-	"github.com/firesteel/firesteel/internal/util/units"
+	"github.com/firesteel/firesteel/internal/backup"
+	"github.com/firesteel/firesteel/internal/backup/storedfiles"
 	"github.com/firesteel/firesteel/internal/view"
+	"github.com/firesteel/firesteel/lib/units"
 )
 
 type Summary struct {

@@ -6,11 +6,11 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/config"
 	"github.com/firesteel/firesteel/internal/jvm/jars"
-	"github.com/firesteel/firesteel/internal/spec/storage"
-	"github.com/firesteel/firesteel/internal/spec/teamcatalog"
-	"github.com/firesteel/firesteel/internal/util/atomicfile"
+	"github.com/firesteel/firesteel/internal/storage"
+	"github.com/firesteel/firesteel/internal/teamcatalog"
+	"github.com/firesteel/firesteel/lib/atomicfile"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 

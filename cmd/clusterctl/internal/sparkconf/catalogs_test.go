@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/spec/storage"
+	"github.com/firesteel/firesteel/internal/storage"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/internal/jvm/jars"
-	"github.com/firesteel/firesteel/internal/util/atomicfile"
+	"github.com/firesteel/firesteel/lib/atomicfile"
 )
 
 // classesDir has Firesteel's Java classes.

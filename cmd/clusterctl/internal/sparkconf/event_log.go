@@ -6,7 +6,7 @@ import (
 	"os"
 	"strings"
 
-	"github.com/firesteel/firesteel/internal/spec/eventlog"
+	"github.com/firesteel/firesteel/internal/job/eventlog"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 

@@ -4,7 +4,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/spec/eventlog"
+	"github.com/firesteel/firesteel/internal/job/eventlog"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 

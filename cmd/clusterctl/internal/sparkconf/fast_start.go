@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/faststart"
-	"github.com/firesteel/firesteel/internal/util/atomicfile"
-	"github.com/firesteel/firesteel/internal/util/shell"
-	"github.com/firesteel/firesteel/internal/util/trusted"
+	"github.com/firesteel/firesteel/lib/atomicfile"
+	"github.com/firesteel/firesteel/lib/shell"
+	"github.com/firesteel/firesteel/lib/trusted"
 )
 
 const fastStartFile = "fast-start.sh"

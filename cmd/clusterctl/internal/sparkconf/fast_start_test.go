@@ -9,7 +9,7 @@ import (
 )
 
 // TestFastStartScript runs scripts with the structure of Spark's. The driver prints its arguments, and
-// clusterctl inserts one. Real Spark runs in chaos/e2e.
+// clusterctl inserts one. Real Spark runs in test/e2e.
 func TestFastStartScript(t *testing.T) {
 	const (
 		class   = "org.apache.spark.deploy.SparkSubmit"

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/util/sparkenv"
+	"github.com/firesteel/firesteel/spark/sparkenv"
 )
 
 func TestPowerShellScript(t *testing.T) {

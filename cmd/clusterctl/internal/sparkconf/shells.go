@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/firesteel/firesteel/internal/util/shell"
+	"github.com/firesteel/firesteel/lib/shell"
 )
 
 // Syntax is how a shell sets and unsets environment variables.

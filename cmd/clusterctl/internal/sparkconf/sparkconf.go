@@ -20,11 +20,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/internal/client/userlogin"
-	"github.com/firesteel/firesteel/internal/util/atomicfile"
-	"github.com/firesteel/firesteel/internal/util/shell"
-	"github.com/firesteel/firesteel/internal/util/trusted"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/lib/atomicfile"
+	"github.com/firesteel/firesteel/lib/shell"
+	"github.com/firesteel/firesteel/lib/trusted"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 

@@ -10,9 +10,9 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/util/sparkenv"
+	"github.com/firesteel/firesteel/internal/config"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
+	"github.com/firesteel/firesteel/spark/sparkenv"
 )
 
 const (
@@ -23,7 +23,7 @@ const (
 )
 
 // user is a home directory with a Spark home whose scripts load spark-env.sh as Spark's do. Real Spark
-// runs in chaos/e2e.
+// runs in test/e2e.
 type user struct {
 	*testing.T
 	home string

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/spec/libraries"
+	"github.com/firesteel/firesteel/spark/libraries"
 )
 
 func TestNoJarIsDeletedUnderAProcess(t *testing.T) {

@@ -4,8 +4,8 @@ import (
 	"reflect"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/spec/libraries"
-	"github.com/firesteel/firesteel/internal/testing/powerloss"
+	"github.com/firesteel/firesteel/spark/libraries"
+	"github.com/firesteel/firesteel/test/harness/powerloss"
 )
 
 func TestLibrariesSurvivePowerLoss(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/spec/libraries"
+	"github.com/firesteel/firesteel/spark/libraries"
 )
 
 // fixture is a Spark home whose jars contain their own names.

@@ -11,8 +11,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/spec/libraries"
-	"github.com/firesteel/firesteel/internal/util/units"
+	"github.com/firesteel/firesteel/lib/units"
+	"github.com/firesteel/firesteel/spark/libraries"
 )
 
 // jarTime is the modification time of all added jars. A class data archive requires the times that

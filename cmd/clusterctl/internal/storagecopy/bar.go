@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
-	"github.com/firesteel/firesteel/internal/util/units"
+	"github.com/firesteel/firesteel/lib/units"
 )
 
 const barWidth = 24

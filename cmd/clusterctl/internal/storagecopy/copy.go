@@ -10,7 +10,7 @@ import (
 	"path"
 	"strings"
 
-	"github.com/firesteel/firesteel/internal/spec/storage"
+	"github.com/firesteel/firesteel/internal/storage"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"golang.org/x/sync/errgroup"
 	"golang.org/x/sync/semaphore"

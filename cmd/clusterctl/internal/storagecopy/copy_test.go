@@ -10,8 +10,8 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/firesteel/firesteel/internal/spec/storage"
-	"github.com/firesteel/firesteel/internal/testing/testtool/scope"
+	"github.com/firesteel/firesteel/internal/storage"
+	"github.com/firesteel/firesteel/test/testutil/testtool/scope"
 )
 
 // heldSource counts its reads, which wait until release is closed.

@@ -12,8 +12,8 @@ import (
 	"path/filepath"
 	"unicode/utf8"
 
-	"github.com/firesteel/firesteel/internal/spec/storage"
-	"github.com/firesteel/firesteel/internal/util/atomicfile"
+	"github.com/firesteel/firesteel/internal/storage"
+	"github.com/firesteel/firesteel/lib/atomicfile"
 )
 
 // Local is the file system of this host.

@@ -4,8 +4,8 @@ import (
 	"os"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/testing/powerloss"
-	"github.com/firesteel/firesteel/internal/testing/testtool/scope"
+	"github.com/firesteel/firesteel/test/harness/powerloss"
+	"github.com/firesteel/firesteel/test/testutil/testtool/scope"
 )
 
 func TestDownloadSurvivesPowerLoss(t *testing.T) {

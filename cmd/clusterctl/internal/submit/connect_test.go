@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/urfave/cli/v2"
 )
 

@@ -5,7 +5,7 @@ import (
 	"io"
 
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
-	"github.com/firesteel/firesteel/internal/util/units"
+	"github.com/firesteel/firesteel/lib/units"
 )
 
 // meter shows the progress of one upload.

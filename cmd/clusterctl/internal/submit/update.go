@@ -4,9 +4,9 @@ import (
 	"maps"
 	"strings"
 
-	"github.com/firesteel/firesteel/cmd/internal/usage"
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
-	"github.com/firesteel/firesteel/internal/spec/secretref"
+	"github.com/firesteel/firesteel/cmd/internal/cliflags"
+	"github.com/firesteel/firesteel/internal/config/secretref"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/urfave/cli/v2"
 )

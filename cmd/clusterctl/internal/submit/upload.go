@@ -13,10 +13,10 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
-	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/internal/client/filestore"
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
-	"github.com/firesteel/firesteel/internal/util/pyzip"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/internal/job/pyzip"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
 )
 
 // Warnings returns a message for each property that has no effect, such as one that works only on YARN.

@@ -22,8 +22,8 @@ import (
 	"syscall"
 
 	"github.com/firesteel/firesteel/cmd/internal/metastore"
-	"github.com/firesteel/firesteel/internal/spec/storage"
-	"github.com/firesteel/firesteel/internal/util/atomicfile"
+	"github.com/firesteel/firesteel/internal/storage"
+	"github.com/firesteel/firesteel/lib/atomicfile"
 )
 
 // Files in the directory of a catalog.

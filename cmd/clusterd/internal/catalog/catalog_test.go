@@ -12,7 +12,7 @@ import (
 	"testing"
 )
 
-// The tests with PostgreSQL and Spark are in chaos/e2e/recipes_catalog_test.go.
+// The tests with PostgreSQL and Spark are in test/e2e/recipes_catalog_test.go.
 
 func must(t *testing.T, err error) {
 	t.Helper()

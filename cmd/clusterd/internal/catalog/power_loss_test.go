@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"github.com/firesteel/firesteel/cmd/internal/metastore"
-	"github.com/firesteel/firesteel/internal/testing/powerloss"
-	"github.com/firesteel/firesteel/internal/util/atomicfile"
+	"github.com/firesteel/firesteel/lib/atomicfile"
+	"github.com/firesteel/firesteel/test/harness/powerloss"
 )
 
 func TestCatalogDirectorySurvivesPowerLoss(t *testing.T) {

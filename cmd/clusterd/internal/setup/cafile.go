@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/firesteel/firesteel/security/authority"
+	"github.com/firesteel/firesteel/rpc/authority"
 )
 
 const caFile = confDir + "/ca.crt"

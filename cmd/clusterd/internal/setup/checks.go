@@ -12,11 +12,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/util/diskspace"
-	"github.com/firesteel/firesteel/internal/util/units"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/join"
+	"github.com/firesteel/firesteel/lib/diskspace"
+	"github.com/firesteel/firesteel/lib/units"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/security/join"
 )
 
 const (

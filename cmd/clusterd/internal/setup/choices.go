@@ -8,10 +8,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/internal/client"
-	"github.com/firesteel/firesteel/internal/spec/libraries"
-	"github.com/firesteel/firesteel/internal/spec/storage"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/storage"
+	"github.com/firesteel/firesteel/spark/libraries"
 	"github.com/firesteel/firesteel/spark/releases"
 )
 

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/firesteel/firesteel/security/join"
-	"github.com/firesteel/firesteel/security/token"
+	"github.com/firesteel/firesteel/internal/join"
+	"github.com/firesteel/firesteel/rpc/token"
 )
 
 // command returns a command that asks no questions, and that stops if this process is killed.

@@ -4,8 +4,8 @@ import (
 	"context"
 	"testing"
 
+	"github.com/firesteel/firesteel/rpc/authority"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/security/authority"
 )
 
 func TestSetupWaitsForCopies(t *testing.T) {

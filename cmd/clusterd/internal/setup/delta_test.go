@@ -5,8 +5,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/spec/libraries"
-	"github.com/firesteel/firesteel/security/authority"
+	"github.com/firesteel/firesteel/rpc/authority"
+	"github.com/firesteel/firesteel/spark/libraries"
 )
 
 // provideDelta gives a directory files with the names and sizes of Delta Lake's jars for some versions of Spark.

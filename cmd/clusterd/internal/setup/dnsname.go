@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/config"
 )
 
 // Variables of the master's service.

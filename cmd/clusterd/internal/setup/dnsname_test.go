@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/security/authority"
+	"github.com/firesteel/firesteel/rpc/authority"
 )
 
 func TestAdministratorsDNSNameIsRetained(t *testing.T) {

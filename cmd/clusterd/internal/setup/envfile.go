@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/firesteel/firesteel/internal/util/atomicfile"
-	"github.com/firesteel/firesteel/internal/util/textfile"
+	"github.com/firesteel/firesteel/lib/atomicfile"
+	"github.com/firesteel/firesteel/lib/textfile"
 )
 
 // placeholders are the values in the package's files that stand for a choice of the administrator.

@@ -5,10 +5,10 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/daemon/backup"
+	"github.com/firesteel/firesteel/internal/backup"
+	"github.com/firesteel/firesteel/internal/config"
 	"github.com/firesteel/firesteel/raftnode/storage"
-	"github.com/firesteel/firesteel/security/authority"
+	"github.com/firesteel/firesteel/rpc/authority"
 )
 
 // load reads what the host has.

@@ -16,13 +16,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/spec/libraries"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/join"
+	"github.com/firesteel/firesteel/rpc/authority"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/security/authority"
-	"github.com/firesteel/firesteel/security/join"
-	"github.com/firesteel/firesteel/security/token"
+	"github.com/firesteel/firesteel/rpc/token"
+	"github.com/firesteel/firesteel/spark/libraries"
 	"google.golang.org/protobuf/proto"
 )
 
@@ -40,7 +40,7 @@ const (
 )
 
 // fixture is a host with the package below a temporary root, and what the network and the cluster report to it.
-// Programs only record their arguments. The tests in chaos/tutorial have real daemons.
+// Programs only record their arguments. The tests in test/e2e/tutorial have real daemons.
 type fixture struct {
 	*testing.T
 	root, address string

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/spec/libraries"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/spark/libraries"
 	"github.com/firesteel/firesteel/spark/releases"
 )
 

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/security/authority"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/rpc/authority"
 )
 
 func (f *fixture) choosesHomes(cfg Config, want ...string) {

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/rpc/authority"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/security/authority"
 )
 
 func TestInvalidMasters(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"syscall"
 
-	"github.com/firesteel/firesteel/internal/spec/libraries"
+	"github.com/firesteel/firesteel/spark/libraries"
 )
 
 // pins identify the software of a cluster's first command. All hosts use these packages, whatever their own version.

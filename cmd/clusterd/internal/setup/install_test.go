@@ -4,10 +4,10 @@ import (
 	"os"
 	"testing"
 
-	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/spec/libraries"
-	"github.com/firesteel/firesteel/security/authority"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/rpc/authority"
+	"github.com/firesteel/firesteel/spark/libraries"
 )
 
 // providePip makes python3 create an environment whose pip runs a script, and saves its

@@ -9,9 +9,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/util/resolve"
-	"github.com/firesteel/firesteel/security/join"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/join"
+	"github.com/firesteel/firesteel/lib/resolve"
 )
 
 // IDPattern matches the valid IDs of masters, which are used in logs, metrics, gossip and file names.

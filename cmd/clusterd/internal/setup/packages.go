@@ -10,9 +10,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
-	"github.com/firesteel/firesteel/internal/util/delay"
-	"github.com/firesteel/firesteel/internal/util/jdk"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/lib/delay"
+	"github.com/firesteel/firesteel/spark/jdk"
 )
 
 // program returns the path of a program on the worker's PATH, which is not that of this process, or "".

@@ -8,11 +8,11 @@ import (
 	"testing"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/daemon/backup"
-	"github.com/firesteel/firesteel/internal/testing/powerloss"
-	"github.com/firesteel/firesteel/internal/testing/testtool/scope"
-	"github.com/firesteel/firesteel/security/authority"
-	"github.com/firesteel/firesteel/security/token"
+	"github.com/firesteel/firesteel/internal/backup"
+	"github.com/firesteel/firesteel/rpc/authority"
+	"github.com/firesteel/firesteel/rpc/token"
+	"github.com/firesteel/firesteel/test/harness/powerloss"
+	"github.com/firesteel/firesteel/test/testutil/testtool/scope"
 )
 
 // hostOn returns the first host of a new cluster, with its root directory on a disk.

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/util/atomicfile"
+	"github.com/firesteel/firesteel/lib/atomicfile"
 )
 
 const recordFile = dataDir + "/setup.json"

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/spec/storage"
-	"github.com/firesteel/firesteel/internal/util/shell"
+	"github.com/firesteel/firesteel/internal/storage"
+	"github.com/firesteel/firesteel/lib/shell"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 

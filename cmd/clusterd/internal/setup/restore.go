@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/cmd/internal/location"
-	"github.com/firesteel/firesteel/internal/daemon/backup"
-	"github.com/firesteel/firesteel/security/join"
+	"github.com/firesteel/firesteel/internal/backup"
+	"github.com/firesteel/firesteel/internal/join"
 )
 
 const restoreStep = "restore"

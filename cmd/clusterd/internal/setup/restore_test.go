@@ -5,9 +5,9 @@ import (
 	"testing"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/daemon/backup"
-	"github.com/firesteel/firesteel/internal/daemon/snapfile"
-	"github.com/firesteel/firesteel/security/authority"
+	"github.com/firesteel/firesteel/internal/backup"
+	"github.com/firesteel/firesteel/internal/backup/snapfile"
+	"github.com/firesteel/firesteel/rpc/authority"
 )
 
 func TestUnusableBackups(t *testing.T) {

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/firesteel/firesteel/internal/util/textfile"
-	"github.com/firesteel/firesteel/security/token"
+	"github.com/firesteel/firesteel/lib/textfile"
+	"github.com/firesteel/firesteel/rpc/token"
 )
 
 // defaultsFile has the lowest precedence, so a property that setup adds there overrides no other source.

@@ -23,10 +23,10 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/daemon/snapfile"
+	"github.com/firesteel/firesteel/internal/backup/snapfile"
+	"github.com/firesteel/firesteel/internal/join"
+	"github.com/firesteel/firesteel/rpc/authority"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/security/authority"
-	"github.com/firesteel/firesteel/security/join"
 )
 
 // Paths of the package.

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/spec/driverspec"
-	"github.com/firesteel/firesteel/internal/spec/libraries"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/spark/libraries"
 )
 
 func TestEnvFile(t *testing.T) {

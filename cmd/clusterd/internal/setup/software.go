@@ -10,8 +10,8 @@ import (
 	"syscall"
 
 	"github.com/firesteel/firesteel/cmd/internal/findspark"
-	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/spec/libraries"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/spark/libraries"
 	"github.com/firesteel/firesteel/spark/releases"
 )
 

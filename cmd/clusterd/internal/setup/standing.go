@@ -10,13 +10,13 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/join"
 	"github.com/firesteel/firesteel/raftnode"
+	"github.com/firesteel/firesteel/rpc/authority"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/security/authority"
-	"github.com/firesteel/firesteel/security/join"
-	"github.com/firesteel/firesteel/security/token"
-	"github.com/firesteel/firesteel/worker/discovery"
+	"github.com/firesteel/firesteel/rpc/token"
+	"github.com/firesteel/firesteel/worker/uplink/discovery"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 )

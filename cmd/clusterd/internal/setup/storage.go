@@ -13,8 +13,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/spec/storage"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/storage"
 )
 
 const (

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/firesteel/firesteel/config"
-	"github.com/firesteel/firesteel/internal/spec/storage"
-	"github.com/firesteel/firesteel/security/authority"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/storage"
+	"github.com/firesteel/firesteel/rpc/authority"
 )
 
 func TestNotesOnNewStorage(t *testing.T) {

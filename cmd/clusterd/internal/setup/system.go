@@ -8,10 +8,10 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/cmd/clusterd/internal/ownhost"
-	"github.com/firesteel/firesteel/config"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/join"
+	"github.com/firesteel/firesteel/rpc/authority"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/security/authority"
-	"github.com/firesteel/firesteel/security/join"
 	"github.com/prometheus/procfs"
 )
 

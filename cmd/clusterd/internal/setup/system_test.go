@@ -14,7 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/firesteel/firesteel/security/token"
+	"github.com/firesteel/firesteel/rpc/token"
 )
 
 func TestSockets(t *testing.T) {

@@ -5,11 +5,11 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/firesteel/firesteel/config"
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/spec/storage"
-	"github.com/firesteel/firesteel/security/authority"
-	"github.com/firesteel/firesteel/security/token"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/storage"
+	"github.com/firesteel/firesteel/rpc/authority"
+	"github.com/firesteel/firesteel/rpc/token"
 )
 
 func TestJoiningWorkerKeepsTheAdministratorsFiles(t *testing.T) {

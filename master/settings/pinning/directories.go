@@ -1,0 +1,33 @@
+package pinning
+
+import (
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/internal/job/jobconf"
+)
+
+// pinDirectories stores the directories of a schedule that would otherwise get others. A script whose runs begin in an
+// empty directory can depend on that, and Spark must still find the files in a server's directory. It changes sc and
+// describes the changes.
+func (p *plan) pinDirectories(sc *fsm.Schedule) (changes []string) {
+	properties := sc.Spec.Properties
+	hasProject := properties[driverspec.ProjectKey] != ""
+	isClient := properties[driverspec.ConnectClientKey] != ""
+	hadLastingDir := hasProject && jobconf.HadLastingDirs(p.before, p.site.Master)
+	hadJobBase := hasProject && p.before.CreatedWithJobBase()
+	added := map[string]string{}
+	if properties[driverspec.JobDirKey] == "" && !hadLastingDir {
+		added[driverspec.JobDirKey] = driverspec.FreshJobDir
+		changes = append(changes, driverspec.JobDirKey+"="+driverspec.FreshJobDir+", so that each run still begins "+
+			"in an empty directory. To let its runs share their files, update it with --unset "+driverspec.JobDirKey)
+	}
+	if isClient && properties[driverspec.PathBaseKey] == "" && !hadJobBase {
+		added[driverspec.PathBaseKey] = driverspec.ServerBase
+		changes = append(changes, driverspec.PathBaseKey+"="+driverspec.ServerBase+", so that Spark still resolves "+
+			"relative paths in the directory of its server")
+	}
+	if len(added) > 0 {
+		sc.Spec.Properties = merged(properties, added)
+	}
+	return changes
+}

@@ -1,0 +1,189 @@
+package pinning
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/config/appconf"
+	"github.com/firesteel/firesteel/internal/job/dependents"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/internal/job/jobconf"
+	"github.com/firesteel/firesteel/internal/storage"
+	"github.com/firesteel/firesteel/internal/teamcatalog"
+	"github.com/firesteel/firesteel/lib/redact"
+)
+
+func (p *plan) pinSchedules() {
+	for sc := range p.before.Schedules() {
+		if !p.before.OwnerRemoved(sc) { // otherwise it cannot run, and a transfer admits it again
+			p.pinSchedule(sc)
+		}
+	}
+}
+
+// pinSchedule adds the pin of a schedule, and a conflict if its runs would reach other tables in spite of that.
+func (p *plan) pinSchedule(sc *fsm.Schedule) {
+	before := jobconf.Resolve(p.before, p.site, jobconf.OfSchedule(sc))
+	pinned := *sc
+	pinned.Spec = new(*sc.Spec)
+	changes := slices.Concat(p.pinCatalog(&pinned, before), p.pinSiteDefaults(&pinned, before),
+		p.pinDatabase(&pinned, before), p.pinDirectories(&pinned))
+	if reason := checkAdded(sc.Spec, pinned.Spec); reason != "" {
+		p.conflicts = append(p.conflicts, conflict{schedule: sc.Key, reason: reason})
+		return
+	}
+	if reason := p.findConflict(sc, &pinned, before); reason != "" {
+		p.conflicts = append(p.conflicts, conflict{schedule: sc.Key, reason: reason})
+	}
+	if len(changes) == 0 {
+		return
+	}
+	put := &fsm.PutSchedules{Owner: sc.Key.Owner, Replace: true, At: p.at, Schedules: []fsm.NewSchedule{{
+		Name: sc.Key.Name, Spec: pinned.Spec, Admission: pinned.Admission, Uploads: sc.Uploads, Replaces: sc.Spec,
+		Catalog: pinned.Catalog,
+	}}}
+	p.add(put, "Schedule %s now has %s.", sc.Key, strings.Join(changes, "; and "))
+}
+
+func (p *plan) resolveAfter(sc *fsm.Schedule) jobconf.Result {
+	return jobconf.Resolve(p.after, p.site, jobconf.OfSchedule(sc))
+}
+
+// pinCatalog stores the catalog of a schedule that follows its owner's default, or that gets the site's catalog in
+// place of the one that it has stored. Like the next two methods, it changes sc and describes the change.
+func (p *plan) pinCatalog(sc *fsm.Schedule, before jobconf.Result) (changes []string) {
+	getsDefault := jobconf.GetsDefault(sc.Spec.Properties)
+	followsOwner := getsDefault && sc.Catalog == nil
+	if !followsOwner && p.resolveAfter(sc).Catalog.Name == before.Catalog.Name {
+		return nil
+	}
+	next := dependents.NextCatalog(p.before, p.site, sc)
+	if _, isListed := p.before.Catalog(next.Name); !isListed && !next.Undecided {
+		next.Name = "" // as in an admission, which does not record the site's directory catalog
+	}
+	sc.Admission.Catalog = next.Name
+	if getsDefault {
+		sc.Catalog = &fsm.FixedCatalog{Name: next.Name}
+	}
+	if next.Name == "" {
+		return []string{"no team catalog of its own, whichever default its owner gets"}
+	}
+	return []string{"team catalog " + next.Name}
+}
+
+// pinSiteDefaults keeps the site's spark-defaults.conf files from a schedule that has not got them. The property for
+// that also withholds the stored settings, so the schedule gets their present values.
+func (p *plan) pinSiteDefaults(sc *fsm.Schedule, before jobconf.Result) (changes []string) {
+	after := p.resolveAfter(sc)
+	_, hadFiles := before.Values[config.KeySparkDefaults]
+	_, getsFiles := after.Values[config.KeySparkDefaults]
+	if hadFiles || !getsFiles {
+		return nil
+	}
+	// The masters cannot see a worker's file. The spark-submit of a script has always read it.
+	master, stored := p.site.Master, p.site.Stored
+	filesAddNothing := maps.Equal(master.DriverDefaults(stored, false), master.DriverDefaults(stored, true))
+	if driverspec.IsScript(sc.Spec.AppResource) && filesAddNothing {
+		return nil
+	}
+	added := ofSite(before)
+	for key, own := range sc.Spec.Properties {
+		if joined, isKept := before.Properties[key]; isKept && joined != own { // a list, such as spark.jars
+			added[key] = joined
+		}
+	}
+	added[config.KeySparkDefaults] = "false"
+	sc.Spec.Properties = merged(sc.Spec.Properties, added)
+
+	undo := "--conf " + config.KeySparkDefaults + "=true"
+	for _, key := range slices.Sorted(maps.Keys(added)) {
+		if key != config.KeySparkDefaults {
+			undo += " --unset " + key
+		}
+	}
+	return []string{fmt.Sprintf("%s=false and a copy of the stored settings, because it has not been getting the "+
+		"spark-defaults.conf files. To give it the site defaults, update it with %s", config.KeySparkDefaults, undo)}
+}
+
+// ofSite returns the properties of a driver that are the site's.
+func ofSite(r jobconf.Result) map[string]string {
+	properties := map[string]string{}
+	for key, text := range r.Properties {
+		isOverridden := strings.HasPrefix(key, teamcatalog.OverriddenPrefix)
+		if r.Values[key].Source == jobconf.FromSite && !isOverridden {
+			properties[key] = text
+		}
+	}
+	return properties
+}
+
+// pinDatabase stores the site's first database in a schedule whose catalog cannot have it, such as a directory catalog.
+func (p *plan) pinDatabase(sc *fsm.Schedule, before jobconf.Result) (changes []string) {
+	lost := lostDatabases(before, p.resolveAfter(sc))
+	if len(lost) == 0 {
+		return nil
+	}
+	sc.Spec.Properties = merged(sc.Spec.Properties, lost)
+	return []string{"the site's " + describe(lost)}
+}
+
+// checkAdded returns why a schedule cannot store the properties that its pin adds, or "".
+func checkAdded(old, pinned *fsm.ScheduleSpec) string {
+	if pinned.Size() > fsm.MaxScheduleBytes {
+		return fmt.Sprintf("the stored settings do not fit into it; give it %s=true or false", config.KeySparkDefaults)
+	}
+	for _, key := range slices.Sorted(maps.Keys(pinned.Properties)) {
+		value := pinned.Properties[key]
+		if value != old.Properties[key] && redact.IsSecret(key, value) {
+			return fmt.Sprintf("it needs a copy of the stored settings, but %s has a secret; replace that setting "+
+				"with clusterctl secrets set, and unset it", key)
+		}
+	}
+	return ""
+}
+
+// findConflict returns why a pinned schedule would reach other tables than before, or "".
+func (p *plan) findConflict(sc, pinned *fsm.Schedule, before jobconf.Result) string {
+	old, next := tablesOf(before), tablesOf(p.resolveAfter(pinned))
+	for _, key := range slices.Sorted(maps.Keys(merged(old, next))) {
+		if old[key] != next[key] && !before.Catalog.Undecided {
+			return fmt.Sprintf("its %s would change; set that property in the schedule, or remove it from the site "+
+				"defaults", key)
+		}
+	}
+	for _, run := range sc.Runs {
+		if run.State.Ends() || run.Catalog == nil || run.Catalog.Selected {
+			continue
+		}
+		if p.catalogOfRun(p.before, sc, run.Catalog) != p.catalogOfRun(p.after, pinned, run.Catalog) {
+			return fmt.Sprintf("run %d has stored no catalog, and relies on the site's; wait until it has completed",
+				run.Number)
+		}
+	}
+	return ""
+}
+
+// catalogOfRun returns the team catalog of a run that has stored one which its schedule did not select.
+func (p *plan) catalogOfRun(s *fsm.State, sc *fsm.Schedule, stored *fsm.FixedCatalog) string {
+	w := jobconf.OfSchedule(sc)
+	w.Fixed = jobconf.FixedForRun(sc, stored)
+	w.Properties = maps.Clone(w.Properties)
+	delete(w.Properties, storage.CatalogProperty) // as in the submission of the run
+	return jobconf.Resolve(s, p.site, w).Catalog.Name
+}
+
+// tablesOf returns the team catalog of a result, and the values that decide which table a name means.
+func tablesOf(r jobconf.Result) map[string]string {
+	tables := map[string]string{}
+	for key, value := range r.Values {
+		if appconf.SelectsTables(key) || jobconf.SelectsDatabase(key) {
+			tables[key] = value.Text
+		}
+	}
+	tables[storage.CatalogProperty] = r.Catalog.Name
+	return tables
+}
