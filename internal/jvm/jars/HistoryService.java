@@ -56,7 +56,7 @@ import scala.Option;
 /**
  * Runs Spark's History Server for the masters. Each application gets a HistoryServer of its own that lists
  * only its log, so no path leads to another application and no directory is scanned. An instance of this
- * class is one of them. master/internal/historyserver/protocol.go describes the protocol.
+ * class is one of them. master/web/historyserver/protocol.go describes the protocol.
  */
 public final class HistoryService {
   private static final int MAX_LOADED = 8;

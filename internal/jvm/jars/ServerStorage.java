@@ -139,6 +139,11 @@ public final class ServerStorage implements SparkPlugin, DriverPlugin, ExecutorP
   @Override
   public void init(PluginContext context, Map<String, String> extraConf) {
     executor = context;
+    try {
+      context.ask(PLACE); // the first message must not be that of a killed task, see SharedPathsProbe.connect
+    } catch (Exception e) {
+      throw new IllegalStateException("server not reached", e);
+    }
     FileSystemClients.install();
     ProjectCopies.start(() -> context.ask(ProjectCopies.REQUEST));
   }

@@ -37,6 +37,8 @@ public final class SharedPaths implements SparkPlugin, DriverPlugin {
 
   /** What an executor asks. A message is an array of texts: the name of the request, a stage ID, and its arguments. */
   enum Request {
+    /** Has no effect, see SharedPathsProbe.connect. */
+    CONNECT,
     /** Returns the encoded Locations of the stage. */
     LOCATE,
     /** Creates a marker for a directory, and returns its path. */
@@ -112,6 +114,8 @@ public final class SharedPaths implements SparkPlugin, DriverPlugin {
     String[] parts = (String[]) message;
     int stage = Integer.parseInt(parts[1]);
     switch (Request.valueOf(parts[0])) {
+      case CONNECT:
+        return null;
       case LOCATE:
         try {
           return StageOutput.of(context, stage).locations().encode();

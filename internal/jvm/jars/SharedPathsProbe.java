@@ -4,6 +4,7 @@ import firesteel.SharedPaths.Locations;
 import firesteel.SharedPaths.Request;
 import java.io.File;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.Paths;
@@ -43,6 +44,19 @@ final class SharedPathsProbe implements ExecutorPlugin {
   @Override
   public void init(PluginContext context, Map<String, String> unused) {
     executor = context;
+    connect();
+  }
+
+  /**
+   * Spark 4 looks up the driver for a plugin's first message, and never repeats a failed lookup. If a task sent that
+   * message while it was being killed, no later task on this executor could write.
+   */
+  private void connect() {
+    try {
+      executor.send(new String[] {SharedPaths.Request.CONNECT.name(), "0"});
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   @Override

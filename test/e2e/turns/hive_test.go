@@ -79,6 +79,15 @@ func TestServersCreateTheCatalogAndAppendAtOnce(t *testing.T) {
 	notebook.expect("SHOW TABLES", "")
 }
 
+// The task that is killed is the first on its executor to have written a file.
+func TestKilledWriterLeavesItsExecutorUsable(t *testing.T) {
+	s := server(t, t.TempDir(), "driver")
+	s.send("interrupt a writer")
+	s.response() // the task may fail
+	s.do("CREATE TABLE later USING parquet AS SELECT 1")
+	s.expect("SELECT * FROM later", "1")
+}
+
 // Hive creates its tables in the first turns of a catalog that is no copy of the empty one.
 func TestKillWhileHiveCreatesItsTables(t *testing.T) {
 	root := t.TempDir()

@@ -95,9 +95,11 @@ func writeEmptyCatalog(t *testing.T, file string, database fs.FS) {
 // TestMetastoreStartsBeforeItsCatalog: the metastore that has started on the stand-in serves a new catalog and one that
 // Hive has built, with keys that continue those of the catalog. It is replaced if the catalog lacks its tables.
 func TestMetastoreStartsBeforeItsCatalog(t *testing.T) {
+	logging, err := filepath.Abs("testdata/log4j2.properties")
+	scope.Must(t, err)
 	saveTables := func(root string, wantStarts int, wantTables string, options ...string) {
 		t.Helper()
-		s := server(t, root, "driver", options...)
+		s := server(t, root, "driver", append(options, "-Dlog4j2.configurationFile="+logging)...)
 		s.expect("VALUES (1)", "1")
 		name := string(rune('a' + len(strings.Fields(wantTables)) - 1))
 		s.do("CREATE TABLE " + name + " USING parquet PARTITIONED BY (day) AS SELECT 1 AS id, 2 AS day")

@@ -106,8 +106,8 @@ func archiveOptions(t *testing.T, h releases.Home, java, jars string) []string {
 			return nil
 		}})
 	scope.Must(t, cache.Build(t.Context(), home, false))
-	options, err := cache.Options(classdata.JVM{Home: h.Dir, Java: java, Jars: home.Jars, Server: true,
-		Options: []string{"-Xmx1g"}})
+	options, err := cache.Options(classdata.JVM{Home: h.Dir, Java: java, Jars: home.Jars,
+		KeepsThresholds: true, Options: []string{"-Xmx1g"}})
 	scope.Must(t, err)
 	return options
 }

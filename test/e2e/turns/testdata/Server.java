@@ -1,11 +1,17 @@
 import java.io.BufferedReader;
+import java.io.IOException;
 import java.io.InputStreamReader;
+import java.io.OutputStream;
 import java.util.stream.Collectors;
+import org.apache.hadoop.conf.Configuration;
+import org.apache.hadoop.fs.FileSystem;
+import org.apache.hadoop.fs.Path;
 import org.apache.spark.sql.SparkSession;
 
 /**
  * Takes the place of the Connect server below ServerStorage. Each line of its input is a statement, which runs in a new
- * thread, or "conf KEY". It responds with "OK ROWS", or with "ERROR" and the message that a client would receive.
+ * thread, "conf KEY" or "interrupt a writer". It responds with "OK ROWS", or with "ERROR" and the message that a client
+ * would receive.
  */
 public final class Server {
   public static void main(String[] args) throws Exception {
@@ -22,10 +28,22 @@ public final class Server {
     System.exit(0);
   }
 
+  /** Ends a task as if it had been killed after a write. */
+  private static void writeAndInterrupt() throws IOException {
+    try (OutputStream file = FileSystem.getLocal(new Configuration()).create(new Path("interrupted"))) {
+      file.write(1);
+    }
+    Thread.currentThread().interrupt();
+  }
+
   private static String respond(SparkSession session, String line) {
     try {
       if (line.startsWith("conf ")) {
         return "OK " + session.conf().get(line.substring("conf ".length()));
+      }
+      if (line.equals("interrupt a writer")) {
+        session.range(0, 1, 1, 1).javaRDD().foreach(unused -> writeAndInterrupt());
+        return "OK ";
       }
       return "OK " + session.sql(line).collectAsList().stream().map(row -> row.mkString(","))
           .collect(Collectors.joining(" "));
