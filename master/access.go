@@ -116,7 +116,7 @@ func (m *Master) protectPages(h http.Handler) http.Handler {
 // submissions puts the guard in front of a port that takes submissions.
 func (m *Master) submissions(port string, h http.Handler) http.Handler {
 	return m.guard.HTTP(access.Port{Name: port, Routes: access.Submissions(len(m.cfg.Spark.REST.Filters) > 0),
-		Unavailable: submission.TryAnother}, h)
+		Unavailable: rest.TryAnother}, h)
 }
 
 // openCertificates begins to keep this master's certificate and the cluster's keys up to date.

@@ -141,7 +141,7 @@ func (c *changeSite) startServer(name string) (id string, err error) {
 	if _, err := c.as(c.ownerToken).ListCatalogs(c.Context(), &pb.ListCatalogsRequest{}); err != nil {
 		return "", err
 	}
-	spec, err := c.services.Complete(c.Context(), services.Spec{Kind: fsm.ServiceConnect, Name: name,
+	spec, err := c.services.Complete(c.Context(), servers.Spec{Kind: fsm.ServiceConnect, Name: name,
 		By: admission.Submitter{User: c.owner}, Properties: c.settings})
 	if err != nil {
 		return "", err

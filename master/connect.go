@@ -22,7 +22,7 @@ func (m *Master) serveConnect(ln net.Listener) component {
 	if ln == nil {
 		return component{}
 	}
-	gateway := connect.New(m.ctx, connect.Deps{Log: m.log, Guard: m.guard, Servers: m.services, State: m.fsm.State,
+	gateway := gateway.New(m.ctx, gateway.Deps{Log: m.log, Guard: m.guard, Servers: m.services, State: m.fsm.State,
 		Prepare: m.services.NewStorage().Open, ReadBarrier: m.quorum.ReadBarrier, Runs: m.services,
 		Secrets: m.secrets(), Gateways: m.connectGateways})
 	server := gateway.Server()
@@ -36,8 +36,8 @@ func (m *Master) connectHosts() []string {
 	return slices.Concat(m.cfg.Connect.Hosts, []string{m.cfg.Spark.PublicHost, m.cfg.Spark.Host})
 }
 
-func (m *Master) connectCertificates() connect.Certificates {
-	c := connect.Certificates{Credentials: m.cfg.Credentials, Hosts: m.connectHosts()}
+func (m *Master) connectCertificates() gateway.Certificates {
+	c := gateway.Certificates{Credentials: m.cfg.Credentials, Hosts: m.connectHosts()}
 	if ui := m.cfg.Spark.UI.TLS; !ui.FromClusterCA {
 		c.WebUI = ui.Server
 	}

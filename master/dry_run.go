@@ -27,7 +27,7 @@ func (a adminService) ChangeSettings(ctx context.Context, r *clusterpb.ChangeSet
 		return reply, err
 	}
 	m, s := a.m, a.m.state()
-	reply.Impact = impact.Deps{
+	reply.Impact = settings.Deps{
 		Settings: m.cfg.Spark, Scheduling: m.scheduling, Secured: !m.guard.Open(), ServesConnect: m.cfg.Connect != nil,
 		Examine: func(ctx context.Context, id string) (*clusterpb.MachineReport, error) {
 			return a.ExamineMachine(ctx,

@@ -37,7 +37,7 @@ func (d *leader) logFaults(faults []scheduler.Fault) {
 			d.faults[record] = true
 			d.log.Error("scheduler panics over a record, record set aside", "record", record,
 				"error", f.Panic, "stack", f.Stack)
-			tasks.CountPanic(record, f.Panic, f.Stack)
+			goroutines.CountPanic(record, f.Panic, f.Stack)
 		}
 	}
 }

@@ -13,10 +13,10 @@ import (
 )
 
 // applications returns the service for the drivers of native applications.
-func (m *Master) applications() *native.Server {
-	return &native.Server{
+func (m *Master) applications() *tasks.Server {
+	return &tasks.Server{
 		MasterID: m.cfg.ID, State: m.fsm.State, Secrets: m.secrets(),
-		Leader: func() *native.Leader {
+		Leader: func() *tasks.Leader {
 			if d := m.leader.Load(); d != nil {
 				return d.native
 			}
@@ -38,7 +38,7 @@ func (m *Master) applications() *native.Server {
 
 // openJobs starts the service for the detached jobs of clusterctl run, uploads and event logs.
 func (m *Master) openJobs() component {
-	m.jobs = jobs.New(jobs.Deps{
+	m.jobs = filestore.New(filestore.Deps{
 		Log: m.log, Dir: filepath.Join(m.cfg.DataDir, backup.JobsDir), Limits: m.cfg.Spark.Files,
 		MinFree: 4*m.cfg.DiskReserve + m.cfg.filesMinFree,
 		State:   m.fsm.State, Subscribe: m.fsm.Subscribe, ReadBarrier: m.quorum.ReadBarrier,

@@ -100,7 +100,7 @@ func (m *Master) openAdmin() component {
 		Status: m.quorum.Status, Submission: m.submission, KeptLog: m.logs.Newest, Machines: examiner,
 		Drivers: m.drivers, PageSession: m.workerSession(), BackupFiles: m.backupFiles, Replies: m.replies,
 		StoredFiles: m.quorum.StoredFiles, NewSpool: m.jobs.NewSpool, RestoreFiles: m.jobs.RestoreFiles,
-		Usage: func(ctx context.Context) *usage.Snapshot { return m.usage.Snapshot(ctx) },
+		Usage: func(ctx context.Context) *utilization.Snapshot { return m.usage.Snapshot(ctx) },
 	})
 	return component{wait: m.drivers.Wait}
 }

@@ -16,8 +16,8 @@ func TestSessionsOfARunKeepTheCatalogOfItsAdmission(t *testing.T) {
 		c.useCatalog(test.admitted)
 		id := c.mustLaunch(c.run("connect"))
 		run, _ := c.state().Driver(id)
-		session := services.Spec{Kind: fsm.ServiceConnect, Name: "step", By: admission.Submitter{User: c.owner},
-			Job: &services.Job{Run: run}}
+		session := servers.Spec{Kind: fsm.ServiceConnect, Name: "step", By: admission.Submitter{User: c.owner},
+			Job: &servers.Job{Run: run}}
 		c.useCatalog(test.later)
 
 		spec, err := c.services.Complete(c.Context(), session)

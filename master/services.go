@@ -12,7 +12,7 @@ const serverLogTail = 32 << 10
 
 // openServices opens the manager of on-demand servers.
 func (m *Master) openServices() component {
-	m.services = services.New(services.Deps{
+	m.services = servers.New(servers.Deps{
 		Log: m.log, Settings: m.cfg.Spark, Scheduling: m.scheduling, Secrets: m.secrets(), Submission: m.submission,
 		State: m.fsm.State, Subscribe: m.fsm.Subscribe, Propose: m.limiter.Wrap(m.quorum.Propose),
 		Stderr: func(ctx context.Context, driverID string) (string, error) {

@@ -41,8 +41,8 @@ func (c *changeSite) wantAdmitted(id, catalog, key string, hasValue bool) {
 // serverOfRun starts the server of a Connect job.
 func (c *changeSite) serverOfRun(id string) string {
 	run, _ := c.state().Driver(id)
-	spec, err := c.services.Complete(c.Context(), services.Spec{Kind: fsm.ServiceConnect, Name: "step",
-		By: admission.Submitter{User: c.owner}, Job: &services.Job{Run: run}})
+	spec, err := c.services.Complete(c.Context(), servers.Spec{Kind: fsm.ServiceConnect, Name: "step",
+		By: admission.Submitter{User: c.owner}, Job: &servers.Job{Run: run}})
 	c.must(nil, err)
 	server, err := c.services.Start(c.Context(), spec)
 	c.must(nil, err)

@@ -331,7 +331,7 @@ func TestWhatIsKeptOfADriver(t *testing.T) {
 		if opts := desc.Command.JavaOpts; !slices.Contains(opts, "-Dspark.master="+url) {
 			t.Errorf("options %q without spark.master=%s", opts, url)
 		}
-		if strings.Contains(strings.Join(desc.Command.JavaOpts, " "), submission.IdempotencyProperty) {
+		if strings.Contains(strings.Join(desc.Command.JavaOpts, " "), rest.IdempotencyProperty) {
 			t.Error("the driver inherits the key of its submission")
 		}
 		needs := 0
@@ -344,13 +344,13 @@ func TestWhatIsKeptOfADriver(t *testing.T) {
 	}
 	for i, m := range masters {
 		r := restOf(t, m).ask("POST", "create", submissionBody("spark.master", "spark://elsewhere:6066",
-			submission.IdempotencyProperty, strconv.Itoa(i), "spark.driver.resource.gpu.amount", "2"))
+			rest.IdempotencyProperty, strconv.Itoa(i), "spark.driver.resource.gpu.amount", "2"))
 		check(r.SubmissionID, releases.AnySpark, 2)
 		for name, table := range dialects(t) {
 			r := askAll[*messages.SubmitDriverResponse](newRPCClient(t, table, m),
 				&messages.RequestSubmitDriver{Driver: descriptionOf(
 					"-Dspark.master=spark://elsewhere:7077",
-					"-D"+submission.IdempotencyProperty+"="+name+strconv.Itoa(i))})
+					"-D"+rest.IdempotencyProperty+"="+name+strconv.Itoa(i))})
 			check(r[0].DriverID, releases.Label(table.Build(), table.Newest().Version), 2)
 		}
 	}
@@ -380,23 +380,23 @@ func TestIdempotencyKeys(t *testing.T) {
 		}
 		return r.SubmissionID
 	}
-	first := create(restOf(t, masters[0]), submission.IdempotencyKey, "nightly")
+	first := create(restOf(t, masters[0]), rest.IdempotencyKey, "nightly")
 	again := func() {
 		t.Helper()
 		for _, m := range masters {
 			if m.ctx.Err() != nil {
 				continue
 			}
-			if id := create(spark7077(t, m), submission.IdempotencyKey, "nightly"); id != first {
+			if id := create(spark7077(t, m), rest.IdempotencyKey, "nightly"); id != first {
 				t.Errorf("by header: %s, not %s", id, first)
 			}
-			if r := restOf(t, m).ask("POST", "create", submissionBody(submission.IdempotencyProperty,
+			if r := restOf(t, m).ask("POST", "create", submissionBody(rest.IdempotencyProperty,
 				"nightly")); r.SubmissionID != first {
 				t.Errorf("by property: %s, not %s", r.SubmissionID, first)
 			}
 			r := askAll[*messages.SubmitDriverResponse](newRPCClient(t, newestTable(), m),
 				&messages.RequestSubmitDriver{Driver: descriptionOf(
-					"-D" + submission.IdempotencyProperty + "=nightly")})
+					"-D" + rest.IdempotencyProperty + "=nightly")})
 			if r[0].DriverID != first {
 				t.Errorf("by Spark's client: %+v, not %s", r[0], first)
 			}
@@ -406,7 +406,7 @@ func TestIdempotencyKeys(t *testing.T) {
 	if a, b := create(restOf(t, masters[0])), create(restOf(t, masters[0])); a == b || a == first {
 		t.Errorf("without a key: %s and %s", a, b)
 	}
-	if id := create(restOf(t, masters[1]), submission.IdempotencyKey, strings.Repeat("long", 500)); id == first {
+	if id := create(restOf(t, masters[1]), rest.IdempotencyKey, strings.Repeat("long", 500)); id == first {
 		t.Error("another key gave the same driver")
 	}
 	for _, what := range []string{"killall", "clear"} {
@@ -452,7 +452,7 @@ func TestSubmissionsDuringFailovers(t *testing.T) {
 		all.Go(func() {
 			c := newRPCClient(t, newestTable(), masters...)
 			for j := range each {
-				id := restOf(t, masters[(i+j)%3]).ask("POST", "create", submissionBody(), submission.IdempotencyKey,
+				id := restOf(t, masters[(i+j)%3]).ask("POST", "create", submissionBody(), rest.IdempotencyKey,
 					fmt.Sprint(i, "/", j))
 				if !id.Success {
 					t.Errorf("%+v", id)
@@ -525,16 +525,16 @@ func TestWithoutAQuorum(t *testing.T) {
 		t.Errorf("%+v", r)
 	}
 	if r := restOf(t, m).ask("POST", "create", submissionBody()); r.status != 200 || r.Success ||
-		!strings.HasPrefix(r.Message, submission.BackupPrefix) {
+		!strings.HasPrefix(r.Message, rest.BackupPrefix) {
 		t.Errorf("%+v", r)
 	}
 	c := newRPCClient(t, newestTable(), m)
 	if r := askAll[*messages.DriverStatusResponse](c, &messages.RequestDriverStatus{DriverID: id})[0]; r.Found ||
-		r.Exception == nil || !strings.HasPrefix(r.Exception.Message, submission.BackupPrefix) {
+		r.Exception == nil || !strings.HasPrefix(r.Exception.Message, rest.BackupPrefix) {
 		t.Errorf("%+v", r)
 	}
 	if r := askAll[*messages.KillDriverResponse](c, &messages.RequestKillDriver{DriverID: id})[0]; r.Success ||
-		!strings.HasPrefix(r.Message, submission.BackupPrefix) {
+		!strings.HasPrefix(r.Message, rest.BackupPrefix) {
 		t.Errorf("%+v", r)
 	}
 	if r := askAll[*messages.Boolean](c, &messages.RequestReadyz{})[0]; r.Value {
@@ -579,7 +579,7 @@ func TestDriversThatAreRefused(t *testing.T) {
 	bad := descriptionOf()
 	bad.Cores = -1
 	r := askAll[*messages.SubmitDriverResponse](c, &messages.RequestSubmitDriver{Driver: bad})[0]
-	if r.Success || !strings.Contains(r.Message, "-1 cores") || strings.HasPrefix(r.Message, submission.BackupPrefix) {
+	if r.Success || !strings.Contains(r.Message, "-1 cores") || strings.HasPrefix(r.Message, rest.BackupPrefix) {
 		t.Errorf("%+v", r)
 	}
 	if n := m.fsm.State().DriverCount(); n != 0 {

@@ -18,7 +18,7 @@ import (
 // places the other one, and says what it has set aside: once in its log, and to who asks what
 // waits.
 func TestSchedulerSurvivesOneRecord(t *testing.T) {
-	tasks.ExpectPanics(t)
+	goroutines.ExpectPanics(t)
 	machine := fsm.New(fsm.Config{})
 	cmds := [][]byte{fsm.Encode(&fsm.RegisterWorker{Worker: fsm.Worker{ID: "w", Host: "h", Port: 1, Cores: 9,
 		MemoryMB: 9000, Builds: []string{"b"}, Kind: fsm.WorkerGo}}, "")}
@@ -57,7 +57,7 @@ func TestSchedulerSurvivesOneRecord(t *testing.T) {
 // TestPartsOfALeaderSurviveOneEvent: those that come after one that panics are told of the event
 // all the same.
 func TestPartsOfALeaderSurviveOneEvent(t *testing.T) {
-	tasks.ExpectPanics(t)
+	goroutines.ExpectPanics(t)
 	var log bytes.Buffer
 	d := &leader{log: slog.New(slog.NewTextHandler(&log, nil))}
 	d.components = components{{handle: func(fsm.Event) { panic("broken") }}, {handle: d.logEvent}}

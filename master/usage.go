@@ -41,12 +41,12 @@ func (m *Master) askHistory(ctx context.Context, master string, since time.Time)
 }
 
 // sample returns the cluster as it is now; false if this master knows of no leader.
-func (m *Master) sample(ctx context.Context, at time.Time) (usage.Sample, bool) {
+func (m *Master) sample(ctx context.Context, at time.Time) (utilization.Sample, bool) {
 	if m.node.LeaderID() == "" || m.quorum.Clock().Err() != nil { // a wrong date would displace the history
-		return usage.Sample{}, false
+		return utilization.Sample{}, false
 	}
 	state := m.fsm.State()
-	sample := usage.NewSample(state, m.usage.Snapshot(ctx), at)
+	sample := utilization.NewSample(state, m.usage.Snapshot(ctx), at)
 	sample.Queues = view.Lookup(state).QueueShares()
 	return sample, true
 }

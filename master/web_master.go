@@ -22,13 +22,13 @@ func (v webMaster) URL() string                           { return v.m.URL() }
 func (v webMaster) Cluster() view.Cluster                 { return v.m.answered(v.m.quorum.Cluster()) }
 func (v webMaster) Scheduling() scheduler.Settings        { return v.m.scheduling }
 
-func (v webMaster) Usage(ctx context.Context) *usage.Snapshot { return v.m.usage.Snapshot(ctx) }
+func (v webMaster) Usage(ctx context.Context) *utilization.Snapshot { return v.m.usage.Snapshot(ctx) }
 
 func (v webMaster) DriverReach(ctx context.Context, a *fsm.App) *view.DriverReach {
 	return v.m.drivers.Reach(ctx, a)
 }
 
-func (v webMaster) History() usage.History { return v.m.history.Samples() }
+func (v webMaster) History() utilization.History { return v.m.history.Samples() }
 
 // Masters is Cluster without the health of the workers, which takes a pass over all of them.
 func (v webMaster) Masters() view.Cluster { return v.m.answered(v.m.quorum.Masters()) }

@@ -117,12 +117,12 @@ func NewServer(cfg ServerConfig) *Server {
 func recoverCall(
 	ctx context.Context, r any, info *grpc.UnaryServerInfo, next grpc.UnaryHandler,
 ) (reply any, err error) {
-	err = tasks.Catch(slog.Default(), info.FullMethod, func() (err error) { reply, err = next(ctx, r); return err })
+	err = goroutines.Catch(slog.Default(), info.FullMethod, func() (err error) { reply, err = next(ctx, r); return err })
 	return reply, err // has the code Unknown, after which the client asks another master
 }
 
 func recoverStream(server any, stream grpc.ServerStream, info *grpc.StreamServerInfo, next grpc.StreamHandler) error {
-	return tasks.Catch(slog.Default(), info.FullMethod, func() error { return next(server, stream) })
+	return goroutines.Catch(slog.Default(), info.FullMethod, func() error { return next(server, stream) })
 }
 
 // Serve accepts connections from all listeners until Close. It is called once.

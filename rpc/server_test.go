@@ -299,7 +299,7 @@ func TestCloseOfAServerThatNeverServed(t *testing.T) {
 
 // A call whose handler panics fails, and the server keeps running.
 func TestAHandlerThatPanics(t *testing.T) {
-	tasks.ExpectPanics(t)
+	goroutines.ExpectPanics(t)
 	m := &fakeMaster{read: func(context.Context) (uint64, error) { panic("over a record") }}
 	_, pool, addr := running(t, m, panickingWorkers{})
 	if _, err := readIndex(soon(t), pool, addr); err == nil {

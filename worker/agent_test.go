@@ -323,8 +323,8 @@ func TestDrainAndKillOutliveTheAgent(t *testing.T) {
 
 func TestAdoptedProcessesKeepAccountAndMemoryLimit(t *testing.T) {
 	workertest.OtherUsers(t)
-	limits, err := memlimit.Open(0)
-	if errors.Is(err, memlimit.ErrUnavailable) {
+	limits, err := cgroups.Open(0)
+	if errors.Is(err, cgroups.ErrUnavailable) {
 		t.Skip(err)
 	}
 	if err := errors.Join(err, limits.Close()); err != nil {

@@ -16,8 +16,8 @@ import (
 
 func TestAdoptedExecutorKeepsItsCeiling(t *testing.T) {
 	workertest.OtherUsers(t)
-	limits, err := memlimit.Open(config.GiB)
-	if errors.Is(err, memlimit.ErrUnavailable) {
+	limits, err := cgroups.Open(config.GiB)
+	if errors.Is(err, cgroups.ErrUnavailable) {
 		t.Skip(err)
 	}
 	if err := errors.Join(err, limits.Close()); err != nil {
@@ -31,7 +31,7 @@ func TestAdoptedExecutorKeepsItsCeiling(t *testing.T) {
 	w.killAgent()
 	s := w.session(crashed)
 	// The new agent ranks it again. As the only tree, it is the first victim.
-	w.must(memlimit.SetOOMScoreAdj(executor, 0))
+	w.must(cgroups.SetOOMScoreAdj(executor, 0))
 	score := fmt.Sprintf("/proc/%d/oom_score_adj", executor)
 	for deadline := time.Now().Add(workertest.Patience); !strings.HasPrefix(workertest.ReadFile(t, score), "9"); {
 		if time.Sleep(20 * time.Millisecond); time.Now().After(deadline) { // the kernel reports no change

@@ -31,8 +31,8 @@ func cgroupOf(t *testing.T, pid int, controller string) (dir string) {
 }
 
 func TestCgroupsByDefaultThroughCrashes(t *testing.T) {
-	limits := memlimit.OpenAvailable(memlimit.Config{Weights: true, Processes: memlimit.DefaultProcesses})
-	err := errors.Join(limits.Problem(memlimit.CPU), limits.Problem(memlimit.Processes), limits.Close())
+	limits := cgroups.OpenAvailable(cgroups.Config{Weights: true, Processes: cgroups.DefaultProcesses})
+	err := errors.Join(limits.Problem(cgroups.CPU), limits.Problem(cgroups.Processes), limits.Close())
 	if err != nil {
 		t.Skip(err)
 	}

@@ -246,9 +246,9 @@ func (w *Worker) openLease() {
 	}
 	left := term
 	if c.Resumed() {
-		left = time.Duration(c.InheritedLease()-guard.Now()) - grace
+		left = time.Duration(c.InheritedLease()-reaper.Now()) - grace
 	}
-	w.lease = lease.Resume(term, left, func(left time.Duration) { c.RenewLease(guard.Now().Add(left + grace)) })
+	w.lease = lease.Resume(term, left, func(left time.Duration) { c.RenewLease(reaper.Now().Add(left + grace)) })
 }
 
 // warnOfPlugins reports settings that Spark's own Worker would use to discover resources.

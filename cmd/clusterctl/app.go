@@ -41,8 +41,8 @@ func credentialsFlag() cli.Flag {
 }
 
 func init() { // urfave/cli shares them between all apps of a process, and tests run many in parallel
-	cli.HelpFlag = usage.HelpFlag("h")
-	cli.VersionFlag = usage.VersionFlag()
+	cli.HelpFlag = cliflags.HelpFlag("h")
+	cli.VersionFlag = cliflags.VersionFlag()
 }
 
 func newApp() *cli.App {
@@ -72,8 +72,8 @@ func newApp() *cli.App {
 			group("Security", loginCommand(), logoutCommand(), whoamiCommand(), usersCommand(), tokensCommand(),
 				secretsCommand(), certsCommand(), keyringCommand(), auditCommand()),
 			group("Utilities", versionCommand(), completionCommand(), librariesCommand(), projectCommand())),
-		Action:         usage.NoCommand,
-		OnUsageError:   usage.BadFlag,
+		Action:         cliflags.NoCommand,
+		OnUsageError:   cliflags.BadFlag,
 		ExitErrHandler: func(*cli.Context, error) {},
 		Metadata:       map[string]any{colourKey: output.WantsColour(os.Stdout)},
 	}
@@ -94,13 +94,13 @@ func group(heading string, commands ...*cli.Command) []*cli.Command {
 func prepare(parent string, commands []*cli.Command) {
 	for _, cmd := range commands {
 		if cmd.OnUsageError == nil {
-			cmd.OnUsageError = usage.BadFlag
+			cmd.OnUsageError = cliflags.BadFlag
 		}
 		cmd.HideHelpCommand = true
 		addUsualVerbs(cmd)
 		prepare(cmd.Name+" ", cmd.Subcommands)
 		if cmd.Action == nil {
-			cmd.Action = usage.NoCommand
+			cmd.Action = cliflags.NoCommand
 			continue
 		}
 		if cmdline.FindFlag(cmd.Flags, "stale") != nil && parent+cmd.Name != "snapshot save" {
@@ -123,9 +123,9 @@ func prepare(parent string, commands []*cli.Command) {
 func arguments(c *cli.Context, least, most int, what string) error {
 	switch n := c.NArg(); {
 	case n < least:
-		return usage.Errorf(c, "%s requires %s", usage.Name(c), what)
+		return cliflags.Errorf(c, "%s requires %s", cliflags.Name(c), what)
 	case most >= 0 && n > most:
-		return usage.Errorf(c, "%s: unexpected argument %q", usage.Name(c), c.Args().Get(most))
+		return cliflags.Errorf(c, "%s: unexpected argument %q", cliflags.Name(c), c.Args().Get(most))
 	}
 	return nil
 }

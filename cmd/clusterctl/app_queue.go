@@ -39,7 +39,7 @@ func runAppMove(c *cli.Context) error {
 	if text := c.String("priority"); text != "" {
 		n, err := strconv.ParseInt(text, 10, 32)
 		if err != nil {
-			return usage.Errorf(c, "invalid --priority %q: use a whole number from -1000 to 1000", text)
+			return cliflags.Errorf(c, "invalid --priority %q: use a whole number from -1000 to 1000", text)
 		}
 		p := int32(n)
 		priority = &p

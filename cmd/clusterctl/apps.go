@@ -51,7 +51,7 @@ func listFilter(c *cli.Context, states []string) (view.Filter, error) {
 	f := view.Filter{All: c.Bool("all"), Search: c.String("name"), User: c.String("user"),
 		States: commaList(c, "state")}
 	if err := f.Check(states); err != nil {
-		return f, usage.Errorf(c, "%v", err)
+		return f, cliflags.Errorf(c, "%v", err)
 	}
 	return f, nil
 }

@@ -115,7 +115,7 @@ func runCatalogCreate(c *cli.Context) error {
 func newCatalog(c *cli.Context, d catalogs.Definition) (change *catalogs.Change, warning string, err error) {
 	properties, warning, err := d.Properties()
 	if err = cmp.Or(teamcatalog.CheckName(d.Name), err); err != nil {
-		return nil, "", usage.Errorf(c, "%v", err)
+		return nil, "", cliflags.Errorf(c, "%v", err)
 	}
 	change = newCatalogChange(c, &clusterpb.TeamCatalog{Name: d.Name, Group: d.Group, Properties: properties})
 	return change, warning, applyCatalogFlags(c, change)
@@ -125,18 +125,18 @@ func runCatalogUpdate(c *cli.Context) error {
 	update := func(ctx context.Context, cl *client.Client, catalog *clusterpb.TeamCatalog) error {
 		if !slices.ContainsFunc([]string{"warehouse", "endpoint", "region", "secret", "conf", "default", "unset"},
 			c.IsSet) {
-			return usage.Errorf(c, "nothing to change: specify at least one flag")
+			return cliflags.Errorf(c, "nothing to change: specify at least one flag")
 		}
 		change := newCatalogChange(c, catalog)
 		for _, key := range c.StringSlice("unset") {
 			if err := change.Unset(key); err != nil {
-				return usage.Errorf(c, "%v", err)
+				return cliflags.Errorf(c, "%v", err)
 			}
 		}
 		note := "Running applications keep the previous settings."
 		if c.IsSet("warehouse") {
 			if err := change.MoveWarehouse(c.String("warehouse"), c.String("endpoint")); err != nil {
-				return usage.Errorf(c, "%v", err)
+				return cliflags.Errorf(c, "%v", err)
 			}
 			note += " Existing databases and tables keep their locations."
 		}
@@ -165,12 +165,12 @@ func applyCatalogFlags(c *cli.Context, change *catalogs.Change) error {
 	err := cmp.Or(change.SetStore(c.String("endpoint"), c.String("region")),
 		change.BindSecrets(c.StringSlice("secret")))
 	if err != nil {
-		return usage.Errorf(c, "%v", err)
+		return cliflags.Errorf(c, "%v", err)
 	}
 	for _, setting := range c.StringSlice("conf") {
 		key, value, found := strings.Cut(setting, "=")
 		if !found {
-			return usage.Errorf(c, "invalid --conf: use KEY=VALUE")
+			return cliflags.Errorf(c, "invalid --conf: use KEY=VALUE")
 		}
 		change.Catalog.Properties[appconf.ServerKey(strings.TrimSpace(key))] = value
 	}
@@ -263,7 +263,7 @@ func runCatalogList(c *cli.Context) error {
 func runCatalogUse(c *cli.Context) error {
 	name := c.Args().First()
 	if c.Bool("private") == (name != "") {
-		return usage.Errorf(c, "specify either a catalog name or --private")
+		return cliflags.Errorf(c, "specify either a catalog name or --private")
 	}
 	if name == "" {
 		return with(c, 0, 1, "", func(ctx context.Context, cl *client.Client) error { return useCatalog(ctx, c, cl) })

@@ -21,7 +21,7 @@ func completionCommand() *cli.Command {
 			}
 			script, ok := completion.Scripts[c.Args().First()]
 			if !ok {
-				return usage.Errorf(c, "unsupported shell %q: use bash, zsh or powershell", c.Args().First())
+				return cliflags.Errorf(c, "unsupported shell %q: use bash, zsh or powershell", c.Args().First())
 			}
 			_, err := fmt.Fprint(c.App.Writer, script)
 			return err

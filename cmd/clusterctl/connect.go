@@ -19,25 +19,25 @@ import (
 
 // connect returns a client for a command's flags. It dials with the first request.
 func connect(c *cli.Context) (*client.Client, error) {
-	return connectWithin(c, usage.GivenIn(c, "timeout").Duration("timeout"))
+	return connectWithin(c, cliflags.GivenIn(c, "timeout").Duration("timeout"))
 }
 
 // connectWithin is connect with an explicit timeout. It authenticates with a master's certificate if one
 // is given, and otherwise with the user's token for these masters, if there is one.
 func connectWithin(c *cli.Context, timeout time.Duration) (*client.Client, error) {
 	if timeout <= 0 {
-		return nil, usage.Errorf(c, "invalid --timeout %s: use a positive duration, such as 15s", timeout)
+		return nil, cliflags.Errorf(c, "invalid --timeout %s: use a positive duration, such as 15s", timeout)
 	}
-	address := usage.GivenIn(c, "address")
+	address := cliflags.GivenIn(c, "address")
 	masters, err := userlogin.ParseAddresses(address.String("address"))
 	if err != nil {
-		return nil, usage.Errorf(c, "invalid --address: %v", err)
+		return nil, cliflags.Errorf(c, "invalid --address: %v", err)
 	}
 	config := client.Config{Addresses: masters, Timeout: timeout, Advice: "check --address"}
 	if cmdline.FindFlag(c.Command.Flags, "stale") != nil && !c.Bool("stale") {
 		config.Advice += ", or use --stale if there is no leader"
 	}
-	if dir := usage.GivenIn(c, "credentials").String("credentials"); dir != "" {
+	if dir := cliflags.GivenIn(c, "credentials").String("credentials"); dir != "" {
 		if err := requireLinux("--credentials"); err != nil {
 			return nil, err
 		}
@@ -62,13 +62,13 @@ const transferTimeout = 10 * time.Minute
 
 // forTransfer returns the client with transferTimeout, unless the command line sets a timeout.
 func forTransfer(c *cli.Context, cl *client.Client) *client.Client {
-	if usage.GivenIn(c, "timeout").IsSet("timeout") {
+	if cliflags.GivenIn(c, "timeout").IsSet("timeout") {
 		return cl
 	}
 	return cl.Within(transferTimeout)
 }
 
-func tokenFile(c *cli.Context) string { return usage.GivenIn(c, "token-file").String("token-file") }
+func tokenFile(c *cli.Context) string { return cliflags.GivenIn(c, "token-file").String("token-file") }
 
 // with checks the arguments and the format of the output, and calls run with a client.
 func with(c *cli.Context, least, most int, what string, run func(context.Context, *client.Client) error) error {

@@ -33,7 +33,7 @@ func doctorCommand() *cli.Command {
 
 func runDoctor(c *cli.Context) error {
 	if limit := c.Duration("canary-timeout"); limit <= 0 {
-		return usage.Errorf(c, "invalid --canary-timeout %s: use a positive duration, such as 2m", limit)
+		return cliflags.Errorf(c, "invalid --canary-timeout %s: use a positive duration, such as 2m", limit)
 	}
 	return with(c, 0, 0, "", func(ctx context.Context, cl *client.Client) error {
 		o := doctor.Options{Progress: progress(c), SparkVersion: c.String("spark-version")}

@@ -36,11 +36,11 @@ func runDrain(c *cli.Context) error {
 	limit, kill := c.Duration("wait-timeout"), c.Bool("then-kill")
 	switch {
 	case limit < 0:
-		return usage.Errorf(c, "invalid --wait-timeout %s: use a positive duration, such as 10m", limit)
+		return cliflags.Errorf(c, "invalid --wait-timeout %s: use a positive duration, such as 10m", limit)
 	case limit > 0 && !c.Bool("wait"):
-		return usage.Errorf(c, "--wait-timeout requires --wait")
+		return cliflags.Errorf(c, "--wait-timeout requires --wait")
 	case kill && limit == 0:
-		return usage.Errorf(c, "--then-kill requires --wait and --wait-timeout")
+		return cliflags.Errorf(c, "--then-kill requires --wait and --wait-timeout")
 	}
 	return with(c, 1, -1, workerName, func(ctx context.Context, cl *client.Client) error {
 		reply, err := cl.Admin().DrainWorkers(ctx, &clusterpb.DrainWorkersRequest{Ids: c.Args().Slice()})

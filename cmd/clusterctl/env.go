@@ -52,7 +52,7 @@ func envCommand() *cli.Command {
 func runEnv(c *cli.Context) error {
 	syntax, ok := sparkconf.Shells[c.String("shell")]
 	if !ok {
-		return usage.Errorf(c, "invalid --shell %q: use sh, bash, zsh, fish or powershell", c.String("shell"))
+		return cliflags.Errorf(c, "invalid --shell %q: use sh, bash, zsh, fish or powershell", c.String("shell"))
 	}
 	err := with(c, 0, 0, "", func(ctx context.Context, cl *client.Client) error {
 		variables, err := sparkVariables(ctx, c, cl)
@@ -143,7 +143,7 @@ func catalogStorage(ctx context.Context, cl *client.Client, settings *clusterpb.
 
 // tokenInUse returns the token that a secured cluster has accepted, or "" if a certificate was shown.
 func tokenInUse(c *cli.Context) (string, error) {
-	if usage.GivenIn(c, "credentials").String("credentials") != "" {
+	if cliflags.GivenIn(c, "credentials").String("credentials") != "" {
 		return "", nil
 	}
 	if token, err := userlogin.Token(tokenFile(c)); token != "" || err != nil {

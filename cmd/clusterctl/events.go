@@ -34,12 +34,12 @@ func past(c *cli.Context) (fromMS int64, limit int32, err error) {
 	since, err := span(c.String("since"))
 	switch {
 	case err != nil:
-		return 0, 0, usage.Errorf(c, "invalid --since %s: use a positive duration, such "+
+		return 0, 0, cliflags.Errorf(c, "invalid --since %s: use a positive duration, such "+
 			"as 90m or 7d", c.String("since"))
 	case n <= 0 || int(int32(n)) != n:
-		return 0, 0, usage.Errorf(c, "invalid --limit %d: use a positive number, or --all", n)
+		return 0, 0, cliflags.Errorf(c, "invalid --limit %d: use a positive number, or --all", n)
 	case c.Bool("all") && n != defaultNewest:
-		return 0, 0, usage.Errorf(c, "--all cannot be combined with --limit")
+		return 0, 0, cliflags.Errorf(c, "--all cannot be combined with --limit")
 	}
 	if since > 0 {
 		fromMS = time.Now().Add(-since).UnixMilli()

@@ -39,9 +39,9 @@ func snapshotSource(c *cli.Context) (*location.File, error) {
 func locationError(c *cli.Context, err error) error {
 	switch {
 	case errors.Is(err, location.ErrExists) && cmdline.FindFlag(c.Command.Flags, "force") != nil:
-		return usage.Errorf(c, "%v; use --force to overwrite it", err)
+		return cliflags.Errorf(c, "%v; use --force to overwrite it", err)
 	case errors.Is(err, location.ErrExists), errors.Is(err, location.ErrInvalid):
-		return usage.Errorf(c, "%v", err)
+		return cliflags.Errorf(c, "%v", err)
 	}
 	return err
 }

@@ -72,7 +72,7 @@ func runKeyringRotate(c *cli.Context) error {
 		return replaceKey(clusterpb.ReplaceKeyRequest_KEY_GOSSIP)(c)
 	}
 	if c.Duration("step") != 0 {
-		return usage.Errorf(c, "--step cannot be combined with --spark: use keyring revoke to revoke the old secret")
+		return cliflags.Errorf(c, "--step cannot be combined with --spark: use keyring revoke to revoke the old secret")
 	}
 	return replaceKey(clusterpb.ReplaceKeyRequest_KEY_SPARK)(c)
 }

@@ -53,7 +53,7 @@ func oneSparkHome(c *cli.Context) (string, error) {
 		return "", err
 	}
 	if len(dirs) != 1 {
-		return "", usage.Errorf(c, "%s requires one Spark home: select it with --spark-home", usage.Name(c))
+		return "", cliflags.Errorf(c, "%s requires one Spark home: select it with --spark-home", cliflags.Name(c))
 	}
 	return dirs[0], nil
 }
@@ -110,7 +110,7 @@ func runLibrariesAdd(c *cli.Context) error {
 
 func runLibrariesDownload(c *cli.Context) error {
 	if c.String("to") == "" {
-		return usage.Errorf(c, "%s requires --to", usage.Name(c))
+		return cliflags.Errorf(c, "%s requires --to", cliflags.Name(c))
 	}
 	home, sets, err := openHomeWithSets(c)
 	if err != nil {

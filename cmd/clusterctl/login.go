@@ -198,7 +198,7 @@ func runLogout(c *cli.Context) error {
 
 // givenMasters returns the masters of --address, or nil if it is not set.
 func givenMasters(c *cli.Context) ([]string, error) {
-	if address := usage.GivenIn(c, "address"); address.IsSet("address") {
+	if address := cliflags.GivenIn(c, "address"); address.IsSet("address") {
 		return userlogin.ParseAddresses(address.String("address"))
 	}
 	return nil, nil

@@ -79,13 +79,13 @@ func logRequest(c *cli.Context) (*clusterpb.ReadLogRequest, error) {
 		r.LogType = "stderr"
 	}
 	if r.LogType != "stdout" && r.LogType != "stderr" {
-		return nil, usage.Errorf(c, "invalid --type %q: use stdout or stderr", r.LogType)
+		return nil, cliflags.Errorf(c, "invalid --type %q: use stdout or stderr", r.LogType)
 	}
 	subject := strings.Join(c.Args().Slice(), "/")
 	app, executor, ofApp := strings.Cut(subject, "/")
 	if !ofApp {
 		if appID.MatchString(subject) {
-			return nil, usage.Errorf(c, "%s is an application: specify an executor, such as %s/0; app show lists them",
+			return nil, cliflags.Errorf(c, "%s is an application: specify an executor, such as %s/0; app show lists them",
 				subject, subject)
 		}
 		r.DriverId, r.ExactRun = subject, c.Bool("exact-run")
@@ -97,7 +97,7 @@ func logRequest(c *cli.Context) (*clusterpb.ReadLogRequest, error) {
 		return r, nil
 	}
 	if err != nil || n < 0 {
-		return nil, usage.Errorf(c, "invalid executor ID %q: use a number", executor)
+		return nil, cliflags.Errorf(c, "invalid executor ID %q: use a number", executor)
 	}
 	r.AppId, r.ExecutorId = app, int32(n)
 	return r, nil

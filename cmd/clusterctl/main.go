@@ -64,7 +64,7 @@ func run() int {
 		fmt.Fprintln(os.Stderr, "clusterctl: no completions after --")
 		return exit.Usage // the shell completes file names
 	}
-	for _, warning := range usage.Repeated(app, args) {
+	for _, warning := range cliflags.Repeated(app, args) {
 		fmt.Fprintln(os.Stderr, "clusterctl: warning: "+warning)
 	}
 	if err := app.RunContext(ctx, args); err != nil {

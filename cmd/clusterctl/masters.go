@@ -106,7 +106,7 @@ func runVoters(c *cli.Context) error {
 	return with(c, 1, 1, "the number of voters", func(ctx context.Context, cl *client.Client) error {
 		n, err := strconv.Atoi(c.Args().First())
 		if err != nil || n <= 0 || n%2 == 0 {
-			return usage.Errorf(c, "invalid number of voters %q: use 1, 3, 5, 7 or 9; an even number adds no "+
+			return cliflags.Errorf(c, "invalid number of voters %q: use 1, 3, 5, 7 or 9; an even number adds no "+
 				"failure tolerance", c.Args().First())
 		}
 		now, err := cl.Quorum().GetAutopilot(ctx, &clusterpb.GetAutopilotRequest{})

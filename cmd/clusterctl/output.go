@@ -16,7 +16,7 @@ const colourKey = "colour"
 // printer returns the printer for --output.
 func printer(c *cli.Context) output.Printer {
 	colour, _ := c.App.Metadata[colourKey].(bool)
-	return output.Printer{To: c.App.Writer, Format: usage.GivenIn(c, "output").String("output"), Colour: colour}
+	return output.Printer{To: c.App.Writer, Format: cliflags.GivenIn(c, "output").String("output"), Colour: colour}
 }
 
 // show prints a result in the format of --output.
@@ -43,7 +43,7 @@ func resultLines(t *output.Table, r view.Result) {
 // checkOutput returns an error for an unknown --output. Call it before any request.
 func checkOutput(c *cli.Context) error {
 	if p := printer(c); !p.Tabular() && p.Format != "json" && p.Format != "yaml" {
-		return usage.Errorf(c, "invalid --output %q: use table, wide, json or yaml", p.Format)
+		return cliflags.Errorf(c, "invalid --output %q: use table, wide, json or yaml", p.Format)
 	}
 	return nil
 }

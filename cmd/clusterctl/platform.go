@@ -11,7 +11,7 @@ import (
 // linuxOnly wraps the action of a command that requires Linux.
 func linuxOnly(action cli.ActionFunc) cli.ActionFunc {
 	return func(c *cli.Context) error {
-		if err := requireLinux(usage.Name(c)); err != nil {
+		if err := requireLinux(cliflags.Name(c)); err != nil {
 			return err
 		}
 		return action(c)

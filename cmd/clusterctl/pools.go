@@ -95,7 +95,7 @@ func runPoolsForget(c *cli.Context) error {
 func runPoolsCheck(c *cli.Context) error {
 	limit := c.Duration("wait-timeout")
 	if limit <= 0 {
-		return usage.Errorf(c, "invalid --wait-timeout %s: use a positive duration, such as 15m", limit)
+		return cliflags.Errorf(c, "invalid --wait-timeout %s: use a positive duration, such as 15m", limit)
 	}
 	return with(c, 1, 1, "the name of a pool", func(ctx context.Context, cl *client.Client) error {
 		result, err := doctor.CheckPool(ctx, cl, c.Args().First(),

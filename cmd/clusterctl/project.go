@@ -33,7 +33,7 @@ func runProjectPack(c *cli.Context) error {
 		return err
 	}
 	if c.String("to") == "" {
-		return usage.Errorf(c, "--to is required")
+		return cliflags.Errorf(c, "--to is required")
 	}
 	packed, err := project.Pack(c.Context, project.Options{Path: c.Args().First(), Script: c.String("script"),
 		Python: c.String("python"), To: c.String("to"),

@@ -46,7 +46,7 @@ func runRaftLog(c *cli.Context) error {
 	}
 	count, dir := c.Uint64("count"), c.Args().First()
 	if count == 0 {
-		return usage.Errorf(c, "invalid --count 0: use a positive number")
+		return cliflags.Errorf(c, "invalid --count 0: use a positive number")
 	}
 	var first *uint64
 	if c.IsSet("from") {

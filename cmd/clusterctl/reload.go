@@ -37,13 +37,13 @@ func runReload(c *cli.Context) error {
 	all := c.Bool("all")
 	switch {
 	case all && c.NArg() > 0:
-		return usage.Errorf(c, "--all cannot be combined with a worker ID or hostname")
+		return cliflags.Errorf(c, "--all cannot be combined with a worker ID or hostname")
 	case !all && c.NArg() == 0:
-		return usage.Errorf(c, "specify %s, or --all", workerName)
+		return cliflags.Errorf(c, "specify %s, or --all", workerName)
 	case o.BatchSize < 1:
-		return usage.Errorf(c, "invalid --batch-size %d: use 1 or more", o.BatchSize)
+		return cliflags.Errorf(c, "invalid --batch-size %d: use 1 or more", o.BatchSize)
 	case o.Timeout <= 0:
-		return usage.Errorf(c, "invalid --wait-timeout %s: use a positive duration, such as 2m", o.Timeout)
+		return cliflags.Errorf(c, "invalid --wait-timeout %s: use a positive duration, such as 2m", o.Timeout)
 	}
 	return with(c, 0, -1, workerName, func(ctx context.Context, cl *client.Client) (err error) {
 		names := c.Args().Slice()

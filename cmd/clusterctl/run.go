@@ -37,7 +37,7 @@ func runCommand() *cli.Command {
 			"101 for more than 100; 130 if interrupted; 255 for any other error.",
 		Flags: runflags.All(), Action: withJobExitCodes(linuxOnly(runJob)),
 		OnUsageError: func(c *cli.Context, err error, sub bool) error {
-			return exit.Errorf(exit.JobError, "%v", usage.BadFlag(c, err, sub))
+			return exit.Errorf(exit.JobError, "%v", cliflags.BadFlag(c, err, sub))
 		},
 		Subcommands: []*cli.Command{
 			{Name: "attach", ArgsUsage: "ID", Flags: append(runflags.Report(), runflags.Into()),

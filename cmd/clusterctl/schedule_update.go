@@ -83,7 +83,7 @@ func checkLateFlags(c *cli.Context) error {
 		// Applications have short flags of their own, such as -c FILE.
 		isSetting := flag == "-c" && strings.HasPrefix(strings.Join(command[i:], "="), "-c=spark.")
 		if isOwn || isSetting {
-			return usage.Errorf(c, "%s would become an argument of the application: put it before %s, or add --literal",
+			return cliflags.Errorf(c, "%s would become an argument of the application: put it before %s, or add --literal",
 				flag, command[0])
 		}
 	}
@@ -97,7 +97,7 @@ func exportOwn(ctx context.Context, c *cli.Context, cl *client.Client) (string, 
 		return "", err
 	}
 	if key := view.ScheduleKeyOf(c.Args().First(), me.User); key.Owner != me.User {
-		return "", usage.Errorf(c, "only its owner can change the schedule %s, which runs with their rights", key)
+		return "", cliflags.Errorf(c, "only its owner can change the schedule %s, which runs with their rights", key)
 	}
 	reply, err := clusterpb.NewSchedulesClient(cl).ExportSchedules(ctx,
 		&clusterpb.ExportSchedulesRequest{Names: []string{c.Args().First()}})

@@ -43,14 +43,14 @@ func secretsCommand() *cli.Command {
 // errors quote no argument, which may be a value.
 func withSecret(c *cli.Context, run func(ctx context.Context, cl *client.Client, group, name string) error) error {
 	if c.NArg() > 1 {
-		return usage.Errorf(c, "too many arguments: give only the name; a value is read from standard input or a file")
+		return cliflags.Errorf(c, "too many arguments: give only the name; a value is read from standard input or a file")
 	}
 	group, name := secretref.Split(c.Args().First())
 	if err := secretref.CheckName(name); err != nil && c.NArg() == 1 {
-		return usage.Errorf(c, "%v", err)
+		return cliflags.Errorf(c, "%v", err)
 	}
 	if group != "" && c.String("group") != "" {
-		return usage.Errorf(c, "--group cannot be combined with a name of the form GROUP/NAME")
+		return cliflags.Errorf(c, "--group cannot be combined with a name of the form GROUP/NAME")
 	}
 	return with(c, 1, 1, "a secret name", func(ctx context.Context, cl *client.Client) error {
 		return run(ctx, cl, cmp.Or(group, c.String("group")), name)

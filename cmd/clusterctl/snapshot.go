@@ -53,7 +53,7 @@ func runSave(c *cli.Context) error {
 	}
 	return with(c, 1, 1, "an output FILE", func(ctx context.Context, cl *client.Client) error {
 		if c.Bool("keys") && c.Bool("stale") {
-			return usage.Errorf(c, "--keys cannot be combined with --stale: without a leader, stop a master and "+
+			return cliflags.Errorf(c, "--keys cannot be combined with --stale: without a leader, stop a master and "+
 				"use --data-dir on its host")
 		}
 		var out *snapshot.Summary
@@ -148,7 +148,7 @@ func runRestore(c *cli.Context) error {
 		}
 		yes := c.Bool("yes") && !c.Bool("check")
 		if !yes && !c.Bool("check") {
-			return usage.Errorf(c, "confirmation required: this kills running applications and drivers that are not "+
+			return cliflags.Errorf(c, "confirmation required: this kills running applications and drivers that are not "+
 				"in %s (index %d of cluster %s); use --yes to continue, or --check to only "+
 				"validate the backup", source.Name, f.Index, f.ClusterID)
 		}
@@ -202,7 +202,7 @@ func runWithout(c *cli.Context) error {
 		}
 	}
 	if named != 1 {
-		return usage.Errorf(c, "specify exactly one of --app, --driver and --worker")
+		return cliflags.Errorf(c, "specify exactly one of --app, --driver and --worker")
 	}
 	source, err := snapshotSource(c)
 	if err != nil {

@@ -56,7 +56,7 @@ func jsonFlag() cli.Flag {
 			return nil
 		}
 		if c.IsSet("output") && c.String("output") != "json" {
-			return usage.Errorf(c, "--json cannot be combined with --output %s", c.String("output"))
+			return cliflags.Errorf(c, "--json cannot be combined with --output %s", c.String("output"))
 		}
 		return c.Set("output", "json")
 	}}

@@ -82,14 +82,14 @@ func copyPaths(c *cli.Context) (paths []string, uploads bool, err error) {
 		path, remote := strings.CutPrefix(arg, storagecopy.Prefix)
 		switch {
 		case i != last && remote == uploads:
-			return nil, false, usage.Errorf(c, "either all sources or the destination must begin with storage:, as in "+
+			return nil, false, cliflags.Errorf(c, "either all sources or the destination must begin with storage:, as in "+
 				"clusterctl storage cp sales.csv storage:~/default/")
 		case remote:
 			paths = append(paths, cmp.Or(path, "~"))
 		case path == "":
-			return nil, false, usage.Errorf(c, "invalid path: it is empty")
+			return nil, false, cliflags.Errorf(c, "invalid path: it is empty")
 		case path == "-":
-			return nil, false, usage.Errorf(c, "invalid path -: standard input and output cannot be copied; for a "+
+			return nil, false, cliflags.Errorf(c, "invalid path -: standard input and output cannot be copied; for a "+
 				"file of that name, write ./-")
 		default:
 			paths = append(paths, filepath.ToSlash(path))
@@ -145,7 +145,7 @@ func runStorageRemove(c *cli.Context) error {
 	for _, arg := range c.Args().Slice() {
 		// To storage cp, DIR/. means only the contents of DIR.
 		if last := path.Base(storagePath(arg)); storagePath(arg) != "" && (last == "." || last == "..") {
-			return usage.Errorf(c, "invalid path %s: it ends with %q; to delete a directory, specify its name", arg,
+			return cliflags.Errorf(c, "invalid path %s: it ends with %q; to delete a directory, specify its name", arg,
 				last)
 		}
 	}

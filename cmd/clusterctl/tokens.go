@@ -84,11 +84,11 @@ func runTokensCreate(c *cli.Context) error {
 	machine := role == "worker" || role == "master"
 	switch {
 	case role == "":
-		return usage.Errorf(c, "--role is required: use viewer, submitter, operator, administrator, worker or master")
+		return cliflags.Errorf(c, "--role is required: use viewer, submitter, operator, administrator, worker or master")
 	case !machine && c.String("user") == "":
-		return usage.Errorf(c, "--user is required: specify who owns the token")
+		return cliflags.Errorf(c, "--user is required: specify who owns the token")
 	case c.Duration("ttl") < 0 || c.Int("uses") < 0:
-		return usage.Errorf(c, "--ttl and --uses must not be negative")
+		return cliflags.Errorf(c, "--ttl and --uses must not be negative")
 	}
 	r := &clusterpb.CreateTokenRequest{Role: role, User: c.String("user"), Groups: commaList(c, "group"),
 		Note: c.String("note"), TtlMs: personTTL.Milliseconds()}

@@ -32,7 +32,7 @@ func runTop(c *cli.Context) error {
 	return with(c, 0, 0, "", func(ctx context.Context, cl *client.Client) error {
 		by := c.String("sort")
 		if by != "cores" && by != "memory" && by != "name" {
-			return usage.Errorf(c, "invalid --sort %q: use cores, memory or name", by)
+			return cliflags.Errorf(c, "invalid --sort %q: use cores, memory or name", by)
 		}
 		out := c.App.Writer
 		live := output.IsTerminal(out) && !c.Bool("once") && printer(c).Tabular()

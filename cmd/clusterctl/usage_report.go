@@ -37,13 +37,13 @@ func runUsage(c *cli.Context) (err error) {
 	request := &clusterpb.ReportUsageRequest{By: commaList(c, "by"), User: c.String("user"), Queue: c.String("queue"),
 		Stale: c.Bool("stale")}
 	if request.SinceMs, err = view.ParseMoment(c.String("since"), time.Now()); err != nil {
-		return usage.Errorf(c, "invalid --since: %v", err)
+		return cliflags.Errorf(c, "invalid --since: %v", err)
 	}
 	if request.UntilMs, err = view.ParseMoment(c.String("until"), time.Now()); err != nil {
-		return usage.Errorf(c, "invalid --until: %v", err)
+		return cliflags.Errorf(c, "invalid --until: %v", err)
 	}
 	if c.Bool("csv") && !printer(c).Tabular() {
-		return usage.Errorf(c, "--csv cannot be combined with --output %s", printer(c).Format)
+		return cliflags.Errorf(c, "--csv cannot be combined with --output %s", printer(c).Format)
 	}
 	return with(c, 0, 0, "", func(ctx context.Context, cl *client.Client) error {
 		reply, err := clusterpb.NewQueuesClient(cl).ReportUsage(ctx, request)

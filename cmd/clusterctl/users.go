@@ -119,7 +119,7 @@ func showLogin(c *cli.Context, done string, reply *clusterpb.UserReply) error {
 func tokenTTL(c *cli.Context) (int64, error) {
 	ttl := c.Duration("ttl")
 	if ttl != 0 && ttl < time.Second {
-		return 0, usage.Errorf(c, "invalid --ttl %s: use 1s or more, or 0 for a token that never expires", ttl)
+		return 0, cliflags.Errorf(c, "invalid --ttl %s: use 1s or more, or 0 for a token that never expires", ttl)
 	}
 	return ttl.Milliseconds(), nil
 }
@@ -184,7 +184,7 @@ func runUsersUpdate(c *cli.Context) error {
 			AddGroups:    append(commaList(c, "group"), commaList(c, "add-group")...),
 			RemoveGroups: commaList(c, "remove-group")}
 		if r.Role == "" && !r.ClearGroups && len(r.AddGroups)+len(r.RemoveGroups) == 0 {
-			return usage.Errorf(c, "nothing to update: use --role, --group, --add-group or --remove-group")
+			return cliflags.Errorf(c, "nothing to update: use --role, --group, --add-group or --remove-group")
 		}
 		if err := checkDryRun(c, cl, r); err != nil {
 			return err
@@ -243,7 +243,7 @@ func userWithWork(ctx context.Context, cl *client.Client, name string) (*view.Us
 
 func runUsersLink(c *cli.Context) error {
 	if c.IsSet("subject") && c.String("subject") == "" {
-		return usage.Errorf(c, "--subject is empty: omit it to link the next account that logs in with the name")
+		return cliflags.Errorf(c, "--subject is empty: omit it to link the next account that logs in with the name")
 	}
 	return withUser(c, func(ctx context.Context, cl *client.Client, name string) error {
 		reply, err := clusterpb.NewUsersClient(cl).LinkUser(ctx,
@@ -268,7 +268,7 @@ func runUsersUnlink(c *cli.Context) error {
 func runUsersLinkByName(c *cli.Context) error {
 	setting := c.Args().First()
 	if c.Args().Present() && setting != "on" && setting != "off" {
-		return usage.Errorf(c, "invalid argument %q: use off", setting)
+		return cliflags.Errorf(c, "invalid argument %q: use off", setting)
 	}
 	return with(c, 0, 1, "off", func(ctx context.Context, cl *client.Client) error {
 		linking, err := users.LinkByName(ctx, clusterpb.NewUsersClient(cl), setting)

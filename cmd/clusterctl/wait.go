@@ -19,7 +19,7 @@ func waitTimeoutFlag() cli.Flag {
 		Usage: "stop waiting after this `DURATION`, without killing anything (default: no limit)",
 		Action: func(c *cli.Context, d time.Duration) error {
 			if d < 0 {
-				return usage.Errorf(c, "invalid --wait-timeout %s: use a positive duration, such as 10m", d)
+				return cliflags.Errorf(c, "invalid --wait-timeout %s: use a positive duration, such as 10m", d)
 			}
 			return nil
 		}}

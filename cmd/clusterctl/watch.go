@@ -51,7 +51,7 @@ func awaitRefresh(ctx context.Context, every time.Duration) error {
 func repeat(c *cli.Context, action cli.ActionFunc, next func(context.Context, time.Duration) error) error {
 	every := c.Duration("interval")
 	if every <= 0 {
-		return usage.Errorf(c, "invalid --interval %s: use a positive duration, such as 2s", every)
+		return cliflags.Errorf(c, "invalid --interval %s: use a positive duration, such as 2s", every)
 	}
 	out := output.NewScreen(c.App.Writer)
 	defer func(w io.Writer) { c.App.Writer = w }(c.App.Writer)

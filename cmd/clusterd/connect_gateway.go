@@ -36,18 +36,18 @@ func connectGateway(c *cli.Context) (*master.ConnectGateway, error) {
 	text, hosts := cmp.Or(c.String("connect-port"), connectOff), config.SplitList(c.String("connect-host"))
 	if text == connectOff {
 		if len(hosts) > 0 {
-			return nil, usage.Errorf(c, "--connect-host requires --connect-port, such as %d", defaultConnectPort)
+			return nil, cliflags.Errorf(c, "--connect-host requires --connect-port, such as %d", defaultConnectPort)
 		}
 		return nil, nil
 	}
 	port, err := strconv.ParseUint(text, 10, 16)
 	if err != nil {
-		return nil, usage.Errorf(c, "--connect-port %q: the port must be between 0 (any free port) and 65535, or off",
+		return nil, cliflags.Errorf(c, "--connect-port %q: the port must be between 0 (any free port) and 65535, or off",
 			text)
 	}
 	for _, host := range hosts {
 		if _, err := netip.ParseAddr(config.Unbracket(host)); err != nil && !hostNamePattern.MatchString(host) {
-			return nil, usage.Errorf(c, "--connect-host %q: use a hostname or an IP address, without a port", host)
+			return nil, cliflags.Errorf(c, "--connect-host %q: use a hostname or an IP address, without a port", host)
 		}
 	}
 	return &master.ConnectGateway{Port: int(port), Hosts: hosts}, nil

@@ -34,17 +34,17 @@ func createCatalogCommand() *cli.Command {
 
 func createCatalog(c *cli.Context) error {
 	if c.NArg() != 1 {
-		return usage.Errorf(c, "create-catalog takes one argument after its flags: the name of the catalog")
+		return cliflags.Errorf(c, "create-catalog takes one argument after its flags: the name of the catalog")
 	}
 	spec := catalog.Spec{Name: c.Args().First(), Group: c.String("group"), Database: c.String("database"),
 		StorageDir: c.String("storage-dir"), JDBCDriver: c.String("jdbc-driver"), SparkHome: c.String("spark-home")}
 	for _, flag := range []string{"storage-dir", "database", "jdbc-driver", "spark-home"} {
 		if c.String(flag) == "" {
-			return usage.Errorf(c, "--%s is required", flag)
+			return cliflags.Errorf(c, "--%s is required", flag)
 		}
 	}
 	if err := spec.Validate(); err != nil {
-		return usage.Errorf(c, "%v", err)
+		return cliflags.Errorf(c, "%v", err)
 	}
 	created, err := catalog.Create(c.Context, spec)
 	if err != nil {

@@ -40,7 +40,7 @@ func credentialsFor(
 	dataDir, text := c.String("data-dir"), c.String("token")
 	if dataDir == "" {
 		if text != "" {
-			return nil, usage.Errorf(c, "--token needs --data-dir, where this host's certificate is stored")
+			return nil, cliflags.Errorf(c, "--token needs --data-dir, where this host's certificate is stored")
 		}
 		return nil, nil
 	}
@@ -156,7 +156,7 @@ func joinBy(
 ) (*authority.Credentials, error) {
 	invitation, err := join.ParseInvitation(text, role)
 	if err != nil {
-		return nil, usage.Errorf(c, "--token: %v", err)
+		return nil, cliflags.Errorf(c, "--token: %v", err)
 	}
 	credentials, err := invitation.Join(ctx, id, func(err error) {
 		slog.Warn("not joined yet, trying again", "error", err)

@@ -51,7 +51,7 @@ func runDev(c *cli.Context) error {
 	}
 	n := c.Int("masters")
 	if n < 1 || n%2 == 0 || c.Int("workers") < 0 {
-		return usage.Errorf(c, "--masters %d --workers %d: the number of masters must be odd, and the number of "+
+		return cliflags.Errorf(c, "--masters %d --workers %d: the number of masters must be odd, and the number of "+
 			"workers cannot be negative",
 			n, c.Int("workers"))
 	}

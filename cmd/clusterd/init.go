@@ -60,10 +60,10 @@ func runInit(c *cli.Context) error {
 		return err
 	}
 	if c.String("data-dir") == "" {
-		return usage.Errorf(c, "--data-dir is required")
+		return cliflags.Errorf(c, "--data-dir is required")
 	}
 	if !setup.IDPattern.MatchString(c.String("id")) {
-		return usage.Errorf(c, "--id %q: use up to 63 letters, digits, dots, dashes and underscores", c.String("id"))
+		return cliflags.Errorf(c, "--id %q: use up to 63 letters, digits, dots, dashes and underscores", c.String("id"))
 	}
 	n := newCluster{dataDir: c.String("data-dir"), id: c.String("id"), user: c.String("user"), hosts: hosts}
 	defer returnToOwner(n.dataDir)
@@ -83,16 +83,16 @@ func runInit(c *cli.Context) error {
 
 func checkMasterHosts(c *cli.Context, hosts []string) error {
 	if len(hosts)%2 == 0 {
-		return usage.Errorf(c, "expected the hostnames of one, three or five masters, starting with this host; got %d",
+		return cliflags.Errorf(c, "expected the hostnames of one, three or five masters, starting with this host; got %d",
 			len(hosts))
 	}
 	for _, host := range hosts {
 		if net.ParseIP(host) == nil && !hostPattern.MatchString(host) {
-			return usage.Errorf(c, "%q is not a valid hostname or IP address: omit the port (clusterd master has "+
+			return cliflags.Errorf(c, "%q is not a valid hostname or IP address: omit the port (clusterd master has "+
 				"flags for ports)", host)
 		}
 		if err := config.CheckSparkHost(host); err != nil {
-			return usage.Errorf(c, "%v", err)
+			return cliflags.Errorf(c, "%v", err)
 		}
 	}
 	return nil

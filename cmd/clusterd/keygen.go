@@ -41,7 +41,7 @@ func gossipFlags() []cli.Flag {
 
 func checkProfile(c *cli.Context) error {
 	if _, err := membership.ProfileByName(c.String("profile")); err != nil {
-		return usage.Errorf(c, "--profile: %s", err)
+		return cliflags.Errorf(c, "--profile: %s", err)
 	}
 	return nil
 }

@@ -39,11 +39,11 @@ func detachDaemonLog(args []string) {
 // setUpLogging sets the default logger. It runs for the flags before a command's name, and again
 // for those after it.
 func setUpLogging(c *cli.Context) error {
-	name := usage.GivenIn(c, "log-level").String("log-level")
-	format := usage.GivenIn(c, "log-format").String("log-format")
+	name := cliflags.GivenIn(c, "log-level").String("log-level")
+	format := cliflags.GivenIn(c, "log-format").String("log-format")
 	var level slog.Level
 	if err := level.UnmarshalText([]byte(name)); err != nil {
-		return usage.Errorf(c, "--log-level %q: use debug, info, warn or error", name)
+		return cliflags.Errorf(c, "--log-level %q: use debug, info, warn or error", name)
 	}
 	opts := &slog.HandlerOptions{Level: level}
 	out := io.MultiWriter(ownLog, logoutput.Stderr)
@@ -54,7 +54,7 @@ func setUpLogging(c *cli.Context) error {
 	case "json":
 		h = slog.NewJSONHandler(out, opts)
 	default:
-		return usage.Errorf(c, "--log-format %q: use text or json", format)
+		return cliflags.Errorf(c, "--log-format %q: use text or json", format)
 	}
 	slog.SetDefault(slog.New(logrepeat.New(h)))
 	return nil

@@ -42,7 +42,7 @@ func main() {
 	}
 	app := newApp()
 	args := sparkArguments(app, os.Args)
-	for _, warning := range usage.Repeated(app, args) {
+	for _, warning := range cliflags.Repeated(app, args) {
 		slog.Warn("repeated flag", "detail", warning)
 	}
 	if err := app.RunContext(context.Background(), args); err != nil {
@@ -81,7 +81,7 @@ func exitCode(err error) int {
 	if errors.As(err, new(revokedError)) {
 		return revokedExitCode
 	}
-	if errors.Is(err, usage.Err) {
+	if errors.Is(err, cliflags.Err) {
 		return exitUsage
 	}
 	if errors.As(err, new(configError)) {
@@ -91,8 +91,8 @@ func exitCode(err error) int {
 }
 
 func init() {
-	cli.HelpFlag = usage.HelpFlag() // without -h, which is Spark's short form of --host
-	cli.VersionFlag = usage.VersionFlag()
+	cli.HelpFlag = cliflags.HelpFlag() // without -h, which is Spark's short form of --host
+	cli.VersionFlag = cliflags.VersionFlag()
 }
 
 func newApp() *cli.App {
@@ -112,12 +112,12 @@ func newApp() *cli.App {
 			setupCommand(), masterCommand(), workerCommand(), devCommand(), initCommand(), keygenCommand(),
 			tokenCommand(), restoreCommand(), prepareStorageCommand(), createCatalogCommand(),
 		},
-		Action:         usage.NoCommand,
-		OnUsageError:   usage.BadFlag,
+		Action:         cliflags.NoCommand,
+		OnUsageError:   cliflags.BadFlag,
 		ExitErrHandler: func(*cli.Context, error) {},
 	}
 	for _, cmd := range app.Commands {
-		cmd.OnUsageError = usage.BadFlag // it is not inherited
+		cmd.OnUsageError = cliflags.BadFlag // it is not inherited
 		cmd.Flags = append(cmd.Flags, loggingFlags(nil, nil)...)
 		cmd.Before = setUpLogging
 	}
@@ -147,7 +147,7 @@ func stoppedWhileStarting(ctx context.Context, err error) bool {
 // noArguments returns an error if there are arguments after the flags.
 func noArguments(c *cli.Context) error {
 	if c.NArg() > 0 {
-		return usage.Errorf(c, "%s takes no arguments; got %q", usage.Name(c), c.Args().First())
+		return cliflags.Errorf(c, "%s takes no arguments; got %q", cliflags.Name(c), c.Args().First())
 	}
 	return nil
 }

@@ -282,7 +282,7 @@ func sizeOrNone(c *cli.Context, flag string) (int64, error) {
 	}
 	n, err := config.ParseSize(text, config.Byte)
 	if err != nil {
-		return 0, usage.Errorf(c, "--%s: %v", flag, err)
+		return 0, cliflags.Errorf(c, "--%s: %v", flag, err)
 	}
 	if n == 0 {
 		return -1, nil
@@ -294,37 +294,37 @@ func sizeOrNone(c *cli.Context, flag string) (int64, error) {
 func checkMasterFlags(c *cli.Context) error {
 	for _, name := range []string{"id", "data-dir"} {
 		if c.String(name) == "" {
-			return usage.Errorf(c, "--%s is required", name)
+			return cliflags.Errorf(c, "--%s is required", name)
 		}
 	}
 	if !setup.IDPattern.MatchString(c.String("id")) {
-		return usage.Errorf(c, "--id %q: use up to 63 letters, digits, dots, dashes and underscores, starting with a "+
+		return cliflags.Errorf(c, "--id %q: use up to 63 letters, digits, dots, dashes and underscores, starting with a "+
 			"letter or digit", c.String("id"))
 	}
 	if n := c.Int("bootstrap-expect"); n < 0 || n > 0 && n%2 == 0 {
-		return usage.Errorf(c, "--bootstrap-expect %d: the number of masters must be odd, such as 3", n)
+		return cliflags.Errorf(c, "--bootstrap-expect %d: the number of masters must be odd, such as 3", n)
 	}
 	_, noCertificate := authority.Load(credentialsDir(c.String("data-dir"))) // with one, the token is not used
 	if c.Int("bootstrap-expect") > 0 && c.String("token") != "" && noCertificate != nil {
-		return usage.Errorf(c, "--bootstrap-expect cannot be combined with --token (FIRESTEEL_TOKEN): the first "+
+		return cliflags.Errorf(c, "--bootstrap-expect cannot be combined with --token (FIRESTEEL_TOKEN): the first "+
 			"forms a new cluster, and the second joins one")
 	}
 	for _, name := range []string{"rpc-port", "gossip-port"} {
 		if p := c.Int(name); p < 0 || p > 65535 {
-			return usage.Errorf(c, "--%s %d: the port must be between 0 (any free port) and 65535", name, p)
+			return cliflags.Errorf(c, "--%s %d: the port must be between 0 (any free port) and 65535", name, p)
 		}
 	}
 	for name, least := range map[string]uint64{"snapshot-threshold": 1, "trailing-logs": 1} {
 		if c.Uint64(name) < least {
-			return usage.Errorf(c, "--%s %d: must be at least %d", name, c.Uint64(name), least)
+			return cliflags.Errorf(c, "--%s %d: must be at least %d", name, c.Uint64(name), least)
 		}
 	}
 	if d := c.Duration("snapshot-interval"); d < 10*time.Millisecond {
-		return usage.Errorf(c, "--snapshot-interval %s: must be at least 10ms", d)
+		return cliflags.Errorf(c, "--snapshot-interval %s: must be at least 10ms", d)
 	}
 	for _, addr := range config.SplitList(c.String("join")) {
 		if host, port, err := net.SplitHostPort(addr); err != nil || host == "" || port == "" {
-			return usage.Errorf(c, "--join %q: expected the gossip address of another master as host:port, such as "+
+			return cliflags.Errorf(c, "--join %q: expected the gossip address of another master as host:port, such as "+
 				"m2:7946",
 				addr)
 		}

@@ -44,11 +44,11 @@ func prepareStorageCommand() *cli.Command {
 func prepareStorage(c *cli.Context) error {
 	dir, base := c.Args().First(), c.Int64("uid-base")
 	if c.NArg() != 1 || !filepath.IsAbs(dir) || filepath.Clean(dir) == "/" {
-		return usage.Errorf(c, "prepare-storage takes one argument after its flags: the absolute path of the "+
+		return cliflags.Errorf(c, "prepare-storage takes one argument after its flags: the absolute path of the "+
 			"storage directory on the file server")
 	}
 	if most := int64(math.MaxInt32 - fsm.MaxUserNumber); base < 1000 || base > most {
-		return usage.Errorf(c, "invalid --uid-base %d: use 1000 to %d", base, most)
+		return cliflags.Errorf(c, "invalid --uid-base %d: use 1000 to %d", base, most)
 	}
 	script := strings.NewReplacer("@DIR@", shell.Quote(filepath.Clean(dir)), "@UID_BASE@", fmt.Sprint(base),
 		"@OWNER@", fmt.Sprint(account.StorageUID(uint32(base))),

@@ -81,11 +81,11 @@ func restoreCommand() *cli.Command {
 
 func runRestore(c *cli.Context) error {
 	if c.String("data-dir") == "" {
-		return usage.Errorf(c, "--data-dir is required")
+		return cliflags.Errorf(c, "--data-dir is required")
 	}
 	masters, err := gossipAddresses(c.Args().Tail())
 	if err != nil {
-		return usage.Errorf(c, "%v", err)
+		return cliflags.Errorf(c, "%v", err)
 	}
 	in, err := location.Open(c.Context, c.Args().First(), c.App.Reader)
 	if err != nil {

@@ -98,7 +98,7 @@ func cleanStorage(c *cli.Context) (string, error) {
 	case !c.IsSet("storage"):
 		return "", nil
 	case !found, server != "" && strings.HasPrefix(path, "/"):
-		return "", usage.Errorf(c, "invalid --storage %q: use an absolute path, or an NFS export as HOST:/PATH; "+
+		return "", cliflags.Errorf(c, "invalid --storage %q: use an absolute path, or an NFS export as HOST:/PATH; "+
 			"for an object store, see clusterctl catalog create", c.String("storage"))
 	}
 	return server + filepath.Clean("/"+path), nil
@@ -111,31 +111,31 @@ func checkSetupFlags(c *cli.Context, cfg setup.Config) error {
 			"masters", "restore", "storage"}, c.IsSet)
 	switch {
 	case c.IsSet("download") && changesHost:
-		return usage.Errorf(c, "--download can be combined only with --spark-version, --libraries and --index-url")
+		return cliflags.Errorf(c, "--download can be combined only with --spark-version, --libraries and --index-url")
 	case cfg.Join != "" && c.NArg() > 0:
-		return usage.Errorf(c, "--join cannot be combined with the hosts of a new cluster")
+		return cliflags.Errorf(c, "--join cannot be combined with the hosts of a new cluster")
 	case c.IsSet("masters") && c.NArg() > 0:
-		return usage.Errorf(c, "--masters is for a member, and cannot be combined with the hosts of a new cluster")
+		return cliflags.Errorf(c, "--masters is for a member, and cannot be combined with the hosts of a new cluster")
 	case c.IsSet("restore") && c.NArg() == 0:
-		return usage.Errorf(c, "--restore requires the hosts of the restored masters, beginning with this one")
+		return cliflags.Errorf(c, "--restore requires the hosts of the restored masters, beginning with this one")
 	case c.IsSet("restore") && slices.Contains([]string{"", "-"}, cfg.Restore):
-		return usage.Errorf(c, "--restore requires a file or s3://BUCKET/KEY, because setup reads the backup twice")
+		return cliflags.Errorf(c, "--restore requires a file or s3://BUCKET/KEY, because setup reads the backup twice")
 	case c.IsSet("keys-dir") && !c.IsSet("restore"):
-		return usage.Errorf(c, "--keys-dir requires --restore")
+		return cliflags.Errorf(c, "--keys-dir requires --restore")
 	case err != nil, cfg.IndexURL != "" && !index.IsAbs():
-		return usage.Errorf(c, "invalid --index-url: use a URL such as https://pypi.example/simple")
+		return cliflags.Errorf(c, "invalid --index-url: use a URL such as https://pypi.example/simple")
 	case c.IsSet("dns-name") && !hostNamePattern.MatchString(cfg.DNSName):
-		return usage.Errorf(c, "invalid --dns-name %q: use one name without a scheme or a port, such as spark.example",
+		return cliflags.Errorf(c, "invalid --dns-name %q: use one name without a scheme or a port, such as spark.example",
 			c.String("dns-name"))
 	case index.User != nil:
-		return usage.Errorf(c, "--index-url has credentials, which all applications could read: put the index into "+
+		return cliflags.Errorf(c, "--index-url has credentials, which all applications could read: put the index into "+
 			"/root/.config/pip/pip.conf instead")
 	case slices.ContainsFunc(cfg.Masters, token.Pattern.MatchString):
-		return usage.Errorf(c, "a token must follow --join")
+		return cliflags.Errorf(c, "a token must follow --join")
 	}
 	for _, name := range cfg.Libraries {
 		if err := libraries.CheckName(name); err != nil {
-			return usage.Errorf(c, "--libraries: %v", err)
+			return cliflags.Errorf(c, "--libraries: %v", err)
 		}
 	}
 	for _, host := range cfg.CurrentMasters {

@@ -41,9 +41,9 @@ func tokenCommand() *cli.Command {
 		Subcommands: []*cli.Command{reset},
 		Action: func(c *cli.Context) error {
 			if c.NArg() > 0 {
-				return usage.NoCommand(c)
+				return cliflags.NoCommand(c)
 			}
-			return usage.Errorf(c, "token needs a command: clusterd token reset")
+			return cliflags.Errorf(c, "token needs a command: clusterd token reset")
 		}}
 }
 
@@ -52,7 +52,7 @@ func runTokenReset(c *cli.Context) error {
 		return err
 	}
 	if c.String("data-dir") == "" {
-		return usage.Errorf(c, "--data-dir is required")
+		return cliflags.Errorf(c, "--data-dir is required")
 	}
 	dir := filepath.Join(c.String("data-dir"), "security")
 	credentials, err := authority.Load(dir)

@@ -158,12 +158,12 @@ func isCopy(err error) bool {
 
 func workerMasters(c *cli.Context) ([]string, error) {
 	if c.NArg() != 1 {
-		return nil, usage.Errorf(c,
+		return nil, cliflags.Errorf(c,
 			"expected one master URL, spark://host:7077[,host:7077...]; got %d arguments", c.NArg())
 	}
 	masters, err := discovery.ParseMasterURL(c.Args().First())
 	if err != nil {
-		return nil, usage.Errorf(c, "%s", err)
+		return nil, cliflags.Errorf(c, "%s", err)
 	}
 	return masters, nil
 }

@@ -46,7 +46,7 @@ func newRegistry(role string) *registry {
 	r.MustRegister(info)
 	r.MustRegister(prometheus.NewCounterFunc(prometheus.CounterOpts(r.name("panics_total", "counter",
 		"Panics that this process has recovered from. Each is a defect; the log has its stack trace.", nil)),
-		func() float64 { return float64(tasks.Panics()) }))
+		func() float64 { return float64(goroutines.Panics()) }))
 	r.MustRegister(prometheus.NewCounterFunc(prometheus.CounterOpts(r.name("log_dropped_lines_total", "counter",
 		"Log lines that were dropped because stderr was blocked, closed or full.", nil)),
 		func() float64 { return float64(logoutput.Stderr.Dropped()) }))

@@ -1,4 +1,4 @@
-package usage
+package utilization
 
 // QueueShares is how the queues shared the cluster at one moment. It must not be changed.
 type QueueShares []QueueShare

@@ -19,15 +19,15 @@ func (r *Reader) ListQueues() *clusterpb.ListQueuesReply {
 }
 
 // QueueShares returns the shares for a sample of the usage history; nil while queues are disabled.
-func (r *Reader) QueueShares() *usage.QueueShares {
+func (r *Reader) QueueShares() *utilization.QueueShares {
 	if r.state.QueueConfig() == nil {
 		return nil
 	}
-	shares := usage.QueueShares{}
+	shares := utilization.QueueShares{}
 	for _, q := range scheduler.Shares(r.state) {
 		if q.Share > 0 || q.Entitlement > 0 {
 			shares = append(shares,
-				usage.QueueShare{Queue: q.Name, Share: float32(q.Share), Entitlement: float32(q.Entitlement)})
+				utilization.QueueShare{Queue: q.Name, Share: float32(q.Share), Entitlement: float32(q.Entitlement)})
 		}
 	}
 	return &shares

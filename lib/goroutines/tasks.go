@@ -1,10 +1,10 @@
-// Package tasks runs what belongs to one leader's term: goroutines that the term waits for, each
+// Package goroutines runs what belongs to one leader's term: goroutines that the term waits for, each
 // often for one record.
 //
 // A panic over one record must not end the process: the next leader has the same record, and would
 // end as well. So it is logged, and the record is left alone until the leader changes. fsm.Apply is
 // not protected like this: masters that go on after a panic there could differ.
-package tasks
+package goroutines
 
 import (
 	"fmt"

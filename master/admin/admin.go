@@ -60,7 +60,7 @@ type Deps struct {
 	Outsiders          func() []*clusterpb.Outsider // masters that are not members, as the leader has them
 	Status             func(error) error            // of an error of Raft
 	// Usage returns what the workers have measured; may be nil.
-	Usage func(ctx context.Context) *usage.Snapshot
+	Usage func(ctx context.Context) *utilization.Snapshot
 	// DNSName is the name by which clients reach all masters, or "". It is nil without a Spark Connect gateway.
 	DNSName *string
 	// RefusedWorkers returns the workers that are present but refused by the leader.

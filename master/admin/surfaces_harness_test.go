@@ -111,14 +111,14 @@ func (s *surfaces) serveGRPC(server *admin.Server) {
 
 // The methods of web.Master.
 
-func (s *surfaces) ReadBarrier(context.Context) error     { return nil }
-func (s *surfaces) Leading() bool                         { return true }
-func (s *surfaces) URL() string                           { return "spark://m1:7077" }
-func (s *surfaces) LastHeartbeat(string) int64            { return 0 }
-func (s *surfaces) Scheduling() scheduler.Settings        { return s.settings }
-func (s *surfaces) Usage(context.Context) *usage.Snapshot { return &usage.Snapshot{} }
-func (s *surfaces) History() usage.History                { return nil }
-func (s *surfaces) Cluster() view.Cluster                 { return view.Cluster{Leader: "m1", Healthy: true} }
+func (s *surfaces) ReadBarrier(context.Context) error           { return nil }
+func (s *surfaces) Leading() bool                               { return true }
+func (s *surfaces) URL() string                                 { return "spark://m1:7077" }
+func (s *surfaces) LastHeartbeat(string) int64                  { return 0 }
+func (s *surfaces) Scheduling() scheduler.Settings              { return s.settings }
+func (s *surfaces) Usage(context.Context) *utilization.Snapshot { return &utilization.Snapshot{} }
+func (s *surfaces) History() utilization.History                { return nil }
+func (s *surfaces) Cluster() view.Cluster                       { return view.Cluster{Leader: "m1", Healthy: true} }
 
 func (s *surfaces) DriverReach(context.Context, *fsm.App) *view.DriverReach {
 	return &view.DriverReach{}

@@ -78,7 +78,7 @@ func (n *Notifier) Adopt(s *fsm.State) {
 }
 
 func (n *Notifier) repeatEnd(a *fsm.App) {
-	defer tasks.Recover(n.deps.Log, "application "+a.ID)
+	defer goroutines.Recover(n.deps.Log, "application "+a.ID)
 	d := n.new(a, false)
 	conn, err := d.dialOnce(n.ctx)
 	if err != nil {
@@ -88,7 +88,7 @@ func (n *Notifier) repeatEnd(a *fsm.App) {
 	d.tellEndAfterStartup(n.ctx, conn, a)
 }
 
-// start begins to inform a driver, unless it is a native one (package native). takeover is nil
+// start begins to inform a driver, unless it is a native one (package tasks). takeover is nil
 // unless the application is adopted from the previous leader.
 func (n *Notifier) start(a *fsm.App, hosts usedHosts, takeover *pacer) {
 	if a.Workload() == fsm.WorkloadNative {
@@ -108,7 +108,7 @@ func (n *Notifier) start(a *fsm.App, hosts usedHosts, takeover *pacer) {
 			defer n.mu.Unlock()
 			delete(n.drivers, a.Seq)
 		}()
-		defer tasks.Recover(n.deps.Log, "application "+a.ID)
+		defer goroutines.Recover(n.deps.Log, "application "+a.ID)
 		d.run(n.ctx)
 	})
 }

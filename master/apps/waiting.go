@@ -69,7 +69,7 @@ func (r *WaitReporter) Trigger() { mailbox.Signal(r.wake) }
 func (r *WaitReporter) Run(ctx context.Context) {
 	for delay.For(ctx, checkInterval) {
 		func() {
-			defer tasks.Recover(r.log, "what waits")
+			defer goroutines.Recover(r.log, "what waits")
 			r.report(r.look())
 		}()
 		select {

@@ -1,4 +1,4 @@
-// Package jobs keeps the detached jobs of "clusterctl run": it takes their requests, submits their
+// Package filestore keeps the detached jobs of "clusterctl run": it takes their requests, submits their
 // drivers, and stores their journals, so that a job outlives the machine of its driver.
 //
 // Files are too large for Raft. They are cut into chunks that never change, and a chunk is stored when
@@ -17,4 +17,4 @@
 // asked for a file that it lacks copies it at once. Package storedfiles draws the conclusions.
 //
 // The package does not read what is in the chunks: see package task/command/detached.
-package jobs
+package filestore

@@ -1,4 +1,4 @@
-package jobs
+package filestore
 
 import (
 	"context"

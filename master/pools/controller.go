@@ -126,7 +126,7 @@ func (c *Controller) Run(ctx context.Context) {
 
 // pass plans and reconciles once, and returns the time that the plan took.
 func (c *Controller) pass(ctx context.Context, s *fsm.State) (planning time.Duration) {
-	defer tasks.Recover(c.deps.Log, "worker pools")
+	defer goroutines.Recover(c.deps.Log, "worker pools")
 	loads := c.watchApps(ctx, s)
 	c.placed.Range(func(id, _ any) bool {
 		c.placed.Delete(id)

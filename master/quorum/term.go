@@ -45,7 +45,7 @@ func (m *Member) NewTerm(ctx context.Context, term uint64, log *slog.Logger, dep
 }
 
 // Run starts the work.
-func (d *Term) Run(g *tasks.Group) {
+func (d *Term) Run(g *goroutines.Group) {
 	g.Go(d.recordFailover)
 	g.Go(func() { d.autopilot.Run(d.ctx) })
 	g.Go(func() { d.stateCheck.run(d.ctx) })

@@ -147,7 +147,7 @@ func nextReview(now int64) int64 {
 func (c *Controller) decide(sc *fsm.Schedule, now int64) (d decision) {
 	d.next = never // the result after a panic
 	p := planner{Schedule: sc, now: now}
-	defer tasks.Recover(c.deps.Log, "schedule "+sc.Key.String())
+	defer goroutines.Recover(c.deps.Log, "schedule "+sc.Key.String())
 	if !sc.Paused {
 		var err error
 		if p.times, err = schedulefile.Times(sc.Spec); err != nil {
@@ -159,7 +159,7 @@ func (c *Controller) decide(sc *fsm.Schedule, now int64) (d decision) {
 
 // carryOut proposes a decision. After a failure, a later pass decides again.
 func (c *Controller) carryOut(ctx context.Context, s *fsm.State, sc *fsm.Schedule, d decision) {
-	defer tasks.Recover(c.deps.Log, "schedule "+sc.Key.String())
+	defer goroutines.Recover(c.deps.Log, "schedule "+sc.Key.String())
 	var err error
 	switch at := c.deps.Now().UnixMilli(); {
 	case d.expired != "":

@@ -99,7 +99,7 @@ type rejection struct {
 
 // serve delivers the notices of one webhook until ctx ends.
 func (n *Notifier) serve(ctx context.Context, name string, wake <-chan struct{}) {
-	defer tasks.Recover(n.deps.Log, "webhook "+name)
+	defer goroutines.Recover(n.deps.Log, "webhook "+name)
 	backoff := delay.Backoff{First: firstRetry, Max: maxRetry}
 	var failedUntil time.Time // zero unless the receiver has failed
 	var destination string

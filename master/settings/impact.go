@@ -1,9 +1,9 @@
-// Package impact finds the work and the workers that a change of the stored settings would stop or redirect.
+// Package settings finds the work and the workers that a change of the stored settings would stop or redirect.
 //
 // It has no rules of its own about settings. Each piece of work is resolved by package jobconf and
 // prepared by package submission, once with the present settings and once with the changed ones.
 // Only what becomes worse is reported, so a change that repairs a mistake needs no confirmation.
-package impact
+package settings
 
 import (
 	"context"

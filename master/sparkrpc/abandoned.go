@@ -29,7 +29,7 @@ func (e *Endpoint) killAbandonedLater(ctx context.Context, p *rpcenv.Peer, appID
 		return
 	}
 	go func() {
-		defer tasks.Recover(e.deps.Log, "application "+appID)
+		defer goroutines.Recover(e.deps.Log, "application "+appID)
 		connected := delay.For(ctx, abandonedDelay)
 		e.abandonedDue.Delete(p)
 		if connected && undecided(e.killAbandoned(ctx, p, appID)) {

@@ -6,7 +6,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/fsmtest"
-	rest "github.com/firesteel/firesteel/master/submission/rest"
+	"github.com/firesteel/firesteel/master/submission/rest"
 	"github.com/firesteel/firesteel/spark/javaser"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/spark/wire"

@@ -7,7 +7,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/view"
-	rest "github.com/firesteel/firesteel/master/submission/rest"
+	"github.com/firesteel/firesteel/master/submission/rest"
 	"github.com/firesteel/firesteel/rpc/access"
 	"github.com/firesteel/firesteel/spark/releases"
 )

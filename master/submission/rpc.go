@@ -9,7 +9,7 @@ import (
 
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/master/submission/admission"
-	rest "github.com/firesteel/firesteel/master/submission/rest"
+	"github.com/firesteel/firesteel/master/submission/rest"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/spark/releases"
 	"github.com/firesteel/firesteel/spark/rpcenv"

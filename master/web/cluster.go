@@ -31,12 +31,12 @@ type Master interface {
 	Scheduling() scheduler.Settings
 	// Usage is what workers and their processes really use: the same on every master, and never nil.
 	// It may wait for the leader's answer for half a second.
-	Usage(ctx context.Context) *usage.Snapshot
+	Usage(ctx context.Context) *utilization.Snapshot
 	// DriverReach says which workers can connect to the driver of a live application, as far as it is
 	// known when the context ends.
 	DriverReach(ctx context.Context, a *fsm.App) *view.DriverReach
 	// History is a sample a minute of the last 7 days, as this master has them.
-	History() usage.History
+	History() utilization.History
 }
 
 // mastersLister is a Master that can return Cluster without the workers' health, which takes time and

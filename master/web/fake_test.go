@@ -30,8 +30,8 @@ type fakeMaster struct {
 	leading bool
 	beats   map[string]int64
 	index   uint64
-	usage   *usage.Snapshot
-	history usage.History
+	usage   *utilization.Snapshot
+	history utilization.History
 	reach   *view.DriverReach
 	barrier func(context.Context) error // nil: passes at once
 }
@@ -43,15 +43,15 @@ func (f *fakeMaster) ReadBarrier(ctx context.Context) error {
 	}
 	return f.barrier(ctx)
 }
-func (f *fakeMaster) Leading() bool                         { return f.leading }
-func (f *fakeMaster) URL() string                           { return "spark://m1.example:7077" }
-func (f *fakeMaster) LastHeartbeat(id string) int64         { return f.beats[id] }
-func (f *fakeMaster) Scheduling() scheduler.Settings        { return scheduler.DefaultSettings() }
-func (f *fakeMaster) Usage(context.Context) *usage.Snapshot { return f.usage }
+func (f *fakeMaster) Leading() bool                               { return f.leading }
+func (f *fakeMaster) URL() string                                 { return "spark://m1.example:7077" }
+func (f *fakeMaster) LastHeartbeat(id string) int64               { return f.beats[id] }
+func (f *fakeMaster) Scheduling() scheduler.Settings              { return scheduler.DefaultSettings() }
+func (f *fakeMaster) Usage(context.Context) *utilization.Snapshot { return f.usage }
 func (f *fakeMaster) DriverReach(context.Context, *fsm.App) *view.DriverReach {
 	return cmp.Or(f.reach, &view.DriverReach{NotTried: "nobody asks"})
 }
-func (f *fakeMaster) History() usage.History { return f.history }
+func (f *fakeMaster) History() utilization.History { return f.history }
 func (f *fakeMaster) Cluster() view.Cluster {
 	return view.Cluster{ClusterID: "c-1", Leader: "m1", Term: 7, GossipKey: true, Format: 1, FailureTolerance: 1, Voters: 3,
 		Masters: []view.MasterInfo{

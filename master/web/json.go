@@ -57,7 +57,7 @@ func JSONHandler(m Master, now func() time.Time) http.Handler {
 
 func field(s *fsm.State, views *view.Reader, doc sparkjson.Object, name string) sparkjson.Object {
 	if name == "clusterutilization" {
-		return utilization(s.WaitingDriverCount(), views.WorkerTotals())
+		return utilizationJSON(s.WaitingDriverCount(), views.WorkerTotals())
 	}
 	v, ok := doc.Get(name)
 	if !ok {
@@ -107,8 +107,8 @@ func document(m Master, s *fsm.State, views *view.Reader, now time.Time) sparkjs
 	}
 }
 
-// utilization is JsonProtocol.writeClusterUtilization (Spark 4.0).
-func utilization(waitingDrivers int, t *clusterpb.WorkerTotals) sparkjson.Object {
+// utilizationJSON is JsonProtocol.writeClusterUtilization (Spark 4.0).
+func utilizationJSON(waitingDrivers int, t *clusterpb.WorkerTotals) sparkjson.Object {
 	percent := func(used, all int64) int64 {
 		if all == 0 {
 			return 100

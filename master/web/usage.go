@@ -7,12 +7,12 @@ import (
 	"github.com/firesteel/firesteel/internal/utilization"
 )
 
-// usageHandler serves GET /v1/usage: a usage.Snapshot.
+// usageHandler serves GET /v1/usage: a utilization.Snapshot.
 func usageHandler(m Master) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { writeJSON(w, m.Usage(r.Context())) })
 }
 
-// historyHandler serves GET /v1/history: a usage.History. ?since=24h asks for less than all.
+// historyHandler serves GET /v1/history: a utilization.History. ?since=24h asks for less than all.
 func historyHandler(m Master) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		h := m.History()
@@ -25,7 +25,7 @@ func historyHandler(m Master) http.Handler {
 			h = h.Since(time.Now().Add(-d))
 		}
 		if h == nil {
-			h = usage.History{}
+			h = utilization.History{}
 		}
 		writeJSON(w, h)
 	})

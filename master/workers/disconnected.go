@@ -38,7 +38,7 @@ func (m *Manager) watchDisconnected() {
 // abandonLaunches commits a disconnected worker's unacknowledged executors as lost. If the worker has
 // started any, the dispatcher kills them on the current session or the next.
 func (m *Manager) abandonLaunches(workerID string) {
-	defer tasks.Recover(m.deps.Log, "worker "+workerID)
+	defer goroutines.Recover(m.deps.Log, "worker "+workerID)
 	for e := range m.deps.State().ExecutorsOn(workerID) {
 		if e.State == fsm.ExecutorLaunching && m.deps.Monitor.Disconnected(workerID) {
 			m.deps.Log.Warn("executor launch abandoned", "worker", workerID, "app", e.AppID, "executor", e.ID)

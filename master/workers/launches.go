@@ -33,7 +33,7 @@ func (m *Manager) CheckLaunches(at int64) {
 	s := m.deps.State()
 	for w := range s.Workers() {
 		func() {
-			defer tasks.Recover(m.deps.Log, "worker "+w.ID)
+			defer goroutines.Recover(m.deps.Log, "worker "+w.ID)
 			if executors := unanswered(s, w, at); len(executors) > 0 && m.deps.Monitor.HasSession(w.ID) {
 				m.loseUnanswered(w, executors)
 			}

@@ -48,7 +48,7 @@ func (p *Prober) askForEndpoint(ctx context.Context, w *fsm.Worker, name string)
 	}
 	defer func() {
 		if cause := recover(); cause != nil {
-			tasks.Report(p.Log, "worker "+w.ID, cause)
+			goroutines.Report(p.Log, "worker "+w.ID, cause)
 			err = fmt.Errorf("ask worker %s: %v", w.ID, cause)
 		}
 	}()

@@ -66,7 +66,7 @@ func (c *sparkWorkerConn) sendAll(msgs []messages.Message) {
 		return
 	}
 	for _, msg := range msgs {
-		err := tasks.Catch(c.log, msg.ClassName(), func() error { return c.peer.Send(peers.Worker, msg) })
+		err := goroutines.Catch(c.log, msg.ClassName(), func() error { return c.peer.Send(peers.Worker, msg) })
 		if err != nil {
 			c.log.Warn("message not sent to Spark worker", "message", msg.ClassName(), "error", err)
 		}

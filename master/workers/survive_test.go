@@ -32,7 +32,7 @@ func (s *fakeStream) Send(m *clusterpb.MasterMessage) error { return s.send(m) }
 
 // A message that causes a panic ends its worker's session, and the master goes on.
 func TestReportThatPanics(t *testing.T) {
-	tasks.ExpectPanics(t)
+	goroutines.ExpectPanics(t)
 	m := New(t.Context(), Deps{Log: slog.New(slog.DiscardHandler)}) // without the Monitor that is told of each message
 	conn := newGoWorkerConn(t.Context(), 1, m.deps.Log, &fakeStream{})
 	defer conn.Close()
@@ -44,7 +44,7 @@ func TestReportThatPanics(t *testing.T) {
 
 // A message that cannot be encoded is left out, and the worker receives the next one.
 func TestMessageThatCannotBeWritten(t *testing.T) {
-	tasks.ExpectPanics(t)
+	goroutines.ExpectPanics(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	sent := make(chan string, 2)

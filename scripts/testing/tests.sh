@@ -56,7 +56,7 @@ phase_unit-long() { # all unit tests that start no daemons, without -race, for t
   unit_tests "$(packages_except daemons interfaces commands)" "${cover_flags[@]}"
 }
 
-# test/e2e/native does not import the programs that it runs, so go test would report a cached result after they have changed.
+# test/e2e/tasks does not import the programs that it runs, so go test would report a cached result after they have changed.
 phase_daemons() { # the short tests of clusterd and of native tasks
   unit_tests "$(packages daemons)" -count=1 -short "${cover_flags[@]}"
 }
@@ -115,7 +115,7 @@ phase_tour() { # scripts/demo --tour
 }
 
 phase_native() { # native tasks on real daemons, which are built without -race
-  unit_tests ./test/e2e/native -count=1 -skip "$(pattern no-race)" -parallel 3
+  unit_tests ./test/e2e/tasks -count=1 -skip "$(pattern no-race)" -parallel 3
 }
 
 phase_clusterd() { # cmd/clusterd, with -race

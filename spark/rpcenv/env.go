@@ -142,7 +142,7 @@ func (h handler) Ask(c *wire.Conn, env wire.Envelope) ([]byte, error) {
 		return nil, fmt.Errorf("org.apache.spark.SparkException: Could not find %s.", env.Endpoint)
 	}
 	var reply messages.Message
-	err = tasks.Catch(h.e.log, m.ClassName(), func() (err error) { reply, err = ep.ReceiveAndReply(p, m); return err })
+	err = goroutines.Catch(h.e.log, m.ClassName(), func() (err error) { reply, err = ep.ReceiveAndReply(p, m); return err })
 	if err != nil {
 		return nil, err
 	}
@@ -188,7 +188,7 @@ func (h handler) Send(c *wire.Conn, env wire.Envelope) {
 			"peer", c.RemoteAddr().String(), "endpoint", env.Endpoint)
 		return
 	}
-	defer tasks.Recover(h.e.log, m.ClassName())
+	defer goroutines.Recover(h.e.log, m.ClassName())
 	ep.Receive(p, m)
 }
 
@@ -198,7 +198,7 @@ func (h handler) unreadable(logMessage string, p *Peer, env wire.Envelope, err e
 		h.e.log.Warn(logMessage, "peer", p.RemoteAddr().String(), "endpoint", env.Endpoint, "error", err)
 	}
 	if ep, ok := h.e.endpoints[env.Endpoint].(UnreadableHandler); ok {
-		defer tasks.Recover(h.e.log, "unreadable message for "+env.Endpoint)
+		defer goroutines.Recover(h.e.log, "unreadable message for "+env.Endpoint)
 		ep.Unreadable(p, string(javaser.PeekClass(env.Payload)), err)
 	}
 }
@@ -214,7 +214,7 @@ func (h handler) Closed(c *wire.Conn, err error) {
 }
 
 func (h handler) disconnected(w Watcher, endpoint string, p *Peer, err error) {
-	defer tasks.Recover(h.e.log, "lost connection of "+endpoint)
+	defer goroutines.Recover(h.e.log, "lost connection of "+endpoint)
 	w.Disconnected(p, err)
 }
 

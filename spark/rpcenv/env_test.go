@@ -591,7 +591,7 @@ func TestAQuestionIsRememberedForItsOwnBuild(t *testing.T) {
 
 // A panic over one peer does not end the process.
 func TestPanicWhenAPeerIsGone(t *testing.T) {
-	tasks.ExpectPanics(t)
+	goroutines.ExpectPanics(t)
 	_, addr := server(t, endpoint{disconnected: func(*Peer, error) { panic("no such peer") }})
 	c := raw(t, addr)
 	question := encoded(t, &messages.CheckExistence{Name: "Master"}, table(t, "4.3.0", "2.13"))

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/lib/diskspace"
-	"github.com/firesteel/firesteel/test/e2e/native"
+	"github.com/firesteel/firesteel/test/e2e/tasks"
 	"github.com/firesteel/firesteel/test/harness/cluster"
 	"github.com/firesteel/firesteel/test/harness/proc"
 )
@@ -24,13 +24,13 @@ func diskRows() []Row {
 }
 
 func diskFullRow(ctx context.Context, b *Bench) ([]Line, error) {
-	worst := native.Filled{LeastFree: 1 << 62}
+	worst := tasks.Filled{LeastFree: 1 << 62}
 	err := b.withRun(func(run *proc.Run) error {
 		control, err := cluster.BuildControl(ctx, run.Dir)
 		if err != nil {
 			return err
 		}
-		return native.WithSmallDisk(ctx, run, b.Binary, control, func(d *native.SmallDisk) error {
+		return tasks.WithSmallDisk(ctx, run, b.Binary, control, func(d *tasks.SmallDisk) error {
 			for range diskRounds {
 				f, err := d.Fill(ctx, `dd if=/dev/zero of="$TMPDIR/big" bs=1M count=1100; sleep 15`)
 				if err != nil {

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/firesteel/firesteel/test/e2e/native"
+	"github.com/firesteel/firesteel/test/e2e/tasks"
 	"github.com/firesteel/firesteel/test/harness/cluster"
 	"github.com/firesteel/firesteel/test/harness/spark"
 )
@@ -237,7 +237,7 @@ func runOutgrowingJobs(ctx context.Context, c *cluster.Cluster, r spark.Release)
 		args = append(args, "attempt "+job)
 	}
 	cmd := exec.CommandContext(ctx, control, args...)
-	cmd.Env = native.Env(c, c.Masters[0])
+	cmd.Env = tasks.Env(c, c.Masters[0])
 	out, err := cmd.CombinedOutput()
 	done := commandDone.FindAllStringSubmatch(string(out), -1)
 	if len(done) != len(outgrowingJobs) {

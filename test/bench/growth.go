@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/rpc/token"
-	"github.com/firesteel/firesteel/test/e2e/native"
+	"github.com/firesteel/firesteel/test/e2e/tasks"
 	"github.com/firesteel/firesteel/test/harness/cluster"
 	"golang.org/x/sync/errgroup"
 	"golang.org/x/sys/unix"
@@ -77,7 +77,7 @@ func (u *user) run(ctx context.Context, args ...string) error {
 	var said strings.Builder
 	cmd := exec.CommandContext(ctx, u.control, args...)
 	cmd.Dir = u.Run.Dir
-	cmd.Env = append(native.Env(u.Cluster, u.at), token.Variable+"="+u.token)
+	cmd.Env = append(tasks.Env(u.Cluster, u.at), token.Variable+"="+u.token)
 	cmd.Stderr = &said
 	if err := cmd.Run(); err != nil {
 		return fmt.Errorf("clusterctl %s: %w: %s", strings.Join(args, " "), err, &said)

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/internal/view"
-	"github.com/firesteel/firesteel/test/e2e/native"
+	"github.com/firesteel/firesteel/test/e2e/tasks"
 	"github.com/firesteel/firesteel/test/harness/cluster"
 	"github.com/firesteel/firesteel/test/harness/proc"
 	"github.com/firesteel/firesteel/test/harness/spark"
@@ -98,7 +98,7 @@ func (n *notebooks) measure(ctx context.Context, subject string, queues bool) (l
 		if _, err := n.clusterctl(ctx, "queues", "enable"); err != nil {
 			return nil, err
 		}
-		if err := native.KillLeader(ctx, n.cluster); err != nil {
+		if err := tasks.KillLeader(ctx, n.cluster); err != nil {
 			return nil, err
 		}
 	}
@@ -134,7 +134,7 @@ func (n *notebooks) clusterctl(ctx context.Context, args ...string) ([]byte, err
 		masters = append(masters, m.RPC())
 	}
 	cmd := exec.CommandContext(ctx, n.control, append([]string{"--address", strings.Join(masters, ",")}, args...)...)
-	cmd.Env, cmd.Stderr = native.Env(n.cluster, n.cluster.Masters[0]), os.Stderr
+	cmd.Env, cmd.Stderr = tasks.Env(n.cluster, n.cluster.Masters[0]), os.Stderr
 	return cmd.Output()
 }
 

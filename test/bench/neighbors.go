@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/lib/shell"
-	"github.com/firesteel/firesteel/test/e2e/native"
+	"github.com/firesteel/firesteel/test/e2e/tasks"
 	"github.com/firesteel/firesteel/test/harness/cluster"
 	"github.com/firesteel/firesteel/test/harness/original"
 	"github.com/firesteel/firesteel/test/harness/proc"
@@ -139,7 +139,7 @@ func (b *Bench) withNeighbors(
 		run := func(ctx context.Context, args ...string) (string, error) {
 			var said strings.Builder
 			cmd := exec.CommandContext(ctx, control, append([]string{"run", "-q"}, args...)...)
-			cmd.Env, cmd.Stderr = native.Env(c, c.Masters[0]), &said
+			cmd.Env, cmd.Stderr = tasks.Env(c, c.Masters[0]), &said
 			out, err := cmd.Output()
 			if err != nil || strings.Contains(said.String(), "lost") {
 				return "", fmt.Errorf("clusterctl run: %v: %s", err, &said)
@@ -216,7 +216,7 @@ func forkingNeighborRow(ctx context.Context, b *Bench) (lines []Line, err error)
 			out, err = run(ctx, "--each", "1.."+strconv.Itoa(tasks), "--", "echo")
 			return err
 		})
-		if err = cmp.Or(err, native.EachOnce(out+"\n", tasks)); err != nil {
+		if err = cmp.Or(err, tasks.EachOnce(out+"\n", tasks)); err != nil {
 			return err
 		}
 		if other == nil || !strings.Contains(other.Error(), "process limit reached") {

@@ -15,7 +15,7 @@ import (
 	"github.com/firesteel/firesteel/internal/jvm/canary"
 	"github.com/firesteel/firesteel/internal/jvm/jars"
 	"github.com/firesteel/firesteel/test/bench/sharesim"
-	"github.com/firesteel/firesteel/test/e2e/native"
+	"github.com/firesteel/firesteel/test/e2e/tasks"
 	"github.com/firesteel/firesteel/test/harness/client"
 	"github.com/firesteel/firesteel/test/harness/cluster"
 	"github.com/firesteel/firesteel/test/harness/netns"
@@ -51,7 +51,7 @@ func (b *Bench) withPools(ctx context.Context, c cluster.Config, f func(poolCont
 
 func (p poolControl) run(ctx context.Context, input string, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, p.path, args...)
-	cmd.Env, cmd.Stdin = native.Env(p.Cluster, p.Masters[0]), strings.NewReader(input)
+	cmd.Env, cmd.Stdin = tasks.Env(p.Cluster, p.Masters[0]), strings.NewReader(input)
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	out, err := cmd.CombinedOutput()
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/firesteel/firesteel/test/e2e/native"
+	"github.com/firesteel/firesteel/test/e2e/tasks"
 	"github.com/firesteel/firesteel/test/harness/client"
 	"github.com/firesteel/firesteel/test/harness/cluster"
 	"github.com/firesteel/firesteel/test/harness/original"
@@ -77,7 +77,7 @@ func busyJobRow(ctx context.Context, b *Bench) ([]Line, error) {
 	lines, err := b.compareContests(ctx, k)
 	err = errors.Join(err, b.withSharedCluster(ctx, true, func(c *cluster.Cluster, _ string) error {
 		k.subject, k.run, k.url = withQueues+", two leader kills", c.Run, c.URL()
-		k.fault = func() error { return cmp.Or(native.KillLeader(ctx, c), native.KillLeader(ctx, c)) }
+		k.fault = func() error { return cmp.Or(tasks.KillLeader(ctx, c), tasks.KillLeader(ctx, c)) }
 		return b.measureContest(ctx, k, &lines)
 	}))
 	return lines, err
@@ -212,7 +212,7 @@ func behindArray(ctx context.Context, c *cluster.Cluster, control string, comman
 	const tasks = 60 * sharedCores
 	run := func(args ...string) *exec.Cmd {
 		cmd := exec.CommandContext(ctx, control, append([]string{"run", "--quiet"}, args...)...)
-		cmd.Env = native.Env(c, c.Masters[0])
+		cmd.Env = tasks.Env(c, c.Masters[0])
 		return cmd
 	}
 	var out strings.Builder
@@ -236,5 +236,5 @@ func behindArray(ctx context.Context, c *cluster.Cluster, control string, comman
 			samples = append(samples, time.Since(began))
 		}
 	}
-	return samples, cmp.Or(err, array.Wait(), native.EachOnce(out.String(), tasks))
+	return samples, cmp.Or(err, array.Wait(), tasks.EachOnce(out.String(), tasks))
 }

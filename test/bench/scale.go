@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/internal/files/queuefile"
-	"github.com/firesteel/firesteel/test/e2e/native"
+	"github.com/firesteel/firesteel/test/e2e/tasks"
 	"github.com/firesteel/firesteel/test/harness/cluster"
 	"github.com/firesteel/firesteel/test/harness/traffic"
 )
@@ -129,7 +129,7 @@ func measureQueues(ctx context.Context, b *Bench, f *fleet) ([]Line, error) {
 	}
 	measure := func(name string, command ...string) (Churn, error) {
 		cmd := exec.CommandContext(ctx, control, command...)
-		cmd.Env = native.Env(f.Cluster, f.Masters[0])
+		cmd.Env = tasks.Env(f.Cluster, f.Masters[0])
 		if out, err := cmd.CombinedOutput(); err != nil {
 			return Churn{}, fmt.Errorf("clusterctl %s: %w: %s", strings.Join(command, " "), err, out)
 		}

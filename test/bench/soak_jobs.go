@@ -11,7 +11,7 @@ import (
 
 	adminclient "github.com/firesteel/firesteel/internal/client"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
-	"github.com/firesteel/firesteel/test/e2e/native"
+	"github.com/firesteel/firesteel/test/e2e/tasks"
 	"github.com/firesteel/firesteel/test/harness/client"
 	"github.com/firesteel/firesteel/test/harness/cluster"
 	"github.com/firesteel/firesteel/test/harness/traffic"
@@ -177,7 +177,7 @@ func (j *soakJobs) awaitDriver(ctx context.Context, id string) error {
 func (j *soakJobs) clusterctl(ctx context.Context, args ...string) (string, error) {
 	var stderr strings.Builder
 	cmd := exec.CommandContext(ctx, j.control, args...)
-	cmd.Env, cmd.Stderr = native.Env(j.cluster, j.cluster.Masters[0]), &stderr
+	cmd.Env, cmd.Stderr = tasks.Env(j.cluster, j.cluster.Masters[0]), &stderr
 	out, err := cmd.Output()
 	if err != nil {
 		return "", fmt.Errorf("clusterctl %s: %w: %s", strings.Join(args, " "), err, &stderr)

@@ -18,7 +18,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/firesteel/firesteel/test/e2e/native"
+	"github.com/firesteel/firesteel/test/e2e/tasks"
 	"github.com/firesteel/firesteel/test/harness/cluster"
 	"github.com/firesteel/firesteel/test/harness/proc"
 	"github.com/firesteel/firesteel/test/harness/spark"
@@ -64,7 +64,7 @@ func timeProgram(ctx context.Context, c *cluster.Cluster, path string, args ...s
 	}
 	var said strings.Builder
 	cmd := exec.CommandContext(ctx, path, args...)
-	cmd.Env, cmd.Stderr = native.Env(c, c.Masters[0]), &said
+	cmd.Env, cmd.Stderr = tasks.Env(c, c.Masters[0]), &said
 	begin := time.Now()
 	out, err := cmd.Output()
 	if err != nil {
@@ -186,15 +186,15 @@ func taskFaultsRow(ctx context.Context, b *Bench) (lines []Line, err error) {
 			go func() {
 				var err error
 				for ; err == nil && killed.Load() < leaderKills; killed.Add(1) {
-					err = cmp.Or(sleep(ctx, time.Second), native.KillLeader(ctx, c))
+					err = cmp.Or(sleep(ctx, time.Second), tasks.KillLeader(ctx, c))
 				}
 				leaders <- err
 			}()
 		})
-		_, said, err := native.Disturbed{Control: control, Tasks: 10_000,
+		_, said, err := tasks.Disturbed{Control: control, Tasks: 10_000,
 			Fault: func(ctx context.Context, c *cluster.Cluster) error {
 				killLeaders()
-				return native.KillExecutor(ctx, c)
+				return tasks.KillExecutor(ctx, c)
 			}}.Run(ctx, c)
 		if err != nil {
 			return err

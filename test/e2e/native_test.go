@@ -6,7 +6,7 @@ import (
 	"regexp"
 	"testing"
 
-	"github.com/firesteel/firesteel/test/e2e/native"
+	"github.com/firesteel/firesteel/test/e2e/tasks"
 	"github.com/firesteel/firesteel/test/harness/proc"
 	"github.com/firesteel/firesteel/test/harness/spark"
 )
@@ -16,7 +16,7 @@ func TestNativeBesideSpark(t *testing.T) {
 	f := begin(t)
 	run := func(args ...string) *proc.Process {
 		p, err := f.Cluster.Run.Start(proc.Config{Name: "run", Path: suite.control,
-			Env:  native.Env(f.Cluster, f.Masters[0]),
+			Env:  tasks.Env(f.Cluster, f.Masters[0]),
 			Args: append([]string{"run"}, args...)})
 		f.must(err)
 		return p

@@ -12,7 +12,7 @@
 // limits and checks. A failed fetch leaves nothing in the driver's directory. Its error is one line
 // for the driver's user: what was tried (without secrets), what happened, what to do. A fetch ends at
 // once with its context, and its memory does not depend on the size of the file. The error of a source
-// that is unavailable is transient, see package transient.
+// that is unavailable is transient, see package starterror.
 //
 // The package does not unpack archives or resolve globs, Maven coordinates or --jars: drivers do
 // that themselves.

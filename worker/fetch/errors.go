@@ -42,7 +42,7 @@ func explain(resource, dir string, err error) error {
 		err = inURL.Err
 	}
 	if isInterrupted(err) {
-		err = transient.Mark(err)
+		err = starterror.Mark(err)
 	}
 	if hint := advice(err, resource, dir); hint != "" {
 		return fmt.Errorf("fetch %s: %w; %s", redact.URL(resource), err, hint)

@@ -99,15 +99,15 @@ var exceptionKinds = []struct {
 	{"SocketTimeoutException", ErrSilent},
 	{"ConnectTimeoutException", ErrSilent},
 	{"ConnectException", syscall.ECONNREFUSED},
-	{"UnknownHostException", transient.ErrUnknownHost},
+	{"UnknownHostException", starterror.ErrUnknownHost},
 	{"RemoteException", errServerUnavailable}, // any other error of the NameNode, such as its safe mode
 }
 
-var errServerUnavailable = transient.Mark(errors.New("the server is unavailable"))
+var errServerUnavailable = starterror.Mark(errors.New("the server is unavailable"))
 
 func newJavaError(e *hadoopjvm.Exception, conf hadoopSettings) error {
 	out := &javaError{text: conf.oneLine(e.Error())}
-	if slices.ContainsFunc(transient.JavaExceptions, e.Has) {
+	if slices.ContainsFunc(starterror.JavaExceptions, e.Has) {
 		out.kind = errServerUnavailable // unless the table is more specific
 	}
 	for _, k := range exceptionKinds {

@@ -57,7 +57,7 @@ type hadoopJVM struct {
 func openInJVM(ctx context.Context, home Home, conf hadoopSettings, req hadoopjvm.Request) (source, error) {
 	j := &hadoopJVM{silence: silenceLimit(req.Timeout), conf: conf, output: subprocess.Output{Limit: 64 << 10}}
 	if err := account.AsWorker(func() error { return j.start(home) }); err != nil {
-		return source{}, transient.Mark(fmt.Errorf("start the Hadoop JVM: %w", err))
+		return source{}, starterror.Mark(fmt.Errorf("start the Hadoop JVM: %w", err))
 	}
 	j.detach = context.AfterFunc(ctx, func() { j.socket.Close() })
 	_ = j.socket.SetWriteDeadline(time.Now().Add(j.silence)) // fails only if closed, as Write does
@@ -162,7 +162,7 @@ func (j *hadoopJVM) explain(err error) error {
 			j.conf.oneLine(j.lastLog()))
 	case errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE):
 		exit := j.stop()
-		return transient.Mark(fmt.Errorf("the Hadoop JVM exited (%s): %s", exit, j.conf.oneLine(j.lastWords())))
+		return starterror.Mark(fmt.Errorf("the Hadoop JVM exited (%s): %s", exit, j.conf.oneLine(j.lastWords())))
 	}
 	return err
 }

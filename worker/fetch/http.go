@@ -41,7 +41,7 @@ func openHTTP(ctx context.Context, r *request) (source, error) {
 // server that closes a new connection at once is not exported.
 func markUnanswered(err error) error {
 	if inURL, ok := errors.AsType[*url.Error](err); ok && inURL.Err.Error() == "http: server closed idle connection" {
-		inURL.Err = transient.Mark(inURL.Err)
+		inURL.Err = starterror.Mark(inURL.Err)
 	}
 	return err
 }
@@ -59,8 +59,8 @@ func (r *request) transport() *http.Transport {
 // checkTunnel returns a transient error if a proxy cannot reach an HTTPS server. The error of net/http has only the
 // text of the status.
 func checkTunnel(_ context.Context, _ *url.URL, _ *http.Request, resp *http.Response) error {
-	if transient.IsStatus(resp.StatusCode) {
-		return transient.Mark(fmt.Errorf("the proxy answered %s", resp.Status))
+	if starterror.IsStatus(resp.StatusCode) {
+		return starterror.Mark(fmt.Errorf("the proxy answered %s", resp.Status))
 	}
 	return nil
 }
@@ -99,8 +99,8 @@ func checkStatus(resp *http.Response) error {
 		return fmt.Errorf("the server answered %s: %w", resp.Status, fs.ErrPermission)
 	}
 	err := fmt.Errorf("the server answered %s, not 200 with the file", resp.Status)
-	if transient.IsStatus(resp.StatusCode) {
-		return transient.Mark(err)
+	if starterror.IsStatus(resp.StatusCode) {
+		return starterror.Mark(err)
 	}
 	return err
 }

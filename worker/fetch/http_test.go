@@ -203,12 +203,12 @@ func TestBrokenTLSConnectionIsTransient(t *testing.T) {
 	for name, address := range servers {
 		s3 := withKeys("https://"+address, "endpoint.region", "eu-west-1")
 		for _, resource := range []string{"https://" + address + "/a.jar", "s3a://jars/a.jar"} {
-			if err := refused(t, f, resource, s3); !transient.Is(err) {
+			if err := refused(t, f, resource, s3); !starterror.Is(err) {
 				t.Errorf("%s: %v, want a transient error", name, err)
 			}
 		}
 	}
-	if err := refused(t, New(Config{}), "https://"+servers["closed download"]+"/a.jar", nil); transient.Is(err) {
+	if err := refused(t, New(Config{}), "https://"+servers["closed download"]+"/a.jar", nil); starterror.Is(err) {
 		t.Errorf("unknown authority: %v, want a final error", err)
 	}
 }

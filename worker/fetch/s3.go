@@ -98,7 +98,7 @@ func s3Error(err error) error {
 			return err
 		}
 		if strings.HasPrefix(inURL.Err.Error(), "Connection closed by foreign host") { // it replaces io.EOF
-			return transient.Mark(inURL.Err)
+			return starterror.Mark(inURL.Err)
 		}
 		return inURL.Err
 	}
@@ -113,8 +113,8 @@ func s3Error(err error) error {
 	if answer.StatusCode == http.StatusNotFound {
 		return fmt.Errorf("%s: %w", said, fs.ErrNotExist)
 	}
-	if transient.IsStatus(answer.StatusCode) || answer.Code == "RequestTimeout" {
-		return transient.Mark(errors.New(said))
+	if starterror.IsStatus(answer.StatusCode) || answer.Code == "RequestTimeout" {
+		return starterror.Mark(errors.New(said))
 	}
 	return errors.New(said)
 }

@@ -113,7 +113,7 @@ func TestProxyThatCannotReachTheServerIsTransient(t *testing.T) {
 		}))
 		properties := withKeys("https://store.invalid", "proxy.host", proxy.Hostname(), "proxy.port", proxy.Port())
 		_, err := New(Config{Dial: loopbackOnly}).Fetch(t.Context(), "s3a://jars/x.jar", t.TempDir(), properties)
-		if err == nil || !strings.Contains(err.Error(), http.StatusText(status)) || transient.Is(err) != want {
+		if err == nil || !strings.Contains(err.Error(), http.StatusText(status)) || starterror.Is(err) != want {
 			t.Errorf("status %d: got %v, want its text with transient = %t", status, err, want)
 		}
 	}

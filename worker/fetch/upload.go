@@ -43,7 +43,7 @@ func openUpload(ctx context.Context, r *request) (source, error) {
 			err = errors.New(s.Message())
 		}
 		if !isFinal {
-			err = transient.Mark(err)
+			err = starterror.Mark(err)
 		}
 		w.CloseWithError(err)
 	}()

@@ -15,15 +15,15 @@ import (
 )
 
 // cpuLimited returns limits of CPU time and processes, or skips the test if the host does not permit them.
-func cpuLimited(t *testing.T, cfg memlimit.Config) MemoryLimits {
+func cpuLimited(t *testing.T, cfg cgroups.Config) MemoryLimits {
 	t.Helper()
-	groups := memlimit.OpenAvailable(cfg)
+	groups := cgroups.OpenAvailable(cfg)
 	t.Cleanup(func() {
 		if err := groups.Close(); err != nil {
 			t.Error(err)
 		}
 	})
-	if err := errors.Join(groups.Problem(memlimit.CPU), groups.Problem(memlimit.Processes)); err != nil {
+	if err := errors.Join(groups.Problem(cgroups.CPU), groups.Problem(cgroups.Processes)); err != nil {
 		t.Skip(err)
 	}
 	return MemoryLimits{Groups: groups}
@@ -33,7 +33,7 @@ func TestProcessLimitIsNamed(t *testing.T) {
 	t.Parallel()
 	const forks = `exec perl -e 'for (1..40) { (fork // exit 9) or sleep 100, exit }'`
 	const want = "process limit reached: it may have 10 processes and threads"
-	cfg := memlimit.Config{Processes: 10}
+	cfg := cgroups.Config{Processes: 10}
 	f := newFixture(t, forks, func(c *ExecutorsConfig) { c.Memory = cpuLimited(t, cfg) })
 	f.Start(spec(t, 0))
 	f.expect(t, fsm.ExecutorRunning)
@@ -50,7 +50,7 @@ func TestProcessLimitIsNamed(t *testing.T) {
 }
 
 // runExecutor runs a script as the java of an executor with two cores, and returns its output.
-func runExecutor(t *testing.T, cfg memlimit.Config, script string) string {
+func runExecutor(t *testing.T, cfg cgroups.Config, script string) string {
 	t.Helper()
 	f := newFixture(t, script, func(c *ExecutorsConfig) { c.Memory = cpuLimited(t, cfg) })
 	f.Start(spec(t, 0))
@@ -71,15 +71,15 @@ func TestCPULimitsKeepProcessorsAndCollector(t *testing.T) {
 	script := `for a; do case $a in -XX:ActiveProcessorCount=*) own=$a;; esac; done
 		` + java + ` $own -XX:+PrintFlagsFinal -version | awk '$2 ~ /^(Use(Serial|Parallel|G1)GC|ParallelGCThreads)$/ {
 			print $2, $4 }'`
-	want := runExecutor(t, memlimit.Config{}, script)
+	want := runExecutor(t, cgroups.Config{}, script)
 	if !strings.Contains(want, "ParallelGCThreads") {
 		t.Fatalf("no flags in %q", want)
 	}
-	got := runExecutor(t, memlimit.Config{Weights: true, Processes: memlimit.DefaultProcesses}, script)
+	got := runExecutor(t, cgroups.Config{Weights: true, Processes: cgroups.DefaultProcesses}, script)
 	if got != want {
 		t.Errorf("with weights:\n%s\nwithout:\n%s", got, want)
 	}
-	got = runExecutor(t, memlimit.Config{Weights: true, CPULimit: 0.5}, script)
+	got = runExecutor(t, cgroups.Config{Weights: true, CPULimit: 0.5}, script)
 	_, collector, _ := strings.Cut(want, "\n")
 	if !strings.HasSuffix(got, collector) || runtime.NumCPU() == 2 && got != want {
 		t.Errorf("with a limit of one CPU:\n%s\nwithout:\n%s", got, want)
@@ -88,7 +88,7 @@ func TestCPULimitsKeepProcessorsAndCollector(t *testing.T) {
 
 func TestCPULimitSelectsG1OnlyOnHotSpot(t *testing.T) {
 	t.Parallel()
-	limits := cpuLimited(t, memlimit.Config{CPULimit: 1})
+	limits := cpuLimited(t, cgroups.Config{CPULimit: 1})
 	for version, selected := range map[string]bool{"25.0.3": runtime.NumCPU() > 1, openJ9: false} {
 		e, s := &Executors{cfg: ExecutorsConfig{Config: testConfig(t, t.TempDir(), "")}}, spec(t, 0)
 		e.cfg.Memory, s.Cores = limits, 1

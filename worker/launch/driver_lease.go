@@ -44,10 +44,10 @@ func (d *Drivers) watchExtension(spec DriverSpec, done <-chan struct{}) {
 }
 
 // reaperExtension returns the run's extension for the reaper, which kills after the grace period.
-func (r *driverRun) reaperExtension() guard.Extension {
+func (r *driverRun) reaperExtension() reaper.Extension {
 	e := r.spec.Extension
 	if e.Max == 0 {
-		return guard.Extension{}
+		return reaper.Extension{}
 	}
-	return guard.Extension{Until: guard.Now().Add(time.Until(e.Until)).Add(r.cfg.KillGrace), Max: e.Max}
+	return reaper.Extension{Until: reaper.Now().Add(time.Until(e.Until)).Add(r.cfg.KillGrace), Max: e.Max}
 }

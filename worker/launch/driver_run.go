@@ -139,7 +139,7 @@ func (r *driverRun) prepareAndRun() (code int, err error) {
 	if r.adopted != nil { // its process is supervised even without a relay
 		return r.supervise(r.resume())
 	} else if err != nil {
-		return 0, transient.Mark(err)
+		return 0, starterror.Mark(err)
 	}
 	prepare := r.cfg.Prepare
 	if prepare == nil {
@@ -194,7 +194,7 @@ func (r *driverRun) prepare(context.Context, DriverSpec) (runOnce func() (code i
 		return nil, err
 	}
 	if err := r.makeDir(); err != nil {
-		return nil, transient.Mark(err)
+		return nil, starterror.Mark(err)
 	}
 	p := r.prep
 	var line CommandLine

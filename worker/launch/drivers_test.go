@@ -361,12 +361,12 @@ func TestModuleOptions(t *testing.T) {
 // A driver whose jar took longer to fetch than the lease is not started either.
 func TestLateStart(t *testing.T) {
 	t.Parallel()
-	g, err := guard.New(guard.Config{Logger: workertest.Silent()})
+	g, err := reaper.New(reaper.Config{Logger: workertest.Silent()})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = g.Close() })
-	g.RenewUntil(guard.Now().Add(-time.Second))
+	g.RenewUntil(reaper.Now().Add(-time.Second))
 	d := newDrivers(t, "exec sleep 600", func(c *DriversConfig) { c.Launcher = guardedSpawner(t, g) })
 	spec := driverSpec(t)
 	spec.Supervise = true
@@ -377,7 +377,7 @@ func TestLateStart(t *testing.T) {
 	}
 }
 
-func guardedSpawner(t *testing.T, g *guard.Guard) *process.Launcher {
+func guardedSpawner(t *testing.T, g *reaper.Guard) *process.Launcher {
 	s := process.NewLauncher(g)
 	t.Cleanup(s.Close)
 	return s

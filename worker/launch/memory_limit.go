@@ -12,7 +12,7 @@ import (
 
 // MemoryLimits says how much memory executors and drivers may use. The zero value limits nothing.
 type MemoryLimits struct {
-	Groups   *memlimit.Limits  // also limits CPU time and processes; nil for no limits
+	Groups   *cgroups.Limits   // also limits CPU time and processes; nil for no limits
 	All      int64             // of all of them together, as Groups has it; 0 for none
 	Overhead config.MemorySize // what each may use beside its heap; zero for no limit
 	Burst    float64           // the maximum heap as a multiple of the request; 0 for fixed heaps. It requires All.
@@ -30,7 +30,7 @@ const memoryLimitInterval = time.Second
 
 // memoryLimit is what one executor or driver may use.
 type memoryLimit struct {
-	group          *memlimit.Group
+	group          *cgroups.Group
 	heap, overhead int64 // overhead is 0 if it has no limit of its own
 	all            int64
 	plan           heapPlan

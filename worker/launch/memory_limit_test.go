@@ -18,8 +18,8 @@ import (
 // limited returns limits for tests, where the kernel has them.
 func limited(t *testing.T, all int64, overhead config.MemorySize) MemoryLimits {
 	t.Helper()
-	groups, err := memlimit.Open(all)
-	if errors.Is(err, memlimit.ErrUnavailable) {
+	groups, err := cgroups.Open(all)
+	if errors.Is(err, cgroups.ErrUnavailable) {
 		t.Skip(err)
 	}
 	if err != nil {

@@ -50,7 +50,7 @@ func TestReaperLeavesAnExtendedRunItsGracePeriod(t *testing.T) {
 	r := &driverRun{cfg: &DriversConfig{Config: Config{KillGrace: grace}},
 		spec: DriverSpec{Extension: lease.Extension{Until: time.Now().Add(untilDue), Max: 20 * time.Hour}}}
 	e := r.reaperExtension()
-	if left := time.Duration(e.Until - guard.Now()).Round(time.Hour); left != untilDue+grace || e.Max != 20*time.Hour {
+	if left := time.Duration(e.Until - reaper.Now()).Round(time.Hour); left != untilDue+grace || e.Max != 20*time.Hour {
 		t.Errorf("the reaper kills in %v, after at most %v; want 11h and 20h", left, e.Max)
 	}
 }

@@ -28,7 +28,7 @@ const (
 )
 
 var (
-	outageException = regexp.MustCompile(`\.(` + strings.Join(transient.JavaExceptions, "|") + `)\b`)
+	outageException = regexp.MustCompile(`\.(` + strings.Join(starterror.JavaExceptions, "|") + `)\b`)
 	// outageWrapper matches such an exception anywhere in a trace. S3A wraps the exceptions of the AWS SDK in its own.
 	outageWrapper = regexp.MustCompile(`(?m)^(?:Exception in thread "main"|Caused by:) ([\w.]+` +
 		outageException.String() + `.{0,500})`)
@@ -71,7 +71,7 @@ func setupOutage(ctx context.Context, c *driverspec.Command, stderr []byte) erro
 	if cause == "" {
 		return nil
 	}
-	return transient.Mark(fmt.Errorf("dependencies not fetched by Spark: %s", redact.URLs(redact.Text(cause))))
+	return starterror.Mark(fmt.Errorf("dependencies not fetched by Spark: %s", redact.URLs(redact.Text(cause))))
 }
 
 // driverLaunchTitle precedes the command line at the beginning of a driver's stderr log.
@@ -110,7 +110,7 @@ func isInSubmitSetup(exception string) bool {
 func showsOutage(exception string) bool {
 	if match := httpStatus.FindStringSubmatch(exception); match != nil {
 		code, _ := strconv.Atoi(match[1]) // a number out of range is no status
-		return transient.IsStatus(code)
+		return starterror.IsStatus(code)
 	}
 	return outageException.MatchString(exception) || failedTransfer.MatchString(exception) ||
 		closedTLS.MatchString(exception)
@@ -124,7 +124,7 @@ func showsDNSOutage(ctx context.Context, exception string) bool {
 		return false
 	}
 	_, err := net.DefaultResolver.LookupHost(ctx, match[1])
-	return !transient.IsNotFound(err)
+	return !starterror.IsNotFound(err)
 }
 
 // repositoryOutage returns the first line in which Ivy reports an unavailable repository, or "".

@@ -47,7 +47,7 @@ type launchRequest struct {
 	// With a key, the supervisor starts the process if there is one. Without a key it exits with the agent.
 	key        string // see ExecutorKey
 	supervised bool   // start is process.StartExtended
-	extension  guard.Extension
+	extension  reaper.Extension
 	driver     driverNote
 }
 

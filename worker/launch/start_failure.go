@@ -30,7 +30,7 @@ type startFailure struct {
 	user bool
 	// transient is set if the cause is temporary, and is no fault of the worker.
 	transient bool
-	// notFound is set if a file or host of the submission does not exist, see transient.IsNotFound.
+	// notFound is set if a file or host of the submission does not exist, see starterror.IsNotFound.
 	notFound bool
 }
 
@@ -46,10 +46,10 @@ func classify(err error, runAs *account.Account) startFailure {
 	case errors.Is(err, storage.ErrMissing):
 		f.transient = true
 	case f.worker, lacksIdentity:
-	case atLimit, transient.Is(err):
+	case atLimit, starterror.Is(err):
 		f.transient = true
 	default:
-		f.notFound = transient.IsNotFound(err)
+		f.notFound = starterror.IsNotFound(err)
 	}
 	return f
 }
@@ -81,7 +81,7 @@ func isExecError(err error) bool {
 // group and mounts. Only the execution itself depends on the submission.
 func markHostError(err error) error {
 	if _, isSystemError := errors.AsType[syscall.Errno](err); isSystemError && !isExecError(err) {
-		return transient.Mark(err)
+		return starterror.Mark(err)
 	}
 	return err
 }
@@ -101,7 +101,7 @@ func (p *preparation) startError(err error) error {
 		return cmp.Or(broken, err)
 	}
 	if _, gone := os.Lstat(p.dir); errors.Is(gone, fs.ErrNotExist) {
-		return transient.Mark(fmt.Errorf("work directory %s was deleted: %w", p.dir, err))
+		return starterror.Mark(fmt.Errorf("work directory %s was deleted: %w", p.dir, err))
 	}
 	if p.kind&storageUsers != 0 {
 		return cmp.Or(checkStorage(p), err)
@@ -125,7 +125,7 @@ func (r *driverRun) verifyPreparation() error {
 	}
 	err := p.runAs.Do(func() error { _, err := os.Lstat(p.userJar); return err })
 	if errors.Is(err, fs.ErrNotExist) {
-		return transient.Mark(fmt.Errorf("application file %s was deleted", p.userJar))
+		return starterror.Mark(fmt.Errorf("application file %s was deleted", p.userJar))
 	}
 	return nil
 }

@@ -11,7 +11,7 @@ import (
 
 func TestChildStartsInItsCgroups(t *testing.T) {
 	t.Parallel()
-	limits := memlimit.OpenAvailable(memlimit.Config{Weights: true, Processes: memlimit.DefaultProcesses})
+	limits := cgroups.OpenAvailable(cgroups.Config{Weights: true, Processes: cgroups.DefaultProcesses})
 	defer limits.Close()
 	group, err := limits.New("child", 0)
 	if err != nil {

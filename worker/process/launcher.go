@@ -22,8 +22,8 @@ var errLauncherClosed = errors.New("the launcher is closed")
 // because Linux sends the parent death signal when the thread that forked ends, not the process: a
 // child started from an ordinary goroutine could be killed when the Go runtime ends its thread.
 type Launcher struct {
-	guard    *guard.Guard // nil for none
-	tagging  *tagging     // used if there is no guard; nil for none
+	guard    *reaper.Guard // nil for none
+	tagging  *tagging      // used if there is no guard; nil for none
 	requests chan launchRequest
 	quit     chan struct{}
 	done     chan struct{}
@@ -39,7 +39,7 @@ type Launcher struct {
 
 // tagging numbers the children of a process whose parent cleans up after it.
 type tagging struct {
-	prefix      guard.Tag
+	prefix      reaper.Tag
 	count       atomic.Uint64
 	beforeStart func()
 }
@@ -61,7 +61,7 @@ func (r launchRequest) start() error {
 // NewLauncher starts the thread. The guard watches all processes that are started with Start, and
 // is not closed here. With a nil guard, descendants that have left the session of a process survive
 // it.
-func NewLauncher(g *guard.Guard) *Launcher {
+func NewLauncher(g *reaper.Guard) *Launcher {
 	l := &Launcher{guard: g, requests: make(chan launchRequest), quit: make(chan struct{}), done: make(chan struct{})}
 	go l.loop()
 	l.inNamespaces = new(sync.OnceValue(func() chan launchRequest {
@@ -91,20 +91,20 @@ func (l *Launcher) derive() *Launcher {
 
 // NewTaggingLauncher returns a Launcher for a process whose parent cleans up after it. The tags of its
 // children begin with prefix, which ends in a slash. beforeStart is called before each child starts.
-func NewTaggingLauncher(prefix guard.Tag, beforeStart func()) *Launcher {
+func NewTaggingLauncher(prefix reaper.Tag, beforeStart func()) *Launcher {
 	l := NewLauncher(nil)
 	l.tagging = &tagging{prefix: prefix, beforeStart: beforeStart}
 	return l
 }
 
 // newTag returns the tag of the next child; "" for none.
-func (l *Launcher) newTag() guard.Tag {
+func (l *Launcher) newTag() reaper.Tag {
 	switch {
 	case l.guard != nil:
 		return l.guard.NewTag()
 	case l.tagging != nil && l.tagging.prefix != "":
 		l.tagging.beforeStart()
-		return l.tagging.prefix + guard.Tag(strconv.FormatUint(l.tagging.count.Add(1), 10))
+		return l.tagging.prefix + reaper.Tag(strconv.FormatUint(l.tagging.count.Add(1), 10))
 	}
 	return ""
 }

@@ -27,8 +27,8 @@ type Handle interface {
 type Process struct {
 	cmd         *exec.Cmd
 	pid         int
-	guard       *guard.Guard      // nil without one
-	descendants guard.Descendants // without the process itself
+	guard       *reaper.Guard      // nil without one
+	descendants reaper.Descendants // without the process itself
 
 	mu     sync.Mutex
 	reaped bool
@@ -42,11 +42,11 @@ type Process struct {
 func Start(l *Launcher, cmd *exec.Cmd) (*Process, error) { return start(l, cmd, false) }
 
 // StartSupervised starts a process that has to end when the worker's lease expires, even if the
-// worker is frozen then, see [guard.Guard.Renew].
+// worker is frozen then, see [reaper.Guard.Renew].
 func StartSupervised(l *Launcher, cmd *exec.Cmd) (*Process, error) { return start(l, cmd, true) }
 
 // StartExtended is StartSupervised for a process that may outlive the lease for a time.
-func StartExtended(l *Launcher, cmd *exec.Cmd, e guard.Extension) (*Process, error) {
+func StartExtended(l *Launcher, cmd *exec.Cmd, e reaper.Extension) (*Process, error) {
 	p, err := StartSupervised(l, cmd)
 	if err == nil && p.guard != nil {
 		p.guard.Extend(p.pid, e)

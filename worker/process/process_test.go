@@ -237,7 +237,7 @@ func TestLauncherAfterClose(t *testing.T) {
 // still have a tag of its own, so that it survives its submitter.
 func TestSubmittedDriverSurvivesItsSubmitter(t *testing.T) {
 	t.Parallel()
-	g, err := guard.New(guard.Config{Logger: workertest.Silent()})
+	g, err := reaper.New(reaper.Config{Logger: workertest.Silent()})
 	if err != nil {
 		t.Fatal(err)
 	}

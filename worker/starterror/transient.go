@@ -1,9 +1,9 @@
-// Package transient classifies the errors of a launch. An error is transient if it shows that a source is
+// Package starterror classifies the errors of a launch. An error is transient if it shows that a source is
 // unavailable: a server, a name server, a package index or a mount. It then says nothing about the submission.
 //
 // The code that talks to a source marks its errors, because only it knows the protocol. Errors of the operating system
 // need no mark.
-package transient
+package starterror
 
 import (
 	"errors"

@@ -1,6 +1,6 @@
-// Package usage holds what the command lines of all programs share: errors that name the command's
+// Package cliflags holds what the command lines of all programs share: errors that name the command's
 // help, the flags --help and --version, and where a flag was given.
-package usage
+package cliflags
 
 import (
 	"errors"

@@ -50,7 +50,7 @@ const (
 func New(cfg Config) *http.Server {
 	log := cmp.Or(cfg.Logger, slog.Default())
 	return &http.Server{
-		Handler:           tasks.Handler(log, Protect(cfg)),
+		Handler:           goroutines.Handler(log, Protect(cfg)),
 		ReadHeaderTimeout: headerTime, ReadTimeout: readTime, WriteTimeout: writeTime,
 		IdleTimeout: idleTime, MaxHeaderBytes: cmp.Or(cfg.UI.RequestHeaderSize, maxHeader),
 		ErrorLog: slog.NewLogLogger(log.Handler(), slog.LevelDebug),

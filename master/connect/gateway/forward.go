@@ -1,4 +1,4 @@
-package connect
+package gateway
 
 import (
 	"bytes"
@@ -35,7 +35,7 @@ type backend struct {
 }
 
 // backendOf returns the backend of a server. It is dropped when the server exits.
-func (g *Gateway) backendOf(server services.Server) (*backend, error) {
+func (g *Gateway) backendOf(server servers.Server) (*backend, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if err := g.ctx.Err(); err != nil {
@@ -60,7 +60,7 @@ func (g *Gateway) backendOf(server services.Server) (*backend, error) {
 	return b, nil
 }
 
-func (g *Gateway) transport(server services.Server) *http.Transport {
+func (g *Gateway) transport(server servers.Server) *http.Transport {
 	var protocols http.Protocols
 	protocols.SetUnencryptedHTTP2(true) // Dial encrypts the connection on a secured cluster
 	return &http.Transport{
@@ -80,7 +80,7 @@ func (g *Gateway) transport(server services.Server) *http.Transport {
 
 // forward proxies a call to its server.
 func (g *Gateway) forward(
-	ctx context.Context, out *response, r *http.Request, body io.Reader, req request, server services.Server,
+	ctx context.Context, out *response, r *http.Request, body io.Reader, req request, server servers.Server,
 ) error {
 	b, err := g.backendOf(server)
 	if err != nil {
@@ -111,7 +111,7 @@ func (g *Gateway) forward(
 // send sends a call to its server, and returns when the response begins. It repeats only attempts to
 // connect, which have read nothing of the body.
 func (g *Gateway) send(
-	ctx context.Context, b *backend, r *http.Request, body io.Reader, server services.Server,
+	ctx context.Context, b *backend, r *http.Request, body io.Reader, server servers.Server,
 ) (*http.Response, error) {
 	out, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://server"+r.URL.EscapedPath(), nil)
 	if err != nil {

@@ -1,4 +1,4 @@
-package connect
+package gateway
 
 import (
 	"bytes"
@@ -27,32 +27,32 @@ import (
 	"google.golang.org/grpc/codes"
 )
 
-// Servers is the part of services.Manager that the gateway uses.
+// Servers is the part of servers.Manager that the gateway uses.
 type Servers interface {
-	Find(fsm.ServiceKey) (services.Server, bool)
-	Locate(ctx context.Context, base fsm.ServiceKey, user, session string) (services.Server, bool, error)
-	Complete(context.Context, services.Spec) (services.Spec, error)
-	Suitable(context.Context, services.Spec) (services.Server, bool)
-	Configure(context.Context, services.Server, services.Opening) (warnings []string, err error)
-	Ensure(context.Context, services.Spec) (services.Server, error)
-	Await(context.Context, services.Server) (services.Server, error)
-	Dial(context.Context, services.Server) (net.Conn, error)
-	Ended(context.Context, services.Server) error
-	Starved(context.Context, services.Server) error
-	LastEnd(fsm.ServiceKey) *services.EndedError
-	Properties(services.Server) map[string]string
-	Given(services.Server) map[string]string
+	Find(fsm.ServiceKey) (servers.Server, bool)
+	Locate(ctx context.Context, base fsm.ServiceKey, user, session string) (servers.Server, bool, error)
+	Complete(context.Context, servers.Spec) (servers.Spec, error)
+	Suitable(context.Context, servers.Spec) (servers.Server, bool)
+	Configure(context.Context, servers.Server, servers.Opening) (warnings []string, err error)
+	Ensure(context.Context, servers.Spec) (servers.Server, error)
+	Await(context.Context, servers.Server) (servers.Server, error)
+	Dial(context.Context, servers.Server) (net.Conn, error)
+	Ended(context.Context, servers.Server) error
+	Starved(context.Context, servers.Server) error
+	LastEnd(fsm.ServiceKey) *servers.EndedError
+	Properties(servers.Server) map[string]string
+	Given(servers.Server) map[string]string
 }
 
-// Runs is the part of services.Manager that the gateway uses for drivers that are Connect clients.
+// Runs is the part of servers.Manager that the gateway uses for drivers that are Connect clients.
 type Runs interface {
 	SettingsOf(run *fsm.Driver) map[string]string
-	Hold(context.Context, services.Server, services.Job) (held bool, err error)
-	AwaitCatalog(context.Context, services.Server, services.Job) error
-	Warn(ctx context.Context, job services.Job, warnings []string) error
-	Detach(context.Context, services.Server, services.Job) error
+	Hold(context.Context, servers.Server, servers.Job) (held bool, err error)
+	AwaitCatalog(context.Context, servers.Server, servers.Job) error
+	Warn(ctx context.Context, job servers.Job, warnings []string) error
+	Detach(context.Context, servers.Server, servers.Job) error
 	AwaitRunEnd(context.Context, *fsm.Driver) error
-	ReleaseSession(ctx context.Context, server services.Server, user, id string) error
+	ReleaseSession(ctx context.Context, server servers.Server, user, id string) error
 }
 
 // Deps is what a Gateway needs of its master.
@@ -69,7 +69,7 @@ type Deps struct {
 	Gateways func() []string
 	// Prepare is called before each call is forwarded to a ready server, and returns what its sessions must be
 	// told. It may be nil.
-	Prepare func(context.Context, services.Server) ([]services.Notice, error)
+	Prepare func(context.Context, servers.Server) ([]servers.Notice, error)
 }
 
 const (
@@ -123,7 +123,7 @@ func (g *Gateway) Server() *http.Server {
 	protocols.SetHTTP2(true)
 	protocols.SetUnencryptedHTTP2(true)
 	return &http.Server{
-		Handler: tasks.Handler(g.deps.Log, g), Protocols: &protocols,
+		Handler: goroutines.Handler(g.deps.Log, g), Protocols: &protocols,
 		ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 10 * time.Minute,
 		MaxHeaderBytes: 16 << 10, HTTP2: &http.HTTP2Config{MaxConcurrentStreams: 100, MaxReadFrameSize: 64 << 10},
 		ErrorLog: slog.NewLogLogger(g.deps.Log.Handler(), slog.LevelInfo), // clients do not report failed handshakes
@@ -217,7 +217,7 @@ func bodyOf(req request, prefix []byte, rest io.Reader) io.Reader {
 
 // failIfStarved ends a new query whose server cannot get an executor. It runs beside the call, because Spark
 // asks for executors only when the query has tasks.
-func (g *Gateway) failIfStarved(ctx context.Context, server services.Server, end func(error)) {
+func (g *Gateway) failIfStarved(ctx context.Context, server servers.Server, end func(error)) {
 	if err := g.deps.Servers.Starved(ctx, server); err != nil {
 		end(failure(codes.ResourceExhausted, "%v", err))
 	}
@@ -250,7 +250,7 @@ func (g *Gateway) barrier(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, g.patience)
 	defer cancel()
 	if err := g.deps.ReadBarrier(ctx); err != nil {
-		return fmt.Errorf("%w: %w", services.ErrUnavailable, err)
+		return fmt.Errorf("%w: %w", servers.ErrUnavailable, err)
 	}
 	return nil
 }
@@ -259,7 +259,7 @@ func (g *Gateway) barrier(ctx context.Context) error {
 func (g *Gateway) withLeader(ctx context.Context, f func(context.Context) error) error {
 	for deadline := time.Now().Add(g.patience); ; {
 		err := f(ctx)
-		if !errors.Is(err, services.ErrUnavailable) && !errors.Is(err, access.ErrUnchecked) {
+		if !errors.Is(err, servers.ErrUnavailable) && !errors.Is(err, access.ErrUnchecked) {
 			return err
 		}
 		if !delay.For(ctx, retryPause) {

@@ -1,4 +1,4 @@
-package connect
+package gateway
 
 import (
 	"bytes"
@@ -45,8 +45,8 @@ func (rawCodec) Marshal(v any) ([]byte, error)   { return *v.(*[]byte), nil }
 func (rawCodec) Unmarshal(b []byte, v any) error { *v.(*[]byte) = slices.Clone(b); return nil }
 
 type testServer struct {
-	services.Server
-	spec    services.Spec
+	servers.Server
+	spec    servers.Spec
 	address string
 	grpc    *grpc.Server
 	exited  chan struct{}
@@ -66,9 +66,9 @@ type testCluster struct {
 	started  []*testServer
 	live     map[fsm.ServiceKey]*testServer
 	startErr error
-	notices  []services.Notice
+	notices  []servers.Notice
 
-	openings   []services.Opening
+	openings   []servers.Opening
 	openingErr error
 }
 
@@ -110,7 +110,7 @@ func (c *testCluster) barrier(context.Context) error {
 	return nil
 }
 
-func (c *testCluster) prepare(context.Context, services.Server) ([]services.Notice, error) {
+func (c *testCluster) prepare(context.Context, servers.Server) ([]servers.Notice, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.notices, nil
@@ -124,46 +124,46 @@ func (c *testCluster) identify(_ context.Context, token string) (*access.Caller,
 	return &access.Caller{Role: role, User: token}, nil
 }
 
-func (c *testCluster) Find(key fsm.ServiceKey) (services.Server, bool) {
+func (c *testCluster) Find(key fsm.ServiceKey) (servers.Server, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if s, ok := c.live[key]; ok {
 		return s.Server, true
 	}
-	return services.Server{}, false
+	return servers.Server{}, false
 }
 
-func (c *testCluster) Locate(context.Context, fsm.ServiceKey, string, string) (services.Server, bool, error) {
-	return services.Server{}, false, nil
+func (c *testCluster) Locate(context.Context, fsm.ServiceKey, string, string) (servers.Server, bool, error) {
+	return servers.Server{}, false, nil
 }
 
-func (c *testCluster) Complete(_ context.Context, spec services.Spec) (services.Spec, error) {
+func (c *testCluster) Complete(_ context.Context, spec servers.Spec) (servers.Spec, error) {
 	return spec, nil
 }
 
-func (c *testCluster) Suitable(_ context.Context, spec services.Spec) (services.Server, bool) {
+func (c *testCluster) Suitable(_ context.Context, spec servers.Spec) (servers.Server, bool) {
 	return c.Find(spec.Key())
 }
 
-func (c *testCluster) Configure(_ context.Context, _ services.Server, o services.Opening) ([]string, error) {
+func (c *testCluster) Configure(_ context.Context, _ servers.Server, o servers.Opening) ([]string, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.openings = append(c.openings, o)
 	return nil, c.openingErr
 }
 
-func (c *testCluster) Ensure(_ context.Context, spec services.Spec) (services.Server, error) {
+func (c *testCluster) Ensure(_ context.Context, spec servers.Spec) (servers.Server, error) {
 	if server, running := c.Find(spec.Key()); running {
 		return server, nil
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.startErr != nil {
-		return services.Server{}, c.startErr
+		return servers.Server{}, c.startErr
 	}
 	ln, id := c.listen(), fmt.Sprint("driver-", len(c.started))
 	s := &testServer{spec: spec, address: ln.Addr().String(), exited: make(chan struct{}),
-		Server: services.Server{ID: id, Key: spec.Key(), Version: "4.3.0", Token: "of-" + id, Ready: true}}
+		Server: servers.Server{ID: id, Key: spec.Key(), Version: "4.3.0", Token: "of-" + id, Ready: true}}
 	s.grpc = grpc.NewServer(grpc.ForceServerCodec(rawCodec{}), grpc.UnknownServiceHandler(
 		func(_ any, stream grpc.ServerStream) error {
 			got := metadata.ValueFromIncomingContext(stream.Context(), "authorization")
@@ -182,7 +182,7 @@ func (c *testCluster) Ensure(_ context.Context, spec services.Spec) (services.Se
 	return s.Server, nil
 }
 
-func (c *testCluster) Await(_ context.Context, s services.Server) (services.Server, error) {
+func (c *testCluster) Await(_ context.Context, s servers.Server) (servers.Server, error) {
 	return s, nil
 }
 
@@ -192,28 +192,28 @@ func (c *testCluster) all() []*testServer {
 	return slices.Clone(c.started)
 }
 
-func (c *testCluster) byID(s services.Server) *testServer {
+func (c *testCluster) byID(s servers.Server) *testServer {
 	all := c.all()
 	return all[slices.IndexFunc(all, func(o *testServer) bool { return o.ID == s.ID })]
 }
 
-func (c *testCluster) Dial(ctx context.Context, s services.Server) (net.Conn, error) {
+func (c *testCluster) Dial(ctx context.Context, s servers.Server) (net.Conn, error) {
 	if c.unreachable.Load() {
 		return nil, errors.New("no route to host")
 	}
 	return new(net.Dialer).DialContext(ctx, "tcp", c.byID(s).address)
 }
 
-func (c *testCluster) Ended(ctx context.Context, s services.Server) error {
+func (c *testCluster) Ended(ctx context.Context, s servers.Server) error {
 	select {
 	case <-c.byID(s).exited:
-		return &services.EndedError{ID: s.ID, Reason: "out of memory"}
+		return &servers.EndedError{ID: s.ID, Reason: "out of memory"}
 	case <-ctx.Done():
 		return ctx.Err()
 	}
 }
 
-func (c *testCluster) Starved(ctx context.Context, _ services.Server) error {
+func (c *testCluster) Starved(ctx context.Context, _ servers.Server) error {
 	select {
 	case err := <-c.starved:
 		return err
@@ -222,15 +222,15 @@ func (c *testCluster) Starved(ctx context.Context, _ services.Server) error {
 	}
 }
 
-func (c *testCluster) LastEnd(fsm.ServiceKey) *services.EndedError { return nil }
+func (c *testCluster) LastEnd(fsm.ServiceKey) *servers.EndedError { return nil }
 
-func (c *testCluster) Properties(s services.Server) map[string]string {
+func (c *testCluster) Properties(s servers.Server) map[string]string {
 	properties := map[string]string{servicejar.SessionPythonProperty: "true"}
 	maps.Copy(properties, c.byID(s).spec.Properties)
 	return properties
 }
 
-func (c *testCluster) Given(s services.Server) map[string]string { return c.byID(s).spec.Properties }
+func (c *testCluster) Given(s servers.Server) map[string]string { return c.byID(s).spec.Properties }
 
 // remove ends a server in the state, and leaves its connections open as a lost host does.
 func (c *testCluster) remove(s *testServer) {
@@ -463,7 +463,7 @@ func TestFailuresAreNotRetriedSilently(t *testing.T) {
 	c := newTestCluster(t, nil)
 	client := c.client()
 	c.mu.Lock()
-	c.startErr = &services.UnplacedError{Reason: "no worker has 64 GiB"}
+	c.startErr = &servers.UnplacedError{Reason: "no worker has 64 GiB"}
 	c.mu.Unlock()
 	client.fails(executePlan, query, codes.ResourceExhausted, "no worker has 64 GiB")
 	c.mu.Lock()

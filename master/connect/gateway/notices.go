@@ -1,4 +1,4 @@
-package connect
+package gateway
 
 import (
 	"context"
@@ -15,7 +15,7 @@ import (
 type edits struct {
 	// revise replaces the only message; it may be nil.
 	revise  func([]byte) []byte
-	notices []services.Notice
+	notices []servers.Notice
 }
 
 // warnings returns the notices that each session gets once.
@@ -29,7 +29,7 @@ func (e edits) warnings() (texts []string) {
 }
 
 // prepare makes a ready server usable for a request, and returns the changes to its response.
-func (g *Gateway) prepare(ctx context.Context, r request, server services.Server) (e edits, err error) {
+func (g *Gateway) prepare(ctx context.Context, r request, server servers.Server) (e edits, err error) {
 	if g.deps.Prepare != nil {
 		if e.notices, err = g.deps.Prepare(ctx, server); err != nil && !methods[r.method].continues {
 			current, _ := g.deps.Servers.Find(server.Key)
@@ -71,7 +71,7 @@ func (e explanation) Unwrap() error { return e.error }
 
 // commonNotices explain errors of any server: missing plugins, and calls that need other settings than a server has by
 // default.
-var commonNotices = []services.Notice{
+var commonNotices = []servers.Notice{
 	{Explains: "No handler found for extension",
 		Text: "The server has no plugin for this call. For Delta Lake's DeltaTable, use SQL such as UPDATE, " +
 			"MERGE INTO and VACUUM, or Spark 4.1 with the latest library set delta."},

@@ -1,4 +1,4 @@
-package connect
+package gateway
 
 import (
 	"context"
@@ -27,7 +27,7 @@ func (o opened) covers(r request) bool {
 
 // open gives a session what the cluster knows about it, before the first call that this gateway forwards: the
 // settings and files of its job, and its Python version. Simultaneous calls of the session wait for that.
-func (g *Gateway) open(ctx context.Context, r request, server services.Server, notices []string) error {
+func (g *Gateway) open(ctx context.Context, r request, server servers.Server, notices []string) error {
 	key := sessionKey{server.RequestedKey(), r.session}
 	for !methods[r.method].continues && !r.cleanup && !g.sessions.get(key).opened.covers(r) {
 		isOwn := false
@@ -42,9 +42,9 @@ func (g *Gateway) open(ctx context.Context, r request, server services.Server, n
 	return nil
 }
 
-func (g *Gateway) openNow(ctx context.Context, r request, server services.Server, notices []string) error {
+func (g *Gateway) openNow(ctx context.Context, r request, server servers.Server, notices []string) error {
 	key := sessionKey{server.RequestedKey(), r.session}
-	o := services.Opening{Spec: specOf(ctx, r), User: r.user, Session: r.session, Parent: r.url.parent,
+	o := servers.Opening{Spec: specOf(ctx, r), User: r.user, Session: r.session, Parent: r.url.parent,
 		Settings: r.openingSettings(), Python: r.python,
 		Resumed: r.observed || g.sessions.get(key).opened.settings}
 	if r.builder {
@@ -88,7 +88,7 @@ func (r request) openingSettings() map[string]string {
 }
 
 // configure repeats an Opening while the server, or the worker of its job, is unreachable.
-func (g *Gateway) configure(ctx context.Context, server services.Server, o services.Opening) ([]string, error) {
+func (g *Gateway) configure(ctx context.Context, server servers.Server, o servers.Opening) ([]string, error) {
 	for deadline := time.Now().Add(g.patience); ; {
 		warnings, err := g.deps.Servers.Configure(ctx, server, o)
 		current, _ := g.deps.Servers.Find(server.Key)
@@ -106,7 +106,7 @@ func (g *Gateway) configure(ctx context.Context, server services.Server, o servi
 	}
 }
 
-func (g *Gateway) warnJob(ctx context.Context, job services.Job, warnings []string) {
+func (g *Gateway) warnJob(ctx context.Context, job servers.Job, warnings []string) {
 	if len(warnings) == 0 {
 		return
 	}

@@ -1,4 +1,4 @@
-package connect
+package gateway
 
 import (
 	"maps"
@@ -103,7 +103,7 @@ func (p parameters) applicable() map[string]string {
 
 // check returns an error if a session has joined a server with other values, as a later session of a job can. JDBC
 // and Go clients would not display a warning.
-func (p parameters) check(started map[string]string, server services.Server) error {
+func (p parameters) check(started map[string]string, server servers.Server) error {
 	other := p.applicable()
 	maps.DeleteFunc(other, func(key, value string) bool { return hasSetting(started, key, value) })
 	if len(other) == 0 {

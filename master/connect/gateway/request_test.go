@@ -1,4 +1,4 @@
-package connect
+package gateway
 
 import (
 	"bytes"
@@ -94,7 +94,7 @@ func FuzzParseRequest(f *testing.F) {
 				t.Errorf("%s: the prefix has %+v, the message %+v", name, part, whole)
 			}
 			editWarnings(input, func(all []string) []string {
-				return reviseWarnings(all, whole, nil, services.Server{})
+				return reviseWarnings(all, whole, nil, servers.Server{})
 			})
 		}
 		header := http.Header{}
@@ -121,7 +121,7 @@ func TestQuotedLogsCauseNoRetry(t *testing.T) {
 		"INVALID_CURSOR.DISCONNECTED", "INVALID_HANDLE.SESSION_NOT_FOUND", "INVALID_HANDLE.OPERATION_NOT_FOUND",
 	} {
 		header := http.Header{}
-		setStatus(header, "", sessionLost(&services.EndedError{LogTail: "SparkSQLException: [" + class + "]"}))
+		setStatus(header, "", sessionLost(&servers.EndedError{LogTail: "SparkSQLException: [" + class + "]"}))
 		if text := header.Get("Grpc-Message"); strings.Contains(text, class) {
 			t.Errorf("clients would retry after %q", text)
 		}

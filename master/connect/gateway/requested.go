@@ -1,4 +1,4 @@
-package connect
+package gateway
 
 import (
 	"cmp"
@@ -15,7 +15,7 @@ import (
 )
 
 // complete returns the spec of a new session with what the session has left open.
-func (g *Gateway) complete(ctx context.Context, spec services.Spec) (out services.Spec, err error) {
+func (g *Gateway) complete(ctx context.Context, spec servers.Spec) (out servers.Spec, err error) {
 	err = g.withLeader(ctx, func(ctx context.Context) (err error) {
 		out, err = g.deps.Servers.Complete(ctx, spec)
 		return err
@@ -26,7 +26,7 @@ func (g *Gateway) complete(ctx context.Context, spec services.Spec) (out service
 // checkSettings returns an error if a request asks for a team catalog or a setting that its server lacks, and without
 // which the session can compute other results than a new Spark would. If the client may hide the error, the session's
 // later queries fail too.
-func (g *Gateway) checkSettings(r request, server services.Server) error {
+func (g *Gateway) checkSettings(r request, server servers.Server) error {
 	key := sessionKey{server.RequestedKey(), r.session}
 	known := g.sessions.get(key)
 	if r.method == executePlan {
@@ -79,11 +79,11 @@ func missingSettings(settings, started map[string]string) []string {
 }
 
 // settingsOf returns the properties that a server was started with, including those of its team catalog.
-func (g *Gateway) settingsOf(server services.Server) map[string]string {
+func (g *Gateway) settingsOf(server servers.Server) map[string]string {
 	s, started := g.deps.State(), g.deps.Servers.Properties(server)
 	d, live := s.Driver(server.ID)
 	if !live || dependents.CatalogChanged(s, d) {
 		return started
 	}
-	return services.WithCatalog(s, d.Admission.Catalog, started)
+	return servers.WithCatalog(s, d.Admission.Catalog, started)
 }

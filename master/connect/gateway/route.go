@@ -1,4 +1,4 @@
-package connect
+package gateway
 
 import (
 	"cmp"
@@ -22,7 +22,7 @@ import (
 var errNothingToRelease = errors.New("no server is running")
 
 // route returns the server for a request when it is ready, and starts it for a new session.
-func (g *Gateway) route(ctx context.Context, r request) (services.Server, error) {
+func (g *Gateway) route(ctx context.Context, r request) (servers.Server, error) {
 	spec := specOf(ctx, r)
 	key := sessionKey{spec.Key(), r.session}
 	earlier := g.sessions.get(key)
@@ -51,7 +51,7 @@ func (g *Gateway) route(ctx context.Context, r request) (services.Server, error)
 	case !found:
 		server, err = g.startFor(ctx, r, spec, earlier)
 	case !server.Ready:
-		if server, err = g.deps.Servers.Await(ctx, server); services.WasReplaced(err) {
+		if server, err = g.deps.Servers.Await(ctx, server); servers.WasReplaced(err) {
 			server, err = g.startFor(ctx, r, spec, earlier)
 		}
 	}
@@ -81,8 +81,8 @@ func (g *Gateway) route(ctx context.Context, r request) (services.Server, error)
 
 // find returns the server that has the session of a request, or else a running one that suits a new session.
 // last is the server of the session's previous call on this gateway, if there was one.
-func (g *Gateway) find(ctx context.Context, r request, spec services.Spec, last services.Server, resumes bool) (
-	services.Server, bool, error) {
+func (g *Gateway) find(ctx context.Context, r request, spec servers.Spec, last servers.Server, resumes bool) (
+	servers.Server, bool, error) {
 	if last.ID != "" {
 		if server, found := g.deps.Servers.Find(last.Key); server.ID == last.ID || resumes {
 			return server, found, nil
@@ -106,7 +106,7 @@ func (g *Gateway) find(ctx context.Context, r request, spec services.Spec, last 
 		}
 		spec, err := g.complete(ctx, spec)
 		if err != nil {
-			return services.Server{}, false, startFailure(err)
+			return servers.Server{}, false, startFailure(err)
 		}
 		server, found := g.deps.Servers.Suitable(ctx, spec)
 		return server, found && server.Ready, nil
@@ -116,13 +116,13 @@ func (g *Gateway) find(ctx context.Context, r request, spec services.Spec, last 
 		server, found := g.deps.Servers.Find(d.Service.Key)
 		return server, found && server.ID == d.ID, nil
 	}
-	return services.Server{}, false, nil
+	return servers.Server{}, false, nil
 }
 
 // serverOfParent returns the server of the session from which the client has created that of a request.
-func (g *Gateway) serverOfParent(ctx context.Context, r request, spec services.Spec) (services.Server, bool) {
+func (g *Gateway) serverOfParent(ctx context.Context, r request, spec servers.Spec) (servers.Server, bool) {
 	if r.url.parent == "" || r.url.parent == r.session {
-		return services.Server{}, false
+		return servers.Server{}, false
 	}
 	if last := g.sessions.get(sessionKey{spec.Key(), r.url.parent}).server; last.ID != "" {
 		server, found := g.deps.Servers.Find(last.Key)
@@ -133,12 +133,12 @@ func (g *Gateway) serverOfParent(ctx context.Context, r request, spec services.S
 }
 
 // isForeignTo reports whether the state shows that a run has no session on a server. The run may be nil.
-func isForeignTo(run *fsm.Driver, server services.Server) bool {
+func isForeignTo(run *fsm.Driver, server servers.Server) bool {
 	return run != nil && run.Client.ServerID != "" && run.Client.ServerID != server.ID
 }
 
 // specOf returns the server that a request would start. A script's own settings override its submission's.
-func specOf(ctx context.Context, r request) services.Spec {
+func specOf(ctx context.Context, r request) servers.Spec {
 	properties := appconf.ServerSettings(r.submitted)
 	if r.builder {
 		maps.Copy(properties, appconf.ServerSettings(r.settings))
@@ -148,7 +148,7 @@ func specOf(ctx context.Context, r request) services.Spec {
 	if r.run != nil {
 		user = r.run.Client.User
 	}
-	return services.Spec{Kind: fsm.ServiceConnect, Name: r.url.server, Version: r.version,
+	return servers.Spec{Kind: fsm.ServiceConnect, Name: r.url.server, Version: r.version,
 		By: admission.SubmitterOf(ctx, user), Properties: properties, Job: r.job()}
 }
 
@@ -156,8 +156,8 @@ func specOf(ctx context.Context, r request) services.Spec {
 const hiddenErrorLife = 5 * time.Second
 
 // startFor starts the server of a session that has none, if the request needs one.
-func (g *Gateway) startFor(ctx context.Context, r request, spec services.Spec, earlier session) (
-	server services.Server, err error) {
+func (g *Gateway) startFor(ctx context.Context, r request, spec servers.Spec, earlier session) (
+	server servers.Server, err error) {
 	switch {
 	case r.method == reattachExecute:
 		return server, errSessionNotFound
@@ -194,7 +194,7 @@ var errStillWaiting = failure(codes.Unavailable, "no Spark Connect server yet: t
 	"to stop, see clusterctl connect list")
 
 // start starts a server and waits until it is ready.
-func (g *Gateway) start(ctx context.Context, spec services.Spec) (server services.Server, err error) {
+func (g *Gateway) start(ctx context.Context, spec servers.Spec) (server servers.Server, err error) {
 	if err := checkInstalled(g.deps.State(), spec); err != nil {
 		return server, err
 	}
@@ -222,7 +222,7 @@ func startFailure(err error) error {
 		return err
 	}
 	code := codes.FailedPrecondition
-	if _, unplaced := errors.AsType[*services.UnplacedError](err); unplaced {
+	if _, unplaced := errors.AsType[*servers.UnplacedError](err); unplaced {
 		code = codes.ResourceExhausted
 	}
 	return failure(code, "%v", err)
@@ -233,7 +233,7 @@ const versionSetting = "spark.executorEnv." + releases.HomeWish
 
 // checkVersion rejects a client that is newer than its server. Some of its calls would work, and others
 // would fail with errors that do not mention versions.
-func (g *Gateway) checkVersion(r request, server services.Server) error {
+func (g *Gateway) checkVersion(r request, server servers.Server) error {
 	if !newer(r.version, server.Version) || methods[r.method].continues ||
 		g.deps.Servers.Properties(server)[versionSetting] != "" {
 		return nil
@@ -246,7 +246,7 @@ func (g *Gateway) checkVersion(r request, server services.Server) error {
 const lastWithoutServer = "3.99"
 
 // checkInstalled rejects a client that is newer than the Spark of all workers, before a server is started.
-func checkInstalled(s *fsm.State, spec services.Spec) error {
+func checkInstalled(s *fsm.State, spec servers.Spec) error {
 	newest := ""
 	for w := range s.Workers() {
 		if w.State != fsm.WorkerAlive {

@@ -1,4 +1,4 @@
-package connect
+package gateway
 
 import (
 	"context"
@@ -17,21 +17,21 @@ import (
 // testRuns has drivers in a real state, and records the sessions that the gateway releases.
 type testRuns struct {
 	*fsmtest.Machine
-	*services.Manager
+	*servers.Manager
 	released chan runSession
 }
 
 type runSession struct {
-	server   services.Server
+	server   servers.Server
 	user, id string
 }
 
 // Hold responds as during an upgrade, when the gateway releases the sessions itself.
-func (r testRuns) Hold(context.Context, services.Server, services.Job) (bool, error) {
+func (r testRuns) Hold(context.Context, servers.Server, servers.Job) (bool, error) {
 	return false, nil
 }
 
-func (r testRuns) ReleaseSession(_ context.Context, server services.Server, user, id string) error {
+func (r testRuns) ReleaseSession(_ context.Context, server servers.Server, user, id string) error {
 	r.released <- runSession{server, user, id}
 	return nil
 }
@@ -40,7 +40,7 @@ func (c *testCluster) withRuns() testRuns {
 	m := fsmtest.New(c.T)
 	m.Do(&fsm.SetTicketKey{Key: []byte("0123456789abcdef")}, nil)
 	m.Worker("w")
-	r := testRuns{m, services.New(services.Deps{State: m.State, Subscribe: m.Subscribe}), make(chan runSession, 10)}
+	r := testRuns{m, servers.New(servers.Deps{State: m.State, Subscribe: m.Subscribe}), make(chan runSession, 10)}
 	c.gateway.deps.State, c.gateway.deps.Runs = m.State, r
 	return r
 }
@@ -128,7 +128,7 @@ func TestRunOfAScheduleWaitsForTheQueriesOfThePreviousOne(t *testing.T) {
 		return d
 	}
 	first := start(1)
-	c.gateway.releaseAfter(services.Server{}, services.Job{Run: first, Session: sessionID})
+	c.gateway.releaseAfter(servers.Server{}, servers.Job{Run: first, Session: sessionID})
 	runs.Do(&fsm.DriverStateChanged{ID: first.ID, State: fsm.DriverKilled}, nil)
 	second := start(2)
 	impatient, cancel := context.WithCancel(t.Context())

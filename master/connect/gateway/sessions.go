@@ -1,4 +1,4 @@
-package connect
+package gateway
 
 import (
 	"slices"
@@ -23,9 +23,9 @@ type sessionKey struct {
 
 // session is what the gateway remembers of a session.
 type session struct {
-	server services.Server // has no ID until a call has reached one
-	told   []string        // the notices that it has received
-	opened opened          // on that server
+	server servers.Server // has no ID until a call has reached one
+	told   []string       // the notices that it has received
+	opened opened         // on that server
 	// hasQueried is set once it has sent a plan or has changed its gateway, so that its builder has set all properties.
 	hasQueried bool
 	// These fail its queries, because its server lacks the team catalog or another setting that it has asked for.

@@ -1,4 +1,4 @@
-package connect
+package gateway
 
 import (
 	"maps"
@@ -29,7 +29,7 @@ func editWarnings(encoded []byte, edit func([]string) []string) []byte {
 // reviseWarnings returns accurate warnings for a request that sets properties. Spark warns of every property that it
 // knows to be fixed, even if the server was started with that value, and accepts the others although they may have
 // no effect.
-func reviseWarnings(ofSpark []string, r request, started map[string]string, server services.Server) []string {
+func reviseWarnings(ofSpark []string, r request, started map[string]string, server servers.Server) []string {
 	out, rejected := withoutRejections(ofSpark, r.settings)
 	var fixed []string
 	for _, key := range slices.Sorted(maps.Keys(r.settings)) {
@@ -48,7 +48,7 @@ func reviseWarnings(ofSpark []string, r request, started map[string]string, serv
 }
 
 // notApplied describes settings that an open session cannot change. firesteel.session() recognizes the text.
-func notApplied(keys []string, server services.Server) string {
+func notApplied(keys []string, server servers.Server) string {
 	return "Settings not applied: " + strings.Join(keys, ", ") + ". Spark Connect server " + server.ID +
 		" is already running with other values. Call spark.stop(), and open a new session with these settings."
 }
@@ -58,7 +58,7 @@ func hasSetting(started map[string]string, key, value string) bool {
 	if appconf.ScopeOf(key) == appconf.Python {
 		return true
 	}
-	return services.Effective(started, appconf.ServerKey(key)) == value
+	return servers.Effective(started, appconf.ServerKey(key)) == value
 }
 
 // withoutRejections removes Spark's warnings of rejected settings, and returns their names. Those of session

@@ -1,4 +1,4 @@
-package connect
+package gateway
 
 import (
 	"bytes"
@@ -187,7 +187,7 @@ func FuzzParameters(f *testing.F) {
 
 func TestNoticesReachEverySessionOnce(t *testing.T) {
 	c := newAcceptingCluster(t)
-	c.notices = []services.Notice{{Text: "no storage"}}
+	c.notices = []servers.Notice{{Text: "no storage"}}
 	client := c.client()
 	get := nested("spark.a", 3, 2, 1)
 	jvm := slices.Concat(nested("another session", 1), nested("ana", 2, 1), get, nested("x spark/4.3.0 jvm/17", 4))
@@ -206,7 +206,7 @@ func TestNoticesReachEverySessionOnce(t *testing.T) {
 
 func TestNoticeExplainsAnError(t *testing.T) {
 	c := newTestCluster(t, nil)
-	c.notices = []services.Notice{{Text: "no storage", Explains: "/nowhere ü"}}
+	c.notices = []servers.Notice{{Text: "no storage", Explains: "/nowhere ü"}}
 	c.handle = func(_ *testServer, request []byte, stream grpc.ServerStream) error {
 		if bytes.Equal(request, query) {
 			_ = stream.SendMsg(&request)
@@ -251,7 +251,7 @@ func TestPlanProbeStartsTheServer(t *testing.T) {
 	c.client().ok(configure, probe)
 
 	c = newTestCluster(t, nil)
-	c.startErr = &services.UnplacedError{Reason: "no capacity"}
+	c.startErr = &servers.UnplacedError{Reason: "no capacity"}
 	client := c.client()
 	client.fails(configure, probe, codes.ResourceExhausted, "no capacity")
 	c.mu.Lock()

@@ -1,4 +1,4 @@
-// Package services runs servers on demand as unsupervised cluster-mode drivers: Spark Connect
+// Package servers runs servers on demand as unsupervised cluster-mode drivers: Spark Connect
 // servers and History Servers. Any master can start, find and dial one; the state guarantees one
 // server for each kind, user and name. The leader also keeps spare Connect servers warm, see
 // Spares.
@@ -52,4 +52,4 @@
 // passes to the user's catalog (StartedMetastore.java), and the Python process to the user's first
 // session (PythonHeir.java). A new server starts its metastore in the same way, while it creates
 // its SparkContext (HeadStart.java).
-package services
+package servers

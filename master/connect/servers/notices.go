@@ -1,4 +1,4 @@
-package services
+package servers
 
 // Notice is something that the sessions of a Spark Connect server must be told.
 type Notice struct {

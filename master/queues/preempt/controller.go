@@ -121,7 +121,7 @@ func (c *Controller) Run(ctx context.Context) {
 
 // pass returns how long planning took. What it cannot commit, the next pass finds again.
 func (c *Controller) pass(ctx context.Context) (planning time.Duration) {
-	defer tasks.Recover(c.deps.Log, "preemption")
+	defer goroutines.Recover(c.deps.Log, "preemption")
 	c.follow(ctx)
 	s, began := c.deps.State(), time.Now()
 	claims := c.plan(s, began.UnixMilli())

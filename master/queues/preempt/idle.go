@@ -59,7 +59,7 @@ func (d *IdleDetector) Run(ctx context.Context) {
 }
 
 func (d *IdleDetector) check(ctx context.Context) {
-	defer tasks.Recover(d.deps.Log, "idle applications")
+	defer goroutines.Recover(d.deps.Log, "idle applications")
 	s := d.deps.State()
 	set := settingsOf(s)
 	if d.dormant && !set.enabled {

@@ -23,7 +23,7 @@ func RunLossRecorder(ctx context.Context, d Deps) {
 
 // recordLosses commits the news of the latest reports. What it cannot commit, the next measurement reports again.
 func recordLosses(ctx context.Context, d Deps) {
-	defer tasks.Recover(d.Log, "protected executors")
+	defer goroutines.Recover(d.Log, "protected executors")
 	s := d.State()
 	c := &fsm.SetLosses{At: time.Now().UnixMilli()}
 	for key, loss := range d.Activity.TakeLosses() {

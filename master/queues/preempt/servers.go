@@ -38,7 +38,7 @@ func (w *ServerWatcher) Run(ctx context.Context) {
 }
 
 func (w *ServerWatcher) check(ctx context.Context) {
-	defer tasks.Recover(w.deps.Log, "idle servers")
+	defer goroutines.Recover(w.deps.Log, "idle servers")
 	s, before := w.deps.State(), w.awake
 	w.awake = map[string]time.Time{}
 	for d := range s.Services() {

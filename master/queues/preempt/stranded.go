@@ -36,7 +36,7 @@ type unblocker struct {
 // check ends the wait of at most one application, since that may free enough for the others. It leaves alone those
 // without a Spark job, which may complete without another executor.
 func (u *unblocker) check(ctx context.Context) {
-	defer tasks.Recover(u.deps.Log, "stranded executors")
+	defer goroutines.Recover(u.deps.Log, "stranded executors")
 	s, now := u.deps.State(), time.Now()
 	before := u.since
 	u.since = map[uint64]time.Time{}

@@ -1,4 +1,4 @@
-// Package submission is the server's side of Spark's REST submission protocol
+// Package rest is the server's side of Spark's REST submission protocol
 // (org.apache.spark.deploy.rest): paths, requests, answers, status codes and quirks as Spark 4.x
 // serves them on port 6066. A Backend executes the requests; the package has no state and does not
 // depend on masters.
@@ -7,4 +7,4 @@
 // requests; the tests compare ours with them. Two things differ on purpose: where the original
 // answers with a Java stack trace, this server returns the exception's first line and the reason;
 // and a request for fewer than zero cores is refused.
-package submission
+package rest

@@ -25,13 +25,13 @@ import (
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 
-// Servers starts and reaches on-demand servers; see services.Manager.
+// Servers starts and reaches on-demand servers; see servers.Manager.
 type Servers interface {
-	Ensure(context.Context, services.Spec) (services.Server, error)
-	Find(fsm.ServiceKey) (services.Server, bool)
-	Pending(services.Server) string
-	Dial(context.Context, services.Server) (net.Conn, error)
-	Ended(context.Context, services.Server) error
+	Ensure(context.Context, servers.Spec) (servers.Server, error)
+	Find(fsm.ServiceKey) (servers.Server, bool)
+	Pending(servers.Server) string
+	Dial(context.Context, servers.Server) (net.Conn, error)
+	Ended(context.Context, servers.Server) error
 }
 
 // Store has the event logs that workers have uploaded; see jobs.Server.
@@ -74,11 +74,11 @@ var _ proxy.History = (*History)(nil)
 // attempt is the loading of one application, which all requests for it share.
 type attempt struct {
 	app  *fsm.App
-	spec atomic.Pointer[services.Spec] // of the server that is being tried
-	step atomic.Value                  // a string for the waiting page
+	spec atomic.Pointer[servers.Spec] // of the server that is being tried
+	step atomic.Value                 // a string for the waiting page
 
 	done     chan struct{} // closed when the following fields are set
-	server   services.Server
+	server   servers.Server
 	err      error
 	finished time.Time // guarded by History.mu
 }
@@ -154,7 +154,7 @@ func (h *History) attemptFor(a *fsm.App) (*attempt, error) {
 	return t, nil
 }
 
-func (h *History) stillRuns(s services.Server) bool {
+func (h *History) stillRuns(s servers.Server) bool {
 	current, ok := h.deps.Servers.Find(s.Key)
 	return ok && current.ID == s.ID
 }

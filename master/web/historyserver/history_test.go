@@ -26,8 +26,8 @@ import (
 type world struct {
 	*History
 	startup time.Duration
-	reply   string               // to a command that loads a log; "": the connection is closed
-	end     *services.EndedError // of the server
+	reply   string              // to a command that loads a log; "": the connection is closed
+	end     *servers.EndedError // of the server
 
 	mu       sync.Mutex
 	starts   int
@@ -45,28 +45,28 @@ func newWorld(t *testing.T) *world {
 	return w
 }
 
-func (w *world) Ensure(context.Context, services.Spec) (services.Server, error) {
+func (w *world) Ensure(context.Context, servers.Spec) (servers.Server, error) {
 	time.Sleep(w.startup)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.starts++
-	return services.Server{ID: "driver-9", Token: "token", Ready: true}, nil
+	return servers.Server{ID: "driver-9", Token: "token", Ready: true}, nil
 }
 
-func (w *world) Find(fsm.ServiceKey) (services.Server, bool) {
-	return services.Server{ID: "driver-9"}, true
+func (w *world) Find(fsm.ServiceKey) (servers.Server, bool) {
+	return servers.Server{ID: "driver-9"}, true
 }
 
-func (w *world) Pending(services.Server) string { return "" }
+func (w *world) Pending(servers.Server) string { return "" }
 
-func (w *world) Ended(context.Context, services.Server) error {
+func (w *world) Ended(context.Context, servers.Server) error {
 	if w.end == nil {
 		return context.DeadlineExceeded
 	}
 	return w.end
 }
 
-func (w *world) Dial(context.Context, services.Server) (net.Conn, error) {
+func (w *world) Dial(context.Context, servers.Server) (net.Conn, error) {
 	master, server := net.Pipe()
 	go func() {
 		defer server.Close()
@@ -136,10 +136,10 @@ func TestRequestsShareOneAttempt(t *testing.T) {
 
 func TestFailuresAreExplained(t *testing.T) {
 	t.Parallel()
-	crash := &services.EndedError{ID: "driver-9", State: fsm.DriverFailed, Reason: "exit code 3", LogTail: "private"}
+	crash := &servers.EndedError{ID: "driver-9", State: fsm.DriverFailed, Reason: "exit code 3", LogTail: "private"}
 	for _, c := range []struct {
 		name, dir, driver, owner, reply string
-		end                             *services.EndedError
+		end                             *servers.EndedError
 		noLog                           bool
 		starts                          int
 		want                            string
@@ -153,7 +153,7 @@ func TestFailuresAreExplained(t *testing.T) {
 			want: "s3a://key:xxxxx@b/"},
 		{name: "unreadable", dir: "hdfs:/e", reply: "error Permission denied", starts: 1, want: "hdfs:/e: Permission"},
 		{name: "out of memory", dir: "hdfs:/e", end: crash, starts: 1, want: "spark.firesteel.history.memory"},
-		{name: "idle", dir: "hdfs:/e", end: &services.EndedError{State: fsm.DriverFinished, Reason: "it was idle"},
+		{name: "idle", dir: "hdfs:/e", end: &servers.EndedError{State: fsm.DriverFinished, Reason: "it was idle"},
 			starts: 2, want: "it was idle"},
 	} {
 		synctest.Test(t, func(t *testing.T) {

@@ -36,7 +36,7 @@ type jarServer struct {
 	addr string
 }
 
-func (j jarServer) Dial(ctx context.Context, _ services.Server) (net.Conn, error) {
+func (j jarServer) Dial(ctx context.Context, _ servers.Server) (net.Conn, error) {
 	return new(net.Dialer).DialContext(ctx, "tcp", j.addr)
 }
 
@@ -179,7 +179,7 @@ func plantedEventLogs(t *testing.T, jar jarServer) {
 			d := logDir{t, t.TempDir(), fmt.Sprint("app-", i)}
 			must(t, os.Chmod(d.path, 0o777|fs.ModeSticky))
 			c.before(d)
-			h, server := New(t.Context(), Deps{Servers: jar}), services.Server{Token: "token"}
+			h, server := New(t.Context(), Deps{Servers: jar}), servers.Server{Token: "token"}
 			t.Cleanup(h.Wait)
 			h.deps.Settings.TrustedOwners = c.trusted
 			a := &fsm.App{Seq: uint64(i), ID: d.app, User: fmt.Sprint(client), EventLogDir: "file:" + d.path}

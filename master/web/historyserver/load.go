@@ -36,9 +36,9 @@ const sharedDirAdvice = "To keep the event logs of all applications, set spark.f
 	"masters to a directory that all hosts share (file, HDFS or S3)."
 
 // specFor returns the plain server for an application.
-func (h *History) specFor(a *fsm.App) services.Spec {
+func (h *History) specFor(a *fsm.App) servers.Spec {
 	_, release := releases.SplitLabel(a.Build)
-	return services.Spec{
+	return servers.Spec{
 		Kind: fsm.ServiceHistory, By: admission.Submitter{User: a.Owner}, System: true, Name: release,
 		Version: release, Idle: h.deps.Settings.IdleTimeout,
 		Properties: map[string]string{
@@ -50,10 +50,10 @@ func (h *History) specFor(a *fsm.App) services.Spec {
 }
 
 // load returns a server that has loaded the attempt's application.
-func (h *History) load(ctx context.Context, t *attempt) (services.Server, error) {
+func (h *History) load(ctx context.Context, t *attempt) (servers.Server, error) {
 	a := t.app
 	if err := h.check(a); err != nil {
-		return services.Server{}, err
+		return servers.Server{}, err
 	}
 	specs, load := h.specsFor(a), h.fromDirectory
 	if runID, stored := eventlog.RunOf(a.EventLogDir); stored {
@@ -62,9 +62,9 @@ func (h *History) load(ctx context.Context, t *attempt) (services.Server, error)
 		}
 		file, err := h.findStored(ctx, a, runID)
 		if err != nil {
-			return services.Server{}, err
+			return servers.Server{}, err
 		}
-		load = func(ctx context.Context, s services.Server, a *fsm.App) error { return h.fromStore(ctx, s, a, file) }
+		load = func(ctx context.Context, s servers.Server, a *fsm.App) error { return h.fromStore(ctx, s, a, file) }
 	}
 	for retried := false; ; retried = true {
 		s, skipped, err := h.start(ctx, t, specs)
@@ -94,14 +94,14 @@ func (h *History) load(ctx context.Context, t *attempt) (services.Server, error)
 
 // start returns the first of the servers that starts. skipped is a sentence about an earlier one that has failed.
 // A server that has found no capacity is not skipped.
-func (h *History) start(ctx context.Context, t *attempt, specs []services.Spec) (
-	s services.Server, skipped string, err error,
+func (h *History) start(ctx context.Context, t *attempt, specs []servers.Spec) (
+	s servers.Server, skipped string, err error,
 ) {
 	for i := range specs {
 		t.spec.Store(&specs[i])
 		t.step.Store(stepStart)
 		s, err = h.deps.Servers.Ensure(ctx, specs[i])
-		end, ended := errors.AsType[*services.EndedError](err)
+		end, ended := errors.AsType[*servers.EndedError](err)
 		if fsm.RefusalCode(err) != fsm.CodeInvalid && (!ended || end.State == fsm.DriverKilled) {
 			break
 		}
@@ -172,12 +172,12 @@ func mayArrive(ctx context.Context, a *fsm.App) bool {
 	return time.Since(time.UnixMilli(a.Ended)) < arrival && delay.For(ctx, pollInterval)
 }
 
-func (h *History) fromStore(ctx context.Context, s services.Server, a *fsm.App, file *clusterpb.StoredFile) error {
+func (h *History) fromStore(ctx context.Context, s servers.Server, a *fsm.App, file *clusterpb.StoredFile) error {
 	send := func(w io.Writer) error { return h.deps.Store.ReadEventLog(ctx, file.GetName(), w) }
 	return h.call(ctx, s, send, "put", keyOf(a), a.ID, eventlog.BaseName(a.ID), fmt.Sprint(file.GetSize()))
 }
 
-func (h *History) fromDirectory(ctx context.Context, s services.Server, a *fsm.App) error {
+func (h *History) fromDirectory(ctx context.Context, s servers.Server, a *fsm.App) error {
 	open := append([]string{"open", keyOf(a), a.ID, eventlog.BaseName(a.ID), a.EventLogDir}, h.logOwners(a)...)
 	for {
 		err := h.call(ctx, s, nil, open...)
@@ -208,7 +208,7 @@ func (h *History) logOwners(a *fsm.App) []string {
 }
 
 // endOf returns how a server has ended; nil if it is still running.
-func (h *History) endOf(ctx context.Context, s services.Server) (end *services.EndedError) {
+func (h *History) endOf(ctx context.Context, s servers.Server) (end *servers.EndedError) {
 	ctx, cancel := context.WithTimeout(ctx, endNotice)
 	defer cancel()
 	errors.As(h.deps.Servers.Ended(ctx, s), &end)
@@ -218,7 +218,7 @@ func (h *History) endOf(ctx context.Context, s services.Server) (end *services.E
 // withoutLog removes the quotation of a server's log from an error. The log can mention other applications,
 // which the reader of this one may not see.
 func withoutLog(err error) error {
-	var end *services.EndedError
+	var end *servers.EndedError
 	if !errors.As(err, &end) {
 		return err
 	}

@@ -33,7 +33,7 @@ var errMissing = errors.New("the History Server does not have the application")
 const maxReply = 8 << 10
 
 // call sends a command that needs no connection afterwards.
-func (h *History) call(ctx context.Context, s services.Server, body func(io.Writer) error, words ...string) error {
+func (h *History) call(ctx context.Context, s servers.Server, body func(io.Writer) error, words ...string) error {
 	conn, err := h.connect(ctx, s, body, words...)
 	if err != nil {
 		return err
@@ -44,7 +44,7 @@ func (h *History) call(ctx context.Context, s services.Server, body func(io.Writ
 
 // connect sends a command and an optional body, and returns the connection after the reply "ok".
 func (h *History) connect(
-	ctx context.Context, s services.Server, body func(io.Writer) error, words ...string,
+	ctx context.Context, s servers.Server, body func(io.Writer) error, words ...string,
 ) (net.Conn, error) {
 	conn, err := h.deps.Servers.Dial(ctx, s)
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 // route sends HTTP requests to the History Server of one application.
 type route struct {
 	transport *http.Transport
-	server    services.Server
+	server    servers.Server
 	key       string
 }
 

@@ -37,11 +37,11 @@ var (
 
 // specsFor returns the servers for an application, the best first. A log on a remote file system gets a server with
 // the settings that it was written with. The plain one follows, since a package or an upload may be gone.
-func (h *History) specsFor(a *fsm.App) []services.Spec {
+func (h *History) specsFor(a *fsm.App) []servers.Spec {
 	plain := h.specFor(a)
 	u, err := url.Parse(a.EventLogDir)
 	if err != nil || u.Scheme == "" || u.Scheme == "file" {
-		return []services.Spec{plain}
+		return []servers.Spec{plain}
 	}
 	s := h.deps.State()
 	driver := commandOf(s, a)
@@ -70,7 +70,7 @@ func (h *History) specsFor(a *fsm.App) []services.Spec {
 	slices.Sort(versions)
 	digest := sha256.Sum256(fmt.Appendf(nil, "%q %q %d", own.Properties, own.Environment, slices.Compact(versions)))
 	own.Name += fmt.Sprintf("+%x", digest[:8])
-	return []services.Spec{own, plain}
+	return []servers.Spec{own, plain}
 }
 
 // commandOf returns the command of an application's cluster-mode driver. It is empty if that is not retained.

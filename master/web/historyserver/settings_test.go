@@ -81,9 +81,9 @@ type failingVariants struct {
 	state fsm.DriverState
 }
 
-func (f failingVariants) Ensure(ctx context.Context, spec services.Spec) (services.Server, error) {
+func (f failingVariants) Ensure(ctx context.Context, spec servers.Spec) (servers.Server, error) {
 	if strings.Contains(spec.Name, "+") {
-		return services.Server{}, &services.EndedError{ID: "driver-8", State: f.state, LogTail: "private"}
+		return servers.Server{}, &servers.EndedError{ID: "driver-8", State: f.state, LogTail: "private"}
 	}
 	return f.world.Ensure(ctx, spec)
 }

@@ -37,8 +37,8 @@ func (a *api) addStatus() {
 		text("user", "Only actions of this user."), consistency)
 	document[web.Failovers](a, "/v1/failovers", "listFailovers", "Admin/ListFailovers", "List leader changes",
 		consistency)
-	document[usage.Snapshot](a, "/v1/usage", "getUtilization", "Usage/GetUsage", "Get the measured utilization")
-	document[usage.History](a, "/v1/history", "getHistory", "Usage/GetUsage", "Get the utilization history",
+	document[utilization.Snapshot](a, "/v1/usage", "getUtilization", "Usage/GetUsage", "Get the measured utilization")
+	document[utilization.History](a, "/v1/history", "getHistory", "Usage/GetUsage", "Get the utilization history",
 		text("since", "Only the last part, such as 90m or 24h."))
 	a.huma.OpenAPI().Paths["/v1/events"].Get.Responses["200"].Content["text/event-stream"] = &huma.MediaType{}
 }

@@ -32,8 +32,8 @@ type fakeMaster struct {
 	machine *fsm.Machine
 	index   uint64
 	cluster views.Cluster
-	use     *usage.Snapshot
-	history usage.History
+	use     *utilization.Snapshot
+	history utilization.History
 	reach   *views.DriverReach
 	connect string // the URL of the gateway
 }
@@ -49,44 +49,44 @@ func (f *fakeMaster) DriverReach(context.Context, *fsm.App) *views.DriverReach {
 	}
 	return f.reach
 }
-func (f *fakeMaster) Cluster() views.Cluster                { return f.cluster }
-func (f *fakeMaster) Scheduling() scheduler.Settings        { return scheduler.DefaultSettings() }
-func (f *fakeMaster) Usage(context.Context) *usage.Snapshot { return f.use }
-func (f *fakeMaster) History() usage.History                { return f.history }
+func (f *fakeMaster) Cluster() views.Cluster                      { return f.cluster }
+func (f *fakeMaster) Scheduling() scheduler.Settings              { return scheduler.DefaultSettings() }
+func (f *fakeMaster) Usage(context.Context) *utilization.Snapshot { return f.use }
+func (f *fakeMaster) History() utilization.History                { return f.history }
 
 // measure invents what the ALIVE workers use, and samples of some hours.
 func (f *fakeMaster) measure() {
-	f.use = &usage.Snapshot{Workers: map[string]*usage.Worker{}}
+	f.use = &utilization.Snapshot{Workers: map[string]*utilization.Worker{}}
 	n := 0
 	for w := range f.State().Workers() {
 		if w.State == fsm.WorkerDead {
 			continue
 		}
-		u := &usage.Worker{Measured: now - 500, Disk: &usage.Disk{Free: 412 << 30, Total: 900 << 30}}
+		u := &utilization.Worker{Measured: now - 500, Disk: &utilization.Disk{Free: 412 << 30, Total: 900 << 30}}
 		for e := range f.State().ExecutorsOn(w.ID) {
 			n++
-			u.Executors = append(u.Executors, usage.Executor{App: e.AppID, ID: e.ID, Amount: usage.Amount{
+			u.Executors = append(u.Executors, utilization.Executor{App: e.AppID, ID: e.ID, Amount: utilization.Amount{
 				Cores: float64(e.Cores) * float64(n%7+1) / 8, MemoryBytes: int64(e.MemoryMB) << 19}})
 		}
 		for d := range f.State().DriversOn(w.ID) {
 			u.Drivers = append(
 				u.Drivers,
-				usage.Driver{Run: d.RunID, Amount: usage.Amount{Cores: 0.34, MemoryBytes: 1 << 30}},
+				utilization.Driver{Run: d.RunID, Amount: utilization.Amount{Cores: 0.34, MemoryBytes: 1 << 30}},
 			)
 		}
 		for i, address := range w.Resources["gpu"] {
-			u.GPUs = append(u.GPUs, usage.GPU{Address: address, Load: float64(i) / 4, MemoryTotal: 16 << 30})
+			u.GPUs = append(u.GPUs, utilization.GPU{Address: address, Load: float64(i) / 4, MemoryTotal: 16 << 30})
 		}
 		u.Sum()
 		f.use.Workers[w.ID] = u
 	}
-	last := usage.NewSample(f.State(), f.use, time.UnixMilli(now))
+	last := utilization.NewSample(f.State(), f.use, time.UnixMilli(now))
 	for at := now - 20*hour; at < now; at += minute {
 		s := last
 		s.At = at - at%minute
 		wave := 0.6 + 0.4*math.Sin(float64(at/minute)/70)
 		s.CoresAllocated = int(float64(s.Cores) * wave * 0.9)
-		s.Used = &usage.Amount{Cores: float64(s.CoresAllocated) * 0.6}
+		s.Used = &utilization.Amount{Cores: float64(s.CoresAllocated) * 0.6}
 		if s.CoresWaited = 0; wave > 0.9 {
 			s.CoresWaited = s.Cores / 10
 		}

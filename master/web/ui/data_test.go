@@ -161,7 +161,7 @@ func TestNameOfAWorkerThatMoved(t *testing.T) {
 func TestUnknownIsLeftOut(t *testing.T) {
 	t.Parallel()
 	f := busy(t)
-	f.use, f.history = &usage.Snapshot{}, nil
+	f.use, f.history = &utilization.Snapshot{}, nil
 	s := newServer(f, config.Master{})
 	s.tails.read = nil
 	for path, doc := range crawl(t, s, "/") {
@@ -298,7 +298,7 @@ func TestTimeline(t *testing.T) {
 	f := newMaster(t)
 	f.worker("w1", 8, 1<<10, nil)
 	for _, ago := range []int64{50, 49, 10} {
-		f.history = append(f.history, usage.Sample{At: now - now%minute - ago*minute, Cores: 8, CoresAllocated: 4})
+		f.history = append(f.history, utilization.Sample{At: now - now%minute - ago*minute, Cores: 8, CoresAllocated: 4})
 	}
 	s := newServer(f, config.Master{})
 	v := s.view(newRequest("/"), "./", url.Values{}) // the first hour of a new cluster

@@ -11,7 +11,7 @@ import (
 )
 
 // measured returns what workers and their processes really use. What is not known is missing.
-func (v *view) measured() *usage.Snapshot {
+func (v *view) measured() *utilization.Snapshot {
 	if v.use == nil {
 		v.use = v.server.cfg.Master.Usage(v.ctx)
 	}
@@ -22,7 +22,7 @@ func (v *view) measured() *usage.Snapshot {
 const unknown = -1.0
 
 // coresOf returns the cores that something uses, or unknown.
-func coresOf(a usage.Amount, known bool) float64 {
+func coresOf(a utilization.Amount, known bool) float64 {
 	if !known {
 		return unknown
 	}
@@ -49,7 +49,7 @@ func cores(n float64) string {
 }
 
 // usedText says what is really used of an amount of memory.
-func usedText(use usage.Amount, memoryMB int) string {
+func usedText(use utilization.Amount, memoryMB int) string {
 	unit := " cores, "
 	if cores(use.Cores) == "1" {
 		unit = " core, "
@@ -58,7 +58,7 @@ func usedText(use usage.Amount, memoryMB int) string {
 }
 
 // gpuLoad returns the load of a device from 0 to 1, or unknown.
-func gpuLoad(u *usage.Worker, name, address string) float64 {
+func gpuLoad(u *utilization.Worker, name, address string) float64 {
 	if g := u.GPU(address); name == "gpu" && g != nil {
 		return g.Load
 	}

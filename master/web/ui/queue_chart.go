@@ -48,8 +48,8 @@ func (c shareChart) Rows() []shareRow {
 // shareCharts returns the charts of queues. The links to other ranges begin with base.
 func (v *view) shareCharts(queues []views.Queue, base string) shareCharts {
 	samples := v.server.cfg.Master.History()
-	sinceEnabled := usage.History{{At: v.Now}}
-	if i := slices.IndexFunc(samples, func(s usage.Sample) bool { return s.Queues != nil }); i >= 0 {
+	sinceEnabled := utilization.History{{At: v.Now}}
+	if i := slices.IndexFunc(samples, func(s utilization.Sample) bool { return s.Queues != nil }); i >= 0 {
 		sinceEnabled = samples[i:]
 	}
 	r := rangeFor(v.query.Get("range"), sinceEnabled, v.Now)
@@ -80,7 +80,7 @@ func (v *view) shareCharts(queues []views.Queue, base string) shareCharts {
 
 // shareColumns returns the mean share and entitlement in each column. The last one has the current values
 // until a sample is taken.
-func shareColumns(q views.Queue, samples usage.History, start int64, r timeRange) []tally {
+func shareColumns(q views.Queue, samples utilization.History, start int64, r timeRange) []tally {
 	columns := make([]tally, r.Columns)
 	for _, s := range samples.Since(time.UnixMilli(start)) {
 		if i := (s.At - start) / r.Column.Milliseconds(); s.Queues != nil && i < int64(r.Columns) {

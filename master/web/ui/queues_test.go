@@ -23,11 +23,11 @@ func shared(t testing.TB) *fakeMaster {
 	f.do(&fsm.RaiseFormat{To: fsm.NewestFormat()}, nil)
 	f.do(&fsm.ConfigureQueues{At: now - 5*hour, Config: fsm.QueueConfig{
 		Queues: []fsm.QueueSpec{etl, ml, fsm.NewQueue("default")}, Preemption: fsm.DefaultPreemption()}}, nil)
-	f.history = slices.DeleteFunc(f.history, func(s usage.Sample) bool { return (now-s.At)/hour == 3 }) // a gap
+	f.history = slices.DeleteFunc(f.history, func(s utilization.Sample) bool { return (now-s.At)/hour == 3 }) // a gap
 	for i := range f.history {
 		if s := &f.history[i]; s.At > now-5*hour {
 			wave := float32(0.5 + 0.3*math.Sin(float64(s.At/minute)/40))
-			s.Queues = &usage.QueueShares{{Queue: "etl", Share: 0.25, Entitlement: 0.375},
+			s.Queues = &utilization.QueueShares{{Queue: "etl", Share: 0.25, Entitlement: 0.375},
 				{Queue: "ml", Share: wave, Entitlement: 0.5}}
 		}
 	}

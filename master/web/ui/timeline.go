@@ -26,7 +26,7 @@ var timeRanges = []timeRange{
 }
 
 // rangeFor returns what is shown: what is asked for, else 6 hours, or the first hour of a new cluster.
-func rangeFor(name string, samples usage.History, now int64) timeRange {
+func rangeFor(name string, samples utilization.History, now int64) timeRange {
 	for _, r := range timeRanges {
 		if r.Name == name {
 			return r
@@ -68,7 +68,7 @@ type tally struct {
 	capacity, allocated, used, waited float64
 }
 
-func (t *tally) add(s usage.Sample) {
+func (t *tally) add(s utilization.Sample) {
 	t.n++
 	t.capacity += float64(s.Cores)
 	t.allocated += float64(s.CoresAllocated)

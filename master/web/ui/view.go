@@ -58,8 +58,8 @@ type view struct {
 	direct      bool           // the page was asked for at the master's own address
 	hosts       map[string]int // workers that are not DEAD of each host
 
-	ctx context.Context // of the request, without its end
-	use *usage.Snapshot // see measured
+	ctx context.Context       // of the request, without its end
+	use *utilization.Snapshot // see measured
 }
 
 func (s *Server) view(r *http.Request, root string, query url.Values) *view {

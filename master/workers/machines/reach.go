@@ -30,7 +30,7 @@ const (
 type Drivers struct {
 	deps  DriverDeps
 	ctx   context.Context
-	tasks *tasks.Group
+	tasks *goroutines.Group
 
 	mu    sync.Mutex
 	known map[string]*reach // by application
@@ -45,7 +45,7 @@ type DriverDeps struct {
 
 // NewDrivers returns Drivers that work until the context ends. Wait for them with Wait.
 func NewDrivers(ctx context.Context, d DriverDeps) *Drivers {
-	return &Drivers{deps: d, ctx: ctx, tasks: tasks.NewGroup(d.Log), known: map[string]*reach{}}
+	return &Drivers{deps: d, ctx: ctx, tasks: goroutines.NewGroup(d.Log), known: map[string]*reach{}}
 }
 
 // Wait waits for the attempts that go on. There are no more afterwards.

@@ -6,27 +6,27 @@ import (
 )
 
 // workerFromProto converts a message. Its text and numbers are not trusted.
-func workerFromProto(m *clusterpb.WorkerUsage) *usage.Worker {
-	w := &usage.Worker{Measured: m.GetMeasuredMs(), Executors: []usage.Executor{}, Drivers: []usage.Driver{}}
+func workerFromProto(m *clusterpb.WorkerUsage) *utilization.Worker {
+	w := &utilization.Worker{Measured: m.GetMeasuredMs(), Executors: []utilization.Executor{}, Drivers: []utilization.Driver{}}
 	for _, e := range m.GetExecutors() {
-		w.Executors = append(w.Executors, usage.Executor{App: e.GetAppId(), ID: int(e.GetExecutorId()),
+		w.Executors = append(w.Executors, utilization.Executor{App: e.GetAppId(), ID: int(e.GetExecutorId()),
 			Amount:        amount(e.GetUsage().GetCores(), e.GetUsage().GetMemoryBytes()),
 			BorrowedBytes: size(e.GetUsage().GetBorrowedBytes())})
 	}
 	for _, d := range m.GetDrivers() {
-		w.Drivers = append(w.Drivers, usage.Driver{Run: d.GetRunId(),
+		w.Drivers = append(w.Drivers, utilization.Driver{Run: d.GetRunId(),
 			Amount:        amount(d.GetUsage().GetCores(), d.GetUsage().GetMemoryBytes()),
 			BorrowedBytes: size(d.GetUsage().GetBorrowedBytes())})
 	}
 	if d := m.GetDisk(); d.GetTotalBytes() > 0 {
-		w.Disk = &usage.Disk{Free: max(d.GetFreeBytes(), 0), Total: d.GetTotalBytes()}
+		w.Disk = &utilization.Disk{Free: max(d.GetFreeBytes(), 0), Total: d.GetTotalBytes()}
 	}
 	for _, g := range m.GetGpus()[:min(len(m.GetGpus()), maxGPUs)] {
-		w.GPUs = append(w.GPUs, usage.GPU{Address: g.GetAddress(), Load: min(number(g.GetLoad()), 1),
+		w.GPUs = append(w.GPUs, utilization.GPU{Address: g.GetAddress(), Load: min(number(g.GetLoad()), 1),
 			MemoryBytes: size(g.GetMemoryBytes()), MemoryTotal: size(g.GetMemoryTotalBytes())})
 	}
 	for _, c := range m.GetDiskConsumers() {
-		w.DiskConsumers = append(w.DiskConsumers, usage.DiskConsumer{App: c.GetAppId(), Run: c.GetRunId(),
+		w.DiskConsumers = append(w.DiskConsumers, utilization.DiskConsumer{App: c.GetAppId(), Run: c.GetRunId(),
 			Bytes: size(c.GetBytes()), Files: size(c.GetFiles())})
 	}
 	w.Sum()
@@ -34,7 +34,7 @@ func workerFromProto(m *clusterpb.WorkerUsage) *usage.Worker {
 }
 
 // workerToProto is the reverse, for other masters.
-func workerToProto(id string, w *usage.Worker) *clusterpb.WorkerUsage {
+func workerToProto(id string, w *utilization.Worker) *clusterpb.WorkerUsage {
 	m := &clusterpb.WorkerUsage{WorkerId: id, MeasuredMs: w.Measured}
 	for _, e := range w.Executors {
 		m.Executors = append(m.Executors, &clusterpb.ExecutorUsage{AppId: e.App, ExecutorId: int32(e.ID),
@@ -58,11 +58,11 @@ func workerToProto(id string, w *usage.Worker) *clusterpb.WorkerUsage {
 	return m
 }
 
-func processUsage(a usage.Amount, borrowedBytes int64) *clusterpb.ProcessUsage {
+func processUsage(a utilization.Amount, borrowedBytes int64) *clusterpb.ProcessUsage {
 	return &clusterpb.ProcessUsage{Cores: a.Cores, MemoryBytes: a.MemoryBytes, BorrowedBytes: borrowedBytes}
 }
 
-func sampleToProto(s usage.Sample) *clusterpb.HistorySample {
+func sampleToProto(s utilization.Sample) *clusterpb.HistorySample {
 	out := &clusterpb.HistorySample{AtMs: s.At, Workers: int32(s.Workers), Cores: int64(s.Cores),
 		CoresAllocated: int64(s.CoresAllocated), MemoryMb: int64(s.MemoryMB),
 		MemoryAllocatedMb: int64(s.MemoryAllocatedMB), AppsRunning: int32(s.AppsRunning),
@@ -80,10 +80,10 @@ func sampleToProto(s usage.Sample) *clusterpb.HistorySample {
 	return out
 }
 
-func samplesFromProto(m *clusterpb.GetHistoryReply) []usage.Sample {
-	var out []usage.Sample
+func samplesFromProto(m *clusterpb.GetHistoryReply) []utilization.Sample {
+	var out []utilization.Sample
 	for _, s := range m.GetSamples() {
-		sample := usage.Sample{At: s.GetAtMs(), Workers: int(s.GetWorkers()), Cores: int(s.GetCores()),
+		sample := utilization.Sample{At: s.GetAtMs(), Workers: int(s.GetWorkers()), Cores: int(s.GetCores()),
 			CoresAllocated: int(s.GetCoresAllocated()), MemoryMB: int(s.GetMemoryMb()),
 			MemoryAllocatedMB: int(s.GetMemoryAllocatedMb()), AppsRunning: int(s.GetAppsRunning()),
 			AppsWaiting: int(s.GetAppsWaiting()), CoresWaited: int(s.GetCoresWaited())}
@@ -92,10 +92,10 @@ func samplesFromProto(m *clusterpb.GetHistoryReply) []usage.Sample {
 			sample.Used = &used
 		}
 		if s.GetQueues() != nil {
-			shares := usage.QueueShares{}
+			shares := utilization.QueueShares{}
 			for _, q := range s.GetQueues().GetShares() {
 				shares = append(shares,
-					usage.QueueShare{Queue: q.GetQueue(), Share: q.GetShare(), Entitlement: q.GetEntitlement()})
+					utilization.QueueShare{Queue: q.GetQueue(), Share: q.GetShare(), Entitlement: q.GetEntitlement()})
 			}
 			sample.Queues = &shares
 		}

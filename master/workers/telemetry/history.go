@@ -20,7 +20,7 @@ type HistoryDeps struct {
 	QueueFile string
 
 	// Sample returns the cluster as it is now; false while no master leads.
-	Sample func(ctx context.Context, at time.Time) (usage.Sample, bool)
+	Sample func(ctx context.Context, at time.Time) (utilization.Sample, bool)
 	// OtherMasters returns the ids of the other members, and Ask what one of them has since a time.
 	OtherMasters func() []string
 	Ask          func(ctx context.Context, id string, since time.Time) (*clusterpb.GetHistoryReply, error)
@@ -34,15 +34,15 @@ type History struct {
 	queues *queueFile   // nil without one
 
 	mu      sync.Mutex
-	samples map[int64]usage.Sample // by minute; at most slots
-	list    usage.History          // the same, replaced at each change
-	failing bool                   // the last sample was not written
+	samples map[int64]utilization.Sample // by minute; at most slots
+	list    utilization.History          // the same, replaced at each change
+	failing bool                         // the last sample was not written
 }
 
 // OpenHistory reads the file. A failure does not stop the master: errors are logged,
 // and the samples are kept in memory only.
 func OpenHistory(d HistoryDeps) *History {
-	h := &History{deps: d, samples: map[int64]usage.Sample{}}
+	h := &History{deps: d, samples: map[int64]utilization.Sample{}}
 	if d.File == "" {
 		return h
 	}
@@ -61,7 +61,7 @@ func OpenHistory(d HistoryDeps) *History {
 }
 
 // addQueueShares opens the queue file and completes the stored samples from it.
-func (h *History) addQueueShares(samples []usage.Sample) {
+func (h *History) addQueueShares(samples []utilization.Sample) {
 	if h.deps.QueueFile == "" {
 		return
 	}
@@ -98,12 +98,12 @@ func (h *History) Run(ctx context.Context) {
 		if !filled {
 			filled = h.fill(ctx)
 		}
-		h.add(now, []usage.Sample{s}, true)
+		h.add(now, []utilization.Sample{s}, true)
 	}
 }
 
 // Samples returns what this master has.
-func (h *History) Samples() usage.History {
+func (h *History) Samples() utilization.History {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return h.list
@@ -117,7 +117,7 @@ func (h *History) fill(ctx context.Context) bool {
 	answered := len(others) == 0
 	for _, id := range others {
 		ctx, cancel := context.WithTimeout(ctx, timeout)
-		reply, err := h.deps.Ask(ctx, id, time.Now().Add(-usage.Kept))
+		reply, err := h.deps.Ask(ctx, id, time.Now().Add(-utilization.Kept))
 		cancel()
 		if err != nil {
 			h.deps.Log.Debug("usage history not received", "master", id, "error", err)
@@ -130,12 +130,12 @@ func (h *History) fill(ctx context.Context) bool {
 }
 
 // add takes samples of minutes that have none, and removes old ones.
-func (h *History) add(now time.Time, samples []usage.Sample, write bool) {
+func (h *History) add(now time.Time, samples []utilization.Sample, write bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	newest := minuteOf(now.UnixMilli())
 	oldest := newest - int64(slots) + 1
-	var added []usage.Sample
+	var added []utilization.Sample
 	for _, s := range samples {
 		m := minuteOf(s.At)
 		if _, known := h.samples[m]; known || m < oldest || m > newest {
@@ -144,7 +144,7 @@ func (h *History) add(now time.Time, samples []usage.Sample, write bool) {
 		h.samples[m] = s
 		added = append(added, s)
 	}
-	list := make(usage.History, 0, len(h.samples))
+	list := make(utilization.History, 0, len(h.samples))
 	for m, s := range h.samples {
 		if m < oldest || m > newest { // newest: the clock was set back
 			delete(h.samples, m)
@@ -156,7 +156,7 @@ func (h *History) add(now time.Time, samples []usage.Sample, write bool) {
 		}
 		list = append(list, s)
 	}
-	slices.SortFunc(list, func(a, b usage.Sample) int { return int(a.At - b.At) })
+	slices.SortFunc(list, func(a, b utilization.Sample) int { return int(a.At - b.At) })
 	h.list = list
 	if write && h.file != nil && len(added) > 0 {
 		h.written(h.write(added))
@@ -164,7 +164,7 @@ func (h *History) add(now time.Time, samples []usage.Sample, write bool) {
 }
 
 // write stores new samples.
-func (h *History) write(added []usage.Sample) error {
+func (h *History) write(added []utilization.Sample) error {
 	for _, s := range added {
 		if err := h.file.write(s); err != nil {
 			return err

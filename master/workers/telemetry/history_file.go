@@ -16,13 +16,13 @@ import (
 	"github.com/firesteel/firesteel/internal/utilization"
 )
 
-// historyFile has a record of fixed length for each minute of usage.Kept: that of minute m is at
+// historyFile has a record of fixed length for each minute of utilization.Kept: that of minute m is at
 // m modulo slots, so it never grows, and writing one record removes the one of a week before. Each
 // record has a checksum.
 type historyFile struct{ f *os.File }
 
 const (
-	slots      = int(usage.Kept / time.Minute)
+	slots      = int(utilization.Kept / time.Minute)
 	recordSize = 64 // divides a disk's sector, so that a loss of power leaves the old or the new record
 )
 
@@ -38,7 +38,7 @@ var errNewerHistory = errors.New("the usage history was written by a newer relea
 // errDamaged says that a file of the history has been changed by something else than this program.
 var errDamaged = errors.New("the file is corrupt")
 
-// record is a usage.Sample in the file, in little-endian order. The sum is that of all after it.
+// record is a utilization.Sample in the file, in little-endian order. The sum is that of all after it.
 type record struct {
 	Sum                               uint32
 	Minute                            uint32 // since the epoch
@@ -52,7 +52,7 @@ type record struct {
 
 func minuteOf(at int64) int64 { return at / time.Minute.Milliseconds() }
 
-func encodeSample(s usage.Sample) []byte {
+func encodeSample(s utilization.Sample) []byte {
 	r := record{
 		Minute: uint32(minuteOf(s.At)), Workers: uint32(s.Workers), AppsRunning: uint32(s.AppsRunning),
 		AppsWaiting: uint32(s.AppsWaiting), Cores: uint32(s.Cores), CoresAllocated: uint32(s.CoresAllocated),
@@ -70,35 +70,35 @@ func encodeSample(s usage.Sample) []byte {
 	return out
 }
 
-func decodeSample(b []byte) (usage.Sample, error) {
+func decodeSample(b []byte) (utilization.Sample, error) {
 	var r record
 	if _, err := binary.Decode(b, binary.LittleEndian, &r); err != nil {
-		return usage.Sample{}, fmt.Errorf("%w: %w", errDamaged, err)
+		return utilization.Sample{}, fmt.Errorf("%w: %w", errDamaged, err)
 	}
 	if r.Sum != crc32.ChecksumIEEE(b[4:recordSize]) || math.IsNaN(float64(r.UsedCores)) {
-		return usage.Sample{}, fmt.Errorf("%w: checksum mismatch in a sample", errDamaged)
+		return utilization.Sample{}, fmt.Errorf("%w: checksum mismatch in a sample", errDamaged)
 	}
-	s := usage.Sample{
+	s := utilization.Sample{
 		At: int64(r.Minute) * time.Minute.Milliseconds(), Workers: int(r.Workers), AppsRunning: int(r.AppsRunning),
 		AppsWaiting: int(r.AppsWaiting), Cores: int(r.Cores), CoresAllocated: int(r.CoresAllocated),
 		MemoryMB: int(r.MemoryMB), MemoryAllocatedMB: int(r.MemoryAllocatedMB),
 		CoresWaited: int(r.CoresWaited),
 	}
 	if r.UsedCores >= 0 {
-		s.Used = &usage.Amount{Cores: float64(r.UsedCores), MemoryBytes: r.UsedMemory}
+		s.Used = &utilization.Amount{Cores: float64(r.UsedCores), MemoryBytes: r.UsedMemory}
 	}
 	return s, nil
 }
 
 // openHistory opens the file and returns its samples, in no order. With errDamaged it returns those
 // that are whole.
-func openHistory(path string) (*historyFile, []usage.Sample, error) {
+func openHistory(path string) (*historyFile, []utilization.Sample, error) {
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
 		return nil, nil, err
 	}
 	text, err := io.ReadAll(io.LimitReader(f, int64(1+slots)*recordSize+1))
-	var samples []usage.Sample
+	var samples []utilization.Sample
 	switch {
 	case err != nil:
 	case len(text) == 0:
@@ -112,7 +112,7 @@ func openHistory(path string) (*historyFile, []usage.Sample, error) {
 	return &historyFile{f}, samples, nil
 }
 
-func decodeHistory(text []byte) (samples []usage.Sample, err error) {
+func decodeHistory(text []byte) (samples []utilization.Sample, err error) {
 	if !bytes.HasPrefix(text, historyHeader) {
 		if header := anyHistoryHeader.FindSubmatch(text); header != nil {
 			return nil, fmt.Errorf("%w (version %s): upgrade this master to read it", errNewerHistory, header[1])
@@ -141,14 +141,14 @@ func decodeHistory(text []byte) (samples []usage.Sample, err error) {
 	return samples, err
 }
 
-func (h *historyFile) write(s usage.Sample) error {
+func (h *historyFile) write(s utilization.Sample) error {
 	_, err := h.f.WriteAt(encodeSample(s), (1+minuteOf(s.At)%int64(slots))*recordSize)
 	return err
 }
 
 // openOrReplace opens the file at path. A damaged one is renamed, its whole samples go on in a new
 // file, and damage says what was wrong. Of earlier damaged ones the last is kept.
-func openOrReplace(path string) (h *historyFile, samples []usage.Sample, damage, err error) {
+func openOrReplace(path string) (h *historyFile, samples []utilization.Sample, damage, err error) {
 	h, samples, err = openHistory(path)
 	if !errors.Is(err, errDamaged) {
 		return h, samples, nil, err

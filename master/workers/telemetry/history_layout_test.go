@@ -14,15 +14,15 @@ import (
 func TestHistoryLayout(t *testing.T) {
 	const released = "cbcfa6750100000002000000030000000400000005000000060000000000c03f" +
 		"0700000000000000080000000000000009000000000000000a00000000000000"
-	want := usage.Sample{At: 60_000, Workers: 2, AppsRunning: 3, AppsWaiting: 4, Cores: 5, CoresAllocated: 6,
-		MemoryMB: 7, MemoryAllocatedMB: 8, CoresWaited: 9, Used: &usage.Amount{Cores: 1.5, MemoryBytes: 10}}
+	want := utilization.Sample{At: 60_000, Workers: 2, AppsRunning: 3, AppsWaiting: 4, Cores: 5, CoresAllocated: 6,
+		MemoryMB: 7, MemoryAllocatedMB: 8, CoresWaited: 9, Used: &utilization.Amount{Cores: 1.5, MemoryBytes: 10}}
 	if got := hex.EncodeToString(encodeSample(want)); got != released {
 		t.Errorf("encoded as %s", got)
 	}
 	file := make([]byte, 2*64) // the header, and the empty record of minute 0
 	copy(file, "firesteel usage history 1\n")
 	file, _ = hex.AppendDecode(file, []byte(released))
-	if got, err := decodeHistory(file); err != nil || !reflect.DeepEqual(got, []usage.Sample{want}) {
+	if got, err := decodeHistory(file); err != nil || !reflect.DeepEqual(got, []utilization.Sample{want}) {
 		t.Errorf("got %+v, %v", got, err)
 	}
 }

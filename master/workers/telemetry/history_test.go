@@ -26,12 +26,12 @@ type testCluster struct {
 func (c *testCluster) deps(file string, log *strings.Builder) HistoryDeps {
 	d := HistoryDeps{
 		File: file, Log: slog.New(slog.DiscardHandler),
-		Sample: func(_ context.Context, at time.Time) (usage.Sample, bool) {
-			return usage.Sample{
+		Sample: func(_ context.Context, at time.Time) (utilization.Sample, bool) {
+			return utilization.Sample{
 					At:      at.UnixMilli(),
 					Workers: 3,
 					Cores:   12,
-					Used:    &usage.Amount{Cores: 1.5, MemoryBytes: 7},
+					Used:    &utilization.Amount{Cores: 1.5, MemoryBytes: 7},
 				},
 				!c.leaderless.Load()
 		},
@@ -90,7 +90,7 @@ func TestHistory(t *testing.T) {
 		if got := since(start, h); !slices.Equal(got, want) {
 			t.Fatalf("samples at minutes %v, want %v", got, want)
 		}
-		if s := h.Samples()[4]; s.Used == nil || *s.Used != (usage.Amount{Cores: 1.5, MemoryBytes: 7}) ||
+		if s := h.Samples()[4]; s.Used == nil || *s.Used != (utilization.Amount{Cores: 1.5, MemoryBytes: 7}) ||
 			s.Cores != 12 {
 			t.Errorf("got %+v", s)
 		}
@@ -126,9 +126,9 @@ func TestHistoryIsBounded(t *testing.T) {
 	h := OpenHistory((&testCluster{}).deps(file, nil))
 	const days, daily = 20, 24 * 60
 	for day := range days {
-		var samples []usage.Sample
+		var samples []utilization.Sample
 		for i := range daily {
-			samples = append(samples, usage.Sample{At: now.Add(time.Duration(day*daily+i) * time.Minute).UnixMilli()})
+			samples = append(samples, utilization.Sample{At: now.Add(time.Duration(day*daily+i) * time.Minute).UnixMilli()})
 		}
 		h.add(now.Add(time.Duration((day+1)*daily)*time.Minute), samples, true)
 	}
@@ -161,7 +161,7 @@ func TestDamagedHistory(t *testing.T) {
 			t.Fatal(err)
 		}
 		for i := range 3 {
-			if err := h.write(usage.Sample{At: now.Add(time.Duration(i) * time.Minute).UnixMilli()}); err != nil {
+			if err := h.write(utilization.Sample{At: now.Add(time.Duration(i) * time.Minute).UnixMilli()}); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -203,7 +203,7 @@ func TestDamagedHistory(t *testing.T) {
 
 func FuzzHistory(f *testing.F) {
 	whole := append(append([]byte{}, historyHeader...), make([]byte, recordSize-len(historyHeader))...)
-	f.Add(append(whole, encodeSample(usage.Sample{})...))
+	f.Add(append(whole, encodeSample(utilization.Sample{})...))
 	f.Add([]byte{})
 	f.Fuzz(func(t *testing.T, text []byte) {
 		samples, err := decodeHistory(text)

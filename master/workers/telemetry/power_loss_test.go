@@ -14,8 +14,8 @@ func TestQueueHistorySurvivesPowerLoss(t *testing.T) {
 	disk := powerloss.Mount(t)
 	f, _, err := openQueueFile(disk.Path("queues"))
 	scope.Must(t, err)
-	idle := new(usage.QueueShares)
-	samples := []usage.Sample{{At: 60_000, Queues: idle}, {At: 120_000, Queues: idle}}
+	idle := new(utilization.QueueShares)
+	samples := []utilization.Sample{{At: 60_000, Queues: idle}, {At: 120_000, Queues: idle}}
 	scope.Must(t, f.write(samples[1:], samples))
 	disk.Cut()
 	if _, shares, err := openQueueFile(disk.Path("queues")); err != nil || len(shares) != len(samples) {

@@ -23,8 +23,8 @@ type queueFile struct {
 }
 
 type queueLine struct {
-	At     int64             `json:"at"`
-	Queues usage.QueueShares `json:"queues"`
+	At     int64                   `json:"at"`
+	Queues utilization.QueueShares `json:"queues"`
 }
 
 const queueHeader = "firesteel queue history 1\n"
@@ -39,7 +39,7 @@ const (
 
 // openQueueFile returns the file and its shares by minute. Lines that cannot be read, such as the last
 // one after a power loss, are skipped.
-func openQueueFile(path string) (*queueFile, map[int64]*usage.QueueShares, error) {
+func openQueueFile(path string) (*queueFile, map[int64]*utilization.QueueShares, error) {
 	text, err := os.ReadFile(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, nil, err
@@ -47,7 +47,7 @@ func openQueueFile(path string) (*queueFile, map[int64]*usage.QueueShares, error
 	if header := anyQueueHeader.FindSubmatch(text); header != nil && string(header[0]) != queueHeader {
 		return nil, nil, fmt.Errorf("%w (version %s): upgrade this master to read it", errNewerHistory, header[1])
 	}
-	shares := map[int64]*usage.QueueShares{}
+	shares := map[int64]*utilization.QueueShares{}
 	for line := range bytes.Lines(text) {
 		var l queueLine
 		if json.Unmarshal(line, &l) == nil {
@@ -58,7 +58,7 @@ func openQueueFile(path string) (*queueFile, map[int64]*usage.QueueShares, error
 }
 
 // write stores the shares of the added samples, which are among all.
-func (f *queueFile) write(added, all []usage.Sample) error {
+func (f *queueFile) write(added, all []utilization.Sample) error {
 	lines := appendQueueLines(nil, added)
 	if len(lines) == 0 {
 		return nil
@@ -74,7 +74,7 @@ func (f *queueFile) write(added, all []usage.Sample) error {
 	return nil
 }
 
-func appendQueueLines(text []byte, samples []usage.Sample) []byte {
+func appendQueueLines(text []byte, samples []utilization.Sample) []byte {
 	for _, s := range samples {
 		if s.Queues == nil {
 			continue

@@ -13,13 +13,13 @@ import (
 	"github.com/firesteel/firesteel/internal/utilization"
 )
 
-var testShares = usage.QueueShares{{Queue: "etl", Share: 0.25, Entitlement: 0.5}}
+var testShares = utilization.QueueShares{{Queue: "etl", Share: 0.25, Entitlement: 0.5}}
 
 func queueDeps(c *testCluster, dir string) HistoryDeps {
 	d := c.deps(filepath.Join(dir, "usage.history"), nil)
 	d.QueueFile = filepath.Join(dir, "queues.history")
-	d.Sample = func(_ context.Context, at time.Time) (usage.Sample, bool) {
-		return usage.Sample{At: at.UnixMilli(), Queues: &testShares}, true
+	d.Sample = func(_ context.Context, at time.Time) (utilization.Sample, bool) {
+		return utilization.Sample{At: at.UnixMilli(), Queues: &testShares}, true
 	}
 	return d
 }

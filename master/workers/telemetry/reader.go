@@ -35,7 +35,7 @@ type Reader struct {
 	mu       sync.Mutex
 	asked    time.Time // of the last attempt
 	received time.Time // of last
-	last     *usage.Snapshot
+	last     *utilization.Snapshot
 }
 
 var _ clusterpb.UsageServer = (*Reader)(nil)
@@ -45,7 +45,7 @@ func NewReader(d Deps) *Reader { return &Reader{deps: d, asking: make(chan struc
 
 // Snapshot returns what the workers measured last. It waits for half a second at most. If the
 // leader does not answer, it returns the last answer for a while, then an empty Snapshot; never nil.
-func (r *Reader) Snapshot(ctx context.Context) *usage.Snapshot {
+func (r *Reader) Snapshot(ctx context.Context) *utilization.Snapshot {
 	if t := r.deps.Table(); t != nil {
 		return t.Snapshot()
 	}
@@ -77,12 +77,12 @@ func (r *Reader) Snapshot(ctx context.Context) *usage.Snapshot {
 
 // cached returns the last answer of the leader while it counts, and whether the leader was asked
 // just now.
-func (r *Reader) cached() (s *usage.Snapshot, fresh bool) {
+func (r *Reader) cached() (s *utilization.Snapshot, fresh bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	fresh = !r.asked.IsZero() && time.Since(r.asked) < askEvery
 	if r.last == nil || time.Since(r.received) > maxAge {
-		return &usage.Snapshot{Workers: map[string]*usage.Worker{}}, fresh
+		return &utilization.Snapshot{Workers: map[string]*utilization.Worker{}}, fresh
 	}
 	return r.last, fresh
 }
@@ -108,8 +108,8 @@ func (r *Reader) GetHistory(_ context.Context, req *clusterpb.GetHistoryRequest)
 	return out, nil
 }
 
-func snapshotFromProto(m *clusterpb.GetUsageReply) *usage.Snapshot {
-	s := &usage.Snapshot{Workers: make(map[string]*usage.Worker, len(m.GetWorkers()))}
+func snapshotFromProto(m *clusterpb.GetUsageReply) *utilization.Snapshot {
+	s := &utilization.Snapshot{Workers: make(map[string]*utilization.Worker, len(m.GetWorkers()))}
 	for _, w := range m.GetWorkers() {
 		s.Workers[w.GetWorkerId()] = workerFromProto(w)
 	}

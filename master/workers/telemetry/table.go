@@ -20,12 +20,12 @@ type Table struct {
 	state func() *fsm.State
 
 	mu      sync.Mutex
-	workers map[string]*usage.Worker // by id; replaced, not changed
+	workers map[string]*utilization.Worker // by id; replaced, not changed
 }
 
 // NewTable returns an empty Table.
 func NewTable(state func() *fsm.State) *Table {
-	return &Table{state: state, workers: map[string]*usage.Worker{}}
+	return &Table{state: state, workers: map[string]*utilization.Worker{}}
 }
 
 // Put replaces a worker's measurement. Executors and drivers that the state does not have on this
@@ -39,7 +39,7 @@ func (t *Table) Put(workerID string, m *clusterpb.WorkerUsage) {
 		running[fsm.ExecutorKey{AppID: e.AppID, ID: e.ID}] = true
 	}
 	executors := w.Executors
-	w.Executors = make([]usage.Executor, 0, min(len(executors), len(running)))
+	w.Executors = make([]utilization.Executor, 0, min(len(executors), len(running)))
 	for _, e := range executors {
 		key := fsm.ExecutorKey{AppID: e.App, ID: e.ID}
 		if running[key] {
@@ -52,7 +52,7 @@ func (t *Table) Put(workerID string, m *clusterpb.WorkerUsage) {
 		runs[d.RunID] = true
 	}
 	drivers := w.Drivers
-	w.Drivers = make([]usage.Driver, 0, min(len(drivers), len(runs)))
+	w.Drivers = make([]utilization.Driver, 0, min(len(drivers), len(runs)))
 	for _, d := range drivers {
 		if runs[d.Run] {
 			delete(runs, d.Run)
@@ -67,7 +67,7 @@ func (t *Table) Put(workerID string, m *clusterpb.WorkerUsage) {
 }
 
 // liveConsumers returns each active application, and each driver that is running on the worker, once.
-func liveConsumers(s *fsm.State, workerID string, all []usage.DiskConsumer) (live []usage.DiskConsumer) {
+func liveConsumers(s *fsm.State, workerID string, all []utilization.DiskConsumer) (live []utilization.DiskConsumer) {
 	seen := map[string]bool{}
 	for _, c := range all {
 		_, ok := s.App(c.App)
@@ -83,12 +83,12 @@ func liveConsumers(s *fsm.State, workerID string, all []usage.DiskConsumer) (liv
 }
 
 // Snapshot returns the measurements that still count.
-func (t *Table) Snapshot() *usage.Snapshot {
+func (t *Table) Snapshot() *utilization.Snapshot {
 	s := t.state()
 	oldest := time.Now().Add(-maxAge).UnixMilli()
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	out := &usage.Snapshot{Workers: make(map[string]*usage.Worker, len(t.workers))}
+	out := &utilization.Snapshot{Workers: make(map[string]*utilization.Worker, len(t.workers))}
 	for id, u := range t.workers {
 		if w, ok := s.Worker(id); !ok || w.State == fsm.WorkerDead || u.Measured < oldest {
 			delete(t.workers, id)
@@ -106,8 +106,8 @@ const (
 )
 
 // amount returns what a message says, without numbers that no process can use.
-func amount(cores float64, memoryBytes int64) usage.Amount {
-	return usage.Amount{Cores: number(cores), MemoryBytes: size(memoryBytes)}
+func amount(cores float64, memoryBytes int64) utilization.Amount {
+	return utilization.Amount{Cores: number(cores), MemoryBytes: size(memoryBytes)}
 }
 
 func number(n float64) float64 {

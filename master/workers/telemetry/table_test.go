@@ -35,7 +35,7 @@ func TestTable(t *testing.T) {
 	table.Put("w1", u)
 	got := table.Snapshot().Worker("w1")
 	if got == nil || len(got.Executors) != 1 || len(got.Drivers) != 0 ||
-		got.Amount != (usage.Amount{Cores: 0.5, MemoryBytes: 1 << 20}) {
+		got.Amount != (utilization.Amount{Cores: 0.5, MemoryBytes: 1 << 20}) {
 		t.Errorf("got %+v", got)
 	}
 	for _, cores := range []float64{-1, math.NaN(), math.Inf(1)} {

@@ -27,7 +27,7 @@ type leaderTerm struct {
 	ctx  context.Context
 	term uint64
 
-	tasks    *tasks.Group
+	tasks    *goroutines.Group
 	dispatch *dispatch.Dispatcher
 	health   *health.Monitor
 	workers  *workers.Manager
@@ -37,7 +37,7 @@ type leaderTerm struct {
 var discard = slog.New(slog.DiscardHandler)
 
 func (f *fleet) startTerm(ctx context.Context, p *process, term uint64, s *fsm.State) *leaderTerm {
-	t := &leaderTerm{f: f, p: p, ctx: ctx, term: term, tasks: tasks.NewGroup(discard)}
+	t := &leaderTerm{f: f, p: p, ctx: ctx, term: term, tasks: goroutines.NewGroup(discard)}
 	t.dispatch = dispatch.New(discard, p.state.State) // it reads the state under a mutex
 	spark := sparkconfig.Master{
 		WorkerTimeout: f.settings.workerTimeout, RetainedDrivers: keepAll, RetainedApplications: keepAll,

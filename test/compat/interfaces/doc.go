@@ -1,4 +1,4 @@
-// Package compat holds the tests that compare this tree with the previous release, which is the
+// Package interfaces holds the tests that compare this tree with the previous release, which is the
 // last commit in package released.
 //
 // TestInterfaces fails if something that the release's user docs teach is gone or has changed
@@ -15,4 +15,4 @@
 //
 // Only that needs the git history. It writes the missing manifests, and deletes those of older
 // releases. docs/internals/releasing.md has the whole procedure.
-package compat
+package interfaces

@@ -1,4 +1,4 @@
-package compat
+package interfaces
 
 import (
 	"encoding/json"

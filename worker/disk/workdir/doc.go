@@ -7,7 +7,7 @@
 //
 //	workers/<incarnation>/lock       locked (flock) while the process is alive, however it ends
 //	workers/<incarnation>/origin     boot id and pid namespace; for people also the worker's id and pid
-//	workers/<incarnation>/processes  its child processes (package guard)
+//	workers/<incarnation>/processes  its child processes (package reaper)
 //	workers/<incarnation>/scratch    the scratch directories that it has made elsewhere, one per line
 //	dirs/<name>/made                 <work>/<name> was made by a worker: its kind, device and inode
 //	dirs/<name>/<incarnation>        that process uses the directory; if it contains a time, until then

@@ -1,4 +1,4 @@
-// Package guard makes sure that no process started by a worker outlives it, even if the worker is
+// Package reaper makes sure that no process started by a worker outlives it, even if the worker is
 // killed or frozen.
 //
 // Every child process carries a [Tag] in its environment, which all of its descendants inherit,
@@ -18,4 +18,4 @@
 // A lease ends at an [Instant] of CLOCK_BOOTTIME, which worker and reaper share and which advances
 // while the machine is suspended. A virtual machine that is paused by its host has no running clock
 // at all: there an expired lease is noticed only when the machine runs again.
-package guard
+package reaper

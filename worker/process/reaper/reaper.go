@@ -1,4 +1,4 @@
-package guard
+package reaper
 
 import (
 	"bytes"
@@ -76,7 +76,7 @@ func (g *reaper) run(pipe int) int {
 	if n := killRounds(workerKillLimit, g.killOnce); n > 0 {
 		g.log("worker ended, killed %d remaining processes", n)
 	}
-	memlimit.RemoveExited(g.workerStart)
+	cgroups.RemoveExited(g.workerStart)
 	if len(g.killOnce()) == 0 { // a process that hangs in the kernel may still complete a write
 		g.sayFarewell()
 	}

@@ -147,7 +147,7 @@ func (s *supervisor) serve(a *agent) {
 	a.releasePorts()
 	starts.Wait()
 	if s.state.owns(a) {
-		guard.Descendants{Tag: s.state.helperTag(a.hello.Generation), Since: s.started}.KillAll(helperKillLimit)
+		reaper.Descendants{Tag: s.state.helperTag(a.hello.Generation), Since: s.started}.KillAll(helperKillLimit)
 	}
 	s.post(func() { s.agentEnded(a) })
 }
@@ -194,7 +194,7 @@ func (s *supervisor) change(a *agent, m message, starts *sync.WaitGroup) (reply 
 	case kindReaper:
 		s.state.startReaper()
 	case kindRenew:
-		s.state.renew(guard.Instant(m.Number))
+		s.state.renew(reaper.Instant(m.Number))
 	default:
 		return "", fmt.Errorf("request %d is not supported by the running supervisor: restart the worker", m.Kind)
 	}

@@ -27,7 +27,7 @@ type Client struct {
 	inherited map[string]*inherited
 	order     []string            // of the keys in inherited
 	running   map[string]*Process // by key
-	leaseEnd  guard.Instant       // at the takeover
+	leaseEnd  reaper.Instant      // at the takeover
 }
 
 // EventType is what a supervisor asks of its agent, or tells it.
@@ -178,15 +178,15 @@ func (c *Client) TakeOver(ctx context.Context) error {
 	reply, err := c.request(ctx, message{Kind: kindTakeOver})
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.leaseEnd = guard.Instant(reply.Number)
+	c.leaseEnd = reaper.Instant(reply.Number)
 	return err
 }
 
-// OpenGuard starts the supervisor's guard, unless an earlier agent has; see guard.Config. It returns
+// OpenGuard starts the supervisor's guard, unless an earlier agent has; see reaper.Config. It returns
 // the tag for processes that this agent starts by itself: they are killed when it exits.
-func (c *Client) OpenGuard(ctx context.Context, incarnation, records string) (guard.Tag, error) {
+func (c *Client) OpenGuard(ctx context.Context, incarnation, records string) (reaper.Tag, error) {
 	reply, err := c.request(ctx, message{Kind: kindGuard, Key: incarnation, Value: []byte(records)})
-	return guard.Tag(reply.Key), err
+	return reaper.Tag(reply.Key), err
 }
 
 // StartReaper makes sure that processes with the tag from OpenGuard are killed if the supervisor dies.
@@ -233,13 +233,13 @@ func (c *Client) IsOlder(ctx context.Context) (bool, error) {
 	return len(rejections) > 0, err
 }
 
-// RenewLease extends the time until which supervised processes may run; see guard.Guard.RenewUntil.
-func (c *Client) RenewLease(until guard.Instant) {
+// RenewLease extends the time until which supervised processes may run; see reaper.Guard.RenewUntil.
+func (c *Client) RenewLease(until reaper.Instant) {
 	c.tell(message{Kind: kindRenew, Number: int64(until)})
 }
 
 // InheritedLease returns the end of the lease as earlier agents have left it; 0 if they had none.
-func (c *Client) InheritedLease() guard.Instant {
+func (c *Client) InheritedLease() reaper.Instant {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.leaseEnd

@@ -53,7 +53,7 @@ func (p *Process) Terminate(grace time.Duration) error {
 type StartOptions struct {
 	// Supervised has the process killed when the lease expires, see process.StartSupervised.
 	Supervised bool
-	Extension  guard.Extension
+	Extension  reaper.Extension
 	// Note is stored together with the process, for Adopt.
 	Note any
 	// Pipes are the read ends of its output. They stay open while there is no agent.

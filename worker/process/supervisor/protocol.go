@@ -35,7 +35,7 @@ const (
 	kindDelete    kind = 5  // removes Key and the keys below it; their processes are killed
 	kindStart     kind = 6  // the files are stdout, stderr, the control group if any, and those to hold
 	kindTerminate kind = 7  // Number is the grace period in nanoseconds
-	kindRenew     kind = 8  // Number is the end of the lease, a guard.Instant
+	kindRenew     kind = 8  // Number is the end of the lease, a reaper.Instant
 	kindPing      kind = 9  // does nothing
 	kindReload    kind = 10 // has the effect of the reload signal, unless a reload is in progress
 	kindExiting   kind = 11 // the worker exits with this agent
@@ -71,7 +71,7 @@ type message struct {
 	files []int // descriptors that travel with it; the receiver owns its copies
 }
 
-// Farewell is how the reaper announces the worker's death; see guard.Guard.SetFarewell.
+// Farewell is how the reaper announces the worker's death; see reaper.Guard.SetFarewell.
 type Farewell struct {
 	Address string `cbor:"1,keyasint"`
 	Text    []byte `cbor:"2,keyasint"`
@@ -121,7 +121,7 @@ type command struct {
 	EnterCgroups []string `cbor:"20,keyasint,omitempty"`
 	LeaveCgroups []string `cbor:"21,keyasint,omitempty"`
 
-	Extension guard.Extension `cbor:"22,keyasint,omitzero"`
+	Extension reaper.Extension `cbor:"22,keyasint,omitzero"`
 }
 
 // failure is an error, with the parts by which an agent decides whose fault it is.

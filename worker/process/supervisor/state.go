@@ -28,10 +28,10 @@ type state struct {
 	entries     map[string]*entry
 	puts        int
 	owner       *agent // is told when a process exits; nil between agents
-	guard       *guard.Guard
+	guard       *reaper.Guard
 	incarnation string // of the guard's tags
 	launcher    *process.Launcher
-	leaseEnd    guard.Instant
+	leaseEnd    reaper.Instant
 }
 
 // entry is a value with open files, and possibly a process. The files are plain descriptors, because
@@ -52,7 +52,7 @@ func (s *state) openGuard(incarnation, records string) error {
 	if s.guard != nil {
 		return nil
 	}
-	g, err := guard.New(guard.Config{Incarnation: incarnation, Records: records, Logger: s.log})
+	g, err := reaper.New(reaper.Config{Incarnation: incarnation, Records: records, Logger: s.log})
 	if err != nil {
 		return err
 	}
@@ -61,13 +61,13 @@ func (s *state) openGuard(incarnation, records string) error {
 }
 
 // helperTag returns the tag of the processes that an agent starts by itself; "" without a guard.
-func (s *state) helperTag(generation uint32) guard.Tag {
+func (s *state) helperTag(generation uint32) reaper.Tag {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.guard == nil {
 		return ""
 	}
-	return guard.Tag(fmt.Sprintf("%s/agent-%d/", s.incarnation, generation))
+	return reaper.Tag(fmt.Sprintf("%s/agent-%d/", s.incarnation, generation))
 }
 
 func (s *state) startReaper() {
@@ -88,7 +88,7 @@ func (s *state) setFarewell(f *Farewell) {
 	}
 }
 
-func (s *state) renew(until guard.Instant) {
+func (s *state) renew(until reaper.Instant) {
 	s.mu.Lock()
 	s.leaseEnd = max(s.leaseEnd, until)
 	g := s.guard

@@ -136,7 +136,7 @@ func (s *supervisor) loop() error {
 		}
 	}
 	s.state.close(killGrace)
-	memlimit.RemoveOwn()
+	cgroups.RemoveOwn()
 	return nil
 }
 

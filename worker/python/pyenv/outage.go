@@ -17,7 +17,7 @@ import (
 // Installers exit with the same code for a wrong requirement and for an index that is down. Only their output tells
 // the two apart, so this file turns it into a typed error.
 
-// outageStatus matches the HTTP statuses for which transient.IsStatus holds.
+// outageStatus matches the HTTP statuses for which starterror.IsStatus holds.
 const outageStatus = `(50[02346-9]|5[1-9]\d|408|429)`
 
 // sourceUnavailable matches how pip, uv, git, micromamba and read.py report such a status, or a failed connection.
@@ -44,10 +44,10 @@ var sourceUnavailable = regexp.MustCompile(strings.Join([]string{
 // unknownHost matches a name that does not exist. Programs that use curl report a silent name server in the same way.
 var unknownHost = regexp.MustCompile(`Name or service not known|Could(n't| not) resolve host|No address associated`)
 
-// unknownHostError has the text of its cause, and also matches transient.ErrUnknownHost.
+// unknownHostError has the text of its cause, and also matches starterror.ErrUnknownHost.
 type unknownHostError struct{ error }
 
-func (e unknownHostError) Unwrap() []error { return []error{e.error, transient.ErrUnknownHost} }
+func (e unknownHostError) Unwrap() []error { return []error{e.error, starterror.ErrUnknownHost} }
 
 // classify returns the error of an installer, with the type that its output shows.
 func classify(err error) error {
@@ -56,7 +56,7 @@ func classify(err error) error {
 	case !ok:
 		return err
 	case sourceUnavailable.MatchString(withoutRetryWarnings(exit.Tail)):
-		return transient.Mark(err)
+		return starterror.Mark(err)
 	case unknownHost.MatchString(exit.Tail):
 		return unknownHostError{err}
 	}

@@ -49,7 +49,7 @@ func TestUnavailableIndexIsTransient(t *testing.T) {
 			r := f.request("app-1", "--index-url "+c.index+"/simple\n"+c.requirement)
 			r.Env["PIP_RETRIES"], r.Env["UV_HTTP_RETRIES"] = "0", "0"
 			r.Env["HTTPS_PROXY"], r.Env["https_proxy"] = proxy, proxy
-			if _, err := f.Ensure(t.Context(), r); err == nil || transient.Is(err) != c.transient {
+			if _, err := f.Ensure(t.Context(), r); err == nil || starterror.Is(err) != c.transient {
 				t.Errorf("%s: got %v, want an error with transient = %t", name, err, c.transient)
 			}
 		}
@@ -118,7 +118,7 @@ func TestBrokenTLSConnectionIsTransient(t *testing.T) {
 				r.Env["SSL_CERT_FILE"] = certificate
 				r.Env["PIP_CERT"] = certificate
 			}
-			if _, err := f.Ensure(t.Context(), r); err == nil || transient.Is(err) != c.transient {
+			if _, err := f.Ensure(t.Context(), r); err == nil || starterror.Is(err) != c.transient {
 				t.Errorf("%s: got %v, want an error with transient = %t", name, err, c.transient)
 			}
 		}

@@ -1,4 +1,4 @@
-// Package memlimit limits the memory, CPU time and processes of executors and drivers with the kernel's
+// Package cgroups limits the memory, CPU time and processes of executors and drivers with the kernel's
 // control groups (cgroups), version 1 or 2. Linux only.
 //
 // [Limits] is the group of all children of a worker. It is below the worker's own group, so that the
@@ -11,4 +11,4 @@
 // The weight is on a level of its own because JDKs without the fix for JDK-8281181 derive their
 // processor count from the weight of the group that they are in. For the same reason that group repeats
 // the settings of the worker's own group, which is what a JVM would read without this package.
-package memlimit
+package cgroups

@@ -53,7 +53,7 @@ func New(limit int64, log *slog.Logger) *Ranker {
 // Tree is an executor or a driver with its descendants. A nil Tree has no measurements.
 type Tree struct {
 	ranker   *Ranker
-	group    *memlimit.Group
+	group    *cgroups.Group
 	root     int
 	reserved Reservation
 
@@ -70,7 +70,7 @@ type Tree struct {
 }
 
 // Add ranks the processes of a group, of which root is the first, until Remove is called.
-func (r *Ranker) Add(group *memlimit.Group, root int, reserved Reservation) *Tree {
+func (r *Ranker) Add(group *cgroups.Group, root int, reserved Reservation) *Tree {
 	if r == nil || group == nil {
 		return nil
 	}
@@ -199,7 +199,7 @@ func (t *Tree) score(used, gap int64) {
 			continue // it is exiting, and only root may change its score now
 		}
 		handicap := min(largest-bytes, 2*step)
-		if err := memlimit.SetOOMScoreAdj(pid, Score(bytes+gap+handicap, limit)); err != nil && !t.warned {
+		if err := cgroups.SetOOMScoreAdj(pid, Score(bytes+gap+handicap, limit)); err != nil && !t.warned {
 			t.warned = true
 			t.ranker.log.Warn("OOM score not set", "pid", pid, "error", err)
 		}

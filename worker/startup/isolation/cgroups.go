@@ -24,31 +24,31 @@ func (i *Isolation) OpenCgroups() error {
 		All: isolation.MemoryLimit.Of(config.MachineMemory()), Overhead: isolation.MemoryOverhead,
 		Burst: isolation.MemoryBurst, Offered: int64(i.deps.Spark.MemoryMiB) * config.MiB,
 	}
-	cfg := memlimit.Config{
+	cfg := cgroups.Config{
 		Cores: i.deps.Spark.Cores, Memory: i.Memory.All,
 		LimitMemory: i.Memory.All > 0 || isolation.MemoryOverhead != config.MemorySize{},
 		Weights:     !isolation.CPU.NoWeights, CPULimit: isolation.CPU.PerCore,
 		MemoryOptional: isolation.MemoryLimitAuto && isolation.MemoryOverhead == config.MemorySize{},
 	}
 	if isolation.CPU.MaxProcesses != config.NoProcessLimit {
-		cfg.Processes = cmp.Or(isolation.CPU.MaxProcesses, memlimit.DefaultProcesses)
+		cfg.Processes = cmp.Or(isolation.CPU.MaxProcesses, cgroups.DefaultProcesses)
 	}
 	if c := i.deps.Supervisor; c != nil {
 		cfg.Supervisor = c.PID
 	}
-	groups := memlimit.OpenAvailable(cfg)
+	groups := cgroups.OpenAvailable(cfg)
 	i.Memory.Groups = groups
-	cpu, processes := groups.Problem(memlimit.CPU), groups.Problem(memlimit.Processes)
-	switch memory := groups.Problem(memlimit.Memory); {
+	cpu, processes := groups.Problem(cgroups.CPU), groups.Problem(cgroups.Processes)
+	switch memory := groups.Problem(cgroups.Memory); {
 	case cfg.LimitMemory && !cfg.MemoryOptional && memory != nil:
 		return fmt.Errorf("spark.firesteel.worker.memoryLimit, spark.firesteel.worker.memoryOverhead: %w: %w; run it "+
-			"as root, or under systemd with Delegate=yes", memlimit.ErrUnavailable, memory)
+			"as root, or under systemd with Delegate=yes", cgroups.ErrUnavailable, memory)
 	case cfg.CPULimit > 0 && cpu != nil:
 		return fmt.Errorf("%s: this worker cannot limit CPU time: %w", config.KeyCPULimit, cpu)
 	case cfg.Processes > 0 && processes != nil:
 		return fmt.Errorf("%s: this worker cannot limit processes: %w", config.KeyMaxProcesses, processes)
 	}
-	if memory := groups.Problem(memlimit.Memory); cfg.MemoryOptional && memory != nil {
+	if memory := groups.Problem(cgroups.Memory); cfg.MemoryOptional && memory != nil {
 		i.Memory.All = 0
 		i.deps.Log.Warn("memory limit not in effect", "error", memory)
 	}
@@ -67,7 +67,7 @@ func (i *Isolation) OpenCgroups() error {
 }
 
 func (i *Isolation) cpuWeights() *clusterpb.Protection {
-	problem := i.Memory.Groups.Problem(memlimit.CPU)
+	problem := i.Memory.Groups.Problem(cgroups.CPU)
 	if i.deps.Spark.Isolation.CPU.NoWeights {
 		problem = errors.New(config.KeyCPUWeights + " is false")
 	}
@@ -81,7 +81,7 @@ func (i *Isolation) cpuLimit() *clusterpb.Protection {
 
 func (i *Isolation) processLimit() *clusterpb.Protection {
 	groups := i.Memory.Groups
-	problem := groups.Problem(memlimit.Processes)
+	problem := groups.Problem(cgroups.Processes)
 	if i.deps.Spark.Isolation.CPU.MaxProcesses == config.NoProcessLimit {
 		problem = errors.New(config.KeyMaxProcesses + " is unlimited")
 	}

@@ -68,7 +68,7 @@ func (i *Isolation) memoryLimitOfEach() *clusterpb.Protection {
 func (i *Isolation) memoryLimitOfAll() *clusterpb.Protection {
 	problem := unlessSet(i.Memory.All > 0, "spark.firesteel.worker.memoryLimit")
 	if i.deps.Spark.Isolation.MemoryLimitAuto {
-		problem = i.Memory.Groups.Problem(memlimit.Memory)
+		problem = i.Memory.Groups.Problem(cgroups.Memory)
 	}
 	return protection("total memory limit", units.Bytes(i.Memory.All), problem)
 }

@@ -39,7 +39,7 @@ func (s *Workspace) removeLeftovers() {
 	for _, l := range leftovers {
 		log := s.deps.Log.With("worker", l.WorkerID, "pid", l.PID)
 		if l.SameMachine {
-			n, err := guard.Sweep(l.ProcessRecords, l.Incarnation)
+			n, err := reaper.Sweep(l.ProcessRecords, l.Incarnation)
 			if err != nil {
 				log.Warn("processes of a killed worker may still be running", "error", err)
 			}

@@ -41,7 +41,7 @@ type Deps struct {
 // Workspace is the work directory of a worker. Its fields are set by Open.
 type Workspace struct {
 	Records  *workdir.Records // nil if the work directory cannot keep any
-	Guard    *guard.Guard     // nil under a supervisor, which has it
+	Guard    *reaper.Guard    // nil under a supervisor, which has it
 	Launcher *process.Launcher
 
 	deps Deps
@@ -59,7 +59,7 @@ func (s *Workspace) Open(ctx context.Context) error {
 	if err := trusted.CheckPrivate(s.deps.Spark.WorkDir); err != nil {
 		s.deps.Log.Warn("other accounts can tamper with the work directory", "error", err)
 	}
-	guardConfig := guard.Config{Logger: s.deps.Log}
+	guardConfig := reaper.Config{Logger: s.deps.Log}
 	records, err := s.openRecords()
 	if err != nil {
 		s.deps.Log.Warn("no records in the work directory, nothing is cleaned up", "error", err)
@@ -71,7 +71,7 @@ func (s *Workspace) Open(ctx context.Context) error {
 	if s.deps.Supervisor != nil {
 		return s.openSupervisorGuard(ctx, guardConfig)
 	}
-	if s.Guard, err = guard.New(guardConfig); err != nil {
+	if s.Guard, err = reaper.New(guardConfig); err != nil {
 		return err
 	}
 	s.Launcher = process.NewLauncher(s.Guard)
@@ -92,7 +92,7 @@ func (s *Workspace) openRecords() (*workdir.Records, error) {
 
 // openSupervisorGuard leaves the guard and the lock of the records to the supervisor. The agent's own
 // launcher starts only helpers that exit with the agent.
-func (s *Workspace) openSupervisorGuard(ctx context.Context, cfg guard.Config) error {
+func (s *Workspace) openSupervisorGuard(ctx context.Context, cfg reaper.Config) error {
 	c := s.deps.Supervisor
 	if s.Records != nil {
 		if err := c.Hold(workDirKey, s.Records.Lock()); err != nil {

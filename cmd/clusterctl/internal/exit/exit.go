@@ -49,7 +49,7 @@ func Code(err error) int {
 	switch {
 	case errors.As(err, &own):
 		return own.code
-	case errors.Is(err, usage.Err):
+	case errors.Is(err, cliflags.Err):
 		return Usage
 	case errors.Is(err, client.ErrUnavailable):
 		return Unavailable

@@ -113,7 +113,7 @@ var exclusive = []struct{ a, b, advice string }{
 func Spec(c *cli.Context) (*job.Spec, error) {
 	args := c.Args().Slice()
 	if len(args) < 2 || args[0] != "--" {
-		return nil, usage.Errorf(c, "missing program: put it after --, as in: clusterctl run --each '*.txt' -- wc {} "+
+		return nil, cliflags.Errorf(c, "missing program: put it after --, as in: clusterctl run --each '*.txt' -- wc {} "+
 			"(quote file patterns)")
 	}
 	s := &job.Spec{
@@ -127,7 +127,7 @@ func Spec(c *cli.Context) (*job.Spec, error) {
 	program := s.Args[0][:strings.IndexAny(s.Args[0]+" ", " =\n")]
 	s.Name = fmt.Sprintf("%.200s", strings.ToValidUTF8(cmp.Or(c.String("name"), path.Base(program)), "?"))
 	if err := cmp.Or(checkRunFlags(c), readAmounts(c, s), readEnv(c, s), readSecrets(c, s)); err != nil {
-		return nil, usage.Errorf(c, "%v", err)
+		return nil, cliflags.Errorf(c, "%v", err)
 	}
 	return s, nil
 }

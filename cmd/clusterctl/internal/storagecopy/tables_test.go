@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// TestStorageCopy in test/e2e/native copies in both directions with a cluster.
+// TestStorageCopy in test/e2e/tasks copies in both directions with a cluster.
 func TestCopyNeverMixesVersionsOfATable(t *testing.T) {
 	const (
 		mixed  = "another version of the table"

@@ -57,7 +57,7 @@ func Request(c *cli.Context) (*clusterpb.SubmitDriverRequest, error) {
 // RequestFor returns the request for the flags of a command line, and an application with its arguments.
 func RequestFor(c *cli.Context, command []string) (*clusterpb.SubmitDriverRequest, error) {
 	if command[0] == "" {
-		return nil, usage.Errorf(c, "the application is empty")
+		return nil, cliflags.Errorf(c, "the application is empty")
 	}
 	r, err := Changes(c, command)
 	if err != nil {
@@ -67,11 +67,11 @@ func RequestFor(c *cli.Context, command []string) (*clusterpb.SubmitDriverReques
 	r.IdempotencyKey = cmp.Or(c.String("idempotency-key"), "clusterctl-"+rand.Text())
 	if server, set := r.GetProperties()[driverspec.ConnectClientKey]; set {
 		if err := driverspec.CheckConnectClient(r.GetAppResource(), server); err != nil {
-			return nil, usage.Errorf(c, "--connect: %v", err)
+			return nil, cliflags.Errorf(c, "--connect: %v", err)
 		}
 	}
 	if err := driverspec.Complete(r); err != nil {
-		return nil, usage.Errorf(c, "--class: %v", err)
+		return nil, cliflags.Errorf(c, "--class: %v", err)
 	}
 	return r, nil
 }
@@ -83,7 +83,7 @@ func properties(c *cli.Context) (map[string]string, error) {
 	if file := c.String("properties-file"); file != "" {
 		read, err := config.ReadPropertiesFile(file)
 		if err != nil {
-			return nil, usage.Errorf(c, "--properties-file: %v", err)
+			return nil, cliflags.Errorf(c, "--properties-file: %v", err)
 		}
 		for k, v := range read {
 			if strings.HasPrefix(k, "spark.") {
@@ -111,7 +111,7 @@ func properties(c *cli.Context) (map[string]string, error) {
 	}
 	bindings, err := secretref.ParseAll(c.StringSlice("secret"))
 	if err != nil {
-		return nil, usage.Errorf(c, "--secret: %v", err)
+		return nil, cliflags.Errorf(c, "--secret: %v", err)
 	}
 	for _, b := range bindings {
 		out[secretref.PropertyPrefix+b.Variable] = b.Reference()
@@ -133,7 +133,7 @@ func properties(c *cli.Context) (map[string]string, error) {
 			continue
 		}
 		if out[f.property], err = resolveList(list); err != nil {
-			return nil, usage.Errorf(c, "--%s: %v", f.flag, err)
+			return nil, cliflags.Errorf(c, "--%s: %v", f.flag, err)
 		}
 	}
 	return out, nil
@@ -150,11 +150,11 @@ func addRequirements(c *cli.Context, properties map[string]string) error {
 	if c.IsSet("requirements") {
 		properties[driverspec.RequirementsKey], err = driverspec.ReadRequirements(c.String("requirements"), getenv)
 		if err != nil {
-			return usage.Errorf(c, "--requirements: %v", err)
+			return cliflags.Errorf(c, "--requirements: %v", err)
 		}
 	}
 	if err := driverspec.BindRequirements(properties, getenv); err != nil {
-		return usage.Errorf(c, "%v", err)
+		return cliflags.Errorf(c, "%v", err)
 	}
 	return nil
 }
@@ -165,7 +165,7 @@ func pairs(c *cli.Context, name string) (map[string]string, error) {
 	for _, pair := range c.StringSlice(name) {
 		k, v, ok := strings.Cut(pair, "=")
 		if k = strings.TrimLeftFunc(k, unicode.IsSpace); !ok || k == "" {
-			return nil, usage.Errorf(c, "invalid --%s %q: use NAME=VALUE", name, pair)
+			return nil, cliflags.Errorf(c, "invalid --%s %q: use NAME=VALUE", name, pair)
 		}
 		out[k] = v
 	}

@@ -19,7 +19,7 @@ const unchanged = "local:"
 func Changes(c *cli.Context, command []string) (r *clusterpb.SubmitDriverRequest, err error) {
 	r = &clusterpb.SubmitDriverRequest{AppResource: unchanged}
 	if mode := c.String("deploy-mode"); mode != "cluster" {
-		return nil, usage.Errorf(c,
+		return nil, cliflags.Errorf(c,
 			"invalid --deploy-mode %s: clusterctl supports only cluster mode; use spark-submit for client mode", mode)
 	}
 	if len(command) > 0 {
@@ -27,7 +27,7 @@ func Changes(c *cli.Context, command []string) (r *clusterpb.SubmitDriverRequest
 	}
 	if len(command) > 0 && command[0] != "" {
 		if r.AppResource, err = resolve(command[0]); err != nil {
-			return nil, usage.Errorf(c, "%v", err)
+			return nil, cliflags.Errorf(c, "%v", err)
 		}
 	}
 	if r.Properties, err = properties(c); err != nil {
@@ -45,7 +45,7 @@ func Update(c *cli.Context, r, changes *clusterpb.SubmitDriverRequest) error {
 		delete(r.Properties, secretref.PropertyPrefix+name)
 		delete(r.Environment, name)
 		if len(r.GetProperties())+len(r.GetEnvironment()) == before {
-			return usage.Errorf(c, "invalid --unset %q: it is not set; see clusterctl schedule export", name)
+			return cliflags.Errorf(c, "invalid --unset %q: it is not set; see clusterctl schedule export", name)
 		}
 	}
 	for flag, key := range map[string]string{"connect": driverspec.ConnectClientKey, "supervise": superviseKey} {

@@ -1,4 +1,4 @@
-package native
+package tasks
 
 import (
 	"errors"
@@ -162,7 +162,7 @@ func TestLeadersKilledUnderTunnels(t *testing.T) {
 }
 
 func TestMemoryLimitOfATask(t *testing.T) {
-	limits, err := memlimit.Open(1 << 30)
+	limits, err := cgroups.Open(1 << 30)
 	if err = errors.Join(err, limits.Close()); err != nil {
 		t.Skip(err)
 	}

@@ -1,6 +1,6 @@
-// Package native runs clusterctl run and programs of package task on clusters of real processes, and
+// Package tasks runs clusterctl run and programs of package task on clusters of real processes, and
 // kills executors and leaders under them. Its tests need no Spark; package bench uses it at full size.
-package native
+package tasks
 
 import (
 	"cmp"
