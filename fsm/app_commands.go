@@ -45,7 +45,7 @@ func (c *RegisterApplication) apply(t *txn) (any, *Refusal) {
 	if in.DriverHost == "" || in.DriverPort <= 0 {
 		return nil, refuse(CodeInvalid, "application %q: its driver gave no address", in.Name)
 	}
-	if err := cmp.Or(checkText("an application", in.Name, in.User, in.UIURL, in.Build, in.DriverHost,
+	if err := cmp.Or(checkText("an application", in.Name, in.User, in.UIURL, in.Release, in.DriverHost,
 		string(in.DriverRef), in.DriverID, in.RegisteredFrom, in.Owner), c.ID.check()); err != nil {
 		return nil, refuse(CodeInvalid, "%v", err)
 	}
@@ -78,7 +78,7 @@ func (c *RegisterApplication) apply(t *txn) (any, *Refusal) {
 	}
 	t.endPredecessor(c) // only now: what is refused must not end anything
 	a := t.addApp(&App{
-		Name: in.Name, User: in.User, UIURL: in.UIURL, MaxCores: in.MaxCores, Build: in.Build,
+		Name: in.Name, User: in.User, UIURL: in.UIURL, MaxCores: in.MaxCores, Release: in.Release,
 		DriverHost: in.DriverHost, DriverPort: in.DriverPort, DriverRef: in.DriverRef, Description: in.Description,
 		Submitted: in.Submitted, DriverID: starter, RegisteredFrom: in.RegisteredFrom, Owner: in.Owner,
 		SecretGeneration: in.SecretGeneration, Admission: in.Admission, EventLogDir: in.EventLogDir,
@@ -102,7 +102,7 @@ func (a *App) defaultProfile() (Profile, *Refusal) {
 // addApp completes the record of a new application and adds it.
 func (t *txn) addApp(a *App, def Profile, id IDPattern) *App {
 	t.counters.AppSeq++
-	a.Seq, a.State, a.Build = t.counters.AppSeq, AppWaiting, intern(a.Build)
+	a.Seq, a.State, a.Release = t.counters.AppSeq, AppWaiting, intern(a.Release)
 	a.ID = t.nextAppID(id)
 	if id.reusesIDs() && !t.legacy {
 		a.NextExecID = t.counters.ExecutorID

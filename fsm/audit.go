@@ -43,7 +43,7 @@ func (t *txn) auditStart(result any) {
 	var id string
 	if done, ok := result.(AppRegistered); ok && !done.Duplicate {
 		id = done.AppID
-	} else if done, ok := result.(NativeRegistered); ok && !done.Continued {
+	} else if done, ok := result.(TaskAppRegistered); ok && !done.Continued {
 		id = done.AppID
 	}
 	if a, ok := t.app(id); ok && a.DriverID == "" {

@@ -22,7 +22,7 @@ func newChurn(b *testing.B, workers int) *churn {
 	for i := range workers {
 		c.apply(b, &fsm.RegisterWorker{Worker: fsm.Worker{
 			ID: fmt.Sprintf("worker-%05d", i), Host: "10.0.0.1", Port: 10000 + i, Cores: 64, MemoryMB: 1 << 16,
-			Builds: []string{"3.4/2.12"}, Incarnation: "1",
+			Releases: []string{"3.4/2.12"}, Incarnation: "1",
 		}})
 	}
 	return c
@@ -53,7 +53,7 @@ func (c *churn) round(b *testing.B, n, workers int) {
 		c.apps++
 		register = append(register, &fsm.RegisterApplication{
 			App: fsm.App{
-				Name: "churn", User: "unknown", MaxCores: 1, Build: "3.4/2.12", DriverHost: "10.0.0.2",
+				Name: "churn", User: "unknown", MaxCores: 1, Release: "3.4/2.12", DriverHost: "10.0.0.2",
 				DriverPort: int(1024 + c.apps%60000), DriverRef: ref,
 				Description: description, Profiles: []fsm.Profile{{Cores: 1, MemoryMB: 512, Target: fsm.Unlimited}},
 				Submitted: 1,

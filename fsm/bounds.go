@@ -31,7 +31,7 @@ func (w *Worker) checkSize() error {
 	switch {
 	case w.Kind > WorkerJVM:
 		return fmt.Errorf("worker %q is of unknown kind %d", clipTo(w.ID, maxWorkerID), w.Kind)
-	case w.Kind == WorkerJVM && len(w.Builds) == 0:
+	case w.Kind == WorkerJVM && len(w.Releases) == 0:
 		return fmt.Errorf("worker %q is Spark's own and names no Spark build: nothing could speak with it",
 			clipTo(w.ID, maxWorkerID))
 	case w.Port > maxPort:

@@ -48,7 +48,7 @@ func TestUnreachableWorkersAreRefused(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t)
 	for _, change := range []func(*Worker){
-		func(w *Worker) { w.Kind, w.Builds = WorkerJVM, nil },
+		func(w *Worker) { w.Kind, w.Releases = WorkerJVM, nil },
 		func(w *Worker) { w.Kind = 77 },
 		func(w *Worker) { w.Port = 70000 },
 	} {
@@ -121,9 +121,9 @@ func TestOversizedNamesAreRefused(t *testing.T) {
 		&RegisterWorker{Worker: testWorker(textOf(maxWorkerID + 1))},
 		&RegisterWorker{Worker: testWorker("w", func(w *Worker) { w.Version = textOf(maxWorkerRecord) })},
 		&RegisterApplication{App: testApp(1, longName)},
-		&RegisterNative{App: testNative("session", longName)},
+		&RegisterTaskApp{App: testNative("session", longName)},
 		&SetCluster{ID: textOf(maxID + 1)},
-		&NoteConnectUse{ConnectUse{Owner: textOf(MaxServiceText + 1)}},
+		&NoteConnectUse{ConnectUse{Owner: textOf(MaxServerText + 1)}},
 	} {
 		equal(t, fmt.Sprintf("code of %T", c), RefusalCode(h.try(c)), CodeInvalid)
 	}

@@ -39,19 +39,19 @@ func (c *AttachSession) apply(t *txn) (any, *Refusal) {
 	client, running := t.run(c.Session.Run, "")
 	switch {
 	case !live || server.Workload() != WorkloadServer || server.Ending():
-		return nil, &Refusal{CodeUnknownDriver, RefusalUnknownService}
+		return nil, &Refusal{CodeUnknownDriver, RefusalUnknownServer}
 	case slices.Contains(server.Sessions, c.Session):
 		return nil, nil
 	case !running || client.Client == nil || client.State != DriverRunning ||
-		len(server.Sessions) >= maxClientSessions || max(len(c.Session.User), len(c.Session.ID)) > MaxServiceText:
-		return nil, &Refusal{CodeInvalid, RefusalInvalidService}
+		len(server.Sessions) >= maxClientSessions || max(len(c.Session.User), len(c.Session.ID)) > MaxServerText:
+		return nil, &Refusal{CodeInvalid, RefusalInvalidServer}
 	}
 	record := *client.Client
 	record.ServerID, record.WorkerPort, record.Wait = server.ID, c.WorkerPort, 0
 	t.putClient(client, record)
 	t.putSessions(server, append(slices.Clip(server.Sessions), c.Session))
 	if server.Idle() {
-		return (&SetServiceIdle{ID: server.ID, At: c.At}).apply(t)
+		return (&SetServerIdle{ID: server.ID, At: c.At}).apply(t)
 	}
 	return nil, nil
 }
@@ -76,5 +76,5 @@ func (c *DetachSession) apply(t *txn) (any, *Refusal) {
 func (t *txn) putSessions(server *Driver, sessions []ClientSession) {
 	server = copyDriver(server)
 	server.Sessions = sessions
-	t.putService(server, *server.Service)
+	t.putServer(server, *server.Server)
 }

@@ -15,7 +15,7 @@ func withClient(t *testing.T) (h *harness, server, client string) {
 	return h, server, client
 }
 
-func clientOf(k ServiceKey) func(*Driver) {
+func clientOf(k ServerKey) func(*Driver) {
 	return func(d *Driver) { d.Cores, d.Client = 0, &ConnectClient{User: k.User, Server: k.Name} }
 }
 
@@ -28,13 +28,13 @@ func TestSessionIsRecordedOnceUntilItIsDetached(t *testing.T) {
 	h, server, client := withClient(t)
 	h.do(&NoteServerWait{Run: client, Wait: WaitsForRoom}, nil)
 	equal(t, "wait", h.getDriver(client).Client.Wait, WaitsForRoom)
-	first, second := attach(server, client, "1"), attach(server, client, textOf(MaxServiceText))
+	first, second := attach(server, client, "1"), attach(server, client, textOf(MaxServerText))
 	h.do(first, nil)
 	h.ignored(first)
 	h.do(second, nil)
 	equal(t, "client", *h.getDriver(client).Client,
 		ConnectClient{User: "ana", Server: "etl", ServerID: server, WorkerPort: 9})
-	h.do(&SetServiceIdle{ID: server, Idle: true}, nil)
+	h.do(&SetServerIdle{ID: server, Idle: true}, nil)
 	equal(t, "idle with sessions", h.getDriver(server).Idle(), false)
 	h.do(&DetachSession{ServerID: server, Session: first.Session}, nil)
 	h.ignored(&DetachSession{ServerID: server, Session: first.Session})
@@ -45,13 +45,13 @@ func TestSessionNeedsARunningClientAndALiveServer(t *testing.T) {
 	t.Parallel()
 	h, server, client := withClient(t)
 	for _, run := range []string{"unknown", server, h.driver(clientOf(anaKey))} {
-		h.refusedFor(RefusalInvalidService, attach(server, run, "1"))
+		h.refusedFor(RefusalInvalidServer, attach(server, run, "1"))
 		h.ignored(&NoteServerWait{Run: run, Wait: WaitsAtLimit})
 	}
-	h.refusedFor(RefusalInvalidService, attach(server, client, textOf(MaxServiceText+1)))
+	h.refusedFor(RefusalInvalidServer, attach(server, client, textOf(MaxServerText+1)))
 	h.refused(CodeUnknownDriver, attach(client, client, "1"))
 	h.fill(maxClientSessions, func(i int) Command { return attach(server, client, fmt.Sprint(i)) })
-	h.refusedFor(RefusalInvalidService, attach(server, client, "more"))
+	h.refusedFor(RefusalInvalidServer, attach(server, client, "more"))
 	h.do(&KillDriver{ID: server}, nil)
 	h.refused(CodeUnknownDriver, attach(server, client, "1"))
 }
@@ -80,9 +80,9 @@ func TestRestartedClientIsANewProcessWithoutAServer(t *testing.T) {
 func TestRunningClientCountsForEveryVariantOfItsServer(t *testing.T) {
 	t.Parallel()
 	h, _, client := withClient(t)
-	variant := ServiceKey{ServiceConnect, "ana", "second"}
+	variant := ServerKey{ConnectServer, "ana", "second"}
 	equal(t, "client of another name", h.state().HasRunningClient(variant), false)
-	h.driver(func(d *Driver) { d.Service = &Service{Key: variant, StoredRole: ServerRole{Name: "etl"}} })
+	h.driver(func(d *Driver) { d.Server = &Server{Key: variant, StoredRole: ServerRole{Name: "etl"}} })
 	equal(t, "client of a variant", h.state().HasRunningClient(variant), true)
 	h.do(&KillDriver{ID: client}, nil)
 	equal(t, "client that is being killed", h.state().HasRunningClient(anaKey), false)

@@ -19,8 +19,8 @@ type NoteConnectUse struct {
 }
 
 func (c *NoteConnectUse) apply(t *txn) (any, *Refusal) {
-	if len(c.Use.Owner) > MaxServiceText {
-		return nil, &Refusal{CodeInvalid, RefusalInvalidService}
+	if len(c.Use.Owner) > MaxServerText {
+		return nil, &Refusal{CodeInvalid, RefusalInvalidServer}
 	}
 	others := slices.DeleteFunc(slices.Clone(t.counters.ConnectUses), func(u ConnectUse) bool {
 		return u.Owner == c.Use.Owner

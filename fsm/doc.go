@@ -32,7 +32,7 @@
 //
 // An application or driver is held if its owner or an operator has paused it; see [Hold]. A driver
 // is fenced while its last run may still be alive on a DEAD worker (DESIGN.md, "Fencing"). Despite
-// their names, Driver.HoldMS, Driver.HeldUntil, [State.HeldDrivers] and driver_hold.go concern
+// their names, Driver.FenceMS, Driver.FencedUntil, [State.FencedDrivers] and driver_hold.go concern
 // fenced drivers.
 //
 // # Restores and outages

@@ -319,7 +319,7 @@ func TestEvictWorkers(t *testing.T) {
 		}
 		h.do(&DriverStateChanged{ID: run, State: DriverKilled, Retained: 10}, nil)
 	}
-	if d := h.getDriver(moves); d.State != DriverRelaunching || d.HoldMS != 0 {
+	if d := h.getDriver(moves); d.State != DriverRelaunching || d.FenceMS != 0 {
 		t.Errorf("the supervised driver is %+v", d)
 	}
 	if d := h.lastDriver(); d.ID != ends || d.State != DriverKilled {
@@ -390,7 +390,7 @@ func TestEvictedDriverOfASilentWorkerMoves(t *testing.T) {
 		t.Fatalf("it goes on: %+v", d)
 	}
 	h.do(&DriverStateChanged{ID: id, State: DriverKilled, WorkerID: "w"}, nil)
-	if d := h.getDriver(id); d.State != DriverRelaunching || d.HoldMS != 0 {
+	if d := h.getDriver(id); d.State != DriverRelaunching || d.FenceMS != 0 {
 		t.Errorf("%+v", d)
 	}
 }

@@ -23,7 +23,7 @@ type SubmitDriver struct {
 // DriverSubmittedResult is the result of SubmitDriver.
 type DriverSubmittedResult struct {
 	DriverID  string `cbor:"1,keyasint"`
-	Duplicate bool   `cbor:"2,keyasint,omitempty"` // an earlier driver has the same key or ServiceKey
+	Duplicate bool   `cbor:"2,keyasint,omitempty"` // an earlier driver has the same key or ServerKey
 }
 
 func (c *SubmitDriver) apply(t *txn) (any, *Refusal) {
@@ -43,12 +43,12 @@ func (c *SubmitDriver) apply(t *txn) (any, *Refusal) {
 	if err := checkAmounts(in.Needs); err != nil {
 		return nil, refuse(CodeInvalid, "a driver %v", err)
 	}
-	if err := cmp.Or(checkText("a driver", in.MainClass, in.Build, in.Owner),
+	if err := cmp.Or(checkText("a driver", in.MainClass, in.Release, in.Owner),
 		checkProfiles([]Profile{{Resources: in.Needs}}), c.ID.check()); err != nil {
 		return nil, refuse(CodeInvalid, "%v", err)
 	}
-	if in.Client != nil && !in.Client.ServiceKey().valid() {
-		return nil, &Refusal{CodeInvalid, RefusalInvalidService}
+	if in.Client != nil && !in.Client.ServerKey().valid() {
+		return nil, &Refusal{CodeInvalid, RefusalInvalidServer}
 	}
 	generation, revoked := t.secretOfDriver(in.Owner)
 	if revoked != nil {
@@ -57,7 +57,7 @@ func (c *SubmitDriver) apply(t *txn) (any, *Refusal) {
 	if refusal := in.Admission.check(); refusal != nil {
 		return nil, refusal
 	}
-	service, live, refusal := t.newService(&in)
+	service, live, refusal := t.newServer(&in)
 	if refusal != nil {
 		return nil, refusal
 	}
@@ -76,9 +76,9 @@ func (c *SubmitDriver) apply(t *txn) (any, *Refusal) {
 	d := &Driver{
 		Seq: t.counters.DriverSeq, Cores: in.Cores, MemoryMB: in.MemoryMB, Supervise: in.Supervise, Needs: in.Needs,
 		MainClass:   in.MainClass,
-		Description: in.Description, Build: intern(in.Build), Submitted: in.Submitted, State: DriverSubmitted,
+		Description: in.Description, Release: intern(in.Release), Submitted: in.Submitted, State: DriverSubmitted,
 		Program: clip(in.Program), AppName: clip(in.AppName), User: clip(in.User), SubmittedBy: t.origin,
-		Owner: in.Owner, SecretGeneration: generation, Job: in.Job, Admission: in.Admission, Service: service,
+		Owner: in.Owner, SecretGeneration: generation, Job: in.Job, Admission: in.Admission, Server: service,
 		Uploads: in.Uploads, Client: in.Client, Requires: in.Requires,
 	}
 	d.NonHeap, d.MemoryMB = in.NonHeap.admitted(in.MemoryMB)
@@ -90,7 +90,7 @@ func (c *SubmitDriver) apply(t *txn) (any, *Refusal) {
 	}
 	t.keepKey(c.Key, d.ID, in.Submitted+c.KeepMS)
 	t.drivers.Insert([]byte(d.ID), d)
-	t.indexService(d)
+	t.indexServer(d)
 	t.enqueue(d)
 	t.emit(Event{Kind: DriverChanged, Driver: d})
 	return DriverSubmittedResult{DriverID: d.ID}, nil
@@ -142,14 +142,14 @@ type DriverKillResult struct {
 	WasWaiting bool `cbor:"1,keyasint,omitempty"`
 }
 
-// apply follows Master.receiveAndReply(RequestKillDriver). A driver that is held (Driver.HoldMS)
+// apply follows Master.receiveAndReply(RequestKillDriver). A driver that is held (Driver.FenceMS)
 // ends with its hold.
 func (c *KillDriver) apply(t *txn) (any, *Refusal) {
 	d, ok := t.driver(c.ID)
 	if !ok {
 		return nil, refuse(CodeUnknownDriver, "driver %s has already finished or does not exist", c.ID)
 	}
-	if t.endsWithHold(d) && d.HoldMS > 0 {
+	if t.endsWithHold(d) && d.FenceMS > 0 {
 		d = copyDriver(d)
 		d.KillRequested, d.KilledBy = true, cmp.Or(d.KilledBy, t.origin)
 		t.drivers.Insert([]byte(d.ID), d)
@@ -210,7 +210,7 @@ func (c *DriverStateChanged) apply(t *txn) (any, *Refusal) {
 		return nil, nil
 	}
 	d, ok := t.run(c.ID, c.WorkerID)
-	if !ok || d.State != DriverRunning && d.HoldMS == 0 {
+	if !ok || d.State != DriverRunning && d.FenceMS == 0 {
 		return nil, refuse(CodeUnknownDriver, "driver %s is not live, or this is not its present run", c.ID)
 	}
 	if d.EvictRequested && d.Supervise && c.State != DriverFinished {
@@ -250,13 +250,13 @@ func (t *txn) endDriverAsOf(ended int64, d *Driver, s DriverState, exception str
 	d = t.unplaceDriver(d, at)
 	t.dequeue(d.Seq)
 	t.drivers.Delete([]byte(d.ID))
-	t.unindexService(d)
+	t.unindexServer(d)
 	for _, run := range d.Runs {
 		t.driverRuns.Delete([]byte(run))
 	}
 	t.endAppsOf(d, appStateOf[s], fmt.Sprintf("its driver %s ended: %s", d.RunID, s), at)
 	exception = t.wording(exception)
-	d.State, d.Exception, d.Ended, d.Resources, d.HoldMS, d.HeldIncarnation = s, clip(exception), ended, nil, 0, ""
+	d.State, d.Exception, d.Ended, d.Resources, d.FenceMS, d.FencedIncarnation = s, clip(exception), ended, nil, 0, ""
 	d.FailedOn, d.Retry = nil, nil
 	t.keepDriver(d, retained)
 	t.endAttempt(d)
@@ -289,7 +289,7 @@ func (t *txn) startingDriver(runID string) (driverID string, refusal *Refusal) {
 		return "", nil
 	}
 	d, ok := t.driver(runID)
-	if ok && d.RunID == runID && (d.State == DriverRunning || d.HoldMS > 0) {
+	if ok && d.RunID == runID && (d.State == DriverRunning || d.FenceMS > 0) {
 		return d.ID, nil
 	}
 	if !ok && !t.isCompletedRun(runID) {

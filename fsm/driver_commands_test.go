@@ -133,12 +133,12 @@ func TestInvalidDriversAreRefused(t *testing.T) {
 		func(c *SubmitDriver) { c.Driver.MainClass = textOf(maxAppText) },
 		func(c *SubmitDriver) { c.ID.Prefix = textOf(maxID) },
 		func(c *SubmitDriver) { c.Driver.Admission.Labels = make([]string, maxLabels+1) },
-		func(c *SubmitDriver) { c.Driver.Client = &ConnectClient{User: textOf(MaxServiceText + 1)} },
-		func(c *SubmitDriver) { c.Driver.Service = &Service{} },
-		func(c *SubmitDriver) { c.Driver.Service, c.Driver.Supervise = &Service{Key: anaKey}, true },
-		func(c *SubmitDriver) { c.Driver.Service, c.Driver.Job = &Service{Key: anaKey}, &Job{} },
+		func(c *SubmitDriver) { c.Driver.Client = &ConnectClient{User: textOf(MaxServerText + 1)} },
+		func(c *SubmitDriver) { c.Driver.Server = &Server{} },
+		func(c *SubmitDriver) { c.Driver.Server, c.Driver.Supervise = &Server{Key: anaKey}, true },
+		func(c *SubmitDriver) { c.Driver.Server, c.Driver.Job = &Server{Key: anaKey}, &DetachedJob{} },
 		func(c *SubmitDriver) {
-			c.Driver.Service = &Service{Key: anaKey, StoredRole: ServerRole{Catalog: textOf(MaxServiceText + 1)}}
+			c.Driver.Server = &Server{Key: anaKey, StoredRole: ServerRole{Catalog: textOf(MaxServerText + 1)}}
 		},
 	} {
 		h.refused(CodeInvalid, with(submissionOf("ana", 1, Limits{}), change))
@@ -153,14 +153,14 @@ func TestWhatADriverNeedsBesideItself(t *testing.T) {
 		want   []Requirement
 	}{
 		"Spark":          {want: declared},
-		"Connect server": {driver: Driver{Service: &Service{Key: anaKey}}, want: declared},
-		"History Server": {driver: Driver{Service: &Service{Key: ServiceKey{Kind: ServiceHistory}}}},
-		"job":            {driver: Driver{Job: &Job{TaskMemoryMB: 64}}, want: declared},
+		"Connect server": {driver: Driver{Server: &Server{Key: anaKey}}, want: declared},
+		"History Server": {driver: Driver{Server: &Server{Key: ServerKey{Kind: HistoryServer}}}},
+		"job":            {driver: Driver{Job: &DetachedJob{TaskMemoryMB: 64}}, want: declared},
 	} {
 		tc.driver.Requires = declared
 		equal(t, name+": requirements", tc.driver.Requirements(), tc.want)
 	}
-	undeclared := Driver{Job: &Job{TaskMemoryMB: 64}}
+	undeclared := Driver{Job: &DetachedJob{TaskMemoryMB: 64}}
 	equal(t, "job of an older client: requirements", undeclared.Requirements(), []Requirement{{Cores: 1, HeapMB: 64}})
 }
 
@@ -168,7 +168,7 @@ func TestDriversThatNeedAFiresteelWorker(t *testing.T) {
 	t.Parallel()
 	for name, d := range map[string]Driver{
 		"client":        {Client: &ConnectClient{}},
-		"server":        {Service: &Service{}},
+		"server":        {Server: &Server{}},
 		"uploads":       {Uploads: &Uploads{}},
 		"scheduled run": {Scheduled: &ScheduledBy{Leased: true}},
 		"team catalog":  {Admission: Admission{Catalog: "lake"}},
@@ -176,7 +176,7 @@ func TestDriversThatNeedAFiresteelWorker(t *testing.T) {
 		d.Admission.Labels = []string{"ssd"}
 		shape := d.Shape()
 		equal(t, name+": requested labels", shape.RequestedLabels(), []string{"ssd"})
-		for kind, want := range map[WorkerKind]bool{WorkerGo: true, WorkerJVM: false} {
+		for kind, want := range map[WorkerKind]bool{WorkerFiresteel: true, WorkerJVM: false} {
 			w := Worker{Kind: kind, Labels: []string{"ssd"}}
 			equal(t, fmt.Sprintf("%s: fits a worker of kind %d", name, kind), w.HasLabels(shape.Labels), want)
 		}
@@ -188,7 +188,7 @@ func TestLiveDriverPinsItsUploadsAndDelaysItsSuccessor(t *testing.T) {
 	h := newHarness(t)
 	uploads := &Uploads{Owner: "ana", SHA256: []string{"ab"}}
 	first := h.driver(func(d *Driver) { d.Uploads = uploads })
-	successor := h.getDriver(h.driver(func(d *Driver) { d.Job = &Job{After: first} }))
+	successor := h.getDriver(h.driver(func(d *Driver) { d.Job = &DetachedJob{After: first} }))
 	equal(t, "pinned uploads", h.state().PinnedUploads(), []*Uploads{uploads})
 	equal(t, "the successor waits", h.state().WaitsForPredecessor(successor), true)
 	equal(t, "a Spark driver waits", h.state().WaitsForPredecessor(h.getDriver(first)), false)

@@ -90,7 +90,7 @@ func TestLateExitCancelsARetryUntilItIsPlaced(t *testing.T) {
 		h.do(again, &retry)
 		attempts := []string{id}
 		if placed {
-			h.worker("v", func(w *Worker) { w.Kind = WorkerGo })
+			h.worker("v", func(w *Worker) { w.Kind = WorkerFiresteel })
 			h.placeDriver(retry.DriverID, "v")
 			attempts = append(attempts, retry.DriverID)
 		}
@@ -136,7 +136,7 @@ func TestLostRunExtendsItsJournalUntilItIsReplaced(t *testing.T) {
 	t.Parallel()
 	for _, held := range []bool{false, true} {
 		h := withSchedule(t, 0)
-		id := h.driver(supervised, func(d *Driver) { d.Cores, d.Job = 0, &Job{Folder: "f"} })
+		id := h.driver(supervised, func(d *Driver) { d.Cores, d.Job = 0, &DetachedJob{Folder: "f"} })
 		h.placeDriver(id, "w")
 		h.do(&CommitJournal{id, JournalPart{Writer: 1}}, nil)
 		h.do(&WorkerLost{ID: "w", MayStillRun: held}, nil)

@@ -17,26 +17,26 @@ func (t *txn) endsWithHold(d *Driver) bool {
 	return d.Leased()
 }
 
-// DriversHeldFor returns the drivers that an incarnation of a worker may still run, although it was lost.
-func (s *State) DriversHeldFor(workerID string) iter.Seq[*Driver] {
-	return prefixed(s.heldDrivers, workerExecPrefix(workerID))
+// DriversFencedFor returns the drivers that an incarnation of a worker may still run, although it was lost.
+func (s *State) DriversFencedFor(workerID string) iter.Seq[*Driver] {
+	return prefixed(s.fencedDrivers, workerExecPrefix(workerID))
 }
 
 func (t *txn) heldFor(workerID string) []*Driver {
-	return list(&t.heldDrivers, workerExecPrefix(workerID))
+	return list(&t.fencedDrivers, workerExecPrefix(workerID))
 }
 
-// NoteHoldEnd records Driver.HeldUntil. Each leader waits for the whole hold again, so only it knows the time.
-type NoteHoldEnd struct {
+// NoteFenceEnd records Driver.FencedUntil. Each leader waits for the whole hold again, so only it knows the time.
+type NoteFenceEnd struct {
 	Run   string `cbor:"1,keyasint"`
-	Hold  int    `cbor:"2,keyasint"` // see Driver.Holds
+	Fence int    `cbor:"2,keyasint"` // see Driver.Holds
 	Until int64  `cbor:"3,keyasint"`
 }
 
-func (c *NoteHoldEnd) apply(t *txn) (any, *Refusal) {
-	if d, ok := t.run(c.Run, ""); ok && d.HoldMS > 0 && d.Holds == c.Hold {
+func (c *NoteFenceEnd) apply(t *txn) (any, *Refusal) {
+	if d, ok := t.run(c.Run, ""); ok && d.FenceMS > 0 && d.Fences == c.Fence {
 		d = copyDriver(d)
-		d.HeldUntil = c.Until
+		d.FencedUntil = c.Until
 		t.drivers.Insert([]byte(d.ID), d)
 		t.enqueue(d)
 	}
@@ -81,7 +81,7 @@ func (sc *Schedule) leaseExtension(run *ScheduleRun, d *Driver, nextDue int64) *
 // not be known before the next due time.
 func (t *txn) notifyOfLongHold(d *Driver, reason string, at int64) {
 	e := d.LeaseExtension()
-	if sc, run := t.editRunOf(d); run != nil && min(e.Until-at, e.MaxMS) > d.HoldMS {
+	if sc, run := t.editRunOf(d); run != nil && min(e.Until-at, e.MaxMS) > d.FenceMS {
 		run.Cause, run.Detail = CauseDriver, clipTo(reason, maxRunDetail) // only in the notice
 		t.notify(sc, run, at)
 	}

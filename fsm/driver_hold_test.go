@@ -96,18 +96,18 @@ func TestEndOfAHoldIsShownForThatHoldOnly(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t)
 	id, run := heldDriver(h)
-	h.ignored(&NoteHoldEnd{Run: run, Hold: 2, Until: 70})
-	h.ignored(&NoteHoldEnd{Run: id, Hold: 1, Until: 70})
+	h.ignored(&NoteFenceEnd{Run: run, Fence: 2, Until: 70})
+	h.ignored(&NoteFenceEnd{Run: id, Fence: 1, Until: 70})
 	earlier := h.getDriver(id)
-	h.do(&NoteHoldEnd{Run: run, Hold: 1, Until: 70}, nil)
-	equal(t, "end of the hold", h.getDriver(id).HeldUntil, 70)
-	equal(t, "end of the hold in the earlier state", earlier.HeldUntil, 0)
-	equal(t, "drivers held for w1", slices.Collect(h.state().DriversHeldFor("w1")), []*Driver{h.getDriver(id)})
-	equal(t, "w0 and w1 hold drivers", []bool{h.state().HoldsDrivers("w0"), h.state().HoldsDrivers("w1")},
+	h.do(&NoteFenceEnd{Run: run, Fence: 1, Until: 70}, nil)
+	equal(t, "end of the hold", h.getDriver(id).FencedUntil, 70)
+	equal(t, "end of the hold in the earlier state", earlier.FencedUntil, 0)
+	equal(t, "drivers held for w1", slices.Collect(h.state().DriversFencedFor("w1")), []*Driver{h.getDriver(id)})
+	equal(t, "w0 and w1 hold drivers", []bool{h.state().FencesDrivers("w0"), h.state().FencesDrivers("w1")},
 		[]bool{false, true})
 
-	h.do(&ReleaseDriver{ID: run, Hold: 1, At: 80}, nil)
-	h.ignored(&NoteHoldEnd{Run: run, Hold: 1, Until: 90})
+	h.do(&ReleaseDriver{ID: run, Fence: 1, At: 80}, nil)
+	h.ignored(&NoteFenceEnd{Run: run, Fence: 1, Until: 90})
 	equal(t, "waiting since", h.getDriver(id).WaitingSince(), 80)
 }
 
@@ -125,7 +125,7 @@ func TestHoldCountsTowardsTheRetryDelay(t *testing.T) {
 		h.do(putSchedule("ana", "nightly", ScheduleSpec{Retries: 1, RetryDelayMS: tc.delayMS}), nil)
 		id := h.startRunBefore(hourMS)
 		h.do(&WorkerLost{ID: "w", MayStillRun: true}, nil)
-		h.do(&ReleaseDriver{ID: id, Hold: 1, At: tc.releasedAt}, nil)
+		h.do(&ReleaseDriver{ID: id, Fence: 1, At: tc.releasedAt}, nil)
 		equal(t, name+": delay passed", h.schedule().Runs[0].DelayPassed, tc.want)
 	}
 }

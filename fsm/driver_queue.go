@@ -7,7 +7,7 @@ package fsm
 // Shape returns what the driver needs from a worker, which is also what it holds there. The driver of a detached job
 // and a Connect client may need no core.
 func (d *Driver) Shape() Shape {
-	s := Shape{Build: d.Build, Cores: d.Cores, MemoryMB: d.MemoryMB, Resources: d.Needs,
+	s := Shape{Release: d.Release, Cores: d.Cores, MemoryMB: d.MemoryMB, Resources: d.Needs,
 		Labels: d.Admission.Labels, Owner: shapeOwner(d.Owner, d.AppName)}
 	if d.Client != nil {
 		s.Labels = append([]string{connectClientLabel}, s.Labels...)
@@ -25,8 +25,8 @@ func (t *txn) enqueue(d *Driver) {
 	t.dequeue(d.Seq)
 	t.waitingDrivers.Insert(seqKey(d.Seq), d)
 	t.addBacklog(d.QueueUser(), 1, d.backlog())
-	if d.HoldMS > 0 {
-		t.heldDrivers.Insert(driverOnKey(d), d)
+	if d.FenceMS > 0 {
+		t.fencedDrivers.Insert(driverOnKey(d), d)
 	} else {
 		t.queuedDrivers.Insert(queueKey(d), d)
 	}
@@ -43,8 +43,8 @@ func (t *txn) dequeue(seq uint64) {
 		return
 	}
 	t.addBacklog(d.QueueUser(), -1, d.backlog())
-	if d.HoldMS > 0 {
-		t.heldDrivers.Delete(driverOnKey(d))
+	if d.FenceMS > 0 {
+		t.fencedDrivers.Delete(driverOnKey(d))
 	} else {
 		t.queuedDrivers.Delete(queueKey(d))
 	}

@@ -13,9 +13,9 @@ func TestQueues(t *testing.T) {
 	h := newHarness(t)
 	gpu := []ResourceAmount{{Name: "gpu", Amount: 1}}
 	shapes := []Driver{
-		{Cores: 1, MemoryMB: 512, Build: "a"}, {Cores: 1, MemoryMB: 512, Build: "a", Needs: gpu},
-		{Cores: 1, MemoryMB: 512, Build: "ab"},
-		{Cores: 2, MemoryMB: 512, Build: "a"}, {Cores: 1, MemoryMB: 1024, Build: "a"},
+		{Cores: 1, MemoryMB: 512, Release: "a"}, {Cores: 1, MemoryMB: 512, Release: "a", Needs: gpu},
+		{Cores: 1, MemoryMB: 512, Release: "ab"},
+		{Cores: 2, MemoryMB: 512, Release: "a"}, {Cores: 1, MemoryMB: 1024, Release: "a"},
 	}
 	want := map[string][]string{}
 	for i := range 300 {
@@ -55,7 +55,7 @@ func TestQueues(t *testing.T) {
 }
 
 func shapeText(d Driver) string {
-	return fmt.Sprint(d.Build, " ", d.Cores, " ", d.MemoryMB, " ", len(d.Needs))
+	return fmt.Sprint(d.Release, " ", d.Cores, " ", d.MemoryMB, " ", len(d.Needs))
 }
 
 // The builds and memory sizes of ALIVE workers are counted.
@@ -63,13 +63,13 @@ func TestWorkerCounts(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t)
 	register := func(id string, memory int, builds ...string) {
-		h.do(&RegisterWorker{Worker: Worker{ID: id, Host: id, Port: 1, Cores: 1, MemoryMB: memory, Builds: builds,
+		h.do(&RegisterWorker{Worker: Worker{ID: id, Host: id, Port: 1, Cores: 1, MemoryMB: memory, Releases: builds,
 			Incarnation: "1"}}, nil)
 	}
 	check := func(most int, builds ...string) {
 		t.Helper()
 		s := h.m.State()
-		got := slices.Collect(s.Builds())
+		got := slices.Collect(s.Releases())
 		if s.LargestMemoryMB() != most || !slices.Equal(got, builds) || s.AnyWorkerRuns("a") != slices.Contains(builds,
 			"a") {
 			t.Errorf("%d MiB, %v; want %d, %v", s.LargestMemoryMB(), got, most, builds)

@@ -23,7 +23,7 @@ func driverOnKey(d *Driver) []byte { return append(workerExecPrefix(d.WorkerID),
 // Spark's Master launches again (Master.relaunchDriver).
 func (t *txn) placeDriver(p DriverPlacement, at int64) bool {
 	d, ok := t.drivers.Get([]byte(p.DriverID))
-	if !ok || !d.Waiting() || d.HoldMS > 0 {
+	if !ok || !d.Waiting() || d.FenceMS > 0 {
 		return false
 	}
 	w, res, ok := t.findDriverRoom(p.WorkerID, d)
@@ -72,7 +72,7 @@ func (d *Driver) idParts() IDPattern {
 func (t *txn) assignDriver(d *Driver, w *Worker) {
 	t.reserve(w, d.Cores, d.MemoryMB, d.Resources)
 	t.countDriver(d, 1)
-	d.State, d.WorkerID, d.WorkerAddr, d.HoldMS, d.HeldIncarnation, d.EvictRequested = DriverRunning, w.ID,
+	d.State, d.WorkerID, d.WorkerAddr, d.FenceMS, d.FencedIncarnation, d.EvictRequested = DriverRunning, w.ID,
 		string(addressKey(w.Host, w.Port)), 0, "", false
 	t.dequeue(d.Seq)
 	t.drivers.Insert([]byte(d.ID), d)
@@ -111,8 +111,8 @@ func (t *txn) loseDriver(d *Driver, reason string, holdMS, at int64, retained in
 	d = t.unplaceDriver(d, at)
 	d.State, d.Retry = DriverRelaunching, nil
 	if w, ok := t.worker(d.WorkerID); ok && holdMS > 0 {
-		d.HoldMS, d.HeldIncarnation, d.HeldUntil = holdMS, w.Incarnation, 0
-		d.Holds++
+		d.FenceMS, d.FencedIncarnation, d.FencedUntil = holdMS, w.Incarnation, 0
+		d.Fences++
 		t.notifyOfLongHold(d, reason, at)
 	}
 	t.queueDriver(d, reason, at)
@@ -125,7 +125,7 @@ func (t *txn) relaunchDriver(d *Driver, reason string, at int64, ran bool) {
 	if !ran && t.does(countsUnstartedRuns) {
 		d.Unstarted++
 	}
-	d.State, d.HoldMS, d.HeldIncarnation = DriverRelaunching, 0, ""
+	d.State, d.FenceMS, d.FencedIncarnation = DriverRelaunching, 0, ""
 	t.queueDriver(d, reason, at)
 }
 
@@ -134,7 +134,7 @@ func (t *txn) relaunchDriver(d *Driver, reason string, at int64, ran bool) {
 func (t *txn) queueDriver(d *Driver, reason string, at int64) {
 	t.note(history.Event{Kind: history.DriverRelaunching, At: at, Driver: d.ID, Worker: d.WorkerID, Reason: reason})
 	d.forgetIdleness()
-	if d.HoldMS == 0 {
+	if d.FenceMS == 0 {
 		if !t.noHistory {
 			d.endedRun(t.clipReason(reason, maxRunReason), at)
 		}
@@ -174,7 +174,7 @@ type DriverLost struct {
 
 func (c *DriverLost) apply(t *txn) (any, *Refusal) {
 	d, ok := t.run(c.ID, c.WorkerID)
-	if !ok || d.State != DriverRunning && d.HoldMS == 0 {
+	if !ok || d.State != DriverRunning && d.FenceMS == 0 {
 		return nil, refuse(CodeUnknownDriver, "%s is not the present run of a live driver", c.ID)
 	}
 	if c.NeverStarted && !d.KillRequested {
@@ -188,24 +188,24 @@ func (c *DriverLost) apply(t *txn) (any, *Refusal) {
 // endRun ends the run of a running or held driver whose process is known to have ended through no
 // fault of the driver.
 func (t *txn) endRun(d *Driver, reason string, at int64, retained int) {
-	if d.HoldMS > 0 {
+	if d.FenceMS > 0 {
 		t.endHold(d, reason, at)
 	} else {
 		t.loseDriver(d, reason, 0, at, retained)
 	}
 }
 
-// ReleaseDriver ends a hold of a driver: the leader has waited for Driver.HoldMS.
+// ReleaseDriver ends a hold of a driver: the leader has waited for Driver.FenceMS.
 type ReleaseDriver struct {
-	ID   string `cbor:"1,keyasint"` // of the run
-	At   int64  `cbor:"2,keyasint"`
-	Hold int    `cbor:"3,keyasint"` // number of the hold, see Driver.Holds
+	ID    string `cbor:"1,keyasint"` // of the run
+	At    int64  `cbor:"2,keyasint"`
+	Fence int    `cbor:"3,keyasint"` // number of the hold, see Driver.Holds
 }
 
 func (c *ReleaseDriver) apply(t *txn) (any, *Refusal) {
 	d, ok := t.run(c.ID, "")
-	if !ok || d.HoldMS == 0 || d.Holds != c.Hold {
-		return nil, refuse(CodeUnknownDriver, "run %s is not held, or hold %d has ended", c.ID, c.Hold)
+	if !ok || d.FenceMS == 0 || d.Fences != c.Fence {
+		return nil, refuse(CodeUnknownDriver, "run %s is not held, or hold %d has ended", c.ID, c.Fence)
 	}
 	t.creditRetryDelay(d, c.At)
 	t.endHold(d, "its worker was silent until the lease expired", c.At)
@@ -220,7 +220,7 @@ func (t *txn) endHold(d *Driver, reason string, at int64) {
 		return
 	}
 	d = copyDriver(d)
-	d.HoldMS, d.HeldIncarnation = 0, ""
+	d.FenceMS, d.FencedIncarnation = 0, ""
 	t.queueDriver(d, reason, at)
 }
 
@@ -228,16 +228,16 @@ func (t *txn) endHold(d *Driver, reason string, at int64) {
 // ended.
 func (t *txn) releaseFromPrevious(w *Worker, at int64) {
 	for _, d := range t.heldFor(w.ID) {
-		if d.HeldIncarnation != w.Incarnation {
+		if d.FencedIncarnation != w.Incarnation {
 			t.endHold(d, "the process of worker "+w.ID+" that ran it has ended", at)
 		}
 	}
 }
 
-// HoldsDrivers reports whether drivers are held because an incarnation of the worker may still run
+// FencesDrivers reports whether drivers are held because an incarnation of the worker may still run
 // them.
-func (s *State) HoldsDrivers(workerID string) bool {
-	_, _, held := s.heldDrivers.sorted().ascending(workerExecPrefix(workerID)).Next()
+func (s *State) FencesDrivers(workerID string) bool {
+	_, _, held := s.fencedDrivers.sorted().ascending(workerExecPrefix(workerID)).Next()
 	return held
 }
 
@@ -259,7 +259,7 @@ func (t *txn) reportDrivers(w *Worker, listed []string, at int64) {
 		}
 	}
 	for _, d := range t.heldFor(w.ID) {
-		if d.HeldIncarnation == w.Incarnation && !runs[d.RunID] {
+		if d.FencedIncarnation == w.Incarnation && !runs[d.RunID] {
 			t.endHold(d, "worker "+w.ID+" does not run it", at)
 		}
 	}
@@ -268,7 +268,7 @@ func (t *txn) reportDrivers(w *Worker, listed []string, at int64) {
 // takeBack makes a held driver RUNNING on its old worker if that has room for it.
 func (t *txn) takeBack(d *Driver) {
 	w, ok := t.worker(d.WorkerID)
-	if !ok || d.HoldMS == 0 || d.HeldIncarnation != w.Incarnation ||
+	if !ok || d.FenceMS == 0 || d.FencedIncarnation != w.Incarnation ||
 		!w.hasRoom(d.Cores, d.MemoryMB, d.Resources) {
 		return
 	}

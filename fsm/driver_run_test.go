@@ -80,9 +80,9 @@ func TestHeldDriver(t *testing.T) {
 		placed bool
 	}{
 		"nothing": {func(*harness, string) {}, false},
-		"waited":  {func(h *harness, run string) { h.do(&ReleaseDriver{ID: run, Hold: 1}, nil) }, true},
+		"waited":  {func(h *harness, run string) { h.do(&ReleaseDriver{ID: run, Fence: 1}, nil) }, true},
 		"of another run": {func(h *harness, run string) {
-			h.refused(CodeUnknownDriver, &ReleaseDriver{ID: "driver-0000", Hold: 1})
+			h.refused(CodeUnknownDriver, &ReleaseDriver{ID: "driver-0000", Fence: 1})
 			h.refused(CodeUnknownDriver, &DriverLost{ID: "driver-0000"})
 		}, false},
 		"its end is reported": {func(h *harness, run string) { h.do(&DriverLost{ID: run, WorkerID: "w1"}, nil) }, true},
@@ -111,7 +111,7 @@ func TestHeldDriver(t *testing.T) {
 			t.Parallel()
 			h := newHarness(t)
 			id, run := heldDriver(h)
-			if d := h.getDriver(id); d.State != DriverRelaunching || d.HoldMS != leaseMS || d.WorkerID != "w1" {
+			if d := h.getDriver(id); d.State != DriverRelaunching || d.FenceMS != leaseMS || d.WorkerID != "w1" {
 				t.Errorf("%+v", d)
 			}
 			c.then(h, run)
@@ -136,13 +136,13 @@ func TestHeldDriverContinues(t *testing.T) {
 		h.do(&WorkerReport{ID: "w1", Drivers: []string{run, "driver-9999"}}, nil)
 		d := h.getDriver(id)
 		if room {
-			if d.State != DriverRunning || d.RunID != run || d.HoldMS != 0 || h.getWorker("w1").CoresUsed != d.Cores {
+			if d.State != DriverRunning || d.RunID != run || d.FenceMS != 0 || h.getWorker("w1").CoresUsed != d.Cores {
 				t.Errorf("%+v", d)
 			}
-			h.refused(CodeUnknownDriver, &ReleaseDriver{ID: run, Hold: 1}) // the leader that waited comes too late
+			h.refused(CodeUnknownDriver, &ReleaseDriver{ID: run, Fence: 1}) // the leader that waited comes too late
 			continue
 		}
-		if d.State != DriverRelaunching || d.HoldMS == 0 {
+		if d.State != DriverRelaunching || d.FenceMS == 0 {
 			t.Errorf("without room: %+v", d)
 		}
 	}
@@ -157,14 +157,14 @@ func TestRepeatedHolds(t *testing.T) {
 	h.worker("w1", leased)
 	h.do(&WorkerReport{ID: "w1", Drivers: []string{run}}, nil)
 	h.do(&WorkerLost{ID: "w1", MayStillRun: true}, nil)
-	if d := h.getDriver(id); d.Holds != 2 || d.HoldMS == 0 {
+	if d := h.getDriver(id); d.Fences != 2 || d.FenceMS == 0 {
 		t.Fatalf("%+v", d)
 	}
-	h.refused(CodeUnknownDriver, &ReleaseDriver{ID: run, Hold: 1})
-	if d := h.getDriver(id); d.HoldMS == 0 {
+	h.refused(CodeUnknownDriver, &ReleaseDriver{ID: run, Fence: 1})
+	if d := h.getDriver(id); d.FenceMS == 0 {
 		t.Errorf("%+v", d)
 	}
-	h.do(&ReleaseDriver{ID: run, Hold: 2}, nil)
+	h.do(&ReleaseDriver{ID: run, Fence: 2}, nil)
 }
 
 // The drivers of an earlier incarnation that may still run are held when a new one registers.
@@ -180,7 +180,7 @@ func TestNewIncarnationHoldsDrivers(t *testing.T) {
 				"elsewhere"
 		}), PreviousMayRun: silent}, nil)
 		h.do(&WorkerReport{ID: "w1"}, nil)
-		if d := h.getDriver(id); d.State != DriverRelaunching || (d.HoldMS > 0) != silent {
+		if d := h.getDriver(id); d.State != DriverRelaunching || (d.FenceMS > 0) != silent {
 			t.Errorf("silent %t: %+v", silent, d)
 		}
 		h.worker("w1", leased) // the first incarnation was only cut off, and takes its id back
@@ -199,7 +199,7 @@ func TestNoHoldWithoutALease(t *testing.T) {
 	id := h.driver(supervised)
 	h.placeDriver(id, "w1")
 	h.do(&WorkerLost{ID: "w1", MayStillRun: true}, nil)
-	if d := h.getDriver(id); d.HoldMS != 0 || d.State != DriverRelaunching {
+	if d := h.getDriver(id); d.FenceMS != 0 || d.State != DriverRelaunching {
 		t.Errorf("%+v", d)
 	}
 }
@@ -210,11 +210,11 @@ func TestKillHeldDriver(t *testing.T) {
 	h := newHarness(t)
 	id, run := heldDriver(h)
 	h.do(&KillDriver{ID: run, Retained: 5}, nil)
-	if d := h.getDriver(id); d.HoldMS == 0 || !d.KillRequested {
+	if d := h.getDriver(id); d.FenceMS == 0 || !d.KillRequested {
 		t.Errorf("the killed driver is %+v, want one that is still held", d)
 	}
-	h.do(&ReleaseDriver{ID: run, Hold: 1}, nil)
-	if d := h.lastDriver(); d.ID != id || d.State != DriverKilled || d.HoldMS != 0 {
+	h.do(&ReleaseDriver{ID: run, Fence: 1}, nil)
+	if d := h.lastDriver(); d.ID != id || d.State != DriverKilled || d.FenceMS != 0 {
 		t.Errorf("%+v", d)
 	}
 }
@@ -257,7 +257,7 @@ func TestApplicationsOfRuns(t *testing.T) {
 	if _, ok := h.m.State().App(a.ID); !ok {
 		t.Error("the application of a run that may be alive has ended")
 	}
-	h.do(&ReleaseDriver{ID: id, At: 7, Hold: 1}, nil)
+	h.do(&ReleaseDriver{ID: id, At: 7, Fence: 1}, nil)
 	if got := h.lastApp(); got.App.ID != a.ID || got.App.State != AppFailed || got.App.Ended != 7 {
 		t.Errorf("%+v", got.App)
 	}

@@ -128,8 +128,8 @@ func (h *harness) worker(id string, change ...func(*Worker)) *Worker {
 }
 
 func testWorker(id string, change ...func(*Worker)) Worker {
-	w := Worker{ID: id, Host: "host-" + id, Port: 7000, Cores: 10, MemoryMB: 4096, Kind: WorkerGo,
-		Builds: []string{testBuild}, Incarnation: "first", Registered: 1}
+	w := Worker{ID: id, Host: "host-" + id, Port: 7000, Cores: 10, MemoryMB: 4096, Kind: WorkerFiresteel,
+		Releases: []string{testBuild}, Incarnation: "first", Registered: 1}
 	for _, f := range change {
 		f(&w)
 	}
@@ -149,7 +149,7 @@ var appIDs = IDPattern{Prefix: "app-", Width: 4}
 
 func testApp(port int, change ...func(*App)) App {
 	a := App{
-		Name: "app", User: "user", MaxCores: Unlimited, Build: testBuild, DriverHost: "driver", DriverPort: port,
+		Name: "app", User: "user", MaxCores: Unlimited, Release: testBuild, DriverHost: "driver", DriverPort: port,
 		DriverRef: []byte("ref"), Description: []byte("description"),
 		Profiles: []Profile{{Cores: 1, MemoryMB: 128, Target: Unlimited}},
 	}
@@ -166,9 +166,9 @@ func (h *harness) app(port int, change ...func(*App)) *App {
 	return h.getApp(out.AppID)
 }
 
-// testNative returns a native application whose driver has no address.
+// testNative returns a task application whose driver has no address.
 func testNative(session string, change ...func(*App)) App {
-	a := App{Name: "native", User: "user", MaxCores: Unlimited, Build: testBuild, Session: SessionHash(session),
+	a := App{Name: "native", User: "user", MaxCores: Unlimited, Release: testBuild, Session: SessionHash(session),
 		Description: []byte("description"), Profiles: []Profile{{Cores: 1, MemoryMB: 128, Target: 2}}}
 	for _, f := range change {
 		f(&a)
@@ -176,9 +176,9 @@ func testNative(session string, change ...func(*App)) App {
 	return a
 }
 
-func (h *harness) native(session string, change ...func(*App)) (out NativeRegistered) {
+func (h *harness) native(session string, change ...func(*App)) (out TaskAppRegistered) {
 	h.t.Helper()
-	h.do(&RegisterNative{App: testNative(session, change...), ID: appIDs}, &out)
+	h.do(&RegisterTaskApp{App: testNative(session, change...), ID: appIDs}, &out)
 	return out
 }
 
@@ -237,7 +237,7 @@ var driverIDs = IDPattern{Prefix: "driver-", Width: 4}
 
 func (h *harness) driver(change ...func(*Driver)) string {
 	h.t.Helper()
-	d := Driver{Cores: 1, MemoryMB: 512, Build: testBuild}
+	d := Driver{Cores: 1, MemoryMB: 512, Release: testBuild}
 	for _, f := range change {
 		f(&d)
 	}

@@ -236,7 +236,7 @@ func TestWorkByTokenBlocksANewHolder(t *testing.T) {
 func TestApplicationsOfUsersAreAudited(t *testing.T) {
 	h := newHarness(t)
 	register := &RegisterApplication{App: testApp(1), ID: appIDs}
-	native := &RegisterNative{App: testNative("s"), ID: appIDs}
+	native := &RegisterTaskApp{App: testNative("s"), ID: appIDs}
 	for _, c := range []Command{register, register, native, native} {
 		asked := Request{Origin: &history.Origin{User: "ana", Checked: true}}
 		if err := h.apply(asked.Encode(c), c, nil); err != nil {
@@ -253,13 +253,13 @@ func TestRestoreRecordsLostServers(t *testing.T) {
 	h := onCluster(newHarness(t), "old")
 	h.worker("w")
 	id := h.driver(func(d *Driver) {
-		d.User, d.Service = "ana", &Service{Key: ServiceKey{ServiceConnect, "ana", "etl"}}
+		d.User, d.Server = "ana", &Server{Key: ServerKey{ConnectServer, "ana", "etl"}}
 	})
 	h.do(&ApplyPlan{Drivers: []DriverPlacement{{id, "w"}}, At: 1}, nil)
 	fresh := onCluster(newHarness(t), "new")
 	fresh.restore(h.snapshot())
 	d, ok := fresh.m.State().CompletedDriver(id)
-	if !ok || d.State != DriverKilled || d.Service.Withdrawn != WithdrawnRestored || fresh.usageOf("ana")[0] == 0 {
+	if !ok || d.State != DriverKilled || d.Server.Withdrawn != WithdrawnRestored || fresh.usageOf("ana")[0] == 0 {
 		t.Errorf("the server is %+v, with usage %v", d, fresh.usageOf("ana"))
 	}
 }

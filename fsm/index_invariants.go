@@ -12,7 +12,7 @@ func (s *State) checkIndexes() (errs []error) {
 	for w := range s.Workers() {
 		if w.State == WorkerAlive {
 			memories[string(memoryKey(w.MemoryMB))]++
-			for _, b := range w.Builds {
+			for _, b := range w.Releases {
 				builds[b]++
 			}
 		}
@@ -33,7 +33,7 @@ func (s *State) checkIndexes() (errs []error) {
 		fail("%d workers filed as having room, %d have; %d filed as dead, %d are", s.freeWorkers.Len(), free,
 			s.deadAddresses.Len(), dead)
 	}
-	errs = append(errs, checkCounts("builds", s.buildCounts, builds)...)
+	errs = append(errs, checkCounts("builds", s.releaseCounts, builds)...)
 	errs = append(errs, checkCounts("sizes of memory", s.memoryCounts, memories)...)
 	errs = append(errs, s.checkQueues()...)
 	errs = append(errs, s.checkQueueIndex()...)
@@ -75,9 +75,9 @@ func (s *State) checkQueues() (errs []error) {
 	queued, held := 0, 0
 	for d := range s.WaitingDrivers() {
 		at, ok := s.queuedDrivers.Get(queueKey(d))
-		if d.HoldMS > 0 {
+		if d.FenceMS > 0 {
 			held++
-			at, ok = s.heldDrivers.Get(driverOnKey(d))
+			at, ok = s.fencedDrivers.Get(driverOnKey(d))
 		} else {
 			queued++
 		}
@@ -85,9 +85,9 @@ func (s *State) checkQueues() (errs []error) {
 			errs = append(errs, fmt.Errorf("driver %s waits, and is not found by what it waits for", d.ID))
 		}
 	}
-	if s.queuedDrivers.Len() != queued || s.heldDrivers.Len() != held {
+	if s.queuedDrivers.Len() != queued || s.fencedDrivers.Len() != held {
 		errs = append(errs, fmt.Errorf("%d drivers are queued and %d held, filed are %d and %d", queued, held,
-			s.queuedDrivers.Len(), s.heldDrivers.Len()))
+			s.queuedDrivers.Len(), s.fencedDrivers.Len()))
 	}
 	return errs
 }

@@ -170,7 +170,7 @@ func (s *State) checkDrivers() (errs []error) {
 		if at, ok := s.Driver(d.RunID); !ok || at.ID != d.ID {
 			errs = append(errs, fmt.Errorf("driver %s is not found by its run %s", d.ID, d.RunID))
 		}
-		if d.HoldMS > 0 && d.State != DriverRelaunching {
+		if d.FenceMS > 0 && d.State != DriverRelaunching {
 			errs = append(errs, fmt.Errorf("driver %s is held in state %s", d.ID, d.State))
 		}
 		if d.Unstarted > d.Attempt {
@@ -200,5 +200,5 @@ func (s *State) checkDrivers() (errs []error) {
 		errs = append(errs, fmt.Errorf("%d keys of submissions, %d ends of keys", s.submissionKeys.Len(),
 			s.keysByExpiry.Len()))
 	}
-	return append(errs, s.checkServices()...)
+	return append(errs, s.checkServers()...)
 }

@@ -101,7 +101,7 @@ func TestInvariantsReportEachContradiction(t *testing.T) {
 			func(r liveRecords) { withStrayEntry(&r.freeWorkers, nil) },
 			func(r liveRecords) { withStrayEntry(&r.deadAddresses, "") },
 		},
-		"builds of workers": {func(r liveRecords) { withStrayEntry(&r.buildCounts, 1) }},
+		"builds of workers": {func(r liveRecords) { withStrayEntry(&r.releaseCounts, 1) }},
 		"sizes of memory:":  {func(r liveRecords) { r.worker.MemoryMB++ }},
 		"reservations for":  {func(r liveRecords) { r.worker.Reservations = make([]Reservation, 11) }},
 		"its worker [":      {func(r liveRecords) { r.run.LoanMB = 1 }},
@@ -148,7 +148,7 @@ func TestInvariantsReportEachContradiction(t *testing.T) {
 		},
 		"filed as wanted": {func(r liveRecords) { withStrayEntry(&r.wantedShapes, nil) }},
 		"is wanted by": {
-			func(r liveRecords) { r.app.Build = "other" },
+			func(r liveRecords) { r.app.Release = "other" },
 			func(r liveRecords) { r.app.Activity = AppIdle },
 		},
 		"backlogs of users": {
@@ -174,7 +174,7 @@ func TestInvariantsReportEachContradiction(t *testing.T) {
 			func(r liveRecords) { r.run.RunID = "x" },
 			func(r liveRecords) { r.run.RunID = r.pending.ID },
 		},
-		"is held in state": {func(r liveRecords) { r.run.HoldMS = 1 }},
+		"is held in state": {func(r liveRecords) { r.run.FenceMS = 1 }},
 		"which is dead": {
 			func(r liveRecords) { r.run.WorkerID = "dead" },
 			func(r liveRecords) { r.run.WorkerID = "x" },
@@ -189,14 +189,14 @@ func TestInvariantsReportEachContradiction(t *testing.T) {
 		"what it waits for": {func(r liveRecords) { r.pending.MemoryMB++ }},
 		"held, filed are": {
 			func(r liveRecords) { withStrayEntry(&r.queuedDrivers, nil) },
-			func(r liveRecords) { withStrayEntry(&r.heldDrivers, nil) },
+			func(r liveRecords) { withStrayEntry(&r.fencedDrivers, nil) },
 		},
-		"not found by its key": {func(r liveRecords) { r.server.Service.Key.Name = "other" }},
-		"have the key":         {func(r liveRecords) { r.pending.Service = r.server.Service }},
-		"are indexed":          {func(r liveRecords) { r.server.Service = nil }},
+		"not found by its key": {func(r liveRecords) { r.server.Server.Key.Name = "other" }},
+		"have the key":         {func(r liveRecords) { r.pending.Server = r.server.Server }},
+		"are indexed":          {func(r liveRecords) { r.server.Server = nil }},
 		"is SUBMITTED with": {
-			func(r liveRecords) { r.server.Service.IdleSince = 1 },
-			func(r liveRecords) { r.server.Service.CoresReleased = true },
+			func(r liveRecords) { r.server.Server.IdleSince = 1 },
+			func(r liveRecords) { r.server.Server.CoresReleased = true },
 		},
 		"has no live driver": {
 			func(r liveRecords) { r.run.Scheduled = nil },

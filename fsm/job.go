@@ -2,12 +2,12 @@ package fsm
 
 import "slices"
 
-// Job marks a driver as belonging to a detached job of "clusterctl run". The job's files are on the
+// DetachedJob marks a driver as belonging to a detached job of "clusterctl run". The job's files are on the
 // masters' disks (package master/filestore); the state says which of them count. States share a Job, so
 // it is never changed in place.
 //
 // Such a driver holds no core. The scheduler admits it only if its first task can run, see Driver.Requirements.
-type Job struct {
+type DetachedJob struct {
 	Folder        string `cbor:"1,keyasint"` // name of the folder with its files
 	RequestChunks uint32 `cbor:"2,keyasint"`
 	TaskMemoryMB  int    `cbor:"3,keyasint,omitempty"`

@@ -9,7 +9,7 @@ func TestJournalHasOneWriter(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t)
 	h.worker("w")
-	id := h.driver(supervised, func(d *Driver) { d.Cores, d.Job = 0, &Job{Folder: "f", TaskMemoryMB: 100} })
+	id := h.driver(supervised, func(d *Driver) { d.Cores, d.Job = 0, &DetachedJob{Folder: "f", TaskMemoryMB: 100} })
 	if s := h.getDriver(id).Shape(); s.Cores != 0 || s.MemoryMB != 512 {
 		t.Errorf("shape = %+v, want what the driver holds: no core and 512 MiB", s)
 	}

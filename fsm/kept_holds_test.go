@@ -12,7 +12,7 @@ func keptHolds(t *testing.T) (logs []keptLog) {
 	lost := &WorkerLost{ID: "w", MayStillRun: true, Reason: "silent", At: 3000, Retained: 10}
 	confirm := &ConfirmDown{ID: "w", Reason: "confirmed", At: 4000, Retained: 10}
 	kill := func(id string) Command { return &KillDriver{ID: id, At: 2000, Retained: 10} }
-	release := func(id string) Command { return &ReleaseDriver{ID: id, Hold: 1} }
+	release := func(id string) Command { return &ReleaseDriver{ID: id, Fence: 1} }
 	for _, c := range []struct {
 		name     string
 		commands []Command

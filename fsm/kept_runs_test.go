@@ -22,8 +22,8 @@ func keptCleanRuns(t *testing.T) keptLog {
 	h.do(second, nil)
 	h.do(&DriverLost{ID: client}, nil)
 	h.placeDriver(client, "w")
-	withdraw := &WithdrawService{ID: server, Reason: WithdrawnRunEnded, Retained: 10}
-	h.refusedFor(RefusalServiceBusy, withdraw)
+	withdraw := &WithdrawServer{ID: server, Reason: WithdrawnRunEnded, Retained: 10}
+	h.refusedFor(RefusalServerBusy, withdraw)
 	h.do(&DetachSession{ServerID: server, Session: first.Session}, nil)
 	h.do(&DetachSession{ServerID: server, Session: second.Session}, nil)
 	h.do(withdraw, nil)

@@ -143,12 +143,12 @@ func newKeptLogs(t *testing.T) []keptLog {
 	h.placeDriver(h.driver(), "w")
 	h.driver()
 	_, run := heldDriver(h)
-	h.do(&NoteHoldEnd{Run: run, Hold: 1, Until: 70}, nil)
-	h.do(&ReleaseDriver{ID: run, Hold: 1}, nil)
+	h.do(&NoteFenceEnd{Run: run, Fence: 1, Until: 70}, nil)
+	h.do(&ReleaseDriver{ID: run, Fence: 1}, nil)
 	id := h.driver()
 	h.placeDriver(id, "w")
 	h.do(&DriverStateChanged{ID: id, State: DriverFailed, Exception: "it failed", WorkerID: "w", Retained: 10}, nil)
-	job := h.driver(func(d *Driver) { d.Cores, d.Job = 0, &Job{"folder", 1, 128, id, nil} })
+	job := h.driver(func(d *Driver) { d.Cores, d.Job = 0, &DetachedJob{"folder", 1, 128, id, nil} })
 	h.placeDriver(job, "w")
 	h.do(&CommitJournal{job, JournalPart{Writer: 7}}, nil)
 	h.do(&CommitJournal{job, JournalPart{7, 2, 1}}, nil)
@@ -239,7 +239,7 @@ func keptSchedules(t *testing.T) keptLog {
 	h.do(&AdvanceSchedule{Step: *h.runFor(300).Step, Rejection: "rejected", At: 700}, nil)
 	lost := h.startRun(400)
 	h.do(&WorkerLost{ID: "w", MayStillRun: true}, nil)
-	h.do(&ReleaseDriver{ID: lost, Hold: 1}, nil)
+	h.do(&ReleaseDriver{ID: lost, Fence: 1}, nil)
 	h.do(&RequestRun{Key: nightly, Due: 1, At: 800}, nil)
 	h.do(&RequestRuns{Key: nightly, Due: []int64{2, 3}, At: 850}, nil)
 	h.do(&TestWebhook{Name: "chat", At: 900}, nil)
@@ -263,7 +263,7 @@ func keptSchedules(t *testing.T) keptLog {
 func keptSessions(t *testing.T) keptLog {
 	h := firstFormat(t)
 	h.do(&RaiseFormat{NewestFormat()}, nil)
-	h.worker("w", func(w *Worker) { w.Kind = WorkerGo })
+	h.worker("w", func(w *Worker) { w.Kind = WorkerFiresteel })
 	server, app := h.idleServer("a", 1, 2000)
 	h.do(&NoteRejection{AppID: app.ID, Rejection: &Rejection{Request: "KillExecutors", Reason: "r", At: 2500}}, nil)
 	h.do(&NoteRun{Notes: RunNotes{RunID: server, FailedStreams: 1}, WorkerID: "w", StreamFailure: "r", At: 2500}, nil)
@@ -272,7 +272,7 @@ func keptSessions(t *testing.T) keptLog {
 	session := ClientSession{Run: client, User: "ana", ID: "s"}
 	h.do(&AttachSession{ServerID: server, Session: session, At: 3000}, nil)
 	h.do(&DetachSession{ServerID: server, Session: session}, nil)
-	h.do(&WithdrawService{ID: server, Reason: WithdrawnReplaced, At: 4000, Retained: 10}, nil)
+	h.do(&WithdrawServer{ID: server, Reason: WithdrawnReplaced, At: 4000, Retained: 10}, nil)
 	l := keptLog{Name: "sessions"}
 	l.add(h.log)
 	return l

@@ -45,7 +45,7 @@ func (s *Shape) RequestedLabels() []string {
 func (w *Worker) HasLabels(labels []string) bool {
 	for _, l := range labels {
 		internal := l == firesteelWorkerLabel || l == connectClientLabel
-		if _, ok := slices.BinarySearch(w.Labels, l); !ok && (!internal || w.Kind != WorkerGo) {
+		if _, ok := slices.BinarySearch(w.Labels, l); !ok && (!internal || w.Kind != WorkerFiresteel) {
 			return false
 		}
 	}

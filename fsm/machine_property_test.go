@@ -20,7 +20,7 @@ type randomMachine struct {
 	sub          *Subscription
 	follower     *follower
 	ports        int
-	sessions     []string   // of native drivers
+	sessions     []string   // of task drivers
 	log          [][][]byte // the entries, each with its commands
 }
 
@@ -91,7 +91,7 @@ func (r *randomMachine) draw(t *rapid.T) Command {
 	switch rapid.SampledFrom([]Command{
 		&RegisterWorker{}, &RegisterWorker{}, &WorkerLost{}, &WorkerReport{}, &DecommissionWorker{},
 		&DecommissionWorkers{}, &EvictWorkers{}, &RecommissionWorker{}, &PruneWorkers{}, &SuspectWorker{},
-		&SetRemovalPause{}, &RegisterApplication{}, &RegisterNative{},
+		&SetRemovalPause{}, &RegisterApplication{}, &RegisterTaskApp{},
 		&RegisterApplication{}, &FinishApplication{}, &RequestExecutors{}, &KillExecutors{}, &ExecutorStateChanged{},
 		&ExecutorStateChanged{},
 		&ExecutorStateChanged{}, &ApplyPlan{}, &ApplyPlan{}, &ApplyPlan{}, &SubmitDriver{}, &KillDriver{},
@@ -100,7 +100,7 @@ func (r *randomMachine) draw(t *rapid.T) Command {
 	case *RegisterWorker:
 		w := testWorker(worker())
 		w.Incarnation = rapid.SampledFrom(incarnations).Draw(t, "incarnation")
-		w.Kind = rapid.SampledFrom([]WorkerKind{WorkerGo, WorkerGo, WorkerJVM}).Draw(t, "kind")
+		w.Kind = rapid.SampledFrom([]WorkerKind{WorkerFiresteel, WorkerFiresteel, WorkerJVM}).Draw(t, "kind")
 		w.Host = "h" + rapid.SampledFrom(workerNames).Draw(t, "host")
 		w.DriverLeaseMS = rapid.SampledFrom([]int64{0, 1000}).Draw(t, "lease")
 		w.Cores, w.MemoryMB = rapid.IntRange(1, 8).Draw(t, "cores"), rapid.IntRange(1, 8).Draw(t, "memory")*128
@@ -143,11 +143,11 @@ func (r *randomMachine) draw(t *rapid.T) Command {
 				a.Profiles[0] = Profile{Cores: rapid.IntRange(0, 2).Draw(t, "cores"), MemoryMB: 128,
 					Target: rapid.SampledFrom([]int{0, 2, Unlimited}).Draw(t, "target")}
 			})}
-	case *RegisterNative:
-		if r.plain.State().CanWrite(&RegisterNative{}) != nil {
+	case *RegisterTaskApp:
+		if r.plain.State().CanWrite(&RegisterTaskApp{}) != nil {
 			return r.draw(t)
 		}
-		return &RegisterNative{ID: appIDs, App: testNative(r.drawSession(t), func(a *App) {
+		return &RegisterTaskApp{ID: appIDs, App: testNative(r.drawSession(t), func(a *App) {
 			a.DriverHost, a.DriverPort = "driver", 1 // which says nothing about who it is
 			a.Profiles[0].Target = rapid.IntRange(0, 3).Draw(t, "target")
 		})}
@@ -167,7 +167,7 @@ func (r *randomMachine) draw(t *rapid.T) Command {
 		return r.drawPlan(t)
 	case *SubmitDriver:
 		return &SubmitDriver{ID: driverIDs, Driver: Driver{
-			Cores: rapid.IntRange(1, 3).Draw(t, "cores"), MemoryMB: 128, Build: testBuild,
+			Cores: rapid.IntRange(1, 3).Draw(t, "cores"), MemoryMB: 128, Release: testBuild,
 			Supervise: rapid.Bool().Draw(t, "supervise"),
 		}}
 	case *KillDriver:
@@ -175,7 +175,7 @@ func (r *randomMachine) draw(t *rapid.T) Command {
 	case *DriverLost:
 		return &DriverLost{ID: drawID(t, "driver-", r.model.driverNumber), Retained: 5}
 	case *ReleaseDriver:
-		return &ReleaseDriver{ID: drawID(t, "driver-", r.model.driverNumber), Hold: rapid.IntRange(1, 3).Draw(t,
+		return &ReleaseDriver{ID: drawID(t, "driver-", r.model.driverNumber), Fence: rapid.IntRange(1, 3).Draw(t,
 			"hold")}
 	}
 	return &DriverStateChanged{

@@ -17,7 +17,7 @@ func TestHoldsAgreeWithTheModel(t *testing.T) {
 	restarted.Incarnation, atSameAddress.ID = "restarted", "w2"
 	start := []Command{
 		&RegisterWorker{Worker: worker},
-		&SubmitDriver{ID: driverIDs, Driver: Driver{Cores: 1, MemoryMB: 128, Build: testBuild, Supervise: true}},
+		&SubmitDriver{ID: driverIDs, Driver: Driver{Cores: 1, MemoryMB: 128, Release: testBuild, Supervise: true}},
 		&ApplyPlan{Drivers: []DriverPlacement{{driver, worker.ID}}},
 	}
 	steps := []Command{
@@ -31,7 +31,7 @@ func TestHoldsAgreeWithTheModel(t *testing.T) {
 		&PruneWorkers{Before: 1 << 40},
 		&KillDriver{ID: driver, Retained: 5},
 		&DriverLost{ID: driver, Retained: 5},
-		&ReleaseDriver{ID: driver, Hold: 1},
+		&ReleaseDriver{ID: driver, Fence: 1},
 	}
 	formats := map[string][]Command{"initial format": nil, "newest format": {&RaiseFormat{NewestFormat()}}}
 	for name, raise := range formats {

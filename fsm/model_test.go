@@ -40,7 +40,7 @@ type modelExecutor struct {
 type modelApp struct {
 	id       string
 	port     int    // of Spark's drivers
-	session  string // of native drivers
+	session  string // of task drivers
 	max      int
 	profiles []Profile
 	state    AppState
@@ -294,7 +294,7 @@ func (m *model) apply(c Command) Code {
 		return m.report(c)
 	case *RegisterApplication:
 		m.registerApp(c)
-	case *RegisterNative:
+	case *RegisterTaskApp:
 		m.registerNative(c)
 	case *FinishApplication:
 		a := m.app(c.AppID)
@@ -358,7 +358,7 @@ func (m *model) apply(c Command) Code {
 		}
 	case *ReleaseDriver:
 		d := m.run(c.ID)
-		if d == nil || !d.held || d.holds != c.Hold {
+		if d == nil || !d.held || d.holds != c.Fence {
 			return CodeUnknownDriver
 		}
 		d.unhold()
@@ -427,7 +427,7 @@ func (m *model) registerApp(c *RegisterApplication) {
 	m.appNumber++
 }
 
-func (m *model) registerNative(c *RegisterNative) {
+func (m *model) registerNative(c *RegisterTaskApp) {
 	for _, a := range m.apps {
 		if a.session == string(c.App.Session) {
 			if !a.state.Ended() {
@@ -642,7 +642,7 @@ func (m *model) compareDrivers(s *State) error {
 		}
 		live++
 		if g, ok := s.Driver(d.id); !ok || g.State != d.state || g.WorkerID != d.worker ||
-			g.KillRequested != d.killRequested || g.HoldMS > 0 != d.held || g.RunID != d.run {
+			g.KillRequested != d.killRequested || g.FenceMS > 0 != d.held || g.RunID != d.run {
 			return fmt.Errorf("driver %+v, the model has %+v", g, d)
 		}
 	}

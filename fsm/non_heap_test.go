@@ -62,7 +62,7 @@ func drawNonHeap(t *rapid.T, s *State) Command {
 	n := NonHeap{OverheadMB: 64, Counted: true}
 	waive := &WaiveNonHeap{}
 	all := []Command{waive, &SubmitDriver{ID: IDPattern{Prefix: "driver-", Width: 4},
-		Driver: Driver{Cores: 1, MemoryMB: 64, Build: testBuild, NonHeap: n}}}
+		Driver: Driver{Cores: 1, MemoryMB: 64, Release: testBuild, NonHeap: n}}}
 	for a := range s.Apps() {
 		all = append(all, waive, &RequestExecutors{AppID: a.ID, Targets: []Profile{{ID: 1, Target: 2, NonHeap: n}}})
 		waive.Waivers = append(waive.Waivers, Waiver{AppSeq: a.Seq, Profile: 1, Waived: rapid.Bool().Draw(t, "app")})

@@ -51,7 +51,7 @@ func (p *PlanApplied) count(placed bool) {
 // custom resources to use. id is that of the application or driver. Nothing is reserved.
 func (t *txn) findRoom(workerID, id string, s Shape) (w *Worker, res map[string][]string, ok bool) {
 	w, ok = t.worker(workerID)
-	if !ok || w.State != WorkerAlive || w.Restarting() || w.DiskFull() || !w.CanStart(s.Build) ||
+	if !ok || w.State != WorkerAlive || w.Restarting() || w.DiskFull() || !w.CanStart(s.Release) ||
 		!w.Accepts(&s) || w.CoresFree() < s.Cores || w.MemoryFreeMB() < s.MemoryMB || w.intrudes(id, &s) {
 		return nil, nil, false
 	}
@@ -81,7 +81,7 @@ func (t *txn) findDriverRoom(workerID string, d *Driver) (w *Worker, res map[str
 	if d.Admission.Hold != NotHeld || !t.withinLimits(driverAccount(d), d.Holdings()) {
 		return nil, nil, false
 	}
-	s := Shape{d.Build, d.Cores, d.MemoryMB, d.Needs, d.Admission.Labels, shapeOwner(d.Owner, d.AppName)}
+	s := Shape{d.Release, d.Cores, d.MemoryMB, d.Needs, d.Admission.Labels, shapeOwner(d.Owner, d.AppName)}
 	return t.findRoom(workerID, d.ID, s.In(t.queue(d.Admission.Queue)))
 }
 

@@ -44,7 +44,7 @@ func TestApplyPlanChecksEveryLine(t *testing.T) {
 			h := newHarness(t)
 			h.worker("w", gpu)
 			h.worker("other", func(w *Worker) { w.Resources = map[string][]string{"gpu": {"a", "b", "c"}} })
-			h.worker("foreign", gpu, func(w *Worker) { w.Builds = []string{"else"} })
+			h.worker("foreign", gpu, func(w *Worker) { w.Releases = []string{"else"} })
 			a := h.app(1, func(a *App) {
 				a.MaxCores = 5
 				a.Profiles[0] = Profile{Cores: 2, MemoryMB: 256, Target: 3, Resources: []ResourceAmount{{"gpu", 1}}}

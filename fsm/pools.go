@@ -54,13 +54,13 @@ type PoolWorker struct {
 	Labels   []string `cbor:"4,keyasint,omitempty"` // sorted
 	Spark    []string `cbor:"5,keyasint,omitempty"` // versions; sorted
 	Scala    string   `cbor:"6,keyasint,omitempty"` // empty for Spark's default
-	Builds   []string `cbor:"7,keyasint,omitempty"` // the labels of these versions, as in Worker
+	Releases []string `cbor:"7,keyasint,omitempty"` // the labels of these versions, as in Worker
 }
 
 // WorkerFor returns the record with which an instance of the pool is expected to register.
 func (p *PoolSpec) WorkerFor(instance string) Worker {
-	w := Worker{ID: instance, Host: instance, Port: 1, Kind: WorkerGo, Cores: p.Worker.Cores,
-		MemoryMB: p.Worker.MemoryMB, Builds: p.Worker.Builds,
+	w := Worker{ID: instance, Host: instance, Port: 1, Kind: WorkerFiresteel, Cores: p.Worker.Cores,
+		MemoryMB: p.Worker.MemoryMB, Releases: p.Worker.Releases,
 		Labels: sortedSet(append([]string{"pool=" + p.Name, InstanceLabel(instance)}, p.Worker.Labels...))}
 	if p.Worker.GPUs > 0 {
 		w.Resources = map[string][]string{}

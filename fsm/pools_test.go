@@ -35,7 +35,7 @@ func TestPoolKeepsItsTimesAndForgetsItsWorker(t *testing.T) {
 }
 
 func testPool(change ...func(*PoolSpec)) PoolSpec {
-	p := PoolSpec{Name: "burst", Max: 2, Worker: PoolWorker{Cores: 4, MemoryMB: 1024, Builds: []string{testBuild}}}
+	p := PoolSpec{Name: "burst", Max: 2, Worker: PoolWorker{Cores: 4, MemoryMB: 1024, Releases: []string{testBuild}}}
 	for _, f := range change {
 		f(&p)
 	}

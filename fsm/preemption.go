@@ -190,7 +190,7 @@ func (c Claimant) Waits(app func(id string) (*App, bool), driver func(id string)
 	return ok && d.Waiting()
 }
 
-// sparesStartingCommands leaves it to the driver to release a native executor that is LAUNCHING. Its first command can
+// sparesStartingCommands leaves it to the driver to release a task executor that is LAUNCHING. Its first command can
 // start before the report that it is RUNNING has been committed.
 const sparesStartingCommands behaviour = "native executors are not killed while they start"
 
@@ -199,7 +199,7 @@ const sparesStartingCommands behaviour = "native executors are not killed while 
 func (t *txn) preempt(e *Executor, p *Preemption) {
 	before := e.State
 	a, _ := t.app(e.AppID)
-	mayHaveCommand := a.Native() && t.does(sparesStartingCommands)
+	mayHaveCommand := a.RunsTasks() && t.does(sparesStartingCommands)
 	hasNoWork := before == ExecutorLaunching && !mayHaveCommand
 	p.Killed = p.Killed || hasNoWork
 	e = copyExecutor(e)

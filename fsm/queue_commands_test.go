@@ -158,7 +158,7 @@ func (r *randomMachine) drawQueueCommand(t *rapid.T) Command {
 	case 2:
 		return &HoldWork{ID: id, Resume: rapid.Bool().Draw(t, "resume"), Operator: rapid.Bool().Draw(t, "operator")}
 	case 3:
-		return &SubmitDriver{ID: driverIDs, Driver: Driver{Cores: 1, MemoryMB: 128, Build: testBuild,
+		return &SubmitDriver{ID: driverIDs, Driver: Driver{Cores: 1, MemoryMB: 128, Release: testBuild,
 			Admission: admission}}
 	case 4:
 		r.ports++
@@ -293,7 +293,7 @@ func TestIndexListsWhoRequestsCapacity(t *testing.T) {
 	equal(t, "queues", slices.Collect(s.RequestingQueues()), []*QueueSpec{s.Queue("a"), s.Queue("b")})
 	equal(t, "users of a", slices.Collect(s.RequestingUsers("a")), []string{"ana", "ben"})
 	equal(t, "starting work in a and b", []bool{s.HasStartingWork("a"), s.HasStartingWork("b")}, []bool{true, false})
-	equal(t, "wanted shapes", slices.Collect(s.WantedShapes()), []*Shape{{Build: testBuild, Cores: 1, MemoryMB: 128}})
+	equal(t, "wanted shapes", slices.Collect(s.WantedShapes()), []*Shape{{Release: testBuild, Cores: 1, MemoryMB: 128}})
 	equal(t, "holdings", s.AllHoldings(), Holdings{Used: Amount{Cores: 1, MemoryMB: 128}, Apps: 1})
 }
 

@@ -161,7 +161,7 @@ func (t *txn) countDriver(d *Driver, n int) { t.addHoldings(driverAccount(d), n,
 
 // requestsPlacement reports whether a waiting driver belongs into the index of requests.
 func (d *Driver) requestsPlacement() bool {
-	return d.Admission.Queue != "" && d.Admission.Hold == NotHeld && d.HoldMS == 0
+	return d.Admission.Queue != "" && d.Admission.Hold == NotHeld && d.FenceMS == 0
 }
 
 func (t *txn) addHoldings(at account, n int, h Holdings) {

@@ -104,7 +104,7 @@ func (t *txn) restoreApp(a *App) error {
 	if err := a.check(); err != nil {
 		return err
 	}
-	a.Build = intern(a.Build)
+	a.Release = intern(a.Release)
 	t.appSeqs.Insert([]byte(a.ID), a.Seq)
 	t.appsByDriver.Insert(driverKey(a), a.Seq)
 	t.indexAppOfDriver(a)
@@ -142,8 +142,8 @@ func (a *App) check() error {
 }
 
 func (t *txn) restoreWorker(w *Worker) error {
-	for i, b := range w.Builds {
-		w.Builds[i] = intern(b)
+	for i, b := range w.Releases {
+		w.Releases[i] = intern(b)
 	}
 	t.putWorker(w)
 	if w.State != WorkerDead {
@@ -153,9 +153,9 @@ func (t *txn) restoreWorker(w *Worker) error {
 }
 
 func (t *txn) restoreDriver(d *Driver) error {
-	d.Build = intern(d.Build)
+	d.Release = intern(d.Release)
 	t.drivers.Insert([]byte(d.ID), d)
-	t.indexService(d)
+	t.indexServer(d)
 	for _, run := range d.Runs {
 		t.driverRuns.Insert([]byte(run), d.ID)
 	}

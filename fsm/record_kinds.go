@@ -30,7 +30,7 @@ var recordKinds = []recordKind{
 	newKind(2, "worker", "workers", func(s *State) iter.Seq[*Worker] { return all(s.workers) }, (*txn).restoreWorker,
 		(*State).checkWorkers, (*State).checkPools),
 	newKind(3, "application", "apps", func(s *State) iter.Seq[*App] { return all(s.apps) }, (*txn).restoreApp,
-		(*State).checkApps, (*State).checkNative),
+		(*State).checkApps, (*State).checkTaskApp),
 	newKind(4, "executor of application", "executors", func(s *State) iter.Seq[*Executor] { return all(s.executors) },
 		(*txn).restoreExecutor),
 	newKind(5, "driver", "drivers", func(s *State) iter.Seq[*Driver] { return all(s.drivers) }, (*txn).restoreDriver,

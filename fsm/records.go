@@ -19,7 +19,7 @@ type Worker struct {
 	MemoryMB    int                 `cbor:"5,keyasint"`
 	WebUIURL    string              `cbor:"6,keyasint"`
 	Kind        WorkerKind          `cbor:"7,keyasint"`
-	Builds      []string            `cbor:"8,keyasint,omitempty"` // Spark builds it can run; sorted
+	Releases    []string            `cbor:"8,keyasint,omitempty"` // Spark builds it can run; sorted
 	Resources   map[string][]string `cbor:"9,keyasint,omitempty"` // custom resources: name -> addresses
 	Incarnation string              `cbor:"10,keyasint"`          // changes whenever the worker's process starts
 	Ref         []byte              `cbor:"11,keyasint,omitempty"`
@@ -96,7 +96,7 @@ func (w *Worker) ResourcesFree(name string) int {
 
 // Runs reports whether the worker can run applications of a build.
 func (w *Worker) Runs(build string) bool {
-	for _, b := range w.Builds {
+	for _, b := range w.Releases {
 		if b == build {
 			return true
 		}
@@ -134,8 +134,8 @@ type App struct {
 	User              string    `cbor:"4,keyasint"`
 	UIURL             string    `cbor:"5,keyasint,omitempty"`
 	MaxCores          int       `cbor:"6,keyasint"` // the application's spark.cores.max, else spark.deploy.defaultCores
-	Build             string    `cbor:"7,keyasint"`
-	DriverHost        string    `cbor:"8,keyasint"` // of a native driver: for display, empty if it has no address
+	Release           string    `cbor:"7,keyasint"`
+	DriverHost        string    `cbor:"8,keyasint"` // of a task driver: for display, empty if it has no address
 	DriverPort        int       `cbor:"9,keyasint"`
 	DriverRef         []byte    `cbor:"10,keyasint,omitempty"` // the driver's endpoint ref, as an object stream
 	Description       []byte    `cbor:"11,keyasint,omitempty"` // its ApplicationDescription, as an object stream
@@ -191,7 +191,7 @@ type App struct {
 	SecretGeneration int `cbor:"40,keyasint,omitempty"`
 	// ChargedUntil is the time up to which its live executors have been charged, see settleApp.
 	ChargedUntil int64 `cbor:"60,keyasint,omitempty"`
-	// Session identifies the driver of a native application, see SessionHash; empty for Spark's.
+	// Session identifies the driver of a task application, see SessionHash; empty for Spark's.
 	Session []byte `cbor:"33,keyasint,omitempty"`
 	// EventLogDir is the URI of the directory of its event log; empty if it writes none.
 	EventLogDir string `cbor:"70,keyasint,omitempty"`
@@ -287,7 +287,7 @@ type Driver struct {
 	Needs       []ResourceAmount    `cbor:"6,keyasint,omitempty"`
 	MainClass   string              `cbor:"7,keyasint,omitempty"`
 	Description []byte              `cbor:"8,keyasint,omitempty"`
-	Build       string              `cbor:"9,keyasint,omitempty"`
+	Release     string              `cbor:"9,keyasint,omitempty" json:"Build"`
 	Submitted   int64               `cbor:"10,keyasint"`
 	State       DriverState         `cbor:"11,keyasint"`
 	WorkerID    string              `cbor:"12,keyasint,omitempty"`
@@ -306,20 +306,20 @@ type Driver struct {
 	RunID string `cbor:"20,keyasint,omitempty"`
 	// Runs are the ids of the runs after the first, oldest first; at most maxRuns.
 	Runs []string `cbor:"21,keyasint,omitempty"`
-	// HoldMS is set while the driver is held: its worker was declared DEAD, but its last run may
+	// FenceMS is set while the driver is held: its worker was declared DEAD, but its last run may
 	// still be alive. It is placed again when the leader has waited for this many milliseconds
 	// (ReleaseDriver), or when the worker reports that the run has ended.
-	HoldMS int64 `cbor:"22,keyasint,omitempty"`
-	// HeldUntil is when the leader will end the present hold, for display; 0 if that is not known.
-	HeldUntil int64 `cbor:"391,keyasint,omitempty"`
+	FenceMS int64 `cbor:"22,keyasint,omitempty" json:"HoldMS"`
+	// FencedUntil is when the leader will end the present hold, for display; 0 if that is not known.
+	FencedUntil int64 `cbor:"391,keyasint,omitempty" json:"HeldUntil"`
 	// WorkerAddr is host:port of the worker of the present or last run.
 	WorkerAddr string `cbor:"23,keyasint,omitempty"`
-	// Holds is the number of holds so far. If a worker is lost repeatedly, the same run is held
+	// Fences is the number of holds so far. If a worker is lost repeatedly, the same run is held
 	// again for the whole time.
-	Holds int `cbor:"24,keyasint,omitempty"`
-	// HeldIncarnation is the incarnation of the worker that may still run a held driver. Reports of
+	Fences int `cbor:"24,keyasint,omitempty" json:"Holds"`
+	// FencedIncarnation is the incarnation of the worker that may still run a held driver. Reports of
 	// other incarnations do not end the hold.
-	HeldIncarnation string `cbor:"25,keyasint,omitempty"`
+	FencedIncarnation string `cbor:"25,keyasint,omitempty" json:"HeldIncarnation"`
 	// EvictRequested is set while the present run is being ended because its worker is evicted. A
 	// supervised driver is started again elsewhere.
 	EvictRequested bool `cbor:"26,keyasint,omitempty"`
@@ -349,13 +349,13 @@ type Driver struct {
 	// Peaks are the highest of all its runs; nil if none was measured.
 	Peaks *MemoryPeaks `cbor:"170,keyasint,omitempty"`
 	// Job is nil for the drivers of Spark.
-	Job *Job `cbor:"35,keyasint,omitempty"`
+	Job *DetachedJob `cbor:"35,keyasint,omitempty"`
 	// Uploads is nil unless it was submitted with uploaded files.
 	Uploads *Uploads `cbor:"45,keyasint,omitempty"`
 	// Admission is empty for drivers that were submitted before format 4.
 	Admission Admission `cbor:"36,keyasint,omitempty"`
-	// Service is nil unless the masters run the driver as an on-demand server.
-	Service *Service `cbor:"100,keyasint,omitempty"`
+	// Server is nil unless the masters run the driver as an on-demand server.
+	Server *Server `cbor:"100,keyasint,omitempty" json:"Service"`
 	// Client is nil unless the driver is a client of a Spark Connect server.
 	Client *ConnectClient `cbor:"220,keyasint,omitempty"`
 	// NonHeap is part of MemoryMB if it is counted.

@@ -5,7 +5,7 @@ import "testing"
 // claimMemory claims memory without a core for a new driver, twice, and returns the number of skipped claims.
 func (h *harness) claimMemory() (skipped int) {
 	h.t.Helper()
-	job := h.driver(supervised, func(d *Driver) { d.Cores, d.Job = 0, &Job{Folder: "f", TaskMemoryMB: 100} })
+	job := h.driver(supervised, func(d *Driver) { d.Cores, d.Job = 0, &DetachedJob{Folder: "f", TaskMemoryMB: 100} })
 	claim := Claim{For: Claimant{DriverID: job}, WorkerID: "w", MemoryMB: 128}
 	return h.preempt(5, claim, claim).Skipped
 }

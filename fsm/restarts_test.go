@@ -13,7 +13,7 @@ func TestRestartsAreCountedOnceAcrossRuns(t *testing.T) {
 	m.Worker("w")
 	var done fsm.DriverSubmittedResult
 	m.Do(&fsm.SubmitDriver{ID: fsm.IDPattern{Prefix: "driver-"},
-		Driver: fsm.Driver{Cores: 1, MemoryMB: 1, Build: fsmtest.Build, Supervise: true}}, &done)
+		Driver: fsm.Driver{Cores: 1, MemoryMB: 1, Release: fsmtest.Release, Supervise: true}}, &done)
 	for run := 1; run <= 2; run++ {
 		d, _ := m.State().Driver(done.DriverID)
 		m.Do(&fsm.ApplyPlan{Drivers: []fsm.DriverPlacement{{DriverID: d.ID, WorkerID: "w"}}}, nil)

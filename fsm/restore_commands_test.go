@@ -239,7 +239,7 @@ func TestRestoreWithoutRoom(t *testing.T) {
 	if d, ok := h.m.State().CompletedDriver(plain); !ok || d.State != DriverError {
 		t.Errorf("%+v", d)
 	}
-	if d := h.getDriver(kept); d.State != DriverRelaunching || d.HoldMS != 0 {
+	if d := h.getDriver(kept); d.State != DriverRelaunching || d.FenceMS != 0 {
 		t.Errorf("%+v", d)
 	}
 	if a := h.lastApp().App; a.ID != started.ID || a.State != AppFailed {
@@ -445,7 +445,7 @@ func TestRestoreKeepsFinishedExecutorsAndEndsServers(t *testing.T) {
 	equal(t, "executor state", h.executor(h.getApp(a.ID), executor).State, ExecutorExited)
 	server := h.lastDriver()
 	equal(t, "server state", server.State, DriverKilled)
-	equal(t, "reason", server.Service.Withdrawn, WithdrawnRestored)
+	equal(t, "reason", server.Server.Withdrawn, WithdrawnRestored)
 	equal(t, "resources of the server", server.Resources, nil)
 }
 

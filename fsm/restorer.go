@@ -169,7 +169,7 @@ func (r *restorer) addDriver(d *Driver) {
 		return
 	}
 	if d.Workload() == WorkloadServer { // its token would not be valid; another one starts on demand
-		r.endService(d)
+		r.endServer(d)
 		return
 	}
 	d = copyDriver(d)
@@ -197,23 +197,23 @@ func (r *restorer) addDriver(d *Driver) {
 	}
 }
 
-// recordsLostServices makes a restore record the on-demand servers of the snapshot as killed.
-const recordsLostServices behaviour = "records lost services"
+// recordsLostServers makes a restore record the on-demand servers of the snapshot as killed.
+const recordsLostServers behaviour = "records lost services"
 
-// WithdrawnRestored means that a server was lost in a restore. It is not valid in WithdrawService.
+// WithdrawnRestored means that a server was lost in a restore. It is not valid in WithdrawServer.
 const WithdrawnRestored Withdrawal = "restored"
 
-// endService records a server of the snapshot as killed, and charges what it was allocated.
-func (r *restorer) endService(d *Driver) {
-	if !r.does(recordsLostServices) {
+// endServer records a server of the snapshot as killed, and charges what it was allocated.
+func (r *restorer) endServer(d *Driver) {
+	if !r.does(recordsLostServers) {
 		return
 	}
 	d = r.settleDriver(d, r.c.At)
-	service := *d.Service
+	service := *d.Server
 	service.Withdrawn = WithdrawnRestored
 	r.txn.counters.DriverSeq++
-	d.Seq, d.Service, d.State, d.Ended = r.txn.counters.DriverSeq, &service, DriverKilled, r.c.At
-	d.Resources, d.HoldMS, d.HeldIncarnation, d.FailedOn, d.Retry = nil, 0, "", nil, nil
+	d.Seq, d.Server, d.State, d.Ended = r.txn.counters.DriverSeq, &service, DriverKilled, r.c.At
+	d.Resources, d.FenceMS, d.FencedIncarnation, d.FailedOn, d.Retry = nil, 0, "", nil, nil
 	r.keepDriver(d, keepAll)
 	r.emit(Event{Kind: DriverChanged, Driver: d})
 	r.out.CompletedDrivers++

@@ -102,7 +102,7 @@ func (t *txn) revertSchedule(old *Schedule, r *Revert, at int64) {
 		if run.State == RunWaiting {
 			run.Cause, run.Detail = CauseRestored, ""
 			t.completeRun(sc, run, RunFailed, at)
-		} else if d, live := t.driver(run.DriverID()); live && d.Waiting() && d.HoldMS == 0 {
+		} else if d, live := t.driver(run.DriverID()); live && d.Waiting() && d.FenceMS == 0 {
 			unplaced = append(unplaced, d)
 		}
 	}

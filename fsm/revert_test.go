@@ -119,7 +119,7 @@ func TestRevertSuspendsAnIdleScheduleAndSparesAHeldRun(t *testing.T) {
 	id := h.startRun(100)
 	h.do(&WorkerLost{ID: "w", MayStillRun: true}, nil)
 	h.do(&NoteRevert{Worker: "w", Seen: 150, At: 200}, nil)
-	equal(t, "hold", h.getDriver(id).HoldMS, leaseMS)
+	equal(t, "hold", h.getDriver(id).FenceMS, leaseMS)
 }
 
 func TestDriverFromBeforeARevertMayHaveCompleted(t *testing.T) {

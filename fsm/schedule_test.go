@@ -15,7 +15,7 @@ func withSchedule(t *testing.T, retries int) *harness {
 
 // addSchedule adds the schedule nightly, its webhook and a worker.
 func (h *harness) addSchedule(retries int) {
-	h.worker("w", func(w *Worker) { w.Kind, w.DriverLeaseMS = WorkerGo, 5000 })
+	h.worker("w", func(w *Worker) { w.Kind, w.DriverLeaseMS = WorkerFiresteel, 5000 })
 	h.do(&PutWebhook{Name: "chat", URL: "http://chat"}, nil)
 	h.do(&PutSchedules{Owner: "ana", At: 1, Schedules: []NewSchedule{{Name: "nightly",
 		Spec:    &ScheduleSpec{Retries: retries, Notify: []string{"chat"}},
@@ -29,7 +29,7 @@ func (h *harness) schedule() *Schedule {
 
 // runFor returns the command that starts the run for a due time.
 func (h *harness) runFor(due int64) *SubmitDriver {
-	return &SubmitDriver{ID: driverIDs, Driver: Driver{Cores: 1, MemoryMB: 1, Build: testBuild, Submitted: due},
+	return &SubmitDriver{ID: driverIDs, Driver: Driver{Cores: 1, MemoryMB: 1, Release: testBuild, Submitted: due},
 		Step: &ScheduleStep{Key: nightly, Version: h.schedule().Version, Through: due, Due: due}}
 }
 
@@ -67,11 +67,11 @@ func TestPartitionedRunBlocksTheNextUntilItsLeaseExpires(t *testing.T) {
 		if killed == "during" {
 			h.do(&KillDriver{ID: id}, nil)
 		}
-		if d := h.getDriver(id); d.HoldMS != 5000 {
-			t.Errorf("killed %s: the driver is held for %d ms", killed, d.HoldMS)
+		if d := h.getDriver(id); d.FenceMS != 5000 {
+			t.Errorf("killed %s: the driver is held for %d ms", killed, d.FenceMS)
 		}
 		h.refusedFor(ScheduleChanged, h.runFor(200))
-		h.do(&ReleaseDriver{ID: id, Hold: 1}, nil)
+		h.do(&ReleaseDriver{ID: id, Fence: 1}, nil)
 		if run := h.schedule().Runs[0]; run.State != RunFailed || h.m.State().DriverCount() != 0 {
 			t.Errorf("killed %s: the run is %+v", killed, run)
 		}

@@ -89,7 +89,8 @@ func TestRestoreAddsSecretsOfTheSameUsers(t *testing.T) {
 func TestSecretsAvoidStockWorkers(t *testing.T) {
 	with := Admission{Secrets: []string{"PGPASSWORD=db"}}
 	for _, shape := range []Shape{(&Driver{Admission: with}).Shape(), (&App{Admission: with}).Shape(&Profile{})} {
-		if (&Worker{Kind: WorkerJVM}).HasLabels(shape.Labels) || !(&Worker{Kind: WorkerGo}).HasLabels(shape.Labels) {
+		if (&Worker{Kind: WorkerJVM}).HasLabels(shape.Labels) ||
+			!(&Worker{Kind: WorkerFiresteel}).HasLabels(shape.Labels) {
 			t.Errorf("the labels %q do not select Firesteel workers", shape.Labels)
 		}
 	}

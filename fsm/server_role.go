@@ -25,11 +25,11 @@ const (
 )
 
 func (r ServerRole) valid() bool {
-	return max(len(r.Name), len(r.Catalog), len(r.StartedFor.Run)) <= MaxServiceText
+	return max(len(r.Name), len(r.Catalog), len(r.StartedFor.Run)) <= MaxServerText
 }
 
 // Role returns the role of a server. Before format 9, only its key has recorded that.
-func (s *Service) Role() ServerRole {
+func (s *Server) Role() ServerRole {
 	if s.StoredRole.Name != "" {
 		return s.StoredRole
 	}
@@ -43,8 +43,8 @@ func (s *Service) Role() ServerRole {
 }
 
 // RequestedKey returns the key by which clients request a server.
-func (s *Service) RequestedKey() ServiceKey {
-	return ServiceKey{Kind: s.Key.Kind, User: s.Key.User, Name: s.Role().Name}
+func (s *Server) RequestedKey() ServerKey {
+	return ServerKey{Kind: s.Key.Kind, User: s.Key.User, Name: s.Role().Name}
 }
 
 // WithdrawnRunEnded means that the script that a server was started for has ended.
@@ -52,7 +52,7 @@ const WithdrawnRunEnded Withdrawal = "run_ended"
 
 // completesWithRun reports whether a server is being stopped because its work is done. It then counts as FINISHED.
 func (d *Driver) completesWithRun() bool {
-	return d.Service != nil && d.Service.Withdrawn == WithdrawnRunEnded
+	return d.Server != nil && d.Server.Withdrawn == WithdrawnRunEnded
 }
 
 // separatesRuns allows WithdrawnRunEnded, and makes a Connect client forget its server when it is restarted.

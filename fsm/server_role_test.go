@@ -10,7 +10,7 @@ func TestRoleOfAServerFromAnEarlierFormat(t *testing.T) {
 		"etl+3fa9c21e":       {Name: "etl", Purpose: ForJobs},
 		"etl@sales+3fa9c21e": {Name: "etl", Catalog: "sales", Purpose: ForJobs},
 	} {
-		service := Service{Key: ServiceKey{Kind: ServiceConnect, Name: name}}
+		service := Server{Key: ServerKey{Kind: ConnectServer, Name: name}}
 		if got := service.Role(); got != want {
 			t.Errorf("role of %s = %+v, want %+v", name, got, want)
 		}

@@ -16,7 +16,7 @@ func (s *State) SettingAside(ids map[string]bool) *State {
 	for _, index := range []*edit[*App]{&t.apps, &t.wantingApps} {
 		deleteFunc(index, isAside)
 	}
-	for _, index := range []*edit[*Driver]{&t.drivers, &t.waitingDrivers, &t.queuedDrivers, &t.heldDrivers,
+	for _, index := range []*edit[*Driver]{&t.drivers, &t.waitingDrivers, &t.queuedDrivers, &t.fencedDrivers,
 		&t.driversOn} {
 		deleteFunc(index, isAside)
 	}

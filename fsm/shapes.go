@@ -7,7 +7,7 @@ import (
 
 // Shape is what one executor or driver needs from a worker.
 type Shape struct {
-	Build     string
+	Release   string
 	Cores     int // at least 1 for an executor
 	MemoryMB  int
 	Resources []ResourceAmount
@@ -24,7 +24,7 @@ type wanted struct {
 
 // Shape returns what an executor of a profile of the application needs from a worker.
 func (a *App) Shape(p *Profile) Shape {
-	s := Shape{Build: a.Build, Cores: max(p.Cores, 1), MemoryMB: p.MemoryMB, Resources: p.Resources,
+	s := Shape{Release: a.Release, Cores: max(p.Cores, 1), MemoryMB: p.MemoryMB, Resources: p.Resources,
 		Labels: a.Admission.Labels, Owner: shapeOwner(a.Owner, a.Name)}
 	if len(a.Admission.Secrets) > 0 {
 		s.Labels = append([]string{firesteelWorkerLabel}, s.Labels...)
@@ -32,12 +32,12 @@ func (a *App) Shape(p *Profile) Shape {
 	return s
 }
 
-func (s Shape) key() []byte { return s.AppendKey(make([]byte, 0, len(s.Build)+40)) }
+func (s Shape) key() []byte { return s.AppendKey(make([]byte, 0, len(s.Release)+40)) }
 
 // AppendKey appends a unique key of the shape. Texts and lists are preceded by their length, so no key is a prefix of
 // another.
 func (s *Shape) AppendKey(b []byte) []byte {
-	b = appendText(b, s.Build)
+	b = appendText(b, s.Release)
 	b = binary.BigEndian.AppendUint64(b, uint64(s.Cores))
 	b = binary.BigEndian.AppendUint64(b, uint64(s.MemoryMB))
 	b = binary.AppendUvarint(b, uint64(len(s.Resources)))

@@ -17,8 +17,8 @@ type State struct {
 	freeWorkers   tree[*Worker] // with free capacity, by free cores
 	deadAddresses tree[string]  // host:port of dead workers -> id
 
-	buildCounts  tree[int] // build -> number of ALIVE workers that run it
-	memoryCounts tree[int] // total memory -> number of ALIVE workers
+	releaseCounts tree[int] // build -> number of ALIVE workers that run it
+	memoryCounts  tree[int] // total memory -> number of ALIVE workers
 
 	apps         tree[*App]   // live ones, by order of registration
 	appSeqs      tree[uint64] // id -> order
@@ -35,9 +35,9 @@ type State struct {
 	keysByExpiry   tree[*submissionKey] // by time of expiry
 	waitingDrivers tree[*Driver]        // those that wait for a worker, by order
 	queuedDrivers  tree[*Driver]        // those of them that may be placed, by shape and order
-	heldDrivers    tree[*Driver]        // the others, by worker
+	fencedDrivers  tree[*Driver]        // the others, by worker
 	driversOn      tree[*Driver]        // running ones, by worker
-	services       tree[string]         // ServiceKey and order of live servers -> driver id
+	servers        tree[string]         // ServerKey and order of live servers -> driver id
 
 	backlogs tree[Backlog] // by user
 	backlog  Backlog       // of all users
@@ -81,7 +81,7 @@ func emptyState() *State {
 		liveAddresses:    newTree[string](),
 		freeWorkers:      newTree[*Worker](),
 		deadAddresses:    newTree[string](),
-		buildCounts:      newTree[int](),
+		releaseCounts:    newTree[int](),
 		memoryCounts:     newTree[int](),
 		apps:             newTree[*App](),
 		appSeqs:          newTree[uint64](),
@@ -97,12 +97,12 @@ func emptyState() *State {
 		keysByExpiry:     newTree[*submissionKey](),
 		waitingDrivers:   newTree[*Driver](),
 		queuedDrivers:    newTree[*Driver](),
-		heldDrivers:      newTree[*Driver](),
+		fencedDrivers:    newTree[*Driver](),
 		driversOn:        newTree[*Driver](),
 		schedules:        newTree[*Schedule](),
 		webhooks:         newTree[*Webhook](),
 		notices:          newTree[*Notice](),
-		services:         newTree[string](),
+		servers:          newTree[string](),
 		backlogs:         newTree[Backlog](),
 		completedApps:    newTree[*CompletedApp](),
 		completedDrivers: newTree[*Driver](),
@@ -194,8 +194,8 @@ func (s *State) WaitingDriverCount() int { return s.waitingDrivers.Len() }
 // WaitingDrivers returns the drivers without a worker, in the order of their submission.
 func (s *State) WaitingDrivers() iter.Seq[*Driver] { return all(s.waitingDrivers) }
 
-// HeldDrivers returns the waiting drivers that must not be placed yet, see Driver.HoldMS.
-func (s *State) HeldDrivers() iter.Seq[*Driver] { return all(s.heldDrivers) }
+// FencedDrivers returns the waiting drivers that must not be placed yet, see Driver.FenceMS.
+func (s *State) FencedDrivers() iter.Seq[*Driver] { return all(s.fencedDrivers) }
 
 // DriversOn returns the drivers that run on a worker.
 func (s *State) DriversOn(workerID string) iter.Seq[*Driver] {

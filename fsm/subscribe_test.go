@@ -160,7 +160,7 @@ func busyEntry(i int) [][]byte {
 		Encode(&RegisterWorker{Worker: testWorker(w, func(x *Worker) { x.Incarnation = fmt.Sprint(i / 40) })}, ""),
 		Encode(&RegisterApplication{App: testApp(i + 1), ID: appIDs}, ""),
 		Encode(&RegisterApplication{App: testApp(i + 1), ID: appIDs}, ""),
-		Encode(&SubmitDriver{Driver: Driver{Cores: 1, MemoryMB: 1, Build: testBuild, Supervise: i%2 == 0},
+		Encode(&SubmitDriver{Driver: Driver{Cores: 1, MemoryMB: 1, Release: testBuild, Supervise: i%2 == 0},
 			ID: driverIDs}, ""),
 		Encode(&ApplyPlan{
 			Executors: []ExecutorPlacement{{AppSeq: uint64(i + 1), WorkerID: w, Cores: 1}, {AppSeq: uint64(i + 1),

@@ -61,6 +61,11 @@ type storedText struct{ decl, text string }
 
 func (s storedText) String() string { return s.decl + " " + strconv.Quote(s.text) }
 
+// renamed turns the names of declarations in the frozen files into their present names.
+var renamed = strings.NewReplacer("ServiceConnect", "ConnectServer", "ServiceHistory", "HistoryServer", "Service",
+	"Server",
+	"RegisterNative", "RegisterTaskApp", "continueNative", "continueTaskApp", "NoteHoldEnd", "NoteFenceEnd")
+
 func readTexts(t *testing.T, path string) (texts []storedText) {
 	t.Helper()
 	b, err := os.ReadFile(path)
@@ -76,7 +81,7 @@ func readTexts(t *testing.T, path string) (texts []storedText) {
 		if err != nil {
 			t.Fatalf("%s: invalid line %s: %v", path, line, err)
 		}
-		texts = append(texts, storedText{decl, text})
+		texts = append(texts, storedText{renamed.Replace(decl), text})
 	}
 	return texts
 }

@@ -16,7 +16,7 @@ type txn struct {
 	workers          edit[*Worker]
 	liveAddresses    edit[string]
 	freeWorkers      edit[*Worker]
-	buildCounts      edit[int]
+	releaseCounts    edit[int]
 	memoryCounts     edit[int]
 	deadAddresses    edit[string]
 	apps             edit[*App]
@@ -28,13 +28,13 @@ type txn struct {
 	executorsOn      edit[*Executor]
 	drivers          edit[*Driver]
 	driverRuns       edit[string]
-	services         edit[string]
+	servers          edit[string]
 	driverApps       edit[uint64]
 	submissionKeys   edit[*submissionKey]
 	keysByExpiry     edit[*submissionKey]
 	waitingDrivers   edit[*Driver]
 	queuedDrivers    edit[*Driver]
-	heldDrivers      edit[*Driver]
+	fencedDrivers    edit[*Driver]
 	driversOn        edit[*Driver]
 	schedules        edit[*Schedule]
 	webhooks         edit[*Webhook]
@@ -78,7 +78,7 @@ func (s *State) begin() *txn {
 		liveAddresses:    editOf(s.liveAddresses),
 		freeWorkers:      editOf(s.freeWorkers),
 		deadAddresses:    editOf(s.deadAddresses),
-		buildCounts:      editOf(s.buildCounts),
+		releaseCounts:    editOf(s.releaseCounts),
 		memoryCounts:     editOf(s.memoryCounts),
 		apps:             editOf(s.apps),
 		appSeqs:          editOf(s.appSeqs),
@@ -89,13 +89,13 @@ func (s *State) begin() *txn {
 		executorsOn:      editOf(s.executorsOn),
 		drivers:          editOf(s.drivers),
 		driverRuns:       editOf(s.driverRuns),
-		services:         editOf(s.services),
+		servers:          editOf(s.servers),
 		driverApps:       editOf(s.driverApps),
 		submissionKeys:   editOf(s.submissionKeys),
 		keysByExpiry:     editOf(s.keysByExpiry),
 		waitingDrivers:   editOf(s.waitingDrivers),
 		queuedDrivers:    editOf(s.queuedDrivers),
-		heldDrivers:      editOf(s.heldDrivers),
+		fencedDrivers:    editOf(s.fencedDrivers),
 		driversOn:        editOf(s.driversOn),
 		schedules:        editOf(s.schedules),
 		webhooks:         editOf(s.webhooks),
@@ -131,7 +131,7 @@ func (t *txn) commit() *State {
 		liveAddresses:    t.liveAddresses.commit(),
 		freeWorkers:      t.freeWorkers.commit(),
 		deadAddresses:    t.deadAddresses.commit(),
-		buildCounts:      t.buildCounts.commit(),
+		releaseCounts:    t.releaseCounts.commit(),
 		memoryCounts:     t.memoryCounts.commit(),
 		apps:             t.apps.commit(),
 		appSeqs:          t.appSeqs.commit(),
@@ -142,13 +142,13 @@ func (t *txn) commit() *State {
 		executorsOn:      t.executorsOn.commit(),
 		drivers:          t.drivers.commit(),
 		driverRuns:       t.driverRuns.commit(),
-		services:         t.services.commit(),
+		servers:          t.servers.commit(),
 		driverApps:       t.driverApps.commit(),
 		submissionKeys:   t.submissionKeys.commit(),
 		keysByExpiry:     t.keysByExpiry.commit(),
 		waitingDrivers:   t.waitingDrivers.commit(),
 		queuedDrivers:    t.queuedDrivers.commit(),
-		heldDrivers:      t.heldDrivers.commit(),
+		fencedDrivers:    t.fencedDrivers.commit(),
 		driversOn:        t.driversOn.commit(),
 		schedules:        t.schedules.commit(),
 		webhooks:         t.webhooks.commit(),

@@ -98,7 +98,7 @@ func (t *txn) updateAgent(old, in *Worker) {
 	}
 	w := copyWorker(old)
 	w.Agent, w.Version, w.WebUIURL, w.Hostname = registeredAgent(in), in.Version, in.WebUIURL, in.Hostname
-	w.Builds, w.Labels = sortedBuilds(in.Builds), sortedSet(in.Labels)
+	w.Releases, w.Labels = sortedReleases(in.Releases), sortedSet(in.Labels)
 	w.IsolatesUsers, w.IsolationProblem, w.OnePython = in.IsolatesUsers, in.IsolationProblem, in.OnePython
 	t.setAccount(w, in.SharedAccount)
 	w.SettingsDigest = clip(in.SettingsDigest)

@@ -110,7 +110,7 @@ func TestNewAgentBringsItsOwnSettings(t *testing.T) {
 	h.worker("w", agent(1, AgentFirst))
 	next := testWorker("w", leased, agent(2, AgentFirst), func(w *Worker) {
 		w.Version, w.WebUIURL, w.Hostname, w.SettingsDigest = "0.9.0", "http://w", "node", "digest"
-		w.Builds, w.Labels, w.IsolatesUsers, w.OnePython = []string{"other"}, []string{"ssd"}, true, true
+		w.Releases, w.Labels, w.IsolatesUsers, w.OnePython = []string{"other"}, []string{"ssd"}, true, true
 	})
 	h.notes(&RegisterWorker{Worker: next})
 	next.State, next.Since, next.Agent.Started = WorkerAlive, 1, 1

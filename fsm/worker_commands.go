@@ -97,8 +97,8 @@ func (c *RegisterWorker) apply(t *txn) (any, *Refusal) {
 	}
 	w := &Worker{
 		ID: in.ID, Host: in.Host, Port: in.Port, Cores: in.Cores, MemoryMB: in.MemoryMB, WebUIURL: in.WebUIURL,
-		Kind:   in.Kind,
-		Builds: sortedBuilds(in.Builds), Resources: withoutDuplicates(in.Resources), Incarnation: in.Incarnation,
+		Kind:     in.Kind,
+		Releases: sortedReleases(in.Releases), Resources: withoutDuplicates(in.Resources), Incarnation: in.Incarnation,
 		Ref:        in.Ref,
 		Registered: in.Registered, State: WorkerAlive, Since: in.Registered, HealthRecord: past.endSuspicion(),
 		DriverLeaseMS: max(in.DriverLeaseMS, 0), Version: in.Version, Hostname: in.Hostname,
@@ -125,7 +125,7 @@ func (c *RegisterWorker) apply(t *txn) (any, *Refusal) {
 	return WorkerRegistered{}, nil
 }
 
-func sortedBuilds(builds []string) []string {
+func sortedReleases(builds []string) []string {
 	out := make([]string, len(builds))
 	for i, b := range builds {
 		out[i] = intern(b)

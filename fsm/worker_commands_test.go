@@ -10,7 +10,7 @@ func TestRegisterWorker(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t)
 	in := testWorker("w", func(w *Worker) {
-		w.Builds = []string{"b", "a", "b"}
+		w.Releases = []string{"b", "a", "b"}
 		w.CoresUsed, w.State, w.Reason = 3, WorkerDead, "x" // not the worker's to say
 		w.Resources = map[string][]string{"gpu": {"1", "0", "1"}}
 	})
@@ -20,8 +20,8 @@ func TestRegisterWorker(t *testing.T) {
 	if out.Duplicate || w.State != WorkerAlive || w.CoresUsed != 0 || w.Reason != "" {
 		t.Errorf("registered %+v, %+v", out, w)
 	}
-	if !slices.Equal(w.Builds, []string{"a", "b"}) || !w.Runs("a") || w.Runs("c") {
-		t.Errorf("builds %v", w.Builds)
+	if !slices.Equal(w.Releases, []string{"a", "b"}) || !w.Runs("a") || w.Runs("c") {
+		t.Errorf("builds %v", w.Releases)
 	}
 	if w.ResourcesFree("gpu") != 2 {
 		t.Errorf("an address that is listed twice counts twice: %v", w.Resources)
@@ -133,11 +133,11 @@ func TestAddressTakenFromALiveWorker(t *testing.T) {
 				ReplaceAddress: true}, nil)
 			var placed PlanApplied
 			h.do(&ApplyPlan{Drivers: []DriverPlacement{{id, "new"}}}, &placed)
-			if d := h.getDriver(id); placed.Started != 0 || d.HoldMS != leaseMS {
+			if d := h.getDriver(id); placed.Started != 0 || d.FenceMS != leaseMS {
 				t.Fatalf("it is placed again while it may be alive: %+v", d)
 			}
 			if !back {
-				h.do(&ReleaseDriver{ID: id, Hold: 1}, nil)
+				h.do(&ReleaseDriver{ID: id, Fence: 1}, nil)
 				h.placeDriver(id, "new")
 				return
 			}

@@ -14,7 +14,7 @@ import (
 // deleted one.
 func (t *txn) countOfferings(old, w *Worker) {
 	was, is := old != nil && old.State == WorkerAlive, w != nil && w.State == WorkerAlive
-	if was && is && old.MemoryMB == w.MemoryMB && slices.Equal(old.Builds, w.Builds) {
+	if was && is && old.MemoryMB == w.MemoryMB && slices.Equal(old.Releases, w.Releases) {
 		return
 	}
 	if was {
@@ -27,8 +27,8 @@ func (t *txn) countOfferings(old, w *Worker) {
 
 func (t *txn) countOffering(w *Worker, by int) {
 	count(&t.memoryCounts, memoryKey(w.MemoryMB), by)
-	for _, b := range w.Builds {
-		count(&t.buildCounts, []byte(b), by)
+	for _, b := range w.Releases {
+		count(&t.releaseCounts, []byte(b), by)
 	}
 }
 
@@ -44,10 +44,10 @@ func count(tx *edit[int], key []byte, by int) {
 	}
 }
 
-// Builds returns the builds that ALIVE workers run, each once, in alphabetical order.
-func (s *State) Builds() iter.Seq[string] {
+// Releases returns the builds that ALIVE workers run, each once, in alphabetical order.
+func (s *State) Releases() iter.Seq[string] {
 	return func(yield func(string) bool) {
-		it := s.buildCounts.sorted().ascending(nil)
+		it := s.releaseCounts.sorted().ascending(nil)
 		for b, _, ok := it.Next(); ok; b, _, ok = it.Next() {
 			if !yield(string(b)) {
 				return
@@ -58,7 +58,7 @@ func (s *State) Builds() iter.Seq[string] {
 
 // AnyWorkerRuns reports whether an ALIVE worker runs a build.
 func (s *State) AnyWorkerRuns(build string) bool {
-	_, ok := s.buildCounts.Get([]byte(build))
+	_, ok := s.releaseCounts.Get([]byte(build))
 	return ok
 }
 

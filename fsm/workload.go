@@ -7,18 +7,18 @@ type Workload uint8
 const (
 	// WorkloadSpark is a Spark application, or its driver in cluster mode.
 	WorkloadSpark Workload = iota
-	// WorkloadNative is an application of package task. It has a Session, and no Spark driver.
-	WorkloadNative
+	// WorkloadTasks is an application of package task. It has a Session, and no Spark driver.
+	WorkloadTasks
 	// WorkloadJob is the driver of a detached job, whose application is native. Driver.Job is set.
 	WorkloadJob
-	// WorkloadServer is the Spark driver of an on-demand server. Driver.Service is set.
+	// WorkloadServer is the Spark driver of an on-demand server. Driver.Server is set.
 	WorkloadServer
 )
 
-// Workload returns WorkloadSpark or WorkloadNative.
+// Workload returns WorkloadSpark or WorkloadTasks.
 func (a *App) Workload() Workload {
-	if a.Native() {
-		return WorkloadNative
+	if a.RunsTasks() {
+		return WorkloadTasks
 	}
 	return WorkloadSpark
 }
@@ -26,7 +26,7 @@ func (a *App) Workload() Workload {
 // Workload returns WorkloadSpark, WorkloadJob or WorkloadServer.
 func (d *Driver) Workload() Workload {
 	switch {
-	case d.Service != nil:
+	case d.Server != nil:
 		return WorkloadServer
 	case d.Job != nil:
 		return WorkloadJob

@@ -10,10 +10,10 @@ func TestWorkload(t *testing.T) {
 		stateful bool
 	}{
 		{&App{}, WorkloadSpark, true},
-		{&App{Session: SessionHash("a")}, WorkloadNative, false},
+		{&App{Session: SessionHash("a")}, WorkloadTasks, false},
 		{&Driver{}, WorkloadSpark, true},
-		{&Driver{Job: &Job{}}, WorkloadJob, false},
-		{&Driver{Service: &Service{}}, WorkloadServer, true},
+		{&Driver{Job: &DetachedJob{}}, WorkloadJob, false},
+		{&Driver{Server: &Server{}}, WorkloadServer, true},
 	} {
 		if got := c.record.Workload(); got != c.want || got.Stateful() != c.stateful {
 			t.Errorf("record %d: workload %d, stateful %t", i, got, got.Stateful())

@@ -75,7 +75,7 @@ func TestWorkersOfARestoredStateComeBack(t *testing.T) {
 	hello.SeenTerm = seen
 	past.Apply(9, 400, [][]byte{fsm.Encode(&fsm.SetCluster{ID: "lost"}, ""),
 		fsm.Encode(&fsm.RegisterWorker{Worker: fsm.Worker{
-			ID: "w1", Host: side.addr.Host, Port: side.addr.Port, Cores: 4, MemoryMB: 4096, Kind: fsm.WorkerGo,
+			ID: "w1", Host: side.addr.Host, Port: side.addr.Port, Cores: 4, MemoryMB: 4096, Kind: fsm.WorkerFiresteel,
 			Incarnation: hello.Incarnation, Registered: 1,
 		}}, "")})
 

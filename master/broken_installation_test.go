@@ -19,11 +19,11 @@ func TestExecutorWaitsForARepair(t *testing.T) {
 	executor := nextOf(w, (*clusterpb.MasterMessage).GetLaunchExecutor)
 	registered, _ := m.fsm.State().Worker("w1")
 	announce := func(problem string, broken ...string) {
-		r := &clusterpb.Installations{Builds: registered.Builds, BrokenBuilds: broken, Problem: problem}
+		r := &clusterpb.Installations{Builds: registered.Releases, BrokenBuilds: broken, Problem: problem}
 		w.send(&clusterpb.WorkerMessage{Message: &clusterpb.WorkerMessage_Installations{Installations: r}})
 	}
 
-	announce("no java", registered.Builds...)
+	announce("no java", registered.Releases...)
 	w.report(&clusterpb.ExecutorReport{AppId: app, ExecutorId: executor.GetExecutorId(),
 		State: clusterpb.ExecutorState_EXECUTOR_STATE_FAILED, WorkerFault: true, InstallationFault: true})
 	nextOf(w, (*clusterpb.MasterMessage).GetExecutorAck)

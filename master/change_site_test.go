@@ -97,7 +97,7 @@ func (c *changeSite) outcome(id string, rejection error) string {
 }
 
 func (c *changeSite) describe(l *pb.LaunchDriver, d *fsm.Driver) string {
-	if retained := d.Uploads != nil && strings.Contains(c.script, d.Uploads.SHA256[0]); d.Service == nil && !retained {
+	if retained := d.Uploads != nil && strings.Contains(c.script, d.Uploads.SHA256[0]); d.Server == nil && !retained {
 		c.Errorf("%s does not retain its script", d.ID)
 	}
 	warehouse := "no catalog"
@@ -141,12 +141,12 @@ func (c *changeSite) startServer(name string) (id string, err error) {
 	if _, err := c.as(c.ownerToken).ListCatalogs(c.Context(), &pb.ListCatalogsRequest{}); err != nil {
 		return "", err
 	}
-	spec, err := c.services.Complete(c.Context(), servers.Spec{Kind: fsm.ServiceConnect, Name: name,
+	spec, err := c.servers.Complete(c.Context(), servers.Spec{Kind: fsm.ConnectServer, Name: name,
 		By: admission.Submitter{User: c.owner}, Properties: c.settings})
 	if err != nil {
 		return "", err
 	}
-	server, err := c.services.Start(c.Context(), spec)
+	server, err := c.servers.Start(c.Context(), spec)
 	return server.ID, err
 }
 

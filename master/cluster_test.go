@@ -165,7 +165,7 @@ func TestRelayedDriverThatUnregistersIsFinished(t *testing.T) {
 	}
 }
 
-// A JVM worker and a Go worker through two changes of the leader: nothing that runs is touched,
+// A JVM worker and a Firesteel worker through two changes of the leader: nothing that runs is touched,
 // nothing is started twice.
 func TestWorkersThroughFailovers(t *testing.T) {
 	t.Parallel()

@@ -54,11 +54,11 @@ type Config struct {
 	Logger    *slog.Logger
 	OwnLog    *ownlog.Log // what Logger writes, for the log page; nil: the page is empty
 
-	forwardDelay   time.Duration // for tests: another one than forwardDelay
-	drainTimeout   time.Duration // for tests: instead of the constant
-	submissionHold time.Duration // for tests: instead of submissionHold and readyHold
-	stallLimit     time.Duration // for tests: see raftnode.Config.StallLimit
-	filesMinFree   int64         // for tests: more bytes that stored files must leave free
+	forwardDelay      time.Duration // for tests: another one than forwardDelay
+	drainTimeout      time.Duration // for tests: instead of the constant
+	submissionTimeout time.Duration // for tests: instead of submissionTimeout and readyHold
+	stallLimit        time.Duration // for tests: see raftnode.Config.StallLimit
+	filesMinFree      int64         // for tests: more bytes that stored files must leave free
 
 	progressDeps func(*progress.Deps) // for tests: injects faults
 	beforeStep   func(progress.Cause) // for tests: called in each step of a leader's loops

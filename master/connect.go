@@ -22,8 +22,8 @@ func (m *Master) serveConnect(ln net.Listener) component {
 	if ln == nil {
 		return component{}
 	}
-	gateway := gateway.New(m.ctx, gateway.Deps{Log: m.log, Guard: m.guard, Servers: m.services, State: m.fsm.State,
-		Prepare: m.services.NewStorage().Open, ReadBarrier: m.quorum.ReadBarrier, Runs: m.services,
+	gateway := gateway.New(m.ctx, gateway.Deps{Log: m.log, Guard: m.guard, Servers: m.servers, State: m.fsm.State,
+		Prepare: m.servers.NewStorage().Open, ReadBarrier: m.quorum.ReadBarrier, Runs: m.servers,
 		Secrets: m.secrets(), Gateways: m.connectGateways})
 	server := gateway.Server()
 	m.serveOn(ln, m.connectCertificates().TLS(), server)

@@ -44,8 +44,8 @@ func TestGoldenDescriptions(t *testing.T) {
 		return reply.GetDriverId()
 	}
 	server := func(spec servers.Spec) string {
-		spec.By, spec.Build = admission.Submitter{Claimed: "ana"}, releases.Label(table.Build(), version)
-		started, err := plain.services.Start(t.Context(), spec)
+		spec.By, spec.Release = admission.Submitter{Claimed: "ana"}, releases.Label(table.Build(), version)
+		started, err := plain.servers.Start(t.Context(), spec)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -76,9 +76,9 @@ func TestGoldenDescriptions(t *testing.T) {
 	}))
 	checkDescription(t, "r", plain, byGRPC("https://repo/model.R", texts{"spark.app.name": "model",
 		"spark.eventLog.dir": "file:///work/driver-0/firesteel-event-logs", "spark.eventLog.enabled": "true"}))
-	checkDescription(t, "connect", plain, server(servers.Spec{Kind: fsm.ServiceConnect, Version: version,
+	checkDescription(t, "connect", plain, server(servers.Spec{Kind: fsm.ConnectServer, Version: version,
 		Properties: texts{"spark.pyspark.python": "/opt/python", "spark.remote": "sc://m", "spark.sql.a": "b"}}))
-	checkDescription(t, "history", plain, server(servers.Spec{Kind: fsm.ServiceHistory, Version: "4.1", System: true,
+	checkDescription(t, "history", plain, server(servers.Spec{Kind: fsm.HistoryServer, Version: "4.1", System: true,
 		Idle: time.Minute, Environment: texts{"SPARK_LOCAL_IP": "127.0.0.1"}, Properties: texts{
 			"spark.driver.memory": "512m", "spark.driver.extraJavaOptions": "-XX:+ExitOnOutOfMemoryError",
 			"spark.eventLog.enabled": "false"}}))

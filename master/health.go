@@ -98,7 +98,7 @@ func (d *leader) pruneWorkers(ctx context.Context) {
 		kept := time.Duration(d.m.cfg.Spark.DeadWorkerPersistence+1) * d.m.cfg.Spark.WorkerTimeout
 		before := time.Now().Add(-kept).UnixMilli()
 		for w := range d.m.fsm.State().Workers() {
-			if w.State == fsm.WorkerDead && w.Since < before && !d.m.fsm.State().HoldsDrivers(w.ID) {
+			if w.State == fsm.WorkerDead && w.Since < before && !d.m.fsm.State().FencesDrivers(w.ID) {
 				if err := d.m.quorum.ProposeLocal(ctx, &fsm.PruneWorkers{Before: before}, nil); err != nil &&
 					ctx.Err() == nil {
 					d.log.Warn("dead workers not removed from the list", "error", err)

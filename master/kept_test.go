@@ -161,16 +161,17 @@ func writeKeptDir(t *testing.T, keptDir string) {
 		t.Fatal(err)
 	}
 	leads(t, m)
-	worker := fsm.Worker{ID: "worker-1", Host: "127.0.0.1", Port: 1, Cores: 4, MemoryMB: 4096, Kind: fsm.WorkerGo,
-		Builds: []string{"a"}, Incarnation: "first", Registered: 1}
+	worker := fsm.Worker{ID: "worker-1", Host: "127.0.0.1", Port: 1, Cores: 4, MemoryMB: 4096,
+		Kind:     fsm.WorkerFiresteel,
+		Releases: []string{"a"}, Incarnation: "first", Registered: 1}
 	ids := fsm.IDPattern{Prefix: "app-", Width: 4}
-	app := fsm.App{Name: "job", User: "someone", MaxCores: 2, Build: "a", DriverHost: "127.0.0.1", DriverPort: 1,
+	app := fsm.App{Name: "job", User: "someone", MaxCores: 2, Release: "a", DriverHost: "127.0.0.1", DriverPort: 1,
 		Profiles: []fsm.Profile{{Cores: 1, MemoryMB: 512, Target: 2}}, Submitted: 2}
 	all := []fsm.Command{
 		&fsm.RegisterWorker{Worker: worker},
 		&fsm.RegisterApplication{App: app, ID: ids, Retained: 10},
 		&fsm.FinishApplication{AppID: "app-0000", State: fsm.AppFinished, At: 3, Retained: 10},
-		&fsm.SubmitDriver{Driver: fsm.Driver{Cores: 1, MemoryMB: 512, Build: "a", Supervise: true, Submitted: 4},
+		&fsm.SubmitDriver{Driver: fsm.Driver{Cores: 1, MemoryMB: 512, Release: "a", Supervise: true, Submitted: 4},
 			ID: fsm.IDPattern{Prefix: "driver-", Width: 4}, Key: "key", KeepMS: 1000},
 	}
 	for i := range 8 {

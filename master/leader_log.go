@@ -13,7 +13,7 @@ func (d *leader) logEvent(ev fsm.Event) {
 	switch ev.Kind {
 	case fsm.WorkerChanged:
 		d.log.Info("worker changed", "worker", ev.Worker.ID, "state", ev.Worker.State.String(),
-			"cores", ev.Worker.Cores, "memory_mib", ev.Worker.MemoryMB, "builds", ev.Worker.Builds)
+			"cores", ev.Worker.Cores, "memory_mib", ev.Worker.MemoryMB, "builds", ev.Worker.Releases)
 	case fsm.ExecutorPlaced:
 		d.log.Info("launching executor", "app", ev.App.ID, "executor", ev.Executor.ID, "worker", ev.Executor.WorkerID)
 	case fsm.ExecutorChanged:

@@ -47,7 +47,7 @@ func TestNewIncarnationAtAnotherAddress(t *testing.T) {
 			if held {
 				eventually(t, m, "it is held", func(s *fsm.State) bool {
 					d, ok := s.Driver(id)
-					return ok && d.State == fsm.DriverRelaunching && d.HoldMS > 0 && attached(m, "w1")(s)
+					return ok && d.State == fsm.DriverRelaunching && d.FenceMS > 0 && attached(m, "w1")(s)
 				})
 				return
 			}

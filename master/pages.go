@@ -38,8 +38,9 @@ func (m *Master) webHandler() http.Handler {
 		Write: func(w http.ResponseWriter, r *http.Request, status int, nav string, f layout.Frame) {
 			pages.Write(w, r, status, nav, f)
 		}}).Add(other)
-	pages = ui.New(ui.Config{MasterID: m.cfg.ID, Master: webMaster{m}, Settings: m.cfg.Spark, Actions: forms, Other: other,
-		Logs: m.logEnd, DriverOutput: m.driverOutput, Jobs: m.jobs, Users: m.users.List, ConnectURL: m.ConnectURL,
+	pages = ui.New(ui.Config{MasterID: m.cfg.ID, Master: webMaster{m}, Settings: m.cfg.Spark, Actions: forms,
+		Other: other,
+		Logs:  m.logEnd, DriverOutput: m.driverOutput, Jobs: m.jobs, Users: m.users.List, ConnectURL: m.ConnectURL,
 		LoginCommand: func() string { return m.users.LoginCommand("") }})
 	return pages
 }

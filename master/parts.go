@@ -49,7 +49,7 @@ func (m *Master) parts(p *ports) []func() component {
 		m.openAdmin,
 		m.openUsers,
 		m.openTelemetry,
-		m.openServices,
+		m.openServers,
 		m.openHistoryServers,
 		func() component { return m.serveSpark(p) },
 		m.openCertificates,

@@ -58,7 +58,7 @@ func (d *leader) measured(workerID string, u *clusterpb.WorkerUsage) {
 // precedes each placement pass, which would give the cores to others.
 func (d *leader) reclaimCores(ctx context.Context) error {
 	for _, server := range d.m.fsm.State().ReclaimingServers() {
-		err := d.m.quorum.ProposeLocal(ctx, &fsm.SetServiceIdle{ID: server.ID, At: now()}, nil)
+		err := d.m.quorum.ProposeLocal(ctx, &fsm.SetServerIdle{ID: server.ID, At: now()}, nil)
 		if err != nil && !fsm.IsRefusal(err) {
 			return fmt.Errorf("return the cores of server %s: %w", server.ID, err)
 		}

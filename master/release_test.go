@@ -26,12 +26,12 @@ func TestReleaseIsKept(t *testing.T) {
 	want := []string{"4.1/2.13", releases.LabelTasks("4.1/2.13@4.1", r.Tasks), "4.1/2.13@4.1", releases.AnySpark}
 	agree(t, masters, "the worker's release", func(s *fsm.State) bool {
 		w, ok := s.Worker("worker-1")
-		return ok && slices.Equal(w.Builds, want)
+		return ok && slices.Equal(w.Releases, want)
 	})
 	moveLead(t, masters)
 	until[*messages.MasterChanged](side)
-	if w, _ := leaderOf(t, masters).fsm.State().Worker("worker-1"); !slices.Equal(w.Builds, want) {
-		t.Errorf("the new leader has %v", w.Builds)
+	if w, _ := leaderOf(t, masters).fsm.State().Worker("worker-1"); !slices.Equal(w.Releases, want) {
+		t.Errorf("the new leader has %v", w.Releases)
 	}
 }
 

@@ -16,13 +16,13 @@ func TestSessionsOfARunKeepTheCatalogOfItsAdmission(t *testing.T) {
 		c.useCatalog(test.admitted)
 		id := c.mustLaunch(c.run("connect"))
 		run, _ := c.state().Driver(id)
-		session := servers.Spec{Kind: fsm.ServiceConnect, Name: "step", By: admission.Submitter{User: c.owner},
-			Job: &servers.Job{Run: run}}
+		session := servers.Spec{Kind: fsm.ConnectServer, Name: "step", By: admission.Submitter{User: c.owner},
+			Job: &servers.ConnectJob{Run: run}}
 		c.useCatalog(test.later)
 
-		spec, err := c.services.Complete(c.Context(), session)
+		spec, err := c.servers.Complete(c.Context(), session)
 		c.must(nil, err)
-		server, err := c.services.Start(c.Context(), spec)
+		server, err := c.servers.Start(c.Context(), spec)
 		c.must(nil, err)
 		if d, _ := c.state().Driver(server.ID); d.Admission.Catalog != test.admitted {
 			t.Errorf("catalog of a later session = %q, want %q", d.Admission.Catalog, test.admitted)
@@ -31,10 +31,10 @@ func TestSessionsOfARunKeepTheCatalogOfItsAdmission(t *testing.T) {
 			continue
 		}
 		c.leaveGroup()
-		_, err = c.services.Complete(c.Context(), session)
+		_, err = c.servers.Complete(c.Context(), session)
 		c.wantErrorWith(err, "permission denied for team catalog sales")
 		c.removeCatalog()
-		_, err = c.services.Complete(c.Context(), session)
+		_, err = c.servers.Complete(c.Context(), session)
 		c.wantErrorWith(err, "team catalog sales was removed")
 	}
 }

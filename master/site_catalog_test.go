@@ -41,10 +41,10 @@ func (c *changeSite) wantAdmitted(id, catalog, key string, hasValue bool) {
 // serverOfRun starts the server of a Connect job.
 func (c *changeSite) serverOfRun(id string) string {
 	run, _ := c.state().Driver(id)
-	spec, err := c.services.Complete(c.Context(), servers.Spec{Kind: fsm.ServiceConnect, Name: "step",
-		By: admission.Submitter{User: c.owner}, Job: &servers.Job{Run: run}})
+	spec, err := c.servers.Complete(c.Context(), servers.Spec{Kind: fsm.ConnectServer, Name: "step",
+		By: admission.Submitter{User: c.owner}, Job: &servers.ConnectJob{Run: run}})
 	c.must(nil, err)
-	server, err := c.services.Start(c.Context(), spec)
+	server, err := c.servers.Start(c.Context(), spec)
 	c.must(nil, err)
 	return server.ID
 }

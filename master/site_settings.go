@@ -85,7 +85,7 @@ func shuffleServiceProblem(state *fsm.State, own *config.Master) string {
 	}
 	var without []string
 	for w := range state.Workers() {
-		if w.Kind == fsm.WorkerGo && w.State == fsm.WorkerAlive && !w.ShuffleService {
+		if w.Kind == fsm.WorkerFiresteel && w.State == fsm.WorkerAlive && !w.ShuffleService {
 			without = append(without, w.ID)
 		}
 	}

@@ -100,8 +100,9 @@ func TestMasterWithItsOwnValueIsReported(t *testing.T) {
 func TestWorkerWithoutTheDriversShuffleServiceIsReported(t *testing.T) {
 	t.Parallel()
 	m := openOne(t)
-	worker := fsm.Worker{ID: "worker-1", Host: "127.0.0.1", Port: 1, Cores: 4, MemoryMB: 4096, Kind: fsm.WorkerGo,
-		Builds: []string{"a"}, Incarnation: "first", Registered: time.Now().UnixMilli()}
+	worker := fsm.Worker{ID: "worker-1", Host: "127.0.0.1", Port: 1, Cores: 4, MemoryMB: 4096,
+		Kind:     fsm.WorkerFiresteel,
+		Releases: []string{"a"}, Incarnation: "first", Registered: time.Now().UnixMilli()}
 	for _, c := range []struct {
 		enabled          string
 		runs, isReported bool

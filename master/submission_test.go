@@ -338,7 +338,7 @@ func TestWhatIsKeptOfADriver(t *testing.T) {
 		for _, n := range d.Needs {
 			needs += n.Amount
 		}
-		if d.Build != build || d.MainClass != "org.acme.Main" || needs != gpus || desc.Tree == nil {
+		if d.Release != build || d.MainClass != "org.acme.Main" || needs != gpus || desc.Tree == nil {
 			t.Errorf("%+v", d)
 		}
 	}
@@ -495,7 +495,7 @@ func TestSubmissionsDuringFailovers(t *testing.T) {
 // does.
 func TestWithoutAQuorum(t *testing.T) {
 	t.Parallel()
-	masters := openThree(t, func(c *Config) { c.submissionHold = 2 * time.Second })
+	masters := openThree(t, func(c *Config) { c.submissionTimeout = 2 * time.Second })
 	for _, m := range masters {
 		for _, c := range []restClient{restOf(t, m), spark7077(t, m)} {
 			if r := c.ask("GET", "readyz", ""); r.status != 200 || !r.Success {

@@ -21,10 +21,10 @@ func TestSchedulerSurvivesOneRecord(t *testing.T) {
 	goroutines.ExpectPanics(t)
 	machine := fsm.New(fsm.Config{})
 	cmds := [][]byte{fsm.Encode(&fsm.RegisterWorker{Worker: fsm.Worker{ID: "w", Host: "h", Port: 1, Cores: 9,
-		MemoryMB: 9000, Builds: []string{"b"}, Kind: fsm.WorkerGo}}, "")}
+		MemoryMB: 9000, Releases: []string{"b"}, Kind: fsm.WorkerFiresteel}}, "")}
 	for port := range 2 {
 		cmds = append(cmds, fsm.Encode(&fsm.RegisterApplication{ID: fsm.IDPattern{Prefix: "app-"}, App: fsm.App{
-			Name: "a", Build: "b", DriverHost: "h", DriverPort: port + 1, MaxCores: 1,
+			Name: "a", Release: "b", DriverHost: "h", DriverPort: port + 1, MaxCores: 1,
 			Profiles: []fsm.Profile{{Cores: 1, MemoryMB: 1, Target: 1}},
 		}}, ""))
 	}
@@ -32,7 +32,7 @@ func TestSchedulerSurvivesOneRecord(t *testing.T) {
 	state := machine.State()
 	bad, _ := state.App("app-0")
 	good, _ := state.App("app-1")
-	bomb.Text(&bad.Build)
+	bomb.Text(&bad.Release)
 
 	var log bytes.Buffer
 	m := &Master{scheduling: scheduler.DefaultSettings()}

@@ -34,7 +34,7 @@ func TestHungWorkerLosesItsExecutorAndKeepsItsDriver(t *testing.T) {
 	w1.welcome()
 	var kept fsm.DriverSubmittedResult
 	if err := m.quorum.ProposeLocal(t.Context(), &fsm.SubmitDriver{ID: fsm.IDPattern{Prefix: "driver-"},
-		Driver: fsm.Driver{Cores: 1, MemoryMB: 128, Build: hello.GetHomes()[0].GetBuild()}}, &kept); err != nil {
+		Driver: fsm.Driver{Cores: 1, MemoryMB: 128, Release: hello.GetHomes()[0].GetBuild()}}, &kept); err != nil {
 		t.Fatal(err)
 	}
 	w1.next()

@@ -22,7 +22,7 @@ func (m *Master) openUsers() component {
 		Propose: m.quorum.Propose, Status: m.quorum.Status, Masters: m.quorum.MasterAddresses,
 		MastersURL: m.quorum.MastersURL, Admin: m.admin, Connect: m.connectSettings,
 		Gateways: m.connectGateways, DNSName: m.dnsName(),
-		NoteConnectUse: func(ctx context.Context, user string) { m.services.NoteUse(ctx, user) },
+		NoteConnectUse: func(ctx context.Context, user string) { m.servers.NoteUse(ctx, user) },
 	})
 	return component{}
 }

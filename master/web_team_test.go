@@ -206,10 +206,10 @@ func TestStopServerButton(t *testing.T) {
 	t.Parallel()
 	w := openWebTeam(t)
 	server, err := propose[fsm.DriverSubmittedResult](t.Context(), w.Master, &fsm.SubmitDriver{
-		ID: fsm.IDPattern{Prefix: "driver-"}, Driver: fsm.Driver{Cores: 1, MemoryMB: 512, Build: "4.1/2.13",
+		ID: fsm.IDPattern{Prefix: "driver-"}, Driver: fsm.Driver{Cores: 1, MemoryMB: 512, Release: "4.1/2.13",
 			Submitted: time.Now().UnixMilli(), Owner: "ana", SecretGeneration: 1,
 			Admission: fsm.Admission{Principal: "ana", Queue: "default"},
-			Service:   &fsm.Service{Key: fsm.ServiceKey{Kind: fsm.ServiceConnect, User: "ana", Name: "etl"}}}})
+			Server:    &fsm.Server{Key: fsm.ServerKey{Kind: fsm.ConnectServer, User: "ana", Name: "etl"}}}})
 	w.must(nil, err)
 	form := url.Values{"id": {server.DriverID}, "terminate": {"true"}, "back": {"servers"}}
 	for _, user := range []string{"eve", "ben", "ana"} {

@@ -1,5 +1,5 @@
 // Package rpc has the gRPC server and the client connections of a Firesteel cluster: between
-// masters, from Go workers and from operators. The packages that it serves implement the services of
+// masters, from Firesteel workers and from operators. The packages that it serves implement the services of
 // clusterpb, and callers use its clients. This package knows neither Raft nor Spark.
 //
 // Every call has a deadline. A call that fails with UNAVAILABLE may have been carried out; callers

@@ -117,7 +117,8 @@ func NewServer(cfg ServerConfig) *Server {
 func recoverCall(
 	ctx context.Context, r any, info *grpc.UnaryServerInfo, next grpc.UnaryHandler,
 ) (reply any, err error) {
-	err = goroutines.Catch(slog.Default(), info.FullMethod, func() (err error) { reply, err = next(ctx, r); return err })
+	err = goroutines.Catch(slog.Default(), info.FullMethod,
+		func() (err error) { reply, err = next(ctx, r); return err })
 	return reply, err // has the code Unknown, after which the client asks another master
 }
 

@@ -49,7 +49,7 @@ func (r *request) needsAdmission() bool {
 }
 
 func isPlacedAsBySpark(d *fsm.Driver) bool {
-	servesScript := d.Service != nil && d.Service.Role().StartedFor.Run != ""
+	servesScript := d.Server != nil && d.Server.Role().StartedFor.Run != ""
 	return d.Job == nil && d.Client == nil && !servesScript
 }
 

@@ -203,11 +203,11 @@ func TestAdmissionCountsOnlyWorkersThatCouldRunTheExecutor(t *testing.T) {
 		want   int
 	}{
 		{name: "usable", want: 2},
-		{name: "other version", change: func(w *fsm.Worker) { w.Builds = []string{"other"} }, want: 1},
+		{name: "other version", change: func(w *fsm.Worker) { w.Releases = []string{"other"} }, want: 1},
 		{name: "without the queue's label", change: labelled("other"), want: 1},
 		{name: "drained", then: &fsm.DecommissionWorker{ID: "second"}, want: 1},
-		{name: "broken", want: 1, then: &fsm.SetInstallations{ID: "second", Builds: []string{build},
-			BrokenBuilds: []string{build}, Reason: "no java", At: 1}},
+		{name: "broken", want: 1, then: &fsm.SetInstallations{ID: "second", Releases: []string{build},
+			BrokenReleases: []string{build}, Reason: "no java", At: 1}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			c := newShared(t, 0, 0, queue("default", func(q *fsm.QueueSpec) { q.Labels = []string{"ssd"} }))
@@ -233,7 +233,7 @@ func TestAdmissionOnStaticWorkersCountsOnNoPool(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := newShared(t, 1, 8)
 			c.apply(&fsm.ConfigurePools{Pools: []fsm.PoolSpec{{Name: "a", Max: 1,
-				Worker: fsm.PoolWorker{Cores: 8, MemoryMB: 8192, Builds: []string{build}}}}}, nil)
+				Worker: fsm.PoolWorker{Cores: 8, MemoryMB: 8192, Releases: []string{build}}}}}, nil)
 			if failing {
 				c.apply(&fsm.FailPool{PoolID: 1, Error: "quota exceeded", At: 1}, nil)
 			}
@@ -352,14 +352,14 @@ func TestWhatIsADeadlock(t *testing.T) {
 	small := fsm.Profile{ID: 1, Cores: 1, MemoryMB: 1024, Target: 1}
 	for _, tt := range []struct {
 		name    string
-		service *fsm.Service
+		service *fsm.Server
 		change  func(c *shared, app string)
 		want    bool
 	}{
 		{name: "driver", want: true},
 		{name: "server", want: true,
-			service: &fsm.Service{Key: fsm.ServiceKey{Kind: fsm.ServiceConnect, User: "ana", Name: "default"}}},
-		{name: "spare server", service: &fsm.Service{Key: fsm.ServiceKey{Kind: fsm.ServiceConnect}}},
+			service: &fsm.Server{Key: fsm.ServerKey{Kind: fsm.ConnectServer, User: "ana", Name: "default"}}},
+		{name: "spare server", service: &fsm.Server{Key: fsm.ServerKey{Kind: fsm.ConnectServer}}},
 		{name: "another profile has an executor", change: func(c *shared, app string) {
 			c.request(app, whole, small)
 			c.place()
@@ -369,7 +369,7 @@ func TestWhatIsADeadlock(t *testing.T) {
 		}},
 		{name: "a failing pool could run it", change: func(c *shared, _ string) {
 			c.apply(&fsm.ConfigurePools{Pools: []fsm.PoolSpec{{Name: "a", Max: 1,
-				Worker: fsm.PoolWorker{Cores: 8, MemoryMB: 8192, Builds: []string{build}}}}}, nil)
+				Worker: fsm.PoolWorker{Cores: 8, MemoryMB: 8192, Releases: []string{build}}}}}, nil)
 			c.apply(&fsm.FailPool{PoolID: 1, Error: "quota exceeded", At: 1}, nil)
 		}},
 	} {

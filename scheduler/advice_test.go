@@ -85,7 +85,7 @@ func (f *follower) follow(remedy string) (kind string) {
 	case adds:
 		w, _ := f.s.Worker(like)
 		f.s = f.s.Assume(&fsm.RegisterWorker{Worker: fsm.Worker{ID: like + "-2", Host: "new", Port: 1, Kind: w.Kind,
-			Cores: w.Cores, MemoryMB: w.MemoryMB, Builds: w.Builds, Resources: w.Resources, Labels: w.Labels}})
+			Cores: w.Cores, MemoryMB: w.MemoryMB, Releases: w.Releases, Resources: w.Resources, Labels: w.Labels}})
 		return "add"
 	case strings.HasSuffix(remedy, "clusterctl queues enable"):
 		f.configure(func(*fsm.QueueConfig) {})
@@ -129,7 +129,7 @@ func (f *follower) preempt() {
 	})
 	if f.s = f.s.Assume(&fsm.PreemptExecutors{Claims: claims, At: 1}); len(claims) == 0 {
 		for _, d := range scheduler.ServersToStop(f.s, f.set, in) {
-			f.s = f.s.Assume(&fsm.StopIdleService{ID: d.ID})
+			f.s = f.s.Assume(&fsm.StopIdleServer{ID: d.ID})
 		}
 	}
 }
@@ -158,20 +158,20 @@ func (f *follower) isServed() bool {
 // addServers starts some servers with their applications, and lets some become idle.
 func (c *randomCluster) addServers() {
 	for range rapid.IntRange(0, 3).Draw(c.t, "servers") {
-		admission, kind := c.admit(), rapid.SampledFrom([]fsm.ServiceKind{fsm.ServiceConnect, fsm.ServiceConnect,
-			fsm.ServiceHistory}).Draw(c.t, "kind")
+		admission, kind := c.admit(), rapid.SampledFrom([]fsm.ServerKind{fsm.ConnectServer, fsm.ConnectServer,
+			fsm.HistoryServer}).Draw(c.t, "kind")
 		var d fsm.DriverSubmittedResult
 		c.must(&fsm.SubmitDriver{ID: fsm.IDPattern{Prefix: "driver-"}, Driver: fsm.Driver{Cores: 1, MemoryMB: 1024,
-			Build: build, Admission: admission, Service: &fsm.Service{Key: fsm.ServiceKey{Kind: kind,
+			Release: build, Admission: admission, Server: &fsm.Server{Key: fsm.ServerKey{Kind: kind,
 				User: admission.Principal, Name: fmt.Sprint("s", c.index)}}}}, &d)
 		c.placeAll()
-		if c.apps++; kind == fsm.ServiceConnect { // both commands are refused for a server that is pending
+		if c.apps++; kind == fsm.ConnectServer { // both commands are refused for a server that is pending
 			_ = c.apply(&fsm.RegisterApplication{ID: fsm.IDPattern{Prefix: "app-"}, App: fsm.App{Name: "server",
-				DriverHost: "d", DriverPort: c.apps, Build: build, MaxCores: fsm.Unlimited, DriverID: d.DriverID,
+				DriverHost: "d", DriverPort: c.apps, Release: build, MaxCores: fsm.Unlimited, DriverID: d.DriverID,
 				Profiles: []fsm.Profile{{Cores: 1, MemoryMB: 512, Target: 2}}}}, nil)
 			c.placeAll()
 		}
-		_ = c.apply(&fsm.SetServiceIdle{ID: d.DriverID, Idle: rapid.Bool().Draw(c.t, "idle"), At: int64(c.index)}, nil)
+		_ = c.apply(&fsm.SetServerIdle{ID: d.DriverID, Idle: rapid.Bool().Draw(c.t, "idle"), At: int64(c.index)}, nil)
 	}
 }
 
@@ -211,7 +211,7 @@ func TestAdviceUnblocks(t *testing.T) {
 		}
 		for i := range rapid.IntRange(1, 3).Draw(t, "workers") {
 			c.must(&fsm.RegisterWorker{Worker: fsm.Worker{ID: fmt.Sprint("w", i), Host: fmt.Sprint("h", i), Port: 1,
-				Kind: fsm.WorkerGo, Builds: builds, Labels: drawLabels(t, 2),
+				Kind: fsm.WorkerFiresteel, Releases: builds, Labels: drawLabels(t, 2),
 				Cores: rapid.IntRange(3, 8).Draw(t, "cores"), MemoryMB: 1024 * rapid.IntRange(2, 8).Draw(t, "GiB"),
 				Resources: map[string][]string{"gpu": {"0", "1"}},
 			}}, nil)

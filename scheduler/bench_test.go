@@ -64,7 +64,7 @@ func BenchmarkPass(b *testing.B) {
 		{"WorkersOfAnotherBuildJoinAllWantMore", 0, true, func(c *cluster) {
 			for i := range 50 {
 				c.worker(fmt.Sprintf("other-%05d", i), 16, 64<<10, func(w *fsm.Worker) {
-					w.Builds = []string{"another"}
+					w.Releases = []string{"another"}
 				})
 			}
 		}, 0},

@@ -65,7 +65,7 @@ func (c *capacityView) availabilityOf(w *fsm.Worker, build string) availability 
 
 // getsWork reports whether a worker is usable, at least for some of its builds.
 func (c *capacityView) getsWork(w *fsm.Worker) bool {
-	return slices.ContainsFunc(w.Builds, func(build string) bool { return c.availabilityOf(w, build) == usable })
+	return slices.ContainsFunc(w.Releases, func(build string) bool { return c.availabilityOf(w, build) == usable })
 }
 
 func (c *capacityView) isExcluded(w *fsm.Worker) bool { return c.exclude != nil && c.exclude(w.ID) }
@@ -101,7 +101,7 @@ func observedSpec(s *fsm.State, p *fsm.Pool) *fsm.PoolSpec {
 		if in := &s.Instances()[i]; in.PoolID == p.ID && in.State == fsm.InstanceRunning {
 			if w, ok := s.Worker(in.Name); ok && !lacksVersion(w, p) {
 				spec, lacks := p.Spec, func(build string) bool { return !w.Runs(build) }
-				spec.Worker.Builds = slices.DeleteFunc(slices.Clone(spec.Worker.Builds), lacks)
+				spec.Worker.Releases = slices.DeleteFunc(slices.Clone(spec.Worker.Releases), lacks)
 				return &spec
 			}
 		}
@@ -111,7 +111,7 @@ func observedSpec(s *fsm.State, p *fsm.Pool) *fsm.PoolSpec {
 
 // lacksVersion reports whether a worker no longer has a Spark version of its pool.
 func lacksVersion(w *fsm.Worker, p *fsm.Pool) bool {
-	return slices.ContainsFunc(p.Spec.Worker.Spark, func(v string) bool { return !releases.HasVersion(w.Builds, v) })
+	return slices.ContainsFunc(p.Spec.Worker.Spark, func(v string) bool { return !releases.HasVersion(w.Releases, v) })
 }
 
 // unrequestedName returns a name for the nth instance of a pool, which has not been requested yet.

@@ -11,7 +11,7 @@ import (
 // addPool configures one pool of workers with 4 GiB for each core.
 func (c *shared) addPool(cores, most int) {
 	c.apply(&fsm.ConfigurePools{Pools: []fsm.PoolSpec{{Name: "a", Max: most,
-		Worker: fsm.PoolWorker{Cores: cores, MemoryMB: cores * 4096, Builds: []string{build}}}}}, nil)
+		Worker: fsm.PoolWorker{Cores: cores, MemoryMB: cores * 4096, Releases: []string{build}}}}}, nil)
 }
 
 // requestInstances does what the pools plan, and returns the number of new instances.
@@ -84,7 +84,7 @@ func TestDriverLeavesTheLargeWorkerWhileTheSmallOneIsAway(t *testing.T) {
 		"rebooting": &fsm.WorkerLost{ID: "small", Reason: "stopped"},
 		"suspect":   &fsm.SuspectWorker{ID: "small", Since: 1, Reason: "silent", At: 1},
 		"disk full": &fsm.SetDiskPressure{ID: "small", Reason: "full", At: 1},
-		"broken": &fsm.SetInstallations{ID: "small", Builds: []string{build}, BrokenBuilds: []string{build},
+		"broken": &fsm.SetInstallations{ID: "small", Releases: []string{build}, BrokenReleases: []string{build},
 			Reason: "no java", At: 1},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -188,7 +188,7 @@ func TestServerOfAScriptStopsWaitingForAPoolWithoutQueues(t *testing.T) {
 	c.disableQueues()
 	c.addPool(2, 1)
 	server := c.driverOf("ana", 1, requiring(8, 1024), func(d *fsm.Driver) {
-		d.Service = &fsm.Service{Key: fsm.ServiceKey{Kind: fsm.ServiceConnect, User: "ana", Name: "job"},
+		d.Server = &fsm.Server{Key: fsm.ServerKey{Kind: fsm.ConnectServer, User: "ana", Name: "job"},
 			StoredRole: fsm.ServerRole{Name: "default", StartedFor: fsm.ClientProcess{Run: "run"}}}
 	})
 	wantEqual(t, "time of the next pass", c.place().Again, c.at+60*minute)
@@ -200,7 +200,7 @@ func TestServerOfAScriptStopsWaitingForAPoolWithoutQueues(t *testing.T) {
 func TestDriverShareOfStaticWorkersIsExplained(t *testing.T) {
 	c := newShared(t, 1, 4)
 	c.apply(&fsm.ConfigurePools{Pools: []fsm.PoolSpec{{Name: "a", Max: 5,
-		Worker: fsm.PoolWorker{Cores: 4, MemoryMB: 4096, Builds: []string{"other"}}}}}, nil)
+		Worker: fsm.PoolWorker{Cores: 4, MemoryMB: 4096, Releases: []string{"other"}}}}}, nil)
 	c.batch(1)
 	c.batch(1)
 	third := c.batch(1)

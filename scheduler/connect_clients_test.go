@@ -60,7 +60,7 @@ func TestConnectClientsTakeTurnsWithinTheMaximum(t *testing.T) {
 
 func TestConnectClientsNeedAFiresteelWorker(t *testing.T) {
 	shape := (&fsm.Driver{Client: &fsm.ConnectClient{}}).Shape()
-	if !(&fsm.Worker{Kind: fsm.WorkerGo}).HasLabels(shape.Labels) || len(shape.RequestedLabels()) != 0 ||
+	if !(&fsm.Worker{Kind: fsm.WorkerFiresteel}).HasLabels(shape.Labels) || len(shape.RequestedLabels()) != 0 ||
 		(&fsm.Worker{Kind: fsm.WorkerJVM}).HasLabels(shape.Labels) {
 		t.Errorf("labels %q", shape.Labels)
 	}
@@ -90,7 +90,7 @@ func TestConnectClientTakesTheUsableWorkerWithTheMostMemory(t *testing.T) {
 	c.fullWorker("b", 4096)
 	c.fullWorker("c", 4096)
 	c.fullWorker("excluded", 8192)
-	c.worker("other version", 1, 16<<10, func(w *fsm.Worker) { w.Builds = []string{"other"} })
+	c.worker("other version", 1, 16<<10, func(w *fsm.Worker) { w.Releases = []string{"other"} })
 	first, second, third := c.submitClient("ana", 3072), c.submitClient("ana", 3072), c.submitClient("ana", 3072)
 	c.passExcluding(func(id string) bool { return id == "excluded" })
 	c.wantOn(first, "b")
@@ -145,7 +145,7 @@ func TestConnectClientTakesNoRetiredWorker(t *testing.T) {
 	c.app(4)
 	c.after(0)
 	c.Do(&fsm.SubmitDriver{ID: fsm.IDPattern{Prefix: "driver-"}, Driver: fsm.Driver{MemoryMB: 128,
-		Build: fsmtest.Build, Client: &fsm.ConnectClient{User: "ana", Server: "default"}}}, nil)
+		Release: fsmtest.Release, Client: &fsm.ConnectClient{User: "ana", Server: "default"}}}, nil)
 	placed := func() int {
 		return len(scheduler.Plan(c.State(), scheduler.DefaultSettings(), scheduler.Input{}).Plan.Drivers)
 	}

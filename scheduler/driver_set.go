@@ -116,8 +116,9 @@ func (b *accounts) needsOf(d, added *fsm.Driver) needs {
 		return n
 	}
 	for _, process := range d.Requirements() {
-		shape := fsm.Shape{Build: d.Build, Cores: process.Cores, MemoryMB: process.HeapMB, Resources: process.Resources,
-			Labels: d.Admission.Labels, Owner: d.Shape().Owner}
+		shape := fsm.Shape{Release: d.Release, Cores: process.Cores, MemoryMB: process.HeapMB,
+			Resources: process.Resources,
+			Labels:    d.Admission.Labels, Owner: d.Shape().Owner}
 		n.shapes = append(n.shapes, shape.In(b.state.Queue(d.Admission.Queue)))
 		n.total = n.total.Plus(1, process.Amount())
 	}

@@ -142,7 +142,7 @@ const maxProbes = 32
 // mayFit reports whether a need may fit on a worker. It looks at few workers, so that a pass does
 // not load the whole cluster for drivers that have waited for long.
 func (p *pass) mayFit(n *fsm.Shape) bool {
-	if n.MemoryMB > p.state.LargestMemoryMB() || !p.state.AnyWorkerRuns(n.Build) {
+	if n.MemoryMB > p.state.LargestMemoryMB() || !p.state.AnyWorkerRuns(n.Release) {
 		return false
 	}
 	if n.Cores == 0 {
@@ -204,7 +204,7 @@ func (p *pass) nextInRing(v *view, n *fsm.Shape) (int32, bool) {
 // firstFit returns the first fitting worker by id. A search for the same shape continues where the
 // last one ended, since free capacity only shrinks during a pass.
 func (p *pass) firstFit(v *view, n *fsm.Shape) (int32, bool) {
-	key := shape{coresOfBuild{n.Build, n.Cores}, n.MemoryMB, n.Owner}
+	key := shape{coresOfRelease{n.Release, n.Cores}, n.MemoryMB, n.Owner}
 	start := 0
 	if isPlain(n) {
 		start = v.firstFit[key]

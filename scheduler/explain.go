@@ -24,8 +24,8 @@ type Explanation struct {
 	Missing int
 	Since   int64 // since when it waits, in milliseconds since the epoch
 	Same    int   // how many other drivers, or profiles of applications, wait for the same
-	// Builds are the labels of what the ALIVE workers run, if none runs the one that is needed.
-	Builds []string
+	// Releases are the labels of what the ALIVE workers run, if none runs the one that is needed.
+	Releases []string
 	// Nearest are the workers with the release that lack least, best first; at most maxNearest.
 	Nearest []NearbyWorker
 	// Blockers are the IDs of the other applications and drivers that Advice is about. AnonymousAdvice replaces
@@ -285,7 +285,7 @@ func sameKind(a, b *fsm.Driver) bool {
 }
 
 func sameShape(a, b fsm.Shape) bool {
-	return a.Build == b.Build && a.Cores == b.Cores && a.MemoryMB == b.MemoryMB &&
+	return a.Release == b.Release && a.Cores == b.Cores && a.MemoryMB == b.MemoryMB &&
 		slices.Equal(a.Resources, b.Resources) && slices.Equal(a.Labels, b.Labels) && a.Owner == b.Owner
 }
 
@@ -295,12 +295,12 @@ func (e *explainer) addWorkers(x *Explanation) {
 		builds := map[string]bool{}
 		for w := range e.state.Workers() {
 			if w.State == fsm.WorkerAlive {
-				for _, b := range w.Builds {
+				for _, b := range w.Releases {
 					builds[b] = true
 				}
 			}
 		}
-		x.Builds = slices.Sorted(maps.Keys(builds))
+		x.Releases = slices.Sorted(maps.Keys(builds))
 		return
 	}
 	var best []rankedWorker

@@ -32,7 +32,7 @@ func TestNearestWorkers(t *testing.T) {
 	c.worker("small", 2, 4096, func(w *fsm.Worker) { w.Resources = gpus })
 	c.worker("drained", 8, 4096, func(w *fsm.Worker) { w.Resources = gpus })
 	c.apply(&fsm.DecommissionWorker{ID: "drained"}, nil)
-	c.worker("other", 64, 65536, func(w *fsm.Worker) { w.Builds = []string{"other"} })
+	c.worker("other", 64, 65536, func(w *fsm.Worker) { w.Releases = []string{"other"} })
 	needs := []fsm.ResourceAmount{{Name: "gpu", Amount: 1}}
 	want := fsm.Profile{Cores: 4, MemoryMB: 2048, Target: 2, Resources: needs}
 	id := c.app(want, fsm.Unlimited)
@@ -101,10 +101,10 @@ func TestCauses(t *testing.T) {
 	if _, ok := scheduler.Explain(c.state(), c.set, "none", 0); ok {
 		t.Error("an unknown id is explained")
 	}
-	other := c.app(one, 1, func(a *fsm.App) { a.Build = "other" })
+	other := c.app(one, 1, func(a *fsm.App) { a.Release = "other" })
 	check(other, scheduler.NoRelease)
-	if x := c.explain(other); !slices.Equal(x.Builds, []string{build}) {
-		t.Errorf("the workers run %q", x.Builds)
+	if x := c.explain(other); !slices.Equal(x.Releases, []string{build}) {
+		t.Errorf("the workers run %q", x.Releases)
 	}
 	check(c.app(fsm.Profile{Cores: 5, MemoryMB: 128, Target: 1}, 5), scheduler.TooLarge)
 	check(c.app(fsm.Profile{Cores: 2, MemoryMB: 128, Target: 1}, 1), scheduler.CoresMaxTooSmall)

@@ -113,7 +113,7 @@ func TestProfileThatDoesNotFitDoesNotBlockTheNext(t *testing.T) {
 
 func jobAfter(id string) func(*fsm.Driver) {
 	return func(d *fsm.Driver) {
-		d.Supervise, d.Job = true, &fsm.Job{Folder: fmt.Sprint("job", d.Submitted), RequestChunks: 1, After: id}
+		d.Supervise, d.Job = true, &fsm.DetachedJob{Folder: fmt.Sprint("job", d.Submitted), RequestChunks: 1, After: id}
 	}
 }
 
@@ -219,7 +219,7 @@ func TestDamagedApplicationIsSkippedWithQueues(t *testing.T) {
 	damaged := c.wanting("ana", 1, 1)
 	c.wanting("ben", 1, 2)
 	c.driverOf("cy", 2)
-	bomb.Text(&c.mustApp(damaged).Build)
+	bomb.Text(&c.mustApp(damaged).Release)
 	out := scheduler.Plan(c.state(), c.set, scheduler.Input{At: c.at})
 	if len(out.Faults) != 1 || out.Faults[0].AppID != damaged {
 		t.Fatalf("faults: got %+v, want only %s", out.Faults, damaged)

@@ -24,21 +24,23 @@ func TestFaults(t *testing.T) {
 		drivers   int
 	}{
 		{"nothing", settings(), 2, func(*fsm.State) {}, nil, 3, 3},
-		{"an application", settings(), 2, func(s *fsm.State) { a, _ := s.App("app-0001"); bomb.Text(&a.Build) },
+		{"an application", settings(), 2, func(s *fsm.State) { a, _ := s.App("app-0001"); bomb.Text(&a.Release) },
 			[]string{"application app-0001"}, 2, 3},
 		{"an application, by ids", settings(byID), 2,
-			func(s *fsm.State) { a, _ := s.App("app-0001"); bomb.Text(&a.Build) }, []string{"application app-0001"}, 2,
+			func(s *fsm.State) { a, _ := s.App("app-0001"); bomb.Text(&a.Release) }, []string{"application app-0001"},
+			2,
 			3},
 		{"an application, one worker", settings(), 1,
-			func(s *fsm.State) { a, _ := s.App("app-0000"); bomb.Text(&a.Build) }, []string{"application app-0000"}, 2,
+			func(s *fsm.State) { a, _ := s.App("app-0000"); bomb.Text(&a.Release) }, []string{"application app-0000"},
+			2,
 			3},
-		{"a driver", settings(), 2, func(s *fsm.State) { d, _ := s.Driver("driver-0001"); bomb.Text(&d.Build) },
+		{"a driver", settings(), 2, func(s *fsm.State) { d, _ := s.Driver("driver-0001"); bomb.Text(&d.Release) },
 			[]string{"driver driver-0001"}, 3, 2},
 		{"both", settings(), 2, func(s *fsm.State) {
 			a, _ := s.App("app-0001")
 			d, _ := s.Driver("driver-0001")
-			bomb.Text(&a.Build)
-			bomb.Text(&d.Build)
+			bomb.Text(&a.Release)
+			bomb.Text(&d.Release)
 		}, []string{"application app-0001", "driver driver-0001"}, 2, 2},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -74,7 +76,7 @@ func TestDiagnoserReportsEachRecordByItself(t *testing.T) {
 	damaged, large := c.app(fsm.Profile{Cores: 1, MemoryMB: 100, Target: 1}, 1),
 		c.app(fsm.Profile{Cores: 8, MemoryMB: 100, Target: 1}, 8)
 	a, _ := c.state().App(damaged)
-	bomb.Text(&a.Build)
+	bomb.Text(&a.Release)
 	diagnose := scheduler.Explainer{State: c.state(), Settings: c.set}.Diagnoser()
 	for _, id := range []string{large, damaged, large, damaged} {
 		got, _ := diagnose(id)
@@ -133,10 +135,10 @@ func TestCorruptRecordStopsOnlyItsOwnWork(t *testing.T) {
 				t.Run(fmt.Sprintf("queues=%v/%s/%s", queues, kind, field), func(t *testing.T) {
 					c := newBusyCluster(t, queues)
 					if a, isApp := c.state().App(c.records[kind]); isApp {
-						corrupt(&a.Admission, &a.Build, &a.Profiles)
+						corrupt(&a.Admission, &a.Release, &a.Profiles)
 					} else {
 						d, _ := c.state().Driver(c.records[kind])
-						corrupt(&d.Admission, &d.Build, new([]fsm.Profile))
+						corrupt(&d.Admission, &d.Release, new([]fsm.Profile))
 					}
 					c.checkPlanners(c.records[kind])
 				})
@@ -182,7 +184,7 @@ func (c busyCluster) checkPlanners(corrupt string) {
 	}
 
 	free := s.Assume(&fsm.RegisterWorker{Worker: fsm.Worker{ID: "free", Host: "free", Port: 1, Cores: 64,
-		MemoryMB: 1 << 20, Kind: fsm.WorkerGo, Builds: []string{build}}})
+		MemoryMB: 1 << 20, Kind: fsm.WorkerFiresteel, Releases: []string{build}}})
 	plan := scheduler.Plan(free, c.set, scheduler.Input{At: c.at}).Plan
 	claimant := c.mustApp(c.claimant)
 	if !slices.ContainsFunc(plan.Executors, func(p fsm.ExecutorPlacement) bool { return p.AppSeq == claimant.Seq }) {
@@ -207,7 +209,7 @@ func TestCorruptSecondProfileBesideAnotherCorruptRecord(t *testing.T) {
 		Resources: []fsm.ResourceAmount{{Name: "gpu", Amount: 1}}})
 	bomb.Text(&a.Profiles[1].Resources[0].Name)
 	d, _ := c.state().Driver("driver-0000")
-	bomb.Text(&d.Build)
+	bomb.Text(&d.Release)
 
 	out := scheduler.Plan(c.state(), c.set, scheduler.Input{})
 	wantEqual(t, "faults", len(out.Faults), 2)

@@ -8,7 +8,7 @@ import (
 
 // isFeasible reports whether a worker has the Spark version and the labels of a shape, and serves its owner.
 func isFeasible(w *fsm.Worker, n *fsm.Shape) bool {
-	return w.CanStart(n.Build) && w.Accepts(n)
+	return w.CanStart(n.Release) && w.Accepts(n)
 }
 
 // Fits reports whether a request of a shape can be placed on a worker now, beside its loans and reservations.
@@ -29,7 +29,7 @@ func largeEnough(w *fsm.Worker, n *fsm.Shape) bool {
 
 // couldRun reports whether a worker could run a shape if it were empty and sound. A shape without a build needs none.
 func couldRun(w *fsm.Worker, n *fsm.Shape) bool {
-	hasBuild := n.Build == "" || w.Runs(n.Build)
+	hasBuild := n.Release == "" || w.Runs(n.Release)
 	return largeEnough(w, n) && w.Accepts(n) && hasBuild
 }
 
@@ -61,7 +61,7 @@ func (b *accounts) anyWorker(counted availability, shape *fsm.Shape, condition f
 		put(&b.feasible, string(key), known)
 	}
 	matches := func(w *fsm.Worker) bool {
-		if !couldRun(w, shape) || !condition(w) || b.availabilityOf(w, shape.Build)&counted == 0 {
+		if !couldRun(w, shape) || !condition(w) || b.availabilityOf(w, shape.Release)&counted == 0 {
 			return false
 		}
 		known.lastMatch = w

@@ -14,23 +14,23 @@ const LongIdleMS = 10 * 60 * 1000
 // idleServers returns the idle servers that are not being stopped: History Servers, which lose nothing, and
 // then the longest idle first.
 func idleServers(s *fsm.State) (out []*fsm.Driver) {
-	for d := range s.Services() {
+	for d := range s.Servers() {
 		if d.Idle() && !d.Ending() {
 			out = append(out, d)
 		}
 	}
 	slices.SortFunc(out, func(a, b *fsm.Driver) int {
 		return cmp.Or(compareBools(isHistoryServer(b), isHistoryServer(a)),
-			cmp.Compare(a.Service.IdleSince, b.Service.IdleSince), cmp.Compare(a.Seq, b.Seq))
+			cmp.Compare(a.Server.IdleSince, b.Server.IdleSince), cmp.Compare(a.Seq, b.Seq))
 	})
 	return out
 }
 
 func isHistoryServer(d *fsm.Driver) bool {
-	return d != nil && d.Service != nil && d.Service.Key.Kind == fsm.ServiceHistory
+	return d != nil && d.Server != nil && d.Server.Key.Kind == fsm.HistoryServer
 }
 
-func isSpareServer(d *fsm.Driver) bool { return d.Service != nil && d.Service.Key.Spare() }
+func isSpareServer(d *fsm.Driver) bool { return d.Server != nil && d.Server.Key.Spare() }
 
 func hasRequests(s *fsm.State) bool { return s.WaitingDriverCount()+s.WantedShapeCount() > 0 }
 
@@ -117,7 +117,7 @@ func (f forecast) yieldExecutors(s *fsm.State) (claims []fsm.Claim) {
 }
 
 // ServersToStop returns the idle servers whose memory lets one more request be served, for
-// fsm.StopIdleService. PreemptInput.Since is not used.
+// fsm.StopIdleServer. PreemptInput.Since is not used.
 //
 // A History Server is stopped for any request. A Spark Connect server loses its sessions, so it is stopped
 // only for a request that neither preemption nor an expected worker can serve, and that is entitled to it, see
@@ -136,7 +136,7 @@ func (f forecast) serversToStop(s *fsm.State) []*fsm.Driver {
 	}
 	idleSince := func(at int64) []*fsm.Driver {
 		return slices.DeleteFunc(slices.Clone(servers), func(d *fsm.Driver) bool {
-			return !isHistoryServer(d) && d.Service.IdleSince > at
+			return !isHistoryServer(d) && d.Server.IdleSince > at
 		})
 	}
 	s = f.placed(exited(withoutSpares(s)))
@@ -166,8 +166,8 @@ func isProtected(s *fsm.State, d *fsm.Driver) bool {
 // withoutSpares returns the state without the spare servers, which yield before any other.
 func withoutSpares(s *fsm.State) *fsm.State {
 	var spares []*fsm.Driver
-	for d := range s.Services() {
-		if d.Service.Key.Spare() {
+	for d := range s.Servers() {
+		if d.Server.Key.Spare() {
 			spares = append(spares, d)
 		}
 	}
@@ -252,7 +252,7 @@ func countedDrivers(s *fsm.State, set Settings) int {
 	if set.MaxDrivers <= 0 || set.MaxDrivers > s.DriverCount() {
 		return n // the limit cannot be reached
 	}
-	for d := range s.Services() {
+	for d := range s.Servers() {
 		if d.Idle() {
 			n--
 		}

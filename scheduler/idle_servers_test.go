@@ -24,19 +24,19 @@ func withAndWithoutQueues(t *testing.T, test func(*testing.T, *shared)) {
 	}
 }
 
-func (c *shared) submitDriver(user string, memoryMB int, service *fsm.Service) string {
+func (c *shared) submitDriver(user string, memoryMB int, service *fsm.Server) string {
 	return c.driver(fsm.Driver{Cores: 1, MemoryMB: memoryMB, Admission: fsm.Admission{Principal: user},
-		Service: service})
+		Server: service})
 }
 
 func (c *shared) submitHistoryServer(memoryMB int) string {
-	return c.submitDriver("", memoryMB, &fsm.Service{Key: fsm.ServiceKey{Kind: fsm.ServiceHistory, Name: "4.3"}})
+	return c.submitDriver("", memoryMB, &fsm.Server{Key: fsm.ServerKey{Kind: fsm.HistoryServer, Name: "4.3"}})
 }
 
 // notebook starts a user's Spark Connect server with one executor, and returns its driver and application.
 func (c *shared) notebook(user string, memoryMB int) (server, app string) {
 	server = c.submitDriver(user, memoryMB,
-		&fsm.Service{Key: fsm.ServiceKey{Kind: fsm.ServiceConnect, User: user, Name: "default"}})
+		&fsm.Server{Key: fsm.ServerKey{Kind: fsm.ConnectServer, User: user, Name: "default"}})
 	c.place()
 	app = c.submit(user, executorsOf(1, 1024), func(a *fsm.App) { a.DriverID, a.Profiles[0].Target = server, 1 })
 	c.place()
@@ -46,7 +46,7 @@ func (c *shared) notebook(user string, memoryMB int) (server, app string) {
 func (c *shared) setIdle(idle bool, servers ...string) {
 	for _, id := range servers {
 		c.at++
-		c.apply(&fsm.SetServiceIdle{ID: id, Idle: idle, At: c.at}, nil)
+		c.apply(&fsm.SetServerIdle{ID: id, Idle: idle, At: c.at}, nil)
 	}
 }
 
@@ -113,7 +113,7 @@ func TestLongestIdleServerIsStoppedForItsMemory(t *testing.T) {
 		pending = c.submitDriver("cy", 8<<10, nil)
 		c.wantStopped(ben)
 		c.wantExplained(pending, scheduler.WaitsForRoom, "no action is needed; idle servers are stopped")
-		c.apply(&fsm.StopIdleService{ID: ben}, nil)
+		c.apply(&fsm.StopIdleServer{ID: ben}, nil)
 		c.wantStopped()
 		c.apply(&fsm.DriverStateChanged{ID: ben, State: fsm.DriverKilled}, nil)
 		c.place()
@@ -174,8 +174,8 @@ func TestPreemptionCountsOnTheCapacityOfSpares(t *testing.T) {
 			c.configure(func(config *fsm.QueueConfig) {
 				config.Queues = []fsm.QueueSpec{queue("default", func(q *fsm.QueueSpec) { q.DriverShare = 100 })}
 			})
-			spare := &fsm.Service{Key: fsm.ServiceKey{Kind: fsm.ServiceConnect}}
-			c.driver(fsm.Driver{Cores: 2, MemoryMB: 1024, Service: spare})
+			spare := &fsm.Server{Key: fsm.ServerKey{Kind: fsm.ConnectServer}}
+			c.driver(fsm.Driver{Cores: 2, MemoryMB: 1024, Server: spare})
 			c.place()
 			job := c.submit("ana", executorsOf(1, 1024))
 			c.place()
@@ -301,7 +301,7 @@ func TestServerIsNotStoppedTwice(t *testing.T) {
 	first, _ := c.notebook("ana", 8<<10)
 	second, _ := c.notebook("ben", 1024)
 	c.setIdle(true, first, second)
-	c.apply(&fsm.StopIdleService{ID: first}, nil)
+	c.apply(&fsm.StopIdleServer{ID: first}, nil)
 	c.fixed("cy", 1, 24<<10)
 	c.wantStopped(second)
 }

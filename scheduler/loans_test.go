@@ -205,10 +205,10 @@ func TestLoanIsNotReclaimedForASpareServer(t *testing.T) {
 	withAndWithoutQueues(t, func(t *testing.T, c *shared) {
 		loan := c.loan(c.running("ana", 1, 1), 0, 23<<10)
 		c.lend(loan)
-		c.submitDriver("", 1024, &fsm.Service{Key: fsm.ServiceKey{Kind: fsm.ServiceConnect}})
+		c.submitDriver("", 1024, &fsm.Server{Key: fsm.ServerKey{Kind: fsm.ConnectServer}})
 		c.wantVictims()
 		c.submitDriver("ben", 1024,
-			&fsm.Service{Key: fsm.ServiceKey{Kind: fsm.ServiceConnect, User: "ben", Name: "default"}})
+			&fsm.Server{Key: fsm.ServerKey{Kind: fsm.ConnectServer, User: "ben", Name: "default"}})
 		c.wantReclaimed(c.preempt(), loan)
 	})
 }

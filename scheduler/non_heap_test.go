@@ -57,7 +57,7 @@ func TestNonHeapMemoryNeverKeepsWorkFromRunning(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newShared(t, 1, 2)
-			c.worker("other version", 8, 1<<20, func(w *fsm.Worker) { w.Builds = []string{"other"} })
+			c.worker("other version", 8, 1<<20, func(w *fsm.Worker) { w.Releases = []string{"other"} })
 			driver := c.driver(fsm.Driver{Cores: 1, MemoryMB: 1024, NonHeap: overhead(x.driver)})
 			c.waiveAndPlace()
 			app := c.submit("", withOverhead(x.executor), func(a *fsm.App) { a.DriverID = driver })
@@ -134,7 +134,7 @@ func TestPoolGrowsForNonHeapMemory(t *testing.T) {
 		c := newPooled(t, pool("p", 4))
 		for range 2 {
 			c.Do(&fsm.SubmitDriver{ID: fsm.IDPattern{Prefix: "driver-", Width: 4}, Driver: fsm.Driver{Cores: 1,
-				MemoryMB: 128, Build: pool("p", 4).Worker.Builds[0], NonHeap: overhead(mb)}}, nil)
+				MemoryMB: 128, Release: pool("p", 4).Worker.Releases[0], NonHeap: overhead(mb)}}, nil)
 		}
 		c.Do(&fsm.WaiveNonHeap{Waivers: scheduler.WaiversAt(c.State(), 1)}, nil)
 		if c.after(1); len(c.State().Instances()) != want || c.State().WaitingDriverCount() > 0 {
@@ -179,8 +179,8 @@ func TestNonHeapMemoryIsWaivedUnlessASuitableWorkerHasIt(t *testing.T) {
 		waived bool
 	}{
 		{name: "suitable"},
-		{name: "broken for now", then: &fsm.SetInstallations{ID: "large", Builds: []string{build},
-			BrokenBuilds: []string{build}, Reason: "no java", At: 1}},
+		{name: "broken for now", then: &fsm.SetInstallations{ID: "large", Releases: []string{build},
+			BrokenReleases: []string{build}, Reason: "no java", At: 1}},
 		{name: "a MiB short", large: func(w *fsm.Worker) { w.MemoryMB-- }, waived: true},
 		{name: "too few cores", large: func(w *fsm.Worker) { w.Cores = 1 }, waived: true},
 		{name: "no GPU", large: func(w *fsm.Worker) { w.Resources = nil }, waived: true},
@@ -234,7 +234,7 @@ func TestOnlyPoolsThatCanGrowSpareAWaiver(t *testing.T) {
 		t.Run(fmt.Sprint("max ", most), func(t *testing.T) {
 			c := newShared(t, 1, 1)
 			c.apply(&fsm.ConfigurePools{Pools: []fsm.PoolSpec{{Name: "a", Max: most,
-				Worker: fsm.PoolWorker{Cores: 4, MemoryMB: 16 << 10, Builds: []string{build}}}}}, nil)
+				Worker: fsm.PoolWorker{Cores: 4, MemoryMB: 16 << 10, Releases: []string{build}}}}}, nil)
 			c.submit("ana", withOverhead(8192))
 			wantEqual(t, "waivers", len(scheduler.WaiversAt(c.state(), 1)), want)
 		})

@@ -61,7 +61,7 @@ func TestWorkOfTheSameMillisecondIsServedInTheOrderOfArrival(t *testing.T) {
 		// The IDs sort in the reverse order.
 		id, admission := fsm.IDPattern{Prefix: fmt.Sprint("work-", 9-i, "-")}, fsm.Admission{Principal: user}
 		var driver fsm.DriverSubmittedResult
-		c.apply(&fsm.SubmitDriver{ID: id, Driver: fsm.Driver{Cores: 1, MemoryMB: 1024, Build: build,
+		c.apply(&fsm.SubmitDriver{ID: id, Driver: fsm.Driver{Cores: 1, MemoryMB: 1024, Release: build,
 			Admission: admission}}, &driver)
 		drivers = append(drivers, driver.DriverID)
 	}
@@ -70,7 +70,7 @@ func TestWorkOfTheSameMillisecondIsServedInTheOrderOfArrival(t *testing.T) {
 		c.apply(&fsm.KillDriver{ID: drivers[i]}, nil)
 		var app fsm.AppRegistered
 		c.apply(&fsm.RegisterApplication{ID: fsm.IDPattern{Prefix: fmt.Sprint("app-", 9-i, "-")}, App: fsm.App{
-			Name: "app", Build: build, DriverHost: user, DriverPort: 1, MaxCores: 1,
+			Name: "app", Release: build, DriverHost: user, DriverPort: 1, MaxCores: 1,
 			Admission: fsm.Admission{Principal: user}, Profiles: []fsm.Profile{{MemoryMB: 1024, Target: 1}}}}, &app)
 		apps = append(apps, app.AppID)
 	}

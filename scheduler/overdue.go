@@ -122,10 +122,10 @@ func (p *pass) awaitedRequests(drivers []*fsm.Driver) (out []*request) {
 		}
 	}
 	var servers []*request
-	for d := range p.state.Services() {
-		if clients[d.Service.Key.User] && d.Waiting() {
+	for d := range p.state.Servers() {
+		if clients[d.Server.Key.User] && d.Waiting() {
 			servers = append(servers, p.driverRequest(d))
-		} else if clients[d.Service.Key.User] {
+		} else if clients[d.Server.Key.User] {
 			drivers = append(drivers, d)
 		}
 	}
@@ -255,7 +255,7 @@ func (x *outlook) completeDriver(d *fsm.Driver) bool {
 	isOwn := x.request.app != nil && x.request.app.DriverID == d.ID
 	leaves := d.Started > x.recentAfter || !holdsCapacity(d)
 	if d.Idle() { // see ServersToStop
-		isLongIdle := !isProtected(x.state, d) && d.Service.IdleSince <= x.at-LongIdleMS
+		isLongIdle := !isProtected(x.state, d) && d.Server.IdleSince <= x.at-LongIdleMS
 		leaves = isHistoryServer(d) || isLongIdle
 	}
 	if d.Waiting() || isOwn || !leaves {

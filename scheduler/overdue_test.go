@@ -143,7 +143,7 @@ func TestRecentClientGetsItsServerFromKeptCapacity(t *testing.T) {
 		func() string { return c.wanting("ben", 1, 1, executorsOf(1, 16<<10)) })
 	serverOf := func(user string) string {
 		return c.driverOf(user, 1, func(d *fsm.Driver) {
-			d.Service = &fsm.Service{Key: fsm.ServiceKey{Kind: fsm.ServiceConnect, User: user, Name: "default"}}
+			d.Server = &fsm.Server{Key: fsm.ServerKey{Kind: fsm.ConnectServer, User: user, Name: "default"}}
 		})
 	}
 	unrelated, server := serverOf("di"), serverOf("cy")
@@ -341,7 +341,7 @@ func TestLimitIsKeptBehindRecentWorkOnAnotherWorker(t *testing.T) {
 func TestOldServerOfARecentClientGetsAnExecutorFromKeptCapacity(t *testing.T) {
 	c := newShared(t, 1, 4)
 	server := c.submitDriver("cy", 1024,
-		&fsm.Service{Key: fsm.ServiceKey{Kind: fsm.ServiceConnect, User: "cy", Name: "default"}})
+		&fsm.Server{Key: fsm.ServerKey{Kind: fsm.ConnectServer, User: "cy", Name: "default"}})
 	large, _ := c.behindRecentWork(c.submitClientNow,
 		func() string { return c.wanting("ben", 1, 1, executorsOf(1, 15<<10), withPriority(5)) })
 	c.configure(func(config *fsm.QueueConfig) { config.Queues = []fsm.QueueSpec{queue("default", fifo)} })
@@ -396,7 +396,7 @@ func TestOldServersThatLeaveForAnOverdueRequest(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			c := newShared(t, 1, 4)
 			server := c.submitDriver("ana", 1024,
-				&fsm.Service{Key: fsm.ServiceKey{Kind: fsm.ServiceConnect, User: "ana", Name: "default"}})
+				&fsm.Server{Key: fsm.ServerKey{Kind: fsm.ConnectServer, User: "ana", Name: "default"}})
 			c.place()
 			tt.change(c, server)
 			large := c.wanting("ben", 1, 1, executorsOf(1, 16<<10))

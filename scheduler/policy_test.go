@@ -116,7 +116,7 @@ func TestVersionsAreMatchedInAPassWithManyOfThem(t *testing.T) {
 	c.workers(1, 4, 4096)
 	one := fsm.Profile{Cores: 1, MemoryMB: 128, Target: 1}
 	for i := range 70 {
-		c.app(one, 1, func(a *fsm.App) { a.Build = fmt.Sprint("other-", i) })
+		c.app(one, 1, func(a *fsm.App) { a.Release = fmt.Sprint("other-", i) })
 	}
 	app := c.app(one, 1)
 	c.pass()

@@ -203,7 +203,7 @@ func TestPoolWithTooSmallWorkersOffersNothing(t *testing.T) {
 	t.Parallel()
 	c := newPooled(t, pool("a", 1))
 	c.Do(&fsm.SubmitDriver{ID: fsm.IDPattern{Prefix: "driver-"},
-		Driver: fsm.Driver{Cores: 5, MemoryMB: 128, Build: fsmtest.Build}}, nil)
+		Driver: fsm.Driver{Cores: 5, MemoryMB: 128, Release: fsmtest.Release}}, nil)
 	wantEqual(t, "cause", scheduler.Waiting(c.State(), nil, c.in.At)[0].Cause, scheduler.NoWorkers)
 }
 
@@ -253,7 +253,7 @@ func TestApplicationWithoutAJobIsNotIdleWithoutPools(t *testing.T) {
 
 func TestCapacityIsKeptOnAWorkerOfAPool(t *testing.T) {
 	c := newShared(t, 0, 0)
-	spec := fsm.PoolSpec{Name: "a", Max: 1, Worker: fsm.PoolWorker{Cores: 4, MemoryMB: 8192, Builds: []string{build}}}
+	spec := fsm.PoolSpec{Name: "a", Max: 1, Worker: fsm.PoolWorker{Cores: 4, MemoryMB: 8192, Releases: []string{build}}}
 	c.apply(&fsm.ConfigurePools{Pools: []fsm.PoolSpec{spec}}, nil)
 	c.apply(&fsm.AddInstance{Name: "a-1", PoolID: 1}, nil)
 	c.apply(&fsm.RegisterWorker{Worker: spec.WorkerFor("a-1")}, nil)

@@ -11,10 +11,10 @@ import (
 )
 
 // driver submits a driver with one core, and returns it after the pools have reacted.
-func (c *pooled) driver(job *fsm.Job) *fsm.Driver {
+func (c *pooled) driver(job *fsm.DetachedJob) *fsm.Driver {
 	var done fsm.DriverSubmittedResult
 	c.Do(&fsm.SubmitDriver{ID: fsm.IDPattern{Prefix: "driver-"},
-		Driver: fsm.Driver{Cores: 1, MemoryMB: 128, Build: fsmtest.Build, Job: job, Supervise: job != nil}}, &done)
+		Driver: fsm.Driver{Cores: 1, MemoryMB: 128, Release: fsmtest.Release, Job: job, Supervise: job != nil}}, &done)
 	c.after(0)
 	d, _ := c.State().Driver(done.DriverID)
 	return d
@@ -76,7 +76,7 @@ func TestSurplusWorkersGetNoNewWork(t *testing.T) {
 
 func TestApplicationFinishesBesideItsDriverIfNoPoolCanRunIt(t *testing.T) {
 	otherSpark := pool("a", 5)
-	otherSpark.Worker.Builds = []string{"other"}
+	otherSpark.Worker.Releases = []string{"other"}
 	for name, successor := range map[string]fsm.PoolSpec{"full": pool("a", 1), "unsuitable": otherSpark} {
 		c := newPooled(t, pool("a", successor.Max))
 		d := c.driver(nil)
@@ -99,10 +99,10 @@ func TestStalledDetachedJobMovesToTheNextWorker(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newPooled(t, pool("a", 1))
-			d := c.driver(&fsm.Job{Folder: "job", RequestChunks: 1})
+			d := c.driver(&fsm.DetachedJob{Folder: "job", RequestChunks: 1})
 			c.Do(disturb(d), nil)
-			c.Do(&fsm.RegisterNative{ID: fsm.IDPattern{Prefix: "array-"}, App: fsm.App{Name: "array", User: "ana",
-				Build: fsmtest.Build, MaxCores: fsm.Unlimited, Session: fsm.SessionHash("session"), DriverID: d.ID,
+			c.Do(&fsm.RegisterTaskApp{ID: fsm.IDPattern{Prefix: "array-"}, App: fsm.App{Name: "array", User: "ana",
+				Release: fsmtest.Release, MaxCores: fsm.Unlimited, Session: fsm.SessionHash("session"), DriverID: d.ID,
 				Profiles: []fsm.Profile{{Cores: 1, MemoryMB: 1, Target: 12}}, Submitted: c.in.At}}, nil)
 			c.after(29_000)
 			if now, _ := c.State().Driver(d.ID); now.EvictRequested {
@@ -240,9 +240,9 @@ func (c *pooled) placements(exclude func(string) bool) []fsm.ExecutorPlacement {
 
 // native registers an array of tasks. driverID is empty unless it is detached.
 func (c *pooled) native(driverID string, tasks int) *fsm.App {
-	var done fsm.NativeRegistered
-	c.Do(&fsm.RegisterNative{ID: fsm.IDPattern{Prefix: "array-"}, App: fsm.App{Name: "array", User: "ana",
-		Build: fsmtest.Build, MaxCores: fsm.Unlimited, Session: fsm.SessionHash("session"), DriverID: driverID,
+	var done fsm.TaskAppRegistered
+	c.Do(&fsm.RegisterTaskApp{ID: fsm.IDPattern{Prefix: "array-"}, App: fsm.App{Name: "array", User: "ana",
+		Release: fsmtest.Release, MaxCores: fsm.Unlimited, Session: fsm.SessionHash("session"), DriverID: driverID,
 		Profiles: []fsm.Profile{{Cores: 1, MemoryMB: 1, Target: tasks}}, Submitted: c.in.At}}, &done)
 	a, _ := c.State().App(done.AppID)
 	return a
@@ -359,7 +359,7 @@ func TestDetachedJobWithProgressStaysOnItsRetiredWorker(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newPooled(t, pool("a", 1))
-			prepare(c, c.driver(&fsm.Job{Folder: "job", RequestChunks: 1}))
+			prepare(c, c.driver(&fsm.DetachedJob{Folder: "job", RequestChunks: 1}))
 			c.Do(changed(pool("a", 1)), nil)
 			c.in.At += dataAfter
 			wantEqual(t, "changes", scheduler.PlanPools(c.State(), scheduler.DefaultSettings(), c.in).Changes, nil)
@@ -370,7 +370,7 @@ func TestDetachedJobWithProgressStaysOnItsRetiredWorker(t *testing.T) {
 func TestStalledJobStaysOnAWorkerThatAcceptsWork(t *testing.T) {
 	t.Parallel()
 	c := newPooled(t, pool("a", 1))
-	c.native(c.driver(&fsm.Job{Folder: "job", RequestChunks: 1}).ID, 1)
+	c.native(c.driver(&fsm.DetachedJob{Folder: "job", RequestChunks: 1}).ID, 1)
 	c.in.At += dataAfter
 	wantEqual(t, "changes", scheduler.PlanPools(c.State(), scheduler.DefaultSettings(), c.in).Changes, nil)
 }

@@ -150,11 +150,11 @@ func TestDriverKeepsARetiredWorkerUnlessItIsAStalledJob(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name string
-		job  *fsm.Job
+		job  *fsm.DetachedJob
 		app  bool
 	}{
 		{name: "Spark driver without executors", app: true},
-		{name: "job that has not registered", job: &fsm.Job{Folder: "job", RequestChunks: 1}},
+		{name: "job that has not registered", job: &fsm.DetachedJob{Folder: "job", RequestChunks: 1}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			c := newPooled(t, pool("a", 1))
@@ -222,10 +222,10 @@ func TestWorkerThatHasLostItsSparkVersionIsReplaced(t *testing.T) {
 	for _, most := range []int{1, 2} {
 		spec := pool("a", most)
 		spec.Min, spec.Worker.Spark = 1, []string{"4.3.0"}
-		spec.Worker.Builds = append(spec.Worker.Builds, "z=4.3.0")
+		spec.Worker.Releases = append(spec.Worker.Releases, "z=4.3.0")
 		c := newPooled(t, spec)
 		c.after(0)
-		c.Do(&fsm.SetInstallations{ID: c.State().Instances()[0].Name, Builds: []string{"upgraded"}, At: 1}, nil)
+		c.Do(&fsm.SetInstallations{ID: c.State().Instances()[0].Name, Releases: []string{"upgraded"}, At: 1}, nil)
 		c.app(4)
 		if c.after(0); most == 2 {
 			c.want("a RUNNING 0", "a RUNNING 4")
@@ -238,11 +238,11 @@ func TestWorkerThatHasLostItsSparkVersionIsReplaced(t *testing.T) {
 func TestPoolOfAnotherProcessorNeitherGrowsNorIsReplaced(t *testing.T) {
 	t.Parallel()
 	spec := pool("a", 9)
-	spec.Min, spec.Worker.Builds = 1, append(spec.Worker.Builds, "z-arm64")
+	spec.Min, spec.Worker.Releases = 1, append(spec.Worker.Releases, "z-arm64")
 	c := newPooled(t, spec)
 	c.after(0)
 	name := c.State().Instances()[0].Name
-	c.Do(&fsm.SetInstallations{ID: name, Builds: []string{"z-arm64"}, At: 1}, nil)
+	c.Do(&fsm.SetInstallations{ID: name, Releases: []string{"z-arm64"}, At: 1}, nil)
 	a := c.app(36)
 	c.after(0)
 	c.after(idleAfter)

@@ -25,7 +25,7 @@ type pooled struct {
 
 func pool(name string, most int, labels ...string) fsm.PoolSpec {
 	return fsm.PoolSpec{Name: name, Max: most, IdleAfterMS: idleAfter, DataAfterMS: dataAfter,
-		Worker: fsm.PoolWorker{Cores: 4, MemoryMB: 4096, Builds: []string{fsmtest.Build}, Labels: labels}}
+		Worker: fsm.PoolWorker{Cores: 4, MemoryMB: 4096, Releases: []string{fsmtest.Release}, Labels: labels}}
 }
 
 func newPooled(t *testing.T, pools ...fsm.PoolSpec) *pooled {
@@ -235,7 +235,7 @@ func TestShrinkingKeepsDriversAndShuffleFiles(t *testing.T) {
 	c := newPooled(t, pool("a", 2))
 	c.shuffleService = true
 	c.Do(&fsm.SubmitDriver{ID: fsm.IDPattern{Prefix: "driver-"},
-		Driver: fsm.Driver{Cores: 4, MemoryMB: 128, Build: fsmtest.Build}}, nil)
+		Driver: fsm.Driver{Cores: 4, MemoryMB: 128, Release: fsmtest.Release}}, nil)
 	a := c.app(1)
 	c.after(0)
 	c.Do(&fsm.RequestExecutors{AppID: a.ID, Targets: []fsm.Profile{{Cores: 1, MemoryMB: 128}}}, nil)
@@ -285,13 +285,13 @@ func TestWorkersThatAcceptNoWorkDoNotHoldBackThePool(t *testing.T) {
 	first := c.State().Instances()[0].Name
 	c.Do(&fsm.SetDiskPressure{ID: first, Reason: "full", At: 1}, nil)
 	c.Do(&fsm.SubmitDriver{ID: fsm.IDPattern{Prefix: "driver-"},
-		Driver: fsm.Driver{Cores: 1, MemoryMB: 128, Build: fsmtest.Build}}, nil)
+		Driver: fsm.Driver{Cores: 1, MemoryMB: 128, Release: fsmtest.Release}}, nil)
 	c.plan()
 	c.want("a RUNNING 0", "a REQUESTED")
 
 	c = newPooled(t, spec)
 	c.Do(&fsm.SubmitDriver{ID: fsm.IDPattern{Prefix: "driver-"},
-		Driver: fsm.Driver{Cores: 1, MemoryMB: 128, Build: fsmtest.Build}}, nil)
+		Driver: fsm.Driver{Cores: 1, MemoryMB: 128, Release: fsmtest.Release}}, nil)
 	c.after(0)
 	c.Do(&fsm.DecommissionWorker{ID: c.State().Instances()[0].Name}, nil)
 	c.after(dataAfter)

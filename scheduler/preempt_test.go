@@ -134,7 +134,7 @@ func TestNothingIsPreemptedOnAWorkerThatTheClaimantCannotUse(t *testing.T) {
 	for name, change := range map[string]func(*fsm.App){
 		"label":     withLabel("ssd"),
 		"GPU":       withGPU,
-		"version":   func(a *fsm.App) { a.Build = "other" },
+		"version":   func(a *fsm.App) { a.Release = "other" },
 		"too large": executorsOf(1, 1<<20),
 	} {
 		t.Run(name, func(t *testing.T) {

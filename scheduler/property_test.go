@@ -61,7 +61,7 @@ func (c *randomCluster) addWorker() {
 		ID: fmt.Sprintf("w%03d", rapid.IntRange(0, 999).Draw(t, "worker")), Host: fmt.Sprint("h", c.workers), Port: 1,
 		Incarnation: fmt.Sprint(c.workers),
 		Cores:       rapid.IntRange(1, 12).Draw(t, "cores"), MemoryMB: rapid.IntRange(1, 20).Draw(t, "memory") * 256,
-		Builds: builds[:rapid.IntRange(1, 3).Draw(t, "builds")],
+		Releases: builds[:rapid.IntRange(1, 3).Draw(t, "builds")],
 	}
 	if rapid.Bool().Draw(t, "accelerated") {
 		accelerated(rapid.IntRange(0, 5).Draw(t, "gpus"), rapid.IntRange(0, 3).Draw(t, "fpgas"))(&w)
@@ -84,7 +84,7 @@ func (c *randomCluster) addApp() {
 	t := c.t
 	c.apps++
 	a := fsm.App{
-		Name: "a", DriverHost: "d", DriverPort: c.apps, Build: rapid.SampledFrom(builds).Draw(t, "build"),
+		Name: "a", DriverHost: "d", DriverPort: c.apps, Release: rapid.SampledFrom(builds).Draw(t, "build"),
 		MaxCores: rapid.SampledFrom([]int{1, 2, 4, 7, 16, fsm.Unlimited}).Draw(t, "max cores"),
 		Profiles: []fsm.Profile{drawProfile(t, 0)},
 	}
@@ -112,7 +112,7 @@ func (c *randomCluster) addDriver() {
 		Admission: admission,
 		Cores:     rapid.IntRange(1, 6).Draw(t, "driver cores"), MemoryMB: rapid.IntRange(1, 8).Draw(t,
 			"driver memory") * 256,
-		Needs: drawNeeds(t), Build: rapid.SampledFrom(builds).Draw(t, "build"), Supervise: rapid.Bool().Draw(t,
+		Needs: drawNeeds(t), Release: rapid.SampledFrom(builds).Draw(t, "build"), Supervise: rapid.Bool().Draw(t,
 			"supervise"),
 	}}, nil)
 }
@@ -233,13 +233,13 @@ func (c *randomCluster) checkNothingIsLeft(in scheduler.Input) {
 			return w.Runs(build) && w.CoresFree() >= cores && w.MemoryFreeMB() >= memory
 		}
 		for d := range s.WaitingDrivers() {
-			if !capped && fits(d.Build, d.Cores, d.MemoryMB, d.Needs) {
+			if !capped && fits(d.Release, d.Cores, d.MemoryMB, d.Needs) {
 				t.Fatalf("driver %s waits and fits on %s", d.ID, w.ID)
 			}
 		}
 		for a := range s.Apps() {
 			for _, p := range a.Profiles {
-				if p.Live < p.Target && a.CoresLeft() >= max(p.Cores, 1) && fits(a.Build, max(p.Cores, 1), p.MemoryMB,
+				if p.Live < p.Target && a.CoresLeft() >= max(p.Cores, 1) && fits(a.Release, max(p.Cores, 1), p.MemoryMB,
 					p.Resources) {
 					t.Fatalf("application %s, profile %d wants an executor that fits on %s", a.ID, p.ID, w.ID)
 				}
@@ -262,7 +262,7 @@ func TestSpreadChangesOnlyWhere(t *testing.T) {
 		}
 		p := drawProfile(t, 0)
 		c.must(&fsm.RegisterApplication{App: fsm.App{
-			DriverHost: "d", DriverPort: 1, Build: build, MaxCores: rapid.IntRange(1, 40).Draw(t, "max cores"),
+			DriverHost: "d", DriverPort: 1, Release: build, MaxCores: rapid.IntRange(1, 40).Draw(t, "max cores"),
 			Profiles: []fsm.Profile{p},
 		}}, nil)
 		cores, workers := map[bool]int{}, map[bool]int{}

@@ -107,7 +107,7 @@ func BenchmarkAdmission(b *testing.B) {
 func BenchmarkThousandWaitingDrivers(b *testing.B) {
 	spark := fsm.Driver{Cores: 1, MemoryMB: 1024, Requires: []fsm.Requirement{{Cores: 16, HeapMB: 4096}}}
 	follower := fsm.Driver{MemoryMB: 128, Supervise: true,
-		Job: &fsm.Job{Folder: "job", RequestChunks: 1, TaskMemoryMB: 256, After: "app-0000"}}
+		Job: &fsm.DetachedJob{Folder: "job", RequestChunks: 1, TaskMemoryMB: 256, After: "app-0000"}}
 	for _, bc := range []struct {
 		name   string
 		driver fsm.Driver
@@ -119,7 +119,7 @@ func BenchmarkThousandWaitingDrivers(b *testing.B) {
 		{name: "after a predecessor, full cluster", driver: follower, cores: fsm.Unlimited},
 		{name: "beside a pool", driver: spark, cores: fsm.Unlimited, before: func(c *cluster) {
 			c.apply(&fsm.ConfigurePools{Pools: []fsm.PoolSpec{{Name: "a", Max: 10,
-				Worker: fsm.PoolWorker{Cores: 16, MemoryMB: 64 << 10, Builds: []string{build}}}}}, nil)
+				Worker: fsm.PoolWorker{Cores: 16, MemoryMB: 64 << 10, Releases: []string{build}}}}}, nil)
 			c.apply(&fsm.AddInstance{Name: "a-1", PoolID: 1}, nil)
 		}},
 		{name: "not admitted", cores: 4, before: func(c *cluster) {

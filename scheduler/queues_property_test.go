@@ -252,11 +252,11 @@ func TestSharesConverge(t *testing.T) {
 		cores := size * rapid.IntRange(2, 4).Draw(t, "executors per worker")
 		for i := range rapid.IntRange(1, 8).Draw(t, "workers") {
 			c.must(&fsm.RegisterWorker{Worker: fsm.Worker{ID: fmt.Sprint("w", i), Host: fmt.Sprint("h", i), Port: 1,
-				Cores: cores, MemoryMB: cores * 1024, Builds: builds}}, nil)
+				Cores: cores, MemoryMB: cores * 1024, Releases: builds}}, nil)
 		}
 		for i := range rapid.IntRange(1, 8).Draw(t, "applications") {
 			c.must(&fsm.RegisterApplication{ID: fsm.IDPattern{Prefix: "app-"}, App: fsm.App{Name: "a", DriverHost: "d",
-				DriverPort: i + 1, Build: build, MaxCores: fsm.Unlimited, Admission: drawAdmission(t),
+				DriverPort: i + 1, Release: build, MaxCores: fsm.Unlimited, Admission: drawAdmission(t),
 				Profiles: []fsm.Profile{{Cores: size, MemoryMB: 512, Target: fsm.Unlimited}}}}, nil)
 			c.settle()
 		}

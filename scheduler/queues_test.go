@@ -360,8 +360,8 @@ func TestRoundsAreBoundedAndLeaveHeadroom(t *testing.T) {
 
 func TestNativeApplicationsYieldAtOnce(t *testing.T) {
 	c := newShared(t, 1, 4)
-	c.apply(&fsm.RegisterNative{ID: fsm.IDPattern{Prefix: "array-"}, App: fsm.App{Name: "array", User: "ana",
-		Build: build, MaxCores: fsm.Unlimited, Session: fsm.SessionHash("session"),
+	c.apply(&fsm.RegisterTaskApp{ID: fsm.IDPattern{Prefix: "array-"}, App: fsm.App{Name: "array", User: "ana",
+		Release: build, MaxCores: fsm.Unlimited, Session: fsm.SessionHash("session"),
 		Profiles: []fsm.Profile{{Cores: 1, Target: 1000}}}}, nil)
 	for range 5 {
 		c.place()

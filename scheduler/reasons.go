@@ -17,7 +17,7 @@ type fit struct {
 
 // workersFor returns what the workers offer to a shape.
 func (e *explainer) workersFor(n *fsm.Shape) fit {
-	u := fit{Wait: Wait{Build: n.Build, Needs: needsText(n)}}
+	u := fit{Wait: Wait{Release: n.Release, Needs: needsText(n)}}
 	alive, run, labelled, large, unconfirmed, drained := 0, 0, 0, 0, 0, 0
 	maxCores, maxMemory := 0, 0
 	requested, onlyStock := n.RequestedLabels(), false
@@ -30,14 +30,14 @@ func (e *explainer) workersFor(n *fsm.Shape) fit {
 	for w := range e.state.Workers() {
 		if w.State == fsm.WorkerDecommissioned && isFeasible(w, n) {
 			drained++
-			if drainedFit == nil && w.Kind == fsm.WorkerGo && largeEnough(w, n) {
+			if drainedFit == nil && w.Kind == fsm.WorkerFiresteel && largeEnough(w, n) {
 				drainedFit = w
 			}
 		}
 		if w.State != fsm.WorkerAlive {
 			continue
 		}
-		if alive++; !w.Runs(n.Build) {
+		if alive++; !w.Runs(n.Release) {
 			continue
 		}
 		if run++; !w.HasLabels(n.Labels) {
@@ -53,7 +53,7 @@ func (e *explainer) workersFor(n *fsm.Shape) fit {
 			continue
 		}
 		large++
-		if !w.CanStart(n.Build) {
+		if !w.CanStart(n.Release) {
 			unconfirmed++
 			broken = append(broken, w)
 			continue
@@ -78,7 +78,7 @@ func (e *explainer) workersFor(n *fsm.Shape) fit {
 	case alive == 0:
 		u.Cause, u.Reason = NoWorkers, "no worker is ALIVE"
 	case run == 0:
-		u.Cause, u.Reason = NoRelease, fmt.Sprintf("no worker runs Spark build %s (%d workers are ALIVE)", n.Build,
+		u.Cause, u.Reason = NoRelease, fmt.Sprintf("no worker runs Spark build %s (%d workers are ALIVE)", n.Release,
 			alive)
 	case large == 0 && foreign != nil:
 		u.Wait = withForeignAccount(u.Wait, "worker "+foreign.ID, foreign)
@@ -258,14 +258,14 @@ func seconds(ms int64) string { return fmt.Sprintf("%d s", (ms+999)/1000) }
 
 // describeHold returns why a driver is held.
 func (e *explainer) describeHold(d *fsm.Driver) string {
-	limit := "within " + seconds(d.HoldMS)
+	limit := "within " + seconds(d.FenceMS)
 	if d.LeaseExtension().MaxMS > 0 {
 		limit += " or, if that is later, when its retry or the next run is due"
 	}
-	if d.HeldUntil != 0 && e.at != 0 {
-		limit = "within " + seconds(max(d.HeldUntil-e.at, 0))
+	if d.FencedUntil != 0 && e.at != 0 {
+		limit = "within " + seconds(max(d.FencedUntil-e.at, 0))
 	}
-	if w, ok := e.state.Worker(d.WorkerID); ok && w.State != fsm.WorkerDead && w.Incarnation != d.HeldIncarnation {
+	if w, ok := e.state.Worker(d.WorkerID); ok && w.State != fsm.WorkerDead && w.Incarnation != d.FencedIncarnation {
 		return fmt.Sprintf("its run %s may be alive at %s, and stops by itself %s; worker %s has registered again "+
 			"from another address, which does not prove that the first host is down",
 			d.RunID, d.WorkerAddr, limit, w.ID)

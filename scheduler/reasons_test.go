@@ -60,7 +60,7 @@ func TestUnusableWorkerIsExplained(t *testing.T) {
 			alone:  "insufficient disk space on 1 suitable worker; worker w1: /work is full",
 			beside: "; worker w1 has the capacity, but is low on disk space"},
 		{name: "installation", cause: scheduler.WorkersUnconfirmed,
-			damage: &fsm.SetInstallations{ID: "w1", Builds: []string{build}, BrokenBuilds: []string{build},
+			damage: &fsm.SetInstallations{ID: "w1", Releases: []string{build}, BrokenReleases: []string{build},
 				Reason: "no java", At: 1},
 			alone:  "broken installation on 1 suitable worker; worker w1: no java\nrepair Spark or Java",
 			beside: "; worker w1 has a broken installation"},
@@ -198,12 +198,12 @@ func TestDriverWhoseLastRunMayLiveIsExplained(t *testing.T) {
 			change: func(c *shared, d *fsm.Driver) { c.apply(&fsm.KillDriver{ID: d.ID}, nil) }},
 		{name: "end is unknown", want: unresponsive + "within 60 s; "},
 		{name: "end is known", want: unresponsive + "within 13 s; ", change: func(c *shared, d *fsm.Driver) {
-			c.apply(&fsm.NoteHoldEnd{Run: d.RunID, Hold: d.Holds, Until: c.at + 12_001}, nil)
+			c.apply(&fsm.NoteFenceEnd{Run: d.RunID, Fence: d.Fences, Until: c.at + 12_001}, nil)
 		}},
 		{name: "worker is on another host", want: "worker w has registered again from another address",
 			change: func(c *shared, _ *fsm.Driver) {
 				c.apply(&fsm.RegisterWorker{PreviousMayRun: true, Worker: fsm.Worker{ID: "w", Host: "elsewhere",
-					Port: 7000, Cores: 4, MemoryMB: 4096, Builds: []string{build}, Kind: fsm.WorkerGo,
+					Port: 7000, Cores: 4, MemoryMB: 4096, Releases: []string{build}, Kind: fsm.WorkerFiresteel,
 					Incarnation: "2"}}, nil)
 			}},
 	} {
@@ -226,7 +226,7 @@ func TestOthersWithTheSameNeedsAreCounted(t *testing.T) {
 	app := c.wanting("ana", 1, 1)
 	c.wanting("ben", 1, 1)
 	for _, change := range []func(*fsm.App){executorsOf(2, 1024), executorsOf(1, 2048), withGPU, withLabel("ssd"),
-		func(a *fsm.App) { a.Build = "other" }} {
+		func(a *fsm.App) { a.Release = "other" }} {
 		c.wanting("ben", 1, 1, change)
 	}
 	c.request(c.wanting("ben", 0, 1), fsm.Profile{Cores: 1, MemoryMB: 1024},
@@ -319,7 +319,7 @@ func TestReasonMentionsOnlyWorkersThatWouldHelp(t *testing.T) {
 	c.worker("w2", 2, 8192)
 	c.running("ana", 2, 2)
 	c.apply(&fsm.SuspectWorker{ID: "w2", Since: 1, Reason: "silent", At: 1}, nil)
-	c.worker("other version", 2, 8192, func(w *fsm.Worker) { w.Builds = []string{"other"} })
+	c.worker("other version", 2, 8192, func(w *fsm.Worker) { w.Releases = []string{"other"} })
 	c.apply(&fsm.DecommissionWorker{ID: "other version"}, nil)
 	wantEqual(t, "reason", c.explain(c.wanting("ben", 1, 2)).Reason,
 		"insufficient free capacity: needs 2 cores and 1024 MiB on one worker; 2 of 2 ALIVE workers are large enough")

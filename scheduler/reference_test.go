@@ -83,7 +83,7 @@ func (r *reference) drivers(seed uint64) {
 			if !r.set.SpreadOutDrivers {
 				w = ring[visited]
 			}
-			if w.fits(d.Build, d.Cores, d.MemoryMB, d.Needs) {
+			if w.fits(d.Release, d.Cores, d.MemoryMB, d.Needs) {
 				w.take(d.Cores, d.MemoryMB, d.Needs)
 				r.plan.Drivers = append(r.plan.Drivers, fsm.DriverPlacement{DriverID: d.ID, WorkerID: w.ID})
 				running++
@@ -103,7 +103,7 @@ func (r *reference) app(a *fsm.App) {
 		}
 		var usable []*refWorker
 		for _, w := range r.all {
-			if w.fits(a.Build, step, p.MemoryMB, p.Resources) {
+			if w.fits(a.Release, step, p.MemoryMB, p.Resources) {
 				usable = append(usable, w)
 			}
 		}

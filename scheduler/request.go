@@ -120,7 +120,7 @@ func (b *accounts) blocker(r *request) Cause {
 // driverBlocker is the part of blocker that applies to drivers without queues too.
 func (b *accounts) driverBlocker(d *fsm.Driver) Cause {
 	switch {
-	case d.HoldMS > 0:
+	case d.FenceMS > 0:
 		return LastRunMayLive
 	case b.state.WaitsForPredecessor(d):
 		return WaitsForPredecessor

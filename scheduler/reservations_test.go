@@ -59,7 +59,7 @@ func TestReservationIsNotUsedAfterAChange(t *testing.T) {
 		want   int
 	}{
 		{name: "broken installation", change: func(c *shared, _ string) {
-			c.apply(&fsm.SetInstallations{ID: "w1", Builds: []string{build}, BrokenBuilds: []string{build},
+			c.apply(&fsm.SetInstallations{ID: "w1", Releases: []string{build}, BrokenReleases: []string{build},
 				Reason: "no java", At: 1}, nil)
 		}},
 		{name: "lower limit", change: func(c *shared, _ string) { c.limitUsers(512) }},

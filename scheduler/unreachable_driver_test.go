@@ -21,7 +21,7 @@ func TestDriverCountsAsUnreachableForTwoMinutes(t *testing.T) {
 	c.wantUnreachable(app, c.at+2*minute+1, "")
 
 	x := scheduler.Explainer{State: c.state(), Settings: c.set, At: c.at}
-	want := []scheduler.Wait{{AppID: app, Build: build, Cause: scheduler.DriverUnreachable,
+	want := []scheduler.Wait{{AppID: app, Release: build, Cause: scheduler.DriverUnreachable,
 		Reason: "worker w1: connection refused"}}
 	wantEqual(t, "Waiting", x.Waiting(), want)
 	wantEqual(t, "WaitingByID", x.WaitingByID()(app), want)

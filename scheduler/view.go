@@ -38,14 +38,14 @@ type view struct {
 
 	failures int // searches that found nothing
 
-	builds []string
+	releases []string
 	// maxFreeMemory is the largest free memory of the workers with a build and a number of free
 	// cores. Needs for more fail without a search.
-	maxFreeMemory map[coresOfBuild]int
+	maxFreeMemory map[coresOfRelease]int
 	// lastFailed is the entry of maxFreeMemory that was used last. Successive applications often
 	// have the same needs, and comparing identical strings does not read them.
 	lastFailed struct {
-		coresOfBuild
+		coresOfRelease
 		memory int
 	}
 	// failed has the needs with custom resources or labels that did not fit.
@@ -59,20 +59,20 @@ type view struct {
 	signatures
 }
 
-type coresOfBuild struct {
-	build string
-	cores int
+type coresOfRelease struct {
+	release string
+	cores   int
 }
 
 type shape struct {
-	coresOfBuild
+	coresOfRelease
 	memory int
 	owner  string
 }
 
 // views are reused, since a new one for thousands of workers takes half a megabyte.
 var views = sync.Pool{New: func() any {
-	return &view{maxFreeMemory: map[coresOfBuild]int{}, failed: map[string]struct{}{}, firstFit: map[shape]int{}}
+	return &view{maxFreeMemory: map[coresOfRelease]int{}, failed: map[string]struct{}{}, firstFit: map[shape]int{}}
 }}
 
 // load prepares a view for a pass. All workers with free capacity are loaded at once, by id, if
@@ -183,13 +183,13 @@ func (v *view) empty() bool { return v.head == nil && len(v.order) == 0 }
 
 func (v *view) release() {
 	clear(v.slots) // no worker record is kept alive by the pool
-	clear(v.builds)
+	clear(v.releases)
 	clear(v.maxFreeMemory)
 	clear(v.failed)
 	clear(v.firstFit)
-	v.slots, v.order, v.builds, v.sorted = v.slots[:0], v.order[:0], v.builds[:0], false
+	v.slots, v.order, v.releases, v.sorted = v.slots[:0], v.order[:0], v.releases[:0], false
 	v.source, v.head, v.exclude, v.failures = nil, nil, nil, 0
-	v.lastFailed.coresOfBuild = coresOfBuild{}
+	v.lastFailed.coresOfRelease = coresOfRelease{}
 	views.Put(v)
 }
 
@@ -227,21 +227,21 @@ func (v *view) sort() {
 	}
 }
 
-// buildBit returns the bit of a build, or 0 if there are more than 64 builds.
-func (v *view) buildBit(build string) uint64 {
-	for i, b := range v.builds {
+// releaseBit returns the bit of a build, or 0 if there are more than 64 builds.
+func (v *view) releaseBit(build string) uint64 {
+	for i, b := range v.releases {
 		if b == build {
 			return 1 << i
 		}
 	}
-	if len(v.builds) == 64 {
+	if len(v.releases) == 64 {
 		return 0
 	}
-	v.builds = append(v.builds, build)
-	return 1 << (len(v.builds) - 1)
+	v.releases = append(v.releases, build)
+	return 1 << (len(v.releases) - 1)
 }
 
-func (s *slot) runsBuild(build string, bit uint64) bool {
+func (s *slot) runsRelease(build string, bit uint64) bool {
 	if bit == 0 {
 		return s.w.CanStart(build)
 	}
@@ -256,12 +256,12 @@ func (s *slot) runsBuild(build string, bit uint64) bool {
 
 // cannotFit reports whether earlier searches of this pass show that a need fits on no worker.
 func (v *view) cannotFit(n *fsm.Shape) bool {
-	key := coresOfBuild{n.Build, n.Cores}
-	if key == v.lastFailed.coresOfBuild && n.MemoryMB > v.lastFailed.memory {
+	key := coresOfRelease{n.Release, n.Cores}
+	if key == v.lastFailed.coresOfRelease && n.MemoryMB > v.lastFailed.memory {
 		return true
 	}
 	if most, ok := v.maxFreeMemory[key]; ok && n.MemoryMB > most {
-		v.lastFailed.coresOfBuild, v.lastFailed.memory = key, most
+		v.lastFailed.coresOfRelease, v.lastFailed.memory = key, most
 		return true
 	}
 	if isPlain(n) || len(v.failed) == 0 {
@@ -292,12 +292,12 @@ type search struct {
 }
 
 func (v *view) search(n *fsm.Shape) search {
-	return search{v: v, n: n, bit: v.buildBit(n.Build), maxMemory: -1}
+	return search{v: v, n: n, bit: v.releaseBit(n.Release), maxMemory: -1}
 }
 
 func (q *search) fits(s *slot) bool {
 	isKnownTooSmall := s.memory < q.n.MemoryMB && s.memory <= q.maxMemory
-	if s.cores < q.n.Cores || isKnownTooSmall || !s.runsBuild(q.n.Build, q.bit) || !q.v.accepts(s) {
+	if s.cores < q.n.Cores || isKnownTooSmall || !s.runsRelease(q.n.Release, q.bit) || !q.v.accepts(s) {
 		return false
 	}
 	q.maxMemory = max(q.maxMemory, s.memory)
@@ -307,7 +307,7 @@ func (q *search) fits(s *slot) bool {
 // recordFailure records a search that has looked at all workers without success.
 func (v *view) recordFailure(q *search) {
 	v.failures++
-	v.maxFreeMemory[coresOfBuild{q.n.Build, q.n.Cores}] = q.maxMemory
+	v.maxFreeMemory[coresOfRelease{q.n.Release, q.n.Cores}] = q.maxMemory
 	if !isPlain(q.n) {
 		v.failed[string(v.signature(q.n))] = struct{}{}
 	}

@@ -13,7 +13,7 @@ type Wait struct {
 	Profile  int
 	DriverID string // waiting driver
 	Cause    Cause
-	Build    string // label of the Spark release that it needs
+	Release  string // label of the Spark release that it needs
 	Needs    string // other needs, as text
 	Reason   string // explanation for people
 	// Advice is the next step if the scheduler knows it. For capacity and limits, only Explain sets it.
@@ -156,7 +156,7 @@ func (e *explainer) kindsBehind(first *fsm.Driver) []*fsm.Driver {
 		return kinds
 	}
 	for d := range e.state.WaitingDrivers() {
-		if d.Job == nil || d.HoldMS > 0 || len(kinds) == maxShapes || !sameShape(d.Shape(), first.Shape()) {
+		if d.Job == nil || d.FenceMS > 0 || len(kinds) == maxShapes || !sameShape(d.Shape(), first.Shape()) {
 			continue
 		}
 		if !slices.ContainsFunc(kinds, func(known *fsm.Driver) bool { return sameKind(known, d) }) {
@@ -224,7 +224,7 @@ func (r *request) lacksFirst() bool {
 
 func (e *explainer) unreachable(a *fsm.App) (Wait, bool) {
 	reason := UnreachableDriver(e.state, a, e.at)
-	return Wait{AppID: a.ID, Build: a.Build, Cause: DriverUnreachable, Reason: reason}, reason != ""
+	return Wait{AppID: a.ID, Release: a.Release, Cause: DriverUnreachable, Reason: reason}, reason != ""
 }
 
 // offerFor returns what the registered workers offer to a shape.

@@ -71,10 +71,10 @@ func (w work) String() string {
 	switch {
 	case isHistoryServer(w.driver):
 		about = "History Server"
-	case w.isServer() && w.driver.Service.Key.Spare():
+	case w.isServer() && w.driver.Server.Key.Spare():
 		about = "spare Spark Connect server"
 	case w.isServer():
-		about = "Spark Connect server " + w.driver.Service.Key.Name + ", " + about
+		about = "Spark Connect server " + w.driver.Server.Key.Name + ", " + about
 	case w.user() == "" && w.admission().Queue == "":
 		return w.id()
 	}

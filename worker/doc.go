@@ -18,7 +18,7 @@
 //	exitstore  keeps the exits of drivers on the disk until a leader has them
 //	workdir    records which directories belong to which worker, for the cleanup
 //	cleanup    deletes them when they are old
-//	programs   programs of native drivers
+//	programs   programs of task drivers
 //	account    the accounts that children run as
 //	memlimit   their cgroups: CPU weights, and limits of memory, CPU time and processes
 //	ui         web pages

@@ -8,8 +8,8 @@ import (
 	"github.com/firesteel/firesteel/worker/process/supervisor"
 )
 
-// nativeBuilds are the build labels that need no Spark home.
-var nativeBuilds = []string{releases.Native, releases.NativeFor(programs.Platform)}
+// taskReleases are the build labels that need no Spark home.
+var taskReleases = []string{releases.Tasks, releases.TasksOn(programs.Platform)}
 
 // openHomes reads the Spark homes. A missing home or JDK fails a start or a reload. An agent that replaces a failed
 // one continues without it, since its exit would stop all executors and drivers.
@@ -26,12 +26,12 @@ func (w *Worker) openHomes() (err error) {
 	}
 	w.installations = w.homes.Watch(w.cfg.Env, w.cfg.HomeSetups, w.log, func(r *clusterpb.Installations) {
 		w.outbox.Put(&clusterpb.WorkerMessage{
-			Message: &clusterpb.WorkerMessage_Installations{Installations: withNativeBuilds(r)}})
+			Message: &clusterpb.WorkerMessage_Installations{Installations: withTaskReleases(r)}})
 	})
 	return nil
 }
 
-func withNativeBuilds(r *clusterpb.Installations) *clusterpb.Installations {
-	r.Builds = append(r.Builds, nativeBuilds...)
+func withTaskReleases(r *clusterpb.Installations) *clusterpb.Installations {
+	r.Builds = append(r.Builds, taskReleases...)
 	return r
 }

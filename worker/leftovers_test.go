@@ -58,7 +58,7 @@ func runWorker(dir string) {
 		fmt.Println(err)
 		os.Exit(1)
 	}
-	fmt.Println(w.workspace.Guard.PID())
+	fmt.Println(w.workspace.Reaper.PID())
 	select {}
 }
 

@@ -35,7 +35,7 @@ func (w *Worker) allocatedDrivers() []launch.DriverInfo {
 	}
 	drivers := w.drivers.Running()
 	for i := range drivers {
-		if spec := &drivers[i].Spec; spec.Service != nil && idle[spec.RunID] {
+		if spec := &drivers[i].Spec; spec.Server != nil && idle[spec.RunID] {
 			spec.Cores = 0
 		}
 	}

@@ -17,8 +17,8 @@ import (
 // maxPrograms bounds the programs of drivers that are kept in a work directory, in bytes.
 const maxPrograms = 4 << 30
 
-// nativeSpec returns how to start an executor of a native application.
-func (w *Worker) nativeSpec(l *clusterpb.LaunchExecutor) (launch.ExecutorSpec, error) {
+// taskExecutorSpec returns how to start an executor of a task application.
+func (w *Worker) taskExecutorSpec(l *clusterpb.LaunchExecutor) (launch.ExecutorSpec, error) {
 	var d clusterpb.NativeDescription
 	if err := proto.Unmarshal(l.GetApplicationDescription(), &d); err != nil {
 		return launch.ExecutorSpec{}, fmt.Errorf("read the application's description: %w", err)
@@ -27,7 +27,7 @@ func (w *Worker) nativeSpec(l *clusterpb.LaunchExecutor) (launch.ExecutorSpec, e
 		return launch.ExecutorSpec{}, errors.New("the application's description has no address of its driver")
 	}
 	addresses := convert.FromProtoResources(l.GetResources())
-	native := &launch.Native{Identity: executor.Identity{
+	native := &launch.TaskExecutor{Identity: executor.Identity{
 		Driver: dial.Driver{App: l.GetAppId(), Addresses: d.GetDriver(), Certificate: d.GetCertificateSha256(),
 			Secret: l.GetSecret(), Masters: w.client.Describe()},
 		Executor: int(l.GetExecutorId()), Host: w.cfg.Spark.Host, Cores: int(l.GetCores()), Resources: addresses,
@@ -37,7 +37,7 @@ func (w *Worker) nativeSpec(l *clusterpb.LaunchExecutor) (launch.ExecutorSpec, e
 	}
 	return launch.ExecutorSpec{
 		AppID: l.GetAppId(), ExecID: int(l.GetExecutorId()), Cores: int(l.GetCores()), MemoryMiB: int(l.GetMemoryMb()),
-		Resources: addresses, Native: native, Owner: l.GetOwner(),
+		Resources: addresses, Tasks: native, Owner: l.GetOwner(),
 		App: launch.AppDescription{Name: d.GetName(), User: d.GetUser(), MemoryPerExecutorMiB: int(l.GetMemoryMb())},
 	}, nil
 }

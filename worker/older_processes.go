@@ -26,8 +26,8 @@ func (w *Worker) olderProcesses(ctx context.Context) *clusterpb.OlderProcesses {
 			continue
 		}
 		driver := &clusterpb.OlderDriver{Id: info.Spec.ID}
-		if info.Spec.Service != nil {
-			driver.ServiceKind = info.Spec.Service.Kind
+		if info.Spec.Server != nil {
+			driver.ServiceKind = info.Spec.Server.Kind
 		}
 		older.Drivers = append(older.Drivers, driver)
 	}

@@ -241,7 +241,7 @@ func (w *Worker) startShuffleService(ctx context.Context) (err error) {
 func (w *Worker) openLease() {
 	term, grace, c := w.cfg.Spark.DriverLease, w.cfg.Spark.DriverTerminateTimeout, w.cfg.Supervisor
 	if c == nil {
-		w.lease = lease.New(term, func(left time.Duration) { w.workspace.Guard.Renew(left + grace) })
+		w.lease = lease.New(term, func(left time.Duration) { w.workspace.Reaper.Renew(left + grace) })
 		return
 	}
 	left := term

@@ -6,11 +6,11 @@ import (
 	"github.com/firesteel/firesteel/worker/launch"
 )
 
-// serviceSpec returns what an on-demand server needs of this worker; nil for other drivers.
-func (w *Worker) serviceSpec(l *clusterpb.LaunchDriver) *launch.ServiceSpec {
+// serverSpec returns what an on-demand server needs of this worker; nil for other drivers.
+func (w *Worker) serverSpec(l *clusterpb.LaunchDriver) *launch.ServerSpec {
 	if l.GetService() == "" {
 		return nil
 	}
-	return &launch.ServiceSpec{Kind: l.GetService(), Token: uifilter.Token(l.GetServiceSecret()),
+	return &launch.ServerSpec{Kind: l.GetService(), Token: uifilter.Token(l.GetServiceSecret()),
 		Bind: w.bindAddress(), Credentials: w.cfg.Credentials}
 }

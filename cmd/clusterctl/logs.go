@@ -85,7 +85,8 @@ func logRequest(c *cli.Context) (*clusterpb.ReadLogRequest, error) {
 	app, executor, ofApp := strings.Cut(subject, "/")
 	if !ofApp {
 		if appID.MatchString(subject) {
-			return nil, cliflags.Errorf(c, "%s is an application: specify an executor, such as %s/0; app show lists them",
+			return nil, cliflags.Errorf(c,
+				"%s is an application: specify an executor, such as %s/0; app show lists them",
 				subject, subject)
 		}
 		r.DriverId, r.ExactRun = subject, c.Bool("exact-run")

@@ -83,7 +83,8 @@ func checkLateFlags(c *cli.Context) error {
 		// Applications have short flags of their own, such as -c FILE.
 		isSetting := flag == "-c" && strings.HasPrefix(strings.Join(command[i:], "="), "-c=spark.")
 		if isOwn || isSetting {
-			return cliflags.Errorf(c, "%s would become an argument of the application: put it before %s, or add --literal",
+			return cliflags.Errorf(c,
+				"%s would become an argument of the application: put it before %s, or add --literal",
 				flag, command[0])
 		}
 	}

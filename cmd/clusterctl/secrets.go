@@ -43,7 +43,8 @@ func secretsCommand() *cli.Command {
 // errors quote no argument, which may be a value.
 func withSecret(c *cli.Context, run func(ctx context.Context, cl *client.Client, group, name string) error) error {
 	if c.NArg() > 1 {
-		return cliflags.Errorf(c, "too many arguments: give only the name; a value is read from standard input or a file")
+		return cliflags.Errorf(c,
+			"too many arguments: give only the name; a value is read from standard input or a file")
 	}
 	group, name := secretref.Split(c.Args().First())
 	if err := secretref.CheckName(name); err != nil && c.NArg() == 1 {

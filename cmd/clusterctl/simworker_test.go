@@ -25,7 +25,7 @@ import (
 	"google.golang.org/grpc"
 )
 
-// simWorker is a Go worker that starts no processes: what it is told to run runs until it is
+// simWorker is a Firesteel worker that starts no processes: what it is told to run runs until it is
 // killed, or until a script ends it. Its sessions, its Spark port and its log pages are real.
 type simWorker struct {
 	id, dir string

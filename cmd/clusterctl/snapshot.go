@@ -148,9 +148,10 @@ func runRestore(c *cli.Context) error {
 		}
 		yes := c.Bool("yes") && !c.Bool("check")
 		if !yes && !c.Bool("check") {
-			return cliflags.Errorf(c, "confirmation required: this kills running applications and drivers that are not "+
-				"in %s (index %d of cluster %s); use --yes to continue, or --check to only "+
-				"validate the backup", source.Name, f.Index, f.ClusterID)
+			return cliflags.Errorf(c,
+				"confirmation required: this kills running applications and drivers that are not "+
+					"in %s (index %d of cluster %s); use --yes to continue, or --check to only "+
+					"validate the backup", source.Name, f.Index, f.ClusterID)
 		}
 		if err := cl.AwaitLeader(ctx); err != nil {
 			return err

@@ -82,8 +82,9 @@ func copyPaths(c *cli.Context) (paths []string, uploads bool, err error) {
 		path, remote := strings.CutPrefix(arg, storagecopy.Prefix)
 		switch {
 		case i != last && remote == uploads:
-			return nil, false, cliflags.Errorf(c, "either all sources or the destination must begin with storage:, as in "+
-				"clusterctl storage cp sales.csv storage:~/default/")
+			return nil, false, cliflags.Errorf(c,
+				"either all sources or the destination must begin with storage:, as in "+
+					"clusterctl storage cp sales.csv storage:~/default/")
 		case remote:
 			paths = append(paths, cmp.Or(path, "~"))
 		case path == "":

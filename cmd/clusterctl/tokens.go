@@ -84,7 +84,8 @@ func runTokensCreate(c *cli.Context) error {
 	machine := role == "worker" || role == "master"
 	switch {
 	case role == "":
-		return cliflags.Errorf(c, "--role is required: use viewer, submitter, operator, administrator, worker or master")
+		return cliflags.Errorf(c,
+			"--role is required: use viewer, submitter, operator, administrator, worker or master")
 	case !machine && c.String("user") == "":
 		return cliflags.Errorf(c, "--user is required: specify who owns the token")
 	case c.Duration("ttl") < 0 || c.Int("uses") < 0:

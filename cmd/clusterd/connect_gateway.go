@@ -42,7 +42,8 @@ func connectGateway(c *cli.Context) (*master.ConnectGateway, error) {
 	}
 	port, err := strconv.ParseUint(text, 10, 16)
 	if err != nil {
-		return nil, cliflags.Errorf(c, "--connect-port %q: the port must be between 0 (any free port) and 65535, or off",
+		return nil, cliflags.Errorf(c,
+			"--connect-port %q: the port must be between 0 (any free port) and 65535, or off",
 			text)
 	}
 	for _, host := range hosts {

@@ -83,7 +83,8 @@ func runInit(c *cli.Context) error {
 
 func checkMasterHosts(c *cli.Context, hosts []string) error {
 	if len(hosts)%2 == 0 {
-		return cliflags.Errorf(c, "expected the hostnames of one, three or five masters, starting with this host; got %d",
+		return cliflags.Errorf(c,
+			"expected the hostnames of one, three or five masters, starting with this host; got %d",
 			len(hosts))
 	}
 	for _, host := range hosts {

@@ -298,8 +298,9 @@ func checkMasterFlags(c *cli.Context) error {
 		}
 	}
 	if !setup.IDPattern.MatchString(c.String("id")) {
-		return cliflags.Errorf(c, "--id %q: use up to 63 letters, digits, dots, dashes and underscores, starting with a "+
-			"letter or digit", c.String("id"))
+		return cliflags.Errorf(c,
+			"--id %q: use up to 63 letters, digits, dots, dashes and underscores, starting with a "+
+				"letter or digit", c.String("id"))
 	}
 	if n := c.Int("bootstrap-expect"); n < 0 || n > 0 && n%2 == 0 {
 		return cliflags.Errorf(c, "--bootstrap-expect %d: the number of masters must be odd, such as 3", n)

@@ -125,7 +125,8 @@ func checkSetupFlags(c *cli.Context, cfg setup.Config) error {
 	case err != nil, cfg.IndexURL != "" && !index.IsAbs():
 		return cliflags.Errorf(c, "invalid --index-url: use a URL such as https://pypi.example/simple")
 	case c.IsSet("dns-name") && !hostNamePattern.MatchString(cfg.DNSName):
-		return cliflags.Errorf(c, "invalid --dns-name %q: use one name without a scheme or a port, such as spark.example",
+		return cliflags.Errorf(c,
+			"invalid --dns-name %q: use one name without a scheme or a port, such as spark.example",
 			c.String("dns-name"))
 	case index.User != nil:
 		return cliflags.Errorf(c, "--index-url has credentials, which all applications could read: put the index into "+

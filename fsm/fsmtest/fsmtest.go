@@ -13,8 +13,8 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 )
 
-// Build is the label of the release that Worker runs and App needs.
-const Build = "spark-test"
+// Release is the label of the release that Worker runs and App needs.
+const Release = "spark-test"
 
 // Machine is a state machine with one subscriber: Events.
 type Machine struct {
@@ -64,11 +64,12 @@ func (m *Machine) Events() []fsm.Event {
 	return events
 }
 
-// Worker registers a Go worker with 8 cores and 8 GiB.
+// Worker registers a Firesteel worker with 8 cores and 8 GiB.
 func (m *Machine) Worker(id string) *fsm.Worker {
 	m.t.Helper()
 	m.Do(&fsm.RegisterWorker{Worker: fsm.Worker{
-		ID: id, Host: "host-" + id, Port: 7000, Cores: 8, MemoryMB: 8192, Kind: fsm.WorkerGo, Builds: []string{Build},
+		ID: id, Host: "host-" + id, Port: 7000, Cores: 8, MemoryMB: 8192, Kind: fsm.WorkerFiresteel,
+		Releases:    []string{Release},
 		Incarnation: "1", Registered: now(),
 	}}, nil)
 	w, _ := m.State().Worker(id)
@@ -78,7 +79,8 @@ func (m *Machine) Worker(id string) *fsm.Worker {
 // AppRequest returns the registration of an application whose driver is at this port.
 func (m *Machine) AppRequest(port int) *fsm.RegisterApplication {
 	return &fsm.RegisterApplication{ID: fsm.IDPattern{Prefix: "app-"}, App: fsm.App{
-		Name: "test", Submitted: now(), MaxCores: fsm.Unlimited, Build: Build, DriverHost: "driver", DriverPort: port,
+		Name: "test", Submitted: now(), MaxCores: fsm.Unlimited, Release: Release, DriverHost: "driver",
+		DriverPort:  port,
 		DriverRef:   []byte("ref"),
 		Description: fmt.Appendf(nil, "description %d", port), Profiles: []fsm.Profile{{Cores: 1, MemoryMB: 128,
 			Target: fsm.Unlimited}},

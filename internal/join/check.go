@@ -67,8 +67,8 @@ func (s *Server) CheckMember(ctx context.Context, r *clusterpb.CheckMemberReques
 // isBusy reports whether a restart of a worker could lose work.
 func isBusy(s *fsm.State, w *fsm.Worker) bool {
 	var spares []*fsm.Driver
-	for d := range s.Services() {
-		if d.Service.Key.Spare() {
+	for d := range s.Servers() {
+		if d.Server.Key.Spare() {
 			spares = append(spares, d)
 		}
 	}

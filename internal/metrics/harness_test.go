@@ -70,12 +70,12 @@ func (c *cluster) do(cmds ...fsm.Command) {
 
 func worker(n int, resources map[string][]string) *fsm.RegisterWorker {
 	return &fsm.RegisterWorker{Worker: fsm.Worker{ID: fmt.Sprintf("worker-%04d", n), Host: "h", Port: n + 1, Cores: 16,
-		MemoryMB: 16 << 10, Kind: fsm.WorkerGo, Builds: []string{"b"}, Resources: resources, Incarnation: "i",
+		MemoryMB: 16 << 10, Kind: fsm.WorkerFiresteel, Releases: []string{"b"}, Resources: resources, Incarnation: "i",
 		Registered: 1, WebUIURL: fmt.Sprintf("http://w%d:8081", n)}}
 }
 
 func app(n, cores int) *fsm.RegisterApplication {
-	return &fsm.RegisterApplication{App: fsm.App{Name: "nightly job", User: "etl", MaxCores: cores, Build: "b",
+	return &fsm.RegisterApplication{App: fsm.App{Name: "nightly job", User: "etl", MaxCores: cores, Release: "b",
 		DriverHost: "d", DriverPort: n + 1, Submitted: 1000,
 		Profiles: []fsm.Profile{{Cores: 2, MemoryMB: 1024, Target: 100}}},
 		ID: fsm.IDPattern{Prefix: "app-", Width: 4}, Retained: 10}

@@ -79,7 +79,7 @@ func (m *leaderMetrics) handle(ev fsm.Event) {
 			m.queueSeconds.WithLabelValues(kindDriver).Observe(seconds(ev.Driver.Submitted, ev.Driver.Started))
 		}
 	case fsm.DriverChanged:
-		if ev.Driver.State != fsm.DriverRunning && ev.Driver.HoldMS == 0 {
+		if ev.Driver.State != fsm.DriverRunning && ev.Driver.FenceMS == 0 {
 			m.appsEnded.settle(ev.Driver.ID)
 		}
 		if ev.Driver.State.Ends() {

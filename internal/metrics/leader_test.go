@@ -16,7 +16,7 @@ func TestApplicationsAreCountedByTheirAmendedState(t *testing.T) {
 	} {
 		c := newCluster(t)
 		c.do(&fsm.SetCluster{ID: "c", Format: fsm.NewestFormat()}, worker(0, nil), &fsm.SubmitDriver{
-			Driver: fsm.Driver{Cores: 1, MemoryMB: 128, Build: "b"}, ID: fsm.IDPattern{Prefix: "driver-"}})
+			Driver: fsm.Driver{Cores: 1, MemoryMB: 128, Release: "b"}, ID: fsm.IDPattern{Prefix: "driver-"}})
 		var driver string
 		for d := range c.machine.State().Drivers() {
 			driver = d.ID

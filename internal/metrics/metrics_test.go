@@ -26,7 +26,7 @@ func busy(t *testing.T) *cluster {
 		app(1, 4),
 		app(2, 64),
 		app(3, 1),
-		&fsm.SubmitDriver{Driver: fsm.Driver{Cores: 99, MemoryMB: 1, MainClass: "M", Build: "b", Submitted: 1000},
+		&fsm.SubmitDriver{Driver: fsm.Driver{Cores: 99, MemoryMB: 1, MainClass: "M", Release: "b", Submitted: 1000},
 			ID: fsm.IDPattern{Prefix: "driver-", Width: 4}},
 	)
 	c.do(&fsm.ApplyPlan{Executors: []fsm.ExecutorPlacement{{AppSeq: 1, WorkerID: "worker-0001", Cores: 2},

@@ -18,9 +18,9 @@ func newServerReadings(r *registry, d MasterDeps) *readings {
 		if !d.Leading() {
 			return
 		}
-		counts := map[fsm.ServiceKind]map[string]int{fsm.ServiceConnect: {}, fsm.ServiceHistory: {}}
-		for server := range d.State().Services() {
-			if byState := counts[server.Service.Key.Kind]; byState != nil {
+		counts := map[fsm.ServerKind]map[string]int{fsm.ConnectServer: {}, fsm.HistoryServer: {}}
+		for server := range d.State().Servers() {
+			if byState := counts[server.Server.Key.Kind]; byState != nil {
 				byState[view.ServerState(server)]++
 			}
 		}

@@ -25,7 +25,7 @@ func (m *Master) targets(w http.ResponseWriter, _ *http.Request) {
 		pages = append(pages, o.Web)
 	}
 	for o := range m.deps.State().Workers() {
-		if o.State != fsm.WorkerDead && o.Kind == fsm.WorkerGo {
+		if o.State != fsm.WorkerDead && o.Kind == fsm.WorkerFiresteel {
 			pages = append(pages, o.WebUIURL)
 		}
 	}

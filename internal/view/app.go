@@ -62,7 +62,7 @@ func (r *Reader) App(a *fsm.App) *clusterpb.AppView {
 		Queue: a.Admission.Queue, Priority: int32(a.Admission.Priority), Labels: a.Admission.Labels,
 		State: a.State.String(), SubmittedMs: a.Submitted, StartedMs: a.Started, EndedMs: a.Ended,
 		EndedBy: OriginView(a.EndedBy), Message: a.Message,
-		Release: releases.DescribeLabel(a.Build), Cores: int32(a.Cores), RunningExecutors: int32(a.Running),
+		Release: releases.DescribeLabel(a.Release), Cores: int32(a.Cores), RunningExecutors: int32(a.Running),
 		Driver: config.HostPort(a.DriverHost, a.DriverPort), UiUrl: a.UIURL, DriverId: a.DriverID,
 		MemoryPeaks: peaksView(a.Peaks),
 	}

@@ -99,12 +99,12 @@ var featureRelease = regexp.MustCompile(`^Spark (\d+\.\d+)`)
 func (r *Reader) newestSpark() string {
 	newest, seen := "0", map[string]bool{}
 	for w := range r.state.Workers() {
-		key := strings.Join(w.Builds, "\n")
-		if w.State != fsm.WorkerAlive || w.Kind != fsm.WorkerGo || seen[key] {
+		key := strings.Join(w.Releases, "\n")
+		if w.State != fsm.WorkerAlive || w.Kind != fsm.WorkerFiresteel || seen[key] {
 			continue
 		}
 		seen[key] = true
-		for _, name := range releaseNames(w.Builds) {
+		for _, name := range releaseNames(w.Releases) {
 			if m := featureRelease.FindStringSubmatch(name); m != nil && releases.CompareVersions(m[1], newest) > 0 {
 				newest = m[1]
 			}

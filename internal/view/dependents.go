@@ -31,7 +31,7 @@ func (r *Reader) dependent(d dependents.Dependent) (v *clusterpb.Dependent, read
 	}
 	v = &clusterpb.Dependent{Kind: "driver", Id: d.Driver.ID, Name: d.Driver.AppName,
 		Running: d.Driver.State == fsm.DriverRunning}
-	if service := d.Driver.Service; service != nil {
+	if service := d.Driver.Server; service != nil {
 		v.Kind, v.Name = "server", service.Key.Name
 	}
 	return v, r.MayReadDriver(d.Driver)

@@ -81,7 +81,7 @@ func (r *Reader) Driver(d *fsm.Driver) *clusterpb.DriverView {
 		SubmittedMs: d.Submitted, StartedMs: d.Started, EndedMs: d.Ended,
 		WorkerId: d.WorkerID, WorkerHost: hostOf(d.WorkerAddr), Exception: driverException(d),
 		KillRequested: d.KillRequested, Service: r.serviceView(d),
-		Release: releases.DescribeLabel(d.Build), Program: cmp.Or(d.Program, d.MainClass), AppName: d.AppName,
+		Release: releases.DescribeLabel(d.Release), Program: cmp.Or(d.Program, d.MainClass), AppName: d.AppName,
 		User: d.User, Owner: driverOwner(d), Queue: d.Admission.Queue, Priority: int32(d.Admission.Priority),
 		SubmittedBy: OriginView(d.SubmittedBy), KilledBy: OriginView(d.KilledBy), Labels: d.Admission.Labels,
 		MemoryPeaks: peaksView(d.Peaks), NonHeap: convert.ToProtoNonHeap(d.NonHeap), StartRetry: r.startRetry(d),
@@ -99,9 +99,9 @@ func (r *Reader) Driver(d *fsm.Driver) *clusterpb.DriverView {
 		}
 	}
 	if c := d.Client; c != nil {
-		v.Server, v.ServerId = ServerName(c.ServiceKey()), c.ServerID
+		v.Server, v.ServerId = ServerName(c.ServerKey()), c.ServerID
 		if server, live := r.state.Driver(c.ServerID); live {
-			v.Server = ServerName(server.Service.Key)
+			v.Server = ServerName(server.Server.Key)
 		}
 	}
 	if last := d.Restarts; last != nil {

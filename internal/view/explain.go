@@ -51,7 +51,7 @@ func (r *Reader) Explain(ctx context.Context, id string, reach func(context.Cont
 	if a, isApp := r.state.App(id); isApp && reach != nil {
 		out.Driver = reach(ctx, a)
 		out.Explanations = out.Driver.correct(out.Explanations,
-			Wait{App: a.ID, Name: a.Name, Release: releases.DescribeLabel(a.Build)})
+			Wait{App: a.ID, Name: a.Name, Release: releases.DescribeLabel(a.Release)})
 	}
 	return out, true
 }
@@ -96,7 +96,7 @@ func (r *Reader) explanation(x scheduler.Explanation) Explanation {
 		x.Nearest[i].Holders = r.holders(x.Nearest[i].Holders)
 	}
 	return Explanation{Wait: r.waitsOf([]scheduler.Wait{x.Wait})[0], Missing: x.Missing, Since: x.Since, Same: x.Same,
-		Advice: r.advice(x), Nearest: x.Nearest, Releases: releaseNames(x.Builds),
+		Advice: r.advice(x), Nearest: x.Nearest, Releases: releaseNames(x.Releases),
 		Needs: scheduler.Capacity{Cores: x.Shape.Cores, MemoryMB: x.Shape.MemoryMB, Resources: x.Shape.Resources}}
 }
 

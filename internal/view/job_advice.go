@@ -29,7 +29,7 @@ func (r *Reader) jobAdvice(d *fsm.Driver) string {
 
 // servesOneRun reports whether a driver is the server of one Connect job, and thus has that job's settings.
 func servesOneRun(d *fsm.Driver) bool {
-	return d.Service != nil && d.Service.Role().Purpose == fsm.ForOneRun
+	return d.Server != nil && d.Server.Role().Purpose == fsm.ForOneRun
 }
 
 // ranOutOfMemory reports whether an executor of an application has failed for lack of any kind of memory.

@@ -23,10 +23,10 @@ func TestConnectJobHasTheAdviceForItsExecutors(t *testing.T) {
 		m.Do(&fsm.RaiseFormat{To: fsm.NewestFormat()}, nil)
 		m.Worker("w")
 		var server fsm.DriverSubmittedResult
-		service := &fsm.Service{Key: fsm.ServiceKey{Kind: fsm.ServiceConnect, Name: "default"},
+		service := &fsm.Server{Key: fsm.ServerKey{Kind: fsm.ConnectServer, Name: "default"},
 			StoredRole: fsm.ServerRole{Name: "default", Purpose: c.purpose}}
 		m.Do(&fsm.SubmitDriver{ID: fsm.IDPattern{Prefix: "driver-"},
-			Driver: fsm.Driver{Cores: 1, MemoryMB: 1, Build: fsmtest.Build, Service: service}}, &server)
+			Driver: fsm.Driver{Cores: 1, MemoryMB: 1, Release: fsmtest.Release, Server: service}}, &server)
 		m.Do(&fsm.ApplyPlan{Drivers: []fsm.DriverPlacement{{DriverID: server.DriverID, WorkerID: "w"}}}, nil)
 		request := m.AppRequest(1)
 		request.App.DriverID = server.DriverID

@@ -244,7 +244,7 @@ func (r *Reader) executorAdvice(a *fsm.App) string {
 	u := memoryUse{MemoryPeaks: a.Peaks.Value(), subject: "executors", setting: "spark.executor.memory",
 		complete: a.State == fsm.AppFinished || a.State != fsm.AppFailed && r.settled(a.Started, a.Ended)}
 	for e := range r.executorsOf(a) {
-		if e.Profile != 0 || a.Native() {
+		if e.Profile != 0 || a.RunsTasks() {
 			continue
 		}
 		u.requestMB, u.nonHeap, u.shortage = e.HeapMB(), e.NonHeap, max(u.shortage, shortageOf(e.ExitStatus, e.Message))
@@ -263,20 +263,20 @@ func (r *Reader) executorAdvice(a *fsm.App) string {
 	u.workerMB, u.queueMB = r.memoryBounds(a.Admission.Queue)
 	if a.DriverID != "" {
 		d, ok := r.FindDriver(a.DriverID)
-		u.connect = ok && d.Service != nil && !servesOneRun(d)
+		u.connect = ok && d.Server != nil && !servesOneRun(d)
 	}
 	return u.advice()
 }
 
 // driverAdvice returns the advice for a cluster-mode driver or a Spark Connect server.
 func (r *Reader) driverAdvice(d *fsm.Driver) string {
-	if d.Workload() == fsm.WorkloadJob || d.Service != nil && d.Service.Key.Kind != fsm.ServiceConnect {
+	if d.Workload() == fsm.WorkloadJob || d.Server != nil && d.Server.Key.Kind != fsm.ConnectServer {
 		return ""
 	}
 	failed := d.State == fsm.DriverFailed || d.State == fsm.DriverError
 	workerMB, queueMB := r.memoryBounds(d.Admission.Queue)
 	return memoryUse{MemoryPeaks: d.Peaks.Value(), subject: "the driver", setting: "spark.driver.memory",
 		requestMB: d.HeapMB(), nonHeap: d.NonHeap, workerMB: workerMB, queueMB: queueMB,
-		shortage: shortageOf(nil, d.Exception), connect: d.Service != nil,
+		shortage: shortageOf(nil, d.Exception), connect: d.Server != nil,
 		complete: d.State == fsm.DriverFinished || !failed && r.settled(d.Started, d.Ended)}.advice()
 }

@@ -130,14 +130,14 @@ func TestAdviceOnMemoryPerCore(t *testing.T) {
 
 func TestDriverMemoryAdvice(t *testing.T) {
 	t.Parallel()
-	service := func(kind fsm.ServiceKind) *fsm.Service { return &fsm.Service{Key: fsm.ServiceKey{Kind: kind}} }
+	service := func(kind fsm.ServerKind) *fsm.Server { return &fsm.Server{Key: fsm.ServerKey{Kind: kind}} }
 	loan := &fsm.MemoryPeaks{BorrowedMB: 512}
 	const borrowed = "the driver borrowed 512 MiB, which a full worker cannot lend: "
 	for want, d := range map[string]fsm.Driver{
-		"":                                      {Peaks: loan, Service: service(fsm.ServiceHistory)},
+		"":                                      {Peaks: loan, Server: service(fsm.HistoryServer)},
 		borrowed + "set spark.driver.memory=5g": {Peaks: loan},
 		borrowed + "add ;spark.driver.memory=5g to the Connect URL of the server's next start": {Peaks: loan,
-			Service: service(fsm.ServiceConnect)},
+			Server: service(fsm.ConnectServer)},
 		"the driver ran out of heap: set spark.driver.memory=4g": {State: fsm.DriverFailed,
 			Exception: "ran out of memory (Java heap space)"},
 		"the driver needed far less than the requested 2 GiB: set spark.driver.memory=1g": {State: fsm.DriverFinished,

@@ -29,7 +29,7 @@ type Reader struct {
 
 	diagnose func(id string) ([]scheduler.Explanation, bool) // see Diagnose
 
-	lastBuilds, lastReleases []string // see releasesOf
+	lastReleases, lastNames []string // see releasesOf
 
 	completed   map[string]*fsm.App        // by ID
 	completedOf map[string][]*fsm.App      // by the ID of their driver

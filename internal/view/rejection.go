@@ -14,7 +14,7 @@ const rejectionAdvice = "Check the application's resource profiles and the drive
 func (r *Reader) rejections(id string) (out []Explanation) {
 	for _, a := range r.liveAppsOf(id) {
 		if a.Rejection != nil {
-			wait := Wait{App: a.ID, Name: a.Name, Release: releases.DescribeLabel(a.Build), Cause: "REQUEST_REJECTED",
+			wait := Wait{App: a.ID, Name: a.Name, Release: releases.DescribeLabel(a.Release), Cause: "REQUEST_REJECTED",
 				Reason: a.Rejection.Reason}
 			out = append(out, Explanation{Wait: wait, Since: a.Rejection.At, Advice: rejectionAdvice})
 		}

@@ -119,7 +119,7 @@ func ScheduleState(s *fsm.State, sc *fsm.Schedule) string {
 
 // blockingDriver returns the driver that may be alive on a lost worker, so that no other run can start; or nil.
 func blockingDriver(s *fsm.State, sc *fsm.Schedule) *fsm.Driver {
-	for d := range s.HeldDrivers() {
+	for d := range s.FencedDrivers() {
 		if d.Scheduled != nil && d.Scheduled.Key == sc.Key && !sc.Spec.AllowOverlap {
 			return d
 		}
@@ -166,7 +166,7 @@ func (r *Reader) schedule(sc *fsm.Schedule, detailed bool) *clusterpb.ScheduleVi
 	mayRead := access.CheckRead(r.ctx, access.ReadersOfSchedule(sc)) == nil
 	if d := blockingDriver(r.state, sc); d != nil {
 		wait := r.explainer(r.unavailable).Driver(d)
-		v.Blocked, v.BlockedUntilMs = wait.Reason+"; "+wait.Advice, d.HeldUntil
+		v.Blocked, v.BlockedUntilMs = wait.Reason+"; "+wait.Advice, d.FencedUntil
 	}
 	if sc.Failing {
 		v.FailedDueMs = sc.FailedDue

@@ -55,9 +55,9 @@ func (r *Reader) ServerOf(a *fsm.App) (*fsm.Driver, bool) {
 }
 
 // ServerName returns the name to show for a server, which includes its user: "ana/etl", "ana/(history)".
-func ServerName(k fsm.ServiceKey) string {
+func ServerName(k fsm.ServerKey) string {
 	name := cmp.Or(k.Name, "(spare)")
-	if k.Kind != fsm.ServiceConnect {
+	if k.Kind != fsm.ConnectServer {
 		name = "(" + string(k.Kind) + ")"
 	}
 	if k.User == "" {
@@ -68,7 +68,7 @@ func ServerName(k fsm.ServiceKey) string {
 
 // KindName returns the product name of the server.
 func (s *Service) KindName() string {
-	if s.Kind == string(fsm.ServiceHistory) {
+	if s.Kind == string(fsm.HistoryServer) {
 		return "History Server"
 	}
 	return "Spark Connect"
@@ -80,7 +80,7 @@ type WorkCounts struct{ Apps, Drivers, PendingDrivers, Servers int }
 // WorkCounts counts the live work of all users.
 func (r *Reader) WorkCounts() WorkCounts {
 	c := WorkCounts{r.state.AppCount(), r.state.DriverCount(), r.state.WaitingDriverCount(), 0}
-	for d := range r.state.Services() {
+	for d := range r.state.Servers() {
 		c.Servers++
 		c.Drivers--
 		if d.Waiting() {

@@ -68,7 +68,7 @@ func (s *Service) Condition() string { return condition(s.State, qualifier{"idle
 
 // ServerState returns the state of a driver that is an on-demand server.
 func ServerState(d *fsm.Driver) string {
-	switch s := d.Service; {
+	switch s := d.Server; {
 	case d.State.Ends():
 		return ServerStopped
 	case d.Ending():
@@ -100,11 +100,11 @@ func (r *Reader) serviceView(d *fsm.Driver) *clusterpb.ServiceView {
 	if d.Workload() != fsm.WorkloadServer {
 		return nil
 	}
-	k, role := d.Service.Key, d.Service.Role()
+	k, role := d.Server.Key, d.Server.Role()
 	v := &clusterpb.ServiceView{Kind: string(k.Kind), User: k.User, Name: k.Name, State: ServerState(d),
 		Step: r.stepOf(d), RequestedName: role.Name, Catalog: role.Catalog, Purpose: purposes[role.Purpose]}
 	if v.GetState() == ServerReady {
-		v.IdleSinceMs = d.Service.IdleSince
+		v.IdleSinceMs = d.Server.IdleSince
 	}
 	for _, job := range r.JobsOf(d) {
 		v.Jobs = append(v.Jobs, job.ID)
@@ -122,9 +122,9 @@ func (r *Reader) stepOf(d *fsm.Driver) string {
 		app = a
 	}
 	switch {
-	case d.Service.Port == 0 && app == nil:
+	case d.Server.Port == 0 && app == nil:
 		return "starting its JVM"
-	case d.Service.Port == 0:
+	case d.Server.Port == 0:
 		return "opening its port"
 	case app != nil && app.Started == 0 && app.Cores > 0:
 		return "starting its first executor"
@@ -140,7 +140,7 @@ func serviceOf(v *clusterpb.ServiceView) *Service {
 	if v == nil {
 		return nil
 	}
-	ofOlderMaster := fsm.ServiceKey{Kind: fsm.ServiceKind(v.GetKind()), Name: v.GetName()}.Base().Name
+	ofOlderMaster := fsm.ServerKey{Kind: fsm.ServerKind(v.GetKind()), Name: v.GetName()}.Base().Name
 	return &Service{Kind: v.GetKind(), User: v.GetUser(), Name: v.GetName(), State: v.GetState(),
 		IdleSince: Time(v.GetIdleSinceMs()), Jobs: list(v.GetJobs()), Step: v.GetStep(),
 		RequestedName: cmp.Or(v.GetRequestedName(), ofOlderMaster), Catalog: v.GetCatalog(), Purpose: v.GetPurpose()}
@@ -152,13 +152,13 @@ func (s *Service) Label() string { return cmp.Or(s.Name, "(spare)") }
 // driverException returns why a driver ended, if that is known.
 func driverException(d *fsm.Driver) string {
 	switch {
-	case d.Service != nil && d.State == fsm.DriverFinished && d.Service.Withdrawn == fsm.WithdrawnRunEnded:
-		return history.Withdrawal(d.Service.Withdrawn).Text()
+	case d.Server != nil && d.State == fsm.DriverFinished && d.Server.Withdrawn == fsm.WithdrawnRunEnded:
+		return history.Withdrawal(d.Server.Withdrawn).Text()
 	case d.Workload() == fsm.WorkloadServer && d.State == fsm.DriverFinished && !d.Ending():
 		return cmp.Or(d.Exception, "it was idle for its timeout")
 	case d.Workload() != fsm.WorkloadServer || d.State != fsm.DriverKilled:
-	case d.Service.Withdrawn != "":
-		return cmp.Or(history.Withdrawal(d.Service.Withdrawn).Text(), d.Exception)
+	case d.Server.Withdrawn != "":
+		return cmp.Or(history.Withdrawal(d.Server.Withdrawn).Text(), d.Exception)
 	case d.KilledBy != nil:
 		return "killed by " + d.KilledBy.Who()
 	case d.EvictRequested:
@@ -178,7 +178,7 @@ type ServerList struct {
 func ConnectServersOf(reply *clusterpb.ListDriversReply, f Filter) *ServerList {
 	servers := slices.DeleteFunc(slices.Clone(reply.GetDrivers()), func(d *clusterpb.DriverView) bool {
 		s := d.GetService()
-		return s.GetKind() != string(fsm.ServiceConnect) || f.User != "" && s.GetUser() != f.User
+		return s.GetKind() != string(fsm.ConnectServer) || f.User != "" && s.GetUser() != f.User
 	})
 	f.User = ""
 	all := DriverListOf(&clusterpb.ListDriversReply{Drivers: servers}, f)

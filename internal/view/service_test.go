@@ -15,7 +15,7 @@ func TestStoppedServerReportsWhoKilledIt(t *testing.T) {
 		"asked by the master":    {},
 	} {
 		d.State, d.Exception = fsm.DriverKilled, "asked by the master"
-		d.Service = &fsm.Service{Key: fsm.ServiceKey{Kind: fsm.ServiceConnect, User: "ana", Name: "default"}}
+		d.Server = &fsm.Server{Key: fsm.ServerKey{Kind: fsm.ConnectServer, User: "ana", Name: "default"}}
 		if got := driverException(&d); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}

@@ -72,7 +72,7 @@ func (r *Reader) DriverReason(d *fsm.Driver) string {
 
 func (r *Reader) clientReason(d *fsm.Driver) string {
 	server, live := r.state.Driver(d.Client.ServerID)
-	hasOwnServer := live && !server.Ending() && server.Service.Role().StartedFor == d.Process()
+	hasOwnServer := live && !server.Ending() && server.Server.Role().StartedFor == d.Process()
 	switch wait := d.Client.Wait; {
 	case wait != 0 && hasOwnServer:
 		return "waiting for its catalog: " + CatalogWaitText + "; see clusterctl connect list"
@@ -110,7 +110,7 @@ func (r *Reader) leaderFault(w scheduler.Wait) string {
 
 func (r *Reader) waitsOf(all []scheduler.Wait) []Wait {
 	return each(all, func(u scheduler.Wait) Wait {
-		w := Wait{App: u.AppID, Profile: u.Profile, Driver: u.DriverID, Release: releases.DescribeLabel(u.Build),
+		w := Wait{App: u.AppID, Profile: u.Profile, Driver: u.DriverID, Release: releases.DescribeLabel(u.Release),
 			Needs: u.Needs, Cause: u.Cause.String(), Nowhere: u.Cause.NeedsOtherWorkers(), Reason: u.Reason}
 		if a, ok := r.state.App(u.AppID); ok {
 			w.Name = a.Name
@@ -136,10 +136,10 @@ func (r *Reader) availableReleases() string {
 	names := map[string]bool{}
 	var last []string
 	for w := range r.state.Workers() {
-		if w.State != fsm.WorkerAlive || slices.Equal(w.Builds, last) { // most workers are alike
+		if w.State != fsm.WorkerAlive || slices.Equal(w.Releases, last) { // most workers are alike
 			continue
 		}
-		last = w.Builds
+		last = w.Releases
 		for _, name := range r.releasesOf(w) {
 			names[name] = true
 		}

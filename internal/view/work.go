@@ -31,7 +31,7 @@ func (r *Reader) AppItem(a *fsm.App) Item {
 // DriverItem returns a driver as an item.
 func (r *Reader) DriverItem(d *fsm.Driver) Item {
 	if d.Workload() == fsm.WorkloadServer {
-		return Item{KindServer, ServerName(d.Service.Key), d.Service.Key.User}
+		return Item{KindServer, ServerName(d.Server.Key), d.Server.Key.User}
 	}
 	v := DriverOf(r.Driver(d))
 	return Item{KindDriver, v.Name(), v.Principal()}

@@ -44,7 +44,7 @@ type Worker struct {
 	Labels       []string            `json:"labels"`
 }
 
-var workerKinds = map[fsm.WorkerKind]string{fsm.WorkerGo: "go", fsm.WorkerJVM: "jvm"}
+var workerKinds = map[fsm.WorkerKind]string{fsm.WorkerFiresteel: "go", fsm.WorkerJVM: "jvm"}
 
 // Worker returns the view of a worker.
 func (r *Reader) Worker(w *fsm.Worker) *clusterpb.WorkerView {
@@ -66,7 +66,7 @@ func (r *Reader) Worker(w *fsm.Worker) *clusterpb.WorkerView {
 	for range r.state.DriversOn(w.ID) {
 		v.Drivers++
 	}
-	for range r.state.DriversHeldFor(w.ID) { // they may still be running
+	for range r.state.DriversFencedFor(w.ID) { // they may still be running
 		v.Drivers++
 	}
 	return v
@@ -147,10 +147,11 @@ func (r *Reader) workerVersion(w *fsm.Worker) string {
 // releasesOf returns a worker's Spark versions. Most workers of a cluster have the same, so the last
 // result is reused; callers must not change it.
 func (r *Reader) releasesOf(w *fsm.Worker) []string {
-	if !slices.Equal(w.Builds, r.lastBuilds) {
-		r.lastBuilds, r.lastReleases = w.Builds, releaseNames(w.Builds)
+	if !slices.Equal(w.Releases, r.lastReleases) {
+		r.lastReleases = w.Releases
+		r.lastNames = releaseNames(w.Releases)
 	}
-	return r.lastReleases
+	return r.lastNames
 }
 
 // releaseNames returns the Spark versions of build labels, as exactly as they are known.

@@ -2,7 +2,7 @@
 //
 // CPU usage cannot tell: a task that waits for a database uses none. Spark runs tasks in a pool of
 // threads named "Executor task launch worker", which exit 60 s after their last task. That is not a
-// Spark API, so the tests with real Spark verify it for each version. Native executors name one thread
+// Spark API, so the tests with real Spark verify it for each version. Task executors name one thread
 // accordingly, see [Marker]. Linux shows the names to every user.
 package taskthread
 
@@ -36,7 +36,7 @@ type Reading struct {
 	// Busy is set if a task is running, or has finished within the last Linger.
 	Busy   bool
 	Linger time.Duration
-	// Native is set for a native executor, and Once if it is busy with a task that must not be repeated.
+	// Native is set for a task executor, and Once if it is busy with a task that must not be repeated.
 	Native, Once bool
 }
 

@@ -21,7 +21,7 @@ func (a *Server) ConfirmWorkerDown(ctx context.Context, r *clusterpb.ConfirmWork
 		return nil, err
 	}
 	id := r.GetId()
-	if !s.HoldsDrivers(id) { // a worker whose address was taken is no longer listed
+	if !s.FencesDrivers(id) { // a worker whose address was taken is no longer listed
 		w, err := workername.Find(ctx, s, id)
 		if err != nil {
 			return nil, workername.Status(err)

@@ -49,7 +49,7 @@ func (a *Server) DrainWorkers(ctx context.Context, r *clusterpb.DrainWorkersRequ
 		for range s.DriversOn(id) {
 			d.Drivers++
 		}
-		for range s.DriversHeldFor(id) {
+		for range s.DriversFencedFor(id) {
 			d.Drivers++
 		}
 		if w, ok := s.Worker(id); ok {

@@ -18,14 +18,14 @@ func TestReasonsOfWaitingDrivers(t *testing.T) {
 	t.Parallel()
 	b := fsmtest.New(t)
 	b.Do(&fsm.RegisterWorker{Worker: fsm.Worker{ID: "w", Host: "w", Port: 1, Cores: 2, MemoryMB: 2048,
-		Builds: []string{"4.1/2.13"}, Incarnation: "1"}}, nil)
+		Releases: []string{"4.1/2.13"}, Incarnation: "1"}}, nil)
 	want := map[string]string{}
 	for _, d := range []struct {
 		driver fsm.Driver
 		reason string
 	}{
-		{fsm.Driver{Cores: 100, MemoryMB: 1024, Build: "4.1/2.13"}, "100 cores"},
-		{fsm.Driver{Cores: 1, MemoryMB: 1024, Build: "3.4/2.12"}, "no worker runs"},
+		{fsm.Driver{Cores: 100, MemoryMB: 1024, Release: "4.1/2.13"}, "100 cores"},
+		{fsm.Driver{Cores: 1, MemoryMB: 1024, Release: "3.4/2.12"}, "no worker runs"},
 	} {
 		var done fsm.DriverSubmittedResult
 		b.Do(&fsm.SubmitDriver{ID: fsm.IDPattern{Prefix: "driver-"}, Driver: d.driver}, &done)
@@ -56,7 +56,7 @@ func TestReasonsForWatchers(t *testing.T) {
 		submit := func() string {
 			var done fsm.DriverSubmittedResult
 			b.Do(&fsm.SubmitDriver{ID: fsm.IDPattern{Prefix: "driver-"}, Driver: fsm.Driver{Cores: 100, MemoryMB: 1,
-				Build: fsmtest.Build}}, &done)
+				Release: fsmtest.Release}}, &done)
 			return done.DriverID
 		}
 		sees := func(id, want string) {

@@ -24,7 +24,7 @@ func TestKeptLog(t *testing.T) {
 	defer pages.Close()
 	m := fsmtest.New(t)
 	m.Do(&fsm.RegisterWorker{Worker: fsm.Worker{ID: "w1", Host: "127.0.0.1", Port: 1, Cores: 8, MemoryMB: 8192,
-		Kind: fsm.WorkerGo, Builds: []string{fsmtest.Build}, Incarnation: "1", WebUIURL: pages.URL}}, nil)
+		Kind: fsm.WorkerFiresteel, Releases: []string{fsmtest.Release}, Incarnation: "1", WebUIURL: pages.URL}}, nil)
 	app := m.App(1)
 	m.Place(app, "w1")
 	kept := map[string]*clusterpb.ReadKeptLogReply{

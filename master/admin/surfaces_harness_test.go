@@ -208,7 +208,7 @@ func (s *surfaces) app(changes ...func(*fsm.App)) *fsm.App {
 // driver is like app for a driver. It is started on a worker unless that is "".
 func (s *surfaces) driver(worker string, changes ...func(*fsm.Driver)) string {
 	s.t.Helper()
-	d := fsm.Driver{Cores: 1, MemoryMB: 128, MainClass: "org.example.Main", Build: fsmtest.Build, Submitted: now(),
+	d := fsm.Driver{Cores: 1, MemoryMB: 128, MainClass: "org.example.Main", Release: fsmtest.Release, Submitted: now(),
 		User: "root", Owner: "ana", Admission: fsm.Admission{Principal: "ana"}}
 	for _, change := range changes {
 		change(&d)

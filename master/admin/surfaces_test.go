@@ -32,7 +32,7 @@ func unlimited(*fsm.QueueSpec)   {}
 // largerThanWorker returns an application that only the workers of a pool can run.
 func largerThanWorker(s *surfaces) string {
 	s.Do(&fsm.ConfigurePools{Pools: []fsm.PoolSpec{{Name: "burst", Max: 1,
-		Worker: fsm.PoolWorker{Cores: 16, MemoryMB: 1024, Builds: []string{fsmtest.Build}}}}}, nil)
+		Worker: fsm.PoolWorker{Cores: 16, MemoryMB: 1024, Releases: []string{fsmtest.Release}}}}}, nil)
 	return s.app(cores(9)).ID
 }
 
@@ -85,7 +85,7 @@ var appCases = []surfaceCase{
 		return s.app().ID
 	}},
 	{"WAITING", "NO_RELEASE", 0, func(s *surfaces) string {
-		return s.app(func(a *fsm.App) { a.Build = "3.4/2.12" }).ID
+		return s.app(func(a *fsm.App) { a.Release = "3.4/2.12" }).ID
 	}},
 	{"WAITING", "TOO_LARGE", 0, func(s *surfaces) string { return s.app(cores(9)).ID }},
 	{"WAITING", "CORES_MAX_TOO_SMALL", 0, func(s *surfaces) string {
@@ -192,7 +192,8 @@ var driverCases = []surfaceCase{
 	}},
 	{"RELAUNCHING", "LAST_RUN_MAY_LIVE", 0, func(s *surfaces) string {
 		s.Do(&fsm.RegisterWorker{Worker: fsm.Worker{ID: "lost", Host: "h", Port: 1, Cores: 1, MemoryMB: 128,
-			Kind: fsm.WorkerGo, Builds: []string{fsmtest.Build}, Incarnation: "1", DriverLeaseMS: 60_000}}, nil)
+			Kind: fsm.WorkerFiresteel, Releases: []string{fsmtest.Release}, Incarnation: "1", DriverLeaseMS: 60_000}},
+			nil)
 		id := s.driver("lost", func(d *fsm.Driver) { d.Supervise = true })
 		s.Do(&fsm.WorkerLost{ID: "lost", At: now(), Reason: "no heartbeat", MayStillRun: true}, nil)
 		return id
@@ -206,7 +207,7 @@ var driverCases = []surfaceCase{
 	}},
 	{"SUBMITTED", "WAITS_FOR_PREDECESSOR", 0, func(s *surfaces) string {
 		first := s.driver("w")
-		return s.driver("", func(d *fsm.Driver) { d.Job = &fsm.Job{Folder: "f", After: first} })
+		return s.driver("", func(d *fsm.Driver) { d.Job = &fsm.DetachedJob{Folder: "f", After: first} })
 	}},
 	{"SUBMITTED", "SET_ASIDE", 0, func(s *surfaces) string {
 		id := s.driver("")
@@ -593,7 +594,7 @@ func checkEvents(s *surfaces) {
 
 func checkLargeSizes(s *surfaces) {
 	s.Do(&fsm.RegisterWorker{Worker: fsm.Worker{ID: "w", Host: "h", Port: 1, Cores: 8, MemoryMB: 12800 << 10,
-		Kind: fsm.WorkerGo, Builds: []string{fsmtest.Build}, Incarnation: "1"}}, nil)
+		Kind: fsm.WorkerFiresteel, Releases: []string{fsmtest.Release}, Incarnation: "1"}}, nil)
 	s.contains("status", s.cli("status"), "12.5 TiB")
 	s.contains("worker list", s.cli("worker", "list"), "12.5 TiB")
 	s.contains("the overview", s.page("/"), "12.5 TiB")

@@ -18,7 +18,7 @@ const recentRejection = 15 * time.Minute
 // installed, and the last application that was recently rejected for its version.
 func withUnsupportedSpark(problem string, s *fsm.State, now time.Time) string {
 	workers := map[string][]string{} // by version
-	for label := range s.Builds() {
+	for label := range s.Releases() {
 		version, ok := releases.UnsupportedVersion(label)
 		if !ok {
 			continue
@@ -39,7 +39,7 @@ func withUnsupportedSpark(problem string, s *fsm.State, now time.Time) string {
 	}
 	rejected := ""
 	for c := range s.CompletedApps() {
-		version, ok := releases.UnsupportedVersion(c.App.Build)
+		version, ok := releases.UnsupportedVersion(c.App.Release)
 		if ok && now.Sub(time.UnixMilli(c.App.Ended)) < recentRejection {
 			rejected = fmt.Sprintf("%s in rejected application %s", version, c.App.ID)
 		}

@@ -16,9 +16,9 @@ func TestStatusNamesUnsupportedSpark(t *testing.T) {
 		t.Errorf("an empty cluster: %q", got)
 	}
 	m.Do(&fsm.RegisterWorker{Worker: fsm.Worker{ID: "w1", Host: "w", Port: 1, Cores: 1, MemoryMB: 1, Incarnation: "1",
-		Builds: releases.Home{Version: "3.3.4"}.Labels()}}, nil)
+		Releases: releases.Home{Version: "3.3.4"}.Labels()}}, nil)
 	app := m.AppRequest(4000)
-	app.App.Build = releases.LabelUnsupported("3.2")
+	app.App.Release = releases.LabelUnsupported("3.2")
 	var done fsm.AppRegistered
 	m.Do(app, &done)
 	m.Do(&fsm.FinishApplication{AppID: done.AppID, State: fsm.AppFailed, At: now.UnixMilli(), Retained: 9}, nil)

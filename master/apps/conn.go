@@ -41,7 +41,7 @@ func (n *Notifier) findDriver(d *driverNotifier) (driverConn, bool) {
 // which it registered has its ref; its class table is known by the application's build.
 func (d *driverNotifier) dialectOn(p *rpcenv.Peer) rpcenv.Dialect {
 	if d.readDialect != nil && p.Dialect().Ref != nil {
-		build, _ := releases.SplitLabel(d.app.Build)
+		build, _ := releases.SplitLabel(d.app.Release)
 		if t, ok := releases.ForBuild(build); ok {
 			return rpcenv.Dialect{Table: t}
 		}

@@ -94,7 +94,7 @@ type notice struct {
 func (n *Notifier) newDriverNotifier(a *fsm.App, takeover bool) *driverNotifier {
 	d := &driverNotifier{
 		log: n.deps.Log.With("app", a.ID), app: a, driver: wire.Address{Host: a.DriverHost, Port: a.DriverPort},
-		readDialect: func() (rpcenv.Dialect, error) { return peers.Dialect(a.Build, a.DriverRef) },
+		readDialect: func() (rpcenv.Dialect, error) { return peers.Dialect(a.Release, a.DriverRef) },
 		takeover:    takeover, notices: mailbox.New[notice](), relayLost: make(chan struct{}, 1), state: n.deps.State,
 		master: n.deps.Master, relay: n.relayThrough, answeredIndex: a.RegisteredAgain,
 		mayLackAnswer: func() bool { return n.deps.MayLackAnswer(a) },

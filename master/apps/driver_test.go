@@ -435,7 +435,7 @@ func TestDriverThatRefusesIsGone(t *testing.T) {
 func (x *drivers) appOfDriver() (*fsm.App, *fsm.Driver) {
 	x.t.Helper()
 	var submitted fsm.DriverSubmittedResult
-	x.Do(&fsm.SubmitDriver{Driver: fsm.Driver{Cores: 1, MemoryMB: 128, Build: fsmtest.Build, Submitted: now()},
+	x.Do(&fsm.SubmitDriver{Driver: fsm.Driver{Cores: 1, MemoryMB: 128, Release: fsmtest.Release, Submitted: now()},
 		ID: fsm.IDPattern{Prefix: "driver-"}}, &submitted)
 	x.Do(&fsm.ApplyPlan{At: now(), Drivers: []fsm.DriverPlacement{{DriverID: submitted.DriverID, WorkerID: "w1"}}}, nil)
 	c := x.AppRequest(1)

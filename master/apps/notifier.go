@@ -91,7 +91,7 @@ func (n *Notifier) repeatEnd(a *fsm.App) {
 // start begins to inform a driver, unless it is a native one (package tasks). takeover is nil
 // unless the application is adopted from the previous leader.
 func (n *Notifier) start(a *fsm.App, hosts usedHosts, takeover *pacer) {
-	if a.Workload() == fsm.WorkloadNative {
+	if a.Workload() == fsm.WorkloadTasks {
 		return
 	}
 	n.mu.Lock()

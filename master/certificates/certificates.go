@@ -187,7 +187,7 @@ func (m *Manager) checkSparkSecret() error {
 			"change the secret there")
 	}
 	for w := range m.deps.State().Workers() {
-		if w.Kind != fsm.WorkerGo && w.State != fsm.WorkerDead {
+		if w.Kind != fsm.WorkerFiresteel && w.State != fsm.WorkerDead {
 			return fmt.Errorf("%s is a stock Spark Worker, which supports only one secret: stop such workers first, "+
 				"and restart them with the new secret after revoking the old one", w.ID)
 		}

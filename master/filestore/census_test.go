@@ -31,7 +31,7 @@ func withWork(t *testing.T) *trio {
 			Name: &clusterpb.ChunkName{Number: number}}))
 	}
 	c.Do(&fsm.SubmitDriver{ID: fsm.IDPattern{Prefix: "driver-", Width: 4},
-		Driver: fsm.Driver{MemoryMB: 1, Job: &fsm.Job{Folder: "f", RequestChunks: 2}}}, nil)
+		Driver: fsm.Driver{MemoryMB: 1, Job: &fsm.DetachedJob{Folder: "f", RequestChunks: 2}}}, nil)
 	c.down[2].Store(false)
 	return c
 }

@@ -110,7 +110,7 @@ func needOf(f *clusterpb.NeededFile) storedfiles.Need {
 		Displaced: f.GetDisplaced(),
 	}
 	if need.JobFolder != "" {
-		need.Job = &fsm.Job{Folder: need.JobFolder, RequestChunks: f.GetRequestChunks()}
+		need.Job = &fsm.DetachedJob{Folder: need.JobFolder, RequestChunks: f.GetRequestChunks()}
 		for _, part := range f.GetJournal() {
 			need.Job.Journal = append(need.Job.Journal, convert.FromProtoJournalPart(part))
 		}

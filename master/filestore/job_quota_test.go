@@ -32,7 +32,7 @@ func TestJobQuotaOfEachUser(t *testing.T) {
 	upload("ben", "first", codes.OK)
 
 	job := record{Driver: &fsm.Driver{ID: "d", Owner: "ana", Ended: time.Now().UnixMilli(),
-		Job: &fsm.Job{Folder: folderOf("ana", "first"), RequestChunks: 1}}}
+		Job: &fsm.DetachedJob{Folder: folderOf("ana", "first"), RequestChunks: 1}}}
 	if err := s.remember(job); err != nil {
 		t.Fatal(err)
 	}

@@ -19,7 +19,7 @@ func withOldJob(t *testing.T) *trio {
 	c := newTrio(t, config.DefaultFiles)
 	c.must(c.servers[1].store.put(&clusterpb.ChunkCopy{Folder: "old", Data: []byte("request")}))
 	c.must(c.servers[1].remember(record{Driver: &fsm.Driver{ID: oldJobID, State: fsm.DriverFinished,
-		Ended: time.Now().Add(-time.Hour).UnixMilli(), Job: &fsm.Job{Folder: "old", RequestChunks: 1}}}))
+		Ended: time.Now().Add(-time.Hour).UnixMilli(), Job: &fsm.DetachedJob{Folder: "old", RequestChunks: 1}}}))
 	return c
 }
 

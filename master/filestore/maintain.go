@@ -133,7 +133,7 @@ type file struct {
 }
 
 // chunkCounts returns the number of chunks in each file of a job.
-func chunkCounts(job *fsm.Job) map[file]uint32 {
+func chunkCounts(job *fsm.DetachedJob) map[file]uint32 {
 	chunks := map[file]uint32{{folder: job.Folder, kind: clusterpb.JobFile_JOB_FILE_REQUEST}: job.RequestChunks}
 	for _, p := range job.Journal {
 		chunks[file{job.Folder, clusterpb.JobFile_JOB_FILE_ENTRIES, p.Writer}] = p.Entries
@@ -143,7 +143,7 @@ func chunkCounts(job *fsm.Job) map[file]uint32 {
 }
 
 // repair fetches the chunks of a job that this master lacks, and adds new chunks to its size.
-func (s *Server) repair(ctx context.Context, job *fsm.Job) {
+func (s *Server) repair(ctx context.Context, job *fsm.DetachedJob) {
 	for f, count := range chunkCounts(job) {
 		for ; s.complete[f] < count; s.complete[f]++ {
 			n := &clusterpb.ChunkName{File: f.kind, Writer: f.writer, Number: s.complete[f]}

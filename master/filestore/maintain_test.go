@@ -36,7 +36,8 @@ func TestJobsAreKeptForAWeek(t *testing.T) {
 	if err := errors.Join(
 		s.replicate(t.Context(), &clusterpb.ChunkCopy{Folder: "ended"}),
 		s.replicate(t.Context(), &clusterpb.ChunkCopy{Folder: "unsubmitted"}),
-		s.remember(record{Driver: &fsm.Driver{ID: "d", Ended: now.UnixMilli(), Job: &fsm.Job{Folder: "ended"}}}),
+		s.remember(record{Driver: &fsm.Driver{ID: "d", Ended: now.UnixMilli(),
+			Job: &fsm.DetachedJob{Folder: "ended"}}}),
 	); err != nil {
 		t.Fatal(err)
 	}

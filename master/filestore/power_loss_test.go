@@ -66,7 +66,8 @@ func TestJobRecordSurvivesPowerLoss(t *testing.T) {
 	t.Parallel()
 	disk := powerloss.Mount(t)
 	start := onDisk(t, disk)
-	ended := &fsm.Driver{ID: "d", State: fsm.DriverFinished, Ended: time.Now().UnixMilli(), Job: &fsm.Job{Folder: "f"}}
+	ended := &fsm.Driver{ID: "d", State: fsm.DriverFinished, Ended: time.Now().UnixMilli(),
+		Job: &fsm.DetachedJob{Folder: "f"}}
 	scope.Must(t, start().remember(record{Driver: ended}))
 	disk.Cut()
 	if r, found := start().find("d"); !found || r.Removed || r.Driver.State != fsm.DriverFinished {

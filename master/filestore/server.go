@@ -148,12 +148,12 @@ func (s *Server) SubmitJob(ctx context.Context, r *clusterpb.SubmitJobRequest) (
 		return nil, err
 	}
 	owner := access.CheckedUser(ctx)
-	job := &fsm.Job{Folder: folderOf(s.uploader(ctx), r.GetUpload()), RequestChunks: r.GetChunks(),
+	job := &fsm.DetachedJob{Folder: folderOf(s.uploader(ctx), r.GetUpload()), RequestChunks: r.GetChunks(),
 		TaskMemoryMB: int(r.GetTaskMemoryMb()), After: r.GetAfter()}
 	var done fsm.DriverSubmittedResult
 	err = s.propose(ctx, &fsm.SubmitDriver{ID: id, Key: "job:" + job.Folder, KeepMS: time.Hour.Milliseconds(),
 		Driver: fsm.Driver{
-			MemoryMB: driverMemory, Supervise: true, Build: releases.Native, Submitted: time.Now().UnixMilli(),
+			MemoryMB: driverMemory, Supervise: true, Release: releases.Tasks, Submitted: time.Now().UnixMilli(),
 			Program: "clusterctl run", AppName: r.GetName(), User: cmp.Or(owner, r.GetUser()), Owner: owner, Job: job,
 			Admission: admitted, Requires: requires,
 		}}, &done)

@@ -77,7 +77,7 @@ func TestLogsOfEarlierRuns(t *testing.T) {
 	t.Parallel()
 	m := fsmtest.New(t)
 	var submitted fsm.DriverSubmittedResult
-	m.Do(&fsm.SubmitDriver{Driver: fsm.Driver{Cores: 1, MemoryMB: 1, Build: fsmtest.Build, Supervise: true},
+	m.Do(&fsm.SubmitDriver{Driver: fsm.Driver{Cores: 1, MemoryMB: 1, Release: fsmtest.Release, Supervise: true},
 		ID: fsm.IDPattern{Prefix: "driver-", Width: 4}}, &submitted)
 	want := map[string][]string{}
 	for i, worker := range []string{"w1", "w2", "w3"} {
@@ -87,7 +87,8 @@ func TestLogsOfEarlierRuns(t *testing.T) {
 		}))
 		t.Cleanup(pages.Close)
 		m.Do(&fsm.RegisterWorker{Worker: fsm.Worker{ID: worker, Host: "127.0.0.1", Port: i + 1, Cores: 1, MemoryMB: 1,
-			Kind: fsm.WorkerGo, Builds: []string{fsmtest.Build}, Incarnation: "1", WebUIURL: pages.URL}}, nil)
+			Kind: fsm.WorkerFiresteel, Releases: []string{fsmtest.Release}, Incarnation: "1", WebUIURL: pages.URL}},
+			nil)
 		m.Do(&fsm.ApplyPlan{Drivers: []fsm.DriverPlacement{{DriverID: submitted.DriverID, WorkerID: worker}}}, nil)
 		d, _ := m.State().Driver(submitted.DriverID)
 		want[d.RunID] = []string{d.RunID + " on " + worker, "=" + worker + `"`}

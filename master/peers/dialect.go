@@ -24,16 +24,16 @@ func Dialect(label string, ref []byte) (rpcenv.Dialect, error) {
 	return rpcenv.Dialect{Table: table, Ref: r.Template}, nil
 }
 
-// WorkerDialect returns how to speak to a worker. A Go worker understands the newest class table.
+// WorkerDialect returns how to speak to a worker. A Firesteel worker understands the newest class table.
 func WorkerDialect(w *fsm.Worker) (rpcenv.Dialect, error) {
 	if w.Kind != fsm.WorkerJVM {
 		tables := releases.Tables()
 		return rpcenv.Dialect{Table: tables[len(tables)-1]}, nil
 	}
-	if len(w.Builds) == 0 { // Apply refuses such a worker; a restored snapshot may have one
+	if len(w.Releases) == 0 { // Apply refuses such a worker; a restored snapshot may have one
 		return rpcenv.Dialect{}, fmt.Errorf("worker %s reports no Spark version", w.ID)
 	}
-	return Dialect(w.Builds[0], w.Ref)
+	return Dialect(w.Releases[0], w.Ref)
 }
 
 // tableFor returns the class table of a label's build. A build without a table of its own uses the

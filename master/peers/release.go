@@ -98,7 +98,7 @@ func (i *Identifier) Ask(ctx context.Context, p *rpcenv.Peer, endpoint string, b
 }
 
 // announced returns the labels of the ALIVE workers.
-func (i *Identifier) announced() []string { return slices.Collect(i.state().Builds()) }
+func (i *Identifier) announced() []string { return slices.Collect(i.state().Releases()) }
 
 func (i *Identifier) awaitCaughtUp(ctx context.Context) error {
 	if i.AwaitCaughtUp == nil {
@@ -128,7 +128,7 @@ func (i *Identifier) WorkerLabels(ctx context.Context, p *rpcenv.Peer, msg *mess
 		return nil, i.unsupported(ctx, p, Worker, fmt.Errorf("worker %s: %w", msg.ID, err))
 	}
 	if w, ok := i.state().Worker(msg.ID); ok && w.Kind == fsm.WorkerJVM && w.State != fsm.WorkerDead {
-		return w.Builds, nil // it registers with every master, and one of them has asked it
+		return w.Releases, nil // it registers with every master, and one of them has asked it
 	}
 	probe, err := i.Ask(ctx, p, Worker, build, 0)
 	if err != nil {
@@ -163,7 +163,7 @@ func (i *Identifier) DriverLabel(ctx context.Context, p *rpcenv.Peer, msg *messa
 		return "", fmt.Errorf("application %q: %w", msg.App.Name, err)
 	}
 	if a, ok := i.state().AppOfDriver(msg.Driver.Host, msg.Driver.Port); ok && bytes.Equal(a.DriverRef, ref) {
-		return a.Build, nil // it registers with every master, and one of them has asked it
+		return a.Release, nil // it registers with every master, and one of them has asked it
 	}
 	hint := int64(0)
 	if release, ok := releases.VersionHint(build, msg.App.Command.JavaOpts); ok {

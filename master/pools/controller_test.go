@@ -87,7 +87,7 @@ func withRigInFormat(t *testing.T, format, least int, test func(*rig)) {
 		r := &rig{Machine: fsmtest.NewInFormat(t, format), t: t, instances: map[string]Status{}}
 		r.Do(&fsm.ConfigurePools{Pools: []fsm.PoolSpec{{Name: "burst", Min: least, Max: 2, IdleAfterMS: 120_000,
 			DataAfterMS: 1_800_000, StartTimeoutMS: 60_000,
-			Worker: fsm.PoolWorker{Cores: 2, MemoryMB: 1024, Builds: []string{fsmtest.Build}}}}}, nil)
+			Worker: fsm.PoolWorker{Cores: 2, MemoryMB: 1024, Releases: []string{fsmtest.Release}}}}}, nil)
 		r.controller = New(Deps{Log: fsmtest.Logger(), Scheduling: scheduler.DefaultSettings(), State: r.State,
 			Provider:    r,
 			Propose:     func(_ context.Context, c fsm.Command, result any) error { return r.Try(c, result) },

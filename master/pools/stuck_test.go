@@ -39,7 +39,7 @@ func (r *rig) addStuck(count int) (names []string) {
 // submit adds drivers that each need a whole worker.
 func (r *rig) submit(count int) {
 	for range count {
-		driver := fsm.Driver{Cores: 2, MemoryMB: 1024, Build: fsmtest.Build, Submitted: now()}
+		driver := fsm.Driver{Cores: 2, MemoryMB: 1024, Release: fsmtest.Release, Submitted: now()}
 		r.Do(&fsm.SubmitDriver{Driver: driver, ID: fsm.IDPattern{Prefix: "driver-"}}, nil)
 	}
 }

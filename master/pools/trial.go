@@ -157,7 +157,7 @@ func checkOffer(w *fsm.Worker, spec *fsm.PoolSpec) error {
 		return errors.New("it was not started with the provider's labels")
 	}
 	for _, version := range spec.Worker.Spark {
-		if !releases.HasVersion(w.Builds, version) {
+		if !releases.HasVersion(w.Releases, version) {
 			return fmt.Errorf("it does not have Spark %s", version)
 		}
 	}

@@ -39,7 +39,7 @@ func newWorld(t *testing.T) *world {
 	w.do(&fsm.RaiseFormat{To: fsm.NewestFormat()})
 	w.do(&fsm.PutWebhook{Name: "chat"})
 	w.do(&fsm.RegisterWorker{Worker: fsm.Worker{ID: "w", Host: "h", Port: 1, Cores: 100, MemoryMB: 100,
-		Kind: fsm.WorkerGo, Builds: []string{"b"}, Incarnation: "1", DriverLeaseMS: 1000}})
+		Kind: fsm.WorkerFiresteel, Releases: []string{"b"}, Incarnation: "1", DriverLeaseMS: 1000}})
 	w.elect()
 	return w
 }
@@ -74,7 +74,7 @@ func (w *world) elect() {
 		},
 		Prepare: func(_ context.Context, r *driverspec.Request, _ *fsm.Uploads) (*fsm.SubmitDriver, error) {
 			return &fsm.SubmitDriver{ID: fsm.IDPattern{Prefix: "d"},
-				Driver: fsm.Driver{Cores: 1, MemoryMB: 1, Build: "b", AppName: r.Args[0]}}, w.reject
+				Driver: fsm.Driver{Cores: 1, MemoryMB: 1, Release: "b", AppName: r.Args[0]}}, w.reject
 		}}
 	if w.adjust != nil {
 		w.adjust(&deps)
@@ -326,7 +326,7 @@ func TestScheduleIsBlockedUntilTheEndOfAHold(t *testing.T) {
 	w.do(&fsm.ApplyPlan{Drivers: []fsm.DriverPlacement{{DriverID: "d0", WorkerID: "w"}}})
 	w.do(&fsm.WorkerLost{ID: "w", MayStillRun: true, At: w.now.UnixMilli()})
 	until := w.now.Add(time.Hour).UnixMilli()
-	w.do(&fsm.NoteHoldEnd{Run: "d0", Hold: 1, Until: until})
+	w.do(&fsm.NoteFenceEnd{Run: "d0", Fence: 1, Until: until})
 	shown := func() view.Schedule {
 		reader := view.NewReader(w.machine.State(), scheduler.DefaultSettings(), w.now)
 		return view.ScheduleListOf(reader.ListSchedules()).Schedules[0]
@@ -340,7 +340,7 @@ func TestScheduleIsBlockedUntilTheEndOfAHold(t *testing.T) {
 	}
 	wantBlocked("is unresponsive and stops the run by itself within 3600 s")
 	w.do(&fsm.RegisterWorker{PreviousMayRun: true, Worker: fsm.Worker{ID: "w", Host: "moved", Port: 1, Cores: 1,
-		MemoryMB: 1024, Kind: fsm.WorkerGo, Incarnation: "restarted"}})
+		MemoryMB: 1024, Kind: fsm.WorkerFiresteel, Incarnation: "restarted"}})
 	wantBlocked("has registered again from another address")
 	w.do(&fsm.ConfirmDown{ID: "w", At: w.now.UnixMilli()})
 	if s := shown(); s.State != view.ScheduleFailing || s.Blocked != "" {
@@ -360,7 +360,7 @@ func TestHoldOfALostRunIncludesTheRetryDelay(t *testing.T) {
 	w.do(&fsm.ApplyPlan{Drivers: []fsm.DriverPlacement{{DriverID: d.ID, WorkerID: "w"}}})
 	w.do(&fsm.WorkerLost{ID: "w", MayStillRun: true, At: w.now.UnixMilli()})
 	w.after(time.Hour)
-	w.do(&fsm.ReleaseDriver{ID: d.ID, Hold: 1, At: w.now.UnixMilli()})
+	w.do(&fsm.ReleaseDriver{ID: d.ID, Fence: 1, At: w.now.UnixMilli()})
 	w.after(0)
 	w.want("00:01 RUNNING 2")
 }

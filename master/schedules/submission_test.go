@@ -22,7 +22,7 @@ func TestRunIsSubmittedWithWhatItsScheduleHas(t *testing.T) {
 		d.Prepare = func(ctx context.Context, r *driverspec.Request, u *fsm.Uploads) (*fsm.SubmitDriver, error) {
 			request, origin = r, history.OriginOf(ctx)
 			return &fsm.SubmitDriver{ID: fsm.IDPattern{Prefix: "d"},
-				Driver: fsm.Driver{Cores: 1, MemoryMB: 1, Build: "b", AppName: "a.py", Uploads: u}}, nil
+				Driver: fsm.Driver{Cores: 1, MemoryMB: 1, Release: "b", AppName: "a.py", Uploads: u}}, nil
 		}
 	}
 	w.elect()

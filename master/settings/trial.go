@@ -114,7 +114,7 @@ func (t *trial) serverOf(ctx context.Context, resolved map[string]string) (_ *fs
 	delete(properties, driverspec.ConnectClientKey)
 	delete(properties, "spark.driver.supervise")
 	q := submission.ServerRequest{
-		Key:     fsm.ServiceKey{Kind: fsm.ServiceConnect, User: cmp.Or(by.User, by.Claimed, "anonymous"), Name: "next"},
+		Key:     fsm.ServerKey{Kind: fsm.ConnectServer, User: cmp.Or(by.User, by.Claimed, "anonymous"), Name: "next"},
 		Request: &driverspec.Request{MainClass: "Server", Properties: properties},
 	}
 	if q.Admission, err = t.submission.Admit(ctx, by, properties); err != nil {
@@ -123,11 +123,11 @@ func (t *trial) serverOf(ctx context.Context, resolved map[string]string) (_ *fs
 	if q.Admission.Catalog, err = t.submission.Catalog(ctx, by, properties); err != nil {
 		return nil, err
 	}
-	if q.Build, err = submission.PinnedRelease(t.state, properties, oldestServerSpark); err != nil {
+	if q.Release, err = submission.PinnedRelease(t.state, properties, oldestServerSpark); err != nil {
 		return nil, err
 	}
-	if q.Build == "" {
-		q.Build, _ = submission.ServiceRelease(t.state, "", oldestServerSpark) // no setting causes its error
+	if q.Release == "" {
+		q.Release, _ = submission.ServerRelease(t.state, "", oldestServerSpark) // no setting causes its error
 	}
 	_, err = t.submission.SubmitServer(ctx, q)
 	return t.proposed, err

@@ -9,7 +9,7 @@ import (
 	"github.com/firesteel/firesteel/internal/files/schedulefile"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/internal/job/jobconf"
-	"github.com/firesteel/firesteel/internal/jvm/servicejar"
+	"github.com/firesteel/firesteel/internal/jvm/serverjar"
 	"github.com/firesteel/firesteel/rpc/access"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/spark/javaser"
@@ -76,8 +76,8 @@ func (d Deps) ofSchedule(s *fsm.State, sc *fsm.Schedule) (_ work, runs bool) {
 // ofDriver returns the next start of a driver, or of its server. A driver keeps its properties, but it gets the storage
 // directory from its worker, and a Connect job gets the site's defaults with each new server.
 func ofDriver(d *fsm.Driver) (_ work, depends bool) {
-	isServer := d.Service != nil && d.Service.Key.Kind == fsm.ServiceConnect && !d.Service.Key.Spare()
-	startsLater := d.Service == nil && (d.Supervise || d.Waiting())
+	isServer := d.Server != nil && d.Server.Key.Kind == fsm.ConnectServer && !d.Server.Key.Spare()
+	startsLater := d.Server == nil && (d.Supervise || d.Waiting())
 	if depends = isServer || startsLater; !depends || d.Ending() {
 		return work{}, false
 	}
@@ -94,12 +94,12 @@ func ofDriver(d *fsm.Driver) (_ work, depends bool) {
 			Fixed: jobconf.FixedForDriver(d, properties)}
 		return w, true
 	}
-	w.dependent.Kind, w.dependent.Name = "server", d.Service.Key.Name
-	w.Work = jobconf.Work{User: cmp.Or(d.Owner, d.Service.Key.User), Server: true, Properties: map[string]string{}}
-	for _, key := range config.SplitList(properties[servicejar.GivenProperty]) {
+	w.dependent.Kind, w.dependent.Name = "server", d.Server.Key.Name
+	w.Work = jobconf.Work{User: cmp.Or(d.Owner, d.Server.Key.User), Server: true, Properties: map[string]string{}}
+	for _, key := range config.SplitList(properties[serverjar.GivenProperty]) {
 		w.Properties[key] = properties[key]
 	}
-	return w, properties[servicejar.ByJobProperty] != "true" // otherwise its job stands for it
+	return w, properties[serverjar.ByJobProperty] != "true" // otherwise its job stands for it
 }
 
 // submitters returns the users who can submit. Without authentication, one user without a name stands for all.

@@ -53,8 +53,8 @@ func (d Deps) addWorkers(ctx context.Context, found *effects, s *fsm.State, afte
 // acceptsSparkWork reports whether a Firesteel worker has a usable Spark home. Stock Spark Workers ignore the stored
 // settings.
 func acceptsSparkWork(w *fsm.Worker) bool {
-	isUsable := func(build string) bool { return !strings.HasPrefix(build, releases.Native) && w.CanStart(build) }
-	return w.Kind == fsm.WorkerGo && w.State == fsm.WorkerAlive && slices.ContainsFunc(w.Builds, isUsable)
+	isUsable := func(build string) bool { return !strings.HasPrefix(build, releases.Tasks) && w.CanStart(build) }
+	return w.Kind == fsm.WorkerFiresteel && w.State == fsm.WorkerAlive && slices.ContainsFunc(w.Releases, isUsable)
 }
 
 // examineAll returns the report of each worker, which is nil if the worker has not responded in time.

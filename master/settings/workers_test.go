@@ -28,9 +28,10 @@ func TestAffectedWorkers(t *testing.T) {
 	builds := []string{"4.1/2.13"}
 	for i, id := range []string{"bare", "broken", "own", "silent"} {
 		m.Do(&fsm.RegisterWorker{Worker: fsm.Worker{ID: id, Host: id, Port: 7000 + i, Cores: 4, MemoryMB: 4096,
-			Kind: fsm.WorkerGo, Builds: builds, Incarnation: "i"}}, nil)
+			Kind: fsm.WorkerFiresteel, Releases: builds, Incarnation: "i"}}, nil)
 	}
-	m.Do(&fsm.SetInstallations{ID: "broken", Incarnation: "i", Builds: builds, BrokenBuilds: builds, Reason: "x"}, nil)
+	m.Do(&fsm.SetInstallations{ID: "broken", Incarnation: "i", Releases: builds, BrokenReleases: builds, Reason: "x"},
+		nil)
 	reports := map[string]*clusterpb.MachineReport{"bare": reportOf("/mnt/a", "4.1.4", nil),
 		"own": reportOf("/data", "4.0.1", map[string]string{"delta": "4.0.0"})}
 	d := Deps{Examine: func(_ context.Context, id string) (*clusterpb.MachineReport, error) {

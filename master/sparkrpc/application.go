@@ -49,7 +49,7 @@ func (e *Endpoint) registerApplication(p *rpcenv.Peer, msg *messages.RegisterApp
 	cmd.App.SecretGeneration = p.Secret().Generation
 	cmd.App.RegisteredFrom = machineOf(p.RemoteAddr(), e.deps.Settings.Host)
 	ctx := contextOf(e.ctx, p)
-	cmd.App.Build, err = e.deps.Identifier.DriverLabel(ctx, p, msg, cmd.App.DriverRef)
+	cmd.App.Release, err = e.deps.Identifier.DriverLabel(ctx, p, msg, cmd.App.DriverRef)
 	if old := (*releases.UnsupportedError)(nil); errors.As(err, &old) {
 		return e.rejectUnsupported(p, cmd, old)
 	}
@@ -72,7 +72,7 @@ func (e *Endpoint) registerApplication(p *rpcenv.Peer, msg *messages.RegisterApp
 		return errors.Join(err, refuseDriver(p, err))
 	}
 	if err == nil && !done.Duplicate {
-		e.deps.Log.Info("application registered", "app", done.AppID, "name", msg.App.Name, "build", cmd.App.Build,
+		e.deps.Log.Info("application registered", "app", done.AppID, "name", msg.App.Name, "build", cmd.App.Release,
 			"driver", driver.String())
 	}
 	return err

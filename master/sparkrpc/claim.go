@@ -10,7 +10,7 @@ import (
 
 // admitDriverClaim checks a.DriverID, the run of the cluster-mode driver that an application says has
 // started it. Any user can set that value, and it ties the application's lifetime, ownership and pages
-// to the driver, so it counts only if both have the same owner. Native drivers prove their run with
+// to the driver, so it counts only if both have the same owner. Task drivers prove their run with
 // a secret instead (master/tasks), and cannot be claimed here.
 //
 // An invalid claim of a user is refused. That of an application without an owner is cleared, and so is

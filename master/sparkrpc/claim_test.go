@@ -17,7 +17,7 @@ import (
 // runDriver starts a driver of an owner on worker w1, and returns its id.
 func runDriver(m *fsmtest.Machine, owner string) string {
 	var done fsm.DriverSubmittedResult
-	m.Do(&fsm.SubmitDriver{Driver: fsm.Driver{Cores: 1, MemoryMB: 128, Build: fsmtest.Build, Owner: owner},
+	m.Do(&fsm.SubmitDriver{Driver: fsm.Driver{Cores: 1, MemoryMB: 128, Release: fsmtest.Release, Owner: owner},
 		ID: fsm.IDPattern{Prefix: "driver-"}}, &done)
 	m.Do(&fsm.ApplyPlan{Drivers: []fsm.DriverPlacement{{DriverID: done.DriverID, WorkerID: "w1"}}}, nil)
 	return done.DriverID

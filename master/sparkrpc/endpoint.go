@@ -86,7 +86,7 @@ func (e *Endpoint) Run() {
 		}
 		for i := range events {
 			switch ev := &events[i]; {
-			case ev.App != nil && ev.App.Workload() == fsm.WorkloadNative:
+			case ev.App != nil && ev.App.Workload() == fsm.WorkloadTasks:
 				// Its driver may have the address of another one.
 			case ev.Kind == fsm.AppChanged:
 				e.drivers.registered(ev.App)

@@ -158,7 +158,7 @@ func TestApplicationOfAKilledDriverIsKilled(t *testing.T) {
 	m := fsmtest.New(t)
 	m.Worker("w1")
 	var submitted fsm.DriverSubmittedResult
-	m.Do(&fsm.SubmitDriver{Driver: fsm.Driver{Cores: 1, MemoryMB: 128, Build: fsmtest.Build},
+	m.Do(&fsm.SubmitDriver{Driver: fsm.Driver{Cores: 1, MemoryMB: 128, Release: fsmtest.Release},
 		ID: fsm.IDPattern{Prefix: "driver-"}}, &submitted)
 	m.Do(&fsm.ApplyPlan{Drivers: []fsm.DriverPlacement{{DriverID: submitted.DriverID, WorkerID: "w1"}}}, nil)
 	tables := releases.Tables()

@@ -13,7 +13,7 @@ import (
 func (e *Endpoint) rejectUnsupported(p *rpcenv.Peer, cmd *fsm.RegisterApplication,
 	reason *releases.UnsupportedError) error {
 	sendErr := refuseDriver(p, reason) // first: a driver reports only the first reason
-	cmd.App.Build, cmd.App.DriverID = releases.LabelUnsupported(reason.Version), ""
+	cmd.App.Release, cmd.App.DriverID = releases.LabelUnsupported(reason.Version), ""
 	cmd.App.Profiles[0].Target = 0
 	var done fsm.AppRegistered
 	err := e.deps.Propose(e.ctx, cmd, &done)

@@ -105,8 +105,8 @@ func workerRegistration(msg *messages.RegisterWorker, labels []string) (*fsm.Reg
 	}
 	return &fsm.RegisterWorker{Worker: fsm.Worker{
 		ID: msg.ID, Host: msg.Host, Port: msg.Port, Cores: msg.Cores, MemoryMB: msg.MemoryMB, WebUIURL: msg.WebUIURL,
-		Kind:   fsm.WorkerJVM,
-		Builds: labels, Resources: msg.Resources, Incarnation: msg.ID, Ref: ref, Registered: now(),
+		Kind:     fsm.WorkerJVM,
+		Releases: labels, Resources: msg.Resources, Incarnation: msg.ID, Ref: ref, Registered: now(),
 	}}, nil
 }
 

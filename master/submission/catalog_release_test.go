@@ -20,7 +20,7 @@ func TestJobGetsASparkWithTheLibrariesOfItsCatalog(t *testing.T) {
 		o, _ := findRelease(knownReleases(), version, "")
 		builds = append(builds, o.label, releases.LabelWish(o.label, version))
 	}
-	m.Do(&fsm.RegisterWorker{Worker: fsm.Worker{ID: "w", Host: "w", Port: 1, Cores: 1, MemoryMB: 1, Builds: builds,
+	m.Do(&fsm.RegisterWorker{Worker: fsm.Worker{ID: "w", Host: "w", Port: 1, Cores: 1, MemoryMB: 1, Releases: builds,
 		Incarnation: "1"}}, nil)
 	m.Do(&fsm.ChangeSettings{Set: map[string]string{config.KeyLibraries: "iceberg"}}, nil)
 	m.Do(&fsm.PutCatalog{Catalog: fsm.Catalog{Name: "lake", Group: "team", Updated: 1, Properties: map[string]string{
@@ -50,8 +50,8 @@ func TestJobGetsASparkWithTheLibrariesOfItsCatalog(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%+v: %v", c, err)
 		}
-		if !strings.HasSuffix(cmd.Driver.Build, c.want) {
-			t.Errorf("%+v: build = %s", c, cmd.Driver.Build)
+		if !strings.HasSuffix(cmd.Driver.Release, c.want) {
+			t.Errorf("%+v: build = %s", c, cmd.Driver.Release)
 		}
 	}
 }

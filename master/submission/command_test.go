@@ -22,7 +22,7 @@ func TestCommandHasWhatTheSchedulerNeeds(t *testing.T) {
 		"cores": {got.Cores, 3}, "memory": {got.MemoryMB, 512}, "supervision": {got.Supervise, true},
 		"non-heap memory": {got.NonHeap, fsm.NonHeap{OverheadMB: 384, Counted: true}},
 		"resources":       {len(got.Needs), 1}, "class": {got.MainClass, "org.acme.Main"}, "name": {got.AppName, "etl"},
-		"owner": {got.Owner, "ana"}, "build": {got.Build, "build"}, "key": {cmd.Key, "key"},
+		"owner": {got.Owner, "ana"}, "build": {got.Release, "build"}, "key": {cmd.Key, "key"},
 		"retention of the key": {cmd.KeepMS, ownKeyFor.Milliseconds()},
 	} {
 		if c.got != c.want {
@@ -37,7 +37,7 @@ func TestKillAllSparesLaterDrivers(t *testing.T) {
 	submit := func() *fsm.Driver {
 		var done fsm.DriverSubmittedResult
 		m.Do(&fsm.SubmitDriver{ID: fsm.IDPattern{Prefix: "driver-"},
-			Driver: fsm.Driver{Cores: 1, MemoryMB: 1, Build: "build"}}, &done)
+			Driver: fsm.Driver{Cores: 1, MemoryMB: 1, Release: "build"}}, &done)
 		d, _ := m.State().Driver(done.DriverID)
 		return d
 	}

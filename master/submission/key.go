@@ -54,7 +54,7 @@ const (
 	ownKeyFor = 10 * time.Minute
 	// undatedKeyFor is the same for an RPC client that sends no submitTime. It is identified by its
 	// address, which another process may get soon. It waits 10 s for an answer, and a follower may
-	// hold the request for submissionHold.
+	// hold the request for submissionTimeout.
 	undatedKeyFor = 20 * time.Second
 )
 

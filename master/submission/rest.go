@@ -57,7 +57,7 @@ func (s *Server) Create(ctx context.Context, r *rest.Request, key string) (rest.
 	}
 	state := s.deps.State()
 	if earlier, ok := state.Driver(done.DriverID); ok && done.Duplicate {
-		label = earlier.Build
+		label = earlier.Release
 	}
 	return rest.Created{ID: done.DriverID, Repeated: done.Duplicate, Version: versionOf(state, label)}, nil
 }
@@ -80,7 +80,7 @@ func (s *Server) Status(ctx context.Context, id string) (status rest.Status, fou
 	if err := access.CheckSee(ctx, access.ReadersOfDriver(d)); err != nil {
 		return rest.Status{}, false, err
 	}
-	status = rest.Status{State: d.State.String(), Version: versionOf(state, d.Build), WorkerID: d.WorkerID,
+	status = rest.Status{State: d.State.String(), Version: versionOf(state, d.Release), WorkerID: d.WorkerID,
 		WorkerHostPort: d.WorkerAddr, Note: s.note(state, d)}
 	if access.CheckRead(ctx, access.ReadersOfDriver(d)) != nil {
 		return status, true, nil // an exception can quote the command line
@@ -108,7 +108,7 @@ func (s *Server) note(state *fsm.State, d *fsm.Driver) string {
 		return ""
 	}
 	wait := view.NewReader(state, s.deps.Scheduling, time.Now()).DriverWait(d)
-	if !wait.Nowhere && d.HoldMS == 0 && now()-d.Submitted < noteAfter.Milliseconds() {
+	if !wait.Nowhere && d.FenceMS == 0 && now()-d.Submitted < noteAfter.Milliseconds() {
 		return ""
 	}
 	return wait.Reason

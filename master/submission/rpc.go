@@ -76,7 +76,7 @@ func (s *Server) clientLabel(ctx context.Context, p *rpcenv.Peer, build releases
 		return "", nil, err
 	}
 	if app := releases.AppOf(label); app.Release == "" && app.ProbeSUID == 0 {
-		label = s.buildLabel(app)
+		label = s.releaseLabel(app)
 	}
 	if wish := driverspec.CommandOf(&c).Get("spark.executorEnv." + releases.HomeWish); wish != "" &&
 		releases.AppOf(label).Wish == "" {
@@ -87,9 +87,9 @@ func (s *Server) clientLabel(ctx context.Context, p *rpcenv.Peer, build releases
 	return label, table, nil
 }
 
-// buildLabel returns a release for a client of which only the build is known, which several
+// releaseLabel returns a release for a client of which only the build is known, which several
 // releases share: one that an ALIVE worker runs, else the newest.
-func (s *Server) buildLabel(app releases.App) string {
+func (s *Server) releaseLabel(app releases.App) string {
 	fits := func(o release) bool { return releases.AppOf(o.label).Build.Overlaps(app.Build) }
 	for _, among := range [][]release{runningReleases(s.deps.State()), knownReleases()} {
 		among = slices.DeleteFunc(among, func(o release) bool { return !fits(o) })

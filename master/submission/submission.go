@@ -37,7 +37,8 @@ type Deps struct {
 	Log        *slog.Logger
 	Settings   config.Master
 	Scheduling scheduler.Settings
-	Hold       time.Duration // how long a request is held at most, instead of submissionHold and readyHold; for tests
+	// how long a request is held at most, instead of submissionTimeout and readyHold; for tests
+	Timeout time.Duration
 	// ServesConnect is set if this master has a Spark Connect gateway, and RequiresTokens if that authenticates.
 	ServesConnect, RequiresTokens bool
 
@@ -66,9 +67,9 @@ type Deps struct {
 // New returns a Server.
 func New(d Deps) *Server { return &Server{d} }
 
-// submissionHold bounds how long a request waits for a leader. Spark's clients give up after 10 s.
+// submissionTimeout bounds how long a request waits for a leader. Spark's clients give up after 10 s.
 // A REST client then submits to another master, though its first request may still be carried out.
-const submissionHold = 8 * time.Second
+const submissionTimeout = 8 * time.Second
 
 // readyHold bounds how long readyz waits for a leader: longer than a failover, shorter than the
 // probes of Kubernetes.
@@ -76,7 +77,7 @@ const readyHold = 3 * time.Second
 
 // Bound returns the context of a request with a timeout, whose cause explains it.
 func (s *Server) Bound(ctx context.Context) (context.Context, context.CancelFunc) {
-	return context.WithTimeoutCause(ctx, cmp.Or(s.deps.Hold, submissionHold), driverspec.ErrUnavailable)
+	return context.WithTimeoutCause(ctx, cmp.Or(s.deps.Timeout, submissionTimeout), driverspec.ErrUnavailable)
 }
 
 // unavailable wraps an error in ErrUnavailable if the request may succeed later or on another
@@ -241,7 +242,7 @@ func (s *Server) driverCommand(q submittedDriver) (*fsm.SubmitDriver, error) {
 		// gets the least there is.
 		Cores: max(q.driver.Cores, 1), MemoryMB: max(q.driver.MemoryMB, 1), Supervise: q.driver.Supervise,
 		Needs:     convert.FromSparkRequirements(q.driver.ResourceReqs),
-		MainClass: command.ApplicationClass(), Description: description, Build: q.label, Submitted: now(),
+		MainClass: command.ApplicationClass(), Description: description, Release: q.label, Submitted: now(),
 		Program: programOf(q.driver), AppName: appName, User: user, Owner: q.owner,
 		NonHeap:  fsm.NonHeap{OverheadMB: command.OverheadMB(), Counted: s.deps.Settings.CountNonHeapMemory},
 		Requires: s.requirements(command.Properties(), client != nil),
@@ -368,7 +369,7 @@ func (s *Server) Clear(ctx context.Context) error {
 
 // Ready returns why no request can be served now, or nil. A follower is ready: it forwards.
 func (s *Server) Ready(ctx context.Context) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, cmp.Or(s.deps.Hold, readyHold), driverspec.ErrUnavailable)
+	ctx, cancel := context.WithTimeoutCause(ctx, cmp.Or(s.deps.Timeout, readyHold), driverspec.ErrUnavailable)
 	defer cancel()
 	return s.readBarrier(ctx)
 }

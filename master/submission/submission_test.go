@@ -57,7 +57,7 @@ func TestNamesOfRPCSubmissions(t *testing.T) {
 	if n := rpcKey(a, dated); n.keep != ownKeyFor || n != rpcKey(a, descriptionOf("-D"+submitTime+"=1")) {
 		t.Errorf("%+v", n)
 	}
-	if n := rpcKey(a, undated); n.keep != undatedKeyFor || n.keep <= submissionHold {
+	if n := rpcKey(a, undated); n.keep != undatedKeyFor || n.keep <= submissionTimeout {
 		t.Errorf("%+v", n)
 	}
 	keys := map[string]bool{}
@@ -93,7 +93,7 @@ func TestKillAllFails(t *testing.T) {
 	m := fsmtest.New(t)
 	for range 3 {
 		m.Do(&fsm.SubmitDriver{ID: fsm.IDPattern{Prefix: "driver-", Width: 4},
-			Driver: fsm.Driver{Cores: 1, MemoryMB: 1, Build: "build"}}, nil)
+			Driver: fsm.Driver{Cores: 1, MemoryMB: 1, Release: "build"}}, nil)
 	}
 	s := newServer(t)
 	s.deps.State, s.deps.ReadBarrier = m.State, func(context.Context) error { return nil }

@@ -116,7 +116,7 @@ func sendEnd(stream driverStream, a *fsm.App) error {
 }
 
 // receive carries out what a driver asks for. It returns why it ended, never nil.
-func (l *Leader) receive(ctx context.Context, app fsm.NativeRegistered, stream driverStream) error {
+func (l *Leader) receive(ctx context.Context, app fsm.TaskAppRegistered, stream driverStream) error {
 	for {
 		m, err := stream.Recv()
 		if err != nil {
@@ -143,7 +143,7 @@ func (l *Leader) receive(ctx context.Context, app fsm.NativeRegistered, stream d
 }
 
 // command returns what a message of a driver means; nil for one that has no place here.
-func (l *Leader) command(app fsm.NativeRegistered, m *clusterpb.DriverMessage) fsm.Command {
+func (l *Leader) command(app fsm.TaskAppRegistered, m *clusterpb.DriverMessage) fsm.Command {
 	switch m := m.GetMessage().(type) {
 	case *clusterpb.DriverMessage_RequestExecutors:
 		return &fsm.RequestExecutors{AppID: app.AppID, AppSeq: app.Seq,

@@ -46,13 +46,13 @@ type Deps struct {
 	NoProgress func() string
 }
 
-// Leader serves the native drivers during one leader's term.
+// Leader serves the task drivers during one leader's term.
 type Leader struct {
 	deps Deps
 	ctx  context.Context // the term
 
 	mu      sync.Mutex
-	drivers map[uint64]*driver // of all live native applications, by App.Seq
+	drivers map[uint64]*driver // of all live task applications, by App.Seq
 }
 
 // driver is the driver of a live application.
@@ -78,7 +78,7 @@ func (l *Leader) Adopt(s *fsm.State) {
 
 // expect waits for the driver of an application for some time.
 func (l *Leader) expect(a *fsm.App, grace time.Duration) {
-	if a.Workload() != fsm.WorkloadNative {
+	if a.Workload() != fsm.WorkloadTasks {
 		return
 	}
 	l.mu.Lock()
@@ -91,7 +91,7 @@ func (l *Leader) expect(a *fsm.App, grace time.Duration) {
 // Handle takes a committed change to the driver that it concerns. Events must come in the order of
 // their commits.
 func (l *Leader) Handle(ev fsm.Event) {
-	if ev.App == nil || ev.App.Workload() != fsm.WorkloadNative {
+	if ev.App == nil || ev.App.Workload() != fsm.WorkloadTasks {
 		return
 	}
 	switch ev.Kind {

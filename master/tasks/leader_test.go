@@ -21,8 +21,8 @@ func TestDisconnectedDriverIsGoneAfterARefusalOrTheTimeout(t *testing.T) {
 	m := fsmtest.New(t)
 	r := m.AppRequest(ln.Addr().(*net.TCPAddr).Port)
 	r.App.DriverHost, r.App.DriverRef, r.App.Session = "127.0.0.1", nil, fsm.SessionHash("session")
-	var app fsm.NativeRegistered
-	m.Do(&fsm.RegisterNative{App: r.App, ID: r.ID}, &app)
+	var app fsm.TaskAppRegistered
+	m.Do(&fsm.RegisterTaskApp{App: r.App, ID: r.ID}, &app)
 	l := New(t.Context(), Deps{Settings: config.Master{Host: "127.0.0.1", WorkerTimeout: time.Minute}})
 	check := func(what string, away time.Duration, want bool) {
 		l.drivers[app.Seq] = &driver{since: time.Now().Add(-away), grace: driverGrace}

@@ -27,7 +27,7 @@ const defaultMemory = 1024
 // register commits the registration of an application, or that its driver has come back.
 func (l *Leader) register(
 	ctx context.Context, r *clusterpb.RegisterApplication,
-) (done fsm.NativeRegistered, err error) {
+) (done fsm.TaskAppRegistered, err error) {
 	c, err := l.registration(ctx, r)
 	if err != nil {
 		return done, status.Error(codes.InvalidArgument, err.Error())
@@ -41,7 +41,7 @@ func (l *Leader) register(
 	case err != nil:
 		return done, status.Error(codes.Unavailable, err.Error())
 	}
-	log := l.deps.Log.With("app", done.AppID, "name", c.App.Name, "build", c.App.Build, "owner", c.App.Owner)
+	log := l.deps.Log.With("app", done.AppID, "name", c.App.Name, "build", c.App.Release, "owner", c.App.Owner)
 	if done.Continued {
 		log.Info("driver connected again")
 	} else {
@@ -51,7 +51,7 @@ func (l *Leader) register(
 }
 
 // registration returns the command of a RegisterApplication.
-func (l *Leader) registration(ctx context.Context, r *clusterpb.RegisterApplication) (*fsm.RegisterNative, error) {
+func (l *Leader) registration(ctx context.Context, r *clusterpb.RegisterApplication) (*fsm.RegisterTaskApp, error) {
 	if len(r.GetSession()) < minSession {
 		return nil, errors.New("invalid session: use at least 16 random characters")
 	}
@@ -69,7 +69,7 @@ func (l *Leader) registration(ctx context.Context, r *clusterpb.RegisterApplicat
 	}
 	id.Modulo = uint64(l.deps.Settings.AppNumberModulo)
 	a := fsm.App{
-		Name: r.GetName(), User: r.GetUser(), Build: buildOf(r.GetDescription()),
+		Name: r.GetName(), User: r.GetUser(), Release: releaseOf(r.GetDescription()),
 		Session: fsm.SessionHash(r.GetSession()), Description: description, DriverID: r.GetRun().GetRunId(),
 		Owner: access.CheckedUser(ctx), Submitted: now(), MaxCores: int(r.GetMaxCores()),
 		Profiles: []fsm.Profile{profileOf(r)},
@@ -94,7 +94,7 @@ func (l *Leader) registration(ctx context.Context, r *clusterpb.RegisterApplicat
 	if o := history.OriginOf(ctx); o != nil {
 		a.RegisteredFrom = o.Address
 	}
-	return &fsm.RegisterNative{App: a, ID: id}, nil
+	return &fsm.RegisterTaskApp{App: a, ID: id}, nil
 }
 
 // Bounds of a registration, in bytes.
@@ -103,12 +103,12 @@ const (
 	maxDescription = 4 << 10
 )
 
-// buildOf returns the label of the workers that can run the executors.
-func buildOf(d *clusterpb.NativeDescription) string {
+// releaseOf returns the label of the workers that can run the executors.
+func releaseOf(d *clusterpb.NativeDescription) string {
 	if x := d.GetExecutable(); x != nil {
-		return releases.NativeFor(x.GetPlatform())
+		return releases.TasksOn(x.GetPlatform())
 	}
-	return releases.Native
+	return releases.Tasks
 }
 
 func profileOf(r *clusterpb.RegisterApplication) fsm.Profile {

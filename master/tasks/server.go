@@ -64,7 +64,7 @@ func (s *Server) Tunnel(stream tunnelStream) error {
 	}
 	state := s.State()
 	a, ok := state.App(first.GetAppId())
-	if !ok || a.Workload() != fsm.WorkloadNative || len(first.GetSecret()) == 0 ||
+	if !ok || a.Workload() != fsm.WorkloadTasks || len(first.GetSecret()) == 0 ||
 		!hmac.Equal(first.GetSecret(), s.Secrets.OfExecutors(state, a)) {
 		return status.Error(codes.Unauthenticated,
 			"authentication failed: the secret does not belong to a running application")

@@ -61,8 +61,8 @@ func (l *Leader) withoutExecutors(s *fsm.State) map[string]*conn {
 
 // platforms returns the platforms of the ALIVE workers, sorted.
 func platforms(s *fsm.State) (all []string) {
-	for label := range s.Builds() {
-		if platform, ok := strings.CutPrefix(label, releases.NativeFor("")); ok {
+	for label := range s.Releases() {
+		if platform, ok := strings.CutPrefix(label, releases.TasksOn("")); ok {
 			all = append(all, platform)
 		}
 	}

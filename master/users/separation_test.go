@@ -23,7 +23,7 @@ func TestUpgradeAsksBeforeItTakesWorkFromUsers(t *testing.T) {
 	}
 	register := func(incarnation, problem string) {
 		m.Do(&fsm.RegisterWorker{Worker: fsm.Worker{ID: "w1", Host: "h", Port: 1, Cores: 1, MemoryMB: 1024,
-			Kind: fsm.WorkerGo, Incarnation: incarnation, IsolationProblem: problem}}, nil)
+			Kind: fsm.WorkerFiresteel, Incarnation: incarnation, IsolationProblem: problem}}, nil)
 	}
 	want := func(text string) {
 		t.Helper()

@@ -53,7 +53,8 @@ func (f *fakeMaster) DriverReach(context.Context, *fsm.App) *view.DriverReach {
 }
 func (f *fakeMaster) History() utilization.History { return f.history }
 func (f *fakeMaster) Cluster() view.Cluster {
-	return view.Cluster{ClusterID: "c-1", Leader: "m1", Term: 7, GossipKey: true, Format: 1, FailureTolerance: 1, Voters: 3,
+	return view.Cluster{ClusterID: "c-1", Leader: "m1", Term: 7, GossipKey: true, Format: 1, FailureTolerance: 1,
+		Voters: 3,
 		Masters: []view.MasterInfo{
 			{ID: "m1", Spark: "h1:7077", Web: "http://h1:8080", RPC: "h1:7078", Gossip: "h1:7946", Raft: "h1:7078",
 				Leader: true, Alive: true, Member: true, Voter: true, Healthy: true},
@@ -92,21 +93,21 @@ func busy(t *testing.T, leading bool) *fakeMaster {
 	worker := func(id, host string, cores, memory int, res map[string][]string) *fsm.RegisterWorker {
 		return &fsm.RegisterWorker{Worker: fsm.Worker{
 			ID: id, Host: host, Port: 41001, Cores: cores, MemoryMB: memory, WebUIURL: "http://" + host + ":8081",
-			Kind:   fsm.WorkerGo,
-			Builds: []string{"b"}, Resources: res, Incarnation: "i", Registered: submitted - 1000,
+			Kind:     fsm.WorkerFiresteel,
+			Releases: []string{"b"}, Resources: res, Incarnation: "i", Registered: submitted - 1000,
 		}}
 	}
 	app := func(name string, n, cores int, at int64, needs ...fsm.ResourceAmount) *fsm.RegisterApplication {
 		return &fsm.RegisterApplication{
 			App: fsm.App{
-				Name: name, User: "etl", MaxCores: cores, Build: "b", DriverHost: "d", DriverPort: n, Submitted: at,
+				Name: name, User: "etl", MaxCores: cores, Release: "b", DriverHost: "d", DriverPort: n, Submitted: at,
 				Profiles: []fsm.Profile{{Cores: 4, MemoryMB: 1024, Resources: needs, Target: 1}},
 			},
 			ID: fsm.IDPattern{Prefix: "app-20260102030500-", Width: 4}, Retained: 10,
 		}
 	}
 	driver := &fsm.SubmitDriver{
-		Driver: fsm.Driver{Cores: 1, MemoryMB: 1024, MainClass: "org.acme.Nightly", Build: "b",
+		Driver: fsm.Driver{Cores: 1, MemoryMB: 1024, MainClass: "org.acme.Nightly", Release: "b",
 			Submitted: submitted - 2277, Needs: []fsm.ResourceAmount{{Name: "gpu", Amount: 1}}},
 		ID: fsm.IDPattern{Prefix: "driver-20260102030458-", Width: 4},
 	}

@@ -163,7 +163,7 @@ func TestLastHeartbeat(t *testing.T) {
 	t.Parallel()
 	f := newFake(t, true)
 	f.do(t, &fsm.RegisterWorker{Worker: fsm.Worker{ID: "w", Host: "h", Port: 1, Cores: 1, MemoryMB: 1024,
-		Kind: fsm.WorkerGo, Registered: 1000, Incarnation: "i"}})
+		Kind: fsm.WorkerFiresteel, Registered: 1000, Incarnation: "i"}})
 	for beat, want := range map[int64]int64{0: 1000, 999: 1000, 2000: 2000, time.Time{}.UnixMilli(): 1000} {
 		f.beats = map[string]int64{"w": beat}
 		var doc struct {
@@ -283,7 +283,7 @@ func TestLinearizableReads(t *testing.T) {
 	f.barrier = func(context.Context) error {
 		waited++
 		f.do(t, &fsm.RegisterWorker{Worker: fsm.Worker{ID: "late", Host: "h", Port: 1, Cores: 1, MemoryMB: 1024,
-			Kind: fsm.WorkerGo, Incarnation: "i"}})
+			Kind: fsm.WorkerFiresteel, Incarnation: "i"}})
 		return nil
 	}
 	h := Handler(f, Actions{})

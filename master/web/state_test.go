@@ -24,7 +24,7 @@ func TestDigest(t *testing.T) {
 	t.Parallel()
 	worker := func(id string) fsm.Command {
 		return &fsm.RegisterWorker{Worker: fsm.Worker{ID: id, Host: id, Port: 1, Cores: 1, MemoryMB: 1024,
-			Kind: fsm.WorkerGo, Incarnation: "i"}}
+			Kind: fsm.WorkerFiresteel, Incarnation: "i"}}
 	}
 	digest := func(cmds ...fsm.Command) (d Digest) {
 		f := newFake(t, false)

@@ -15,11 +15,12 @@ func BenchmarkWaitingKinds(b *testing.B) {
 			apply := func(index int, c fsm.Command) { m.Apply(uint64(index), 1, [][]byte{fsm.Encode(c, "")}) }
 			for i := range 1000 {
 				apply(i+1, &fsm.RegisterWorker{Worker: fsm.Worker{ID: fmt.Sprint("w", i), Host: fmt.Sprint("h", i),
-					Port: 1, Cores: 4, MemoryMB: 4096, Builds: []string{"4.1/2.13", "4.1/2.13@4.3"}, Incarnation: "1"}})
+					Port: 1, Cores: 4, MemoryMB: 4096, Releases: []string{"4.1/2.13", "4.1/2.13@4.3"},
+					Incarnation: "1"}})
 			}
 			for i := range drivers {
 				build := []string{"4.1/2.13@4.3", "3.4/2.12@3.5"}[i%2]
-				apply(i+1001, &fsm.SubmitDriver{Driver: fsm.Driver{Cores: 99, MemoryMB: 1024, Build: build},
+				apply(i+1001, &fsm.SubmitDriver{Driver: fsm.Driver{Cores: 99, MemoryMB: 1024, Release: build},
 					ID: fsm.IDPattern{Prefix: "driver-", Width: 4}})
 			}
 			s := m.State()

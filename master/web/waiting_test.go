@@ -16,20 +16,20 @@ func TestWaiting(t *testing.T) {
 	f := newFake(t, true)
 	app := func(name, build string, port, cores int) *fsm.RegisterApplication {
 		return &fsm.RegisterApplication{
-			App: fsm.App{Name: name, MaxCores: 8, Build: build, DriverHost: "d", DriverPort: port,
+			App: fsm.App{Name: name, MaxCores: 8, Release: build, DriverHost: "d", DriverPort: port,
 				Profiles: []fsm.Profile{{Cores: cores, MemoryMB: 512, Target: 1}}},
 			ID: fsm.IDPattern{Prefix: "app-", Width: 4}, Retained: 10,
 		}
 	}
 	f.do(t,
 		&fsm.RegisterWorker{Worker: fsm.Worker{ID: "go", Host: "h1", Port: 1, Cores: 4, MemoryMB: 4096,
-			Kind: fsm.WorkerGo, Incarnation: "i",
-			Builds: []string{"3.4/2.12", "3.4/2.12=3.5.9", "3.4/2.12@3.5", "3.4/2.12@3.5=3.5.9"}}},
+			Kind: fsm.WorkerFiresteel, Incarnation: "i",
+			Releases: []string{"3.4/2.12", "3.4/2.12=3.5.9", "3.4/2.12@3.5", "3.4/2.12@3.5=3.5.9"}}},
 		&fsm.RegisterWorker{Worker: fsm.Worker{ID: "jvm", Host: "h2", Port: 1, Cores: 4, MemoryMB: 4096,
-			Kind: fsm.WorkerJVM, Incarnation: "i", Builds: []string{"4.3/2.13", "4.3/2.13@4.3"}}},
+			Kind: fsm.WorkerJVM, Incarnation: "i", Releases: []string{"4.3/2.13", "4.3/2.13@4.3"}}},
 		app("old", "3.4/2.12@3.4", 1, 1), app("wide", "3.4/2.12@3.5", 2, 5), app("fits", "4.3/2.13@4.3", 3, 1),
 		app("wish", "3.4/2.12@3.5=3.5.7", 4, 1),
-		&fsm.SubmitDriver{Driver: fsm.Driver{Cores: 5, MemoryMB: 1, Build: "4.3/2.13", AppName: "report"},
+		&fsm.SubmitDriver{Driver: fsm.Driver{Cores: 5, MemoryMB: 1, Release: "4.3/2.13", AppName: "report"},
 			ID: fsm.IDPattern{Prefix: "driver-", Width: 4}},
 	)
 	r := httptest.NewRecorder()
@@ -72,9 +72,9 @@ func TestWaitingForAQuarantinedWorker(t *testing.T) {
 	f := newFake(t, true)
 	f.do(t,
 		&fsm.RegisterWorker{Worker: fsm.Worker{ID: "w", Host: "h1", Port: 1, Cores: 4, MemoryMB: 4096,
-			Kind: fsm.WorkerJVM, Incarnation: "i", Builds: []string{"4.3/2.13", "4.3/2.13@4.3"}}},
+			Kind: fsm.WorkerJVM, Incarnation: "i", Releases: []string{"4.3/2.13", "4.3/2.13@4.3"}}},
 		&fsm.RegisterApplication{
-			App: fsm.App{Name: "a", MaxCores: 8, Build: "4.3/2.13@4.3", DriverHost: "d", DriverPort: 1,
+			App: fsm.App{Name: "a", MaxCores: 8, Release: "4.3/2.13@4.3", DriverHost: "d", DriverPort: 1,
 				Profiles: []fsm.Profile{{Cores: 1, MemoryMB: 512, Target: 1}}},
 			ID: fsm.IDPattern{Prefix: "app-", Width: 4}, Retained: 10,
 		},
@@ -125,9 +125,9 @@ func TestDriverUnreachable(t *testing.T) {
 	} {
 		f := newFake(t, true)
 		f.do(t, &fsm.RegisterWorker{Worker: fsm.Worker{ID: "w", Host: "h", Port: 1, Cores: 4, MemoryMB: 4096,
-			Incarnation: "i", Builds: []string{"b"}}},
+			Incarnation: "i", Releases: []string{"b"}}},
 			&fsm.RegisterApplication{ID: fsm.IDPattern{Prefix: "app-", Width: 4}, App: fsm.App{
-				Name: "job", MaxCores: 1, Build: "b", DriverHost: "d", DriverPort: 1,
+				Name: "job", MaxCores: 1, Release: "b", DriverHost: "d", DriverPort: 1,
 				Profiles: []fsm.Profile{{Cores: 1, MemoryMB: 512, Target: 1}},
 			}}, place(now))
 		f.do(t, c.then...)

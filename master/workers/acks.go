@@ -10,7 +10,7 @@ import (
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 
-// heartbeatAcks acknowledges the heartbeats of Go workers, which end their supervised drivers when
+// heartbeatAcks acknowledges the heartbeats of Firesteel workers, which end their supervised drivers when
 // the answers stop.
 //
 // A leader that was frozen or cut off may read, when it continues, heartbeats that were sent long

@@ -6,7 +6,7 @@ import (
 	"github.com/firesteel/firesteel/spark/messages"
 )
 
-// drainOf returns whether a Go worker says that it is decommissioned when it opens a session.
+// drainOf returns whether a Firesteel worker says that it is decommissioned when it opens a session.
 func drainOf(h *clusterpb.Hello) fsm.Drain {
 	switch {
 	case h.GetDecommissionRequested():
@@ -17,7 +17,7 @@ func drainOf(h *clusterpb.Hello) fsm.Drain {
 	return fsm.DrainNone
 }
 
-// decommissionRequested grants a Go worker's own request to be decommissioned.
+// decommissionRequested grants a Firesteel worker's own request to be decommissioned.
 func (m *Manager) decommissionRequested(h *clusterpb.Hello, conn *goWorkerConn) error {
 	err := m.deps.Propose(m.ctx, &fsm.DecommissionWorker{ID: h.GetId(), Incarnation: h.GetIncarnation(), At: now()},
 		nil)

@@ -1,4 +1,4 @@
-// Package workers holds the connections of workers to the leader: sessions of Go workers over gRPC,
+// Package workers holds the connections of workers to the leader: sessions of Firesteel workers over gRPC,
 // and those of Spark's own workers over Spark's RPC.
 //
 // A worker registers, lists what it runs and is then used: package dispatch sends it the difference

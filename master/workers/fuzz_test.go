@@ -9,7 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// FuzzHello: what a Go worker says of itself becomes a command that every master accepts and that
+// FuzzHello: what a Firesteel worker says of itself becomes a command that every master accepts and that
 // keeps the state's invariants, or is refused.
 func FuzzHello(f *testing.F) {
 	hello, err := proto.Marshal(&clusterpb.Hello{

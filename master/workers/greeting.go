@@ -21,7 +21,7 @@ import (
 // agentRetryDelay is the pause before an agent is asked again that may just have taken over the port.
 const agentRetryDelay = 50 * time.Millisecond
 
-// probeSupervisor finds out why a Go worker accepted a connection and did not speak Spark's RPC; cause
+// probeSupervisor finds out why a Firesteel worker accepted a connection and did not speak Spark's RPC; cause
 // is the error of that. A supervisor without an agent greets, as does a reaper, while an agent waits for its client.
 // The port may pass from one to the other at any moment, so both are tried at once.
 func (p *Prober) probeSupervisor(ctx context.Context, w *fsm.Worker, cause error) error {

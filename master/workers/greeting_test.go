@@ -41,7 +41,7 @@ func TestOnlyTheGreetingOfThisIncarnationCounts(t *testing.T) {
 			defer env.Close()
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()
-			err = (&Prober{Log: log, Dial: env.Dial}).Probe(ctx, &fsm.Worker{ID: "w", Kind: fsm.WorkerGo,
+			err = (&Prober{Log: log, Dial: env.Dial}).Probe(ctx, &fsm.Worker{ID: "w", Kind: fsm.WorkerFiresteel,
 				Incarnation: "mine", Host: "127.0.0.1", Port: ln.Addr().(*net.TCPAddr).Port})
 			restarting, exited := errors.Is(err, health.ErrRestarting), errors.Is(err, health.ErrExited)
 			if err == nil || restarting != (name == "own") || exited != (name == "reaper") {
@@ -55,8 +55,9 @@ func TestReasonsAgainstAReload(t *testing.T) {
 	t.Parallel()
 	for want, w := range map[string]*fsm.Worker{
 		"stock Spark worker":     {Kind: fsm.WorkerJVM},
-		"its version 0.9 has no": {Kind: fsm.WorkerGo, Version: "0.9"},
-		"no supervisor: inside":  {Kind: fsm.WorkerGo, Agent: fsm.WorkerAgent{ReloadProblem: "inside a process"}},
+		"its version 0.9 has no": {Kind: fsm.WorkerFiresteel, Version: "0.9"},
+		"no supervisor: inside": {Kind: fsm.WorkerFiresteel,
+			Agent: fsm.WorkerAgent{ReloadProblem: "inside a process"}},
 	} {
 		if got := whyNoReload(w); !strings.Contains(got, want) {
 			t.Errorf("%q lacks %q", got, want)

@@ -35,7 +35,7 @@ func TestSeveralHosts(t *testing.T) {
 	c := &goWorkerConn{state: m.State}
 	for i, host := range []string{"a", "a", "b"} {
 		m.Do(&fsm.RegisterWorker{Worker: fsm.Worker{ID: fmt.Sprint("w", i), Host: host, Port: 1 + i, Cores: 1,
-			MemoryMB: 1, Kind: fsm.WorkerGo, Incarnation: "1"}}, nil)
+			MemoryMB: 1, Kind: fsm.WorkerFiresteel, Incarnation: "1"}}, nil)
 		if got := c.severalHosts([]string{"team"}); got != (host == "b") {
 			t.Errorf("with %d workers: got %t", i+1, got)
 		}

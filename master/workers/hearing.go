@@ -21,7 +21,7 @@ func (m *Manager) Heard() bool {
 		return true
 	}
 	for w := range m.deps.State().Workers() {
-		if w.Kind == fsm.WorkerGo && w.State != fsm.WorkerDead && !m.deps.Monitor.HasSession(w.ID) {
+		if w.Kind == fsm.WorkerFiresteel && w.State != fsm.WorkerDead && !m.deps.Monitor.HasSession(w.ID) {
 			return false
 		}
 	}

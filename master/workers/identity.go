@@ -25,14 +25,14 @@ func (m *Manager) previousIncarnation(w fsm.Worker) (*fsm.Worker, previous) {
 	state := m.deps.State()
 	old, ok := state.Worker(w.ID)
 	switch {
-	case !ok && state.HoldsDrivers(w.ID): // it was lost so long ago that it is not listed any more
+	case !ok && state.FencesDrivers(w.ID): // it was lost so long ago that it is not listed any more
 		return nil, previousSilent
 	case !ok:
 		return nil, previousGone
 	// only one process can listen at an address
 	case old.Incarnation == w.Incarnation, old.Host == w.Host && old.Port == w.Port:
 		return old, previousGone
-	case old.State == fsm.WorkerDead && !state.HoldsDrivers(w.ID): // nothing waits for its end
+	case old.State == fsm.WorkerDead && !state.FencesDrivers(w.ID): // nothing waits for its end
 		return old, previousGone
 	}
 	there, err := m.isAtAddress(old)
@@ -79,7 +79,7 @@ func (m *Manager) isAtAddress(w *fsm.Worker) (yes bool, err error) {
 	switch err := m.deps.Monitor.ProbeOnce(m.ctx, w); {
 	case errors.Is(err, health.ErrRestarting): // the greeting is that of this incarnation
 		return true, nil
-	case err != nil || w.Kind != fsm.WorkerGo:
+	case err != nil || w.Kind != fsm.WorkerFiresteel:
 		return err == nil, err
 	}
 	err = health.Within(m.ctx, identityTimeout, func(ctx context.Context) error {

@@ -12,10 +12,10 @@ import (
 func TestUnansweredLaunches(t *testing.T) {
 	t.Parallel()
 	b := fsmtest.New(t)
-	for id, kind := range map[string]fsm.WorkerKind{"go": fsm.WorkerGo, "jvm": fsm.WorkerJVM} {
+	for id, kind := range map[string]fsm.WorkerKind{"go": fsm.WorkerFiresteel, "jvm": fsm.WorkerJVM} {
 		b.Do(&fsm.RegisterWorker{Worker: fsm.Worker{
 			ID: id, Host: "host-" + id, Port: 7000, Cores: 8, MemoryMB: 8192, Kind: kind,
-			Builds: []string{fsmtest.Build}, Incarnation: "1",
+			Releases: []string{fsmtest.Release}, Incarnation: "1",
 		}}, nil)
 	}
 	a := b.App(1)

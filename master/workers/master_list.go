@@ -10,7 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// masterList holds the masters and the settings that Go workers are told of.
+// masterList holds the masters and the settings that Firesteel workers are told of.
 type masterList struct {
 	mu      sync.Mutex
 	list    *clusterpb.MasterList

@@ -29,7 +29,7 @@ type Prober struct {
 // worker's supervisor answers instead, and health.ErrExited if its reaper does.
 func (p *Prober) Probe(ctx context.Context, w *fsm.Worker) error {
 	err := p.probeAgent(ctx, w)
-	if err == nil || w.Kind != fsm.WorkerGo || p.Ask != nil || ctx.Err() != nil ||
+	if err == nil || w.Kind != fsm.WorkerFiresteel || p.Ask != nil || ctx.Err() != nil ||
 		errors.Is(err, syscall.ECONNREFUSED) {
 		return err
 	}

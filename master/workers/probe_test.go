@@ -36,7 +36,7 @@ func TestProbeNamesNoSender(t *testing.T) {
 	env := rpcenv.New(rpcenv.Config{Address: wire.Address{Host: "m1", Port: 7077}, Logger: log})
 	defer env.Close()
 	p := &Prober{Log: log, Dial: env.Dial}
-	w := &fsm.Worker{ID: "w", Kind: fsm.WorkerGo, Host: "127.0.0.1", Port: ln.Addr().(*net.TCPAddr).Port}
+	w := &fsm.Worker{ID: "w", Kind: fsm.WorkerFiresteel, Host: "127.0.0.1", Port: ln.Addr().(*net.TCPAddr).Port}
 	if err := p.probeAgent(t.Context(), w); err == nil {
 		t.Error("it was refused, and counts as there")
 	}

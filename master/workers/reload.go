@@ -121,7 +121,7 @@ func (m *Manager) advanceReload(w *fsm.Worker, r *clusterpb.ReloadWorkerRequest)
 		return failed, "the worker is DEAD: " + w.Reason
 	case !checkOnly && w.Incarnation != r.GetIncarnation():
 		return failed, "the whole worker was restarted, which stops its executors and drivers"
-	case w.Kind == fsm.WorkerGo && session == nil, w.Restarting():
+	case w.Kind == fsm.WorkerFiresteel && session == nil, w.Restarting():
 		return pending, ""
 	case w.Kind == fsm.WorkerJVM || session.generation == 0:
 		return clusterpb.ReloadWorkerReply_STATE_UNSUPPORTED, whyNoReload(w)

@@ -138,7 +138,7 @@ func (m *Manager) attach(workerID string, p *rpcenv.Peer, inv dispatch.Inventory
 	conn.nameAfterDriver, conn.route = m.deps.Settings.UseDriverIDAsAppName, m.routeOf(workerID)
 	conn.masters = m.masters
 	if w, ok := m.deps.State().Worker(workerID); ok {
-		conn.releases = releases.MostExact(w.Builds)
+		conn.releases = releases.MostExact(w.Releases)
 	}
 	m.loseUnconfirmed(workerID, conn, m.deps.Dispatcher.Attach(workerID, workerID, conn, inv))
 	m.deps.Reschedule()

@@ -102,7 +102,7 @@ func (c *sparkWorkerConn) LaunchDriver(d *fsm.Driver) {
 		c.log.Error("stored driver description cannot be read", "driver", d.ID, "error", err)
 		return
 	}
-	label := d.Build
+	label := d.Release
 	if label == releases.AnySpark && len(c.releases) > 0 {
 		label = c.releases[0]
 	}

@@ -177,7 +177,7 @@ const submissionTime = 100
 
 // submit submits a supervised driver, and returns its record.
 func submit(m *fsmtest.Machine, d fsm.Driver) *fsm.Driver {
-	d.Cores, d.MemoryMB, d.Build, d.Submitted, d.Supervise = 1, 128, fsmtest.Build, submissionTime, true
+	d.Cores, d.MemoryMB, d.Release, d.Submitted, d.Supervise = 1, 128, fsmtest.Release, submissionTime, true
 	var done fsm.DriverSubmittedResult
 	m.Do(&fsm.SubmitDriver{ID: fsm.IDPattern{Prefix: "driver-"}, Driver: d}, &done)
 	submitted, _ := m.State().Driver(done.DriverID)

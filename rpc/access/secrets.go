@@ -20,12 +20,12 @@ type Secrets struct {
 	Leading     func() bool            // reports whether this master leads; required by DriverOfRun
 }
 
-// OfExecutors returns the secret of a native application, which its executors show to its driver.
+// OfExecutors returns the secret of a task application, which its executors show to its driver.
 func (k Secrets) OfExecutors(s *fsm.State, a *fsm.App) []byte {
 	return k.derive(s.TicketKey(), a.Submitted, fmt.Sprintf("executor %d %s", a.Seq, a.ID))
 }
 
-// OfDriver returns the secret of the present run of a native driver, which it shows to the masters.
+// OfDriver returns the secret of the present run of a task driver, which it shows to the masters.
 func (k Secrets) OfDriver(s *fsm.State, d *fsm.Driver) []byte {
 	return k.derive(s.TicketKey(), d.Submitted, fmt.Sprintf("driver %d %s", d.Seq, d.RunID))
 }
@@ -70,7 +70,7 @@ func (k Secrets) derive(key []byte, atMS int64, purpose string) []byte {
 	return mac.Sum(nil)
 }
 
-// DriverOfRun returns the native driver whose present run has a secret, or the status with which the
+// DriverOfRun returns the task driver whose present run has a secret, or the status with which the
 // caller is refused. After Unauthenticated a driver tries other masters, since this state may be behind.
 // After PermissionDenied it ends: a restored state has other secrets.
 func (k Secrets) DriverOfRun(s *fsm.State, runID string, secret []byte) (*fsm.Driver, error) {

@@ -65,11 +65,11 @@ func TestSecretsDifferByPurposeAndRun(t *testing.T) {
 	add("tickets", k.ForTickets(s.TicketKey(), time.UnixMilli(0)))
 	add("tickets of another state", k.ForTickets([]byte("another key"), time.UnixMilli(0)))
 	for _, d := range []*fsm.Driver{{Seq: 1, RunID: "a"}, {Seq: 1, RunID: "b"}, {Seq: 2, RunID: "a"}} {
-		d.Service, d.Client = &fsm.Service{Key: fsm.ServiceKey{Kind: fsm.ServiceConnect}}, &fsm.ConnectClient{}
+		d.Server, d.Client = &fsm.Server{Key: fsm.ServerKey{Kind: fsm.ConnectServer}}, &fsm.ConnectClient{}
 		run := fmt.Sprint(d.Seq, d.RunID)
 		add("driver "+run, k.OfDriver(s, d))
 		add("web UI "+run, k.OfDriverUI(s, d))
-		add("server "+run, k.OfService(s, d))
+		add("server "+run, k.OfServer(s, d))
 		add("executors "+run, k.OfExecutors(s, &fsm.App{Seq: d.Seq, ID: d.RunID}))
 		var ofClient []byte
 		if _, err := fmt.Sscanf(k.OfConnectClient(s, d), token.RunPrefix+"%x", &ofClient); err != nil {
@@ -86,14 +86,14 @@ func TestSecretsOfServers(t *testing.T) {
 	t.Parallel()
 	s, open := newMachine(t).State(), Secrets{}
 	k := Secrets{Credentials: newIssuer(t)(authority.Master, "m1")}
-	server := &fsm.Driver{Service: &fsm.Service{Key: fsm.ServiceKey{Kind: fsm.ServiceHistory}}}
-	if !bytes.Equal(k.OfService(s, server), k.OfDriverUI(s, server)) {
+	server := &fsm.Driver{Server: &fsm.Server{Key: fsm.ServerKey{Kind: fsm.HistoryServer}}}
+	if !bytes.Equal(k.OfServer(s, server), k.OfDriverUI(s, server)) {
 		t.Error("a History Server does not have the secret of its web UI")
 	}
-	if own, ui := open.OfService(s, server), open.OfDriverUI(s, server); own == nil || ui != nil {
+	if own, ui := open.OfServer(s, server), open.OfDriverUI(s, server); own == nil || ui != nil {
 		t.Errorf("without authentication, the server has %x and its web UI %x; want only the first", own, ui)
 	}
-	if got := k.OfService(s, &fsm.Driver{}); got != nil {
+	if got := k.OfServer(s, &fsm.Driver{}); got != nil {
 		t.Errorf("an ordinary driver has the server secret %x", got)
 	}
 }
@@ -124,7 +124,7 @@ func TestSparkSecretOfAUser(t *testing.T) {
 func TestDriverOfRun(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)
-	first := launch(m, submit(m, fsm.Driver{Job: &fsm.Job{Folder: "f"}}), "w1")
+	first := launch(m, submit(m, fsm.Driver{Job: &fsm.DetachedJob{Folder: "f"}}), "w1")
 	m.Do(&fsm.WorkerLost{ID: "w1", At: submissionTime, Retained: 10}, nil)
 	second, spark := launch(m, first, "w2"), launch(m, submit(m, fsm.Driver{}), "w2")
 	of := func(d *fsm.Driver) []byte { return Secrets{}.OfDriver(m.State(), d) }

@@ -154,7 +154,7 @@ func MostExact(labels []string) []string {
 	labels = withoutAliases(labels)
 	rank := func(label string) int {
 		switch app := AppOf(label); {
-		case IsNative(label) && label != Native:
+		case IsForTasks(label) && label != Tasks:
 			return 1
 		case app.Release != "" && app.Wish != "" || app.ProbeSUID != 0:
 			return 2
@@ -164,8 +164,8 @@ func MostExact(labels []string) []string {
 		return 0
 	}
 	buildOf := func(label string) Build {
-		if IsNative(label) {
-			return Native
+		if IsForTasks(label) {
+			return Tasks
 		}
 		return AppOf(label).Build
 	}
@@ -200,8 +200,8 @@ func withoutAliases(labels []string) []string {
 
 // DescribeLabel describes a label to people: "Spark 4.2 (Scala 2.13)".
 func DescribeLabel(label string) string {
-	if IsNative(label) {
-		return describeNative(label)
+	if IsForTasks(label) {
+		return describeTasks(label)
 	}
 	return AppOf(label).Describe()
 }

@@ -142,7 +142,8 @@ func (h handler) Ask(c *wire.Conn, env wire.Envelope) ([]byte, error) {
 		return nil, fmt.Errorf("org.apache.spark.SparkException: Could not find %s.", env.Endpoint)
 	}
 	var reply messages.Message
-	err = goroutines.Catch(h.e.log, m.ClassName(), func() (err error) { reply, err = ep.ReceiveAndReply(p, m); return err })
+	err = goroutines.Catch(h.e.log, m.ClassName(),
+		func() (err error) { reply, err = ep.ReceiveAndReply(p, m); return err })
 	if err != nil {
 		return nil, err
 	}

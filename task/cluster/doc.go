@@ -1,4 +1,4 @@
-// Package cluster says where the executors of a native application come from: from child processes
+// Package cluster says where the executors of a task application come from: from child processes
 // on this machine ([Local]), or from the workers of a cluster.
 //
 // A driver registers an [Application] with a [Source], and is told by the [Session] which executors

@@ -24,7 +24,7 @@ import (
 	"google.golang.org/grpc/keepalive"
 )
 
-// Driver is the driver of a native application, as executors and workers need it to connect.
+// Driver is the driver of a task application, as executors and workers need it to connect.
 type Driver struct {
 	// App is the id of the application.
 	App string

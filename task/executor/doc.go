@@ -1,4 +1,4 @@
-// Package executor is the process that runs the tasks of a native application: Spark's
+// Package executor is the process that runs the tasks of a task application: Spark's
 // CoarseGrainedExecutorBackend.
 //
 // It is started with an [Identity] in its environment, dials the driver, and runs tasks until the

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/jvm/servicejar"
+	"github.com/firesteel/firesteel/internal/jvm/serverjar"
 	"github.com/firesteel/firesteel/spark/sparkenv"
 	"github.com/firesteel/firesteel/test/harness/cluster"
 	"github.com/firesteel/firesteel/test/harness/original"
@@ -197,9 +197,9 @@ func (c connectBench) directURL() (string, error) {
 		return "", err
 	}
 	env := sparkenv.Parse(strings.Split(string(environ), "\x00"))
-	port, err := os.ReadFile(env[servicejar.PortFileVariable])
+	port, err := os.ReadFile(env[serverjar.PortFileVariable])
 	return fmt.Sprintf("sc://127.0.0.1:%s/;authorization=Bearer%%20%s", strings.TrimSpace(string(port)),
-		url.QueryEscape(env[servicejar.TokenVariable])), err
+		url.QueryEscape(env[serverjar.TokenVariable])), err
 }
 
 // large compares the master's peak memory, which is never below that during the result, with its memory before.

@@ -209,14 +209,14 @@ func (b *Bench) sparkTasks(ctx context.Context, c *original.Cluster, name string
 }
 
 func forkingNeighborRow(ctx context.Context, b *Bench) (lines []Line, err error) {
-	const tasks = 200
+	const count = 200
 	err = b.withNeighbors(ctx, nil, func(n neighbors, run clusterctlRun) error {
 		var out string
 		other, err := n.beside(ctx, "fork", func() (err error) {
-			out, err = run(ctx, "--each", "1.."+strconv.Itoa(tasks), "--", "echo")
+			out, err = run(ctx, "--each", "1.."+strconv.Itoa(count), "--", "echo")
 			return err
 		})
-		if err = cmp.Or(err, tasks.EachOnce(out+"\n", tasks)); err != nil {
+		if err = cmp.Or(err, tasks.EachOnce(out+"\n", count)); err != nil {
 			return err
 		}
 		if other == nil || !strings.Contains(other.Error(), "process limit reached") {
@@ -227,7 +227,7 @@ func forkingNeighborRow(ctx context.Context, b *Bench) (lines []Line, err error)
 			return err
 		}
 		lines = []Line{
-			{Subject: ourTasks, Goal: "each once", Figure: fmt.Sprintf("each of %d results once", tasks), Runs: 1,
+			{Subject: ourTasks, Goal: "each once", Figure: fmt.Sprintf("each of %d results once", count), Runs: 1,
 				Rating: Reached},
 			Most(ourTasks+", a task with all cores afterwards", "s", "s", time.Since(begin).Seconds(), 30, 1),
 		}

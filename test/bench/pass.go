@@ -40,7 +40,7 @@ func newPassCluster(workers int, greedy bool) (*passCluster, error) {
 	for i := range workers {
 		c.apply(&fsm.RegisterWorker{Worker: fsm.Worker{
 			ID: workerName(i), Host: fmt.Sprintf("host-%05d", i), Port: 7000, Cores: 16, MemoryMB: 64 << 10,
-			Builds: []string{passBuild}, Kind: fsm.WorkerGo, Incarnation: "1",
+			Releases: []string{passBuild}, Kind: fsm.WorkerFiresteel, Incarnation: "1",
 		}}, nil)
 	}
 	var plan fsm.ApplyPlan
@@ -67,7 +67,7 @@ func (c *passCluster) register(greedy bool) {
 		most = 64
 	}
 	c.apply(&fsm.RegisterApplication{
-		App: fsm.App{Name: "app", MaxCores: most, Build: passBuild, DriverHost: "driver",
+		App: fsm.App{Name: "app", MaxCores: most, Release: passBuild, DriverHost: "driver",
 			DriverPort: int(c.index%60000) + 1,
 			Profiles:   []fsm.Profile{{Cores: 4, MemoryMB: 4096, Target: fsm.Unlimited}}},
 		ID: fsm.IDPattern{Prefix: "app-", Width: 4},

@@ -91,7 +91,7 @@ func (c *passCluster) wait(i, kinds int) {
 		memory = 1024 + i%kinds
 	}
 	c.apply(&fsm.SubmitDriver{
-		Driver: fsm.Driver{Cores: passDriverCores, MemoryMB: memory, Build: passBuild, MainClass: "org.example.Main"},
+		Driver: fsm.Driver{Cores: passDriverCores, MemoryMB: memory, Release: passBuild, MainClass: "org.example.Main"},
 		ID:     fsm.IDPattern{Prefix: "driver-", Width: 4},
 	}, nil)
 }

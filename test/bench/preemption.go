@@ -209,14 +209,14 @@ func arrayRow(ctx context.Context, b *Bench) (lines []Line, err error) {
 
 // behindArray returns how long single commands take while an array of 30 s holds all cores.
 func behindArray(ctx context.Context, c *cluster.Cluster, control string, commands int) (Samples, error) {
-	const tasks = 60 * sharedCores
+	const count = 60 * sharedCores
 	run := func(args ...string) *exec.Cmd {
 		cmd := exec.CommandContext(ctx, control, append([]string{"run", "--quiet"}, args...)...)
 		cmd.Env = tasks.Env(c, c.Masters[0])
 		return cmd
 	}
 	var out strings.Builder
-	array := run("--retries", "0", "--each", fmt.Sprint("1..", tasks), "--shell", "--", "echo {}; sleep 0.5")
+	array := run("--retries", "0", "--each", fmt.Sprint("1..", count), "--shell", "--", "echo {}; sleep 0.5")
 	array.Stdout = &out
 	if err := array.Start(); err != nil {
 		return nil, err
@@ -236,5 +236,5 @@ func behindArray(ctx context.Context, c *cluster.Cluster, control string, comman
 			samples = append(samples, time.Since(began))
 		}
 	}
-	return samples, cmp.Or(err, array.Wait(), tasks.EachOnce(out.String(), tasks))
+	return samples, cmp.Or(err, array.Wait(), tasks.EachOnce(out.String(), count))
 }

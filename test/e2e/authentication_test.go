@@ -48,7 +48,7 @@ var ciphers = []struct {
 }
 
 // TestAuthentication: where masters and workers have a secret, programs with it run in all of
-// Spark's ways of authentication and encryption, through a failover, on Go workers and on Spark's own
+// Spark's ways of authentication and encryption, through a failover, on Firesteel workers and on Spark's own
 // Workers, and in cluster mode. Programs without it are refused, and their log says why. The secret
 // is in no data of the masters and on no command line.
 func TestAuthentication(t *testing.T) {

@@ -31,7 +31,7 @@ var (
 	decommissioned = regexp.MustCompile(`Executor updated: \S+/(\d+) is now DECOMMISSIONED`)
 )
 
-// draining is a cluster of two Go workers with different host names, and jobs of all releases with
+// draining is a cluster of two Firesteel workers with different host names, and jobs of all releases with
 // an executor on each.
 type draining struct {
 	*fixture

@@ -18,7 +18,7 @@ import (
 	"github.com/firesteel/firesteel/test/harness/spark"
 )
 
-// mixed is a cluster of one Go worker, which has all releases, and Spark's own Workers, of one
+// mixed is a cluster of one Firesteel worker, which has all releases, and Spark's own Workers, of one
 // release each.
 type mixed struct {
 	*fixture
@@ -32,7 +32,7 @@ func twoExecutors() spark.JobConfig {
 		Conf: map[string]string{"spark.cores.max": "2", "spark.executor.cores": "1"}}
 }
 
-// TestMixedCluster runs jobs of several releases on Go workers and unmodified JVM workers, while
+// TestMixedCluster runs jobs of several releases on Firesteel workers and unmodified JVM workers, while
 // two leaders and a JVM worker are killed and another one is frozen. Executors run only on workers
 // with their release. A job whose release no worker has waits, reports why, and starts when such a
 // worker registers.
@@ -89,7 +89,7 @@ func TestMixedCluster(t *testing.T) {
 	}
 }
 
-// startMixed starts the masters, and prepares the Go worker.
+// startMixed starts the masters, and prepares the Firesteel worker.
 func startMixed(t *testing.T) *mixed {
 	t.Helper()
 	run, err := proc.NewRun("")

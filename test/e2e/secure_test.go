@@ -21,7 +21,7 @@ import (
 	"github.com/firesteel/firesteel/test/harness/spark"
 )
 
-// secureCluster is a cluster made by clusterd init, with three masters and one Go worker.
+// secureCluster is a cluster made by clusterd init, with three masters and one Firesteel worker.
 type secureCluster struct {
 	*driverFixture
 	admin   *operator
@@ -80,7 +80,7 @@ func withSecret(secret string) map[string]string {
 }
 
 // submit runs spark-submit in cluster mode, with settings in a file, for a driver that makes an
-// application and waits. Only the Go worker has the memory for it.
+// application and waits. Only the Firesteel worker has the memory for it.
 func (s *secureCluster) submit(r spark.Release, conf map[string]string) *proc.Process {
 	s.Helper()
 	jar, err := scriptedDriverJar(s.driverFixture, r)
@@ -107,7 +107,7 @@ func (s *secureCluster) work(r spark.Release, step string) *scripted.Process {
 }
 
 // TestSecureModes: on a cluster of clusterd init, each release runs in each of Spark's ways to
-// authenticate and encrypt: in cluster mode, with dynamic allocation, with one executor on a Go worker
+// authenticate and encrypt: in cluster mode, with dynamic allocation, with one executor on a Firesteel worker
 // and one on Spark's own Worker, and through a failover. Unless the run is exhaustive, one
 // combination stands for all.
 func TestSecureModes(t *testing.T) {

@@ -51,9 +51,10 @@ type checkpoint[Report any] struct {
 
 	Extension lease.Extension `cbor:",omitzero"` // of a driver
 
-	// ServicePort, Restarts and RestartReason are those of a DriverReport that is not final.
-	ServicePort, Restarts int
-	RestartReason         string
+	// ServerPort, Restarts and RestartReason are those of a DriverReport that is not final.
+	ServerPort    int `cbor:"ServicePort"`
+	Restarts      int
+	RestartReason string
 }
 
 // cause returns why the process has to end, or nil.

@@ -26,7 +26,7 @@ import (
 // runs, to fetch the application's files. A History Server without a catalog, as for client mode, gets those of all.
 func addCatalogAccess(p *preparation) error {
 	spec := p.driver.spec
-	readsAll := spec.Catalog == "" && spec.Service != nil && spec.Service.Kind == string(fsm.ServiceHistory)
+	readsAll := spec.Catalog == "" && spec.Server != nil && spec.Server.Kind == string(fsm.HistoryServer)
 	for _, catalog := range spec.Catalogs {
 		if catalog.GetProblem() != "" || catalog.GetName() != spec.Catalog && !readsAll {
 			continue
@@ -44,7 +44,7 @@ func addCatalogAccess(p *preparation) error {
 // set the property in its code, so every driver gets the plugin if the cluster can have team catalogs.
 func addCatalogPlugin(p *preparation) error {
 	c, spec := &p.command, p.driver.spec
-	if spec.Service != nil && spec.Service.Kind != string(fsm.ServiceConnect) ||
+	if spec.Server != nil && spec.Server.Kind != string(fsm.ConnectServer) ||
 		p.cfg.StorageDir == "" && p.groupsDir == "" && c.Get(storage.CatalogProperty) == "" && len(spec.Catalogs) == 0 {
 		return nil
 	}

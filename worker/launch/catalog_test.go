@@ -20,22 +20,22 @@ func TestCatalogPlugin(t *testing.T) {
 	const key, plugin = "spark.plugins.defaultList", "firesteel.TeamCatalog"
 	for name, c := range map[string]struct {
 		storage, property, want string
-		service                 *ServiceSpec
+		service                 *ServerSpec
 	}{
 		"no storage":         {},
 		"a catalog":          {property: storage.CatalogProperty + "=sales", want: plugin},
 		"shared storage":     {storage: "/shared", want: plugin},
 		"own plugins":        {storage: "/shared", property: key + "=a.B", want: "a.B," + plugin},
 		"inherited settings": {storage: "/shared", property: key + "=" + plugin, want: plugin},
-		"Connect server":     {storage: "/shared", service: &ServiceSpec{Kind: "connect"}, want: plugin},
-		"History Server":     {storage: "/shared", service: &ServiceSpec{Kind: "history"}},
+		"Connect server":     {storage: "/shared", service: &ServerSpec{Kind: "connect"}, want: plugin},
+		"History Server":     {storage: "/shared", service: &ServerSpec{Kind: "history"}},
 	} {
 		command := messages.Command{MainClass: driverspec.DriverWrapper, Arguments: submitArguments("job.py"),
 			Environment: map[string]string{storage.Variable: "/of/the/client"}}
 		if c.property != "" {
 			command.Arguments = submitArguments("--conf", c.property, "job.py")
 		}
-		p := preparationOf(t, DriverSpec{Service: c.service, Command: command},
+		p := preparationOf(t, DriverSpec{Server: c.service, Command: command},
 			DriversConfig{Config: Config{StorageDir: c.storage}}, t.TempDir())
 		if err := addCatalogPlugin(p); err != nil || p.command.Get(key) != c.want {
 			t.Errorf("%s: got plugins %q, %v; want %q", name, p.command.Get(key), err, c.want)

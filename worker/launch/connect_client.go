@@ -131,7 +131,7 @@ func (p *preparation) clientCommandLine() (CommandLine, error) {
 	libraries, _ := filepath.Glob(filepath.Join(p.sparkHome, "python", "lib", "*.zip"))
 	env["PYTHONPATH"] = strings.Join(append(libraries, filepath.SplitList(env["PYTHONPATH"])...), ":")
 	env["PYTHONUNBUFFERED"] = "YES"
-	env[noProxyVariable] = withoutProxy(env, serviceLoopback)
+	env[noProxyVariable] = withoutProxy(env, serverLoopback)
 	env["SPARK_REMOTE"] = "sc://" + p.driver.gatewayRelay + "/;authorization=Bearer%20" +
 		url.PathEscape(p.driver.spec.Client.Token) + ";" + driverspec.ClientPortParameter + "=" +
 		strconv.Itoa(p.driver.clientPort)

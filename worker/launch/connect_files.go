@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/internal/job/driverspec"
-	"github.com/firesteel/firesteel/internal/job/servicerelay"
+	"github.com/firesteel/firesteel/internal/job/serverrelay"
 	"github.com/firesteel/firesteel/lib/hostport"
 	"github.com/firesteel/firesteel/lib/textfile"
 	"github.com/firesteel/firesteel/worker/sandbox/account"
@@ -60,7 +60,7 @@ func (r *driverRun) serveGateways() (stop func(), err error) {
 	if client == nil {
 		return func() {}, nil
 	}
-	inner, err := net.Listen("tcp", hostport.Join(serviceLoopback, 0))
+	inner, err := net.Listen("tcp", hostport.Join(serverLoopback, 0))
 	if err != nil {
 		return func() {}, fmt.Errorf("open the port for the files of the job: %w", err)
 	}
@@ -74,7 +74,7 @@ func (r *driverRun) serveGateways() (stop func(), err error) {
 	r.clientPort = outer.Addr().(*net.TCPAddr).Port
 	r.clientHandler = &clientHandler{token: client.Token, told: map[string]bool{}}
 	server := &http.Server{Handler: r.clientHandler, ReadTimeout: 10 * time.Second}
-	relay := servicerelay.Relay{Log: r.log, Credentials: client.Credentials, Token: client.Token,
+	relay := serverrelay.Relay{Log: r.log, Credentials: client.Credentials, Token: client.Token,
 		Server: inner.Addr().String()}
 	ctx, cancel := context.WithCancel(context.Background()) // a script may open a session after SIGTERM
 	var all sync.WaitGroup

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/job/servicerelay"
+	"github.com/firesteel/firesteel/internal/job/serverrelay"
 	"github.com/firesteel/firesteel/lib/delay"
 	"github.com/firesteel/firesteel/lib/hostport"
 )
@@ -31,7 +31,7 @@ func (r *driverRun) relayToGateway() (stop func(), err error) {
 		return func() {}, nil
 	}
 	ln, err := r.cfg.Supervisor.Listen(DriverKey(r.spec.RunID)+"/gateway", func() (net.Listener, error) {
-		return net.Listen("tcp", hostport.Join(serviceLoopback, 0)) // the supervisor keeps it for the next agent
+		return net.Listen("tcp", hostport.Join(serverLoopback, 0)) // the supervisor keeps it for the next agent
 	})
 	if err != nil {
 		return func() {}, fmt.Errorf("open the relay to the Spark Connect gateway: %w", err)
@@ -69,7 +69,7 @@ func (c *ClientSpec) relay(ctx context.Context, conn net.Conn) error {
 		return err
 	}
 	joined := make(chan struct{})
-	go func() { defer close(joined); servicerelay.Join(conn, gateway) }()
+	go func() { defer close(joined); serverrelay.Join(conn, gateway) }()
 	select {
 	case <-joined:
 	case <-ended:

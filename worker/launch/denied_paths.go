@@ -46,7 +46,7 @@ var fileErrors = []struct {
 // until stop is called.
 func (r *executorRun) watchDeniedPaths() (stop func()) {
 	ctx, stop := context.WithCancel(r.entry.ctx)
-	if r.spec.Native != nil || r.prep.runAs == nil {
+	if r.spec.Tasks != nil || r.prep.runAs == nil {
 		return stop
 	}
 	r.cleaning.Go(func() {

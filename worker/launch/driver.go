@@ -31,7 +31,7 @@ type DriverSpec struct {
 	Command   messages.Command
 	Resources map[string][]string // addresses assigned to this driver, by resource name
 	SparkHome string              // of the driver's release, see SparkHomes
-	Build     string              // if set, this label selects SparkHome and ModuleOptions at the launch
+	Release   string              `cbor:"Build"` // if set, this label selects SparkHome and ModuleOptions at the launch
 	// Extension lets a leased driver outlast the lease.
 	Extension lease.Extension
 	// ModuleOptions are JVM options that this release needs on Java 9 and later, see releases.Home.
@@ -69,8 +69,8 @@ type DriverSpec struct {
 	Catalog  string
 	// UIToken is the bearer token that the driver's web UI requires; "" leaves it open.
 	UIToken string
-	// Service is nil unless the driver is an on-demand server.
-	Service *ServiceSpec
+	// Server is nil unless the driver is an on-demand server.
+	Server *ServerSpec `cbor:"Service"`
 	// Client is nil unless the driver is a client of a Spark Connect server.
 	Client *ClientSpec
 	// Job is set for the driver of a detached job, in place of a command and a Spark home. It is called
@@ -118,7 +118,7 @@ type DriverReport struct {
 	WorkerFault bool      // ERROR because of this machine, see workerFault
 	UserFault   bool      // ERROR for a reason that concerns only its owner, see startFailure
 	At          time.Time // of the last change
-	ServicePort int       // at which masters reach an on-demand server; 0 until it is ready
+	ServerPort  int       `cbor:"ServicePort"` // at which masters reach an on-demand server; 0 until it is ready
 	// InstallationFault is set with WorkerFault if its Spark home or JDK is broken or was replaced.
 	InstallationFault bool
 	// Transient and NotFound classify an ERROR, see startFailure.
@@ -146,7 +146,7 @@ func (r DriverReport) Final() bool { return r.State != fsm.DriverRunning }
 func (r DriverReport) Proto() *clusterpb.DriverReport {
 	return &clusterpb.DriverReport{
 		RunId: r.RunID, State: convert.ToProtoDriverState(r.State), Message: r.Message, WorkerFault: r.WorkerFault,
-		UserFault: r.UserFault, ServicePort: int32(r.ServicePort), Restarts: int32(r.Restarts),
+		UserFault: r.UserFault, ServicePort: int32(r.ServerPort), Restarts: int32(r.Restarts),
 		Unsignaled: r.Unsignaled, NeverStarted: r.NeverStarted, InstallationFault: r.InstallationFault,
 		Transient: r.Transient, NotFound: r.NotFound, Started: r.Started,
 		LibrariesChanged: r.LibrariesChanged, FailedStreams: int32(r.FailedStreams), StreamFailure: r.StreamFailure,

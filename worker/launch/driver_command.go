@@ -9,7 +9,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
-	"github.com/firesteel/firesteel/internal/jvm/servicejar"
+	"github.com/firesteel/firesteel/internal/jvm/serverjar"
 	"github.com/firesteel/firesteel/spark/auth"
 	"github.com/firesteel/firesteel/spark/releases"
 )
@@ -17,11 +17,11 @@ import (
 // keepsThresholds reports whether the short queries of a server count for more than its start. They do not on a Spark
 // Connect server for whose start a user is waiting.
 func keepsThresholds(spec DriverSpec) bool {
-	if spec.Service == nil {
+	if spec.Server == nil {
 		return false
 	}
 	command := driverspec.CommandOf(&spec.Command)
-	return spec.Service.Kind != string(fsm.ServiceConnect) || command.Get(servicejar.SpareProperty) == "true"
+	return spec.Server.Kind != string(fsm.ConnectServer) || command.Get(serverjar.SpareProperty) == "true"
 }
 
 // DriverCommandLine returns the command line and environment of a driver, as Spark's DriverRunner

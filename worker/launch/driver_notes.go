@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/jvm/servicejar"
+	"github.com/firesteel/firesteel/internal/jvm/serverjar"
 	"github.com/firesteel/firesteel/lib/delay"
 	"github.com/firesteel/firesteel/spark/libraries"
 	"github.com/firesteel/firesteel/worker/sandbox/mountcall"
@@ -71,7 +71,7 @@ func (r *driverRun) reportFailedStreams(dir string) {
 	if r.prep.kind != server {
 		return
 	}
-	for _, failure := range servicejar.ReadFailedStreams(dir) {
+	for _, failure := range serverjar.ReadFailedStreams(dir) {
 		r.amendReport(func(report *DriverReport) bool {
 			if failure.Number <= report.FailedStreams {
 				return false

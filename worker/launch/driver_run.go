@@ -49,8 +49,8 @@ type driverRun struct {
 	dirUnused bool
 
 	setProcess func(*child) // notes the driver's process; nil when it has ended
-	// setServicePort reports that an on-demand server is ready.
-	setServicePort func(port int)
+	// setServerPort reports that an on-demand server is ready.
+	setServerPort func(port int)
 	// noteRestart reports that a supervised driver has failed, and is restarted in place.
 	noteRestart func(reason string)
 	// amendReport changes the report of the run, and sends it if change returns true.
@@ -98,10 +98,10 @@ func (r *driverRun) run() DriverReport {
 }
 
 // failedByItself reports whether an exit code other than 0 ends the driver regardless of a later request to stop.
-// For a fenced driver, SIGKILL may have come from the guard at the end of the lease.
+// For a fenced driver, SIGKILL may have come from the reaper at the end of the lease.
 func (r *driverRun) failedByItself(code int) bool {
-	byGuard := code == killedCode && r.spec.fenced()
-	return !r.signaled && !byGuard && (!r.spec.Supervise || r.jobFailed(code))
+	byReaper := code == killedCode && r.spec.fenced()
+	return !r.signaled && !byReaper && (!r.spec.Supervise || r.jobFailed(code))
 }
 
 // failure returns why the driver's last process has exited with a code other than 0.
@@ -120,7 +120,7 @@ func (r *driverRun) newPreparation() *preparation {
 	s, kind := &r.spec, sparkDriver
 	if s.Job != nil {
 		kind = jobDriver
-	} else if s.Service != nil {
+	} else if s.Server != nil {
 		kind = server
 	} else if s.Client != nil {
 		kind = connectClient
@@ -184,10 +184,10 @@ func (r *driverRun) resume() (runOnce func() (code int, err error)) {
 // prepare makes the driver's directory and its command. It returns a function that runs the command
 // once and returns the exit code.
 func (r *driverRun) prepare(context.Context, DriverSpec) (runOnce func() (code int, err error), err error) {
-	if err := r.prep.selectInstallation(r.spec.Build); err != nil {
+	if err := r.prep.selectInstallation(r.spec.Release); err != nil {
 		return nil, err
 	}
-	if r.spec.Build != "" {
+	if r.spec.Release != "" {
 		r.spec.SparkHome, r.spec.ModuleOptions = r.prep.sparkHome, r.prep.home.ModuleOptions
 	}
 	if err := r.spec.validate(); err != nil {
@@ -304,7 +304,7 @@ func (r *driverRun) await(p *child, dir string) (code int) {
 			return isNews
 		})
 	}
-	defer r.watchService(dir, r.setServicePort)()
+	defer r.watchServer(dir, r.setServerPort)()
 	defer r.watchNotes(dir)()
 	defer r.prep.watchOutput()()
 	defer r.prep.watchPackages()()

@@ -154,7 +154,7 @@ func (d *Drivers) start(spec DriverSpec) {
 	}
 	inherited := ent.info.Report
 	if !inherited.Final() {
-		ent.info.Report.ServicePort = ent.saved.ServicePort
+		ent.info.Report.ServerPort = ent.saved.ServerPort
 		ent.info.Report.Restarts, ent.info.Report.Message = ent.saved.Restarts, ent.saved.RestartReason
 	}
 	d.mu.Unlock()
@@ -198,9 +198,9 @@ func (d *Drivers) run(ent *driverEntry, adopted *child, signaled bool) {
 		d.setProcess(ent, p)
 	}
 	r.adopted, r.signaled, r.restarts = adopted, signaled, ent.saved.Restarts
-	r.setServicePort = func(port int) {
+	r.setServerPort = func(port int) {
 		d.report(ent, func(rep *DriverReport) bool {
-			rep.ServicePort, ent.saved.ServicePort = port, port
+			rep.ServerPort, ent.saved.ServerPort = port, port
 			d.save(ent)
 			return true
 		})

@@ -377,7 +377,7 @@ func TestLateStart(t *testing.T) {
 	}
 }
 
-func guardedSpawner(t *testing.T, g *reaper.Guard) *process.Launcher {
+func guardedSpawner(t *testing.T, g *reaper.Reaper) *process.Launcher {
 	s := process.NewLauncher(g)
 	t.Cleanup(s.Close)
 	return s

@@ -23,8 +23,9 @@ type ExecutorSpec struct {
 	App       AppDescription
 	Resources map[string][]string // addresses assigned to this executor, by resource name
 	SparkHome string              // of the application's release, see SparkHomes
-	Build     string              // if set, this label selects SparkHome at the launch
-	Native    *Native             // in place of Command and SparkHome, if the application is not Spark's
+	Release   string              `cbor:"Build"` // if set, this label selects SparkHome at the launch
+	// in place of Command and SparkHome, if the application is not Spark's
+	Tasks *TaskExecutor `cbor:"Native"`
 	// Owner is the user whose secret the driver has authenticated with; "" is the cluster's own.
 	Owner string
 	// OwnerSecret is that secret if the leader has sent it, as it does for managed users.
@@ -65,7 +66,7 @@ func (s ExecutorSpec) validate() error {
 		return fmt.Errorf("invalid cores for executor %s: %d, must be at least 1", s.Key(), s.Cores)
 	case s.MemoryMiB < 1:
 		return fmt.Errorf("invalid memory for executor %s: %d MiB, must be at least 1", s.Key(), s.MemoryMiB)
-	case s.Native != nil:
+	case s.Tasks != nil:
 		return nil
 	case s.Command.MainClass == "":
 		return fmt.Errorf("executor %s has no main class to run", s.Key())

@@ -36,7 +36,7 @@ type executorRun struct {
 
 func (r *executorRun) newPreparation() *preparation {
 	s, kind := &r.spec, sparkExecutor
-	if s.Native != nil {
+	if s.Tasks != nil {
 		kind = taskExecutor
 	}
 	return &preparation{ctx: r.entry.ctx, cfg: &r.cfg.Config, log: r.log, kind: kind, executor: r,
@@ -71,7 +71,7 @@ func (r *executorRun) run() {
 }
 
 func (r *executorRun) launch() {
-	err := r.prep.selectInstallation(r.spec.Build)
+	err := r.prep.selectInstallation(r.spec.Release)
 	if err != nil {
 		r.failed(err.Error(), err)
 		return
@@ -122,8 +122,8 @@ func (r *executorRun) await(p *child, driver *driverProbe, memory *memoryWatch) 
 		case <-memory.tick.C:
 			memory.look()
 		case <-limit.C:
-			if r.spec.Native != nil || p.memory.problem() == "" {
-				continue // a native executor reports the task whose process was killed
+			if r.spec.Tasks != nil || p.memory.problem() == "" {
+				continue // a task executor reports the task whose process was killed
 			}
 			// The kernel has killed a worker of Python, say. Its driver would not learn why.
 			if err := p.Terminate(0); err != nil {
@@ -184,7 +184,7 @@ func (r *executorRun) exited(p *child, driver *driverProbe, memory *memoryWatch)
 	case code != 0 && p.processProblem != "":
 		message += ": " + p.processProblem
 	case code != 0:
-		if problem := cmp.Or(driver.result(), r.spec.Native.driverProblem(code)); problem != nil {
+		if problem := cmp.Or(driver.result(), r.spec.Tasks.driverProblem(code)); problem != nil {
 			r.driverUnreachable(r.entry, problem, false)
 			message += ": " + problem.Error()
 		}
@@ -278,7 +278,7 @@ func (r *executorRun) start() (*child, error) {
 	line, release, title := CommandLine{}, func() {}, "Spark Executor Command"
 	if spec := r.spec; p.kind == taskExecutor {
 		title = "Executor Command"
-		line, release, err = spec.Native.command(p, r.cfg.Programs)
+		line, release, err = spec.Tasks.command(p, r.cfg.Programs)
 	} else {
 		spec.Command, spec.MemoryMiB = messages.Command(p.command), p.heap.maxMiB(p.memoryMiB)
 		err = p.runAs.Do(func() error { line, err = ExecutorCommandLine(spec, p.commandConfig()); return err })

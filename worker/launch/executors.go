@@ -19,7 +19,7 @@ type ExecutorsConfig struct {
 	Blocks    BlockCleanup
 	// OnReport receives all reports, in order for each executor. It must not call Start. Required.
 	OnReport func(ExecutorReport)
-	Programs *programs.Store // of the drivers of native applications
+	Programs *programs.Store // of the drivers of task applications
 	VMStat   string          // the kernel's counters; "": /proc/vmstat
 }
 

@@ -63,8 +63,8 @@ func TestGoldenCommandLines(t *testing.T) {
 			s.Command.JavaOpts = append(s.Command.JavaOpts, "-D"+files)
 			s.Command.Arguments = slices.Insert(s.Command.Arguments, 3, "--conf", files)
 		},
-		"connect": func(s *DriverSpec) { s.Service = &ServiceSpec{Kind: "connect", Token: "t0ken", Bind: "w1"} },
-		"history": func(s *DriverSpec) { s.Service = &ServiceSpec{Kind: "history", Token: "t0ken", Bind: "w1"} },
+		"connect": func(s *DriverSpec) { s.Server = &ServerSpec{Kind: "connect", Token: "t0ken", Bind: "w1"} },
+		"history": func(s *DriverSpec) { s.Server = &ServerSpec{Kind: "history", Token: "t0ken", Bind: "w1"} },
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -147,7 +147,7 @@ func TestElasticCommandLines(t *testing.T) {
 		"-Xmx192M": func(s *DriverSpec) {
 			s.Command.JavaOpts = []string{"-D" + burstProperty + "=1"}
 			s.Command.Environment = map[string]string{burstVariable: "3"}
-			s.Service = &ServiceSpec{Kind: "connect", Token: "t"}
+			s.Server = &ServerSpec{Kind: "connect", Token: "t"}
 		},
 	} {
 		d, s := newDrivers(t, script, func(c *DriversConfig) { lending(t, &c.Config) }), driverSpec(t)

@@ -158,7 +158,7 @@ var oracleSchedule = fsm.ScheduleKey{Name: "nightly"}
 func (c *oracleCluster) submit(scheduled bool) string {
 	at := c.now.UnixMilli()
 	command := &fsm.SubmitDriver{ID: fsm.IDPattern{Prefix: "driver-"}, Driver: fsm.Driver{Cores: 1, MemoryMB: 64,
-		Build: fsmtest.Build, Supervise: c.spec.Supervise, Submitted: at}}
+		Release: fsmtest.Release, Supervise: c.spec.Supervise, Submitted: at}}
 	if scheduled {
 		c.Do(&fsm.PutSchedules{At: at, Schedules: []fsm.NewSchedule{
 			{Name: oracleSchedule.Name, Spec: &fsm.ScheduleSpec{}}}}, nil)

@@ -105,7 +105,7 @@ func checkDriverStep(t *testing.T, s step, f fault, tried []occasion) {
 	}
 	c := newOracleCluster(t, stepName(s), f)
 	if s.kinds&sparkDriver == 0 && s.kinds&server != 0 {
-		c.spec.Service = &ServiceSpec{Kind: "connect", Token: "t"}
+		c.spec.Server = &ServerSpec{Kind: "connect", Token: "t"}
 	} else if s.kinds&sparkDriver == 0 {
 		testtool.Path(t, "python3")
 		c.spec = clientOf(t, "open('"+c.dir+"/runs', 'a').write('\\n')", "", nil)

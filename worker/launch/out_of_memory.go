@@ -64,7 +64,7 @@ func (p *preparation) outOfMemory(m *memoryLimit) string {
 
 // isHistoryServer reports whether the process is a History Server.
 func (p *preparation) isHistoryServer() bool {
-	return p.kind == server && p.driver.spec.Service.Kind == string(fsm.ServiceHistory)
+	return p.kind == server && p.driver.spec.Server.Kind == string(fsm.HistoryServer)
 }
 
 // memorySetting returns the property with which the process requests memory.

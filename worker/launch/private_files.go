@@ -21,7 +21,7 @@ const (
 )
 
 func (r *executorRun) mayLeavePrivateFiles() bool {
-	return r.spec.Native == nil && r.cfg.Temporary.useOf(r.prep.name).InView
+	return r.spec.Tasks == nil && r.cfg.Temporary.useOf(r.prep.name).InView
 }
 
 // privateFiles returns what the executor's account has written since the executor's start.

@@ -22,8 +22,8 @@ func TestLeaderGetsEachFactOfAReport(t *testing.T) {
 		{InstallationFault: true}: {InstallationFault: true}, {LibrariesChanged: true}: {LibrariesChanged: true},
 		{Output: fsm.JobOutput{Dir: "d", LocalStorage: "l", Host: "h", Lasting: true}}: {
 			Output: &clusterpb.JobOutput{Dir: "d", LocalStorage: "l", Host: "h", Lasting: true}},
-		{ServicePort: 1, Restarts: 2, FailedStreams: 3}: {ServicePort: 1, Restarts: 2, FailedStreams: 3},
-		{RunID: "r", Message: "m", StreamFailure: "s"}:  {RunId: "r", Message: "m", StreamFailure: "s"},
+		{ServerPort: 1, Restarts: 2, FailedStreams: 3}: {ServicePort: 1, Restarts: 2, FailedStreams: 3},
+		{RunID: "r", Message: "m", StreamFailure: "s"}: {RunId: "r", Message: "m", StreamFailure: "s"},
 	} {
 		r.State, want.State = fsm.DriverFailed, clusterpb.DriverState_DRIVER_STATE_FAILED
 		if got := r.Proto(); !proto.Equal(got, want) {

@@ -14,7 +14,7 @@ import (
 	"sync"
 	"syscall"
 
-	"github.com/firesteel/firesteel/internal/jvm/servicejar"
+	"github.com/firesteel/firesteel/internal/jvm/serverjar"
 	"github.com/firesteel/firesteel/lib/atomicfile"
 	"github.com/firesteel/firesteel/lib/shell"
 	"github.com/firesteel/firesteel/worker/python/pyenv"
@@ -34,8 +34,8 @@ import (
 // sessionPythonVariable has the directory with sessionPythonScript and the requests.
 const sessionPythonVariable = "FIRESTEEL_SESSION_PYTHON"
 
-// maxSessionBuilds bounds the requests of one process on which the worker works at the same time.
-const maxSessionBuilds = 8
+// maxSessionReleases bounds the requests of one process on which the worker works at the same time.
+const maxSessionReleases = 8
 
 //go:embed session_python.sh
 var sessionPythonScript []byte
@@ -70,7 +70,7 @@ func (p *preparation) serveSessionPython(submitted map[string]string, use string
 	var watcher sync.WaitGroup
 	watcher.Go(func() {
 		var builds errgroup.Group
-		builds.SetLimit(maxSessionBuilds)
+		builds.SetLimit(maxSessionReleases)
 		begun := map[string]bool{}
 		for listening := true; listening; {
 			pending := map[string]bool{}
@@ -149,9 +149,9 @@ func (p *preparation) sessionEnvironment(ctx context.Context, attempt string, su
 		output = io.MultiWriter(log, stderr)
 	}
 	need := needOf(settings)
-	need.Version = cmp.Or(settings[servicejar.ClientPythonProperty], need.Version) // functions run in no other
-	need.ForConnect, need.Pins = true, settings[servicejar.PythonPinsProperty]
-	need.Default = settings[servicejar.ServerPythonProperty]
+	need.Version = cmp.Or(settings[serverjar.ClientPythonProperty], need.Version) // functions run in no other
+	need.ForConnect, need.Pins = true, settings[serverjar.PythonPinsProperty]
+	need.Default = settings[serverjar.ServerPythonProperty]
 	return p.selectPython(ctx, need, submitted, use, output)
 }
 

@@ -15,7 +15,7 @@ import (
 	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/internal/job/jobconf"
-	"github.com/firesteel/firesteel/internal/jvm/servicejar"
+	"github.com/firesteel/firesteel/internal/jvm/serverjar"
 	"github.com/firesteel/firesteel/internal/storage"
 	"github.com/firesteel/firesteel/internal/teamcatalog"
 	"github.com/firesteel/firesteel/spark/sparkenv"
@@ -132,7 +132,7 @@ func addHistoryOptions(p *preparation) error {
 // dropBuiltInDefaults removes the built-in defaults of a server for which the site has its own value.
 func dropBuiltInDefaults(c *driverspec.Command, site map[string]string) {
 	const executorCores, taskCPUs = "spark.executor.cores", "spark.task.cpus"
-	for key := range strings.SplitSeq(c.Get(servicejar.DefaultsProperty), ",") {
+	for key := range strings.SplitSeq(c.Get(serverjar.DefaultsProperty), ",") {
 		if _, set := site[key]; set || key == executorCores && sharesResources(c, site) {
 			c.Delete(key)
 		} else if key == executorCores && site[taskCPUs] != "" && c.Get(taskCPUs) == "" {

@@ -11,7 +11,7 @@ import (
 	"github.com/firesteel/firesteel/internal/config"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/internal/jvm/jars"
-	"github.com/firesteel/firesteel/internal/jvm/servicejar"
+	"github.com/firesteel/firesteel/internal/jvm/serverjar"
 	"github.com/firesteel/firesteel/internal/teamcatalog"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/worker/workertest"
@@ -26,7 +26,7 @@ func TestWorkerFillsInSiteDefaults(t *testing.T) {
 	var cfg DriversConfig
 	cfg.Env = config.Env{"SPARK_CONF_DIR": conf}
 	for _, enabled := range []string{"true", "false"} {
-		spec, dir := DriverSpec{Service: &ServiceSpec{Kind: "connect"}}, t.TempDir()
+		spec, dir := DriverSpec{Server: &ServerSpec{Kind: "connect"}}, t.TempDir()
 		spec.Command.JavaOpts = []string{"-Dspark.b=own", "-D" + config.KeySparkDefaults + "=" + enabled}
 		p := preparationOf(t, spec, cfg, dir)
 		if err := addSiteDefaults(p); err != nil {
@@ -67,9 +67,9 @@ func TestWorkersFileOverridesOnlyBuiltInDefaults(t *testing.T) {
 		workertest.WriteFile(t, filepath.Join(conf, "spark-defaults.conf"), c.file, 0o644)
 		var cfg DriversConfig
 		cfg.Env = config.Env{"SPARK_CONF_DIR": conf}
-		spec := DriverSpec{Service: &ServiceSpec{Kind: "connect"}}
+		spec := DriverSpec{Server: &ServerSpec{Kind: "connect"}}
 		spec.Command.JavaOpts = []string{"-D" + cores + "=1", "-D" + dynamic + "=true",
-			"-D" + config.KeySparkDefaults + "=true", "-D" + servicejar.DefaultsProperty + "=" + c.builtIn}
+			"-D" + config.KeySparkDefaults + "=true", "-D" + serverjar.DefaultsProperty + "=" + c.builtIn}
 		p := preparationOf(t, spec, cfg, t.TempDir())
 		err := addSiteDefaults(p)
 		if err != nil || p.command.Get(cores) != c.cores || p.command.Get(dynamic) != c.dynamic {
@@ -87,7 +87,7 @@ func TestHistoryServerGetsOnlyStorageDefaults(t *testing.T) {
 	var cfg DriversConfig
 	cfg.Env = config.Env{"SPARK_CONF_DIR": conf,
 		"SPARK_HISTORY_OPTS": "-Dspark.hadoop.fs.b=option -Dspark.hadoop.fs.c=option -Dspark.history.ui.port=1"}
-	spec, dir := DriverSpec{Service: &ServiceSpec{Kind: "history"}}, t.TempDir()
+	spec, dir := DriverSpec{Server: &ServerSpec{Kind: "history"}}, t.TempDir()
 	spec.Command.JavaOpts = []string{"-Dspark.hadoop.fs.c=own", "-D" + config.KeySparkDefaults + "=true"}
 	p := preparationOf(t, spec, cfg, dir)
 	if err := errors.Join(addHistoryOptions(p), addSiteDefaults(p)); err != nil {

@@ -46,7 +46,7 @@ func TestNewStepReachesEveryKind(t *testing.T) {
 	d.Start(s)
 	d.expect(fsm.DriverRunning)
 	d.expect(fsm.DriverFinished)
-	s.ID, s.RunID, s.Service = "driver-2", "driver-2", &ServiceSpec{Kind: "connect", Token: "t"}
+	s.ID, s.RunID, s.Server = "driver-2", "driver-2", &ServerSpec{Kind: "connect", Token: "t"}
 	d.Start(s)
 	d.expect(fsm.DriverRunning)
 	if r := d.expect(fsm.DriverError); r.Message != "only for servers" {
@@ -66,7 +66,7 @@ func TestNewStepReachesEveryKind(t *testing.T) {
 	if err := p.prepare(); err != nil || !slices.Contains(p.jobCommand().Env, "MARK=set") {
 		t.Errorf("driver of a job: %v, %q", err, p.jobCommand().Env)
 	}
-	if task, _, err := new(Native).command(p, nil); err != nil || !slices.Contains(task.Env, "MARK=set") {
+	if task, _, err := new(TaskExecutor).command(p, nil); err != nil || !slices.Contains(task.Env, "MARK=set") {
 		t.Errorf("executor of tasks: %v, %q", err, task.Env)
 	}
 }

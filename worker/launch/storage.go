@@ -45,10 +45,10 @@ func checkStorage(p *preparation) error {
 // protectWrites adds the plugin that keeps writes and streams from losing rows, see SharedPaths.java.
 func protectWrites(p *preparation) error {
 	spec := p.driver.spec
-	if spec.Service != nil && spec.Service.Kind != string(fsm.ServiceConnect) {
+	if spec.Server != nil && spec.Server.Kind != string(fsm.ConnectServer) {
 		return nil
 	}
-	if spec.Service == nil { // a server learns its user later
+	if spec.Server == nil { // a server learns its user later
 		p.offerStreamRecords()
 	}
 	return p.addPlugin(".firesteel-writes.jar", jars.Writes)
@@ -69,7 +69,7 @@ func (p *preparation) offerStreamRecords() {
 
 // addStorage lets the masters move a Spark Connect server to its user's directory, see ServerStorage.java.
 func addStorage(p *preparation) error {
-	if p.driver.spec.Service.Kind != string(fsm.ServiceConnect) {
+	if p.driver.spec.Server.Kind != string(fsm.ConnectServer) {
 		return nil
 	}
 	var root string

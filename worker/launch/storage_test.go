@@ -14,7 +14,7 @@ import (
 )
 
 func connectServerOn(t *testing.T, cfg Config) *preparation {
-	return preparationOf(t, DriverSpec{Service: &ServiceSpec{Kind: "connect"}, Command: messages.Command{
+	return preparationOf(t, DriverSpec{Server: &ServerSpec{Kind: "connect"}, Command: messages.Command{
 		MainClass: driverspec.DriverWrapper, Arguments: []string{"url", "jar", "Server"},
 		JavaOpts:    []string{driverspec.Option(storage.Setting, "/of/the/session")},
 		Environment: map[string]string{"PYTHONPATH": t.TempDir()},

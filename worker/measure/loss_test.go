@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/jvm/servicejar"
+	"github.com/firesteel/firesteel/internal/jvm/serverjar"
 	"github.com/firesteel/firesteel/lib/taskthread"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
@@ -33,7 +33,7 @@ func TestLossOfAnExecutor(t *testing.T) {
 			t.Fatal(err)
 		}
 		line := fmt.Appendf(nil, "%-15s\n", test.word)
-		if err := os.WriteFile(filepath.Join(dir, servicejar.LossFile), line, 0o600); err != nil {
+		if err := os.WriteFile(filepath.Join(dir, serverjar.LossFile), line, 0o600); err != nil {
 			t.Fatal(err)
 		}
 		if got := m.lossOf(Process{AppID: "app", ExecutorID: 3}, test.threads); got != test.want {

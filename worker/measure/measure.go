@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/jvm/servicejar"
+	"github.com/firesteel/firesteel/internal/jvm/serverjar"
 	"github.com/firesteel/firesteel/lib/delay"
 	"github.com/firesteel/firesteel/lib/diskspace"
 	"github.com/firesteel/firesteel/lib/procstat"
@@ -117,7 +117,7 @@ func (m *Meter) measure() *clusterpb.WorkerUsage {
 
 // serverActivity returns whether an on-demand server is idle; nil for other drivers.
 func (m *Meter) serverActivity(runID string) *clusterpb.ServerActivity {
-	if idle, known := servicejar.ReadActivity(filepath.Join(m.cfg.WorkDir, runID)); known {
+	if idle, known := serverjar.ReadActivity(filepath.Join(m.cfg.WorkDir, runID)); known {
 		return &clusterpb.ServerActivity{Idle: idle}
 	}
 	return nil

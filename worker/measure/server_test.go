@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/jvm/servicejar"
+	"github.com/firesteel/firesteel/internal/jvm/serverjar"
 )
 
 func TestServerActivity(t *testing.T) {
@@ -22,7 +22,7 @@ func TestServerActivity(t *testing.T) {
 		"idle\n": {true, true}, "busy\n": {false, true}, "idly\n": {false, true},
 		"": {}, "idle": {}, "idle and more\n": {},
 	} {
-		if err := os.WriteFile(filepath.Join(dir, servicejar.ActivityFile), []byte(text), 0o600); err != nil {
+		if err := os.WriteFile(filepath.Join(dir, serverjar.ActivityFile), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		if a := m.serverActivity("driver-1"); a.GetIdle() != want.idle || (a != nil) != want.known {

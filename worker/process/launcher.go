@@ -22,8 +22,8 @@ var errLauncherClosed = errors.New("the launcher is closed")
 // because Linux sends the parent death signal when the thread that forked ends, not the process: a
 // child started from an ordinary goroutine could be killed when the Go runtime ends its thread.
 type Launcher struct {
-	guard    *reaper.Guard // nil for none
-	tagging  *tagging      // used if there is no guard; nil for none
+	reaper   *reaper.Reaper // nil for none
+	tagging  *tagging       // used if there is no guard; nil for none
 	requests chan launchRequest
 	quit     chan struct{}
 	done     chan struct{}
@@ -58,11 +58,11 @@ func (r launchRequest) start() error {
 	return hostview.Within(r.namespace, r.cmd.Start)
 }
 
-// NewLauncher starts the thread. The guard watches all processes that are started with Start, and
+// NewLauncher starts the thread. The reaper watches all processes that are started with Start, and
 // is not closed here. With a nil guard, descendants that have left the session of a process survive
 // it.
-func NewLauncher(g *reaper.Guard) *Launcher {
-	l := &Launcher{guard: g, requests: make(chan launchRequest), quit: make(chan struct{}), done: make(chan struct{})}
+func NewLauncher(g *reaper.Reaper) *Launcher {
+	l := &Launcher{reaper: g, requests: make(chan launchRequest), quit: make(chan struct{}), done: make(chan struct{})}
 	go l.loop()
 	l.inNamespaces = new(sync.OnceValue(func() chan launchRequest {
 		requests := make(chan launchRequest)
@@ -85,7 +85,7 @@ func (l *Launcher) In(namespace *os.File) *Launcher {
 
 // derive returns a Launcher that uses the threads and the settings of l.
 func (l *Launcher) derive() *Launcher {
-	return &Launcher{guard: l.guard, tagging: l.tagging, requests: l.requests, quit: l.quit,
+	return &Launcher{reaper: l.reaper, tagging: l.tagging, requests: l.requests, quit: l.quit,
 		inNamespaces: l.inNamespaces, namespace: l.namespace, cgroups: l.cgroups}
 }
 
@@ -100,8 +100,8 @@ func NewTaggingLauncher(prefix reaper.Tag, beforeStart func()) *Launcher {
 // newTag returns the tag of the next child; "" for none.
 func (l *Launcher) newTag() reaper.Tag {
 	switch {
-	case l.guard != nil:
-		return l.guard.NewTag()
+	case l.reaper != nil:
+		return l.reaper.NewTag()
 	case l.tagging != nil && l.tagging.prefix != "":
 		l.tagging.beforeStart()
 		return l.tagging.prefix + reaper.Tag(strconv.FormatUint(l.tagging.count.Add(1), 10))

@@ -27,7 +27,7 @@ type Handle interface {
 type Process struct {
 	cmd         *exec.Cmd
 	pid         int
-	guard       *reaper.Guard      // nil without one
+	reaper      *reaper.Reaper     // nil without one
 	descendants reaper.Descendants // without the process itself
 
 	mu     sync.Mutex
@@ -38,7 +38,7 @@ type Process struct {
 }
 
 // Start starts cmd in a session of its own, as the user of cmd.SysProcAttr.Credential. The kernel kills
-// it if this worker dies; its guard kills its descendants.
+// it if this worker dies; its reaper kills its descendants.
 func Start(l *Launcher, cmd *exec.Cmd) (*Process, error) { return start(l, cmd, false) }
 
 // StartSupervised starts a process that has to end when the worker's lease expires, even if the
@@ -48,17 +48,17 @@ func StartSupervised(l *Launcher, cmd *exec.Cmd) (*Process, error) { return star
 // StartExtended is StartSupervised for a process that may outlive the lease for a time.
 func StartExtended(l *Launcher, cmd *exec.Cmd, e reaper.Extension) (*Process, error) {
 	p, err := StartSupervised(l, cmd)
-	if err == nil && p.guard != nil {
-		p.guard.Extend(p.pid, e)
+	if err == nil && p.reaper != nil {
+		p.reaper.Extend(p.pid, e)
 	}
 	return p, err
 }
 
 func start(l *Launcher, cmd *exec.Cmd, supervised bool) (*Process, error) {
-	if supervised && l.guard != nil && l.guard.LeaseExpired() { // the reaper would kill it at once
+	if supervised && l.reaper != nil && l.reaper.LeaseExpired() { // the reaper would kill it at once
 		return nil, ErrLeaseExpired
 	}
-	p := &Process{cmd: cmd, guard: l.guard, exited: make(chan struct{})}
+	p := &Process{cmd: cmd, reaper: l.reaper, exited: make(chan struct{})}
 	if p.descendants.Tag = l.newTag(); p.descendants.Tag != "" {
 		cmd.Env = append(cmd.Environ(), p.descendants.Tag.Env()) // the last one counts
 	}
@@ -74,8 +74,8 @@ func start(l *Launcher, cmd *exec.Cmd, supervised bool) (*Process, error) {
 	if s, err := procstat.Read(p.pid); err == nil {
 		p.descendants.Since = s.Start
 	}
-	if p.guard != nil {
-		p.guard.Watch(p.pid, p.descendants.Tag, supervised)
+	if p.reaper != nil {
+		p.reaper.Watch(p.pid, p.descendants.Tag, supervised)
 	}
 	go p.wait()
 	return p, nil
@@ -99,8 +99,8 @@ func (p *Process) wait() {
 	p.code = exitCode(p.cmd.ProcessState.Sys().(syscall.WaitStatus))
 	p.mu.Unlock()
 	close(p.exited)
-	if p.guard != nil {
-		p.guard.Unwatch(p.pid) // last, because it removes a file and the disk may hang
+	if p.reaper != nil {
+		p.reaper.Unwatch(p.pid) // last, because it removes a file and the disk may hang
 	}
 }
 

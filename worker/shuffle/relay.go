@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/job/servicerelay"
+	"github.com/firesteel/firesteel/internal/job/serverrelay"
 	"github.com/firesteel/firesteel/spark/auth"
 )
 
@@ -88,7 +88,7 @@ func (r *Relay) serve(conn net.Conn) {
 		return
 	}
 	defer context.AfterFunc(r.ctx, func() { service.Close() })()
-	servicerelay.Join(client, service)
+	serverrelay.Join(client, service)
 }
 
 // check refuses a user who asks for the shuffle files of another one's application. The name that a

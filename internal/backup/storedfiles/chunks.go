@@ -38,7 +38,7 @@ func UploadChunks(size int64) []*clusterpb.ChunkName {
 }
 
 // JobChunks returns the chunks of the request and the journal of a detached job.
-func JobChunks(job *fsm.Job) []*clusterpb.ChunkName {
+func JobChunks(job *fsm.DetachedJob) []*clusterpb.ChunkName {
 	chunks := appendChunks(nil, clusterpb.JobFile_JOB_FILE_REQUEST, 0, job.RequestChunks)
 	for _, part := range job.Journal {
 		chunks = appendChunks(chunks, clusterpb.JobFile_JOB_FILE_ENTRIES, part.Writer, part.Entries)

@@ -41,7 +41,7 @@ func (w Work) String() string {
 type Need struct {
 	Key
 	Work []Work
-	Job  *fsm.Job // nil for an upload
+	Job  *fsm.DetachedJob // nil for an upload
 	// Completed is the driver of a completed job, whose owner may have removed its files; otherwise nil.
 	Completed *fsm.Driver
 	// Displaced is set if the state no longer has that driver. A complete copy then includes the job's record.

@@ -15,10 +15,10 @@ import (
 // sparkVersion matches a version: its feature release, and the suffix of a vendor or a preview.
 var sparkVersion = regexp.MustCompile(`^(\d{1,3}\.\d{1,3}\.)\d{1,3}([-.][A-Za-z0-9._-]{1,40})?$`)
 
-// buildsOf returns the labels that a worker with these Spark versions announces. It is assumed to have the
+// releasesOf returns the labels that a worker with these Spark versions announces. It is assumed to have the
 // platform of this master.
-func buildsOf(versions []string, scala string) ([]string, error) {
-	builds := []string{releases.Native, releases.NativeFor(runtime.GOOS + "/" + runtime.GOARCH)}
+func releasesOf(versions []string, scala string) ([]string, error) {
+	builds := []string{releases.Tasks, releases.TasksOn(runtime.GOOS + "/" + runtime.GOARCH)}
 	for _, version := range versions {
 		home, _, err := homeOf(version, scala)
 		if err != nil {

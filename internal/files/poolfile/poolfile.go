@@ -206,7 +206,7 @@ func checkWorker(w *fsm.PoolWorker) (key string, err error) {
 	case w.Scala != "" && w.Scala != "2.12" && w.Scala != "2.13":
 		return "worker.scala", fmt.Errorf("invalid worker.scala %.40q: expected 2.12 or 2.13", w.Scala)
 	}
-	w.Builds, err = buildsOf(w.Spark, w.Scala)
+	w.Releases, err = releasesOf(w.Spark, w.Scala)
 	return "worker.spark", err
 }
 

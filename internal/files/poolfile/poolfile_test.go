@@ -34,7 +34,7 @@ func TestFileIsReadAsTypedAndExported(t *testing.T) {
 	})]
 	if p.Max != 50 || p.Worker.MemoryMB != 60<<10 || p.IdleAfterMS != 120_000 ||
 		!reflect.DeepEqual(p.Options, options) ||
-		!slices.Contains(p.Worker.Builds, releases.Label(table.Build(), "3.5.9")) {
+		!slices.Contains(p.Worker.Releases, releases.Label(table.Build(), "3.5.9")) {
 		t.Fatalf("read %+v", p)
 	}
 	for _, text := range []string{Format(want), "\ufeff" + strings.ReplaceAll(sample, "\n", "\r\n")} {

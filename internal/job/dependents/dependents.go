@@ -86,12 +86,12 @@ func Of(s *fsm.State, site jobconf.Site, r Record) (found []Dependent) {
 	return found
 }
 
-func isSpare(d *fsm.Driver) bool { return d.Service != nil && d.Service.Key.Spare() }
+func isSpare(d *fsm.Driver) bool { return d.Server != nil && d.Server.Key.Spare() }
 
 // GetsAllCatalogs reports whether a driver is launched with every catalog of its owner. A classic application can
 // select one in its code, and a History Server reads from any.
 func GetsAllCatalogs(d *fsm.Driver) bool {
-	connectServer := d.Service != nil && d.Service.Key.Kind == fsm.ServiceConnect
+	connectServer := d.Server != nil && d.Server.Key.Kind == fsm.ConnectServer
 	return !connectServer && d.Client == nil && d.Job == nil
 }
 

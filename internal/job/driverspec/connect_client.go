@@ -19,7 +19,7 @@ const ConnectClientKey = appconf.ConnectClientKey
 // a script.
 const ClientCheckPath = "/firesteel/check"
 
-// A worker serves HTTP for each run, behind a servicerelay.Relay. Requests have the run's token.
+// A worker serves HTTP for each run, behind a serverrelay.Relay. Requests have the run's token.
 const (
 	// ClientPortParameter has the port in the run's URL. An adopted run from before 0.7.0 has none, and configures
 	// its sessions itself.

@@ -16,8 +16,8 @@ func (e Extension) after(expiry time.Time) time.Duration {
 	return min(max(e.Until.Sub(expiry), 0), e.Max)
 }
 
-// Hold returns how much longer than [Hold] a leader waits, if it begins now.
-func (e Extension) Hold(now time.Time) time.Duration {
+// Fence returns how much longer than [Hold] a leader waits, if it begins now.
+func (e Extension) Fence(now time.Time) time.Duration {
 	e.Max = time.Duration(float64(e.Max) * (1 + slack))
 	return e.after(now)
 }

@@ -8,14 +8,14 @@ import (
 
 func TestLeaderWaitsATenthAndASecondLongerThanTheWorker(t *testing.T) {
 	t.Parallel()
-	if got := Hold(100 * time.Second).Round(time.Millisecond); got != 111*time.Second {
+	if got := Fence(100 * time.Second).Round(time.Millisecond); got != 111*time.Second {
 		t.Errorf("Hold(100s) = %v, want 111s", got)
 	}
 	now := time.Now()
 	for untilDue, want := range map[time.Duration]time.Duration{-time.Hour: 0, time.Minute: time.Minute,
 		time.Hour: 110 * time.Second} {
 		e := Extension{Until: now.Add(untilDue), Max: 100 * time.Second}
-		if got := e.Hold(now).Round(time.Millisecond); got != want {
+		if got := e.Fence(now).Round(time.Millisecond); got != want {
 			t.Errorf("with the next run due in %v, the extension is held for %v, want %v", untilDue, got, want)
 		}
 	}

@@ -9,9 +9,9 @@ const (
 	margin = time.Second
 )
 
-// Hold returns how long a leader waits until everything has ended that a worker has promised to
+// Fence returns how long a leader waits until everything has ended that a worker has promised to
 // end. The wait starts when the leader takes over or commits the loss of the worker. Both are later
 // than the last heartbeat that any leader has acknowledged.
-func Hold(promise time.Duration) time.Duration {
+func Fence(promise time.Duration) time.Duration {
 	return time.Duration(float64(promise)*(1+slack)) + margin
 }

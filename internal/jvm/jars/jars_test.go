@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"github.com/firesteel/firesteel/internal/jvm/jars"
-	"github.com/firesteel/firesteel/internal/jvm/servicejar"
+	"github.com/firesteel/firesteel/internal/jvm/serverjar"
 	"github.com/firesteel/firesteel/internal/jvm/uifilter"
 	"github.com/firesteel/firesteel/internal/storage"
 )
@@ -21,11 +21,11 @@ import (
 // sharedNames are the variables and properties that a class and the Go code must spell alike.
 var sharedNames = map[jars.Jar][]string{
 	jars.Catalog: {storage.CatalogProperty, storage.Catalogs, storage.Variable, storage.NoticeVariable},
-	jars.Connect: {servicejar.HostVariable, servicejar.PortFileVariable, servicejar.IdleProperty,
-		servicejar.HoldProperty, servicejar.InUseProperty, servicejar.ControlUser, servicejar.ServerAgent,
-		servicejar.SeparatesSessionsProperty, servicejar.ClientProperty, servicejar.OfferPythonProperty},
-	jars.History: {servicejar.HostVariable, servicejar.PortFileVariable, servicejar.TokenVariable},
-	jars.Storage: {servicejar.WarmUpProperty, servicejar.WarmUpSessionProperty, servicejar.OutdatedProperty,
+	jars.Connect: {serverjar.HostVariable, serverjar.PortFileVariable, serverjar.IdleProperty,
+		serverjar.HoldProperty, serverjar.InUseProperty, serverjar.ControlUser, serverjar.ServerAgent,
+		serverjar.SeparatesSessionsProperty, serverjar.ClientProperty, serverjar.OfferPythonProperty},
+	jars.History: {serverjar.HostVariable, serverjar.PortFileVariable, serverjar.TokenVariable},
+	jars.Storage: {serverjar.WarmUpProperty, serverjar.WarmUpSessionProperty, serverjar.OutdatedProperty,
 		storage.TakesTurnsProperty},
 	jars.UIFilter: {uifilter.Variable, uifilter.ClientLabel},
 }

@@ -29,8 +29,8 @@ import (
 
 // Servers is the part of servers.Manager that the gateway uses.
 type Servers interface {
-	Find(fsm.ServiceKey) (servers.Server, bool)
-	Locate(ctx context.Context, base fsm.ServiceKey, user, session string) (servers.Server, bool, error)
+	Find(fsm.ServerKey) (servers.Server, bool)
+	Locate(ctx context.Context, base fsm.ServerKey, user, session string) (servers.Server, bool, error)
 	Complete(context.Context, servers.Spec) (servers.Spec, error)
 	Suitable(context.Context, servers.Spec) (servers.Server, bool)
 	Configure(context.Context, servers.Server, servers.Opening) (warnings []string, err error)
@@ -39,7 +39,7 @@ type Servers interface {
 	Dial(context.Context, servers.Server) (net.Conn, error)
 	Ended(context.Context, servers.Server) error
 	Starved(context.Context, servers.Server) error
-	LastEnd(fsm.ServiceKey) *servers.EndedError
+	LastEnd(fsm.ServerKey) *servers.EndedError
 	Properties(servers.Server) map[string]string
 	Given(servers.Server) map[string]string
 }
@@ -47,10 +47,10 @@ type Servers interface {
 // Runs is the part of servers.Manager that the gateway uses for drivers that are Connect clients.
 type Runs interface {
 	SettingsOf(run *fsm.Driver) map[string]string
-	Hold(context.Context, servers.Server, servers.Job) (held bool, err error)
-	AwaitCatalog(context.Context, servers.Server, servers.Job) error
-	Warn(ctx context.Context, job servers.Job, warnings []string) error
-	Detach(context.Context, servers.Server, servers.Job) error
+	Hold(context.Context, servers.Server, servers.ConnectJob) (held bool, err error)
+	AwaitCatalog(context.Context, servers.Server, servers.ConnectJob) error
+	Warn(ctx context.Context, job servers.ConnectJob, warnings []string) error
+	Detach(context.Context, servers.Server, servers.ConnectJob) error
 	AwaitRunEnd(context.Context, *fsm.Driver) error
 	ReleaseSession(ctx context.Context, server servers.Server, user, id string) error
 }

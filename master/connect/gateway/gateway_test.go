@@ -21,7 +21,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/jvm/servicejar"
+	"github.com/firesteel/firesteel/internal/jvm/serverjar"
 	"github.com/firesteel/firesteel/internal/web/httpserver"
 	"github.com/firesteel/firesteel/master/connect/servers"
 	"github.com/firesteel/firesteel/rpc/access"
@@ -64,7 +64,7 @@ type testCluster struct {
 
 	mu       sync.Mutex
 	started  []*testServer
-	live     map[fsm.ServiceKey]*testServer
+	live     map[fsm.ServerKey]*testServer
 	startErr error
 	notices  []servers.Notice
 
@@ -74,7 +74,7 @@ type testCluster struct {
 
 // newTestCluster returns a cluster whose servers echo. With credentials, a token is a user's name.
 func newTestCluster(t *testing.T, secured *authority.Credentials) *testCluster {
-	c := &testCluster{T: t, live: map[fsm.ServiceKey]*testServer{}, starved: make(chan error)}
+	c := &testCluster{T: t, live: map[fsm.ServerKey]*testServer{}, starved: make(chan error)}
 	c.handle = func(_ *testServer, request []byte, stream grpc.ServerStream) error { return stream.SendMsg(&request) }
 	log := slog.New(slog.DiscardHandler)
 	guard := access.Deps{Log: log, Barrier: c.barrier}
@@ -124,7 +124,7 @@ func (c *testCluster) identify(_ context.Context, token string) (*access.Caller,
 	return &access.Caller{Role: role, User: token}, nil
 }
 
-func (c *testCluster) Find(key fsm.ServiceKey) (servers.Server, bool) {
+func (c *testCluster) Find(key fsm.ServerKey) (servers.Server, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if s, ok := c.live[key]; ok {
@@ -133,7 +133,7 @@ func (c *testCluster) Find(key fsm.ServiceKey) (servers.Server, bool) {
 	return servers.Server{}, false
 }
 
-func (c *testCluster) Locate(context.Context, fsm.ServiceKey, string, string) (servers.Server, bool, error) {
+func (c *testCluster) Locate(context.Context, fsm.ServerKey, string, string) (servers.Server, bool, error) {
 	return servers.Server{}, false, nil
 }
 
@@ -222,10 +222,10 @@ func (c *testCluster) Starved(ctx context.Context, _ servers.Server) error {
 	}
 }
 
-func (c *testCluster) LastEnd(fsm.ServiceKey) *servers.EndedError { return nil }
+func (c *testCluster) LastEnd(fsm.ServerKey) *servers.EndedError { return nil }
 
 func (c *testCluster) Properties(s servers.Server) map[string]string {
-	properties := map[string]string{servicejar.SessionPythonProperty: "true"}
+	properties := map[string]string{serverjar.SessionPythonProperty: "true"}
 	maps.Copy(properties, c.byID(s).spec.Properties)
 	return properties
 }

@@ -106,7 +106,7 @@ func (g *Gateway) configure(ctx context.Context, server servers.Server, o server
 	}
 }
 
-func (g *Gateway) warnJob(ctx context.Context, job servers.Job, warnings []string) {
+func (g *Gateway) warnJob(ctx context.Context, job servers.ConnectJob, warnings []string) {
 	if len(warnings) == 0 {
 		return
 	}

@@ -113,7 +113,7 @@ func (g *Gateway) find(ctx context.Context, r request, spec servers.Spec, last s
 	}
 	// newSession() sends no settings. Any other session of a job is attached to its server by Ensure.
 	if d, live := g.deps.State().Driver(r.run.Client.ServerID); live && !r.builder {
-		server, found := g.deps.Servers.Find(d.Service.Key)
+		server, found := g.deps.Servers.Find(d.Server.Key)
 		return server, found && server.ID == d.ID, nil
 	}
 	return servers.Server{}, false, nil
@@ -148,7 +148,7 @@ func specOf(ctx context.Context, r request) servers.Spec {
 	if r.run != nil {
 		user = r.run.Client.User
 	}
-	return servers.Spec{Kind: fsm.ServiceConnect, Name: r.url.server, Version: r.version,
+	return servers.Spec{Kind: fsm.ConnectServer, Name: r.url.server, Version: r.version,
 		By: admission.SubmitterOf(ctx, user), Properties: properties, Job: r.job()}
 }
 
@@ -252,7 +252,7 @@ func checkInstalled(s *fsm.State, spec servers.Spec) error {
 		if w.State != fsm.WorkerAlive {
 			continue
 		}
-		for _, label := range w.Builds {
+		for _, label := range w.Releases {
 			if version := releases.AppOf(label).Release; newer(version, cmp.Or(newest, lastWithoutServer)) {
 				newest = version
 			}

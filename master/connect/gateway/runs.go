@@ -46,11 +46,11 @@ func (g *Gateway) confine(r request, run *fsm.Driver) (request, error) {
 }
 
 // job returns the session of a run's request, and nil for any other request.
-func (r request) job() *servers.Job {
+func (r request) job() *servers.ConnectJob {
 	if r.run == nil {
 		return nil
 	}
-	return &servers.Job{Run: r.run, User: r.user, Session: r.session, WorkerPort: r.url.workerPort}
+	return &servers.ConnectJob{Run: r.run, User: r.user, Session: r.session, WorkerPort: r.url.workerPort}
 }
 
 // hold binds a session to its run.
@@ -66,7 +66,7 @@ func (g *Gateway) hold(ctx context.Context, r request, server servers.Server) er
 }
 
 // awaitCatalog holds back the first call of a job while another server has its catalog.
-func (g *Gateway) awaitCatalog(ctx context.Context, server servers.Server, job servers.Job) error {
+func (g *Gateway) awaitCatalog(ctx context.Context, server servers.Server, job servers.ConnectJob) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, jobCallLimit, errStillWaiting)
 	defer cancel()
 	err := g.deps.Runs.AwaitCatalog(ctx, server, job)
@@ -77,7 +77,7 @@ func (g *Gateway) awaitCatalog(ctx context.Context, server servers.Server, job s
 }
 
 // releaseAfter releases a session at the end of its run. The leader does that for those that the state records.
-func (g *Gateway) releaseAfter(server servers.Server, job servers.Job) {
+func (g *Gateway) releaseAfter(server servers.Server, job servers.ConnectJob) {
 	g.mu.Lock() // see Wait
 	defer g.mu.Unlock()
 	if g.ctx.Err() != nil {

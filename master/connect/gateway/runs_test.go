@@ -27,7 +27,7 @@ type runSession struct {
 }
 
 // Hold responds as during an upgrade, when the gateway releases the sessions itself.
-func (r testRuns) Hold(context.Context, servers.Server, servers.Job) (bool, error) {
+func (r testRuns) Hold(context.Context, servers.Server, servers.ConnectJob) (bool, error) {
 	return false, nil
 }
 
@@ -49,7 +49,7 @@ func (c *testCluster) withRuns() testRuns {
 func (r testRuns) run(g *Gateway, client fsm.ConnectClient) (id, token string) {
 	var done fsm.DriverSubmittedResult
 	r.Do(&fsm.SubmitDriver{ID: fsm.IDPattern{Prefix: "job-"},
-		Driver: fsm.Driver{MemoryMB: 1, Submitted: 1, Build: fsmtest.Build, Client: &client}}, &done)
+		Driver: fsm.Driver{MemoryMB: 1, Submitted: 1, Release: fsmtest.Release, Client: &client}}, &done)
 	r.Do(&fsm.ApplyPlan{Drivers: []fsm.DriverPlacement{{DriverID: done.DriverID, WorkerID: "w"}}}, nil)
 	d, _ := r.State().Driver(done.DriverID)
 	return d.ID, g.deps.Secrets.OfConnectClient(r.State(), d)
@@ -80,7 +80,7 @@ func TestTokenOfARunReachesOnlyItsServerWhileItLasts(t *testing.T) {
 				as(unverified).fails(executePlan, query, codes.Unauthenticated, "submitted without a token")
 			}
 			all := c.all()
-			if len(all) != 1 || all[0].Key != (fsm.ServiceKey{Kind: fsm.ServiceConnect, User: "bob", Name: "etl"}) ||
+			if len(all) != 1 || all[0].Key != (fsm.ServerKey{Kind: fsm.ConnectServer, User: "bob", Name: "etl"}) ||
 				(all[0].spec.By.User == "bob") != (secured != nil) {
 				t.Fatalf("%d servers, the first for %+v", len(all), all[0].spec)
 			}
@@ -120,15 +120,16 @@ func TestRunOfAScheduleWaitsForTheQueriesOfThePreviousOne(t *testing.T) {
 		sc, _ := runs.State().Schedule(key)
 		var done fsm.DriverSubmittedResult
 		runs.Do(&fsm.SubmitDriver{ID: fsm.IDPattern{Prefix: "job-"},
-			Step:   &fsm.ScheduleStep{Key: key, Version: sc.Version, Due: due, Through: due},
-			Driver: fsm.Driver{MemoryMB: 1, Build: fsmtest.Build, Client: &fsm.ConnectClient{User: "u", Server: "s"}},
+			Step: &fsm.ScheduleStep{Key: key, Version: sc.Version, Due: due, Through: due},
+			Driver: fsm.Driver{MemoryMB: 1, Release: fsmtest.Release,
+				Client: &fsm.ConnectClient{User: "u", Server: "s"}},
 		}, &done)
 		runs.Do(&fsm.ApplyPlan{Drivers: []fsm.DriverPlacement{{DriverID: done.DriverID, WorkerID: "w"}}}, nil)
 		d, _ := runs.State().Driver(done.DriverID)
 		return d
 	}
 	first := start(1)
-	c.gateway.releaseAfter(servers.Server{}, servers.Job{Run: first, Session: sessionID})
+	c.gateway.releaseAfter(servers.Server{}, servers.ConnectJob{Run: first, Session: sessionID})
 	runs.Do(&fsm.DriverStateChanged{ID: first.ID, State: fsm.DriverKilled}, nil)
 	second := start(2)
 	impatient, cancel := context.WithCancel(t.Context())

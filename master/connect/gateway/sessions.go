@@ -17,7 +17,7 @@ const (
 )
 
 type sessionKey struct {
-	server fsm.ServiceKey // see fsm.ServiceKey.Base
+	server fsm.ServerKey // see fsm.ServerKey.Base
 	id     string
 }
 

@@ -91,8 +91,8 @@ func (b blockage) awaitsHistoryServer(s *fsm.State, d *fsm.Driver) bool {
 	if time.Since(b.began) >= historyGrace || b.wait.Cause.NeedsOtherWorkers() {
 		return false
 	}
-	for other := range s.Services() {
-		if other.Service.Key.Kind == fsm.ServiceHistory && other.ID != d.ID && !other.Waiting() && !other.Idle() {
+	for other := range s.Servers() {
+		if other.Server.Key.Kind == fsm.HistoryServer && other.ID != d.ID && !other.Waiting() && !other.Idle() {
 			return true
 		}
 	}
@@ -107,7 +107,7 @@ func unreachable(s *fsm.State, d *fsm.Driver) bool {
 
 // relieved reports whether capacity is being freed or started for a request.
 func relieved(s *fsm.State, wait scheduler.Wait) bool {
-	for other := range s.Services() {
+	for other := range s.Servers() {
 		if other.Ending() && !wait.Cause.NeedsOtherWorkers() {
 			return true
 		}
@@ -167,7 +167,7 @@ func (m *Manager) withdrawUnplaced(ctx context.Context, d *fsm.Driver, reason st
 
 // withdraw stops a server. One that has ended, or a spare that was assigned meanwhile, is no error.
 func (m *Manager) withdraw(ctx context.Context, d *fsm.Driver, reason fsm.Withdrawal) error {
-	err := m.deps.Propose(ctx, &fsm.WithdrawService{ID: d.ID, Reason: reason, At: now(),
+	err := m.deps.Propose(ctx, &fsm.WithdrawServer{ID: d.ID, Reason: reason, At: now(),
 		Retained: m.deps.Settings.RetainedDrivers}, nil)
 	if fsm.IsRefusal(err) {
 		return nil
@@ -191,12 +191,12 @@ func (m *Manager) Ended(ctx context.Context, server Server) error {
 }
 
 // LastEnd returns how the last server with a key, or a variant of it, ended, without its log; nil if none is retained.
-func (m *Manager) LastEnd(key fsm.ServiceKey) *EndedError {
+func (m *Manager) LastEnd(key fsm.ServerKey) *EndedError {
 	var last *fsm.Driver
 	s := m.deps.State()
 	consider := func(d *fsm.Driver) {
-		if d.Workload() == fsm.WorkloadServer && d.Service.RequestedKey() == key &&
-			d.Service.Withdrawn != fsm.WithdrawnRunEnded &&
+		if d.Workload() == fsm.WorkloadServer && d.Server.RequestedKey() == key &&
+			d.Server.Withdrawn != fsm.WithdrawnRunEnded &&
 			(d.Ending() || d.State.Ends()) && (last == nil || d.Seq > last.Seq) {
 			last = d
 		}
@@ -204,7 +204,7 @@ func (m *Manager) LastEnd(key fsm.ServiceKey) *EndedError {
 	for d := range s.CompletedDrivers() {
 		consider(d)
 	}
-	for d := range s.Services() {
+	for d := range s.Servers() {
 		consider(d)
 	}
 	if last == nil {

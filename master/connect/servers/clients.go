@@ -23,7 +23,7 @@ const (
 
 // expired reports whether a server has been blocked for longer than its grace period and a margin.
 func (b blockage) expired(s *fsm.State, d *fsm.Driver, margin time.Duration) bool {
-	return b.lasted(grace(s)+margin) && (b.lasted(clientGrace+margin) || !s.HasRunningClient(d.Service.Key))
+	return b.lasted(grace(s)+margin) && (b.lasted(clientGrace+margin) || !s.HasRunningClient(d.Server.Key))
 }
 
 // awaitsOtherWork reports whether the server of a run may get the capacity with which others are working.
@@ -47,8 +47,9 @@ func (b blockage) awaitsOtherWork(s *fsm.State, d *fsm.Driver) bool {
 	return false
 }
 
-// Job is a session of a running Connect client. The zero value stands for a scheduled run that has not started yet.
-type Job struct {
+// ConnectJob is a session of a running Connect client. The zero value stands for a scheduled run that has not started
+// yet.
+type ConnectJob struct {
 	Run           *fsm.Driver
 	User, Session string // Spark's key of the session
 	// WorkerPort is that of driverspec.ClientPortParameter, or 0.
@@ -56,15 +57,17 @@ type Job struct {
 }
 
 // isOn reports whether the run's newest session is on a server.
-func (j Job) isOn(serverID string) bool { return j.Run != nil && j.Run.Client.ServerID == serverID }
+func (j ConnectJob) isOn(serverID string) bool {
+	return j.Run != nil && j.Run.Client.ServerID == serverID
+}
 
 // hasStarted reports whether a server was started for the job's script.
-func (j Job) hasStarted(role fsm.ServerRole) bool {
+func (j ConnectJob) hasStarted(role fsm.ServerRole) bool {
 	return j.Run != nil && role.StartedFor == j.Run.Process()
 }
 
 // follows reports whether another run is an earlier one of the job's driver or schedule.
-func (j Job) follows(s *fsm.State, runID string) bool {
+func (j ConnectJob) follows(s *fsm.State, runID string) bool {
 	other, found := s.Driver(runID)
 	if !found {
 		other, found = s.CompletedDriver(runID)
@@ -81,7 +84,7 @@ func (m *Manager) SettingsOf(run *fsm.Driver) map[string]string {
 	return driverspec.SessionSettings(m.startOf(run).properties)
 }
 
-func (j Job) record() fsm.ClientSession {
+func (j ConnectJob) record() fsm.ClientSession {
 	return fsm.ClientSession{Run: j.Run.RunID, Start: j.Run.Process().Start, User: j.User, ID: j.Session}
 }
 
@@ -109,8 +112,8 @@ func (m *Manager) awaitReleases(ctx context.Context, spec Spec) error {
 		isOfEarlierRun := func(c fsm.ClientSession) bool {
 			return s.ProcessEnded(c.Process()) && spec.Job.follows(s, c.Run)
 		}
-		for d := range s.Services() {
-			if d.Service.RequestedKey() == spec.Key() && slices.ContainsFunc(d.Sessions, isOfEarlierRun) {
+		for d := range s.Servers() {
+			if d.Server.RequestedKey() == spec.Key() && slices.ContainsFunc(d.Sessions, isOfEarlierRun) {
 				busy = d.ID
 				return false
 			}
@@ -134,7 +137,7 @@ func (m *Manager) commit(ctx context.Context, c fsm.Command) error {
 	return err
 }
 
-func (m *Manager) attach(ctx context.Context, server Server, job Job) error {
+func (m *Manager) attach(ctx context.Context, server Server, job ConnectJob) error {
 	if d, live := m.deps.State().Driver(server.ID); live && slices.Contains(d.Sessions, job.record()) {
 		return nil
 	}
@@ -144,7 +147,7 @@ func (m *Manager) attach(ctx context.Context, server Server, job Job) error {
 
 // Hold records the session of a job, which keeps its server from being stopped as idle. If held is false, the state
 // cannot record the session, and the caller must release it.
-func (m *Manager) Hold(ctx context.Context, server Server, job Job) (held bool, err error) {
+func (m *Manager) Hold(ctx context.Context, server Server, job ConnectJob) (held bool, err error) {
 	err = m.attach(ctx, server, job)
 	if fsm.RefusalCode(err) == fsm.CodeInvalid {
 		return false, nil
@@ -153,7 +156,7 @@ func (m *Manager) Hold(ctx context.Context, server Server, job Job) (held bool, 
 }
 
 // Detach records that a job has closed a session.
-func (m *Manager) Detach(ctx context.Context, server Server, job Job) error {
+func (m *Manager) Detach(ctx context.Context, server Server, job ConnectJob) error {
 	return m.commit(ctx, &fsm.DetachSession{ServerID: server.ID, Session: job.record()})
 }
 

@@ -16,7 +16,7 @@ func TestServerOfARunningClientWaitsForCapacity(t *testing.T) {
 		c := newCluster(t, config.ConnectServers{})
 		c.worker("w", 1, "4.3")
 		c.Do(&fsm.SubmitDriver{ID: fsm.IDPattern{Prefix: "job-"}, Driver: fsm.Driver{MemoryMB: 512,
-			Build: fsmtest.Build, Client: &fsm.ConnectClient{User: "ana", Server: DefaultName}}}, nil)
+			Release: fsmtest.Release, Client: &fsm.ConnectClient{User: "ana", Server: DefaultName}}}, nil)
 		c.schedule()
 		go c.WithdrawUnplaced(t.Context())
 		for user, want := range map[string]time.Duration{"ana": clientGrace, "bob": placementGrace} {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/config/appconf"
-	"github.com/firesteel/firesteel/internal/jvm/servicejar"
+	"github.com/firesteel/firesteel/internal/jvm/serverjar"
 	"github.com/firesteel/firesteel/lib/redact"
 )
 
@@ -41,7 +41,7 @@ func (m *Manager) Configure(ctx context.Context, server Server, o Opening) (warn
 		maps.Copy(settings, o.Settings)
 	}
 	if o.Python != "" {
-		settings[servicejar.ClientPythonProperty] = o.Python
+		settings[serverjar.ClientPythonProperty] = o.Python
 	}
 	if len(settings) == 0 && o.Spec.Job == nil && o.Resumed {
 		return nil, nil
@@ -63,7 +63,7 @@ func (m *Manager) Configure(ctx context.Context, server Server, o Opening) (warn
 		warnings, err = m.configureJob(c, server, o, settings)
 	}
 	if err == nil {
-		_, _ = c.get(servicejar.RetainPythonProperty) // without it, only a session that is reset loses its Python
+		_, _ = c.get(serverjar.RetainPythonProperty) // without it, only a session that is reset loses its Python
 	}
 	if isUnknownSession(err) {
 		return nil, nil // the client's own call gets that error
@@ -83,23 +83,23 @@ func (m *Manager) separate(c *session, server Server, o Opening) error {
 		process := o.Spec.Job.Run.Process()
 		client = fmt.Sprintf("%s/%d", process.Run, process.Start)
 	}
-	return c.set(servicejar.ClientProperty, c.id+" "+client)
+	return c.set(serverjar.ClientProperty, c.id+" "+client)
 }
 
-// configureJob sets servicejar.HoldProperty last, so that the property marks a session that has everything. A clone
+// configureJob sets serverjar.HoldProperty last, so that the property marks a session that has everything. A clone
 // inherits it, together with the settings and files.
 func (m *Manager) configureJob(c *session, server Server, o Opening, settings map[string]string) ([]string, error) {
 	d, live := m.deps.State().Driver(server.ID)
 	if !live {
 		return nil, ErrNotReady
 	}
-	mark, err := c.getOption(servicejar.HoldProperty)
+	mark, err := c.getOption(serverjar.HoldProperty)
 	if err != nil {
 		return nil, err
 	}
 	isNew := !o.Resumed && mark == ""
 	if !isNew {
-		maps.DeleteFunc(settings, func(key, _ string) bool { return key != servicejar.ClientPythonProperty })
+		maps.DeleteFunc(settings, func(key, _ string) bool { return key != serverjar.ClientPythonProperty })
 	} else {
 		if err := m.dropInherited(c, m.startOf(d)); err != nil {
 			return nil, err
@@ -123,12 +123,12 @@ func (m *Manager) configureJob(c *session, server Server, o Opening, settings ma
 			return nil, err
 		}
 	}
-	return warnings, c.set(servicejar.HoldProperty, c.id)
+	return warnings, c.set(serverjar.HoldProperty, c.id)
 }
 
 // dropInherited removes the defaults from a session that came from the session that started the server.
 func (m *Manager) dropInherited(c *session, started *start) (err error) {
-	site := m.request(Spec{Kind: fsm.ServiceConnect}).Properties
+	site := m.request(Spec{Kind: fsm.ConnectServer}).Properties
 	for key := range started.given {
 		if !appconf.ScopeOf(key).Inherited() {
 			continue

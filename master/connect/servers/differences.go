@@ -33,7 +33,7 @@ func (m *Manager) suits(s *fsm.State, p profile, spec Spec) bool {
 
 func (m *Manager) suitsAsSpare(s *fsm.State, p profile, spec Spec) bool {
 	build, err := m.releaseOf(s, spec)
-	sameSpark := err != nil || build == p.build
+	sameSpark := err != nil || build == p.release
 	sameAccount := p.owner == m.deps.Submission.OwnerFor(spec.By.User) && !p.ownerSecretChanged
 	return sameSpark && sameAccount && !p.outdated && maps.Equal(p.given, spec.Properties)
 }

@@ -22,14 +22,14 @@ func (m *Manager) StopDrained(ctx context.Context) {
 
 func (m *Manager) stopDrained(ctx context.Context) {
 	s := m.deps.State()
-	if s.CanWrite(&fsm.StopDrainedService{}) != nil {
+	if s.CanWrite(&fsm.StopDrainedServer{}) != nil {
 		return
 	}
-	for d := range s.Services() {
+	for d := range s.Servers() {
 		if !s.IdleOnDrainedWorker(d) || !m.yieldsToDrain(ctx, s, d) {
 			continue
 		}
-		err := m.commit(ctx, &fsm.StopDrainedService{ID: d.ID, At: now(), Retained: m.deps.Settings.RetainedDrivers})
+		err := m.commit(ctx, &fsm.StopDrainedServer{ID: d.ID, At: now(), Retained: m.deps.Settings.RetainedDrivers})
 		switch {
 		case err == nil:
 			m.deps.Log.Info("stopping idle server of drained worker", "driver", d.ID, "worker", d.WorkerID)
@@ -45,7 +45,7 @@ func (m *Manager) yieldsToDrain(ctx context.Context, s *fsm.State, d *fsm.Driver
 	if isBetweenSessions(s, d) {
 		return false
 	}
-	hasNoSessions := d.Service.Key.Kind == fsm.ServiceHistory
-	isLongIdle := now()-d.Service.IdleSince >= scheduler.LongIdleMS
+	hasNoSessions := d.Server.Key.Kind == fsm.HistoryServer
+	isLongIdle := now()-d.Server.IdleSince >= scheduler.LongIdleMS
 	return hasNoSessions || isLongIdle || m.unused(ctx, s, d)
 }

@@ -15,10 +15,10 @@ func TestDrainStopsServersThatHaveLongBeenIdle(t *testing.T) {
 	c.worker("w", 16, "4.3")
 	busy, pausing, forgotten := c.start(connectSpec("ana")), c.start(connectSpec("bob")), c.start(connectSpec("eve"))
 	c.schedule()
-	c.Do(&fsm.SetServiceIdle{ID: pausing.ID, Idle: true, At: now()}, nil)
-	c.Do(&fsm.SetServiceIdle{ID: forgotten.ID, Idle: true, At: now() - scheduler.LongIdleMS}, nil)
+	c.Do(&fsm.SetServerIdle{ID: pausing.ID, Idle: true, At: now()}, nil)
+	c.Do(&fsm.SetServerIdle{ID: forgotten.ID, Idle: true, At: now() - scheduler.LongIdleMS}, nil)
 	c.stopDrained(t.Context())
-	if err := c.Try(&fsm.StopDrainedService{ID: forgotten.ID}, nil); !fsm.IsRefusal(err) {
+	if err := c.Try(&fsm.StopDrainedServer{ID: forgotten.ID}, nil); !fsm.IsRefusal(err) {
 		t.Errorf("stopping a server without a drain: error = %v, want a refusal", err)
 	}
 	if end := c.LastEnd(forgotten.Key); end != nil {
@@ -27,7 +27,7 @@ func TestDrainStopsServersThatHaveLongBeenIdle(t *testing.T) {
 
 	c.Do(&fsm.DecommissionWorkers{IDs: []string{"w"}}, nil)
 	c.stopDrained(t.Context())
-	if err := c.Try(&fsm.StopDrainedService{ID: busy.ID}, nil); !fsm.IsRefusal(err) {
+	if err := c.Try(&fsm.StopDrainedServer{ID: busy.ID}, nil); !fsm.IsRefusal(err) {
 		t.Errorf("stopping a busy server: error = %v, want a refusal", err)
 	}
 	for _, server := range []Server{busy, pausing} {

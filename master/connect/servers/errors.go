@@ -21,7 +21,7 @@ var (
 
 // UnplacedError means that a server was withdrawn because the cluster has no capacity for it.
 type UnplacedError struct {
-	Kind   fsm.ServiceKind
+	Kind   fsm.ServerKind
 	Reason string // the scheduler's
 }
 
@@ -31,7 +31,7 @@ func (e *UnplacedError) Error() string {
 
 // EndedError means that a server has ended or is being stopped.
 type EndedError struct {
-	Kind      fsm.ServiceKind
+	Kind      fsm.ServerKind
 	ID        string // of its driver
 	State     fsm.DriverState
 	Withdrawn fsm.Withdrawal
@@ -51,7 +51,7 @@ func (e *EndedError) Error() string {
 }
 
 func endOf(d *fsm.Driver) *EndedError {
-	e := &EndedError{Kind: d.Service.Key.Kind, ID: d.ID, State: d.State, Withdrawn: d.Service.Withdrawn}
+	e := &EndedError{Kind: d.Server.Key.Kind, ID: d.ID, State: d.State, Withdrawn: d.Server.Withdrawn}
 	if !d.State.Ends() {
 		e.State = fsm.DriverKilled
 	}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
-	"github.com/firesteel/firesteel/internal/jvm/servicejar"
+	"github.com/firesteel/firesteel/internal/jvm/serverjar"
 	"github.com/firesteel/firesteel/master/submission"
 )
 
@@ -22,7 +22,7 @@ const (
 // limit would allow too few executors to use the workers' cores.
 func (m *Manager) sizeExecutors(s *fsm.State, q submission.ServerRequest) {
 	properties := q.Request.Properties
-	defaults := strings.Split(properties[servicejar.DefaultsProperty], ",")
+	defaults := strings.Split(properties[serverjar.DefaultsProperty], ",")
 	i := slices.Index(defaults, executorCores)
 	if i < 0 {
 		return
@@ -35,7 +35,7 @@ func (m *Manager) sizeExecutors(s *fsm.State, q submission.ServerRequest) {
 	z.applyQueue(s, q)
 	if cores := z.cores(); cores == 0 {
 		delete(properties, executorCores)
-		properties[servicejar.DefaultsProperty] = strings.Join(slices.Delete(defaults, i, i+1), ",")
+		properties[serverjar.DefaultsProperty] = strings.Join(slices.Delete(defaults, i, i+1), ",")
 	} else if cores > z.executor.Cores {
 		properties[executorCores] = strconv.Itoa(cores)
 	}
@@ -86,7 +86,7 @@ func (z *sizing) addWorkers(s *fsm.State, q submission.ServerRequest) {
 		labels = slices.Concat(labels, queue.Labels)
 	}
 	add := func(w *fsm.Worker) {
-		if !w.Runs(q.Build) || !w.HasLabels(labels) || !w.Serves(q.Owner) || z.slots(w, fsm.Amount{}).executors < 1 {
+		if !w.Runs(q.Release) || !w.HasLabels(labels) || !w.Serves(q.Owner) || z.slots(w, fsm.Amount{}).executors < 1 {
 			return
 		}
 		if slots := z.slots(w, taken); slots.executors > 0 {

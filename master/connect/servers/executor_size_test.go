@@ -39,7 +39,7 @@ func TestExecutorSizeStrandsNoCores(t *testing.T) {
 		c := newCluster(t, config.ConnectServers{})
 		c.deps.Settings.CountNonHeapMemory = true
 		c.Do(&fsm.RegisterWorker{Worker: fsm.Worker{ID: "w", Host: "h", Port: 1, Cores: 17, MemoryMB: 17 << 10,
-			Kind: fsm.WorkerGo, Incarnation: "1", Builds: []string{labelOf(t, "4.3")},
+			Kind: fsm.WorkerFiresteel, Incarnation: "1", Releases: []string{labelOf(t, "4.3")},
 			Resources: map[string][]string{"gpu": {"0", "1", "2", "3"}}}}, nil)
 		if x.quota.IsSet() {
 			queues := fsm.DefaultQueueConfig()

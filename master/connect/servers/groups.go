@@ -22,12 +22,12 @@ func (m *Manager) StopFormerMembers(ctx context.Context) {
 
 func (m *Manager) stopFormerMembers(ctx context.Context) {
 	s := m.deps.State()
-	for d := range s.Services() {
-		if d.Ending() || d.Service.Key.Spare() || !leftGroup(s, d) {
+	for d := range s.Servers() {
+		if d.Ending() || d.Server.Key.Spare() || !leftGroup(s, d) {
 			continue
 		}
 		m.deps.Log.Info("stopping server of former group member", "driver", d.ID, "user", d.Owner)
-		err := m.deps.Propose(ctx, &fsm.WithdrawService{ID: d.ID, Reason: fsm.WithdrawnLeftGroup, At: now(),
+		err := m.deps.Propose(ctx, &fsm.WithdrawServer{ID: d.ID, Reason: fsm.WithdrawnLeftGroup, At: now(),
 			Retained: m.deps.Settings.RetainedDrivers}, nil)
 		if err != nil && ctx.Err() == nil {
 			m.deps.Log.Warn("server not withdrawn", "driver", d.ID, "error", err)

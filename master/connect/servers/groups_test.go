@@ -12,7 +12,7 @@ import (
 func (c *cluster) addMember(name string, groups ...string) Spec {
 	c.Do(&fsm.AddUser{Name: name, Role: fsm.RoleSubmitter, Groups: groups,
 		Secret: fsm.UserSecret{Salt: make([]byte, 16)}, Token: fsm.Token{ID: name, Hash: make([]byte, 32)}}, nil)
-	return Spec{Kind: fsm.ServiceConnect, By: admission.Submitter{User: name}}
+	return Spec{Kind: fsm.ConnectServer, By: admission.Submitter{User: name}}
 }
 
 func TestServerOfFormerMemberIsStopped(t *testing.T) {

@@ -68,9 +68,9 @@ func labelOf(t *testing.T, feature string) string {
 // worker registers a worker on loopback with 1 GiB for each core.
 func (c *cluster) worker(id string, cores int, features ...string) {
 	w := fsm.Worker{ID: id, Host: "127.0.0.1", Port: 7000 + c.State().WorkerCount(), Cores: cores,
-		MemoryMB: 1024 * cores, Kind: fsm.WorkerGo, Incarnation: "1", Builds: []string{fsmtest.Build}}
+		MemoryMB: 1024 * cores, Kind: fsm.WorkerFiresteel, Incarnation: "1", Releases: []string{fsmtest.Release}}
 	for _, feature := range features {
-		w.Builds = append(w.Builds, labelOf(c.t, feature))
+		w.Releases = append(w.Releases, labelOf(c.t, feature))
 	}
 	c.Do(&fsm.RegisterWorker{Worker: w}, nil)
 }
@@ -89,11 +89,11 @@ func (c *cluster) launch(id string, executorMB, port int) {
 	register.App.DriverID, register.App.Profiles = id, []fsm.Profile{{Cores: 1, MemoryMB: executorMB, Target: 1}}
 	c.Do(register, nil)
 	c.schedule()
-	c.Do(&fsm.ReportService{ID: id, Port: port}, nil)
+	c.Do(&fsm.ReportServer{ID: id, Port: port}, nil)
 }
 
 func connectSpec(user string) Spec {
-	return Spec{Kind: fsm.ServiceConnect, By: admission.Submitter{Claimed: user}}
+	return Spec{Kind: fsm.ConnectServer, By: admission.Submitter{Claimed: user}}
 }
 
 func (c *cluster) start(spec Spec) Server {

@@ -9,7 +9,7 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/config"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
-	"github.com/firesteel/firesteel/internal/jvm/servicejar"
+	"github.com/firesteel/firesteel/internal/jvm/serverjar"
 	"github.com/firesteel/firesteel/internal/storage"
 	pb "github.com/firesteel/firesteel/master/connect/connectpb"
 	"google.golang.org/protobuf/proto"
@@ -75,8 +75,8 @@ func TestEveryServerOfAJobGetsItsBaseAfterItsCatalogsAndBeforeItsMark(t *testing
 	c := newCleanCluster(t, 0)
 	c.worker("w", 8, "4.3")
 	const ofSubmission, ofBuilder = "spark.sql.catalog.a.warehouse", "spark.sql.catalog.b.warehouse"
-	want := []string{servicejar.ClientProperty, ofSubmission, storage.ScriptProperty, ofBuilder,
-		storage.BaseProjectProperty, servicejar.HoldProperty}
+	want := []string{serverjar.ClientProperty, ofSubmission, storage.ScriptProperty, ofBuilder,
+		storage.BaseProjectProperty, serverjar.HoldProperty}
 	o := Opening{Spec: c.runOfProject("p"), Settings: map[string]string{ofSubmission: "a"},
 		OfBuilder: map[string]string{ofBuilder: "b", "spark.app.name": "etl"}}
 	for _, which := range []string{"first server", "replacement"} {

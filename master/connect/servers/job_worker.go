@@ -19,7 +19,7 @@ import (
 // The worker of a job has the job's files and its log, see driverspec.ClientPortParameter.
 
 // addFiles copies the files of a job's submission from its worker to a session.
-func (m *Manager) addFiles(c *session, job Job) error {
+func (m *Manager) addFiles(c *session, job ConnectJob) error {
 	submitted := m.startOf(job.Run).properties
 	hasFiles := slices.ContainsFunc(driverspec.FileLists, func(key string) bool { return submitted[key] != "" })
 	// The worker then announces the job directory in a file, see JobBase.java.
@@ -50,7 +50,7 @@ func (m *Manager) addFiles(c *session, job Job) error {
 }
 
 // Warn appends warnings to the stderr log of a job. Its client displays only those for settings that it sends itself.
-func (m *Manager) Warn(ctx context.Context, job Job, warnings []string) error {
+func (m *Manager) Warn(ctx context.Context, job ConnectJob, warnings []string) error {
 	ctx, cancel := context.WithTimeout(ctx, questionTimeout)
 	defer cancel()
 	encoded, err := json.Marshal(warnings)
@@ -65,7 +65,7 @@ func (m *Manager) Warn(ctx context.Context, job Job, warnings []string) error {
 }
 
 // tell is Warn for a message without which the job can continue.
-func (m *Manager) tell(ctx context.Context, job Job, message string) {
+func (m *Manager) tell(ctx context.Context, job ConnectJob, message string) {
 	if job.WorkerPort == 0 {
 		return
 	}
@@ -75,7 +75,7 @@ func (m *Manager) tell(ctx context.Context, job Job, message string) {
 }
 
 // callWorker returns the body of a response. The error is an *fsm.Refusal if the worker has responded with one.
-func (m *Manager) callWorker(ctx context.Context, job Job, path string, content []byte) (io.ReadCloser, error) {
+func (m *Manager) callWorker(ctx context.Context, job ConnectJob, path string, content []byte) (io.ReadCloser, error) {
 	token := m.deps.Secrets.OfConnectClient(m.deps.State(), job.Run)
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://worker"+path, bytes.NewReader(content))
 	if err != nil {

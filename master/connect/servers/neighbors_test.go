@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/jvm/servicejar"
+	"github.com/firesteel/firesteel/internal/jvm/serverjar"
 	"github.com/firesteel/firesteel/internal/storage"
 	"github.com/firesteel/firesteel/internal/view"
 	pb "github.com/firesteel/firesteel/master/connect/connectpb"
@@ -24,7 +24,7 @@ type jvm struct {
 
 	mu         sync.Mutex
 	hasSession bool
-	clients    []string // the values of servicejar.ClientProperty
+	clients    []string // the values of serverjar.ClientProperty
 }
 
 func (j *jvm) answer(request []byte) ([]byte, error) {
@@ -32,19 +32,19 @@ func (j *jvm) answer(request []byte) ([]byte, error) {
 	defer j.mu.Unlock()
 	has := func(text string) bool { return bytes.Contains(request, []byte(text)) }
 	switch {
-	case has(servicejar.SeparatesSessionsProperty) && j.mixesSessions:
-		return nil, status.Error(codes.Internal, "[SQL_CONF_NOT_FOUND] "+servicejar.SeparatesSessionsProperty)
-	case has(servicejar.SeparatesSessionsProperty):
+	case has(serverjar.SeparatesSessionsProperty) && j.mixesSessions:
+		return nil, status.Error(codes.Internal, "[SQL_CONF_NOT_FOUND] "+serverjar.SeparatesSessionsProperty)
+	case has(serverjar.SeparatesSessionsProperty):
 		return responseWith("true")
 	case has(storage.TakesTurnsProperty):
 		return responseWith(strconv.FormatBool(!j.keepsCatalog))
-	case has(servicejar.InUseProperty):
+	case has(serverjar.InUseProperty):
 		return responseWith(strconv.FormatBool(j.hasSession))
 	}
 	var config pb.ConfigRequest
 	_ = proto.Unmarshal(request, &config) // other requests have no pairs
 	for _, pair := range config.GetOperation().GetSet().GetPairs() {
-		if pair.GetKey() == servicejar.ClientProperty {
+		if pair.GetKey() == serverjar.ClientProperty {
 			j.clients = append(j.clients, pair.GetValue())
 		}
 	}

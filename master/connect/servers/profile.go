@@ -17,7 +17,7 @@ import (
 	"github.com/firesteel/firesteel/internal/config/secretref"
 	"github.com/firesteel/firesteel/internal/job/dependents"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
-	"github.com/firesteel/firesteel/internal/jvm/servicejar"
+	"github.com/firesteel/firesteel/internal/jvm/serverjar"
 	"github.com/firesteel/firesteel/internal/storage"
 	"github.com/firesteel/firesteel/master/secrets"
 	"github.com/firesteel/firesteel/master/submission"
@@ -31,10 +31,10 @@ const settingsProperty = "spark.firesteel.service.settings"
 // profile describes a live Connect server, for suits.
 type profile struct {
 	*start
-	key            fsm.ServiceKey
-	role           fsm.ServerRole
-	id, owner      string
-	build, version string // of Spark
+	key              fsm.ServerKey
+	role             fsm.ServerRole
+	id, owner        string
+	release, version string // of Spark
 
 	// outdated is set if a new server would get other files, secrets, groups, or settings of its site or its catalog.
 	outdated           bool
@@ -66,8 +66,8 @@ func (m *Manager) profileOf(s *fsm.State, d *fsm.Driver) profile {
 	user, managed := s.User(d.Owner)
 	settingsChanged := dependents.CatalogChanged(s, d) || started.siteChecksum != m.siteChecksum()
 	accessChanged := groupsChanged(s, d) || secretsChanged(s, d)
-	return profile{start: started, key: d.Service.Key, id: d.ID, owner: d.Owner, build: d.Build,
-		role: d.Service.Role(), version: submission.VersionOf(s, d),
+	return profile{start: started, key: d.Server.Key, id: d.ID, owner: d.Owner, release: d.Release,
+		role: d.Server.Role(), version: submission.VersionOf(s, d),
 		outdated:           settingsChanged || accessChanged || m.filesChanged(d),
 		ownerSecretChanged: managed && user.Generation != d.SecretGeneration}
 }
@@ -93,7 +93,7 @@ func (m *Manager) startOf(d *fsm.Driver) *start {
 	started := &start{submitted: d.Submitted, properties: properties, given: map[string]string{},
 		catalog:      catalogOf(properties),
 		siteChecksum: properties[settingsProperty]}
-	for _, key := range config.SplitList(properties[servicejar.GivenProperty]) {
+	for _, key := range config.SplitList(properties[serverjar.GivenProperty]) {
 		started.given[key] = properties[key]
 	}
 	s := m.deps.State()
@@ -113,7 +113,7 @@ func (m *Manager) checkFiles(ctx context.Context, s *fsm.State, d *fsm.Driver, t
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	changed, err := m.property(ctx, m.serverOf(s, d), servicejar.OutdatedProperty)
+	changed, err := m.property(ctx, m.serverOf(s, d), serverjar.OutdatedProperty)
 	if changed == "true" {
 		m.startOf(d).reportedChange.Store(true)
 	}
@@ -122,7 +122,7 @@ func (m *Manager) checkFiles(ctx context.Context, s *fsm.State, d *fsm.Driver, t
 
 // separatesSessions asks a ready server whether it can give each client its own cache, and adds that to its profile.
 func (m *Manager) separatesSessions(ctx context.Context, server Server) (bool, error) {
-	separates, err := m.hasTrait(ctx, server, servicejar.SeparatesSessionsProperty)
+	separates, err := m.hasTrait(ctx, server, serverjar.SeparatesSessionsProperty)
 	if d, live := m.deps.State().Driver(server.ID); live && err == nil {
 		m.startOf(d).mixesSessions.Store(!separates)
 	}

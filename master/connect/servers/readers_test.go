@@ -12,13 +12,14 @@ import (
 // sharedRun returns the first session of a run that is shared with the user bob and the group team.
 func (c *cluster) sharedRun() Spec {
 	var done fsm.DriverSubmittedResult
-	run := fsm.Driver{MemoryMB: 1, Build: fsmtest.Build, Client: &fsm.ConnectClient{User: "ana", Server: DefaultName},
+	run := fsm.Driver{MemoryMB: 1, Release: fsmtest.Release,
+		Client:    &fsm.ConnectClient{User: "ana", Server: DefaultName},
 		Admission: fsm.Admission{ViewUsers: []string{"bob"}, ViewGroups: []string{"team"}}}
 	c.Do(&fsm.SubmitDriver{ID: fsm.IDPattern{Prefix: "job-"}, Driver: run}, &done)
 	c.Do(&fsm.ApplyPlan{Drivers: []fsm.DriverPlacement{{DriverID: done.DriverID, WorkerID: "w"}}}, nil)
 	spec := specWith("")
 	d, _ := c.State().Driver(done.DriverID)
-	spec.Job = &Job{Run: d, User: "ana", Session: d.ID}
+	spec.Job = &ConnectJob{Run: d, User: "ana", Session: d.ID}
 	return spec
 }
 

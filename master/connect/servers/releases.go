@@ -26,7 +26,7 @@ func (r *Releases) Handle(ev fsm.Event) {
 	if ev.Driver == nil {
 		return
 	}
-	if ev.Driver.Client != nil || ev.Driver.Service != nil {
+	if ev.Driver.Client != nil || ev.Driver.Server != nil {
 		mailbox.Signal(r.wake)
 	}
 }
@@ -43,8 +43,8 @@ func (r *Releases) Run(ctx context.Context) {
 	for ctx.Err() == nil {
 		s, last := r.m.deps.State(), maps.Clone(begun)
 		clear(begun)
-		for d := range s.Services() {
-			exclusive := d.Service.Role().Purpose == fsm.ForOneRun
+		for d := range s.Servers() {
+			exclusive := d.Server.Role().Purpose == fsm.ForOneRun
 			whole := key{server: d.ID}
 			begun[whole] = exclusive && outlivesRun(s, d) && !d.Ending()
 			if begun[whole] && !last[whole] {

@@ -24,7 +24,7 @@ func (m *Manager) withRole(s *fsm.State, spec Spec) Spec {
 		beforeNumber = spec.suffix + "."
 	}
 	for n := 2; ; n++ {
-		if _, taken := s.Service(spec.Key()); !taken {
+		if _, taken := s.Server(spec.Key()); !taken {
 			return spec
 		}
 		spec.suffix = beforeNumber + strconv.Itoa(n)
@@ -50,9 +50,9 @@ func yieldsToJobs(s *fsm.State, d *fsm.Driver) bool {
 func isBetweenSessions(s *fsm.State, d *fsm.Driver) bool { return endsWithRun(d) && !outlivesRun(s, d) }
 
 // endsWithRun reports whether a server was started for a script.
-func endsWithRun(d *fsm.Driver) bool { return d.Service.Role().StartedFor.Run != "" }
+func endsWithRun(d *fsm.Driver) bool { return d.Server.Role().StartedFor.Run != "" }
 
 // outlivesRun reports whether the script that a server was started for has ended.
 func outlivesRun(s *fsm.State, d *fsm.Driver) bool {
-	return endsWithRun(d) && s.ProcessEnded(d.Service.Role().StartedFor)
+	return endsWithRun(d) && s.ProcessEnded(d.Server.Role().StartedFor)
 }

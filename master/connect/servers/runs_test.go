@@ -29,7 +29,7 @@ func (c *cluster) runWith(settings string) Spec {
 // nextSession returns another session of the current process of a run.
 func (c *cluster) nextSession(spec Spec) Spec {
 	run, _ := c.State().Driver(spec.Job.Run.ID)
-	spec.Job = &Job{Run: run, User: "ana", Session: spec.Job.Session + "-next"}
+	spec.Job = &ConnectJob{Run: run, User: "ana", Session: spec.Job.Session + "-next"}
 	return spec
 }
 
@@ -64,7 +64,7 @@ func (c *cluster) awaitDriver(id string, done func(*fsm.Driver) bool) {
 	}
 }
 
-func endedWithRun(d *fsm.Driver) bool { return d.Service.Withdrawn == fsm.WithdrawnRunEnded }
+func endedWithRun(d *fsm.Driver) bool { return d.Server.Withdrawn == fsm.WithdrawnRunEnded }
 
 func TestEachRunHasItsOwnServerUntilItEnds(t *testing.T) {
 	t.Parallel()

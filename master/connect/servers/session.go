@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/jvm/servicejar"
+	"github.com/firesteel/firesteel/internal/jvm/serverjar"
 	pb "github.com/firesteel/firesteel/master/connect/connectpb"
 	"github.com/google/uuid"
 	"google.golang.org/grpc"
@@ -51,7 +51,7 @@ func (m *Manager) openSession(ctx context.Context, server Server, user, id strin
 
 // inSession calls f with a new session, and releases that afterwards.
 func (m *Manager) inSession(ctx context.Context, server Server, f func(*session) error) error {
-	c, err := m.openSession(ctx, server, servicejar.ControlUser, uuid.NewString())
+	c, err := m.openSession(ctx, server, serverjar.ControlUser, uuid.NewString())
 	if err != nil {
 		return err
 	}

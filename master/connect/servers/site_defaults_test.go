@@ -7,7 +7,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/config"
-	"github.com/firesteel/firesteel/internal/jvm/servicejar"
+	"github.com/firesteel/firesteel/internal/jvm/serverjar"
 )
 
 func TestPrecedenceOfServerProperties(t *testing.T) {
@@ -27,7 +27,7 @@ func TestPrecedenceOfServerProperties(t *testing.T) {
 			t.Errorf("%s is %q, want %q", key, got[key], want)
 		}
 	}
-	builtIn := strings.Split(got[servicejar.DefaultsProperty], ",")
+	builtIn := strings.Split(got[serverjar.DefaultsProperty], ",")
 	if !slices.Contains(builtIn, "spark.executor.cores") ||
 		slices.Contains(builtIn, "spark.dynamicAllocation.enabled") {
 		t.Errorf("the worker's file may override %q", builtIn)
@@ -38,7 +38,7 @@ func TestPrecedenceOfServerProperties(t *testing.T) {
 	if c.request(wish{}.spec()).Properties["spark.a"] != "site" || c.siteChecksum() == before {
 		t.Error("spares do not follow the site's defaults")
 	}
-	if _, set := c.request(Spec{Kind: fsm.ServiceHistory}).Properties["spark.a"]; set {
+	if _, set := c.request(Spec{Kind: fsm.HistoryServer}).Properties["spark.a"]; set {
 		t.Error("a History Server has the defaults of applications")
 	}
 }

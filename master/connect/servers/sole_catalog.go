@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/jvm/servicejar"
+	"github.com/firesteel/firesteel/internal/jvm/serverjar"
 	"github.com/firesteel/firesteel/internal/storage"
 	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/lib/delay"
@@ -18,7 +18,7 @@ import (
 // has started.
 
 // AwaitCatalog returns when no other server keeps a job's own server from opening its catalog.
-func (m *Manager) AwaitCatalog(ctx context.Context, server Server, job Job) error {
+func (m *Manager) AwaitCatalog(ctx context.Context, server Server, job ConnectJob) error {
 	if server.Role.Purpose != fsm.ForOneRun {
 		return nil
 	}
@@ -29,7 +29,7 @@ func (m *Manager) AwaitCatalog(ctx context.Context, server Server, job Job) erro
 	ctx, cancel := m.whileRunning(ctx, server, configureTimeout)
 	defer cancel()
 	return m.inSession(ctx, server, func(c *session) error {
-		if err := c.set(servicejar.HoldProperty, c.id); err != nil { // or the waiting server would become idle
+		if err := c.set(serverjar.HoldProperty, c.id); err != nil { // or the waiting server would become idle
 			return err
 		}
 		var named string
@@ -63,7 +63,7 @@ func (m *Manager) stopIfUnused(ctx context.Context, d *fsm.Driver) {
 
 // claimCatalog returns a server that a job must wait for, or nil, and records whether the job is waiting. Other jobs
 // rely on that record, also after a failover.
-func (m *Manager) claimCatalog(ctx context.Context, server Server, job Job) (holder *fsm.Driver, err error) {
+func (m *Manager) claimCatalog(ctx context.Context, server Server, job ConnectJob) (holder *fsm.Driver, err error) {
 	own, live := m.deps.State().Driver(server.ID)
 	if !live {
 		return nil, ErrNotReady
@@ -103,7 +103,7 @@ func (m *Manager) claimCatalog(ctx context.Context, server Server, job Job) (hol
 
 // serverWithoutTurns returns a competing server that has stated that it keeps the catalog for itself, or nil. If one
 // does not respond, the job's server finds out at its first use of a table.
-func (m *Manager) serverWithoutTurns(ctx context.Context, own *fsm.Driver, job Job) *fsm.Driver {
+func (m *Manager) serverWithoutTurns(ctx context.Context, own *fsm.Driver, job ConnectJob) *fsm.Driver {
 	s := m.deps.State()
 	for _, d := range m.competingServers(s, own, job) {
 		if takesTurns, err := m.hasTrait(ctx, m.serverOf(s, d), storage.TakesTurnsProperty); err == nil && !takesTurns {
@@ -115,15 +115,15 @@ func (m *Manager) serverWithoutTurns(ctx context.Context, own *fsm.Driver, job J
 
 // competingServers returns those that may have opened the embedded catalog of a job's server, or will do so before
 // it. They include those that are being stopped.
-func (m *Manager) competingServers(s *fsm.State, own *fsm.Driver, job Job) (others []*fsm.Driver) {
+func (m *Manager) competingServers(s *fsm.State, own *fsm.Driver, job ConnectJob) (others []*fsm.Driver) {
 	url, _ := embeddedCatalog(m.startOf(own).properties)
-	for d := range s.Services() {
-		hasServed := d.Service.Key.Kind == fsm.ServiceConnect && !d.Service.Key.Spare() && d.Service.Port != 0
-		if !hasServed || job.hasStarted(d.Service.Role()) || isQueuedAfter(s, d, job) {
+	for d := range s.Servers() {
+		hasServed := d.Server.Key.Kind == fsm.ConnectServer && !d.Server.Key.Spare() && d.Server.Port != 0
+		if !hasServed || job.hasStarted(d.Server.Role()) || isQueuedAfter(s, d, job) {
 			continue
 		}
 		otherURL, embedded := embeddedCatalog(m.startOf(d).properties)
-		sameDirectory := d.Service.RequestedKey() == own.Service.RequestedKey()
+		sameDirectory := d.Server.RequestedKey() == own.Server.RequestedKey()
 		samePlace := sameDirectory || storage.SharedDerby(url) != ""
 		if embedded && otherURL == url && samePlace {
 			others = append(others, d)
@@ -134,8 +134,8 @@ func (m *Manager) competingServers(s *fsm.State, own *fsm.Driver, job Job) (othe
 
 // isQueuedAfter reports whether the job of a server is waiting for its catalog, and leaves that to another job. A job
 // that is not waiting may already have the catalog, which a new leader cannot tell, so it precedes all that are.
-func isQueuedAfter(s *fsm.State, d *fsm.Driver, job Job) bool {
-	role := d.Service.Role()
+func isQueuedAfter(s *fsm.State, d *fsm.Driver, job ConnectJob) bool {
+	role := d.Server.Role()
 	other, live := s.Driver(role.StartedFor.Run)
 	if role.Purpose != fsm.ForOneRun || !live || other.Client.Wait == 0 {
 		return false

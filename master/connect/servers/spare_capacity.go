@@ -25,7 +25,7 @@ func (p *Spares) mustYield(s *fsm.State, live []*fsm.Driver) []*fsm.Driver {
 // blockingSpares returns the fewest spares without which the scheduler would place more work in a state.
 func (p *Spares) blockingSpares(s *fsm.State, live []*fsm.Driver) []*fsm.Driver {
 	var ending []*fsm.Driver
-	for d := range s.Services() {
+	for d := range s.Servers() {
 		if d.Ending() {
 			ending = append(ending, d)
 		}
@@ -62,7 +62,7 @@ func (p *Spares) placeable(s *fsm.State) (cores int) {
 		}
 	}
 	for _, placed := range plan.Drivers {
-		if d, ok := s.Driver(placed.DriverID); ok && (d.Workload() != fsm.WorkloadServer || !d.Service.Key.Spare()) {
+		if d, ok := s.Driver(placed.DriverID); ok && (d.Workload() != fsm.WorkloadServer || !d.Server.Key.Spare()) {
 			cores += max(d.Cores, 1)
 		}
 	}
@@ -72,13 +72,14 @@ func (p *Spares) placeable(s *fsm.State) (cores int) {
 // hasRoom reports whether the driver and the executor of another spare fit into capacity that no other work,
 // and no server that is starting, is about to take.
 func (p *Spares) hasRoom(s *fsm.State, spec Spec, admitted fsm.Admission) bool {
-	for d := range s.Services() {
-		if d.Service.Port == 0 && !d.Waiting() || d.Waiting() && d.Service.Key.Spare() {
+	for d := range s.Servers() {
+		if d.Server.Port == 0 && !d.Waiting() || d.Waiting() && d.Server.Key.Spare() {
 			return false
 		}
 	}
 	driver, executor := p.m.sizes(p.m.request(spec).Properties)
-	shape := fsm.Shape{Build: spec.Build, Labels: admitted.Labels, Owner: p.m.deps.Submission.OwnerFor(spec.By.User)}
+	shape := fsm.Shape{Release: spec.Release, Labels: admitted.Labels,
+		Owner: p.m.deps.Submission.OwnerFor(spec.By.User)}
 	if queues := s.QueueConfig(); queues != nil {
 		queue, _ := queues.Queue(admitted.Queue)
 		shape = shape.In(queue)
@@ -93,7 +94,7 @@ func (p *Spares) hasRoom(s *fsm.State, spec Spec, admitted fsm.Admission) bool {
 		if p.exclude(w.ID) || mayBeStopped(s, w.ID) {
 			continue
 		}
-		d, e := w.Kind == fsm.WorkerGo && fits(w, driver), fits(w, executor)
+		d, e := w.Kind == fsm.WorkerFiresteel && fits(w, driver), fits(w, executor)
 		forBoth = forBoth || d && fits(w, driver.Plus(1, executor))
 		forDriver, forExecutor, forEither = forDriver+count(d), forExecutor+count(e), forEither+count(d || e)
 	}

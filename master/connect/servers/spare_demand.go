@@ -41,13 +41,13 @@ func (w wish) key() string { return fmt.Sprintf("%q %q %q", w.owner, w.catalog, 
 
 // spec returns the spec of the spare. It keeps an executor, without which no first result is fast.
 func (w wish) spec() Spec {
-	spec := Spec{Kind: fsm.ServiceConnect, By: admission.Submitter{User: w.owner}, System: true, Properties: w.settings,
+	spec := Spec{Kind: fsm.ConnectServer, By: admission.Submitter{User: w.owner}, System: true, Properties: w.settings,
 		spareProperties: map[string]string{"spark.dynamicAllocation.minExecutors": "1"}}
 	if w.catalog != "" {
 		spec.catalog = &jobconf.Fixed{Name: w.catalog, Source: jobconf.FromAdmission}
 	}
 	if len(w.settings) > 0 {
-		spec.Job = &Job{}
+		spec.Job = &ConnectJob{}
 	}
 	return spec
 }
@@ -74,7 +74,7 @@ func (m *Manager) NoteUse(ctx context.Context, user string) {
 func (p *Spares) renewUses(ctx context.Context, s *fsm.State) {
 	before := p.jobless
 	p.jobless = make(map[string]bool, len(before))
-	for d := range s.Services() {
+	for d := range s.Servers() {
 		p.jobless[d.ID] = len(d.Sessions) == 0 && (d.Idle() || before[d.ID])
 		if p.jobless[d.ID] && servesNotebooks(d) && !d.Idle() {
 			p.m.NoteUse(ctx, d.Owner)
@@ -84,11 +84,11 @@ func (p *Spares) renewUses(ctx context.Context, s *fsm.State) {
 
 // serves reports whether a server is, or will be, available to the sessions of its owner.
 func serves(d *fsm.Driver) bool {
-	return d.Service.Key.Kind == fsm.ServiceConnect && !d.Service.Key.Spare() && !d.Ending()
+	return d.Server.Key.Kind == fsm.ConnectServer && !d.Server.Key.Spare() && !d.Ending()
 }
 
 func servesNotebooks(d *fsm.Driver) bool {
-	return serves(d) && d.Service.Role().Purpose == fsm.ForAllSessions
+	return serves(d) && d.Server.Role().Purpose == fsm.ForAllSessions
 }
 
 // wishOf returns the wish for a notebook of an owner.
@@ -128,7 +128,7 @@ func (p *Spares) wanted(s *fsm.State, at time.Time) (all []wish) {
 // recentUsers returns a wish for each owner who has used Spark Connect recently, and has no server.
 func (p *Spares) recentUsers(s *fsm.State, at time.Time) (wishes []wish) {
 	served := map[string]bool{}
-	for d := range s.Services() {
+	for d := range s.Servers() {
 		served[d.Owner] = served[d.Owner] || servesNotebooks(d)
 	}
 	for _, u := range s.ConnectUses() {

@@ -80,11 +80,11 @@ func TestOnlyANotebookMakesItsUserActive(t *testing.T) {
 	t.Parallel()
 	l := leaderWith(t, automaticSpares, 8)
 	job := connectSpec("ana")
-	job.Job = &Job{}
+	job.Job = &ConnectJob{}
 	id := l.start(job).ID
 	l.launch(id, 1024, l.port)
 	session := fsm.ClientSession{Run: l.job().Run.ID, User: "ana", ID: "s"}
-	idle := &fsm.SetServiceIdle{ID: id, Idle: true, At: 1}
+	idle := &fsm.SetServerIdle{ID: id, Idle: true, At: 1}
 	for _, step := range []fsm.Command{idle, &fsm.AttachSession{ServerID: id, Session: session, At: 1},
 		&fsm.DetachSession{ServerID: id, Session: session}, idle} {
 		l.Do(step, nil)
@@ -92,7 +92,7 @@ func TestOnlyANotebookMakesItsUserActive(t *testing.T) {
 			t.Errorf("after %T of a job: %v", step, l.State().ConnectUses())
 		}
 	}
-	l.Do(&fsm.SetServiceIdle{ID: id, At: 2}, nil)
+	l.Do(&fsm.SetServerIdle{ID: id, At: 2}, nil)
 	if l.pass(0); len(l.State().ConnectUses()) != 1 {
 		t.Errorf("after a session on the job's server: %v", l.State().ConnectUses())
 	}
@@ -131,7 +131,7 @@ func TestDueJobTakesThePlaceOfAUsersSpare(t *testing.T) {
 	jobs := l.warm()
 	l.pass(due.Sub(l.at) + time.Second)
 	spec := connectSpec("ana")
-	spec.Job, spec.Properties = &Job{}, map[string]string{"spark.executor.memory": "1g"}
+	spec.Job, spec.Properties = &ConnectJob{}, map[string]string{"spark.executor.memory": "1g"}
 	for _, other := range []Spec{spec, connectSpec("bob")} {
 		if l.start(other).ID == jobs {
 			t.Fatalf("the spare was assigned to %v", other.Properties)

@@ -13,7 +13,7 @@ func poolWithSpare(t *testing.T) (*leader, fsm.PoolSpec) {
 	l := leaderWith(t, automaticSpares, 1)
 	l.Do(&fsm.DecommissionWorker{ID: "w"}, nil)
 	spec := fsm.PoolSpec{Name: "p", Min: 1, Max: 2, IdleAfterMS: 1000, DataAfterMS: 1000,
-		Worker: fsm.PoolWorker{Cores: 4, MemoryMB: 4096, Builds: []string{fsmtest.Build, labelOf(t, "4.3")}}}
+		Worker: fsm.PoolWorker{Cores: 4, MemoryMB: 4096, Releases: []string{fsmtest.Release, labelOf(t, "4.3")}}}
 	l.Do(&fsm.ConfigurePools{Pools: []fsm.PoolSpec{spec}}, nil)
 	l.addPoolWorker("p-1", 7101)
 	l.NoteUse(t.Context(), "")

@@ -25,8 +25,8 @@ func (p *Spares) followSubmitters(s *fsm.State) {
 		p.submitters = map[string]submittedJob{}
 		p.noteRetainedJobs(s)
 	}
-	for d := range s.Services() {
-		if run, live := s.Driver(d.Service.Role().StartedFor.Run); live {
+	for d := range s.Servers() {
+		if run, live := s.Driver(d.Server.Role().StartedFor.Run); live {
 			p.noteJob(run, d)
 		}
 	}
@@ -53,7 +53,7 @@ func (p *Spares) noteJob(run, server *fsm.Driver) {
 }
 
 // startOfUse returns when a server was started for its user, or assigned to them, in Unix milliseconds.
-func startOfUse(d *fsm.Driver) int64 { return max(d.Submitted, d.Service.Assigned) }
+func startOfUse(d *fsm.Driver) int64 { return max(d.Submitted, d.Server.Assigned) }
 
 // recentSubmitters returns a wish for each owner whose latest job is recent and has released its server, the most
 // recent first.

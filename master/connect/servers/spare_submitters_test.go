@@ -7,7 +7,7 @@ import (
 )
 
 // startJob gives a job its server, and lets the leader see both.
-func (l *leader) startJob(job *Job, settings map[string]string) (serverID string) {
+func (l *leader) startJob(job *ConnectJob, settings map[string]string) (serverID string) {
 	l.t.Helper()
 	spec := connectSpec("ana")
 	spec.Job, spec.Properties = job, settings

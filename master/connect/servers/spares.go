@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/jvm/servicejar"
+	"github.com/firesteel/firesteel/internal/jvm/serverjar"
 	"github.com/firesteel/firesteel/internal/teamcatalog"
 	"github.com/firesteel/firesteel/lib/delay"
 	"github.com/firesteel/firesteel/lib/mailbox"
@@ -133,7 +133,7 @@ func (p *Spares) follow(ctx context.Context, s *fsm.State, live []*fsm.Driver, a
 		}
 		delete(p.known, id)
 		d, running := s.Driver(id)
-		p.pause(k.wish.owner, k.warm || running && d.Service.Assigned != 0, at)
+		p.pause(k.wish.owner, k.warm || running && d.Server.Assigned != 0, at)
 	}
 	for _, d := range live {
 		k := p.known[d.ID]
@@ -143,7 +143,7 @@ func (p *Spares) follow(ctx context.Context, s *fsm.State, live []*fsm.Driver, a
 				catalog: started.properties[teamcatalog.DefaultProperty]}}
 			p.known[d.ID] = k
 		}
-		k.warm = d.Service.Warm
+		k.warm = d.Server.Warm
 		if _, blocked := p.m.waitOf(s, d); !blocked {
 			k.blockedSince = time.Time{}
 		} else if k.blockedSince.IsZero() {
@@ -190,7 +190,7 @@ func (p *Spares) withdraw(ctx context.Context, reason fsm.Withdrawal, spares ...
 // automatic spares, if they have that capacity.
 func (p *Spares) start(ctx context.Context, s *fsm.State, w wish, lesser []wish, at time.Time) (acted bool, err error) {
 	spec := w.spec()
-	if spec.Build, err = p.m.releaseOf(s, spec); err != nil {
+	if spec.Release, err = p.m.releaseOf(s, spec); err != nil {
 		return false, nil //nolint:nilerr // a suitable worker may register later
 	}
 	q, err := p.m.submissionOf(ctx, spec)
@@ -202,7 +202,7 @@ func (p *Spares) start(ctx context.Context, s *fsm.State, w wish, lesser []wish,
 	}
 	if err == nil {
 		q.Key.Name, q.Admission.Uncharged = "", w.automatic
-		q.Request.Properties[servicejar.SpareProperty] = "true"
+		q.Request.Properties[serverjar.SpareProperty] = "true"
 		_, err = p.m.deps.Submission.SubmitServer(ctx, q)
 	}
 	if err != nil {

@@ -84,7 +84,7 @@ func (l *leader) warm() string {
 	defer cancel()
 	s, changes := l.Subscribe()
 	defer changes.Close()
-	for d, _ := s.Driver(id); !d.Service.Warm; d, _ = s.Driver(id) {
+	for d, _ := s.Driver(id); !d.Server.Warm; d, _ = s.Driver(id) {
 		var err error
 		if s, _, err = changes.Next(ctx); err != nil {
 			l.t.Fatal(err)
@@ -95,7 +95,7 @@ func (l *leader) warm() string {
 
 func (l *leader) submit(cores int) {
 	l.Do(&fsm.SubmitDriver{ID: fsm.IDPattern{Prefix: "work-"},
-		Driver: fsm.Driver{Cores: cores, MemoryMB: 1, Build: fsmtest.Build}}, nil)
+		Driver: fsm.Driver{Cores: cores, MemoryMB: 1, Release: fsmtest.Release}}, nil)
 }
 
 func TestSpareIsAssignedAndReplaced(t *testing.T) {
@@ -172,7 +172,7 @@ func TestSpareYieldsBesideTheExecutorOfAnIdleServer(t *testing.T) {
 		server := l.start(connectSpec("bob"))
 		l.launch(server.ID, 1024, l.port)
 		l.warm()
-		l.Do(&fsm.SetServiceIdle{ID: server.ID, Idle: true, At: 1}, nil)
+		l.Do(&fsm.SetServerIdle{ID: server.ID, Idle: true, At: 1}, nil)
 		d, _ := l.State().Driver(server.ID)
 		for a := range l.State().AppsOfDriver(d) {
 			l.Do(&fsm.SetActivity{AppID: a.ID, Activity: fsm.AppIdle, At: 1}, nil)

@@ -14,7 +14,7 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/internal/job/jobconf"
-	"github.com/firesteel/firesteel/internal/jvm/servicejar"
+	"github.com/firesteel/firesteel/internal/jvm/serverjar"
 	"github.com/firesteel/firesteel/internal/storage"
 	"github.com/firesteel/firesteel/internal/teamcatalog"
 	"github.com/firesteel/firesteel/master/submission/admission"
@@ -25,11 +25,11 @@ const DefaultName = "default"
 
 // Spec describes a server.
 type Spec struct {
-	Kind fsm.ServiceKind
+	Kind fsm.ServerKind
 	By   admission.Submitter // determines the server's user, account and queue
 	Name string              // empty for DefaultName
 	// Job is set if a Connect client needs the server.
-	Job *Job
+	Job *ConnectJob
 	// role and suffix are set by withRole. The suffix makes the name in the server's key unique.
 	role   fsm.ServerRole
 	suffix string
@@ -41,8 +41,8 @@ type Spec struct {
 	// queue if the requested one rejects it, and the caller of the context does not become an owner.
 	System bool
 
-	Version string // the client's Spark version, see submission.ServiceRelease; may be empty
-	Build   string // the label of a release; replaces Version
+	Version string // the client's Spark version, see submission.ServerRelease; may be empty
+	Release string // the label of a release; replaces Version
 	// A spare is assigned only if Environment, Args and Idle are empty, and Properties are a job's or empty.
 	Properties, Environment map[string]string
 	Args                    []string
@@ -50,8 +50,8 @@ type Spec struct {
 }
 
 // Key returns the key of the server.
-func (s Spec) Key() fsm.ServiceKey {
-	return fsm.ServiceKey{Kind: s.Kind, User: cmp.Or(s.By.User, s.By.Claimed),
+func (s Spec) Key() fsm.ServerKey {
+	return fsm.ServerKey{Kind: s.Kind, User: cmp.Or(s.By.User, s.By.Claimed),
 		Name: cmp.Or(s.Name, DefaultName) + s.suffix}
 }
 
@@ -70,9 +70,9 @@ func (s Spec) check() error {
 	case catalogOf(s.Properties) != "" && teamcatalog.CheckName(catalogOf(s.Properties)) != nil:
 		return reject("invalid %s %.70q: use the name of a team catalog",
 			storage.CatalogProperty, s.Properties[storage.CatalogProperty])
-	case len(key.User) > fsm.MaxServiceText || !printable(key.User):
+	case len(key.User) > fsm.MaxServerText || !printable(key.User):
 		return reject("invalid user name %.40q: must be at most %d bytes of printable text", key.User,
-			fsm.MaxServiceText)
+			fsm.MaxServerText)
 	}
 	for key, value := range s.Properties { // they become JVM options
 		if key == "" || strings.Contains(key, "=") || !printable(key) || strings.Contains(value, "\x00") {
@@ -95,10 +95,10 @@ type kind struct {
 	oldestSpark string
 }
 
-var kinds = map[fsm.ServiceKind]kind{
-	fsm.ServiceHistory: {title: "History Server", oldestSpark: "3.4"},
+var kinds = map[fsm.ServerKind]kind{
+	fsm.HistoryServer: {title: "History Server", oldestSpark: "3.4"},
 	// Spark 3 does not ship the server, and cannot check a token.
-	fsm.ServiceConnect: {title: "Spark Connect server", oldestSpark: "4.0"},
+	fsm.ConnectServer: {title: "Spark Connect server", oldestSpark: "4.0"},
 }
 
 // defaultIdle is the idle timeout of servers other than Connect servers.
@@ -106,7 +106,7 @@ const defaultIdle = 10 * time.Minute
 
 // idleOf returns the time after which an unused server exits.
 func (m *Manager) idleOf(spec Spec) time.Duration {
-	if spec.Kind == fsm.ServiceConnect {
+	if spec.Kind == fsm.ConnectServer {
 		return cmp.Or(spec.Idle, m.deps.Settings.ConnectServers.IdleTimeout, defaultIdle)
 	}
 	return cmp.Or(spec.Idle, defaultIdle)
@@ -114,7 +114,7 @@ func (m *Manager) idleOf(spec Spec) time.Duration {
 
 // workOf returns what a server asks for. It has no user, whose default catalog Complete decides.
 func (m *Manager) workOf(spec Spec) jobconf.Work {
-	isConnect := spec.Kind == fsm.ServiceConnect
+	isConnect := spec.Kind == fsm.ConnectServer
 	w := jobconf.Work{Server: isConnect, NoSite: !isConnect, Fixed: spec.catalog, Properties: map[string]string{},
 		Defaults: map[string]string{"spark.app.name": kinds[spec.Kind].title}}
 	if isConnect {
@@ -135,25 +135,25 @@ func (m *Manager) request(spec Spec) *driverspec.Request {
 	resolved := m.resolve(s, m.workOf(spec))
 	properties := resolved.Properties
 	given := spec.Properties
-	if spec.Kind == fsm.ServiceConnect {
+	if spec.Kind == fsm.ConnectServer {
 		noteConnectDefaults(resolved, idle)
-		properties[servicejar.SessionPythonProperty] = "true"
+		properties[serverjar.SessionPythonProperty] = "true"
 	}
-	if spec.Kind == fsm.ServiceConnect && len(given) > 0 {
-		properties[servicejar.GivenProperty] = strings.Join(slices.Sorted(maps.Keys(given)), ",")
-		properties[servicejar.ByJobProperty] = strconv.FormatBool(spec.Job != nil)
+	if spec.Kind == fsm.ConnectServer && len(given) > 0 {
+		properties[serverjar.GivenProperty] = strings.Join(slices.Sorted(maps.Keys(given)), ",")
+		properties[serverjar.ByJobProperty] = strconv.FormatBool(spec.Job != nil)
 	}
 	environment := map[string]string{}
 	if python := properties["spark.pyspark.python"]; python != "" { // a Connect server reads only the variable
 		environment["PYSPARK_PYTHON"] = python
 	}
 	maps.Copy(environment, spec.Environment)
-	properties[servicejar.IdleProperty], properties["spark.submit.deployMode"] = seconds(idle), "cluster"
+	properties[serverjar.IdleProperty], properties["spark.submit.deployMode"] = seconds(idle), "cluster"
 	// A restart would save no session, and executors must run on the cluster.
 	for _, key := range []string{"spark.driver.supervise", "spark.master", "spark.remote", "spark.api.mode"} {
 		delete(properties, key)
 	}
-	return &driverspec.Request{MainClass: servicejar.Programs[string(spec.Kind)].Jar.Class, Args: spec.Args,
+	return &driverspec.Request{MainClass: serverjar.Programs[string(spec.Kind)].Jar.Class, Args: spec.Args,
 		ClientVersion: spec.Version, Properties: properties, Environment: environment}
 }
 
@@ -184,7 +184,7 @@ func noteConnectDefaults(r jobconf.Result, idle time.Duration) {
 	}
 	keys := slices.Sorted(maps.Keys(connectDefaults(idle)))
 	keys = slices.DeleteFunc(keys, func(key string) bool { return !isBuiltIn(key) })
-	r.Properties[servicejar.DefaultsProperty] = strings.Join(keys, ",")
+	r.Properties[serverjar.DefaultsProperty] = strings.Join(keys, ",")
 }
 
 func seconds(d time.Duration) string { return strconv.Itoa(int(max(d/time.Second, 1))) }

@@ -49,7 +49,7 @@ func (m *Manager) Start(ctx context.Context, spec Spec) (Server, error) {
 	if err != nil {
 		return Server{}, err
 	}
-	if spec.Kind == fsm.ServiceConnect && spec.Job == nil {
+	if spec.Kind == fsm.ConnectServer && spec.Job == nil {
 		m.NoteUse(ctx, spec.By.User)
 	}
 	server, s := Server{ID: done.DriverID, Key: q.Key, Role: q.Role}, m.deps.State()
@@ -78,10 +78,10 @@ func (m *Manager) submissionOf(ctx context.Context, spec Spec) (q submission.Ser
 	s := m.deps.State()
 	q = submission.ServerRequest{Key: spec.Key(), Role: spec.role, Owner: m.deps.Submission.OwnerFor(spec.By.User),
 		Request: m.request(spec)}
-	if spec.Kind == fsm.ServiceConnect {
+	if spec.Kind == fsm.ConnectServer {
 		q.Request.Properties[settingsProperty] = m.siteChecksum()
 	}
-	if q.Build, err = m.releaseOf(s, spec); err != nil {
+	if q.Release, err = m.releaseOf(s, spec); err != nil {
 		return q, fmt.Errorf("cannot start a %s: %w", kinds[spec.Kind].title, err)
 	}
 	q.Admission, err = m.deps.Submission.Admit(ctx, spec.By, q.Request.Properties)
@@ -101,14 +101,14 @@ func (m *Manager) submissionOf(ctx context.Context, spec Spec) (q submission.Ser
 
 // releaseOf returns the label of the Spark release that a new server gets.
 func (m *Manager) releaseOf(s *fsm.State, spec Spec) (label string, err error) {
-	if spec.Build != "" {
-		return spec.Build, nil
+	if spec.Release != "" {
+		return spec.Release, nil
 	}
 	oldest := kinds[spec.Kind].oldestSpark
 	if label, err = submission.PinnedRelease(s, m.request(spec).Properties, oldest); label != "" || err != nil {
 		return label, err
 	}
-	return submission.ServiceRelease(s, spec.Version, oldest)
+	return submission.ServerRelease(s, spec.Version, oldest)
 }
 
 // assignSpare takes the best spare for the submission of a spec. The result has no driver if none is usable.
@@ -116,7 +116,7 @@ func (m *Manager) assignSpare(ctx context.Context, q submission.ServerRequest, s
 	done fsm.DriverSubmittedResult, err error) {
 	s := m.deps.State()
 	for _, d := range sparesOf(s) {
-		available := d.Service.Key.Kind == spec.Kind && !d.Waiting() && !d.Ending() && !unreachable(s, d)
+		available := d.Server.Key.Kind == spec.Kind && !d.Waiting() && !d.Ending() && !unreachable(s, d)
 		if !available || !m.suits(s, m.profileOf(s, d), spec) || m.withdrawIfOutdated(ctx, s, d) {
 			continue
 		}
@@ -142,13 +142,13 @@ func (m *Manager) assignSpare(ctx context.Context, q submission.ServerRequest, s
 
 // sparesOf returns the live spares, the most useful first: warm before warming, then the oldest.
 func sparesOf(s *fsm.State) (spares []*fsm.Driver) {
-	for d := range s.Services() {
-		if d.Service.Key.Spare() {
+	for d := range s.Servers() {
+		if d.Server.Key.Spare() {
 			spares = append(spares, d)
 		}
 	}
 	slices.SortFunc(spares, func(a, b *fsm.Driver) int {
-		return cmp.Or(count(b.Service.Warm)-count(a.Service.Warm), cmp.Compare(a.Seq, b.Seq))
+		return cmp.Or(count(b.Server.Warm)-count(a.Server.Warm), cmp.Compare(a.Seq, b.Seq))
 	})
 	return spares
 }

@@ -52,7 +52,7 @@ func (m *Manager) wake(ctx context.Context, server Server) {
 	if d, live := m.deps.State().Driver(server.ID); !live || !d.Idle() {
 		return
 	}
-	if err := m.commit(context.WithoutCancel(ctx), &fsm.SetServiceIdle{ID: server.ID, At: now()}); err != nil {
+	if err := m.commit(context.WithoutCancel(ctx), &fsm.SetServerIdle{ID: server.ID, At: now()}); err != nil {
 		m.deps.Log.Debug("idle server not woken", "driver", server.ID, "error", err)
 	}
 }

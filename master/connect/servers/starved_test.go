@@ -64,7 +64,7 @@ func TestQueryOfServerThatHasYielded(t *testing.T) {
 		go func() { result <- c.Starved(t.Context(), server) }()
 		time.Sleep(time.Minute) // virtual
 		if d, _ := c.State().Driver(server.ID); d.Idle() || len(result) > 0 {
-			t.Fatalf("the server is %+v, and %d queries have ended", d.Service, len(result))
+			t.Fatalf("the server is %+v, and %d queries have ended", d.Server, len(result))
 		}
 		c.Do(&fsm.FinishApplication{AppID: job, State: fsm.AppFinished}, nil)
 		c.schedule()
@@ -72,8 +72,8 @@ func TestQueryOfServerThatHasYielded(t *testing.T) {
 			t.Error(err)
 		}
 
-		c.Do(&fsm.SetServiceIdle{ID: server.ID, Idle: true, At: now()}, nil)
-		c.Do(&fsm.StopIdleService{ID: server.ID}, nil)
+		c.Do(&fsm.SetServerIdle{ID: server.ID, Idle: true, At: now()}, nil)
+		c.Do(&fsm.StopIdleServer{ID: server.ID}, nil)
 		if end := c.LastEnd(server.Key); end == nil || !strings.Contains(end.Error(), "needed its memory") {
 			t.Errorf("the reason for the user: %v", end)
 		}
@@ -100,7 +100,7 @@ func afterYielding(t *testing.T) (c *cluster, server Server, appID string) {
 	c.worker("w", 2, "4.3")
 	server = c.start(connectSpec("ana"))
 	c.launch(server.ID, 1024, 4000)
-	c.Do(&fsm.SetServiceIdle{ID: server.ID, Idle: true, At: now()}, nil)
+	c.Do(&fsm.SetServerIdle{ID: server.ID, Idle: true, At: now()}, nil)
 	request := c.AppRequest(99)
 	request.App.Profiles = []fsm.Profile{{Cores: 2, MemoryMB: 512, Target: 1}}
 	var job fsm.AppRegistered

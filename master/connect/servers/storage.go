@@ -93,7 +93,7 @@ func (m *Manager) openStorage(ctx context.Context, server Server) (notices []Not
 }
 
 // placeOf returns the value of storage.PlaceProperty for a server. Its variants have the same directory.
-func placeOf(s *fsm.State, key fsm.ServiceKey) string {
+func placeOf(s *fsm.State, key fsm.ServerKey) string {
 	return fmt.Sprintf("%d:%s", sparkHosts(s), storage.ServerDir(access.UniqueName(s, key.User), key.Name))
 }
 
@@ -102,7 +102,7 @@ func placeOf(s *fsm.State, key fsm.ServiceKey) string {
 func sparkHosts(s *fsm.State) int {
 	var hosts storage.Hosts
 	for w := range s.Workers() {
-		if w.State != fsm.WorkerDead && len(w.Builds) > 0 {
+		if w.State != fsm.WorkerDead && len(w.Releases) > 0 {
 			hosts.Add(w.Host, w.Hostname)
 		}
 	}

@@ -39,7 +39,7 @@ func TestPlaceCountsHostsAndSeparatesTheHoldersOfAName(t *testing.T) {
 	add("t1")
 	check("1:users/ana/default")
 	c.Do(&fsm.RegisterWorker{Worker: fsm.Worker{ID: "w3", Host: "other", Port: 1, Cores: 1, MemoryMB: 1,
-		Kind: fsm.WorkerGo, Incarnation: "1", Builds: []string{fsmtest.Build}}}, nil)
+		Kind: fsm.WorkerFiresteel, Incarnation: "1", Releases: []string{fsmtest.Release}}}, nil)
 	check("2:users/ana/default")
 	c.Do(&fsm.RemoveUser{Name: "ana", At: 1}, nil)
 	add("t2")
@@ -127,7 +127,7 @@ func TestLocalStorageIsRejectedOnceASecondHostJoins(t *testing.T) {
 			t.Fatal(err)
 		}
 		c.Do(&fsm.RegisterWorker{Worker: fsm.Worker{ID: "w2", Host: "other", Port: 1, Cores: 1, MemoryMB: 1,
-			Kind: fsm.WorkerGo, Incarnation: "1", Builds: []string{fsmtest.Build}}}, nil)
+			Kind: fsm.WorkerFiresteel, Incarnation: "1", Releases: []string{fsmtest.Release}}}, nil)
 		for _, gateway := range []*Storage{st, c.NewStorage()} {
 			_, err := gateway.Open(t.Context(), server)
 			if (err != nil) != local || local && !strings.Contains(err.Error(), "set "+storage.Setting+" on") {
@@ -153,7 +153,7 @@ func TestOnlyPoolsThatCanStartSparkAreHosts(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, config.ConnectServers{})
 	workers := sparkHosts(c.deps.State())
-	spark := fsm.PoolWorker{Cores: 1, MemoryMB: 1024, Spark: []string{"4.3.0"}, Builds: []string{fsmtest.Build}}
+	spark := fsm.PoolWorker{Cores: 1, MemoryMB: 1024, Spark: []string{"4.3.0"}, Releases: []string{fsmtest.Release}}
 	for _, pool := range []struct {
 		spec  fsm.PoolSpec
 		hosts int

@@ -28,7 +28,7 @@ func (m *Manager) startInTurn(ctx context.Context, c selection) (Server, fsm.Ser
 	m.turns.starting.Lock()
 	defer m.turns.starting.Unlock()
 	s := m.deps.State()
-	for _, d := range variantsOf(s, c.spec.Job.Run.Client.ServiceKey()) {
+	for _, d := range variantsOf(s, c.spec.Job.Run.Client.ServerKey()) {
 		if m.suits(s, m.profileOf(s, d), c.spec) { // another session of the run has started it since
 			return m.serverOf(s, d), 0, nil
 		}
@@ -46,9 +46,9 @@ func (m *Manager) startInTurn(ctx context.Context, c selection) (Server, fsm.Ser
 // obstacle returns why a job cannot start a server yet, or 0.
 func (m *Manager) obstacle(s *fsm.State, c selection) fsm.ServerWait {
 	job := c.spec.Job
-	for d := range s.Services() {
+	for d := range s.Servers() {
 		hasSession := slices.ContainsFunc(d.Sessions, func(c fsm.ClientSession) bool { return c.Run == job.Run.RunID })
-		holds := hasSession || job.hasStarted(d.Service.Role())
+		holds := hasSession || job.hasStarted(d.Server.Role())
 		if holds && !d.Ending() { // runs that wait while they hold a server could wait for each other
 			return 0
 		}
@@ -56,7 +56,7 @@ func (m *Manager) obstacle(s *fsm.State, c selection) fsm.ServerWait {
 	if c.replace != nil {
 		s = s.WithoutDrivers([]*fsm.Driver{c.replace})
 	}
-	switch _, taken := s.Service(c.spec.Key()); {
+	switch _, taken := s.Server(c.spec.Key()); {
 	case taken: // another session was faster, so the job chooses again
 		return 0
 	case m.atLimit(s, c.spec.Key()):
@@ -66,16 +66,16 @@ func (m *Manager) obstacle(s *fsm.State, c selection) fsm.ServerWait {
 }
 
 // obstacleBefore returns the obstacle of an earlier job of the same user, or 0.
-func (t *turns) obstacleBefore(job *Job) fsm.ServerWait {
+func (t *turns) obstacleBefore(job *ConnectJob) fsm.ServerWait {
 	for key, obstacle := range t.waiting.Range {
-		if other := key.(*Job).Run; other.Client.User == job.Run.Client.User && other.Seq < job.Run.Seq {
+		if other := key.(*ConnectJob).Run; other.Client.User == job.Run.Client.User && other.Seq < job.Run.Seq {
 			return obstacle.(fsm.ServerWait)
 		}
 	}
 	return 0
 }
 
-func (m *Manager) atLimit(s *fsm.State, key fsm.ServiceKey) bool {
+func (m *Manager) atLimit(s *fsm.State, key fsm.ServerKey) bool {
 	limit := m.deps.Settings.ConnectServers.MaxPerUser
 	return limit > 0 && len(s.ServersBeside(key)) >= limit
 }

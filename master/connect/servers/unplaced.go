@@ -24,8 +24,8 @@ func (m *Manager) WithdrawUnplaced(ctx context.Context) {
 	for delay.For(ctx, unplacedTick) {
 		s, last, done := m.deps.State(), starting, started
 		starting, started = map[string]blockage{}, map[string]bool{}
-		for d := range s.Services() {
-			if d.Service.Key.Spare() || d.Ending() || executorsLaunched(s, d) > 0 || ctx.Err() != nil {
+		for d := range s.Servers() {
+			if d.Server.Key.Spare() || d.Ending() || executorsLaunched(s, d) > 0 || ctx.Err() != nil {
 				continue
 			}
 			if done[d.ID] {

@@ -85,15 +85,15 @@ func TestServerWaitsForAHistoryServerToBecomeIdle(t *testing.T) {
 			c := newCluster(t, config.ConnectServers{})
 			c.worker("w", 1, "4.3")
 			spec := connectSpec("ana")
-			spec.Kind, spec.System = fsm.ServiceHistory, true
+			spec.Kind, spec.System = fsm.HistoryServer, true
 			history := c.start(spec)
 			c.schedule()
-			c.Do(&fsm.ReportService{ID: history.ID, Port: 4000}, nil)
+			c.Do(&fsm.ReportServer{ID: history.ID, Port: 4000}, nil)
 			notebook := c.start(connectSpec("ana"))
 			go c.WithdrawUnplaced(t.Context())
 			time.Sleep(historyGrace - 2*time.Second)
 			if becomesIdle {
-				c.Do(&fsm.SetServiceIdle{ID: history.ID, Idle: true, At: now()}, nil)
+				c.Do(&fsm.SetServerIdle{ID: history.ID, Idle: true, At: now()}, nil)
 			}
 			time.Sleep(placementGrace) // the leader may need that long to stop it for its memory
 			if end := c.LastEnd(notebook.Key); end != nil {

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/jvm/servicejar"
+	"github.com/firesteel/firesteel/internal/jvm/serverjar"
 )
 
 // A session asks for a Connect server by name, and gets a variant of it (fsm.ServerRole). The variants have
@@ -21,9 +21,9 @@ const (
 )
 
 // variantsOf returns the servers with a base key that are not being stopped.
-func variantsOf(s *fsm.State, base fsm.ServiceKey) (all []*fsm.Driver) {
-	for d := range s.Services() {
-		if d.Service.RequestedKey() == base && !d.Ending() {
+func variantsOf(s *fsm.State, base fsm.ServerKey) (all []*fsm.Driver) {
+	for d := range s.Servers() {
+		if d.Server.RequestedKey() == base && !d.Ending() {
 			all = append(all, d)
 		}
 	}
@@ -94,12 +94,12 @@ func (m *Manager) surplus(ctx context.Context, s *fsm.State, spec Spec) *fsm.Dri
 	key := spec.Key()
 	atLimit := m.atLimit(s, key)
 	var superseded, inTheWay []*fsm.Driver
-	for d := range s.Services() {
-		if !serves(d) || d.Service.Key.User != key.User {
+	for d := range s.Servers() {
+		if !serves(d) || d.Server.Key.User != key.User {
 			continue
 		}
-		role := d.Service.Role()
-		mayYield := d.Service.Key != d.Service.RequestedKey() && !isBetweenSessions(s, d)
+		role := d.Server.Role()
+		mayYield := d.Server.Key != d.Server.RequestedKey() && !isBetweenSessions(s, d)
 		if spec.Job != nil {
 			mayYield = yieldsToJobs(s, d)
 		}
@@ -126,7 +126,7 @@ func (m *Manager) unused(ctx context.Context, s *fsm.State, d *fsm.Driver) bool 
 	}
 	ctx, cancel := context.WithTimeout(ctx, questionTimeout)
 	defer cancel()
-	inUse, err := m.property(ctx, m.serverOf(s, d), servicejar.InUseProperty)
+	inUse, err := m.property(ctx, m.serverOf(s, d), serverjar.InUseProperty)
 	current, live := m.deps.State().Driver(d.ID)
 	stopped := !live || current.Ending()
 	idle := err == nil && inUse == "false"
@@ -185,7 +185,7 @@ func (m *Manager) carryOut(ctx context.Context, c selection) (Server, error) {
 	}
 	if c.replace != nil {
 		m.deps.Log.Info("replacing unused server", "driver", c.replace.ID)
-		err := m.commit(ctx, &fsm.WithdrawService{ID: c.replace.ID, Reason: fsm.WithdrawnReplaced, At: now(),
+		err := m.commit(ctx, &fsm.WithdrawServer{ID: c.replace.ID, Reason: fsm.WithdrawnReplaced, At: now(),
 			Retained: m.deps.Settings.RetainedDrivers})
 		if err == nil || fsm.IsRefusal(err) {
 			err = m.deps.Submission.Ready(ctx) // until this master has applied the command
@@ -203,7 +203,7 @@ func (m *Manager) carryOut(ctx context.Context, c selection) (Server, error) {
 
 // Locate returns the variant of a server that has a session. Gateways share no sessions, so it asks the servers. An
 // error means that one of them has not responded.
-func (m *Manager) Locate(ctx context.Context, base fsm.ServiceKey, user, id string) (_ Server, found bool, err error) {
+func (m *Manager) Locate(ctx context.Context, base fsm.ServerKey, user, id string) (_ Server, found bool, err error) {
 	s := m.deps.State()
 	all := slices.DeleteFunc(variantsOf(s, base), func(d *fsm.Driver) bool { return !ready(d) })
 	for _, d := range all {

@@ -12,7 +12,7 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/fsmtest"
 	"github.com/firesteel/firesteel/internal/config/appconf"
-	"github.com/firesteel/firesteel/internal/jvm/servicejar"
+	"github.com/firesteel/firesteel/internal/jvm/serverjar"
 )
 
 func specWith(settings string) Spec {
@@ -28,13 +28,13 @@ func specWith(settings string) Spec {
 }
 
 // job returns the session of a new running Connect client.
-func (c *cluster) job() *Job {
+func (c *cluster) job() *ConnectJob {
 	var done fsm.DriverSubmittedResult
-	c.Do(&fsm.SubmitDriver{ID: fsm.IDPattern{Prefix: "job-"}, Driver: fsm.Driver{MemoryMB: 1, Build: fsmtest.Build,
+	c.Do(&fsm.SubmitDriver{ID: fsm.IDPattern{Prefix: "job-"}, Driver: fsm.Driver{MemoryMB: 1, Release: fsmtest.Release,
 		Client: &fsm.ConnectClient{User: "ana", Server: DefaultName}}}, &done)
 	c.Do(&fsm.ApplyPlan{Drivers: []fsm.DriverPlacement{{DriverID: done.DriverID, WorkerID: "w"}}}, nil)
 	d, _ := c.State().Driver(done.DriverID)
-	return &Job{Run: d, User: "ana", Session: d.ID}
+	return &ConnectJob{Run: d, User: "ana", Session: d.ID}
 }
 
 func (c *cluster) nameFor(spec Spec) string {
@@ -129,7 +129,7 @@ func TestNotebookGetsNoOutdatedServer(t *testing.T) {
 		c := newCleanCluster(t, 0)
 		var filesChanged atomic.Bool
 		c.serverAnswering(func(request []byte) ([]byte, error) {
-			if bytes.Contains(request, []byte(servicejar.OutdatedProperty)) {
+			if bytes.Contains(request, []byte(serverjar.OutdatedProperty)) {
 				return responseWith(strconv.FormatBool(filesChanged.Load()))
 			}
 			return new(jvm).answer(request)
@@ -229,8 +229,8 @@ func TestJobKeepsItsSharedServerUntilALeaderHasReleasedItsSession(t *testing.T) 
 	if got := c.serverFor(c.nextSession(spec)); got.ID != server.ID {
 		t.Errorf("its next session got %s, want %s", got.ID, server.ID)
 	}
-	replace := &fsm.WithdrawService{ID: server.ID, Reason: fsm.WithdrawnReplaced}
-	if err := c.Try(replace, nil); err == nil || !strings.Contains(err.Error(), fsm.RefusalServiceBusy) {
+	replace := &fsm.WithdrawServer{ID: server.ID, Reason: fsm.WithdrawnReplaced}
+	if err := c.Try(replace, nil); err == nil || !strings.Contains(err.Error(), fsm.RefusalServerBusy) {
 		t.Errorf("replacement of the server: error = %v, want that it is busy", err)
 	}
 	c.end(spec.Job.Run.ID)

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/jvm/servicejar"
+	"github.com/firesteel/firesteel/internal/jvm/serverjar"
 	"github.com/firesteel/firesteel/lib/delay"
 	pb "github.com/firesteel/firesteel/master/connect/connectpb"
 	"google.golang.org/grpc/codes"
@@ -42,7 +42,7 @@ const (
 // learn of its assignment: from then on it is idle unless its user sends requests.
 func (m *Manager) tend(ctx context.Context, s *fsm.State, d *fsm.Driver) {
 	server := m.serverOf(s, d)
-	if !d.Service.Warm {
+	if !d.Server.Warm {
 		began := time.Now()
 		if err := m.warmUp(ctx, server); err != nil {
 			if ctx.Err() == nil {
@@ -83,7 +83,7 @@ func (m *Manager) withdrawIfOutdated(ctx context.Context, s *fsm.State, d *fsm.D
 func (m *Manager) warmUp(ctx context.Context, server Server) error {
 	ctx, cancel := context.WithTimeout(ctx, warmUpTimeout)
 	defer cancel()
-	python, err := m.property(ctx, server, servicejar.WarmUpProperty)
+	python, err := m.property(ctx, server, serverjar.WarmUpProperty)
 	if err != nil {
 		m.deps.Log.Debug("tables of spare server not warmed up", "driver", server.ID, "error", err)
 	}
@@ -102,7 +102,7 @@ func (m *Manager) warmUp(ctx context.Context, server Server) error {
 		}
 	}
 	m.warmUpPython(ctx, server, python)
-	return m.deps.Propose(ctx, &fsm.ReportService{ID: server.ID, Warm: true}, nil)
+	return m.deps.Propose(ctx, &fsm.ReportServer{ID: server.ID, Warm: true}, nil)
 }
 
 // Values of PySpark's PythonEvalType.
@@ -130,13 +130,13 @@ func (m *Manager) warmUpPython(ctx context.Context, server Server, python string
 	project := &pb.Relation{Project: &pb.Project{Input: sql("SELECT * FROM range(0, 1000, 1, 1)"),
 		Expressions: []*pb.Expression{{UserDefinedFunction: udf}}}}
 	err := m.inWarmUpSession(ctx, server, func(c *session) error {
-		if err := c.set(servicejar.ClientPythonProperty, version); err != nil {
+		if err := c.set(serverjar.ClientPythonProperty, version); err != nil {
 			return err
 		}
 		if err := c.collect(project); err != nil {
 			return err
 		}
-		return c.set(servicejar.OfferPythonProperty, "true")
+		return c.set(serverjar.OfferPythonProperty, "true")
 	})
 	if err != nil {
 		m.deps.Log.Info("Python of spare server not warmed up", "driver", server.ID, "error", err)
@@ -146,7 +146,7 @@ func (m *Manager) warmUpPython(ctx context.Context, server Server, python string
 // inWarmUpSession is inSession for queries that the site's listeners must not see.
 func (m *Manager) inWarmUpSession(ctx context.Context, server Server, f func(*session) error) error {
 	return m.inSession(ctx, server, func(c *session) error {
-		if err := c.set(servicejar.WarmUpSessionProperty, c.id); err != nil {
+		if err := c.set(serverjar.WarmUpSessionProperty, c.id); err != nil {
 			return err
 		}
 		return f(c)

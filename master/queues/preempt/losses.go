@@ -92,7 +92,7 @@ func (c *Controller) knowsLoss(s *fsm.State, e *fsm.Executor, afterMS int64) boo
 }
 
 // withKnownVictims returns the claims whose running Spark executors have all been measured. The others are planned
-// again. Decommissioning does no harm to a native executor.
+// again. Decommissioning does no harm to a task executor.
 func (c *Controller) withKnownVictims(s *fsm.State, claims []fsm.Claim) (known []fsm.Claim) {
 	postponed := map[string]bool{} // claimants, whose later claims may count on the same victims
 	for _, claim := range claims {

@@ -41,8 +41,8 @@ func (w *ServerWatcher) check(ctx context.Context) {
 	defer goroutines.Recover(w.deps.Log, "idle servers")
 	s, before := w.deps.State(), w.awake
 	w.awake = map[string]time.Time{}
-	for d := range s.Services() {
-		if d.Waiting() || d.Ending() || d.Service.Key.Spare() {
+	for d := range s.Servers() {
+		if d.Waiting() || d.Ending() || d.Server.Key.Spare() {
 			continue
 		}
 		since, seen := before[d.ID]
@@ -66,7 +66,7 @@ func (w *ServerWatcher) set(ctx context.Context, s *fsm.State, d *fsm.Driver, id
 		agrees = agrees && a.Activity != fsm.AppIdleUnobserved && (a.Activity == fsm.AppIdle) == idle
 	}
 	if !agrees {
-		w.commit(ctx, d, &fsm.SetServiceIdle{ID: d.ID, Idle: idle, At: time.Now().UnixMilli()})
+		w.commit(ctx, d, &fsm.SetServerIdle{ID: d.ID, Idle: idle, At: time.Now().UnixMilli()})
 	}
 }
 
@@ -81,10 +81,10 @@ func (w *ServerWatcher) stopServers(ctx context.Context) {
 		return // the others might not free enough without it
 	}
 	for _, d := range servers {
-		stop := &fsm.StopIdleService{ID: d.ID, At: time.Now().UnixMilli(), Retained: w.deps.RetainedDrivers}
+		stop := &fsm.StopIdleServer{ID: d.ID, At: time.Now().UnixMilli(), Retained: w.deps.RetainedDrivers}
 		if w.commit(ctx, d, stop) {
 			w.deps.Log.Info("stopping idle server, since pending work needs its memory", "driver", d.ID,
-				"user", d.Service.Key.User, "name", d.Service.Key.Name)
+				"user", d.Server.Key.User, "name", d.Server.Key.Name)
 		}
 	}
 }
@@ -93,8 +93,8 @@ func (w *ServerWatcher) stopServers(ctx context.Context) {
 // Server has nothing to lose.
 func (w *ServerWatcher) mayBeInUse(d *fsm.Driver) bool {
 	idle, known := w.deps.Activity.Server(d)
-	return d.Service.Key.Kind != fsm.ServiceHistory &&
-		(!idle || !known || time.Since(time.UnixMilli(d.Service.IdleSince)) < maxReportLag)
+	return d.Server.Key.Kind != fsm.HistoryServer &&
+		(!idle || !known || time.Since(time.UnixMilli(d.Server.IdleSince)) < maxReportLag)
 }
 
 // commit reports whether a command was carried out. A refusal means that the server has woken or ended.
@@ -109,7 +109,7 @@ func (w *ServerWatcher) commit(ctx context.Context, d *fsm.Driver, c fsm.Command
 // reportsItself reports whether the activity of an application follows from that of its server.
 func (d *IdleDetector) reportsItself(s *fsm.State, a *fsm.App) bool {
 	server, ok := s.DriverOf(a)
-	if !ok || server.Workload() != fsm.WorkloadServer || server.Service.Key.Spare() {
+	if !ok || server.Workload() != fsm.WorkloadServer || server.Server.Key.Spare() {
 		return false
 	}
 	_, known := d.deps.Activity.Server(server)

@@ -18,7 +18,7 @@ func withServer(t *testing.T, queues bool, f func(w *world, server func() *fsm.D
 		if queues {
 			w.configure(func(*fsm.QueueConfig) {})
 		}
-		id := w.submitDriver("ana", 1024, &fsm.Service{Key: fsm.ServiceKey{Kind: fsm.ServiceConnect, Name: "a"}})
+		id := w.submitDriver("ana", 1024, &fsm.Server{Key: fsm.ServerKey{Kind: fsm.ConnectServer, Name: "a"}})
 		w.servers = map[string]bool{id: false}
 		w.failOver()
 		defer func() { w.endTerm() }()
@@ -36,10 +36,10 @@ func withServer(t *testing.T, queues bool, f func(w *world, server func() *fsm.D
 	})
 }
 
-func (w *world) submitDriver(user string, memoryMB int, service *fsm.Service) string {
+func (w *world) submitDriver(user string, memoryMB int, service *fsm.Server) string {
 	var done fsm.DriverSubmittedResult
 	w.Do(&fsm.SubmitDriver{ID: fsm.IDPattern{Prefix: "driver-"}, Driver: fsm.Driver{Cores: 1, MemoryMB: memoryMB,
-		Build: fsmtest.Build, User: user, Service: service}}, &done)
+		Release: fsmtest.Release, User: user, Server: service}}, &done)
 	return done.DriverID
 }
 
@@ -49,12 +49,12 @@ func TestIdleServerYieldsAcrossFailovers(t *testing.T) {
 		withServer(t, queues, func(w *world, server func() *fsm.Driver) {
 			w.servers[server().ID] = true
 			w.pass(time.Second)
-			since := server().Service.IdleSince
+			since := server().Server.IdleSince
 			w.failOver()
 			w.pass(time.Minute)
 			w.expectActivity("idle", fsm.AppIdle)
-			if since == 0 || server().Service.IdleSince != since || w.commits != 1 {
-				w.t.Fatalf("idle since %d, then %+v, after %d commits", since, server().Service, w.commits)
+			if since == 0 || server().Server.IdleSince != since || w.commits != 1 {
+				w.t.Fatalf("idle since %d, then %+v, after %d commits", since, server().Server, w.commits)
 			}
 			job := w.submit("ben")
 			w.pass(time.Second)
@@ -64,7 +64,7 @@ func TestIdleServerYieldsAcrossFailovers(t *testing.T) {
 			w.pass(time.Second)
 			w.expect("yielded", job, 8, 0, 0)
 
-			w.Do(&fsm.SetServiceIdle{ID: server().ID}, nil) // by a gateway
+			w.Do(&fsm.SetServerIdle{ID: server().ID}, nil) // by a gateway
 			w.pass(3 * time.Second)
 			w.expectActivity("woken, with an outdated report", fsm.AppActive)
 		})
@@ -78,7 +78,7 @@ func TestServerInUseIsNeverIdle(t *testing.T) {
 		w.shows = idle
 		w.pass(2 * time.Minute)
 		if w.expectActivity("streaming", fsm.AppActive); server().Idle() || w.commits != 0 {
-			t.Errorf("%+v after %d commits", server().Service, w.commits)
+			t.Errorf("%+v after %d commits", server().Server, w.commits)
 		}
 	})
 }
@@ -92,8 +92,8 @@ func TestIdleServerIsStoppedForItsMemory(t *testing.T) {
 		}
 		w.servers[server().ID] = true
 		w.pass(maxReportLag + time.Second)
-		if !server().Ending() || server().Service.Withdrawn != fsm.WithdrawnIdle {
-			t.Errorf("%+v", server().Service)
+		if !server().Ending() || server().Server.Withdrawn != fsm.WithdrawnIdle {
+			t.Errorf("%+v", server().Server)
 		}
 	})
 }

@@ -31,7 +31,7 @@ func TestWaiverFollowsWhenAPoolBecomesLate(t *testing.T) {
 		r := w.AppRequest(1)
 		r.App.Profiles[0].NonHeap = fsm.NonHeap{OffHeapMB: 100 << 10, Counted: true}
 		w.Do(&fsm.ConfigurePools{Pools: []fsm.PoolSpec{{Name: "large", Max: 1,
-			Worker: fsm.PoolWorker{Cores: 8, MemoryMB: 200 << 10, Builds: []string{r.App.Build}}}}}, nil)
+			Worker: fsm.PoolWorker{Cores: 8, MemoryMB: 200 << 10, Releases: []string{r.App.Release}}}}}, nil)
 		w.Do(&fsm.AddInstance{Name: "large-1", PoolID: 1, At: time.Now().UnixMilli()}, nil)
 		var done fsm.AppRegistered
 		w.Do(r, &done)

@@ -1,4 +1,4 @@
-// Package admission is the one step that every submission passes: Spark applications, native applications,
+// Package admission is the one step that every submission passes: Spark applications, task applications,
 // cluster-mode drivers and detached jobs. It determines the principal and its groups, and checks the
 // requested queue, priority, labels, readers and secrets.
 //

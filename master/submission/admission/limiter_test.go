@@ -67,7 +67,7 @@ func TestLimitsHoldUnderConcurrency(t *testing.T) {
 				for i := range 12 {
 					cmd := driverOf("ana")
 					if c.servers {
-						cmd.Driver.Service = &fsm.Service{Key: fsm.ServiceKey{Kind: fsm.ServiceConnect, User: "ana",
+						cmd.Driver.Server = &fsm.Server{Key: fsm.ServerKey{Kind: fsm.ConnectServer, User: "ana",
 							Name: fmt.Sprint(master, "-", i)}}
 					}
 					all.Go(func() {

@@ -28,7 +28,7 @@ func TestReplaceAfterIsAppliedOrRejected(t *testing.T) {
 	}
 	var driver fsm.DriverSubmittedResult
 	m.Do(&fsm.SubmitDriver{ID: fsm.IDPattern{Prefix: "driver-"},
-		Driver: fsm.Driver{Cores: 1, MemoryMB: 1, Build: fsmtest.Build, Admission: admitted}}, &driver)
+		Driver: fsm.Driver{Cores: 1, MemoryMB: 1, Release: fsmtest.Release, Admission: admitted}}, &driver)
 	m.Worker("w1")
 	m.Do(&fsm.ApplyPlan{Drivers: []fsm.DriverPlacement{{DriverID: driver.DriverID, WorkerID: "w1"}}}, nil)
 	for own, want := range map[string]int64{"": 30_000, "1min": 60_000} {

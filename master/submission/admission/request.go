@@ -23,7 +23,7 @@ type Request struct {
 	ReplaceAfter          string   // a time, as the user has written it
 }
 
-// FromProto returns the request of a native application or a detached job.
+// FromProto returns the request of a task application or a detached job.
 func FromProto(r *clusterpb.AdmissionRequest) Request {
 	return Request{Queue: r.GetQueue(), Priority: strconv.Itoa(int(r.GetPriority())), Labels: r.GetLabels(),
 		ViewUsers: r.GetViewUsers(), ViewGroups: r.GetViewGroups(), Secrets: r.GetSecrets()}

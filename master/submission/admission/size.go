@@ -48,7 +48,7 @@ func checkSize(limits config.SubmissionLimits, c fsm.Submission) error {
 				largest.addCommand(d.Command)
 			}
 		}
-	case *fsm.RegisterNative:
+	case *fsm.RegisterTaskApp:
 		total = len(c.App.Description) + len(c.App.Name) + len(c.App.User)
 		largest.add("the name", len(c.App.Name))
 	}

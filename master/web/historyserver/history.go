@@ -28,7 +28,7 @@ import (
 // Servers starts and reaches on-demand servers; see servers.Manager.
 type Servers interface {
 	Ensure(context.Context, servers.Spec) (servers.Server, error)
-	Find(fsm.ServiceKey) (servers.Server, bool)
+	Find(fsm.ServerKey) (servers.Server, bool)
 	Pending(servers.Server) string
 	Dial(context.Context, servers.Server) (net.Conn, error)
 	Ended(context.Context, servers.Server) error

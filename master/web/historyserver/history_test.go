@@ -53,7 +53,7 @@ func (w *world) Ensure(context.Context, servers.Spec) (servers.Server, error) {
 	return servers.Server{ID: "driver-9", Token: "token", Ready: true}, nil
 }
 
-func (w *world) Find(fsm.ServiceKey) (servers.Server, bool) {
+func (w *world) Find(fsm.ServerKey) (servers.Server, bool) {
 	return servers.Server{ID: "driver-9"}, true
 }
 

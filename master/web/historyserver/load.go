@@ -37,9 +37,9 @@ const sharedDirAdvice = "To keep the event logs of all applications, set spark.f
 
 // specFor returns the plain server for an application.
 func (h *History) specFor(a *fsm.App) servers.Spec {
-	_, release := releases.SplitLabel(a.Build)
+	_, release := releases.SplitLabel(a.Release)
 	return servers.Spec{
-		Kind: fsm.ServiceHistory, By: admission.Submitter{User: a.Owner}, System: true, Name: release,
+		Kind: fsm.HistoryServer, By: admission.Submitter{User: a.Owner}, System: true, Name: release,
 		Version: release, Idle: h.deps.Settings.IdleTimeout,
 		Properties: map[string]string{
 			"spark.driver.memory": strconv.Itoa(h.deps.Settings.MemoryMiB) + "m",
@@ -114,7 +114,7 @@ func (h *History) start(ctx context.Context, t *attempt, specs []servers.Spec) (
 func (h *History) check(a *fsm.App) error {
 	u, managed := h.deps.State().User(a.Owner)
 	switch {
-	case a.Workload() == fsm.WorkloadNative:
+	case a.Workload() == fsm.WorkloadTasks:
 		return proxy.NoEventLog("Only Spark applications have a Spark UI.")
 	case a.EventLogDir == "" && a.DriverID != "":
 		return proxy.NoEventLog("Its driver ran with spark.eventLog.enabled=false, or on a worker that keeps no " +

@@ -40,7 +40,7 @@ func TestServerGetsTheStorageSettingsOfItsApplication(t *testing.T) {
 	}
 	var done fsm.DriverSubmittedResult
 	m.Do(&fsm.SubmitDriver{ID: fsm.IDPattern{Prefix: "driver-"}, Driver: fsm.Driver{Cores: 1, MemoryMB: 1,
-		Build: fsmtest.Build, Owner: "ana", Description: description}}, &done)
+		Release: fsmtest.Release, Owner: "ana", Description: description}}, &done)
 	a := justEnded("s3a://logs/events", done.DriverID)
 	a.Admission.Secrets = []string{"AWS_SECRET_ACCESS_KEY=key", "PGPASSWORD=removed", "OTHER=strangers/key"}
 

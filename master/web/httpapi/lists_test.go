@@ -24,7 +24,7 @@ func crowded(t *testing.T, n int) http.Handler {
 		app.App.Profiles[0].MemoryMB = 1 << 20
 		m.Do(app, nil)
 		m.Do(&fsm.SubmitDriver{ID: fsm.IDPattern{Prefix: "driver-"},
-			Driver: fsm.Driver{Cores: 1, MemoryMB: 1 << 20, Build: fsmtest.Build}}, nil)
+			Driver: fsm.Driver{Cores: 1, MemoryMB: 1 << 20, Release: fsmtest.Release}}, nil)
 	}
 	return New(Deps{Status: http.NotFoundHandler(), Views: func(ctx context.Context, _ bool) (*view.Reader, error) {
 		return view.NewReader(m.State(), scheduler.DefaultSettings(), time.Now()).For(ctx), nil

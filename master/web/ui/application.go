@@ -56,7 +56,7 @@ func (v *view) appUI(a *fsm.App) Link {
 		if base := v.server.cfg.Settings.HistoryServerURL; base != "" {
 			return Link{strings.TrimRight(base, "/") + "/history/" + a.ID, "History"}
 		}
-		if a.Workload() == fsm.WorkloadNative || !v.server.proxies {
+		if a.Workload() == fsm.WorkloadTasks || !v.server.proxies {
 			return Link{}
 		}
 		return Link{v.Root + "proxy/" + url.PathEscape(a.ID) + "/", "Spark UI"}

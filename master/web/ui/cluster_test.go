@@ -132,7 +132,7 @@ func (f *fakeMaster) worker(host string, cores, memoryMB int, resources map[stri
 	f.t.Helper()
 	id := "worker-20261214081502-" + host + "-7079"
 	f.do(&fsm.RegisterWorker{Worker: fsm.Worker{ID: id, Host: host, Port: 7079, Cores: cores, MemoryMB: memoryMB,
-		WebUIURL: "http://" + host + ":8081", Kind: fsm.WorkerGo, Builds: []string{"3.4/2.12", "4.1/2.13"},
+		WebUIURL: "http://" + host + ":8081", Kind: fsm.WorkerFiresteel, Releases: []string{"3.4/2.12", "4.1/2.13"},
 		Resources: resources, Incarnation: "i", Registered: now - 70*hour, Version: "0.9.0"}}, nil)
 	return id
 }
@@ -143,7 +143,7 @@ func (f *fakeMaster) app(name, user string, n int, ago int64, needs []fsm.Resour
 	var done fsm.AppRegistered
 	f.do(&fsm.RegisterApplication{
 		App: fsm.App{
-			Name: name, User: user, MaxCores: fsm.Unlimited, Build: "3.4/2.12", DriverHost: "d.example",
+			Name: name, User: user, MaxCores: fsm.Unlimited, Release: "3.4/2.12", DriverHost: "d.example",
 			DriverPort: 1 + int(f.index%60000), Submitted: now - ago, UIURL: "http://d.example:4040",
 			Profiles: []fsm.Profile{{Cores: 4, MemoryMB: 8 << 10, Resources: needs, Target: n}},
 		},
@@ -165,7 +165,7 @@ func (f *fakeMaster) app(name, user string, n int, ago int64, needs []fsm.Resour
 func (f *fakeMaster) driver(class string, supervise bool, ago int64, on string) string {
 	f.t.Helper()
 	var done fsm.DriverSubmittedResult
-	f.do(&fsm.SubmitDriver{Driver: fsm.Driver{Cores: 1, MemoryMB: 2048, MainClass: class, Build: "3.4/2.12",
+	f.do(&fsm.SubmitDriver{Driver: fsm.Driver{Cores: 1, MemoryMB: 2048, MainClass: class, Release: "3.4/2.12",
 		Supervise: supervise, Submitted: now - ago},
 		ID: fsm.IDPattern{Prefix: "driver-20261217062957-", Width: 4}}, &done)
 	if on != "" {

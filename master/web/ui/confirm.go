@@ -151,7 +151,7 @@ func (v *view) killDriver(d *fsm.Driver) *question {
 func (v *view) stopServer(q *question, name string, d *fsm.Driver) *question {
 	q.Title, q.Button, q.Do = "Stop server "+name+"?", "Stop…", "Stop the server"
 	q.Points = []string{"The next request for a completed application's Spark UI starts a new History Server."}
-	if d.Service.Key.Kind == fsm.ServiceConnect {
+	if d.Server.Key.Kind == fsm.ConnectServer {
 		q.Points = []string{"Its sessions are closed. Their running queries, temporary views and cached data are lost.",
 			"The next session starts a new server."}
 	}
@@ -183,7 +183,7 @@ func (v *view) drain(w *fsm.Worker) *question {
 		q.Points = append(q.Points, "Drivers ("+layout.Count(drivers)+") keep running until they complete.")
 	}
 	q.Points = append(q.Points, "The worker keeps running, and its logs remain available.")
-	if w.Kind == fsm.WorkerGo {
+	if w.Kind == fsm.WorkerFiresteel {
 		q.Points = append(q.Points, "You can undrain it at any time.")
 	}
 	return q

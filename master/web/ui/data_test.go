@@ -298,7 +298,8 @@ func TestTimeline(t *testing.T) {
 	f := newMaster(t)
 	f.worker("w1", 8, 1<<10, nil)
 	for _, ago := range []int64{50, 49, 10} {
-		f.history = append(f.history, utilization.Sample{At: now - now%minute - ago*minute, Cores: 8, CoresAllocated: 4})
+		f.history = append(f.history, utilization.Sample{At: now - now%minute - ago*minute, Cores: 8,
+			CoresAllocated: 4})
 	}
 	s := newServer(f, config.Master{})
 	v := s.view(newRequest("/"), "./", url.Values{}) // the first hour of a new cluster
@@ -397,7 +398,7 @@ func TestRunsAndSubmission(t *testing.T) {
 	}
 	var done fsm.DriverSubmittedResult
 	if err := f.by(&history.Origin{User: "bob", Via: history.ViaREST, Master: "m2"}, &fsm.SubmitDriver{
-		Driver: fsm.Driver{Cores: 1, MemoryMB: 512, Supervise: true, Build: "3.4/2.12", Submitted: now - hour,
+		Driver: fsm.Driver{Cores: 1, MemoryMB: 512, Supervise: true, Release: "3.4/2.12", Submitted: now - hour,
 			Description: description},
 		ID: fsm.IDPattern{Prefix: "driver-", Width: 4}}, &done); err != nil {
 		t.Fatal(err)

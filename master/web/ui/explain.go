@@ -188,7 +188,7 @@ func (v *view) tooLarge(x *views.Explanation) []Link {
 	}
 	out := []Link{{Text: " Even if it were empty, "}, v.workerLink(near.WorkerID),
 		{Text: " would lack " + amounts(near.LacksEmpty) + "."}}
-	if isNative(x.Release) {
+	if runsTasks(x.Release) {
 		return append(out, Link{Text: " Reduce --cores, --memory or --resource of clusterctl run."})
 	}
 	var settings []string

@@ -29,7 +29,7 @@ func TestOverviewGroupsFailuresAndNamesHosts(t *testing.T) {
 	worker, last := f.worker("w1", 8, 1<<16, nil), ""
 	f.do(&fsm.RaiseFormat{To: fsm.NewestFormat()}, nil)
 	f.do(&fsm.RegisterWorker{Worker: fsm.Worker{ID: "worker-20260101000000-10.0.0.2-7000", Host: "10.0.0.2", Port: 7000,
-		Hostname: "rack7", Cores: 1, MemoryMB: 1, Kind: fsm.WorkerGo, Incarnation: "1"}}, nil)
+		Hostname: "rack7", Cores: 1, MemoryMB: 1, Kind: fsm.WorkerFiresteel, Incarnation: "1"}}, nil)
 	for _, reason := range append([]string{"other cause"}, slices.Repeat([]string{"server in use. Stop it"}, 40)...) {
 		last = f.driver("Etl", false, 1000, worker)
 		f.do(&fsm.DriverStateChanged{ID: last, State: fsm.DriverError, Exception: reason, At: now, Retained: 99}, nil)

@@ -51,7 +51,7 @@ func (v *view) waiting(most int) waitList {
 		}
 		out.Rows = append(out.Rows, r)
 	}
-	for d := range v.state.HeldDrivers() {
+	for d := range v.state.FencedDrivers() {
 		drivers++
 		if len(out.Rows) < maxRows {
 			r := &waitRow{}

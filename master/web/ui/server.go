@@ -27,7 +27,7 @@ import (
 //go:embed templates
 var files embed.FS
 
-// templates are parsed at their first use: the same program is started for each native executor.
+// templates are parsed at their first use: the same program is started for each task executor.
 var templates = sync.OnceValue(func() *template.Template { return layout.MustParse(files, "templates/*.html") })
 
 // Config is what the pages need of their master.

@@ -29,7 +29,7 @@ func (v *view) serverRows(servers []*fsm.Driver) (rows []*serverRow) {
 	return rows
 }
 
-func (r *serverRow) name() string { return views.ServerName(r.record.Service.Key) }
+func (r *serverRow) name() string { return views.ServerName(r.record.Server.Key) }
 
 // serverColumns returns the columns of all server tables.
 func (v *view) serverColumns(rows []*serverRow) []column[serverRow] {
@@ -83,7 +83,7 @@ func (v *view) withStop(columns []column[serverRow], rows []*serverRow, back str
 
 // runningServers returns the newest servers that have a worker. Pending ones are listed with their reason.
 func (v *view) runningServers() excerpt {
-	all := slices.DeleteFunc(slices.Collect(v.state.Services()), (*fsm.Driver).Waiting)
+	all := slices.DeleteFunc(slices.Collect(v.state.Servers()), (*fsm.Driver).Waiting)
 	slices.SortFunc(all, func(a, b *fsm.Driver) int { return cmp.Compare(a.Seq, b.Seq) })
 	rows := v.serverRows(all[max(0, len(all)-newest):])
 	return excerpt{Root: v.Root, All: len(all),

@@ -33,11 +33,11 @@ func teamUsers(*fsm.State, bool) []*clusterpb.UserView {
 	}
 }
 
-func (c *teamCluster) submit(user, queue, name string, at int64, service *fsm.Service, on string) string {
+func (c *teamCluster) submit(user, queue, name string, at int64, service *fsm.Server, on string) string {
 	var done fsm.DriverSubmittedResult
 	c.do(&fsm.SubmitDriver{ID: fsm.IDPattern{Prefix: "driver-20261217062957-", Width: 4}, Driver: fsm.Driver{
-		Cores: 1, MemoryMB: 2048, MainClass: "org.acme.Main", AppName: name, Build: teamBuild, Submitted: at,
-		Owner: user, Service: service, Admission: fsm.Admission{Principal: user, Queue: queue}}}, &done)
+		Cores: 1, MemoryMB: 2048, MainClass: "org.acme.Main", AppName: name, Release: teamBuild, Submitted: at,
+		Owner: user, Server: service, Admission: fsm.Admission{Principal: user, Queue: queue}}}, &done)
 	if on != "" {
 		c.do(&fsm.ApplyPlan{Drivers: []fsm.DriverPlacement{{DriverID: done.DriverID, WorkerID: on}}, At: at + 100}, nil)
 	}
@@ -47,7 +47,7 @@ func (c *teamCluster) submit(user, queue, name string, at int64, service *fsm.Se
 func (c *teamCluster) run(user, queue, name, driver string, at int64, executors int) string {
 	var done fsm.AppRegistered
 	c.do(&fsm.RegisterApplication{ID: fsm.IDPattern{Prefix: "app-20261217063002-", Width: 4}, Retained: 200,
-		App: fsm.App{Name: name, User: user, Owner: user, MaxCores: fsm.Unlimited, Build: teamBuild, DriverID: driver,
+		App: fsm.App{Name: name, User: user, Owner: user, MaxCores: fsm.Unlimited, Release: teamBuild, DriverID: driver,
 			DriverHost: "d.example", DriverPort: 1 + int(c.index%60000), Submitted: at, UIURL: "http://d.example:4040",
 			Admission: fsm.Admission{Principal: user, Queue: queue},
 			Profiles:  []fsm.Profile{{Cores: 2, MemoryMB: 4 << 10, Target: executors}}}}, &done)
@@ -62,11 +62,11 @@ func (c *teamCluster) run(user, queue, name, driver string, at int64, executors 
 	return a.ID
 }
 
-func (c *teamCluster) serve(kind fsm.ServiceKind, user, name string, at int64) (driver, app string) {
+func (c *teamCluster) serve(kind fsm.ServerKind, user, name string, at int64) (driver, app string) {
 	driver = c.submit(user, "default", "Spark Connect server", at,
-		&fsm.Service{Key: fsm.ServiceKey{Kind: kind, User: user, Name: name}}, c.workers[len(user)%2])
-	c.do(&fsm.ReportService{ID: driver, Port: 15002}, nil)
-	if kind == fsm.ServiceConnect {
+		&fsm.Server{Key: fsm.ServerKey{Kind: kind, User: user, Name: name}}, c.workers[len(user)%2])
+	c.do(&fsm.ReportServer{ID: driver, Port: 15002}, nil)
+	if kind == fsm.ConnectServer {
 		app = c.run(user, "default", "Spark Connect server", driver, at+5000, 1)
 	}
 	return driver, app
@@ -79,7 +79,7 @@ func team(t testing.TB) *teamCluster {
 	c.do(&fsm.RaiseFormat{To: fsm.NewestFormat()}, nil)
 	for _, id := range c.workers {
 		c.do(&fsm.RegisterWorker{Worker: fsm.Worker{ID: id, Host: id + ".example", Port: 7079, Cores: 16,
-			MemoryMB: 64 << 10, Kind: fsm.WorkerGo, Builds: []string{teamBuild}, Incarnation: "i",
+			MemoryMB: 64 << 10, Kind: fsm.WorkerFiresteel, Releases: []string{teamBuild}, Incarnation: "i",
 			Registered: now - 800*hour, Version: "0.9.0"}}, nil)
 	}
 	c.do(&fsm.ConfigureQueues{At: now - 800*hour, Config: fsm.QueueConfig{Preemption: fsm.DefaultPreemption(),
@@ -90,13 +90,13 @@ func team(t testing.TB) *teamCluster {
 		id := c.run(names[i%7], []string{"default", "etl"}[i%2], fmt.Sprint("backfill-", i), "", at, 1+int(i*5%4))
 		c.do(&fsm.FinishApplication{AppID: id, State: fsm.AppFinished, At: at + (7-i%7)*hour, Retained: 200}, nil)
 	}
-	stopped, app := c.serve(fsm.ServiceConnect, "ana", "scratch", now-5*hour)
+	stopped, app := c.serve(fsm.ConnectServer, "ana", "scratch", now-5*hour)
 	c.do(&fsm.FinishApplication{AppID: app, State: fsm.AppFinished, At: now - 4*hour, Retained: 200}, nil)
 	c.do(&fsm.DriverStateChanged{ID: stopped, State: fsm.DriverFinished, At: now - 4*hour, Retained: 200}, nil)
-	c.server, c.serverApp = c.serve(fsm.ServiceConnect, "ana", "default", now-2*hour)
-	c.do(&fsm.SetServiceIdle{ID: c.server, Idle: true, At: now - 9*minute}, nil)
-	c.serve(fsm.ServiceConnect, "ben", "dbt", now-hour)
-	c.serve(fsm.ServiceHistory, "chen", "logs", now-7*minute)
+	c.server, c.serverApp = c.serve(fsm.ConnectServer, "ana", "default", now-2*hour)
+	c.do(&fsm.SetServerIdle{ID: c.server, Idle: true, At: now - 9*minute}, nil)
+	c.serve(fsm.ConnectServer, "ben", "dbt", now-hour)
+	c.serve(fsm.HistoryServer, "chen", "logs", now-7*minute)
 	c.shell = c.run("ana", "default", "ana-shell", "", now-50*minute, 3)
 	c.report = c.submit("ben", "etl", "weekly-report", now-20*minute, nil, "w1")
 	c.run("ben", "etl", "weekly-report", c.report, now-19*minute, 2)

@@ -194,15 +194,15 @@ func hostName(w *fsm.Worker) string {
 
 // shortRelease shortens the Spark version of a view: "3.5.9", "4.0"; "none" for native programs.
 func shortRelease(name string) string {
-	if isNative(name) {
+	if runsTasks(name) {
 		return "none"
 	}
 	version, _, _ := strings.Cut(strings.TrimPrefix(name, "Spark "), " (Scala ")
 	return version
 }
 
-func isNative(release string) bool {
-	return strings.HasPrefix(release, releases.DescribeLabel(releases.Native))
+func runsTasks(release string) bool {
+	return strings.HasPrefix(release, releases.DescribeLabel(releases.Tasks))
 }
 
 // workerReleases lists the Spark versions of a worker; "none" if it runs only native programs.

@@ -29,7 +29,8 @@ func TestWhyAnApplicationWaits(t *testing.T) {
 		}
 	}
 	has("No executors.", "llm-corpus-dedup")
-	f.reach = &views.DriverReach{Address: "10.0.0.9:4040", Tried: []views.DriverDial{{Worker: "w1", Problem: "timeout"}}}
+	f.reach = &views.DriverReach{Address: "10.0.0.9:4040",
+		Tried: []views.DriverDial{{Worker: "w1", Problem: "timeout"}}}
 	has("Executors cannot connect to the driver.", "10.0.0.9:4040 cannot be reached from worker w1: timeout.",
 		"Set spark.driver.host", "llm-corpus-dedup")
 }

@@ -34,7 +34,7 @@ func worker(v *view) page {
 	case fsm.WorkerAlive:
 		t.Asks, t.Why = v.asks(v.drain(w))
 	case fsm.WorkerDecommissioned:
-		if w.Kind == fsm.WorkerGo {
+		if w.Kind == fsm.WorkerFiresteel {
 			t.Asks, t.Why = v.asks(v.undrain(w))
 		}
 	}

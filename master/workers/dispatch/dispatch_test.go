@@ -357,7 +357,7 @@ func (x *dispatchTest) driver(worker string, supervise bool) *fsm.Driver {
 	x.t.Helper()
 	var out fsm.DriverSubmittedResult
 	x.Do(&fsm.SubmitDriver{
-		Driver: fsm.Driver{Cores: 1, MemoryMB: 1, Build: fsmtest.Build, Supervise: supervise},
+		Driver: fsm.Driver{Cores: 1, MemoryMB: 1, Release: fsmtest.Release, Supervise: supervise},
 		ID:     fsm.IDPattern{Prefix: "driver-"},
 	}, &out)
 	x.Do(&fsm.ApplyPlan{Drivers: []fsm.DriverPlacement{{DriverID: out.DriverID, WorkerID: worker}}}, nil)
@@ -369,7 +369,7 @@ func TestDriversAreDispatched(t *testing.T) {
 	t.Parallel()
 	x := newDispatchTest(t, "w1")
 	known := x.driver("w1", false)  // in the worker's list
-	sent := x.driver("w1", false)   // not: a Go worker is sent it again, which is harmless
+	sent := x.driver("w1", false)   // not: a Firesteel worker is sent it again, which is harmless
 	killed := x.driver("w1", false) // its end was asked for before the worker was told of it
 	x.Do(&fsm.KillDriver{ID: killed.ID}, nil)
 	x.carry()
@@ -426,8 +426,8 @@ func TestDriversHeldAndTakenBack(t *testing.T) {
 	t.Parallel()
 	x := newDispatchTest(t)
 	register := &fsm.RegisterWorker{Worker: fsm.Worker{
-		ID: "w1", Host: "host-w1", Port: 7000, Cores: 8, MemoryMB: 8192, Kind: fsm.WorkerGo,
-		Builds: []string{fsmtest.Build}, Incarnation: "1", Registered: now(), DriverLeaseMS: 1000,
+		ID: "w1", Host: "host-w1", Port: 7000, Cores: 8, MemoryMB: 8192, Kind: fsm.WorkerFiresteel,
+		Releases: []string{fsmtest.Release}, Incarnation: "1", Registered: now(), DriverLeaseMS: 1000,
 	}}
 	x.Do(register, nil)
 	l := x.attach("w1")

@@ -20,7 +20,7 @@ func newCluster(t *testing.T) *fsmtest.Machine {
 func submit(m *fsmtest.Machine, supervise bool, step *fsm.ScheduleStep) string {
 	var done fsm.DriverSubmittedResult
 	m.Do(&fsm.SubmitDriver{ID: fsm.IDPattern{Prefix: "driver-"}, Step: step,
-		Driver: fsm.Driver{Cores: 1, MemoryMB: 64, Build: fsmtest.Build, Supervise: supervise}}, &done)
+		Driver: fsm.Driver{Cores: 1, MemoryMB: 64, Release: fsmtest.Release, Supervise: supervise}}, &done)
 	return done.DriverID
 }
 

@@ -24,7 +24,7 @@ var (
 	errTimeout = errors.New("i/o timeout")
 )
 
-// goHeartbeat is the heartbeat interval of Go workers in a small cluster.
+// goHeartbeat is the heartbeat interval of Firesteel workers in a small cluster.
 const goHeartbeat = 500 * time.Millisecond
 
 // checkCycle is more than the time from a timeout to the result of the next probe.
@@ -66,8 +66,8 @@ type loss struct {
 	mayStillRun    bool
 }
 
-// newTestCluster returns a cluster of Go workers, all with sessions, and begins a term. The site has asked for early
-// replacement; TestDefaultsKeepAllWorkUntilTheTimeout covers one that has not.
+// newTestCluster returns a cluster of Firesteel workers, all with sessions, and begins a term. The site has asked for
+// early replacement; TestDefaultsKeepAllWorkUntilTheTimeout covers one that has not.
 func newTestCluster(t *testing.T, workers ...string) *testCluster {
 	c := &testCluster{
 		t: t, Machine: fsmtest.New(t), created: time.Now(), answer: func() error { return nil },

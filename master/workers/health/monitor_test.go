@@ -321,7 +321,7 @@ func TestTermClockOmitsStalls(t *testing.T) {
 // addSparkWorker registers w1, one of Spark's own workers. It answers pings unless it is frozen.
 func (c *testCluster) addSparkWorker() {
 	c.Do(&fsm.RegisterWorker{Worker: fsm.Worker{
-		ID: "w1", Host: "host", Port: 1, Cores: 1, MemoryMB: 1, Kind: fsm.WorkerJVM, Builds: []string{"b"},
+		ID: "w1", Host: "host", Port: 1, Cores: 1, MemoryMB: 1, Kind: fsm.WorkerJVM, Releases: []string{"b"},
 		Incarnation: "w1", Registered: now(),
 	}}, nil)
 	c.locked(func() { c.sessions["w1"] = true })
@@ -408,7 +408,7 @@ func TestHeartbeatInterval(t *testing.T) {
 		if want := ms * time.Millisecond; got != want {
 			t.Errorf("%d workers: interval %s, want %s", workers, got, want)
 		}
-		if limit := quietLimit(fsm.WorkerGo, got, time.Minute); limit > got+700*time.Millisecond {
+		if limit := quietLimit(fsm.WorkerFiresteel, got, time.Minute); limit > got+700*time.Millisecond {
 			t.Errorf("%d workers: suspected after %s", workers, limit)
 		}
 	}

@@ -77,10 +77,10 @@ func (m *Monitor) beneficiaries(s *fsm.State, w *fsm.Worker, silence time.Durati
 }
 
 // benefits reports whether an application has waited long enough for a worker, and its tasks have somewhere else
-// to go. A command may not be safe to run twice, so native executors are kept.
+// to go. A command may not be safe to run twice, so task executors are kept.
 func (m *Monitor) benefits(s *fsm.State, a *fsm.App, w *fsm.Worker, silence time.Duration) bool {
 	limit := m.settings.replacementLimit(a.Admission.ReplaceAfterMS)
-	if limit == 0 || silence < limit || a.Workload() == fsm.WorkloadNative {
+	if limit == 0 || silence < limit || a.Workload() == fsm.WorkloadTasks {
 		return false
 	}
 	if d, ok := s.DriverOf(a); ok && d.WorkerID == w.ID {

@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	// SilentAfter is how long a Go worker's session may be silent before another process may take
+	// SilentAfter is how long a Firesteel worker's session may be silent before another process may take
 	// over the worker's address.
 	SilentAfter = 10 * time.Second
 	// heartbeatMargin is how late a heartbeat may be.

@@ -23,8 +23,8 @@ func TestWorkOnAWorker(t *testing.T) {
 		runServer := func(name string) {
 			var done fsm.DriverSubmittedResult
 			c.Do(&fsm.SubmitDriver{ID: fsm.IDPattern{Prefix: "driver-"}, Driver: fsm.Driver{
-				Cores: 1, MemoryMB: 128, Build: fsmtest.Build, Submitted: now(),
-				Service: &fsm.Service{Key: fsm.ServiceKey{Kind: fsm.ServiceConnect, User: "ana", Name: name}},
+				Cores: 1, MemoryMB: 128, Release: fsmtest.Release, Submitted: now(),
+				Server: &fsm.Server{Key: fsm.ServerKey{Kind: fsm.ConnectServer, User: "ana", Name: name}},
 			}}, &done)
 			c.Do(&fsm.ApplyPlan{Drivers: []fsm.DriverPlacement{{DriverID: done.DriverID, WorkerID: "w1"}}}, nil)
 		}

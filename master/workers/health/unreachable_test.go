@@ -46,7 +46,7 @@ func (c *testCluster) runDriver(worker string, supervise bool) string {
 	c.t.Helper()
 	var done fsm.DriverSubmittedResult
 	c.Do(&fsm.SubmitDriver{ID: fsm.IDPattern{Prefix: "driver-"}, Driver: fsm.Driver{
-		Cores: 1, MemoryMB: 128, Build: fsmtest.Build, Supervise: supervise, Submitted: now(),
+		Cores: 1, MemoryMB: 128, Release: fsmtest.Release, Supervise: supervise, Submitted: now(),
 	}}, &done)
 	c.Do(&fsm.ApplyPlan{At: now(), Drivers: []fsm.DriverPlacement{{DriverID: done.DriverID, WorkerID: worker}}}, nil)
 	return done.DriverID
@@ -226,8 +226,8 @@ func TestOneUnreachableWorker(t *testing.T) {
 		"commands": {func(c *testCluster) *fsm.App {
 			r := c.AppRequest(1)
 			r.App.DriverRef, r.App.Session = nil, fsm.SessionHash("session")
-			var done fsm.NativeRegistered
-			c.Do(&fsm.RegisterNative{App: r.App, ID: r.ID}, &done)
+			var done fsm.TaskAppRegistered
+			c.Do(&fsm.RegisterTaskApp{App: r.App, ID: r.ID}, &done)
 			return c.startExecutors(done.AppID, []string{"w1", "w2"})
 		}, timeout, timeout},
 	} {

@@ -28,7 +28,7 @@ func (m *Monitor) witnesses() (ids []string) {
 	defer m.mu.Unlock()
 	candidates := 0
 	for id, t := range m.workers {
-		if t.record.Kind == fsm.WorkerGo && t.state == healthy {
+		if t.record.Kind == fsm.WorkerFiresteel && t.state == healthy {
 			ids = append(ids, id)
 		}
 		candidates++

@@ -150,11 +150,11 @@ func (d *Drivers) try(a *fsm.App, r *reach) {
 func dialers(s *fsm.State, a *fsm.App, at int64) []string {
 	var able, others []string
 	for w := range s.Workers() {
-		if w.State != fsm.WorkerAlive || w.Kind != fsm.WorkerGo || w.Restarting() ||
+		if w.State != fsm.WorkerAlive || w.Kind != fsm.WorkerFiresteel || w.Restarting() ||
 			scheduler.ObstacleOf(w, at) == scheduler.Suspect {
 			continue
 		}
-		if w.Runs(a.Build) {
+		if w.Runs(a.Release) {
 			able = append(able, w.ID)
 		} else {
 			others = append(others, w.ID)
@@ -166,7 +166,7 @@ func dialers(s *fsm.State, a *fsm.App, at int64) []string {
 	var out []string
 	if failed := a.DriverUnreachableFrom; failed > 0 {
 		if e, ok := s.Executor(a, failed-1); ok {
-			if w, ok := s.Worker(e.WorkerID); ok && w.State == fsm.WorkerAlive && w.Kind == fsm.WorkerGo {
+			if w, ok := s.Worker(e.WorkerID); ok && w.State == fsm.WorkerAlive && w.Kind == fsm.WorkerFiresteel {
 				out = append(out, w.ID)
 			}
 		}

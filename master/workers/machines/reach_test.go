@@ -32,7 +32,7 @@ func stateWith(t *testing.T, workers ...fsm.Worker) (*fsm.State, *fsm.App) {
 		apply(&fsm.RegisterWorker{Worker: w}, nil)
 	}
 	var registered fsm.AppRegistered
-	apply(&fsm.RegisterApplication{App: fsm.App{Name: "a", Build: "b", DriverHost: "driver.example",
+	apply(&fsm.RegisterApplication{App: fsm.App{Name: "a", Release: "b", DriverHost: "driver.example",
 		DriverPort: 4040, MaxCores: 4, Profiles: []fsm.Profile{{Cores: 1, MemoryMB: 1, Target: 1}}}}, &registered)
 	a, ok := m.State().App(registered.AppID)
 	if !ok {
@@ -42,19 +42,21 @@ func stateWith(t *testing.T, workers ...fsm.Worker) (*fsm.State, *fsm.App) {
 }
 
 func worker(id string, kind fsm.WorkerKind, build string) fsm.Worker {
-	return fsm.Worker{ID: id, Kind: kind, Builds: []string{build}}
+	return fsm.Worker{ID: id, Kind: kind, Releases: []string{build}}
 }
 
 // Workers with the release try it, spread over the cluster; Spark's own cannot.
 func TestWhichWorkersTry(t *testing.T) {
 	t.Parallel()
-	s, a := stateWith(t, worker("jvm", fsm.WorkerJVM, "b"), worker("w1", fsm.WorkerGo, "b"),
-		worker("w2", fsm.WorkerGo, "b"), worker("w3", fsm.WorkerGo, "b"), worker("w4", fsm.WorkerGo, "b"),
-		worker("w5", fsm.WorkerGo, "b"), worker("w6", fsm.WorkerGo, "b"), worker("w7", fsm.WorkerGo, "other"))
+	s, a := stateWith(t, worker("jvm", fsm.WorkerJVM, "b"), worker("w1", fsm.WorkerFiresteel, "b"),
+		worker("w2", fsm.WorkerFiresteel, "b"), worker("w3", fsm.WorkerFiresteel, "b"),
+		worker("w4", fsm.WorkerFiresteel, "b"),
+		worker("w5", fsm.WorkerFiresteel, "b"), worker("w6", fsm.WorkerFiresteel, "b"),
+		worker("w7", fsm.WorkerFiresteel, "other"))
 	if got := dialers(s, a, 0); !slices.Equal(got, []string{"w1", "w3", "w5"}) {
 		t.Errorf("dialers: %q", got)
 	}
-	s, a = stateWith(t, worker("jvm", fsm.WorkerJVM, "b"), worker("w7", fsm.WorkerGo, "other"))
+	s, a = stateWith(t, worker("jvm", fsm.WorkerJVM, "b"), worker("w7", fsm.WorkerFiresteel, "other"))
 	if got := dialers(s, a, 0); !slices.Equal(got, []string{"w7"}) {
 		t.Errorf("where no worker has the release: %q", got)
 	}
@@ -68,7 +70,7 @@ func TestWhichWorkersTry(t *testing.T) {
 func TestReach(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		s, a := stateWith(t, worker("w1", fsm.WorkerGo, "b"), worker("w2", fsm.WorkerGo, "b"))
+		s, a := stateWith(t, worker("w1", fsm.WorkerFiresteel, "b"), worker("w2", fsm.WorkerFiresteel, "b"))
 		var asked atomic.Int32
 		d := NewDrivers(
 			t.Context(),

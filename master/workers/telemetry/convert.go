@@ -7,7 +7,8 @@ import (
 
 // workerFromProto converts a message. Its text and numbers are not trusted.
 func workerFromProto(m *clusterpb.WorkerUsage) *utilization.Worker {
-	w := &utilization.Worker{Measured: m.GetMeasuredMs(), Executors: []utilization.Executor{}, Drivers: []utilization.Driver{}}
+	w := &utilization.Worker{Measured: m.GetMeasuredMs(), Executors: []utilization.Executor{},
+		Drivers: []utilization.Driver{}}
 	for _, e := range m.GetExecutors() {
 		w.Executors = append(w.Executors, utilization.Executor{App: e.GetAppId(), ID: int(e.GetExecutorId()),
 			Amount:        amount(e.GetUsage().GetCores(), e.GetUsage().GetMemoryBytes()),

@@ -128,7 +128,8 @@ func TestHistoryIsBounded(t *testing.T) {
 	for day := range days {
 		var samples []utilization.Sample
 		for i := range daily {
-			samples = append(samples, utilization.Sample{At: now.Add(time.Duration(day*daily+i) * time.Minute).UnixMilli()})
+			at := now.Add(time.Duration(day*daily+i) * time.Minute)
+			samples = append(samples, utilization.Sample{At: at.UnixMilli()})
 		}
 		h.add(now.Add(time.Duration((day+1)*daily)*time.Minute), samples, true)
 	}

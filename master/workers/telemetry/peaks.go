@@ -49,7 +49,7 @@ func NewPeakRecorder(d PeaksDeps) *PeakRecorder {
 func (r *PeakRecorder) Put(workerID string, m *clusterpb.WorkerUsage) {
 	s := r.deps.State()
 	for _, u := range m.GetExecutors() {
-		if a, ok := s.App(u.GetAppId()); ok && !a.Native() {
+		if a, ok := s.App(u.GetAppId()); ok && !a.RunsTasks() {
 			if e, ok := s.Executor(a, int(u.GetExecutorId())); ok && e.WorkerID == workerID {
 				r.raise(fsm.ProcessPeaks{AppSeq: a.Seq, Executor: e.ID}, e.Peaks, peaksOf(u.GetUsage()))
 			}

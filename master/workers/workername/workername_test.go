@@ -23,7 +23,7 @@ func TestFind(t *testing.T) {
 		{ID: "gone", Host: "10.0.0.9", Port: 1},
 		{ID: "named-a", Host: "a", Port: 1},
 	} {
-		w.Cores, w.MemoryMB, w.Kind, w.Incarnation = 1, 1024, fsm.WorkerGo, w.ID
+		w.Cores, w.MemoryMB, w.Kind, w.Incarnation = 1, 1024, fsm.WorkerFiresteel, w.ID
 		m.Do(&fsm.RegisterWorker{Worker: w}, nil)
 	}
 	for _, id := range []string{"old", "gone"} {

@@ -65,7 +65,7 @@ func (c *cluster) preempted() {
 
 func (c *cluster) recentRounds(a *fsm.App) (n int) {
 	for _, at := range a.Preempted {
-		if !a.Native() && c.at()-at < fsm.DefaultPreemption().WindowMS {
+		if !a.RunsTasks() && c.at()-at < fsm.DefaultPreemption().WindowMS {
 			n++
 		}
 	}

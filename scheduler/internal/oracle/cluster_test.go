@@ -167,8 +167,8 @@ func newCluster(w workload) *cluster {
 
 func (c *cluster) registerWorker(i int) {
 	id, s := fmt.Sprint("w", i), c.workers[i]
-	worker := fsm.Worker{ID: id, Host: id, Port: 1, Cores: s.cores, MemoryMB: s.gib << 10, Builds: []string{build},
-		Kind: fsm.WorkerGo, Incarnation: "1", Labels: s.labels()}
+	worker := fsm.Worker{ID: id, Host: id, Port: 1, Cores: s.cores, MemoryMB: s.gib << 10, Releases: []string{build},
+		Kind: fsm.WorkerFiresteel, Incarnation: "1", Labels: s.labels()}
 	if s.gpus > 0 {
 		worker.Resources = map[string][]string{"gpu": []string{"0", "1"}[:s.gpus]}
 	}
@@ -282,7 +282,7 @@ func (c *cluster) submit(r *run) {
 			Client:   &fsm.ConnectClient{User: r.user, Server: "job"}})
 	case detached:
 		r.driver = c.submitDriver(r, fsm.Driver{MemoryMB: detachedDriverMB,
-			Job: &fsm.Job{Folder: fmt.Sprint(c.index), RequestChunks: 1, TaskMemoryMB: r.executor.gib << 10}})
+			Job: &fsm.DetachedJob{Folder: fmt.Sprint(c.index), RequestChunks: 1, TaskMemoryMB: r.executor.gib << 10}})
 	default:
 		c.register(r)
 	}
@@ -292,14 +292,14 @@ func (c *cluster) submit(r *run) {
 func (c *cluster) startServer(r *run) {
 	script, _ := c.state().Driver(r.script)
 	server := c.server(r)
-	server.Service.StoredRole = fsm.ServerRole{Name: "job", Purpose: fsm.ForOneRun, StartedFor: script.Process()}
+	server.Server.StoredRole = fsm.ServerRole{Name: "job", Purpose: fsm.ForOneRun, StartedFor: script.Process()}
 	r.driver = c.submitDriver(r, server)
 	c.apply(&fsm.AttachSession{ServerID: r.driver, Session: fsm.ClientSession{Run: r.script, ID: "session"}}, nil)
 }
 
 func (c *cluster) server(r *run) fsm.Driver {
-	key := fsm.ServiceKey{Kind: fsm.ServiceConnect, User: r.user, Name: fmt.Sprint("s", c.index)}
-	return fsm.Driver{Cores: 1, MemoryMB: 1024, Service: &fsm.Service{Key: key}}
+	key := fsm.ServerKey{Kind: fsm.ConnectServer, User: r.user, Name: fmt.Sprint("s", c.index)}
+	return fsm.Driver{Cores: 1, MemoryMB: 1024, Server: &fsm.Server{Key: key}}
 }
 
 func (r *run) admission() fsm.Admission {
@@ -313,7 +313,7 @@ func (c *cluster) submitDriver(r *run, d fsm.Driver) string {
 	}
 	d.Requires = append(d.Requires,
 		fsm.Requirement{Cores: max(declared.cores, 1), HeapMB: declared.gib << 10, Resources: declared.resources()})
-	d.Build, d.Admission, d.Submitted = build, r.admission(), c.at()
+	d.Release, d.Admission, d.Submitted = build, r.admission(), c.at()
 	var out fsm.DriverSubmittedResult
 	c.apply(&fsm.SubmitDriver{ID: fsm.IDPattern{Prefix: "driver-"}, Driver: d}, &out)
 	c.note("%s is submitted for job %d", out.DriverID, slices.Index(c.runs, r))
@@ -322,7 +322,7 @@ func (c *cluster) submitDriver(r *run, d fsm.Driver) string {
 
 func (c *cluster) register(r *run) {
 	id := fsm.IDPattern{Prefix: "app-"}
-	a := fsm.App{Name: "job", Build: build, DriverID: r.driver, MaxCores: fsm.Unlimited, Admission: r.admission(),
+	a := fsm.App{Name: "job", Release: build, DriverID: r.driver, MaxCores: fsm.Unlimited, Admission: r.admission(),
 		Submitted: c.at(), Profiles: []fsm.Profile{{Cores: r.executor.cores, MemoryMB: r.executor.gib << 10,
 			Resources: r.executor.resources(), Target: cmp.Or(r.executors, fsm.Unlimited)}}}
 	if len(c.pools) > 0 && r.executors > 0 { // pools grow for all of a spark.cores.max
@@ -330,8 +330,8 @@ func (c *cluster) register(r *run) {
 	}
 	if r.kind == array || r.kind == detached {
 		a.Session, a.Profiles[0].Cores = fsm.SessionHash(fmt.Sprint(c.index)), max(r.executor.cores, 1)
-		var out fsm.NativeRegistered
-		c.apply(&fsm.RegisterNative{ID: id, App: a}, &out)
+		var out fsm.TaskAppRegistered
+		c.apply(&fsm.RegisterTaskApp{ID: id, App: a}, &out)
 		r.app = out.AppID
 	} else {
 		a.DriverHost, a.DriverPort = fmt.Sprint("host", c.index), 1
@@ -346,7 +346,7 @@ func (c *cluster) complete(r *run) {
 	r.completed, r.ended = c.now, true
 	if r.kind == notebook {
 		c.note("%s is idle", r.driver)
-		c.apply(&fsm.SetServiceIdle{ID: r.driver, Idle: true, At: c.at()}, nil)
+		c.apply(&fsm.SetServerIdle{ID: r.driver, Idle: true, At: c.at()}, nil)
 		return
 	}
 	c.end(r)

@@ -51,9 +51,9 @@ func (c *cluster) injectFaults() {
 			c.report(e, fsm.ExecutorKilled)
 		}
 	}
-	for d := range c.state().Services() { // elsewhere, the simulation retains them to show that they yield
+	for d := range c.state().Servers() { // elsewhere, the simulation retains them to show that they yield
 		w, isPlaced := c.state().Worker(d.WorkerID)
-		if isPlaced && w.Broken.Since != 0 && d.Idle() && c.reached(int(d.Service.IdleSince/1000)+idleTimeout) {
+		if isPlaced && w.Broken.Since != 0 && d.Idle() && c.reached(int(d.Server.IdleSince/1000)+idleTimeout) {
 			c.endDriver(d.ID)
 		}
 	}
@@ -80,10 +80,10 @@ func (c *cluster) inject(f fault) fsm.Command {
 		c.apply(&fsm.SuspectWorker{ID: w.ID, Since: c.at(), At: c.at(), Reason: "silent"}, nil)
 		return &fsm.SuspectWorker{ID: w.ID}
 	case broken:
-		c.apply(&fsm.SetInstallations{ID: w.ID, Builds: w.Builds, BrokenBuilds: w.Builds, Reason: "no Java",
+		c.apply(&fsm.SetInstallations{ID: w.ID, Releases: w.Releases, BrokenReleases: w.Releases, Reason: "no Java",
 			At: c.at()}, nil)
 		if w.Pool == "" {
-			return &fsm.SetInstallations{ID: w.ID, Builds: w.Builds}
+			return &fsm.SetInstallations{ID: w.ID, Releases: w.Releases}
 		}
 	case loan:
 		for e := range c.state().ExecutorsOn(w.ID) {

@@ -43,7 +43,7 @@ func (c *cluster) configurePools() {
 	for i, p := range c.pools {
 		specs = append(specs, fsm.PoolSpec{Name: fmt.Sprint("p", i), Min: p.min, Max: p.max, IdleAfterMS: 120_000,
 			DataAfterMS: 1_800_000, Worker: fsm.PoolWorker{Cores: p.cores, MemoryMB: p.gib << 10, GPUs: p.gpus,
-				Labels: p.labels(), Builds: []string{build}}})
+				Labels: p.labels(), Releases: []string{build}}})
 	}
 	c.apply(&fsm.ConfigurePools{Pools: specs}, nil)
 	c.hasWorked = map[string]bool{}
@@ -130,12 +130,12 @@ func (c *cluster) provide(in fsm.Instance) {
 func (c *cluster) reportLoads() map[uint64]scheduler.Load {
 	loads := map[uint64]scheduler.Load{}
 	for a := range c.state().Apps() {
-		if a.Native() {
+		if a.RunsTasks() {
 			continue
 		}
 		load, demand := scheduler.Load{Tasks: 8, WorkMS: 1 << 40}, fsm.AppDemand{Tasks: 8}
 		if d, ok := c.state().DriverOf(a); ok && d.Idle() {
-			load, demand = scheduler.Load{}, fsm.AppDemand{IdleSince: d.Service.IdleSince}
+			load, demand = scheduler.Load{}, fsm.AppDemand{IdleSince: d.Server.IdleSince}
 		}
 		loads[a.Seq] = load
 		if a.Demand != demand {

@@ -70,7 +70,8 @@ func New(workers, cores int, queues *fsm.QueueConfig) *Cluster {
 	for i := range workers {
 		name := fmt.Sprint("worker-", i)
 		c.apply(&fsm.RegisterWorker{Worker: fsm.Worker{ID: name, Host: name, Port: 1, Cores: cores,
-			MemoryMB: cores * memoryPerCoreMB, Builds: []string{build}, Kind: fsm.WorkerGo, Incarnation: "1"}}, nil)
+			MemoryMB: cores * memoryPerCoreMB, Releases: []string{build}, Kind: fsm.WorkerFiresteel,
+			Incarnation: "1"}}, nil)
 	}
 	if queues != nil {
 		c.apply(&fsm.ConfigureQueues{Config: *queues}, nil)
@@ -117,7 +118,7 @@ func (c *Cluster) submit(j Job) {
 		profile.Cores, profile.Target = dynamicExecutorCores, 0
 	}
 	c.apply(&fsm.RegisterApplication{ID: fsm.IDPattern{Prefix: "app-"}, App: fsm.App{
-		Name: "job", Build: build, DriverHost: fmt.Sprint("driver-", len(c.Apps)), DriverPort: 1, Submitted: c.at(),
+		Name: "job", Release: build, DriverHost: fmt.Sprint("driver-", len(c.Apps)), DriverPort: 1, Submitted: c.at(),
 		MaxCores: cmp.Or(j.MaxCores, fsm.Unlimited), Admission: fsm.Admission{Principal: j.User},
 		Profiles: []fsm.Profile{profile},
 	}}, &out)

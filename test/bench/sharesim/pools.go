@@ -18,7 +18,7 @@ const (
 // AddPool adds a pool whose workers have a shuffle service, register 60 s after their request, and take 5 s to
 // stop. The planner sees only what the REST API of a driver shows.
 func (c *Cluster) AddPool(spec fsm.PoolSpec) {
-	spec.Worker.MemoryMB, spec.Worker.Builds = spec.Worker.Cores*memoryPerCoreMB, []string{build}
+	spec.Worker.MemoryMB, spec.Worker.Releases = spec.Worker.Cores*memoryPerCoreMB, []string{build}
 	c.apply(&fsm.ConfigurePools{Pools: []fsm.PoolSpec{spec}}, nil)
 }
 

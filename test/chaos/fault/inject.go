@@ -74,7 +74,7 @@ func (s *scenario) inject(ctx context.Context, f Fault) (string, error) {
 // workerLossTime is how long a worker must be silent until its supervised drivers run elsewhere:
 // until the leader, perhaps a new one, declares it lost, and until the drivers' leases have ended.
 // Its unsupervised drivers keep it from being lost before the timeout.
-var workerLossTime = workerTimeout + 7*time.Second + lease.Hold(driverLease+driverTerminateTimeout+time.Second)
+var workerLossTime = workerTimeout + 7*time.Second + lease.Fence(driverLease+driverTerminateTimeout+time.Second)
 
 // action is a fault of a process, and what undoes it.
 type action struct {

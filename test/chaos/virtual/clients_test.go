@@ -139,7 +139,7 @@ func (l *load) application() {
 	l.apps[tag] = ""
 	l.mu.Unlock()
 	app := fsm.App{
-		Name: tag, User: "user", MaxCores: 6, Build: build, DriverHost: "driver", DriverPort: port,
+		Name: tag, User: "user", MaxCores: 6, Release: build, DriverHost: "driver", DriverPort: port,
 		DriverRef: []byte("ref"), Description: []byte(tag), Submitted: now(),
 		Profiles: []fsm.Profile{{Cores: 1 + l.c.random.intn(2), MemoryMB: 128, Target: l.c.random.intn(4)}},
 	}
@@ -180,7 +180,7 @@ func (l *load) driver() {
 	var out fsm.DriverSubmittedResult
 	acked, refusal := l.commit(&fsm.SubmitDriver{
 		ID: fsm.IDPattern{Prefix: "driver-", Width: 4},
-		Driver: fsm.Driver{Cores: 1, MemoryMB: 128, Build: build, MainClass: tag, Supervise: l.c.random.oneIn(2),
+		Driver: fsm.Driver{Cores: 1, MemoryMB: 128, Release: build, MainClass: tag, Supervise: l.c.random.oneIn(2),
 			Submitted: now()},
 	}, &out)
 	if !acked {
@@ -221,8 +221,8 @@ func (w *worker) step() {
 	case !ok || me.State != fsm.WorkerAlive || me.Incarnation != w.incarnation():
 		w.starts++
 		_, _ = w.l.commit(&fsm.RegisterWorker{ReplaceAddress: true, Worker: fsm.Worker{
-			ID: w.id, Host: "host", Port: w.port, Cores: 8, MemoryMB: 4096, Kind: fsm.WorkerGo,
-			Builds: []string{build}, Incarnation: w.incarnation(), Registered: now(),
+			ID: w.id, Host: "host", Port: w.port, Cores: 8, MemoryMB: 4096, Kind: fsm.WorkerFiresteel,
+			Releases: []string{build}, Incarnation: w.incarnation(), Registered: now(),
 			Resources: map[string][]string{"gpu": {"0", "1"}},
 		}}, nil)
 	case w.l.c.random.oneIn(40):

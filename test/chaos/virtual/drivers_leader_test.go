@@ -56,7 +56,7 @@ func (f *fleet) startTerm(ctx context.Context, p *process, term uint64, s *fsm.S
 		},
 		Master: workers.Master{ID: p.addr, ConnectPort: 15002},
 	})
-	for d := range s.HeldDrivers() {
+	for d := range s.FencedDrivers() {
 		t.releaseEarly(d)
 	}
 	if s.Format() < fsm.NewestFormat() { // if this fails, the next leader does it
@@ -100,7 +100,7 @@ func (t *leaderTerm) propose(ctx context.Context, c fsm.Command, out any) error 
 		}
 	case *fsm.ReleaseDriver:
 		if d, ok := t.p.state.State().Driver(c.ID); ok && t.f.broken == holdsMixed {
-			c.Hold = d.Holds
+			c.Fence = d.Fences
 		}
 	}
 	result, _, err := t.p.node.ApplyLocal(ctx, fsm.Encode(c, ""))
@@ -135,8 +135,8 @@ func (t *leaderTerm) handle(events []fsm.Event) {
 
 // releaseEarly breaks the rule that a leader waits for the lease.
 func (t *leaderTerm) releaseEarly(d *fsm.Driver) {
-	if d.HoldMS != 0 && t.f.broken == noHold {
-		t.tasks.Go(func() { _ = t.propose(t.ctx, &fsm.ReleaseDriver{ID: d.RunID, Hold: d.Holds, At: now()}, nil) })
+	if d.FenceMS != 0 && t.f.broken == noHold {
+		t.tasks.Go(func() { _ = t.propose(t.ctx, &fsm.ReleaseDriver{ID: d.RunID, Fence: d.Fences, At: now()}, nil) })
 	}
 }
 

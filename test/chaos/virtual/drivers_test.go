@@ -161,7 +161,7 @@ func (f *fleet) submit(ctx context.Context) {
 }
 
 func driverOf(tag string, supervise bool) fsm.Driver {
-	d := fsm.Driver{Cores: 1, MemoryMB: 128, Build: build, MainClass: tag, Supervise: supervise, Submitted: now()}
+	d := fsm.Driver{Cores: 1, MemoryMB: 128, Release: build, MainClass: tag, Supervise: supervise, Submitted: now()}
 	if supervise {
 		d.Description = []byte(supervised)
 	}

@@ -52,7 +52,7 @@ func processRecords(s *fsm.State) map[string]record {
 		all[d.RunID] = record{ended: true, reason: d.Exception}
 	}
 	for d := range s.Drivers() {
-		all[d.RunID] = record{ended: d.Waiting() && d.HoldMS == 0}
+		all[d.RunID] = record{ended: d.Waiting() && d.FenceMS == 0}
 	}
 	for a := range s.Apps() {
 		for e := range s.Executors(a) {

@@ -96,7 +96,7 @@ func (j *taskJob) Next(ctx context.Context) (taskcluster.Event, error) {
 	return nil, ctx.Err()
 }
 
-// serveTasks makes the process of a native executor run the driver's tasks.
+// serveTasks makes the process of a task executor run the driver's tasks.
 func (o *oracle) serveTasks(key fsm.ExecutorKey, p *driverProcess) {
 	if p.driver != taskExecutor {
 		return

@@ -29,7 +29,7 @@ const (
 
 // durations returns the lengths of faults: on each side of the suspicion, and of every timeout.
 func durations() []time.Duration {
-	s, hold := oracleSettings, lease.Hold(oracleSettings.promise())
+	s, hold := oracleSettings, lease.Fence(oracleSettings.promise())
 	all := []time.Duration{500 * time.Millisecond, 3 * time.Second}
 	for _, timeout := range []time.Duration{
 		keepalive, s.workerTimeout, taskTimeout, s.lease, s.lease + retryDelay, s.workerTimeout + hold, nextDue,

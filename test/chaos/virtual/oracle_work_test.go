@@ -28,13 +28,13 @@ const (
 var workKinds = []workKind{
 	{name: "driver", timeout: oracleSettings.workerTimeout, driver: &fsm.Driver{}},
 	{name: "Connect server", timeout: oracleSettings.workerTimeout,
-		driver: &fsm.Driver{Service: &fsm.Service{
-			Key: fsm.ServiceKey{Kind: fsm.ServiceConnect, User: "u", Name: "s"}}}},
+		driver: &fsm.Driver{Server: &fsm.Server{
+			Key: fsm.ServerKey{Kind: fsm.ConnectServer, User: "u", Name: "s"}}}},
 	{name: "Connect job", timeout: oracleSettings.workerTimeout,
 		driver: &fsm.Driver{Client: &fsm.ConnectClient{User: "u", Server: "s"}}},
 	{name: supervisedDriver, timeout: oracleSettings.lease, replaced: true, driver: &fsm.Driver{Supervise: true}},
 	{name: "detached job", timeout: oracleSettings.lease, replaced: true,
-		driver: &fsm.Driver{Supervise: true, Job: &fsm.Job{Folder: "job"}}},
+		driver: &fsm.Driver{Supervise: true, Job: &fsm.DetachedJob{Folder: "job"}}},
 	{name: "scheduled run", timeout: nextDue, driver: &fsm.Driver{}, schedule: &fsm.ScheduleSpec{}},
 	{name: "run with a retry", timeout: oracleSettings.lease + retryDelay, replaced: true, driver: &fsm.Driver{},
 		schedule: &fsm.ScheduleSpec{Retries: 1, RetryDelayMS: retryDelay.Milliseconds()}},
@@ -58,12 +58,12 @@ func (o *oracle) submitWork() {
 		}
 	}
 	app := func(name string, port int) fsm.App {
-		return fsm.App{Name: name, Description: []byte(name), Submitted: now(), MaxCores: fsm.Unlimited, Build: build,
+		return fsm.App{Name: name, Description: []byte(name), Submitted: now(), MaxCores: fsm.Unlimited, Release: build,
 			DriverHost: "client", DriverPort: port, Profiles: []fsm.Profile{{Cores: 1, MemoryMB: 128, Target: 1}}}
 	}
 	spark, native := app(sparkExecutor, 1), app(taskExecutor, 2)
 	spark.DriverRef, native.Session = []byte("ref"), fsm.SessionHash("session")
-	o.commit(&fsm.RegisterNative{App: native, ID: fsm.IDPattern{Prefix: taskAppPrefix}}, nil)
+	o.commit(&fsm.RegisterTaskApp{App: native, ID: fsm.IDPattern{Prefix: taskAppPrefix}}, nil)
 	o.commit(&fsm.RegisterApplication{App: spark, ID: fsm.IDPattern{Prefix: "app-"}}, nil)
 	o.await("the placement", func(s *fsm.State) bool {
 		return s.WaitingDriverCount() == 0 && len(slices.Collect(s.ExecutorsOn(o.victim.id))) == 2
@@ -73,7 +73,7 @@ func (o *oracle) submitWork() {
 // submitDriver submits a driver, as the given step of its schedule if it has one.
 func (o *oracle) submitDriver(k workKind, step fsm.ScheduleStep) (accepted bool) {
 	c := &fsm.SubmitDriver{ID: fsm.IDPattern{Prefix: "driver-"}, Driver: driverOf(k.name, k.driver.Supervise)}
-	c.Driver.Program, c.Driver.Service, c.Driver.Client, c.Driver.Job = k.name, k.driver.Service, k.driver.Client,
+	c.Driver.Program, c.Driver.Server, c.Driver.Client, c.Driver.Job = k.name, k.driver.Server, k.driver.Client,
 		k.driver.Job
 	if sc, scheduled := o.state().Schedule(fsm.ScheduleKey{Name: k.name}); scheduled {
 		step.Key, step.Version, step.Through = sc.Key, sc.Version, now()

@@ -52,7 +52,8 @@ func newLaptop(ctx context.Context, t *testing.T, run *proc.Run) *laptop {
 		must(t, stop.Run())
 	})
 	system := filepath.Join(l.drive, "windows", "system32")
-	build := exec.CommandContext(ctx, "go", "build", "-trimpath", "-ldflags=-w", "-o", system, "../../../cmd/clusterctl")
+	build := exec.CommandContext(ctx, "go", "build", "-trimpath", "-ldflags=-w", "-o", system,
+		"../../../cmd/clusterctl")
 	build.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS=windows", "GOARCH=amd64")
 	steps := []*exec.Cmd{build}
 	if dll := filepath.Join(system, "bcryptprimitives.dll"); !exists(dll) {

@@ -1,4 +1,4 @@
-// Package programs keeps the programs that native drivers supply for their executors.
+// Package programs keeps the programs that task drivers supply for their executors.
 //
 // A [Store] has a program under its SHA-256. It is fetched once, however many executors wait for it, written to a
 // file of its own, checked, and renamed. Programs of jobs may read and run the files, not change them: the folder

@@ -17,7 +17,7 @@ func (e Extension) deadline(leaseEnd Instant) Instant {
 }
 
 // Extend sets the extension of a watched child.
-func (g *Guard) Extend(pid int, e Extension) {
+func (g *Reaper) Extend(pid int, e Extension) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	w, ok := g.watched[pid]

@@ -13,7 +13,7 @@ type farewell struct{ address, text string }
 func (f farewell) line() string { return fmt.Sprintf("farewell %q %q\n", f.address, f.text) }
 
 // SetFarewell has the reaper announce the worker's death with a text, at the address on which the worker listens.
-func (g *Guard) SetFarewell(address string, text []byte) {
+func (g *Reaper) SetFarewell(address string, text []byte) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.farewell = farewell{address: address, text: string(text)}

@@ -29,9 +29,9 @@ type Config struct {
 	Logger  *slog.Logger
 }
 
-// Guard is the worker's side. It starts the reaper with the first child, and again if it ends. Its
+// Reaper is the worker's side. It starts the reaper with the first child, and again if it ends. Its
 // methods may be called from any goroutine.
-type Guard struct {
+type Reaper struct {
 	cfg   Config
 	log   *slog.Logger
 	start uint64 // of this process, see procstat.Stat
@@ -49,7 +49,7 @@ type Guard struct {
 }
 
 // New returns a Guard. No process is started before the first child.
-func New(cfg Config) (*Guard, error) {
+func New(cfg Config) (*Reaper, error) {
 	cfg.Incarnation = cmp.Or(cfg.Incarnation, rand.Text())
 	if strings.ContainsFunc(cfg.Incarnation, func(r rune) bool { return r <= ' ' || r == '/' || r > '~' }) {
 		return nil, fmt.Errorf("incarnation %q: use letters, digits and dashes", cfg.Incarnation)
@@ -58,13 +58,13 @@ func New(cfg Config) (*Guard, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read this process's start time: %w", err)
 	}
-	return &Guard{cfg: cfg, log: cmp.Or(cfg.Logger, slog.Default()), start: self.Start, watched: map[int]child{},
+	return &Reaper{cfg: cfg, log: cmp.Or(cfg.Logger, slog.Default()), start: self.Start, watched: map[int]child{},
 		closing: make(chan struct{})}, nil
 }
 
 // NewTag returns a tag for a child that is about to be started. Add its Env to the child's
 // environment.
-func (g *Guard) NewTag() Tag {
+func (g *Reaper) NewTag() Tag {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.lastChild++
@@ -74,7 +74,7 @@ func (g *Guard) NewTag() Tag {
 // Watch registers a child, which must lead a session of its own. Supervised children are killed
 // when the lease expires; there is no lease before the first Renew. Errors are logged and repaired
 // in the background: a problem here never keeps a child from running.
-func (g *Guard) Watch(pid int, tag Tag, supervised bool) {
+func (g *Reaper) Watch(pid int, tag Tag, supervised bool) {
 	s, err := procstat.Read(pid)
 	if err != nil {
 		return // it has ended already; its descendants are found by their tag
@@ -101,7 +101,7 @@ func (g *Guard) Watch(pid int, tag Tag, supervised bool) {
 }
 
 // Start starts the reaper without a child to watch, for processes that are found by their tag alone.
-func (g *Guard) Start() {
+func (g *Reaper) Start() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.reaper == nil && !g.closed {
@@ -110,7 +110,7 @@ func (g *Guard) Start() {
 }
 
 // Unwatch removes a child that has ended with its whole session.
-func (g *Guard) Unwatch(pid int) {
+func (g *Reaper) Unwatch(pid int) {
 	g.mu.Lock()
 	w, ok := g.watched[pid]
 	delete(g.watched, pid)
@@ -126,12 +126,12 @@ func (g *Guard) Unwatch(pid int) {
 }
 
 // Renew extends the lease of supervised children to d from now.
-func (g *Guard) Renew(d time.Duration) { g.RenewUntil(Now().Add(d)) }
+func (g *Reaper) Renew(d time.Duration) { g.RenewUntil(Now().Add(d)) }
 
 // RenewUntil extends the lease to an instant; it never shortens it. A lease granted by a master
 // starts when it was requested, not when the answer arrived: take Now().Add(length) before the
 // request.
-func (g *Guard) RenewUntil(at Instant) {
+func (g *Reaper) RenewUntil(at Instant) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if at <= g.leaseEnd || g.closed {
@@ -144,7 +144,7 @@ func (g *Guard) RenewUntil(at Instant) {
 }
 
 // anySupervised reports whether a supervised child is watched. The caller holds mu.
-func (g *Guard) anySupervised() bool {
+func (g *Reaper) anySupervised() bool {
 	for _, w := range g.watched {
 		if w.supervised {
 			return true
@@ -155,14 +155,14 @@ func (g *Guard) anySupervised() bool {
 
 // LeaseExpired reports whether there was a lease and it has ended. The reaper then kills all
 // supervised children, so none may be started.
-func (g *Guard) LeaseExpired() bool {
+func (g *Reaper) LeaseExpired() bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.leaseEnd != 0 && Now() >= g.leaseEnd
 }
 
 // Close ends the reaper, which first kills whatever is left of the children, and waits for it.
-func (g *Guard) Close() error {
+func (g *Reaper) Close() error {
 	g.mu.Lock()
 	if g.closed {
 		g.mu.Unlock()
@@ -180,7 +180,7 @@ func (g *Guard) Close() error {
 }
 
 // PID returns the reaper's process id, or 0 if it is not running.
-func (g *Guard) PID() int {
+func (g *Reaper) PID() int {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.reaper == nil {
@@ -197,14 +197,14 @@ func watchLine(pid int, w child) string {
 func leaseLine(at Instant) string { return fmt.Sprintf("until %d\n", at) }
 
 // startReaper starts a reaper and sends it all watched children. The caller holds mu.
-func (g *Guard) startReaper() {
+func (g *Reaper) startReaper() {
 	if err := g.tryStartReaper(); err != nil {
 		g.log.Error("reaper not started, child processes may survive if this worker is killed", "error", err)
 		g.retryStart()
 	}
 }
 
-func (g *Guard) tryStartReaper() error {
+func (g *Reaper) tryStartReaper() error {
 	in, out, err := os.Pipe()
 	if err != nil {
 		return fmt.Errorf("make the reaper's pipe: %w", err)
@@ -238,7 +238,7 @@ func (g *Guard) tryStartReaper() error {
 const writeLimit = 2 * time.Second
 
 // send writes to the reaper and replaces it if it does not read. The caller holds mu.
-func (g *Guard) send(lines string) {
+func (g *Reaper) send(lines string) {
 	_ = g.pipe.SetWriteDeadline(time.Now().Add(writeLimit))
 	if _, err := g.pipe.WriteString(lines); err != nil && !g.closed {
 		g.log.Warn("reaper does not respond, replacing it", "pid", g.reaper.Process.Pid, "error", err)
@@ -247,7 +247,7 @@ func (g *Guard) send(lines string) {
 }
 
 // awaitReaper waits for the end of a reaper and starts another one, unless the Guard is closed.
-func (g *Guard) awaitReaper(cmd *exec.Cmd, pipe *os.File) {
+func (g *Reaper) awaitReaper(cmd *exec.Cmd, pipe *os.File) {
 	err := cmd.Wait()
 	pipe.Close()
 	g.mu.Lock()
@@ -261,7 +261,7 @@ func (g *Guard) awaitReaper(cmd *exec.Cmd, pipe *os.File) {
 }
 
 // retryStart tries to start a reaper again after a second. The caller holds mu.
-func (g *Guard) retryStart() {
+func (g *Reaper) retryStart() {
 	g.wg.Go(func() {
 		select {
 		case <-g.closing:
@@ -276,7 +276,7 @@ func (g *Guard) retryStart() {
 	})
 }
 
-func (g *Guard) writeRecord(pid int, w child) {
+func (g *Reaper) writeRecord(pid int, w child) {
 	if g.cfg.Records == "" {
 		return
 	}

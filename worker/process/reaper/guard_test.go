@@ -63,7 +63,7 @@ func runWorker(dir string) {
 	os.Exit(0)
 }
 
-func runChild(g *Guard, script string, supervised bool) {
+func runChild(g *Reaper, script string, supervised bool) {
 	tag := g.NewTag()
 	cmd := exec.Command("sh", "-c", script)
 	cmd.Env = append(os.Environ(), tag.Env())
@@ -239,7 +239,7 @@ func TestReaperEndsWithItsWorker(t *testing.T) {
 	if reaper == 0 {
 		t.Fatal("no reaper")
 	}
-	w.in.Close() // the worker closes its guard and ends
+	w.in.Close() // the worker closes its reaper and ends
 	workertest.AwaitExit(t, reaper)
 	if err := w.Wait(); err != nil {
 		t.Error(err)
@@ -332,7 +332,7 @@ func TestSweepAfterWorkerAndReaperWereKilled(t *testing.T) {
 
 func TestRecordsOfAnEmptiedWorkDirectory(t *testing.T) {
 	t.Parallel()
-	g := &Guard{cfg: Config{Records: filepath.Join(t.TempDir(), "workers", "w", "processes")}, log: slog.Default()}
+	g := &Reaper{cfg: Config{Records: filepath.Join(t.TempDir(), "workers", "w", "processes")}, log: slog.Default()}
 	w := child{start: 5, number: 1}
 	g.writeRecord(7, w)
 	if _, err := os.Stat(recordPath(g.cfg.Records, 7, w)); err != nil {

@@ -177,8 +177,8 @@ func (s *supervisor) change(a *agent, m message, starts *sync.WaitGroup) (reply 
 		return "", errors.New("this agent has not taken over")
 	}
 	switch m.Kind {
-	case kindGuard:
-		err := s.state.openGuard(m.Key, string(m.Value))
+	case kindOpenReaper:
+		err := s.state.openReaper(m.Key, string(m.Value))
 		return string(s.state.helperTag(a.hello.Generation)), err
 	case kindPut:
 		if len(m.files) < int(m.Number) {

@@ -182,14 +182,14 @@ func (c *Client) TakeOver(ctx context.Context) error {
 	return err
 }
 
-// OpenGuard starts the supervisor's guard, unless an earlier agent has; see reaper.Config. It returns
+// OpenReaper starts the supervisor's guard, unless an earlier agent has; see reaper.Config. It returns
 // the tag for processes that this agent starts by itself: they are killed when it exits.
-func (c *Client) OpenGuard(ctx context.Context, incarnation, records string) (reaper.Tag, error) {
-	reply, err := c.request(ctx, message{Kind: kindGuard, Key: incarnation, Value: []byte(records)})
+func (c *Client) OpenReaper(ctx context.Context, incarnation, records string) (reaper.Tag, error) {
+	reply, err := c.request(ctx, message{Kind: kindOpenReaper, Key: incarnation, Value: []byte(records)})
 	return reaper.Tag(reply.Key), err
 }
 
-// StartReaper makes sure that processes with the tag from OpenGuard are killed if the supervisor dies.
+// StartReaper makes sure that processes with the tag from OpenReaper are killed if the supervisor dies.
 func (c *Client) StartReaper() { c.tell(message{Kind: kindReaper}) }
 
 // Readiness is what a supervisor needs to know of an agent that is ready.

@@ -28,21 +28,21 @@ type kind int
 
 // Messages from the agent. One with an ID is a request, and gets a kindReply with that ID.
 const (
-	kindTakeOver  kind = 1  // replied to after a kindEntry or kindChild for everything that is held
-	kindGuard     kind = 2  // Key is the incarnation, Value the directory of records; the reply's Key is a tag
-	kindReady     kind = 3  // Value is the greeting for the listener with this Key, Number the drain signal
-	kindPut       kind = 4  // replaces Value and files of Key
-	kindDelete    kind = 5  // removes Key and the keys below it; their processes are killed
-	kindStart     kind = 6  // the files are stdout, stderr, the control group if any, and those to hold
-	kindTerminate kind = 7  // Number is the grace period in nanoseconds
-	kindRenew     kind = 8  // Number is the end of the lease, a reaper.Instant
-	kindPing      kind = 9  // does nothing
-	kindReload    kind = 10 // has the effect of the reload signal, unless a reload is in progress
-	kindExiting   kind = 11 // the worker exits with this agent
-	kindFailed    kind = 12 // Failure is why this agent is about to exit
-	kindDrained   kind = 13 // the Drain event has been carried out
-	kindReaper    kind = 14 // starts the reaper, which otherwise starts with the first kindStart
-	kindPort      kind = 15 // the file is a listening socket, which is shut down when this agent has exited
+	kindTakeOver   kind = 1  // replied to after a kindEntry or kindChild for everything that is held
+	kindOpenReaper kind = 2  // Key is the incarnation, Value the directory of records; the reply's Key is a tag
+	kindReady      kind = 3  // Value is the greeting for the listener with this Key, Number the drain signal
+	kindPut        kind = 4  // replaces Value and files of Key
+	kindDelete     kind = 5  // removes Key and the keys below it; their processes are killed
+	kindStart      kind = 6  // the files are stdout, stderr, the control group if any, and those to hold
+	kindTerminate  kind = 7  // Number is the grace period in nanoseconds
+	kindRenew      kind = 8  // Number is the end of the lease, a reaper.Instant
+	kindPing       kind = 9  // does nothing
+	kindReload     kind = 10 // has the effect of the reload signal, unless a reload is in progress
+	kindExiting    kind = 11 // the worker exits with this agent
+	kindFailed     kind = 12 // Failure is why this agent is about to exit
+	kindDrained    kind = 13 // the Drain event has been carried out
+	kindReaper     kind = 14 // starts the reaper, which otherwise starts with the first kindStart
+	kindPort       kind = 15 // the file is a listening socket, which is shut down when this agent has exited
 )
 
 // Messages from the supervisor.

@@ -28,8 +28,8 @@ type state struct {
 	entries     map[string]*entry
 	puts        int
 	owner       *agent // is told when a process exits; nil between agents
-	guard       *reaper.Guard
-	incarnation string // of the guard's tags
+	reaper      *reaper.Reaper
+	incarnation string // of the reaper's tags
 	launcher    *process.Launcher
 	leaseEnd    reaper.Instant
 }
@@ -45,26 +45,26 @@ type entry struct {
 
 func (e *entry) exited() bool { return delay.Closed(e.process.Exited()) }
 
-// openGuard starts the guard, unless an earlier agent has done that.
-func (s *state) openGuard(incarnation, records string) error {
+// openReaper starts the reaper, unless an earlier agent has done that.
+func (s *state) openReaper(incarnation, records string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.guard != nil {
+	if s.reaper != nil {
 		return nil
 	}
 	g, err := reaper.New(reaper.Config{Incarnation: incarnation, Records: records, Logger: s.log})
 	if err != nil {
 		return err
 	}
-	s.guard, s.incarnation, s.launcher = g, incarnation, process.NewLauncher(g)
+	s.reaper, s.incarnation, s.launcher = g, incarnation, process.NewLauncher(g)
 	return nil
 }
 
-// helperTag returns the tag of the processes that an agent starts by itself; "" without a guard.
+// helperTag returns the tag of the processes that an agent starts by itself; "" without a reaper.
 func (s *state) helperTag(generation uint32) reaper.Tag {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.guard == nil {
+	if s.reaper == nil {
 		return ""
 	}
 	return reaper.Tag(fmt.Sprintf("%s/agent-%d/", s.incarnation, generation))
@@ -72,7 +72,7 @@ func (s *state) helperTag(generation uint32) reaper.Tag {
 
 func (s *state) startReaper() {
 	s.mu.Lock()
-	g := s.guard
+	g := s.reaper
 	s.mu.Unlock()
 	if g != nil {
 		g.Start()
@@ -81,7 +81,7 @@ func (s *state) startReaper() {
 
 func (s *state) setFarewell(f *Farewell) {
 	s.mu.Lock()
-	g := s.guard
+	g := s.reaper
 	s.mu.Unlock()
 	if g != nil && f != nil {
 		g.SetFarewell(f.Address, f.Text)
@@ -91,7 +91,7 @@ func (s *state) setFarewell(f *Farewell) {
 func (s *state) renew(until reaper.Instant) {
 	s.mu.Lock()
 	s.leaseEnd = max(s.leaseEnd, until)
-	g := s.guard
+	g := s.reaper
 	s.mu.Unlock()
 	if g != nil {
 		g.RenewUntil(until)
@@ -283,7 +283,7 @@ func (s *state) terminateAndLog(p *process.Process, grace time.Duration) {
 	}
 }
 
-// close stops all processes and the guard. Sockets and locks stay open until the supervisor exits: a
+// close stops all processes and the reaper. Sockets and locks stay open until the supervisor exits: a
 // successor at the same address tells the leader that nothing is running here.
 func (s *state) close(grace time.Duration) {
 	var wg sync.WaitGroup
@@ -293,7 +293,7 @@ func (s *state) close(grace time.Duration) {
 			wg.Go(func() { s.terminateAndLog(e.process, grace) })
 		}
 	}
-	g := s.guard
+	g := s.reaper
 	s.mu.Unlock()
 	wg.Wait()
 	if g != nil {

@@ -1,4 +1,4 @@
-// Package workspace opens the work directory of a worker. It has the records of what is in there, the guard and the
+// Package workspace opens the work directory of a worker. It has the records of what is in there, the reaper and the
 // launcher of the worker's processes, and the cleanup after this worker and after killed ones.
 package workspace
 
@@ -41,7 +41,7 @@ type Deps struct {
 // Workspace is the work directory of a worker. Its fields are set by Open.
 type Workspace struct {
 	Records  *workdir.Records // nil if the work directory cannot keep any
-	Guard    *reaper.Guard    // nil under a supervisor, which has it
+	Reaper   *reaper.Reaper   // nil under a supervisor, which has it
 	Launcher *process.Launcher
 
 	deps Deps
@@ -50,7 +50,7 @@ type Workspace struct {
 // New returns a Workspace that is not open yet.
 func New(deps Deps) *Workspace { return &Workspace{deps: deps} }
 
-// Open prepares the work directory, cleans up after killed workers, and starts the guard and
+// Open prepares the work directory, cleans up after killed workers, and starts the reaper and
 // the launcher.
 func (s *Workspace) Open(ctx context.Context) error {
 	if err := workdir.Prepare(s.deps.Spark.WorkDir); err != nil {
@@ -69,12 +69,12 @@ func (s *Workspace) Open(ctx context.Context) error {
 		guardConfig.Incarnation, guardConfig.Records = records.Incarnation(), records.ProcessRecords()
 	}
 	if s.deps.Supervisor != nil {
-		return s.openSupervisorGuard(ctx, guardConfig)
+		return s.openSupervisorReaper(ctx, guardConfig)
 	}
-	if s.Guard, err = reaper.New(guardConfig); err != nil {
+	if s.Reaper, err = reaper.New(guardConfig); err != nil {
 		return err
 	}
-	s.Launcher = process.NewLauncher(s.Guard)
+	s.Launcher = process.NewLauncher(s.Reaper)
 	return nil
 }
 
@@ -90,16 +90,16 @@ func (s *Workspace) openRecords() (*workdir.Records, error) {
 	return workdir.Resume(s.deps.Spark.WorkDir, s.deps.Incarnation, lock, s.deps.Log)
 }
 
-// openSupervisorGuard leaves the guard and the lock of the records to the supervisor. The agent's own
+// openSupervisorReaper leaves the reaper and the lock of the records to the supervisor. The agent's own
 // launcher starts only helpers that exit with the agent.
-func (s *Workspace) openSupervisorGuard(ctx context.Context, cfg reaper.Config) error {
+func (s *Workspace) openSupervisorReaper(ctx context.Context, cfg reaper.Config) error {
 	c := s.deps.Supervisor
 	if s.Records != nil {
 		if err := c.Hold(workDirKey, s.Records.Lock()); err != nil {
 			return err
 		}
 	}
-	tag, err := c.OpenGuard(ctx, cmp.Or(cfg.Incarnation, rand.Text()), cfg.Records)
+	tag, err := c.OpenReaper(ctx, cmp.Or(cfg.Incarnation, rand.Text()), cfg.Records)
 	if err == nil {
 		s.Launcher = process.NewTaggingLauncher(tag, c.StartReaper)
 	}
@@ -113,8 +113,8 @@ func (s *Workspace) Close() error {
 	if s.Launcher != nil {
 		s.Launcher.Close()
 	}
-	if s.Guard != nil {
-		errs = append(errs, s.Guard.Close())
+	if s.Reaper != nil {
+		errs = append(errs, s.Reaper.Close())
 	}
 	if s.Records != nil {
 		errs = append(errs, s.Records.Close())

@@ -14,7 +14,8 @@ const smallClusterHeartbeat = 500 * time.Millisecond
 
 // reconnectWindow returns the time over which the workers of a cluster with this heartbeat interval spread
 // their next sessions: none in a small cluster, and otherwise so long that about 350 arrive in a second. It
-// leaves most of the driver lease for the connection, and is shorter than reconnectTime of master/workers/health allows.
+// leaves most of the driver lease for the connection, and is shorter than reconnectTime of master/workers/health
+// allows.
 func reconnectWindow(heartbeatMS uint32, leaseLeft time.Duration) time.Duration {
 	return max(0, min(3*(time.Duration(heartbeatMS)*time.Millisecond-smallClusterHeartbeat), leaseLeft/4))
 }

@@ -111,7 +111,7 @@ func (r *canaryRun) workerCount() int {
 func (r *canaryRun) withoutSpark() bool {
 	for _, w := range r.workers {
 		for _, release := range w.Releases {
-			if !strings.HasPrefix(release, releases.DescribeLabel(releases.Native)) &&
+			if !strings.HasPrefix(release, releases.DescribeLabel(releases.Tasks)) &&
 				!strings.HasSuffix(release, releases.UnsupportedMark) {
 				return false
 			}

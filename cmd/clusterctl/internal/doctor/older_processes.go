@@ -44,10 +44,10 @@ const startedEarlier = " was started by a version before 0.9.0"
 // describeOlderDriver returns what a driver is, and how to replace it.
 func describeOlderDriver(driver *clusterpb.OlderDriver) (title, advice string) {
 	id := driver.GetId()
-	switch fsm.ServiceKind(driver.GetServiceKind()) {
-	case fsm.ServiceConnect:
+	switch fsm.ServerKind(driver.GetServiceKind()) {
+	case fsm.ConnectServer:
 		return "Spark Connect server", "it accepts no new sessions; stop it with clusterctl connect stop " + id
-	case fsm.ServiceHistory:
+	case fsm.HistoryServer:
 		return "History Server", "stop it with clusterctl driver kill " + id + "; a new one starts on demand"
 	}
 	return "driver", "let it complete, or stop it with clusterctl driver kill " + id + " and submit it again"

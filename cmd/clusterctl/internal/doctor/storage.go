@@ -100,6 +100,6 @@ func runsSpark(w view.Worker) bool { return w.State == "ALIVE" && w.Kind != "jvm
 
 func hasSpark(w view.Worker) bool {
 	return slices.ContainsFunc(w.Releases, func(release string) bool {
-		return !strings.HasPrefix(release, releases.DescribeLabel(releases.Native))
+		return !strings.HasPrefix(release, releases.DescribeLabel(releases.Tasks))
 	})
 }

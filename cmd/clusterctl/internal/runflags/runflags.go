@@ -113,8 +113,9 @@ var exclusive = []struct{ a, b, advice string }{
 func Spec(c *cli.Context) (*job.Spec, error) {
 	args := c.Args().Slice()
 	if len(args) < 2 || args[0] != "--" {
-		return nil, cliflags.Errorf(c, "missing program: put it after --, as in: clusterctl run --each '*.txt' -- wc {} "+
-			"(quote file patterns)")
+		return nil, cliflags.Errorf(c,
+			"missing program: put it after --, as in: clusterctl run --each '*.txt' -- wc {} "+
+				"(quote file patterns)")
 	}
 	s := &job.Spec{
 		Args: args[1:], Single: !c.IsSet("each"), Shell: c.Bool("shell"), Dir: c.String("workdir"),

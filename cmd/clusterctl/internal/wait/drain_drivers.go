@@ -31,7 +31,7 @@ func (w *drainWait) nameDrivers(ctx context.Context) {
 // describeDriver returns what a driver is and whose it is, and how to stop a server of notebooks.
 func describeDriver(d view.Driver) string {
 	s := d.Service
-	if s == nil || s.Kind != string(fsm.ServiceConnect) {
+	if s == nil || s.Kind != string(fsm.ConnectServer) {
 		if d.User == "" {
 			return d.Name()
 		}

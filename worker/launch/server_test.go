@@ -8,29 +8,29 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/jvm/servicejar"
+	"github.com/firesteel/firesteel/internal/jvm/serverjar"
 	"github.com/firesteel/firesteel/rpc/authority"
 )
 
 func TestServerGetsItsTokenOnlyInTheEnvironment(t *testing.T) {
 	t.Parallel()
 	for _, credentials := range []*authority.Credentials{nil, {}} {
-		spec := DriverSpec{Service: &ServiceSpec{Kind: "connect", Token: "t0ken", Bind: "worker-1",
+		spec := DriverSpec{Server: &ServerSpec{Kind: "connect", Token: "t0ken", Bind: "worker-1",
 			Credentials: credentials}}
-		spec.Command.Environment = map[string]string{servicejar.HostVariable: "0.0.0.0"} // from the submitter
+		spec.Command.Environment = map[string]string{serverjar.HostVariable: "0.0.0.0"} // from the submitter
 		dir := t.TempDir()
 		p := preparationOf(t, spec, DriversConfig{}, dir)
 		err := prepareServer(p)
 		c := p.command
-		if err != nil || c.Environment[servicejar.HostVariable] != "127.0.0.1" ||
+		if err != nil || c.Environment[serverjar.HostVariable] != "127.0.0.1" ||
 			c.Environment["SPARK_CONNECT_AUTHENTICATE_TOKEN"] != "t0ken" ||
 			strings.Contains(strings.Join(slices.Concat(c.JavaOpts, c.Arguments), " "), "t0ken") ||
-			!slices.Equal(c.ClassPath, []string{filepath.Join(dir, serviceJarFile)}) {
+			!slices.Equal(c.ClassPath, []string{filepath.Join(dir, serverJarFile)}) {
 			t.Errorf("%+v, %v", c, err)
 		}
 	}
-	for _, service := range []ServiceSpec{{Kind: "connect"}, {Kind: "future", Token: "t"}} {
-		if prepareServer(preparationOf(t, DriverSpec{Service: &service}, DriversConfig{}, t.TempDir())) == nil {
+	for _, service := range []ServerSpec{{Kind: "connect"}, {Kind: "future", Token: "t"}} {
+		if prepareServer(preparationOf(t, DriverSpec{Server: &service}, DriversConfig{}, t.TempDir())) == nil {
 			t.Errorf("%+v is launched", service)
 		}
 	}
@@ -39,7 +39,7 @@ func TestServerGetsItsTokenOnlyInTheEnvironment(t *testing.T) {
 // Spark's Python processes for foreachBatch and listeners connect to sc://localhost.
 func TestPythonOfAServerBypassesTheProxy(t *testing.T) {
 	t.Parallel()
-	spec := DriverSpec{Service: &ServiceSpec{Kind: "connect", Token: "t0ken"}}
+	spec := DriverSpec{Server: &ServerSpec{Kind: "connect", Token: "t0ken"}}
 	spec.Command.Environment = map[string]string{"https_proxy": "http://proxy", "no_proxy": "pypi", noProxyVariable: ""}
 	p := preparationOf(t, spec, DriversConfig{}, t.TempDir())
 	if err := prepareServer(p); err != nil || p.command.Environment[noProxyVariable] != "pypi,localhost" {
@@ -50,10 +50,10 @@ func TestPythonOfAServerBypassesTheProxy(t *testing.T) {
 func TestServersOnLoopbackGetARelay(t *testing.T) {
 	t.Parallel()
 	for bind, want := range map[string]bool{"127.0.0.2": true, "127.0.0.1": false} {
-		if got := (&ServiceSpec{Bind: bind}).needsRelay(); got != want {
+		if got := (&ServerSpec{Bind: bind}).needsRelay(); got != want {
 			t.Errorf("a worker on %s needs a relay: %t, want %t", bind, got, want)
 		}
-		if !(&ServiceSpec{Bind: bind, Credentials: &authority.Credentials{}}).needsRelay() {
+		if !(&ServerSpec{Bind: bind, Credentials: &authority.Credentials{}}).needsRelay() {
 			t.Errorf("a worker on %s with certificates needs no relay", bind)
 		}
 	}
@@ -68,7 +68,7 @@ func TestReadServicePort(t *testing.T) {
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if port, ok := readServicePort(file); ok != (want != 0) || ok && port != want {
+		if port, ok := readServerPort(file); ok != (want != 0) || ok && port != want {
 			t.Errorf("%q: %d, %v", text, port, ok)
 		}
 	}
@@ -79,7 +79,7 @@ func TestReadServicePort(t *testing.T) {
 		}
 	}
 	for _, name := range []string{link, pipe, dir} {
-		if port, ok := readServicePort(name); ok {
+		if port, ok := readServerPort(name); ok {
 			t.Errorf("%s has port %d", name, port)
 		}
 	}

@@ -10,10 +10,10 @@ import (
 // idleServer returns an idle server of ana on worker w, and its application, which has no executor.
 func (h *harness) idleServer(name string, port int, at int64) (string, *App) {
 	h.t.Helper()
-	id := h.driver(serving(ServiceKey{ServiceConnect, "ana", name}), func(d *Driver) { d.Admission.Principal = "ana" })
+	id := h.driver(serving(ServerKey{ConnectServer, "ana", name}), func(d *Driver) { d.Admission.Principal = "ana" })
 	h.do(&ApplyPlan{Drivers: []DriverPlacement{{id, "w"}}, At: 1000}, nil)
 	a := h.app(port, func(a *App) { a.DriverID = id })
-	h.do(&SetServiceIdle{ID: id, Idle: true, At: at}, nil)
+	h.do(&SetServerIdle{ID: id, Idle: true, At: at}, nil)
 	return id, a
 }
 
@@ -21,7 +21,7 @@ func (h *harness) idleServer(name string, port int, at int64) (string, *App) {
 func (h *harness) stopIdleServer() {
 	h.t.Helper()
 	id, _ := h.idleServer("idle", 4002, 2000)
-	h.do(&StopIdleService{ID: id, At: 3000, Retained: 10}, nil)
+	h.do(&StopIdleServer{ID: id, At: 3000, Retained: 10}, nil)
 }
 
 func TestIdleServerHoldsOnlyMemory(t *testing.T) {
@@ -32,21 +32,21 @@ func TestIdleServerHoldsOnlyMemory(t *testing.T) {
 	queues.Queues[0].MaxAppsPerUser = 1
 	h.do(&ConfigureQueues{Config: queues}, nil)
 	id, a := h.idleServer("a", 1, 2000)
-	h.do(&SetServiceIdle{ID: id, Idle: true, At: 2500}, nil)
+	h.do(&SetServerIdle{ID: id, Idle: true, At: 2500}, nil)
 	h = h.restored()
 	d := h.getDriver(id)
 	held := func() Holdings { return h.m.State().UserHoldings(DefaultQueueName, "ana") }
 	if held() != (Holdings{Used: Amount{MemoryMB: d.MemoryMB}}) || h.getWorker("w").CoresUsed != 0 ||
-		d.Service.IdleSince != 2000 || !h.getApp(a.ID).Resting() {
-		t.Fatalf("idle: holds %+v, is %+v", held(), d.Service)
+		d.Server.IdleSince != 2000 || !h.getApp(a.ID).Resting() {
+		t.Fatalf("idle: holds %+v, is %+v", held(), d.Server)
 	}
 	h.placeDriver(h.driver(func(d *Driver) { d.Admission.Principal = "ana" }), "w")
-	h.do(&SetServiceIdle{ID: id, At: 9000}, nil)
+	h.do(&SetServerIdle{ID: id, At: 9000}, nil)
 	if held().Apps != 2 || held().Drivers.Cores != 2 || h.getWorker("w").CoresUsed != 2 || h.getApp(a.ID).Resting() {
 		t.Fatalf("awake: holds %+v", held())
 	}
 	h.place(a, "w") // although ana is above maxAppsPerUser
-	h.refused(CodeInvalid, &StopIdleService{ID: id})
+	h.refused(CodeInvalid, &StopIdleServer{ID: id})
 	h.do(&DriverStateChanged{ID: id, State: DriverFinished, At: 10_000}, nil)
 	var coreMS, memoryMS uint64
 	_ = h.m.State().records(func(_ byte, record any) error {
@@ -77,18 +77,18 @@ func TestWakingLeavesCoresForAnExecutor(t *testing.T) {
 			limit(h)
 			first, _ := h.idleServer("a", 1, 2000)
 			second, a := h.idleServer("b", 2, 2000)
-			h.do(&SetServiceIdle{ID: first}, nil)
-			h.do(&SetServiceIdle{ID: second}, nil)
+			h.do(&SetServerIdle{ID: first}, nil)
+			h.do(&SetServerIdle{ID: second}, nil)
 			h.place(a, "w")
 			if d := h.getDriver(second); d.Idle() || d.CoresHeld() != 0 || h.getDriver(first).CoresHeld() != 1 ||
 				len(h.m.State().ReclaimingServers()) != 0 {
-				t.Fatalf("the second server: %+v", d.Service)
+				t.Fatalf("the second server: %+v", d.Server)
 			}
-			h.do(&SetServiceIdle{ID: first, Idle: true, At: 3000}, nil)
+			h.do(&SetServerIdle{ID: first, Idle: true, At: 3000}, nil)
 			if got := h.m.State().ReclaimingServers(); len(got) != 1 || got[0].ID != second {
 				t.Fatalf("reclaiming: %v", got)
 			}
-			if h.do(&SetServiceIdle{ID: second}, nil); h.getDriver(second).CoresHeld() != 1 {
+			if h.do(&SetServerIdle{ID: second}, nil); h.getDriver(second).CoresHeld() != 1 {
 				t.Error("the core was not reclaimed")
 			}
 		})
@@ -113,7 +113,7 @@ func TestEventsSayWhyAnIdleServerWasStopped(t *testing.T) {
 	h := newHarness(t)
 	h.worker("w")
 	id, _ := h.idleServer("a", 1, 2000)
-	h.do(&StopIdleService{ID: id, At: 3000}, nil)
+	h.do(&StopIdleServer{ID: id, At: 3000}, nil)
 	h.do(&DriverStateChanged{ID: id, State: DriverKilled, Exception: "asked by the master", At: 4000}, nil)
 	for _, kind := range []history.Kind{history.DriverKillRequested, history.DriverEnded} {
 		events := h.restored().m.State().History().Events(history.EventFilter{Kinds: []history.Kind{kind}})
@@ -131,7 +131,7 @@ func TestRelaunchedIdleServerRequestsItsCoresAgain(t *testing.T) {
 	equal(t, "of an idle server", h.state().OfIdleServer(a), true)
 	equal(t, "of an idle server in client mode", h.state().OfIdleServer(h.app(2)), false)
 	h.do(&DriverLost{ID: id, NeverStarted: true}, nil)
-	equal(t, "service", *h.getDriver(id).Service, Service{Key: anaKey})
+	equal(t, "service", *h.getDriver(id).Server, Server{Key: anaKey})
 	equal(t, "of an idle server after the loss", h.state().OfIdleServer(a), false)
 }
 
@@ -140,7 +140,7 @@ func TestKilledIdleServerIsNotWithdrawn(t *testing.T) {
 	h := newHarness(t)
 	h.worker("w")
 	id, _ := h.idleServer("etl", 1, 2000)
-	h.ignored(&SetServiceIdle{ID: id, Idle: true, At: 3000})
+	h.ignored(&SetServerIdle{ID: id, Idle: true, At: 3000})
 	h.do(&KillDriver{ID: id}, nil)
-	h.ignored(&StopIdleService{ID: id})
+	h.ignored(&StopIdleServer{ID: id})
 }

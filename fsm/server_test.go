@@ -8,14 +8,14 @@ import (
 	"pgregory.net/rapid"
 )
 
-var anaKey = ServiceKey{ServiceConnect, "ana", "etl"}
+var anaKey = ServerKey{ConnectServer, "ana", "etl"}
 
-func serving(k ServiceKey) func(*Driver) { return func(d *Driver) { d.Service = &Service{Key: k} } }
+func serving(k ServerKey) func(*Driver) { return func(d *Driver) { d.Server = &Server{Key: k} } }
 
 // spare returns a running spare of an owner, and its application, which has an executor.
 func (h *harness) spare(owner string, port int) (string, *App) {
 	h.t.Helper()
-	id := h.driver(serving(ServiceKey{Kind: ServiceConnect, User: owner}), func(d *Driver) { d.Owner = owner })
+	id := h.driver(serving(ServerKey{Kind: ConnectServer, User: owner}), func(d *Driver) { d.Owner = owner })
 	h.placeDriver(id, "w")
 	a := h.app(port, func(a *App) {
 		a.DriverID, a.Owner, a.SecretGeneration = id, owner, h.getDriver(id).SecretGeneration
@@ -28,9 +28,9 @@ func (h *harness) spare(owner string, port int) (string, *App) {
 func (h *harness) useSpares() {
 	h.t.Helper()
 	id, _ := h.spare("", 4001)
-	h.do(&ReportService{ID: id, WorkerID: "w", Port: 4000, Warm: true}, nil)
+	h.do(&ReportServer{ID: id, WorkerID: "w", Port: 4000, Warm: true}, nil)
 	h.do(&AssignSpare{ID: id, Key: anaKey, Admission: Admission{Principal: "ana"}, At: 5}, nil)
-	h.do(&WithdrawService{ID: h.driver(serving(ServiceKey{Kind: ServiceConnect})), Reason: WithdrawnYielded}, nil)
+	h.do(&WithdrawServer{ID: h.driver(serving(ServerKey{Kind: ConnectServer})), Reason: WithdrawnYielded}, nil)
 }
 
 func TestOneServerForEachKey(t *testing.T) {
@@ -39,15 +39,15 @@ func TestOneServerForEachKey(t *testing.T) {
 	h.worker("w")
 	first := h.driver(serving(anaKey))
 	h.placeDriver(first, "w")
-	h.do(&ReportService{ID: first, WorkerID: "w", Port: 4000}, nil)
-	h.refused(CodeUnknownDriver, &ReportService{ID: first, WorkerID: "other", Port: 1})
-	h.refused(CodeInvalid, &ReportService{ID: first, WorkerID: "w", Port: 1 << 16})
+	h.do(&ReportServer{ID: first, WorkerID: "w", Port: 4000}, nil)
+	h.refused(CodeUnknownDriver, &ReportServer{ID: first, WorkerID: "other", Port: 1})
+	h.refused(CodeInvalid, &ReportServer{ID: first, WorkerID: "w", Port: 1 << 16})
 	h = h.restored()
-	if again := h.driver(serving(anaKey)); again != first || h.getDriver(first).Service.Port != 4000 {
-		t.Errorf("got %s beside %+v", again, h.getDriver(first).Service)
+	if again := h.driver(serving(anaKey)); again != first || h.getDriver(first).Server.Port != 4000 {
+		t.Errorf("got %s beside %+v", again, h.getDriver(first).Server)
 	}
-	for _, k := range []ServiceKey{{ServiceHistory, "ana", "etl"}, {ServiceConnect, "anae", "tl"},
-		{ServiceConnect, "ana", "et"}} {
+	for _, k := range []ServerKey{{HistoryServer, "ana", "etl"}, {ConnectServer, "anae", "tl"},
+		{ConnectServer, "ana", "et"}} {
 		if h.driver(serving(k)) == first {
 			t.Errorf("%+v has the server of %+v", k, anaKey)
 		}
@@ -55,7 +55,7 @@ func TestOneServerForEachKey(t *testing.T) {
 	h.do(&KillDriver{ID: first}, nil) // it runs until its worker reports the end
 	next := h.driver(serving(anaKey))
 	h.do(&DriverStateChanged{ID: first, State: DriverKilled, Retained: 1}, nil)
-	if d, ok := h.m.State().Service(anaKey); next == first || !ok || d.ID != next {
+	if d, ok := h.m.State().Server(anaKey); next == first || !ok || d.ID != next {
 		t.Errorf("%s was not replaced by %s: %+v", first, next, d)
 	}
 }
@@ -84,14 +84,14 @@ func TestSpareIsAssignedOnce(t *testing.T) {
 		h.getApp(a.ID).Admission.Principal != "ana" {
 		t.Errorf("%+v: ana holds %+v", done, held)
 	}
-	h.refused(CodeInvalid, &AssignSpare{ID: id, Key: ServiceKey{ServiceConnect, "bob", "etl"}})
-	h.refused(CodeInvalid, &WithdrawService{ID: id, Reason: WithdrawnYielded})
+	h.refused(CodeInvalid, &AssignSpare{ID: id, Key: ServerKey{ConnectServer, "bob", "etl"}})
+	h.refused(CodeInvalid, &WithdrawServer{ID: id, Reason: WithdrawnYielded})
 	h.do(&AssignSpare{ID: other, Key: anaKey, Admission: admission}, &done) // through another master
-	if done.DriverID != id || !done.Duplicate || !h.getDriver(other).Service.Key.Spare() {
+	if done.DriverID != id || !done.Duplicate || !h.getDriver(other).Server.Key.Spare() {
 		t.Errorf("the second assignment: %+v", done)
 	}
-	h.do(&WithdrawService{ID: other, Reason: WithdrawnYielded}, nil)
-	h.refused(CodeInvalid, &AssignSpare{ID: other, Key: ServiceKey{ServiceConnect, "bob", "etl"}})
+	h.do(&WithdrawServer{ID: other, Reason: WithdrawnYielded}, nil)
+	h.refused(CodeInvalid, &AssignSpare{ID: other, Key: ServerKey{ConnectServer, "bob", "etl"}})
 }
 
 func TestSpareKeepsAccountsAndLimits(t *testing.T) {
@@ -136,20 +136,20 @@ func TestRandomServices(t *testing.T) {
 		worker := workerNames[0]
 		apply(&RegisterWorker{Worker: testWorker(worker)})
 		for i := range 15 {
-			key := ServiceKey{ServiceConnect, rapid.SampledFrom([]string{"", "ana"}).Draw(t, "user"),
+			key := ServerKey{ConnectServer, rapid.SampledFrom([]string{"", "ana"}).Draw(t, "user"),
 				rapid.SampledFrom([]string{"", "a", "b"}).Draw(t, "name")}
 			id := drawID(t, "driver-", int(r.plain.State().counters.DriverNum))
 			apply(&ApplyPlan{Drivers: []DriverPlacement{{id, worker}}})
 			apply(rapid.SampledFrom([]Command{
-				&SubmitDriver{ID: driverIDs, Driver: Driver{Cores: 1, MemoryMB: 1, Build: testBuild,
-					Service: &Service{Key: key}}},
+				&SubmitDriver{ID: driverIDs, Driver: Driver{Cores: 1, MemoryMB: 1, Release: testBuild,
+					Server: &Server{Key: key}}},
 				&RegisterApplication{App: testApp(100+i, func(a *App) { a.DriverID = id }), ID: appIDs},
-				&ReportService{ID: id, Port: 1, Warm: true},
+				&ReportServer{ID: id, Port: 1, Warm: true},
 				&AssignSpare{ID: id, Key: key, Admission: Admission{Principal: key.User}, At: drawTime(t)},
-				&WithdrawService{ID: id, Reason: WithdrawnYielded}, &WithdrawService{ID: id, Reason: WithdrawnUnplaced},
-				&StopIdleService{ID: id},
+				&WithdrawServer{ID: id, Reason: WithdrawnYielded}, &WithdrawServer{ID: id, Reason: WithdrawnUnplaced},
+				&StopIdleServer{ID: id},
 			}).Draw(t, "service"))
-			apply(&SetServiceIdle{ID: id, Idle: rapid.Bool().Draw(t, "idle"), At: drawTime(t)})
+			apply(&SetServerIdle{ID: id, Idle: rapid.Bool().Draw(t, "idle"), At: drawTime(t)})
 			apply(rapid.SampledFrom([]func(*rapid.T) Command{r.draw, r.drawQueueCommand}).Draw(t, "other")(t))
 		}
 		var snapshot bytes.Buffer
@@ -172,31 +172,31 @@ func TestWithdrawalAppliesOnlyToTheServersItIsMeantFor(t *testing.T) {
 		refusal string
 		want    DriverState
 	}{
-		{reason: "", refusal: RefusalInvalidService},
-		{reason: Withdrawal(textOf(MaxServiceText + 1)), refusal: RefusalInvalidService},
+		{reason: "", refusal: RefusalInvalidServer},
+		{reason: Withdrawal(textOf(MaxServerText + 1)), refusal: RefusalInvalidServer},
 		{reason: WithdrawnYielded, refusal: RefusalSpareUnusable},
 		{reason: WithdrawnLeftGroup, inUse: true, want: DriverKilled},
 		{reason: WithdrawnReplaced, want: DriverKilled},
-		{reason: WithdrawnReplaced, inUse: true, refusal: RefusalServiceBusy},
+		{reason: WithdrawnReplaced, inUse: true, refusal: RefusalServerBusy},
 		{reason: WithdrawnRunEnded, want: DriverFinished},
-		{reason: WithdrawnRunEnded, inUse: true, refusal: RefusalServiceBusy},
+		{reason: WithdrawnRunEnded, inUse: true, refusal: RefusalServerBusy},
 		{reason: WithdrawnRunEnded, inUse: true, purpose: ForOneRun, want: DriverFinished},
 	} {
 		h, _, client := withClient(t)
-		key := ServiceKey{ServiceConnect, "ana", "job"}
-		id := h.driver(func(d *Driver) { d.Service = &Service{Key: key, StoredRole: ServerRole{Purpose: tc.purpose}} })
+		key := ServerKey{ConnectServer, "ana", "job"}
+		id := h.driver(func(d *Driver) { d.Server = &Server{Key: key, StoredRole: ServerRole{Purpose: tc.purpose}} })
 		h.placeDriver(id, "w")
 		if tc.inUse {
 			h.do(attach(id, client, "1"), nil)
 		}
-		withdraw := &WithdrawService{ID: id, Reason: tc.reason}
+		withdraw := &WithdrawServer{ID: id, Reason: tc.reason}
 		if tc.refusal != "" {
 			h.refusedFor(tc.refusal, withdraw)
 			continue
 		}
 		h.do(withdraw, nil)
-		h.ignored(&WithdrawService{ID: id, Reason: WithdrawnUnplaced})
-		_, found := h.state().Service(key)
+		h.ignored(&WithdrawServer{ID: id, Reason: WithdrawnUnplaced})
+		_, found := h.state().Server(key)
 		equal(t, fmt.Sprintf("%+v: found", tc), found, false)
 		h.do(&DriverStateChanged{ID: id, State: DriverKilled}, nil)
 		equal(t, fmt.Sprintf("%+v: driver state", tc), h.lastDriver().State, tc.want)
@@ -207,9 +207,9 @@ func TestCommandsForServersRefuseOtherDrivers(t *testing.T) {
 	t.Parallel()
 	h, _, client := withClient(t)
 	for _, c := range []Command{
-		&ReportService{ID: client}, &WithdrawService{ID: client}, &SetServiceIdle{ID: client},
-		&StopIdleService{ID: client},
-		&AssignSpare{ID: client, Key: ServiceKey{ServiceConnect, "ben", "etl"}},
+		&ReportServer{ID: client}, &WithdrawServer{ID: client}, &SetServerIdle{ID: client},
+		&StopIdleServer{ID: client},
+		&AssignSpare{ID: client, Key: ServerKey{ConnectServer, "ben", "etl"}},
 	} {
 		h.refused(CodeUnknownDriver, c)
 	}
@@ -223,13 +223,13 @@ func TestSpareServesNoRequestForSecretsOrLabels(t *testing.T) {
 	for _, a := range []Admission{{Secrets: []string{"PGPASSWORD=db"}}, {Labels: []string{"ssd"}}} {
 		h.refusedFor(RefusalSpareUnusable, &AssignSpare{ID: id, Key: anaKey, Admission: a})
 	}
-	h.refusedFor(RefusalSpareUnusable, &AssignSpare{ID: id, Key: ServiceKey{ServiceHistory, "ana", "logs"}})
+	h.refusedFor(RefusalSpareUnusable, &AssignSpare{ID: id, Key: ServerKey{HistoryServer, "ana", "logs"}})
 	for _, c := range []*AssignSpare{
-		{ID: id, Key: ServiceKey{Name: "etl"}},
-		{ID: id, Key: anaKey, Role: ServerRole{Name: textOf(MaxServiceText + 1)}},
+		{ID: id, Key: ServerKey{Name: "etl"}},
+		{ID: id, Key: anaKey, Role: ServerRole{Name: textOf(MaxServerText + 1)}},
 		{ID: id, Key: anaKey, Admission: Admission{Priority: HighestPriority + 1}},
 	} {
-		h.refusedFor(RefusalInvalidService, c)
+		h.refusedFor(RefusalInvalidServer, c)
 	}
 	h.emits(&AssignSpare{ID: id, Key: anaKey}, AppChanged, DriverChanged)
 }
@@ -247,7 +247,7 @@ func TestUnusedSparesAreNeitherChargedNorRetained(t *testing.T) {
 		{owner: "ana", uncharged: true}, {owner: "ben", uncharged: true},
 		{owner: "ana"}, {owner: "ana", uncharged: true},
 	} {
-		id := h.driver(serving(ServiceKey{Kind: ServiceConnect}), func(d *Driver) {
+		id := h.driver(serving(ServerKey{Kind: ConnectServer}), func(d *Driver) {
 			d.Owner, d.Admission.Uncharged = spare.owner, spare.uncharged
 		})
 		h.do(&ApplyPlan{Drivers: []DriverPlacement{{id, "w"}}, At: h.now}, nil)

@@ -1,9 +1,9 @@
-// Package servicerelay is the hop from a master to an on-demand server. Servers listen on loopback, behind a
+// Package serverrelay is the hop from a master to an on-demand server. Servers listen on loopback, behind a
 // relay in their worker: they have no TLS, and the Python processes of a Connect server dial localhost.
 //
 // On a cluster with certificates, both ends authenticate with those of their machines. The relay then proves that
 // it has the server's token, so that no other worker can stand in for it. After that, bytes are copied unchanged.
-package servicerelay
+package serverrelay
 
 import (
 	"context"

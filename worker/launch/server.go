@@ -9,16 +9,16 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/internal/config"
-	"github.com/firesteel/firesteel/internal/job/servicerelay"
+	"github.com/firesteel/firesteel/internal/job/serverrelay"
 	"github.com/firesteel/firesteel/internal/jvm/jars"
-	"github.com/firesteel/firesteel/internal/jvm/servicejar"
+	"github.com/firesteel/firesteel/internal/jvm/serverjar"
 	"github.com/firesteel/firesteel/lib/delay"
 	"github.com/firesteel/firesteel/lib/hostport"
 	"github.com/firesteel/firesteel/rpc/authority"
 )
 
-// ServiceSpec describes a driver that is an on-demand server, see package servicejar.
-type ServiceSpec struct {
+// ServerSpec describes a driver that is an on-demand server, see package serverjar.
+type ServerSpec struct {
 	Kind  string
 	Token string // that the server requires of its clients
 	Bind  string // the address on which masters reach this worker
@@ -28,49 +28,49 @@ type ServiceSpec struct {
 
 // Files in the directory of a server.
 const (
-	serviceJarFile  = ".firesteel-service.jar"
-	servicePortFile = ".firesteel-service-port"
+	serverJarFile  = ".firesteel-service.jar"
+	serverPortFile = ".firesteel-service-port"
 )
 
 const (
-	serviceLoopback = "127.0.0.1"
-	// servicePortPoll is the interval at which the port file of a starting server is read.
-	servicePortPoll = 25 * time.Millisecond
+	serverLoopback = "127.0.0.1"
+	// serverPortPoll is the interval at which the port file of a starting server is read.
+	serverPortPoll = 25 * time.Millisecond
 )
 
 // prepareServer gives an on-demand server its launcher and environment.
 func prepareServer(p *preparation) error {
-	s, c := p.driver.spec.Service, &p.command
-	program, ok := servicejar.Programs[s.Kind]
+	s, c := p.driver.spec.Server, &p.command
+	program, ok := serverjar.Programs[s.Kind]
 	switch {
 	case !ok:
 		return fmt.Errorf("unknown kind of server %q: upgrade this worker", s.Kind)
 	case s.Token == "":
 		return fmt.Errorf("the master sent no token for the %s server", s.Kind)
 	}
-	c.SetEnv(servicejar.HostVariable, serviceLoopback)
-	c.SetEnv(servicejar.PortFileVariable, filepath.Join(p.dir, servicePortFile))
-	c.SetEnv(servicejar.TokenVariable, s.Token)
+	c.SetEnv(serverjar.HostVariable, serverLoopback)
+	c.SetEnv(serverjar.PortFileVariable, filepath.Join(p.dir, serverPortFile))
+	c.SetEnv(serverjar.TokenVariable, s.Token)
 	if program.TokenVariable != "" {
 		c.SetEnv(program.TokenVariable, s.Token)
 	}
 	if program.Jar == jars.Connect { // its Python processes are its clients, at sc://localhost
-		c.SetEnv("SPARK_CONNECT_USER_AGENT", servicejar.ServerAgent)
+		c.SetEnv("SPARK_CONNECT_USER_AGENT", serverjar.ServerAgent)
 		c.SetEnv(noProxyVariable, withoutProxy(config.EnvOf(p.builder().environment("")), "localhost"))
 	}
 	if program.Loopback {
-		c.SetEnv("SPARK_LOCAL_IP", serviceLoopback)
+		c.SetEnv("SPARK_LOCAL_IP", serverLoopback)
 	}
 	if link := p.home.Dir; link != "" && link != p.sparkHome { // a spare is outdated when the link is switched
 		c.SetOption("firesteel.sparkHomeLink", link)
 	}
-	return p.addJar(serviceJarFile, program.Jar)
+	return p.addJar(serverJarFile, program.Jar)
 }
 
-// watchService reports the port of a server once it accepts connections, and relays to it if necessary,
+// watchServer reports the port of a server once it accepts connections, and relays to it if necessary,
 // until stop is called. It does nothing for other drivers.
-func (r *driverRun) watchService(dir string, report func(port int)) (stop func()) {
-	if r.spec.Service == nil {
+func (r *driverRun) watchServer(dir string, report func(port int)) (stop func()) {
+	if r.spec.Server == nil {
 		return func() {}
 	}
 	ctx, cancel := context.WithCancel(context.Background())
@@ -78,11 +78,11 @@ func (r *driverRun) watchService(dir string, report func(port int)) (stop func()
 	go func() {
 		defer close(done)
 		for {
-			if port, ok := readServicePort(filepath.Join(dir, servicePortFile)); ok {
-				r.serveService(ctx, port, report)
+			if port, ok := readServerPort(filepath.Join(dir, serverPortFile)); ok {
+				r.serveServer(ctx, port, report)
 				return
 			}
-			if !delay.For(ctx, servicePortPoll) {
+			if !delay.For(ctx, serverPortPoll) {
 				return
 			}
 		}
@@ -92,10 +92,10 @@ func (r *driverRun) watchService(dir string, report func(port int)) (stop func()
 
 // needsRelay reports whether masters cannot connect to a server's own port. They can on a cluster without
 // certificates if the worker is on loopback.
-func (s *ServiceSpec) needsRelay() bool { return s.Credentials != nil || s.Bind != serviceLoopback }
+func (s *ServerSpec) needsRelay() bool { return s.Credentials != nil || s.Bind != serverLoopback }
 
-func (r *driverRun) serveService(ctx context.Context, port int, report func(port int)) {
-	service := r.spec.Service
+func (r *driverRun) serveServer(ctx context.Context, port int, report func(port int)) {
+	service := r.spec.Server
 	if !service.needsRelay() {
 		r.log.Info("server ready", "port", port)
 		report(port)
@@ -116,13 +116,13 @@ func (r *driverRun) serveService(ctx context.Context, port int, report func(port
 	relayPort := ln.Addr().(*net.TCPAddr).Port
 	r.log.Info("server ready", "port", port, "relay_port", relayPort)
 	report(relayPort)
-	servicerelay.Relay{Log: r.log, Credentials: service.Credentials, Token: service.Token,
-		Server: hostport.Join(serviceLoopback, port)}.Serve(ctx, ln)
+	serverrelay.Relay{Log: r.log, Credentials: service.Credentials, Token: service.Token,
+		Server: hostport.Join(serverLoopback, port)}.Serve(ctx, ln)
 }
 
-// readServicePort returns the port in a file, once it is written completely.
-func readServicePort(file string) (port int, ok bool) {
-	number, ok := servicejar.ReadLine(file)
+// readServerPort returns the port in a file, once it is written completely.
+func readServerPort(file string) (port int, ok bool) {
+	number, ok := serverjar.ReadLine(file)
 	n, invalid := strconv.ParseUint(number, 10, 16)
 	return int(n), ok && invalid == nil && n > 0
 }

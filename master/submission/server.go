@@ -14,11 +14,11 @@ import (
 
 // ServerRequest is the submission of an on-demand server.
 type ServerRequest struct {
-	Key       fsm.ServiceKey
+	Key       fsm.ServerKey
 	Role      fsm.ServerRole
 	Owner     string // see OwnerFor
 	Admission fsm.Admission
-	Build     string // see ServiceRelease
+	Release   string // see ServerRelease
 	Request   *driverspec.Request
 }
 
@@ -31,7 +31,7 @@ func (s *Server) SubmitServer(ctx context.Context, q ServerRequest) (done fsm.Dr
 	}
 	d.Command.Environment = driverEnvironment(d.Command, func(string) bool { return false })
 	preferClientVersion(d, q.Request.ClientVersion)
-	cmd, err := s.driverCommand(submittedDriver{driver: d, label: q.Build, table: tableOfLabel(q.Build),
+	cmd, err := s.driverCommand(submittedDriver{driver: d, label: q.Release, table: tableOfLabel(q.Release),
 		owner: q.Owner})
 	if err != nil {
 		return done, err
@@ -39,14 +39,14 @@ func (s *Server) SubmitServer(ctx context.Context, q ServerRequest) (done fsm.Dr
 	if cmd.Driver.Uploads, err = s.pinUploads(ctx, d); err != nil {
 		return done, unavailable(err)
 	}
-	cmd.Driver.Service = &fsm.Service{Key: q.Key, StoredRole: q.Role}
+	cmd.Driver.Server = &fsm.Server{Key: q.Key, StoredRole: q.Role}
 	cmd.Driver.User, cmd.Driver.Admission = q.Key.User, q.Admission
 	if err := s.deps.Propose(ctx, cmd, &done); err != nil {
 		return done, unavailable(err)
 	}
 	if !done.Duplicate {
 		s.deps.Log.Info("server submitted", "driver", done.DriverID, "kind", q.Key.Kind, "user", q.Key.User,
-			"name", q.Key.Name, "build", q.Build)
+			"name", q.Key.Name, "build", q.Release)
 	}
 	return done, nil
 }
@@ -81,9 +81,9 @@ func (s *Server) OwnerFor(user string) string {
 // ErrNoRelease means that no ALIVE worker has a Spark version that can run a server.
 var ErrNoRelease = errors.New("no suitable Spark version")
 
-// ServiceRelease returns the label of the release for a server, among those of ALIVE workers from the version
+// ServerRelease returns the label of the release for a server, among those of ALIVE workers from the version
 // oldest on: the client's feature release, else the oldest newer one, else the newest.
-func ServiceRelease(s *fsm.State, clientVersion, oldest string) (label string, err error) {
+func ServerRelease(s *fsm.State, clientVersion, oldest string) (label string, err error) {
 	alive := slices.DeleteFunc(runningReleases(s), func(o release) bool {
 		return releases.CompareVersions(o.version, oldest) < 0
 	})
@@ -104,10 +104,10 @@ func ServiceRelease(s *fsm.State, clientVersion, oldest string) (label string, e
 }
 
 // VersionOf returns the Spark version that runs a driver; "" if it is not known.
-func VersionOf(s *fsm.State, d *fsm.Driver) string { return versionOf(s, d.Build) }
+func VersionOf(s *fsm.State, d *fsm.Driver) string { return versionOf(s, d.Release) }
 
 // PinnedRelease returns the label of the exact version that the properties of a server request for its
-// executors; "" if they request none. oldest is as in ServiceRelease.
+// executors; "" if they request none. oldest is as in ServerRelease.
 func PinnedRelease(s *fsm.State, properties map[string]string, oldest string) (label string, err error) {
 	wish := properties["spark.executorEnv."+releases.HomeWish]
 	if wish == "" {

@@ -1,4 +1,4 @@
-package servicejar
+package serverjar
 
 import (
 	"io"

@@ -12,13 +12,13 @@ import (
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 
-// applications returns the service for the drivers of native applications.
+// applications returns the service for the drivers of task applications.
 func (m *Master) applications() *tasks.Server {
 	return &tasks.Server{
 		MasterID: m.cfg.ID, State: m.fsm.State, Secrets: m.secrets(),
 		Leader: func() *tasks.Leader {
 			if d := m.leader.Load(); d != nil {
-				return d.native
+				return d.taskApps
 			}
 			return nil
 		},

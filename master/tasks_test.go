@@ -12,10 +12,10 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// nativeHello is helloOf a worker that runs native executors.
+// nativeHello is helloOf a worker that runs task executors.
 func nativeHello(side *sparkSide, id string) *clusterpb.Hello {
 	h := helloOf(side, id)
-	h.Homes = append(h.Homes, &clusterpb.SparkHome{Build: releases.Native})
+	h.Homes = append(h.Homes, &clusterpb.SparkHome{Build: releases.Tasks})
 	return h
 }
 
@@ -52,7 +52,7 @@ func nextEvent[E cluster.Event](t *testing.T, s cluster.Session) E {
 	}
 }
 
-// A native driver registers with a follower, gets executors of a Go worker, keeps them when the leader
+// A task driver registers with a follower, gets executors of a Firesteel worker, keeps them when the leader
 // changes, and unregisters.
 func TestNativeApplication(t *testing.T) {
 	t.Parallel()
@@ -67,7 +67,7 @@ func TestNativeApplication(t *testing.T) {
 	if err := proto.Unmarshal(l.GetApplicationDescription(), &d); err != nil {
 		t.Fatal(err)
 	}
-	if l.GetAppId() != s.ID() || l.GetCores() != 1 || l.GetMemoryMb() != 256 || l.GetBuild() != releases.Native ||
+	if l.GetAppId() != s.ID() || l.GetCores() != 1 || l.GetMemoryMb() != 256 || l.GetBuild() != releases.Tasks ||
 		string(l.GetSecret()) != string(s.Secret()) || len(s.Secret()) != 32 ||
 		d.GetDriver()[0] != "127.0.0.1:7" || string(d.GetCertificateSha256()) != "sum" {
 		t.Errorf("%v for the application %s, description %v", l, s.ID(), &d)

@@ -12,7 +12,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/config"
-	"github.com/firesteel/firesteel/internal/job/servicerelay"
+	"github.com/firesteel/firesteel/internal/job/serverrelay"
 	"github.com/firesteel/firesteel/internal/jvm/uifilter"
 	"github.com/firesteel/firesteel/lib/hostport"
 	"github.com/firesteel/firesteel/master/submission"
@@ -51,7 +51,7 @@ func New(d Deps) *Manager { return &Manager{deps: d, starts: map[string]*start{}
 // Server is a server at one moment.
 type Server struct {
 	ID      string // of its driver
-	Key     fsm.ServiceKey
+	Key     fsm.ServerKey
 	Role    fsm.ServerRole
 	Version string // of Spark
 	Token   string // the bearer token that it requires
@@ -60,26 +60,26 @@ type Server struct {
 }
 
 // RequestedKey returns the key by which clients request the server.
-func (s Server) RequestedKey() fsm.ServiceKey {
-	return (&fsm.Service{Key: s.Key, StoredRole: s.Role}).RequestedKey()
+func (s Server) RequestedKey() fsm.ServerKey {
+	return (&fsm.Server{Key: s.Key, StoredRole: s.Role}).RequestedKey()
 }
 
 // LogValue implements slog.LogValuer, so that the token is never logged.
 func (s Server) LogValue() slog.Value { return slog.StringValue(s.ID) }
 
 func (m *Manager) serverOf(s *fsm.State, d *fsm.Driver) Server {
-	return Server{ID: d.ID, Key: d.Service.Key, Role: d.Service.Role(), Version: submission.VersionOf(s, d),
-		Token: uifilter.Token(m.deps.Secrets.OfService(s, d)), Ready: ready(d)}
+	return Server{ID: d.ID, Key: d.Server.Key, Role: d.Server.Role(), Version: submission.VersionOf(s, d),
+		Token: uifilter.Token(m.deps.Secrets.OfServer(s, d)), Ready: ready(d)}
 }
 
 func ready(d *fsm.Driver) bool {
-	return d.State == fsm.DriverRunning && d.Service.Port != 0 && !d.Ending()
+	return d.State == fsm.DriverRunning && d.Server.Port != 0 && !d.Ending()
 }
 
 // Find returns the server with a key from this master's state, which may be behind. It may not be ready.
-func (m *Manager) Find(key fsm.ServiceKey) (Server, bool) {
+func (m *Manager) Find(key fsm.ServerKey) (Server, bool) {
 	s := m.deps.State()
-	d, ok := s.Service(key)
+	d, ok := s.Server(key)
 	if !ok {
 		return Server{}, false
 	}
@@ -89,7 +89,7 @@ func (m *Manager) Find(key fsm.ServiceKey) (Server, bool) {
 // Ensure returns a ready server that suits a spec, after starting it if necessary. See Start and Await for errors.
 func (m *Manager) Ensure(ctx context.Context, spec Spec) (Server, error) {
 	start := m.Start
-	if spec.Kind == fsm.ServiceConnect {
+	if spec.Kind == fsm.ConnectServer {
 		start = m.startSuitable
 	}
 	for selections := 1; ; selections++ {
@@ -99,7 +99,7 @@ func (m *Manager) Ensure(ctx context.Context, spec Spec) (Server, error) {
 		}
 		server, err = m.Await(ctx, server)
 		// Only a ready server can tell whether it accepts a notebook beside the one that has started it.
-		isUnconfirmed := err == nil && !server.New && spec.Kind == fsm.ServiceConnect && spec.Job == nil
+		isUnconfirmed := err == nil && !server.New && spec.Kind == fsm.ConnectServer && spec.Job == nil
 		choosesAgain := WasReplaced(err) || isUnconfirmed
 		if !choosesAgain || selections == maxSelections {
 			return server, err
@@ -124,13 +124,13 @@ func (m *Manager) Dial(ctx context.Context, server Server) (net.Conn, error) {
 	if !ok || d.Workload() != fsm.WorkloadServer || !ready(d) {
 		return nil, fmt.Errorf("connect to %s: %w", server.ID, ErrNotReady)
 	}
-	return m.dialRelay(ctx, d, d.Service.Port, server.Token)
+	return m.dialRelay(ctx, d, d.Server.Port, server.Token)
 }
 
 // dialRelay connects to a port on the worker of a running driver.
 func (m *Manager) dialRelay(ctx context.Context, d *fsm.Driver, port int, token string) (net.Conn, error) {
 	host := d.WorkerAddr[:strings.LastIndexByte(d.WorkerAddr, ':')]
-	conn, err := servicerelay.Dial(ctx, m.deps.Secrets.Credentials, hostport.Join(host, port), token)
+	conn, err := serverrelay.Dial(ctx, m.deps.Secrets.Credentials, hostport.Join(host, port), token)
 	if err != nil {
 		return nil, fmt.Errorf("connect to %s: %w", d.ID, err)
 	}

@@ -207,7 +207,7 @@ func TestStepsOfAStartingServer(t *testing.T) {
 	register.App.DriverID, register.App.Profiles = id, []fsm.Profile{{Cores: 1, MemoryMB: 1024, Target: 1}}
 	c.Do(register, nil)
 	want("STARTING (opening its port)")
-	c.Do(&fsm.ReportService{ID: id, Port: 4000}, nil)
+	c.Do(&fsm.ReportServer{ID: id, Port: 4000}, nil)
 	want("READY (waiting for capacity for its first executor)")
 	c.schedule()
 	want("READY (starting its first executor)")

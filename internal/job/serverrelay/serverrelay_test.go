@@ -1,4 +1,4 @@
-package servicerelay
+package serverrelay
 
 import (
 	"context"

@@ -2,7 +2,7 @@ package fsm
 
 import "testing"
 
-// The driver of a native application registers again whenever it has lost the leader. That adds no
+// The driver of a task application registers again whenever it has lost the leader. That adds no
 // application, and gives the present one what has changed about the driver.
 func TestNativeDriverComesBack(t *testing.T) {
 	t.Parallel()
@@ -62,7 +62,7 @@ func TestNativeRegistrationsThatAreRefused(t *testing.T) {
 	} {
 		a := testNative("s", func(a *App) { a.Owner = "ana" }, change)
 		t.Log(name)
-		h.refused(CodeInvalid, &RegisterNative{App: a, ID: appIDs})
+		h.refused(CodeInvalid, &RegisterTaskApp{App: a, ID: appIDs})
 	}
 	// An id may be given again: what was meant for the last application with it changes nothing.
 	h.refused(CodeUnknownApp, &FinishApplication{AppID: first.AppID, AppSeq: first.Seq + 1, State: AppFinished})
@@ -75,7 +75,7 @@ func TestNativeNeedsItsFormat(t *testing.T) {
 	t.Parallel()
 	h := firstFormat(t)
 	h.do(&RaiseFormat{2}, nil)
-	if err := h.m.State().CanWrite(&RegisterNative{}); err == nil {
+	if err := h.m.State().CanWrite(&RegisterTaskApp{}); err == nil {
 		t.Error("a native application may be written in format 2")
 	}
 	h.worker("w")

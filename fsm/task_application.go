@@ -7,14 +7,14 @@ import (
 	"fmt"
 )
 
-// A native application is one whose driver is not Spark's (package task). Placement treats it like
+// A task application is one whose driver is not Spark's (package task). Placement treats it like
 // any other. Its driver keeps a session with the leader instead of an address: it may be behind
 // another network's gateway, so two drivers may have the same address.
 
-// Native reports whether the application's driver is not Spark's.
-func (a *App) Native() bool { return len(a.Session) > 0 }
+// RunsTasks reports whether the application's driver is not Spark's.
+func (a *App) RunsTasks() bool { return len(a.Session) > 0 }
 
-// SessionHash returns what the state keeps of the secret by which a native driver continues its
+// SessionHash returns what the state keeps of the secret by which a task driver continues its
 // application.
 func SessionHash(session string) []byte {
 	sum := sha256.Sum256([]byte(session))
@@ -24,7 +24,7 @@ func SessionHash(session string) []byte {
 // driverKey returns the key by which a live application is found by its driver. That of a session
 // begins with NUL and has no port, so it is never that of an address.
 func driverKey(a *App) []byte {
-	if a.Workload() == WorkloadNative {
+	if a.Workload() == WorkloadTasks {
 		return append([]byte{0}, a.Session...)
 	}
 	return addressKey(a.DriverHost, a.DriverPort)
@@ -42,16 +42,16 @@ func (s *State) AppOfSession(hash []byte) (*App, bool) {
 // AppWithSeq returns the live application with a Seq. Unlike an id, that is never given again.
 func (s *State) AppWithSeq(seq uint64) (*App, bool) { return s.apps.Get(seqKey(seq)) }
 
-// RegisterNative adds a native application. If its session has one already, the driver has come back
+// RegisterTaskApp adds a task application. If its session has one already, the driver has come back
 // and continues it: with its present address, description and number of executors.
-type RegisterNative struct {
+type RegisterTaskApp struct {
 	App    App       `cbor:"1,keyasint"` // as for RegisterApplication, with Session
 	ID     IDPattern `cbor:"2,keyasint"`
 	Limits Limits    `cbor:"130,keyasint,omitempty"`
 }
 
-// NativeRegistered is the result of RegisterNative.
-type NativeRegistered struct {
+// TaskAppRegistered is the result of RegisterTaskApp.
+type TaskAppRegistered struct {
 	AppID string `cbor:"1,keyasint"`
 	Seq   uint64 `cbor:"2,keyasint"` // App.Seq
 	// Continued is set if the application was there before, Ended if it has ended since.
@@ -59,7 +59,7 @@ type NativeRegistered struct {
 	Ended     bool `cbor:"4,keyasint,omitempty"`
 }
 
-func (c *RegisterNative) apply(t *txn) (any, *Refusal) {
+func (c *RegisterTaskApp) apply(t *txn) (any, *Refusal) {
 	in := c.App
 	if len(in.Session) != sha256.Size {
 		return nil, refuse(CodeInvalid, "application %q: its session has %d bytes", in.Name, len(in.Session))
@@ -67,7 +67,7 @@ func (c *RegisterNative) apply(t *txn) (any, *Refusal) {
 	if in.DriverPort < 0 || in.DriverPort > maxPort {
 		return nil, refuse(CodeInvalid, "application %q: its driver has port %d", in.Name, in.DriverPort)
 	}
-	if err := cmp.Or(checkText("an application", in.Name, in.User, in.UIURL, in.Build, in.DriverHost, in.DriverID,
+	if err := cmp.Or(checkText("an application", in.Name, in.User, in.UIURL, in.Release, in.DriverHost, in.DriverID,
 		in.RegisteredFrom, in.Owner), c.ID.check()); err != nil {
 		return nil, refuse(CodeInvalid, "%v", err)
 	}
@@ -79,25 +79,25 @@ func (c *RegisterNative) apply(t *txn) (any, *Refusal) {
 		if a.Owner != in.Owner {
 			return nil, refuse(CodeInvalid, "application %s belongs to another user", a.ID)
 		}
-		t.continueNative(a, &in, def.Target)
-		return NativeRegistered{AppID: a.ID, Seq: a.Seq, Continued: true}, nil
+		t.continueTaskApp(a, &in, def.Target)
+		return TaskAppRegistered{AppID: a.ID, Seq: a.Seq, Continued: true}, nil
 	}
 	if a, ok := t.endedWithSession(in.Session); ok {
-		return NativeRegistered{AppID: a.ID, Seq: a.Seq, Continued: true, Ended: true}, nil
+		return TaskAppRegistered{AppID: a.ID, Seq: a.Seq, Continued: true, Ended: true}, nil
 	}
 	starter, refusal := t.startingDriver(in.DriverID)
 	if refusal = cmp.Or(refusal, t.checkLimits(c.Limits, c.demand(t))); refusal != nil {
 		return nil, refusal
 	}
 	a := t.addApp(&App{
-		Name: in.Name, User: in.User, UIURL: in.UIURL, MaxCores: in.MaxCores, Build: in.Build, Session: in.Session,
+		Name: in.Name, User: in.User, UIURL: in.UIURL, MaxCores: in.MaxCores, Release: in.Release, Session: in.Session,
 		DriverHost: in.DriverHost, DriverPort: in.DriverPort, Description: in.Description, Submitted: in.Submitted,
 		DriverID: starter, RegisteredFrom: in.RegisteredFrom, Owner: in.Owner, Admission: in.Admission,
 	}, def, c.ID)
-	return NativeRegistered{AppID: a.ID, Seq: a.Seq}, nil
+	return TaskAppRegistered{AppID: a.ID, Seq: a.Seq}, nil
 }
 
-// HasSession reports whether a live native application has a session, see SessionHash.
+// HasSession reports whether a live task application has a session, see SessionHash.
 func (s *State) HasSession(session []byte) bool {
 	_, ok := s.appsByDriver.Get(driverKey(&App{Session: session}))
 	return ok
@@ -111,8 +111,8 @@ func (t *txn) appOfSession(session []byte) (*App, bool) {
 	return t.apps.Get(seqKey(seq))
 }
 
-// continueNative takes what may have changed about a driver that was away.
-func (t *txn) continueNative(a, in *App, target int) {
+// continueTaskApp takes what may have changed about a driver that was away.
+func (t *txn) continueTaskApp(a, in *App, target int) {
 	a = copyApp(a)
 	a.RegisteredAgain = t.counters.Index
 	a.DriverHost, a.DriverPort, a.RegisteredFrom = in.DriverHost, in.DriverPort, in.RegisteredFrom
@@ -133,10 +133,10 @@ func (t *txn) endedWithSession(session []byte) (*App, bool) {
 	return nil, false
 }
 
-// checkNative returns an error for each native application that is not as RegisterNative makes them.
-func (s *State) checkNative() (errs []error) {
+// checkTaskApp returns an error for each task application that is not as RegisterTaskApp makes them.
+func (s *State) checkTaskApp() (errs []error) {
 	for a := range s.Apps() {
-		if a.Workload() != WorkloadNative {
+		if a.Workload() != WorkloadTasks {
 			continue
 		}
 		at, ok := s.AppOfSession(a.Session)

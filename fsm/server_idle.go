@@ -9,20 +9,20 @@ import "fmt"
 // if that exceeds them, since they restrict only what starts. It runs without cores until it can reclaim
 // them, see txn.mayReclaim.
 
-// WithdrawnIdle means that other work needed the memory of an idle server, see StopIdleService.
+// WithdrawnIdle means that other work needed the memory of an idle server, see StopIdleServer.
 const WithdrawnIdle Withdrawal = "idle"
 
-// RefusalServiceBusy is the reason code of StopIdleService for a server that is not idle.
-const RefusalServiceBusy = "service_busy"
+// RefusalServerBusy is the reason code of StopIdleServer for a server that is not idle.
+const RefusalServerBusy = "service_busy"
 
 // Idle reports whether the driver is an idle server.
 func (d *Driver) Idle() bool {
-	return d.Service != nil && d.Service.IdleSince != 0 && d.State == DriverRunning
+	return d.Server != nil && d.Server.IdleSince != 0 && d.State == DriverRunning
 }
 
 // CoresHeld returns the cores that the driver holds on its worker while it is running.
 func (d *Driver) CoresHeld() int {
-	if d.Service != nil && d.Service.CoresReleased {
+	if d.Server != nil && d.Server.CoresReleased {
 		return 0
 	}
 	return d.Cores
@@ -34,30 +34,30 @@ func (s *State) OfIdleServer(a *App) bool {
 	return ok && d.Idle()
 }
 
-// SetServiceIdle records whether a running server is idle. For a server that is awake already, it reclaims
+// SetServerIdle records whether a running server is idle. For a server that is awake already, it reclaims
 // the cores if that has become possible. Spares and servers with a ClientSession are never idle.
-type SetServiceIdle struct {
+type SetServerIdle struct {
 	ID   string `cbor:"1,keyasint"`
 	Idle bool   `cbor:"2,keyasint,omitempty"`
 	At   int64  `cbor:"3,keyasint"`
 }
 
-func (c *SetServiceIdle) apply(t *txn) (any, *Refusal) {
+func (c *SetServerIdle) apply(t *txn) (any, *Refusal) {
 	d, ok := t.driver(c.ID)
 	switch {
 	case !ok || d.Workload() != WorkloadServer || d.State != DriverRunning:
-		return nil, &Refusal{CodeUnknownDriver, RefusalUnknownService}
-	case d.Service.Key.Spare():
-		return nil, &Refusal{CodeInvalid, RefusalInvalidService}
+		return nil, &Refusal{CodeUnknownDriver, RefusalUnknownServer}
+	case d.Server.Key.Spare():
+		return nil, &Refusal{CodeInvalid, RefusalInvalidServer}
 	}
-	service, activity := *d.Service, AppActive
+	service, activity := *d.Server, AppActive
 	if !c.Idle || len(d.Sessions) > 0 {
 		service.IdleSince, service.CoresReleased = 0, service.CoresReleased && !t.mayReclaim(d)
 	} else if activity = AppIdle; !d.Idle() {
 		service.IdleSince, service.CoresReleased = max(c.At, 1), true
 	}
-	if service != *d.Service {
-		d = t.reallocateService(d, service, c.At)
+	if service != *d.Server {
+		d = t.reallocateServer(d, service, c.At)
 		t.emit(Event{Kind: DriverChanged, Driver: d})
 	}
 	for _, a := range t.appsOf(d) {
@@ -68,11 +68,11 @@ func (c *SetServiceIdle) apply(t *txn) (any, *Refusal) {
 	return nil, nil
 }
 
-// reallocateService is putService for a running server whose holdings change.
-func (t *txn) reallocateService(d *Driver, service Service, at int64) *Driver {
+// reallocateServer is putServer for a running server whose holdings change.
+func (t *txn) reallocateServer(d *Driver, service Server, at int64) *Driver {
 	before := d.CoresHeld()
 	t.countDriver(d, -1)
-	d = t.putService(t.settleDriver(d, at), service)
+	d = t.putServer(t.settleDriver(d, at), service)
 	t.countDriver(d, 1)
 	if w, ok := t.worker(d.WorkerID); ok {
 		t.reserve(w, d.CoresHeld()-before, 0, nil)
@@ -99,30 +99,30 @@ func (t *txn) mayReclaim(d *Driver) bool {
 }
 
 // ReclaimingServers returns the servers that are awake without their cores, and would get them from
-// SetServiceIdle.
+// SetServerIdle.
 func (s *State) ReclaimingServers() (out []*Driver) {
-	for d := range s.Services() {
-		if d.Service.CoresReleased && !d.Idle() && !d.Ending() && s.begin().mayReclaim(d) {
+	for d := range s.Servers() {
+		if d.Server.CoresReleased && !d.Idle() && !d.Ending() && s.begin().mayReclaim(d) {
 			out = append(out, d)
 		}
 	}
 	return out
 }
 
-// StopIdleService stops a server whose memory other work needs, unless it has woken since that was decided.
-type StopIdleService struct {
+// StopIdleServer stops a server whose memory other work needs, unless it has woken since that was decided.
+type StopIdleServer struct {
 	ID       string `cbor:"1,keyasint"`
 	At       int64  `cbor:"2,keyasint"`
 	Retained int    `cbor:"3,keyasint"`
 }
 
-func (c *StopIdleService) apply(t *txn) (any, *Refusal) {
+func (c *StopIdleServer) apply(t *txn) (any, *Refusal) {
 	d, ok := t.driver(c.ID)
 	switch {
 	case !ok || d.Workload() != WorkloadServer:
-		return nil, &Refusal{CodeUnknownDriver, RefusalUnknownService}
+		return nil, &Refusal{CodeUnknownDriver, RefusalUnknownServer}
 	case !d.Idle():
-		return nil, &Refusal{CodeInvalid, RefusalServiceBusy}
+		return nil, &Refusal{CodeInvalid, RefusalServerBusy}
 	case d.Ending():
 		return nil, nil
 	}
@@ -131,15 +131,15 @@ func (c *StopIdleService) apply(t *txn) (any, *Refusal) {
 
 // forgetIdleness makes a copy of a server that is queued again request its cores.
 func (d *Driver) forgetIdleness() {
-	if d.Service != nil && d.Service.CoresReleased {
-		service := *d.Service
+	if d.Server != nil && d.Server.CoresReleased {
+		service := *d.Server
 		service.IdleSince, service.CoresReleased = 0, false
-		d.Service = &service
+		d.Server = &service
 	}
 }
 
 func (d *Driver) checkIdleness() error {
-	if s := d.Service; s.IdleSince != 0 && !s.CoresReleased || s.CoresReleased && (d.Waiting() || s.Key.Spare()) ||
+	if s := d.Server; s.IdleSince != 0 && !s.CoresReleased || s.CoresReleased && (d.Waiting() || s.Key.Spare()) ||
 		s.IdleSince != 0 && len(d.Sessions) > 0 {
 		return fmt.Errorf("server %s is %s with %+v", d.ID, d.State, *s)
 	}

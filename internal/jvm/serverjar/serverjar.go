@@ -1,10 +1,10 @@
-// Package servicejar lists the main classes of the servers that the masters run on demand as cluster-mode
+// Package serverjar lists the main classes of the servers that the masters run on demand as cluster-mode
 // drivers, and the names by which a worker and such a class communicate.
 //
 // A main class binds a free port on HostVariable, requires the bearer token in TokenVariable, writes the
 // port and a newline to the file in PortFileVariable, keeps ActivityFile up to date, and exits with code
 // 0 after IdleProperty seconds without use.
-package servicejar
+package serverjar
 
 import "github.com/firesteel/firesteel/internal/jvm/jars"
 
@@ -82,7 +82,7 @@ type Program struct {
 	Loopback bool
 }
 
-// Programs has the programs by fsm.ServiceKind.
+// Programs has the programs by fsm.ServerKind.
 var Programs = map[string]Program{
 	"connect": {Jar: jars.Connect, TokenVariable: "SPARK_CONNECT_AUTHENTICATE_TOKEN"},
 	"history": {Jar: jars.History, Loopback: true},

@@ -38,7 +38,7 @@ func (s *nativeSource) Register(_ context.Context, a cluster.Application) (clust
 // launch starts an executor of the application.
 func (s *nativeSource) launch(t *testing.T, id int) {
 	t.Helper()
-	native := &Native{Identity: executor.Identity{
+	native := &TaskExecutor{Identity: executor.Identity{
 		Driver: dial.Driver{App: "app-1", Addresses: s.app.Addresses, Certificate: s.app.Certificate,
 			Secret: s.Secret()},
 		Executor: id, Host: "w1", Cores: 1,
@@ -50,7 +50,7 @@ func (s *nativeSource) launch(t *testing.T, id int) {
 		}
 		native.Program = &programs.Program{SHA256: digest, Size: size, Platform: e.Platform}
 	}
-	s.Start(ExecutorSpec{AppID: "app-1", ExecID: id, Cores: 1, MemoryMiB: 64, Native: native})
+	s.Start(ExecutorSpec{AppID: "app-1", ExecID: id, Cores: 1, MemoryMiB: 64, Tasks: native})
 }
 
 func (s *nativeSource) ID() string               { return "app-1" }

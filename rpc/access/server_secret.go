@@ -6,13 +6,13 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 )
 
-// OfService returns the secret that an on-demand server requires of its clients; nil for other drivers.
+// OfServer returns the secret that an on-demand server requires of its clients; nil for other drivers.
 // A History Server is its driver's web UI, so it has the secret of that.
-func (k Secrets) OfService(s *fsm.State, d *fsm.Driver) []byte {
+func (k Secrets) OfServer(s *fsm.State, d *fsm.Driver) []byte {
 	switch {
 	case d.Workload() != fsm.WorkloadServer:
 		return nil
-	case d.Service.Key.Kind == fsm.ServiceHistory && k.Credentials != nil:
+	case d.Server.Key.Kind == fsm.HistoryServer && k.Credentials != nil:
 		return k.OfDriverUI(s, d)
 	}
 	return k.derive(s.TicketKey(), d.Submitted, fmt.Sprintf("service %d %s", d.Seq, d.RunID))

@@ -18,19 +18,19 @@ import (
 	_ "github.com/firesteel/firesteel/worker/launch/executorinit" // what Native.command starts
 )
 
-// Native is what an executor of a native application needs in place of a command and a Spark home.
-type Native struct {
+// TaskExecutor is what an executor of a task application needs in place of a command and a Spark home.
+type TaskExecutor struct {
 	// Identity is what the executor's process is told. It has the secret of the application.
 	Identity executor.Identity
 	// Program is supplied by the driver; nil: the executor runs this worker's own program.
 	Program *programs.Program
 }
 
-// command returns the command line and environment of a native executor. The program is there until
+// command returns the command line and environment of a task executor. The program is there until
 // release is called.
-func (n *Native) command(p *preparation, store *programs.Store) (line CommandLine, release func(), err error) {
+func (n *TaskExecutor) command(p *preparation, store *programs.Store) (line CommandLine, release func(), err error) {
 	line = CommandLine{Path: "/proc/self/exe", Args: []string{"clusterd", "executor"},
-		Env: p.nativeEnvironment(n.Identity.Env())}
+		Env: p.taskEnvironment(n.Identity.Env())}
 	if n.Program == nil {
 		return line, func() {}, nil
 	}
@@ -39,9 +39,9 @@ func (n *Native) command(p *preparation, store *programs.Store) (line CommandLin
 	return line, release, err
 }
 
-// driverProblem returns an error if the exit code is that of a native executor that has never reached
+// driverProblem returns an error if the exit code is that of a task executor that has never reached
 // its driver. n may be nil.
-func (n *Native) driverProblem(code int) error {
+func (n *TaskExecutor) driverProblem(code int) error {
 	if n == nil || code != executor.ExitDriverUnreachable {
 		return nil
 	}
@@ -50,7 +50,7 @@ func (n *Native) driverProblem(code int) error {
 
 // jobCommand returns the command line and environment of a job's driver.
 func (p *preparation) jobCommand() CommandLine {
-	env := append(p.nativeEnvironment(p.driver.spec.Job().Env()), "TMPDIR="+p.dir)
+	env := append(p.taskEnvironment(p.driver.spec.Job().Env()), "TMPDIR="+p.dir)
 	return CommandLine{Path: "/proc/self/exe", Args: []string{"clusterd", "driver"}, Env: env}
 }
 
@@ -62,9 +62,9 @@ func (r *driverRun) needsNewRun(code int) bool {
 	return r.spec.Job != nil && code == detached.ExitSecretRejected
 }
 
-// nativeEnvironment returns the worker's environment without its secrets, with the variables of the account
+// taskEnvironment returns the worker's environment without its secrets, with the variables of the account
 // and the steps, and the variable with the identity of the process.
-func (p *preparation) nativeEnvironment(identity string) []string {
+func (p *preparation) taskEnvironment(identity string) []string {
 	env := p.commandConfig().inherited()
 	for _, name := range []string{processtag.Variable, token.Variable, auth.SecretVariable} {
 		delete(env, name)
@@ -80,7 +80,7 @@ func (p *preparation) nativeEnvironment(identity string) []string {
 }
 
 // fetchProgram copies the program from the driver.
-func (n *Native) fetchProgram(ctx context.Context, w io.Writer) error {
+func (n *TaskExecutor) fetchProgram(ctx context.Context, w io.Writer) error {
 	conn, err := n.Identity.Connect()
 	if err != nil {
 		return err

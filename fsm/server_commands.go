@@ -6,25 +6,25 @@ import (
 	"github.com/firesteel/firesteel/fsm/history"
 )
 
-// newService returns the marker of a submitted driver, or the live server that has its key. Both are nil
+// newServer returns the marker of a submitted driver, or the live server that has its key. Both are nil
 // for an ordinary driver.
-func (t *txn) newService(in *Driver) (service *Service, live *Driver, refusal *Refusal) {
+func (t *txn) newServer(in *Driver) (service *Server, live *Driver, refusal *Refusal) {
 	switch {
-	case in.Service == nil:
+	case in.Server == nil:
 		return nil, nil, nil
-	case !in.Service.Key.valid() || !in.Service.StoredRole.valid() || in.Supervise || in.Job != nil:
-		return nil, nil, &Refusal{CodeInvalid, RefusalInvalidService}
+	case !in.Server.Key.valid() || !in.Server.StoredRole.valid() || in.Supervise || in.Job != nil:
+		return nil, nil, &Refusal{CodeInvalid, RefusalInvalidServer}
 	}
-	live, _ = t.liveService(in.Service.Key)
-	return &Service{Key: in.Service.Key, StoredRole: in.Service.StoredRole}, live, nil
+	live, _ = t.liveServer(in.Server.Key)
+	return &Server{Key: in.Server.Key, StoredRole: in.Server.StoredRole}, live, nil
 }
 
-// putService stores a live server with another marker, and returns it.
-func (t *txn) putService(d *Driver, service Service) *Driver {
-	t.unindexService(d)
+// putServer stores a live server with another marker, and returns it.
+func (t *txn) putServer(d *Driver, service Server) *Driver {
+	t.unindexServer(d)
 	d = copyDriver(d)
-	d.Service = &service
-	t.indexService(d)
+	d.Server = &service
+	t.indexServer(d)
 	t.drivers.Insert([]byte(d.ID), d)
 	if d.Waiting() {
 		t.enqueue(d)
@@ -34,36 +34,36 @@ func (t *txn) putService(d *Driver, service Service) *Driver {
 	return d
 }
 
-// ReportService records the port of a running server, or that it has been warmed up.
-type ReportService struct {
+// ReportServer records the port of a running server, or that it has been warmed up.
+type ReportServer struct {
 	ID       string `cbor:"1,keyasint"`           // of the run
 	WorkerID string `cbor:"2,keyasint,omitempty"` // the reporting worker; empty for the leader
 	Port     int    `cbor:"3,keyasint,omitempty"` // 0 keeps the port
 	Warm     bool   `cbor:"4,keyasint,omitempty"`
 }
 
-func (c *ReportService) apply(t *txn) (any, *Refusal) {
+func (c *ReportServer) apply(t *txn) (any, *Refusal) {
 	d, ok := t.run(c.ID, c.WorkerID)
 	switch {
 	case !ok || d.Workload() != WorkloadServer || d.State != DriverRunning:
-		return nil, &Refusal{CodeUnknownDriver, RefusalUnknownService}
+		return nil, &Refusal{CodeUnknownDriver, RefusalUnknownServer}
 	case c.Port < 0 || c.Port > math.MaxUint16:
-		return nil, &Refusal{CodeInvalid, RefusalInvalidService}
+		return nil, &Refusal{CodeInvalid, RefusalInvalidServer}
 	}
-	service := *d.Service
+	service := *d.Server
 	if c.Port != 0 {
 		service.Port = c.Port
 	}
 	service.Warm = service.Warm || c.Warm
-	t.putService(d, service)
+	t.putServer(d, service)
 	return nil, nil
 }
 
 // AssignSpare makes a running spare the server of a user, in that user's queue. The result is a
 // DriverSubmittedResult; if the key has a server already, it is that one.
 type AssignSpare struct {
-	ID  string     `cbor:"1,keyasint"`
-	Key ServiceKey `cbor:"2,keyasint"`
+	ID  string    `cbor:"1,keyasint"`
+	Key ServerKey `cbor:"2,keyasint"`
 	// Owner is what Driver.Owner of a new server would be. A process cannot change its account or secret.
 	Owner     string     `cbor:"3,keyasint,omitempty"`
 	Admission Admission  `cbor:"4,keyasint,omitempty"`
@@ -74,9 +74,9 @@ type AssignSpare struct {
 
 func (c *AssignSpare) apply(t *txn) (any, *Refusal) {
 	if !c.Key.valid() || c.Key.Spare() || !c.Role.valid() || !c.Admission.bounded() {
-		return nil, &Refusal{CodeInvalid, RefusalInvalidService}
+		return nil, &Refusal{CodeInvalid, RefusalInvalidServer}
 	}
-	if live, ok := t.liveService(c.Key); ok {
+	if live, ok := t.liveServer(c.Key); ok {
 		return DriverSubmittedResult{DriverID: live.ID, Duplicate: true}, nil
 	}
 	if refusal := t.checkLimits(c.Limits, c.demand(t)); refusal != nil {
@@ -84,7 +84,7 @@ func (c *AssignSpare) apply(t *txn) (any, *Refusal) {
 	}
 	d, ok := t.driver(c.ID)
 	if !ok || d.Workload() != WorkloadServer {
-		return nil, &Refusal{CodeUnknownDriver, RefusalUnknownService}
+		return nil, &Refusal{CodeUnknownDriver, RefusalUnknownServer}
 	}
 	next := c.Admission
 	next.Hold = NotHeld
@@ -101,9 +101,9 @@ func (c *AssignSpare) apply(t *txn) (any, *Refusal) {
 	d = t.settleDriver(d, c.At)
 	d.Admission, d.User, d.SubmittedBy = next, c.Key.User, t.origin
 	t.countDriver(d, 1)
-	service := *d.Service
+	service := *d.Server
 	service.Key, service.StoredRole, service.Assigned = c.Key, c.Role, c.At
-	d = t.putService(d, service)
+	d = t.putServer(d, service)
 	for _, a := range apps {
 		t.emit(Event{Kind: AppChanged, App: t.readmitApp(a, next, c.At)})
 	}
@@ -126,7 +126,7 @@ func (t *txn) mayAssign(d *Driver, c *AssignSpare) bool {
 	if len(c.Admission.Secrets)+len(d.Admission.Secrets) > 0 { // a process gets its secrets at launch
 		return false
 	}
-	return d.Service.Key.Spare() && d.Service.Key.Kind == c.Key.Kind && d.State == DriverRunning && !d.Ending() &&
+	return d.Server.Key.Spare() && d.Server.Key.Kind == c.Key.Kind && d.State == DriverRunning && !d.Ending() &&
 		d.Admission.Hold == NotHeld && d.Owner == c.Owner && revoked == nil && d.SecretGeneration == generation
 }
 
@@ -177,27 +177,27 @@ func (c *AssignSpare) action(result any) (action, subject string) {
 // stopsFormerMembers allows WithdrawnLeftGroup.
 const stopsFormerMembers behaviour = "servers of former group members are withdrawn"
 
-// WithdrawService stops a server on the masters' own initiative. A reason applies either to spares or to other servers,
+// WithdrawServer stops a server on the masters' own initiative. A reason applies either to spares or to other servers,
 // so that a spare which was assigned meanwhile keeps running.
-type WithdrawService struct {
+type WithdrawServer struct {
 	ID       string     `cbor:"1,keyasint"`
 	Reason   Withdrawal `cbor:"2,keyasint"`
 	At       int64      `cbor:"3,keyasint"`
 	Retained int        `cbor:"4,keyasint"`
 }
 
-func (c *WithdrawService) apply(t *txn) (any, *Refusal) {
+func (c *WithdrawServer) apply(t *txn) (any, *Refusal) {
 	d, ok := t.driver(c.ID)
 	switch {
 	case !ok || d.Workload() != WorkloadServer:
-		return nil, &Refusal{CodeUnknownDriver, RefusalUnknownService}
-	case c.Reason == "" || len(c.Reason) > MaxServiceText:
-		return nil, &Refusal{CodeInvalid, RefusalInvalidService}
-	case d.Service.Key.Spare() == t.stopsAssigned(c.Reason):
+		return nil, &Refusal{CodeUnknownDriver, RefusalUnknownServer}
+	case c.Reason == "" || len(c.Reason) > MaxServerText:
+		return nil, &Refusal{CodeInvalid, RefusalInvalidServer}
+	case d.Server.Key.Spare() == t.stopsAssigned(c.Reason):
 		return nil, &Refusal{CodeInvalid, RefusalSpareUnusable}
 	case c.Reason == WithdrawnReplaced && len(d.Sessions) > 0,
-		c.Reason == WithdrawnRunEnded && len(d.Sessions) > 0 && d.Service.StoredRole.Purpose != ForOneRun:
-		return nil, &Refusal{CodeInvalid, RefusalServiceBusy}
+		c.Reason == WithdrawnRunEnded && len(d.Sessions) > 0 && d.Server.StoredRole.Purpose != ForOneRun:
+		return nil, &Refusal{CodeInvalid, RefusalServerBusy}
 	case d.KillRequested:
 		return nil, nil
 	}
@@ -219,9 +219,9 @@ func (t *txn) stopsAssigned(reason Withdrawal) bool {
 
 // withdraw kills a server, and records why the masters have stopped it.
 func (t *txn) withdraw(d *Driver, reason Withdrawal, at int64, retained int) *Refusal {
-	service := *d.Service
+	service := *d.Server
 	service.Withdrawn = reason
-	t.putService(d, service)
+	t.putServer(d, service)
 	_, refusal := (&KillDriver{ID: d.ID, At: at, Retained: retained}).apply(t)
 	return refusal
 }
@@ -230,8 +230,8 @@ func (t *txn) withdraw(d *Driver, reason Withdrawal, at int64, retained int) *Re
 const notesWithdrawals behaviour = "events have the reason of a withdrawal"
 
 func (t *txn) withdrawalOf(d *Driver) (reason history.Withdrawal) {
-	if d.Service != nil && t.does(notesWithdrawals) {
-		reason = history.Withdrawal(d.Service.Withdrawn)
+	if d.Server != nil && t.does(notesWithdrawals) {
+		reason = history.Withdrawal(d.Server.Withdrawn)
 	}
 	return reason
 }
